@@ -118,6 +118,7 @@ func (s *service) putContract(c *call) (any, error) {
 	if shortfalls != nil {
 		out.Warnings = append(out.Warnings, warnings.FullPool(v, c.principal, v.ContractNamed(status.Key()), name)...)
 	}
+	out.Warnings = append(out.Warnings, warnings.GapsInContract(v, c.principal, status.Contract)...)
 	out.Warnings = append(out.Warnings, warnings.Unbound(status.Contract)...)
 	return out, nil
 }

@@ -344,6 +344,7 @@ func withoutAccessRules(status seats.PoolStatus) seats.PoolStatus {
 	pool := *status.Pool
 	pool.Pool = proto.CloneOf(pool.Pool)
 	pool.Restriction = nil
+	pool.Guests = nil
 	pool.Limits = nil
 	pool.Note = ""
 	for _, product := range pool.Products {

@@ -6139,7 +6139,7 @@ paths:
       operationId: replacePool
       tags: [pools]
       summary: Replaces the definition of a pool.
-      description: Omitted fields are reset to their default values, except `seats`, `fixed` and `trust_caller_groups`. The pool stays active or inactive, and existing leases continue. Queued tickets that the pool could never serve are dropped. A dry run also lists the users who have seats now but could not check them out again (rules P1 to P7). With `If-Match`, the request is rejected if the pool has changed since you read it (rule E4).
+      description: Omitted fields are reset to their default values, except `seats`, `fixed`, `guests` and `trust_caller_groups`. The pool stays active or inactive, and existing leases continue. Queued tickets that the pool could never serve are dropped. A dry run also lists the users who have seats now but could not check them out again (rules P1 to P7). With `If-Match`, the request is rejected if the pool has changed since you read it (rule E4).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -12025,6 +12025,14 @@ components:
       items: {$ref: "#/components/schemas/Line"}
       x-go-type: "[]string"
       x-go-type-skip-optional-pointer: true
+    Guests:
+      type: object
+      additionalProperties: false
+      description: The guests of one product. They may use it even if they are on no allow list, or their domain is excluded. Other exclusions still apply. A guest is denied all other products of the pool, including those that it gains later, unless they are a guest of those too (rule P13).
+      required: [product, users]
+      properties:
+        product: {$ref: "#/components/schemas/Name"}
+        users: {$ref: "#/components/schemas/Entries"}
     Reservation:
       type: object
       additionalProperties: false
@@ -12104,11 +12112,11 @@ components:
           type: array
           maxItems: 255
           items: {$ref: "#/components/schemas/ContractName"}
-          description: Up to 255 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By default, there are none (rule U1).
+          description: Up to 255 additional contracts from the same vendor. Their seats are added to the seats of `contract`, in whatever order you list them. By default, there are none (rule U1).
           x-go-type-skip-optional-pointer: true
         size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The maximum number of seats that can be in use at once, across all products. If the products cost units, the size is a number of units (rule U2). With `follow`, you can leave it out."}
         shared: {type: boolean, default: false, description: "If true, no seats are allocated to this pool. It uses whatever seats of the contract are neither allocated to other pools nor in use. Defaults to false, which allocates the pool's seats to it, so that no other pool can use them (rule P1).", x-go-type-skip-optional-pointer: true}
-        valid_until: {type: string, format: date-time, description: "When the pool expires, as an RFC 3339 time. A pool file also accepts a date, which includes that whole day. By default, and at the latest, the pool expires with its contract (rule P3).", minLength: 20, maxLength: 35}
+        valid_until: {type: string, format: date-time, description: "When the pool expires, as an RFC 3339 time. A pool file also accepts a date, which includes that whole day. By default, and at the latest, the pool expires with its contract. Other pools can then have its seats (rule P3).", minLength: 20, maxLength: 35}
         follow: {type: boolean, description: "If true, licet keeps the pool's size, contracts and products equal to what the customer has bought from the vendor. Send 0 as the `size`, or leave it out. Any other definition ends following if it changes the size, the contracts or the list of products. If an API request omits the field, an existing pool keeps its setting (rule P11)."}
         fixed: {type: boolean, description: "If true, only operators may change the pool's size, expiry and contracts, or delete it. Use it for the pools of hosted customers. Defaults to false for a new pool. If an API request omits the field, an existing pool keeps its setting (rule M5)."}
         site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it belongs to no site, and a token that is limited to a site can't access it.", x-go-type-skip-optional-pointer: true}
@@ -12127,6 +12135,14 @@ components:
           description: For a resource pool, the list of its shared resources, up to 1,000. If any resource has a name or values, `size` must equal the length of the list. By default, the resources are only numbered, from 1 to `size`. If an API request omits the field, an existing pool keeps its list (rule V6).
           x-go-type-skip-optional-pointer: true
         restriction: {$ref: "#/components/schemas/Restriction"}
+        guests:
+          type: array
+          maxItems: 1000
+          items: {$ref: "#/components/schemas/Guests"}
+          x-omitempty: false
+          x-omitzero: true
+          description: The users who may use only certain products, such as contractors. By default, there are none. If an API request omits the field, an existing pool keeps its guests, and an empty list removes them (rule P13).
+          x-go-type-skip-optional-pointer: true
         limits:
           type: array
           maxItems: 1000
@@ -12169,11 +12185,11 @@ components:
           type: array
           maxItems: 255
           items: {$ref: "#/components/schemas/ContractName"}
-          description: Up to 255 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By default, there are none (rule U1).
+          description: Up to 255 additional contracts from the same vendor. Their seats are added to the seats of `contract`, in whatever order you list them. By default, there are none (rule U1).
           x-go-type-skip-optional-pointer: true
         size: {type: integer, format: uint64, maximum: 1000000000, description: "The maximum number of seats that can be in use at once, across all products. If the products cost units, the size is a number of units (rule U2). With `follow`, you can leave it out.", minimum: 0, x-go-type-skip-optional-pointer: true}
         shared: {type: boolean, default: false, description: "If true, no seats are allocated to this pool. It uses whatever seats of the contract are neither allocated to other pools nor in use. Defaults to false, which allocates the pool's seats to it, so that no other pool can use them (rule P1).", x-go-type-skip-optional-pointer: true}
-        valid_until: {type: string, format: date-time, description: "When the pool expires, as an RFC 3339 time. A pool file also accepts a date, which includes that whole day. By default, and at the latest, the pool expires with its contract (rule P3).", minLength: 20, maxLength: 35}
+        valid_until: {type: string, format: date-time, description: "When the pool expires, as an RFC 3339 time. A pool file also accepts a date, which includes that whole day. By default, and at the latest, the pool expires with its contract. Other pools can then have its seats (rule P3).", minLength: 20, maxLength: 35}
         follow: {type: boolean, description: "If true, licet keeps the pool's size, contracts and products equal to what the customer has bought from the vendor. Send 0 as the `size`, or leave it out. Any other definition ends following if it changes the size, the contracts or the list of products. If an API request omits the field, an existing pool keeps its setting (rule P11)."}
         fixed: {type: boolean, description: "If true, only operators may change the pool's size, expiry and contracts, or delete it. Use it for the pools of hosted customers. Defaults to false for a new pool. If an API request omits the field, an existing pool keeps its setting (rule M5)."}
         site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it belongs to no site, and a token that is limited to a site can't access it.", x-go-type-skip-optional-pointer: true}
@@ -12192,6 +12208,14 @@ components:
           description: For a resource pool, the list of its shared resources, up to 1,000. If any resource has a name or values, `size` must equal the length of the list. By default, the resources are only numbered, from 1 to `size`. If an API request omits the field, an existing pool keeps its list (rule V6).
           x-go-type-skip-optional-pointer: true
         restriction: {$ref: "#/components/schemas/Restriction"}
+        guests:
+          type: array
+          maxItems: 1000
+          items: {$ref: "#/components/schemas/Guests"}
+          x-omitempty: false
+          x-omitzero: true
+          description: The users who may use only certain products, such as contractors. By default, there are none. If an API request omits the field, an existing pool keeps its guests, and an empty list removes them (rule P13).
+          x-go-type-skip-optional-pointer: true
         limits:
           type: array
           maxItems: 1000

@@ -117,6 +117,7 @@ func (s *service) getLimitUse(c *call) (any, error) {
 // hidePeople removes what client tokens must not see, because such a token is installed on every desktop.
 func hidePeople(definition *apiv1.PoolDefinition) {
 	definition.Restriction = nil
+	definition.Guests = nil
 	for i := range definition.Seats {
 		definition.Seats[i].Values = nil
 	}
@@ -135,9 +136,16 @@ func hidePeople(definition *apiv1.PoolDefinition) {
 	}
 }
 
+func readPoolDefinition(f *request.Form, pool *fsmpb.Pool) {
+	f.FillMessage(noun.PoolDefinitionFields, pool)
+	if f.Has("guests") && len(pool.Guests) == 0 {
+		pool.Guests = []*fsmpb.Guests{{}} // with an empty list, the pool would keep its guests
+	}
+}
+
 func (s *service) createPool(c *call) (any, error) {
 	command := &fsmpb.PutPool{Pool: new(fsmpb.Pool), Create: true}
-	c.form.FillMessage(noun.PoolDefinitionFields, command.Pool)
+	readPoolDefinition(c.form, command.Pool)
 	change, err := s.changePool(c, command)
 	if err != nil {
 		return nil, s.explainTakenPoolName(c, command.Pool.Name, err)
@@ -162,7 +170,7 @@ func (s *service) explainTakenPoolName(c *call, name string, err error) error {
 func (s *service) replacePool(c *call) (any, error) {
 	name := c.PathValue("pool")
 	command := &fsmpb.PutPool{Pool: new(fsmpb.Pool), Expected: c.expectedRevision}
-	c.form.FillMessage(noun.PoolDefinitionFields, command.Pool)
+	readPoolDefinition(c.form, command.Pool)
 	if len(c.form.Faults) == 0 && command.Pool.Name != name {
 		c.form.Rejectf("name", "name: %s doesn't match the pool %s in the path", command.Pool.Name, name)
 	}
@@ -284,7 +292,7 @@ func readPoolBatch(f *request.Form) (puts []*fsmpb.PutPool) {
 			Expected: item.Number("revision", 1, request.MaxID),
 		}
 		item.Require("definition")
-		item.Object("definition", func(d *request.Form) { d.FillMessage(noun.PoolDefinitionFields, put.Pool) })
+		item.Object("definition", func(d *request.Form) { readPoolDefinition(d, put.Pool) })
 		puts = append(puts, put)
 	})
 	if len(puts) == 0 && len(f.Faults) == 0 {

@@ -376,9 +376,7 @@ func (s *State) reopenPools() {
 		if !old.Ended || old.ValidUntilMs <= s.Now.WallMs {
 			continue
 		}
-		p := store.Edit(old)
-		p.Ended = false
-		s.seats().SetPool(p)
+		p := s.seats().SetEnded(old, false)
 		s.Deadlines.Keys.Set(seats.PoolDeadline(p))
 		s.UpdateEndingPools(p)
 		// Add the waiting requests that accept any pool to this pool's queue, and then offer them its free seats.

@@ -390,7 +390,7 @@ func (v *View) MayKnowOfPool(users []string, pool string) bool {
 	})
 }
 
-// poolNamesUser reports whether an include list of a pool, or of one of its products, matches a user.
+// poolNamesUser reports whether a pool's guests, its include list or that of one of its products match a user.
 func (v *View) poolNamesUser(p *seats.Pool, user string) bool {
 	// If the pool's login domain is acme.com, ann in a list matches ann@acme.com. For a pool without a login domain,
 	// such matching is turned off, because it would also reveal the pool to ann@bolt.com.
@@ -398,7 +398,7 @@ func (v *View) poolNamesUser(p *seats.Pool, user string) bool {
 	includes := func(r *fsmpb.Restriction) bool {
 		return requester.IsOneOf(r.GetIncludeEmails()) || requester.Matches(seats.Included(r))
 	}
-	return includes(p.Restriction) ||
+	return includes(p.Restriction) || requester.IsOneOf(seats.GuestsOf(p.Pool)) ||
 		slices.ContainsFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return includes(x.Restriction) })
 }
 

@@ -152,10 +152,7 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 		s.seats().SettleStock(p, result)
 		s.seats().SchedulePoolUpdate(seats.FollowMark{Contract: p.Contract})
 	case base.PoolEnds:
-		p := store.Edit(s.PoolDefinition(deadline.Name))
-		p.Ended = true
-		s.seats().SetPool(p)
-		s.UpdateEndingPools(p)
+		s.UpdateEndingPools(s.seats().SetEnded(s.PoolDefinition(deadline.Name), true))
 		result.Pools++
 	case base.NamedUsersChange: // a contract's named users start, or those of an ended trial are blocked
 		// This only marks the contract as changed. UpdateChangedGroups does the work after all deadlines.

@@ -136,12 +136,8 @@ func (r *naiveRequest) standing(ticket bool) *fsmpb.Refusal {
 		return refusals.New(refusals.ProductNotInPool, "pool", p.Name, "product", r.ask.Product)
 	case !granted:
 		return refusals.New(refusals.ProductNotGranted, "contract", doc.ID, "product", r.ask.Product)
-	case r.n.asker(p, r.ask).keptOut(p.Restriction) != "":
-		return refusals.New(refusals.UserBarred, "user", r.ask.User, "of", "pool", "name", p.Name, "rule",
-			r.n.asker(p, r.ask).keptOut(p.Restriction))
-	case r.n.asker(p, r.ask).keptOut(x.Restriction) != "":
-		return refusals.New(refusals.UserBarred, "user", r.ask.User, "of", "product", "name", x.Name, "rule",
-			r.n.asker(p, r.ask).keptOut(x.Restriction))
+	case r.n.barred(p, x, r.ask) != nil:
+		return r.n.barred(p, x, r.ask)
 	case token && r.ask.Project == "":
 		return refusals.New(refusals.ProjectRequired, "product", x.Name, "model", string(model))
 	case !token && r.ask.Project != "":
@@ -161,9 +157,9 @@ func (r *naiveRequest) standing(ticket bool) *fsmpb.Refusal {
 			code = refusals.BorrowNotAllowed
 		}
 		return refusals.New(code, "pool", p.Name, "product", x.Name, "days", uint64(r.ask.BorrowDays), "max", uint64(x.MaxCheckoutDays))
-	case r.ask.BorrowDays > 0 && r.n.asker(p, r.ask).keptOut(x.BorrowRestriction) != "":
+	case r.ask.BorrowDays > 0 && r.n.asker(p, r.ask).keptOut(x.BorrowRestriction, false) != "":
 		return refusals.New(refusals.BorrowBarred, "user", r.ask.User, "pool", p.Name, "product", x.Name, "rule",
-			r.n.asker(p, r.ask).keptOut(x.BorrowRestriction))
+			r.n.asker(p, r.ask).keptOut(x.BorrowRestriction, false))
 	}
 	return nil
 }

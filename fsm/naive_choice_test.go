@@ -40,7 +40,7 @@ func (n *naive) helps(ask *fsmpb.Checkout) (near int, most int64) {
 	refusal := r.decide(false)
 	is := func(codes ...refusals.Code) bool { return slices.Contains(codes, refusals.Code(refusal.GetCode())) }
 	_, granted := n.contract(r.pool.Contract).doc.Products[ask.Product]
-	barred := n.asker(r.pool, ask).keptOut(r.pool.Restriction)+n.asker(r.pool, ask).keptOut(r.pool.product(ask.Product).Restriction) != ""
+	barred := n.barred(r.pool, r.pool.product(ask.Product), ask) != nil
 	waits := seats.LacksSeats(refusal) && ask.Queue && ask.BorrowDays == 0 && r.pool.QueueLimit > 0
 	for i, holds := range []bool{
 		refusal == nil && (r.open != nil || r.own != nil),

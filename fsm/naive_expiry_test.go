@@ -47,7 +47,7 @@ func (n *naive) expireDated(done *fsmpb.Expired) bool {
 	}
 	for _, p := range n.pools {
 		if end := p.ValidUntilMs; !p.ended && end != 0 && end < at {
-			at, apply = end, func() { p.ended = true; done.Pools++ }
+			at, apply = end, func() { p.ended = true; done.Pools++; n.widen(p.Contract) }
 		}
 	}
 	for _, l := range n.leases {

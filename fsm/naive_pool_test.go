@@ -39,6 +39,9 @@ func (p *naivePool) product(name string) *fsmpb.PoolProduct {
 	return nil
 }
 
+// promises reports whether seats are allocated to the pool (P1, P3).
+func (p *naivePool) promises() bool { return !p.Shared && !p.ended }
+
 // same reports whether two names are one person's (W1).
 func (p *naivePool) same(a, b string) bool {
 	return a == b || p.LoginDomain != "" && (a == b+"@"+p.LoginDomain || b == a+"@"+p.LoginDomain)
@@ -82,6 +85,9 @@ func (n *naive) putPool(out *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	}
 	if old != nil {
 		next.active, next.created, next.id = old.active, old.created, old.id
+		if len(next.Guests) == 0 {
+			next.Guests = old.Guests
+		}
 		next.since, next.mean, next.offers = old.since, old.mean, old.offers
 		if n.over(old) && !n.over(next) {
 			// K2: the leases of an ended pool don't revive when it is prolonged.
@@ -165,14 +171,14 @@ func (n *naive) promiseRefusal(cmd *fsmpb.PutPool, old *naivePool) *fsmpb.Refusa
 		had, wants := uint64(0), uint64(0)
 		if old != nil && old.product(x.Name) != nil {
 			granted = true
-			if !old.Shared {
+			if old.promises() {
 				had = most(old, old.product(x.Name))
 			}
 		}
 		if !granted {
 			return refusals.New(refusals.ProductNotGranted, "contract", c.doc.ID, "product", x.Name)
 		}
-		if !cmd.Pool.Shared {
+		if until := cmd.Pool.ValidUntilMs; !cmd.Pool.Shared && (until == 0 || n.wall < until) {
 			wants = most(&naivePool{Pool: cmd.Pool}, x)
 		}
 		all := n.promised(c.doc.ID, x.Name)
@@ -238,8 +244,7 @@ func (n *naive) poolResult(out *fsmpb.Outcome, p *naivePool, changed *fsmpb.Pool
 func (n *naive) findBarred(p *naivePool, changed *fsmpb.PoolChanged) {
 	for _, l := range n.leases {
 		x := p.product(l.Product)
-		if l.Pool != p.Name || x != nil && n.asker(p, askOfLease(l)).keptOut(p.Restriction) == "" &&
-			n.asker(p, askOfLease(l)).keptOut(x.Restriction) == "" {
+		if l.Pool != p.Name || x != nil && n.barred(p, x, askOfLease(l)) == nil {
 			continue
 		}
 		changed.Leases = append(changed.Leases, l.Id)

@@ -88,7 +88,7 @@ func most(p *naivePool, x *fsmpb.PoolProduct) uint64 {
 // promised returns the seats of a product that the unshared pools promise (P1).
 func (n *naive) promised(contract, product string) (sum uint64) {
 	for _, p := range n.pools {
-		if x := p.product(product); x != nil && p.Contract == contract && !p.Shared {
+		if x := p.product(product); x != nil && p.Contract == contract && p.promises() {
 			sum += most(p, x)
 		}
 	}
@@ -99,7 +99,7 @@ func (n *naive) promised(contract, product string) (sum uint64) {
 func (n *naive) drawn(contract, product string, unpromised bool) (sum uint64) {
 	for _, p := range n.pools {
 		used := n.used(p.Name, product)
-		if x := p.product(product); unpromised && !p.Shared && x != nil {
+		if x := p.product(product); unpromised && p.promises() && x != nil {
 			used -= min(used, most(p, x))
 		}
 		if p.Contract == contract {

@@ -79,8 +79,27 @@ func (a naiveAsker) is(w seats.WhoLists) bool {
 		a.on(w.GetMachines()) || a.within(w.GetNetworks())
 }
 
-// keptOut implements P5. An exclusion wins, except that of a domain against an included person.
-func (a naiveAsker) keptOut(r *fsmpb.Restriction) string {
+// barred implements P5 and P13.
+func (n *naive) barred(p *naivePool, x *fsmpb.PoolProduct, ask *fsmpb.Checkout) *fsmpb.Refusal {
+	a, guest, invited := n.asker(p, ask), false, false
+	for _, g := range p.Guests {
+		guest = guest || a.named(g.Users)
+		invited = invited || a.named(g.Users) && g.Product == x.Name
+	}
+	of, name, rule := "product", x.Name, a.keptOut(x.Restriction, invited)
+	if guest && !invited {
+		rule = "guest"
+	} else if inPool := a.keptOut(p.Restriction, invited); inPool != "" {
+		of, name, rule = "pool", p.Name, inPool
+	}
+	if rule == "" {
+		return nil
+	}
+	return refusals.New(refusals.UserBarred, "user", ask.User, "of", of, "name", name, "rule", rule)
+}
+
+// keptOut implements P5. An exclusion wins, except that of a domain against an included or invited person.
+func (a naiveAsker) keptOut(r *fsmpb.Restriction, invited bool) string {
 	if r == nil {
 		return ""
 	}
@@ -97,8 +116,8 @@ func (a naiveAsker) keptOut(r *fsmpb.Restriction) string {
 		{"exclude_groups", slices.ContainsFunc(r.ExcludeGroups, a.member)},
 		{"exclude_machines", a.on(r.ExcludeMachines)},
 		{"exclude_networks", a.within(r.ExcludeNetworks) || a.ask.Ip == "" && r.ExcludeNetworks != nil},
-		{"exclude_domains", !a.named(in.Users) && inDomains(r.ExcludeDomains, a.address(a.ask.User))},
-		{"not_included", seats.WhoOf(in).Len() > 0 && !a.is(in)},
+		{"exclude_domains", !invited && !a.named(in.Users) && inDomains(r.ExcludeDomains, a.address(a.ask.User))},
+		{"not_included", !invited && seats.WhoOf(in).Len() > 0 && !a.is(in)},
 	} {
 		if x.holds {
 			return x.rule

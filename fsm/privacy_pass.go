@@ -370,6 +370,9 @@ func normaliseErasedUserLists(spec *fsmpb.Pool) {
 	for _, x := range spec.Limits {
 		x.Users = seats.NormaliseList(x.Users)
 	}
+	for _, x := range spec.Guests {
+		x.Users = seats.NormaliseList(x.Users)
+	}
 	for _, x := range spec.Products {
 		normalise(x.Restriction)
 		normalise(x.BorrowRestriction)

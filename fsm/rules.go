@@ -161,6 +161,9 @@ func (s *State) SetMetaAndRules(m *base.Meta) {
 	if toggled(rules.CommandsReachFewTickets) {
 		s.ReindexEarlierClasses()
 	}
+	if toggled(rules.ExpiredPoolsFreeSeats) {
+		s.seats().ReleaseEndedPools()
+	}
 	if adopted(rules.CustomersHaveRecords) {
 		s.createCustomerRecords()
 	}

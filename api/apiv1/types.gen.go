@@ -2739,6 +2739,15 @@ type GroupMembers struct {
 	Users GroupEntries `json:"users,omitempty"`
 }
 
+// Guests The guests of one product. They may use it even if they are on no allow list, or their domain is excluded. Other exclusions still apply. A guest is denied all other products of the pool, including those that it gains later, unless they are a guest of those too (rule P13).
+type Guests struct {
+	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Product Name `json:"product"`
+
+	// Users A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	Users Entries `json:"users"`
+}
+
 // Handle The secret that was returned with a lease or ticket, and proves that you hold it (rule K6).
 type Handle = string
 
@@ -4312,6 +4321,9 @@ type PoolDefinition struct {
 	// Follow If true, licet keeps the pool's size, contracts and products equal to what the customer has bought from the vendor. Send 0 as the `size`, or leave it out. Any other definition ends following if it changes the size, the contracts or the list of products. If an API request omits the field, an existing pool keeps its setting (rule P11).
 	Follow *bool `json:"follow,omitempty"`
 
+	// Guests The users who may use only certain products, such as contractors. By default, there are none. If an API request omits the field, an existing pool keeps its guests, and an empty list removes them (rule P13).
+	Guests []Guests `json:"guests,omitzero"`
+
 	// IdleAfter The idle timeout, in seconds: how long a program can go unused before licet reclaims its seat for a queued request. The user is warned first. The timeout must be at least 10 seconds, and a longer `idle_minutes` in the contract overrides it. The default, 0, never reclaims seats (rule L1).
 	IdleAfter uint32 `json:"idle_after,omitempty"`
 
@@ -4333,7 +4345,7 @@ type PoolDefinition struct {
 	// MaxHeadStart The highest priority that any caller may request, in seconds. A request with a priority (`head_start`) is queued as if it had arrived that many seconds earlier. The default, 0, allows no priority. A client token can have a higher maximum of its own (rule Q8).
 	MaxHeadStart uint32 `json:"max_head_start,omitempty"`
 
-	// MoreContracts Up to 255 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By default, there are none (rule U1).
+	// MoreContracts Up to 255 additional contracts from the same vendor. Their seats are added to the seats of `contract`, in whatever order you list them. By default, there are none (rule U1).
 	MoreContracts []ContractName `json:"more_contracts,omitempty"`
 
 	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
@@ -4395,7 +4407,7 @@ type PoolDefinition struct {
 	// TTLMin The shortest lease time (TTL) that a checkout or renewal may request, in seconds. Defaults to 30.
 	TTLMin uint32 `json:"ttl_min,omitempty"`
 
-	// ValidUntil When the pool expires, as an RFC 3339 time. A pool file also accepts a date, which includes that whole day. By default, and at the latest, the pool expires with its contract (rule P3).
+	// ValidUntil When the pool expires, as an RFC 3339 time. A pool file also accepts a date, which includes that whole day. By default, and at the latest, the pool expires with its contract. Other pools can then have its seats (rule P3).
 	ValidUntil *time.Time `json:"valid_until,omitempty"`
 }
 

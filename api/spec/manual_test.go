@@ -43,7 +43,7 @@ func TestManualSchemas(t *testing.T) {
 func TestManualPoolFile(t *testing.T) {
 	page := schemaPage{source: mustLoad(t), file: "http-schemas.md", headings: map[string]string{
 		"PoolProduct": "product", "Restriction": "restriction", "Reservation": "reservation",
-		"SeatLimit": "limit", "OwnSeat": "resource",
+		"SeatLimit": "limit", "OwnSeat": "resource", "Guests": "guests",
 	}}
 	sections := map[string]string{"pool": page.fields("PoolDefinition")}
 	for name, heading := range page.headings {

@@ -60,10 +60,10 @@ routes:
     kinds: [write, large, MayManagePools, scoped]
     summary: Replaces the definition of a pool.
     description: >-
-      Omitted fields are reset to their default values, except `seats`, `fixed` and `trust_caller_groups`. The pool
-      stays active or inactive, and existing leases continue. Queued tickets that the pool could never serve are
-      dropped. A dry run also lists the users who have seats now but could not check them out again (rules P1 to P7).
-      With `If-Match`, the request is rejected if the pool has changed since you read it (rule E4).
+      Omitted fields are reset to their default values, except `seats`, `fixed`, `guests` and `trust_caller_groups`.
+      The pool stays active or inactive, and existing leases continue. Queued tickets that the pool could never serve
+      are dropped. A dry run also lists the users who have seats now but could not check them out again (rules P1 to
+      P7). With `If-Match`, the request is rejected if the pool has changed since you read it (rule E4).
     parameters: [PoolName, DryRun, IfMatch]
     body: {schema: PoolRequest}
     responses:
@@ -286,6 +286,17 @@ schemas:
     items: Line
     x-go-type: "[]string"
     x-go-type-skip-optional-pointer: true
+
+  Guests:
+    noun: true
+    description: >-
+      The guests of one product. They may use it even if they are on no allow list, or their domain is excluded. Other
+      exclusions still apply. A guest is denied all other products of the pool, including those that it gains later,
+      unless they are a guest of those too (rule P13).
+    required: [product, users]
+    properties:
+      product: {is: Name, description: The product that the guests may use.}
+      users: {is: Entries, description: "The guests, as login names or e-mail addresses."}
 
   Reservation:
     noun: true
@@ -538,8 +549,8 @@ schemas:
         maxItems: 255
         items: ContractName
         description: >-
-          Up to 255 additional contracts from the same vendor. Their seats are added to the seats of `contract`. By
-          default, there are none (rule U1).
+          Up to 255 additional contracts from the same vendor. Their seats are added to the seats of `contract`, in
+          whatever order you list them. By default, there are none (rule U1).
       size:
         type: integer
         format: uint64
@@ -577,7 +588,7 @@ schemas:
         format: date-time
         description: >-
           When the pool expires, as an RFC 3339 time. A pool file also accepts a date, which includes that whole day. By
-          default, and at the latest, the pool expires with its contract (rule P3).
+          default, and at the latest, the pool expires with its contract. Other pools can then have its seats (rule P3).
         minLength: 20
         maxLength: 35
         flag: "`TIME` when the pool expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day"
@@ -663,6 +674,15 @@ schemas:
         is: Restriction
         description: >-
           Access rules that say who may use the pool. By default, everybody whose token covers the pool may use it.
+      guests:
+        type: array
+        maxItems: 1000
+        items: Guests
+        x-omitempty: false
+        x-omitzero: true
+        description: >-
+          The users who may use only certain products, such as contractors. By default, there are none. If an API
+          request omits the field, an existing pool keeps its guests, and an empty list removes them (rule P13).
       limits:
         type: array
         maxItems: 1000

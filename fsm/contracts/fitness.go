@@ -176,6 +176,12 @@ func (t *Tables) CapabilityOf(c *Contract, product string) Capability {
 	return Capability{releasesUntilMs, rank(c.Binding != ""), days, returns, rank(!c.RequiresMachineLock(product))}
 }
 
+// ReleasesUntilMs returns when the contract's updates end, or math.MaxInt64.
+func (a Capability) ReleasesUntilMs() int64 { return a[0] }
+
+// BorrowDays returns the length of the longest borrow, or math.MaxInt64.
+func (a Capability) BorrowDays() int64 { return a[2] }
+
 // IsBelow reports whether b allows more than a in some respect, and less in none.
 func (a Capability) IsBelow(b Capability) bool {
 	for i := range a {

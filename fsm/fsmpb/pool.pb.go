@@ -427,6 +427,9 @@ type Pool struct {
 	IdleAlways bool   `protobuf:"varint,46,opt,name=idle_always,json=idleAlways,proto3" json:"idle_always,omitempty"`
 	// Limits for people, machines and groups, in the order of matching (rule W3).
 	Limits []*Limit `protobuf:"bytes,60,rep,name=limits,proto3" json:"limits,omitempty"`
+	// The users who may have only some products, sorted by product (rule P13). Empty in a command: an existing pool
+	// keeps its guests. To remove them all, a command has one entry without users.
+	Guests []*Guests `protobuf:"bytes,63,rep,name=guests,proto3" json:"guests,omitempty"`
 	// Whether the groups that a request names count (rule W2). Absent in a stored pool: they do.
 	// Absent in a command: an existing pool keeps its value, and from revision 4 of the rules a new
 	// one gets false.
@@ -647,6 +650,13 @@ func (x *Pool) GetIdleAlways() bool {
 func (x *Pool) GetLimits() []*Limit {
 	if x != nil {
 		return x.Limits
+	}
+	return nil
+}
+
+func (x *Pool) GetGuests() []*Guests {
+	if x != nil {
+		return x.Guests
 	}
 	return nil
 }
@@ -1083,6 +1093,59 @@ func (x *Restriction) GetExcludeNetworks() []string {
 	return nil
 }
 
+// Guests are users who may have a product, and no other unless they are its guests too (rule P13).
+type Guests struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Product       string                 `protobuf:"bytes,1,opt,name=product,proto3" json:"product,omitempty"`
+	Users         []string               `protobuf:"bytes,2,rep,name=users,proto3" json:"users,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Guests) Reset() {
+	*x = Guests{}
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Guests) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Guests) ProtoMessage() {}
+
+func (x *Guests) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Guests.ProtoReflect.Descriptor instead.
+func (*Guests) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{11}
+}
+
+func (x *Guests) GetProduct() string {
+	if x != nil {
+		return x.Product
+	}
+	return ""
+}
+
+func (x *Guests) GetUsers() []string {
+	if x != nil {
+		return x.Users
+	}
+	return nil
+}
+
 // Reservation keeps seats for those whom it names (rule P7).
 type Reservation struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1099,7 +1162,7 @@ type Reservation struct {
 
 func (x *Reservation) Reset() {
 	*x = Reservation{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1111,7 +1174,7 @@ func (x *Reservation) String() string {
 func (*Reservation) ProtoMessage() {}
 
 func (x *Reservation) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1124,7 +1187,7 @@ func (x *Reservation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reservation.ProtoReflect.Descriptor instead.
 func (*Reservation) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{11}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Reservation) GetName() string {
@@ -1196,7 +1259,7 @@ type Limit struct {
 
 func (x *Limit) Reset() {
 	*x = Limit{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1208,7 +1271,7 @@ func (x *Limit) String() string {
 func (*Limit) ProtoMessage() {}
 
 func (x *Limit) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1221,7 +1284,7 @@ func (x *Limit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Limit.ProtoReflect.Descriptor instead.
 func (*Limit) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{12}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Limit) GetName() string {
@@ -1308,7 +1371,7 @@ type PoolChanged struct {
 
 func (x *PoolChanged) Reset() {
 	*x = PoolChanged{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1320,7 +1383,7 @@ func (x *PoolChanged) String() string {
 func (*PoolChanged) ProtoMessage() {}
 
 func (x *PoolChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1333,7 +1396,7 @@ func (x *PoolChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolChanged.ProtoReflect.Descriptor instead.
 func (*PoolChanged) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{13}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *PoolChanged) GetPool() *PoolRecord {
@@ -1412,7 +1475,7 @@ type PoolUse struct {
 
 func (x *PoolUse) Reset() {
 	*x = PoolUse{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1424,7 +1487,7 @@ func (x *PoolUse) String() string {
 func (*PoolUse) ProtoMessage() {}
 
 func (x *PoolUse) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1437,7 +1500,7 @@ func (x *PoolUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolUse.ProtoReflect.Descriptor instead.
 func (*PoolUse) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{14}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *PoolUse) GetUsed() uint64 {
@@ -1481,7 +1544,7 @@ type ProductUse struct {
 
 func (x *ProductUse) Reset() {
 	*x = ProductUse{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1493,7 +1556,7 @@ func (x *ProductUse) String() string {
 func (*ProductUse) ProtoMessage() {}
 
 func (x *ProductUse) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1506,7 +1569,7 @@ func (x *ProductUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProductUse.ProtoReflect.Descriptor instead.
 func (*ProductUse) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{15}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ProductUse) GetName() string {
@@ -1573,7 +1636,7 @@ type PoolRecord struct {
 
 func (x *PoolRecord) Reset() {
 	*x = PoolRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1585,7 +1648,7 @@ func (x *PoolRecord) String() string {
 func (*PoolRecord) ProtoMessage() {}
 
 func (x *PoolRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1598,7 +1661,7 @@ func (x *PoolRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolRecord.ProtoReflect.Descriptor instead.
 func (*PoolRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{16}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PoolRecord) GetPool() *Pool {
@@ -1707,7 +1770,7 @@ type FormerPoolRecord struct {
 
 func (x *FormerPoolRecord) Reset() {
 	*x = FormerPoolRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1719,7 +1782,7 @@ func (x *FormerPoolRecord) String() string {
 func (*FormerPoolRecord) ProtoMessage() {}
 
 func (x *FormerPoolRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1732,7 +1795,7 @@ func (x *FormerPoolRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerPoolRecord.ProtoReflect.Descriptor instead.
 func (*FormerPoolRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{17}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *FormerPoolRecord) GetName() string {
@@ -1790,7 +1853,7 @@ type UsageRecord struct {
 
 func (x *UsageRecord) Reset() {
 	*x = UsageRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1802,7 +1865,7 @@ func (x *UsageRecord) String() string {
 func (*UsageRecord) ProtoMessage() {}
 
 func (x *UsageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1815,7 +1878,7 @@ func (x *UsageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageRecord.ProtoReflect.Descriptor instead.
 func (*UsageRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{18}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *UsageRecord) GetPool() string {
@@ -1891,7 +1954,7 @@ type MeterRecord struct {
 
 func (x *MeterRecord) Reset() {
 	*x = MeterRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1903,7 +1966,7 @@ func (x *MeterRecord) String() string {
 func (*MeterRecord) ProtoMessage() {}
 
 func (x *MeterRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1916,7 +1979,7 @@ func (x *MeterRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterRecord.ProtoReflect.Descriptor instead.
 func (*MeterRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{19}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *MeterRecord) GetContract() string {
@@ -2022,7 +2085,7 @@ type PutShare struct {
 
 func (x *PutShare) Reset() {
 	*x = PutShare{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2034,7 +2097,7 @@ func (x *PutShare) String() string {
 func (*PutShare) ProtoMessage() {}
 
 func (x *PutShare) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2047,7 +2110,7 @@ func (x *PutShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutShare.ProtoReflect.Descriptor instead.
 func (*PutShare) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{20}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PutShare) GetShare() *ShareRecord {
@@ -2076,7 +2139,7 @@ type ShareRecord struct {
 
 func (x *ShareRecord) Reset() {
 	*x = ShareRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2088,7 +2151,7 @@ func (x *ShareRecord) String() string {
 func (*ShareRecord) ProtoMessage() {}
 
 func (x *ShareRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2101,7 +2164,7 @@ func (x *ShareRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareRecord.ProtoReflect.Descriptor instead.
 func (*ShareRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{21}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ShareRecord) GetContract() string {
@@ -2160,7 +2223,7 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\n" +
 	"DeletePool\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x14\n" +
-	"\x05force\x18\x02 \x01(\bR\x05force\"\xa8\b\n" +
+	"\x05force\x18\x02 \x01(\bR\x05force\"\xd6\b\n" +
 	"\x04Pool\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bcontract\x18\x02 \x01(\tR\bcontract\x12\x12\n" +
@@ -2193,7 +2256,8 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"idle_after\x18- \x01(\rR\tidleAfter\x12\x1f\n" +
 	"\vidle_always\x18. \x01(\bR\n" +
 	"idleAlways\x12+\n" +
-	"\x06limits\x18< \x03(\v2\x13.licet.fsm.v1.LimitR\x06limits\x123\n" +
+	"\x06limits\x18< \x03(\v2\x13.licet.fsm.v1.LimitR\x06limits\x12,\n" +
+	"\x06guests\x18? \x03(\v2\x14.licet.fsm.v1.GuestsR\x06guests\x123\n" +
 	"\x13trust_caller_groups\x18= \x01(\bH\x00R\x11trustCallerGroups\x88\x01\x01\x12!\n" +
 	"\flogin_domain\x18> \x01(\tR\vloginDomain\x12%\n" +
 	"\x0emore_contracts\x182 \x03(\tR\rmoreContracts\x12\x19\n" +
@@ -2238,7 +2302,10 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\x10exclude_machines\x18\n" +
 	" \x03(\tR\x0fexcludeMachines\x12)\n" +
 	"\x10include_networks\x18\v \x03(\tR\x0fincludeNetworks\x12)\n" +
-	"\x10exclude_networks\x18\f \x03(\tR\x0fexcludeNetworks\"\xb7\x01\n" +
+	"\x10exclude_networks\x18\f \x03(\tR\x0fexcludeNetworks\"8\n" +
+	"\x06Guests\x12\x18\n" +
+	"\aproduct\x18\x01 \x01(\tR\aproduct\x12\x14\n" +
+	"\x05users\x18\x02 \x03(\tR\x05users\"\xb7\x01\n" +
 	"\vReservation\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05seats\x18\x02 \x01(\x04R\x05seats\x12\x14\n" +
@@ -2348,7 +2415,7 @@ func file_fsm_fsmpb_pool_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_pool_proto_rawDescData
 }
 
-var file_fsm_fsmpb_pool_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
+var file_fsm_fsmpb_pool_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_fsm_fsmpb_pool_proto_goTypes = []any{
 	(*PutPool)(nil),          // 0: licet.fsm.v1.PutPool
 	(*PutPools)(nil),         // 1: licet.fsm.v1.PutPools
@@ -2361,20 +2428,21 @@ var file_fsm_fsmpb_pool_proto_goTypes = []any{
 	(*SeatValue)(nil),        // 8: licet.fsm.v1.SeatValue
 	(*PoolProduct)(nil),      // 9: licet.fsm.v1.PoolProduct
 	(*Restriction)(nil),      // 10: licet.fsm.v1.Restriction
-	(*Reservation)(nil),      // 11: licet.fsm.v1.Reservation
-	(*Limit)(nil),            // 12: licet.fsm.v1.Limit
-	(*PoolChanged)(nil),      // 13: licet.fsm.v1.PoolChanged
-	(*PoolUse)(nil),          // 14: licet.fsm.v1.PoolUse
-	(*ProductUse)(nil),       // 15: licet.fsm.v1.ProductUse
-	(*PoolRecord)(nil),       // 16: licet.fsm.v1.PoolRecord
-	(*FormerPoolRecord)(nil), // 17: licet.fsm.v1.FormerPoolRecord
-	(*UsageRecord)(nil),      // 18: licet.fsm.v1.UsageRecord
-	(*MeterRecord)(nil),      // 19: licet.fsm.v1.MeterRecord
-	(*PutShare)(nil),         // 20: licet.fsm.v1.PutShare
-	(*ShareRecord)(nil),      // 21: licet.fsm.v1.ShareRecord
-	(*Quantity)(nil),         // 22: licet.fsm.v1.Quantity
-	(*Stock)(nil),            // 23: licet.fsm.v1.Stock
-	(*Watch)(nil),            // 24: licet.fsm.v1.Watch
+	(*Guests)(nil),           // 11: licet.fsm.v1.Guests
+	(*Reservation)(nil),      // 12: licet.fsm.v1.Reservation
+	(*Limit)(nil),            // 13: licet.fsm.v1.Limit
+	(*PoolChanged)(nil),      // 14: licet.fsm.v1.PoolChanged
+	(*PoolUse)(nil),          // 15: licet.fsm.v1.PoolUse
+	(*ProductUse)(nil),       // 16: licet.fsm.v1.ProductUse
+	(*PoolRecord)(nil),       // 17: licet.fsm.v1.PoolRecord
+	(*FormerPoolRecord)(nil), // 18: licet.fsm.v1.FormerPoolRecord
+	(*UsageRecord)(nil),      // 19: licet.fsm.v1.UsageRecord
+	(*MeterRecord)(nil),      // 20: licet.fsm.v1.MeterRecord
+	(*PutShare)(nil),         // 21: licet.fsm.v1.PutShare
+	(*ShareRecord)(nil),      // 22: licet.fsm.v1.ShareRecord
+	(*Quantity)(nil),         // 23: licet.fsm.v1.Quantity
+	(*Stock)(nil),            // 24: licet.fsm.v1.Stock
+	(*Watch)(nil),            // 25: licet.fsm.v1.Watch
 }
 var file_fsm_fsmpb_pool_proto_depIdxs = []int32{
 	6,  // 0: licet.fsm.v1.PutPool.pool:type_name -> licet.fsm.v1.Pool
@@ -2383,27 +2451,28 @@ var file_fsm_fsmpb_pool_proto_depIdxs = []int32{
 	9,  // 3: licet.fsm.v1.Pool.products:type_name -> licet.fsm.v1.PoolProduct
 	10, // 4: licet.fsm.v1.Pool.restriction:type_name -> licet.fsm.v1.Restriction
 	7,  // 5: licet.fsm.v1.Pool.seats:type_name -> licet.fsm.v1.OwnSeat
-	12, // 6: licet.fsm.v1.Pool.limits:type_name -> licet.fsm.v1.Limit
-	8,  // 7: licet.fsm.v1.OwnSeat.values:type_name -> licet.fsm.v1.SeatValue
-	10, // 8: licet.fsm.v1.PoolProduct.restriction:type_name -> licet.fsm.v1.Restriction
-	11, // 9: licet.fsm.v1.PoolProduct.reservations:type_name -> licet.fsm.v1.Reservation
-	10, // 10: licet.fsm.v1.PoolProduct.borrow_restriction:type_name -> licet.fsm.v1.Restriction
-	22, // 11: licet.fsm.v1.PoolProduct.standby:type_name -> licet.fsm.v1.Quantity
-	16, // 12: licet.fsm.v1.PoolChanged.pool:type_name -> licet.fsm.v1.PoolRecord
-	14, // 13: licet.fsm.v1.PoolChanged.use:type_name -> licet.fsm.v1.PoolUse
-	15, // 14: licet.fsm.v1.PoolUse.products:type_name -> licet.fsm.v1.ProductUse
-	6,  // 15: licet.fsm.v1.PoolRecord.pool:type_name -> licet.fsm.v1.Pool
-	23, // 16: licet.fsm.v1.PoolRecord.stock:type_name -> licet.fsm.v1.Stock
-	24, // 17: licet.fsm.v1.PoolRecord.watch:type_name -> licet.fsm.v1.Watch
-	22, // 18: licet.fsm.v1.UsageRecord.denials:type_name -> licet.fsm.v1.Quantity
-	21, // 19: licet.fsm.v1.PutShare.share:type_name -> licet.fsm.v1.ShareRecord
-	22, // 20: licet.fsm.v1.ShareRecord.areas:type_name -> licet.fsm.v1.Quantity
-	22, // 21: licet.fsm.v1.ShareRecord.products:type_name -> licet.fsm.v1.Quantity
-	22, // [22:22] is the sub-list for method output_type
-	22, // [22:22] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	13, // 6: licet.fsm.v1.Pool.limits:type_name -> licet.fsm.v1.Limit
+	11, // 7: licet.fsm.v1.Pool.guests:type_name -> licet.fsm.v1.Guests
+	8,  // 8: licet.fsm.v1.OwnSeat.values:type_name -> licet.fsm.v1.SeatValue
+	10, // 9: licet.fsm.v1.PoolProduct.restriction:type_name -> licet.fsm.v1.Restriction
+	12, // 10: licet.fsm.v1.PoolProduct.reservations:type_name -> licet.fsm.v1.Reservation
+	10, // 11: licet.fsm.v1.PoolProduct.borrow_restriction:type_name -> licet.fsm.v1.Restriction
+	23, // 12: licet.fsm.v1.PoolProduct.standby:type_name -> licet.fsm.v1.Quantity
+	17, // 13: licet.fsm.v1.PoolChanged.pool:type_name -> licet.fsm.v1.PoolRecord
+	15, // 14: licet.fsm.v1.PoolChanged.use:type_name -> licet.fsm.v1.PoolUse
+	16, // 15: licet.fsm.v1.PoolUse.products:type_name -> licet.fsm.v1.ProductUse
+	6,  // 16: licet.fsm.v1.PoolRecord.pool:type_name -> licet.fsm.v1.Pool
+	24, // 17: licet.fsm.v1.PoolRecord.stock:type_name -> licet.fsm.v1.Stock
+	25, // 18: licet.fsm.v1.PoolRecord.watch:type_name -> licet.fsm.v1.Watch
+	23, // 19: licet.fsm.v1.UsageRecord.denials:type_name -> licet.fsm.v1.Quantity
+	22, // 20: licet.fsm.v1.PutShare.share:type_name -> licet.fsm.v1.ShareRecord
+	23, // 21: licet.fsm.v1.ShareRecord.areas:type_name -> licet.fsm.v1.Quantity
+	23, // 22: licet.fsm.v1.ShareRecord.products:type_name -> licet.fsm.v1.Quantity
+	23, // [23:23] is the sub-list for method output_type
+	23, // [23:23] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_pool_proto_init() }
@@ -2422,7 +2491,7 @@ func file_fsm_fsmpb_pool_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_pool_proto_rawDesc), len(file_fsm_fsmpb_pool_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   22,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

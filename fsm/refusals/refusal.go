@@ -444,6 +444,7 @@ var rewordings = []struct{ fact, stored, shown string }{
 	{"reason", "expired", "it has expired"},
 
 	{"rule", "not_included", "the user is not on the list of allowed users"},
+	{"rule", "guest", "the user is a guest for other products"},
 	{"rule", "exclude_users", "the user name is excluded"},
 	{"rule", "exclude_emails", "the user's e-mail address is excluded"},
 	{"rule", "exclude_domains", "the user's e-mail domain is excluded"},

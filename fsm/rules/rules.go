@@ -384,6 +384,15 @@ const (
 	OrdersHaveReferences Change = Revision9
 	// CancelledTicketsStayOut remembers the tickets that have left the queue on request, and tells their holders (Q12).
 	CancelledTicketsStayOut Change = Revision9
+	// ExpiredPoolsFreeSeats gives the allocation of an expired pool back to its contracts, unless it is fixed (P3).
+	ExpiredPoolsFreeSeats Change = Revision9
+	// AllocationsIgnoreOrder divides a pool's size among its contracts in the same way, however it lists them, and
+	// shifts that division when another pool needs the room (U5).
+	AllocationsIgnoreOrder Change = Revision9
+	// FollowersDropContracts lets a following pool give up a contract whose seats the others can't replace (P11).
+	FollowersDropContracts Change = Revision9
+	// PoolsHaveGuests stores which users of a pool may have only certain products (P13).
+	PoolsHaveGuests Change = Revision9
 	// HoldersLearnOfEachEnd tells a holder that their contract has ended, even if their pool has others (C5).
 	HoldersLearnOfEachEnd Change = Revision9
 	// ContractsRememberTheirPast records what a contract's replaced revisions granted, and its former pools (C12).

@@ -319,7 +319,7 @@ func TestDenialNamesSeatsOfOtherPools(t *testing.T) {
 	m.SetRules(rules.Newest)
 	m.Open(&fsmpb.Pool{Name: "first", Size: 2}, "a", "b")
 	m.Open(&fsmpb.Pool{Name: "second", Size: 2}, "a", "b")
-	refusal := m.Checkout("ann", &fsmpb.Checkout{Pool: "second", ReleasedMs: newRelease}).Refusal
+	refusal := m.Checkout("ann", &fsmpb.Checkout{Pool: "first", ReleasedMs: newRelease}).Refusal
 	Equal(t, "the reason", refusals.NoneFree(refusals.Fact(refusal, "why").GetText()), refusals.NonePromised)
 }
 

@@ -60,9 +60,19 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 		next.CreatedMs = old.CreatedMs
 		next.ID = old.ID
 		next.Monitoring = old.Monitoring
+		if len(cmd.Pool.Guests) == 0 { // a client that knows nothing of guests must not remove them
+			spec.Guests = old.Guests
+		}
 	}
 	// This check comes first, because the others rely on the contracts' existence.
 	o.Refusal = s.checkAndCompletePool(cmd, old, next)
+	if o.Refusal != nil {
+		return nil
+	}
+	next.Ended = s.hasExpired(next)
+	next.released = s.releasesSeats(next)
+	trial, shifted := s.withRoomFor(old, next)
+	o.Refusal = trial.checkAndAssignSupply(old, next)
 	if o.Refusal != nil {
 		return nil
 	}
@@ -70,6 +80,10 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 		s.standbyRefusal(old, next))
 	if o.Refusal != nil {
 		return nil
+	}
+
+	for _, p := range shifted {
+		s.swapPool(p)
 	}
 	s.ResolveTrust(spec, old)
 	if !exists {
@@ -108,9 +122,13 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	}
 }
 
+func (t *Tables) hasExpired(p *Pool) bool {
+	return p.ValidUntilMs != 0 && t.Now.WallMs >= p.ValidUntilMs
+}
+
 // applyExpiry sets next.Ended. If next revives an ended pool, that is drained first.
 func (s *State) applyExpiry(old, next *Pool, changed *fsmpb.PoolChanged) {
-	next.Ended = next.ValidUntilMs != 0 && s.Now.WallMs >= next.ValidUntilMs
+	next.Ended = s.hasExpired(next)
 	if old != nil && s.PoolHasEnded(old) && !s.PoolHasEnded(next) {
 		s.DrainFully(old, changed)
 	}
@@ -227,6 +245,7 @@ type Pool struct {
 	// privateGroups lists, sorted, the definition's groups that can only mean the customer's own (rule M3).
 	privateGroups  []string
 	lookup         poolLookup // SetPool derives it from the definition
+	released       bool       // SetPool derives it too: the pool has expired, and its allotments don't count
 	allotmentIndex allotmentIndex
 	store.Hashed
 }
@@ -341,9 +360,7 @@ func (s *State) FindExcludedHolders(p *Pool, changed *fsmpb.PoolChanged) {
 	previousUser := ""
 	for _, l := range s.leasesByUser(p) {
 		product := p.Product(l.Product)
-		holder := s.HolderOf(p, l)
-		stillAllowed := product != nil &&
-			holder.ExcludedBy(p.Restriction) == "" && holder.ExcludedBy(product.Restriction) == ""
+		stillAllowed := product != nil && s.HolderOf(p, l).MayUse(product)
 		if stillAllowed || l.IsExternal() || l.Standby() != nil {
 			continue
 		}
@@ -409,6 +426,7 @@ func (s *State) SetPool(p *Pool) {
 
 func (s *State) storePool(p *Pool) {
 	p.lookup = newPoolLookup(p.Pool)
+	p.released = s.releasesSeats(p)
 	p.indexAllotments()
 	s.PoolTable.Set(&s.Checksum, p.Name, p)
 	use := new(PoolUse)
@@ -455,6 +473,7 @@ func (t *Tables) indexPool(d store.Direction, p *Pool) {
 			store.UpdateIndex(&t.standbyPools, d, store.OwnedName{Owner: site.Name, Name: p.Name})
 		}
 	}
+	store.SetOrDelete(d == store.Add && len(p.Guests) > 0, t.guestPools, p.Name, struct{}{})
 	t.countPool(d, p)
 	t.LimitCount += int(d) * len(p.Limits)
 	for _, name := range p.lookup.groups {
@@ -511,6 +530,7 @@ func (t *Tables) countPool(d store.Direction, p *Pool) {
 		t.setUse(poolUse, productUse)
 	}
 	for key, allotted := range p.allotments {
+		store.UpdateCount(t.linePools, d, store.NameKey(key.contract, key.line), 1)
 		lineUse := store.Edit(t.UseOfLine(key.contract, key.line))
 		if p.Stock != nil {
 			store.AddSigned(&lineUse.poolsWithStock, sign) // the line's pools are then assumed to compete

@@ -178,7 +178,9 @@ func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
 		reduced.Site = "" // frees the quota of the site that the pool leaves
 	}
 	// Only with the same, unchanged contracts can keptStock predict which of them will supply the remaining seats.
-	fillsInSameOrder := !reduced.Shared && slices.Equal(old.Contracts(), next.Contracts()) && !t.stockIsDue(old)
+	sameContracts := slices.Equal(old.Contracts(), next.Contracts()) ||
+		old.HasContractsOf(next) && t.HasRule(rules.AllocationsIgnoreOrder)
+	fillsInSameOrder := !reduced.Shared && sameContracts && !t.stockIsDue(old)
 	reduced.Stock = t.keptStock(old, next, fillsInSameOrder)
 	return reduced
 }
@@ -193,6 +195,9 @@ func (t *Tables) keptStock(old, next *Pool, fillsInSameOrder bool) *fsmpb.Stock 
 	maxDemand := t.maxDemands(next)
 	fromEarlierContracts := map[string]uint64{} // seats by line
 	for key, allotted := range old.allotments { // an iterator, in the order of the stock
+		if !next.DrawsOn(key.contract) {
+			continue // or else the stand-in could make room for another pool by shifting to this contract
+		}
 		stillNeeded := contracts.Excess(maxDemand(key), fromEarlierContracts[key.line])
 		kept := &fsmpb.Allotment{Contract: key.contract, Line: key.line, N: min(allotted, stillNeeded)}
 		stock.Allotments = append(stock.Allotments, kept)

@@ -21,10 +21,10 @@ import (
 // A pool's new definition is first validated on its own (NormalisePool), and then checked against its contracts and its
 // site's quota. This file has the latter checks for a simple pool, which has one contract and no stock.
 
-// checkAndCompletePool checks a pool's new definition, and fills in what depends on the state, such as next.Stock.
+// checkAndCompletePool checks a pool's new definition, and fills in what depends on the state, except next.Stock.
 func (s *State) checkAndCompletePool(cmd *fsmpb.PutPool, old, next *Pool) *fsmpb.Refusal {
 	spec := next.Pool
-	c, ok := s.ContractTable.Get(spec.Contract)
+	_, ok := s.ContractTable.Get(spec.Contract)
 	switch {
 	case !ok:
 		return refusals.New(refusals.ContractNotFound, "contract", spec.Contract)
@@ -36,10 +36,7 @@ func (s *State) checkAndCompletePool(cmd *fsmpb.PutPool, old, next *Pool) *fsmpb
 		return refusals.New(refusals.PoolChanged, "pool", spec.Name, "revision", old.Revision, "expected", cmd.Expected)
 	}
 	// resolveFollow needs the definition as it was sent, to see whether that gives a size.
-	if refusal := cmp.Or(s.resolveFollow(cmd.Pool, old, next), s.checkAndResolveOwnership(old, next)); refusal != nil {
-		return refusal
-	}
-	return s.checkAndAssignSupply(c, old, next)
+	return cmp.Or(s.resolveFollow(cmd.Pool, old, next), s.checkAndResolveOwnership(old, next))
 }
 
 // existsRefusal is also for changing a pool that is being deleted. It reveals nothing about another customer's pool.
@@ -54,8 +51,9 @@ func (s *State) existsRefusal(p *Pool) *fsmpb.Refusal {
 	return refusals.New(refusals.PoolExists, "pool", p.Name, "contract", p.Contract)
 }
 
-// checkAndAssignSupply checks that the contracts can supply a pool within its quota. c is the first contract of next.
-func (s *State) checkAndAssignSupply(c *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
+// checkAndAssignSupply checks that the contracts can supply a pool within its quota, and sets next.Stock.
+func (s *State) checkAndAssignSupply(old, next *Pool) *fsmpb.Refusal {
+	c := s.ContractNamed(next.Contract)
 	switch {
 	case old != nil && contracts.VendorOf(old.Contract) != c.Vendor:
 		// Another vendor's products are different ones, even if their names are the same (rule V2).
@@ -188,7 +186,7 @@ func NormalisePool(definition *fsmpb.Pool) (*fsmpb.Pool, error) {
 	domainErr := CheckLoginDomain("login_domain", p.LoginDomain)
 	var restrictionErr error
 	p.Restriction, restrictionErr = normalRestriction("restriction", p.Restriction)
-	return p, cmp.Or(restrictionErr, domainErr, normaliseProducts(p), normaliseLimits(p))
+	return p, cmp.Or(restrictionErr, domainErr, normaliseProducts(p), normaliseLimits(p), normaliseGuests(p))
 }
 
 // poolField is a setting of a pool that is a number or a boolean. poolFields is generated from api/spec/pools.yaml.
@@ -316,6 +314,8 @@ func RulesForPool(p *fsmpb.Pool) (revision uint32) {
 	}
 	// Each case lists the other settings that a revision introduced. The newest revision comes first.
 	switch {
+	case len(p.Guests) > 0:
+		return max(revision, uint32(rules.PoolsHaveGuests))
 	case p.Follow != nil, slices.ContainsFunc(p.Products, hasStandby):
 		return max(revision, rules.Revision7)
 	case len(p.Seats) > 0, p.Fixed != nil:

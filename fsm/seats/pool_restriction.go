@@ -35,8 +35,9 @@ func excluded(r *fsmpb.Restriction) Who {
 	}
 }
 
-// Excluded returns the users and groups that any of a pool's restrictions excludes.
+// Excluded returns the users and groups that any of a pool's restrictions excludes, and its guests.
 func Excluded(p *fsmpb.Pool) (w Who) {
+	w.Users = GuestsOf(p)
 	for _, r := range RestrictionsOf(p) {
 		w.Users = append(append(w.Users, r.GetExcludeUsers()...), r.GetExcludeEmails()...)
 		w.Groups = append(w.Groups, r.GetExcludeGroups()...)
@@ -139,12 +140,16 @@ func (c *Claim) checkRestriction() *fsmpb.Refusal {
 		}
 		return refusals.New(refusals.PersonBlocked, "user", c.Ask.SignIn)
 	}
-	if c.pool.Restriction == nil && c.product.Restriction == nil {
+	if c.pool.Restriction == nil && c.product.Restriction == nil && len(c.pool.Guests) == 0 {
 		return nil
 	}
 	requester := c.tables.RequesterOf(c.pool, c.Ask)
-	if requester.ExcludedBy(c.pool.Restriction) == "" && requester.ExcludedBy(c.product.Restriction) == "" {
+	if requester.MayUse(c.product) {
 		return nil // this saves allocating the facts
+	}
+	if !requester.isInvited && requester.IsOneOf(c.pool.lookup.guests) {
+		return refusals.New(refusals.UserBarred,
+			"user", c.Ask.User, "of", "product", "name", c.product.Name, "rule", "guest")
 	}
 	refusal := requester.exclusionRefusal(c.pool.Restriction, refusals.UserBarred,
 		"user", c.Ask.User, "of", "pool", "name", c.pool.Name)
@@ -153,6 +158,14 @@ func (c *Claim) checkRestriction() *fsmpb.Refusal {
 	}
 	return requester.exclusionRefusal(c.product.Restriction, refusals.UserBarred,
 		"user", c.Ask.User, "of", "product", "name", c.product.Name)
+}
+
+// MayUse reports whether the pool's guests and restrictions allow the requester a product (rules P5, P13). ExcludedBy
+// then answers for that product.
+func (r *Requester) MayUse(product *fsmpb.PoolProduct) bool {
+	r.isInvited = r.isGuestOf(product.Name)
+	return (r.isInvited || !r.IsOneOf(r.Pool.lookup.guests)) &&
+		r.ExcludedBy(r.Pool.Restriction) == "" && r.ExcludedBy(product.Restriction) == ""
 }
 
 // exclusionRefusal is nil unless the requester is excluded. Hint is not replicated, so its wording may change.
@@ -193,7 +206,7 @@ func (r *Requester) ExcludedBy(restriction *fsmpb.Restriction) string {
 		return "exclude_machines"
 	case r.inNetwork(restriction.ExcludeNetworks), r.ip == "" && len(restriction.ExcludeNetworks) > 0:
 		return "exclude_networks" // an unknown address might be in one
-	case r.IsOneOf(restriction.IncludeEmails), r.IsOneOf(restriction.IncludeUsers):
+	case r.isInvited, r.IsOneOf(restriction.IncludeEmails), r.IsOneOf(restriction.IncludeUsers):
 		return "" // a user who is included by name is allowed even if their domain is excluded
 	case matchDomain(restriction.ExcludeDomains, r.domain()):
 		return "exclude_domains"

@@ -3,7 +3,6 @@ package seats
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -56,6 +56,9 @@ func (t *Tables) LastContract(p *Pool) *contracts.Contract {
 
 // allotments yields how much of each line of each contract a pool promises or, if it is shared, could grant.
 func (p *Pool) allotments(yield func(contractLine, uint64) bool) {
+	if p.released {
+		return
+	}
 	if p.Stock == nil {
 		for _, product := range p.Products {
 			if !yield(contractLine{p.Contract, product.Name}, p.capOf(product)) {
@@ -85,11 +88,16 @@ func (p *Pool) indexAllotments() {
 		p.allotmentIndex = allotmentIndex{}
 	} else if p.allotmentIndex.stock != p.Stock {
 		p.allotmentIndex = allotmentIndex{p.Stock, make(map[contractLine]uint64, len(p.Stock.Allotments))}
-		maps.Insert(p.allotmentIndex.byLine, p.allotments)
+		for _, x := range p.Stock.Allotments {
+			p.allotmentIndex.byLine[contractLine{x.Contract, x.Line}] = x.N
+		}
 	}
 }
 
 func (p *Pool) allotted(contract, line string) uint64 {
+	if p.released {
+		return 0
+	}
 	switch p.Stock {
 	case nil:
 		if product := p.Product(line); product != nil && contract == p.Contract {
@@ -137,6 +145,7 @@ func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 	stock := new(fsmpb.Stock)
 	supplies := t.productSupplies(next)
 	demands := t.demandsOn(supplies, next)
+	t.sortForAllotting(old, next, demands)
 	for _, d := range demands {
 		t.allotDemand(stock, old, next, d)
 	}
@@ -163,6 +172,7 @@ func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
 //	shared                         30      20 + 20  20 + 20
 type demand struct {
 	line          string
+	product       string // the first one that is charged to the line
 	wanted        uint64
 	contracts     []*contracts.Contract // those that can give some: first those in force, then those to come
 	covered       uint64                // what they can really give
@@ -183,7 +193,7 @@ func (t *Tables) demandsOn(supplies []productSupply, p *Pool) (list []*demand) {
 		line := cmp.Or(defining.Doc.Terms[product.Name].Uses, product.Name)
 		d := byLine[line]
 		if d == nil {
-			d = &demand{line: line, quotaRoom: quotaRoom}
+			d = &demand{line: line, product: product.Name, quotaRoom: quotaRoom}
 			byLine[line] = d
 			list = append(list, d)
 		}
@@ -403,10 +413,10 @@ func (s *State) checkAndAssignStock(old, next *Pool) *fsmpb.Refusal {
 }
 
 // demandsToKeep returns old's demands by line. If a contract has shrunk, the pool may keep what it promised, but may
-// not grow. It loses that right if it replaces all its contracts, or switches Shared on or off.
+// not grow. It loses that right if it replaces all its contracts, switches Shared on or off, or has expired.
 func (t *Tables) demandsToKeep(old, next *Pool) map[string]*demand {
 	byLine := map[string]*demand{}
-	if keepsAnyContract(old, next) && old.Shared == next.Shared {
+	if keepsAnyContract(old, next) && old.Shared == next.Shared && !old.released {
 		for _, d := range t.demands(old) {
 			byLine[d.line] = d
 		}
@@ -501,8 +511,8 @@ func (s *State) productCountingRefusal(
 // demandRefusal refuses a pool that wants more of a line than its contracts or its site's quota have, or that gives up
 // a contract without which it can't keep its promise. A reduction always passes.
 func (s *State) demandRefusal(old, next *Pool, d, oldDemand *demand) *fsmpb.Refusal {
-	if next.GetFollow() {
-		return nil // its size follows its contracts, so it can't want too much
+	if next.GetFollow() || next.released {
+		return nil // it takes what its contracts have left, or nothing
 	}
 	var oldWanted, oldPromise uint64
 	if oldDemand != nil {
@@ -510,7 +520,9 @@ func (s *State) demandRefusal(old, next *Pool, d, oldDemand *demand) *fsmpb.Refu
 		promiseIn := func(c *contracts.Contract) uint64 { return old.PromiseIn(c.Key(), d.line) }
 		oldPromise = lists.Sum(oldDemand.contracts, promiseIn)
 	}
-	keepsPromise := d.allotted >= min(d.wanted, oldPromise)
+	// Nobody has chosen the promise of a following pool, so that goes with its contract.
+	wasFollowing := oldDemand != nil && old.GetFollow() && s.HasRule(rules.FollowersDropContracts)
+	keepsPromise := wasFollowing || d.allotted >= min(d.wanted, oldPromise)
 	if d.covered >= d.wanted || (keepsPromise && d.wanted <= oldWanted) {
 		return nil
 	}

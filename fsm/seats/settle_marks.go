@@ -173,9 +173,8 @@ func (s *State) markRedefined(old, next *Pool) {
 	if !s.needsMarks() {
 		return
 	}
-	sameCap := func(a, b *fsmpb.PoolProduct) bool { return a.Name == b.Name && old.capOf(a) == next.capOf(b) }
-	takesTheSame := old.Shared == next.Shared && old.Site == next.Site && proto.Equal(old.Stock, next.Stock) &&
-		slices.Equal(old.Contracts(), next.Contracts()) && slices.EqualFunc(old.Products, next.Products, sameCap)
+	takesTheSame := TakesTheSame(old.Pool, next.Pool) && proto.Equal(old.Stock, next.Stock) &&
+		old.released == s.releasesSeats(next)
 	if !takesTheSame || !s.countsSeats(next) {
 		s.MarkContractsChanged(append(old.Contracts(), next.Contracts()...)...)
 		return

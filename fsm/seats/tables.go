@@ -54,6 +54,9 @@ type Tables struct {
 	clusterGroups, customerGroups groupCount
 	// links counts the pools that join two contracts, under both orders of their keys.
 	links store.Ordered[string, uint64]
+	// linePools counts the pools that have an allotment of each contract and line, even an empty one, by NameKey.
+	linePools  store.Ordered[string, uint64]
+	guestPools store.Ordered[string, struct{}] // the pools that have guests
 	// Tallies counts the seats and sessions under each limit, as who_limit.go explains.
 	Tallies    store.Ordered[string, uint64]
 	LimitCount int // the limits of all pools; Tallies are kept only while there are any
@@ -134,6 +137,8 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedMap("poolUses", &t.PoolUses))
 	visit(store.DerivedMap("draws", &t.Draws))
 	visit(store.DerivedMap("links", &t.links))
+	visit(store.DerivedMap("linePools", &t.linePools))
+	visit(store.DerivedMap("guestPools", &t.guestPools))
 	visit(store.DerivedMap("tallies", &t.Tallies))
 	visit(store.DerivedValue("limitCount", &t.LimitCount))
 	visit(store.DerivedIndex("queues", &t.queues, store.OwnedName.Less))

@@ -184,11 +184,15 @@ func WhosOf(p *fsmpb.Pool) []Who {
 	for _, x := range p.Limits {
 		list = append(list, WhoOf(x))
 	}
+	for _, x := range p.Guests {
+		list = append(list, Who{Users: x.Users})
+	}
 	return list
 }
 
 type poolLookup struct {
 	groups       []string                  // sorted
+	guests       []string                  // sorted
 	needsOrigin  bool                      // the pool names a network, or a group, which may contain some
 	resources    map[string]*fsmpb.OwnSeat // by name
 	outOfService []*fsmpb.OwnSeat
@@ -203,6 +207,7 @@ func newPoolLookup(p *fsmpb.Pool) (lookup poolLookup) {
 		lookup.needsOrigin = lookup.needsOrigin || len(who.Groups)+len(who.networks) > 0
 	}
 	lookup.groups = lists.SortedSet(lookup.groups)
+	lookup.guests = GuestsOf(p)
 	lookup.reserved = lists.Sum(p.Products, func(x *fsmpb.PoolProduct) uint64 { return ReservedSeats(x, "") })
 	lookup.resources, lookup.outOfService = indexResources(p.Seats)
 	lookup.oneSeat = chargesOfOneSeat(p)
@@ -235,6 +240,7 @@ type Requester struct {
 	ip                string
 	vouchedGroups     []string
 	LoginsMatchEmails bool   // a login can match an e-mail address
+	isInvited         bool   // they are a guest of the product that MayUse has last checked
 	filterHash        uint64 // the login's hash for a loginFilter, or 0 until it is needed
 }
 
@@ -374,7 +380,7 @@ func (t *Tables) SeatUsers(visit func(SeatUser)) {
 	}
 }
 
-// People returns the logins and addresses in a pool's restrictions, reservations and limits.
+// People returns the logins and addresses in a pool's restrictions, reservations, limits and guests.
 func (p *Pool) People() (list []string) {
 	for _, r := range RestrictionsOf(p.Pool) {
 		list = append(list, r.GetIncludeEmails()...)
@@ -403,6 +409,9 @@ func EditUsers(p *fsmpb.Pool, edit func(users []string, excludes bool) []string)
 	}
 
 	for _, x := range p.Limits {
+		x.Users = edit(x.Users, false)
+	}
+	for _, x := range p.Guests {
 		x.Users = edit(x.Users, false)
 	}
 	for _, x := range p.Products {

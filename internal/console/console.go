@@ -160,6 +160,7 @@ var routes = []route{
 	{path: "/pools/{pool}/access", right: roles.MayReadPool, page: load(poolpages.TabPage(poolpages.AccessTab))},
 	{path: "/pools/{pool}/access/change", right: roles.MayManagePools, form: load(poolpages.AccessForm)},
 	{path: "/pools/{pool}/guest", right: roles.MayManagePools, form: load(poolpages.GuestForm)},
+	{path: "/pools/{pool}/guest/remove", right: roles.MayManagePools, form: load(poolpages.RemoveGuestForm)},
 	{path: "/pools/{pool}/reserve", right: roles.MayManagePools, form: load(poolpages.ReservationForm)},
 	{path: "/pools/{pool}/limit", right: roles.MayManagePools, form: load(poolpages.LimitForm)},
 	{path: "/pools/{pool}/trust", right: roles.MayManagePools, form: load(poolpages.TrustForm)},

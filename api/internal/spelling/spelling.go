@@ -473,6 +473,9 @@ func (s speller) rewritePools(puts []*fsmpb.PutPool) {
 				spellHosts(r.Machines)
 			}
 		}
+		for _, guests := range put.Pool.GetGuests() {
+			s.rewritePeople(guests.Users)
+		}
 		for _, limit := range put.Pool.GetLimits() {
 			s.rewritePeople(limit.Users, limit.Domains)
 			spellGroups(limit.Groups)

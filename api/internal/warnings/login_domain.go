@@ -113,12 +113,16 @@ func setLoginDomain(company string) string {
 // excludedLogins names the logins that a changed pool excludes together with an address, for lack of a login domain.
 func excludedLogins(v *fsm.View, before, after *fsmpb.Pool) (list Sentences) {
 	pool := v.PoolDefinition(after.GetName())
-	if before == nil || pool == nil || pool.Domain() != "" {
+	if pool == nil || pool.Domain() != "" {
 		return nil
 	}
 
+	added := seats.GuestsOf(after)
+	if before != nil {
+		added = seats.Excluded(after).Without(seats.Excluded(before)).Users
+	}
 	var logins []string
-	for _, name := range seats.Excluded(after).Without(seats.Excluded(before)).Users {
+	for _, name := range added {
 		if person.IsAddress(name) {
 			logins = append(logins, person.Login(name))
 		}

@@ -1,9 +1,7 @@
 package warnings
 
 import (
-	"cmp"
 	"fmt"
-	"maps"
 	"net/netip"
 	"slices"
 	"strings"
@@ -14,9 +12,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
@@ -35,7 +31,7 @@ func AfterPutPool(v *fsm.View, caller roles.Principal, put *fsmpb.PutPool, outco
 	return slices.Concat(
 		unknownGroups(v, before, after),
 		allowLists(before, after),
-		guestsGetMore(v, caller, before, after),
+		guestWarnings(v, caller, before, after),
 		poolDomainChange(v, caller, before, after),
 		excludedLogins(v, before, after),
 		newlyExcludedNetworks(v, caller, before, after),
@@ -43,7 +39,9 @@ func AfterPutPool(v *fsm.View, caller roles.Principal, put *fsmpb.PutPool, outco
 		FollowingEnded(put.Pool, outcome),
 		misplacedUser(usersOf(put.Pool)),
 		capsBelowSize(before, after),
-		newPoolLacksSeats(v, put),
+		removedCaps(before, after),
+		newPoolLacksSeats(v, before, after),
+		gapsAround(v, caller, before, after),
 		blockedReservations(v, put.Pool),
 	)
 }
@@ -284,41 +282,6 @@ func FollowingEnded(given *fsmpb.Pool, outcome *fsmpb.Outcome) []string {
 		"its contracts, so purchases won't enlarge it. To undo that, run `licet pool update %[1]s --follow`.", p.Name)}
 }
 
-// capacityAdvice has the next step for each reason for a low capacity that lasts until somebody acts (rule P9).
-var capacityAdvice = map[refusals.NoneFree]string{
-	refusals.NonePromised:   "Make another pool of the contract smaller, with `licet pool update POOL --size N`.",
-	refusals.NoneShare:      "Ask an operator to raise the quota.",
-	refusals.NoneNotGranted: "Ask the vendor if you need more seats.",
-}
-
-// newPoolLacksSeats warns that a new pool can't grant all the seats of its size, or none of one of its products. licet
-// accepts such a pool if it is shared or follows its contracts.
-func newPoolLacksSeats(v *fsm.View, put *fsmpb.PutPool) (list Sentences) {
-	if !put.GetCreate() {
-		return nil
-	}
-	status, refusal := v.Pool(put.Pool.Name)
-	if refusal != nil {
-		return nil
-	}
-	pool := convert.PoolStatus(status)
-	advice, lasts := capacityAdvice[refusals.NoneFree(pool.Use.LimitedBy)]
-	capacity := noun.PoolCapacity(pool)
-	list.addIf(lasts && capacity > 0, "Pool %s can grant only %d of its %s: %s. %s", status.Name, capacity,
-		humanize.Plural(status.Size, noun.UnitName(pool)), noun.CapacityReason(pool.Use.LimitedBy), advice)
-	for _, reason := range slices.Sorted(maps.Keys(capacityAdvice)) {
-		var empty []string
-		for _, product := range noun.CurrentProducts(pool) {
-			if product.LimitedBy == string(reason) && product.CurrentCapacity() == 0 {
-				empty = append(empty, product.Name)
-			}
-		}
-		list.addIf(len(empty) > 0, "Pool %s can't grant seats of %s: %s. %s",
-			status.Name, humanize.AbbreviateList(empty), noun.NoCapacityReason(string(reason)), capacityAdvice[reason])
-	}
-	return list
-}
-
 // poolDefinitionAfter returns the definition of the pool that a command has changed, or nil.
 func poolDefinitionAfter(outcome *fsmpb.Outcome) *fsmpb.Pool {
 	return outcome.GetPool().GetPool().GetPool()
@@ -380,20 +343,6 @@ func restrictedUsers(r *fsmpb.Restriction) []string {
 	return slices.Concat(r.GetIncludeUsers(), r.GetIncludeEmails(), r.GetExcludeUsers(), r.GetExcludeEmails())
 }
 
-// capsBelowSize says that the caps keep a pool from its size, as when only the size is raised after a purchase.
-func capsBelowSize(before, p *fsmpb.Pool) []string {
-	var caps uint64
-	for _, product := range p.GetProducts() {
-		caps += cmp.Or(product.Cap, p.Size) // a product without a cap can fill the pool
-	}
-	hasGrown := before.GetSize() != 0 && p.GetSize() > before.Size
-	if !hasGrown || caps >= p.Size {
-		return nil
-	}
-	return []string{fmt.Sprintf("The caps of pool %[1]s add up to %[2]d, so it can't reach its size of %[3]d. "+
-		"Raise a cap with `licet pool update %[1]s --product PRODUCT=CAP`.", p.Name, caps, p.Size)}
-}
-
 // StandbyShortfall warns if the standby seats and the reservations of some products exceed their common limit.
 func StandbyShortfall(limitName string, limit uint64, products ...*fsmpb.PoolProduct) (list Sentences) {
 	var standby, reserved uint64
@@ -409,59 +358,4 @@ func StandbyShortfall(limitName string, limit uint64, products ...*fsmpb.PoolPro
 		"A site will lack standby seats: the pool asks for %d in total, but %s is %d, with %d reserved. "+
 			"Ask for fewer standby seats, or make room for them.", standby, limitName, limit, reserved)
 	return list
-}
-
-// maxGuests limits the users whom one change checks against all pools.
-const maxGuests = 5
-
-// guestsGetMore warns that a guest can use more than their product: one that is new in the pool, or another pool's.
-// licet doesn't store who is a guest. It takes the users whom a product excludes by name, and those on the pool's allow
-// list whose access ends on a date.
-func guestsGetMore(v *fsm.View, caller roles.Principal, before, after *fsmpb.Pool) (list Sentences) {
-	pool := v.PoolDefinition(after.GetName())
-	if len(before.GetProducts()) == 0 || pool == nil {
-		return nil
-	}
-	mayUse := func(p *seats.Pool, product *fsmpb.PoolProduct, user string) bool {
-		r := v.RequesterOf(p, &fsmpb.Checkout{User: user, Logins: true})
-		return r.ExcludedBy(p.Restriction) == "" && r.ExcludedBy(product.Restriction) == "" &&
-			!v.IsBlockedInPool(p.Pool, user)
-	}
-	hasNoDate := func(user string) bool { return v.AccessEndsMs(pool.Pool, user, "") == accounts.NoEnd }
-	earlier := excludedFromProducts(before)
-	guests := slices.Concat(earlier, slices.DeleteFunc(restrictedUsers(pool.Restriction), hasNoDate))
-	for _, product := range pool.Products {
-		if slices.ContainsFunc(before.Products, func(x *fsmpb.PoolProduct) bool { return x.Name == product.Name }) {
-			continue
-		}
-		isDenied := func(user string) bool { return !mayUse(pool, product, user) }
-		allowed := slices.DeleteFunc(convert.SortedSet(guests), isDenied)
-		list.addIf(len(allowed) > 0, "The new product %s is also open to %s, whose access to pool %s is limited. "+
-			"To keep a guest to their product, add them as a guest again. Use `licet pool update %[3]s --guest`.",
-			product.Name, humanize.AbbreviateList(allowed), pool.Name)
-	}
-	isEarlier := func(user string) bool {
-		_, found := slices.BinarySearch(earlier, user)
-		return found
-	}
-	added := slices.DeleteFunc(excludedFromProducts(after), isEarlier)
-	for _, user := range added[:min(len(added), maxGuests)] {
-		others := poolsWhere(v.ForCustomer(v.CustomerOf(pool.Contract)), func(p *seats.Pool) bool {
-			isOpen := func(x *fsmpb.PoolProduct) bool { return mayUse(p, x, user) }
-			return p.Name != pool.Name && p.Active && p.Monitoring == nil && v.CoversPool(caller, p.Name) &&
-				slices.ContainsFunc(p.Products, isOpen)
-		})
-		list.addIf(len(others) > 0, "%s can still use pool %s. Exclude them there if they shouldn't.",
-			user, humanize.AbbreviateList(others))
-	}
-	return list
-}
-
-// excludedFromProducts returns the users whom any product of a pool excludes by name, sorted.
-func excludedFromProducts(p *fsmpb.Pool) (users []string) {
-	for _, product := range p.Products {
-		users = append(users, product.Restriction.GetExcludeUsers()...)
-		users = append(users, product.Restriction.GetExcludeEmails()...)
-	}
-	return convert.SortedSet(users)
 }

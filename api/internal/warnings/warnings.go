@@ -365,7 +365,9 @@ func AfterErasure(v *fsm.View, search *traces.Search) (list Sentences) {
 			users := slices.Concat(r.GetExcludeUsers(), r.GetExcludeEmails())
 			return usersIncludePerson(users, spellings) || groupsIncludePerson(v, p, r.GetExcludeGroups(), spellings)
 		}
-		return !v.IsBlockedInPool(p.Pool, name) && slices.ContainsFunc(seats.RestrictionsOf(p.Pool), excludes)
+		isGuest := usersIncludePerson(seats.GuestsOf(p.Pool), spellings)
+		return !v.IsBlockedInPool(p.Pool, name) &&
+			(isGuest || slices.ContainsFunc(seats.RestrictionsOf(p.Pool), excludes))
 	}
 	list.addIfAny(poolsWhere(v, endsExclusion), "Erasing the name ends their exclusion from pool %s."+blockFirst)
 	var instances []string

@@ -245,7 +245,9 @@ type structField struct {
 	index   []int
 }
 
-func (f structField) isOptional() bool { return slices.Contains(f.options, "omitempty") }
+func (f structField) isOptional() bool {
+	return slices.Contains(f.options, "omitempty") || slices.Contains(f.options, "omitzero")
+}
 
 // taggedFields returns the fields of a struct that have a name in a yaml or json tag.
 func taggedFields(t reflect.Type) (list []structField) {

@@ -158,6 +158,7 @@ var Guides = map[string]string{ //nolint:gosec // G101: these are the names of p
 	"/pools/{pool}/change":          "reference/pool-file",
 	"/pools/{pool}/access":          "access-rules",
 	"/pools/{pool}/guest":           "access-rules#give-a-contractor-access-until-a-date",
+	"/pools/{pool}/guest/remove":    "access-rules#give-a-contractor-access-until-a-date",
 	"/people/{name}/end":            "access-rules#give-a-contractor-access-until-a-date",
 	"/pools/{pool}/reserve":         "access-rules#reserve-seats",
 	"/pools/{pool}/limit":           "access-rules#limit-each-user",

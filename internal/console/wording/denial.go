@@ -67,6 +67,7 @@ var shortDenials = map[apiv1.Code]string{
 // exclusionReasons explain each kind of access rule that can exclude somebody.
 var exclusionReasons = map[string]string{
 	"not_included":     "they <are|were> not on the allow list",
+	"guest":            "they <are|were> a guest for other products",
 	"exclude_emails":   "their address <is|was> excluded",
 	"exclude_users":    "their login <is|was> excluded",
 	"exclude_groups":   "one of their groups <is|was> excluded",

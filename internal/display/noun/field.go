@@ -487,15 +487,17 @@ func compareEntries(path string, before, after []any) []Change {
 	return append(compareFields(path, oldEntries, newEntries), order...)
 }
 
-// indexByName indexes the objects of a list by their field "name", or else "number". names keeps the list's order.
-// The indexed objects lack that field, because it becomes part of their path.
+// indexByName indexes the objects of a list by their field "name", "number" or "product". names keeps the list's
+// order. The indexed objects lack that field, because it becomes part of their path.
 func indexByName(list []any) (names []string, entries map[string]any) {
 	entries = map[string]any{}
 	for _, entry := range list {
 		fields, _ := entry.(map[string]any)
 		key := "name"
-		if fields[key] == nil {
-			key = "number"
+		for _, other := range []string{"number", "product"} {
+			if fields[key] == nil {
+				key = other
+			}
 		}
 		name := FormatValue(fields[key])
 		fields = maps.Clone(fields)

@@ -49,6 +49,12 @@ var RestrictionFields = Fields{
 	{Name: "exclude_networks", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Excluded networks"},
 }
 
+// GuestsFields are the fields of [apiv1.Guests].
+var GuestsFields = Fields{
+	{Name: "product", Kind: KindName, Min: 1, Max: 64, Required: true},
+	{Name: "users", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Required: true},
+}
+
 // ReservationFields are the fields of [apiv1.Reservation].
 var ReservationFields = Fields{
 	{Name: "name", Kind: KindName, Min: 1, Max: 64, Required: true},
@@ -111,6 +117,7 @@ var PoolDefinitionFields = Fields{
 	{Name: "products", Kind: KindMap, Min: 1, Max: 4000, Of: &Field{Kind: KindObject, Fields: PoolProductFields}, Required: true},
 	{Name: "seats", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindObject, Fields: OwnSeatFields}},
 	{Name: "restriction", Kind: KindObject, Fields: RestrictionFields},
+	{Name: "guests", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindObject, Fields: GuestsFields}},
 	{Name: "limits", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindObject, Fields: SeatLimitFields}},
 	{Name: "trust_caller_groups", Kind: KindBool, Flag: "trust the groups that clients send; a new pool ignores them by default"},
 	{Name: "login_domain", Kind: KindLine, Min: 1, Max: 254, Flag: "treat the login ann as the user ann@`DOMAIN`; an empty DOMAIN removes the setting"},

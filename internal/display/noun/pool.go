@@ -92,6 +92,7 @@ var basePoolColumns = Table[pool]{
 			x.Use.Waiting, x.Definition.QueueLimit, x.Definition.OfferTTL, x.Definition.TicketTTL)
 	}},
 	{"restriction", inDetails, "", func(x pool) any { return formatRestriction(x.Definition.Restriction) }},
+	{"guests", inDetails, "", func(x pool) any { return formatGuests(x.Definition.Guests) }},
 	{"login domain", inDetails, "", func(x pool) any { return cmp.Or(x.Definition.LoginDomain, x.CompanyDomain) }},
 	{"groups|", inDetails, "", callerGroups("it believes the caller", "it doesn't believe the caller")},
 	{"|groups sent by clients", inDetails, "", callerGroups("trusted", "ignored")},
@@ -235,6 +236,14 @@ var ReservationColumns = Table[Reservation]{
 	{"for", inList, "For", func(x Reservation) any {
 		return labelMembers(slices.Concat(x.Users, x.Domains, x.Groups), nil, x.Machines, x.Networks)
 	}},
+}
+
+func formatGuests(guests []apiv1.Guests) string {
+	var list []string
+	for _, x := range guests {
+		list = append(list, x.Product+": "+strings.Join(x.Users, ", "))
+	}
+	return strings.Join(list, "; ")
 }
 
 // formatRestriction marks allowed entries with a plus and excluded ones with a minus, as in "+acme.example

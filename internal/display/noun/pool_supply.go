@@ -163,7 +163,26 @@ func WithoutContract(x pool, contract string, now time.Time) (apiv1.PoolDefiniti
 	if x.Supply != nil && x.Supply.Now > 0 && !slices.ContainsFunc(x.Supply.Contracts, startsLater) {
 		definition.Size = x.Supply.Now
 	}
+	if x.Supply != nil && FollowsContracts(definition) { // its size is the sum of its contracts' seats
+		var remaining uint64
+		for _, c := range x.Supply.Contracts {
+			if slices.Contains(rest, c.Contract) && !startsLater(c) {
+				for _, n := range c.Allotted {
+					remaining += n
+				}
+			}
+		}
+		definition.Size = min(definition.Size, cmp.Or(remaining, definition.Size))
+	}
 	return definition, nil
+}
+
+// NoCapWarning says what a cap of 0 means for some products of a pool, and how to close one instead (rule P2).
+func NoCapWarning(pool string, products []string) string {
+	return fmt.Sprintf("A cap of 0 is no cap, so %s can use all seats of pool %s. To close a product for maintenance, "+
+		"let only yourself use it: remove its guests and allow list, if it has any, and allow yourself. "+
+		"Use `licet pool update %[2]s --for-product %s --allow-user YOU`, and afterwards `--clear-user` in its place.",
+		humanize.AbbreviateList(products), pool, products[0])
 }
 
 // QualifyContract gives a contract id that the user entered the same vendor as another contract's key, unless the input

@@ -81,3 +81,17 @@ func TestUnitWarnings(t *testing.T) {
 		}
 	}
 }
+
+// P11: a following pool loses the seats of the contract.
+func TestWithoutContractOfFollowingPool(t *testing.T) {
+	x := apiv1.Pool{
+		Definition: apiv1.PoolDefinition{Contract: "may", MoreContracts: []string{"oct"}, Size: 9, Follow: new(true)},
+		Supply: &apiv1.PoolSupply{Now: 9, Contracts: []apiv1.PoolContract{
+			{Contract: "may", Allotted: map[string]uint64{"cad": 4, "sim": 2}},
+			{Contract: "oct", Allotted: map[string]uint64{"cad": 3}},
+		}},
+	}
+	if d, err := WithoutContract(x, "oct", time.Now()); err != nil || d.Size != 6 {
+		t.Errorf("%+v, %v; want size 6", d, err)
+	}
+}

@@ -9,34 +9,28 @@ import (
 	"github.com/licet/licet/internal/display/pooldef"
 )
 
-// P5: a guest joins only the allow lists that exist, so nobody else is locked out or let in.
+// P13: a guest's new products replace their former ones, and lift an exclusion that 0.7.0 has written.
 func TestAddGuest(t *testing.T) {
-	for _, x := range []struct{ name, pool, cad, sim, want string }{
-		{"no lists", `null`, `null`, `null`, `[null,null,{"exclude_emails":["eve@x.org"]}]`},
-		{
-			"allow lists", `{"include_groups":["staff"]}`, `{"include_users":["ann"]}`, `null`,
-			`[{"include_emails":["eve@x.org"],"include_groups":["staff"]},` +
-				`{"include_emails":["eve@x.org"],"include_users":["ann"]},{"exclude_emails":["eve@x.org"]}]`,
-		},
-		{
-			"other product", `null`, `{"exclude_emails":["Eve@x.org"]}`, `{"include_users":["eve@x.org","ann"]}`,
-			`[null,{},{"exclude_emails":["eve@x.org"],"include_users":["ann"]}]`,
-		},
-		{"excluded domain", `{"exclude_domains":["*.org"]}`, `null`, `null`, "only an allow list"},
-		{"only entry", `null`, `null`, `{"include_emails":["eve@x.org"]}`, "only entry"},
-	} {
-		var d apiv1.PoolDefinition
-		text := `{"restriction":` + x.pool +
-			`,"products":{"cad":{"restriction":` + x.cad + `},"sim":{"restriction":` + x.sim + `}}}`
-		if err := json.Unmarshal([]byte(text), &d); err != nil {
-			t.Fatal(err)
+	var d apiv1.PoolDefinition
+	const text = `{"products":{"cad":{"restriction":{"exclude_emails":["Eve@x.org","bob@x.org"]}},"sim":{}},` +
+		`"guests":[{"product":"sim","users":["eve@x.org"]}]}`
+	if err := json.Unmarshal([]byte(text), &d); err != nil {
+		t.Fatal(err)
+	}
+	if pooldef.AddGuest(&d, "eve@x.org", "cat") == nil {
+		t.Error("a product that the pool lacks was accepted")
+	}
+
+	const want = `[[{"product":"cad","users":["eve@x.org"]}],{"exclude_emails":["bob@x.org"]}]`
+	for range 2 { // repeating it changes nothing
+		err := pooldef.AddGuest(&d, "eve@x.org", "cad")
+		if got, _ := json.Marshal([]any{d.Guests, d.Products["cad"].Restriction}); err != nil || string(got) != want {
+			t.Errorf("got %s and error %v, want %s", got, err, want)
 		}
-		for range 2 { // repeating it changes nothing
-			err := pooldef.AddGuest(&d, "eve@x.org", "cad")
-			got, _ := json.Marshal([]any{d.Restriction, d.Products["cad"].Restriction, d.Products["sim"].Restriction})
-			if err != nil && !strings.Contains(err.Error(), x.want) || err == nil && string(got) != x.want {
-				t.Errorf("%s: got %s and error %v, want %s", x.name, got, err, x.want)
-			}
-		}
+	}
+
+	pooldef.RemoveGuest(&d, "eve@x.org")
+	if got, _ := json.Marshal(d); !strings.Contains(string(got), `"guests":[]`) {
+		t.Errorf("got %s, want an empty list, because the pool keeps its guests otherwise", got)
 	}
 }

@@ -265,6 +265,7 @@ func adaptPoolForReplay(pool *fsmpb.Pool) {
 	pool.ValidUntilMs = 0
 	pool.Follow = nil
 	pool.Restriction = nil
+	pool.Guests = nil
 	pool.TtlMax = base.MaxTTL
 	pool.TtlDefault = base.MaxTTL
 	overrideSettings(pool)

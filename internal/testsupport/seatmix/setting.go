@@ -223,7 +223,13 @@ var orderedSettings = []Setting{
 		Draw: func(w World, p *fsmpb.Pool, x *fsmpb.PoolProduct) {
 			// Restrict either the product or the whole pool.
 			target := Pick(w.Dice, "of", &x.Restriction, &p.Restriction)
-			*target = Pick(w.Dice, "restriction", Restrictions...)
+			i := w.Dice("restriction", len(Restrictions))
+			*target = Restrictions[i]
+			if withGuests := 3; i == withGuests { // no pool has Bob's product
+				p.Guests = []*fsmpb.Guests{
+					{Product: x.Name, Users: []string{"dan@x.org"}}, {Product: "withdrawn", Users: []string{"bob"}},
+				}
+			}
 		},
 		Has: func(p *fsmpb.Pool, x *fsmpb.PoolProduct) bool { return x.Restriction != nil || p.Restriction != nil },
 	},

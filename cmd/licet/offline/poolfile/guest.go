@@ -15,7 +15,7 @@ import (
 // applyGuestFlags applies --clear-guest and --guest. A user who is named several times gets all those products.
 func applyGuestFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 	for _, name := range command.SplitItems(s.StringSlice("clear-guest")) {
-		if err := clearGuest(d, ruleSubject{names.Person(strings.TrimSpace(name)), user}); err != nil {
+		if err := clearGuest(d, ruleSubject{names.Key(strings.TrimSpace(name)), user}); err != nil {
 			return s.Usagef("--clear-guest: %v", err)
 		}
 	}
@@ -36,8 +36,9 @@ func applyGuestFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 	return nil
 }
 
-// clearGuest takes a user off the lists of the pool and of all its products.
+// clearGuest takes a user off the guests, and off the lists of the pool and its products, where 0.7.0 wrote them.
 func clearGuest(d *apiv1.PoolDefinition, subject ruleSubject) error {
+	wasGuest := pooldef.RemoveGuest(d, subject.name)
 	listed := updateRestriction(&d.Restriction, "clear", subject) == nil
 	for name, product := range d.Products {
 		if updateRestriction(&product.Restriction, "clear", subject) == nil {
@@ -45,8 +46,8 @@ func clearGuest(d *apiv1.PoolDefinition, subject ruleSubject) error {
 			listed = true
 		}
 	}
-	if !listed {
-		return fmt.Errorf("%.80s is on neither the allow list nor the deny list", subject.name)
+	if !wasGuest && !listed {
+		return fmt.Errorf("%.80s is no guest, and is on neither the allow list nor the deny list", subject.name)
 	}
 	return nil
 }

@@ -30,6 +30,8 @@ restriction:                    # who may use the pool (or a product); e-mail ru
   exclude_emails: [guest@acme.example]
   # You can also use include_users (logins), include_groups, include_machines (ws-17, lab-*) and
   # include_networks (192.0.2.0/24). Each include_ field has a matching exclude_ field.
+#guests:                        # users who may use only this product, even if they are on no allow list
+#  - {product: cad, users: [kim@contractor.example]}
 #limits:                        # maximum seats for each person, machine or group; without `each`, for all together
 #  - {name: each-person, seats: 2, each: person}
 #  - {name: students, seats: 2, product: cad, groups: [students]}

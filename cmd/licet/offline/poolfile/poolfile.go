@@ -92,7 +92,8 @@ func Flags() []cli.Flag {
 		flags = append(flags, command.FieldFlag(f, topic)...)
 	}
 	return slices.Concat(flags, []cli.Flag{
-		command.RepeatedFlag("product", "serve `PRODUCT[=CAP]`, with at most CAP seats; you can repeat the flag"),
+		command.RepeatedFlag("product",
+			"serve `PRODUCT[=CAP]`, with at most CAP seats (0: no cap); you can repeat the flag"),
 		command.StringFlag("limit-each", "limit each user to `N` seats (or units) at a time; 0 removes the limit"),
 	}, ruleFlags())
 }

@@ -239,6 +239,9 @@ func spellOutRemovals(d *apiv1.PoolDefinition, current apiv1.PoolDefinition) {
 	if d.TrustCallerGroups == nil && noun.TrustsClientGroups(current) {
 		d.TrustCallerGroups = new(false)
 	}
+	if len(d.Guests) == 0 && len(current.Guests) > 0 {
+		d.Guests = []apiv1.Guests{}
+	}
 	if len(d.Seats) == 0 && len(current.Seats) > 0 {
 		// Seats lists named resources, such as test rigs. Replace them with resources that have only numbers.
 		d.Seats = noun.DefinedResources(*d)

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -79,18 +80,34 @@ func poolUpdate(s *command.Session) error {
 
 func applyFlagsToPool(s *command.Session, pool string) error {
 	capCouldHelp := false
+	var uncapped []string
 	err := updatePool(s, pool, func(_ *client.Client, current apiv1.Pool) (apiv1.PoolDefinition, error) {
+		uncapped = zeroCapsWithoutEffect(s, current.Definition)
 		err := poolfile.FromFlags(s, &current.Definition)
 		countsSeats := current.Units == "" // and not units that all of its products draw on
 		capCouldHelp = countsSeats && len(current.Definition.Products) > 1
 		return current.Definition, err
 	}, showPoolChange)
+	if err == nil && len(uncapped) > 0 {
+		s.PrintWarnings([]string{noun.NoCapWarning(pool, uncapped)})
+	}
 	if capCouldHelp {
 		return adviseOnRemainingSeats(err, func(product, free string) string {
 			return "Cap the product with `--product " + product + "=" + free + "`, or ask the vendor for more."
 		})
 	}
 	return err
+}
+
+// zeroCapsWithoutEffect returns the products that have no cap, and that --product gives a cap of 0. The cluster sees no
+// change in them, so it can't warn as it does when a cap is removed.
+func zeroCapsWithoutEffect(s *command.Session, d apiv1.PoolDefinition) (products []string) {
+	for _, text := range command.SplitItems(s.StringSlice("product")) {
+		if name, isZero := strings.CutSuffix(text, "=0"); isZero && d.Products[name].Cap == 0 {
+			products = append(products, name)
+		}
+	}
+	return products
 }
 
 // replaceFromFile supports the command "pool change FILE" of earlier releases. Fields that the file omits get the
@@ -361,7 +378,8 @@ func removeContractVerb() *cli.Command {
 		Flags: command.ReplaceFlags(
 			command.StringFlag("size", "set the pool's size to `N` seats (default: what it can grant now)")),
 		About: "Seats in use move to the pool's other contracts. If those contracts don't have enough free\n" +
-			"seats, the command fails and changes nothing.",
+			"seats, the command fails and changes nothing. A pool that follows its contracts loses the\n" +
+			"contract's seats, and stops following.",
 		Run: changeContracts(func(s *command.Session, _ *client.Client, pool apiv1.Pool) (apiv1.PoolDefinition, error) {
 			d, err := noun.WithoutContract(pool, s.Args[1], time.Now())
 			return d, s.CheckArgs(err)

@@ -28,6 +28,7 @@ func AccessTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	}
 	addCheckoutTest(req, page, definition)
 	addAccessRuleTable(req, page, definition)
+	addGuestTable(req, page, definition)
 
 	base := ui.Path("pools", definition.Name)
 	table := page.AddTable("Reserved seats", "No seats are reserved.", noun.ReservationColumns.Titles("")...)

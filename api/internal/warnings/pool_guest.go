@@ -1,0 +1,89 @@
+package warnings
+
+import (
+	"slices"
+
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// maxGuests limits the users whom one change checks against all pools.
+const maxGuests = 5
+
+// guestWarnings says where guests can use more than their products, because each pool has its own (rule P13).
+func guestWarnings(v *fsm.View, caller roles.Principal, before, after *fsmpb.Pool) (list Sentences) {
+	pool := v.PoolDefinition(after.GetName())
+	if pool == nil {
+		return nil
+	}
+	company := v.CompanyOf(v.CustomerOf(pool.Contract))
+	isOtherPool := func(p *seats.Pool) bool {
+		return p != pool && v.CompanyOf(v.CustomerOf(p.Contract)) == company && v.CoversPool(caller, p.Name) &&
+			!v.PoolHasEnded(p)
+	}
+
+	added := seats.Who{Users: limitedUsers(after)}.Without(seats.Who{Users: limitedUsers(before)}).Users
+	for _, user := range added[:min(len(added), maxGuests)] {
+		others := poolsWhere(v, func(p *seats.Pool) bool { return p.Active && isOtherPool(p) && isOpenTo(v, p, user) })
+		list.addIf(len(others) > 0, "%s can still use pool %s. Exclude them there if they shouldn't.",
+			user, humanize.AbbreviateList(others))
+	}
+	for _, x := range after.Guests {
+		list.addIf(pool.Product(x.Product) == nil && !(seats.TakesTheSame(before, after) && len(added) == 0),
+			"Pool %s has no product %s, so being its guest gives %s nothing.",
+			pool.Name, x.Product, humanize.AbbreviateList(x.Users))
+	}
+	if before != nil {
+		return append(list, newProductsAreOpen(v, before, pool)...)
+	}
+
+	var guests []string
+	for _, p := range v.PoolsWithGuests() {
+		if isOtherPool(p) {
+			guests = append(guests, seats.GuestsOf(p.Pool)...)
+		}
+	}
+	guests = slices.DeleteFunc(convert.SortedSet(guests), func(user string) bool { return !isOpenTo(v, pool, user) })
+	list.addIf(len(guests) > 0, "Pool %s is also open to the guests of other pools: %s. "+
+		"Exclude them if it shouldn't be.", pool.Name, humanize.AbbreviateList(guests))
+	return list
+}
+
+// isOpenTo reports whether a user may use any product of a pool, without being one of its guests.
+func isOpenTo(v *fsm.View, p *seats.Pool, user string) bool {
+	requester := v.RequesterOf(p, &fsmpb.Checkout{User: user, Logins: true})
+	return p.Monitoring == nil && !v.IsBlockedInPool(p.Pool, user) && !requester.IsOneOf(seats.GuestsOf(p.Pool)) &&
+		slices.ContainsFunc(p.Products, requester.MayUse)
+}
+
+// newProductsAreOpen names the users whom some products exclude, but a new one doesn't, like the guests of 0.7.0.
+func newProductsAreOpen(v *fsm.View, before *fsmpb.Pool, pool *seats.Pool) (list Sentences) {
+	for _, product := range pool.Products {
+		if (&seats.Pool{Pool: before}).Product(product.Name) != nil {
+			continue
+		}
+		allowed := slices.DeleteFunc(limitedUsers(before), func(user string) bool {
+			requester := v.RequesterOf(pool, &fsmpb.Checkout{User: user, Logins: true})
+			return !requester.MayUse(product) || requester.IsOneOf(seats.GuestsOf(pool.Pool)) ||
+				v.IsBlockedInPool(pool.Pool, user)
+		})
+		list.addIf(len(allowed) > 0, "The new product %s is also open to %s, whose access to pool %s is limited. "+
+			"To keep them to their products, add them as a guest. Use `licet pool update %[3]s --guest`.",
+			product.Name, humanize.AbbreviateList(allowed), pool.Name)
+	}
+	return list
+}
+
+// limitedUsers returns a pool's guests, and the users whom any of its products excludes by name, sorted. p may be nil.
+func limitedUsers(p *fsmpb.Pool) []string {
+	users := seats.GuestsOf(p)
+	for _, product := range p.GetProducts() {
+		users = append(users, product.Restriction.GetExcludeUsers()...)
+		users = append(users, product.Restriction.GetExcludeEmails()...)
+	}
+	return convert.SortedSet(users)
+}
