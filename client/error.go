@@ -224,6 +224,9 @@ func (e *Error) advice() string {
 	if canMoveBorrow || e.Code == apiv1.CodeCustomerSuspended {
 		return e.Next // the node writes the advice for these errors for end users
 	}
+	if e.Code == apiv1.CodeProductAmbiguous && e.hasFact("customers") {
+		return e.Next // only the vendor's own token reaches several customers
+	}
 	sentences := e.sentencesForEndUsers()
 	if len(sentences) == 0 && (e.Code == apiv1.CodeUnauthorized || e.Code == apiv1.CodeForbidden) {
 		return newConnectionAdvice

@@ -219,7 +219,8 @@ var (
 	ProductAmbiguous = newDenial("product_ambiguous", 409, Bursts,
 		"More than one [customers?customer has {product}, and the request doesn't say whose seat is meant|"+
 			"vendor has a product named {product}: {vendors}].",
-		"[customers?Name the customer's pool (`--pool`), which `licet pool list` shows, or use their license key|"+
+		"[customers?Name the customer's pool (`--pool`), or use their license key. "+
+			"`licet contract list` shows their contract, and `licet pool list` its pool|"+
 			"Name the vendor (`--vendor`) or the pool].")
 	ProductNotGranted = newDenial("product_not_granted", 409, NotAnyMore|Bursts,
 		"Contract {contract} does not include product {product}.",
