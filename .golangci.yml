@@ -5,7 +5,7 @@ version: "2"
 
 run:
   timeout: 20m
-  build-tags: [hashicorpmetrics, docker, openssl, runbook, faults, upgrade, ldap, oidc, slurm, haproxy, squid, browser, size, smallbounds, languages, differential]
+  build-tags: [hashicorpmetrics, docker, openssl, runbook, faults, upgrade, ldap, oidc, slurm, haproxy, squid, browser, size, smallbounds, languages, differential, years]
 
 linters:
   default: none

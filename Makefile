@@ -48,11 +48,11 @@ TEST     = go test -parallel $(PARALLEL) -timeout $(TIMEOUT)
 BIN := $(CURDIR)/.bin
 
 # The end-to-end tests that need more than Go have build tags. They share one test program, and all test ./licet.
-SUITE_TAGS := faults,runbook,ldap,oidc,slurm,haproxy,squid,upgrade,browser,docker,languages,size
+SUITE_TAGS := faults,runbook,ldap,oidc,slurm,haproxy,squid,upgrade,browser,docker,languages,size,years
 SUITE       = '$(BIN)/e2e.test' -program '$(CURDIR)/licet' -test.v -test.parallel $(PARALLEL) -test.timeout $(TIMEOUT)
 
 .DEFAULT_GOAL := build
-.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds differential sim-mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions growth hostile million size cover vuln formats promises manual site runbook openssl prometheus ldap oidc slurm haproxy squid browser languages console-picture upgrade \
+.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds differential sim-mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions growth hostile million size cover vuln formats promises manual site runbook openssl prometheus ldap oidc slurm haproxy squid browser languages years console-picture upgrade \
          image docker-up docker-down docker-test manifests generated-client dist dist-test release package package-test reproducible vagrant-up ci ahead-test suites clean
 
 help: ## list the targets
@@ -234,6 +234,9 @@ browser: suites ## use the console in a real browser; needs chromium
 
 languages: suites ## test the libraries for C, C++, Python, Java, C# and Node, and the Windows builds under Wine; .ci/install brings what it needs
 	cd e2e && $(SUITE) -test.run '^Test(Languages|WebApplications|WindowsJob)$$' $(TESTFLAGS)
+
+years: suites ## play two years of a vendor's sales and chores against a program of the first day; needs Linux
+	cd e2e && $(SUITE) -test.run '^TestVendorYears$$' -test.timeout 45m $(TESTFLAGS)
 
 console-picture: suites ## retake the screenshots in docs; needs chromium
 	cd e2e && $(SUITE) -test.run '^TestBrowserWeek$$/^first_look$$' -readme ../docs/console.png
