@@ -138,7 +138,9 @@ func (c *Contract) EndsMs() int64 {
 }
 
 // isContinued reports whether a pending revision follows without a gap, by starting before the grace period is over.
-func (c *Contract) isContinued() bool { return c.Next != nil && c.Next.StartMs() <= c.Doc.Ends().UnixMilli() }
+func (c *Contract) isContinued() bool {
+	return c.Next != nil && c.Next.StartMs() <= c.Doc.Ends().UnixMilli()
+}
 
 // HasEnded reports whether expiry and grace have passed, even if no Expire command has applied that yet (rule C5).
 func (c *Contract) HasEnded(now base.Clock) bool { return c.Ended || now.WallMs >= c.EndsMs() }
