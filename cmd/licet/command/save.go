@@ -24,7 +24,12 @@ const (
 	SecretMode = 0o600
 	// PublicMode applies only to new files. An existing file keeps its mode.
 	PublicMode = 0o644
+	// RecoveryMode is SecretMode for a recovery file, the only output that may replace another recovery file.
+	RecoveryMode = SecretMode | fs.ModeExclusive
 )
+
+// RecoveryBlockType is the type of a recovery file's PEM block, without its version.
+const RecoveryBlockType = "LICET RECOVERY FILE"
 
 // maxLinks is the longest chain of symbolic links that is followed. Linux has the same limit.
 const maxLinks = 40
@@ -40,7 +45,7 @@ type OutputFile struct {
 
 // OpenOutput opens a file for writing, following symbolic links. Commands use it for every file that may already exist.
 func OpenOutput(ctx context.Context, name string, mode fs.FileMode) (*OutputFile, error) {
-	path, kind, err := classifyTarget(name)
+	path, kind, err := classifyTarget(name, mode)
 	if err != nil {
 		return nil, err
 	}
@@ -60,6 +65,7 @@ func OpenOutput(ctx context.Context, name string, mode fs.FileMode) (*OutputFile
 	if err != nil {
 		return nil, err
 	}
+	mode = mode.Perm()
 	if old, err := os.Stat(path); err == nil && mode != SecretMode {
 		mode = old.Mode()
 	}
@@ -107,8 +113,8 @@ const (
 )
 
 // classifyTarget follows symbolic links, and returns the path and the kind of the file at their end. It fails for a
-// private key, which nothing could bring back.
-func classifyTarget(name string) (path string, kind targetKind, err error) {
+// file with private keys, which nothing could bring back.
+func classifyTarget(name string, mode fs.FileMode) (path string, kind targetKind, err error) {
 	info, err := os.Stat(name)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -123,25 +129,32 @@ func classifyTarget(name string) (path string, kind targetKind, err error) {
 	if isOwnDescriptor {
 		kind = inheritedTarget
 	}
-	if kind == regularTarget && holdsPrivateKey(path) {
-		return "", kind, errors.New("it contains a private key, which licet never overwrites")
+	if kind == regularTarget && err == nil {
+		err = checkNoPrivateKey(path, mode)
 	}
 	return path, kind, err
 }
 
-// holdsPrivateKey reports whether a file is a text with a private key in PEM. A backup may also have such a key, but
-// is binary, and the next backup may replace it.
-func holdsPrivateKey(path string) bool {
+// checkNoPrivateKey fails if a file is a text with a private key in PEM, or a recovery file that mode may not replace.
+// A backup may also have a key, but is binary, and the next backup may replace it.
+func checkNoPrivateKey(path string, mode fs.FileMode) error {
 	file, err := os.Open(path)
 	if err != nil {
-		return false
+		return nil //nolint:nilerr // the file is usually missing, and writing reports any other problem
 	}
 	defer func() { _ = file.Close() }()
 
 	const maxKeyFileSize = 64 << 10
 	start, _ := io.ReadAll(io.LimitReader(file, maxKeyFileSize))
 	decoded := text.Decode(start)
-	return bytes.Contains(decoded, []byte("PRIVATE KEY-----")) && !bytes.Contains(decoded, []byte{0})
+	switch {
+	case bytes.Contains(decoded, []byte{0}):
+	case bytes.Contains(decoded, []byte("PRIVATE KEY-----")):
+		return errors.New("it contains a private key, which licet never overwrites")
+	case mode != RecoveryMode && bytes.Contains(decoded, []byte("-----BEGIN "+RecoveryBlockType)):
+		return errors.New("it is a recovery file with a cluster's private keys, so only a new recovery file may replace it")
+	}
+	return nil
 }
 
 // followOutputLinks returns the path at the end of a chain of symbolic links. Unlike filepath.EvalSymlinks, it accepts
@@ -260,7 +273,7 @@ func (s *Session) CheckWritable(flags ...string) error {
 		if name == "" || name == "-" {
 			continue
 		}
-		path, kind, err := classifyTarget(name)
+		path, kind, err := classifyTarget(name, SecretMode)
 		if err == nil && kind == regularTarget {
 			err = atomicfile.Probe(path)
 		}

@@ -248,7 +248,7 @@ func writeRecoveryFile(
 	if err != nil {
 		return err
 	}
-	if err := s.Save(name, sealed, command.SecretMode); err != nil {
+	if err := s.Save(name, sealed, command.RecoveryMode); err != nil {
 		return err
 	}
 	markErr := contents.WriteMarker(s, c.Node.DataDir, time.Now())

@@ -28,7 +28,7 @@ import (
 // The file is one PEM block: a salt, and the contents in JSON, sealed with AES-256-GCM. The key
 // comes from the password, by PBKDF2 with SHA-256.
 const (
-	blockType    = "LICET RECOVERY FILE V1"
+	blockType    = command.RecoveryBlockType + " V1"
 	saltBytes    = 16
 	keyBytes     = 32
 	pbkdf2Rounds = 600_000
