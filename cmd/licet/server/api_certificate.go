@@ -5,6 +5,7 @@ import (
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
+	"errors"
 	"fmt"
 	"net/netip"
 	"net/url"
@@ -148,6 +149,24 @@ func HostRemedy(node string) string {
 	return "Move the certificate's files elsewhere and create a new one " +
 		"with `licet cluster tls node " + node + " --hosts LIST`, or correct that setting."
 }
+
+// checkAPIIssuer returns an error if connection files get no CA although http.cert is not publicly trusted. The
+// configuration can still be valid, because the clients' systems may know a CA that this machine doesn't.
+func checkAPIIssuer(c config.Config) error {
+	configured := certificatesOf(c).configured
+	for _, address := range []string{c.HTTP.PublicURL, c.HTTP.Advertise} {
+		if covers(configured, hostOf(address)) && ClientCA(c, address) == nil &&
+			errors.As(verifyChain(configured, nil), new(x509.UnknownAuthorityError)) {
+			return fmt.Errorf("%s is from a CA that this machine doesn't trust (%s), and doesn't include that CA, so "+
+				"connection files for %s have no CA and work only on systems that trust it",
+				c.HTTP.Cert, configured.Leaf.Issuer, address)
+		}
+	}
+	return nil
+}
+
+const issuerRemedy = "Append the CA's certificate to the file in http.cert, after any intermediate certificates. " +
+	"Then create the connection files again."
 
 // ClientCA returns the CA certificates, as PEM, that a client must trust to reach this node's API at a URL. They go
 // into connection files. If the result is nil, clients use their system's trust store.

@@ -56,6 +56,9 @@ func runConfigCheck(s *command.Session) error {
 	if err := CheckAPIHost(c); err != nil {
 		s.Note("%v. %s", err, HostRemedy(c.Node.ID))
 	}
+	if err := checkAPIIssuer(c); err != nil {
+		s.Note("%v. %s", err, issuerRemedy)
+	}
 	for _, clients := range StrandedClients(c) {
 		s.Note("%s. %s", clients.Detail, clients.Next)
 	}
