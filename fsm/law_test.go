@@ -20,13 +20,20 @@ import (
 // code. The laws are tried on small companies with queues, units and projects.
 
 // lawSettings leaves out what depends on time, on nodes or on orders.
-var lawSettings = seatmix.Without("end", "standby", "follow", "fixed", "idle", "ride out")
+var lawSettings = seatmix.Without(timedSettings...)
+
+var timedSettings = []string{"end", "standby", "follow", "fixed", "idle", "ride out"}
+
+// undoableSettings also leaves out what moves or regroups leases, and what a definition keeps if it omits it.
+var undoableSettings = seatmix.Without(append(timedSettings, "purchases", "stricter seat", "trust", "guests")...)
 
 // lawPlan describes a company and its history. It is plain data, so that a law can build a twin with one difference.
 type lawPlan struct {
 	contracts []*signed.Contract
 	pools     []*fsmpb.Pool
 	history   []lawStep
+	// termsAlike is true if all contracts have the same costs in units, and the same terms for borrowing.
+	termsAlike bool
 	// probes are the requests whose answers the laws compare.
 	probes []*fsmpb.Checkout
 }
@@ -47,6 +54,12 @@ func drawLawPlan(t *rapid.T) lawPlan {
 	amended := w.Contract("a", seat)
 	amended.Revision = 2
 	plan.contracts = append(plan.contracts, amended)
+	plan.termsAlike = !w.OneIn(3, "unlike terms")
+	if plan.termsAlike {
+		for _, doc := range plan.contracts {
+			doc.Terms = amended.Terms
+		}
+	}
 
 	// Many random pools are rightly rejected, so the plan keeps those that fit.
 	c := buildLawCompany(t, plan)
@@ -225,6 +238,9 @@ func (c *lawCompany) fail(law, fault string) {
 	for _, step := range c.plan.history {
 		fmt.Fprintf(&b, "step %v\n", step.request)
 	}
+	for _, p := range c.State.PoolTable.Rows.Values() {
+		fmt.Fprintf(&b, "stock of %s: %v\n", p.Name, p.Stock)
+	}
 	c.t.Fatalf("broken law %q: %s\n%sholders: %q", law, fault, &b, c.holders())
 }
 
@@ -285,6 +301,9 @@ func TestLawOrderChangesNothing(t *testing.T) {
 	checkLaw(t, func(c *lawCompany) {
 		want := c.answers()
 		for _, what := range slices.Sorted(maps.Keys(reversals)) {
+			if what == "a pool's contracts" && !c.plan.termsAlike {
+				continue // the order then says on which terms a seat is charged (rule U1)
+			}
 			twin := c.plan
 			twin.contracts, twin.pools = slices.Clone(twin.contracts), slices.Clone(twin.pools)
 			reversals[what](&twin)
@@ -341,11 +360,14 @@ func TestLawUndoingRestoresAnswers(t *testing.T) {
 
 		// A change may rightly end leases and serve or drop tickets, and undoing it doesn't bring those back.
 		before := c.answers()
+		c.Must(PoolBody(p, false))
+		c.wantAnswers("repeating the definition of "+p.Name, before)
+
 		changed := store.Clone(p)
-		w.Change(changed, seatmix.Without("end", "standby", "follow", "fixed", "idle", "ride out", "trust", "stricter seat"))
+		w.Change(changed, undoableSettings)
 		if c.change(PoolBody(changed, false)) && slices.Equal(c.holders(), before.holders) {
 			c.Must(PoolBody(p, false))
-			c.wantAnswers("undoing a pool's change", before)
+			c.wantAnswers(fmt.Sprintf("undoing the change to {%v}", changed), before)
 		}
 
 		before = c.answers()
