@@ -25,7 +25,7 @@ var lawSettings = seatmix.Without(timedSettings...)
 var timedSettings = []string{"end", "standby", "follow", "fixed", "idle", "ride out"}
 
 // undoableSettings also leaves out what moves or regroups leases, and what a definition keeps if it omits it.
-var undoableSettings = seatmix.Without(append(timedSettings, "purchases", "stricter seat", "trust", "guests")...)
+var undoableSettings = seatmix.Without(append(timedSettings, "purchases", "stricter seat", "trust")...)
 
 // lawPlan describes a company and its history. It is plain data, so that a law can build a twin with one difference.
 type lawPlan struct {
@@ -366,7 +366,9 @@ func TestLawUndoingRestoresAnswers(t *testing.T) {
 		changed := store.Clone(p)
 		w.Change(changed, undoableSettings)
 		if c.change(PoolBody(changed, false)) && slices.Equal(c.holders(), before.holders) {
-			c.Must(PoolBody(p, false))
+			original := store.Clone(p)
+			original.Guests = append(original.Guests, new(fsmpb.Guests)) // an empty list would keep the new guests
+			c.Must(PoolBody(original, false))
 			c.wantAnswers(fmt.Sprintf("undoing the change to {%v}", changed), before)
 		}
 
