@@ -340,13 +340,20 @@ func (r *naiveRequest) checkQueue() *fsmpb.Refusal {
 		return nil
 	}
 	first, line := n.queue(p.Contract, r.turn())
-	held := line.holds(p, r.ask.Product, r.lane, r.ask.Count) || n.behindInLimit(p, r.ask, r.turn())
+	held := line.rivals(p, r.ask.Product, 0) > 0 || r.isHeldInPool(line) || n.behindInLimit(p, r.ask, r.turn())
 	if !held && (first == nil || r.claims == 0) {
 		return nil
 	}
 	return refusals.New(refusals.QueueAhead, "pool", p.Name, "product", r.ask.Product, "asked", r.ask.Count, "used",
 		n.used(p.Name, ""), "limit", p.Size,
 		"offered", n.offered(p.Name, ""), "ahead", n.waits(p.Name, "")+line.rivals(p, r.ask.Product, 0))
+}
+
+func (r *naiveRequest) isHeldInPool(line *naiveQueue) bool {
+	if r.own.GetLingering() {
+		defer r.withoutReused()()
+	}
+	return line.holdsInPool(r.pool, r.ask.Product, r.lane, r.ask.Count)
 }
 
 func (r *naiveRequest) withinLimits(ask *fsmpb.Checkout) bool {

@@ -155,8 +155,8 @@ func (s *State) SetMetaAndRules(m *base.Meta) {
 	adopted := func(change rules.Change) bool { return s.HasRule(change) && !change.In(oldRevision) }
 	rolledBack := func(change rules.Change) bool { return !s.HasRule(change) && change.In(oldRevision) }
 	toggled := func(change rules.Change) bool { return s.HasRule(change) != change.In(oldRevision) }
-	if toggled(rules.GroupsHaveDirectoryNames) {
-		s.ReindexGroups()
+	if toggled(rules.GroupsHaveDirectoryNames) || toggled(rules.AllReservationsCount) {
+		s.ReindexAccessRules()
 	}
 	if toggled(rules.CommandsReachFewTickets) {
 		s.ReindexEarlierClasses()

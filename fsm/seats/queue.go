@@ -201,8 +201,12 @@ func (q *queueScan) holdsBack(c *Claim) bool {
 		}
 	}
 	blocked := queue.poolFull || len(rivals) > 0
-	if c.fitsReservation(q.tables) {
-		blocked = queue.reservationsCompete || len(rivals) > 0 && !c.fitsReservation(q.tables, rivals...)
+	t := q.tables
+	if isSet(c.reservation) && c.givesBack != nil && c.givesBack.Lingering {
+		t = c.withoutOwnSeats() // the user's lingering seats leave their reservations (rule K3)
+	}
+	if c.fitsReservation(t) {
+		blocked = queue.reservationsCompete || len(rivals) > 0 && !c.fitsReservation(t, rivals...)
 	}
 	return blocked || q.tables.takesRoomOf(queue.reservationsNeedingRoom, c) || q.countAheadInOtherPools(c) > 0
 }

@@ -185,3 +185,39 @@ func TestLingeringLeasesAtTheLimit(t *testing.T) {
 	r.Must(seatsFor("ann", size-1))
 	Equal(t, "the leases that are left", r.State.LeaseTable.Len(), 2)
 }
+
+// K3, P7: a user's lingering seat and their idle one add up, also behind a ticket that can use neither.
+func TestLingeringReservedSeatPassesTheQueue(t *testing.T) {
+	r := NewReplica(t)
+	r.Revise(1, 4, Epoch.AddDate(1, 0, 0))
+	pool := reservingPool(4, reservationOf("own", 2, "bob"))
+	pool.Linger = 600
+	r.Must(PoolsBody(&fsmpb.PutPool{Pool: pool, Create: true}))
+	r.Must(seatsFor("cid", 1))
+	lease := r.Must(seatsFor("bob", 1)).GetLease().Lease
+	waiting := seatsFor("eve", 2)
+	waiting.GetCheckout().Queue = true
+	r.Must(waiting)
+	r.Must(CheckInBody(lease.Id, Holder(1)))
+
+	r.MustFail(refusals.QueueAhead, seatsFor("bob", 3))
+	r.Must(seatsFor("bob", 2))
+}
+
+// P7: a seat in use leaves a group's reservation with its user, also in a pool without limits.
+func TestSeatLeavesReservationWithItsUser(t *testing.T) {
+	r := NewReplica(t)
+	r.Revise(1, 2, Epoch.AddDate(1, 0, 0))
+	setMember := func(user string) {
+		group := &fsmpb.ChangeGroup{Group: "eng", Add: &fsmpb.Members{Users: []string{user}}, Replace: true}
+		r.Must(&fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: group}})
+	}
+	setMember("ann")
+	pool := reservingPool(2, &fsmpb.Reservation{Name: "eng", Seats: 1, Groups: []string{"eng"}})
+	r.Must(PoolsBody(&fsmpb.PutPool{Pool: pool, Create: true}))
+	r.Must(seatsFor("ann", 1))
+
+	setMember("bob")
+	r.MustFail(refusals.SeatsReserved, seatsFor("cid", 1))
+	r.Must(seatsFor("bob", 1))
+}

@@ -362,11 +362,11 @@ func (t *Tables) poolsNamingAnyCase(name string) (pools []*Pool) {
 	return pools
 }
 
-// ReindexGroups works out again which reservations and limits apply to whom, when the cluster adopts
-// rules.GroupsHaveDirectoryNames. It changes only derived data, so a second call undoes it after a rollback.
-func (t *Tables) ReindexGroups() {
+// ReindexAccessRules works out again which reservations and limits apply to whom, when the cluster adopts a rule that
+// changes this. It changes only derived data, so a second call undoes it after a rollback.
+func (t *Tables) ReindexAccessRules() {
 	for _, p := range t.PoolTable.Rows.Values() {
-		if len(p.lookup.groups) > 0 {
+		if len(p.lookup.groups) > 0 || p.lookup.reserved > 0 {
 			t.reassignLanes(p)
 			t.RecountLimits(p)
 		}
@@ -422,7 +422,20 @@ func (t *Tables) poolsUsedBy(members Who, pools []*Pool) []*Pool {
 			used[l.PoolID] = true
 		}
 	}
-	return slices.DeleteFunc(pools, func(p *Pool) bool { return len(p.Limits) == 0 || !used[p.ID] })
+	return slices.DeleteFunc(pools, func(p *Pool) bool {
+		if p.lookup.reserved > 0 {
+			return !used[p.ID] && !t.hasHoldings(p) // a shared seat may count for a user who has left it (rule P7)
+		}
+		return len(p.Limits) == 0 || !used[p.ID]
+	})
+}
+
+func (t *Tables) hasHoldings(p *Pool) bool {
+	inPool := func(x holdingPlace) bool { return x.PoolKey.Pool == p.ID }
+	for range store.KeysWhile(t.holdingPlaces, holdingPlace{PoolKey: PoolKey{Pool: p.ID}}, inPool) {
+		return true
+	}
+	return false
 }
 
 // ResolveTrust fills in whether a pool believes the groups that a request claims, if its definition, spec, doesn't say
