@@ -65,8 +65,9 @@ func (b *yearsBuyer) paidUntil(day int) int {
 
 // yearsSale is a command that sells or refunds.
 type yearsSale struct {
-	buyer *yearsBuyer
-	line  string
+	buyer    *yearsBuyer
+	line     string
+	revision int
 }
 
 // vendorYears is a vendor with one server, and the buyers of their program.
@@ -139,7 +140,6 @@ func openVendorYears(t *testing.T) *vendorYears {
 		host: "127.0.0.2", settings: map[string]string{}, seen: map[string]int{},
 	}
 	t.Chdir(t.TempDir())
-	t.Setenv("LICET_KEY_PASSWORD", "made-up")
 	v.setClock()
 
 	var err error
@@ -191,7 +191,8 @@ func (v *vendorYears) nextDay() {
 
 // try runs a command as the vendor.
 func (v *vendorYears) try(line string) (status int, out, errs string) {
-	return runBy(v.t, v.licet, []string{"LICET_CONNECTION=server"}, strings.Fields(line)...)
+	env := []string{"LICET_CONNECTION=server", "LICET_KEY_PASSWORD=made-up"}
+	return runBy(v.t, v.licet, env, strings.Fields(line)...)
 }
 
 func (v *vendorYears) run(line string) string {
@@ -437,7 +438,7 @@ products: {cad: {model: floating, quantity: 1, seat: machine, borrow: {days: %[5
 
 func (v *vendorYears) sell(b *yearsBuyer, arguments string) {
 	v.t.Logf("licet customer add %s", arguments)
-	sale := yearsSale{b, "customer add " + arguments}
+	sale := yearsSale{b, "customer add " + arguments, b.revision}
 	v.sales = append(v.sales, sale)
 	v.send(sale)
 }
@@ -448,7 +449,13 @@ func (v *vendorYears) send(sale yearsSale) {
 	if strings.HasSuffix(sale.line, "--license-key") {
 		token = "shop"
 	}
-	out := v.run(sale.line + " --token-file " + token + ".token")
+	status, out, errs := v.try(sale.line + " --token-file " + token + ".token")
+	// The shop's order of an earlier period is rightly rejected once the contract has a newer revision.
+	isOutdated := token == "shop" && sale.revision < sale.buyer.revision
+	if status != 0 && (!isOutdated || status != 3) {
+		v.t.Fatalf("day %d: licet %s: status %d\n%s%s", v.today, sale.line, status, out, errs)
+	}
+
 	key := regexp.MustCompile(`[A-Z0-9]{4,}(-[A-Z0-9]{4,}){3,}`).FindString(out)
 	switch b := sale.buyer; {
 	case b.key == "" && key != "":
