@@ -133,6 +133,8 @@ var elsewhere = map[string]string{
 	// Nor for the logs of monitored servers, or the members' addresses.
 	"O8": "TestLogFillsTheTimeBetweenObservations and TestYearOfLog", "log_cursor_moved": "TestLogEventsCountOnce",
 	"E5": "TestCallersLearnTheMembers and TestAllMachinesAreReplaced",
+	"E6": "TestChoresStrandNobodySilently", "E7": "TestBuyerBehindInspection",
+	"U5": "TestOrderOfContractsChangesNothing",
 	// Nor for deliveries.
 	"webhook_not_found": "TestWebhooks", "webhook_limit_reached": "TestWebhooks", "delivery_not_found": "TestDeliveriesAreGivenUp",
 }

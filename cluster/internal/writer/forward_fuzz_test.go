@@ -146,6 +146,7 @@ func FuzzForward(f *testing.F) {
 		Clock:   clock.New(stopped{}, time.Second), Replica: replica.New(time.Now, nil),
 	}}
 	w.timekeeper = timekeeper.New(w.core, nil)
+	w.timekeeper.Stopwatches = new(timekeeper.Stopwatches)
 	w.rights = rights.New(w.core, w.timekeeper)
 	var snapshot bytes.Buffer
 	if err := errors.Join(view.Snapshot(&snapshot), w.core.Replica.Restore(io.NopCloser(&snapshot))); err != nil {
