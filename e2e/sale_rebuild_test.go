@@ -53,3 +53,17 @@ func TestSalesRepeatedAfterARebuild(t *testing.T) {
 		}
 	}
 }
+
+// M13: a key that expires with its seller's token, as those of 0.7.0 do, can be made to last.
+func TestLiftedExpiry(t *testing.T) {
+	v := newSmallVendor(t)
+	v.run(0, "", "customer add ann@example.com --product cad --expires never")
+	v.run(0, "", "token revoke desktops")
+	v.run(0, "", "token create carl --role operator --expires 2090-01-01 --out carl.token")
+	key := v.key("token create desktops --license-key --customer ann@example.com --token-file carl.token")
+
+	v.run(0, "1 key", "token lift-expiry --dry-run")
+	v.run(0, "1 key", "token lift-expiry")
+	v.run(0, "0 keys", "token lift-expiry")
+	v.activate(key, "")
+}

@@ -205,6 +205,7 @@ var noTable = map[string]string{
 	"login":         "TestLogin of e2e", "logout": "TestLogin of e2e", "pool edit": "everyday.txtar of e2e",
 	"pool apply":              "pool-files.txtar of e2e",
 	"settings webhook update": "everyday.txtar of e2e",
+	"token lift-expiry":       "TestLiftedExpiry of e2e",
 	"report logs":             "TestFigures of logs",
 	"debug backup":            "TestDisaster of e2e", "debug data": "TestDisaster of e2e",
 }

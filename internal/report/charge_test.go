@@ -306,7 +306,7 @@ func TestSeatHoursOfOverlappingReservations(t *testing.T) {
 	r.Flush()
 	r.Wait(2 * time.Hour)
 	span := core.Span{From: reporttest.Epoch, To: reporttest.Epoch.Add(2 * time.Hour)}
-	if got, _ := charged(t, r.Source(), "reservation", span); got != "staff=2 leads=1" {
+	if got, _ := charged(t, r.Source(), "reservation", span); got != "leads=1 staff=2" {
 		t.Errorf("the reservations are %s", got)
 	}
 }
