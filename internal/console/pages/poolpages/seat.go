@@ -135,6 +135,10 @@ func MoveToFrontForm(req *web.Request) (*ui.Form, error) {
 		ui.Path("pools", ticket.Pool))
 	form.Lead = fmt.Sprintf("The request for %s on %s gets the next seats that become free. "+
 		"Nobody loses a seat that is in use or offered.", ticket.Product, ticket.Client)
+	form.DryRun = func(ctx context.Context) ([]string, error) {
+		_, err := req.Client.MoveToFront(ctx, ticket.ID)
+		return nil, err
+	}
 	form.Apply = func(ctx context.Context) (string, error) {
 		moved, err := web.Value(req.Client.MoveToFront(ctx, ticket.ID))
 		return noun.DescribeMoveToFront(moved), err
