@@ -84,3 +84,23 @@ func TestWarningOfCapZero(t *testing.T) {
 	x.wantWarnings("PUT", "pools/lab", x.lab("", `"cap":0`), "A cap of 0 is no cap")
 	x.wantWarnings("PUT", "pools/lab", x.lab("", ""))
 }
+
+// P5, P13
+func TestWarningsOfGuestsAndAccessLists(t *testing.T) {
+	f := newSeatsFixture(t)
+	root := visitor{f: f, token: token}
+	pool := func(product, more string) string {
+		return `{"name":"lab","contract":"acme","size":2,"products":{"cad":{"restriction":{` + product + `}}}` +
+			more + `}`
+	}
+	const noBob, noKim = `,"restriction":{"exclude_users":["bob"]}`, `"exclude_users":["kim"]`
+	const guests, onlyMe = `,"guests":[{"product":"cad","users":["bob","kim"]}]`, `"include_users":["me"]`
+	f.pool(pool(noKim, noBob))
+
+	root.wantWarnings("PUT", "pools/lab", pool("", noBob+guests),
+		"exclusion of bob from pool lab also applies", "ends the exclusion of kim from cad in pool lab")
+	root.wantWarnings("PUT", "pools/lab", pool("", ""))
+	root.wantWarnings("PUT", "pools/lab", pool(onlyMe, ""), "not on it, except its guests (bob")
+	root.wantWarnings("PUT", "pools/lab", pool("", ""), "is open")
+	root.wantWarnings("PUT", "pools/lab", pool(onlyMe+`,"exclude_users":["bob","kim"]`, ""), "who is not on it.")
+}

@@ -32,6 +32,7 @@ func AfterPutPool(v *fsm.View, caller roles.Principal, put *fsmpb.PutPool, outco
 		unknownGroups(v, before, after),
 		allowLists(before, after),
 		guestWarnings(v, caller, before, after),
+		guestExclusions(before, after),
 		poolDomainChange(v, caller, before, after),
 		excludedLogins(v, before, after),
 		newlyExcludedNetworks(v, caller, before, after),
@@ -88,18 +89,25 @@ type accessRule struct {
 	subject string
 	// outer are the restrictions that a request must pass as well.
 	outer []*fsmpb.Restriction
+	// guests count as if they were on the rule's allow list (rule P13).
+	guests []string
+}
+
+// excludesByName reports whether the rule itself has a user on its deny list.
+func (r accessRule) excludesByName(user string) bool {
+	return slices.Contains(r.GetExcludeUsers(), user) || slices.Contains(r.GetExcludeEmails(), user)
 }
 
 // accessRulesOf returns the rules for using a pool, and for using and borrowing each product. p may be nil.
 func accessRulesOf(p *fsmpb.Pool) []accessRule {
 	pool := "pool " + p.GetName()
-	list := []accessRule{{p.GetRestriction(), pool, nil}}
+	list := []accessRule{{p.GetRestriction(), pool, nil, seats.GuestsOf(p)}}
 	for _, product := range p.GetProducts() {
 		subject := product.Name + " in " + pool
 		outer := []*fsmpb.Restriction{p.Restriction, product.Restriction}
 		list = append(list,
-			accessRule{product.Restriction, subject, outer[:1]},
-			accessRule{product.BorrowRestriction, "borrowing " + subject, outer})
+			accessRule{product.Restriction, subject, outer[:1], guestsOfProduct(p, product.Name)},
+			accessRule{product.BorrowRestriction, "borrowing " + subject, outer, nil})
 	}
 	return list
 }
@@ -119,7 +127,12 @@ func allowLists(before, after *fsmpb.Pool) (list Sentences) {
 	}
 	for _, rule := range accessRulesOf(after) {
 		had, has := hadList[rule.subject], allowListLength(rule.Restriction) > 0
-		list.addIf(has && !had, "With an allow list, %s is closed to everybody who is not on it.", rule.subject)
+		except := ""
+		if guests := slices.DeleteFunc(slices.Clone(rule.guests), rule.excludesByName); len(guests) > 0 {
+			except = ", except its guests (" + humanize.AbbreviateList(guests) + "). Exclude them to deny them too"
+		}
+		list.addIf(has && !had, "With an allow list, %s is closed to everybody who is not on it%s.",
+			rule.subject, except)
 		list.addIf(had && !has, "Without an allow list, %s is open to everybody who is not excluded.", rule.subject)
 	}
 	return list

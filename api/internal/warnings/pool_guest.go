@@ -53,6 +53,52 @@ func guestWarnings(v *fsm.View, caller roles.Principal, before, after *fsmpb.Poo
 	return list
 }
 
+// guestExclusions warns of new guests who are excluded, and of exclusions that end as a guest is added or removed.
+func guestExclusions(before, after *fsmpb.Pool) (list Sentences) {
+	earlier := map[string]accessRule{}
+	for _, rule := range accessRulesOf(before) {
+		earlier[rule.subject] = rule
+	}
+	changed := convert.SortedSet(slices.Concat(newGuests(before, after), newGuests(after, before)))
+
+	for _, rule := range accessRulesOf(after) {
+		old := earlier[rule.subject]
+		var excluded, lifted []string
+		for _, user := range changed {
+			switch {
+			case rule.excludesByName(user) && slices.Contains(rule.guests, user):
+				excluded = append(excluded, user)
+			case old.excludesByName(user) && !rule.excludesByName(user):
+				lifted = append(lifted, user)
+			}
+		}
+		list.addIf(len(excluded) > 0, "The exclusion of %s from %s also applies to a guest, so they are still denied. "+
+			"To lift it, use `licet pool update %s --clear-user`.",
+			humanize.AbbreviateList(excluded), rule.subject, after.GetName())
+		list.addIf(len(lifted) > 0, "This also ends the exclusion of %s from %s.",
+			humanize.AbbreviateList(lifted), rule.subject)
+	}
+	return list
+}
+
+// newGuests returns the users who are guests of a product in after, but not in before. Either may be nil.
+func newGuests(before, after *fsmpb.Pool) (users []string) {
+	for _, x := range after.GetGuests() {
+		old := seats.Who{Users: guestsOfProduct(before, x.Product)}
+		users = append(users, seats.Who{Users: x.Users}.Without(old).Users...)
+	}
+	return users
+}
+
+func guestsOfProduct(p *fsmpb.Pool, product string) []string {
+	for _, x := range p.GetGuests() {
+		if x.Product == product {
+			return x.Users
+		}
+	}
+	return nil
+}
+
 // isOpenTo reports whether a user may use any product of a pool, without being one of its guests.
 func isOpenTo(v *fsm.View, p *seats.Pool, user string) bool {
 	requester := v.RequesterOf(p, &fsmpb.Checkout{User: user, Logins: true})

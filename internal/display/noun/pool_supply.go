@@ -180,7 +180,7 @@ func WithoutContract(x pool, contract string, now time.Time) (apiv1.PoolDefiniti
 // NoCapWarning says what a cap of 0 means for some products of a pool, and how to close one instead (rule P2).
 func NoCapWarning(pool string, products []string) string {
 	return fmt.Sprintf("A cap of 0 is no cap, so %s can use all seats of pool %s. To close a product for maintenance, "+
-		"let only yourself use it: remove its guests and allow list, if it has any, and allow yourself. "+
+		"let only yourself use it: allow yourself, and exclude its guests and anybody else on its allow list. "+
 		"Use `licet pool update %[2]s --for-product %s --allow-user YOU`, and afterwards `--clear-user` in its place.",
 		humanize.AbbreviateList(products), pool, products[0])
 }

@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// AddGuest lets a user have some products of a pool and no others (rule P13). It lifts the exclusions by name that
-// would deny them those products. After an error, d is unchanged.
+// AddGuest lets a user have some products of a pool and no others (rule P13). It lifts their exclusions from those
+// products, because 0.7.0 stored a guest that way. An exclusion from the pool stays. After an error, d is unchanged.
 func AddGuest(d *apiv1.PoolDefinition, user string, products ...string) error {
 	for _, name := range products {
 		if _, ok := d.Products[name]; !ok {
@@ -21,7 +21,6 @@ func AddGuest(d *apiv1.PoolDefinition, user string, products ...string) error {
 	}
 
 	RemoveGuest(d, user)
-	liftExclusion(d.Restriction, user)
 	for _, name := range products {
 		liftExclusion(d.Products[name].Restriction, user)
 		i := slices.IndexFunc(d.Guests, func(x apiv1.Guests) bool { return x.Product == name })

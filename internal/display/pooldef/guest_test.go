@@ -13,7 +13,7 @@ import (
 func TestAddGuest(t *testing.T) {
 	var d apiv1.PoolDefinition
 	const text = `{"products":{"cad":{"restriction":{"exclude_emails":["Eve@x.org","bob@x.org"]}},"sim":{}},` +
-		`"guests":[{"product":"sim","users":["eve@x.org"]}]}`
+		`"restriction":{"exclude_emails":["eve@x.org"]},"guests":[{"product":"sim","users":["eve@x.org"]}]}`
 	if err := json.Unmarshal([]byte(text), &d); err != nil {
 		t.Fatal(err)
 	}
@@ -27,6 +27,10 @@ func TestAddGuest(t *testing.T) {
 		if got, _ := json.Marshal([]any{d.Guests, d.Products["cad"].Restriction}); err != nil || string(got) != want {
 			t.Errorf("got %s and error %v, want %s", got, err, want)
 		}
+	}
+
+	if len(d.Restriction.ExcludeEmails) != 1 {
+		t.Error("the exclusion from the pool was lifted")
 	}
 
 	pooldef.RemoveGuest(&d, "eve@x.org")

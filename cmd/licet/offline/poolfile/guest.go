@@ -1,6 +1,7 @@
 package poolfile
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -37,9 +38,11 @@ func applyGuestFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 }
 
 // clearGuest takes a user off the guests, and off the lists of the pool and its products, where 0.7.0 wrote them.
+// It never wrote an exclusion from the pool, so that stays.
 func clearGuest(d *apiv1.PoolDefinition, subject ruleSubject) error {
 	wasGuest := pooldef.RemoveGuest(d, subject.name)
-	listed := updateRestriction(&d.Restriction, "clear", subject) == nil
+	allowed, _ := subject.accessLists(cmp.Or(d.Restriction, new(apiv1.Restriction)))
+	listed := subject.isOnAnyList(allowed) && updateRestriction(&d.Restriction, "clear", subject) == nil
 	for name, product := range d.Products {
 		if updateRestriction(&product.Restriction, "clear", subject) == nil {
 			d.Products[name] = product
@@ -47,7 +50,7 @@ func clearGuest(d *apiv1.PoolDefinition, subject ruleSubject) error {
 		}
 	}
 	if !wasGuest && !listed {
-		return fmt.Errorf("%.80s is no guest, and is on neither the allow list nor the deny list", subject.name)
+		return fmt.Errorf("%.80s is no guest; to lift an exclusion from the pool, use --clear-user", subject.name)
 	}
 	return nil
 }

@@ -22,3 +22,14 @@ func TestClearGuestUndoesGuest(t *testing.T) {
 		t.Error("clearing a user who is on no list has succeeded")
 	}
 }
+
+func TestClearGuestKeepsExclusionFromPool(t *testing.T) {
+	d := &apiv1.PoolDefinition{
+		Restriction: &apiv1.Restriction{ExcludeUsers: []string{"bob"}},
+		Guests:      []apiv1.Guests{{Product: "cad", Users: []string{"bob"}}},
+	}
+	err := clearGuest(d, ruleSubject{"bob", user})
+	if err != nil || len(d.Guests) > 0 || len(d.Restriction.ExcludeUsers) != 1 {
+		t.Errorf("got %+v and error %v, want no guest and the exclusion", d, err)
+	}
+}

@@ -257,7 +257,7 @@ func ruleFlags() []cli.Flag {
 		command.StringFlag("for-product", "apply the rules above to `PRODUCT` only"),
 		command.RepeatedFlag("guest",
 			"let a contractor or other guest use only one product, as `USER=PRODUCT`; nobody else is affected"),
-		command.RepeatedFlag("clear-guest", "undo --guest: remove `USER` from all lists of the pool"),
+		command.RepeatedFlag("clear-guest", "undo --guest for `USER`; an exclusion from the whole pool stays"),
 	}
 }
 
