@@ -87,6 +87,9 @@ func (v *visibility) explain(checkout *fsmpb.Checkout, token *tokens.Token) (out
 		out.Pools = append(out.Pools, apiv1.PoolAnswer{Pool: answer.Pool, Granted: x.Granted, Conditions: x.Conditions})
 		v.addOwnTicket(&out, answer.Pool, checkout)
 	}
+	if out.Ticket == nil {
+		v.addOwnOffer(&out, checkout)
+	}
 	if checkout.Choice == nil {
 		out.Pool, out.Pools = "", nil
 	}
@@ -125,12 +128,34 @@ func (v *visibility) addOwnTicket(out *apiv1.Explanation, pool string, checkout 
 		return
 	}
 
-	out.Ticket = new(convert.Ticket(v.view.TicketStatus(ticket)))
-	if !v.seesOtherPeople {
-		out.Ticket.Job = "" // a shared token can name any user
-	}
+	out.Ticket = v.describeOwnTicket(v.view.TicketStatus(ticket))
 	conditions := v.view.ExplainTicket(pool, ticket, v.nowMs())
 	out.WaitsFor = append(out.WaitsFor, v.describeConditions(checkout.User, conditions).Conditions...)
+}
+
+// addOwnOffer adds the user's ticket that has been offered seats in one of the explanation's pools.
+func (v *visibility) addOwnOffer(out *apiv1.Explanation, checkout *fsmpb.Checkout) {
+	inPool := func(pool string) bool {
+		isAnswer := func(x apiv1.PoolAnswer) bool { return x.Pool == pool }
+		return slices.ContainsFunc(out.Pools, isAnswer) && v.mayLearnOfSeats(pool, checkout.User)
+	}
+	_, tickets := v.view.SeatsOf(names.Spellings(checkout.User), inPool, maxItemsPerPerson)
+	for _, status := range tickets {
+		x := v.describeOwnTicket(status)
+		if x.State == apiv1.TicketStateOffered && x.Product == checkout.Product && x.Project == checkout.Project &&
+			strings.EqualFold(x.Client, checkout.Client) && v.view.IsPersonIn(x.Pool, x.User, checkout.User) {
+			out.Ticket = x
+			return
+		}
+	}
+}
+
+func (v *visibility) describeOwnTicket(status *fsmpb.TicketStatus) *apiv1.Ticket {
+	ticket := convert.Ticket(status)
+	if !v.seesOtherPeople {
+		ticket.Job = "" // a shared token can name any user
+	}
+	return &ticket
 }
 
 // mayLearnOfSeats reports whether the caller may be the user, or may list the pool's leases.

@@ -77,6 +77,63 @@ func TestExplanationKnowsTheUsersTicket(t *testing.T) {
 }
 
 // K7
+func TestExplanationKnowsTheUsersOffer(t *testing.T) {
+	f, held, two, _ := newQueueFixture(t)
+	f.returned(held).want(200)
+	explain := func(pool, host string) *apiv1.Ticket {
+		body := apiv1.Checkout{Pool: pool, Product: "cad", User: "two@acme.example", Client: host}
+		return into[apiv1.Explanation](f.send("POST", "/v1/checkouts/explain", body).want(200)).Ticket
+	}
+	for _, pool := range []string{"one", ""} {
+		if x := explain(pool, "ws-two"); x == nil || x.ID != two.ID || x.State != apiv1.TicketStateOffered {
+			t.Errorf("pool %q: the ticket is %+v, want the offer", pool, x)
+		}
+	}
+	if x := explain("one", "laptop"); x != nil {
+		t.Errorf("another host has the ticket %+v", x)
+	}
+}
+
+// K8
+func TestPredictionKnowsProjectsInOtherPools(t *testing.T) {
+	f := newStoryFixture(t, rules.Newest)
+	f.putContract("more", 1, nil, sampleProducts)
+	f.pool(`{"name":"m1","contract":"more","size":2,"products":{"mono":{}}}`)
+	f.pool(`{"name":"m2","contract":"more","size":2,"products":{"mono":{}}}`)
+	checkOut := func(user string) *reply {
+		return f.send("POST", "/v1/checkouts", apiv1.Checkout{Product: "mono", Project: "x", User: user, Client: user})
+	}
+	prediction := func() string {
+		x := into[apiv1.PersonSummary](f.get("/v1/person?name=dan").want(200)).Chances[0]
+		return fmt.Sprintf("%t %s", x.Granted, x.Code)
+	}
+
+	held := checkOut("carol").want(201)
+	checkOut("dan").refused(apiv1.CodeProjectBusy)
+	wantText(t, prediction(), "false project_busy")
+	f.returned(held).want(200)
+	wantText(t, prediction(), "true ")
+}
+
+// Q11
+func TestConsoleMovesToTheFront(t *testing.T) {
+	f, _, _, three := newQueueFixture(t)
+	send, path := f.browser(), fmt.Sprintf("/tickets/%d/front", three.ID)
+	session := send("POST", "/sign-in", "token="+f.token(`"name":"o","role":"operator"`).Token, nil).Result()
+	defer session.Body.Close()
+	position := func() uint64 {
+		return into[apiv1.Ticket](f.get(fmt.Sprint("/v1/tickets/", three.ID)).want(200)).Position
+	}
+
+	if w := send("GET", path, "", session.Cookies()); w.Code != 200 || position() != 2 {
+		t.Fatalf("opening the form: status %d, position %d", w.Code, position())
+	}
+	if w := send("POST", path, "_id=form-1", session.Cookies()); position() != 1 {
+		t.Errorf("submitting the form: status %d, position %d", w.Code, position())
+	}
+}
+
+// K7
 func TestExplanationKnowsTheUsersToken(t *testing.T) {
 	f := newStoryFixture(t, rules.Newest)
 	f.pool(`{"name":"fresh","contract":"acme","size":2,"products":{"cad":{}}}`)

@@ -69,7 +69,7 @@ func TestAFilterRevealsNoHiddenName(t *testing.T) {
 	desk := root.makes(`"role":"site-operator","site":"lyon"`)
 	desk.ask("GET", "reports/denials?user=kim", "").want(400)
 	desk = root.makes(`"role":"site-operator","only":"help-desk"`)
-	wantText(t, f.denials(desk.token, "?user=kim"), "1 1 1", "kim pool_full 1")
+	wantText(t, f.denials(desk.token, "?user=kim"), "1 0 0", "kim pool_full 1") // Kim has a seat, so is not unserved
 	root.ask("PATCH", "settings", `{"pseudonym_days":0}`).want(200)
 	wantText(t, f.denials(desk.token, "?user=kim"), "0 0 0")
 }

@@ -181,8 +181,8 @@ func (s *summary) addPredictions(product string) {
 	}
 }
 
-// predictCheckout finds out whether a past checkout would succeed now. If no pool would grant it, the result has the
-// reason of the first pool. If the request leaves the pool open, the reason comes from the first pool that doesn't
+// predictCheckout finds out whether a past checkout would succeed now. Unless the state chooses a pool, it tries each,
+// and a denial has the reason of the first. If the request leaves the pool open, that is the first pool that doesn't
 // exclude the user, because "the pool is full" is more useful to know.
 func (s *summary) predictCheckout(past pastCheckout) apiv1.PersonChance {
 	out := apiv1.PersonChance{
@@ -192,8 +192,15 @@ func (s *summary) predictCheckout(past pastCheckout) apiv1.PersonChance {
 		Count:      past.Count,
 		BorrowDays: past.BorrowDays,
 	}
+	pools := s.poolsToTry(past)
+	if pool, failure := s.explainChoice(pools, past); pool != "" {
+		out.Pool, out.Granted = pool, failure.Code == ""
+		out.Code, out.Detail, out.Facts = failure.Code, failure.Detail, failure.Facts
+		return out
+	}
+
 	namesPool := past.poolChoice == nil && past.Pool != ""
-	for _, pool := range s.poolsToTry(past) {
+	for _, pool := range pools {
 		failure := s.explainInPool(pool, past)
 		granted := failure.Code == ""
 		onlyExcludedSoFar := !namesPool && out.Code == apiv1.CodeUserBarred
@@ -231,8 +238,34 @@ func (s *summary) poolsToTry(past pastCheckout) []string {
 	return slices.DeleteFunc(pools, func(name string) bool { return !s.seesPool(name) })
 }
 
-// explainInPool returns the first condition that a request fails in a pool. Its Code is empty if none fails.
-func (s *summary) explainInPool(pool string, past pastCheckout) apiv1.Condition {
+// explainChoice returns the pool that the state would choose for a real request that named none, and the first
+// condition that fails there. One pool's answer can depend on the others (rule K8). The pool is "" if none is chosen.
+func (s *summary) explainChoice(pools []string, past pastCheckout) (string, apiv1.Condition) {
+	if past.poolChoice == nil || past.Client == "" {
+		return "", apiv1.Condition{}
+	}
+	isForbidden := func(pool string) bool { return s.tokenFailure(s.clientToken(past.actor), pool, s.Name).Code != "" }
+	pools = slices.DeleteFunc(slices.Clone(pools), isForbidden)
+	if len(pools) == 0 {
+		return "", apiv1.Condition{}
+	}
+
+	checkout := s.repeatCheckout(pools[0], past)
+	checkout.Pool, checkout.Choice = "", &fsmpb.Choice{Pools: convert.SortedSet(pools)}
+	answers, _ := s.view.ExplainChoice(checkout, cmp.Or(past.actor, s.call.actor), s.nowMs())
+	for _, answer := range answers {
+		if answer.Chosen {
+			if failure := s.ticketFailure(answer.Pool, checkout); failure.Code != "" {
+				return answer.Pool, failure
+			}
+			return answer.Pool, firstFailureOf(answer.Conditions)
+		}
+	}
+	return "", apiv1.Condition{}
+}
+
+// repeatCheckout returns a past request as the person would send it to a pool now.
+func (s *summary) repeatCheckout(pool string, past pastCheckout) *fsmpb.Checkout {
 	checkout := proto.CloneOf(past.Checkout)
 	checkout.Pool = pool
 	checkout.Choice = nil
@@ -242,13 +275,26 @@ func (s *summary) explainInPool(pool string, past pastCheckout) apiv1.Condition 
 	checkout.Client = cmp.Or(checkout.Client, unknownHost)
 	spelling.NormaliseCheckout(s.view, checkout)
 	s.setPredictedOrigin(checkout, pool, past)
+	return checkout
+}
+
+// ticketFailure returns the first condition that keeps the person's ticket for a request waiting, if they have one.
+func (s *summary) ticketFailure(pool string, checkout *fsmpb.Checkout) apiv1.Condition {
+	ticket := s.view.OwnTicket(pool, checkout)
+	if ticket == nil {
+		return apiv1.Condition{}
+	}
+	return firstFailureOf(s.view.ExplainTicket(pool, ticket, s.nowMs()))
+}
+
+// explainInPool returns the first condition that a request fails in a pool. Its Code is empty if none fails.
+func (s *summary) explainInPool(pool string, past pastCheckout) apiv1.Condition {
+	checkout := s.repeatCheckout(pool, past)
 	if failure := s.tokenFailure(s.clientToken(past.actor), pool, s.Name); failure.Code != "" {
 		return failure
 	}
-	if ticket := s.view.OwnTicket(pool, checkout); ticket != nil {
-		if waitsFor := s.view.ExplainTicket(pool, ticket, s.nowMs()); len(waitsFor) > 0 {
-			return convert.Condition(waitsFor[0])
-		}
+	if failure := s.ticketFailure(pool, checkout); failure.Code != "" {
+		return failure
 	}
 
 	// For a product that the person has never requested, addPredictions makes up a request without a host. That request

@@ -324,6 +324,10 @@ func DescribeMoveToFront(x ticket) string {
 
 // DescribeOwnTicket says that the user of an explanation already has a ticket.
 func DescribeOwnTicket(x ticket) string {
+	if x.State == apiv1.TicketStateOffered {
+		return fmt.Sprintf("%s on %s has %s of %s on offer, with ticket %d in pool %s.",
+			x.User, x.Client, humanize.Plural(x.Count, "seat"), x.Product, x.ID, x.Pool)
+	}
 	return fmt.Sprintf("%s on %s is already waiting for %s with ticket %d, at position %s.",
 		x.User, x.Client, x.Product, x.ID, QueuePosition(x).Words)
 }

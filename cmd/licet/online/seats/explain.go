@@ -26,7 +26,7 @@ func Explain() *cli.Command {
 			"shows the conditions that are met.\n" +
 			"With --user but without --client, licet assumes the host of that user's last checkout. It also\n" +
 			"checks the API token that they last used on that host.\n" +
-			"If they are already in the queue, it shows what their ticket waits for.\n" +
+			"If they are already in the queue, it shows what their ticket waits for, or its offer.\n" +
 			"Without POOL, licet checks every pool that has the product.\n" +
 			"To see past denials, run `licet denials --user USER`.",
 	}.Command()
@@ -129,9 +129,12 @@ func showFailures(p *command.Page, request apiv1.Checkout, explanation apiv1.Exp
 	showFailed(p, conditions)
 }
 
+// showFailed lists each failure once, although several pools may have it.
 func showFailed(p *command.Page, conditions []apiv1.Condition) {
+	shown := map[string]bool{}
 	for _, c := range conditions {
-		if isFailed(c) {
+		if isFailed(c) && !shown[c.Detail] {
+			shown[c.Detail] = true
 			p.SafeLine("  %s (%s)", c.Detail, string(c.Code))
 		}
 	}
