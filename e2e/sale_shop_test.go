@@ -86,6 +86,50 @@ func TestSaleBesideShop(t *testing.T) {
 	}
 }
 
+// M10: a sale grants what was paid for, whatever trial, refund or expiry came before it.
+func TestSaleAfterEnd(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	v := newSmallVendor(t)
+	refund := "--reduce --expires " + daysFromToday(-1)
+	const terms = " --seats 5 --grace-days 7 --updates-until 2090-01-01 --offline-days 3 --moves 1"
+	const defaults = "A computer works offline for up to 30 days. The license allows 3 moves"
+
+	const ann = "customer add ann@example.com --product cad "
+	key := v.key(ann + "--expires never --order 1" + terms)
+	v.run(0, "are in pool cad-", ann+"--seats 6 --order 2")
+	v.run(0, "Before, they had 6 seats of cad without an expiry, with updates until 1 Jan 2090.\n"+
+		"This also ends what they bought with other orders: 1.", ann+refund+" --order 2")
+	v.run(0, "They had this already", ann+refund)
+	v.run(0, "another reference", ann+"--expires never --reduce --order 2")
+	v.run(3, "add --expires", ann+"--seats 2 --order 3")
+	v.run(0, "has 1 seat of cad until 31 Dec 2090.\n"+defaults, ann+"--expires 2090-12-31 --order 3")
+	v.onHost(key, "cad", "a", "", "granted")
+	v.onHost(key, "cad", "b", "", "no seat of cad left")
+	v.run(0, "No sale of this license had the reference 9.", ann+refund+" --order 9")
+
+	const bob = "customer add bob@example.com --product cad "
+	v.run(0, "5 seats", bob+"--trial-days 14"+terms)
+	v.run(0, "has 1 seat of cad without an expiry.", bob+"--expires never")
+	v.run(0, defaults, bob)
+
+	// A shop's revision with a past expiry is all that the cluster has of a license that has run out.
+	const cy = "customer add cy@example.com --product cad "
+	v.run(0, "", v.shopOrder("cy", 1, "cy@example.com", "start: 2020-01-01, expiry: never"))
+	v.run(0, "", v.shopOrder("cy", 2, "cy@example.com", "start: 2020-01-01, expiry: 2020-12-31, grace_days: 7"))
+	v.run(0, "had ended: --grace-days 7.", cy+"--expires 2090-12-31")
+
+	const dee, period = "customer add dee@example.com --product cad ", "start: 2020-01-01, expiry: 2090-12-31"
+	v.run(0, "", v.shopOrder("trial", 1, "dee@example.com", period+", trial_days: 30"))
+	paid := v.shopOrder("paid", 1, "dee@example.com", period)
+	v.run(0, "the seats of contract north:trial only until", paid+" --existing")
+	v.run(0, "has ended", dee+refund)
+	v.run(3, "already bought", dee+"--trial-days 60")
+
+	const eve = "customer add eve@example.com --product cad --expires never --seats 3 --size 1 --valid-until 2090-01-01"
+	v.run(0, "grants only 1 of the 3 seats", eve)
+	v.run(0, "expires on 1 Jan 2090, before the contract does", eve)
+}
+
 // C2, C9: a program that has only the first key runs with the sales of a reseller, and of the keys that follow a loss.
 func TestSaleWithOtherKeys(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
@@ -107,6 +151,8 @@ func TestSaleWithOtherKeys(t *testing.T) {
 	v.run(0, "nothing changes", sell("ann", "--trial-days 14"+reseller))
 	v.run(0, "allows 100 running", sell("ann", "--expires "+daysFromToday(800)+reseller))
 	v.run(0, "allows 1 running", sell("ann", "--seats 100"+reseller))
+	v.run(0, "allows 25 running", sell("ann", "--seats 4 --reduce"+reseller))
+	v.run(0, "allows 25 running", sell("ann", "--seats 2 --reduce"))
 	v.run(3, "is 101", sell("ann", "--seats 101"+reseller))
 	v.run(3, "end date", sell("ann", "--expires "+daysFromToday(801)+reseller))
 	v.run(3, "end date", sell("bob", "--trial-days 900"+reseller))
@@ -123,7 +169,8 @@ func TestSaleWithOtherKeys(t *testing.T) {
 	v.awaitPurchase(key)
 
 	endorse("new", "--key vendor-spare.key --revokes "+lost.ID)
-	v.run(0, "trusts vendor north", "vendor keygen --name north")
+	v.run(3, "is revoked", "vendor keygen --name north")
+	v.run(0, "trusts vendor north", "vendor keygen --name north --dir new")
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	v.activate(v.key(sell("cy", "--expires never --key new/vendor.key")), "")
 }

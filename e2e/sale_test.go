@@ -200,9 +200,7 @@ func TestSale(t *testing.T) {
 	v.run(0, "", fmt.Sprint("lease revoke ", export.Leases[0].ID))
 	v.onHost(key, "cad", "d", export.Leases[1].Client, "granted")
 	yesterday := time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly)
-	if out := v.run(0, "has ended", cy+"--reduce --expires "+yesterday); strings.Contains(out, "1 seat") {
-		t.Errorf("a refund describes the seats: %s", out)
-	}
+	v.run(0, "for cad has ended.\nBefore, they had 1 seat", cy+"--reduce --expires "+yesterday)
 	v.onHost(key, "cad", "e", "", "The license has ended.")
 	v.run(0, "key stays the same", "customer add cy@example.com --product cam --expires never --existing")
 	v.onHost(key, "cam", "a", "", "granted")

@@ -162,6 +162,11 @@ func (f *keyFiles) addVendor(s *command.Session, name string, spare *keyFiles) (
 		}
 	}
 	vendor, err := command.Change2(s, (*client.Client).AdmitVendor, name, append(spareText, text...)).Send()
+	if err == nil && !slices.Contains(vendor.Value.Keys, f.ID) {
+		return command.Failf(command.ExitRefused,
+			"Use the key that replaced it: pass its directory here with --dir, and its file to a sale with --key.",
+			"the key in %s (%s) is revoked", f.Public, f.ID)
+	}
 	if err != nil || !slices.Contains(vendor.Value.Keys, signed.KeyID(spareKey)) || !exists(f.Private) {
 		return err
 	}

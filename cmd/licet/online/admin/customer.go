@@ -3,6 +3,7 @@ package admin
 import (
 	"bytes"
 	"cmp"
+	"fmt"
 	"os"
 	"strings"
 	"time"
@@ -15,6 +16,7 @@ import (
 	"github.com/licet/licet/cmd/licet/online/contracts"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Customer is `licet customer`. A vendor that hosts a cluster for its customers manages them with these commands.
@@ -332,7 +334,7 @@ func customerAdd(s *command.Session) error {
 	}
 	s.PrintWarnings(answer.Value.Warnings)
 	setup := answer.Value
-	summary := noun.DescribeSetup(setup, order, time.Now())
+	summary := append(noun.DescribeSetup(setup, order, time.Now()), earlyEndNotes(setup.Pools)...)
 	if sold != nil && (setup.InForce != nil || setup.State == apiv1.CustomerRemoved) { // 0.7.0 omits InForce
 		summary = sold.summary(setup)
 	}
@@ -343,6 +345,22 @@ func customerAdd(s *command.Session) error {
 		return command.PrintAnswer(s, answer, func(p *command.Page, _ apiv1.CustomerSetup) { showSetup(p, summary) })
 	}
 	return files.saveAndPrint(s, setup, summary)
+}
+
+// earlyEndNotes names the contracts that end before their pool does, such as a trial beside a purchase.
+func earlyEndNotes(pools []apiv1.Pool) (lines []string) {
+	for _, p := range pools {
+		if p.Supply == nil || p.Ends == nil {
+			continue
+		}
+		for _, c := range p.Supply.Contracts {
+			if c.Ends.After(time.Now()) && c.Ends.Before(*p.Ends) {
+				lines = append(lines, fmt.Sprintf("Pool %s has the seats of contract %s only until %s.",
+					p.Definition.Name, c.Contract, humanize.LastDay(c.Ends)))
+			}
+		}
+	}
+	return lines
 }
 
 // connectionPathForContract names a connection file after the contract in a signed document.

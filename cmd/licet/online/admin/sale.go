@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -31,6 +32,9 @@ const newKeyAdvice = "For a new one, run `licet token create key --license-key -
 
 // maxReference leaves room in the API's limit for the suffix of a reduction.
 const maxReference = 200
+
+// reducedSuffix marks a reduction, which often has the reference of its purchase, and is no repeat of it.
+const reducedSuffix = " (reduced)"
 
 func saleFlags() []cli.Flag {
 	return append([]cli.Flag{
@@ -103,12 +107,13 @@ func (s *sale) prepare(order *apiv1.CustomerOrder) (err error) {
 
 	order.Reference = s.String("order")
 	if order.Reference != "" && s.Bool("reduce") {
-		order.Reference += " (reduced)" // a refund often has the reference of its purchase, and is no repeat of it
+		order.Reference += reducedSuffix
 	}
 	if err := s.writeContract(customer, vendor, order.Reference); err != nil {
 		return err
 	}
 	order.Existing = order.Existing || s.stored != nil
+	s.reshareKeyLimit(c, *order)
 	return s.sign(order)
 }
 
@@ -138,7 +143,8 @@ func (s *sale) findKeys(c *client.Client, id string) (vendor string, cluster ed2
 	i := slices.IndexFunc(keys.VendorKeys, func(k apiv1.PublicKey) bool { return k.ID == id })
 	if i < 0 || len(keys.SigningKeys) == 0 {
 		return "", nil, command.Failf(command.ExitRefused,
-			"Pass the right key with --key, or run `licet vendor keygen --name NAME` in this key's directory.",
+			"If the key was revoked, pass the one that replaced it with --key. "+
+				"If it is your first key, run `licet vendor keygen --name NAME` in its directory.",
 			"the cluster doesn't trust vendor key %s", id)
 	}
 	cluster, err = signed.ParsePublicKey([]byte(keys.SigningKeys[0].Pem))
@@ -150,7 +156,10 @@ func (s *sale) send(order apiv1.CustomerOrder) (*client.Answer[apiv1.CustomerSet
 	for {
 		answer, err := command.Change1(s.Session, (*client.Client).AddCustomer, order).Send()
 		if err == nil {
-			answer.Value.Warnings = append(answer.Value.Warnings, s.revivalWarning(answer.Value.InForce)...)
+			if setup := &answer.Value; setup.InForce != nil && !s.isOver(*setup.InForce) {
+				setup.Warnings = slices.Concat(setup.Warnings,
+					s.revivalWarning(*setup.InForce), s.carryOverWarning(*setup.InForce), s.poolWarnings(*setup))
+			}
 			return answer, nil
 		}
 		e, ok := errors.AsType[*client.Error](err)
@@ -169,8 +178,8 @@ func (s *sale) send(order apiv1.CustomerOrder) (*client.Answer[apiv1.CustomerSet
 }
 
 // revivalWarning is for a repeated payment without a reference, which looks like a new purchase after a refund.
-func (s *sale) revivalWarning(after *apiv1.Contract) []string {
-	if after == nil || s.stored == nil || s.IsSet("order") || s.isOver(*after) {
+func (s *sale) revivalWarning(after apiv1.Contract) []string {
+	if s.stored == nil || s.IsSet("order") {
 		return nil
 	}
 	hasEnded := func(c apiv1.Contract) bool { return s.isOver(c) && (c.TrialDays > 0) == (after.TrialDays > 0) }
@@ -182,6 +191,44 @@ func (s *sale) revivalWarning(after *apiv1.Contract) []string {
 	}
 	return []string{"This sale brings back a license that had ended, perhaps by a refund. " +
 		"With --order, a repeated payment changes nothing."}
+}
+
+// carryOverWarning is for a late renewal, because a shop's refund can look like an expiry.
+func (s *sale) carryOverWarning(after apiv1.Contract) []string {
+	if s.stored == nil || !s.stored.Ended || s.startsAfresh() {
+		return nil
+	}
+	var kept []string
+	product := after.Products[s.product]
+	if product.Quantity > 1 && !s.IsSet("seats") {
+		kept = append(kept, fmt.Sprint("--seats ", product.Quantity))
+	}
+	if after.GraceDays > 0 && !s.IsSet("grace-days") {
+		kept = append(kept, fmt.Sprint("--grace-days ", after.GraceDays))
+	}
+	if product.UpdatesUntil != nil && !s.IsSet("updates-until") {
+		kept = append(kept, "updates until "+humanize.LastDay(*product.UpdatesUntil))
+	}
+	if kept == nil {
+		return nil
+	}
+	return []string{"This sale keeps the terms of the license that had ended: " + strings.Join(kept, ", ") + "."}
+}
+
+// poolWarnings reports the limits from --size and --valid-until. The cluster takes them as intended, but the summary
+// describes the contract alone.
+func (s *sale) poolWarnings(setup apiv1.CustomerSetup) (list []string) {
+	for _, pool := range setup.Pools {
+		d, seats := pool.Definition, setup.InForce.Products[s.product].Quantity
+		if s.IsSet("size") && d.Size < seats {
+			list = append(list, fmt.Sprintf("Pool %s grants only %d of the %d seats.", d.Name, d.Size, seats))
+		}
+		if s.IsSet("valid-until") && d.ValidUntil != nil && d.ValidUntil.Before(setup.InForce.Expiry) {
+			list = append(list, fmt.Sprintf("Pool %s expires on %s, before the contract does.",
+				d.Name, humanize.LastDay(*d.ValidUntil)))
+		}
+	}
+	return list
 }
 
 // describe says what a contract grants of the product.
@@ -219,10 +266,16 @@ func (s *sale) summary(setup apiv1.CustomerSetup) []string {
 	switch {
 	case s.isKnownOrder:
 		lines[0] += " Order " + s.String("order") + " was already added, so nothing changes."
+		if s.isOver(c) && !s.isRefund() {
+			lines = append(lines, "To bring the license back, use another reference in --order.")
+		}
 	case setup.Repeated:
 		lines[0] += " They had this already, so nothing changes."
-	case s.stored != nil && !s.isOver(*s.stored) && !s.isOver(c) && s.describe(*s.stored) != s.describe(c):
+	case s.stored != nil && !s.isOver(*s.stored) && s.describe(*s.stored) != s.describe(c):
 		lines = append(lines, "Before, they had "+s.describe(*s.stored)+".")
+		if s.isOver(c) && c.TrialDays == 0 {
+			lines = append(lines, s.refundNote()...)
+		}
 	}
 
 	if c.Next != nil {
@@ -239,10 +292,33 @@ func (s *sale) summary(setup apiv1.CustomerSetup) []string {
 	}
 
 	lines = append(lines, s.termsNote(c)...)
+	for _, pool := range setup.Pools {
+		if _, hasProduct := pool.Use.Products[s.product]; hasProduct && s.stored != nil { // a first sale stays simple
+			lines = append(lines, "Their seats are in pool "+pool.Definition.Name+".")
+		}
+	}
 	if setup.State == apiv1.CustomerSuspended {
 		lines = append(lines, noun.StillSuspendedNote)
 	}
 	return slices.Concat(lines, s.excessNote(setup, seats), s.keyNote(setup))
+}
+
+// refundNote names the other orders that a refund ends, and says how to correct it.
+func (s *sale) refundNote() (lines []string) {
+	known, own := s.stored.References, s.String("order")
+	if own != "" && !slices.Contains(known, own) {
+		lines = append(lines, "No sale of this license had the reference "+own+".")
+	}
+	others := slices.DeleteFunc(slices.Clone(known), func(reference string) bool {
+		return reference == own || strings.HasSuffix(reference, reducedSuffix) ||
+			slices.Contains(known, reference+reducedSuffix)
+	})
+	if len(others) > 0 {
+		slices.Reverse(others) // a long list loses its end, so the latest come first
+		lines = append(lines, "This also ends what they bought with other orders: "+humanize.AbbreviateList(others)+".")
+	}
+	return append(lines,
+		"If they should keep any of it, sell that again with all its flags, and with another reference in --order.")
 }
 
 // termsNote describes the terms for activated computers, which a shop's contract may lack.
@@ -269,7 +345,7 @@ func (s *sale) excessNote(setup apiv1.CustomerSetup, seats uint64) []string {
 	for _, pool := range setup.Pools {
 		used += pool.Use.Products[s.product].Used
 	}
-	if used <= seats || !s.Bool("reduce") {
+	if used <= seats || !s.Bool("reduce") && !s.startsAfresh() {
 		return nil
 	}
 	return []string{

@@ -3,6 +3,7 @@ package admin
 import (
 	"cmp"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"math"
 	"reflect"
@@ -81,7 +82,10 @@ func (s *sale) writeContract(customer apiv1.CustomerContracts, vendor, reference
 		return err
 	}
 
-	if err := cmp.Or(s.setPeriod(), s.setUpdates(), s.setSeats(), s.checkChange()); err != nil {
+	if s.startsAfresh() {
+		s.resetTerms()
+	}
+	if err := cmp.Or(s.setPeriod(), s.setUpdates(), s.setSeats(), s.checkTrial(), s.checkChange()); err != nil {
 		return err
 	}
 	if s.stored == nil || s.isFurtherTrial() {
@@ -138,10 +142,37 @@ func (s *sale) severalContractsError(list []apiv1.Contract) error {
 // bareID returns a contract's id without its vendor.
 func bareID(c apiv1.Contract) string { return c.ID[strings.Index(c.ID, ":")+1:] }
 
-// isOver reports whether a contract has ended, or was refunded with a quantity of 0.
-func (s *sale) isOver(c apiv1.Contract) bool {
+func (s *sale) isOver(c apiv1.Contract) bool { return c.Ended || s.isRefunded(c) }
+
+// isRefunded reports whether a contract has no seats left, which tells a refund from an expiry.
+func (s *sale) isRefunded(c apiv1.Contract) bool {
 	product := c.Products[s.product]
-	return c.Ended || product.Quantity == 0 && (product.Terms == nil || product.Terms.Uses == "")
+	return product.Quantity == 0 && (product.Terms == nil || product.Terms.Uses == "")
+}
+
+// isRefund reports whether the sale ends the license.
+func (s *sale) isRefund() bool {
+	end, err := s.lastDay("expires")
+	return s.IsSet("expires") && err == nil && !end.After(time.Now())
+}
+
+// startsAfresh reports whether the sale follows a refund or replaces a trial, whose terms nobody has paid for.
+func (s *sale) startsAfresh() bool {
+	return s.stored != nil && !s.isRefund() && (s.isRefunded(*s.stored) || s.stored.TrialDays > 0 && s.IsSet("expires"))
+}
+
+// resetTerms gives the product the quantity and the periods of a first sale. It keeps what a seat means.
+func (s *sale) resetTerms() {
+	c, terms := s.contract, s.contract.Terms[s.product]
+	if terms.Uses == "" {
+		c.Products[s.product] = signed.Product{Model: c.Products[s.product].Model, Quantity: 1}
+	}
+	c.Extra = slices.DeleteFunc(c.Extra, func(x signed.Extra) bool { return x.Product == s.product })
+	c.GraceDays = 0
+	c.Updates = withEntry(c.Updates, s.product, signed.Never, false)
+	if borrow := terms.Borrow; borrow != nil && borrow.Moves != nil {
+		borrow.Days, *borrow.Moves = defaultOfflineDays, movesPerSeat
+	}
 }
 
 func (s *sale) changesContract() bool { return !reflect.DeepEqual(s.previous, s.contract) }
@@ -202,6 +233,9 @@ func (s *sale) setPeriod() error {
 		c.TrialDays, err = s.number("trial-days", 0, 1, signed.MaxTrialDays)
 	case isPurchase || s.stored == nil:
 		err = s.Usagef("give either --expires, with a date or never, or --trial-days")
+	case s.isOver(*s.stored) && s.stored.Next == nil:
+		err = command.Failf(command.ExitRefused, "To sell it again, add --expires, with a date or never.",
+			"the license of %s for %s has ended", s.Args[0], s.product)
 	}
 	c.GraceDays, graceErr = s.number("grace-days", c.GraceDays, 0, signed.MaxGraceDays)
 	return cmp.Or(err, graceErr)
@@ -262,6 +296,9 @@ func (s *sale) setSeats() error {
 	product, terms := c.Products[s.product], c.Terms[s.product]
 	before := uint32(product.Quantity) //nolint:gosec // G115: it is at most MaxQuantity
 	seats, seatsErr := s.number("seats", before, 1, signed.MaxQuantity)
+	if s.isRefund() && terms.Uses == "" {
+		seats, product.Overdraft = 0, 0
+	}
 	product.Quantity = uint64(seats)
 	c.Products[s.product] = product
 
@@ -272,7 +309,7 @@ func (s *sale) setSeats() error {
 		}
 		return seatsErr
 	}
-	if *borrow.Moves == before*movesPerSeat {
+	if *borrow.Moves == before*movesPerSeat && seats > 0 {
 		*borrow.Moves = seats * movesPerSeat
 	}
 	var daysErr, movesErr error
@@ -284,6 +321,16 @@ func (s *sale) setSeats() error {
 func (s *sale) needsFileError(reason string) error {
 	return command.Failf(command.ExitRefused, "Sign its next revision with `licet vendor sign`, and add that file.",
 		"contract %s %s", s.stored.ID, reason)
+}
+
+// checkTrial denies a trial, or more days of one, to a customer who has bought the product under any contract.
+func (s *sale) checkTrial() error {
+	hasBought := slices.ContainsFunc(s.held, func(c apiv1.Contract) bool { return c.TrialDays == 0 })
+	if !hasBought || !s.IsSet("trial-days") || !s.changesContract() && !s.isFurtherTrial() {
+		return nil
+	}
+	return command.Failf(command.ExitRefused, "To give them more time, use --expires.",
+		"%s has already bought %s, and gets no further trial", s.Args[0], s.product)
 }
 
 // checkChange rejects what the flags can't say clearly, and keeps a late repeat of an earlier sale from taking away
@@ -303,9 +350,6 @@ func (s *sale) checkChange() error {
 			"contract %s has more than %s, and its dates apply to all of it", s.stored.ID, s.product)
 	case old.TrialDays > 0:
 		return nil
-	case c.TrialDays > 0:
-		return command.Failf(command.ExitRefused, "To give them more time, use --expires.",
-			"%s has already bought %s, and can't start a trial", s.Args[0], s.describe(*s.stored))
 	case reducedBy != "" && !s.Bool("reduce"):
 		return command.Failf(command.ExitRefused,
 			"Give the new total of seats and the new last day. If you mean to sell less, add --reduce.",
@@ -320,7 +364,7 @@ func (s *sale) reducingFlag() string {
 	old, c := s.previous, s.contract
 	updates := func(x *signed.Contract) time.Time { return cmp.Or(x.Updates[s.product], signed.Never) }
 	switch {
-	case s.stored.Ended:
+	case s.isOver(*s.stored):
 		return ""
 	case c.Products[s.product].Quantity < old.Products[s.product].Quantity:
 		return "seats"
@@ -349,15 +393,47 @@ func (s *sale) fitKeyLimit(what, allowed string) bool {
 		return fits
 	}
 
-	// The key's limit counts the programs that can run at once, so the seats share it.
-	limit, err := strconv.ParseUint(allowed, 10, 64)
-	terms := c.Terms[s.product]
-	sessions := uint32(min(limit/max(c.Products[s.product].Quantity, 1), signed.MaxSessions))
-	if err != nil || what != "products."+s.product || terms.Seat == signed.SeatSession ||
-		sessions == 0 || sessions == terms.Sessions {
+	terms, sessions := c.Terms[s.product], s.sessionsWithin(c, what, allowed)
+	if terms.Seat == signed.SeatSession || sessions == 0 || sessions == terms.Sessions {
 		return false
 	}
-	terms.Sessions = sessions
-	c.Terms[s.product] = terms
+	s.setSessions(sessions)
 	return true
+}
+
+// sessionsWithin shares a key's limit, which counts running programs, among the seats. It is 0 for any other limit.
+func (s *sale) sessionsWithin(c *signed.Contract, what, allowed string) uint32 {
+	limit, err := strconv.ParseUint(allowed, 10, 64)
+	if err != nil || what != "products."+s.product {
+		return 0
+	}
+	return uint32(min(limit/max(c.Products[s.product].Quantity, 1), signed.MaxSessions))
+}
+
+func (s *sale) setSessions(sessions uint32) {
+	terms := s.contract.Terms[s.product]
+	terms.Sessions = sessions
+	s.contract.Terms[s.product] = terms
+}
+
+// reshareKeyLimit gives fewer seats a larger share of a reseller's limit. A dry run without a limit of sessions reveals
+// the key's, and so whether the contract's limit came from it or is a term of the sale.
+func (s *sale) reshareKeyLimit(c *client.Client, order apiv1.CustomerOrder) {
+	old, seats := s.contract.Terms[s.product].Sessions, s.contract.Products[s.product].Quantity
+	if old == 0 || seats >= s.previous.Products[s.product].Quantity {
+		return
+	}
+
+	s.setSessions(0)
+	err := s.sign(&order)
+	if err == nil {
+		_, err = c.AddCustomer(client.WithDryRun(s.Ctx()), order)
+	}
+	s.setSessions(old)
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeVendorKeyLimited {
+		what, allowed := e.Facts["what"].String(), e.Facts["allowed"].String()
+		if s.sessionsWithin(s.previous, what, allowed) == old {
+			s.setSessions(s.sessionsWithin(s.contract, what, allowed))
+		}
+	}
 }
