@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
 	"github.com/licet/licet/internal/report/events"
@@ -28,6 +29,8 @@ type Charge struct {
 	Percent float64 `json:"percent"`
 	// Amount is the payer's share of the product's Cost. It is 0 without a price.
 	Amount float64 `json:"amount,omitempty"`
+	// Priced tells an Amount of less than half a cent from a product without a price.
+	Priced bool `json:"priced,omitempty"`
 	// Pool and ReservedHours are set only for a reservation.
 	Pool          string  `json:"pool,omitempty"`
 	ReservedHours float64 `json:"reserved_hours,omitempty"`
@@ -52,6 +55,7 @@ type chargeKey struct {
 
 func (r *reportRun) answerSeatHours() error {
 	b := &bill{reportRun: r, seatMs: map[chargeKey]float64{}, spellings: map[string]string{}}
+	asked := r.question.Span // reading may move its start
 	var err error
 	if b.isBySite() {
 		// The hourly statistics know each pool's site, and are kept longer than the audit entries.
@@ -85,12 +89,22 @@ func (r *reportRun) answerSeatHours() error {
 			})
 		}
 	}
+	r.noteShorterPeriod(asked)
 	if len(r.Charges) == 0 && r.question.GroupBy == "reservation" {
 		r.notef("no reservation was recorded in this period")
 	} else if len(r.Charges) == 0 && r.question.Product != "" {
 		r.notef("nobody used the product %s in this period", r.question.Product)
 	}
 	return err
+}
+
+// noteShorterPeriod keeps a reader from booking the costs of a part of their period as those of the whole.
+func (r *reportRun) noteShorterPeriod(asked core.Span) {
+	startsLater := !asked.From.IsZero() && r.From.After(asked.From)
+	if len(r.Costs) > 0 && (startsLater || r.Until.Before(asked.To)) {
+		r.notef("the amounts cover only %s to %s, because there is no history for the rest of the period",
+			humanize.FormatTime(r.From), humanize.FormatTime(r.Until))
+	}
 }
 
 func (b *bill) isBySite() bool { return b.question.GroupBy == "" || b.question.GroupBy == "site" }
@@ -190,9 +204,10 @@ func (b *bill) amounts(shares []costShare) map[chargeKey]float64 {
 	cents, usedMs := map[chargeKey]float64{}, map[chargeKey]float64{}
 	for _, share := range shares {
 		if account := accountOf(share.Pool, share.Product, share.Site); share.usedMs > 0 && payers[account] != nil {
-			cents[account] += share.cents
+			charged := share.cents * float64(core.OneIf(share.wasUsed()))
+			cents[account] += charged
 			usedMs[account] += share.usedMs
-			share.cost.Charged += share.cents
+			share.cost.Charged += charged
 		}
 	}
 
@@ -228,7 +243,9 @@ func (b *bill) charges(cents map[chargeKey]float64) []Charge {
 			charge.ReservedHours += hours
 		} else {
 			charge.SeatHours += hours
-			charge.Amount += cents[key]
+			amount, priced := cents[key]
+			charge.Amount += amount
+			charge.Priced = charge.Priced || priced
 			hoursByProduct[key.product] += hours
 		}
 		merged[row] = charge

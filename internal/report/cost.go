@@ -45,7 +45,8 @@ type poolSeries struct {
 	sizes []*sizeSpan
 	// usedMs and paidMs are the seat time that was used, and that the series pays for.
 	usedMs, paidMs float64
-	// firstUseMs is the end of the first hour with any use.
+	// firstUseMs is the end of the first hour with any use, or 0. It ignores the hours after the pool's expiry, because
+	// the last leases end a moment later than the pool.
 	firstUseMs int64
 	// users are the series that share the cost: this one, or the products of a pool of units.
 	users []*poolSeries
@@ -175,13 +176,13 @@ func (r *reportRun) readPoolSeries() (map[pricedProduct][]*poolSeries, error) {
 func (s *poolSeries) add(hour *stats.Hour, from, until time.Time) {
 	s.Label = hour.Label
 	s.usedMs += float64(hour.SeatMs)
-	if s.firstUseMs == 0 && hour.SeatMs > 0 {
+	if s.firstUseMs == 0 && hour.SeatMs > 0 && hour.ExpiredTime() < hour.To.Sub(hour.From) {
 		s.firstUseMs = hour.To.UnixMilli()
 	}
 
 	span := sizeSpan{
 		fromMs:  max(hour.From.UnixMilli(), from.UnixMilli()),
-		untilMs: min(hour.To.Add(-hour.StaleTime()).UnixMilli(), until.UnixMilli()),
+		untilMs: min(hour.To.Add(-hour.StaleTime()-hour.ExpiredTime()).UnixMilli(), until.UnixMilli()),
 		seats:   hour.Size,
 	}
 	if n := len(s.sizes); n > 0 && s.sizes[n-1].untilMs == span.fromMs && s.sizes[n-1].seats == span.seats {
@@ -190,6 +191,8 @@ func (s *poolSeries) add(hour *stats.Hour, from, until time.Time) {
 		s.sizes = append(s.sizes, new(span))
 	}
 }
+
+func (s *poolSeries) wasUsed() bool { return s.firstUseMs != 0 }
 
 // trimOverlaps handles a pool that changes its site or contract. Its former series runs on to the end of the hour.
 func trimOverlaps(list []*poolSeries) {
@@ -293,7 +296,7 @@ func (r *reportRun) divideSeatTime(product string, pools []*poolSeries) {
 			core.Entry(&changes, untilMs)[kind] -= seats
 		}
 	}
-	pools = slices.DeleteFunc(pools, func(x *poolSeries) bool { return r.kindOf(x) == sharedPool && x.usedMs == 0 })
+	pools = slices.DeleteFunc(pools, func(x *poolSeries) bool { return r.kindOf(x) == sharedPool && !x.wasUsed() })
 	all := drawings{}
 	for _, pool := range pools {
 		for key := range r.supplyOf(product, pool).contracts {
@@ -350,7 +353,7 @@ func (r *reportRun) eachClaim(product string, pool *poolSeries, visit func(fromM
 
 func (r *reportRun) noteUnknownPurchase(product string, pool *poolSeries) {
 	x := r.supplyOf(product, pool)
-	if len(x.steps) > 0 && pool.usedMs > 0 && !x.isKnownAt(pool.firstUseMs) && r.coversSeries(pool.Label) {
+	if len(x.steps) > 0 && pool.wasUsed() && !x.isKnownAt(pool.firstUseMs) && r.coversSeries(pool.Label) {
 		r.notef("the cost of %s may be too low before %s, because an earlier release didn't record what was bought",
 			product, humanize.FormatTime(core.TimeFromMs(max(x.certainFromMs, x.steps[0].fromMs))))
 	}

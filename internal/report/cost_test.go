@@ -130,12 +130,15 @@ func (f *firm) ask(q report.Question) *report.Answer {
 	return result
 }
 
-func (f *firm) bill() string {
-	a := f.ask(report.Question{Kind: "seat-hours", GroupBy: "user"})
+func (f *firm) bill(by string, span core.Span) string {
+	a := f.ask(report.Question{Kind: "seat-hours", GroupBy: by, Span: span})
 	checkBalance(f.T, a, strings.ToLower)
 	var rows []string
 	for _, x := range a.Charges {
 		rows = append(rows, fmt.Sprintf("%s=%g", x.Payer, x.Amount))
+		if !x.Priced {
+			f.T.Fatalf("the charge lacks its price: %+v", x)
+		}
 	}
 	for _, x := range a.Costs {
 		rows = append(rows, fmt.Sprintf("unused=%g", x.Unused))
@@ -239,8 +242,68 @@ func TestCostsAreDivided(t *testing.T) {
 	} {
 		f := newFirm(t)
 		c.story(f)
-		if bill, sizes := f.bill(), f.sizes(""); bill != c.bill || sizes != c.sizes {
+		if bill, sizes := f.bill("user", core.Span{}), f.sizes(""); bill != c.bill || sizes != c.sizes {
 			t.Errorf("%s: the bill is %s with the sizes %s, want %s and %s", name, bill, sizes, c.bill, c.sizes)
+		}
+	}
+}
+
+// C12, P3: a pool pays only while it is valid, and neither its extension nor its deletion changes an earlier bill.
+func TestExpiredPoolPaysNothing(t *testing.T) {
+	t.Parallel()
+	f := newFirm(t)
+	f.buySolvers("a", 4)
+	expiry := hourAt(1).Add(30 * time.Minute)
+	f.PutPool(solverPool(&fsmpb.Pool{Name: "lyon", Size: 3, ValidUntilMs: expiry.UnixMilli()}))
+	f.PutPool(solverPool(&fsmpb.Pool{Name: "nice", Size: 1}))
+	f.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lyon", Product: "solver", User: "lyon"}))
+	f.Now = expiry.Add(5 * time.Millisecond) // the lease ends a moment after its pool
+	f.Wait(hourAt(2).Sub(f.Now))
+	f.work("nice", 8)
+
+	check := func(from, to time.Time, want string) {
+		t.Helper()
+		for _, by := range []string{"user", "site"} {
+			if got := f.bill(by, core.Span{From: from, To: to}); got != want {
+				t.Errorf("at %s, the bill by %s from %s to %s is %s, want %s", f.Now, by, from, to, got, want)
+			}
+		}
+	}
+	checkEarlierBills := func() {
+		t.Helper()
+		check(hourAt(0), hourAt(10), "lyon=4.5 nice=10 unused=25.5")
+		check(expiry, hourAt(10), "lyon=0 nice=8.5 unused=25.5")
+	}
+	checkEarlierBills()
+
+	f.PutPool(solverPool(&fsmpb.Pool{Name: "lyon", Size: 3}))
+	f.Wait(50 * time.Hour)
+	f.upkeep()
+	f.restart() // the hours now come from the files
+	checkEarlierBills()
+	check(hourAt(0), hourAt(20), "lyon=34.5 nice=20 unused=25.5")
+	check(expiry, hourAt(20), "lyon=0 nice=18.5 unused=55.5")
+
+	f.Do(reporttest.DeletePool("lyon"))
+	checkEarlierBills()
+}
+
+func TestCostsOfAShorterPeriodHaveANote(t *testing.T) {
+	t.Parallel()
+	f := newFirm(t)
+	f.buySolvers("a", 1)
+	f.PutPool(solverPool(&fsmpb.Pool{Name: "lyon", Size: 1}))
+	f.work("lyon", 10)
+
+	note := "only " + hourAt(0).Format(time.RFC3339) + " to " + hourAt(10).Format(time.RFC3339)
+	for span, want := range map[core.Span]bool{
+		{}: false, {From: hourAt(0), To: hourAt(10)}: false, {From: hourAt(-50)}: true, {To: hourAt(11)}: true,
+	} {
+		for _, by := range []string{"user", "site"} {
+			notes := f.ask(report.Question{Kind: "seat-hours", GroupBy: by, Span: span}).Notes
+			if strings.Contains(fmt.Sprint(notes), note) != want || (notes != nil) != want {
+				t.Errorf("by %s, %+v: the notes are %q", by, span, notes)
+			}
 		}
 	}
 }
@@ -308,6 +371,71 @@ func drawPurchase(rt *rapid.T, id string, start time.Time, now int) purchase {
 	return p
 }
 
+// poolHour has the pools of an hour, as the recount of costs knows them.
+type poolHour struct {
+	// sizes lacks the pools that have expired.
+	sizes map[string]uint64
+	// paysInFull names a pool that was in use, and whose contract had bought enough for all pools.
+	paysInFull string
+}
+
+// workAndWatch is like work, and returns the pools of each hour.
+func (f *firm) workAndWatch(name string, hours int, purchases map[string]purchase) (list []poolHour) {
+	lease := f.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: name, Product: "solver", User: name})).GetLease()
+	for i := range hours {
+		hour := poolHour{sizes: map[string]uint64{}}
+		var sum uint64
+		for _, pool := range f.State.View().PoolDefinitions() {
+			if pool.ValidUntilMs == 0 || f.Now.UnixMilli() < pool.ValidUntilMs {
+				hour.sizes[pool.Name] = pool.Size
+				sum += pool.Size
+			}
+		}
+		// In the first hour, a pool's former size or contract may still count.
+		if i > 0 && lease != nil && f.SeatsInUse(name, "solver") > 0 &&
+			sum <= purchases[f.State.View().PoolDefinition(name).Contract].boughtAt(f.Now) {
+			hour.paysInFull = name
+		}
+		list = append(list, hour)
+		f.Wait(time.Hour)
+	}
+	f.Do(reporttest.CheckIn(lease.GetLease().GetId()))
+	return list
+}
+
+// checkBounds checks that the pools pay for their seats while they are valid, and for no others.
+func (f *firm) checkBounds(charges []report.Charge, hours []poolHour, from, to int) {
+	least, most, paid := figures{}, figures{}, figures{}
+	const all = ""
+	for i := from; i < to; i++ {
+		least[hours[i].paysInFull] += float64(hours[i].sizes[hours[i].paysInFull])
+		sizes := maps.Clone(hours[max(i-1, 0)].sizes) // a pool's size counts by the hour
+		for name, size := range hours[i].sizes {
+			sizes[name] = max(sizes[name], size)
+		}
+		for name, size := range sizes {
+			most[name] += float64(size)
+			most[all] += float64(size)
+		}
+	}
+	for _, x := range charges {
+		paid[x.Payer] += x.Amount
+		paid[all] += x.Amount
+	}
+
+	names := []string{all}
+	for _, pool := range f.State.View().PoolDefinitions() {
+		if !pool.Shared && !pool.GetFollow() {
+			names = append(names, pool.Name)
+		}
+	}
+	for _, name := range names {
+		if paid[name] < least[name]-0.05 || paid[name] > most[name]+0.05 {
+			f.T.Fatalf("pool %q pays %v, want %v to %v", name, paid[name], least[name], most[name])
+		}
+	}
+}
+
 // C12: whatever happens to contracts and pools, a period costs what was bought, hour by hour. The reports on single
 // pools agree with the whole, and a later purchase doesn't change an earlier bill.
 func TestCostsEqualARecount(t *testing.T) {
@@ -318,6 +446,7 @@ func TestCostsEqualARecount(t *testing.T) {
 		f.T = rt
 		purchases := map[string]purchase{}
 		var boughtByHour []uint64
+		var poolsByHour []poolHour
 		for range rapid.IntRange(15, 30).Draw(rt, "steps") {
 			now := len(boughtByHour)
 			id, name := rapid.SampledFrom(ids).Draw(rt, "contract"), rapid.SampledFrom(pools).Draw(rt, "pool")
@@ -338,6 +467,9 @@ func TestCostsEqualARecount(t *testing.T) {
 				if what == 3 && id != "a" {
 					pool.MoreContracts = []string{"a"}
 				}
+				if rapid.Bool().Draw(rt, "expires") {
+					pool.ValidUntilMs = hourAt(now + rapid.IntRange(1, 9).Draw(rt, "validity")).UnixMilli()
+				}
 				put := &fsmpb.PutPool{Pool: solverPool(pool), Create: f.State.View().PoolDefinition(name) == nil}
 				f.Do(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: put}}) // it may not fit
 				f.Do(reporttest.Activate(name, true))
@@ -350,7 +482,7 @@ func TestCostsEqualARecount(t *testing.T) {
 					boughtByHour[hour] += p.boughtAt(hourAt(hour))
 				}
 			}
-			f.work(name, hours)
+			poolsByHour = append(poolsByHour, f.workAndWatch(name, hours, purchases)...)
 		}
 
 		from := rapid.IntRange(0, len(boughtByHour)/2).Draw(rt, "from")
@@ -368,6 +500,7 @@ func TestCostsEqualARecount(t *testing.T) {
 		if got != want {
 			rt.Fatalf("the cost is %v, want %v", got, want)
 		}
+		f.checkBounds(whole.Charges, poolsByHour, from, to)
 
 		for _, x := range whole.Charges {
 			span.Pool = x.Payer

@@ -189,7 +189,9 @@ func Charges(by string) noun.Table[charge] {
 		{"product", inList, "", func(x charge) any { return x.Product }},
 		{"seat hours", inList, "", func(x charge) any { return twoDecimals(x.SeatHours) }},
 		{"percent", inList, "", func(x charge) any { return twoDecimals(x.Percent) }},
-		{"amount", inList | ifUsed, "", func(x charge) any { return showIf(x.Amount > 0, twoDecimals(x.Amount)) }},
+		{"amount", inList | ifUsed, "", func(x charge) any {
+			return showIf(x.Priced || x.Amount > 0, twoDecimals(x.Amount)) // an older node doesn't set Priced
+		}},
 	})
 }
 

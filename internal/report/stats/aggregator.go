@@ -223,6 +223,8 @@ type hourCounter struct {
 	liveWithLog int
 	// monitoring is the monitoring state of the counter's pool. It means nothing for sums.
 	monitoring *fsmpb.Watch
+	// expiryMs is the valid_until of the counter's pool, or 0.
+	expiryMs int64
 }
 
 func (c *hourCounter) isSum() bool { return c.Level&SumLevels != 0 }
@@ -243,6 +245,8 @@ func (c *hourCounter) addElapsedTime(until int64) {
 	c.WaitMs += uint64(max(c.queueLength*(until-c.countedUntilMs), 0))
 	if monitoredPools := c.liveCount - c.liveByOrigin[OriginLicet]; monitoredPools > 0 {
 		c.addMonitoredTime(uint64(max(until-c.countedUntilMs, 0)), monitoredPools)
+	} else if c.expiryMs != 0 {
+		c.ExpiredMs += uint64(max(until-max(c.countedUntilMs, c.expiryMs), 0))
 	}
 	c.countedUntilMs = until
 }
@@ -366,6 +370,7 @@ func (a *Aggregator) attachContribution(pool *trackedPool, product string) {
 		case !counter.isSum() && poolHasProduct:
 			// Unlike a sum, a pool's own counter shows its size even after the pool was deleted.
 			counter.Size = part.size
+			counter.expiryMs = pool.definition.Pool.ValidUntilMs
 		}
 		if part.isLive {
 			counter.monitoring = pool.definition.Watch

@@ -77,6 +77,9 @@ func StoredDays(dir string) (list []time.Time) {
 type storedHour struct {
 	Hour
 	deleted, skippedHours, lateStartMs, earlyEndMs uint64
+	// loggedOrExpiredMs is LoggedMs for monitored pools, and otherwise ExpiredMs. Released versions would misread a
+	// file with another number, whereas they ignore this one unless the pool is monitored.
+	loggedOrExpiredMs uint64
 }
 
 // fields lists the numbers in the order of the file.
@@ -85,8 +88,17 @@ func (h *storedHour) fields() [15]*uint64 {
 		&h.Peak, &h.SeatMs, &h.Denials, &h.ShortageDenials, &h.Queued, &h.WaitMs, &h.Size,
 		&h.deleted, &h.skippedHours, &h.lateStartMs, &h.earlyEndMs,
 		// These stay 0 unless a pool is monitored, and are then never written, so older versions can read the file.
-		&h.StaleMs, &h.FullMs, (*uint64)(&h.Origin), &h.LoggedMs,
+		&h.StaleMs, &h.FullMs, (*uint64)(&h.Origin),
+		&h.loggedOrExpiredMs,
 	}
+}
+
+// loggedOrExpired returns the field that a file stores as loggedOrExpiredMs.
+func (h *Hour) loggedOrExpired() *uint64 {
+	if h.Origin == OriginLicet {
+		return &h.ExpiredMs
+	}
+	return &h.LoggedMs
 }
 
 // Series has the encoded hours of one Label in one day.
@@ -142,6 +154,7 @@ func (w *DayWriter) Add(hour *Hour) {
 		lateStartMs:  uint64(max(hour.From.Sub(start).Milliseconds(), 0)),
 		earlyEndMs:   uint64(max(core.HourMs-hour.To.Sub(start).Milliseconds(), 0)),
 	}
+	stored.loggedOrExpiredMs = *hour.loggedOrExpired()
 	var mask uint64
 	var changed []byte
 	previous := series.previousHour.fields()
@@ -307,6 +320,7 @@ func (d *StoredDay) VisitHours(from, to time.Time, visit func(*Hour)) {
 				hour.To = core.TimeFromMs(start + core.HourMs - int64(hour.earlyEndMs&core.Mask48))
 				hour.Deleted = hour.deleted != 0
 				visited = hour.Hour
+				*visited.loggedOrExpired() = hour.loggedOrExpiredMs
 				visit(&visited)
 			}
 		}

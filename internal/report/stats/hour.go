@@ -71,6 +71,8 @@ type Hour struct {
 	Denials, ShortageDenials, Queued uint64
 	// Deleted means that the pool or product no longer existed at the end.
 	Deleted bool
+	// ExpiredMs is the time for which the pool was past its own expiry (rule P3). It is 0 for sums and monitored pools.
+	ExpiredMs uint64
 	// The rest is for monitored pools. StaleMs is the time without current data for any of the Label's pools. FullMs is
 	// the time without a free seat, and is 0 for sums. LoggedMs is the time in which licet read all their logs.
 	StaleMs, FullMs, LoggedMs uint64
@@ -80,6 +82,11 @@ type Hour struct {
 // StaleTime is the time for which the usage of monitored pools is unknown.
 func (h *Hour) StaleTime() time.Duration {
 	return time.Duration(h.StaleMs&core.Mask48) * time.Millisecond
+}
+
+// ExpiredTime is the time for which the pool had expired, and so had no seats.
+func (h *Hour) ExpiredTime() time.Duration {
+	return time.Duration(h.ExpiredMs&core.Mask48) * time.Millisecond
 }
 
 // CoveredTime is the length of time that the statistics cover.
