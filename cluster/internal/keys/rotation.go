@@ -1,6 +1,7 @@
 package keys
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"crypto/ed25519"
@@ -46,13 +47,19 @@ func (ks *Keys) ImportBackupKey(
 		return nil, nil
 	}
 	public := signingkey.PublicOf(b.SigningKey)
-	for _, known := range slices.Concat(view.SigningKeys(), view.RetiredKeys()) {
-		if public.Equal(known) {
-			return nil, nil
-		}
-	}
 	ks.rotationMu.Lock()
 	defer ks.rotationMu.Unlock()
+	for i, known := range slices.Concat(view.SigningKeys(), view.RetiredKeys()) {
+		if !public.Equal(known) {
+			continue
+		}
+		// A cluster that was created from the recovery file has its current signing key, but not always its token key.
+		if i == 0 && len(b.TokenKey) > 0 && !bytes.Equal(b.TokenKey, ks.core.Identity.SigningKeys().TokenKey()) {
+			return nil, ks.shareTokenKey(ctx, b)
+		}
+		return nil, nil
+	}
+
 	_, missed, fault := ks.ShareSigningKey(ctx, b.SigningKey)
 	switch {
 	case fault != nil || len(b.TokenKey) == 0:
@@ -76,7 +83,10 @@ func (ks *Keys) shareTokenKey(ctx context.Context, b *backup.Backup) *failure.Er
 	for _, result := range callMembers(ctx, ks, put) {
 		err = cmp.Or(err, result.err)
 	}
-	if err := cmp.Or(err, ks.core.Identity.SaveDerivationKeys(nil, b.TokenKey)); err != nil {
+	if err == nil { // this node comes last, so that a retry sees what is left to do
+		err = ks.core.Identity.SaveDerivationKeys(nil, b.TokenKey)
+	}
+	if err != nil {
 		return failure.Errorf(failure.RotationIncomplete,
 			"Nothing was restored: a node failed to store the recovery file's keys: %v.", err)
 	}
