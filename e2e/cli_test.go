@@ -215,7 +215,10 @@ var badCalls = map[string][]badCall{
 	"share remove":  {{2, ""}, {2, "nobody @long"}, {4, "nobody lyon"}},
 	"person show":   {{2, ""}, {2, "@long"}, {1, "ann --out @nowhere"}},
 	"person forget": {{2, ""}, {2, "@long"}, {2, "ann bob"}},
-	"token revoke":  {{2, ""}, {2, "x"}, {2, "-1"}, {2, "@long"}, {4, "99"}, {2, "1 2"}, {2, "1 --colour"}},
+
+	"token lift-expiry": {{2, "x"}, {2, "--colour"}},
+
+	"token revoke": {{2, ""}, {2, "x"}, {2, "-1"}, {2, "@long"}, {4, "99"}, {2, "1 2"}, {2, "1 --colour"}},
 	"settings set": {
 		{2, ""},
 		{2, "request_limit"},
