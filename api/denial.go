@@ -5,6 +5,7 @@ import (
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -32,10 +33,7 @@ func (s *service) listDenials(c *call) (any, error) {
 	type personKey struct{ customer, name, host string } // only a hosted customer's people have a customer
 	unservedPeople, lockedOutPeople := map[personKey]bool{}, map[personKey]bool{}
 	hasSeat := v.HolderFinder()
-	for _, denial := range v.RecentDenials(nowMs) {
-		if pool != "" && denial.Pool != pool || !viewer.seesDenial(denial) || !viewer.findsDenial(user, denial) {
-			continue
-		}
+	for _, denial := range viewer.denialsOf(v, pool, user, nowMs) {
 		isHolder := denial.ServedMs == 0 && hasSeat(denial)
 		unserved := !isHolder && denialNeedsAttention(denial, nowMs)
 		if unserved {
@@ -62,6 +60,16 @@ func (s *service) listDenials(c *call) (any, error) {
 		s.recordTrailAccess(c)
 	}
 	return out, nil
+}
+
+// denialsOf returns the recent denials that the caller may see. An empty pool or user matches all.
+func (v *visibility) denialsOf(view *fsm.View, pool, user string, nowMs int64) (list []*seats.Denial) {
+	for _, denial := range view.RecentDenials(nowMs) {
+		if (pool == "" || denial.Pool == pool) && v.seesDenial(denial) && v.findsDenial(user, denial) {
+			list = append(list, denial)
+		}
+	}
+	return list
 }
 
 // denialNeedsAttention reports whether a denied person counts as unserved. They don't if they have since got a seat

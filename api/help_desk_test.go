@@ -169,7 +169,8 @@ func TestHolderAtALimit(t *testing.T) {
 
 	f.take("lab", "cad", "bob", "").refused(apiv1.CodeLimitReached)
 	wantText(t, f.denials(token, "?unserved=true"), "0 0 0")
-	f.send("POST", "/v1/checkouts", apiv1.Checkout{Pool: "lab", Product: "cad", User: "cid@acme.example", Client: "pc"}).
+	f.send("POST", "/v1/checkouts",
+		apiv1.Checkout{Pool: "lab", Product: "cad", User: "cid@acme.example", Client: "pc"}).
 		refused(apiv1.CodeLimitReached)
 	wantText(t, f.denials(token, "?unserved=true"), "1 1 1", "cid limit_reached 1")
 }

@@ -61,6 +61,11 @@ func (v *View) Authorise(p roles.Principal, body *fsmpb.Body) (AuthResult, strin
 	if p.Scope.Only == roles.OnlyShop && shopMaySend(body) {
 		return Granted, ""
 	}
+	return v.authoriseSingle(p, body)
+}
+
+// authoriseSingle checks a command's target, and then whatever else the command reaches.
+func (v *View) authoriseSingle(p roles.Principal, body *fsmpb.Body) (AuthResult, string) {
 	result, reason := v.authoriseTarget(p, targetOf(body, v))
 	if rename := body.GetRenamePerson(); rename != nil && result == Granted {
 		return v.authoriseRename(p, rename)

@@ -298,7 +298,8 @@ func (r *naiveRequest) checkSeats() *fsmpb.Refusal {
 				"borrowed", borrowed, "limit", lendable, "low_water", x.LowWater)
 		}
 	}
-	defer r.withoutReused()()
+	restore := r.withoutReused()
+	defer restore()
 	short := n.room(p, x.Name, r.ask.Count, r.lane)
 	shorter := r.own.GetBorrow() && r.borrowEnd() < r.own.EndsMs
 	if short != nil {
@@ -351,13 +352,15 @@ func (r *naiveRequest) checkQueue() *fsmpb.Refusal {
 
 func (r *naiveRequest) isHeldInPool(line *naiveQueue) bool {
 	if r.own.GetLingering() {
-		defer r.withoutReused()()
+		restore := r.withoutReused()
+		defer restore()
 	}
 	return line.holdsInPool(r.pool, r.ask.Product, r.lane, r.ask.Count)
 }
 
 func (r *naiveRequest) withinLimits(ask *fsmpb.Checkout) bool {
-	defer r.withoutReused()()
+	restore := r.withoutReused()
+	defer restore()
 	return r.n.limitRefusal(r.pool, ask, false, nil, 0) == nil
 }
 

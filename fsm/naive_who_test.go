@@ -254,7 +254,8 @@ func (n *naive) behindInLimit(p *naivePool, ask *fsmpb.Checkout, turn *fsmpb.Tic
 
 func (r *naiveRequest) checkLimits() *fsmpb.Refusal {
 	if r.open == nil {
-		defer r.withoutReused()()
+		restore := r.withoutReused()
+		defer restore()
 	}
 	return r.n.limitRefusal(r.pool, r.ask, r.open != nil, r.own, r.claims)
 }

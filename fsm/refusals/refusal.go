@@ -199,6 +199,15 @@ func definitionFor(r *fsmpb.Refusal) definition {
 	case code == QueueFull && factIsZero(r, "limit"):
 		def.Detail = "You can't get a seat of {product} from pool {pool} now, and the pool has no queue."
 		def.Next = "Try again later. An operator can enable the queue with `licet pool update {pool} --queue-limit N`."
+	default:
+		return def.forCause(r)
+	}
+	return def
+}
+
+// forCause returns the texts for a refusal whose cause lies outside the pool.
+func (def definition) forCause(r *fsmpb.Refusal) definition {
+	switch code := Code(r.Code); {
 	case carriesFact(r, "server"):
 		// The pool only monitors another license server.
 		def.Next = cmp.Or(monitoredNextSteps[code], def.Next)

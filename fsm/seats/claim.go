@@ -236,6 +236,12 @@ func (c *Claim) withoutOwnSeats() *Tables {
 		t.addUse(c.pool, old.Product, useDelta{borrowed: old.useDelta().borrowed}.negative())
 		return t
 	}
+	c.freeGivenBack(t)
+	return t
+}
+
+// freeGivenBack subtracts the leases that the claim gives back from the scratch counts in t.
+func (c *Claim) freeGivenBack(t *Tables) {
 	l := c.givesBack
 	t.addUse(t.PoolByID(l.PoolID), l.Product, t.occupantOf(l).useDelta().negative())
 	if l.Borrow {
@@ -255,7 +261,6 @@ func (c *Claim) withoutOwnSeats() *Tables {
 		t.addUse(c.pool, other.Product, t.occupantOf(other).useDelta().negative())
 		t.tallyLease(store.Remove, other)
 	}
-	return t
 }
 
 // withScratchCounts returns a copy of the tables in which addUse and the tallies can be changed for the length of a

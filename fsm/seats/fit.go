@@ -120,7 +120,9 @@ func (c *Claim) checkPool() (refusal *fsmpb.Refusal) {
 
 func (c *Claim) checkContract() *fsmpb.Refusal {
 	if t := c.tables; c.contract.HasEnded(t.Now) || t.Now.WallMs < c.contract.StartMs() {
-		afterPool := func(p contracts.Period) bool { return c.pool.ValidUntilMs != 0 && p.FromMs >= c.pool.ValidUntilMs }
+		afterPool := func(p contracts.Period) bool {
+			return c.pool.ValidUntilMs != 0 && p.FromMs >= c.pool.ValidUntilMs
+		}
 		timeline := contracts.SeatTimeline(c.Ask.Product, t.ContractsOfPool(c.pool)...)
 		return t.DateRefusal(c.contract, timeline.Without(afterPool))
 	}

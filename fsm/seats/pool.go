@@ -53,17 +53,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	}
 	Unreserve(spec, func(user string) bool { return s.IsBlockedInPool(spec, user) })
 	old, exists := s.PoolTable.Get(spec.Name)
-	// next embeds spec, so later changes to spec apply to both.
-	next := &Pool{Pool: spec, CreatedMs: s.Now.WallMs, Revision: s.Counters.LastAuditRow + 1}
-	if exists {
-		next.Active = old.Active
-		next.CreatedMs = old.CreatedMs
-		next.ID = old.ID
-		next.Monitoring = old.Monitoring
-		if len(cmd.Pool.Guests) == 0 { // a client that knows nothing of guests must not remove them
-			spec.Guests = old.Guests
-		}
-	}
+	next := s.nextPool(cmd, old, spec)
 	// This check comes first, because the others rely on the contracts' existence.
 	o.Refusal = s.checkAndCompletePool(cmd, old, next)
 	if o.Refusal != nil {
@@ -120,6 +110,24 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 		}
 		o.Result = s.poolResult(next, changed)
 	}
+}
+
+// nextPool returns a pool with a new definition, and with what it keeps of old, which may be nil. The pool embeds spec,
+// so later changes to spec apply to both.
+func (s *State) nextPool(cmd *fsmpb.PutPool, old *Pool, spec *fsmpb.Pool) *Pool {
+	next := &Pool{Pool: spec, CreatedMs: s.Now.WallMs, Revision: s.Counters.LastAuditRow + 1}
+	if old == nil {
+		return next
+	}
+
+	next.Active = old.Active
+	next.CreatedMs = old.CreatedMs
+	next.ID = old.ID
+	next.Monitoring = old.Monitoring
+	if len(cmd.Pool.Guests) == 0 { // a client that knows nothing of guests must not remove them
+		spec.Guests = old.Guests
+	}
+	return next
 }
 
 func (t *Tables) hasExpired(p *Pool) bool {

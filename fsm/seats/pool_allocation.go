@@ -100,19 +100,7 @@ func (t *Tables) sortForAllotting(old, next *Pool, demands []*demand) {
 // withRoomFor returns a state in which other pools have made room for a pool's new definition, and those pools. If pool
 // X has 10 seats of contract A and could have them of B, a new pool gets A's (rule U5). s stays as it is.
 func (s *State) withRoomFor(old, next *Pool) (_ *State, shifted []*Pool) {
-	unchanged := old != nil && !old.released && TakesTheSame(old.Pool, next.Pool)
-	if unchanged || next.released || next.GetFollow() || s.links.Len() == 0 ||
-		!s.HasRule(rules.AllocationsIgnoreOrder) || slices.Contains(s.ContractsOfPool(next), nil) {
-		return s, nil
-	}
-
-	lacking := map[string]uint64{} // by line
-	for _, d := range s.demands(next) {
-		open := func(c *contracts.Contract) uint64 { return s.openTo(old, c, d.line) }
-		if n := contracts.Excess(d.wanted, lists.Sum(d.contracts, open)); n > 0 {
-			lacking[d.line] = n
-		}
-	}
+	lacking := s.lackingSeats(old, next)
 	if len(lacking) == 0 {
 		return s, nil
 	}
@@ -129,6 +117,24 @@ func (s *State) withRoomFor(old, next *Pool) (_ *State, shifted []*Pool) {
 		}
 	}
 	return trial, shifted
+}
+
+// lackingSeats returns by line how much a pool's new definition needs of what other pools have.
+func (t *Tables) lackingSeats(old, next *Pool) map[string]uint64 {
+	unchanged := old != nil && !old.released && TakesTheSame(old.Pool, next.Pool)
+	if unchanged || next.released || next.GetFollow() || t.links.Len() == 0 ||
+		!t.HasRule(rules.AllocationsIgnoreOrder) || slices.Contains(t.ContractsOfPool(next), nil) {
+		return nil
+	}
+
+	lacking := map[string]uint64{}
+	for _, d := range t.demands(next) {
+		open := func(c *contracts.Contract) uint64 { return t.openTo(old, c, d.line) }
+		if n := contracts.Excess(d.wanted, lists.Sum(d.contracts, open)); n > 0 {
+			lacking[d.line] = n
+		}
+	}
+	return lacking
 }
 
 // openTo returns how much of a contract's line no pool but p promises. p may be nil.
@@ -173,7 +179,7 @@ func (t *Tables) shiftedAway(p, next *Pool, lacking map[string]uint64) (edited *
 type Gap struct {
 	Contract   string
 	ReleasedMs int64 // the pool serves only releases before this time
-	Borrowing  bool  // the pool lends no seats for offline use
+	Borrowing  bool  // no seat of the pool can be borrowed
 }
 
 // GapOf returns what a pool that has seats of a product can't do with them, or nil.

@@ -289,8 +289,9 @@ func (q *queueScan) ticketsPassing(head laneHead) (list []laneHead) {
 // turn is a ticket's place in every queue in which it waits. A ticket with priority 60 is placed as if it had arrived a
 // minute earlier. Later requests can thus get ahead of a ticket only for a limited time, and nobody starves (rule Q8).
 type turn struct {
-	// ms is arrivalsFromMs plus the ticket's TurnMs, which is its arrival on the lease clock, minus the priority. TurnMs
-	// is 0 for tickets from before the cluster had priorities, and negative for those that were moved to the front.
+	// ms is arrivalsFromMs plus the ticket's TurnMs, which is its arrival on the lease clock, minus the priority.
+	// TurnMs is 0 for tickets from before the cluster had priorities, and negative for those that were moved to the
+	// front.
 	ms int64
 	id uint64 // the ticket's id, which breaks ties
 }

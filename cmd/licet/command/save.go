@@ -140,7 +140,7 @@ func classifyTarget(name string, mode fs.FileMode) (path string, kind targetKind
 func checkNoPrivateKey(path string, mode fs.FileMode) error {
 	file, err := os.Open(path)
 	if err != nil {
-		return nil //nolint:nilerr // the file is usually missing, and writing reports any other problem
+		return nil // the file is usually missing, and writing reports any other problem
 	}
 	defer func() { _ = file.Close() }()
 

@@ -163,8 +163,8 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	go watchExpiry(ctx, log, allCertificates...)
 	defer stopReloads()
 	log.Info("started", "version", p.Version, "http", c.HTTP.Advertise, "address", c.Node.Advertise)
-	rootHandler := withConsole(ctx, c, handler, node, issuer, log.Named("console"))
-	server := api.NewServer(rootHandler, api.DefaultTimeouts(c.Limits.RequestTimeout), log.Named("http"))
+	server := api.NewServer(withConsole(ctx, c, handler, node, issuer, log.Named("console")),
+		api.DefaultTimeouts(c.Limits.RequestTimeout), log.Named("http"))
 	return serveUntilStopped(ctx, node, listener, handler, server, log)
 }
 

@@ -24,9 +24,9 @@ func describeEnding(x ending) any {
 	var losses []string
 	for _, loss := range x.Losses {
 		what := cmp.Or(loss.Product, "users in "+loss.Area)
-		switch {
-		case loss.Lost == 0:
-		case loss.Lost == loss.From:
+		switch loss.Lost {
+		case 0:
+		case loss.From:
 			what = fmt.Sprintf("all %d %s", loss.Lost, what)
 		default:
 			what = fmt.Sprintf("%d of %d %s", loss.Lost, loss.From, what)

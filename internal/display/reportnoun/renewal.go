@@ -199,7 +199,7 @@ func Charges(by string) noun.Table[charge] {
 const UnusedPayer = "(unused)"
 
 // ChargesWithUnused returns a report's charges and then the unused costs, so that the amounts add up to the costs.
-func ChargesWithUnused(answer *report.Answer) []charge {
+func ChargesWithUnused(answer *report.Answer) []report.Charge {
 	rows := slices.Clip(answer.Charges)
 	for _, cost := range answer.Costs {
 		if cost.Unused > 0 {

@@ -35,7 +35,8 @@ func Contract() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "list", Usage: "list the contracts, and what ends soon", Run: contractList,
-			Flags: command.ViewFlags(command.StringFlag("ending", "list only what ends in the next `DAYS`, such as 90")),
+			Flags: command.ViewFlags(
+				command.StringFlag("ending", "list only what ends in the next `DAYS`, such as 90")),
 			About: "In a terminal, a second table shows what ends in the next 90 days: contracts, extra seats, updates,\n" +
 				"pools, the licenses of monitored servers, and API tokens. It names the pools and instances that\n" +
 				"this affects, and the users who have such seats now. --ending DAYS -o json has all their names.",
