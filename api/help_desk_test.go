@@ -166,6 +166,7 @@ func TestHolderAtALimit(t *testing.T) {
 	f.take("lab", "cad", "cid", `,"count":2`).want(201)
 	limits := into[apiv1.PoolLimitUse](f.get("/v1/pools/lab/limits").want(200)).Limits
 	wantText(t, fmt.Sprint(limits), "map[all:{0  5} each:{2 bob@acme.example 2}]")
+	f.get("/v1/pools/nobody/limits").refused(apiv1.CodePoolNotFound)
 
 	f.take("lab", "cad", "bob", "").refused(apiv1.CodeLimitReached)
 	wantText(t, f.denials(token, "?unserved=true"), "0 0 0")
