@@ -53,6 +53,7 @@ func TestSameAsLatestRelease(t *testing.T) {
 func TestSameAsLatestReleaseInLongQueues(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newMixedRun(t, nil, rules.Newest)
+		m.plainFarm = true // the release adds up neither a user's reservations nor their lingering seats
 		m.apply = func(c *fsmpb.Command) *fsmpb.Outcome {
 			before, got := m.applyAfterServing(c)
 			if movedSeats(before, m.State) {
@@ -63,6 +64,9 @@ func TestSameAsLatestReleaseInLongQueues(t *testing.T) {
 			want := m.applyTo(released.State, c)
 
 			body, _ := fsm.DecodeBody(c.Body)
+			if !allocateAlike(m.State, released.State) {
+				return got // the release allocates in the order of a pool's contracts (rule U5)
+			}
 			Equal(t, fmt.Sprint(body, " lacks seats"), seats.LacksSeats(got.Refusal), seats.LacksSeats(want.Refusal))
 			if !slices.Equal(whoHasSeats(m.State), whoHasSeats(released.State)) {
 				t.Fatalf("%v changed\n%v\nwant\n%v\nin %v", body, got.SeatChanges, want.SeatChanges,
@@ -72,6 +76,11 @@ func TestSameAsLatestReleaseInLongQueues(t *testing.T) {
 		}
 		m.playFarm(t)
 	})
+}
+
+func allocateAlike(a, b *fsm.State) bool {
+	sameStock := func(x, y *seats.Pool) bool { return proto.Equal(x.Stock, y.Stock) }
+	return slices.EqualFunc(a.PoolTable.Rows.Values(), b.PoolTable.Rows.Values(), sameStock)
 }
 
 func movedSeats(before *fsm.View, after *fsm.State) bool {

@@ -102,12 +102,12 @@ func (f *farmRun) definePool(name string) {
 		Size: f.cost * roll[uint64](f, 6, 12, 20, 60), QueueLimit: 200, TicketTtl: roll[uint32](f, 60, 900),
 		PassFor: roll[uint32](f, 0, 0, 30), MaxHeadStart: roll[uint32](f, 0, 20),
 	}
-	if f.users <= 4 && f.chance(3) { // Q10 lets the lingering seats of further users wait
+	if f.users <= 4 && f.chance(3) && !f.plainFarm { // Q10 lets the lingering seats of further users wait
 		p.Linger = 30
 	}
 	for _, product := range farmProducts {
 		x := &fsmpb.PoolProduct{Name: product, Cap: f.cost * roll[uint64](f, 0, 2, 4, 6)}
-		if f.chance(4) {
+		if f.chance(4) && !f.plainFarm {
 			x.Reservations = []*fsmpb.Reservation{{Name: "r", Seats: f.cost, Groups: []string{"g1"}}}
 		}
 		p.Products = append(p.Products, x)

@@ -37,6 +37,8 @@ type mixedRun struct {
 	met map[[2]string]bool
 	// own is true if the pools have the company's own seats.
 	own bool
+	// plainFarm keeps reservations and lingering out of a farm's pools.
+	plainFarm bool
 	// lines holds what each server lists. It is nil unless the pools are watched.
 	lines map[string][]*fsmpb.ObservedLine
 	// laptops have the signed borrows that are still valid.
