@@ -259,24 +259,7 @@ func (s *sale) summary(setup apiv1.CustomerSetup) []string {
 	}
 	c := *setup.InForce
 	seats := c.Products[s.product].Quantity
-	lines := []string{setup.Name + " has " + s.describe(c) + "."}
-	if s.isOver(c) {
-		lines[0] = fmt.Sprintf("The license of %s for %s has ended.", setup.Name, s.product)
-	}
-	switch {
-	case s.isKnownOrder:
-		lines[0] += " Order " + s.String("order") + " was already added, so nothing changes."
-		if s.isOver(c) && !s.isRefund() {
-			lines = append(lines, "To bring the license back, use another reference in --order.")
-		}
-	case setup.Repeated:
-		lines[0] += " They had this already, so nothing changes."
-	case s.stored != nil && !s.isOver(*s.stored) && s.describe(*s.stored) != s.describe(c):
-		lines = append(lines, "Before, they had "+s.describe(*s.stored)+".")
-		if s.isOver(c) && c.TrialDays == 0 {
-			lines = append(lines, s.refundNote()...)
-		}
-	}
+	lines := s.changeNote(setup)
 
 	if c.Next != nil {
 		lines = append(lines, "A further revision of their contract starts on "+humanize.FirstDay(c.Next.Start)+".")
@@ -301,6 +284,30 @@ func (s *sale) summary(setup apiv1.CustomerSetup) []string {
 		lines = append(lines, noun.StillSuspendedNote)
 	}
 	return slices.Concat(lines, s.excessNote(setup, seats), s.keyNote(setup))
+}
+
+// changeNote says what the customer has now, and what they had before.
+func (s *sale) changeNote(setup apiv1.CustomerSetup) []string {
+	c := *setup.InForce
+	lines := []string{setup.Name + " has " + s.describe(c) + "."}
+	if s.isOver(c) {
+		lines[0] = fmt.Sprintf("The license of %s for %s has ended.", setup.Name, s.product)
+	}
+	switch {
+	case s.isKnownOrder:
+		lines[0] += " Order " + s.String("order") + " was already added, so nothing changes."
+		if s.isOver(c) && !s.isRefund() {
+			lines = append(lines, "To bring the license back, use another reference in --order.")
+		}
+	case setup.Repeated:
+		lines[0] += " They had this already, so nothing changes."
+	case s.stored != nil && !s.isOver(*s.stored) && s.describe(*s.stored) != s.describe(c):
+		lines = append(lines, "Before, they had "+s.describe(*s.stored)+".")
+		if s.isOver(c) && c.TrialDays == 0 {
+			lines = append(lines, s.refundNote()...)
+		}
+	}
+	return lines
 }
 
 // refundNote names the other orders that a refund ends, and says how to correct it.
