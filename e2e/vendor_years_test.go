@@ -277,6 +277,17 @@ func (v *vendorYears) outage() {
 		days, what = 9, "long outage"
 	}
 	v.note(what)
+	// Days pass as jumps here, and a node that dies before it has noted the confirmation stays doubtful (rule D3).
+	eventually(v.t, "the node has noted that the cluster follows its clock", func() error {
+		var noted struct {
+			Jumped time.Duration `json:"jumped_ns"`
+		}
+		err := json.Unmarshal([]byte(v.read("server/data/contact")), &noted)
+		if noted.Jumped > time.Minute {
+			return fmt.Errorf("it has a jump of %s", noted.Jumped)
+		}
+		return err
+	})
 	v.node.kill()
 	for range days {
 		v.startPrograms()
