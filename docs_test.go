@@ -67,7 +67,7 @@ func TestNamedTestsExist(t *testing.T) {
 // TestLinks: what a page links to in this tree is there, and has the heading.
 func TestLinks(t *testing.T) {
 	known := map[string]map[string]bool{}
-	for _, file := range append(manualPages(t), "README.md", "CONTRIBUTING.md", "CHANGELOG.md") {
+	for _, file := range append(manualPages(t), "README.md", "CONTRIBUTING.md", "CHANGELOG.md", "SECURITY.md") {
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)

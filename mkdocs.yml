@@ -64,6 +64,7 @@ nav:
       - docs/troubleshooting.md
       - docs/faq.md
       - CHANGELOG.md
+      - SECURITY.md
   - Reference:
       - docs/reference/cli.md
       - docs/reference/run.md
@@ -91,10 +92,12 @@ nav:
       - docs/reference/errors.md
       - docs/reference/metrics.md
       - docs/reference/limits.md
+      - docs/reference/changed-behaviour.md
       - docs/reference/platforms.md
       - docs/reference/performance.md
   - Internals:
       - CONTRIBUTING.md
+      - docs/internals/recipes.md
       - docs/internals/architecture.md
       - docs/internals/rules.md
       - docs/internals/formats.md

@@ -80,7 +80,7 @@ func (s *source) poolSettings() ([]setting, error) {
 		}
 		parsed, err := readSetting(as[string](e.Key), property)
 		if err != nil {
-			return nil, fmt.Errorf("PoolDefinition.%s: %w; see \"Add a pool setting\" in CONTRIBUTING.md", e.Key, err)
+			return nil, fmt.Errorf("PoolDefinition.%s: %w; see docs/internals/recipes.md#add-a-pool-setting", e.Key, err)
 		}
 		all = append(all, parsed)
 	}
