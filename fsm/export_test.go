@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"strings"
+
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
@@ -47,6 +49,17 @@ func (t *tables) EachDerived(visit func(string, store.Derived)) { t.eachDerived(
 func (t *tables) RestorationParts() int                         { return t.restoration.Len() }
 func (t *tables) SentNoticeCount() int                          { return t.sentNotices.Len() }
 func (t *tables) Stored() []store.Stored                        { return t.primaryTables() }
+
+// TablesWithRestoreRules returns the names of the tables in the rules of a restore, and of those that have no steps.
+func TablesWithRestoreRules() (all, asInBackup []string) {
+	for _, rule := range (&restoration{State: New()}).tableRules() {
+		all = append(all, strings.Fields(rule.tables)...)
+		if rule.merge == nil && rule.adjust == nil && rule.repeat == nil && rule.carryOver == nil && rule.finish == nil {
+			asInBackup = append(asInBackup, strings.Fields(rule.tables)...)
+		}
+	}
+	return all, asInBackup
+}
 
 func (v *View) AfterRecall() *State { return v.forkWithStandbyFree() }
 

@@ -276,17 +276,16 @@ func (b *blockPass) liftBlock(user string, old *accounts.Block) *fsmpb.Refusal {
 	return nil
 }
 
-// carryOverBlocks runs on a restored backup, and copies the blocks from present, the state just before the restore.
-// sameHistory is true if the backup is an earlier version of that state. The backup's own blocks are then deleted,
-// because any that present lacks have been lifted since.
-func (s *State) carryOverBlocks(present *View, sameHistory bool) {
-	if sameHistory {
-		s.accounts().DeleteBlocks("")
+// carryOverBlocks copies the present blocks into a restored backup. If the present state descends from the backup, the
+// backup's own blocks are deleted, because any that the present state lacks have been lifted since.
+func (r *restoration) carryOverBlocks() {
+	if r.isAncestor() {
+		r.accounts().DeleteBlocks("")
 	}
-	for _, b := range present.BlockTable.Rows.Values() {
-		restored, ok := s.BlockTable.Get(b.Key())
+	for _, b := range r.present.BlockTable.Rows.Values() {
+		restored, ok := r.BlockTable.Get(b.Key())
 		if startsLater := ok && b.Scheduled() && restored.InForce(b.StartsMs); !startsLater {
-			s.accounts().SetBlock(b.BlockRecord)
+			r.accounts().SetBlock(b.BlockRecord)
 		}
 	}
 }

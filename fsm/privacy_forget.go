@@ -126,16 +126,20 @@ func (s *State) storeForgottenPerson(person *trail.Forgotten) {
 	}
 }
 
-// repeatErasures erases from a restored backup the people who were forgotten after the backup's last
-// row. s is the backup, and present is the state that it replaces.
-func (s *State) repeatErasures(present *View, backupRow uint64) {
-	store.ReplaceRows(&s.Checksum, s.ForgottenTable, present.ForgottenTable)
-	store.ReplaceRows(&s.Checksum, s.BackupTable, present.BackupTable)
-	pass := &erasurePass{State: s, eraser: s.Eraser(backupRow)}
+// repeatErasures erases from a restored backup the people who were forgotten since, or ever if it is another cluster's.
+func (r *restoration) repeatErasures() {
+	store.ReplaceRows(&r.Checksum, r.ForgottenTable, r.present.ForgottenTable)
+	store.ReplaceRows(&r.Checksum, r.BackupTable, r.present.BackupTable)
+
+	var backupRow uint64
+	if r.isOwn() {
+		backupRow = r.backup.Counters.LastAuditRow
+	}
+	pass := &erasurePass{State: r.State, eraser: r.Eraser(backupRow)}
 	if pass.eraser.LastForgettingRow != 0 {
 		pass.endSeats()
 		pass.run()
-		s.base().RunErasureAfterRow(0)
+		r.base().RunErasureAfterRow(0)
 	}
 }
 

@@ -2,7 +2,6 @@ package fsm
 
 import (
 	"bytes"
-	"cmp"
 	"compress/flate"
 	"crypto/ed25519"
 	"crypto/sha256"
@@ -10,14 +9,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"slices"
 
 	"google.golang.org/protobuf/encoding/protowire"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
@@ -26,7 +23,7 @@ import (
 
 // A backup is too large for one log entry. To restore it into a running cluster, the leader compresses it and sends it
 // through the log in parts. The state keeps (stages) the parts until a CompleteRestoration command loads them as a
-// State. In TakeOverFrom and its steps, s is that state, and present is the state that it is about to replace.
+// State. In TakeOverFrom, s is that state, and present is the state that it is about to replace.
 
 // Restoration holds the parameters for restoring a backup.
 type Restoration struct {
@@ -105,100 +102,26 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 	return &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm}
 }
 
-// TakeOverFrom turns s, the state of a backup, into the successor of the present state.
-//
-// Suppose that on Friday an operator restores Monday's backup. They want Monday's pools and settings back. But a token
-// that was revoked on Tuesday must stay revoked, Wednesday's purchase must not be lost, and Thursday's lease ids must
-// not be issued again. So TakeOverFrom carries over whatever a restore must not undo, in four stages that build on each
-// other: the clock, the contracts and credentials, the data that depends on those, and the history.
-//
-// The caller must be the only user of s, and must discard s after an error.
-func (s *State) TakeOverFrom(present *View, r Restoration) error {
-	// Note these facts before the stages overwrite them. The backup is from another cluster if, for example, that
-	// cluster was lost and this one replaces it.
-	otherCluster := s.Meta.ClusterID != present.Meta.ClusterID
-	backup := s.View()
-
-	// Stage 1: the clock. The date becomes Friday's.
-	setback := s.continueClock(present, r.NowMs)
-	s.Actor = r.Actor
-
-	// Stage 2: contracts and credentials.
-	if err := s.mergeIdentity(present, r.SigningKey); err != nil {
+// TakeOverFrom turns s, the state of a backup, into the successor of the present state. restoration.tableRules says
+// what becomes of each table. The caller must be the only user of s, and must discard s after an error.
+func (s *State) TakeOverFrom(present *View, params Restoration) error {
+	r := &restoration{State: s, params: params, present: present, backup: s.View()}
+	setback := s.continueClock(present, params.NowMs)
+	s.Actor = params.Actor
+	if err := r.applyTableRules(); err != nil {
 		return err
 	}
-	if otherCluster {
-		// The other cluster's later ids are unknown, so skip more than it could have issued (rules I3, K6).
-		s.skipIDs(s.Now.WallMs - backup.Now.WallMs)
-	}
-	// Revoked API tokens stay revoked, and suspended customers stay suspended.
-	if tokensCopied := present.CopyTokensTo(s.tokens(), otherCluster); tokensCopied && otherCluster {
-		s.seats().ClearAPITokens() // the token ids in the backup's leases and tickets would name the wrong tokens
-	}
-	s.contracts().CarryOverCustomers(present.CustomerTable.Rows.Values())
-	keepsPurchases := !otherCluster && s.HasRule(rules.RestoresKeepContracts)
-	if keepsPurchases {
-		s.carryOverLaterContracts(present) // Wednesday's purchase (rule C3)
-	}
 
-	// Stage 3: bring the backup's other data into line with the new date and contracts.
-	// Monday's home nodes, and its data from monitored license servers, are out of date.
-	s.seats().DropAllHomeNodes()
-	s.seats().ExpireObservations(math.MaxInt64) // all observations, however recent
-	s.seats().ClearLogCursors()
-	// Contracts for named users can be combined in groups. Each contract stays in the group that it has on Friday.
-	s.accounts().UpdateRestoredGroups(present.ContractTable.Rows.Values())
-	s.seats().MergeMeters(&present.Tables, backup.Now.WallMs) // the usage since the backup must still be billed
-	s.notices().GiveUpOldDeliveries()                         // don't send notifications whose retry period is over
-	s.dropRestorationParts()                                  // the backup may itself contain staged parts
-
-	// Stage 4: the history. continueTrail moves the ids and audit row numbers on to Friday's, so the steps that use
-	// either must come after it.
-	backupRow := s.Counters.LastAuditRow // the last row of this cluster's audit trail that the backup includes
-	if otherCluster {
-		backupRow = 0
-	}
-	s.continueTrail(present)
-	s.applyLoginDomain("")
-	if keepsPurchases {
-		pooling.KeepSales(s.seats(), &present.Tables)
-	}
-	s.resizeFollowingPools() // automatically sized pools grow by Wednesday's purchase
-	if keepsPurchases {
-		pooling.CarryOverSales(s.seats(), &present.Tables) // the month that a hosted customer has paid for (rule M5)
-		s.resizeFollowingPools()
-	}
-
-	if s.HasRule(rules.RestoresKeepLeases) {
-		s.LastIndex = max(r.Index, present.LastIndex) // home nodes confirm a withdrawal by its index (rule S4)
-	}
-	s.repeatIrreversibleChanges(present, backup, backupRow)
-	s.accounts().ScheduleReviews() // as after any command, reschedule the timed checks of the affected named users
 	if setback != nil {
 		s.base().RecordClockSetback(setback) // only now, because it takes the number of the next audit row
 	}
-	s.LastIndex, s.LastTerm = r.Index, r.Term
+	s.LastIndex, s.LastTerm = params.Index, params.Term
 	s.PositionInEntry = 0
-	s.RecountIndex = r.Index // loading the backup has rebuilt all counts and indexes
-	outcome := &fsmpb.Outcome{Index: r.Index, Term: r.Term}
-	s.trail().RecordWrite(trail.RequestKey(r.Actor, r.RequestID), r.Actor, r.Backup.auditBody(), outcome, false)
+	s.RecountIndex = params.Index // loading the backup has rebuilt all counts and indexes
+	outcome := &fsmpb.Outcome{Index: params.Index, Term: params.Term}
+	key := trail.RequestKey(params.Actor, params.RequestID)
+	s.trail().RecordWrite(key, params.Actor, params.Backup.auditBody(), outcome, false)
 	return nil
-}
-
-// continueTrail drops the backup's audit rows, and continues the numbers and the hash chain of the present audit trail.
-// Retries are recognised by their rows, so all request ids are forgotten: their effects are either undone or part of
-// the backup. Each id counter gets the higher of its two values, so that no id is issued twice.
-func (s *State) continueTrail(present *View) {
-	for _, w := range s.WriteTable.Rows.Values() {
-		s.trail().DropWrite(w)
-	}
-	otherCounters := present.Counters.IDCounters() // in the same order as those of s
-	for i, n := range s.Counters.IDCounters() {
-		*n = max(*n, *otherCounters[i])
-	}
-	s.Counters.LastAuditRow = present.Counters.LastAuditRow
-	s.Counters.ChainHead = present.Counters.ChainHead
-	s.Counters.ChainBase = present.Counters.ChainHead // the hash before the state's oldest row, which is yet to come
 }
 
 // PrepareRecovery prepares the state of a node that continues without the other nodes. It skips the ids
@@ -247,77 +170,6 @@ func (s *State) continueClock(present *View, nowMs int64) *fsmpb.ClockSetback {
 	// The time since the backup counts as a pause, so leases keep their remaining time (rule D2).
 	s.Now = base.Clock{WallMs: wallMs, PauseMs: s.Now.PauseMs + wallMs - s.Now.WallMs}
 	return setback
-}
-
-// mergeIdentity keeps Friday's cluster id, and merges the keys, vendors and contracts of both states, so that signed
-// documents still verify. A key that either state has revoked or retired stays so. currentKey, which may be nil,
-// selects the merged key with which the cluster will sign.
-func (s *State) mergeIdentity(present *View, currentKey ed25519.PublicKey) error {
-	// merged starts as Friday's metadata. s.Meta remains Monday's until SetMetaAndRules.
-	merged := store.Edit(present.Meta)
-	merged.Settings = s.Meta.Settings
-	merged.Prices = s.Meta.Prices
-	merged.LostLeases = s.Meta.LostLeases // the lease ids that earlier restores have lost
-	if merged.ClusterID == s.Meta.ClusterID {
-		// The present audit trail continues, so its privacy settings stay too.
-		merged.Settings.RetentionDays = present.Meta.Settings.RetentionDays
-		merged.Settings.PseudonymDays = present.Meta.Settings.PseudonymDays
-	}
-	if merged.ClusterID == s.Meta.ClusterID && present.Counters.LastAuditRow >= s.Counters.LastAuditRow {
-		// The present blocks, tokens and leases stay, and so must the meaning of their names.
-		merged.Settings.LoginDomain = present.Meta.Settings.LoginDomain
-	}
-	merged.Rules = max(merged.Rules, s.Meta.Rules)
-	if rules.MetersHaveDetails.In(merged.Rules) {
-		// The usage statistics of both states are kept, so metering began at the earlier of their two times.
-		earlier := func(a, b int64) int64 { return min(cmp.Or(a, s.Now.WallMs), cmp.Or(b, s.Now.WallMs)) }
-		merged.PeaksRecordedSinceMs = earlier(merged.PeaksRecordedSinceMs, s.Meta.PeaksRecordedSinceMs)
-		merged.SeatHoursRecordedSinceMs = earlier(merged.SeatHoursRecordedSinceMs, s.Meta.SeatHoursRecordedSinceMs)
-	}
-	var err error
-	if merged.VendorKeys, err = s.mergeVendorKeys(merged.VendorKeys, s.Meta.VendorKeys); err != nil {
-		return err
-	}
-	if err := merged.MergeSigningKeys(s.Meta, currentKey); err != nil {
-		return err
-	}
-	s.SetMetaAndRules(merged)
-	if err := s.mergeVendors(present); err != nil {
-		return err
-	}
-	return s.mergeContracts(present)
-}
-
-// repeatIrreversibleChanges applies to the backup what has happened since and must not be undone: grants and ends of
-// leases (rule K14), denials, blocks of people (rule R7), erasures of their names, and replacements of license keys
-// (rule I14). backup is s as it was written.
-func (s *State) repeatIrreversibleChanges(present, backup *View, backupRow uint64) {
-	otherCluster := backup.Meta.ClusterID != present.Meta.ClusterID
-	keepsLeases := !otherCluster && s.HasRule(rules.RestoresKeepLeases)
-	if !keepsLeases {
-		s.seats().NoteForgotten(backup.Counters.LastLease, s.Now.WallMs)
-		if !otherCluster {
-			s.seats().CatchUpWith(&present.Tables)
-		} else if s.HasRule(rules.RestoresKeepLeases) {
-			s.seats().ForgetLeasesOf(&present.Tables)
-		}
-		s.seats().KeepDenialsOf(&present.Tables)
-	}
-	// If Friday's state descends from Monday's, a block that only the backup has was lifted since, and is dropped.
-	// Otherwise the blocks of both states apply.
-	presentContinuesBackup := !otherCluster && present.Counters.LastAuditRow >= backupRow
-	s.carryOverBlocks(present, presentContinuesBackup)
-	s.repeatErasures(present, backupRow)
-	if keepsLeases {
-		// This follows the erasures, which would end the lease of somebody who has returned since theirs.
-		s.seats().KeepSeatsOf(present.Fork().seats(), &backup.Tables)
-		s.seats().KeepDenialsOf(&present.Tables)
-	}
-	if !otherCluster && s.HasRule(rules.RestoresKeepInstances) {
-		s.accounts().KeepLaterInstances(present.Fork().accounts().Tables, backup.Counters.LastSerial)
-	}
-	s.enforceBlocks()
-	s.accounts().CarryOverKeyRevisions(present.Instances("", 0, present.InstanceTable.Len()))
 }
 
 const (

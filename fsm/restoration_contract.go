@@ -13,14 +13,13 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// This part decides which contracts apply after a backup is restored. The receiver s is the backup's state, and present
-// is the running cluster's state, which s is about to replace.
+// This part decides which contracts apply after a backup is restored.
 //
 // If a vendor revokes a signing key, the contracts that are already loaded stay in force, but the key can't bring in
 // any others.
 //
-// The vendors' keys have been merged by now, so s.SignerRevoked knows the revocations of both states, and
-// present.SignerRevoked only those of the running cluster. If the backup has revision 2 of a contract:
+// The vendors' keys have been merged by now, so r.SignerRevoked knows the revocations of both states, and
+// r.present.SignerRevoked only those of the running cluster. If the backup has revision 2 of a contract:
 //
 //	its key is                  present has revision 3  present lacks the contract
 //	in force                    3 applies               2 applies
@@ -31,41 +30,41 @@ import (
 // mergeContracts verifies the backup's contracts against the vendor keys now in force, and keeps later revisions from
 // the present state. If a contract's signing key is unknown, or revoked in the present state, the present state must
 // have a replacement for the contract. Otherwise a backup could bypass a revocation (rule C2).
-func (s *State) mergeContracts(present *View) error {
-	signedByKeyInForce := func(c *contracts.Contract) bool { return s.verifyAgain(c) == nil && !s.SignerRevoked(c) }
-	for _, fromBackup := range s.ContractTable.Rows.Values() {
-		fromBackup = s.contracts().FilterPending(fromBackup, signedByKeyInForce)
-		if err := s.mergeContract(fromBackup, present); err != nil {
+func (r *restoration) mergeContracts() error {
+	signedByKeyInForce := func(c *contracts.Contract) bool { return r.verifyAgain(c) == nil && !r.SignerRevoked(c) }
+	for _, fromBackup := range r.ContractTable.Rows.Values() {
+		fromBackup = r.contracts().FilterPending(fromBackup, signedByKeyInForce)
+		if err := r.mergeContract(fromBackup); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *State) mergeContract(fromBackup *contracts.Contract, present *View) error {
+func (r *restoration) mergeContract(fromBackup *contracts.Contract) error {
 	if fromBackup.SharedResources != nil { // such a contract has no signature
 		return nil
 	}
-	signatureErr := s.verifyAgain(fromBackup)
-	fromPresent, inPresent := present.ContractOrShelved(fromBackup.Key()) // a removed vendor's contracts are shelved
-	if signatureErr == nil && !s.SignerRevoked(fromBackup) {
-		if inPresent && s.supersedes(fromPresent, fromBackup) {
+	signatureErr := r.verifyAgain(fromBackup)
+	fromPresent, inPresent := r.present.ContractOrShelved(fromBackup.Key()) // a removed vendor's contracts are shelved
+	if signatureErr == nil && !r.SignerRevoked(fromBackup) {
+		if inPresent && r.supersedes(fromPresent, fromBackup) {
 			// Keep the later revision, so that a backup can't bring back grants that the vendor has reduced.
-			s.carryOverContract(fromBackup, fromPresent)
+			r.carryOverContract(fromBackup, fromPresent)
 		}
 		return nil
 	}
 	// The signature is invalid, or its key was revoked.
 	if inPresent && fromPresent.Doc.Revision >= fromBackup.Doc.Revision {
 		if fromPresent.Document != fromBackup.Document {
-			s.carryOverContract(fromBackup, fromPresent)
+			r.carryOverContract(fromBackup, fromPresent)
 		}
 		return nil
 	}
 	if signatureErr != nil {
 		return fmt.Errorf("contract %s is not signed by a vendor of this cluster: %w", fromBackup.Key(), signatureErr)
 	}
-	if s.HasRule(rules.BackupsBringRevokedContracts) && !present.SignerRevoked(fromBackup) {
+	if r.HasRule(rules.BackupsBringRevokedContracts) && !r.present.SignerRevoked(fromBackup) {
 		// The contract was in force in the backup despite the revocation, so restoring it bypasses nothing. Otherwise
 		// one vendor's lost key would prevent a restore into a new cluster.
 		return nil
@@ -76,42 +75,45 @@ func (s *State) mergeContract(fromBackup *contracts.Contract, present *View) err
 }
 
 // supersedes reports whether fromPresent has a revision that fromBackup lacks, and is signed by a key in force.
-func (s *State) supersedes(fromPresent, fromBackup *contracts.Contract) bool {
+func (r *restoration) supersedes(fromPresent, fromBackup *contracts.Contract) bool {
 	// The higher top revision wins. If both have the same, the contract that has skipped fewer revisions wins.
 	order := cmp.Or(
-		cmp.Compare(s.HighestRevisionNumber(fromPresent), s.HighestRevisionNumber(fromBackup)),
+		cmp.Compare(r.HighestRevisionNumber(fromPresent), r.HighestRevisionNumber(fromBackup)),
 		cmp.Compare(fromBackup.MissingRevisionCount(), fromPresent.MissingRevisionCount()))
-	return order > 0 && !s.SignerRevoked(fromPresent)
+	return order > 0 && !r.SignerRevoked(fromPresent)
 }
 
 // carryOverContract puts a contract of the present state in place of the backup's, which may be nil.
-func (s *State) carryOverContract(fromBackup, fromPresent *contracts.Contract) {
-	s.replaceContract(fromBackup, store.Edit(fromPresent))
+func (r *restoration) carryOverContract(fromBackup, fromPresent *contracts.Contract) {
+	r.replaceContract(fromBackup, store.Edit(fromPresent))
 	// The backlog keeps revisions that came out of order, such as 4 while 3 is missing.
-	s.contracts().SetBacklog(fromPresent.Key(), fromPresent.Backlog)
+	r.contracts().SetBacklog(fromPresent.Key(), fromPresent.Backlog)
 }
 
 // carryOverLaterContracts keeps the contracts that the backup lacks. Otherwise a restore would lose purchases, and let
-// trials and refunded orders be loaded again.
-func (s *State) carryOverLaterContracts(present *View) {
-	for _, c := range present.contractsIncludingShelved() {
-		if _, known := s.ContractOrShelved(c.Key()); !known && c.SharedResources == nil {
-			s.carryOverContract(nil, c)
+// trials and refunded orders be loaded again (rule C3).
+func (r *restoration) carryOverLaterContracts() {
+	if !r.keeps(rules.RestoresKeepContracts) {
+		return
+	}
+	for _, c := range r.present.contractsIncludingShelved() {
+		if _, known := r.ContractOrShelved(c.Key()); !known && c.SharedResources == nil {
+			r.carryOverContract(nil, c)
 		}
 	}
 }
 
 // mergeVendorKeys returns a vendor's present keys, and revokes those that a backup has revoked (rule C2). If
-// the cluster doesn't know the vendor, it returns the backup's.
-func (s *State) mergeVendorKeys(present, backup base.VendorKeys) (base.VendorKeys, error) {
+// the cluster doesn't know the vendor, it returns the backup'r.
+func (r *restoration) mergeVendorKeys(present, backup base.VendorKeys) (base.VendorKeys, error) {
 	if len(present) == 0 {
 		return backup, nil
 	}
 	keys := slices.Clone(present)
 	for i, k := range keys {
 		if !k.Revoked() && backup.Revoked(k.ID()) {
-			keys[i].RevokedMs = s.Now.WallMs
-			keys[i].RevokedBy = s.Actor
+			keys[i].RevokedMs = r.Now.WallMs
+			keys[i].RevokedBy = r.Actor
 			keys[i].RevokedWithKeyID = backup[backup.IndexOf(k.ID())].RevokedWithKeyID
 		}
 	}
@@ -124,11 +126,11 @@ func (s *State) mergeVendorKeys(present, backup base.VendorKeys) (base.VendorKey
 
 // mergeVendors merges the present vendors with those of a backup. If both know a vendor, the backup
 // decides whether it is removed, because the backup's pools may need the vendor.
-func (s *State) mergeVendors(present *View) error {
-	for _, current := range present.VendorTable.Rows.Values() {
+func (r *restoration) mergeVendors() error {
+	for _, current := range r.present.VendorTable.Rows.Values() {
 		merged := store.Edit(current)
 		isFirstVendor := merged.ID == ""
-		if inBackup, known := s.VendorTable.Get(merged.ID); known {
+		if inBackup, known := r.VendorTable.Get(merged.ID); known {
 			merged.RemovedMs = inBackup.RemovedMs
 		} else if isFirstVendor {
 			// The first vendor exists even without a row, so a backup without one has not removed that vendor.
@@ -136,38 +138,38 @@ func (s *State) mergeVendors(present *View) error {
 		}
 		if !isFirstVendor { // the first vendor's keys are in the meta row
 			var err error
-			if merged.Keys, err = s.mergeVendorKeys(current.Keys, s.VendorKeysOf(merged.ID)); err != nil {
+			if merged.Keys, err = r.mergeVendorKeys(current.Keys, r.VendorKeysOf(merged.ID)); err != nil {
 				return fmt.Errorf("vendor %s: %w", merged.Name, err)
 			}
 		}
-		s.contracts().SetVendor(merged)
+		r.contracts().SetVendor(merged)
 	}
-	if err := s.reindexVendors(); err != nil {
+	if err := r.reindexVendors(); err != nil {
 		return err
 	}
-	s.mergeShelf(present)
+	r.mergeShelf()
 	return nil
 }
 
 // reindexVendors rebuilds the index of keys, and checks that no two of the merged vendors share a name or a key.
-func (s *State) reindexVendors() error {
-	s.KeyOwners = store.NewOrdered[string, string]()
-	vendors := s.AllVendors()
+func (r *restoration) reindexVendors() error {
+	r.KeyOwners = store.NewOrdered[string, string]()
+	vendors := r.AllVendors()
 	if len(vendors) > contracts.MaxVendors+1 { // the first vendor doesn't count
 		return fmt.Errorf("the cluster and the backup have %d vendors in total, but the limit is %d",
 			len(vendors), contracts.MaxVendors)
 	}
 	for _, vendor := range vendors {
-		if s.VendorNameRefusal(vendor.Name, vendor) != nil {
+		if r.VendorNameRefusal(vendor.Name, vendor) != nil {
 			return fmt.Errorf("the name %s belongs to different vendors in the cluster and in the backup; "+
 				"restore the backup into a cluster without vendors", vendor.Name)
 		}
 		for _, key := range vendor.Keys {
-			if s.KeyTakenRefusal(vendor.ID, key.ID()) != nil {
+			if r.KeyTakenRefusal(vendor.ID, key.ID()) != nil {
 				return fmt.Errorf("the key %s belongs to different vendors in the cluster and in the backup; "+
 					"restore the backup into a cluster without vendors", key.ID())
 			}
-			s.KeyOwners.Set(key.ID(), vendor.ID)
+			r.KeyOwners.Set(key.ID(), vendor.ID)
 		}
 	}
 	return nil
@@ -175,16 +177,16 @@ func (s *State) reindexVendors() error {
 
 // mergeShelf drops the backup's shelved contracts (those of removed vendors) that no key of their own vendor verifies.
 // It then shelves the cluster's present contracts of each vendor that is removed after the merge.
-func (s *State) mergeShelf(present *View) {
-	store.DeleteRows(&s.Checksum, s.ShelfTable, func(shelved *contracts.ShelvedContract) bool {
+func (r *restoration) mergeShelf() {
+	store.DeleteRows(&r.Checksum, r.ShelfTable, func(shelved *contracts.ShelvedContract) bool {
 		// Rebuilding a contract from its snapshot record verifies the signature, and looks up the signer's vendor.
 		_, record := shelved.Contract.Message(nil)
-		rebuilt, err := s.contracts().ContractFromRecord(record.(*fsmpb.ContractRecord))
+		rebuilt, err := r.contracts().ContractFromRecord(record.(*fsmpb.ContractRecord))
 		return err != nil || rebuilt.Key() != shelved.Contract.Key()
 	})
-	for _, c := range present.contractsIncludingShelved() {
-		if s.VendorRemovedRefusal(c.Vendor) != nil {
-			s.contracts().ShelveContract(c)
+	for _, c := range r.present.contractsIncludingShelved() {
+		if r.VendorRemovedRefusal(c.Vendor) != nil {
+			r.contracts().ShelveContract(c)
 		}
 	}
 }
@@ -199,8 +201,8 @@ func (t *tables) contractsIncludingShelved() []*contracts.Contract {
 }
 
 // verifyAgain checks a backup's contract against the present keys of its vendor.
-func (s *State) verifyAgain(c *contracts.Contract) error {
-	verified, err := s.VerifyContract(c.Document, c.Binding)
+func (r *restoration) verifyAgain(c *contracts.Contract) error {
+	verified, err := r.VerifyContract(c.Document, c.Binding)
 	if err == nil && verified.Vendor != c.Vendor {
 		return fmt.Errorf("its key %s belongs to another vendor in this cluster", c.Signer)
 	}

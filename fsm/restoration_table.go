@@ -1,0 +1,246 @@
+package fsm
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
+)
+
+// Suppose that on Friday an operator restores Monday's backup. They want Monday's pools and settings back. But a token
+// that was revoked on Tuesday must stay revoked, Wednesday's purchase must not be lost, and Thursday's lease ids must
+// not be issued again. So a restore starts from Monday's tables, and carries over whatever it must not undo.
+
+// restoration is a restore in progress. Its State begins as the backup, and becomes the successor of present.
+type restoration struct {
+	*State
+	params Restoration
+	// present is Friday's state, and backup is Monday's as it was written.
+	present, backup *View
+}
+
+// tableRule says what a restore does with some tables. Each function is the rule's step in one stage, and may be nil.
+// The stages run in the order of the fields, and the steps of a stage in the order of the rules. Logs must keep their
+// meaning, so a change of either order needs a revision of the rules.
+type tableRule struct {
+	// tables has the names that the method Each gives them.
+	tables string
+	// merge settles the keys, contracts and credentials, and the revision of the rules that later steps follow.
+	merge func() error
+	// adjust brings Monday's rows into line with those, and with Friday's date.
+	adjust func()
+	// repeat takes away again what has ended since Monday.
+	repeat func()
+	// carryOver adds what has begun since. It follows the erasures, which would hit somebody who has returned.
+	carryOver func()
+	// finish sees the rows of both days.
+	finish func()
+}
+
+// tableRules lists every table once. Blocks and erasures reach into all tables, as the commands do that make them.
+func (r *restoration) tableRules() []tableRule {
+	return []tableRule{
+		// As in the backup.
+		{tables: "groupTable shareTable formerPoolTable usageTable"},
+		{tables: "stageTable requestTable episodeTable"},
+		{tables: "webhookTable contactTable noticeTable sentNotices"},
+
+		// Merged, so that nothing revoked comes back, no purchase is lost, and no id is issued twice.
+		{tables: "meta", merge: r.mergeMeta},
+		{tables: "vendorTable shelfTable", merge: r.mergeVendors},
+		{tables: "contractTable", merge: r.mergeContracts, adjust: r.carryOverLaterContracts},
+		{tables: "counters", merge: r.skipForeignIDs},
+		{tables: "tokenTable revokedTokenTable", merge: r.keepTokens},
+		{tables: "customerTable", merge: r.keepCustomers},
+
+		// As on Friday, if the backup is the cluster's own.
+		{
+			tables: "leaseTable holdingTable endingTable ticketTable cancellationTable paceTable " +
+				"denialTable shortageTable",
+			adjust: r.seats().DropAllHomeNodes, repeat: r.forgetLaterSeats, carryOver: r.keepSeats,
+		},
+		{tables: "blockTable", repeat: r.carryOverBlocks, finish: r.enforceBlocks},
+		{tables: "forgottenTable backupTable", repeat: r.repeatErasures},
+
+		// As in the backup, but brought up to date.
+		{tables: "sightingTable", adjust: r.expireObservations},
+		{
+			tables: "instanceTable accountTable",
+			adjust: r.regroupInstances, carryOver: r.keepLaterInstances, finish: r.finishInstances,
+		},
+		{tables: "meterTable", adjust: func() { r.seats().MergeMeters(&r.present.Tables, r.backup.Now.WallMs) }},
+		{tables: "deliveryTable", adjust: r.notices().GiveUpOldDeliveries},
+
+		// Emptied.
+		{tables: "restoration", adjust: r.dropRestorationParts},
+		{tables: "writeTable", adjust: r.continueTrail},
+
+		// As in the backup, plus later purchases. New pools need the ids and row numbers that continueTrail has set.
+		{tables: "poolTable", adjust: r.updatePools},
+	}
+}
+
+func (r *restoration) applyTableRules() error {
+	var stages [4][]func()
+	for _, rule := range r.tableRules() {
+		if rule.merge != nil {
+			if err := rule.merge(); err != nil {
+				return err
+			}
+		}
+		for i, step := range []func(){rule.adjust, rule.repeat, rule.carryOver, rule.finish} {
+			if step != nil {
+				stages[i] = append(stages[i], step)
+			}
+		}
+	}
+
+	for _, step := range slices.Concat(stages[:]...) {
+		step()
+	}
+	return nil
+}
+
+// isOwn reports whether this cluster wrote the backup. It didn't if, for example, it replaces a cluster that was lost.
+func (r *restoration) isOwn() bool { return r.backup.Meta.ClusterID == r.present.Meta.ClusterID }
+
+// keeps reports whether the backup is the cluster's own, and a rule applies by which such a restore keeps something.
+func (r *restoration) keeps(rule rules.Change) bool { return r.isOwn() && r.HasRule(rule) }
+
+// isAncestor reports whether Friday's state descends from Monday's. After a recovery, a backup can be the newer one.
+func (r *restoration) isAncestor() bool {
+	return r.isOwn() && r.present.Counters.LastAuditRow >= r.backup.Counters.LastAuditRow
+}
+
+// mergeMeta keeps Friday's cluster id, and merges the keys of both states, so that signed documents still verify. A key
+// that either state has revoked or retired stays so.
+func (r *restoration) mergeMeta() (err error) {
+	monday, friday := r.Meta, r.present.Meta
+	merged := store.Edit(friday)
+	merged.Settings = monday.Settings
+	merged.Prices = monday.Prices
+	merged.LostLeases = monday.LostLeases // the lease ids that earlier restores have lost
+	if r.isOwn() {
+		// The present audit trail continues, so its privacy settings stay too.
+		merged.Settings.RetentionDays = friday.Settings.RetentionDays
+		merged.Settings.PseudonymDays = friday.Settings.PseudonymDays
+	}
+	if r.isAncestor() {
+		// The present blocks, tokens and leases stay, and so must the meaning of their names.
+		merged.Settings.LoginDomain = friday.Settings.LoginDomain
+	}
+
+	merged.Rules = max(friday.Rules, monday.Rules)
+	if rules.MetersHaveDetails.In(merged.Rules) {
+		// The usage statistics of both states are kept, so metering began at the earlier of their two times.
+		earlier := func(a, b int64) int64 { return min(cmp.Or(a, r.Now.WallMs), cmp.Or(b, r.Now.WallMs)) }
+		merged.PeaksRecordedSinceMs = earlier(friday.PeaksRecordedSinceMs, monday.PeaksRecordedSinceMs)
+		merged.SeatHoursRecordedSinceMs = earlier(friday.SeatHoursRecordedSinceMs, monday.SeatHoursRecordedSinceMs)
+	}
+
+	if merged.VendorKeys, err = r.mergeVendorKeys(friday.VendorKeys, monday.VendorKeys); err != nil {
+		return err
+	}
+	if err := merged.MergeSigningKeys(monday, r.params.SigningKey); err != nil {
+		return err
+	}
+	r.SetMetaAndRules(merged)
+	return nil
+}
+
+// skipForeignIDs skips more ids than another cluster could have issued since its backup (rules I3, K6).
+func (r *restoration) skipForeignIDs() error {
+	if !r.isOwn() {
+		r.skipIDs(r.Now.WallMs - r.backup.Now.WallMs)
+	}
+	return nil
+}
+
+func (r *restoration) keepTokens() error {
+	if copied := r.present.CopyTokensTo(r.tokens(), !r.isOwn()); copied && !r.isOwn() {
+		r.seats().ClearAPITokens() // the token ids in the backup's leases and tickets would name the wrong tokens
+	}
+	return nil
+}
+
+func (r *restoration) keepCustomers() error {
+	r.contracts().CarryOverCustomers(r.present.CustomerTable.Rows.Values())
+	return nil
+}
+
+// forgetLaterSeats applies if keepSeats doesn't. The backup's leases stay, and later ones are forgotten (rule K14).
+func (r *restoration) forgetLaterSeats() {
+	if r.HasRule(rules.RestoresKeepLeases) {
+		r.LastIndex = max(r.params.Index, r.present.LastIndex) // it confirms a withdrawal to home nodes (rule S4)
+	}
+	if r.keeps(rules.RestoresKeepLeases) {
+		return
+	}
+
+	r.seats().NoteForgotten(r.backup.Counters.LastLease, r.Now.WallMs)
+	if r.isOwn() {
+		r.seats().CatchUpWith(&r.present.Tables)
+	} else if r.HasRule(rules.RestoresKeepLeases) {
+		r.seats().ForgetLeasesOf(&r.present.Tables)
+	}
+	r.seats().KeepDenialsOf(&r.present.Tables)
+}
+
+func (r *restoration) keepSeats() {
+	if r.keeps(rules.RestoresKeepLeases) {
+		r.seats().KeepSeatsOf(r.present.Fork().seats(), &r.backup.Tables)
+		r.seats().KeepDenialsOf(&r.present.Tables)
+	}
+}
+
+func (r *restoration) expireObservations() {
+	r.seats().ExpireObservations(math.MaxInt64) // however recent they are
+	r.seats().ClearLogCursors()
+}
+
+func (r *restoration) regroupInstances() {
+	r.accounts().UpdateRestoredGroups(r.present.ContractTable.Rows.Values())
+}
+
+func (r *restoration) keepLaterInstances() {
+	if r.keeps(rules.RestoresKeepInstances) {
+		r.accounts().KeepLaterInstances(r.present.Fork().accounts().Tables, r.backup.Counters.LastSerial)
+	}
+}
+
+// finishInstances keeps replaced license keys revoked (rule I14), and schedules reviews as after any command.
+func (r *restoration) finishInstances() {
+	r.accounts().CarryOverKeyRevisions(r.present.Instances("", 0, r.present.InstanceTable.Len()))
+	r.accounts().ScheduleReviews()
+}
+
+// continueTrail drops the backup's audit rows, and continues the numbers and the hash chain of the present audit trail.
+// Retries are recognised by their rows, so all request ids are forgotten: their effects are either undone or part of
+// the backup. Each id counter gets the higher of its two values, so that no id is issued twice.
+func (r *restoration) continueTrail() {
+	for _, w := range r.WriteTable.Rows.Values() {
+		r.trail().DropWrite(w)
+	}
+
+	friday := r.present.Counters
+	for i, n := range r.Counters.IDCounters() {
+		*n = max(*n, *friday.IDCounters()[i])
+	}
+	r.Counters.LastAuditRow = friday.LastAuditRow
+	r.Counters.ChainHead = friday.ChainHead
+	r.Counters.ChainBase = friday.ChainHead // the hash before the state's oldest row, which is yet to come
+}
+
+// updatePools grows the following pools by Wednesday's purchase, and keeps what hosted customers have paid (rule M5).
+func (r *restoration) updatePools() {
+	r.applyLoginDomain("")
+	if r.keeps(rules.RestoresKeepContracts) {
+		pooling.KeepSales(r.seats(), &r.present.Tables)
+		r.resizeFollowingPools()
+		pooling.CarryOverSales(r.seats(), &r.present.Tables)
+	}
+	r.resizeFollowingPools()
+}
