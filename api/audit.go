@@ -201,6 +201,20 @@ func (f subjectFilter) dropOtherSeats(row *apiv1.AuditRow) {
 	}
 }
 
+// putOwnChangesFirst makes the summary of an entry about many pools begin with the pool that the filter names.
+func (f subjectFilter) putOwnChangesFirst(row *apiv1.AuditRow) {
+	var own, others []apiv1.AuditChange
+	for _, x := range row.Changes {
+		addsOrRemoves := x.Field == fsm.PoolList && cmp.Or(x.Before, x.After) == f.pool
+		if addsOrRemoves || strings.HasPrefix(x.Field, fsm.PoolList+"."+f.pool+".") {
+			own = append(own, x)
+		} else {
+			others = append(others, x)
+		}
+	}
+	row.Changes = append(own, others...)
+}
+
 // This part collects one page of a search. Heartbeats are the entries for renewals and ticket keep-alives.
 
 const (
@@ -261,6 +275,11 @@ func (s *service) beginScan(c *call, v *fsm.View, scan *auditScan, yield func() 
 	}
 	scan.indexSearch = s.Node.TrailIndex().Search(terms...)
 	scan.indexSearch.RequireAny(searchTerms(v, scan.subject.user))
+	if slices.Contains(filter.excludedKinds, "checkout") {
+		// Most blocks of a busy cluster have only requests for seats, so a search for changes can skip them.
+		isExcluded := func(kind string) bool { return slices.Contains(filter.excludedKinds, kind) }
+		scan.indexSearch.RequireAny(slices.DeleteFunc(trail.KindNames(), isExcluded))
+	}
 	scan.yield = yield
 	scan.readEntries = func(after uint64, limit int) ([]*trail.Write, error) {
 		entries, err := s.Node.Trail(c.ctx, v, after, limit)
@@ -326,6 +345,7 @@ func (s *auditScan) buildResponse(chain string) (any, error) {
 			return nil, err
 		}
 		s.subject.dropOtherSeats(&row)
+		s.subject.putOwnChangesFirst(&row)
 		if s.includeRaw {
 			row.Row = new(trail.RowEncoder).Encode(entry)
 		}

@@ -9,11 +9,13 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // newStoryFixture serves the pool "lab" of the site lyon, with two seats of cad.
@@ -307,5 +309,50 @@ func TestPseudonymsOfThePresentOpenNoHistory(t *testing.T) {
 	}
 	if pseudonym(site, all) == pseudonym(site, narrow) || pseudonym(reader, all) != pseudonym(reader, narrow) {
 		t.Error("only those who see the seats get other pseudonyms for a narrower question")
+	}
+}
+
+// R2: the entry names the members, and counts those that don't fit.
+func TestAChangeOfAGroupShowsItsMembers(t *testing.T) {
+	f := newStoryFixture(t, rules.Newest)
+	put := func(members apiv1.GroupMembers) apiv1.AuditRow {
+		f.send("PUT", "/v1/groups/staff", members)
+		return f.audit("?kind=change_group&limit=1").Rows[0]
+	}
+	put(apiv1.GroupMembers{Users: []string{"ann", "bob"}, Machines: []string{"ws-1"}})
+	row := put(apiv1.GroupMembers{Users: []string{"ann", "cid"}})
+	wantText(t, fmt.Sprint(row.Changes, row.ChangesOmitted), fmt.Sprint([]apiv1.AuditChange{
+		{Field: "users", Before: "bob", After: "cid"}, {Field: "machines", Before: "ws-1"},
+	}, 0))
+
+	many := []string{"ann", "cid"}
+	for i := range 1003 {
+		many = append(many, fmt.Sprint("u", i))
+	}
+	wantText(t, fmt.Sprint(put(apiv1.GroupMembers{Users: many}).ChangesOmitted), "3")
+}
+
+// R2: the history of a pool or a named user shows a restore, and begins its changes with those of that pool.
+func TestARestoreIsInTheHistory(t *testing.T) {
+	f := newStoryFixture(t, rules.Newest)
+	f.create("acme", "hq", 5).want(201)
+	backup := f.node.view().Fork()
+	const pool = `{"name":"lab","site":"lyon","contract":"acme","queue_limit":5,"size":1,"products":{"cad":{}}}`
+	f.do(request{method: "PUT", path: "/v1/pools/lab", body: pool}).want(200)
+	f.send("POST", "/v1/pools", client.OwnPool("rigs", 1)).want(201)
+	for _, name := range []string{"ann", "bob"} {
+		f.send("POST", "/v1/instances/1/accounts", apiv1.AccountCreation{Name: name, Area: "primary"}).want(201)
+	}
+	for _, body := range fsmtest.RestoreCommands(t, backup) {
+		f.node.propose(t, body)
+	}
+
+	firstChanges := map[string]string{"pool=lab": "pools.lab.size", "pool=rigs": "pools", "user=bob": "pools"}
+	for query, want := range firstChanges {
+		rows := f.audit("?without=" + noun.RoutineKinds + "&" + query).Rows
+		if len(rows) == 0 || rows[len(rows)-1].Kind != "restore_backup" {
+			t.Fatalf("%s finds %+v, want the restore", query, rows)
+		}
+		wantText(t, rows[len(rows)-1].Changes[0].Field, want)
 	}
 }

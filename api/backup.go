@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -71,6 +72,11 @@ type RestoreRequest struct {
 	// AcceptOverlap allows the restore to free seats that an unreachable site may be using.
 	AcceptOverlap bool
 	DryRun        bool
+}
+
+// RestoreChanges converts what a restore changes, for Node.Restore.
+func RestoreChanges(changes *fsmpb.RestoreChanges) []apiv1.AuditChange {
+	return convert.AuditChanges("", &fsmpb.Outcome{Result: &fsmpb.Outcome_Restored{Restored: changes}})
 }
 
 func (s *service) restoreBackup(c *call) (any, error) {

@@ -9309,6 +9309,7 @@ components:
           items: {$ref: "#/components/schemas/AuditChange"}
           description: The fields that the write changed.
           x-go-type-skip-optional-pointer: true
+        changes_omitted: {type: integer, format: uint64, minimum: 0, description: "The number of additional changes, such as members of a group, that didn't fit into the entry.", x-go-type-skip-optional-pointer: true}
         erased: {type: boolean, description: True if personal data was erased from the entry., x-go-type-skip-optional-pointer: true}
         folded: {type: integer, format: uint64, minimum: 0, description: "The number of entries directly before this one that the node has compacted. They were renewals, ticket keep-alives and repeated denials, and don't count as missing.", x-go-type-skip-optional-pointer: true}
         chain_before: {type: string, pattern: "^[0-9a-f]{64}$", description: The hash chain value after the last compacted entry., x-go-type-skip-optional-pointer: true}
@@ -9874,6 +9875,12 @@ components:
         digest: {type: string, description: The digest of the backup.}
         now_index: {type: integer, format: uint64, minimum: 0, description: The Raft index of the restored state.}
         now_digest: {type: string, description: The digest of the restored state.}
+        changes:
+          type: array
+          items: {$ref: "#/components/schemas/AuditChange"}
+          description: What the restore changes, as in its audit entry. An object that it deletes is the `before` of a list such as `pools` or `instances.lyon.named_users`. Omitted from the response to a repeated request.
+          x-go-type-skip-optional-pointer: true
+        changes_omitted: {type: integer, format: uint64, minimum: 0, description: "The number of additional changes that didn't fit into the response.", x-go-type-skip-optional-pointer: true}
         at_risk: {$ref: "#/components/schemas/SeatsAtRisk"}
       example: {cluster: 01K4JQ2V9M4QH8M3T2W6R5E7YA, node: lyon, created: "2026-09-01T08:01:00Z", index: 1742, digest: 5f0c, now_index: 9134, now_digest: a3d1}
     ShareChange:

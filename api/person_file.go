@@ -230,6 +230,13 @@ func (f *personFile) trimOutcome(outcome *fsmpb.Outcome) {
 	outcome.Rules = 0
 	outcome.Watched = nil  // changes of monitored pools
 	outcome.Followed = nil // changes of pools that follow their contracts
+	if restored := outcome.GetRestored(); restored != nil {
+		restored.Omitted = 0
+		restored.Objects = slices.DeleteFunc(restored.Objects, func(x *fsmpb.ObjectChange) bool {
+			namesPerson := f.redactor.EraseMessage(proto.Clone(x), &trail.Location{Customer: x.Customer})
+			return !namesPerson
+		})
+	}
 	for _, item := range append([]*fsmpb.Outcome{outcome}, outcome.GetBulk().GetOutcomes()...) {
 		isOtherPerson := func(c *fsmpb.SeatChange) bool { return !f.isPerson(c.User) }
 		item.SeatChanges = slices.DeleteFunc(seats.SeatChanges(item), isOtherPerson)

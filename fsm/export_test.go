@@ -17,6 +17,7 @@ const (
 	MaxForgotten        = maxForgotten
 	MaxRestorationPart  = maxRestorationPart
 	MaxRestorationParts = maxRestorationParts
+	MaxRestoredObjects  = maxRestoredObjects
 	RestorationTTL      = restorationTTLSeconds
 	ErasureBatch        = erasureBatch
 	MaxFrame            = MaxRecordBytes

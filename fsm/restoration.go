@@ -86,7 +86,7 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 		s.unreadableBackupErr = err
 		return s.base().RefusedOutcome(refusal)
 	}
-	err = restored.TakeOverFrom(&View{tables: s.tables}, Restoration{
+	outcome, err := restored.takeOverFrom(&View{tables: s.tables}, Restoration{
 		Index:      s.LastIndex,
 		Term:       s.LastTerm,
 		NowMs:      s.Now.WallMs,
@@ -99,17 +99,22 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 		return s.base().RefusedOutcome(refusals.BadInput(err))
 	}
 	s.tables = restored.tables
-	return &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm}
+	return outcome
 }
 
 // TakeOverFrom turns s, the state of a backup, into the successor of the present state. restoration.tableRules says
 // what becomes of each table. The caller must be the only user of s, and must discard s after an error.
 func (s *State) TakeOverFrom(present *View, params Restoration) error {
+	_, err := s.takeOverFrom(present, params)
+	return err
+}
+
+func (s *State) takeOverFrom(present *View, params Restoration) (*fsmpb.Outcome, error) {
 	r := &restoration{State: s, params: params, present: present, backup: s.View()}
 	setback := s.continueClock(present, params.NowMs)
 	s.Actor = params.Actor
 	if err := r.applyTableRules(); err != nil {
-		return err
+		return nil, err
 	}
 
 	if setback != nil {
@@ -119,9 +124,12 @@ func (s *State) TakeOverFrom(present *View, params Restoration) error {
 	s.PositionInEntry = 0
 	s.RecountIndex = params.Index // loading the backup has rebuilt all counts and indexes
 	outcome := &fsmpb.Outcome{Index: params.Index, Term: params.Term}
+	if s.HasRule(rules.RestoresRecordChanges) {
+		outcome.Result = &fsmpb.Outcome_Restored{Restored: present.ChangesOfRestoring(&View{tables: s.tables})}
+	}
 	key := trail.RequestKey(params.Actor, params.RequestID)
 	s.trail().RecordWrite(key, params.Actor, params.Backup.auditBody(), outcome, false)
-	return nil
+	return outcome, nil
 }
 
 // PrepareRecovery prepares the state of a node that continues without the other nodes. It skips the ids

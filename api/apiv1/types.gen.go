@@ -1382,6 +1382,9 @@ type AuditRow struct {
 	// Changes The fields that the write changed.
 	Changes []AuditChange `json:"changes,omitempty"`
 
+	// ChangesOmitted The number of additional changes, such as members of a group, that didn't fit into the entry.
+	ChangesOmitted uint64 `json:"changes_omitted,omitempty"`
+
 	// Detail Why the write was rejected, with the relevant numbers.
 	Detail string `json:"detail,omitempty"`
 
@@ -4958,6 +4961,12 @@ type ResponsibleChange struct {
 type Restored struct {
 	// AtRisk The seats that an operator's action frees although their programs may still be running, so that they can be in use twice. A dry run shows them beforehand. The field is omitted if there are none.
 	AtRisk *SeatsAtRisk `json:"at_risk,omitempty"`
+
+	// Changes What the restore changes, as in its audit entry. An object that it deletes is the `before` of a list such as `pools` or `instances.lyon.named_users`. Omitted from the response to a repeated request.
+	Changes []AuditChange `json:"changes,omitempty"`
+
+	// ChangesOmitted The number of additional changes that didn't fit into the response.
+	ChangesOmitted uint64 `json:"changes_omitted,omitempty"`
 
 	// Cluster The cluster that wrote the backup.
 	Cluster string `json:"cluster"`

@@ -461,6 +461,8 @@ schemas:
       seats_omitted: {type: integer, format: uint64, minimum: 0,
         description: "The number of additional seat events that didn't fit into the entry."}
       changes: {type: array, items: AuditChange, description: The fields that the write changed.}
+      changes_omitted: {type: integer, format: uint64, minimum: 0,
+        description: "The number of additional changes, such as members of a group, that didn't fit into the entry."}
       erased: {type: boolean, description: True if personal data was erased from the entry.}
       folded:
         type: integer

@@ -536,5 +536,13 @@ schemas:
       digest: {type: string, description: The digest of the backup.}
       now_index: {type: integer, format: uint64, minimum: 0, description: The Raft index of the restored state.}
       now_digest: {type: string, description: The digest of the restored state.}
+      changes:
+        type: array
+        items: AuditChange
+        description: >-
+          What the restore changes, as in its audit entry. An object that it deletes is the `before` of a list such as
+          `pools` or `instances.lyon.named_users`. Omitted from the response to a repeated request.
+      changes_omitted: {type: integer, format: uint64, minimum: 0,
+        description: "The number of additional changes that didn't fit into the response."}
       at_risk: SeatsAtRisk
     example: {cluster: 01K4JQ2V9M4QH8M3T2W6R5E7YA, node: lyon, created: "2026-09-01T08:01:00Z", index: 1742, digest: "5f0c", now_index: 9134, now_digest: "a3d1"}

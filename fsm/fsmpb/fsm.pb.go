@@ -2714,6 +2714,7 @@ type Outcome struct {
 	//	*Outcome_Settings
 	//	*Outcome_Expired
 	//	*Outcome_Bulk
+	//	*Outcome_Restored
 	//	*Outcome_Account
 	//	*Outcome_Imported
 	//	*Outcome_Staged
@@ -2932,6 +2933,15 @@ func (x *Outcome) GetBulk() *BulkDone {
 	if x != nil {
 		if x, ok := x.Result.(*Outcome_Bulk); ok {
 			return x.Bulk
+		}
+	}
+	return nil
+}
+
+func (x *Outcome) GetRestored() *RestoreChanges {
+	if x != nil {
+		if x, ok := x.Result.(*Outcome_Restored); ok {
+			return x.Restored
 		}
 	}
 	return nil
@@ -3240,6 +3250,10 @@ type Outcome_Bulk struct {
 	Bulk *BulkDone `protobuf:"bytes,14,opt,name=bulk,proto3,oneof"`
 }
 
+type Outcome_Restored struct {
+	Restored *RestoreChanges `protobuf:"bytes,15,opt,name=restored,proto3,oneof"`
+}
+
 type Outcome_Account struct {
 	Account *AccountStatus `protobuf:"bytes,20,opt,name=account,proto3,oneof"`
 }
@@ -3374,6 +3388,8 @@ func (*Outcome_Expired) isOutcome_Result() {}
 
 func (*Outcome_Bulk) isOutcome_Result() {}
 
+func (*Outcome_Restored) isOutcome_Result() {}
+
 func (*Outcome_Account) isOutcome_Result() {}
 
 func (*Outcome_Imported) isOutcome_Result() {}
@@ -3450,6 +3466,7 @@ type Version struct {
 	//	*Version_Share
 	//	*Version_Token
 	//	*Version_Webhook
+	//	*Version_Group
 	Kind          isVersion_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3573,6 +3590,15 @@ func (x *Version) GetWebhook() *WebhookRecord {
 	return nil
 }
 
+func (x *Version) GetGroup() *Members {
+	if x != nil {
+		if x, ok := x.Kind.(*Version_Group); ok {
+			return x.Group
+		}
+	}
+	return nil
+}
+
 type isVersion_Kind interface {
 	isVersion_Kind()
 }
@@ -3613,6 +3639,11 @@ type Version_Webhook struct {
 	Webhook *WebhookRecord `protobuf:"bytes,9,opt,name=webhook,proto3,oneof"`
 }
 
+type Version_Group struct {
+	// Before a change, it has only the removed members of a group, and afterwards only the added ones.
+	Group *Members `protobuf:"bytes,10,opt,name=group,proto3,oneof"`
+}
+
 func (*Version_Pool) isVersion_Kind() {}
 
 func (*Version_Instance) isVersion_Kind() {}
@@ -3631,6 +3662,167 @@ func (*Version_Token) isVersion_Kind() {}
 
 func (*Version_Webhook) isVersion_Kind() {}
 
+func (*Version_Group) isVersion_Kind() {}
+
+// RestoreChanges is what a restore has changed. Its audit entry has it from revision 9 of the rules on.
+type RestoreChanges struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Objects []*ObjectChange        `protobuf:"bytes,1,rep,name=objects,proto3" json:"objects,omitempty"`
+	// How many further changes did not fit.
+	Omitted       uint64 `protobuf:"varint,2,opt,name=omitted,proto3" json:"omitted,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoreChanges) Reset() {
+	*x = RestoreChanges{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreChanges) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreChanges) ProtoMessage() {}
+
+func (x *RestoreChanges) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreChanges.ProtoReflect.Descriptor instead.
+func (*RestoreChanges) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *RestoreChanges) GetObjects() []*ObjectChange {
+	if x != nil {
+		return x.Objects
+	}
+	return nil
+}
+
+func (x *RestoreChanges) GetOmitted() uint64 {
+	if x != nil {
+		return x.Omitted
+	}
+	return 0
+}
+
+// ObjectChange is what a restore has done to one object.
+type ObjectChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// pools, instances, groups, quotas or webhooks. It is empty for the cluster's settings.
+	List string `protobuf:"bytes,1,opt,name=list,proto3" json:"list,omitempty"`
+	Name string `protobuf:"bytes,2,opt,name=name,proto3" json:"name,omitempty"`
+	// If it is set, the object is this named user of the instance.
+	User string `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
+	// Whose object it is, and so whose people it names (rule R4).
+	Customer string `protobuf:"bytes,4,opt,name=customer,proto3" json:"customer,omitempty"`
+	Added    bool   `protobuf:"varint,5,opt,name=added,proto3" json:"added,omitempty"`
+	Removed  bool   `protobuf:"varint,6,opt,name=removed,proto3" json:"removed,omitempty"`
+	// As in Outcome. They are absent from an added or removed object.
+	Before        *Version `protobuf:"bytes,7,opt,name=before,proto3" json:"before,omitempty"`
+	After         *Version `protobuf:"bytes,8,opt,name=after,proto3" json:"after,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ObjectChange) Reset() {
+	*x = ObjectChange{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ObjectChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ObjectChange) ProtoMessage() {}
+
+func (x *ObjectChange) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ObjectChange.ProtoReflect.Descriptor instead.
+func (*ObjectChange) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *ObjectChange) GetList() string {
+	if x != nil {
+		return x.List
+	}
+	return ""
+}
+
+func (x *ObjectChange) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *ObjectChange) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+func (x *ObjectChange) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
+func (x *ObjectChange) GetAdded() bool {
+	if x != nil {
+		return x.Added
+	}
+	return false
+}
+
+func (x *ObjectChange) GetRemoved() bool {
+	if x != nil {
+		return x.Removed
+	}
+	return false
+}
+
+func (x *ObjectChange) GetBefore() *Version {
+	if x != nil {
+		return x.Before
+	}
+	return nil
+}
+
+func (x *ObjectChange) GetAfter() *Version {
+	if x != nil {
+		return x.After
+	}
+	return nil
+}
+
 // ContractTerms is what a revision of a contract grants.
 type ContractTerms struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3646,7 +3838,7 @@ type ContractTerms struct {
 
 func (x *ContractTerms) Reset() {
 	*x = ContractTerms{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3658,7 +3850,7 @@ func (x *ContractTerms) String() string {
 func (*ContractTerms) ProtoMessage() {}
 
 func (x *ContractTerms) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3671,7 +3863,7 @@ func (x *ContractTerms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractTerms.ProtoReflect.Descriptor instead.
 func (*ContractTerms) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ContractTerms) GetRevision() uint64 {
@@ -3726,7 +3918,7 @@ type BulkDone struct {
 
 func (x *BulkDone) Reset() {
 	*x = BulkDone{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3738,7 +3930,7 @@ func (x *BulkDone) String() string {
 func (*BulkDone) ProtoMessage() {}
 
 func (x *BulkDone) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3751,7 +3943,7 @@ func (x *BulkDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkDone.ProtoReflect.Descriptor instead.
 func (*BulkDone) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *BulkDone) GetOutcomes() []*Outcome {
@@ -3773,7 +3965,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3785,7 +3977,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3798,7 +3990,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Refusal) GetCode() string {
@@ -3836,7 +4028,7 @@ type Fact struct {
 
 func (x *Fact) Reset() {
 	*x = Fact{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3848,7 +4040,7 @@ func (x *Fact) String() string {
 func (*Fact) ProtoMessage() {}
 
 func (x *Fact) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3861,7 +4053,7 @@ func (x *Fact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fact.ProtoReflect.Descriptor instead.
 func (*Fact) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Fact) GetName() string {
@@ -3928,7 +4120,7 @@ type ContractStatus struct {
 
 func (x *ContractStatus) Reset() {
 	*x = ContractStatus{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3940,7 +4132,7 @@ func (x *ContractStatus) String() string {
 func (*ContractStatus) ProtoMessage() {}
 
 func (x *ContractStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3953,7 +4145,7 @@ func (x *ContractStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractStatus.ProtoReflect.Descriptor instead.
 func (*ContractStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *ContractStatus) GetId() string {
@@ -4011,7 +4203,7 @@ type InstanceStatus struct {
 
 func (x *InstanceStatus) Reset() {
 	*x = InstanceStatus{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4023,7 +4215,7 @@ func (x *InstanceStatus) String() string {
 func (*InstanceStatus) ProtoMessage() {}
 
 func (x *InstanceStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4036,7 +4228,7 @@ func (x *InstanceStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceStatus.ProtoReflect.Descriptor instead.
 func (*InstanceStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *InstanceStatus) GetInstance() *InstanceRecord {
@@ -4125,7 +4317,7 @@ type Expired struct {
 
 func (x *Expired) Reset() {
 	*x = Expired{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4137,7 +4329,7 @@ func (x *Expired) String() string {
 func (*Expired) ProtoMessage() {}
 
 func (x *Expired) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4150,7 +4342,7 @@ func (x *Expired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expired.ProtoReflect.Descriptor instead.
 func (*Expired) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Expired) GetContracts() uint64 {
@@ -4294,7 +4486,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4306,7 +4498,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4319,7 +4511,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -4940,7 +5132,7 @@ type MetaRecord struct {
 
 func (x *MetaRecord) Reset() {
 	*x = MetaRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4952,7 +5144,7 @@ func (x *MetaRecord) String() string {
 func (*MetaRecord) ProtoMessage() {}
 
 func (x *MetaRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4965,7 +5157,7 @@ func (x *MetaRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaRecord.ProtoReflect.Descriptor instead.
 func (*MetaRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *MetaRecord) GetClusterId() string {
@@ -5081,7 +5273,7 @@ type Forgotten struct {
 
 func (x *Forgotten) Reset() {
 	*x = Forgotten{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5093,7 +5285,7 @@ func (x *Forgotten) String() string {
 func (*Forgotten) ProtoMessage() {}
 
 func (x *Forgotten) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5106,7 +5298,7 @@ func (x *Forgotten) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forgotten.ProtoReflect.Descriptor instead.
 func (*Forgotten) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Forgotten) GetLeases() []*LeaseRange {
@@ -5141,7 +5333,7 @@ type LeaseRange struct {
 
 func (x *LeaseRange) Reset() {
 	*x = LeaseRange{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5153,7 +5345,7 @@ func (x *LeaseRange) String() string {
 func (*LeaseRange) ProtoMessage() {}
 
 func (x *LeaseRange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5166,7 +5358,7 @@ func (x *LeaseRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRange.ProtoReflect.Descriptor instead.
 func (*LeaseRange) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *LeaseRange) GetAfter() uint64 {
@@ -5196,7 +5388,7 @@ type Setback struct {
 
 func (x *Setback) Reset() {
 	*x = Setback{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5208,7 +5400,7 @@ func (x *Setback) String() string {
 func (*Setback) ProtoMessage() {}
 
 func (x *Setback) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5221,7 +5413,7 @@ func (x *Setback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setback.ProtoReflect.Descriptor instead.
 func (*Setback) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Setback) GetSeen() uint64 {
@@ -5275,7 +5467,7 @@ type CountersRecord struct {
 
 func (x *CountersRecord) Reset() {
 	*x = CountersRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5287,7 +5479,7 @@ func (x *CountersRecord) String() string {
 func (*CountersRecord) ProtoMessage() {}
 
 func (x *CountersRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5300,7 +5492,7 @@ func (x *CountersRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRecord.ProtoReflect.Descriptor instead.
 func (*CountersRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *CountersRecord) GetLastSerial() uint64 {
@@ -5464,7 +5656,7 @@ type ContractRecord struct {
 
 func (x *ContractRecord) Reset() {
 	*x = ContractRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5476,7 +5668,7 @@ func (x *ContractRecord) String() string {
 func (*ContractRecord) ProtoMessage() {}
 
 func (x *ContractRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5489,7 +5681,7 @@ func (x *ContractRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractRecord.ProtoReflect.Descriptor instead.
 func (*ContractRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *ContractRecord) GetDocument() string {
@@ -5679,7 +5871,7 @@ type PastSeats struct {
 
 func (x *PastSeats) Reset() {
 	*x = PastSeats{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5691,7 +5883,7 @@ func (x *PastSeats) String() string {
 func (*PastSeats) ProtoMessage() {}
 
 func (x *PastSeats) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5704,7 +5896,7 @@ func (x *PastSeats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PastSeats.ProtoReflect.Descriptor instead.
 func (*PastSeats) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *PastSeats) GetUntilMs() int64 {
@@ -5736,7 +5928,7 @@ type SeatStep struct {
 
 func (x *SeatStep) Reset() {
 	*x = SeatStep{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5748,7 +5940,7 @@ func (x *SeatStep) String() string {
 func (*SeatStep) ProtoMessage() {}
 
 func (x *SeatStep) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5761,7 +5953,7 @@ func (x *SeatStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeatStep.ProtoReflect.Descriptor instead.
 func (*SeatStep) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *SeatStep) GetProduct() string {
@@ -5811,7 +6003,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5823,7 +6015,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5836,7 +6028,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *Backlog) GetFloor() uint64 {
@@ -5887,7 +6079,7 @@ type LoadedRevision struct {
 
 func (x *LoadedRevision) Reset() {
 	*x = LoadedRevision{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5899,7 +6091,7 @@ func (x *LoadedRevision) String() string {
 func (*LoadedRevision) ProtoMessage() {}
 
 func (x *LoadedRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5912,7 +6104,7 @@ func (x *LoadedRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadedRevision.ProtoReflect.Descriptor instead.
 func (*LoadedRevision) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *LoadedRevision) GetRevision() uint64 {
@@ -5968,7 +6160,7 @@ type UserGrant struct {
 
 func (x *UserGrant) Reset() {
 	*x = UserGrant{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5980,7 +6172,7 @@ func (x *UserGrant) String() string {
 func (*UserGrant) ProtoMessage() {}
 
 func (x *UserGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5993,7 +6185,7 @@ func (x *UserGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserGrant.ProtoReflect.Descriptor instead.
 func (*UserGrant) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *UserGrant) GetGroup() string {
@@ -6100,7 +6292,7 @@ type InstanceRecord struct {
 
 func (x *InstanceRecord) Reset() {
 	*x = InstanceRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6112,7 +6304,7 @@ func (x *InstanceRecord) String() string {
 func (*InstanceRecord) ProtoMessage() {}
 
 func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6125,7 +6317,7 @@ func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceRecord.ProtoReflect.Descriptor instead.
 func (*InstanceRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *InstanceRecord) GetSerial() uint64 {
@@ -6291,7 +6483,7 @@ type SenderReport struct {
 
 func (x *SenderReport) Reset() {
 	*x = SenderReport{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6303,7 +6495,7 @@ func (x *SenderReport) String() string {
 func (*SenderReport) ProtoMessage() {}
 
 func (x *SenderReport) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6316,7 +6508,7 @@ func (x *SenderReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SenderReport.ProtoReflect.Descriptor instead.
 func (*SenderReport) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *SenderReport) GetSender() string {
@@ -6391,7 +6583,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6403,7 +6595,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6416,7 +6608,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *WriteRecord) GetSeq() uint64 {
@@ -6532,7 +6724,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6544,7 +6736,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6557,7 +6749,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SnapshotHeader) GetIndex() uint64 {
@@ -6634,7 +6826,7 @@ type DenialRecord struct {
 
 func (x *DenialRecord) Reset() {
 	*x = DenialRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6646,7 +6838,7 @@ func (x *DenialRecord) String() string {
 func (*DenialRecord) ProtoMessage() {}
 
 func (x *DenialRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6659,7 +6851,7 @@ func (x *DenialRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DenialRecord.ProtoReflect.Descriptor instead.
 func (*DenialRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *DenialRecord) GetPool() string {
@@ -6977,7 +7169,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x14_missed_per_thousandB\x13\n" +
 	"\x11_job_wait_minutesB\v\n" +
 	"\t_currencyB\x0f\n" +
-	"\r_login_domain\"\x8d\x15\n" +
+	"\r_login_domain\"\xc9\x15\n" +
 	"\aOutcome\x12/\n" +
 	"\arefusal\x18\x01 \x01(\v2\x15.licet.fsm.v1.RefusalR\arefusal\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -7000,7 +7192,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\binstance\x18\v \x01(\v2\x1c.licet.fsm.v1.InstanceStatusH\x00R\binstance\x124\n" +
 	"\bsettings\x18\f \x01(\v2\x16.licet.fsm.v1.SettingsH\x00R\bsettings\x121\n" +
 	"\aexpired\x18\r \x01(\v2\x15.licet.fsm.v1.ExpiredH\x00R\aexpired\x12,\n" +
-	"\x04bulk\x18\x0e \x01(\v2\x16.licet.fsm.v1.BulkDoneH\x00R\x04bulk\x127\n" +
+	"\x04bulk\x18\x0e \x01(\v2\x16.licet.fsm.v1.BulkDoneH\x00R\x04bulk\x12:\n" +
+	"\brestored\x18\x0f \x01(\v2\x1c.licet.fsm.v1.RestoreChangesH\x00R\brestored\x127\n" +
 	"\aaccount\x18\x14 \x01(\v2\x1b.licet.fsm.v1.AccountStatusH\x00R\aaccount\x126\n" +
 	"\bimported\x18\x15 \x01(\v2\x18.licet.fsm.v1.ImportDoneH\x00R\bimported\x121\n" +
 	"\x06staged\x18\x16 \x01(\v2\x17.licet.fsm.v1.StageDoneH\x00R\x06staged\x120\n" +
@@ -7035,7 +7228,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\adormant\x18n \x01(\v2\x1d.licet.fsm.v1.DormantAccountsH\x00R\adormant\x125\n" +
 	"\x06vendor\x18\xb4\x01 \x01(\v2\x1a.licet.fsm.v1.VendorStatusH\x00R\x06vendor\x12;\n" +
 	"\bcustomer\x18\xbe\x01 \x01(\v2\x1c.licet.fsm.v1.CustomerRecordH\x00R\bcustomerB\b\n" +
-	"\x06result\"\x8b\x04\n" +
+	"\x06result\"\xba\x04\n" +
 	"\aVersion\x12.\n" +
 	"\x04pool\x18\x01 \x01(\v2\x18.licet.fsm.v1.PoolRecordH\x00R\x04pool\x12:\n" +
 	"\binstance\x18\x02 \x01(\v2\x1c.licet.fsm.v1.InstanceRecordH\x00R\binstance\x127\n" +
@@ -7045,8 +7238,22 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\vresponsible\x18\x06 \x01(\v2\x1f.licet.fsm.v1.ResponsibleStatusH\x00R\vresponsible\x121\n" +
 	"\x05share\x18\a \x01(\v2\x19.licet.fsm.v1.ShareRecordH\x00R\x05share\x121\n" +
 	"\x05token\x18\b \x01(\v2\x19.licet.fsm.v1.TokenRecordH\x00R\x05token\x127\n" +
-	"\awebhook\x18\t \x01(\v2\x1b.licet.fsm.v1.WebhookRecordH\x00R\awebhookB\x06\n" +
-	"\x04kind\"\xe4\x01\n" +
+	"\awebhook\x18\t \x01(\v2\x1b.licet.fsm.v1.WebhookRecordH\x00R\awebhook\x12-\n" +
+	"\x05group\x18\n" +
+	" \x01(\v2\x15.licet.fsm.v1.MembersH\x00R\x05groupB\x06\n" +
+	"\x04kind\"`\n" +
+	"\x0eRestoreChanges\x124\n" +
+	"\aobjects\x18\x01 \x03(\v2\x1a.licet.fsm.v1.ObjectChangeR\aobjects\x12\x18\n" +
+	"\aomitted\x18\x02 \x01(\x04R\aomitted\"\xf2\x01\n" +
+	"\fObjectChange\x12\x12\n" +
+	"\x04list\x18\x01 \x01(\tR\x04list\x12\x12\n" +
+	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\x12\x1a\n" +
+	"\bcustomer\x18\x04 \x01(\tR\bcustomer\x12\x14\n" +
+	"\x05added\x18\x05 \x01(\bR\x05added\x12\x18\n" +
+	"\aremoved\x18\x06 \x01(\bR\aremoved\x12-\n" +
+	"\x06before\x18\a \x01(\v2\x15.licet.fsm.v1.VersionR\x06before\x12+\n" +
+	"\x05after\x18\b \x01(\v2\x15.licet.fsm.v1.VersionR\x05after\"\xe4\x01\n" +
 	"\rContractTerms\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x19\n" +
 	"\bstart_ms\x18\x02 \x01(\x03R\astartMs\x12\x1b\n" +
@@ -7352,7 +7559,7 @@ func file_fsm_fsmpb_fsm_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_fsm_proto_rawDescData
 }
 
-var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Entry)(nil),                 // 0: licet.fsm.v1.Entry
 	(*Command)(nil),               // 1: licet.fsm.v1.Command
@@ -7375,160 +7582,163 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Settings)(nil),              // 18: licet.fsm.v1.Settings
 	(*Outcome)(nil),               // 19: licet.fsm.v1.Outcome
 	(*Version)(nil),               // 20: licet.fsm.v1.Version
-	(*ContractTerms)(nil),         // 21: licet.fsm.v1.ContractTerms
-	(*BulkDone)(nil),              // 22: licet.fsm.v1.BulkDone
-	(*Refusal)(nil),               // 23: licet.fsm.v1.Refusal
-	(*Fact)(nil),                  // 24: licet.fsm.v1.Fact
-	(*ContractStatus)(nil),        // 25: licet.fsm.v1.ContractStatus
-	(*InstanceStatus)(nil),        // 26: licet.fsm.v1.InstanceStatus
-	(*Expired)(nil),               // 27: licet.fsm.v1.Expired
-	(*Record)(nil),                // 28: licet.fsm.v1.Record
-	(*MetaRecord)(nil),            // 29: licet.fsm.v1.MetaRecord
-	(*Forgotten)(nil),             // 30: licet.fsm.v1.Forgotten
-	(*LeaseRange)(nil),            // 31: licet.fsm.v1.LeaseRange
-	(*Setback)(nil),               // 32: licet.fsm.v1.Setback
-	(*CountersRecord)(nil),        // 33: licet.fsm.v1.CountersRecord
-	(*ContractRecord)(nil),        // 34: licet.fsm.v1.ContractRecord
-	(*PastSeats)(nil),             // 35: licet.fsm.v1.PastSeats
-	(*SeatStep)(nil),              // 36: licet.fsm.v1.SeatStep
-	(*Backlog)(nil),               // 37: licet.fsm.v1.Backlog
-	(*LoadedRevision)(nil),        // 38: licet.fsm.v1.LoadedRevision
-	(*UserGrant)(nil),             // 39: licet.fsm.v1.UserGrant
-	(*InstanceRecord)(nil),        // 40: licet.fsm.v1.InstanceRecord
-	(*SenderReport)(nil),          // 41: licet.fsm.v1.SenderReport
-	(*WriteRecord)(nil),           // 42: licet.fsm.v1.WriteRecord
-	(*SnapshotHeader)(nil),        // 43: licet.fsm.v1.SnapshotHeader
-	(*DenialRecord)(nil),          // 44: licet.fsm.v1.DenialRecord
-	(*CreateAccount)(nil),         // 45: licet.fsm.v1.CreateAccount
-	(*BlockAccount)(nil),          // 46: licet.fsm.v1.BlockAccount
-	(*UnblockAccount)(nil),        // 47: licet.fsm.v1.UnblockAccount
-	(*MoveAccount)(nil),           // 48: licet.fsm.v1.MoveAccount
-	(*DeleteAccount)(nil),         // 49: licet.fsm.v1.DeleteAccount
-	(*ImportAccounts)(nil),        // 50: licet.fsm.v1.ImportAccounts
-	(*StageAccounts)(nil),         // 51: licet.fsm.v1.StageAccounts
-	(*SyncAccounts)(nil),          // 52: licet.fsm.v1.SyncAccounts
-	(*OpenLicenseRequest)(nil),    // 53: licet.fsm.v1.OpenLicenseRequest
-	(*CloseLicenseRequest)(nil),   // 54: licet.fsm.v1.CloseLicenseRequest
-	(*SetResponsible)(nil),        // 55: licet.fsm.v1.SetResponsible
-	(*PutProfile)(nil),            // 56: licet.fsm.v1.PutProfile
-	(*RenameAccount)(nil),         // 57: licet.fsm.v1.RenameAccount
-	(*NoteLogin)(nil),             // 58: licet.fsm.v1.NoteLogin
-	(*DropStaged)(nil),            // 59: licet.fsm.v1.DropStaged
-	(*PutPool)(nil),               // 60: licet.fsm.v1.PutPool
-	(*ActivatePool)(nil),          // 61: licet.fsm.v1.ActivatePool
-	(*DeletePool)(nil),            // 62: licet.fsm.v1.DeletePool
-	(*Checkout)(nil),              // 63: licet.fsm.v1.Checkout
-	(*Renew)(nil),                 // 64: licet.fsm.v1.Renew
-	(*CheckIn)(nil),               // 65: licet.fsm.v1.CheckIn
-	(*ReturnBorrow)(nil),          // 66: licet.fsm.v1.ReturnBorrow
-	(*Revoke)(nil),                // 67: licet.fsm.v1.Revoke
-	(*ConvertProject)(nil),        // 68: licet.fsm.v1.ConvertProject
-	(*KeepTicket)(nil),            // 69: licet.fsm.v1.KeepTicket
-	(*ClaimOffer)(nil),            // 70: licet.fsm.v1.ClaimOffer
-	(*LeaveQueue)(nil),            // 71: licet.fsm.v1.LeaveQueue
-	(*MoveToFront)(nil),           // 72: licet.fsm.v1.MoveToFront
-	(*MoveSeats)(nil),             // 73: licet.fsm.v1.MoveSeats
-	(*Observe)(nil),               // 74: licet.fsm.v1.Observe
-	(*PutPools)(nil),              // 75: licet.fsm.v1.PutPools
-	(*ConfirmBorrow)(nil),         // 76: licet.fsm.v1.ConfirmBorrow
-	(*BlockPerson)(nil),           // 77: licet.fsm.v1.BlockPerson
-	(*KeepStandby)(nil),           // 78: licet.fsm.v1.KeepStandby
-	(*ReportOutage)(nil),          // 79: licet.fsm.v1.ReportOutage
-	(*ChangeGroup)(nil),           // 80: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 81: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 82: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 83: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 84: licet.fsm.v1.NoteTokenUses
-	(*ChangeVendorKeys)(nil),      // 85: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 86: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 87: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 88: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 89: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 90: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 91: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 92: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 93: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 94: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 95: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 96: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 97: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 98: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 99: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 100: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 101: licet.fsm.v1.SetClock
-	(*RenamePerson)(nil),          // 102: licet.fsm.v1.RenamePerson
-	(*BlockDormant)(nil),          // 103: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 104: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 105: licet.fsm.v1.ExemptAccount
-	(*TransferAccounts)(nil),      // 106: licet.fsm.v1.TransferAccounts
-	(*AdmitVendor)(nil),           // 107: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 108: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 109: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 110: licet.fsm.v1.ChangeCustomer
-	(*Confirmation)(nil),          // 111: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 112: licet.fsm.v1.Order
-	(*Quantity)(nil),              // 113: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 114: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 115: licet.fsm.v1.PoolRecord
-	(*RiskRecord)(nil),            // 116: licet.fsm.v1.RiskRecord
-	(*AccountStatus)(nil),         // 117: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 118: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 119: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 120: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 121: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 122: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 123: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 124: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 125: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 126: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 127: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 128: licet.fsm.v1.Observed
-	(*BorrowStatus)(nil),          // 129: licet.fsm.v1.BorrowStatus
-	(*BlockChanged)(nil),          // 130: licet.fsm.v1.BlockChanged
-	(*PersonRenamed)(nil),         // 131: licet.fsm.v1.PersonRenamed
-	(*GroupChanged)(nil),          // 132: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 133: licet.fsm.v1.DarkSite
-	(*AnchorStatus)(nil),          // 134: licet.fsm.v1.AnchorStatus
-	(*StandbyRecalled)(nil),       // 135: licet.fsm.v1.StandbyRecalled
-	(*TokenRecord)(nil),           // 136: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 137: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 138: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 139: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 140: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 141: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 142: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 143: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 144: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 145: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 146: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 147: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 148: licet.fsm.v1.AccountRecord
-	(*StageRecord)(nil),           // 149: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 150: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 151: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 152: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 153: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 154: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 155: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 156: licet.fsm.v1.PaceRecord
-	(*CancellationRecord)(nil),    // 157: licet.fsm.v1.CancellationRecord
-	(*MeterRecord)(nil),           // 158: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 159: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 160: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 161: licet.fsm.v1.FormerPoolRecord
-	(*BlockRecord)(nil),           // 162: licet.fsm.v1.BlockRecord
-	(*ToldRecord)(nil),            // 163: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 164: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 165: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 166: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 167: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 168: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 169: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 170: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 171: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 172: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 173: licet.fsm.v1.OwnSeats
-	(*Sale)(nil),                  // 174: licet.fsm.v1.Sale
+	(*RestoreChanges)(nil),        // 21: licet.fsm.v1.RestoreChanges
+	(*ObjectChange)(nil),          // 22: licet.fsm.v1.ObjectChange
+	(*ContractTerms)(nil),         // 23: licet.fsm.v1.ContractTerms
+	(*BulkDone)(nil),              // 24: licet.fsm.v1.BulkDone
+	(*Refusal)(nil),               // 25: licet.fsm.v1.Refusal
+	(*Fact)(nil),                  // 26: licet.fsm.v1.Fact
+	(*ContractStatus)(nil),        // 27: licet.fsm.v1.ContractStatus
+	(*InstanceStatus)(nil),        // 28: licet.fsm.v1.InstanceStatus
+	(*Expired)(nil),               // 29: licet.fsm.v1.Expired
+	(*Record)(nil),                // 30: licet.fsm.v1.Record
+	(*MetaRecord)(nil),            // 31: licet.fsm.v1.MetaRecord
+	(*Forgotten)(nil),             // 32: licet.fsm.v1.Forgotten
+	(*LeaseRange)(nil),            // 33: licet.fsm.v1.LeaseRange
+	(*Setback)(nil),               // 34: licet.fsm.v1.Setback
+	(*CountersRecord)(nil),        // 35: licet.fsm.v1.CountersRecord
+	(*ContractRecord)(nil),        // 36: licet.fsm.v1.ContractRecord
+	(*PastSeats)(nil),             // 37: licet.fsm.v1.PastSeats
+	(*SeatStep)(nil),              // 38: licet.fsm.v1.SeatStep
+	(*Backlog)(nil),               // 39: licet.fsm.v1.Backlog
+	(*LoadedRevision)(nil),        // 40: licet.fsm.v1.LoadedRevision
+	(*UserGrant)(nil),             // 41: licet.fsm.v1.UserGrant
+	(*InstanceRecord)(nil),        // 42: licet.fsm.v1.InstanceRecord
+	(*SenderReport)(nil),          // 43: licet.fsm.v1.SenderReport
+	(*WriteRecord)(nil),           // 44: licet.fsm.v1.WriteRecord
+	(*SnapshotHeader)(nil),        // 45: licet.fsm.v1.SnapshotHeader
+	(*DenialRecord)(nil),          // 46: licet.fsm.v1.DenialRecord
+	(*CreateAccount)(nil),         // 47: licet.fsm.v1.CreateAccount
+	(*BlockAccount)(nil),          // 48: licet.fsm.v1.BlockAccount
+	(*UnblockAccount)(nil),        // 49: licet.fsm.v1.UnblockAccount
+	(*MoveAccount)(nil),           // 50: licet.fsm.v1.MoveAccount
+	(*DeleteAccount)(nil),         // 51: licet.fsm.v1.DeleteAccount
+	(*ImportAccounts)(nil),        // 52: licet.fsm.v1.ImportAccounts
+	(*StageAccounts)(nil),         // 53: licet.fsm.v1.StageAccounts
+	(*SyncAccounts)(nil),          // 54: licet.fsm.v1.SyncAccounts
+	(*OpenLicenseRequest)(nil),    // 55: licet.fsm.v1.OpenLicenseRequest
+	(*CloseLicenseRequest)(nil),   // 56: licet.fsm.v1.CloseLicenseRequest
+	(*SetResponsible)(nil),        // 57: licet.fsm.v1.SetResponsible
+	(*PutProfile)(nil),            // 58: licet.fsm.v1.PutProfile
+	(*RenameAccount)(nil),         // 59: licet.fsm.v1.RenameAccount
+	(*NoteLogin)(nil),             // 60: licet.fsm.v1.NoteLogin
+	(*DropStaged)(nil),            // 61: licet.fsm.v1.DropStaged
+	(*PutPool)(nil),               // 62: licet.fsm.v1.PutPool
+	(*ActivatePool)(nil),          // 63: licet.fsm.v1.ActivatePool
+	(*DeletePool)(nil),            // 64: licet.fsm.v1.DeletePool
+	(*Checkout)(nil),              // 65: licet.fsm.v1.Checkout
+	(*Renew)(nil),                 // 66: licet.fsm.v1.Renew
+	(*CheckIn)(nil),               // 67: licet.fsm.v1.CheckIn
+	(*ReturnBorrow)(nil),          // 68: licet.fsm.v1.ReturnBorrow
+	(*Revoke)(nil),                // 69: licet.fsm.v1.Revoke
+	(*ConvertProject)(nil),        // 70: licet.fsm.v1.ConvertProject
+	(*KeepTicket)(nil),            // 71: licet.fsm.v1.KeepTicket
+	(*ClaimOffer)(nil),            // 72: licet.fsm.v1.ClaimOffer
+	(*LeaveQueue)(nil),            // 73: licet.fsm.v1.LeaveQueue
+	(*MoveToFront)(nil),           // 74: licet.fsm.v1.MoveToFront
+	(*MoveSeats)(nil),             // 75: licet.fsm.v1.MoveSeats
+	(*Observe)(nil),               // 76: licet.fsm.v1.Observe
+	(*PutPools)(nil),              // 77: licet.fsm.v1.PutPools
+	(*ConfirmBorrow)(nil),         // 78: licet.fsm.v1.ConfirmBorrow
+	(*BlockPerson)(nil),           // 79: licet.fsm.v1.BlockPerson
+	(*KeepStandby)(nil),           // 80: licet.fsm.v1.KeepStandby
+	(*ReportOutage)(nil),          // 81: licet.fsm.v1.ReportOutage
+	(*ChangeGroup)(nil),           // 82: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 83: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 84: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 85: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 86: licet.fsm.v1.NoteTokenUses
+	(*ChangeVendorKeys)(nil),      // 87: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 88: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 89: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 90: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 91: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 92: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 93: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 94: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 95: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 96: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 97: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 98: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 99: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 100: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 101: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 102: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 103: licet.fsm.v1.SetClock
+	(*RenamePerson)(nil),          // 104: licet.fsm.v1.RenamePerson
+	(*BlockDormant)(nil),          // 105: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 106: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 107: licet.fsm.v1.ExemptAccount
+	(*TransferAccounts)(nil),      // 108: licet.fsm.v1.TransferAccounts
+	(*AdmitVendor)(nil),           // 109: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 110: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 111: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 112: licet.fsm.v1.ChangeCustomer
+	(*Confirmation)(nil),          // 113: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 114: licet.fsm.v1.Order
+	(*Quantity)(nil),              // 115: licet.fsm.v1.Quantity
+	(*SeatChange)(nil),            // 116: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 117: licet.fsm.v1.PoolRecord
+	(*RiskRecord)(nil),            // 118: licet.fsm.v1.RiskRecord
+	(*AccountStatus)(nil),         // 119: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 120: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 121: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 122: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 123: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 124: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 125: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 126: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 127: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 128: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 129: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 130: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 131: licet.fsm.v1.BorrowStatus
+	(*BlockChanged)(nil),          // 132: licet.fsm.v1.BlockChanged
+	(*PersonRenamed)(nil),         // 133: licet.fsm.v1.PersonRenamed
+	(*GroupChanged)(nil),          // 134: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 135: licet.fsm.v1.DarkSite
+	(*AnchorStatus)(nil),          // 136: licet.fsm.v1.AnchorStatus
+	(*StandbyRecalled)(nil),       // 137: licet.fsm.v1.StandbyRecalled
+	(*TokenRecord)(nil),           // 138: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 139: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 140: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 141: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 142: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 143: licet.fsm.v1.NoticeRecord
+	(*ShareRecord)(nil),           // 144: licet.fsm.v1.ShareRecord
+	(*PersonForgotten)(nil),       // 145: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 146: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 147: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 148: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 149: licet.fsm.v1.CustomerRecord
+	(*AccountRecord)(nil),         // 150: licet.fsm.v1.AccountRecord
+	(*Members)(nil),               // 151: licet.fsm.v1.Members
+	(*StageRecord)(nil),           // 152: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 153: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 154: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 155: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 156: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 157: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 158: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 159: licet.fsm.v1.PaceRecord
+	(*CancellationRecord)(nil),    // 160: licet.fsm.v1.CancellationRecord
+	(*MeterRecord)(nil),           // 161: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 162: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 163: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 164: licet.fsm.v1.FormerPoolRecord
+	(*BlockRecord)(nil),           // 165: licet.fsm.v1.BlockRecord
+	(*ToldRecord)(nil),            // 166: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 167: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 168: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 169: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 170: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 171: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 172: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 173: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 174: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 175: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 176: licet.fsm.v1.OwnSeats
+	(*Sale)(nil),                  // 177: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -7543,222 +7753,227 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	16,  // 9: licet.fsm.v1.Body.add_reported:type_name -> licet.fsm.v1.AddReported
 	17,  // 10: licet.fsm.v1.Body.forget_report:type_name -> licet.fsm.v1.ForgetReport
 	15,  // 11: licet.fsm.v1.Body.replace_license_key:type_name -> licet.fsm.v1.ReplaceLicenseKey
-	45,  // 12: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
-	46,  // 13: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
-	47,  // 14: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
-	48,  // 15: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
-	49,  // 16: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
-	50,  // 17: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
-	51,  // 18: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
-	52,  // 19: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
-	53,  // 20: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
-	54,  // 21: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
-	55,  // 22: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
-	56,  // 23: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
-	57,  // 24: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
-	58,  // 25: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
-	59,  // 26: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
-	60,  // 27: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
-	61,  // 28: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
-	62,  // 29: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
-	63,  // 30: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
-	64,  // 31: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
-	65,  // 32: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
-	66,  // 33: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
-	67,  // 34: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
-	68,  // 35: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
-	69,  // 36: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
-	70,  // 37: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
-	71,  // 38: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
-	72,  // 39: licet.fsm.v1.Body.move_to_front:type_name -> licet.fsm.v1.MoveToFront
+	47,  // 12: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
+	48,  // 13: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
+	49,  // 14: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
+	50,  // 15: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
+	51,  // 16: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
+	52,  // 17: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
+	53,  // 18: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
+	54,  // 19: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
+	55,  // 20: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
+	56,  // 21: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
+	57,  // 22: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
+	58,  // 23: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
+	59,  // 24: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
+	60,  // 25: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
+	61,  // 26: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
+	62,  // 27: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
+	63,  // 28: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
+	64,  // 29: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
+	65,  // 30: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
+	66,  // 31: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
+	67,  // 32: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
+	68,  // 33: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
+	69,  // 34: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
+	70,  // 35: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
+	71,  // 36: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
+	72,  // 37: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
+	73,  // 38: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
+	74,  // 39: licet.fsm.v1.Body.move_to_front:type_name -> licet.fsm.v1.MoveToFront
 	3,   // 40: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
-	73,  // 41: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
-	74,  // 42: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
-	75,  // 43: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
-	76,  // 44: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
-	77,  // 45: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
-	78,  // 46: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
-	79,  // 47: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
-	80,  // 48: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	81,  // 49: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	82,  // 50: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	83,  // 51: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	84,  // 52: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	85,  // 53: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	86,  // 54: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	87,  // 55: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	88,  // 56: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	89,  // 57: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	90,  // 58: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	91,  // 59: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	92,  // 60: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	93,  // 61: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	94,  // 62: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	95,  // 63: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	96,  // 64: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	75,  // 41: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
+	76,  // 42: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
+	77,  // 43: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
+	78,  // 44: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
+	79,  // 45: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
+	80,  // 46: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
+	81,  // 47: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
+	82,  // 48: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	83,  // 49: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	84,  // 50: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	85,  // 51: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	86,  // 52: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	87,  // 53: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	88,  // 54: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	89,  // 55: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	90,  // 56: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	91,  // 57: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	92,  // 58: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	93,  // 59: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	94,  // 60: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	95,  // 61: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	96,  // 62: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	97,  // 63: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	98,  // 64: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
 	5,   // 65: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
 	7,   // 66: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
 	6,   // 67: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
-	97,  // 68: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	98,  // 69: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	99,  // 70: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	100, // 71: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	101, // 72: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	102, // 73: licet.fsm.v1.Body.rename_person:type_name -> licet.fsm.v1.RenamePerson
-	103, // 74: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	104, // 75: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	105, // 76: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	106, // 77: licet.fsm.v1.Body.transfer_accounts:type_name -> licet.fsm.v1.TransferAccounts
-	107, // 78: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	108, // 79: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	109, // 80: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	110, // 81: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	99,  // 68: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	100, // 69: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	101, // 70: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	102, // 71: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	103, // 72: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	104, // 73: licet.fsm.v1.Body.rename_person:type_name -> licet.fsm.v1.RenamePerson
+	105, // 74: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	106, // 75: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	107, // 76: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	108, // 77: licet.fsm.v1.Body.transfer_accounts:type_name -> licet.fsm.v1.TransferAccounts
+	109, // 78: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	110, // 79: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	111, // 80: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	112, // 81: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
 	2,   // 82: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	111, // 83: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	113, // 83: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
 	18,  // 84: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	112, // 85: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	113, // 86: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	113, // 87: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	113, // 88: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	113, // 89: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
-	23,  // 90: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	114, // 91: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	63,  // 92: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	114, // 85: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	115, // 86: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	115, // 87: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	115, // 88: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	115, // 89: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	25,  // 90: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	116, // 91: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	65,  // 92: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
 	20,  // 93: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
 	20,  // 94: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	115, // 95: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	115, // 96: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	116, // 97: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
-	25,  // 98: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	26,  // 99: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	117, // 95: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	117, // 96: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	118, // 97: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
+	27,  // 98: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	28,  // 99: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
 	18,  // 100: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	27,  // 101: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	22,  // 102: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	117, // 103: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	118, // 104: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	119, // 105: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	120, // 106: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	121, // 107: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	122, // 108: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	123, // 109: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	124, // 110: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	125, // 111: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	126, // 112: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	127, // 113: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	128, // 114: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	129, // 115: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
-	130, // 116: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
-	131, // 117: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
-	132, // 118: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	133, // 119: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	134, // 120: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
-	135, // 121: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
-	136, // 122: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	137, // 123: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	138, // 124: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	139, // 125: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	140, // 126: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	141, // 127: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	142, // 128: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	143, // 129: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	144, // 130: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	145, // 131: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	146, // 132: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	147, // 133: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	115, // 134: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	40,  // 135: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	148, // 136: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	18,  // 137: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	21,  // 138: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	122, // 139: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	142, // 140: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	136, // 141: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	140, // 142: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	113, // 143: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	113, // 144: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	19,  // 145: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	24,  // 146: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	113, // 147: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	40,  // 148: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	113, // 149: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	113, // 150: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	113, // 151: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	145, // 152: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	145, // 153: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
-	145, // 154: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
-	130, // 155: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
-	29,  // 156: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	34,  // 157: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	40,  // 158: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	42,  // 159: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	33,  // 160: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	148, // 161: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	149, // 162: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	121, // 163: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	150, // 164: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	151, // 165: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	141, // 166: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	115, // 167: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	152, // 168: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	153, // 169: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	154, // 170: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	155, // 171: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	156, // 172: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	157, // 173: licet.fsm.v1.Record.cancellation:type_name -> licet.fsm.v1.CancellationRecord
-	158, // 174: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	159, // 175: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	160, // 176: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	161, // 177: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	162, // 178: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
-	136, // 179: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	139, // 180: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	140, // 181: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	163, // 182: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	44,  // 183: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	164, // 184: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	165, // 185: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	142, // 186: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	136, // 187: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	166, // 188: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	167, // 189: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	168, // 190: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	169, // 191: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	34,  // 192: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	147, // 193: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	18,  // 194: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	170, // 195: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	32,  // 196: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	171, // 197: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	172, // 198: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	30,  // 199: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	31,  // 200: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	34,  // 201: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	173, // 202: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	39,  // 203: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	34,  // 204: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	37,  // 205: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	113, // 206: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	112, // 207: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	174, // 208: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
-	113, // 209: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
-	35,  // 210: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
-	113, // 211: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
-	36,  // 212: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
-	38,  // 213: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	38,  // 214: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	113, // 215: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	113, // 216: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	113, // 217: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	113, // 218: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	113, // 219: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	41,  // 220: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
-	113, // 221: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
-	23,  // 222: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	223, // [223:223] is the sub-list for method output_type
-	223, // [223:223] is the sub-list for method input_type
-	223, // [223:223] is the sub-list for extension type_name
-	223, // [223:223] is the sub-list for extension extendee
-	0,   // [0:223] is the sub-list for field type_name
+	29,  // 101: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	24,  // 102: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	21,  // 103: licet.fsm.v1.Outcome.restored:type_name -> licet.fsm.v1.RestoreChanges
+	119, // 104: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	120, // 105: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	121, // 106: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	122, // 107: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	123, // 108: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	124, // 109: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	125, // 110: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	126, // 111: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	127, // 112: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	128, // 113: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	129, // 114: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	130, // 115: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	131, // 116: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	132, // 117: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
+	133, // 118: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
+	134, // 119: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	135, // 120: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	136, // 121: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
+	137, // 122: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
+	138, // 123: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	139, // 124: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	140, // 125: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	141, // 126: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	142, // 127: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	143, // 128: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	144, // 129: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	145, // 130: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	146, // 131: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	147, // 132: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	148, // 133: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	149, // 134: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	117, // 135: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	42,  // 136: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	150, // 137: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	18,  // 138: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	23,  // 139: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	124, // 140: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	144, // 141: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	138, // 142: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	142, // 143: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	151, // 144: licet.fsm.v1.Version.group:type_name -> licet.fsm.v1.Members
+	22,  // 145: licet.fsm.v1.RestoreChanges.objects:type_name -> licet.fsm.v1.ObjectChange
+	20,  // 146: licet.fsm.v1.ObjectChange.before:type_name -> licet.fsm.v1.Version
+	20,  // 147: licet.fsm.v1.ObjectChange.after:type_name -> licet.fsm.v1.Version
+	115, // 148: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	115, // 149: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	19,  // 150: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	26,  // 151: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	115, // 152: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	42,  // 153: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	115, // 154: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	115, // 155: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	115, // 156: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	147, // 157: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	147, // 158: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	147, // 159: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
+	132, // 160: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
+	31,  // 161: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	36,  // 162: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	42,  // 163: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	44,  // 164: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	35,  // 165: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	150, // 166: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	152, // 167: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	123, // 168: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	153, // 169: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	154, // 170: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	143, // 171: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	117, // 172: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	155, // 173: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	156, // 174: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	157, // 175: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	158, // 176: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	159, // 177: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	160, // 178: licet.fsm.v1.Record.cancellation:type_name -> licet.fsm.v1.CancellationRecord
+	161, // 179: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	162, // 180: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	163, // 181: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	164, // 182: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	165, // 183: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
+	138, // 184: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	141, // 185: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	142, // 186: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	166, // 187: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	46,  // 188: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	167, // 189: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	168, // 190: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	144, // 191: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	138, // 192: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	169, // 193: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	170, // 194: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	171, // 195: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	172, // 196: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	36,  // 197: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	149, // 198: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	18,  // 199: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	173, // 200: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	34,  // 201: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	174, // 202: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	175, // 203: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	32,  // 204: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	33,  // 205: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	36,  // 206: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	176, // 207: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	41,  // 208: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	36,  // 209: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	39,  // 210: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	115, // 211: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	114, // 212: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	177, // 213: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
+	115, // 214: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
+	37,  // 215: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
+	115, // 216: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
+	38,  // 217: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
+	40,  // 218: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	40,  // 219: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	115, // 220: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	115, // 221: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	115, // 222: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	115, // 223: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	115, // 224: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	43,  // 225: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	115, // 226: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	25,  // 227: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	228, // [228:228] is the sub-list for method output_type
+	228, // [228:228] is the sub-list for method input_type
+	228, // [228:228] is the sub-list for extension type_name
+	228, // [228:228] is the sub-list for extension extendee
+	0,   // [0:228] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -7875,6 +8090,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Outcome_Settings)(nil),
 		(*Outcome_Expired)(nil),
 		(*Outcome_Bulk)(nil),
+		(*Outcome_Restored)(nil),
 		(*Outcome_Account)(nil),
 		(*Outcome_Imported)(nil),
 		(*Outcome_Staged)(nil),
@@ -7917,12 +8133,13 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Version_Share)(nil),
 		(*Version_Token)(nil),
 		(*Version_Webhook)(nil),
+		(*Version_Group)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[24].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[26].OneofWrappers = []any{
 		(*Fact_Number)(nil),
 		(*Fact_Text)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[28].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[30].OneofWrappers = []any{
 		(*Record_Meta)(nil),
 		(*Record_Contract)(nil),
 		(*Record_Instance)(nil),
@@ -7968,7 +8185,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_fsm_proto_rawDesc), len(file_fsm_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   45,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

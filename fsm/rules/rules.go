@@ -423,4 +423,6 @@ const (
 	ForgettingRenamesRules Change = Revision9
 	// CommandsReachFewTickets has a command look only at the tickets and leases that it can affect (Q10, U4).
 	CommandsReachFewTickets Change = Revision9
+	// RestoresRecordChanges records in a restore's audit entry what the restore has added, removed and changed (R2).
+	RestoresRecordChanges Change = Revision9
 )

@@ -137,11 +137,9 @@ type Change struct{ Field, Before, After string }
 // Changes returns what a command changed, in the order of the fields. For a list of names, Before holds only the
 // removed names, and After only the added ones.
 func Changes(o *fsmpb.Outcome) (list []Change) {
-	// Before and After are two versions of the changed object. Their oneof says what it is, such as a pool.
-	before := o.GetBefore().ProtoReflect()
-	if kind := oneofField(before); kind != nil {
-		after := o.GetAfter().ProtoReflect()
-		list = compare("", before.Get(kind).Message(), after.Get(kind).Message())
+	list = append(compareVersions("", o.GetBefore(), o.GetAfter()), restoreChanges(o.GetRestored())...)
+	if group := o.GetGroup(); group != nil {
+		list = append(list, compare("", group.Removed.ProtoReflect(), group.Added.ProtoReflect())...)
 	}
 	// A directory sync has renamed these accounts.
 	for _, r := range o.GetSynced().GetRenames() {
@@ -166,6 +164,48 @@ func Changes(o *fsmpb.Outcome) (list []Change) {
 		list = append(list, Change{Field: "pools." + record.Pool.GetName() + ".observed", After: observed})
 	}
 	return list
+}
+
+// OmittedChanges returns how many changes Changes lacks, because they didn't fit into the audit entry.
+func OmittedChanges(o *fsmpb.Outcome) uint64 {
+	group := o.GetGroup()
+	omitted := o.GetRestored().GetOmitted() + group.GetAddedTotal() + group.GetRemovedTotal()
+	for _, m := range []*fsmpb.Members{group.GetAdded(), group.GetRemoved()} {
+		omitted -= uint64(len(m.GetUsers())) + uint64(len(m.GetMachines())) + uint64(len(m.GetNetworks()))
+	}
+	return omitted
+}
+
+// restoreChanges is Changes for a restore. An object that it adds or removes is a change of a list such as "pools" or
+// "instances.lyon.named_users", and the fields of any other object begin like "pools.lab.".
+func restoreChanges(restored *fsmpb.RestoreChanges) (list []Change) {
+	for _, x := range restored.GetObjects() {
+		path, name := x.List, x.Name
+		if x.User != "" {
+			path, name = path+"."+name+".named_users", x.User
+		}
+
+		switch {
+		case x.Added:
+			list = append(list, Change{Field: path, After: name})
+		case x.Removed:
+			list = append(list, Change{Field: path, Before: name})
+		case path == "":
+			list = append(list, compareVersions("", x.Before, x.After)...)
+		default:
+			list = append(list, compareVersions(path+"."+name+".", x.Before, x.After)...)
+		}
+	}
+	return list
+}
+
+// compareVersions is compare for two versions of an object, which may be nil.
+func compareVersions(prefix string, before, after *fsmpb.Version) []Change {
+	kind := oneofField(before.ProtoReflect()) // says what the object is, such as a pool
+	if kind == nil {
+		return nil
+	}
+	return compare(prefix, before.ProtoReflect().Get(kind).Message(), after.ProtoReflect().Get(kind).Message())
 }
 
 // compare returns the differences between two messages of one type. prefix goes before the names of their fields,
@@ -371,9 +411,8 @@ func SeatReferences(decisions []Decision) (refs []Reference) {
 		for _, c := range changes {
 			refs = append(refs, Reference{Pool: c.Pool, User: c.User, Lease: c.Lease, Ticket: c.Ticket, Changed: true})
 		}
-		// A command can also change monitored pools (Watched), and pools that follow their contracts (Followed).
-		for _, changedPool := range slices.Concat(d.Outcome.GetWatched(), d.Outcome.GetFollowed()) {
-			refs = append(refs, Reference{Pool: changedPool.Pool.GetName(), Changed: true})
+		for _, pool := range otherChangedPools(d.Outcome) {
+			refs = append(refs, Reference{Pool: pool, Changed: true})
 		}
 		expired := d.Outcome.GetExpired()
 		switch {
@@ -395,6 +434,20 @@ func SeatReferences(decisions []Decision) (refs []Reference) {
 		}
 	}
 	return refs
+}
+
+// otherChangedPools returns the pools that a command has changed without naming them: monitored pools, pools that
+// follow their contracts, and those of a restore.
+func otherChangedPools(o *fsmpb.Outcome) (names []string) {
+	for _, record := range slices.Concat(o.GetWatched(), o.GetFollowed()) {
+		names = append(names, record.Pool.GetName())
+	}
+	for _, x := range o.GetRestored().GetObjects() {
+		if x.List == fsm.PoolList {
+			names = append(names, x.Name)
+		}
+	}
+	return names
 }
 
 // referenceOf combines what a command names with what its outcome names. Where both name a pool, a lease or a ticket,
@@ -471,6 +524,9 @@ func accountsOf(d Decision) (names []string) {
 	}
 	for _, block := range expired.GetBlocked() {
 		names = append(names, block.User)
+	}
+	for _, x := range d.Outcome.GetRestored().GetObjects() {
+		names = append(names, x.User)
 	}
 	// Commands such as create_account and block_account have a field "name". The audit trail may lack the body.
 	body := d.Body.ProtoReflect()

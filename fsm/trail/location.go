@@ -217,6 +217,8 @@ func (loc *Location) partLocation(part proto.Message) *Location {
 		if x.Customer != "" { // the cluster has started a scheduled block (rule R8)
 			return &Location{Row: loc.Row, Customer: x.Customer}
 		}
+	case *fsmpb.ObjectChange:
+		return &Location{Row: loc.Row, Customer: x.Customer}
 	case *fsmpb.DormantAccounts:
 		return &Location{Row: loc.Row, Serial: x.Serial}
 	case *fsmpb.Body, *fsmpb.Outcome, *fsmpb.PutPool:
@@ -314,7 +316,7 @@ func (loc *Location) dropForeignParts(owned *fsmpb.Belongings, body *fsmpb.Body,
 	o.SeatChanges = filterParts(owned, loc, o.SeatChanges)
 }
 
-// effectsOnCustomer reduces an outcome to its changes of the customer's seats and accounts. It returns nil if there are
+// effectsOnCustomer reduces an outcome to its changes of the customer's seats and objects. It returns nil if there are
 // none. The caller has already filtered o.SeatChanges.
 func (loc *Location) effectsOnCustomer(owned *fsmpb.Belongings, o *fsmpb.Outcome) *fsmpb.Outcome {
 	accounts := &fsmpb.Expired{
@@ -323,7 +325,10 @@ func (loc *Location) effectsOnCustomer(owned *fsmpb.Belongings, o *fsmpb.Outcome
 		Activated: filterParts(owned, loc, o.GetExpired().GetActivated()),
 		Blocked:   filterParts(owned, loc, o.GetExpired().GetBlocked()),
 	}
+	restored := &fsmpb.RestoreChanges{Objects: filterParts(owned, loc, o.GetRestored().GetObjects())}
 	switch {
+	case len(restored.Objects) > 0:
+		return &fsmpb.Outcome{Result: &fsmpb.Outcome_Restored{Restored: restored}}
 	case accounts.SizeVT() > 0: // an empty message has an encoded size of 0
 		return &fsmpb.Outcome{SeatChanges: o.SeatChanges, Result: &fsmpb.Outcome_Expired{Expired: accounts}}
 	case len(o.SeatChanges) > 0:

@@ -332,6 +332,12 @@ func KindName(kind uint32) string {
 	return kindNames()[kind]
 }
 
+// KindNames returns the names of all kinds of audit row that this build knows.
+func KindNames() []string {
+	names := append(slices.Clone(kindNames()), KindName(KindRestore))
+	return slices.DeleteFunc(names, func(name string) bool { return name == "" })
+}
+
 // CommandName returns the name of a command's kind, or "kind N" if this build does not know it.
 func CommandName(c *fsmpb.Command) string {
 	// The encoded body begins with the tag of its only field.

@@ -82,7 +82,8 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 	}
 	mainOutcome := decisions[0].Outcome
 	row.ActorName = cmp.Or(mainOutcome.ActorName, row.ActorName)
-	addChanges(row, "", mainOutcome)
+	row.Changes = AuditChanges("", mainOutcome)
+	row.ChangesOmitted = subject.OmittedChanges(mainOutcome)
 	for _, decision := range decisions {
 		if decision.Outcome != mainOutcome {
 			addPoolItemChanges(row, decision.Outcome, entry.WallMs)
@@ -106,13 +107,15 @@ func addPoolItemChanges(row *apiv1.AuditRow, item *fsmpb.Outcome, commandMs int6
 		size := apiv1.AuditChange{Field: prefix + "size", After: humanize.FormatUint(pool.Size)}
 		row.Changes = append(row.Changes, size)
 	}
-	addChanges(row, prefix, item)
+	row.Changes = append(row.Changes, AuditChanges(prefix, item)...)
 }
 
-func addChanges(row *apiv1.AuditRow, prefix string, outcome *fsmpb.Outcome) {
+// AuditChanges converts what a command has changed. prefix goes before the name of each field.
+func AuditChanges(prefix string, outcome *fsmpb.Outcome) (list []apiv1.AuditChange) {
 	for _, x := range subject.Changes(outcome) {
-		row.Changes = append(row.Changes, apiv1.AuditChange{Field: prefix + x.Field, Before: x.Before, After: x.After})
+		list = append(list, apiv1.AuditChange{Field: prefix + x.Field, Before: x.Before, After: x.After})
 	}
+	return list
 }
 
 // recordedSeats converts the seat changes of a decision, and its denial if it is a denied request for seats.

@@ -390,6 +390,10 @@ func (s *Search) addRuleNames(d subject.Decision) {
 	for _, put := range d.Body.GetPutPools().GetPools() {
 		s.examineRules(put.Pool)
 	}
+	for _, x := range d.Outcome.GetRestored().GetObjects() {
+		s.examineRules(x.Before.GetPool().GetPool())
+		s.examineRules(x.After.GetPool().GetPool())
+	}
 	if lease := d.Outcome.GetLease().GetLease(); s.IsPerson(lease.GetUser()) {
 		s.addRuleName(lease.Reservation)
 	}

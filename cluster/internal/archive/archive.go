@@ -198,6 +198,8 @@ type RestoreResult struct {
 	View *fsm.View
 	// Risks lists the seats that the restore doesn't keep for their programs.
 	Risks []seats.Risk
+	// Changes lists what the restore adds, removes and changes. It is nil for a repeated request.
+	Changes *fsmpb.RestoreChanges
 }
 
 // Restore replaces the cluster's contents with a backup. fsm.State.TakeOverFrom says which data is kept. This node
@@ -292,8 +294,9 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request Re
 	if fault != nil {
 		return nil, fault
 	}
+	changes := currentView.ChangesOfRestoring(trial)
 	if request.DryRun {
-		return &RestoreResult{BackupHeader: b.BackupHeader, View: currentView, Risks: risks}, nil
+		return &RestoreResult{BackupHeader: b.BackupHeader, View: currentView, Risks: risks, Changes: changes}, nil
 	}
 	signingKey, fault := a.keys.ImportBackupKey(ctx, b, currentView)
 	if fault == nil && signingKey != nil {
@@ -322,7 +325,7 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request Re
 		return nil, fault
 	}
 	a.core.Log.Warn("backup restored", "index", restoredView.Index(), "digest", restoredView.Digest())
-	return &RestoreResult{BackupHeader: b.BackupHeader, View: restoredView, Risks: risks}, nil
+	return &RestoreResult{BackupHeader: b.BackupHeader, View: restoredView, Risks: risks, Changes: changes}, nil
 }
 
 // tryRestore restores a backup into a throwaway copy. There is no point in replicating a backup that the state machine

@@ -162,6 +162,7 @@ func (n Node) Restore(ctx context.Context, backup io.Reader, request api.Restore
 	return apiv1.Restored{
 		Cluster: r.Cluster, Node: r.Node, Created: r.Created, Index: r.Index, Digest: r.Digest,
 		NowIndex: r.View.Index(), NowDigest: r.View.Digest().String(), AtRisk: api.SeatsAtRisk(r.Risks),
+		Changes: api.RestoreChanges(r.Changes), ChangesOmitted: r.Changes.GetOmitted(),
 	}, nil
 }
 

@@ -20,10 +20,10 @@ var (
 	// listFieldPattern matches the fields that hold lists. A change to a list records the removed and the added
 	// entries.
 	listFieldPattern = lazy.Regexp(`^((in|ex)clude_.*|users|domains|groups|machines|networks|` +
-		`products|reservations|limits|more_contracts|kinds|values)$`)
-	// poolFieldPattern captures the pool and the field in an entry that changes several pools, such as
-	// "pools.lab.size".
-	poolFieldPattern = lazy.Regexp(`^pools\.(.+?)\.(size|observed|products\..+)$`)
+		`products|reservations|limits|more_contracts|kinds|values|pools|instances|named_users|quotas|webhooks)$`)
+	// objectFieldPattern captures the kind of object and the rest of a field in an entry that changes several
+	// objects, such as "pools.lab.size".
+	objectFieldPattern = lazy.Regexp(`^(pool|instance|group|quota|webhook)s\.(.+)$`)
 	// secondsFieldPattern matches the fields that count seconds and have no entry in [noun.Scales].
 	secondsFieldPattern = lazy.Regexp(`^(ttl.*|.*_ttl)$`)
 )
@@ -149,9 +149,9 @@ func describeField(path string) (label, field string) {
 		// formatted like any name.
 		return "requested seat", "name"
 	}
-	if found := poolFieldPattern().FindStringSubmatch(path); found != nil {
-		label, field = describeField(found[2])
-		return label + " in pool " + found[1], field
+	if object, inner, ok := cutObject(path); ok {
+		label, field = describeField(inner)
+		return label + " in " + object, field
 	}
 	field, suffix := path, ""
 	for _, candidate := range fieldPaths {
@@ -164,6 +164,23 @@ func describeField(path string) (label, field string) {
 	}
 	fallbackLabel := strings.ReplaceAll(humanize.CodeToWords(field), ".", " ")
 	return cmp.Or(fieldLabel(field), fallbackLabel) + suffix, field
+}
+
+// cutObject splits "pools.lab.size" into "pool lab" and "size". A name may contain dots, so it ends before the first
+// part that is a known field.
+func cutObject(path string) (object, inner string, ok bool) {
+	found := objectFieldPattern().FindStringSubmatch(path)
+	if found == nil {
+		return "", "", false
+	}
+
+	parts := strings.Split(found[2], ".")
+	for i := 1; i < len(parts); i++ {
+		if fieldLabel(parts[i]) != "" || parts[i] == "restriction" {
+			return found[1] + " " + strings.Join(parts[:i], "."), strings.Join(parts[i:], "."), true
+		}
+	}
+	return "", "", false
 }
 
 // fieldPaths split a path such as "products.cad.cap" into its field and a suffix that names the owner (" of cad").
@@ -181,6 +198,7 @@ var fieldPaths = []struct {
 	{lazy.Regexp(`^limits\.(?P<name>.+)\.(?P<field>\w+)$`), " of the limit $name"},
 	{lazy.Regexp(`^seats\.(?P<name>.+)\.values\.(?P<key>\w+)\.(?P<field>value)$`), " $key of seat $name"},
 	{lazy.Regexp(`^seats\.(?P<name>.+)\.(?P<field>\w+)$`), " of seat $name"},
+	{lazy.Regexp(`^named_users\.(?P<name>.+)\.(?P<field>\w+)$`), " of $name"},
 	{lazy.Regexp(`^restriction\.(?P<field>\w+)$`), ""},
 	{lazy.Regexp(`^(?P<field>allocation|areas)\.(?P<name>.+)$`), " in $name"},
 	{lazy.Regexp(`^(?P<field>prices)\.(?P<name>.+)$`), " of $name"},
@@ -204,6 +222,7 @@ var plainFields = []string{
 // otherFieldLabels has the labels that are missing from noun.FieldWords, which is generated from the API's spec.
 var otherFieldLabels = map[string]string{
 	"more_contracts":      "additional contracts",
+	"named_users":         "named users",
 	"valid_until":         "expiry",
 	"observed":            "status on the monitored server",
 	"max_checkout_days":   "maximum borrow period",

@@ -13,19 +13,12 @@ import (
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
 
 // maxSentences is how many seats or changes the list shows for one entry.
 const maxSentences = 3
-
-// Comma-separated kinds of audit entries, in the form that the API's filter takes.
-const (
-	// InternalKinds are the entries that licet writes for its own bookkeeping.
-	InternalKinds = "note_token_uses,note_login,post_notices,note_delivery,stage_accounts,drop_staged,stage_restoration"
-	// SeatKinds are the routine requests of programs for seats.
-	SeatKinds = "checkout,check_in,return_borrow,confirm_borrow,claim_offer,leave_queue,bulk,expire,renew,keep_ticket"
-)
 
 // Entry turns one entry of the audit trail into sentences and tables.
 type Entry struct {
@@ -105,8 +98,8 @@ func (e *Entry) isOnlyAboutSeats() bool {
 	return kind == "revoke" || isSeatKind(kind)
 }
 
-// isSeatKind reports whether a kind of entry is one of SeatKinds.
-func isSeatKind(kind string) bool { return slices.Contains(strings.Split(SeatKinds, ","), kind) }
+// isSeatKind reports whether a kind of entry is one of noun.SeatKinds.
+func isSeatKind(kind string) bool { return slices.Contains(strings.Split(noun.SeatKinds, ","), kind) }
 
 // describeAction says who did what, or tried to. It names at most limit changes.
 func (e *Entry) describeAction(limit int) ui.Phrase {
@@ -127,7 +120,7 @@ func (e *Entry) describeAction(limit int) ui.Phrase {
 	for _, change := range e.row.Changes[:min(len(e.row.Changes), limit)] {
 		changed = append(changed, e.describeChange(change).String())
 	}
-	if more := len(e.row.Changes) - limit; more > 0 {
+	if more := uint64(len(e.row.Changes[len(changed):])) + e.row.ChangesOmitted; more > 0 {
 		changed = append(changed, "and "+humanize.Plural(more, "more change"))
 	}
 	details := ""
@@ -271,7 +264,7 @@ func (e *Entry) kindBadge() ui.Badge {
 		return ui.Badge{Text: "Expiry"}
 	case kind == "observe":
 		return ui.Badge{Text: "Monitoring"}
-	case slices.Contains(strings.Split(InternalKinds, ","), kind):
+	case slices.Contains(strings.Split(noun.InternalKinds, ","), kind):
 		return ui.Badge{Text: "Internal"}
 	case isSeatKind(kind):
 		return ui.Badge{Text: "Seats"}

@@ -217,8 +217,8 @@ var entryTemplates = []entryTemplate{
 	{kind: "delete_pool", verb: "deleted/delete", object: "{pool:pool}"},
 	{kind: "move_seats", verb: "moved/move", object: "seats[ of {product}][ ({moves})]"},
 	{kind: "observe", verb: "reported/report", object: "the status of a monitored license server[, {result.server}]"},
-	{kind: "change_group", condition: "delete", verb: "deleted/delete", object: theGroup},
-	{kind: "change_group", verb: "changed/change", object: theGroup + memberChanges},
+	{kind: "change_group", condition: "delete", verb: "deleted/delete", object: theGroup, omitChanges: true},
+	{kind: "change_group", verb: "changed/change", object: theGroup + memberChanges, omitChanges: true},
 
 	{
 		kind: "checkout", verb: "requested/request",
@@ -304,6 +304,7 @@ func (e *Entry) AddChangeTable(page *ui.Page) {
 		table.AddRow(strings.TrimSuffix(ui.Sentence(described.label), "."), before, after)
 	}
 	e.Paginate(table)
+	noteOmitted(page, e.row.ChangesOmitted)
 }
 
 // AddSeatTable lists the seats that the entry affected.
@@ -322,9 +323,12 @@ func (e *Entry) AddSeatTable(page *ui.Page) {
 	}
 	table.FixedOrder = true
 	e.Paginate(table)
-	if e.row.SeatsOmitted > 0 {
-		page.AddNote("warn", nil, "%s didn't fit into this audit entry.",
-			humanize.Plural(e.row.SeatsOmitted, "more change"))
+	noteOmitted(page, e.row.SeatsOmitted)
+}
+
+func noteOmitted(page *ui.Page, changes uint64) {
+	if changes > 0 {
+		page.AddNote("warn", nil, "%s didn't fit into this audit entry.", humanize.Plural(changes, "more change"))
 	}
 }
 

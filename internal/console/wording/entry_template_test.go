@@ -8,7 +8,9 @@ import (
 
 	"google.golang.org/protobuf/reflect/protoreflect"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // hasPath reports whether one of some messages has a field with a path.
@@ -60,7 +62,7 @@ func TestEveryKindHasASentence(t *testing.T) {
 			}
 		}
 	}
-	for kind := range strings.SplitSeq(InternalKinds+","+SeatKinds, ",") {
+	for kind := range strings.SplitSeq(noun.RoutineKinds, ",") {
 		if commands[kind] == nil {
 			t.Errorf("there is no kind %s to hide", kind)
 		}
@@ -87,5 +89,20 @@ func TestEveryChangeHasWords(t *testing.T) {
 	}
 	for _, m := range []protoreflect.ProtoMessage{new(fsmpb.Pool), new(fsmpb.Settings), new(fsmpb.ContractTerms)} {
 		check(m.ProtoReflect().Descriptor())
+	}
+}
+
+func TestChangesOfSeveralObjectsNameTheirObject(t *testing.T) {
+	for change, want := range map[apiv1.AuditChange]string{
+		{Field: "pools", Before: "benches"}:                                           "pools: removed benches",
+		{Field: "pools.lab.v2.size", Before: "5", After: "8"}:                         " in pool lab.v2 from 5 to 8",
+		{Field: "pools.lab.restriction.exclude_users", After: "ann"}:                  "excluded logins in pool lab: ",
+		{Field: "groups.staff.machines", After: "ws-1"}:                               "hosts in group staff: ",
+		{Field: "instances.lyon.named_users", Before: "ann"}:                          "named users in instance lyon: ",
+		{Field: "instances.lyon.named_users.a.b@x.org.area", Before: "a", After: "b"}: "of a.b@x.org in instance lyon",
+	} {
+		if got := new(Entry).describeChange(change).String(); !strings.Contains(got, want) {
+			t.Errorf("%s: got %q, want %q", change.Field, got, want)
+		}
 	}
 }

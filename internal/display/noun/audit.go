@@ -3,11 +3,22 @@ package noun
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/humanize"
+)
+
+// Comma-separated kinds of audit entries, in the form that the API's filter takes.
+const (
+	// InternalKinds are the entries that licet writes for its own bookkeeping.
+	InternalKinds = "note_token_uses,note_login,post_notices,note_delivery,stage_accounts,drop_staged,stage_restoration"
+	// SeatKinds are the routine requests of programs for seats.
+	SeatKinds = "checkout,check_in,return_borrow,confirm_borrow,claim_offer,leave_queue,bulk,expire,renew,keep_ticket"
+	// RoutineKinds are the entries that a search for changes leaves out.
+	RoutineKinds = InternalKinds + "," + SeatKinds
 )
 
 // hasCompanyAccount reports whether an audit entry names somebody who signed in with OpenID Connect.
@@ -98,7 +109,7 @@ func SummariseEntry(entry apiv1.AuditRow, formatTime func(time.Time) string) str
 	const maxParts = 3
 	var parts []string
 	for _, c := range entry.Changes[:min(len(entry.Changes), maxParts)] {
-		parts = append(parts, fmt.Sprintf("%s: %s → %s", c.Field, cmp.Or(c.Before, "none"), cmp.Or(c.After, "none")))
+		parts = append(parts, summariseChange(c))
 	}
 	for _, s := range entry.Seats[:min(len(entry.Seats), maxParts-len(parts))] {
 		product := humanize.JoinNonEmpty(" in ", s.Product, s.Pool)
@@ -106,10 +117,62 @@ func SummariseEntry(entry apiv1.AuditRow, formatTime func(time.Time) string) str
 		parts = append(parts, fmt.Sprintf("%s, %s: %s", s.User, product, event))
 	}
 	unlisted := uint64(len(entry.Changes) + len(entry.Seats) - len(parts)) //nolint:gosec // G115: never negative
-	if omitted := unlisted + entry.SeatsOmitted; omitted > 0 {
+	if omitted := unlisted + entry.SeatsOmitted + entry.ChangesOmitted; omitted > 0 {
 		parts = append(parts, "and "+humanize.FormatUint(omitted)+" more")
 	}
 	return humanize.JoinNonEmpty("; ", strings.Join(parts, "; "), RepeatedDenials(entry))
+}
+
+// summariseChange returns a text such as "size: 5 → 8". It abbreviates long lists, such as the members of a group.
+func summariseChange(c apiv1.AuditChange) string {
+	brief := func(value string) string { return cmp.Or(humanize.AbbreviateList(strings.Split(value, ", ")), "none") }
+	return fmt.Sprintf("%s: %s → %s", c.Field, brief(c.Before), brief(c.After))
+}
+
+// DescribeRestore says what a restore deletes, with every name, and then gives the first of its other changes.
+func DescribeRestore(r apiv1.Restored) (lines []string) {
+	var kinds, others []string
+	deleted := map[string][]string{}
+	for _, c := range r.Changes {
+		kind := objectsOfList(c.Field)
+		switch {
+		case kind == "":
+			others = append(others, "The restore changes "+summariseChange(c)+".")
+		case c.Before == "":
+			others = append(others, "The restore adds "+c.After+" to the "+kind+".")
+		default:
+			if deleted[kind] == nil {
+				kinds = append(kinds, kind)
+			}
+			deleted[kind] = append(deleted[kind], c.Before)
+		}
+	}
+
+	for _, kind := range kinds {
+		lines = append(lines, "The restore deletes these "+kind+": "+strings.Join(deleted[kind], ", ")+".")
+	}
+	const maxOthers = 20
+	shown := min(len(others), maxOthers)
+	lines = append(lines, others[:shown]...)
+	if more := len(others) - shown; more > 0 {
+		lines = append(lines, "It also makes "+humanize.Plural(more, "more change")+" of this kind.")
+	}
+	if r.ChangesOmitted > 0 {
+		omitted := humanize.Plural(r.ChangesOmitted, "further change")
+		lines = append(lines, "This list has no room for "+omitted+", which may include deletions.")
+	}
+	return lines
+}
+
+// objectsOfList says in words which objects a field of a restore's changes lists, or returns "" for any other field.
+func objectsOfList(field string) string {
+	if instance, ok := strings.CutSuffix(field, ".named_users"); ok {
+		return "named users of instance " + strings.TrimPrefix(instance, "instances.")
+	}
+	if slices.Contains([]string{"pools", "instances", "groups", "quotas", "webhooks"}, field) {
+		return field
+	}
+	return ""
 }
 
 // RepeatedDenials says how many earlier denials were compacted into an audit entry; it is empty for none.

@@ -24,6 +24,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/backup"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -173,7 +174,8 @@ func Restore() *cli.Command {
 		About: "Instances, named users, pools and settings return to their state in the backup, and later changes\n" +
 			"to them are lost. The cluster keeps its id, keys, clock, audit trail and later contracts.\n" +
 			"Running programs keep their seats, also at an isolated site. No node needs a restart.\n" +
-			"Seats are lost if the backup lacks their pool, or is another cluster's. --dry-run lists them.\n" +
+			"Seats are lost if the backup lacks their pool, or is another cluster's.\n" +
+			"--dry-run lists those seats, and the pools and named users that would be deleted.\n" +
 			"FILE can be - for standard input, or a directory. From a directory, licet restores the cluster's\n" +
 			"newest intact backup; with --recovery-file, the newest one signed by a key in that file. It\n" +
 			"reports any newer backups that it skipped.\n" +
@@ -217,15 +219,7 @@ func restoreBackup(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	if risks := answer.Value.AtRisk; risks != nil {
-		s.NoteRisks(risks)
-		s.Note("the programs that lose their seats check out again. " +
-			"If they use pools that the backup lacks, create those right after the restore")
-	}
-	s.Note("installations whose instances are newer than the backup stop working until you create those again. " +
-		"Only hosted customers keep theirs, if the backup is this cluster's own")
-	s.Note("named users who were blocked or deleted after the backup can log in again. Block these leavers again, " +
-		"and restart provisioning at your identity provider or repeat your last sync")
+	noteRestoreEffects(s, answer.Value)
 	for _, note := range notes {
 		s.Note("%s", note)
 	}
@@ -239,6 +233,22 @@ func restoreBackup(s *command.Session) error {
 			into, r.Node, humanize.FormatTime(r.Created))
 		p.Line("The cluster continues at index %d with digest %s.", r.NowIndex, r.NowDigest)
 	})
+}
+
+// noteRestoreEffects says what a restore loses, and what to do afterwards.
+func noteRestoreEffects(s *command.Session, restored apiv1.Restored) {
+	for _, line := range noun.DescribeRestore(restored) {
+		s.Note("%s", line)
+	}
+	if risks := restored.AtRisk; risks != nil {
+		s.NoteRisks(risks)
+		s.Note("the programs that lose their seats check out again. " +
+			"If they use pools that the backup lacks, create those right after the restore")
+	}
+	s.Note("installations whose instances are newer than the backup stop working until you create those again. " +
+		"Only hosted customers keep theirs, if the backup is this cluster's own")
+	s.Note("named users who were blocked or deleted after the backup can log in again. Block these leavers again, " +
+		"and restart provisioning at your identity provider or repeat your last sync")
 }
 
 // rebuildNotes says what becomes of the tokens in another cluster's backup. Call it before the restore.

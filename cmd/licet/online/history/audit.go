@@ -38,6 +38,7 @@ func Audit() *cli.Command {
 				command.StringFlag("kind", "only changes of `KIND`, such as create_instance"),
 				command.StringFlag("outcome", "only changes with `OUTCOME`: ok, or a code such as contract_exhausted"),
 				command.StringFlag("request-id", "only the change with request `ID`"),
+				command.BoolFlag("changes", "leave out the requests for seats, and licet's own bookkeeping"),
 			),
 			About: "Each change has an audit entry that says who requested what, and the outcome. Older entries, which the\n" +
 				"cluster no longer keeps in its state, come from the files of the node that responds. A note lists any\n" +
@@ -80,6 +81,9 @@ func readAuditPage(s *command.Session) (page client.AuditPage, err error) {
 		RequestID: s.String("request-id"),
 		User:      s.String("user"),
 		Pool:      s.String("pool"),
+	}
+	if s.Bool("changes") {
+		page.Without = noun.RoutineKinds
 	}
 	var afterErr, beforeErr, leaseErr, fromErr error
 	page.After, afterErr = command.ParseIfSet(s, "after", s.IndexFlag)
@@ -240,8 +244,8 @@ func showEntryEffects(p *command.Page, entry apiv1.AuditRow) {
 			"SEAT", "USER", "CLIENT|HOST", "POOL", "PRODUCT", "COST CENTRE", "IN USE", "WHAT HAPPENED",
 		}, seats)
 	}
-	if entry.SeatsOmitted > 0 {
-		p.Line("\n%s did not fit into the audit entry.", humanize.Plural(entry.SeatsOmitted, "more change"))
+	if omitted := entry.SeatsOmitted + entry.ChangesOmitted; omitted > 0 {
+		p.Line("\n%s did not fit into the audit entry.", humanize.Plural(omitted, "more change"))
 	}
 }
 

@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/console/wording"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 const (
@@ -183,11 +184,11 @@ func parseSearch(req *web.Request) (selection *search, form *ui.Form, valid bool
 	selection.query.Results = true
 	if selection.show != showAll {
 		selection.query.WithoutRenewals = true
-		selection.query.Without = wording.InternalKinds
+		selection.query.Without = noun.InternalKinds
 	}
 	switch selection.show {
 	case showChanges:
-		selection.query.Without += "," + wording.SeatKinds
+		selection.query.Without = noun.RoutineKinds
 	case ShowDenials:
 		selection.query.Outcome = "refused"
 	}

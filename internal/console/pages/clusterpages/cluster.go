@@ -314,6 +314,7 @@ func RestoreForm(req *web.Request) (*ui.Form, error) {
 		if err != nil {
 			return nil, err
 		}
+		lines = append(lines, noun.DescribeRestore(preview.Value)...)
 		risks := preview.Value.AtRisk
 		if risks == nil {
 			return append(lines, "Running programs keep their seats."), nil
