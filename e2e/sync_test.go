@@ -279,7 +279,8 @@ func TestAdviceForIncompleteLists(t *testing.T) {
 			v.submits("/instances/1/import", "list_area=primary&block_missing=5", "file", nameless),
 			"bob@x, dan@x|Give the row", "filter",
 		},
-		{"only a header in the console", inGroupForm("mail\n"), "lacks 3 users|on purpose", "loses"},
+		{"only a header in the console", inGroupForm("mail\n"), "lists no users|on purpose", "loses"},
+		{"an empty file in the console", inGroupForm(""), "a file that is not empty", "loses"},
 		{"a nameless row in the console", inGroupForm(nameless), "bob@x, dan@x|Give the row", "loses"},
 	} {
 		for want := range strings.SplitSeq(x.want, "|") {

@@ -6,10 +6,13 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 
+	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/text"
 )
@@ -19,6 +22,35 @@ const MaxInputSize = 4 << 20
 
 // maxKeyFileSize bounds a file with a license key or a borrow token.
 const maxKeyFileSize = 1 << 20
+
+const allowEmptyFlag = "allow-empty"
+
+// AllowEmptyFlag returns --allow-empty, for a command that replaces a list with its input. See GuardEmpty.
+func AllowEmptyFlag() cli.Flag {
+	return BoolFlag(allowEmptyFlag, "accept a file or a directory that lists nobody, and empty the list")
+}
+
+// AllowsEmpty reports whether the user has said that an empty input is meant.
+func (s *Session) AllowsEmpty() bool { return s.Bool(allowEmptyFlag) }
+
+// GuardEmpty decides about an input that lists nobody, which is more often a failed export than a wish. It returns nil
+// with --allow-empty, and otherwise refusal, whose next step then names that flag if the command has it.
+func (s *Session) GuardEmpty(refusal error) error {
+	if s.AllowsEmpty() {
+		return nil
+	}
+	if !slices.ContainsFunc(s.Command.Flags, func(f cli.Flag) bool { return f.Names()[0] == allowEmptyFlag }) {
+		return refusal
+	}
+
+	const advice = " To empty the list on purpose, add --" + allowEmptyFlag + "."
+	if e, ok := errors.AsType[*Failure](refusal); ok {
+		e.Next += advice
+	} else if e, ok := errors.AsType[*client.Error](refusal); ok {
+		e.Next += advice
+	}
+	return refusal
+}
 
 // OpenInput opens a file that the user named. "-" means standard input. label names the flag or argument in error
 // messages, here and in the functions below.

@@ -293,12 +293,13 @@ func (f *Form) AddUpload(label string, into *[]byte) *Field {
 func (f *Field) ReceiveFile(r *http.Request, limit int64) {
 	name := r.PostForm.Get(FileNameField)
 	content, err := base64.RawURLEncoding.DecodeString(r.PostForm.Get(FileContentField))
-	if file, header, fileErr := r.FormFile(f.Name); fileErr == nil {
+	file, header, fileErr := r.FormFile(f.Name)
+	if fileErr == nil {
 		name = header.Filename
 		content, err = io.ReadAll(file)
 	}
 	switch {
-	case err != nil, len(content) == 0 && f.Required:
+	case err != nil, len(content) == 0 && (f.Required || fileErr == nil):
 		f.Error = "Choose a file that is not empty."
 	case int64(len(content)) > limit:
 		f.Error = fmt.Sprintf("This file is larger than the limit of %d MB.", limit>>20)

@@ -149,6 +149,10 @@ func (req *Request) readPeopleFile(
 	if people, skipped, notes, err = accountlist.People(file, req.peopleOptions()); err != nil {
 		return nil, nil, nil, ui.InvalidInput(field.Name, err)
 	}
+	if len(people) == 0 { // the user may have cleared the list to make room for the file
+		return nil, nil, nil, ui.FieldError(field.Name,
+			"The file lists no users. To empty the list on purpose, save the form without a file. Or export it again.")
+	}
 	return people, skipped, append([]string{"the file adds " + humanize.Plural(len(people), "name")}, notes...), nil
 }
 
@@ -157,7 +161,5 @@ func (req *Request) peopleOptions() accountlist.Options {
 		NameColumn:  strings.TrimSpace(req.HTTP.PostForm.Get(string(accountlist.OptionName))),
 		Sheet:       strings.TrimSpace(req.HTTP.PostForm.Get(string(accountlist.OptionSheet))),
 		DisplayName: ui.DescribeImportOption,
-
-		EmptyingAdvice: "To empty the list on purpose, save the form without a file.",
 	}
 }

@@ -89,6 +89,8 @@ type List struct {
 	ColumnSummary string
 	// Notes say what was assumed about the file or left out of it, for a person to judge.
 	Notes []string
+	// EmptyArea is set by a caller who has accepted an empty file (see IsEmpty). Nobody is left in this area.
+	EmptyArea string
 }
 
 // Fault is one thing that is wrong with a file.
@@ -104,6 +106,14 @@ func (f Fault) String() string {
 	}
 	return fmt.Sprintf("line %d: %s", f.Line, f.Text)
 }
+
+// emptyError marks the Faults of a file that lists nobody, as a failed export leaves it.
+type emptyError struct{ error }
+
+func (e emptyError) Unwrap() error { return e.error }
+
+// IsEmpty reports whether reading has failed only because the file has nothing but a header, comments or blanks.
+func IsEmpty(err error) bool { return errors.As(err, new(emptyError)) }
 
 // Faults is an error that lists the problems of a file, by line. Reading stops at maxFaults.
 type Faults []Fault
@@ -131,7 +141,7 @@ func faultf(line int, format string, args ...any) Faults {
 	return Faults{{line, fmt.Sprintf(format, args...)}}
 }
 
-// Read reads a list from a text file. Errors are Faults, or come from Options.ListAreas.
+// Read reads a list from a text file. Errors wrap Faults, or come from Options.ListAreas.
 func Read(file []byte, o Options) (*List, error) {
 	if fileType := detectFileType(file); fileType != "" {
 		return nil, faultf(0,
@@ -232,8 +242,6 @@ type Options struct {
 	ListAreas func() ([]string, error)
 	// DisplayName returns an option's name for messages, such as "--name-column".
 	DisplayName func(Option) string
-	// EmptyingAdvice says how to remove everybody on purpose, which a file without names never does.
-	EmptyingAdvice string
 
 	// namesOnly ignores areas, ids and states. See People.
 	namesOnly bool
@@ -250,8 +258,8 @@ func (o Options) displayName(option Option) string {
 	return o.DisplayName(option)
 }
 
-// defaultArea returns the area for a list without an area column: the Area option, or the instance's only area.
-func (o Options) defaultArea() (string, error) {
+// DefaultArea returns the area for a list without an area column: the Area option, or the instance's only area.
+func (o Options) DefaultArea() (string, error) {
 	if o.Area != "" {
 		return o.Area, nil
 	}
@@ -274,14 +282,12 @@ func (o Options) defaultArea() (string, error) {
 
 // People reads the names for a group, an exclusion or a reservation. It accepts everything that ReadAny does, and also
 // logins without a header. It includes inactive people, also among the skipped ones, because the list may be an
-// exclusion. A file without names is an empty list with a skipped entry. Only the options NameColumn, Sheet,
-// DisplayName and EmptyingAdvice apply. Errors are Faults.
+// exclusion. A file without names is an empty list, unless it has a header of several columns. Only the options
+// NameColumn, Sheet and DisplayName apply. Errors wrap Faults.
 func People(file []byte, o Options) (people []string, skipped []Skipped, notes []string, err error) {
 	people, skipped, notes, err = readPeople(ReadAny, file, o)
 	if err == nil && len(people) == 0 {
-		const empty = "the file lists no users" // a failed export leaves an empty file, which could lack anybody
-		advice := "Export the list again. " + o.EmptyingAdvice
-		notes, skipped = append(notes, empty), append(skipped, Skipped{Reason: empty, Advice: advice})
+		notes = append(notes, "the file lists no users")
 	}
 	return people, skipped, notes, err
 }
@@ -378,8 +384,12 @@ func (t *table) readList() (*List, error) {
 		return nil, err
 	}
 	if len(builder.faults) == 0 && len(builder.accounts) == 0 && !t.isPlainList() {
-		return nil, faultf(0, "no users are listed in the column %v below the header, which is in line %d",
+		faults := faultf(0, "no users are listed in the column %v below the header, which is in line %d",
 			t.nameColumn, t.line)
+		if len(builder.skipped) > 0 {
+			return nil, faults // these rows may be people
+		}
+		return nil, emptyError{faults}
 	}
 	return builder.finish(t.describeColumns())
 }

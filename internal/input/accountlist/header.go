@@ -192,7 +192,7 @@ func (t *table) readHeaderless() (*List, error) {
 	if len(builder.accounts) == 0 {
 		return nil, t.noHeaderErr
 	}
-	area, err := t.options.defaultArea()
+	area, err := t.options.DefaultArea()
 	if err != nil {
 		return nil, err
 	}
@@ -402,7 +402,7 @@ func (t *table) chooseArea() (err error) {
 			t.addNote("the column %v was ignored because %s sets the area", areas[0], t.options.displayName(OptionArea))
 		}
 	case len(areas) == 0:
-		t.commonArea, err = t.options.defaultArea()
+		t.commonArea, err = t.options.DefaultArea()
 	case len(areas) > 1:
 		err = faultf(t.line, "two columns of the header are called %v: remove one, or set the area with %s",
 			areas[1], t.options.displayName(OptionArea))

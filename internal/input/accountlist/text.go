@@ -37,8 +37,8 @@ const (
 // openText finds the header and the column separator of a CSV text. It tries each of the first lines as the header,
 // because an export may begin with a title. With o.namesOnly, the text may also be a plain list without a header.
 func openText(text string, o Options) (*table, error) {
-	if trim(text) == "" && !o.namesOnly {
-		return nil, faultf(0, "the file is empty")
+	if !o.namesOnly && !hasContent(text) {
+		return nil, emptyError{faultf(0, "the file is empty")}
 	}
 	t := &table{
 		options:     o,
@@ -48,6 +48,16 @@ func openText(text string, o Options) (*table, error) {
 	t.readRows = func(visit func(row) error) error { return eachLine(text, '\n', visit) }
 	t.findHeaderInText(text)
 	return t, nil
+}
+
+// hasContent reports whether a text has more than blanks and comments.
+func hasContent(text string) bool {
+	for line := range strings.Lines(text) {
+		if trim(line) != "" && !isComment(line) {
+			return true
+		}
+	}
+	return false
 }
 
 // findHeaderInText tries the first lines as the header, and keeps the best one. It stops early at a header that has

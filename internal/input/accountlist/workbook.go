@@ -130,6 +130,8 @@ func (book *workbookReader) chooseSheet(sheets []worksheet, o Options) (workshee
 		return candidates[0], nil
 	case len(candidates) == 0 && len(nonEmpty) == 1:
 		return nonEmpty[0], nil // it may have names without a header
+	case len(candidates) == 0 && len(nonEmpty) == 0:
+		return worksheet{}, emptyError{noSheetError(o)}
 	case len(candidates) == 0:
 		return worksheet{}, noSheetError(o)
 	}

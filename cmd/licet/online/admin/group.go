@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -35,6 +36,7 @@ func Group() *cli.Command {
 			Flags: append(
 				memberFlags(),
 				command.BoolFlag("replace", "if the group exists, replace its members"),
+				command.AllowEmptyFlag(),
 			),
 			About: "With --replace, removed members keep their current seats. " +
 				"--dry-run shows who would be added and removed.\n" +
@@ -69,7 +71,7 @@ func Group() *cli.Command {
 		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name: "import", Usage: "create or replace groups from a file", Args: []string{"FILE"},
-			Flags: command.WriteFlags(), Run: groupImport,
+			Flags: command.WriteFlags(command.AllowEmptyFlag()), Run: groupImport,
 			About: "FILE is YAML, such as\n" +
 				"  groups: {staff: {users: [ann, bob]}, lab: {machines: [lab-*], networks: [192.0.2.0/24]}}\n" +
 				"The groups are imported one at a time, and groups that are not in the file stay unchanged. It is\n" +
@@ -186,16 +188,8 @@ func groupImport(s *command.Session) error {
 	if err != nil {
 		return s.Usagef("%v", err)
 	}
-	// Validate all users first. Each group is a separate request, so a later error would leave a partial import.
 	sorted := slices.Sorted(maps.Keys(file.Groups))
-	for _, name := range sorted {
-		for _, user := range file.Groups[name].Users {
-			if _, err := accountlist.ParseEntry(user); err != nil {
-				return s.Usagef("%s: group %s: %v", s.Args[0], name, err)
-			}
-		}
-	}
-	if err := checkCaseCollisions(s, sorted); err != nil {
+	if err := checkImport(s, file, sorted); err != nil {
 		return err
 	}
 	all := &client.Answer[[]apiv1.GroupChange]{Value: []apiv1.GroupChange{}}
@@ -217,6 +211,58 @@ func groupImport(s *command.Session) error {
 			showGroupChange(p, x)
 		}
 	})
+}
+
+// checkImport checks all groups first. Each is a separate request, so a later error would leave a partial import.
+func checkImport(s *command.Session, file *poolfile.Groups, sorted []string) error {
+	for _, name := range sorted {
+		for _, user := range file.Groups[name].Users {
+			if _, err := accountlist.ParseEntry(user); err != nil {
+				return s.Usagef("%s: group %s: %v", s.Args[0], name, err)
+			}
+		}
+	}
+	if err := checkCaseCollisions(s, sorted); err != nil {
+		return err
+	}
+
+	for _, name := range sorted {
+		current, err := currentMembers(s, name)
+		if err != nil {
+			return err
+		}
+		next := file.Groups[name]
+		err = cmp.Or(
+			guardEmptyList(s, s.Args[0], name, "user", len(next.Users), current.Users),
+			guardEmptyList(s, s.Args[0], name, "machine", len(next.Machines), current.Machines),
+			guardEmptyList(s, s.Args[0], name, "network", len(next.Networks), current.Networks))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// guardEmptyList refuses a file that lists none of a kind of member, if the group would lose any for that reason.
+func guardEmptyList(s *command.Session, file, group, kind string, listed int, lost []string) error {
+	if listed > 0 || len(lost) == 0 {
+		return nil
+	}
+	return s.GuardEmpty(command.Failf(command.ExitRefused, "Nothing was changed. Export the list again.",
+		"the list of %ss in %s is empty, so it lacks %s of group %s (%s)",
+		kind, file, humanize.Plural(len(lost), kind), group, humanize.AbbreviateList(lost)))
+}
+
+// currentMembers returns the members of a group, which need not exist.
+func currentMembers(s *command.Session, name string) (*apiv1.GroupMembers, error) {
+	group, err := command.Query1(s, (*client.Client).Group, name).Send()
+	switch {
+	case client.CodeOf(err) == apiv1.CodeGroupNotFound:
+		return new(apiv1.GroupMembers), nil
+	case err != nil:
+		return nil, err
+	}
+	return cmp.Or(group.Value.Members, new(apiv1.GroupMembers)), nil
 }
 
 // checkCaseCollisions rejects group names that differ only in case, because one group would replace the other. Such
@@ -262,8 +308,7 @@ func hasMemberArguments(s *command.Session) bool {
 		s.FirstSet(directory.Flags()) != ""
 }
 
-// readMembers collects the members from the arguments, a file and an LDAP directory. At least one source is required,
-// but a file may be empty.
+// readMembers collects the members from the arguments, a file and an LDAP directory. At least one source is required.
 func readMembers(s *command.Session) (*apiv1.GroupMembers, error) {
 	if !hasMemberArguments(s) {
 		return nil, s.Usagef("--user, --users-from, --ldap, --machine or --network is missing")
@@ -294,7 +339,25 @@ func readMembers(s *command.Session) (*apiv1.GroupMembers, error) {
 		return nil, err
 	}
 	members.Users = slices.Concat(members.Users, fromFile, fromDirectory)
-	return members, addSkippedUsers(s, members, skippedRows, skippedEntries)
+	if err := addSkippedUsers(s, members, skippedRows, skippedEntries); err != nil {
+		return nil, err
+	}
+	if len(fromFile) == 0 && s.IsSet("users-from") && s.Bool("replace") {
+		return members, guardEmptyFile(s, members)
+	}
+	return members, nil
+}
+
+// guardEmptyFile keeps an empty file from removing the users whom no other source lists.
+func guardEmptyFile(s *command.Session, next *apiv1.GroupMembers) error {
+	current, err := currentMembers(s, s.Args[0])
+	if err != nil {
+		return err
+	}
+	var staying accountlist.Roster
+	staying.AddNames(next.Users)
+	lost := slices.DeleteFunc(current.Users, func(user string) bool { return staying.Named(user) != nil })
+	return guardEmptyList(s, s.String("users-from"), s.Args[0], "user", 0, lost)
 }
 
 // addSkippedUsers adds the current members whom skipped rows and directory entries stand for, so that a replacement
@@ -306,13 +369,12 @@ func addSkippedUsers(s *command.Session, members *apiv1.GroupMembers, rows, entr
 	if len(rows)+len(entries) == 0 {
 		return nil
 	}
-	group, err := command.Query1(s, (*client.Client).Group, s.Args[0]).Send()
-	var roster accountlist.Roster
-	if err == nil && group.Value.Members != nil {
-		roster.AddNames(group.Value.Members.Users)
-	} else if err != nil && client.CodeOf(err) != apiv1.CodeGroupNotFound {
+	current, err := currentMembers(s, s.Args[0])
+	if err != nil {
 		return err
 	}
+	var roster accountlist.Roster
+	roster.AddNames(current.Users)
 
 	var leftOut []accountlist.Skipped
 	for _, entry := range entries {
@@ -365,10 +427,12 @@ func readDirectoryUsers(s *command.Session) (users []string, skipped []accountli
 	if inactive > 0 {
 		s.Note("people who were included although the directory marks them as inactive: %d", inactive)
 	}
-	// Reject an empty result. It would empty the group, and a pool that excludes the group would let its members in.
+	// An empty result would empty the group, and a pool that excludes the group would let its members in.
 	if !slices.ContainsFunc(people, func(p directory.Person) bool { return len(p.Names) > 0 }) {
-		directory.NoteSkipped(s, skipped)
-		return nil, nil, source.NoUsersError()
+		if err := source.GuardEmpty(); err != nil {
+			directory.NoteSkipped(s, skipped)
+			return nil, nil, err
+		}
 	}
 	return users, skipped, nil
 }
@@ -390,12 +454,14 @@ func readFileUsers(s *command.Session) ([]string, []accountlist.Skipped, error) 
 		NameColumn:  s.String("name-column"),
 		Sheet:       s.String("sheet"),
 		DisplayName: accountlist.Option.Flag, // messages call each option by its flag
-
-		EmptyingAdvice: "To empty a group on purpose, use `licet group remove`.",
 	})
 	if err != nil {
-		return nil, nil, command.Usagef("docs/reference/user-lists.md describes the supported list formats.",
+		refusal := command.Usagef("docs/reference/user-lists.md describes the supported list formats.",
 			"--users-from %s: %v", name, err)
+		if accountlist.IsEmpty(err) {
+			refusal = s.GuardEmpty(refusal)
+		}
+		return nil, nil, refusal
 	}
 	for _, note := range notes {
 		s.Note("--users-from %s: %s", name, note)

@@ -2,4 +2,4 @@ package admin
 
 import "github.com/licet/licet/cmd/licet/command/commandtest"
 
-var run = commandtest.CommandRunner(Backup, Restore, Cluster)
+var run = commandtest.CommandRunner(Backup, Restore, Cluster, Group)

@@ -33,7 +33,7 @@ func accountSyncVerb() command.Verb {
 	flags = append(flags, columnFlags()...)
 	flags = append(flags, command.StringFlag("block-missing",
 		"block active users who are missing from the list, in the areas that it covers; "+
-			"fail without changes if there are more than `N`"))
+			"fail without changes if there are more than `N`"), command.AllowEmptyFlag())
 	return command.Verb{
 		Name: "sync", Usage: "synchronise the named users of an instance with a directory or a file",
 		Args: []string{"INSTANCE", "[FILE]"}, Run: accountSync,
@@ -171,6 +171,9 @@ func selectActiveUsers(
 	all := file.Accounts
 	if err := checkUniqueUserNames(s.Args[1], all); err != nil {
 		return nil, nil, err
+	}
+	if file.EmptyArea != "" {
+		return nil, []string{file.EmptyArea}, nil
 	}
 	hasActiveUser := map[string]bool{}
 	for _, account := range all {
@@ -325,7 +328,7 @@ func readAccounts(s *command.Session, serial uint64, area string) (*accountlist.
 		}
 		return slices.Sorted(maps.Keys(totals.Value.Areas)), nil
 	}
-	list, err := accountlist.ReadAny(content, accountlist.Options{
+	options := accountlist.Options{
 		Area:        area,
 		NameColumn:  s.String("name-column"),
 		IDColumn:    s.String("id-column"),
@@ -333,7 +336,15 @@ func readAccounts(s *command.Session, serial uint64, area string) (*accountlist.
 		Sheet:       s.String("sheet"),
 		ListAreas:   listAreas,
 		DisplayName: accountlist.Option.Flag,
-	})
+	}
+	list, err := accountlist.ReadAny(content, options)
+	if faults, ok := errors.AsType[accountlist.Faults](err); ok && accountlist.IsEmpty(err) {
+		if refusal := s.GuardEmpty(malformedFileError(fileName, faults)); refusal != nil {
+			return nil, refusal
+		}
+		list = &accountlist.List{ColumnSummary: "no users are listed"}
+		list.EmptyArea, err = options.DefaultArea()
+	}
 	if faults, ok := errors.AsType[accountlist.Faults](err); ok {
 		return nil, malformedFileError(fileName, faults)
 	} else if err != nil {

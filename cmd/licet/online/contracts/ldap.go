@@ -81,10 +81,12 @@ func readDirectoryUsers(
 			"already have one", humanize.Plural(builder.disabled, "disabled account"))
 	}
 	if len(builder.accounts)+len(builder.emptiedAreas) == 0 {
-		return nil, nil, source.NoUsersError()
+		if err := source.GuardEmpty(); err != nil {
+			return nil, nil, err
+		}
 	}
 	for _, area := range areas {
-		builder.noteEmptyArea(s, area.name)
+		builder.guardEmptyArea(s, area.name)
 	}
 	return builder.accounts, builder.emptiedAreas, nil
 }
@@ -111,14 +113,20 @@ func (builder *userListBuilder) build(
 	return builder.resolveNames(d.FindByName)
 }
 
-// noteEmptyArea warns if the directory lists nobody for an area, and names the area's users who stay active. The sync
-// blocks nobody in such an area, because the likely cause is a filter that has stopped working.
-func (builder *userListBuilder) noteEmptyArea(s *command.Session, area string) {
+// guardEmptyArea warns if the directory lists nobody for an area, and names the area's users who stay active. Without
+// --allow-empty, the sync blocks nobody there, because the likely cause is a filter that has stopped working.
+func (builder *userListBuilder) guardEmptyArea(s *command.Session, area string) {
 	listed := slices.ContainsFunc(builder.accounts, func(a accountlist.Account) bool { return a.Area == area })
 	if listed || slices.Contains(builder.emptiedAreas, area) {
 		return
 	}
-	s.Note("the directory lists nobody for area %s, so this sync blocks nobody there. Check the area's filter", area)
+	if s.AllowsEmpty() {
+		builder.emptiedAreas = append(builder.emptiedAreas, area)
+		return
+	}
+
+	s.Note("the directory lists nobody for area %s, so this sync blocks nobody there. Check the area's filter, "+
+		"or add --allow-empty if everybody has left", area)
 	var unlisted []string
 	for _, a := range builder.roster.Users {
 		isMissing := builder.entries[names.Key(a.Name)] == nil
@@ -154,7 +162,7 @@ type userListBuilder struct {
 	notes []string
 	// disabled counts the entries that are disabled or have expired.
 	disabled int
-	// emptiedAreas are the areas in which all entries are disabled.
+	// emptiedAreas are the areas in which all entries are disabled, and with --allow-empty those without entries.
 	emptiedAreas []string
 }
 

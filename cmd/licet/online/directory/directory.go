@@ -111,12 +111,12 @@ func (d *Directory) FindByName(name string) ([]Person, error) {
 	return d.peopleOf(entries), nil
 }
 
-// NoUsersError returns the error for a search that has found no users.
-func (d *Directory) NoUsersError() error {
-	return command.Failf(command.ExitRefused,
+// GuardEmpty is Session.GuardEmpty for a search that has found no users.
+func (d *Directory) GuardEmpty() error {
+	return d.session.GuardEmpty(command.Failf(command.ExitRefused,
 		"Nothing was changed. Check --base, the filters and --name-attribute, and that the bind DN is "+
 			"allowed to read the entries. Directories hide unreadable entries without reporting an error.",
-		"the directory %s returned no users", d.host)
+		"the directory %s returned no users", d.host))
 }
 
 // connect opens a connection, which is encrypted unless --ldap-insecure is set.
