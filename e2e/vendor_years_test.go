@@ -512,6 +512,9 @@ func (v *vendorYears) startProgram(b *yearsBuyer) string {
 	home, _ := filepath.Abs(b.name)
 	cmd := exec.CommandContext(v.t.Context(), v.seat, "keep", "1")
 	cmd.Env = append(cleanEnvironment(), "HOME="+home, "XDG_CONFIG_HOME="+home)
+	if !v.node.alive() {
+		cmd.Env = append(cmd.Env, "LICET_TIMEOUT=100ms") // a longer wait would end in the same way
+	}
 	in, inErr := cmd.StdinPipe()
 	out, outErr := cmd.StdoutPipe()
 	if err := errors.Join(inErr, outErr, os.MkdirAll(home, 0o700), cmd.Start()); err != nil {
