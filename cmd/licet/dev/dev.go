@@ -140,6 +140,9 @@ func (d *localCluster) run(ctx context.Context) error {
 	if err := d.waitReady(ctx); err != nil {
 		return err
 	}
+	if err := d.signSampleContract(ctx); err != nil {
+		return err
+	}
 	if err := d.printInstructions(ctx); err != nil {
 		return err
 	}
@@ -199,31 +202,59 @@ func (d *localCluster) createDirectory(ctx context.Context, dir string) error {
 	return err
 }
 
-// createSharedFiles creates the certificates, keys, tokens and a sample contract, with the commands that an operator
-// and a vendor would use.
+// createSharedFiles creates the certificates, keys and tokens, with the commands that an operator and a vendor
+// would use.
 func (d *localCluster) createSharedFiles(ctx context.Context, dir string) error {
 	path := func(name string) string { return filepath.Join(dir, name) }
-	if err := command.Save(ctx, path("themis.yaml"), sampleContract, command.PublicMode); err != nil {
+	sites := strings.Join(devSites, ",")
+	if err := runTool(ctx, "tls", "init", "--dir", dir, "--nodes", sites, "--hosts", "127.0.0.1,localhost"); err != nil {
 		return err
 	}
-	tools := command.Program{Commands: []func() *cli.Command{certs.TLS, signing.Vendor}}
-	for _, args := range [][]string{
-		{"tls", "init", "--dir", dir, "--nodes", strings.Join(devSites, ","), "--hosts", "127.0.0.1,localhost"},
-		{"vendor", "keygen", "--dir", dir},
-		{"vendor", "sign", path("themis.yaml"), "--key", path("vendor.key"), "--out", path("themis.contract")},
-	} {
-		var output bytes.Buffer
-		streams := command.Streams{In: strings.NewReader(""), Out: &output, Err: &output}
-		if code := tools.Run(ctx, append([]string{"licet"}, args...), streams); code != command.ExitOK {
-			return fmt.Errorf("licet %s: %s", strings.Join(args, " "), output.String())
-		}
+	if err := runTool(ctx, "vendor", "keygen", "--dir", dir); err != nil {
+		return err
 	}
+
 	saveToken := func(name string) error {
 		token := make([]byte, 16)
 		rand.Read(token)
 		return command.Save(ctx, path(name), fmt.Appendf(nil, "%x\n", token), command.SecretMode)
 	}
 	return errors.Join(saveToken("token"), saveToken("metrics.token"))
+}
+
+// signSampleContract binds the sample contract to the running cluster and signs it, unless an earlier run has.
+func (d *localCluster) signSampleContract(ctx context.Context) error {
+	source := d.path("themis.yaml")
+	if exists(source) || exists(d.path("themis.contract")) {
+		return nil
+	}
+
+	c, err := d.clientOf(0)
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	keys, err := c.Keys(ctx)
+	if err != nil || len(keys.Value.SigningKeys) == 0 {
+		return cmp.Or(err, errors.New("the cluster has no signing key"))
+	}
+
+	bound := fmt.Appendf(nil, "%scluster_key: %s\n", sampleContract, command.PEMBody(keys.Value.SigningKeys[0].Pem))
+	if err := command.Save(ctx, source, bound, command.PublicMode); err != nil {
+		return err
+	}
+	return runTool(ctx, "vendor", "sign", source, "--key", d.path("vendor.key"), "--out", d.path("themis.contract"))
+}
+
+// runTool runs one of licet's commands for certificates or contracts. Its output appears only in an error.
+func runTool(ctx context.Context, args ...string) error {
+	var output bytes.Buffer
+	tools := command.Program{Commands: []func() *cli.Command{certs.TLS, signing.Vendor}}
+	streams := command.Streams{In: strings.NewReader(""), Out: &output, Err: &output}
+	if code := tools.Run(ctx, append([]string{"licet"}, args...), streams); code != command.ExitOK {
+		return fmt.Errorf("licet %s: %s", strings.Join(args, " "), output.String())
+	}
+	return nil
 }
 
 func exists(file string) bool {
@@ -322,11 +353,7 @@ func (d *localCluster) waitReady(ctx context.Context) error {
 // checkReady returns an error if node i is not ready, or doesn't know yet that the other nodes are healthy. Without the
 // second check, the user's first `licet status` could show unhealthy nodes.
 func (d *localCluster) checkReady(ctx context.Context, i int) error {
-	node := d.configs[i]
-	c, err := client.New(client.Options{
-		Endpoints: []string{node.HTTP.Advertise}, Token: text.Word(readOrEmpty(node.Auth.OperatorTokenFile)),
-		CA: trustedCertificates(node), Certificate: readOrEmpty(node.TLS.Cert), Key: readOrEmpty(node.TLS.Key),
-	})
+	c, err := d.clientOf(i)
 	if err != nil {
 		return err
 	}
@@ -343,6 +370,15 @@ func (d *localCluster) checkReady(ctx context.Context, i int) error {
 		return errors.New("not all nodes are healthy")
 	}
 	return nil
+}
+
+// clientOf returns an operator's client for node i.
+func (d *localCluster) clientOf(i int) (*client.Client, error) {
+	node := d.configs[i]
+	return client.New(client.Options{
+		Endpoints: []string{node.HTTP.Advertise}, Token: text.Word(readOrEmpty(node.Auth.OperatorTokenFile)),
+		CA: trustedCertificates(node), Certificate: readOrEmpty(node.TLS.Cert), Key: readOrEmpty(node.TLS.Key),
+	})
 }
 
 func readOrEmpty(file string) []byte {
