@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -211,13 +212,8 @@ func (s *service) explainDenial(c *call, checkout *fsmpb.Checkout, err error) er
 // completeDenial is the part of explainDenial that also applies to the items of a bulk request.
 func (s *service) completeDenial(c *call, user string, p *problems.Problem) {
 	p.Detail += s.describeOwnHosts(c, user, p.Code, p.Facts)
-	// One sentence of the next step normally says to wait in the queue. Any other advice still holds.
-	sentences := strings.Split(strings.TrimSuffix(p.Next, "."), ". ")
-	i := slices.IndexFunc(sentences, func(sentence string) bool { return strings.Contains(sentence, "with --queue") })
-	if pool := p.Facts["pool"].String(); i >= 0 && !s.Node.View().QueueHasRoom(pool) {
-		sentences[i] = "Try again later, because the pool has no queue or its queue is full. " +
-			"An administrator can change that with `licet pool update " + pool + " --queue-limit N`"
-		p.Next = strings.Join(sentences, ". ") + "."
+	if refusals.Code(p.Code).Is(refusals.Queues) && !s.Node.View().QueueHasRoom(p.Facts["pool"].String()) {
+		p.AdviseWithoutQueue()
 	}
 }
 

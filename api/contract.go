@@ -83,7 +83,7 @@ func (s *service) putContract(c *call) (any, error) {
 	command.Rules = contracts.RulesForContract(command.Document)
 	outcome, err := s.submit(c, command)
 	if err != nil {
-		return nil, s.withUnknownKeyAdvice(err)
+		return nil, withUnknownKeyAdvice(err)
 	}
 	result := outcome.GetContract()
 	v := s.viewWithChange(c, command, outcome)

@@ -58,7 +58,7 @@ func (p *plan) addStep(requestID string, step proto.Message) error {
 		return err
 	}
 	if outcome.Refusal != nil {
-		return p.withUnknownKeyAdvice(problems.FromRefusal(outcome.Refusal))
+		return withUnknownKeyAdvice(problems.FromRefusal(outcome.Refusal))
 	}
 	p.plannedState = p.plannedState.After(command, body, now)
 	p.steps = append(p.steps, planStep{requestID, body, outcome})

@@ -81,18 +81,12 @@ func (s *service) bindTokenToVendor(c *call, command *fsmpb.CreateToken) error {
 }
 
 // withUnknownKeyAdvice explains how to add the key if a document is signed by one that the cluster doesn't know.
-func (s *service) withUnknownKeyAdvice(err error) error {
+func withUnknownKeyAdvice(err error) error {
 	if p := problems.From(err); p.Code == apiv1.CodeDocumentInvalid && p.Facts["reason"] == apiv1.Text("unknown_key") {
-		v := s.Node.View()
-		withoutKeys, _, listsKeys := strings.Cut(p.Detail, " (known:")
-		if listsKeys && (v.HasVendorRecords() || len(v.VendorKeys()) == 0) {
-			// Remove the list of known keys from the message. It has only the keys of the cluster's first vendor, so
-			// it may be empty or belong to a different vendor.
-			p.Detail = withoutKeys + "."
-		}
 		p.Next = "Add the vendor with `licet contract vendor add NAME FILE`, as an operator. " +
 			"If the vendor was already added and only its key is new, " +
 			"get a key rotation record from the vendor and run `licet contract vendor key apply`. " +
+			"`licet contract vendor key list` shows the keys that the cluster knows. " +
 			"The setting cluster.vendor_keys applies only when the cluster starts for the first time."
 		return p
 	}
@@ -123,7 +117,7 @@ func (s *service) changeVendorKeys(c *call) (any, error) {
 	viewBefore := s.latestView(c)
 	outcome, err := s.submit(c, command)
 	if err != nil {
-		return nil, s.withUnknownKeyAdvice(err)
+		return nil, withUnknownKeyAdvice(err)
 	}
 	var changed apiv1.VendorKeyChange
 	if record := outcome.GetVendorKeys().GetAdded(); record != nil {

@@ -42,6 +42,7 @@ func (c *Client) callInto(ctx context.Context, r *request, meta *Meta, value any
 	}
 	response, failed := c.sendWithRetries(ctx, r)
 	if failed != nil {
+		c.noteRejectedKey(failed)
 		c.explainToBuyer(failed)
 		return nil, failed
 	}

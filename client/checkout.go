@@ -5,7 +5,6 @@ import (
 	"errors"
 	"net/url"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -131,7 +130,7 @@ func (c *Client) checkOutOnce(ctx context.Context, checkout apiv1.Checkout) (*An
 	r.failIfIsolated = true
 	answer, err := c.resumeOrCheckOut(ctx, checkout, r)
 	c.releaseUnproven(ctx, err)
-	if e, ok := errors.AsType[*Error](err); ok && r.mayBorrow && strings.Contains(e.Next, "--queue") {
+	if e, ok := errors.AsType[*Error](err); ok && r.mayBorrow && e.advisesQueue() {
 		e.Next = "A request to borrow can't wait in the queue. Try again when a seat is free."
 		e.Raw = nil // the node's response still has the wrong advice
 	}

@@ -203,8 +203,7 @@ const (
 	newConnectionAdvice = "Ask your license administrator for a new connection file or token."
 	checkEndpointAdvice = "Check that the endpoint is a licet node, and that no proxy modifies its responses."
 	checkVersionsAdvice = "Check that the client and the nodes have compatible versions."
-	// waitForNetwork is already advice for end users, so Advice keeps it.
-	waitForNetwork = "Wait until the network outage is over."
+	waitForNetwork      = "Wait until the network outage is over."
 )
 
 // Advice returns what an end user can do about the error. It is based on Next, but leaves out
@@ -254,6 +253,18 @@ func (e *Error) sentencesForEndUsers() (sentences []string) {
 
 func (e *Error) hasFact(name string) bool { return e.Facts[name] != (apiv1.Fact{}) }
 
+// advisesQueue reports whether Next is a node's advice about the queue. A user who has borrowed a seat already gets
+// advice about that seat instead, and a buyer may have the client's own.
+func (e *Error) advisesQueue() bool {
+	switch e.Code {
+	case apiv1.CodePoolFull, apiv1.CodeCapReached, apiv1.CodeSeatsReserved, apiv1.CodeQuantityReached,
+		apiv1.CodeQueueAhead, apiv1.CodeSeatInUse, apiv1.CodeSeatOutOfService, apiv1.CodeLimitReached,
+		apiv1.CodePoolStale:
+		return e.Raw != nil && !e.hasFact("movable") && !e.hasFact("own_lease") && !e.hasFact("borrowed_until")
+	}
+	return false
+}
+
 // connectionProblemAdvice returns advice for end users in place of a Next that mentions nodes, logs or request ids.
 // It returns "" for all other errors.
 func (e *Error) connectionProblemAdvice() string {
@@ -280,7 +291,7 @@ func (e *Error) leaseOrNodeAdvice() string {
 		return "Save your work, and ask your license administrator to renew the license."
 	case e.Status != 0 && isLeaseGone(e) && !e.hasFact("user_blocked"):
 		return "Save your work, and start the program again."
-	case e.Code == apiv1.CodeUnsupported, e.Isolated(), e.Next == waitForNetwork:
+	case e.Code == apiv1.CodeUnsupported, e.Isolated():
 		// Next is more specific than the general advice below.
 	case e.Code.Valid() && (e.Status >= http.StatusInternalServerError || e.Status == http.StatusTooManyRequests):
 		return "Try again in a few minutes." + escalationAdvice

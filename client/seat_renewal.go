@@ -161,7 +161,7 @@ func (s *Seat) notRenewedError() error {
 			Code: apiv1.CodeNoLeader, Status: http.StatusServiceUnavailable, cause: s.lastRenewalErr,
 			Detail: "The network outage at site " + s.partition.isolatedSite + " has lasted too long, " +
 				"and your seat can't be extended any further.",
-			Next: waitForNetwork,
+			Next: waitForNetwork, userAdvice: waitForNetwork,
 		}
 	}
 	cause := s.lastRenewalErr

@@ -3,12 +3,15 @@ package client
 import (
 	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/input/text"
 )
@@ -73,14 +76,29 @@ func (c *Client) authorise(r *http.Request) error {
 	if c.hasLicenseKey && r.URL.Scheme != "https" { // At can add an endpoint that New hasn't checked
 		return errKeyNeedsTLS
 	}
-	token := c.token
-	if token == "" && c.currentToken != nil {
-		token = c.currentToken()
-	}
-	if token != "" {
+	if token := c.bearerToken(); token != "" {
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
 	return nil
+}
+
+func (c *Client) bearerToken() string {
+	if c.token == "" && c.currentToken != nil {
+		return c.currentToken()
+	}
+	return c.token
+}
+
+// noteRejectedKey adds the fact "credential" if a node has rejected a license key, which gets the same code as a token.
+func (c *Client) noteRejectedKey(e *Error) {
+	if e.Code != apiv1.CodeUnauthorized {
+		return
+	}
+	if c.hasLicenseKey || strings.Contains(c.bearerToken(), signed.LicenseKeyKind) {
+		facts := map[string]apiv1.Fact{"credential": apiv1.Text("license_key")}
+		maps.Copy(facts, e.Facts)
+		e.Facts = facts
+	}
 }
 
 // tokenFile is a file whose token may be replaced. It is safe for concurrent use.

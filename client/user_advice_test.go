@@ -1,6 +1,9 @@
 package client_test
 
 import (
+	"encoding/json"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -52,6 +55,37 @@ func TestAdviceSendsNobodyToTheNodes(t *testing.T) {
 		e := &client.Error{Code: code, Status: status, Next: "Look for the request id in the node's log."}
 		if text := e.Advice(); strings.Contains(text, "node") || text == "" {
 			t.Errorf("%s: got advice %q, want some that doesn't mention nodes", code, text)
+		}
+	}
+}
+
+// A request to borrow can't queue. The client knows by the code and the facts which denials advise that.
+func TestBorrowerIsNotSentToTheQueue(t *testing.T) {
+	answers := make(chan apiv1.Problem, 1)
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.WriteHeader(http.StatusConflict)
+		_ = json.NewEncoder(w).Encode(<-answers)
+	}))
+	defer node.Close()
+	c, err := client.New(client.Options{Endpoints: []string{node.URL}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+
+	for code := range refusals.Codes() {
+		if !code.Is(refusals.Denial) {
+			continue
+		}
+		for _, fact := range []string{"pool", "movable", "own_lease", "borrowed_until"} {
+			next := refusals.Next(refusals.New(code, fact, "x"))
+			facts := map[string]apiv1.Fact{fact: apiv1.Text("x")}
+			answers <- apiv1.Problem{Code: apiv1.Code(code), Detail: "No.", Next: "Do.", Facts: facts}
+			e := asError(t, second(c.Checkout(t.Context(), apiv1.Checkout{Product: "cad", User: "ann", BorrowDays: 1})))
+			if replaced := e.Next != "Do."; replaced != strings.Contains(next, "with --queue") {
+				t.Errorf("%s with the fact %s: a node advises %q, and the client %q", code, fact, next, e.Next)
+			}
 		}
 	}
 }

@@ -70,3 +70,12 @@ func TestInvitationOfReleases(t *testing.T) {
 		t.Errorf("at its expiry: %v", err)
 	}
 }
+
+// Every release of `licet join` recognises a bad invitation by these words.
+func TestWordsThatReleasedMachinesLookFor(t *testing.T) {
+	for _, err := range []error{ErrInvitationForged, ErrInvitationExpired} {
+		if !strings.HasPrefix(err.Error(), "the token") {
+			t.Errorf("%q doesn't begin with \"the token\"", err)
+		}
+	}
+}

@@ -153,7 +153,7 @@ func checkToken(ctx context.Context, c *client.Client) checkResult {
 	principal, err := c.Principal(ctx)
 	if err != nil {
 		result := newCheckResult("token", "", err)
-		if client.CodeOf(err) == apiv1.CodeUnauthorized && !strings.HasPrefix(result.Detail, "The license key") {
+		if command.IsTokenRejected(err) {
 			result.Next = "Ask your license administrator for a new connection file."
 		}
 		return result

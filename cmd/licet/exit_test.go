@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
+	"github.com/licet/licet/fsm/signed"
 )
 
 // Scripts go by exit codes: those that they know never change. Rules of newer nodes go by the status of their answers.
@@ -100,5 +101,16 @@ func TestControlCharacters(t *testing.T) {
 	got = run(t, commandtest.EnvironFor(f.Server), "contract", "list")
 	if got.Code != command.ExitOK || strings.ContainsAny(got.Out, "\x1b\x00") || strings.Contains(got.Out, "\u202e") {
 		t.Errorf("contract list: got %+v, want success without control characters", got)
+	}
+}
+
+// A rejected license key keeps the node's advice, whatever its words are.
+func TestAdviceOnRejectedCredentials(t *testing.T) {
+	f := commandtest.NewFake(t, 401, `{"status":401,"code":"unauthorized","detail":"No.","next":"Do."}`)
+	for token, want := range map[string]string{"secret": "licet login", signed.LicenseKeyKind + ".a.b.c": "next: Do."} {
+		environ := []string{"LICET_ENDPOINTS=" + f.URL, "LICET_TOKEN=" + token}
+		if got := run(t, environ, "contract", "list"); !strings.Contains(got.Err, want) {
+			t.Errorf("with the token %s: got %q, want %q", token, got.Err, want)
+		}
 	}
 }

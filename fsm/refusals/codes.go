@@ -22,7 +22,10 @@ const (
 	youAsked = "[cost? You asked for {asked} unit{asked:s} (a seat of {product} costs {cost}).|" +
 		"[asked>1? You asked for {asked} seats.]]"
 	seatCost     = "[cost? Each seat costs {cost} unit{cost:s}.]"
-	queueOrRetry = "Wait in the queue (`licet checkout` with --queue), or try again later."
+	queueOrRetry = ifNoQueue + "Wait in the queue (`licet checkout` with --queue), or try again later]."
+	// ifNoQueue opens a clause whose other branch is the advice to queue. NextWithoutQueue sets its fact.
+	ifNoQueue = "[no_queue?Try again later, because the pool has no queue or its queue is full. " +
+		"An administrator can change that with `licet pool update {pool} --queue-limit N`|"
 )
 
 // The error codes. Each has a name, an HTTP status, a message and a next step. The status determines the exit code. The
@@ -40,7 +43,7 @@ var (
 		"The cluster is already initialised, with the id {cluster}.",
 		"No action is needed.")
 	Invalid = newCode("invalid", 422,
-		"The request is malformed.",
+		Malformed+".",
 		"Correct the request and send it again.")
 	IdempotencyMismatch = newCode("idempotency_mismatch", 422,
 		"Request id {request_id} was already used for a different request.",
@@ -271,7 +274,7 @@ var (
 	QueueAhead = newDenial("queue_ahead", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeHolders,
 		"Pool {pool} is holding its free seats of {product} for earlier requests "+seatsInUse+"."+
 			waitingInQueue+youAsked,
-		"Wait in the queue (`licet checkout` with --queue). Seats are granted in queue order.")
+		ifNoQueue+"Wait in the queue (`licet checkout` with --queue)]. Seats are granted in queue order.")
 	QueueFull = newDenial("queue_full", 409, Scarce|Bursts|SeeHolders,
 		"The queue of pool {pool} is full ({ahead} request{ahead:s} waiting, and the limit is {limit}).",
 		"Try again later. An operator can raise the limit with `licet pool update {pool} --queue-limit N`.")
@@ -290,10 +293,10 @@ var (
 		"`licet pool seat list {pool}` shows its seats. Only the seats of a resource pool have names and numbers.")
 	SeatInUse = newDenial("seat_in_use", 409, NotNow|Queues|SeeHolders,
 		"Seat {seat} of pool {pool} is in use.",
-		"Wait for it in the queue (`licet checkout` with --queue), or ask for any free seat.")
+		ifNoQueue+"Wait for it in the queue (`licet checkout` with --queue), or ask for any free seat].")
 	SeatOutOfService = newDenial("seat_out_of_service", 409, NotNow|Queues,
 		"Seat {seat} of pool {pool} is out of service: {note}.",
-		"Wait in the queue (`licet checkout` with --queue). "+
+		ifNoQueue+"Wait in the queue (`licet checkout` with --queue)]. "+
 			"An operator can put the seat back into service with `licet pool seat enable {pool} {seat}`.")
 	SeatNameInUse = newCode("seat_name_in_use", 409,
 		"Seat {seat} of pool {pool} can't be renamed, renumbered or removed while lease {lease} is using it.",
@@ -303,7 +306,7 @@ var (
 	LimitReached = newDenial("limit_reached", 409, NotNow|Queues|CountsUnits|Bursts|SeeAccess,
 		"Pool {pool} allows at most {max} [cost?unit|seat]{max:s} for {whose} (limit \"{name}\"), "+
 			"with {used} already in use or offered."+youAsked,
-		"Check in some seats. Otherwise, wait in the queue (`licet checkout` with --queue). "+
+		"Check in some seats. "+ifNoQueue+"Otherwise, wait in the queue (`licet checkout` with --queue)]. "+
 			"`licet pool show {pool}` shows the limits.")
 	LimitTooSmall = newDenial("limit_too_small", 409, CountsUnits|Bursts,
 		"Pool {pool} allows at most {max} [cost?unit|seat]{max:s} for {whose} (limit \"{name}\")."+youAsked,
@@ -587,7 +590,7 @@ var (
 	PoolStale = newDenial("pool_stale", 409, NotNow|Queues,
 		"Pool {pool} is stale: licet last saw it on server {server} at {seen}, "+
 			"and doesn't know how many seats are free now.",
-		"Wait in the queue (`licet checkout` with --queue). "+
+		ifNoQueue+"Wait in the queue (`licet checkout` with --queue)]. "+
 			"An operator should check that server and the job that runs `licet observe {server}`.")
 	LeaseOutside = newCode("lease_outside", 409,
 		"Lease {lease} is an external lease: server {server} granted the seat, and licet only monitors it.",

@@ -5,8 +5,11 @@ import "strings"
 // A request that is only too large has the same code as a malformed one, because scripts and old logs depend on the
 // codes. Its reason says "limit of N" or "limit is N", and gives it other texts.
 
-// ExceedsLimit is the message of such an error, before its reason.
-const ExceedsLimit = "The request is too large"
+// The messages of the two kinds of error, before their reasons.
+const (
+	Malformed    = "The request is malformed"
+	ExceedsLimit = "The request is too large"
+)
 
 // The next steps at the limits of a pool and of a group.
 const (

@@ -165,6 +165,12 @@ func Detail(r *fsmpb.Refusal) string {
 // Next returns the next step for whoever got the refusal.
 func Next(r *fsmpb.Refusal) string { return fill(cmp.Or(definitionFor(r).Next, r.Code), r) }
 
+// NextWithoutQueue is like Next, for a pool whose queue has no room.
+func NextWithoutQueue(r *fsmpb.Refusal) string {
+	facts := slices.Concat(r.Facts, New("", "no_queue", int64(1)).Facts)
+	return Next(&fsmpb.Refusal{Code: r.Code, Hint: r.Hint, Facts: facts})
+}
+
 // The values of the fact "what" for the quotas of a hosted customer that no operator can raise.
 const (
 	AccountsQuota = "accounts"

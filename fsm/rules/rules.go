@@ -416,6 +416,8 @@ const (
 	ReservationsAlwaysHold Change = Revision9
 	// LingeringSeatsAddUp lets a request take over several lingering leases, and counts such seats in denials (K3).
 	LingeringSeatsAddUp Change = Revision9
+	// DenialsMentionMissingAddresses adds the fact "lacks" if a login is denied where domains are allowed (P5).
+	DenialsMentionMissingAddresses Change = Revision9
 	// MonoProjectsSpanPools keeps licet from choosing a second pool for a mono project, even for a user who can't use
 	// the first (K8, T5).
 	MonoProjectsSpanPools Change = Revision9

@@ -174,7 +174,12 @@ func (r *Requester) exclusionRefusal(restriction *fsmpb.Restriction, code refusa
 	if rule == "" {
 		return nil
 	}
-	refusal := refusals.New(code, append(facts, "rule", rule)...)
+	facts = append(facts, "rule", rule)
+	if rule == "not_included" && r.lacksEmail(restriction) && r.Tables.HasRule(rules.DenialsMentionMissingAddresses) {
+		facts = append(facts, "lacks", "email")
+	}
+
+	refusal := refusals.New(code, facts...)
 	switch { // a name or a domain needs no hint
 	case rule == "exclude_machines":
 		refusal.Hint = "machine " + r.machine + " is excluded"
@@ -216,12 +221,17 @@ func (r *Requester) ExcludedBy(restriction *fsmpb.Restriction) string {
 	return ""
 }
 
+// lacksEmail reports whether a restriction includes domains, and the requester has none.
+func (r *Requester) lacksEmail(restriction *fsmpb.Restriction) bool {
+	return len(Included(restriction).domains) > 0 && r.domain() == ""
+}
+
 // whyNotIncluded returns a hint such as "access is limited to certain groups or machines, and this machine is ws-17".
 // It never names the entries of the lists, which a client must not see. It returns "" if the reason is simply the
 // user's name or domain.
 func (r *Requester) whyNotIncluded(restriction *fsmpb.Restriction) string {
 	included := Included(restriction)
-	lacksEmail := len(included.domains) > 0 && r.domain() == ""
+	lacksEmail := r.lacksEmail(restriction)
 	if len(included.Groups)+len(included.Machines)+len(included.networks) == 0 && !lacksEmail {
 		return ""
 	}

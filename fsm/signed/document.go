@@ -194,7 +194,6 @@ func decode(text []byte, into payload) error {
 }
 
 func findKey(keys []ed25519.PublicKey, id string) (ed25519.PublicKey, error) {
-	known := make([]string, 0, len(keys))
 	for _, key := range keys {
 		if len(key) != ed25519.PublicKeySize {
 			return nil, fmt.Errorf("a public key has %d bytes instead of %d", len(key), ed25519.PublicKeySize)
@@ -202,9 +201,8 @@ func findKey(keys []ed25519.PublicKey, id string) (ed25519.PublicKey, error) {
 		if KeyID(key) == id {
 			return key, nil
 		}
-		known = append(known, KeyID(key))
 	}
-	return nil, fmt.Errorf("%w %.40q (known: %s)", ErrUnknownKey, id, strings.Join(known, ", "))
+	return nil, fmt.Errorf("%w %.40q", ErrUnknownKey, id)
 }
 
 // noSignature is the error text for a document whose last part is not a well-formed signature.

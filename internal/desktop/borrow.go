@@ -7,12 +7,13 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/internal/atomicfile"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // A new borrow can end an earlier entry in three ways:
@@ -327,7 +328,7 @@ func requestBorrow(ctx context.Context, c *client.Client, checkout apiv1.Checkou
 		return lease, err
 	case asksToMove(checkout):
 		// A move from another computer has no such fallback.
-		return nil, explainTooOld(err)
+		return nil, explainTooOld(err, checkout.MoveFrom)
 	}
 	checkout.Fingerprint = ""
 	checkout.Portable = false
@@ -354,14 +355,18 @@ func isClusterTooOld(err error) bool {
 
 func hasCode(err error, codes ...apiv1.Code) bool { return slices.Contains(codes, client.CodeOf(err)) }
 
-// explainTooOld rewords the error of a cluster that doesn't support fingerprints or moves yet. Only the error's text
-// says which field the cluster has rejected.
-func explainTooOld(err error) error {
+// explainTooOld rewords the error of a cluster that doesn't support fingerprints or moves yet. moveFrom is the host
+// that the request names, if any.
+func explainTooOld(err error, moveFrom string) error {
 	e, ok := errors.AsType[*client.Error](err)
-	if !ok {
+	if !ok || !isClusterTooOld(e) {
 		return err
 	}
-	if strings.Contains(e.Detail, `"move_from"`) || strings.Contains(e.Detail, "named host") {
+
+	// A node that rejects a valid value doesn't know its field.
+	field, isUnsupported := e.Facts["field"], e.Code == apiv1.CodeUnsupported
+	namesValidHost := cmp.Or(plain.CheckLine("host", moveFrom), plain.CheckLine("host", names.Machine(moveFrom))) == nil
+	if namesValidHost && (isUnsupported || field == apiv1.Text("move_from")) {
 		return &client.Error{
 			Code:   apiv1.CodeUnsupported,
 			Status: e.Status,
@@ -369,7 +374,7 @@ func explainTooOld(err error) error {
 			Next:   "Ask your license administrator to revoke that computer's seat, and then borrow without a move.",
 		}
 	}
-	if e.Code != apiv1.CodeUnsupported && !strings.Contains(e.Detail, `"fingerprint"`) {
+	if !isUnsupported && field != apiv1.Text("fingerprint") {
 		return err
 	}
 	return &client.Error{

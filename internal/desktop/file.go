@@ -155,7 +155,7 @@ func RespondToRequestFile(
 	// Cancelling the checkout would release the new seats, and with them the replaced ones.
 	lease, err := requestBorrowOnce(context.WithoutCancel(ctx), c, request.Checkout)
 	if err != nil {
-		return apiv1.Lease{}, nil, explainTooOld(err)
+		return apiv1.Lease{}, nil, explainTooOld(err, request.Checkout.MoveFrom)
 	}
 	r := Request{Checkout: request.Checkout}
 	// Only the offline computer has the replaced entry.

@@ -183,6 +183,9 @@ func (r *reportRun) countsUnits() bool {
 	return r.question.Kind != "denials" && r.question.Kind != "holders"
 }
 
+// InUnits is part of each note that says that a report counts units.
+const InUnits = "units, not seats"
+
 func (r *reportRun) noteUnits() {
 	if !r.countsUnits() {
 		return
@@ -193,7 +196,7 @@ func (r *reportRun) noteUnits() {
 		if !r.answerIncludesPool(name) || lacksAskedProduct {
 			continue
 		}
-		const note = "the numbers for %s are units, not seats (units per seat: %s)"
+		const note = "the numbers for %s are " + InUnits + " (units per seat: %s)"
 		var perProduct []string
 		for _, cost := range costs {
 			if r.question.Kind != "usage" || r.question.SplitBy != stats.ByProduct {

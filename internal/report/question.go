@@ -200,7 +200,7 @@ func (r *reportRun) restrictToUnitPools() {
 		r.unitsProduct = units
 		r.restrictTo(func(p *fsmpb.Pool) bool { return pools[p.Name] })
 		if r.countsUnits() {
-			r.notef("the numbers are units, not seats")
+			r.notef("the numbers are " + InUnits)
 		}
 	}
 }

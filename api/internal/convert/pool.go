@@ -388,6 +388,9 @@ func Condition(condition seats.Condition) apiv1.Condition {
 		out.Outcome = apiv1.ConditionOutcomeNotChecked
 	case condition.Refusal != nil:
 		p := problems.FromRefusal(condition.Refusal)
+		if hint := condition.Refusal.Hint; p.Code == apiv1.CodeQueueAhead && hint != "" {
+			p = p.WithFact("kept_in_limit", apiv1.Text(hint)) // this denial has a hint only then (rule W3)
+		}
 		out.Outcome = apiv1.ConditionOutcomeFails
 		out.Code = p.Code
 		out.Detail = p.Detail

@@ -35,6 +35,8 @@ type Problem struct {
 	SCIMType string
 	// Cause is for the log only.
 	Cause error
+	// refusal is nil unless the problem comes from the state machine.
+	refusal *fsmpb.Refusal
 }
 
 func (p *Problem) Error() string { return string(p.Code) + ": " + p.Detail }
@@ -62,6 +64,13 @@ func (p *Problem) WithFact(name string, f apiv1.Fact) *Problem {
 func (p *Problem) WithNext(next string) *Problem {
 	p.Next = next
 	return p
+}
+
+// AdviseWithoutQueue replaces the advice to wait in the queue. Advice that the node has given itself stays.
+func (p *Problem) AdviseWithoutQueue() {
+	if p.refusal != nil && p.Next == refusals.Next(p.refusal) {
+		p.Next = refusals.NextWithoutQueue(p.refusal)
+	}
 }
 
 // ForPrivateBuyer returns a copy that speaks of the buyer's license, and not of its contract and pool, which is named
@@ -97,7 +106,7 @@ func (p *Problem) Status() int {
 
 // FromRefusal converts a refusal of the state machine to a problem.
 func FromRefusal(r *fsmpb.Refusal) *Problem {
-	p := &Problem{Code: apiv1.Code(r.Code), Detail: refusals.Detail(r), Next: refusals.Next(r)}
+	p := &Problem{Code: apiv1.Code(r.Code), Detail: refusals.Detail(r), Next: refusals.Next(r), refusal: r}
 	for _, f := range r.Facts {
 		if n, ok := f.Value.(*fsmpb.Fact_Number); ok {
 			p = p.WithFact(f.Name, apiv1.Number(n.Number))

@@ -129,11 +129,27 @@ func AsFailure(err error) (*Failure, []byte) {
 		retry, _ := errors.AsType[RetryFlagsError](err)
 		flags := humanize.JoinNonEmpty(" ", "--request-id", e.RequestID, retry.Flags)
 		failure.Next = "Run the same command again with " + flags + ". The cluster applies it only once."
-	case e.Code == apiv1.CodeUnauthorized && !strings.HasPrefix(e.Detail, "The license key"):
-		// A rejected license key has the same code as a rejected token, but keeps the node's own advice.
+	case IsTokenRejected(e):
 		failure.Next = adviceOnToken
 	}
 	return failure, e.JSON()
+}
+
+// IsTokenRejected reports whether a node has rejected the caller's token. A license key has its own advice, so it
+// doesn't count.
+func IsTokenRejected(err error) bool {
+	e, ok := errors.AsType[*client.Error](err)
+	return ok && e.Code == apiv1.CodeUnauthorized && e.Facts["credential"] != apiv1.Text("license_key")
+}
+
+// RejectedField returns the first field of the request that a node has found unknown or invalid, or "".
+func RejectedField(err error) string {
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeBadRequest {
+		if field, named := e.Facts["field"]; named {
+			return field.String()
+		}
+	}
+	return ""
 }
 
 // RetryFlagsError wraps the error of a request whose outcome is unknown. Flags are the flags that the user must add,

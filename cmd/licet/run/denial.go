@@ -47,7 +47,7 @@ func improveDenial(
 	case denial.Code == apiv1.CodeNoPool && !s.Program.Desktop && seatrequest.PoolExists(s, checkout.Product):
 		denial.Next = "If you mean the pool " + checkout.Product + ", name the product after it: " +
 			"`licet run " + checkout.Product + " PRODUCT -- PROGRAM`."
-	case denial.Code == apiv1.CodeUserBarred && strings.Contains(denial.Detail, "is not an e-mail address"):
+	case denial.Code == apiv1.CodeUserBarred && denial.Facts["lacks"] == apiv1.Text("email"):
 		denial.Next = "Pass your e-mail address with --user, or ask the operator to set the pool's login_domain."
 	case denial.Code == apiv1.CodeForbidden:
 		explainToken(ctx, c, checkout, denial)

@@ -96,7 +96,7 @@ func TestGuessedJobIsDropped(t *testing.T) {
 		var ask apiv1.Checkout
 		if json.NewDecoder(r.Body).Decode(&ask) == nil && ask.Job != "" {
 			w.WriteHeader(http.StatusBadRequest)
-			_, _ = io.WriteString(w, `{"status":400,"code":"bad_request","detail":"Field \"job\" is unknown."}`)
+			_, _ = io.WriteString(w, `{"status":400,"code":"bad_request","detail":"No.","facts":{"field":"job"}}`)
 			return
 		}
 		w.WriteHeader(http.StatusConflict)

@@ -272,6 +272,8 @@ func TestFaultyRequestsTakeNothing(t *testing.T) {
 		startApplication(t, Protocol, first).hears("error", "code", "bad_request", "message", want)
 	}
 	startApplication(t, Protocol, "take\tproduct=cad\tconnection=nowhere").hears("error", "code", "no_connection", "message", "nowhere")
+	// The released libraries recognise a licet-seat that is too old by these words.
+	startApplication(t, Protocol, "newer\tproduct=cad").hears("error", "code", "bad_request", "message", `: "newer" is n`)
 	startApplication(t, Protocol, "return\tproduct=cad").hears("error", "code", "not_borrowed")
 	if n.leases.Load() != 0 {
 		t.Errorf("%d seats were taken", n.leases.Load())

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -449,16 +448,24 @@ func importAccounts(
 		}
 		rows := accountlist.Staged(list)
 		answer, err := stageAndApply(ctx, s, c, serial, rows, apply)
-		if client.CodeOf(err) != apiv1.CodeBadRequest || !strings.Contains(err.Error(), "inactive") {
+		if command.RejectedField(err) != "accounts" || !clearInactive(rows) {
 			return answer, err
 		}
-		s.Note("the node runs an earlier version of licet, so no sync will activate the inactive users")
-		for i := range rows {
-			rows[i].Inactive = false
+		if answer, err = stageAndApply(ctx, s, c, serial, rows, apply); err == nil {
+			s.Note("the node runs an earlier version of licet, so no sync will activate the inactive users")
 		}
-		return stageAndApply(ctx, s, c, serial, rows, apply)
+		return answer, err
 	}
 	return command.ChangeFunc(s, send).Send()
+}
+
+// clearInactive drops a mark that earlier versions reject, and reports whether any user had it.
+func clearInactive(rows []apiv1.StagedAccount) (cleared bool) {
+	for i := range rows {
+		cleared = cleared || rows[i].Inactive
+		rows[i].Inactive = false
+	}
+	return cleared
 }
 
 func showImported(p *command.Page, x apiv1.Imported) {

@@ -82,15 +82,13 @@ func accountSync(s *command.Session) error {
 			client.EmptiedAreas(emptiedAreas...),
 		}
 		answer, err := sendSync(ctx, s, c, serial, list, options)
-		if client.CodeOf(err) != apiv1.CodeBadRequest || !strings.Contains(err.Error(), "external_id") {
+		if command.RejectedField(err) != "accounts" || !clearExternalIDs(list) {
 			return answer, err
 		}
-		// Earlier versions reject the permanent ids by which renamed users are recognised.
-		s.Note("the node runs an earlier version of licet, which does not recognise renamed users")
-		for i := range list {
-			list[i].ExternalID = ""
+		if answer, err = sendSync(ctx, s, c, serial, list, options); command.RejectedField(err) == "" {
+			s.Note("the node runs an earlier version of licet, which does not recognise renamed users")
 		}
-		return sendSync(ctx, s, c, serial, list, options)
+		return answer, err
 	}
 	answer, err := command.ChangeFunc(s, send).Send()
 	if err != nil {
@@ -99,6 +97,15 @@ func accountSync(s *command.Session) error {
 	defer s.PrintWarnings(answer.Value.Warnings)
 	answer.Raw = withColumns(answer.Raw, file) // the JSON output also says which of the file's columns were read
 	return command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.Synced) { showSync(p, list, result) })
+}
+
+// clearExternalIDs drops the permanent ids, which earlier versions reject, and reports whether any user had one.
+func clearExternalIDs(list []apiv1.StagedAccount) (cleared bool) {
+	for i := range list {
+		cleared = cleared || list[i].ExternalID != ""
+		list[i].ExternalID = ""
+	}
+	return cleared
 }
 
 // sendSync sends a list at once, or in parts if it is long.

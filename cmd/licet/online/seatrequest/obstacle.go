@@ -32,9 +32,8 @@ func WhyNoSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (
 	}
 
 	first := failed[0]
-	// Only the sentence says that the earlier request keeps room in a limit.
-	if _, reason, found := strings.Cut(first.Detail, ": "); found && first.Code == apiv1.CodeQueueAhead {
-		return Obstacle{Clause: strings.TrimSuffix(reason, "."), IsLimit: true}, nil
+	if clause, ok := first.Facts["kept_in_limit"]; ok {
+		return Obstacle{Clause: clause.String(), IsLimit: true}, nil
 	}
 	return Obstacle{failedConditionClause(first), first.Code == apiv1.CodeLimitReached}, nil
 }

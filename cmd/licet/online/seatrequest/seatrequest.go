@@ -167,18 +167,15 @@ func ForEndUser(err error) error {
 	return err
 }
 
-// ExplainOlderNode names the flag that a node of an earlier release has rejected as an unknown field.
+// newerFlags has the flags by their fields of a checkout, which the first releases lack.
+var newerFlags = map[string]string{"seat": "--seat", "head_start": "--priority", "job": "--job"}
+
+// ExplainOlderNode names the flag that a node of an earlier release has rejected. The command has checked the values,
+// so the field itself must be unknown.
 func ExplainOlderNode(err error) error {
 	e, ok := errors.AsType[*client.Error](err)
-	if !ok || e.Code != apiv1.CodeBadRequest {
-		return err
-	}
-	newFields := []struct{ name, flag string }{{"seat", "--seat"}, {"head_start", "--priority"}, {"job", "--job"}}
-	for _, field := range newFields {
-		if strings.Contains(e.Detail, `"`+field.name+`" is unknown`) {
-			e.Next = "The node runs an earlier version of licet. Omit " + field.flag +
-				" until the cluster has been upgraded."
-		}
+	if flag := newerFlags[command.RejectedField(err)]; ok && flag != "" {
+		e.Next = "The node runs an earlier version of licet. Omit " + flag + " until the cluster has been upgraded."
 	}
 	return err
 }

@@ -248,7 +248,7 @@ func UsageReportPage(req *web.Request) (*ui.Page, error) {
 		months.AddOption(option.Format(monthLayout), option.Format("January 2006"))
 	}
 	// The API rejects the parameter "month" if the cluster has no records of that month.
-	monthRejected := client.CodeOf(err) == apiv1.CodeBadRequest && strings.Contains(err.Error(), "month: ")
+	monthRejected := err != nil && ui.AsAPIError(err).Facts["field"] == apiv1.Text("month")
 	switch {
 	case monthRejected:
 		page.AddTable(month.Format("January 2006"), "No usage was recorded in this month.")

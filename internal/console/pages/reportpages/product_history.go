@@ -156,7 +156,7 @@ var chargeLabels = map[string]string{"cost-centre": "Cost centre", "site": "Site
 
 // footnote returns the notes of the last report, except the one about units, which the page already explains.
 func (h *productHistory) footnote() string {
-	isAboutUnits := func(note string) bool { return strings.Contains(note, ", not seats") }
+	isAboutUnits := func(note string) bool { return strings.Contains(note, report.InUnits) }
 	return formatNotes(slices.DeleteFunc(h.notes, isAboutUnits))
 }
 

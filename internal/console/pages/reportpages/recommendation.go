@@ -158,7 +158,10 @@ func reasonsFold(title, recommendation, why string) ui.Fold {
 }
 
 // describeMoves says how many seats to move, and where.
-func (p *productInfo) describeMoves() string {
+func (p *productInfo) describeMoves() string { return "Move " + p.seatsToMove() }
+
+// seatsToMove returns a phrase such as "3 seats to Lyon".
+func (p *productInfo) seatsToMove() string {
 	seats := uint64(0)
 	targets := map[string]bool{}
 	for _, transfer := range p.recommendation.Moves {
@@ -175,7 +178,7 @@ func (p *productInfo) describeMoves() string {
 	if len(names) > 2 {
 		destination = humanize.Plural(len(names), "pool")
 	}
-	return fmt.Sprintf("Move %s to %s", humanize.Plural(seats, p.unitName()), destination)
+	return fmt.Sprintf("%s to %s", humanize.Plural(seats, p.unitName()), destination)
 }
 
 // destinationName returns a pool's name, or its site's name if the product has no other pool there.
@@ -295,9 +298,7 @@ func SummariseRecommendations(req *web.Request, page *ui.Page) {
 	noteProducts(page, "fail", "Buy more: ", buy, describeYearlyEffect(buy), func(product *productInfo) string {
 		return humanize.Plural(product.recommendation.SeatsToBuy, product.unitName())
 	})
-	noteProducts(page, "warn", "Move between pools: ", move, "", func(product *productInfo) string {
-		return strings.TrimPrefix(product.describeMoves(), "Move ")
-	})
+	noteProducts(page, "warn", "Move between pools: ", move, "", (*productInfo).seatsToMove)
 	noteProducts(page, "warn", "Look into: ", check, "", func(product *productInfo) string {
 		_, text := product.describeAction()
 		return strings.ToLower(text[:1]) + text[1:]
