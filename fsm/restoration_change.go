@@ -100,7 +100,8 @@ func isSameObject(a, b *fsmpb.ObjectChange) bool {
 
 // changedObject returns next with its difference from old, or nil if there is none.
 func changedObject(old, next *fsmpb.ObjectChange) *fsmpb.ObjectChange {
-	if next.Before, next.After = store.Difference(old.After, next.After); next.After == nil {
+	next.Before, next.After = store.Difference(old.After, next.After)
+	if next.After == nil {
 		return nil
 	}
 	return next

@@ -477,7 +477,8 @@ func TestGroupImport(t *testing.T) {
 	}
 	f := commandtest.NewFake(t, 200, groupAnswer)
 	got := run(t, commandtest.EnvironFor(f.Server), "group", "import", file)
-	if got.Code != command.ExitOK || !slices.Equal(f.Requests, []string{"PUT /v1/groups/lab", "PUT /v1/groups/staff"}) {
+	want := []string{"GET /v1/groups/lab", "GET /v1/groups/staff", "PUT /v1/groups/lab", "PUT /v1/groups/staff"}
+	if got.Code != command.ExitOK || !slices.Equal(f.Requests, want) {
 		t.Errorf("%+v, asked %v", got, f.Requests)
 	}
 	got = run(t, commandtest.EnvironFor(f.Server), "group", "import", file, "-o", "json")
