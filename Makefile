@@ -108,8 +108,6 @@ sim-mutations: ## break licet and Raft in one way after the other, and fail unle
 
 # The race detector runs these tests of real processes, in which things happen at the same time. In the others one request follows the other. `e2e` runs all.
 BUSY := TestAuditCopies|TestErasingLosesNoWrite|TestConsoleSessions|TestEventsSurviveTheLeader|TestEverythingIsReplacedUnderLoad|TestGracefulStop|TestHostileClients|TestLeaderKilled|TestLinearizable|TestManyLeases|TestMembers|TestOpenIDConnect|TestReload|TestSeatsOutliveLeaders|TestTraceOfAWrite|TestWatching
-# It leaves these out: they take longest, and one thing happens after the other.
-CALM := TestNoRouteCrossesCustomers|TestAuditGivesWholeRows|TestBadInput|TestBodiesAreReadHoweverTheyAreSaved|TestEveryRouteWithoutARight|TestEveryVerbRefusesWhatItDoesNotKnow|TestFilesAreReadHoweverTheyAreSaved|TestPackedBodiesAreRefused|TestManualReports|TestDamagedBackupsAreRefused|TestEveryRouteWithEveryRole|TestLongTextsAreRefused|TestReportPictures
 # Nothing in these packages or their tests runs side by side.
 SERIAL := github.com/licet/licet $(addprefix github.com/licet/licet/,api/apiv1 api/scim api/spec cmd/licet/offline/% config e2e/cost e2e/history e2e/rules e2e/sim/overlay \
           $(addprefix internal/,backup display/% humanize input/% report report/%))
@@ -117,10 +115,10 @@ SERIAL := github.com/licet/licet $(addprefix github.com/licet/licet/,api/apiv1 a
 RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 go test -race -parallel $(PARALLEL) -timeout $(TIMEOUT)
 # The state machine has no goroutines, so only its tests that read a view meanwhile can race.
 race: ## test with the race detector; needs a C compiler
-	$(RACE) -skip '^($(CALM))$$' $(TESTFLAGS) $(filter-out %/fsm github.com/licet/licet/fsm/% $(SERIAL),$(UNIT))
+	$(RACE) $(TESTFLAGS) $(filter-out %/fsm github.com/licet/licet/fsm/% $(SERIAL),$(UNIT))
 	$(RACE) -run '^TestView' $(TESTFLAGS) ./fsm
 	$(RACE) -run '^($(BUSY))$$' $(TESTFLAGS) ./e2e
-	$(RACE) -skip '^(TestLostNodeIsTold|TestSeatsRideOutCuts)$$' $(TESTFLAGS) ./e2e/sim
+	$(RACE) $(TESTFLAGS) ./e2e/sim
 
 lint: $(BIN)/lint.stamp $(BIN)/tools.stamp ## check the code against .golangci.yml and .ci/new-code.yml, and messages against buf.yaml
 	$(BIN)/buf lint

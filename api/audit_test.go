@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/testsupport/race"
 )
 
 // newAuditFixture creates five audit rows: initialise, put_contract, create_instance, a refused
@@ -86,6 +87,7 @@ func TestAuditIsListed(t *testing.T) {
 // Raw rows are only included on request. They are enough to recompute the chain, and their pages
 // are limited in size.
 func TestAuditGivesWholeRows(t *testing.T) {
+	race.SkipSequential(t)
 	f := newAuditFixture(t)
 	var chain [32]byte
 	for _, row := range f.audit("?after=0&row=true").Rows {

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/testsupport/race"
 )
 
 // badCase is a request that must be refused before anything happens.
@@ -34,6 +35,7 @@ var (
 // This test generates bad input from the OpenAPI document for every parameter, header and field.
 // New routes are covered automatically.
 func TestBadInput(t *testing.T) {
+	race.SkipSequential(t)
 	eachSample(t, func(t *testing.T, f *fixture, op operation, sample request) {
 		before, calls := f.node.view().Digest(), len(f.node.calls)
 		for _, c := range badCases(op, sample) {

@@ -14,6 +14,7 @@ import (
 	"github.com/getkin/kin-openapi/openapi3"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/testsupport/race"
 )
 
 // boundElsewhere lists the request strings without a maximum length in the document, and says what
@@ -125,6 +126,7 @@ var secrets = []string{"handle", "key", "document", "statement", "token"}
 // The server enforces the documented limits. It rejects any string that is too long or has a line
 // break, and proposes nothing.
 func TestLongTextsAreRefused(t *testing.T) {
+	race.SkipSequential(t)
 	f, all := newSampleFixture(t)
 	tried := 0
 	for _, id := range slices.Sorted(maps.Keys(all)) {
@@ -175,6 +177,7 @@ func TestManyFieldsAreRefused(t *testing.T) {
 
 // Compressed bodies are rejected, so a small request can't expand into a huge one.
 func TestPackedBodiesAreRefused(t *testing.T) {
+	race.SkipSequential(t)
 	f, all := newSampleFixture(t)
 	var packed bytes.Buffer
 	w := gzip.NewWriter(&packed)

@@ -23,6 +23,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/console"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/testsupport/race"
 )
 
 // The customer "marked" owns all that the sample requests name. The customer "plain" has the same people, instances,
@@ -159,6 +160,7 @@ func variantsOf(op operation, sample request) (list []request) {
 
 // M1: no route of the API's own table lets any role of one customer read or change anything of another.
 func TestNoRouteCrossesCustomers(t *testing.T) {
+	race.SkipSequential(t)
 	var seen, served int
 	for _, op := range slices.DeleteFunc(slices.Clone(operations()), operation.open) {
 		t.Run(op.OperationID, func(t *testing.T) {

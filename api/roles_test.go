@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/testsupport/manual"
+	"github.com/licet/licet/internal/testsupport/race"
 )
 
 // updateDocs makes TestManualRoles rewrite the table instead of comparing it.
@@ -154,6 +155,7 @@ func bearer(r request, token string) request { return r.with("Authorization", "B
 
 // This test tries every route with every role, inside and outside the role's scope.
 func TestEveryRouteWithEveryRole(t *testing.T) {
+	race.SkipSequential(t)
 	eachSample(t, func(t *testing.T, f *fixture, op operation, sample request) {
 		may, listed := access[op.OperationID]
 		if op.open() {
@@ -251,6 +253,7 @@ func (f *fixture) checkAccess(sample request, token string, role roles.Role, op 
 
 // This test tries every route without a token, and with each kind of invalid token.
 func TestEveryRouteWithoutARight(t *testing.T) {
+	race.SkipSequential(t)
 	eachSample(t, func(t *testing.T, f *fixture, op operation, sample request) {
 		if op.open() {
 			t.Skip("it needs no token")

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"golang.org/x/text/encoding/unicode"
+
+	"github.com/licet/licet/internal/testsupport/race"
 )
 
 // documents matches the signed documents in a body.
@@ -14,6 +16,7 @@ var documents = regexp.MustCompile(`licet-[a-z]+-v1\.[^"]+`)
 // A body is accepted in any encoding that an editor may save. A signed document in it may have been
 // reformatted by e-mail.
 func TestBodiesAreReadHoweverTheyAreSaved(t *testing.T) {
+	race.SkipSequential(t)
 	savings := map[string]func(body string) string{
 		"with a mark": func(body string) string { return "\ufeff" + body },
 		"in UTF-16": func(body string) string {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
+	"github.com/licet/licet/internal/testsupport/race"
 )
 
 var run = commandtest.ProgramRunner(program())
@@ -31,6 +32,7 @@ func verbs(commands []*cli.Command, path ...string) [][]string {
 }
 
 func TestEveryVerbRefusesWhatItDoesNotKnow(t *testing.T) {
+	race.SkipSequential(t)
 	f := commandtest.NewFake(t, 200, "{}")
 	for _, words := range verbs(program().App(command.Streams{}).Commands) {
 		name := strings.Join(words, " ")

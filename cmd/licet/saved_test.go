@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/testsupport/race"
 )
 
 // input is a flag or an argument that takes a file.
@@ -249,6 +250,7 @@ func takers(t *testing.T) (names []string) {
 
 // Whatever takes a file takes it however it was saved, and keys and documents also as mail has them.
 func TestFilesAreReadHoweverTheyAreSaved(t *testing.T) {
+	race.SkipSequential(t)
 	t.Chdir(t.TempDir())
 	all := inputs(t)
 	known := func(name string) bool {

@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/testsupport/race"
 	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
@@ -39,6 +40,7 @@ type outage struct {
 
 // S1 to S5: some seeds of the load "cuts" are clean, and reach the situations that they are for.
 func TestSeatsRideOutCuts(t *testing.T) {
+	race.SkipSequential(t)
 	s, l := &series{sums: map[string]int{}}, loads["cuts"]
 	for _, seed := range []uint64{2, 4, 14, 18, 20, 21, 22, 33, 34} {
 		r := runSeed(t, run{seed, l, l.span, "all"})

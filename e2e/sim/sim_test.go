@@ -21,6 +21,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/internal/testsupport/race"
 )
 
 var (
@@ -167,6 +168,7 @@ func TestElectionsExtendNoLease(t *testing.T) {
 // TestLostNodeIsTold: operators are told of a member that was silent for five minutes, once, whoever leads meanwhile,
 // and again if it is lost after it was back.
 func TestLostNodeIsTold(t *testing.T) {
+	race.SkipSequential(t)
 	var mu sync.Mutex
 	var told []string
 	ready := func(s *site, _ int) {

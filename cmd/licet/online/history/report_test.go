@@ -15,10 +15,12 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/testsupport/manual"
+	"github.com/licet/licet/internal/testsupport/race"
 )
 
 // Each example in the guide shows what the program prints.
 func TestManualReports(t *testing.T) {
+	race.SkipSequential(t)
 	page := manual.Read(t, "reports.md")
 	trail, examples := officeFile(t), regexp.MustCompile("(?s)```sh\n(licet [^\n]*)\n```\n\n```text\n(.*?)```")
 	if n := len(examples.FindAllString(page, -1)); n < 5 {
@@ -71,6 +73,7 @@ func TestReportsRefuseWhatWasAltered(t *testing.T) {
 
 // Each report that draws does so in both forms, for one pool and for several lines.
 func TestReportPictures(t *testing.T) {
+	race.SkipSequential(t)
 	trail := officeFile(t)
 	for _, report := range []string{
 		"usage", "usage --per product --by hour --from 2026-08-05", "usage --per site", "denials", "denials --by user", "denials --by day",
