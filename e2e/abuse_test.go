@@ -20,8 +20,8 @@ import (
 	"github.com/licet/licet/e2e/seed"
 )
 
-// timed makes TestHostileClients assert times, which it prints otherwise: `make hostile`.
-var timed = flag.Bool("timed", false, "also check how long things take; for a machine that does nothing else")
+// Timed makes tests assert times, which they only print otherwise, as in `make hostile`.
+var Timed = flag.Bool("timed", false, "also check how long things take; for a machine that does nothing else")
 
 const (
 	// hostileRounds are phases undisturbed, disturbed, undisturbed, each with so many checkouts and check-ins, or as many as the
@@ -38,55 +38,55 @@ const (
 // nodes, each request of a well-behaved client succeeds; nothing of the others is left in state or nodes.
 func TestHostileClients(t *testing.T) {
 	// Limits that so few hostile clients reach, and the well-behaved one does not.
-	c := seatsClusterOf(t, setup{set: map[string]string{
+	c := SeatsClusterOf(t, Setup{Set: map[string]string{
 		"limits.rate_principal": "500", "limits.rate_principal_burst": "500", "limits.rate_unknown": "5", "limits.rate_unknown_burst": "5",
 	}})
-	c.putContract("load", 30)
-	mustRun(t, "tls", "client", "desk", "--dir", c.dir)
-	hostileToken := c.clientToken("hostile", apiv1.TokenCreation{Pools: []string{"busy"}})
-	recorded := c.record()
+	c.PutContract("load", 30)
+	MustRun(t, "tls", "client", "desk", "--dir", c.Dir)
+	hostileToken := c.ClientToken("hostile", apiv1.TokenCreation{Pools: []string{"busy"}})
+	recorded := record(c)
 	// From the same address: whoever guesses there does not lock out who has an API token.
-	well, err := c.as(c.clientToken("well", apiv1.TokenCreation{Pools: []string{"busy"}})).At(c.Follower().URL())
+	well, err := c.As(c.ClientToken("well", apiv1.TokenCreation{Pools: []string{"busy"}})).At(c.Follower().URL())
 	if err != nil {
 		t.Fatal(err)
 	}
-	before, contents := c.vitals(), c.contents()
+	before, contents := readVitals(c), c.Contents()
 
 	calm, disturbed := new(latencies), new(latencies)
 	for range hostileRounds {
 		calm.run(t, well)
-		stop := c.disturb(hostileToken, recorded)
+		stop := disturb(c, hostileToken, recorded)
 		disturbed.run(t, well)
 		stop()
 		calm.run(t, well)
 	}
 	t.Logf("p99 of a well-behaved client, median of rounds: %s undisturbed, %s beside hostile clients", calm.p99(), disturbed.p99())
-	if limit := max(undisturbedFactor*calm.p99(), latencyFloor); *timed && disturbed.p99() > limit {
+	if limit := max(undisturbedFactor*calm.p99(), latencyFloor); *Timed && disturbed.p99() > limit {
 		t.Errorf("%s beside hostile clients is more than %s", disturbed.p99(), limit)
 	}
-	c.recovered(before)
-	if after := c.contents(); after != contents {
+	recovered(c, before)
+	if after := c.Contents(); after != contents {
 		t.Errorf("the state has changed to\n%s\nfrom\n%s", after, contents)
 	}
-	if left := c.open("busy"); len(left.leases)+len(left.tickets) > 0 {
+	if left := c.Open("busy"); len(left.Leases)+len(left.Tickets) > 0 {
 		t.Errorf("left in the pool: %s", left)
 	}
-	for _, n := range c.nodes {
-		_, text := n.scrape(token)
+	for _, n := range c.Nodes {
+		_, text := n.Scrape(Token)
 		if !strings.Contains(text, `licet_refused_total{kind="rate_principal"}`) ||
 			!strings.Contains(text, `licet_refused_total{kind="rate_unknown"}`) {
-			t.Errorf("%s has refused nobody for asking too often", n.id)
+			t.Errorf("%s has refused nobody for asking too often", n.ID)
 		}
 	}
 }
 
-// clientToken makes an API token of a client.
-func (c *Cluster) clientToken(name string, wanted apiv1.TokenCreation) string {
-	c.t.Helper()
+// ClientToken makes an API token of a client.
+func (c *Cluster) ClientToken(name string, wanted apiv1.TokenCreation) string {
+	c.T.Helper()
 	wanted.Name, wanted.Role = name, "client"
-	a, err := c.http.CreateToken(c.t.Context(), wanted)
+	a, err := c.Client.CreateToken(c.T.Context(), wanted)
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	return a.Value.Token
 }
@@ -125,14 +125,14 @@ func (l *latencies) p99() time.Duration {
 // vitals are what a node has open, by its own account.
 type vitals struct{ goroutines, files, memory float64 }
 
-func (c *Cluster) vitals() map[*Node]vitals {
-	c.t.Helper()
+func readVitals(c *Cluster) map[*Node]vitals {
+	c.T.Helper()
 	all := make(map[*Node]vitals)
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes {
 		var text string
-		eventually(c.t, n.id+" tells its figures", func() error {
+		Eventually(c.T, n.ID+" tells its figures", func() error {
 			var status int
-			status, text = n.scrape(token)
+			status, text = n.Scrape(Token)
 			if status != http.StatusOK {
 				return fmt.Errorf("%d %s", status, text)
 			}
@@ -143,7 +143,7 @@ func (c *Cluster) vitals() map[*Node]vitals {
 				if value, ok := strings.CutPrefix(line, name+" "); ok {
 					x, err := strconv.ParseFloat(strings.TrimSpace(value), 64)
 					if err != nil {
-						c.t.Fatal(err)
+						c.T.Fatal(err)
 					}
 					return x
 				}
@@ -153,7 +153,7 @@ func (c *Cluster) vitals() map[*Node]vitals {
 		// The resident memory would include the race detector's own, which grows with the heap and never shrinks.
 		memory := figure("go_memstats_sys_bytes") - figure("go_memstats_heap_released_bytes")
 		if memory <= 0 {
-			c.t.Fatalf("%s doesn't report its memory", n.id)
+			c.T.Fatalf("%s doesn't report its memory", n.ID)
 		}
 		all[n] = vitals{figure("go_goroutines"), figure("process_open_fds"), memory}
 	}
@@ -165,13 +165,13 @@ func (c *Cluster) vitals() map[*Node]vitals {
 const lateGarbage = 160 << 20
 
 // recovered waits until the nodes have no more open than before, but for what comes and goes.
-func (c *Cluster) recovered(before map[*Node]vitals) {
-	c.t.Helper()
-	eventually(c.t, "goroutines, files and memory are as before", func() error {
-		for n, now := range c.vitals() {
+func recovered(c *Cluster, before map[*Node]vitals) {
+	c.T.Helper()
+	Eventually(c.T, "goroutines, files and memory are as before", func() error {
+		for n, now := range readVitals(c) {
 			was := before[n]
 			if now.goroutines > was.goroutines+20 || now.files > was.files+20 || now.memory > was.memory+lateGarbage {
-				return fmt.Errorf("%s: %+v, before %+v", n.id, now, was)
+				return fmt.Errorf("%s: %+v, before %+v", n.ID, now, was)
 			}
 		}
 		return nil
@@ -186,22 +186,22 @@ type recording struct {
 }
 
 // record stands in for a node that is down and keeps what the others send to it, and what a node's own certificate sends.
-func (c *Cluster) record() *recording {
-	t := c.t
+func record(c *Cluster) *recording {
+	t := c.T
 	t.Helper()
 	r := new(recording)
 	for _, protocol := range []string{"h2", "licet-raft/1"} {
-		r.node = append(r.node, c.recordNode(protocol))
+		r.node = append(r.node, c.RecordNode(protocol))
 	}
 	down := c.Follower()
 	// Not Stop: who leaves is not asked for any more.
 	down.Kill()
-	packets, err := net.ListenPacket("udp", down.at(down.gPort))
+	packets, err := net.ListenPacket("udp", down.At(down.GossipPort))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer packets.Close()
-	streams, err := net.Listen("tcp", down.at(down.gPort))
+	streams, err := net.Listen("tcp", down.At(down.GossipPort))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -224,7 +224,7 @@ func (c *Cluster) record() *recording {
 	}()
 	buffer := make([]byte, 64<<10)
 	for len(r.packets) < 3 {
-		if err := packets.SetReadDeadline(time.Now().Add(patience)); err != nil {
+		if err := packets.SetReadDeadline(time.Now().Add(Patience)); err != nil {
 			t.Fatal(err)
 		}
 		n, _, err := packets.ReadFrom(buffer)
@@ -246,21 +246,21 @@ func (c *Cluster) record() *recording {
 	return r
 }
 
-// recordNode keeps the bytes with which a node begins a connection.
-func (c *Cluster) recordNode(protocol string) []byte {
-	t := c.t
+// RecordNode keeps the bytes with which a node begins a connection.
+func (c *Cluster) RecordNode(protocol string) []byte {
+	t := c.T
 	t.Helper()
-	id := c.nodes[0].id
-	pair, err := tls.LoadX509KeyPair(c.path(id+".pem"), c.path(id+"-key.pem"))
+	id := c.Nodes[0].ID
+	pair, err := tls.LoadX509KeyPair(c.Path(id+".pem"), c.Path(id+"-key.pem"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	plain, err := net.Dial("tcp", loopback(c.nodes[1].port))
+	plain, err := net.Dial("tcp", Loopback(c.Nodes[1].Port))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer plain.Close()
-	if err := plain.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := plain.SetDeadline(time.Now().Add(Patience)); err != nil {
 		t.Fatal(err)
 	}
 	kept := &keeping{Conn: plain}
@@ -291,12 +291,12 @@ func (k *keeping) Write(p []byte) (int, error) {
 }
 
 // disturb has hostile clients at all ports of all nodes until it is stopped.
-func (c *Cluster) disturb(bearer string, r *recording) (stop func()) {
+func disturb(c *Cluster, bearer string, r *recording) (stop func()) {
 	done := make(chan struct{})
 	var all sync.WaitGroup
 	var attempts atomic.Int64
-	for _, n := range c.nodes {
-		for _, attack := range c.attacks(n, bearer, r) {
+	for _, n := range c.Nodes {
+		for _, attack := range attacks(c, n, bearer, r) {
 			all.Go(func() {
 				tick := time.NewTicker(hostilePace)
 				defer tick.Stop()
@@ -315,33 +315,33 @@ func (c *Cluster) disturb(bearer string, r *recording) (stop func()) {
 	return func() {
 		close(done)
 		all.Wait()
-		c.t.Logf("%d hostile attempts", attempts.Load())
+		c.T.Logf("%d hostile attempts", attempts.Load())
 	}
 }
 
 // attacks are what hostile clients do to one node, each once. How it answers is not looked at here.
-func (c *Cluster) attacks(n *Node, bearer string, r *recording) []func() {
+func attacks(c *Cluster, n *Node, bearer string, r *recording) []func() {
 	var noise [][]byte
-	for _, bytes := range hostileBytes() {
+	for _, bytes := range HostileBytes() {
 		noise = append(noise, bytes[:min(len(bytes), 64<<10)])
 	}
-	draw := seed.Rand(n.id)
-	ports := []int{n.httpPort, n.port, n.gPort}
+	draw := seed.Rand(n.ID)
+	ports := []int{n.HTTPPort, n.Port, n.GossipPort}
 	any := func(list [][]byte) []byte {
 		if len(list) == 0 {
 			return nil
 		}
 		return list[draw.IntN(len(list))]
 	}
-	desk, err := tls.LoadX509KeyPair(c.path("client-desk.pem"), c.path("client-desk-key.pem"))
+	desk, err := tls.LoadX509KeyPair(c.Path("client-desk.pem"), c.Path("client-desk-key.pem"))
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	request := func(method, path, body, token string) {
 		if q, err := http.NewRequest(method, n.URL()+path, strings.NewReader(body)); err == nil {
 			q.Header.Set("Authorization", "Bearer "+token)
 			q.Header.Set("Content-Type", "application/json")
-			if a, err := raw.Do(q); err == nil {
+			if a, err := RawClient.Do(q); err == nil {
 				_, _ = io.Copy(io.Discard, a.Body)
 				_ = a.Body.Close()
 			}
@@ -350,19 +350,21 @@ func (c *Cluster) attacks(n *Node, bearer string, r *recording) []func() {
 	item := `{"check_in":{"lease":1,"handle":"stolen"}}`
 	bulk := `{"items":[` + strings.Repeat(item+",", 499) + item + `]}`
 	return []func(){
-		func() { throw("tcp", loopback(ports[draw.IntN(len(ports))]), any(noise)) },
+		func() { throw("tcp", Loopback(ports[draw.IntN(len(ports))]), any(noise)) },
 		// Half a handshake, a body that never comes, a length beyond everything, a frame of gossip of 4 GiB.
-		func() { throw("tcp", loopback(n.port), []byte{0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00}) },
+		func() { throw("tcp", Loopback(n.Port), []byte{0x16, 0x03, 0x01, 0x02, 0x00, 0x01, 0x00}) },
 		func() {
-			throw("tcp", loopback(n.httpPort), []byte("POST /v1/bulk HTTP/1.1\r\nHost: x\r\nContent-Length: 9223372036854775807\r\n\r\n{"))
+			throw("tcp", Loopback(n.HTTPPort), []byte("POST /v1/bulk HTTP/1.1\r\nHost: x\r\nContent-Length: 9223372036854775807\r\n\r\n{"))
 		},
-		func() { throw("tcp", loopback(n.gPort), append([]byte{10, 0xff, 0xff, 0xff, 0xff}, any(noise)...)) },
-		func() { throw("udp", loopback(n.gPort), any(noise)) },
-		func() { throw("udp", loopback(n.gPort), any(r.packets)) },
-		func() { throw("tcp", loopback(n.gPort), any(r.streams)) },
-		func() { throw("tcp", loopback(n.port), any(r.node)) },
 		func() {
-			conn, err := tls.DialWithDialer(&net.Dialer{Timeout: time.Second}, "tcp", loopback(n.port), &tls.Config{
+			throw("tcp", Loopback(n.GossipPort), append([]byte{10, 0xff, 0xff, 0xff, 0xff}, any(noise)...))
+		},
+		func() { throw("udp", Loopback(n.GossipPort), any(noise)) },
+		func() { throw("udp", Loopback(n.GossipPort), any(r.packets)) },
+		func() { throw("tcp", Loopback(n.GossipPort), any(r.streams)) },
+		func() { throw("tcp", Loopback(n.Port), any(r.node)) },
+		func() {
+			conn, err := tls.DialWithDialer(&net.Dialer{Timeout: time.Second}, "tcp", Loopback(n.Port), &tls.Config{
 				InsecureSkipVerify: true, Certificates: []tls.Certificate{desk}, NextProtos: []string{"h2"},
 			})
 			if err == nil {
@@ -372,7 +374,7 @@ func (c *Cluster) attacks(n *Node, bearer string, r *recording) []func() {
 		func() { request("GET", "/v1/status", "", "guess-"+strconv.Itoa(draw.Int())) },
 		func() { request("POST", "/v1/bulk", bulk, bearer) },
 		func() { request("POST", "/v1/leases/1/renew", `{"handle":"stolen"}`, bearer) },
-		func() { flood(loopback(n.httpPort), 20) },
+		func() { flood(Loopback(n.HTTPPort), 20) },
 	}
 }
 
@@ -405,15 +407,15 @@ func flood(address string, n int) {
 // TestReplayedFrames: the bytes of a node's own connection open none a second time.
 func TestReplayedFrames(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{})
-	c.putContract("load", 30)
-	before := c.contents()
+	c := StartCluster(t, Setup{})
+	c.PutContract("load", 30)
+	before := c.Contents()
 	for _, protocol := range []string{"h2", "licet-raft/1"} {
-		if err := send(loopback(c.nodes[1].port), c.recordNode(protocol)); err != nil {
+		if err := send(Loopback(c.Nodes[1].Port), c.RecordNode(protocol)); err != nil {
 			t.Errorf("replaying a recorded %s connection: %v", protocol, err)
 		}
 	}
-	if after := c.contents(); after != before {
+	if after := c.Contents(); after != before {
 		t.Errorf("the state has changed to\n%s\nfrom\n%s", after, before)
 	}
 }
@@ -422,11 +424,11 @@ func TestReplayedFrames(t *testing.T) {
 // a borrow token ends its lease once, for a token of its pool and user.
 func TestStolenSecrets(t *testing.T) {
 	t.Parallel()
-	c := seatsCluster(t)
-	desk := c.as(c.clientToken("desk", apiv1.TokenCreation{Pools: []string{"desk"}, User: "ann"}))
-	same := c.as(c.clientToken("same", apiv1.TokenCreation{Pools: []string{"desk"}}))
-	other := c.as(c.clientToken("other", apiv1.TokenCreation{Pools: []string{"desk"}, User: "eve"}))
-	elsewhere := c.as(c.clientToken("elsewhere", apiv1.TokenCreation{Pools: []string{"busy"}}))
+	c := SeatsCluster(t)
+	desk := c.As(c.ClientToken("desk", apiv1.TokenCreation{Pools: []string{"desk"}, User: "ann"}))
+	same := c.As(c.ClientToken("same", apiv1.TokenCreation{Pools: []string{"desk"}}))
+	other := c.As(c.ClientToken("other", apiv1.TokenCreation{Pools: []string{"desk"}, User: "eve"}))
+	elsewhere := c.As(c.ClientToken("elsewhere", apiv1.TokenCreation{Pools: []string{"busy"}}))
 	ctx := t.Context()
 	a, err := desk.Checkout(ctx, apiv1.Checkout{Pool: "desk", Product: "cad", User: "ann", Client: "ws"})
 	if err != nil {
@@ -462,19 +464,19 @@ func TestStolenSecrets(t *testing.T) {
 			t.Errorf("returned: %+v, %v, already %v", back, err, already)
 		}
 	}
-	if left := c.open("desk"); len(left.leases) != 1 {
+	if left := c.Open("desk"); len(left.Leases) != 1 {
 		t.Errorf("left: %s", left)
 	}
 }
 
-// as is a client with another token than the operator's.
-func (c *Cluster) as(bearer string) *client.Client {
-	c.t.Helper()
-	cl, err := client.New(client.Options{Endpoints: c.Endpoints(), Token: bearer, Timeout: patience})
+// As is a client with another token than the operator's.
+func (c *Cluster) As(bearer string) *client.Client {
+	c.T.Helper()
+	cl, err := client.New(client.Options{Endpoints: c.Endpoints(), Token: bearer, Timeout: Patience})
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
-	c.t.Cleanup(cl.Close)
+	c.T.Cleanup(cl.Close)
 	return cl
 }
 
@@ -482,9 +484,9 @@ func (c *Cluster) as(bearer string) *client.Client {
 // returned makes room.
 func TestLimitsOfAClient(t *testing.T) {
 	t.Parallel()
-	c := seatsCluster(t)
+	c := SeatsCluster(t)
 	two := uint64(2)
-	limited := c.as(c.clientToken("limited", apiv1.TokenCreation{Pools: []string{"desk"}, MaxLeases: &two}))
+	limited := c.As(c.ClientToken("limited", apiv1.TokenCreation{Pools: []string{"desk"}, MaxLeases: &two}))
 	take := func(user string) (*apiv1.Lease, error) {
 		a, err := limited.Checkout(t.Context(), apiv1.Checkout{Pool: "desk", Product: "cad", User: user, Client: "ws"})
 		if err != nil {

@@ -59,10 +59,10 @@ func TestAdviceComesTrue(t *testing.T) {
 func followAdvice(t *testing.T, o company.Options) {
 	o.From = time.Date(2025, 3, 10, 0, 0, 0, 0, time.UTC)
 	o.Until = o.From.AddDate(1, 0, 0)
-	c := startCluster(t, setup{nodes: sites[:1]})
-	year := c.fill(o)
-	c.startAll()
-	verdicts := c.ask(report.Question{Kind: "verdict", Span: core.Span{From: o.From, To: o.Until}}).Recommendations
+	c := StartCluster(t, Setup{Nodes: Sites[:1]})
+	year := c.Fill(o)
+	c.StartAll()
+	verdicts := askReport(c, report.Question{Kind: "verdict", Span: core.Span{From: o.From, To: o.Until}}).Recommendations
 	if len(verdicts) != company.Small.Products {
 		t.Fatalf("got the recommendations %+v, want one for each product", verdicts)
 	}
@@ -122,26 +122,26 @@ func checkAdvice(t *testing.T, v recommend.Recommendation, advised, fewer map[st
 // Each figure is the same in all reports, over HTTP, on the command line and on the pages.
 func TestFiguresAgree(t *testing.T) {
 	t.Parallel()
-	c, until := startCluster(t, setup{nodes: sites[:1]}), time.Now().Add(-time.Hour)
+	c, until := StartCluster(t, Setup{Nodes: Sites[:1]}), time.Now().Add(-time.Hour)
 	a := audited{
 		books{
-			History: c.fill(company.Options{
+			History: c.Fill(company.Options{
 				Size: company.Small, From: until.AddDate(0, 0, -40), Until: until, Busy: true,
 			}),
 		}, t, c,
 	}
-	c.startAll()
-	n, page := c.nodes[0], signedIn(c.nodes[0], token)
+	c.StartAll()
+	n, page := c.Nodes[0], SignedIn(c.Nodes[0], Token)
 	says := func(want string, args ...string) {
 		t.Helper()
-		if got := c.on(n, args...); !strings.Contains(got, want) {
+		if got := c.On(n, args...); !strings.Contains(got, want) {
 			t.Errorf("%s: wanted %q in %s", args, want, got)
 		}
 	}
 	// The kept verdicts must not outlast the target and the price.
-	page.reads("/products", "costs ")
-	c.on(n, "settings", "set", "missed_per_thousand=20", "currency=CHF")
-	c.on(n, "price", "set", "render", "1000,5")
+	page.Reads("/products", "costs ")
+	c.On(n, "settings", "set", "missed_per_thousand=20", "currency=CHF")
+	c.On(n, "price", "set", "render", "1000,5")
 	says("render,first,1000.50,CHF", "price", "list", "-o", "csv")
 	a.Product = "render"
 	v := a.ask(report.Question{Kind: "verdict"}).Recommendations[0]
@@ -159,12 +159,12 @@ func TestFiguresAgree(t *testing.T) {
 	)
 	says(v.Sentence, "report", "verdict")
 	for _, path := range []string{"/products", "/", "/reports/renewal"} {
-		page.reads(path, "costs "+recommend.Money(v.Cost, "CHF"))
+		page.Reads(path, "costs "+recommend.Money(v.Cost, "CHF"))
 	}
 	a.totalsAgree(page, says)
-	c.on(n, "report", "renewal", c.path("renewal.html"), "--contract", "gamma")
-	saved, err := os.ReadFile(c.path("renewal.html"))
-	shown := page.send("/reports/renewal?contract=gamma", "").body
+	c.On(n, "report", "renewal", c.Path("renewal.html"), "--contract", "gamma")
+	saved, err := os.ReadFile(c.Path("renewal.html"))
+	shown := page.Send("/reports/renewal?contract=gamma", "").Body
 	if err != nil || cellsOf(string(saved)) != cellsOf(shown) || !strings.Contains(string(saved), v.Sentence) {
 		t.Errorf("the file has %s, and the page %s: %v", cellsOf(string(saved)), cellsOf(shown), err)
 	}
@@ -175,35 +175,35 @@ func TestFiguresAgree(t *testing.T) {
 }
 
 // totalsAgree checks that the saving is the net one everywhere, and that its trade-off stands beside it.
-func (a audited) totalsAgree(page *visitor, says func(string, ...string)) {
+func (a audited) totalsAgree(page *Visitor, says func(string, ...string)) {
 	a.Product = ""
 	var net float64
 	for _, v := range a.ask(report.Question{Kind: "verdict"}).Recommendations {
 		net += v.Saving - v.Cost
 		if v.Product == "mesh" {
 			saving, tradeOff := recommend.Money(v.Saving, "CHF"), recommend.TradeOff(v)
-			page.reads("/reports/renewal", "saves "+saving, tradeOff)
-			page.reads("/products/mesh", saving+" a year. With fewer seats, ", tradeOff)
+			page.Reads("/reports/renewal", "saves "+saving, tradeOff)
+			page.Reads("/products/mesh", saving+" a year. With fewer seats, ", tradeOff)
 			says(saving+" a year. "+tradeOff, "report", "recommend")
 		}
 	}
-	page.reads("/", "You could save "+recommend.Money(net, "CHF"), "users would find no seat in time")
-	page.reads("/reports/renewal", recommend.Money(net, "CHF"))
+	page.Reads("/", "You could save "+recommend.Money(net, "CHF"), "users would find no seat in time")
+	page.Reads("/reports/renewal", recommend.Money(net, "CHF"))
 	says("saves "+recommend.Money(net, "CHF"), "report", "recommend")
 }
 
 // cellsOf returns the cells of a page's tables, with bars between them.
 func cellsOf(page string) string {
-	return anyTag.ReplaceAllString(
+	return AnyTag.ReplaceAllString(
 		strings.Join(regexp.MustCompile(`<td.*?</td>`).FindAllString(page, -1), "|"),
 		"",
 	) + "|"
 }
 
-func (a audited) poolAgrees(p recommend.PoolResult, page *visitor, says func(string, ...string)) {
+func (a audited) poolAgrees(p recommend.PoolResult, page *Visitor, says func(string, ...string)) {
 	shows := func(path, format string, args ...any) {
 		a.t.Helper()
-		cells, want := cellsOf(page.send(path+"pool="+p.Pool, "").body), fmt.Sprintf(format, args...)
+		cells, want := cellsOf(page.Send(path+"pool="+p.Pool, "").Body), fmt.Sprintf(format, args...)
 		if !regexp.MustCompile(strings.ReplaceAll(want, "|", `\|`)).MatchString(cells) {
 			a.t.Errorf("%s: wanted %q in %s", path, want, cells)
 		}
@@ -230,7 +230,7 @@ func (a audited) poolAgrees(p recommend.PoolResult, page *visitor, says func(str
 	}
 	csv(fmt.Sprintf("pool_full,%d,%d,", today.Denials, today.Unserved), "denials")
 	shows("/reports/refusals?days=60&", "pool full|%d|%d|", today.Denials, today.Unserved)
-	page.reads("/products/render?pool="+p.Pool, fmt.Sprint(today.Unserved, " requests unserved"), p.Why)
+	page.Reads("/products/render?pool="+p.Pool, fmt.Sprint(today.Unserved, " requests unserved"), p.Why)
 
 	days, full := a.ask(report.Question{Kind: "usage"}).Points, map[string]int{}
 	for i, x := range days {

@@ -15,17 +15,14 @@ import (
 
 // buggy builds a program whose state machine panics halfway through two commands: when a pool gets
 // the size 5, and when a lease of the user "unlucky" runs out.
-func buggy(t *testing.T) *edition {
+func buggy(t *testing.T) *Edition {
 	t.Helper()
 	dir, replaced := t.TempDir(), map[string]string{}
 	for name, bug := range map[string]struct{ after, when string }{
 		"seats/pool.go":   {"s.ReplacePool(old, next)\n", "next.Size == 5"},
 		"seats/expiry.go": {"l, _ := s.LeaseTable.Get(id)\n", `l.User == "unlucky"`},
 	} {
-		source, err := filepath.Abs(filepath.Join("..", "fsm", name))
-		if err != nil {
-			t.Fatal(err)
-		}
+		source := Source("fsm/" + name)
 		text, err := os.ReadFile(source)
 		if err != nil || strings.Count(string(text), bug.after) != 1 {
 			t.Fatalf("%s must have %q once: %v", source, bug.after, err)
@@ -45,7 +42,7 @@ func buggy(t *testing.T) *edition {
 	const fsm = "github.com/licet/licet/fsm/seats"
 	const format = `{{$p := .ImportPath}}{{range .Deps}}{{if eq . "` + fsm + `"}} {{$p}}{{end}}{{end}}`
 	importers, err := exec.CommandContext(t.Context(), "go", "list", "-tags", "hashicorpmetrics", "-deps", "-f", format,
-		"../cmd/licet").Output()
+		Source("cmd/licet")).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,11 +50,11 @@ func buggy(t *testing.T) *edition {
 	for name := range strings.FieldsSeq(fsm + string(importers)) {
 		args = append(args, "-gcflags="+name+"=-N -l -dwarf=false")
 	}
-	build := exec.CommandContext(t.Context(), "go", append(args, "../cmd/licet")...)
+	build := exec.CommandContext(t.Context(), "go", append(args, Source("cmd/licet"))...)
 	if said, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("building licet: %v\n%s", err, said)
 	}
-	return &edition{path: out}
+	return &Edition{Path: out}
 }
 
 // TestFaultBrokenEntry follows docs/troubleshooting.md after an entry has ended the nodes: first an
@@ -65,27 +62,27 @@ func buggy(t *testing.T) *edition {
 func TestFaultBrokenEntry(t *testing.T) {
 	newLab(t, 0) // the nodes need only its loopback interface
 	bugs := buggy(t)
-	c := seatsClusterOf(t, setup{edition: bugs})
-	c.fails(0, "checkout", "desk", "cad", "--user", "ann", "--client", "ws-1")
+	c := SeatsClusterOf(t, Setup{Edition: bugs})
+	c.Fails(0, "checkout", "desk", "cad", "--user", "ann", "--client", "ws-1")
 	pool := "name: busy\ncontract: seats\nsize: 5\nproducts: {cad: {}}\n"
-	c.fails(5, "pool", "change", c.write("busy.yaml", pool), "--timeout", "3s")
-	c.recoverFromBug(bugs, "put_pool by operator")
-	if p, err := c.http.Pool(t.Context(), "busy"); err != nil || p.Value.Definition.Size != 3 {
+	c.Fails(5, "pool", "change", c.Write("busy.yaml", pool), "--timeout", "3s")
+	recoverFromBug(c, bugs, "put_pool by operator")
+	if p, err := c.Client.Pool(t.Context(), "busy"); err != nil || p.Value.Definition.Size != 3 {
 		t.Errorf("the pool has a part of the change: %+v, %v", p, err)
 	}
 
-	c.fails(0, "pool", "change", c.write("busy.yaml", strings.Replace(pool, "5", "3", 1)+"ttl_min: 10\n"))
+	c.Fails(0, "pool", "change", c.Write("busy.yaml", strings.Replace(pool, "5", "3", 1)+"ttl_min: 10\n"))
 	// The leader tries only its first expiry on a copy, so another lease has to end before.
-	c.fails(0, "checkout", "busy", "cad", "--user", "lucky", "--client", "ws-2", "--ttl", "10")
-	c.fails(0, "checkout", "busy", "cad", "--user", "unlucky", "--client", "ws-2", "--ttl", "15")
-	leader := c.recoverFromBug(bugs, "expire")
+	c.Fails(0, "checkout", "busy", "cad", "--user", "lucky", "--client", "ws-2", "--ttl", "10")
+	c.Fails(0, "checkout", "busy", "cad", "--user", "unlucky", "--client", "ws-2", "--ttl", "15")
+	leader := recoverFromBug(c, bugs, "expire")
 	leader.WaitLog(0, "is held back")
 	// Another leader holds it back too, until the operator removes the cause.
-	c.fails(0, "cluster", "transfer")
+	c.Fails(0, "cluster", "transfer")
 	c.Leader().WaitLog(0, "is held back")
-	c.fails(0, "pool", "delete", "busy", "--force")
-	c.fails(0, "checkout", "desk", "cad", "--user", "bob", "--client", "ws-3")
-	if leases := c.open("desk").leases; len(leases) != 2 || leases[0].User != "ann" {
+	c.Fails(0, "pool", "delete", "busy", "--force")
+	c.Fails(0, "checkout", "desk", "cad", "--user", "bob", "--client", "ws-3")
+	if leases := c.Open("desk").Leases; len(leases) != 2 || leases[0].User != "ann" {
 		t.Errorf("the leases are %+v", leases)
 	}
 	c.Settled()
@@ -93,40 +90,40 @@ func TestFaultBrokenEntry(t *testing.T) {
 
 // recoverFromBug waits until the cluster has lost its majority, recovers it from a node that ended,
 // and returns that node.
-func (c *Cluster) recoverFromBug(bugs *edition, command string) (survivor *Node) {
-	c.t.Helper()
-	eventually(c.t, "most nodes end", func() error {
-		if len(c.up()) > 1 {
+func recoverFromBug(c *Cluster, bugs *Edition, command string) (survivor *Node) {
+	c.T.Helper()
+	Eventually(c.T, "most nodes end", func() error {
+		if len(c.Up()) > 1 {
 			return errors.New("they run")
 		}
 		return nil
 	})
-	for _, n := range c.nodes {
-		if !n.running() && strings.Contains(n.log(), "`licet cluster recover` skips the entry") {
+	for _, n := range c.Nodes {
+		if !n.Running() && strings.Contains(n.Log(), "`licet cluster recover` skips the entry") {
 			survivor = n
 		}
 	}
 	if survivor == nil {
-		c.t.Fatal("no node says what to do")
+		c.T.Fatal("no node says what to do")
 	}
-	c.Kill(c.nodes...)
-	if out := mustRunBy(c.t, bugs.path, "debug", "data", survivor.dataDir()); !strings.Contains(out, command) {
-		c.t.Errorf("licet debug data does not name %s:\n%s", command, out)
+	c.Kill(c.Nodes...)
+	if out := MustRunBy(c.T, bugs.Path, "debug", "data", survivor.DataDir()); !strings.Contains(out, command) {
+		c.T.Errorf("licet debug data does not name %s:\n%s", command, out)
 	}
-	out := mustRunBy(c.t, bugs.path, "cluster", "recover", "--config", c.path(survivor.id+".yaml"), "--accept-loss")
+	out := MustRunBy(c.T, bugs.Path, "cluster", "recover", "--config", c.Path(survivor.ID+".yaml"), "--accept-loss")
 	if !strings.Contains(out, "("+command) {
-		c.t.Errorf("licet cluster recover does not say that it left out %s:\n%s", command, out)
+		c.T.Errorf("licet cluster recover does not say that it left out %s:\n%s", command, out)
 	}
-	if err := os.Remove(survivor.logPath); err != nil {
-		c.t.Fatal(err)
+	if err := os.Remove(survivor.LogPath); err != nil {
+		c.T.Fatal(err)
 	}
 	survivor.Start()
 	c.WaitReady(survivor)
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes {
 		if n != survivor {
-			n.wipe()
+			n.Wipe()
 			n.Start()
-			c.on(survivor, "cluster", "replace", n.id)
+			c.On(survivor, "cluster", "replace", n.ID)
 		}
 	}
 	return survivor

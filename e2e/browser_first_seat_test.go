@@ -16,8 +16,8 @@ import (
 
 // The first visitor of a cluster without a vendor follows the overview, and runs its command as it is printed.
 func TestBrowserFirstSeat(t *testing.T) {
-	c := startCluster(t, setup{nodes: sites[:1], set: map[string]string{"cluster.vendor_keys": "[]", "backup.every": "0s"}})
-	b := newBrowser(t).signIn(c.Leader(), c.tokenFor(apiv1.TokenCreation{Name: "manager", Role: "operator"}).Token)
+	c := StartCluster(t, Setup{Nodes: Sites[:1], Set: map[string]string{"cluster.vendor_keys": "[]", "backup.every": "0s"}})
+	b := newBrowser(t).signIn(c.Leader(), c.TokenFor(apiv1.TokenCreation{Name: "manager", Role: "operator"}).Token)
 	b.sees("Check out your first seat", "Load a contract").
 		click("Create a resource pool").fill("Name", "Bancs d'essai Lyon", "Seats", "2")
 	b.click("Create the pool").complains("Name", "bancs-d-essai-lyon").click("Create the pool").sees("Done: pool bancs-d-essai-lyon")
@@ -33,7 +33,7 @@ func TestBrowserFirstSeat(t *testing.T) {
 	clear(examined)
 	b.click("Continue to the next step")
 	job := exec.CommandContext(t.Context(), "sh", "-c", b.eval(`document.querySelector("code").textContent`))
-	job.Dir, job.Env = downloads, []string{"HOME=" + downloads, "PATH=" + filepath.Dir(program) + ":" + os.Getenv("PATH")}
+	job.Dir, job.Env = downloads, []string{"HOME=" + downloads, "PATH=" + filepath.Dir(Program) + ":" + os.Getenv("PATH")}
 	job.Stderr, job.SysProcAttr = os.Stderr, &syscall.SysProcAttr{Setpgid: true}
 	job.Cancel = func() error { return syscall.Kill(-job.Process.Pid, syscall.SIGTERM) }
 	b.must(nil, job.Start())

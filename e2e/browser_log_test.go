@@ -13,11 +13,11 @@ import (
 
 // The report on a server's log is one file, which works on any screen.
 func TestBrowserLogReport(t *testing.T) {
-	c := startCluster(t, setup{nodes: sites[:1]})
-	log, html := c.path("lmgrd.log"), c.path("report.html")
+	c := StartCluster(t, Setup{Nodes: Sites[:1]})
+	log, html := c.Path("lmgrd.log"), c.Path("report.html")
 	until := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
-	history := c.fill(company.Options{From: historyBegins(until), Until: until, Direct: true, Log: log})
-	mustRun(t, "report", "logs", log+"*", "--status", c.statusOf(history.Features), "--html", html)
+	history := c.Fill(company.Options{From: historyBegins(until), Until: until, Direct: true, Log: log})
+	MustRun(t, "report", "logs", log+"*", "--status", c.StatusOf(history.Features), "--html", html)
 
 	b := newBrowser(t).open("file://" + html)
 	for _, f := range history.Features {

@@ -29,7 +29,7 @@ const phone, laptop = 390, 1280
 
 // consoleRoutes reads the console's paths from its source, so that no new page escapes the tests.
 var consoleRoutes = sync.OnceValues(func() ([]string, *http.ServeMux) {
-	source, err := os.ReadFile("../internal/console/console.go")
+	source, err := os.ReadFile(Source("internal/console/console.go"))
 	if err != nil {
 		panic(err)
 	}
@@ -66,7 +66,7 @@ func (b *browser) examine() {
 	b.t.Helper()
 	address := b.eval("location.pathname + location.search")
 	manual := strings.HasPrefix(address, "/manual")
-	if found := jargon(b.eval("document.documentElement.outerHTML")); found != nil && !manual {
+	if found := Jargon(b.eval("document.documentElement.outerHTML")); found != nil && !manual {
 		b.t.Errorf("%s says %q", address, found)
 	}
 	kind := routeOf(address) +
@@ -142,20 +142,20 @@ var noPages = []string{
 // everyPage opens all that each person is offered, and fails if that leaves out a route.
 func everyPage(t *testing.T, w *week) {
 	b, ctx := w.dana(), t.Context()
-	b.must(w.http.PutGroup(ctx, "reviewers", apiv1.GroupMembers{Users: []string{engineer}}))
-	b.must(w.http.PutShare(ctx, "beta", "lyon", apiv1.ShareChange{Products: apiv1.Quantities{"cad": 60, "viewer": 60}}))
-	b.must(w.http.PutWebhook(ctx, "pager", apiv1.WebhookDefinition{URL: "https://" + strings.TrimPrefix(w.url("/pager"), "http://")}))
-	b.must(w.http.TestNotice(ctx, apiv1.NoticeTest{Address: "it@acme.example"}))
-	b.must(w.http.BlockPerson(ctx, "zoe@acme.example"))
-	b.must(w.http.ChangeAccount(ctx, 2, engineer, apiv1.AccountChange{State: new(apiv1.AccountStateBlocked)}))
-	w.on(w.nodes[0], "pool", "change", "--name", "plotter-paris", "--ride-out", "3600")
-	w.on(w.nodes[0], "pool", "own", "benches", "2")
-	w.on(w.nodes[0], "pool", "disable-seat", "benches", "2", "--reason", "Its fan is broken")
-	desktops := w.tokenFor(apiv1.TokenCreation{Name: "lab", Role: "client", Pools: []string{"own:*"}})
-	seat, err := w.http.Hold(ctx, apiv1.Checkout{Pool: "plotter-paris", Product: "plotter", User: engineer, Client: "ws-2"})
+	b.must(w.Client.PutGroup(ctx, "reviewers", apiv1.GroupMembers{Users: []string{engineer}}))
+	b.must(w.Client.PutShare(ctx, "beta", "lyon", apiv1.ShareChange{Products: apiv1.Quantities{"cad": 60, "viewer": 60}}))
+	b.must(w.Client.PutWebhook(ctx, "pager", apiv1.WebhookDefinition{URL: "https://" + strings.TrimPrefix(w.url("/pager"), "http://")}))
+	b.must(w.Client.TestNotice(ctx, apiv1.NoticeTest{Address: "it@acme.example"}))
+	b.must(w.Client.BlockPerson(ctx, "zoe@acme.example"))
+	b.must(w.Client.ChangeAccount(ctx, 2, engineer, apiv1.AccountChange{State: new(apiv1.AccountStateBlocked)}))
+	w.On(w.Nodes[0], "pool", "change", "--name", "plotter-paris", "--ride-out", "3600")
+	w.On(w.Nodes[0], "pool", "own", "benches", "2")
+	w.On(w.Nodes[0], "pool", "disable-seat", "benches", "2", "--reason", "Its fan is broken")
+	desktops := w.TokenFor(apiv1.TokenCreation{Name: "lab", Role: "client", Pools: []string{"own:*"}})
+	seat, err := w.Client.Hold(ctx, apiv1.Checkout{Pool: "plotter-paris", Product: "plotter", User: engineer, Client: "ws-2"})
 	b.must(seat, err)
 	defer seat.Close()
-	w.takes(apiv1.Checkout{Pool: "solver-bordeaux", Product: "solver", User: engineer, Count: 16, Queue: true}, "")
+	w.Takes(apiv1.Checkout{Pool: "solver-bordeaux", Product: "solver", User: engineer, Count: 16, Queue: true}, "")
 	b.click("Cluster", "Roles", "Assign a role").
 		fill("Person", "fay@acme.example", "Role", "read-only").click("Assign the role", "Confirm: Assign the role")
 	b.click("Keys", "Replace: the signing key", "Replace the key")
@@ -171,12 +171,12 @@ func everyPage(t *testing.T, w *week) {
 	w.engineer().walk(w, walked)
 	w.helpDesk().walk(w, walked)
 	vendor := w.as("vendor", "staff").click("Sign out").
-		signIn(w.nodes[0], w.tokenFor(apiv1.TokenCreation{Name: "seller", Role: "vendor", Vendor: "first"}).Token)
+		signIn(w.Nodes[0], w.TokenFor(apiv1.TokenCreation{Name: "seller", Role: "vendor", Vendor: "first"}).Token)
 	vendor.walk(w, walked, "/cluster/keys/vendor")
 	// From here on, the company is also a vendor who hosts a customer.
 	sold := "id: bolt\nrevision: 1\ncustomer: Bolt\nemail: it@bolt.example\nstart: 2026-01-01\nexpiry: 2099-12-31\n" +
 		"products: {paint: {model: floating, quantity: 2}}\n"
-	b.must(w.http.AddCustomer(ctx, apiv1.CustomerOrder{Document: w.sign(sold)}))
+	b.must(w.Client.AddCustomer(ctx, apiv1.CustomerOrder{Document: w.Sign(sold)}))
 	w.dana().sees("Your customers", "not Recommendations").walk(w, walked, "/customers/Bolt", "/customers/Bolt/resume")
 	paths, _ := consoleRoutes()
 	for _, path := range paths {

@@ -23,14 +23,14 @@ func (b *browser) searches(part string) *browser {
 // was reads who ended it, and an administrator finds that in the audit.
 func refusedColleague(t *testing.T, w *week) {
 	const nina = "nina.berg@acme.example"
-	w.on(w.nodes[0], "contract", "apply",
-		w.write("desk.contract",
-			w.sign(contractYAML("desk", 1, 1)+"products:\n  sketch: {model: floating, quantity: 2}\n")))
-	w.on(w.nodes[0], "pool", "create", "--name", "sketch-lab", "--contract", "desk", "--size", "1", "--product", "sketch")
-	w.on(w.nodes[0], "pool", "activate", "sketch-lab")
-	w.takes(apiv1.Checkout{Pool: "sketch-lab", Product: "sketch", User: engineer, Client: "bench-7"}, "")
+	w.On(w.Nodes[0], "contract", "apply",
+		w.Write("desk.contract",
+			w.Sign(ContractYAML("desk", 1, 1)+"products:\n  sketch: {model: floating, quantity: 2}\n")))
+	w.On(w.Nodes[0], "pool", "create", "--name", "sketch-lab", "--contract", "desk", "--size", "1", "--product", "sketch")
+	w.On(w.Nodes[0], "pool", "activate", "sketch-lab")
+	w.Takes(apiv1.Checkout{Pool: "sketch-lab", Product: "sketch", User: engineer, Client: "bench-7"}, "")
 	for range 3 {
-		w.takes(apiv1.Checkout{Pool: "sketch-lab", Product: "sketch", User: nina, Client: "=laptop"}, apiv1.CodePoolFull)
+		w.Takes(apiv1.Checkout{Pool: "sketch-lab", Product: "sketch", User: nina, Client: "=laptop"}, apiv1.CodePoolFull)
 	}
 
 	desk := w.helpDesk().searches("BERG").sees("holds no seats").click(nina)
@@ -47,7 +47,7 @@ func refusedColleague(t *testing.T, w *week) {
 	own.searches("berg").sees("No results", "not nina")
 	own.open(w.url("/people/"+nina)).sees("You can look up only yourself", "not denied")
 
-	w.on(w.nodes[0], "pool", "change", "--name", "sketch-lab", "--size", "2")
+	w.On(w.Nodes[0], "pool", "change", "--name", "sketch-lab", "--size", "2")
 	paris, err := time.LoadLocation("Europe/Paris")
 	if err != nil {
 		t.Fatal(err)

@@ -63,7 +63,7 @@ func productsAndTheirVerdicts(t *testing.T, w *week) {
 
 	sizes := func() (lyon, all uint64) {
 		for _, site := range []string{"bordeaux", "paris", "lyon"} {
-			a, err := w.http.Pool(t.Context(), "cad-"+site)
+			a, err := w.Client.Pool(t.Context(), "cad-"+site)
 			b.must(nil, err)
 			lyon, all = a.Value.Definition.Size, all+a.Value.Definition.Size
 		}

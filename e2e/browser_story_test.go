@@ -15,10 +15,10 @@ import (
 // manager has signed in as an operator, and loaded a contract from a file.
 func manager(t *testing.T, c *Cluster, n *Node, contract string) *browser {
 	t.Helper()
-	b := newBrowser(t).signIn(n, c.tokenFor(apiv1.TokenCreation{Name: "manager", Role: "operator"}).Token)
-	b.sees("No contract is loaded").click("Load a contract").fill("File", c.write("sent.contract", c.sign(contract))).
+	b := newBrowser(t).signIn(n, c.TokenFor(apiv1.TokenCreation{Name: "manager", Role: "operator"}).Token)
+	b.sees("No contract is loaded").click("Load a contract").fill("File", c.Write("sent.contract", c.Sign(contract))).
 		click("Load the contract").sees("Nothing has changed yet")
-	if a, err := c.http.Contracts(t.Context(), client.ContractPage{}); err != nil || len(a.Value.Contracts) > 0 {
+	if a, err := c.Client.Contracts(t.Context(), client.ContractPage{}); err != nil || len(a.Value.Contracts) > 0 {
 		t.Fatalf("after the dry run: %v, %v", a, err)
 	}
 	return b.click("Confirm: Load the contract").sees("The contract was loaded")
@@ -32,9 +32,9 @@ func (b *browser) createInstance(name, users string) *browser {
 
 // Without JavaScript, and the leader dies in the middle.
 func TestBrowserThemis(t *testing.T) {
-	c := startCluster(t, setup{})
+	c := StartCluster(t, Setup{})
 	first := c.Leader()
-	b := manager(t, c, first, contractYAML("themis", 1, 30)).withoutScripts()
+	b := manager(t, c, first, ContractYAML("themis", 1, 30)).withoutScripts()
 	key := b.createInstance("Bordeaux", "15").click("License key").value("License key")
 	b.createInstance("Lyon", "10").createInstance("Paris", "5")
 	b.createInstance("Nantes", "one").complains("Users in primary", "whole number")
@@ -43,7 +43,7 @@ func TestBrowserThemis(t *testing.T) {
 		t.Errorf("the form has forgotten the name: %q", got)
 	}
 	b.fill("Name", "Le Havre").click("Create the instance").complains("Name", "Le Havre")
-	b.must(c.http.Activate(t.Context(), key, apiv1.Quantities{"primary": 12}))
+	b.must(c.Client.Activate(t.Context(), key, apiv1.Quantities{"primary": 12}))
 
 	other := c.Follower()
 	b.open(other.URL()).click("Instances", "Bordeaux", "Edit").
@@ -55,23 +55,23 @@ func TestBrowserThemis(t *testing.T) {
 	killed.Kill()
 	b.click("Confirm: Save").sees("Bordeaux was updated", "12 of 10", "reports only their number")
 	b.click("Overview").sees("The cluster needs attention", "Block or delete 2 users",
-		"Node "+killed.id+" is unreachable")
+		"Node "+killed.ID+" is unreachable")
 	b.click("View health checks").sees("2 of 3 voters are healthy")
 	b.click("Instances", "Lyon", "Remove").sees("will get back 10 users").click("Confirm: Remove the instance")
 	b.createInstance("Nantes", "15").click("Contracts", "themis").sees("30 of 30")
 }
 
 func TestBrowserClaromentis(t *testing.T) {
-	c := startCluster(t, setup{nodes: sites[:1]})
-	b := manager(t, c, c.Leader(), contractYAML("intranet", 1, 3)+"  extranet: 5\n").createInstance("portal", "3")
-	b.click("Import users").fill("File", c.write("twice.csv", "name,area\nann,primary\nann,primary\n")).
+	c := StartCluster(t, Setup{Nodes: Sites[:1]})
+	b := manager(t, c, c.Leader(), ContractYAML("intranet", 1, 3)+"  extranet: 5\n").createInstance("portal", "3")
+	b.click("Import users").fill("File", c.Write("twice.csv", "name,area\nann,primary\nann,primary\n")).
 		click("Import").complains("File", "Line 3")
-	b.fill("File", c.write("staff.csv", "\ufeffName;Area\r\nann;primary\r\nbob;primary\r\nZoë;primary\r\n")).
+	b.fill("File", c.Write("staff.csv", "\ufeffName;Area\r\nann;primary\r\nbob;primary\r\nZoë;primary\r\n")).
 		click("Import").sees("3 active").click("Confirm: Import")
 	b.sees("3 of 3", "Area primary of portal is full").
 		click("Add a user").fill("Name", "dan").click("Add the user").complains("Area", "3")
 	b.click("Cancel", "Import users").fill("File",
-		c.write("more.csv", "name,area\nann,primary\ndan,primary\n"), "Synchronise, as with a directory", "on")
+		c.Write("more.csv", "name,area\nann,primary\ndan,primary\n"), "Synchronise, as with a directory", "on")
 	b.click("Import").sees("1 added as blocked").click("Confirm: Import").sees("dan primary Blocked")
 	b.downloads("Download the list", "account state", "Zoë", "No")
 	b.click("Block: bob", "Confirm: Block", "Unblock: dan", "Confirm: Unblock", "Delete: bob", "Confirm: Delete").
@@ -85,7 +85,7 @@ func TestBrowserClaromentis(t *testing.T) {
 	b.click("Withdraw: 2 users moved from extranet to primary", "Withdraw").sees("Withdrawn")
 	b.click("Contracts", "Load a contract").fill("Or paste its text", "Dear customer").click("Load the contract").
 		complains("Or paste its text", "signed document")
-	b.fill("Or paste its text", c.sign(contractYAML("intranet", 2, 8)+"  extranet: 5\nanswers: [1]\n")).
+	b.fill("Or paste its text", c.Sign(ContractYAML("intranet", 2, 8)+"  extranet: 5\nanswers: [1]\n")).
 		click("Load the contract").sees("8 users instead of 3")
 	b.click("Confirm: Load the contract").sees("Answered", "by revision 2")
 	b.click("Edit the address").fill("E-mail address", "it").click("Save").complains("E-mail address", "address")
@@ -94,10 +94,10 @@ func TestBrowserClaromentis(t *testing.T) {
 }
 
 func TestBrowserNitroLM(t *testing.T) {
-	id := startOpenID(t)
-	c := startCluster(t, id.setup())
+	id := StartOpenID(t)
+	c := StartCluster(t, id.Setup())
 	b := manager(t, c, c.Follower(),
-		contractYAML("nitro", 1, 1)+"products:\n  a: {model: floating, quantity: 10}\n  b: {model: floating, quantity: 10}\n")
+		ContractYAML("nitro", 1, 1)+"products:\n  a: {model: floating, quantity: 10}\n  b: {model: floating, quantity: 10}\n")
 	b.click("Create a pool").fill("Name", "ab", "Seats", "14").
 		sees("keep working for 4 hours", "stay in use for that long")
 	b.click("Create the pool").complains("Include a", "at least one product")
@@ -121,11 +121,11 @@ func TestBrowserNitroLM(t *testing.T) {
 	b.click("Edit: night").fill("Seats", "0").click("Save", "Confirm: Save").sees("No seats are reserved")
 
 	b.click("Seats and queue")
-	c.takes(apiv1.Checkout{Pool: "ab", Product: "a", User: "ann@acme.example", Client: "home-pc", Count: 3}, "")
-	c.takes(apiv1.Checkout{Pool: "ab", Product: "a", User: "bob@acme.example"}, apiv1.CodeCapReached)
-	c.takes(apiv1.Checkout{Pool: "ab", Product: "b", User: "bob@acme.example", Client: "=1+1", Count: 6}, "")
-	c.takes(apiv1.Checkout{Pool: "ab", Product: "b", User: "bob@acme.example"}, "")
-	c.takes(apiv1.Checkout{Pool: "ab", Product: "b", User: "cid@acme.example", Queue: true}, "")
+	c.Takes(apiv1.Checkout{Pool: "ab", Product: "a", User: "ann@acme.example", Client: "home-pc", Count: 3}, "")
+	c.Takes(apiv1.Checkout{Pool: "ab", Product: "a", User: "bob@acme.example"}, apiv1.CodeCapReached)
+	c.Takes(apiv1.Checkout{Pool: "ab", Product: "b", User: "bob@acme.example", Client: "=1+1", Count: 6}, "")
+	c.Takes(apiv1.Checkout{Pool: "ab", Product: "b", User: "bob@acme.example"}, "")
+	c.Takes(apiv1.Checkout{Pool: "ab", Product: "b", User: "cid@acme.example", Queue: true}, "")
 	b.sees("10 of 10 seats in use", "1 cid@acme.example").types("Find a user or host", "home").sees("ann@", "not bob@")
 	b.click("Overview").sees("denied, and got no seat", "bob@acme.example a ab", "ab Full", "cid@acme.example, for")
 	b.click("Reports", "Idle seats").sees("has since checked out a seat on ws").
@@ -145,8 +145,8 @@ func TestBrowserNitroLM(t *testing.T) {
 		click("Save").sees("Nothing has changed yet", "in use: ann@")
 
 	// ann has no role. She has left a program open at home, and waits for it at her desk.
-	c.takes(apiv1.Checkout{Pool: "ab", Product: "a", User: "ann@acme.example", Queue: true}, "")
-	id.signsIn(t, "ann", "staff", nil)
+	c.Takes(apiv1.Checkout{Pool: "ab", Product: "a", User: "ann@acme.example", Queue: true}, "")
+	id.SignsIn(t, "ann", "staff", nil)
 	b.click("Sign out", "Sign in with your company account").sees("You have 3 seats", "not bob", "not Pools")
 	b.click("Stop waiting: a", "Stop waiting").sees("You aren't waiting for a seat")
 	b.click("Available seats").sees("a ab No seat free", "b ab Seat free")
@@ -154,13 +154,13 @@ func TestBrowserNitroLM(t *testing.T) {
 }
 
 func TestBrowserREVEN(t *testing.T) {
-	c := startCluster(t, setup{nodes: sites[:1]})
+	c := StartCluster(t, Setup{Nodes: Sites[:1]})
 	n := c.Leader()
-	b := manager(t, c, n, contractYAML("reven", 1, 5)+"products:\n  team: {model: team, quantity: 1}\n  mono: {model: mono, quantity: 2}\n")
+	b := manager(t, c, n, ContractYAML("reven", 1, 5)+"products:\n  team: {model: team, quantity: 1}\n  mono: {model: mono, quantity: 2}\n")
 	b.click("Create a pool").fill("Name", "reven", "Seats", "3", "Site", "lyon", "Include team",
 		"on", "Maximum seats of team", "1", "Include mono", "on", "Maximum seats of mono", "2").click("Create the pool")
 	for _, x := range [][3]string{{"ann", "team", "A"}, {"bob", "team", "A"}, {"eve", "mono", "B"}, {"fay", "mono", "C"}} {
-		c.takes(apiv1.Checkout{Pool: "reven", User: x[0], Product: x[1], Project: x[2]}, "")
+		c.Takes(apiv1.Checkout{Pool: "reven", User: x[0], Product: x[1], Project: x[2]}, "")
 	}
 	// The rest is up to whoever looks after Lyon.
 	b.click("Cluster", "Tokens", "Create a token").fill("Name", "lyon", "Role", "site-operator").
@@ -175,7 +175,7 @@ func TestBrowserREVEN(t *testing.T) {
 	b.click("Seats and queue", "Revoke: fay on ws", "Confirm: Revoke the seat", "Convert: A", "Convert").
 		complains("New token", "2")
 	b.click("Cancel", "Revoke: bob on ws", "Confirm: Revoke the seat", "Convert: A", "Convert").sees("A mono 1")
-	c.takes(apiv1.Checkout{Pool: "reven", User: "hal", Product: "team", Project: "D"}, "")
+	c.Takes(apiv1.Checkout{Pool: "reven", User: "hal", Product: "team", Project: "D"}, "")
 	b.sees("D team 1").click("Settings", "Edit the settings").fill("Note", "For analysts.").
 		click("Save", "Confirm: Save").sees("Pool reven was updated", "For analysts.")
 	b.click("Deactivate", "Confirm: Deactivate")
@@ -189,13 +189,13 @@ func TestBrowserREVEN(t *testing.T) {
 // furtherPurchases has a second vendor with two contracts, and seats of the company's own that a group shares.
 func furtherPurchases(t *testing.T, w *week) {
 	c, b := w.Cluster, w.dana()
-	mustRun(t, "vendor", "keygen", "--dir", c.path("north"))
+	MustRun(t, "vendor", "keygen", "--dir", c.Path("north"))
 	b.click("Contracts", "Vendors", "Add a vendor").fill("Name", "north")
-	inBrowser(b, chromedp.SetUploadFiles(chromedp.CSS("input[type=file]"), []string{c.path("north/vendor.pub")}))
+	inBrowser(b, chromedp.SetUploadFiles(chromedp.CSS("input[type=file]"), []string{c.Path("north/vendor.pub")}))
 	b.click("Add the vendor", "Confirm: Add the vendor").sees("Vendor north was added")
 	for _, id := range []string{"spring", "autumn"} {
-		text := c.write(id+".yaml", contractYAML(id, 1, 1)+"products:\n  router: {model: floating, quantity: 2}\n")
-		b.must(c.http.PutContract(t.Context(), mustRun(t, "vendor", "sign", text, "--key", c.path("north/vendor.key"))))
+		text := c.Write(id+".yaml", ContractYAML(id, 1, 1)+"products:\n  router: {model: floating, quantity: 2}\n")
+		b.must(c.Client.PutContract(t.Context(), MustRun(t, "vendor", "sign", text, "--key", c.Path("north/vendor.key"))))
 	}
 	b.click("Contracts", "north:spring", "Create a pool").fill("Name", "router", "Seats", "2").click("Create the pool")
 	b.click("Settings", "Add a contract").fill("Contract", "autumn").
@@ -208,43 +208,43 @@ func furtherPurchases(t *testing.T, w *week) {
 		fill("Name", "rigs", "Seats", "3").click("Create the pool", "Access rules", "Add a limit")
 	b.fill("Limit name", "one-each", "Maximum seats", "1", "For these groups", "testers").
 		click("Save", "Confirm: Save").sees("Pool rigs was updated")
-	c.takes(apiv1.Checkout{Pool: "rigs", Product: "rigs", User: "ann"}, "")
+	c.Takes(apiv1.Checkout{Pool: "rigs", Product: "rigs", User: "ann"}, "")
 	b.fill("User", "ann").click("Would they get a seat?").sees("No, ann", "one-each")
 	b.fill("User", "bob").click("Would they get a seat?").sees("Yes, bob")
 }
 
 func TestBrowserCluster(t *testing.T) {
 	// A restore needs the leader, which therefore must stay on a busy machine.
-	c := startCluster(t, setup{set: map[string]string{"raft.heartbeat_timeout": "3s", "raft.election_timeout": "3s"}})
-	c.putContract("acme", 30)
+	c := StartCluster(t, Setup{Set: map[string]string{"raft.heartbeat_timeout": "3s", "raft.election_timeout": "3s"}})
+	c.PutContract("acme", 30)
 	n := c.Follower()
-	b := newBrowser(t).open(n.URL()+"/cluster").types("Token", token)
-	b.load(chromedp.KeyEvent("\t\r")).sees("The leader is " + c.Leader().id)
-	saved := c.write("saved.backup", string(b.download("Download a backup")))
+	b := newBrowser(t).open(n.URL()+"/cluster").types("Token", Token)
+	b.load(chromedp.KeyEvent("\t\r")).sees("The leader is " + c.Leader().ID)
+	saved := c.Write("saved.backup", string(b.download("Download a backup")))
 	b.click("Edit the settings").fill("First warning at this usage (%)", "5").
 		click("Save").complains("First warning at this usage (%)", "20")
 	b.fill("First warning at this usage (%)", "70").click("Save").sees("at this usage (%) 70")
-	b.click("Restore a backup", "Continue on "+c.Leader().id).
-		fill("File", c.path("token")).click("Restore").complains("File", "damaged")
+	b.click("Restore a backup", "Continue on "+c.Leader().ID).
+		fill("File", c.Path("token")).click("Restore").complains("File", "damaged")
 	b.fill("File", saved).click("Restore").sees("will be lost").click("Confirm: Restore").sees("at this usage (%) 80")
 
 	old := b.click("Keys").eval(`document.querySelectorAll("tbody")[1].querySelector("td").textContent`)
 	b.click("Replace: the signing key", "Replace the key", "Retire: "+old, "Confirm: Retire the key").sees("not " + old)
-	mustRun(t, "vendor", "keygen", "--dir", c.path("second"))
-	mustRun(t, "vendor", "endorse", "--key", c.path("vendor.key"), "--adds", c.path("second/vendor.pub"), "--name",
-		"reseller", "--out", c.path("statement"))
-	b.click("Add or revoke a key").fill("File", c.path("statement")).
+	MustRun(t, "vendor", "keygen", "--dir", c.Path("second"))
+	MustRun(t, "vendor", "endorse", "--key", c.Path("vendor.key"), "--adds", c.Path("second/vendor.pub"), "--name",
+		"reseller", "--out", c.Path("statement"))
+	b.click("Add or revoke a key").fill("File", c.Path("statement")).
 		click("Apply the record", "Confirm: Apply the record").sees("reseller Active")
-	c.tokenFor(apiv1.TokenCreation{Name: "visitor", Role: "auditor"})
+	c.TokenFor(apiv1.TokenCreation{Name: "visitor", Role: "auditor"})
 	b.click("Cluster", "Tokens", "Revoke: visitor", "Confirm: Revoke").sees("There are no tokens")
 	b.click("Overview").sees("Nobody is blocked right now")
 	// These nodes have no mail server.
-	b.must(c.http.TestNotice(t.Context(), apiv1.NoticeTest{Address: "it@acme.example"}))
+	b.must(c.Client.TestNotice(t.Context(), apiv1.NoticeTest{Address: "it@acme.example"}))
 	b.click("Cluster", "Notifications").sees("it@acme.example", "mail server").
 		click("Send again: notification 1", "Send again").sees("queued for delivery")
 
 	b.open(n.URL()).createInstance("Bordeaux", "15")
-	c.Kill(slices.DeleteFunc(c.up(), func(other *Node) bool { return other == n })...)
+	c.Kill(slices.DeleteFunc(c.Up(), func(other *Node) bool { return other == n })...)
 	b.sees("The data shown is from", "0 of 15").
 		click("Overview").sees("can't get the status of the other sites").click("Instances")
 	n.Stop()

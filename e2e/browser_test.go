@@ -139,7 +139,7 @@ func (b *browser) point(element string) chromedp.Action[chromedp.Void] {
 		inBrowser(b, b.point(fold))
 	}
 	var last [2]float64
-	b.must(nil, poll(10*time.Second, func() error {
+	b.must(nil, Poll(10*time.Second, func() error {
 		at := inBrowser(b, chromedp.Evaluate[[]float64](`(e => {
 			const middle = () => (r => [r.left + r.width / 2, r.top + r.height / 2])(e.getClientRects()[0] ?? new DOMRect);
 			if (middle()[1] < 20 || middle()[1] > innerHeight - 20) scrollBy(0, middle()[1] - innerHeight / 2);
@@ -234,7 +234,7 @@ func (b *browser) wait(check func() error) {
 	b.t.Helper()
 	err := check()
 	if err != nil && b.eval(`!!document.querySelector("[data-index], [data-typing]") + ""`) == "true" {
-		err = pollEach(200*time.Millisecond, 30*time.Second, check)
+		err = PollEach(200*time.Millisecond, 30*time.Second, check)
 	}
 	b.must(nil, err)
 }

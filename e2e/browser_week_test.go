@@ -34,7 +34,7 @@ const engineer = "user-2@acme.example"
 // week is the company of `make demo`, with the people who use its console.
 type week struct {
 	*Cluster
-	issuer   *openID
+	issuer   *OpenID
 	chromium *browser
 	// browsers has those who have signed in so far.
 	browsers map[string]*browser
@@ -42,19 +42,19 @@ type week struct {
 
 // One node and 25 days are the least that gives the verdicts of the demo.
 func TestBrowserWeek(t *testing.T) {
-	w := &week{issuer: startOpenID(t), chromium: newBrowser(t), browsers: map[string]*browser{}}
-	s, now := w.issuer.setup(), time.Now()
-	s.nodes, s.set["oidc.roles"] = sites[:1], yamlList([]string{"operator ops", "site-operator?only=help-desk desk"})
+	w := &week{issuer: StartOpenID(t), chromium: newBrowser(t), browsers: map[string]*browser{}}
+	s, now := w.issuer.Setup(), time.Now()
+	s.Nodes, s.Set["oidc.roles"] = Sites[:1], YAMLList([]string{"operator ops", "site-operator?only=help-desk desk"})
 	if *readmePicture != "" {
-		s.nodes = sites
+		s.Nodes = Sites
 	}
-	w.Cluster = startCluster(t, s)
-	w.fill(company.Options{Size: company.Small, From: historyBegins(now), Until: now, Busy: true})
-	w.startAll()
+	w.Cluster = StartCluster(t, s)
+	w.Fill(company.Options{Size: company.Small, From: historyBegins(now), Until: now, Busy: true})
+	w.StartAll()
 	for _, x := range chapters {
 		t.Run(x.name, func(chapter *testing.T) {
-			w.t = chapter
-			defer func() { w.t = t }()
+			w.T = chapter
+			defer func() { w.T = t }()
 			x.play(chapter, w)
 		})
 	}
@@ -68,7 +68,7 @@ func (w *week) engineer() *browser { return w.as("user-2", "staff") }
 
 // as is the browser of NAME@acme.example, who signs in with the company account if need be.
 func (w *week) as(name, group string) *browser {
-	t := w.t.(*testing.T)
+	t := w.T.(*testing.T)
 	t.Helper()
 	if w.browsers[name] == nil {
 		w.browsers[name] = w.chromium.another()
@@ -78,13 +78,13 @@ func (w *week) as(name, group string) *browser {
 	// A page that stays open would go on following the cluster.
 	t.Cleanup(func() { inBrowser(b.at(laptop), chromedp.Navigate("about:blank")) })
 	if b.open(w.url("/")).eval("location.pathname") == "/sign-in" {
-		w.issuer.signsIn(t, name, group, nil)
+		w.issuer.SignsIn(t, name, group, nil)
 		b.click("Sign in with your company account")
 	}
 	return b
 }
 
-func (w *week) url(path string) string { return w.nodes[0].URL() + path }
+func (w *week) url(path string) string { return w.Nodes[0].URL() + path }
 
 // firstLook is the overview on a laptop, a list in another order, and a seat ended from a phone.
 func firstLook(t *testing.T, w *week) {
@@ -109,7 +109,7 @@ func firstLook(t *testing.T, w *week) {
 	if first() != "viewer-paris" && first() != "viewer-lyon" {
 		t.Errorf("the last pool is %s", first())
 	}
-	w.takes(apiv1.Checkout{Pool: "plotter-paris", Product: "plotter", User: "guest@acme.example", Client: "kiosk"}, "")
+	w.Takes(apiv1.Checkout{Pool: "plotter-paris", Product: "plotter", User: "guest@acme.example", Client: "kiosk"}, "")
 	b.at(phone).click("plotter-paris", "Revoke: guest@acme.example on kiosk", "Confirm: Revoke the seat").
 		sees("The seat of guest@acme.example was revoked")
 }
@@ -120,7 +120,7 @@ func endedSessions(t *testing.T, w *week) {
 	inBrowser(b, chromedp.Evaluate[string](`fetch("/sign-out", {method: "POST", redirect: "manual"}).then(r => r.type)`,
 		chromedp.EvalAwaitPromise))
 	b.click("Create the token").sees("Your input has been kept", "not Sign out")
-	w.issuer.signsIn(t, "omar", "ops", nil)
+	w.issuer.SignsIn(t, "omar", "ops", nil)
 	name := b.click("Sign in with your company account").sees("Nothing has changed yet").value("Name")
 	if name != "night-shift" || b.value("Role") != "auditor" {
 		t.Errorf("the form has %q as %q", name, b.value("Role"))

@@ -16,7 +16,7 @@ import (
 )
 
 // badCall is a wrong use of a verb. Words are split at spaces; @name is a file of
-// badFiles, @long a word that is far too long, @none a word of no characters.
+// writeBadFiles, @long a word that is far too long, @none a word of no characters.
 type badCall struct {
 	code int
 	args string
@@ -460,18 +460,18 @@ var badCalls = map[string][]badCall{
 // line that says why and nothing on its output, and changes nothing.
 func TestBadCalls(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{})
-	c.putContract("load", 30)
-	a, err := c.http.CreateInstance(t.Context(), "load", "one", apiv1.Quantities{"primary": 3})
+	c := StartCluster(t, Setup{})
+	c.PutContract("load", 30)
+	a, err := c.Client.CreateInstance(t.Context(), "load", "one", apiv1.Quantities{"primary": 3})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.http.Activate(t.Context(), a.Value.Key, apiv1.Quantities{"primary": 3}); err != nil {
+	if _, err := c.Client.Activate(t.Context(), a.Value.Key, apiv1.Quantities{"primary": 3}); err != nil {
 		t.Fatal(err)
 	}
-	files := c.badFiles(a.Value.Key)
-	before := c.contents()
-	env := []string{"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN_FILE=" + c.path("token")}
+	files := writeBadFiles(c, a.Value.Key)
+	before := c.Contents()
+	env := []string{"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN_FILE=" + c.Path("token")}
 
 	t.Run("every verb is tried", func(t *testing.T) {
 		// Many are tried under their released spellings, which must keep their exit codes.
@@ -499,7 +499,7 @@ func TestBadCalls(t *testing.T) {
 				}
 				for _, args := range forms {
 					words := append(strings.Fields(verb), files.words(args)...)
-					code, out, errs := runHere(env, words...)
+					code, out, errs := RunHere(env, words...)
 					shown := verb + " " + args
 					switch {
 					case code != call.code:
@@ -508,14 +508,14 @@ func TestBadCalls(t *testing.T) {
 						t.Errorf("%s: an error, and the output has %.300q", shown, out)
 					case !strings.HasPrefix(errs, "licet: ") && !strings.HasPrefix(errs, "{"):
 						t.Errorf("%s: the error is %.300q", shown, errs)
-					case len(errs) > 50_000 || strings.Contains(errs, "goroutine ") || strings.Contains(errs, token):
+					case len(errs) > 50_000 || strings.Contains(errs, "goroutine ") || strings.Contains(errs, Token):
 						t.Errorf("%s: the error says too much: %.300s", shown, errs)
 					}
 				}
 			}
 		})
 	}
-	if after := c.contents(); after != before {
+	if after := c.Contents(); after != before {
 		t.Errorf("the state has changed to\n%s\nfrom\n%s", after, before)
 	}
 }
@@ -523,15 +523,15 @@ func TestBadCalls(t *testing.T) {
 // badFiles are the files that badCalls names.
 type badFiles map[string]string
 
-func (c *Cluster) badFiles(key string) badFiles {
-	c.t.Helper()
+func writeBadFiles(c *Cluster, key string) badFiles {
+	c.T.Helper()
 	f := badFiles{
-		"none": "", "long": strings.Repeat("x", 20_000), "nowhere": c.path("no/where"), "public": c.path("cluster.pub"),
-		"config": c.path("bordeaux.yaml"), "month": time.Now().UTC().Format("2006-01"),
+		"none": "", "long": strings.Repeat("x", 20_000), "nowhere": c.Path("no/where"), "public": c.Path("cluster.pub"),
+		"config": c.Path("bordeaux.yaml"), "month": time.Now().UTC().Format("2006-01"),
 	}
-	write := func(name, text string) { f[name] = c.write("bad-"+name, text) }
-	yaml := contractYAML("load", 2, 40)
-	signed := strings.TrimSpace(c.sign(contractYAML("load", 1, 30)))
+	write := func(name, text string) { f[name] = c.Write("bad-"+name, text) }
+	yaml := ContractYAML("load", 2, 40)
+	signed := strings.TrimSpace(c.Sign(ContractYAML("load", 1, 30)))
 	write("empty", "")
 	write("noise", "\xff\x00\xfe noise \x1b[31m\n")
 	write("big", strings.Repeat("x", 3<<20))
@@ -543,16 +543,16 @@ func (c *Cluster) badFiles(key string) badFiles {
 	write("signed", signed)
 	write("altered", altered(signed))
 	for _, dir := range []string{"dir", "dirwithkeys"} {
-		f[dir] = c.path(dir)
+		f[dir] = c.Path(dir)
 		if err := os.Mkdir(f[dir], 0o700); err != nil {
-			c.t.Fatal(err)
+			c.T.Fatal(err)
 		}
 	}
-	initTLS(c.t, f["dirwithkeys"], "bordeaux")
-	mustRun(c.t, "vendor", "keygen", "--dir", f["dirwithkeys"])
+	InitTLS(c.T, f["dirwithkeys"], "bordeaux")
+	MustRun(c.T, "vendor", "keygen", "--dir", f["dirwithkeys"])
 	f["foreignkey"], f["foreignpub"] = filepath.Join(f["dirwithkeys"], "vendor.key"), filepath.Join(f["dirwithkeys"], "vendor.pub")
-	write("foreign", mustRun(c.t, "vendor", "sign", f["yaml"], "--key", f["foreignkey"]))
-	c.on(c.nodes[0], "keys", "--out", f["public"])
+	write("foreign", MustRun(c.T, "vendor", "sign", f["yaml"], "--key", f["foreignkey"]))
+	c.On(c.Nodes[0], "keys", "--out", f["public"])
 	return f
 }
 

@@ -14,81 +14,85 @@ import (
 )
 
 // URL is the address of the node's API.
-func (n *Node) URL() string { return "http://" + n.at(n.httpPort) }
+func (n *Node) URL() string { return "http://" + n.At(n.HTTPPort) }
 
-// advertised is the port at which others reach the node's own.
-func (n *Node) advertised() int {
-	if n.reached != 0 {
-		return n.reached
+// Advertised is the port at which others reach the node's own.
+func (n *Node) Advertised() int {
+	if n.Reached != 0 {
+		return n.Reached
 	}
-	return n.port
+	return n.Port
 }
 
 func (n *Node) nodeAddress() string {
-	return fmt.Sprintf("%s:%d", cmp.Or(n.hostName, n.host.address), n.advertised())
+	return fmt.Sprintf("%s:%d", cmp.Or(n.HostName, n.Host.Address), n.Advertised())
 }
 
-func (n *Node) at(port int) string { return fmt.Sprintf("%s:%d", n.host.address, port) }
+// At returns the address of a port on the node's host.
+func (n *Node) At(port int) string { return fmt.Sprintf("%s:%d", n.Host.Address, port) }
 
-func (n *Node) running() bool { return n.process != nil && n.alive() }
+// Running reports whether the node has a process that hasn't ended.
+func (n *Node) Running() bool { return n.Process != nil && n.Alive() }
 
-func (n *Node) dataDir() string { return filepath.Join(n.c.dir, n.id) }
+// DataDir returns the node's data directory.
+func (n *Node) DataDir() string { return filepath.Join(n.Cluster.Dir, n.ID) }
 
 // Start starts the node's process with its own configuration.
 func (n *Node) Start() {
-	n.c.t.Helper()
-	if n.running() {
-		n.c.t.Fatalf("%s runs already", n.id)
+	n.Cluster.T.Helper()
+	if n.Running() {
+		n.Cluster.T.Fatalf("%s runs already", n.ID)
 	}
-	p, err := n.c.startServer(n.host, n.edition.executable(), n.id, n.c.path(n.id+".yaml"), n.logPath, n.env...)
+	p, err := n.Cluster.StartServer(n.Host, n.Edition.executable(), n.ID, n.Cluster.Path(n.ID+".yaml"), n.LogPath, n.Env...)
 	if err != nil {
-		n.c.t.Fatal(err)
+		n.Cluster.T.Fatal(err)
 	}
-	n.process = p
+	n.Process = p
 }
 
-// startServer starts a process of a configuration; its output is added to a file.
-func (c *Cluster) startServer(on host, program, name, config, log string, env ...string) (*process, error) {
+// StartServer starts a process of a configuration; its output is added to a file.
+func (c *Cluster) StartServer(on Host, program, name, config, log string, env ...string) (*Process, error) {
 	out, err := os.OpenFile(log, os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	if err != nil {
 		return nil, err
 	}
 	defer out.Close()
-	args := slices.Concat(on.enter, []string{program, "server", "--config", config})
+	args := slices.Concat(on.Enter, []string{program, "server", "--config", config})
 	cmd := exec.Command(args[0], args[1:]...)
-	cmd.Dir = c.dir
+	cmd.Dir = c.Dir
 	cmd.Stdout, cmd.Stderr = out, out
-	return start(name, cmd, slices.Concat(c.setup.env, env)...)
+	return StartProcess(name, cmd, slices.Concat(c.setup.Env, env)...)
 }
 
 // Stop ends the process with SIGTERM and wants it to end well.
 func (n *Node) Stop() {
-	n.c.t.Helper()
+	n.Cluster.T.Helper()
 	if err := n.terminate(); err != nil {
-		n.c.t.Fatal(err)
+		n.Cluster.T.Fatal(err)
 	}
 }
 
 func (n *Node) terminate() error {
-	if err := n.signal(syscall.SIGTERM); err != nil {
-		return fmt.Errorf("%s: %w", n.id, err)
+	if err := n.Signal(syscall.SIGTERM); err != nil {
+		return fmt.Errorf("%s: %w", n.ID, err)
 	}
-	if err := poll(patience, n.endedOrNot); err != nil {
+	if err := Poll(Patience, n.EndedOrNot); err != nil {
 		// Its goroutines then stand in the log.
-		_ = n.signal(syscall.SIGQUIT)
-		if poll(5*time.Second, n.endedOrNot) != nil {
-			n.kill()
+		_ = n.Signal(syscall.SIGQUIT)
+		if Poll(5*time.Second, n.EndedOrNot) != nil {
+			n.KillAndWait()
 		}
-		return fmt.Errorf("%s did not stop within %s of SIGTERM", n.id, patience)
+		return fmt.Errorf("%s did not stop within %s of SIGTERM", n.ID, Patience)
 	}
-	if code := n.exitCode(); code != 0 {
-		return fmt.Errorf("%s ended with exit code %d after SIGTERM", n.id, code)
+	if code := n.ExitCode(); code != 0 {
+		return fmt.Errorf("%s ended with exit code %d after SIGTERM", n.ID, code)
 	}
 	return nil
 }
 
-func (n *Node) endedOrNot() error {
-	if n.alive() {
+// EndedOrNot returns an error until the node's process has ended.
+func (n *Node) EndedOrNot() error {
+	if n.Alive() {
 		return errors.New("it still runs")
 	}
 	return nil
@@ -97,55 +101,56 @@ func (n *Node) endedOrNot() error {
 // Kill ends the nodes with SIGKILL, all signals before the first wait.
 func (c *Cluster) Kill(nodes ...*Node) {
 	for _, n := range nodes {
-		if n.process != nil {
-			_ = n.signal(syscall.SIGKILL)
+		if n.Process != nil {
+			_ = n.Signal(syscall.SIGKILL)
 		}
 	}
 	for _, n := range nodes {
-		if n.process != nil {
-			n.kill()
+		if n.Process != nil {
+			n.KillAndWait()
 		}
 	}
 }
 
 // Kill ends the process with SIGKILL.
-func (n *Node) Kill() { n.c.Kill(n) }
+func (n *Node) Kill() { n.Cluster.Kill(n) }
 
 // Pause stops the process with SIGSTOP: it holds its ports and connections and does nothing.
-func (n *Node) Pause() { n.must(syscall.SIGSTOP) }
+func (n *Node) Pause() { n.MustSignal(syscall.SIGSTOP) }
 
 // Resume lets a paused process go on.
-func (n *Node) Resume() { n.must(syscall.SIGCONT) }
+func (n *Node) Resume() { n.MustSignal(syscall.SIGCONT) }
 
-func (n *Node) must(s syscall.Signal) {
-	n.c.t.Helper()
-	if err := n.signal(s); err != nil {
-		n.c.t.Fatalf("node %s: sending the signal %v: %v", n.id, s, err)
+// MustSignal sends a signal to the node's process.
+func (n *Node) MustSignal(s syscall.Signal) {
+	n.Cluster.T.Helper()
+	if err := n.Signal(s); err != nil {
+		n.Cluster.T.Fatalf("node %s: sending the signal %v: %v", n.ID, s, err)
 	}
 }
 
-// wipe removes what the node wrote.
-func (n *Node) wipe() {
-	n.c.t.Helper()
-	if err := errors.Join(os.RemoveAll(n.dataDir()), os.RemoveAll(n.logPath)); err != nil {
-		n.c.t.Fatal(err)
+// Wipe removes what the node wrote.
+func (n *Node) Wipe() {
+	n.Cluster.T.Helper()
+	if err := errors.Join(os.RemoveAll(n.DataDir()), os.RemoveAll(n.LogPath)); err != nil {
+		n.Cluster.T.Fatal(err)
 	}
 }
 
-// log is all that the node's processes wrote.
-func (n *Node) log() string {
-	text, err := os.ReadFile(n.logPath)
+// Log is all that the node's processes wrote.
+func (n *Node) Log() string {
+	text, err := os.ReadFile(n.LogPath)
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		n.c.t.Fatal(err)
+		n.Cluster.T.Fatal(err)
 	}
 	return string(text)
 }
 
 // WaitLog returns when the node's log, from a place on, has a text.
 func (n *Node) WaitLog(from int, text string) {
-	n.c.t.Helper()
-	eventually(n.c.t, fmt.Sprintf("%q in the log of %s", text, n.id), func() error {
-		if log := n.log(); len(log) < from || !strings.Contains(log[from:], text) {
+	n.Cluster.T.Helper()
+	Eventually(n.Cluster.T, fmt.Sprintf("%q in the log of %s", text, n.ID), func() error {
+		if log := n.Log(); len(log) < from || !strings.Contains(log[from:], text) {
 			return errors.New("it is not there")
 		}
 		return nil

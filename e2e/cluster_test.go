@@ -20,80 +20,80 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// token is the operator's in all clusters. It stands in no log.
-const token = "e2e-operator-token-0123456789abcdef"
+// Token is the operator's in all clusters. It stands in no log.
+const Token = "e2e-operator-token-0123456789abcdef"
 
-// sites are the nodes of a cluster unless a test says otherwise.
-var sites = []string{"bordeaux", "lyon", "paris"}
+// Sites are the nodes of a cluster unless a test says otherwise.
+var Sites = []string{"bordeaux", "lyon", "paris"}
 
-// setup says what a cluster is like. The zero value is three nodes that find
+// Setup says what a cluster is like. The zero value is three nodes that find
 // each other by list and gossip.
-type setup struct {
-	// nodes are the ids, sites if nil; the first expect of them found the cluster (0: all).
-	nodes  []string
-	expect int
-	// gossipOnly: no list of peers; listOnly: no gossip seeds.
-	gossipOnly, listOnly bool
-	// set overrides keys of all nodes' configuration, by section.key, in YAML.
-	set map[string]string
-	// env is added to the nodes' environment.
-	env []string
-	// hosts are where the nodes run, by turns of nodes; on this machine's loopback if nil.
-	hosts []host
-	// rest is a pause of each client of load and crowd between two requests; patience is for how long clients try, if
+type Setup struct {
+	// Nodes are the ids, sites if nil; the first expect of them found the cluster (0: all).
+	Nodes  []string
+	Expect int
+	// GossipOnly: no list of peers; ListOnly: no gossip seeds.
+	GossipOnly, ListOnly bool
+	// Set overrides keys of all nodes' configuration, by section.key, in YAML.
+	Set map[string]string
+	// Env is added to the nodes' environment.
+	Env []string
+	// Hosts are where the nodes run, by turns of nodes; on this machine's loopback if nil.
+	Hosts []Host
+	// Rest is a pause of each client of load and crowd between two requests; Patience is for how long clients try, if
 	// not as long as tests do.
-	rest, patience time.Duration
-	// forgiven takes out of a node's log what tells of crashes that were ordered.
-	forgiven func(log string) string
-	// prepare makes a node's data directory, where it shall be there before the first start.
-	prepare func(*Node)
-	// edition runs the nodes and makes their secrets; nil is the one under test.
-	edition *edition
-	// tlsFlags are added to `licet cluster tls init`.
-	tlsFlags []string
+	Rest, Patience time.Duration
+	// Forgiven takes out of a node's log what tells of crashes that were ordered.
+	Forgiven func(log string) string
+	// Prepare makes a node's data directory, where it shall be there before the first start.
+	Prepare func(*Node)
+	// Edition runs the nodes and makes their secrets; nil is the one under test.
+	Edition *Edition
+	// TLSFlags are added to `licet cluster tls init`.
+	TLSFlags []string
 }
 
-// host is where a node runs.
-type host struct {
-	address string
-	// enter is the command that runs what comes after it there; empty for here.
-	enter []string
+// Host is where a node runs.
+type Host struct {
+	Address string
+	// Enter is the command that runs what comes after it there; empty for here.
+	Enter []string
 }
 
-// edition is a built program.
-type edition struct {
-	path string
-	// version is what it says of itself, keys are those of its configuration; nil for all.
-	version string
-	keys    map[string]bool
+// Edition is a built program.
+type Edition struct {
+	Path string
+	// Version is what it says of itself, keys are those of its configuration; nil for all.
+	Version string
+	Keys    map[string]bool
 }
 
 // executable is the program's path.
-func (b *edition) executable() string {
+func (b *Edition) executable() string {
 	if b == nil {
-		return program
+		return Program
 	}
-	return b.path
+	return b.Path
 }
 
-// snapshots makes nodes take snapshots soon and keep little log behind them.
-var snapshots = map[string]string{
+// Snapshots makes nodes take snapshots soon and keep little log behind them.
+var Snapshots = map[string]string{
 	"raft.snapshot_threshold": "40", "raft.snapshot_interval": "100ms", "raft.trailing_logs": "10",
 }
 
 // Cluster is a cluster of real processes. Its methods end the test when what
 // they do fails; those that take no lock belong to the test's goroutine.
 type Cluster struct {
-	t     testing.TB
-	setup setup
-	dir   string
-	nodes []*Node
-	ports *portSet
-	http  *client.Client
+	T      testing.TB
+	setup  Setup
+	Dir    string
+	Nodes  []*Node
+	ports  *PortSet
+	Client *client.Client
 
 	mu sync.Mutex
-	// clients are all that were made.
-	clients []*client.Client
+	// Clients are all that were made.
+	Clients []*client.Client
 	// seen has the digest at each index that any node ever showed.
 	seen map[uint64]digestSeen
 }
@@ -102,46 +102,46 @@ type digestSeen struct{ digest, node string }
 
 // Node is one node, over all its processes.
 type Node struct {
-	*process
-	c                     *Cluster
-	edition               *edition
-	id                    string
-	host                  host
-	httpPort, port, gPort int
-	logPath               string
-	// client is patient; probe is for questions that are asked again and again.
-	client, probe *client.Client
-	// env is added to the environment of this node alone.
-	env []string
-	// reached is the port at which others reach the node's own, if something is between; 0 if nothing is.
-	reached int
-	// hostName replaces the IP address in node.advertise, if it is set.
-	hostName string
+	*Process
+	Cluster                    *Cluster
+	Edition                    *Edition
+	ID                         string
+	Host                       Host
+	HTTPPort, Port, GossipPort int
+	LogPath                    string
+	// Client is patient; Probe is for questions that are asked again and again.
+	Client, Probe *client.Client
+	// Env is added to the environment of this node alone.
+	Env []string
+	// Reached is the port at which others reach the node's own, if something is between; 0 if nothing is.
+	Reached int
+	// HostName replaces the IP address in node.advertise, if it is set.
+	HostName string
 }
 
-// newCluster prepares a cluster's files and ports, and starts nothing. At the end of
+// NewCluster prepares a cluster's files and ports, and starts nothing. At the end of
 // the test it stops what runs and looks through the logs.
-func newCluster(t testing.TB, s setup) *Cluster {
+func NewCluster(t testing.TB, s Setup) *Cluster {
 	t.Helper()
-	if s.nodes == nil {
-		s.nodes = sites
+	if s.Nodes == nil {
+		s.Nodes = Sites
 	}
-	if s.expect == 0 {
-		s.expect = len(s.nodes)
+	if s.Expect == 0 {
+		s.Expect = len(s.Nodes)
 	}
-	c := &Cluster{t: t, setup: s, dir: clusterDir(t), seen: map[uint64]digestSeen{}}
-	for i, id := range s.nodes {
-		n := &Node{c: c, edition: s.edition, id: id, host: host{address: "127.0.0.1"}, logPath: filepath.Join(c.dir, id+".log")}
-		if s.hosts != nil {
-			n.host = s.hosts[i]
+	c := &Cluster{T: t, setup: s, Dir: ClusterDir(t), seen: map[uint64]digestSeen{}}
+	for i, id := range s.Nodes {
+		n := &Node{Cluster: c, Edition: s.Edition, ID: id, Host: Host{Address: "127.0.0.1"}, LogPath: filepath.Join(c.Dir, id+".log")}
+		if s.Hosts != nil {
+			n.Host = s.Hosts[i]
 		}
-		c.nodes = append(c.nodes, n)
+		c.Nodes = append(c.Nodes, n)
 	}
 	c.writeSecrets()
 	c.takePorts()
-	for _, n := range c.nodes {
-		if s.prepare != nil {
-			s.prepare(n)
+	for _, n := range c.Nodes {
+		if s.Prepare != nil {
+			s.Prepare(n)
 		}
 	}
 	// It is the first of all: nodes stop before what they run on is taken away.
@@ -149,25 +149,25 @@ func newCluster(t testing.TB, s setup) *Cluster {
 	return c
 }
 
-// startCluster returns when all nodes serve.
-func startCluster(t testing.TB, s setup) *Cluster {
+// StartCluster returns when all nodes serve.
+func StartCluster(t testing.TB, s Setup) *Cluster {
 	t.Helper()
-	c := newCluster(t, s)
+	c := NewCluster(t, s)
 	// Somebody else may take a port between its release and the node's start.
 	for range 3 {
-		c.releasePorts()
-		for _, n := range c.founders() {
+		c.ReleasePorts()
+		for _, n := range c.Founders() {
 			n.Start()
 		}
 		snatched := c.portSnatched()
 		if snatched == "" {
-			c.WaitReady(c.founders()...)
+			c.WaitReady(c.Founders()...)
 			return c
 		}
 		t.Logf("a port was taken by somebody else, so the cluster gets others: %s", snatched)
-		c.Kill(c.nodes...)
-		for _, n := range c.nodes {
-			n.wipe()
+		c.Kill(c.Nodes...)
+		for _, n := range c.Nodes {
+			n.Wipe()
 		}
 		c.takePorts()
 	}
@@ -175,10 +175,11 @@ func startCluster(t testing.TB, s setup) *Cluster {
 	return nil
 }
 
-// founders are the nodes that form the cluster.
-func (c *Cluster) founders() []*Node { return c.nodes[:c.setup.expect] }
+// Founders are the nodes that form the cluster.
+func (c *Cluster) Founders() []*Node { return c.Nodes[:c.setup.Expect] }
 
-func clusterDir(t testing.TB) string {
+// ClusterDir returns a directory for a test's files, which outlives the test if -keep is set.
+func ClusterDir(t testing.TB) string {
 	if *keep == "" {
 		return t.TempDir()
 	}
@@ -189,108 +190,111 @@ func clusterDir(t testing.TB) string {
 	return dir
 }
 
-func (c *Cluster) path(name string) string { return filepath.Join(c.dir, name) }
+// Path returns the path of a file in the cluster's directory.
+func (c *Cluster) Path(name string) string { return filepath.Join(c.Dir, name) }
 
-func (c *Cluster) write(name, text string) string {
-	c.t.Helper()
-	if err := os.WriteFile(c.path(name), []byte(text), 0o600); err != nil {
-		c.t.Fatal(err)
+// Write writes a file into the cluster's directory, and returns its path.
+func (c *Cluster) Write(name, text string) string {
+	c.T.Helper()
+	if err := os.WriteFile(c.Path(name), []byte(text), 0o600); err != nil {
+		c.T.Fatal(err)
 	}
-	return c.path(name)
+	return c.Path(name)
 }
 
 // writeSecrets has the binary make the certificates and the vendor's key.
 func (c *Cluster) writeSecrets() {
-	c.t.Helper()
-	c.write("token", token+"\n")
-	c.write("gossip.key", base64.StdEncoding.EncodeToString([]byte("0123456789abcdef0123456789abcdef"))+"\n")
-	by := c.setup.edition.executable()
-	mustRunBy(c.t, by, append([]string{"tls", "init", "--dir", c.dir, "--nodes", strings.Join(c.setup.nodes, ",")}, c.setup.tlsFlags...)...)
-	mustRunBy(c.t, by, "vendor", "keygen", "--dir", c.dir)
+	c.T.Helper()
+	c.Write("token", Token+"\n")
+	c.Write("gossip.key", base64.StdEncoding.EncodeToString([]byte("0123456789abcdef0123456789abcdef"))+"\n")
+	by := c.setup.Edition.executable()
+	MustRunBy(c.T, by, append([]string{"tls", "init", "--dir", c.Dir, "--nodes", strings.Join(c.setup.Nodes, ",")}, c.setup.TLSFlags...)...)
+	MustRunBy(c.T, by, "vendor", "keygen", "--dir", c.Dir)
 }
 
 // takePorts gives every node its three ports and writes the configurations.
 func (c *Cluster) takePorts() {
-	c.t.Helper()
-	ports, err := holdPorts(3 * len(c.nodes))
+	c.T.Helper()
+	ports, err := HoldPorts(3 * len(c.Nodes))
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	c.ports = ports
 	var endpoints []string
-	for i, n := range c.nodes {
-		n.httpPort, n.port, n.gPort = ports.ports[3*i], ports.ports[3*i+1], ports.ports[3*i+2]
+	for i, n := range c.Nodes {
+		n.HTTPPort, n.Port, n.GossipPort = ports.Ports[3*i], ports.Ports[3*i+1], ports.Ports[3*i+2]
 		endpoints = append(endpoints, n.URL())
-		n.client = c.newClient(client.Options{Endpoints: []string{n.URL()}})
-		n.probe = c.newClient(client.Options{Endpoints: []string{n.URL()}, Timeout: 5 * time.Second})
+		n.Client = c.NewClient(client.Options{Endpoints: []string{n.URL()}})
+		n.Probe = c.NewClient(client.Options{Endpoints: []string{n.URL()}, Timeout: 5 * time.Second})
 	}
-	c.http = c.newClient(client.Options{Endpoints: endpoints})
-	for _, n := range c.nodes {
-		c.write(n.id+".yaml", n.config(nil))
+	c.Client = c.NewClient(client.Options{Endpoints: endpoints})
+	for _, n := range c.Nodes {
+		c.Write(n.ID+".yaml", n.Config(nil))
 	}
 }
 
-// newClient fills in the token and a timeout for slow machines.
-func (c *Cluster) newClient(o client.Options) *client.Client {
-	c.t.Helper()
-	o.Token = token
-	o.ResumeDir = cmp.Or(o.ResumeDir, c.path("resume"))
+// NewClient fills in the token and a timeout for slow machines.
+func (c *Cluster) NewClient(o client.Options) *client.Client {
+	c.T.Helper()
+	o.Token = Token
+	o.ResumeDir = cmp.Or(o.ResumeDir, c.Path("resume"))
 	if o.Timeout == 0 {
-		o.Timeout = cmp.Or(c.setup.patience, patience)
+		o.Timeout = cmp.Or(c.setup.Patience, Patience)
 	}
 	cl, err := client.New(o)
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
-	c.t.Cleanup(cl.Close)
+	c.T.Cleanup(cl.Close)
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.clients = append(c.clients, cl)
+	c.Clients = append(c.Clients, cl)
 	return cl
 }
 
-func (c *Cluster) releasePorts() {
-	c.t.Helper()
-	if err := c.ports.release(); err != nil {
-		c.t.Fatal(err)
+// ReleasePorts frees the nodes' ports, so that the nodes can listen on them.
+func (c *Cluster) ReleasePorts() {
+	c.T.Helper()
+	if err := c.ports.Release(); err != nil {
+		c.T.Fatal(err)
 	}
 }
 
-// config is the node's configuration file; set overrides the cluster's own overrides.
-func (n *Node) config(set map[string]string) string {
-	c := n.c
+// Config is the node's configuration file; set overrides the cluster's own overrides.
+func (n *Node) Config(set map[string]string) string {
+	c := n.Cluster
 	var peers, seeds []string
 	// A founder waits for every peer that it is told of, so founders know each other only.
-	for _, m := range c.nodes[:c.setup.expect] {
-		peers, seeds = append(peers, m.nodeAddress()), append(seeds, m.at(m.gPort))
+	for _, m := range c.Nodes[:c.setup.Expect] {
+		peers, seeds = append(peers, m.nodeAddress()), append(seeds, m.At(m.GossipPort))
 	}
-	if c.setup.gossipOnly {
+	if c.setup.GossipOnly {
 		peers = nil
 	}
-	if c.setup.listOnly {
+	if c.setup.ListOnly {
 		seeds = nil
 	}
 	values := map[string]string{
-		"node.id": n.id, "node.data_dir": n.id, "node.listen": n.at(n.port),
-		"http.listen": n.at(n.httpPort), "gossip.listen": n.at(n.gPort), "gossip.key_file": "gossip.key",
-		"tls.ca": "ca.pem", "tls.cert": n.id + ".pem", "tls.key": n.id + "-key.pem",
-		"cluster.expect": fmt.Sprint(c.setup.expect), "cluster.vendor_keys": "[vendor.pub]",
-		"cluster.peers": yamlList(peers), "cluster.gossip_seeds": yamlList(seeds),
+		"node.id": n.ID, "node.data_dir": n.ID, "node.listen": n.At(n.Port),
+		"http.listen": n.At(n.HTTPPort), "gossip.listen": n.At(n.GossipPort), "gossip.key_file": "gossip.key",
+		"tls.ca": "ca.pem", "tls.cert": n.ID + ".pem", "tls.key": n.ID + "-key.pem",
+		"cluster.expect": fmt.Sprint(c.setup.Expect), "cluster.vendor_keys": "[vendor.pub]",
+		"cluster.peers": YAMLList(peers), "cluster.gossip_seeds": YAMLList(seeds),
 		"auth.operator_token_file": "token",
 		// Twice the default: the machine may be slow and busy.
 		"raft.heartbeat_timeout": "1s", "raft.election_timeout": "1s",
 	}
-	if c.setup.hosts != nil {
+	if c.setup.Hosts != nil {
 		// The network is the test's own.
 		values["http.insecure"] = "true"
 	}
-	if n.reached != 0 || n.hostName != "" {
+	if n.Reached != 0 || n.HostName != "" {
 		values["node.advertise"] = n.nodeAddress()
 	}
-	maps.Copy(values, c.setup.set)
+	maps.Copy(values, c.setup.Set)
 	maps.Copy(values, set)
-	if n.edition != nil && n.edition.keys != nil {
-		maps.DeleteFunc(values, func(key, _ string) bool { return !n.edition.keys[key] })
+	if n.Edition != nil && n.Edition.Keys != nil {
+		maps.DeleteFunc(values, func(key, _ string) bool { return !n.Edition.Keys[key] })
 	}
 	sections := map[string][]string{}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
@@ -304,7 +308,8 @@ func (n *Node) config(set map[string]string) string {
 	return text.String()
 }
 
-func yamlList(items []string) string {
+// YAMLList returns a list of quoted strings on one line.
+func YAMLList(items []string) string {
 	quoted := make([]string, len(items))
 	for i, item := range items {
 		quoted[i] = fmt.Sprintf("%q", item)
@@ -314,24 +319,24 @@ func yamlList(items []string) string {
 
 // Node returns the node of an id.
 func (c *Cluster) Node(id string) *Node {
-	c.t.Helper()
-	for _, n := range c.nodes {
-		if n.id == id {
+	c.T.Helper()
+	for _, n := range c.Nodes {
+		if n.ID == id {
 			return n
 		}
 	}
-	c.t.Fatalf("the cluster has no node %q", id)
+	c.T.Fatalf("the cluster has no node %q", id)
 	return nil
 }
 
 // Endpoints are the addresses of all nodes.
-func (c *Cluster) Endpoints() []string { return c.http.Endpoints() }
+func (c *Cluster) Endpoints() []string { return c.Client.Endpoints() }
 
-// up are the nodes whose process runs.
-func (c *Cluster) up() []*Node {
+// Up are the nodes whose process runs.
+func (c *Cluster) Up() []*Node {
 	var list []*Node
-	for _, n := range c.nodes {
-		if n.running() {
+	for _, n := range c.Nodes {
+		if n.Running() {
 			list = append(list, n)
 		}
 	}
@@ -341,21 +346,21 @@ func (c *Cluster) up() []*Node {
 // portSnatched returns the complaint of a node that found its port taken, once
 // every node has either ended or answers.
 func (c *Cluster) portSnatched() string {
-	c.t.Helper()
+	c.T.Helper()
 	complaint := ""
-	for _, n := range c.nodes {
-		if n.process == nil {
+	for _, n := range c.Nodes {
+		if n.Process == nil {
 			continue
 		}
-		eventually(c.t, n.id+" has started", func() error {
-			if !n.alive() {
-				if strings.Contains(n.log(), "address already in use") {
-					complaint = lastLines(n.log(), 1)
+		Eventually(c.T, n.ID+" has started", func() error {
+			if !n.Alive() {
+				if strings.Contains(n.Log(), "address already in use") {
+					complaint = LastLines(n.Log(), 1)
 					return nil
 				}
-				c.t.Fatalf("%s ended with exit code %d at its start:\n%s", n.id, n.exitCode(), lastLines(n.log(), 20))
+				c.T.Fatalf("%s ended with exit code %d at its start:\n%s", n.ID, n.ExitCode(), LastLines(n.Log(), 20))
 			}
-			_, err := n.probe.Health(context.Background())
+			_, err := n.Probe.Health(context.Background())
 			return err
 		})
 	}
@@ -364,82 +369,84 @@ func (c *Cluster) portSnatched() string {
 
 // WaitReady returns when the nodes serve; all that run if none is named.
 func (c *Cluster) WaitReady(nodes ...*Node) {
-	c.t.Helper()
+	c.T.Helper()
 	if len(nodes) == 0 {
-		nodes = c.up()
+		nodes = c.Up()
 	}
 	for _, n := range nodes {
-		eventually(c.t, n.id+" is ready", func() error {
-			if !n.alive() {
-				return fmt.Errorf("it ended with exit code %d", n.exitCode())
+		Eventually(c.T, n.ID+" is ready", func() error {
+			if !n.Alive() {
+				return fmt.Errorf("it ended with exit code %d", n.ExitCode())
 			}
-			_, err := n.probe.Ready(context.Background())
+			_, err := n.Probe.Ready(context.Background())
 			return err
 		})
 	}
 }
 
-// status asks one node and holds its digest against all seen before: replicas
+// Status asks one node and holds its digest against all seen before: replicas
 // agree at every index, also in passing.
-func (n *Node) status() (apiv1.NodeStatus, error) {
-	a, err := n.probe.Status(context.Background())
+func (n *Node) Status() (apiv1.NodeStatus, error) {
+	a, err := n.Probe.Status(context.Background())
 	if err != nil {
-		return apiv1.NodeStatus{}, fmt.Errorf("status of %s: %w", n.id, err)
+		return apiv1.NodeStatus{}, fmt.Errorf("status of %s: %w", n.ID, err)
 	}
-	return a.Value, n.c.compare(a.Value)
+	return a.Value, n.Cluster.Compare(a.Value)
 }
 
-// errDiverged never goes away by waiting.
-var errDiverged = errors.New("replicas have different states at the same index")
+// ErrDiverged never goes away by waiting.
+var ErrDiverged = errors.New("replicas have different states at the same index")
 
-func (c *Cluster) compare(s apiv1.NodeStatus) error {
+// Compare returns ErrDiverged if any node has shown another digest at the same index.
+func (c *Cluster) Compare(s apiv1.NodeStatus) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	at := s.State.Index
 	if before, ok := c.seen[at]; ok && before.digest != s.State.Digest {
-		return fmt.Errorf("%w: at %d %s has %s, %s had %s", errDiverged, at, s.ID, s.State.Digest, before.node, before.digest)
+		return fmt.Errorf("%w: at %d %s has %s, %s had %s", ErrDiverged, at, s.ID, s.State.Digest, before.node, before.digest)
 	}
 	c.seen[at] = digestSeen{s.State.Digest, s.ID}
 	return nil
 }
 
-// mustStatus is the node's status.
-func (n *Node) mustStatus() apiv1.NodeStatus {
-	n.c.t.Helper()
-	s, err := n.status()
+// MustStatus is the node's status.
+func (n *Node) MustStatus() apiv1.NodeStatus {
+	n.Cluster.T.Helper()
+	s, err := n.Status()
 	if err != nil {
-		n.c.t.Fatal(err)
+		n.Cluster.T.Fatal(err)
 	}
 	return s
 }
 
 // Leader waits until all nodes that run agree who leads.
 func (c *Cluster) Leader() *Node {
-	c.t.Helper()
+	c.T.Helper()
 	var leader *Node
-	eventually(c.t, "all nodes agree who leads", func() error {
-		found, err := c.leaderNow()
+	Eventually(c.T, "all nodes agree who leads", func() error {
+		found, err := c.LeaderNow()
 		leader = found
 		return err
 	})
 	return leader
 }
 
-func (c *Cluster) leaderNow() (*Node, error) {
+// LeaderNow returns the leader, or the reason why the running nodes don't agree on one.
+func (c *Cluster) LeaderNow() (*Node, error) {
 	named, leads := "", ""
-	for _, n := range c.up() {
-		s, err := n.status()
+	for _, n := range c.Up() {
+		s, err := n.Status()
 		switch {
 		case err != nil:
 			return nil, err
 		case s.Leader == "":
-			return nil, fmt.Errorf("%s knows no leader", n.id)
+			return nil, fmt.Errorf("%s knows no leader", n.ID)
 		case named != "" && s.Leader != named:
-			return nil, fmt.Errorf("%s says %s leads, others %s", n.id, s.Leader, named)
+			return nil, fmt.Errorf("%s says %s leads, others %s", n.ID, s.Leader, named)
 		}
 		named = s.Leader
 		if s.Role == apiv1.RoleLeader {
-			leads = n.id
+			leads = n.ID
 		}
 	}
 	if leads == "" || leads != named {
@@ -450,23 +457,23 @@ func (c *Cluster) leaderNow() (*Node, error) {
 
 // Follower is a node that does not lead.
 func (c *Cluster) Follower() *Node {
-	c.t.Helper()
+	c.T.Helper()
 	leader := c.Leader()
-	for _, n := range c.up() {
+	for _, n := range c.Up() {
 		if n != leader {
 			return n
 		}
 	}
-	c.t.Fatal("there is no follower")
+	c.T.Fatal("there is no follower")
 	return nil
 }
 
 // Settled waits until all nodes that run have the same state, and returns it.
 func (c *Cluster) Settled() apiv1.StateSummary {
-	c.t.Helper()
+	c.T.Helper()
 	state, err := c.settle()
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	return state
 }
@@ -474,9 +481,9 @@ func (c *Cluster) Settled() apiv1.StateSummary {
 func (c *Cluster) settle() (apiv1.StateSummary, error) {
 	var state apiv1.StateSummary
 	var diverged error
-	err := poll(patience, func() error {
+	err := Poll(Patience, func() error {
 		found, err := c.settledNow()
-		if errors.Is(err, errDiverged) {
+		if errors.Is(err, ErrDiverged) {
 			diverged = err
 			return nil
 		}
@@ -491,12 +498,12 @@ func (c *Cluster) settle() (apiv1.StateSummary, error) {
 
 // settledNow says why the nodes have not all the same state, if so.
 func (c *Cluster) settledNow() (apiv1.StateSummary, error) {
-	if _, err := c.leaderNow(); err != nil {
+	if _, err := c.LeaderNow(); err != nil {
 		return apiv1.StateSummary{}, err
 	}
 	var first apiv1.NodeStatus
-	for i, n := range c.up() {
-		s, err := n.status()
+	for i, n := range c.Up() {
+		s, err := n.Status()
 		switch {
 		case err != nil:
 			return s.State, err
@@ -511,61 +518,62 @@ func (c *Cluster) settledNow() (apiv1.StateSummary, error) {
 	return first.State, nil
 }
 
-// wrongCounts is part of what a node logs when its counts don't match its data or can't be checked (rule D6),
+// WrongCounts is part of what a node logs when its counts don't match its data or can't be checked (rule D6),
 // also in release 0.4.0.
-const wrongCounts = "this node's counts"
+const WrongCounts = "this node's counts"
 
-// wipeAdvice is what a node says when it stops because its data can't be trusted.
-const wipeAdvice = "wipe the data directory (and replace the disk if it is faulty), " +
+// WipeAdvice is what a node says when it stops because its data can't be trusted.
+const WipeAdvice = "wipe the data directory (and replace the disk if it is faulty), " +
 	"start the node and run `licet cluster replace`"
 
 // finish is what holds at the end of every test: what runs has one state and
 // stops well, and no log tells of a crash or of wrong counts.
 func (c *Cluster) finish() {
-	c.t.Helper()
-	for _, n := range c.nodes {
-		if n.running() {
-			_ = n.signal(syscall.SIGCONT)
+	c.T.Helper()
+	for _, n := range c.Nodes {
+		if n.Running() {
+			_ = n.Signal(syscall.SIGCONT)
 		}
 	}
-	if c.t.Failed() {
-		c.Kill(c.nodes...)
+	if c.T.Failed() {
+		c.Kill(c.Nodes...)
 		c.dumpLogs()
 		return
 	}
-	if up := c.up(); len(up) > len(c.nodes)/2 {
+	if up := c.Up(); len(up) > len(c.Nodes)/2 {
 		if _, err := c.settle(); err != nil {
-			c.t.Error(err)
+			c.T.Error(err)
 		}
 	}
-	for _, n := range c.up() {
+	for _, n := range c.Up() {
 		if err := n.terminate(); err != nil {
-			c.t.Error(err)
+			c.T.Error(err)
 		}
 	}
-	for _, n := range c.nodes {
-		log := n.log()
-		if c.setup.forgiven != nil {
-			log = c.setup.forgiven(log)
+	for _, n := range c.Nodes {
+		log := n.Log()
+		if c.setup.Forgiven != nil {
+			log = c.setup.Forgiven(log)
 		}
-		for _, bad := range []string{"panic:", "fatal error:", "DATA RACE", "goroutine 1 [", wrongCounts} {
+		for _, bad := range []string{"panic:", "fatal error:", "DATA RACE", "goroutine 1 [", WrongCounts} {
 			if strings.Contains(log, bad) {
-				c.t.Errorf("the log of %s has %q", n.id, bad)
+				c.T.Errorf("the log of %s has %q", n.ID, bad)
 			}
 		}
 	}
-	if c.t.Failed() {
+	if c.T.Failed() {
 		c.dumpLogs()
 	}
 }
 
 func (c *Cluster) dumpLogs() {
-	for _, n := range c.nodes {
-		c.t.Logf("log of %s, its last lines:\n%s", n.id, lastLines(n.log(), 150))
+	for _, n := range c.Nodes {
+		c.T.Logf("log of %s, its last lines:\n%s", n.ID, LastLines(n.Log(), 150))
 	}
 }
 
-func lastLines(text string, n int) string {
+// LastLines returns the last n lines of a text.
+func LastLines(text string, n int) string {
 	lines := strings.Split(strings.TrimSpace(text), "\n")
 	return strings.Join(lines[max(0, len(lines)-n):], "\n")
 }

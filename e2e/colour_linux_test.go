@@ -30,12 +30,12 @@ func TestColoursInATerminal(t *testing.T) {
 		env      string
 		coloured bool
 	}{{"", true}, {"NO_COLOR=1", false}, {"TERM=dumb", false}, {"NO_COLOR=", true}} {
-		list := startTerminal(t, 24, 100, []string{node, test.env}, program, "pool", "list")
-		if shown := list.reads(`inactive.*\n`); strings.Contains(shown, "\x1b[33minactive") != test.coloured {
+		list := StartTerminal(t, 24, 100, []string{node, test.env}, Program, "pool", "list")
+		if shown := list.Reads(`inactive.*\n`); strings.Contains(shown, "\x1b[33minactive") != test.coloured {
 			t.Errorf("pool list with %q shows %q, want coloured = %v", test.env, shown, test.coloured)
 		}
-		wrong := startTerminal(t, 24, 100, []string{node, test.env}, program, "frobnicate")
-		if shown := wrong.reads(`licet.*no command`); strings.Contains(shown, "\x1b[31mlicet:") != test.coloured {
+		wrong := StartTerminal(t, 24, 100, []string{node, test.env}, Program, "frobnicate")
+		if shown := wrong.Reads(`licet.*no command`); strings.Contains(shown, "\x1b[31mlicet:") != test.coloured {
 			t.Errorf("an error with %q shows %q, want coloured = %v", test.env, shown, test.coloured)
 		}
 	}
@@ -45,13 +45,13 @@ func TestColoursInATerminal(t *testing.T) {
 func TestWaitIsToldInATerminal(t *testing.T) {
 	t.Parallel()
 	env := []string{"LICET_ENDPOINTS=http://127.0.0.1:1", "LICET_TIMEOUT=6s"}
-	x := startTerminal(t, 24, 200, env, program, "pool", "list")
-	x.reads(`^licet: http://127.0.0.1:1 is not responding \(connection refused\). ` +
+	x := StartTerminal(t, 24, 200, env, Program, "pool", "list")
+	x.Reads(`^licet: http://127.0.0.1:1 is not responding \(connection refused\). ` +
 		`Retrying for another [0-4]s; press Ctrl-C to stop.\r\n`)
-	if code := x.exitCode(); code != 6 {
+	if code := x.ExitCode(); code != 6 {
 		t.Errorf("exit code %d", code)
 	}
-	if _, _, errs := runLicet(t, env, "pool", "list"); strings.Contains(errs, "Retrying") {
+	if _, _, errs := RunLicet(t, env, "pool", "list"); strings.Contains(errs, "Retrying") {
 		t.Errorf("a script reads %q", errs)
 	}
 }
@@ -60,29 +60,29 @@ func TestWaitIsToldInATerminal(t *testing.T) {
 func TestWatchInATerminal(t *testing.T) {
 	t.Parallel()
 	node, state := poolNode(t)
-	x := startTerminal(t, 24, 100, []string{node}, program, "pool", "list", "--watch", "--every", "1s")
-	before := x.found
-	x.reads(`\x1b\[\?1049h(?s:.*)\x1b\[HNAME .*\n.*inactive`)
+	x := StartTerminal(t, 24, 100, []string{node}, Program, "pool", "list", "--watch", "--every", "1s")
+	before := x.Found
+	x.Reads(`\x1b\[\?1049h(?s:.*)\x1b\[HNAME .*\n.*inactive`)
 	state.Store("ended")
-	x.reads(`\x1b\[HNAME .*\n.*ended`)
-	x.press("q")
-	x.reads(`\x1b\[\?1049lNAME .*\n.*ended.*\n`)
-	if code := x.exitCode(); code != 0 || x.settings() != before {
-		t.Errorf("exit code %d, the terminal was %+v, is %+v", code, before, x.settings())
+	x.Reads(`\x1b\[HNAME .*\n.*ended`)
+	x.Press("q")
+	x.Reads(`\x1b\[\?1049lNAME .*\n.*ended.*\n`)
+	if code := x.ExitCode(); code != 0 || x.Settings() != before {
+		t.Errorf("exit code %d, the terminal was %+v, is %+v", code, before, x.Settings())
 	}
 }
 
 func TestLastKnownStateInATerminal(t *testing.T) {
 	t.Parallel()
-	env := []string{"LICET_ENDPOINTS=" + fakeIsolatedNode(t), "LICET_TOKEN=" + token, "LICET_TIMEOUT=1h", "NO_COLOR=1"}
+	env := []string{"LICET_ENDPOINTS=" + FakeIsolatedNode(t), "LICET_TOKEN=" + Token, "LICET_TIMEOUT=1h", "NO_COLOR=1"}
 	for want, args := range map[string][]string{
 		`(?s)site lyon .* last known state, from 5 ?m.*design`: {"pool", "list"},
 		`"next":"Add --stale`: {"pool", "list", "-o", "json"},
 		`next: Add --stale`:   {"backup", t.TempDir()},
 		`next: Wait`:          {"pool", "update", "design", "--size", "3", "--timeout", "1s"},
 	} {
-		x := startTerminal(t, 40, 200, env, append([]string{program}, args...)...)
-		if shown := x.reads(want); args[1] == "update" && strings.Contains(shown, "last known") {
+		x := StartTerminal(t, 40, 200, env, append([]string{Program}, args...)...)
+		if shown := x.Reads(want); args[1] == "update" && strings.Contains(shown, "last known") {
 			t.Errorf("a change was based on stale data:\n%s", shown)
 		}
 	}

@@ -19,31 +19,32 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
-// fill stops the nodes of a new cluster, and gives them the history of a company.
-func (c *Cluster) fill(o company.Options) *company.History {
-	c.t.Helper()
-	pem, err := os.ReadFile(c.path("vendor.key"))
+// Fill stops the nodes of a new cluster, and gives them the history of a company.
+func (c *Cluster) Fill(o company.Options) *company.History {
+	c.T.Helper()
+	pem, err := os.ReadFile(c.Path("vendor.key"))
 	if err == nil {
 		o.Vendor, err = signed.ParsePrivateKey(pem)
 	}
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	var dirs []string
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes {
 		n.Stop()
-		dirs = append(dirs, n.dataDir())
+		dirs = append(dirs, n.DataDir())
 	}
 	history, err := company.Fill(o, dirs...)
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	return history
 }
 
-func (c *Cluster) startAll() {
-	c.t.Helper()
-	for _, n := range c.nodes {
+// StartAll starts the nodes of a new cluster, and waits until they serve.
+func (c *Cluster) StartAll() {
+	c.T.Helper()
+	for _, n := range c.Nodes {
 		n.Start()
 	}
 	c.WaitReady()
@@ -173,7 +174,7 @@ type audited struct {
 func (a audited) ask(q report.Question) *report.Answer {
 	a.t.Helper()
 	q.Span = a.Span
-	return a.c.ask(q)
+	return askReport(a.c, q)
 }
 
 func (a audited) usage(by, per string) {
@@ -287,11 +288,11 @@ func TestReportsOfACompany(t *testing.T) {
 	t.Parallel()
 	from := time.Date(2025, 3, 10, 0, 0, 0, 0, time.UTC)
 	to := from.AddDate(0, 0, 25)
-	c := startCluster(t, setup{nodes: sites[:1]})
-	history := c.fill(company.Options{
+	c := StartCluster(t, Setup{Nodes: Sites[:1]})
+	history := c.Fill(company.Options{
 		Size: company.Small, From: from, Until: to.Add(3 * time.Hour), Heartbeats: 27 * time.Hour, Record: true,
 	})
-	c.startAll()
+	c.StartAll()
 	if history.Renewals < 30_000 {
 		t.Errorf("%d renewals were played", history.Renewals)
 	}
@@ -327,8 +328,8 @@ func TestReportsOfACompany(t *testing.T) {
 		}
 	}
 
-	c.on(c.nodes[0], "keys", "--out", c.path("cluster.pem"))
-	c.on(c.nodes[0], "audit", "verify", "--dir", c.nodes[0].dataDir(), "--public-key", c.path("cluster.pem"))
+	c.On(c.Nodes[0], "keys", "--out", c.Path("cluster.pem"))
+	c.On(c.Nodes[0], "audit", "verify", "--dir", c.Nodes[0].DataDir(), "--public-key", c.Path("cluster.pem"))
 	whole.To = time.Date(2025, 4, 1, 0, 0, 0, 0, time.UTC)
 	whole.bill("alpha", "beta", "gamma")
 }
@@ -337,7 +338,7 @@ func TestReportsOfACompany(t *testing.T) {
 func (a audited) bill(contracts ...string) {
 	peaks, hours := figures{}, figures{}
 	for _, id := range contracts {
-		page, err := a.c.http.ContractUsage(a.t.Context(), id, a.From)
+		page, err := a.c.Client.ContractUsage(a.t.Context(), id, a.From)
 		if err != nil {
 			a.t.Fatal(err)
 		}

@@ -31,9 +31,9 @@ func watchWeek(t *testing.T, direct bool) *company.Feature {
 	t.Helper()
 	const week = 7 * 24 * time.Hour
 	// It ends on a Monday, so that the same things happen on whichever day the test runs.
-	c, until := startCluster(t, setup{nodes: sites[:1]}), time.Now().UTC().Add(-time.Hour).Truncate(week)
-	history := c.fill(company.Options{Size: company.Small, From: until.Add(-week), Until: until, Watched: week, Direct: direct})
-	c.startAll()
+	c, until := StartCluster(t, Setup{Nodes: Sites[:1]}), time.Now().UTC().Add(-time.Hour).Truncate(week)
+	history := c.Fill(company.Options{Size: company.Small, From: until.Add(-week), Until: until, Watched: week, Direct: direct})
+	c.StartAll()
 	for _, f := range history.Features {
 		span := core.Span{Pool: seats.MonitoredPoolName(company.Server, f.Name), From: until.Add(-week), To: until}
 		a := audited{books{history, span}, t, c}

@@ -33,19 +33,19 @@ func TestCompletionInAShell(t *testing.T) {
 			}
 			dir := t.TempDir()
 			script := filepath.Join(dir, "script")
-			if err := os.WriteFile(script, []byte(mustRun(t, "completion", shell)), 0o600); err != nil {
+			if err := os.WriteFile(script, []byte(MustRun(t, "completion", shell)), 0o600); err != nil {
 				t.Fatal(err)
 			}
 			if err := os.WriteFile(filepath.Join(dir, "acme.contract"), nil, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			env := []string{"PATH=" + filepath.Dir(program) + ":" + os.Getenv("PATH"), "HOME=" + dir, "LICET_ENDPOINTS=" + node.URL}
-			x := startTerminal(t, 40, 200, env, append([]string{path}, args...)...)
+			env := []string{"PATH=" + filepath.Dir(Program) + ":" + os.Getenv("PATH"), "HOME=" + dir, "LICET_ENDPOINTS=" + node.URL}
+			x := StartTerminal(t, 40, 200, env, append([]string{path}, args...)...)
 			if shell == "zsh" {
-				x.press("autoload -Uz compinit && compinit -u -D\r")
+				x.Press("autoload -Uz compinit && compinit -u -D\r")
 			}
-			x.press("cd " + dir + " && . ./script && echo loa''ded\r")
-			x.reads("loaded")
+			x.Press("cd " + dir + " && . ./script && echo loa''ded\r")
+			x.Reads("loaded")
 			for _, test := range []struct{ typed, becomes string }{
 				{"contract li", "contract list"},
 				{"pool show des", "pool show design"},
@@ -56,8 +56,8 @@ func TestCompletionInAShell(t *testing.T) {
 				{"contract apply ac", "contract apply acme.contract"},
 			} {
 				// What the shell made of the line echo tells, put before it (Ctrl-A): on the screen it is drawn piece by piece.
-				x.press("licet " + test.typed + "\t\x01echo became \r")
-				x.reads(`[\r\n]became licet .*` + test.becomes + `\s`)
+				x.Press("licet " + test.typed + "\t\x01echo became \r")
+				x.Reads(`[\r\n]became licet .*` + test.becomes + `\s`)
 			}
 		})
 	}

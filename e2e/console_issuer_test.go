@@ -13,19 +13,20 @@ import (
 	"testing"
 )
 
-func (p *openID) setup() setup {
+// Setup returns the setup of a cluster that trusts the provider.
+func (p *OpenID) Setup() Setup {
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: p.Certificate().Raw})
-	return setup{
-		prepare: func(n *Node) { n.c.write("id-ca.pem", string(authority)) },
-		set: map[string]string{
+	return Setup{
+		Prepare: func(n *Node) { n.Cluster.Write("id-ca.pem", string(authority)) },
+		Set: map[string]string{
 			"oidc.issuer": p.URL, "oidc.audience": "licet", "oidc.ca": "id-ca.pem",
-			"oidc.roles": yamlList([]string{"operator ops"}),
+			"oidc.roles": YAMLList([]string{"operator ops"}),
 		},
 	}
 }
 
-// signsIn has the issuer take every browser for a subject. It insists on PKCE. Its code is the request that it answers.
-func (p *openID) signsIn(t *testing.T, subject, group string, more map[string]any) {
+// SignsIn has the issuer take every browser for a subject. It insists on PKCE. Its code is the request that it answers.
+func (p *OpenID) SignsIn(t *testing.T, subject, group string, more map[string]any) {
 	p.browsers.Store(new(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/auth" {
 			http.Redirect(w, r, r.FormValue("redirect_uri")+"?"+
@@ -42,14 +43,14 @@ func (p *openID) signsIn(t *testing.T, subject, group string, more map[string]an
 		}
 		claims := map[string]any{"nonce": asked.Get("nonce")}
 		maps.Copy(claims, more)
-		fmt.Fprintf(w, `{"access_token":"unused","token_type":"Bearer","id_token":%q}`, p.token(t, subject, group, claims))
+		fmt.Fprintf(w, `{"access_token":"unused","token_type":"Bearer","id_token":%q}`, p.Token(t, subject, group, claims))
 	})))
 }
 
 func TestConsoleWithIssuer(t *testing.T) {
 	t.Parallel()
-	p := startOpenID(t)
-	c := consoleCluster(t, p.setup())
+	p := StartOpenID(t)
+	c := ConsoleCluster(t, p.Setup())
 	n := c.Follower()
 	for _, x := range []struct {
 		group   string
@@ -66,8 +67,8 @@ func TestConsoleWithIssuer(t *testing.T) {
 		{"ops", nil, "nonce", 401, "another sign-in"},
 		{"ops", nil, "code_challenge", 401, "invalid_grant"},
 	} {
-		p.signsIn(t, "ann", x.group, x.claims)
-		v := newVisitor(n)
+		p.SignsIn(t, "ann", x.group, x.claims)
+		v := NewVisitor(n)
 		v.Transport = p.Client().Transport
 		v.CheckRedirect = func(r *http.Request, _ []*http.Request) error {
 			if q := r.URL.Query(); q.Has(x.altered) {
@@ -76,10 +77,10 @@ func TestConsoleWithIssuer(t *testing.T) {
 			}
 			return nil
 		}
-		v.wants(x.status, x.words, "/sign-in/issuer", "")
+		v.Wants(x.status, x.words, "/sign-in/issuer", "")
 	}
 
-	env := []string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + p.token(t, "Ann", "staff", nil)}
+	env := []string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + p.Token(t, "Ann", "staff", nil)}
 	for _, x := range []struct {
 		args  string
 		code  int
@@ -94,7 +95,7 @@ func TestConsoleWithIssuer(t *testing.T) {
 		{"mine --return 1", 0, "had already ended"},
 		{"mine --free", 0, "of-lyon +cad +yes +1 +0"},
 	} {
-		code, out, errs := runLicet(t, env, strings.Fields(x.args)...)
+		code, out, errs := RunLicet(t, env, strings.Fields(x.args)...)
 		if code != x.code || !regexp.MustCompile(x.words).MatchString(out+errs) {
 			t.Errorf("licet %s: exit code %d: %s%s", x.args, code, out, errs)
 		}

@@ -10,19 +10,20 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-var anyTag = regexp.MustCompile(`<[^>]*>`)
+// AnyTag matches an HTML tag.
+var AnyTag = regexp.MustCompile(`<[^>]*>`)
 
-// reads wants sentences on a page, whatever links are in them, and none that begin with "not ".
-func (v *visitor) reads(path string, texts ...string) {
-	v.t.Helper()
-	page := v.wants(200, "", path, "").body
-	words := html.UnescapeString(anyTag.ReplaceAllString(page, ""))
-	if found := jargon(page); found != nil {
-		v.t.Errorf("%s says %q", path, found)
+// Reads wants sentences on a page, whatever links are in them, and none that begin with "not ".
+func (v *Visitor) Reads(path string, texts ...string) {
+	v.T.Helper()
+	page := v.Wants(200, "", path, "").Body
+	words := html.UnescapeString(AnyTag.ReplaceAllString(page, ""))
+	if found := Jargon(page); found != nil {
+		v.T.Errorf("%s says %q", path, found)
 	}
 	for _, text := range texts {
 		if wanted, not := strings.CutPrefix(text, "not "); strings.Contains(words, wanted) == not {
-			v.t.Errorf("%s: wanted %q: %s", path, text, words)
+			v.T.Errorf("%s: wanted %q: %s", path, text, words)
 		}
 	}
 }
@@ -30,10 +31,10 @@ func (v *visitor) reads(path string, texts ...string) {
 // Real rows read as sentences, and a person is found after a restart but not once forgotten.
 func TestConsolePeople(t *testing.T) {
 	t.Parallel()
-	c := consoleCluster(t, setup{nodes: sites[:1]})
-	n := c.nodes[0]
+	c := ConsoleCluster(t, Setup{Nodes: Sites[:1]})
+	n := c.Nodes[0]
 	for range 3 {
-		c.takes(apiv1.Checkout{Pool: "of-lyon", Product: "cad", User: "Nina.Berg"}, apiv1.CodePoolFull)
+		c.Takes(apiv1.Checkout{Pool: "of-lyon", Product: "cad", User: "Nina.Berg"}, apiv1.CodePoolFull)
 	}
 	const sam = `{"pool":"lab","product":"cad","user":"sam","client":"bench"}`
 	deeds := []struct{ method, path, body, reads string }{
@@ -76,47 +77,47 @@ func TestConsolePeople(t *testing.T) {
 		{"GET", "/instances/2/key", "", "read the license key of instance 2."},
 		{"DELETE", "/instances/2", "", "removed instance 2 (of-paris)."},
 	}
-	operator := signedIn(n, token)
+	operator := SignedIn(n, Token)
 	for _, x := range deeds {
 		var headers []string
 		if x.path == "/checkouts" {
 			headers = []string{"Licet-Ride-Out: true"}
 		}
-		if a := mustAsk(t, x.method, n.URL()+"/v1"+x.path, x.body, headers...); a.status == 400 {
+		if a := MustAsk(t, x.method, n.URL()+"/v1"+x.path, x.body, headers...); a.Status == 400 {
 			t.Fatalf("the request was rejected as malformed: %+v", a)
 		}
-		operator.reads("/audit", x.reads)
+		operator.Reads("/audit", x.reads)
 	}
 	for row := range len(deeds) + 15 {
-		operator.reads(fmt.Sprint("/audit/", row+1), "not doesn't know")
+		operator.Reads(fmt.Sprint("/audit/", row+1), "not doesn't know")
 	}
-	operator.reads("/audit", "not checked for scheduled tasks")
-	operator.reads("/audit?show=changes", "activated pool lab", "not Checked out")
+	operator.Reads("/audit", "not checked for scheduled tasks")
+	operator.Reads("/audit?show=changes", "activated pool lab", "not Checked out")
 
-	operator.wants(200, `"name":"ida"`, "/people/ida/stored", "")
+	operator.Wants(200, `"name":"ida"`, "/people/ida/stored", "")
 
-	desk := c.tokenFor(apiv1.TokenCreation{Name: "desk", Role: "site-operator", Only: "help-desk"}).Token
+	desk := c.TokenFor(apiv1.TokenCreation{Name: "desk", Role: "site-operator", Only: "help-desk"}).Token
 	n.Stop()
-	c.startAll()
-	v := signedIn(n, desk)
-	v.reads("/search?q=BERG", "nina.berg", "holds no seats")
-	v.reads("/people/nina.berg", "was denied cad 3 times", "Pool of-lyon had 2 of 2 seats in use.")
-	v.reads("/people/nina.berg?product=no+such", "This isn't a valid product name.")
-	v.reads("/search?q=gus", "No results")
-	operator.reads("/search?q=gus", "is in a group")
-	operator.reads("/people/ida", "Group: design · Named user on of-lyon", "Blocked by an administrator")
+	c.StartAll()
+	v := SignedIn(n, desk)
+	v.Reads("/search?q=BERG", "nina.berg", "holds no seats")
+	v.Reads("/people/nina.berg", "was denied cad 3 times", "Pool of-lyon had 2 of 2 seats in use.")
+	v.Reads("/people/nina.berg?product=no+such", "This isn't a valid product name.")
+	v.Reads("/search?q=gus", "No results")
+	operator.Reads("/search?q=gus", "is in a group")
+	operator.Reads("/people/ida", "Group: design · Named user on of-lyon", "Blocked by an administrator")
 	// The seat was anchored, so it ended in a row of its own.
-	eventually(t, "sam's seat has ended", func() error {
-		if a := v.send("/people/sam", ""); !strings.Contains(a.body, "Holds no seats") {
+	Eventually(t, "sam's seat has ended", func() error {
+		if a := v.Send("/people/sam", ""); !strings.Contains(a.Body, "Holds no seats") {
 			return fmt.Errorf("%s", a)
 		}
 		return nil
 	})
-	v.reads("/people/sam", "operator revoked the seat of cad on bench, with the note “hung”.")
+	v.Reads("/people/sam", "operator revoked the seat of cad on bench, with the note “hung”.")
 
-	c.on(n, "person", "forget", "nina.berg")
-	eventually(t, "the search has forgotten her, and nobody else", func() error {
-		a := v.send("/search?q=n", "").body + v.send("/search?q=sa", "").body
+	c.On(n, "person", "forget", "nina.berg")
+	Eventually(t, "the search has forgotten her, and nobody else", func() error {
+		a := v.Send("/search?q=n", "").Body + v.Send("/search?q=sa", "").Body
 		if strings.Contains(a, "nina") || strings.Contains(a, "forgotten") || !strings.Contains(a, "/people/sam") {
 			return fmt.Errorf("%s", a)
 		}

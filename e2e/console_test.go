@@ -19,42 +19,44 @@ import (
 	"github.com/licet/licet/client"
 )
 
-func (c *Cluster) tokenFor(x apiv1.TokenCreation) apiv1.Token {
-	c.t.Helper()
-	a, err := c.http.CreateToken(c.t.Context(), x)
+// TokenFor creates a token.
+func (c *Cluster) TokenFor(x apiv1.TokenCreation) apiv1.Token {
+	c.T.Helper()
+	a, err := c.Client.CreateToken(c.T.Context(), x)
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	return a.Value
 }
 
-// takes is a program that asks for a seat, and is refused with a code or not at all.
-func (c *Cluster) takes(ask apiv1.Checkout, want apiv1.Code) {
-	c.t.Helper()
+// Takes is a program that asks for a seat, and is refused with a code or not at all.
+func (c *Cluster) Takes(ask apiv1.Checkout, want apiv1.Code) {
+	c.T.Helper()
 	ask.Client = cmp.Or(ask.Client, "ws")
-	if _, err := c.http.Checkout(c.t.Context(), ask); client.CodeOf(err) != want {
-		c.t.Fatalf("checkout %+v: got error %v, want the code %q", ask, err, want)
+	if _, err := c.Client.Checkout(c.T.Context(), ask); client.CodeOf(err) != want {
+		c.T.Fatalf("checkout %+v: got error %v, want the code %q", ask, err, want)
 	}
 }
 
-// visitor uses the console as a browser does, with cookies and redirects, but sends what it likes.
-type visitor struct {
-	t testing.TB
+// Visitor uses the console as a browser does, with cookies and redirects, but sends what it likes.
+type Visitor struct {
+	T testing.TB
 	*http.Client
-	base string
+	Base string
 }
 
-func newVisitor(n *Node) *visitor {
+// NewVisitor returns a visitor who hasn't signed in.
+func NewVisitor(n *Node) *Visitor {
 	jar, _ := cookiejar.New(nil)
-	return &visitor{n.c.t, &http.Client{Jar: jar}, n.URL()}
+	return &Visitor{n.Cluster.T, &http.Client{Jar: jar}, n.URL()}
 }
 
-// send posts a form, or gets a page if there is none.
-func (v *visitor) send(path, form string, headers ...string) reply {
-	v.t.Helper()
-	r, err := http.NewRequest(map[bool]string{true: "GET", false: "POST"}[form == ""], v.base+path, strings.NewReader(form))
+// Send posts a form, or gets a page if there is none.
+func (v *Visitor) Send(path, form string, headers ...string) Reply {
+	v.T.Helper()
+	r, err := http.NewRequest(map[bool]string{true: "GET", false: "POST"}[form == ""], v.Base+path, strings.NewReader(form))
 	if err != nil {
-		v.t.Fatal(err)
+		v.T.Fatal(err)
 	}
 	r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 	r.Header.Set("Accept", "text/html")
@@ -63,51 +65,53 @@ func (v *visitor) send(path, form string, headers ...string) reply {
 	}
 	a, err := v.Do(r)
 	if err != nil {
-		v.t.Fatal(err)
+		v.T.Fatal(err)
 	}
 	defer a.Body.Close()
 	body, err := io.ReadAll(a.Body)
 	if err != nil {
-		v.t.Fatal(err)
+		v.T.Fatal(err)
 	}
-	return reply{status: a.StatusCode, header: a.Header, body: string(body)}
+	return Reply{Status: a.StatusCode, Header: a.Header, Body: string(body)}
 }
 
-func (v *visitor) wants(status int, words, path, form string, headers ...string) reply {
-	v.t.Helper()
-	a := v.send(path, form, headers...)
-	if a.status != status || !strings.Contains(html.UnescapeString(a.body), words) {
-		v.t.Fatalf("%s: wanted %d with %q: %s", path, status, words, a)
+// Wants sends a request, and ends the test unless the response has a status and some words.
+func (v *Visitor) Wants(status int, words, path, form string, headers ...string) Reply {
+	v.T.Helper()
+	a := v.Send(path, form, headers...)
+	if a.Status != status || !strings.Contains(html.UnescapeString(a.Body), words) {
+		v.T.Fatalf("%s: wanted %d with %q: %s", path, status, words, a)
 	}
 	return a
 }
 
-func signedIn(n *Node, token string) *visitor {
-	v := newVisitor(n)
-	v.wants(200, "Sign out", "/sign-in", "token="+token)
+// SignedIn returns a visitor who has signed in with a token.
+func SignedIn(n *Node, token string) *Visitor {
+	v := NewVisitor(n)
+	v.Wants(200, "Sign out", "/sign-in", "token="+token)
 	return v
 }
 
 // markup is a name that would be an element, and would end a link, if it were not kept as text.
 const markup = `a"><b>x&y#z`
 
-// consoleCluster has an instance and a pool at Lyon and at Paris, with people in them.
-func consoleCluster(t *testing.T, s setup) *Cluster {
+// ConsoleCluster has an instance and a pool at Lyon and at Paris, with people in them.
+func ConsoleCluster(t *testing.T, s Setup) *Cluster {
 	t.Helper()
-	c := startCluster(t, s)
-	n := c.nodes[0]
-	c.on(n, "contract", "apply",
-		c.write("acme.contract",
-			c.sign(contractYAML("acme", 1, 500)+"products:\n  cad: {model: floating, quantity: 9}\n")))
+	c := StartCluster(t, s)
+	n := c.Nodes[0]
+	c.On(n, "contract", "apply",
+		c.Write("acme.contract",
+			c.Sign(ContractYAML("acme", 1, 500)+"products:\n  cad: {model: floating, quantity: 9}\n")))
 	for i, site := range []string{"lyon", "paris"} {
-		c.on(n, "instance", "create", "acme", "of-"+site, "--allocate", "primary=200", "--site", site, "--note", markup)
-		c.on(n, "pool", "create", "--name", "of-"+site, "--contract", "acme", "--size", "2", "--product", "cad",
+		c.On(n, "instance", "create", "acme", "of-"+site, "--allocate", "primary=200", "--site", site, "--note", markup)
+		c.On(n, "pool", "create", "--name", "of-"+site, "--contract", "acme", "--size", "2", "--product", "cad",
 			"--site", site, "--queue-limit", "5")
-		c.on(n, "pool", "activate", "of-"+site)
+		c.On(n, "pool", "activate", "of-"+site)
 		for _, user := range []string{"ann@acme.example", markup, "ann@acme.example"} {
-			c.takes(apiv1.Checkout{Pool: "of-" + site, Product: "cad", User: user, Client: markup, Queue: true}, "")
+			c.Takes(apiv1.Checkout{Pool: "of-" + site, Product: "cad", User: user, Client: markup, Queue: true}, "")
 		}
-		if _, err := c.http.CreateAccount(t.Context(), uint64(i+1), apiv1.AccountCreation{Name: markup, Area: "primary"}); err != nil {
+		if _, err := c.Client.CreateAccount(t.Context(), uint64(i+1), apiv1.AccountCreation{Name: markup, Area: "primary"}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -116,13 +120,13 @@ func consoleCluster(t *testing.T, s setup) *Cluster {
 
 var linkPattern = regexp.MustCompile(`<a [^>]*href="(/[^"]*)"`)
 
-// crawl follows every link, and returns the pages by address.
-func (v *visitor) crawl() map[string]reply {
-	pages, sorted := map[string]reply{}, map[string]bool{}
+// Crawl follows every link, and returns the pages by address.
+func (v *Visitor) Crawl() map[string]Reply {
+	pages, sorted := map[string]Reply{}, map[string]bool{}
 	for next := []string{"/"}; len(next) > 0; next = next[1:] {
 		if _, seen := pages[next[0]]; !seen {
-			pages[next[0]] = v.send(next[0], "")
-			for _, found := range linkPattern.FindAllStringSubmatch(pages[next[0]].body, -1) {
+			pages[next[0]] = v.Send(next[0], "")
+			for _, found := range linkPattern.FindAllStringSubmatch(pages[next[0]].Body, -1) {
 				// The orders of a list have the same links, so one of them will do.
 				to := html.UnescapeString(found[1])
 				// The manual is the same for everybody, and has its own test.
@@ -146,12 +150,12 @@ func (v *visitor) crawl() map[string]reply {
 // Each role is offered only what works for it, and finds nothing more at the addresses that others are offered.
 func TestConsoleRoles(t *testing.T) {
 	t.Parallel()
-	c := consoleCluster(t, setup{nodes: sites[:1]})
-	c.tokenFor(apiv1.TokenCreation{Name: "spare", Role: "operator"})
-	operator := signedIn(c.nodes[0], token)
-	operator.wants(200, "No seat is free in pool of-paris (2 of 2 in use)", "/choice?product=cad", "")
-	operator.wants(200, ">Full<", "/pools", "")
-	all := operator.crawl()
+	c := ConsoleCluster(t, Setup{Nodes: Sites[:1]})
+	c.TokenFor(apiv1.TokenCreation{Name: "spare", Role: "operator"})
+	operator := SignedIn(c.Nodes[0], Token)
+	operator.Wants(200, "No seat is free in pool of-paris (2 of 2 in use)", "/choice?product=cad", "")
+	operator.Wants(200, ">Full<", "/pools", "")
+	all := operator.Crawl()
 	for _, x := range []struct {
 		apiv1.TokenCreation
 		has, lacks, hidden string
@@ -173,16 +177,16 @@ func TestConsoleRoles(t *testing.T) {
 		{apiv1.TokenCreation{Role: "vendor"}, "/new/contract", "/pools", "ann@"},
 	} {
 		x.Name = "test"
-		v := signedIn(c.nodes[0], c.tokenFor(x.TokenCreation).Token)
-		own := v.crawl()
+		v := SignedIn(c.Nodes[0], c.TokenFor(x.TokenCreation).Token)
+		own := v.Crawl()
 		for path, a := range own {
-			page := strings.HasPrefix(a.header.Get("Content-Type"), "text/html")
-			if a.status != 200 || page && strings.Contains(a.body, "<b>") ||
-				!strings.Contains(a.header.Get("Content-Security-Policy"), "script-src 'self';") {
+			page := strings.HasPrefix(a.Header.Get("Content-Type"), "text/html")
+			if a.Status != 200 || page && strings.Contains(a.Body, "<b>") ||
+				!strings.Contains(a.Header.Get("Content-Security-Policy"), "script-src 'self';") {
 				t.Errorf("%s is offered %s: %s", x.Role, path, a)
 			}
 		}
-		if own[x.has].status != 200 || v.send(x.lacks, "").status != 403 {
+		if own[x.has].Status != 200 || v.Send(x.lacks, "").Status != 403 {
 			t.Errorf("%s should have %s and not %s: %v", x.Role, x.has, x.lacks, slices.Sorted(maps.Keys(own)))
 		}
 		for path := range all {
@@ -191,7 +195,7 @@ func TestConsoleRoles(t *testing.T) {
 				// The page repeats the name in its address, but must have nothing of that person.
 				hidden = "of-"
 			}
-			if a := v.send(path, ""); a.status >= 500 || x.hidden != "" && strings.Contains(a.body, hidden) {
+			if a := v.Send(path, ""); a.Status >= 500 || x.hidden != "" && strings.Contains(a.Body, hidden) {
 				t.Errorf("%s reads %s: %s", x.Role, path, a)
 			}
 		}
@@ -200,95 +204,95 @@ func TestConsoleRoles(t *testing.T) {
 
 func TestConsoleForms(t *testing.T) {
 	t.Parallel()
-	c := consoleCluster(t, setup{nodes: sites[:1]})
+	c := ConsoleCluster(t, Setup{Nodes: Sites[:1]})
 	writes := func() string {
 		return regexp.MustCompile(`.*note_access.*\n`).
-			ReplaceAllString(c.on(c.nodes[0], "audit", "list", "--actor", "operator", "--outcome", "ok", "-o",
+			ReplaceAllString(c.On(c.Nodes[0], "audit", "list", "--actor", "operator", "--outcome", "ok", "-o",
 				"csv"), "")
 	}
-	v, before := signedIn(c.nodes[0], token), writes()
-	v.wants(403, "another website", "/sign-out", "a=b", "Sec-Fetch-Site", "same-site")
-	for path, a := range v.crawl() {
-		if strings.Contains(a.body, `class="change"`) {
-			v.wants(403, "another website", path, "name=x", "Sec-Fetch-Site", "cross-site")
-			v.wants(403, "another website", path, "name=x", "Origin", "https://other.example")
+	v, before := SignedIn(c.Nodes[0], Token), writes()
+	v.Wants(403, "another website", "/sign-out", "a=b", "Sec-Fetch-Site", "same-site")
+	for path, a := range v.Crawl() {
+		if strings.Contains(a.Body, `class="change"`) {
+			v.Wants(403, "another website", path, "name=x", "Sec-Fetch-Site", "cross-site")
+			v.Wants(403, "another website", path, "name=x", "Origin", "https://other.example")
 		}
 	}
-	v.wants(200, "Nothing has changed yet", "/instances/1/remove", "_confirms=something+else")
-	v.wants(400, "wasn't received completely", "/instances/1/add", "%zz")
-	v.wants(404, "no such page", "/nowhere", "")
-	v.wants(413, "too large", "/sign-in", "token="+strings.Repeat("x", 40_000))
-	if a := v.send("/pools/of-lyon/access/change", "revision=1"); !strings.Contains(a.body, "Somebody else has changed") {
+	v.Wants(200, "Nothing has changed yet", "/instances/1/remove", "_confirms=something+else")
+	v.Wants(400, "wasn't received completely", "/instances/1/add", "%zz")
+	v.Wants(404, "no such page", "/nowhere", "")
+	v.Wants(413, "too large", "/sign-in", "token="+strings.Repeat("x", 40_000))
+	if a := v.Send("/pools/of-lyon/access/change", "revision=1"); !strings.Contains(a.Body, "Somebody else has changed") {
 		t.Errorf("a form of an older revision: %s", a)
 	}
 	if after := writes(); after != before {
 		t.Errorf("the state has changed to %s", after)
 	}
 	for range 2 {
-		v.wants(200, "Instance 3 of", "/new/instance?contract=acme", "_id=clicked-twice&name=once&allocation.primary=1")
+		v.Wants(200, "Instance 3 of", "/new/instance?contract=acme", "_id=clicked-twice&name=once&allocation.primary=1")
 	}
-	renewal := strings.Replace(contractYAML("acme", 2, 700), "start: 2026-01-01", "start: 2090-01-01", 1)
-	v.wants(200, "700 users instead of 500", "/new/contract", "document="+url.QueryEscape(c.sign(renewal)))
+	renewal := strings.Replace(ContractYAML("acme", 2, 700), "start: 2026-01-01", "start: 2090-01-01", 1)
+	v.Wants(200, "700 users instead of 500", "/new/contract", "document="+url.QueryEscape(c.Sign(renewal)))
 	list := "name,area\n"
 	for i := range 60 {
 		list += fmt.Sprintf("user-%02d,primary\n", i)
 	}
-	c.on(c.nodes[0], "account", "import", "1", c.write("list.csv", list))
-	v.wants(200, `?after=user-49&find=USER">Next page`, "/instances/1?find=USER", "")
-	v.wants(200, "user-59", "/instances/1?after=user-49&find=USER", "")
-	v.wants(400, "no such time zone", "/time-zone", "zone=Paris")
-	v.wants(200, "Asia/Tokyo", "/time-zone", "zone=Asia/Tokyo")
-	first, err := c.http.AuditRow(t.Context(), 1)
+	c.On(c.Nodes[0], "account", "import", "1", c.Write("list.csv", list))
+	v.Wants(200, `?after=user-49&find=USER">Next page`, "/instances/1?find=USER", "")
+	v.Wants(200, "user-59", "/instances/1?after=user-49&find=USER", "")
+	v.Wants(400, "no such time zone", "/time-zone", "zone=Paris")
+	v.Wants(200, "Asia/Tokyo", "/time-zone", "zone=Asia/Tokyo")
+	first, err := c.Client.AuditRow(t.Context(), 1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	tokyo := time.FixedZone("Tokyo", 9*60*60)
-	v.wants(200, first.Value.Time.In(tokyo).Format("2 Jan 2006, 15:04"), "/audit/1", "")
+	v.Wants(200, first.Value.Time.In(tokyo).Format("2 Jan 2006, 15:04"), "/audit/1", "")
 	// A contract's days are those on its paper, in every zone.
-	v.wants(200, "runs from 1 Jan 2026 until 31 Dec 2099", "/contracts/acme", "")
+	v.Wants(200, "runs from 1 Jan 2026 until 31 Dec 2099", "/contracts/acme", "")
 }
 
 func TestConsoleSessions(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{})
-	n, own := c.nodes[0], c.tokenFor(apiv1.TokenCreation{Name: "reader", Role: "auditor"})
-	bare := &visitor{t, &http.Client{CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}, n.URL()}
-	bare.wants(400, "token is unknown", "/sign-in", "token=wrong")
+	c := StartCluster(t, Setup{})
+	n, own := c.Nodes[0], c.TokenFor(apiv1.TokenCreation{Name: "reader", Role: "auditor"})
+	bare := &Visitor{T: t, Client: &http.Client{CheckRedirect: RawClient.CheckRedirect}, Base: n.URL()}
+	bare.Wants(400, "token is unknown", "/sign-in", "token=wrong")
 	for next, want := range map[string]string{
 		"/pools": "/pools", "//other.example": "/", "/%5Cother.example": "/", "https://other.example": "/",
 		"/a/..//other.example": "/other.example",
 	} {
-		if got := bare.send("/sign-in?next="+next, "token="+own.Token).header.Get("Location"); got != want {
+		if got := bare.Send("/sign-in?next="+next, "token="+own.Token).Header.Get("Location"); got != want {
 			t.Errorf("%s leads to %s", next, got)
 		}
 	}
-	newVisitor(n).wants(200, "Enter the token here", "/sign-in?token="+own.Token, "", "Sec-Fetch-Site", "cross-site")
-	cookie, err := http.ParseSetCookie(bare.send("/sign-in", "token="+own.Token, "X-Forwarded-Proto", "https").header.Get("Set-Cookie"))
+	NewVisitor(n).Wants(200, "Enter the token here", "/sign-in?token="+own.Token, "", "Sec-Fetch-Site", "cross-site")
+	cookie, err := http.ParseSetCookie(bare.Send("/sign-in", "token="+own.Token, "X-Forwarded-Proto", "https").Header.Get("Set-Cookie"))
 	if err != nil || !cookie.HttpOnly || !cookie.Secure || cookie.SameSite != http.SameSiteLaxMode ||
 		strings.Contains(cookie.Value, own.Token) {
 		t.Fatalf("session cookie = %v (%v), want HttpOnly, Secure, SameSite=Lax and no token in it", cookie, err)
 	}
 	sent := cookie.Name + "=" + cookie.Value
-	for _, other := range c.nodes {
-		bare.base = other.URL()
-		bare.wants(200, "reader · auditor", "/", "", "Cookie", sent)
+	for _, other := range c.Nodes {
+		bare.Base = other.URL()
+		bare.Wants(200, "reader · auditor", "/", "", "Cookie", sent)
 	}
-	bare.wants(401, "unauthorized", "/v1/status", "", "Cookie", sent)
-	bare.wants(303, "/sign-in", "/", "", "Cookie", sent[:len(sent)-4])
-	bare.send("/sign-out", "a=b", "Cookie", sent)
-	bare.wants(303, "/sign-in", "/", "", "Cookie", sent)
+	bare.Wants(401, "unauthorized", "/v1/status", "", "Cookie", sent)
+	bare.Wants(303, "/sign-in", "/", "", "Cookie", sent[:len(sent)-4])
+	bare.Send("/sign-out", "a=b", "Cookie", sent)
+	bare.Wants(303, "/sign-in", "/", "", "Cookie", sent)
 
-	v := signedIn(n, own.Token)
-	v.wants(200, "data: changed", "/live?index=1", "")
-	c.on(n, "token", "revoke", fmt.Sprint(own.ID))
+	v := SignedIn(n, own.Token)
+	v.Wants(200, "data: changed", "/live?index=1", "")
+	c.On(n, "token", "revoke", fmt.Sprint(own.ID))
 	c.Settled()
-	v.wants(200, "Your token has expired or was revoked", "/pools", "")
+	v.Wants(200, "Your token has expired or was revoked", "/pools", "")
 }
 
 func TestConsoleTurnedOff(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{nodes: sites[:1], set: map[string]string{"http.console": "false"}})
+	c := StartCluster(t, Setup{Nodes: Sites[:1], Set: map[string]string{"http.console": "false"}})
 	for _, path := range []string{"/", "/sign-in", "/console.js"} {
-		newVisitor(c.nodes[0]).wants(404, "route_not_found", path, "")
+		NewVisitor(c.Nodes[0]).Wants(404, "route_not_found", path, "")
 	}
 }

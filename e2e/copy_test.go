@@ -86,32 +86,32 @@ func (r *syslogReceiver) lines(t *testing.T) (lines []string) {
 func TestAuditCopies(t *testing.T) {
 	t.Parallel()
 	to := newSyslogReceiver(t)
-	c := startCluster(t, setup{nodes: []string{"bordeaux"}, set: map[string]string{
+	c := StartCluster(t, Setup{Nodes: []string{"bordeaux"}, Set: map[string]string{
 		"audit.copy_file": "copied.jsonl", "audit.copy_syslog": "tcp://" + to.Addr().String(),
 	}})
 	n := c.Node("bordeaux")
-	document := strings.TrimSpace(c.sign(contractYAML("load", 1, 10) + "products:\n  cad: {model: floating, quantity: 3}\n"))
-	_, err := c.http.PutContract(t.Context(), document)
+	document := strings.TrimSpace(c.Sign(ContractYAML("load", 1, 10) + "products:\n  cad: {model: floating, quantity: 3}\n"))
+	_, err := c.Client.PutContract(t.Context(), document)
 	if err == nil {
-		_, err = c.http.CreatePool(t.Context(), apiv1.PoolDefinition{
+		_, err = c.Client.CreatePool(t.Context(), apiv1.PoolDefinition{
 			Name: "design", Contract: "load", Size: 3, Products: map[string]apiv1.PoolProduct{"cad": {}},
 		})
 	}
 	if err == nil {
-		_, err = c.http.ActivatePool(t.Context(), "design")
+		_, err = c.Client.ActivatePool(t.Context(), "design")
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	lease, err := c.http.Checkout(t.Context(), apiv1.Checkout{Pool: "design", Product: "cad", User: "ann@acme.example", Client: "ws-17"})
+	lease, err := c.Client.Checkout(t.Context(), apiv1.Checkout{Pool: "design", Product: "cad", User: "ann@acme.example", Client: "ws-17"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	n.Kill()
 	n.Start()
 	c.WaitReady(n)
-	c.create("late")
-	path := c.path("copied.jsonl")
+	c.CreateInstances("late")
+	path := c.Path("copied.jsonl")
 	has := func(text string, what string) error {
 		for _, want := range []string{`"kind":"put_pool"`, `"kind":"checkout"`, `"name":"late"`} {
 			if !strings.Contains(text, want) {
@@ -121,7 +121,7 @@ func TestAuditCopies(t *testing.T) {
 		return nil
 	}
 	var file []byte
-	eventually(t, "the rows come to the file and to the receiver", func() error {
+	Eventually(t, "the rows come to the file and to the receiver", func() error {
 		if file, err = os.ReadFile(path); err != nil {
 			return err
 		}
@@ -130,18 +130,18 @@ func TestAuditCopies(t *testing.T) {
 		}
 		return has(strings.Join(to.lines(t), "\n"), "receiver")
 	})
-	received := c.write("received.jsonl", strings.Join(to.lines(t), "\n")+"\n")
+	received := c.Write("received.jsonl", strings.Join(to.lines(t), "\n")+"\n")
 	for _, args := range [][]string{{"--file", path}, {"--file", received}, {"--file", path, "--file", received, "--server"}} {
-		if out := c.fails(0, append([]string{"audit", "verify"}, args...)...); !strings.Contains(out, "\nwhole\n") {
+		if out := c.Fails(0, append([]string{"audit", "verify"}, args...)...); !strings.Contains(out, "\nwhole\n") {
 			t.Errorf("audit verify %v printed %q, want the line 'whole'", args, out)
 		}
 	}
-	for _, secret := range []string{lease.Value.Lease.Handle, token} {
+	for _, secret := range []string{lease.Value.Lease.Handle, Token} {
 		if secret == "" || strings.Contains(string(file), secret) || strings.Contains(strings.Join(to.lines(t), ""), secret) {
 			t.Errorf("a secret of %d bytes is empty or stands in a copy", len(secret))
 		}
 	}
-	text := mustAsk(t, "GET", n.URL()+"/metrics", "").body
+	text := MustAsk(t, "GET", n.URL()+"/metrics", "").Body
 	for _, want := range []string{
 		`licet_audit_copy_lag_rows{target="file"} 0`, `licet_audit_copy_failing{target="syslog"} 0`,
 		`licet_audit_copy_lost_rows_total{target="file"} 0`,

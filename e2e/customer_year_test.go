@@ -26,7 +26,7 @@ type seatHolder struct {
 
 func startHolder(t *testing.T, request string) *seatHolder {
 	t.Helper()
-	keep := exec.CommandContext(t.Context(), seatProgram(t), "keep", "1")
+	keep := exec.CommandContext(t.Context(), SeatProgram(t), "keep", "1")
 	keep.Env = []string{"HOME=" + t.TempDir()}
 	in, err := keep.StdinPipe()
 	if err != nil {
@@ -56,7 +56,7 @@ func startHolder(t *testing.T, request string) *seatHolder {
 // await returns the next line that has all the parts.
 func (a *seatHolder) await(parts ...string) string {
 	a.t.Helper()
-	ctx, cancel := context.WithTimeout(a.t.Context(), 3*patience)
+	ctx, cancel := context.WithTimeout(a.t.Context(), 3*Patience)
 	defer cancel()
 	for {
 		select {
@@ -81,14 +81,14 @@ type webShop struct {
 }
 
 func openWebShop(c *Cluster) *webShop {
-	c.fails(0, "token", "create", "shop", "--role", "operator", "--only", "shop", "--out", c.path("shop.token"))
-	token, err := os.ReadFile(c.path("shop.token"))
+	c.Fails(0, "token", "create", "shop", "--role", "operator", "--only", "shop", "--out", c.Path("shop.token"))
+	token, err := os.ReadFile(c.Path("shop.token"))
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	s := &webShop{Cluster: c}
 	for _, endpoint := range c.Endpoints()[:2] {
-		s.nodes = append(s.nodes, c.newClient(client.Options{Endpoints: []string{endpoint}, Token: strings.TrimSpace(string(token))}))
+		s.nodes = append(s.nodes, c.NewClient(client.Options{Endpoints: []string{endpoint}, Token: strings.TrimSpace(string(token))}))
 	}
 	return s
 }
@@ -107,34 +107,34 @@ func (x sold) yaml() string {
 }
 
 func (s *webShop) order(x sold, existing bool) apiv1.CustomerSetup {
-	s.t.Helper()
-	order := apiv1.CustomerOrder{Document: s.sign(x.yaml()), Existing: existing}
+	s.T.Helper()
+	order := apiv1.CustomerOrder{Document: s.Sign(x.yaml()), Existing: existing}
 	var answers []apiv1.CustomerSetup
 	for _, node := range s.nodes {
-		a, err := node.AddCustomer(s.t.Context(), order)
+		a, err := node.AddCustomer(s.T.Context(), order)
 		if err != nil {
-			s.t.Fatalf("placing the order %+v: %v", x, err)
+			s.T.Fatalf("placing the order %+v: %v", x, err)
 		}
 		answers = append(answers, a.Value)
 	}
 	if !answers[1].Repeated || len(answers[0].Pools) != len(answers[1].Pools) {
-		s.t.Fatalf("first %+v, then %+v", answers[0], answers[1])
+		s.T.Fatalf("first %+v, then %+v", answers[0], answers[1])
 	}
 	return answers[1]
 }
 
 func (s *webShop) wantPool(x apiv1.CustomerSetup, size uint64) {
-	s.t.Helper()
+	s.T.Helper()
 	if len(x.Pools) != 1 || x.Pools[0].Definition.Name != "trial" || x.Pools[0].Definition.Size != size {
-		s.t.Fatalf("contract %s has the pools %+v", x.Contract, x.Pools)
+		s.T.Fatalf("contract %s has the pools %+v", x.Contract, x.Pools)
 	}
 }
 
 func (s *webShop) twice(send func(*client.Client) error) {
-	s.t.Helper()
+	s.T.Helper()
 	for _, node := range s.nodes {
 		if err := send(node); err != nil {
-			s.t.Fatal(err)
+			s.T.Fatal(err)
 		}
 	}
 }
@@ -142,14 +142,14 @@ func (s *webShop) twice(send func(*client.Client) error) {
 // M1, M8 to M11, U3: this follows docs/hosting.md through one customer's year, while a program runs.
 func TestYearOfACustomer(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{nodes: sites[:3]})
+	c := StartCluster(t, Setup{Nodes: Sites[:3]})
 	shop, ctx := openWebShop(c), t.Context()
 
 	trial := sold{id: "trial", revision: 1, customer: "Bolt", expiry: "2090-12-31", seats: 3, more: "trial_days: 30, "}
 	first := shop.order(trial, false)
-	administrator := []string{"--token-file", c.write("bolt.token", first.Administrator.Token)}
+	administrator := []string{"--token-file", c.Write("bolt.token", first.Administrator.Token)}
 	pool := "{name: trial, contract: trial, size: 3, shared: true, ttl_min: 10, products: {cad: {}}, restriction: {exclude_users: [intern]}}"
-	c.fails(0, append(administrator, "pool", "apply", "-f", c.write("pool.yaml", pool))...)
+	c.Fails(0, append(administrator, "pool", "apply", "-f", c.Write("pool.yaml", pool))...)
 	app := startHolder(t, "take\tproduct=cad\tuser=ann\tttl=10\tconnection="+first.ConnectionString)
 	app.await("held", "trial=1", "value.edition=trial")
 
@@ -160,10 +160,10 @@ func TestYearOfACustomer(t *testing.T) {
 	}
 	// The test can't wait for 30 days.
 	trial.revision, trial.expiry = 2, "2026-01-02"
-	c.fails(0, "contract", "apply", c.write("trial.contract", c.sign(trial.yaml())))
+	c.Fails(0, "contract", "apply", c.Write("trial.contract", c.Sign(trial.yaml())))
 
 	shop.wantPool(shop.order(sold{id: "order-90", revision: 1, customer: "Bolt", expiry: "2095-12-31", seats: 2}, true), 7)
-	c.fails(3, append(administrator, "checkout", "cad", "--user", "intern", "--client", "ws")...)
+	c.Fails(3, append(administrator, "checkout", "cad", "--user", "intern", "--client", "ws")...)
 	app.await("held", "contract_ends=2096-01-01") // the second purchase has room for the only program
 	bought.revision, bought.expiry = 2, "2096-12-31"
 	shop.wantPool(shop.order(bought, true), 7)
@@ -173,14 +173,14 @@ func TestYearOfACustomer(t *testing.T) {
 	}
 
 	suspension := apiv1.CustomerSuspension{Contact: "billing@north.example"}
-	shop.twice(func(n *client.Client) error { return second(n.SuspendCustomer(ctx, first.Customer, suspension)) })
+	shop.twice(func(n *client.Client) error { return ErrorOf(n.SuspendCustomer(ctx, first.Customer, suspension)) })
 	app.await("notice", "save your work", "billing@north.example")
 	app.await("lost", "code=customer_suspended", "billing@north.example")
-	c.fails(3, append(administrator, "customer", "resume", "Bolt")...)
-	shop.twice(func(n *client.Client) error { return second(n.ResumeCustomer(ctx, first.Customer)) })
+	c.Fails(3, append(administrator, "customer", "resume", "Bolt")...)
+	shop.twice(func(n *client.Client) error { return ErrorOf(n.ResumeCustomer(ctx, first.Customer)) })
 	app.await("held", "value.edition=full")
 
-	if said := c.fails(0, "customer", "update", "Bolt", "--name", "Bolt Group"); !strings.Contains(said, "Bolt -> Bolt Group") {
+	if said := c.Fails(0, "customer", "update", "Bolt", "--name", "Bolt Group"); !strings.Contains(said, "Bolt -> Bolt Group") {
 		t.Errorf("customer update printed %q, want the old and the new name", said)
 	}
 	bought.revision, bought.customer, bought.expiry = 3, "Bolt Group", "2097-12-31"
@@ -192,23 +192,23 @@ func TestYearOfACustomer(t *testing.T) {
 	if late := shop.order(bought, true); late.State != apiv1.CustomerRemoved {
 		t.Errorf("a late webhook gets %+v", late)
 	}
-	list := c.fails(0, "customer", "list") + c.fails(0, "pool", "list")
+	list := c.Fails(0, "customer", "list") + c.Fails(0, "pool", "list")
 	if strings.Contains(list, "Bolt") || strings.Contains(list, "trial") {
 		t.Errorf("after the removal:\n%s", list)
 	}
 }
 
 func leave(c *Cluster, customer string) {
-	c.t.Helper()
+	c.T.Helper()
 	var export apiv1.CustomerExport
-	text := c.fails(0, "customer", "export", customer)
+	text := c.Fails(0, "customer", "export", customer)
 	if err := json.Unmarshal([]byte(text), &export); err != nil || len(export.Contracts) != 3 || len(export.Leases) != 1 {
-		c.t.Errorf("the export is %s: %v", text, err)
+		c.T.Errorf("the export is %s: %v", text, err)
 	}
 	for _, x := range [][]string{{"Would remove", "--dry-run"}, {"Removed"}} {
-		said := c.fails(0, append([]string{"customer", "remove", customer}, x[1:]...)...)
+		said := c.Fails(0, append([]string{"customer", "remove", customer}, x[1:]...)...)
 		if !strings.Contains(said, x[0]+" customer "+customer+" (pool trial, 2 tokens)") || !strings.Contains(said, "What remains") {
-			c.t.Errorf("customer remove printed %q, want %q with the pool and tokens, and what remains", said, x[0])
+			c.T.Errorf("customer remove printed %q, want %q with the pool and tokens, and what remains", said, x[0])
 		}
 	}
 }

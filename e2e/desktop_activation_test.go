@@ -31,39 +31,39 @@ func openShop(t *testing.T, borrow string) *shop {
 
 func newShop(t *testing.T, borrow string) *shop {
 	t.Helper()
-	s := &shop{startCluster(t, setup{nodes: sites[:1]}), seatProgram(t)}
+	s := &shop{StartCluster(t, Setup{Nodes: Sites[:1]}), SeatProgram(t)}
 	terms := "products:\n  cad: {model: floating, quantity: 1, borrow: " + borrow + "}\n"
-	s.fails(0, "contract", "apply", s.write("acme.contract", s.sign(contractYAML("acme", 1, 1)+terms)))
+	s.Fails(0, "contract", "apply", s.Write("acme.contract", s.Sign(ContractYAML("acme", 1, 1)+terms)))
 	pool := "{name: desk, contract: acme, size: 1, queue_limit: 5, products: {cad: {max_checkout_days: 30}}}"
-	s.fails(0, "pool", "create", s.write("pool.yaml", pool))
-	s.fails(0, "pool", "activate", "desk")
-	s.fails(0, "token", "create", "desks", "--role", "client", "--pools", "*", "--connection", s.path("desk.licet"))
+	s.Fails(0, "pool", "create", s.Write("pool.yaml", pool))
+	s.Fails(0, "pool", "activate", "desk")
+	s.Fails(0, "token", "create", "desks", "--role", "client", "--pools", "*", "--connection", s.Path("desk.licet"))
 	return s
 }
 
 // offline is the environment of a user without a connection file.
 func (s *shop) offline(name string) []string {
-	return []string{"HOME=" + s.path(name), "XDG_CONFIG_HOME=" + s.path(name), "USER=ann"}
+	return []string{"HOME=" + s.Path(name), "XDG_CONFIG_HOME=" + s.Path(name), "USER=ann"}
 }
 
 func (s *shop) online(name string) []string {
-	return append(s.offline(name), "LICET_CONNECTION="+s.path("desk.licet"))
+	return append(s.offline(name), "LICET_CONNECTION="+s.Path("desk.licet"))
 }
 
 // wants runs licet-seat. In line, @ stands for the directory of the test, and SEAT for the program.
 func (s *shop) wants(env []string, code int, part, line string) {
-	s.t.Helper()
-	args := strings.Fields(strings.NewReplacer("@", s.path("")+"/", "SEAT", s.seat).Replace(line))
-	if got, out, errs := runBy(s.t, s.seat, env, args...); got != code || !strings.Contains(out+errs, part) {
-		s.t.Fatalf("%s: wanted exit code %d and %q, got %d:\n%s%s", line, code, part, got, out, errs)
+	s.T.Helper()
+	args := strings.Fields(strings.NewReplacer("@", s.Path("")+"/", "SEAT", s.seat).Replace(line))
+	if got, out, errs := RunBy(s.T, s.seat, env, args...); got != code || !strings.Contains(out+errs, part) {
+		s.T.Fatalf("%s: wanted exit code %d and %q, got %d:\n%s%s", line, code, part, got, out, errs)
 	}
 }
 
 func (s *shop) read(name string) []byte {
-	s.t.Helper()
-	text, err := os.ReadFile(s.path(name))
+	s.T.Helper()
+	text, err := os.ReadFile(s.Path(name))
 	if err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	return text
 }
@@ -91,7 +91,7 @@ func TestActivationSurvivesLostResponses(t *testing.T) {
 	loseResponse := func() {
 		t.Helper()
 		loses.Store(true)
-		code, _, _ := runBy(t, s.seat, ann, "borrow", "cad", "--days", "longest", "--timeout", "1s")
+		code, _, _ := RunBy(t, s.seat, ann, "borrow", "cad", "--days", "longest", "--timeout", "1s")
 		loses.Store(false)
 		if code == 0 || !lost.Swap(false) {
 			t.Fatalf("no response was lost; the exit code is %d", code)
@@ -102,7 +102,7 @@ func TestActivationSurvivesLostResponses(t *testing.T) {
 	loseResponse()
 	s.wants(ann, 0, "", "run cad --wait 0 -- true")
 	s.wants(ann, 0, "You have returned", "return cad")
-	if page, err := s.http.Leases(t.Context(), client.LeasePage{}); err != nil || len(page.Value.Leases) != 0 {
+	if page, err := s.Client.Leases(t.Context(), client.LeasePage{}); err != nil || len(page.Value.Leases) != 0 {
 		t.Errorf("after the return: %+v, %v", page, err)
 	}
 }
@@ -140,8 +140,8 @@ func TestActivationRunsOneProgram(t *testing.T) {
 	s.wants(ann, 3, "covers 1 program at a time", "run cad -- SEAT run cad --wait 0 -- true")
 	s.wants(s.offline("ann"), 3, "allows no early return", "return cad --out @cad.return")
 
-	marks, _ := filepath.Glob(s.path("ann/licet/seats/*.mark"))
-	keys, err := client.ParsePublicKeys([]byte(s.fails(0, "keys", "--out", "-")))
+	marks, _ := filepath.Glob(s.Path("ann/licet/seats/*.mark"))
+	keys, err := client.ParsePublicKeys([]byte(s.Fails(0, "keys", "--out", "-")))
 	if err != nil || len(marks) != 1 {
 		t.Fatalf("found the files %q (%v), want exactly one", marks, err)
 	}
@@ -154,7 +154,7 @@ func TestActivationRunsOneProgram(t *testing.T) {
 	}
 	runAhead()
 	s.wants(ann, 0, "", "run cad --wait 0 -- true")
-	s.Kill(s.nodes...)
+	s.Kill(s.Nodes...)
 	s.wants(ann, 6, "Close another program", "run cad -- SEAT run cad --wait 0 --timeout 1s -- true")
 	runAhead()
 	s.wants(ann, 6, "connect to the license server once", "run cad --wait 0 --timeout 1s -- true")
@@ -174,9 +174,9 @@ func TestActivationByBadFiles(t *testing.T) {
 	activate("second")
 	s.wants(lab, 0, "has borrowed", "borrow --load @second")
 	good := s.read("second")
-	s.write("empty", "")
-	s.write("cut", string(good[:len(good)/2]))
-	s.write("changed", string(bytes.Replace(good, []byte(`"count": 1`), []byte(`"count": 2`), 1)))
+	s.Write("empty", "")
+	s.Write("cut", string(good[:len(good)/2]))
+	s.Write("changed", string(bytes.Replace(good, []byte(`"count": 1`), []byte(`"count": 2`), 1)))
 	for file, part := range map[string]string{
 		"first": "newer borrow", "request": "is a request file", "empty": "not a response file", "cut": "incomplete",
 		"changed": "damaged", "desk.licet": "not a response file",
@@ -214,10 +214,10 @@ func TestJobOutlastsItsBorrow(t *testing.T) {
 		t.Run(fmt.Sprint("extended ", extended), func(t *testing.T) {
 			s := openShop(t, "{days: 30}")
 			endIn := func(d time.Duration) {
-				s.fails(0, "pool", "update", "desk", "--valid-until", time.Now().Add(d).UTC().Format(time.RFC3339))
+				s.Fails(0, "pool", "update", "desk", "--valid-until", time.Now().Add(d).UTC().Format(time.RFC3339))
 			}
-			s.write("job", fmt.Sprintf("until env -i %s lease show 2 --endpoints %s --token-file %s; do sleep 1; done",
-				program, s.Endpoints()[0], s.path("token")))
+			s.Write("job", fmt.Sprintf("until env -i %s lease show 2 --endpoints %s --token-file %s; do sleep 1; done",
+				Program, s.Endpoints()[0], s.Path("token")))
 			endIn(16 * time.Second)
 			s.wants(s.online("ann"), 0, "has borrowed", "borrow cad --days longest")
 			if !extended {

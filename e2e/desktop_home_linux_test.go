@@ -25,17 +25,17 @@ const (
 
 // desktop returns the shop as it is seen from a desktop that a shell command sets up.
 func (s *shop) desktop(setUp string) *shop {
-	s.t.Helper()
+	s.T.Helper()
 	const unshare = "unshare --uts --mount --map-root-user"
 	if out, err := exec.Command("sh", "-c", unshare+" true").CombinedOutput(); err != nil {
-		s.t.Skipf("this test needs user namespaces: %v: %s", err, out)
+		s.T.Skipf("this test needs user namespaces: %v: %s", err, out)
 	}
 	script := fmt.Sprintf("#!/bin/sh\nexec %s sh -c '%s && exec \"$0\" \"$@\"' %s \"$@\"\n", unshare, setUp, s.seat)
 	// Another process writes the script, because a parallel test's child could inherit an open file and keep it busy.
-	path := s.t.TempDir() + "/licet-seat"
-	source := s.write("script", script)
+	path := s.T.TempDir() + "/licet-seat"
+	source := s.Write("script", script)
 	if out, err := exec.Command("install", source, path).CombinedOutput(); err != nil {
-		s.t.Fatalf("%v: %s", err, out)
+		s.T.Fatalf("%v: %s", err, out)
 	}
 	return &shop{s.Cluster, path}
 }
@@ -46,9 +46,9 @@ func (s *shop) home(name string) []string {
 }
 
 func (s *shop) copyHome(from, to string) {
-	s.t.Helper()
-	if out, err := exec.Command("cp", "-a", s.path(from), s.path(to)).CombinedOutput(); err != nil {
-		s.t.Fatalf("%v: %s", err, out)
+	s.T.Helper()
+	if out, err := exec.Command("cp", "-a", s.Path(from), s.Path(to)).CombinedOutput(); err != nil {
+		s.T.Fatalf("%v: %s", err, out)
 	}
 }
 
@@ -56,8 +56,8 @@ func (s *shop) copyHome(from, to string) {
 func openLabShop(t *testing.T) *shop {
 	s := openShop(t, "{days: 30, moves: 1}")
 	terms := "products:\n  cad: {model: floating, quantity: 5, borrow: {days: 30, moves: 1}}\n"
-	s.fails(0, "contract", "apply", s.write("acme.contract", s.sign(contractYAML("acme", 2, 1)+terms)))
-	s.fails(0, "pool", "update", "desk", "--size", "5")
+	s.Fails(0, "contract", "apply", s.Write("acme.contract", s.Sign(ContractYAML("acme", 2, 1)+terms)))
+	s.Fails(0, "pool", "update", "desk", "--size", "5")
 	return s
 }
 
@@ -135,15 +135,15 @@ func TestUnwritableHome(t *testing.T) {
 func TestNewConnectionFile(t *testing.T) {
 	s := openShop(t, "{days: 30, moves: 1}")
 	connectedBy := func(name, content string) []string {
-		return append(s.offline("ann"), "LICET_CONNECTION="+s.write(name, content))
+		return append(s.offline("ann"), "LICET_CONNECTION="+s.Write(name, content))
 	}
 	renamed := func(name string) string { return strings.ReplaceAll(string(s.read("desk.licet")), "127.0.0.1", name) }
 	after, neverUsed := connectedBy("new.licet", renamed("localhost")), connectedBy("late.licet", renamed("LOCALHOST"))
 
 	// A lease is stored with the cluster's id, which a new node tells its clients once it knows the members' addresses.
-	eventually(t, "a desktop learns the members", func() error {
+	Eventually(t, "a desktop learns the members", func() error {
 		s.wants(s.online("probe"), 0, "", "mine")
-		_, err := os.Stat(s.path("probe/licet/members"))
+		_, err := os.Stat(s.Path("probe/licet/members"))
 		return err
 	})
 	// The only seat is that of a running program, and becomes the borrow.
@@ -162,13 +162,13 @@ func TestNewConnectionFile(t *testing.T) {
 	elsewhere := connectedBy("other.licet", string(other.read("desk.licet")))
 	program = s.pipe(elsewhere, "take")
 	program.hears("lease=1\t")
-	if page, err := other.http.Leases(t.Context(), client.LeasePage{}); err != nil || len(page.Value.Leases) != 1 {
+	if page, err := other.Client.Leases(t.Context(), client.LeasePage{}); err != nil || len(page.Value.Leases) != 1 {
 		t.Errorf("the other cluster has not granted the seat: %+v, %v", page, err)
 	}
 	program.end()
 
-	s.Kill(s.nodes...)
-	other.Kill(other.nodes...)
+	s.Kill(s.Nodes...)
+	other.Kill(other.Nodes...)
 	const start = "run cad --wait 0 --timeout 1s -- true"
 	s.wants(after, 0, "", start)
 	s.wants(neverUsed, 0, "", start)
@@ -198,7 +198,7 @@ func TestOtherClusterAtTheSameAddress(t *testing.T) {
 	defer address.Close()
 	at := func(s *shop) []string {
 		current.Store(s)
-		return append(first.offline("ann"), "LICET_CONNECTION="+s.path("desk.licet"), "LICET_ENDPOINTS="+address.URL)
+		return append(first.offline("ann"), "LICET_CONNECTION="+s.Path("desk.licet"), "LICET_ENDPOINTS="+address.URL)
 	}
 	first.wants(at(first), 0, "has borrowed", "borrow cad --days 3")
 

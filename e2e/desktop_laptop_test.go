@@ -14,32 +14,32 @@ import (
 // K4, C8, C10: a customer's administrator moves an activated seat to a new laptop, if the vendor allows it.
 func TestSeatMovesToANewLaptop(t *testing.T) {
 	t.Parallel()
-	c, seat := startCluster(t, setup{nodes: sites[:1]}), seatProgram(t)
+	c, seat := StartCluster(t, Setup{Nodes: Sites[:1]}), SeatProgram(t)
 	sell := func(revision int, early string) {
 		terms := "trial_days: 9\nproducts:\n  cad: {model: floating, quantity: 1, borrow: {days: 30, early_return: " + early + "}}\n"
-		c.fails(0, "contract", "apply", c.write("acme.contract", c.sign(contractYAML("acme", revision, 1)+terms)))
+		c.Fails(0, "contract", "apply", c.Write("acme.contract", c.Sign(ContractYAML("acme", revision, 1)+terms)))
 	}
 	sell(1, "false")
-	c.fails(0, "pool", "create", c.write("pool.yaml", "{name: desk, contract: acme, size: 1, products: {cad: {max_checkout_days: 365}}}"))
-	c.fails(0, "pool", "activate", "desk")
-	c.fails(0, "token", "create", "desks", "--role", "client", "--pools", "*", "--connection", c.path("desk.licet"))
-	hers := c.tokenFor(apiv1.TokenCreation{Name: "admin", Role: "site-operator", Customer: "ACME SARL"}).Token
+	c.Fails(0, "pool", "create", c.Write("pool.yaml", "{name: desk, contract: acme, size: 1, products: {cad: {max_checkout_days: 365}}}"))
+	c.Fails(0, "pool", "activate", "desk")
+	c.Fails(0, "token", "create", "desks", "--role", "client", "--pools", "*", "--connection", c.Path("desk.licet"))
+	hers := c.TokenFor(apiv1.TokenCreation{Name: "admin", Role: "site-operator", Customer: "ACME SARL"}).Token
 	admin := []string{"LICET_ENDPOINTS=" + c.Endpoints()[0], "LICET_TOKEN=" + hers}
 	laptop := func(name string) []string {
-		return []string{"HOME=" + c.path(name), "XDG_CONFIG_HOME=" + c.path(name), "LICET_CONNECTION=" + c.path("desk.licet")}
+		return []string{"HOME=" + c.Path(name), "XDG_CONFIG_HOME=" + c.Path(name), "LICET_CONNECTION=" + c.Path("desk.licet")}
 	}
 	wants := func(by string, env []string, code int, part, line string) {
 		t.Helper()
-		if got, out, errs := runBy(t, by, env, strings.Fields(line)...); got != code || !strings.Contains(out+errs, part) {
+		if got, out, errs := RunBy(t, by, env, strings.Fields(line)...); got != code || !strings.Contains(out+errs, part) {
 			t.Fatalf("%s: wanted exit code %d and %q, got %d:\n%s%s", line, code, part, got, out, errs)
 		}
 	}
 	const activate = "borrow cad --days longest --client "
 	wants(seat, laptop("old"), 0, "The trial is valid until", activate+"old")
 	wants(seat, laptop("new"), 3, "1 of 1", activate+"new")
-	wants(program, admin, 3, "does not allow returning cad early", "lease revoke 1")
+	wants(Program, admin, 3, "does not allow returning cad early", "lease revoke 1")
 	sell(2, "true")
-	wants(program, admin, 0, "has ended", "lease revoke 1")
+	wants(Program, admin, 0, "has ended", "lease revoke 1")
 	wants(seat, laptop("new"), 0, "on new until", activate+"new")
 
 	// The old laptop goes on until it asks again.
@@ -47,13 +47,13 @@ func TestSeatMovesToANewLaptop(t *testing.T) {
 	wants(seat, laptop("old"), 3, "1 of 1", activate+"old")
 	wants(seat, laptop("old"), 4, "has no borrowed seat", "return cad --client old")
 
-	v, form := signedIn(c.nodes[0], hers), url.Values{}
-	v.wants(200, "/seats/2/end", "/pools/desk", "")
-	page := v.wants(200, "may still run until", "/seats/2/end", "").body
+	v, form := SignedIn(c.Nodes[0], hers), url.Values{}
+	v.Wants(200, "/seats/2/end", "/pools/desk", "")
+	page := v.Wants(200, "may still run until", "/seats/2/end", "").Body
 	for _, x := range regexp.MustCompile(`name="(_\w+)" value="([^"]*)"`).FindAllStringSubmatch(page, -1) {
 		form.Set(x[1], html.UnescapeString(x[2]))
 	}
-	v.wants(200, "was revoked", "/seats/2/end", form.Encode())
+	v.Wants(200, "was revoked", "/seats/2/end", form.Encode())
 
 	// The trial has 14 days of grace.
 	third := exec.CommandContext(t.Context(), seat, "keep", "1")
@@ -64,9 +64,9 @@ func TestSeatMovesToANewLaptop(t *testing.T) {
 
 	// A purchase in another pool takes the trial's place.
 	bought := "products:\n  cad: {model: floating, quantity: 1}\n"
-	c.fails(0, "contract", "apply", c.write("bought.contract", c.sign(contractYAML("bought", 1, 1)+bought)))
-	c.fails(0, "pool", "create", c.write("paid.yaml", "{name: paid, contract: bought, size: 1, products: {cad: {max_checkout_days: 365}}}"))
-	c.fails(0, "pool", "activate", "paid")
+	c.Fails(0, "contract", "apply", c.Write("bought.contract", c.Sign(ContractYAML("bought", 1, 1)+bought)))
+	c.Fails(0, "pool", "create", c.Write("paid.yaml", "{name: paid, contract: bought, size: 1, products: {cad: {max_checkout_days: 365}}}"))
+	c.Fails(0, "pool", "activate", "paid")
 	wants(seat, laptop("third"), 0, "from pool paid", "borrow cad --days longest --user ann")
 	wants(seat, laptop("new"), 0, "from pool desk", activate+"new")
 }

@@ -8,13 +8,13 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// backUpAndForget is like backUp, but its restore loses a pool's later borrows, as a recovery would. It first restores
+// backUpAndForget is like BackUp, but its restore loses a pool's later borrows, as a recovery would. It first restores
 // a backup that lacks the pool.
 func (s *shop) backUpAndForget(pool string) (restore func()) {
-	s.t.Helper()
-	right := s.backUp()
-	s.fails(0, "pool", "delete", pool)
-	wrong := s.backUp()
+	s.T.Helper()
+	right := s.BackUp()
+	s.Fails(0, "pool", "delete", pool)
+	wrong := s.BackUp()
 	right()
 	return func() {
 		wrong()
@@ -23,17 +23,17 @@ func (s *shop) backUpAndForget(pool string) (restore func()) {
 }
 
 func (s *shop) wantsLeases(want ...uint64) {
-	s.t.Helper()
-	page, err := s.http.Leases(s.t.Context(), client.LeasePage{})
+	s.T.Helper()
+	page, err := s.Client.Leases(s.T.Context(), client.LeasePage{})
 	if err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	var got []uint64
 	for _, l := range page.Value.Leases {
 		got = append(got, l.ID)
 	}
 	if !slices.Equal(got, want) {
-		s.t.Fatalf("the cluster has the leases %v, want %v", got, want)
+		s.T.Fatalf("the cluster has the leases %v, want %v", got, want)
 	}
 }
 
@@ -71,12 +71,12 @@ func TestActivationStaysMovedAfterARestore(t *testing.T) {
 	s := openShop(t, "{days: 30, moves: 2}")
 	before, after := s.online("before"), s.online("after")
 	s.wants(before, 0, "has borrowed", "borrow cad --days 1 --client old")
-	restore := s.backUp()
+	restore := s.BackUp()
 	s.wants(before, 0, "has borrowed", "borrow cad --days 2 --client old")
 	restore()
 	s.wants(before, 0, "cad", "mine")
 	s.wantsLeases(2)
-	if err := os.CopyFS(s.path("copy"), os.DirFS(s.path("before"))); err != nil {
+	if err := os.CopyFS(s.Path("copy"), os.DirFS(s.Path("before"))); err != nil {
 		t.Fatal(err)
 	}
 	s.wants(before, 0, "has borrowed", "borrow cad --days 3 --client old")
@@ -124,18 +124,18 @@ func TestBorrowCountsTheJobThatSharesIt(t *testing.T) {
 // K15: a forgotten borrow gets its own rig back, and isn't used while somebody else has that rig.
 func TestBorrowedRigAfterARestore(t *testing.T) {
 	s := openShop(t, "{days: 30}")
-	pool := s.write("rigs.yaml", "{name: rigs, contract: 'own:rigs', size: 2, products: {rig: {max_checkout_days: 3}}}")
-	s.fails(0, "pool", "apply", "-f", pool)
+	pool := s.Write("rigs.yaml", "{name: rigs, contract: 'own:rigs', size: 2, products: {rig: {max_checkout_days: 3}}}")
+	s.Fails(0, "pool", "apply", "-f", pool)
 	ann := s.online("ann")
 	restore := s.backUpAndForget("rigs")
-	s.fails(0, "checkout", "rigs", "rig", "--user", "bob")
+	s.Fails(0, "checkout", "rigs", "rig", "--user", "bob")
 	s.wants(ann, 0, "has borrowed", "borrow rig --days 1")
 	restore()
 	s.wants(ann, 0, "", "run rig --wait 0 -- true")
 	s.wantsLeases(2)
-	s.fails(0, "checkout", "rigs", "rig", "--user", "bob", "--seat", "1")
+	s.Fails(0, "checkout", "rigs", "rig", "--user", "bob", "--seat", "1")
 
 	restore()
-	s.fails(0, "checkout", "rigs", "rig", "--user", "bob", "--seat", "2")
+	s.Fails(0, "checkout", "rigs", "rig", "--user", "bob", "--seat", "2")
 	s.wants(ann, 3, "has no record", "run rig --seat 2 --wait 0 -- true")
 }

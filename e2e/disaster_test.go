@@ -78,35 +78,36 @@ var badDisasterCalls = map[string][]badCall{
 
 func init() { maps.Copy(badCalls, badDisasterCalls) }
 
-// fails runs the binary, wants an exit code, and returns what it said.
-func (c *Cluster) fails(want int, args ...string) string {
-	c.t.Helper()
-	code, out, errs := runLicet(c.t, []string{
-		"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN_FILE=" + c.path("token"),
+// Fails runs the binary, wants an exit code, and returns what it said.
+func (c *Cluster) Fails(want int, args ...string) string {
+	c.T.Helper()
+	code, out, errs := RunLicet(c.T, []string{
+		"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN_FILE=" + c.Path("token"),
 	}, args...)
 	if code != want {
-		c.t.Errorf("licet %s: exit code %d instead of %d\n%s%s", strings.Join(args, " "), code, want, out, errs)
+		c.T.Errorf("licet %s: exit code %d instead of %d\n%s%s", strings.Join(args, " "), code, want, out, errs)
 	}
 	return out + errs
 }
 
-func (c *Cluster) create(names ...string) {
-	c.t.Helper()
+// CreateInstances creates instances in the contract "load".
+func (c *Cluster) CreateInstances(names ...string) {
+	c.T.Helper()
 	for _, name := range names {
-		if _, err := c.http.CreateInstance(c.t.Context(), "load", name, apiv1.Quantities{"primary": 1}); err != nil {
-			c.t.Fatal(err)
+		if _, err := c.Client.CreateInstance(c.T.Context(), "load", name, apiv1.Quantities{"primary": 1}); err != nil {
+			c.T.Fatal(err)
 		}
 	}
 }
 
-func (c *Cluster) wantInstances(names ...string) {
-	c.t.Helper()
+func wantInstances(c *Cluster, names ...string) {
+	c.T.Helper()
 	var have []string
-	for _, i := range c.instances("load") {
+	for _, i := range c.Instances("load") {
 		have = append(have, i.Name)
 	}
 	if !slices.Equal(have, names) {
-		c.t.Errorf("the instances are %q instead of %q", have, names)
+		c.T.Errorf("the instances are %q instead of %q", have, names)
 	}
 }
 
@@ -140,32 +141,32 @@ func newestSnapshot(t *testing.T, dir string) string {
 // are stopped; and the cluster comes back from one survivor.
 func TestDisaster(t *testing.T) {
 	t.Parallel()
-	often := maps.Clone(snapshots)
+	often := maps.Clone(Snapshots)
 	often["raft.snapshot_threshold"] = "5"
-	c := startCluster(t, setup{nodes: []string{"bordeaux", "lyon", "paris"}, set: often})
-	c.putContract("load", 1000)
-	c.create("first", "second")
+	c := StartCluster(t, Setup{Nodes: []string{"bordeaux", "lyon", "paris"}, Set: often})
+	c.PutContract("load", 1000)
+	c.CreateInstances("first", "second")
 	state := c.Settled()
-	file, public := c.path("cluster.backup"), c.path("cluster.pub")
+	file, public := c.Path("cluster.backup"), c.Path("cluster.pub")
 	follower := c.Follower()
-	id := follower.mustStatus().Cluster
-	c.on(follower, "keys", "--out", public)
-	if out := c.on(follower, "backup", file); !strings.Contains(out, id) || !strings.Contains(out, state.Digest) {
+	id := follower.MustStatus().Cluster
+	c.On(follower, "keys", "--out", public)
+	if out := c.On(follower, "backup", file); !strings.Contains(out, id) || !strings.Contains(out, state.Digest) {
 		t.Errorf("licet backup said %s", out)
 	}
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the backup: %v, %v", info, err)
 	}
-	if left, _ := filepath.Glob(c.path(".cluster.backup*")); len(left) > 0 {
+	if left, _ := filepath.Glob(c.Path(".cluster.backup*")); len(left) > 0 {
 		t.Errorf("files are left: %q", left)
 	}
-	out := mustRun(t, "debug", "backup", file, "--public-key", public)
+	out := MustRun(t, "debug", "backup", file, "--public-key", public)
 	for _, want := range []string{id, state.Digest, "by one of the keys in --public-key", "instances         2"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("licet debug backup does not say %q:\n%s", want, out)
 		}
 	}
-	if key, err := os.ReadFile(filepath.Join(follower.dataDir(), "signing.key")); err != nil {
+	if key, err := os.ReadFile(filepath.Join(follower.DataDir(), "signing.key")); err != nil {
 		t.Error(err)
 	} else if text, _ := os.ReadFile(file); strings.Contains(string(text), strings.Split(string(key), "\n")[1]) {
 		t.Error("the backup holds the signing key")
@@ -174,99 +175,99 @@ func TestDisaster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	short := c.write("short.backup", string(text[:len(text)/2]))
-	altered := c.write("altered.backup", string(text))
+	short := c.Write("short.backup", string(text[:len(text)/2]))
+	altered := c.Write("altered.backup", string(text))
 	change(t, altered, func(size int) int { return size / 2 })
 	for _, bad := range []string{short, altered} {
-		c.fails(3, "debug", "backup", bad)
-		c.fails(3, "restore", bad, "--into", id)
+		c.Fails(3, "debug", "backup", bad)
+		c.Fails(3, "restore", bad, "--into", id)
 	}
-	c.fails(3, "restore", file, "--into", "another")
-	c.fails(3, "restore", file, "--into", id, "--from", "another")
-	c.fails(3, "restore", file, "--into", id, "--public-key", c.path("vendor.pub"))
-	c.wantInstances("first", "second")
+	c.Fails(3, "restore", file, "--into", "another")
+	c.Fails(3, "restore", file, "--into", id, "--from", "another")
+	c.Fails(3, "restore", file, "--into", id, "--public-key", c.Path("vendor.pub"))
+	wantInstances(c, "first", "second")
 
-	c.create("third")
-	c.wantInstances("first", "second", "third")
+	c.CreateInstances("third")
+	wantInstances(c, "first", "second", "third")
 	before := c.Settled()
-	mustRun(t, "restore", file, "--into", id, "--public-key", public, "--endpoints", strings.Join(c.Endpoints(), ","),
-		"--token-file", c.path("token"))
-	c.wantInstances("first", "second")
+	MustRun(t, "restore", file, "--into", id, "--public-key", public, "--endpoints", strings.Join(c.Endpoints(), ","),
+		"--token-file", c.Path("token"))
+	wantInstances(c, "first", "second")
 	if after := c.Settled(); after.Index <= before.Index || after.Clock.Before(before.Clock) {
 		t.Errorf("after %+v came %+v", before, after)
 	}
-	if out := c.on(follower, "audit", "list", "--kind", "restore_backup"); !strings.Contains(out, "operator") {
+	if out := c.On(follower, "audit", "list", "--kind", "restore_backup"); !strings.Contains(out, "operator") {
 		t.Errorf("the audit trail does not tell of the restoration:\n%s", out)
 	}
-	c.create("fourth")
+	c.CreateInstances("fourth")
 	state = c.Settled()
 
 	bordeaux, lyon, paris := c.Node("bordeaux"), c.Node("lyon"), c.Node("paris")
-	if out := c.fails(3, "debug", "data", bordeaux.dataDir()); !strings.Contains(out, "a running node is using it") {
+	if out := c.Fails(3, "debug", "data", bordeaux.DataDir()); !strings.Contains(out, "a running node is using it") {
 		t.Errorf("of a running node: %s", out)
 	}
-	c.fails(3, "cluster", "recover", "--config", c.path("bordeaux.yaml"), "--accept-loss")
-	eventually(t, "lyon has a snapshot", func() error {
-		if files, err := filepath.Glob(filepath.Join(lyon.dataDir(), "snapshots", "*", "state.bin")); err != nil || len(files) == 0 {
+	c.Fails(3, "cluster", "recover", "--config", c.Path("bordeaux.yaml"), "--accept-loss")
+	Eventually(t, "lyon has a snapshot", func() error {
+		if files, err := filepath.Glob(filepath.Join(lyon.DataDir(), "snapshots", "*", "state.bin")); err != nil || len(files) == 0 {
 			return fmt.Errorf("%q, %w", files, err)
 		}
 		return nil
 	})
 	// A graceful stop would write: whoever leads next opens its term.
-	c.Kill(c.founders()...)
-	for _, n := range c.founders() {
-		out := mustRun(t, "debug", "data", n.dataDir(), "--last", "3")
+	c.Kill(c.Founders()...)
+	for _, n := range c.Founders() {
+		out := MustRun(t, "debug", "data", n.DataDir(), "--last", "3")
 		if !strings.Contains(out, state.Digest) || !strings.Contains(out, "instances         3") ||
 			!strings.Contains(out, "create_instance by operator") {
-			t.Errorf("of %s:\n%s", n.id, out)
+			t.Errorf("of %s:\n%s", n.ID, out)
 		}
 	}
 
-	out = c.fails(3, "cluster", "recover", "--config", c.path("bordeaux.yaml"))
+	out = c.Fails(3, "cluster", "recover", "--config", c.Path("bordeaux.yaml"))
 	if !strings.Contains(out, "lyon and paris") || !strings.Contains(out, "are lost") {
 		t.Errorf("licet cluster recover does not say what may be lost:\n%s", out)
 	}
 	// A node whose files are damaged says so in a line, and does not start.
-	change(t, newestSnapshot(t, lyon.dataDir()), func(size int) int { return size / 2 })
-	c.refusedStart("lyon.yaml", "a snapshot could not be read", wipeAdvice)
-	if err := os.Truncate(filepath.Join(paris.dataDir(), "raft.db"), 20_000); err != nil {
+	change(t, newestSnapshot(t, lyon.DataDir()), func(size int) int { return size / 2 })
+	c.RefusedStart("lyon.yaml", "a snapshot could not be read", WipeAdvice)
+	if err := os.Truncate(filepath.Join(paris.DataDir(), "raft.db"), 20_000); err != nil {
 		t.Fatal(err)
 	}
-	c.refusedStart("paris.yaml", "raft.db: it is damaged", wipeAdvice)
+	c.RefusedStart("paris.yaml", "raft.db: it is damaged", WipeAdvice)
 
-	mustRun(t, "cluster", "recover", "--config", c.path("bordeaux.yaml"), "--accept-loss")
+	MustRun(t, "cluster", "recover", "--config", c.Path("bordeaux.yaml"), "--accept-loss")
 	bordeaux.Start()
 	c.WaitReady(bordeaux)
-	c.wantInstances("first", "second", "fourth")
+	wantInstances(c, "first", "second", "fourth")
 	// The others come back under their names, with empty disks.
 	for _, n := range []*Node{lyon, paris} {
-		n.wipe()
+		n.Wipe()
 		n.Start()
-		if out := c.on(bordeaux, "cluster", "replace", n.id); !strings.Contains(out, n.id+" has rejoined the cluster.") {
+		if out := c.On(bordeaux, "cluster", "replace", n.ID); !strings.Contains(out, n.ID+" has rejoined the cluster.") {
 			t.Errorf("it said %q", out)
 		}
 	}
-	c.create("fifth")
+	c.CreateInstances("fifth")
 	c.Settled()
-	c.wantInstances("first", "second", "fourth", "fifth")
+	wantInstances(c, "first", "second", "fourth", "fifth")
 }
 
 // A recovery beside a working cluster would make a second one.
 func TestRecoverRefusesBesideALeader(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{nodes: []string{"bordeaux", "lyon", "paris"}})
-	c.putContract("load", 1000)
+	c := StartCluster(t, Setup{Nodes: []string{"bordeaux", "lyon", "paris"}})
+	c.PutContract("load", 1000)
 	stopped := c.Follower()
 	stopped.Stop()
 	c.Leader()
 	for _, flags := range [][]string{nil, {"--accept-loss"}} {
-		out := c.fails(3, append([]string{"cluster", "recover", "--config", c.path(stopped.id + ".yaml")}, flags...)...)
+		out := c.Fails(3, append([]string{"cluster", "recover", "--config", c.Path(stopped.ID + ".yaml")}, flags...)...)
 		if !strings.Contains(out, "needs no recovery") {
 			t.Fatalf("with %q, it said: %s", flags, out)
 		}
 	}
 	// Its data is untouched, so it follows the leader again.
-	c.create("first")
+	c.CreateInstances("first")
 	stopped.Start()
 	c.WaitReady(stopped)
 	c.Settled()

@@ -50,8 +50,8 @@ func startContainers(t *testing.T) *containers {
 // deploy runs the script behind `make docker-up`.
 func (c *containers) deploy(what string) {
 	c.t.Helper()
-	command := exec.Command("../deploy/containers", what)
-	command.Env = append(cleanEnvironment(), "LICET="+program, "LICET_DIR="+c.dir, "LICET_PROJECT="+containerProject,
+	command := exec.Command(Source("deploy/containers"), what)
+	command.Env = append(CleanEnvironment(), "LICET="+Program, "LICET_DIR="+c.dir, "LICET_PROJECT="+containerProject,
 		"LICET_SUBNET=10.214.1", fmt.Sprint("LICET_PORT=", containerPort))
 	if out, err := command.CombinedOutput(); err != nil {
 		c.t.Errorf("deploy/containers %s: %v\n%s", what, err, out)
@@ -79,7 +79,7 @@ func endpointOf(site string) string {
 // through runs licet against one site's node.
 func (c *containers) through(site string, args ...string) (int, string) {
 	c.t.Helper()
-	code, out, errs := runLicet(c.t, []string{
+	code, out, errs := RunLicet(c.t, []string{
 		"LICET_ENDPOINTS=" + endpointOf(site), "LICET_CA=" + filepath.Join(c.secrets, "ca.pem"),
 		"LICET_TOKEN_FILE=" + filepath.Join(c.secrets, "token"),
 	}, args...)
@@ -109,7 +109,7 @@ func (c *containers) instances(site string) int {
 func (c *containers) leader(asked string) string {
 	c.t.Helper()
 	leader := ""
-	eventually(c.t, "a leader", func() error {
+	Eventually(c.t, "a leader", func() error {
 		code, out := c.through(asked, "cluster", "members", "-o", "json")
 		var list struct{ Leader string }
 		if code != 0 {
@@ -131,11 +131,11 @@ func TestDocker(t *testing.T) {
 	t.Parallel()
 	c := startContainers(t)
 	contract := filepath.Join(c.dir, "acme.yaml")
-	if err := os.WriteFile(contract, []byte(contractYAML("acme", 1, 30)), 0o600); err != nil {
+	if err := os.WriteFile(contract, []byte(ContractYAML("acme", 1, 30)), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	signed := filepath.Join(c.dir, "acme.contract")
-	mustRun(t, "vendor", "sign", contract, "--key", filepath.Join(c.secrets, "vendor.key"), "--out", signed)
+	MustRun(t, "vendor", "sign", contract, "--key", filepath.Join(c.secrets, "vendor.key"), "--out", signed)
 	c.must("bordeaux", "contract", "apply", signed)
 	for i, site := range containerSites {
 		c.must(site, "instance", "create", "acme", "of-"+site, "--allocate", "primary=5")
@@ -163,7 +163,7 @@ func TestDocker(t *testing.T) {
 		}
 	}
 	c.docker("start", containerProject+"-"+killed)
-	eventually(t, killed+" serves again", func() error {
+	Eventually(t, killed+" serves again", func() error {
 		code, out := c.through(killed, "ready")
 		if code != 0 {
 			return errors.New(out)
@@ -195,7 +195,7 @@ func (c *containers) staysDown(t *testing.T) {
 	restart := func(site string, code int) {
 		name := containerProject + "-" + site
 		c.docker("restart", name)
-		eventually(t, site+" stays down", func() error {
+		Eventually(t, site+" stays down", func() error {
 			if log := c.docker("logs", name); !strings.Contains(log, fmt.Sprintf("stays down (exit code %d)", code)) {
 				return errors.New(log)
 			}
@@ -209,7 +209,7 @@ func (c *containers) staysDown(t *testing.T) {
 		t.Fatal(err)
 	}
 	restart("lyon", 2)
-	eventually(t, "bordeaux is not ready", func() error {
+	Eventually(t, "bordeaux is not ready", func() error {
 		if code, out := c.through("bordeaux", "ready"); code != 6 {
 			return errors.New(out)
 		}
@@ -226,7 +226,7 @@ func (c *containers) staysDown(t *testing.T) {
 // health: Docker's own health check, which the binary in the image does.
 func (c *containers) health(t *testing.T) {
 	for _, site := range containerSites {
-		eventually(t, site+" is healthy", func() error {
+		Eventually(t, site+" is healthy", func() error {
 			if health := c.docker("inspect", "--format", "{{.State.Health.Status}}", containerProject+"-"+site); health != "healthy" {
 				return errors.New(health)
 			}
@@ -262,7 +262,7 @@ func TestDockerShortWay(t *testing.T) {
 			"--name licet ", "--name "+name+" ", "docker exec licet /licet status --all", "", " licet\n", " "+name+"\n",
 			"-from licet ", "-from "+name+" ",
 			" init ", " "+setUp+" ", "bordeaux", site,
-		).Replace(fenceWith(t, "../docs/containers.md", part))
+		).Replace(FenceWith(t, "docs/containers.md", part))
 		out, err := exec.Command("bash", "-euc", commands).CombinedOutput()
 		if err != nil {
 			t.Fatalf("running %s: %v\n%s", commands, err, out)
@@ -270,7 +270,7 @@ func TestDockerShortWay(t *testing.T) {
 		return string(out)
 	}
 	voters := func(n int) {
-		eventually(t, fmt.Sprint(n, " voters"), func() error {
+		Eventually(t, fmt.Sprint(n, " voters"), func() error {
 			out, err := exec.Command("docker", "exec", p.name+"-bordeaux", "/licet", "status", "--all").CombinedOutput()
 			if err != nil || len(regexp.MustCompile(` (leader|follower) .* yes\n`).FindAll(out, -1)) != n {
 				<-time.After(500 * time.Millisecond) // each question starts three processes
@@ -279,7 +279,7 @@ func TestDockerShortWay(t *testing.T) {
 			return nil
 		})
 	}
-	join := joinLine.FindStringSubmatch(follow("bordeaux", " init ", "init"))
+	join := JoinLine.FindStringSubmatch(follow("bordeaux", " init ", "init"))
 	voters(1)
 	follow("lyon", " init ", "join "+join[1])
 	follow("paris", " init ", "join "+join[1])
@@ -292,7 +292,8 @@ func TestDockerShortWay(t *testing.T) {
 	voters(1)
 }
 
-var joinLine = regexp.MustCompile(`licet join (\S+)`)
+// JoinLine finds the invitation in a printed join command.
+var JoinLine = regexp.MustCompile(`licet join (\S+)`)
 
 // networks: the API is published on this machine alone, the node port nowhere.
 func (c *containers) networks(t *testing.T) {

@@ -25,7 +25,7 @@ type follower struct {
 	ended chan error
 }
 
-func (c *Cluster) follow(ctx context.Context, cl *client.Client, f client.EventFilter) *follower {
+func follow(ctx context.Context, c *Cluster, cl *client.Client, f client.EventFilter) *follower {
 	x := &follower{ended: make(chan error, 1)}
 	go func() {
 		for row, err := range cl.Events(ctx, f) {
@@ -45,7 +45,7 @@ func (c *Cluster) follow(ctx context.Context, cl *client.Client, f client.EventF
 // reached returns the events once there is one of a number.
 func (x *follower) reached(t *testing.T, last uint64) []apiv1.AuditRow {
 	t.Helper()
-	eventually(t, fmt.Sprintf("event %d comes", last), func() error {
+	Eventually(t, fmt.Sprintf("event %d comes", last), func() error {
 		x.mu.Lock()
 		defer x.mu.Unlock()
 		if n := len(x.rows); n == 0 || x.rows[n-1].Seq < last {
@@ -63,27 +63,27 @@ func (x *follower) reached(t *testing.T, last uint64) []apiv1.AuditRow {
 // which ends well when it is interrupted.
 func TestEventsSurviveTheLeader(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{})
-	c.putContract("load", 1_000_000)
-	l := c.startLoad("load", 4, true)
-	lines, p := c.followByCommand(t)
+	c := StartCluster(t, Setup{})
+	c.PutContract("load", 1_000_000)
+	l := c.StartLoad("load", 4, true)
+	lines, p := followByCommand(t, c)
 	first := uint64(0)
 	leader := c.Leader()
 	at := slices.Index(c.Endpoints(), leader.URL())
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	x := c.follow(ctx, c.newClient(client.Options{Endpoints: rotate(c.Endpoints(), at)}), client.EventFilter{After: &first})
+	x := follow(ctx, c, c.NewClient(client.Options{Endpoints: Rotate(c.Endpoints(), at)}), client.EventFilter{After: &first})
 	x.reached(t, 10)
 	for range 2 {
 		leader := c.Leader()
-		l.waitAcknowledged(50)
+		l.WaitAcknowledged(50)
 		leader.Kill()
-		l.waitAcknowledged(50)
+		l.WaitAcknowledged(50)
 		leader.Start()
 		c.WaitReady(leader)
 	}
-	l.stop()
-	want := c.trail()
+	l.Stop()
+	want := trail(c)
 	last := want[len(want)-1].Seq
 	same(t, "the client's", x.reached(t, last), want)
 	cancel()
@@ -91,7 +91,7 @@ func TestEventsSurviveTheLeader(t *testing.T) {
 		t.Errorf("the events ended with %v", err)
 	}
 	var printed []apiv1.AuditRow
-	eventually(t, "all events are printed", func() error {
+	Eventually(t, "all events are printed", func() error {
 		var err error
 		if printed, err = readEvents(lines); err == nil && (len(printed) == 0 || printed[len(printed)-1].Seq < last) {
 			err = errors.New("the last is missing")
@@ -99,25 +99,25 @@ func TestEventsSurviveTheLeader(t *testing.T) {
 		return err
 	})
 	same(t, "the command's", printed, want)
-	if err := p.signal(syscall.SIGINT); err != nil {
+	if err := p.Signal(syscall.SIGINT); err != nil {
 		t.Fatal(err)
 	}
-	if code := p.exitCode(); code != 0 {
+	if code := p.ExitCode(); code != 0 {
 		t.Errorf("after SIGINT: exit code %d", code)
 	}
 }
 
 // followByCommand has `licet audit events` write into a file.
-func (c *Cluster) followByCommand(t *testing.T) (file string, p *process) {
+func followByCommand(t *testing.T, c *Cluster) (file string, p *Process) {
 	t.Helper()
-	out, err := os.Create(c.path("events"))
+	out, err := os.Create(c.Path("events"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer out.Close()
-	cmd := exec.Command(program, "events", "--since", "0", "-o", "json")
+	cmd := exec.Command(Program, "events", "--since", "0", "-o", "json")
 	cmd.Stdout, cmd.Stderr = out, out
-	p, err = start("licet events", cmd, "LICET_ENDPOINTS="+strings.Join(c.Endpoints(), ","), "LICET_TOKEN_FILE="+c.path("token"))
+	p, err = StartProcess("licet events", cmd, "LICET_ENDPOINTS="+strings.Join(c.Endpoints(), ","), "LICET_TOKEN_FILE="+c.Path("token"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,11 +137,11 @@ func readEvents(file string) (rows []apiv1.AuditRow, err error) {
 }
 
 // trail is the whole audit trail.
-func (c *Cluster) trail() (rows []apiv1.AuditRow) {
-	c.t.Helper()
-	for row, err := range c.http.AllAuditRows(c.t.Context(), client.AuditPage{Limit: 1000}) {
+func trail(c *Cluster) (rows []apiv1.AuditRow) {
+	c.T.Helper()
+	for row, err := range c.Client.AllAuditRows(c.T.Context(), client.AuditPage{Limit: 1000}) {
 		if err != nil {
-			c.t.Fatal(err)
+			c.T.Fatal(err)
 		}
 		rows = append(rows, row)
 	}

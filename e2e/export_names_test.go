@@ -42,10 +42,10 @@ func drawNames(t *testing.T, count int, isValid func(string) bool) []string {
 // A5: any name comes back unchanged from each export through each import, and no CSV has a formula.
 func TestNamesSurviveExports(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{nodes: sites[:1]})
-	ctx, n := t.Context(), c.nodes[0]
-	c.on(n, "contract", "apply", c.write("acme.contract", c.sign(contractYAML("acme", 1, 100_000))))
-	v := signedIn(n, token)
+	c := StartCluster(t, Setup{Nodes: Sites[:1]})
+	ctx, n := t.Context(), c.Nodes[0]
+	c.On(n, "contract", "apply", c.Write("acme.contract", c.Sign(ContractYAML("acme", 1, 100_000))))
+	v := SignedIn(n, Token)
 	must := func(_ any, err error) {
 		t.Helper()
 		if err != nil {
@@ -53,22 +53,22 @@ func TestNamesSurviveExports(t *testing.T) {
 		}
 	}
 	licet := func(args ...string) string {
-		_, out, errs := runHere([]string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + token}, args...)
+		_, out, errs := RunHere([]string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + Token}, args...)
 		if slices.Contains(args, "csv") {
 			return out
 		}
 		return out + errs
 	}
 	saved := func(file string, args ...string) string {
-		licet(append(args, c.path(file))...)
-		content, err := os.ReadFile(c.path(file))
+		licet(append(args, c.Path(file))...)
+		content, err := os.ReadFile(c.Path(file))
 		must(nil, err)
 		return string(content)
 	}
 	serial := uint64(0)
 	newInstance := func() string {
 		serial++
-		must(c.http.CreateInstance(ctx, "acme", fmt.Sprint("wiki", serial), apiv1.Quantities{"primary": 1000}))
+		must(c.Client.CreateInstance(ctx, "acme", fmt.Sprint("wiki", serial), apiv1.Quantities{"primary": 1000}))
 		return fmt.Sprint(serial)
 	}
 	formula := regexp.MustCompile(`(^|;)[-=+@＝＋－＠]`)
@@ -99,23 +99,23 @@ func TestNamesSurviveExports(t *testing.T) {
 		listed = append(listed, apiv1.ListedAccount{Name: name, Area: "primary"})
 	}
 	newInstance()
-	must(c.http.SyncAccounts(ctx, 1, listed))
+	must(c.Client.SyncAccounts(ctx, 1, listed))
 	exports := map[string]string{
-		"the API's export":       mustAsk(t, "GET", n.URL()+"/v1/instances/1/export", "").body,
+		"the API's export":       MustAsk(t, "GET", n.URL()+"/v1/instances/1/export", "").Body,
 		"the exported CSV":       saved("users.csv", "account", "export", "1", "--out"),
 		"the exported workbook":  saved("users.xlsx", "account", "export", "1", "-o"),
-		"the console's workbook": v.send("/instances/1/accounts.xlsx", "").body,
+		"the console's workbook": v.Send("/instances/1/accounts.xlsx", "").Body,
 		"the list as CSV":        licet("account", "list", "1", "-o", "csv"),
 		"the list as a workbook": saved("list.xlsx", "account", "list", "1", "-o"),
 	}
 	imports := map[string]func(id, file string) string{
-		"account import": func(id, file string) string { return licet("account", "import", id, c.write("in", file)) },
-		"account sync":   func(id, file string) string { return licet("account", "sync", id, c.write("in", file)) },
+		"account import": func(id, file string) string { return licet("account", "import", id, c.Write("in", file)) },
+		"account sync":   func(id, file string) string { return licet("account", "sync", id, c.Write("in", file)) },
 		"the console": func(id, file string) string {
-			return v.submits("/instances/"+id+"/import", "list_area=primary", "file", file)
+			return submits(v, "/instances/"+id+"/import", "list_area=primary", "file", file)
 		},
 		"the API": func(id, file string) string {
-			return mustAsk(t, "POST", n.URL()+"/v1/instances/"+id+"/imports", file, "Content-Type: text/csv").body
+			return MustAsk(t, "POST", n.URL()+"/v1/instances/"+id+"/imports", file, "Content-Type: text/csv").Body
 		},
 	}
 	for from, file := range exports {
@@ -125,7 +125,7 @@ func TestNamesSurviveExports(t *testing.T) {
 			}
 			said := send(newInstance(), file)
 			var got []string
-			for a, err := range c.http.AllAccounts(ctx, serial) {
+			for a, err := range c.Client.AllAccounts(ctx, serial) {
 				must(nil, err)
 				got = append(got, a.Name)
 			}
@@ -137,13 +137,13 @@ func TestNamesSurviveExports(t *testing.T) {
 		people, err := accountlist.ParseEntry(name)
 		return err == nil && slices.Equal(people, []string{name}) && name == names.Key(name)
 	})
-	must(c.http.PutGroup(ctx, "team", apiv1.GroupMembers{Users: members}))
+	must(c.Client.PutGroup(ctx, "team", apiv1.GroupMembers{Users: members}))
 	for from, file := range map[string]string{
 		"a group as CSV":        licet("group", "show", "team", "-o", "csv"),
 		"a group as a workbook": saved("team.xlsx", "group", "show", "team", "-o"),
 	} {
-		said := licet("group", "create", from, "--users-from", c.write("in", file))
-		group, err := c.http.Group(ctx, from)
+		said := licet("group", "create", from, "--users-from", c.Write("in", file))
+		group, err := c.Client.Group(ctx, from)
 		if err != nil {
 			t.Fatalf("%s: %v: %s", from, err, said)
 		}

@@ -11,18 +11,18 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// defaultTiming takes back what tests set for slow machines.
-var defaultTiming = map[string]string{"raft.heartbeat_timeout": "1s", "raft.election_timeout": "2s"}
+// DefaultTiming takes back what tests set for slow machines.
+var DefaultTiming = map[string]string{"raft.heartbeat_timeout": "1s", "raft.election_timeout": "2s"}
 
 // BenchmarkFailover measures the time from kill -9 of the leader to the first write that a surviving node
 // acknowledges, with the default timing. An operation is one death.
 func BenchmarkFailover(b *testing.B) {
-	c := startCluster(b, setup{set: defaultTiming})
-	c.putContract("load", 1_000_000)
+	c := StartCluster(b, Setup{Set: DefaultTiming})
+	c.PutContract("load", 1_000_000)
 	var took []time.Duration
 	for i := range b.N {
 		leader := c.Leader()
-		survivors := c.newClient(client.Options{Endpoints: others(c, leader)})
+		survivors := c.NewClient(client.Options{Endpoints: others(c, leader)})
 		// A follower that is still catching up would be measured, too.
 		c.Settled()
 		begin := time.Now()
@@ -35,11 +35,11 @@ func BenchmarkFailover(b *testing.B) {
 		leader.Start()
 		c.WaitReady(leader)
 	}
-	reportTimes(b, took)
+	ReportTimes(b, took)
 }
 
 func others(c *Cluster, but *Node) (list []string) {
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes {
 		if n != but {
 			list = append(list, n.URL())
 		}
@@ -47,8 +47,8 @@ func others(c *Cluster, but *Node) (list []string) {
 	return list
 }
 
-// reportTimes shows the median and the longest.
-func reportTimes(b *testing.B, took []time.Duration) {
+// ReportTimes shows the median and the longest.
+func ReportTimes(b *testing.B, took []time.Duration) {
 	slices.Sort(took)
 	ms := func(d time.Duration) float64 { return float64(d.Microseconds()) / 1000 }
 	b.ReportMetric(0, "ns/op")

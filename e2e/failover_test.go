@@ -9,21 +9,21 @@ import (
 // every request, sent again, turns out to be done once.
 func TestLeaderKilled(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{})
-	c.putContract("load", 1_000_000)
-	l := c.startLoad("load", 6, false)
+	c := StartCluster(t, Setup{})
+	c.PutContract("load", 1_000_000)
+	l := c.StartLoad("load", 6, false)
 	const kills = 3
 	for range kills {
-		l.waitAcknowledged(100)
+		l.WaitAcknowledged(100)
 		leader := c.Leader()
 		leader.Kill()
 		// The others elect one of them, and writes go on without the third.
-		l.waitAcknowledged(100)
+		l.WaitAcknowledged(100)
 		leader.Start()
 		c.WaitReady(leader)
 	}
-	l.waitAcknowledged(100)
-	l.check(l.stop())
+	l.WaitAcknowledged(100)
+	l.Check(l.Stop())
 	c.Settled()
 }
 
@@ -31,25 +31,25 @@ func TestLeaderKilled(t *testing.T) {
 // office over. Clients that know all nodes see no error at all.
 func TestLeaderStopped(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{})
-	c.putContract("load", 1_000_000)
-	l := c.startLoad("load", 6, true)
+	c := StartCluster(t, Setup{})
+	c.PutContract("load", 1_000_000)
+	l := c.StartLoad("load", 6, true)
 	for range 2 {
-		l.waitAcknowledged(100)
+		l.WaitAcknowledged(100)
 		leader := c.Leader()
 		leader.Stop()
-		l.waitAcknowledged(100)
+		l.WaitAcknowledged(100)
 		leader.Start()
 		c.WaitReady(leader)
 	}
-	l.waitAcknowledged(100)
-	entries := l.stop()
+	l.WaitAcknowledged(100)
+	entries := l.Stop()
 	for _, w := range entries {
-		if w.err != nil {
-			t.Errorf("write %s: %v", w.id, w.err)
+		if w.Err != nil {
+			t.Errorf("write %s: %v", w.ID, w.Err)
 		}
 	}
-	l.check(entries)
+	l.Check(entries)
 	c.Settled()
 }
 
@@ -57,18 +57,18 @@ func TestLeaderStopped(t *testing.T) {
 // started again: everything that was acknowledged is there.
 func TestAllKilled(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{})
-	c.putContract("load", 1_000_000)
-	l := c.startLoad("load", 6, false)
+	c := StartCluster(t, Setup{})
+	c.PutContract("load", 1_000_000)
+	l := c.StartLoad("load", 6, false)
 	for range 2 {
-		l.waitAcknowledged(150)
-		c.Kill(c.nodes...)
-		for _, n := range c.nodes {
+		l.WaitAcknowledged(150)
+		c.Kill(c.Nodes...)
+		for _, n := range c.Nodes {
 			n.Start()
 		}
 		c.WaitReady()
 	}
-	l.waitAcknowledged(100)
-	l.check(l.stop())
+	l.WaitAcknowledged(100)
+	l.Check(l.Stop())
 	c.Settled()
 }

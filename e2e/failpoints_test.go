@@ -29,8 +29,8 @@ const failpointPort = 17102
 var failpoints = map[string]string{}
 
 // failing is the program with its failpoints; the ordinary one has comments in their place.
-var failing = sync.OnceValues(func() (*edition, error) {
-	dir, err := os.MkdirTemp(filepath.Dir(program), "failpoints-")
+var failing = sync.OnceValues(func() (*Edition, error) {
+	dir, err := os.MkdirTemp(filepath.Dir(Program), "failpoints-")
 	if err != nil {
 		return nil, err
 	}
@@ -38,14 +38,10 @@ var failing = sync.OnceValues(func() (*edition, error) {
 })
 
 // buildFailpoints builds the program with the comments that name failpoints made into code, of copies of those files alone.
-func buildFailpoints(dir string) (*edition, error) {
-	root, err := filepath.Abs("..")
-	if err != nil {
-		return nil, err
-	}
+func buildFailpoints(dir string) (*Edition, error) {
 	replaced := map[string]string{}
 	for _, pattern := range []string{"api", "cluster", "cluster/internal/*", "internal/audit"} {
-		files, err := filepath.Glob(filepath.Join(root, pattern, "*.go"))
+		files, err := filepath.Glob(filepath.Join(Root, pattern, "*.go"))
 		if err != nil {
 			return nil, err
 		}
@@ -71,7 +67,7 @@ func buildFailpoints(dir string) (*edition, error) {
 	if err != nil {
 		return nil, fmt.Errorf("go build with failpoints: %w\n%s", err, said)
 	}
-	return &edition{path: out}, nil
+	return &Edition{Path: out}, nil
 }
 
 // enable writes a file anew with its failpoints, and beside it one that declares them, if it has any.
@@ -117,23 +113,23 @@ func passing() string {
 }
 
 // failpoint sends an order to the node's failpoints.
-func (n *Node) failpoint(method, path, terms string) (string, error) {
-	r, err := ask(method, fmt.Sprintf("http://%s:%d/%s", n.host.address, failpointPort, path), terms)
-	if err == nil && r.status >= http.StatusBadRequest {
+func failpoint(n *Node, method, path, terms string) (string, error) {
+	r, err := Ask(method, fmt.Sprintf("http://%s:%d/%s", n.Host.Address, failpointPort, path), terms)
+	if err == nil && r.Status >= http.StatusBadRequest {
 		err = fmt.Errorf("%s %s: %s", method, path, r)
 	}
-	return r.body, err
+	return r.Body, err
 }
 
 // arm has a failpoint of a node that runs do something from now on, in gofail's words; "off" ends it.
-func (n *Node) arm(name, terms string) error {
-	_, err := n.failpoint("PUT", name, terms)
+func arm(n *Node, name, terms string) error {
+	_, err := failpoint(n, "PUT", name, terms)
 	return err
 }
 
 // passed is how often a failpoint has done what it was told last.
-func (n *Node) passed(name string) (int, error) {
-	text, err := n.failpoint("GET", name+"/count", "")
+func passed(n *Node, name string) (int, error) {
+	text, err := failpoint(n, "GET", name+"/count", "")
 	if err != nil {
 		return 0, err
 	}
@@ -148,7 +144,7 @@ type passes struct {
 // gather adds what a node's failpoints have counted. It is called before a process ends, and what was passed between is not counted.
 func (p *passes) gather(n *Node) {
 	for name := range failpoints {
-		if count, err := n.passed(name); err == nil {
+		if count, err := passed(n, name); err == nil {
 			p.passed[name] += count
 		}
 	}
@@ -178,7 +174,7 @@ func TestFaultOrdinaryBuildHasNoFailpoints(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for path, want := range map[string]bool{program: false, with.path: true} {
+	for path, want := range map[string]bool{Program: false, with.Path: true} {
 		text, err := os.ReadFile(path)
 		if err != nil {
 			t.Fatal(err)
@@ -188,7 +184,7 @@ func TestFaultOrdinaryBuildHasNoFailpoints(t *testing.T) {
 		}
 	}
 	// Nobody has left what gofail makes of the comments in the tree.
-	err = filepath.WalkDir("..", func(path string, _ fs.DirEntry, err error) error {
+	err = filepath.WalkDir(Root, func(path string, _ fs.DirEntry, err error) error {
 		if err == nil && strings.HasSuffix(path, ".fail.go") {
 			t.Errorf("%s is made by gofail", path)
 		}

@@ -14,9 +14,9 @@ import (
 
 // fillDisk leaves no room on a disk, or so little that a leader gives its office away.
 func (r *faultRun) fillDisk(n *Node) func() {
-	n.fill(int64(r.draw.IntN(2)) * (32 << 20))
+	fillDisk(n, int64(r.draw.IntN(2))*(32<<20))
 	return func() {
-		if err := os.Remove(n.filler()); err != nil && !errors.Is(err, os.ErrNotExist) {
+		if err := os.Remove(filler(n)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			r.t.Fatal(err)
 		}
 		r.cure(n)
@@ -39,8 +39,8 @@ func (r *faultRun) hangs(f *plannedFault) bool {
 func freezeDisk(r *faultRun, f *plannedFault) func() {
 	long := r.hangs(f)
 	return onNode(ownDisk, func(r *faultRun, n *Node) func() {
-		n.tool("fsfreeze", "--freeze", n.dataDir())
-		thaw := func() error { return exec.Command("fsfreeze", "--unfreeze", n.dataDir()).Run() }
+		runTool(n, "fsfreeze", "--freeze", n.DataDir())
+		thaw := func() error { return exec.Command("fsfreeze", "--unfreeze", n.DataDir()).Run() }
 		// Nothing that is frozen can be taken away.
 		r.t.Cleanup(func() { _ = thaw() })
 		return func() {
@@ -65,18 +65,18 @@ func hangDisk(r *faultRun, f *plannedFault) func() {
 // thawed is what a node does after its disk has hung: it ends if that was long.
 func (r *faultRun) thawed(n *Node, long bool) {
 	if long {
-		n.ends(r.from[n], "the disk did not")
+		awaitEnd(n, r.from[n], "the disk did not")
 		r.start(n)
 	}
 }
 
 // breakDisk has the kernel find an error in a file system.
 func (r *faultRun) breakDisk(n *Node) func() {
-	n.breakDisk()
+	breakDisk(n)
 	return func() {
-		n.ends(r.from[n])
-		n.mendDisk()
-		if contains(grep(n.log()[r.from[n]:], "licet: "), wipeAdvice) {
+		awaitEnd(n, r.from[n])
+		mendDisk(n)
+		if Contains(Grep(n.Log()[r.from[n]:], "licet: "), WipeAdvice) {
 			r.lost[n] = true
 		}
 		r.cure(n)
@@ -85,7 +85,7 @@ func (r *faultRun) breakDisk(n *Node) func() {
 
 // loses is for a node whose disk fails: it ends by itself, says that its data can't be relied upon, and is replaced.
 func (r *faultRun) loses(n *Node, reason string) func() {
-	n.ends(r.from[n], reason, wipeAdvice)
+	awaitEnd(n, r.from[n], reason, WipeAdvice)
 	r.lost[n] = true
 	return func() { r.cure(n) }
 }
@@ -95,8 +95,8 @@ func (r *faultRun) loses(n *Node, reason string) func() {
 func (r *faultRun) mends(n *Node, reason string) func() {
 	return func() {
 		// A node that is cut off has nothing to write.
-		if err := poll(5*time.Second, n.endedOrNot); err == nil {
-			n.ends(r.from[n], reason)
+		if err := Poll(5*time.Second, n.EndedOrNot); err == nil {
+			awaitEnd(n, r.from[n], reason)
 		}
 		r.fuse[n].asUsual()
 		r.cure(n)
@@ -109,7 +109,7 @@ func (r *faultRun) losePower(nodes ...*Node) func() {
 	for _, n := range nodes {
 		lost, err := r.fuse[n].losePower(r.draw.IntN)
 		r.must(err)
-		r.say("%s lost %d writes with its power", n.id, lost)
+		r.say("%s lost %d writes with its power", n.ID, lost)
 	}
 	return func() {
 		for _, n := range nodes {
@@ -132,7 +132,7 @@ func (r *faultRun) loseAllPower(*plannedFault) func() {
 func (r *faultRun) alter(n *Node, how func(dir string, draw *rand.Rand) (string, error)) (string, error) {
 	d := r.fuse[n]
 	if d == nil {
-		return how(n.dataDir(), r.draw)
+		return how(n.DataDir(), r.draw)
 	}
 	did, err := how(d.below, r.draw)
 	// The kernel remembers what was in the files before.
@@ -146,13 +146,13 @@ func (r *faultRun) damage(n *Node, how func(dir string, draw *rand.Rand) (string
 	n.Kill()
 	did, err := r.alter(n, how)
 	if errors.Is(err, errNothingToDamage) {
-		r.say("%s: %v", n.id, err)
+		r.say("%s: %v", n.ID, err)
 		return func() { r.start(n) }
 	}
 	r.must(err)
-	r.say("%s: %s", n.id, did)
+	r.say("%s: %s", n.ID, did)
 	r.start(n)
-	n.ends(r.from[n], wipeAdvice)
+	awaitEnd(n, r.from[n], WipeAdvice)
 	r.lost[n] = true
 	return func() { r.cure(n) }
 }
@@ -164,55 +164,55 @@ func (r *faultRun) damageTrail(n *Node) func() {
 	if !errors.Is(err, errNothingToDamage) {
 		r.must(err)
 	}
-	r.say("%s: %s (%v)", n.id, did, err)
+	r.say("%s: %s (%v)", n.ID, did, err)
 	r.start(n)
 	return func() {
 		// A flipped bit can turn a row's field into an unknown one. The row then looks like a newer
 		// build's, and the node refuses to start.
 		const newer = "it was written by a newer version of licet"
-		eventually(r.t, n.id+" is ready, or has ended", func() error {
-			if !n.alive() {
+		Eventually(r.t, n.ID+" is ready, or has ended", func() error {
+			if !n.Alive() {
 				return nil
 			}
-			_, err := n.probe.Ready(r.t.Context())
+			_, err := n.Probe.Ready(r.t.Context())
 			return err
 		})
-		said := n.log()[r.from[n]:]
+		said := n.Log()[r.from[n]:]
 		switch {
-		case !n.alive() && contains(said, newer):
-			r.say("%s takes the damaged row for a newer build's", n.id)
+		case !n.Alive() && Contains(said, newer):
+			r.say("%s takes the damaged row for a newer build's", n.ID)
 			r.lost[n] = true
 			r.cure(n)
-		case !n.alive():
+		case !n.Alive():
 			r.cure(n)
-		case err == nil && !contains(said, "the audit trail was damaged"):
-			r.t.Errorf("%s does not say that its audit trail was damaged", n.id)
+		case err == nil && !Contains(said, "the audit trail was damaged"):
+			r.t.Errorf("%s does not say that its audit trail was damaged", n.ID)
 		}
 	}
 }
 
 // turnBack puts an older copy of a node's data in the place of what it has: the others know better.
 func (r *faultRun) turnBack(n *Node) func() {
-	older := r.c.path(n.id + ".older")
+	older := r.c.Path(n.ID + ".older")
 	n.Kill()
-	n.tool("cp", "-a", n.dataDir(), older)
+	runTool(n, "cp", "-a", n.DataDir(), older)
 	r.start(n)
 	r.ready(n)
-	r.load.waitAcknowledged(100)
+	r.load.WaitAcknowledged(100)
 	// Until the others have been told how far it is.
 	r.lasts(2 * time.Second)
 	n.Kill()
 	says := "is a copy of another one"
 	if r.draw.IntN(3) == 0 {
-		r.must(errors.Join(os.RemoveAll(n.dataDir()), os.Rename(older, n.dataDir())))
+		r.must(errors.Join(os.RemoveAll(n.DataDir()), os.Rename(older, n.DataDir())))
 	} else {
 		// As a virtual machine or a file system that was turned back: the same files with what was in them.
-		r.must(os.RemoveAll(filepath.Join(n.dataDir(), "snapshots")))
-		n.tool("cp", "-a", older+"/.", n.dataDir())
+		r.must(os.RemoveAll(filepath.Join(n.DataDir(), "snapshots")))
+		runTool(n, "cp", "-a", older+"/.", n.DataDir())
 		says = "was rolled back to an older state"
 	}
 	r.start(n)
-	n.ends(r.from[n], says)
+	awaitEnd(n, r.from[n], says)
 	r.lost[n] = true
 	return func() { r.cure(n) }
 }

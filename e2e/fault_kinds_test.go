@@ -50,8 +50,8 @@ var faultTable = []faultKind{
 	{name: "stop", do: onNode("", func(r *faultRun, n *Node) func() { r.stop(n); return func() { r.start(n) } })},
 	{name: "rolling-restart", alone: true, do: (*faultRun).restartAll},
 	{name: "pause", do: onNode("", func(_ *faultRun, n *Node) func() {
-		n.suspend(true)
-		return func() { n.suspend(false) }
+		suspend(n, true)
+		return func() { suspend(n, false) }
 	})},
 	{name: "stutter", do: onNode("", (*faultRun).stutter)},
 	// Links: packets are dropped.
@@ -92,7 +92,7 @@ var faultTable = []faultKind{
 	{name: "disk-frozen", disk: ownDisk, do: freezeDisk},
 	{name: "disk-error", disk: ownDisk, alone: true, replaces: true, do: onNode(ownDisk, (*faultRun).breakDisk)},
 	{name: "disk-gone", disk: ownDisk, alone: true, replaces: true, do: onNode(ownDisk, func(r *faultRun, n *Node) func() {
-		n.shutDownDisk()
+		shutDownDisk(n)
 		return r.loses(n, "input/output error")
 	})},
 	{name: "write-fails", disk: orderedDisk, alone: true, replaces: true, do: onNode(orderedDisk, func(r *faultRun, n *Node) func() {
@@ -156,7 +156,7 @@ var faultTable = []faultKind{
 
 // forget may fail beside another fault.
 func (r *faultRun) forget(*plannedFault) func() {
-	_, err := r.c.newClient(client.Options{Endpoints: r.c.Endpoints(), Timeout: 3 * time.Second}).ForgetPerson(r.t.Context(), "somebody")
+	_, err := r.c.NewClient(client.Options{Endpoints: r.c.Endpoints(), Timeout: 3 * time.Second}).ForgetPerson(r.t.Context(), "somebody")
 	r.say("somebody is to be forgotten (%v)", err)
 	return func() {}
 }
@@ -172,7 +172,7 @@ func onNode(disk string, do func(*faultRun, *Node) func()) func(*faultRun, *plan
 			r.lead(n)
 			r.ready(r.in...)
 		}
-		r.say("%s: %s", f.kind.name, n.id)
+		r.say("%s: %s", f.kind.name, n.ID)
 		over := r.harm(n)
 		heal := do(r, n)
 		if heal == nil {
@@ -199,9 +199,9 @@ func (r *faultRun) must(err error) {
 
 // stop has a node stop in good order. One that has only just been started takes no signals until it has said something.
 func (r *faultRun) stop(n *Node) {
-	r.must(poll(patience, func() error {
-		if n.alive() && len(n.log()) == r.from[n] {
-			return fmt.Errorf("%s has not said anything since its start", n.id)
+	r.must(Poll(Patience, func() error {
+		if n.Alive() && len(n.Log()) == r.from[n] {
+			return fmt.Errorf("%s has not said anything since its start", n.ID)
 		}
 		return nil
 	}))
@@ -211,7 +211,7 @@ func (r *faultRun) stop(n *Node) {
 func (r *faultRun) killMany(count int) func() {
 	var list []*Node
 	for _, i := range r.draw.Perm(len(r.in)) {
-		if n := r.in[i]; n.running() && len(list) < count && r.hurt[n] == 0 {
+		if n := r.in[i]; n.Running() && len(list) < count && r.hurt[n] == 0 {
 			list = append(list, n)
 		}
 	}
@@ -242,20 +242,20 @@ func (r *faultRun) restartAll(*plannedFault) func() {
 }
 
 // suspend has a process stand still, or go on, unless it has ended.
-func (n *Node) suspend(yes bool) {
+func suspend(n *Node, yes bool) {
 	s := syscall.SIGCONT
 	if yes {
 		s = syscall.SIGSTOP
 	}
-	_ = n.signal(s)
+	_ = n.Signal(s)
 }
 
 // stutter has a node stand still and go on again and again.
 func (r *faultRun) stutter(n *Node) func() {
 	for range 5 {
-		n.suspend(true)
+		suspend(n, true)
 		r.lasts(time.Duration(100+r.draw.IntN(500)) * time.Millisecond)
-		n.suspend(false)
+		suspend(n, false)
 		r.lasts(time.Duration(20+r.draw.IntN(200)) * time.Millisecond)
 	}
 	return func() {}
@@ -263,7 +263,7 @@ func (r *faultRun) stutter(n *Node) func() {
 
 // oneWay is all that a node is sent, or all that it sends.
 func (r *faultRun) oneWay(n *Node, in bool) (all []loss) {
-	for _, m := range r.c.nodes {
+	for _, m := range r.c.Nodes {
 		switch {
 		case m == n:
 		case in:
@@ -283,8 +283,8 @@ func (r *faultRun) another(n *Node) *Node {
 
 // everywhere is loss between all nodes.
 func (r *faultRun) everywhere(what traffic) (all []loss) {
-	for _, n := range r.c.nodes {
-		for _, m := range r.c.nodes {
+	for _, n := range r.c.Nodes {
+		for _, m := range r.c.Nodes {
 			if n != m {
 				all = append(all, loss{from: n, to: m, what: what})
 			}
@@ -339,9 +339,9 @@ func poisoned(of func(*faultRun) toxic) func(*faultRun, *plannedFault) func() {
 		if r.draw.IntN(3) > 0 {
 			list = []*Node{list[r.draw.IntN(len(list))]}
 		}
-		r.say("%s: %+v to %d nodes, among them %s", f.kind.name, x, len(list), list[0].id)
+		r.say("%s: %+v to %d nodes, among them %s", f.kind.name, x, len(list), list[0].ID)
 		for i, n := range list {
-			if err := n.poison(x); err != nil {
+			if err := poison(n, x); err != nil {
 				// The same is done already.
 				r.say("%v", err)
 				list = slices.Delete(slices.Clone(list), i, len(list))
@@ -350,7 +350,7 @@ func poisoned(of func(*faultRun) toxic) func(*faultRun, *plannedFault) func() {
 		}
 		return func() {
 			for _, n := range list {
-				r.must(n.cleanse(x))
+				r.must(cleanse(n, x))
 			}
 		}
 	}
@@ -361,12 +361,12 @@ func (r *faultRun) setClock(n *Node, ms int) func() {
 	if r.draw.IntN(2) == 0 {
 		ms = -ms
 	}
-	r.say("the clock of %s is off by %d ms", n.id, ms)
-	r.must(n.arm(clockFailpoint, fmt.Sprintf("return(%d)", ms)))
+	r.say("the clock of %s is off by %d ms", n.ID, ms)
+	r.must(arm(n, clockFailpoint, fmt.Sprintf("return(%d)", ms)))
 	r.all.passes.acted[clockFailpoint]++
 	return func() {
 		// Started anew it has the right time.
-		if err := n.arm(clockFailpoint, "off"); err != nil && n.alive() {
+		if err := arm(n, clockFailpoint, "off"); err != nil && n.Alive() {
 			r.t.Fatal(err)
 		}
 	}
@@ -382,28 +382,28 @@ func (r *faultRun) joinAndRemove(f *plannedFault) func() {
 	return func() {
 		r.joined(fresh)
 		gone := r.target("")
-		r.say("%s has joined, %s goes", fresh.id, gone.id)
+		r.say("%s has joined, %s goes", fresh.ID, gone.ID)
 		if f.draw.IntN(2) == 0 {
-			r.c.on(gone, "cluster", "leave")
+			r.c.On(gone, "cluster", "leave")
 		} else {
 			if gone == r.c.Leader() {
 				r.lead(fresh)
 			}
-			r.must(poll(patience, func() error {
+			r.must(Poll(Patience, func() error {
 				leader := r.c.Leader()
 				if leader == gone {
 					return errors.New("it leads")
 				}
-				code, out, errs := runLicet(r.t,
-					[]string{"LICET_ENDPOINTS=" + leader.URL(), "LICET_TOKEN_FILE=" + r.c.path("token")}, "cluster",
-					"remove", gone.id)
+				code, out, errs := RunLicet(r.t,
+					[]string{"LICET_ENDPOINTS=" + leader.URL(), "LICET_TOKEN_FILE=" + r.c.Path("token")}, "cluster",
+					"remove", gone.ID)
 				if code != 0 {
 					return fmt.Errorf("exit code %d: %s%s", code, out, errs)
 				}
 				return nil
 			}))
 		}
-		eventually(r.t, gone.id+" has ended", gone.endedOrNot)
+		Eventually(r.t, gone.ID+" has ended", gone.EndedOrNot)
 		r.leave(gone)
 	}
 }
@@ -411,8 +411,8 @@ func (r *faultRun) joinAndRemove(f *plannedFault) func() {
 // joined returns when a node is a voter.
 func (r *faultRun) joined(n *Node) {
 	r.t.Helper()
-	eventually(r.t, n.id+" is a voter", func() error {
-		m, err := r.c.member(n.id)
+	Eventually(r.t, n.ID+" is a voter", func() error {
+		m, err := r.c.Member(n.ID)
 		if err == nil && !m.Voter {
 			err = errors.New("it is none yet")
 		}
@@ -423,7 +423,7 @@ func (r *faultRun) joined(n *Node) {
 
 // snapshotsOf are those on a node's disk.
 func (r *faultRun) snapshotsOf(n *Node) int {
-	dir := n.dataDir()
+	dir := n.DataDir()
 	if d := r.fuse[n]; d != nil {
 		dir = d.below
 	}

@@ -38,24 +38,24 @@ func TestFaultHalfBroken(t *testing.T) {
 // survives checks that the doctor blames only this node, and that another one leads and serves during the fault.
 func (r *faultRun) survives(n *Node, diagnosis string) {
 	other := r.another(n)
-	env := []string{"LICET_ENDPOINTS=" + other.URL(), "LICET_TOKEN_FILE=" + r.c.path("token")}
+	env := []string{"LICET_ENDPOINTS=" + other.URL(), "LICET_TOKEN_FILE=" + r.c.Path("token")}
 	blame := regexp.MustCompile(`(\w+) ` + diagnosis)
 	// The doctor reads each of the load's instances, so the quicker status does the waiting.
 	for _, command := range []string{"status", "doctor"} {
-		eventually(r.t, command+" names "+n.id, func() error {
-			_, out, _ := runLicet(r.t, env, command)
-			if found := blame.FindAllStringSubmatch(out, -1); len(found) != 1 || found[0][1] != n.id {
+		Eventually(r.t, command+" names "+n.ID, func() error {
+			_, out, _ := RunLicet(r.t, env, command)
+			if found := blame.FindAllStringSubmatch(out, -1); len(found) != 1 || found[0][1] != n.ID {
 				return fmt.Errorf("it says:\n%s", out)
 			}
 			return nil
 		})
 	}
-	r.say("the doctor names %s", n.id)
+	r.say("the doctor names %s", n.ID)
 
-	hasty := r.c.newClient(client.Options{Endpoints: []string{other.URL()}, Timeout: 2 * time.Second})
-	eventually(r.t, "the healthy quorum serves", func() error {
-		if status, err := other.status(); err != nil || status.Leader == n.id {
-			return fmt.Errorf("%s may still lead (%v)", n.id, err) //nolint:errorlint // err may be nil
+	hasty := r.c.NewClient(client.Options{Endpoints: []string{other.URL()}, Timeout: 2 * time.Second})
+	Eventually(r.t, "the healthy quorum serves", func() error {
+		if status, err := other.Status(); err != nil || status.Leader == n.ID {
+			return fmt.Errorf("%s may still lead (%v)", n.ID, err) //nolint:errorlint // err may be nil
 		}
 		name := fmt.Sprint("half-", r.draw.Uint32())
 		_, err := hasty.CreateInstance(r.t.Context(), "probe", name, map[string]uint64{"primary": 1})
@@ -75,9 +75,9 @@ func (r *faultRun) starve(n *Node) func() {
 	var throttle sync.WaitGroup
 	throttle.Go(func() {
 		for ctx.Err() == nil {
-			n.suspend(true)
+			suspend(n, true)
 			pause(ctx, 600*time.Millisecond)
-			n.suspend(false)
+			suspend(n, false)
 			pause(ctx, 50*time.Millisecond)
 		}
 	})
@@ -86,38 +86,38 @@ func (r *faultRun) starve(n *Node) func() {
 
 // dropLargePackets also makes a large write, because the other requests fit into small packets.
 func (r *faultRun) dropLargePackets(n *Node) func() {
-	contract := contractYAML("large", 1, 1) + "products:\n"
+	contract := ContractYAML("large", 1, 1) + "products:\n"
 	for i := range 50 {
 		contract += fmt.Sprintf("  product-%d: {model: floating, quantity: 1}\n", i)
 	}
 	heal := r.cut(r.isolated(n, largePackets)...)
-	_, err := r.c.Leader().probe.PutContract(r.t.Context(), r.c.sign(contract))
+	_, err := r.c.Leader().Probe.PutContract(r.t.Context(), r.c.Sign(contract))
 	r.say("a large write ends with %v", err)
 	return heal
 }
 
 // loseDNS also restarts the node, so that it has to dial.
 func (r *faultRun) loseDNS(n *Node) func() {
-	r.c.write(n.id+".hosts", "")
+	r.c.Write(n.ID+".hosts", "")
 	r.stop(n)
 	r.start(n)
 	r.ready(n)
-	return n.writeHosts
+	return func() { writeHosts(n) }
 }
 
 // useNames makes a node known by a name, and gives it a hosts file of its own that stands in for DNS.
-func (n *Node) useNames() {
+func useNames(n *Node) {
 	const script = `mount --bind "$0" /etc/hosts && mount --bind /dev/null /etc/resolv.conf && exec "$@"`
-	n.hostName = n.id + ".test"
-	n.writeHosts()
-	private := []string{"unshare", "--mount", "sh", "-c", script, n.c.path(n.id + ".hosts")}
-	n.host.enter = slices.Concat(n.host.enter, private)
+	n.HostName = n.ID + ".test"
+	writeHosts(n)
+	private := []string{"unshare", "--mount", "sh", "-c", script, n.Cluster.Path(n.ID + ".hosts")}
+	n.Host.Enter = slices.Concat(n.Host.Enter, private)
 }
 
-func (n *Node) writeHosts() {
+func writeHosts(n *Node) {
 	var hosts []byte
-	for _, m := range n.c.nodes {
-		hosts = fmt.Appendf(hosts, "%s %s.test\n", m.host.address, m.id)
+	for _, m := range n.Cluster.Nodes {
+		hosts = fmt.Appendf(hosts, "%s %s.test\n", m.Host.Address, m.ID)
 	}
-	n.c.write(n.id+".hosts", string(hosts))
+	n.Cluster.Write(n.ID+".hosts", string(hosts))
 }

@@ -93,11 +93,11 @@ func (o order) kind() string {
 
 // reached returns whether a node came by a failpoint and did what was ordered there, the passes beforehand not counted.
 func (r *faultRun) reached(n *Node, o order, before int, within time.Duration) bool {
-	err := poll(within, func() error {
-		if !n.alive() {
+	err := Poll(within, func() error {
+		if !n.Alive() {
 			return nil
 		}
-		count, err := n.passed(o.point)
+		count, err := passed(n, o.point)
 		if err == nil && count <= before {
 			err = fmt.Errorf("%s was not come by", o.point)
 		}
@@ -107,7 +107,7 @@ func (r *faultRun) reached(n *Node, o order, before int, within time.Duration) b
 		return err
 	})
 	if err != nil {
-		r.say("%s: %v", n.id, err)
+		r.say("%s: %v", n.ID, err)
 		return false
 	}
 	if o.held {
@@ -115,20 +115,20 @@ func (r *faultRun) reached(n *Node, o order, before int, within time.Duration) b
 	}
 	r.all.count[o.kind()]++
 	r.all.passes.acted[o.point]++
-	r.say("%s came by %s: %s", n.id, o.point, o.what)
+	r.say("%s came by %s: %s", n.ID, o.point, o.what)
 	return true
 }
 
 // over ends what a failpoint does.
 func (r *faultRun) pointOver(n *Node, o order) {
 	r.t.Helper()
-	n.env = nil
-	if !n.running() {
+	n.Env = nil
+	if !n.Running() {
 		// Nothing is wrong with its disk, whatever it says of an error that was ordered.
 		r.start(n)
 		return
 	}
-	if err := n.arm(o.point, "off"); err != nil && n.alive() {
+	if err := arm(n, o.point, "off"); err != nil && n.Alive() {
 		r.t.Fatal(err)
 	}
 	if o.point != "storeFails" {
@@ -136,14 +136,14 @@ func (r *faultRun) pointOver(n *Node, o order) {
 		return
 	}
 	failed := func() error {
-		if n.alive() && !contains(n.log()[r.from[n]:], "by order of a test") {
+		if n.Alive() && !Contains(n.Log()[r.from[n]:], "by order of a test") {
 			return errors.New("its store has not failed")
 		}
 		return nil
 	}
-	if poll(2*time.Second, failed) == nil {
+	if Poll(2*time.Second, failed) == nil {
 		// It ends, which takes time on a slow disk. The disk is sound.
-		r.must(poll(patience, n.endedOrNot))
+		r.must(Poll(Patience, n.EndedOrNot))
 		r.start(n)
 	}
 }
@@ -158,7 +158,7 @@ func atPoint(r *faultRun, f *plannedFault) func() {
 		n = leader
 	case slices.Contains(followerPoints, f.point) && n == leader:
 		n = r.another(leader)
-		if r.hurt[n] > 0 || !n.running() {
+		if r.hurt[n] > 0 || !n.Running() {
 			n = nil
 		}
 	}
@@ -166,11 +166,11 @@ func atPoint(r *faultRun, f *plannedFault) func() {
 		return nil
 	}
 	o := r.order(f)
-	before, _ := n.passed(o.point)
+	before, _ := passed(n, o.point)
 	r.all.passes.passed[o.point] += before
-	if err := n.arm(o.point, o.what); err != nil {
+	if err := arm(n, o.point, o.what); err != nil {
 		// It is stopped, or frozen.
-		r.say("%s: %v", n.id, err)
+		r.say("%s: %v", n.ID, err)
 		return nil
 	}
 	over := r.harm(n)
@@ -186,7 +186,7 @@ func atPoint(r *faultRun, f *plannedFault) func() {
 		defer cancel()
 		for range 4 {
 			// What it comes to is of no interest.
-			go func() { _, _ = n.client.Contract(ctx, "load") }()
+			go func() { _, _ = n.Client.Contract(ctx, "load") }()
 		}
 	}
 	r.reached(n, o, 0, 5*time.Second)
@@ -204,11 +204,11 @@ func atInstall(r *faultRun, f *plannedFault) func() {
 		return nil
 	}
 	n, o := list[f.draw.IntN(len(list))], r.order(f)
-	last := n.mustStatus().Consensus.LastIndex
+	last := n.MustStatus().Consensus.LastIndex
 	n.Kill()
 	// As TestFollowerCatchesUpBySnapshot: threshold and trailing log of `snapshots`.
-	eventually(r.t, "the others have left "+n.id+" behind", func() error {
-		s, err := leader.status()
+	Eventually(r.t, "the others have left "+n.ID+" behind", func() error {
+		s, err := leader.Status()
 		if err == nil && s.Consensus.SnapshotIndex < last+50 {
 			err = fmt.Errorf("the leader has a snapshot at %d, not yet at %d", s.Consensus.SnapshotIndex, last+50)
 		}
@@ -219,7 +219,7 @@ func atInstall(r *faultRun, f *plannedFault) func() {
 		// Its own is restored at the start, which is not meant.
 		o.what, before = "1*off->"+o.what, 1
 	}
-	n.env = []string{"GOFAIL_FAILPOINTS=" + strings.Replace(passing(), o.point+"=off", o.point+"="+o.what, 1)}
+	n.Env = []string{"GOFAIL_FAILPOINTS=" + strings.Replace(passing(), o.point+"=off", o.point+"="+o.what, 1)}
 	over := r.harm(n)
 	r.start(n)
 	r.reached(n, o, before, 20*time.Second)
@@ -236,7 +236,7 @@ func atAdmission(r *faultRun, f *plannedFault) func() {
 		return nil
 	}
 	n, o := r.c.Leader(), r.order(f)
-	r.must(n.arm(o.point, o.what))
+	r.must(arm(n, o.point, o.what))
 	over := r.harm(n)
 	r.start(fresh)
 	r.reached(n, o, 0, 20*time.Second)

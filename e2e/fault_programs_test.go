@@ -34,7 +34,7 @@ type programs struct {
 }
 
 type runningJob struct {
-	*process
+	*Process
 	name    string
 	excuses []string
 }
@@ -46,7 +46,7 @@ type lossReason struct {
 }
 
 func readLossReasons(t testing.TB) (reasons []lossReason) {
-	page, err := os.ReadFile("../docs/reference/lost-seats.md")
+	page, err := os.ReadFile(Source("docs/reference/lost-seats.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,17 +61,17 @@ func readLossReasons(t testing.TB) (reasons []lossReason) {
 
 // newPrograms creates the pools, with a lease time of ttl seconds.
 func newPrograms(c *Cluster, ttl int) *programs {
-	c.t.Helper()
-	contract := c.sign(contractYAML("desks", 1, 1) + "products:\n  desks: {model: floating, quantity: 2}\n")
-	c.fails(0, "contract", "apply", c.write("desks.contract", contract))
+	c.T.Helper()
+	contract := c.Sign(ContractYAML("desks", 1, 1) + "products:\n  desks: {model: floating, quantity: 2}\n")
+	c.Fails(0, "contract", "apply", c.Write("desks.contract", contract))
 	for pool, contract := range map[string]string{"desks": "desks", "rigs": "own:rigs"} {
 		const file = "{name: %s, contract: '%s', size: 2, products: {%[1]s: {}}, queue_limit: 9, " +
 			"ttl_min: 10, ttl_default: %[3]d}"
-		c.fails(0, "pool", "apply", c.write(pool+".yaml", fmt.Sprintf(file, pool, contract, ttl)))
-		c.fails(0, "pool", "activate", pool)
+		c.Fails(0, "pool", "apply", c.Write(pool+".yaml", fmt.Sprintf(file, pool, contract, ttl)))
+		c.Fails(0, "pool", "activate", pool)
 	}
-	env := []string{"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN_FILE=" + c.path("token")}
-	return &programs{c: c, env: env, reasons: readLossReasons(c.t)}
+	env := []string{"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN_FILE=" + c.Path("token")}
+	return &programs{c: c, env: env, reasons: readLossReasons(c.T)}
 }
 
 // startPrograms fills both pools before nodes and links fail. Such faults can keep a lease from being renewed.
@@ -86,10 +86,10 @@ func startPrograms(c *Cluster) *programs {
 
 // start starts a job, which may have to wait for its seat.
 func (p *programs) start(pool string, excuses ...string) *runningJob {
-	p.c.t.Helper()
-	j := p.launch(host{}, pool, "--user", p.nextName(pool))
+	p.c.T.Helper()
+	j := p.launch(Host{}, pool, "--user", p.nextName(pool))
 	j.excuses = excuses
-	eventually(p.c.t, j.name+" runs or waits", func() error {
+	Eventually(p.c.T, j.name+" runs or waits", func() error {
 		if strings.Contains(p.said(j), "waiting") {
 			return nil
 		}
@@ -101,9 +101,9 @@ func (p *programs) start(pool string, excuses ...string) *runningJob {
 func (p *programs) nextName(pool string) string { return fmt.Sprint(pool, "-", len(p.all)) }
 
 // launch starts licet run on a host, and returns at once.
-func (p *programs) launch(on host, pool string, flags ...string) *runningJob {
-	p.c.t.Helper()
-	return p.launchBy(launcher{program, jobScript, p.env}, on, pool, flags...)
+func (p *programs) launch(on Host, pool string, flags ...string) *runningJob {
+	p.c.T.Helper()
+	return p.launchBy(launcher{Program, jobScript, p.env}, on, pool, flags...)
 }
 
 // launcher is licet or licet-seat, with the script that it runs and its environment.
@@ -112,39 +112,39 @@ type launcher struct {
 	env             []string
 }
 
-func (p *programs) launchBy(by launcher, on host, pool string, flags ...string) *runningJob {
-	t := p.c.t
+func (p *programs) launchBy(by launcher, on Host, pool string, flags ...string) *runningJob {
+	t := p.c.T
 	t.Helper()
 	j := &runningJob{name: p.nextName(pool)}
-	errs, err := os.Create(p.c.path(j.name + ".err"))
+	errs, err := os.Create(p.c.Path(j.name + ".err"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer errs.Close()
-	args := slices.Concat(on.enter, []string{by.program, "run", pool, pool}, flags)
+	args := slices.Concat(on.Enter, []string{by.program, "run", pool, pool}, flags)
 	args = append(args, "--", "sh", "-c", by.script, j.name)
 	cmd := exec.CommandContext(t.Context(), args[0], args[1:]...)
-	cmd.Dir = p.c.dir
+	cmd.Dir = p.c.Dir
 	cmd.Stderr = errs
-	j.process, err = start(j.name, cmd, by.env...)
+	j.Process, err = StartProcess(j.name, cmd, by.env...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(j.kill)
+	t.Cleanup(j.KillAndWait)
 	p.all = append(p.all, j)
 	return j
 }
 
 func (p *programs) said(j *runningJob) string {
-	text, err := os.ReadFile(p.c.path(j.name + ".err"))
+	text, err := os.ReadFile(p.c.Path(j.name + ".err"))
 	if err != nil {
-		p.c.t.Fatal(err)
+		p.c.T.Fatal(err)
 	}
 	return string(text)
 }
 
 func (p *programs) hasStarted(j *runningJob) error {
-	_, err := os.Stat(p.c.path(j.name + ".started"))
+	_, err := os.Stat(p.c.Path(j.name + ".started"))
 	if err != nil {
 		return fmt.Errorf("it has not started: %s", p.said(j))
 	}
@@ -152,21 +152,21 @@ func (p *programs) hasStarted(j *runningJob) error {
 }
 
 func (p *programs) awaitStart(j *runningJob) {
-	p.c.t.Helper()
-	eventually(p.c.t, j.name+" starts", func() error { return p.hasStarted(j) })
+	p.c.T.Helper()
+	Eventually(p.c.T, j.name+" starts", func() error { return p.hasStarted(j) })
 }
 
 // judge waits until a job has ended, and fails if it was stopped without an excuse.
 func (p *programs) judge(j *runningJob) {
-	t := p.c.t
+	t := p.c.T
 	t.Helper()
-	eventually(t, j.name+" ends", func() error {
-		if j.alive() {
+	Eventually(t, j.name+" ends", func() error {
+		if j.Alive() {
 			return fmt.Errorf("it is still running: %s", p.said(j))
 		}
 		return nil
 	})
-	if j.exitCode() == 0 {
+	if j.ExitCode() == 0 {
 		return
 	}
 	said := p.said(j)
@@ -183,9 +183,9 @@ func (p *programs) judge(j *runningJob) {
 
 // finish lets jobs come to their end, and judges them.
 func (p *programs) finish(jobs ...*runningJob) {
-	p.c.t.Helper()
+	p.c.T.Helper()
 	for _, j := range jobs {
-		p.c.write(j.name+".quit", "")
+		p.c.Write(j.name+".quit", "")
 	}
 	for _, j := range jobs {
 		p.judge(j)

@@ -100,9 +100,9 @@ type faultRun struct {
 	all      *faultTally
 	plan     *faultPlan
 	draw     *rand.Rand
-	load     *load
-	crowd    *crowd
-	told     *clientHistory
+	load     *Load
+	crowd    *Crowd
+	told     *ClientHistory
 	programs *programs
 	// in are the members, spares the nodes that were never started.
 	in, spares []*Node
@@ -117,7 +117,7 @@ type faultRun struct {
 	active []func()
 }
 
-func (x *faultTally) run(t *testing.T, with *edition, seed uint64, plan *faultPlan) {
+func (x *faultTally) run(t *testing.T, with *Edition, seed uint64, plan *faultPlan) {
 	began := time.Now()
 	t.Logf("seed %d: %s", seed, plan)
 	defer func() {
@@ -142,25 +142,25 @@ func (x *faultTally) run(t *testing.T, with *edition, seed uint64, plan *faultPl
 	}
 }
 
-func startFaultRun(t *testing.T, with *edition, plan *faultPlan, all *faultTally) *faultRun {
+func startFaultRun(t *testing.T, with *Edition, plan *faultPlan, all *faultTally) *faultRun {
 	r := &faultRun{
 		all: all, plan: plan, disks: map[*Node]string{}, fuse: map[*Node]*fuseDisk{}, from: map[*Node]int{},
 		lost: map[*Node]bool{}, hurt: map[*Node]int{}, cuts: map[int][]loss{},
 	}
-	s := setup{
-		nodes: faultSites[:plan.founders+spareNodes], expect: plan.founders, edition: with, rest: 25 * time.Millisecond,
-		patience: 30 * time.Second, forgiven: withoutOrders,
-		env: []string{fmt.Sprintf("GOFAIL_HTTP=:%d", failpointPort), "GOFAIL_FAILPOINTS=" + passing()},
-		set: map[string]string{},
+	s := Setup{
+		Nodes: faultSites[:plan.founders+spareNodes], Expect: plan.founders, Edition: with, Rest: 25 * time.Millisecond,
+		Patience: 30 * time.Second, Forgiven: withoutOrders,
+		Env: []string{fmt.Sprintf("GOFAIL_HTTP=:%d", failpointPort), "GOFAIL_FAILPOINTS=" + passing()},
+		Set: map[string]string{},
 	}
 	if plan.often {
-		maps.Copy(s.set, snapshots)
+		maps.Copy(s.Set, Snapshots)
 	}
 	made := 0
-	s.prepare = func(n *Node) {
+	s.Prepare = func(n *Node) {
 		if made == 0 {
 			// After the cluster's own end, and before its directory goes.
-			t.Cleanup(func() { n.c.keepLogs() })
+			t.Cleanup(func() { keepLogs(n.Cluster) })
 		}
 		if made < plan.founders {
 			r.disks[n] = plan.disks[made]
@@ -175,23 +175,23 @@ func startFaultRun(t *testing.T, with *edition, plan *faultPlan, all *faultTally
 		}
 		made++
 	}
-	r.lab = newLab(t, len(s.nodes))
-	s.hosts = r.hosts
-	c := newCluster(t, s)
+	r.lab = newLab(t, len(s.Nodes))
+	s.Hosts = r.hosts
+	c := NewCluster(t, s)
 	r.c = c
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes {
 		if plan.proxied {
 			behindProxy(n)
 		}
 		if plan.named {
-			n.useNames()
+			useNames(n)
 		}
 	}
-	for _, n := range c.nodes {
-		c.write(n.id+".yaml", n.config(nil))
+	for _, n := range c.Nodes {
+		c.Write(n.ID+".yaml", n.Config(nil))
 	}
-	c.releasePorts()
-	r.in, r.spares = slices.Clone(c.founders()), slices.Clone(c.nodes[plan.founders:])
+	c.ReleasePorts()
+	r.in, r.spares = slices.Clone(c.Founders()), slices.Clone(c.Nodes[plan.founders:])
 	for _, n := range r.in {
 		r.start(n)
 	}
@@ -203,11 +203,11 @@ func startFaultRun(t *testing.T, with *edition, plan *faultPlan, all *faultTally
 // use has clients use the cluster.
 func (r *faultRun) use() {
 	c := r.c
-	c.putContract("probe", 1_000_000)
-	c.openBusy()
+	c.PutContract("probe", 1_000_000)
+	openBusy(c)
 	r.programs = startPrograms(c)
-	r.load, r.crowd, r.told = c.startLoad("load", 4, false), c.startCrowd("busy", 3, 5), startHistory(c, 3)
-	r.load.waitAcknowledged(20)
+	r.load, r.crowd, r.told = c.StartLoad("load", 4, false), c.StartCrowd("busy", 3, 5), StartHistory(c, 3)
+	r.load.WaitAcknowledged(20)
 }
 
 // withoutOrders is a log without the crashes that failpoints were ordered to make.
@@ -219,34 +219,34 @@ func withoutOrders(log string) string {
 }
 
 // keepLogs copies logs, configurations and what nodes said to where they outlive a test that failed.
-func (c *Cluster) keepLogs() {
-	if !c.t.Failed() {
+func keepLogs(c *Cluster) {
+	if !c.T.Failed() {
 		return
 	}
-	to := filepath.Join(os.TempDir(), "licet-"+strings.ReplaceAll(c.t.Name(), "/", "-"))
+	to := filepath.Join(os.TempDir(), "licet-"+strings.ReplaceAll(c.T.Name(), "/", "-"))
 	err := errors.Join(os.RemoveAll(to), os.MkdirAll(to, 0o700))
-	for _, n := range c.nodes {
-		if text := n.log(); text != "" && err == nil {
-			err = os.WriteFile(filepath.Join(to, n.id+".log"), []byte(text), 0o600)
+	for _, n := range c.Nodes {
+		if text := n.Log(); text != "" && err == nil {
+			err = os.WriteFile(filepath.Join(to, n.ID+".log"), []byte(text), 0o600)
 		}
 	}
-	c.t.Logf("the nodes' logs are in %s (%v)", to, err)
+	c.T.Logf("the nodes' logs are in %s (%v)", to, err)
 }
 
 // watch compares digests at equal indexes the whole time.
 func (r *faultRun) watch() (stop func()) {
 	ctx, cancel := context.WithCancel(context.Background())
 	var all sync.WaitGroup
-	for _, n := range r.c.nodes {
+	for _, n := range r.c.Nodes {
 		all.Go(func() {
 			for ctx.Err() == nil {
 				once, done := context.WithTimeout(ctx, time.Second)
-				a, err := n.probe.Status(once)
+				a, err := n.Probe.Status(once)
 				done()
 				if err == nil {
-					err = r.c.compare(a.Value)
+					err = r.c.Compare(a.Value)
 				}
-				if errors.Is(err, errDiverged) {
+				if errors.Is(err, ErrDiverged) {
 					r.t.Error(err)
 					return
 				}
@@ -317,17 +317,17 @@ func (r *faultRun) cureAll() {
 // cure does with a node that has ended what its log says.
 func (r *faultRun) cure(n *Node) {
 	r.t.Helper()
-	if n.running() {
+	if n.Running() {
 		return
 	}
-	said := n.log()[r.from[n]:]
+	said := n.Log()[r.from[n]:]
 	switch {
 	case r.lost[n]:
 		r.replace(n)
-	case contains(said, "start the node again"), contains(said, ordered):
+	case Contains(said, "start the node again"), Contains(said, ordered):
 		r.start(n)
 	default:
-		r.t.Fatalf("%s has ended (exit code %d), which nothing that was done to it explains:\n%s", n.id, n.exitCode(), lastLines(said, 15))
+		r.t.Fatalf("%s has ended (exit code %d), which nothing that was done to it explains:\n%s", n.ID, n.ExitCode(), LastLines(said, 15))
 	}
 }
 
@@ -335,12 +335,12 @@ func (r *faultRun) cure(n *Node) {
 func (r *faultRun) ready(nodes ...*Node) {
 	r.t.Helper()
 	for _, n := range slices.Clone(nodes) {
-		eventually(r.t, n.id+" is ready", func() error {
+		Eventually(r.t, n.ID+" is ready", func() error {
 			r.cure(n)
 			if !slices.Contains(r.in, n) {
 				return nil // another one has its place
 			}
-			_, err := n.probe.Ready(context.Background())
+			_, err := n.Probe.Ready(context.Background())
 			return err
 		})
 	}
@@ -349,7 +349,7 @@ func (r *faultRun) ready(nodes ...*Node) {
 // start starts a node.
 func (r *faultRun) start(n *Node) {
 	r.t.Helper()
-	r.from[n] = len(n.log())
+	r.from[n] = len(n.Log())
 	n.Start()
 }
 
@@ -360,8 +360,8 @@ func (r *faultRun) replace(n *Node) {
 	if fresh == nil {
 		r.t.Fatal("there is no node left to take a place")
 	}
-	r.say("%s takes the place of %s", fresh.id, n.id)
-	r.c.replaceNode(n, fresh)
+	r.say("%s takes the place of %s", fresh.ID, n.ID)
+	replaceNode(r.c, n, fresh)
 	r.leave(n)
 }
 
@@ -387,7 +387,7 @@ func (r *faultRun) serves() time.Duration {
 	began := time.Now()
 	left := map[*Node]*client.Client{}
 	for _, n := range r.in {
-		left[n] = r.c.newClient(client.Options{Endpoints: []string{n.URL()}, Timeout: 2 * time.Second, Attempt: 2 * time.Second})
+		left[n] = r.c.NewClient(client.Options{Endpoints: []string{n.URL()}, Timeout: 2 * time.Second, Attempt: 2 * time.Second})
 	}
 	late := false
 	for round := 0; len(left) > 0; round++ {
@@ -398,14 +398,14 @@ func (r *faultRun) serves() time.Duration {
 		done := []*Node{}
 		for n, cl := range left {
 			all.Go(func() {
-				_, err := cl.CreateInstance(context.Background(), "probe", fmt.Sprintf("%s-%d", n.id, round),
+				_, err := cl.CreateInstance(context.Background(), "probe", fmt.Sprintf("%s-%d", n.ID, round),
 					apiv1.Quantities{"primary": 1})
 				if err == nil {
 					_, err = cl.Contract(context.Background(), "probe")
 				}
 				mu.Lock()
 				defer mu.Unlock()
-				why[n.id] = err
+				why[n.ID] = err
 				if err == nil {
 					done = append(done, n)
 				}
@@ -420,7 +420,7 @@ func (r *faultRun) serves() time.Duration {
 			late = true
 			r.t.Errorf("%s after nothing was wrong any more, not all nodes serve: %v", took.Round(time.Millisecond), why)
 		}
-		if took > patience {
+		if took > Patience {
 			r.t.Fatalf("and after %s they do not either: %v", took.Round(time.Millisecond), why)
 		}
 		if len(left) > 0 {
@@ -439,18 +439,18 @@ func (r *faultRun) serves() time.Duration {
 func (r *faultRun) check() {
 	r.t.Helper()
 	r.programs.finish(r.programs.all...)
-	r.told.check()
-	r.crowd.stop()
-	r.crowd.all.Wait()
-	if r.crowd.most > r.crowd.size {
-		r.t.Errorf("%d seats of %d were out at once", r.crowd.most, r.crowd.size)
+	r.told.Check()
+	r.crowd.Stop()
+	r.crowd.All.Wait()
+	if r.crowd.Most > r.crowd.Size {
+		r.t.Errorf("%d seats of %d were out at once", r.crowd.Most, r.crowd.Size)
 	}
-	entries := r.load.stop()
-	r.load.check(entries)
+	entries := r.load.Stop()
+	r.load.Check(entries)
 	r.c.Settled()
 	r.trailAgrees()
-	r.all.writes += int(r.load.acknowledged.Load())
-	r.all.ops += r.told.recorder.Done()
+	r.all.writes += int(r.load.Acknowledged.Load())
+	r.all.ops += r.told.Recorder.Done()
 }
 
 // trailAgrees verifies the audit trail in the files of all members, and against what each of them says.
@@ -459,17 +459,17 @@ func (r *faultRun) trailAgrees() {
 	args := []string{"audit", "verify", "--server"}
 	var endpoints []string
 	for _, n := range r.in {
-		args = append(args, "--dir", n.dataDir())
+		args = append(args, "--dir", n.DataDir())
 		endpoints = append(endpoints, n.URL())
 	}
-	env := []string{"LICET_ENDPOINTS=" + strings.Join(endpoints, ","), "LICET_TOKEN_FILE=" + r.c.path("token")}
+	env := []string{"LICET_ENDPOINTS=" + strings.Join(endpoints, ","), "LICET_TOKEN_FILE=" + r.c.Path("token")}
 	const damage = 3
-	eventually(r.t, "the audit trail is whole", func() error {
-		code, out, errs := runLicet(r.t, env, args...)
+	Eventually(r.t, "the audit trail is whole", func() error {
+		code, out, errs := RunLicet(r.t, env, args...)
 		if code == damage {
 			r.t.Fatalf("the audit trail is damaged:\n%s%s", out, errs)
 		}
-		if code != 0 || !contains(out, "whole") {
+		if code != 0 || !Contains(out, "whole") {
 			return fmt.Errorf("exit code %d: %s%s", code, out, errs)
 		}
 		return nil
@@ -480,11 +480,11 @@ func (r *faultRun) trailAgrees() {
 func (r *faultRun) leader() (leader *Node) {
 	term := uint64(0)
 	for _, n := range r.in {
-		if !n.running() {
+		if !n.Running() {
 			continue
 		}
 		ctx, cancel := context.WithTimeout(r.t.Context(), 300*time.Millisecond)
-		a, err := n.probe.Status(ctx)
+		a, err := n.Probe.Status(ctx)
 		cancel()
 		if err == nil && a.Value.Role == apiv1.RoleLeader && a.Value.State.Term >= term {
 			leader, term = n, a.Value.State.Term
@@ -498,7 +498,7 @@ func (r *faultRun) leader() (leader *Node) {
 func (r *faultRun) target(disk string) *Node {
 	var list []*Node
 	for _, n := range r.in {
-		if n.running() && r.hurt[n] == 0 && (disk == "" || r.disks[n] == disk || disk == machineDisk && r.disks[n] == "") {
+		if n.Running() && r.hurt[n] == 0 && (disk == "" || r.disks[n] == disk || disk == machineDisk && r.disks[n] == "") {
 			list = append(list, n)
 		}
 	}
@@ -522,8 +522,8 @@ func (r *faultRun) target(disk string) *Node {
 // lead has a node be made the leader, if that is possible.
 func (r *faultRun) lead(n *Node) {
 	r.t.Helper()
-	_, err := r.c.newClient(client.Options{Endpoints: r.c.Endpoints(), Timeout: 3 * time.Second}).TransferLeadership(r.t.Context(), n.id)
-	r.say("%s is to lead (%v)", n.id, err)
+	_, err := r.c.NewClient(client.Options{Endpoints: r.c.Endpoints(), Timeout: 3 * time.Second}).TransferLeadership(r.t.Context(), n.ID)
+	r.say("%s is to lead (%v)", n.ID, err)
 }
 
 // harm notes that something is done to a node, until the function is called that it returns.

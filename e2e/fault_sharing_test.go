@@ -37,29 +37,29 @@ func (s *twoSites) buySharedSeat(kind string, sessions int) *sharedSeat {
 	// A limit on moves locks the borrowed seat, although the test gives its host another name (K12).
 	terms := fmt.Sprintf("products:\n  %s: {model: floating, quantity: 1, seat: %[1]s, sessions: %d, "+
 		"borrow: {days: 7, moves: 9}}\n", kind, sessions)
-	if _, err := s.c.http.PutContract(s.t.Context(), s.c.sign(contractYAML(kind, 1, 1)+terms)); err != nil {
+	if _, err := s.c.Client.PutContract(s.t.Context(), s.c.Sign(ContractYAML(kind, 1, 1)+terms)); err != nil {
 		s.t.Fatal(err)
 	}
 	const pool = "{name: %s, contract: %[1]s, size: 1, ttl_min: 10, ttl_default: 30, ride_out: 14400, " +
 		"products: {%[1]s: {max_checkout_days: 7}}}"
-	s.c.fails(0, "pool", "apply", s.c.write(kind+".yaml", fmt.Sprintf(pool, kind)))
-	s.c.fails(0, "pool", "activate", kind)
+	s.c.Fails(0, "pool", "apply", s.c.Write(kind+".yaml", fmt.Sprintf(pool, kind)))
+	s.c.Fails(0, "pool", "activate", kind)
 	return &sharedSeat{twoSites: s, pool: kind, sessions: sessions}
 }
 
 func (x *sharedSeat) envOf(user string) []string {
-	return append(slices.Clone(x.env), "XDG_CONFIG_HOME="+x.c.path(user),
+	return append(slices.Clone(x.env), "XDG_CONFIG_HOME="+x.c.Path(user),
 		"POOL="+x.pool, "OWNER="+user, fmt.Sprint("SESSIONS=", cmp.Or(x.sessions, 99)))
 }
 
 // try starts a program, and returns once it runs or was denied. The script says whether it was right to run.
 func (x *sharedSeat) try(tool string, at *Node, user string) *runningJob {
 	x.t.Helper()
-	j := x.launchBy(launcher{tool, sharingScript, x.envOf(user)}, at.host, x.pool,
+	j := x.launchBy(launcher{tool, sharingScript, x.envOf(user)}, at.Host, x.pool,
 		"--user", user, "--client", user+"-pc", "--wait", "0", "--endpoints", x.endpointsAt(at))
 	x.awaitDecision(j)
 	if said := x.said(j); strings.Contains(said, "in use twice") {
-		x.t.Fatalf("want one seat of %s in use, but %s at %s has a second:\n%s", x.pool, user, at.id, said)
+		x.t.Fatalf("want one seat of %s in use, but %s at %s has a second:\n%s", x.pool, user, at.ID, said)
 	}
 	return j
 }
@@ -77,7 +77,7 @@ func (x *sharedSeat) mustRun(tool string, at *Node, user string) *runningJob {
 func (x *sharedSeat) overVPN(args ...string) {
 	x.t.Helper()
 	args = append(args, x.pool, "--user", "tom", "--client", "tom-pc", "--endpoints", x.paris.URL())
-	if code, out, errs := runBy(x.t, seatProgram(x.t), x.envOf("tom"), args...); code != 0 {
+	if code, out, errs := RunBy(x.t, SeatProgram(x.t), x.envOf("tom"), args...); code != 0 {
 		x.t.Fatalf("licet-seat %s: status %d\n%s%s", args, code, out, errs)
 	}
 }
@@ -86,9 +86,9 @@ func (x *sharedSeat) overVPN(args ...string) {
 func (x *sharedSeat) borrow() {
 	x.overVPN("borrow", "--days", "1")
 	if x.sessions == 0 {
-		x.finish(x.mustRun(seatProgram(x.t), x.lyon, "tom"))
+		x.finish(x.mustRun(SeatProgram(x.t), x.lyon, "tom"))
 	} else {
-		x.try(seatProgram(x.t), x.lyon, "tom")
+		x.try(SeatProgram(x.t), x.lyon, "tom")
 	}
 }
 
@@ -100,7 +100,7 @@ func (x *sharedSeat) giveBack() {
 // K9, K14, R7, S4: while Lyon is isolated, Tom borrows and returns his shared seats, Eve is blocked on a standby seat,
 // Lyon's node restarts, and a backup is restored. The seed decides the order, and the contracts' limits.
 func TestFaultSiteSharesSeats(t *testing.T) {
-	seatProgram(t)
+	SeatProgram(t)
 	s := startTwoSites(t)
 	draw := rand.New(rand.NewPCG(*faultSeed, 0))
 	var shared []*sharedSeat
@@ -109,20 +109,20 @@ func TestFaultSiteSharesSeats(t *testing.T) {
 		shared = append(shared, s.buySharedSeat(kind, []int{0, 2, 2}[limits[i]]))
 	}
 	// One backup lacks all leases, and the other has those that were granted before the partition.
-	restoreOlder := s.c.backUp()
+	restoreOlder := s.c.BackUp()
 	var stories [][]func()
 	for _, x := range shared {
-		x.job, x.editor = x.mustRun(program, s.lyon, "tom"), x.mustRun(seatProgram(t), s.lyon, "tom")
+		x.job, x.editor = x.mustRun(Program, s.lyon, "tom"), x.mustRun(SeatProgram(t), s.lyon, "tom")
 		stories = append(stories, []func(){x.borrow, x.giveBack})
 	}
 	atParis := []*runningJob{s.mustStart(s.paris, "desks", "pierre"), s.mustStart(s.paris, "desks", "paul")}
-	restoreNewer := s.c.backUp()
+	restoreNewer := s.c.BackUp()
 	lost := s.links()[draw.IntN(3)]
 	s.isolate(lost)
 	s.c.WaitReady(s.paris, s.c.Node("bordeaux"))
 	eve, cat := s.mustStart(s.lyon, "desks", "eve"), s.mustStart(s.lyon, "desks", "cat")
 	stories = append(stories, []func(){restoreOlder}, []func(){restoreNewer},
-		[]func(){func() { s.c.on(s.paris, "person", "block", "eve") }},
+		[]func(){func() { s.c.On(s.paris, "person", "block", "eve") }},
 		[]func(){func() { s.lyon.Kill(); s.lyon.Start(); s.isolate(lost) }})
 
 	for len(stories) > 0 {
@@ -134,7 +134,7 @@ func TestFaultSiteSharesSeats(t *testing.T) {
 		}
 		s.mustBeDenied(s.paris, "desks", "bob")
 		for _, x := range shared {
-			x.try(program, s.paris, "bob")
+			x.try(Program, s.paris, "bob")
 		}
 	}
 
@@ -143,9 +143,9 @@ func TestFaultSiteSharesSeats(t *testing.T) {
 	s.judge(eve)
 	s.finish(append(atParis, cat)...)
 	for _, x := range shared {
-		x.try(program, s.paris, "bob")
+		x.try(Program, s.paris, "bob")
 		s.finish(x.job)
-		s.finish(x.mustRun(program, s.paris, "bob"))
+		s.finish(x.mustRun(Program, s.paris, "bob"))
 	}
 	s.awaitIdlePool()
 }

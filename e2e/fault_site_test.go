@@ -34,21 +34,21 @@ type twoSites struct {
 }
 
 func startTwoSites(t *testing.T) *twoSites {
-	l, c := startLabCluster(t, setup{})
+	l, c := startLabCluster(t, Setup{})
 	s := &twoSites{programs: newPrograms(c, 30), t: t, lab: l, lyon: c.Node("lyon"), paris: c.Node("paris")}
-	s.env = append(s.env, "SEATS=a b c d", "XDG_CONFIG_HOME="+c.path("home"))
+	s.env = append(s.env, "SEATS=a b c d", "XDG_CONFIG_HOME="+c.Path("home"))
 	s.buy(2, 4)
-	c.fails(0, "pool", "apply", c.write("desks.yaml", "{name: desks, contract: desks, size: 4, "+
+	c.Fails(0, "pool", "apply", c.Write("desks.yaml", "{name: desks, contract: desks, size: 4, "+
 		"queue_limit: 99, offer_ttl: 3, ticket_ttl: 12, "+
 		"ttl_min: 10, ttl_default: 30, ride_out: 14400, products: {desks: {standby: {lyon: 2}}}}"))
-	c.fails(0, "pool", "update", "rigs", "--ride-out", "4h")
+	c.Fails(0, "pool", "update", "rigs", "--ride-out", "4h")
 	s.awaitIdlePool()
 	return s
 }
 
 func (s *twoSites) buy(revision, seats int) {
 	products := fmt.Sprintf("products:\n  desks: {model: floating, quantity: %d}\n", seats)
-	_, err := s.c.http.PutContract(s.t.Context(), s.c.sign(contractYAML("desks", revision, 1)+products))
+	_, err := s.c.Client.PutContract(s.t.Context(), s.c.Sign(ContractYAML("desks", revision, 1)+products))
 	if err != nil {
 		s.t.Fatal(err)
 	}
@@ -56,15 +56,15 @@ func (s *twoSites) buy(revision, seats int) {
 
 func (s *twoSites) awaitIdlePool() {
 	s.t.Helper()
-	eventually(s.t, "only Lyon's two standby seats are taken", func() error {
-		pool, err := s.lyon.client.Pool(s.t.Context(), "desks")
+	Eventually(s.t, "only Lyon's two standby seats are taken", func() error {
+		pool, err := s.lyon.Client.Pool(s.t.Context(), "desks")
 		if err != nil {
 			return err
 		}
 		if x := pool.Value.Use.Standby[0]; x.Ready != 2 || x.Unconfirmed != 0 {
 			return fmt.Errorf("%+v", x)
 		}
-		leases, err := s.lyon.client.Leases(s.t.Context(), client.LeasePage{})
+		leases, err := s.lyon.Client.Leases(s.t.Context(), client.LeasePage{})
 		if err == nil && len(leases.Value.Leases) > 0 {
 			return fmt.Errorf("%+v", leases.Value.Leases)
 		}
@@ -76,9 +76,9 @@ func (s *twoSites) awaitIdlePool() {
 func (s *twoSites) isolate(lost []loss) {
 	s.t.Helper()
 	s.lab.lose(lost...)
-	eventually(s.t, "Lyon knows that it is isolated", func() error {
+	Eventually(s.t, "Lyon knows that it is isolated", func() error {
 		ask := apiv1.Checkout{Pool: "desks", Product: "desks", User: "probe", Client: "ws"}
-		_, err := s.lyon.client.Checkout(client.WithDryRun(s.t.Context()), ask)
+		_, err := s.lyon.Client.Checkout(client.WithDryRun(s.t.Context()), ask)
 		if e, ok := errors.AsType[*client.Error](err); ok && e.Isolated() {
 			return nil
 		}
@@ -103,7 +103,7 @@ func (s *twoSites) endpointsAt(at *Node) string {
 
 // submit starts a job at a site.
 func (s *twoSites) submit(at *Node, pool, user string, flags ...string) *runningJob {
-	return s.launch(at.host, pool, append(flags, "--user", user, "--endpoints", s.endpointsAt(at))...)
+	return s.launch(at.Host, pool, append(flags, "--user", user, "--endpoints", s.endpointsAt(at))...)
 }
 
 func (s *twoSites) mustStart(at *Node, pool, user string) *runningJob {
@@ -115,8 +115,8 @@ func (s *twoSites) mustStart(at *Node, pool, user string) *runningJob {
 
 func (s *twoSites) awaitDecision(j *runningJob) {
 	s.t.Helper()
-	eventually(s.t, j.name+" starts or ends", func() error {
-		if j.alive() {
+	Eventually(s.t, j.name+" starts or ends", func() error {
+		if j.Alive() {
 			return s.hasStarted(j)
 		}
 		return nil
@@ -128,8 +128,8 @@ func (s *twoSites) mustBeDenied(at *Node, pool, user string) {
 	j := s.submit(at, pool, user, "--wait", "0")
 	s.awaitDecision(j)
 	// Status 3 is a denial by the quorum, and 6 one by an isolated node.
-	if want := map[*Node]int{s.paris: 3, s.lyon: 6}[at]; j.alive() || j.exitCode() != want {
-		s.t.Fatalf("want %s at %s to be denied with status %d:\n%s", user, at.id, want, s.said(j))
+	if want := map[*Node]int{s.paris: 3, s.lyon: 6}[at]; j.Alive() || j.ExitCode() != want {
+		s.t.Fatalf("want %s at %s to be denied with status %d:\n%s", user, at.ID, want, s.said(j))
 	}
 }
 
@@ -138,7 +138,7 @@ func (s *twoSites) heal(jobs ...*runningJob) {
 	s.t.Helper()
 	s.lab.heal()
 	for _, j := range jobs {
-		eventually(s.t, j.name+" is renewed by the quorum", func() error {
+		Eventually(s.t, j.name+" is renewed by the quorum", func() error {
 			if said := s.said(j); !strings.Contains(said, "reachable again") {
 				return errors.New(said)
 			}
@@ -173,7 +173,7 @@ func TestFaultSiteStartsJobs(t *testing.T) {
 	s.mustBeDenied(s.lyon, "desks", "dan")
 	// A restarted node resumes only leases that were renewed since. With the wait above, a whole lease time passes.
 	pace.Sleep(t.Context(), 20*time.Second)
-	bob.kill()
+	bob.KillAndWait()
 	bob = s.mustStart(s.lyon, "desks", "bob")
 
 	s.buy(3, 2)
@@ -187,7 +187,7 @@ func TestFaultSiteStartsJobs(t *testing.T) {
 // S7: Paris applies a check-in whose response gets lost, and grants the rig to another job.
 func TestFaultSiteLosesCheckIn(t *testing.T) {
 	s := startTwoSites(t)
-	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: s.paris.at(s.paris.httpPort)})
+	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: s.paris.At(s.paris.HTTPPort)})
 	var forwarded atomic.Bool
 	lossy := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/healthz" {
@@ -211,7 +211,7 @@ func TestFaultSiteLosesCheckIn(t *testing.T) {
 	lossy.Listener = bridge
 	lossy.Start()
 	defer lossy.Close()
-	runner := s.launch(s.lyon.host, "rigs", "--user", "ci", "--endpoints", s.lyon.URL()+","+lossy.URL)
+	runner := s.launch(s.lyon.Host, "rigs", "--user", "ci", "--endpoints", s.lyon.URL()+","+lossy.URL)
 	s.awaitStart(runner)
 	first := s.mustStart(s.paris, "rigs", "pierre")
 	s.c.Settled()
@@ -229,21 +229,21 @@ func TestFaultSiteRollsBack(t *testing.T) {
 	s := startTwoSites(t)
 	ann := s.mustStart(s.lyon, "desks", "ann")
 	s.c.Settled()
-	older := s.c.path("lyon.older")
+	older := s.c.Path("lyon.older")
 	s.lyon.Pause()
-	s.lyon.tool("cp", "-a", s.lyon.dataDir(), older)
+	runTool(s.lyon, "cp", "-a", s.lyon.DataDir(), older)
 	s.lyon.Resume()
-	ann.kill()
+	ann.KillAndWait()
 	var atParis []*runningJob
 	for i := range 4 {
 		atParis = append(atParis, s.mustStart(s.paris, "desks", fmt.Sprint("user", i)))
 	}
 	s.lab.lose(s.links()[0]...)
 	s.lyon.Kill()
-	if err := os.RemoveAll(filepath.Join(s.lyon.dataDir(), "snapshots")); err != nil {
+	if err := os.RemoveAll(filepath.Join(s.lyon.DataDir(), "snapshots")); err != nil {
 		t.Fatal(err)
 	}
-	s.lyon.tool("cp", "-a", older+"/.", s.lyon.dataDir())
+	runTool(s.lyon, "cp", "-a", older+"/.", s.lyon.DataDir())
 	s.lyon.Start()
 	s.isolate(s.links()[0])
 	s.mustBeDenied(s.lyon, "desks", "ann")
@@ -252,10 +252,10 @@ func TestFaultSiteRollsBack(t *testing.T) {
 	s.mustBeDenied(s.lyon, "desks", "ann")
 
 	s.lyon.Kill()
-	s.lyon.wipe()
+	s.lyon.Wipe()
 	s.heal()
 	s.lyon.Start()
-	s.c.on(s.paris, "cluster", "replace", "lyon")
+	s.c.On(s.paris, "cluster", "replace", "lyon")
 	s.c.WaitReady()
 	s.finish(atParis...)
 	s.awaitIdlePool()
@@ -270,8 +270,8 @@ func TestFaultSiteFlaps(t *testing.T) {
 		i := draw.IntN(len(jobs))
 		switch j, kill := jobs[i], draw.IntN(3) == 0; {
 		case j == nil:
-		case j.alive() && (kill || s.hasStarted(j) != nil):
-			j.kill()
+		case j.Alive() && (kill || s.hasStarted(j) != nil):
+			j.KillAndWait()
 		default:
 			s.finish(j)
 		}

@@ -17,8 +17,8 @@ import (
 // workday has two full pools with a job waiting for each. All jobs run under a company sign-in.
 type workday struct {
 	*programs
-	provider *loginProvider
-	user     user
+	provider *LoginProvider
+	user     User
 	// jobs has each pool's two running jobs, oldest first, and then the waiting one.
 	jobs map[string][]*runningJob
 }
@@ -28,11 +28,11 @@ type workday struct {
 func TestFaultsCostNoWork(t *testing.T) {
 	newLab(t, 0) // for its loopback interface
 	w := &workday{jobs: map[string][]*runningJob{}}
-	w.provider = startLoginProvider(t, 8*time.Second)
-	c := startCluster(t, w.provider.setup())
-	w.user = w.provider.signIn(c)
+	w.provider = StartLoginProvider(t, 8*time.Second)
+	c := StartCluster(t, w.provider.Setup())
+	w.user = w.provider.SignIn(c)
 	w.programs = newPrograms(c, 30)
-	w.env = w.user.env
+	w.env = w.user.Env
 	for _, pool := range slices.Repeat([]string{"desks", "rigs"}, 3) {
 		w.jobs[pool] = append(w.jobs[pool], w.start(pool))
 	}
@@ -58,13 +58,13 @@ func TestFaultsCostNoWork(t *testing.T) {
 func (w *workday) awaitRenewals(n uint64) {
 	for range n {
 		first := map[uint64]uint64{}
-		eventually(w.c.t, "the running jobs are counted and renewed", func() error {
+		Eventually(w.c.T, "the running jobs are counted and renewed", func() error {
 			var want, got []string
 			for _, jobs := range w.jobs {
 				want = append(want, jobs[0].name, jobs[1].name)
 			}
 			for _, j := range w.all {
-				if !j.alive() {
+				if !j.Alive() {
 					w.judge(j)
 				}
 			}
@@ -86,9 +86,9 @@ func (w *workday) awaitRenewals(n uint64) {
 }
 
 func (w *workday) leases(user string) []apiv1.Lease {
-	a, err := w.c.http.Leases(w.c.t.Context(), client.LeasePage{User: user})
+	a, err := w.c.Client.Leases(w.c.T.Context(), client.LeasePage{User: user})
 	if err != nil {
-		w.c.t.Fatal(err)
+		w.c.T.Fatal(err)
 	}
 	return a.Value.Leases
 }
@@ -108,7 +108,7 @@ func (w *workday) moveOn() {
 }
 
 func (w *workday) restoreLastNight() {
-	restore := w.c.backUp()
+	restore := w.c.BackUp()
 	w.moveOn()
 	restore()
 }
@@ -117,8 +117,8 @@ func (w *workday) restoreLastNight() {
 func (w *workday) stopsAs(reason string, do func(apiv1.Lease)) {
 	j := w.jobs["rigs"][1]
 	send := func(s syscall.Signal) {
-		if err := j.signal(s); err != nil {
-			w.c.t.Fatal(err)
+		if err := j.Signal(s); err != nil {
+			w.c.T.Fatal(err)
 		}
 	}
 	j.excuses = []string{reason}
@@ -129,10 +129,10 @@ func (w *workday) stopsAs(reason string, do func(apiv1.Lease)) {
 }
 
 func (w *workday) restoreAfterRevocation() {
-	restore := w.c.backUp()
+	restore := w.c.BackUp()
 	w.moveOn()
 	w.stopsAs("Revoked", func(l apiv1.Lease) {
-		w.c.fails(0, "lease", "revoke", fmt.Sprint(l.ID))
+		w.c.Fails(0, "lease", "revoke", fmt.Sprint(l.ID))
 		restore()
 	})
 	w.replace("rigs", 1)
@@ -140,11 +140,11 @@ func (w *workday) restoreAfterRevocation() {
 
 // restoreWithNewcomer asks for the seats of the jobs that the backup lacks.
 func (w *workday) restoreWithNewcomer() {
-	restore := w.c.backUp()
+	restore := w.c.BackUp()
 	w.moveOn()
 	restore()
 	for pool := range w.jobs {
-		w.c.fails(3, "checkout", pool, pool, "--user", "new", "--client", "ws")
+		w.c.Fails(3, "checkout", pool, pool, "--user", "new", "--client", "ws")
 	}
 }
 
@@ -159,27 +159,27 @@ func (w *workday) recoverOutdatedNode() {
 	survivor.Stop()
 	w.jobs["desks"] = []*runningJob{desks[0], w.start("desks"), w.start("desks")}
 	w.replace("rigs", 0)
-	lost := c.up()
+	lost := c.Up()
 	c.Kill(lost...)
-	mustRun(c.t, "cluster", "recover", "--config", c.path(survivor.id+".yaml"), "--accept-loss")
+	MustRun(c.T, "cluster", "recover", "--config", c.Path(survivor.ID+".yaml"), "--accept-loss")
 	survivor.Start()
 	c.WaitReady(survivor)
 	for _, n := range lost {
-		n.wipe()
+		n.Wipe()
 		n.Start()
-		c.on(survivor, "cluster", "replace", n.id)
+		c.On(survivor, "cluster", "replace", n.ID)
 	}
 }
 
 // loseProvider keeps the identity provider down for longer than a token and a lease last together.
 func (w *workday) loseProvider() {
-	w.provider.down.Store(true)
+	w.provider.Down.Store(true)
 	w.awaitRenewals(6)
 	// A waiting job that lost its ticket in an earlier fault needs a valid sign-in to queue again. It would rightly
 	// exit if its refresh were rejected before the new login is saved.
-	w.provider.refreshDown.Store(true)
-	defer w.provider.refreshDown.Store(false)
-	w.provider.down.Store(false)
-	w.provider.endSessions()
-	w.user.logIn("Logged in")
+	w.provider.RefreshDown.Store(true)
+	defer w.provider.RefreshDown.Store(false)
+	w.provider.Down.Store(false)
+	w.provider.EndSessions()
+	w.user.LogIn("Logged in")
 }

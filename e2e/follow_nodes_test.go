@@ -40,7 +40,7 @@ func (r *reader) prepare(what string) {
 func (r *reader) known(verb string) []string {
 	r.t.Helper()
 	if verb == "start" {
-		return sites
+		return Sites
 	}
 	files, err := filepath.Glob(r.path("*.pid"))
 	if err != nil {
@@ -56,7 +56,7 @@ func (r *reader) known(verb string) []string {
 // running counts the nodes of `licet dev` that run.
 func (r *reader) running() (n int) {
 	for _, p := range r.nodes {
-		if p.alive() {
+		if p.Alive() {
 			n++
 		}
 	}
@@ -70,9 +70,9 @@ func (r *reader) start(id string) {
 		r.t.Fatal(err)
 	}
 	defer log.Close()
-	cmd := exec.Command(program, "server", "--config", "licet-dev/"+id+".yaml")
+	cmd := exec.Command(Program, "server", "--config", "licet-dev/"+id+".yaml")
 	cmd.Dir, cmd.Stdout, cmd.Stderr = r.dir, log, log
-	p, err := start(id, cmd, r.environment()...)
+	p, err := StartProcess(id, cmd, r.environment()...)
 	if err == nil {
 		r.nodes[id] = p
 		err = os.WriteFile(r.path(id+".pid"), []byte(strconv.Itoa(cmd.Process.Pid)), 0o600)
@@ -87,16 +87,16 @@ func (r *reader) kill(id string) { r.signal(id, syscall.SIGKILL) }
 
 func (r *reader) stop(id string) {
 	r.signal(id, syscall.SIGTERM)
-	if p := r.nodes[id]; p != nil && p.exitCode() != 0 {
-		r.t.Errorf("%s ended with %d after SIGTERM", id, p.exitCode())
+	if p := r.nodes[id]; p != nil && p.ExitCode() != 0 {
+		r.t.Errorf("%s ended with %d after SIGTERM", id, p.ExitCode())
 	}
 }
 
 func (r *reader) signal(id string, s syscall.Signal) {
 	r.t.Helper()
 	if p := r.nodes[id]; p != nil {
-		_ = p.signal(s)
-		<-p.ended
+		_ = p.Signal(s)
+		<-p.Ended
 		return
 	}
 	text, err := os.ReadFile(r.path(id + ".pid"))
@@ -109,7 +109,7 @@ func (r *reader) signal(id string, s syscall.Signal) {
 	}
 	if r.group(pid) {
 		_ = syscall.Kill(pid, s)
-		eventually(r.t, id+" has ended", func() error {
+		Eventually(r.t, id+" has ended", func() error {
 			if r.group(pid) {
 				return errors.New("it still runs")
 			}
@@ -125,11 +125,11 @@ func (r *reader) group(pid int) bool {
 }
 
 // configure puts the settings of a fence in the place of those that the files have.
-func (r *reader) configure(f *fence) {
+func (r *reader) configure(f *Fence) {
 	r.t.Helper()
-	files, err := filepath.Glob(filepath.Join(r.dir, f.into))
+	files, err := filepath.Glob(filepath.Join(r.dir, f.Into))
 	if err != nil || len(files) == 0 {
-		r.t.Fatalf("%s: there is no %s (%v)", f, f.into, err)
+		r.t.Fatalf("%s: there is no %s (%v)", f, f.Into, err)
 	}
 	changed := 0
 	for _, name := range files {
@@ -142,7 +142,7 @@ func (r *reader) configure(f *fence) {
 			continue
 		}
 		heading := ""
-		for line := range strings.Lines(r.local(f.text)) {
+		for line := range strings.Lines(r.local(f.Text)) {
 			key, value, _ := strings.Cut(strings.TrimSpace(line), ":")
 			if !strings.HasPrefix(line, " ") {
 				heading = key
@@ -160,7 +160,7 @@ func (r *reader) configure(f *fence) {
 		}
 	}
 	if changed == 0 {
-		r.t.Fatalf("%s changes nothing in %s", f, f.into)
+		r.t.Fatalf("%s changes nothing in %s", f, f.Into)
 	}
 }
 
@@ -178,7 +178,7 @@ func (r *reader) lookThroughLogs() {
 		}
 		for _, bad := range []string{"panic:", "fatal error:", "DATA RACE", "goroutine 1 ["} {
 			if strings.Contains(string(text), bad) {
-				r.t.Errorf("%s has %q:\n%s", filepath.Base(name), bad, lastLines(string(text), 60))
+				r.t.Errorf("%s has %q:\n%s", filepath.Base(name), bad, LastLines(string(text), 60))
 			}
 		}
 	}

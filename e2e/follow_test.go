@@ -30,9 +30,9 @@ type reader struct {
 	// dir is where the commands run, scratch where the test keeps what is its own.
 	dir, scratch string
 	base         int
-	nodes        map[string]*process
+	nodes        map[string]*Process
 	// terminals are the commands that go on beside the shell.
-	terminals []*process
+	terminals []*Process
 	shell     *exec.Cmd
 	input     io.WriteCloser
 	ends      *bufio.Reader
@@ -43,7 +43,7 @@ type reader struct {
 	sourced bool
 	fences  int
 	// inbox stands for the mail server and the webhook of examples.
-	inbox *inbox
+	inbox *Inbox
 }
 
 // TestPages follows README.md and each page of docs/ from top to bottom, and fails where a command does or says something else than the
@@ -54,11 +54,11 @@ func TestPages(t *testing.T) {
 			t.Fatalf("the pages' commands need %s: install it", tool)
 		}
 	}
-	seatProgram(t) // the pages find it beside licet
-	for _, name := range pages(t) {
-		t.Run(pageName(name), func(t *testing.T) {
-			parts := slices.DeleteFunc(mustReadPage(t, name), func(s *section) bool {
-				return s.excuse != "" || s.place == placeMachines || !slices.ContainsFunc(s.fences, (*fence).followed)
+	SeatProgram(t) // the pages find it beside licet
+	for _, name := range Pages(t) {
+		t.Run(PageName(name), func(t *testing.T) {
+			parts := slices.DeleteFunc(MustReadPage(t, name), func(s *Section) bool {
+				return s.Excuse != "" || s.Place == PlaceMachines || !slices.ContainsFunc(s.Fences, (*Fence).Followed)
 			})
 			if len(parts) > 0 {
 				t.Parallel()
@@ -69,20 +69,20 @@ func TestPages(t *testing.T) {
 }
 
 // read follows the parts of a page.
-func (r *reader) read(parts []*section) {
+func (r *reader) read(parts []*Section) {
 	r.t.Helper()
 	for i, s := range parts {
 		switch {
-		case s.place == placeSource:
+		case s.Place == PlaceSource:
 			r.newSource()
-		case i == 0, s.place == placeNew:
+		case i == 0, s.Place == PlaceNew:
 			r.newCluster()
 		}
 		if r.shell == nil {
 			r.startShell()
 		}
-		for _, f := range s.fences {
-			if f.followed() {
+		for _, f := range s.Fences {
+			if f.Followed() {
 				r.follow(f)
 			}
 		}
@@ -94,8 +94,8 @@ func (r *reader) read(parts []*section) {
 func newReader(t *testing.T) *reader {
 	t.Helper()
 	r := &reader{
-		t: t, dir: filepath.Join(clusterDir(t), "work"), scratch: t.TempDir(), nodes: map[string]*process{},
-		base: devBasePort(t), inbox: startInbox(t),
+		t: t, dir: filepath.Join(ClusterDir(t), "work"), scratch: t.TempDir(), nodes: map[string]*Process{},
+		base: DevBasePort(t), inbox: StartInbox(t),
 	}
 	if err := os.MkdirAll(r.dir, 0o700); err != nil {
 		t.Fatal(err)
@@ -110,7 +110,7 @@ func newReader(t *testing.T) *reader {
 			logs, _ := filepath.Glob(filepath.Join(r.dir, "licet-dev", "*.log"))
 			for _, name := range logs {
 				text, _ := os.ReadFile(name)
-				t.Logf("%s, its last lines:\n%s", filepath.Base(name), lastLines(string(text), 40))
+				t.Logf("%s, its last lines:\n%s", filepath.Base(name), LastLines(string(text), 40))
 			}
 		}
 	})
@@ -122,8 +122,8 @@ func (r *reader) newSource() {
 	r.t.Helper()
 	r.usePorts()
 	r.sourced = true
-	err := filepath.WalkDir("..", func(name string, e fs.DirEntry, err error) error {
-		local, _ := filepath.Rel("..", name)
+	err := filepath.WalkDir(Root, func(name string, e fs.DirEntry, err error) error {
+		local, _ := filepath.Rel(Root, name)
 		if err != nil || local == "." {
 			return err
 		}
@@ -145,7 +145,7 @@ func (r *reader) newSource() {
 	}
 	// A compiler's cache that is cold takes minutes; what the page builds then takes as long as anything else.
 	build := exec.Command("make", "build")
-	build.Dir, build.Env = r.dir, cleanEnvironment()
+	build.Dir, build.Env = r.dir, CleanEnvironment()
 	if text, err := build.CombinedOutput(); err != nil {
 		r.t.Fatalf("make build: %v\n%s", err, text)
 	}
@@ -156,29 +156,29 @@ func (r *reader) newSource() {
 func (r *reader) makeCluster() {
 	r.t.Helper()
 	for range 5 {
-		var said lockedBuffer
-		cmd := exec.Command(program, "dev", "--base-port", strconv.Itoa(r.base))
+		var said LockedBuffer
+		cmd := exec.Command(Program, "dev", "--base-port", strconv.Itoa(r.base))
 		cmd.Dir, cmd.Stdout, cmd.Stderr = r.dir, &said, &said
-		p, err := start("licet dev", cmd)
+		p, err := StartProcess("licet dev", cmd)
 		if err != nil {
 			r.t.Fatal(err)
 		}
-		eventually(r.t, "licet dev has made a cluster", func() error {
-			if p.alive() && !strings.Contains(said.String(), "Ctrl-C") {
+		Eventually(r.t, "licet dev has made a cluster", func() error {
+			if p.Alive() && !strings.Contains(said.String(), "Ctrl-C") {
 				return errors.New(said.String())
 			}
 			return nil
 		})
-		_ = p.signal(syscall.SIGINT)
-		if code := p.exitCode(); code != 0 && !strings.Contains(said.String(), "choose others with --base-port") {
+		_ = p.Signal(syscall.SIGINT)
+		if code := p.ExitCode(); code != 0 && !strings.Contains(said.String(), "choose others with --base-port") {
 			r.t.Fatalf("licet dev ended with %d:\n%s", code, said.String())
 		} else if code == 0 {
 			break
 		}
-		r.base = devBasePort(r.t)
+		r.base = DevBasePort(r.t)
 	}
 	made, kept := filepath.Join(r.dir, "licet-dev"), filepath.Join(r.scratch, "licet-dev")
-	for _, id := range sites {
+	for _, id := range Sites {
 		r.remove(filepath.Join(made, id), filepath.Join(made, id+".log"), filepath.Join(made, id+".pid"))
 	}
 	r.copy(kept, made)
@@ -218,22 +218,22 @@ func (r *reader) newCluster() {
 	r.copy(filepath.Join(r.dir, "licet-dev"), filepath.Join(r.scratch, "licet-dev"))
 	r.prepare("start all")
 	r.well()
-	if code, _, errs := runLicet(r.t, r.environment(), "login", r.path("admin.licet")); code != 0 {
+	if code, _, errs := RunLicet(r.t, r.environment(), "login", r.path("admin.licet")); code != 0 {
 		r.t.Fatalf("licet login: %d\n%s", code, errs)
 	}
-	code, keys, errs := runLicet(r.t, append(r.environment(), "LICET_TOKEN_FILE="+r.path("token")), "keys", "--out", "-")
+	code, keys, errs := RunLicet(r.t, append(r.environment(), "LICET_TOKEN_FILE="+r.path("token")), "keys", "--out", "-")
 	if code != 0 {
 		r.t.Fatalf("licet keys: %d\n%s", code, errs)
 	}
-	r.inbox.trust(r.t, keys)
+	r.inbox.Trust(r.t, keys)
 }
 
 // usePorts saves a login without a token, so that this cluster's ports stand in for the default ones.
 func (r *reader) usePorts() {
 	r.t.Helper()
 	var login connection.File
-	for i := range sites {
-		login.Endpoints = append(login.Endpoints, "http://"+loopback(r.base+i))
+	for i := range Sites {
+		login.Endpoints = append(login.Endpoints, "http://"+Loopback(r.base+i))
 	}
 	dir := filepath.Join(r.scratch, "licet")
 	if err := errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, "login.json"), login.Text(), 0o600)); err != nil {
@@ -246,12 +246,12 @@ func (r *reader) usePorts() {
 func (r *reader) well(prepared ...string) {
 	r.t.Helper()
 	var endpoints []string
-	for i := range sites {
-		endpoints = append(endpoints, "http://"+loopback(r.base+i))
+	for i := range Sites {
+		endpoints = append(endpoints, "http://"+Loopback(r.base+i))
 	}
 	ask := []string{"cluster", "members", "-o", "json", "--endpoints", strings.Join(endpoints, ","), "--token-file", r.path("token")}
-	eventually(r.t, "the leader knows which members are well", func() error {
-		code, out, errs := runLicet(r.t, nil, ask...)
+	Eventually(r.t, "the leader knows which members are well", func() error {
+		code, out, errs := RunLicet(r.t, nil, ask...)
 		if code != 0 {
 			return errors.New(errs)
 		}
@@ -260,7 +260,7 @@ func (r *reader) well(prepared ...string) {
 			return err
 		}
 		for _, m := range list.Members {
-			if p := r.nodes[m.ID]; p != nil && p.alive() != m.Healthy && !slices.Contains(prepared, "wipe "+m.ID) {
+			if p := r.nodes[m.ID]; p != nil && p.Alive() != m.Healthy && !slices.Contains(prepared, "wipe "+m.ID) {
 				return fmt.Errorf("not yet of %s", m.ID)
 			}
 		}
@@ -285,7 +285,7 @@ func (r *reader) startShell() {
 	r.t.Helper()
 	r.shell = exec.Command("bash", "-euo", "pipefail")
 	r.shell.Dir = r.dir
-	r.shell.Env = append(cleanEnvironment(), r.environment()...)
+	r.shell.Env = append(CleanEnvironment(), r.environment()...)
 	r.shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	input, err := r.shell.StdinPipe()
 	if err != nil {
@@ -306,7 +306,7 @@ func (r *reader) startShell() {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	r.run(&fence{page: "testdata/pages.sh", text: string(helpers)})
+	r.run(&Fence{Page: "testdata/pages.sh", Text: string(helpers)})
 }
 
 // environment is that of a reader's terminals. Who begins with the source has no licet in the PATH.
@@ -318,29 +318,28 @@ func (r *reader) environment() []string {
 		"XDG_CONFIG_HOME=" + r.scratch, "GOENV=" + cmp.Or(os.Getenv("GOENV"), filepath.Join(config, "go", "env")),
 	}
 	authority := filepath.Join(r.scratch, "receivers.pem")
-	if err := os.WriteFile(authority, []byte(r.inbox.authority), 0o600); err != nil {
+	if err := os.WriteFile(authority, []byte(r.inbox.Authority), 0o600); err != nil {
 		r.t.Fatal(err)
 	}
-	source, _ := filepath.Abs("..")
-	env = append(env, "SSL_CERT_FILE="+authority, "SOURCE="+source)
+	env = append(env, "SSL_CERT_FILE="+authority, "SOURCE="+Root)
 	if !r.sourced {
-		env = append(env, "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"))
+		env = append(env, "PATH="+filepath.Dir(Program)+":"+os.Getenv("PATH"))
 	}
 	return env
 }
 
 // openTerminal runs a command beside the shell, until the page has ended.
-func (r *reader) openTerminal(f *fence) {
+func (r *reader) openTerminal(f *Fence) {
 	r.t.Helper()
-	var said lockedBuffer
+	var said LockedBuffer
 	// What runs there ends with the test, however that ends: the input does then.
-	cmd := exec.Command("bash", "-c", "{ read -r; kill -KILL 0; } <&0 >/dev/null 2>&1 &\n"+r.local(f.text))
+	cmd := exec.Command("bash", "-c", "{ read -r; kill -KILL 0; } <&0 >/dev/null 2>&1 &\n"+r.local(f.Text))
 	cmd.Dir, cmd.Stdout, cmd.Stderr = r.dir, &said, &said
 	_, err := cmd.StdinPipe()
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	p, err := start(strings.TrimSpace(f.text), cmd, r.environment()...)
+	p, err := StartProcess(strings.TrimSpace(f.Text), cmd, r.environment()...)
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -353,10 +352,10 @@ func (r *reader) closeTerminals() {
 	all := r.terminals
 	r.terminals = nil
 	for _, p := range all {
-		group := -p.cmd.Process.Pid
+		group := -p.Cmd.Process.Pid
 		_ = syscall.Kill(group, syscall.SIGINT)
-		eventually(r.t, p.name+" has ended after Ctrl-C", func() error {
-			if p.alive() || syscall.Kill(group, 0) == nil {
+		Eventually(r.t, p.Name+" has ended after Ctrl-C", func() error {
+			if p.Alive() || syscall.Kill(group, 0) == nil {
 				return errors.New("it still runs")
 			}
 			return nil
@@ -373,25 +372,25 @@ func (r *reader) shellGone() {
 }
 
 // follow does what a reader of the page does with a fence.
-func (r *reader) follow(f *fence) {
+func (r *reader) follow(f *Fence) {
 	r.t.Helper()
-	for _, what := range f.before {
+	for _, what := range f.Before {
 		r.prepare(what)
 	}
-	if f.before != nil && r.running() > 1 {
-		r.well(f.before...)
+	if f.Before != nil && r.running() > 1 {
+		r.well(f.Before...)
 	}
-	if f.setup != "" {
-		r.run(&fence{page: f.page, line: f.line, text: f.setup})
+	if f.Setup != "" {
+		r.run(&Fence{Page: f.Page, Line: f.Line, Text: f.Setup})
 	}
 	switch {
-	case f.language == "text":
+	case f.Language == "text":
 		r.compare(f)
-	case f.save != "":
+	case f.Save != "":
 		r.save(f)
-	case f.language == "yaml":
+	case f.Language == "yaml":
 		r.configure(f)
-	case f.terminal:
+	case f.Terminal:
 		r.openTerminal(f)
 	default:
 		r.run(f)
@@ -399,28 +398,28 @@ func (r *reader) follow(f *fence) {
 }
 
 // compare waits, as what another terminal shows comes by and by.
-func (r *reader) compare(f *fence) {
+func (r *reader) compare(f *Fence) {
 	r.t.Helper()
 	within := time.Duration(0)
 	if r.goesOn {
-		within = patience
+		within = Patience
 	}
-	if err := poll(within, func() error {
-		if !looksLike(f.text, r.output()) {
+	if err := Poll(within, func() error {
+		if !LooksLike(f.Text, r.output()) {
 			return errors.New(r.output())
 		}
 		return nil
 	}); err != nil {
-		r.t.Errorf("%s shows\n%s\nand the commands before it\n%s", f, f.text, r.output())
+		r.t.Errorf("%s shows\n%s\nand the commands before it\n%s", f, f.Text, r.output())
 	}
 }
 
 // save makes a file of a fence.
-func (r *reader) save(f *fence) {
+func (r *reader) save(f *Fence) {
 	r.t.Helper()
-	name := filepath.Join(r.dir, f.save)
+	name := filepath.Join(r.dir, f.Save)
 	err := os.MkdirAll(filepath.Dir(name), 0o700)
-	if err = errors.Join(err, os.WriteFile(name, []byte(r.local(f.text)), 0o600)); err != nil {
+	if err = errors.Join(err, os.WriteFile(name, []byte(r.local(f.Text)), 0o600)); err != nil {
 		r.t.Fatal(err)
 	}
 }
@@ -430,18 +429,18 @@ func (r *reader) local(text string) string {
 	return strings.NewReplacer(
 		"127.0.0.1:700", fmt.Sprint("127.0.0.1:", r.base/10),
 		"/etc/licet/licet.yaml", "licet-dev/bordeaux.yaml",
-		"smtp.example.com:587", r.inbox.mailAt,
-		"https://hooks.example.com", r.inbox.hook.URL,
+		"smtp.example.com:587", r.inbox.MailAt,
+		"https://hooks.example.com", r.inbox.Hook.URL,
 	).Replace(text)
 }
 
 // run pastes commands into the shell.
-func (r *reader) run(f *fence) {
+func (r *reader) run(f *Fence) {
 	r.t.Helper()
 	r.fences++
 	script, output := filepath.Join(r.scratch, "fence.sh"), filepath.Join(r.scratch, fmt.Sprint("output-", r.fences))
-	text := r.local(checkedEnds(f.text))
-	if f.repeat {
+	text := r.local(CheckedEnds(f.Text))
+	if f.Repeat {
 		text = "until " + strings.TrimSpace(text) + "; do sleep 1; done\n"
 	}
 	if err := os.WriteFile(script, []byte(text), 0o600); err != nil {
@@ -460,7 +459,7 @@ func (r *reader) run(f *fence) {
 		said <- line
 	}()
 	end := "still under way"
-	deadline := time.NewTimer(2 * patience)
+	deadline := time.NewTimer(2 * Patience)
 	defer deadline.Stop()
 	select {
 	case end = <-said:
@@ -469,7 +468,7 @@ func (r *reader) run(f *fence) {
 	shown, _ := os.ReadFile(output)
 	r.output, r.goesOn = func() string { return string(shown) }, false
 	if end != "done\n" {
-		r.t.Fatalf("%s: %s\n%s\nThey said:\n%s", f, strings.TrimSpace(end), f.text, r.output())
+		r.t.Fatalf("%s: %s\n%s\nThey said:\n%s", f, strings.TrimSpace(end), f.Text, r.output())
 	}
 	r.t.Logf("%s took %s", f, time.Since(began).Round(10*time.Millisecond))
 }

@@ -20,8 +20,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// filesWith lists the files below a path that have a text: plain, in base64 at any offset, or packed.
-func filesWith(t testing.TB, root, text string) (files []string) {
+// FilesWith lists the files below a path that have a text: plain, in base64 at any offset, or packed.
+func FilesWith(t testing.TB, root, text string) (files []string) {
 	t.Helper()
 	forms := []string{text}
 	for skip := range 3 {
@@ -44,25 +44,25 @@ func filesWith(t testing.TB, root, text string) (files []string) {
 	return files
 }
 
-// forgotten waits until no file of the cluster has a text, logs included, and verifies each node's trail.
-func (c *Cluster) forgotten(text string) {
-	c.t.Helper()
-	eventually(c.t, "no file has the name", func() error {
+// Forgotten waits until no file of the cluster has a text, logs included, and verifies each node's trail.
+func (c *Cluster) Forgotten(text string) {
+	c.T.Helper()
+	Eventually(c.T, "no file has the name", func() error {
 		// Backups keep names, and a node writes its first one a minute after its start.
 		scheduled := func(path string) bool { return filepath.Base(filepath.Dir(path)) == "backups" }
-		if files := slices.DeleteFunc(filesWith(c.t, c.dir, text), scheduled); len(files) > 0 {
+		if files := slices.DeleteFunc(FilesWith(c.T, c.Dir, text), scheduled); len(files) > 0 {
 			return fmt.Errorf("%v", files)
 		}
 		return nil
 	})
-	c.on(c.Leader(), "keys", "--out", c.path("cluster.pem"))
+	c.On(c.Leader(), "keys", "--out", c.Path("cluster.pem"))
 	c.Settled()
-	verify := []string{"audit", "verify", "--public-key", c.path("cluster.pem")}
-	for _, n := range c.nodes {
-		verify = append(verify, "--dir", n.dataDir())
+	verify := []string{"audit", "verify", "--public-key", c.Path("cluster.pem")}
+	for _, n := range c.Nodes {
+		verify = append(verify, "--dir", n.DataDir())
 	}
-	if out := c.on(c.Leader(), verify...); !strings.Contains(out, "names were erased") {
-		c.t.Errorf("audit verify printed %q, want a note that names were erased", out)
+	if out := c.On(c.Leader(), verify...); !strings.Contains(out, "names were erased") {
+		c.T.Errorf("audit verify printed %q, want a note that names were erased", out)
 	}
 }
 
@@ -70,11 +70,11 @@ func (c *Cluster) forgotten(text string) {
 func TestForget(t *testing.T) {
 	t.Parallel()
 	const zoe, part = "zoe.quistgaard@acme.example", "quistgaard"
-	c := startCluster(t, setup{set: map[string]string{"log.level": "debug"}})
+	c := StartCluster(t, Setup{Set: map[string]string{"log.level": "debug"}})
 	old := filepath.Join(t.TempDir(), "old.backup")
 	do := func(line string, wants ...string) string {
 		t.Helper()
-		out := c.on(c.Leader(), strings.Fields(strings.ReplaceAll(line, "ZOE", zoe))...)
+		out := c.On(c.Leader(), strings.Fields(strings.ReplaceAll(line, "ZOE", zoe))...)
 		for _, want := range wants {
 			if !strings.Contains(out, want) {
 				t.Errorf("%s: no %q in %s", line, want, out)
@@ -82,9 +82,9 @@ func TestForget(t *testing.T) {
 		}
 		return out
 	}
-	do("contract apply " + c.write("many.contract",
-		c.sign(contractYAML("many", 1, 5)+"products:\n  cad: {model: floating, quantity: 5}\n")))
-	err := servePool(c.http, apiv1.PoolDefinition{
+	do("contract apply " + c.Write("many.contract",
+		c.Sign(ContractYAML("many", 1, 5)+"products:\n  cad: {model: floating, quantity: 5}\n")))
+	err := ServePool(c.Client, apiv1.PoolDefinition{
 		Name: "design", Size: 2, Note: "Ask " + zoe + ".",
 		Restriction: &apiv1.Restriction{IncludeEmails: []string{zoe, "bob@acme.example"}},
 	})
@@ -99,7 +99,7 @@ func TestForget(t *testing.T) {
 	} {
 		do(line)
 	}
-	if _, err := c.http.TestNotice(t.Context(), apiv1.NoticeTest{Address: zoe}); err != nil {
+	if _, err := c.Client.TestNotice(t.Context(), apiv1.NoticeTest{Address: zoe}); err != nil {
 		t.Fatal(err)
 	}
 	file := do("person show ZOE", `"kind":"account"`, `"kind":"token"`, `"kind":"pool"`, `"kind":"notice"`,
@@ -107,7 +107,7 @@ func TestForget(t *testing.T) {
 	if strings.Contains(file, "bob@") || !json.Valid([]byte(file)) {
 		t.Errorf("not to be handed over: %s", file)
 	}
-	eventually(t, "the mail was tried", func() error {
+	Eventually(t, "the mail was tried", func() error {
 		if !strings.Contains(do("notice deliveries"), "dead") {
 			return errors.New("it waits")
 		}
@@ -116,52 +116,52 @@ func TestForget(t *testing.T) {
 	c.Settled()
 	away := c.Follower()
 	away.Stop()
-	if files := filesWith(t, away.dataDir(), part); len(files) < 2 {
+	if files := FilesWith(t, away.DataDir(), part); len(files) < 2 {
 		t.Fatalf("the search finds the name only in %v", files)
 	}
 
 	do("person forget ZOE", "disks cleared", "TAKEN BY")
 	away.Start()
 	c.WaitReady(away)
-	do("backup " + c.path("new.backup"))
-	do("audit export --out " + c.path("export.jsonl"))
-	c.forgotten(part)
-	do("audit verify --file "+c.path("export.jsonl")+" --public-key "+c.path("cluster.pem"), "whole")
+	do("backup " + c.Path("new.backup"))
+	do("audit export --out " + c.Path("export.jsonl"))
+	c.Forgotten(part)
+	do("audit verify --file "+c.Path("export.jsonl")+" --public-key "+c.Path("cluster.pem"), "whole")
 
 	// An older backup does not bring the name back, and reports go on with its other seats.
-	do("restore " + old + " --into " + c.Leader().mustStatus().Cluster)
-	eventually(t, "the report has the restored seat", func() error {
+	do("restore " + old + " --into " + c.Leader().MustStatus().Cluster)
+	Eventually(t, "the report has the restored seat", func() error {
 		if out := do("report holders -o json", "a backup was restored"); !strings.Contains(out, "bob@") {
 			return errors.New(out)
 		}
 		return nil
 	})
-	c.Kill(c.nodes...)
-	for _, n := range c.nodes {
+	c.Kill(c.Nodes...)
+	for _, n := range c.Nodes {
 		n.Start()
 	}
-	c.WaitReady(c.nodes...)
-	c.forgotten(part)
+	c.WaitReady(c.Nodes...)
+	c.Forgotten(part)
 }
 
 // R4, M1: also on a node that was away, and in a restored backup.
 func TestForgetForOneCustomer(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{})
-	do := func(line string) string { return c.on(c.Leader(), strings.Fields(line)...) }
+	c := StartCluster(t, Setup{})
+	do := func(line string) string { return c.On(c.Leader(), strings.Fields(line)...) }
 	tokens := map[string]string{}
 	for i, customer := range []string{"rose", "tulip"} {
-		contract := strings.Replace(contractYAML(customer, 1, 5), "ACME SARL", customer, 1) +
+		contract := strings.Replace(ContractYAML(customer, 1, 5), "ACME SARL", customer, 1) +
 			"products:\n  cad: {model: floating, quantity: 5}\n"
-		do("contract apply " + c.write("own.contract", c.sign(contract)))
-		_, err := c.http.CreatePool(t.Context(), apiv1.PoolDefinition{
+		do("contract apply " + c.Write("own.contract", c.Sign(contract)))
+		_, err := c.Client.CreatePool(t.Context(), apiv1.PoolDefinition{
 			Name: customer, Contract: customer, Size: 2, Products: map[string]apiv1.PoolProduct{"cad": {}},
 		})
-		made, refused := c.http.CreateToken(t.Context(), apiv1.TokenCreation{Name: "admin", Role: "site-operator", Customer: customer})
+		made, refused := c.Client.CreateToken(t.Context(), apiv1.TokenCreation{Name: "admin", Role: "site-operator", Customer: customer})
 		if err := errors.Join(err, refused); err != nil {
 			t.Fatal(err)
 		}
-		tokens[customer] = c.write(customer+".token", made.Value.Token)
+		tokens[customer] = c.Write(customer+".token", made.Value.Token)
 		do("pool activate " + customer)
 		do(fmt.Sprintf("checkout %s cad --user jdoe --client %[1]s-laptop", customer))
 		do(fmt.Sprintf("instance create %s portal --allocate primary=2", customer))
@@ -178,45 +178,45 @@ func TestForgetForOneCustomer(t *testing.T) {
 	c.Settled()
 	away := c.Follower()
 	away.Stop()
-	code, out, errs := runLicet(t,
+	code, out, errs := RunLicet(t,
 		[]string{"LICET_ENDPOINTS=" + c.Leader().URL(), "LICET_TOKEN_FILE=" + tokens["rose"]}, "person",
 		"forget", "jdoe")
-	if code != 0 || !strings.Contains(out, "rose-laptop") || strings.Contains(out, "tulip") || strings.Contains(out, c.Leader().id) {
+	if code != 0 || !strings.Contains(out, "rose-laptop") || strings.Contains(out, "tulip") || strings.Contains(out, c.Leader().ID) {
 		t.Errorf("got exit %d, output %q and errors %q; want rose-laptop, without tulip or the leader's id",
 			code, out, errs)
 	}
 	away.Start()
 	c.WaitReady(away)
-	c.forgotten("rose-laptop")
-	do("restore " + old + " --into " + c.Leader().mustStatus().Cluster)
-	c.forgotten("rose-laptop")
+	c.Forgotten("rose-laptop")
+	do("restore " + old + " --into " + c.Leader().MustStatus().Cluster)
+	c.Forgotten("rose-laptop")
 	if strings.Contains(do("account list 1"), "jdoe") || !strings.Contains(do("account list 2"), "jdoe") {
 		t.Error("the backup has brought back the wrong accounts")
 	}
-	for _, n := range c.nodes {
-		file := c.on(n, "person", "show", "jdoe", "--customer", "tulip")
+	for _, n := range c.Nodes {
+		file := c.On(n, "person", "show", "jdoe", "--customer", "tulip")
 		if !strings.Contains(file, `"kind":"checkout"`) || strings.Contains(file, "forgotten") {
 			t.Errorf("person show on %s printed %q, want the checkout of tulip's jdoe, who is not forgotten",
-				n.id, file)
+				n.ID, file)
 		}
 	}
 }
 
 func TestEventsEndWithTheirToken(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{nodes: sites[:1]})
-	made, err := c.http.CreateToken(t.Context(), apiv1.TokenCreation{Name: "reader", Role: apiv1.AccessRoleAuditor})
+	c := StartCluster(t, Setup{Nodes: Sites[:1]})
+	made, err := c.Client.CreateToken(t.Context(), apiv1.TokenCreation{Name: "reader", Role: apiv1.AccessRoleAuditor})
 	if err != nil {
 		t.Fatal(err)
 	}
-	r, _ := http.NewRequestWithContext(t.Context(), "GET", c.nodes[0].URL()+"/v1/events", nil)
+	r, _ := http.NewRequestWithContext(t.Context(), "GET", c.Nodes[0].URL()+"/v1/events", nil)
 	r.Header.Set("Authorization", "Bearer "+made.Value.Token)
 	stream, err := http.DefaultClient.Do(r)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer stream.Body.Close()
-	c.on(c.nodes[0], "token", "revoke", "1")
+	c.On(c.Nodes[0], "token", "revoke", "1")
 	text, err := io.ReadAll(stream.Body)
 	if err != nil || stream.StatusCode != http.StatusOK || bytes.Contains(text, []byte("revoke_token")) {
 		t.Errorf("stream of a revoked token: error %v, body %q; want status 200 and an end before revoke_token",
@@ -227,17 +227,17 @@ func TestEventsEndWithTheirToken(t *testing.T) {
 // Erasing rewrites Raft's file and the trail while they are written to.
 func TestErasingLosesNoWrite(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{rest: 10 * time.Millisecond})
-	c.putContract("load", 1_000_000)
-	writes := c.startLoad("load", 3, true)
-	for _, n := range c.nodes {
-		writes.waitAcknowledged(30)
-		c.on(n, "person", "forget", "somebody")
-		writes.waitAcknowledged(30)
+	c := StartCluster(t, Setup{Rest: 10 * time.Millisecond})
+	c.PutContract("load", 1_000_000)
+	writes := c.StartLoad("load", 3, true)
+	for _, n := range c.Nodes {
+		writes.WaitAcknowledged(30)
+		c.On(n, "person", "forget", "somebody")
+		writes.WaitAcknowledged(30)
 		n.Kill()
 		n.Start()
 		c.WaitReady(n)
 	}
-	writes.check(writes.stop())
+	writes.Check(writes.Stop())
 	c.Settled()
 }

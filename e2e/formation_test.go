@@ -14,18 +14,18 @@ func TestFormation(t *testing.T) {
 	t.Parallel()
 	t.Run("by gossip only", func(t *testing.T) {
 		t.Parallel()
-		c := startCluster(t, setup{gossipOnly: true})
-		c.oneCluster()
+		c := StartCluster(t, Setup{GossipOnly: true})
+		oneCluster(c)
 	})
 	t.Run("by a list only", func(t *testing.T) {
 		t.Parallel()
-		c := startCluster(t, setup{listOnly: true})
-		c.oneCluster()
+		c := StartCluster(t, Setup{ListOnly: true})
+		oneCluster(c)
 	})
 	t.Run("at odd times", func(t *testing.T) {
 		t.Parallel()
-		c := newCluster(t, setup{})
-		c.releasePorts()
+		c := NewCluster(t, Setup{})
+		c.ReleasePorts()
 		// The last one alone can't form, and says whom it waits for.
 		c.Node("paris").Start()
 		c.Node("paris").WaitLog(0, "waiting for")
@@ -37,7 +37,7 @@ func TestFormation(t *testing.T) {
 		c.Node("bordeaux").WaitLog(0, "waiting for")
 		c.Node("paris").Start()
 		c.WaitReady()
-		c.oneCluster()
+		oneCluster(c)
 	})
 }
 
@@ -47,12 +47,12 @@ func TestFounderKilled(t *testing.T) {
 	t.Parallel()
 	promised := func(id string) func(*Cluster) bool {
 		return func(c *Cluster) bool {
-			text, _ := os.ReadFile(filepath.Join(c.Node(id).dataDir(), "identity.json"))
+			text, _ := os.ReadFile(filepath.Join(c.Node(id).DataDir(), "identity.json"))
 			return strings.Contains(string(text), `"founder"`)
 		}
 	}
 	said := func(text string) func(*Cluster) bool {
-		return func(c *Cluster) bool { return strings.Contains(c.Node("bordeaux").log(), text) }
+		return func(c *Cluster) bool { return strings.Contains(c.Node("bordeaux").Log(), text) }
 	}
 	for _, step := range []struct {
 		name    string
@@ -67,14 +67,14 @@ func TestFounderKilled(t *testing.T) {
 	} {
 		t.Run(step.name, func(t *testing.T) {
 			t.Parallel()
-			c := newCluster(t, setup{})
-			c.releasePorts()
-			for _, n := range c.nodes {
+			c := NewCluster(t, Setup{})
+			c.ReleasePorts()
+			for _, n := range c.Nodes {
 				n.Start()
 			}
 			founder := c.Node("bordeaux")
 			// All steps but the election follow each other within milliseconds.
-			if err := pollEach(time.Millisecond, patience, func() error {
+			if err := PollEach(time.Millisecond, Patience, func() error {
 				if !step.reached(c) {
 					return errors.New("not yet")
 				}
@@ -84,36 +84,36 @@ func TestFounderKilled(t *testing.T) {
 			}
 			founder.Kill()
 			founder.Start()
-			eventually(t, "the founder is back", func() error {
-				_, err := founder.probe.Health(t.Context())
+			Eventually(t, "the founder is back", func() error {
+				_, err := founder.Probe.Health(t.Context())
 				return err
 			})
 			founder.Kill()
 			founder.Start()
 			c.WaitReady()
-			c.oneCluster()
+			oneCluster(c)
 		})
 	}
 }
 
 // oneCluster: all nodes name the same cluster and have the same members and
 // state, and nobody else leads.
-func (c *Cluster) oneCluster() {
-	c.t.Helper()
+func oneCluster(c *Cluster) {
+	c.T.Helper()
 	c.Settled()
 	id := ""
-	for _, n := range c.nodes {
-		s := n.mustStatus()
+	for _, n := range c.Nodes {
+		s := n.MustStatus()
 		if s.Cluster == "" || id != "" && s.Cluster != id {
-			c.t.Errorf("%s belongs to cluster %q, others to %q", n.id, s.Cluster, id)
+			c.T.Errorf("%s belongs to cluster %q, others to %q", n.ID, s.Cluster, id)
 		}
 		id = s.Cluster
-		members, err := n.client.Members(c.t.Context())
+		members, err := n.Client.Members(c.T.Context())
 		if err != nil {
-			c.t.Fatal(err)
+			c.T.Fatal(err)
 		}
-		if got := len(members.Value.Members); got != len(c.nodes) {
-			c.t.Errorf("%s knows %d members, not %d", n.id, got, len(c.nodes))
+		if got := len(members.Value.Members); got != len(c.Nodes) {
+			c.T.Errorf("%s knows %d members, not %d", n.ID, got, len(c.Nodes))
 		}
 	}
 }

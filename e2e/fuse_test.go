@@ -48,12 +48,12 @@ type overwritten struct {
 
 // onFuse gives a node a disk that this process serves.
 func onFuse(n *Node) *fuseDisk {
-	t := n.c.t
+	t := n.Cluster.T
 	t.Helper()
 	if _, err := os.Stat("/dev/fuse"); err != nil {
 		t.Fatalf("disks can't be made to fail here, and NOTHING WAS TESTED: %v", err)
 	}
-	d := &fuseDisk{below: n.c.path(n.id + ".below"), at: n.dataDir(), unflushed: map[uint64][]overwritten{}}
+	d := &fuseDisk{below: n.Cluster.Path(n.ID + ".below"), at: n.DataDir(), unflushed: map[uint64][]overwritten{}}
 	if err := errors.Join(os.Mkdir(d.below, 0o700), os.Mkdir(d.at, 0o700), d.mount()); err != nil {
 		t.Fatal(err)
 	}
@@ -208,7 +208,7 @@ func (d *fuseDisk) forget() {
 // losePower takes back the last writes of each file that were not flushed, as many as draw says of so many, and mounts the disk anew.
 // No process may have files open on it. It returns how many writes were lost.
 func (d *fuseDisk) losePower(draw func(int) int) (lost int, err error) {
-	if err := poll(patience, d.server.Unmount); err != nil {
+	if err := Poll(Patience, d.server.Unmount); err != nil {
 		return 0, err
 	}
 	d.set(func(d *fuseDisk) {
@@ -452,11 +452,11 @@ func (f *fuseFile) Release(context.Context) syscall.Errno { return fs.ToErrno(f.
 
 // TestFaultDiskItself: the disk that fails by order does nothing else wrong.
 func TestFaultDiskItself(t *testing.T) {
-	n := &Node{c: &Cluster{t: t, dir: t.TempDir()}, id: "disk"}
+	n := &Node{Cluster: &Cluster{T: t, Dir: t.TempDir()}, ID: "disk"}
 	disk := onFuse(n)
-	name := n.dataDir() + "/file"
+	name := n.DataDir() + "/file"
 	// Another process would have it, so that this one does not wait for itself.
-	read := func() string { return string(n.c.read("disk.below/file")) }
+	read := func() string { return string(n.Cluster.Read("disk.below/file")) }
 	f, err := os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o600)
 	if err != nil {
 		t.Fatal(err)

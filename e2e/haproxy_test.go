@@ -20,29 +20,29 @@ const haproxyProgram = "/usr/sbin/haproxy"
 
 // startHAProxy runs the manual's configuration with this installation's addresses and files. It logs
 // each request with its version of HTTP.
-func (x *installation) startHAProxy() (address string) {
-	x.t.Helper()
-	page, err := os.ReadFile("../docs/deploy.md")
+func startHAProxy(x *Installation) (address string) {
+	x.T.Helper()
+	page, err := os.ReadFile(Source("docs/deploy.md"))
 	if err != nil {
-		x.t.Fatal(err)
+		x.T.Fatal(err)
 	}
 	shown := regexp.MustCompile("(?s)```haproxy\n(.*?)```").FindSubmatch(page)
-	ports, err := holdPorts(1)
-	if err != nil || shown == nil || ports.release() != nil {
-		x.t.Fatalf("the manual shows %q, and a port: %v", shown, err)
+	ports, err := HoldPorts(1)
+	if err != nil || shown == nil || ports.Release() != nil {
+		x.T.Fatalf("the manual shows %q, and a port: %v", shown, err)
 	}
-	address = loopback(ports.ports[0])
-	initTLSIn(x.t, x.path("public"), "--nodes", "proxy", "--hosts", "127.0.0.1")
-	x.write("licenses.pem", x.read("public/proxy.pem")+x.read("public/proxy-key.pem"))
-	x.write("licet-ca.pem", x.read(sites[0]+"/ca.pem"))
-	here := []string{"/etc/haproxy", x.dir, ":443", address}
-	for name, n := range x.nodes {
-		here = append(here, name+".example.com:7001", n.address)
+	address = Loopback(ports.Ports[0])
+	InitTLSIn(x.T, x.Path("public"), "--nodes", "proxy", "--hosts", "127.0.0.1")
+	x.Write("licenses.pem", x.Read("public/proxy.pem")+x.Read("public/proxy-key.pem"))
+	x.Write("licet-ca.pem", x.Read(Sites[0]+"/ca.pem"))
+	here := []string{"/etc/haproxy", x.Dir, ":443", address}
+	for name, n := range x.Nodes {
+		here = append(here, name+".example.com:7001", n.Address)
 	}
 	here = append(here, "defaults\n", "defaults\n    log stdout format raw local0\n    option httplog\n")
-	x.write("haproxy.cfg", strings.NewReplacer(here...).Replace(string(shown[1])))
-	x.background("haproxy", exec.Command(haproxyProgram, "-db", "-f", x.path("haproxy.cfg")))
-	eventually(x.t, "HAProxy listens", func() error {
+	x.Write("haproxy.cfg", strings.NewReplacer(here...).Replace(string(shown[1])))
+	x.Background("haproxy", exec.Command(haproxyProgram, "-db", "-f", x.Path("haproxy.cfg")))
+	Eventually(x.T, "HAProxy listens", func() error {
 		conn, err := net.Dial("tcp", address)
 		if err != nil {
 			return err
@@ -106,29 +106,29 @@ func (w tunnel) Write(b []byte) (int, error) {
 
 // A desktop behind HAProxy keeps its seat when its VPN reconnects and when a node dies, and stays with the proxy.
 func TestHAProxy(t *testing.T) {
-	x := install(t, sites...)
-	link := startVPN(t, x.startHAProxy())
+	x := Install(t, Sites...)
+	link := startVPN(t, startHAProxy(x))
 	proxy := "https://" + link.Addr().String()
-	x.licet("token", "create", "desktops", "--role", "client", "--pools", "*", "--out", x.path("desk.token"))
+	x.Licet("token", "create", "desktops", "--role", "client", "--pools", "*", "--out", x.Path("desk.token"))
 	// The desktop trusts the nodes too, so nothing but its own choice keeps it with the proxy.
 	file := connection.File{
-		Endpoints: []string{proxy}, CA: x.read("public/ca.pem") + x.read("licet-ca.pem"),
-		Token: strings.TrimSpace(x.read("desk.token")),
+		Endpoints: []string{proxy}, CA: x.Read("public/ca.pem") + x.Read("licet-ca.pem"),
+		Token: strings.TrimSpace(x.Read("desk.token")),
 	}
-	x.write("desk.licet", string(file.Text()))
+	x.Write("desk.licet", string(file.Text()))
 
-	finish := x.work()
-	x.awaitOutput("haproxy", "/v1/checkouts HTTP/2.0")
+	finish := x.Work()
+	x.AwaitOutput("haproxy", "/v1/checkouts HTTP/2.0")
 	for range 2 {
 		link.reconnections.Add(1)
-		x.awaitRenewals(2)
+		x.AwaitRenewals(2)
 	}
-	x.nodes["paris"].kill()
-	x.awaitRenewals(3)
+	x.Nodes["paris"].KillAndWait()
+	x.AwaitRenewals(3)
 	finish()
-	x.awaitOutput("haproxy", "/return HTTP/2.0")
+	x.AwaitOutput("haproxy", "/return HTTP/2.0")
 
-	code, out, errs := runBy(t, seatProgram(t), x.desktop("ann"), "check")
+	code, out, errs := RunBy(t, SeatProgram(t), x.Desktop("ann"), "check")
 	if code != 0 || strings.Count(out, "https://") != 1 || !strings.Contains(out, proxy) {
 		t.Errorf("the desktop doesn't use only the proxy: status %d\n%s%s", code, out, errs)
 	}

@@ -19,11 +19,11 @@ import (
 	"github.com/licet/licet/e2e/seed"
 )
 
-// clientHistory is clients who use a pool and the instances of a contract that are theirs alone, through all nodes, and note all
+// ClientHistory is clients who use a pool and the instances of a contract that are theirs alone, through all nodes, and note all
 // that they ask and are told.
-type clientHistory struct {
+type ClientHistory struct {
 	c        *Cluster
-	recorder *history.Recorder
+	Recorder *history.Recorder
 	cancel   context.CancelFunc
 	clients  sync.WaitGroup
 
@@ -32,37 +32,37 @@ type clientHistory struct {
 	leases, tickets, serials []uint64
 }
 
-// startHistory makes the contract and the pool, and has clients use them until the history is checked.
-func startHistory(c *Cluster, clients int) *clientHistory {
-	c.t.Helper()
+// StartHistory makes the contract and the pool, and has clients use them until the history is checked.
+func StartHistory(c *Cluster, clients int) *ClientHistory {
+	c.T.Helper()
 	began := time.Now()
-	h := &clientHistory{
+	h := &ClientHistory{
 		c:        c,
-		recorder: history.New(history.Default(), func() time.Duration { return time.Since(began) }),
+		Recorder: history.New(history.Default(), func() time.Duration { return time.Since(began) }),
 	}
 	h.prepare()
 	ctx, cancel := context.WithCancel(context.Background())
 	h.cancel = cancel
-	c.t.Cleanup(func() { cancel(); h.clients.Wait() })
+	c.T.Cleanup(func() { cancel(); h.clients.Wait() })
 	for i := range clients {
-		o := client.Options{Endpoints: rotate(c.Endpoints(), i), Attempt: time.Second, Timeout: 3 * time.Second}
+		o := client.Options{Endpoints: Rotate(c.Endpoints(), i), Attempt: time.Second, Timeout: 3 * time.Second}
 		if i > 0 {
 			// These sit at one node each and give up soon, so that some never learn of an outcome.
 			o = client.Options{Endpoints: o.Endpoints[:1], Timeout: 700 * time.Millisecond}
 		}
-		p := &player{h: h, cl: c.newClient(o), ctx: ctx, who: i, user: fmt.Sprintf("h%d@x.org", i)}
-		p.draw = seed.Rand(c.t.Name() + p.user)
+		p := &player{h: h, cl: c.NewClient(o), ctx: ctx, who: i, user: fmt.Sprintf("h%d@x.org", i)}
+		p.draw = seed.Rand(c.T.Name() + p.user)
 		h.clients.Go(p.play)
 	}
 	return h
 }
 
-func (h *clientHistory) prepare() {
-	t := h.c.t
+func (h *ClientHistory) prepare() {
+	t := h.c.T
 	t.Helper()
-	s := h.recorder.Setup()
+	s := h.Recorder.Setup()
 	var yaml strings.Builder
-	yaml.WriteString(contractYAML(s.Contract, 1, int(s.Users)) + "products:\n")
+	yaml.WriteString(ContractYAML(s.Contract, 1, int(s.Users)) + "products:\n")
 	pool := apiv1.PoolDefinition{
 		Name:       s.Pool,
 		Contract:   s.Contract,
@@ -79,48 +79,48 @@ func (h *clientHistory) prepare() {
 		fmt.Fprintf(&yaml, "  %s: {model: floating, quantity: %d}\n", p.Name, p.Quantity)
 		pool.Products[p.Name] = apiv1.PoolProduct{Cap: p.Cap, MaxCheckoutDays: p.Days}
 	}
-	_, err := h.c.http.PutContract(context.Background(), h.c.sign(yaml.String()))
+	_, err := h.c.Client.PutContract(context.Background(), h.c.Sign(yaml.String()))
 	if err == nil {
-		_, err = h.c.http.CreatePool(context.Background(), pool)
+		_, err = h.c.Client.CreatePool(context.Background(), pool)
 	}
 	if err == nil {
-		_, err = h.c.http.ActivatePool(context.Background(), s.Pool)
+		_, err = h.c.Client.ActivatePool(context.Background(), s.Pool)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 }
 
-// waitDone returns when so many more operations are done.
-func (h *clientHistory) waitDone(more int) {
-	h.c.t.Helper()
-	goal := h.recorder.Done() + more
-	eventually(h.c.t, strconv.Itoa(more)+" more operations are done", func() error {
-		if now := h.recorder.Done(); now < goal {
+// WaitDone returns when so many more operations are done.
+func (h *ClientHistory) WaitDone(more int) {
+	h.c.T.Helper()
+	goal := h.Recorder.Done() + more
+	Eventually(h.c.T, strconv.Itoa(more)+" more operations are done", func() error {
+		if now := h.Recorder.Done(); now < goal {
 			return fmt.Errorf("%d are missing", goal-now)
 		}
 		return nil
 	})
 }
 
-// check stops the clients, has a look at everything, and fails the test unless what all were told has an order in which it is right.
-func (h *clientHistory) check() {
-	t := h.c.t
+// Check stops the clients, has a look at everything, and fails the test unless what all were told has an order in which it is right.
+func (h *ClientHistory) Check() {
+	t := h.c.T
 	t.Helper()
 	h.cancel()
 	h.clients.Wait()
-	last := &player{h: h, cl: h.c.http, ctx: context.Background(), who: 99, draw: seed.Rand(t.Name())}
+	last := &player{h: h, cl: h.c.Client, ctx: context.Background(), who: 99, draw: seed.Rand(t.Name())}
 	for _, kind := range []history.Kind{
 		history.ReadPool, history.ReadLeases, history.ReadTickets, history.ReadInstances, history.ReadTotal,
 	} {
 		last.read(history.Input{Kind: kind})
 	}
 	began := time.Now()
-	err := h.recorder.Check(history.Limits{Timeout: patience, HTMLDir: os.TempDir()})
+	err := h.Recorder.Check(history.Limits{Timeout: Patience, HTMLDir: os.TempDir()})
 	t.Logf(
 		"%d operations, %d of them of unknown outcome, looked through in %s",
-		h.recorder.Done(),
-		h.recorder.Unknown(),
+		h.Recorder.Done(),
+		h.Recorder.Unknown(),
 		time.Since(began).Round(time.Millisecond),
 	)
 	if err != nil {
@@ -137,7 +137,7 @@ type owned struct {
 
 // player is one client.
 type player struct {
-	h      *clientHistory
+	h      *ClientHistory
 	cl     *client.Client
 	ctx    context.Context
 	draw   *rand.Rand
@@ -216,7 +216,7 @@ var decided = []apiv1.Code{
 
 // ask asks until the outcome is known, except for a few times, and notes it. It returns the answer, and whether there is one.
 func (p *player) ask(in history.Input, do done) (history.Output, bool) {
-	call := p.h.recorder.Begin(p.who, in)
+	call := p.h.Recorder.Begin(p.who, in)
 	if call == nil {
 		return history.Output{}, false
 	}
@@ -228,7 +228,7 @@ func (p *player) ask(in history.Input, do done) (history.Output, bool) {
 		code := client.CodeOf(err)
 		switch {
 		case slices.Contains(decided, code):
-			out = history.Refusal(string(code), func(name string) uint64 { return factOf(err, name) })
+			out = history.Refusal(string(code), func(name string) uint64 { return FactOf(err, name) })
 			fallthrough
 		case err == nil:
 			call.End(out)
@@ -260,8 +260,8 @@ func (p *player) secret() string {
 	return p.requestID()
 }
 
-// factOf is a number behind a refusal.
-func factOf(err error, name string) uint64 {
+// FactOf is a number behind a refusal.
+func FactOf(err error, name string) uint64 {
 	var e *client.Error
 	if !errors.As(err, &e) {
 		return 0
@@ -287,7 +287,7 @@ func (p *player) know(list *[]uint64, id uint64) {
 }
 
 func (p *player) checkout() {
-	products := p.h.recorder.Setup().Products
+	products := p.h.Recorder.Setup().Products
 	in := history.Input{
 		Kind: history.Checkout, Holder: p.secret(), User: p.user, Product: products[p.draw.IntN(len(products))].Name,
 		Count: 1, Queue: p.draw.IntN(3) > 0,
@@ -300,7 +300,7 @@ func (p *player) checkout() {
 	}
 	p.granted(in, func(ctx context.Context) (*client.Answer[apiv1.CheckoutDone], error) {
 		return p.cl.Checkout(ctx, apiv1.Checkout{
-			Pool: p.h.recorder.Setup().Pool, Product: in.Product, User: in.User, Client: in.User, Count: in.Count,
+			Pool: p.h.Recorder.Setup().Pool, Product: in.Product, User: in.User, Client: in.User, Count: in.Count,
 			BorrowDays: in.Days, Queue: in.Queue,
 		})
 	})
@@ -452,7 +452,7 @@ func (p *player) ticket() {
 }
 
 func (p *player) resizePool() {
-	s := p.h.recorder.Setup()
+	s := p.h.Recorder.Setup()
 	size := 2 + p.draw.Uint64N(4)
 	p.asked++
 	p.ask(history.Input{Kind: history.ResizePool, Size: size}, func(ctx context.Context) (history.Output, error) {
@@ -514,7 +514,7 @@ func (p *player) read(in history.Input) history.Output {
 const mostRead = 1000
 
 func (p *player) readPool(ctx context.Context, in history.Input) (out history.Output, err error) {
-	s := p.h.recorder.Setup()
+	s := p.h.Recorder.Setup()
 	switch in.Kind {
 	case history.ReadPool:
 		a, err := p.cl.Pool(ctx, s.Pool)
@@ -565,7 +565,7 @@ func ticketText(x apiv1.Ticket) string {
 }
 
 func (p *player) readInstances(ctx context.Context, in history.Input) (out history.Output, err error) {
-	s := p.h.recorder.Setup()
+	s := p.h.Recorder.Setup()
 	switch in.Kind {
 	case history.ReadInstance:
 		a, err := p.cl.Instance(ctx, in.Serial)
@@ -609,7 +609,7 @@ func (p *player) instance() {
 		case history.Create:
 			a, err = p.cl.CreateInstance(
 				ctx,
-				p.h.recorder.Setup().Contract,
+				p.h.Recorder.Setup().Contract,
 				in.Name,
 				apiv1.Quantities{history.Area: in.N},
 			)
@@ -636,18 +636,18 @@ func (p *player) instance() {
 // killed. There is one order of all that in which every answer is right, and which keeps to what came after what.
 func TestLinearizable(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{})
-	h := startHistory(c, 4)
+	c := StartCluster(t, Setup{})
+	h := StartHistory(c, 4)
 	const kills = 3
 	for range kills {
-		h.waitDone(200)
+		h.WaitDone(200)
 		leader := c.Leader()
 		leader.Kill()
-		h.waitDone(50)
+		h.WaitDone(50)
 		leader.Start()
 		c.WaitReady(leader)
 	}
-	h.waitDone(200)
-	h.check()
+	h.WaitDone(200)
+	h.Check()
 	c.Settled()
 }

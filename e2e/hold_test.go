@@ -16,11 +16,11 @@ import (
 // a while, or somebody revokes the seat.
 func TestHold(t *testing.T) {
 	t.Parallel()
-	c := seatsCluster(t)
+	c := SeatsCluster(t)
 	ask := apiv1.Checkout{Pool: "busy", Product: "cad", User: "ann", Client: "ws"}
 	leases := func() []apiv1.Lease {
 		t.Helper()
-		a, err := c.http.Leases(context.Background(), client.LeasePage{Pool: ask.Pool})
+		a, err := c.Client.Leases(context.Background(), client.LeasePage{Pool: ask.Pool})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -29,7 +29,7 @@ func TestHold(t *testing.T) {
 	free := func(what string) {
 		t.Helper()
 		// The pool's leases last an hour: only who returns them frees them in time.
-		eventually(t, what+": the seats are free", func() error {
+		Eventually(t, what+": the seats are free", func() error {
 			if l := leases(); len(l) != 0 {
 				return fmt.Errorf("%+v", l)
 			}
@@ -41,7 +41,7 @@ func TestHold(t *testing.T) {
 	taken := 0
 	for i := range 80 {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Duration(i)*time.Millisecond/4)
-		seat, err := c.http.Hold(ctx, ask)
+		seat, err := c.Client.Hold(ctx, ask)
 		if err == nil {
 			taken++
 			seat.Close()
@@ -52,28 +52,28 @@ func TestHold(t *testing.T) {
 	free("interrupted")
 
 	ask.TTL = 60
-	seat, err := c.http.Hold(t.Context(), ask)
+	seat, err := c.Client.Hold(t.Context(), ask)
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.Kill(c.nodes...)
-	for _, n := range c.nodes {
+	c.Kill(c.Nodes...)
+	for _, n := range c.Nodes {
 		n.Start()
 	}
-	c.WaitReady(c.nodes...)
-	eventually(t, "the seat is renewed after all nodes were gone", func() error {
+	c.WaitReady(c.Nodes...)
+	Eventually(t, "the seat is renewed after all nodes were gone", func() error {
 		if l := leases(); len(l) != 1 || l[0].ID != seat.Lease().ID || l[0].Renewals == 0 {
 			return fmt.Errorf("%+v", l)
 		}
 		return seat.Err()
 	})
 
-	if _, err := c.http.Revoke(t.Context(), seat.Lease().ID, "for the audit"); err != nil {
+	if _, err := c.Client.Revoke(t.Context(), seat.Lease().ID, "for the audit"); err != nil {
 		t.Fatal(err)
 	}
 	select {
 	case <-seat.Lost():
-	case <-time.After(patience):
+	case <-time.After(Patience):
 		t.Fatal("nobody noticed that the seat was revoked")
 	}
 	if !errors.Is(seat.Err(), client.ErrLost) || client.CodeOf(seat.Err()) != apiv1.CodeLeaseEnded {
@@ -91,7 +91,7 @@ func TestRunSleeps(t *testing.T) {
 	pid := h.pid()
 	wait := func(what string, want int) {
 		t.Helper()
-		eventually(t, what, func() error {
+		Eventually(t, what, func() error {
 			if n := len(o.leases()); n != want {
 				return fmt.Errorf("%d leases, %s", n, h.stderr())
 			}
@@ -100,7 +100,7 @@ func TestRunSleeps(t *testing.T) {
 	}
 	send := func(s syscall.Signal) {
 		t.Helper()
-		if err := h.signal(s); err != nil {
+		if err := h.Signal(s); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -108,24 +108,24 @@ func TestRunSleeps(t *testing.T) {
 	wait("the seat ends while she sleeps", 0)
 	send(syscall.SIGCONT)
 	wait("the seat is taken again", 1)
-	if err := syscall.Kill(pid, 0); err != nil || zombie(pid) || !h.alive() {
+	if err := syscall.Kill(pid, 0); err != nil || Zombie(pid) || !h.Alive() {
 		t.Errorf("the program has ended: %v, %s", err, h.stderr())
 	}
 }
 
-// backUp takes a backup, and returns a function that restores it.
-func (c *Cluster) backUp() (restore func()) {
-	c.t.Helper()
-	dir := c.t.TempDir()
-	c.fails(0, "cluster", "backup", dir+"/backup")
-	c.fails(0, "cluster", "keys", "--out", dir+"/keys")
-	keys, err := c.http.Keys(c.t.Context())
+// BackUp takes a backup, and returns a function that restores it.
+func (c *Cluster) BackUp() (restore func()) {
+	c.T.Helper()
+	dir := c.T.TempDir()
+	c.Fails(0, "cluster", "backup", dir+"/backup")
+	c.Fails(0, "cluster", "keys", "--out", dir+"/keys")
+	keys, err := c.Client.Keys(c.T.Context())
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	return func() {
-		c.t.Helper()
-		c.fails(0, "cluster", "restore", dir+"/backup", "--into", keys.Value.Cluster, "--public-key", dir+"/keys")
+		c.T.Helper()
+		c.Fails(0, "cluster", "restore", dir+"/backup", "--into", keys.Value.Cluster, "--public-key", dir+"/keys")
 	}
 }
 
@@ -133,11 +133,11 @@ func (c *Cluster) backUp() (restore func()) {
 // backup has them taken and a lower one is free.
 func TestSeatOutlastsARestore(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{nodes: sites[:1]})
-	restoreWithoutPool := c.backUp()
-	c.fails(0, "pool", "create", "rigs", "--resources", "3")
+	c := StartCluster(t, Setup{Nodes: Sites[:1]})
+	restoreWithoutPool := c.BackUp()
+	c.Fails(0, "pool", "create", "rigs", "--resources", "3")
 	hold := func(user string, count uint64) *client.Seat {
-		seat, err := c.http.Hold(t.Context(), apiv1.Checkout{Product: "rigs", User: user, Client: "ws", Count: count})
+		seat, err := c.Client.Hold(t.Context(), apiv1.Checkout{Product: "rigs", User: user, Client: "ws", Count: count})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -145,7 +145,7 @@ func TestSeatOutlastsARestore(t *testing.T) {
 	}
 	first, nightly := hold("first", 1), hold("nightly", 2)
 	first.Close()
-	restore := c.backUp()
+	restore := c.BackUp()
 	nightly.Close()
 	first = hold("first", 1)
 	job := hold("ann", 2)
@@ -157,14 +157,14 @@ func TestSeatOutlastsARestore(t *testing.T) {
 		t.Fatalf("the job has lease %d (%v); want it to keep lease %d", job.Lease().ID, err, lease)
 	}
 	// The last backup is from before the first loss, and brings the job's first lease back.
-	for _, restore := range []func(){restore, restore, c.backUp()} {
+	for _, restore := range []func(){restore, restore, c.BackUp()} {
 		before := job.Lease().ID
 		restoreWithoutPool()
 		restore()
 		if err := job.Confirm(t.Context()); err != nil {
 			t.Fatalf("want the seat to be held after the restore: %v", err)
 		}
-		eventually(t, "the job has a new lease", func() error {
+		Eventually(t, "the job has a new lease", func() error {
 			if job.Lease().ID == before {
 				return errors.Join(errors.New("it has the old one"), job.Err())
 			}

@@ -233,22 +233,22 @@ func (r route) fits(template string) bool {
 func TestHostileRequests(t *testing.T) {
 	t.Parallel()
 	// Each request is to be refused for what is wrong with it, not for coming too often.
-	c := startCluster(t, setup{set: map[string]string{"limits.rate_unknown": "0"}})
-	c.putContract("load", 30)
-	if _, err := c.http.CreateInstance(t.Context(), "load", "one", apiv1.Quantities{"primary": 3}); err != nil {
+	c := StartCluster(t, Setup{Set: map[string]string{"limits.rate_unknown": "0"}})
+	c.PutContract("load", 30)
+	if _, err := c.Client.CreateInstance(t.Context(), "load", "one", apiv1.Quantities{"primary": 3}); err != nil {
 		t.Fatal(err)
 	}
-	before := c.contents()
+	before := c.Contents()
 	unchanged := func(t *testing.T) {
 		t.Helper()
-		if after := c.contents(); after != before {
+		if after := c.Contents(); after != before {
 			t.Errorf("the state has changed to\n%s\nfrom\n%s", after, before)
 		}
 	}
 	node := c.Follower()
 
 	t.Run("every path of the document is tried", func(t *testing.T) {
-		a, err := node.client.OpenAPI(t.Context())
+		a, err := node.Client.OpenAPI(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -265,48 +265,48 @@ func TestHostileRequests(t *testing.T) {
 	for _, r := range routes {
 		t.Run(r.method+" "+r.path, func(t *testing.T) {
 			for _, h := range hostileRequests(r) {
-				a, err := ask(h.method, node.URL()+h.path, h.body, h.headers...)
+				a, err := Ask(h.method, node.URL()+h.path, h.body, h.headers...)
 				switch {
 				case err != nil:
 					// A body that is far too long may meet a closed connection.
 					if len(h.body) < 1<<20 {
 						t.Errorf("%s: no answer: %v", h.name, err)
 					}
-				case a.status < 400 || a.status >= 500:
+				case a.Status < 400 || a.Status >= 500:
 					t.Errorf("%s: answered %s", h.name, a)
-				case a.code() == "":
-					t.Errorf("%s: answered %d without a problem's code: %.200s", h.name, a.status, a.body)
-				case h.want != "" && a.code() != h.want:
-					t.Errorf("%s: the code is %q instead of %q", h.name, a.code(), h.want)
-				case strings.Contains(a.body, token) || strings.Contains(a.body, "goroutine"):
-					t.Errorf("%s: the answer says too much: %s", h.name, a.body)
+				case a.Code() == "":
+					t.Errorf("%s: answered %d without a problem's code: %.200s", h.name, a.Status, a.Body)
+				case h.want != "" && a.Code() != h.want:
+					t.Errorf("%s: the code is %q instead of %q", h.name, a.Code(), h.want)
+				case strings.Contains(a.Body, Token) || strings.Contains(a.Body, "goroutine"):
+					t.Errorf("%s: the answer says too much: %s", h.name, a.Body)
 				}
 			}
 			unchanged(t)
 		})
 	}
 	t.Run("bytes that are no HTTP", func(t *testing.T) {
-		for name, bytes := range hostileBytes() {
-			if err := send(loopback(node.httpPort), bytes); err != nil {
+		for name, bytes := range HostileBytes() {
+			if err := send(Loopback(node.HTTPPort), bytes); err != nil {
 				t.Errorf("sending %s to the HTTP port: %v", name, err)
 			}
 		}
 		unchanged(t)
 	})
 	t.Run("bytes on the nodes' port", func(t *testing.T) {
-		for name, bytes := range hostileBytes() {
-			if err := send(loopback(node.port), bytes); err != nil {
+		for name, bytes := range HostileBytes() {
+			if err := send(Loopback(node.Port), bytes); err != nil {
 				t.Errorf("sending %s to the cluster port: %v", name, err)
 			}
 		}
 		unchanged(t)
 	})
 	t.Run("bytes on the port of gossip", func(t *testing.T) {
-		for name, bytes := range hostileBytes() {
-			if err := send(loopback(node.gPort), bytes); err != nil {
+		for name, bytes := range HostileBytes() {
+			if err := send(Loopback(node.GossipPort), bytes); err != nil {
 				t.Errorf("sending %s to the gossip port: %v", name, err)
 			}
-			packet, err := net.Dial("udp", loopback(node.gPort))
+			packet, err := net.Dial("udp", Loopback(node.GossipPort))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -319,7 +319,7 @@ func TestHostileRequests(t *testing.T) {
 	})
 	t.Run("slow and half requests keep nobody waiting", func(t *testing.T) {
 		for range 50 {
-			slow, err := net.Dial("tcp", loopback(node.httpPort))
+			slow, err := net.Dial("tcp", Loopback(node.HTTPPort))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -327,7 +327,7 @@ func TestHostileRequests(t *testing.T) {
 			if _, err := io.WriteString(slow, "POST /v1/instances HTTP/1.1\r\nHost: x\r\nContent-Le"); err != nil {
 				t.Fatal(err)
 			}
-			half, err := net.Dial("tcp", loopback(node.port))
+			half, err := net.Dial("tcp", Loopback(node.Port))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -337,13 +337,13 @@ func TestHostileRequests(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		if r := mustAsk(t, "GET", node.URL()+"/v1/contracts/load", ""); r.status != http.StatusOK {
+		if r := MustAsk(t, "GET", node.URL()+"/v1/contracts/load", ""); r.Status != http.StatusOK {
 			t.Errorf("meanwhile a read is answered %s", r)
 		}
 		unchanged(t)
 	})
 	t.Run("a slow client is hung up on", func(t *testing.T) {
-		slow, err := net.Dial("tcp", loopback(node.httpPort))
+		slow, err := net.Dial("tcp", Loopback(node.HTTPPort))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -357,31 +357,31 @@ func TestHostileRequests(t *testing.T) {
 	})
 }
 
-// contents is all that requests can change but the memory of requests, which grows
+// Contents is all that requests can change but the memory of requests, which grows
 // with every one that a rule refused. It wants all nodes up and in one state.
-func (c *Cluster) contents() string {
-	c.t.Helper()
-	for _, n := range c.nodes {
-		if !n.running() {
-			c.t.Fatalf("%s ended with exit code %d", n.id, n.exitCode())
+func (c *Cluster) Contents() string {
+	c.T.Helper()
+	for _, n := range c.Nodes {
+		if !n.Running() {
+			c.T.Fatalf("%s ended with exit code %d", n.ID, n.ExitCode())
 		}
 	}
 	c.Settled()
 	// The digests agree, so one node speaks for all.
 	var text strings.Builder
 	for _, path := range []string{"/v1/contracts", "/v1/contracts/load", "/v1/instances", "/v1/settings", "/v1/keys"} {
-		eventually(c.t, path+" is answered", func() error {
-			r, err := ask("GET", c.nodes[0].URL()+path, "")
-			if err != nil || r.status != http.StatusOK {
+		Eventually(c.T, path+" is answered", func() error {
+			r, err := Ask("GET", c.Nodes[0].URL()+path, "")
+			if err != nil || r.Status != http.StatusOK {
 				return fmt.Errorf("%s, %w", r, err)
 			}
-			text.WriteString(r.body + "\n")
+			text.WriteString(r.Body + "\n")
 			return nil
 		})
 	}
-	a, err := c.http.Members(c.t.Context())
+	a, err := c.Client.Members(c.T.Context())
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	for _, m := range a.Value.Members {
 		fmt.Fprintf(&text, "member %s %s %v\n", m.ID, m.Address, m.Voter)
@@ -419,9 +419,9 @@ func hostileRequests(r route) []hostile {
 	add("path below", func(r *route) { r.path += "/below/it" }, apiv1.CodeRouteNotFound)
 	if !r.open {
 		add("no token", same, apiv1.CodeUnauthorized, "Authorization: ")
-		add("wrong token", same, apiv1.CodeUnauthorized, "Authorization: Bearer "+token+"x")
-		add("token's beginning", same, apiv1.CodeUnauthorized, "Authorization: Bearer "+token[:len(token)-1])
-		add("other scheme", same, apiv1.CodeUnauthorized, "Authorization: Basic "+token)
+		add("wrong token", same, apiv1.CodeUnauthorized, "Authorization: Bearer "+Token+"x")
+		add("token's beginning", same, apiv1.CodeUnauthorized, "Authorization: Bearer "+Token[:len(Token)-1])
+		add("other scheme", same, apiv1.CodeUnauthorized, "Authorization: Basic "+Token)
 		add("long token", same, apiv1.CodeUnauthorized, "Authorization: Bearer "+strings.Repeat("x", 8<<10))
 	}
 	if r.write() {
@@ -463,12 +463,12 @@ func hostileRequests(r route) []hostile {
 	for name, body := range bad {
 		add(name, func(r *route) { r.body = body }, "")
 	}
-	for name := range fieldsOf(r.body) {
+	for name := range FieldsOf(r.body) {
 		for _, value := range []string{
 			"null", `[]`, `{"a": {"b": 1}}`, `"` + strings.Repeat("x", 300_000) + `"`, "-1", "1.5", "1e400", "true",
 			`"\u0000"`, `""`,
 		} {
-			add(name+" is "+value[:min(len(value), 12)], func(r *route) { r.body = replaceField(r.body, name, value) }, "")
+			add(name+" is "+value[:min(len(value), 12)], func(r *route) { r.body = ReplaceField(r.body, name, value) }, "")
 		}
 	}
 	add("other type", same, apiv1.CodeUnsupportedMediaType, "Content-Type: text/plain")
@@ -482,8 +482,8 @@ func hostileRequests(r route) []hostile {
 	return list
 }
 
-// hostileBytes are what no client of ours would send.
-func hostileBytes() map[string][]byte {
+// HostileBytes are what no client of ours would send.
+func HostileBytes() map[string][]byte {
 	header := "GET /healthz HTTP/1.1\r\nHost: x\r\n"
 	return map[string][]byte{
 		"nothing":             {},
@@ -514,7 +514,7 @@ func send(address string, data []byte) error {
 		return fmt.Errorf("nobody listens any more: %w", err)
 	}
 	defer c.Close()
-	if err := c.SetDeadline(time.Now().Add(patience)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(Patience)); err != nil {
 		return err
 	}
 	// The other side may hang up before all is written.
@@ -527,13 +527,13 @@ func send(address string, data []byte) error {
 
 // hungUp returns nil once the other side has closed.
 func hungUp(c net.Conn) error {
-	if err := c.SetReadDeadline(time.Now().Add(patience)); err != nil {
+	if err := c.SetReadDeadline(time.Now().Add(Patience)); err != nil {
 		return err
 	}
 	_, err := io.Copy(io.Discard, c)
 	var timeout net.Error
 	if errors.As(err, &timeout) && timeout.Timeout() {
-		return fmt.Errorf("the connection is still open after %s", patience)
+		return fmt.Errorf("the connection is still open after %s", Patience)
 	}
 	return nil
 }
@@ -541,11 +541,11 @@ func hungUp(c net.Conn) error {
 // TestNodePort: only a node of this cluster gets anywhere on the nodes' port.
 func TestNodePort(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{nodes: []string{"bordeaux"}})
-	initTLSIn(t, c.path("foreign"), "--nodes", "bordeaux")
-	initTLSIn(t, c.path("clients"), "--nodes", "x", "--clients", "backup")
-	mustRun(t, "tls", "client", "desk", "--dir", c.dir)
-	mustRun(t, "tls", "client", "ops", "--role", "operator", "--dir", c.dir)
+	c := StartCluster(t, Setup{Nodes: []string{"bordeaux"}})
+	InitTLSIn(t, c.Path("foreign"), "--nodes", "bordeaux")
+	InitTLSIn(t, c.Path("clients"), "--nodes", "x", "--clients", "backup")
+	MustRun(t, "tls", "client", "desk", "--dir", c.Dir)
+	MustRun(t, "tls", "client", "ops", "--role", "operator", "--dir", c.Dir)
 	for name, certificate := range map[string]string{
 		"no certificate":              "",
 		"another authority's node":    "foreign/bordeaux",
@@ -560,19 +560,19 @@ func TestNodePort(t *testing.T) {
 					config.NextProtos = []string{protocol}
 				}
 				if certificate != "" {
-					pair, err := tls.LoadX509KeyPair(c.path(certificate+".pem"), c.path(certificate+"-key.pem"))
+					pair, err := tls.LoadX509KeyPair(c.Path(certificate+".pem"), c.Path(certificate+"-key.pem"))
 					if err != nil {
 						t.Fatal(err)
 					}
 					config.Certificates = []tls.Certificate{pair}
 				}
-				conn, err := tls.Dial("tcp", loopback(c.nodes[0].port), config)
+				conn, err := tls.Dial("tcp", Loopback(c.Nodes[0].Port), config)
 				if err != nil {
 					return
 				}
 				defer conn.Close()
 				// In TLS 1.3 the client hears of the refusal only when it reads.
-				if err := conn.SetDeadline(time.Now().Add(patience)); err != nil {
+				if err := conn.SetDeadline(time.Now().Add(Patience)); err != nil {
 					t.Fatal(err)
 				}
 				_, _ = conn.Write([]byte("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"))
@@ -583,7 +583,7 @@ func TestNodePort(t *testing.T) {
 		}
 	}
 	for _, reason := range []string{"provide a certificate", "is not signed by the cluster's CA", "is not a node certificate"} {
-		c.nodes[0].WaitLog(0, reason)
+		c.Nodes[0].WaitLog(0, reason)
 	}
 	c.Settled()
 }

@@ -12,28 +12,28 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// raw asks without the client's care: one attempt, any bytes.
-var raw = &http.Client{Timeout: patience, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+// RawClient asks without the client's care: one attempt, any bytes.
+var RawClient = &http.Client{Timeout: Patience, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 
-// reply is an answer of any status.
-type reply struct {
-	status int
-	header http.Header
-	body   string
-	took   time.Duration
+// Reply is an answer of any status.
+type Reply struct {
+	Status int
+	Header http.Header
+	Body   string
+	Took   time.Duration
 }
 
-// code is the problem's, also within an error of SCIM, empty if it is none.
-func (r reply) code() apiv1.Code {
+// Code is the problem's, also within an error of SCIM, empty if it is none.
+func (r Reply) Code() apiv1.Code {
 	var p apiv1.Problem
 	var e apiv1.ScimError
-	switch r.header.Get("Content-Type") {
+	switch r.Header.Get("Content-Type") {
 	case "application/problem+json":
-		if json.Unmarshal([]byte(r.body), &p) != nil {
+		if json.Unmarshal([]byte(r.Body), &p) != nil {
 			return ""
 		}
 	case "application/scim+json":
-		if json.Unmarshal([]byte(r.body), &e) != nil {
+		if json.Unmarshal([]byte(r.Body), &e) != nil {
 			return ""
 		}
 		p = e.Problem
@@ -41,13 +41,13 @@ func (r reply) code() apiv1.Code {
 	return p.Code
 }
 
-// ask sends one request with the operator's token; headers are "Name: value" and replace others.
-func ask(method, url, body string, headers ...string) (reply, error) {
+// Ask sends one request with the operator's token; headers are "Name: value" and replace others.
+func Ask(method, url, body string, headers ...string) (Reply, error) {
 	request, err := http.NewRequest(method, url, strings.NewReader(body))
 	if err != nil {
-		return reply{}, err
+		return Reply{}, err
 	}
-	request.Header.Set("Authorization", "Bearer "+token)
+	request.Header.Set("Authorization", "Bearer "+Token)
 	if body != "" {
 		request.Header.Set("Content-Type", "application/json")
 	}
@@ -56,29 +56,29 @@ func ask(method, url, body string, headers ...string) (reply, error) {
 		request.Header.Set(name, value)
 	}
 	begin := time.Now()
-	answer, err := raw.Do(request)
+	answer, err := RawClient.Do(request)
 	if err != nil {
-		return reply{}, err
+		return Reply{}, err
 	}
 	defer answer.Body.Close()
 	text, err := io.ReadAll(answer.Body)
-	return reply{answer.StatusCode, answer.Header, string(text), time.Since(begin)}, err
+	return Reply{answer.StatusCode, answer.Header, string(text), time.Since(begin)}, err
 }
 
-// mustAsk is for a node that must answer.
-func mustAsk(t testing.TB, method, url, body string, headers ...string) reply {
+// MustAsk is for a node that must answer.
+func MustAsk(t testing.TB, method, url, body string, headers ...string) Reply {
 	t.Helper()
-	r, err := ask(method, url, body, headers...)
+	r, err := Ask(method, url, body, headers...)
 	if err != nil {
 		t.Fatalf("request %s %s failed: %v", method, url, err)
 	}
 	return r
 }
 
-func (r reply) String() string { return fmt.Sprintf("%d %s", r.status, strings.TrimSpace(r.body)) }
+func (r Reply) String() string { return fmt.Sprintf("%d %s", r.Status, strings.TrimSpace(r.Body)) }
 
-// fieldsOf are the names of an object's fields.
-func fieldsOf(object string) map[string]json.RawMessage {
+// FieldsOf are the names of an object's fields.
+func FieldsOf(object string) map[string]json.RawMessage {
 	var fields map[string]json.RawMessage
 	if err := json.Unmarshal([]byte(object), &fields); err != nil {
 		panic(err)
@@ -86,10 +86,10 @@ func fieldsOf(object string) map[string]json.RawMessage {
 	return fields
 }
 
-// replaceField gives one field another value, which may be no JSON.
-func replaceField(object, name, value string) string {
+// ReplaceField gives one field another value, which may be no JSON.
+func ReplaceField(object, name, value string) string {
 	var parts []string
-	for field, old := range fieldsOf(object) {
+	for field, old := range FieldsOf(object) {
 		if field == name {
 			old = json.RawMessage(value)
 		}

@@ -9,8 +9,8 @@ import (
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
 
-// fakeIsolatedNode returns the URL of a node that serves only stale reads, always with the pool design.
-func fakeIsolatedNode(t *testing.T) string {
+// FakeIsolatedNode returns the URL of a node that serves only stale reads, always with the pool design.
+func FakeIsolatedNode(t *testing.T) string {
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Get("consistency") == "stale" {
 			w.Header().Set("Content-Type", "application/json")

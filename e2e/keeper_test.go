@@ -31,21 +31,21 @@ type piped struct {
 
 // pipe sends a request for cad. Its fields are separated by spaces.
 func (s *shop) pipe(env []string, request string) *piped {
-	s.t.Helper()
+	s.T.Helper()
 	cmd := exec.Command(s.seat, "keep", "1")
 	cmd.Env = env
 	in, _ := cmd.StdinPipe()
 	out, _ := cmd.StdoutPipe()
 	if err := cmd.Start(); err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
-	hangs := time.AfterFunc(patience, func() { _ = cmd.Process.Kill() })
-	p := &piped{t: s.t, lines: bufio.NewScanner(out), end: sync.OnceFunc(func() {
+	hangs := time.AfterFunc(Patience, func() { _ = cmd.Process.Kill() })
+	p := &piped{t: s.T, lines: bufio.NewScanner(out), end: sync.OnceFunc(func() {
 		_ = in.Close()
 		_ = cmd.Wait()
 		hangs.Stop()
 	})}
-	s.t.Cleanup(p.end)
+	s.T.Cleanup(p.end)
 	fmt.Fprintln(in, strings.ReplaceAll(request, " ", "\t")+"\tproduct=cad")
 	return p
 }
@@ -69,7 +69,7 @@ func (p *piped) hears(text string) {
 func (s *shop) through(before func(*http.Request)) []string {
 	node, err := url.Parse(s.Endpoints()[0])
 	if err != nil {
-		s.t.Fatal(err)
+		s.T.Fatal(err)
 	}
 	proxy := httputil.NewSingleHostReverseProxy(node)
 	proxy.ModifyResponse = func(r *http.Response) error {
@@ -77,7 +77,7 @@ func (s *shop) through(before func(*http.Request)) []string {
 		return nil
 	}
 	server := httptest.NewServer(proxy)
-	s.t.Cleanup(server.Close)
+	s.T.Cleanup(server.Close)
 	return append(s.online("ann"), "LICET_ENDPOINTS="+server.URL)
 }
 
@@ -107,7 +107,7 @@ func TestBorrowAndStartAtOnce(t *testing.T) {
 		first := s.pipe(ann, order[0])
 		select {
 		case <-granted:
-		case <-time.After(patience):
+		case <-time.After(Patience):
 			t.Fatal("the first request has not reached the cluster")
 		}
 		second := s.pipe(ann, order[1])
@@ -136,7 +136,7 @@ func TestStoredSeatStartsWhileTheNetworkHangs(t *testing.T) {
 	s.wants(ann, 0, "has borrowed", "borrow cad --days 1")
 	hangs.Store(true)
 	borrow := s.pipe(ann, "borrow days=3650")
-	eventually(t, "the borrow hangs", func() error {
+	Eventually(t, "the borrow hangs", func() error {
 		if hanging.Load() == 0 {
 			return errors.New("it has sent nothing")
 		}
@@ -158,7 +158,7 @@ func TestProgramOutlivesItsActivation(t *testing.T) {
 	s.wants(s.online("ann"), 0, "You have returned", "return cad")
 	program.hears("lease=2\t")
 	program.end()
-	if page, err := s.http.Leases(t.Context(), client.LeasePage{}); err != nil || len(page.Value.Leases) != 0 {
+	if page, err := s.Client.Leases(t.Context(), client.LeasePage{}); err != nil || len(page.Value.Leases) != 0 {
 		t.Errorf("want no lease after the program has ended, got %+v, %v", page, err)
 	}
 }
@@ -177,14 +177,14 @@ func TestQueuedProgramUsesANewBorrow(t *testing.T) {
 func TestProgramRecoversTheBorrowThatReplacedIt(t *testing.T) {
 	s := openShop(t, "{days: 30, moves: 0}")
 	pool := "{name: desk, contract: acme, size: 1, ttl_min: 10, products: {cad: {max_checkout_days: 30}}}"
-	s.fails(0, "pool", "apply", "-f", s.write("pool.yaml", pool))
+	s.Fails(0, "pool", "apply", "-f", s.Write("pool.yaml", pool))
 	program := s.pipe(s.online("ann"), "take ttl=10")
 	program.hears("held")
 	// Links to the lease's files let the borrow replace it from another store.
-	files, _ := filepath.Glob(s.path("ann/licet/seats/1-*"))
-	err := os.MkdirAll(s.path("other/licet/seats"), 0o700)
+	files, _ := filepath.Glob(s.Path("ann/licet/seats/1-*"))
+	err := os.MkdirAll(s.Path("other/licet/seats"), 0o700)
 	for _, file := range files {
-		err = errors.Join(err, os.Symlink(file, s.path("other/licet/seats/"+filepath.Base(file))))
+		err = errors.Join(err, os.Symlink(file, s.Path("other/licet/seats/"+filepath.Base(file))))
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -200,14 +200,14 @@ func TestRunningProgramExtendsItsSeat(t *testing.T) {
 		t.Run(fmt.Sprint("revoked ", revoked), func(t *testing.T) {
 			s := openShop(t, "{days: 30, moves: 1}")
 			endIn := func(d time.Duration) {
-				s.fails(0, "pool", "update", "desk", "--valid-until", time.Now().Add(d).UTC().Format(time.RFC3339))
+				s.Fails(0, "pool", "update", "desk", "--valid-until", time.Now().Add(d).UTC().Format(time.RFC3339))
 			}
 			endIn(16 * time.Second)
 			program := s.pipe(s.online("ann"), "activate")
 			program.hears("lease=1\t")
 			endIn(time.Hour)
 			if revoked {
-				s.fails(0, "lease", "revoke", "1")
+				s.Fails(0, "lease", "revoke", "1")
 			}
 			program.hears("lease=2\t")
 			if line := program.lines.Text(); strings.Contains(line, "borrowed=1") == revoked {
@@ -221,8 +221,8 @@ func TestRunningProgramExtendsItsSeat(t *testing.T) {
 func TestBorrowMustCoverTheRelease(t *testing.T) {
 	s := openShop(t, "{days: 30}")
 	terms := "products:\n  cad: {model: floating, quantity: 1, borrow: {days: 30}}\nupdates: {cad: 2030-01-01}\n" +
-		regexp.MustCompile(`cluster_key: \S+`).FindString(s.fails(0, "keys")) // only a proof names the releases
-	s.fails(0, "contract", "apply", s.write("second.contract", s.sign(contractYAML("acme", 2, 1)+terms)))
+		regexp.MustCompile(`cluster_key: \S+`).FindString(s.Fails(0, "keys")) // only a proof names the releases
+	s.Fails(0, "contract", "apply", s.Write("second.contract", s.Sign(ContractYAML("acme", 2, 1)+terms)))
 	s.pipe(s.online("ann"), "borrow days=9").hears("lease=1\t")
 	s.pipe(s.online("ann"), "borrow days=3 released=2029-01-01").hears("lease=1\t")
 	s.pipe(s.online("ann"), "borrow days=3 released=2031-01-01").hears("release_not_covered")

@@ -19,7 +19,7 @@ import (
 type lab struct {
 	t     testing.TB
 	c     *Cluster
-	hosts []host
+	hosts []Host
 }
 
 // newLab makes hosts 10.77.0.11 and following. The test must have a network namespace to itself: `make faults` sees to it.
@@ -62,8 +62,8 @@ func (l *lab) addHost(address, link string) {
 	l.run("", "ip", "link", "add", link, "type", "veth", "peer", "name", "eth0", "netns", pid)
 	l.t.Cleanup(func() { l.run("", "ip", "link", "del", link) })
 	l.run("", "ip", "link", "set", link, "master", "lab", "up")
-	l.hosts = append(l.hosts, host{address: address, enter: []string{"nsenter", "--net=/proc/" + pid + "/ns/net", "--"}})
-	in := l.hosts[len(l.hosts)-1].enter
+	l.hosts = append(l.hosts, Host{Address: address, Enter: []string{"nsenter", "--net=/proc/" + pid + "/ns/net", "--"}})
+	in := l.hosts[len(l.hosts)-1].Enter
 	l.runIn(in, "", "ip", "link", "set", "lo", "up")
 	l.runIn(in, "", "ip", "addr", "add", address+"/24", "dev", "eth0")
 	l.runIn(in, "", "ip", "link", "set", "eth0", "up")
@@ -82,14 +82,14 @@ func (l *lab) runIn(enter []string, input string, args ...string) {
 }
 
 // startLabCluster starts a cluster whose nodes have hosts of their own.
-func startLabCluster(t testing.TB, s setup) (*lab, *Cluster) {
+func startLabCluster(t testing.TB, s Setup) (*lab, *Cluster) {
 	t.Helper()
-	if s.nodes == nil {
-		s.nodes = sites
+	if s.Nodes == nil {
+		s.Nodes = Sites
 	}
-	l := newLab(t, len(s.nodes))
-	s.hosts = l.hosts
-	l.c = startCluster(t, s)
+	l := newLab(t, len(s.Nodes))
+	s.Hosts = l.hosts
+	l.c = StartCluster(t, s)
 	return l, l.c
 }
 
@@ -116,7 +116,7 @@ func both(a, b *Node, what traffic) []loss { return []loss{{a, b, what, 0}, {b, 
 
 // isolated is loss between a node and all others.
 func (l *lab) isolated(n *Node, what traffic) (all []loss) {
-	for _, m := range l.c.nodes {
+	for _, m := range l.c.Nodes {
 		if m != n {
 			all = append(all, both(n, m, what)...)
 		}
@@ -131,8 +131,8 @@ func (l *lab) lose(all ...loss) {
 	for _, x := range all {
 		rules[x.to] += x.rules()
 	}
-	for _, n := range l.c.nodes {
-		l.runIn(n.host.enter,
+	for _, n := range l.c.Nodes {
+		l.runIn(n.Host.Enter,
 			"table inet lab\ndelete table inet lab\ntable inet lab {\n chain in {\n type filter hook input priority 0;\n"+
 				rules[n]+" }\n}\n", "nft", "-f", "-")
 	}
@@ -143,7 +143,7 @@ func (l *lab) heal() { l.t.Helper(); l.lose() }
 
 // rules drop packets where they arrive, so that the sender learns nothing. A service's answers come from its port.
 func (x loss) rules() string {
-	from := "ip saddr " + x.from.host.address
+	from := "ip saddr " + x.from.Host.Address
 	if x.percent > 0 {
 		from += fmt.Sprintf(" numgen random mod 100 < %d", x.percent)
 	}
@@ -154,9 +154,9 @@ func (x loss) rules() string {
 		return from + " meta length > 1200 drop\n"
 	case gossipTraffic:
 		return fmt.Sprintf("%s meta l4proto { tcp, udp } th dport %d drop\n%s meta l4proto { tcp, udp } th sport %d drop\n",
-			from, x.to.gPort, from, x.from.gPort)
+			from, x.to.GossipPort, from, x.from.GossipPort)
 	default:
-		return fmt.Sprintf("%s tcp dport %d drop\n%s tcp sport %d drop\n", from, x.to.advertised(), from, x.from.advertised())
+		return fmt.Sprintf("%s tcp dport %d drop\n%s tcp sport %d drop\n", from, x.to.Advertised(), from, x.from.Advertised())
 	}
 }
 
@@ -164,12 +164,12 @@ func (x loss) rules() string {
 type holding struct{ files, goroutines int }
 
 // holdings are what each node has open.
-func (c *Cluster) holdings() (map[*Node]holding, error) {
+func holdings(c *Cluster) (map[*Node]holding, error) {
 	all := map[*Node]holding{}
 	var errs []error
-	for _, n := range c.up() {
-		files, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", n.cmd.Process.Pid))
-		goroutines, err2 := n.goroutines()
+	for _, n := range c.Up() {
+		files, err := os.ReadDir(fmt.Sprintf("/proc/%d/fd", n.Cmd.Process.Pid))
+		goroutines, err2 := goroutines(n)
 		all[n] = holding{len(files), goroutines}
 		errs = append(errs, err, err2)
 	}
@@ -177,14 +177,14 @@ func (c *Cluster) holdings() (map[*Node]holding, error) {
 }
 
 // goroutines is how many the node has, says its metrics.
-func (n *Node) goroutines() (count int, err error) {
-	r, err := ask("GET", n.URL()+"/metrics", "")
+func goroutines(n *Node) (count int, err error) {
+	r, err := Ask("GET", n.URL()+"/metrics", "")
 	if err != nil {
 		return 0, err
 	}
-	_, rest, found := strings.Cut(r.body, "\ngo_goroutines ")
+	_, rest, found := strings.Cut(r.Body, "\ngo_goroutines ")
 	if !found {
-		return 0, fmt.Errorf("the metrics of %s have no go_goroutines: %.200s", n.id, r)
+		return 0, fmt.Errorf("the metrics of %s have no go_goroutines: %.200s", n.ID, r)
 	}
 	number, _, _ := strings.Cut(rest, "\n")
 	return strconv.Atoi(number)

@@ -24,7 +24,7 @@ func (a *application) activatesAndHolds() {
 	a.offline(startTrial)
 	a.sell(2, oneSeat, "")
 	a.do("start", "held")
-	eventually(a.t, "the running application learns of the purchase", func() error {
+	Eventually(a.t, "the running application learns of the purchase", func() error {
 		a.do("contract")
 		said := a.expect("")
 		if strings.HasPrefix(said, "trial") {
@@ -44,7 +44,7 @@ func (a *application) activateOthers() {
 	a.sell(1, twoMovableSeats, "")
 	a.useOwnContract(2)
 	for _, host := range []string{"desktop", "lost-laptop"} {
-		_, err := a.o.http.Checkout(a.t.Context(), apiv1.Checkout{
+		_, err := a.o.Client.Checkout(a.t.Context(), apiv1.Checkout{
 			Pool: a.pool, Product: "cad", User: a.user, Client: host,
 			BorrowDays: client.Longest, Fingerprint: client.Fingerprint(host, "cad"),
 		})
@@ -80,11 +80,11 @@ func (a *application) moves() {
 // K12, K13
 func (a *application) activatesByFile() {
 	a.activateOthers()
-	file := a.o.path("100% für " + a.pool)
+	file := a.o.Path("100% für " + a.pool)
 	send := func(args ...string) {
 		a.t.Helper()
 		env := []string{"LICET_CONNECTION=" + a.connection, "XDG_CONFIG_HOME=" + a.t.TempDir()}
-		if code, out, errs := runBy(a.t, a.apps+"/licet-seat", env, args...); code != 0 {
+		if code, out, errs := RunBy(a.t, a.apps+"/licet-seat", env, args...); code != 0 {
 			a.t.Fatalf("%q exits with status %d, want 0:\n%s%s", args, code, out, errs)
 		}
 	}

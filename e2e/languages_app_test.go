@@ -53,7 +53,7 @@ import (
 //	mistype             for the next take: misspell the option for the vendor key (Node)
 type application struct {
 	*language
-	*process
+	*Process
 	t *testing.T
 	o *languageOffice
 	// The six lines. A trial may change them before the first command.
@@ -74,7 +74,7 @@ type application struct {
 // userEnv gives the application a user directory of its own. In a shared one, a hundred applications would verify each
 // other's seats after every change, and starve the nodes.
 func (a *application) userEnv() []string {
-	return append(slices.Clone(a.o.env), "XDG_CONFIG_HOME="+a.o.dir+"/config-"+a.pool)
+	return append(slices.Clone(a.o.env), "XDG_CONFIG_HOME="+a.o.Dir+"/config-"+a.pool)
 }
 
 // launch starts a program, and collects the lines that it prints.
@@ -89,12 +89,12 @@ func (a *application) launch(command []string, env ...string) {
 	defer stdin.Close()
 	defer stdout.Close()
 	cmd := exec.Command(command[0], command[1:]...)
-	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = a.o.dir, stdin, stdout, stdout
-	p, err := start(a.pool, cmd, slices.Concat(a.userEnv(), env, []string{a.mark()})...)
+	cmd.Dir, cmd.Stdin, cmd.Stdout, cmd.Stderr = a.o.Dir, stdin, stdout, stdout
+	p, err := StartProcess(a.pool, cmd, slices.Concat(a.userEnv(), env, []string{a.mark()})...)
 	if err != nil {
 		a.t.Fatal(err)
 	}
-	a.process, a.input = p, input
+	a.Process, a.input = p, input
 	go func() {
 		for lines := bufio.NewScanner(output); lines.Scan(); {
 			line := strings.TrimSpace(lines.Text())
@@ -105,7 +105,7 @@ func (a *application) launch(command []string, env ...string) {
 	}()
 	a.t.Cleanup(func() {
 		a.killProcesses()
-		p.kill()
+		p.KillAndWait()
 		input.Close()
 		output.Close()
 	})
@@ -127,7 +127,7 @@ func (a *application) killProcesses() {
 }
 
 // mark stands in the environment of this application's processes, and of no others.
-func (a *application) mark() string { return "TRIAL=" + a.o.dir + "/" + a.pool }
+func (a *application) mark() string { return "TRIAL=" + a.o.Dir + "/" + a.pool }
 
 // pids returns the application's processes that have a text in their command line.
 func (a *application) pids(text string) []int {
@@ -168,9 +168,9 @@ func (a *application) send(s syscall.Signal, pids ...int) {
 // gone waits until a process has ended and is no zombie. Wine's processes are not its children.
 func (a *application) gone(pid int) {
 	a.t.Helper()
-	eventually(a.t, "the child is gone", func() error {
-		if syscall.Kill(pid, 0) == nil && !(a.windows && zombie(pid)) {
-			return fmt.Errorf("process %d is there; a zombie: %v", pid, zombie(pid))
+	Eventually(a.t, "the child is gone", func() error {
+		if syscall.Kill(pid, 0) == nil && !(a.windows && Zombie(pid)) {
+			return fmt.Errorf("process %d is there; a zombie: %v", pid, Zombie(pid))
 		}
 		return nil
 	})
@@ -179,7 +179,7 @@ func (a *application) gone(pid int) {
 // do gives a command, and expects lines.
 func (a *application) do(command string, lines ...string) {
 	a.t.Helper()
-	if a.process == nil {
+	if a.Process == nil {
 		a.launch(a.trial, a.env...)
 		fmt.Fprintln(a.input, strings.Join([]string{a.pool, a.user, a.key, a.path(a.connection), a.path(a.seatProgram), a.sha256}, "\n"))
 	}
@@ -195,7 +195,7 @@ func (a *application) do(command string, lines ...string) {
 // expect waits for a line that begins with a text, and returns the rest of it.
 func (a *application) expect(begin string) (rest string) {
 	a.t.Helper()
-	eventually(a.t, "the application says "+begin, func() error {
+	Eventually(a.t, "the application says "+begin, func() error {
 		a.mu.Lock()
 		defer a.mu.Unlock()
 		i := slices.IndexFunc(a.heard, func(line string) bool { return strings.HasPrefix(line, begin) })
@@ -244,10 +244,10 @@ func (a *application) finish() {
 		a.t.Errorf("the application also said %q", a.heard)
 	}
 	if a.t.Failed() {
-		if a.process != nil && !a.alive() {
-			a.t.Logf("the application has ended: %v", a.cmd.ProcessState)
+		if a.Process != nil && !a.Alive() {
+			a.t.Logf("the application has ended: %v", a.Cmd.ProcessState)
 		}
-		if a.windows && !a.o.wineProcess.alive() {
+		if a.windows && !a.o.wineProcess.Alive() {
 			a.t.Log("Wine's server has ended, which breaks all Windows applications; its log is at the end of the test")
 		}
 		a.t.Log("\n" + strings.Join(a.log, "\n"))
@@ -257,8 +257,8 @@ func (a *application) finish() {
 // leases waits until the pool has so many leases, each renewed so often, and returns them.
 func (a *application) leases(count int, renewals uint64) (leases []apiv1.Lease) {
 	a.t.Helper()
-	err := pollEach(25*pollEvery, patience, func() error {
-		page, err := a.o.http.Leases(a.t.Context(), client.LeasePage{Pool: a.pool})
+	err := PollEach(25*PollEvery, Patience, func() error {
+		page, err := a.o.Client.Leases(a.t.Context(), client.LeasePage{Pool: a.pool})
 		if err != nil {
 			return err
 		}
@@ -292,7 +292,7 @@ func (a *application) checkValue() {
 // rival has somebody else take the seat, until the returned function is called.
 func (a *application) rival() func() {
 	a.t.Helper()
-	seat, err := a.o.http.Hold(a.t.Context(), apiv1.Checkout{Pool: a.pool, Product: a.o.productOf(a.pool), User: "bob", Client: "ws-2"})
+	seat, err := a.o.Client.Hold(a.t.Context(), apiv1.Checkout{Pool: a.pool, Product: a.o.productOf(a.pool), User: "bob", Client: "ws-2"})
 	if err != nil {
 		a.t.Fatal(err)
 	}
@@ -302,7 +302,7 @@ func (a *application) rival() func() {
 
 func (a *application) revoke(lease apiv1.Lease) {
 	a.t.Helper()
-	if _, err := a.o.http.Revoke(a.t.Context(), lease.ID, "for the audit"); err != nil {
+	if _, err := a.o.Client.Revoke(a.t.Context(), lease.ID, "for the audit"); err != nil {
 		a.t.Fatal(err)
 	}
 }

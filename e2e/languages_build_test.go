@@ -84,7 +84,7 @@ type workshop struct {
 	// today's licet-seat. It also has today's applications with the licet-seat of each release.
 	earlier []*language
 	// wineProcess is the server that all Windows programs share.
-	wineProcess *process
+	wineProcess *Process
 }
 
 // buildScript installs each package of LIBRARIES as its users would, and builds the programs of SOURCE
@@ -164,10 +164,6 @@ for language in $LANGUAGES; do "build_$language"; done
 
 func newWorkshop(t *testing.T) *workshop {
 	t.Helper()
-	source, err := filepath.Abs("..")
-	if err != nil {
-		t.Fatal(err)
-	}
 	dir := t.TempDir()
 	w := &workshop{dist: dir + "/dist", apps: dir + appsDir}
 	w.env = []string{
@@ -176,21 +172,21 @@ func newWorkshop(t *testing.T) *workshop {
 		"npm_config_cache=" + dir + "/npm", "npm_config_update_notifier=false",
 	}
 	goConfig := "XDG_CONFIG_HOME=" + os.Getenv("XDG_CONFIG_HOME")
-	w.shell(t, source, `go build -o "$PROGRAMS/linux-$(go env GOARCH)/" ./cmd/licet-seat`, goConfig)
+	w.shell(t, Root, `go build -o "$PROGRAMS/linux-$(go env GOARCH)/" ./cmd/licet-seat`, goConfig)
 	if isChosen("wine") || strings.Contains(*onlyLanguages, "wine") {
-		w.shell(t, source, `GOOS=windows GOARCH=amd64 go build -o "$PROGRAMS/windows-amd64/" ./cmd/licet-seat`, goConfig)
-		w.startWine(t, dir, source)
+		w.shell(t, Root, `GOOS=windows GOARCH=amd64 go build -o "$PROGRAMS/windows-amd64/" ./cmd/licet-seat`, goConfig)
+		w.startWine(t, dir)
 	}
-	w.languages = w.build(t, dir, source, source, "")
-	for release := range strings.FieldsSeq(w.shell(t, source, ".ci/releases")) {
+	w.languages = w.build(t, dir, Root, Root, "")
+	for release := range strings.FieldsSeq(w.shell(t, Root, ".ci/releases")) {
 		// The first releases had no libraries.
-		if w.shell(t, source, "git ls-tree "+release+" client/package") == "" {
+		if w.shell(t, Root, "git ls-tree "+release+" client/package") == "" {
 			continue
 		}
 		old, suffix := t.TempDir(), "-"+release[:7]
-		w.shell(t, source, "git archive "+release+` | tar -x -C "$OLD"`, "OLD="+old)
+		w.shell(t, Root, "git archive "+release+` | tar -x -C "$OLD"`, "OLD="+old)
 		w.earlier = slices.Concat(w.earlier, w.build(t, t.TempDir(), old, old, suffix),
-			w.build(t, t.TempDir(), old, source, suffix+"-rebuilt"))
+			w.build(t, t.TempDir(), old, Root, suffix+"-rebuilt"))
 		// Wine's application has the same protocol as that of C, and would take another build.
 		for _, l := range w.languages {
 			mixed := *l
@@ -268,7 +264,7 @@ func (w *workshop) shell(t *testing.T, dir, script string, env ...string) string
 	t.Helper()
 	logs := t.TempDir()
 	cmd := exec.Command("bash", "-euc", `exec >"$0/out" 2>"$0/errors"`+"\n"+script, logs)
-	cmd.Dir, cmd.Env = dir, append(append(cleanEnvironment(), w.env...), env...)
+	cmd.Dir, cmd.Env = dir, append(append(CleanEnvironment(), w.env...), env...)
 	err := cmd.Run()
 	out, _ := os.ReadFile(logs + "/out")
 	if err != nil {
@@ -279,7 +275,7 @@ func (w *workshop) shell(t *testing.T, dir, script string, env ...string) string
 }
 
 // startWine makes a Windows of the test's own, and keeps it running.
-func (w *workshop) startWine(t *testing.T, dir, source string) {
+func (w *workshop) startWine(t *testing.T, dir string) {
 	t.Helper()
 	w.shell(t, dir, "mkdir wine")
 	// On Debian, the first Wine program in a prefix picks a random directory for the server's socket. Have that done
@@ -288,7 +284,7 @@ func (w *workshop) startWine(t *testing.T, dir, source string) {
 	w.startWineServer(t, dir)
 	t.Cleanup(func() { w.stopWineServer(t, dir) })
 	w.shell(t, dir, wine+` wineboot --init
-		x86_64-w64-mingw32-gcc -shared "$SOURCE/e2e/testdata/languages/random.c" -o wine/drive_c/windows/system32/bcryptprimitives.dll`, "SOURCE="+source)
+		x86_64-w64-mingw32-gcc -shared "$SOURCE/e2e/testdata/languages/random.c" -o wine/drive_c/windows/system32/bcryptprimitives.dll`, "SOURCE="+Root)
 }
 
 // startWineServer starts Wine's server as a child of the test, with no idle timeout. If the server ended during the
@@ -298,12 +294,12 @@ func (w *workshop) startWineServer(t *testing.T, dir string) {
 	t.Helper()
 	cmd := exec.Command("sh", "-c", "exec "+wineServer+" --foreground --persistent 2>>wineserver.log")
 	cmd.Dir = dir
-	server, err := start("wineserver", cmd, w.env...)
+	server, err := StartProcess("wineserver", cmd, w.env...)
 	if err != nil {
 		t.Fatal(err)
 	}
 	w.wineProcess = server
-	eventually(t, "Wine's server runs", func() error {
+	Eventually(t, "Wine's server runs", func() error {
 		probe := exec.Command(wineServer, "--kill=0") // signal 0 only checks that the server exists
 		probe.Env = cmd.Env
 		return probe.Run()
@@ -313,11 +309,11 @@ func (w *workshop) startWineServer(t *testing.T, dir string) {
 // stopWineServer ends Wine's server and all Windows programs.
 func (w *workshop) stopWineServer(t *testing.T, dir string) {
 	t.Helper()
-	if !w.wineProcess.alive() {
+	if !w.wineProcess.Alive() {
 		log := w.shell(t, dir, "cat wineserver.log")
-		t.Errorf("Wine's server ended during the test (%v): %s", w.wineProcess.cmd.ProcessState, log)
+		t.Errorf("Wine's server ended during the test (%v): %s", w.wineProcess.Cmd.ProcessState, log)
 		return
 	}
 	w.shell(t, dir, wineServer+" --kill")
-	<-w.wineProcess.ended
+	<-w.wineProcess.Ended
 }

@@ -21,15 +21,15 @@ import (
 // can't run in parallel.
 func TestActivationInGo(t *testing.T) {
 	s, ctx := newShop(t, "{days: 30, moves: 5}"), t.Context()
-	t.Setenv("HOME", s.path("ann"))
-	t.Setenv("XDG_CONFIG_HOME", s.path("ann"))
+	t.Setenv("HOME", s.Path("ann"))
+	t.Setenv("XDG_CONFIG_HOME", s.Path("ann"))
 	wants := func(code apiv1.Code, err error) {
 		t.Helper()
 		if client.CodeOf(err) != code || code == "" && err != nil {
 			t.Fatalf("got the code %q (%v), want %q", client.CodeOf(err), err, code)
 		}
 	}
-	options, err := client.FromFile(s.path("desk.licet"))
+	options, err := client.FromFile(s.Path("desk.licet"))
 	wants("", err)
 	offline := activation.Request{Checkout: apiv1.Checkout{Product: "cad", User: "ann"}}
 	online := activation.Request{Checkout: offline.Checkout, Options: options}
@@ -47,7 +47,7 @@ func TestActivationInGo(t *testing.T) {
 	wants("", seat.Close())
 	first := seat.Lease().ID
 	seat = start(online, "")
-	eventually(t, "the running program has an extended seat", func() error {
+	Eventually(t, "the running program has an extended seat", func() error {
 		if seat.Lease().ID == first {
 			return errors.New("it has the first lease")
 		}
@@ -56,21 +56,21 @@ func TestActivationInGo(t *testing.T) {
 	wants("", activation.Return(ctx, online))
 	select {
 	case <-seat.Lost():
-	case <-time.After(patience):
+	case <-time.After(Patience):
 	}
 	wants(apiv1.CodeLeaseEnded, seat.Err())
 	wants("", seat.Close())
 
-	wants("", activation.WriteRequest(ctx, offline, s.path("request"), ""))
+	wants("", activation.WriteRequest(ctx, offline, s.Path("request"), ""))
 	s.wants(s.online("bob"), 0, "has borrowed", "borrow --for @request --out @response")
 	for _, other := range []apiv1.Checkout{{Product: "cam", User: "ann"}, {Product: "cad", User: "bob"}} {
-		_, err = activation.LoadResponse(ctx, activation.Request{Checkout: other}, s.path("response"))
+		_, err = activation.LoadResponse(ctx, activation.Request{Checkout: other}, s.Path("response"))
 		wants("bad_file", err)
 	}
-	_, err = activation.LoadResponse(ctx, offline, s.path("response"))
+	_, err = activation.LoadResponse(ctx, offline, s.Path("response"))
 	wants("", err)
 	wants("", start(offline, "").Close())
-	wants("", activation.WriteReturn(ctx, offline, s.path("return")))
+	wants("", activation.WriteReturn(ctx, offline, s.Path("return")))
 	s.wants(s.online("bob"), 0, "You have returned", "return --for @return")
 
 	s.wants(s.online("old"), 0, "has borrowed", "borrow cad --days 30 --user ann --client old")
@@ -83,9 +83,9 @@ func TestActivationInGo(t *testing.T) {
 // K4: a program that exits at once still extends its seat at a far node, but waits for that only once a day.
 func TestShortProgramExtendsAtAFarNode(t *testing.T) {
 	s := newShop(t, "{days: 30, moves: 0}")
-	t.Setenv("HOME", s.path("ann"))
-	t.Setenv("XDG_CONFIG_HOME", s.path("ann"))
-	options, err := client.FromFile(s.path("desk.licet"))
+	t.Setenv("HOME", s.Path("ann"))
+	t.Setenv("XDG_CONFIG_HOME", s.Path("ann"))
+	options, err := client.FromFile(s.Path("desk.licet"))
 	node, parseErr := url.Parse(s.Endpoints()[0])
 	if err := errors.Join(err, parseErr); err != nil {
 		t.Fatal(err)
@@ -114,7 +114,7 @@ func TestShortProgramExtendsAtAFarNode(t *testing.T) {
 	// age makes the stored borrow a day older, and returns its file.
 	age := func() string {
 		t.Helper()
-		files, _ := filepath.Glob(s.path("ann/licet/seats/*.json"))
+		files, _ := filepath.Glob(s.Path("ann/licet/seats/*.json"))
 		if len(files) != 1 || os.Chtimes(files[0], time.Time{}, time.Now().Add(-25*time.Hour)) != nil {
 			t.Fatalf("want one stored borrow, got %q", files)
 		}

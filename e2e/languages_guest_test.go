@@ -53,7 +53,7 @@ var guestTrials = slices.Concat([]trial{
 	{name: "settings", run: trySettings},
 	{name: "late-handler", only: "csharp", run: func(a *application) {
 		a.seatProgram = a.t.TempDir() + "/licet-seat"
-		a.o.shell(a.t, a.o.dir, `printf %s "$SCRIPT" >"$FILE"; chmod +x "$FILE"`, "FILE="+a.seatProgram,
+		a.o.shell(a.t, a.o.Dir, `printf %s "$SCRIPT" >"$FILE"; chmod +x "$FILE"`, "FILE="+a.seatProgram,
 			`SCRIPT=#!/bin/sh`+"\n"+`printf 'held\tfor=999999\tuntil=99999999999999\nnotice\tmessage=It ends soon.\n'; cat >/dev/null`)
 		a.do("deaf", "It ends soon.")
 		a.do("listen", "notice It ends soon.")
@@ -95,7 +95,7 @@ var guestTrials = slices.Concat([]trial{
 		a.leases(0, 0)
 		a.rival()
 		a.do("quit", "waiting 1")
-		if code := a.exitCode(); code != 0 {
+		if code := a.ExitCode(); code != 0 {
 			a.t.Errorf("exit code %d", code)
 		}
 	}},
@@ -148,7 +148,7 @@ func trySettings(a *application) {
 	}))
 	defer server.Close()
 	dir := a.t.TempDir()
-	if err := os.WriteFile(dir+"/acme.licet", fmt.Appendf(nil, `{"endpoints": [%q], "token": %q}`, server.URL, token), 0o600); err != nil {
+	if err := os.WriteFile(dir+"/acme.licet", fmt.Appendf(nil, `{"endpoints": [%q], "token": %q}`, server.URL, Token), 0o600); err != nil {
 		a.t.Fatal(err)
 	}
 	a.connection, a.env = "", []string{"LICET_CONNECTION=" + a.path(dir)}

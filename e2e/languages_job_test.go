@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -14,24 +13,20 @@ import (
 // can open windows without a screen. An administrator then works with licet.exe in the same Wine.
 func TestWindowsJob(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, busyMachine)
+	c := StartCluster(t, busyMachine)
 	dir := t.TempDir()
-	source, err := filepath.Abs("..")
-	if err == nil {
-		_, err = c.http.CreatePool(t.Context(), client.OwnPool("rigs", 1))
-	}
-	if err != nil {
+	if _, err := c.Client.CreatePool(t.Context(), client.OwnPool("rigs", 1)); err != nil {
 		t.Fatal(err)
 	}
 	w := &workshop{}
-	w.shell(t, source, `GOOS=windows GOARCH=amd64 go build -o "$DIR/" ./cmd/licet-seat ./cmd/licet
+	w.shell(t, Root, `GOOS=windows GOARCH=amd64 go build -o "$DIR/" ./cmd/licet-seat ./cmd/licet
 		GOOS=windows GOARCH=amd64 go test -c -o "$DIR/" ./internal/desktop
 		x86_64-w64-mingw32-gcc -Wall -Wextra -Werror e2e/testdata/languages/job.c -o "$DIR/job.exe"`, "DIR="+dir)
 	w.env = []string{
 		"WINEPREFIX=" + dir + "/wine", "WINEDEBUG=-all", "WINEDLLOVERRIDES=mscoree,mshtml,winemenubuilder.exe=", "WINESERVER=" + wineServer,
-		"DISPLAY=", "LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "TOKEN_FILE=" + c.path("token"), "WINE=" + wine,
+		"DISPLAY=", "LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "TOKEN_FILE=" + c.Path("token"), "WINE=" + wine,
 	}
-	w.startWine(t, dir, source)
+	w.startWine(t, dir)
 	w.shell(t, dir, `$WINE reg add 'HKCU\Software\Wine\Drivers' /v Graphics /d null /f`)
 	w.stopWineServer(t, dir)
 	w.startWineServer(t, dir)
@@ -67,6 +62,6 @@ func TestWindowsJob(t *testing.T) {
 		}
 	}
 	t.Run("administration", func(t *testing.T) {
-		w.shell(t, dir, `bash "$SOURCE/e2e/testdata/languages/administration.sh"`, "SOURCE="+source)
+		w.shell(t, dir, `bash "$SOURCE/e2e/testdata/languages/administration.sh"`, "SOURCE="+Root)
 	})
 }

@@ -59,9 +59,9 @@ func (a *application) sell(revision int, terms, more string) apiv1.Contract {
 	a.t.Helper()
 	yaml := fmt.Sprintf("id: %s\nrevision: %d\ncustomer: ACME SARL\nemail: it@acme.example\nstart: 2026-01-01\nexpiry: never\n"+
 		"products: {cad: {model: floating, %s}}\n%s\n%s\n",
-		a.pool, revision, terms, regexp.MustCompile(`cluster_key: \S+`).FindString(a.o.fails(0, "keys")), more)
-	document := mustRun(a.t, "vendor", "sign", a.o.write(a.pool+".yaml", yaml), "--key", a.o.path("vendor.key"))
-	x, err := a.o.http.PutContract(a.t.Context(), document)
+		a.pool, revision, terms, regexp.MustCompile(`cluster_key: \S+`).FindString(a.o.Fails(0, "keys")), more)
+	document := MustRun(a.t, "vendor", "sign", a.o.Write(a.pool+".yaml", yaml), "--key", a.o.Path("vendor.key"))
+	x, err := a.o.Client.PutContract(a.t.Context(), document)
 	if err != nil {
 		a.t.Fatal(err)
 	}
@@ -75,7 +75,7 @@ func (a *application) useOwnContract(size uint64) {
 		Name: a.pool, Contract: a.pool, Size: size,
 		Products: map[string]apiv1.PoolProduct{"cad": {MaxCheckoutDays: 7}},
 	}
-	if _, err := a.o.http.ReplacePool(a.t.Context(), pool); err != nil {
+	if _, err := a.o.Client.ReplacePool(a.t.Context(), pool); err != nil {
 		a.t.Fatal(err)
 	}
 }

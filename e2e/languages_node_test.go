@@ -12,9 +12,9 @@ import (
 var nodeTrials = []trial{
 	{name: "event-loop-blocked", ttl: 10, run: func(a *application) {
 		a.take()
-		a.do("block\n"+a.o.path(a.pool+".go-on"), "blocked")
+		a.do("block\n"+a.o.Path(a.pool+".go-on"), "blocked")
 		a.leases(1, 4) // more than a lease time
-		a.o.write(a.pool+".go-on", "")
+		a.o.Write(a.pool+".go-on", "")
 		a.expect("unblocked false")
 		a.expect("held")
 		// A slow machine may have missed a renewal.
@@ -30,7 +30,7 @@ var nodeTrials = []trial{
 	{name: "ends-without-closing", run: func(a *application) {
 		a.take()
 		a.do("quit")
-		if code := a.exitCode(); code != 0 {
+		if code := a.ExitCode(); code != 0 {
 			a.t.Errorf("exit code %d", code)
 		}
 		a.leases(0, 0)

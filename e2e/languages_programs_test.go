@@ -29,7 +29,7 @@ func (o *languageOffice) runExamples(t *testing.T) {
 			a.input.Close()
 			a.expect("a line")
 			a.forget("You are number 1.")
-			if code := a.exitCode(); code != 0 {
+			if code := a.ExitCode(); code != 0 {
 				t.Errorf("exit code %d", code)
 			}
 			a.leases(0, 0)
@@ -45,28 +45,28 @@ func (o *languageOffice) followPage(t *testing.T) {
 	}
 	seen := map[string]bool{}
 	o.openPool(t, "page", trial{})
-	for _, part := range mustReadPage(t, developersPage) {
-		for i, f := range part.fences {
-			kind, found := kinds[f.language]
+	for _, part := range MustReadPage(t, DevelopersPage) {
+		for i, f := range part.Fences {
+			kind, found := kinds[f.Language]
 			if !found {
 				continue
 			}
-			seen[f.language] = true
+			seen[f.Language] = true
 			if !isChosen(kind) {
 				continue
 			}
-			name := regexp.MustCompile(`[Cc]ad\.\w+`).FindString(part.fences[i+1].text)
+			name := regexp.MustCompile(`[Cc]ad\.\w+`).FindString(part.Fences[i+1].Text)
 			t.Run(name, func(t *testing.T) {
 				dir := t.TempDir()
-				if err := os.WriteFile(filepath.Join(dir, name), []byte(strings.ReplaceAll(f.text, "YOUR-KEY", o.key)), 0o600); err != nil {
+				if err := os.WriteFile(filepath.Join(dir, name), []byte(strings.ReplaceAll(f.Text, "YOUR-KEY", o.key)), 0o600); err != nil {
 					t.Fatal(err)
 				}
 				o.shell(t, dir, `ln -s "$DIST" dist; cp "$APPS/licet-seat" .`, "DIST="+o.dist, "APPS="+o.apps)
-				out := o.shell(t, dir, part.fences[i+1].text, "LICET_CONNECTION="+o.connectionFile("page"))
-				if lastLines(out, 1) != "Drawing, with a seat." {
+				out := o.shell(t, dir, part.Fences[i+1].Text, "LICET_CONNECTION="+o.connectionFile("page"))
+				if LastLines(out, 1) != "Drawing, with a seat." {
 					t.Errorf("it says %q", out)
 				}
-				if left := o.open("page"); len(left.leases) > 0 {
+				if left := o.Open("page"); len(left.Leases) > 0 {
 					t.Errorf("the seat was not returned: %s", left)
 				}
 			})
@@ -80,13 +80,13 @@ func (o *languageOffice) followPage(t *testing.T) {
 // useProxyOfWindows: a desktop that can't reach its node finds the proxy in Windows' settings. A setup script
 // isn't tried, because the script engine of this Wine hangs.
 func (o *languageOffice) useProxyOfWindows(t *testing.T) {
-	x := install(t, "lyon")
-	x.licet("token", "create", "desktops", "--role", "client", "--pools", "*", "--connection", x.path("desk.licet"))
-	ports, err := holdPorts(1)
-	if err != nil || ports.release() != nil {
+	x := Install(t, "lyon")
+	x.Licet("token", "create", "desktops", "--role", "client", "--pools", "*", "--connection", x.Path("desk.licet"))
+	ports, err := HoldPorts(1)
+	if err != nil || ports.Release() != nil {
 		t.Fatalf("no port: %v", err)
 	}
-	proxy := startGoProxy(x, proxyOpen)
+	proxy := StartGoProxy(x, ProxyOpen)
 	windows, used := o.languages[len(o.languages)-1], "through the proxy "+proxy+" (from the Windows settings)."
 	script := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		// Wine passes on only the first proxy of a list.
@@ -94,22 +94,22 @@ func (o *languageOffice) useProxyOfWindows(t *testing.T) {
 	}))
 	defer script.Close()
 	for _, tt := range []struct{ proxy, bypass, script, node, wanted string }{
-		{proxy, "*", script.URL + "/proxy.pac", loopback(ports.ports[0]), used},
-		{"https=" + proxy, "<-loopback>", "", loopback(ports.ports[0]), used},
-		{proxy, "<-loopback>;127.*", "", loopback(ports.ports[0]), "No proxy was used."},
-		{proxy, "<-loopback>", "", x.root.address, "The node is ready.\n"},
+		{proxy, "*", script.URL + "/proxy.pac", Loopback(ports.Ports[0]), used},
+		{"https=" + proxy, "<-loopback>", "", Loopback(ports.Ports[0]), used},
+		{proxy, "<-loopback>;127.*", "", Loopback(ports.Ports[0]), "No proxy was used."},
+		{proxy, "<-loopback>", "", x.Root.Address, "The node is ready.\n"},
 	} {
 		// The registry's value has a version, a counter, the mode "manual or script", and three counted texts.
 		value := []byte{0x46, 0, 0, 0, 1, 0, 0, 0, 7, 0, 0, 0}
 		for _, text := range []string{tt.proxy, tt.bypass, tt.script} {
 			value = append(binary.LittleEndian.AppendUint32(value, uint32(len(text))), text...)
 		}
-		said := o.shell(t, x.dir, `
+		said := o.shell(t, x.Dir, `
 			$WINE reg add 'HKCU\Software\Microsoft\Windows\CurrentVersion\Internet Settings\Connections' \
 				/v DefaultConnectionSettings /t REG_BINARY /d "$VALUE" /f
 			$WINE "$SEAT" check || true`,
 			"WINE="+wine, fmt.Sprintf("VALUE=%x", value), "SEAT="+windows.program, "HTTPS_PROXY=", "https_proxy=",
-			"LICET_CONNECTION="+windows.path(x.path("desk.licet")), "LICET_ENDPOINTS=https://"+tt.node)
+			"LICET_CONNECTION="+windows.path(x.Path("desk.licet")), "LICET_ENDPOINTS=https://"+tt.node)
 		if !strings.Contains(said, tt.wanted) {
 			t.Errorf("%+v:\n%s", tt, said)
 		}
@@ -127,12 +127,12 @@ func (o *languageOffice) runOnWindows(t *testing.T) {
 				a.t.Fatal(err)
 			}
 			a.leases(0, 0)
-			if code := a.exitCode(); code != 3 {
+			if code := a.ExitCode(); code != 3 {
 				a.t.Errorf("exit code %d instead of the launcher's", code)
 			}
 		},
 		"revoked": func(a *application, _ string) { a.revoke(a.leases(1, 0)[0]) },
-		"killed":  func(a *application, _ string) { a.send(syscall.SIGKILL, a.cmd.Process.Pid) },
+		"killed":  func(a *application, _ string) { a.send(syscall.SIGKILL, a.Cmd.Process.Pid) },
 	} {
 		t.Run(name, func(t *testing.T) {
 			a, dir := o.application(t, windows, "run-"+name), t.TempDir()
@@ -144,7 +144,7 @@ func (o *languageOffice) runOnWindows(t *testing.T) {
 				a.forget("")
 				a.finish()
 			}()
-			eventually(t, "the launcher's program runs", func() error {
+			Eventually(t, "the launcher's program runs", func() error {
 				_, err := os.Stat(dir + "/started")
 				return err
 			})

@@ -53,7 +53,7 @@ with licet.seat("cad") as seat:
 		// Unless the configuration patches the standard library, each worker does so after the fork.
 		for name, config := range map[string]string{"": "", "-preload": preload, "-patched": preload + patch} {
 			rows = append(rows, trial{name: worker + name, ttl: 15, run: func(a *application) {
-				a.servesInGunicorn("--worker-class", worker, "--config", a.o.write(a.pool+".py", config))
+				a.servesInGunicorn("--worker-class", worker, "--config", a.o.Write(a.pool+".py", config))
 			}})
 		}
 		rows = append(rows, trial{name: worker + "-daemon", ttl: 15, run: func(a *application) {
@@ -77,13 +77,13 @@ func (a *application) runsPatched(patch, script string) {
 
 // servesInGunicorn: the workers respond, keep the seat beyond its first lease time, and hear of its end.
 func (a *application) servesInGunicorn(flags ...string) {
-	socket := a.o.path(a.pool)
+	socket := a.o.Path(a.pool)
 	command := []string{"gunicorn", "--chdir", a.apps, "--bind", "unix:" + socket, "--log-level", "warning", "wsgi"}
 	a.launch(slices.Concat(command, flags), "LICET_CONNECTION="+a.connection)
 	responds := func(want string) {
 		a.t.Helper()
 		for range 4 {
-			got := a.o.shell(a.t, a.o.dir, `curl -sS -m 20 --noproxy '*' --unix-socket "$AT" localhost`, "AT="+socket)
+			got := a.o.shell(a.t, a.o.Dir, `curl -sS -m 20 --noproxy '*' --unix-socket "$AT" localhost`, "AT="+socket)
 			if got != want {
 				a.t.Fatalf("a worker says %q, want %q", got, want)
 			}
@@ -99,6 +99,6 @@ func (a *application) servesInGunicorn(flags ...string) {
 	a.expect("lost lease_ended")
 	responds("lease_ended")
 	child := a.child()
-	a.send(syscall.SIGKILL, -a.cmd.Process.Pid) // patched by eventlet, gunicorn ignores TERM even without licet
+	a.send(syscall.SIGKILL, -a.Cmd.Process.Pid) // patched by eventlet, gunicorn ignores TERM even without licet
 	a.gone(child)
 }

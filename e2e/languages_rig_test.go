@@ -53,16 +53,16 @@ var rigTrials = []trial{
 	}},
 	{name: "rig-pool-deleted", ttl: 45, only: "c", run: func(a *application) {
 		a.take()
-		if _, err := a.o.http.DeletePool(a.t.Context(), a.pool, true); err != nil {
+		if _, err := a.o.Client.DeletePool(a.t.Context(), a.pool, true); err != nil {
 			a.t.Fatal(err)
 		}
 		a.expect("lost lease_ended final")
 		successor := client.OwnPool(a.pool, 1)
-		if _, err := a.o.http.CreatePool(a.t.Context(), successor); client.CodeOf(err) != apiv1.CodePoolExists {
+		if _, err := a.o.Client.CreatePool(a.t.Context(), successor); client.CodeOf(err) != apiv1.CodePoolExists {
 			a.t.Fatalf("creating the pool again before the application has closed its seat: %v", err)
 		}
 		a.do("close", "closed")
-		if _, err := a.o.http.CreatePool(a.t.Context(), successor); err != nil {
+		if _, err := a.o.Client.CreatePool(a.t.Context(), successor); err != nil {
 			a.t.Error(err)
 		}
 	}},
@@ -92,7 +92,7 @@ func (a *application) checkResources(want string) {
 func (a *application) checkFirstRig(want apiv1.Code) {
 	a.t.Helper()
 	ask := apiv1.Checkout{Pool: a.pool, Product: "cad", Seat: "rig-a", User: "bob", Client: "ws-2"}
-	_, err := a.o.http.Checkout(client.WithDryRun(a.t.Context()), ask)
+	_, err := a.o.Client.Checkout(client.WithDryRun(a.t.Context()), ask)
 	if (err == nil) != (want == "") || err != nil && client.CodeOf(err) != want {
 		a.t.Errorf("the next job's request for rig-a ends with %v, want %q", err, want)
 	}
@@ -101,7 +101,7 @@ func (a *application) checkFirstRig(want apiv1.Code) {
 // runFixture runs the guide's fixture and its test with pytest.
 func (a *application) runFixture() {
 	dir := a.t.TempDir()
-	code := strings.ReplaceAll(fenceWith(a.t, "../docs/jobs.md", "@pytest.fixture"), `"rigs"`, `"cad"`)
+	code := strings.ReplaceAll(FenceWith(a.t, "docs/jobs.md", "@pytest.fixture"), `"rigs"`, `"cad"`)
 	if err := os.WriteFile(dir+"/test_rig.py", []byte(code), 0o600); err != nil {
 		a.t.Fatal(err)
 	}

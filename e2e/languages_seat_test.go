@@ -18,7 +18,7 @@ var seatTrials = []trial{
 	{name: "kept-through-an-outage", alone: true, ttl: 20, run: func(a *application) {
 		lease := a.take()
 		a.rivalWaits()
-		a.together(func() { a.o.Kill(a.o.nodes...) })
+		a.together(func() { a.o.Kill(a.o.Nodes...) })
 		a.expect("lost ")
 		a.together(a.o.startAll)
 		a.expect("regained")
@@ -50,7 +50,7 @@ var seatTrials = []trial{
 	{name: "term-in-daemon", ownChild: true, forks: true, ttl: 15, run: func(a *application) {
 		lease := a.take()
 		a.do("daemon")
-		<-a.ended
+		<-a.Ended
 		a.send(syscall.SIGTERM, a.child())
 		a.leases(1, lease.Renewals+1)
 		a.do("check", "held")
@@ -64,7 +64,7 @@ var seatTrials = []trial{
 	{name: "inside-a-job", ownChild: true, only: "c cpp python java csharp node", run: (*application).isDeniedInAJob},
 	{name: "inside-a-borrowed-job", ownChild: true, only: "c", run: func(a *application) {
 		env := append(a.userEnv(), "LICET_CONNECTION="+a.connection)
-		if code, _, errs := runBy(a.t, a.program, env, "borrow", "cad", "--user", a.user, "--days", "1"); code != 0 {
+		if code, _, errs := RunBy(a.t, a.program, env, "borrow", "cad", "--user", a.user, "--days", "1"); code != 0 {
 			a.t.Fatal(errs)
 		}
 		a.isDeniedInAJob()
@@ -86,7 +86,7 @@ var seatTrials = []trial{
 			command[0] = wine
 		}
 		env := append(a.userEnv(), "LICET_CONNECTION="+a.path(a.connection))
-		code, _, errs := runBy(a.t, command[0], env, command[1], "borrow", "cad", "--pool", a.pool, "--user", a.user, "--days", "5")
+		code, _, errs := RunBy(a.t, command[0], env, command[1], "borrow", "cad", "--pool", a.pool, "--user", a.user, "--days", "5")
 		if code != 0 {
 			a.t.Fatal(errs)
 		}
@@ -112,7 +112,7 @@ func (a *application) isDeniedInAJob() {
 			a.t.Errorf("%s doesn't blame the job: %s", command, said)
 		}
 	}
-	if left := a.o.open(a.pool); len(left.tickets) > 0 {
+	if left := a.o.Open(a.pool); len(left.Tickets) > 0 {
 		a.t.Errorf("it is still in the queue: %s", left)
 	}
 }
@@ -136,7 +136,7 @@ func (a *application) rivalWaits() {
 	go func() {
 		defer close(done)
 		ask := apiv1.Checkout{Pool: a.pool, Product: "cad", User: "bob", Client: "ws-2", Queue: true}
-		if seat, err := a.o.http.Hold(a.t.Context(), ask, func(apiv1.Ticket) { isQueued() }); err == nil {
+		if seat, err := a.o.Client.Hold(a.t.Context(), ask, func(apiv1.Ticket) { isQueued() }); err == nil {
 			<-seat.Lost()
 			seat.Close()
 		}
@@ -152,7 +152,7 @@ func (a *application) rivalWaits() {
 // onBorrow waits until the application's seat is a borrowed one.
 func (a *application) onBorrow() {
 	a.t.Helper()
-	err := pollEach(25*pollEvery, patience, func() error {
+	err := PollEach(25*PollEvery, Patience, func() error {
 		a.do("check")
 		if a.expect("held") != " borrowed" {
 			return errors.New("it still has its lease")

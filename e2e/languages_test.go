@@ -116,13 +116,13 @@ var trials = []trial{
 	{name: "cancel", run: func(a *application) {
 		a.rival()
 		a.do("cancel", "waiting 1", "error cancelled")
-		if left := a.o.open(a.pool); len(left.tickets) > 0 {
+		if left := a.o.Open(a.pool); len(left.Tickets) > 0 {
 			a.t.Errorf("it is still in the queue: %s", left)
 		}
 	}},
 	{name: "wait-in-outage", rigs: true, since060: true, run: func(a *application) {
-		file := fmt.Sprintf(`{"endpoints": [%q], "token": %q}`, fakeIsolatedNode(a.t), token)
-		a.connection = a.o.write(a.pool+".licet", file)
+		file := fmt.Sprintf(`{"endpoints": [%q], "token": %q}`, FakeIsolatedNode(a.t), Token)
+		a.connection = a.o.Write(a.pool+".licet", file)
 		a.do("cancel", "waiting The license servers are unavailable", "error cancelled")
 	}},
 	{name: "fake-server", run: func(a *application) {
@@ -150,7 +150,7 @@ var trials = []trial{
 		a.do("cut", "cut none")
 	}},
 	{name: "swapped-child", run: func(a *application) {
-		a.seatProgram, a.sha256 = a.o.write(a.pool, "#!/bin/sh\n"), a.digest(a.t)
+		a.seatProgram, a.sha256 = a.o.Write(a.pool, "#!/bin/sh\n"), a.digest(a.t)
 		a.do("take", "error wrong_program")
 	}},
 	{name: "digests", run: func(a *application) {
@@ -160,7 +160,7 @@ var trials = []trial{
 			a.sha256 += fmt.Sprintf("%x ", sha256.Sum256([]byte(strings.Repeat("x", size))))
 		}
 		for _, size := range sizes {
-			a.seatProgram = a.o.write(a.pool, strings.Repeat("x", size))
+			a.seatProgram = a.o.Write(a.pool, strings.Repeat("x", size))
 			a.do("take", "error no_program")
 		}
 	}},
@@ -173,7 +173,7 @@ var trials = []trial{
 		a.do("take", "error key_mistyped")
 	}},
 	{name: "missing-child", run: func(a *application) {
-		a.seatProgram = a.o.path("nothing")
+		a.seatProgram = a.o.Path("nothing")
 		a.do("take", "error no_program")
 	}},
 	{name: "revoked", ttl: 15, run: func(a *application) {
@@ -183,7 +183,7 @@ var trials = []trial{
 	}},
 	{name: "asleep", ttl: 10, run: func(a *application) {
 		a.take()
-		both := []int{a.cmd.Process.Pid, a.child()}
+		both := []int{a.Cmd.Process.Pid, a.child()}
 		a.send(syscall.SIGSTOP, both...)
 		a.leases(0, 0)
 		// A slow machine may have missed a renewal before the sleep.
@@ -196,7 +196,7 @@ var trials = []trial{
 	}},
 	{name: "asleep-while-another-takes-it", ttl: 10, run: func(a *application) {
 		a.take()
-		both := []int{a.cmd.Process.Pid, a.child()}
+		both := []int{a.Cmd.Process.Pid, a.child()}
 		a.send(syscall.SIGSTOP, both...)
 		a.leases(0, 0)
 		// A slow machine may have missed a renewal before the sleep.
@@ -243,14 +243,14 @@ var trials = []trial{
 			a.do("spawn", "spawned")
 		}
 		killed := time.Now()
-		a.kill()
+		a.KillAndWait()
 		a.leases(0, 0)
 		a.t.Logf("the seat was free within %s", time.Since(killed).Round(time.Millisecond))
 	}},
 	{name: "ctrl-c", forks: true, ttl: 15, run: func(a *application) {
 		a.take()
 		a.do("catch", "catching")
-		a.send(syscall.SIGINT, -a.cmd.Process.Pid)
+		a.send(syscall.SIGINT, -a.Cmd.Process.Pid)
 		a.leases(1, 1)
 		a.do("check", "held")
 	}},
@@ -277,7 +277,7 @@ var trials = []trial{
 		a.take()
 		a.do("daemon")
 		a.do("daemon")
-		<-a.ended
+		<-a.Ended
 		a.leases(1, 4)
 		a.do("check", "held")
 		a.do("close", "closed")
@@ -295,7 +295,7 @@ var trials = []trial{
 	}},
 	{name: "all-nodes-gone", alone: true, ttl: 10, run: func(a *application) {
 		a.take()
-		a.together(func() { a.o.Kill(a.o.nodes...) })
+		a.together(func() { a.o.Kill(a.o.Nodes...) })
 		if code := a.expect("lost "); !strings.Contains(code, " temporary|") {
 			a.t.Errorf("the seat is lost for good: %s", code)
 		}
@@ -315,7 +315,7 @@ var trials = []trial{
 		if lease := a.leases(1, 0)[0]; err != nil || lease.Ends.Sub(end).Abs() > time.Second {
 			a.t.Errorf("the borrow ends at %s, and the application says %s, %v", lease.Ends, end, err)
 		}
-		a.together(func() { a.o.Kill(a.o.nodes...) })
+		a.together(func() { a.o.Kill(a.o.Nodes...) })
 		a.do("take", "held")
 		a.do("check", "held borrowed")
 		a.checkValue()
@@ -367,7 +367,7 @@ func TestLanguages(t *testing.T) {
 
 // busyMachine sets up nodes that share their processors with compilers and dozens of applications. Longer timeouts
 // would let the leases of the trial leader-killed expire during the election.
-var busyMachine = setup{set: map[string]string{"raft.heartbeat_timeout": "2s", "raft.election_timeout": "2s"}}
+var busyMachine = Setup{Set: map[string]string{"raft.heartbeat_timeout": "2s", "raft.election_timeout": "2s"}}
 
 // startSlots limits how many applications start at once, over all trials. A start takes much processor time, and a
 // hundred at once starve the nodes and the renewals of other trials. A running application mostly waits.
@@ -384,16 +384,16 @@ type languageOffice struct {
 func startLanguageOffice(t *testing.T) *languageOffice {
 	t.Helper()
 	w := newWorkshop(t)
-	c := startCluster(t, busyMachine)
-	contract := contractYAML("acme", 1, 1) + regexp.MustCompile(`cluster_key: \S+`).FindString(c.fails(0, "keys")) + fmt.Sprintf(`
+	c := StartCluster(t, busyMachine)
+	contract := ContractYAML("acme", 1, 1) + regexp.MustCompile(`cluster_key: \S+`).FindString(c.Fails(0, "keys")) + fmt.Sprintf(`
 products:
   editor: {model: floating, quantity: 1}
   cad: {model: floating, quantity: 100000, values: {edition: %q}}
 `, editionValue)
-	if _, err := c.http.PutContract(t.Context(), c.sign(contract)); err != nil {
+	if _, err := c.Client.PutContract(t.Context(), c.Sign(contract)); err != nil {
 		t.Fatal(err)
 	}
-	o := &languageOffice{Cluster: c, workshop: w, key: c.vendorKeyLine()}
+	o := &languageOffice{Cluster: c, workshop: w, key: c.VendorKeyLine()}
 	o.openPool(t, "desk", trial{})
 	return o
 }
@@ -415,26 +415,26 @@ func (o *languageOffice) openPool(t *testing.T, name string, tr trial) {
 	if tr.rigs {
 		pool.Contract, pool.Size, pool.Seats = "own:"+name, uint64(len(trialRigs)), trialRigs
 	}
-	_, err := o.http.CreatePool(t.Context(), pool)
+	_, err := o.Client.CreatePool(t.Context(), pool)
 	if err == nil && !tr.rigs {
-		_, err = o.http.ActivatePool(t.Context(), name)
+		_, err = o.Client.ActivatePool(t.Context(), name)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	o.fails(0, "token", "create", name, "--role", "client", "--pools", name, "--connection", o.connectionFile(name))
+	o.Fails(0, "token", "create", name, "--role", "client", "--pools", name, "--connection", o.connectionFile(name))
 }
 
 // connectionFile is that of a pool's applications.
-func (o *languageOffice) connectionFile(pool string) string { return o.path("für " + pool + ".licet") }
+func (o *languageOffice) connectionFile(pool string) string { return o.Path("für " + pool + ".licet") }
 
 func (o *languageOffice) startAll() {
-	for _, n := range o.nodes {
-		if !n.running() {
+	for _, n := range o.Nodes {
+		if !n.Running() {
 			n.Start()
 		}
 	}
-	o.WaitReady(o.nodes...)
+	o.WaitReady(o.Nodes...)
 }
 
 func (o *languageOffice) application(t *testing.T, l *language, pool string) *application {
@@ -516,5 +516,5 @@ func (a *application) fakeServer(cut func() bool) string {
 		}})
 	}))
 	a.t.Cleanup(fake.Close)
-	return a.o.write(a.pool+".licet", fmt.Sprintf(`{"endpoints": [%q], "token": %q}`, fake.URL, token))
+	return a.o.Write(a.pool+".licet", fmt.Sprintf(`{"endpoints": [%q], "token": %q}`, fake.URL, Token))
 }

@@ -32,62 +32,62 @@ echo $action === 'welcome' ? welcome($given) : licet($action, json_decode($given
 type wiki struct {
 	*Cluster
 	seat, data, socket string
-	service            *process
+	service            *Process
 }
 
 func newWiki(t *testing.T) *wiki {
 	t.Helper()
-	w := &wiki{Cluster: startCluster(t, setup{}), seat: seatProgram(t), data: t.TempDir()}
+	w := &wiki{Cluster: StartCluster(t, Setup{}), seat: SeatProgram(t), data: t.TempDir()}
 	w.socket = filepath.Join(w.data, "licet.sock")
-	for _, s := range mustReadPage(t, "../docs/applications.md") {
-		for _, f := range s.fences {
-			language, isExample := webLanguages[f.language]
+	for _, s := range MustReadPage(t, "docs/applications.md") {
+		for _, f := range s.Fences {
+			language, isExample := webLanguages[f.Language]
 			if !isExample {
 				continue
 			}
-			if n := len(strings.FieldsFunc(f.text, func(r rune) bool { return r == '\n' })); n > 20 {
+			if n := len(strings.FieldsFunc(f.Text, func(r rune) bool { return r == '\n' })); n > 20 {
 				t.Errorf("%s has %d lines of code, want at most 20", f, n)
 			}
-			w.write("wiki."+language.ending, f.text+language.caller)
+			w.Write("wiki."+language.ending, f.Text+language.caller)
 		}
 	}
 	return w
 }
 
 func (w *wiki) order(terms string, flags ...string) {
-	w.t.Helper()
-	binding := regexp.MustCompile(`cluster_key: .*`).FindString(w.fails(0, "cluster", "keys"))
-	contract := w.sign(fmt.Sprintf("{customer: Acme, email: it@acme.example, start: 2026-01-01, expiry: never, "+
+	w.T.Helper()
+	binding := regexp.MustCompile(`cluster_key: .*`).FindString(w.Fails(0, "cluster", "keys"))
+	contract := w.Sign(fmt.Sprintf("{customer: Acme, email: it@acme.example, start: 2026-01-01, expiry: never, "+
 		"application: wiki, %s, %s}", terms, binding))
-	w.fails(0, append([]string{"customer", "add", w.write("order", contract)}, flags...)...)
+	w.Fails(0, append([]string{"customer", "add", w.Write("order", contract)}, flags...)...)
 }
 
 func (w *wiki) asCustomer(line string) {
-	w.t.Helper()
-	w.fails(0, append(strings.Fields(line), "--token-file", w.path("acme.token"))...)
+	w.T.Helper()
+	w.Fails(0, append(strings.Fields(line), "--token-file", w.Path("acme.token"))...)
 }
 
 func (w *wiki) command(flags []string) (args []string, env string) {
-	args = []string{"serve", "--public-key", w.path("vendor.pub"), "--dir", w.data}
-	return slices.Concat(args, flags), "LICET_CONNECTION=" + w.path("wiki.licet")
+	args = []string{"serve", "--public-key", w.Path("vendor.pub"), "--dir", w.data}
+	return slices.Concat(args, flags), "LICET_CONNECTION=" + w.Path("wiki.licet")
 }
 
 // serve starts the service, and returns where it listens.
 func (w *wiki) serve(flags ...string) (address string) {
-	w.t.Helper()
-	log, err := os.Create(w.path("service.txt"))
+	w.T.Helper()
+	log, err := os.Create(w.Path("service.txt"))
 	if err != nil {
-		w.t.Fatal(err)
+		w.T.Fatal(err)
 	}
 	defer log.Close()
 	args, env := w.command(flags)
 	c := exec.Command(w.seat, args...)
 	c.Stderr = log
-	if w.service, err = start("license service", c, env); err != nil {
-		w.t.Fatal(err)
+	if w.service, err = StartProcess("license service", c, env); err != nil {
+		w.T.Fatal(err)
 	}
-	w.t.Cleanup(w.service.kill)
-	eventually(w.t, "the service listens", func() error {
+	w.T.Cleanup(w.service.KillAndWait)
+	Eventually(w.T, "the service listens", func() error {
 		said, _ := os.ReadFile(log.Name())
 		found := regexp.MustCompile(`is listening on (.*)\.\n`).FindSubmatch(said)
 		if found == nil {
@@ -100,29 +100,29 @@ func (w *wiki) serve(flags ...string) (address string) {
 }
 
 func (w *wiki) doesNotStart(status int, want string, flags ...string) {
-	w.t.Helper()
+	w.T.Helper()
 	args, env := w.command(flags)
-	if code, _, said := runBy(w.t, w.seat, []string{env}, args...); code != status || !strings.Contains(said, want) {
-		w.t.Errorf("%v: got status %d and %q, want %d and %q", flags, code, said, status, want)
+	if code, _, said := RunBy(w.T, w.seat, []string{env}, args...); code != status || !strings.Contains(said, want) {
+		w.T.Errorf("%v: got status %d and %q, want %d and %q", flags, code, said, status, want)
 	}
 }
 
 // each sends a request from every language.
 func (w *wiki) each(action, given string, allowed bool, want string) {
-	w.t.Helper()
+	w.T.Helper()
 	for name, x := range webLanguages {
 		env := []string{"LICENSE_SOCKET=" + w.socket}
-		code, out, errs := runBy(w.t, x.interpreter, env, w.path("wiki."+x.ending), action, given)
+		code, out, errs := RunBy(w.T, x.interpreter, env, w.Path("wiki."+x.ending), action, given)
 		if (code == 0) != allowed || !strings.Contains(out+errs, want) {
-			w.t.Fatalf("%s, %s %s: want allowed=%t and %q, got:\n%s%s", name, action, given, allowed, want, out, errs)
+			w.T.Fatalf("%s, %s %s: want allowed=%t and %q, got:\n%s%s", name, action, given, allowed, want, out, errs)
 		}
 	}
 }
 
 func (w *wiki) wantMode(want os.FileMode) {
-	w.t.Helper()
+	w.T.Helper()
 	if info, err := os.Stat(w.socket); err != nil || info.Mode().Perm() != want {
-		w.t.Errorf("the socket is %v, %v; want the mode %v", info, err, want)
+		w.T.Errorf("the socket is %v, %v; want the mode %v", info, err, want)
 	}
 }
 
@@ -130,9 +130,9 @@ func (w *wiki) wantMode(want os.FileMode) {
 func TestWebApplications(t *testing.T) {
 	t.Parallel()
 	w := newWiki(t)
-	w.order("id: trial, revision: 1, trial_days: 30, users: {primary: 1}", "--out", w.path("acme.token"))
+	w.order("id: trial, revision: 1, trial_days: 30, users: {primary: 1}", "--out", w.Path("acme.token"))
 	w.asCustomer("instance create trial wiki --allocate 1")
-	w.asCustomer("token create wiki --role instance --instance wiki --connection " + w.path("wiki.licet"))
+	w.asCustomer("token create wiki --role instance --instance wiki --connection " + w.Path("wiki.licet"))
 	w.serve()
 	w.wantMode(0o600)
 	w.doesNotStart(2, "already listening")
@@ -162,17 +162,17 @@ func TestWebApplications(t *testing.T) {
 	logins()
 
 	t.Log("an outage, and a crash of the service")
-	w.Kill(w.nodes...)
+	w.Kill(w.Nodes...)
 	logins()
-	w.service.kill()
+	w.service.KillAndWait()
 	w.each("welcome", "bob", false, "")
 	w.serve("--timeout", "100ms", "--socket", w.socket, "--group", fmt.Sprint(os.Getgid()))
 	w.wantMode(0o660)
 	logins()
 	w.each("status", "{}", true, "could not be renewed")
 	w.each("add", `{"user": "dan", "area": "primary"}`, false, "No license server responded")
-	if err := w.service.signal(syscall.SIGTERM); err != nil || w.service.exitCode() != 0 {
-		t.Errorf("after SIGTERM: %v and status %d, want status 0", err, w.service.exitCode())
+	if err := w.service.Signal(syscall.SIGTERM); err != nil || w.service.ExitCode() != 0 {
+		t.Errorf("after SIGTERM: %v and status %d, want status 0", err, w.service.ExitCode())
 	}
 	w.onLoopback()
 
@@ -188,16 +188,16 @@ func TestWebApplications(t *testing.T) {
 
 func (w *wiki) onLoopback() {
 	const secret = "0123456789abcdef"
-	file := w.write("secret", secret+"\n")
+	file := w.Write("secret", secret+"\n")
 	w.doesNotStart(2, "another kind of file", "--socket", file)
 	w.doesNotStart(2, "need each other", "--listen", "127.0.0.1:0")
-	w.doesNotStart(2, "not a loopback address", "--listen", "0.0.0.0:0", "--secret-file", w.write("short", "abc"))
-	w.doesNotStart(2, "needs at least 16", "--listen", "127.0.0.1:0", "--secret-file", w.path("short"))
+	w.doesNotStart(2, "not a loopback address", "--listen", "0.0.0.0:0", "--secret-file", w.Write("short", "abc"))
+	w.doesNotStart(2, "needs at least 16", "--listen", "127.0.0.1:0", "--secret-file", w.Path("short"))
 	url := "http://" + w.serve("--timeout", "100ms", "--listen", "127.0.0.1:0", "--secret-file", file) + "/v1/login"
 	for sent, want := range map[string]int{secret: 200, secret + "0": 401, "": 401} {
-		if got := mustAsk(w.t, "POST", url, `{"user": "bob"}`, "Authorization: Bearer "+sent); got.status != want {
-			w.t.Errorf("with the secret %q: %s, want status %d", sent, got, want)
+		if got := MustAsk(w.T, "POST", url, `{"user": "bob"}`, "Authorization: Bearer "+sent); got.Status != want {
+			w.T.Errorf("with the secret %q: %s, want status %d", sent, got, want)
 		}
 	}
-	w.service.kill()
+	w.service.KillAndWait()
 }

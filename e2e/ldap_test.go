@@ -47,7 +47,7 @@ limits dn.exact="cn=licet,dc=acme,dc=example" size.soft=unlimited size.hard=unli
 
 // openLDAP is a real directory with people, on two ports of this machine.
 type openLDAP struct {
-	*process
+	*Process
 	t     testing.TB
 	dir   string
 	ports []int
@@ -57,7 +57,7 @@ type openLDAP struct {
 func startOpenLDAP(t testing.TB, ldif string) *openLDAP {
 	t.Helper()
 	d := &openLDAP{t: t, dir: t.TempDir()}
-	initTLSIn(t, d.dir, "--nodes", "directory", "--hosts", "localhost")
+	InitTLSIn(t, d.dir, "--nodes", "directory", "--hosts", "localhost")
 	d.write("slapd.conf", strings.ReplaceAll(slapdConfig, "DIR", d.dir))
 	if err := os.Mkdir(filepath.Join(d.dir, "data"), 0o700); err != nil {
 		t.Fatal(err)
@@ -66,21 +66,21 @@ func startOpenLDAP(t testing.TB, ldif string) *openLDAP {
 		d.write("people.ldif", ldif)).CombinedOutput(); err != nil {
 		t.Fatalf("slapadd: %v\n%s", err, out)
 	}
-	ports, err := holdPorts(2)
+	ports, err := HoldPorts(2)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := ports.release(); err != nil {
+	if err := ports.Release(); err != nil {
 		t.Fatal(err)
 	}
-	d.ports = ports.ports
+	d.ports = ports.Ports
 	cmd := exec.Command(slapdProgram, "-d", "0", "-f", filepath.Join(d.dir, "slapd.conf"), "-h",
 		fmt.Sprintf("ldap://localhost:%d ldaps://localhost:%d", d.ports[0], d.ports[1]))
-	if d.process, err = start("slapd", cmd); err != nil {
+	if d.Process, err = StartProcess("slapd", cmd); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(d.kill)
-	eventually(t, "the directory answers", func() error {
+	t.Cleanup(d.KillAndWait)
+	Eventually(t, "the directory answers", func() error {
 		conn, err := ldap.DialURL(d.plain())
 		if err == nil {
 			err = conn.Close()
@@ -156,28 +156,28 @@ func TestLDAP(t *testing.T) {
 		t.Fatalf("this test needs Debian's package slapd: %v", err)
 	}
 	d := startOpenLDAP(t, peopleLDIF())
-	c := startCluster(t, setup{nodes: []string{"lyon"}})
+	c := StartCluster(t, Setup{Nodes: []string{"lyon"}})
 	const seats = people - 10
-	if _, err := c.http.PutContract(t.Context(), c.sign(contractYAML("acme", 1, seats)+"  extranet: 5\n")); err != nil {
+	if _, err := c.Client.PutContract(t.Context(), c.Sign(ContractYAML("acme", 1, seats)+"  extranet: 5\n")); err != nil {
 		t.Fatal(err)
 	}
-	portal, err := c.http.CreateInstance(t.Context(), "acme", "portal", apiv1.Quantities{"primary": seats, "extranet": 5})
+	portal, err := c.Client.CreateInstance(t.Context(), "acme", "portal", apiv1.Quantities{"primary": seats, "extranet": 5})
 	if err != nil {
 		t.Fatal(err)
 	}
 	serial := portal.Value.Serial
-	made, err := c.http.CreateToken(t.Context(), apiv1.TokenCreation{Name: "directory", Role: apiv1.AccessRoleInstance, Instance: serial})
+	made, err := c.Client.CreateToken(t.Context(), apiv1.TokenCreation{Name: "directory", Role: apiv1.AccessRoleInstance, Instance: serial})
 	if err != nil {
 		t.Fatal(err)
 	}
 	env := []string{"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN=" + made.Value.Token}
 	sync := func(url string, more ...string) (int, string, string) {
 		t.Helper()
-		return runLicet(t, env, append(append([]string{"account", "sync", fmt.Sprint(serial)}, d.flags(url)...), more...)...)
+		return RunLicet(t, env, append(append([]string{"account", "sync", fmt.Sprint(serial)}, d.flags(url)...), more...)...)
 	}
 	account := func(n int, state, reason string) {
 		t.Helper()
-		a, err := c.http.Account(t.Context(), serial, person(n))
+		a, err := c.Client.Account(t.Context(), serial, person(n))
 		if err != nil || string(a.Value.State) != state || a.Value.Reason != reason {
 			t.Errorf("%s is %s (%s), %v; want %s (%s)", person(n), a.Value.State, a.Value.Reason, err, state, reason)
 		}
@@ -194,21 +194,21 @@ func TestLDAP(t *testing.T) {
 			"dc=acme,dc=example", "--area", "primary", "--dry-run",
 		}
 		// Whoever does not log in may see nothing.
-		if code, _, errs := runLicet(t, env, insecure...); code != 2 || !strings.Contains(errs, "No Such Object") {
+		if code, _, errs := RunLicet(t, env, insecure...); code != 2 || !strings.Contains(errs, "No Such Object") {
 			t.Errorf("exit status %d, want 2 and No Such Object\n%s", code, errs)
 		}
-		if all, err := c.http.Accounts(t.Context(), serial, client.AccountPage{}); err != nil || len(all.Value.Accounts) != 0 {
+		if all, err := c.Client.Accounts(t.Context(), serial, client.AccountPage{}); err != nil || len(all.Value.Accounts) != 0 {
 			t.Errorf("it created accounts: %v, %v", all, err)
 		}
 	})
 
 	t.Run("in a terminal", func(t *testing.T) {
-		x := startTerminal(t, 24, 100, env,
-			append(append([]string{program, "account", "sync", fmt.Sprint(serial)}, d.flags(d.secure())...), "--area",
+		x := StartTerminal(t, 24, 100, env,
+			append(append([]string{Program, "account", "sync", fmt.Sprint(serial)}, d.flags(d.secure())...), "--area",
 				"primary", "--dry-run")...)
-		x.reads(fmt.Sprintf(`\rentries read: %d \r\n`, people+1))
-		x.reads(fmt.Sprintf(`\rusers sent: %d of %[1]d \r\n`, people))
-		if code := x.exitCode(); code != 0 {
+		x.Reads(fmt.Sprintf(`\rentries read: %d \r\n`, people+1))
+		x.Reads(fmt.Sprintf(`\rusers sent: %d of %[1]d \r\n`, people))
+		if code := x.ExitCode(); code != 0 {
 			t.Errorf("exit code %d", code)
 		}
 	})
@@ -228,7 +228,7 @@ func TestLDAP(t *testing.T) {
 		// An administrator blocks somebody who waits, and two who have seats.
 		for _, n := range []int{seats, 3, 4} {
 			blocked := apiv1.AccountStateBlocked
-			if _, err := c.http.ChangeAccount(t.Context(), serial, person(n), apiv1.AccountChange{State: &blocked}); err != nil {
+			if _, err := c.Client.ChangeAccount(t.Context(), serial, person(n), apiv1.AccountChange{State: &blocked}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -255,7 +255,7 @@ func TestLDAP(t *testing.T) {
 		if code != 0 || !strings.Contains(out, "moved          2") {
 			t.Fatalf("exit status %d, want 0 and 2 moved users\n%.500s\n%s", code, out, errs)
 		}
-		if a, err := c.http.Account(t.Context(), serial, person(11)); err != nil || a.Value.Area != "extranet" {
+		if a, err := c.Client.Account(t.Context(), serial, person(11)); err != nil || a.Value.Area != "extranet" {
 			t.Errorf("the moved user is %+v, %v, want area extranet", a, err)
 		}
 	})
@@ -265,9 +265,9 @@ func TestLDAP(t *testing.T) {
 			t.Helper()
 			command := strings.NewReplacer(append(local, "sync intranet ", fmt.Sprintf("sync %d ", serial),
 				"/etc/licet/ldap-ca.pem", filepath.Join(d.dir, "ca.pem"),
-				"/etc/licet/ldap.password", d.write("password", "let-me-read\n"))...).Replace(fenceWith(t, "../docs/named-users.md", of))
+				"/etc/licet/ldap.password", d.write("password", "let-me-read\n"))...).Replace(FenceWith(t, "docs/named-users.md", of))
 			shell := exec.Command("bash", "-euc", command)
-			shell.Env = append(append(cleanEnvironment(), env...), "PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"),
+			shell.Env = append(append(CleanEnvironment(), env...), "PATH="+filepath.Dir(Program)+":"+os.Getenv("PATH"),
 				"SSL_CERT_FILE="+filepath.Join(d.dir, "ca.pem"))
 			out, _ := shell.CombinedOutput()
 			return shell.ProcessState.ExitCode(), string(out)
@@ -365,8 +365,8 @@ func TestLDAP(t *testing.T) {
 			code int
 			want string
 		}{
-			"another authority": {d.secure(), []string{"--ldap-ca", c.path("ca.pem")}, 2, "--ldap-ca"},
-			"a wrong password":  {d.secure(), []string{"--bind-password-file", c.path("token")}, 2, "Invalid Credentials"},
+			"another authority": {d.secure(), []string{"--ldap-ca", c.Path("ca.pem")}, 2, "--ldap-ca"},
+			"a wrong password":  {d.secure(), []string{"--bind-password-file", c.Path("token")}, 2, "Invalid Credentials"},
 			"a wrong base":      {d.secure(), []string{"--base", "ou=nobody,dc=acme,dc=example"}, 2, "No Such Object"},
 			"nobody":            {d.secure(), []string{"--filter", "(uid=nobody)"}, 3, "returned no users"},
 			"a limited reader": {
@@ -375,10 +375,10 @@ func TestLDAP(t *testing.T) {
 				3,
 				"size.prtotal=unlimited",
 			},
-			"StartTLS elsewhere": {d.plain(), []string{"--ldap-ca", c.path("ca.pem")}, 2, "--ldap-ca"},
-			"no directory":       {c.nodes[0].URL(), nil, 2, "is not an address such as ldaps://"},
+			"StartTLS elsewhere": {d.plain(), []string{"--ldap-ca", c.Path("ca.pem")}, 2, "--ldap-ca"},
+			"no directory":       {c.Nodes[0].URL(), nil, 2, "is not an address such as ldaps://"},
 			"another protocol": {
-				"ldaps://" + strings.TrimPrefix(c.nodes[0].URL(), "http://"), nil, 6,
+				"ldaps://" + strings.TrimPrefix(c.Nodes[0].URL(), "http://"), nil, 6,
 				"could not encrypt the connection",
 			},
 		} {
@@ -392,7 +392,7 @@ func TestLDAP(t *testing.T) {
 				for name, value := range flags {
 					args = append(args, name, value)
 				}
-				if code, out, errs := runLicet(t, env, args...); code != tt.code || !strings.Contains(errs, tt.want) {
+				if code, out, errs := RunLicet(t, env, args...); code != tt.code || !strings.Contains(errs, tt.want) {
 					t.Errorf("exit code %d, want %d and %q\n%s%s", code, tt.code, tt.want, out, errs)
 				}
 			})
@@ -400,10 +400,10 @@ func TestLDAP(t *testing.T) {
 	})
 
 	t.Run("the directory is gone", func(t *testing.T) {
-		d.kill()
+		d.KillAndWait()
 		begun := time.Now()
 		code, _, errs := sync(d.secure(), "--area", "primary")
-		if code != 6 || !strings.Contains(errs, "Nothing was changed") || time.Since(begun) > patience {
+		if code != 6 || !strings.Contains(errs, "Nothing was changed") || time.Since(begun) > Patience {
 			t.Errorf("%d after %s\n%s", code, time.Since(begun), errs)
 		}
 	})

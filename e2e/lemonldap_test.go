@@ -42,12 +42,12 @@ type lemon struct {
 // newLemon has an address, but serves only after start.
 func newLemon(t *testing.T) *lemon {
 	t.Helper()
-	ports, err := holdPorts(1)
+	ports, err := HoldPorts(1)
 	if err != nil {
 		t.Fatal(err)
 	}
-	p := &lemon{t: t, dir: t.TempDir(), port: fmt.Sprint(ports.ports[0])}
-	p.must(ports.release())
+	p := &lemon{t: t, dir: t.TempDir(), port: fmt.Sprint(ports.Ports[0])}
+	p.must(ports.Release())
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: "127.0.0.1:" + p.port})
 	p.Server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/oauth2/token" {
@@ -78,11 +78,11 @@ func (p *lemon) start(console string) {
 	plackup := exec.Command("plackup", "--env", "deployment", "--listen", "127.0.0.1:"+p.port,
 		lemonPortal+"/htdocs/index.psgi")
 	plackup.Stderr = p.t.Output()
-	server, err := start("LemonLDAP::NG", plackup, "LLNG_DEFAULTCONFFILE="+filepath.Join(p.dir, "lemonldap-ng.ini"))
+	server, err := StartProcess("LemonLDAP::NG", plackup, "LLNG_DEFAULTCONFFILE="+filepath.Join(p.dir, "lemonldap-ng.ini"))
 	p.must(err)
-	p.t.Cleanup(server.kill)
-	eventually(p.t, "the provider answers", func() error {
-		if !server.alive() {
+	p.t.Cleanup(server.KillAndWait)
+	Eventually(p.t, "the provider answers", func() error {
+		if !server.Alive() {
 			p.t.Fatal("the provider has stopped")
 		}
 		a, err := http.Get("http://127.0.0.1:" + p.port + "/.well-known/openid-configuration")
@@ -134,9 +134,9 @@ func (p *lemon) configuration(console string) []byte {
 var hiddenField = regexp.MustCompile(`<input type="hidden" name="([^"]+)"[^>]* value="([^"]*)"`)
 
 // signIn fills in the provider's form. A demo user's password is their name.
-func (p *lemon) signIn(n *Node, user string) *visitor {
+func (p *lemon) signIn(n *Node, user string) *Visitor {
 	p.t.Helper()
-	v := newVisitor(n)
+	v := NewVisitor(n)
 	v.Transport = p.Client().Transport
 	var form *url.URL
 	v.CheckRedirect = func(r *http.Request, _ []*http.Request) error {
@@ -144,11 +144,11 @@ func (p *lemon) signIn(n *Node, user string) *visitor {
 		return nil
 	}
 	typed := url.Values{"user": {user}, "password": {user}}
-	for _, field := range hiddenField.FindAllStringSubmatch(v.wants(200, "password", "/sign-in/issuer", "").body, -1) {
+	for _, field := range hiddenField.FindAllStringSubmatch(v.Wants(200, "password", "/sign-in/issuer", "").Body, -1) {
 		typed.Set(field[1], html.UnescapeString(field[2]))
 	}
-	atProvider := &visitor{v.t, v.Client, p.URL}
-	atProvider.wants(200, "Sign out", form.RequestURI(), typed.Encode())
+	atProvider := &Visitor{T: v.T, Client: v.Client, Base: p.URL}
+	atProvider.Wants(200, "Sign out", form.RequestURI(), typed.Encode())
 	return v
 }
 
@@ -173,38 +173,38 @@ func TestLemonLDAP(t *testing.T) {
 	}
 	p := newLemon(t)
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: p.Certificate().Raw})
-	c := consoleCluster(t, setup{
-		nodes:   []string{"lyon"},
-		prepare: func(n *Node) { n.c.write("id-ca.pem", string(authority)) },
-		set: map[string]string{
+	c := ConsoleCluster(t, Setup{
+		Nodes:   []string{"lyon"},
+		Prepare: func(n *Node) { n.Cluster.Write("id-ca.pem", string(authority)) },
+		Set: map[string]string{
 			"oidc.issuer": p.URL, "oidc.audience": "licet", "oidc.ca": "id-ca.pem",
-			"oidc.user_claim": "preferred_username", "oidc.roles": yamlList([]string{"operator timelords"}),
+			"oidc.user_claim": "preferred_username", "oidc.roles": YAMLList([]string{"operator timelords"}),
 		},
 	})
-	n := c.nodes[0]
-	c.on(n, "pool", "create", "drawing", "--contract", "acme", "--size", "1", "--product", "cad",
+	n := c.Nodes[0]
+	c.On(n, "pool", "create", "drawing", "--contract", "acme", "--size", "1", "--product", "cad",
 		"--allow-group", "cad users")
 	p.start(n.URL())
 
-	if page := p.signIn(n, "msmith").wants(200, "of-lyon", "/free", ""); strings.Contains(page.body, "drawing") {
+	if page := p.signIn(n, "msmith").Wants(200, "of-lyon", "/free", ""); strings.Contains(page.Body, "drawing") {
 		t.Errorf("somebody outside the group sees its pool: %s", page)
 	}
-	p.signIn(n, "rtyler").wants(200, "drawing", "/free", "")
+	p.signIn(n, "rtyler").Wants(200, "drawing", "/free", "")
 
 	operator := p.signIn(n, "dwho")
 	signedIn := p.grants.Load()
-	eventually(t, "the session has outlasted two ID tokens", func() error {
-		operator.wants(200, "dwho · operator", "/pools", "")
+	Eventually(t, "the session has outlasted two ID tokens", func() error {
+		operator.Wants(200, "dwho · operator", "/pools", "")
 		if renewals := p.grants.Load() - signedIn; renewals < 2 {
 			return fmt.Errorf("%d renewals", renewals)
 		}
 		return nil
 	})
-	operator.wants(200, "dwho · operator", "/pools", "")
+	operator.Wants(200, "dwho · operator", "/pools", "")
 
 	p.endSessions()
-	eventually(t, "the console's session has ended", func() error {
-		if page := operator.send("/pools", ""); !strings.Contains(page.body, "Your session has ended") {
+	Eventually(t, "the console's session has ended", func() error {
+		if page := operator.Send("/pools", ""); !strings.Contains(page.Body, "Your session has ended") {
 			return fmt.Errorf("the page is %.200s", page)
 		}
 		return nil

@@ -91,8 +91,8 @@ type listTaker struct {
 var confirmation = regexp.MustCompile(`name="_confirms" value="([0-9a-f]+)"|<textarea [^>]*name="(\w+)"[^>]*>([^<]*)|name="_kept" value="([^"]*)"`)
 
 // submits sends a form with a file in one field, and confirms what comes back, as a browser would.
-func (v *visitor) submits(path, fields, field, file string) string {
-	v.t.Helper()
+func submits(v *Visitor, path, fields, field, file string) string {
+	v.T.Helper()
 	sent, _ := url.ParseQuery(fields)
 	var body bytes.Buffer
 	w := multipart.NewWriter(&body)
@@ -106,7 +106,7 @@ func (v *visitor) submits(path, fields, field, file string) string {
 		_ = w.WriteField(field, file)
 	}
 	w.Close()
-	page := v.send(path, body.String(), "Content-Type", w.FormDataContentType()).body
+	page := v.Send(path, body.String(), "Content-Type", w.FormDataContentType()).Body
 	if strings.Contains(page, "Nothing has changed yet") {
 		for _, m := range confirmation.FindAllStringSubmatch(page, -1) {
 			switch {
@@ -118,14 +118,14 @@ func (v *visitor) submits(path, fields, field, file string) string {
 				sent.Set("_kept", m[4])
 			}
 		}
-		page = v.send(path, sent.Encode()).body
+		page = v.Send(path, sent.Encode()).Body
 	}
 	return html.UnescapeString(page)
 }
 
 func listTakers(t *testing.T, c *Cluster) []listTaker {
-	ctx, n := t.Context(), c.nodes[0]
-	v := signedIn(n, token)
+	ctx, n := t.Context(), c.Nodes[0]
+	v := SignedIn(n, Token)
 	must := func(_ any, err error) {
 		if err != nil {
 			t.Fatal(err)
@@ -133,35 +133,35 @@ func listTakers(t *testing.T, c *Cluster) []listTaker {
 	}
 	command := func(args ...string) func(string) string {
 		return func(file string) string {
-			_, out, errs := runHere([]string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + token}, append(args, c.write("list", file))...)
+			_, out, errs := RunHere([]string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + Token}, append(args, c.Write("list", file))...)
 			return out + errs
 		}
 	}
 	route := func(method, path, kind string) func(string) string {
 		return func(file string) string {
-			return mustAsk(t, method, n.URL()+path, file, "Content-Type: "+kind).body
+			return MustAsk(t, method, n.URL()+path, file, "Content-Type: "+kind).Body
 		}
 	}
 	inGroup := func() []string {
-		a, err := c.http.Group(ctx, "team")
+		a, err := c.Client.Group(ctx, "team")
 		must(a, err)
-		must(c.http.PutGroup(ctx, "team", apiv1.GroupMembers{}))
+		must(c.Client.PutGroup(ctx, "team", apiv1.GroupMembers{}))
 		return a.Value.Members.Users
 	}
 	withAccounts := func() (people []string) {
-		for a, err := range c.http.AllAccounts(ctx, 1) {
+		for a, err := range c.Client.AllAccounts(ctx, 1) {
 			must(a, err)
 			people = append(people, a.Name)
-			must(c.http.DeleteAccount(ctx, 1, a.Name))
+			must(c.Client.DeleteAccount(ctx, 1, a.Name))
 		}
 		return people
 	}
-	plain, err := c.http.Pool(ctx, "design")
+	plain, err := c.Client.Pool(ctx, "design")
 	must(plain, err)
 	inPool := func() (people []string) {
-		a, err := c.http.Pool(ctx, "design")
+		a, err := c.Client.Pool(ctx, "design")
 		must(a, err)
-		must(c.http.ReplacePool(ctx, plain.Value.Definition))
+		must(c.Client.ReplacePool(ctx, plain.Value.Definition))
 		d := a.Value.Definition
 		if r := d.Restriction; r != nil {
 			people = slices.Concat(r.IncludeEmails, r.ExcludeEmails, r.IncludeUsers, r.ExcludeUsers)
@@ -175,13 +175,13 @@ func listTakers(t *testing.T, c *Cluster) []listTaker {
 		return people
 	}
 	form := func(path, fields, field string) func(string) string {
-		return func(file string) string { return v.submits(path, fields, field, file) }
+		return func(file string) string { return submits(v, path, fields, field, file) }
 	}
 	takers := []listTaker{
 		{"group set", "", command("group", "set", "team", "--users-from"), inGroup},
 		{"group add", "", command("group", "add", "team", "--users-from"), inGroup},
 		{"group remove", "", func(file string) string {
-			must(c.http.PutGroup(ctx, "team", apiv1.GroupMembers{Users: listedPeople}))
+			must(c.Client.PutGroup(ctx, "team", apiv1.GroupMembers{Users: listedPeople}))
 			return command("group", "remove", "team", "--users-from")(file)
 		}, func() []string {
 			left := inGroup()
@@ -229,14 +229,14 @@ func listTakers(t *testing.T, c *Cluster) []listTaker {
 // N1, W1, A2: every list, however it was saved, has the same effect wherever licet takes people, or is refused with its cause.
 func TestListsOfPeople(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{nodes: sites[:1]})
-	n := c.nodes[0]
-	c.on(n, "contract", "apply",
-		c.write("acme.contract",
-			c.sign(contractYAML("acme", 1, 500)+"products:\n  cad: {model: floating, quantity: 9}\n")))
-	c.on(n, "instance", "create", "acme", "wiki", "--allocate", "primary=200")
-	c.on(n, "pool", "create", "--name", "design", "--contract", "acme", "--size", "5", "--product", "cad")
-	c.on(n, "group", "set", "team", "--users-from", c.write("empty", ""))
+	c := StartCluster(t, Setup{Nodes: Sites[:1]})
+	n := c.Nodes[0]
+	c.On(n, "contract", "apply",
+		c.Write("acme.contract",
+			c.Sign(ContractYAML("acme", 1, 500)+"products:\n  cad: {model: floating, quantity: 9}\n")))
+	c.On(n, "instance", "create", "acme", "wiki", "--allocate", "primary=200")
+	c.On(n, "pool", "create", "--name", "design", "--contract", "acme", "--size", "5", "--product", "cad")
+	c.On(n, "group", "set", "team", "--users-from", c.Write("empty", ""))
 	takers := listTakers(t, c)
 	for _, file := range peopleFiles {
 		forms := savedForms(t, file.text, file.table)

@@ -13,69 +13,70 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// written is one write and what its writer was told of it.
-type written struct {
-	// id is the request id, name that of the instance: both are used once only.
-	id, name string
+// Written is one write and what its writer was told of it.
+type Written struct {
+	// ID is the request id, name that of the instance: both are used once only.
+	ID, name string
 	// serial is the instance's, if the write was acknowledged.
 	serial uint64
-	// err is what was told otherwise.
-	err error
+	// Err is what was told otherwise.
+	Err error
 }
 
-func (w written) acknowledged() bool { return w.err == nil }
+func (w Written) acknowledged() bool { return w.Err == nil }
 
 // unknown: the writer was told that nobody knows (rule E2).
-func (w written) unknown() bool { return client.CodeOf(w.err) == apiv1.CodeOutcomeUnknown }
+func (w Written) unknown() bool { return client.CodeOf(w.Err) == apiv1.CodeOutcomeUnknown }
 
-// load is a stream of writes: each creates an instance of one account.
-type load struct {
+// Load is a stream of writes: each creates an instance of one account.
+type Load struct {
 	c        *Cluster
 	contract string
 	cancel   context.CancelFunc
 	writers  sync.WaitGroup
-	// acknowledged counts while the load runs.
-	acknowledged atomic.Int64
+	// Acknowledged counts while the load runs.
+	Acknowledged atomic.Int64
 
 	mu      sync.Mutex
-	entries []written
+	entries []Written
 }
 
-// startLoad starts writers, of which every second one asks its own node only and
+// StartLoad starts writers, of which every second one asks its own node only and
 // has little patience, so that it sees outcomes that are not known. With failover
 // all of them go from node to node, as applications do.
-func (c *Cluster) startLoad(contract string, writers int, failover bool) *load {
-	c.t.Helper()
+func (c *Cluster) StartLoad(contract string, writers int, failover bool) *Load {
+	c.T.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
-	l := &load{c: c, contract: contract, cancel: cancel}
-	c.t.Cleanup(func() { l.stop() })
+	l := &Load{c: c, contract: contract, cancel: cancel}
+	c.T.Cleanup(func() { l.Stop() })
 	for i := range writers {
 		// Those that sit at one node do so at one that is there from the beginning.
-		endpoints := rotate(c.Endpoints(), i%c.setup.expect)
+		endpoints := Rotate(c.Endpoints(), i%c.setup.Expect)
 		o := client.Options{Endpoints: endpoints}
 		if !failover && i%2 == 1 {
 			o = client.Options{Endpoints: endpoints[:1], Timeout: 2 * time.Second}
 		}
-		cl := c.newClient(o)
+		cl := c.NewClient(o)
 		l.writers.Go(func() { l.write(ctx, cl, i) })
 	}
 	return l
 }
 
-func rotate(list []string, by int) []string {
+// Rotate returns a copy of a list that begins at another element.
+func Rotate(list []string, by int) []string {
 	by %= len(list)
 	return slices.Concat(list[by:], list[:by])
 }
 
-func (l *load) write(ctx context.Context, cl *client.Client, writer int) {
+func (l *Load) write(ctx context.Context, cl *client.Client, writer int) {
 	for n := 0; ctx.Err() == nil; n++ {
-		w := written{id: fmt.Sprintf("%s:%d:%d", l.contract, writer, n), name: fmt.Sprintf("w%d-%d", writer, n)}
+		w := Written{ID: fmt.Sprintf("%s:%d:%d", l.contract, writer, n), name: fmt.Sprintf("w%d-%d", writer, n)}
 		// Not ctx: a write under way at the end is waited for, so that its outcome is known.
 		a, err := l.create(context.Background(), cl, w)
-		w.err = err
+		w.Err = err
 		if err == nil {
 			w.serial = a.Value.Serial
-			l.acknowledged.Add(1)
+			l.Acknowledged.Add(1)
 		}
 		l.mu.Lock()
 		l.entries = append(l.entries, w)
@@ -86,10 +87,10 @@ func (l *load) write(ctx context.Context, cl *client.Client, writer int) {
 
 // rest is a pause between a client's requests, if there is to be one.
 func (c *Cluster) rest(ctx context.Context) {
-	if c.setup.rest == 0 {
+	if c.setup.Rest == 0 {
 		return
 	}
-	timer := time.NewTimer(c.setup.rest)
+	timer := time.NewTimer(c.setup.Rest)
 	defer timer.Stop()
 	select {
 	case <-timer.C:
@@ -97,41 +98,41 @@ func (c *Cluster) rest(ctx context.Context) {
 	}
 }
 
-func (l *load) create(ctx context.Context, cl *client.Client, w written) (*client.Answer[apiv1.Instance], error) {
-	return cl.CreateInstance(client.WithRequestID(ctx, w.id), l.contract, w.name, apiv1.Quantities{"primary": 1})
+func (l *Load) create(ctx context.Context, cl *client.Client, w Written) (*client.Answer[apiv1.Instance], error) {
+	return cl.CreateInstance(client.WithRequestID(ctx, w.ID), l.contract, w.name, apiv1.Quantities{"primary": 1})
 }
 
-// waitAcknowledged returns when so many more writes were acknowledged.
-func (l *load) waitAcknowledged(more int64) {
-	l.c.t.Helper()
-	goal := l.acknowledged.Load() + more
-	eventually(l.c.t, fmt.Sprintf("%d more writes are acknowledged", more), func() error {
-		if now := l.acknowledged.Load(); now < goal {
+// WaitAcknowledged returns when so many more writes were acknowledged.
+func (l *Load) WaitAcknowledged(more int64) {
+	l.c.T.Helper()
+	goal := l.Acknowledged.Load() + more
+	Eventually(l.c.T, fmt.Sprintf("%d more writes are acknowledged", more), func() error {
+		if now := l.Acknowledged.Load(); now < goal {
 			return fmt.Errorf("%d are missing", goal-now)
 		}
 		return nil
 	})
 }
 
-// stop ends the stream and returns all writes, each with its answer.
-func (l *load) stop() []written {
+// Stop ends the stream and returns all writes, each with its answer.
+func (l *Load) Stop() []Written {
 	l.cancel()
 	l.writers.Wait()
 	return l.entries
 }
 
-// check holds what the writers were told against what the cluster has.
-func (l *load) check(entries []written) {
-	t := l.c.t
+// Check holds what the writers were told against what the cluster has.
+func (l *Load) Check(entries []Written) {
+	t := l.c.T
 	t.Helper()
 	l.checkPresent(entries)
 	l.repeatAll(entries)
 	// By now every write is done, and none twice.
-	instances := l.c.instances(l.contract)
+	instances := l.c.Instances(l.contract)
 	if len(instances) != len(entries) {
 		t.Errorf("%d writes came to %d instances", len(entries), len(instances))
 	}
-	a, err := l.c.http.Contract(context.Background(), l.contract)
+	a, err := l.c.Client.Contract(context.Background(), l.contract)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -141,11 +142,11 @@ func (l *load) check(entries []written) {
 }
 
 // checkPresent: an acknowledged write is there, one that was told to have failed is not.
-func (l *load) checkPresent(entries []written) {
-	t := l.c.t
+func (l *Load) checkPresent(entries []Written) {
+	t := l.c.T
 	t.Helper()
 	byName := map[string]uint64{}
-	for _, i := range l.c.instances(l.contract) {
+	for _, i := range l.c.Instances(l.contract) {
 		if _, twice := byName[i.Name]; twice {
 			t.Errorf("instance %s is there twice", i.Name)
 		}
@@ -163,9 +164,9 @@ func (l *load) checkPresent(entries []written) {
 		case w.unknown():
 			unknown++
 		default:
-			failed[client.CodeOf(w.err)]++
+			failed[client.CodeOf(w.Err)]++
 			if there {
-				t.Errorf("instance %s exists, though its writer was told: %v", w.name, w.err)
+				t.Errorf("instance %s exists, though its writer was told: %v", w.name, w.Err)
 			}
 		}
 	}
@@ -176,16 +177,16 @@ func (l *load) checkPresent(entries []written) {
 }
 
 // repeatAll sends every request again (rule E1), through nodes by turns.
-func (l *load) repeatAll(entries []written) {
+func (l *Load) repeatAll(entries []Written) {
 	const workers = 16
 	var all sync.WaitGroup
-	work := make(chan written)
+	work := make(chan Written)
 	for i := range workers {
-		cl := l.c.newClient(client.Options{Endpoints: rotate(l.c.Endpoints(), i)})
+		cl := l.c.NewClient(client.Options{Endpoints: Rotate(l.c.Endpoints(), i)})
 		all.Go(func() {
 			for w := range work {
 				if err := l.repeat(cl, w); err != nil {
-					l.c.t.Errorf("repeat of %s: %v", w.id, err)
+					l.c.T.Errorf("repeat of %s: %v", w.ID, err)
 				}
 			}
 		})
@@ -197,7 +198,7 @@ func (l *load) repeatAll(entries []written) {
 	all.Wait()
 }
 
-func (l *load) repeat(cl *client.Client, w written) error {
+func (l *Load) repeat(cl *client.Client, w Written) error {
 	a, err := l.create(context.Background(), cl, w)
 	switch {
 	case err != nil:
@@ -207,40 +208,41 @@ func (l *load) repeat(cl *client.Client, w written) error {
 	case w.acknowledged() && a.Value.Serial != w.serial:
 		return fmt.Errorf("serial number %d was acknowledged before, now %d", w.serial, a.Value.Serial)
 	case !w.acknowledged() && !w.unknown() && a.Repeated && a.Attempts == 1:
-		return fmt.Errorf("it is recorded as done, though its writer was told: %w", w.err)
+		return fmt.Errorf("it is recorded as done, though its writer was told: %w", w.Err)
 	}
 	return nil
 }
 
-// instances are all instances of a contract, linearizable.
-func (c *Cluster) instances(contract string) []apiv1.Instance {
-	c.t.Helper()
+// Instances are all instances of a contract, linearizable.
+func (c *Cluster) Instances(contract string) []apiv1.Instance {
+	c.T.Helper()
 	var list []apiv1.Instance
-	for i, err := range c.http.AllInstances(context.Background(), contract) {
+	for i, err := range c.Client.AllInstances(context.Background(), contract) {
 		if err != nil {
-			c.t.Fatal(err)
+			c.T.Fatal(err)
 		}
 		list = append(list, i)
 	}
 	return list
 }
 
-// putContract signs a contract with the vendor's key and imports it.
-func (c *Cluster) putContract(id string, users int) {
-	c.t.Helper()
-	document := c.sign(contractYAML(id, 1, users))
-	if _, err := c.http.PutContract(context.Background(), document); err != nil {
-		c.t.Fatal(err)
+// PutContract signs a contract with the vendor's key and imports it.
+func (c *Cluster) PutContract(id string, users int) {
+	c.T.Helper()
+	document := c.Sign(ContractYAML(id, 1, users))
+	if _, err := c.Client.PutContract(context.Background(), document); err != nil {
+		c.T.Fatal(err)
 	}
 }
 
-func contractYAML(id string, revision, users int) string {
+// ContractYAML returns an unsigned contract for named users, to which a test can add products.
+func ContractYAML(id string, revision, users int) string {
 	return fmt.Sprintf("id: %s\nrevision: %d\ncustomer: ACME SARL\nemail: licenses@acme.example\n"+
 		"start: 2026-01-01\nexpiry: 2099-12-31\ngrace_days: 14\nusers:\n  primary: %d\n", id, revision, users)
 }
 
-// sign has the binary sign a contract with the vendor's key.
-func (c *Cluster) sign(yaml string) string {
-	c.t.Helper()
-	return mustRun(c.t, "vendor", "sign", c.write("contract.yaml", yaml), "--key", c.path("vendor.key"))
+// Sign has the binary sign a contract with the vendor's key.
+func (c *Cluster) Sign(yaml string) string {
+	c.T.Helper()
+	return MustRun(c.T, "vendor", "sign", c.Write("contract.yaml", yaml), "--key", c.Path("vendor.key"))
 }

@@ -11,8 +11,8 @@ import (
 	"testing"
 )
 
-// program is the binary under test.
-var program string
+// Program is the binary under test.
+var Program string
 
 // prebuilt saves each run of the tests from linking the program again.
 var prebuilt = flag.String("program", "", "test this `PROGRAM` instead of building one")
@@ -20,20 +20,34 @@ var prebuilt = flag.String("program", "", "test this `PROGRAM` instead of buildi
 // keep is where the directories of clusters go that shall outlive their tests.
 var keep = flag.String("keep", "", "keep the clusters' directories (configuration, data, logs) in this directory")
 
-func TestMain(m *testing.M) {
-	flag.Parse()
-	os.Exit(buildAndRun(m))
+// Root is the absolute path of the repository.
+var Root = findRoot()
+
+func findRoot() string {
+	dir, err := os.Getwd()
+	for ; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, missing := os.Stat(filepath.Join(dir, "go.mod")); missing == nil {
+			return dir
+		}
+	}
+	panic("these tests must start in the directory of their package")
 }
 
-func buildAndRun(m *testing.M) int {
+// Source returns the absolute path of a file of the repository, such as docs/deploy.md.
+func Source(name string) string { return filepath.Join(Root, name) }
+
+// Main runs the tests of a package for its TestMain, and returns the exit status.
+// It provides Program first, and fails if a process outlives its test.
+func Main(m *testing.M) int {
+	flag.Parse()
 	dir, err := os.MkdirTemp("", "licet-e2e-")
 	if err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
 	defer os.RemoveAll(dir)
-	program = filepath.Join(dir, "licet")
-	if err := provide(program); err != nil {
+	Program = filepath.Join(dir, "licet")
+	if err := provide(Program); err != nil {
 		fmt.Fprintln(os.Stderr, err)
 		return 1
 	}
@@ -71,14 +85,16 @@ func build(out string) error {
 }
 
 var buildSeat = sync.OnceValues(func() ([]byte, error) {
-	return exec.Command("go", "build", "-o", program+"-seat", "github.com/licet/licet/cmd/licet-seat").CombinedOutput()
+	return exec.Command("go", "build", "-o", Program+"-seat", "github.com/licet/licet/cmd/licet-seat").CombinedOutput()
 })
 
-// seatProgram returns licet-seat, which is built when the first test needs it.
-func seatProgram(t *testing.T) string {
+// SeatProgram returns licet-seat, which is built when the first test needs it.
+func SeatProgram(t *testing.T) string {
 	t.Helper()
 	if said, err := buildSeat(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, said)
 	}
-	return program + "-seat"
+	return Program + "-seat"
 }
+
+func TestMain(m *testing.M) { os.Exit(Main(m)) }

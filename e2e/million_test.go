@@ -39,55 +39,55 @@ const (
 // nobody asks for anything, how soon a lease that ended is reclaimed, how long writers wait during a snapshot, and a
 // restart. With few leases it is a test of the same, whose figures say little. `make million` has it print the figures.
 func TestManyLeases(t *testing.T) {
-	s := setup{}
+	s := Setup{}
 	if *million < 100_000 {
-		s.set = map[string]string{"raft.snapshot_threshold": "200", "raft.snapshot_interval": "1s"}
+		s.Set = map[string]string{"raft.snapshot_threshold": "200", "raft.snapshot_interval": "1s"}
 	}
-	c := startCluster(t, s)
-	c.figureMemory("empty")
-	held := c.checkOutMany(*million)
+	c := StartCluster(t, s)
+	figureMemory(c, "empty")
+	held := checkOutMany(c, *million)
 	c.Settled()
-	c.figureMemory("loaded")
-	c.idle(*quiet)
-	c.figureMemory("idle")
-	c.reclaim(*million / 100)
-	c.stall(held)
-	c.figureMemory("written")
-	c.restart()
-	c.figureMemory("restarted")
+	figureMemory(c, "loaded")
+	idle(c, *quiet)
+	figureMemory(c, "idle")
+	reclaim(c, *million/100)
+	stall(c, held)
+	figureMemory(c, "written")
+	restart(c)
+	figureMemory(c, "restarted")
 }
 
 // figure prints one.
-func (c *Cluster) figure(name, format string, args ...any) {
-	c.t.Helper()
-	c.t.Logf("%-10s %s", name, fmt.Sprintf(format, args...))
+func figure(c *Cluster, name, format string, args ...any) {
+	c.T.Helper()
+	c.T.Logf("%-10s %s", name, fmt.Sprintf(format, args...))
 }
 
 var rssLine = regexp.MustCompile(`(VmRSS|RssAnon|RssFile):\s+(\d+) kB`)
 
 // figureMemory prints what the nodes have in memory: RssAnon is the program's own, RssFile mostly Raft's log, which bbolt
 // maps and the kernel takes back when it likes.
-func (c *Cluster) figureMemory(when string) {
-	c.t.Helper()
-	for _, n := range c.nodes {
-		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.cmd.Process.Pid))
+func figureMemory(c *Cluster, when string) {
+	c.T.Helper()
+	for _, n := range c.Nodes {
+		status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", n.Cmd.Process.Pid))
 		if err != nil {
-			c.figure("memory", "not measured: %v", err)
+			figure(c, "memory", "not measured: %v", err)
 			return
 		}
 		kib := map[string]int{}
 		for _, m := range rssLine.FindAllStringSubmatch(string(status), -1) {
 			kib[m[1]], _ = strconv.Atoi(m[2])
 		}
-		c.figure("memory", "%-9s %-9s resident %4d MiB: %4d of its own, %4d of mapped files; %4d B a lease; %3.0f s of processor time", when, n.id,
-			kib["VmRSS"]>>10, kib["RssAnon"]>>10, kib["RssFile"]>>10, kib["VmRSS"]*1024 / *million, n.processorTime().Seconds())
+		figure(c, "memory", "%-9s %-9s resident %4d MiB: %4d of its own, %4d of mapped files; %4d B a lease; %3.0f s of processor time", when, n.ID,
+			kib["VmRSS"]>>10, kib["RssAnon"]>>10, kib["RssFile"]>>10, kib["VmRSS"]*1024 / *million, processorTime(n).Seconds())
 	}
 }
 
 // processorTime is how much a node's process has used. On a busy machine it says more than the time that passed.
-func (n *Node) processorTime() time.Duration {
-	n.c.t.Helper()
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.cmd.Process.Pid))
+func processorTime(n *Node) time.Duration {
+	n.Cluster.T.Helper()
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", n.Cmd.Process.Pid))
 	if err != nil {
 		return 0
 	}
@@ -99,17 +99,17 @@ func (n *Node) processorTime() time.Duration {
 }
 
 // checkOutMany makes live leases through all nodes, a thousand a pool, and returns some.
-func (c *Cluster) checkOutMany(n int) (some []apiv1.Lease) {
-	c.t.Helper()
+func checkOutMany(c *Cluster, n int) (some []apiv1.Lease) {
+	c.T.Helper()
 	begun := time.Now()
-	document := c.sign(contractYAML("many", 1, 1) + "products:\n  cad: {model: floating, quantity: 1000000000}\n")
-	if _, err := c.http.PutContract(c.t.Context(), strings.TrimSpace(document)); err != nil {
-		c.t.Fatal(err)
+	document := c.Sign(ContractYAML("many", 1, 1) + "products:\n  cad: {model: floating, quantity: 1000000000}\n")
+	if _, err := c.Client.PutContract(c.T.Context(), strings.TrimSpace(document)); err != nil {
+		c.T.Fatal(err)
 	}
 	var mu sync.Mutex
-	c.share(n/bulk, 4, func(cl *client.Client, i int) error {
+	share(c, n/bulk, 4, func(cl *client.Client, i int) error {
 		pool := fmt.Sprintf("pool-%05d", i)
-		if err := servePool(cl, apiv1.PoolDefinition{Name: pool, Size: 2 * bulk, TTLMax: monthTTL}); err != nil {
+		if err := ServePool(cl, apiv1.PoolDefinition{Name: pool, Size: 2 * bulk, TTLMax: monthTTL}); err != nil {
 			return err
 		}
 		leases, err := checkOutBulk(cl, pool, i*bulk)
@@ -121,13 +121,13 @@ func (c *Cluster) checkOutMany(n int) (some []apiv1.Lease) {
 		return err
 	})
 	took := time.Since(begun)
-	c.figure("load", "%d leases in %d pools in %s: %.0f a second, in bulks of %d", n, n/bulk, took.Round(time.Second),
+	figure(c, "load", "%d leases in %d pools in %s: %.0f a second, in bulks of %d", n, n/bulk, took.Round(time.Second),
 		float64(n)/took.Seconds(), bulk)
 	return some
 }
 
-// servePool creates a pool of the contract and activates it.
-func servePool(cl *client.Client, d apiv1.PoolDefinition) error {
+// ServePool creates a pool of the contract and activates it.
+func ServePool(cl *client.Client, d apiv1.PoolDefinition) error {
 	d.Contract, d.Products = "many", map[string]apiv1.PoolProduct{"cad": {}}
 	ctx := context.Background()
 	if _, err := cl.CreatePool(ctx, d); err != nil {
@@ -160,50 +160,50 @@ func checkOutBulk(cl *client.Client, pool string, from int) (leases []apiv1.Leas
 }
 
 // share has workers, each with a node of its own first, do n things.
-func (c *Cluster) share(n, workers int, do func(cl *client.Client, i int) error) {
-	c.t.Helper()
+func share(c *Cluster, n, workers int, do func(cl *client.Client, i int) error) {
+	c.T.Helper()
 	var next atomic.Int64
 	var all sync.WaitGroup
 	for w := range workers {
-		cl := c.newClient(client.Options{Endpoints: rotate(c.Endpoints(), w)})
+		cl := c.NewClient(client.Options{Endpoints: Rotate(c.Endpoints(), w)})
 		all.Go(func() {
 			for i := int(next.Add(1)) - 1; i < n; i = int(next.Add(1)) - 1 {
 				if err := do(cl, i); err != nil {
-					c.t.Error(err)
+					c.T.Error(err)
 					return
 				}
 			}
 		})
 	}
 	all.Wait()
-	if c.t.Failed() {
-		c.t.FailNow()
+	if c.T.Failed() {
+		c.T.FailNow()
 	}
 }
 
 // idle (D4): a cluster whose leases are all far from their ends writes nothing, on no node.
-func (c *Cluster) idle(within time.Duration) {
-	c.t.Helper()
+func idle(c *Cluster, within time.Duration) {
+	c.T.Helper()
 	for {
-		before := c.indexes()
-		c.pass(within)
-		after := c.indexes()
+		before := readIndexes(c)
+		pass(c, within)
+		after := readIndexes(c)
 		if before.term != after.term {
 			// A new leader opens its term with an entry, and that is all right.
-			c.t.Logf("there was an election while nobody asked for anything; once more")
+			c.T.Logf("there was an election while nobody asked for anything; once more")
 			continue
 		}
 		if before != after {
-			c.t.Errorf("the log went from %+v to %+v although nothing was due or asked for", before, after)
+			c.T.Errorf("the log went from %+v to %+v although nothing was due or asked for", before, after)
 		}
-		c.figure("idle", "no entry was written in %s; the log of every node ends at %d", within, after.last)
+		figure(c, "idle", "no entry was written in %s; the log of every node ends at %d", within, after.last)
 		return
 	}
 }
 
 // pass lets time go by: there is nothing to wait for.
-func (c *Cluster) pass(d time.Duration) {
-	ctx, cancel := context.WithTimeout(c.t.Context(), d)
+func pass(c *Cluster, d time.Duration) {
+	ctx, cancel := context.WithTimeout(c.T.Context(), d)
 	defer cancel()
 	<-ctx.Done()
 }
@@ -211,14 +211,14 @@ func (c *Cluster) pass(d time.Duration) {
 // indexes are where all logs end, and states are.
 type indexes struct{ term, last, applied, state uint64 }
 
-func (c *Cluster) indexes() (all indexes) {
-	c.t.Helper()
+func readIndexes(c *Cluster) (all indexes) {
+	c.T.Helper()
 	c.Settled()
-	for i, n := range c.nodes {
-		s := n.mustStatus()
+	for i, n := range c.Nodes {
+		s := n.MustStatus()
 		own := indexes{s.Consensus.Term, s.Consensus.LastIndex, s.Consensus.AppliedIndex, s.State.Index}
 		if i > 0 && own != all {
-			c.t.Errorf("%s is at %+v, %s at %+v", n.id, own, c.nodes[0].id, all)
+			c.T.Errorf("%s is at %+v, %s at %+v", n.ID, own, c.Nodes[0].ID, all)
 		}
 		all = own
 	}
@@ -226,30 +226,30 @@ func (c *Cluster) indexes() (all indexes) {
 }
 
 // reclaim (K2, Q2): lets leases among the many end, and sees how late their seats are offered to who waits for them.
-func (c *Cluster) reclaim(times int) {
-	c.t.Helper()
+func reclaim(c *Cluster, times int) {
+	c.T.Helper()
 	times = min(max(times, 20), 100)
 	var mu sync.Mutex
 	var decided, seen []time.Duration
-	c.share(times, times, func(cl *client.Client, i int) error {
+	share(c, times, times, func(cl *client.Client, i int) error {
 		pool := fmt.Sprintf("short-%05d", i)
-		if err := servePool(cl, apiv1.PoolDefinition{
+		if err := ServePool(cl, apiv1.PoolDefinition{
 			Name: pool, Size: 1, TTLMin: shortTTL, OfferTTL: offerTTL, QueueLimit: 1,
 		}); err != nil {
 			return err
 		}
 		// They don't all end at once.
-		c.pass(time.Duration(i) * 73 * time.Millisecond)
+		pass(c, time.Duration(i)*73*time.Millisecond)
 		a, b, err := reclaimOne(cl, pool)
 		mu.Lock()
 		defer mu.Unlock()
 		decided, seen = append(decided, a), append(seen, b)
 		return err
 	})
-	c.figure("reclaim", "%d leases ended: the seat was offered to the next %s after, and the next was told %s after",
+	figure(c, "reclaim", "%d leases ended: the seat was offered to the next %s after, and the next was told %s after",
 		times, spread(decided), spread(seen))
 	if worst := slices.Max(decided); worst > time.Second && times == 100 {
-		c.t.Errorf("a seat was offered only %s after its lease had ended; 1 s is promised", worst)
+		c.T.Errorf("a seat was offered only %s after its lease had ended; 1 s is promised", worst)
 	}
 }
 
@@ -293,45 +293,45 @@ type span struct{ from, to time.Time }
 func (s span) length() time.Duration { return s.to.Sub(s.from) }
 
 // stall renews leases until every node has taken a snapshot, and sees how long writers waited meanwhile.
-func (c *Cluster) stall(held []apiv1.Lease) {
-	c.t.Helper()
+func stall(c *Cluster, held []apiv1.Lease) {
+	c.T.Helper()
 	var goal []uint64
-	for _, n := range c.nodes {
-		goal = append(goal, n.mustStatus().Consensus.SnapshotIndex+1)
+	for _, n := range c.Nodes {
+		goal = append(goal, n.MustStatus().Consensus.SnapshotIndex+1)
 	}
-	ctx, cancel := context.WithCancel(c.t.Context())
+	ctx, cancel := context.WithCancel(c.T.Context())
 	defer cancel()
-	renewals := c.startRenewals(ctx, held, 8)
-	if err := poll(10*time.Minute, func() error {
-		for i, n := range c.nodes {
-			if s, err := n.status(); err != nil || s.Consensus.SnapshotIndex < goal[i] {
-				return errors.Join(err, fmt.Errorf("%s has taken no snapshot", n.id))
+	renewals := startRenewals(ctx, c, held, 8)
+	if err := Poll(10*time.Minute, func() error {
+		for i, n := range c.Nodes {
+			if s, err := n.Status(); err != nil || s.Consensus.SnapshotIndex < goal[i] {
+				return errors.Join(err, fmt.Errorf("%s has taken no snapshot", n.ID))
 			}
 		}
 		return nil
 	}); err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes {
 		n.WaitLog(0, "snapshot complete up to")
 	}
 	cancel()
-	during, beside := c.besideSnapshots(renewals())
-	c.figure("stall", "%s", waits("while a node took a snapshot", during))
-	c.figure("stall", "%s", waits("the rest of the time", beside))
+	during, beside := besideSnapshots(c, renewals())
+	figure(c, "stall", "%s", waits("while a node took a snapshot", during))
+	figure(c, "stall", "%s", waits("the rest of the time", beside))
 }
 
 // startRenewals has writers renew leases one at a time until ctx ends; the returned function then has all waits.
-func (c *Cluster) startRenewals(ctx context.Context, held []apiv1.Lease, writers int) func() []span {
+func startRenewals(ctx context.Context, c *Cluster, held []apiv1.Lease, writers int) func() []span {
 	var all sync.WaitGroup
 	lists := make([][]span, writers)
 	for w := range writers {
-		cl := c.newClient(client.Options{Endpoints: rotate(c.Endpoints(), w)})
+		cl := c.NewClient(client.Options{Endpoints: Rotate(c.Endpoints(), w)})
 		all.Go(func() {
 			for i := w; ctx.Err() == nil; i += writers {
 				l, from := held[i%len(held)], time.Now()
 				if _, err := cl.Renew(context.Background(), l.ID, l.Handle, 0); err != nil {
-					c.t.Errorf("lease %d: %v", l.ID, err)
+					c.T.Errorf("lease %d: %v", l.ID, err)
 					return
 				}
 				lists[w] = append(lists[w], span{from, time.Now()})
@@ -345,17 +345,17 @@ func (c *Cluster) startRenewals(ctx context.Context, held []apiv1.Lease, writers
 }
 
 // logged returns when a node was at something, between lines of its log that hold these texts.
-func (n *Node) logged(begin, end string) (all []span) {
-	n.c.t.Helper()
+func logged(n *Node, begin, end string) (all []span) {
+	n.Cluster.T.Helper()
 	var from time.Time
-	for line := range strings.Lines(n.log()) {
+	for line := range strings.Lines(n.Log()) {
 		if !strings.Contains(line, begin) && !strings.Contains(line, end) {
 			continue
 		}
 		stamp, _, _ := strings.Cut(line, " ")
 		at, err := time.Parse("2006-01-02T15:04:05.000Z0700", stamp)
 		if err != nil {
-			n.c.t.Fatalf("a line of the log: %v", err)
+			n.Cluster.T.Fatalf("a line of the log: %v", err)
 		}
 		if strings.Contains(line, begin) {
 			from = at
@@ -367,13 +367,13 @@ func (n *Node) logged(begin, end string) (all []span) {
 }
 
 // besideSnapshots parts writes into those under way while a node took a snapshot, and others.
-func (c *Cluster) besideSnapshots(all []span) (during, beside []time.Duration) {
-	c.t.Helper()
+func besideSnapshots(c *Cluster, all []span) (during, beside []time.Duration) {
+	c.T.Helper()
 	var taken []span
-	for _, n := range c.nodes {
-		for _, s := range n.logged("starting snapshot up to", "snapshot complete up to") {
+	for _, n := range c.Nodes {
+		for _, s := range logged(n, "starting snapshot up to", "snapshot complete up to") {
 			taken = append(taken, s)
-			c.figure("snapshot", "%s took one in %s", n.id, s.length())
+			figure(c, "snapshot", "%s took one in %s", n.ID, s.length())
 		}
 	}
 	for _, w := range all {
@@ -397,8 +397,8 @@ func waits(when string, all []time.Duration) string {
 }
 
 // restart kills a follower and sees how long it takes until it serves again.
-func (c *Cluster) restart() {
-	c.t.Helper()
+func restart(c *Cluster) {
+	c.T.Helper()
 	n := c.Follower()
 	n.Kill()
 	begun := time.Now()
@@ -406,9 +406,9 @@ func (c *Cluster) restart() {
 	c.WaitReady(n)
 	ready := time.Since(begun)
 	c.Settled()
-	for _, s := range n.logged("starting restore from snapshot", "restored from snapshot") {
-		c.figure("restore", "%s restored its snapshot in %s", n.id, s.length())
+	for _, s := range logged(n, "starting restore from snapshot", "restored from snapshot") {
+		figure(c, "restore", "%s restored its snapshot in %s", n.ID, s.length())
 	}
-	c.figure("restart", "%s was ready %s after its start, and had what all others have %s after it; it took %s of processor time", n.id,
-		ready.Round(time.Millisecond), time.Since(begun).Round(time.Millisecond), n.processorTime())
+	figure(c, "restart", "%s was ready %s after its start, and had what all others have %s after it; it took %s of processor time", n.ID,
+		ready.Round(time.Millisecond), time.Since(begun).Round(time.Millisecond), processorTime(n))
 }

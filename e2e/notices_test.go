@@ -23,12 +23,12 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// inbox is where notices arrive: a webhook, and a mail server with STARTTLS and a password. Each refuses every third notice once.
-type inbox struct {
-	hook      *httptest.Server
+// Inbox is where notices arrive: a webhook, and a mail server with STARTTLS and a password. Each refuses every third notice once.
+type Inbox struct {
+	Hook      *httptest.Server
 	mail      *smtp.Server
-	mailAt    string
-	authority string
+	MailAt    string
+	Authority string
 
 	mu   sync.Mutex
 	keys []ed25519.PublicKey
@@ -40,19 +40,20 @@ type inbox struct {
 	refused map[string]bool
 }
 
-func startInbox(t *testing.T) *inbox {
+// StartInbox starts a mail server and a webhook for the rest of the test.
+func StartInbox(t *testing.T) *Inbox {
 	t.Helper()
-	x := &inbox{refused: map[string]bool{}}
-	x.hook = httptest.NewTLSServer(http.HandlerFunc(x.receive))
-	t.Cleanup(x.hook.Close)
-	x.authority = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: x.hook.Certificate().Raw}))
+	x := &Inbox{refused: map[string]bool{}}
+	x.Hook = httptest.NewTLSServer(http.HandlerFunc(x.receive))
+	t.Cleanup(x.Hook.Close)
+	x.Authority = string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: x.Hook.Certificate().Raw}))
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	x.mailAt = listener.Addr().String()
-	x.mail = smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return &postman{inbox: x}, nil }))
-	x.mail.TLSConfig, x.mail.ErrorLog = x.hook.TLS, quietMail{}
+	x.MailAt = listener.Addr().String()
+	x.mail = smtp.NewServer(smtp.BackendFunc(func(*smtp.Conn) (smtp.Session, error) { return &postman{Inbox: x}, nil }))
+	x.mail.TLSConfig, x.mail.ErrorLog = x.Hook.TLS, quietMail{}
 	go func() { _ = x.mail.Serve(listener) }()
 	t.Cleanup(func() { _ = x.mail.Close() })
 	return x
@@ -65,7 +66,7 @@ func (quietMail) Printf(string, ...any) {}
 func (quietMail) Println(...any)        {}
 
 // arrive keeps a notice, unless this is one that is refused the first time. The caller holds the lock.
-func (x *inbox) arrive(to *[]uint64, way string, notice uint64) bool {
+func (x *Inbox) arrive(to *[]uint64, way string, notice uint64) bool {
 	if key := fmt.Sprint(way, notice); notice%3 == 0 && !x.refused[key] {
 		x.refused[key] = true
 		return false
@@ -74,7 +75,7 @@ func (x *inbox) arrive(to *[]uint64, way string, notice uint64) bool {
 	return true
 }
 
-func (x *inbox) receive(w http.ResponseWriter, r *http.Request) {
+func (x *Inbox) receive(w http.ResponseWriter, r *http.Request) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	n, err := client.VerifyWebhook(r, x.keys)
@@ -95,7 +96,7 @@ func (x *inbox) receive(w http.ResponseWriter, r *http.Request) {
 
 // postman is one connection to the mail server.
 type postman struct {
-	*inbox
+	*Inbox
 	known bool
 }
 
@@ -139,8 +140,8 @@ func (*postman) Rcpt(string, *smtp.RcptOptions) error { return nil }
 func (*postman) Reset()                               {}
 func (*postman) Logout() error                        { return nil }
 
-// arrived is how many notices have arrived both ways at least once, each in order for its receiver.
-func (x *inbox) arrived(t *testing.T) int {
+// Arrived is how many notices have arrived both ways at least once, each in order for its receiver.
+func (x *Inbox) Arrived(t *testing.T) int {
 	t.Helper()
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -165,29 +166,32 @@ func (x *inbox) arrived(t *testing.T) int {
 // mail server fail now and then. Each notice reaches both at least once, in order, and nothing is left over.
 func TestNoticesSurviveTheLeader(t *testing.T) {
 	t.Parallel()
-	x := startInbox(t)
-	c := startCluster(t, setup{
-		prepare: func(n *Node) { n.c.write("receivers.pem", x.authority); n.c.write("mail-password", "secret\n") },
-		set: map[string]string{
-			"webhooks.ca": "receivers.pem", "mail.ca": "receivers.pem", "mail.server": x.mailAt, "mail.from": "licet@acme.example",
+	x := StartInbox(t)
+	c := StartCluster(t, Setup{
+		Prepare: func(n *Node) {
+			n.Cluster.Write("receivers.pem", x.Authority)
+			n.Cluster.Write("mail-password", "secret\n")
+		},
+		Set: map[string]string{
+			"webhooks.ca": "receivers.pem", "mail.ca": "receivers.pem", "mail.server": x.MailAt, "mail.from": "licet@acme.example",
 			"mail.user": "licet", "mail.password_file": "mail-password",
 		},
 	})
-	x.trust(t, c.on(c.Follower(), "keys", "--out", "-"))
+	x.Trust(t, c.On(c.Follower(), "keys", "--out", "-"))
 	const each = 20
-	c.putContract("load", 1_000_000)
-	c.on(c.Follower(), "webhook", "add", "ops", x.hook.URL, "--kinds", "seat_limit_reached")
+	c.PutContract("load", 1_000_000)
+	c.On(c.Follower(), "webhook", "add", "ops", x.Hook.URL, "--kinds", "seat_limit_reached")
 	// stop has so many instances with one seat each refuse a second account.
 	made := 0
 	stop := func() {
 		for range each {
 			made++
-			i, err := c.http.CreateInstance(t.Context(), "load", fmt.Sprint("i", made), apiv1.Quantities{"primary": 1})
+			i, err := c.Client.CreateInstance(t.Context(), "load", fmt.Sprint("i", made), apiv1.Quantities{"primary": 1})
 			if err != nil {
 				t.Fatal(err)
 			}
 			for n, name := range []string{"first", "second"} {
-				_, err := c.http.CreateAccount(t.Context(), i.Value.Serial, apiv1.AccountCreation{Name: name, Area: "primary"})
+				_, err := c.Client.CreateAccount(t.Context(), i.Value.Serial, apiv1.AccountCreation{Name: name, Area: "primary"})
 				if (err == nil) != (n == 0) {
 					t.Fatalf("account %s: %v", name, err)
 				}
@@ -196,9 +200,9 @@ func TestNoticesSurviveTheLeader(t *testing.T) {
 	}
 	for range 2 {
 		stop()
-		before := x.arrived(t)
-		eventually(t, "deliveries are under way", func() error {
-			if n := x.arrived(t); n <= before {
+		before := x.Arrived(t)
+		Eventually(t, "deliveries are under way", func() error {
+			if n := x.Arrived(t); n <= before {
 				return fmt.Errorf("%d notices arrived", n)
 			}
 			return nil
@@ -209,33 +213,33 @@ func TestNoticesSurviveTheLeader(t *testing.T) {
 		leader.Start()
 		c.WaitReady(leader)
 	}
-	eventually(t, "all notices arrived", func() error {
-		if n := x.arrived(t); n != made {
+	Eventually(t, "all notices arrived", func() error {
+		if n := x.Arrived(t); n != made {
 			return fmt.Errorf("%d of %d", n, made)
 		}
 		return nil
 	})
-	eventually(t, "nothing waits any more", func() error {
-		if out := c.on(c.Follower(), "notice", "deliveries", "--state", "waiting"); strings.Count(out, "\n") > 1 {
+	Eventually(t, "nothing waits any more", func() error {
+		if out := c.On(c.Follower(), "notice", "deliveries", "--state", "waiting"); strings.Count(out, "\n") > 1 {
 			return fmt.Errorf("%s", out)
 		}
 		return nil
 	})
-	x.tested(t, c)
+	x.Tested(t, c)
 	c.Settled()
 }
 
-// tested has a notice that says nothing sent to the webhook, and sent again: the receiver can tell by its id that it is
+// Tested has a notice that says nothing sent to the webhook, and sent again: the receiver can tell by its id that it is
 // the same one. Then one by mail.
-func (x *inbox) tested(t *testing.T, c *Cluster) {
+func (x *Inbox) Tested(t *testing.T, c *Cluster) {
 	t.Helper()
-	out := c.on(c.Follower(), "webhook", "test", "ops")
+	out := c.On(c.Follower(), "webhook", "test", "ops")
 	found := regexp.MustCompile(`(?m)^(\d+) .* delivered `).FindStringSubmatch(out)
 	if found == nil {
 		t.Fatalf("a test of the webhook says %s", out)
 	}
-	c.on(c.Follower(), "notice", "resend", found[1])
-	eventually(t, "the delivery is repeated", func() error {
+	c.On(c.Follower(), "notice", "resend", found[1])
+	Eventually(t, "the delivery is repeated", func() error {
 		x.mu.Lock()
 		defer x.mu.Unlock()
 		if len(x.tests) != 2 || x.tests[0] != x.tests[1] || !strings.HasSuffix(x.tests[0], "-"+found[1]) {
@@ -243,26 +247,26 @@ func (x *inbox) tested(t *testing.T, c *Cluster) {
 		}
 		return nil
 	})
-	if out := c.on(c.Follower(), "notice", "test", "boss@acme.example"); !strings.Contains(out, " delivered ") {
+	if out := c.On(c.Follower(), "notice", "test", "boss@acme.example"); !strings.Contains(out, " delivered ") {
 		t.Errorf("a test of the mail server says %s", out)
 	}
 	// This node's API doesn't speak TLS. A failed test is not retried, so the second needn't wait for the first.
-	c.on(c.Follower(), "webhook", "add", "wrong", strings.Replace(c.Follower().URL(), "http:", "https:", 1))
+	c.On(c.Follower(), "webhook", "add", "wrong", strings.Replace(c.Follower().URL(), "http:", "https:", 1))
 	for range 2 {
-		sent, err := c.http.TestNotice(t.Context(), apiv1.NoticeTest{Webhook: "wrong"})
+		sent, err := c.Client.TestNotice(t.Context(), apiv1.NoticeTest{Webhook: "wrong"})
 		if err != nil {
 			t.Fatal(err)
 		}
-		a, err := c.http.AwaitDelivery(t.Context(), sent.Value.ID)
+		a, err := c.Client.AwaitDelivery(t.Context(), sent.Value.ID)
 		if err != nil || a.Value.Deliveries[0].State != "dead" {
 			t.Fatalf("a test of a wrong address gives %+v, %v", a, err)
 		}
 	}
-	c.on(c.Follower(), "webhook", "remove", "wrong")
+	c.On(c.Follower(), "webhook", "remove", "wrong")
 }
 
-// trust has the webhook take what is signed with the keys that `licet cluster keys --out -` says.
-func (x *inbox) trust(t *testing.T, text string) {
+// Trust has the webhook take what is signed with the keys that `licet cluster keys --out -` says.
+func (x *Inbox) Trust(t *testing.T, text string) {
 	t.Helper()
 	keys, err := client.ParsePublicKeys([]byte(text))
 	if err != nil {

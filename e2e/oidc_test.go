@@ -20,18 +20,19 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc/oidctest"
 )
 
-// openID is an issuer of OpenID Connect of the test's own, which can be down.
-type openID struct {
+// OpenID is an issuer of OpenID Connect of the test's own, which can be down.
+type OpenID struct {
 	*httptest.Server
 	key  *ecdsa.PrivateKey
-	down atomic.Bool
-	// hanging holds requests until it is cleared, and then drops them.
-	hanging atomic.Bool
+	Down atomic.Bool
+	// Hanging holds requests until it is cleared, and then drops them.
+	Hanging atomic.Bool
 	// browsers answers those who sign in.
 	browsers atomic.Pointer[http.HandlerFunc]
 }
 
-func startOpenID(t *testing.T) *openID {
+// StartOpenID starts a provider for the rest of the test.
+func StartOpenID(t *testing.T) *OpenID {
 	t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {
@@ -42,13 +43,13 @@ func startOpenID(t *testing.T) *openID {
 			{PublicKey: key.Public(), KeyID: "k1", Algorithm: oidc.ES256},
 		},
 	}
-	p := &openID{key: key}
+	p := &OpenID{key: key}
 	p.Server = httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		hung := p.hanging.Load()
-		for poll := time.Tick(20 * time.Millisecond); p.hanging.Load() && t.Context().Err() == nil; {
+		hung := p.Hanging.Load()
+		for poll := time.Tick(20 * time.Millisecond); p.Hanging.Load() && t.Context().Err() == nil; {
 			<-poll
 		}
-		if hung || p.down.Load() {
+		if hung || p.Down.Load() {
 			panic(http.ErrAbortHandler)
 		}
 		switch r.URL.Path {
@@ -71,8 +72,8 @@ func startOpenID(t *testing.T) *openID {
 	return p
 }
 
-// token is one of a subject in a group, for an hour unless more says otherwise.
-func (p *openID) token(t *testing.T, subject, group string, more map[string]any) string {
+// Token is one of a subject in a group, for an hour unless more says otherwise.
+func (p *OpenID) Token(t *testing.T, subject, group string, more map[string]any) string {
 	t.Helper()
 	claims := map[string]any{
 		"iss": p.URL, "aud": "licet", "sub": subject, "groups": []string{group}, "exp": time.Now().Add(time.Hour).Unix(),
@@ -87,21 +88,21 @@ func (p *openID) token(t *testing.T, subject, group string, more map[string]any)
 }
 
 // asks sends a token to a node and returns the answer's status and body.
-func (n *Node) asks(token string) (int, string) {
-	n.c.t.Helper()
-	r, err := http.NewRequestWithContext(n.c.t.Context(), http.MethodGet, n.URL()+"/v1/tokens/self", http.NoBody)
+func asks(n *Node, token string) (int, string) {
+	n.Cluster.T.Helper()
+	r, err := http.NewRequestWithContext(n.Cluster.T.Context(), http.MethodGet, n.URL()+"/v1/tokens/self", http.NoBody)
 	if err != nil {
-		n.c.t.Fatal(err)
+		n.Cluster.T.Fatal(err)
 	}
 	r.Header.Set("Authorization", "Bearer "+token)
 	response, err := http.DefaultClient.Do(r)
 	if err != nil {
-		n.c.t.Fatal(err)
+		n.Cluster.T.Fatal(err)
 	}
 	defer response.Body.Close()
 	body, err := io.ReadAll(response.Body)
 	if err != nil {
-		n.c.t.Fatal(err)
+		n.Cluster.T.Fatal(err)
 	}
 	return response.StatusCode, string(body)
 }
@@ -110,56 +111,56 @@ func (n *Node) asks(token string) (int, string) {
 // at the start, and down again later.
 func TestOpenIDConnect(t *testing.T) {
 	t.Parallel()
-	p := startOpenID(t)
-	p.down.Store(true)
+	p := StartOpenID(t)
+	p.Down.Store(true)
 	authority := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: p.Certificate().Raw})
-	c := startCluster(t, setup{
-		prepare: func(n *Node) { n.c.write("id-ca.pem", string(authority)) },
-		set: map[string]string{
+	c := StartCluster(t, Setup{
+		Prepare: func(n *Node) { n.Cluster.Write("id-ca.pem", string(authority)) },
+		Set: map[string]string{
 			"oidc.issuer": p.URL, "oidc.audience": "licet", "oidc.ca": "id-ca.pem",
-			"oidc.roles": yamlList([]string{
+			"oidc.roles": YAMLList([]string{
 				"operator ops", "auditor audit", "site-operator?site=lyon Lyon operators",
 				"client?pool=lab&user_claim=email cn=designers,ou=acme", "vendor acme-vendor",
 			}),
 		},
 	})
-	as := func(token string) string { return c.write(fmt.Sprintf("jwt-%x", token[len(token)-6:]), token+"\n") }
-	ops, audit := p.token(t, "ann", "ops", nil), p.token(t, "bob", "audit", nil)
-	lyon, designer := p.token(t, "cid", "Lyon operators", nil), p.token(t, "dan", "cn=designers,ou=acme", nil)
+	as := func(token string) string { return c.Write(fmt.Sprintf("jwt-%x", token[len(token)-6:]), token+"\n") }
+	ops, audit := p.Token(t, "ann", "ops", nil), p.Token(t, "bob", "audit", nil)
+	lyon, designer := p.Token(t, "cid", "Lyon operators", nil), p.Token(t, "dan", "cn=designers,ou=acme", nil)
 	leader, follower := c.Leader(), c.Follower()
 
 	// All nodes are there without the issuer, and who has another token is not held up.
-	status, body := follower.asks(ops)
+	status, body := asks(follower, ops)
 	if status != http.StatusServiceUnavailable || !strings.Contains(body, "not_ready") || !strings.Contains(body, p.URL) {
 		t.Errorf("without the issuer: got status %d and %s, want 503 not_ready with the issuer's URL", status, body)
 	}
-	c.on(follower, "token", "self")
-	p.down.Store(false)
-	for _, n := range c.nodes {
-		eventually(t, "the issuer is back for "+n.id, func() error {
-			if status, body := n.asks(ops); status != http.StatusOK {
+	c.On(follower, "token", "self")
+	p.Down.Store(false)
+	for _, n := range c.Nodes {
+		Eventually(t, "the issuer is back for "+n.ID, func() error {
+			if status, body := asks(n, ops); status != http.StatusOK {
 				return fmt.Errorf("%d: %s", status, body)
 			}
 			return nil
 		})
 	}
 	for what, token := range map[string]string{
-		"another audience": p.token(t, "ann", "ops", map[string]any{"aud": "other"}),
-		"expired":          p.token(t, "ann", "ops", map[string]any{"exp": time.Now().Add(-time.Minute).Unix()}),
-		"another issuer":   startOpenID(t).token(t, "ann", "ops", nil), "cut": ops[:len(ops)-3],
+		"another audience": p.Token(t, "ann", "ops", map[string]any{"aud": "other"}),
+		"expired":          p.Token(t, "ann", "ops", map[string]any{"exp": time.Now().Add(-time.Minute).Unix()}),
+		"another issuer":   StartOpenID(t).Token(t, "ann", "ops", nil), "cut": ops[:len(ops)-3],
 	} {
-		if status, body := follower.asks(token); status != http.StatusUnauthorized {
+		if status, body := asks(follower, token); status != http.StatusUnauthorized {
 			t.Errorf("invalid token (%s): got status %d and %s, want 401", what, status, body)
 		}
 	}
-	if status, body := follower.asks(p.token(t, "eve", "guests", nil)); status != http.StatusForbidden {
+	if status, body := asks(follower, p.Token(t, "eve", "guests", nil)); status != http.StatusForbidden {
 		t.Errorf("no role: %d: %s", status, body)
 	}
 
 	// Through a follower, so that the leader judges what it did not authenticate.
 	run := func(want int, token string, args ...string) string {
 		t.Helper()
-		code, out, errs := runLicet(t, []string{"LICET_ENDPOINTS=" + follower.URL(), "LICET_TOKEN_FILE=" + as(token)}, args...)
+		code, out, errs := RunLicet(t, []string{"LICET_ENDPOINTS=" + follower.URL(), "LICET_TOKEN_FILE=" + as(token)}, args...)
 		if code != want {
 			t.Errorf("licet %s: exit code %d instead of %d\n%s%s", strings.Join(args, " "), code, want, out, errs)
 		}
@@ -171,11 +172,11 @@ func TestOpenIDConnect(t *testing.T) {
 			t.Errorf("token self does not say %q:\n%s", text, self)
 		}
 	}
-	contract := c.write("acme.yaml",
+	contract := c.Write("acme.yaml",
 		"id: acme\nrevision: 1\ncustomer: Acme\nemail: a@acme.example\nstart: 2026-01-01\nexpiry: 2099-12-31\nusers:\n  primary: 9\nproducts:\n  cad: {model: floating, quantity: 5}\n")
-	mustRun(t, "vendor", "sign", contract, "--key", c.path("vendor.key"), "--out", c.path("acme.signed"))
-	run(3, audit, "contract", "apply", c.path("acme.signed"))
-	run(0, p.token(t, "val", "acme-vendor", nil), "contract", "apply", c.path("acme.signed"))
+	MustRun(t, "vendor", "sign", contract, "--key", c.Path("vendor.key"), "--out", c.Path("acme.signed"))
+	run(3, audit, "contract", "apply", c.Path("acme.signed"))
+	run(0, p.Token(t, "val", "acme-vendor", nil), "contract", "apply", c.Path("acme.signed"))
 	run(0, ops, "instance", "create", "acme", "hq", "--allocate", "primary=1")
 	run(3, audit, "instance", "create", "acme", "two", "--allocate", "primary=1")
 	run(0, lyon, "pool", "create", "--name", "lab", "--contract", "acme", "--size", "2", "--product", "cad", "--site", "lyon")
@@ -193,21 +194,21 @@ func TestOpenIDConnect(t *testing.T) {
 	// What is no command is judged too, and told with who asked for it.
 	run(3, audit, "cluster", "transfer")
 	run(3, designer, "gossip", "key", "rotate")
-	run(0, ops, "cluster", "transfer", "--to", follower.id)
+	run(0, ops, "cluster", "transfer", "--to", follower.ID)
 	leader.WaitLog(0, "leadership transferred")
-	if told := grep(leader.log(), "leadership transferred"); !strings.Contains(told, "by=oidc-ann-") {
+	if told := Grep(leader.Log(), "leadership transferred"); !strings.Contains(told, "by=oidc-ann-") {
 		t.Errorf("the log does not say who asked: %s", told)
 	}
 
 	// The keys are known, so that it does no harm that the issuer is down again.
-	p.down.Store(true)
-	if status, body := follower.asks(audit); status != http.StatusOK {
+	p.Down.Store(true)
+	if status, body := asks(follower, audit); status != http.StatusOK {
 		t.Errorf("with known keys and the issuer down: got status %d and %s, want 200", status, body)
 	}
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes {
 		for _, token := range []string{ops, audit, lyon, designer} {
-			if parts := strings.Split(token, "."); strings.Contains(n.log(), parts[1]) || strings.Contains(n.log(), parts[2]) {
-				t.Errorf("the log of %s has a token", n.id)
+			if parts := strings.Split(token, "."); strings.Contains(n.Log(), parts[1]) || strings.Contains(n.Log(), parts[2]) {
+				t.Errorf("the log of %s has a token", n.ID)
 			}
 		}
 	}
@@ -216,15 +217,15 @@ func TestOpenIDConnect(t *testing.T) {
 // TestOpenIDConnectMisconfigured: what can't be meant is said, and nothing starts with it.
 func TestOpenIDConnectMisconfigured(t *testing.T) {
 	t.Parallel()
-	c := newCluster(t, setup{nodes: sites[:1]})
-	n := c.nodes[0]
+	c := NewCluster(t, Setup{Nodes: Sites[:1]})
+	n := c.Nodes[0]
 	good := map[string]string{
-		"oidc.issuer": "https://id.example", "oidc.audience": "licet", "oidc.roles": yamlList([]string{"operator ops"}),
+		"oidc.issuer": "https://id.example", "oidc.audience": "licet", "oidc.roles": YAMLList([]string{"operator ops"}),
 	}
 	check := func(change map[string]string) (int, string) {
 		set := maps.Clone(good)
 		maps.Copy(set, change)
-		code, out, errs := runLicet(t, nil, "config", "check", c.write("try.yaml", n.config(set)))
+		code, out, errs := RunLicet(t, nil, "config", "check", c.Write("try.yaml", n.Config(set)))
 		return code, out + errs
 	}
 	if code, said := check(nil); code != 0 {
@@ -237,12 +238,12 @@ func TestOpenIDConnectMisconfigured(t *testing.T) {
 		"operator?user_claim=email ops": "user_claim=",
 		"client?pool=a&user_claim= ops": "user_claim=", "client?pool=%zz ops": "malformed",
 	} {
-		code, said := check(map[string]string{"oidc.roles": yamlList([]string{grant})})
+		code, said := check(map[string]string{"oidc.roles": YAMLList([]string{grant})})
 		if code != 2 || !strings.Contains(said, "oidc.roles") || !strings.Contains(said, reason) {
 			t.Errorf("%s: exit code %d: %s", grant, code, said)
 		}
 	}
-	c.write("empty.pem", "nothing\n")
+	c.Write("empty.pem", "nothing\n")
 	if code, said := check(map[string]string{"oidc.ca": "empty.pem"}); code != 2 || !strings.Contains(said, "oidc.ca") {
 		t.Errorf("exit code %d: %s", code, said)
 	}

@@ -14,24 +14,24 @@ var onBordeaux = strings.NewReplacer("http://127.0.0.1:7001", "https://192.168.5
 // breakdowns follows docs/backup.md from top to bottom, as root on bordeaux.
 func (m *machines) breakdowns(t *testing.T) {
 	followed := 0
-	for _, part := range mustReadPage(t, "../docs/backup.md") {
-		for _, f := range part.fences {
-			for _, what := range f.before {
+	for _, part := range MustReadPage(t, "docs/backup.md") {
+		for _, f := range part.Fences {
+			for _, what := range f.Before {
 				m.prepare(what)
 			}
-			if f.language != "sh" {
+			if f.Language != "sh" {
 				continue
 			}
-			if f.setup == "" && strings.HasPrefix(f.text, "licet cluster replace ") {
-				eventually(t, "licet status says what to do", func() error {
+			if f.Setup == "" && strings.HasPrefix(f.Text, "licet cluster replace ") {
+				Eventually(t, "licet status says what to do", func() error {
 					out, _ := m.run(append(m.list[0].exec(), "licet", "status")...)
-					if !strings.Contains(out, "`"+strings.TrimSpace(f.text)+"`") {
+					if !strings.Contains(out, "`"+strings.TrimSpace(f.Text)+"`") {
 						return errors.New(out)
 					}
 					return nil
 				})
 			}
-			script := "cd /root; " + onBordeaux.Replace(f.setup+"\n"+checkedEnds(f.text))
+			script := "cd /root; " + onBordeaux.Replace(f.Setup+"\n"+CheckedEnds(f.Text))
 			if strings.Contains(script, "licet-dev") {
 				t.Fatalf("%s: nothing says what this is on a machine:\n%s", f, script)
 			}

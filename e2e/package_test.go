@@ -53,10 +53,10 @@ func startMachines(t *testing.T) *machines {
 	dir := t.TempDir()
 	m := &machines{t: t, source: dir}
 	t.Cleanup(m.remove)
-	m.must("cp", "-r", "../Vagrantfile", "../deploy", *packages, dir)
+	m.must("cp", "-r", Source("Vagrantfile"), Source("deploy"), *packages, dir)
 	m.must("sh", "-c",
-		`cd "$1" && LICET="$2" deploy/make-secrets licet-vagrant/secrets $(sed -n 's/^  "\(.*\)" => "\(.*\)",/\1=\2/p' Vagrantfile)`, "sh", dir, program)
-	for line := range strings.Lines(m.must("ruby", "../.ci/vagrant.rb", filepath.Join(dir, "Vagrantfile"))) {
+		`cd "$1" && LICET="$2" deploy/make-secrets licet-vagrant/secrets $(sed -n 's/^  "\(.*\)" => "\(.*\)",/\1=\2/p' Vagrantfile)`, "sh", dir, Program)
+	for line := range strings.Lines(m.must("ruby", Source(".ci/vagrant.rb"), filepath.Join(dir, "Vagrantfile"))) {
 		var one machine
 		if err := json.Unmarshal([]byte(line), &one); err != nil {
 			t.Fatal(err)
@@ -86,7 +86,7 @@ func (m *machines) boot(list ...machine) {
 			"-v", m.source+":/vagrant:ro", "licet-debian:12", "sh", "-c", bootDebian)
 	}
 	for _, one := range list {
-		eventually(m.t, one.ID+" has booted", func() error {
+		Eventually(m.t, one.ID+" has booted", func() error {
 			if out, err := m.run("docker", "exec", one.container(), "systemctl", "is-system-running"); out != "running\n" {
 				return fmt.Errorf("%s, %w", out, err)
 			}
@@ -110,7 +110,7 @@ func (m *machines) remove() {
 
 func (m *machines) run(args ...string) (string, error) {
 	command := exec.Command(args[0], args[1:]...)
-	command.Env = cleanEnvironment()
+	command.Env = CleanEnvironment()
 	out, err := command.CombinedOutput()
 	return string(out), err
 }
@@ -149,7 +149,7 @@ func (m *machines) provision(one machine) {
 func (m *machines) serves(list ...machine) {
 	m.t.Helper()
 	for _, one := range list {
-		eventually(m.t, one.ID+" serves", func() error {
+		Eventually(m.t, one.ID+" serves", func() error {
 			if out, err := m.run(append(one.exec(), "licet", "ready")...); err != nil {
 				return errors.New(out)
 			}
@@ -179,10 +179,10 @@ func TestPackageOnVagrantMachines(t *testing.T) {
 	m.serves(m.list...)
 	first, last := m.list[0], m.list[2]
 	contract := filepath.Join(m.source, "acme.yaml")
-	if err := os.WriteFile(contract, []byte(contractYAML("acme", 1, 30)), 0o600); err != nil {
+	if err := os.WriteFile(contract, []byte(ContractYAML("acme", 1, 30)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	mustRun(t, "vendor", "sign", contract, "--key", m.source+"/licet-vagrant/secrets/vendor.key", "--out", m.source+"/acme.contract")
+	MustRun(t, "vendor", "sign", contract, "--key", m.source+"/licet-vagrant/secrets/vendor.key", "--out", m.source+"/acme.contract")
 	m.on(first, "licet", "contract", "apply", "/vagrant/acme.contract")
 	m.on(first, "licet", "instance", "create", "acme", "one", "--allocate", "primary=5")
 
@@ -216,12 +216,12 @@ func TestPackageInstalled(t *testing.T) {
 	m.install(page["Create the cluster"])
 	first, second, third := m.list[0], m.list[1], m.list[2]
 	contract := filepath.Join(m.source, "acme.yaml")
-	if err := os.WriteFile(contract, []byte(contractYAML("acme", 1, 30)), 0o600); err != nil {
+	if err := os.WriteFile(contract, []byte(ContractYAML("acme", 1, 30)), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	mustRun(t, "vendor", "keygen", "--dir", filepath.Join(m.source, "vendor"))
+	MustRun(t, "vendor", "keygen", "--dir", filepath.Join(m.source, "vendor"))
 	m.on(first, "licet", "vendors", "admit", "maker", "/vagrant/vendor/vendor.pub")
-	mustRun(t, "vendor", "sign", contract, "--key", filepath.Join(m.source, "vendor", "vendor.key"), "--out",
+	MustRun(t, "vendor", "sign", contract, "--key", filepath.Join(m.source, "vendor", "vendor.key"), "--out",
 		filepath.Join(m.source, "acme.contract"))
 	m.on(first, "licet", "contract", "apply", "/vagrant/acme.contract")
 	m.on(second, "licet", "instance", "create", "acme", "one", "--allocate", "primary=5")
@@ -231,7 +231,7 @@ func TestPackageInstalled(t *testing.T) {
 	t.Run("unit", func(t *testing.T) { m.unit(t, first) })
 	t.Run("reload", func(t *testing.T) {
 		m.on(first, "systemctl", "reload", "licet")
-		eventually(t, "the certificates are read anew", func() error {
+		Eventually(t, "the certificates are read anew", func() error {
 			out := m.on(first, "journalctl", "--no-pager", "-u", "licet")
 			if !regexp.MustCompile(`\[INFO\].* reloaded: .*valid_until=`).MatchString(out) {
 				return errors.New("nothing in the journal says so")
@@ -246,7 +246,7 @@ func TestPackageInstalled(t *testing.T) {
 	})
 	t.Run("a machine is lost", func(t *testing.T) {
 		m.must("docker", "kill", second.container())
-		eventually(t, "a write without lyon", func() error {
+		Eventually(t, "a write without lyon", func() error {
 			out, err := m.run(append(third.exec(), "licet", "instance", "create", "acme", "two", "--allocate",
 				"primary=5", "--request-id", "two")...)
 			if err != nil {
@@ -271,15 +271,15 @@ func TestPackageInstalled(t *testing.T) {
 func machineCommands(t *testing.T) map[string][]string {
 	t.Helper()
 	parts := map[string][]string{}
-	for _, part := range slices.Concat(mustReadPage(t, "../docs/deploy.md"), mustReadPage(t, "../docs/upgrade.md")) {
-		if part.place != placeMachines {
+	for _, part := range slices.Concat(MustReadPage(t, "docs/deploy.md"), MustReadPage(t, "docs/upgrade.md")) {
+		if part.Place != PlaceMachines {
 			continue
 		}
-		for _, f := range part.fences {
-			if f.language != "sh" || f.before != nil || f.repeat {
+		for _, f := range part.Fences {
+			if f.Language != "sh" || f.Before != nil || f.Repeat {
 				t.Fatalf("%s: here are commands alone", f)
 			}
-			parts[part.title] = append(parts[part.title], f.text)
+			parts[part.Title] = append(parts[part.Title], f.Text)
 		}
 	}
 	return parts
@@ -311,7 +311,7 @@ func (m *machines) install(blocks []string) {
 // join runs on a machine the line that init or invite has printed.
 func (m *machines) join(one machine, said string) {
 	m.t.Helper()
-	line := joinLine.FindString(said)
+	line := JoinLine.FindString(said)
 	if out := m.block(one, line); line == "" || !strings.Contains(out, "Node "+one.ID+" has joined") {
 		m.t.Fatalf("after\n%s\nlicet join says\n%s", said, out)
 	}
@@ -355,7 +355,7 @@ func (m *machines) files(t *testing.T, one machine) {
 		}
 	}
 	// The first one comes a minute after the start.
-	err := pollEach(time.Second, 3*time.Minute, func() error {
+	err := PollEach(time.Second, 3*time.Minute, func() error {
 		if out := m.on(one, "ls", "/var/backups/licet"); !strings.Contains(out, "-"+one.ID+".backup") {
 			return errors.New(out)
 		}
@@ -371,8 +371,8 @@ func (m *machines) files(t *testing.T, one machine) {
 
 // upgrade installs the next version on one machine after the other, as docs/upgrade.md says.
 func (m *machines) upgrade(t *testing.T, blocks []string) {
-	command := exec.Command("../deploy/package", filepath.Join(m.source, "next"), "99.0.0+next")
-	command.Env = append(cleanEnvironment(), "NFPM="+*nfpm)
+	command := exec.Command(Source("deploy/package"), filepath.Join(m.source, "next"), "99.0.0+next")
+	command.Env = append(CleanEnvironment(), "NFPM="+*nfpm)
 	if out, err := command.CombinedOutput(); err != nil {
 		t.Fatalf("building the package: %v\n%s", err, out)
 	}
@@ -403,7 +403,7 @@ func TestPackageOnAFullDisk(t *testing.T) {
 	m.serves(one)
 
 	m.block(one, "systemctl stop licet; ! cat /dev/zero >/var/lib/licet/filler; systemctl start licet")
-	eventually(t, "the node has failed more often than systemd allows by default", func() error {
+	Eventually(t, "the node has failed more often than systemd allows by default", func() error {
 		out := m.on(one, "journalctl", "--no-pager", "-p", "err", "-u", "licet")
 		restarts, _ := strconv.Atoi(strings.TrimSpace(m.on(one, "systemctl", "show", "-P", "NRestarts", "licet")))
 		if restarts <= 5 || !strings.Contains(out, "no space left") {

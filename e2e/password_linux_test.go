@@ -12,34 +12,34 @@ import (
 func TestPasswordInATerminal(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	x := startTerminal(t, 24, 100, nil, program, "vendor", "keygen", "--password", "--dir", dir)
-	before := x.found
-	x.reads(`^New password: $`)
-	x.types("correct horse\n")
-	x.reads(`^\r\nRepeat the password: $`)
-	x.types("correct horse\n")
-	x.reads(`^\r\nkey id +[0-9a-f]{16}`)
-	if code := x.exitCode(); code != 0 {
+	x := StartTerminal(t, 24, 100, nil, Program, "vendor", "keygen", "--password", "--dir", dir)
+	before := x.Found
+	x.Reads(`^New password: $`)
+	types(x, "correct horse\n")
+	x.Reads(`^\r\nRepeat the password: $`)
+	types(x, "correct horse\n")
+	x.Reads(`^\r\nkey id +[0-9a-f]{16}`)
+	if code := x.ExitCode(); code != 0 {
 		t.Errorf("keygen ends with %d", code)
 	}
-	x = startTerminal(t, 24, 200, nil, program, "vendor", "endorse", "--revokes", "34750f98bd59fcfc", "--key",
+	x = StartTerminal(t, 24, 200, nil, Program, "vendor", "endorse", "--revokes", "34750f98bd59fcfc", "--key",
 		filepath.Join(dir, "vendor.key"))
-	x.reads(`^Password for .*: $`)
-	x.types("\x03")
-	x.reads(`: interrupted`)
-	if code := x.exitCode(); code == 0 || x.settings() != before {
-		t.Errorf("after Ctrl-C: exit code %d, the terminal was %+v, is %+v", code, before, x.settings())
+	x.Reads(`^Password for .*: $`)
+	types(x, "\x03")
+	x.Reads(`: interrupted`)
+	if code := x.ExitCode(); code == 0 || x.Settings() != before {
+		t.Errorf("after Ctrl-C: exit code %d, the terminal was %+v, is %+v", code, before, x.Settings())
 	}
 }
 
 // types presses keys once the terminal hides them.
-func (x *terminal) types(keys string) {
-	x.t.Helper()
-	eventually(x.t, "the terminal hides what is typed", func() error {
-		if x.settings().Lflag&unix.ECHO != 0 {
+func types(x *Terminal, keys string) {
+	x.T.Helper()
+	Eventually(x.T, "the terminal hides what is typed", func() error {
+		if x.Settings().Lflag&unix.ECHO != 0 {
 			return errors.New("it shows it")
 		}
 		return nil
 	})
-	x.press(keys)
+	x.Press(keys)
 }

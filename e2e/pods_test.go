@@ -21,7 +21,7 @@ import (
 	"github.com/licet/licet/client"
 )
 
-const manifests = "../deploy/kubernetes/"
+var manifests = Root + "/deploy/kubernetes/"
 
 // pods imitates Kubernetes: Docker runs the containers that its files describe, on a network of their own.
 type pods struct {
@@ -37,7 +37,7 @@ func newPods(t *testing.T, name, subnet string) *pods {
 	t.Cleanup(p.remove)
 	p.docker("network", "create", "--label", name, "--subnet", subnet+".0/24", name)
 	p.makeSecrets("")
-	p.shell("install -D -m 644 " + manifests + "licet.yaml " + dir + "/config/licet.yaml")
+	p.shell("install -D -m 644 '" + manifests + "licet.yaml' " + dir + "/config/licet.yaml")
 	return p
 }
 
@@ -73,8 +73,8 @@ func (p *pods) read(file string) []byte {
 
 // makeSecrets runs the manual's command, and provides the files of kustomization.yaml as a Secret with fsGroup has them.
 func (p *pods) makeSecrets(moreHosts string) {
-	command, _, _ := strings.Cut(fenceWith(p.t, "../docs/containers.md", "make-secrets"), "kubectl")
-	p.shell("cd ..\n" + strings.NewReplacer("./licet", program, "deploy/kubernetes/secrets", p.secrets, "MORE_HOSTS=",
+	command, _, _ := strings.Cut(FenceWith(p.t, "docs/containers.md", "make-secrets"), "kubectl")
+	p.shell("cd '" + Root + "'\n" + strings.NewReplacer("./licet", Program, "deploy/kubernetes/secrets", p.secrets, "MORE_HOSTS=",
 		"MORE_HOSTS="+moreHosts).Replace(command))
 	files := regexp.MustCompile(`secrets/\w\S+`).FindAllString(string(p.read(manifests+"kustomization.yaml")), -1)
 	p.shell("cd " + p.dir + "; install -D -o 0 -g 65532 -m 440 -t mounted " + strings.Join(files, " "))
@@ -139,7 +139,7 @@ func (p *pods) delete(numbers ...int) {
 // says waits until a command in the first pod succeeds, and prints a pattern so many times.
 func (p *pods) says(times int, pattern string, args ...string) {
 	p.t.Helper()
-	eventually(p.t, strings.Join(args, " ")+" says "+pattern, func() error {
+	Eventually(p.t, strings.Join(args, " ")+" says "+pattern, func() error {
 		out, err := exec.Command("docker", append([]string{"exec", p.pod(0), "/licet"}, args...)...).CombinedOutput()
 		if err != nil || len(regexp.MustCompile(pattern).FindAll(out, -1)) != times {
 			<-time.After(500 * time.Millisecond) // each question starts three processes
@@ -164,7 +164,7 @@ func (p *pods) well(pods int, address string) {
 // sell loads a contract, and opens a pool.
 func (p *pods) sell() {
 	p.shell(fmt.Sprintf("cd %s; printf %q > acme.yaml; %s vendor sign acme.yaml --key secrets/vendor.key --out config/acme; chmod 644 config/acme",
-		p.dir, contractYAML("acme", 1, 1)+"products:\n  cad: {model: floating, quantity: 100000}\n", program))
+		p.dir, ContractYAML("acme", 1, 1)+"products:\n  cad: {model: floating, quantity: 100000}\n", Program))
 	for _, command := range []string{
 		"contract apply /etc/licet/acme", "pool create --name desk --contract acme --size 100000 --product cad",
 		"pool activate desk",

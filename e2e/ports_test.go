@@ -6,7 +6,10 @@ import (
 	"io"
 	"math/rand/v2"
 	"net"
+	"os"
+	"path/filepath"
 	"sync"
+	"syscall"
 	"testing"
 )
 
@@ -23,35 +26,51 @@ var portBook = struct {
 	given map[int]bool
 }{given: map[int]bool{}}
 
-// portSet are ports of 127.0.0.1, free for TCP and UDP, held until release.
-type portSet struct {
-	ports []int
+// portLocks has a byte for each port, which a test program locks until it exits. Packages are tested side by side, and
+// one must not take the port of another's stopped node.
+var portLocks = sync.OnceValues(func() (*os.File, error) {
+	name := filepath.Join(os.TempDir(), fmt.Sprint("licet-e2e-ports-", os.Getuid()))
+	return os.OpenFile(name, os.O_CREATE|os.O_RDWR, 0o600)
+})
+
+// PortSet are ports of 127.0.0.1, free for TCP and UDP, held until release.
+type PortSet struct {
+	Ports []int
 	held  []io.Closer
 }
 
-// holdPorts collects n ports.
-func holdPorts(n int) (*portSet, error) {
+// HoldPorts collects n ports.
+func HoldPorts(n int) (*PortSet, error) {
 	portBook.Lock()
 	defer portBook.Unlock()
-	s := new(portSet)
+	s := new(PortSet)
 	for range 100 * n {
-		if len(s.ports) == n {
+		if len(s.Ports) == n {
 			return s, nil
 		}
 		if port := randomPort(lastPort); !portBook.given[port] && s.hold(port) {
 			portBook.given[port] = true
-			s.ports = append(s.ports, port)
+			s.Ports = append(s.Ports, port)
 		}
 	}
-	return nil, errors.Join(fmt.Errorf("%d free ports were not found between %d and %d", n, firstPort, lastPort), s.release())
+	return nil, errors.Join(fmt.Errorf("%d free ports were not found between %d and %d", n, firstPort, lastPort), s.Release())
 }
 
-func (s *portSet) hold(port int) bool {
-	tcp, err := net.Listen("tcp", loopback(port))
+func (s *PortSet) hold(port int) bool {
+	locks, err := portLocks()
+	if err != nil {
+		panic(err)
+	}
+	lock := syscall.Flock_t{Type: syscall.F_WRLCK, Start: int64(port), Len: 1}
+	if syscall.FcntlFlock(locks.Fd(), syscall.F_SETLK, &lock) != nil {
+		return false
+	}
+
+	tcp, err := net.Listen("tcp", Loopback(port))
 	if err != nil {
 		return false
 	}
-	udp, err := net.ListenPacket("udp", loopback(port))
+	udp, err := net.ListenPacket("udp", Loopback(port))
 	if err != nil {
 		_ = tcp.Close()
 		return false
@@ -60,8 +79,8 @@ func (s *portSet) hold(port int) bool {
 	return true
 }
 
-// release lets go of the ports, for those who listen on them next.
-func (s *portSet) release() error {
+// Release lets go of the ports, for those who listen on them next.
+func (s *PortSet) Release() error {
 	var errs []error
 	for _, c := range s.held {
 		errs = append(errs, c.Close())
@@ -70,20 +89,20 @@ func (s *portSet) release() error {
 	return errors.Join(errs...)
 }
 
-// devBasePort returns a value for `licet dev --base-port` that leaves free ports for five nodes.
+// DevBasePort returns a value for `licet dev --base-port` that leaves free ports for five nodes.
 // It ends in 1 like the default, which the commands in the manual rely on.
-func devBasePort(t *testing.T) int {
+func DevBasePort(t *testing.T) int {
 	t.Helper()
 	portBook.Lock()
 	defer portBook.Unlock()
 	for range 100 {
 		base := randomPort(lastPort-300)/10*10 + 1
-		set, free := new(portSet), true
+		set, free := new(PortSet), true
 		for i := range 15 {
 			port := base + i/5*100 + i%5
 			free = free && !portBook.given[port] && set.hold(port)
 		}
-		if err := set.release(); err != nil {
+		if err := set.Release(); err != nil {
 			t.Fatal(err)
 		}
 		if !free {
@@ -103,4 +122,5 @@ func randomPort(highest int) int {
 	return firstPort + rand.IntN(highest-firstPort+1) //nolint:forbidigo // see above
 }
 
-func loopback(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
+// Loopback returns the address of a port on 127.0.0.1.
+func Loopback(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }

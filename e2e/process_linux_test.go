@@ -2,8 +2,8 @@ package e2e
 
 import "syscall"
 
-// withParent has the kernel kill a process when the test that started it is
+// WithParent has the kernel kill a process when the test that started it is
 // gone, however that ended: a panic or a timeout runs no cleanup.
-func withParent() *syscall.SysProcAttr {
+func WithParent() *syscall.SysProcAttr {
 	return &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 }

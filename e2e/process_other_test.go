@@ -4,4 +4,4 @@ package e2e
 
 import "syscall"
 
-func withParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }
+func WithParent() *syscall.SysProcAttr { return &syscall.SysProcAttr{Setpgid: true} }

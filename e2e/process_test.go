@@ -11,21 +11,21 @@ import (
 	"syscall"
 )
 
-// process is one run of the binary. It is reaped as soon as it ends.
-type process struct {
-	name string
-	cmd  *exec.Cmd
-	// ended is closed once the process is reaped.
-	ended chan struct{}
+// Process is one run of the binary. It is reaped as soon as it ends.
+type Process struct {
+	Name string
+	Cmd  *exec.Cmd
+	// Ended is closed once the process is reaped.
+	Ended chan struct{}
 }
 
-// start runs a command whose environment holds nothing of licet's but what env adds.
-func start(name string, c *exec.Cmd, env ...string) (*process, error) {
-	c.Env = append(cleanEnvironment(), env...)
+// StartProcess runs a command whose environment holds nothing of licet's but what env adds.
+func StartProcess(name string, c *exec.Cmd, env ...string) (*Process, error) {
+	c.Env = append(CleanEnvironment(), env...)
 	if c.SysProcAttr == nil {
-		c.SysProcAttr = withParent()
+		c.SysProcAttr = WithParent()
 	}
-	p := &process{name: name, cmd: c, ended: make(chan struct{})}
+	p := &Process{Name: name, Cmd: c, Ended: make(chan struct{})}
 	if err := running.start(p); err != nil {
 		return nil, err
 	}
@@ -33,12 +33,13 @@ func start(name string, c *exec.Cmd, env ...string) (*process, error) {
 		// How it ended is in ProcessState.
 		_ = c.Wait()
 		running.remove(p)
-		close(p.ended)
+		close(p.Ended)
 	}()
 	return p, nil
 }
 
-func cleanEnvironment() []string {
+// CleanEnvironment returns the test's environment without licet's variables.
+func CleanEnvironment() []string {
 	var env []string
 	for _, entry := range os.Environ() {
 		if !strings.HasPrefix(entry, "LICET_") {
@@ -46,37 +47,38 @@ func cleanEnvironment() []string {
 		}
 	}
 	// Clients would otherwise remember their clusters in the developer's home.
-	return append(env, "XDG_CONFIG_HOME="+filepath.Join(filepath.Dir(program), "config"))
+	return append(env, "XDG_CONFIG_HOME="+filepath.Join(filepath.Dir(Program), "config"))
 }
 
-// alive is false once the process is reaped.
-func (p *process) alive() bool {
+// Alive is false once the process is reaped.
+func (p *Process) Alive() bool {
 	select {
-	case <-p.ended:
+	case <-p.Ended:
 		return false
 	default:
 		return true
 	}
 }
 
-func (p *process) signal(s syscall.Signal) error { return p.cmd.Process.Signal(s) }
+// Signal sends a signal to the process.
+func (p *Process) Signal(s syscall.Signal) error { return p.Cmd.Process.Signal(s) }
 
-// kill returns when the process is gone.
-func (p *process) kill() {
-	_ = p.signal(syscall.SIGKILL)
-	<-p.ended
+// KillAndWait returns when the process is gone.
+func (p *Process) KillAndWait() {
+	_ = p.Signal(syscall.SIGKILL)
+	<-p.Ended
 }
 
-// exitCode is that of an ended process, -1 if a signal ended it.
-func (p *process) exitCode() int {
-	<-p.ended
-	return p.cmd.ProcessState.ExitCode()
+// ExitCode is that of an ended process, -1 if a signal ended it.
+func (p *Process) ExitCode() int {
+	<-p.Ended
+	return p.Cmd.ProcessState.ExitCode()
 }
 
 // processes are all that run. Safe for concurrent use.
 type processes struct {
 	mu   sync.Mutex
-	all  map[*process]bool
+	all  map[*Process]bool
 	jobs chan func()
 }
 
@@ -85,7 +87,7 @@ var running = newProcesses()
 // newProcesses keeps one thread for starting: the kernel takes the death of the
 // thread that started a process for the death of its parent.
 func newProcesses() *processes {
-	r := &processes{all: map[*process]bool{}, jobs: make(chan func())}
+	r := &processes{all: map[*Process]bool{}, jobs: make(chan func())}
 	go func() {
 		runtime.LockOSThread()
 		for job := range r.jobs {
@@ -95,11 +97,11 @@ func newProcesses() *processes {
 	return r
 }
 
-func (r *processes) start(p *process) error {
+func (r *processes) start(p *Process) error {
 	started := make(chan error, 1)
-	r.jobs <- func() { started <- p.cmd.Start() }
+	r.jobs <- func() { started <- p.Cmd.Start() }
 	if err := <-started; err != nil {
-		return fmt.Errorf("start %s: %w", p.name, err)
+		return fmt.Errorf("start %s: %w", p.Name, err)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -107,7 +109,7 @@ func (r *processes) start(p *process) error {
 	return nil
 }
 
-func (r *processes) remove(p *process) {
+func (r *processes) remove(p *Process) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	delete(r.all, p)
@@ -116,15 +118,15 @@ func (r *processes) remove(p *process) {
 // killAll ends what still runs and returns its names.
 func (r *processes) killAll() []string {
 	r.mu.Lock()
-	var left []*process
+	var left []*Process
 	for p := range r.all {
 		left = append(left, p)
 	}
 	r.mu.Unlock()
 	var names []string
 	for _, p := range left {
-		p.kill()
-		names = append(names, p.name)
+		p.KillAndWait()
+		names = append(names, p.Name)
 	}
 	return names
 }

@@ -42,28 +42,28 @@ func init() {
 
 // behindProxy puts a proxy between a node and those who connect to it.
 func behindProxy(n *Node) {
-	t := n.c.t
+	t := n.Cluster.T
 	t.Helper()
-	args := append(slices.Clone(n.host.enter), os.Args[0])
+	args := append(slices.Clone(n.Host.Enter), os.Args[0])
 	cmd := exec.Command(args[0], args[1:]...)
-	p, err := start("proxy of "+n.id, cmd, fmt.Sprintf("%s=%s %d", proxyOf, n.host.address, n.port))
+	p, err := StartProcess("proxy of "+n.ID, cmd, fmt.Sprintf("%s=%s %d", proxyOf, n.Host.Address, n.Port))
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(p.kill)
-	n.reached = proxyPort
-	eventually(t, "the proxy of "+n.id+" takes orders", func() error { return n.proxyOrder("GET", "/proxies/node", nil) })
+	t.Cleanup(p.KillAndWait)
+	n.Reached = proxyPort
+	Eventually(t, "the proxy of "+n.ID+" takes orders", func() error { return proxyOrder(n, "GET", "/proxies/node", nil) })
 }
 
 // proxyOrder sends an order to the proxy of a node.
-func (n *Node) proxyOrder(method, path string, body any) error {
+func proxyOrder(n *Node, method, path string, body any) error {
 	text, err := json.Marshal(body)
 	if err != nil {
 		return err
 	}
-	r, err := ask(method, fmt.Sprintf("http://%s:%d%s", n.host.address, proxyOrders, path), string(text), "User-Agent: licet")
-	if err == nil && r.status >= http.StatusBadRequest {
-		err = refusedOrder{r.status, r.String()}
+	r, err := Ask(method, fmt.Sprintf("http://%s:%d%s", n.Host.Address, proxyOrders, path), string(text), "User-Agent: licet")
+	if err == nil && r.Status >= http.StatusBadRequest {
+		err = refusedOrder{r.Status, r.String()}
 	}
 	return err
 }
@@ -83,10 +83,10 @@ type toxic struct {
 }
 
 // poison has a toxic work on all connections to a node, in both directions.
-func (n *Node) poison(x toxic) error {
+func poison(n *Node, x toxic) error {
 	var errs []error
 	for _, stream := range []string{"upstream", "downstream"} {
-		errs = append(errs, n.proxyOrder("POST", "/proxies/node/toxics", map[string]any{
+		errs = append(errs, proxyOrder(n, "POST", "/proxies/node/toxics", map[string]any{
 			"type": x.Type, "attributes": x.Attributes, "stream": stream, "name": x.Type + "-" + stream,
 		}))
 	}
@@ -94,15 +94,15 @@ func (n *Node) poison(x toxic) error {
 }
 
 // cleanse takes a toxic away.
-func (n *Node) cleanse(x toxic) error {
+func cleanse(n *Node, x toxic) error {
 	var errs []error
 	for _, stream := range []string{"upstream", "downstream"} {
 		path := "/proxies/node/toxics/" + x.Type + "-" + stream
-		err := n.proxyOrder("DELETE", path, nil)
+		err := proxyOrder(n, "DELETE", path, nil)
 		if answered(err, http.StatusServiceUnavailable) {
 			// What is on its way through the toxic comes first. The proxy answers after 25 s whatever is left, and goes on.
-			err = poll(patience, func() error {
-				err := n.proxyOrder("GET", path, nil)
+			err = Poll(Patience, func() error {
+				err := proxyOrder(n, "GET", path, nil)
 				if answered(err, http.StatusNotFound) {
 					return nil
 				}

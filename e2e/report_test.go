@@ -30,8 +30,8 @@ type demand struct {
 // next is the node that is asked next.
 func (x *demand) next() *client.Client {
 	x.n++
-	o := client.Options{Endpoints: []string{x.nodes[x.n%len(x.nodes)].URL()}}
-	return x.newClient(o)
+	o := client.Options{Endpoints: []string{x.Nodes[x.n%len(x.Nodes)].URL()}}
+	return x.NewClient(o)
 }
 
 func (x *demand) ask(user, product string, change func(*apiv1.Checkout)) apiv1.CheckoutDone {
@@ -82,9 +82,9 @@ func (x *demand) run() {
 	if _, err := x.next().Revoke(ctx, claimed.Value.Lease.ID, "test"); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "a silent lease is reclaimed, and so is an offer that nobody claims", func() error {
-		_, lease := x.http.Lease(ctx, simulation.Lease.ID)
-		_, ticket := x.http.Ticket(ctx, second.Ticket.ID)
+	Eventually(t, "a silent lease is reclaimed, and so is an offer that nobody claims", func() error {
+		_, lease := x.Client.Lease(ctx, simulation.Lease.ID)
+		_, ticket := x.Client.Ticket(ctx, second.Ticket.ID)
 		if client.CodeOf(lease) != apiv1.CodeLeaseEnded || client.CodeOf(ticket) != apiv1.CodeTicketGone {
 			return fmt.Errorf("%w, %w", lease, ticket)
 		}
@@ -106,43 +106,43 @@ func (x *demand) run() {
 // out of the files of each node, and after the leader was killed.
 func TestReportsAreTheUsageOfTheState(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{})
-	document := c.sign(contractYAML("acme", 1, 10) +
+	c := StartCluster(t, Setup{})
+	document := c.Sign(ContractYAML("acme", 1, 10) +
 		"products:\n  cad: {model: floating, quantity: 9}\n  simulation: {model: floating, quantity: 9}\n  tokens: {model: team, quantity: 9}\n")
-	if _, err := c.http.PutContract(t.Context(), document); err != nil {
+	if _, err := c.Client.PutContract(t.Context(), document); err != nil {
 		t.Fatal(err)
 	}
 	pool := apiv1.PoolDefinition{
 		Name: "design", Contract: "acme", Size: 5, QueueLimit: 5, TTLMin: 10, TTLDefault: 3600, OfferTTL: 5,
 		Products: map[string]apiv1.PoolProduct{"cad": {MaxCheckoutDays: 3}, "simulation": {Cap: 1}, "tokens": {}},
 	}
-	if _, err := c.http.CreatePool(t.Context(), pool); err != nil {
+	if _, err := c.Client.CreatePool(t.Context(), pool); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := c.http.ActivatePool(t.Context(), "design"); err != nil {
+	if _, err := c.Client.ActivatePool(t.Context(), "design"); err != nil {
 		t.Fatal(err)
 	}
 	x := &demand{Cluster: c, t: t}
 	x.run()
 	leader := c.Leader()
 	leader.Kill()
-	x.http = c.http
-	if _, err := c.http.Checkout(t.Context(), apiv1.Checkout{Pool: "design", Product: "cad", User: "lea", Client: "ws-lea"}); err != nil {
+	x.Client = c.Client
+	if _, err := c.Client.Checkout(t.Context(), apiv1.Checkout{Pool: "design", Product: "cad", User: "lea", Client: "ws-lea"}); err != nil {
 		t.Fatal(err)
 	}
 	leader.Start()
 	c.WaitReady(leader)
 	c.Settled()
 
-	for _, n := range c.nodes {
-		c.compareUsage(n, "")
-		c.compareUsage(n, "--dir="+c.path(n.id))
+	for _, n := range c.Nodes {
+		compareUsage(c, n, "")
+		compareUsage(c, n, "--dir="+c.Path(n.ID))
 	}
 }
 
 // compareUsage holds a node's reports against the usage that its state has.
-func (c *Cluster) compareUsage(n *Node, source string) {
-	c.t.Helper()
+func compareUsage(c *Cluster, n *Node, source string) {
+	c.T.Helper()
 	compared, denials := 0, uint64(0)
 	for _, per := range []string{"pool", "pool-product"} {
 		args := []string{"report", "usage", "--by=hour", "--per=" + per, "-o", "json"}
@@ -150,23 +150,23 @@ func (c *Cluster) compareUsage(n *Node, source string) {
 			args = append(args, source)
 		}
 		var r usageReport
-		if err := json.Unmarshal([]byte(c.on(n, args...)), &r); err != nil {
-			c.t.Fatal(err)
+		if err := json.Unmarshal([]byte(c.On(n, args...)), &r); err != nil {
+			c.T.Fatal(err)
 		}
 		for _, p := range r.Points {
-			a, err := c.http.Usage(c.t.Context(), client.UsageOf{Pool: p.Pool, Product: p.Product, From: p.From, To: p.From.Add(time.Hour)})
+			a, err := c.Client.Usage(c.T.Context(), client.UsageOf{Pool: p.Pool, Product: p.Product, From: p.From, To: p.From.Add(time.Hour)})
 			if err != nil {
-				c.t.Fatal(err)
+				c.T.Fatal(err)
 			}
 			if len(a.Value.Hours) != 1 {
-				c.t.Fatalf("%d hours instead of one", len(a.Value.Hours))
+				c.T.Fatalf("%d hours instead of one", len(a.Value.Hours))
 			}
 			hour, denied := a.Value.Hours[0], uint64(0)
 			for _, k := range hour.Denials {
 				denied += k
 			}
 			if p.Peak != hour.HighWater || p.Product != "" && p.Denials != denied {
-				c.t.Errorf("%s %s: %s %q, %s: by the trail a peak of %d and %d denials, by the state %d and %d", n.id,
+				c.T.Errorf("%s %s: %s %q, %s: by the trail a peak of %d and %d denials, by the state %d and %d", n.ID,
 					source, p.Pool, p.Product, p.From, p.Peak, p.Denials, hour.HighWater, denied)
 			}
 			compared++
@@ -175,6 +175,6 @@ func (c *Cluster) compareUsage(n *Node, source string) {
 	}
 	// One pool with three products, in an hour at least; what was denied of a product counts for the pool, too.
 	if compared < 4 || denials < 6 {
-		c.t.Errorf("%s %s: %d hours with %d denials are too few", n.id, source, compared, denials)
+		c.T.Errorf("%s %s: %d hours with %d denials are too few", n.ID, source, compared, denials)
 	}
 }

@@ -18,19 +18,19 @@ import (
 
 // startBranch starts a cluster whose users reach only Lyon. It returns the options of a program that verifies proofs.
 func startBranch(t testing.TB) (*office, client.Options) {
-	c := startCluster(t, setup{prepare: func(n *Node) { n.setLine(line.Up) }})
-	binding := regexp.MustCompile(`cluster_key: \S+`).FindString(c.fails(0, "keys"))
+	c := StartCluster(t, Setup{Prepare: func(n *Node) { setLine(n, line.Up) }})
+	binding := regexp.MustCompile(`cluster_key: \S+`).FindString(c.Fails(0, "keys"))
 	const products = "\nproducts:\n  cad: {model: floating, quantity: 3}\n  fem: {model: floating, quantity: 100}\n"
-	c.write("office.contract", c.sign(contractYAML("office", 1, 1)+binding+products))
-	c.fails(0, "contract", "apply", c.path("office.contract"))
+	c.Write("office.contract", c.Sign(ContractYAML("office", 1, 1)+binding+products))
+	c.Fails(0, "contract", "apply", c.Path("office.contract"))
 	for _, pool := range []string{
 		"name: office, contract: office, size: 3, products: {cad: {}}",
 		`name: rigs, contract: "own:rigs", size: 1, products: {rig: {}}, seats: [{name: a, values: {PORT: tty7}}]`,
 	} {
-		c.write("pool.yaml", "{"+pool+", queue_limit: 9, ttl_min: 10, ttl_default: 10, ride_out: 14400}")
-		c.fails(0, "pool", "apply", "-f", c.path("pool.yaml"))
+		c.Write("pool.yaml", "{"+pool+", queue_limit: 9, ttl_min: 10, ttl_default: 10, ride_out: 14400}")
+		c.Fails(0, "pool", "apply", "-f", c.Path("pool.yaml"))
 	}
-	key, err := os.ReadFile(c.path("vendor.pub"))
+	key, err := os.ReadFile(c.Path("vendor.pub"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,11 +40,11 @@ func startBranch(t testing.TB) (*office, client.Options) {
 
 // isolateLyon returns once the node knows that it is isolated.
 func (o *office) isolateLyon() {
-	o.Node("lyon").setLine(line.Cut)
-	o.t.Cleanup(func() { o.Node("lyon").setLine(line.Up) })
-	c := o.newClient(client.Options{Endpoints: o.endpoints})
-	eventually(o.t, "Lyon knows that it is isolated", func() error {
-		_, err := c.Checkout(client.WithDryRun(o.t.Context()), cadFor("eve"))
+	setLine(o.Node("lyon"), line.Cut)
+	o.T.Cleanup(func() { setLine(o.Node("lyon"), line.Up) })
+	c := o.NewClient(client.Options{Endpoints: o.endpoints})
+	Eventually(o.T, "Lyon knows that it is isolated", func() error {
+		_, err := c.Checkout(client.WithDryRun(o.T.Context()), cadFor("eve"))
 		if !strings.Contains(fmt.Sprint(err), "Site lyon") {
 			return fmt.Errorf("it says: %w", err)
 		}
@@ -57,11 +57,11 @@ func cadFor(user string) apiv1.Checkout {
 }
 
 // S7: a Go program, an application with licet-seat and a CI runner start again during a partition.
-func TestProgramsResumeAtAnIsolatedSite(t *testing.T) { early(t, resumeAtAnIsolatedSite) }
+func TestProgramsResumeAtAnIsolatedSite(t *testing.T) { Early(t, resumeAtAnIsolatedSite) }
 
 func resumeAtAnIsolatedSite(t *testing.T) {
 	o, verifying := startBranch(t)
-	ann, err := o.newClient(verifying).Hold(t.Context(), cadFor("ann"))
+	ann, err := o.NewClient(verifying).Hold(t.Context(), cadFor("ann"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,13 +74,13 @@ func resumeAtAnIsolatedSite(t *testing.T) {
 
 	for range 2 {
 		_ = ann.Close() // the check-in fails
-		if ann, err = o.newClient(verifying).Hold(t.Context(), cadFor("ann")); err != nil {
+		if ann, err = o.NewClient(verifying).Hold(t.Context(), cadFor("ann")); err != nil {
 			t.Fatalf("Ann wants her seat again: %v", err)
 		}
-		if left := time.Until(ann.CutUntil()); left < 3*time.Hour || left > 4*time.Hour+runTTL {
+		if left := time.Until(ann.CutUntil()); left < 3*time.Hour || left > 4*time.Hour+RunTTL {
 			t.Errorf("Ann can work for %s, want nearly four hours", left)
 		}
-		application.kill()
+		application.KillAndWait()
 		application = o.holdWithLibrary(t, verifying.VendorKeys)
 	}
 	defer ann.Close()
@@ -88,15 +88,15 @@ func resumeAtAnIsolatedSite(t *testing.T) {
 		t.Errorf("beside a running job, want status 6: %s", early.stderr())
 	}
 	next := o.runWith(rigs, "ci", "env > env")
-	o.write("done", "")
+	o.Write("done", "")
 	if next.ends() != 0 || !strings.Contains(next.said("env"), "PORT=tty7") {
 		t.Errorf("want the next job to run with the rig's values: %s", next.stderr())
 	}
 
-	application.kill()
-	o.Node("lyon").setLine(line.Up)
-	eventually(t, "only Ann's lease is left, and the quorum renews it", func() error {
-		a, err := o.http.Leases(t.Context(), client.LeasePage{})
+	application.KillAndWait()
+	setLine(o.Node("lyon"), line.Up)
+	Eventually(t, "only Ann's lease is left, and the quorum renews it", func() error {
+		a, err := o.Client.Leases(t.Context(), client.LeasePage{})
 		if err == nil && (len(a.Value.Leases) != 1 || a.Value.Leases[0].ID != lease || !ann.CutUntil().IsZero()) {
 			return fmt.Errorf("%+v", a.Value.Leases)
 		}
@@ -105,17 +105,17 @@ func resumeAtAnIsolatedSite(t *testing.T) {
 }
 
 // holdWithLibrary starts licet-seat as a library does, and returns once it holds a seat.
-func (o *office) holdWithLibrary(t *testing.T, vendorKey []byte) *process {
+func (o *office) holdWithLibrary(t *testing.T, vendorKey []byte) *Process {
 	t.Helper()
-	cmd := exec.Command(seatProgram(t), "keep", "1")
+	cmd := exec.Command(SeatProgram(t), "keep", "1")
 	in, _ := cmd.StdinPipe()
 	out, _ := cmd.StdoutPipe()
-	p, err := start("licet-seat", cmd,
-		"XDG_CONFIG_HOME="+o.dir, "LICET_ENDPOINTS="+o.endpoints[0], "LICET_TOKEN_FILE="+o.path("token"))
+	p, err := StartProcess("licet-seat", cmd,
+		"XDG_CONFIG_HOME="+o.Dir, "LICET_ENDPOINTS="+o.endpoints[0], "LICET_TOKEN_FILE="+o.Path("token"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(p.kill)
+	t.Cleanup(p.KillAndWait)
 	fmt.Fprintf(in, "take\tproduct=cad\tvendor_key=%s\n", strings.ReplaceAll(string(vendorKey), "\n", "%0A"))
 	var said []string
 	for lines := bufio.NewScanner(out); lines.Scan(); said = append(said, lines.Text()) {
@@ -131,11 +131,11 @@ func (o *office) holdWithLibrary(t *testing.T, vendorKey []byte) *process {
 // is isolated. The program's first two addresses are silent, like those of other sites. The target is 3 seconds.
 func BenchmarkIsolatedStart(b *testing.B) {
 	o, options := startBranch(b)
-	o.write("pool.yaml", "{name: spare, contract: office, size: 100, ride_out: 14400, "+
+	o.Write("pool.yaml", "{name: spare, contract: office, size: 100, ride_out: 14400, "+
 		"products: {fem: {standby: {lyon: 100}}}}")
-	o.fails(0, "pool", "apply", "-f", o.path("pool.yaml"))
+	o.Fails(0, "pool", "apply", "-f", o.Path("pool.yaml"))
 	o.awaitOutput("100 of 100 ready", "pool", "show", "spare")
-	seat, err := o.newClient(options).Hold(b.Context(), cadFor("ann"))
+	seat, err := o.NewClient(options).Hold(b.Context(), cadFor("ann"))
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -166,7 +166,7 @@ func BenchmarkIsolatedStart(b *testing.B) {
 					ask.User = fmt.Sprint("newcomer", len(took))
 				}
 				begun := time.Now()
-				seat, err := o.newClient(options).Hold(b.Context(), ask)
+				seat, err := o.NewClient(options).Hold(b.Context(), ask)
 				took = append(took, time.Since(begun))
 				if client.CodeOf(err) != x.want {
 					b.Fatalf("%v, want the code %q", err, x.want)
@@ -176,7 +176,7 @@ func BenchmarkIsolatedStart(b *testing.B) {
 					_ = seat.Close()
 				}
 			}
-			reportTimes(b, took)
+			ReportTimes(b, took)
 		})
 	}
 }

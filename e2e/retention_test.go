@@ -14,31 +14,31 @@ import (
 // R3
 func TestRetention(t *testing.T) {
 	t.Parallel()
-	c, now := startCluster(t, setup{nodes: sites[:1]}), time.Now()
-	c.fill(company.Options{
+	c, now := StartCluster(t, Setup{Nodes: Sites[:1]}), time.Now()
+	c.Fill(company.Options{
 		Size: company.Size{People: 15, Vendors: 1, Products: 4, Pools: 10}, From: now.AddDate(0, 0, -29), Until: now,
 		Busy: true,
 	})
-	c.startAll()
-	do := func(args ...string) string { return c.on(c.nodes[0], args...) }
+	c.StartAll()
+	do := func(args ...string) string { return c.On(c.Nodes[0], args...) }
 	oldest := func() []string {
-		files, _ := filepath.Glob(filepath.Join(c.nodes[0].dataDir(), "audit", "00000000000000000001.*"))
+		files, _ := filepath.Glob(filepath.Join(c.Nodes[0].DataDir(), "audit", "00000000000000000001.*"))
 		return files
 	}
 	if len(oldest()) == 0 {
 		t.Fatal("no file has the first rows")
 	}
 	do("settings", "set", "retention_days=2")
-	c.nodes[0].WaitLog(0, "erased expired history")
+	c.Nodes[0].WaitLog(0, "erased expired history")
 	if files := oldest(); files != nil {
 		t.Errorf("the first rows are in %v", files)
 	}
-	do("keys", "--out", c.path("cluster.pem"))
-	verified := do("audit", "verify", "--dir", c.nodes[0].dataDir(), "--public-key", c.path("cluster.pem"))
+	do("keys", "--out", c.Path("cluster.pem"))
+	verified := do("audit", "verify", "--dir", c.Nodes[0].DataDir(), "--public-key", c.Path("cluster.pem"))
 	if !strings.Contains(verified, "were deleted at the end of their retention period") {
 		t.Errorf("audit verify printed %q, want a note about the retention period", verified)
 	}
-	eventually(t, "reports begin later, with the seats that were taken before", func() error {
+	Eventually(t, "reports begin later, with the seats that were taken before", func() error {
 		out := do("report", "denials", "-o", "csv") + do("report", "holders")
 		if !strings.Contains(out, "has no data before") || !strings.Contains(out, "display-wall") {
 			return errors.New(out)
@@ -53,8 +53,8 @@ func TestRetention(t *testing.T) {
 	}
 
 	// The auditors' token is about to expire.
-	_, out, _ := runLicet(t, []string{"LICET_ENDPOINTS=" + c.nodes[0].URL(), "LICET_TOKEN=" + token}, "doctor")
-	scraped := mustAsk(t, "GET", c.nodes[0].URL()+"/metrics", "").body
+	_, out, _ := RunLicet(t, []string{"LICET_ENDPOINTS=" + c.Nodes[0].URL(), "LICET_TOKEN=" + Token}, "doctor")
+	scraped := MustAsk(t, "GET", c.Nodes[0].URL()+"/metrics", "").Body
 	if !strings.Contains(out, "token 1 (auditors) expires") ||
 		!regexp.MustCompile(`licet_token_end_timestamp_seconds [1-9]`).MatchString(scraped) {
 		t.Errorf("nobody is warned: %s", out)

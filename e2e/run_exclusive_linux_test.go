@@ -42,22 +42,22 @@ type mishap struct {
 }
 
 var mishaps = []mishap{
-	{name: "licet is killed", times: 2, want: -1, do: func(j *roomJob) error { return j.signal(syscall.SIGKILL) }},
+	{name: "licet is killed", times: 2, want: -1, do: func(j *roomJob) error { return j.Signal(syscall.SIGKILL) }},
 	{name: "its group is killed", times: 2, want: -1, do: func(j *roomJob) error {
-		return syscall.Kill(-j.cmd.Process.Pid, syscall.SIGKILL)
+		return syscall.Kill(-j.Cmd.Process.Pid, syscall.SIGKILL)
 	}},
 	{name: "it is revoked", times: 3, want: 9, do: (*roomJob).revoke},
-	{name: "licet is suspended", times: 2, resumes: true, do: func(j *roomJob) error { return j.suspend(j.cmd.Process.Pid) }},
-	{name: "its group is suspended", times: 2, resumes: true, do: func(j *roomJob) error { return j.suspend(-j.cmd.Process.Pid) }},
+	{name: "licet is suspended", times: 2, resumes: true, do: func(j *roomJob) error { return j.suspend(j.Cmd.Process.Pid) }},
+	{name: "its group is suspended", times: 2, resumes: true, do: func(j *roomJob) error { return j.suspend(-j.Cmd.Process.Pid) }},
 	{name: "it is suspended for a moment", times: 20, do: func(j *roomJob) error {
-		return errors.Join(syscall.Kill(-j.cmd.Process.Pid, syscall.SIGSTOP), j.end(), syscall.Kill(-j.cmd.Process.Pid, syscall.SIGCONT))
+		return errors.Join(syscall.Kill(-j.Cmd.Process.Pid, syscall.SIGSTOP), j.end(), syscall.Kill(-j.Cmd.Process.Pid, syscall.SIGCONT))
 	}},
 }
 
 // shortRigs is a pool of rigs with the shortest TTL.
 func shortRigs(name string, rigs uint64) apiv1.PoolDefinition {
 	pool := client.OwnPool(name, rigs)
-	pool.TTLMin, pool.TTLDefault = uint32(runTTL/time.Second), uint32(runTTL/time.Second)
+	pool.TTLMin, pool.TTLDefault = uint32(RunTTL/time.Second), uint32(RunTTL/time.Second)
 	return pool
 }
 
@@ -71,7 +71,7 @@ type rigRoom struct {
 }
 
 type roomJob struct {
-	*process
+	*Process
 	*rigRoom
 	name, rig string
 }
@@ -80,8 +80,8 @@ type roomJob struct {
 func TestRunIsExclusive(t *testing.T) {
 	t.Parallel()
 	const jobs, runners = 200, 10
-	l := &rigRoom{Cluster: startCluster(t, setup{}), dir: t.TempDir()}
-	_, err := l.http.CreatePool(t.Context(), shortRigs("rigs", 3))
+	l := &rigRoom{Cluster: StartCluster(t, Setup{}), dir: t.TempDir()}
+	_, err := l.Client.CreatePool(t.Context(), shortRigs("rigs", 3))
 	if err = errors.Join(err, syscall.Mkfifo(filepath.Join(l.dir, "never"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
@@ -109,7 +109,7 @@ func TestRunIsExclusive(t *testing.T) {
 		})
 	}
 	all.Wait()
-	eventually(t, "nothing is left", func() error {
+	Eventually(t, "nothing is left", func() error {
 		if left := workingIn(l.dir); len(left) > 0 {
 			return fmt.Errorf("%v", slices.Collect(maps.Values(left)))
 		}
@@ -157,14 +157,14 @@ func (l *rigRoom) run(name string, m mishap) (err error) {
 			return err
 		}
 	}
-	command := exec.Command(program, "run", "rigs", "--user", name, "--", "sh", "-c", rigJob, name)
+	command := exec.Command(Program, "run", "rigs", "--user", name, "--", "sh", "-c", rigJob, name)
 	command.Dir, command.Stderr = l.dir, said
-	j.process, err = start("job "+name, command, "LICET_ENDPOINTS="+strings.Join(l.Endpoints(), ","), "LICET_TOKEN_FILE="+l.path("token"))
+	j.Process, err = StartProcess("job "+name, command, "LICET_ENDPOINTS="+strings.Join(l.Endpoints(), ","), "LICET_TOKEN_FILE="+l.Path("token"))
 	if err != nil {
 		return err
 	}
-	defer j.kill()
-	err = poll(patience, func() error {
+	defer j.KillAndWait()
+	err = Poll(Patience, func() error {
 		rig, _ := os.ReadFile(filepath.Join(l.dir, name+".rig"))
 		j.rig = strings.TrimSpace(string(rig))
 		if j.rig == "" {
@@ -180,12 +180,12 @@ func (l *rigRoom) run(name string, m mishap) (err error) {
 		return err
 	}
 	select {
-	case <-j.ended:
-	case <-time.After(patience):
+	case <-j.Ended:
+	case <-time.After(Patience):
 		return errors.New("it has not ended")
 	}
-	if j.exitCode() != m.want {
-		return fmt.Errorf("exit code %d, want %d", j.exitCode(), m.want)
+	if j.ExitCode() != m.want {
+		return fmt.Errorf("exit code %d, want %d", j.ExitCode(), m.want)
 	}
 	return nil
 }
@@ -196,7 +196,7 @@ func (j *roomJob) end() error {
 
 // lease returns the id of the job's lease, or 0.
 func (j *roomJob) lease() (uint64, error) {
-	a, err := j.http.Leases(j.t.Context(), client.LeasePage{Pool: "rigs"})
+	a, err := j.Client.Leases(j.T.Context(), client.LeasePage{Pool: "rigs"})
 	if err != nil {
 		return 0, err
 	}
@@ -209,7 +209,7 @@ func (j *roomJob) lease() (uint64, error) {
 func (j *roomJob) revoke() error {
 	id, err := j.lease()
 	if err == nil {
-		_, err = j.http.Revoke(j.t.Context(), id, "it hangs")
+		_, err = j.Client.Revoke(j.T.Context(), id, "it hangs")
 	}
 	return err
 }
@@ -219,11 +219,11 @@ func (j *roomJob) suspend(target int) error {
 	if err := syscall.Kill(target, syscall.SIGSTOP); err != nil {
 		return err
 	}
-	err := poll(patience, func() error {
+	err := Poll(Patience, func() error {
 		if notes := j.notes(j.rig); notes[len(notes)-1] != j.name {
 			return nil
 		}
-		if id, err := j.lease(); id != 0 || err != nil || j.unstarted.Load() > 0 && !j.t.Failed() {
+		if id, err := j.lease(); id != 0 || err != nil || j.unstarted.Load() > 0 && !j.T.Failed() {
 			return errors.Join(errors.New("nobody else has its rig"), err)
 		}
 		return nil
@@ -239,24 +239,24 @@ func TestRunWaitsAfterASuspension(t *testing.T) {
 		t.Run(seat[0], func(t *testing.T) {
 			t.Parallel()
 			o := startOffice(t)
-			if _, err := o.http.CreatePool(t.Context(), shortRigs("rig", 1)); err != nil {
+			if _, err := o.Client.CreatePool(t.Context(), shortRigs("rig", 1)); err != nil {
 				t.Fatal(err)
 			}
 			h := o.runWith(seat, "ann", "trap 'exit 5' TERM; : > ready; sleep 600 & wait")
 			h.said("ready")
-			err := h.signal(syscall.SIGSTOP)
+			err := h.Signal(syscall.SIGSTOP)
 			o.runWith(seat, "bob", "exec sleep 600").pid()
-			if err = errors.Join(err, h.signal(syscall.SIGCONT)); err != nil {
+			if err = errors.Join(err, h.Signal(syscall.SIGCONT)); err != nil {
 				t.Fatal(err)
 			}
-			eventually(t, "it is paused", func() error {
+			Eventually(t, "it is paused", func() error {
 				stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", h.pid()))
 				if !strings.Contains(strings.ToLower(string(stat)), ") t ") || !strings.Contains(h.stderr(), "paused until it has a seat") {
 					return fmt.Errorf("%s%s", stat, h.stderr())
 				}
 				return nil
 			})
-			if err := h.signal(syscall.SIGTERM); err != nil {
+			if err := h.Signal(syscall.SIGTERM); err != nil {
 				t.Fatal(err)
 			}
 			if got := h.ends(); got != want {

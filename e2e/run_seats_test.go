@@ -24,7 +24,7 @@ type farm struct {
 
 // farmJob is a licet run, with what it and its program have written.
 type farmJob struct {
-	*process
+	*Process
 	t   *testing.T
 	dir string
 }
@@ -46,22 +46,22 @@ func (f farm) own(name string, size uint64, change ...func(*apiv1.PoolDefinition
 	for _, do := range change {
 		do(&d)
 	}
-	f.must(f.c.http.CreatePool(f.t.Context(), d))
+	f.must(f.c.Client.CreatePool(f.t.Context(), d))
 }
 
 // bought makes a pool with the products cad and fem.
 func (f farm) bought(d apiv1.PoolDefinition) {
 	f.t.Helper()
 	d.Contract, d.Products = "farm", map[string]apiv1.PoolProduct{"cad": {}, "fem": {}}
-	f.must(f.c.http.CreatePool(f.t.Context(), d))
-	f.must(f.c.http.ActivatePool(f.t.Context(), d.Name))
+	f.must(f.c.Client.CreatePool(f.t.Context(), d))
+	f.must(f.c.Client.ActivatePool(f.t.Context(), d.Name))
 }
 
 // occupy has ann hold seats until the function is called.
 func (f farm) occupy(ask apiv1.Checkout) (release func()) {
 	f.t.Helper()
 	ask.User, ask.Client = "ann", "ws-1"
-	seat, err := f.c.http.Hold(f.t.Context(), ask)
+	seat, err := f.c.Client.Hold(f.t.Context(), ask)
 	f.must(nil, err)
 	f.t.Cleanup(func() { seat.Close() })
 	return func() { f.must(nil, seat.Close()) }
@@ -70,14 +70,14 @@ func (f farm) occupy(ask apiv1.Checkout) (release func()) {
 // token returns the variable that makes a job use a new client's token.
 func (f farm) token(user string, pools ...string) string {
 	f.t.Helper()
-	a, err := f.c.http.CreateToken(f.t.Context(), apiv1.TokenCreation{Name: pools[0] + user, Role: "client", Pools: pools, User: user})
+	a, err := f.c.Client.CreateToken(f.t.Context(), apiv1.TokenCreation{Name: pools[0] + user, Role: "client", Pools: pools, User: user})
 	f.must(nil, err)
 	return "LICET_TOKEN=" + a.Value.Token
 }
 
 func (f farm) wantLeases(pool string, want int) []apiv1.Lease {
 	f.t.Helper()
-	a, err := f.c.http.Leases(f.t.Context(), client.LeasePage{Pool: pool})
+	a, err := f.c.Client.Leases(f.t.Context(), client.LeasePage{Pool: pool})
 	f.must(nil, err)
 	if len(a.Value.Leases) != want {
 		f.t.Fatalf("pool %s has %d leases instead of %d", pool, len(a.Value.Leases), want)
@@ -92,12 +92,12 @@ func (f farm) run(args, script string, env ...string) *farmJob {
 	log, err := os.Create(filepath.Join(j.dir, "log"))
 	f.must(nil, err)
 	defer log.Close()
-	cmd := exec.CommandContext(context.Background(), program, append(strings.Fields("run "+args), "--", "sh", "-c", script)...)
+	cmd := exec.CommandContext(context.Background(), Program, append(strings.Fields("run "+args), "--", "sh", "-c", script)...)
 	cmd.Dir, cmd.Stdout, cmd.Stderr = j.dir, log, log
-	env = append(env, "LICET="+program, "LICET_ENDPOINTS="+strings.Join(f.c.Endpoints(), ","), "LICET_TOKEN_FILE="+f.c.path("token"))
-	j.process, err = start("licet run "+args, cmd, env...)
+	env = append(env, "LICET="+Program, "LICET_ENDPOINTS="+strings.Join(f.c.Endpoints(), ","), "LICET_TOKEN_FILE="+f.c.Path("token"))
+	j.Process, err = StartProcess("licet run "+args, cmd, env...)
 	f.must(nil, err)
-	f.t.Cleanup(j.kill)
+	f.t.Cleanup(j.KillAndWait)
 	return j
 }
 
@@ -110,8 +110,8 @@ func (j *farmJob) log() string {
 func (j *farmJob) says(pattern string) *farmJob {
 	j.t.Helper()
 	var wrong error
-	eventually(j.t, j.name, func() error {
-		alive := j.alive()
+	Eventually(j.t, j.Name, func() error {
+		alive := j.Alive()
 		wrong = nil
 		if !regexp.MustCompile("(?s)" + pattern).MatchString(j.log()) {
 			wrong = fmt.Errorf("the log does not match %q:\n%s", pattern, j.log())
@@ -122,7 +122,7 @@ func (j *farmJob) says(pattern string) *farmJob {
 		return nil
 	})
 	if wrong != nil {
-		j.t.Fatalf("job %s has exited: %v", j.name, wrong)
+		j.t.Fatalf("job %s has exited: %v", j.Name, wrong)
 	}
 	return j
 }
@@ -137,14 +137,14 @@ func (j *farmJob) touch(name string) *farmJob {
 
 func (j *farmJob) ends(want int) *farmJob {
 	j.t.Helper()
-	eventually(j.t, j.name+" ends", func() error {
-		if j.alive() {
+	Eventually(j.t, j.Name+" ends", func() error {
+		if j.Alive() {
 			return errors.New(j.log())
 		}
 		return nil
 	})
-	if got := j.exitCode(); got != want {
-		j.t.Fatalf("%s: exit code %d instead of %d:\n%s", j.name, got, want, j.log())
+	if got := j.ExitCode(); got != want {
+		j.t.Fatalf("%s: exit code %d instead of %d:\n%s", j.Name, got, want, j.log())
 	}
 	return j
 }
@@ -152,10 +152,10 @@ func (j *farmJob) ends(want int) *farmJob {
 // TestJobsWait: which seats a job takes in which order, and what its log says of that.
 func TestJobsWait(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{nodes: sites[:1]})
-	contract := c.sign(contractYAML("farm", 1, 1) +
+	c := StartCluster(t, Setup{Nodes: Sites[:1]})
+	contract := c.Sign(ContractYAML("farm", 1, 1) +
 		"products:\n  cad: {model: floating, quantity: 9}\n  fem: {model: floating, quantity: 9}\n")
-	farm{t, c}.must(c.http.PutContract(t.Context(), strings.TrimSpace(contract)))
+	farm{t, c}.must(c.Client.PutContract(t.Context(), strings.TrimSpace(contract)))
 	for name, test := range map[string]func(farm){
 		"log": farm.testLog, "refusals": farm.testRefusals, "names": farm.testNames, "priority": farm.testPriority,
 		"nested": farm.testNested, "nested behind a ticket": farm.testNestedBehindATicket,
@@ -289,8 +289,8 @@ func (f farm) testOrder() {
 	f.wantLeases("db", 0)
 	j = f.run("db --also phone-x=3", "true").says("waiting for a seat of phone-x")
 	f.run("db", "true").ends(0)
-	f.must(nil, j.signal(syscall.SIGTERM))
-	j.exitCode()
+	f.must(nil, j.Signal(syscall.SIGTERM))
+	j.ExitCode()
 	f.wantLeases("db", 0)
 }
 
@@ -314,9 +314,9 @@ func (f farm) suspendWith(lapses, stays string) {
 	f.own(lapses, 1, func(d *apiv1.PoolDefinition) { d.TTLMin, d.TTLDefault = 10, 10 })
 	f.own(stays, 1)
 	j := f.run(stays+" --also "+lapses, untilEnd).says("runs")
-	f.must(nil, j.signal(syscall.SIGSTOP))
+	f.must(nil, j.Signal(syscall.SIGSTOP))
 	release := f.occupy(apiv1.Checkout{Product: lapses, Queue: true})
-	f.must(nil, j.signal(syscall.SIGCONT))
+	f.must(nil, j.Signal(syscall.SIGCONT))
 	f.run(stays, "true").ends(0)
 	release()
 	j.says("has a seat again")
@@ -329,27 +329,27 @@ func (f farm) suspendWith(lapses, stays string) {
 func (f farm) testSuspendedAndWatched() {
 	see := func(holders ...apiv1.ObservedHolder) {
 		feature := apiv1.ObservedFeature{Name: "mesh", Issued: 1, InUse: uint64(len(holders)), Holders: holders}
-		f.must(f.c.http.Observe(f.t.Context(), apiv1.Observation{Server: "cae", Features: []apiv1.ObservedFeature{feature}}))
+		f.must(f.c.Client.Observe(f.t.Context(), apiv1.Observation{Server: "cae", Features: []apiv1.ObservedFeature{feature}}))
 	}
 	see()
 	d := client.OwnPool("cae.mesh", 1)
 	d.Products, d.TTLMin, d.TTLDefault = map[string]apiv1.PoolProduct{"mesh": {}}, 10, 10
-	f.must(f.c.http.ReplacePool(f.t.Context(), d))
+	f.must(f.c.Client.ReplacePool(f.t.Context(), d))
 	j, line := f.run("cae.mesh mesh --user farm --client n1", untilEnd).
 		says("runs"), apiv1.ObservedHolder{User: "farm", Client: "n1", Seats: 1}
 	see(line)
-	f.must(nil, j.signal(syscall.SIGSTOP))
-	eventually(f.t, "its lease has run out", func() error {
+	f.must(nil, j.Signal(syscall.SIGSTOP))
+	Eventually(f.t, "its lease has run out", func() error {
 		if !f.wantLeases("cae.mesh", 1)[0].Outside {
 			return errors.New("it is still there")
 		}
 		return nil
 	})
-	f.must(nil, j.signal(syscall.SIGCONT))
+	f.must(nil, j.Signal(syscall.SIGCONT))
 	see(line)
 	f.wantLeases("cae.mesh", 1)
 	// The other server granted the seat, so the job also outlasts the pool.
-	f.must(f.c.http.DeletePool(f.t.Context(), "cae.mesh", true))
+	f.must(f.c.Client.DeletePool(f.t.Context(), "cae.mesh", true))
 	j.touch("end").ends(0)
 }
 
@@ -358,7 +358,7 @@ func (f farm) testRevoked() {
 	f.own("b-db", 1)
 	f.own("b-rig", 1, func(d *apiv1.PoolDefinition) { d.TTLMin, d.TTLDefault = 10, 10 })
 	j := f.run("b-db --also b-rig", untilEnd).says("runs")
-	f.must(f.c.http.Revoke(f.t.Context(), f.wantLeases("b-rig", 1)[0].ID, "it smokes"))
+	f.must(f.c.Client.Revoke(f.t.Context(), f.wantLeases("b-rig", 1)[0].ID, "it smokes"))
 	j.ends(9).says("it smokes")
 	f.wantLeases("b-db", 0)
 }
@@ -375,23 +375,23 @@ func rigs(pool string, names ...string) apiv1.PoolDefinition {
 
 // A suspended job waits for its rig by name, and doesn't take the one that has got its number.
 func (f farm) testOtherRig() {
-	f.must(f.c.http.CreatePool(f.t.Context(), rigs("swap", "t1", "t2")))
+	f.must(f.c.Client.CreatePool(f.t.Context(), rigs("swap", "t1", "t2")))
 	gone, broken := f.run("swap", untilEnd).says("runs"), f.run("swap", untilEnd).says("runs")
-	f.must(nil, errors.Join(gone.signal(syscall.SIGSTOP), broken.signal(syscall.SIGSTOP)))
+	f.must(nil, errors.Join(gone.Signal(syscall.SIGSTOP), broken.Signal(syscall.SIGSTOP)))
 	f.run("swap --count 2", "true").ends(0)
 	d := rigs("swap", "new", "t2", "t1")
 	d.Seats[0].Number, d.Seats[1].OutOfService, d.Seats[2].Number = 1, new("it smokes"), 3
-	f.must(f.c.http.ReplacePool(f.t.Context(), d))
-	f.must(nil, errors.Join(gone.signal(syscall.SIGCONT), broken.signal(syscall.SIGCONT)))
+	f.must(f.c.Client.ReplacePool(f.t.Context(), d))
+	f.must(nil, errors.Join(gone.Signal(syscall.SIGCONT), broken.Signal(syscall.SIGCONT)))
 	gone.ends(9).says(`had seat 1 \(t1\) of swap, and would now get seat 3 \(t1\)`)
 	broken.says("waiting for seat t2 of swap.*it smokes")
 }
 
 func (f farm) testDeleted() {
-	f.must(f.c.http.CreatePool(f.t.Context(), rigs("doomed", "d1")))
+	f.must(f.c.Client.CreatePool(f.t.Context(), rigs("doomed", "d1")))
 	runs := f.run("doomed", untilEnd).says("runs")
 	waits := f.run("doomed", "true", f.token("", "doomed")).says("in use")
-	f.must(f.c.http.DeletePool(f.t.Context(), "doomed", true))
+	f.must(f.c.Client.DeletePool(f.t.Context(), "doomed", true))
 	waits.ends(4).says("While the job was waiting, pool doomed was deleted")
 	runs.ends(9).says("pool doomed was deleted")
 }
@@ -400,7 +400,7 @@ func (f farm) testDeleted() {
 func (f farm) testOffered() {
 	f.own("kept", 1)
 	release := f.occupy(apiv1.Checkout{Product: "kept"})
-	f.must(f.c.http.Checkout(f.t.Context(), apiv1.Checkout{Product: "kept", User: "bob", Client: "ws-2", Queue: true}))
+	f.must(f.c.Client.Checkout(f.t.Context(), apiv1.Checkout{Product: "kept", User: "bob", Client: "ws-2", Queue: true}))
 	release()
 	f.run("kept", "true").says("0 of 1 seats in use, and 1 offered")
 }

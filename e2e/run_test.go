@@ -22,8 +22,8 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// runTTL is the TTL of the pool's leases: the shortest that there is.
-const runTTL = 10 * time.Second
+// RunTTL is the TTL of the pool's leases: the shortest that there is.
+const RunTTL = 10 * time.Second
 
 // office is a cluster with a pool of one seat.
 type office struct {
@@ -33,18 +33,18 @@ type office struct {
 
 func startOffice(t *testing.T) *office {
 	t.Helper()
-	c := startCluster(t, setup{})
+	c := StartCluster(t, Setup{})
 	ctx := t.Context()
-	contract := c.sign(contractYAML("office", 1, 1) + "products:\n  cad: {model: floating, quantity: 1}\n")
-	_, err := c.http.PutContract(ctx, strings.TrimSpace(contract))
+	contract := c.Sign(ContractYAML("office", 1, 1) + "products:\n  cad: {model: floating, quantity: 1}\n")
+	_, err := c.Client.PutContract(ctx, strings.TrimSpace(contract))
 	if err == nil {
-		_, err = c.http.CreatePool(ctx, apiv1.PoolDefinition{
+		_, err = c.Client.CreatePool(ctx, apiv1.PoolDefinition{
 			Name: "office", Contract: "office", Size: 1, Products: map[string]apiv1.PoolProduct{"cad": {}}, QueueLimit: 9,
-			TTLMin: uint32(runTTL / time.Second), TTLDefault: uint32(runTTL / time.Second), TicketTTL: 30,
+			TTLMin: uint32(RunTTL / time.Second), TTLDefault: uint32(RunTTL / time.Second), TicketTTL: 30,
 		})
 	}
 	if err == nil {
-		_, err = c.http.ActivatePool(ctx, "office")
+		_, err = c.Client.ActivatePool(ctx, "office")
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func startOffice(t *testing.T) *office {
 
 // holder is a licet run.
 type holder struct {
-	*process
+	*Process
 	o *office
 	// dir has what the program writes, errs what licet run says.
 	dir, errs string
@@ -62,43 +62,43 @@ type holder struct {
 
 // run starts licet run with a shell that writes "started", with its process id, does what the script says, and the flags.
 func (o *office) run(user, script string, flags ...string) *holder {
-	o.t.Helper()
+	o.T.Helper()
 	return o.runWith([2]string{"office", "cad"}, user, script, flags...)
 }
 
 // runWith is run for another pool and product.
 func (o *office) runWith(seat [2]string, user, script string, flags ...string) *holder {
-	o.t.Helper()
-	dir, err := os.MkdirTemp(o.dir, user+"-")
+	o.T.Helper()
+	dir, err := os.MkdirTemp(o.Dir, user+"-")
 	if err != nil {
-		o.t.Fatal(err)
+		o.T.Fatal(err)
 	}
 	h := &holder{o: o, dir: dir, errs: filepath.Join(dir, "stderr")}
 	errs, err := os.Create(h.errs)
 	if err != nil {
-		o.t.Fatal(err)
+		o.T.Fatal(err)
 	}
 	defer errs.Close()
 	args := append([]string{"run", seat[0], seat[1], "--user", user, "--client", "ws"}, flags...)
-	cmd := exec.CommandContext(context.Background(), program,
+	cmd := exec.CommandContext(context.Background(), Program,
 		append(args, "--", "sh", "-c", "echo $$ > started.new; mv started.new started; "+script)...)
 	cmd.Dir, cmd.Stderr = dir, errs
-	h.process, err = start("licet run for "+user, cmd, "LICET_ENDPOINTS="+strings.Join(o.endpoints, ","),
-		"LICET_TOKEN_FILE="+o.path("token"))
+	h.Process, err = StartProcess("licet run for "+user, cmd, "LICET_ENDPOINTS="+strings.Join(o.endpoints, ","),
+		"LICET_TOKEN_FILE="+o.Path("token"))
 	if err != nil {
-		o.t.Fatal(err)
+		o.T.Fatal(err)
 	}
-	o.t.Cleanup(h.kill)
+	o.T.Cleanup(h.KillAndWait)
 	return h
 }
 
 // said waits for a file that the program writes, and returns what is in it.
 func (h *holder) said(name string) string {
-	h.o.t.Helper()
+	h.o.T.Helper()
 	var text []byte
-	eventually(h.o.t, "the program writes "+name, func() error {
+	Eventually(h.o.T, "the program writes "+name, func() error {
 		var err error
-		if text, err = os.ReadFile(filepath.Join(h.dir, name)); err != nil && !h.alive() {
+		if text, err = os.ReadFile(filepath.Join(h.dir, name)); err != nil && !h.Alive() {
 			err = errors.Join(err, errors.New(h.stderr()))
 		}
 		return err
@@ -116,34 +116,34 @@ func (h *holder) stderr() string {
 
 // pid is the program's.
 func (h *holder) pid() int {
-	h.o.t.Helper()
+	h.o.T.Helper()
 	pid, err := strconv.Atoi(h.said("started"))
 	if err != nil {
-		h.o.t.Fatal(err)
+		h.o.T.Fatal(err)
 	}
 	return pid
 }
 
 // ends waits for licet run and returns its exit code, as a shell gives it.
 func (h *holder) ends() int {
-	h.o.t.Helper()
+	h.o.T.Helper()
 	select {
-	case <-h.ended:
-	case <-time.After(patience):
-		h.o.t.Fatalf("licet run has not ended: %s", h.stderr())
+	case <-h.Ended:
+	case <-time.After(Patience):
+		h.o.T.Fatalf("licet run has not ended: %s", h.stderr())
 	}
-	if status := h.cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signal() > 0 {
+	if status := h.Cmd.ProcessState.Sys().(syscall.WaitStatus); status.Signal() > 0 {
 		return 128 + int(status.Signal())
 	}
-	return h.exitCode()
+	return h.ExitCode()
 }
 
 // leases are those of the pool.
 func (o *office) leases() []apiv1.Lease {
-	o.t.Helper()
-	a, err := o.http.Leases(context.Background(), client.LeasePage{Pool: "office"})
+	o.T.Helper()
+	a, err := o.Client.Leases(context.Background(), client.LeasePage{Pool: "office"})
 	if err != nil {
-		o.t.Fatal(err)
+		o.T.Fatal(err)
 	}
 	return a.Value.Leases
 }
@@ -151,9 +151,9 @@ func (o *office) leases() []apiv1.Lease {
 // mustRunOut waits until the lease of a holder that is gone has run out. Only a renewal that was
 // already on its way may still arrive. With -timed, the seat must be free one TTL after since.
 func (o *office) mustRunOut(since time.Time, what string) {
-	o.t.Helper()
+	o.T.Helper()
 	renewals := map[uint64]bool{}
-	eventually(o.t, what+": the seat is free", func() error {
+	Eventually(o.T, what+": the seat is free", func() error {
 		leases := o.leases()
 		if len(leases) == 0 {
 			return nil
@@ -162,18 +162,18 @@ func (o *office) mustRunOut(since time.Time, what string) {
 		return fmt.Errorf("lease %d is active", leases[0].ID)
 	})
 	if len(renewals) > 2 {
-		o.t.Errorf("%s: the lease was renewed %d more times", what, len(renewals)-1)
+		o.T.Errorf("%s: the lease was renewed %d more times", what, len(renewals)-1)
 	}
-	if took := time.Since(since); *timed && took > runTTL+time.Second {
-		o.t.Errorf("%s: the seat was free only after %s", what, took)
+	if took := time.Since(since); *Timed && took > RunTTL+time.Second {
+		o.T.Errorf("%s: the seat was free only after %s", what, took)
 	}
 }
 
 // mustHold sees that the seat is out.
 func (o *office) mustHold(what string) {
-	o.t.Helper()
+	o.T.Helper()
 	if n := len(o.leases()); n != 1 {
-		o.t.Fatalf("%s: %d leases", what, n)
+		o.T.Fatalf("%s: %d leases", what, n)
 	}
 }
 
@@ -200,30 +200,30 @@ func TestRun(t *testing.T) {
 func TestRunWaitsThroughARestart(t *testing.T) {
 	t.Parallel()
 	o := startOffice(t)
-	secret := o.tokenFor(apiv1.TokenCreation{Name: "ci", Role: "client", Pools: []string{"office"}}).Token
-	o.takes(apiv1.Checkout{Pool: "office", Product: "cad", User: "ann", TTL: 600}, "")
-	h := o.run("bob", "true", "--token-file", o.write("ci.token", secret))
-	eventually(t, "the job waits", func() error {
+	secret := o.TokenFor(apiv1.TokenCreation{Name: "ci", Role: "client", Pools: []string{"office"}}).Token
+	o.Takes(apiv1.Checkout{Pool: "office", Product: "cad", User: "ann", TTL: 600}, "")
+	h := o.run("bob", "true", "--token-file", o.Write("ci.token", secret))
+	Eventually(t, "the job waits", func() error {
 		if said := h.stderr(); !strings.Contains(said, "position 1") {
 			return errors.New(said)
 		}
 		return nil
 	})
-	o.Kill(o.nodes...)
-	o.nodes[0].Start()
-	eventually(t, "the node has answered the job", func() error {
-		if _, err := o.nodes[0].status(); err != nil {
+	o.Kill(o.Nodes...)
+	o.Nodes[0].Start()
+	Eventually(t, "the node has answered the job", func() error {
+		if _, err := o.Nodes[0].Status(); err != nil {
 			return err
 		}
-		if _, text := o.nodes[0].scrape(token); !strings.Contains(text, " /v1/tickets/") && !strings.Contains(text, " /v1/pools/") {
+		if _, text := o.Nodes[0].Scrape(Token); !strings.Contains(text, " /v1/tickets/") && !strings.Contains(text, " /v1/pools/") {
 			return errors.New("its metrics count no such request")
 		}
 		return nil
 	})
-	o.nodes[1].Start()
-	o.nodes[2].Start()
-	o.WaitReady(o.nodes...)
-	o.fails(0, "lease", "revoke", "1")
+	o.Nodes[1].Start()
+	o.Nodes[2].Start()
+	o.WaitReady(o.Nodes...)
+	o.Fails(0, "lease", "revoke", "1")
 	if got := h.ends(); got != 0 {
 		t.Errorf("exit code %d: %s", got, h.stderr())
 	}
@@ -238,7 +238,7 @@ func TestRunPassesSignalsOn(t *testing.T) {
 	} {
 		h := o.run("ann", "trap 'echo > told' "+name+"; : > ready; until test -e end; do sleep 0.05; done; exit 7")
 		h.said("ready")
-		if err := h.signal(x); err != nil {
+		if err := h.Signal(x); err != nil {
 			t.Fatal(err)
 		}
 		h.said("told")
@@ -255,7 +255,7 @@ func TestRunPassesSignalsOn(t *testing.T) {
 	}
 	h := o.run("ann", "exec sleep 600")
 	h.pid()
-	if err := h.signal(syscall.SIGTERM); err != nil {
+	if err := h.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
 	if got := h.ends(); got != 128+15 || len(o.leases()) != 0 {
@@ -279,10 +279,10 @@ func TestRunStaysWithAllThatRuns(t *testing.T) {
 		want         int
 	}{
 		{"a launcher", launcher, func(h *holder) error { return os.WriteFile(filepath.Join(h.dir, "end"), nil, 0o600) }, 6},
-		{"a launcher that is told to end", launcher, func(h *holder) error { return h.signal(syscall.SIGTERM) }, 6},
+		{"a launcher that is told to end", launcher, func(h *holder) error { return h.Signal(syscall.SIGTERM) }, 6},
 		{
 			"a wrapper", "sleep 600 & echo $! > tool.new; mv tool.new tool; wait",
-			func(h *holder) error { return h.signal(syscall.SIGTERM) }, 128 + 15,
+			func(h *holder) error { return h.Signal(syscall.SIGTERM) }, 128 + 15,
 		},
 	} {
 		h := o.run("ann", tt.script)
@@ -291,7 +291,7 @@ func TestRunStaysWithAllThatRuns(t *testing.T) {
 			t.Fatal(err)
 		}
 		if tt.want == 6 {
-			eventually(t, "it says why it stays", func() error {
+			Eventually(t, "it says why it stays", func() error {
 				if !strings.Contains(h.stderr(), fmt.Sprintf("sh (%d)", tool)) || !strings.Contains(h.stderr(), "--leftovers end") {
 					return errors.New(h.stderr())
 				}
@@ -332,7 +332,7 @@ func TestRunLeftovers(t *testing.T) {
 		}
 	}
 	if h := o.run("ann", "exit 0", "--leftovers", "eat"); h.ends() != 2 || !strings.Contains(h.stderr(), "not wait, end or leave") {
-		t.Errorf("exit code %d: %s", h.exitCode(), h.stderr())
+		t.Errorf("exit code %d: %s", h.ExitCode(), h.stderr())
 	}
 }
 
@@ -347,7 +347,7 @@ func TestRunLosesItsGuard(t *testing.T) {
 	if got := h.ends(); got != 128+9 || len(o.leases()) != 0 {
 		t.Errorf("exit code %d, %d leases: %s", got, len(o.leases()), h.stderr())
 	}
-	if helper, err := strconv.Atoi(h.said("helper")); err != nil || syscall.Kill(helper, 0) == nil && !zombie(helper) {
+	if helper, err := strconv.Atoi(h.said("helper")); err != nil || syscall.Kill(helper, 0) == nil && !Zombie(helper) {
 		t.Errorf("the helper goes on without a seat: %v", err)
 	}
 }
@@ -359,28 +359,28 @@ func TestRunIsKilled(t *testing.T) {
 	h := o.run("ann", "exec sleep 600")
 	pid := h.pid()
 	// It was renewed by then.
-	eventually(t, "it is renewed", func() error {
+	Eventually(t, "it is renewed", func() error {
 		if l := o.leases(); len(l) != 1 || l[0].Renewals == 0 {
 			return fmt.Errorf("%+v", l)
 		}
 		return nil
 	})
-	h.kill()
+	h.KillAndWait()
 	killed := time.Now()
-	eventually(t, "the program ends", func() error {
-		if err := syscall.Kill(pid, 0); err == nil && !zombie(pid) {
+	Eventually(t, "the program ends", func() error {
+		if err := syscall.Kill(pid, 0); err == nil && !Zombie(pid) {
 			return errors.New("it runs")
 		}
 		return nil
 	})
 	o.mustRunOut(killed, "KILL")
-	if time.Since(killed) < runTTL/3 {
+	if time.Since(killed) < RunTTL/3 {
 		t.Errorf("it was free after %s, as if somebody had returned it", time.Since(killed))
 	}
 }
 
-// zombie is a process that has ended and whom nobody has waited for.
-func zombie(pid int) bool {
+// Zombie is a process that has ended and whom nobody has waited for.
+func Zombie(pid int) bool {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	return err == nil && strings.Contains(string(text), ") Z ")
 }
@@ -401,7 +401,7 @@ func TestRunOutlivesNodes(t *testing.T) {
 		return 0
 	}
 	for before, n := renewed(), 0; n < 2; n++ {
-		eventually(t, "it is renewed", func() error {
+		Eventually(t, "it is renewed", func() error {
 			if now := renewed(); now <= before {
 				return fmt.Errorf("%d renewals, %d before: %s", now, before, h.stderr())
 			}
@@ -409,10 +409,10 @@ func TestRunOutlivesNodes(t *testing.T) {
 		})
 		before = renewed()
 	}
-	if !h.alive() || h.stderr() != "" {
+	if !h.Alive() || h.stderr() != "" {
 		t.Fatalf("it has noticed: %s", h.stderr())
 	}
-	h.kill()
+	h.KillAndWait()
 	o.mustRunOut(time.Now(), "KILL with a node gone")
 }
 
@@ -450,7 +450,7 @@ func TestRunLosesTheNetwork(t *testing.T) {
 		}
 		cut := time.Now()
 		if tt.name == "warn" {
-			eventually(t, "it warns", func() error {
+			Eventually(t, "it warns", func() error {
 				if !strings.Contains(h.stderr(), tt.says) {
 					return errors.New(h.stderr())
 				}
@@ -483,16 +483,16 @@ func TestRunWaits(t *testing.T) {
 	first := o.run("ann", "until test -e end; do sleep 0.05; done")
 	first.pid()
 	if h := o.run("cid", "exit 0", "--wait", "0"); h.ends() != 3 || !strings.Contains(h.stderr(), "licet: ") {
-		t.Errorf("exit code %d without a queue: %s", h.exitCode(), h.stderr())
+		t.Errorf("exit code %d without a queue: %s", h.ExitCode(), h.stderr())
 	}
 	if h := o.run("cid", "exit 0", "--wait", "1s"); h.ends() != 3 || !strings.Contains(h.stderr(), "no seat became free within 1s") {
-		t.Errorf("exit code %d after a second: %s", h.exitCode(), h.stderr())
+		t.Errorf("exit code %d after a second: %s", h.ExitCode(), h.stderr())
 	}
 	second := o.run("bob", "exit 4")
 	third := o.run("cid", "exit 0")
 	waits := func(h *holder) {
 		t.Helper()
-		eventually(t, "it waits", func() error {
+		Eventually(t, "it waits", func() error {
 			if !strings.Contains(h.stderr(), "note: waiting for a seat: position ") {
 				return errors.New(h.stderr())
 			}
@@ -501,13 +501,13 @@ func TestRunWaits(t *testing.T) {
 	}
 	waits(second)
 	waits(third)
-	if err := third.signal(syscall.SIGTERM); err != nil {
+	if err := third.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
 	if got := third.ends(); got != 128+15 {
 		t.Errorf("exit code %d of who waits no more: %s", got, third.stderr())
 	}
-	if a, err := o.http.Tickets(t.Context(), "office", 0, 9); err != nil || len(a.Value.Tickets) != 1 {
+	if a, err := o.Client.Tickets(t.Context(), "office", 0, 9); err != nil || len(a.Value.Tickets) != 1 {
 		t.Errorf("tickets %+v, %v", a, err)
 	}
 	if err := os.WriteFile(filepath.Join(first.dir, "end"), nil, 0o600); err != nil {

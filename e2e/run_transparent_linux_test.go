@@ -149,11 +149,11 @@ var situations = []situation{
 // TestRunIsTransparent: in each situation, a command does the same under licet run as under env.
 func TestRunIsTransparent(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{})
-	if _, err := c.http.CreatePool(t.Context(), client.OwnPool("rigs", uint64(len(situations)))); err != nil {
+	c := StartCluster(t, Setup{})
+	if _, err := c.Client.CreatePool(t.Context(), client.OwnPool("rigs", uint64(len(situations)))); err != nil {
 		t.Fatal(err)
 	}
-	env := []string{"LICET=" + program, "LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN_FILE=" + c.path("token")}
+	env := []string{"LICET=" + Program, "LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN_FILE=" + c.Path("token")}
 	for _, x := range situations {
 		t.Run(x.name, func(t *testing.T) {
 			for name, with := range map[string]string{"env": `env "$@"`, "licet run": `"$LICET" run rigs $FLAGS -- "$@"`} {
@@ -185,8 +185,8 @@ func (x situation) play(t *testing.T, with string, env []string) string {
 		}
 	})
 	select {
-	case <-x.begin(t, dir, env).ended:
-	case <-time.After(patience):
+	case <-x.begin(t, dir, env).Ended:
+	case <-time.After(Patience):
 		t.Errorf("it has not ended: %v", workingIn(dir))
 	}
 	log, err := os.ReadFile(filepath.Join(dir, "log"))
@@ -195,7 +195,7 @@ func (x situation) play(t *testing.T, with string, env []string) string {
 	}
 	// What was killed may take a moment to go.
 	got := ""
-	_ = poll(patience/10, func() error {
+	_ = Poll(Patience/10, func() error {
 		var left []string
 		for _, command := range workingIn(dir) {
 			left = append(left, "left: "+command+"\n")
@@ -210,25 +210,25 @@ func (x situation) play(t *testing.T, with string, env []string) string {
 	return got
 }
 
-func (x situation) begin(t *testing.T, dir string, env []string) *process {
+func (x situation) begin(t *testing.T, dir string, env []string) *Process {
 	t.Helper()
 	bash := []string{"env", "--default-signal", "-C", dir, "bash", "-c"}
 	if x.dialogue != nil {
-		screen := startTerminal(t, 24, 80, env, append(bash, situationPrelude+x.script)...)
+		screen := StartTerminal(t, 24, 80, env, append(bash, situationPrelude+x.script)...)
 		for turn := range slices.Chunk(x.dialogue, 2) {
-			screen.reads(turn[0])
-			screen.press(turn[1])
+			screen.Reads(turn[0])
+			screen.Press(turn[1])
 		}
-		return screen.process
+		return screen.Process
 	}
 	command := exec.Command(bash[0], append(bash[1:], situationPrelude+"exec >> log 2>&1\n"+x.script)...)
-	command.SysProcAttr = withParent()
+	command.SysProcAttr = WithParent()
 	command.SysProcAttr.Setpgid, command.SysProcAttr.Setsid = false, true
-	p, err := start(x.name, command, env...)
+	p, err := StartProcess(x.name, command, env...)
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(p.kill)
+	t.Cleanup(p.KillAndWait)
 	return p
 }
 

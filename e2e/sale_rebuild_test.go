@@ -16,9 +16,9 @@ func (v *smallVendor) rebuild(initFlags string) {
 	if err := os.RemoveAll("server"); err != nil {
 		v.t.Fatal(err)
 	}
-	port := devBasePort(v.t)
-	v.runWithPassword("", "init --host localhost --dir server --set http.listen="+loopback(port)+
-		" --set node.listen="+loopback(port+1)+" --set gossip.listen="+loopback(port+2)+initFlags)
+	port := DevBasePort(v.t)
+	v.runWithPassword("", "init --host localhost --dir server --set http.listen="+Loopback(port)+
+		" --set node.listen="+Loopback(port+1)+" --set gossip.listen="+Loopback(port+2)+initFlags)
 	v.start()
 	var keys apiv1.Keys
 	if err := json.Unmarshal([]byte(v.run(0, "", "cluster keys -o json")), &keys); err != nil {
@@ -31,7 +31,7 @@ func (v *smallVendor) rebuild(initFlags string) {
 func (v *smallVendor) runWithPassword(want, line string) {
 	v.t.Helper()
 	environ := []string{"LICET_CONNECTION=server", "LICET_KEY_PASSWORD=trial"}
-	if code, out, errs := runLicet(v.t, environ, strings.Fields(line)...); code != 0 || !strings.Contains(errs, want) {
+	if code, out, errs := RunLicet(v.t, environ, strings.Fields(line)...); code != 0 || !strings.Contains(errs, want) {
 		v.t.Fatalf("licet %s: status %d, want 0 and %q:\n%s%s", line, code, want, out, errs)
 	}
 }

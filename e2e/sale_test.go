@@ -19,16 +19,16 @@ import (
 // directory and the environment, so its tests can't run in parallel.
 type smallVendor struct {
 	t    *testing.T
-	node *process
+	node *Process
 }
 
 func newSmallVendor(t *testing.T) *smallVendor {
 	t.Helper()
 	t.Chdir(t.TempDir())
-	port := devBasePort(t)
+	port := DevBasePort(t)
 	v := &smallVendor{t: t}
-	v.run(0, "", "init --host localhost --dir server --set http.listen="+loopback(port)+
-		" --set node.listen="+loopback(port+1)+" --set gossip.listen="+loopback(port+2))
+	v.run(0, "", "init --host localhost --dir server --set http.listen="+Loopback(port)+
+		" --set node.listen="+Loopback(port+1)+" --set gossip.listen="+Loopback(port+2))
 	v.start()
 	t.Cleanup(v.stop)
 	v.run(2, "vendor keygen", "customer add ann@example.com --product cad --expires never")
@@ -38,11 +38,11 @@ func newSmallVendor(t *testing.T) *smallVendor {
 
 func (v *smallVendor) start() {
 	var err error
-	if v.node, err = start("node", exec.Command(program, "server", "--config", "server/licet.yaml")); err != nil {
+	if v.node, err = StartProcess("node", exec.Command(Program, "server", "--config", "server/licet.yaml")); err != nil {
 		v.t.Fatal(err)
 	}
-	eventually(v.t, "the node is ready", func() error {
-		if code, _, errs := runLicet(v.t, []string{"LICET_CONNECTION=server"}, "cluster", "ready"); code != 0 {
+	Eventually(v.t, "the node is ready", func() error {
+		if code, _, errs := RunLicet(v.t, []string{"LICET_CONNECTION=server"}, "cluster", "ready"); code != 0 {
 			return errors.New(errs)
 		}
 		return nil
@@ -50,13 +50,13 @@ func (v *smallVendor) start() {
 }
 
 func (v *smallVendor) stop() {
-	_ = v.node.cmd.Process.Kill()
-	v.node.exitCode()
+	_ = v.node.Cmd.Process.Kill()
+	v.node.ExitCode()
 }
 
 func (v *smallVendor) run(status int, want, line string) string {
 	v.t.Helper()
-	code, out, errs := runLicet(v.t, []string{"LICET_CONNECTION=server"}, strings.Fields(line)...)
+	code, out, errs := RunLicet(v.t, []string{"LICET_CONNECTION=server"}, strings.Fields(line)...)
 	if code != status || !strings.Contains(out+errs, want) {
 		v.t.Fatalf("licet %s: status %d, want %d and %q:\n%s%s", line, code, status, want, out, errs)
 	}
@@ -127,7 +127,7 @@ func (v *smallVendor) activate(key string, want apiv1.Code) apiv1.Lease {
 
 func (v *smallVendor) awaitPurchase(key string) {
 	v.t.Helper()
-	eventually(v.t, "the program has a purchased seat", func() error {
+	Eventually(v.t, "the program has a purchased seat", func() error {
 		if validity := v.activate(key, "").Validity; validity != nil && validity.Trial {
 			return errors.New("it has a trial")
 		}

@@ -37,7 +37,7 @@ func startSamba(t *testing.T) *samba {
 	t.Helper()
 	// Samba's ports are fixed, so each test process has a loopback address of its own.
 	d := &samba{t: t, dir: t.TempDir(), host: fmt.Sprintf("127.72.%d.%d", os.Getpid()/250%250, os.Getpid()%250+1)}
-	initTLSIn(t, d.dir, "--nodes", "dc1", "--hosts", d.host)
+	InitTLSIn(t, d.dir, "--nodes", "dc1", "--hosts", d.host)
 	for name, text := range map[string]string{"smb.conf": "", "password": sambaPassword} {
 		if err := os.WriteFile(d.path(name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
@@ -58,13 +58,13 @@ func startSamba(t *testing.T) *samba {
 	if out, err := exec.Command("samba-tool", provision...).CombinedOutput(); err != nil {
 		t.Fatalf("samba-tool: %v\n%s", err, out)
 	}
-	server, err := start("samba", exec.Command(sambaProgram, "-s", d.path("etc/smb.conf"), "--foreground",
+	server, err := StartProcess("samba", exec.Command(sambaProgram, "-s", d.path("etc/smb.conf"), "--foreground",
 		"--no-process-group", "--model=single"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(server.kill)
-	eventually(t, "the domain controller answers", d.logIn)
+	t.Cleanup(server.KillAndWait)
+	Eventually(t, "the domain controller answers", d.logIn)
 	t.Cleanup(func() { _ = d.admin.Close() })
 	return d
 }
@@ -138,20 +138,20 @@ func TestSamba(t *testing.T) {
 	portal := d.add("CN=Portal,OU=Groups", "group", "member="+ann, "member="+emil, "member="+nested, "member="+plumber)
 	cad := d.add("CN=CAD Users,OU=Groups", "group", "member="+ann, "member="+nested, "member="+plumber)
 
-	c := startCluster(t, setup{nodes: []string{"lyon"}})
-	n := c.nodes[0]
-	contract := contractYAML("acme", 1, 9) + "  extranet: 1\nproducts:\n  cad: {model: floating, quantity: 9}\n"
-	c.on(n, "contract", "apply", c.write("acme.contract", c.sign(contract)))
-	c.on(n, "instance", "create", "acme", "intranet", "--allocate", "primary=9,extranet=1")
-	env := []string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN_FILE=" + c.path("token")}
+	c := StartCluster(t, Setup{Nodes: []string{"lyon"}})
+	n := c.Nodes[0]
+	contract := ContractYAML("acme", 1, 9) + "  extranet: 1\nproducts:\n  cad: {model: floating, quantity: 9}\n"
+	c.On(n, "contract", "apply", c.Write("acme.contract", c.Sign(contract)))
+	c.On(n, "instance", "create", "acme", "intranet", "--allocate", "primary=9,extranet=1")
+	env := []string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN_FILE=" + c.Path("token")}
 	connection := "--ldap ldaps://" + d.host + " --base " + domainDN + " --bind-dn Administrator@acme.example " +
 		"--bind-password-file " + d.path("password")
 	// shell runs a command line, which must end with an exit status and print the words.
 	shell := func(line string, status int, words string) string {
 		t.Helper()
 		sh := exec.Command("bash", "-euc", line)
-		sh.Env = append(append(cleanEnvironment(), env...),
-			"PATH="+filepath.Dir(program)+":"+os.Getenv("PATH"), "SSL_CERT_FILE="+d.path("ca.pem"))
+		sh.Env = append(append(CleanEnvironment(), env...),
+			"PATH="+filepath.Dir(Program)+":"+os.Getenv("PATH"), "SSL_CERT_FILE="+d.path("ca.pem"))
 		out, _ := sh.CombinedOutput()
 		if sh.ProcessState.ExitCode() != status || !strings.Contains(string(out), words) {
 			t.Fatalf("%s\nwanted exit status %d and %q, got %d:\n%s", line, status, words, sh.ProcessState.ExitCode(), out)
@@ -163,7 +163,7 @@ func TestSamba(t *testing.T) {
 		"/etc/licet/ldap.password", d.path("password"), " --dry-run", "")
 	active := func(want string) {
 		t.Helper()
-		a, err := c.http.Accounts(t.Context(), 1, client.AccountPage{})
+		a, err := c.Client.Accounts(t.Context(), 1, client.AccountPage{})
 		d.must(err)
 		var got []string
 		for _, x := range a.Value.Accounts {
@@ -183,10 +183,10 @@ func TestSamba(t *testing.T) {
 		t.Errorf("sync printed %q, want no mention of other directories", out)
 	}
 	active("ann bob emil")
-	shell(local.Replace(fenceWith(t, "../docs/named-users.md", "ldaps://dc1.acme.example")), 0, "unchanged  3")
+	shell(local.Replace(FenceWith(t, "docs/named-users.md", "ldaps://dc1.acme.example")), 0, "unchanged  3")
 
 	// A second entry lifts no block, whatever happens to the first.
-	c.on(n, "account", "block", "intranet", "emil@acme.example")
+	c.On(n, "account", "block", "intranet", "emil@acme.example")
 	twin := d.user("adm-emil", "emil")
 	d.set(portal, "member", twin, ann, emil, nested)
 	shell(byGroup, 0, twin+": "+emil+" has the same name")
@@ -197,7 +197,7 @@ func TestSamba(t *testing.T) {
 	active("ann bob")
 
 	// The manual's command fills a group, which a pool may spell in another case.
-	fill := local.Replace(fenceWith(t, "../docs/access-rules.md", "--ldap"))
+	fill := local.Replace(FenceWith(t, "docs/access-rules.md", "--ldap"))
 	shell(fill, 0, "gains 2 members: ann@acme.example, bob@acme.example")
 	shell("licet pool create design --contract acme --size 9 --product cad --allow-group 'cad users'", 0, "")
 	shell("licet checkout design cad --client ws-1 --user bob@acme.example", 0, "")

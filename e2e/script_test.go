@@ -35,7 +35,7 @@ func TestScripts(t *testing.T) {
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txtar"), func(t *testing.T) {
 			t.Parallel()
-			s := &script{Cluster: startCluster(t, setup{set: map[string]string{"limits.request_timeout": "8s"}})}
+			s := &script{Cluster: StartCluster(t, Setup{Set: map[string]string{"limits.request_timeout": "8s"}})}
 			testscript.RunT(scriptT{t}, testscript.Params{
 				Files: []string{file}, Setup: s.setup, Cmds: s.commands(), RequireUniqueNames: true,
 			})
@@ -57,16 +57,16 @@ type script struct{ *Cluster }
 
 func (s *script) setup(e *testscript.Env) error {
 	e.Setenv("LICET_ENDPOINTS", strings.Join(s.Endpoints(), ","))
-	e.Setenv("LICET_TOKEN_FILE", s.path("token"))
-	for _, n := range s.nodes {
-		e.Setenv(strings.ToUpper(n.id), n.URL())
+	e.Setenv("LICET_TOKEN_FILE", s.Path("token"))
+	for _, n := range s.Nodes {
+		e.Setenv(strings.ToUpper(n.ID), n.URL())
 	}
-	e.Setenv("PROGRAM", program)
-	e.Setenv("DATA", s.path(""))
+	e.Setenv("PROGRAM", Program)
+	e.Setenv("DATA", s.Path(""))
 	e.Setenv("NOBODY", "http://127.0.0.1:1")
 	e.Setenv("MONTH", time.Now().UTC().Format("2006-01"))
 	for _, name := range []string{"vendor.key", "vendor.pub", "token"} {
-		text, err := os.ReadFile(s.path(name))
+		text, err := os.ReadFile(s.Path(name))
 		if err != nil {
 			return err
 		}
@@ -135,7 +135,7 @@ func (s *script) run(ts *testscript.TestScript, args []string) int {
 	if args[0] != "licet" {
 		ts.Fatalf("%q is no command to run; licet is", args[0])
 	}
-	err := ts.Exec("env", slices.Concat(with, []string{briefGC, program}, args[1:])...)
+	err := ts.Exec("env", slices.Concat(with, []string{BriefGC, Program}, args[1:])...)
 	var exit *exec.ExitError
 	if errors.As(err, &exit) {
 		return exit.ExitCode()
@@ -159,7 +159,7 @@ func (s *script) exit(ts *testscript.TestScript, args []string) {
 func (s *script) until(ts *testscript.TestScript, args []string) {
 	wanted, err := regexp.Compile(args[0])
 	ts.Check(err)
-	ts.Check(poll(patience, func() error {
+	ts.Check(Poll(Patience, func() error {
 		s.run(ts, args[1:])
 		if out := ts.ReadFile("stdout") + ts.ReadFile("stderr"); !wanted.MatchString(out) {
 			return fmt.Errorf("%q does not match", args[0])
@@ -217,7 +217,7 @@ func (s *script) spray(ts *testscript.TestScript, args []string) {
 	outcomes := map[apiv1.Code]int{}
 	for i := range n {
 		all.Go(func() {
-			_, err := s.nodes[i%len(s.nodes)].client.CreateInstance(context.Background(), args[1],
+			_, err := s.Nodes[i%len(s.Nodes)].Client.CreateInstance(context.Background(), args[1],
 				fmt.Sprintf("spray-%d", i), apiv1.Quantities{"primary": 1})
 			mu.Lock()
 			defer mu.Unlock()

@@ -22,98 +22,98 @@ import (
 // writers were told stays true. No writer sees an error.
 func TestEverythingIsReplacedUnderLoad(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{})
-	c.putContract("load", 1_000_000)
-	l := c.startLoad("load", 4, true)
-	defer l.stop()
-	l.waitAcknowledged(50)
-	initTLS(t, c.path("next"), sites...)
-	both := string(c.read("ca.pem")) + string(c.read("next/ca.pem"))
-	for _, authorities := range []string{both, string(c.read("next/ca.pem"))} {
-		c.replace("ca.pem", authorities)
-		for _, n := range c.nodes {
-			n.reload("reloaded: node=" + n.id)
+	c := StartCluster(t, Setup{})
+	c.PutContract("load", 1_000_000)
+	l := c.StartLoad("load", 4, true)
+	defer l.Stop()
+	l.WaitAcknowledged(50)
+	InitTLS(t, c.Path("next"), Sites...)
+	both := string(c.Read("ca.pem")) + string(c.Read("next/ca.pem"))
+	for _, authorities := range []string{both, string(c.Read("next/ca.pem"))} {
+		c.Replace("ca.pem", authorities)
+		for _, n := range c.Nodes {
+			n.Reload("reloaded: node=" + n.ID)
 		}
-		l.waitAcknowledged(50)
+		l.WaitAcknowledged(50)
 		if authorities != both {
 			break
 		}
-		for _, n := range c.nodes {
-			old := string(c.read(n.id + ".pem"))
-			c.replace(n.id+".pem", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n")
-			n.reload("[ERROR] reload failed; the previous version stays in use: node=" + n.id)
-			c.replace(n.id+".pem", string(c.read("next/"+n.id+".pem")))
+		for _, n := range c.Nodes {
+			old := string(c.Read(n.ID + ".pem"))
+			c.Replace(n.ID+".pem", "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n")
+			n.Reload("[ERROR] reload failed; the previous version stays in use: node=" + n.ID)
+			c.Replace(n.ID+".pem", string(c.Read("next/"+n.ID+".pem")))
 			// Certificate and key belong together, so half of a pair is refused as well.
-			n.reload("[ERROR] reload failed; the previous version stays in use: node=" + n.id)
-			c.replace(n.id+"-key.pem", string(c.read("next/"+n.id+"-key.pem")))
-			n.reload("reloaded: node=" + n.id)
-			if old == string(c.read(n.id+".pem")) {
+			n.Reload("[ERROR] reload failed; the previous version stays in use: node=" + n.ID)
+			c.Replace(n.ID+"-key.pem", string(c.Read("next/"+n.ID+"-key.pem")))
+			n.Reload("reloaded: node=" + n.ID)
+			if old == string(c.Read(n.ID+".pem")) {
 				t.Fatal("nothing was replaced")
 			}
-			l.waitAcknowledged(50)
+			l.WaitAcknowledged(50)
 		}
 	}
-	c.rotateUnderLoad(l)
+	c.RotateUnderLoad(l)
 	// Each has to find the others anew, with nothing of what it was started with the first time.
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes {
 		n.Stop()
-		l.waitAcknowledged(50)
+		l.WaitAcknowledged(50)
 		n.Start()
 		c.WaitReady(n)
 	}
-	c.sameGossipKey()
-	entries := l.stop()
+	c.SameGossipKey()
+	entries := l.Stop()
 	for _, w := range entries {
-		if w.err != nil {
-			t.Errorf("write %s: %v", w.id, w.err)
+		if w.Err != nil {
+			t.Errorf("write %s: %v", w.ID, w.Err)
 		}
 	}
-	l.check(entries)
+	l.Check(entries)
 	c.Settled()
-	for _, n := range c.nodes {
-		if strings.Contains(n.log(), "rejected an incoming connection: ") {
-			t.Errorf("%s refused a connection:\n%s", n.id, grep(n.log(), "rejected an incoming connection: "))
+	for _, n := range c.Nodes {
+		if strings.Contains(n.Log(), "rejected an incoming connection: ") {
+			t.Errorf("%s refused a connection:\n%s", n.ID, Grep(n.Log(), "rejected an incoming connection: "))
 		}
 	}
 }
 
-// rotateUnderLoad rotates the gossip key while all are up, and while one is down.
-func (c *Cluster) rotateUnderLoad(l *load) {
-	t := c.t
+// RotateUnderLoad rotates the gossip key while all are up, and while one is down.
+func (c *Cluster) RotateUnderLoad(l *Load) {
+	t := c.T
 	t.Helper()
-	first := c.sameGossipKey()
-	out := c.on(c.Follower(), "gossip", "key", "rotate")
-	second := c.sameGossipKey()
+	first := c.SameGossipKey()
+	out := c.On(c.Follower(), "gossip", "key", "rotate")
+	second := c.SameGossipKey()
 	if second == first || !strings.Contains(out, second) || !strings.Contains(out, "bordeaux, lyon, paris") {
 		t.Errorf("the key was %s and is %s; the command says %s", first, second, out)
 	}
-	l.waitAcknowledged(50)
+	l.WaitAcknowledged(50)
 	down := c.Follower()
 	down.Stop()
-	out = c.on(c.Leader(), "gossip", "key", "rotate")
-	if !strings.Contains(out, down.id+" could not be reached") {
-		t.Errorf("the command does not say that %s is down: %s", down.id, out)
+	out = c.On(c.Leader(), "gossip", "key", "rotate")
+	if !strings.Contains(out, down.ID+" could not be reached") {
+		t.Errorf("the command does not say that %s is down: %s", down.ID, out)
 	}
 	down.Start()
 	c.WaitReady(down)
-	if third := c.sameGossipKey(); third == second || !strings.Contains(out, third) {
+	if third := c.SameGossipKey(); third == second || !strings.Contains(out, third) {
 		t.Errorf("the key was %s and is %s; the command says %s", second, third, out)
 	}
-	l.waitAcknowledged(50)
-	for _, n := range c.nodes {
-		info, err := os.Stat(c.path(n.id + "/gossip.keys"))
+	l.WaitAcknowledged(50)
+	for _, n := range c.Nodes {
+		info, err := os.Stat(c.Path(n.ID + "/gossip.keys"))
 		if err != nil || info.Mode().Perm() != 0o600 {
 			t.Errorf("gossip.keys: got %v and error %v, want mode 0600", info, err)
 		}
 	}
 }
 
-// sameGossipKey waits until all nodes have one key, the same.
-func (c *Cluster) sameGossipKey() (key string) {
-	c.t.Helper()
-	eventually(c.t, "one gossip key on all nodes", func() error {
+// SameGossipKey waits until all nodes have one key, the same.
+func (c *Cluster) SameGossipKey() (key string) {
+	c.T.Helper()
+	Eventually(c.T, "one gossip key on all nodes", func() error {
 		var list apiv1.GossipKeyList
-		out := c.on(c.Leader(), "gossip", "key", "show", "-o", "json")
+		out := c.On(c.Leader(), "gossip", "key", "show", "-o", "json")
 		if err := json.Unmarshal([]byte(out), &list); err != nil {
 			return err
 		}
@@ -128,32 +128,34 @@ func (c *Cluster) sameGossipKey() (key string) {
 	return key
 }
 
-// reload has the node read its certificates anew, and waits for what it says of that.
-func (n *Node) reload(says string) {
-	n.c.t.Helper()
-	from := len(n.log())
-	n.must(syscall.SIGHUP)
+// Reload has the node read its certificates anew, and waits for what it says of that.
+func (n *Node) Reload(says string) {
+	n.Cluster.T.Helper()
+	from := len(n.Log())
+	n.MustSignal(syscall.SIGHUP)
 	n.WaitLog(from, says)
 }
 
-func (c *Cluster) read(name string) []byte {
-	c.t.Helper()
-	text, err := os.ReadFile(c.path(name))
+// Read returns the content of a file in the cluster's directory.
+func (c *Cluster) Read(name string) []byte {
+	c.T.Helper()
+	text, err := os.ReadFile(c.Path(name))
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	return text
 }
 
-// replace puts a file into place at once, as tools that renew certificates do.
-func (c *Cluster) replace(name, text string) {
-	c.t.Helper()
-	if err := os.Rename(c.write("fresh", text), c.path(name)); err != nil {
-		c.t.Fatal(err)
+// Replace puts a file into place at once, as tools that renew certificates do.
+func (c *Cluster) Replace(name, text string) {
+	c.T.Helper()
+	if err := os.Rename(c.Write("fresh", text), c.Path(name)); err != nil {
+		c.T.Fatal(err)
 	}
 }
 
-func grep(text, part string) string {
+// Grep returns the lines of a text that contain a part.
+func Grep(text, part string) string {
 	var found []string
 	for line := range strings.Lines(text) {
 		if strings.Contains(line, part) {
@@ -167,26 +169,26 @@ func grep(text, part string) string {
 // fly, and goes on with them after a stop, also when the key was rotated.
 func TestDevelopmentClusterIsSecured(t *testing.T) {
 	t.Parallel()
-	dir, base := filepath.Join(clusterDir(t), "dev"), devBasePort(t)
+	dir, base := filepath.Join(ClusterDir(t), "dev"), DevBasePort(t)
 	for _, rotate := range []bool{true, false} {
 		p, out, env := startDev(t, dir, base)
 		if rotate {
 			tryWhatDevSuggests(t, out.String())
-			if code, out, errs := runLicet(t, env, "gossip", "key", "rotate"); code != 0 {
+			if code, out, errs := RunLicet(t, env, "gossip", "key", "rotate"); code != 0 {
 				t.Fatalf("exit code %d: %s%s", code, out, errs)
 			}
 		}
-		eventually(t, "one rotated key", func() error {
-			code, out, errs := runLicet(t, env, "gossip", "key", "show")
+		Eventually(t, "one rotated key", func() error {
+			code, out, errs := RunLicet(t, env, "gossip", "key", "show")
 			if code != 0 || !strings.Contains(out, "All reachable members have the same key.") || strings.Count(out, " 3\n") != 3 {
 				return fmt.Errorf("exit code %d: %s%s", code, out, errs)
 			}
 			return nil
 		})
-		if err := p.signal(syscall.SIGINT); err != nil {
+		if err := p.Signal(syscall.SIGINT); err != nil {
 			t.Fatal(err)
 		}
-		if code := p.exitCode(); code != 0 {
+		if code := p.ExitCode(); code != 0 {
 			t.Errorf("exit code %d: %s", code, out.String())
 		}
 	}
@@ -199,40 +201,40 @@ func TestDevelopmentClusterIsSecured(t *testing.T) {
 
 // startDev runs `licet dev` until its cluster is ready. It returns the process, its output, and the environment for
 // commands to that cluster.
-func startDev(t *testing.T, dir string, base int) (*process, *lockedBuffer, []string) {
+func startDev(t *testing.T, dir string, base int) (*Process, *LockedBuffer, []string) {
 	t.Helper()
-	out := new(lockedBuffer)
-	cmd := exec.Command(program, "dev", "--dir", dir, "--base-port", strconv.Itoa(base))
+	out := new(LockedBuffer)
+	cmd := exec.Command(Program, "dev", "--dir", dir, "--base-port", strconv.Itoa(base))
 	cmd.Stdout, cmd.Stderr = out, out
-	p, err := start("licet dev", cmd)
+	p, err := StartProcess("licet dev", cmd)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() {
-		_ = p.signal(syscall.SIGINT) // the test may have stopped it already
-		p.exitCode()
+		_ = p.Signal(syscall.SIGINT) // the test may have stopped it already
+		p.ExitCode()
 	})
-	eventually(t, "the development cluster is up", func() error {
-		if text := out.String(); !strings.Contains(text, "Ctrl-C") || !p.alive() {
+	Eventually(t, "the development cluster is up", func() error {
+		if text := out.String(); !strings.Contains(text, "Ctrl-C") || !p.Alive() {
 			return fmt.Errorf("it says %s", text)
 		}
 		return nil
 	})
-	env := []string{"LICET_TOKEN_FILE=" + filepath.Join(dir, "token"), "LICET_ENDPOINTS=http://" + loopback(base)}
+	env := []string{"LICET_TOKEN_FILE=" + filepath.Join(dir, "token"), "LICET_ENDPOINTS=http://" + Loopback(base)}
 	return p, out, env
 }
 
 func TestDevKillsTheLeader(t *testing.T) {
 	t.Parallel()
-	dir := filepath.Join(clusterDir(t), "dev")
-	_, said, env := startDev(t, dir, devBasePort(t))
-	if code, out, errs := runLicet(t, env, "cluster", "transfer", "--to", "paris"); code != 0 {
+	dir := filepath.Join(ClusterDir(t), "dev")
+	_, said, env := startDev(t, dir, DevBasePort(t))
+	if code, out, errs := RunLicet(t, env, "cluster", "transfer", "--to", "paris"); code != 0 {
 		t.Fatalf("exit code %d: %s%s", code, out, errs)
 	}
-	if code, out, errs := runLicet(t, nil, "dev", "--dir", dir, "--kill-leader"); out != "Killed the leader, paris.\n" {
+	if code, out, errs := RunLicet(t, nil, "dev", "--dir", dir, "--kill-leader"); out != "Killed the leader, paris.\n" {
 		t.Fatalf("exit code %d: %s%s", code, out, errs)
 	}
-	eventually(t, "paris has exited", func() error {
+	Eventually(t, "paris has exited", func() error {
 		if !regexp.MustCompile(`paris \(process \d+\) has exited: signal: killed`).MatchString(said.String()) {
 			return fmt.Errorf("licet dev says %s", said.String())
 		}
@@ -247,26 +249,26 @@ func tryWhatDevSuggests(t *testing.T, said string) {
 	if len(lines) != 4 {
 		t.Fatalf("%d commands in\n%s", len(lines), said)
 	}
-	u := newUser(t)
-	u.logIn("Logged in", strings.Fields(lines[0][1])[1:]...)
+	u := NewUser(t)
+	u.LogIn("Logged in", strings.Fields(lines[0][1])[1:]...)
 	for _, line := range lines[1:] {
-		u.want(0, "rigs", strings.Fields(line[1])...)
+		u.Want(0, "rigs", strings.Fields(line[1])...)
 	}
 }
 
-// lockedBuffer is a process's output while it is written.
-type lockedBuffer struct {
+// LockedBuffer is a process's output while it is written.
+type LockedBuffer struct {
 	mu   sync.Mutex
 	text strings.Builder
 }
 
-func (b *lockedBuffer) Write(p []byte) (int, error) {
+func (b *LockedBuffer) Write(p []byte) (int, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.text.Write(p)
 }
 
-func (b *lockedBuffer) String() string {
+func (b *LockedBuffer) String() string {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	return b.text.String()

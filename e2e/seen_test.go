@@ -24,16 +24,16 @@ import (
 // nodes at once, and none is turned away, not even for a moment: the client would ask again, so every answer is looked at.
 func TestSeenDatabaseIsLocked(t *testing.T) {
 	t.Parallel()
-	c := seatsCluster(t)
-	contract := c.sign(contractYAML("many", 1, 1) + "products:\n  cad: {model: floating, quantity: 16}\n")
-	_, err := c.http.PutContract(t.Context(), strings.TrimSpace(contract))
+	c := SeatsCluster(t)
+	contract := c.Sign(ContractYAML("many", 1, 1) + "products:\n  cad: {model: floating, quantity: 16}\n")
+	_, err := c.Client.PutContract(t.Context(), strings.TrimSpace(contract))
 	if err == nil {
-		_, err = c.http.CreatePool(t.Context(), apiv1.PoolDefinition{
+		_, err = c.Client.CreatePool(t.Context(), apiv1.PoolDefinition{
 			Name: "many", Contract: "many", Size: 16, Products: map[string]apiv1.PoolProduct{"cad": {}},
 		})
 	}
 	if err == nil {
-		_, err = c.http.ActivatePool(t.Context(), "many")
+		_, err = c.Client.ActivatePool(t.Context(), "many")
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -41,7 +41,7 @@ func TestSeenDatabaseIsLocked(t *testing.T) {
 	var all sync.WaitGroup
 	answers := new(turnedAway)
 	for i := range 16 {
-		cl := c.newClient(client.Options{Endpoints: rotate(c.Endpoints(), i), HTTPClient: &http.Client{Transport: answers}})
+		cl := c.NewClient(client.Options{Endpoints: Rotate(c.Endpoints(), i), HTTPClient: &http.Client{Transport: answers}})
 		all.Go(func() {
 			for range 25 {
 				if err := round(t, cl, fmt.Sprint("user-", i)); err != nil {
@@ -55,7 +55,7 @@ func TestSeenDatabaseIsLocked(t *testing.T) {
 	if n := answers.busy.Load(); n > 0 || answers.all.Load() < 16*25*3 {
 		t.Errorf("of %d answers %d said that the node is busy", answers.all.Load(), n)
 	}
-	if left := c.open("many"); len(left.leases) > 0 {
+	if left := c.Open("many"); len(left.Leases) > 0 {
 		t.Errorf("leases are left: %s", left)
 	}
 }
@@ -101,18 +101,18 @@ func round(t *testing.T, cl *client.Client, user string) error {
 // made (TestRefusedStart: without one, or with a short one, no server starts), and nothing is told or done without it.
 func TestSeenDefaultPasswords(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{nodes: sites[:1]})
+	c := StartCluster(t, Setup{Nodes: Sites[:1]})
 	before := c.Settled()
-	guesses := []string{"", "Bearer ", "Basic YWRtaW46YWRtaW4=", token}
+	guesses := []string{"", "Bearer ", "Basic YWRtaW46YWRtaW4=", Token}
 	for _, x := range []string{
-		"admin", "password", "licet", "operator", "token", "changeme", strings.Repeat("0", 32), token + "x", token[1:],
+		"admin", "password", "licet", "operator", "token", "changeme", strings.Repeat("0", 32), Token + "x", Token[1:],
 	} {
 		guesses = append(guesses, "Bearer "+x)
 	}
 	for _, guess := range guesses {
 		for _, method := range []string{http.MethodGet, http.MethodPost} {
-			r := mustAsk(t, method, c.nodes[0].URL()+"/v1/contracts", "{}", "Authorization: "+guess)
-			if r.status != http.StatusUnauthorized {
+			r := MustAsk(t, method, c.Nodes[0].URL()+"/v1/contracts", "{}", "Authorization: "+guess)
+			if r.Status != http.StatusUnauthorized {
 				t.Errorf("%s with %q: %s", method, guess, r)
 			}
 		}

@@ -53,22 +53,22 @@ func unserved(f *company.Feature) (missed int, share float64) {
 // loggedFigures are what a report says about a feature.
 type loggedFigures struct{ peak, denials, missed, needed uint64 }
 
-// statusOf writes a file with the server's status, and returns its path.
-func (c *Cluster) statusOf(features []*company.Feature) string {
+// StatusOf writes a file with the server's status, and returns its path.
+func (c *Cluster) StatusOf(features []*company.Feature) string {
 	status := ""
 	for _, f := range features {
 		status += fmt.Sprintf("Users of %s:  (Total of %d licenses issued;  Total of %d licenses in use)\n\n"+
 			"%[3]d RESERVATIONs for GROUP support\n\n", f.Name, f.Issued, f.Reserved)
 	}
-	return c.write("status", status)
+	return c.Write("status", status)
 }
 
-func (c *Cluster) reportedFromFiles(log string, features []*company.Feature) map[string]loggedFigures {
-	t := c.t
+func reportedFromFiles(c *Cluster, log string, features []*company.Feature) map[string]loggedFigures {
+	t := c.T
 	t.Helper()
-	args := []string{"report", "logs", log + "*", "--status", c.statusOf(features), "-o", "json"}
+	args := []string{"report", "logs", log + "*", "--status", c.StatusOf(features), "-o", "json"}
 	var a logreport.Report
-	if err := json.Unmarshal([]byte(mustRun(t, args...)), &a); err != nil || len(a.Notes) > 0 {
+	if err := json.Unmarshal([]byte(MustRun(t, args...)), &a); err != nil || len(a.Notes) > 0 {
 		t.Fatalf("got error %v and the notes %v, want valid JSON without notes", err, a.Notes)
 	}
 	all := map[string]loggedFigures{}
@@ -81,22 +81,22 @@ func (c *Cluster) reportedFromFiles(log string, features []*company.Feature) map
 	return all
 }
 
-func (c *Cluster) ask(q report.Question) *report.Answer {
-	c.t.Helper()
-	a, err := remote.Ask(c.t.Context(), c.http, q, func(int) {})
+func askReport(c *Cluster, q report.Question) *report.Answer {
+	c.T.Helper()
+	a, err := remote.Ask(c.T.Context(), c.Client, q, func(int) {})
 	if err != nil {
-		c.t.Fatalf("requesting the report %+v: %v", q, err)
+		c.T.Fatalf("requesting the report %+v: %v", q, err)
 	}
 	return a
 }
 
-func (c *Cluster) reportedFromHistory(span core.Span) map[string]loggedFigures {
-	c.t.Helper()
+func reportedFromHistory(c *Cluster, span core.Span) map[string]loggedFigures {
+	c.T.Helper()
 	all := map[string]loggedFigures{}
-	for _, v := range c.ask(report.Question{Kind: "verdict", Span: span, Server: company.Server}).Recommendations {
+	for _, v := range askReport(c, report.Question{Kind: "verdict", Span: span, Server: company.Server}).Recommendations {
 		all[v.Product] = loggedFigures{peak: v.Peak, needed: v.Seats + v.SeatsToBuy - v.SeatsToDrop}
 	}
-	for _, x := range c.ask(report.Question{Kind: "denials", GroupBy: "product", Span: span}).Denials {
+	for _, x := range askReport(c, report.Question{Kind: "denials", GroupBy: "product", Span: span}).Denials {
 		sum := all[x.Group]
 		sum.denials, sum.missed = sum.denials+x.Attempts, sum.missed+x.TrueDenials
 		all[x.Group] = sum
@@ -109,14 +109,14 @@ func (c *Cluster) reportedFromHistory(span core.Span) map[string]loggedFigures {
 func TestYearOfLog(t *testing.T) {
 	t.Parallel()
 	from := time.Date(2025, 3, 10, 0, 0, 0, 0, time.UTC)
-	span, c := core.Span{From: from, To: from.AddDate(1, 0, 0)}, startCluster(t, setup{nodes: sites[:1]})
-	log := c.path("lmgrd.log")
+	span, c := core.Span{From: from, To: from.AddDate(1, 0, 0)}, StartCluster(t, Setup{Nodes: Sites[:1]})
+	log := c.Path("lmgrd.log")
 	// The play ends right after its last observation.
-	year := c.fill(company.Options{From: from, Until: span.To.Add(time.Millisecond), Direct: true, Log: log})
-	c.startAll()
+	year := c.Fill(company.Options{From: from, Until: span.To.Add(time.Millisecond), Direct: true, Log: log})
+	c.StartAll()
 	span.To = span.To.Add(time.Hour)
 	reports := map[string]map[string]loggedFigures{
-		"report logs": c.reportedFromFiles(log, year.Features), "observe --log": c.reportedFromHistory(span),
+		"report logs": reportedFromFiles(c, log, year.Features), "observe --log": reportedFromHistory(c, span),
 	}
 	for command, reported := range reports {
 		for _, f := range year.Features {
@@ -163,14 +163,14 @@ func checkRecommendedSeats(t *testing.T, command string, year *company.History, 
 // O8: the command sends each line of a live log once, and the status in any case.
 func TestObserveFollowsTheLog(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{nodes: sites[:1]})
-	env := []string{"LICET_ENDPOINTS=" + c.nodes[0].URL(), "LICET_TOKEN_FILE=" + c.path("observer")}
-	c.on(c.nodes[0], "token", "create", "observer", "--only", "observe", "--out", c.path("observer"))
-	status := c.write("status", "Users of solver:  (Total of 4 licenses issued;  Total of 0 licenses in use)\n\n"+
+	c := StartCluster(t, Setup{Nodes: Sites[:1]})
+	env := []string{"LICET_ENDPOINTS=" + c.Nodes[0].URL(), "LICET_TOKEN_FILE=" + c.Path("observer")}
+	c.On(c.Nodes[0], "token", "create", "observer", "--only", "observe", "--out", c.Path("observer"))
+	status := c.Write("status", "Users of solver:  (Total of 4 licenses issued;  Total of 0 licenses in use)\n\n"+
 		"Users of viewer:  (Total of 9 licenses issued;  Total of 0 licenses in use)\n\n")
 	observe := func(want int, says string, more ...string) {
 		t.Helper()
-		code, out, errs := runHere(env, append([]string{"observe", "cae", status, "--log", c.path("lmgrd.log")}, more...)...)
+		code, out, errs := RunHere(env, append([]string{"observe", "cae", status, "--log", c.Path("lmgrd.log")}, more...)...)
 		if code != want || !strings.Contains(out+errs, says) {
 			t.Fatalf("exit status %d\n%s%s", code, out, errs)
 		}
@@ -184,41 +184,41 @@ func TestObserveFollowsTheLog(t *testing.T) {
 	const short = "9:05:00 (acmelm) OUT: \"solver\" ann@ws  (3 licenses)\n9:05:00 (acmelm) IN: \"solver\" ann@ws  (3 licenses)\n"
 
 	observe(3, "no file matches")
-	if _, err := c.http.Pool(t.Context(), "cae.solver"); err != nil {
+	if _, err := c.Client.Pool(t.Context(), "cae.solver"); err != nil {
 		t.Fatal("the status did not arrive without the log:", err)
 	}
 	old := denials(0, 5)
-	c.write("lmgrd.log", old)
+	c.Write("lmgrd.log", old)
 	observe(0, "followed from now on")
-	c.write("lmgrd.log", old+short+denials(5, 2))
+	c.Write("lmgrd.log", old+short+denials(5, 2))
 	observe(0, "1 new checkout, 2 new denials", "--dry-run")
 	observe(0, "1 new checkout, 2 new denials")
 	observe(0, "0 new checkouts, 0 new denials")
 
 	// More than one request holds, on both sides of a rotation.
-	c.write("lmgrd.log", old+short+denials(5, 2500))
-	if err := os.Rename(c.path("lmgrd.log"), c.path("lmgrd.log.1")); err != nil {
+	c.Write("lmgrd.log", old+short+denials(5, 2500))
+	if err := os.Rename(c.Path("lmgrd.log"), c.Path("lmgrd.log.1")); err != nil {
 		t.Fatal(err)
 	}
-	c.write("lmgrd.log", denials(2505, 500))
-	c.nodes[0].Stop()
-	c.startAll()
+	c.Write("lmgrd.log", denials(2505, 500))
+	c.Nodes[0].Stop()
+	c.StartAll()
 	observe(0, "2998 new denials", "--features", "solv*")
 	observe(3, "matches none", "--features", "slover")
 
-	counts := c.ask(report.Question{Kind: "denials"}).Denials
+	counts := askReport(c, report.Question{Kind: "denials"}).Denials
 	if len(counts) != 1 || counts[0].Attempts != 3000 || counts[0].Users != 3000 || !counts[0].IsShortage {
 		t.Errorf("denials: %+v", counts[0])
 	}
-	usage := c.ask(report.Question{Kind: "usage", GroupBy: "all", Span: core.Span{Pool: "cae.solver"}})
+	usage := askReport(c, report.Question{Kind: "usage", GroupBy: "all", Span: core.Span{Pool: "cae.solver"}})
 	if usage.Points[0].Peak != 3 {
 		t.Errorf("usage: %+v", usage.Points)
 	}
-	pools, err := c.http.Pools(t.Context(), client.PoolPage{})
+	pools, err := c.Client.Pools(t.Context(), client.PoolPage{})
 	if err != nil || !pools.Value.Pools[0].Watch.Logged || !pools.Value.Pools[1].Watch.Ignored {
 		t.Errorf("pools: %+v, %v", pools, err)
 	}
-	if verdicts := c.ask(report.Question{Kind: "verdict"}).Recommendations; len(verdicts) != 1 {
+	if verdicts := askReport(c, report.Question{Kind: "verdict"}).Recommendations; len(verdicts) != 1 {
 		t.Errorf("the ignored feature has a recommendation: %+v", verdicts)
 	}
 }
@@ -226,7 +226,7 @@ func TestObserveFollowsTheLog(t *testing.T) {
 // A renewal report on one server has nothing of another, even if they share a feature.
 func TestRenewalOfOneServer(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{nodes: sites[:1]})
+	c := StartCluster(t, Setup{Nodes: Sites[:1]})
 	for server, year := range map[string]string{"cae": "2081", "eda": "2082"} {
 		status := ""
 		for _, feature := range []string{"solver", server + "_only"} {
@@ -234,10 +234,10 @@ func TestRenewalOfOneServer(t *testing.T) {
 				"  %[1]q v1, vendor: acmelm, expiry: 15-jun-%s\n  floating license\n\n"+
 				"    ann ws (v1) (flex/27000 1), start Mon 3/2 9:05\n\n", feature, year)
 		}
-		c.on(c.nodes[0], "observe", server, c.write(server+".txt", status))
+		c.On(c.Nodes[0], "observe", server, c.Write(server+".txt", status))
 	}
-	c.on(c.nodes[0], "report", "renewal", c.path("cae.html"), "--server", "cae")
-	page, err := os.ReadFile(c.path("cae.html"))
+	c.On(c.Nodes[0], "report", "renewal", c.Path("cae.html"), "--server", "cae")
+	page, err := os.ReadFile(c.Path("cae.html"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -46,7 +46,7 @@ func buildShifted(t *testing.T) *shiftedBuild {
 	overlayFile := filepath.Join(dir, "overlay.json")
 	mustWork(t, os.WriteFile(overlayFile, overlay, 0o600))
 
-	compile := exec.Command("go", "build", "-overlay", overlayFile, "-o", dir, "../cmd/licet", "../cmd/licet-seat")
+	compile := exec.Command("go", "build", "-overlay", overlayFile, "-o", dir, Source("cmd/licet"), Source("cmd/licet-seat"))
 	if said, err := compile.CombinedOutput(); err != nil {
 		t.Fatalf("go build: %v\n%s", err, said)
 	}

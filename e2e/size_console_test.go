@@ -15,18 +15,18 @@ import (
 
 // TestSizeConsole times pages on the large company.
 func TestSizeConsole(t *testing.T) {
-	c := sized{Cluster: startCluster(t, setup{nodes: sites[:1]}), filled: time.Now()}
-	history := c.fill(company.Options{Size: company.Large, From: c.filled.AddDate(0, -13, 0), Until: c.filled, Busy: true})
-	c.startAll()
+	c := sized{Cluster: StartCluster(t, Setup{Nodes: Sites[:1]}), filled: time.Now()}
+	history := c.Fill(company.Options{Size: company.Large, From: c.filled.AddDate(0, -13, 0), Until: c.filled, Busy: true})
+	c.StartAll()
 	c.awaitIndex()
-	operator := signedIn(c.nodes[0], token)
-	desk := signedIn(c.nodes[0], c.tokenFor(apiv1.TokenCreation{Name: "desk", Role: "site-operator", Only: "help-desk"}).Token)
+	operator := SignedIn(c.Nodes[0], Token)
+	desk := SignedIn(c.Nodes[0], c.TokenFor(apiv1.TokenCreation{Name: "desk", Role: "site-operator", Only: "help-desk"}).Token)
 	c.awaitRest()
 	fmt.Printf("%d people, %d rows; the node is at rest after %.1f s of processor time\n", company.Large.People,
 		history.Rows, c.processor().Seconds())
 	fmt.Println("| page | worst | median | node's processor time |\n| --- | --- | --- | --- |")
 	for _, x := range []struct {
-		*visitor
+		*Visitor
 		path, words string
 	}{
 		{operator, "/products/cad", "How many seats"},
@@ -47,7 +47,7 @@ func TestSizeConsole(t *testing.T) {
 		times, before := make([]time.Duration, 21), c.processor()
 		for i := range times {
 			began := time.Now()
-			if a := x.send(x.path, ""); a.status != 200 || !strings.Contains(a.body, x.words) {
+			if a := x.Send(x.path, ""); a.Status != 200 || !strings.Contains(a.Body, x.words) {
 				t.Fatalf("%s: wanted %q: %s", x.path, x.words, a)
 			}
 			times[i] = time.Since(began)
@@ -61,7 +61,7 @@ func TestSizeConsole(t *testing.T) {
 
 func (c sized) awaitRest() {
 	// The upkeep after a start would count as the pages' work.
-	err := poll(10*time.Minute, func() error {
+	err := Poll(10*time.Minute, func() error {
 		before := c.processor()
 		<-time.After(2 * time.Second)
 		if c.processor()-before > 30*time.Millisecond {
@@ -70,6 +70,6 @@ func (c sized) awaitRest() {
 		return nil
 	})
 	if err != nil {
-		c.t.Fatal("the node does not come to rest: ", err)
+		c.T.Fatal("the node does not come to rest: ", err)
 	}
 }

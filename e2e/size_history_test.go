@@ -24,7 +24,7 @@ var smaller = flag.Bool("small", false, "measure the history of the small compan
 // historyBytes sums up the files that stay. Plain files are left out, as they will be packed.
 func historyBytes(t *testing.T, n *Node) (total float64, kinds map[string]int64) {
 	kinds = map[string]int64{}
-	dir := auditdir.Directory(n.dataDir())
+	dir := auditdir.Directory(n.DataDir())
 	err := filepath.WalkDir(dir, func(path string, e fs.DirEntry, err error) error {
 		if err != nil || e.IsDir() || filepath.Ext(path) == ".jsonl" {
 			return err
@@ -49,14 +49,14 @@ func historyBytes(t *testing.T, n *Node) (total float64, kinds map[string]int64)
 }
 
 // timedFill prints what it takes to play a history.
-func (c *Cluster) timedFill(o company.Options) {
+func timedFill(c *Cluster, o company.Options) {
 	own := func() time.Duration {
 		var used syscall.Rusage
 		_ = syscall.Getrusage(syscall.RUSAGE_SELF, &used) // it fails for wrong arguments only
 		return time.Duration(used.Utime.Nano() + used.Stime.Nano())
 	}
 	began, before := time.Now(), own()
-	h := c.fill(o)
+	h := c.Fill(o)
 	fmt.Printf("%d people, %.0f days: %d rows, of them %d renewals; played in %.0f s, with %.0f s of processor time\n",
 		o.People, o.Until.Sub(o.From).Hours()/24, h.Rows, h.Renewals, time.Since(began).Seconds(), (own() - before).Seconds())
 }
@@ -64,15 +64,15 @@ func (c *Cluster) timedFill(o company.Options) {
 // TestSizeWeek plays a week with every heartbeat, and fails if thirteen such months of the large
 // company would not fit into the default size.
 func TestSizeWeek(t *testing.T) {
-	c, size := startCluster(t, setup{nodes: sites[:1]}), company.Size{People: 500, Vendors: 3, Products: 9, Pools: 22}
+	c, size := StartCluster(t, Setup{Nodes: Sites[:1]}), company.Size{People: 500, Vendors: 3, Products: 9, Pools: 22}
 	if *smaller {
 		size = company.Small
 	}
 	// The last day is packed in the night after it.
 	monday := time.Date(2025, 6, 2, 0, 0, 0, 0, time.UTC)
 	week := 7*24*time.Hour + 3*time.Hour
-	c.timedFill(company.Options{Size: size, From: monday, Until: monday.Add(week), Heartbeats: week})
-	total, kinds := historyBytes(t, c.nodes[0])
+	timedFill(c, company.Options{Size: size, From: monday, Until: monday.Add(week), Heartbeats: week})
+	total, kinds := historyBytes(t, c.Nodes[0])
 	each := total / float64(size.People) / 7
 	year, room := each*float64(company.Large.People)*396, float64(config.Defaults().Audit.TotalBytes)
 	fmt.Printf("%.0f bytes of history for a person and calendar day; the week's files have %v\n", each, kinds)
@@ -84,15 +84,15 @@ func TestSizeWeek(t *testing.T) {
 
 // TestSizeYear times the reports of a renewal on a node that has just started.
 func TestSizeYear(t *testing.T) {
-	c, size := sized{Cluster: startCluster(t, setup{nodes: sites[:1]}), filled: time.Now()}, company.Large
+	c, size := sized{Cluster: StartCluster(t, Setup{Nodes: Sites[:1]}), filled: time.Now()}, company.Large
 	if *smaller {
 		size = company.Small
 	}
-	c.timedFill(company.Options{Size: size, From: c.filled.AddDate(0, -13, 0), Until: c.filled, Busy: true})
-	total, kinds := historyBytes(t, c.nodes[0])
+	timedFill(c.Cluster, company.Options{Size: size, From: c.filled.AddDate(0, -13, 0), Until: c.filled, Busy: true})
+	total, kinds := historyBytes(t, c.Nodes[0])
 	fmt.Printf("the history has %.0f MiB: %v\n", total/(1<<20), kinds)
 	began := time.Now()
-	c.startAll()
+	c.StartAll()
 	fmt.Printf("the node serves after %.1f s\n", time.Since(began).Seconds())
 	c.awaitIndex()
 	fmt.Printf("it has indexed its history after %.1f s, with %.1f s of processor time and %d MiB at most\n",
@@ -116,7 +116,7 @@ func (c sized) timed(line string) string {
 	var errs strings.Builder
 	command.Stderr = &errs
 	if err := command.Run(); err != nil {
-		c.t.Errorf("running %s: %v: %s", line, err, &errs)
+		c.T.Errorf("running %s: %v: %s", line, err, &errs)
 		return "failed"
 	}
 	used := c.processor() - before + command.ProcessState.UserTime() + command.ProcessState.SystemTime()
@@ -125,9 +125,9 @@ func (c sized) timed(line string) string {
 
 // processor returns the processor time that the node has used.
 func (c sized) processor() (used time.Duration) {
-	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", c.nodes[0].cmd.Process.Pid))
+	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", c.Nodes[0].Cmd.Process.Pid))
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	// utime and stime, in hundredths of a second.
 	for _, field := range strings.Fields(string(stat))[13:15] {

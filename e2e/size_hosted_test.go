@@ -49,22 +49,22 @@ var herPages = [][2]string{
 func TestSizeHosted(t *testing.T) {
 	now, lines := time.Now(), make([]string, len(herPages))
 	for _, customers := range []int{1, 500} {
-		c := sized{Cluster: startCluster(t, setup{nodes: sites[:1]})}
-		c.timedFill(company.Options{Size: company.Size{People: 100}, Customers: customers, From: now.AddDate(0, 0, -23), Until: now})
-		c.startAll()
+		c := sized{Cluster: StartCluster(t, Setup{Nodes: Sites[:1]})}
+		timedFill(c.Cluster, company.Options{Size: company.Size{People: 100}, Customers: customers, From: now.AddDate(0, 0, -23), Until: now})
+		c.StartAll()
 		c.awaitRest()
-		secret, before := c.tokenFor(apiv1.TokenCreation{Name: "admin", Role: "site-operator", Customer: "customer-000"}).Token, c.running()
-		her := signedIn(c.nodes[0], secret)
+		secret, before := c.TokenFor(apiv1.TokenCreation{Name: "admin", Role: "site-operator", Customer: "customer-000"}).Token, c.running()
+		her := SignedIn(c.Nodes[0], secret)
 		for _, page := range herPages {
-			her.wants(200, page[1], page[0], "")
+			her.Wants(200, page[1], page[0], "")
 		}
 		fmt.Printf("%d customers: the first round after a start takes %.1f s\n", customers, (c.running() - before).Seconds())
 		c.awaitRest()
 		for i, page := range herPages {
-			lines[i] += c.cost(func() { her.wants(200, page[1], page[0], "") })
+			lines[i] += c.cost(func() { her.Wants(200, page[1], page[0], "") })
 		}
 		fmt.Printf("the node needed %d MiB at most\n", c.peak())
-		c.nodes[0].Stop()
+		c.Nodes[0].Stop()
 	}
 	fmt.Println("| page | alone | among 500 |\n| --- | --- | --- |")
 	for i, page := range herPages {
@@ -86,22 +86,22 @@ func (c sized) cost(visit func()) string {
 }
 
 func (c sized) allocations() (n float64) {
-	_, text := c.nodes[0].scrape(token)
+	_, text := c.Nodes[0].Scrape(Token)
 	_, text, _ = strings.Cut(text, "\ngo_memstats_mallocs_total ")
 	if _, err := fmt.Sscan(text, &n); err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	return n
 }
 
 // running is processor without its steps of 10 ms.
 func (c sized) running() (used time.Duration) {
-	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", c.nodes[0].cmd.Process.Pid))
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", c.Nodes[0].Cmd.Process.Pid))
 	for _, path := range threads {
 		var ns time.Duration
 		text, _ := os.ReadFile(path)
 		if _, err := fmt.Sscan(string(text), &ns); err != nil {
-			c.t.Fatalf("parsing %s: %v", path, err)
+			c.T.Fatalf("parsing %s: %v", path, err)
 		}
 		used += ns
 	}

@@ -32,20 +32,20 @@ type sized struct {
 // newSized plays three days of a company, and adds a contract with room for whatever is tried.
 func newSized(t *testing.T, times int) sized {
 	c := sized{
-		Cluster: startCluster(t,
-			setup{
-				nodes: sites[:1], set: map[string]string{
+		Cluster: StartCluster(t,
+			Setup{
+				Nodes: Sites[:1], Set: map[string]string{
 					"raft.snapshot_threshold": "1000", "raft.snapshot_interval": "2s",
 				},
 			}), times: times, filled: time.Now(),
 	}
 	size := company.Large
 	size.People, size.Pools = size.People*times, size.Pools*times
-	c.fill(company.Options{Size: size, From: c.filled.AddDate(0, 0, -3), Until: c.filled, Busy: true})
-	c.startAll()
+	c.Fill(company.Options{Size: size, From: c.filled.AddDate(0, 0, -3), Until: c.filled, Busy: true})
+	c.StartAll()
 	c.licet("contract apply " +
-		c.write("many.contract",
-			c.sign(contractYAML("many", 1, 1_000_000)+
+		c.Write("many.contract",
+			c.Sign(ContractYAML("many", 1, 1_000_000)+
 				"products:\n  cad: {model: floating, quantity: 100000}\n  team: {model: team, quantity: 100000}\n")))
 	for _, pool := range []string{"pool-3", "pool-4"} {
 		c.licet("pool create --contract many --size 20000 --product cad --product team --name " + pool)
@@ -59,36 +59,36 @@ func newSized(t *testing.T, times int) sized {
 		fmt.Fprintf(&list, "user-%d@acme.example,primary\n", i)
 		fmt.Fprintf(&group, "GROUP all u%d\n", i)
 	}
-	c.write("all.opt", group.String()+"INCLUDE cad GROUP all\n")
+	c.Write("all.opt", group.String()+"INCLUDE cad GROUP all\n")
 	c.licet("instance create many portal --allocate primary=1000000")
-	c.licet("account import 4 " + c.write("all.csv", "name,area\n"+list.String()))
+	c.licet("account import 4 " + c.Write("all.csv", "name,area\n"+list.String()))
 	c.licet("account block 4 user-1@acme.example")
 	c.awaitIndex()
 	return c
 }
 
 func (c sized) awaitIndex() {
-	eventually(c.t, "the trail is indexed", func() error {
-		if a, err := c.http.Audit(c.t.Context(), client.AuditPage{RequestID: "unknown"}); err != nil || a.Value.Previous != 0 {
+	Eventually(c.T, "the trail is indexed", func() error {
+		if a, err := c.Client.Audit(c.T.Context(), client.AuditPage{RequestID: "unknown"}); err != nil || a.Value.Previous != 0 {
 			return fmt.Errorf("not yet: %w", err)
 		}
 		return nil
 	})
 }
 
-func (c sized) licet(line string) string { return c.on(c.nodes[0], strings.Fields(line)...) }
+func (c sized) licet(line string) string { return c.On(c.Nodes[0], strings.Fields(line)...) }
 
 func (c sized) ago(d time.Duration) string { return c.filled.Add(-d).UTC().Format(time.RFC3339) }
 
 // request fails if the answer says that more rows were read than the most.
 func (c sized) request(method, path, body string, most int) {
-	r := mustAsk(c.t, method, c.nodes[0].URL()+path, body)
+	r := MustAsk(c.T, method, c.Nodes[0].URL()+path, body)
 	read := 0
-	if m := rowsRead.FindStringSubmatch(r.body[max(0, len(r.body)-200):]); m != nil {
+	if m := rowsRead.FindStringSubmatch(r.Body[max(0, len(r.Body)-200):]); m != nil {
 		read, _ = strconv.Atoi(m[1])
 	}
-	if r.status >= 300 || read > most || most > 0 && read == 0 {
-		c.t.Fatalf("%s: %d rows were read, at most %d may be: %.300s", path, read, most, r)
+	if r.Status >= 300 || read > most || most > 0 && read == 0 {
+		c.T.Fatalf("%s: %d rows were read, at most %d may be: %.300s", path, read, most, r)
 	}
 }
 
@@ -96,8 +96,8 @@ var rowsRead = regexp.MustCompile(`"(?:rows|searched)":(\d+)`)
 
 // command is a run of licet on another machine, which takes no processor from the node.
 func (c sized) command(line string) *exec.Cmd {
-	command := exec.Command("nice", append([]string{"-n", "19", program}, strings.Fields(line)...)...)
-	command.Env = append(cleanEnvironment(), "LICET_ENDPOINTS="+c.nodes[0].URL(), "LICET_TOKEN="+token)
+	command := exec.Command("nice", append([]string{"-n", "19", Program}, strings.Fields(line)...)...)
+	command.Env = append(CleanEnvironment(), "LICET_ENDPOINTS="+c.Nodes[0].URL(), "LICET_TOKEN="+Token)
 	return command
 }
 
@@ -114,10 +114,10 @@ var questions = []struct {
 	{"an old request id", func(c sized) { c.request("GET", "/v1/audit?request_id=setup-20", "", 3000) }},
 	{"an unknown request id", func(c sized) { c.request("GET", "/v1/audit?request_id=unknown", "", 2000) }},
 	{"a FlexNet file with a group of everybody", func(c sized) {
-		_, _, errs := runLicet(c.t, nil, "import", "flexnet-options", c.path("all.opt"), "--name", "all", "--contract",
+		_, _, errs := RunLicet(c.T, nil, "import", "flexnet-options", c.Path("all.opt"), "--name", "all", "--contract",
 			"many", "--size", "9", "--domain", "acme.example")
 		if !strings.Contains(errs, "1000") {
-			c.t.Fatalf("got the error %q, want it to mention 1000", errs)
+			c.T.Fatalf("got the error %q, want it to mention 1000", errs)
 		}
 	}},
 	{"SCIM: create beside a blocked account", func(c sized) {
@@ -156,10 +156,10 @@ func TestSizeTenfold(t *testing.T) {
 
 // peak is the most memory that the node has had since the last call, in MiB.
 func (c sized) peak() int {
-	dir := fmt.Sprint("/proc/", c.nodes[0].cmd.Process.Pid)
+	dir := fmt.Sprint("/proc/", c.Nodes[0].Cmd.Process.Pid)
 	status, err := os.ReadFile(dir + "/status")
 	if err = errors.Join(err, os.WriteFile(dir+"/clear_refs", []byte("5"), 0o600)); err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	kib, _ := strconv.Atoi(string(regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(status)[1]))
 	return kib >> 10
@@ -169,11 +169,11 @@ func (c sized) peak() int {
 func (c sized) besideLongWork() {
 	var over atomic.Bool
 	var work, asks sync.WaitGroup
-	for _, line := range []string{"report usage", "audit export --from " + c.ago(48*time.Hour), "backup " + c.path("size.backup")} {
+	for _, line := range []string{"report usage", "audit export --from " + c.ago(48*time.Hour), "backup " + c.Path("size.backup")} {
 		work.Go(func() {
 			for !over.Load() {
 				if err := c.command(line).Run(); err != nil {
-					c.t.Errorf("running %s: %v", line, err)
+					c.T.Errorf("running %s: %v", line, err)
 					return
 				}
 			}
@@ -184,9 +184,9 @@ func (c sized) besideLongWork() {
 		due := began.Add(time.Duration(i) * 10 * time.Millisecond)
 		<-time.After(time.Until(due))
 		asks.Go(func() {
-			_, err := c.http.Checkout(c.t.Context(), apiv1.Checkout{Pool: "pool-3", Product: "cad", User: "ann", Client: "ws"})
+			_, err := c.Client.Checkout(c.T.Context(), apiv1.Checkout{Pool: "pool-3", Product: "cad", User: "ann", Client: "ws"})
 			if err != nil {
-				c.t.Error(err)
+				c.T.Error(err)
 			}
 			took[i] = time.Since(due)
 		})
@@ -200,11 +200,11 @@ func (c sized) besideLongWork() {
 
 // wholeSite has 10,000 applications start within five seconds, each with a client of its own and default settings.
 func (c sized) wholeSite() {
-	made, err := c.http.CreateToken(c.t.Context(), apiv1.TokenCreation{
+	made, err := c.Client.CreateToken(c.T.Context(), apiv1.TokenCreation{
 		Name: "site", Role: apiv1.AccessRoleClient, Pools: []string{"pool-4"},
 	})
 	if err != nil {
-		c.t.Fatal(err)
+		c.T.Fatal(err)
 	}
 	var all sync.WaitGroup
 	var first sync.Once
@@ -214,12 +214,12 @@ func (c sized) wholeSite() {
 		all.Go(func() {
 			own, err := client.New(client.Options{Endpoints: c.Endpoints(), Token: made.Value.Token})
 			if err == nil {
-				_, err = own.Checkout(c.t.Context(), apiv1.Checkout{
+				_, err = own.Checkout(c.T.Context(), apiv1.Checkout{
 					Pool: "pool-4", Product: "cad", User: fmt.Sprint("user-", i), Client: "ws",
 				})
 			}
 			if err != nil {
-				first.Do(func() { c.t.Error(err) })
+				first.Do(func() { c.T.Error(err) })
 			}
 		})
 	}

@@ -60,17 +60,17 @@ func startSlurm(t *testing.T, c *Cluster) *slurmSite {
 	s := &slurmSite{t: t, dir: t.TempDir()}
 	s.env = []string{
 		"SLURM_CONF=" + filepath.Join(s.dir, "slurm.conf"),
-		"PATH=" + filepath.Dir(program) + ":/usr/sbin:" + os.Getenv("PATH"),
-		"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN=" + token,
+		"PATH=" + filepath.Dir(Program) + ":/usr/sbin:" + os.Getenv("PATH"),
+		"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN=" + Token,
 	}
-	ports, err := holdPorts(2)
+	ports, err := HoldPorts(2)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := ports.release(); err != nil {
+	if err := ports.Release(); err != nil {
 		t.Fatal(err)
 	}
-	s.write("slurm.conf", fmt.Sprintf(slurmConfig, s.dir, ports.ports[0], ports.ports[1]))
+	s.write("slurm.conf", fmt.Sprintf(slurmConfig, s.dir, ports.Ports[0], ports.Ports[1]))
 	s.write("munge.key", rand.Text()+rand.Text())
 	s.write("solve.sh", slurmJob)
 	s.must("mkdir state spool")
@@ -95,12 +95,12 @@ func (s *slurmSite) daemon(name, args string) {
 	line := fmt.Sprintf("hostname localhost && exec %s %s >%[1]s.log 2>&1", name, args)
 	cmd := exec.Command("unshare", "--uts", "sh", "-c", line)
 	cmd.Dir = s.dir
-	p, err := start(name, cmd, s.env...)
+	p, err := StartProcess(name, cmd, s.env...)
 	if err != nil {
 		s.t.Fatal(err)
 	}
 	s.t.Cleanup(func() {
-		p.kill()
+		p.KillAndWait()
 		if s.t.Failed() {
 			s.t.Logf("%s:\n%s", name, s.must("tail -n 20 "+name+".log"))
 		}
@@ -116,7 +116,7 @@ func (s *slurmSite) write(name, text string) {
 
 func (s *slurmSite) shell(commands string) (code int, out, errs string) {
 	s.t.Helper()
-	return runBy(s.t, "bash", s.env, "-ec", `cd "$0"; `+commands, s.dir)
+	return RunBy(s.t, "bash", s.env, "-ec", `cd "$0"; `+commands, s.dir)
 }
 
 func (s *slurmSite) must(commands string) string {
@@ -131,9 +131,9 @@ func (s *slurmSite) must(commands string) string {
 // await repeats commands until they succeed with the wanted output.
 func (s *slurmSite) await(commands, want string) {
 	s.t.Helper()
-	eventually(s.t, commands, func() error {
+	Eventually(s.t, commands, func() error {
 		code, out, errs := s.shell(commands)
-		if code != 0 || !looksLike(want, out) {
+		if code != 0 || !LooksLike(want, out) {
 			return fmt.Errorf("status %d, want the output %q\n%s%s", code, want, out, errs)
 		}
 		return nil
@@ -142,18 +142,18 @@ func (s *slurmSite) await(commands, want string) {
 
 // followGuide runs the guide's commands, and checks the output that it shows.
 func (s *slurmSite) followGuide() {
-	var last *fence
+	var last *Fence
 	var out string
-	for _, section := range mustReadPage(s.t, "../docs/slurm.md") {
-		for _, f := range section.fences {
+	for _, section := range MustReadPage(s.t, "docs/slurm.md") {
+		for _, f := range section.Fences {
 			switch {
-			case strings.HasPrefix(f.text, "Licenses="):
-				s.write("slurm.conf", s.must("cat slurm.conf")+f.text)
-			case f.language == "sh":
-				last, out = f, s.must(f.text)
-			case f.shown && last.repeat:
-				s.await(last.text, f.text)
-			case f.shown && !looksLike(f.text, out):
+			case strings.HasPrefix(f.Text, "Licenses="):
+				s.write("slurm.conf", s.must("cat slurm.conf")+f.Text)
+			case f.Language == "sh":
+				last, out = f, s.must(f.Text)
+			case f.Shown && last.Repeat:
+				s.await(last.Text, f.Text)
+			case f.Shown && !LooksLike(f.Text, out):
 				s.t.Fatalf("%s: the output is\n%s", f, out)
 			}
 		}
@@ -243,7 +243,7 @@ func (s *slurmSite) shareTwoSeats(license, run string, takeAll, freeTwo func()) 
 // TestSlurm follows docs/slurm.md with Debian's Slurm. Jobs stay pending while their seats are taken
 // outside Slurm, and start when the seats are free.
 func TestSlurm(t *testing.T) {
-	c := startCluster(t, setup{nodes: []string{"lyon"}})
+	c := StartCluster(t, Setup{Nodes: []string{"lyon"}})
 	s := startSlurm(t, c)
 	s.must("licet pool create rigs --resources rig-a,rig-b,rig-c")
 	s.observe("ann ws-17")
@@ -287,8 +287,8 @@ func TestSlurm(t *testing.T) {
 	s.must(slurmSync)
 	s.must("scontrol create reservation ReservationName=course StartTime=now+7days Duration=60 Users=root " +
 		"Flags=license_only Licenses=ansys.solver:1")
-	s.must(checkedEnds("licet observe ansys /dev/null # exits with status 3"))
-	s.must(checkedEnds(slurmSync + " # exits with status 3"))
+	s.must(CheckedEnds("licet observe ansys /dev/null # exits with status 3"))
+	s.must(CheckedEnds(slurmSync + " # exits with status 3"))
 	late := s.submit("ansys.solver", solve)
 	s.pending(late)
 	s.observe()
@@ -298,7 +298,7 @@ func TestSlurm(t *testing.T) {
 
 	t.Log("an unreachable cluster, and then the loop")
 	c.Node("lyon").Stop()
-	s.must(checkedEnds(slurmSync + " --timeout 1s # exits with status 6"))
+	s.must(CheckedEnds(slurmSync + " --timeout 1s # exits with status 6"))
 	late = s.submit("rigs", onRig)
 	s.pending(late)
 	s.daemon("licet", strings.TrimPrefix(slurmSync, "licet ")+" --interval 1s")

@@ -41,26 +41,26 @@ acl licet dst 127.0.0.1
 const squidSignIn = "\nacl known proxy_auth REQUIRED\nhttp_access allow known"
 
 var squidRules = map[string]string{
-	proxyOpen:     "\nhttp_access allow localhost",
-	proxyPassword: "\nauth_param basic program /usr/lib/squid/basic_ncsa_auth DIR/passwords" + squidSignIn,
-	proxyNTLM:     "\nauth_param ntlm program /usr/lib/squid/ntlm_fake_auth" + squidSignIn,
+	ProxyOpen:     "\nhttp_access allow localhost",
+	ProxyPassword: "\nauth_param basic program /usr/lib/squid/basic_ncsa_auth DIR/passwords" + squidSignIn,
+	ProxyNTLM:     "\nauth_param ntlm program /usr/lib/squid/ntlm_fake_auth" + squidSignIn,
 	// As in Debian's own configuration.
-	proxyOnly443:  "\nacl SSL_ports port 443\nhttp_access deny CONNECT !SSL_ports\nhttp_access allow localhost",
-	proxyInspects: squidInspection + "ssl_bump stare all\nssl_bump bump all",
-	proxyExempts:  squidInspection + "ssl_bump splice licet\nssl_bump bump all",
+	ProxyOnly443:  "\nacl SSL_ports port 443\nhttp_access deny CONNECT !SSL_ports\nhttp_access allow localhost",
+	ProxyInspects: squidInspection + "ssl_bump stare all\nssl_bump bump all",
+	ProxyExempts:  squidInspection + "ssl_bump splice licet\nssl_bump bump all",
 }
 
-func TestSquid(t *testing.T) { tryProxies(t, startSquid) }
+func TestSquid(t *testing.T) { TryProxies(t, startSquid) }
 
-func startSquid(x *installation, kind string) (address string) {
-	t := x.t
+func startSquid(x *Installation, kind string) (address string) {
+	t := x.T
 	t.Helper()
-	ports, err := holdPorts(1)
-	if err != nil || ports.release() != nil {
+	ports, err := HoldPorts(1)
+	if err != nil || ports.Release() != nil {
 		t.Fatalf("no port: %v", err)
 	}
-	address = loopback(ports.ports[0])
-	hash, err := exec.Command("openssl", "passwd", "-apr1", proxySecret).Output()
+	address = Loopback(ports.Ports[0])
+	hash, err := exec.Command("openssl", "passwd", "-apr1", ProxySecret).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,23 +74,23 @@ func startSquid(x *installation, kind string) (address string) {
 		"squid.conf":     strings.NewReplacer("DIR", dir, "ADDRESS", address).Replace(squidConfig + squidRules[kind] + "\n"),
 		"hosts":          "127.0.0.1 localhost\n",
 		"passwords":      "ann:" + string(hash),
-		"ca.pem":         x.read("lyon/ca.pem"),
-		"inspection.pem": x.read("inspection.pem"),
-		"inspection.key": x.read("inspection.key"),
+		"ca.pem":         x.Read("lyon/ca.pem"),
+		"inspection.pem": x.Read("inspection.pem"),
+		"inspection.key": x.Read("inspection.key"),
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(content), 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-	name := fmt.Sprint("licet", ports.ports[0])
-	squid := x.background("squid-"+kind, exec.Command("/usr/sbin/squid", "-N", "-d1", "-n", name, "-f", dir+"/squid.conf"))
+	name := fmt.Sprint("licet", ports.Ports[0])
+	squid := x.Background("squid-"+kind, exec.Command("/usr/sbin/squid", "-N", "-d1", "-n", name, "-f", dir+"/squid.conf"))
 	// If it were killed, it would leave its shared memory behind.
 	t.Cleanup(func() {
-		if squid.signal(syscall.SIGINT) == nil {
-			<-squid.ended
+		if squid.Signal(syscall.SIGINT) == nil {
+			<-squid.Ended
 		}
 	})
-	eventually(t, "Squid listens", func() error {
+	Eventually(t, "Squid listens", func() error {
 		conn, err := net.Dial("tcp", address)
 		if err != nil {
 			return err

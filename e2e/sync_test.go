@@ -121,12 +121,12 @@ func staffFile(staff []staffEntry) string {
 // A3, W2: whatever a directory answers, a sync leaves exactly those who are employed, or changes nothing and says why.
 func TestSyncsWithAnyAnswer(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{nodes: sites[:1]})
-	n, directory := c.nodes[0], startMockDirectory(t)
-	c.on(n, "contract", "apply", c.write("acme.contract", c.sign(contractYAML("acme", 1, 5000))))
+	c := StartCluster(t, Setup{Nodes: Sites[:1]})
+	n, directory := c.Nodes[0], startMockDirectory(t)
+	c.On(n, "contract", "apply", c.Write("acme.contract", c.Sign(ContractYAML("acme", 1, 5000))))
 	checkMemberWithSeveralAddresses(t, c, directory)
 
-	v, random := signedIn(n, token), seed.Rand(t.Name())
+	v, random := SignedIn(n, Token), seed.Rand(t.Name())
 	targets := []syncTarget{
 		{"users from LDAP", true, false},
 		{"users from LDAP", true, false},
@@ -139,7 +139,7 @@ func TestSyncsWithAnyAnswer(t *testing.T) {
 	for round := range 10 * len(targets) {
 		target := targets[round%len(targets)]
 		list := fmt.Sprint("list", round)
-		instance, err := c.http.CreateInstance(t.Context(), "acme", list, apiv1.Quantities{"primary": 10})
+		instance, err := c.Client.CreateInstance(t.Context(), "acme", list, apiv1.Quantities{"primary": 10})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -151,7 +151,7 @@ func TestSyncsWithAnyAnswer(t *testing.T) {
 			}
 			switch {
 			case target.name == "the console":
-				return v.submits(fmt.Sprintf("/instances/%d/import", serial),
+				return submits(v, fmt.Sprintf("/instances/%d/import", serial),
 					"list_area=primary&block_missing=9", "file", staffFile(staff))
 			case target.isLDAP:
 				state := drawDirectory(random, staff)
@@ -159,21 +159,21 @@ func TestSyncsWithAnyAnswer(t *testing.T) {
 				directory.set(state)
 				args += "--ldap-insecure --base dc=acme --ldap " + directory.url
 			default:
-				args += fileFlag + c.write("staff.csv", staffFile(staff))
+				args += fileFlag + c.Write("staff.csv", staffFile(staff))
 			}
-			env := []string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + token}
-			_, out, errs := runHere(env, strings.Fields(args)...)
+			env := []string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + Token}
+			_, out, errs := RunHere(env, strings.Fields(args)...)
 			return out + errs
 		}
 		entitled := func() (people []string) {
 			if target.isGroup {
-				group, err := c.http.Group(t.Context(), list)
+				group, err := c.Client.Group(t.Context(), list)
 				if err != nil {
 					t.Fatal(err)
 				}
 				return slices.Sorted(slices.Values(group.Value.Members.Users))
 			}
-			for a, err := range c.http.AllAccounts(t.Context(), serial) {
+			for a, err := range c.Client.AllAccounts(t.Context(), serial) {
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -220,8 +220,8 @@ func checkMemberWithSeveralAddresses(t *testing.T, c *Cluster, directory *mockDi
 		verb string
 		want []string
 	}{{"create", addresses}, {"remove", nil}, {"add", addresses}} {
-		c.on(c.nodes[0], "group", step.verb, "team", "--ldap-insecure", "--base", "dc=acme", "--ldap", directory.url)
-		group, err := c.http.Group(t.Context(), "team")
+		c.On(c.Nodes[0], "group", step.verb, "team", "--ldap-insecure", "--base", "dc=acme", "--ldap", directory.url)
+		group, err := c.Client.Group(t.Context(), "team")
 		if err != nil || !slices.Equal(group.Value.Members.Users, step.want) {
 			t.Fatalf("after group %s: %+v, %v; want %q", step.verb, group, err, step.want)
 		}
@@ -231,26 +231,26 @@ func checkMemberWithSeveralAddresses(t *testing.T, c *Cluster, directory *mockDi
 // A3, W2: a list that may lack somebody removes nobody, and the advice fits its cause and its source.
 func TestAdviceForIncompleteLists(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{nodes: sites[:1]})
-	n, directory := c.nodes[0], startMockDirectory(t)
-	c.on(n, "contract", "apply", c.write("acme.contract", c.sign(contractYAML("acme", 1, 50))))
-	c.on(n, "instance", "create", "acme", "wiki", "--allocate", "primary=5")
-	c.on(n, "account", "sync", "1", c.write("all.csv", "mail,externalId\nann@x,1\nbob@x,2\ndan@x,3\n"))
-	c.on(n, "group", "create", "team", "ann@x", "bob@x", "dan@x")
+	c := StartCluster(t, Setup{Nodes: Sites[:1]})
+	n, directory := c.Nodes[0], startMockDirectory(t)
+	c.On(n, "contract", "apply", c.Write("acme.contract", c.Sign(ContractYAML("acme", 1, 50))))
+	c.On(n, "instance", "create", "acme", "wiki", "--allocate", "primary=5")
+	c.On(n, "account", "sync", "1", c.Write("all.csv", "mail,externalId\nann@x,1\nbob@x,2\ndan@x,3\n"))
+	c.On(n, "group", "create", "team", "ann@x", "bob@x", "dan@x")
 
 	licet := func(line string) string {
-		env := []string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + token}
-		code, out, errs := runHere(env, strings.Fields(line)...)
+		env := []string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN=" + Token}
+		code, out, errs := RunHere(env, strings.Fields(line)...)
 		return fmt.Sprint(out, errs, "status ", code)
 	}
 	const replace, sync = "group create team --replace ", "account sync 1 --area primary --block-missing 5 "
-	fromFile := func(text string) string { return licet(replace + "--users-from " + c.write("in.csv", text)) }
+	fromFile := func(text string) string { return licet(replace + "--users-from " + c.Write("in.csv", text)) }
 	fromLDAP := func(command string, staff ...staffEntry) string {
 		directory.set(drawDirectory(seed.Rand(t.Name()), staff))
 		return licet(command + "--dry-run --ldap-insecure --base dc=acme --ldap " + directory.url)
 	}
-	v := signedIn(n, token)
-	inGroupForm := func(text string) string { return v.submits("/groups/team/change", "users=", "users_file", text) }
+	v := SignedIn(n, Token)
+	inGroupForm := func(text string) string { return submits(v, "/groups/team/change", "users=", "users_file", text) }
 	ann, bob := staffEntry{id: "1", mail: []string{"ann@x"}}, staffEntry{id: "2", mail: []string{"bob@x"}}
 	const nameless = "Name,mail\nAnn Adler,ann@x\nBob Baker,\n"
 
@@ -276,7 +276,7 @@ func TestAdviceForIncompleteLists(t *testing.T) {
 		},
 		{
 			"the console's sync",
-			v.submits("/instances/1/import", "list_area=primary&block_missing=5", "file", nameless),
+			submits(v, "/instances/1/import", "list_area=primary&block_missing=5", "file", nameless),
 			"bob@x, dan@x|Give the row", "filter",
 		},
 		{"only a header in the console", inGroupForm("mail\n"), "lists no users|on purpose", "loses"},
@@ -290,7 +290,7 @@ func TestAdviceForIncompleteLists(t *testing.T) {
 			}
 		}
 	}
-	if group, err := c.http.Group(t.Context(), "team"); err != nil || group.Value.Size != 3 {
+	if group, err := c.Client.Group(t.Context(), "team"); err != nil || group.Value.Size != 3 {
 		t.Errorf("the group has changed: %+v, %v", group, err)
 	}
 }

@@ -13,10 +13,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// terminal is one that a program runs in, with a person who types and reads.
-type terminal struct {
-	*process
-	t *testing.T
+// Terminal is one that a program runs in, with a person who types and reads.
+type Terminal struct {
+	*Process
+	T *testing.T
 	// keys is the person's end, screen the program's.
 	keys, screen *os.File
 
@@ -24,27 +24,27 @@ type terminal struct {
 	// shown is what the program wrote, read is how much of it was looked at.
 	shown strings.Builder
 	read  int
-	// found is how the terminal was set before the program started.
-	found unix.Termios
+	// Found is how the terminal was set before the program started.
+	Found unix.Termios
 }
 
-// startTerminal starts a program in a terminal of so many rows and columns.
-func startTerminal(t *testing.T, rows, columns uint16, env []string, args ...string) *terminal {
+// StartTerminal starts a program in a terminal of so many rows and columns.
+func StartTerminal(t *testing.T, rows, columns uint16, env []string, args ...string) *Terminal {
 	t.Helper()
-	x := &terminal{t: t}
+	x := &Terminal{T: t}
 	x.keys, x.screen = openTerminal(t)
-	x.resize(rows, columns)
-	x.found = x.settings()
+	x.Resize(rows, columns)
+	x.Found = x.Settings()
 	command := exec.Command(args[0], args[1:]...)
 	command.Stdin, command.Stdout, command.Stderr = x.screen, x.screen, x.screen
-	command.SysProcAttr = withParent()
+	command.SysProcAttr = WithParent()
 	command.SysProcAttr.Setpgid, command.SysProcAttr.Setsid, command.SysProcAttr.Setctty = false, true, true
 	var err error
-	if x.process, err = start(args[0], command, append([]string{"TERM=xterm"}, env...)...); err != nil {
+	if x.Process, err = StartProcess(args[0], command, append([]string{"TERM=xterm"}, env...)...); err != nil {
 		t.Fatal(err)
 	}
 	go x.listen()
-	t.Cleanup(x.kill)
+	t.Cleanup(x.KillAndWait)
 	return x
 }
 
@@ -71,14 +71,15 @@ func openTerminal(t *testing.T) (keys, screen *os.File) {
 	return keys, screen
 }
 
-func (x *terminal) resize(rows, columns uint16) {
-	x.t.Helper()
+// Resize changes the size of the terminal's window.
+func (x *Terminal) Resize(rows, columns uint16) {
+	x.T.Helper()
 	if err := unix.IoctlSetWinsize(int(x.screen.Fd()), unix.TIOCSWINSZ, &unix.Winsize{Row: rows, Col: columns}); err != nil {
-		x.t.Fatal(err)
+		x.T.Fatal(err)
 	}
 }
 
-func (x *terminal) listen() {
+func (x *Terminal) listen() {
 	text := make([]byte, 4096)
 	for {
 		n, err := x.keys.Read(text)
@@ -91,18 +92,19 @@ func (x *terminal) listen() {
 	}
 }
 
-func (x *terminal) press(keys string) {
-	x.t.Helper()
+// Press types keys.
+func (x *Terminal) Press(keys string) {
+	x.T.Helper()
 	if _, err := x.keys.WriteString(keys); err != nil {
-		x.t.Fatal(err)
+		x.T.Fatal(err)
 	}
 }
 
-// reads waits until what was written since the last call matches, and returns all of that up to the match's end.
-func (x *terminal) reads(pattern string) string {
-	x.t.Helper()
+// Reads waits until what was written since the last call matches, and returns all of that up to the match's end.
+func (x *Terminal) Reads(pattern string) string {
+	x.T.Helper()
 	wanted, found := regexp.MustCompile(pattern), ""
-	eventually(x.t, "the terminal shows "+pattern, func() error {
+	Eventually(x.T, "the terminal shows "+pattern, func() error {
 		x.mu.Lock()
 		defer x.mu.Unlock()
 		fresh := x.shown.String()[x.read:]

@@ -12,10 +12,10 @@ import (
 // step through another node; testdata/themis-example.txtar does so with the command line.
 func TestThemisExample(t *testing.T) {
 	t.Parallel()
-	c := startCluster(t, setup{})
+	c := StartCluster(t, Setup{})
 	ctx := t.Context()
-	bordeaux, lyon, paris := c.Node("bordeaux").client, c.Node("lyon").client, c.Node("paris").client
-	c.putContract("themis", 30)
+	bordeaux, lyon, paris := c.Node("bordeaux").Client, c.Node("lyon").Client, c.Node("paris").Client
+	c.PutContract("themis", 30)
 
 	create := func(cl *client.Client, name string, users uint64) apiv1.Instance {
 		t.Helper()
@@ -38,7 +38,7 @@ func TestThemisExample(t *testing.T) {
 	}
 	_, err := paris.CreateInstance(ctx, "themis", "marseille", apiv1.Quantities{"primary": 1})
 	refused(apiv1.CodeContractExhausted, err)
-	if free := factOf(err, "free"); free != 0 {
+	if free := FactOf(err, "free"); free != 0 {
 		t.Errorf("%d are said to be free", free)
 	}
 	// Bordeaux has 12 active accounts when it is reduced to 10: 2 must go.

@@ -99,7 +99,7 @@ func (c *collector) take(r *http.Request) error {
 func (c *collector) trace(t *testing.T, id string, names ...string) map[string]exported {
 	t.Helper()
 	var found map[string]exported
-	eventually(t, "the trace is whole", func() error {
+	Eventually(t, "the trace is whole", func() error {
 		c.mu.Lock()
 		defer c.mu.Unlock()
 		found = map[string]exported{}
@@ -131,37 +131,37 @@ func TestTraceOfAWrite(t *testing.T) {
 	t.Parallel()
 	to := newCollector(t)
 	// An address alone is completed.
-	c := startCluster(t, setup{
-		set: map[string]string{"tracing.endpoint": to.URL}, env: []string{"OTEL_EXPORTER_OTLP_HEADERS=x-tenant=acme"},
+	c := StartCluster(t, Setup{
+		Set: map[string]string{"tracing.endpoint": to.URL}, Env: []string{"OTEL_EXPORTER_OTLP_HEADERS=x-tenant=acme"},
 	})
 	follower, leader := c.Follower(), c.Leader()
-	document := strings.TrimSpace(c.sign(contractYAML("load", 1, 10) + "products:\n  cad: {model: floating, quantity: 3}\n"))
-	_, err := c.http.PutContract(t.Context(), document)
+	document := strings.TrimSpace(c.Sign(ContractYAML("load", 1, 10) + "products:\n  cad: {model: floating, quantity: 3}\n"))
+	_, err := c.Client.PutContract(t.Context(), document)
 	if err == nil {
-		_, err = c.http.CreatePool(t.Context(), apiv1.PoolDefinition{
+		_, err = c.Client.CreatePool(t.Context(), apiv1.PoolDefinition{
 			Name: "design", Contract: "load", Size: 3, Products: map[string]apiv1.PoolProduct{"cad": {}},
 		})
 	}
 	if err == nil {
-		_, err = c.http.ActivatePool(t.Context(), "design")
+		_, err = c.Client.ActivatePool(t.Context(), "design")
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	const trace, parent = "4bf92f3577b34da6a3ce929d0e0e4736", "00f067aa0ba902b7"
 	const user, requestID = "ann@acme.example", "01J00000000000000000000000"
-	done := mustAsk(t, "POST", follower.URL()+"/v1/checkouts",
+	done := MustAsk(t, "POST", follower.URL()+"/v1/checkouts",
 		fmt.Sprintf(`{"pool": "design", "product": "cad", "user": %q, "client": "ws-17"}`, user),
 		"traceparent: 00-"+trace+"-"+parent+"-01", "Idempotency-Key: "+requestID)
-	if done.status != http.StatusCreated {
+	if done.Status != http.StatusCreated {
 		t.Fatalf("got the response %+v, want status 201", done)
 	}
 	route := "POST /v1/checkouts"
 	spans := to.trace(t, trace, route, "forward", "batch", "entry", "replicate", "apply")
 	for name, want := range map[string]struct{ node, parent string }{
-		route: {follower.id, parent}, "forward": {follower.id, id(spans[route])},
-		"batch": {leader.id, id(spans["forward"])}, "entry": {leader.id, id(spans["forward"])},
-		"replicate": {leader.id, id(spans["entry"])}, "apply": {leader.id, id(spans["entry"])},
+		route: {follower.ID, parent}, "forward": {follower.ID, id(spans[route])},
+		"batch": {leader.ID, id(spans["forward"])}, "entry": {leader.ID, id(spans["forward"])},
+		"replicate": {leader.ID, id(spans["entry"])}, "apply": {leader.ID, id(spans["entry"])},
 	} {
 		x := spans[name]
 		if x.node != want.node || hex.EncodeToString(x.ParentSpanId) != want.parent {
@@ -178,12 +178,12 @@ func TestTraceOfAWrite(t *testing.T) {
 		t.Errorf("the request is of kind %s", got)
 	}
 	received := to.text()
-	handle := strings.Trim(string(fieldsOf(string(fieldsOf(done.body)["lease"]))["handle"]), `"`)
+	handle := strings.Trim(string(FieldsOf(string(FieldsOf(done.Body)["lease"]))["handle"]), `"`)
 	if handle == "" || !strings.Contains(received, "X-Tenant:[acme]") {
 		t.Errorf("handle %q; the header that the environment names came: %v", handle, strings.Contains(received, "X-Tenant:[acme]"))
 	}
 	for what, secret := range map[string]string{
-		"the token": token, "the handle": handle, "the user": user, "the request id": requestID,
+		"the token": Token, "the handle": handle, "the user": user, "the request id": requestID,
 		"the contract's address": "licenses@acme", "the contract": document,
 	} {
 		if strings.Contains(received, secret) {
@@ -192,7 +192,7 @@ func TestTraceOfAWrite(t *testing.T) {
 	}
 	// What happened at last is sent at a stop.
 	const last = "5bf92f3577b34da6a3ce929d0e0e4736"
-	mustAsk(t, "GET", follower.URL()+"/v1/status", "", "traceparent: 00-"+last+"-"+parent+"-01")
+	MustAsk(t, "GET", follower.URL()+"/v1/status", "", "traceparent: 00-"+last+"-"+parent+"-01")
 	follower.Stop()
 	to.trace(t, last, "GET /v1/status")
 }
@@ -218,14 +218,14 @@ func (c *collector) text() string {
 func TestNoTracingUnasked(t *testing.T) {
 	t.Parallel()
 	to := newCollector(t)
-	c := startCluster(t, setup{nodes: sites[:1], env: []string{"OTEL_EXPORTER_OTLP_ENDPOINT=" + to.URL, "OTEL_TRACES_SAMPLER=always_on"}})
-	c.putContract("load", 10)
-	r := mustAsk(t, "GET", c.nodes[0].URL()+"/v1/contracts", "", "traceparent: 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
-	if r.status != http.StatusOK {
+	c := StartCluster(t, Setup{Nodes: Sites[:1], Env: []string{"OTEL_EXPORTER_OTLP_ENDPOINT=" + to.URL, "OTEL_TRACES_SAMPLER=always_on"}})
+	c.PutContract("load", 10)
+	r := MustAsk(t, "GET", c.Nodes[0].URL()+"/v1/contracts", "", "traceparent: 00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01")
+	if r.Status != http.StatusOK {
 		t.Fatalf("got the response %+v, want status 200", r)
 	}
 	// A stop sends what there is.
-	c.nodes[0].Stop()
+	c.Nodes[0].Stop()
 	if text := to.text(); text != "" {
 		t.Errorf("the collector got %d bytes", len(text))
 	}
@@ -238,10 +238,10 @@ func TestCollectorIsDown(t *testing.T) {
 	for what, endpoint := range map[string]string{"nobody there": "http://127.0.0.1:1", "no answer": "http://" + silentAddress(t)} {
 		t.Run(what, func(t *testing.T) {
 			t.Parallel()
-			c := startCluster(t, setup{nodes: sites[:1], set: map[string]string{"tracing.endpoint": endpoint}})
-			n := c.nodes[0]
-			c.putContract("load", 10)
-			cl := c.newClient(client.Options{Endpoints: c.Endpoints()})
+			c := StartCluster(t, Setup{Nodes: Sites[:1], Set: map[string]string{"tracing.endpoint": endpoint}})
+			n := c.Nodes[0]
+			c.PutContract("load", 10)
+			cl := c.NewClient(client.Options{Endpoints: c.Endpoints()})
 			const complaint = "traces can't be sent"
 			n.WaitLog(0, complaint)
 			// More than the queue has room for.
@@ -252,9 +252,9 @@ func TestCollectorIsDown(t *testing.T) {
 			}
 			n.Stop()
 			// A second line may tell of what was left at the stop.
-			if log := n.log(); strings.Count(log, complaint) != 1 || strings.Count(log, "tracing: ") > 2 {
+			if log := n.Log(); strings.Count(log, complaint) != 1 || strings.Count(log, "tracing: ") > 2 {
 				t.Errorf("the log tells it %d times, in %d lines:\n%s", strings.Count(log, complaint),
-					strings.Count(log, "tracing: "), lastLines(log, 20))
+					strings.Count(log, "tracing: "), LastLines(log, 20))
 			}
 		})
 	}

@@ -12,59 +12,59 @@ import (
 )
 
 // sellSeats places an order for seats of cad. A customer's first contract has the customer's name as its id.
-func (c *Cluster) sellSeats(customer, id string, revision, seats int) {
-	c.t.Helper()
+func sellSeats(c *Cluster, customer, id string, revision, seats int) {
+	c.T.Helper()
 	text := fmt.Sprintf("{id: %s, revision: %d, customer: %s, email: it@example.com, start: 2026-01-01, "+
 		"expiry: 2098-12-31, products: {cad: {model: floating, quantity: %d}}}", id, revision, customer, seats)
-	order := apiv1.CustomerOrder{Document: c.sign(text), Existing: id != customer}
-	if _, err := c.http.AddCustomer(c.t.Context(), order); err != nil {
-		c.t.Fatalf("revision %d of %s: %v", revision, id, err)
+	order := apiv1.CustomerOrder{Document: c.Sign(text), Existing: id != customer}
+	if _, err := c.Client.AddCustomer(c.T.Context(), order); err != nil {
+		c.T.Fatalf("revision %d of %s: %v", revision, id, err)
 	}
 }
 
 // fillsUp takes all free seats of a pool, and checks how many there were.
-func (c *Cluster) fillsUp(pool string, want int) {
-	c.t.Helper()
+func fillsUp(c *Cluster, pool string, want int) {
+	c.T.Helper()
 	for n := range want + 1 {
 		ask := apiv1.Checkout{Pool: pool, Product: "cad", User: "ann", Client: "ws"}
-		_, err := c.http.Checkout(c.t.Context(), ask)
+		_, err := c.Client.Checkout(c.T.Context(), ask)
 		if n < want && err != nil || n == want && client.CodeOf(err) != apiv1.CodePoolFull {
-			c.t.Fatalf("pool %s should have %d free seats, but checkout %d came to %v", pool, want, n+1, err)
+			c.T.Fatalf("pool %s should have %d free seats, but checkout %d came to %v", pool, want, n+1, err)
 		}
 	}
 }
 
 // M11, P11: a hosting cluster of bebea40 keeps selling during its upgrade, and keeps its pools and rules.
 func TestHostingAcrossAnUpgrade(t *testing.T) {
-	c := startCluster(t, setup{edition: editionAt(t, *older)})
+	c := StartCluster(t, Setup{Edition: editionAt(t, *older)})
 	definition := func(pool string) apiv1.PoolDefinition {
-		a, err := c.http.Pool(t.Context(), pool)
+		a, err := c.Client.Pool(t.Context(), pool)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return a.Value.Definition
 	}
-	c.sellSeats("bolt", "bolt", 1, 2)
-	c.sellSeats("crane", "crane", 1, 5)
-	c.fails(0, "pool", "update", "bolt", "--deny-user", "intern", "--limit-each", "50")
-	c.fails(0, "pool", "update", "crane", "--size", "3")
-	c.fillsUp("bolt", 2)
+	sellSeats(c, "bolt", "bolt", 1, 2)
+	sellSeats(c, "crane", "crane", 1, 5)
+	c.Fails(0, "pool", "update", "bolt", "--deny-user", "intern", "--limit-each", "50")
+	c.Fails(0, "pool", "update", "crane", "--size", "3")
+	fillsUp(c, "bolt", 2)
 
-	c.upgrade(t, c.nodes[0])
-	c.http = c.newClient(client.Options{Endpoints: []string{c.nodes[0].URL()}})
-	c.sellSeats("bolt", "bolt", 2, 3)
-	c.sellSeats("bolt", "more", 1, 2)
-	c.sellSeats("dale", "dale", 1, 1)
-	c.fillsUp("bolt", 3)
-	c.fillsUp("dale", 1)
+	upgradeNodes(t, c, c.Nodes[0])
+	c.Client = c.NewClient(client.Options{Endpoints: []string{c.Nodes[0].URL()}})
+	sellSeats(c, "bolt", "bolt", 2, 3)
+	sellSeats(c, "bolt", "more", 1, 2)
+	sellSeats(c, "dale", "dale", 1, 1)
+	fillsUp(c, "bolt", 3)
+	fillsUp(c, "dale", 1)
 	c.Settled()
 
 	bolt, crane := definition("bolt"), definition("crane")
-	c.upgrade(t, c.nodes[1:]...)
+	upgradeNodes(t, c, c.Nodes[1:]...)
 	dale := definition("dale")
 	dale.Follow = new(true)
-	eventually(t, "a following pool finalises the upgrade", func() error {
-		_, err := c.http.ReplacePool(t.Context(), dale)
+	Eventually(t, "a following pool finalises the upgrade", func() error {
+		_, err := c.Client.ReplacePool(t.Context(), dale)
 		return err
 	})
 	bolt.Follow = new(true)
@@ -73,9 +73,9 @@ func TestHostingAcrossAnUpgrade(t *testing.T) {
 			t.Errorf("after the upgrade, the pool is %+v, want %+v", got, want)
 		}
 	}
-	c.sellSeats("bolt", "more", 2, 6)
-	c.sellSeats("crane", "crane", 2, 9)
-	c.fillsUp("bolt", 4)
-	c.fillsUp("crane", 3)
-	c.trailWhole()
+	sellSeats(c, "bolt", "more", 2, 6)
+	sellSeats(c, "crane", "crane", 2, 9)
+	fillsUp(c, "bolt", 4)
+	fillsUp(c, "crane", 3)
+	trailWhole(c)
 }

@@ -26,35 +26,35 @@ func TestVendorsAcrossAnUpgrade(t *testing.T) {
 		t.Fatal("there is no earlier build: run `make upgrade`, or give -older and -shipped")
 	}
 	// Terms, proofs of requests and proofs that follow a replaced key came together, with this flag.
-	knowsTerms := strings.Contains(mustRunBy(t, *older, "help", "vendor", "endorse"), "--older-programs")
-	c := startCluster(t, setup{edition: editionAt(t, *older)})
-	key := regexp.MustCompile(`cluster_key: \S+`).FindString(c.fails(0, "keys"))
+	knowsTerms := strings.Contains(MustRunBy(t, *older, "help", "vendor", "endorse"), "--older-programs")
+	c := StartCluster(t, Setup{Edition: editionAt(t, *older)})
+	key := regexp.MustCompile(`cluster_key: \S+`).FindString(c.Fails(0, "keys"))
 	contract := func(revision int, terms, signer string) string {
-		text := contractYAML("acme", revision, 5) +
+		text := ContractYAML("acme", revision, 5) +
 			"products:\n  units: {model: floating, quantity: 100}\n  editor: {model: floating, quantity: 10" + terms +
 			"}\nupdates: {editor: 2026-06-30}\n" + key
-		mustRun(t, "vendor", "sign", c.write("acme.yaml", text), "--key", c.path(signer), "--out", c.path("acme.contract"))
-		return c.path("acme.contract")
+		MustRun(t, "vendor", "sign", c.Write("acme.yaml", text), "--key", c.Path(signer), "--out", c.Path("acme.contract"))
+		return c.Path("acme.contract")
 	}
 	runs := func(what, vendor string, want bool) {
 		t.Helper()
-		run := exec.CommandContext(t.Context(), *shipped, c.path(vendor), "editor", c.path("mark"))
-		run.Env = []string{"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN=" + token}
+		run := exec.CommandContext(t.Context(), *shipped, c.Path(vendor), "editor", c.Path("mark"))
+		run.Env = []string{"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN=" + Token}
 		if out, err := run.CombinedOutput(); (err == nil) != want || !want && !strings.Contains(string(out), signed.ErrUnproven.Error()) {
 			t.Fatalf("%s: got error %v and the output %q; want success = %v, and any failure to be about the proof",
 				what, err, out, want)
 		}
 	}
-	c.fails(0, "contract", "apply", contract(1, "", "vendor.key"))
-	c.fails(0, "pool", "create",
-		c.write("desk.yaml", "{name: desk, contract: acme, size: 9, shared: true, products: {editor: {max_checkout_days: 7}}}"))
-	c.fails(0, "pool", "activate", "desk")
+	c.Fails(0, "contract", "apply", contract(1, "", "vendor.key"))
+	c.Fails(0, "pool", "create",
+		c.Write("desk.yaml", "{name: desk, contract: acme, size: 9, shared: true, products: {editor: {max_checkout_days: 7}}}"))
+	c.Fails(0, "pool", "activate", "desk")
 
-	vendor, err := os.ReadFile(c.path("vendor.pub"))
+	vendor, err := os.ReadFile(c.Path("vendor.pub"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	today := c.newClient(client.Options{Endpoints: c.Endpoints(), VendorKeys: vendor})
+	today := c.NewClient(client.Options{Endpoints: c.Endpoints(), VendorKeys: vendor})
 	ask := apiv1.Checkout{Pool: "desk", Product: "editor", User: "bob", Client: "ws-2"}
 	released := ask
 	released.Released = new(signed.Never.AddDate(-7900, 0, 0))
@@ -74,10 +74,10 @@ func TestVendorsAcrossAnUpgrade(t *testing.T) {
 		t.Fatalf("a release at the earlier cluster: %v", err)
 	}
 
-	now := editionAt(t, program)
-	for i, n := range c.nodes {
+	now := editionAt(t, Program)
+	for i, n := range c.Nodes {
 		n.Stop()
-		n.use(now)
+		useEdition(n, now)
 		n.Start()
 		c.WaitReady(n)
 		if err := holds(ask); err != nil {
@@ -85,7 +85,7 @@ func TestVendorsAcrossAnUpgrade(t *testing.T) {
 		}
 		if i == 0 {
 			document, _ := os.ReadFile(contract(2, ", seat: person", "vendor.key"))
-			_, err := c.newClient(client.Options{Endpoints: c.Endpoints()[:1]}).PutContract(t.Context(), string(document))
+			_, err := c.NewClient(client.Options{Endpoints: c.Endpoints()[:1]}).PutContract(t.Context(), string(document))
 			if (err == nil) != knowsTerms || !knowsTerms && client.CodeOf(err) != apiv1.CodeUnsupported {
 				t.Fatalf("terms in a mixed cluster: %v", err)
 			}
@@ -102,27 +102,27 @@ func TestVendorsAcrossAnUpgrade(t *testing.T) {
 	}
 	for i, terms := range all {
 		document, _ := os.ReadFile(contract(3+i, ", "+terms, "vendor.key"))
-		eventually(t, "the nodes know that all are upgraded", func() error {
-			_, err := c.http.PutContract(t.Context(), string(document))
+		Eventually(t, "the nodes know that all are upgraded", func() error {
+			_, err := c.Client.PutContract(t.Context(), string(document))
 			return err
 		})
 		runs(terms, "vendor.pub", true)
 	}
 
-	mustRun(t, "vendor", "keygen", "--dir", c.path("new"))
+	MustRun(t, "vendor", "keygen", "--dir", c.Path("new"))
 	endorse := func(args ...string) {
-		mustRun(t, append([]string{
-			"vendor", "endorse", "--key", c.path("vendor.key"), "--adds", c.path("new/vendor.pub"), "--name", "new",
-			"--out", c.path(fmt.Sprint(args)),
+		MustRun(t, append([]string{
+			"vendor", "endorse", "--key", c.Path("vendor.key"), "--adds", c.Path("new/vendor.pub"), "--name", "new",
+			"--out", c.Path(fmt.Sprint(args)),
 		}, args...)...)
-		c.fails(0, "vendor-key", "apply", c.path(fmt.Sprint(args)))
+		c.Fails(0, "vendor-key", "apply", c.Path(fmt.Sprint(args)))
 	}
 	keys, err := client.ParsePublicKeys(vendor)
 	if err != nil {
 		t.Fatal(err)
 	}
 	endorse("--revokes", signed.KeyID(keys[0]))
-	c.fails(0, "contract", "apply", contract(9, "", "new/vendor.key"))
+	c.Fails(0, "contract", "apply", contract(9, "", "new/vendor.key"))
 	if err := holds(released); err != nil {
 		t.Fatalf("today's client with the replaced key: %v", err)
 	}
@@ -134,7 +134,7 @@ func TestVendorsAcrossAnUpgrade(t *testing.T) {
 
 // E4: the first node, which is upgraded, compares revisions, and the others can apply its commands.
 func revisionsInAMixedCluster(t *testing.T, c *Cluster) {
-	upgraded := c.newClient(client.Options{Endpoints: c.Endpoints()[:1]})
+	upgraded := c.NewClient(client.Options{Endpoints: c.Endpoints()[:1]})
 	read, err := upgraded.Settings(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -147,7 +147,7 @@ func revisionsInAMixedCluster(t *testing.T, c *Cluster) {
 		apiv1.SettingsChange{WarnPercent: new(uint64(70))}); client.CodeOf(err) != apiv1.CodeChangedMeanwhile {
 		t.Fatalf("the second change: %v", err)
 	}
-	now, err := c.newClient(client.Options{Endpoints: c.Endpoints()[1:2]}).Settings(t.Context())
+	now, err := c.NewClient(client.Options{Endpoints: c.Endpoints()[1:2]}).Settings(t.Context())
 	if err != nil || now.Value.WarnPercent != 60 {
 		t.Fatalf("an earlier node has %+v: %v", now, err)
 	}

@@ -17,7 +17,7 @@ import (
 
 // editorYAML is a contract with seats, for a cluster if a key is named.
 func editorYAML(id string, revision, seats int, clusterKey string) string {
-	yaml := contractYAML(id, revision, 5) + fmt.Sprintf("products:\n  editor: {model: floating, quantity: %d}\n", seats)
+	yaml := ContractYAML(id, revision, 5) + fmt.Sprintf("products:\n  editor: {model: floating, quantity: %d}\n", seats)
 	if clusterKey != "" {
 		yaml += "cluster_key: " + clusterKey + "\n"
 	}
@@ -30,13 +30,13 @@ func editorYAML(id string, revision, seats int, clusterKey string) string {
 func TestVendorsProgram(t *testing.T) {
 	t.Parallel()
 	own := t.TempDir()
-	mustRun(t, "vendor", "keygen", "--dir", own)
-	c := startCluster(t, setup{set: map[string]string{"cluster.vendor_keys": "[vendor.pub, " + own + "/vendor.pub]"}})
-	vendor, err := os.ReadFile(c.path("vendor.pub"))
+	MustRun(t, "vendor", "keygen", "--dir", own)
+	c := StartCluster(t, Setup{Set: map[string]string{"cluster.vendor_keys": "[vendor.pub, " + own + "/vendor.pub]"}})
+	vendor, err := os.ReadFile(c.Path("vendor.pub"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	program := c.newClient(client.Options{Endpoints: c.Endpoints(), VendorKeys: vendor})
+	program := c.NewClient(client.Options{Endpoints: c.Endpoints(), VendorKeys: vendor})
 	ask := apiv1.Checkout{Pool: "desk", Product: "editor", User: "ann", Client: "ws-1", TTL: 30}
 	taken := func(what string) {
 		t.Helper()
@@ -56,36 +56,36 @@ func TestVendorsProgram(t *testing.T) {
 		if _, err := program.Checkout(t.Context(), ask); client.CodeOf(err) != client.CodeUnproven {
 			t.Errorf("%s: got error %v, want the code %s", what, err, client.CodeUnproven)
 		}
-		if left := c.open("desk"); len(left.leases) > 0 {
+		if left := c.Open("desk"); len(left.Leases) > 0 {
 			t.Errorf("%s: a seat was not given back: %s", what, left)
 		}
 	}
 	put := func(document string) {
 		t.Helper()
-		if _, err := c.http.PutContract(t.Context(), document); err != nil {
+		if _, err := c.Client.PutContract(t.Context(), document); err != nil {
 			t.Fatal(err)
 		}
 	}
 
-	put(c.sign(editorYAML("acme", 1, 2, "")))
-	c.fails(0, "pool", "create", "--name", "desk", "--contract", "acme", "--size", "1", "--product", "editor")
-	c.fails(0, "pool", "activate", "desk")
+	put(c.Sign(editorYAML("acme", 1, 2, "")))
+	c.Fails(0, "pool", "create", "--name", "desk", "--contract", "acme", "--size", "1", "--product", "editor")
+	c.Fails(0, "pool", "activate", "desk")
 	refused("a contract for any cluster")
 
 	// The customer sends what `licet cluster keys` prints, and the vendor signs the contract for it.
-	key := regexp.MustCompile(`cluster_key: (\S+)`).FindStringSubmatch(c.fails(0, "keys"))
+	key := regexp.MustCompile(`cluster_key: (\S+)`).FindStringSubmatch(c.Fails(0, "keys"))
 	if key == nil {
 		t.Fatal("`licet cluster keys` prints no key for the vendor")
 	}
-	put(c.sign(editorYAML("acme", 1, 2, key[1])))
+	put(c.Sign(editorYAML("acme", 1, 2, key[1])))
 	taken("the vendor's contract")
 
 	// With a vendor key of his own, the customer signs a thousand seats.
-	forged := mustRun(t, "vendor", "sign",
-		c.write("forged.yaml", editorYAML("pirate", 1, 1000, strings.TrimSpace(key[1]))), "--key", own+"/vendor.key")
+	forged := MustRun(t, "vendor", "sign",
+		c.Write("forged.yaml", editorYAML("pirate", 1, 1000, strings.TrimSpace(key[1]))), "--key", own+"/vendor.key")
 	put(forged)
-	c.fails(0, "pool", "create", "--name", "free", "--contract", "pirate", "--size", "1000", "--product", "editor")
-	c.fails(0, "pool", "activate", "free")
+	c.Fails(0, "pool", "create", "--name", "free", "--contract", "pirate", "--size", "1000", "--product", "editor")
+	c.Fails(0, "pool", "activate", "free")
 	taken("the vendor's contract, beside the customer's")
 	ask.Pool = "free"
 	refused("the customer's contract")
@@ -96,10 +96,10 @@ func TestVendorsProgram(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c.fails(0, "cluster", "signing-key", "rotate")
+	c.Fails(0, "cluster", "signing-key", "rotate")
 	leader := c.Leader()
 	leader.Kill()
-	eventually(t, "the seat was renewed with the new key, by the nodes that are left", func() error {
+	Eventually(t, "the seat was renewed with the new key, by the nodes that are left", func() error {
 		x, err := program.Lease(t.Context(), seat.Lease().ID)
 		if err == nil && x.Value.Renewals == 0 {
 			err = errors.New("it was not renewed")
@@ -125,10 +125,10 @@ func TestVendorsProgram(t *testing.T) {
 	gullible, careful := client.Options{Endpoints: []string{fake.URL}}, client.Options{
 		Endpoints: []string{fake.URL}, VendorKeys: vendor, Timeout: time.Second,
 	}
-	if _, err := c.newClient(gullible).Checkout(t.Context(), ask); err != nil {
+	if _, err := c.NewClient(gullible).Checkout(t.Context(), ask); err != nil {
 		t.Errorf("the fake server does not even fool a program without the vendor's key: %v", err)
 	}
-	if _, err := c.newClient(careful).Checkout(t.Context(), ask); client.CodeOf(err) != client.CodeUnproven {
+	if _, err := c.NewClient(careful).Checkout(t.Context(), ask); client.CodeOf(err) != client.CodeUnproven {
 		t.Errorf("a fake server: %v", err)
 	}
 }

@@ -78,7 +78,7 @@ type vendorYears struct {
 	today  int
 
 	port int
-	node *process
+	node *Process
 	// host is the server's address. The shipped name, localhost, leads to the address in route.
 	host  string
 	route atomic.Value
@@ -136,7 +136,7 @@ func TestVendorYears(t *testing.T) {
 
 func openVendorYears(t *testing.T) *vendorYears {
 	v := &vendorYears{
-		shiftedBuild: buildShifted(t), random: seed.Rand(t.Name()), began: time.Now(), port: devBasePort(t),
+		shiftedBuild: buildShifted(t), random: seed.Rand(t.Name()), began: time.Now(), port: DevBasePort(t),
 		host: "127.0.0.2", settings: map[string]string{}, seen: map[string]int{},
 	}
 	t.Chdir(t.TempDir())
@@ -147,7 +147,7 @@ func openVendorYears(t *testing.T) *vendorYears {
 	mustWork(t, err)
 	v.forwardShippedName()
 	v.createServer("")
-	t.Cleanup(func() { v.node.kill() })
+	t.Cleanup(func() { v.node.KillAndWait() })
 
 	v.run("vendor keygen --name north")
 	v.run("cluster recovery-file cluster.recovery --config server/licet.yaml")
@@ -192,7 +192,7 @@ func (v *vendorYears) nextDay() {
 // try runs a command as the vendor.
 func (v *vendorYears) try(line string) (status int, out, errs string) {
 	env := []string{"LICET_CONNECTION=server", "LICET_KEY_PASSWORD=made-up"}
-	return runBy(v.t, v.licet, env, strings.Fields(line)...)
+	return RunBy(v.t, v.licet, env, strings.Fields(line)...)
 }
 
 func (v *vendorYears) run(line string) string {
@@ -206,7 +206,7 @@ func (v *vendorYears) run(line string) string {
 
 // forwardShippedName stands in for DNS: it passes connections to localhost on to the server's present address.
 func (v *vendorYears) forwardShippedName() {
-	listener, err := net.Listen("tcp", loopback(v.port))
+	listener, err := net.Listen("tcp", Loopback(v.port))
 	mustWork(v.t, err)
 	v.t.Cleanup(func() { _ = listener.Close() })
 	forward := func(from net.Conn) {
@@ -236,7 +236,7 @@ func (v *vendorYears) address() string { return fmt.Sprintf("%s:%d", v.host, v.p
 
 func (v *vendorYears) createServer(flags string) {
 	v.run(fmt.Sprintf("init --name solo --host localhost --dir server --set http.listen=%s --set node.listen=%s"+
-		" --set gossip.listen=%s %s", v.address(), loopback(v.port+1), loopback(v.port+2), flags))
+		" --set gossip.listen=%s %s", v.address(), Loopback(v.port+1), Loopback(v.port+2), flags))
 	v.startServer()
 }
 
@@ -250,12 +250,12 @@ func (v *vendorYears) startServer() {
 	defer log.Close()
 	cmd := exec.Command(v.licet, args...)
 	cmd.Stderr = log
-	v.node, err = start("node", cmd)
+	v.node, err = StartProcess("node", cmd)
 	mustWork(v.t, err)
 
 	v.route.Store(v.address())
-	eventually(v.t, "the node is ready", func() error {
-		if !v.node.alive() {
+	Eventually(v.t, "the node is ready", func() error {
+		if !v.node.Alive() {
 			v.t.Fatalf("day %d: the node has stopped:\n%s", v.today, v.read("server.log"))
 		}
 		if status, _, errs := v.try("cluster ready"); status != 0 {
@@ -266,7 +266,7 @@ func (v *vendorYears) startServer() {
 }
 
 func (v *vendorYears) restartServer() {
-	v.node.kill()
+	v.node.KillAndWait()
 	v.startServer()
 }
 
@@ -278,7 +278,7 @@ func (v *vendorYears) outage() {
 	}
 	v.note(what)
 	// Days pass as jumps here, and a node that dies before it has noted the confirmation stays doubtful (rule D3).
-	eventually(v.t, "the node has noted that the cluster follows its clock", func() error {
+	Eventually(v.t, "the node has noted that the cluster follows its clock", func() error {
 		var noted struct {
 			Jumped time.Duration `json:"jumped_ns"`
 		}
@@ -288,7 +288,7 @@ func (v *vendorYears) outage() {
 		}
 		return err
 	})
-	v.node.kill()
+	v.node.KillAndWait()
 	for range days {
 		v.startPrograms()
 		v.today++
@@ -348,7 +348,7 @@ func (v *vendorYears) loseServerToday() {
 	v.trade()
 	v.startPrograms()
 
-	v.node.kill()
+	v.node.KillAndWait()
 	mustWork(v.t, os.RemoveAll("server"))
 	v.createServer("--recovery-file cluster.recovery")
 	var keys struct {
@@ -485,7 +485,7 @@ func (v *vendorYears) startPrograms() {
 	}
 	programs.Wait()
 
-	isUp := v.node.alive()
+	isUp := v.node.Alive()
 	for i, b := range v.buyers {
 		runs := strings.HasPrefix(answers[i], "held")
 		isPaid := b.paidUntil(v.today) > v.today
@@ -511,8 +511,8 @@ func (v *vendorYears) startPrograms() {
 func (v *vendorYears) startProgram(b *yearsBuyer) string {
 	home, _ := filepath.Abs(b.name)
 	cmd := exec.CommandContext(v.t.Context(), v.seat, "keep", "1")
-	cmd.Env = append(cleanEnvironment(), "HOME="+home, "XDG_CONFIG_HOME="+home)
-	if !v.node.alive() {
+	cmd.Env = append(CleanEnvironment(), "HOME="+home, "XDG_CONFIG_HOME="+home)
+	if !v.node.Alive() {
 		cmd.Env = append(cmd.Env, "LICET_TIMEOUT=100ms") // a longer wait would end in the same way
 	}
 	in, inErr := cmd.StdinPipe()

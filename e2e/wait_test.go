@@ -10,30 +10,31 @@ import (
 )
 
 const (
-	// patience is how long a test waits for what must happen at last. It is no
+	// Patience is how long a test waits for what must happen at last. It is no
 	// measure of speed: the machine may be slow and busy.
-	patience = 90 * time.Second
-	// pollEvery is the pause between two looks. It grows to a tenth of the wait so far, and to longestPause at most:
+	Patience = 90 * time.Second
+	// PollEvery is the pause between two looks. It grows to a tenth of the wait so far, and to longestPause at most:
 	// looks cost processor time, above all those that start a program.
-	pollEvery    = 20 * time.Millisecond
+	PollEvery    = 20 * time.Millisecond
 	longestPause = 200 * time.Millisecond
 )
 
-// eventually looks again and again until check has no complaint.
-func eventually(t testing.TB, what string, check func() error) {
+// Eventually looks again and again until check has no complaint.
+func Eventually(t testing.TB, what string, check func() error) {
 	t.Helper()
-	if err := poll(patience, check); err != nil {
-		t.Fatalf("%s: still not so after %s: %v", what, patience, err)
+	if err := Poll(Patience, check); err != nil {
+		t.Fatalf("%s: still not so after %s: %v", what, Patience, err)
 	}
 }
 
-// poll returns the last complaint once the time is up.
-func poll(within time.Duration, check func() error) error {
+// Poll returns the last complaint once the time is up.
+func Poll(within time.Duration, check func() error) error {
 	begun := time.Now()
-	return pollAfter(func() time.Duration { return min(max(pollEvery, time.Since(begun)/10), longestPause) }, within, check)
+	return pollAfter(func() time.Duration { return min(max(PollEvery, time.Since(begun)/10), longestPause) }, within, check)
 }
 
-func pollEach(every, within time.Duration, check func() error) error {
+// PollEach is Poll with a fixed pause.
+func PollEach(every, within time.Duration, check func() error) error {
 	return pollAfter(func() time.Duration { return every }, within, check)
 }
 
@@ -47,9 +48,9 @@ func pollAfter(pause func() time.Duration, within time.Duration, check func() er
 	}
 }
 
-// early is t.Parallel for a test that takes long and needs one processor at most. It begins at once, beside the tests
+// Early is t.Parallel for a test that takes long and needs one processor at most. It begins at once, beside the tests
 // that run one after the other, instead of waiting for its turn and ending long after all others.
-func early(t *testing.T, test func(*testing.T)) {
+func Early(t *testing.T, test func(*testing.T)) {
 	var ended sync.WaitGroup
 	ended.Go(func() { t.Run("early", test) })
 	t.Parallel()

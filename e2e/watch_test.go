@@ -8,22 +8,22 @@ import (
 	"testing"
 )
 
-// scrape reads a node's metrics with a token.
-func (n *Node) scrape(secret string) (status int, text string) {
-	n.c.t.Helper()
-	request, err := http.NewRequestWithContext(n.c.t.Context(), http.MethodGet, n.URL()+"/metrics", nil)
+// Scrape reads a node's metrics with a token.
+func (n *Node) Scrape(secret string) (status int, text string) {
+	n.Cluster.T.Helper()
+	request, err := http.NewRequestWithContext(n.Cluster.T.Context(), http.MethodGet, n.URL()+"/metrics", nil)
 	if err != nil {
-		n.c.t.Fatal(err)
+		n.Cluster.T.Fatal(err)
 	}
 	request.Header.Set("Authorization", "Bearer "+secret)
 	answer, err := http.DefaultClient.Do(request)
 	if err != nil {
-		n.c.t.Fatal(err)
+		n.Cluster.T.Fatal(err)
 	}
 	defer answer.Body.Close()
 	body, err := io.ReadAll(answer.Body)
 	if err != nil {
-		n.c.t.Fatal(err)
+		n.Cluster.T.Fatal(err)
 	}
 	return answer.StatusCode, string(body)
 }
@@ -31,11 +31,11 @@ func (n *Node) scrape(secret string) (status int, text string) {
 // What an operator watches a cluster by: metrics with a token of their own, a doctor that examines nodes that run and
 // that don't, and logs that tell one event once.
 func TestWatching(t *testing.T) {
-	c := newCluster(t, setup{set: map[string]string{"auth.metrics_token_file": "scrape"}})
+	c := NewCluster(t, Setup{Set: map[string]string{"auth.metrics_token_file": "scrape"}})
 	const secret = "only-for-metrics-0123456789"
-	c.write("scrape", secret+"\n")
+	c.Write("scrape", secret+"\n")
 	doctor := func(n *Node, args ...string) (int, string) {
-		code, out, errs := runLicet(t, nil, append([]string{"doctor", "--config", c.path(n.id + ".yaml")}, args...)...)
+		code, out, errs := RunLicet(t, nil, append([]string{"doctor", "--config", c.Path(n.ID + ".yaml")}, args...)...)
 		return code, out + errs
 	}
 	wants := func(what, text string, parts ...string) {
@@ -46,8 +46,8 @@ func TestWatching(t *testing.T) {
 			}
 		}
 	}
-	first := c.nodes[0]
-	c.releasePorts()
+	first := c.Nodes[0]
+	c.ReleasePorts()
 	code, out := doctor(first)
 	if code != 0 {
 		t.Errorf("before the first start: exit code %d", code)
@@ -56,22 +56,22 @@ func TestWatching(t *testing.T) {
 		"warn  peers", "is not responding yet", "warn  cluster       the nodes have not formed a cluster yet",
 		"is free; the node is not running")
 
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes {
 		n.Start()
 	}
-	c.WaitReady(c.nodes...)
+	c.WaitReady(c.Nodes...)
 	leader := c.Leader()
-	if status, text := leader.scrape(secret); status != 200 {
+	if status, text := leader.Scrape(secret); status != 200 {
 		t.Errorf("scrape: status %d: %s", status, text)
 	} else {
 		wants("metrics", text, "\nlicet_ready 1\n", "\nlicet_raft_apply_total ", "\nlicet_gossip_health_score ",
 			"\nprocess_open_fds ", "\ngo_goroutines ", `licet_certificate_expiry_timestamp_seconds{certificate="node"}`)
 	}
-	if status, _ := leader.scrape("something-else-altogether"); status != 401 {
+	if status, _ := leader.Scrape("something-else-altogether"); status != 401 {
 		t.Errorf("a foreign token: status %d", status)
 	}
 	// Members are well once each has heard of the leader since it leads.
-	eventually(t, "a cluster that is well", func() error {
+	Eventually(t, "a cluster that is well", func() error {
 		code, out = doctor(first)
 		if code != 0 || !strings.Contains(out, " 2 warnings, 0 failed") {
 			return fmt.Errorf("exit code %d:\n%s", code, out)
@@ -80,24 +80,24 @@ func TestWatching(t *testing.T) {
 	})
 	wants("what nobody has set up", out, "warn  backups       no reachable node copies", "warn  recovery")
 	wants("a cluster that is well", out, "ok    config", "ok    certificates", "ok    disk", "ok    space",
-		fmt.Sprintf("node %s is running", first.id),
+		fmt.Sprintf("node %s is running", first.ID),
 		"ok    quorum        3 voters are healthy; the cluster can tolerate the failure of 1", "ok    versions", "ok    clocks")
 
 	// The leader reaches one member less; that member's own machine says what is to be done.
 	victim := c.Follower()
 	victim.Kill()
-	leader.WaitLog(0, "a member is unreachable: node="+leader.id+" member="+victim.id)
+	leader.WaitLog(0, "a member is unreachable: node="+leader.ID+" member="+victim.ID)
 	_, out = doctor(victim)
-	wants("a node that is down", out, "is free; the node is not running", "has the data of node "+victim.id,
-		"warn  members       member "+victim.id, "2 of 3 voters are healthy: if one more fails")
+	wants("a node that is down", out, "is free; the node is not running", "has the data of node "+victim.ID,
+		"warn  members       member "+victim.ID, "2 of 3 voters are healthy: if one more fails")
 
 	// Nobody is left to write with: the last one says so once, however often it tries to be elected.
 	last := c.Node(otherThan(c, leader, victim))
-	from := len(last.log())
+	from := len(last.Log())
 	leader.Kill()
 	last.WaitLog(from, "no leader is known")
-	c.waitRounds(last)
-	said := last.log()[from:]
+	waitRounds(c, last)
+	said := last.Log()[from:]
 	for _, line := range []string{"no leader is known", "Election timeout reached", "entering candidate state"} {
 		if n := strings.Count(said, line); n > 1 {
 			t.Errorf("%q was logged %d times:\n%s", line, n, said)
@@ -107,24 +107,24 @@ func TestWatching(t *testing.T) {
 	if code != 1 {
 		t.Errorf("without a leader: exit code %d", code)
 	}
-	wants("without a leader", out, "fail  cluster", "no leader is known", "fail  peers         "+loopback(leader.port),
+	wants("without a leader", out, "fail  cluster", "no leader is known", "fail  peers         "+Loopback(leader.Port),
 		"next: Start the node", "checks failed.")
 	leader.Start()
 	victim.Start()
-	c.WaitReady(c.nodes...)
+	c.WaitReady(c.Nodes...)
 	last.WaitLog(from, "leader elected")
-	for _, n := range c.nodes {
-		if strings.Contains(n.log(), secret) {
-			t.Errorf("the log of %s has the token for metrics", n.id)
+	for _, n := range c.Nodes {
+		if strings.Contains(n.Log(), secret) {
+			t.Errorf("the log of %s has the token for metrics", n.ID)
 		}
 	}
 }
 
 // waitRounds returns once a node without a majority has held several rounds for votes, as its metrics count them.
-func (c *Cluster) waitRounds(n *Node) {
-	c.t.Helper()
-	eventually(c.t, n.id+" holds rounds for votes", func() error {
-		_, text := n.scrape(token)
+func waitRounds(c *Cluster, n *Node) {
+	c.T.Helper()
+	Eventually(c.T, n.ID+" holds rounds for votes", func() error {
+		_, text := n.Scrape(Token)
 		rounds := 0.0
 		for _, line := range strings.Split(text, "\n") {
 			if rest, ok := strings.CutPrefix(line, `licet_raft_election_seconds_count{step="pre_vote"} `); ok {
@@ -139,13 +139,13 @@ func (c *Cluster) waitRounds(n *Node) {
 }
 
 func otherThan(c *Cluster, these ...*Node) string {
-	for _, n := range c.nodes {
+	for _, n := range c.Nodes {
 		known := false
 		for _, x := range these {
 			known = known || x == n
 		}
 		if !known {
-			return n.id
+			return n.ID
 		}
 	}
 	return ""
