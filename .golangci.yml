@@ -5,7 +5,7 @@ version: "2"
 
 run:
   timeout: 20m
-  build-tags: [hashicorpmetrics, docker, openssl, runbook, faults, upgrade, ldap, oidc, slurm, haproxy, squid, browser, size, smallbounds, languages, differential, years]
+  build-tags: [hashicorpmetrics, openssl, smallbounds, differential, suites]
 
 linters:
   default: none
@@ -110,7 +110,7 @@ linters:
         - name: defer
           arguments: [[call-chain, loop, return]]
         - name: dot-imports
-          arguments: [{allowedPackages: [github.com/licet/licet/internal/testsupport/fsmtest]}]
+          arguments: [{allowedPackages: [github.com/licet/licet/internal/testsupport/fsmtest, github.com/licet/licet/e2e/harness]}]
         - name: early-return
         - name: error-naming
         - name: error-return
@@ -210,6 +210,9 @@ linters:
       # The harness of the state machine is test code.
       - linters: [gocognit, gocritic, gosec]
         path: ^internal/testsupport/fsmtest/
+      # So is the harness of the end-to-end tests. See the rules for tests below.
+      - linters: [gocritic, noctx, unparam]
+        path: ^e2e/harness/
       # Only tests need numbers that repeat.
       - linters: [forbidigo]
         text: could not be repeated
@@ -234,7 +237,7 @@ linters:
         path: ^(cluster|internal/audit|transport)/
       # What a test leaves open ends with the test.
       - linters: [errcheck]
-        path: _test\.go$
+        path: (_test\.go$|^e2e/harness/)
         text: \.(Close|RemoveAll)`? is not checked
       # Neighbouring cells of a table in a comment may be equal.
       - linters: [dupword]

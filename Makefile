@@ -38,18 +38,21 @@ LEASES    ?= 1000000
 BENCHFLAGS ?=
 DEVFLAGS  ?=
 SIZEFLAGS ?=
+SUBJECT   ?= ...
 
 PACKAGES = $(or $(shell go list ./...),$(error go list found no package))
 # These packages take longest, so they begin first.
 LONG     = $(addprefix github.com/licet/licet/,cmd/licet/install fsm api e2e/rules e2e/sim)
-UNIT     = $(filter-out %/e2e %/e2e/rules %/e2e/sim,$(PACKAGES))
+# The subjects of `e2e`, and their harness.
+PROCESSES = $(addprefix github.com/licet/licet/e2e/,harness program/%)
+UNIT     = $(filter-out $(PROCESSES) %/e2e/rules %/e2e/sim,$(PACKAGES))
 TEST     = go test -parallel $(PARALLEL) -timeout $(TIMEOUT)
 
 BIN := $(CURDIR)/.bin
 
-# The end-to-end tests that need more than Go have build tags. They share one test program, and all test ./licet.
-SUITE_TAGS := faults,runbook,ldap,oidc,slurm,haproxy,squid,upgrade,browser,docker,languages,size,years
-SUITE       = '$(BIN)/e2e.test' -program '$(CURDIR)/licet' -test.v -test.parallel $(PARALLEL) -test.timeout $(TIMEOUT)
+# A suite is a directory of e2e whose tests need more than Go, or much time. The build tag "suites" keeps it out of ./...
+# A target names suite/DIR as its first prerequisite, which builds the tests of e2e/DIR. SUITE runs them against ./licet.
+SUITE = '$(BIN)/$<.test' -program '$(CURDIR)/licet' -test.v -test.parallel $(PARALLEL) -test.timeout $(TIMEOUT)
 
 .DEFAULT_GOAL := build
 .PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds differential sim-mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions growth hostile million size cover vuln formats promises manual site runbook openssl prometheus ldap oidc slurm haproxy squid browser languages years console-picture upgrade \
@@ -69,21 +72,25 @@ build: ## build ./licet, one static file
 
 # Some packages mostly wait, so one more runs at a time than there are processors.
 test: ahead-test ## test all packages, with whole clusters in one process
-	@$(TEST) -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) $(TESTFLAGS) $(LONG) $(filter-out %/e2e $(LONG),$(PACKAGES))
+	@$(TEST) -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) $(TESTFLAGS) $(LONG) $(filter-out $(PROCESSES) $(LONG),$(PACKAGES))
 
-e2e: build ## test the built program in real processes, with signals, kills and terminals; on Linux it needs perl and ps
-	$(TEST) ./e2e -program '$(CURDIR)/licet' $(TESTFLAGS)
+# Two subjects run at a time, and share PARALLEL.
+e2e: build ## test the built program in real processes, with signals, kills and terminals; SUBJECT=cli chooses one of e2e/program; on Linux it needs perl and ps
+	go test -p 2 -parallel $$((($(PARALLEL) + 1) / 2)) -timeout $(TIMEOUT) ./e2e/program/$(SUBJECT) -program '$(CURDIR)/licet' $(TESTFLAGS)
 
-faults: suites ## test nodes with hosts, links and disks of their own, and some random runs; needs Linux, root, iproute2, nftables, e2fsprogs, strace, util-linux and /dev/fuse
-	cd e2e && unshare --net --mount $(SUITE) -test.run '^TestFault' $(TESTFLAGS)
+faults: suite/faults ## test nodes with hosts, links and disks of their own, and some random runs; needs Linux, root, iproute2, nftables, e2fsprogs, strace, util-linux and /dev/fuse
+	cd e2e/faults && unshare --net --mount $(SUITE) $(TESTFLAGS)
 
-faults-all: suites ## random runs of real faults, RUNS of them (200): an hour; SEED=n RUNS=1 repeats one
-	cd e2e && unshare --net --mount $(SUITE) -test.run '^TestFaultRuns$$' -test.timeout 0 -runs $(RUNS) -run-seed $(or $(SEED),$$(date +%s)) $(TESTFLAGS)
+faults-all: suite/faults ## random runs of real faults, RUNS of them (200): an hour; SEED=n RUNS=1 repeats one
+	cd e2e/faults && unshare --net --mount $(SUITE) -test.run '^TestFaultRuns$$' -test.timeout 0 -runs $(RUNS) -run-seed $(or $(SEED),$$(date +%s)) $(TESTFLAGS)
 
 # The fault tests build a variant of the program where there is no network, so its modules must be there.
-suites: build
+suite/%: build
 	@go mod download
-	@$(ROOMY) go test -c -tags $(TAGS),$(SUITE_TAGS) -o '$(BIN)/e2e.test' ./e2e
+	@$(ROOMY) go test -c -tags $(TAGS),suites -o '$(BIN)/$@.test' ./e2e/$*
+
+suites: ## compile the tests of all suites in e2e, and run none
+	@$(ROOMY) go list -export -test -tags $(TAGS),suites ./e2e/... >/dev/null
 
 sim: ## simulate clusters under faults with 20 seeds under all loads, and with those that once found a bug; SEED=n runs one until it fails, 20 times at most
 	go test -run '^TestSim$$' -count=1 -v -timeout 1h ./e2e/sim $(if $(SEED),-retry $(SEED),-failed -soak -seeds 20) $(SIMFLAGS)
@@ -106,8 +113,6 @@ differential: ## give the same random histories to this state machine and the la
 sim-mutations: ## break licet and Raft in one way after the other, and fail unless simulations notice; prints a table
 	go test -run '^TestMutations$$' -count=1 -v -timeout 0 ./e2e/sim -mutations 100 $(SIMFLAGS)
 
-# The race detector runs these tests of real processes, in which things happen at the same time. In the others one request follows the other. `e2e` runs all.
-BUSY := TestAuditCopies|TestErasingLosesNoWrite|TestConsoleSessions|TestEventsSurviveTheLeader|TestEverythingIsReplacedUnderLoad|TestGracefulStop|TestHostileClients|TestLeaderKilled|TestLinearizable|TestManyLeases|TestMembers|TestOpenIDConnect|TestReload|TestSeatsOutliveLeaders|TestTraceOfAWrite|TestWatching
 # Nothing in these packages or their tests runs side by side.
 SERIAL := github.com/licet/licet $(addprefix github.com/licet/licet/,api/apiv1 api/scim api/spec cmd/licet/offline/% config e2e/cost e2e/history e2e/rules e2e/sim/overlay \
           $(addprefix internal/,backup display/% humanize input/% report report/%))
@@ -117,7 +122,7 @@ RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 go test -race -parallel $(PARALLEL
 race: ## test with the race detector; needs a C compiler
 	$(RACE) $(TESTFLAGS) $(filter-out %/fsm github.com/licet/licet/fsm/% $(SERIAL),$(UNIT))
 	$(RACE) -run '^TestView' $(TESTFLAGS) ./fsm
-	$(RACE) -run '^($(BUSY))$$' $(TESTFLAGS) ./e2e
+	$(RACE) $(TESTFLAGS) ./e2e/program/concurrent
 	$(RACE) $(TESTFLAGS) ./e2e/sim
 
 lint: $(BIN)/lint.stamp $(BIN)/tools.stamp ## check the code against .golangci.yml and .ci/new-code.yml, and messages against buf.yaml
@@ -150,9 +155,9 @@ bench: ## compare licet with etcd for nine minutes, on a machine that does nothi
 bench-quick: ## run the loads of bench for a moment each, and check that every acknowledged checkout is there; ignore its rates
 	cd e2e/bench && go vet ./... && go test ./... && go run . -quick && go run . -quick -far
 
-microbench: ## measure parts: the state machine, snapshots, failover; BENCH='Snapshot|Restore' UNIT=./fsm chooses
+microbench: build ## measure parts: the state machine, snapshots, failover; BENCH='Snapshot|Restore' UNIT=./fsm chooses
 	go test -run '^$$' -bench '$(BENCH)' -benchtime $(BENCHTIME) -timeout 60m $(UNIT)
-	go test -run '^$$' -bench '$(BENCH)' -benchtime $(DEATHS)x -timeout 60m ./e2e
+	go test -run '^$$' -bench '$(BENCH)' -benchtime $(DEATHS)x -timeout 60m ./e2e/program/... -program '$(CURDIR)/licet'
 
 # Callgrind needs the symbols that `go test` would strip.
 instructions: ## count what frequent requests cost a node, and compare that with e2e/cost/testdata/costs.txt; TESTFLAGS=-update records it; needs valgrind
@@ -165,13 +170,13 @@ growth: ## count the steps of requests in a company at two sizes, and compare th
 		-count 1 -timeout $(TIMEOUT) -run '^TestGrowth$$' -v ./e2e/cost -growth $(TESTFLAGS)
 
 hostile: ## measure a well-behaved client beside hostile ones; for a machine that does nothing else
-	go test -run '^TestHostileClients$$' -count=1 -v ./e2e -timed
+	go test -run '^TestHostileClients$$' -count=1 -v ./e2e/program/concurrent -timed
 
 million: ## measure three nodes with a million live leases: minutes, and about 8 GB of memory
-	go test -run '^(TestManyLeases|TestConsoleSize)$$' -count=1 -v -timeout 60m ./e2e -leases $(LEASES) -quiet 60s
+	go test -run '^(TestManyLeases|TestConsoleSize)$$' -count=1 -v -timeout 60m ./e2e/program/concurrent -leases $(LEASES) -quiet 60s
 
-size: suites ## measure a week and thirteen months of a company's history, and a company ten times as big; PART=Week, Year, Tenfold, Console or Hosted chooses
-	cd e2e && $(SUITE) -test.run '^TestSize$(PART)' -test.timeout 60m $(SIZEFLAGS)
+size: suite/size ## measure a week and thirteen months of a company's history, and a company ten times as big; PART=Week, Year, Tenfold, Console or Hosted chooses
+	cd e2e/size && $(SUITE) -test.run '^TestSize$(PART)' -test.timeout 60m $(SIZEFLAGS)
 
 cover: ## test with coverage, across packages, into cover.out
 	go test -timeout $(TIMEOUT) -coverpkg=./... -coverprofile=cover.out $(UNIT)
@@ -203,8 +208,8 @@ site: ## build the manual as a website in site/; needs MkDocs and its Material t
 	mkdocs build --strict
 	@echo 'To read it, run "python3 -m http.server --bind 127.0.0.1 --directory site", and open http://127.0.0.1:8000/.'
 
-runbook: suites ## run the commands of README.md and docs/, or only those of PAGE=quick-start; needs bash, curl, python3 and openssl 3
-	cd e2e && $(SUITE) -test.run '^TestPages$$$(if $(PAGE),/^$(PAGE)$$)' $(TESTFLAGS)
+runbook: suite/runbook ## run the commands of README.md and docs/, or only those of PAGE=quick-start; needs bash, curl, python3 and openssl 3
+	cd e2e/runbook && $(SUITE) $(if $(PAGE),-test.run '^TestPages$$/^$(PAGE)$$') $(TESTFLAGS)
 
 openssl: ## verify documents by docs/internals/formats.md alone; needs openssl 3 and bash
 	go test -tags=$(TAGS),openssl -count=1 -run OpenSSL -v ./fsm/signed ./cmd/licet/offline/signing
@@ -212,35 +217,35 @@ openssl: ## verify documents by docs/internals/formats.md alone; needs openssl 3
 prometheus: ## check alert rules, dashboard and metrics; needs promtool (Debian: package prometheus)
 	go test -tags=$(TAGS),promtool -count=1 -run Promtool -v ./internal/metrics
 
-ldap: suites ## sync from a real OpenLDAP and Samba; needs root (.ci/install lists Debian's packages)
-	cd e2e && $(SUITE) -test.run '^Test(LDAP|Samba)$$' $(TESTFLAGS)
+ldap: suite/interop/ldap ## sync from a real OpenLDAP and Samba; needs root (.ci/install lists Debian's packages)
+	cd e2e/interop/ldap && $(SUITE) $(TESTFLAGS)
 
-oidc: suites ## sign in to the console at a real LemonLDAP::NG (.ci/install lists Debian's packages)
-	cd e2e && $(SUITE) -test.run '^TestLemonLDAP$$' $(TESTFLAGS)
+oidc: suite/interop/oidc ## sign in to the console at a real LemonLDAP::NG (.ci/install lists Debian's packages)
+	cd e2e/interop/oidc && $(SUITE) $(TESTFLAGS)
 
-slurm: suites ## keep jobs pending in a real Slurm; needs root (Debian: packages slurmctld, slurmd, slurm-client and munge)
-	cd e2e && $(SUITE) -test.run '^TestSlurm$$' $(TESTFLAGS)
+slurm: suite/interop/slurm ## keep jobs pending in a real Slurm; needs root (Debian: packages slurmctld, slurmd, slurm-client and munge)
+	cd e2e/interop/slurm && $(SUITE) $(TESTFLAGS)
 
-haproxy: suites ## keep a seat through a real HAProxy with HTTP/2; needs /usr/sbin/haproxy (Debian: package haproxy)
-	cd e2e && $(SUITE) -test.run '^TestHAProxy$$' $(TESTFLAGS)
+haproxy: suite/interop/haproxy ## keep a seat through a real HAProxy with HTTP/2; needs /usr/sbin/haproxy (Debian: package haproxy)
+	cd e2e/interop/haproxy && $(SUITE) $(TESTFLAGS)
 
-squid: suites ## get a seat through a real Squid that wants a password or inspects TLS (Debian: package squid-openssl)
-	cd e2e && $(SUITE) -test.run '^TestSquid$$' $(TESTFLAGS)
+squid: suite/interop/squid ## get a seat through a real Squid that wants a password or inspects TLS (Debian: package squid-openssl)
+	cd e2e/interop/squid && $(SUITE) $(TESTFLAGS)
 
-browser: suites ## use the console in a real browser; needs chromium
-	cd e2e && $(SUITE) -test.run '^TestBrowser' $(TESTFLAGS)
+browser: suite/browser ## use the console in a real browser; needs chromium
+	cd e2e/browser && $(SUITE) $(TESTFLAGS)
 
-languages: suites ## test the libraries for C, C++, Python, Java, C# and Node, and the Windows builds under Wine; .ci/install brings what it needs
-	cd e2e && $(SUITE) -test.run '^Test(Languages|WebApplications|WindowsJob)$$' $(TESTFLAGS)
+languages: suite/languages ## test the libraries for C, C++, Python, Java, C# and Node, and the Windows builds under Wine; .ci/install brings what it needs
+	cd e2e/languages && $(SUITE) $(TESTFLAGS)
 
-years: suites ## play two years of a vendor's sales and chores against a program of the first day; needs Linux
-	cd e2e && $(SUITE) -test.run '^TestVendorYears$$' -test.timeout 45m $(TESTFLAGS)
+years: suite/years ## play two years of a vendor's sales and chores against a program of the first day; needs Linux
+	cd e2e/years && $(SUITE) -test.timeout 45m $(TESTFLAGS)
 
-console-picture: suites ## retake the screenshots in docs; needs chromium
-	cd e2e && $(SUITE) -test.run '^TestBrowserWeek$$/^first_look$$' -readme ../docs/console.png
-	cd e2e && $(SUITE) -test.run '^TestBrowserLogReport$$' -readme ../docs/server-logs.png
+console-picture: suite/browser ## retake the screenshots in docs; needs chromium
+	cd e2e/browser && $(SUITE) -test.run '^TestBrowserWeek$$/^first_look$$' -readme ../../docs/console.png
+	cd e2e/browser && $(SUITE) -test.run '^TestBrowserLogReport$$' -readme ../../docs/server-logs.png
 
-upgrade: suites ## upgrade nodes of each release to this build and back, under load; RELEASES=latest takes only the last; needs the git history
+upgrade: suite/upgrade ## upgrade nodes of each release to this build and back, under load; RELEASES=latest takes only the last; needs the git history
 	.ci/upgrade $(SUITE) $(TESTFLAGS)
 
 # The authorities that this machine trusts, as Debian, Red Hat, SUSE and Alpine keep them.
@@ -256,8 +261,8 @@ docker-up: image ## start three nodes in containers; licet-docker/ keeps their d
 docker-down: ## stop and remove those containers, and keep their data
 	@deploy/containers down
 
-docker-test: image suites ## test nodes in containers, also as the pods of the Kubernetes files; needs root and Docker
-	cd e2e && $(SUITE) -test.run '^TestDocker' $(TESTFLAGS)
+docker-test: suite/containers image ## test nodes in containers, also as the pods of the Kubernetes files; needs root and Docker
+	cd e2e/containers && $(SUITE) $(TESTFLAGS)
 
 manifests: ## check the Kubernetes files against Kubernetes' own types
 	cd tools/manifests && go test $(BRIEF) -count=1 .
@@ -272,11 +277,11 @@ release: ## make dist for a commit on which `.ci/run all` has passed, and check 
 	@.ci/releasable
 	@$(MAKE) --no-print-directory reproducible dist
 
-package-test: package suites ## install and upgrade the package on three machines, as the Vagrantfile does, in containers that boot Debian; needs root, Docker, ruby and lintian
+package-test: suite/packages package ## install and upgrade the package on three machines, as the Vagrantfile does, in containers that boot Debian; needs root, Docker, ruby and lintian
 	lintian --allow-root --fail-on error --no-tag-display-limit dist/*.deb
 	.ci/debian
 	earlier=$$(RELEASES=latest .ci/earlier) && (cd "$$earlier" && NFPM=$(BIN)/nfpm deploy/package dist) && \
-	cd e2e && $(SUITE) -test.run '^TestPackage' $(TESTFLAGS) -package '$(CURDIR)/dist' -earlier "$$earlier/dist" -nfpm $(BIN)/nfpm
+	cd e2e/packages && $(SUITE) $(TESTFLAGS) -package '$(CURDIR)/dist' -earlier "$$earlier/dist" -nfpm $(BIN)/nfpm
 
 dist-test: build $(BIN)/package.stamp ## install and use what `dist` builds for this machine; needs root and Docker
 	NFPM=$(BIN)/nfpm deploy/release '$(BIN)/dist' "linux/$$(go env GOARCH)"

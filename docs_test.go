@@ -34,7 +34,7 @@ func TestArchitectureNamesWhatExists(t *testing.T) {
 	}
 }
 
-// TestNamedTestsExist holds pages that name tests, and what the Makefile runs with the race detector, to tests that exist.
+// TestNamedTestsExist holds the page on testing to tests that exist.
 func TestNamedTestsExist(t *testing.T) {
 	var code strings.Builder
 	err := filepath.WalkDir(".", func(path string, e fs.DirEntry, err error) error {
@@ -48,18 +48,14 @@ func TestNamedTestsExist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, x := range []struct{ file, names string }{
-		{"docs/internals/testing.md", "`(Test[A-Za-z0-9]+)`"},
-		{"Makefile", `(?:(?:BUSY|CALM) := |\|)(Test[A-Za-z0-9]+)`},
-	} {
-		text, err := os.ReadFile(x.file)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, m := range regexp.MustCompile(x.names).FindAllStringSubmatch(string(text), -1) {
-			if !strings.Contains(code.String(), "\nfunc "+m[1]+"(t *testing.T)") {
-				t.Errorf("%s names %s, which does not exist", x.file, m[1])
-			}
+
+	text, err := os.ReadFile("docs/internals/testing.md")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, m := range regexp.MustCompile("`(Test[A-Za-z0-9]+)`").FindAllStringSubmatch(string(text), -1) {
+		if !strings.Contains(code.String(), "\nfunc "+m[1]+"(t *testing.T)") {
+			t.Errorf("docs/internals/testing.md names %s, which does not exist", m[1])
 		}
 	}
 }

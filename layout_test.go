@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"maps"
 	"os"
+	"path"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -119,6 +120,36 @@ func TestNoPackageIsTooLarge(t *testing.T) {
 				t.Errorf("%s has %d lines, want at most %d: move a part into its own package", pkg, lines, maxLines)
 			}
 		}
+	}
+}
+
+// A test in the wrong place, or without its directory's build tag, would run with the wrong target or not at all.
+func TestEachEndToEndTestHasATarget(t *testing.T) {
+	makefile, err := os.ReadFile("Makefile")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if stray, _ := filepath.Glob("e2e/testdata/*.txtar"); stray != nil {
+		t.Errorf("no test runs %v: move them to e2e/program/cli/testdata", stray)
+	}
+
+	err = fs.WalkDir(os.DirFS("e2e"), ".", func(name string, _ fs.DirEntry, err error) error {
+		if err != nil || !strings.HasSuffix(name, "_test.go") {
+			return err
+		}
+		source, err := os.ReadFile("e2e/" + name)
+		tagged := strings.HasPrefix(string(source), "//go:build suites")
+		isSuite := strings.Contains(string(makefile), ": suite/"+path.Dir(name)+" ")
+		switch {
+		case path.Dir(name) == ".":
+			t.Errorf("e2e/%s belongs in the directory of its subject", name)
+		case tagged != isSuite:
+			t.Errorf("e2e/%s: has the build tag suites: %v; a target runs it as a suite: %v", name, tagged, isSuite)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 }
 

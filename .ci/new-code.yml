@@ -2,7 +2,7 @@
 version: "2"
 
 run:
-  build-tags: [hashicorpmetrics, docker, openssl, runbook, faults, upgrade, ldap, oidc, slurm, haproxy, browser, size, smallbounds, languages, years]
+  build-tags: [hashicorpmetrics, openssl, smallbounds, suites]
   relative-path-mode: gomod
 
 linters:

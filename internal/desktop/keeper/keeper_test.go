@@ -19,7 +19,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 )
 
-// node lends seats for three seconds. The trials in package e2e use real nodes.
+// node lends seats for three seconds. The trials in e2e/program use real nodes.
 type node struct {
 	leases, returns atomic.Int64
 	// isolated makes every request fail.
