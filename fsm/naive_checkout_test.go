@@ -157,9 +157,9 @@ func (r *naiveRequest) standing(ticket bool) *fsmpb.Refusal {
 			code = refusals.BorrowNotAllowed
 		}
 		return refusals.New(code, "pool", p.Name, "product", x.Name, "days", uint64(r.ask.BorrowDays), "max", uint64(x.MaxCheckoutDays))
-	case r.ask.BorrowDays > 0 && r.n.asker(p, r.ask).keptOut(x.BorrowRestriction, false) != "":
-		return refusals.New(refusals.BorrowBarred, "user", r.ask.User, "pool", p.Name, "product", x.Name, "rule",
-			r.n.asker(p, r.ask).keptOut(x.BorrowRestriction, false))
+	case r.ask.BorrowDays > 0:
+		return r.n.asker(p, r.ask).denial(x.BorrowRestriction, false, refusals.BorrowBarred,
+			"pool", p.Name, "product", x.Name)
 	}
 	return nil
 }

@@ -86,16 +86,24 @@ func (n *naive) barred(p *naivePool, x *fsmpb.PoolProduct, ask *fsmpb.Checkout) 
 		guest = guest || a.named(g.Users)
 		invited = invited || a.named(g.Users) && g.Product == x.Name
 	}
-	of, name, rule := "product", x.Name, a.keptOut(x.Restriction, invited)
 	if guest && !invited {
-		rule = "guest"
-	} else if inPool := a.keptOut(p.Restriction, invited); inPool != "" {
-		of, name, rule = "pool", p.Name, inPool
+		return refusals.New(refusals.UserBarred, "user", ask.User, "of", "product", "name", x.Name, "rule", "guest")
 	}
+	return cmp.Or(
+		a.denial(p.Restriction, invited, refusals.UserBarred, "of", "pool", "name", p.Name),
+		a.denial(x.Restriction, invited, refusals.UserBarred, "of", "product", "name", x.Name))
+}
+
+// denial is nil unless a restriction keeps the asker out.
+func (a naiveAsker) denial(r *fsmpb.Restriction, invited bool, code refusals.Code, facts ...any) *fsmpb.Refusal {
+	rule := a.keptOut(r, invited)
 	if rule == "" {
 		return nil
 	}
-	return refusals.New(refusals.UserBarred, "user", ask.User, "of", of, "name", name, "rule", rule)
+	if rule == "not_included" && len(r.IncludeDomains) > 0 && !strings.Contains(a.address(a.ask.User), "@") {
+		facts = append(facts, "lacks", "email")
+	}
+	return refusals.New(code, append(facts, "user", a.ask.User, "rule", rule)...)
 }
 
 // keptOut implements P5. An exclusion wins, except that of a domain against an included or invited person.
