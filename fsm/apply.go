@@ -145,14 +145,19 @@ func (s *State) stepRequest(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 		}
 		outcome = s.execute(c, body)
 	}
+	s.recordRequest(c, key, outcome, idReused)
+	return outcome
+}
+
+// recordRequest adds a command and its sender to the audit trail. key and ignoredByRetries are as in RecordWrite.
+func (s *State) recordRequest(c *fsmpb.Command, key string, outcome *fsmpb.Outcome, ignoredByRetries bool) {
 	if s.HasRule(rules.OutcomesTellMore) && c.ActorName != "" && plain.CheckLine("actor name", c.ActorName) == nil {
 		outcome.ActorName = c.ActorName
 	}
 	if s.HasRule(rules.CustomersAreApart) {
 		outcome.ActorCustomer = c.Customer
 	}
-	s.trail().RecordWrite(key, c.Actor, c.Body, outcome, idReused)
-	return outcome
+	s.trail().RecordWrite(key, c.Actor, c.Body, outcome, ignoredByRetries)
 }
 
 // execute runs a command that is not a retry, and meters its effects.

@@ -45,6 +45,9 @@ func (v *View) Authorise(p roles.Principal, body *fsmpb.Body) (AuthResult, strin
 		})
 		return v.authoriseItems(p, roles.MayManagePools, items)
 	}
+	if configure := body.GetConfigure(); configure != nil {
+		return v.authoriseConfigure(p, configure)
+	}
 	if moves := body.GetMoveSeats(); moves != nil {
 		return v.authoriseMoves(p, moves)
 	}

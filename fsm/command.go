@@ -31,12 +31,13 @@ const (
 	MaxLargeBody = 8 << 20
 )
 
-// MaxBodyFor returns the maximum size of a command's body. Only a whole contract, pool or group may exceed MaxBody.
+// MaxBodyFor returns the maximum size of a command's body. Only a whole contract, pool, group or configuration may
+// exceed MaxBody.
 func (v *View) MaxBodyFor(body *fsmpb.Body) int {
 	switch body.Kind.(type) {
 	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools:
 		return v.RaisedLimit(MaxBody, maxPoolBody)
-	case *fsmpb.Body_PutContract, *fsmpb.Body_ChangeGroup:
+	case *fsmpb.Body_PutContract, *fsmpb.Body_ChangeGroup, *fsmpb.Body_Configure:
 		return v.RaisedLimit(MaxBody, MaxLargeBody)
 	}
 	return MaxBody
@@ -50,6 +51,25 @@ func KnownCommandKinds() []int32 {
 		kinds = append(kinds, int32(fields.Get(i).Number()))
 	}
 	return kinds
+}
+
+// bodyFields has the field of a body for each kind of command.
+var bodyFields = sync.OnceValue(func() map[protoreflect.FullName]protoreflect.FieldDescriptor {
+	fields := map[protoreflect.FullName]protoreflect.FieldDescriptor{}
+	kinds := new(fsmpb.Body).ProtoReflect().Descriptor().Oneofs().ByName("kind").Fields()
+	for i := range kinds.Len() {
+		fields[kinds.Get(i).Message().FullName()] = kinds.Get(i)
+	}
+	return fields
+})
+
+// BodyOf wraps a command, such as a *fsmpb.PutPool, in a body, and panics on any other message. It uses reflection,
+// so the frequent requests, which are about seats, logins and activations, build their bodies themselves.
+func BodyOf(command proto.Message) *fsmpb.Body {
+	body := new(fsmpb.Body)
+	message := command.ProtoReflect()
+	body.ProtoReflect().Set(bodyFields()[message.Descriptor().FullName()], protoreflect.ValueOfMessage(message))
+	return body
 }
 
 var marshal = proto.MarshalOptions{Deterministic: true}

@@ -11,9 +11,10 @@ import (
 // Every kind of command has exactly one row, which says who decides it and who may send it.
 func TestEveryKindHasARow(t *testing.T) {
 	undecided := []string{"export_signing_key", "stage_restoration", "complete_restoration"}
-	// Authorise has its own way with the first four, and only root restores.
+	// Authorise has its own way with the first five, and only root restores.
 	withoutRight := []string{
-		"bulk", "move_seats", "put_pools", "note_access", "stage_restoration", "complete_restoration", "report_outage",
+		"bulk", "move_seats", "put_pools", "configure", "note_access",
+		"stage_restoration", "complete_restoration", "report_outage",
 	}
 	fields := new(fsmpb.Body).ProtoReflect().Descriptor().Fields()
 	for i := range fields.Len() {

@@ -233,7 +233,7 @@ func (v *View) PreviewLosses(c *fsmpb.Command, body *fsmpb.Body, nowMs int64) []
 	if outcome.Refusal != nil || outcome.Repeated {
 		return nil // a refused or retried command changes nothing
 	}
-	redefined, contractKeys := redefinedPoolsOf(outcome)
+	redefined, contractKeys := after.redefinedPoolsOf(outcome)
 	var startMs int64 // 0 if the change takes effect at once
 	oldContract := before.ContractNamed(outcome.GetContract().GetId())
 	if oldContract != nil {
@@ -291,9 +291,9 @@ func (v *View) copyForForecast(nowMs int64) *State {
 }
 
 // redefinedPoolsOf returns the names of the pools that a command has defined, and the keys of their contracts.
-func redefinedPoolsOf(outcome *fsmpb.Outcome) (names map[string]bool, contractKeys []string) {
+func (t *tables) redefinedPoolsOf(outcome *fsmpb.Outcome) (names map[string]bool, contractKeys []string) {
 	names = map[string]bool{}
-	for _, item := range outcomeAndBulkItems(outcome) {
+	for _, item := range t.outcomeAndSteps(outcome) {
 		if changed := item.GetPool(); changed != nil {
 			definition := &seats.Pool{Pool: changed.Pool.Pool}
 			names[definition.Name] = true

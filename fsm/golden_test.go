@@ -167,7 +167,8 @@ func goldenLog(t TB) []goldenEntry {
 		goldenClock(), goldenGroups(), goldenVendors(t), goldenSeats(t), goldenMoves(), goldenAnchors(),
 		goldenColleagues(), goldenCounts(t), goldenOwnSeats(), goldenSecondMonth(), goldenWatching(),
 		goldenCustomers(), goldenBatches(), goldenEvents(), goldenConfirmations(token), goldenBlocks(),
-		goldenStandby(), goldenProviders(), goldenScheduledBlocks(), goldenTransfers(), goldenPeople(), goldenFront())
+		goldenStandby(), goldenProviders(), goldenScheduledBlocks(), goldenTransfers(), goldenPeople(), goldenFront(),
+		goldenConfiguration())
 }
 
 // goldenColleagues covers a role for a person's company account, and commands that name the revision

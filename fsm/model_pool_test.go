@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -172,5 +173,14 @@ func (m *mixedRun) applyPools(t *rapid.T) {
 		}
 		puts = append(puts, put)
 	}
-	m.step(PoolsBody(puts...))
+	if !m.State.HasRule(rules.ConfigurationsApplyAtOnce) || OneIn(t, 2, "only pools") {
+		m.step(PoolsBody(puts...))
+		return
+	}
+
+	cmd := &fsmpb.Configure{Groups: []*fsmpb.ChangeGroup{drawGroupChange(t)}}
+	for _, put := range puts {
+		cmd.Pools = append(cmd.Pools, &fsmpb.PoolConfiguration{Pool: put.Pool, Inactive: OneIn(t, 8, "inactive")})
+	}
+	m.step(fsm.BodyOf(cmd))
 }

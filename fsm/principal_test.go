@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/licet/licet/fsm"
@@ -38,7 +39,7 @@ var mayPropose = map[string]string{
 	"import_accounts": "osi", "stage_accounts": "osi", "drop_staged": "osi", "sync_accounts": "osi",
 	"put_pool": "os", "move_seats": "os", "observe": "o", "activate_pool": "os", "delete_pool": "os", "revoke": "osc",
 	"checkout": "osc", "renew": "osc", "check_in": "osc", "convert_project": "osc", "keep_ticket": "osc",
-	"claim_offer": "osc", "leave_queue": "osc", "bulk": "osc", "put_pools": "os",
+	"claim_offer": "osc", "leave_queue": "osc", "bulk": "osc", "put_pools": "os", "configure": "os",
 	"move_to_front": "o", // this state has no ticket in any site's scope
 	// Any caller may report a setback or leave an audit row for a read.
 	"block_person": "o", "rename_person": "o",
@@ -146,6 +147,12 @@ func TestJudge(t *testing.T) {
 				puts.Pools = []*fsmpb.PutPool{{}, {}}
 				about(puts.Pools[0].ProtoReflect(), 1, "ours")
 				about(puts.Pools[1].ProtoReflect(), number, name)
+			}
+			if configure := b.GetConfigure(); configure != nil {
+				put := new(fsmpb.PutPool)
+				about(put.ProtoReflect(), number, name)
+				proto.Reset(configure)
+				configure.Pools = []*fsmpb.PoolConfiguration{{Pool: put.Pool}}
 			}
 			if bulk := b.GetBulk(); bulk != nil {
 				item := CheckoutBody(new(fsmpb.Checkout))

@@ -458,7 +458,9 @@ func (f *erasurePass) eraseInGroups() {
 		}
 		found := &fsmpb.GroupRecord{Name: g.Name, Customer: g.Customer, Members: removed.Members(seats.MaxMembers)}
 		f.matchedRecords = append(f.matchedRecords, found)
-		next := &fsmpb.GroupRecord{Name: g.Name, Customer: g.Customer, Members: kept.Members(seats.MaxMembers)}
+		next := &fsmpb.GroupRecord{
+			Name: g.Name, Customer: g.Customer, Members: kept.Members(seats.MaxMembers), Synced: g.Synced,
+		}
 		f.seats().SetGroup(next)
 	}
 	// Erasing ann@example.com from a group or a pool also affects the leases and tickets of the login "ann", which

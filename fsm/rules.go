@@ -24,6 +24,8 @@ func RulesFor(body *fsmpb.Body) uint32 {
 
 func rulesForSettings(cmd *fsmpb.PutSettings) uint32 {
 	switch settings := cmd.GetSettings(); {
+	case cmd.GetReplace():
+		return uint32(rules.ConfigurationsApplyAtOnce)
 	case settings == nil:
 		return 0
 	case settings.LoginDomain != nil:
@@ -66,6 +68,9 @@ func rulesForCustomer(cmd *fsmpb.ChangeCustomer) uint32 {
 }
 
 func rulesForGroup(cmd *fsmpb.ChangeGroup) uint32 {
+	if cmd != nil && cmd.Synced != nil {
+		return uint32(rules.ConfigurationsApplyAtOnce)
+	}
 	revision := uint32(rules.Revision4)
 	if cmd.GetCustomer() != "" {
 		revision = rules.Revision5

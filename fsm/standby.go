@@ -18,7 +18,8 @@ import (
 func MayNeedStandby(body *fsmpb.Body) bool {
 	switch body.GetKind().(type) {
 	case *fsmpb.Body_Checkout, *fsmpb.Body_ConvertProject, *fsmpb.Body_ConfirmBorrow,
-		*fsmpb.Body_PutPool, *fsmpb.Body_PutPools, *fsmpb.Body_MoveSeats, *fsmpb.Body_DeletePool:
+		*fsmpb.Body_PutPool, *fsmpb.Body_PutPools, *fsmpb.Body_MoveSeats, *fsmpb.Body_DeletePool,
+		*fsmpb.Body_Configure:
 		return true
 	}
 	return slices.ContainsFunc(body.GetBulk().GetItems(), MayNeedStandby)

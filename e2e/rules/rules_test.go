@@ -83,6 +83,8 @@ var elsewhere = map[string]string{
 	"D6": "TestEveryDifferenceIsFound, TestWrongCountsAreMendedByTheUpgrade and the check after each step of a script",
 	"S6": "TestSitesHaveNetworks and TestSeatComesHomeAndIsHandedOver",
 	"E2": "TestLeaderKilled", "E3": "TestAllKilled",
+	"G1": "TestExportedConfigurationsApplyElsewhere", "G2": "TestPruning", "G3": "TestTokensInFiles",
+	"not_prunable":    "TestPruning",
 	"not_initialised": "TestInitialise: a cluster that serves is initialised",
 	"P8":              "scopes.txtar of e2e", "R1": "scopes.txtar of e2e", "R2": "scopes.txtar of e2e",
 	"R3": "TestRetention", "R4": "TestForget", "R5": "TestPseudonyms", "R6": "TestPeopleSeeTheirOwnHistoryAlone",

@@ -187,6 +187,73 @@ func (t *Tables) soleInstanceAllocation(i *Instance, oldTotal, total base.Quanti
 	return next
 }
 
+// FollowedAreas returns the areas in which an instance's allocation changes with its contracts (rule I9). It leaves
+// out an area that is above its site's quota, where following would give a new instance less.
+func (t *Tables) FollowedAreas(i *Instance) []string {
+	group := t.GroupOf(i.Contract)
+	if len(t.InstancesOf(group, 2)) > 1 {
+		return nil
+	}
+	total, quota := group.Users(t.Now), t.totalSiteQuota(i.Contract, i.Site)
+	return slices.DeleteFunc(areaNames(i.Allocation), func(area string) bool {
+		return i.Allocation.Get(area) != total.Get(area) || quota != nil && quota.Areas.Get(area) < total.Get(area)
+	})
+}
+
+// InstanceNamed returns a contract's instance with this name, or nil.
+func (t *Tables) InstanceNamed(contract, name string) *Instance {
+	serial, _ := t.InstancesByName.Get(store.NameKey(contract, name)) // no instance has the serial number 0
+	i, _ := t.InstanceTable.Get(serial)
+	return i
+}
+
+// PlanAllocations returns the allocation that each definition asks for, once all have been applied (rule G1). The
+// definitions must be valid, and their contracts must exist.
+func (t *Tables) PlanAllocations(definitions []*fsmpb.InstanceConfiguration) []base.Quantities {
+	taken := map[string]base.Quantities{} // by the first contract of a group; without the areas that follow
+	for _, d := range definitions {
+		group := t.GroupOf(d.Contract)
+		sum, known := taken[group[0].Key()]
+		if !known {
+			sum = t.groupAllocation(group)
+		}
+		if old := t.InstanceNamed(d.Contract, d.Name); old != nil {
+			sum = sum.ExcessOver(old.Allocation)
+		}
+		taken[group[0].Key()] = sum.Plus(base.QuantitiesFromProto(d.Allocation))
+	}
+
+	return lists.Map(definitions, func(d *fsmpb.InstanceConfiguration) base.Quantities {
+		group := t.GroupOf(d.Contract)
+		return t.plannedAllocation(d, group.Users(t.Now).ExcessOver(taken[group[0].Key()]))
+	})
+}
+
+// plannedAllocation returns one allocation of PlanAllocations. rest is what the definitions with numbers leave.
+func (t *Tables) plannedAllocation(d *fsmpb.InstanceConfiguration, rest base.Quantities) base.Quantities {
+	var current base.Quantities
+	numbers, follow := base.QuantitiesFromProto(d.Allocation), d.Follow
+	areas := lists.SortedSet(slices.Concat(areaNames(numbers), follow))
+	if old := t.InstanceNamed(d.Contract, d.Name); old != nil {
+		current, areas = old.Allocation, areaNames(old.Allocation)
+		if len(d.Allocation) == 0 { // such an instance also keeps the areas that its contracts have gained since
+			follow = slices.Concat(follow, t.FollowedAreas(old))
+		}
+	}
+
+	// An instance can't lose an area, so any that the definition omits gets 0.
+	var planned base.Quantities = lists.Map(areas, func(area string) base.Quantity { return base.Quantity{Name: area} })
+	quota := t.totalSiteQuota(d.Contract, d.Site)
+	for _, area := range follow {
+		users := rest.Get(area)
+		if quota != nil { // as in soleInstanceAllocation
+			users = min(users, max(current.Get(area), quota.Areas.Get(area)))
+		}
+		planned = planned.With(base.Quantities{{Name: area, N: users}})
+	}
+	return planned.With(numbers)
+}
+
 // moveIntoGroup moves a contract to the group that it belongs to, and returns the group's name.
 func (s *State) moveIntoGroup(c *contracts.Contract) string {
 	if c.Order != nil && c.ChosenGroup == "" && s.firstWithUsers(c).Doc.Application == "" {

@@ -143,12 +143,12 @@ func SettingsFromProto(p *fsmpb.Settings) Settings {
 	x.RequestBytes = 0
 	x.UsageHours = 0
 	x.UsageLimit = 0
-	return x.overriddenBy(cmp.Or(p, new(fsmpb.Settings)))
+	return x.OverriddenBy(cmp.Or(p, new(fsmpb.Settings)))
 }
 
-// overriddenBy returns x with the settings that are present in p. A plain number is present if it isn't 0, and an
+// OverriddenBy returns x with the settings that are present in p. A plain number is present if it isn't 0, and an
 // optional field if it isn't nil.
-func (x Settings) overriddenBy(p *fsmpb.Settings) Settings {
+func (x Settings) OverriddenBy(p *fsmpb.Settings) Settings {
 	return Settings{
 		RequestTTL:        cmp.Or(p.RequestTtlSeconds, x.RequestTTL),
 		RequestLimit:      cmp.Or(p.RequestLimit, x.RequestLimit),
@@ -174,7 +174,10 @@ func (t *Tables) Settings() Settings { return t.Meta.Settings }
 // PutSettings changes the settings and prices that are present in the command. If one is invalid, it changes none.
 func (s *State) PutSettings(cmd *fsmpb.PutSettings) (fsmpb.Result, *fsmpb.Refusal) {
 	given := cmp.Or(cmd.GetSettings(), new(fsmpb.Settings))
-	next := s.Meta.Settings.overriddenBy(given)
+	next := s.Meta.Settings.OverriddenBy(given)
+	if cmd.GetReplace() {
+		next = DefaultSettings.OverriddenBy(given)
+	}
 	prices, pricesErr := s.pricesWith(given.Prices)
 	err := cmp.Or(
 		plain.CheckOptional(signed.CheckEmail, "operator_address", given.GetOperatorAddress()),

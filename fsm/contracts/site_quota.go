@@ -56,6 +56,9 @@ func (x *SiteQuota) Revision() uint64 {
 	return store.RevisionOf(x.Proto())
 }
 
+// SiteQuotas returns the quotas of all contracts, sorted by contract and site.
+func (t *Tables) SiteQuotas() []*SiteQuota { return t.ShareTable.Rows.Values() }
+
 // SiteQuotasOfContract returns the sites' quotas of a contract, sorted by site.
 func (t *Tables) SiteQuotasOfContract(contract string) []*SiteQuota {
 	return slices.Collect(store.RowsWithPrefix(t.ShareTable, store.NameKey(contract, "")))

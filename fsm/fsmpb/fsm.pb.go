@@ -363,6 +363,7 @@ type Body struct {
 	//	*Body_RenameVendor
 	//	*Body_RemoveVendor
 	//	*Body_ChangeCustomer
+	//	*Body_Configure
 	Kind          isBody_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1134,6 +1135,15 @@ func (x *Body) GetChangeCustomer() *ChangeCustomer {
 	return nil
 }
 
+func (x *Body) GetConfigure() *Configure {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_Configure); ok {
+			return x.Configure
+		}
+	}
+	return nil
+}
+
 type isBody_Kind interface {
 	isBody_Kind()
 }
@@ -1462,6 +1472,10 @@ type Body_ChangeCustomer struct {
 	ChangeCustomer *ChangeCustomer `protobuf:"bytes,190,opt,name=change_customer,json=changeCustomer,proto3,oneof"`
 }
 
+type Body_Configure struct {
+	Configure *Configure `protobuf:"bytes,93,opt,name=configure,proto3,oneof"`
+}
+
 func (*Body_Initialise) isBody_Kind() {}
 
 func (*Body_Expire) isBody_Kind() {}
@@ -1624,6 +1638,130 @@ func (*Body_RemoveVendor) isBody_Kind() {}
 
 func (*Body_ChangeCustomer) isBody_Kind() {}
 
+func (*Body_Configure) isBody_Kind() {}
+
+// Configure brings objects into line with their definitions, all or none (rule G1).
+type Configure struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// Absent if the settings stay as they are. It has no prices.
+	Settings *Settings   `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
+	Prices   []*Quantity `protobuf:"bytes,2,rep,name=prices,proto3" json:"prices,omitempty"`
+	// A group that doesn't exist is created, even without replace.
+	Groups    []*ChangeGroup           `protobuf:"bytes,3,rep,name=groups,proto3" json:"groups,omitempty"`
+	Quotas    []*ShareRecord           `protobuf:"bytes,4,rep,name=quotas,proto3" json:"quotas,omitempty"`
+	Pools     []*PoolConfiguration     `protobuf:"bytes,5,rep,name=pools,proto3" json:"pools,omitempty"`
+	Instances []*InstanceConfiguration `protobuf:"bytes,6,rep,name=instances,proto3" json:"instances,omitempty"`
+	Tokens    []*TokenConfiguration    `protobuf:"bytes,7,rep,name=tokens,proto3" json:"tokens,omitempty"`
+	// A webhook without a URL keeps the one that it has.
+	Webhooks []*PutWebhook `protobuf:"bytes,8,rep,name=webhooks,proto3" json:"webhooks,omitempty"`
+	// The objects that only the cluster has. One that the command also defines doesn't count.
+	Unlisted []*ObjectName `protobuf:"bytes,9,rep,name=unlisted,proto3" json:"unlisted,omitempty"`
+	// Delete the unlisted objects (rule G2).
+	Prune         bool `protobuf:"varint,10,opt,name=prune,proto3" json:"prune,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Configure) Reset() {
+	*x = Configure{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Configure) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Configure) ProtoMessage() {}
+
+func (x *Configure) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Configure.ProtoReflect.Descriptor instead.
+func (*Configure) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Configure) GetSettings() *Settings {
+	if x != nil {
+		return x.Settings
+	}
+	return nil
+}
+
+func (x *Configure) GetPrices() []*Quantity {
+	if x != nil {
+		return x.Prices
+	}
+	return nil
+}
+
+func (x *Configure) GetGroups() []*ChangeGroup {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
+func (x *Configure) GetQuotas() []*ShareRecord {
+	if x != nil {
+		return x.Quotas
+	}
+	return nil
+}
+
+func (x *Configure) GetPools() []*PoolConfiguration {
+	if x != nil {
+		return x.Pools
+	}
+	return nil
+}
+
+func (x *Configure) GetInstances() []*InstanceConfiguration {
+	if x != nil {
+		return x.Instances
+	}
+	return nil
+}
+
+func (x *Configure) GetTokens() []*TokenConfiguration {
+	if x != nil {
+		return x.Tokens
+	}
+	return nil
+}
+
+func (x *Configure) GetWebhooks() []*PutWebhook {
+	if x != nil {
+		return x.Webhooks
+	}
+	return nil
+}
+
+func (x *Configure) GetUnlisted() []*ObjectName {
+	if x != nil {
+		return x.Unlisted
+	}
+	return nil
+}
+
+func (x *Configure) GetPrune() bool {
+	if x != nil {
+		return x.Prune
+	}
+	return false
+}
+
 // Bulk carries up to 1,000 checkouts, renewals and check-ins. They are applied in order, and each
 // succeeds or fails on its own.
 type Bulk struct {
@@ -1635,7 +1773,7 @@ type Bulk struct {
 
 func (x *Bulk) Reset() {
 	*x = Bulk{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1647,7 +1785,7 @@ func (x *Bulk) String() string {
 func (*Bulk) ProtoMessage() {}
 
 func (x *Bulk) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1660,7 +1798,7 @@ func (x *Bulk) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Bulk.ProtoReflect.Descriptor instead.
 func (*Bulk) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{3}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Bulk) GetItems() []*Body {
@@ -1684,7 +1822,7 @@ type Initialise struct {
 
 func (x *Initialise) Reset() {
 	*x = Initialise{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1696,7 +1834,7 @@ func (x *Initialise) String() string {
 func (*Initialise) ProtoMessage() {}
 
 func (x *Initialise) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1709,7 +1847,7 @@ func (x *Initialise) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Initialise.ProtoReflect.Descriptor instead.
 func (*Initialise) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{4}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Initialise) GetClusterId() string {
@@ -1751,7 +1889,7 @@ type AdoptRules struct {
 
 func (x *AdoptRules) Reset() {
 	*x = AdoptRules{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1763,7 +1901,7 @@ func (x *AdoptRules) String() string {
 func (*AdoptRules) ProtoMessage() {}
 
 func (x *AdoptRules) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1776,7 +1914,7 @@ func (x *AdoptRules) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AdoptRules.ProtoReflect.Descriptor instead.
 func (*AdoptRules) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{5}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *AdoptRules) GetRules() uint32 {
@@ -1800,7 +1938,7 @@ type Recount struct {
 
 func (x *Recount) Reset() {
 	*x = Recount{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1812,7 +1950,7 @@ func (x *Recount) String() string {
 func (*Recount) ProtoMessage() {}
 
 func (x *Recount) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1825,7 +1963,7 @@ func (x *Recount) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recount.ProtoReflect.Descriptor instead.
 func (*Recount) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{6}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Recount) GetNode() string {
@@ -1855,7 +1993,7 @@ type NoteSetback struct {
 
 func (x *NoteSetback) Reset() {
 	*x = NoteSetback{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1867,7 +2005,7 @@ func (x *NoteSetback) String() string {
 func (*NoteSetback) ProtoMessage() {}
 
 func (x *NoteSetback) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1880,7 +2018,7 @@ func (x *NoteSetback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NoteSetback.ProtoReflect.Descriptor instead.
 func (*NoteSetback) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{7}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *NoteSetback) GetSeen() uint64 {
@@ -1907,7 +2045,7 @@ type Expire struct {
 
 func (x *Expire) Reset() {
 	*x = Expire{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1919,7 +2057,7 @@ func (x *Expire) String() string {
 func (*Expire) ProtoMessage() {}
 
 func (x *Expire) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1932,7 +2070,7 @@ func (x *Expire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expire.ProtoReflect.Descriptor instead.
 func (*Expire) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{8}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Expire) GetConfirmed() *Confirmation {
@@ -1943,15 +2081,17 @@ func (x *Expire) GetConfirmed() *Confirmation {
 }
 
 type PutSettings struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Settings      *Settings              `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Settings *Settings              `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
+	// The settings that are absent get their defaults, instead of keeping their values. Prices stay.
+	Replace       bool `protobuf:"varint,2,opt,name=replace,proto3" json:"replace,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PutSettings) Reset() {
 	*x = PutSettings{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1963,7 +2103,7 @@ func (x *PutSettings) String() string {
 func (*PutSettings) ProtoMessage() {}
 
 func (x *PutSettings) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1976,7 +2116,7 @@ func (x *PutSettings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSettings.ProtoReflect.Descriptor instead.
 func (*PutSettings) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{9}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PutSettings) GetSettings() *Settings {
@@ -1984,6 +2124,13 @@ func (x *PutSettings) GetSettings() *Settings {
 		return x.Settings
 	}
 	return nil
+}
+
+func (x *PutSettings) GetReplace() bool {
+	if x != nil {
+		return x.Replace
+	}
+	return false
 }
 
 type PutContract struct {
@@ -2007,7 +2154,7 @@ type PutContract struct {
 
 func (x *PutContract) Reset() {
 	*x = PutContract{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2019,7 +2166,7 @@ func (x *PutContract) String() string {
 func (*PutContract) ProtoMessage() {}
 
 func (x *PutContract) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2032,7 +2179,7 @@ func (x *PutContract) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutContract.ProtoReflect.Descriptor instead.
 func (*PutContract) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{10}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *PutContract) GetDocument() string {
@@ -2092,7 +2239,7 @@ type CreateInstance struct {
 
 func (x *CreateInstance) Reset() {
 	*x = CreateInstance{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2104,7 +2251,7 @@ func (x *CreateInstance) String() string {
 func (*CreateInstance) ProtoMessage() {}
 
 func (x *CreateInstance) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2117,7 +2264,7 @@ func (x *CreateInstance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CreateInstance.ProtoReflect.Descriptor instead.
 func (*CreateInstance) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{11}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CreateInstance) GetContract() string {
@@ -2170,7 +2317,7 @@ type ResizeInstance struct {
 
 func (x *ResizeInstance) Reset() {
 	*x = ResizeInstance{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2182,7 +2329,7 @@ func (x *ResizeInstance) String() string {
 func (*ResizeInstance) ProtoMessage() {}
 
 func (x *ResizeInstance) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2195,7 +2342,7 @@ func (x *ResizeInstance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ResizeInstance.ProtoReflect.Descriptor instead.
 func (*ResizeInstance) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{12}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *ResizeInstance) GetSerial() uint64 {
@@ -2235,7 +2382,7 @@ type RemoveInstance struct {
 
 func (x *RemoveInstance) Reset() {
 	*x = RemoveInstance{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2247,7 +2394,7 @@ func (x *RemoveInstance) String() string {
 func (*RemoveInstance) ProtoMessage() {}
 
 func (x *RemoveInstance) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2260,7 +2407,7 @@ func (x *RemoveInstance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveInstance.ProtoReflect.Descriptor instead.
 func (*RemoveInstance) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{13}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *RemoveInstance) GetSerial() uint64 {
@@ -2285,7 +2432,7 @@ type ActivateInstance struct {
 
 func (x *ActivateInstance) Reset() {
 	*x = ActivateInstance{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2297,7 +2444,7 @@ func (x *ActivateInstance) String() string {
 func (*ActivateInstance) ProtoMessage() {}
 
 func (x *ActivateInstance) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2310,7 +2457,7 @@ func (x *ActivateInstance) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ActivateInstance.ProtoReflect.Descriptor instead.
 func (*ActivateInstance) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{14}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ActivateInstance) GetKey() string {
@@ -2351,7 +2498,7 @@ type ReplaceLicenseKey struct {
 
 func (x *ReplaceLicenseKey) Reset() {
 	*x = ReplaceLicenseKey{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2363,7 +2510,7 @@ func (x *ReplaceLicenseKey) String() string {
 func (*ReplaceLicenseKey) ProtoMessage() {}
 
 func (x *ReplaceLicenseKey) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2376,7 +2523,7 @@ func (x *ReplaceLicenseKey) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceLicenseKey.ProtoReflect.Descriptor instead.
 func (*ReplaceLicenseKey) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{15}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReplaceLicenseKey) GetSerial() uint64 {
@@ -2397,7 +2544,7 @@ type AddReported struct {
 
 func (x *AddReported) Reset() {
 	*x = AddReported{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2409,7 +2556,7 @@ func (x *AddReported) String() string {
 func (*AddReported) ProtoMessage() {}
 
 func (x *AddReported) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2422,7 +2569,7 @@ func (x *AddReported) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddReported.ProtoReflect.Descriptor instead.
 func (*AddReported) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{16}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *AddReported) GetSerial() uint64 {
@@ -2449,7 +2596,7 @@ type ForgetReport struct {
 
 func (x *ForgetReport) Reset() {
 	*x = ForgetReport{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2461,7 +2608,7 @@ func (x *ForgetReport) String() string {
 func (*ForgetReport) ProtoMessage() {}
 
 func (x *ForgetReport) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2474,7 +2621,7 @@ func (x *ForgetReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetReport.ProtoReflect.Descriptor instead.
 func (*ForgetReport) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{17}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *ForgetReport) GetSerial() uint64 {
@@ -2524,7 +2671,7 @@ type Settings struct {
 
 func (x *Settings) Reset() {
 	*x = Settings{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2536,7 +2683,7 @@ func (x *Settings) String() string {
 func (*Settings) ProtoMessage() {}
 
 func (x *Settings) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2549,7 +2696,7 @@ func (x *Settings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settings.ProtoReflect.Descriptor instead.
 func (*Settings) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{18}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Settings) GetRequestTtlSeconds() uint64 {
@@ -2746,6 +2893,7 @@ type Outcome struct {
 	//	*Outcome_Dormant
 	//	*Outcome_Vendor
 	//	*Outcome_Customer
+	//	*Outcome_Configured
 	Result        isOutcome_Result `protobuf_oneof:"result"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2753,7 +2901,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2765,7 +2913,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2778,7 +2926,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{19}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Outcome) GetRefusal() *Refusal {
@@ -3226,6 +3374,15 @@ func (x *Outcome) GetCustomer() *CustomerRecord {
 	return nil
 }
 
+func (x *Outcome) GetConfigured() *Configured {
+	if x != nil {
+		if x, ok := x.Result.(*Outcome_Configured); ok {
+			return x.Configured
+		}
+	}
+	return nil
+}
+
 type isOutcome_Result interface {
 	isOutcome_Result()
 }
@@ -3378,6 +3535,10 @@ type Outcome_Customer struct {
 	Customer *CustomerRecord `protobuf:"bytes,190,opt,name=customer,proto3,oneof"`
 }
 
+type Outcome_Configured struct {
+	Configured *Configured `protobuf:"bytes,93,opt,name=configured,proto3,oneof"`
+}
+
 func (*Outcome_Contract) isOutcome_Result() {}
 
 func (*Outcome_Instance) isOutcome_Result() {}
@@ -3452,6 +3613,8 @@ func (*Outcome_Vendor) isOutcome_Result() {}
 
 func (*Outcome_Customer) isOutcome_Result() {}
 
+func (*Outcome_Configured) isOutcome_Result() {}
+
 // Version is something that an operator can change, at one moment.
 type Version struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -3474,7 +3637,7 @@ type Version struct {
 
 func (x *Version) Reset() {
 	*x = Version{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3486,7 +3649,7 @@ func (x *Version) String() string {
 func (*Version) ProtoMessage() {}
 
 func (x *Version) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3499,7 +3662,7 @@ func (x *Version) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Version.ProtoReflect.Descriptor instead.
 func (*Version) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Version) GetKind() isVersion_Kind {
@@ -3676,7 +3839,7 @@ type RestoreChanges struct {
 
 func (x *RestoreChanges) Reset() {
 	*x = RestoreChanges{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3688,7 +3851,7 @@ func (x *RestoreChanges) String() string {
 func (*RestoreChanges) ProtoMessage() {}
 
 func (x *RestoreChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3701,7 +3864,7 @@ func (x *RestoreChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreChanges.ProtoReflect.Descriptor instead.
 func (*RestoreChanges) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *RestoreChanges) GetObjects() []*ObjectChange {
@@ -3739,7 +3902,7 @@ type ObjectChange struct {
 
 func (x *ObjectChange) Reset() {
 	*x = ObjectChange{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3751,7 +3914,7 @@ func (x *ObjectChange) String() string {
 func (*ObjectChange) ProtoMessage() {}
 
 func (x *ObjectChange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3764,7 +3927,7 @@ func (x *ObjectChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectChange.ProtoReflect.Descriptor instead.
 func (*ObjectChange) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ObjectChange) GetList() string {
@@ -3838,7 +4001,7 @@ type ContractTerms struct {
 
 func (x *ContractTerms) Reset() {
 	*x = ContractTerms{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3850,7 +4013,7 @@ func (x *ContractTerms) String() string {
 func (*ContractTerms) ProtoMessage() {}
 
 func (x *ContractTerms) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3863,7 +4026,7 @@ func (x *ContractTerms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractTerms.ProtoReflect.Descriptor instead.
 func (*ContractTerms) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ContractTerms) GetRevision() uint64 {
@@ -3918,7 +4081,7 @@ type BulkDone struct {
 
 func (x *BulkDone) Reset() {
 	*x = BulkDone{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3930,7 +4093,7 @@ func (x *BulkDone) String() string {
 func (*BulkDone) ProtoMessage() {}
 
 func (x *BulkDone) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3943,7 +4106,7 @@ func (x *BulkDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkDone.ProtoReflect.Descriptor instead.
 func (*BulkDone) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *BulkDone) GetOutcomes() []*Outcome {
@@ -3965,7 +4128,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3977,7 +4140,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3990,7 +4153,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Refusal) GetCode() string {
@@ -4028,7 +4191,7 @@ type Fact struct {
 
 func (x *Fact) Reset() {
 	*x = Fact{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4040,7 +4203,7 @@ func (x *Fact) String() string {
 func (*Fact) ProtoMessage() {}
 
 func (x *Fact) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4053,7 +4216,7 @@ func (x *Fact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fact.ProtoReflect.Descriptor instead.
 func (*Fact) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Fact) GetName() string {
@@ -4120,7 +4283,7 @@ type ContractStatus struct {
 
 func (x *ContractStatus) Reset() {
 	*x = ContractStatus{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4132,7 +4295,7 @@ func (x *ContractStatus) String() string {
 func (*ContractStatus) ProtoMessage() {}
 
 func (x *ContractStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4145,7 +4308,7 @@ func (x *ContractStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractStatus.ProtoReflect.Descriptor instead.
 func (*ContractStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *ContractStatus) GetId() string {
@@ -4203,7 +4366,7 @@ type InstanceStatus struct {
 
 func (x *InstanceStatus) Reset() {
 	*x = InstanceStatus{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4215,7 +4378,7 @@ func (x *InstanceStatus) String() string {
 func (*InstanceStatus) ProtoMessage() {}
 
 func (x *InstanceStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4228,7 +4391,7 @@ func (x *InstanceStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceStatus.ProtoReflect.Descriptor instead.
 func (*InstanceStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *InstanceStatus) GetInstance() *InstanceRecord {
@@ -4317,7 +4480,7 @@ type Expired struct {
 
 func (x *Expired) Reset() {
 	*x = Expired{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4329,7 +4492,7 @@ func (x *Expired) String() string {
 func (*Expired) ProtoMessage() {}
 
 func (x *Expired) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4342,7 +4505,7 @@ func (x *Expired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expired.ProtoReflect.Descriptor instead.
 func (*Expired) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Expired) GetContracts() uint64 {
@@ -4486,7 +4649,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4498,7 +4661,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4511,7 +4674,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -5132,7 +5295,7 @@ type MetaRecord struct {
 
 func (x *MetaRecord) Reset() {
 	*x = MetaRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5144,7 +5307,7 @@ func (x *MetaRecord) String() string {
 func (*MetaRecord) ProtoMessage() {}
 
 func (x *MetaRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5157,7 +5320,7 @@ func (x *MetaRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaRecord.ProtoReflect.Descriptor instead.
 func (*MetaRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *MetaRecord) GetClusterId() string {
@@ -5273,7 +5436,7 @@ type Forgotten struct {
 
 func (x *Forgotten) Reset() {
 	*x = Forgotten{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5285,7 +5448,7 @@ func (x *Forgotten) String() string {
 func (*Forgotten) ProtoMessage() {}
 
 func (x *Forgotten) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5298,7 +5461,7 @@ func (x *Forgotten) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forgotten.ProtoReflect.Descriptor instead.
 func (*Forgotten) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Forgotten) GetLeases() []*LeaseRange {
@@ -5333,7 +5496,7 @@ type LeaseRange struct {
 
 func (x *LeaseRange) Reset() {
 	*x = LeaseRange{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5345,7 +5508,7 @@ func (x *LeaseRange) String() string {
 func (*LeaseRange) ProtoMessage() {}
 
 func (x *LeaseRange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5358,7 +5521,7 @@ func (x *LeaseRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRange.ProtoReflect.Descriptor instead.
 func (*LeaseRange) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *LeaseRange) GetAfter() uint64 {
@@ -5388,7 +5551,7 @@ type Setback struct {
 
 func (x *Setback) Reset() {
 	*x = Setback{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5400,7 +5563,7 @@ func (x *Setback) String() string {
 func (*Setback) ProtoMessage() {}
 
 func (x *Setback) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5413,7 +5576,7 @@ func (x *Setback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setback.ProtoReflect.Descriptor instead.
 func (*Setback) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Setback) GetSeen() uint64 {
@@ -5467,7 +5630,7 @@ type CountersRecord struct {
 
 func (x *CountersRecord) Reset() {
 	*x = CountersRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5479,7 +5642,7 @@ func (x *CountersRecord) String() string {
 func (*CountersRecord) ProtoMessage() {}
 
 func (x *CountersRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5492,7 +5655,7 @@ func (x *CountersRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRecord.ProtoReflect.Descriptor instead.
 func (*CountersRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *CountersRecord) GetLastSerial() uint64 {
@@ -5656,7 +5819,7 @@ type ContractRecord struct {
 
 func (x *ContractRecord) Reset() {
 	*x = ContractRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5668,7 +5831,7 @@ func (x *ContractRecord) String() string {
 func (*ContractRecord) ProtoMessage() {}
 
 func (x *ContractRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5681,7 +5844,7 @@ func (x *ContractRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractRecord.ProtoReflect.Descriptor instead.
 func (*ContractRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *ContractRecord) GetDocument() string {
@@ -5871,7 +6034,7 @@ type PastSeats struct {
 
 func (x *PastSeats) Reset() {
 	*x = PastSeats{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5883,7 +6046,7 @@ func (x *PastSeats) String() string {
 func (*PastSeats) ProtoMessage() {}
 
 func (x *PastSeats) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5896,7 +6059,7 @@ func (x *PastSeats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PastSeats.ProtoReflect.Descriptor instead.
 func (*PastSeats) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *PastSeats) GetUntilMs() int64 {
@@ -5928,7 +6091,7 @@ type SeatStep struct {
 
 func (x *SeatStep) Reset() {
 	*x = SeatStep{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5940,7 +6103,7 @@ func (x *SeatStep) String() string {
 func (*SeatStep) ProtoMessage() {}
 
 func (x *SeatStep) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5953,7 +6116,7 @@ func (x *SeatStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeatStep.ProtoReflect.Descriptor instead.
 func (*SeatStep) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *SeatStep) GetProduct() string {
@@ -6003,7 +6166,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6015,7 +6178,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6028,7 +6191,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *Backlog) GetFloor() uint64 {
@@ -6079,7 +6242,7 @@ type LoadedRevision struct {
 
 func (x *LoadedRevision) Reset() {
 	*x = LoadedRevision{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6091,7 +6254,7 @@ func (x *LoadedRevision) String() string {
 func (*LoadedRevision) ProtoMessage() {}
 
 func (x *LoadedRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6104,7 +6267,7 @@ func (x *LoadedRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadedRevision.ProtoReflect.Descriptor instead.
 func (*LoadedRevision) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *LoadedRevision) GetRevision() uint64 {
@@ -6160,7 +6323,7 @@ type UserGrant struct {
 
 func (x *UserGrant) Reset() {
 	*x = UserGrant{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6172,7 +6335,7 @@ func (x *UserGrant) String() string {
 func (*UserGrant) ProtoMessage() {}
 
 func (x *UserGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6185,7 +6348,7 @@ func (x *UserGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserGrant.ProtoReflect.Descriptor instead.
 func (*UserGrant) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *UserGrant) GetGroup() string {
@@ -6292,7 +6455,7 @@ type InstanceRecord struct {
 
 func (x *InstanceRecord) Reset() {
 	*x = InstanceRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6304,7 +6467,7 @@ func (x *InstanceRecord) String() string {
 func (*InstanceRecord) ProtoMessage() {}
 
 func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6317,7 +6480,7 @@ func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceRecord.ProtoReflect.Descriptor instead.
 func (*InstanceRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *InstanceRecord) GetSerial() uint64 {
@@ -6483,7 +6646,7 @@ type SenderReport struct {
 
 func (x *SenderReport) Reset() {
 	*x = SenderReport{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6495,7 +6658,7 @@ func (x *SenderReport) String() string {
 func (*SenderReport) ProtoMessage() {}
 
 func (x *SenderReport) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6508,7 +6671,7 @@ func (x *SenderReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SenderReport.ProtoReflect.Descriptor instead.
 func (*SenderReport) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *SenderReport) GetSender() string {
@@ -6583,7 +6746,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6595,7 +6758,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6608,7 +6771,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *WriteRecord) GetSeq() uint64 {
@@ -6724,7 +6887,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6736,7 +6899,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6749,7 +6912,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SnapshotHeader) GetIndex() uint64 {
@@ -6826,7 +6989,7 @@ type DenialRecord struct {
 
 func (x *DenialRecord) Reset() {
 	*x = DenialRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[46]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6838,7 +7001,7 @@ func (x *DenialRecord) String() string {
 func (*DenialRecord) ProtoMessage() {}
 
 func (x *DenialRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[46]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6851,7 +7014,7 @@ func (x *DenialRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DenialRecord.ProtoReflect.Descriptor instead.
 func (*DenialRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *DenialRecord) GetPool() string {
@@ -6956,7 +7119,7 @@ var File_fsm_fsmpb_fsm_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
-	"\x13fsm/fsmpb/fsm.proto\x12\flicet.fsm.v1\x1a\x17fsm/fsmpb/account.proto\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/clock.proto\x1a\x18fsm/fsmpb/customer.proto\x1a\x15fsm/fsmpb/group.proto\x1a\x13fsm/fsmpb/key.proto\x1a\x15fsm/fsmpb/lease.proto\x1a\x16fsm/fsmpb/notice.proto\x1a\x16fsm/fsmpb/person.proto\x1a\x14fsm/fsmpb/pool.proto\x1a\x18fsm/fsmpb/quantity.proto\x1a\x15fsm/fsmpb/queue.proto\x1a\x1bfsm/fsmpb/restoration.proto\x1a\x1bfsm/fsmpb/seat_change.proto\x1a\x17fsm/fsmpb/standby.proto\x1a\x15fsm/fsmpb/token.proto\x1a\x16fsm/fsmpb/vendor.proto\x1a\x15fsm/fsmpb/watch.proto\"\x9a\x01\n" +
+	"\x13fsm/fsmpb/fsm.proto\x12\flicet.fsm.v1\x1a\x17fsm/fsmpb/account.proto\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/clock.proto\x1a\x1dfsm/fsmpb/configuration.proto\x1a\x18fsm/fsmpb/customer.proto\x1a\x15fsm/fsmpb/group.proto\x1a\x13fsm/fsmpb/key.proto\x1a\x15fsm/fsmpb/lease.proto\x1a\x16fsm/fsmpb/notice.proto\x1a\x16fsm/fsmpb/person.proto\x1a\x14fsm/fsmpb/pool.proto\x1a\x18fsm/fsmpb/quantity.proto\x1a\x15fsm/fsmpb/queue.proto\x1a\x1bfsm/fsmpb/restoration.proto\x1a\x1bfsm/fsmpb/seat_change.proto\x1a\x17fsm/fsmpb/standby.proto\x1a\x15fsm/fsmpb/token.proto\x1a\x16fsm/fsmpb/vendor.proto\x1a\x15fsm/fsmpb/watch.proto\"\x9a\x01\n" +
 	"\x05Entry\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x17\n" +
@@ -6981,7 +7144,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\bcustomer\x18\v \x01(\tR\bcustomer\x12\x12\n" +
 	"\x04site\x18\f \x01(\tR\x04site\x12\x1d\n" +
 	"\n" +
-	"may_recall\x18\r \x01(\bR\tmayRecall\"\x8f*\n" +
+	"may_recall\x18\r \x01(\bR\tmayRecall\"\xc8*\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
@@ -7079,8 +7242,21 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\fadmit_vendor\x18\xb4\x01 \x01(\v2\x19.licet.fsm.v1.AdmitVendorH\x00R\vadmitVendor\x12B\n" +
 	"\rrename_vendor\x18\xb5\x01 \x01(\v2\x1a.licet.fsm.v1.RenameVendorH\x00R\frenameVendor\x12B\n" +
 	"\rremove_vendor\x18\xb6\x01 \x01(\v2\x1a.licet.fsm.v1.RemoveVendorH\x00R\fremoveVendor\x12H\n" +
-	"\x0fchange_customer\x18\xbe\x01 \x01(\v2\x1c.licet.fsm.v1.ChangeCustomerH\x00R\x0echangeCustomerB\x06\n" +
-	"\x04kindJ\x06\b\x90N\x10\x91NR\x0erestore_backup\"0\n" +
+	"\x0fchange_customer\x18\xbe\x01 \x01(\v2\x1c.licet.fsm.v1.ChangeCustomerH\x00R\x0echangeCustomer\x127\n" +
+	"\tconfigure\x18] \x01(\v2\x17.licet.fsm.v1.ConfigureH\x00R\tconfigureB\x06\n" +
+	"\x04kindJ\x06\b\x90N\x10\x91NR\x0erestore_backup\"\x8b\x04\n" +
+	"\tConfigure\x122\n" +
+	"\bsettings\x18\x01 \x01(\v2\x16.licet.fsm.v1.SettingsR\bsettings\x12.\n" +
+	"\x06prices\x18\x02 \x03(\v2\x16.licet.fsm.v1.QuantityR\x06prices\x121\n" +
+	"\x06groups\x18\x03 \x03(\v2\x19.licet.fsm.v1.ChangeGroupR\x06groups\x121\n" +
+	"\x06quotas\x18\x04 \x03(\v2\x19.licet.fsm.v1.ShareRecordR\x06quotas\x125\n" +
+	"\x05pools\x18\x05 \x03(\v2\x1f.licet.fsm.v1.PoolConfigurationR\x05pools\x12A\n" +
+	"\tinstances\x18\x06 \x03(\v2#.licet.fsm.v1.InstanceConfigurationR\tinstances\x128\n" +
+	"\x06tokens\x18\a \x03(\v2 .licet.fsm.v1.TokenConfigurationR\x06tokens\x124\n" +
+	"\bwebhooks\x18\b \x03(\v2\x18.licet.fsm.v1.PutWebhookR\bwebhooks\x124\n" +
+	"\bunlisted\x18\t \x03(\v2\x18.licet.fsm.v1.ObjectNameR\bunlisted\x12\x14\n" +
+	"\x05prune\x18\n" +
+	" \x01(\bR\x05prune\"0\n" +
 	"\x04Bulk\x12(\n" +
 	"\x05items\x18\x01 \x03(\v2\x12.licet.fsm.v1.BodyR\x05items\"\x83\x01\n" +
 	"\n" +
@@ -7102,9 +7278,10 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04seen\x18\x01 \x01(\x04R\x04seen\x12\x10\n" +
 	"\x03met\x18\x02 \x01(\x04R\x03met\"B\n" +
 	"\x06Expire\x128\n" +
-	"\tconfirmed\x18\x01 \x01(\v2\x1a.licet.fsm.v1.ConfirmationR\tconfirmed\"A\n" +
+	"\tconfirmed\x18\x01 \x01(\v2\x1a.licet.fsm.v1.ConfirmationR\tconfirmed\"[\n" +
 	"\vPutSettings\x122\n" +
-	"\bsettings\x18\x01 \x01(\v2\x16.licet.fsm.v1.SettingsR\bsettings\"\xc5\x01\n" +
+	"\bsettings\x18\x01 \x01(\v2\x16.licet.fsm.v1.SettingsR\bsettings\x12\x18\n" +
+	"\areplace\x18\x02 \x01(\bR\areplace\"\xc5\x01\n" +
 	"\vPutContract\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x12\x18\n" +
 	"\abinding\x18\x02 \x01(\tR\abinding\x12\x14\n" +
@@ -7169,7 +7346,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x14_missed_per_thousandB\x13\n" +
 	"\x11_job_wait_minutesB\v\n" +
 	"\t_currencyB\x0f\n" +
-	"\r_login_domain\"\xc9\x15\n" +
+	"\r_login_domain\"\x85\x16\n" +
 	"\aOutcome\x12/\n" +
 	"\arefusal\x18\x01 \x01(\v2\x15.licet.fsm.v1.RefusalR\arefusal\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -7227,7 +7404,10 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\tclock_set\x18h \x01(\v2\x16.licet.fsm.v1.ClockSetH\x00R\bclockSet\x129\n" +
 	"\adormant\x18n \x01(\v2\x1d.licet.fsm.v1.DormantAccountsH\x00R\adormant\x125\n" +
 	"\x06vendor\x18\xb4\x01 \x01(\v2\x1a.licet.fsm.v1.VendorStatusH\x00R\x06vendor\x12;\n" +
-	"\bcustomer\x18\xbe\x01 \x01(\v2\x1c.licet.fsm.v1.CustomerRecordH\x00R\bcustomerB\b\n" +
+	"\bcustomer\x18\xbe\x01 \x01(\v2\x1c.licet.fsm.v1.CustomerRecordH\x00R\bcustomer\x12:\n" +
+	"\n" +
+	"configured\x18] \x01(\v2\x18.licet.fsm.v1.ConfiguredH\x00R\n" +
+	"configuredB\b\n" +
 	"\x06result\"\xba\x04\n" +
 	"\aVersion\x12.\n" +
 	"\x04pool\x18\x01 \x01(\v2\x18.licet.fsm.v1.PoolRecordH\x00R\x04pool\x12:\n" +
@@ -7559,421 +7739,438 @@ func file_fsm_fsmpb_fsm_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_fsm_proto_rawDescData
 }
 
-var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
+var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
 var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Entry)(nil),                 // 0: licet.fsm.v1.Entry
 	(*Command)(nil),               // 1: licet.fsm.v1.Command
 	(*Body)(nil),                  // 2: licet.fsm.v1.Body
-	(*Bulk)(nil),                  // 3: licet.fsm.v1.Bulk
-	(*Initialise)(nil),            // 4: licet.fsm.v1.Initialise
-	(*AdoptRules)(nil),            // 5: licet.fsm.v1.AdoptRules
-	(*Recount)(nil),               // 6: licet.fsm.v1.Recount
-	(*NoteSetback)(nil),           // 7: licet.fsm.v1.NoteSetback
-	(*Expire)(nil),                // 8: licet.fsm.v1.Expire
-	(*PutSettings)(nil),           // 9: licet.fsm.v1.PutSettings
-	(*PutContract)(nil),           // 10: licet.fsm.v1.PutContract
-	(*CreateInstance)(nil),        // 11: licet.fsm.v1.CreateInstance
-	(*ResizeInstance)(nil),        // 12: licet.fsm.v1.ResizeInstance
-	(*RemoveInstance)(nil),        // 13: licet.fsm.v1.RemoveInstance
-	(*ActivateInstance)(nil),      // 14: licet.fsm.v1.ActivateInstance
-	(*ReplaceLicenseKey)(nil),     // 15: licet.fsm.v1.ReplaceLicenseKey
-	(*AddReported)(nil),           // 16: licet.fsm.v1.AddReported
-	(*ForgetReport)(nil),          // 17: licet.fsm.v1.ForgetReport
-	(*Settings)(nil),              // 18: licet.fsm.v1.Settings
-	(*Outcome)(nil),               // 19: licet.fsm.v1.Outcome
-	(*Version)(nil),               // 20: licet.fsm.v1.Version
-	(*RestoreChanges)(nil),        // 21: licet.fsm.v1.RestoreChanges
-	(*ObjectChange)(nil),          // 22: licet.fsm.v1.ObjectChange
-	(*ContractTerms)(nil),         // 23: licet.fsm.v1.ContractTerms
-	(*BulkDone)(nil),              // 24: licet.fsm.v1.BulkDone
-	(*Refusal)(nil),               // 25: licet.fsm.v1.Refusal
-	(*Fact)(nil),                  // 26: licet.fsm.v1.Fact
-	(*ContractStatus)(nil),        // 27: licet.fsm.v1.ContractStatus
-	(*InstanceStatus)(nil),        // 28: licet.fsm.v1.InstanceStatus
-	(*Expired)(nil),               // 29: licet.fsm.v1.Expired
-	(*Record)(nil),                // 30: licet.fsm.v1.Record
-	(*MetaRecord)(nil),            // 31: licet.fsm.v1.MetaRecord
-	(*Forgotten)(nil),             // 32: licet.fsm.v1.Forgotten
-	(*LeaseRange)(nil),            // 33: licet.fsm.v1.LeaseRange
-	(*Setback)(nil),               // 34: licet.fsm.v1.Setback
-	(*CountersRecord)(nil),        // 35: licet.fsm.v1.CountersRecord
-	(*ContractRecord)(nil),        // 36: licet.fsm.v1.ContractRecord
-	(*PastSeats)(nil),             // 37: licet.fsm.v1.PastSeats
-	(*SeatStep)(nil),              // 38: licet.fsm.v1.SeatStep
-	(*Backlog)(nil),               // 39: licet.fsm.v1.Backlog
-	(*LoadedRevision)(nil),        // 40: licet.fsm.v1.LoadedRevision
-	(*UserGrant)(nil),             // 41: licet.fsm.v1.UserGrant
-	(*InstanceRecord)(nil),        // 42: licet.fsm.v1.InstanceRecord
-	(*SenderReport)(nil),          // 43: licet.fsm.v1.SenderReport
-	(*WriteRecord)(nil),           // 44: licet.fsm.v1.WriteRecord
-	(*SnapshotHeader)(nil),        // 45: licet.fsm.v1.SnapshotHeader
-	(*DenialRecord)(nil),          // 46: licet.fsm.v1.DenialRecord
-	(*CreateAccount)(nil),         // 47: licet.fsm.v1.CreateAccount
-	(*BlockAccount)(nil),          // 48: licet.fsm.v1.BlockAccount
-	(*UnblockAccount)(nil),        // 49: licet.fsm.v1.UnblockAccount
-	(*MoveAccount)(nil),           // 50: licet.fsm.v1.MoveAccount
-	(*DeleteAccount)(nil),         // 51: licet.fsm.v1.DeleteAccount
-	(*ImportAccounts)(nil),        // 52: licet.fsm.v1.ImportAccounts
-	(*StageAccounts)(nil),         // 53: licet.fsm.v1.StageAccounts
-	(*SyncAccounts)(nil),          // 54: licet.fsm.v1.SyncAccounts
-	(*OpenLicenseRequest)(nil),    // 55: licet.fsm.v1.OpenLicenseRequest
-	(*CloseLicenseRequest)(nil),   // 56: licet.fsm.v1.CloseLicenseRequest
-	(*SetResponsible)(nil),        // 57: licet.fsm.v1.SetResponsible
-	(*PutProfile)(nil),            // 58: licet.fsm.v1.PutProfile
-	(*RenameAccount)(nil),         // 59: licet.fsm.v1.RenameAccount
-	(*NoteLogin)(nil),             // 60: licet.fsm.v1.NoteLogin
-	(*DropStaged)(nil),            // 61: licet.fsm.v1.DropStaged
-	(*PutPool)(nil),               // 62: licet.fsm.v1.PutPool
-	(*ActivatePool)(nil),          // 63: licet.fsm.v1.ActivatePool
-	(*DeletePool)(nil),            // 64: licet.fsm.v1.DeletePool
-	(*Checkout)(nil),              // 65: licet.fsm.v1.Checkout
-	(*Renew)(nil),                 // 66: licet.fsm.v1.Renew
-	(*CheckIn)(nil),               // 67: licet.fsm.v1.CheckIn
-	(*ReturnBorrow)(nil),          // 68: licet.fsm.v1.ReturnBorrow
-	(*Revoke)(nil),                // 69: licet.fsm.v1.Revoke
-	(*ConvertProject)(nil),        // 70: licet.fsm.v1.ConvertProject
-	(*KeepTicket)(nil),            // 71: licet.fsm.v1.KeepTicket
-	(*ClaimOffer)(nil),            // 72: licet.fsm.v1.ClaimOffer
-	(*LeaveQueue)(nil),            // 73: licet.fsm.v1.LeaveQueue
-	(*MoveToFront)(nil),           // 74: licet.fsm.v1.MoveToFront
-	(*MoveSeats)(nil),             // 75: licet.fsm.v1.MoveSeats
-	(*Observe)(nil),               // 76: licet.fsm.v1.Observe
-	(*PutPools)(nil),              // 77: licet.fsm.v1.PutPools
-	(*ConfirmBorrow)(nil),         // 78: licet.fsm.v1.ConfirmBorrow
-	(*BlockPerson)(nil),           // 79: licet.fsm.v1.BlockPerson
-	(*KeepStandby)(nil),           // 80: licet.fsm.v1.KeepStandby
-	(*ReportOutage)(nil),          // 81: licet.fsm.v1.ReportOutage
-	(*ChangeGroup)(nil),           // 82: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 83: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 84: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 85: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 86: licet.fsm.v1.NoteTokenUses
-	(*ChangeVendorKeys)(nil),      // 87: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 88: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 89: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 90: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 91: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 92: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 93: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 94: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 95: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 96: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 97: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 98: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 99: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 100: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 101: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 102: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 103: licet.fsm.v1.SetClock
-	(*RenamePerson)(nil),          // 104: licet.fsm.v1.RenamePerson
-	(*BlockDormant)(nil),          // 105: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 106: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 107: licet.fsm.v1.ExemptAccount
-	(*TransferAccounts)(nil),      // 108: licet.fsm.v1.TransferAccounts
-	(*AdmitVendor)(nil),           // 109: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 110: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 111: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 112: licet.fsm.v1.ChangeCustomer
-	(*Confirmation)(nil),          // 113: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 114: licet.fsm.v1.Order
-	(*Quantity)(nil),              // 115: licet.fsm.v1.Quantity
-	(*SeatChange)(nil),            // 116: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 117: licet.fsm.v1.PoolRecord
-	(*RiskRecord)(nil),            // 118: licet.fsm.v1.RiskRecord
-	(*AccountStatus)(nil),         // 119: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 120: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 121: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 122: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 123: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 124: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 125: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 126: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 127: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 128: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 129: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 130: licet.fsm.v1.Observed
-	(*BorrowStatus)(nil),          // 131: licet.fsm.v1.BorrowStatus
-	(*BlockChanged)(nil),          // 132: licet.fsm.v1.BlockChanged
-	(*PersonRenamed)(nil),         // 133: licet.fsm.v1.PersonRenamed
-	(*GroupChanged)(nil),          // 134: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 135: licet.fsm.v1.DarkSite
-	(*AnchorStatus)(nil),          // 136: licet.fsm.v1.AnchorStatus
-	(*StandbyRecalled)(nil),       // 137: licet.fsm.v1.StandbyRecalled
-	(*TokenRecord)(nil),           // 138: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 139: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 140: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 141: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 142: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 143: licet.fsm.v1.NoticeRecord
-	(*ShareRecord)(nil),           // 144: licet.fsm.v1.ShareRecord
-	(*PersonForgotten)(nil),       // 145: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 146: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 147: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 148: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 149: licet.fsm.v1.CustomerRecord
-	(*AccountRecord)(nil),         // 150: licet.fsm.v1.AccountRecord
-	(*Members)(nil),               // 151: licet.fsm.v1.Members
-	(*StageRecord)(nil),           // 152: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 153: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 154: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 155: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 156: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 157: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 158: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 159: licet.fsm.v1.PaceRecord
-	(*CancellationRecord)(nil),    // 160: licet.fsm.v1.CancellationRecord
-	(*MeterRecord)(nil),           // 161: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 162: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 163: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 164: licet.fsm.v1.FormerPoolRecord
-	(*BlockRecord)(nil),           // 165: licet.fsm.v1.BlockRecord
-	(*ToldRecord)(nil),            // 166: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 167: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 168: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 169: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 170: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 171: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 172: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 173: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 174: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 175: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 176: licet.fsm.v1.OwnSeats
-	(*Sale)(nil),                  // 177: licet.fsm.v1.Sale
+	(*Configure)(nil),             // 3: licet.fsm.v1.Configure
+	(*Bulk)(nil),                  // 4: licet.fsm.v1.Bulk
+	(*Initialise)(nil),            // 5: licet.fsm.v1.Initialise
+	(*AdoptRules)(nil),            // 6: licet.fsm.v1.AdoptRules
+	(*Recount)(nil),               // 7: licet.fsm.v1.Recount
+	(*NoteSetback)(nil),           // 8: licet.fsm.v1.NoteSetback
+	(*Expire)(nil),                // 9: licet.fsm.v1.Expire
+	(*PutSettings)(nil),           // 10: licet.fsm.v1.PutSettings
+	(*PutContract)(nil),           // 11: licet.fsm.v1.PutContract
+	(*CreateInstance)(nil),        // 12: licet.fsm.v1.CreateInstance
+	(*ResizeInstance)(nil),        // 13: licet.fsm.v1.ResizeInstance
+	(*RemoveInstance)(nil),        // 14: licet.fsm.v1.RemoveInstance
+	(*ActivateInstance)(nil),      // 15: licet.fsm.v1.ActivateInstance
+	(*ReplaceLicenseKey)(nil),     // 16: licet.fsm.v1.ReplaceLicenseKey
+	(*AddReported)(nil),           // 17: licet.fsm.v1.AddReported
+	(*ForgetReport)(nil),          // 18: licet.fsm.v1.ForgetReport
+	(*Settings)(nil),              // 19: licet.fsm.v1.Settings
+	(*Outcome)(nil),               // 20: licet.fsm.v1.Outcome
+	(*Version)(nil),               // 21: licet.fsm.v1.Version
+	(*RestoreChanges)(nil),        // 22: licet.fsm.v1.RestoreChanges
+	(*ObjectChange)(nil),          // 23: licet.fsm.v1.ObjectChange
+	(*ContractTerms)(nil),         // 24: licet.fsm.v1.ContractTerms
+	(*BulkDone)(nil),              // 25: licet.fsm.v1.BulkDone
+	(*Refusal)(nil),               // 26: licet.fsm.v1.Refusal
+	(*Fact)(nil),                  // 27: licet.fsm.v1.Fact
+	(*ContractStatus)(nil),        // 28: licet.fsm.v1.ContractStatus
+	(*InstanceStatus)(nil),        // 29: licet.fsm.v1.InstanceStatus
+	(*Expired)(nil),               // 30: licet.fsm.v1.Expired
+	(*Record)(nil),                // 31: licet.fsm.v1.Record
+	(*MetaRecord)(nil),            // 32: licet.fsm.v1.MetaRecord
+	(*Forgotten)(nil),             // 33: licet.fsm.v1.Forgotten
+	(*LeaseRange)(nil),            // 34: licet.fsm.v1.LeaseRange
+	(*Setback)(nil),               // 35: licet.fsm.v1.Setback
+	(*CountersRecord)(nil),        // 36: licet.fsm.v1.CountersRecord
+	(*ContractRecord)(nil),        // 37: licet.fsm.v1.ContractRecord
+	(*PastSeats)(nil),             // 38: licet.fsm.v1.PastSeats
+	(*SeatStep)(nil),              // 39: licet.fsm.v1.SeatStep
+	(*Backlog)(nil),               // 40: licet.fsm.v1.Backlog
+	(*LoadedRevision)(nil),        // 41: licet.fsm.v1.LoadedRevision
+	(*UserGrant)(nil),             // 42: licet.fsm.v1.UserGrant
+	(*InstanceRecord)(nil),        // 43: licet.fsm.v1.InstanceRecord
+	(*SenderReport)(nil),          // 44: licet.fsm.v1.SenderReport
+	(*WriteRecord)(nil),           // 45: licet.fsm.v1.WriteRecord
+	(*SnapshotHeader)(nil),        // 46: licet.fsm.v1.SnapshotHeader
+	(*DenialRecord)(nil),          // 47: licet.fsm.v1.DenialRecord
+	(*CreateAccount)(nil),         // 48: licet.fsm.v1.CreateAccount
+	(*BlockAccount)(nil),          // 49: licet.fsm.v1.BlockAccount
+	(*UnblockAccount)(nil),        // 50: licet.fsm.v1.UnblockAccount
+	(*MoveAccount)(nil),           // 51: licet.fsm.v1.MoveAccount
+	(*DeleteAccount)(nil),         // 52: licet.fsm.v1.DeleteAccount
+	(*ImportAccounts)(nil),        // 53: licet.fsm.v1.ImportAccounts
+	(*StageAccounts)(nil),         // 54: licet.fsm.v1.StageAccounts
+	(*SyncAccounts)(nil),          // 55: licet.fsm.v1.SyncAccounts
+	(*OpenLicenseRequest)(nil),    // 56: licet.fsm.v1.OpenLicenseRequest
+	(*CloseLicenseRequest)(nil),   // 57: licet.fsm.v1.CloseLicenseRequest
+	(*SetResponsible)(nil),        // 58: licet.fsm.v1.SetResponsible
+	(*PutProfile)(nil),            // 59: licet.fsm.v1.PutProfile
+	(*RenameAccount)(nil),         // 60: licet.fsm.v1.RenameAccount
+	(*NoteLogin)(nil),             // 61: licet.fsm.v1.NoteLogin
+	(*DropStaged)(nil),            // 62: licet.fsm.v1.DropStaged
+	(*PutPool)(nil),               // 63: licet.fsm.v1.PutPool
+	(*ActivatePool)(nil),          // 64: licet.fsm.v1.ActivatePool
+	(*DeletePool)(nil),            // 65: licet.fsm.v1.DeletePool
+	(*Checkout)(nil),              // 66: licet.fsm.v1.Checkout
+	(*Renew)(nil),                 // 67: licet.fsm.v1.Renew
+	(*CheckIn)(nil),               // 68: licet.fsm.v1.CheckIn
+	(*ReturnBorrow)(nil),          // 69: licet.fsm.v1.ReturnBorrow
+	(*Revoke)(nil),                // 70: licet.fsm.v1.Revoke
+	(*ConvertProject)(nil),        // 71: licet.fsm.v1.ConvertProject
+	(*KeepTicket)(nil),            // 72: licet.fsm.v1.KeepTicket
+	(*ClaimOffer)(nil),            // 73: licet.fsm.v1.ClaimOffer
+	(*LeaveQueue)(nil),            // 74: licet.fsm.v1.LeaveQueue
+	(*MoveToFront)(nil),           // 75: licet.fsm.v1.MoveToFront
+	(*MoveSeats)(nil),             // 76: licet.fsm.v1.MoveSeats
+	(*Observe)(nil),               // 77: licet.fsm.v1.Observe
+	(*PutPools)(nil),              // 78: licet.fsm.v1.PutPools
+	(*ConfirmBorrow)(nil),         // 79: licet.fsm.v1.ConfirmBorrow
+	(*BlockPerson)(nil),           // 80: licet.fsm.v1.BlockPerson
+	(*KeepStandby)(nil),           // 81: licet.fsm.v1.KeepStandby
+	(*ReportOutage)(nil),          // 82: licet.fsm.v1.ReportOutage
+	(*ChangeGroup)(nil),           // 83: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 84: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 85: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 86: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 87: licet.fsm.v1.NoteTokenUses
+	(*ChangeVendorKeys)(nil),      // 88: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 89: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 90: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 91: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 92: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 93: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 94: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 95: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 96: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 97: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 98: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 99: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 100: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 101: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 102: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 103: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 104: licet.fsm.v1.SetClock
+	(*RenamePerson)(nil),          // 105: licet.fsm.v1.RenamePerson
+	(*BlockDormant)(nil),          // 106: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 107: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 108: licet.fsm.v1.ExemptAccount
+	(*TransferAccounts)(nil),      // 109: licet.fsm.v1.TransferAccounts
+	(*AdmitVendor)(nil),           // 110: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 111: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 112: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 113: licet.fsm.v1.ChangeCustomer
+	(*Quantity)(nil),              // 114: licet.fsm.v1.Quantity
+	(*ShareRecord)(nil),           // 115: licet.fsm.v1.ShareRecord
+	(*PoolConfiguration)(nil),     // 116: licet.fsm.v1.PoolConfiguration
+	(*InstanceConfiguration)(nil), // 117: licet.fsm.v1.InstanceConfiguration
+	(*TokenConfiguration)(nil),    // 118: licet.fsm.v1.TokenConfiguration
+	(*ObjectName)(nil),            // 119: licet.fsm.v1.ObjectName
+	(*Confirmation)(nil),          // 120: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 121: licet.fsm.v1.Order
+	(*SeatChange)(nil),            // 122: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 123: licet.fsm.v1.PoolRecord
+	(*RiskRecord)(nil),            // 124: licet.fsm.v1.RiskRecord
+	(*AccountStatus)(nil),         // 125: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 126: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 127: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 128: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 129: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 130: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 131: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 132: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 133: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 134: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 135: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 136: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 137: licet.fsm.v1.BorrowStatus
+	(*BlockChanged)(nil),          // 138: licet.fsm.v1.BlockChanged
+	(*PersonRenamed)(nil),         // 139: licet.fsm.v1.PersonRenamed
+	(*GroupChanged)(nil),          // 140: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 141: licet.fsm.v1.DarkSite
+	(*AnchorStatus)(nil),          // 142: licet.fsm.v1.AnchorStatus
+	(*StandbyRecalled)(nil),       // 143: licet.fsm.v1.StandbyRecalled
+	(*TokenRecord)(nil),           // 144: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 145: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 146: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 147: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 148: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 149: licet.fsm.v1.NoticeRecord
+	(*PersonForgotten)(nil),       // 150: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 151: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 152: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 153: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 154: licet.fsm.v1.CustomerRecord
+	(*Configured)(nil),            // 155: licet.fsm.v1.Configured
+	(*AccountRecord)(nil),         // 156: licet.fsm.v1.AccountRecord
+	(*Members)(nil),               // 157: licet.fsm.v1.Members
+	(*StageRecord)(nil),           // 158: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 159: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 160: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 161: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 162: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 163: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 164: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 165: licet.fsm.v1.PaceRecord
+	(*CancellationRecord)(nil),    // 166: licet.fsm.v1.CancellationRecord
+	(*MeterRecord)(nil),           // 167: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 168: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 169: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 170: licet.fsm.v1.FormerPoolRecord
+	(*BlockRecord)(nil),           // 171: licet.fsm.v1.BlockRecord
+	(*ToldRecord)(nil),            // 172: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 173: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 174: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 175: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 176: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 177: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 178: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 179: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 180: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 181: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 182: licet.fsm.v1.OwnSeats
+	(*Sale)(nil),                  // 183: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
-	4,   // 1: licet.fsm.v1.Body.initialise:type_name -> licet.fsm.v1.Initialise
-	8,   // 2: licet.fsm.v1.Body.expire:type_name -> licet.fsm.v1.Expire
-	9,   // 3: licet.fsm.v1.Body.put_settings:type_name -> licet.fsm.v1.PutSettings
-	10,  // 4: licet.fsm.v1.Body.put_contract:type_name -> licet.fsm.v1.PutContract
-	11,  // 5: licet.fsm.v1.Body.create_instance:type_name -> licet.fsm.v1.CreateInstance
-	12,  // 6: licet.fsm.v1.Body.resize_instance:type_name -> licet.fsm.v1.ResizeInstance
-	13,  // 7: licet.fsm.v1.Body.remove_instance:type_name -> licet.fsm.v1.RemoveInstance
-	14,  // 8: licet.fsm.v1.Body.activate_instance:type_name -> licet.fsm.v1.ActivateInstance
-	16,  // 9: licet.fsm.v1.Body.add_reported:type_name -> licet.fsm.v1.AddReported
-	17,  // 10: licet.fsm.v1.Body.forget_report:type_name -> licet.fsm.v1.ForgetReport
-	15,  // 11: licet.fsm.v1.Body.replace_license_key:type_name -> licet.fsm.v1.ReplaceLicenseKey
-	47,  // 12: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
-	48,  // 13: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
-	49,  // 14: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
-	50,  // 15: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
-	51,  // 16: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
-	52,  // 17: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
-	53,  // 18: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
-	54,  // 19: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
-	55,  // 20: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
-	56,  // 21: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
-	57,  // 22: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
-	58,  // 23: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
-	59,  // 24: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
-	60,  // 25: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
-	61,  // 26: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
-	62,  // 27: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
-	63,  // 28: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
-	64,  // 29: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
-	65,  // 30: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
-	66,  // 31: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
-	67,  // 32: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
-	68,  // 33: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
-	69,  // 34: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
-	70,  // 35: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
-	71,  // 36: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
-	72,  // 37: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
-	73,  // 38: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
-	74,  // 39: licet.fsm.v1.Body.move_to_front:type_name -> licet.fsm.v1.MoveToFront
-	3,   // 40: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
-	75,  // 41: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
-	76,  // 42: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
-	77,  // 43: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
-	78,  // 44: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
-	79,  // 45: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
-	80,  // 46: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
-	81,  // 47: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
-	82,  // 48: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	83,  // 49: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	84,  // 50: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	85,  // 51: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	86,  // 52: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	87,  // 53: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	88,  // 54: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	89,  // 55: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	90,  // 56: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	91,  // 57: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	92,  // 58: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	93,  // 59: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	94,  // 60: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	95,  // 61: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	96,  // 62: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	97,  // 63: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	98,  // 64: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
-	5,   // 65: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
-	7,   // 66: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
-	6,   // 67: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
-	99,  // 68: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	100, // 69: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	101, // 70: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	102, // 71: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	103, // 72: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	104, // 73: licet.fsm.v1.Body.rename_person:type_name -> licet.fsm.v1.RenamePerson
-	105, // 74: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	106, // 75: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	107, // 76: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	108, // 77: licet.fsm.v1.Body.transfer_accounts:type_name -> licet.fsm.v1.TransferAccounts
-	109, // 78: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	110, // 79: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	111, // 80: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	112, // 81: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
-	2,   // 82: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	113, // 83: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
-	18,  // 84: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	114, // 85: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	115, // 86: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	115, // 87: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	115, // 88: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	115, // 89: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
-	25,  // 90: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	116, // 91: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	65,  // 92: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
-	20,  // 93: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
-	20,  // 94: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	117, // 95: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	117, // 96: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	118, // 97: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
-	27,  // 98: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	28,  // 99: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	18,  // 100: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	29,  // 101: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	24,  // 102: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	21,  // 103: licet.fsm.v1.Outcome.restored:type_name -> licet.fsm.v1.RestoreChanges
-	119, // 104: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	120, // 105: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	121, // 106: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	122, // 107: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	123, // 108: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	124, // 109: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	125, // 110: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	126, // 111: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	127, // 112: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	128, // 113: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	129, // 114: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	130, // 115: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	131, // 116: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
-	132, // 117: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
-	133, // 118: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
-	134, // 119: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	135, // 120: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	136, // 121: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
-	137, // 122: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
-	138, // 123: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	139, // 124: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	140, // 125: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	141, // 126: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	142, // 127: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	143, // 128: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	144, // 129: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	145, // 130: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	146, // 131: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	147, // 132: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	148, // 133: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	149, // 134: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	117, // 135: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	42,  // 136: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	150, // 137: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	18,  // 138: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	23,  // 139: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	124, // 140: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	144, // 141: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	138, // 142: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	142, // 143: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	151, // 144: licet.fsm.v1.Version.group:type_name -> licet.fsm.v1.Members
-	22,  // 145: licet.fsm.v1.RestoreChanges.objects:type_name -> licet.fsm.v1.ObjectChange
-	20,  // 146: licet.fsm.v1.ObjectChange.before:type_name -> licet.fsm.v1.Version
-	20,  // 147: licet.fsm.v1.ObjectChange.after:type_name -> licet.fsm.v1.Version
-	115, // 148: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	115, // 149: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	19,  // 150: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	26,  // 151: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	115, // 152: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	42,  // 153: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	115, // 154: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	115, // 155: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	115, // 156: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	147, // 157: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	147, // 158: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
-	147, // 159: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
-	132, // 160: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
-	31,  // 161: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	36,  // 162: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	42,  // 163: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	44,  // 164: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	35,  // 165: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	150, // 166: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	152, // 167: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	123, // 168: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	153, // 169: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	154, // 170: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	143, // 171: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	117, // 172: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	155, // 173: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	156, // 174: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	157, // 175: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	158, // 176: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	159, // 177: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	160, // 178: licet.fsm.v1.Record.cancellation:type_name -> licet.fsm.v1.CancellationRecord
-	161, // 179: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	162, // 180: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	163, // 181: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	164, // 182: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	165, // 183: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
-	138, // 184: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	141, // 185: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	142, // 186: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	166, // 187: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	46,  // 188: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	167, // 189: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	168, // 190: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	144, // 191: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	138, // 192: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	169, // 193: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	170, // 194: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	171, // 195: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	172, // 196: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	36,  // 197: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	149, // 198: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	18,  // 199: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	173, // 200: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	34,  // 201: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	174, // 202: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	175, // 203: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	32,  // 204: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	33,  // 205: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	36,  // 206: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	176, // 207: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	41,  // 208: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	36,  // 209: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	39,  // 210: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	115, // 211: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	114, // 212: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	177, // 213: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
-	115, // 214: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
-	37,  // 215: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
-	115, // 216: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
-	38,  // 217: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
-	40,  // 218: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	40,  // 219: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	115, // 220: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	115, // 221: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	115, // 222: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	115, // 223: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	115, // 224: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	43,  // 225: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
-	115, // 226: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
-	25,  // 227: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	228, // [228:228] is the sub-list for method output_type
-	228, // [228:228] is the sub-list for method input_type
-	228, // [228:228] is the sub-list for extension type_name
-	228, // [228:228] is the sub-list for extension extendee
-	0,   // [0:228] is the sub-list for field type_name
+	5,   // 1: licet.fsm.v1.Body.initialise:type_name -> licet.fsm.v1.Initialise
+	9,   // 2: licet.fsm.v1.Body.expire:type_name -> licet.fsm.v1.Expire
+	10,  // 3: licet.fsm.v1.Body.put_settings:type_name -> licet.fsm.v1.PutSettings
+	11,  // 4: licet.fsm.v1.Body.put_contract:type_name -> licet.fsm.v1.PutContract
+	12,  // 5: licet.fsm.v1.Body.create_instance:type_name -> licet.fsm.v1.CreateInstance
+	13,  // 6: licet.fsm.v1.Body.resize_instance:type_name -> licet.fsm.v1.ResizeInstance
+	14,  // 7: licet.fsm.v1.Body.remove_instance:type_name -> licet.fsm.v1.RemoveInstance
+	15,  // 8: licet.fsm.v1.Body.activate_instance:type_name -> licet.fsm.v1.ActivateInstance
+	17,  // 9: licet.fsm.v1.Body.add_reported:type_name -> licet.fsm.v1.AddReported
+	18,  // 10: licet.fsm.v1.Body.forget_report:type_name -> licet.fsm.v1.ForgetReport
+	16,  // 11: licet.fsm.v1.Body.replace_license_key:type_name -> licet.fsm.v1.ReplaceLicenseKey
+	48,  // 12: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
+	49,  // 13: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
+	50,  // 14: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
+	51,  // 15: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
+	52,  // 16: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
+	53,  // 17: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
+	54,  // 18: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
+	55,  // 19: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
+	56,  // 20: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
+	57,  // 21: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
+	58,  // 22: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
+	59,  // 23: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
+	60,  // 24: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
+	61,  // 25: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
+	62,  // 26: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
+	63,  // 27: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
+	64,  // 28: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
+	65,  // 29: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
+	66,  // 30: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
+	67,  // 31: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
+	68,  // 32: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
+	69,  // 33: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
+	70,  // 34: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
+	71,  // 35: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
+	72,  // 36: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
+	73,  // 37: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
+	74,  // 38: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
+	75,  // 39: licet.fsm.v1.Body.move_to_front:type_name -> licet.fsm.v1.MoveToFront
+	4,   // 40: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
+	76,  // 41: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
+	77,  // 42: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
+	78,  // 43: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
+	79,  // 44: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
+	80,  // 45: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
+	81,  // 46: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
+	82,  // 47: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
+	83,  // 48: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	84,  // 49: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	85,  // 50: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	86,  // 51: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	87,  // 52: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	88,  // 53: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	89,  // 54: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	90,  // 55: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	91,  // 56: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	92,  // 57: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	93,  // 58: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	94,  // 59: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	95,  // 60: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	96,  // 61: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	97,  // 62: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	98,  // 63: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	99,  // 64: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	6,   // 65: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
+	8,   // 66: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
+	7,   // 67: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
+	100, // 68: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	101, // 69: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	102, // 70: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	103, // 71: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	104, // 72: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	105, // 73: licet.fsm.v1.Body.rename_person:type_name -> licet.fsm.v1.RenamePerson
+	106, // 74: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	107, // 75: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	108, // 76: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	109, // 77: licet.fsm.v1.Body.transfer_accounts:type_name -> licet.fsm.v1.TransferAccounts
+	110, // 78: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	111, // 79: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	112, // 80: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	113, // 81: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	3,   // 82: licet.fsm.v1.Body.configure:type_name -> licet.fsm.v1.Configure
+	19,  // 83: licet.fsm.v1.Configure.settings:type_name -> licet.fsm.v1.Settings
+	114, // 84: licet.fsm.v1.Configure.prices:type_name -> licet.fsm.v1.Quantity
+	83,  // 85: licet.fsm.v1.Configure.groups:type_name -> licet.fsm.v1.ChangeGroup
+	115, // 86: licet.fsm.v1.Configure.quotas:type_name -> licet.fsm.v1.ShareRecord
+	116, // 87: licet.fsm.v1.Configure.pools:type_name -> licet.fsm.v1.PoolConfiguration
+	117, // 88: licet.fsm.v1.Configure.instances:type_name -> licet.fsm.v1.InstanceConfiguration
+	118, // 89: licet.fsm.v1.Configure.tokens:type_name -> licet.fsm.v1.TokenConfiguration
+	95,  // 90: licet.fsm.v1.Configure.webhooks:type_name -> licet.fsm.v1.PutWebhook
+	119, // 91: licet.fsm.v1.Configure.unlisted:type_name -> licet.fsm.v1.ObjectName
+	2,   // 92: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
+	120, // 93: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	19,  // 94: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
+	121, // 95: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	114, // 96: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	114, // 97: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	114, // 98: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	114, // 99: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	26,  // 100: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	122, // 101: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	66,  // 102: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	21,  // 103: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
+	21,  // 104: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
+	123, // 105: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	123, // 106: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	124, // 107: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
+	28,  // 108: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	29,  // 109: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	19,  // 110: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	30,  // 111: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	25,  // 112: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	22,  // 113: licet.fsm.v1.Outcome.restored:type_name -> licet.fsm.v1.RestoreChanges
+	125, // 114: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	126, // 115: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	127, // 116: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	128, // 117: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	129, // 118: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	130, // 119: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	131, // 120: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	132, // 121: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	133, // 122: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	134, // 123: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	135, // 124: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	136, // 125: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	137, // 126: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	138, // 127: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
+	139, // 128: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
+	140, // 129: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	141, // 130: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	142, // 131: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
+	143, // 132: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
+	144, // 133: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	145, // 134: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	146, // 135: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	147, // 136: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	148, // 137: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	149, // 138: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	115, // 139: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	150, // 140: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	151, // 141: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	152, // 142: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	153, // 143: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	154, // 144: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	155, // 145: licet.fsm.v1.Outcome.configured:type_name -> licet.fsm.v1.Configured
+	123, // 146: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	43,  // 147: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	156, // 148: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	19,  // 149: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	24,  // 150: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	130, // 151: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	115, // 152: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	144, // 153: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	148, // 154: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	157, // 155: licet.fsm.v1.Version.group:type_name -> licet.fsm.v1.Members
+	23,  // 156: licet.fsm.v1.RestoreChanges.objects:type_name -> licet.fsm.v1.ObjectChange
+	21,  // 157: licet.fsm.v1.ObjectChange.before:type_name -> licet.fsm.v1.Version
+	21,  // 158: licet.fsm.v1.ObjectChange.after:type_name -> licet.fsm.v1.Version
+	114, // 159: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	114, // 160: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	20,  // 161: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	27,  // 162: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	114, // 163: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	43,  // 164: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	114, // 165: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	114, // 166: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	114, // 167: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	152, // 168: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	152, // 169: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	152, // 170: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
+	138, // 171: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
+	32,  // 172: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	37,  // 173: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	43,  // 174: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	45,  // 175: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	36,  // 176: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	156, // 177: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	158, // 178: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	129, // 179: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	159, // 180: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	160, // 181: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	149, // 182: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	123, // 183: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	161, // 184: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	162, // 185: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	163, // 186: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	164, // 187: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	165, // 188: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	166, // 189: licet.fsm.v1.Record.cancellation:type_name -> licet.fsm.v1.CancellationRecord
+	167, // 190: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	168, // 191: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	169, // 192: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	170, // 193: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	171, // 194: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
+	144, // 195: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	147, // 196: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	148, // 197: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	172, // 198: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	47,  // 199: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	173, // 200: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	174, // 201: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	115, // 202: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	144, // 203: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	175, // 204: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	176, // 205: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	177, // 206: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	178, // 207: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	37,  // 208: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	154, // 209: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	19,  // 210: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	179, // 211: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	35,  // 212: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	180, // 213: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	181, // 214: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	33,  // 215: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	34,  // 216: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	37,  // 217: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	182, // 218: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	42,  // 219: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	37,  // 220: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	40,  // 221: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	114, // 222: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	121, // 223: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	183, // 224: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
+	114, // 225: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
+	38,  // 226: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
+	114, // 227: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
+	39,  // 228: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
+	41,  // 229: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	41,  // 230: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	114, // 231: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	114, // 232: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	114, // 233: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	114, // 234: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	114, // 235: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	44,  // 236: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	114, // 237: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	26,  // 238: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	239, // [239:239] is the sub-list for method output_type
+	239, // [239:239] is the sub-list for method input_type
+	239, // [239:239] is the sub-list for extension type_name
+	239, // [239:239] is the sub-list for extension extendee
+	0,   // [0:239] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -7984,6 +8181,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 	file_fsm_fsmpb_account_proto_init()
 	file_fsm_fsmpb_anchor_proto_init()
 	file_fsm_fsmpb_clock_proto_init()
+	file_fsm_fsmpb_configuration_proto_init()
 	file_fsm_fsmpb_customer_proto_init()
 	file_fsm_fsmpb_group_proto_init()
 	file_fsm_fsmpb_key_proto_init()
@@ -8081,10 +8279,11 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_RenameVendor)(nil),
 		(*Body_RemoveVendor)(nil),
 		(*Body_ChangeCustomer)(nil),
+		(*Body_Configure)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[12].OneofWrappers = []any{}
-	file_fsm_fsmpb_fsm_proto_msgTypes[18].OneofWrappers = []any{}
-	file_fsm_fsmpb_fsm_proto_msgTypes[19].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[13].OneofWrappers = []any{}
+	file_fsm_fsmpb_fsm_proto_msgTypes[19].OneofWrappers = []any{}
+	file_fsm_fsmpb_fsm_proto_msgTypes[20].OneofWrappers = []any{
 		(*Outcome_Contract)(nil),
 		(*Outcome_Instance)(nil),
 		(*Outcome_Settings)(nil),
@@ -8122,8 +8321,9 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Outcome_Dormant)(nil),
 		(*Outcome_Vendor)(nil),
 		(*Outcome_Customer)(nil),
+		(*Outcome_Configured)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[20].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[21].OneofWrappers = []any{
 		(*Version_Pool)(nil),
 		(*Version_Instance)(nil),
 		(*Version_Account)(nil),
@@ -8135,11 +8335,11 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Version_Webhook)(nil),
 		(*Version_Group)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[26].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[27].OneofWrappers = []any{
 		(*Fact_Number)(nil),
 		(*Fact_Text)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[30].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[31].OneofWrappers = []any{
 		(*Record_Meta)(nil),
 		(*Record_Contract)(nil),
 		(*Record_Instance)(nil),
@@ -8185,7 +8385,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_fsm_proto_rawDesc), len(file_fsm_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   47,
+			NumMessages:   48,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -92,7 +92,9 @@ type ChangeGroup struct {
 	Replace bool `protobuf:"varint,4,opt,name=replace,proto3" json:"replace,omitempty"`
 	Delete  bool `protobuf:"varint,5,opt,name=delete,proto3" json:"delete,omitempty"`
 	// Whose group it is. Empty means the cluster's (rule M3).
-	Customer      string `protobuf:"bytes,6,opt,name=customer,proto3" json:"customer,omitempty"`
+	Customer string `protobuf:"bytes,6,opt,name=customer,proto3" json:"customer,omitempty"`
+	// Whether a directory sync maintains the members. If absent, replace sets it to false, and other changes keep it.
+	Synced        *bool `protobuf:"varint,7,opt,name=synced,proto3,oneof" json:"synced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -169,11 +171,19 @@ func (x *ChangeGroup) GetCustomer() string {
 	return ""
 }
 
+func (x *ChangeGroup) GetSynced() bool {
+	if x != nil && x.Synced != nil {
+		return *x.Synced
+	}
+	return false
+}
+
 type GroupRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
 	Members       *Members               `protobuf:"bytes,2,opt,name=members,proto3" json:"members,omitempty"`
 	Customer      string                 `protobuf:"bytes,3,opt,name=customer,proto3" json:"customer,omitempty"`
+	Synced        bool                   `protobuf:"varint,4,opt,name=synced,proto3" json:"synced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -227,6 +237,13 @@ func (x *GroupRecord) GetCustomer() string {
 		return x.Customer
 	}
 	return ""
+}
+
+func (x *GroupRecord) GetSynced() bool {
+	if x != nil {
+		return x.Synced
+	}
+	return false
 }
 
 // GroupChanged is the result of a change to a group. Each list holds at most 1,000 entries.
@@ -349,18 +366,21 @@ const file_fsm_fsmpb_group_proto_rawDesc = "" +
 	"\aMembers\x12\x14\n" +
 	"\x05users\x18\x01 \x03(\tR\x05users\x12\x1a\n" +
 	"\bmachines\x18\x02 \x03(\tR\bmachines\x12\x1a\n" +
-	"\bnetworks\x18\x03 \x03(\tR\bnetworks\"\xc9\x01\n" +
+	"\bnetworks\x18\x03 \x03(\tR\bnetworks\"\xf1\x01\n" +
 	"\vChangeGroup\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12'\n" +
 	"\x03add\x18\x02 \x01(\v2\x15.licet.fsm.v1.MembersR\x03add\x12-\n" +
 	"\x06remove\x18\x03 \x01(\v2\x15.licet.fsm.v1.MembersR\x06remove\x12\x18\n" +
 	"\areplace\x18\x04 \x01(\bR\areplace\x12\x16\n" +
 	"\x06delete\x18\x05 \x01(\bR\x06delete\x12\x1a\n" +
-	"\bcustomer\x18\x06 \x01(\tR\bcustomer\"n\n" +
+	"\bcustomer\x18\x06 \x01(\tR\bcustomer\x12\x1b\n" +
+	"\x06synced\x18\a \x01(\bH\x00R\x06synced\x88\x01\x01B\t\n" +
+	"\a_synced\"\x86\x01\n" +
 	"\vGroupRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\amembers\x18\x02 \x01(\v2\x15.licet.fsm.v1.MembersR\amembers\x12\x1a\n" +
-	"\bcustomer\x18\x03 \x01(\tR\bcustomer\"\xb7\x02\n" +
+	"\bcustomer\x18\x03 \x01(\tR\bcustomer\x12\x16\n" +
+	"\x06synced\x18\x04 \x01(\bR\x06synced\"\xb7\x02\n" +
 	"\fGroupChanged\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12+\n" +
@@ -410,6 +430,7 @@ func file_fsm_fsmpb_group_proto_init() {
 	if File_fsm_fsmpb_group_proto != nil {
 		return
 	}
+	file_fsm_fsmpb_group_proto_msgTypes[1].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

@@ -119,6 +119,9 @@ const MaxTokenPools = 64
 // MaxPoolsAtOnce is how many pools one request can create or change (rule P12).
 const MaxPoolsAtOnce = 200
 
+// MaxConfigured is how many objects of each kind one change of the configuration can define (rule G1).
+const MaxConfigured = 10_000
+
 // MaxEntries is the maximum length of a list that CheckList accepts, such as the users of a pool's reservation.
 const MaxEntries = 1000
 

@@ -427,4 +427,6 @@ const (
 	CommandsReachFewTickets Change = Revision9
 	// RestoresRecordChanges records in a restore's audit entry what the restore has added, removed and changed (R2).
 	RestoresRecordChanges Change = Revision9
+	// ConfigurationsApplyAtOnce adds the command Configure, and records which groups a directory sync maintains (G1).
+	ConfigurationsApplyAtOnce Change = Revision9
 )

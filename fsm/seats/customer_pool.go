@@ -447,9 +447,9 @@ func (s *State) markPoolsForResize(changed *Pool) {
 	if changed.Shared {
 		return
 	}
-	for _, name := range s.PoolsOfContracts(changed.Contracts()) {
-		if p, _ := s.PoolTable.Get(name); p.GetFollow() && !p.Shared {
-			s.SchedulePoolUpdate(FollowMark{Pool: name})
+	for _, p := range s.DependentPools(changed.Contracts()...) {
+		if p.GetFollow() && !p.Shared {
+			s.SchedulePoolUpdate(FollowMark{Pool: p.Name})
 		}
 	}
 }

@@ -223,6 +223,10 @@ func (t *Tables) competingPoolsWithQueue(changed *Pool) (list []*Pool) {
 
 // DropImpossibleTickets drops the tickets that the changed pool could never serve.
 func (s *State) DropImpossibleTickets(p *Pool, changed *fsmpb.PoolChanged) {
+	if s.postponed != nil {
+		s.postponed.pools[p.ID] = true
+		return
+	}
 	s.withdrawDisallowedOffers(p)
 	s.WithdrawOffersWithoutSeat(p)
 	for _, ticket := range s.PoolTickets(p, s.maxTicketsToCheck()) {
@@ -467,6 +471,9 @@ func firstOfSeveral(p *Pool) string {
 func (t *Tables) indexPool(d store.Direction, p *Pool) {
 	for _, key := range p.Contracts() {
 		store.UpdateIndex(&t.poolsOf, d, store.OwnedName{Owner: key, Name: p.Name})
+		if p.GetFollow() || len(p.MoreContracts) > 0 {
+			store.UpdateIndex(&t.dependentPools, d, store.OwnedName{Owner: key, Name: p.Name})
+		}
 	}
 	for _, key := range p.MoreContracts {
 		store.UpdateCount(t.links, d, store.NameKey(p.Contract, key), 1)
@@ -496,6 +503,12 @@ func (t *Tables) indexPool(d store.Direction, p *Pool) {
 
 // ContractPools returns the pools of a contract, sorted by name.
 func (t *Tables) ContractPools(contract string) []*Pool { return t.poolsIn(t.poolsOf, contract) }
+
+// DependentPools returns the pools of some contracts whose seats depend on the other pools, sorted by name. They are
+// those that follow their contracts, or have several.
+func (t *Tables) DependentPools(contracts ...string) []*Pool {
+	return t.poolsIn(t.dependentPools, contracts...)
+}
 
 // poolsIn returns the pools that an index lists under some owners, each of them once.
 func (t *Tables) poolsIn(index store.Index[store.OwnedName], owners ...string) []*Pool {

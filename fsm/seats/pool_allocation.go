@@ -107,7 +107,7 @@ func (s *State) withRoomFor(old, next *Pool) (_ *State, shifted []*Pool) {
 
 	trial := s.fork()
 	*trial.Current = *s.Current // the copy runs the same command
-	for _, p := range s.poolsIn(s.poolsOf, next.Contracts()...) {
+	for _, p := range s.DependentPools(next.Contracts()...) {
 		if p.Name == next.Name || len(p.MoreContracts) == 0 || p.Shared || p.released {
 			continue
 		}

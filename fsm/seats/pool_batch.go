@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
@@ -25,7 +27,11 @@ const maxBatchBytes, earlierMaxBatchBytes = 8 << 20, 512 << 10
 
 // PutPools defines all the pools of a command, or none (rule P12). A refusal's fact "definition" names the pool.
 func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
-	if err := plain.CheckRange("pools", uint64(len(cmd.Pools)), 1, plain.MaxPoolsAtOnce); err != nil {
+	limit := uint64(plain.MaxPoolsAtOnce)
+	if s.postponed != nil { // the command is a step of a Configure
+		limit = plain.MaxConfigured
+	}
+	if err := plain.CheckRange("pools", uint64(len(cmd.Pools)), 1, limit); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	seen := map[string]bool{}
@@ -52,6 +58,42 @@ func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
 
 // takesTheRest reports whether a definition sets no size, and takes what its contracts have left (rule P11).
 func takesTheRest(p *fsmpb.Pool) bool { return p.GetFollow() && p.Size == 0 }
+
+// WithoutUnchanged drops the definitions that the stored pools plainly match. Storing one again could be refused, for
+// example if its contract has ended. A pool stays if it takes the rest of a contract that another pool changes on.
+func (t *Tables) WithoutUnchanged(puts []*fsmpb.PutPool) []*fsmpb.PutPool {
+	unchanged, changedContracts := map[*fsmpb.PutPool]bool{}, map[string]bool{}
+	for _, put := range puts {
+		old := t.PoolDefinition(put.Pool.Name)
+		if unchanged[put] = old != nil && t.matches(old, put.Pool); unchanged[put] {
+			continue
+		}
+		next := &Pool{Pool: put.Pool}
+		for _, key := range append(next.Contracts(), cmp.Or(old, next).Contracts()...) {
+			changedContracts[key] = true
+		}
+	}
+
+	isChanged := func(key string) bool { return changedContracts[key] }
+	return slices.DeleteFunc(puts, func(put *fsmpb.PutPool) bool {
+		return unchanged[put] && (!takesTheRest(put.Pool) || put.Pool.Shared ||
+			!slices.ContainsFunc(t.PoolDefinition(put.Pool.Name).Contracts(), isChanged))
+	})
+}
+
+// matches reports whether a pool is as a command defines it, apart from a size that follows its contracts.
+func (t *Tables) matches(old *Pool, given *fsmpb.Pool) bool {
+	spec, err := t.ValidPool(t.withFollowedSize(given))
+	if err != nil {
+		return false
+	}
+	if takesTheRest(given) {
+		spec.Size = old.Size
+	}
+	spec.Follow, spec.Fixed = cmp.Or(spec.Follow, old.Follow), cmp.Or(spec.Fixed, old.Fixed)
+	t.ResolveTrust(spec, old)
+	return proto.Equal(spec, old.Pool)
+}
 
 // defineAllOrNone defines several pools, or changes nothing. Whether a pool may grow depends on the changes before it,
 // so storeAll first runs on a copy of the state.

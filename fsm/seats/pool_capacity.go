@@ -89,7 +89,7 @@ func (t *Tables) overuseAllowance(p *Pool, products []Capacity) uint64 {
 
 // PoolsOfContracts returns the names of the pools that draw on any of the contracts, sorted.
 func (t *Tables) PoolsOfContracts(keys []string) (names []string) {
-	for _, key := range keys {
+	for _, key := range lists.SortedSet(slices.Clone(keys)) {
 		names = append(names, store.NamesOwnedBy(t.poolsOf, key)...)
 	}
 	return lists.SortedSet(names)

@@ -1,6 +1,7 @@
 package seats
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -42,9 +43,57 @@ func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
 	}
 }
 
+// postponedWork has what several commands have left to do in the queues.
+type postponedWork struct {
+	pools     map[uint64]bool // those whose tickets may have become impossible
+	contracts []string        // those whose queues may be able to move
+}
+
+// PostponeQueues runs several commands as one change: no ticket is dropped or gets an offer because of a state in
+// between. It returns the number of tickets that the last state can't serve, and marks the queues for FinishCommand.
+// If the commands are refused, run must have undone them.
+func (s *State) PostponeQueues(run func() *fsmpb.Refusal) (dropped uint64, refusal *fsmpb.Refusal) {
+	work := &postponedWork{pools: map[uint64]bool{}}
+	s.postponed = work
+	refusal = run()
+	s.postponeMarks()
+	s.postponed = nil
+	if refusal != nil {
+		return 0, refusal
+	}
+
+	changed := new(fsmpb.PoolChanged)
+	for _, id := range slices.Sorted(maps.Keys(work.pools)) {
+		if use, exists := s.PoolUses.Get(id); exists && !use.Pool.Deleting {
+			s.DropImpossibleTickets(use.Pool, changed)
+		}
+	}
+	isGone := func(key string) bool { return s.ContractNamed(key) == nil } // with its resource pool
+	s.MarkContractsChanged(slices.DeleteFunc(lists.SortedSet(work.contracts), isGone)...)
+	return changed.TicketsTotal, nil
+}
+
+// postponeMarks widens the marks to whole contracts, because a later command may delete what they refer to.
+func (s *State) postponeMarks() {
+	pools := slices.Concat(s.redefinedPools,
+		lists.Map(s.changedQueues, func(m queueMark) uint64 { return m.pool }),
+		lists.Map(s.joinable, func(m holdingMark) uint64 { return m.pool }))
+	for _, id := range pools {
+		if use, exists := s.PoolUses.Get(id); exists {
+			s.changedContracts = append(s.changedContracts, use.Pool.Contracts()...)
+		}
+	}
+	s.postponed.contracts = append(s.postponed.contracts, slices.Concat(s.changedContracts, s.FreedContracts)...)
+	s.marks = marks{}
+}
+
 // ServeQueues makes the invitations and offers that the marked changes allow, and clears the marks.
 func (s *State) ServeQueues() {
 	if !s.HasRule(rules.QueuesAreServedLast) {
+		return
+	}
+	if s.postponed != nil {
+		s.postponeMarks()
 		return
 	}
 	// Tickets that named no pool may now fit more pools.

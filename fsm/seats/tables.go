@@ -36,6 +36,7 @@ type Tables struct {
 	// The remaining fields are derived from the tables above. The first group is about pools.
 
 	poolsOf        store.Index[store.OwnedName]    // the pools of each contract
+	dependentPools store.Index[store.OwnedName]    // those of them that DependentPools returns
 	formerPoolsOf  store.Index[store.OwnedName]    // the former pool names of each customer
 	byProduct      store.Index[store.OwnedName]    // the pools of each product
 	standbyPools   store.Index[store.OwnedName]    // the pools that want standby seats at each site
@@ -133,6 +134,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.PrimaryTable("sightingTable", &t.SightingTable))
 	visit(store.PrimaryTable("paceTable", &t.PaceTable))
 	visit(store.DerivedIndex("poolsOf", &t.poolsOf, store.OwnedName.Less))
+	visit(store.DerivedIndex("dependentPools", &t.dependentPools, store.OwnedName.Less))
 	visit(store.DerivedIndex("formerPoolsOf", &t.formerPoolsOf, store.OwnedName.Less))
 	visit(store.DerivedMap("poolUses", &t.PoolUses))
 	visit(store.DerivedMap("draws", &t.Draws))
@@ -205,6 +207,7 @@ type State struct {
 	FollowMarks []FollowMark   // empty between commands
 	Recorder    ChangeRecorder // what the current command does to seats; not replicated
 	OfferWaits  []int64        // the milliseconds waited for each offer of the log entry; not replicated
+	postponed   *postponedWork // set only within PostponeQueues
 }
 
 // fork returns a copy of the state on which to try something out. It has no current command.

@@ -205,7 +205,10 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 			s.RematchGroups(s.poolsNamingAnyCase(name), changed)
 		}
 	} else {
-		s.SetGroup(&fsmpb.GroupRecord{Name: name, Customer: cmd.Customer, Members: next.Members(MaxMembers)})
+		s.SetGroup(&fsmpb.GroupRecord{
+			Name: name, Customer: cmd.Customer, Members: next.Members(MaxMembers),
+			Synced: lists.ValueOr(cmd.Synced, !cmd.Replace && old.Synced),
+		})
 		s.contracts().EnsureCustomerRecord(cmd.Customer)
 	}
 

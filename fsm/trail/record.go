@@ -373,6 +373,7 @@ var (
 	confidentialKinds = kindsNamed(
 		"put_contract", "activate_instance", "put_profile", "note_login",
 		"return_borrow", "confirm_borrow", "create_token", "forget_person", "observe", "keep_standby", "report_outage",
+		"configure",
 	)
 	// webhookURLKinds lists the command kinds that can contain a webhook's secret URL.
 	webhookURLKinds = kindsNamed("put_webhook", "note_delivery")

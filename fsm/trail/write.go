@@ -43,8 +43,8 @@ type Write struct {
 	Key               string
 	BodyAndOutcome    []byte
 	actorLen, bodyLen uint32
-	// IgnoredByRetries is true if the row must not be used to answer a retry, because its request reused another
-	// request's id, or because its actor was erased.
+	// IgnoredByRetries is true if the row must not be used to answer a retry: its request reused another request's
+	// id, its actor was erased, or it records only one step of its request.
 	IgnoredByRetries bool
 	// erased is nil unless people's names were erased from the row.
 	erased *erasedRow

@@ -172,8 +172,8 @@ func (c *OutcomeCache) DropUpTo(index uint64) (dropped int) {
 // OutcomeOf returns the outcome of an audit entry, and decodes it if it isn't cached or the cache is nil. The caller
 // must not change the result.
 func (c *OutcomeCache) OutcomeOf(entry *trail.Write) (*fsmpb.Outcome, error) {
-	// A cached outcome still has the names that were erased from its entry.
-	if c != nil && !entry.Erased() {
+	// A cached outcome still has the names that were erased from its entry, and is that of a whole request.
+	if c != nil && !entry.Erased() && !entry.IgnoredByRetries {
 		if o := c.lookUp(entry); o != nil {
 			return o, nil
 		}

@@ -1,0 +1,316 @@
+package fsm
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/trail"
+)
+
+// A Configure says how some objects are to be. The state machine gets them there in steps, which are the commands that
+// an administrator would send one by one. So each step has the rules and the audit entry of its command, and only its
+// order is decided here. If a step is refused, all are undone (rule G1). configure_objects.go has the steps of each
+// kind of object.
+
+// The lists of a Configure. All but ObjectUnlisted are also the kinds of an fsmpb.ObjectName.
+const (
+	ObjectSettings = "settings"
+	ObjectPrice    = "price"
+	ObjectGroup    = "group"
+	ObjectQuota    = "quota"
+	ObjectPool     = "pool"
+	ObjectInstance = "instance"
+	ObjectToken    = "token"
+	ObjectWebhook  = "webhook"
+	ObjectUnlisted = "unlisted"
+)
+
+// What a Configure does with an object. The last three change nothing.
+const (
+	ActionCreate = "create"
+	ActionUpdate = "update"
+	ActionDelete = "delete"
+	// ActionKeep is for an unlisted object, if the command doesn't prune.
+	ActionKeep = "keep"
+	// ActionRevoked and ActionExpired say why a token is not created.
+	ActionRevoked = "revoked"
+	ActionExpired = "expired"
+)
+
+// configurer applies one Configure.
+type configurer struct {
+	*State
+	cmd     *fsmpb.Configure
+	request *fsmpb.Command
+	// current is the place of the object whose steps are running.
+	current place
+	result  *fsmpb.Configured
+	objects map[place]*fsmpb.ConfiguredObject
+	// tokens has the cluster's own tokens by name, and revoked the names of its revoked ones.
+	tokens  map[string][]uint64
+	revoked map[string]bool
+}
+
+// place is a list of the command, and an index in it.
+type place struct {
+	list  string
+	index uint32
+}
+
+// configure applies a Configure. A refusal's facts "object" and "position" say which list and entry it is about.
+func (s *State) configure(cmd *fsmpb.Configure) (fsmpb.Result, *fsmpb.Refusal) {
+	if !s.HasRule(rules.ConfigurationsApplyAtOnce) {
+		// Adopting the rules here would mix their migration into the first step.
+		return nil, refusals.BadInput(errors.New("the cluster's upgrade is not finalised yet"))
+	}
+	longest := max(len(cmd.Prices), len(cmd.Groups), len(cmd.Quotas), len(cmd.Pools), len(cmd.Instances),
+		len(cmd.Tokens), len(cmd.Webhooks), len(cmd.Unlisted))
+	if err := plain.CheckRange("objects of one kind", uint64(longest), 0, plain.MaxConfigured); err != nil {
+		return nil, refusals.BadInput(err)
+	}
+
+	c := &configurer{State: s, cmd: cmd, request: s.Command}
+	recorder := s.seats().Recorder
+	dropped, refusal := s.seats().PostponeQueues(func() *fsmpb.Refusal {
+		refusal := c.attempt(false)
+		if refusals.Code(refusal.GetCode()) == refusals.ShareExceeded {
+			// A site may have had more than its quota before it got one, and a copy of that cluster must be possible.
+			refusal = c.attempt(true)
+		}
+		s.Command, s.seats().Recorder = c.request, recorder
+		return refusal
+	})
+	if refusal != nil {
+		return nil, refusal
+	}
+	c.result.TicketsTotal = dropped
+	return &fsmpb.Outcome_Configured{Configured: c.result}, nil
+}
+
+// attempt runs all steps, or leaves the state as it was. Whatever frees seats or names comes first, and a group is
+// deleted only after the pools have stopped naming it.
+func (c *configurer) attempt(newQuotasLast bool) *fsmpb.Refusal {
+	before := c.View()
+	c.result, c.objects = new(fsmpb.Configured), map[place]*fsmpb.ConfiguredObject{}
+	c.tokens = nil
+	defined := c.definedNames()
+
+	for _, stage := range []func() *fsmpb.Refusal{
+		func() *fsmpb.Refusal { return c.prune(defined, false) },
+		c.putWholeSettings,
+		func() *fsmpb.Refusal { return forEach(c, ObjectPrice, c.cmd.Prices, c.putPrice) },
+		func() *fsmpb.Refusal { return forEach(c, ObjectGroup, c.cmd.Groups, c.putGroup) },
+		func() *fsmpb.Refusal { return c.putQuotas(!newQuotasLast) },
+		c.putPools,
+		func() *fsmpb.Refusal { return forEach(c, ObjectPool, c.cmd.Pools, c.activatePool) },
+		c.putInstances,
+		func() *fsmpb.Refusal { return c.putQuotas(true) },
+		func() *fsmpb.Refusal { return forEach(c, ObjectToken, c.cmd.Tokens, c.putToken) },
+		func() *fsmpb.Refusal { return forEach(c, ObjectWebhook, c.cmd.Webhooks, c.putWebhook) },
+		func() *fsmpb.Refusal { return c.prune(defined, true) },
+	} {
+		if refusal := stage(); refusal != nil {
+			c.tables = before.tables
+			where := refusals.New("", "object", c.current.list, "position", uint64(c.current.index+1))
+			refusal.Facts = append(refusal.Facts, where.Facts...)
+			return refusal
+		}
+	}
+	return nil
+}
+
+// forEach runs the steps for each object of a list, until one is refused.
+func forEach[T any](c *configurer, list string, objects []T, steps func(T) *fsmpb.Refusal) *fsmpb.Refusal {
+	for c.current = (place{list: list}); int(c.current.index) < len(objects); c.current.index++ {
+		if refusal := steps(objects[c.current.index]); refusal != nil {
+			return refusal
+		}
+	}
+	return nil
+}
+
+// step applies a single command to the current object. An update that changes nothing leaves no trace.
+func (c *configurer) step(action string, command store.Message) *fsmpb.Refusal {
+	before := c.Checksum.Lanes
+	o := c.try(command)
+	if o.Refusal != nil || action == ActionUpdate && c.Checksum.Lanes == before {
+		return o.Refusal
+	}
+
+	c.record(o)
+	object := c.note(action)
+	object.Rows = append(object.Rows, c.Counters.LastAuditRow)
+	object.Id = cmp.Or(o.GetToken().GetId(), o.GetInstance().GetInstance().GetSerial(), object.Id)
+	return nil
+}
+
+// try decides a single command. The caller must then record the outcome, or undo the command.
+func (c *configurer) try(command store.Message) *fsmpb.Outcome {
+	body := BodyOf(command)
+	c.Command = &fsmpb.Command{
+		Actor: c.request.Actor, ActorName: c.request.ActorName, RequestId: c.request.RequestId,
+		Customer: c.request.Customer, Site: c.request.Site, Body: store.AppendSized(nil, body, body.SizeVT()),
+	}
+	return c.execute(c.Command, body)
+}
+
+// record gives a step its audit entry, which has the request's id. Only the request's own entry answers a retry.
+func (c *configurer) record(o *fsmpb.Outcome) {
+	c.trail().DropOldWrites()
+	c.recordRequest(c.Command, trail.RequestKey(c.request.Actor, c.request.RequestId), o, true)
+}
+
+// note returns the result's entry for the current object. If the object has several steps, the first names the action.
+func (c *configurer) note(action string) *fsmpb.ConfiguredObject {
+	object := c.objects[c.current]
+	if object == nil {
+		object = &fsmpb.ConfiguredObject{List: c.current.list, Position: c.current.index + 1, Action: action}
+		c.objects[c.current] = object
+		c.result.Objects = append(c.result.Objects, object)
+	}
+	return object
+}
+
+// outcomeAndSteps is like outcomeAndBulkItems, and adds the steps of a Configure that has just been applied.
+func (t *tables) outcomeAndSteps(o *fsmpb.Outcome) []*fsmpb.Outcome {
+	list := outcomeAndBulkItems(o)
+	var rows []uint64
+	for _, object := range o.GetConfigured().GetObjects() {
+		rows = append(rows, object.Rows...)
+	}
+	for _, row := range lists.SortedSet(rows) {
+		entry, _ := t.WriteTable.Get(row)
+		step, _ := entry.DecodeOutcome() // this build has just encoded it
+		list = append(list, outcomeAndBulkItems(step)...)
+	}
+	return list
+}
+
+func createOrUpdate(exists bool) string {
+	if exists {
+		return ActionUpdate
+	}
+	return ActionCreate
+}
+
+// objectKey is an fsmpb.ObjectName that can be compared.
+type objectKey struct {
+	kind, contract, name string
+	id                   uint64
+}
+
+// definedNames returns the objects that the command defines. A client can't always tell that a file means an object of
+// the cluster, because contracts and groups have several spellings.
+func (c *configurer) definedNames() map[objectKey]bool {
+	defined := map[objectKey]bool{{kind: ObjectSettings}: c.cmd.Settings != nil}
+	for _, x := range c.cmd.Prices {
+		defined[objectKey{kind: ObjectPrice, name: x.Name}] = true
+	}
+	for _, x := range c.cmd.Groups {
+		if g := c.FindGroup("", x.Group); g != nil {
+			defined[objectKey{kind: ObjectGroup, name: g.Name}] = true
+		}
+	}
+	for _, x := range c.cmd.Quotas {
+		defined[objectKey{kind: ObjectQuota, contract: x.Contract, name: x.Site}] = true
+	}
+	for _, x := range c.cmd.Pools {
+		defined[objectKey{kind: ObjectPool, name: x.Pool.GetName()}] = true
+	}
+	for _, x := range c.cmd.Instances {
+		defined[objectKey{kind: ObjectInstance, contract: x.Contract, name: x.Name}] = true
+	}
+	for _, x := range c.cmd.Tokens {
+		defined[objectKey{kind: ObjectToken, id: x.Id}] = true
+	}
+	for _, x := range c.cmd.Webhooks {
+		defined[objectKey{kind: ObjectWebhook, name: x.Name}] = true
+	}
+	return defined
+}
+
+// prune deletes the unlisted groups, or all other unlisted objects (rule G2). Without Prune, it only reports them.
+func (c *configurer) prune(defined map[objectKey]bool, groups bool) *fsmpb.Refusal {
+	return forEach(c, ObjectUnlisted, c.cmd.Unlisted, func(x *fsmpb.ObjectName) *fsmpb.Refusal {
+		switch {
+		case defined[objectKey{x.Kind, x.Contract, x.Name, x.Id}], (x.Kind == ObjectGroup) != groups:
+			return nil
+		case !c.cmd.Prune:
+			c.note(ActionKeep)
+			return nil
+		}
+		command := c.deletionOf(x)
+		if command == nil {
+			return refusals.BadInput(errors.New("kind: it is no kind of object"))
+		}
+		if refusal := c.inUseRefusal(command); refusal != nil {
+			return refusal
+		}
+		return c.step(ActionDelete, command)
+	})
+}
+
+// deletionOf returns the command that deletes an object, or nil for an unknown kind.
+func (t *tables) deletionOf(x *fsmpb.ObjectName) store.Message {
+	switch x.Kind {
+	case ObjectSettings:
+		return &fsmpb.PutSettings{Replace: true}
+	case ObjectPrice:
+		return &fsmpb.PutSettings{Settings: &fsmpb.Settings{Prices: []*fsmpb.Quantity{{Name: x.Name}}}}
+	case ObjectGroup:
+		return &fsmpb.ChangeGroup{Group: x.Name, Delete: true}
+	case ObjectQuota:
+		return &fsmpb.PutShare{Share: &fsmpb.ShareRecord{Contract: x.Contract, Site: x.Name}, Remove: true}
+	case ObjectPool:
+		return &fsmpb.DeletePool{Pool: x.Name}
+	case ObjectInstance:
+		if i := t.InstanceNamed(x.Contract, x.Name); i != nil {
+			return &fsmpb.RemoveInstance{Serial: i.Serial}
+		}
+		return new(fsmpb.RemoveInstance)
+	case ObjectToken:
+		return &fsmpb.RevokeToken{Token: x.Id}
+	case ObjectWebhook:
+		return &fsmpb.DeleteWebhook{Name: x.Name}
+	}
+	return nil
+}
+
+// authoriseConfigure grants an operator everything. Of the configuration, other roles can change only pools and
+// instances, within their scope. A hosted customer's objects are not part of it.
+func (v *View) authoriseConfigure(p roles.Principal, cmd *fsmpb.Configure) (AuthResult, string) {
+	reason := p.DenialReason(roles.MayAdminister)
+	others := len(cmd.Prices) + len(cmd.Groups) + len(cmd.Quotas) + len(cmd.Tokens) + len(cmd.Webhooks)
+	switch {
+	case reason == "":
+		return Granted, ""
+	case cmd.Settings != nil || others > 0 || p.Scope.Customer != "":
+		return Denied, reason
+	}
+
+	var commands []*fsmpb.Body
+	for _, x := range cmd.Pools {
+		commands = append(commands, BodyOf(&fsmpb.PutPool{Pool: x.Pool}))
+	}
+	for _, x := range cmd.Instances {
+		commands = append(commands, BodyOf(&fsmpb.CreateInstance{Contract: x.Contract, Site: x.Site}))
+		if i := v.InstanceNamed(x.Contract, x.Name); i != nil {
+			commands = append(commands, BodyOf(&fsmpb.ResizeInstance{Serial: i.Serial}))
+		}
+	}
+	for _, x := range cmd.Unlisted {
+		if !slices.Contains([]string{ObjectPool, ObjectInstance}, x.Kind) {
+			return Denied, reason
+		}
+		commands = append(commands, BodyOf(v.deletionOf(x)))
+	}
+	return v.authoriseItems(p, roles.MayManagePools, commands)
+}

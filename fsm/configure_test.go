@@ -1,0 +1,128 @@
+package fsm_test
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
+)
+
+func groupOf(name string, users ...string) *fsmpb.ChangeGroup {
+	return &fsmpb.ChangeGroup{Group: name, Add: &fsmpb.Members{Users: users}, Replace: true}
+}
+
+func instanceOf(name string, users uint64) *fsmpb.InstanceConfiguration {
+	return &fsmpb.InstanceConfiguration{Contract: "themis", Name: name, Allocation: Primary(users)}
+}
+
+// everyKindOfObject defines one object of each kind, for a ThemisReplica.
+func everyKindOfObject() *fsmpb.Configure {
+	token := TokenBody("app", roles.Instance, nil).GetCreateToken()
+	return &fsmpb.Configure{
+		Settings:  &fsmpb.Settings{WarnPercent: 70},
+		Prices:    []*fsmpb.Quantity{{Name: "cad", N: 100}},
+		Groups:    []*fsmpb.ChangeGroup{groupOf("staff", "ann")},
+		Quotas:    []*fsmpb.ShareRecord{{Contract: "themis", Site: "lyon", Areas: Primary(10)}},
+		Pools:     []*fsmpb.PoolConfiguration{{Pool: ResourcePoolBody("rigs", 2, true).GetPutPool().Pool, Inactive: true}},
+		Instances: []*fsmpb.InstanceConfiguration{instanceOf("nice", 4), instanceOf("bordeaux", 11)},
+		Tokens:    []*fsmpb.TokenConfiguration{{Token: token, Contract: "themis", Instance: "nice"}},
+		Webhooks:  []*fsmpb.PutWebhook{{Name: "ops", Url: "https://hooks.example/a"}},
+		Unlisted:  []*fsmpb.ObjectName{{Kind: fsm.ObjectInstance, Contract: "themis", Name: "paris"}},
+		Prune:     true,
+	}
+}
+
+// G1
+func TestConfigureChangesEverythingOrNothing(t *testing.T) {
+	r := ThemisReplica(t)
+	r.SetRules(rules.Newest)
+	digest, rows := LicensingDigest(r.State), r.State.Counters.LastAuditRow
+
+	broken := everyKindOfObject()
+	broken.Webhooks = append(broken.Webhooks, &fsmpb.PutWebhook{Name: "without-url"}) // the last step fails
+	refusal := r.MustFail(refusals.Invalid, fsm.BodyOf(broken))
+	Equal(t, "place", fmt.Sprint(refusal.Facts[0].GetText(), refusal.Facts[1].GetNumber()), "webhook2")
+	Equal(t, "state after a refusal", LicensingDigest(r.State), digest)
+	Equal(t, "audit entries after a refusal", r.State.Counters.LastAuditRow, rows+1)
+
+	first := r.Send("once", fsm.BodyOf(everyKindOfObject()))
+	var kinds []string
+	for _, entry := range r.State.WritesAfter(rows+1, 100) {
+		kinds = append(kinds, entry.KindName())
+	}
+	Equal(t, "audit entries", kinds, []string{
+		"remove_instance", "put_settings", "put_settings", "change_group", "put_share", "put_pools", "activate_pool",
+		"resize_instance", "create_instance", "create_token", "put_webhook", "configure",
+	})
+	Equal(t, "instance of the token", r.State.Token(1).Scope.Instance, 4)
+
+	r.Restart()
+	SameMessage(t, "retry", r.Send("once", fsm.BodyOf(everyKindOfObject())).GetConfigured(), first.GetConfigured())
+	again := everyKindOfObject()
+	again.Unlisted = nil
+	digest = LicensingDigest(r.State)
+	Equal(t, "objects of a second run", len(r.Must(fsm.BodyOf(again)).GetConfigured().Objects), 0)
+	Equal(t, "state after a second run", LicensingDigest(r.State), digest)
+}
+
+// G1: the state between two steps has no effect on the queue.
+func TestConfigureServesQueuesLast(t *testing.T) {
+	allowed := &fsmpb.Restriction{IncludeGroups: []string{"day", "night"}}
+	r := SmallReplica(t, &fsmpb.Pool{Name: "lab", Size: 1})
+	r.SetRules(rules.Newest)
+	pool := store.Clone(r.State.PoolDefinition("lab").Pool)
+	pool.Restriction = allowed
+	define := func(groups ...*fsmpb.ChangeGroup) *fsmpb.Outcome {
+		return r.Must(fsm.BodyOf(&fsmpb.Configure{Groups: groups, Pools: []*fsmpb.PoolConfiguration{{Pool: pool}}}))
+	}
+	define(groupOf("day", "a", "b", "c", "d"), groupOf("night"))
+	for user := range byte(4) {
+		r.Take("lab", user, 1)
+	}
+
+	// B leaves, and C changes shifts. If the tickets were served after each step, C would be dropped too.
+	pool.Size = 2
+	o := define(groupOf("day", "a", "d"), groupOf("night", "c"))
+	Equal(t, "dropped tickets", o.GetConfigured().TicketsTotal, 1)
+	r.WantOffered(2, true)
+	r.WantOffered(3, false)
+}
+
+// G1, I9
+func TestConfigureDividesNamedUsers(t *testing.T) {
+	r := ThemisReplica(t) // 15, 10 and 5 of 30
+	r.SetRules(rules.Newest)
+	allocations := func(list ...*fsmpb.InstanceConfiguration) (text string) {
+		r.Must(fsm.BodyOf(&fsmpb.Configure{Instances: list}))
+		for _, i := range r.State.ListedInstances() {
+			text += fmt.Sprint(i.Allocation.Get("primary"), " ")
+		}
+		return text
+	}
+	rest := &fsmpb.InstanceConfiguration{Contract: "themis", Name: "bordeaux", Follow: []string{"primary"}}
+
+	Equal(t, "exchange", allocations(instanceOf("paris", 15), instanceOf("bordeaux", 5)), "5 10 15 ")
+	Equal(t, "the rest grows", allocations(rest, instanceOf("paris", 1)), "19 10 1 ")
+	Equal(t, "the rest shrinks", allocations(instanceOf("nice", 7), rest), "12 10 1 7 ")
+	r.MustFail(refusals.ContractExhausted,
+		fsm.BodyOf(&fsmpb.Configure{Instances: []*fsmpb.InstanceConfiguration{instanceOf("nice", 8)}}))
+}
+
+// goldenConfiguration covers a refused and an accepted Configure. The entries are part of goldenLog; never change them.
+func goldenConfiguration() []goldenEntry {
+	define := func(webhookURL string) *fsmpb.Body {
+		return fsm.BodyOf(&fsmpb.Configure{
+			Groups:   []*fsmpb.ChangeGroup{groupOf("bench-users", "kai"), {Group: "directory", Synced: new(true)}},
+			Pools:    []*fsmpb.PoolConfiguration{{Pool: ResourcePoolBody("phones", 2, true).GetPutPool().Pool}},
+			Webhooks: []*fsmpb.PutWebhook{{Name: "from-files", Url: webhookURL}},
+			Unlisted: []*fsmpb.ObjectName{{Kind: fsm.ObjectPool, Name: "benches"}},
+		})
+	}
+	return []goldenEntry{{"configure", 0, define("")}, {"configure", 0, define("https://hooks.example/files")}}
+}
