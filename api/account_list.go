@@ -245,7 +245,7 @@ func (s *service) stageAccounts(c *call) (any, error) {
 func (s *service) dropStaged(c *call) (any, error) {
 	serial := c.pathNumber("serial")
 	name := c.PathValue("staging")
-	body := bodyOf(&fsmpb.DropStaged{Serial: serial, Staging: name})
+	body := fsm.BodyOf(&fsmpb.DropStaged{Serial: serial, Staging: name})
 	// An import drops its list, and clients then drop it again to be safe. The state machine would record that refusal
 	// in the audit trail, so this node answers by itself. A dry run or a retry adds no entry anyway.
 	v, err := s.leaderView(c)
@@ -276,7 +276,7 @@ func (s *service) dropStagedLists(c *call, serial uint64, lists ...string) {
 		dropCall := *c
 		dropCall.requestID = ulid.Make().String()
 		dropCall.responseHeader = &headerWriter{headers: http.Header{}}
-		if _, err := s.runCommand(&dropCall, bodyOf(&fsmpb.DropStaged{Serial: serial, Staging: name})); err != nil {
+		if _, err := s.runCommand(&dropCall, fsm.BodyOf(&fsmpb.DropStaged{Serial: serial, Staging: name})); err != nil {
 			return
 		}
 	}
@@ -316,7 +316,7 @@ func (s *service) restageIfRespelled(c *call, serial uint64, uploaded *fsmpb.Sta
 	for part := range slices.Chunk(list, restagedPartSize) {
 		staged.Parts++
 		command := &fsmpb.StageAccounts{Serial: serial, Staging: staged.Staging, Part: staged.Parts, Accounts: part}
-		if err := s.runPrerequisite(c, ulid.Make().String(), bodyOf(command)); err != nil {
+		if err := s.runPrerequisite(c, ulid.Make().String(), fsm.BodyOf(command)); err != nil {
 			return nil, err
 		}
 	}

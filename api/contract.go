@@ -156,6 +156,9 @@ func contractNotFound(id string) error {
 // latestView returns a view of the state that is as up to date as the request demands. If that fails, it returns the
 // node's local view. The handler's own read or write will then report the error.
 func (s *service) latestView(c *call) *fsm.View {
+	if c.pinnedView != nil {
+		return c.pinnedView
+	}
 	if v, _, err := s.Node.Read(c.ctx, c.consistency); err == nil {
 		return v
 	}

@@ -195,7 +195,7 @@ func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (any, e
 	}
 	command.Customer = c.customer
 	former := s.Node.View().LoginDomainOf(c.customer)
-	body := bodyOf(command)
+	body := fsm.BodyOf(command)
 	outcome, err := s.runCommand(c, body)
 	if err != nil {
 		return nil, err

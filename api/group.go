@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/input/names"
@@ -42,6 +43,9 @@ func (s *service) getGroup(c *call, v *fsm.View) (any, error) {
 func (s *service) putGroup(c *call) (any, error) {
 	command := &fsmpb.ChangeGroup{Add: new(fsmpb.Members), Replace: true}
 	c.form.FillMessage(noun.GroupMembersFields, command.Add)
+	if c.Header.Get("Licet-Synced") == "true" && s.Node.View().HasRule(rules.ConfigurationsApplyAtOnce) {
+		command.Synced = new(true)
+	}
 	return s.changeGroup(c, command)
 }
 

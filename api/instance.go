@@ -117,7 +117,7 @@ func (s *service) runAndIssueKey(c *call, command proto.Message) (apiv1.Instance
 	if err != nil {
 		return apiv1.Instance{}, err
 	}
-	outcome, err := s.runCommand(c, bodyOf(command))
+	outcome, err := s.runCommand(c, fsm.BodyOf(command))
 	if err != nil {
 		return apiv1.Instance{}, err
 	}
@@ -181,7 +181,7 @@ func (s *service) addReported(c *call) (any, error) {
 
 // forgetReport clears the user counts that an instance has reported (rule I5).
 func (s *service) forgetReport(c *call) (any, error) {
-	return s.runActivationCommand(c, bodyOf(&fsmpb.ForgetReport{Serial: c.pathNumber("serial")}))
+	return s.runActivationCommand(c, fsm.BodyOf(&fsmpb.ForgetReport{Serial: c.pathNumber("serial")}))
 }
 
 func (s *service) runActivationCommand(c *call, body *fsmpb.Body) (any, error) {

@@ -153,7 +153,7 @@ func (s *service) revokeLease(c *call) (any, error) {
 			return nil, err
 		}
 	}
-	return s.endLease(c, bodyOf(command))
+	return s.endLease(c, fsm.BodyOf(command))
 }
 
 // returnBorrow returns a borrowed seat early, using its token (rule K4).

@@ -2342,6 +2342,94 @@ paths:
         "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/configuration:
+    get:
+      operationId: getConfiguration
+      tags: [configuration]
+      summary: Returns what administrators have set, without any secret (rule G1).
+      description: A site operator gets only the pools and instances of their site. The response leaves out monitored pools, expired tokens and whatever belongs to hosted customers.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/MinIndex"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: The configuration.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Configuration"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+    post:
+      operationId: configure
+      tags: [configuration]
+      summary: Creates, changes and deletes objects of the configuration, all or none (rule G1).
+      description: You need the permissions of the single requests, except that an auditor may make a dry run. An object that already matches its definition stays untouched. If an object is rejected, the facts `object` and `position` say which, and the error can also be any other that its single request can get. Groups count in the order of their names.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [contract_not_found, pool_not_found, vendor_not_found]
+        "409": [borrow_not_returnable, contract_ambiguous, contract_ended, contract_exhausted, contract_in_use, contract_not_started, customer_differs, group_in_use, last_operator_token, not_prunable, pool_in_use, product_not_granted, seat_name_in_use, share_exceeded, terms_exceeded, vendor_differs]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "501": [unsupported]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Timeout"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/ConfigurationChange"}
+      responses:
+        "200":
+          description: What has changed.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/ConfigurationResult"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "501": {$ref: "#/components/responses/Unsupported"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
   /v1/endings:
     get:
       operationId: listEndings
@@ -3801,6 +3889,10 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/GroupName"}
         - {$ref: "#/components/parameters/OfCustomer"}
+        - name: Licet-Synced
+          in: header
+          description: Set to `true` if the members come from a directory. They are then not part of the configuration (rule G1).
+          schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/DryRun"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
@@ -9883,6 +9975,235 @@ components:
         changes_omitted: {type: integer, format: uint64, minimum: 0, description: "The number of additional changes that didn't fit into the response.", x-go-type-skip-optional-pointer: true}
         at_risk: {$ref: "#/components/schemas/SeatsAtRisk"}
       example: {cluster: 01K4JQ2V9M4QH8M3T2W6R5E7YA, node: lyon, created: "2026-09-01T08:01:00Z", index: 1742, digest: 5f0c, now_index: 9134, now_digest: a3d1}
+    Configuration:
+      type: object
+      additionalProperties: false
+      description: Definitions of whole objects. A field that a definition omits has its default.
+      properties:
+        settings: {$ref: "#/components/schemas/SettingsChange"}
+        prices:
+          type: array
+          maxItems: 10000
+          items: {$ref: "#/components/schemas/PriceConfiguration"}
+          x-go-type-skip-optional-pointer: true
+        groups:
+          type: object
+          maxProperties: 5000
+          additionalProperties: {$ref: "#/components/schemas/GroupConfiguration"}
+          x-go-type-skip-optional-pointer: true
+        quotas:
+          type: array
+          maxItems: 10000
+          items: {$ref: "#/components/schemas/QuotaConfiguration"}
+          x-go-type-skip-optional-pointer: true
+        pools:
+          type: array
+          maxItems: 10000
+          items: {$ref: "#/components/schemas/PoolConfiguration"}
+          x-go-type-skip-optional-pointer: true
+        instances:
+          type: array
+          maxItems: 10000
+          items: {$ref: "#/components/schemas/InstanceConfiguration"}
+          x-go-type-skip-optional-pointer: true
+        tokens:
+          type: array
+          maxItems: 10000
+          items: {$ref: "#/components/schemas/TokenConfiguration"}
+          x-go-type-skip-optional-pointer: true
+        webhooks:
+          type: array
+          maxItems: 10000
+          items: {$ref: "#/components/schemas/WebhookConfiguration"}
+          x-go-type-skip-optional-pointer: true
+      example:
+        groups:
+          managers:
+            users: [ann]
+        prices:
+          - {product: cad, vendor: first, cents: 420000}
+    PriceConfiguration:
+      type: object
+      additionalProperties: false
+      required: [product, vendor, cents]
+      properties:
+        product: {$ref: "#/components/schemas/Name"}
+        vendor: {$ref: "#/components/schemas/Name"}
+        cents: {type: integer, format: uint64, minimum: 0, maximum: 100000000000, description: "The annual price of one seat or unit, in hundredths of the currency. 0 means that no price is set."}
+    GroupConfiguration:
+      type: object
+      additionalProperties: false
+      properties:
+        synced: {type: boolean, description: "True if a directory sync maintains the members, which are then not listed.", x-go-type-skip-optional-pointer: true}
+        users: {$ref: "#/components/schemas/GroupEntries"}
+        machines: {$ref: "#/components/schemas/GroupEntries"}
+        networks: {$ref: "#/components/schemas/Entries"}
+        remove: {$ref: "#/components/schemas/GroupMembers"}
+    QuotaConfiguration:
+      type: object
+      additionalProperties: false
+      required: [contract, site]
+      properties:
+        contract: {$ref: "#/components/schemas/ContractName"}
+        site: {$ref: "#/components/schemas/Name"}
+        areas:
+          type: object
+          maxProperties: 64
+          additionalProperties: {$ref: "#/components/schemas/Count"}
+          description: The named users of each area.
+          x-go-type-skip-optional-pointer: true
+        products:
+          type: object
+          maxProperties: 64
+          additionalProperties: {$ref: "#/components/schemas/Count"}
+          description: The seats of each product.
+          x-go-type-skip-optional-pointer: true
+    PoolConfiguration:
+      type: object
+      additionalProperties: false
+      required: [definition]
+      properties:
+        definition: {$ref: "#/components/schemas/PoolRequest"}
+        inactive: {type: boolean, description: True if the pool is deactivated (rule P6)., x-go-type-skip-optional-pointer: true}
+    InstanceConfiguration:
+      type: object
+      additionalProperties: false
+      required: [name, contract]
+      properties:
+        name: {$ref: "#/components/schemas/Name"}
+        contract: {$ref: "#/components/schemas/ContractName"}
+        allocation:
+          type: object
+          maxProperties: 64
+          additionalProperties: {$ref: "#/components/schemas/Count"}
+          description: The named users of each area.
+          x-go-type-skip-optional-pointer: true
+        follow:
+          type: array
+          maxItems: 64
+          items: {$ref: "#/components/schemas/Name"}
+          description: The areas in which the instance gets all the licenses that other instances leave.
+          x-go-type-skip-optional-pointer: true
+        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it belongs to no site, and a token that is limited to a site can't access it.", x-go-type-skip-optional-pointer: true}
+        note: {type: string, minLength: 1, maxLength: 500, description: "A one-line note for administrators, up to 500 bytes. Empty by default.", x-go-type-skip-optional-pointer: true}
+        dormant_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: The number of days without a login after which users are blocked automatically. Omitted if the instance has no such rule (rule A9)., x-go-type-skip-optional-pointer: true}
+    TokenConfiguration:
+      type: object
+      additionalProperties: false
+      required: [name, role]
+      properties:
+        name: {$ref: "#/components/schemas/Name"}
+        role: {$ref: "#/components/schemas/Name"}
+        only: {type: string, minLength: 1, maxLength: 9, pattern: ^(reports|help-desk|observe|shop|slurm)$, description: "Limits the role to one task: `reports` or `slurm` for an auditor, `help-desk` for a site operator, or `observe` or `shop` for an operator.", x-go-type-skip-optional-pointer: true}
+        person: {type: string, minLength: 1, maxLength: 254, description: "Assigns the role to the company account with this name (see `oidc.user_claim`) instead of creating a secret. This works for the `operator`, `site-operator` and `auditor` roles.", x-go-type-skip-optional-pointer: true}
+        site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For the `site-operator` role, the site that the token is limited to.", x-go-type-skip-optional-pointer: true}
+        vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors.", x-go-type-skip-optional-pointer: true}
+        instance: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For the `instance` role, the name of the instance.", x-go-type-skip-optional-pointer: true}
+        contract: {type: string, minLength: 1, maxLength: 64, description: The contract of that instance., x-go-type-skip-optional-pointer: true}
+        read_only: {type: boolean, description: "For the `instance` role, prevents the token from changing anything and from reading the license key.", x-go-type-skip-optional-pointer: true}
+        pools:
+          type: array
+          minItems: 1
+          maxItems: 64
+          items: {$ref: "#/components/schemas/PoolEntry"}
+          description: For the `client` role, the pools that the token may use, sorted by name.
+          x-go-type-skip-optional-pointer: true
+        user: {type: string, minLength: 1, maxLength: 254, description: "For the `client` role, the only user that the token can act for. If omitted, it can act for any user.", x-go-type-skip-optional-pointer: true}
+        groups:
+          type: array
+          minItems: 1
+          maxItems: 64
+          items: {$ref: "#/components/schemas/NameOfGroup"}
+          description: For the `client` role, the groups that all of the token's requests belong to (rule W2).
+          x-go-type-skip-optional-pointer: true
+        names: {type: boolean, description: "If true, the token may see real names in reports instead of pseudonyms.", x-go-type-skip-optional-pointer: true}
+        max_leases: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "For the `client` role, the maximum number of concurrent leases. 0 means no limit. Defaults to 250,000."}
+        max_tickets: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "For the `client` role, the maximum number of concurrent tickets. 0 means no limit. Defaults to 25,000."}
+        max_head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "For the `client` role, the highest priority (`head_start`) that the token may request, in seconds. It applies even if a pool's own maximum is lower (rule Q8).", x-go-type-skip-optional-pointer: true}
+        expires: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "When the token expires. By default, it never does."}
+        id: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "The token to change. Without an id, the token is created unless an equal one exists.", x-go-type-skip-optional-pointer: true}
+        recreate: {type: boolean, description: Creates the token even if one of its name was revoked (rule G3)., x-go-type-skip-optional-pointer: true}
+    WebhookConfiguration:
+      type: object
+      additionalProperties: false
+      required: [name]
+      properties:
+        name: {$ref: "#/components/schemas/Name"}
+        kinds:
+          description: The kinds of notification that the webhook receives. By default, it receives all kinds.
+          type: array
+          maxItems: 64
+          items: {type: string, minLength: 1, maxLength: 64, pattern: "^[a-z_]+$"}
+          x-go-type-skip-optional-pointer: true
+        url: {type: string, minLength: 9, maxLength: 1000, description: "The URL, which a response never has. An existing webhook needs none.", x-go-type-skip-optional-pointer: true}
+    ObjectName:
+      type: object
+      additionalProperties: false
+      description: An object of the configuration.
+      required: [kind]
+      properties:
+        kind: {type: string, pattern: "^[a-z]+$", description: "`settings`, `price`, `group`, `quota`, `pool`, `instance`, `token` or `webhook`."}
+        name: {type: string, description: "Its name. A quota is named by its site, and a price by its product.", x-go-type-skip-optional-pointer: true}
+        contract: {type: string, description: The contract of a quota or an instance., x-go-type-skip-optional-pointer: true}
+        vendor: {type: string, description: The vendor of a price., x-go-type-skip-optional-pointer: true}
+        id: {type: integer, format: uint64, minimum: 1, description: The id of an existing token., x-go-type-skip-optional-pointer: true}
+    ConfigurationChange:
+      type: object
+      additionalProperties: false
+      required: [define]
+      properties:
+        define: {$ref: "#/components/schemas/Configuration"}
+        unlisted:
+          type: array
+          maxItems: 10000
+          items: {$ref: "#/components/schemas/ObjectName"}
+          description: The objects that only the cluster has. Any that `define` has too are ignored.
+          x-go-type-skip-optional-pointer: true
+        prune: {type: boolean, description: "Deletes the unlisted objects, instead of only reporting them (rule G2).", x-go-type-skip-optional-pointer: true}
+      example:
+        define:
+          groups:
+            managers:
+              users: [ann]
+    ObjectChange:
+      type: object
+      additionalProperties: false
+      required: [object, action]
+      properties:
+        object: {$ref: "#/components/schemas/ObjectName"}
+        action: {type: string, description: "`create`, `update` or `delete`. Nothing changes for `keep`, which is an unlisted object without `prune`, nor for a token that is not created because it has been `revoked` or has `expired`."}
+        fields:
+          type: array
+          items: {$ref: "#/components/schemas/AuditChange"}
+          description: The changed fields, as the audit trail has them.
+          x-go-type-skip-optional-pointer: true
+        fields_omitted: {type: integer, format: uint64, minimum: 1, description: How many further members a group has gained or lost., x-go-type-skip-optional-pointer: true}
+        secret: {type: string, description: "A new token, or an instance's new license key. A dry run has none.", x-go-type-skip-optional-pointer: true}
+        warnings:
+          type: array
+          items: {type: string}
+          description: Effects that may not be intended. Only in the response to a change, or to its dry run.
+          x-go-type-skip-optional-pointer: true
+    ConfigurationResult:
+      type: object
+      additionalProperties: false
+      required: [changes]
+      properties:
+        changes:
+          type: array
+          items: {$ref: "#/components/schemas/ObjectChange"}
+          description: The objects that differed, in the order of the changes.
+        warnings:
+          type: array
+          items: {type: string}
+          description: Effects that may not be intended. Only in the response to a change, or to its dry run.
+          x-go-type-skip-optional-pointer: true
+      example:
+        changes:
+          - object: {kind: pool, name: design}
+            action: update
+            fields:
+              - {field: size, before: "5", after: "8"}
     ShareChange:
       type: object
       additionalProperties: false
@@ -12604,7 +12925,7 @@ components:
       properties:
         line: {type: integer, format: uint32, minimum: 1, description: The line number in the file.}
         code: {type: string, pattern: "^[a-z][a-z_]*$", description: The error code that says why the row was rejected.}
-    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, block_exists, block_limit_reached, block_not_found, block_of_self, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, customer_name_taken, customer_not_found, customer_removed, customer_suspended, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_blocked, person_exists, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, rename_needs_operator, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_at_risk, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
+    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, block_exists, block_limit_reached, block_not_found, block_of_self, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, customer_name_taken, customer_not_found, customer_removed, customer_suspended, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_prunable, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_blocked, person_exists, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, rename_needs_operator, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_at_risk, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
     Problem:
       type: object
       additionalProperties: false

@@ -47,7 +47,7 @@ func (s *service) newPlan(c *call, ifInterrupted string) (*plan, error) {
 
 // addStep tries a command on the plan's copy of the state, and adds it to the plan unless it is refused.
 func (p *plan) addStep(requestID string, step proto.Message) error {
-	body := bodyOf(step)
+	body := fsm.BodyOf(step)
 	command, err := fsm.NewCommand(p.call.actor, requestID, body)
 	if err != nil {
 		return err

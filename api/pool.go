@@ -420,7 +420,7 @@ func (s *service) previewLosses(c *call, change proto.Message) (list []apiv1.Poo
 	if !c.dryRun || !hasRight(c.principal, roles.MayList) {
 		return nil
 	}
-	body := bodyOf(change)
+	body := fsm.BodyOf(change)
 	command, err := fsm.NewCommand(c.actor, c.requestID, body)
 	if err != nil {
 		return nil

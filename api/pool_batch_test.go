@@ -35,6 +35,15 @@ func (f *fixture) checkBatchAgrees(a *reply, route *routers.Route) {
 	if a.code() != apiv1.CodePoolNameTaken || got.code() != apiv1.CodeForbidden {
 		got.refused(a.code())
 	}
+
+	// A configuration doesn't say whether a pool is new, and is not for hosted customers.
+	isAboutExistence := a.code() == apiv1.CodePoolExists || a.code() == apiv1.CodePoolNotFound
+	isOperator := a.request.usual == "" || a.request.usual == token
+	if isOperator && !isAboutExistence && f.node.view().HasRule(rules.ConfigurationsApplyAtOnce) {
+		batch.path = "/v1/configuration?dry_run=true"
+		batch.body = `{"define":{"pools":[{"definition":` + a.request.body + `}]}}`
+		f.do(batch).refused(a.code())
+	}
 }
 
 func (x visitor) apply(query string, items ...apiv1.PoolBatchItem) *reply {

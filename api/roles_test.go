@@ -65,7 +65,7 @@ var access = map[string]string{
 	"getProfile": "o", "removeMember": "o", "replaceMember": "o", "transferLeadership": "o", "setClock": "o",
 	"rotateGossipKey": "o", "createJoinToken": "o", "leaveCluster": "o", "restoreBackup": "o", "updateSettings": "o",
 	"listGroups": "oua", "getGroup": "oua", "putGroup": "ou", "editGroup": "ou", "deleteGroup": "ou",
-	"getClusterLimits": "oa",
+	"getClusterLimits": "oa", "getConfiguration": "osua", "configure": "os",
 
 	"declareDark": "o", "getExposure": "oa", "listPrices": "oa", "putPrice": "o", "observeServer": "ow",
 	"getLogCursor": "ow",
@@ -110,7 +110,7 @@ var unscoped = []string{
 // filtered lists the operations that return only the items within the caller's scope.
 var filtered = []string{
 	"listInstances", "listPools", "listContracts", "listVendors", "listVendorKeys", "find", "getPerson", "listTokens",
-	"listDenials", "listClusterTickets", "listEndings",
+	"listDenials", "listClusterTickets", "listEndings", "getConfiguration",
 }
 
 // proofs are the ways in which a caller can authenticate with a role.

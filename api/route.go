@@ -64,7 +64,7 @@ type route struct {
 	takesIfMatch bool
 	// proves means that the route accepts the Licet-Prove header, which asks for a signed response (rule C6).
 	proves bool
-	// large marks the routes that take a whole contract, pool or group, in a body of largeBodyFactor times the size.
+	// large marks the routes that take a whole contract, pool, group or configuration, in a larger body.
 	large bool
 	// waits extends the route's timeout by request.MaxWait.
 	waits bool
@@ -205,7 +205,9 @@ type call struct {
 	dryRun           bool
 	// dryRunState is a private copy of the state that includes the earlier steps of a dry run. It is usually nil.
 	dryRunState *fsm.State
-	wantsProof  bool
+	// pinnedView is what latestView returns, for a request with too many objects to ask the leader about each.
+	pinnedView *fsm.View
+	wantsProof bool
 	// acceptsExtension is set if the caller accepts lease extensions from an isolated node (rule S1).
 	acceptsExtension bool
 	// resumes is the lease that a checkout offers to resume, or nil (rule S7).

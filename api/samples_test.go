@@ -103,7 +103,13 @@ var samples = map[string]request{
 		method: "POST", path: "/v1/observations",
 		body: `{"server":"cae","features":[{"name":"fem","issued":2,"in_use":1,"holders":[{"user":"ann","client":"ws","seats":1}]}]}`,
 	},
-	"getLogCursor": {method: "GET", path: "/v1/observations/cae/cursor"},
+	"getLogCursor":     {method: "GET", path: "/v1/observations/cae/cursor"},
+	"getConfiguration": {method: "GET", path: "/v1/configuration"},
+	"configure": {
+		method: "POST", path: "/v1/configuration",
+		body: `{"define":{"pools":[{"definition":{"name":"batch","contract":"acme","site":"lyon",` +
+			`"size":1,"shared":true,"products":{"cad":{}}}}]}}`,
+	},
 	"applyPools": {
 		method: "POST", path: "/v1/pool-changes",
 		body: `{"pools":[{"create":true,"definition":{"name":"batch","contract":"acme","site":"lyon","size":1,"shared":true,"products":{"cad":{}}}}]}`,

@@ -4,10 +4,8 @@ import (
 	"context"
 	"fmt"
 	"strconv"
-	"sync"
 
 	"google.golang.org/protobuf/proto"
-	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
@@ -31,32 +29,12 @@ import (
 //
 // During a rolling upgrade, a command may use a new field only once all nodes can read it, which View.HasRule reports.
 
-// bodyFields has the field of a body for each kind of command.
-var bodyFields = sync.OnceValue(func() map[protoreflect.FullName]protoreflect.FieldDescriptor {
-	fields := map[protoreflect.FullName]protoreflect.FieldDescriptor{}
-	kinds := new(fsmpb.Body).ProtoReflect().Descriptor().Oneofs().ByName("kind").Fields()
-	for i := range kinds.Len() {
-		fields[kinds.Get(i).Message().FullName()] = kinds.Get(i)
-	}
-	return fields
-})
-
-// bodyOf wraps a command, such as a *fsmpb.PutPool, in a body, and panics on any other message. It uses reflection,
-// so the frequent requests, which are about seats, logins and activations, build their bodies themselves and call
-// runCommand.
-func bodyOf(command proto.Message) *fsmpb.Body {
-	body := new(fsmpb.Body)
-	message := command.ProtoReflect()
-	body.ProtoReflect().Set(bodyFields()[message.Descriptor().FullName()], protoreflect.ValueOfMessage(message))
-	return body
-}
-
 // submit reports the faults of the request's body, or else runs the command that the handler has read from it.
 func (s *service) submit(c *call, command proto.Message) (*fsmpb.Outcome, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	return s.runCommand(c, bodyOf(command))
+	return s.runCommand(c, fsm.BodyOf(command))
 }
 
 // runCommand proposes a command, or tries it in a dry run, and sets the response's headers. A refusal is an error.
@@ -148,13 +126,9 @@ func matchRestagedList(recorded, current *fsmpb.StagedList) {
 
 // prepareCommand normalises body in place, checks its size and the caller's rights, and wraps it in a command.
 func (s *service) prepareCommand(c *call, body *fsmpb.Body) (*fsmpb.Command, error) {
-	if err := s.resolveContractsInCommand(c, body); err != nil {
+	if err := s.normaliseCommand(c, body); err != nil {
 		return nil, err
 	}
-	if err := spelling.ExpandPastedRecipients(s.Node.View(), body); err != nil {
-		return nil, err
-	}
-	spelling.NormaliseCommand(s.Node.View(), body)
 	command, err := fsm.NewCommand(c.actor, c.requestID, body)
 	if err != nil {
 		return nil, err
@@ -179,6 +153,18 @@ func (s *service) prepareCommand(c *call, body *fsmpb.Body) (*fsmpb.Command, err
 	s.setHomeNode(c, command)
 	c.responseHeader.Set("Idempotency-Key", c.requestID)
 	return command, s.applyIfMatch(c, command, body)
+}
+
+// normaliseCommand gives the contracts, people and areas in a body the names that the state uses.
+func (s *service) normaliseCommand(c *call, body *fsmpb.Body) error {
+	if err := s.resolveContractsInCommand(c, body); err != nil {
+		return err
+	}
+	if err := spelling.ExpandPastedRecipients(s.Node.View(), body); err != nil {
+		return err
+	}
+	spelling.NormaliseCommand(s.Node.View(), body)
+	return nil
 }
 
 // runExtraCommand proposes an additional command for a request, under a separate request id.
@@ -338,7 +324,7 @@ func (s *service) viewWithChange(c *call, change proto.Message, outcome *fsmpb.O
 	if !c.dryRun {
 		return v
 	}
-	body := bodyOf(change)
+	body := fsm.BodyOf(change)
 	command, err := fsm.NewCommand(c.actor, c.requestID, body)
 	if err != nil {
 		return v

@@ -173,6 +173,7 @@ func (s *service) tokenWithCounts(v *fsm.View, x *tokens.Token) apiv1.Token {
 
 func (s *service) createToken(c *call) (any, error) {
 	command := readNewToken(c.form)
+	command.Scope.Instance = c.form.Number("instance", 1, request.MaxID)
 	asKey := c.form.Bool("license_key")
 	if asKey && roles.Role(command.Role) != roles.Client {
 		c.form.Rejectf("license_key", "license_key: this field doesn't apply to the role %.40q", command.Role)
@@ -221,7 +222,6 @@ func readNewToken(form *request.Form) *fsmpb.CreateToken {
 		Person:   names.Person(form.OptionalText("person", request.CheckPerson)),
 		Scope: &fsmpb.TokenScope{
 			Site:     form.OptionalName("site"),
-			Instance: form.Number("instance", 1, request.MaxID),
 			Pools:    form.Texts("pools", plain.MaxTokenPools, roles.CheckPoolEntry),
 			User:     form.OptionalText("user", request.CheckPerson),
 			ReadOnly: form.Bool("read_only"),
@@ -375,7 +375,7 @@ func (u *tokenUses) flush(s *service) {
 		}
 		slices.Sort(batch)
 		ctx, cancel := context.WithTimeout(context.Background(), s.RequestTimeout)
-		err := s.Node.ProposeBody(ctx, bodyOf(&fsmpb.NoteTokenUses{Tokens: batch}))
+		err := s.Node.ProposeBody(ctx, fsm.BodyOf(&fsmpb.NoteTokenUses{Tokens: batch}))
 		cancel()
 		if err != nil {
 			s.Log.Debug("failed to record when tokens were last used", "tokens", len(batch), "error", err)

@@ -229,7 +229,7 @@ func (s *service) recordDataSetback(c *call, reached uint64) {
 	if previous := s.Node.View().DataRollback(); previous != nil && c.seenIndex <= previous.Seen {
 		return // already recorded
 	}
-	body := bodyOf(&fsmpb.NoteSetback{Seen: c.seenIndex, Met: reached})
+	body := fsm.BodyOf(&fsmpb.NoteSetback{Seen: c.seenIndex, Met: reached})
 	command, err := fsm.NewCommand(c.actor, fmt.Sprintf("setback-%d-%d", c.seenIndex, reached), body)
 	if err == nil {
 		_, err = s.Node.ProposeFor(c.ctx, c.principal, command)

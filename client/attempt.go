@@ -170,6 +170,9 @@ func (c *Client) newHTTPRequest(ctx context.Context, endpoint string, r *request
 	if r.mayBatch {
 		httpRequest.Header.Set("Licet-May-Wait", "true")
 	}
+	if ctx.Value(syncedKey{}) != nil {
+		httpRequest.Header.Set("Licet-Synced", "true")
+	}
 	if r.mayDefer {
 		httpRequest.Header.Set("Licet-May-Defer", "true")
 	}

@@ -156,6 +156,12 @@ func WithDryRun(ctx context.Context) context.Context {
 	return context.WithValue(ctx, dryRunKey{}, true)
 }
 
+type syncedKey struct{}
+
+// WithSync returns a context in which PutGroup says that the members come from a directory. Configuration then leaves
+// them out.
+func WithSync(ctx context.Context) context.Context { return context.WithValue(ctx, syncedKey{}, true) }
+
 func isDryRun(ctx context.Context) bool {
 	dry, _ := ctx.Value(dryRunKey{}).(bool)
 	return dry

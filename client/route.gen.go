@@ -58,6 +58,8 @@ const (
 	routeLeaveCluster         route = "POST /v1/cluster/leave"
 	routeGetBackup            route = "GET /v1/backup"
 	routeRestoreBackup        route = "POST /v1/restore"
+	routeGetConfiguration     route = "GET /v1/configuration"
+	routeConfigure            route = "POST /v1/configuration"
 	routeListContracts        route = "GET /v1/contracts"
 	routeListEndings          route = "GET /v1/endings"
 	routePutContract          route = "POST /v1/contracts"
@@ -311,6 +313,16 @@ func (c *Client) SigningKeys(ctx context.Context) (*Answer[apiv1.SigningKeyList]
 // RetireSigningKey invalidates a former signing key of the cluster and everything that it signed.
 func (c *Client) RetireSigningKey(ctx context.Context, id string) (*Answer[apiv1.SigningKey], error) {
 	return call[apiv1.SigningKey](ctx, c, routeRetireSigningKey.write(ctx, id))
+}
+
+// Configuration returns what administrators have set, without any secret (rule G1).
+func (c *Client) Configuration(ctx context.Context, options ...ReadOption) (*Answer[apiv1.Configuration], error) {
+	return call[apiv1.Configuration](ctx, c, routeGetConfiguration.read(options))
+}
+
+// Configure applies all of a change, or none of it (rule G1). Only its answer has the new secrets.
+func (c *Client) Configure(ctx context.Context, change apiv1.ConfigurationChange) (*Answer[apiv1.ConfigurationResult], error) {
+	return call[apiv1.ConfigurationResult](ctx, c, routeConfigure.write(ctx).with(change))
 }
 
 // Contracts lists one page of contracts, without their documents.

@@ -197,6 +197,7 @@ func TestEveryRoute(t *testing.T) {
 		second(c.ReplacePool(ctx, design, client.IfRevision(1742))), second(c.ActivatePool(ctx, "design")),
 		second(c.ResumeCustomerAt(dry, "Acme", time.Unix(1_800_000_000, 0))),
 		second(c.ApplyPools(ctx, apiv1.PoolBatchItem{Definition: client.OwnPool("rigs", 2), Create: true})),
+		second(c.Configuration(ctx, read...)), second(c.Configure(dry, apiv1.ConfigurationChange{Prune: true})),
 		second(c.MoveSeats(ctx, "cad", apiv1.SeatMove{From: "lab", To: "design", Seats: 1})),
 		second(c.DeactivatePool(ctx, "design")),
 		second(c.DeletePool(ctx, "design", true)), second(c.DeletePool(dry, "design", false)), second(c.Pool(ctx, "design", read...)),

@@ -185,6 +185,7 @@ const (
 	CodeNotHolder              Code = "not_holder"
 	CodeNotInitialised         Code = "not_initialised"
 	CodeNotOffered             Code = "not_offered"
+	CodeNotPrunable            Code = "not_prunable"
 	CodeNotReady               Code = "not_ready"
 	CodeNotTicketHolder        Code = "not_ticket_holder"
 	CodeNothingAnchored        Code = "nothing_anchored"
@@ -456,6 +457,8 @@ func (e Code) Valid() bool {
 	case CodeNotInitialised:
 		return true
 	case CodeNotOffered:
+		return true
+	case CodeNotPrunable:
 		return true
 	case CodeNotReady:
 		return true
@@ -1831,6 +1834,47 @@ type Condition struct {
 // ConditionOutcome The result of a condition. `holds`: it is met. `fails`: it is not met. `not_checked`: it was skipped because an earlier condition failed.
 type ConditionOutcome string
 
+// Configuration Definitions of whole objects. A field that a definition omits has its default.
+//
+// Example: {"groups":{"managers":{"users":["ann"]}},"prices":[{"cents":420000,"product":"cad","vendor":"first"}]}
+type Configuration struct {
+	Groups    map[string]GroupConfiguration `json:"groups,omitempty"`
+	Instances []InstanceConfiguration       `json:"instances,omitempty"`
+	Pools     []PoolConfiguration           `json:"pools,omitempty"`
+	Prices    []PriceConfiguration          `json:"prices,omitempty"`
+	Quotas    []QuotaConfiguration          `json:"quotas,omitempty"`
+
+	// Settings Changes to the cluster-wide settings. Omitted settings stay as they are.
+	//
+	// Example: {"request_ttl_seconds":7200}
+	Settings *SettingsChange        `json:"settings,omitempty"`
+	Tokens   []TokenConfiguration   `json:"tokens,omitempty"`
+	Webhooks []WebhookConfiguration `json:"webhooks,omitempty"`
+}
+
+// ConfigurationChange Example: {"define":{"groups":{"managers":{"users":["ann"]}}}}
+type ConfigurationChange struct {
+	// Define Definitions of whole objects. A field that a definition omits has its default.
+	//
+	// Example: {"groups":{"managers":{"users":["ann"]}},"prices":[{"cents":420000,"product":"cad","vendor":"first"}]}
+	Define Configuration `json:"define"`
+
+	// Prune Deletes the unlisted objects, instead of only reporting them (rule G2).
+	Prune bool `json:"prune,omitempty"`
+
+	// Unlisted The objects that only the cluster has. Any that `define` has too are ignored.
+	Unlisted []ObjectName `json:"unlisted,omitempty"`
+}
+
+// ConfigurationResult Example: {"changes":[{"action":"update","fields":[{"after":"8","before":"5","field":"size"}],"object":{"kind":"pool","name":"design"}}]}
+type ConfigurationResult struct {
+	// Changes The objects that differed, in the order of the changes.
+	Changes []ObjectChange `json:"changes"`
+
+	// Warnings Effects that may not be intended. Only in the response to a change, or to its dry run.
+	Warnings []string `json:"warnings,omitempty"`
+}
+
 // Consensus The progress of a node's Raft log.
 type Consensus struct {
 	// AppliedIndex The index of the last entry that the node has applied to its state.
@@ -2704,6 +2748,26 @@ type GroupChange struct {
 	Warnings []string `json:"warnings,omitempty"`
 }
 
+// GroupConfiguration defines model for GroupConfiguration.
+type GroupConfiguration struct {
+	// Machines A list of users or machines.
+	Machines GroupEntries `json:"machines,omitempty"`
+
+	// Networks A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
+	Networks Entries `json:"networks,omitempty"`
+
+	// Remove The users, machines and networks in a group, up to 100,000 in total (rule W1).
+	//
+	// Example: {"users":["ann@acme.example","bob"]}
+	Remove *GroupMembers `json:"remove,omitempty"`
+
+	// Synced True if a directory sync maintains the members, which are then not listed.
+	Synced bool `json:"synced,omitempty"`
+
+	// Users A list of users or machines.
+	Users GroupEntries `json:"users,omitempty"`
+}
+
 // GroupEdit Example: {"add":{"users":["cid"]}}
 type GroupEdit struct {
 	// Add The users, machines and networks in a group, up to 100,000 in total (rule W1).
@@ -2902,6 +2966,30 @@ type InstanceChange struct {
 
 	// Site The new site, whose site operators may then manage the instance. An empty string removes the site.
 	Site *string `json:"site,omitempty"`
+}
+
+// InstanceConfiguration defines model for InstanceConfiguration.
+type InstanceConfiguration struct {
+	// Allocation The named users of each area.
+	Allocation map[string]Count `json:"allocation,omitempty"`
+
+	// Contract A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
+	Contract ContractName `json:"contract"`
+
+	// DormantDays The number of days without a login after which users are blocked automatically. Omitted if the instance has no such rule (rule A9).
+	DormantDays uint32 `json:"dormant_days,omitempty"`
+
+	// Follow The areas in which the instance gets all the licenses that other instances leave.
+	Follow []Name `json:"follow,omitempty"`
+
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Name Name `json:"name"`
+
+	// Note A one-line note for administrators, up to 500 bytes. Empty by default.
+	Note string `json:"note,omitempty"`
+
+	// Site The site that the pool or instance belongs to. Site operators of this site may then manage it. By default, it belongs to no site, and a token that is limited to a site can't access it.
+	Site string `json:"site,omitempty"`
 }
 
 // InstanceCreation Example: {"allocation":{"primary":15},"contract":"acme-2026","name":"bordeaux"}
@@ -3792,6 +3880,45 @@ type NoticeTest struct {
 	Webhook string `json:"webhook,omitempty"`
 }
 
+// ObjectChange defines model for ObjectChange.
+type ObjectChange struct {
+	// Action `create`, `update` or `delete`. Nothing changes for `keep`, which is an unlisted object without `prune`, nor for a token that is not created because it has been `revoked` or has `expired`.
+	Action string `json:"action"`
+
+	// Fields The changed fields, as the audit trail has them.
+	Fields []AuditChange `json:"fields,omitempty"`
+
+	// FieldsOmitted How many further members a group has gained or lost.
+	FieldsOmitted uint64 `json:"fields_omitted,omitempty"`
+
+	// Object An object of the configuration.
+	Object ObjectName `json:"object"`
+
+	// Secret A new token, or an instance's new license key. A dry run has none.
+	Secret string `json:"secret,omitempty"`
+
+	// Warnings Effects that may not be intended. Only in the response to a change, or to its dry run.
+	Warnings []string `json:"warnings,omitempty"`
+}
+
+// ObjectName An object of the configuration.
+type ObjectName struct {
+	// Contract The contract of a quota or an instance.
+	Contract string `json:"contract,omitempty"`
+
+	// ID The id of an existing token.
+	ID uint64 `json:"id,omitempty"`
+
+	// Kind `settings`, `price`, `group`, `quota`, `pool`, `instance`, `token` or `webhook`.
+	Kind string `json:"kind"`
+
+	// Name Its name. A quota is named by its site, and a price by its product.
+	Name string `json:"name,omitempty"`
+
+	// Vendor The vendor of a price.
+	Vendor string `json:"vendor,omitempty"`
+}
+
 // Observation A snapshot of the features and checkouts of another license server.
 //
 // Example: {"features":[{"holders":[{"client":"ws-1","mark":"101","seats":2,"user":"ann"}],"in_use":2,"issued":10,"name":"solver"}],"server":"cae"}
@@ -4290,6 +4417,17 @@ type PoolChange struct {
 	Warnings []string `json:"warnings,omitempty"`
 }
 
+// PoolConfiguration defines model for PoolConfiguration.
+type PoolConfiguration struct {
+	// Definition The definition of a pool in a request, with all fields of `PoolDefinition`. It needs a size, unless `follow` is true.
+	//
+	// Example: {"contract":"acme-2026","name":"design","products":{"cad":{"cap":3,"max_checkout_days":7},"viewer":{}},"queue_limit":100,"size":10}
+	Definition PoolRequest `json:"definition"`
+
+	// Inactive True if the pool is deactivated (rule P6).
+	Inactive bool `json:"inactive,omitempty"`
+}
+
 // PoolContract One of the contracts of a pool.
 type PoolContract struct {
 	// Allotted The contract's seats that are allocated to the pool, by product. For a shared pool, the seats that it could grant.
@@ -4586,6 +4724,18 @@ type PriceChange struct {
 	Vendor string `json:"vendor,omitempty"`
 }
 
+// PriceConfiguration defines model for PriceConfiguration.
+type PriceConfiguration struct {
+	// Cents The annual price of one seat or unit, in hundredths of the currency. 0 means that no price is set.
+	Cents uint64 `json:"cents"`
+
+	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Product Name `json:"product"`
+
+	// Vendor The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Vendor Name `json:"vendor"`
+}
+
 // PriceList Example: {"prices":[{"cents":420000,"currency":"EUR","product":"cad","vendor":"first"}]}
 type PriceList struct {
 	// Prices The prices, up to 1,000.
@@ -4831,6 +4981,21 @@ type Quantities map[string]Count
 type Queue struct {
 	Limit   int `json:"limit"`
 	Waiting int `json:"waiting"`
+}
+
+// QuotaConfiguration defines model for QuotaConfiguration.
+type QuotaConfiguration struct {
+	// Areas The named users of each area.
+	Areas map[string]Count `json:"areas,omitempty"`
+
+	// Contract A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
+	Contract ContractName `json:"contract"`
+
+	// Products The seats of each product.
+	Products map[string]Count `json:"products,omitempty"`
+
+	// Site The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Site Name `json:"site"`
 }
 
 // RejectedRow A row of an uploaded list that was rejected.
@@ -5902,6 +6067,66 @@ type TokenBootstrap struct {
 	Name *Name `json:"name,omitempty"`
 }
 
+// TokenConfiguration defines model for TokenConfiguration.
+type TokenConfiguration struct {
+	// Contract The contract of that instance.
+	Contract string `json:"contract,omitempty"`
+
+	// Expires When the token expires. By default, it never does.
+	Expires *time.Time `json:"expires,omitempty"`
+
+	// Groups For the `client` role, the groups that all of the token's requests belong to (rule W2).
+	Groups []NameOfGroup `json:"groups,omitempty"`
+
+	// ID The token to change. Without an id, the token is created unless an equal one exists.
+	ID uint64 `json:"id,omitempty"`
+
+	// Instance For the `instance` role, the name of the instance.
+	Instance string `json:"instance,omitempty"`
+
+	// MaxHeadStart For the `client` role, the highest priority (`head_start`) that the token may request, in seconds. It applies even if a pool's own maximum is lower (rule Q8).
+	MaxHeadStart uint32 `json:"max_head_start,omitempty"`
+
+	// MaxLeases For the `client` role, the maximum number of concurrent leases. 0 means no limit. Defaults to 250,000.
+	MaxLeases *uint64 `json:"max_leases,omitempty"`
+
+	// MaxTickets For the `client` role, the maximum number of concurrent tickets. 0 means no limit. Defaults to 25,000.
+	MaxTickets *uint64 `json:"max_tickets,omitempty"`
+
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Name Name `json:"name"`
+
+	// Names If true, the token may see real names in reports instead of pseudonyms.
+	Names bool `json:"names,omitempty"`
+
+	// Only Limits the role to one task: `reports` or `slurm` for an auditor, `help-desk` for a site operator, or `observe` or `shop` for an operator.
+	Only string `json:"only,omitempty"`
+
+	// Person Assigns the role to the company account with this name (see `oidc.user_claim`) instead of creating a secret. This works for the `operator`, `site-operator` and `auditor` roles.
+	Person string `json:"person,omitempty"`
+
+	// Pools For the `client` role, the pools that the token may use, sorted by name.
+	Pools []PoolEntry `json:"pools,omitempty"`
+
+	// ReadOnly For the `instance` role, prevents the token from changing anything and from reading the license key.
+	ReadOnly bool `json:"read_only,omitempty"`
+
+	// Recreate Creates the token even if one of its name was revoked (rule G3).
+	Recreate bool `json:"recreate,omitempty"`
+
+	// Role The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Role Name `json:"role"`
+
+	// Site For the `site-operator` role, the site that the token is limited to.
+	Site string `json:"site,omitempty"`
+
+	// User For the `client` role, the only user that the token can act for. If omitted, it can act for any user.
+	User string `json:"user,omitempty"`
+
+	// Vendor For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors.
+	Vendor string `json:"vendor,omitempty"`
+}
+
 // TokenCreation Example: {"expires":"2027-01-01T00:00:00Z","name":"render-farm","pools":["design"],"role":"client"}
 type TokenCreation struct {
 	// Customer Limits the token to this customer's contracts, and to their instances, pools and license requests.
@@ -6214,6 +6439,18 @@ type Webhook struct {
 	// Revision A checksum of the object's editable fields, for use in `If-Match` (rule E4). Compare revisions only for equality.
 	Revision Revision `json:"revision,omitempty"`
 	URL      string   `json:"url"`
+}
+
+// WebhookConfiguration defines model for WebhookConfiguration.
+type WebhookConfiguration struct {
+	// Kinds The kinds of notification that the webhook receives. By default, it receives all kinds.
+	Kinds []string `json:"kinds,omitempty"`
+
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Name Name `json:"name"`
+
+	// URL The URL, which a response never has. An existing webhook needs none.
+	URL string `json:"url,omitempty"`
 }
 
 // WebhookDefinition Example: {"kinds":["node_lost"],"url":"https://hooks.acme.example/licet"}
@@ -7087,6 +7324,30 @@ type TransferLeadershipParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// GetConfigurationParams defines parameters for GetConfiguration.
+type GetConfigurationParams struct {
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// ConfigureParams defines parameters for Configure.
+type ConfigureParams struct {
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // ListContractsParams defines parameters for ListContracts.
 type ListContractsParams struct {
 	// Customer Lists only what belongs to the hosted customer with this name or id.
@@ -7559,6 +7820,9 @@ type PutGroupParams struct {
 
 	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// LicetSynced Set to `true` if the members come from a directory. They are then not part of the configuration (rule G1).
+	LicetSynced *bool `json:"Licet-Synced,omitempty"`
 
 	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
 	IfMatch *IfMatch `json:"If-Match,omitempty"`
@@ -9120,6 +9384,9 @@ type CreateJoinTokenJSONRequestBody = JoinTokenRequest
 
 // TransferLeadershipJSONRequestBody defines body for TransferLeadership for application/json ContentType.
 type TransferLeadershipJSONRequestBody = Transfer
+
+// ConfigureJSONRequestBody defines body for Configure for application/json ContentType.
+type ConfigureJSONRequestBody = ConfigurationChange
 
 // PutContractJSONRequestBody defines body for PutContract for application/json ContentType.
 type PutContractJSONRequestBody = ContractImport

@@ -25,7 +25,14 @@ routes:
     kinds: [replace, large, MayManageGroups]
     summary: Creates a group, or replaces its members (rule W2).
     description: Existing leases continue. Queued tickets that can no longer be served are dropped.
-    parameters: [GroupName, OfCustomer]
+    parameters:
+      - GroupName
+      - OfCustomer
+      - name: Licet-Synced
+        in: header
+        description: >-
+          Set to `true` if the members come from a directory. They are then not part of the configuration (rule G1).
+        schema: {type: boolean, default: false}
     body: {schema: GroupMembers}
     responses:
       200: {description: The changes to the group., schema: GroupChange}

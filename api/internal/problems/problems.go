@@ -24,6 +24,8 @@ type Problem struct {
 	Code apiv1.Code
 	// Detail says what happened, and Next what to do about it.
 	Detail, Next string
+	// Hint is the part of Detail that says what is wrong with malformed input, or "".
+	Hint string
 	// Facts has the details in a form for programs. Rows lists the rejected rows of an import.
 	Facts map[string]apiv1.Fact
 	Rows  []apiv1.RejectedRow
@@ -106,7 +108,9 @@ func (p *Problem) Status() int {
 
 // FromRefusal converts a refusal of the state machine to a problem.
 func FromRefusal(r *fsmpb.Refusal) *Problem {
-	p := &Problem{Code: apiv1.Code(r.Code), Detail: refusals.Detail(r), Next: refusals.Next(r), refusal: r}
+	p := &Problem{
+		Code: apiv1.Code(r.Code), Detail: refusals.Detail(r), Next: refusals.Next(r), Hint: r.Hint, refusal: r,
+	}
 	for _, f := range r.Facts {
 		if n, ok := f.Value.(*fsmpb.Fact_Number); ok {
 			p = p.WithFact(f.Name, apiv1.Number(n.Number))

@@ -60,6 +60,9 @@ func (f *Form) Value(name string) (any, bool) {
 	return value, ok
 }
 
+// Skip leaves the fields to another form, so that this one doesn't report them as unknown.
+func (f *Form) Skip() { f.Fields, f.readFields = nil, nil }
+
 func (f *Form) allRead() bool { return len(f.readFields) == len(f.Fields) }
 
 // TextUpTo reads a required string of 1 to maximum bytes.

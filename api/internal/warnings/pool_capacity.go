@@ -90,11 +90,11 @@ func gapsAround(v *fsm.View, caller roles.Principal, before, after *fsmpb.Pool) 
 	if pool == nil || seats.TakesTheSame(before, after) && !isExtended(before, after) {
 		return nil
 	}
-	names := []string{pool.Name}
+	pools := []*seats.Pool{pool}
 	if !pool.Shared {
-		names = v.PoolsOfContracts(pool.Contracts())
+		pools = v.DependentPools(pool.Contracts()...)
 	}
-	return gaps(v, caller, names, func(p *seats.Pool, product string) bool {
+	return gaps(v, caller, pools, func(p *seats.Pool, product string) bool {
 		return p == pool || pool.Product(product) != nil
 	})
 }
@@ -102,15 +102,15 @@ func gapsAround(v *fsm.View, caller roles.Principal, before, after *fsmpb.Pool) 
 // GapsInContract is gaps for the pools of a contract, whose new revision may allow more than their other contracts.
 func GapsInContract(v *fsm.View, caller roles.Principal, c *contracts.Contract) Sentences {
 	granted := func(_ *seats.Pool, product string) bool { return c.Grants(product) }
-	return gaps(v, caller, v.PoolsOfContracts([]string{c.Key()}), granted)
+	return gaps(v, caller, v.DependentPools(c.Key()), granted)
 }
 
 // gaps names the pools that can't serve what one of their contracts allows, for the products that matter (rule U5).
 func gaps(
-	v *fsm.View, caller roles.Principal, pools []string, matters func(p *seats.Pool, product string) bool,
+	v *fsm.View, caller roles.Principal, pools []*seats.Pool, matters func(p *seats.Pool, product string) bool,
 ) (list Sentences) {
 	const maxWarnings = 5
-	for _, p := range convert.List(pools, v.PoolDefinition) {
+	for _, p := range pools {
 		if len(list) == maxWarnings || len(p.MoreContracts) == 0 || v.PoolHasEnded(p) || !v.CoversPool(caller, p.Name) {
 			continue
 		}

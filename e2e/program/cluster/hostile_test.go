@@ -124,6 +124,8 @@ var routes = []route{
 	{"GET", "/v1/cluster/signing-key", "", false},
 	{"POST", "/v1/cluster/signing-key/rotate", "", false},
 	{"DELETE", "/v1/cluster/signing-key/0123456789abcdef", "", false},
+	{"GET", "/v1/configuration", "", false},
+	{"POST", "/v1/configuration", `{"define": {"quotas": [{"contract": "nobody", "site": "lyon"}]}}`, false},
 	{"GET", "/v1/pools", "", false},
 	{"POST", "/v1/pools", `{"name": "p", "contract": "nobody", "size": 1, "products": {"cad": {}}}`, false},
 	{"GET", "/v1/pools/nobody", "", false},

@@ -4,6 +4,71 @@ package noun
 
 import "github.com/licet/licet/api/apiv1"
 
+// PriceConfigurationFields are the fields of [apiv1.PriceConfiguration].
+var PriceConfigurationFields = Fields{
+	{Name: "product", Kind: KindName, Min: 1, Max: 64, Required: true},
+	{Name: "vendor", Kind: KindName, Min: 1, Max: 64, Required: true},
+	{Name: "cents", Kind: KindNumber, Min: 0, Max: 100000000000, Required: true},
+}
+
+// GroupConfigurationFields are the fields of [apiv1.GroupConfiguration].
+var GroupConfigurationFields = Fields{
+	{Name: "synced", Kind: KindBool},
+	{Name: "users", Kind: KindList, Min: 0, Max: 100000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}},
+	{Name: "machines", Kind: KindList, Min: 0, Max: 100000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}},
+	{Name: "networks", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}},
+	{Name: "remove", Kind: KindObject, Fields: GroupMembersFields},
+}
+
+// QuotaConfigurationFields are the fields of [apiv1.QuotaConfiguration].
+var QuotaConfigurationFields = Fields{
+	{Name: "contract", Kind: KindContract, Min: 1, Max: 64, Required: true},
+	{Name: "site", Kind: KindName, Min: 1, Max: 64, Required: true},
+	{Name: "areas", Kind: KindMap, Min: 0, Max: 64, Of: &Field{Kind: KindNumber, Min: 0, Max: 1000000000}},
+	{Name: "products", Kind: KindMap, Min: 0, Max: 64, Of: &Field{Kind: KindNumber, Min: 0, Max: 1000000000}},
+}
+
+// InstanceConfigurationFields are the fields of [apiv1.InstanceConfiguration].
+var InstanceConfigurationFields = Fields{
+	{Name: "name", Kind: KindName, Min: 1, Max: 64, Required: true},
+	{Name: "contract", Kind: KindContract, Min: 1, Max: 64, Required: true},
+	{Name: "allocation", Kind: KindMap, Min: 0, Max: 64, Of: &Field{Kind: KindNumber, Min: 0, Max: 1000000000}},
+	{Name: "follow", Kind: KindList, Min: 0, Max: 64, Of: &Field{Required: true, Kind: KindName, Min: 1, Max: 64}},
+	{Name: "site", Kind: KindName, Min: 1, Max: 64, Flag: "`SITE` whose site operators may manage it; an empty SITE removes the site", Label: "Site", Hint: "Optional. The operators of this site can then manage it."},
+	{Name: "note", Kind: KindNote, Min: 1, Max: 500, Flag: "a one-line note with this `TEXT`; an empty TEXT removes the note", Label: "Note"},
+	{Name: "dormant_days", Kind: KindNumber, Min: 1, Max: 3650},
+}
+
+// TokenConfigurationFields are the fields of [apiv1.TokenConfiguration].
+var TokenConfigurationFields = Fields{
+	{Name: "name", Kind: KindName, Min: 1, Max: 64, Required: true},
+	{Name: "role", Kind: KindName, Min: 1, Max: 64, Required: true},
+	{Name: "only", Kind: KindName, Min: 1, Max: 9},
+	{Name: "person", Kind: KindLine, Min: 1, Max: 254},
+	{Name: "site", Kind: KindName, Min: 1, Max: 64},
+	{Name: "vendor", Kind: KindName, Min: 1, Max: 64},
+	{Name: "instance", Kind: KindName, Min: 1, Max: 64},
+	{Name: "contract", Kind: KindContract, Min: 1, Max: 64},
+	{Name: "read_only", Kind: KindBool},
+	{Name: "pools", Kind: KindList, Min: 1, Max: 64, Of: &Field{Required: true, Kind: KindNote, Min: 1, Max: 64}},
+	{Name: "user", Kind: KindLine, Min: 1, Max: 254},
+	{Name: "groups", Kind: KindList, Min: 1, Max: 64, Of: &Field{Required: true, Kind: KindGroup, Min: 1, Max: 64}},
+	{Name: "names", Kind: KindBool},
+	{Name: "max_leases", Kind: KindNumber, Min: 0, Max: 1000000000},
+	{Name: "max_tickets", Kind: KindNumber, Min: 0, Max: 1000000000},
+	{Name: "max_head_start", Kind: KindNumber, Min: 1, Max: 2592000},
+	{Name: "expires", Kind: KindTime, Min: 20, Max: 35},
+	{Name: "id", Kind: KindNumber, Min: 1, Max: 9007199254740991},
+	{Name: "recreate", Kind: KindBool},
+}
+
+// WebhookConfigurationFields are the fields of [apiv1.WebhookConfiguration].
+var WebhookConfigurationFields = Fields{
+	{Name: "name", Kind: KindName, Min: 1, Max: 64, Required: true},
+	{Name: "kinds", Kind: KindList, Min: 0, Max: 64, Of: &Field{Required: true, Kind: KindNote, Min: 1, Max: 64}},
+	{Name: "url", Kind: KindNote, Min: 9, Max: 1000},
+}
+
 // GroupMembersFields are the fields of [apiv1.GroupMembers].
 var GroupMembersFields = Fields{
 	{Name: "users", Kind: KindList, Min: 0, Max: 100000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Users", Hint: "Login names or e-mail addresses, one per line."},

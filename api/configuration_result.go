@@ -1,0 +1,180 @@
+package api
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/warnings"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/subject"
+	"github.com/licet/licet/fsm/tokens"
+	"github.com/licet/licet/internal/connection"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// The response to a Configure is read from the audit entries of its steps, so a diff and the audit trail can't
+// disagree. Each step gets the warnings of its single request.
+
+// changeDescriber describes the outcome of a Configure.
+type changeDescriber struct {
+	*changeReader
+	// before is from shortly before the change, and after includes it, even in a dry run.
+	before, after *fsm.View
+	// outcomes has the decoded audit entries. That of a PutPools has an outcome for each pool, by its name.
+	outcomes map[uint64]map[string]*fsmpb.Outcome
+}
+
+func (r *changeReader) describe(outcome *fsmpb.Outcome) (out apiv1.ConfigurationResult, err error) {
+	c := r.call
+	d := &changeDescriber{r, c.pinnedView, r.viewWithChange(c, r.command, outcome), map[uint64]map[string]*fsmpb.Outcome{}}
+	if entry := d.after.WriteForRequest(c.actor, c.requestID); c.dryRun && entry != nil {
+		// The view comes from a second dry run, whose audit entries may have other numbers.
+		if again, _ := entry.DecodeOutcome(); again.GetConfigured() != nil {
+			outcome = again
+		}
+	}
+
+	out.Changes = []apiv1.ObjectChange{}
+	for _, x := range outcome.GetConfigured().GetObjects() {
+		change := d.describeObject(x)
+		if change.Secret, err = d.secretOf(x, change); err != nil {
+			return out, unfinishedf(outcome.Index, err, "a new secret could not be computed")
+		}
+		out.Changes = append(out.Changes, change)
+	}
+
+	out.Warnings = noun.DescribeLosses(r.previewLosses(c, r.command))
+	if n := outcome.GetConfigured().GetTicketsTotal(); n > 0 {
+		out.Warnings = append(out.Warnings, fmt.Sprintf("The change removes %s that could no longer be served.",
+			humanize.Plural(n, "queued request")))
+	}
+	return out, nil
+}
+
+func (d *changeDescriber) describeObject(x *fsmpb.ConfiguredObject) apiv1.ObjectChange {
+	change := apiv1.ObjectChange{Object: d.names[x.List][x.Position-1], Action: x.Action}
+	if change.Object.Kind == fsm.ObjectToken && x.Id != 0 && !d.call.dryRun {
+		change.Object.ID = x.Id
+	}
+
+	for _, row := range x.Rows {
+		step := d.outcomeOf(row, change.Object.Name)
+		if step == nil {
+			continue // the state keeps only the recent audit entries
+		}
+		change.Fields = append(change.Fields, convert.AuditChanges("", step)...)
+		change.FieldsOmitted += subject.OmittedChanges(step)
+		if x.Action != fsm.ActionDelete || change.Object.Kind == fsm.ObjectSettings {
+			change.Warnings = append(change.Warnings, d.warningsAbout(x, step)...)
+		}
+	}
+	change.Warnings = slices.Compact(change.Warnings)
+	if x.Action == fsm.ActionUpdate {
+		change.Fields = append(change.Fields, d.unrecordedFields(x, len(change.Fields))...)
+	}
+	return change
+}
+
+// unrecordedFields returns the changes for which an audit entry has no old and new value.
+func (d *changeDescriber) unrecordedFields(x *fsmpb.ConfiguredObject, recorded int) []apiv1.AuditChange {
+	if x.List == fsm.ObjectWebhook && recorded == 0 {
+		return []apiv1.AuditChange{{Field: "url", Before: "a secret", After: "another secret"}}
+	}
+	if x.List != fsm.ObjectGroup {
+		return nil
+	}
+	group := d.command.Groups[x.Position-1]
+	if old := d.before.FindGroup("", group.Group); old != nil && old.Synced != group.GetSynced() {
+		return []apiv1.AuditChange{{Field: "synced", Before: fmt.Sprint(old.Synced), After: fmt.Sprint(!old.Synced)}}
+	}
+	return nil
+}
+
+// outcomeOf returns the outcome in an audit entry, or nil. If the entry is about several pools, it picks the named one.
+func (d *changeDescriber) outcomeOf(row uint64, pool string) *fsmpb.Outcome {
+	if d.outcomes[row] == nil {
+		d.outcomes[row] = map[string]*fsmpb.Outcome{}
+		for _, entry := range d.after.WritesAfter(row-1, 1) {
+			whole, err := entry.DecodeOutcome()
+			if err != nil || entry.Seq != row || entry.RequestID() != d.call.requestID {
+				break
+			}
+			d.outcomes[row][""] = whole
+			for _, item := range whole.GetBulk().GetOutcomes() {
+				d.outcomes[row][item.GetPool().GetPool().GetPool().GetName()] = item
+			}
+		}
+	}
+	if item := d.outcomes[row][pool]; item != nil {
+		return item
+	}
+	return d.outcomes[row][""]
+}
+
+func (d *changeDescriber) warningsAbout(x *fsmpb.ConfiguredObject, step *fsmpb.Outcome) []string {
+	caller := d.call.principal
+	switch result := step.Result.(type) {
+	case *fsmpb.Outcome_Settings:
+		return warnings.AfterSettings(d.before, d.after, step)
+	case *fsmpb.Outcome_Group:
+		return append(warnings.AfterGroupChange(d.after, caller, result.Group),
+			warnings.SyncTakenOver(d.before, d.after, result.Group.Group)...)
+	case *fsmpb.Outcome_Share:
+		return warnings.AfterPutQuota(convert.SiteQuota(d.after, contracts.SiteQuotaFromProto(result.Share)))
+	case *fsmpb.Outcome_Pool:
+		return d.poolWarnings(x, step)
+	case *fsmpb.Outcome_Instance:
+		if status, gone := d.after.Instance(x.Id); gone == nil {
+			return noun.ExcessUsers(convert.Instance(status))
+		}
+	case *fsmpb.Outcome_Dormant:
+		return warnings.DormantBlocked(result.Dormant)
+	case *fsmpb.Outcome_Token:
+		return warnings.AfterCreateToken(d.after, caller, d.convertToken(tokens.TokenFromProto(result.Token)), false)
+	}
+	return nil
+}
+
+func (d *changeDescriber) poolWarnings(x *fsmpb.ConfiguredObject, step *fsmpb.Outcome) []string {
+	if step.Rules != 0 {
+		return nil // the step is an activation, because the items of a PutPools have no revision of the rules
+	}
+	put := &fsmpb.PutPool{Pool: d.command.Pools[x.Position-1].Pool, Create: x.Action == fsm.ActionCreate}
+	if d.call.dryRun {
+		d.after.ExcludedHolders(step.GetPool())
+	}
+	change := d.convertPoolChange(d.call, step)
+	d.reviewDefinition(d.call, d.after, put, step, &change)
+
+	list := append(change.Warnings, noun.DescribeRisks(change.AtRisk, humanize.FormatTime)...)
+	if change.UsersTotal > 0 {
+		list = append(list, fmt.Sprintf("In pool %s, %s could not check out again what they hold now: %s.",
+			put.Pool.Name, humanize.Plural(change.UsersTotal, "user"), humanize.AbbreviateList(change.Users)))
+	}
+	return list
+}
+
+// secretOf returns the secret of a new token, or the license key of an instance whose allocation is new.
+func (d *changeDescriber) secretOf(x *fsmpb.ConfiguredObject, change apiv1.ObjectChange) (string, error) {
+	isNew := x.Action == fsm.ActionCreate
+	isResized := slices.ContainsFunc(change.Fields, func(f apiv1.AuditChange) bool {
+		return strings.HasPrefix(f.Field, "allocation.")
+	})
+	switch {
+	case d.call.dryRun:
+	case x.List == fsm.ObjectToken && isNew && d.command.Tokens[x.Position-1].Token.Person == "":
+		secret, err := d.tokenSecret(int(x.Position))
+		return connection.TokenText(x.Id, secret), err
+	case x.List == fsm.ObjectInstance && (isNew || isResized):
+		if status, gone := d.after.Instance(x.Id); gone == nil {
+			return d.Node.SignLicenseKey(d.call.ctx, status.LicenseKey(d.after.ClusterID()))
+		}
+	}
+	return "", nil
+}

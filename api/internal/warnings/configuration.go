@@ -1,0 +1,35 @@
+package warnings
+
+import (
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// These warnings are for changes whose author may have edited a file long before, and doesn't see each step's result.
+
+// AfterSettings returns the warnings about a step that has changed the settings.
+func AfterSettings(before, after *fsm.View, step *fsmpb.Outcome) (list Sentences) {
+	old, next := step.GetBefore().GetSettings(), step.GetAfter().GetSettings()
+	if old.GetLoginDomain() != next.GetLoginDomain() {
+		list = AfterDomainChange(after, before.LoginDomainOf(""))
+	}
+	days := next.GetRetentionDays()
+	list.addIf(days != 0 && days < before.Settings().RetentionDays,
+		"History that is older than %s is deleted for good.", humanize.Plural(days, "day"))
+	return list
+}
+
+// SyncTakenOver warns if a definition lists the members of a group that a directory sync has maintained.
+func SyncTakenOver(before, after *fsm.View, name string) (list Sentences) {
+	old, next := before.FindGroup("", name), after.FindGroup("", name)
+	list.addIf(old != nil && next != nil && old.Synced && !next.Synced,
+		"A directory sync has maintained group %s. If it still runs, write `synced: true` instead of the members.", name)
+	return list
+}
+
+// DormantBlocked warns if a new rule for dormant users has blocked some at once (rule A9).
+func DormantBlocked(result *fsmpb.DormantAccounts) (list Sentences) {
+	list.addIf(len(result.Names) > 0, "The rule for dormant users blocks %s.", humanize.AbbreviateList(result.Names))
+	return list
+}
