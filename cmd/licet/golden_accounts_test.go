@@ -203,6 +203,8 @@ var noTable = map[string]string{
 	"init": "TestThreeYears of install", "join": "TestThreeYears of install", "invite": "TestJoin of install",
 	"recovery-file": "TestAllMachinesAreLost of install",
 	"login":         "TestLogin of e2e", "logout": "TestLogin of e2e", "pool edit": "everyday.txtar of e2e",
+	"export": "TestExportedConfigurationsApplyElsewhere of api",
+	"diff":   "TestDriftAndRevert of api", "apply": "TestDriftAndRevert of api",
 	"pool apply":              "pool-files.txtar of e2e",
 	"settings webhook update": "everyday.txtar of e2e",
 	"token lift-expiry":       "TestLiftedExpiry of e2e",

@@ -355,8 +355,8 @@ func TestHelp(t *testing.T) {
 	for _, args := range []string{"help", "--help", "-h"} {
 		got := run(t, nil, args)
 		if got.Code != command.ExitOK || !strings.Contains(got.Out, "\nUse seats:\n") ||
-			strings.Count(got.Out, "\n") > 50 || got.Err != "" {
-			t.Errorf("licet %s: got %+v, want the main help in at most 50 lines", args, got)
+			strings.Count(got.Out, "\n") > 53 || got.Err != "" {
+			t.Errorf("licet %s: got %+v, want the main help in at most 53 lines", args, got)
 		}
 	}
 	if got := run(t, nil, "help", "exit-codes"); got.Out != command.ExitCodesHelp {

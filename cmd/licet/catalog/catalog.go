@@ -20,6 +20,7 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/logs"
 	"github.com/licet/licet/cmd/licet/offline/signing"
 	"github.com/licet/licet/cmd/licet/online/admin"
+	"github.com/licet/licet/cmd/licet/online/configuration"
 	"github.com/licet/licet/cmd/licet/online/contracts"
 	"github.com/licet/licet/cmd/licet/online/health"
 	"github.com/licet/licet/cmd/licet/online/history"
@@ -61,6 +62,8 @@ func commands() []func() *cli.Command {
 		command.HelpSection("Manage licenses",
 			contracts.Contract, pool, admin.Group, contracts.Instance,
 			contracts.Account, history.Person, report, audit, observe.Command),
+		command.HelpSection("Keep the configuration in files",
+			configuration.Export, configuration.Diff, configuration.Apply),
 		command.HelpSection("Sell licenses", signing.Vendor, admin.Customer, signing.Verify),
 		command.HelpSection("Operate the cluster",
 			install.Init, install.Join, server.Command, health.Doctor, cluster, admin.Token, settings),

@@ -28,6 +28,7 @@ const (
 	ExitNotMember      = 8
 	ExitSeatLost       = 9
 	ExitIncomplete     = 10
+	ExitDiffers        = 11
 	// Shells use the same two codes.
 	ExitNotExecutable = 126
 	ExitNoProgram     = 127
@@ -46,6 +47,7 @@ const ExitCodesHelp = `Exit codes:
   8  licet server: the node was removed from its cluster or has left it. Do not start it again with this data
   9  licet run: the seat was lost, and licet stopped the program
   10  licet pool from-flexnet: finished, but licet has no equivalent for parts of the file
+  11  licet diff: the cluster differs from the files
   126  licet run: the program can't be executed
   127  licet run: the program was not found
   128+N  licet run: the program was terminated by signal N. Once the program has started, all other codes are its own
@@ -203,7 +205,7 @@ func PrintError(err error, asJSON, coloured bool, w io.Writer) int {
 	return f.Exit
 }
 
-// ProgramExit passes on the exit code of a program that licet ran. licet prints nothing for it.
+// ProgramExit is an exit code for which licet prints no error, such as that of a program that licet ran.
 type ProgramExit struct{ Code int }
 
 func (e ProgramExit) Error() string { return fmt.Sprintf("the program exited with status %d", e.Code) }

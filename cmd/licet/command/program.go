@@ -72,7 +72,7 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 		return ExitOK
 	}
 	if programExit, ok := errors.AsType[ProgramExit](err); ok {
-		return programExit.Code // licet ran another program, and passes on its exit code
+		return programExit.Code
 	}
 	var message strings.Builder
 	code := PrintError(err, wantsJSON(args, streams), streams.usesColour(streams.Err), &message)

@@ -45,10 +45,27 @@ type YAMLFormat[T any] struct {
 // "omitempty". A date means the end of that day, unless the tag has "begins". A time may be the word never if the tag
 // has "never".
 func (format YAMLFormat[T]) Read(name string, text []byte) (*T, error) {
+	result, _, err := format.ReadWithLines(name, text)
+	return result, err
+}
+
+// Lines has the line of each field in a file, by its path, such as products.cad.cap.
+type Lines map[string]int
+
+// Of returns the line of a field, or else that of the nearest enclosing field, or 0.
+func (l Lines) Of(path string) int {
+	for l[path] == 0 && strings.Contains(path, ".") {
+		path = path[:strings.LastIndexByte(path, '.')]
+	}
+	return l[path]
+}
+
+// ReadWithLines is Read for a caller that may find more mistakes later.
+func (format YAMLFormat[T]) ReadWithLines(name string, text []byte) (*T, Lines, error) {
 	d := &yamlDecoder{
 		fileName: name,
 		noBlanks: format.RejectBlanks,
-		lines:    map[string]int{},
+		lines:    Lines{},
 		missing:  map[string]bool{},
 	}
 	result := new(format.Defaults)
@@ -67,9 +84,9 @@ func (format YAMLFormat[T]) Read(name string, text []byte) (*T, error) {
 		}
 	}
 	if len(d.problems) > 0 {
-		return nil, d.joinProblems()
+		return nil, nil, d.joinProblems()
 	}
-	return result, nil
+	return result, d.lines, nil
 }
 
 // yamlDecoder holds the state of one Read. It collects problems instead of stopping at the first.
@@ -79,7 +96,7 @@ type yamlDecoder struct {
 	mayOmit  func(field string) bool
 	// lines has each field's line number, and missing has the required fields that are absent. The keys are field
 	// paths, such as products.cad.cap.
-	lines    map[string]int
+	lines    Lines
 	missing  map[string]bool
 	problems []problem
 }
@@ -105,12 +122,7 @@ func (d *yamlDecoder) addValidationErrors(err error) {
 		if d.missing[field] {
 			continue
 		}
-		line := d.lines[field]
-		for line == 0 && strings.Contains(field, ".") {
-			field = field[:strings.LastIndexByte(field, '.')]
-			line = d.lines[field]
-		}
-		if line == 0 || !hasProblem[line] {
+		if line := d.lines.Of(field); line == 0 || !hasProblem[line] {
 			d.addProblem(line, "%s", text)
 		}
 	}
@@ -431,9 +443,11 @@ func (format YAMLFormat[T]) Write(value *T, always ...string) []byte {
 
 func objectLines(pointer reflect.Value, fields noun.Fields, always []string) (lines []string) {
 	for _, f := range fields {
-		value := reflect.Indirect(f.ValueIn(pointer.Interface()))
+		field := f.ValueIn(pointer.Interface())
+		value := reflect.Indirect(field)
 		isCollection := f.Kind == noun.KindList || f.Kind == noun.KindMap
-		empty := !value.IsValid() || value.IsZero()
+		// A number is a pointer if its 0 differs from its default.
+		empty := !value.IsValid() || value.IsZero() && (f.Kind != noun.KindNumber || field.Kind() != reflect.Pointer)
 		if isCollection && !empty {
 			empty = value.Len() == 0
 		}

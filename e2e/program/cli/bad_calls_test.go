@@ -405,6 +405,9 @@ var badCalls = map[string][]badCall{
 	"login":                   {{2, "@yaml"}, {2, "nowhere.licet"}, {2, "a b"}},
 	"logout":                  {{2, "x"}},
 	"pool apply":              {{2, ""}, {2, "-f @nowhere"}, {2, "-f @noise"}, {2, "-f @big"}, {2, "-f @dir"}, {3, "-f @pool"}},
+	"export":                  {{2, ""}, {2, "@none"}, {2, "a b"}, {2, "@noise"}},
+	"diff":                    {{2, ""}, {2, "-f @nowhere"}, {2, "-f @noise"}, {2, "-f @big"}, {2, "-f @dir"}},
+	"apply":                   {{2, ""}, {2, "-f @noise"}, {2, "-f @dir --prune"}, {2, "-f @pool --recreate-token x"}},
 	"pool edit":               {{2, ""}, {2, "a/b"}, {4, "nobody"}},
 	"settings webhook update": {{2, "ops"}, {4, "nobody https://a.example/"}},
 	"config check": {

@@ -44,15 +44,37 @@ func Read(s *command.Session, name string, defaults apiv1.PoolDefinition) (*apiv
 		return nil, err
 	}
 	// Don't validate the fields that a flag overrides.
-	format := Format
-	format.Defaults = defaults
 	overridden := func(f noun.Field) bool { return s.IsSet(command.FieldFlagName(&f)) }
-	format.Fields = slices.DeleteFunc(slices.Clone(format.Fields), overridden)
-	d, err := format.Read(name, text)
+	pool, _, err := parse(name, text, defaults, slices.DeleteFunc(slices.Clone(Format.Fields), overridden))
 	if err != nil {
 		return nil, command.Usagef("`licet pool example` prints a pool file with every field.", "%v", err)
 	}
-	return d, nil
+	if pool.Inactive {
+		s.Note("%s: only `licet apply` follows `inactive`; use `licet pool deactivate %s`", name, pool.Definition.Name)
+	}
+	return &pool.Definition, nil
+}
+
+// Parse is Read for a file's text. It also returns whether the pool is inactive, and the lines of its fields.
+func Parse(name string, text []byte, defaults apiv1.PoolDefinition) (apiv1.PoolConfiguration, command.Lines, error) {
+	return parse(name, text, defaults, Format.Fields)
+}
+
+func parse(
+	name string, text []byte, defaults apiv1.PoolDefinition, fields noun.Fields,
+) (apiv1.PoolConfiguration, command.Lines, error) {
+	type file struct {
+		apiv1.PoolDefinition
+		Inactive bool `json:"inactive,omitempty"`
+	}
+	f, lines, err := command.YAMLFormat[file]{
+		Description: Format.Description, Fields: fields, Defaults: file{PoolDefinition: defaults},
+		MayOmit: func(f *file, field string) bool { return Format.MayOmit(&f.PoolDefinition, field) },
+	}.ReadWithLines(name, text)
+	if err != nil {
+		return apiv1.PoolConfiguration{}, nil, err
+	}
+	return apiv1.PoolConfiguration{Definition: f.PoolDefinition, Inactive: f.Inactive}, lines, nil
 }
 
 // Print returns the YAML file for a pool. The file omits which seats are out of service, so that applying an old file
@@ -60,12 +82,17 @@ func Read(s *command.Session, name string, defaults apiv1.PoolDefinition) (*apiv
 func Print(d apiv1.PoolDefinition) []byte {
 	// Older nodes omit this setting and mean true, but a new pool would get false. So always write it.
 	d.TrustCallerGroups = new(noun.TrustsClientGroups(d))
-	d.Seats = slices.Clone(d.Seats)
-	for i := range d.Seats {
-		d.Seats[i].OutOfService = nil
-	}
+	d.Seats = withoutFaults(d.Seats)
 	// `licet pool apply` has defaults for these two, so their 0 must be written.
 	return Format.Write(&d, "queue_limit", "ride_out")
+}
+
+func withoutFaults(resources []apiv1.OwnSeat) []apiv1.OwnSeat {
+	resources = slices.Clone(resources)
+	for i := range resources {
+		resources[i].OutOfService = nil
+	}
+	return resources
 }
 
 // Topic is the help topic of a pool's less common flags.
@@ -233,6 +260,20 @@ var GroupFormat = command.YAMLFormat[Groups]{
 		}
 		return errors.Join(errs...)
 	},
+}
+
+// GuardEmptyLists refuses a file that lists none of a kind of member, if a group would lose any for that reason.
+func GuardEmptyLists(s *command.Session, file, group string, listed, current apiv1.GroupMembers) error {
+	guard := func(kind string, listed, lost []string) error {
+		if len(listed) > 0 || len(lost) == 0 {
+			return nil
+		}
+		return s.GuardEmpty(command.Failf(command.ExitRefused, "Nothing was changed. Export the list again.",
+			"the list of %ss in %s is empty, so it lacks %s of group %s (%s)",
+			kind, file, humanize.Plural(len(lost), kind), group, humanize.AbbreviateList(lost)))
+	}
+	return cmp.Or(guard("user", listed.Users, current.Users), guard("machine", listed.Machines, current.Machines),
+		guard("network", listed.Networks, current.Networks))
 }
 
 // ruleFlags returns the flags that edit a pool's access rules, reservations, borrowing and standby seats.

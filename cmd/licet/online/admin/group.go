@@ -137,6 +137,10 @@ func groupCreate(s *command.Session) (err error) {
 		}
 	}
 	return changeGroup(s, command.ChangeFunc(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
+		// A script that keeps a group equal to a directory replaces its members. Importing a file once doesn't.
+		if s.IsSet("ldap") || s.Bool("replace") && s.IsSet("users-from") {
+			ctx = client.WithSync(ctx)
+		}
 		put := func(ctx context.Context) (*groupAnswer, error) { return c.PutGroup(ctx, s.Args[0], *members) }
 		if s.Bool("replace") {
 			return put(ctx)
@@ -231,26 +235,11 @@ func checkImport(s *command.Session, file *poolfile.Groups, sorted []string) err
 		if err != nil {
 			return err
 		}
-		next := file.Groups[name]
-		err = cmp.Or(
-			guardEmptyList(s, s.Args[0], name, "user", len(next.Users), current.Users),
-			guardEmptyList(s, s.Args[0], name, "machine", len(next.Machines), current.Machines),
-			guardEmptyList(s, s.Args[0], name, "network", len(next.Networks), current.Networks))
-		if err != nil {
+		if err := poolfile.GuardEmptyLists(s, s.Args[0], name, file.Groups[name], *current); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// guardEmptyList refuses a file that lists none of a kind of member, if the group would lose any for that reason.
-func guardEmptyList(s *command.Session, file, group, kind string, listed int, lost []string) error {
-	if listed > 0 || len(lost) == 0 {
-		return nil
-	}
-	return s.GuardEmpty(command.Failf(command.ExitRefused, "Nothing was changed. Export the list again.",
-		"the list of %ss in %s is empty, so it lacks %s of group %s (%s)",
-		kind, file, humanize.Plural(len(lost), kind), group, humanize.AbbreviateList(lost)))
 }
 
 // currentMembers returns the members of a group, which need not exist.
@@ -357,7 +346,8 @@ func guardEmptyFile(s *command.Session, next *apiv1.GroupMembers) error {
 	var staying accountlist.Roster
 	staying.AddNames(next.Users)
 	lost := slices.DeleteFunc(current.Users, func(user string) bool { return staying.Named(user) != nil })
-	return guardEmptyList(s, s.String("users-from"), s.Args[0], "user", 0, lost)
+	return poolfile.GuardEmptyLists(s, s.String("users-from"), s.Args[0],
+		apiv1.GroupMembers{}, apiv1.GroupMembers{Users: lost})
 }
 
 // addSkippedUsers adds the current members whom skipped rows and directory entries stand for, so that a replacement

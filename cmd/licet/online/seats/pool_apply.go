@@ -7,10 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -41,7 +38,8 @@ func applyVerb() *cli.Command {
 			"A new pool is active immediately. A pool that already matches its file is not changed, and\n" +
 			"pools without a file are not deleted.\n\n" +
 			"Either all pools change or none does, and one pool can take the seats that another gives up.\n" +
-			"--dry-run checks the files together in the same way.",
+			"--dry-run checks the files together in the same way. `licet apply` also takes groups, tokens and\n" +
+			"the rest of the configuration.",
 	}.Command()
 }
 
@@ -65,7 +63,7 @@ const sizeFromContracts = 0
 func (step *applyStep) poolExists() bool { return step.current != nil }
 
 func poolApply(s *command.Session) error {
-	files, err := expandPoolFiles(s, slices.Concat(s.StringSlice("filename"), s.Args))
+	files, err := poolfile.List(s, slices.Concat(s.StringSlice("filename"), s.Args), false)
 	if err != nil {
 		return err
 	}
@@ -89,21 +87,11 @@ func poolApply(s *command.Session) error {
 	return applySteps(s, c, steps)
 }
 
-// leaveSizeToContracts ignores the file's size if the pool follows its contracts, which means that it grows with each
-// purchase. Otherwise a file that is older than the last purchase would shrink the pool again (rule P11).
-//
-// The exception is a fixed pool, for which a vendor has sold exactly the number of seats in the file.
+// leaveSizeToContracts spares a fixed pool, for which a vendor has sold exactly the number of seats in the file.
 func (step *applyStep) leaveSizeToContracts(s *command.Session) {
-	if !noun.FollowsContracts(step.desired) || noun.IsFixed(step.desired) || step.desired.Size == sizeFromContracts {
-		return
+	if !noun.IsFixed(step.desired) {
+		poolfile.LeaveSizeToContracts(s, step.file, &step.desired, cmp.Or(step.current, new(apiv1.Pool)).Definition)
 	}
-	alreadyHasSize := step.poolExists() && noun.FollowsContracts(step.current.Definition) &&
-		step.current.Definition.Size == step.desired.Size
-	if !alreadyHasSize {
-		s.Note("%s: licet ignores `size: %d`, because pool %s follows its contracts. To set the size, "+
-			"write `follow: false`", step.file, step.desired.Size, step.desired.Name)
-	}
-	step.desired.Size = sizeFromContracts
 }
 
 // applySteps tries all steps, carries them out unless --dry-run is set, and prints what was done.
@@ -355,33 +343,6 @@ func annotateBatchError(steps []*applyStep, err error) error {
 		}
 	}
 	return addRetryAdvice(err, 0)
-}
-
-// expandPoolFiles replaces directories by their files.
-func expandPoolFiles(s *command.Session, names []string) (files []string, err error) {
-	if len(names) == 0 {
-		return nil, s.Usagef("-f FILE is missing")
-	}
-	for _, name := range names {
-		if info, err := os.Stat(name); err != nil || !info.IsDir() {
-			files = append(files, name)
-			continue
-		}
-		entries, err := os.ReadDir(name)
-		if err != nil {
-			return nil, s.Usagef("%v", command.ShortenPathError(err))
-		}
-		entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool {
-			return e.IsDir() || !hasPoolExtension(e.Name()) || strings.HasPrefix(e.Name(), ".")
-		})
-		if len(entries) == 0 {
-			return nil, s.Usagef("the directory %s has no .yaml, .yml or .json file", name)
-		}
-		for _, e := range entries {
-			files = append(files, filepath.Join(name, e.Name()))
-		}
-	}
-	return files, nil
 }
 
 // readSteps parses each file into a step. It reports the errors of all files at once.

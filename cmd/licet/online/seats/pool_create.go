@@ -6,7 +6,6 @@ import (
 	"errors"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"time"
@@ -276,9 +275,5 @@ func isPoolFile(word string) bool {
 	if info, err := os.Stat(word); err == nil && !info.IsDir() {
 		return true
 	}
-	return word == "-" || strings.ContainsAny(word, `/\`) || hasPoolExtension(word)
-}
-
-func hasPoolExtension(file string) bool {
-	return slices.Contains([]string{".yaml", ".yml", ".json"}, strings.ToLower(filepath.Ext(file)))
+	return word == "-" || strings.ContainsAny(word, `/\`) || poolfile.HasExtension(word)
 }

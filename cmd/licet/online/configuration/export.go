@@ -1,0 +1,178 @@
+package configuration
+
+import (
+	"bytes"
+	"cmp"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/offline/poolfile"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// Export is `licet export`.
+func Export() *cli.Command {
+	return command.Verb{
+		Name: "export", Usage: "write the cluster's configuration to files", Args: []string{"DIRECTORY"},
+		Run: export, BriefInPipes: true,
+		Flags: []cli.Flag{
+			command.BoolFlag("replace", "overwrite the directory's configuration files, and delete the others"),
+		},
+		About: "Writes the pools, groups, instances, site quotas, prices, webhooks, settings and the definitions\n" +
+			"of API tokens, for `licet diff` and `licet apply`. The files have no secrets.\n\n" +
+			"Contracts, named users, blocks, monitored pools and hosted customers are not configuration, so\n" +
+			"an export doesn't replace a backup.",
+	}.Command()
+}
+
+func export(s *command.Session) error {
+	dir := s.Args[0]
+	if dir == "" || dir == "-" {
+		return s.Usagef("DIRECTORY is missing")
+	}
+	answer, err := command.Query(s, (*client.Client).Configuration).Send()
+	if err != nil {
+		return explainOlderNode(err)
+	}
+	texts := filesOf(answer.Value)
+	stale, err := checkExisting(s, dir, texts)
+	if err != nil {
+		return err
+	}
+
+	written := slices.Sorted(maps.Keys(texts))
+	if err := writeFiles(dir, texts, stale); err != nil {
+		return command.Failf(command.ExitInternal, "The export is incomplete. Run it again, with --replace.", "%v", err)
+	}
+	var synced []string
+	for _, group := range groupsOf(&answer.Value) {
+		if group.Synced {
+			synced = append(synced, group.name)
+		}
+	}
+	if synced != nil {
+		s.Note("a directory sync maintains these groups, so their members are left out: %s",
+			humanize.AbbreviateList(synced))
+	}
+	return s.PrintValue(map[string]any{"directory": dir, "files": written}, func(p *command.Page) {
+		p.Confirm("export", "%s to %s", humanize.Plural(len(written), "file"), dir)
+	})
+}
+
+// filesOf returns the files of a configuration by their relative paths. Their order doesn't depend on ids, so that
+// equal clusters have equal files.
+func filesOf(c apiv1.Configuration) map[string][]byte {
+	texts := map[string][]byte{}
+	taken := map[string]bool{}
+	add := func(dir, name string, text []byte) {
+		path := filepath.Join(dir, name)
+		for n := 2; taken[strings.ToLower(path)]; n++ { // many file systems ignore case
+			path = filepath.Join(dir, fmt.Sprintf("%s+%d", name, n))
+		}
+		taken[strings.ToLower(path)] = true
+		texts[path+".yaml"] = text
+	}
+
+	for _, pool := range c.Pools {
+		add("pools", pool.Definition.Name, poolfile.PrintShortest(pool))
+	}
+	for _, x := range groupsOf(&c) {
+		one := map[string]apiv1.GroupConfiguration{x.name: x.GroupConfiguration}
+		add("groups", fileNameOf(x.name), sections.Write(&apiv1.Configuration{Groups: one}))
+	}
+	if c.Settings != nil {
+		add("", "settings", sections.Write(&apiv1.Configuration{Settings: c.Settings}, "settings"))
+	}
+
+	slices.SortFunc(c.Instances, func(a, b apiv1.InstanceConfiguration) int {
+		return cmp.Or(cmp.Compare(a.Contract, b.Contract), cmp.Compare(a.Name, b.Name))
+	})
+	for name, part := range map[string]apiv1.Configuration{
+		"prices": {Prices: c.Prices}, "quotas": {Quotas: c.Quotas}, "instances": {Instances: c.Instances},
+		"tokens": {Tokens: distinctTokens(c.Tokens)}, "webhooks": {Webhooks: c.Webhooks},
+	} {
+		if text := sections.Write(&part); len(bytes.TrimSpace(text)) > 0 {
+			add("", name, text)
+		}
+	}
+	return texts
+}
+
+// fileNameOf replaces the characters of a group's name that some file system dislikes.
+func fileNameOf(group string) string {
+	isOther := func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) && r != '_' }
+	return cmp.Or(strings.Join(strings.FieldsFunc(group, isOther), "-"), "group")
+}
+
+func distinctTokens(tokens []apiv1.TokenConfiguration) (list []apiv1.TokenConfiguration) {
+	byDefinition := map[string]apiv1.TokenConfiguration{}
+	for _, token := range tokens {
+		token.ID = 0
+		byDefinition[token.Name+" "+definitionOf(token)] = token
+	}
+	for _, key := range slices.Sorted(maps.Keys(byDefinition)) {
+		list = append(list, byDefinition[key])
+	}
+	return list
+}
+
+// checkExisting protects the files that a directory already has, and returns those that the export lacks.
+func checkExisting(s *command.Session, dir string, texts map[string][]byte) (stale []string, err error) {
+	if _, err := os.Stat(dir); os.IsNotExist(err) {
+		return nil, nil
+	}
+	existing, err := poolfile.InDirectory(dir, true)
+	if err != nil {
+		return nil, s.Usagef("%v", err)
+	}
+
+	for _, file := range existing {
+		relative, _ := filepath.Rel(dir, file) // the file is in the directory
+		text, exported := texts[relative]
+		old, _ := os.ReadFile(file) // a file that can't be read counts as different
+		if exported && bytes.Equal(old, text) {
+			continue
+		}
+		if !s.Bool("replace") {
+			return nil, command.Usagef("`licet diff` shows the differences. To overwrite the files, add --replace.",
+				"%s differs from the export, or is not part of it. Nothing was written", file)
+		}
+		if exported {
+			continue
+		}
+		if err := new(files).add(file, old, apiv1.PoolDefinition{}); err != nil {
+			return nil, command.Usagef("Move the file away, or use another directory. Nothing was written.",
+				"licet doesn't delete a file that it can't read: %v", err)
+		}
+		stale = append(stale, file)
+	}
+	return stale, nil
+}
+
+func writeFiles(dir string, texts map[string][]byte, stale []string) error {
+	for name, text := range texts {
+		file := filepath.Join(dir, name)
+		if err := os.MkdirAll(filepath.Dir(file), 0o750); err != nil {
+			return err
+		}
+		if err := os.WriteFile(file, text, command.PublicMode); err != nil {
+			return err
+		}
+	}
+	for _, file := range stale {
+		if err := os.Remove(file); err != nil {
+			return err
+		}
+	}
+	return nil
+}
