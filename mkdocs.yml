@@ -37,6 +37,7 @@ nav:
       - docs/reports.md
       - docs/named-users.md
       - docs/sign-in.md
+      - docs/configuration-in-git.md
       - docs/migration.md
   - Sell and integrate:
       - docs/first-sale.md
@@ -80,6 +81,7 @@ nav:
       - docs/reference/certificates.md
       - docs/reference/personal-data.md
       - docs/reference/pool-file.md
+      - docs/reference/configuration-files.md
       - docs/reference/contract-file.md
       - docs/reference/configuration.md
       - docs/reference/settings.md
