@@ -211,7 +211,7 @@ linters:
       - linters: [gocognit, gocritic, gosec]
         path: ^internal/testsupport/fsmtest/
       # So is the harness of the end-to-end tests. See the rules for tests below.
-      - linters: [gocritic, noctx, unparam]
+      - linters: [cyclop, gocritic, noctx, unparam]
         path: ^e2e/harness/
       # Only tests need numbers that repeat.
       - linters: [forbidigo]

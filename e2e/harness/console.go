@@ -149,6 +149,7 @@ var (
 	// unread is what nobody reads of a page, and what is meant for a terminal or a program.
 	unread = regexp.MustCompile(`(?s)<(code|pre|datalist)\b.*?</(code|pre|datalist)>|` +
 		`<textarea id="(?:copy|line)".*?</textarea>|<input type="hidden"[^>]*>`)
+	// Tags matches an HTML tag, and captures the value of an input.
 	Tags = regexp.MustCompile(`<input[^>]* value="([^"]*)"[^>]*>|<[^>]*>`)
 	// jargonPattern matches a field's name or a code, the number that stands for never, and a count of bytes.
 	jargonPattern = regexp.MustCompile(`(?:^|[\s(.])([a-z]+(?:_[a-z]+)+|36,?500|\d{7,}|\d{4,} (?:bytes|seconds))(?:$|[\s).,:;\[])`)

@@ -35,7 +35,11 @@ var badDisasterCalls = map[string][]badCall{
 	},
 	"convert": {{2, ""}, {2, "@noise --dir @nowhere"}, {2, "@noise --dir @dir --set x"}},
 	"shut-out": {
-		{2, ""}, {2, "A_B"}, {2, "x --finish"}, {2, "x --force"}, {2, "--finish --no-member"},
+		{2, ""},
+		{2, "A_B"},
+		{2, "x --finish"},
+		{2, "x --force"},
+		{2, "--finish --no-member"},
 		{2, "x --config @nowhere"},
 	},
 	"recovery-file": {{2, ""}, {2, "@nowhere --config @nowhere"}, {2, "@nowhere --config @config"}},
