@@ -258,6 +258,9 @@ func (p *plan) explain(err error) error {
 		}
 	case 0 < position && position <= len(p.places[list]):
 		e.Detail = p.places[list][position-1].of(fieldOf(e)) + ": " + e.Detail + " Nothing was changed."
+		if e.Code == apiv1.CodeInvalid {
+			e.Next = "Correct the file, and run the command again."
+		}
 	}
 	return err
 }
