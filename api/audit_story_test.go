@@ -108,11 +108,11 @@ func TestAChangeShowsBeforeAndAfter(t *testing.T) {
 		},
 		{
 			"PUT", "/v1/pools/lab", pool + `"size":1,"products":{"cad":{"max_checkout_days":3}},"restriction":{"exclude_domains":["a.example","b.example"]}}`,
-			"restriction.exclude_domains: none → a.example, b.example",
+			"restriction.exclude_domains: added a.example, b.example",
 		},
 		{
 			"PUT", "/v1/pools/lab", pool + `"size":1,"products":{"cad":{"max_checkout_days":3}},"restriction":{"exclude_domains":["b.example","c.example"]}}`,
-			"restriction.exclude_domains: a.example → c.example",
+			"restriction.exclude_domains: added c.example, and removed a.example",
 		},
 		{"POST", "/v1/pools/lab/deactivate", "", "active: true → false"},
 		{"POST", "/v1/pools/lab/deactivate", "", ""},
@@ -322,7 +322,7 @@ func TestAChangeOfAGroupShowsItsMembers(t *testing.T) {
 	put(apiv1.GroupMembers{Users: []string{"ann", "bob"}, Machines: []string{"ws-1"}})
 	row := put(apiv1.GroupMembers{Users: []string{"ann", "cid"}})
 	wantText(t, fmt.Sprint(row.Changes, row.ChangesOmitted), fmt.Sprint([]apiv1.AuditChange{
-		{Field: "users", Before: "bob", After: "cid"}, {Field: "machines", Before: "ws-1"},
+		{Field: "users", Before: "bob", After: "cid", List: true}, {Field: "machines", Before: "ws-1", List: true},
 	}, 0))
 
 	many := []string{"ann", "cid"}

@@ -2387,7 +2387,7 @@ paths:
         "401": [unauthorized]
         "403": [forbidden]
         "404": [contract_not_found, pool_not_found, vendor_not_found]
-        "409": [borrow_not_returnable, contract_ambiguous, contract_ended, contract_exhausted, contract_in_use, contract_not_started, customer_differs, group_in_use, last_operator_token, not_prunable, pool_in_use, product_not_granted, seat_name_in_use, share_exceeded, terms_exceeded, vendor_differs]
+        "409": [borrow_not_returnable, contract_ambiguous, contract_ended, contract_exhausted, contract_in_use, contract_not_started, customer_differs, group_in_use, last_operator_token, not_prunable, pool_in_use, pool_name_taken, product_not_granted, seat_name_in_use, share_exceeded, terms_exceeded, vendor_differs]
         "413": [body_too_large]
         "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid]
@@ -9359,6 +9359,7 @@ components:
         field: {type: string}
         before: {type: string, description: The old value. Omitted if there was none., x-go-type-skip-optional-pointer: true}
         after: {type: string, description: The new value. Omitted if there is none., x-go-type-skip-optional-pointer: true}
+        list: {type: boolean, description: True if the field is a list., x-go-type-skip-optional-pointer: true}
       example: {field: size, before: "5", after: "8"}
     AuditRow:
       type: object
@@ -10142,11 +10143,11 @@ components:
       description: An object of the configuration.
       required: [kind]
       properties:
-        kind: {type: string, pattern: "^[a-z]+$", description: "`settings`, `price`, `group`, `quota`, `pool`, `instance`, `token` or `webhook`."}
-        name: {type: string, description: "Its name. A quota is named by its site, and a price by its product.", x-go-type-skip-optional-pointer: true}
-        contract: {type: string, description: The contract of a quota or an instance., x-go-type-skip-optional-pointer: true}
-        vendor: {type: string, description: The vendor of a price., x-go-type-skip-optional-pointer: true}
-        id: {type: integer, format: uint64, minimum: 1, description: The id of an existing token., x-go-type-skip-optional-pointer: true}
+        kind: {type: string, minLength: 1, maxLength: 8, pattern: "^[a-z]+$", description: "`settings`, `price`, `group`, `quota`, `pool`, `instance`, `token` or `webhook`."}
+        name: {type: string, minLength: 1, maxLength: 254, description: "Its name. A quota is named by its site, and a price by its product.", x-go-type-skip-optional-pointer: true}
+        contract: {type: string, minLength: 1, maxLength: 129, description: The contract of a quota or an instance., x-go-type-skip-optional-pointer: true}
+        vendor: {type: string, minLength: 1, maxLength: 64, description: The vendor of a price., x-go-type-skip-optional-pointer: true}
+        id: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: The id of an existing token., x-go-type-skip-optional-pointer: true}
     ConfigurationChange:
       type: object
       additionalProperties: false
@@ -13185,8 +13186,7 @@ components:
     SettingsChange:
       type: object
       additionalProperties: false
-      description: Changes to the cluster-wide settings. Omitted settings stay as they are.
-      minProperties: 1
+      description: Changes to the cluster-wide settings. Omitted settings stay as they are, except in a configuration.
       properties:
         operator_address: {type: string, maxLength: 254, pattern: "^([^@]+@[^@]+)?$", description: "The e-mail address for notifications that aren't about a contract. An empty string removes the address."}
         warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The usage of an area or pool, in percent, at which the contract's contact address gets a first warning. Defaults to 80."}

@@ -1330,6 +1330,9 @@ type AuditChange struct {
 	// Before The old value. Omitted if there was none.
 	Before string `json:"before,omitempty"`
 	Field  string `json:"field"`
+
+	// List True if the field is a list.
+	List bool `json:"list,omitempty"`
 }
 
 // AuditList Example: {"chain":"9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08","last":42,"oldest":1,"rows":[]}
@@ -1844,7 +1847,7 @@ type Configuration struct {
 	Prices    []PriceConfiguration          `json:"prices,omitempty"`
 	Quotas    []QuotaConfiguration          `json:"quotas,omitempty"`
 
-	// Settings Changes to the cluster-wide settings. Omitted settings stay as they are.
+	// Settings Changes to the cluster-wide settings. Omitted settings stay as they are, except in a configuration.
 	//
 	// Example: {"request_ttl_seconds":7200}
 	Settings *SettingsChange        `json:"settings,omitempty"`
@@ -5505,7 +5508,7 @@ type Settings struct {
 	Warnings *[]string `json:"warnings,omitempty"`
 }
 
-// SettingsChange Changes to the cluster-wide settings. Omitted settings stay as they are.
+// SettingsChange Changes to the cluster-wide settings. Omitted settings stay as they are, except in a configuration.
 //
 // Example: {"request_ttl_seconds":7200}
 type SettingsChange struct {

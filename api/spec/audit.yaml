@@ -397,6 +397,7 @@ schemas:
       field: {type: string}
       before: {type: string, description: The old value. Omitted if there was none.}
       after: {type: string, description: The new value. Omitted if there is none.}
+      list: {type: boolean, description: True if the field is a list.}
     example: {field: size, before: "5", after: "8"}
 
   AuditRow:

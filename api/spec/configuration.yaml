@@ -22,7 +22,8 @@ routes:
     responses:
       200: {description: What has changed., schema: ConfigurationResult}
     problems: [contract_ambiguous, contract_not_found, contract_exhausted, contract_ended, contract_in_use,
-      product_not_granted, terms_exceeded, share_exceeded, pool_not_found, pool_in_use, group_in_use, not_prunable,
+      product_not_granted, terms_exceeded, share_exceeded, pool_not_found, pool_name_taken, pool_in_use,
+      group_in_use, not_prunable,
       vendor_not_found, vendor_differs, customer_differs, contract_not_started, borrow_not_returnable, seat_name_in_use,
       last_operator_token, unsupported]
     client: |
@@ -129,12 +130,14 @@ schemas:
     description: An object of the configuration.
     required: [kind]
     properties:
-      kind: {type: string, pattern: "^[a-z]+$",
+      kind: {type: string, minLength: 1, maxLength: 8, pattern: "^[a-z]+$",
         description: "`settings`, `price`, `group`, `quota`, `pool`, `instance`, `token` or `webhook`."}
-      name: {type: string, description: "Its name. A quota is named by its site, and a price by its product."}
-      contract: {type: string, description: The contract of a quota or an instance.}
-      vendor: {type: string, description: The vendor of a price.}
-      id: {type: integer, format: uint64, minimum: 1, description: The id of an existing token.}
+      name: {type: string, minLength: 1, maxLength: 254,
+        description: "Its name. A quota is named by its site, and a price by its product."}
+      contract: {type: string, minLength: 1, maxLength: 129, description: The contract of a quota or an instance.}
+      vendor: {type: string, minLength: 1, maxLength: 64, description: The vendor of a price.}
+      id: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
+        description: The id of an existing token.}
 
   ConfigurationChange:
     required: [define]

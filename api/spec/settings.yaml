@@ -239,8 +239,7 @@ schemas:
 
   SettingsChange:
     noun: true
-    description: Changes to the cluster-wide settings. Omitted settings stay as they are.
-    minProperties: 1
+    description: Changes to the cluster-wide settings. Omitted settings stay as they are, except in a configuration.
     properties:
       operator_address:
         like: Settings

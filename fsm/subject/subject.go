@@ -132,10 +132,13 @@ func oneofField(m protoreflect.Message) protoreflect.FieldDescriptor {
 }
 
 // Change is a field that a command changed. A value is empty if the field had none.
-type Change struct{ Field, Before, After string }
+type Change struct {
+	Field, Before, After string
+	// IsList is true if Before has only the names that a list has lost, and After those that it has gained.
+	IsList bool
+}
 
-// Changes returns what a command changed, in the order of the fields. For a list of names, Before holds only the
-// removed names, and After only the added ones.
+// Changes returns what a command changed, in the order of the fields.
 func Changes(o *fsmpb.Outcome) (list []Change) {
 	list = append(compareVersions("", o.GetBefore(), o.GetAfter()), restoreChanges(o.GetRestored())...)
 	if group := o.GetGroup(); group != nil {
@@ -143,7 +146,7 @@ func Changes(o *fsmpb.Outcome) (list []Change) {
 	}
 	// A directory sync has renamed these accounts.
 	for _, r := range o.GetSynced().GetRenames() {
-		list = append(list, Change{"name", r.Name, r.NewName})
+		list = append(list, Change{Field: "name", Before: r.Name, After: r.NewName})
 	}
 	// These pools were resized automatically, because their contracts changed.
 	for _, record := range o.GetFollowed() {
@@ -187,9 +190,9 @@ func restoreChanges(restored *fsmpb.RestoreChanges) (list []Change) {
 
 		switch {
 		case x.Added:
-			list = append(list, Change{Field: path, After: name})
+			list = append(list, Change{Field: path, After: name, IsList: true})
 		case x.Removed:
-			list = append(list, Change{Field: path, Before: name})
+			list = append(list, Change{Field: path, Before: name, IsList: true})
 		case path == "":
 			list = append(list, compareVersions("", x.Before, x.After)...)
 		default:
@@ -222,39 +225,33 @@ func compare(prefix string, before, after protoreflect.Message) (list []Change) 
 			list = append(list, compareNamed(name, old.List(), next.List())...)
 		case f.IsList():
 			removed, added := joinDifference(old.List(), next.List()), joinDifference(next.List(), old.List())
-			list = append(list, Change{name, removed, added})
+			list = append(list, Change{Field: name, Before: removed, After: added, IsList: true})
 		case f.Name() == "pool":
 			// A pool's settings appear without the prefix "pool.".
 			list = append(list, compare(prefix, old.Message(), next.Message())...)
 		case f.Message() != nil:
 			list = append(list, compare(name+".", old.Message(), next.Message())...)
 		default:
-			list = append(list, Change{name, formatField(before, f), formatField(after, f)})
+			list = append(list, Change{Field: name, Before: formatField(before, f), After: formatField(after, f)})
 		}
 	}
 	return list
 }
 
-// compareNamed returns the differences between two lists of products, reservations, quantities or shared resources.
-// path is the name of the list.
+// compareNamed returns the differences between two lists of objects, such as products. path is the list's name.
 func compareNamed(path string, before, after protoreflect.List) (list []Change) {
 	names, pairs := pairByName(before, after)
 	for _, name := range names {
 		pair := pairs[name]
 		_, isQuantity := pair.before.Interface().(*fsmpb.Quantity)
-		_, isResource := pair.before.Interface().(*fsmpb.OwnSeat)
-		itemPath := path + "." + name
-		keyField := itemPath + ".name" // the field by which the items were paired
-		if isResource {
-			keyField = itemPath + ".number"
-		}
+		itemPath, key := path+"."+name, string(keyFieldOf(pair.before).Name())
 		for _, change := range compare(itemPath+".", pair.before, pair.after) {
-			addedOrRemoved := change.Field == keyField // otherwise both versions have the same key
+			addedOrRemoved := change.Field == itemPath+"."+key // otherwise both versions have the same key
 			switch {
-			case addedOrRemoved && (isQuantity || isResource):
+			case addedOrRemoved && (isQuantity || key != "name"):
 				continue // the item's other fields already show the addition or removal
 			case addedOrRemoved:
-				change.Field = path // "products" instead of "products.editor.name"
+				change.Field, change.IsList = path, true // "products" instead of "products.editor.name"
 			case isQuantity:
 				change.Field = itemPath // "allocation.staff" instead of "allocation.staff.n"
 			}
@@ -293,13 +290,13 @@ func pairByName(before, after protoreflect.List) (names []string, pairs map[stri
 	return names, pairs
 }
 
-// listItemName identifies an item in its list. A shared resource (OwnSeat) may have no name, so it goes by its number.
-func listItemName(item protoreflect.Message) string {
-	if resource, ok := item.Interface().(*fsmpb.OwnSeat); ok {
-		return fmt.Sprint(resource.Number)
-	}
-	return item.Get(item.Descriptor().Fields().ByName("name")).String()
+// keyFieldOf returns the field that identifies an item in its list. That is its first one, such as a product's name, or
+// the number of a shared resource, which may have no name.
+func keyFieldOf(item protoreflect.Message) protoreflect.FieldDescriptor {
+	return item.Descriptor().Fields().Get(0)
 }
+
+func listItemName(item protoreflect.Message) string { return item.Get(keyFieldOf(item)).String() }
 
 // joinDifference returns the strings that are in a but not in b, separated by commas.
 func joinDifference(a, b protoreflect.List) string {

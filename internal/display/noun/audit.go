@@ -2,6 +2,7 @@ package noun
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"strings"
@@ -123,10 +124,43 @@ func SummariseEntry(entry apiv1.AuditRow, formatTime func(time.Time) string) str
 	return humanize.JoinNonEmpty("; ", strings.Join(parts, "; "), RepeatedDenials(entry))
 }
 
-// summariseChange returns a text such as "size: 5 → 8". It abbreviates long lists, such as the members of a group.
+// summariseChange is DescribeChange with abbreviated lists.
 func summariseChange(c apiv1.AuditChange) string {
-	brief := func(value string) string { return cmp.Or(humanize.AbbreviateList(strings.Split(value, ", ")), "none") }
-	return fmt.Sprintf("%s: %s → %s", c.Field, brief(c.Before), brief(c.After))
+	brief := func(value string) string { return humanize.AbbreviateList(strings.Split(value, ", ")) }
+	c.Before, c.After = brief(c.Before), brief(c.After)
+	return DescribeChange(c)
+}
+
+// DescribeChange returns a text such as "size: 5 → 8" or "users: added ann, and removed bob".
+func DescribeChange(c apiv1.AuditChange) string {
+	switch {
+	case !c.List:
+		return fmt.Sprintf("%s: %s → %s", c.Field, cmp.Or(c.Before, "none"), cmp.Or(c.After, "none"))
+	case c.Before == "":
+		return c.Field + ": added " + cmp.Or(c.After, "nothing")
+	case c.After == "":
+		return c.Field + ": removed " + c.Before
+	}
+	return c.Field + ": added " + c.After + ", and removed " + c.Before
+}
+
+// ChangedObject returns the name or the number of the object whose fields an audit entry has changed, or "".
+func ChangedObject(entry apiv1.AuditRow) string {
+	var subject map[string]any
+	if len(entry.Changes) == 0 || json.Unmarshal(entry.Subject, &subject) != nil {
+		return ""
+	}
+	for _, definition := range []string{"pool", "share"} {
+		if inner, ok := subject[definition].(map[string]any); ok {
+			subject = inner
+		}
+	}
+	for _, field := range []string{"name", "group", "pool", "site", "serial", "token", "id"} {
+		if name, ok := subject[field].(string); ok {
+			return name
+		}
+	}
+	return ""
 }
 
 // DescribeRestore says what a restore deletes, with every name, and then gives the first of its other changes.

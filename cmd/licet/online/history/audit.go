@@ -156,7 +156,8 @@ func ShowAuditList(p *command.Page, list apiv1.AuditList) {
 func showShortAudit(p *command.Page, list apiv1.AuditList) {
 	var rows [][]string
 	for _, row := range list.Rows {
-		summary := cmp.Or(noun.SummariseEntry(row, humanize.FormatTime), string(row.Subject))
+		summary := humanize.JoinNonEmpty(": ", noun.ChangedObject(row),
+			cmp.Or(noun.SummariseEntry(row, humanize.FormatTime), string(row.Subject)))
 		rows = append(rows, []string{
 			humanize.FormatUint(row.Seq), humanize.FormatTime(row.Time),
 			noun.Actor(row), row.Kind, row.Outcome, summary,
