@@ -111,6 +111,9 @@ func TestSaleAfterEnd(t *testing.T) {
 	v.run(0, "5 seats", bob+"--trial-days 14"+terms)
 	v.run(0, "has 1 seat of cad without an expiry.", bob+"--expires never")
 	v.run(0, defaults, bob)
+	key = v.key(bob + "--grace-days 7")
+	v.run(0, "has ended", bob+refund+" --grace-days 7")
+	v.onHost(key, "cad", "a", "", "The license has ended.")
 
 	// A shop's revision with a past expiry is all that the cluster has of a license that has run out.
 	const cy = "customer add cy@example.com --product cad "

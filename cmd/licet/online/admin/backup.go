@@ -263,7 +263,7 @@ func rebuildNotes(s *command.Session, b *backup.Backup) []string {
 	}
 	return []string{
 		"tokens and license keys that were revoked after " + humanize.FormatTime(b.Created) + " work again. " +
-			"Revoke them again, and repeat later blocks and suspensions",
+			"Revoke them again, and repeat later blocks, suspensions and changes of vendor keys",
 		"if you have sold or refunded licenses since then, repeat those orders. " +
 			"With the lost cluster's recovery file, each buyer gets the key that they already have",
 	}

@@ -143,8 +143,8 @@ func (s *sale) findKeys(c *client.Client, id string) (vendor string, cluster ed2
 	i := slices.IndexFunc(keys.VendorKeys, func(k apiv1.PublicKey) bool { return k.ID == id })
 	if i < 0 || len(keys.SigningKeys) == 0 {
 		return "", nil, command.Failf(command.ExitRefused,
-			"If the key was revoked, pass the one that replaced it with --key. "+
-				"If it is your first key, run `licet vendor keygen --name NAME` in its directory.",
+			"If the key was revoked, pass the one that replaced it with --key. If you have rebuilt the cluster, "+
+				"restore its backup first. If it is your first key, run `licet vendor keygen --name NAME` in its directory.",
 			"the cluster doesn't trust vendor key %s", id)
 	}
 	cluster, err = signed.ParsePublicKey([]byte(keys.SigningKeys[0].Pem))

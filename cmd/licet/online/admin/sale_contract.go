@@ -238,6 +238,9 @@ func (s *sale) setPeriod() error {
 			"the license of %s for %s has ended", s.Args[0], s.product)
 	}
 	c.GraceDays, graceErr = s.number("grace-days", c.GraceDays, 0, signed.MaxGraceDays)
+	if s.isRefund() {
+		c.GraceDays = 0 // a refund may repeat the sale's flags
+	}
 	return cmp.Or(err, graceErr)
 }
 
@@ -258,7 +261,6 @@ func (s *sale) setExpiry() (err error) {
 	}
 
 	// A refund ends the license now. Its contract must still start before it expires.
-	c.GraceDays = 0
 	if earliest := c.Start.Add(time.Second); earliest.After(time.Now()) {
 		c.Start = c.Expiry.Add(-oneDay)
 	} else if earliest.After(c.Expiry) {

@@ -169,8 +169,8 @@ func showCreatedWithToken(s *command.Session, p *command.Page, token apiv1.Token
 	// A seller may have created thousands of keys. They are the buyers', so don't suggest revoking them.
 	isKey := func(x apiv1.MadeToken) bool { return x.Name == tokens.KeyName && roles.Role(x.Role) == roles.Client }
 	others := slices.DeleteFunc(slices.Clone(token.Made), isKey)
-	if keys := len(token.Made) - len(others); keys > 1 {
-		p.Line("It created %d keys for buyers or desktops, which keep working.", keys)
+	if keys := len(token.Made) - len(others); keys > 0 {
+		p.Line("It created %s for buyers or desktops. Such keys keep working.", humanize.Plural(keys, "key"))
 		token.Made = others
 	}
 	for _, child := range token.Made {
