@@ -13,8 +13,7 @@ import (
 
 // The public address leads to lyon. The caller can't reach paris, unless a case changes its address.
 func TestThroughThePublicAddress(t *testing.T) {
-	closed := commandtest.NewFake(t, 200, "")
-	closed.Close()
+	const closed = "http://127.0.0.1:1" // another fake could get the port of a closed one
 	unconfigured := commandtest.NewFake(t, 200, encoded(t, statusOf("paris", "follower", "lyon", 5000, "a")))
 	for _, tt := range []struct {
 		command string
@@ -47,7 +46,7 @@ func TestThroughThePublicAddress(t *testing.T) {
 		status.PublicURL = "https://lb"
 		members := []apiv1.Member{
 			{ID: "lyon", Site: "lyon", Voter: true, Healthy: true, Leader: true},
-			{ID: "paris", Site: "lyon", Voter: true, Healthy: true, HTTP: closed.URL},
+			{ID: "paris", Site: "lyon", Voter: true, Healthy: true, HTTP: closed},
 		}
 		if tt.change != nil {
 			tt.change(&members[1])
