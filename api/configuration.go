@@ -35,8 +35,7 @@ func (s *service) getConfiguration(c *call, v *fsm.View) (any, error) {
 // configure applies a change of the configuration (rule G1). configuration_result.go describes its outcome.
 func (s *service) configure(c *call) (any, error) {
 	r := &changeReader{service: s, call: c, command: new(fsmpb.Configure), names: map[string][]apiv1.ObjectName{}}
-	pending := r.collect()
-	if err := c.form.Finish(); err != nil {
+	if err := r.read(); err != nil {
 		return nil, err
 	}
 	err := s.requireSupport(c, rules.ConfigurationsApplyAtOnce, "applying a configuration", "use the single commands")
@@ -46,8 +45,8 @@ func (s *service) configure(c *call) (any, error) {
 	if c.pinnedView, err = s.leaderView(c); err != nil {
 		return nil, err
 	}
-	for _, read := range pending {
-		if err := read(); err != nil {
+	for _, resolve := range r.resolvers {
+		if err := resolve(); err != nil {
 			return nil, err
 		}
 	}
@@ -77,19 +76,22 @@ type changeReader struct {
 	command *fsmpb.Configure
 	// names has the objects of each of the command's lists, as the request names them.
 	names map[string][]apiv1.ObjectName
+	// resolvers has the second results of the objectReaders.
+	resolvers []func() error
 }
 
-// objectReader adds one object to the command, and returns its name.
-type objectReader func(*request.Form) (apiv1.ObjectName, error)
+// objectReader adds one object to the command, and returns its name. Its second result, which may be nil, gives the
+// object's names the spelling that its single command would give them. That needs the leader's state, so it is called
+// only if the whole body is well-formed.
+type objectReader func(*request.Form) (apiv1.ObjectName, func() error)
 
-// collect checks the outline of the body, and returns a function for each object that reads it. Each object gets a
-// form of its own, so that its errors can say which it is.
-func (r *changeReader) collect() (pending []func() error) {
+// read reads the body. Each object gets a form of its own, so that its errors can say which it is.
+func (r *changeReader) read() error {
+	var malformed error
 	add := func(list string, read objectReader) func(*request.Form) {
 		return func(f *request.Form) {
-			own := request.NewForm(f.Fields)
+			malformed = cmp.Or(malformed, r.readObject(list, request.NewForm(f.Fields), read))
 			f.Skip()
-			pending = append(pending, func() error { return r.readObject(list, own, read) })
 		}
 	}
 
@@ -116,40 +118,46 @@ func (r *changeReader) collect() (pending []func() error) {
 	})
 	form.Objects("unlisted", plain.MaxConfigured, add(fsm.ObjectUnlisted, r.readUnlisted))
 	r.command.Prune = form.Bool("prune")
-	return pending
+	return cmp.Or(form.Finish(), malformed)
 }
 
 func (r *changeReader) readObject(list string, f *request.Form, read objectReader) error {
-	name, err := read(f)
+	name, resolve := read(f)
 	name.Kind = cmp.Or(name.Kind, list)
 	r.names[list] = append(r.names[list], name)
-	if err = cmp.Or(f.Finish(), err); err != nil {
-		return problems.From(err).
-			WithFact("object", apiv1.Text(list)).WithFact("position", apiv1.Number(int64(len(r.names[list]))))
+
+	position := int64(len(r.names[list]))
+	locate := func(err error) error {
+		if err == nil {
+			return nil
+		}
+		return problems.From(err).WithFact("object", apiv1.Text(list)).WithFact("position", apiv1.Number(position))
 	}
-	return nil
+	if resolve != nil {
+		r.resolvers = append(r.resolvers, func() error { return locate(resolve()) })
+	}
+	return locate(f.Finish())
 }
 
-// normalise gives an object's names the spelling that its single command would give them, unless its form has faults.
-func (r *changeReader) normalise(f *request.Form, single proto.Message) error {
-	if err := f.Finish(); err != nil {
-		return err
-	}
+func (r *changeReader) normalise(single proto.Message) error {
 	return r.normaliseCommand(r.call, fsm.BodyOf(single))
 }
 
-func (r *changeReader) readSettings(f *request.Form) (apiv1.ObjectName, error) {
+func (r *changeReader) readSettings(f *request.Form) (apiv1.ObjectName, func() error) {
 	r.command.Settings = new(fsmpb.Settings)
 	f.FillMessage(noun.SettingsChangeFields, r.command.Settings)
-	return apiv1.ObjectName{}, r.normalise(f, &fsmpb.PutSettings{Settings: r.command.Settings})
+	return apiv1.ObjectName{}, func() error { return r.normalise(&fsmpb.PutSettings{Settings: r.command.Settings}) }
 }
 
-func (r *changeReader) readPrice(f *request.Form) (apiv1.ObjectName, error) {
+func (r *changeReader) readPrice(f *request.Form) (apiv1.ObjectName, func() error) {
 	name := apiv1.ObjectName{Name: f.Name("product"), Vendor: f.Name("vendor")}
 	f.Require("cents")
-	key, err := r.priceKey(name)
-	r.command.Prices = append(r.command.Prices, &fsmpb.Quantity{Name: key, N: f.Number("cents", 0, base.MaxPrice)})
-	return name, err
+	price := &fsmpb.Quantity{N: f.Number("cents", 0, base.MaxPrice)}
+	r.command.Prices = append(r.command.Prices, price)
+	return name, func() (err error) {
+		price.Name, err = r.priceKey(name)
+		return err
+	}
 }
 
 // priceKey doesn't check the product, because a price outlasts its contract, and may come with a new pool.
@@ -162,7 +170,7 @@ func (r *changeReader) priceKey(name apiv1.ObjectName) (string, error) {
 }
 
 func (r *changeReader) groupReader(name string) objectReader {
-	return func(f *request.Form) (apiv1.ObjectName, error) {
+	return func(f *request.Form) (apiv1.ObjectName, func() error) {
 		synced := f.Bool("synced")
 		group := &fsmpb.ChangeGroup{
 			Group: names.Person(name), Add: new(fsmpb.Members), Replace: !synced && !f.Has("remove"), Synced: &synced,
@@ -176,62 +184,68 @@ func (r *changeReader) groupReader(name string) objectReader {
 			f.Rejectf("synced", "synced: such a group gets its members from a directory, so list none")
 		}
 		r.command.Groups = append(r.command.Groups, group)
-		return apiv1.ObjectName{Name: name}, r.normalise(f, group)
+		return apiv1.ObjectName{Name: name}, func() error { return r.normalise(group) }
 	}
 }
 
-func (r *changeReader) readQuota(f *request.Form) (name apiv1.ObjectName, err error) {
+func (r *changeReader) readQuota(f *request.Form) (apiv1.ObjectName, func() error) {
 	quota := new(fsmpb.ShareRecord)
 	f.FillMessage(noun.QuotaConfigurationFields, quota)
-	name = apiv1.ObjectName{Name: quota.Site, Contract: quota.Contract}
-	quota.Contract, err = r.contractKey(r.call, quota.Contract)
 	r.command.Quotas = append(r.command.Quotas, quota)
-	return name, err
+	return apiv1.ObjectName{Name: quota.Site, Contract: quota.Contract}, func() (err error) {
+		quota.Contract, err = r.contractKey(r.call, quota.Contract)
+		return err
+	}
 }
 
-func (r *changeReader) readPool(f *request.Form) (apiv1.ObjectName, error) {
+func (r *changeReader) readPool(f *request.Form) (apiv1.ObjectName, func() error) {
 	pool := &fsmpb.PoolConfiguration{Pool: new(fsmpb.Pool), Inactive: f.Bool("inactive")}
 	f.Require("definition")
 	f.Object("definition", func(d *request.Form) { d.FillMessage(noun.PoolDefinitionFields, pool.Pool) })
 	r.command.Pools = append(r.command.Pools, pool)
-	return apiv1.ObjectName{Name: pool.Pool.Name}, r.normalise(f, &fsmpb.PutPool{Pool: pool.Pool})
+	return apiv1.ObjectName{Name: pool.Pool.Name}, func() error { return r.normalise(&fsmpb.PutPool{Pool: pool.Pool}) }
 }
 
-func (r *changeReader) readInstance(f *request.Form) (apiv1.ObjectName, error) {
+func (r *changeReader) readInstance(f *request.Form) (apiv1.ObjectName, func() error) {
 	x := new(fsmpb.InstanceConfiguration)
 	f.FillMessage(noun.InstanceConfigurationFields, x)
 	r.command.Instances = append(r.command.Instances, x)
-	name := apiv1.ObjectName{Name: x.Name, Contract: x.Contract}
 
-	single := &fsmpb.CreateInstance{Contract: x.Contract, Allocation: x.Allocation}
-	err := r.normalise(f, single)
-	x.Contract = single.Contract
-	slices.SortFunc(x.Allocation, func(a, b *fsmpb.Quantity) int { return cmp.Compare(a.Name, b.Name) })
-	x.Follow = convert.List(x.Follow, spelling.AreaSpeller(r.call.pinnedView, x.Contract, 0))
-	return name, err
+	return apiv1.ObjectName{Name: x.Name, Contract: x.Contract}, func() error {
+		single := &fsmpb.CreateInstance{Contract: x.Contract, Allocation: x.Allocation}
+		err := r.normalise(single)
+		x.Contract = single.Contract
+		slices.SortFunc(x.Allocation, func(a, b *fsmpb.Quantity) int { return cmp.Compare(a.Name, b.Name) })
+		x.Follow = convert.List(x.Follow, spelling.AreaSpeller(r.call.pinnedView, x.Contract, 0))
+		return err
+	}
 }
 
-func (r *changeReader) readToken(f *request.Form) (apiv1.ObjectName, error) {
+func (r *changeReader) readToken(f *request.Form) (apiv1.ObjectName, func() error) {
 	x := &fsmpb.TokenConfiguration{
 		Token: readNewToken(f), Id: f.Number("id", 1, request.MaxID), Recreate: f.Bool("recreate"),
 		Instance: f.OptionalName("instance"), Contract: f.OptionalText("contract", signed.CheckContractName),
 	}
 	r.command.Tokens = append(r.command.Tokens, x)
-	name := apiv1.ObjectName{Name: x.Token.Name}
 	if (x.Instance == "") != (x.Contract == "") {
 		f.Rejectf("instance", "instance: name both the instance and its contract")
 	}
-	err := r.normalise(f, x.Token)
+	position := len(r.command.Tokens)
+	return apiv1.ObjectName{Name: x.Token.Name}, func() error { return r.resolveToken(x, position) }
+}
+
+func (r *changeReader) resolveToken(x *fsmpb.TokenConfiguration, position int) error {
+	err := r.normalise(x.Token)
 	if err == nil && x.Contract != "" {
 		x.Contract, err = r.contractKey(r.call, x.Contract)
 	}
 	if err != nil {
-		return name, err
+		return err
 	}
 
-	secret, err := r.tokenSecret(len(r.command.Tokens))
+	secret, err := r.tokenSecret(position)
 	giveSecret(x.Token, secret, false)
-	return name, cmp.Or(err, r.bindTokenToVendor(r.call, x.Token))
+	return cmp.Or(err, r.bindTokenToVendor(r.call, x.Token))
 }
 
 // tokenSecret derives the secret of the token at a position, as commitNewToken does. No request id has a slash.
@@ -239,7 +253,7 @@ func (r *changeReader) tokenSecret(position int) ([]byte, error) {
 	return r.Node.TokenSecret(r.call.actor, r.call.requestID+"/"+strconv.Itoa(position))
 }
 
-func (r *changeReader) readWebhook(f *request.Form) (apiv1.ObjectName, error) {
+func (r *changeReader) readWebhook(f *request.Form) (apiv1.ObjectName, func() error) {
 	webhook := &fsmpb.PutWebhook{
 		Name:  f.Name("name"),
 		Url:   f.OptionalText("url", checkWebhookURL),
@@ -249,8 +263,8 @@ func (r *changeReader) readWebhook(f *request.Form) (apiv1.ObjectName, error) {
 	return apiv1.ObjectName{Name: webhook.Name}, nil
 }
 
-func (r *changeReader) readUnlisted(f *request.Form) (name apiv1.ObjectName, err error) {
-	name = apiv1.ObjectName{
+func (r *changeReader) readUnlisted(f *request.Form) (apiv1.ObjectName, func() error) {
+	name := apiv1.ObjectName{
 		Kind: f.OneOf("kind", fsm.ObjectSettings, fsm.ObjectPrice, fsm.ObjectGroup, fsm.ObjectQuota, fsm.ObjectPool,
 			fsm.ObjectInstance, fsm.ObjectToken, fsm.ObjectWebhook),
 		Name:     f.OptionalText("name", plain.CheckLine),
@@ -261,13 +275,15 @@ func (r *changeReader) readUnlisted(f *request.Form) (name apiv1.ObjectName, err
 	x := &fsmpb.ObjectName{Kind: name.Kind, Name: name.Name, Id: name.ID}
 	r.command.Unlisted = append(r.command.Unlisted, x)
 
-	switch name.Kind {
-	case fsm.ObjectToken:
-		x.Name = ""
-	case fsm.ObjectPrice:
-		x.Name, err = r.priceKey(name)
-	case fsm.ObjectQuota, fsm.ObjectInstance:
-		x.Contract, err = r.contractKey(r.call, name.Contract)
+	return name, func() (err error) {
+		switch name.Kind {
+		case fsm.ObjectToken:
+			x.Name = ""
+		case fsm.ObjectPrice:
+			x.Name, err = r.priceKey(name)
+		case fsm.ObjectQuota, fsm.ObjectInstance:
+			x.Contract, err = r.contractKey(r.call, name.Contract)
+		}
+		return err
 	}
-	return name, err
 }

@@ -28,11 +28,16 @@ type changeDescriber struct {
 	before, after *fsm.View
 	// outcomes has the decoded audit entries. That of a PutPools has an outcome for each pool, by its name.
 	outcomes map[uint64]map[string]*fsmpb.Outcome
+	// reviewed has the pools whose holders have been checked because of a group.
+	reviewed map[string]bool
 }
 
 func (r *changeReader) describe(outcome *fsmpb.Outcome) (out apiv1.ConfigurationResult, err error) {
 	c := r.call
-	d := &changeDescriber{r, c.pinnedView, r.viewWithChange(c, r.command, outcome), map[uint64]map[string]*fsmpb.Outcome{}}
+	d := &changeDescriber{
+		changeReader: r, before: c.pinnedView, after: r.viewWithChange(c, r.command, outcome),
+		outcomes: map[uint64]map[string]*fsmpb.Outcome{}, reviewed: map[string]bool{},
+	}
 	if entry := d.after.WriteForRequest(c.actor, c.requestID); c.dryRun && entry != nil {
 		// The view comes from a second dry run, whose audit entries may have other numbers.
 		if again, _ := entry.DecodeOutcome(); again.GetConfigured() != nil {
@@ -123,8 +128,8 @@ func (d *changeDescriber) warningsAbout(x *fsmpb.ConfiguredObject, step *fsmpb.O
 	case *fsmpb.Outcome_Settings:
 		return warnings.AfterSettings(d.before, d.after, step)
 	case *fsmpb.Outcome_Group:
-		return append(warnings.AfterGroupChange(d.after, caller, result.Group),
-			warnings.SyncTakenOver(d.before, d.after, result.Group.Group)...)
+		return slices.Concat(warnings.AfterGroupChange(d.after, caller, result.Group),
+			warnings.AboutSync(d.before, d.after, result.Group.Group), d.groupWarnings(result.Group))
 	case *fsmpb.Outcome_Share:
 		return warnings.AfterPutQuota(convert.SiteQuota(d.after, contracts.SiteQuotaFromProto(result.Share)))
 	case *fsmpb.Outcome_Pool:
@@ -146,16 +151,29 @@ func (d *changeDescriber) poolWarnings(x *fsmpb.ConfiguredObject, step *fsmpb.Ou
 		return nil // the step is an activation, because the items of a PutPools have no revision of the rules
 	}
 	put := &fsmpb.PutPool{Pool: d.command.Pools[x.Position-1].Pool, Create: x.Action == fsm.ActionCreate}
-	if d.call.dryRun {
+	if d.call.dryRun && !d.reviewed[put.Pool.Name] {
 		d.after.ExcludedHolders(step.GetPool())
 	}
 	change := d.convertPoolChange(d.call, step)
 	d.reviewDefinition(d.call, d.after, put, step, &change)
 
-	list := append(change.Warnings, noun.DescribeRisks(change.AtRisk, humanize.FormatTime)...)
-	if change.UsersTotal > 0 {
-		list = append(list, fmt.Sprintf("In pool %s, %s could not check out again what they hold now: %s.",
-			put.Pool.Name, humanize.Plural(change.UsersTotal, "user"), humanize.AbbreviateList(change.Users)))
+	return slices.Concat(change.Warnings, noun.DescribeRisks(change.AtRisk, humanize.FormatTime),
+		warnings.ExcludedHolders(step.GetPool()))
+}
+
+// groupWarnings says in a dry run who would lose their access to the pools that name a changed group.
+func (d *changeDescriber) groupWarnings(change *fsmpb.GroupChanged) (list []string) {
+	group := d.after.FindGroup("", change.Group)
+	if group == nil || !d.call.dryRun {
+		return nil
+	}
+	for _, name := range d.after.PoolsNaming(group) {
+		pool := &fsmpb.PoolChanged{Pool: &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: name}}}
+		if !d.reviewed[name] {
+			d.reviewed[name] = true
+			d.after.ExcludedHolders(pool)
+		}
+		list = append(list, warnings.ExcludedHolders(pool)...)
 	}
 	return list
 }

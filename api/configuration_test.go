@@ -156,10 +156,10 @@ func TestDriftAndRevert(t *testing.T) {
 	changes := []string{
 		"? pool extra is only in the cluster",
 		"~ settings", "    warn_percent: 50 → 80",
-		"~ group Sales team", "    users: eve → bob",
+		"~ group Sales team", "    users: added bob, and removed eve",
 		"~ pool design", "    size: 5 → 2", "    trust_caller_groups: true → false", "    active: false → true",
 	}
-	const pruneHint = " With --prune, licet would delete 1 object that the files lack."
+	const pruneHint = " With --prune, licet would delete 1 object that the files lack, unless in use."
 	auditor := r.with("LICET_TOKEN", operator.makes(`"role":"auditor"`).token)
 	r.write("tokens.yaml", "tokens: [{name: made, role: auditor}]")
 	wantText(t, auditor.run(command.ExitDiffers, "diff"), append(changes, "3 objects to update."+pruneHint)...)
@@ -171,7 +171,8 @@ func TestDriftAndRevert(t *testing.T) {
 	wantText(t, fmt.Sprint(entries[0].Changes[0]), fmt.Sprint(apiv1.AuditChange{
 		Field: "pools.design.size", Before: "5", After: "2",
 	}))
-	wantText(t, r.apply("--prune"), "- pool extra", "1 object deleted.")
+	wantText(t, r.apply("--prune"), "- pool extra", "    contract: acme", "    size: 2", "    products:",
+		"      cad: {}", "    queue_limit: 0", "    ride_out: 0", "1 object deleted.")
 	index := r.node.view().Counters.LastAuditRow
 	wantText(t, r.with("LICET_WEBHOOK_OPS", "https://hooks.example/hidden").apply("--prune"), equal)
 	wantText(t, fmt.Sprint(len(r.audit(fmt.Sprint("?kind=configure&after=", index)).Rows)), "0")
@@ -207,10 +208,10 @@ func TestWhatOthersMaintainIsNoDrift(t *testing.T) {
 	r.write("groups/staff.yaml", "groups: {staff: {}}")
 	wantParts(t, r.run(command.ExitRefused, "apply"), "groups/staff.yaml:1", "--allow-empty")
 	r.write("groups/staff.yaml", "groups: {staff: {users: [cy]}}")
-	wantParts(t, r.apply(), "users: bob → cy", "synced: true → false", "warning: A directory sync")
+	wantParts(t, r.apply(), "users: added cy, and removed bob", "synced: true → false", "warning: A directory sync")
 	r.write("groups/staff.yaml", "groups: {staff: {users: []}}")
 	r.run(command.ExitRefused, "apply")
-	wantParts(t, r.apply("--allow-empty"), "users: cy → none")
+	wantParts(t, r.apply("--allow-empty"), "users: removed cy")
 }
 
 // G2
@@ -246,7 +247,7 @@ func TestPruning(t *testing.T) {
 		"groups: {staff: {users: [Ann]}}", "tokens: [{name: spare, role: operator}]")
 	r.returned(seat).want(200)
 	r.node.setNow(r.node.Wall().Add(9 * 24 * time.Hour))
-	wantText(t, r.apply("--prune"), "- pool busy", "- token made (number 1)", "2 objects deleted.")
+	wantParts(t, r.apply("--prune"), "- pool busy", "- token made (number 1)\n    role: operator", "2 objects deleted.")
 }
 
 // G3, R1
@@ -280,7 +281,7 @@ func TestTokensInFiles(t *testing.T) {
 		"  - {name: dana, role: operator, person: dana@acme.example}", "  - {name: old, role: auditor, expires: 2020-01-01}")
 	operator.ask("DELETE", "tokens/1", "").want(200)
 	wantParts(t, r.run(command.ExitDiffers, "diff"), "! token farm was revoked", "! token old has expired")
-	wantParts(t, r.apply(), "No changes.")
+	wantParts(t, r.apply(), "No changes, but")
 	printed := r.apply("--recreate-token", "farm", "-o", "json")
 	wantParts(t, printed, "farm.2.token")
 	if strings.Contains(printed, "licet_") {
@@ -419,5 +420,33 @@ func BenchmarkDiff(b *testing.B) {
 				r.run(min(changed, 1)*command.ExitDiffers, "diff")
 			}
 		})
+	}
+}
+
+// A reviewer must see what a new object grants, and whom a change locks out or admits.
+func TestDiffShowsWhatMatters(t *testing.T) {
+	r, operator := companyRepository(t)
+	operator.ask("PUT", "groups/team", `{"users":["ann","bob"]}`).want(200)
+	operator.open("design", `,"restriction":{"include_groups":["team"],"exclude_users":["eve"]}`)
+	r.take("design", "cad", "bob", "").want(201)
+	r.run(0, "export")
+
+	r.write("groups/team.yaml", "groups: {team: {users: [ann]}, staff: {synced: true}}")
+	r.write("more.yaml", "tokens: [{name: dash, role: operator}]", "webhooks: [{name: ops}]")
+	wantText(t, r.with("LICET_WEBHOOK_OPS", "https://hooks.example/hidden").run(command.ExitDiffers, "diff"),
+		"+ group staff", "~ group team", "    users: removed bob", "+ token dash", "    role: operator",
+		"+ webhook ops", "3 objects to create, 1 object to update.",
+		"warning: Group staff has no members until you sync it.",
+		"warning: In pool design, 1 user could not check out again what they hold now: bob@acme.example.")
+
+	r.remove("more.yaml")
+	r.write("pools/design.yaml", "{name: design, contract: acme, size: 2, products: {cad: {}},",
+		"guests: [{product: cad, users: [lee]}], restriction: {include_groups: [team], exclude_users: []}}")
+	const refusal = "pools/design.yaml:2: restriction.exclude_users is empty, so it lacks eve"
+	if got := r.run(command.ExitRefused, "apply"); !strings.Contains(got, refusal) {
+		t.Errorf("got %s, want %s", got, refusal)
+	}
+	if got := r.apply("--allow-empty"); !strings.Contains(got, "guests.cad.users: added lee") {
+		t.Errorf("the new guest is missing in:\n%s", got)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -43,7 +44,11 @@ func (s *service) getGroup(c *call, v *fsm.View) (any, error) {
 func (s *service) putGroup(c *call) (any, error) {
 	command := &fsmpb.ChangeGroup{Add: new(fsmpb.Members), Replace: true}
 	c.form.FillMessage(noun.GroupMembersFields, command.Add)
-	if c.Header.Get("Licet-Synced") == "true" && s.Node.View().HasRule(rules.ConfigurationsApplyAtOnce) {
+	synced, err := request.BoolHeader(c.Header, "Licet-Synced")
+	if err != nil {
+		return nil, err
+	}
+	if synced && s.Node.View().HasRule(rules.ConfigurationsApplyAtOnce) {
 		command.Synced = new(true)
 	}
 	return s.changeGroup(c, command)

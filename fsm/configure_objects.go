@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -250,11 +251,12 @@ func (c *configurer) putToken(x *fsmpb.TokenConfiguration) *fsmpb.Refusal {
 	switch {
 	case old == nil || old.Name != wanted.Name:
 		return c.addToken(wanted, x.Recreate)
-	case hasSameAccess(old, wanted):
+	case accessDifferences(old, wanted) == nil:
 		return c.changeToken(old, wanted)
 	case old.Person == "" || wanted.Person == "":
-		return refusals.BadInput(fmt.Errorf("name: token %s exists, and only its pools and limits can change; "+
-			"give the new token another name, and prune the old one when its users have switched", old.Name))
+		return refusals.BadInput(fmt.Errorf("name: the cluster's token %s differs in %s, and only its pools and "+
+			"limits can change; copy its definition from `licet export`, or give the new token another name",
+			old.Name, strings.Join(accessDifferences(old, wanted), " and ")))
 	}
 	// A person's role has no secret that anybody would have to replace.
 	if refusal := c.step(ActionUpdate, &fsmpb.RevokeToken{Token: old.ID}); refusal != nil {
@@ -263,16 +265,27 @@ func (c *configurer) putToken(x *fsmpb.TokenConfiguration) *fsmpb.Refusal {
 	return c.createTokenAsCaller(wanted)
 }
 
-// hasSameAccess compares what a token keeps for life.
-func hasSameAccess(old *tokens.Token, wanted *fsmpb.CreateToken) bool {
-	comparable := func(scope roles.Scope) *fsmpb.TokenScope {
-		scope.Pools, scope.User = nil, plain.Lower(scope.User)
-		scope.Groups = lists.SortedSet(lists.Map(scope.Groups, plain.Lower))
+// accessDifferences compares what a token keeps for life, and names the parts that differ.
+func accessDifferences(old *tokens.Token, wanted *fsmpb.CreateToken) (parts []string) {
+	compare := func(part string, same bool) {
+		if !same {
+			parts = append(parts, part)
+		}
+	}
+	groupsOf := func(scope roles.Scope) []string { return lists.SortedSet(lists.Map(scope.Groups, plain.Lower)) }
+	restOf := func(scope roles.Scope) *fsmpb.TokenScope {
+		scope.Pools, scope.User, scope.Groups = nil, "", nil
 		return scope.Proto()
 	}
-	return string(old.Role) == wanted.Role && old.ExpiryMs == wanted.ExpiryMs &&
-		plain.Lower(old.Person) == plain.Lower(wanted.Person) &&
-		proto.Equal(comparable(old.Scope), comparable(roles.ScopeFromProto(wanted.Scope)))
+
+	scope := roles.ScopeFromProto(wanted.Scope)
+	compare("role", string(old.Role) == wanted.Role)
+	compare("expiry", old.ExpiryMs == wanted.ExpiryMs)
+	compare("person", plain.Lower(old.Person) == plain.Lower(wanted.Person))
+	compare("user", plain.Lower(old.Scope.User) == plain.Lower(scope.User))
+	compare("groups", slices.Equal(groupsOf(old.Scope), groupsOf(scope)))
+	compare("scope", proto.Equal(restOf(old.Scope), restOf(scope)))
+	return parts
 }
 
 // limitsFor returns the command that gives a token the wanted pools and limits, or nil if it has them.
@@ -305,7 +318,7 @@ func (c *configurer) addToken(wanted *fsmpb.CreateToken, recreate bool) *fsmpb.R
 	c.indexTokens()
 	isEqual := func(id uint64) bool {
 		old := c.Token(id)
-		return old != nil && hasSameAccess(old, wanted) && c.limitsFor(old, wanted) == nil
+		return old != nil && accessDifferences(old, wanted) == nil && c.limitsFor(old, wanted) == nil
 	}
 	switch {
 	case wanted.ExpiryMs != 0 && wanted.ExpiryMs <= c.Now.WallMs:

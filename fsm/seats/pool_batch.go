@@ -65,7 +65,8 @@ func (t *Tables) WithoutUnchanged(puts []*fsmpb.PutPool) []*fsmpb.PutPool {
 	unchanged, changedContracts := map[*fsmpb.PutPool]bool{}, map[string]bool{}
 	for _, put := range puts {
 		old := t.PoolDefinition(put.Pool.Name)
-		if unchanged[put] = old != nil && t.matches(old, put.Pool); unchanged[put] {
+		unchanged[put] = old != nil && t.matches(old, put.Pool)
+		if unchanged[put] {
 			continue
 		}
 		next := &Pool{Pool: put.Pool}

@@ -20,11 +20,20 @@ func AfterSettings(before, after *fsm.View, step *fsmpb.Outcome) (list Sentences
 	return list
 }
 
-// SyncTakenOver warns if a definition lists the members of a group that a directory sync has maintained.
-func SyncTakenOver(before, after *fsm.View, name string) (list Sentences) {
+// AboutSync warns if a definition lists the members of a group that a directory sync has maintained, or creates a group
+// that waits for one.
+func AboutSync(before, after *fsm.View, name string) (list Sentences) {
 	old, next := before.FindGroup("", name), after.FindGroup("", name)
 	list.addIf(old != nil && next != nil && old.Synced && !next.Synced,
 		"A directory sync has maintained group %s. If it still runs, write `synced: true` instead of the members.", name)
+	list.addIf(old == nil && next != nil && next.Synced, "Group %s has no members until you sync it.", name)
+	return list
+}
+
+// ExcludedHolders warns of the users who keep their seats in a changed pool, but could not get them again.
+func ExcludedHolders(x *fsmpb.PoolChanged) (list Sentences) {
+	list.addIf(x.UsersTotal > 0, "In pool %s, %s could not check out again what they hold now: %s.",
+		x.Pool.Pool.Name, humanize.Plural(x.UsersTotal, "user"), humanize.AbbreviateList(x.Users))
 	return list
 }
 

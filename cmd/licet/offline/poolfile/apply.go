@@ -1,7 +1,9 @@
 package poolfile
 
 import (
-	"cmp"
+	"encoding/json"
+	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -9,8 +11,8 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // This part has what `licet pool apply` and `licet apply` share.
@@ -78,48 +80,42 @@ func LeaveSizeToContracts(s *command.Session, file string, d *apiv1.PoolDefiniti
 	d.Size = 0
 }
 
-// Shortest returns a pool without its defaults, and without what its contracts or its resources' faults determine.
-func Shortest(pool apiv1.PoolConfiguration) apiv1.PoolConfiguration {
-	d := &pool.Definition
-	if noun.FollowsContracts(*d) {
-		d.Size = 0
-	}
-	for _, flag := range []**bool{&d.Follow, &d.Fixed, &d.TrustCallerGroups} {
-		if *flag != nil && !**flag {
-			*flag = nil
+// GuardEmptyRules refuses a file that has an empty list of names where the pool has some, as after a failed export into
+// a template. An empty allow list would admit everybody. A file without the line removes the rule on purpose.
+func GuardEmptyRules(s *command.Session, file string, lines command.Lines, listed, current apiv1.PoolDefinition) error {
+	kept, lost := nameLists(listed), nameLists(current)
+	for _, path := range slices.Sorted(maps.Keys(lost)) {
+		if lines[path] != 0 && kept[path] == nil {
+			return s.GuardEmpty(command.Failf(command.ExitRefused,
+				"Nothing was changed. Export the list again, or delete the line.",
+				"%s:%d: %s is empty, so it lacks %s", file, lines[path], path, humanize.AbbreviateList(lost[path])))
 		}
 	}
-
-	lowest, highest := cmp.Or(d.TTLMin, seats.DefaultTTLMin), cmp.Or(d.TTLMax, seats.DefaultTTLMax)
-	for field, standard := range map[*uint32]uint32{
-		&d.TTLMin: seats.DefaultTTLMin, &d.TTLMax: seats.DefaultTTLMax,
-		&d.TTLDefault: min(max(seats.DefaultTTL, lowest), highest),
-		&d.OfferTTL:   seats.DefaultOfferTTL, &d.TicketTTL: seats.DefaultTicketTTL,
-	} {
-		if *field == standard {
-			*field = 0
-		}
-	}
-
-	d.Seats = withoutFaults(d.Seats)
-	if !slices.ContainsFunc(d.Seats, func(x apiv1.OwnSeat) bool {
-		return x.Name != "" || len(x.Values) > 0 || uint64(x.Number) > d.Size
-	}) {
-		d.Seats = nil
-	}
-	if len(d.Guests) == 0 {
-		d.Guests = nil
-	}
-	return pool
+	return nil
 }
 
-// PrintShortest returns the file of a pool for `licet export`.
-func PrintShortest(pool apiv1.PoolConfiguration) []byte {
-	pool = Shortest(pool)
-	pool.Definition.TrustCallerGroups = cmp.Or(pool.Definition.TrustCallerGroups, new(false))
-	text := Print(pool.Definition)
-	if pool.Inactive {
-		text = append(text, "inactive: true\n"...)
+// nameLists returns a pool's lists of names by their paths in its file, except for the empty ones.
+func nameLists(d apiv1.PoolDefinition) map[string][]string {
+	lists := map[string][]string{}
+	var visit func(path string, value any)
+	visit = func(path string, value any) {
+		fields, _ := value.(map[string]any)
+		for name, field := range fields {
+			visit(humanize.JoinNonEmpty(".", path, name), field)
+		}
+		items, _ := value.([]any)
+		for i, item := range items {
+			if name, ok := item.(string); ok {
+				lists[path] = append(lists[path], name)
+			} else {
+				visit(fmt.Sprintf("%s[%d]", path, i), item)
+			}
+		}
 	}
-	return text
+
+	var tree any
+	text, _ := json.Marshal(d) // the API's types can always be encoded
+	_ = json.Unmarshal(text, &tree)
+	visit("", tree)
+	return lists
 }

@@ -36,23 +36,31 @@ var Format = command.YAMLFormat[apiv1.PoolDefinition]{
 
 // Read reads a pool's file. The fields that it leaves out get the values of defaults.
 func Read(s *command.Session, name string, defaults apiv1.PoolDefinition) (*apiv1.PoolDefinition, error) {
+	d, _, err := ReadWithLines(s, name, defaults)
+	return d, err
+}
+
+// ReadWithLines is Read, and also returns the lines of the fields.
+func ReadWithLines(
+	s *command.Session, name string, defaults apiv1.PoolDefinition,
+) (*apiv1.PoolDefinition, command.Lines, error) {
 	if name == "" {
-		return nil, s.Usagef("FILE is missing")
+		return nil, nil, s.Usagef("FILE is missing")
 	}
 	text, err := s.ReadFile("FILE", name, command.MaxYAMLSize)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
 	// Don't validate the fields that a flag overrides.
 	overridden := func(f noun.Field) bool { return s.IsSet(command.FieldFlagName(&f)) }
-	pool, _, err := parse(name, text, defaults, slices.DeleteFunc(slices.Clone(Format.Fields), overridden))
+	pool, lines, err := parse(name, text, defaults, slices.DeleteFunc(slices.Clone(Format.Fields), overridden))
 	if err != nil {
-		return nil, command.Usagef("`licet pool example` prints a pool file with every field.", "%v", err)
+		return nil, nil, command.Usagef("`licet pool example` prints a pool file with every field.", "%v", err)
 	}
 	if pool.Inactive {
 		s.Note("%s: only `licet apply` follows `inactive`; use `licet pool deactivate %s`", name, pool.Definition.Name)
 	}
-	return &pool.Definition, nil
+	return &pool.Definition, lines, nil
 }
 
 // Parse is Read for a file's text. It also returns whether the pool is inactive, and the lines of its fields.
@@ -82,12 +90,13 @@ func parse(
 func Print(d apiv1.PoolDefinition) []byte {
 	// Older nodes omit this setting and mean true, but a new pool would get false. So always write it.
 	d.TrustCallerGroups = new(noun.TrustsClientGroups(d))
-	d.Seats = withoutFaults(d.Seats)
+	d.Seats = WithoutFaults(d.Seats)
 	// `licet pool apply` has defaults for these two, so their 0 must be written.
 	return Format.Write(&d, "queue_limit", "ride_out")
 }
 
-func withoutFaults(resources []apiv1.OwnSeat) []apiv1.OwnSeat {
+// WithoutFaults returns shared resources without saying which are out of service.
+func WithoutFaults(resources []apiv1.OwnSeat) []apiv1.OwnSeat {
 	resources = slices.Clone(resources)
 	for i := range resources {
 		resources[i].OutOfService = nil

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/pooldef"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -58,11 +59,11 @@ func Apply() *cli.Command {
 func isPreview(s *command.Session) bool { return s.Command.Name == "diff" || s.Bool("dry-run") }
 
 func diff(s *command.Session) error {
-	_, preview, err := previewFiles(s)
+	p, preview, err := previewFiles(s)
 	if err != nil {
 		return err
 	}
-	if err := printResult(s, preview.Value, nil, true); err != nil {
+	if err := p.printResult(preview.Value, nil, true); err != nil {
 		return err
 	}
 	differs := func(x apiv1.ObjectChange) bool { return x.Action != fsm.ActionExpired }
@@ -78,7 +79,7 @@ func apply(s *command.Session) error {
 		return err
 	}
 	if s.Bool("dry-run") {
-		return printResult(s, preview.Value, nil, true)
+		return p.printResult(preview.Value, nil, true)
 	}
 
 	secrets, err := openSecrets(s, p, preview.Value)
@@ -86,13 +87,13 @@ func apply(s *command.Session) error {
 		return err
 	}
 	if !slices.ContainsFunc(preview.Value.Changes, isChange) {
-		return printResult(s, preview.Value, nil, false)
+		return p.printResult(preview.Value, nil, false)
 	}
 	result, saved, err := secrets.send(p.change)
 	if err != nil {
 		return p.explain(err)
 	}
-	return printResult(s, result, saved, false)
+	return p.printResult(result, saved, false)
 }
 
 func isChange(x apiv1.ObjectChange) bool {
@@ -119,12 +120,6 @@ func previewFiles(s *command.Session) (*plan, *client.Answer[apiv1.Configuration
 	if err != nil {
 		return nil, nil, err
 	}
-	count := len(f.prices) + len(f.groups) + len(f.quotas) + len(f.pools) + len(f.instances) + len(f.tokens) +
-		len(f.webhooks)
-	if s.Bool("prune") && count == 0 {
-		return nil, nil, command.Usagef("Check the directory, or delete the objects with their own commands.",
-			"the files define no object, so --prune would delete everything. Nothing was changed")
-	}
 
 	cluster, err := c.Configuration(s.Ctx())
 	if err != nil {
@@ -150,28 +145,71 @@ func explainOlderNode(err error) error {
 type savedChange struct {
 	apiv1.ObjectChange
 	File string `json:"file,omitempty"`
+	// Definition has the lines of a created or deleted object, as a file has them.
+	Definition []string `json:"definition,omitempty"`
 }
 
 // printResult prints the changes. saved has the files of their secrets, by their index.
-func printResult(s *command.Session, result apiv1.ConfigurationResult, saved map[int]string, preview bool) error {
+func (p *plan) printResult(result apiv1.ConfigurationResult, saved map[int]string, preview bool) error {
 	changes := []savedChange{}
 	var warnings []string
 	for i, x := range result.Changes {
 		x.Secret = ""
-		changes = append(changes, savedChange{x, saved[i]})
+		changes = append(changes, savedChange{x, saved[i], p.definitionLines(x)})
 		warnings = append(warnings, x.Warnings...)
 	}
-	defer s.PrintWarnings(append(warnings, result.Warnings...))
+	defer p.PrintWarnings(append(warnings, result.Warnings...))
 
 	output := map[string]any{"changes": changes, "warnings": append([]string{}, result.Warnings...), "dry_run": preview}
-	return s.PrintValue(output, func(p *command.Page) {
+	return p.PrintValue(output, func(page *command.Page) {
 		counts := map[string]int{}
 		for _, x := range changes {
 			counts[x.Action]++
-			showChange(p, x)
+			showChange(page, x)
 		}
-		p.Line("%s", summary(counts, preview))
+		page.Line("%s", summary(counts, preview))
 	})
+}
+
+// definitionLines shows a reviewer what a change creates or deletes. It returns nil if the change's fields say that.
+func (p *plan) definitionLines(x apiv1.ObjectChange) (lines []string) {
+	if x.Action == fsm.ActionCreate {
+		x.Object.ID = 0
+	} else if x.Action != fsm.ActionDelete {
+		return nil
+	}
+
+	for _, definition := range p.definitions[x.Object] {
+		for line := range strings.Lines(entryOf(definition)) {
+			if !strings.HasPrefix(line, "name: ") {
+				lines = append(lines, strings.TrimSuffix(line, "\n"))
+			}
+		}
+	}
+	return lines
+}
+
+// entryOf returns the YAML of a pool, or of an entry in a section that is a list. It has no secret.
+func entryOf(definition any) string {
+	var file apiv1.Configuration
+	switch x := definition.(type) {
+	case apiv1.PoolConfiguration:
+		return string(poolFileOf(x))
+	case apiv1.PriceConfiguration:
+		file.Prices = append(file.Prices, x)
+	case apiv1.QuotaConfiguration:
+		file.Quotas = append(file.Quotas, x)
+	case apiv1.InstanceConfiguration:
+		file.Instances = append(file.Instances, x)
+	case apiv1.TokenConfiguration:
+		x.ID, x.Recreate = 0, false
+		file.Tokens = append(file.Tokens, x)
+	case apiv1.WebhookConfiguration:
+		x.URL = ""
+		file.Webhooks = append(file.Webhooks, x)
+	}
+	_, entry, _ := strings.Cut(string(sections.Write(&file)), "  - ")
+	return strings.ReplaceAll(entry, "\n    ", "\n")
 }
 
 // actionLines have the form of `terraform plan`.
@@ -184,8 +222,14 @@ var actionLines = map[string]string{
 
 func showChange(p *command.Page, x savedChange) {
 	p.SafeLine(cmp.Or(actionLines[x.Action], "%s"), title(x.Object))
-	for _, field := range x.Fields {
-		p.SafeLine("    %s: %s → %s", field.Field, cmp.Or(field.Before, "none"), cmp.Or(field.After, "none"))
+	lines := x.Definition
+	if lines == nil {
+		for _, field := range x.Fields {
+			lines = append(lines, noun.DescribeChange(field))
+		}
+	}
+	for _, line := range lines {
+		p.SafeLine("    %s", line)
 	}
 	if x.FieldsOmitted > 0 {
 		p.Line("    and %s", humanize.Plural(x.FieldsOmitted, "more member"))
@@ -210,12 +254,12 @@ func summary(counts map[string]int, preview bool) string {
 	case counts[fsm.ActionKeep] > 0 && parts == nil:
 		text = "No changes."
 	case counts[fsm.ActionRevoked] > 0 && parts == nil:
-		return "No changes."
+		return "No changes, but the files define a revoked token."
 	case parts == nil:
 		return "No changes. The cluster matches the files."
 	}
 	if n := counts[fsm.ActionKeep]; n > 0 {
-		text += " With --prune, licet would delete " + humanize.Plural(n, "object") + " that the files lack."
+		text += " With --prune, licet would delete " + humanize.Plural(n, "object") + " that the files lack, unless in use."
 	}
 	return text
 }

@@ -17,6 +17,9 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -64,7 +67,11 @@ func export(s *command.Session) error {
 		s.Note("a directory sync maintains these groups, so their members are left out: %s",
 			humanize.AbbreviateList(synced))
 	}
-	return s.PrintValue(map[string]any{"directory": dir, "files": written}, func(p *command.Page) {
+	output := map[string]any{"directory": dir, "files": written, "deleted": append([]string{}, stale...)}
+	return s.PrintValue(output, func(p *command.Page) {
+		for _, file := range stale {
+			p.SafeLine("Deleted %s.", file)
+		}
 		p.Confirm("export", "%s to %s", humanize.Plural(len(written), "file"), dir)
 	})
 }
@@ -84,7 +91,7 @@ func filesOf(c apiv1.Configuration) map[string][]byte {
 	}
 
 	for _, pool := range c.Pools {
-		add("pools", pool.Definition.Name, poolfile.PrintShortest(pool))
+		add("pools", pool.Definition.Name, poolFileOf(pool))
 	}
 	for _, x := range groupsOf(&c) {
 		one := map[string]apiv1.GroupConfiguration{x.name: x.GroupConfiguration}
@@ -106,6 +113,52 @@ func filesOf(c apiv1.Configuration) map[string][]byte {
 		}
 	}
 	return texts
+}
+
+// shortest returns a pool without its defaults, and without what its contracts or its resources' faults determine.
+func shortest(pool apiv1.PoolConfiguration) apiv1.PoolConfiguration {
+	d := &pool.Definition
+	if noun.FollowsContracts(*d) {
+		d.Size = 0
+	}
+	for _, flag := range []**bool{&d.Follow, &d.Fixed, &d.TrustCallerGroups} {
+		if *flag != nil && !**flag {
+			*flag = nil
+		}
+	}
+
+	lowest, highest := cmp.Or(d.TTLMin, seats.DefaultTTLMin), cmp.Or(d.TTLMax, seats.DefaultTTLMax)
+	for field, standard := range map[*uint32]uint32{
+		&d.TTLMin: seats.DefaultTTLMin, &d.TTLMax: seats.DefaultTTLMax,
+		&d.TTLDefault: min(max(seats.DefaultTTL, lowest), highest),
+		&d.OfferTTL:   seats.DefaultOfferTTL, &d.TicketTTL: seats.DefaultTicketTTL,
+	} {
+		if *field == standard {
+			*field = 0
+		}
+	}
+
+	d.Seats = poolfile.WithoutFaults(d.Seats)
+	if !slices.ContainsFunc(d.Seats, func(x apiv1.OwnSeat) bool {
+		return x.Name != "" || len(x.Values) > 0 || uint64(x.Number) > d.Size
+	}) {
+		d.Seats = nil
+	}
+	if len(d.Guests) == 0 {
+		d.Guests = nil
+	}
+	return pool
+}
+
+// poolFileOf returns the file of a pool.
+func poolFileOf(pool apiv1.PoolConfiguration) []byte {
+	pool = shortest(pool)
+	pool.Definition.TrustCallerGroups = cmp.Or(pool.Definition.TrustCallerGroups, new(false))
+	text := poolfile.Print(pool.Definition)
+	if pool.Inactive {
+		text = append(text, "inactive: true\n"...)
+	}
+	return text
 }
 
 // fileNameOf replaces the characters of a group's name that some file system dislikes.
@@ -150,13 +203,21 @@ func checkExisting(s *command.Session, dir string, texts map[string][]byte) (sta
 		if exported {
 			continue
 		}
-		if err := new(files).add(file, old, apiv1.PoolDefinition{}); err != nil {
-			return nil, command.Usagef("Move the file away, or use another directory. Nothing was written.",
-				"licet doesn't delete a file that it can't read: %v", err)
+		if err := checkDeletable(dir, file, old); err != nil {
+			return nil, command.Usagef("Move the file away, or use another directory. Nothing was written.", "%v", err)
 		}
 		stale = append(stale, file)
 	}
 	return stale, nil
+}
+
+func checkDeletable(dir, file string, text []byte) error {
+	if err := new(files).add(file, text, apiv1.PoolDefinition{}); err != nil {
+		return fmt.Errorf("licet doesn't delete a file that it can't read: %w", err)
+	}
+	realDir, _ := filepath.EvalSymlinks(dir) // both have just been read
+	realParent, _ := filepath.EvalSymlinks(filepath.Dir(file))
+	return plain.ErrorIf(!isWithin(realParent, realDir), "licet doesn't delete %s, which is behind a link", file)
 }
 
 func writeFiles(dir string, texts map[string][]byte, stale []string) error {

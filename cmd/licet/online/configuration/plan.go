@@ -22,10 +22,12 @@ type plan struct {
 	change apiv1.ConfigurationChange
 	// places has the place of each object in change.Define, by kind and in the same order.
 	places map[string][]place
+	// definitions has the objects that the change may create or delete. Only a token of the cluster has an id.
+	definitions map[apiv1.ObjectName][]any
 }
 
 func newPlan(s *command.Session, f *files, cluster *apiv1.Configuration) (*plan, error) {
-	p := &plan{Session: s, places: map[string][]place{}}
+	p := &plan{Session: s, places: map[string][]place{}, definitions: map[apiv1.ObjectName][]any{}}
 	p.change.Prune = s.Bool("prune")
 	define := &p.change.Define
 
@@ -33,11 +35,19 @@ func newPlan(s *command.Session, f *files, cluster *apiv1.Configuration) (*plan,
 	define.Quotas = compare(p, f.quotas, cluster.Quotas, quotaName, sameJSON)
 	define.Instances = compare(p, f.instances, cluster.Instances, instanceName, sameJSON)
 	p.addSettings(f.settings, cluster.Settings)
-	p.addPools(f.pools, cluster.Pools)
-	return p, cmp.Or(
+	err := cmp.Or(
+		p.addPools(f.pools, cluster.Pools),
 		p.addGroups(f.groups, groupsOf(cluster)),
 		p.addTokens(f.tokens, cluster.Tokens),
 		p.addWebhooks(f.webhooks, cluster.Webhooks))
+
+	count := len(f.prices) + len(f.groups) + len(f.quotas) + len(f.pools) + len(f.instances) + len(f.tokens) +
+		len(f.webhooks)
+	if p.change.Prune && count == 0 && len(p.change.Unlisted) > 0 {
+		return nil, command.Usagef("Check the directory, or delete the objects with their own commands.",
+			"the files define no object, so --prune would delete everything. Nothing was changed")
+	}
+	return p, err
 }
 
 // compare returns the objects of the files that may differ from the cluster's, and adds those that only the cluster
@@ -50,17 +60,27 @@ func compare[T any](
 		name := nameOf(x.value)
 		if old, exists := unlisted[name]; !exists || !same(x.value, old) {
 			differing = append(differing, x.value)
-			p.places[name.Kind] = append(p.places[name.Kind], x.place)
+			p.noteDefinition(name, x.value, x.place)
 		}
 		delete(unlisted, name)
 	}
 
 	for _, x := range current {
 		if _, isUnlisted := unlisted[nameOf(x)]; isUnlisted {
-			p.change.Unlisted = append(p.change.Unlisted, nameOf(x))
+			p.addUnlisted(nameOf(x), x)
 		}
 	}
 	return differing
+}
+
+func (p *plan) noteDefinition(name apiv1.ObjectName, value any, at place) {
+	p.places[name.Kind] = append(p.places[name.Kind], at)
+	p.definitions[name] = append(p.definitions[name], value)
+}
+
+func (p *plan) addUnlisted(name apiv1.ObjectName, value any) {
+	p.change.Unlisted = append(p.change.Unlisted, name)
+	p.definitions[name] = []any{value}
 }
 
 func byName[T any](list []T, nameOf func(T) apiv1.ObjectName) map[apiv1.ObjectName]T {
@@ -89,15 +109,19 @@ func (p *plan) addSettings(wanted []defined[apiv1.SettingsChange], current *apiv
 	}
 }
 
-func (p *plan) addPools(wanted []defined[apiv1.PoolConfiguration], current []apiv1.PoolConfiguration) {
+func (p *plan) addPools(wanted []defined[apiv1.PoolConfiguration], current []apiv1.PoolConfiguration) error {
 	stored := byName(current, poolName)
 	differs := map[string]bool{}
 	for i := range wanted {
 		pool := &wanted[i].value
 		old := stored[poolName(*pool)]
 		poolfile.LeaveSizeToContracts(p.Session, wanted[i].file, &pool.Definition, old.Definition)
-		if !sameJSON(poolfile.Shortest(*pool), poolfile.Shortest(old)) {
+		if !sameJSON(shortest(*pool), shortest(old)) {
 			differs[pool.Definition.Name] = true
+			err := poolfile.GuardEmptyRules(p.Session, wanted[i].file, wanted[i].lines, pool.Definition, old.Definition)
+			if err != nil {
+				return err
+			}
 		}
 	}
 
@@ -106,6 +130,7 @@ func (p *plan) addPools(wanted []defined[apiv1.PoolConfiguration], current []api
 		takesTheRest := x.Definition.Size == 0 && !x.Definition.Shared
 		return !differs[x.Definition.Name] && (!takesTheRest || len(differs) == 0)
 	})
+	return nil
 }
 
 // addGroups sends only the members that an existing group gains or loses.
@@ -172,8 +197,9 @@ func definitionOf(token apiv1.TokenConfiguration) string {
 // addTokens pairs definitions with tokens, whose names need not be unique (rule G3). A definition stands for all tokens
 // that are equal to it, as during a rotation, or else for the newest other token of its name.
 func (p *plan) addTokens(wanted []defined[apiv1.TokenConfiguration], current []apiv1.TokenConfiguration) error {
-	inFiles, inCluster := map[string]bool{}, map[string]bool{}
+	inFiles, inCluster, namesakes := map[string]bool{}, map[string]bool{}, map[string]int{}
 	for _, x := range wanted {
+		namesakes[x.value.Name]++
 		inFiles[definitionOf(x.value)] = true
 	}
 	unpaired := map[string][]uint64{}
@@ -186,7 +212,7 @@ func (p *plan) addTokens(wanted []defined[apiv1.TokenConfiguration], current []a
 
 	recreate := command.SplitItems(p.StringSlice("recreate-token"))
 	for _, name := range recreate {
-		if !slices.ContainsFunc(wanted, func(x defined[apiv1.TokenConfiguration]) bool { return x.value.Name == name }) {
+		if namesakes[name] == 0 {
 			return p.Usagef("--recreate-token: the files have no token %.80q", name)
 		}
 	}
@@ -200,12 +226,15 @@ func (p *plan) addTokens(wanted []defined[apiv1.TokenConfiguration], current []a
 		}
 		token.Recreate = slices.Contains(recreate, token.Name)
 		p.change.Define.Tokens = append(p.change.Define.Tokens, token)
-		p.places[fsm.ObjectToken] = append(p.places[fsm.ObjectToken], x.place)
+		p.noteDefinition(apiv1.ObjectName{Kind: fsm.ObjectToken, Name: token.Name, ID: token.ID}, token, x.place)
+		if token.ID == 0 && namesakes[token.Name] > 1 {
+			p.PrintWarnings([]string{x.of("") + ": The files define several tokens with the name " + token.Name + "."})
+		}
 	}
 
 	for _, x := range current {
 		if slices.Contains(unpaired[x.Name], x.ID) {
-			p.change.Unlisted = append(p.change.Unlisted, apiv1.ObjectName{Kind: fsm.ObjectToken, Name: x.Name, ID: x.ID})
+			p.addUnlisted(apiv1.ObjectName{Kind: fsm.ObjectToken, Name: x.Name, ID: x.ID}, x)
 		}
 	}
 	return nil
@@ -257,12 +286,20 @@ func (p *plan) explain(err error) error {
 				"`licet pool delete --force` ends its leases."
 		}
 	case 0 < position && position <= len(p.places[list]):
-		e.Detail = p.places[list][position-1].of(fieldOf(e)) + ": " + e.Detail + " Nothing was changed."
-		if e.Code == apiv1.CodeInvalid {
-			e.Next = "Correct the file, and run the command again."
-		}
+		p.explainDefinition(e, list, position-1)
 	}
 	return err
+}
+
+func (p *plan) explainDefinition(e *client.Error, list string, index int) {
+	source, field := p.places[list][index].of(fieldOf(e)), fieldOf(e)
+	if list == fsm.ObjectWebhook && field == "url" {
+		source = urlVariable(p.change.Define.Webhooks[index].Name)
+	}
+	e.Detail = source + ": " + e.Detail + " Nothing was changed."
+	if e.Code == apiv1.CodeInvalid || e.Code == apiv1.CodeBadRequest {
+		e.Next = "Correct it, and run the command again."
+	}
 }
 
 // fieldOf returns the field of a definition that an error is about, or "".

@@ -30,6 +30,7 @@ func applyVerb() *cli.Command {
 				Name: "filename", Aliases: []string{"f"},
 				Usage: "a pool `FILE`, a directory of .yaml, .yml and .json files, or - for standard input",
 			},
+			command.AllowEmptyFlag(),
 			command.DryRunFlag(),
 		},
 		About: "Each file describes one whole pool, so deleting a line removes the rule or restores the\n" +
@@ -47,6 +48,7 @@ func applyVerb() *cli.Command {
 // run. It then sends all steps in one request or, if that is not possible, one by one.
 type applyStep struct {
 	file    string
+	lines   command.Lines
 	desired apiv1.PoolDefinition
 	// current is nil if the pool does not exist yet.
 	current *apiv1.Pool
@@ -81,6 +83,10 @@ func poolApply(s *command.Session) error {
 			step.current = &existing.Value
 		} else if client.CodeOf(err) != apiv1.CodePoolNotFound {
 			return step.annotateError(err)
+		}
+		current := cmp.Or(step.current, new(apiv1.Pool)).Definition
+		if err := poolfile.GuardEmptyRules(s, step.file, step.lines, step.desired, current); err != nil {
+			return err
 		}
 		step.leaveSizeToContracts(s)
 	}
@@ -354,7 +360,7 @@ func readSteps(s *command.Session, c *client.Client, files []string) (steps []*a
 	var errs []error
 	fileByPool := map[string]string{}
 	for _, file := range files {
-		d, err := poolfile.Read(s, file, defaults)
+		d, lines, err := poolfile.ReadWithLines(s, file, defaults)
 		switch {
 		case err != nil:
 			errs = append(errs, err)
@@ -362,7 +368,7 @@ func readSteps(s *command.Session, c *client.Client, files []string) (steps []*a
 			errs = append(errs, fmt.Errorf("%s: pool %s is already defined in %s", file, d.Name, fileByPool[d.Name]))
 		default:
 			fileByPool[d.Name] = file
-			steps = append(steps, &applyStep{file: file, desired: *d})
+			steps = append(steps, &applyStep{file: file, lines: lines, desired: *d})
 		}
 	}
 	if errs != nil {
