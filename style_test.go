@@ -132,7 +132,8 @@ func TestNoCodeReadsMessages(t *testing.T) {
 
 	for name, literals := range found {
 		if !slices.Equal(literals, searchedMessages[name]) {
-			t.Errorf("%s searches messages for %s, want %s: use a code or a fact", name, literals, searchedMessages[name])
+			t.Errorf("%s searches messages for %s, want %s: use a code or a fact",
+				name, literals, searchedMessages[name])
 		}
 	}
 }

@@ -1,4 +1,5 @@
-# `make lint` applies these rules only to the lines that have changed since this file was added.
+# `make lint` applies these rules only to the lines that have changed since this file last did. When you move
+# many files, git may see their lines as new: check your own, and then change this file.
 version: "2"
 
 run:

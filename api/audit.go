@@ -212,7 +212,7 @@ func (f subjectFilter) putOwnChangesFirst(row *apiv1.AuditRow) {
 			others = append(others, x)
 		}
 	}
-	row.Changes = append(own, others...)
+	row.Changes = slices.Concat(own, others)
 }
 
 // This part collects one page of a search. Heartbeats are the entries for renewals and ticket keep-alives.

@@ -47,7 +47,8 @@ func randomCommand(w seatmix.World, v *fsm.View) proto.Message {
 	users := fsmtest.Areas(map[string]uint64{"primary": number(6, 3, 0, 1), pick("extranet", "primary"): number(2, 1)})
 
 	switch pick("pool", "pool", "pool", "pool", "resources", "activate", "activate", "activate", "group", "group",
-		"instance", "resize", "dormancy", "quota", "token", "token", "limit", "revoke", "webhook", "settings", "price") {
+		"instance", "resize", "dormancy", "quota", "token", "token", "limit", "revoke", "webhook", "settings",
+		"price") {
 	case "pool":
 		if old := v.PoolDefinition(pool); old != nil && old.GetFollow() {
 			// If it stopped following, it could keep a size that no new pool can have.
@@ -102,7 +103,9 @@ func randomClusterWideCommand(w seatmix.World, pool string, id uint64) proto.Mes
 		&fsmpb.RevokeToken{Token: id},
 		&fsmpb.DeletePool{Pool: pool},
 		&fsmpb.PutWebhook{Name: "ops", Url: "https://hooks.example/hidden", Kinds: []string{"node_lost"}[:id%2]},
-		&fsmpb.PutSettings{Settings: &fsmpb.Settings{UsageHours: 25 * id, JobWaitMinutes: new(id - 1), Currency: new("€")}},
+		&fsmpb.PutSettings{Settings: &fsmpb.Settings{
+			UsageHours: 25 * id, JobWaitMinutes: new(id - 1), Currency: new("€"),
+		}},
 		&fsmpb.PutSettings{Settings: &fsmpb.Settings{LoginDomain: new("x.org"), RequestBytes: 1<<20 + id}},
 		&fsmpb.PutSettings{Settings: &fsmpb.Settings{Prices: []*fsmpb.Quantity{{Name: "cad", N: id - 1}}}})
 }
@@ -126,7 +129,9 @@ func dividesAlike(t *testing.T, a, b *fsm.View) bool {
 	t.Helper()
 	for _, p := range a.PoolDefinitions() {
 		if !proto.Equal(p.Stock, b.PoolDefinition(p.Name).Stock) {
-			hasChoice := func(p *seats.Pool) bool { return len(p.MoreContracts) > 0 || a.HasSiteQuota(p.Contract, p.Site) }
+			hasChoice := func(p *seats.Pool) bool {
+				return len(p.MoreContracts) > 0 || a.HasSiteQuota(p.Contract, p.Site)
+			}
 			if !slices.ContainsFunc(a.PoolDefinitions(), hasChoice) {
 				t.Errorf("pool %s has other seats, although there is only one way to divide them", p.Name)
 			}

@@ -173,9 +173,9 @@ func TestDriftAndRevert(t *testing.T) {
 	}))
 	wantText(t, r.apply("--prune"), "- pool extra", "    contract: acme", "    size: 2", "    products:",
 		"      cad: {}", "    queue_limit: 0", "    ride_out: 0", "1 object deleted.")
-	index := r.node.view().Counters.LastAuditRow
+	writes := len(r.audit("?kind=configure").Rows)
 	wantText(t, r.with("LICET_WEBHOOK_OPS", "https://hooks.example/hidden").apply("--prune"), equal)
-	wantText(t, fmt.Sprint(len(r.audit(fmt.Sprint("?kind=configure&after=", index)).Rows)), "0")
+	wantText(t, fmt.Sprint(len(r.audit("?kind=configure").Rows)), fmt.Sprint(writes))
 	wantText(t, r.with("LICET_WEBHOOK_OPS", "https://hooks.example/other").apply(),
 		"~ webhook ops", "    url: a secret → another secret", "1 object updated.")
 }
@@ -278,7 +278,8 @@ func TestTokensInFiles(t *testing.T) {
 	wantParts(t, r.run(command.ExitUsage, "diff"), "tokens.yaml:2", "another name")
 
 	r.write("tokens.yaml", "tokens:", "  - {name: farm, role: client, pools: [design]}",
-		"  - {name: dana, role: operator, person: dana@acme.example}", "  - {name: old, role: auditor, expires: 2020-01-01}")
+		"  - {name: dana, role: operator, person: dana@acme.example}",
+		"  - {name: old, role: auditor, expires: 2020-01-01}")
 	operator.ask("DELETE", "tokens/1", "").want(200)
 	wantParts(t, r.run(command.ExitDiffers, "diff"), "! token farm was revoked", "! token old has expired")
 	wantParts(t, r.apply(), "No changes, but")

@@ -45,7 +45,8 @@ func TestCausesOfDenialsAreFacts(t *testing.T) {
 		f.pool(`{"name":"staff","contract":"acme","size":1,"products":{"cad":{}},` +
 			`"restriction":{"include_domains":["acme.example"]}}`)
 		for user, isLogin := range map[string]bool{"bob": true, "bob@other.example": false} {
-			denial := f.send("POST", "/v1/checkouts", apiv1.Checkout{Pool: "staff", Product: "cad", User: user, Client: "pc"})
+			denial := f.send("POST", "/v1/checkouts",
+				apiv1.Checkout{Pool: "staff", Product: "cad", User: user, Client: "pc"})
 			if facts := denial.problem().Facts; (facts["lacks"] == apiv1.Text("email")) != (want && isLogin) {
 				t.Errorf("revision %d denies %s with the facts %v", revision, user, facts)
 			}

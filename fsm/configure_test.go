@@ -25,11 +25,13 @@ func instanceOf(name string, users uint64) *fsmpb.InstanceConfiguration {
 func everyKindOfObject() *fsmpb.Configure {
 	token := TokenBody("app", roles.Instance, nil).GetCreateToken()
 	return &fsmpb.Configure{
-		Settings:  &fsmpb.Settings{WarnPercent: 70},
-		Prices:    []*fsmpb.Quantity{{Name: "cad", N: 100}},
-		Groups:    []*fsmpb.ChangeGroup{groupOf("staff", "ann")},
-		Quotas:    []*fsmpb.ShareRecord{{Contract: "themis", Site: "lyon", Areas: Primary(10)}},
-		Pools:     []*fsmpb.PoolConfiguration{{Pool: ResourcePoolBody("rigs", 2, true).GetPutPool().Pool, Inactive: true}},
+		Settings: &fsmpb.Settings{WarnPercent: 70},
+		Prices:   []*fsmpb.Quantity{{Name: "cad", N: 100}},
+		Groups:   []*fsmpb.ChangeGroup{groupOf("staff", "ann")},
+		Quotas:   []*fsmpb.ShareRecord{{Contract: "themis", Site: "lyon", Areas: Primary(10)}},
+		Pools: []*fsmpb.PoolConfiguration{
+			{Pool: ResourcePoolBody("rigs", 2, true).GetPutPool().Pool, Inactive: true},
+		},
 		Instances: []*fsmpb.InstanceConfiguration{instanceOf("nice", 4), instanceOf("bordeaux", 11)},
 		Tokens:    []*fsmpb.TokenConfiguration{{Token: token, Contract: "themis", Instance: "nice"}},
 		Webhooks:  []*fsmpb.PutWebhook{{Name: "ops", Url: "https://hooks.example/a"}},

@@ -55,7 +55,8 @@ func (t *tables) Stored() []store.Stored                        { return t.prima
 func TablesWithRestoreRules() (all, asInBackup []string) {
 	for _, rule := range (&restoration{State: New()}).tableRules() {
 		all = append(all, strings.Fields(rule.tables)...)
-		if rule.merge == nil && rule.adjust == nil && rule.repeat == nil && rule.carryOver == nil && rule.finish == nil {
+		if rule.merge == nil && rule.adjust == nil && rule.repeat == nil &&
+			rule.carryOver == nil && rule.finish == nil {
 			asInBackup = append(asInBackup, strings.Fields(rule.tables)...)
 		}
 	}

@@ -74,7 +74,9 @@ func addClusterWide(out *apiv1.Configuration, v *fsm.View) {
 
 	for _, x := range v.Prices() {
 		price := Price(v, x.Name, x.N)
-		out.Prices = append(out.Prices, apiv1.PriceConfiguration{Product: price.Product, Vendor: price.Vendor, Cents: x.N})
+		out.Prices = append(out.Prices, apiv1.PriceConfiguration{
+			Product: price.Product, Vendor: price.Vendor, Cents: x.N,
+		})
 	}
 	out.Groups = map[string]apiv1.GroupConfiguration{}
 	for _, g := range v.CustomerGroups("", "", math.MaxInt) {

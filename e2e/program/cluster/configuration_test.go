@@ -82,7 +82,8 @@ func TestApplyKilled(t *testing.T) {
 			}
 			return nil
 		})
-		time.Sleep([]time.Duration{0, 5 * time.Millisecond, 25 * time.Millisecond}[(generation-2)/3])
+		delay := []time.Duration{0, 5 * time.Millisecond, 25 * time.Millisecond}[(generation-2)/3]
+		time.Sleep(delay) //nolint:forbidigo // it varies the moment of the fault, and nothing is waited for
 		if generation%3 != 0 {
 			apply.KillAndWait()
 		}

@@ -125,6 +125,11 @@ func (book *workbookReader) chooseSheet(sheets []worksheet, o Options) (workshee
 			candidates = append(candidates, s)
 		}
 	}
+	return onlySheet(candidates, nonEmpty, o)
+}
+
+// onlySheet returns the one candidate, or else the one sheet that has rows.
+func onlySheet(candidates, nonEmpty []worksheet, o Options) (worksheet, error) {
 	switch {
 	case len(candidates) == 1:
 		return candidates[0], nil

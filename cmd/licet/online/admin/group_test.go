@@ -32,7 +32,8 @@ func TestEmptyInputKeepsAGroup(t *testing.T) {
 			file := t.TempDir() + "/list"
 			commandtest.WriteFile(t, file, x.text)
 			send := func(flags ...string) (got commandtest.Result, written bool) {
-				f := commandtest.NewFake(t, 200, `{"name":"staff","members":{"users":["ann","bob"],"machines":["ws-1"]}}`)
+				f := commandtest.NewFake(t, 200,
+					`{"name":"staff","members":{"users":["ann","bob"],"machines":["ws-1"]}}`)
 				args := slices.Concat([]string{"group"}, strings.Fields(x.args), []string{file}, flags)
 				got = run(t, commandtest.EnvironFor(f.Server), args...)
 				return got, strings.Contains(strings.Join(f.Requests, " "), "PUT ")

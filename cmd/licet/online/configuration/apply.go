@@ -32,8 +32,8 @@ func planFlags(more ...cli.Flag) []cli.Flag {
 // Diff is `licet diff`.
 func Diff() *cli.Command {
 	return command.Verb{
-		Name: "diff", Usage: "show how the cluster differs from its configuration files", Args: []string{"[DIRECTORY...]"},
-		Flags: planFlags(), Run: diff, BriefInPipes: true,
+		Name: "diff", Usage: "show how the cluster differs from its configuration files",
+		Args: []string{"[DIRECTORY...]"}, Flags: planFlags(), Run: diff, BriefInPipes: true,
 		About: "Shows what `licet apply` would change, with its warnings, and what only the cluster has. An\n" +
 			"auditor's token is enough.\n\n" +
 			"The exit status is 0 if the files and the cluster are equal, and 11 if they differ. Any other\n" +
@@ -259,7 +259,8 @@ func summary(counts map[string]int, preview bool) string {
 		return "No changes. The cluster matches the files."
 	}
 	if n := counts[fsm.ActionKeep]; n > 0 {
-		text += " With --prune, licet would delete " + humanize.Plural(n, "object") + " that the files lack, unless in use."
+		text += " With --prune, licet would delete " + humanize.Plural(n, "object") +
+			" that the files lack, unless in use."
 	}
 	return text
 }

@@ -54,7 +54,7 @@ func export(s *command.Session) error {
 	}
 
 	written := slices.Sorted(maps.Keys(texts))
-	if err := writeFiles(dir, texts, stale); err != nil {
+	if err := writeFiles(s, dir, texts, stale); err != nil {
 		return command.Failf(command.ExitInternal, "The export is incomplete. Run it again, with --replace.", "%v", err)
 	}
 	var synced []string
@@ -220,13 +220,13 @@ func checkDeletable(dir, file string, text []byte) error {
 	return plain.ErrorIf(!isWithin(realParent, realDir), "licet doesn't delete %s, which is behind a link", file)
 }
 
-func writeFiles(dir string, texts map[string][]byte, stale []string) error {
+func writeFiles(s *command.Session, dir string, texts map[string][]byte, stale []string) error {
 	for name, text := range texts {
 		file := filepath.Join(dir, name)
 		if err := os.MkdirAll(filepath.Dir(file), 0o750); err != nil {
 			return err
 		}
-		if err := os.WriteFile(file, text, command.PublicMode); err != nil {
+		if err := s.Save(file, text, command.PublicMode); err != nil {
 			return err
 		}
 	}

@@ -84,7 +84,8 @@ type place struct {
 
 // of returns the file and the line of one of the object's fields, as in "tokens.yaml:7". field may be empty.
 func (p place) of(field string) string {
-	return fmt.Sprintf("%s:%d", p.file, cmp.Or(p.lines.Of(humanize.JoinNonEmpty(".", p.path, field)), p.lines["name"], 1))
+	line := p.lines.Of(humanize.JoinNonEmpty(".", p.path, field))
+	return fmt.Sprintf("%s:%d", p.file, cmp.Or(line, p.lines["name"], 1))
 }
 
 // defined is an object from a file.
@@ -190,7 +191,8 @@ func findRepeats[T any](list []defined[T], nameOf func(T) apiv1.ObjectName) erro
 	for _, x := range list {
 		name := nameOf(x.value)
 		if other, repeats := first[name]; repeats {
-			errs = append(errs, fmt.Errorf("%s: the definition of %s repeats that in %s", x.of(""), title(name), other.of("")))
+			errs = append(errs,
+				fmt.Errorf("%s: the definition of %s repeats that in %s", x.of(""), title(name), other.of("")))
 		} else {
 			first[name] = x.place
 		}

@@ -150,8 +150,9 @@ func (p *plan) addGroups(wanted []defined[namedGroup], current []namedGroup) err
 				Machines: without(old.Machines, group.Machines),
 				Networks: without(old.Networks, group.Networks),
 			}
-			group.Users, group.Machines, group.Networks =
-				without(group.Users, old.Users), without(group.Machines, old.Machines), without(group.Networks, old.Networks)
+			group.Users = without(group.Users, old.Users)
+			group.Machines = without(group.Machines, old.Machines)
+			group.Networks = without(group.Networks, old.Networks)
 		}
 	}
 

@@ -52,21 +52,21 @@ func openSecrets(s *command.Session, p *plan, preview apiv1.ConfigurationResult)
 		return nil, s.Usagef("--secrets: %s is within %s, where the secrets could get into version control",
 			x.dir, inputs(s)[i])
 	}
-	if err := createIgnored(x.dir); err != nil {
+	if err := createIgnored(s, x.dir); err != nil {
 		return nil, s.Usagef("--secrets: %v", err)
 	}
 	return x, x.finishEarlierRun()
 }
 
 // createIgnored creates a directory that git ignores, unless it exists.
-func createIgnored(dir string) error {
+func createIgnored(s *command.Session, dir string) error {
 	if _, err := os.Stat(dir); err == nil {
 		return nil
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	return os.WriteFile(filepath.Join(dir, ".gitignore"), []byte("*\n"), command.SecretMode)
+	return s.Save(filepath.Join(dir, ".gitignore"), []byte("*\n"), command.SecretMode)
 }
 
 func (p *plan) createsSecret(x apiv1.ObjectChange) bool {
