@@ -29,7 +29,7 @@ var replayProgram = flag.String("replay", "", "testdata/replay, built in a copy 
 // D1: at each released revision of the rules, random histories have the same outcomes and digests as in the latest
 // release.
 func TestSameAsLatestRelease(t *testing.T) {
-	for revision := range releases[len(releases)-1].rules + 1 {
+	for revision := range Releases[len(Releases)-1].Rules + 1 {
 		t.Run(fmt.Sprint("revision ", revision), func(t *testing.T) {
 			t.Parallel()
 			release := startReplay(t)
@@ -92,7 +92,7 @@ func movedSeats(before *fsm.View, after *fsm.State) bool {
 
 // recordedHistory is a random history that stays at one revision of the rules, with today's results.
 type recordedHistory struct {
-	releasedHistory
+	ReleasedHistory
 	run      *mixedRun
 	revision uint32
 	commands []*fsmpb.Body
@@ -226,7 +226,7 @@ func (r replay) compare(t *rapid.T, h *recordedHistory) {
 		Outcome []byte
 		Digest  string
 	}
-	if err := r.in.Encode(h.releasedHistory); err != nil {
+	if err := r.in.Encode(h.ReleasedHistory); err != nil {
 		t.Fatal(err)
 	}
 	if err := r.out.Decode(&results); err != nil {
