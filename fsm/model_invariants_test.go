@@ -235,3 +235,11 @@ func (x *transition) products() string {
 	}
 	return ""
 }
+
+// seatChanges checks that the changes lead from the state before an entry to the state after it.
+func (x *transition) seatChanges() string {
+	if x.kinds["forget_person"] || x.kinds["set_clock"] {
+		return "" // They change the names or the dates by which a reader knows seats.
+	}
+	return SeatChangesFault(x.was, x.now, x.outcomes)
+}

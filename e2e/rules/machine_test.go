@@ -33,6 +33,7 @@ import (
 	"github.com/licet/licet/internal/backup"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/system/pace"
+	"github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 const machineCluster = "test-cluster"
@@ -97,9 +98,13 @@ func (m *machine) apply(pause time.Duration, commands ...*fsmpb.Command) ([]*fsm
 	if err != nil {
 		return nil, err
 	}
+	was := m.state.View()
 	outcomes, err := m.state.Apply(uint64(len(m.log)+1), m.term, data)
 	if err != nil {
 		return nil, err
+	}
+	if fault := fsmtest.SeatsFault(was, m.state.View(), commands, outcomes); fault != "" {
+		m.t.Errorf("entry %d: %s", len(m.log)+1, fault)
 	}
 	if wrong, err := m.state.View().Miscounted(nil); len(wrong) > 0 || err != nil {
 		return nil, errors.Join(fmt.Errorf("D6: these counts are not those of the rows: %v", wrong), err)

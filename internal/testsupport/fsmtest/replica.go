@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/trail"
 )
 
 // TB is the interface that helpers need from a test, a benchmark or a rapid check.
@@ -26,6 +27,9 @@ const (
 	checkedSteps = 256
 	checkedBytes = 1 << 20
 )
+
+// ChecksSeats makes each Replica look for a SeatsFault after every command. Set it before the tests of a package run.
+var ChecksSeats bool
 
 // replicaTerm is the Raft term of all entries.
 const replicaTerm = 1
@@ -61,7 +65,12 @@ func (r *Replica) Do(body *fsmpb.Body) *fsmpb.Outcome {
 // Send applies one command in an entry of its own, under the given request id.
 func (r *Replica) Send(id string, body *fsmpb.Body) *fsmpb.Outcome {
 	r.T.Helper()
-	data := MustEntry(r.T, replicaTerm, r.Now, MustCommand(r.T, id, body))
+	command := MustCommand(r.T, id, body)
+	data := MustEntry(r.T, replicaTerm, r.Now, command)
+	var was *fsm.View
+	if ChecksSeats && r.isShort() {
+		was = r.State.View()
+	}
 	outcomes, err := r.State.Apply(r.State.LastIndex+1, replicaTerm, data)
 	if err != nil {
 		r.T.Fatal(err)
@@ -73,6 +82,9 @@ func (r *Replica) Send(id string, body *fsmpb.Body) *fsmpb.Outcome {
 		CheckDerived(r.T, r.State)
 		r.followers.Check(r.T, r.State.View(), r.Now.UnixMilli())
 	}
+	if was != nil {
+		r.checkSeats(was, command, outcomes)
+	}
 	return outcomes[0]
 }
 
@@ -80,9 +92,17 @@ func (r *Replica) Send(id string, body *fsmpb.Body) *fsmpb.Outcome {
 // state. So it runs after each command only while the log is short, and later whenever the log's length has doubled.
 func (r *Replica) isCheckDue() bool {
 	n := len(r.Log)
-	isShort := n < checkedSteps && r.logBytes < checkedBytes
 	isPowerOfTwo := n&(n-1) == 0
-	return isShort || isPowerOfTwo
+	return r.isShort() || isPowerOfTwo
+}
+
+func (r *Replica) isShort() bool { return len(r.Log) < checkedSteps && r.logBytes < checkedBytes }
+
+func (r *Replica) checkSeats(was *fsm.View, c *fsmpb.Command, outcomes []*fsmpb.Outcome) {
+	r.T.Helper()
+	if fault := SeatsFault(was, r.State.View(), []*fsmpb.Command{c}, outcomes); fault != "" {
+		r.T.Fatalf("after %s: %s", trail.CommandName(c), fault)
+	}
 }
 
 // Must applies a command, and fails the test unless it succeeds.
