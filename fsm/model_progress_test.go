@@ -10,7 +10,6 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -47,59 +46,149 @@ func (m *mixedRun) checkProgress(t *rapid.T) {
 	}
 
 	busy := start.fork()
-	lacked := map[uint64][]refusals.Code{}
+	lacked := map[uint64]shortages{}
 	// A pool that is refilled at once has room only at this moment, so only now can a full contract be seen.
 	busy.freed = func(pool string) {
+		now := busy.count()
 		for _, x := range waiting {
-			if x.Ask.Pool == pool && busy.lack(x) == refusals.QuantityReached {
-				lacked[x.ID] = append(lacked[x.ID], refusals.QuantityReached)
+			if x.Ask.Pool == pool {
+				lacked[x.ID] |= now.shortagesOf(x) & contractsFull
 			}
 		}
 	}
-	starves := func(x *seats.Ticket) bool {
-		now, waits := busy.s.TicketTable.Get(x.ID)
-		if !waits || !idle.served[x.ID] {
-			return false
-		}
-		lacked[x.ID] = append(lacked[x.ID], busy.lack(now))
-		if alternates(lacked[x.ID]) {
-			busy.leave(now) // the tickets behind it have no excuse
-			return false
-		}
-		return true
-	}
 	for finished := 0; ; finished++ {
-		waiting = slices.DeleteFunc(waiting, func(x *seats.Ticket) bool { return !starves(x) })
+		now := busy.count()
+		waiting = slices.DeleteFunc(waiting, func(x *seats.Ticket) bool {
+			current, waits := busy.s.TicketTable.Get(x.ID)
+			if !waits || !idle.served[x.ID] {
+				return true
+			}
+			lacked[x.ID] |= now.shortagesOf(current)
+			isExcused := lacked[x.ID] == poolFull|contractsFull
+			if isExcused {
+				busy.leave(current) // the tickets behind it have no excuse
+				now = busy.count()
+			}
+			return isExcused
+		})
 		if len(waiting) == 0 {
 			return
 		}
 		busy.finishOldest(true)
 		if finished == maxOvertaken {
-			t.Fatalf("Q9: %d jobs have finished, and ticket %d still waits. The tickets lacked %v\n%s",
-				finished, waiting[0].ID, lackedInTurn(lacked), busy)
+			t.Fatalf("Q9: %d jobs have finished, and ticket %d still waits. The tickets' shortages were %v\n%s",
+				finished, waiting[0].ID, lacked, busy)
 		}
 		m.met[[2]string{"served among later jobs", ""}] = true
 	}
 }
 
-// alternates recognises the exception of rule Q9: the pool and the contract were full in turn.
-func alternates(lacked []refusals.Code) bool {
-	poolWasFull := slices.Contains(lacked, refusals.PoolFull) || slices.Contains(lacked, refusals.SeatsReserved) ||
-		slices.Contains(lacked, refusals.CapReached)
-	return poolWasFull && slices.Contains(lacked, refusals.QuantityReached)
+// shortages is a set of reasons to wait. A ticket that has had both in turn is the exception of rule Q9.
+type shortages int
+
+const (
+	// poolFull stands for the pool's size, the product's cap and the reservations.
+	poolFull shortages = 1 << iota
+	// contractsFull means that the pool has room, but its contracts have none.
+	contractsFull
+)
+
+// seatCount says why tickets wait. It counts from the rows and the contracts' documents, because a state machine that
+// starves a ticket must not supply its own excuse.
+type seatCount struct{ *mixedStep }
+
+func (r *progressRun) count() seatCount {
+	v := r.s.View()
+	return seatCount{&mixedStep{now: v, after: rowsOut(v)}}
 }
 
-func lackedInTurn(lacked map[uint64][]refusals.Code) map[uint64][]refusals.Code {
-	for id, codes := range lacked {
-		codes = slices.Compact(codes)
-		lacked[id] = codes[max(0, len(codes)-6):]
+func (c seatCount) shortagesOf(x *seats.Ticket) (found shortages) {
+	p := c.now.PoolByID(x.PoolID)
+	product := p.Product(x.Ask.Product)
+	if product == nil {
+		return 0
 	}
-	return lacked
+	room := int64(p.Size) - c.used(p.Name, "", "")
+	if product.Cap > 0 {
+		room = min(room, int64(product.Cap)-c.usedOfProduct(p.Name, product.Name))
+	}
+	var reserved int64
+	for _, y := range p.Products {
+		for _, reservation := range y.Reservations {
+			reserved += int64(reservation.Seats)
+		}
+	}
+
+	// A request can combine the contracts in which its seats weigh the same.
+	free, open := map[int64]int64{}, map[int64]int64{}
+	for _, id := range c.serving(p, x.Ask) {
+		_, weight := c.weight(id, x.Ask)
+		left, leftIfAlone := c.leftOf(p, id, x.Ask)
+		free[int64(weight)] += left
+		open[int64(weight)] += leftIfAlone
+	}
+	fits, fitsPool := false, false
+	for weight, left := range free {
+		// Reservations also count against what the contracts can give the pool (P7).
+		if weight > room-reserved || weight <= open[weight] && weight > open[weight]-reserved {
+			found |= poolFull
+		}
+		fitsPool = fitsPool || weight <= room
+		fits = fits || weight <= min(room, left)
+	}
+	if fitsPool && !fits {
+		found |= contractsFull
+	}
+	return found
 }
 
-// lack returns why a ticket's request would be denied now, or "" if it would be granted.
-func (r *progressRun) lack(x *seats.Ticket) refusals.Code {
-	return refusals.Code(r.s.Decide(seats.Request{Ask: x.Ask, Ticket: x}).Refusal().GetCode())
+// leftOf returns how much a contract has left for a request, and how much if other pools kept only their allocations.
+func (c seatCount) leftOf(p *seats.Pool, id string, ask *fsmpb.Checkout) (left, ifAlone int64) {
+	line, _ := c.weight(id, ask)
+	grant := c.grant(id, line)
+	left = int64(grant.Quantity+grant.Overdraft) - c.used(p.Name, id, line)
+	ifAlone = left
+	for _, other := range c.now.PoolTable.Rows.Values() {
+		if allocated := int64(other.PromiseIn(id, line)); other.ID != p.ID {
+			left -= max(c.used(other.Name, id, line), allocated)
+			ifAlone -= allocated
+		}
+	}
+
+	// A product that is priced in units can also have a number of seats (U2).
+	if own := c.grant(id, ask.Product); line != ask.Product && own.Quantity > 0 {
+		seatsLeft := int64(own.Quantity + own.Overdraft)
+		for _, row := range c.after {
+			if row.contract == id && row.product == ask.Product {
+				seatsLeft -= int64(row.n / max(row.cost, 1))
+			}
+		}
+		left = min(left, seatsLeft*int64(c.contract(id).Doc.Terms[ask.Product].Cost))
+	}
+	return max(left, 0), max(ifAlone, 0)
+}
+
+func (c seatCount) used(pool, contract, line string) int64 {
+	return int64(sumOf(c.after, pool, contract, line))
+}
+
+func (c seatCount) usedOfProduct(pool, product string) (n int64) {
+	for _, row := range c.after {
+		if row.pool == pool && row.product == product {
+			n += int64(row.n)
+		}
+	}
+	return n
+}
+
+// surelyFits reports whether a ticket's pool is open to everybody, and has a contract with room for the ticket.
+func (c seatCount) surelyFits(x *seats.Ticket) bool {
+	p := c.now.PoolByID(x.PoolID)
+	isOpen := p.Active && !p.Ended && p.Restriction == nil && p.Product(x.Ask.Product).GetRestriction() == nil &&
+		len(p.Guests) == 0
+	return isOpen && slices.ContainsFunc(c.serving(p, x.Ask), func(id string) bool {
+		return c.hasRoom(c.after, p, id, x.Ask, true)
+	})
 }
 
 func (r *progressRun) String() (text string) {
@@ -209,7 +298,7 @@ func (r *progressRun) leave(x *seats.Ticket) {
 	r.apply(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: x.ID, Holder: Holder(1)}}})
 }
 
-// grantsAlone reports whether a ticket gets its seats once all other tickets have left.
+// grantsAlone reports whether a ticket is due its seats once all other tickets have left.
 func (r *progressRun) grantsAlone(x *seats.Ticket) bool {
 	for _, other := range r.s.TicketTable.Rows.Values() {
 		if other.ID != x.ID {
@@ -220,5 +309,6 @@ func (r *progressRun) grantsAlone(x *seats.Ticket) bool {
 	if !waits || now.Offered {
 		return waits
 	}
-	return r.lack(now) == ""
+	// Decide may accuse the queue, but its denial is no excuse.
+	return r.count().surelyFits(now) || r.s.Decide(seats.Request{Ask: now.Ask, Ticket: now}).Refusal() == nil
 }
