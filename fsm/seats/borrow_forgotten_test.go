@@ -2,6 +2,7 @@ package seats_test
 
 import (
 	"bytes"
+	"fmt"
 	"testing"
 	"time"
 
@@ -135,4 +136,39 @@ func TestErasureOfAnotherLogin(t *testing.T) {
 		r.State.LeaseTable.Len() != 1 {
 		t.Errorf("the name is stored: %t; %d leases, want 1", named, r.State.LeaseTable.Len())
 	}
+}
+
+// K15: a forgotten borrow of shared resources counts again only if it gets exactly those that its machine has.
+func TestForgottenBorrowNeedsItsResources(t *testing.T) {
+	r := NewReplica(t)
+	pool := LabPoolBody(5, true, &fsmpb.OwnSeat{Name: "a"}, &fsmpb.OwnSeat{Name: "b"}, &fsmpb.OwnSeat{Name: "c"},
+		&fsmpb.OwnSeat{Name: "d"}, &fsmpb.OwnSeat{Name: "e", OutOfService: new("broken")})
+	pool.GetPutPool().Pool.Products[0].MaxCheckoutDays = 7
+	r.Must(pool)
+	survivor := backUp(r)
+	borrow := OwnCheckout("lab", 2)
+	borrow.GetCheckout().BorrowDays = 3
+	content := seats.BorrowToken(ClusterID, r.Must(borrow).GetLease())
+	token, err := content.Sign(ClusterKey)
+	if err != nil {
+		t.Fatal(err)
+	}
+	r.Now = r.Now.Add(time.Second)
+	recoverFrom(r, survivor)
+	r.Must(LabCheckout("d", "job"))
+	confirm := func(r *Replica, numbers ...uint32) string {
+		body := ConfirmBorrowBody(token, "")
+		body.GetConfirmBorrow().Ask.Replaces = &fsmpb.Replaced{SeatNumbers: numbers}
+		o := r.Must(body)
+		return fmt.Sprint(o.GetBorrow().GetState(), o.GetLease().GetLease().GetSeatNumbers())
+	}
+
+	for _, numbers := range [][]uint32{{1}, {1, 1}, {1, 2, 3}, {1, 4}, {1, 5}, {1, 6}} {
+		Expect(t, fmt.Sprint("with ", numbers), confirm(forkOf(r), numbers...), "uncounted[]")
+	}
+	late := forkOf(r)
+	late.Now = content.Expiry
+	Expect(t, "at its expiry", confirm(late, 2, 3), "ended[]")
+	Expect(t, "with its own", confirm(r, 3, 2), "[2 3]")
+	Expect(t, "again", confirm(r, 2, 3), "counted[]")
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -258,4 +259,41 @@ func TestLeaseThatARestoreRevokesAwaitsItsHomeNode(t *testing.T) {
 	r.Must(ConfirmBody(AtLyon, 0, confirmedIndex))
 	advance(r, time.Second)
 	wantUsed(r, 1)
+}
+
+// K14: a ticket survives a restore in the pools that the backup has, and is forgotten if it has none.
+func TestRestoreKeepsTicketsWithAPool(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 1})
+	backup := backUp(r)
+	changePool(r, byOperator, "p", func(p *fsmpb.Pool) { p.Name = "q" })
+	r.Must(ActivatePoolBody("q", true))
+	for _, x := range []*fsmpb.Checkout{{}, {Pool: "q"}, {Pool: "q"}, {Choice: new(fsmpb.Choice)}} {
+		r.Must(ask("ann", x))
+	}
+	r.RestoreBackup(backup)
+
+	_, refusal := r.State.FindTicket(1)
+	ExpectRefusal(t, "the ticket of the lost pool", refusal, refusals.TicketGone, "cause", "forgotten")
+	kept, refusal := r.State.FindTicket(2)
+	ExpectRefusal(t, "the ticket of both", refusal, "")
+	Expect(t, "its pools", kept.PoolIDs(), []uint64{r.State.PoolDefinition("p").ID})
+	r.Must(CheckInBody(1, Holder(1)))
+	r.WantOffered(2, true)
+}
+
+// K14: a lease that the present state has lost comes back, unless its resource has been granted again.
+func TestRevivedLeaseYieldsItsResource(t *testing.T) {
+	r := NewReplica(t)
+	r.Must(LabPoolBody(2, true, &fsmpb.OwnSeat{Name: "a"}, &fsmpb.OwnSeat{Name: "b"}))
+	empty := backUp(r)
+	r.Must(LabCheckout("a", "first"))
+	r.Must(LabCheckout("b", "second"))
+	backup := backUp(r)
+	r.Now = r.Now.Add(time.Second)
+	recoverFrom(r, empty)
+	later := r.Must(LabCheckout("a", "third")).GetLease().Lease.Id
+
+	r.RestoreBackup(backup)
+	Expect(t, "the leases", r.State.LeaseTable.Rows.Keys(), []uint64{2, later})
+	wantCause(r, 1, 1, "forgotten")
 }

@@ -1,0 +1,166 @@
+package accounts_test
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/store"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
+)
+
+// addWithEmails creates a primary account in instance 1, whose last address is the main one.
+func addWithEmails(r *Replica, name string, addresses ...string) {
+	r.Must(AccountBody(1, name, "primary"))
+	emails := Pluck(addresses, func(x string) *fsmpb.Email { return &fsmpb.Email{Value: x} })
+	emails[len(emails)-1].Primary = true
+	r.Must(ProfileBody(1, name, &fsmpb.Profile{Emails: emails}))
+}
+
+func activeNames(r *Replica) (names []string) {
+	for a := range r.Accounts().InstanceAccounts(1) {
+		if a.Active() {
+			names = append(names, a.Name)
+		}
+	}
+	return names
+}
+
+// R7: a block reaches an account by its name or its own main address, and no namesake.
+func TestWhoseAccountABlockReaches(t *testing.T) {
+	for _, x := range []struct{ domain, blocked, want string }{
+		{"", "john@x.org", "jdoe"},
+		{"", "jdoe", "jdoe"},
+		{"", "jdoe@x.org", "jdoe"},
+		{"", "john", ""},
+		{"", "jdoe@y.org", ""},
+		{"", "former@x.org", ""},
+		{"", "desk@x.org", ""},
+		{"", "kim@y.org", "kim"},
+		{"x.org", "john", "jdoe"},
+		{"x.org", "kim@x.org", ""},
+		{"z.org", "jdoe@z.org", "jdoe"},
+	} {
+		r := ClaroReplica(t)
+		r.Must(LoginDomainBody(x.domain))
+		addWithEmails(r, "jdoe", "former@x.org", "John@x.org")
+		addWithEmails(r, "kim", "john@x.org", "kim@y.org")
+		addWithEmails(r, "pat", "desk@x.org")
+		addWithEmails(r, "sam", "desk@x.org")
+		r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: x.blocked}))
+
+		want := slices.DeleteFunc([]string{"jdoe", "kim", "pat", "sam"}, func(s string) bool { return s == x.want })
+		Expect(t, fmt.Sprint("active after ", x), activeNames(r), want)
+	}
+}
+
+// R6: a search finds an account by its name, or by an address that no other has.
+func TestAccountsOfOnePerson(t *testing.T) {
+	r := ClaroReplica(t)
+	r.Must(InstanceBody("claro", "second", Primary(1)))
+	addWithEmails(r, "jdoe", "john@x.org")
+	addWithEmails(r, "pat", "desk@x.org")
+	addWithEmails(r, "sam", "desk@x.org")
+	r.Must(AccountBody(2, "john@x.org", "primary"))
+	find := func(names ...string) []string {
+		return Pluck(r.State.AccountsOfPerson(names), func(a *accounts.Account) string { return a.Name })
+	}
+	Expect(t, "by address", find("john@x.org"), []string{"jdoe", "john@x.org"})
+	Expect(t, "one in each instance", find("pat", "sam"), []string{"pat"})
+	Expect(t, "by a shared address", find("desk@x.org"), nil)
+}
+
+// A12: a block follows its person through a rename. After it is lifted, the directory's next list unblocks them.
+func TestBlockFollowsThePermanentID(t *testing.T) {
+	r := ClaroReplica(t)
+	r.Must(SyncBody(1, ListedIn("primary", "ann:1", "bob:2", "cy:3")))
+	r.Must(BlockBody(1, "bob"))
+	for _, user := range []string{"ann", "bob"} {
+		r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: user}))
+	}
+	r.MustFail(refusals.PersonBlocked, UnblockBody(1, "ann"))
+	r.MustFail(refusals.PersonBlocked, RenameBody(1, "cy", "bob", true))
+
+	renamed := ListedIn("primary", "anna:1", "bob:2", "cy:3")
+	r.Must(SyncBody(1, renamed))
+	Expect(t, "after the rename", activeNames(r), []string{"cy"})
+
+	for _, user := range []string{"ann", "bob"} {
+		r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: user, Lift: true}))
+	}
+	Expect(t, "after the lift", activeNames(r), []string{"cy"})
+	r.Must(SyncBody(1, renamed))
+	Expect(t, "after the next sync", activeNames(r), []string{"anna", "cy"})
+}
+
+// R8: a user's access ends with the first block that is scheduled for them.
+func TestAccessEndsWithTheFirstBlock(t *testing.T) {
+	r := ClaroReplica(t)
+	addWithEmails(r, "jdoe", "john@x.org")
+	addWithEmails(r, "kim", "kim@x.org")
+	first := Epoch.Add(time.Hour)
+	r.Must(BlockFromBody("john@x.org", first.Add(time.Hour)))
+	r.Must(BlockFromBody("jdoe", first))
+	r.Must(RenameBody(1, "jdoe", "jsmith", false))
+
+	ends := func(name string) int64 {
+		a, _ := r.State.Account(1, name)
+		return r.State.AccountAccessEndsMs(a)
+	}
+	Expect(t, "the ends", []int64{ends("jsmith"), ends("kim")}, []int64{first.UnixMilli(), accounts.NoEnd})
+	r.JumpClock(first.Add(-time.Millisecond))
+	Expect(t, "just before", activeNames(r), []string{"jsmith", "kim"})
+	r.JumpClock(first)
+	Expect(t, "from then on", activeNames(r), []string{"kim"})
+}
+
+// R7, M7: whom a block reaches among hosted customers, and who sees it.
+func TestBlocksAmongCustomers(t *testing.T) {
+	r := CustomersReplica(t, "acme", "bolt")
+	r.Must(CustomerBody(&fsmpb.ChangeCustomer{Customer: "bolt", LoginDomain: new("x.org")}))
+	r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: "ann@x.org"}))
+	r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: "bob", Customer: "acme"}))
+	r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: "cy", Customer: "bolt"}))
+	v := r.State.View()
+
+	for customer, want := range map[string][]string{
+		"acme": {"ann@x.org", "bob", "bob@y.org"}, "bolt": {"ann", "ann@x.org", "cy", "cy@x.org"},
+	} {
+		var blocked []string
+		for _, user := range []string{"ann", "ann@x.org", "bob", "bob@y.org", "cy", "cy@x.org", "cy@y.org"} {
+			p := v.PoolDefinition(customer).Pool
+			if v.IsBlockedAtCustomer(customer, user) {
+				blocked = append(blocked, user)
+			}
+			Expect(t, user+" in the pool", v.IsBlockedInPool(p, user), slices.Contains(want, user))
+			Expect(t, user+" as a sign-in", len(v.BlocksOnSeat(p, "zoe", user)) > 0, slices.Contains(want, user))
+		}
+		Expect(t, "blocked at "+customer, blocked, want)
+		owners := Pluck(v.ForCustomer(customer).Blocks("", 9), (*accounts.Block).GetCustomer)
+		Expect(t, "listed for "+customer, owners, []string{customer})
+	}
+	all := v.Blocks("", 9)
+	Equal(t, "all blocks", len(all), 3)
+	Expect(t, "the second page", slices.Equal(v.Blocks(all[0].Key(), 1), all[1:2]), true)
+}
+
+// R7: a blocked login stays out of a pool whose login domain changes.
+func TestBlockOutlastsAPoolsDomain(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 2, LoginDomain: "x.org"},
+		&fsmpb.Pool{Name: "q", Size: 2, LoginDomain: "y.org"})
+	for _, user := range []string{"ann@x.org", "bob@z.org"} {
+		r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: user}))
+	}
+	p := store.Clone(r.State.PoolDefinition("p").Pool)
+	p.LoginDomain = "y.org"
+	r.Must(PoolBody(p, false))
+
+	r.MustFail(refusals.PersonBlocked, SeatOrTicket("p", "ann"))
+	r.Must(SeatOrTicket("p", "ann@y.org"))
+	r.Must(SeatOrTicket("p", "bob"))
+	r.Must(SeatOrTicket("q", "ann"))
+}
