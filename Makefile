@@ -55,7 +55,7 @@ BIN := $(CURDIR)/.bin
 SUITE = '$(BIN)/$<.test' -program '$(CURDIR)/licet' -test.v -test.parallel $(PARALLEL) -test.timeout $(TIMEOUT)
 
 .DEFAULT_GOAL := build
-.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds differential sim-mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions growth hostile million size cover vuln formats promises manual site runbook openssl prometheus ldap oidc slurm haproxy squid browser languages years console-picture upgrade \
+.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds differential sim-mutations mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions growth hostile million size cover vuln formats promises manual site runbook openssl prometheus ldap oidc slurm haproxy squid browser languages years console-picture upgrade \
          image docker-up docker-down docker-test manifests generated-client dist dist-test release package package-test reproducible vagrant-up ci ahead-test suites clean
 
 help: ## list the targets
@@ -112,6 +112,9 @@ differential: ## give the same random histories to this state machine and the la
 
 sim-mutations: ## break licet and Raft in one way after the other, and fail unless simulations notice; prints a table
 	go test -run '^TestMutations$$' -count=1 -v -timeout 0 ./e2e/sim -mutations 100 $(SIMFLAGS)
+
+mutations: ## make small mistakes in the licensing rules, drawn by SEED (1), and list those that no test notices; TESTFLAGS=-help lists flags
+	go run ./e2e/mutation -dir '$(BIN)/mutation' -seed $(or $(SEED),1) $(TESTFLAGS)
 
 # Nothing in these packages or their tests runs side by side.
 SERIAL := github.com/licet/licet $(addprefix github.com/licet/licet/,api/apiv1 api/scim api/spec cmd/licet/offline/% config e2e/cost e2e/history e2e/rules e2e/sim/overlay \
