@@ -63,7 +63,7 @@ func (r *changeReader) describe(outcome *fsmpb.Outcome) (out apiv1.Configuration
 }
 
 func (d *changeDescriber) describeObject(x *fsmpb.ConfiguredObject) apiv1.ObjectChange {
-	change := apiv1.ObjectChange{Object: d.names[x.List][x.Position-1], Action: x.Action}
+	change := apiv1.ObjectChange{Object: d.names[x.List][x.Position-1], Position: x.Position, Action: x.Action}
 	if change.Object.Kind == fsm.ObjectToken && x.Id != 0 && !d.call.dryRun {
 		change.Object.ID = x.Id
 	}

@@ -451,3 +451,15 @@ func TestDiffShowsWhatMatters(t *testing.T) {
 		t.Errorf("the new guest is missing in:\n%s", got)
 	}
 }
+
+func TestDiffTellsTokensApart(t *testing.T) {
+	r, _ := companyRepository(t)
+	r.write("all.yaml", "groups: {team: {users: [ann], machines: [ws-1]}}",
+		"tokens: [{name: boss, role: auditor, person: boss@acme.example}]")
+	r.apply()
+
+	r.write("all.yaml", "groups: {team: {users: [ann]}}", "tokens: [{name: twin, role: auditor},",
+		"{name: twin, role: operator}, {name: boss, role: operator, person: boss@acme.example}]")
+	wantParts(t, r.run(command.ExitDiffers, "diff"), "machines: removed ws-1", "several tokens with the name twin",
+		"+ token twin\n    role: auditor\n+ token twin\n    role: operator\n~ token boss\n    role: operator\n")
+}

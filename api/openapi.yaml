@@ -10169,9 +10169,10 @@ components:
     ObjectChange:
       type: object
       additionalProperties: false
-      required: [object, action]
+      required: [object, position, action]
       properties:
         object: {$ref: "#/components/schemas/ObjectName"}
+        position: {type: integer, format: uint32, minimum: 1, description: "Its place in its list of the request, from 1."}
         action: {type: string, description: "`create`, `update` or `delete`. Nothing changes for `keep`, which is an unlisted object without `prune`, nor for a token that is not created because it has been `revoked` or has `expired`."}
         fields:
           type: array
@@ -10202,6 +10203,7 @@ components:
       example:
         changes:
           - object: {kind: pool, name: design}
+            position: 1
             action: update
             fields:
               - {field: size, before: "5", after: "8"}

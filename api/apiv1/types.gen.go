@@ -1869,7 +1869,7 @@ type ConfigurationChange struct {
 	Unlisted []ObjectName `json:"unlisted,omitempty"`
 }
 
-// ConfigurationResult Example: {"changes":[{"action":"update","fields":[{"after":"8","before":"5","field":"size"}],"object":{"kind":"pool","name":"design"}}]}
+// ConfigurationResult Example: {"changes":[{"action":"update","fields":[{"after":"8","before":"5","field":"size"}],"object":{"kind":"pool","name":"design"},"position":1}]}
 type ConfigurationResult struct {
 	// Changes The objects that differed, in the order of the changes.
 	Changes []ObjectChange `json:"changes"`
@@ -3896,6 +3896,9 @@ type ObjectChange struct {
 
 	// Object An object of the configuration.
 	Object ObjectName `json:"object"`
+
+	// Position Its place in its list of the request, from 1.
+	Position uint32 `json:"position"`
 
 	// Secret A new token, or an instance's new license key. A dry run has none.
 	Secret string `json:"secret,omitempty"`

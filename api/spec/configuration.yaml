@@ -149,9 +149,10 @@ schemas:
     example: {define: {groups: {managers: {users: [ann]}}}}
 
   ObjectChange:
-    required: [object, action]
+    required: [object, position, action]
     properties:
       object: ObjectName
+      position: {type: integer, format: uint32, minimum: 1, description: "Its place in its list of the request, from 1."}
       action:
         type: string
         description: >-
@@ -168,4 +169,4 @@ schemas:
     properties:
       changes: {type: array, items: ObjectChange, description: "The objects that differed, in the order of the changes."}
       warnings: {like: PoolChange}
-    example: {changes: [{object: {kind: pool, name: design}, action: update, fields: [{field: size, before: "5", after: "8"}]}]}
+    example: {changes: [{object: {kind: pool, name: design}, position: 1, action: update, fields: [{field: size, before: "5", after: "8"}]}]}

@@ -50,6 +50,21 @@ func TestChangesOfGuests(t *testing.T) {
 	}
 }
 
+func TestChangeOfOrder(t *testing.T) {
+	version := func(names ...string) *fsmpb.Version {
+		pool := new(fsmpb.Pool)
+		for _, name := range names {
+			pool.Limits = append(pool.Limits, &fsmpb.Limit{Name: name})
+		}
+		return &fsmpb.Version{Kind: &fsmpb.Version_Pool{Pool: &fsmpb.PoolRecord{Pool: pool}}}
+	}
+	got := Changes(&fsmpb.Outcome{Before: version("a", "b", "c"), After: version("c", "a")})
+	want := []Change{{"limits", "b", "", true}, {"limits_order", "a, c", "c, a", false}}
+	if !slices.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
 // A list that a later release adds to a pool or an instance must be comparable too.
 func TestEveryListHasAKey(t *testing.T) {
 	var check func(m protoreflect.MessageDescriptor)

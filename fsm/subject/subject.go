@@ -258,7 +258,24 @@ func compareNamed(path string, before, after protoreflect.List) (list []Change) 
 			list = append(list, change)
 		}
 	}
+
+	// The order of a pool's limits matters.
+	if old, next := orderOfKept(before, pairs), orderOfKept(after, pairs); old != next {
+		list = append(list, Change{Field: path + "_order", Before: old, After: next})
+	}
 	return list
+}
+
+// orderOfKept returns the names of a list's items that both of its versions have, separated by commas.
+func orderOfKept(items protoreflect.List, pairs map[string]itemPair) string {
+	var names []string
+	for i := range items.Len() {
+		name := listItemName(items.Get(i).Message())
+		if pairs[name].before.IsValid() && pairs[name].after.IsValid() {
+			names = append(names, name)
+		}
+	}
+	return strings.Join(names, ", ")
 }
 
 // itemPair holds the two versions of one item of a list.

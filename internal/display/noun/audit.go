@@ -155,9 +155,9 @@ func ChangedObject(entry apiv1.AuditRow) string {
 			subject = inner
 		}
 	}
-	for _, field := range []string{"name", "group", "pool", "site", "serial", "token", "id"} {
+	for _, field := range []string{"name", "group", "pool", "serial", "token", "site", "id"} {
 		if name, ok := subject[field].(string); ok {
-			return name
+			return map[string]string{"serial": "instance ", "token": "token "}[field] + name
 		}
 	}
 	return ""

@@ -173,17 +173,20 @@ func (p *plan) printResult(result apiv1.ConfigurationResult, saved map[int]strin
 
 // definitionLines shows a reviewer what a change creates or deletes. It returns nil if the change's fields say that.
 func (p *plan) definitionLines(x apiv1.ObjectChange) (lines []string) {
-	if x.Action == fsm.ActionCreate {
-		x.Object.ID = 0
-	} else if x.Action != fsm.ActionDelete {
+	list := p.definitions[x.Object.Kind]
+	isReplaced := x.Action == fsm.ActionUpdate && x.Object.Kind == fsm.ObjectToken && x.Fields == nil // a person's role
+	if x.Action == fsm.ActionDelete {
+		list = p.definitions[fsm.ObjectUnlisted]
+	} else if x.Action != fsm.ActionCreate && !isReplaced {
+		return nil
+	}
+	if x.Position < 1 || int(x.Position) > len(list) {
 		return nil
 	}
 
-	for _, definition := range p.definitions[x.Object] {
-		for line := range strings.Lines(entryOf(definition)) {
-			if !strings.HasPrefix(line, "name: ") {
-				lines = append(lines, strings.TrimSuffix(line, "\n"))
-			}
+	for line := range strings.Lines(entryOf(list[x.Position-1])) {
+		if !strings.HasPrefix(line, "name: ") {
+			lines = append(lines, strings.TrimSuffix(line, "\n"))
 		}
 	}
 	return lines

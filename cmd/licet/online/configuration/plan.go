@@ -22,12 +22,12 @@ type plan struct {
 	change apiv1.ConfigurationChange
 	// places has the place of each object in change.Define, by kind and in the same order.
 	places map[string][]place
-	// definitions has the objects that the change may create or delete. Only a token of the cluster has an id.
-	definitions map[apiv1.ObjectName][]any
+	// definitions has those objects in the same way, and under fsm.ObjectUnlisted the cluster's unlisted ones.
+	definitions map[string][]any
 }
 
 func newPlan(s *command.Session, f *files, cluster *apiv1.Configuration) (*plan, error) {
-	p := &plan{Session: s, places: map[string][]place{}, definitions: map[apiv1.ObjectName][]any{}}
+	p := &plan{Session: s, places: map[string][]place{}, definitions: map[string][]any{}}
 	p.change.Prune = s.Bool("prune")
 	define := &p.change.Define
 
@@ -60,7 +60,7 @@ func compare[T any](
 		name := nameOf(x.value)
 		if old, exists := unlisted[name]; !exists || !same(x.value, old) {
 			differing = append(differing, x.value)
-			p.noteDefinition(name, x.value, x.place)
+			p.noteDefinition(name.Kind, x.value, x.place)
 		}
 		delete(unlisted, name)
 	}
@@ -73,14 +73,14 @@ func compare[T any](
 	return differing
 }
 
-func (p *plan) noteDefinition(name apiv1.ObjectName, value any, at place) {
-	p.places[name.Kind] = append(p.places[name.Kind], at)
-	p.definitions[name] = append(p.definitions[name], value)
+func (p *plan) noteDefinition(kind string, value any, at place) {
+	p.places[kind] = append(p.places[kind], at)
+	p.definitions[kind] = append(p.definitions[kind], value)
 }
 
 func (p *plan) addUnlisted(name apiv1.ObjectName, value any) {
 	p.change.Unlisted = append(p.change.Unlisted, name)
-	p.definitions[name] = []any{value}
+	p.definitions[fsm.ObjectUnlisted] = append(p.definitions[fsm.ObjectUnlisted], value)
 }
 
 func byName[T any](list []T, nameOf func(T) apiv1.ObjectName) map[apiv1.ObjectName]T {
@@ -177,6 +177,15 @@ func (p *plan) guardEmpty(x defined[namedGroup], old namedGroup) error {
 		return p.GuardEmpty(command.Failf(command.ExitRefused, "Nothing was changed. Write `synced: true`.",
 			"%s: a directory sync maintains group %s, and the file lists no members", x.of(""), old.name))
 	}
+
+	// As in a pool's file, deleting a list's line is deliberate. But a group without any member is suspect.
+	for field, list := range map[string]*[]string{
+		"users": &old.Users, "machines": &old.Machines, "networks": &old.Networks,
+	} {
+		if x.lines[x.path+"."+field] == 0 && memberCount(x.value.GroupConfiguration) > 0 {
+			*list = nil
+		}
+	}
 	return poolfile.GuardEmptyLists(p.Session, x.of(""), x.value.name, members(x.value), members(old))
 }
 
@@ -227,7 +236,7 @@ func (p *plan) addTokens(wanted []defined[apiv1.TokenConfiguration], current []a
 		}
 		token.Recreate = slices.Contains(recreate, token.Name)
 		p.change.Define.Tokens = append(p.change.Define.Tokens, token)
-		p.noteDefinition(apiv1.ObjectName{Kind: fsm.ObjectToken, Name: token.Name, ID: token.ID}, token, x.place)
+		p.noteDefinition(fsm.ObjectToken, token, x.place)
 		if token.ID == 0 && namesakes[token.Name] > 1 {
 			p.PrintWarnings([]string{x.of("") + ": The files define several tokens with the name " + token.Name + "."})
 		}
