@@ -111,8 +111,10 @@ func TestSaleAfterEnd(t *testing.T) {
 	v.run(0, "5 seats", bob+"--trial-days 14"+terms)
 	v.run(0, "has 1 seat of cad without an expiry.", bob+"--expires never")
 	v.run(0, defaults, bob)
-	key = v.key(bob + "--grace-days 7")
-	v.run(0, "has ended", bob+refund+" --grace-days 7")
+
+	const gus = "customer add gus@example.com --product cad --grace-days 7 "
+	key = v.key(gus + "--expires 2090-12-31")
+	v.run(0, "has ended", gus+refund)
 	v.onHost(key, "cad", "a", "", "The license has ended.")
 
 	// A shop's revision with a past expiry is all that the cluster has of a license that has run out.
