@@ -56,14 +56,14 @@ func TestSameAsLatestReleaseInLongQueues(t *testing.T) {
 		m.plainFarm = true // the release adds up neither a user's reservations nor their lingering seats
 		m.apply = func(c *fsmpb.Command) *fsmpb.Outcome {
 			before, got := m.applyAfterServing(c)
-			if movedSeats(before, m.State) {
-				return got // the release misses some moves, as TestOtherProductsDontHideMoves shows
-			}
 			released := &Replica{T: t, State: before.Fork()}
 			released.SetRules(rules.Revision8)
 			want := m.applyTo(released.State, c)
 
 			body, _ := fsm.DecodeBody(c.Body)
+			if movedOtherwise(before, got, m.State, released.State) {
+				return got // the release misses some moves, as TestOtherProductsDontHideMoves shows
+			}
 			if !allocateAlike(m.State, released.State) {
 				return got // the release allocates in the order of a pool's contracts (rule U5)
 			}
@@ -83,10 +83,19 @@ func allocateAlike(a, b *fsm.State) bool {
 	return slices.EqualFunc(a.PoolTable.Rows.Values(), b.PoolTable.Rows.Values(), sameStock)
 }
 
-func movedSeats(before *fsm.View, after *fsm.State) bool {
-	return slices.ContainsFunc(after.LeaseTable.Rows.Values(), func(next *seats.Lease) bool {
-		old, ok := before.LeaseTable.Get(next.ID) // Lease would omit those that linger
-		return ok && !proto.Equal(before.StatusOfLease(old).Lease.Charge, after.StatusOfLease(next).Lease.Charge)
+// movedOtherwise reports whether a command has moved a lease to other contracts than the release leaves it in. That may
+// be the lease that the command has just granted: once an offer is claimed, its seats can make room for a ticket (U4).
+func movedOtherwise(before *fsm.View, o *fsmpb.Outcome, after, released *fsm.State) bool {
+	chargeIn := func(v *fsm.View, id uint64, otherwise *fsmpb.Charge) *fsmpb.Charge {
+		if l, ok := v.LeaseTable.Get(id); ok { // Lease would omit those that linger
+			return v.StatusOfLease(l).Lease.Charge
+		}
+		return otherwise
+	}
+	now, then := after.View(), released.View()
+	return slices.ContainsFunc(after.LeaseTable.Rows.Keys(), func(id uint64) bool {
+		first, last := chargeIn(before, id, o.GetLease().GetLease().GetCharge()), chargeIn(now, id, nil)
+		return !proto.Equal(first, last) && !proto.Equal(last, chargeIn(then, id, nil))
 	})
 }
 
