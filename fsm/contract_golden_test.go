@@ -3,6 +3,7 @@ package fsm_test
 import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -17,6 +18,19 @@ func goldenEvents() []goldenEntry {
 		{"change_customer", 0, CustomerBody(suspend)},
 		{"change_customer", 0, CustomerBody(late)},
 	}
+}
+
+// goldenOrders covers the references of orders: a first one, one for a renewal, and a repeat. The entries are part of
+// goldenLog; never change them.
+func goldenOrders(t TB) []goldenEntry {
+	order := func(revision uint64, reference string) goldenEntry {
+		doc := SeatContract("shop", map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: revision}})
+		doc.Customer, doc.Revision, doc.Expiry = "buyer@example.org", revision, Epoch.AddDate(6, 0, 0)
+		body := ContractBody(MustSign(t, doc, NewKey(6)))
+		body.GetPutContract().Order = &fsmpb.Order{References: []string{reference}}
+		return goldenEntry{"put_contract", 0, body}
+	}
+	return []goldenEntry{order(1, "payment 1"), order(2, "payment 2"), order(2, "payment 2")}
 }
 
 // goldenCustomers covers a customer that was hosted before revision 6. The entries are part of goldenLog; never

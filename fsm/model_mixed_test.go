@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/monitoring"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -95,9 +96,27 @@ func (m *mixedRun) drawContract(t *rapid.T, id string, seat signed.Terms) {
 	}
 	if doc.Revision > 1 && OneIn(t, 4, "as an order") {
 		order := &fsmpb.Order{Pool: Pick(t, "into", "", "p0", "p2"), Size: Pick[uint64](t, "size", 0, 0, 2)}
+		if m.State.HasRule(rules.OrdersHaveReferences) {
+			order.References = Pick(t, "reference", []string{"first"}, []string{"second"}, nil)
+		}
 		body.GetPutContract().Order = order
 	}
-	m.step(body)
+
+	// M11: a contract keeps each reference once, through all revisions, unless the order was rejected.
+	want := m.references(id)
+	if m.step(body).Refusal == nil {
+		want = lists.Distinct(slices.Concat(want, body.GetPutContract().Order.GetReferences()))
+	}
+	if got := m.references(id); !slices.Equal(got, want) {
+		t.Fatalf("contract %s has the references %q, want %q", id, got, want)
+	}
+}
+
+func (m *mixedRun) references(contract string) []string {
+	if c, ok := m.State.ContractTable.Get(contract); ok {
+		return c.Order.GetReferences()
+	}
+	return nil
 }
 
 func (m *mixedRun) revise(t *rapid.T) {
