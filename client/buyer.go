@@ -106,7 +106,7 @@ func denialForBuyer(e *Error) (detail, next string) {
 	case slices.Contains(shortages, e.Code):
 		// Give no count, because the limit may be the size of a pool that is larger than a reduced license.
 		return fmt.Sprintf("The license has no seat of %s left for this computer.", product),
-			"Free a seat on another computer, or buy more seats."
+			"Free a seat on another computer, or buy more seats." + orAskVendor
 	case e.Code == apiv1.CodeBorrowNotReturnable, e.Code == apiv1.CodeBorrowNotMovable:
 		return fmt.Sprintf("The license does not allow moving or deactivating %s before %s.",
 			product, e.Facts["until"]), "Wait until then, or contact the application's vendor."

@@ -215,7 +215,7 @@ func (p *player) cmdRefused(ts *testscript.TestScript, args []string) {
 		ts.Fatalf("refusal %q instead of %q: %s", e.Code, want, e.Detail)
 	}
 	for name, want := range rules.Pairs(ts, args[1:]) {
-		if f, ok := e.Facts[name]; !ok || f.String() != want {
+		if f, ok := e.Facts[name]; ok && f.String() != want || !ok && want != "" { // NAME= expects no such fact
 			ts.Fatalf("fact %s is not %q in %v", name, want, e.Facts)
 		}
 	}

@@ -60,3 +60,45 @@ func TestRevokingExcessSpendsNoMove(t *testing.T) {
 		})
 	}
 }
+
+// K13: a denial suggests a move exactly if the move is granted.
+func TestSuggestedMovesWork(t *testing.T) {
+	for name, x := range map[string]struct {
+		left               uint64
+		rules              uint32
+		suggested, granted bool
+	}{
+		"no reduction":        {2, rules.Newest, true, true},
+		"one in excess":       {1, rules.Newest, false, false},
+		"under earlier rules": {1, rules.Revision8, true, false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			var doc *signed.Contract
+			r := DeskReplica(t, func(c *signed.Contract) {
+				c.Products["cad"] = signed.Product{Model: signed.Floating, Quantity: 2}
+				c.Terms = map[string]signed.Terms{"cad": {Borrow: &signed.BorrowTerms{Days: 7, Moves: new(uint32(3))}}}
+				doc = c
+			})
+			r.SetRules(x.rules)
+			r.Must(PoolBody(&fsmpb.Pool{
+				Name: "desk", Contract: "acme", Size: 2,
+				Products: []*fsmpb.PoolProduct{{Name: "cad", MaxCheckoutDays: 7}},
+			}, false))
+			borrow := func(pc int, move bool) *fsmpb.Refusal {
+				ask := DeskCheckout()
+				ask.Client, ask.Count, ask.BorrowDays, ask.Move = fmt.Sprint("pc", pc), 1, 7, move
+				ask.Fingerprint = strings.Repeat(fmt.Sprint(pc), 64)
+				return r.Do(CheckoutBody(ask)).Refusal
+			}
+			borrow(1, false)
+			borrow(2, false)
+			doc.Revision, doc.Products["cad"] = 2, signed.Product{Model: signed.Floating, Quantity: x.left}
+			r.Must(ContractBody(MustSign(t, doc, VendorKey)))
+
+			denial := borrow(3, false)
+			Equal(t, "names the user's seat", refusals.Fact(denial, "own_lease") != nil, true)
+			Equal(t, "suggests a move", refusals.Fact(denial, "movable") != nil, x.suggested)
+			Equal(t, "grants the move", borrow(3, true) == nil, x.granted)
+		})
+	}
+}

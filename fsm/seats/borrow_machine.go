@@ -246,6 +246,18 @@ func (c *Claim) borrowMoveRefusal(l *Lease) *fsmpb.Refusal {
 	return nil
 }
 
+// wouldGrantMove reports whether a denied request would succeed as a move of l, the user's oldest borrow. The right to
+// move is not enough: after a reduction, the other borrows may still take all seats (rule C4).
+func (c *Claim) wouldGrantMove(l *Lease) bool {
+	if !c.tables.HasRule(rules.OfferedMovesWork) {
+		return c.borrowMoveRefusal(l) == nil
+	}
+
+	move := store.Clone(c.Ask)
+	move.Move = true
+	return c.tables.decideCheckout(Request{Ask: move, token: c.token, chosen: c.chosen}).Refusal() == nil
+}
+
 // oldestBorrowOnSourceHost returns a user's oldest borrow on the host MoveFrom, or on any host if MoveFrom is empty.
 // It prefers an exact match. Otherwise, pc1 and pc1.acme.example match each other, but two different domains don't.
 func (c *Claim) oldestBorrowOnSourceHost(user string) *Lease {

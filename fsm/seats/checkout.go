@@ -75,7 +75,7 @@ func (s *State) answerWithDenial(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Check
 	if scarce && d.Ask.Fingerprint != "" && d.replaced == nil {
 		if l := d.borrowOn(anyMachine); l != nil {
 			addFacts(refusal, "own_lease", l.ID, "own_until", timeText(l.EndsMs))
-			if d.borrowMoveRefusal(l) == nil {
+			if d.wouldGrantMove(l) {
 				addFacts(refusal, "movable", l.ID)
 			}
 		}
