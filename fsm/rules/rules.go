@@ -406,6 +406,8 @@ const (
 	ReductionsSpendNoMoves Change = Revision9
 	// OfferedMovesWork lets a denial suggest moving a borrowed seat only if that move would be granted (K13).
 	OfferedMovesWork Change = Revision9
+	// SuppliesFollowTheTimeline takes from the timeline what a pool's contracts supply now (C11).
+	SuppliesFollowTheTimeline Change = Revision9
 	// ChoicesStayWithOneCustomer keeps licet from choosing among the pools of several hosted customers (K8, Q7).
 	ChoicesStayWithOneCustomer Change = Revision9
 	// ExcludedHoldersCountOnce lists a person once among those whom a change of a pool would exclude (R6).

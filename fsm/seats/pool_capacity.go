@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -189,21 +190,6 @@ func (x lineSupply) limitedBy() refusals.NoneFree {
 	return refusals.NonePromised
 }
 
-// supplyAt returns how much of a pool's demand its contracts can supply at a wall time: the seats that are promised to
-// that pool, plus those that are promised to none. A pending contract revision counts from its start. For example, a
-// pool of 30 has 20 of contract A's 25 seats, and 10 of B's. Another pool has 3 of A's. When B ends, the pool has 22.
-func (t *Tables) supplyAt(p *Pool, d *demand, atMs int64) (sum uint64) {
-	for _, c := range d.contracts {
-		revision := t.revisionAt(c, atMs)
-		if atMs < revision.StartMs() || atMs >= revision.EndsMs() {
-			continue
-		}
-		purchased, _ := revision.ProductLine(d.line)
-		sum += t.partOf(p, c.Key(), d.line, purchased.Quantity)
-	}
-	return min(sum, d.wanted)
-}
-
 // Shrinking says that a pool loses seats or units when one of its contracts ends or shrinks (rule C11).
 type Shrinking struct {
 	Contract, Line string
@@ -254,9 +240,19 @@ type Supply struct {
 	IncompatibleProducts []string
 }
 
-// CurrentSupply returns how many seats or units a pool with several contracts has now.
+// CurrentSupply returns how many seats or units a pool with several contracts has now: those that are promised to it,
+// plus those that are promised to none. For example, a pool of 30 has 20 of contract A's 25 seats, and 10 of B's.
+// Another pool has 3 of A's. When B has ended, the pool has 22.
 func (t *Tables) CurrentSupply(p *Pool) uint64 {
-	supplyNow := func(lineDemand *demand) uint64 { return t.supplyAt(p, lineDemand, t.Now.WallMs) }
+	supplyNow := func(d *demand) uint64 {
+		if !t.HasRule(rules.SuppliesFollowTheTimeline) {
+			return t.earlierSupplyAt(p, d, t.Now.WallMs)
+		}
+		return min(d.wanted, lists.Sum(d.contracts, func(c *contracts.Contract) uint64 {
+			granted, _ := contracts.SeatTimeline(d.line, c).At(t.Now.WallMs)
+			return t.partOf(p, c.Key(), d.line, granted)
+		}))
+	}
 	return min(p.Size, lists.Sum(t.demands(p), supplyNow))
 }
 

@@ -33,13 +33,21 @@ func (t *Tables) leasesToDrain(p *Pool, limit int) []*Lease {
 	return leases
 }
 
-// revisionAt is c.RevisionAt. Earlier rules look only at the first pending revision.
-func (t *Tables) revisionAt(c *contracts.Contract, atMs int64) *contracts.Contract {
-	revision := c.RevisionAt(atMs)
-	if revision != c && !t.HasRule(rules.SupplyFollowsAllRenewals) {
-		return c.Next
+// earlierSupplyAt returns how much of a demand a pool's contracts supply at a wall time, without the timeline. It
+// counts the extra seats that the last Expire command has applied.
+func (t *Tables) earlierSupplyAt(p *Pool, d *demand, atMs int64) (sum uint64) {
+	for _, c := range d.contracts {
+		revision := c.RevisionAt(atMs)
+		if revision != c && !t.HasRule(rules.SupplyFollowsAllRenewals) {
+			revision = c.Next
+		}
+		if atMs < revision.StartMs() || atMs >= revision.EndsMs() {
+			continue
+		}
+		purchased, _ := revision.ProductLine(d.line)
+		sum += t.partOf(p, c.Key(), d.line, purchased.Quantity)
 	}
-	return revision
+	return min(sum, d.wanted)
 }
 
 // meterPeakOnly is meterUse before rules.MetersHaveDetails. Revision 0 meters nothing. The others record no seat hours,
@@ -99,8 +107,8 @@ func (t *Tables) EarlierShrinking(p *Pool) (first *Shrinking) {
 			if endsMs >= poolEndsMs || first != nil && first.AtMs <= endsMs {
 				continue
 			}
-			before := t.supplyAt(p, lineDemand, endsMs-1)
-			after := t.supplyAt(p, lineDemand, endsMs)
+			before := t.earlierSupplyAt(p, lineDemand, endsMs-1)
+			after := t.earlierSupplyAt(p, lineDemand, endsMs)
 			if after < before {
 				first = &Shrinking{Contract: c.Key(), Line: lineDemand.line, AtMs: endsMs, From: before, To: after}
 			}

@@ -58,3 +58,35 @@ func TestFollowingPoolAwaitsRenewal(t *testing.T) {
 	m.Advance(2 * time.Minute)
 	Equal(t, "the pool's size", m.State.PoolDefinition("all").Size, 3)
 }
+
+// C11: what a pool's contracts supply follows their dates, whether or not a command has applied those yet.
+func TestSupplyFollowsTheTimeline(t *testing.T) {
+	for revision, want := range map[uint32][]uint64{
+		rules.Newest:    {15, 18, 15, 5},
+		rules.Revision8: {15, 15, 15, 5},
+	} {
+		r := NewReplica(t)
+		r.SetRules(revision)
+		for id, quantity := range map[string]uint64{"long": 5, "short": 10} {
+			doc := SeatContract(id, map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: quantity}})
+			if id == "short" {
+				doc.Expiry, doc.GraceDays = Epoch.AddDate(0, 0, 3), 0
+				doc.Extra = []signed.Extra{
+					{Product: "cad", Quantity: 3, Start: Epoch.AddDate(0, 0, 1), Expiry: Epoch.AddDate(0, 0, 2)},
+				}
+			}
+			r.Must(ContractBody(MustSign(t, doc, VendorKey)))
+		}
+		r.Must(PoolBody(&fsmpb.Pool{
+			Name: "design", Contract: "long", MoreContracts: []string{"short"}, Size: 18, Shared: true,
+			Products: []*fsmpb.PoolProduct{{Name: "cad"}},
+		}, true))
+
+		var got []uint64
+		for day := range want {
+			r.State.Now = r.State.Now.Tick(Epoch.AddDate(0, 0, day).Add(time.Hour).UnixMilli(), 0)
+			got = append(got, r.State.CurrentSupply(r.State.PoolDefinition("design")))
+		}
+		Equal(t, "the daily supply", got, want)
+	}
+}
