@@ -1,6 +1,8 @@
 package api
 
 import (
+	"errors"
+	"fmt"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
@@ -15,6 +17,7 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -153,7 +156,29 @@ func (s *service) revokeLease(c *call) (any, error) {
 			return nil, err
 		}
 	}
-	return s.endLease(c, fsm.BodyOf(command))
+	ended, err := s.endLease(c, fsm.BodyOf(command))
+	if p, ok := errors.AsType[*problems.Problem](err); ok && p.Code == apiv1.CodeBorrowNotReturnable {
+		s.adviseVendorOnEarlyEnd(c, p)
+	}
+	return ended, err
+}
+
+// adviseVendorOnEarlyEnd replaces the advice to ask the vendor, if the caller hosts the borrower and so is the vendor.
+func (s *service) adviseVendorOnEarlyEnd(c *call, p *problems.Problem) {
+	v := s.Node.View()
+	customer := v.CustomerOf(p.Facts["contract"].String())
+	if c.principal.Scope.Customer != "" || !v.IsHosted(customer) {
+		return
+	}
+
+	p.Next = "Wait until the borrowed seat expires, or sign a revision of the contract that allows early returns."
+	if _, countsMoves := p.Facts["moves"]; countsMoves {
+		used, _ := p.Facts["used"].Int()
+		seats, _ := p.Facts["seats"].Int()
+		p.Next = fmt.Sprintf("Wait until the borrowed seat expires, or allow more moves first: "+
+			"`licet customer add %s --product %s --moves %d`.",
+			humanize.ShellQuote(customer), p.Facts["product"], used+seats)
+	}
 }
 
 // returnBorrow returns a borrowed seat early, using its token (rule K4).

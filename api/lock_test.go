@@ -100,6 +100,28 @@ func TestWhoMovesABorrow(t *testing.T) {
 	f.borrowOn(own, "four", `,"move":true`).want(409).refused(apiv1.CodeBorrowNotMovable)
 }
 
+// C8: a vendor who can't revoke a customer's seat is not told to ask the vendor, but the customer is.
+func TestVendorRevokesWithoutMoves(t *testing.T) {
+	for want, moves := range map[string]*uint32{
+		"`licet customer add 'Bolt AG' --product cad --moves 2`": new(uint32(1)), "sign a revision": nil,
+	} {
+		f := newFixture(t)
+		bolt := f.onboard(shopOrder{Document: purchase(t, "order", 1, "Bolt AG", 2, func(c *signed.Contract) {
+			c.Terms = map[string]signed.Terms{"cad": {Borrow: &signed.BorrowTerms{Days: 7, Moves: moves}}}
+		})})
+		borrow := fmt.Sprintf(`,"count":2,"borrow_days":7,"fingerprint":%q`, client.Fingerprint("one", "cad"))
+		id := lease(f.take(bolt.Pools[0].Definition.Name, "cad", "ann", borrow).want(201)).ID
+
+		revoke := request{method: "DELETE", path: fmt.Sprint("/v1/leases/", id)}
+		admin := f.token(`"name":"admin","role":"site-operator","customer":"Bolt AG"`).Token
+		for want, r := range map[string]request{want: revoke, "ask the vendor": bearer(revoke, admin)} {
+			if next := into[apiv1.Problem](f.do(r).want(409)).Next; !strings.Contains(next, want) {
+				t.Errorf("the next step is %q, want %q", next, want)
+			}
+		}
+	}
+}
+
 // A node of the previous release couldn't read a fingerprint in the log.
 func TestFingerprintAwaitsTheRules(t *testing.T) {
 	f := newFixtureWith(t, rules.Revision5)
