@@ -104,6 +104,7 @@ func (s *service) restoreBackup(c *call) (any, error) {
 		reader:     http.MaxBytesReader(c.exchange, c.Body, s.MaxBackup),
 		connection: http.NewResponseController(c.exchange),
 	}
+	keepsTokens := s.Node.View().PermanentOperatorTokenCount() > 0
 	restored, err := s.Node.Restore(c.ctx, body, restore)
 	switch _, tooLarge := errors.AsType[*http.MaxBytesError](err); {
 	case tooLarge:
@@ -121,7 +122,24 @@ func (s *service) restoreBackup(c *call) (any, error) {
 	if restore.DryRun {
 		c.responseHeader.Set("Licet-Dry-Run", "true")
 	}
+	if restored.Cluster != restore.TargetCluster {
+		restored.Warnings = new(rebuildWarnings(restored.Created, keepsTokens))
+	}
 	return restored, nil
+}
+
+// rebuildWarnings says what becomes of the tokens in another cluster's backup.
+func rebuildWarnings(created time.Time, keepsTokens bool) []string {
+	if keepsTokens {
+		return []string{"This cluster already has an operator token, so it keeps its own tokens, and the backup's " +
+			"tokens and license keys don't work. If you need them, rebuild again, and restore before you create a token."}
+	}
+	return []string{
+		"Tokens and license keys that were revoked after " + created.UTC().Format(time.RFC3339) + " work again. " +
+			"Revoke them again, and repeat later blocks, suspensions and changes of vendor keys.",
+		"If you have sold or refunded licenses since then, repeat those orders. " +
+			"With the lost cluster's recovery file, each buyer gets the key that they already have.",
+	}
 }
 
 // deadlineStream extends the deadlines on each read or write, because the server's timeouts suit only short requests.

@@ -9975,6 +9975,10 @@ components:
           x-go-type-skip-optional-pointer: true
         changes_omitted: {type: integer, format: uint64, minimum: 0, description: "The number of additional changes that didn't fit into the response.", x-go-type-skip-optional-pointer: true}
         at_risk: {$ref: "#/components/schemas/SeatsAtRisk"}
+        warnings:
+          type: array
+          items: {type: string}
+          description: For another cluster's backup, sentences about what becomes of its tokens and license keys.
       example: {cluster: 01K4JQ2V9M4QH8M3T2W6R5E7YA, node: lyon, created: "2026-09-01T08:01:00Z", index: 1742, digest: 5f0c, now_index: 9134, now_digest: a3d1}
     Configuration:
       type: object

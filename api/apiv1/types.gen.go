@@ -5159,6 +5159,9 @@ type Restored struct {
 
 	// NowIndex The Raft index of the restored state.
 	NowIndex uint64 `json:"now_index"`
+
+	// Warnings For another cluster's backup, sentences about what becomes of its tokens and license keys.
+	Warnings *[]string `json:"warnings,omitempty"`
 }
 
 // Restriction Access rules that say who may check out seats. Without any rules, everybody may. As soon as there is one include rule, a request that matches no include rule is denied. Exclude rules override include rules, with one exception: a user who is included by name is allowed even if their domain is excluded. The same entry can't be both included and excluded. Each list holds up to 1,000 entries and is empty by default (rule P5).

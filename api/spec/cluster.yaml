@@ -545,4 +545,6 @@ schemas:
       changes_omitted: {type: integer, format: uint64, minimum: 0,
         description: "The number of additional changes that didn't fit into the response."}
       at_risk: SeatsAtRisk
+      warnings: {type: array, items: {type: string}, pointer: true,
+        description: "For another cluster's backup, sentences about what becomes of its tokens and license keys."}
     example: {cluster: 01K4JQ2V9M4QH8M3T2W6R5E7YA, node: lyon, created: "2026-09-01T08:01:00Z", index: 1742, digest: "5f0c", now_index: 9134, now_digest: "a3d1"}

@@ -20,7 +20,6 @@ import (
 	"github.com/licet/licet/cmd/licet/recovery"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/notices"
-	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/atomicfile"
 	"github.com/licet/licet/internal/backup"
@@ -209,10 +208,6 @@ func restoreBackup(s *command.Session) error {
 			return err
 		}
 	}
-	var notes []string
-	if chosen.Cluster != into {
-		notes = rebuildNotes(s, chosen)
-	}
 	request := client.RestoreOf{Into: into, From: from, Bytes: int64(len(content))}
 	request.AcceptOverlap = s.Bool("accept-overlap")
 	answer, err := restoreThroughLeader(s, request, bytes.NewReader(content))
@@ -220,9 +215,6 @@ func restoreBackup(s *command.Session) error {
 		return err
 	}
 	noteRestoreEffects(s, answer.Value)
-	for _, note := range notes {
-		s.Note("%s", note)
-	}
 	return command.PrintAnswer(s, answer, func(p *command.Page, r apiv1.Restored) {
 		if answer.DryRun {
 			p.Confirm("restore", "cluster %s from the backup that node %s wrote at %s", into, r.Node,
@@ -249,23 +241,8 @@ func noteRestoreEffects(s *command.Session, restored apiv1.Restored) {
 		"Only hosted customers keep theirs, if the backup is this cluster's own")
 	s.Note("named users who were blocked or deleted after the backup can log in again. Block these leavers again, " +
 		"and restart provisioning at your identity provider or repeat your last sync")
-}
-
-// rebuildNotes says what becomes of the tokens in another cluster's backup. Call it before the restore.
-func rebuildNotes(s *command.Session, b *backup.Backup) []string {
-	isPermanentOperator := func(x apiv1.Token) bool {
-		return roles.Role(x.Role) == roles.Operator && x.Only == "" && x.Person == "" && x.Expires == nil
-	}
-	own, err := queryTokens(s).Send() // the restore reports any error
-	if err == nil && slices.ContainsFunc(own.Value.Tokens, isPermanentOperator) {
-		return []string{"this cluster already has an operator token, so it keeps its own tokens, and the backup's " +
-			"tokens and license keys don't work. If you need them, rebuild again, and restore before you create a token"}
-	}
-	return []string{
-		"tokens and license keys that were revoked after " + humanize.FormatTime(b.Created) + " work again. " +
-			"Revoke them again, and repeat later blocks, suspensions and changes of vendor keys",
-		"if you have sold or refunded licenses since then, repeat those orders. " +
-			"With the lost cluster's recovery file, each buyer gets the key that they already have",
+	if restored.Warnings != nil {
+		s.PrintWarnings(*restored.Warnings)
 	}
 }
 
