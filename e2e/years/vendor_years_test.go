@@ -513,6 +513,8 @@ func (v *vendorYears) startProgram(b *yearsBuyer) string {
 	home, _ := filepath.Abs(b.name)
 	cmd := exec.CommandContext(v.t.Context(), v.seat, "keep", "1")
 	cmd.Env = append(CleanEnvironment(), "HOME="+home, "XDG_CONFIG_HOME="+home)
+	// Without the system's CAs, which would take a third of the test's time to read.
+	cmd.Env = append(cmd.Env, "SSL_CERT_FILE="+os.DevNull, "SSL_CERT_DIR="+os.DevNull)
 	if !v.node.Alive() {
 		cmd.Env = append(cmd.Env, "LICET_TIMEOUT=100ms") // a longer wait would end in the same way
 	}
