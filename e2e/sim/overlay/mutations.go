@@ -287,7 +287,7 @@ var mutations = []mutation{
 		},
 	}},
 	{name: "a restored backup takes numbers back", edits: []edit{
-		{"fsm/restoration.go", "*n = max(*n, *otherCounters[i])", "_, _ = n, otherCounters[i]"},
+		{"fsm/restoration_table.go", "*n = max(*n, *friday.IDCounters()[i])", "_, _ = n, i"},
 	}},
 	{name: "a restoration is done again when it is repeated", edits: []edit{
 		{
