@@ -30,9 +30,9 @@ func TestOneTicketForEachUser(t *testing.T) {
 	expect := func(o *fsmpb.Outcome, id uint64, endSeconds int64, holder byte) {
 		t.Helper()
 		x := o.GetTicket()
-		Expect(t, "the ticket", fmt.Sprint(x.GetTicket().GetId(), x.GetEndsMs()-Epoch.UnixMilli(),
-			r.State.HandleHash(0, id)),
-			fmt.Sprint(id, endSeconds*1000, Holder(holder)))
+		Expect(t, "the ticket", fmt.Sprint(x.GetTicket().GetId(), x.GetEndsMs()-Epoch.UnixMilli()),
+			fmt.Sprint(id, endSeconds*1000))
+		Expect(t, "its holder", string(r.State.HandleHash(0, id)), string(Holder(holder)))
 		Expect(t, "tickets", r.State.TicketTable.Len(), 1)
 	}
 
