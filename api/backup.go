@@ -74,9 +74,13 @@ type RestoreRequest struct {
 	DryRun        bool
 }
 
-// RestoreChanges converts what a restore changes, for Node.Restore.
-func RestoreChanges(changes *fsmpb.RestoreChanges) []apiv1.AuditChange {
-	return convert.AuditChanges("", &fsmpb.Outcome{Result: &fsmpb.Outcome_Restored{Restored: changes}})
+// RestoreChanges converts what a restore changes, for Node.Restore. It returns nil if there is nothing.
+func RestoreChanges(changes *fsmpb.RestoreChanges) *[]apiv1.AuditChange {
+	list := convert.AuditChanges("", &fsmpb.Outcome{Result: &fsmpb.Outcome_Restored{Restored: changes}})
+	if list == nil {
+		return nil
+	}
+	return &list
 }
 
 func (s *service) restoreBackup(c *call) (any, error) {

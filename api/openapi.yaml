@@ -9972,13 +9972,12 @@ components:
           type: array
           items: {$ref: "#/components/schemas/AuditChange"}
           description: What the restore changes, as in its audit entry. An object that it deletes is the `before` of a list such as `pools` or `instances.lyon.named_users`. Omitted from the response to a repeated request.
-          x-go-type-skip-optional-pointer: true
         changes_omitted: {type: integer, format: uint64, minimum: 0, description: "The number of additional changes that didn't fit into the response.", x-go-type-skip-optional-pointer: true}
         at_risk: {$ref: "#/components/schemas/SeatsAtRisk"}
         warnings:
           type: array
           items: {type: string}
-          description: For another cluster's backup, sentences about what becomes of its tokens and license keys.
+          description: Sentences about what doesn't come back, such as the tokens of another cluster's backup.
       example: {cluster: 01K4JQ2V9M4QH8M3T2W6R5E7YA, node: lyon, created: "2026-09-01T08:01:00Z", index: 1742, digest: 5f0c, now_index: 9134, now_digest: a3d1}
     Configuration:
       type: object

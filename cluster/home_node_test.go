@@ -195,6 +195,13 @@ func TestRestoreRespectsAnUnreachableHomeNode(t *testing.T) {
 			t.Fatalf("with all nodes up, the dry run gives %+v, %v; want one lease at no site", preview, err)
 		}
 
+		settings := &fsmpb.PutSettings{Settings: &fsmpb.Settings{LoginDomain: new("acme.example")}}
+		leader.propose(fsm.BodyOf(settings))
+		if later, err := restore(cluster.RestoreRequest{DryRun: true}); err != nil || !later.KeepsLoginDomain ||
+			preview.KeepsLoginDomain {
+			t.Errorf("the dry run gives %+v, %v; want it to say that the new login domain stays", later, err)
+		}
+
 		away.stop()
 		_, err = restore(cluster.RestoreRequest{})
 		fault, _ := errors.AsType[*cluster.Error](err)

@@ -5134,7 +5134,7 @@ type Restored struct {
 	AtRisk *SeatsAtRisk `json:"at_risk,omitempty"`
 
 	// Changes What the restore changes, as in its audit entry. An object that it deletes is the `before` of a list such as `pools` or `instances.lyon.named_users`. Omitted from the response to a repeated request.
-	Changes []AuditChange `json:"changes,omitempty"`
+	Changes *[]AuditChange `json:"changes,omitempty"`
 
 	// ChangesOmitted The number of additional changes that didn't fit into the response.
 	ChangesOmitted uint64 `json:"changes_omitted,omitempty"`
@@ -5160,7 +5160,7 @@ type Restored struct {
 	// NowIndex The Raft index of the restored state.
 	NowIndex uint64 `json:"now_index"`
 
-	// Warnings For another cluster's backup, sentences about what becomes of its tokens and license keys.
+	// Warnings Sentences about what doesn't come back, such as the tokens of another cluster's backup.
 	Warnings *[]string `json:"warnings,omitempty"`
 }
 

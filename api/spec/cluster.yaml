@@ -539,6 +539,7 @@ schemas:
       changes:
         type: array
         items: AuditChange
+        pointer: true # keeps the Go type comparable, as it was released
         description: >-
           What the restore changes, as in its audit entry. An object that it deletes is the `before` of a list such as
           `pools` or `instances.lyon.named_users`. Omitted from the response to a repeated request.
@@ -546,5 +547,5 @@ schemas:
         description: "The number of additional changes that didn't fit into the response."}
       at_risk: SeatsAtRisk
       warnings: {type: array, items: {type: string}, pointer: true,
-        description: "For another cluster's backup, sentences about what becomes of its tokens and license keys."}
+        description: "Sentences about what doesn't come back, such as the tokens of another cluster's backup."}
     example: {cluster: 01K4JQ2V9M4QH8M3T2W6R5E7YA, node: lyon, created: "2026-09-01T08:01:00Z", index: 1742, digest: "5f0c", now_index: 9134, now_digest: "a3d1"}

@@ -200,6 +200,8 @@ type RestoreResult struct {
 	Risks []seats.Risk
 	// Changes lists what the restore adds, removes and changes. It is nil for a repeated request.
 	Changes *fsmpb.RestoreChanges
+	// KeepsLoginDomain says that the backup has another login domain, which the restore doesn't bring back.
+	KeepsLoginDomain bool
 }
 
 // Restore replaces the cluster's contents with a backup. fsm.State.TakeOverFrom says which data is kept. This node
@@ -294,9 +296,12 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request Re
 	if fault != nil {
 		return nil, fault
 	}
-	changes := currentView.ChangesOfRestoring(trial)
+	result := &RestoreResult{
+		BackupHeader: b.BackupHeader, View: currentView, Risks: risks, Changes: currentView.ChangesOfRestoring(trial),
+		KeepsLoginDomain: trial.Settings().LoginDomain != b.State.View().Settings().LoginDomain,
+	}
 	if request.DryRun {
-		return &RestoreResult{BackupHeader: b.BackupHeader, View: currentView, Risks: risks, Changes: changes}, nil
+		return result, nil
 	}
 	signingKey, fault := a.keys.ImportBackupKey(ctx, b, currentView)
 	if fault == nil && signingKey != nil {
@@ -325,7 +330,8 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request Re
 		return nil, fault
 	}
 	a.core.Log.Warn("backup restored", "index", restoredView.Index(), "digest", restoredView.Digest())
-	return &RestoreResult{BackupHeader: b.BackupHeader, View: restoredView, Risks: risks, Changes: changes}, nil
+	result.View = restoredView
+	return result, nil
 }
 
 // tryRestore restores a backup into a throwaway copy. There is no point in replicating a backup that the state machine

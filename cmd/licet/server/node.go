@@ -159,10 +159,16 @@ func (n Node) Restore(ctx context.Context, backup io.Reader, request api.Restore
 	if err != nil {
 		return apiv1.Restored{}, err
 	}
+
+	var warnings *[]string
+	if r.KeepsLoginDomain {
+		warnings = &[]string{"The backup has another login domain, but the cluster keeps its present one, because its " +
+			"blocks, tokens and leases rely on it. To change it, run `licet settings set login_domain=DOMAIN`."}
+	}
 	return apiv1.Restored{
 		Cluster: r.Cluster, Node: r.Node, Created: r.Created, Index: r.Index, Digest: r.Digest,
 		NowIndex: r.View.Index(), NowDigest: r.View.Digest().String(), AtRisk: api.SeatsAtRisk(r.Risks),
-		Changes: api.RestoreChanges(r.Changes), ChangesOmitted: r.Changes.GetOmitted(),
+		Changes: api.RestoreChanges(r.Changes), ChangesOmitted: r.Changes.GetOmitted(), Warnings: warnings,
 	}, nil
 }
 

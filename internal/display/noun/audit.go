@@ -167,7 +167,7 @@ func ChangedObject(entry apiv1.AuditRow) string {
 func DescribeRestore(r apiv1.Restored) (lines []string) {
 	var kinds, others []string
 	deleted := map[string][]string{}
-	for _, c := range r.Changes {
+	for _, c := range *cmp.Or(r.Changes, new([]apiv1.AuditChange)) {
 		kind := objectsOfList(c.Field)
 		switch {
 		case kind == "":

@@ -8,7 +8,7 @@ import (
 )
 
 func TestDescribeRestore(t *testing.T) {
-	got := DescribeRestore(apiv1.Restored{ChangesOmitted: 2, Changes: []apiv1.AuditChange{
+	got := DescribeRestore(apiv1.Restored{ChangesOmitted: 2, Changes: &[]apiv1.AuditChange{
 		{Field: "pools", Before: "benches"},
 		{Field: "pools", Before: "rigs"},
 		{Field: "pools", After: "lab"},
