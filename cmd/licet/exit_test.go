@@ -1,8 +1,10 @@
 package main
 
 import (
+	"context"
 	"fmt"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"strings"
 	"testing"
@@ -47,6 +49,22 @@ func TestExitCodes(t *testing.T) {
 				t.Errorf("as JSON: exit %d, %q", asJSON.Code, asJSON.Err)
 			}
 		})
+	}
+}
+
+func TestInterruptionIsNoOutage(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+		interrupt()
+		<-r.Context().Done()
+	}))
+	defer server.Close()
+
+	var out strings.Builder
+	streams := command.Streams{Out: &out, Err: &out, Environ: commandtest.EnvironFor(server)}
+	status := program().Run(ctx, []string{"licet", "contract", "list"}, streams)
+	if status != command.ExitUnreachable || !strings.HasPrefix(out.String(), "licet: The command was interrupted") {
+		t.Errorf("exit %d: %s", status, &out)
 	}
 }
 

@@ -137,6 +137,14 @@ func AsFailure(err error) (*Failure, []byte) {
 	return failure, e.JSON()
 }
 
+// explainInterruption rewords the error of a request that Ctrl-C has ended. The client takes that for a timeout, and
+// would blame the cluster.
+func explainInterruption(err error) {
+	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == client.CodeUnreachable {
+		e.Detail, e.Next = "The command was interrupted before a license server had responded.", "Run it again."
+	}
+}
+
 // IsTokenRejected reports whether a node has rejected the caller's token. A license key has its own advice, so it
 // doesn't count.
 func IsTokenRejected(err error) bool {

@@ -74,6 +74,9 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 	if programExit, ok := errors.AsType[ProgramExit](err); ok {
 		return programExit.Code
 	}
+	if errors.Is(ctx.Err(), context.Canceled) {
+		explainInterruption(err)
+	}
 	var message strings.Builder
 	code := PrintError(err, wantsJSON(args, streams), streams.usesColour(streams.Err), &message)
 	text := p.adaptText(app, message.String())
