@@ -1,6 +1,7 @@
 package poolfile
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -80,12 +81,12 @@ func LeaveSizeToContracts(s *command.Session, file string, d *apiv1.PoolDefiniti
 	d.Size = 0
 }
 
-// GuardEmptyRules refuses a file that has an empty list of names where the pool has some, as after a failed export into
-// a template. An empty allow list would admit everybody. A file without the line removes the rule on purpose.
+// GuardEmptyRules refuses a file that has an empty list or section where the pool has entries, as after a failed export
+// into a template. An empty allow list would admit everybody. A file without the line removes the rule on purpose.
 func GuardEmptyRules(s *command.Session, file string, lines command.Lines, listed, current apiv1.PoolDefinition) error {
-	kept, lost := nameLists(listed), nameLists(current)
+	kept, lost := entriesByPath(listed), entriesByPath(current)
 	for _, path := range slices.Sorted(maps.Keys(lost)) {
-		if lines[path] != 0 && kept[path] == nil {
+		if lines[path] != 0 && kept[path] == nil && !hasInnerLine(lines, path) {
 			return s.GuardEmpty(command.Failf(command.ExitRefused,
 				"Nothing was changed. Export the list again, or delete the line.",
 				"%s:%d: %s is empty, so it lacks %s", file, lines[path], path, humanize.AbbreviateList(lost[path])))
@@ -94,28 +95,49 @@ func GuardEmptyRules(s *command.Session, file string, lines command.Lines, liste
 	return nil
 }
 
-// nameLists returns a pool's lists of names by their paths in its file, except for the empty ones.
-func nameLists(d apiv1.PoolDefinition) map[string][]string {
-	lists := map[string][]string{}
+func hasInnerLine(lines command.Lines, path string) bool {
+	for other := range lines {
+		if strings.HasPrefix(other, path+".") {
+			return true
+		}
+	}
+	return false
+}
+
+// entriesByPath returns what each list or section of a pool's file has, except for the empty ones. A product without
+// rules is written `cad: {}`, so it doesn't count as a section.
+func entriesByPath(d apiv1.PoolDefinition) map[string][]string {
+	entries := map[string][]string{}
 	var visit func(path string, value any)
 	visit = func(path string, value any) {
 		fields, _ := value.(map[string]any)
-		for name, field := range fields {
-			visit(humanize.JoinNonEmpty(".", path, name), field)
+		for _, name := range slices.Sorted(maps.Keys(fields)) {
+			entries[path] = append(entries[path], name)
+			visit(humanize.JoinNonEmpty(".", path, name), fields[name])
 		}
 		items, _ := value.([]any)
 		for i, item := range items {
-			if name, ok := item.(string); ok {
-				lists[path] = append(lists[path], name)
-			} else {
-				visit(fmt.Sprintf("%s[%d]", path, i), item)
-			}
+			entries[path] = append(entries[path], nameOfItem(item, i))
+			visit(fmt.Sprintf("%s[%d]", path, i), item)
 		}
 	}
 
 	var tree any
-	text, _ := json.Marshal(d) // the API's types can always be encoded
-	_ = json.Unmarshal(text, &tree)
+	text, _ := json.Marshal(d)      // the API's types can always be encoded
+	_ = json.Unmarshal(text, &tree) // and decoded again
 	visit("", tree)
-	return lists
+	for name := range d.Products {
+		delete(entries, "products."+name)
+	}
+	return entries
+}
+
+func nameOfItem(item any, index int) string {
+	if fields, ok := item.(map[string]any); ok {
+		item = cmp.Or(fields["name"], fields["product"])
+	}
+	if name, ok := item.(string); ok {
+		return name
+	}
+	return fmt.Sprint("entry ", index+1)
 }
