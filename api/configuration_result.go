@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/internal/connection"
@@ -46,15 +47,22 @@ func (r *changeReader) describe(outcome *fsmpb.Outcome) (out apiv1.Configuration
 	}
 
 	out.Changes = []apiv1.ObjectChange{}
+	deletedPools := map[string]bool{}
 	for _, x := range outcome.GetConfigured().GetObjects() {
 		change := d.describeObject(x)
 		if change.Secret, err = d.secretOf(x, change); err != nil {
 			return out, unfinishedf(outcome.Index, err, "a new secret could not be computed")
 		}
 		out.Changes = append(out.Changes, change)
+		if x.Action == fsm.ActionDelete && change.Object.Kind == fsm.ObjectPool {
+			deletedPools[change.Object.Name] = true
+		}
 	}
 
 	out.Warnings = noun.DescribeLosses(r.previewLosses(c, r.command))
+	if len(deletedPools) > 0 && hasRight(c.principal, roles.MayRead) {
+		out.Warnings = append(out.Warnings, warnings.TokensOfDeletedPools(d.after, deletedPools)...)
+	}
 	if n := outcome.GetConfigured().GetTicketsTotal(); n > 0 {
 		out.Warnings = append(out.Warnings, fmt.Sprintf("The change removes %s that could no longer be served.",
 			humanize.Plural(n, "queued request")))
@@ -80,25 +88,7 @@ func (d *changeDescriber) describeObject(x *fsmpb.ConfiguredObject) apiv1.Object
 		}
 	}
 	change.Warnings = slices.Compact(change.Warnings)
-	if x.Action == fsm.ActionUpdate {
-		change.Fields = append(change.Fields, d.unrecordedFields(x, len(change.Fields))...)
-	}
 	return change
-}
-
-// unrecordedFields returns the changes for which an audit entry has no old and new value.
-func (d *changeDescriber) unrecordedFields(x *fsmpb.ConfiguredObject, recorded int) []apiv1.AuditChange {
-	if x.List == fsm.ObjectWebhook && recorded == 0 {
-		return []apiv1.AuditChange{{Field: "url", Before: "a secret", After: "another secret"}}
-	}
-	if x.List != fsm.ObjectGroup {
-		return nil
-	}
-	group := d.command.Groups[x.Position-1]
-	if old := d.before.FindGroup("", group.Group); old != nil && old.Synced != group.GetSynced() {
-		return []apiv1.AuditChange{{Field: "synced", Before: fmt.Sprint(old.Synced), After: fmt.Sprint(!old.Synced)}}
-	}
-	return nil
 }
 
 // outcomeOf returns the outcome in an audit entry, or nil. If the entry is about several pools, it picks the named one.

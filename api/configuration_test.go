@@ -177,7 +177,9 @@ func TestDriftAndRevert(t *testing.T) {
 	wantText(t, r.with("LICET_WEBHOOK_OPS", "https://hooks.example/hidden").apply("--prune"), equal)
 	wantText(t, fmt.Sprint(len(r.audit("?kind=configure").Rows)), fmt.Sprint(writes))
 	wantText(t, r.with("LICET_WEBHOOK_OPS", "https://hooks.example/other").apply(),
-		"~ webhook ops", "    url: a secret → another secret", "1 object updated.")
+		"~ webhook ops", "    url: https://hooks.example with its former path → https://hooks.example",
+		"1 object updated.")
+	wantParts(t, fmt.Sprint(r.audit("?kind=put_webhook").Rows[1].Changes), "former path")
 }
 
 // G1, I9, P11
@@ -209,6 +211,8 @@ func TestWhatOthersMaintainIsNoDrift(t *testing.T) {
 	wantParts(t, r.run(command.ExitRefused, "apply"), "groups/staff.yaml:1", "--allow-empty")
 	r.write("groups/staff.yaml", "groups: {staff: {users: [cy]}}")
 	wantParts(t, r.apply(), "users: added cy, and removed bob", "synced: true → false", "warning: A directory sync")
+	entries := r.audit("?kind=change_group").Rows
+	wantParts(t, fmt.Sprint(entries[len(entries)-1].Changes), "synced")
 	r.write("groups/staff.yaml", "groups: {staff: {users: []}}")
 	r.run(command.ExitRefused, "apply")
 	wantParts(t, r.apply("--allow-empty"), "users: removed cy")
@@ -233,7 +237,8 @@ func TestPruning(t *testing.T) {
 
 	refused(r, "pools", "pool busy", "1 seat")
 	refused(r, "instances.yaml", "instance wiki", "licet instance delete 1")
-	refused(r.with("LICET_TOKEN", own.token), "tokens.yaml", "token made", "the one that you are using")
+	refused(r.with("LICET_TOKEN", own.token), "tokens.yaml", "token made", "the one that you are using",
+		"another token")
 	r.node.propose(t, fsm.BodyOf(&fsmpb.NoteTokenUses{Tokens: []uint64{1}}))
 	refused(r, "tokens.yaml", "token made", "last 8 days")
 	for _, file := range []string{"pools", "instances.yaml", "tokens.yaml"} {
@@ -250,6 +255,61 @@ func TestPruning(t *testing.T) {
 	wantParts(t, r.apply("--prune"), "- pool busy", "- token made (number 1)\n    role: operator", "2 objects deleted.")
 }
 
+// G2: after pruning, the files still apply, and no token has lost its purpose unnoticed.
+func TestPruningWhatTokensName(t *testing.T) {
+	r, operator := companyRepository(t)
+	operator.open("desk", "")
+	r.create("acme", "wiki", 5).want(201)
+	r.token(`"name":"desktops","role":"client","pools":["desk"]`)
+	r.token(`"name":"app","role":"instance","instance":1`)
+	r.run(0, "export")
+
+	r.remove("pools")
+	wantParts(t, r.run(command.ExitDiffers, "diff", "--prune"), "name a deleted pool", "desktops (pool desk)")
+	r.remove("instances.yaml")
+	wantParts(t, r.run(command.ExitRefused, "diff", "--prune"), "wiki still has the token app", "remove that token")
+	r.write("tokens.yaml", "tokens: [{name: desktops, role: client, pools: ['*']}]")
+	if text := r.apply("--prune"); strings.Contains(text, "warning") || !strings.Contains(text, "3 objects deleted") {
+		t.Error(text)
+	}
+}
+
+// A template whose source has failed leaves the line of a list or section, without anything below it.
+func TestEmptySectionsNeedTheFlag(t *testing.T) {
+	const pool = "name: design\ncontract: acme\nsize: 2\n"
+	const cad = pool + "products: {cad: {}}\n"
+	for _, x := range []struct{ before, line, entries, want string }{
+		{cad, "restriction:", "{exclude_users: [eve]}", "exclude_users"},
+		{cad, "guests:", "[{product: cad, users: [lee]}]", "cad"},
+		{cad, "limits:", "[{name: each, each: person, seats: 1}]", "each"},
+		{pool + "products:\n  cad:\n", "    reservations:", "[{name: boss, seats: 1, users: [ann]}]", "boss"},
+		{"name: rigs\ncontract: own:rigs\nsize: 1\nproducts: {rig: {}}\n", "seats:", "[{number: 1, name: bench}]", "bench"},
+		{"", "quotas:", "[{contract: acme, site: lyon, products: {cad: 1}}]", "quota lyon"},
+		{"", "groups:", "{staff: {users: [ann]}}", "group staff"},
+	} {
+		t.Run(x.line, func(t *testing.T) {
+			r, _ := companyRepository(t)
+			r.write("other.yaml", "tokens: [{name: check, role: auditor}]")
+			r.write("x.yaml", x.before+x.line+" "+x.entries)
+			r.apply()
+
+			r.write("x.yaml", x.before+x.line)
+			wantParts(t, r.run(command.ExitRefused, "apply", "--prune"), "x.yaml:", x.want, "--allow-empty")
+			r.apply("--prune", "--allow-empty")
+			wantText(t, r.apply("--prune"), equal)
+		})
+	}
+}
+
+// R2: a site without a quota is unlimited, so the audit trail must not say 0.
+func TestAuditOfRemovedQuota(t *testing.T) {
+	r, operator := companyRepository(t)
+	operator.ask("PUT", "contracts/acme/shares/lyon", `{"areas":{},"products":{"cad":2}}`).want(200)
+	operator.ask("DELETE", "contracts/acme/shares/lyon", "").want(200)
+	wantText(t, fmt.Sprint(r.audit("?kind=put_share").Rows[1].Changes),
+		fmt.Sprint([]apiv1.AuditChange{{Field: "products.cad", Before: "2"}}))
+}
+
 // G3, R1
 func TestTokensInFiles(t *testing.T) {
 	r, operator := companyRepository(t)
@@ -259,6 +319,7 @@ func TestTokensInFiles(t *testing.T) {
 		"  - {name: dana, role: auditor, person: dana@acme.example}")
 	wantParts(t, r.run(command.ExitUsage, "apply"), "--secrets")
 	wantParts(t, r.run(command.ExitUsage, "apply", "--secrets", filepath.Join(r.dir, "s")), "version control")
+	wantParts(t, r.run(command.ExitUsage, "apply", "--secrets", os.DevNull), "is not a directory")
 
 	// The answer is lost, and the next run still saves the secret.
 	r.dropsAnswers = true
@@ -326,7 +387,11 @@ func TestSiteOperatorsApplyTheirOwn(t *testing.T) {
 	operator.open("lyon", `,"site":"lyon"`)
 	operator.ask("POST", "instances", `{"name":"wiki","contract":"acme","site":"paris","allocation":{"primary":1}}`)
 	lyon := r.with("LICET_TOKEN", operator.makes(`"role":"site-operator","site":"lyon"`).token)
-	wantParts(t, lyon.run(0, "export"), "1 file")
+	r.run(0, "export")
+	wantParts(t, lyon.run(command.ExitUsage, "export", "--replace"), "would lose settings.yaml")
+	wantParts(t, lyon.run(command.ExitRefused, "diff"), "Pass only their files")
+	r.remove("")
+	wantParts(t, lyon.run(0, "export"), "1 file", "that your role covers")
 
 	lyon.write("x.yaml", "instances: [{name: own, contract: acme, site: lyon, allocation: {primary: 2}}]")
 	wantParts(t, lyon.apply("--prune"), "+ instance own of contract acme", "saved in SECRETS/own.key")
@@ -435,7 +500,7 @@ func TestDiffShowsWhatMatters(t *testing.T) {
 	r.write("groups/team.yaml", "groups: {team: {users: [ann]}, staff: {synced: true}}")
 	r.write("more.yaml", "tokens: [{name: dash, role: operator}]", "webhooks: [{name: ops}]")
 	wantText(t, r.with("LICET_WEBHOOK_OPS", "https://hooks.example/hidden").run(command.ExitDiffers, "diff"),
-		"+ group staff", "~ group team", "    users: removed bob", "+ token dash", "    role: operator",
+		"+ group staff", "    synced: false → true", "~ group team", "    users: removed bob", "+ token dash", "    role: operator",
 		"+ webhook ops", "3 objects to create, 1 object to update.",
 		"warning: Group staff has no members until you sync it.",
 		"warning: In pool design, 1 user could not check out again what they hold now: bob@acme.example.")
@@ -461,5 +526,5 @@ func TestDiffTellsTokensApart(t *testing.T) {
 	r.write("all.yaml", "groups: {team: {users: [ann]}}", "tokens: [{name: twin, role: auditor},",
 		"{name: twin, role: operator}, {name: boss, role: operator, person: boss@acme.example}]")
 	wantParts(t, r.run(command.ExitDiffers, "diff"), "machines: removed ws-1", "several tokens with the name twin",
-		"+ token twin\n    role: auditor\n+ token twin\n    role: operator\n~ token boss\n    role: operator\n")
+		"+ token twin\n    role: auditor\n+ token twin\n    role: operator\n~ token boss\n    role: auditor → operator\n")
 }

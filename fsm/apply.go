@@ -389,5 +389,11 @@ func webhookVersion(t *tables, cmd *fsmpb.PutWebhook) *fsmpb.Version {
 		return nil
 	}
 	r := &fsmpb.WebhookRecord{Url: notices.StripURLPaths(w.URL), Kinds: w.Proto().Kinds}
+	if t.HasRule(rules.WebhookChangesAreRecorded) {
+		r.EndedMs = w.DisabledMs
+		if cmd.GetUrl() != w.URL && notices.StripURLPaths(cmd.GetUrl()) == r.Url {
+			r.Url += " with its former path" // only before the command, so that the two versions differ
+		}
+	}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Webhook{Webhook: r}}
 }

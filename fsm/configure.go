@@ -57,6 +57,8 @@ type configurer struct {
 	// tokens has the cluster's own tokens by name, and revoked the names of its revoked ones.
 	tokens  map[string][]uint64
 	revoked map[string]bool
+	// instanceTokens has the name of an unexpired token for each instance that has one.
+	instanceTokens map[uint64]string
 }
 
 // place is a list of the command, and an index in it.
@@ -104,7 +106,8 @@ func (c *configurer) attempt(newQuotasLast bool) *fsmpb.Refusal {
 	defined := c.definedNames()
 
 	for _, stage := range []func() *fsmpb.Refusal{
-		func() *fsmpb.Refusal { return c.prune(defined, false) },
+		func() *fsmpb.Refusal { return c.prune(defined, pruneFirst) },
+		func() *fsmpb.Refusal { return c.prune(defined, pruneSecond) },
 		c.putWholeSettings,
 		func() *fsmpb.Refusal { return forEach(c, ObjectPrice, c.cmd.Prices, c.putPrice) },
 		func() *fsmpb.Refusal { return forEach(c, ObjectGroup, c.cmd.Groups, c.putGroup) },
@@ -115,7 +118,7 @@ func (c *configurer) attempt(newQuotasLast bool) *fsmpb.Refusal {
 		func() *fsmpb.Refusal { return c.putQuotas(true) },
 		func() *fsmpb.Refusal { return forEach(c, ObjectToken, c.cmd.Tokens, c.putToken) },
 		func() *fsmpb.Refusal { return forEach(c, ObjectWebhook, c.cmd.Webhooks, c.putWebhook) },
-		func() *fsmpb.Refusal { return c.prune(defined, true) },
+		func() *fsmpb.Refusal { return c.prune(defined, pruneLast) },
 	} {
 		if refusal := stage(); refusal != nil {
 			c.tables = before.tables
@@ -237,11 +240,28 @@ func (c *configurer) definedNames() map[objectKey]bool {
 	return defined
 }
 
-// prune deletes the unlisted groups, or all other unlisted objects (rule G2). Without Prune, it only reports them.
-func (c *configurer) prune(defined map[objectKey]bool, groups bool) *fsmpb.Refusal {
+// Objects are pruned in turns, because a token keeps its instance in use, and a pool its groups.
+const (
+	pruneFirst = iota
+	pruneSecond
+	pruneLast
+)
+
+func pruningTurn(kind string) int {
+	switch kind {
+	case ObjectToken:
+		return pruneFirst
+	case ObjectGroup:
+		return pruneLast
+	}
+	return pruneSecond
+}
+
+// prune deletes the unlisted objects of one turn (rule G2). Without Prune, it only reports them.
+func (c *configurer) prune(defined map[objectKey]bool, turn int) *fsmpb.Refusal {
 	return forEach(c, ObjectUnlisted, c.cmd.Unlisted, func(x *fsmpb.ObjectName) *fsmpb.Refusal {
 		switch {
-		case defined[objectKey{x.Kind, x.Contract, x.Name, x.Id}], (x.Kind == ObjectGroup) != groups:
+		case defined[objectKey{x.Kind, x.Contract, x.Name, x.Id}], pruningTurn(x.Kind) != turn:
 			return nil
 		case !c.cmd.Prune:
 			c.note(ActionKeep)

@@ -337,9 +337,12 @@ func (c *configurer) indexTokens() {
 	if c.tokens != nil {
 		return
 	}
-	c.tokens, c.revoked = map[string][]uint64{}, map[string]bool{}
+	c.tokens, c.revoked, c.instanceTokens = map[string][]uint64{}, map[string]bool{}, map[uint64]string{}
 	for _, token := range c.TokensOpenTo("") {
 		c.tokens[token.Name] = append(c.tokens[token.Name], token.ID)
+		if token.Scope.Instance != 0 && !token.Expired(c.Now.WallMs) {
+			c.instanceTokens[token.Scope.Instance] = token.Name
+		}
 	}
 	for _, token := range c.RevokedTokens(0, math.MaxInt) {
 		c.revoked[token.Name] = c.revoked[token.Name] || token.Scope.Customer == ""
@@ -365,8 +368,16 @@ func (c *configurer) inUseRefusal(deletion store.Message) *fsmpb.Refusal {
 	switch cmd := deletion.(type) {
 	case *fsmpb.RemoveInstance:
 		i, missing := c.Instance(cmd.Serial)
-		if missing == nil && (i.ActivatedMs != 0 || i.Active.Sum()+i.Blocked.Sum() > 0) {
-			return refusals.New(refusals.NotPrunable, "name", i.Name, "serial", i.Serial)
+		if missing != nil {
+			return nil
+		}
+		c.indexTokens()
+		switch users := i.Active.Sum() + i.Blocked.Sum(); {
+		case users > 0, i.ActivatedMs != 0:
+			return refusals.New(refusals.NotPrunable, "name", i.Name, "serial", i.Serial, "users", users)
+		case c.instanceTokens[i.Serial] != "":
+			return refusals.New(refusals.NotPrunable,
+				"name", i.Name, "serial", i.Serial, "used_by", c.instanceTokens[i.Serial])
 		}
 	case *fsmpb.RevokeToken:
 		token := c.Token(cmd.Token)
@@ -379,7 +390,7 @@ func (c *configurer) inUseRefusal(deletion store.Message) *fsmpb.Refusal {
 			return refusals.New(refusals.NotPrunable, "name", token.Name, "token", token.ID, "own", uint64(1))
 		case leases+tickets > 0, token.LastUsedMs > c.Now.WallMs-tokenUseDays*base.DayMs:
 			return refusals.New(refusals.NotPrunable,
-				"name", token.Name, "token", token.ID, "days", uint64(tokenUseDays))
+				"name", token.Name, "token", token.ID, "held", leases+tickets, "days", uint64(tokenUseDays))
 		}
 	}
 	return nil

@@ -260,7 +260,9 @@ type GroupChanged struct {
 	Tickets      []uint64 `protobuf:"varint,7,rep,packed,name=tickets,proto3" json:"tickets,omitempty"`
 	TicketsTotal uint64   `protobuf:"varint,8,opt,name=tickets_total,json=ticketsTotal,proto3" json:"tickets_total,omitempty"`
 	// The row of a long command lacks its body, and must still tell whose people it names.
-	Customer      string `protobuf:"bytes,9,opt,name=customer,proto3" json:"customer,omitempty"`
+	Customer string `protobuf:"bytes,9,opt,name=customer,proto3" json:"customer,omitempty"`
+	// Whether a directory sync now maintains the members. It is absent unless the command has changed that.
+	Synced        *bool `protobuf:"varint,10,opt,name=synced,proto3,oneof" json:"synced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -358,6 +360,13 @@ func (x *GroupChanged) GetCustomer() string {
 	return ""
 }
 
+func (x *GroupChanged) GetSynced() bool {
+	if x != nil && x.Synced != nil {
+		return *x.Synced
+	}
+	return false
+}
+
 var File_fsm_fsmpb_group_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_group_proto_rawDesc = "" +
@@ -380,7 +389,7 @@ const file_fsm_fsmpb_group_proto_rawDesc = "" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12/\n" +
 	"\amembers\x18\x02 \x01(\v2\x15.licet.fsm.v1.MembersR\amembers\x12\x1a\n" +
 	"\bcustomer\x18\x03 \x01(\tR\bcustomer\x12\x16\n" +
-	"\x06synced\x18\x04 \x01(\bR\x06synced\"\xb7\x02\n" +
+	"\x06synced\x18\x04 \x01(\bR\x06synced\"\xdf\x02\n" +
 	"\fGroupChanged\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12+\n" +
@@ -391,7 +400,10 @@ const file_fsm_fsmpb_group_proto_rawDesc = "" +
 	"\rremoved_total\x18\x06 \x01(\x04R\fremovedTotal\x12\x18\n" +
 	"\atickets\x18\a \x03(\x04R\atickets\x12#\n" +
 	"\rtickets_total\x18\b \x01(\x04R\fticketsTotal\x12\x1a\n" +
-	"\bcustomer\x18\t \x01(\tR\bcustomerB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
+	"\bcustomer\x18\t \x01(\tR\bcustomer\x12\x1b\n" +
+	"\x06synced\x18\n" +
+	" \x01(\bH\x00R\x06synced\x88\x01\x01B\t\n" +
+	"\a_syncedB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
 
 var (
 	file_fsm_fsmpb_group_proto_rawDescOnce sync.Once
@@ -431,6 +443,7 @@ func file_fsm_fsmpb_group_proto_init() {
 		return
 	}
 	file_fsm_fsmpb_group_proto_msgTypes[1].OneofWrappers = []any{}
+	file_fsm_fsmpb_group_proto_msgTypes[3].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{

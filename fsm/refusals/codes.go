@@ -321,10 +321,13 @@ var (
 		"Group {group} is still used by [pools>1?{pools} pools, including|pool] {pool}.",
 		"Remove the group from the rules of each pool first. `licet group list` shows the pools that use each group.")
 	NotPrunable = newCode("not_prunable", 409,
-		"[token?Token {name} [own?is the one that you are using|holds seats, or was used in the last {days} days]|"+
-			"Instance {name} has been activated, or has named users], so it can't be pruned.",
-		"Add it to the files, or [token?revoke it with `licet token revoke {token}`|"+
-			"delete it with `licet instance delete {serial}`].")
+		"[token?Token {name} [own?is the one that you are using|"+
+			"[held?has leases or queued requests|was used in the last {days} days]]|"+
+			"Instance {name} [used_by?still has the token {used_by}|[users?has named users|has been activated]]], "+
+			"so it can't be pruned.",
+		"Add it to the files, or [token?[own?run the command with another token|"+
+			"revoke it with `licet token revoke {token}`]|"+
+			"[used_by?remove that token from them too|delete it with `licet instance delete {serial}`]].")
 	GroupLimitReached = newCode("group_limit_reached", 409,
 		"This change to group {group} would result in {asked} {what}, but the limit is {max}.",
 		"Remove unused groups or members, split the group, or use a domain or network in the pool's "+

@@ -404,6 +404,8 @@ const (
 	DenialsNameTheNextStart Change = Revision9
 	// ReductionsSpendNoMoves lets the borrowed seats in excess of a reduced contract be revoked without a move (C8).
 	ReductionsSpendNoMoves Change = Revision9
+	// WebhookChangesAreRecorded says in the audit trail that a webhook got another path, or was enabled again (R2).
+	WebhookChangesAreRecorded Change = Revision9
 	// OfferedMovesWork lets a denial suggest moving a borrowed seat only if that move would be granted (K13).
 	OfferedMovesWork Change = Revision9
 	// SuppliesFollowTheTimeline takes from the timeline what a pool's contracts supply now (C11).

@@ -195,6 +195,7 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 	}
 
 	changed := new(fsmpb.PoolChanged)
+	var newSynced *bool
 	if cmd.Delete {
 		s.GroupTable.Delete(&s.Checksum, groupKey(old.Customer, name))
 		store.UpdateIndex(&s.groupSpellings, store.Remove, old.spellingKey())
@@ -205,9 +206,13 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 			s.RematchGroups(s.poolsNamingAnyCase(name), changed)
 		}
 	} else {
+		wasSynced := old != nil && old.Synced
+		synced := lists.ValueOr(cmd.Synced, wasSynced && !cmd.Replace)
+		if synced != wasSynced {
+			newSynced = &synced
+		}
 		s.SetGroup(&fsmpb.GroupRecord{
-			Name: name, Customer: cmd.Customer, Members: next.Members(MaxMembers),
-			Synced: lists.ValueOr(cmd.Synced, !cmd.Replace && old.Synced),
+			Name: name, Customer: cmd.Customer, Members: next.Members(MaxMembers), Synced: synced,
 		})
 		s.contracts().EnsureCustomerRecord(cmd.Customer)
 	}
@@ -222,7 +227,7 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 		s.RematchGroups(pools, changed)
 	}
 	return &fsmpb.Outcome_Group{Group: &fsmpb.GroupChanged{
-		Customer: cmd.Customer, Group: name, Size: memberCount(next),
+		Customer: cmd.Customer, Group: name, Size: memberCount(next), Synced: newSynced,
 		Added: added.Members(base.NamedAtOnce), AddedTotal: memberCount(added),
 		Removed: removed.Members(base.NamedAtOnce), RemovedTotal: memberCount(removed),
 		Tickets: changed.Tickets, TicketsTotal: changed.TicketsTotal,

@@ -143,6 +143,9 @@ func Changes(o *fsmpb.Outcome) (list []Change) {
 	list = append(compareVersions("", o.GetBefore(), o.GetAfter()), restoreChanges(o.GetRestored())...)
 	if group := o.GetGroup(); group != nil {
 		list = append(list, compare("", group.Removed.ProtoReflect(), group.Added.ProtoReflect())...)
+		if synced := group.Synced; synced != nil {
+			list = append(list, Change{Field: "synced", Before: fmt.Sprint(!*synced), After: fmt.Sprint(*synced)})
+		}
 	}
 	// A directory sync has renamed these accounts.
 	for _, r := range o.GetSynced().GetRenames() {

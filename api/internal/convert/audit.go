@@ -83,6 +83,11 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 	mainOutcome := decisions[0].Outcome
 	row.ActorName = cmp.Or(mainOutcome.ActorName, row.ActorName)
 	row.Changes = AuditChanges("", mainOutcome)
+	if decisions[0].Body.GetPutShare().GetRemove() {
+		for i := range row.Changes {
+			row.Changes[i].After = "" // the site has no limit any more, which is the opposite of 0
+		}
+	}
 	row.ChangesOmitted = subject.OmittedChanges(mainOutcome)
 	for _, decision := range decisions {
 		if decision.Outcome != mainOutcome {
@@ -95,7 +100,7 @@ func addEffects(row *apiv1.AuditRow, entry *trail.Write) error {
 }
 
 // addPoolItemChanges adds the changes from one item of a command about several pools, as fields "pools.NAME.FIELD".
-// For a pool that the command created, it adds the size. It ignores an item that is not about a pool.
+// For a pool that the command created, it adds its name and size. It ignores an item that is not about a pool.
 func addPoolItemChanges(row *apiv1.AuditRow, item *fsmpb.Outcome, commandMs int64) {
 	record := item.GetPool().GetPool()
 	pool := record.GetPool()
@@ -104,8 +109,9 @@ func addPoolItemChanges(row *apiv1.AuditRow, item *fsmpb.Outcome, commandMs int6
 	}
 	prefix := "pools." + pool.Name + "."
 	if item.Before == nil && record.CreatedMs == commandMs {
-		size := apiv1.AuditChange{Field: prefix + "size", After: humanize.FormatUint(pool.Size)}
-		row.Changes = append(row.Changes, size)
+		row.Changes = append(row.Changes,
+			apiv1.AuditChange{Field: fsm.PoolList, After: pool.Name, List: true},
+			apiv1.AuditChange{Field: prefix + "size", After: humanize.FormatUint(pool.Size)})
 	}
 	row.Changes = append(row.Changes, AuditChanges(prefix, item)...)
 }

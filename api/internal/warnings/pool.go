@@ -284,6 +284,19 @@ func Overfull(change apiv1.PoolChange) (list Sentences) {
 	return list
 }
 
+// TokensOfDeletedPools warns of the tokens that name one of the deleted pools.
+func TokensOfDeletedPools(after *fsm.View, deleted map[string]bool) (list Sentences) {
+	var named []string
+	for _, token := range after.TokensOpenTo("") {
+		if i := slices.IndexFunc(token.Scope.Pools, func(pool string) bool { return deleted[pool] }); i >= 0 {
+			named = append(named, token.Name+" (pool "+token.Scope.Pools[i]+")")
+		}
+	}
+	list.addIf(named != nil, "These tokens name a deleted pool, so their programs get no seats there: %s.",
+		humanize.AbbreviateList(named))
+	return list
+}
+
 // FollowingEnded warns that a pool no longer grows with its contracts, unless given asked for that (rule P11).
 func FollowingEnded(given *fsmpb.Pool, outcome *fsmpb.Outcome) []string {
 	askedToStop := given != nil && given.Follow != nil && !given.GetFollow()

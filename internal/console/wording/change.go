@@ -76,7 +76,7 @@ func (e *Entry) formatValue(field, value string) string {
 			return "none"
 		}
 		return scale.Format(n, base.ForEver)
-	case slices.Contains([]string{"time", "start", "expiry", "valid_until"}, field):
+	case slices.Contains([]string{"time", "start", "expiry", "valid_until", "ended"}, field):
 		return e.formatDate(field, value)
 	case slices.Contains([]string{"note", "reason", "out_of_service"}, field):
 		return "“" + value + "”"
@@ -249,6 +249,8 @@ var otherFieldLabels = map[string]string{
 	"dormant_days":        "time until a dormant user is blocked",
 	"start":               "first day",
 	"expiry":              "last day",
+	"synced":              "maintained by a directory sync",
+	"ended":               "disabled since",
 	"grace_days":          "grace period",
 	"url":                 "address",
 	"kinds":               "notification types",

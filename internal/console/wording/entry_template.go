@@ -219,7 +219,8 @@ var entryTemplates = []entryTemplate{
 	{kind: "move_seats", verb: "moved/move", object: "seats[ of {product}][ ({moves})]"},
 	{kind: "observe", verb: "reported/report", object: "the status of a monitored license server[, {result.server}]"},
 	{kind: "change_group", condition: "delete", verb: "deleted/delete", object: theGroup, omitChanges: true},
-	{kind: "change_group", verb: "changed/change", object: theGroup + memberChanges, omitChanges: true},
+	{kind: "change_group", condition: "changes", verb: "changed/change", object: theGroup},
+	{kind: "change_group", verb: "changed/change", object: theGroup + memberChanges},
 
 	{
 		kind: "checkout", verb: "requested/request",

@@ -155,6 +155,9 @@ func (p *plan) printResult(result apiv1.ConfigurationResult, saved map[int]strin
 	var warnings []string
 	for i, x := range result.Changes {
 		x.Secret = ""
+		if x.Action == fsm.ActionUpdate && x.Object.Kind == fsm.ObjectToken && x.Fields == nil {
+			x.Fields = p.replacedFields(p.change.Define.Tokens[x.Position-1])
+		}
 		changes = append(changes, savedChange{x, saved[i], p.definitionLines(x)})
 		warnings = append(warnings, x.Warnings...)
 	}
@@ -171,13 +174,30 @@ func (p *plan) printResult(result apiv1.ConfigurationResult, saved map[int]strin
 	})
 }
 
+// replacedFields compares a person's role with the one that it replaces. The cluster revokes one and creates the other,
+// so it has no changed fields to report.
+func (p *plan) replacedFields(next apiv1.TokenConfiguration) (list []apiv1.AuditChange) {
+	old := p.tokens[next.ID]
+	for _, field := range noun.TokenConfigurationFields {
+		text := func(x *apiv1.TokenConfiguration) string {
+			if field.ValueIn(x).IsZero() {
+				return ""
+			}
+			return strings.Trim(string(jsonOf(field.Get(x))), `"`)
+		}
+		if before, after := text(&old), text(&next); before != after {
+			list = append(list, apiv1.AuditChange{Field: field.Name, Before: before, After: after})
+		}
+	}
+	return list
+}
+
 // definitionLines shows a reviewer what a change creates or deletes. It returns nil if the change's fields say that.
 func (p *plan) definitionLines(x apiv1.ObjectChange) (lines []string) {
 	list := p.definitions[x.Object.Kind]
-	isReplaced := x.Action == fsm.ActionUpdate && x.Object.Kind == fsm.ObjectToken && x.Fields == nil // a person's role
 	if x.Action == fsm.ActionDelete {
 		list = p.definitions[fsm.ObjectUnlisted]
-	} else if x.Action != fsm.ActionCreate && !isReplaced {
+	} else if x.Action != fsm.ActionCreate {
 		return nil
 	}
 	if x.Position < 1 || int(x.Position) > len(list) {
@@ -258,6 +278,8 @@ func summary(counts map[string]int, preview bool) string {
 		text = "No changes."
 	case counts[fsm.ActionRevoked] > 0 && parts == nil:
 		return "No changes, but the files define a revoked token."
+	case counts[fsm.ActionExpired] > 0 && parts == nil:
+		return "No changes, but the files define an expired token."
 	case parts == nil:
 		return "No changes. The cluster matches the files."
 	}

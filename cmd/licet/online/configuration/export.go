@@ -48,9 +48,12 @@ func export(s *command.Session) error {
 		return explainOlderNode(err)
 	}
 	texts := filesOf(answer.Value)
-	stale, err := checkExisting(s, dir, texts)
+	stale, err := checkExisting(s, dir, texts, isOfOneSite(&answer.Value))
 	if err != nil {
 		return err
+	}
+	if isOfOneSite(&answer.Value) {
+		s.Note("the export has only the pools and instances that your role covers")
 	}
 
 	written := slices.Sorted(maps.Keys(texts))
@@ -75,6 +78,9 @@ func export(s *command.Session) error {
 		p.Confirm("export", "%s to %s", humanize.Plural(len(written), "file"), dir)
 	})
 }
+
+// isOfOneSite reports whether a configuration is a site operator's part. A whole one always has settings.
+func isOfOneSite(c *apiv1.Configuration) bool { return c.Settings == nil }
 
 // filesOf returns the files of a configuration by their relative paths. Their order doesn't depend on ids, so that
 // equal clusters have equal files.
@@ -180,7 +186,7 @@ func distinctTokens(tokens []apiv1.TokenConfiguration) (list []apiv1.TokenConfig
 }
 
 // checkExisting protects the files that a directory already has, and returns those that the export lacks.
-func checkExisting(s *command.Session, dir string, texts map[string][]byte) (stale []string, err error) {
+func checkExisting(s *command.Session, dir string, texts map[string][]byte, ofOneSite bool) (stale []string, err error) {
 	if _, err := os.Stat(dir); os.IsNotExist(err) {
 		return nil, nil
 	}
@@ -203,6 +209,10 @@ func checkExisting(s *command.Session, dir string, texts map[string][]byte) (sta
 		if exported {
 			continue
 		}
+		if ofOneSite && !isPoolFile(old) && relative != "instances.yaml" {
+			return nil, command.Usagef("Use a directory of your own. Nothing was written.",
+				"your role covers only a part of the configuration, so the export would lose %s", file)
+		}
 		if err := checkDeletable(dir, file, old); err != nil {
 			return nil, command.Usagef("Move the file away, or use another directory. Nothing was written.", "%v", err)
 		}
@@ -212,7 +222,7 @@ func checkExisting(s *command.Session, dir string, texts map[string][]byte) (sta
 }
 
 func checkDeletable(dir, file string, text []byte) error {
-	if err := new(files).add(file, text, apiv1.PoolDefinition{}); err != nil {
+	if err := newFiles().add(file, text, apiv1.PoolDefinition{}); err != nil {
 		return fmt.Errorf("licet doesn't delete a file that it can't read: %w", err)
 	}
 	realDir, _ := filepath.EvalSymlinks(dir) // both have just been read

@@ -110,11 +110,15 @@ type files struct {
 	instances []defined[apiv1.InstanceConfiguration]
 	tokens    []defined[apiv1.TokenConfiguration]
 	webhooks  []defined[apiv1.WebhookConfiguration]
+	// emptySections has the place of a section without entries, by the kind of its objects.
+	emptySections map[string]place
 }
+
+func newFiles() *files { return &files{emptySections: map[string]place{}} }
 
 // readFiles reads files, and reports the mistakes of all at once. defaults are those of a pool.
 func readFiles(s *command.Session, list []string, defaults apiv1.PoolDefinition) (*files, error) {
-	all := new(files)
+	all := newFiles()
 	var errs []error
 	for _, name := range list {
 		text, err := s.ReadFile("FILE", name, command.MaxYAMLSize)
@@ -160,6 +164,15 @@ func (f *files) add(name string, text []byte, defaults apiv1.PoolDefinition) err
 	addAll(&f.instances, file.Instances, at("instances"))
 	addAll(&f.tokens, file.Tokens, at("tokens"))
 	addAll(&f.webhooks, file.Webhooks, at("webhooks"))
+
+	for kind, count := range map[string]int{
+		fsm.ObjectPrice: len(file.Prices), fsm.ObjectGroup: len(file.Groups), fsm.ObjectQuota: len(file.Quotas),
+		fsm.ObjectInstance: len(file.Instances), fsm.ObjectToken: len(file.Tokens), fsm.ObjectWebhook: len(file.Webhooks),
+	} {
+		if section := kind + "s"; count == 0 && lines[section] != 0 {
+			f.emptySections[kind] = at(section)
+		}
+	}
 	return nil
 }
 

@@ -24,10 +24,17 @@ type plan struct {
 	places map[string][]place
 	// definitions has those objects in the same way, and under fsm.ObjectUnlisted the cluster's unlisted ones.
 	definitions map[string][]any
+	// tokens has the cluster's tokens by their ids.
+	tokens map[uint64]apiv1.TokenConfiguration
+	// seesOneSite is set for a site operator.
+	seesOneSite bool
 }
 
 func newPlan(s *command.Session, f *files, cluster *apiv1.Configuration) (*plan, error) {
-	p := &plan{Session: s, places: map[string][]place{}, definitions: map[string][]any{}}
+	p := &plan{
+		Session: s, places: map[string][]place{}, definitions: map[string][]any{},
+		tokens: map[uint64]apiv1.TokenConfiguration{}, seesOneSite: isOfOneSite(cluster),
+	}
 	p.change.Prune = s.Bool("prune")
 	define := &p.change.Define
 
@@ -47,7 +54,19 @@ func newPlan(s *command.Session, f *files, cluster *apiv1.Configuration) (*plan,
 		return nil, command.Usagef("Check the directory, or delete the objects with their own commands.",
 			"the files define no object, so --prune would delete everything. Nothing was changed")
 	}
-	return p, err
+	return p, cmp.Or(err, p.guardEmptySections(f.emptySections))
+}
+
+// guardEmptySections refuses to prune an object whose section is there but empty, as after a failed template.
+func (p *plan) guardEmptySections(empty map[string]place) error {
+	for _, name := range p.change.Unlisted {
+		if at, isEmpty := empty[name.Kind]; isEmpty && p.change.Prune {
+			return p.GuardEmpty(command.Failf(command.ExitRefused,
+				"Nothing was changed. Export the list again, or delete the line.",
+				"%s: %s is empty, so --prune would delete %s", at.of(""), at.path, title(name)))
+		}
+	}
+	return nil
 }
 
 // compare returns the objects of the files that may differ from the cluster's, and adds those that only the cluster
@@ -214,7 +233,7 @@ func (p *plan) addTokens(wanted []defined[apiv1.TokenConfiguration], current []a
 	}
 	unpaired := map[string][]uint64{}
 	for _, x := range current {
-		inCluster[definitionOf(x)] = true
+		inCluster[definitionOf(x)], p.tokens[x.ID] = true, x
 		if !inFiles[definitionOf(x)] {
 			unpaired[x.Name] = append(unpaired[x.Name], x.ID)
 		}
@@ -289,6 +308,8 @@ func (p *plan) explain(err error) error {
 		e.RequestID, e.Next = "", "Run the same command again. The cluster has applied either all changes or none."
 	case e.Code == apiv1.CodeBodyTooLarge, e.Code == apiv1.CodeInvalid && exceedsLimit:
 		e.Next = "Nothing was changed. Apply some of the files first, without --prune, and then all."
+	case e.Code == apiv1.CodeForbidden && p.seesOneSite:
+		e.Next = "A site operator can change only the pools and instances of their site. Pass only their files with -f."
 	case list == fsm.ObjectUnlisted && 0 < position && position <= len(p.change.Unlisted):
 		e.Detail = "The files lack " + title(p.change.Unlisted[position-1]) + ". " + e.Detail + " Nothing was changed."
 		if e.Code == apiv1.CodePoolInUse {

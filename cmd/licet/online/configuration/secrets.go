@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/plain"
 )
 
 // A new token's secret is only in the response. So that an interrupted command doesn't lose it, the request is kept in
@@ -60,8 +61,8 @@ func openSecrets(s *command.Session, p *plan, preview apiv1.ConfigurationResult)
 
 // createIgnored creates a directory that git ignores, unless it exists.
 func createIgnored(s *command.Session, dir string) error {
-	if _, err := os.Stat(dir); err == nil {
-		return nil
+	if info, err := os.Stat(dir); err == nil {
+		return plain.ErrorIf(!info.IsDir(), "%s is not a directory", dir)
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
