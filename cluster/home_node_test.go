@@ -197,8 +197,8 @@ func TestRestoreRespectsAnUnreachableHomeNode(t *testing.T) {
 
 		settings := &fsmpb.PutSettings{Settings: &fsmpb.Settings{LoginDomain: new("acme.example")}}
 		leader.propose(fsm.BodyOf(settings))
-		if later, err := restore(cluster.RestoreRequest{DryRun: true}); err != nil || !later.KeepsLoginDomain ||
-			preview.KeepsLoginDomain {
+		if later, err := restore(cluster.RestoreRequest{DryRun: true}); err != nil || later.LostLoginDomain == nil ||
+			preview.LostLoginDomain != nil {
 			t.Errorf("the dry run gives %+v, %v; want it to say that the new login domain stays", later, err)
 		}
 

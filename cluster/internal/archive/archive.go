@@ -200,8 +200,8 @@ type RestoreResult struct {
 	Risks []seats.Risk
 	// Changes lists what the restore adds, removes and changes. It is nil for a repeated request.
 	Changes *fsmpb.RestoreChanges
-	// KeepsLoginDomain says that the backup has another login domain, which the restore doesn't bring back.
-	KeepsLoginDomain bool
+	// LostLoginDomain is the backup's login domain, if the cluster keeps another. Either may be empty.
+	LostLoginDomain *string
 }
 
 // Restore replaces the cluster's contents with a backup. fsm.State.TakeOverFrom says which data is kept. This node
@@ -298,7 +298,9 @@ func (a *Archive) replaceState(ctx context.Context, b *backup.Backup, request Re
 	}
 	result := &RestoreResult{
 		BackupHeader: b.BackupHeader, View: currentView, Risks: risks, Changes: currentView.ChangesOfRestoring(trial),
-		KeepsLoginDomain: trial.Settings().LoginDomain != b.State.View().Settings().LoginDomain,
+	}
+	if domain := b.State.View().Settings().LoginDomain; domain != trial.Settings().LoginDomain {
+		result.LostLoginDomain = &domain
 	}
 	if request.DryRun {
 		return result, nil

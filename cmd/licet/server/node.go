@@ -161,9 +161,9 @@ func (n Node) Restore(ctx context.Context, backup io.Reader, request api.Restore
 	}
 
 	var warnings *[]string
-	if r.KeepsLoginDomain {
-		warnings = &[]string{"The backup has another login domain, but the cluster keeps its present one, because its " +
-			"blocks, tokens and leases rely on it. To change it, run `licet settings set login_domain=DOMAIN`."}
+	if domain := r.LostLoginDomain; domain != nil {
+		warnings = &[]string{"The cluster keeps its present login domain, because its blocks, tokens and leases rely " +
+			"on it. To return to the backup's, run `licet settings set login_domain=" + *domain + "`."}
 	}
 	return apiv1.Restored{
 		Cluster: r.Cluster, Node: r.Node, Created: r.Created, Index: r.Index, Digest: r.Digest,
