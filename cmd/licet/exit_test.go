@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -64,6 +65,24 @@ func TestInterruptionIsNoOutage(t *testing.T) {
 	streams := command.Streams{Out: &out, Err: &out, Environ: commandtest.EnvironFor(server)}
 	status := program().Run(ctx, []string{"licet", "contract", "list"}, streams)
 	if status != command.ExitUnreachable || !strings.HasPrefix(out.String(), "licet: The command was interrupted") {
+		t.Errorf("exit %d: %s", status, &out)
+	}
+}
+
+func TestInterruptionEndsReadingOfInput(t *testing.T) {
+	ctx, interrupt := context.WithCancel(t.Context())
+	input, typist := io.Pipe()
+	defer typist.Close()
+	go func() {
+		_, _ = io.WriteString(typist, "name: ") // returns once the command reads
+		interrupt()
+	}()
+
+	var out strings.Builder
+	environ := commandtest.EnvironFor(commandtest.NewFake(t, 200, "{}").Server)
+	streams := command.Streams{In: input, Out: &out, Err: &out, Environ: environ}
+	status := program().Run(ctx, []string{"licet", "contract", "apply", "-"}, streams)
+	if status == command.ExitOK || !strings.Contains(out.String(), "interrupted") {
 		t.Errorf("exit %d: %s", status, &out)
 	}
 }

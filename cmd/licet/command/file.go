@@ -1,6 +1,7 @@
 package command
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -27,7 +28,7 @@ const allowEmptyFlag = "allow-empty"
 
 // AllowEmptyFlag returns --allow-empty, for a command that replaces a list with its input. See GuardEmpty.
 func AllowEmptyFlag() cli.Flag {
-	return BoolFlag(allowEmptyFlag, "accept a file or a directory that lists nobody, and empty the list")
+	return BoolFlag(allowEmptyFlag, "accept an empty list or section in the input, and remove its entries")
 }
 
 // AllowsEmpty reports whether the user has said that an empty input is meant.
@@ -56,7 +57,7 @@ func (s *Session) GuardEmpty(refusal error) error {
 // messages, here and in the functions below.
 func (s *Session) OpenInput(label, name string) (io.ReadCloser, error) {
 	if name == "-" {
-		return io.NopCloser(s.In), nil
+		return s.interruptibleInput(), nil
 	}
 	f, err := os.Open(name)
 	if err != nil {
@@ -80,6 +81,18 @@ func (s *Session) ReadFile(label, name string, limit int64) ([]byte, error) {
 		return nil, s.Usagef("%s: %s is larger than %d bytes", label, name, limit)
 	}
 	return text.Decode(content), nil
+}
+
+// interruptibleInput returns standard input as a reader that Ctrl-C ends. A blocked read would ignore the signal.
+func (s *Session) interruptibleInput() io.ReadCloser {
+	reader, writer := io.Pipe()
+	stop := context.AfterFunc(s.Ctx(), func() { writer.CloseWithError(errors.New("interrupted")) })
+	go func() {
+		_, err := io.Copy(writer, s.In)
+		stop()
+		writer.CloseWithError(err)
+	}()
+	return reader
 }
 
 // ReadPEM reads a file with keys or certificates.
