@@ -177,9 +177,9 @@ func TestDriftAndRevert(t *testing.T) {
 	wantText(t, r.with("LICET_WEBHOOK_OPS", "https://hooks.example/hidden").apply("--prune"), equal)
 	wantText(t, fmt.Sprint(len(r.audit("?kind=configure").Rows)), fmt.Sprint(writes))
 	wantText(t, r.with("LICET_WEBHOOK_OPS", "https://hooks.example/other").apply(),
-		"~ webhook ops", "    url: https://hooks.example with its former path → https://hooks.example",
+		"~ webhook ops", "    url: https://hooks.example (secret #c8d82b) → https://hooks.example (secret #c362dc)",
 		"1 object updated.")
-	wantParts(t, fmt.Sprint(r.audit("?kind=put_webhook").Rows[1].Changes), "former path")
+	wantParts(t, fmt.Sprint(r.audit("?kind=put_webhook").Rows[1].Changes), "secret #c362dc")
 }
 
 // G1, I9, P11
@@ -285,6 +285,7 @@ func TestEmptySectionsNeedTheFlag(t *testing.T) {
 		{pool + "products:\n  cad:\n", "    reservations:", "[{name: boss, seats: 1, users: [ann]}]", "boss"},
 		{"name: rigs\ncontract: own:rigs\nsize: 1\nproducts: {rig: {}}\n", "seats:", "[{number: 1, name: bench}]", "bench"},
 		{"", "quotas:", "[{contract: acme, site: lyon, products: {cad: 1}}]", "quota lyon"},
+		{"quotas:\n- contract: acme\n  site: lyon\n  areas: {primary: 1}\n", "  products:", "{cad: 1}", "entries: cad"},
 		{"", "groups:", "{staff: {users: [ann]}}", "group staff"},
 	} {
 		t.Run(x.line, func(t *testing.T) {
@@ -388,13 +389,18 @@ func TestSiteOperatorsApplyTheirOwn(t *testing.T) {
 	operator.ask("POST", "instances", `{"name":"wiki","contract":"acme","site":"paris","allocation":{"primary":1}}`)
 	lyon := r.with("LICET_TOKEN", operator.makes(`"role":"site-operator","site":"lyon"`).token)
 	r.run(0, "export")
-	wantParts(t, lyon.run(command.ExitUsage, "export", "--replace"), "would lose settings.yaml")
+	wantParts(t, lyon.run(command.ExitUsage, "export", "--replace"), "instances.yaml has objects")
+	r.remove("instances.yaml")
+	wantParts(t, lyon.run(command.ExitUsage, "export", "--replace"), "paris.yaml has objects")
 	wantParts(t, lyon.run(command.ExitRefused, "diff"), "Pass only their files")
 	r.remove("")
 	wantParts(t, lyon.run(0, "export"), "1 file", "that your role covers")
 
 	lyon.write("x.yaml", "instances: [{name: own, contract: acme, site: lyon, allocation: {primary: 2}}]")
 	wantParts(t, lyon.apply("--prune"), "+ instance own of contract acme", "saved in SECRETS/own.key")
+	lyon.write("instances.yaml", "instances: [{name: own, contract: acme}, {name: wiki, contract: acme}]")
+	wantParts(t, lyon.run(command.ExitUsage, "export", "--replace"), "instances.yaml has objects")
+	lyon.remove("instances.yaml")
 	for _, text := range []string{
 		"{name: paris, contract: acme, site: lyon, size: 1, products: {cad: {}}}",
 		"instances: [{name: wiki, contract: acme, site: lyon, allocation: {primary: 2}}]",
@@ -508,7 +514,7 @@ func TestDiffShowsWhatMatters(t *testing.T) {
 	r.remove("more.yaml")
 	r.write("pools/design.yaml", "{name: design, contract: acme, size: 2, products: {cad: {}},",
 		"guests: [{product: cad, users: [lee]}], restriction: {include_groups: [team], exclude_users: []}}")
-	const refusal = "pools/design.yaml:2: restriction.exclude_users is empty, so it lacks eve"
+	const refusal = "pools/design.yaml:2: restriction.exclude_users is empty, which would remove its entries: eve"
 	if got := r.run(command.ExitRefused, "apply"); !strings.Contains(got, refusal) {
 		t.Errorf("got %s, want %s", got, refusal)
 	}

@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"slices"
 
@@ -382,7 +383,8 @@ func tokenVersion(t *tables, cmd *fsmpb.LimitToken) *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Token{Token: r}}
 }
 
-// webhookVersion returns a webhook's kinds of notification and its host. The rest of its URL is secret.
+// webhookVersion returns a webhook's kinds of notification and its host. The rest of its URL is secret, so a few
+// digits of its hash stand for it.
 func webhookVersion(t *tables, cmd *fsmpb.PutWebhook) *fsmpb.Version {
 	w, ok := t.WebhookTable.Get(cmd.GetName())
 	if !ok {
@@ -391,9 +393,8 @@ func webhookVersion(t *tables, cmd *fsmpb.PutWebhook) *fsmpb.Version {
 	r := &fsmpb.WebhookRecord{Url: notices.StripURLPaths(w.URL), Kinds: w.Proto().Kinds}
 	if t.HasRule(rules.WebhookChangesAreRecorded) {
 		r.EndedMs = w.DisabledMs
-		if cmd.GetUrl() != w.URL && notices.StripURLPaths(cmd.GetUrl()) == r.Url {
-			r.Url += " with its former path" // only before the command, so that the two versions differ
-		}
+		hash := sha256.Sum256([]byte(w.URL))
+		r.Url += fmt.Sprintf(" (secret #%x)", hash[:3])
 	}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Webhook{Webhook: r}}
 }

@@ -206,11 +206,8 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 			s.RematchGroups(s.poolsNamingAnyCase(name), changed)
 		}
 	} else {
-		wasSynced := old != nil && old.Synced
-		synced := lists.ValueOr(cmd.Synced, wasSynced && !cmd.Replace)
-		if synced != wasSynced {
-			newSynced = &synced
-		}
+		var synced bool
+		synced, newSynced = syncedAfter(cmd, old)
 		s.SetGroup(&fsmpb.GroupRecord{
 			Name: name, Customer: cmd.Customer, Members: next.Members(MaxMembers), Synced: synced,
 		})
@@ -232,6 +229,16 @@ func (s *State) ChangeGroup(cmd *fsmpb.ChangeGroup) (fsmpb.Result, *fsmpb.Refusa
 		Removed: removed.Members(base.NamedAtOnce), RemovedTotal: memberCount(removed),
 		Tickets: changed.Tickets, TicketsTotal: changed.TicketsTotal,
 	}}, nil
+}
+
+// syncedAfter returns whether a directory sync maintains a group after a command. changed is nil if that is as before.
+func syncedAfter(cmd *fsmpb.ChangeGroup, old *Group) (synced bool, changed *bool) {
+	wasSynced := old != nil && old.Synced
+	synced = lists.ValueOr(cmd.Synced, wasSynced && !cmd.Replace)
+	if synced == wasSynced {
+		return synced, nil
+	}
+	return synced, new(synced)
 }
 
 func normalMembers(m *fsmpb.Members) (Who, error) {

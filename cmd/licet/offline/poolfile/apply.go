@@ -81,32 +81,25 @@ func LeaveSizeToContracts(s *command.Session, file string, d *apiv1.PoolDefiniti
 	d.Size = 0
 }
 
-// GuardEmptyRules refuses a file that has an empty list or section where the pool has entries, as after a failed export
-// into a template. An empty allow list would admit everybody. A file without the line removes the rule on purpose.
-func GuardEmptyRules(s *command.Session, file string, lines command.Lines, listed, current apiv1.PoolDefinition) error {
-	kept, lost := entriesByPath(listed), entriesByPath(current)
-	for _, path := range slices.Sorted(maps.Keys(lost)) {
-		if lines[path] != 0 && kept[path] == nil && !hasInnerLine(lines, path) {
+// GuardEmptyRules refuses a file that has an empty list or section where the cluster's object has entries, as after a
+// failed export into a template. An empty allow list would admit everybody. A file without the line removes the rule on
+// purpose. at is the object's path in its file, which is empty for a pool.
+func GuardEmptyRules[T any](s *command.Session, file string, lines command.Lines, at string, listed, current T) error {
+	kept, lost := entriesByPath(at, listed), entriesByPath(at, current)
+	for _, path := range slices.Backward(slices.Sorted(maps.Keys(lost))) { // a list comes before its section
+		if lines[path] != 0 && kept[path] == nil {
 			return s.GuardEmpty(command.Failf(command.ExitRefused,
 				"Nothing was changed. Export the list again, or delete the line.",
-				"%s:%d: %s is empty, so it lacks %s", file, lines[path], path, humanize.AbbreviateList(lost[path])))
+				"%s:%d: %s is empty, which would remove its entries: %s",
+				file, lines[path], path, humanize.AbbreviateList(lost[path])))
 		}
 	}
 	return nil
 }
 
-func hasInnerLine(lines command.Lines, path string) bool {
-	for other := range lines {
-		if strings.HasPrefix(other, path+".") {
-			return true
-		}
-	}
-	return false
-}
-
-// entriesByPath returns what each list or section of a pool's file has, except for the empty ones. A product without
+// entriesByPath returns what each list or section of an object has, except for the empty ones. A pool's product without
 // rules is written `cad: {}`, so it doesn't count as a section.
-func entriesByPath(d apiv1.PoolDefinition) map[string][]string {
+func entriesByPath(at string, object any) map[string][]string {
 	entries := map[string][]string{}
 	var visit func(path string, value any)
 	visit = func(path string, value any) {
@@ -123,10 +116,10 @@ func entriesByPath(d apiv1.PoolDefinition) map[string][]string {
 	}
 
 	var tree any
-	text, _ := json.Marshal(d)      // the API's types can always be encoded
+	text, _ := json.Marshal(object) // the API's types can always be encoded
 	_ = json.Unmarshal(text, &tree) // and decoded again
-	visit("", tree)
-	for name := range d.Products {
+	visit(at, tree)
+	for _, name := range entries["products"] {
 		delete(entries, "products."+name)
 	}
 	return entries

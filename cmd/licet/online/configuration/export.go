@@ -206,12 +206,12 @@ func checkExisting(s *command.Session, dir string, texts map[string][]byte, ofOn
 			return nil, command.Usagef("`licet diff` shows the differences. To overwrite the files, add --replace.",
 				"%s differs from the export, or is not part of it. Nothing was written", file)
 		}
+		if ofOneSite && (!exported || losesInstances(old, text)) {
+			return nil, command.Usagef("Use a directory of your own, or delete the file first. Nothing was written.",
+				"%s has objects that the export lacks, and they may belong to another site", file)
+		}
 		if exported {
 			continue
-		}
-		if ofOneSite && !isPoolFile(old) && relative != "instances.yaml" {
-			return nil, command.Usagef("Use a directory of your own. Nothing was written.",
-				"your role covers only a part of the configuration, so the export would lose %s", file)
 		}
 		if err := checkDeletable(dir, file, old); err != nil {
 			return nil, command.Usagef("Move the file away, or use another directory. Nothing was written.", "%v", err)
@@ -219,6 +219,19 @@ func checkExisting(s *command.Session, dir string, texts map[string][]byte, ofOn
 		stale = append(stale, file)
 	}
 	return stale, nil
+}
+
+// losesInstances reports whether a file defines an instance that its replacement lacks.
+func losesInstances(old, next []byte) bool {
+	instancesIn := func(text []byte) map[apiv1.ObjectName]apiv1.InstanceConfiguration {
+		file, _, _ := sections.ReadWithLines("", text) // a pool's file has no sections
+		return byName(cmp.Or(file, new(apiv1.Configuration)).Instances, instanceName)
+	}
+	lost := instancesIn(old)
+	for name := range instancesIn(next) {
+		delete(lost, name)
+	}
+	return len(lost) > 0
 }
 
 func checkDeletable(dir, file string, text []byte) error {

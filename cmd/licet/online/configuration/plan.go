@@ -39,10 +39,10 @@ func newPlan(s *command.Session, f *files, cluster *apiv1.Configuration) (*plan,
 	define := &p.change.Define
 
 	define.Prices = compare(p, f.prices, cluster.Prices, priceName, sameJSON)
-	define.Quotas = compare(p, f.quotas, cluster.Quotas, quotaName, sameJSON)
 	define.Instances = compare(p, f.instances, cluster.Instances, instanceName, sameJSON)
 	p.addSettings(f.settings, cluster.Settings)
 	err := cmp.Or(
+		p.addQuotas(f.quotas, cluster.Quotas),
 		p.addPools(f.pools, cluster.Pools),
 		p.addGroups(f.groups, groupsOf(cluster)),
 		p.addTokens(f.tokens, cluster.Tokens),
@@ -128,6 +128,19 @@ func (p *plan) addSettings(wanted []defined[apiv1.SettingsChange], current *apiv
 	}
 }
 
+func guardEmptyRules[T any](p *plan, at place, listed, current T) error {
+	return poolfile.GuardEmptyRules(p.Session, at.file, at.lines, at.path, listed, current)
+}
+
+func (p *plan) addQuotas(wanted []defined[apiv1.QuotaConfiguration], current []apiv1.QuotaConfiguration) (err error) {
+	stored := byName(current, quotaName)
+	for _, x := range wanted {
+		err = cmp.Or(err, guardEmptyRules(p, x.place, x.value, stored[quotaName(x.value)]))
+	}
+	p.change.Define.Quotas = compare(p, wanted, current, quotaName, sameJSON)
+	return err
+}
+
 func (p *plan) addPools(wanted []defined[apiv1.PoolConfiguration], current []apiv1.PoolConfiguration) error {
 	stored := byName(current, poolName)
 	differs := map[string]bool{}
@@ -137,8 +150,7 @@ func (p *plan) addPools(wanted []defined[apiv1.PoolConfiguration], current []api
 		poolfile.LeaveSizeToContracts(p.Session, wanted[i].file, &pool.Definition, old.Definition)
 		if !sameJSON(shortest(*pool), shortest(old)) {
 			differs[pool.Definition.Name] = true
-			err := poolfile.GuardEmptyRules(p.Session, wanted[i].file, wanted[i].lines, pool.Definition, old.Definition)
-			if err != nil {
+			if err := guardEmptyRules(p, wanted[i].place, pool.Definition, old.Definition); err != nil {
 				return err
 			}
 		}

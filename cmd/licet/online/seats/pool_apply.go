@@ -85,7 +85,7 @@ func poolApply(s *command.Session) error {
 			return step.annotateError(err)
 		}
 		current := cmp.Or(step.current, new(apiv1.Pool)).Definition
-		if err := poolfile.GuardEmptyRules(s, step.file, step.lines, step.desired, current); err != nil {
+		if err := poolfile.GuardEmptyRules(s, step.file, step.lines, "", step.desired, current); err != nil {
 			return err
 		}
 		step.leaveSizeToContracts(s)
