@@ -277,13 +277,14 @@ func TestPruningWhatTokensName(t *testing.T) {
 // A template whose source has failed leaves the line of a list or section, without anything below it.
 func TestEmptySectionsNeedTheFlag(t *testing.T) {
 	const pool = "name: design\ncontract: acme\nsize: 2\n"
+	const rigs = "name: rigs\ncontract: own:rigs\nsize: 1\nproducts: {rig: {}}\n"
 	const cad = pool + "products: {cad: {}}\n"
 	for _, x := range []struct{ before, line, entries, want string }{
 		{cad, "restriction:", "{exclude_users: [eve]}", "exclude_users"},
 		{cad, "guests:", "[{product: cad, users: [lee]}]", "cad"},
 		{cad, "limits:", "[{name: each, each: person, seats: 1}]", "each"},
 		{pool + "products:\n  cad:\n", "    reservations:", "[{name: boss, seats: 1, users: [ann]}]", "boss"},
-		{"name: rigs\ncontract: own:rigs\nsize: 1\nproducts: {rig: {}}\n", "seats:", "[{number: 1, name: bench}]", "bench"},
+		{rigs, "seats:", "[{number: 1, name: bench}]", "bench"},
 		{"", "quotas:", "[{contract: acme, site: lyon, products: {cad: 1}}]", "quota lyon"},
 		{"quotas:\n- contract: acme\n  site: lyon\n  areas: {primary: 1}\n", "  products:", "{cad: 1}", "entries: cad"},
 		{"", "groups:", "{staff: {users: [ann]}}", "group staff"},
@@ -506,8 +507,8 @@ func TestDiffShowsWhatMatters(t *testing.T) {
 	r.write("groups/team.yaml", "groups: {team: {users: [ann]}, staff: {synced: true}}")
 	r.write("more.yaml", "tokens: [{name: dash, role: operator}]", "webhooks: [{name: ops}]")
 	wantText(t, r.with("LICET_WEBHOOK_OPS", "https://hooks.example/hidden").run(command.ExitDiffers, "diff"),
-		"+ group staff", "    synced: false → true", "~ group team", "    users: removed bob", "+ token dash", "    role: operator",
-		"+ webhook ops", "3 objects to create, 1 object to update.",
+		"+ group staff", "    synced: false → true", "~ group team", "    users: removed bob",
+		"+ token dash", "    role: operator", "+ webhook ops", "3 objects to create, 1 object to update.",
 		"warning: Group staff has no members until you sync it.",
 		"warning: In pool design, 1 user could not check out again what they hold now: bob@acme.example.")
 

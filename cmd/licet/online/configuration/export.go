@@ -186,7 +186,9 @@ func distinctTokens(tokens []apiv1.TokenConfiguration) (list []apiv1.TokenConfig
 }
 
 // checkExisting protects the files that a directory already has, and returns those that the export lacks.
-func checkExisting(s *command.Session, dir string, texts map[string][]byte, ofOneSite bool) (stale []string, err error) {
+func checkExisting(
+	s *command.Session, dir string, texts map[string][]byte, ofOneSite bool,
+) (stale []string, err error) {
 	if _, err := os.Stat(dir); os.IsNotExist(err) {
 		return nil, nil
 	}

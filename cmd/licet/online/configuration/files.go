@@ -167,7 +167,8 @@ func (f *files) add(name string, text []byte, defaults apiv1.PoolDefinition) err
 
 	for kind, count := range map[string]int{
 		fsm.ObjectPrice: len(file.Prices), fsm.ObjectGroup: len(file.Groups), fsm.ObjectQuota: len(file.Quotas),
-		fsm.ObjectInstance: len(file.Instances), fsm.ObjectToken: len(file.Tokens), fsm.ObjectWebhook: len(file.Webhooks),
+		fsm.ObjectInstance: len(file.Instances), fsm.ObjectToken: len(file.Tokens),
+		fsm.ObjectWebhook: len(file.Webhooks),
 	} {
 		if section := kind + "s"; count == 0 && lines[section] != 0 {
 			f.emptySections[kind] = at(section)
