@@ -48,6 +48,11 @@ func (e *Entry) describeChange(change apiv1.AuditChange) fieldChange {
 	return fieldChange{label: label, before: before, after: after}
 }
 
+// DescribeChange puts a change into words that has no audit entry yet, such as one in a preview.
+func (n *Narrator) DescribeChange(change apiv1.AuditChange) string {
+	return (&Entry{Narrator: n}).describeChange(change).String()
+}
+
 func (c fieldChange) String() string {
 	if c.isList {
 		split := func(list string) []string {

@@ -110,7 +110,7 @@ func SummariseEntry(entry apiv1.AuditRow, formatTime func(time.Time) string) str
 	const maxParts = 3
 	var parts []string
 	for _, c := range entry.Changes[:min(len(entry.Changes), maxParts)] {
-		parts = append(parts, summariseChange(c))
+		parts = append(parts, SummariseChange(c))
 	}
 	for _, s := range entry.Seats[:min(len(entry.Seats), maxParts-len(parts))] {
 		product := humanize.JoinNonEmpty(" in ", s.Product, s.Pool)
@@ -124,8 +124,8 @@ func SummariseEntry(entry apiv1.AuditRow, formatTime func(time.Time) string) str
 	return humanize.JoinNonEmpty("; ", strings.Join(parts, "; "), RepeatedDenials(entry))
 }
 
-// summariseChange is DescribeChange with abbreviated lists.
-func summariseChange(c apiv1.AuditChange) string {
+// SummariseChange is DescribeChange with abbreviated lists.
+func SummariseChange(c apiv1.AuditChange) string {
 	brief := func(value string) string { return humanize.AbbreviateList(strings.Split(value, ", ")) }
 	c.Before, c.After = brief(c.Before), brief(c.After)
 	return DescribeChange(c)
@@ -163,15 +163,16 @@ func ChangedObject(entry apiv1.AuditRow) string {
 	return ""
 }
 
-// DescribeRestore says what a restore deletes, with every name, and then gives the first of its other changes.
-func DescribeRestore(r apiv1.Restored) (lines []string) {
+// DescribeRestore says what a restore deletes, with every name, and then gives the first of its other changes, in
+// the words of describe.
+func DescribeRestore(r apiv1.Restored, describe func(apiv1.AuditChange) string) (lines []string) {
 	var kinds, others []string
 	deleted := map[string][]string{}
 	for _, c := range *cmp.Or(r.Changes, new([]apiv1.AuditChange)) {
 		kind := objectsOfList(c.Field)
 		switch {
 		case kind == "":
-			others = append(others, "The restore changes "+summariseChange(c)+".")
+			others = append(others, "The restore changes "+describe(c)+".")
 		case c.Before == "":
 			others = append(others, "The restore adds "+c.After+" to the "+kind+".")
 		default:

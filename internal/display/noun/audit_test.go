@@ -14,7 +14,7 @@ func TestDescribeRestore(t *testing.T) {
 		{Field: "pools", After: "lab"},
 		{Field: "groups.staff.users", Before: "a, b, c, d, e, f, g, h, i, j"},
 		{Field: "instances.lyon.named_users", Before: "ann"},
-	}})
+	}}, SummariseChange)
 	want := []string{
 		"The restore deletes these pools: benches, rigs.",
 		"The restore deletes these named users of instance lyon: ann.",

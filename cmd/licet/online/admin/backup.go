@@ -229,7 +229,7 @@ func restoreBackup(s *command.Session) error {
 
 // noteRestoreEffects says what a restore loses, and what to do afterwards.
 func noteRestoreEffects(s *command.Session, restored apiv1.Restored) {
-	for _, line := range noun.DescribeRestore(restored) {
+	for _, line := range noun.DescribeRestore(restored, noun.SummariseChange) {
 		s.Note("%s", line)
 	}
 	if risks := restored.AtRisk; risks != nil {

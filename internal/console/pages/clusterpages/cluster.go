@@ -314,7 +314,7 @@ func RestoreForm(req *web.Request) (*ui.Form, error) {
 		if err != nil {
 			return nil, err
 		}
-		lines = append(lines, noun.DescribeRestore(preview.Value)...)
+		lines = append(lines, noun.DescribeRestore(preview.Value, wording.NewNarrator(req).DescribeChange)...)
 		if warnings := preview.Value.Warnings; warnings != nil {
 			lines = append(lines, *warnings...)
 		}
