@@ -160,6 +160,11 @@ func everyPage(t *testing.T, w *week) {
 	b.must(seat, err)
 	defer seat.Close()
 	w.Takes(apiv1.Checkout{Pool: "solver-bordeaux", Product: "solver", User: engineer, Count: 16, Queue: true}, "")
+	behind, err := w.Client.Checkout(ctx,
+		apiv1.Checkout{Pool: "solver-bordeaux", Product: "solver", User: "lee@acme.example", Client: "ws-3", Count: 16,
+			Queue: true})
+	b.must(behind, err)
+	w.On(w.Nodes[0], "pool", "update", "cad-lyon", "--guest", "kim@contractor.example=cad")
 	b.click("Cluster", "Roles", "Assign a role").
 		fill("Person", "fay@acme.example", "Role", "read-only").click("Assign the role", "Confirm: Assign the role")
 	b.click("Keys", "Replace: the signing key", "Replace the key")
@@ -168,7 +173,8 @@ func everyPage(t *testing.T, w *week) {
 	// No link leads to these in a company that is well, or only from the second page of a kind.
 	b.walk(w, walked, "/secret", "/contracts/beta/shares", "/groups/reviewers", "/cluster/sites/bordeaux/dark",
 		"/instances/2/unblock?account="+engineer, "/instances/2/admit?area=staff", "/instances/2/dormant/remove-rule",
-		"/instances/2/replace-key",
+		"/instances/2/replace-key", "/pools/cad-lyon/guest/remove?user=kim@contractor.example",
+		fmt.Sprintf("/tickets/%d/front", behind.Value.Ticket.ID),
 		"/pools/cad-lyon", "/pools/cad-lyon/start", "/pools/cad-lyon/convert?project=wing",
 		"/pools/cad-lyon/remove-contract", "/products/cad", "/search?q=lyon", "/people/zoe@acme.example/unblock",
 		"/pools/benches/disable-seat?seat=1", "/pools/benches/enable-seat?seat=2", fmt.Sprintf("/cluster/tokens/%d/pools", desktops.ID))
