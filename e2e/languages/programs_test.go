@@ -110,7 +110,8 @@ func (o *languageOffice) useProxyOfWindows(t *testing.T) {
 		said := o.shell(t, x.Dir, `
 			$WINE reg add 'HKCU\Software\Microsoft\Windows\CurrentVersion\Internet Settings\Connections' \
 				/v DefaultConnectionSettings /t REG_BINARY /d "$VALUE" /f
-			$WINE "$SEAT" check || true`,
+			# A script makes Wine start its desktop, which takes longer than the check waits.
+			WINEDLLOVERRIDES="$WINEDLLOVERRIDES;explorer.exe=" $WINE "$SEAT" check || true`,
 			"WINE="+wine, fmt.Sprintf("VALUE=%x", value), "SEAT="+windows.program, "HTTPS_PROXY=", "https_proxy=",
 			"LICET_CONNECTION="+windows.path(x.Path("desk.licet")), "LICET_ENDPOINTS=https://"+tt.node)
 		if !strings.Contains(said, tt.wanted) {
