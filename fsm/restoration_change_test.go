@@ -62,7 +62,7 @@ func TestRestoreRecordsItsChanges(t *testing.T) {
 		"pools.rigs.size: 3 > 2",
 		"instances:  > paris",
 		"groups.staff.users: cid > bob",
-		"webhooks.chat.url: https://other.example.com > https://hooks.example.com",
+		"webhooks.chat.url: https://other.example.com (secret #2f36e0) > https://hooks.example.com (secret #790e23)",
 		"request_ttl_seconds: 600 > 3600",
 		"instances.bordeaux.named_users: Cid > ",
 		"instances.bordeaux.named_users.ann.blocked: admin > no",

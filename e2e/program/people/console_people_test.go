@@ -40,7 +40,7 @@ func TestConsolePeople(t *testing.T) {
 		},
 		{"PATCH", "/instances/1/accounts/ida", `{"state":"blocked"}`, "state from active to blocked by an administrator."},
 		{"PUT", "/instances/1/dormant/rule", `{"days":90}`, "dormant user is blocked from none to 90 days."},
-		{"PUT", "/groups/design", `{"users":["gus","ida"]}`, "changed group design, adding gus, ida."},
+		{"PUT", "/groups/design", `{"users":["gus","ida"]}`, "changed group design: users: added gus, ida."},
 		{"PATCH", "/settings", `{"offline_hours":72}`, "offline period of applications from 7 days to 3 days."},
 		{"PUT", "/prices/cad", `{"cents":420000}`, "price in cents of cad from 0 to 420000."},
 		{
