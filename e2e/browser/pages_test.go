@@ -160,9 +160,9 @@ func everyPage(t *testing.T, w *week) {
 	b.must(seat, err)
 	defer seat.Close()
 	w.Takes(apiv1.Checkout{Pool: "solver-bordeaux", Product: "solver", User: engineer, Count: 16, Queue: true}, "")
-	behind, err := w.Client.Checkout(ctx,
-		apiv1.Checkout{Pool: "solver-bordeaux", Product: "solver", User: "lee@acme.example", Client: "ws-3", Count: 16,
-			Queue: true})
+	behind, err := w.Client.Checkout(ctx, apiv1.Checkout{
+		Pool: "solver-bordeaux", Product: "solver", User: "lee@acme.example", Client: "ws-3", Count: 16, Queue: true,
+	})
 	b.must(behind, err)
 	w.On(w.Nodes[0], "pool", "update", "cad-lyon", "--guest", "kim@contractor.example=cad")
 	b.click("Cluster", "Roles", "Assign a role").
