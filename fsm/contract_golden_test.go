@@ -14,7 +14,7 @@ func goldenEvents() []goldenEntry {
 	suspend := &fsmpb.ChangeCustomer{Customer: name, State: uint32(contracts.Suspended)}
 	late := &fsmpb.ChangeCustomer{Customer: name, State: uint32(contracts.Active), EventMs: Epoch.UnixMilli()}
 	return []goldenEntry{
-		{"change_group", 0, groupBody(&fsmpb.ChangeGroup{Customer: name, Group: "staff", Replace: true})},
+		{"change_group", 0, ChangeGroupBody(&fsmpb.ChangeGroup{Customer: name, Group: "staff", Replace: true})},
 		{"change_customer", 0, CustomerBody(suspend)},
 		{"change_customer", 0, CustomerBody(late)},
 	}
@@ -41,7 +41,7 @@ func goldenCustomers() []goldenEntry {
 		return goldenEntry{"change_customer", 0, CustomerBody(cmd)}
 	}
 	return []goldenEntry{
-		{"change_group", 0, groupBody(&fsmpb.ChangeGroup{Customer: "ACME", Group: "staff", Replace: true})},
+		{"change_group", 0, ChangeGroupBody(&fsmpb.ChangeGroup{Customer: "ACME", Group: "staff", Replace: true})},
 		change(&fsmpb.ChangeCustomer{
 			Name: new("ACME Group"), Address: new("it@acme.example"), RecommendFewerSeats: new(true),
 		}),

@@ -63,8 +63,6 @@ func TablesWithRestoreRules() (all, asInBackup []string) {
 	return all, asInBackup
 }
 
-func (v *View) AfterRecall() *State { return v.forkWithStandbyFree() }
-
 func (s *State) AdoptRules(revision uint32)                             { s.adoptRules(revision) }
 func (s *State) DropRestoration()                                       { s.dropRestorationParts() }
 func (s *State) Execute(c *fsmpb.Command, b *fsmpb.Body) *fsmpb.Outcome { return s.execute(c, b) }

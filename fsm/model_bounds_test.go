@@ -276,7 +276,8 @@ func (m *boundsRun) upset(t *rapid.T) []*fsmpb.Body {
 
 func (m *boundsRun) group(t *rapid.T) []*fsmpb.Body {
 	name, size := fmt.Sprint("g", rapid.IntRange(0, 2).Draw(t, "group")), rapid.IntRange(1, len(seatUsers)).Draw(t, "members")
-	return []*fsmpb.Body{groupBody(&fsmpb.ChangeGroup{Group: name, Replace: true, Add: &fsmpb.Members{Users: seatUsers[:size]}})}
+	members := &fsmpb.Members{Users: seatUsers[:size]}
+	return []*fsmpb.Body{ChangeGroupBody(&fsmpb.ChangeGroup{Group: name, Replace: true, Add: members})}
 }
 
 func (m *boundsRun) expire(t *rapid.T) []*fsmpb.Body { return append(m.crowd(t), ExpireBody()) }

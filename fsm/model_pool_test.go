@@ -7,14 +7,11 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
-	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
 // drawPool usually changes one field of an existing pool.
@@ -63,7 +60,7 @@ func (m *modelRun) changePool(t *rapid.T, p *fsmpb.Pool) {
 	case "products":
 		m.changeProducts(t, p)
 	default:
-		worldOf(t, m.now).Change(p, naiveSettings)
+		WorldOf(t, m.now).Change(p, naiveSettings)
 	}
 }
 
@@ -135,52 +132,4 @@ func (m *modelRun) drawContract(t *rapid.T) op {
 	doc.Extra = slices.DeleteFunc(slices.Clone(doc.Extra), func(x signed.Extra) bool { return doc.Products[x.Product].Model == "" })
 	drawTerms(t, &doc, Pick(t, "other terms for", nil, nil, []string{"f"}, []string{"g"})...)
 	return op{doc: &doc, bad: OneIn(t, 12, "bad signature")}
-}
-
-func groupBody(cmd *fsmpb.ChangeGroup) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_ChangeGroup{ChangeGroup: cmd}}
-}
-
-func drawGroupChange(t *rapid.T) *fsmpb.ChangeGroup {
-	cmd := &fsmpb.ChangeGroup{Group: rapid.SampledFrom([]string{"eng", "ops"}).Draw(t, "group")}
-	switch members := rapid.SampledFrom(seatmix.Members).Draw(t, "members"); rapid.IntRange(0, 3).Draw(t, "change") {
-	case 0:
-		cmd.Add, cmd.Replace = members, true
-	case 1:
-		cmd.Add = members
-	case 2:
-		cmd.Remove = members
-	default:
-		cmd.Delete = true
-	}
-	return cmd
-}
-
-// applyPools changes or creates all pools of a random history in one command.
-func (m *mixedRun) applyPools(t *rapid.T) {
-	if m.own || m.lines != nil || !m.State.HasRule(rules.PoolsChangeTogether) {
-		return
-	}
-	var puts []*fsmpb.PutPool
-	for _, name := range []string{"p0", "p1", "p2"} {
-		old, exists := m.State.PoolTable.Get(name)
-		put := &fsmpb.PutPool{Create: !exists}
-		if exists {
-			put.Pool = store.Clone(old.Pool)
-			worldOf(t, m.Now).Change(put.Pool, seatmix.Settings)
-		} else {
-			put.Pool = worldOf(t, m.Now).Pool(name, seatmix.Settings)
-		}
-		puts = append(puts, put)
-	}
-	if !m.State.HasRule(rules.ConfigurationsApplyAtOnce) || OneIn(t, 2, "only pools") {
-		m.step(PoolsBody(puts...))
-		return
-	}
-
-	cmd := &fsmpb.Configure{Groups: []*fsmpb.ChangeGroup{drawGroupChange(t)}}
-	for _, put := range puts {
-		cmd.Pools = append(cmd.Pools, &fsmpb.PoolConfiguration{Pool: put.Pool, Inactive: OneIn(t, 8, "inactive")})
-	}
-	m.step(fsm.BodyOf(cmd))
 }

@@ -42,7 +42,7 @@ var naiveSettings = seatmix.Without("standby", "fixed", "follow", "purchases", "
 
 // varySeats draws terms for the contracts and settings for the pools, before any seat is out.
 func (m *modelRun) varySeats(t *rapid.T) {
-	ops := []op{{body: groupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]})}}
+	ops := []op{{body: ChangeGroupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]})}}
 	for _, c := range m.n.contracts {
 		doc := *c.doc
 		doc.Revision++
@@ -56,7 +56,7 @@ func (m *modelRun) varySeats(t *rapid.T) {
 			"ride out", "size", "cap", "shared", "end")
 		for _, setting := range settings {
 			if OneIn(t, 3, setting.Name) {
-				setting.Draw(worldOf(t, m.now), p, Pick(t, "product", p.Products...))
+				setting.Draw(WorldOf(t, m.now), p, Pick(t, "product", p.Products...))
 			}
 		}
 		ops = append(ops, poolOp(p))
@@ -210,7 +210,7 @@ func (m *modelRun) drawSeatCommand(t *rapid.T) op {
 		}
 		return op{body: CheckoutBody(m.drawAnotherWindow(t))}
 	case "group":
-		return op{body: groupBody(drawGroupChange(t))}
+		return op{body: ChangeGroupBody(WorldOf(t, m.now).GroupChange())}
 	case "check_in":
 		return op{body: m.drawCheckIn(t)}
 	case "renew":

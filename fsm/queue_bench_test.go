@@ -75,7 +75,7 @@ func newBenchQueue(b *testing.B, shape queueShape, tickets int) *benchQueue {
 		for user := i; user < q.users; user += len(groups) {
 			members.Users = append(members.Users, fmt.Sprint("u", user))
 		}
-		q.must(groupBody(&fsmpb.ChangeGroup{Group: name, Replace: true, Add: members}))
+		q.must(ChangeGroupBody(&fsmpb.ChangeGroup{Group: name, Replace: true, Add: members}))
 	}
 	p := &fsmpb.Pool{
 		Size: cmp.Or(q.size, 100_000), Shared: true, QueueLimit: seats.MaxQueue, Linger: q.linger, PassFor: q.passFor,

@@ -42,26 +42,13 @@ func goldenCounts(t TB) []goldenEntry {
 		{"checkout", 0, BriefCheckout("ann", 2)},
 		{"put_pool", 0, PoolBody(limited, false)},
 		{"checkout", 0, BriefCheckout("ann", 1)},
-		{"recount", 0, recountBody("tallies")},
+		{"recount", 0, RecountBody("tallies")},
 		{"checkout", 0, BriefCheckout("ann", 1)},
 	}
 }
 
 func limitEach(count uint64) []*fsmpb.Limit {
 	return []*fsmpb.Limit{{Name: "each", Seats: count, Each: seats.EachPerson}}
-}
-
-func recountBody(wrong ...string) *fsmpb.Body {
-	return &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: &fsmpb.Recount{Node: "lyon", Wrong: wrong}}}
-}
-
-func miscounted(t TB, s *fsm.State) []string {
-	t.Helper()
-	wrong, err := s.View().Miscounted(nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return wrong
 }
 
 // D6: the golden log has right counts after every entry, except for those that revision 4 miscounted.
@@ -79,14 +66,14 @@ func TestEveryDifferenceIsFound(t *testing.T) {
 		}
 		if n == recount-2 || n == recount-1 {
 			Equal(t, "what revision 4 leaves wrong", []any{
-				miscounted(t, s), outcomes[0].Refusal.GetCode(),
+				Miscounted(t, s), outcomes[0].Refusal.GetCode(),
 			}, []any{[]string{"tallies"}, ""})
 			continue
 		}
 		CheckDerived(t, s)
 		s.EachDerived(func(name string, _ store.Derived) {
 			if broken := s.View().Fork(); !found[name] && loseDerived(broken, name) {
-				Equal(t, "what is wrong", miscounted(t, broken), []string{name})
+				Equal(t, "what is wrong", Miscounted(t, broken), []string{name})
 				broken.RecountAll(new(fsmpb.Outcome))
 				CheckDerived(t, broken)
 				found[name] = true
@@ -97,7 +84,7 @@ func TestEveryDifferenceIsFound(t *testing.T) {
 		t.Errorf("the golden log fills only %v", found)
 	}
 	s.LimitCount++
-	Equal(t, "a wrong total", miscounted(t, s), []string{"limitCount"})
+	Equal(t, "a wrong total", Miscounted(t, s), []string{"limitCount"})
 }
 
 // loseDerived empties a derived collection, and reports whether it had entries.
@@ -166,7 +153,7 @@ func TestRecountServesTheQueue(t *testing.T) {
 	if o := m.State.Step(MustCommand(t, "waits", ask), ask); o.GetTicket() == nil {
 		t.Fatalf("Ann does not wait: %v", o)
 	}
-	o := m.Must(recountBody("tallies"))
+	o := m.Must(RecountBody("tallies"))
 	m.WantOffered(1, true)
 	Equal(t, "what the row tells", []any{
 		len(o.SeatChanges), o.Rules, m.State.View().CountedAt(),

@@ -14,7 +14,7 @@ import (
 )
 
 func membersBody(customer, group string, users ...string) *fsmpb.Body {
-	return groupBody(&fsmpb.ChangeGroup{
+	return ChangeGroupBody(&fsmpb.ChangeGroup{
 		Customer: customer, Group: group, Replace: true, Add: &fsmpb.Members{Users: users},
 	})
 }

@@ -225,3 +225,23 @@ func goldenFront() []goldenEntry {
 		{"leave_queue", 0, &fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: leave}}},
 	}
 }
+
+// goldenWatching covers watched pools. The entries are part of goldenLog; never change them.
+func goldenWatching() []goldenEntry {
+	fem := func(inUse uint64, lines ...*fsmpb.ObservedLine) *fsmpb.ObservedFeature {
+		return &fsmpb.ObservedFeature{Name: "fem", Issued: 9, InUse: inUse, Reserved: 1, Lines: lines}
+	}
+	ann := &fsmpb.ObservedLine{Key: 1, Seats: 1, User: "Ann", Client: "ws-1"}
+	job := &fsmpb.ObservedLine{Key: 2, Seats: 3, User: "the", Client: "farm", Words: "farm n1"}
+	part := ObserveBody("flex", fem(5, ann, job))
+	part.GetObserve().From, part.GetObserve().Before = "a", "z"
+	return []goldenEntry{
+		{"observe", 0, ObserveBody("flex", fem(1, ann), &fsmpb.ObservedFeature{Name: "mesh", Issued: 1})},
+		{
+			"checkout", 0, CheckoutBody(&fsmpb.Checkout{
+				Pool: "flex.fem", Product: "fem", User: "the farm", Client: "n1", Count: 2, Holder: Holder(1),
+			}),
+		},
+		{"observe", 0, part},
+	}
+}

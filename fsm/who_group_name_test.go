@@ -63,7 +63,7 @@ func TestDirectoryNamesNeedNewRules(t *testing.T) {
 	for name, needs := range map[string]bool{"CAD Users": true, "eng/cad": true, "Staff": false, "cn=a,dc=b": false} {
 		list := []string{name}
 		for _, body := range []*fsmpb.Body{
-			groupBody(&fsmpb.ChangeGroup{Group: name}),
+			ChangeGroupBody(&fsmpb.ChangeGroup{Group: name}),
 			PoolBody(&fsmpb.Pool{Restriction: &fsmpb.Restriction{ExcludeGroups: list}}, true),
 			PoolBody(&fsmpb.Pool{Limits: []*fsmpb.Limit{{Groups: list}}}, true),
 			{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{Scope: &fsmpb.TokenScope{Groups: list}}}},
@@ -93,6 +93,6 @@ func TestLimitsFollowTheRulesForGroupNames(t *testing.T) {
 	}
 	send(PoolBody(p, false), "", 0)
 	send(CheckoutBody(&fsmpb.Checkout{Pool: "p0", Product: "f", User: "bob", Client: "h", Holder: Holder(1)}), "", 0)
-	send(groupBody(&fsmpb.ChangeGroup{Group: "CAD Users", Delete: true}), refusals.GroupNotFound, 0)
-	send(groupBody(&fsmpb.ChangeGroup{Group: "CAD Users", Replace: true}), "", 1)
+	send(ChangeGroupBody(&fsmpb.ChangeGroup{Group: "CAD Users", Delete: true}), refusals.GroupNotFound, 0)
+	send(ChangeGroupBody(&fsmpb.ChangeGroup{Group: "CAD Users", Replace: true}), "", 1)
 }

@@ -148,7 +148,7 @@ func TestChangedGroupOffersInOrderOfPools(t *testing.T) {
 	}
 	for i, body := range []*fsmpb.Body{
 		ask("p0", "bob", nil), ask("p3", "bob", nil), ask("", "ann", &fsmpb.Choice{Pools: []string{"p0", "p3"}}),
-		groupBody(&fsmpb.ChangeGroup{Group: "eng", Remove: &fsmpb.Members{Users: []string{"bob"}}}),
+		ChangeGroupBody(&fsmpb.ChangeGroup{Group: "eng", Remove: &fsmpb.Members{Users: []string{"bob"}}}),
 	} {
 		m.entryOf([]op{{actor: "ann", id: fmt.Sprint("q", i), body: body}}, 0)
 	}
@@ -168,7 +168,7 @@ func TestTicketJoinsALingeringSeatWithinItsLimit(t *testing.T) {
 	}
 	for i, body := range []*fsmpb.Body{
 		ask("dan"), ask("bob"), CheckInBody(1, Holder(1)),
-		groupBody(&fsmpb.ChangeGroup{Group: "eng", Add: seatmix.Members[1]}), ask("dan"),
+		ChangeGroupBody(&fsmpb.ChangeGroup{Group: "eng", Add: seatmix.Members[1]}), ask("dan"),
 	} {
 		m.entryOf([]op{{actor: "ann", id: fmt.Sprint("q", i), body: body}}, 0)
 	}
@@ -184,8 +184,10 @@ func TestTicketJoinsALingeringSeatWithinItsLimit(t *testing.T) {
 func goldenGroups() []goldenEntry {
 	members := &fsmpb.Members{Users: []string{"Ann@example.org", "bob"}, Machines: []string{"lab-*"}, Networks: []string{"10.1.2.3/8"}}
 	return []goldenEntry{
-		{"change_group", 0, groupBody(&fsmpb.ChangeGroup{Group: "heads", Replace: true, Add: members})},
-		{"change_group", 0, groupBody(&fsmpb.ChangeGroup{Group: "heads", Remove: &fsmpb.Members{Users: []string{"bob"}}})},
+		{"change_group", 0, ChangeGroupBody(&fsmpb.ChangeGroup{Group: "heads", Replace: true, Add: members})},
+		{"change_group", 0, ChangeGroupBody(&fsmpb.ChangeGroup{
+			Group: "heads", Remove: &fsmpb.Members{Users: []string{"bob"}},
+		})},
 	}
 }
 
@@ -200,7 +202,8 @@ var whoWorkload = workload{
 				p.Limits, p.QueueLimitEach, p.TtlDefault, p.TicketTtl = seatmix.Limits[1+i/2%3], 0, 90, 120
 			}
 		}
-		m.first(append(ops, op{body: groupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]})})...)
+		eng := &fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}
+		m.first(append(ops, op{body: ChangeGroupBody(eng)})...)
 	},
 	compare: (*modelRun).compareSeats,
 }

@@ -13,7 +13,7 @@ import (
 
 // The pool "mix" has settings from the workload that mixes all, and they change while it is in use. The witness
 // holds it to its size, to what holders were told, and to the same state and counts on all nodes. It can't follow
-// this pool's queue; TestMixedSettings in fsm does that.
+// this pool's queue; TestMixedSettings does that.
 const mixPool = "mix"
 
 // mixSettings lacks a pool's end, because the witness takes any lease that ends early for a fault.

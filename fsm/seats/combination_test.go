@@ -16,7 +16,7 @@ import (
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
-// These tests each have one situation in which rules of seats meet. TestMixedSettings in fsm draws the rest.
+// These tests each have one situation in which rules of seats meet. TestMixedSettings draws the rest.
 
 var newRelease = Epoch.AddDate(0, 1, 0).UnixMilli()
 

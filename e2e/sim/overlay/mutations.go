@@ -428,13 +428,13 @@ var mutations = []mutation{
 	// Counts.
 	{name: "a new limit overlooks the seats of a pool with two contracts", edits: []edit{
 		{"fsm/seats/pool.go", "if !CountsAlike(old, next) &&", "if old == nil &&"},
-	}, test: "./fsm TestMixedSettings"},
+	}, test: "./fsm/seats TestMixedSettings"},
 	{name: "a returned lease stays in the counts of limits", edits: []edit{
 		{
 			"fsm/seats/index.go", "if t.LimitCount > 0 {\n\t\tt.tallyLease(d, l)",
 			"if t.LimitCount > 0 && d == store.Add {\n\t\tt.tallyLease(d, l)",
 		},
-	}, test: "./fsm TestMixedSettings"},
+	}, test: "./fsm/seats TestMixedSettings"},
 	{name: "wrong counts get into a snapshot", edits: []edit{
 		{"cluster/internal/replica/replica.go", "if s.counts != nil {", "if s.view == nil {"},
 	}, test: "./cluster TestWrongCountsAreMendedByTheUpgrade"},
@@ -480,7 +480,7 @@ var mutations = []mutation{
 	},
 	{
 		name: "a revoked rig is lent while its job runs", edits: without("ResourcesAwaitHolders"),
-		test: "./fsm TestMixedOwnSeats",
+		test: "./fsm/seats TestMixedOwnSeats",
 	},
 	{name: "a ticket for a busy rig holds the others back", edits: []edit{
 		{
@@ -488,16 +488,16 @@ var mutations = []mutation{
 			"short := t.awaitedResource(c, nil); short != nil {",
 			"short := new(Shortage); false {",
 		},
-	}, test: "./fsm TestMixedOwnSeats"},
+	}, test: "./fsm/seats TestMixedOwnSeats"},
 	{name: "a ticket for a reserved rig keeps no room", edits: []edit{
 		{"fsm/seats/resource_number.go", "if len(p.Products[0].Reservations) == 0 ||", "if true ||"},
-	}, test: "./fsm TestMixedOwnSeats"},
+	}, test: "./fsm/seats TestMixedOwnSeats"},
 	{name: "a ticket keeps no room in its limits", edits: []edit{
 		{"fsm/seats/queue_limit.go", "if !l.tables.HasRule(rules.TicketsKeepTheirRoom) ||", "if true ||"},
-	}, test: "./fsm TestMixedOwnSeats"},
+	}, test: "./fsm/seats TestMixedOwnSeats"},
 	{name: "an offer outlives its rig", edits: []edit{
 		{"fsm/seats/pool.go", "\ts.WithdrawOffersWithoutSeat(p)\n", ""},
-	}, test: "./fsm TestMixedOwnSeats"},
+	}, test: "./fsm/seats TestMixedOwnSeats"},
 	{name: "free seats overlook the claims of tickets", edits: []edit{
 		{"fsm/seats/pool_status.go", "decide(count).Refusal() == nil }", "decide(count).shortage == nil }"},
 	}, test: "./fsm/seats TestTogether.*"},
@@ -533,7 +533,7 @@ var mutations = []mutation{
 	{name: "no lease makes room", edits: without("LeasesMakeRoom"), test: "./fsm/seats TestNobodyIsDeniedBesideRoom"},
 	{name: "a ticket lacks its units", edits: []edit{
 		{"fsm/seats/ticket.go", "Units: t.unitsOf(p, ticket)}", "Units: 0}"},
-	}, test: "./fsm TestMixedSettings"},
+	}, test: "./fsm/seats TestMixedSettings"},
 	{name: "a checkout serves no queue", edits: []edit{
 		{
 			"fsm/seats/settle.go", "if len(s.changedQueues)+len(s.changedContracts)+len(s.joinable) > 0 {",

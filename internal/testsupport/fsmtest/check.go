@@ -211,14 +211,20 @@ func CheckRefusalText(t TB, r *fsmpb.Refusal) {
 	}
 }
 
-// CheckDerived checks that a state's counts and indexes are those that its rows give (D6).
-func CheckDerived(t TB, s *fsm.State) {
+// Miscounted returns the names of the counts and indexes that differ from what the rows give (D6).
+func Miscounted(t TB, s *fsm.State) []string {
 	t.Helper()
 	names, err := s.View().Miscounted(nil)
 	if err != nil {
 		t.Fatalf("check the counts (rule D6): %v", err)
 	}
-	if len(names) > 0 {
+	return names
+}
+
+// CheckDerived checks that a state's counts and indexes are those that its rows give (D6).
+func CheckDerived(t TB, s *fsm.State) {
+	t.Helper()
+	if names := Miscounted(t, s); len(names) > 0 {
 		// A comparison with the restored state shows the entries that differ.
 		SameDerived(t, s, MustRestore(t, SnapshotBytes(t, s.View())))
 		t.Fatalf("D6: at index %d, %v don't agree with the rows", s.LastIndex, names)

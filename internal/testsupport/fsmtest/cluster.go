@@ -33,6 +33,11 @@ func ExpireBody() *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_Expire{Expire: &fsmpb.Expire{}}}
 }
 
+// RecountBody rebuilds the counts and indexes, after a node has found the named ones wrong.
+func RecountBody(wrong ...string) *fsmpb.Body {
+	return &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: &fsmpb.Recount{Node: "lyon", Wrong: wrong}}}
+}
+
 // SetClockBody sets the cluster's clock to the time of its entry.
 func SetClockBody(forward bool) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_SetClock{SetClock: &fsmpb.SetClock{Forward: forward}}}

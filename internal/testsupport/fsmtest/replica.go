@@ -188,9 +188,10 @@ func (r *Replica) Notices() *notices.State { return r.State.NoticeState(&r.State
 func (r *Replica) Contracts() *contracts.State { return r.State.ContractState(&r.State.Current) }
 
 // Seats gives direct access to the tables of package seats, without a command.
-func (r *Replica) Seats() *seats.State {
-	return &seats.State{Tables: &r.State.Tables, Current: &r.State.Current}
-}
+func (r *Replica) Seats() *seats.State { return SeatsOf(r.State) }
+
+// SeatsOf is Replica.Seats for any state. Each result has its own marks of the queues to serve.
+func SeatsOf(s *fsm.State) *seats.State { return &seats.State{Tables: &s.Tables, Current: &s.Current} }
 
 // MustCommand wraps a body in a command of Actor, with the given request id.
 func MustCommand(t TB, id string, body *fsmpb.Body) *fsmpb.Command {

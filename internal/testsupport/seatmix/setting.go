@@ -68,6 +68,22 @@ func (w World) Change(p *fsmpb.Pool, settings []Setting) {
 	setting.Draw(w, p, product)
 }
 
+// GroupChange draws a change of one of the groups that the settings name.
+func (w World) GroupChange() *fsmpb.ChangeGroup {
+	cmd := &fsmpb.ChangeGroup{Group: Pick(w.Dice, "group", "eng", "ops")}
+	switch members := Pick(w.Dice, "members", Members...); Pick(w.Dice, "change", "replace", "add", "remove", "delete") {
+	case "replace":
+		cmd.Add, cmd.Replace = members, true
+	case "add":
+		cmd.Add = members
+	case "remove":
+		cmd.Remove = members
+	default:
+		cmd.Delete = true
+	}
+	return cmd
+}
+
 // Without returns the settings except the named ones.
 func Without(names ...string) []Setting {
 	return slices.DeleteFunc(slices.Clone(Settings), func(x Setting) bool { return slices.Contains(names, x.Name) })

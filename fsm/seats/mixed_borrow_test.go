@@ -1,4 +1,4 @@
-package fsm_test
+package seats_test
 
 import (
 	"cmp"
@@ -277,7 +277,7 @@ func (m *mixedRun) activate(t *rapid.T) {
 	if p == nil {
 		return
 	}
-	ask := worldOf(t, m.Now).Borrow(p.Pool)
+	ask := WorldOf(t, m.Now).Borrow(p.Pool)
 	ask.Holder = Holder(1)
 	if len(m.laptops) > 0 && OneIn(t, 2, "again") {
 		b := Pick(t, "token", Pick(t, "laptop", m.laptops...).tokens...)
@@ -330,7 +330,7 @@ func (m *mixedRun) giveBack(t *rapid.T) {
 // amend ends, restores, shrinks or enlarges a contract.
 func (m *mixedRun) amend(t *rapid.T) {
 	id := Pick(t, "contract", "a", "a", "b")
-	m.docs[id] = worldOf(t, m.Now).Amend(m.docs[id])
+	m.docs[id] = WorldOf(t, m.Now).Amend(m.docs[id])
 	waits := &fsmpb.PutContract{Document: MustSign(t, m.docs[id], VendorKey), Waits: true}
 	m.step(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: waits}})
 	if !OneIn(t, 4, "the leader is late") {
@@ -359,12 +359,12 @@ func (m *mixedRun) borrowBesideJob(t *rapid.T) {
 	if p == nil {
 		return
 	}
-	borrow := worldOf(t, m.Now).Borrow(p.Pool)
+	borrow := WorldOf(t, m.Now).Borrow(p.Pool)
 	borrow.Holder = Holder(1)
 	for range 2 {
 		m.stepFrom(t, CheckoutBody(&fsmpb.Checkout{
 			Pool: p.Name, Product: borrow.Product, User: borrow.User, Client: borrow.Client, Holder: Holder(1),
-			ReleasedMs: worldOf(t, m.Now).Release(),
+			ReleasedMs: WorldOf(t, m.Now).Release(),
 		}))
 	}
 	borrow.Replaces = &fsmpb.Replaced{Lease: m.State.Counters.LastLease, Holder: Holder(1)}
@@ -377,7 +377,7 @@ func playBorrows(t *rapid.T, met map[[2]string]bool, seat signed.Terms) {
 }
 
 func (m *mixedRun) playBorrows(t *rapid.T, seat signed.Terms) {
-	w := worldOf(t, m.Now)
+	w := WorldOf(t, m.Now)
 	for _, id := range w.Contracts {
 		m.docs[id] = m.randomContract(t, id, seat)
 		m.step(ContractBody(MustSign(t, m.docs[id], VendorKey)))

@@ -1,4 +1,4 @@
-package fsm_test
+package seats_test
 
 import (
 	"fmt"
@@ -128,7 +128,7 @@ func playWatched(t *rapid.T, met map[[2]string]bool) {
 
 func (m *mixedRun) playWatched(t *rapid.T) {
 	m.lines = map[string][]*fsmpb.ObservedLine{}
-	m.step(groupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))
+	m.step(ChangeGroupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))
 	actions := map[string]func(*rapid.T){
 		"regain": m.regain, "administer": m.administer, "end": m.endOwnLease,
 		"down": func(*rapid.T) { m.step(ObserveBody("p0")) },
@@ -140,7 +140,7 @@ func (m *mixedRun) playWatched(t *rapid.T) {
 		actions[fmt.Sprint("pool ", i%3)] = func(t *rapid.T) {
 			p := store.Clone(m.drawPool(t).Pool)
 			p.TtlDefault = 60
-			worldOf(t, m.Now).Change(p, watchedSettings)
+			WorldOf(t, m.Now).Change(p, watchedSettings)
 			m.step(PoolBody(p, false))
 		}
 	}
@@ -164,25 +164,5 @@ func TestMixedWatchedPools(t *testing.T) {
 	}
 	if len(wanted) > 0 {
 		t.Errorf("these events never happened, or no pool that was in use had these settings: %v", wanted)
-	}
-}
-
-// goldenWatching covers watched pools. The entries are part of goldenLog; never change them.
-func goldenWatching() []goldenEntry {
-	fem := func(inUse uint64, lines ...*fsmpb.ObservedLine) *fsmpb.ObservedFeature {
-		return &fsmpb.ObservedFeature{Name: "fem", Issued: 9, InUse: inUse, Reserved: 1, Lines: lines}
-	}
-	ann := &fsmpb.ObservedLine{Key: 1, Seats: 1, User: "Ann", Client: "ws-1"}
-	job := &fsmpb.ObservedLine{Key: 2, Seats: 3, User: "the", Client: "farm", Words: "farm n1"}
-	part := ObserveBody("flex", fem(5, ann, job))
-	part.GetObserve().From, part.GetObserve().Before = "a", "z"
-	return []goldenEntry{
-		{"observe", 0, ObserveBody("flex", fem(1, ann), &fsmpb.ObservedFeature{Name: "mesh", Issued: 1})},
-		{
-			"checkout", 0, CheckoutBody(&fsmpb.Checkout{
-				Pool: "flex.fem", Product: "fem", User: "the farm", Client: "n1", Count: 2, Holder: Holder(1),
-			}),
-		},
-		{"observe", 0, part},
 	}
 }

@@ -1,4 +1,4 @@
-package fsm_test
+package seats_test
 
 import (
 	"cmp"
@@ -9,15 +9,15 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/trail"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // mixedRules tells the rules of seats a second time, for pools with any settings. Each counts from the rows and
@@ -104,7 +104,6 @@ func (m *mixedRun) checkRules(was *fsm.View, c *fsmpb.Command, o *fsmpb.Outcome)
 			m.T.Fatalf("%s: %s\nafter %v\nwhich came to %v\nin %v", rule.promise, fault, body, o, x.describe())
 		}
 	}
-	told := &transition{was: was, now: x.now, outcomes: []*fsmpb.Outcome{o}, kinds: map[string]bool{kindOf(body): true}}
 	// A restoration withdraws the offers of monitored pools, drops the tickets behind standby seats, resizes the
 	// following pools, and serves the queues before a late Expire does. Its audit entry never lists seats.
 	dueBefore, wasPending := was.NextDue()
@@ -113,58 +112,13 @@ func (m *mixedRun) checkRules(was *fsm.View, c *fsmpb.Command, o *fsmpb.Outcome)
 	resized := !slices.EqualFunc(was.PoolDefinitions(), x.now.PoolDefinitions(), sameSize)
 	untold := body.GetCompleteRestoration() != nil &&
 		(m.lines != nil || was.StandbyCount() > 0 || expireIsLate || resized)
-	if fault := told.seatChanges(); fault != "" && !untold {
+	// These change the names or the dates by which a reader knows seats.
+	untold = untold || body.GetForgetPerson() != nil || body.GetSetClock() != nil
+	if fault := SeatChangesFault(was, x.now, []*fsmpb.Outcome{o}); fault != "" && !untold {
 		m.T.Fatalf("R2: outcomes tell all that happened to seats: %s\nafter %v\nwhich came to %v\nin %v",
 			fault, body, o, x.describe())
 	}
 	x.reached("contract_in_use", o.Refusal.GetCode() == string(refusals.ContractInUse))
-}
-
-// blocksOn returns the blocks on a user of a pool, or on their sign-in.
-func blocksOn(v *fsm.View, p *seats.Pool, user, signIn string) accounts.Blocks {
-	customer := v.CustomerOf(p.Contract)
-	return slices.Concat(v.BlocksOnSeat(p.Pool, user, ""), v.BlocksOnUser(customer, signIn))
-}
-
-// accessEnds checks the end that a checkout, claim or renewal has promised. Only a borrow that was granted before the
-// date was set may last longer, also if it is replaced or confirmed.
-func (x *mixedStep) accessEnds() string {
-	status := x.outcome.GetLease()
-	l, ok := x.now.LeaseTable.Get(status.GetLease().GetId())
-	if !ok || x.outcome.Repeated || x.body.GetConfirmBorrow() != nil {
-		return ""
-	}
-	lastsAsLong := func(old *seats.Lease) bool { return old.Borrow && old.User == l.User && old.EndsMs == l.EndsMs }
-	for _, b := range blocksOn(x.now, x.now.PoolByID(l.PoolID), l.User, l.SignIn()) {
-		if status.EndsMs > b.StartsMs && !slices.ContainsFunc(x.was.LeaseTable.Rows.Values(), lastsAsLong) {
-			return fmt.Sprintf("lease %d of %s lasts until %d, beyond %v", l.ID, l.User, status.EndsMs, b)
-		}
-		x.reached("ended with the access", status.EndsMs == b.StartsMs)
-	}
-	return ""
-}
-
-// blocked checks that no lease or ticket of a blocked person is left, apart from those that licet can't end. For a
-// scheduled block, that holds once Expire has done its work.
-func (x *mixedStep) blocked() string {
-	isBlocked := func(pool uint64, user, signIn string) bool {
-		return slices.ContainsFunc(blocksOn(x.now, x.now.PoolByID(pool), user, signIn), func(b *accounts.Block) bool {
-			return b.SinceMs != 0 || x.settled && b.StartsMs <= x.now.Now.WallMs
-		})
-	}
-	x.reached("a scheduled block ended a lease", slices.ContainsFunc(x.outcome.GetExpired().GetBlocked(),
-		func(b *fsmpb.BlockChanged) bool { return b.Leases > 0 }))
-	for _, l := range x.now.LeaseTable.Rows.Values() {
-		if !l.Borrow && !l.IsExternal() && !l.Withdrawn() && isBlocked(l.PoolID, l.User, l.SignIn()) {
-			return fmt.Sprintf("lease %d of %s still runs", l.ID, l.User)
-		}
-	}
-	for _, t := range x.now.TicketTable.Rows.Values() {
-		if isBlocked(t.PoolID, t.Ask.User, t.Ask.SignIn) {
-			return fmt.Sprintf("ticket %d of %s is still queued", t.ID, t.Ask.User)
-		}
-	}
-	return ""
 }
 
 func (x *mixedStep) describe() (text string) {
@@ -272,7 +226,7 @@ func (x *mixedStep) charges() string {
 		x.reached("borne by two"+map[bool]string{true: ", in units"}[now.cost > 0], now.n < now.all)
 		x.reached(map[string]string{
 			"expire": "moved at an end", "renew": "moved by a renewal", "put_pool": "moved by a change of the pool",
-		}[kindOf(x.body)], fresh && moved)
+		}[trail.CommandName(x.command)], fresh && moved)
 		x.reached("seat for a new release", fresh && x.ask != nil && slices.ContainsFunc(x.before, known))
 		switch {
 		case !p.DrawsOn(now.contract):
@@ -476,137 +430,6 @@ func (x *mixedStep) losses() string {
 	return ""
 }
 
-// couldUse reports whether a waiting ticket could have seats of a contract that a request wants in a pool.
-func (x *mixedStep) couldUse(t *seats.Ticket, p *seats.Pool, id string) bool {
-	return t.IsWaiting() && slices.ContainsFunc(t.PoolIDs(), func(in uint64) bool {
-		its := x.was.PoolByID(in)
-		if its.ID == p.ID {
-			// It may wait for the pool's size.
-			conditions, _ := x.was.Explain(t.AskIn(its), "", x.was.Now.WallMs)
-			lacks := conditions[len(conditions)-2].Refusal.GetCode()
-			if lacks != string(refusals.QuantityReached) || len(p.MoreContracts) == 0 {
-				return true
-			}
-		}
-		line, need := x.weight(id, x.ask)
-		promised := its.ID != p.ID && its.Shared && sumOf(x.before, p.Name, id, line)+need <= p.PromiseIn(id, line)
-		return !promised && slices.Contains(x.serving(its, t.Ask), id)
-	})
-}
-
-// hasLargerBorrow reports whether a request for a borrow may stand for a larger one that its user already has.
-func (x *mixedStep) hasLargerBorrow() bool {
-	return x.ask.BorrowDays > 0 && slices.ContainsFunc(x.was.LeaseTable.Rows.Values(), func(l *seats.Lease) bool {
-		return l.Borrow && l.Product == x.ask.Product && l.Count() > x.ask.Count &&
-			person.Login(l.User) == person.Login(x.ask.User)
-	})
-}
-
-func (x *mixedStep) refusal() string {
-	p, code := x.newcomer(), refusals.Code(x.outcome.Refusal.GetCode())
-	if p == nil || x.hasLargerBorrow() || x.outcome.GetTicket() == nil && !slices.Contains([]refusals.Code{
-		refusals.PoolFull, refusals.QuantityReached, refusals.QueueAhead, refusals.CountAboveLimit,
-	}, code) {
-		return ""
-	}
-	for _, id := range x.serving(p, x.ask) {
-		line, need := x.weight(id, x.ask)
-		if x.breaksLowWater(p, need) {
-			continue
-		}
-		grant := x.grant(id, line)
-		promised := sumOf(x.before, p.Name, id, line)+need <= p.PromiseIn(id, line) &&
-			sumOf(x.before, "", id, line)+need <= grant.Quantity+grant.Overdraft
-		if (x.hasRoom(x.before, p, id, x.ask, x.was.TicketTable.Len() == 0) ||
-			promised && x.hasRoom(nil, p, id, x.ask, true) && sumOf(x.before, p.Name, "", "")+need <= p.Size) &&
-			!slices.ContainsFunc(x.was.TicketTable.Rows.Values(), func(t *seats.Ticket) bool { return x.couldUse(t, p, id) }) {
-			return id + " has room, and no ticket could use it"
-		}
-	}
-	return ""
-}
-
-func (x *mixedStep) front() string {
-	status := x.outcome.GetTicket()
-	if x.body.GetMoveToFront() == nil || status == nil {
-		return ""
-	}
-
-	if status.Ahead > 0 {
-		return fmt.Sprintf("%d tickets are still ahead", status.Ahead)
-	}
-	for _, old := range x.was.TicketTable.Rows.Values() {
-		if t, _ := x.now.TicketTable.Get(old.ID); old.Offered && (t == nil || !t.Offered) {
-			return fmt.Sprintf("ticket %d has lost its offer", old.ID)
-		}
-	}
-	for _, l := range x.was.LeaseTable.Rows.Values() {
-		if _, exists := x.now.LeaseTable.Get(l.ID); !exists && !l.Lingering {
-			return fmt.Sprintf("lease %d has ended", l.ID)
-		}
-	}
-	return ""
-}
-
-func (x *mixedStep) passing() string {
-	p, l := x.newcomer(), x.outcome.GetLease().GetLease()
-	if p == nil || l == nil {
-		return ""
-	}
-	for _, t := range x.was.PoolTickets(p, seats.MaxQueue) {
-		if !t.IsWaiting() || t.Ask.Product != l.Product || l.Reserved > 0 || len(p.Limits) > 0 || x.now.MayBePassed(p, t) {
-			continue
-		}
-		if t.TurnMs > x.now.Now.LeaseMs()-int64(x.ask.HeadStart)*1000 {
-			continue // Q8
-		}
-		for _, id := range p.Contracts() {
-			line, _ := x.weight(id, t.Ask)
-			if sumOf(x.after, p.Name, id, line) <= sumOf(x.before, p.Name, id, line) ||
-				x.outcome.SeatChanges[0].Seats == 0 || len(x.outcome.SeatChanges) > 1 {
-				continue
-			}
-			x.reached("passed a ticket", true)
-			if slices.Contains(x.serving(p, t.Ask), id) && x.hasRoom(nil, p, id, t.Ask, true) {
-				return fmt.Sprintf("ticket %d could use %s", t.ID, id)
-			}
-		}
-	}
-	return ""
-}
-
-// granted reports whether a request would get a lease now.
-func (x *mixedStep) granted(ask *fsmpb.Checkout) bool {
-	return x.now.Decide(seats.Request{Ask: ask}).Refusal() == nil
-}
-
-func (x *mixedStep) waiting() string {
-	for _, t := range x.now.TicketTable.Rows.Values() {
-		for _, in := range t.PoolIDs() {
-			if t.IsWaiting() && x.settled && x.granted(t.AskIn(x.now.PoolByID(in))) {
-				return fmt.Sprint("ticket ", t.ID)
-			}
-		}
-	}
-	return ""
-}
-
-func (x *mixedStep) ticketUnits() string {
-	t := x.outcome.GetTicket()
-	if t == nil || t.Gone || t.Ticket.Offered {
-		return ""
-	}
-	p, _ := x.now.PoolTable.Get(t.Ticket.Ask.Pool)
-	var costs []uint64
-	for _, id := range p.Contracts() {
-		costs = append(costs, t.Ticket.Ask.Count*x.contract(id).Doc.Terms[t.Ticket.Ask.Product].Cost)
-	}
-	if !slices.Contains(costs, t.Units) {
-		return fmt.Sprintf("it says %d, and its contracts ask %v", t.Units, costs)
-	}
-	return ""
-}
-
 func (x *mixedStep) replaced() string {
 	id := x.body.GetCheckout().GetReplaces().GetLease()
 	old, ended := x.was.FindLease(id)
@@ -649,10 +472,7 @@ func (x *mixedStep) sharers() string {
 }
 
 func (x *mixedStep) free() string {
-	tables := &x.now.Tables
-	if x.now.StandbyCount() > 0 {
-		tables = &x.now.AfterRecall().Tables
-	}
+	tables := x.now.PoolTables()
 	for _, p := range x.now.Pools("", "", 10) {
 		for i, product := range p.Products {
 			// Nothing in the pools names Eve, but limits for each person and host count her too.
@@ -739,10 +559,19 @@ func (x *mixedStep) people() string {
 }
 
 func (x *mixedStep) rests() string {
-	if x.outcome.GetExpired().GetMore() && len(x.outcome.SeatChanges) == 0 && x.outcome.GetExpired().Moved == 0 {
-		return "it has done nothing, and wants to go on"
+	if !x.outcome.GetExpired().GetMore() {
+		return ""
 	}
-	return ""
+
+	// These histories are so small that a further Expire only has the consequences of the one before.
+	const rounds = 5
+	s := x.now.Fork()
+	for range rounds {
+		if !x.applyTo(s, MustCommand(x.T, "", ExpireBody())).GetExpired().GetMore() {
+			return ""
+		}
+	}
+	return fmt.Sprintf("it still wants to go on after %d more", rounds)
 }
 
 func (x *mixedStep) usage() string {

@@ -1,4 +1,4 @@
-package fsm_test
+package seats_test
 
 import (
 	"fmt"
@@ -45,7 +45,7 @@ type lawStep struct {
 }
 
 func drawLawPlan(t *rapid.T) lawPlan {
-	w := worldOf(t, Epoch)
+	w := WorldOf(t, Epoch)
 	var plan lawPlan
 	seat := Pick(t, "one seat", seatmix.Seats...)
 	for _, id := range w.Contracts {
@@ -355,7 +355,7 @@ func TestLawMoreDeniesNobody(t *testing.T) {
 // K7, Q1
 func TestLawUndoingRestoresAnswers(t *testing.T) {
 	checkLaw(t, func(c *lawCompany) {
-		w := worldOf(c.t, Epoch)
+		w := WorldOf(c.t, Epoch)
 		p := Pick(c.t, "pool", c.plan.pools...)
 
 		// A change may rightly end leases and serve or drop tickets, and undoing it doesn't bring those back.

@@ -1,4 +1,4 @@
-package fsm_test
+package seats_test
 
 import (
 	"fmt"
@@ -42,7 +42,7 @@ func (m *mixedRun) playFarm(t *rapid.T) {
 	}
 	for _, name := range []string{"g0", "g1"} {
 		members := &fsmpb.Members{Users: []string{f.user(), f.user(), f.user()}}
-		f.step(groupBody(&fsmpb.ChangeGroup{Group: name, Replace: true, Add: members}))
+		f.step(ChangeGroupBody(&fsmpb.ChangeGroup{Group: name, Replace: true, Add: members}))
 	}
 	for _, name := range []string{"p0", "p1", "p2"} {
 		f.definePool(name)
@@ -61,7 +61,7 @@ func (m *mixedRun) playFarm(t *rapid.T) {
 			f.step(ExpireBody())
 		case n < 98:
 			add, remove := &fsmpb.Members{Users: []string{f.user()}}, &fsmpb.Members{Users: []string{f.user()}}
-			f.step(groupBody(&fsmpb.ChangeGroup{Group: roll(f, "g0", "g1"), Add: add, Remove: remove}))
+			f.step(ChangeGroupBody(&fsmpb.ChangeGroup{Group: roll(f, "g0", "g1"), Add: add, Remove: remove}))
 		case n < 99:
 			f.definePool(roll(f, "p0", "p1", "p2"))
 		default:
@@ -178,9 +178,12 @@ func whoHasSeats(s *fsm.State) (list []string) {
 	return list
 }
 
-func serveAllQueues(s *fsm.State) {
-	s.Seats().MarkContractsChanged(s.ContractTable.Rows.Keys()...)
-	s.Seats().ServeQueues()
+// serveAllQueues reports whether it has made an offer.
+func serveAllQueues(s *fsm.State) bool {
+	direct := SeatsOf(s)
+	direct.MarkContractsChanged(s.ContractTable.Rows.Keys()...)
+	direct.ServeQueues()
+	return len(direct.OfferWaits) > 0
 }
 
 // applyAfterServing first makes the offers that the mere passing of time has allowed, as when pass_for ends. It also
@@ -210,8 +213,7 @@ func TestCommandsReachAllTicketsThatTheyAffect(t *testing.T) {
 		m.apply = func(c *fsmpb.Command) *fsmpb.Outcome {
 			_, o := m.applyAfterServing(c)
 			served := m.State.View().Fork()
-			serveAllQueues(served)
-			if len(served.OfferWaitsMs()) > 0 {
+			if serveAllQueues(served) {
 				body, _ := fsm.DecodeBody(c.Body)
 				Equal(t, fmt.Sprint("the seats after ", body), whoHasSeats(m.State), whoHasSeats(served))
 			}

@@ -1,6 +1,6 @@
 //go:build differential
 
-package fsm_test
+package seats_test
 
 import (
 	"encoding/json"
@@ -178,7 +178,7 @@ func (h *recordedHistory) apply(c *fsmpb.Command) *fsmpb.Outcome {
 	h.commands = append(h.commands, body)
 	h.outcomes = append(h.outcomes, outcomes[0])
 	h.digests = append(h.digests, m.State.Digest().String())
-	h.offers += len(m.State.Seats().OfferWaits)
+	h.offers += len(m.State.OfferWaitsMs())
 	now := m.State.View()
 	(&mixedStep{mixedRun: m, now: now, body: body, outcome: outcomes[0], after: rowsOut(now)}).followTokens()
 	if h.backup == nil && now.LeaseTable.Len() > 0 {

@@ -1,4 +1,4 @@
-package fsm_test
+package seats_test
 
 import (
 	"cmp"
@@ -163,7 +163,7 @@ func (x *mixedStep) ownQueue() string {
 func (m *mixedRun) changeOwnPool(t *rapid.T) {
 	if old := m.drawPool(t); old != nil {
 		p := store.Clone(old.Pool)
-		worldOf(t, m.Now).Change(p, Pick(t, "among", seatmix.ResourceSettings[len(seatmix.ResourceSettings)-2:],
+		WorldOf(t, m.Now).Change(p, Pick(t, "among", seatmix.ResourceSettings[len(seatmix.ResourceSettings)-2:],
 			seatmix.ResourceSettings))
 		m.step(PoolBody(p, false))
 	}
@@ -196,7 +196,7 @@ func playOwn(t *rapid.T, met map[[2]string]bool) {
 
 func (m *mixedRun) playOwn(t *rapid.T) {
 	m.own = true
-	m.step(groupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))
+	m.step(ChangeGroupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))
 	actions := map[string]func(*rapid.T){"administer": m.administer, "wait": m.wait, "end": m.endOwnLease}
 	for i := range 4 {
 		actions[fmt.Sprint("checkout ", i)], actions[fmt.Sprint("lease ", i%3)] = m.checkout, m.touchLease

@@ -1,4 +1,4 @@
-package fsm_test
+package seats_test
 
 import (
 	"fmt"
@@ -239,9 +239,9 @@ func (r *progressRun) ask(like *fsmpb.Checkout) *fsmpb.Outcome {
 // fillQueues adds jobs to each pool, and lets the time pass in which small requests may pass big ones.
 func (r *progressRun) fillQueues(own bool) {
 	for _, p := range r.s.PoolTable.Rows.Values() {
-		draw := worldOf(r.t, r.now).Checkout
+		draw := WorldOf(r.t, r.now).Checkout
 		if own {
-			draw = worldOf(r.t, r.now).ResourceCheckout
+			draw = WorldOf(r.t, r.now).ResourceCheckout
 		}
 		for range 6 {
 			r.ask(draw(p.Pool))
@@ -268,11 +268,12 @@ func (r *progressRun) finishOldest(again bool) bool {
 	}
 	// This also ends borrows, and leases that wait for their home node or their job.
 	if l, runs := r.s.LeaseTable.Get(l.ID); runs {
-		r.s.Seats().EndLease(l, seats.CauseReturned, seats.ByHolder)
+		direct := SeatsOf(r.s)
+		direct.EndLease(l, seats.CauseReturned, seats.ByHolder)
 		if r.freed != nil {
 			r.freed(l.Pool)
 		}
-		r.s.Seats().ServeQueues()
+		direct.ServeQueues()
 	}
 	r.apply(ExpireBody())
 	return true

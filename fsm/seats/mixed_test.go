@@ -1,4 +1,4 @@
-package fsm_test
+package seats_test
 
 import (
 	"fmt"
@@ -60,14 +60,9 @@ func newMixedRun(t TB, met map[[2]string]bool, revision uint32) *mixedRun {
 	return m
 }
 
-func worldOf(t *rapid.T, now time.Time) seatmix.World {
-	dice := func(what string, n int) int { return rapid.IntRange(0, n-1).Draw(t, what) }
-	return seatmix.World{Dice: dice, Now: now, Contracts: []string{"a", "b", "c"}}
-}
-
 // randomContract draws a contract that the state's rules accept.
 func (m *mixedRun) randomContract(t *rapid.T, id string, seat signed.Terms) *signed.Contract {
-	doc := worldOf(t, m.Now).Contract(id, seat)
+	doc := WorldOf(t, m.Now).Contract(id, seat)
 	if !m.State.HasRule(rules.ContractsHaveTerms) {
 		doc.Terms, doc.Updates = nil, nil
 		doc.Products["solver"], doc.Products["modeller"] = doc.Products["units"], doc.Products["units"]
@@ -131,11 +126,11 @@ func (m *mixedRun) revise(t *rapid.T) {
 // CreatePool tries a few definitions, because many are rightly refused.
 func (m *mixedRun) createPool(t *rapid.T, name string) {
 	if m.own {
-		m.step(PoolBody(worldOf(t, m.Now).ResourcePool(name), true))
+		m.step(PoolBody(WorldOf(t, m.Now).ResourcePool(name), true))
 		return
 	}
 	for range 4 {
-		if m.step(PoolBody(worldOf(t, m.Now).Pool(name, seatmix.Settings), true)).Refusal == nil {
+		if m.step(PoolBody(WorldOf(t, m.Now).Pool(name, seatmix.Settings), true)).Refusal == nil {
 			m.step(ActivatePoolBody(name, true))
 			return
 		}
@@ -172,13 +167,13 @@ func (m *mixedRun) changePool(t *rapid.T) {
 	case "delete":
 		m.step(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: p.Name, Force: true}}})
 	case "products":
-		worldOf(t, m.Now).Products(p)
+		WorldOf(t, m.Now).Products(p)
 		m.step(PoolBody(p, false))
 	case "purchases":
-		worldOf(t, m.Now).Change(p, seatmix.Settings[:1])
+		WorldOf(t, m.Now).Change(p, seatmix.Settings[:1])
 		m.step(PoolBody(p, false))
 	default:
-		worldOf(t, m.Now).Change(p, seatmix.Settings)
+		WorldOf(t, m.Now).Change(p, seatmix.Settings)
 		c := MustCommand(t, "", PoolBody(p, false))
 		if m.State.HasRule(rules.CustomersAreApart) && OneIn(t, 4, "by the customer") {
 			c.Customer = "ACME"
@@ -187,14 +182,43 @@ func (m *mixedRun) changePool(t *rapid.T) {
 	}
 }
 
+// applyPools changes or creates all pools of a random history in one command.
+func (m *mixedRun) applyPools(t *rapid.T) {
+	if m.own || m.lines != nil || !m.State.HasRule(rules.PoolsChangeTogether) {
+		return
+	}
+	var puts []*fsmpb.PutPool
+	for _, name := range []string{"p0", "p1", "p2"} {
+		old, exists := m.State.PoolTable.Get(name)
+		put := &fsmpb.PutPool{Create: !exists}
+		if exists {
+			put.Pool = store.Clone(old.Pool)
+			WorldOf(t, m.Now).Change(put.Pool, seatmix.Settings)
+		} else {
+			put.Pool = WorldOf(t, m.Now).Pool(name, seatmix.Settings)
+		}
+		puts = append(puts, put)
+	}
+	if !m.State.HasRule(rules.ConfigurationsApplyAtOnce) || OneIn(t, 2, "only pools") {
+		m.step(PoolsBody(puts...))
+		return
+	}
+
+	cmd := &fsmpb.Configure{Groups: []*fsmpb.ChangeGroup{WorldOf(t, m.Now).GroupChange()}}
+	for _, put := range puts {
+		cmd.Pools = append(cmd.Pools, &fsmpb.PoolConfiguration{Pool: put.Pool, Inactive: OneIn(t, 8, "inactive")})
+	}
+	m.step(fsm.BodyOf(cmd))
+}
+
 func (m *mixedRun) checkout(t *rapid.T) {
 	p := m.drawPool(t)
 	if p == nil {
 		return
 	}
-	draw := worldOf(t, m.Now).Checkout
+	draw := WorldOf(t, m.Now).Checkout
 	if m.own {
-		draw = worldOf(t, m.Now).ResourceCheckout
+		draw = WorldOf(t, m.Now).ResourceCheckout
 	}
 	ask := draw(p.Pool)
 	ask.Holder = Holder(1)
@@ -228,7 +252,7 @@ func (m *mixedRun) rush(t *rapid.T) {
 // rushOnUnlikePurchases has an old release pass a ticket for a new one, which chance alone hardly ever brings about.
 func (m *mixedRun) rushOnUnlikePurchases(t *rapid.T) {
 	for _, id := range []string{"a", "b"} {
-		doc := worldOf(t, m.Now).Contract(id, signed.Terms{})
+		doc := WorldOf(t, m.Now).Contract(id, signed.Terms{})
 		doc.Products, doc.Terms, doc.Updates, doc.Extra = map[string]signed.Product{
 			"cad": {Model: signed.Floating, Quantity: 1},
 		}, nil, nil, nil
@@ -259,7 +283,7 @@ func (m *mixedRun) touchLease(t *rapid.T) {
 			BorrowDays: Pick[uint32](t, "days", 1, 3, 0), Queue: true,
 			Replaces: &fsmpb.Replaced{Lease: l.ID, Holder: Holder(1)},
 		}
-		ask.ReleasedMs = worldOf(t, m.Now).Release()
+		ask.ReleasedMs = WorldOf(t, m.Now).Release()
 		if OneIn(t, 4, "any pool") {
 			ask.Pool, ask.Choice = "", new(fsmpb.Choice)
 		}
@@ -277,7 +301,7 @@ func (m *mixedRun) touchLease(t *rapid.T) {
 		m.stepFrom(t, CheckoutBody(&fsmpb.Checkout{
 			Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: l.Count(), Holder: Holder(1),
 			Queue:      true,
-			ReleasedMs: worldOf(t, m.Now).Release(),
+			ReleasedMs: WorldOf(t, m.Now).Release(),
 		}))
 	case what == "renew":
 		m.stepFrom(t, &fsmpb.Body{
@@ -363,9 +387,9 @@ func (m *mixedRun) administer(t *rapid.T) {
 			m.step(body)
 		}
 	default:
-		change := drawGroupChange(t)
+		change := WorldOf(t, m.Now).GroupChange()
 		change.Customer = Pick(t, "whose", "", "ACME")
-		m.step(groupBody(change))
+		m.step(ChangeGroupBody(change))
 	}
 }
 
@@ -472,9 +496,9 @@ func (m *mixedRun) applyAndCheck(c *fsmpb.Command) *fsmpb.Outcome {
 	SameMessage(m.T, "D1: the outcome after a snapshot", outcomes[1], outcomes[0])
 	Equal(m.T, "D1: the digest after a snapshot", m.twin.Digest(), m.State.Digest())
 	m.checkRules(was, c, outcomes[0])
-	if !m.State.HasRule(rules.StockRecountsLimits) && len(miscounted(m.T, m.State)) > 0 {
+	if !m.State.HasRule(rules.StockRecountsLimits) && len(Miscounted(m.T, m.State)) > 0 {
 		// A leader does this, too. It brings the newer rules.
-		m.step(recountBody())
+		m.step(RecountBody())
 	}
 	CheckDerived(m.T, m.State)
 	if m.State.LastIndex%8 == 0 {
@@ -522,7 +546,7 @@ func playMixed(t *rapid.T, met map[[2]string]bool) {
 }
 
 func (m *mixedRun) playMixed(t *rapid.T) {
-	m.step(groupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))
+	m.step(ChangeGroupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))
 	if OneIn(t, 10, "begins with a rush") {
 		m.rushOnUnlikePurchases(t)
 	}
