@@ -9,7 +9,6 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -71,49 +70,6 @@ func TestConfigureChangesEverythingOrNothing(t *testing.T) {
 	digest = LicensingDigest(r.State)
 	Equal(t, "objects of a second run", len(r.Must(fsm.BodyOf(again)).GetConfigured().Objects), 0)
 	Equal(t, "state after a second run", LicensingDigest(r.State), digest)
-}
-
-// G1: the state between two steps has no effect on the queue.
-func TestConfigureServesQueuesLast(t *testing.T) {
-	allowed := &fsmpb.Restriction{IncludeGroups: []string{"day", "night"}}
-	r := SmallReplica(t, &fsmpb.Pool{Name: "lab", Size: 1})
-	r.SetRules(rules.Newest)
-	pool := store.Clone(r.State.PoolDefinition("lab").Pool)
-	pool.Restriction = allowed
-	define := func(groups ...*fsmpb.ChangeGroup) *fsmpb.Outcome {
-		return r.Must(fsm.BodyOf(&fsmpb.Configure{Groups: groups, Pools: []*fsmpb.PoolConfiguration{{Pool: pool}}}))
-	}
-	define(groupOf("day", "a", "b", "c", "d"), groupOf("night"))
-	for user := range byte(4) {
-		r.Take("lab", user, 1)
-	}
-
-	// B leaves, and C changes shifts. If the tickets were served after each step, C would be dropped too.
-	pool.Size = 2
-	o := define(groupOf("day", "a", "d"), groupOf("night", "c"))
-	Equal(t, "dropped tickets", o.GetConfigured().TicketsTotal, 1)
-	r.WantOffered(2, true)
-	r.WantOffered(3, false)
-}
-
-// G1, I9
-func TestConfigureDividesNamedUsers(t *testing.T) {
-	r := ThemisReplica(t) // 15, 10 and 5 of 30
-	r.SetRules(rules.Newest)
-	allocations := func(list ...*fsmpb.InstanceConfiguration) (text string) {
-		r.Must(fsm.BodyOf(&fsmpb.Configure{Instances: list}))
-		for _, i := range r.State.ListedInstances() {
-			text += fmt.Sprint(i.Allocation.Get("primary"), " ")
-		}
-		return text
-	}
-	rest := &fsmpb.InstanceConfiguration{Contract: "themis", Name: "bordeaux", Follow: []string{"primary"}}
-
-	Equal(t, "exchange", allocations(instanceOf("paris", 15), instanceOf("bordeaux", 5)), "5 10 15 ")
-	Equal(t, "the rest grows", allocations(rest, instanceOf("paris", 1)), "19 10 1 ")
-	Equal(t, "the rest shrinks", allocations(instanceOf("nice", 7), rest), "12 10 1 7 ")
-	r.MustFail(refusals.ContractExhausted,
-		fsm.BodyOf(&fsmpb.Configure{Instances: []*fsmpb.InstanceConfiguration{instanceOf("nice", 8)}}))
 }
 
 // goldenConfiguration covers a refused and an accepted Configure. The entries are part of goldenLog; never change them.

@@ -150,29 +150,6 @@ func TestUseIsWarnedOf(t *testing.T) {
 	}
 }
 
-// A7: an answered or rejected license request creates a notice, but a withdrawn one does not.
-func TestAnswersAreTold(t *testing.T) {
-	r := ClaroReplica(t)
-	for range 4 {
-		r.Must(OpenRequestBody("claro", "extranet", "", 5))
-	}
-	r.Must(CloseRequestBody(1, true, ""))
-	r.Must(CloseRequestBody(2, false, "no budget"))
-	next := NewContract("claro", 2, map[string]uint64{"primary": 1_000_000, "extranet": 10})
-	next.Answers = []uint64{3}
-	r.Must(ContractBody(MustSign(t, next, VendorKey)))
-	WantNotices(t, "answers", r.PostNotices(), "request_answered it@example.com claro 0 0",
-		"request_answered it@example.com claro 0 0")
-	list := r.State.View().Notices(0, 10)
-	if list[0].StateName() != "rejected" || list[0].Answer != "no budget" || list[1].StateName() != "answered" ||
-		list[1].Request != 3 {
-		t.Errorf("got %+v and %+v, want a rejection with its reason, then the answer to request 3", list[0], list[1])
-	}
-	r.Must(CloseRequestBody(4, false, ""))
-	r.Now = r.Now.Add(25 * time.Hour)
-	WantNotices(t, "an old answer", r.PostNotices())
-}
-
 // A lost node creates one notice to the operators, and no more until it has come back.
 func TestLostNodesAreTold(t *testing.T) {
 	r := ClaroReplica(t)

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/tokens"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -83,4 +84,56 @@ func TestRoleOfAPerson(t *testing.T) {
 	r.Do(ForgetBody("ann@acme.example"))
 	Equal(t, "people with a role", r.State.PersonTokens.Len()+r.State.TokenTable.Len(), 0)
 	CheckState(t, r.State)
+}
+
+// A cluster founded by the first builds keeps their rules until it adopts newer ones, or accepts a
+// command that needs them.
+func TestRulesAreAdopted(t *testing.T) {
+	founding := InitialiseBody()
+	founding.GetInitialise().Rules = 0
+	full := NewContract("full", 1, PrimaryUsers(1))
+	full.TrialDays = 30
+	taking := ContractBody(MustSign(t, full, VendorKey))
+	taking.GetPutContract().Rules = 1
+	denied := ContractBody("licet-contract-v2.x.y.z")
+	denied.GetPutContract().Rules = 1
+	for what, adopts := range map[string]*fsmpb.Body{
+		"by itself":         {Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: 1}}},
+		"by what takes it":  taking,
+		"but not if denied": denied,
+	} {
+		r := &Replica{T: t, State: fsm.New(), Now: Epoch}
+		r.Must(founding)
+		c := NewContract("acme", 1, nil)
+		c.Products = map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 10}}
+		r.Must(ContractBody(MustSign(t, c, VendorKey)))
+		r.Must(PoolBody(&fsmpb.Pool{
+			Name: "desk", Contract: "acme", Size: 1, QueueLimit: 9, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
+		}, true))
+		r.Must(ActivatePoolBody("desk", true))
+		r.MustFail(refusals.DocumentInvalid, ContractBody(MustSign(t, full, VendorKey)))
+		ask := DeskCheckout()
+		ask.Queue = true
+		asked := func() uint64 { return r.Must(CheckoutBody(ask)).GetTicket().GetTicket().GetId() }
+		asked()
+		if first := asked(); first != 1 || asked() != first {
+			t.Errorf("%s: by the first rules a user has one ticket", what)
+		}
+		if o := r.Do(adopts); (o.Refusal != nil) != (what == "but not if denied") {
+			t.Errorf("%s: got %v, want an error only if denied", what, o)
+		}
+		want := uint64(2)
+		if what == "but not if denied" {
+			want = 1
+		}
+		if got := asked(); got != want {
+			t.Errorf("%s: ticket %d instead of %d", what, got, want)
+		}
+		CheckRestored(t, r.State)
+	}
+	if _, err := fsm.DecodeBody(mustMarshal(&fsmpb.Body{
+		Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.Newest + 1}},
+	})); err == nil {
+		t.Error("rules that this build lacks are adopted")
+	}
 }

@@ -1,4 +1,4 @@
-package fsm_test
+package seats_test
 
 import (
 	"fmt"

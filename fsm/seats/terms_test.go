@@ -1,0 +1,99 @@
+package seats_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/signed"
+	. "github.com/licet/licet/internal/testsupport/fsmtest"
+)
+
+// C7: a program released after the updates ended gets no seat. Older releases get seats for ever.
+func TestReleasesAreCovered(t *testing.T) {
+	until := Epoch.AddDate(0, 6, 0)
+	r := DeskReplica(t, func(c *signed.Contract) {
+		c.Expiry, c.Updates = signed.Never, map[string]time.Time{"cad": until}
+	})
+	r.Now = Epoch.AddDate(30, 0, 0)
+	for _, released := range []time.Time{{}, Epoch, until.Add(-time.Millisecond), until, until.AddDate(1, 0, 0)} {
+		ask := DeskCheckout()
+		if !released.IsZero() {
+			ask.ReleasedMs = released.UnixMilli()
+		}
+		if released.Before(until) {
+			r.Must(CheckInBody(r.Must(CheckoutBody(ask)).GetLease().Lease.Id, Holder(1)))
+		} else {
+			r.MustFail(refusals.ReleaseNotCovered, CheckoutBody(ask))
+		}
+	}
+}
+
+// C1: extra seats exist only during their period. Waiting tickets get them when it starts.
+func TestExtraLines(t *testing.T) {
+	begins, ends := Epoch.Add(time.Hour), Epoch.Add(2*time.Hour)
+	r := DeskReplica(t, func(c *signed.Contract) {
+		c.Products["cad"] = signed.Product{Model: signed.Floating, Quantity: 1}
+		c.Extra = []signed.Extra{{Product: "cad", Quantity: 1, Start: begins, Expiry: ends}}
+	})
+	day := uint32(24 * 3600)
+	r.Must(PoolBody(&fsmpb.Pool{
+		Name: "desk", Contract: "acme", Size: 5, Shared: true, QueueLimit: 1, TicketTtl: day, OfferTtl: day,
+		TtlDefault: day, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
+	}, false))
+	r.Must(CheckoutBody(DeskCheckout()))
+	second := DeskCheckout()
+	second.Queue = true
+	ticket := r.Must(CheckoutBody(second)).GetTicket().Ticket.Id
+	for _, x := range []struct {
+		at       time.Time
+		quantity uint64
+	}{{begins, 2}, {ends, 1}} {
+		r.Now = x.at
+		if due, _ := r.State.View().NextDue(); due != x.at.UnixMilli() {
+			t.Errorf("the next end is at %d instead of %d", due, x.at.UnixMilli())
+		}
+		if done := r.Must(ExpireBody()).GetExpired(); len(done.Lines) != 1 {
+			t.Errorf("the expiry ended %v, want one line of the contract", done)
+		}
+		c, _ := r.State.View().Contract("acme")
+		if line := r.State.View().Products(c.Contract)[0]; line.Quantity != x.quantity {
+			t.Errorf("%+v instead of %d", line, x.quantity)
+		}
+		CheckRestored(t, r.State)
+	}
+	// Seats granted during the period are not taken back.
+	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: &fsmpb.ClaimOffer{Ticket: ticket, Holder: Holder(1)}}})
+	r.MustFail(refusals.QuantityReached, CheckoutBody(DeskCheckout()))
+}
+
+// P1: a pool moves to another contract with all its leases, or not at all.
+func TestPoolMoves(t *testing.T) {
+	r := DeskReplica(t, func(*signed.Contract) {})
+	lease := r.Must(CheckoutBody(DeskCheckout())).GetLease().Lease.Id
+	next := NewContract("next", 1, nil)
+	next.Start, next.Expiry, next.Products = Epoch.AddDate(0, 6, 0), Epoch.AddDate(2, 0, 0),
+		map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: 1}}
+	r.Must(ContractBody(MustSign(t, next, VendorKey)))
+	move := PoolBody(&fsmpb.Pool{
+		Name: "desk", Contract: "next", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
+	}, false)
+	r.MustFail(refusals.ContractPending, move)
+	next.Revision, next.Start = 2, Epoch
+	r.Must(ContractBody(MustSign(t, next, VendorKey)))
+	r.Must(move)
+	for contract, used := range map[string]uint64{"acme": 0, "next": 1} {
+		c, _ := r.State.View().Contract(contract)
+		if line := r.State.View().Products(c.Contract)[0]; line.Used != used || line.Promised != used {
+			t.Errorf("%s: %+v instead of %d", contract, line, used)
+		}
+	}
+	if x, refusal := r.State.View().Lease(lease); refusal != nil {
+		t.Errorf("looking up the lease gave %v, %v, want it to exist still", x, refusal)
+	}
+	r.MustFail(refusals.ContractExhausted, PoolBody(&fsmpb.Pool{
+		Name: "other", Contract: "next", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
+	}, true))
+	CheckRestored(t, r.State)
+}
