@@ -123,6 +123,12 @@ func (b *blockPass) blockKey(name string) string {
 	return accounts.BlockKey(b.customer, person.Hash(name))
 }
 
+// blockKeys returns the keys in BlockTable for all spellings and hashes of the pass.
+func (b *blockPass) blockKeys() []string {
+	keyOf := func(hash string) string { return accounts.BlockKey(b.customer, hash) }
+	return append(lists.Map(b.spellings, b.blockKey), lists.Map(b.hashes, keyOf)...)
+}
+
 // addBlock stores a block and enforces it. old is the person's present block, or nil. If that is in force already, the
 // records keep its time.
 func (b *blockPass) addBlock(user string, old *accounts.Block) *fsmpb.Refusal {
@@ -189,7 +195,7 @@ func (s *State) startDueBlock(result *fsmpb.Expired) {
 	record.SinceMs = s.Now.WallMs
 	s.accounts().SetBlock(record)
 	changed := &fsmpb.BlockChanged{User: block.User, Customer: block.Customer}
-	pass := &blockPass{State: s, customer: block.Customer, dueHash: block.Hash, result: changed}
+	pass := &blockPass{State: s, customer: block.Customer, hashes: []string{block.Hash}, result: changed}
 	_ = pass.revokeTokens() // a token that has since become the cluster's last operator token stays
 	pass.enforce()
 	result.Blocked = append(result.Blocked, changed)
@@ -221,7 +227,7 @@ func (b *blockPass) storeBlockRecords(user string, record *fsmpb.BlockRecord, ol
 			next.SinceMs, next.StartsMs = record.SinceMs, record.StartsMs
 			b.accounts().SetBlock(next)
 		}
-		b.spellings = append(b.spellings, former.User)
+		b.hashes = append(b.hashes, former.Hash)
 	}
 }
 
@@ -255,7 +261,7 @@ func (b *blockPass) liftBlock(user string, old *accounts.Block) *fsmpb.Refusal {
 		return refusals.New(refusals.BlockNotFound, "user", user, "customer", b.customer)
 	}
 	for _, former := range b.blocksOnFormerNames(old.Hash) {
-		b.spellings = append(b.spellings, former.User)
+		b.hashes = append(b.hashes, former.Hash)
 	}
 	// Only fill in result.Instances, which tells the administrator where accounts stay blocked. blockAccounts finds the
 	// accounts through the block records, so it must run before they are deleted. It blocks nothing new.
@@ -266,8 +272,8 @@ func (b *blockPass) liftBlock(user string, old *accounts.Block) *fsmpb.Refusal {
 	if old.Scheduled() || b.HasRule(rules.DirectoriesDecide) {
 		marked = b.coveredAccounts()
 	}
-	for _, name := range b.spellings {
-		b.accounts().DeleteBlock(b.blockKey(name))
+	for _, key := range b.blockKeys() {
+		b.accounts().DeleteBlock(key)
 	}
 	for _, a := range marked {
 		b.accounts().ApplyBlock(a) // takes the mark of the cancelled block off the account
@@ -311,20 +317,23 @@ type blockPass struct {
 	// whole cluster. After a restore, both are empty.
 	spellings []string
 	customer  string
-	// dueHash replaces spellings when a scheduled block starts, because the name may have been erased since.
-	dueHash string
-	result  *fsmpb.BlockChanged
+	// hashes stand for the names that come from stored blocks, because those names may have been erased since.
+	hashes []string
+	result *fsmpb.BlockChanged
 }
+
+func (b *blockPass) isAfterRestore() bool { return b.spellings == nil && b.hashes == nil }
+
+// knowsAllNames reports whether the spellings alone say whom the pass is about.
+func (b *blockPass) knowsAllNames() bool { return b.spellings != nil && b.hashes == nil }
 
 // enforcesBlock reports whether a block is one of those that the pass is about.
 func (b *blockPass) enforcesBlock(block *accounts.Block) bool {
-	switch {
-	case b.spellings != nil:
-		return block.Customer == b.customer && slices.Contains(b.spellings, block.User)
-	case b.dueHash != "":
-		return block.Customer == b.customer && block.Hash == b.dueHash
+	if b.isAfterRestore() {
+		return block.InForce(b.Now.WallMs)
 	}
-	return block.InForce(b.Now.WallMs)
+	return block.Customer == b.customer &&
+		(slices.Contains(b.spellings, block.User) || slices.Contains(b.hashes, block.Hash))
 }
 
 // loginMatches is a quick filter before the exact check in covers. It compares only logins, the part of a name before
@@ -332,7 +341,7 @@ func (b *blockPass) enforcesBlock(block *accounts.Block) bool {
 func (b *blockPass) loginMatches(user string) bool {
 	login := person.Login(plain.Lower(user))
 	sameLogin := func(name string) bool { return person.Login(name) == login }
-	return b.spellings == nil || slices.ContainsFunc(b.spellings, sameLogin)
+	return !b.knowsAllNames() || slices.ContainsFunc(b.spellings, sameLogin)
 }
 
 // covers reports whether one of the pass's blocks applies to a user of a customer, outside any pool.
@@ -433,8 +442,10 @@ func (s *State) freeReservations(p *seats.Pool, isLeaving func(user string) bool
 // blockAccounts applies the pass's blocks to the accounts that they cover, and lists their instances in the result.
 func (b *blockPass) blockAccounts() {
 	covered := b.coveredAccounts()
-	for _, name := range b.spellings {
-		b.accounts().IdentifyBlocked(b.blockKey(name), covered)
+	if b.spellings != nil {
+		for _, key := range b.blockKeys() {
+			b.accounts().IdentifyBlocked(key, covered)
+		}
 	}
 	for _, a := range covered {
 		b.accounts().ApplyBlock(a)
@@ -443,7 +454,7 @@ func (b *blockPass) blockAccounts() {
 }
 
 func (b *blockPass) coveredAccounts() (list []*accounts.Account) {
-	afterRestore := b.spellings == nil && b.dueHash == "" // the scheduled blocks must then mark their accounts again
+	afterRestore := b.isAfterRestore() // the scheduled blocks must then mark their accounts again
 	for _, i := range b.View().ForCustomer(b.customer).ListedInstances() {
 		for _, a := range b.candidateAccounts(i.Serial) {
 			blocks, _ := b.BlocksOnAccount(i, a)
@@ -459,7 +470,7 @@ func (b *blockPass) coveredAccounts() (list []*accounts.Account) {
 // with the person's login, those with the person's e-mail address, and those that were blocked under that login.
 func (b *blockPass) candidateAccounts(serial uint64) (list []*accounts.Account) {
 	mayBeRenamed := b.result.FormerStartsMs != 0 // since the block was scheduled
-	if b.spellings == nil || mayBeRenamed {
+	if !b.knowsAllNames() || mayBeRenamed {
 		return slices.Collect(b.InstanceAccounts(serial))
 	}
 	for _, name := range b.LoginDomainOf(b.customer).Spellings(b.spellings...) {

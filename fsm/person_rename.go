@@ -323,7 +323,7 @@ func (r *renaming) renameBlocks(s *State, result *fsmpb.PersonRenamed) *fsmpb.Re
 	}
 
 	for _, b := range s.BlocksOnUser(customer, r.newName) {
-		pass := &blockPass{State: s, customer: b.Customer, dueHash: b.Hash, result: new(fsmpb.BlockChanged)}
+		pass := &blockPass{State: s, customer: b.Customer, hashes: []string{b.Hash}, result: new(fsmpb.BlockChanged)}
 		if refusal := pass.checkAddedBlock(r.newName); refusal != nil {
 			return refusal
 		}

@@ -209,3 +209,19 @@ func TestWhomABlockMatches(t *testing.T) {
 		Equal(t, fmt.Sprint(x), r.State.IsBlockedInPool(&fsmpb.Pool{LoginDomain: x.loginDomain}, x.user), x.want)
 	}
 }
+
+// R4, R8, R9: a block on a former name follows that on the present name, even if the former name has been erased.
+func TestBlockReachesAnErasedFormerName(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 1, TtlDefault: 3600})
+	r.Must(BlockFromBody("a", r.Now.AddDate(0, 1, 0)))
+	r.Must(RenamePersonBody(&fsmpb.RenamePerson{User: "a", NewName: "married"}))
+	r.Must(ForgetBody("a"))
+	r.FinishErasure()
+	r.Take("p", 0, 1) // as a
+
+	blocked := r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: "married"})).GetBlock()
+	Equal(t, "ended leases", blocked.Leases, 1)
+
+	r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: "married", Lift: true}))
+	Equal(t, "blocks after the lift", r.State.BlockTable.Len(), 0)
+}
