@@ -108,7 +108,7 @@ differential: ## give the same random histories to this state machine and the la
 		git archive "$$(RELEASES=latest .ci/releases)" go.mod go.sum fsm | tar -x -C "$$copy" && \
 		cp -r fsm/testdata/replay "$$copy" && go -C "$$copy" build -o '$(BIN)/replay' ./replay
 	go test -tags $(TAGS),differential -run '^TestSameAsLatestRelease' -count=1 -v -timeout 1h ./fsm/seats \
-		-replay '$(BIN)/replay' -rapid.checks $(or $(HISTORIES),300)
+		-replay '$(BIN)/replay' -rapid.checks $(or $(HISTORIES),300) $(TESTFLAGS)
 
 sim-mutations: ## break licet and Raft in one way after the other, and fail unless simulations notice; prints a table
 	go test -run '^TestMutations$$' -count=1 -v -timeout 0 ./e2e/sim -mutations 100 $(SIMFLAGS)

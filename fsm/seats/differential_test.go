@@ -24,7 +24,10 @@ import (
 	"github.com/licet/licet/internal/testsupport/seatmix"
 )
 
-var replayProgram = flag.String("replay", "", "testdata/replay, built in a copy of the latest release")
+var (
+	replayProgram = flag.String("replay", "", "fsm/testdata/replay, built in a copy of the latest release")
+	recordIn      = flag.String("record", "", "a directory in which to save the histories, with the release's digests")
+)
 
 // D1: at each released revision of the rules, random histories have the same outcomes and digests as in the latest
 // release.
@@ -34,13 +37,19 @@ func TestSameAsLatestRelease(t *testing.T) {
 			t.Parallel()
 			release := startReplay(t)
 			var entries, leases, offers int
+			var recorded []ReleasedHistory
 			rapid.Check(t, func(t *rapid.T) {
 				h := recordHistory(t, revision)
-				release.compare(t, h)
+				h.Digest = release.compare(t, h)
+				recorded = append(recorded, h.ReleasedHistory)
 				entries += len(h.Entries)
 				leases += int(h.run.State.Counters.LastLease - h.skippedLeases)
 				offers += h.offers
 			})
+			if *recordIn != "" {
+				WriteHistories(t, fmt.Sprintf("%s/random-%d.json.gz", *recordIn, revision), recorded)
+			}
+
 			t.Logf("%d entries, %d leases, %d offers", entries, leases, offers)
 			if leases == 0 || offers == 0 {
 				t.Error("the histories never got as far as a lease and an offer")
@@ -168,7 +177,7 @@ func (h *recordedHistory) apply(c *fsmpb.Command) *fsmpb.Outcome {
 	if fsm.RulesFor(body) > h.revision {
 		return &fsmpb.Outcome{Refusal: refusals.New(refusals.Invalid)}
 	}
-	entry := MustEntry(m.T, 1, m.Now, c)
+	entry := m.entry(c)
 	outcomes, err := m.State.Apply(m.State.LastIndex+1, 1, entry)
 	if err != nil {
 		m.T.Fatal(err)
@@ -230,7 +239,8 @@ func startReplay(t *testing.T) replay {
 	return replay{json.NewEncoder(in), json.NewDecoder(out)}
 }
 
-func (r replay) compare(t *rapid.T, h *recordedHistory) {
+// compare returns the digest with which the release ends the history.
+func (r replay) compare(t *rapid.T, h *recordedHistory) string {
 	var results []struct {
 		Outcome []byte
 		Digest  string
@@ -254,4 +264,5 @@ func (r replay) compare(t *rapid.T, h *recordedHistory) {
 		SameMessage(t, "the outcome of "+what, h.outcomes[i], want)
 		Equal(t, "the digest after "+what, h.digests[i], result.Digest)
 	}
+	return results[len(results)-1].Digest
 }

@@ -197,7 +197,7 @@ func (m *mixedRun) applyAfterServing(c *fsmpb.Command) (*fsm.View, *fsmpb.Outcom
 }
 
 func (m *mixedRun) applyTo(s *fsm.State, c *fsmpb.Command) *fsmpb.Outcome {
-	outcomes, err := s.Apply(s.LastIndex+1, 1, MustEntry(m.T, 1, m.Now, c))
+	outcomes, err := s.Apply(s.LastIndex+1, 1, m.entry(c))
 	if err != nil {
 		m.T.Fatal(err)
 	}

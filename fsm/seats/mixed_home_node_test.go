@@ -10,7 +10,6 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -93,13 +92,37 @@ func TestOlderSessionsOutliveARidingOne(t *testing.T) {
 	m.WantUse("cad", 1, 0)
 }
 
-// tendStandby plays a node that keeps its standby seats, or reports that it has granted one.
-func (m *mixedRun) tendStandby(t *rapid.T) {
-	if own := m.State.StandbyAt(DefaultHomeNode); len(own) > 0 && OneIn(t, 4, "grants") {
-		m.step(OutageBody(m.OutageGrant(Pick(t, "seat", own...), "zoe@x.org")))
-	} else if m.State.HasRule(rules.SitesKeepStandbySeats) {
-		c := MustCommand(t, "", m.PlannedStandby(DefaultHomeNode))
-		c.Anchor = DefaultHomeNode
-		m.command(c)
+// tendStandby plays a node that keeps its standby seats.
+func (m *mixedRun) tendStandby(*rapid.T) {
+	c := MustCommand(m.T, "", m.PlannedStandby(DefaultHomeNode))
+	c.Anchor = DefaultHomeNode
+	m.command(c)
+}
+
+// useStandby has the node report what it did while it was isolated. The program's renewals may come first.
+func (m *mixedRun) useStandby(t *rapid.T) {
+	own := m.State.StandbyAt(DefaultHomeNode)
+	if len(own) == 0 {
+		m.tendStandby(t)
+		return
 	}
+
+	l := Pick(t, "seat", own...)
+	request := m.OutageGrant(l, "zoe@x.org")
+	request.Charge, request.Ask.Ttl = l.Held.Charge, Pick[uint32](t, "lease time", 0, 20)
+	request.AtMs -= Pick[int64](t, "granted before", 0, 30_000, 900_000)
+	request.HeardMs = request.AtMs + Pick[int64](t, "used for", 0, 25_000)
+	for range Pick(t, "renewals", 0, 1, 2) {
+		m.stepFrom(t, RenewalBody(l.ID, l.HandleHash[:]))
+	}
+
+	switch Pick(t, "then", "reports", "reports", "denies", "checks in", "loses the report") {
+	case "denies":
+		request.Lease = 0
+	case "checks in":
+		m.step(CheckInBody(l.ID, l.HandleHash[:]))
+	case "loses the report":
+		return
+	}
+	m.step(OutageBody(request))
 }

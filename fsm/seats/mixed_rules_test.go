@@ -342,7 +342,8 @@ func (x *mixedStep) growth() string {
 			}
 		}
 	}
-	if x.body.GetReportOutage() != nil {
+	onStandby := func(c *fsmpb.SeatChange) bool { return c.Event == seats.StandbyGranted }
+	if slices.ContainsFunc(x.outcome.SeatChanges, onStandby) {
 		return "" // an isolated node may have exceeded a limit (S10)
 	}
 	unshared := func(c *fsmpb.SeatChange) bool { return c.Event == fsmpb.SeatEvent_SEAT_EVENT_BORROW_UNSHARED }

@@ -46,6 +46,8 @@ type mixedRun struct {
 	laptops []*laptop
 	// returned holds the seats of the borrows that have ended early.
 	returned []seatsOfRow
+	// leaderless is how much of the time before the next entry has passed without a leader.
+	leaderless time.Duration
 	// apply applies a command. It is applyAndCheck, unless another test only borrows the history.
 	apply func(*fsmpb.Command) *fsmpb.Outcome
 }
@@ -378,7 +380,7 @@ func (m *mixedRun) administer(t *rapid.T) {
 	case "forget":
 		m.step(ForgetBody(Pick(t, "person", "ann@x.org", "bob", "ann", "dan@x.org")))
 	case "dark":
-		m.step(&fsmpb.Body{Kind: &fsmpb.Body_DeclareDark{DeclareDark: &fsmpb.DeclareDark{Site: "lyon"}}})
+		m.step(SiteDownBody(Pick(t, "site or node", "lyon", "paris", "p1")))
 	case "clock":
 		m.Now = Epoch
 		m.step(SetClockBody(false))
@@ -439,12 +441,16 @@ func checkKeptSeats(t *rapid.T, present, restored *fsm.View) {
 
 func (m *mixedRun) wait(t *rapid.T) {
 	m.tryRestore(t)
+	if OneIn(t, 4, "the cluster is down") {
+		m.stayDown(Pick(t, "outage", 3*time.Second, 40*time.Second))
+	}
 	m.Now = m.Now.Add(Pick(t, "wait", 5*time.Second, 25*time.Second, 70*time.Second))
 	if !OneIn(t, 4, "the leader is late") {
 		body := ExpireBody()
 		if OneIn(t, 2, "anchors confirm") {
 			body.GetExpire().Confirmed = &fsmpb.Confirmation{
-				Node: DefaultHomeNode, Index: m.State.LastIndex, EndedMs: m.Now.UnixMilli(),
+				Node:  Pick(t, "node", DefaultHomeNode, DefaultHomeNode, AtParis),
+				Index: m.State.LastIndex, EndedMs: m.Now.UnixMilli() - m.State.Now.PauseMs,
 			}
 			if m.State.Meta.Rules >= rules.Revision5 && OneIn(t, 4, "the anchor leaves") {
 				body.GetExpire().Confirmed.EndedMs, body.GetExpire().Confirmed.Left = m.Now.AddDate(1, 0,
@@ -455,10 +461,18 @@ func (m *mixedRun) wait(t *rapid.T) {
 	}
 }
 
+// stayDown lets time pass in which leases don't age, so that the lease clock falls behind the wall clock.
+func (m *mixedRun) stayDown(d time.Duration) {
+	m.Now, m.leaderless = m.Now.Add(d), d
+	m.step(ExpireBody())
+	m.leaderless = 0
+}
+
 // stepFrom is like step, for a request of which the node notes where it came from.
 func (m *mixedRun) stepFrom(t *rapid.T, body *fsmpb.Body) {
 	c := MustCommand(t, "", body)
-	c.Ip, c.Anchor = Pick(t, "address", "10.1.2.3", "192.0.2.1"), Pick(t, "anchor", DefaultHomeNode, "")
+	c.Ip = Pick(t, "address", "10.1.2.3", "192.0.2.1")
+	c.Anchor = Pick(t, "anchor", DefaultHomeNode, "", DefaultHomeNode, AtParis)
 	c.MayRecall = m.State.StandbyCount() > 0 && fsm.MayNeedStandby(body) && OneIn(t, 2, "may recall")
 	if m.State.HasRule(rules.BlocksHoldAtRenewals) {
 		c.ActorName = Pick(t, "sign-in", "", "", "", "Ann@x.org", "bob@x.org")
@@ -476,6 +490,16 @@ func (m *mixedRun) command(c *fsmpb.Command) *fsmpb.Outcome {
 	return m.apply(c)
 }
 
+func (m *mixedRun) entry(c *fsmpb.Command) []byte {
+	data, err := fsm.EncodeEntry(&fsmpb.Entry{
+		Term: 1, WallMs: m.Now.UnixMilli(), PauseMs: m.leaderless.Milliseconds(), Commands: []*fsmpb.Command{c},
+	})
+	if err != nil {
+		m.T.Fatal(err)
+	}
+	return data
+}
+
 // applyAndCheck applies a command to both replicas, and compares them.
 func (m *mixedRun) applyAndCheck(c *fsmpb.Command) *fsmpb.Outcome {
 	was := m.State.View()
@@ -486,7 +510,7 @@ func (m *mixedRun) applyAndCheck(c *fsmpb.Command) *fsmpb.Outcome {
 	}
 	var outcomes []*fsmpb.Outcome
 	for i, s := range []*fsm.State{m.State, m.twin} {
-		list, err := s.Apply(s.LastIndex+1, 1, MustEntry(m.T, 1, m.Now, commands[i]))
+		list, err := s.Apply(s.LastIndex+1, 1, m.entry(commands[i]))
 		if err != nil {
 			m.T.Fatal(err)
 		}
@@ -546,6 +570,7 @@ func playMixed(t *rapid.T, met map[[2]string]bool) {
 }
 
 func (m *mixedRun) playMixed(t *rapid.T) {
+	m.stayDown(Pick(t, "earlier outages", 0, 20*time.Minute))
 	m.step(ChangeGroupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))
 	if OneIn(t, 10, "begins with a rush") {
 		m.rushOnUnlikePurchases(t)
@@ -561,7 +586,7 @@ func (m *mixedRun) playMixed(t *rapid.T) {
 	}
 	if m.State.HasRule(rules.SitesKeepStandbySeats) {
 		actions["activate"] = m.activate
-		actions["standby"] = m.tendStandby
+		actions["standby"], actions["isolated"] = m.tendStandby, m.useStandby
 	}
 	for range 3 {
 		t.Repeat(actions)

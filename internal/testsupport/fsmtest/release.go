@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"regexp"
@@ -68,24 +69,13 @@ func isAbout(pkg, commands string) bool {
 func ReplayReleases(t *testing.T, pkg string) {
 	replayed := 0
 	for _, release := range Releases {
-		list := readHistories(t, "../testdata/released/"+release.Commit+"/histories.json.gz")
+		list := ReadHistories(t, "../testdata/released/"+release.Commit+"/histories.json.gz")
 		Equal(t, "the histories of "+release.Commit, len(list), release.Histories)
 		for i, history := range list {
-			entries, commands := history.decode(t)
-			if !isAbout(pkg, commands) {
-				continue
+			if _, commands := history.decode(t); isAbout(pkg, commands) {
+				history.Replay(t, fmt.Sprintf("history %d of %s %s", i, release.Commit, history.Name), release.Rules)
+				replayed++
 			}
-
-			s := MustRestore(t, history.Snapshot)
-			for i, e := range entries {
-				if _, err := s.Apply(s.LastIndex+1, e.Term, history.Entries[i]); err != nil {
-					t.Fatal(err)
-				}
-			}
-			what := fmt.Sprintf("history %d of %s %s", i, release.Commit, history.Name)
-			Equal(t, "the rules of "+what, s.View().Rules(), release.Rules)
-			Equal(t, "the digest of "+what, s.Digest().String(), history.Digest)
-			replayed++
 		}
 	}
 	if replayed == 0 {
@@ -93,7 +83,35 @@ func ReplayReleases(t *testing.T, pkg string) {
 	}
 }
 
-func readHistories(t *testing.T, path string) []ReleasedHistory {
+// Replay checks that a history ends at a revision of the rules, and with the digest that its release noted.
+func (h ReleasedHistory) Replay(t *testing.T, what string, revision uint32) {
+	t.Helper()
+	s := MustRestore(t, h.Snapshot)
+	entries, _ := h.decode(t)
+	for i, e := range entries {
+		if _, err := s.Apply(s.LastIndex+1, e.Term, h.Entries[i]); err != nil {
+			t.Fatal(err)
+		}
+	}
+	Equal(t, "the rules of "+what, s.View().Rules(), revision)
+	Equal(t, "the digest of "+what, s.Digest().String(), h.Digest)
+}
+
+// WriteHistories saves histories for ReadHistories.
+func WriteHistories(t *testing.T, path string, list []ReleasedHistory) {
+	t.Helper()
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	if err := errors.Join(json.NewEncoder(w).Encode(list), w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(path, packed.Bytes(), 0o600); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// ReadHistories reads a file of histories.
+func ReadHistories(t *testing.T, path string) []ReleasedHistory {
 	t.Helper()
 	packed, err := os.ReadFile(path)
 	if err != nil {
