@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -29,16 +30,17 @@ type repository struct {
 	dir, secrets string
 	environ      []string
 	// dropsAnswers makes the connection fail after a write has been applied.
-	dropsAnswers bool
+	dropsAnswers *atomic.Bool
 }
 
 func newRepository(f *fixture) *repository {
 	r := &repository{fixture: f, dir: filepath.Join(f.t.TempDir(), "config"), secrets: f.t.TempDir()}
+	r.dropsAnswers = new(atomic.Bool)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
 		if request.Header.Get("Authorization") == "Bearer root" { // the client rejects the spaces in the real token
 			request.Header.Set("Authorization", "Bearer "+token)
 		}
-		if r.dropsAnswers && request.Method == http.MethodPost && request.URL.RawQuery == "" {
+		if r.dropsAnswers.Load() && request.Method == http.MethodPost && request.URL.RawQuery == "" {
 			f.handler.ServeHTTP(httptest.NewRecorder(), request)
 			panic(http.ErrAbortHandler)
 		}
@@ -324,9 +326,9 @@ func TestTokensInFiles(t *testing.T) {
 	wantParts(t, r.run(command.ExitUsage, "apply", "--secrets", os.DevNull), "is not a directory")
 
 	// The answer is lost, and the next run still saves the secret.
-	r.dropsAnswers = true
+	r.dropsAnswers.Store(true)
 	wantParts(t, r.run(command.ExitOutcomeUnknown, "apply", "--secrets", r.secrets, "--timeout", "1s"), "again")
-	r.dropsAnswers = false
+	r.dropsAnswers.Store(false)
 	wantText(t, r.apply(), "note: an earlier run was interrupted before it had saved SECRETS/farm.token", equal)
 	secret := strings.TrimSpace(strings.TrimPrefix(contentsOf(t, r.secrets), "# farm.token"))
 	wantText(t, commandtest.FileMode(t, filepath.Join(r.secrets, "farm.token")).String(), "-rw-------")
