@@ -19,6 +19,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/tools/go/packages"
@@ -68,7 +69,7 @@ func mutateAndTest(ctx context.Context) error {
 	}
 
 	tests = slices.DeleteFunc(tests, func(t *test) bool { return !wantedTests.MatchString(t.name) })
-	if err := measure(ctx, tests, filepath.Join(dir, "reached.txt")); err != nil {
+	if err := measure(ctx, tests, dir); err != nil {
 		return err
 	}
 	if err := reportReach(all, tests, filepath.Join(dir, "unreached.txt")); err != nil {
@@ -144,21 +145,26 @@ func isReached(m mutation, tests []*test) bool {
 }
 
 func reportSample(ctx context.Context, sample []mutation, tests []*test) error {
-	caught := 0
-	for _, m := range sample {
+	var caught atomic.Int64
+	err := inParallel(sample, func(m mutation) error {
 		failed, err := try(ctx, m, tests)
 		switch {
 		case err != nil:
 			return err
 		case failed != nil:
-			caught++
+			caught.Add(1)
 			fmt.Printf("caught\t%s\t%s\n", m.name(), failed.name)
 		case isReached(m, tests):
 			fmt.Printf("SURVIVED\t%s\n", m)
 		default:
 			fmt.Printf("UNREACHED\t%s\n", m)
 		}
+		return nil
+	})
+	if err != nil {
+		return err
 	}
-	fmt.Printf("Seed %d: the tests caught %d of %d mutants.\n", *seed, caught, len(sample))
+
+	fmt.Printf("Seed %d: the tests caught %d of %d mutants.\n", *seed, caught.Load(), len(sample))
 	return nil
 }

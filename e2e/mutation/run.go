@@ -8,10 +8,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/licet/licet/e2e/mutation/mutant"
 )
@@ -76,29 +79,44 @@ func (t *test) command(ctx context.Context, limit time.Duration, setting string)
 	return cmd
 }
 
-// measure runs each test without a mutant, to learn what it costs and reaches. It sorts the cheapest first.
-func measure(ctx context.Context, tests []*test, logFile string) error {
-	for _, t := range tests {
-		cmd := t.command(ctx, 10*time.Minute, mutant.LogVariable+"="+logFile)
-		if out, err := cmd.CombinedOutput(); err != nil {
-			return fmt.Errorf("%s of %s fails without a mutant: %w\n%s", t.name, t.pkg, err, out)
-		}
-		t.cost = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+// inParallel does some work for each element of a list, on all processors, and returns the first error.
+func inParallel[T any](list []T, work func(T) error) error {
+	var group errgroup.Group
+	group.SetLimit(runtime.GOMAXPROCS(0))
+	for _, x := range list {
+		group.Go(func() error { return work(x) })
+	}
+	return group.Wait()
+}
 
-		ids, err := os.ReadFile(logFile)
+// measure runs each test without a mutant, to learn what it costs and reaches. It sorts the cheapest first.
+func measure(ctx context.Context, tests []*test, dir string) error {
+	err := inParallel(tests, func(t *test) error { return t.measure(ctx, dir) })
+	slices.SortStableFunc(tests, func(a, b *test) int { return cmp.Compare(a.cost, b.cost) })
+	return err
+}
+
+func (t *test) measure(ctx context.Context, dir string) error {
+	logFile := filepath.Join(dir, strings.ReplaceAll(t.pkg+"-"+t.name, "/", "-")+".reached")
+	defer os.Remove(logFile)
+	cmd := t.command(ctx, 10*time.Minute, mutant.LogVariable+"="+logFile)
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("%s of %s fails without a mutant: %w\n%s", t.name, t.pkg, err, out)
+	}
+	t.cost = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
+
+	ids, err := os.ReadFile(logFile)
+	if err != nil {
+		return err
+	}
+	t.reaches = map[int]bool{}
+	for field := range strings.FieldsSeq(string(ids)) {
+		id, err := strconv.Atoi(field)
 		if err != nil {
 			return err
 		}
-		t.reaches = map[int]bool{}
-		for field := range strings.FieldsSeq(string(ids)) {
-			id, err := strconv.Atoi(field)
-			if err != nil {
-				return err
-			}
-			t.reaches[id] = true
-		}
+		t.reaches[id] = true
 	}
-	slices.SortStableFunc(tests, func(a, b *test) int { return cmp.Compare(a.cost, b.cost) })
 	return nil
 }
 
