@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -33,4 +34,29 @@ func TestConfigureDividesNamedUsers(t *testing.T) {
 	Equal(t, "the rest shrinks", allocations(instanceOf("nice", 7), rest), "12 10 1 7 ")
 	r.MustFail(refusals.ContractExhausted,
 		fsm.BodyOf(&fsmpb.Configure{Instances: []*fsmpb.InstanceConfiguration{instanceOf("nice", 8)}}))
+}
+
+// G1, I9, P8: an instance that takes the rest stays within its site's quota, and keeps the areas that it has gained.
+func TestConfigureAnOnlyInstance(t *testing.T) {
+	w := wiki{NewReplica(t)}
+	w.buy("a", 1, 10)
+	apply := func(d *fsmpb.InstanceConfiguration) string {
+		d.Contract, d.Name, d.Site = "a", "wiki", "lyon"
+		w.Must(fsm.BodyOf(&fsmpb.Configure{Instances: []*fsmpb.InstanceConfiguration{d}}))
+		return fmt.Sprint(w.status(1).Allocation, w.State.FollowedAreas(w.State.InstanceNamed("a", "wiki")))
+	}
+	rest := func() *fsmpb.InstanceConfiguration { return &fsmpb.InstanceConfiguration{Follow: []string{"primary"}} }
+	Expect(t, "all", apply(rest()), "[{primary 10}] [primary]")
+
+	w.buy("a", 2, 10, func(c *signed.Contract) { c.Users["extranet"] = 3 })
+	Expect(t, "with a new area", apply(rest()), "[{extranet 3} {primary 10}] [extranet primary]")
+	Expect(t, "a number", apply(&fsmpb.InstanceConfiguration{Allocation: Primary(4)}), "[{extranet 0} {primary 4}] []")
+
+	w.Must(SiteQuotaBody(&fsmpb.ShareRecord{Contract: "a", Site: "lyon", Areas: Primary(7)}))
+	Expect(t, "within a quota", apply(rest()), "[{extranet 0} {primary 7}] []")
+	w.Must(SiteQuotaBody(&fsmpb.ShareRecord{Contract: "a", Site: "lyon", Areas: Primary(10)}))
+	Expect(t, "up to a quota", apply(rest()), "[{extranet 0} {primary 10}] [primary]")
+
+	w.Must(InstanceBody("a", "second", Primary(0)))
+	Expect(t, "beside another instance", apply(rest()), "[{extranet 0} {primary 10}] []")
 }

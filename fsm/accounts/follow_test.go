@@ -7,11 +7,14 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -314,4 +317,23 @@ func TestSiteQuotaCoversContractsThatAddUp(t *testing.T) {
 	w.MustFail(refusals.ShareExceeded, inLyon("b", 4))
 	w.Must(inLyon("b", 3))
 	Equal(t, "use of the second quota", w.State.QuotaUsedByInstances(w.State.SiteQuotasOfContract("b")[0]).Sum(), 3)
+}
+
+// I8: when a cluster adopts the rules for groups, a hosted customer's trial joins their purchase, and purchases stay
+// apart.
+func TestUpgradeGroupsATrialWithItsPurchase(t *testing.T) {
+	w := wiki{NewReplica(t)}
+	w.SetRules(rules.Revision6)
+	unnamed := func(c *signed.Contract) { c.Application = "" }
+	w.buy("a", 1, 5, unnamed, wikiDays(0, 300))
+	w.buy("b", 1, 5, unnamed, wikiDays(0, 200))
+	w.buy("trial", 1, 20, unnamed, wikiTrial)
+	w.Must(TokenBody("admin", roles.SiteOperator, &fsmpb.TokenScope{Customer: w.State.CustomerOf("a")}))
+	w.install("trial", 20, 8)
+
+	w.Must(fsm.BodyOf(&fsmpb.AdoptRules{Rules: rules.Newest}))
+	Equal(t, "the trial's group", w.State.GroupOf("trial").Keys(), []string{"a", "trial"})
+	Equal(t, "the other purchase's", w.State.GroupOf("b").Keys(), []string{"b"})
+	w.onDay(20)
+	Equal(t, "the users after the trial", w.status(1).Active.Get("primary"), 5)
 }

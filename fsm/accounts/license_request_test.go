@@ -1,10 +1,13 @@
 package accounts_test
 
 import (
+	"strings"
 	"testing"
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -47,4 +50,21 @@ func TestAnswersAreTold(t *testing.T) {
 	r.Must(CloseRequestBody(4, false, ""))
 	r.Now = r.Now.Add(25 * time.Hour)
 	WantNotices(t, "an old answer", r.PostNotices())
+}
+
+// A7
+func TestMalformedLicenseRequests(t *testing.T) {
+	r := ClaroReplica(t)
+	for what, cmd := range map[string]*fsmpb.OpenLicenseRequest{
+		"area":        {Area: "no area", Seats: 5},
+		"product":     {Product: "no product", Seats: 5},
+		"source":      {Area: "primary", From: "no area", Seats: 5},
+		"same area":   {Area: "primary", From: "primary", Seats: 5},
+		"moved seats": {Product: "cad", From: "primary", Seats: 5},
+		"no seats":    {Area: "primary"},
+		"note":        {Area: "primary", Seats: 5, Note: strings.Repeat("x", plain.MaxNote+1)},
+	} {
+		cmd.Contract = "claro"
+		ExpectRefusal(t, what, r.Do(fsm.BodyOf(cmd)).Refusal, refusals.Invalid)
+	}
 }

@@ -1,6 +1,7 @@
 package accounts_test
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"testing"
 	"time"
@@ -175,4 +176,48 @@ func TestSyncOfWaitingUsers(t *testing.T) {
 	body.GetSyncAccounts().OnlyWaiting = true
 	Expect(t, "results", len(w.Must(body).GetSynced().Results), 1)
 	Expect(t, "active", activeNames(w.Replica), []string{"u0000", "u0002"})
+}
+
+// A9: only a dormant user's login needs a command, and only while it can get a license or a first notification.
+func TestWhichLoginsNeedACommand(t *testing.T) {
+	w := wiki{NewReplica(t)}
+	w.buy("a", 1, 1, wikiDays(0, 100))
+	w.install("a", 1, 1)
+	needs := func() bool {
+		a, _ := w.State.Account(1, "u0000")
+		return w.State.LoginNeedsCommand(a, w.Now.UnixMilli())
+	}
+	Expect(t, "an active user", needs(), false)
+	Expect(t, "an unknown user", w.State.LoginNeedsCommand(nil, w.Now.UnixMilli()), false)
+
+	w.onDay(40)
+	w.Must(DormantBody(1, 30))
+	Expect(t, "with a free license", needs(), true)
+	w.Must(AccountBody(1, "zoe", "primary"))
+	Expect(t, "before the notification", needs(), true)
+	w.Must(LoginBody(1, "u0000"))
+	Expect(t, "after the notification", needs(), false)
+	w.Must(DeleteBody(1, "zoe"))
+	Expect(t, "with a free license again", needs(), true)
+	w.onDay(100)
+	Expect(t, "after the contract's end", needs(), false)
+}
+
+// I7, C4: a permit says that the license has ended once a refund has begun.
+func TestPermitAfterARefund(t *testing.T) {
+	w := wiki{NewReplica(t)}
+	w.buy("a", 1, 5)
+	w.install("a", 5, 1)
+	w.onDay(10)
+	w.buy("a", 2, 0)
+	permit := w.State.Permit(w.status(1), nil, w.Now.UnixMilli())
+	Equal(t, "the denial", permit.Denial, signed.DeniedEnded)
+	Equal(t, "it lasts beyond now", permit.Until.After(w.Now) || permit.Ends.After(w.Now), false)
+}
+
+// A staged list's checksum is part of the API, so its format is fixed.
+func TestChecksumOfAList(t *testing.T) {
+	list := []*fsmpb.ListedAccount{{Name: "ann", Area: "primary"}, {Name: "bob", Area: "extranet", Blocked: true}}
+	want := sha256.Sum256([]byte("ann\tprimary\tYes\nbob\textranet\tNo\n"))
+	Equal(t, "the checksum", accounts.AccountListChecksum(list), want)
 }

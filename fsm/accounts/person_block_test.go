@@ -225,3 +225,14 @@ func TestBlockReachesAnErasedFormerName(t *testing.T) {
 	r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: "married", Lift: true}))
 	Equal(t, "blocks after the lift", r.State.BlockTable.Len(), 0)
 }
+
+// R7: a block on a sign-in applies under the pool's login domain too.
+func TestBlockOfASignInAtAPoolsDomain(t *testing.T) {
+	r := SmallReplica(t)
+	r.Must(LoginDomainBody("x.org"))
+	r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: "ann@y.org"}))
+	for domain, want := range map[string]bool{"": false, "y.org": true} {
+		blocks := r.State.BlocksOnSeat(&fsmpb.Pool{Contract: "acme", LoginDomain: domain}, "job", "ann")
+		Expect(t, "blocked at "+domain, blocks.InForce(r.Now.UnixMilli()), want)
+	}
+}

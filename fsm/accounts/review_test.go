@@ -214,3 +214,42 @@ func TestLatestOrderDecidesTheEdition(t *testing.T) {
 	w.onDay(90)
 	Equal(t, "after that upgrade", edition(), "pro")
 }
+
+// I10: the users of a trial are blocked in the order of their licenses, across all instances.
+func TestEndOfATrialWithTwoInstances(t *testing.T) {
+	w := wiki{NewReplica(t)}
+	w.buy("trial", 1, 4, wikiTrial)
+	w.install("trial", 2, 0)
+	w.install("trial", 2, 0)
+	for day, name := range []string{"ann", "bob", "cid", "dan"} {
+		w.onDay(day + 1)
+		w.Must(AccountBody(uint64(1+day%2), name, "primary"))
+	}
+	w.buy("paid", 1, 3)
+
+	w.onDay(20)
+	Equal(t, "the first instance", w.State.ActiveAccountNames(1), []string{"ann", "cid"})
+	Equal(t, "the second instance", w.State.ActiveAccountNames(2), []string{"bob"})
+	w.PostNotices()
+	for _, n := range w.State.Notices(0, 100) {
+		if n.Kind == notices.AreaLimit {
+			Equal(t, "the instance and the number of the notification", []uint64{n.Serial, n.Size}, []uint64{2, 1})
+		}
+	}
+}
+
+// I13: a contradicted sender's report lasts as long as before, however long the cluster is down.
+func TestOutageDoesNotSilenceASender(t *testing.T) {
+	silentAfter := func(outage time.Duration) time.Duration {
+		w := wiki{NewReplica(t)}
+		w.buy("a", 1, 10)
+		w.install("a", 10, 0)
+		w.JumpClock(w.Now.Add(outage))
+		w.report(1, "old", 5)
+		w.report(1, "new", 2)
+		due, _ := w.State.NextReviewMs()
+		return time.UnixMilli(due).Sub(w.Now)
+	}
+	Equal(t, "the time until the review", silentAfter(5*time.Hour), silentAfter(0))
+	Equal(t, "it is in the future", silentAfter(0) > 0, true)
+}

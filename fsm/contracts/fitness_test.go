@@ -178,3 +178,32 @@ func TestTrialsThatEarlierRulesSilence(t *testing.T) {
 		Expect(t, name, r.State.SilencedByEarlierRules(trial), x.want)
 	}
 }
+
+// C7, C8: a seat of several contracts has the earliest end of updates, and the values on which they agree. A borrow's
+// successor brings its own values.
+func TestCommonGrant(t *testing.T) {
+	r := NewReplica(t)
+	sell := func(id string, seats uint64, months int, values map[string]string) *contracts.Contract {
+		c := SeatContract(id, map[string]signed.Product{"cad": {Model: signed.Floating, Quantity: seats}})
+		c.Terms = map[string]signed.Terms{"cad": {Values: values}}
+		if months > 0 {
+			c.Updates = map[string]time.Time{"cad": Epoch.AddDate(0, months, 0)}
+		}
+		r.Must(ContractBody(MustSign(t, c, VendorKey)))
+		return r.State.ContractNamed(id)
+	}
+	a := sell("a", 1, 3, map[string]string{"edition": "pro", "cores": "4"})
+	b := sell("b", 1, 2, map[string]string{"edition": "pro", "cores": "8"})
+	c := sell("c", 1, 0, map[string]string{"edition": "max"})
+	refunded := sell("d", 0, 0, map[string]string{"edition": "pro"})
+	describe := func(successors []string, list ...*contracts.Contract) string {
+		grant := contracts.CommonGrant("cad", list, successors)
+		return fmt.Sprint(grant.UpdatesUntil.Month(), grant.Values)
+	}
+
+	Expect(t, "one", describe(nil, a), "April map[cores:4 edition:pro]")
+	Expect(t, "two", describe(nil, a, b), "March map[edition:pro]")
+	Expect(t, "in the other order", describe(nil, b, a), "March map[edition:pro]")
+	Expect(t, "a successor", describe([]string{"c"}, a, c), "April map[edition:max]")
+	Expect(t, "one without seats", describe([]string{"d"}, c, b, refunded), "March map[]")
+}

@@ -204,3 +204,25 @@ func TestRefusalNamesTheBestPurchase(t *testing.T) {
 	Equal(t, "code", o.Refusal.GetCode(), string(refusals.BorrowBeyondTerms))
 	Equal(t, "most days", refusals.Fact(o.Refusal, "max").GetNumber(), int64(10))
 }
+
+// K8: if no pool has a product, the denial names the vendor that the request asked for.
+func TestNoPoolOfAVendor(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 1})
+	denial := func(c *fsmpb.Choice) *fsmpb.Refusal {
+		return r.Do(ask("ann", &fsmpb.Checkout{Product: "g", Choice: c})).Refusal
+	}
+	key := signed.KeyID(PublicKey(VendorKey))
+	ExpectRefusal(t, "by its key", denial(&fsmpb.Choice{VendorKeys: []string{key}}), refusals.NoPool, "vendor_keys", key)
+	ExpectRefusal(t, "by its name", denial(&fsmpb.Choice{Vendor: new("")}), refusals.NoPool,
+		"vendor", r.State.VendorName(""))
+}
+
+// K8: a ticket remembers one key of its first pool's vendor, and none of any other.
+func TestTicketKeepsItsVendorsKey(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 1})
+	r.Take("p", 0, 1)
+	own, unknown := signed.KeyID(PublicKey(VendorKey)), signed.KeyID(PublicKey(NewKey(77)))
+	o := r.Must(ask("bob", &fsmpb.Checkout{Choice: &fsmpb.Choice{VendorKeys: []string{own, unknown}}}))
+	x, _ := r.State.TicketTable.Get(o.GetTicket().Ticket.Id)
+	Equal(t, "the keys", x.Proto().GetChoice().GetVendorKeys(), []string{own})
+}

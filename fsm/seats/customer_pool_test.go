@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
@@ -332,4 +333,26 @@ func TestFullestPoolAndGroup(t *testing.T) {
 		"members of all groups of customers:  0", "members in a group: large 3", "contracts in a pool: both 2",
 		"products in a pool: units 2", "contract lines in a pool: wide 4",
 	})
+}
+
+// M7, W2: when a contract goes to a hosted customer, its pools' group names stand for that customer's groups.
+func TestGroupsFollowAContractsCustomer(t *testing.T) {
+	r := CustomersReplica(t, "plain", "b")
+	for customer, user := range map[string]string{"": "ann", "b": "bob"} {
+		members := &fsmpb.Members{Users: []string{user}}
+		r.Must(ChangeGroupBody(&fsmpb.ChangeGroup{Customer: customer, Group: "eng", Add: members, Replace: true}))
+	}
+	changePool(r, byOperator, "plain", func(p *fsmpb.Pool) {
+		p.Size, p.Limits = 5, []*fsmpb.Limit{{Name: "eng", Seats: 1, Groups: []string{"eng"}}}
+	})
+	r.Must(askFor("plain", "ann"))
+	p := r.State.PoolDefinition("plain")
+	Equal(t, "the limit's use", r.State.UseOfLimit(p, p.Limits[0]), seats.LimitUse{Used: 1, Full: 1})
+
+	r.SetRules(rules.Revision4) // later rules refuse such a revision
+	moved := *r.State.ContractNamed("plain").Doc
+	moved.Revision, moved.Customer = 2, "b"
+	r.Must(ContractBody(MustSign(t, &moved, VendorKey)))
+	CheckDerived(t, r.State)
+	Equal(t, "its use at the other customer", r.State.UseOfLimit(p, p.Limits[0]), seats.LimitUse{})
 }

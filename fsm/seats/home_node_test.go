@@ -43,7 +43,7 @@ func advance(r *Replica, d time.Duration) {
 
 func confirmAll(r *Replica, node string) {
 	r.T.Helper()
-	r.Must(ConfirmBody(node, r.Now.UnixMilli(), r.State.LastIndex))
+	r.Must(ConfirmBody(node, r.LeaseMs(r.Now), r.State.LastIndex))
 }
 
 func wantUsed(r *Replica, want uint64) {
@@ -65,7 +65,7 @@ func TestEveryAnchorMustConfirm(t *testing.T) {
 	wantUsed(r, 2)
 	confirmAll(r, AtParis)
 	confirmAll(r, seats.HomeNodeName("", "lyon", 9))
-	r.Must(ConfirmBody(AtLyon, Epoch.Add(time.Minute).UnixMilli()-1, r.State.LastIndex))
+	r.Must(ConfirmBody(AtLyon, r.LeaseMs(Epoch.Add(time.Minute))-1, r.State.LastIndex))
 	wantUsed(r, 2)
 	x, _ := r.State.View().Lease(id)
 	if !x.Anchor.Riding || x.Anchor.Node != AtLyon || x.Anchor.UntilMs != Epoch.Add(61*time.Minute).UnixMilli() {
@@ -81,7 +81,7 @@ func TestRenewalAfterACut(t *testing.T) {
 	r := SmallReplica(t, ridingPool("p"))
 	id := takeVia(r, AtLyon, 1, 1)
 	advance(r, 30*time.Minute)
-	late := ConfirmBody(AtLyon, r.Now.UnixMilli(), r.State.LastIndex)
+	late := ConfirmBody(AtLyon, r.LeaseMs(r.Now), r.State.LastIndex)
 	r.MustVia(AtLyon, RenewalBody(id, Holder(1)))
 	r.Must(late)
 	// Lyon may not hear that the pool has stopped riding out, so the bound stays.
@@ -150,7 +150,7 @@ func TestWithdrawnLeasesKeepTheirSeats(t *testing.T) {
 				advance(r, time.Minute)
 				r.MustFail(refusals.LeaseEnded, RenewalBody(id, Holder(1)))
 				ticket := r.Take("other", 2, 1).GetTicket().GetTicket().GetId()
-				r.Must(ConfirmBody(AtLyon, r.Now.UnixMilli(), before))
+				r.Must(ConfirmBody(AtLyon, r.LeaseMs(r.Now), before))
 				r.Must(CheckInBody(id, Holder(2)))
 				r.WantOffered(ticket, false)
 				free(r, id)
@@ -175,9 +175,10 @@ func TestExtensions(t *testing.T) {
 		Lease: long, Holder: Holder(3), Ttl: 7200,
 	}}})
 	ttl := func(lease uint64, user byte, node string, confirmed, at time.Duration) uint32 {
-		now := Epoch.Add(at).UnixMilli()
+		now := Epoch.Add(at)
 		o, _ := r.State.View().Extend(&fsmpb.Renew{Lease: lease, Holder: Holder(user)}, seats.ExtensionInput{
-			Node: node, ConfirmedEndMs: Epoch.Add(confirmed).UnixMilli(), LeaseMs: now, WallMs: now,
+			Node: node, ConfirmedEndMs: r.LeaseMs(Epoch.Add(confirmed)),
+			LeaseMs: r.LeaseMs(now), WallMs: now.UnixMilli(),
 		})
 		return o.GetLease().GetLease().GetTtl()
 	}
@@ -224,7 +225,7 @@ func TestDarkSite(t *testing.T) {
 	want := seats.IsolatedSite{
 		Site: "lyon", Seats: 3, Leases: 3, Revoked: 1, UntilMs: Epoch.Add(61 * time.Minute).UnixMilli(),
 	}
-	got := r.State.View().IsolatedSites(r.Now.UnixMilli(), func(_ string, overdue bool) bool { return overdue })
+	got := r.State.View().IsolatedSites(r.LeaseMs(r.Now), func(_ string, overdue bool) bool { return overdue })
 	if len(got) != 1 || got[0] != want {
 		t.Errorf("%+v instead of %+v", got, want)
 	}

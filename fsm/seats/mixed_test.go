@@ -450,7 +450,7 @@ func (m *mixedRun) wait(t *rapid.T) {
 		if OneIn(t, 2, "anchors confirm") {
 			body.GetExpire().Confirmed = &fsmpb.Confirmation{
 				Node:  Pick(t, "node", DefaultHomeNode, DefaultHomeNode, AtParis),
-				Index: m.State.LastIndex, EndedMs: m.Now.UnixMilli() - m.State.Now.PauseMs,
+				Index: m.State.LastIndex, EndedMs: m.LeaseMs(m.Now),
 			}
 			if m.State.Meta.Rules >= rules.Revision5 && OneIn(t, 4, "the anchor leaves") {
 				body.GetExpire().Confirmed.EndedMs, body.GetExpire().Confirmed.Left = m.Now.AddDate(1, 0,

@@ -111,8 +111,8 @@ func TestBlockHoldsAtRenewals(t *testing.T) {
 	editPool(r, func(p *fsmpb.Pool) { p.LoginDomain = "example.com" })
 	renewal := RenewalBody(1, Holder(1))
 	extend := func() *fsmpb.Outcome {
-		now := r.Now.UnixMilli()
-		o, _ := r.State.Extend(renewal.GetRenew(), seats.ExtensionInput{Node: AtLyon, LeaseMs: now, WallMs: now})
+		home := seats.ExtensionInput{Node: AtLyon, LeaseMs: r.LeaseMs(r.Now), WallMs: r.Now.UnixMilli()}
+		o, _ := r.State.Extend(renewal.GetRenew(), home)
 		return o
 	}
 	r.MustVia(AtLyon, renewal)
@@ -219,8 +219,8 @@ func TestScheduledBlockEndsExtensions(t *testing.T) {
 	status := asAnn(r, AtLyon, smithAsks(1)).GetLease()
 	Equal(t, "the end of the grace period", status.Anchor.UntilMs, starts.UnixMilli())
 	extend := func(before time.Duration) *fsmpb.Outcome {
-		now := starts.Add(-before).UnixMilli()
-		home := seats.ExtensionInput{Node: AtLyon, LeaseMs: now, WallMs: now}
+		now := starts.Add(-before)
+		home := seats.ExtensionInput{Node: AtLyon, LeaseMs: r.LeaseMs(now), WallMs: now.UnixMilli()}
 		o, _ := r.State.Extend(RenewalBody(1, Holder(1)).GetRenew(), home)
 		return o
 	}

@@ -230,3 +230,26 @@ func TestUseOfASitesQuota(t *testing.T) {
 	ExpectRefusal(t, "the rest", another(1), "")
 	ExpectRefusal(t, "more", another(2), refusals.ShareExceeded, "asked", 4, "max", 3)
 }
+
+// U1: a pool lists the products for which a contract counts seats in another way.
+func TestSupplyOfAContractThatCountsDifferently(t *testing.T) {
+	m := NewPurchases(t, Sale{Quantity: 2}, Sale{Quantity: 2})
+	m.Open(&fsmpb.Pool{Size: 4}, "a", "b")
+	m.Sell("b", Sale{Quantity: 2, Terms: signed.Terms{Seat: signed.SeatPerson}})
+	x, _ := m.State.View().Pool("both")
+	incompatible := func(s seats.Supply) []string { return s.IncompatibleProducts }
+	Expect(t, "incompatible", Pluck(x.Supplies, incompatible), [][]string{nil, {"cad"}})
+}
+
+// C3: a pending revision has a start, and the one in force has none.
+func TestStartOfAPendingRevision(t *testing.T) {
+	r := NewReplica(t)
+	for i := range 3 {
+		r.Must(Term{Revision: uint64(i + 1), Start: i * 100, Expiry: (i + 1) * 100}.Body(t))
+	}
+	start := func(revision uint64) int64 {
+		return r.State.PendingRevisionStart(&fsmpb.ContractStatus{Id: "acme", Revision: revision})
+	}
+	Expect(t, "the starts", Pluck([]uint64{1, 2, 3}, start),
+		[]int64{0, Epoch.AddDate(0, 0, 100).UnixMilli(), Epoch.AddDate(0, 0, 200).UnixMilli()})
+}

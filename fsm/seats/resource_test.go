@@ -165,3 +165,20 @@ func TestSeatNumbers(t *testing.T) {
 		})
 	})
 }
+
+// V1: a resource pool has one product and no vendor, and a job has its resource to itself.
+func TestWhatAResourcePoolMayChange(t *testing.T) {
+	r := rigReplica(t, 2)
+	sellTo(r, "acme", "acme")
+	for what, edit := range map[string]func(*fsmpb.Pool){
+		"contracts": func(p *fsmpb.Pool) { p.MoreContracts = []string{"acme"} },
+		"products":  func(p *fsmpb.Pool) { p.Products = append(p.Products, &fsmpb.PoolProduct{Name: "g"}) },
+		"sharing":   func(p *fsmpb.Pool) { p.Products[0].Seat = "person" },
+		"idle":      func(p *fsmpb.Pool) { p.IdleAfter, p.Products[0].IdleAfter = 60, 60 },
+		"standby":   func(p *fsmpb.Pool) { p.Products[0].Standby = []*fsmpb.Quantity{{Name: "lyon", N: 1}} },
+		"following": func(p *fsmpb.Pool) { p.Follow = new(true) },
+		"size":      func(p *fsmpb.Pool) { p.Size = seats.MaxSharedResources + 1 },
+	} {
+		ExpectRefusal(t, what, tryChange(r, byOperator, "f", edit), refusals.Invalid)
+	}
+}

@@ -297,3 +297,100 @@ func TestRevivedLeaseYieldsItsResource(t *testing.T) {
 	Expect(t, "the leases", r.State.LeaseTable.Rows.Keys(), []uint64{2, later})
 	wantCause(r, 1, 1, "forgotten")
 }
+
+// K14: a lease that a restore brings back keeps the time that it had left.
+func TestRevivedLeaseKeepsItsRemainingTime(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 5, TtlDefault: 600})
+	before := backUp(r)
+	lease := r.Take("p", 0, 1).GetLease().Lease.Id
+	advance(r, 100*time.Second)
+	backup := backUp(r)
+	recoverFrom(r, before)
+	advance(r, time.Hour)
+
+	r.RestoreBackup(backup)
+	status, _ := r.State.View().Lease(lease)
+	Equal(t, "the remaining time", status.GetEndsMs()-r.Now.UnixMilli(), 500_000)
+}
+
+// K14: after a recovery, a backup knows ends that the present state has missed.
+func TestRestoreRepeatsTheEndsOfANewerBackup(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 5, TtlDefault: 3600, RideOut: 3600})
+	revoked, returned, running := takeVia(r, AtLyon, 1, 1), takeVia(r, AtLyon, 2, 1), takeVia(r, AtLyon, 3, 1)
+	older := backUp(r)
+	advance(r, time.Minute)
+	r.Revoke(revoked, "")
+	r.Must(CheckInBody(returned, Holder(2)))
+	backup := backUp(r)
+	recoverFrom(r, older)
+
+	r.RestoreBackup(backup)
+	Equal(t, "the leases", r.State.LeaseTable.Rows.Keys(), []uint64{running})
+	wantCause(r, revoked, 1, "revoked")
+}
+
+// K14, H1: a revived lease doesn't join the seat that its user has got since.
+func TestRevivedLeaseYieldsToAPresentHolding(t *testing.T) {
+	r := NewReplica(t)
+	sellTo(r, "acme", "acme")
+	r.Must(PoolBody(ridingPool("p"), true))
+	r.Must(ActivatePoolBody("p", true))
+	before := backUp(r)
+	r.Must(askFor("p", "ann"))
+	bobs := r.Must(askFor("p", "bob")).GetLease().Lease.Id
+	backup := backUp(r)
+	recoverFrom(r, before)
+	anns := r.Must(askFor("p", "ann")).GetLease().Lease.Id
+
+	r.RestoreBackup(backup)
+	Equal(t, "the leases", r.State.LeaseTable.Rows.Keys(), []uint64{bobs, anns})
+	wantUsed(r, 2)
+}
+
+// K14, C4: a restore keeps the higher figures of a month, whichever state has them.
+func TestRestoreKeepsTheLargerMeter(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 5, TtlDefault: 3600})
+	use := func(count uint64, d time.Duration) {
+		lease := r.Take("p", 0, count).GetLease().Lease.Id
+		advance(r, d)
+		r.Must(CheckInBody(lease, Holder(0)))
+	}
+	use(1, 10*time.Second)
+	older := backUp(r)
+	use(3, 20*time.Second)
+	backup := backUp(r)
+	recoverFrom(r, older)
+
+	r.RestoreBackup(backup)
+	meter := MeterOf(r.State.View(), r.State.ContractNamed("acme"), "f", r.Now)
+	Equal(t, "the peak and the seat time", []uint64{meter.Peak, meter.SeatMs}, []uint64{3, 70_000})
+}
+
+// K14: the seats that a restore keeps count in the hour's statistics of each product, and of the whole pool.
+func TestRestoreRecordsTheKeptSeats(t *testing.T) {
+	r := SeatReplica(t)
+	backup := backUp(r)
+	r.Must(ask("ann", &fsmpb.Checkout{Pool: "design", Product: "a", Count: 2}))
+	r.Must(ask("bob", &fsmpb.Checkout{Pool: "design", Product: "b", Count: 3}))
+
+	r.RestoreBackup(backup)
+	for product, want := range map[string]uint64{"a": 2, "b": 3, "": 5} {
+		hours := r.State.View().Usage("design", product, 0, 1<<40, 9)
+		Expect(t, "the peaks of "+product, Pluck(hours, func(x *seats.Usage) uint64 { return x.HighWater }), []uint64{want})
+	}
+}
+
+// K14, K8: a ticket keeps waiting in those of its pools that the backup has.
+func TestRestoreKeepsATicketsOtherPools(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 1}, &fsmpb.Pool{Name: "q", Size: 1})
+	backup := backUp(r)
+	r.OpenPoolOfOne("acme", "r")
+	for user, pool := range []string{"p", "q", "r"} {
+		r.Take(pool, byte(user), 1)
+	}
+	ticket := r.Must(ask("zoe", &fsmpb.Checkout{Choice: new(fsmpb.Choice)})).GetTicket().Ticket.Id
+
+	r.RestoreBackup(backup)
+	x, _ := r.State.TicketTable.Get(ticket)
+	Equal(t, "the ticket's pools", x.PoolIDs(), []uint64{1, 2})
+}

@@ -216,3 +216,19 @@ func TestStandbyQueries(t *testing.T) {
 		offline("ann", "rome", &fsmpb.Checkout{}), offline("ann", "lyon", &fsmpb.Checkout{Pool: "none"}),
 	}, []string{"[ptrue true] false", "[ptrue true] false", "[] true", "[] false", "[] false"})
 }
+
+// S5: a site is marked as down by its name, and a node by its own.
+func TestWhichHomeNodesAreMarkedDown(t *testing.T) {
+	r := SmallReplica(t, ridingPool("p"))
+	second := seats.HomeNodeName("paris", "p2", 1)
+	takeVia(r, AtParis, 1, 1)
+	revoked := takeVia(r, second, 2, 1)
+	takeVia(r, AtLyon, 3, 1)
+	for name, want := range map[string][]string{"paris": {AtParis, second}, "p1": {AtParis}, "nice": nil} {
+		Expect(t, name, r.State.HomeNodesToMarkDown(name), want)
+	}
+
+	r.Revoke(revoked, "")
+	Expect(t, "the node that has to confirm", r.State.HomeNodesToMarkDown("paris"), []string{second})
+	Expect(t, "awaited", r.State.AwaitedHomeNode(revoked).GetNode(), second)
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -292,4 +293,57 @@ func TestStandbySeatsExplainAFullPool(t *testing.T) {
 	}
 	ready, _ := r.State.StandbySeats(r.State.PoolDefinition("p"), "f", "lyon", nil)
 	Equal(t, "the ready seats", ready, 0)
+}
+
+// S10: a standby seat counts as usage from its program's second renewal, and its report adds the time before that.
+func TestLateReportOfAStandbySeat(t *testing.T) {
+	r := standbyReplica(t)
+	l := r.State.StandbyAt(AtLyon)[0]
+	grant := r.OutageGrant(l, "zoe")
+	seatMs := func() uint64 { return MeterOf(r.State.View(), r.State.ContractNamed("acme"), "f", r.Now).SeatMs }
+
+	advance(r, 4*time.Second)
+	r.Must(RenewalBody(l.ID, l.HandleHash[:]))
+	Equal(t, "standby seats after one renewal", r.State.StandbyCount(), 3)
+	asAnn(r, AtLyon, RenewalBody(l.ID, l.HandleHash[:]))
+	Equal(t, "standby seats after two", r.State.StandbyCount(), 2)
+	asAnn(r, AtLyon, RenewalBody(l.ID, l.HandleHash[:]))
+	advance(r, 3*time.Second)
+	Equal(t, "the time before the report", seatMs(), 3000)
+
+	r.Must(OutageBody(grant))
+	Equal(t, "the time with the report", seatMs(), 7000)
+	l, _ = r.State.LeaseTable.Get(l.ID)
+	Equal(t, "the user and the sign-in of the renewals", l.User+" "+l.SignIn(), "zoe ann@example.com")
+}
+
+// S8, S10, U2: standby seats are in no contract's supply, and their use during a partition is metered in units too.
+func TestStandbySeatsInUnits(t *testing.T) {
+	m := NewPurchases(t, Sale{Quantity: 6, Cost: 3}, Sale{Quantity: 6, Cost: 3})
+	m.Open(&fsmpb.Pool{Size: 12, RideOut: 3600, TtlDefault: 60}, "a", "b")
+	m.Must(m.Redefine(func(p *fsmpb.Pool) { p.Products[0].Standby = []*fsmpb.Quantity{{Name: "lyon", N: 1}} }))
+	wantStandby(m.Replica, AtLyon, 1)
+	m.WantLease("ann", nil)
+	status := m.State.PoolStatus(m.State.PoolDefinition("both"))
+	Equal(t, "the units in use", status.Supplies[0].Used.Sum()+status.Supplies[1].Used.Sum(), 3)
+	m.Must(CheckInBody(2, Holder(1)))
+
+	l := m.State.StandbyAt(AtLyon)[0]
+	grant := m.OutageGrant(l, "zoe")
+	grant.Charge = l.Held.Charge
+	m.Advance(10 * time.Second)
+	m.Must(OutageBody(grant))
+	c := m.State.ContractNamed(l.Held.Charge.Contracts[0].Name)
+	for line, want := range map[string]uint64{"cad": 10_000, "units": 30_000, "cad" + contracts.UnitsSuffix: 30_000} {
+		Expect(t, "the time of "+line, MeterOf(m.State.View(), c, line, m.Now).SeatMs, want)
+	}
+}
+
+// K9, S10: the program on a standby seat can replace its lease before the node has reported its user.
+func TestUnreportedStandbySeatIsReplaced(t *testing.T) {
+	r := standbyReplica(t)
+	l := r.State.StandbyAt(AtLyon)[0]
+	r.Must(ask("zoe", &fsmpb.Checkout{Replaces: &fsmpb.Replaced{Lease: l.ID, Holder: l.HandleHash[:]}}))
+	Equal(t, "standby seats", r.State.StandbyCount(), 2)
+	wantUsed(r, 3)
 }

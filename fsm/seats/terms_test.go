@@ -6,6 +6,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -96,4 +97,64 @@ func TestPoolMoves(t *testing.T) {
 		Name: "other", Contract: "next", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
 	}, true))
 	CheckRestored(t, r.State)
+}
+
+// H1, L1: a pool may be stricter than the vendor's terms, and the refusal of anything else says what they allow.
+func TestPoolKeepsToTheTerms(t *testing.T) {
+	r := DeskReplica(t, cadTerms(signed.Terms{Seat: signed.SeatPersonMachine, Sessions: 1, IdleMinutes: 2}))
+	try := func(x *fsmpb.PoolProduct) *fsmpb.Refusal {
+		x.Name = "cad"
+		return tryChange(r, byOperator, "desk", func(p *fsmpb.Pool) { p.Products[0] = x })
+	}
+	const allowed = "a seat for each person on a machine with up to 1 sessions"
+
+	for seat, asked := range map[string]string{"person": "person", "machine": "machine"} {
+		refusal := try(&fsmpb.PoolProduct{Seat: seat, Sessions: 2})
+		Expect(t, "asked", refusals.Fact(refusal, "asked").GetText(), "a seat for each "+asked+" with up to 2 sessions")
+		Expect(t, "allowed", refusals.Fact(refusal, "allowed").GetText(), allowed)
+	}
+	Expect(t, "too short an idle time", refusals.Fact(try(&fsmpb.PoolProduct{IdleAfter: 119}), "allowed").GetText(),
+		"no less than 120 s")
+	ExpectRefusal(t, "stricter", try(&fsmpb.PoolProduct{Seat: "session", IdleAfter: 120}), "")
+}
+
+// C10: a license without an end gives its programs none, unless the pool has one.
+func TestValidityWithoutAnEnd(t *testing.T) {
+	r := DeskReplica(t, func(c *signed.Contract) { c.Expiry = signed.Never })
+	lease := r.Must(CheckoutBody(DeskCheckout())).GetLease().Lease
+	Expect(t, "perpetual", r.State.Validity(lease), &signed.Validity{})
+
+	end := Epoch.AddDate(0, 1, 0)
+	changePool(r, byOperator, "desk", func(p *fsmpb.Pool) { p.ValidUntilMs = end.UnixMilli() + 999 })
+	Expect(t, "by its id alone", r.State.Validity(&fsmpb.LeaseRecord{Id: lease.Id}), &signed.Validity{Ends: &end})
+	Expect(t, "without a pool", r.State.Validity(&fsmpb.LeaseRecord{Pool: "gone"}), nil)
+}
+
+// U1: a renewal moves a seat whose contract would end before the lease, and no sooner.
+func TestRenewalLeavesAContractThatEndsFirst(t *testing.T) {
+	m := TwoPurchases(t, Unchanged)
+	m.Now = m.Docs["a"].Expiry.Add(-2 * time.Minute)
+	lease := m.Must(BriefCheckout("ann", 1)).GetLease().Lease.Id
+	m.Advance(59 * time.Second)
+	m.Must(RenewalBody(lease, Holder(1)))
+	m.WantUse("cad", 1, 0)
+
+	m.Advance(2 * time.Second)
+	m.Must(RenewalBody(lease, Holder(1)))
+	m.WantUse("cad", 0, 1)
+}
+
+// U2: a product that costs units can have a number of seats too, with an overdraft.
+func TestOverdraftOfAProductInUnits(t *testing.T) {
+	m := NewPurchases(t)
+	c := PurchaseContract("a", 10, 2) // 30 units
+	c.Products["modeller"] = signed.Product{Model: signed.Floating, Quantity: 2, Overdraft: 1}
+	m.Load(c)
+	m.CreatePool("p", 30, true, []string{"a"}, "modeller")
+	Expect(t, "the status", describeStatus(m.Replica, "p"), "6not_granted false, 3 of 6not_granted")
+
+	m.MustFail(refusals.CountAboveLimit, ask("ann", &fsmpb.Checkout{Product: "modeller", Count: 4}))
+	lease := m.Must(ask("ann", &fsmpb.Checkout{Product: "modeller", Count: 3})).GetLease().Lease
+	Expect(t, "the weight", seats.Weight(lease), 6)
+	Expect(t, "the weight without units", seats.Weight(&fsmpb.LeaseRecord{Count: 3}), 3)
 }

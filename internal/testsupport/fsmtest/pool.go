@@ -75,7 +75,7 @@ func SeatReplica(t TB) *Replica {
 // SmallReplica returns a replica with five seats of product f in contract acme, and the given pools
 // activated.
 func SmallReplica(t TB, pools ...*fsmpb.Pool) *Replica {
-	r := NewReplica(t)
+	r := replicaAfterOutage(t)
 	const revision, quantity = 1, 5
 	r.Revise(revision, quantity, Epoch.AddDate(1, 0, 0))
 	for _, p := range pools {

@@ -38,7 +38,7 @@ func PurchaseContract(id string, quantity, cost uint64) *signed.Contract {
 // pool "both" of all five. change can alter each contract before it is signed.
 func TwoPurchases(t *testing.T, change func(*signed.Contract)) *Purchases {
 	t.Helper()
-	m := &Purchases{NewReplica(t), map[string]*signed.Contract{}}
+	m := &Purchases{replicaAfterOutage(t), map[string]*signed.Contract{}}
 	const unitsPerSeat = 2
 	a := PurchaseContract("a", 3, unitsPerSeat)
 	b := PurchaseContract("b", 2, unitsPerSeat)
@@ -133,7 +133,7 @@ type Sale struct {
 func NewPurchases(t *testing.T, sales ...Sale) *Purchases {
 	t.Helper()
 	t.Parallel()
-	m := &Purchases{NewReplica(t), map[string]*signed.Contract{}}
+	m := &Purchases{replicaAfterOutage(t), map[string]*signed.Contract{}}
 	for i, x := range sales {
 		m.Sell(contractID(i), x)
 	}

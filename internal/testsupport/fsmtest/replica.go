@@ -55,6 +55,16 @@ func NewReplica(t TB) *Replica {
 	return r
 }
 
+// replicaAfterOutage is NewReplica with a lease clock that is three hours behind the wall clock, so that code which
+// confuses the two fails.
+func replicaAfterOutage(t TB) *Replica {
+	t.Helper()
+	r := &Replica{T: t, State: fsm.New(), Now: Epoch.Add(-3 * time.Hour)}
+	r.Must(InitialiseBody())
+	r.JumpClock(Epoch)
+	return r
+}
+
 // Do applies one command in an entry of its own, under a new request id.
 func (r *Replica) Do(body *fsmpb.Body) *fsmpb.Outcome {
 	r.T.Helper()
@@ -163,6 +173,9 @@ func (r *Replica) JumpClock(to time.Time) {
 	}
 	r.Must(ExpireBody())
 }
+
+// LeaseMs returns what the lease clock shows at a wall time, if there is no further outage.
+func (r *Replica) LeaseMs(at time.Time) int64 { return at.UnixMilli() - r.State.Now.PauseMs }
 
 // SetClockBack sets the cluster's wall clock back. It checks that the lease clock, by which leases expire, doesn't
 // move.
