@@ -1,12 +1,15 @@
 package accounts_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -46,4 +49,29 @@ func TestSyncMergesAccountsOfOnePerson(t *testing.T) {
 	Equal(t, "renamed", done.Renamed, []uint32{0})
 	Equal(t, "active accounts", r.State.View().ActiveAccountNames(1), []string{"anna"})
 	CheckState(t, r.State)
+}
+
+// A9
+func TestEndsOfExemptions(t *testing.T) {
+	r := ClaroReplica(t)
+	r.Must(AccountBody(1, "ann", "primary"))
+	untilMs := r.Now.AddDate(0, 0, 3).UnixMilli()
+	exemptAt := func(ms int64) string { return fmt.Sprint(accountOf(r, "ann").Exempt(ms)) }
+
+	r.Must(fsm.BodyOf(&fsmpb.ExemptAccount{Serial: 1, Name: "ann", Exempt: true, UntilMs: untilMs}))
+	Expect(t, "before its end", exemptAt(untilMs-1), fmt.Sprint(true, untilMs))
+	Expect(t, "at its end", exemptAt(untilMs), "false 0")
+	r.Must(fsm.BodyOf(&fsmpb.ExemptAccount{Serial: 1, Name: "ann", Exempt: true}))
+	Expect(t, "without an end", exemptAt(untilMs), "true 0")
+
+	r.Must(DormantBody(1, accounts.MaxDormantDays))
+	r.MustFail(refusals.Invalid, DormantBody(1, accounts.MaxDormantDays+1))
+}
+
+// A9: the logins of one instance don't start another's rule.
+func TestLoginsOfAnotherInstanceDontCount(t *testing.T) {
+	r := ThemisReplica(t)
+	r.Must(AccountBody(2, "ann", "primary"))
+	r.Must(LoginBody(2, "ann"))
+	Expect(t, "with logins", Pluck([]uint64{1, 2, 3}, r.State.HasRecordedLogins), []bool{false, true, false})
 }

@@ -337,3 +337,28 @@ func TestUpgradeGroupsATrialWithItsPurchase(t *testing.T) {
 	w.onDay(20)
 	Equal(t, "the users after the trial", w.status(1).Active.Get("primary"), 5)
 }
+
+// I8, M12: a restore leaves an order in its group, and a later instance keeps its license key.
+func TestRestoreKeepsTheGroupOfAnOrder(t *testing.T) {
+	w := wiki{NewReplica(t)}
+	order := func(id string, revision uint64, expiryDay int) {
+		c := NewContract(id, revision, PrimaryUsers(5))
+		wikiDays(0, expiryDay)(c)
+		body := ContractBody(MustSign(t, c, VendorKey))
+		body.GetPutContract().Order = new(fsmpb.Order)
+		w.Must(body)
+	}
+	order("a", 1, 100)
+	w.Must(TokenBody("admin", roles.SiteOperator, &fsmpb.TokenScope{Customer: w.State.CustomerOf("a")}))
+	order("a", 2, 150)
+	backup := SnapshotBytes(t, w.State.View())
+	order("a", 3, 200)
+	order("b", 1, 300)
+	w.install("a", 10, 7)
+	key := w.LicenseKey(1)
+
+	w.RestoreBackup(backup)
+	Equal(t, "the group", w.State.GroupOf("a").Keys(), []string{"a", "b"})
+	w.Must(ActivateBody(key, false, nil))
+	Equal(t, "the users", w.list(1, 20), 10)
+}

@@ -253,3 +253,21 @@ func TestOutageDoesNotSilenceASender(t *testing.T) {
 	Equal(t, "the time until the review", silentAfter(5*time.Hour), silentAfter(0))
 	Equal(t, "it is in the future", silentAfter(0) > 0, true)
 }
+
+// I10, D4: the areas of a trial share one command's budget, and none is forgotten when that is spent.
+func TestEndOfATrialInTwoAreas(t *testing.T) {
+	w := wiki{NewReplica(t)}
+	extranet := func(n uint64) wikiTerm { return func(c *signed.Contract) { c.Users["extranet"] = n } }
+	const many = base.ExpireLimit + 1
+	w.buy("trial", 1, 3, wikiTrial, extranet(many))
+	w.Must(InstanceBody("trial", "wiki", Areas(map[string]uint64{"primary": 3, "extranet": many})))
+	w.Must(SyncBody(1, append(ManyListed("extranet", "guest", many), ManyListed("primary", "u", 3)...)))
+	w.buy("paid", 1, 1, extranet(1))
+
+	w.Now = Epoch.AddDate(0, 0, 14)
+	first := w.Must(ExpireBody()).GetExpired().Waiting
+	Equal(t, "the first batch", Pluck(first, func(x *fsmpb.DormantAccounts) int { return len(x.Names) }),
+		[]int{base.ExpireLimit})
+	w.catchUp()
+	Equal(t, "the active users", fmt.Sprint(w.status(1).Active), "[{extranet 1} {primary 1}]")
+}

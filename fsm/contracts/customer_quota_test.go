@@ -1,9 +1,11 @@
 package contracts_test
 
 import (
+	"cmp"
 	"fmt"
 	"testing"
 
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
@@ -37,4 +39,16 @@ func TestShareIsOfHostedCustomers(t *testing.T) {
 	earlier.Rules = rules.Revision4
 	r.State.SetMetaAndRules(earlier)
 	Equal(t, "under earlier rules", r.State.View().CallerQuotaCustomer(roles.Scope{Customer: "a"}), "")
+}
+
+// M6
+func TestOldestOfAQuota(t *testing.T) {
+	var index store.Index[int]
+	store.DerivedIndex("keys", &index, cmp.Less[int]).Collection.Clear()
+	for _, key := range []int{5, 10, 11, 12, 20} {
+		index.Keys.Set(key)
+	}
+	for quota, want := range map[int]string{2: "10 true", 3: "10 true", 4: "10 false"} {
+		Expect(t, fmt.Sprint("a quota of ", quota), fmt.Sprint(contracts.OldestBetween(index, 10, 20, quota)), want)
+	}
 }

@@ -148,3 +148,16 @@ func TestSaleOutlastsPoolAndRestores(t *testing.T) {
 		}
 	}
 }
+
+// C1: a revision grants a product if it has seats, an overdraft or extra seats of it.
+func TestWhatARevisionGrants(t *testing.T) {
+	r := NewReplica(t)
+	c := SeatContract("a", map[string]signed.Product{
+		"bought": {Model: signed.Floating, Quantity: 1}, "extra": {Model: signed.Floating},
+		"none": {Model: signed.Floating}, "overdrawn": {Model: signed.Floating, Quantity: 1, Overdraft: 1},
+	})
+	c.Extra = []signed.Extra{{Product: "extra", Quantity: 1, Start: Epoch, Expiry: Epoch.AddDate(0, 1, 0)}}
+	r.Must(ContractBody(MustSign(t, c, VendorKey)))
+	Expect(t, "granted", Pluck([]string{"bought", "extra", "none", "overdrawn"}, r.State.ContractNamed("a").Grants),
+		[]bool{true, true, false, true})
+}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -171,4 +172,72 @@ func TestForgottenBorrowNeedsItsResources(t *testing.T) {
 	Expect(t, "at its expiry", confirm(late, 2, 3), "ended[]")
 	Expect(t, "with its own", confirm(r, 3, 2), "[2 3]")
 	Expect(t, "again", confirm(r, 2, 3), "counted[]")
+}
+
+// K13: a machine lock allows one program, unless the contract lets sessions share a seat.
+func TestSessionsOfAMachineLock(t *testing.T) {
+	for what, x := range map[string]struct {
+		terms signed.Terms
+		want  uint32
+	}{
+		"a seat for each session": {signed.Terms{IdleMinutes: 1}, 1},
+		"any number":              {signed.Terms{Seat: signed.SeatMachine}, 0},
+		"three":                   {signed.Terms{Seat: signed.SeatPerson, Sessions: 3}, 3},
+	} {
+		r := DeskReplica(t, cadTerms(x.terms))
+		lease := &fsmpb.LeaseRecord{Pool: "desk", Product: "cad", Locked: true}
+		Expect(t, what, r.State.BorrowLock(lease).Sessions, x.want)
+	}
+}
+
+// K15: the return of a forgotten borrow ends no borrow that lasts longer, which it can't have extended.
+func TestForgottenReturnSparesALongerBorrow(t *testing.T) {
+	r := openLab(t)
+	borrow := func(days uint32) *fsmpb.LeaseStatus {
+		return r.Must(CheckoutBody(&fsmpb.Checkout{
+			Pool: "lab", Product: "cad", User: "ann", Client: "pc", Holder: Holder(1), BorrowDays: days,
+			Fingerprint: signed.Sum([]byte("pc")), Portable: true,
+		})).GetLease()
+	}
+	giveBack := func(status *fsmpb.LeaseStatus) {
+		token, err := seats.BorrowToken(ClusterID, status).Sign(ClusterKey)
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Must(fsm.BodyOf(&fsmpb.ReturnBorrow{Token: token}))
+	}
+	long := borrow(10)
+	survivor := backUp(r)
+	giveBack(long)
+	short := borrow(2)
+
+	recoverFrom(r, survivor)
+	giveBack(short)
+	Equal(t, "the leases", r.State.LeaseTable.Rows.Keys(), []uint64{long.Lease.Id})
+}
+
+// K15: a rebuilt cluster may have given another lease the id in its predecessor's token.
+func TestTokenOfAnotherClusterMatchesByPoolAndTime(t *testing.T) {
+	r := openLab(t)
+	status := r.Must(CheckoutBody(&fsmpb.Checkout{
+		Pool: "lab", Product: "cad", User: "ann", Client: "pc", Holder: Holder(1), BorrowDays: 3,
+	})).GetLease()
+	state := func(edit func(*signed.Borrow)) string {
+		b := seats.BorrowToken("predecessor", status)
+		edit(b)
+		token, err := b.Sign(ClusterKey)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return forkOf(r).Do(ConfirmBorrowBody(token, "")).GetBorrow().GetState()
+	}
+	earlier := func(b *signed.Borrow) { b.Issued = b.Issued.Add(-time.Hour) }
+
+	Expect(t, "the same", state(func(*signed.Borrow) {}), "counted")
+	Expect(t, "the same end", state(earlier), "counted")
+	Expect(t, "another pool", state(func(b *signed.Borrow) { b.Pool = "old" }), "uncounted")
+	Expect(t, "other times", state(func(b *signed.Borrow) {
+		earlier(b)
+		b.Expiry = b.Expiry.Add(time.Hour)
+	}), "uncounted")
 }

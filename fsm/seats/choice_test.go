@@ -2,11 +2,13 @@ package seats_test
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -225,4 +227,19 @@ func TestTicketKeepsItsVendorsKey(t *testing.T) {
 	o := r.Must(ask("bob", &fsmpb.Checkout{Choice: &fsmpb.Choice{VendorKeys: []string{own, unknown}}}))
 	x, _ := r.State.TicketTable.Get(o.GetTicket().Ticket.Id)
 	Equal(t, "the keys", x.Proto().GetChoice().GetVendorKeys(), []string{own})
+}
+
+// K8
+func TestMalformedChoices(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 5})
+	keys := func(n int) []string { return slices.Repeat([]string{signed.KeyID(PublicKey(VendorKey))}, n) }
+	for what, c := range map[string]*fsmpb.Choice{
+		"a key":     {VendorKeys: []string{"no key"}},
+		"many keys": {VendorKeys: keys(base.MaxVendorKeys + 1)},
+		"a vendor":  {Vendor: new("no vendor")},
+		"a site":    {Site: "no site"},
+	} {
+		ExpectRefusal(t, what, r.Do(ask("ann", &fsmpb.Checkout{Choice: c})).Refusal, refusals.Invalid)
+	}
+	r.Must(ask("ann", &fsmpb.Checkout{Choice: &fsmpb.Choice{VendorKeys: keys(base.MaxVendorKeys)}}))
 }

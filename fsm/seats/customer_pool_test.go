@@ -356,3 +356,17 @@ func TestGroupsFollowAContractsCustomer(t *testing.T) {
 	CheckDerived(t, r.State)
 	Equal(t, "its use at the other customer", r.State.UseOfLimit(p, p.Limits[0]), seats.LimitUse{})
 }
+
+// M2: a pool with a former pool's name starts without that one's statistics, unless it has the same owner and site.
+func TestStatisticsOfAFormerPool(t *testing.T) {
+	for site, want := range map[string]int{"": 1, "paris": 0} {
+		r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 1})
+		r.Take("p", 0, 1)
+		p := store.Clone(r.State.PoolDefinition("p").Pool)
+		r.Must(deletePool("p"))
+
+		p.Site = site
+		r.Must(PoolBody(p, true))
+		Expect(t, "the hours at the site "+site, len(r.State.View().Usage("p", "f", 0, 1<<40, 9)), want)
+	}
+}

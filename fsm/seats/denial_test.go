@@ -184,3 +184,16 @@ func TestEarlierRulesListNoDenials(t *testing.T) {
 	r.Must(WebhookBody("chat", "https://a.example.com/x", notices.SeatsDenied))
 	Equal(t, "rules", r.State.Meta.Rules, rules.Revision7)
 }
+
+// H3: a denial says how many seats only linger for other people.
+func TestDenialCountsLingeringSeats(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 4, Linger: 600})
+	for user, count := range []uint64{1, 2} {
+		r.Must(CheckInBody(r.Take("p", byte(user), count).GetLease().Lease.Id, Holder(byte(user))))
+	}
+	for user, want := range map[string]int{"a": 2, "b": 1, "c": 3} {
+		request := askFor("p", user)
+		request.GetCheckout().Count = 4
+		ExpectRefusal(t, user, r.Do(request).Refusal, refusals.PoolFull, "lingering", want)
+	}
+}

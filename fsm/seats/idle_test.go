@@ -59,3 +59,16 @@ func TestIsolatedNodeExtendsNoIdleLease(t *testing.T) {
 	Expect(t, "the end of an extended lease", endMs-r.State.Now.LeaseMs(), 300_000)
 	Expect(t, "in use again", o.GetLease().GetAnchor().GetRiding(), true)
 }
+
+// L2: a warned holder learns how long its seat lasts, and further renewals don't extend that.
+func TestWarnedLeaseCountsDown(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 1, IdleAfter: 60, IdleAlways: true, TtlDefault: 120})
+	lease := r.Take("p", 1, 1).GetLease().Lease.Id
+	left := func(after time.Duration) uint32 {
+		r.Now = r.Now.Add(after)
+		return r.Must(IdleBody(lease, 600)).GetLease().Lease.Ttl
+	}
+	Expect(t, "at the warning", left(100*time.Second), 60)
+	Expect(t, "later", left(10*time.Second), 50)
+	Expect(t, "in its last second", left(49_500*time.Millisecond), 0)
+}

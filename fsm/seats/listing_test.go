@@ -303,3 +303,13 @@ func TestWhichContractProvesAnOutcome(t *testing.T) {
 	Expect(t, "the contracts", Pluck([]*fsmpb.Outcome{lease, renewal, ticket, {}}, m.State.ProvingContract),
 		[]string{"b", "b", "b", ""})
 }
+
+// N1: a person's list has at most its limit of tickets, over all pools together.
+func TestLimitOfAPersonsTickets(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 1}, &fsmpb.Pool{Name: "q", Size: 1})
+	for _, pool := range []string{"p", "p", "p", "q", "q", "q"} {
+		r.Must(SeatOrTicket(pool, "ann"))
+	}
+	_, tickets := r.State.SeatsOf([]string{"ann"}, func(string) bool { return true }, 3)
+	Equal(t, "the tickets", ticketIDs(tickets), []uint64{1, 2, 3})
+}

@@ -136,3 +136,16 @@ func TestFollowingPoolDropsContract(t *testing.T) {
 	Equal(t, "the allocations", [2]uint64{promisedIn(m, "a"), promisedIn(m, "b")}, [2]uint64{2, 0})
 	wantExactly(m, "both", 2)
 }
+
+// U5, P8: a pool leaves the more capable contract to others, unless a quota keeps it from using more than it has.
+func TestAllocationUnderAQuota(t *testing.T) {
+	m := NewPurchases(t, Sale{Quantity: 2, OldVersionsOnly: true}, Sale{Quantity: 2})
+	for _, id := range []string{"a", "b"} {
+		m.Must(SiteQuotaBody(&fsmpb.ShareRecord{Contract: id, Site: "lyon", Products: []*fsmpb.Quantity{{Name: "cad", N: 2}}}))
+	}
+	for site, want := range map[string][]uint64{"": {1, 0}, "lyon": {0, 1}} {
+		m.Open(&fsmpb.Pool{Size: 1, Site: site}, "a", "b")
+		Expect(t, "at the site "+site, []uint64{promisedIn(m, "a"), promisedIn(m, "b")}, want)
+		removePool(m.Replica, "both")
+	}
+}

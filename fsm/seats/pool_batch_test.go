@@ -7,6 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -161,4 +162,45 @@ func TestMoveSeatsOutOfAFollowingPool(t *testing.T) {
 	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_MoveSeats{MoveSeats: move}})
 	p, _ := r.State.PoolTable.Get("rest")
 	Equal(t, "what is left", []uint64{p.PromiseIn("one", "f"), p.PromiseIn("one", "g")}, []uint64{3, 4})
+}
+
+// P12, U2: pools exchange units in one step, but never get more together than the contract has.
+func TestPoolsExchangeUnits(t *testing.T) {
+	m := NewPurchases(t, Sale{Quantity: 20, Cost: 2})
+	m.Open(&fsmpb.Pool{Name: "p", Size: 10}, "a")
+	m.Open(&fsmpb.Pool{Name: "q", Size: 10}, "a")
+	resize := func(p, q uint64) *fsmpb.Body {
+		put := func(name string, size uint64) *fsmpb.PutPool {
+			pool := store.Clone(m.State.PoolDefinition(name).Pool)
+			pool.Size = size
+			return &fsmpb.PutPool{Pool: pool}
+		}
+		return PoolsBody(put("p", p), put("q", q))
+	}
+
+	m.MustFail(refusals.ContractExhausted, resize(16, 6))
+	m.Must(resize(14, 6))
+	Equal(t, "the allocated units", m.State.ProductOf(m.State.ContractNamed("a"), "units").Promised, 20)
+}
+
+// P10, P12: each pool of a command has the changes of its own seats, and a move names a product that is missing.
+func TestOutcomesOfSeveralPools(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 2}, &fsmpb.Pool{Name: "q", Size: 2})
+	for user, pool := range []string{"p", "q"} {
+		r.Take(pool, byte(user), 2)
+		r.Take(pool, byte(user), 2)
+	}
+	move := &fsmpb.MoveSeats{Product: "g", Moves: []*fsmpb.SeatMove{{From: "p", To: "q", Seats: 1}}}
+	ExpectRefusal(t, "another product", r.Do(fsm.BodyOf(move)).Refusal, refusals.ProductNotInPool, "product", "g")
+
+	var puts []*fsmpb.PutPool
+	for _, p := range r.State.PoolDefinitions() {
+		smaller := store.Clone(p.Pool)
+		smaller.Size = 1
+		puts = append(puts, &fsmpb.PutPool{Pool: smaller})
+	}
+	for _, item := range r.Must(PoolsBody(puts...)).GetBulk().Outcomes {
+		name := item.GetPool().Pool.Pool.Name
+		Expect(t, "the pools of the dropped tickets", Pluck(item.SeatChanges, (*fsmpb.SeatChange).GetPool), []string{name})
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -174,6 +175,12 @@ func TestGapsOfAPool(t *testing.T) {
 			m.Open(&fsmpb.Pool{Size: 2, Shared: true}, "a", "b")
 			p := m.State.PoolDefinition("both")
 			Expect(t, "the gap", m.State.GapOf(p, p.Products[0]), x.want)
+			if x.want != nil && x.want.Borrowing {
+				lending := func(days uint32) *seats.Gap {
+					return m.State.GapOf(p, &fsmpb.PoolProduct{Name: "cad", MaxCheckoutDays: days})
+				}
+				Expect(t, "for 0 and 1 days", Pluck([]uint32{0, 1}, lending), []*seats.Gap{nil, x.want})
+			}
 		})
 	}
 }
@@ -252,4 +259,46 @@ func TestStartOfAPendingRevision(t *testing.T) {
 	}
 	Expect(t, "the starts", Pluck([]uint64{1, 2, 3}, start),
 		[]int64{0, Epoch.AddDate(0, 0, 100).UnixMilli(), Epoch.AddDate(0, 0, 200).UnixMilli()})
+}
+
+// P9: a product that is used beyond its cap doesn't make the whole pool look full.
+func TestCapacityBesideAnOverusedProduct(t *testing.T) {
+	r := NewReplica(t)
+	grantTwoProducts(r, "a", 1, 20)
+	define := func(f uint64) *fsmpb.Pool {
+		return &fsmpb.Pool{
+			Name: "p", Contract: "a", Size: 20, Products: []*fsmpb.PoolProduct{{Name: "f", Cap: f}, {Name: "g", Cap: 5}},
+		}
+	}
+	r.Must(PoolBody(define(10), true))
+	r.Must(ActivatePoolBody("p", true))
+	r.Must(ask("ann", &fsmpb.Checkout{Count: 10}))
+	r.Must(PoolBody(define(5), false))
+	total := func() uint64 {
+		x, _ := r.State.View().Pool("p")
+		capacity, _ := x.Capacities()
+		return capacity.N
+	}
+
+	Expect(t, "while the other product has room", total(), 15)
+	r.Must(ask("bob", &fsmpb.Checkout{Product: "g", Count: 5}))
+	Expect(t, "once both are full", total(), 10)
+}
+
+// K7, P5: the dry run of a change lists the holders whom it excludes, each person once, and no standby seat.
+func TestDryRunListsExcludedHolders(t *testing.T) {
+	r := standbyReplica(t)
+	editPool(r, func(p *fsmpb.Pool) { p.Products[0].Standby[0].N = 1 })
+	wantStandby(r, AtLyon, 1)
+	for _, user := range []string{"ann", "bob", "bob"} {
+		r.Must(askFor("p", user))
+	}
+	p := store.Clone(r.State.PoolDefinition("p").Pool)
+	p.Restriction = &fsmpb.Restriction{IncludeUsers: []string{"ann"}}
+
+	o, err := r.State.View().DryRun(MustCommand(t, "dry", PoolBody(p, false)), r.Now.UnixMilli())
+	if err != nil {
+		t.Fatal(err)
+	}
+	Equal(t, "the excluded", fmt.Sprint(o.GetPool().Users, o.GetPool().LeasesTotal), "[bob] 2")
 }

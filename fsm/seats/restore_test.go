@@ -394,3 +394,28 @@ func TestRestoreKeepsATicketsOtherPools(t *testing.T) {
 	x, _ := r.State.TicketTable.Get(ticket)
 	Equal(t, "the ticket's pools", x.PoolIDs(), []uint64{1, 2})
 }
+
+// K14: a restore drops the tickets of a pool that the backup lacks, and has their jobs ask again.
+func TestRestoreLosesTheTicketsOfALaterPool(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 1})
+	backup := backUp(r)
+	r.OpenPoolOfOne("acme", "later")
+	for _, pool := range []string{"later", "later", "p", "p"} {
+		r.Must(SeatOrTicket(pool, "ann"))
+	}
+
+	r.RestoreBackup(backup)
+	Equal(t, "the tickets", r.State.TicketTable.Rows.Keys(), []uint64{2})
+	Equal(t, "the last lost ticket", r.State.Meta.LostLeases.LastTicket, 1)
+}
+
+// K14: the last lease before a backup stays ended, like any other.
+func TestRestoreRevivesNoLeaseThatWasReturned(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 5})
+	lease := r.Take("p", 0, 1).GetLease().Lease.Id
+	backup := backUp(r)
+	r.Must(CheckInBody(lease, Holder(0)))
+
+	r.RestoreBackup(backup)
+	wantUsed(r, 0)
+}

@@ -347,3 +347,22 @@ func TestUnreportedStandbySeatIsReplaced(t *testing.T) {
 	Equal(t, "standby seats", r.State.StandbyCount(), 2)
 	wantUsed(r, 3)
 }
+
+// S10, K8: an isolated node tries each pool that has standby seats at its site, and denies only for a single pool.
+func TestWhichPoolsServeFromStandby(t *testing.T) {
+	r := standbyReplica(t)
+	changePool(r, byOperator, "p", func(p *fsmpb.Pool) { p.Name = "q" })
+	r.Must(ActivatePoolBody("q", true))
+	editPool(r, func(p *fsmpb.Pool) { p.Restriction = &fsmpb.Restriction{ExcludeUsers: []string{"bob"}} })
+	try := func(user, site string, x *fsmpb.Checkout) string {
+		asks, refusal := SeatsOf(r.State.View().Fork()).StandbyRequests(ask(user, x).GetCheckout(), site)
+		return fmt.Sprint(Pluck(asks, (*fsmpb.Checkout).GetPool), refusal.GetCode())
+	}
+	anyPool := func() *fsmpb.Checkout { return &fsmpb.Checkout{Choice: new(fsmpb.Choice)} }
+
+	Expect(t, "any pool", try("ann", "lyon", anyPool()), "[p q]")
+	Expect(t, "excluded from one", try("bob", "lyon", anyPool()), "[q]")
+	Expect(t, "excluded from the only one", try("bob", "lyon", new(fsmpb.Checkout)), "[]user_barred")
+	Expect(t, "another site", try("ann", "nice", anyPool()), "[]")
+	Expect(t, "malformed", try("", "lyon", anyPool()), "[]")
+}

@@ -154,3 +154,17 @@ func TestAccountsAreMetered(t *testing.T) {
 	}
 	Equal(t, "rows", r.State.MeterTable.Len(), 2)
 }
+
+// C4: when a pool moves to another contract, the first one's seat time ends, and the other's begins.
+func TestMetersOfAPoolThatMoves(t *testing.T) {
+	m := NewPurchases(t, Sale{Quantity: 3}, Sale{Quantity: 3})
+	m.Open(&fsmpb.Pool{Size: 3, TtlDefault: 3600}, "a")
+	m.WantLease("ann", &fsmpb.Checkout{Count: 2})
+	m.Advance(10 * time.Second)
+	m.Must(m.Redefine(func(p *fsmpb.Pool) { p.Contract = "b" }))
+	m.Advance(5 * time.Second)
+
+	for id, want := range map[string]uint64{"a": 20_000, "b": 10_000} {
+		Expect(t, "the seat time of "+id, MeterOf(m.State.View(), m.State.ContractNamed(id), "cad", m.Now).SeatMs, want)
+	}
+}
