@@ -42,7 +42,7 @@ SUBJECT   ?= ...
 
 PACKAGES = $(or $(shell go list ./...),$(error go list found no package))
 # These packages take longest, so they begin first.
-LONG     = $(addprefix github.com/licet/licet/,cmd/licet/install fsm api e2e/rules e2e/sim)
+LONG     = $(addprefix github.com/licet/licet/,cmd/licet/install fsm/seats fsm api e2e/rules e2e/sim)
 # The subjects of `e2e`, and their harness.
 PROCESSES = $(addprefix github.com/licet/licet/e2e/,harness program/%)
 UNIT     = $(filter-out $(PROCESSES) %/e2e/rules %/e2e/sim,$(PACKAGES))
