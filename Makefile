@@ -23,6 +23,8 @@ export TEST_SEED ?= 1
 export RAPID_SEED := $(TEST_SEED)
 
 TESTFLAGS ?=
+# Not ?=, because a variable of this name in the environment must not thin out the gate.
+ONLY      :=
 RUNS      ?= 200
 # Long enough for slow machines; a test that hangs is stopped then.
 TIMEOUT   ?= 20m
@@ -71,8 +73,8 @@ build: ## build ./licet, one static file
 	@CGO_ENABLED=0 $(ROOMY) go build $(BUILDFLAGS) -o licet ./cmd/licet
 
 # Some packages mostly wait, so one more runs at a time than there are processors.
-test: ahead-test ## test all packages, with whole clusters in one process
-	@$(TEST) -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) $(TESTFLAGS) $(LONG) $(filter-out $(PROCESSES) $(LONG),$(PACKAGES))
+test: $(if $(ONLY),,ahead-test) ## test all packages, with whole clusters in one process; ONLY=./fsm/seats chooses
+	@$(TEST) -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) $(TESTFLAGS) $(or $(ONLY),$(LONG) $(filter-out $(PROCESSES) $(LONG),$(PACKAGES)))
 
 # Two subjects run at a time, and share PARALLEL.
 e2e: build ## test the built program in real processes, with signals, kills and terminals; SUBJECT=cli chooses one of e2e/program; on Linux it needs perl and ps

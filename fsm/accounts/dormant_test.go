@@ -64,6 +64,11 @@ func TestEndsOfExemptions(t *testing.T) {
 	r.Must(fsm.BodyOf(&fsmpb.ExemptAccount{Serial: 1, Name: "ann", Exempt: true}))
 	Expect(t, "without an end", exemptAt(untilMs), "true 0")
 
+	r.Now = r.Now.AddDate(0, 0, 100)
+	r.Must(fsm.BodyOf(&fsmpb.ExemptAccount{Serial: 1, Name: "ann"}))
+	idle := func(days int) bool { return accountOf(r, "ann").IdleFor(30, r.Now.AddDate(0, 0, days).UnixMilli()) }
+	Expect(t, "idle 29 and 30 days after it was ended", Pluck([]int{29, 30}, idle), []bool{false, true})
+
 	r.Must(DormantBody(1, accounts.MaxDormantDays))
 	r.MustFail(refusals.Invalid, DormantBody(1, accounts.MaxDormantDays+1))
 }

@@ -1,12 +1,14 @@
 package seats_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -79,5 +81,27 @@ func TestOtherProductsDontHideMoves(t *testing.T) {
 
 		// The lease of y in pool bc can move to c, which frees b's seat.
 		Equal(t, "the denial", refusals.Code(r.Do(checkout("ab", "y")).Refusal.GetCode()), want)
+	}
+}
+
+// Q8: a request may have as much priority as its pool or its token allows, whichever is more.
+func TestHighestPriority(t *testing.T) {
+	for _, x := range []struct{ pool, token, want uint32 }{{60, 0, 60}, {60, 30, 60}, {60, 90, 90}, {0, 30, 30}} {
+		r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 1, MaxHeadStart: x.pool})
+		create := TokenBody("farm", roles.Client, &fsmpb.TokenScope{Pools: []string{"p"}})
+		create.GetCreateToken().MaxHeadStart = x.token
+		actor := fmt.Sprint(roles.TokenActorPrefix, r.Must(create).GetToken().Id)
+		try := func(priority uint32) *fsmpb.Refusal {
+			c := MustCommand(t, "dry", ask("ann", &fsmpb.Checkout{HeadStart: priority}))
+			c.Actor = actor
+			o, err := r.State.View().DryRun(c, r.Now.UnixMilli())
+			if err != nil {
+				t.Fatal(err)
+			}
+			return o.Refusal
+		}
+
+		ExpectRefusal(t, fmt.Sprint("the most of ", x), try(x.want), "")
+		ExpectRefusal(t, fmt.Sprint("more than ", x), try(x.want+1), refusals.HeadStartTooLong, "max", x.want)
 	}
 }

@@ -15,7 +15,6 @@ func TestHistoriesOfReleases(t *testing.T) {
 }
 
 // D1: the same holds for random histories, which a release has applied under its own revision and each earlier one.
-// `make differential` draws others, and shows the first entry that differs.
 func TestRandomHistoriesOfReleases(t *testing.T) {
 	t.Parallel()
 	for revision := range rules.Revision8 + 1 {

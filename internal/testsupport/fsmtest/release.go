@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/licet/licet/fsm"
@@ -87,14 +89,19 @@ func ReplayReleases(t *testing.T, pkg string) {
 func (h ReleasedHistory) Replay(t *testing.T, what string, revision uint32) {
 	t.Helper()
 	s := MustRestore(t, h.Snapshot)
-	entries, _ := h.decode(t)
+	entries, commands := h.decode(t)
 	for i, e := range entries {
 		if _, err := s.Apply(s.LastIndex+1, e.Term, h.Entries[i]); err != nil {
 			t.Fatal(err)
 		}
 	}
 	Equal(t, "the rules of "+what, s.View().Rules(), revision)
-	Equal(t, "the digest of "+what, s.Digest().String(), h.Digest)
+	if got := s.Digest().String(); got != h.Digest {
+		t.Fatalf("%s ends with the digest %s, and its release had %s. Its commands are %v.\n"+
+			"A released rule has changed, or a text that an outcome stores, such as a fact of a refusal. "+
+			"If you meant that, guard it with HasRule. `make differential` shows the first entry that differs.",
+			what, got, h.Digest, slices.Compact(slices.Sorted(strings.FieldsSeq(commands))))
+	}
 }
 
 // WriteHistories saves histories for ReadHistories.
