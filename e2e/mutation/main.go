@@ -35,6 +35,7 @@ var (
 	size    = flag.Int("size", 120, "the `number` of mutants in the sample")
 	only    = flag.String("only", "", "draw only mutants whose names match this `regexp`, such as fit.go:120:")
 	run     = flag.String("run", "", "run only the tests whose names match this `regexp`")
+	skip    = flag.String("skip", "^$", "leave out the tests whose names match this `regexp`")
 	suites  = flag.String("packages", strings.Join(mutated, ",")+","+scriptPackage, "whose tests to run")
 )
 
@@ -50,7 +51,8 @@ func mutateAndTest(ctx context.Context) error {
 	dir, dirErr := filepath.Abs(*workDir)
 	wantedMutants, onlyErr := regexp.Compile(*only)
 	wantedTests, runErr := regexp.Compile(*run)
-	if err := errors.Join(dirErr, onlyErr, runErr, os.MkdirAll(dir, 0o755)); err != nil {
+	skippedTests, skipErr := regexp.Compile(*skip)
+	if err := errors.Join(dirErr, onlyErr, runErr, skipErr, os.MkdirAll(dir, 0o755)); err != nil {
 		return err
 	}
 
@@ -68,7 +70,9 @@ func mutateAndTest(ctx context.Context) error {
 		tests = append(tests, list...)
 	}
 
-	tests = slices.DeleteFunc(tests, func(t *test) bool { return !wantedTests.MatchString(t.name) })
+	tests = slices.DeleteFunc(tests, func(t *test) bool {
+		return !wantedTests.MatchString(t.name) || skippedTests.MatchString(t.name)
+	})
 	if err := measure(ctx, tests, dir); err != nil {
 		return err
 	}
