@@ -81,7 +81,7 @@ func TestSharedIDsUnderEarlierRules(t *testing.T) {
 	Equal(t, "the users", activeNames(r), []string{"ann", "bob", "cid", "dan"})
 }
 
-// A1, A3: the directory's word is kept behind an administrator's block, and a user who starts later gets a license then.
+// A1, A3: the directory's word is kept behind an administrator's block, and a starter gets a license when listed.
 func TestSyncRecordsWhoHasLeftOrStarted(t *testing.T) {
 	r := ClaroReplica(t)
 	syncPeople(r, "ann", "bob")
@@ -141,4 +141,27 @@ func TestSyncOfABlockedPerson(t *testing.T) {
 	Expect(t, "while blocked", result(), fsmpb.SyncResult_SYNC_RESULT_ADMIN_BLOCKED)
 	r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: "ann", Lift: true}))
 	Expect(t, "afterwards", result(), fsmpb.SyncResult_SYNC_RESULT_ACTIVATED)
+}
+
+// A3: an administrator's block on either of two merged accounts outlasts later syncs.
+func TestMergeKeepsAnAdministratorsBlock(t *testing.T) {
+	for _, blocked := range []string{"ann", "anne"} {
+		r := ClaroReplica(t)
+		syncPeople(r, "ann:1", "anne")
+		r.Must(BlockBody(1, blocked))
+		syncPeople(r, "anne:1")
+		r.Must(ProvisionBody(1, "bob"))
+		r.Do(fsm.BodyOf(&fsmpb.UnblockAccount{Serial: 1, Name: "anne", ScimArea: "primary"}))
+		Expect(t, "active after a block on "+blocked, activeNames(r), []string{"bob"})
+	}
+}
+
+// A1
+func TestFirstCharacterOfAName(t *testing.T) {
+	for name, valid := range map[string]bool{
+		"a": true, "Z": true, "0": true, "9": true, "_": true, "\u00e9": true,
+		":": false, "`": false, "{": false, "-": false, "a ": false,
+	} {
+		Expect(t, name, accounts.CheckAccountName("name", name) == nil, valid)
+	}
 }

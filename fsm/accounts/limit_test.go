@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -97,4 +98,36 @@ func TestTotalsOfContractsThatAddUp(t *testing.T) {
 		totals, _ := w.State.ContractTotals(id)
 		Expect(t, "active and blocked in "+id, [2]uint64{totals[0].Active, totals[0].Blocked}, want)
 	}
+}
+
+// I5: before revision 2, a report that grows beyond the allocation is refused, and notified.
+func TestReportsBeyondTheAllocation(t *testing.T) {
+	for revision, want := range map[uint32]refusals.Code{1: refusals.AreaFull, rules.Revision2: ""} {
+		r := ClaroReplica(t)
+		r.SetRules(revision)
+		report := func(n uint64) *fsmpb.Refusal { return r.Do(ActivateBody(r.LicenseKey(1), true, Primary(n))).Refusal }
+		report(12)
+		ExpectRefusal(t, "as many", report(12), "")
+		ExpectRefusal(t, "fewer", report(11), "")
+		ExpectRefusal(t, "more", report(12), want)
+		Expect(t, "notified", r.State.Shortage(1, "primary").SinceMs != 0, want != "")
+	}
+}
+
+// P8: a site's users fill its quotas in order, and the last one takes all that remain.
+func TestUsersOfThreeQuotas(t *testing.T) {
+	w := wiki{NewReplica(t)}
+	ids := []string{"a", "b", "c"}
+	for _, id := range ids {
+		w.buy(id, 1, 10)
+	}
+	create := InstanceBody("a", "paris", Primary(18))
+	create.GetCreateInstance().Site = "paris"
+	w.Must(create)
+	for i, id := range []string{"c", "b", "a"} {
+		w.Must(SiteQuotaBody(&fsmpb.ShareRecord{Contract: id, Site: "paris", Areas: Primary([]uint64{20, 5, 4}[i])}))
+	}
+
+	used := func(id string) uint64 { return w.State.QuotaUsedByInstances(w.State.SiteQuotasOfContract(id)[0]).Sum() }
+	Expect(t, "the use", Pluck(ids, used), []uint64{4, 5, 9})
 }

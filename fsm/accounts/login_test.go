@@ -6,10 +6,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -220,4 +223,26 @@ func TestChecksumOfAList(t *testing.T) {
 	list := []*fsmpb.ListedAccount{{Name: "ann", Area: "primary"}, {Name: "bob", Area: "extranet", Blocked: true}}
 	want := sha256.Sum256([]byte("ann\tprimary\tYes\nbob\textranet\tNo\n"))
 	Equal(t, "the checksum", accounts.AccountListChecksum(list), want)
+}
+
+// I11, M8: a permit has the end of each area, and says whom a suspended customer can ask.
+func TestTermsOfAPermit(t *testing.T) {
+	w := wiki{NewReplica(t)}
+	w.buy("a", 1, 5, wikiDays(0, 100))
+	w.buy("b", 1, 0, wikiDays(0, 30), func(c *signed.Contract) { c.Users = map[string]uint64{"extranet": 1} })
+	w.Must(InstanceBody("a", "wiki", Areas(map[string]uint64{"primary": 5, "extranet": 1})))
+	w.Must(AccountBody(1, "ann", "primary"))
+	w.Must(AccountBody(1, "guest", "extranet"))
+
+	terms, names := w.State.PermitTerms(w.status(1), []string{"ann", "guest"}, w.Now.UnixMilli())
+	Expect(t, "the names", names, []string{"guest", "ann"})
+	Expect(t, "the ends", Pluck(terms.Users, func(x signed.PermitUsers) time.Time { return x.Ends }),
+		[]time.Time{Epoch.AddDate(0, 0, 30), Epoch.AddDate(0, 0, 100)})
+
+	w.Must(TokenBody("admin", roles.SiteOperator, &fsmpb.TokenScope{Customer: w.State.CustomerOf("a")}))
+	address := "ops@example.com"
+	w.Must(fsm.BodyOf(&fsmpb.PutSettings{Settings: &fsmpb.Settings{OperatorAddress: &address}}))
+	w.Must(CustomerBody(&fsmpb.ChangeCustomer{Customer: w.State.CustomerOf("a"), State: uint32(contracts.Suspended)}))
+	terms, _ = w.State.PermitTerms(w.status(1), nil, w.Now.UnixMilli())
+	Expect(t, "the contact", terms.Contact, address)
 }

@@ -271,3 +271,14 @@ func TestEndOfATrialInTwoAreas(t *testing.T) {
 	w.catchUp()
 	Equal(t, "the active users", fmt.Sprint(w.status(1).Active), "[{extranet 1} {primary 1}]")
 }
+
+// I10: a purchase that covers all users of a trial blocks nobody, not even after a later reduction.
+func TestPurchaseThatCoversTheTrial(t *testing.T) {
+	w := wiki{NewReplica(t)}
+	w.buy("trial", 1, 5, wikiTrial)
+	w.install("trial", 5, 3)
+	w.buy("paid", 1, 3)
+	w.onDay(20)
+	w.buy("paid", 2, 1)
+	Equal(t, "the active users", w.status(1).Active.Get("primary"), 3)
+}

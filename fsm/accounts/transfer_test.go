@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
@@ -122,4 +123,30 @@ func TestTransfersBetweenCustomers(t *testing.T) {
 	r.Must(BlockedPrimaryAccountBody(2, "ann"))
 	r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: "ann", Customer: "plain"}))
 	r.MustFail(refusals.Invalid, transferBody(&fsmpb.TransferAccounts{Serial: 2, To: 3}, "ann"))
+}
+
+// A13, A6, A9, A10: a transfer ends the first instance's shortage, and brings the user's logins and provider along.
+func TestWhatATransferSetsOff(t *testing.T) {
+	r := twoSites(t)
+	r.Must(fsm.BodyOf(&fsmpb.PutDormancyRule{Serial: 2, Days: accounts.MaxDormantDays}))
+	r.MustFail(refusals.Invalid, fsm.BodyOf(&fsmpb.PutDormancyRule{Serial: 2, Days: accounts.MaxDormantDays + 1}))
+	r.MustFail(refusals.SeatLimitReached, AccountBody(1, "zoe", "primary"))
+	firstLoginMs := func() int64 {
+		i, _ := r.State.InstanceTable.Get(2)
+		return i.FirstLoginMs
+	}
+
+	r.Must(transferBody(&fsmpb.TransferAccounts{Serial: 1, To: 2, WithLicenses: true}, "bob"))
+	Expect(t, "short without the license", r.State.Shortage(1, "primary").SinceMs != 0, true)
+	Expect(t, "the rule's start without a login", firstLoginMs(), 0)
+
+	r.Must(LoginBody(1, "cy"))
+	r.Must(transferBody(&fsmpb.TransferAccounts{Serial: 1, To: 2, Area: "extranet"}, "cy"))
+	Expect(t, "short with the license", r.State.Shortage(1, "primary").SinceMs != 0, false)
+	Expect(t, "the rule's start with a login", firstLoginMs(), Epoch.UnixMilli())
+	for name, want := range map[string]string{"cy": "true false false", "bob": "false false true"} {
+		a, _ := r.State.Account(2, name)
+		Expect(t, name+" at the provider",
+			fmt.Sprint(a.AssignedTo("extranet"), a.AssignedTo("primary"), a.KnownAt("primary")), want)
+	}
 }

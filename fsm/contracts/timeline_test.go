@@ -1,8 +1,10 @@
 package contracts_test
 
 import (
+	"fmt"
 	"testing"
 
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -160,4 +162,24 @@ func TestWhatARevisionGrants(t *testing.T) {
 	r.Must(ContractBody(MustSign(t, c, VendorKey)))
 	Expect(t, "granted", Pluck([]string{"bought", "extra", "none", "overdrawn"}, r.State.ContractNamed("a").Grants),
 		[]bool{true, true, false, true})
+}
+
+// C11: a term goes on for as long as the next contracts have what is needed, overdraft included.
+func TestExtendingATerm(t *testing.T) {
+	r := NewReplica(t)
+	for id, x := range map[string]struct {
+		months int
+		line   signed.Product
+	}{"a": {1, signed.Product{Quantity: 9}}, "b": {2, signed.Product{Quantity: 2, Overdraft: 1}}} {
+		x.line.Model = signed.Floating
+		c := SeatContract(id, map[string]signed.Product{"cad": x.line})
+		c.Expiry = Epoch.AddDate(0, x.months, 0)
+		r.Must(ContractBody(MustSign(t, c, VendorKey)))
+	}
+
+	later := contracts.SeatTimeline("cad", r.State.ContractNamed("b"))
+	for needed, months := range map[uint64]int{3: 2, 4: 1} {
+		Expect(t, fmt.Sprint("the end for ", needed), later.Extend(r.State.ContractNamed("a").Term(), needed).UntilMs,
+			Epoch.AddDate(0, months, 0).UnixMilli())
+	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -99,6 +100,24 @@ func TestSuggestedMovesWork(t *testing.T) {
 			Equal(t, "names the user's seat", refusals.Fact(denial, "own_lease") != nil, true)
 			Equal(t, "suggests a move", refusals.Fact(denial, "movable") != nil, x.suggested)
 			Equal(t, "grants the move", borrow(3, true) == nil, x.granted)
+		})
+	}
+}
+
+// C8, U2: the excess of a reduced line of units is revoked without a move only as far as whole seats go.
+func TestExcessOfUnits(t *testing.T) {
+	terms := signed.Terms{Borrow: &signed.BorrowTerms{Days: 7, Moves: new(uint32(0))}}
+	for units, revocable := range map[uint64]bool{6: true, 9: false, 12: false} {
+		t.Run(fmt.Sprint(units), func(t *testing.T) {
+			m := NewPurchases(t, Sale{Quantity: 12, Cost: 3, Terms: terms})
+			m.Open(&fsmpb.Pool{Size: 12}, "a")
+			for i := range 2 {
+				m.WantLease(fmt.Sprint("u", i), &fsmpb.Checkout{
+					Count: 2, BorrowDays: 7, Fingerprint: strings.Repeat(fmt.Sprint(i), 64),
+				})
+			}
+			m.Sell("a", Sale{Quantity: units, Cost: 3, Terms: terms})
+			Equal(t, "revoked", m.Do(fsm.BodyOf(&fsmpb.Revoke{Lease: 1})).Refusal == nil, revocable)
 		})
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -240,4 +241,40 @@ func TestTokenOfAnotherClusterMatchesByPoolAndTime(t *testing.T) {
 		earlier(b)
 		b.Expiry = b.Expiry.Add(time.Hour)
 	}), "uncounted")
+}
+
+// K15, C8: a forgotten borrow is returned as its contract allows, and ends only the same user's earlier one.
+func TestReturnOfAForgottenBorrow(t *testing.T) {
+	for what, x := range map[string]struct {
+		terms  signed.Terms
+		user   string
+		after  time.Duration
+		code   refusals.Code
+		leases int
+	}{
+		"the same user": {signed.Terms{IdleMinutes: 1}, "ann", 0, "", 0},
+		"another user":  {signed.Terms{IdleMinutes: 1}, "bob", 0, "", 1},
+		"a final one":   {signed.Terms{Borrow: &signed.BorrowTerms{Days: 7}}, "ann", 0, refusals.BorrowNotReturnable, 1},
+		"at its end":    {signed.Terms{Borrow: &signed.BorrowTerms{Days: 7}}, "ann", 5 * 24 * time.Hour, "", 1},
+	} {
+		r := DeskReplica(t, cadTerms(x.terms))
+		changePool(r, byOperator, "desk", func(p *fsmpb.Pool) { p.Size, p.Products[0].MaxCheckoutDays = 5, 7 })
+		borrow := func(user string, days uint32) *fsmpb.LeaseStatus {
+			request := DeskCheckout()
+			request.User, request.BorrowDays = user, days
+			request.Fingerprint, request.Portable = signed.Sum([]byte("pc")), true
+			return r.Must(CheckoutBody(request)).GetLease()
+		}
+		borrow("ann", 2)
+		survivor := backUp(r)
+		token, err := seats.BorrowToken(ClusterID, borrow(x.user, 5)).Sign(ClusterKey)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		recoverFrom(r, survivor)
+		r.Now = r.Now.Add(x.after)
+		ExpectRefusal(t, what, r.Do(fsm.BodyOf(&fsmpb.ReturnBorrow{Token: token})).Refusal, x.code)
+		Expect(t, "the leases after "+what, r.State.LeaseTable.Len(), x.leases)
+	}
 }

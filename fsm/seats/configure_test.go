@@ -120,3 +120,40 @@ func TestConfigureFreesSeatsForOtherPools(t *testing.T) {
 	configurePools(r, smaller)
 	r.WantOffered(ticket, true)
 }
+
+// G1: a definition that omits what a pool keeps by itself, or takes the rest, is still that pool's.
+func TestWhichDefinitionsAreUnchanged(t *testing.T) {
+	r := NewReplica(t)
+	sellTo(r, "acme", "a")
+	define := func(name string, size uint64, shared bool) *fsmpb.PutPool {
+		p := &fsmpb.Pool{Name: name, Contract: "a", Size: size, Shared: shared}
+		p.Products = []*fsmpb.PoolProduct{{Name: "f"}}
+		if size == 0 {
+			p.Follow = new(true)
+		}
+		return &fsmpb.PutPool{Pool: p}
+	}
+	fixed := define("fixed", 2, false).Pool
+	fixed.Fixed, fixed.TrustCallerGroups = new(true), new(true)
+	configurePools(r, fixed, define("rest", 0, false).Pool, define("shared", 0, true).Pool)
+	changed := func(size uint64) []string {
+		puts := []*fsmpb.PutPool{define("fixed", size, false), define("rest", 0, false), define("shared", 0, true)}
+		return Pluck(r.State.WithoutUnchanged(puts), func(x *fsmpb.PutPool) string { return x.Pool.Name })
+	}
+
+	Expect(t, "the same size", changed(2), nil)
+	Expect(t, "another size", changed(3), []string{"fixed", "rest"})
+}
+
+// G1, W3: a configuration that only changes a group serves the tickets that its limit held back.
+func TestConfiguredGroupServesTheQueue(t *testing.T) {
+	limits := []*fsmpb.Limit{{Name: "eng", Seats: 1, Groups: []string{"eng"}}}
+	r := SmallReplica(t)
+	r.Must(ChangeGroupBody(groupOf("eng", "a", "b")))
+	r.OpenPool(&fsmpb.Pool{Name: "p", Size: 5, Limits: limits}, "f")
+	r.Take("p", 0, 1)
+	ticket := r.Take("p", 1, 1).GetTicket().Ticket.Id
+
+	r.Must(fsm.BodyOf(&fsmpb.Configure{Groups: []*fsmpb.ChangeGroup{groupOf("eng", "a")}}))
+	r.WantOffered(ticket, true)
+}

@@ -104,6 +104,9 @@ func TestShareOfReasons(t *testing.T) {
 	r.Revoke(2, "late")
 	r.Revoke(r.Must(SeatOrTicket("a", "ann")).GetLease().GetLease().GetId(), "hers")
 	Equal(t, "reasons", []string{r.WhyEnded(1, 1), r.WhyEnded(2, 1), r.WhyEnded(4, 1), r.WhyEnded(5, 1)},
-		[]string{"Lease 1 was revoked: theirs.", "Lease 2 was revoked: late.", "Lease 4 has ended.", "Lease 5 was revoked: hers."})
+		[]string{
+			"Lease 1 was revoked: theirs.", "Lease 2 was revoked: late.", "Lease 4 has ended.",
+			"Lease 5 was revoked: hers.",
+		})
 	CheckState(t, r.State)
 }

@@ -256,3 +256,28 @@ func TestRestoredLeasesHaveNoAnchors(t *testing.T) {
 	advance(r, time.Minute)
 	wantUsed(r, 0)
 }
+
+// S2: an extension lasts to the last whole second of the grace period, and only an extension commits the node.
+func TestLastSecondsOfAnExtension(t *testing.T) {
+	p := ridingPool("p")
+	r := SmallReplica(t, p)
+	lease := takeVia(r, AtLyon, 1, 1) // ends at 60 s
+	editPool(r, func(p *fsmpb.Pool) { p.RideOut = 2000 })
+	extend := func(id uint64, user byte, node string, at time.Duration) string {
+		home := seats.ExtensionInput{Node: node, LeaseMs: r.LeaseMs(Epoch.Add(at)), WallMs: Epoch.Add(at).UnixMilli()}
+		o, endMs := r.State.Extend(RenewalBody(id, Holder(user)).GetRenew(), home)
+		if endMs != 0 {
+			endMs -= r.LeaseMs(Epoch)
+		}
+		return fmt.Sprint(o.GetLease().GetLease().GetTtl(), o.GetLease().GetLease().GetRenewals(), endMs)
+	}
+
+	const graceEnd = 2060 * time.Second
+	Expect(t, "one second is left", extend(lease, 1, AtLyon, graceEnd-1005*time.Millisecond), "1 1 60000")
+	Expect(t, "less is left", extend(lease, 1, AtLyon, graceEnd-1004*time.Millisecond), "0 0 0")
+	Expect(t, "an unknown lease", extend(99, 1, AtLyon, 0), "0 0 0")
+	Expect(t, "another handle", extend(lease, 2, AtLyon, 0), "0 0 0")
+	Expect(t, "another node", extend(lease, 1, AtParis, 0), "0 0 0")
+	r.Must(BlockFromBody("b", Epoch.Add(time.Minute)))
+	Expect(t, "a blocked user", extend(lease, 1, AtLyon, time.Minute), "0 0 0")
+}

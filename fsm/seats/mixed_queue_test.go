@@ -91,7 +91,8 @@ func (x *mixedStep) passing() string {
 		return ""
 	}
 	for _, t := range x.was.PoolTickets(p, seats.MaxQueue) {
-		if !t.IsWaiting() || t.Ask.Product != l.Product || l.Reserved > 0 || len(p.Limits) > 0 || x.now.MayBePassed(p, t) {
+		if !t.IsWaiting() || t.Ask.Product != l.Product || l.Reserved > 0 || len(p.Limits) > 0 ||
+			x.now.MayBePassed(p, t) {
 			continue
 		}
 		if t.TurnMs > x.now.Now.LeaseMs()-int64(x.ask.HeadStart)*1000 {

@@ -141,7 +141,8 @@ func TestFollowingPoolDropsContract(t *testing.T) {
 func TestAllocationUnderAQuota(t *testing.T) {
 	m := NewPurchases(t, Sale{Quantity: 2, OldVersionsOnly: true}, Sale{Quantity: 2})
 	for _, id := range []string{"a", "b"} {
-		m.Must(SiteQuotaBody(&fsmpb.ShareRecord{Contract: id, Site: "lyon", Products: []*fsmpb.Quantity{{Name: "cad", N: 2}}}))
+		two := []*fsmpb.Quantity{{Name: "cad", N: 2}}
+		m.Must(SiteQuotaBody(&fsmpb.ShareRecord{Contract: id, Site: "lyon", Products: two}))
 	}
 	for site, want := range map[string][]uint64{"": {1, 0}, "lyon": {0, 1}} {
 		m.Open(&fsmpb.Pool{Size: 1, Site: site}, "a", "b")

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -200,7 +201,19 @@ func TestOutcomesOfSeveralPools(t *testing.T) {
 		puts = append(puts, &fsmpb.PutPool{Pool: smaller})
 	}
 	for _, item := range r.Must(PoolsBody(puts...)).GetBulk().Outcomes {
-		name := item.GetPool().Pool.Pool.Name
-		Expect(t, "the pools of the dropped tickets", Pluck(item.SeatChanges, (*fsmpb.SeatChange).GetPool), []string{name})
+		pools := Pluck(item.SeatChanges, (*fsmpb.SeatChange).GetPool)
+		Expect(t, "the pools of the dropped tickets", pools, []string{item.GetPool().Pool.Pool.Name})
 	}
+}
+
+// P10: a move that leaves a product as it was changes no other, and the refusal of too large a move has its net size.
+func TestMovesThatCancelOut(t *testing.T) {
+	p := &fsmpb.Pool{Size: 10, Products: []*fsmpb.PoolProduct{{Name: "f"}, {Name: "g"}}}
+	SameMessage(t, "the pool", seats.Resized(p, "f", 10, 10, false),
+		&fsmpb.Pool{Size: 10, Products: []*fsmpb.PoolProduct{{Name: "f", Cap: 10}, {Name: "g"}}})
+
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 2}, &fsmpb.Pool{Name: "q", Size: 2})
+	moves := []*fsmpb.SeatMove{{From: "p", To: "q", Seats: 3}, {From: "q", To: "p", Seats: 1}}
+	refusal := r.MustFail(refusals.Invalid, fsm.BodyOf(&fsmpb.MoveSeats{Product: "f", Moves: moves}))
+	Equal(t, "the hint", refusal.Hint, "seats: pool p has 2 of f and must keep at least one, so you can't move 2")
 }

@@ -290,7 +290,8 @@ func TestDryRunListsExcludedHolders(t *testing.T) {
 	r := standbyReplica(t)
 	editPool(r, func(p *fsmpb.Pool) { p.Products[0].Standby[0].N = 1 })
 	wantStandby(r, AtLyon, 1)
-	for _, user := range []string{"ann", "bob", "bob"} {
+	editPool(r, func(p *fsmpb.Pool) { p.LoginDomain = "x.org" })
+	for _, user := range []string{"ann", "bob", "bob", "bob@x.org"} {
 		r.Must(askFor("p", user))
 	}
 	p := store.Clone(r.State.PoolDefinition("p").Pool)
@@ -300,5 +301,56 @@ func TestDryRunListsExcludedHolders(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	Equal(t, "the excluded", fmt.Sprint(o.GetPool().Users, o.GetPool().LeasesTotal), "[bob] 2")
+	Equal(t, "people and leases", []uint64{o.GetPool().UsersTotal, o.GetPool().LeasesTotal}, []uint64{1, 3})
+}
+
+// P9, O1: a monitored pool has its server's capacity, whatever its cap, and is under pressure while that has a queue.
+func TestStatusOfAMonitoredPool(t *testing.T) {
+	r := NewReplica(t)
+	observe := func(queued uint64) {
+		r.Must(ObserveBody("flex", &fsmpb.ObservedFeature{Name: "f", Issued: 5, Queued: queued}))
+	}
+	observe(0)
+	changePool(r, byOperator, "flex.f", func(p *fsmpb.Pool) { p.Products[0].Cap = 2 })
+	Expect(t, "without a queue", describeStatus(r, "flex.f"), "5 false, 2 of 5")
+
+	r.Now = r.Now.Add(time.Minute)
+	observe(1)
+	x, _ := r.State.View().Pool("flex.f")
+	Expect(t, "with a queue", x.UnderPressure(), true)
+	Expect(t, "the last observation", x.ObservedAt, r.Now)
+}
+
+// U1, C11: a pool's timeline and supplies leave out standby seats, and contracts that count seats in another way.
+func TestTimelineOfAPool(t *testing.T) {
+	m := NewPurchases(t, Sale{Quantity: 3}, Sale{Quantity: 4})
+	m.Open(&fsmpb.Pool{Size: 7, RideOut: 3600}, "a", "b")
+	m.Must(m.Redefine(func(p *fsmpb.Pool) { p.Products[0].Standby = []*fsmpb.Quantity{{Name: "lyon", N: 2}} }))
+	wantStandby(m.Replica, AtLyon, 2)
+	describe := func() string {
+		p := m.State.PoolDefinition("both")
+		timeline, used := m.State.PoolTimeline(p, "cad")
+		supplied, _ := timeline.At(m.Now.UnixMilli())
+		return fmt.Sprint(supplied, used, m.State.PoolStatus(p).Supplies[0].Used)
+	}
+
+	Expect(t, "with standby seats", describe(), "7 0 []")
+	m.WantLease("ann", nil)
+	Expect(t, "with a user", describe(), "7 1 [{cad 1}]")
+	m.Sell("b", Sale{Quantity: 4, Terms: signed.Terms{Seat: signed.SeatPerson}})
+	Expect(t, "after a revision", describe(), "3 1 [{cad 1}]")
+}
+
+// P9, P11: a following pool's only seat counts as granted while it is in use.
+func TestStatusOfASingleSeat(t *testing.T) {
+	for overdraft := range uint64(2) {
+		t.Run(fmt.Sprint("an overdraft of ", overdraft), func(t *testing.T) {
+			m := NewPurchases(t, Sale{Quantity: 1, Overdraft: overdraft})
+			m.Open(&fsmpb.Pool{Follow: new(true)}, "a")
+			m.WantLease("ann", nil)
+			m.Checkout("bob", nil)
+			x, _ := m.State.View().Pool("both")
+			Equal(t, "free and dropped", fmt.Sprint(x.Free[0].Seats, x.Free[0].Dropped), "0 false")
+		})
+	}
 }

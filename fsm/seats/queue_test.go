@@ -105,3 +105,40 @@ func TestHighestPriority(t *testing.T) {
 		ExpectRefusal(t, fmt.Sprint("more than ", x), try(x.want+1), refusals.HeadStartTooLong, "max", x.want)
 	}
 }
+
+// H3, Q10: a ticket gets its user's lingering seat, however many others wait beside a lingering seat of theirs.
+func TestLingeringSeatReachesItsUserAmongMany(t *testing.T) {
+	const bystanders = 8
+	for newcomer := range 4 { // the index has the users in the order of their hashes
+		r := ChoiceReplica(t)
+		r.OpenPool(&fsmpb.Pool{Name: "p", Size: bystanders + 1, Linger: 600}, "a")
+		take := func(user string, count uint64) *fsmpb.Outcome {
+			return r.Must(ask(user, &fsmpb.Checkout{Product: "a", Count: count}))
+		}
+		user := fmt.Sprint("new", newcomer)
+		running := take(user, 1).GetLease().Lease.Id
+		for i := range bystanders {
+			r.Must(CheckInBody(take(fmt.Sprint("u", i), 1).GetLease().Lease.Id, Holder(1)))
+		}
+		for i := range bystanders {
+			take(fmt.Sprint("u", i), 2)
+		}
+		ticket := take(user, 1).GetTicket().Ticket.Id
+
+		r.Must(CheckInBody(running, Holder(1)))
+		r.WantOffered(ticket, true)
+	}
+}
+
+// H3: a request gives back only as many of its user's lingering leases as it needs.
+func TestRequestReusesOnlyTheLingeringSeatsThatItNeeds(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 5, Linger: 600})
+	for range 4 {
+		r.Take("p", 0, 1)
+	}
+	for lease := range uint64(4) {
+		r.Must(CheckInBody(lease+1, Holder(0)))
+	}
+	r.Take("p", 0, 2)
+	wantUsed(r, 4)
+}

@@ -376,7 +376,8 @@ func TestRestoreRecordsTheKeptSeats(t *testing.T) {
 	r.RestoreBackup(backup)
 	for product, want := range map[string]uint64{"a": 2, "b": 3, "": 5} {
 		hours := r.State.View().Usage("design", product, 0, 1<<40, 9)
-		Expect(t, "the peaks of "+product, Pluck(hours, func(x *seats.Usage) uint64 { return x.HighWater }), []uint64{want})
+		peaks := Pluck(hours, func(x *seats.Usage) uint64 { return x.HighWater })
+		Expect(t, "the peaks of "+product, peaks, []uint64{want})
 	}
 }
 
@@ -418,4 +419,25 @@ func TestRestoreRevivesNoLeaseThatWasReturned(t *testing.T) {
 
 	r.RestoreBackup(backup)
 	wantUsed(r, 0)
+}
+
+// K14: beyond the limit for ranges of lost leases, the oldest are joined, so that no holder is told that theirs ended.
+func TestManyLostLeasesStayForgotten(t *testing.T) {
+	r := ChoiceReplica(t)
+	r.OpenPool(&fsmpb.Pool{Name: "p", Size: 1000, Shared: true}, "a")
+	backup := backUp(r)
+	r.OpenPool(&fsmpb.Pool{Name: "later", Size: 1000, Shared: true}, "a")
+	changePool(r, byOperator, "later", func(p *fsmpb.Pool) {
+		p.Size, p.Products = 2000, []*fsmpb.PoolProduct{{Name: "a"}, {Name: "b"}}
+	})
+	const lost = 1003
+	for i := range lost { // a returned lease keeps each apart from the next
+		r.Must(ask("ann", &fsmpb.Checkout{Pool: "later", Product: []string{"a", "b"}[i%2]}))
+		r.Must(CheckInBody(r.Must(ask("bob", &fsmpb.Checkout{Product: "a"})).GetLease().Lease.Id, Holder(1)))
+	}
+
+	r.RestoreBackup(backup)
+	ranges := r.State.Meta.LostLeases.Leases
+	Equal(t, "the number of ranges", len(ranges), 1000)
+	Equal(t, "the oldest", []uint64{ranges[0].After, ranges[0].Last, ranges[1].After}, []uint64{0, 7, 8})
 }

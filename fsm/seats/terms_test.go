@@ -1,9 +1,11 @@
 package seats_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
@@ -157,4 +159,64 @@ func TestOverdraftOfAProductInUnits(t *testing.T) {
 	lease := m.Must(ask("ann", &fsmpb.Checkout{Product: "modeller", Count: 3})).GetLease().Lease
 	Expect(t, "the weight", seats.Weight(lease), 6)
 	Expect(t, "the weight without units", seats.Weight(&fsmpb.LeaseRecord{Count: 3}), 3)
+}
+
+// C10: a lease's license lasts as far as later contracts have room, both in its pool and for all pools together.
+func TestValidityAcrossContracts(t *testing.T) {
+	month := func(n int) time.Time { return Epoch.AddDate(0, n, 0) }
+	for what, x := range map[string]struct {
+		inPool, elsewhere uint64
+		months            int
+	}{
+		"room in the last":        {1, 0, 3},
+		"room in the second":      {2, 0, 2},
+		"no room":                 {4, 0, 1},
+		"another pool needs some": {1, 1, 2},
+	} {
+		m := &Purchases{Replica: NewReplica(t), Docs: map[string]*signed.Contract{}}
+		for i, quantity := range []uint64{5, 2, 1} {
+			c := PurchaseContract(string(rune('a'+i)), quantity, 1)
+			c.Expiry = month(i + 1)
+			m.Load(c)
+		}
+		m.CreatePool("both", 8, true, []string{"a", "b", "c"}, "cad")
+		m.CreatePool("other", 8, true, []string{"a"}, "cad")
+		lease := m.WantLease("ann", &fsmpb.Checkout{Count: x.inPool}).GetLease().Lease
+		if x.elsewhere > 0 {
+			m.WantLease("bob", &fsmpb.Checkout{Pool: "other", Count: x.elsewhere})
+		}
+		Expect(t, what, *m.State.Validity(lease).Ends, month(x.months))
+	}
+}
+
+// C8: a pool's end can be lifted while a borrow that can't be returned is out, but not brought forward.
+func TestEndOfAPoolWithAFinalBorrow(t *testing.T) {
+	r := DeskReplica(t, cadTerms(signed.Terms{Borrow: &signed.BorrowTerms{Days: 7}}))
+	endAt := func(ms int64) func(*fsmpb.Pool) {
+		return func(p *fsmpb.Pool) { p.ValidUntilMs, p.Products[0].MaxCheckoutDays = ms, 7 }
+	}
+	changePool(r, byOperator, "desk", endAt(Epoch.AddDate(0, 1, 0).UnixMilli()))
+	borrow := DeskCheckout()
+	borrow.BorrowDays = 7
+	r.Must(CheckoutBody(borrow))
+
+	ExpectRefusal(t, "lifted", tryChange(r, byOperator, "desk", endAt(0)), "")
+	Expect(t, "earlier", tryChange(r, byOperator, "desk", endAt(Epoch.AddDate(0, 0, 6).UnixMilli())) != nil, true)
+}
+
+// U1, D4: when a contract ends, more leases than one command may move all reach the other contract.
+func TestManyLeasesLeaveAnEndedContract(t *testing.T) {
+	const many = base.ExpireLimit + 5
+	m := NewPurchases(t, Sale{Quantity: many, EndsSoon: true}, Sale{Quantity: many})
+	m.Open(&fsmpb.Pool{Size: many, TtlDefault: 3600}, "a")
+	for i := range many {
+		m.WantLease(fmt.Sprint("u", i), nil)
+	}
+	m.Must(m.Redefine(func(p *fsmpb.Pool) { p.MoreContracts, p.Size = []string{"b"}, 2*many }))
+
+	m.Now = m.Docs["a"].Expiry
+	m.Expire()
+	m.WantUse("cad", 5, base.ExpireLimit)
+	m.Advance(time.Millisecond)
+	m.WantUse("cad", 0, many)
 }

@@ -1,6 +1,7 @@
 package seats_test
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -166,5 +167,27 @@ func TestMetersOfAPoolThatMoves(t *testing.T) {
 
 	for id, want := range map[string]uint64{"a": 20_000, "b": 10_000} {
 		Expect(t, "the seat time of "+id, MeterOf(m.State.View(), m.State.ContractNamed(id), "cad", m.Now).SeatMs, want)
+	}
+}
+
+// K14, C4: of two rows for the same month, a restore keeps the higher of each figure.
+func TestMergeOfEveryFigure(t *testing.T) {
+	figures := func(n uint64) *seats.Meter {
+		return &seats.Meter{
+			Contract: "acme", Product: "f", Month: base.MonthOf(Epoch), Peak: n, Overdraft: n, SeatMs: n,
+			CountedMs: Epoch.UnixMilli() + int64(n), EarlyReturns: n, ReturnedSeconds: n, ExcessRevoked: n,
+			FreedSiteDown: n,
+		}
+	}
+	stateWith := func(row *seats.Meter) *seats.State {
+		s := SmallReplica(t).Seats()
+		s.MeterTable.Set(&s.Checksum, row.Key(), row)
+		return s
+	}
+
+	for _, x := range [][2]uint64{{1, 2}, {2, 1}} {
+		backup, want := stateWith(figures(x[0])), stateWith(figures(2))
+		backup.MergeMeters(stateWith(figures(x[1])).Tables, Epoch.UnixMilli())
+		Expect(t, fmt.Sprint("the row of ", x), backup.MeterTable.Rows.Values(), want.MeterTable.Rows.Values())
 	}
 }

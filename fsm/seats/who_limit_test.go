@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/refusals"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -30,4 +31,14 @@ func TestWhenAGroupIsSynced(t *testing.T) {
 	Expect(t, "a sync", change(&fsmpb.ChangeGroup{Replace: true, Synced: new(true)}), new(true))
 	Expect(t, "an addition", change(&fsmpb.ChangeGroup{Add: ann}), nil)
 	Expect(t, "a replacement", change(&fsmpb.ChangeGroup{Add: ann, Replace: true}), new(false))
+}
+
+// P5: a pool's only guest may use only their product, even if the pool has no other rule.
+func TestOnlyGuestOfAnOpenPool(t *testing.T) {
+	r := SeatReplica(t)
+	changePool(r, byOperator, "design", func(p *fsmpb.Pool) {
+		p.Guests = []*fsmpb.Guests{{Product: "a", Users: []string{"ann"}}}
+	})
+	r.Must(ask("ann", &fsmpb.Checkout{Pool: "design", Product: "a"}))
+	r.MustFail(refusals.UserBarred, ask("ann", &fsmpb.Checkout{Pool: "design", Product: "b"}))
 }
