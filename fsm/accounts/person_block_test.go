@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -235,4 +236,20 @@ func TestBlockOfASignInAtAPoolsDomain(t *testing.T) {
 		blocks := r.State.BlocksOnSeat(&fsmpb.Pool{Contract: "acme", LoginDomain: domain}, "job", "ann")
 		Expect(t, "blocked at "+domain, blocks.InForce(r.Now.UnixMilli()), want)
 	}
+}
+
+// R7, A6, A9: a block frees a license, which ends a shortage, and which a dormant user then gets at their login.
+func TestBlockFreesALicense(t *testing.T) {
+	w := wiki{NewReplica(t)}
+	w.buy("a", 1, 1)
+	w.install("a", 1, 1)
+	w.onDay(40)
+	w.Must(DormantBody(1, 30))
+	w.Must(AccountBody(1, "zoe", "primary"))
+	w.Must(LoginBody(1, "u0000"))
+	Equal(t, "the denial before", w.login("u0000"), signed.DeniedWaiting)
+
+	w.Must(BlockPersonBody(&fsmpb.BlockPerson{User: "zoe"}))
+	Equal(t, "the shortage", w.State.Shortage(1, "primary").SinceMs, 0)
+	Equal(t, "the denial afterwards", w.login("u0000"), signed.DeniedDormant)
 }

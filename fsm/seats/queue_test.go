@@ -142,3 +142,17 @@ func TestRequestReusesOnlyTheLingeringSeatsThatItNeeds(t *testing.T) {
 	r.Take("p", 0, 2)
 	wantUsed(r, 4)
 }
+
+// A snapshot's ticket can wait only in other pools that exist, each once, and only until it has an offer.
+func TestDamagedTickets(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 1}, &fsmpb.Pool{Name: "q", Size: 1})
+	for what, x := range map[string]*fsmpb.TicketRecord{
+		"an unknown pool": {OtherPools: []uint64{3}},
+		"its own pool":    {OtherPools: []uint64{1}},
+		"a pool twice":    {OtherPools: []uint64{2, 2}},
+		"an offer":        {OtherPools: []uint64{2}, Offered: true},
+	} {
+		x.Id, x.Ask = 1, ask("ann", &fsmpb.Checkout{Count: 1}).GetCheckout()
+		Expect(t, what+" is refused", forkOf(r).Seats().LoadTicket(x) != nil, true)
+	}
+}

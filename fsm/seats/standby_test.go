@@ -366,3 +366,13 @@ func TestWhichPoolsServeFromStandby(t *testing.T) {
 	Expect(t, "another site", try("ann", "nice", anyPool()), "[]")
 	Expect(t, "malformed", try("", "lyon", anyPool()), "[]")
 }
+
+// S9, P7: a lease is overdrawn once its contract's overdraft is in use.
+func TestWhenALeaseIsOverdrawn(t *testing.T) {
+	m := NewPurchases(t, Sale{Quantity: 2, Overdraft: 1, Cost: 1})
+	m.Open(&fsmpb.Pool{Size: 3, Shared: true}, "a")
+	for i, want := range []bool{false, false, true} {
+		lease := m.WantLease(fmt.Sprint("u", i), nil).GetLease().Lease
+		Expect(t, fmt.Sprint("lease ", i+1), m.State.IsOverdrawn(lease), want)
+	}
+}

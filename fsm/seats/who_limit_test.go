@@ -5,6 +5,8 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -41,4 +43,18 @@ func TestOnlyGuestOfAnOpenPool(t *testing.T) {
 	})
 	r.Must(ask("ann", &fsmpb.Checkout{Pool: "design", Product: "a"}))
 	r.MustFail(refusals.UserBarred, ask("ann", &fsmpb.Checkout{Pool: "design", Product: "b"}))
+}
+
+// W2: only a group's name that an earlier version would refuse, and this one accepts, needs the newer rules.
+func TestRulesThatGroupNamesNeed(t *testing.T) {
+	needs := func(name string) uint32 { return seats.RulesForGroupNames("eng", name) }
+	Expect(t, "the rules", Pluck([]string{"ops", "CAD Users", ""}, needs), []uint32{0, rules.Revision6, 0})
+}
+
+// M7: a customer's group no longer counts as a reference to them once it is deleted.
+func TestDeletedGroupOfACustomer(t *testing.T) {
+	r := CustomersReplica(t, "a")
+	r.Must(ChangeGroupBody(&fsmpb.ChangeGroup{Customer: "a", Group: "eng", Replace: true}))
+	r.Must(ChangeGroupBody(&fsmpb.ChangeGroup{Customer: "a", Group: "eng", Delete: true}))
+	CheckDerived(t, r.State)
 }
