@@ -165,3 +165,22 @@ func TestFirstCharacterOfAName(t *testing.T) {
 		Expect(t, name, accounts.CheckAccountName("name", name) == nil, valid)
 	}
 }
+
+// A3: a waiting user who has left the directory gets no license that becomes free, and counts as no loss.
+func TestWaitingUserLeavesTheDirectory(t *testing.T) {
+	r := ClaroReplica(t)
+	r.Must(ResizeBody(1, Primary(1)))
+	syncPeople(r, "ann", "bob")
+	syncPeople(r, "ann")
+	Equal(t, "Bob has left", accountOf(r, "bob").Inactive(), true)
+	Equal(t, "those who wait", r.State.Shortage(1, "primary").Waiting, 0)
+}
+
+// A3: a staged list reads as its parts in order.
+func TestPartsOfAStagedList(t *testing.T) {
+	r := ClaroReplica(t)
+	r.Must(StageBody(1, "list", 1, ListedIn("primary", "ann", "bob")))
+	r.Must(StageBody(1, "list", 2, ListedIn("primary", "cid")))
+	Equal(t, "the names", Pluck(r.State.StagedAccounts(1, "list"), (*fsmpb.ListedAccount).GetName),
+		[]string{"ann", "bob", "cid"})
+}

@@ -72,3 +72,21 @@ func TestWarnedLeaseCountsDown(t *testing.T) {
 	Expect(t, "later", left(10*time.Second), 50)
 	Expect(t, "in its last second", left(49_500*time.Millisecond), 0)
 }
+
+// L3, W3: an idle lease gives way to a ticket that waits only for its user's limit.
+func TestIdleLeaseGivesWayUnderALimit(t *testing.T) {
+	r := ChoiceReplica(t)
+	r.Must(PoolBody(&fsmpb.Pool{
+		Name: "p", Contract: "acme", Size: 9, QueueLimit: 5, IdleAfter: 60, TtlDefault: 3600, TicketTtl: 3600,
+		Products: []*fsmpb.PoolProduct{{Name: "a"}, {Name: "b"}},
+		Limits:   []*fsmpb.Limit{{Name: "each", Each: seats.EachPerson, Seats: 1}},
+	}, true))
+	r.Must(ActivatePoolBody("p", true))
+	r.Must(ask("ann", &fsmpb.Checkout{Product: "a"}))
+	r.Must(ask("bob", &fsmpb.Checkout{Product: "a"}))
+	r.Must(ask("ann", &fsmpb.Checkout{Product: "b"}))
+	advance(r, 10*time.Minute)
+
+	Expect(t, "Bob's lease", isWarned(r, 2), false)
+	Expect(t, "Ann's lease", isWarned(r, 1), true)
+}

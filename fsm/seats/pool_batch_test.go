@@ -217,3 +217,19 @@ func TestMovesThatCancelOut(t *testing.T) {
 	refusal := r.MustFail(refusals.Invalid, fsm.BodyOf(&fsmpb.MoveSeats{Product: "f", Moves: moves}))
 	Equal(t, "the hint", refusal.Hint, "seats: pool p has 2 of f and must keep at least one, so you can't move 2")
 }
+
+// P8, P12: two pools can exchange their sites, although each quota is used up.
+func TestPoolsExchangeSites(t *testing.T) {
+	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 2, Site: "lyon"}, &fsmpb.Pool{Name: "q", Size: 2, Site: "paris"})
+	var puts []*fsmpb.PutPool
+	for pool, site := range map[string]string{"p": "paris", "q": "lyon"} {
+		two := []*fsmpb.Quantity{{Name: "f", N: 2}}
+		r.Must(SiteQuotaBody(&fsmpb.ShareRecord{Contract: "acme", Site: site, Products: two}))
+		p := store.Clone(r.State.PoolDefinition(pool).Pool)
+		p.Site = site
+		puts = append(puts, &fsmpb.PutPool{Pool: p})
+	}
+
+	r.MustFail(refusals.ShareExceeded, PoolsBody(puts[0]))
+	r.Must(PoolsBody(puts...))
+}

@@ -221,3 +221,23 @@ func TestSeatLeavesReservationWithItsUser(t *testing.T) {
 	r.MustFail(refusals.SeatsReserved, seatsFor("cid", 1))
 	r.Must(seatsFor("bob", 1))
 }
+
+// P7, H1: a shared seat counts for the reservation of a group that its user joins later.
+func TestSharedSeatJoinsAReservation(t *testing.T) {
+	r := NewReplica(t)
+	sellTo(r, "acme", "acme")
+	setGroup(r, "eng", &fsmpb.Members{Users: []string{"bob"}})
+	p := ridingPool("p")
+	p.Products[0].Reservations = []*fsmpb.Reservation{{Name: "eng", Seats: 2, Groups: []string{"eng"}}}
+	r.Must(PoolBody(p, true))
+	r.Must(ActivatePoolBody("p", true))
+	r.Must(askFor("p", "ann"))
+	idle := func() uint64 {
+		x, _ := r.State.View().Pool("p")
+		return x.Free[0].Reserved
+	}
+
+	Expect(t, "idle reserved seats before", idle(), 2)
+	setGroup(r, "eng", &fsmpb.Members{Users: []string{"ann", "bob"}})
+	Expect(t, "afterwards", idle(), 1)
+}

@@ -182,3 +182,11 @@ func TestWhatAResourcePoolMayChange(t *testing.T) {
 		ExpectRefusal(t, what, tryChange(r, byOperator, "f", edit), refusals.Invalid)
 	}
 }
+
+// V6: a resource's values are found by its pool and number.
+func TestValuesOfAResource(t *testing.T) {
+	r := NewReplica(t)
+	r.Must(LabPoolBody(2, true, &fsmpb.OwnSeat{Name: "a"}, &fsmpb.OwnSeat{Name: "b", Values: SeatValues("PORT")}))
+	Expect(t, "the values", Pluck(r.State.SeatValues("lab", 2), (*fsmpb.SeatValue).GetName), []string{"PORT"})
+	Expect(t, "those in an unknown pool", len(r.State.SeatValues("gone", 2)), 0)
+}
