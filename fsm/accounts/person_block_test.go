@@ -253,3 +253,27 @@ func TestBlockFreesALicense(t *testing.T) {
 	Equal(t, "the shortage", w.State.Shortage(1, "primary").SinceMs, 0)
 	Equal(t, "the denial afterwards", w.login("u0000"), signed.DeniedDormant)
 }
+
+// R7, M1: a customer lifts its own block, and can't even see the operator's.
+func TestWhoLiftsABlock(t *testing.T) {
+	r := CustomersReplica(t, "acme")
+	asCustomer := func(user string, lift bool) string {
+		body := BlockPersonBody(&fsmpb.BlockPerson{User: user, Customer: "acme", Lift: lift})
+		c := MustCommand(t, fmt.Sprint(user, lift), body)
+		c.Customer = "acme"
+		term := r.State.LastTerm
+		outcomes, err := r.State.Apply(r.State.LastIndex+1, term, MustEntry(t, term, r.Now, c))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return outcomes[0].Refusal.GetCode()
+	}
+
+	r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: "ann", Customer: "acme"}))
+	Equal(t, "lifting the operator's block", asCustomer("ann", true), string(refusals.BlockNotFound))
+	Equal(t, "ann is blocked", r.State.IsBlockedAtCustomer("acme", "ann"), true)
+
+	Equal(t, "blocking", asCustomer("bob", false), "")
+	Equal(t, "lifting its own block", asCustomer("bob", true), "")
+	Equal(t, "bob is blocked", r.State.IsBlockedAtCustomer("acme", "bob"), false)
+}
