@@ -98,7 +98,7 @@ func measure(ctx context.Context, tests []*test, dir string) error {
 
 func (t *test) measure(ctx context.Context, dir string) error {
 	logFile := filepath.Join(dir, strings.ReplaceAll(t.pkg+"-"+t.name, "/", "-")+".reached")
-	defer os.Remove(logFile)
+	defer func() { _ = os.Remove(logFile) }() // missing if the test reaches no mutant
 	cmd := t.command(ctx, 10*time.Minute, mutant.LogVariable+"="+logFile)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s of %s fails without a mutant: %w\n%s", t.name, t.pkg, err, out)
