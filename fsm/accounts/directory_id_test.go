@@ -126,7 +126,8 @@ func TestShortagesOfASync(t *testing.T) {
 	r.Must(ImportBody(1, starter))
 
 	syncPeople(r, "ann:1", "cid")
-	Equal(t, "with a starter", r.State.Shortage(1, "primary"), accounts.Shortage{Waiting: 1, SinceMs: r.Now.UnixMilli()})
+	Equal(t, "with a starter", r.State.Shortage(1, "primary"),
+		accounts.Shortage{Waiting: 1, SinceMs: r.Now.UnixMilli()})
 	r.Must(DeleteBody(1, "cid"))
 	syncPeople(r, "anne:1") // the block of that account outweighs Ann's license
 	Equal(t, "after the merge", r.State.Shortage(1, "primary"), accounts.Shortage{})

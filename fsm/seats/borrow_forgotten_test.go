@@ -254,8 +254,10 @@ func TestReturnOfAForgottenBorrow(t *testing.T) {
 	}{
 		"the same user": {signed.Terms{IdleMinutes: 1}, "ann", 0, "", 0},
 		"another user":  {signed.Terms{IdleMinutes: 1}, "bob", 0, "", 1},
-		"a final one":   {signed.Terms{Borrow: &signed.BorrowTerms{Days: 7}}, "ann", 0, refusals.BorrowNotReturnable, 1},
-		"at its end":    {signed.Terms{Borrow: &signed.BorrowTerms{Days: 7}}, "ann", 5 * 24 * time.Hour, "", 1},
+		"a final one": {
+			signed.Terms{Borrow: &signed.BorrowTerms{Days: 7}}, "ann", 0, refusals.BorrowNotReturnable, 1,
+		},
+		"at its end": {signed.Terms{Borrow: &signed.BorrowTerms{Days: 7}}, "ann", 5 * 24 * time.Hour, "", 1},
 	} {
 		r := DeskReplica(t, cadTerms(x.terms))
 		changePool(r, byOperator, "desk", func(p *fsmpb.Pool) { p.Size, p.Products[0].MaxCheckoutDays = 5, 7 })

@@ -214,7 +214,8 @@ func TestNoPoolOfAVendor(t *testing.T) {
 		return r.Do(ask("ann", &fsmpb.Checkout{Product: "g", Choice: c})).Refusal
 	}
 	key := signed.KeyID(PublicKey(VendorKey))
-	ExpectRefusal(t, "by its key", denial(&fsmpb.Choice{VendorKeys: []string{key}}), refusals.NoPool, "vendor_keys", key)
+	ExpectRefusal(t, "by its key", denial(&fsmpb.Choice{VendorKeys: []string{key}}),
+		refusals.NoPool, "vendor_keys", key)
 	ExpectRefusal(t, "by its name", denial(&fsmpb.Choice{Vendor: new("")}), refusals.NoPool,
 		"vendor", r.State.VendorName(""))
 }

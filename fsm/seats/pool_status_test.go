@@ -267,7 +267,8 @@ func TestCapacityBesideAnOverusedProduct(t *testing.T) {
 	grantTwoProducts(r, "a", 1, 20)
 	define := func(f uint64) *fsmpb.Pool {
 		return &fsmpb.Pool{
-			Name: "p", Contract: "a", Size: 20, Products: []*fsmpb.PoolProduct{{Name: "f", Cap: f}, {Name: "g", Cap: 5}},
+			Name: "p", Contract: "a", Size: 20,
+			Products: []*fsmpb.PoolProduct{{Name: "f", Cap: f}, {Name: "g", Cap: 5}},
 		}
 	}
 	r.Must(PoolBody(define(10), true))

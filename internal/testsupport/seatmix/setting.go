@@ -71,7 +71,8 @@ func (w World) Change(p *fsmpb.Pool, settings []Setting) {
 // GroupChange draws a change of one of the groups that the settings name.
 func (w World) GroupChange() *fsmpb.ChangeGroup {
 	cmd := &fsmpb.ChangeGroup{Group: Pick(w.Dice, "group", "eng", "ops")}
-	switch members := Pick(w.Dice, "members", Members...); Pick(w.Dice, "change", "replace", "add", "remove", "delete") {
+	members := Pick(w.Dice, "members", Members...)
+	switch Pick(w.Dice, "change", "replace", "add", "remove", "delete") {
 	case "replace":
 		cmd.Add, cmd.Replace = members, true
 	case "add":
