@@ -3,7 +3,7 @@ package rules
 // Newest is the newest revision of the rules that this build knows. If builds would decide a command
 // differently, they all follow the revision that the cluster has adopted. A mixed cluster therefore
 // reaches the same state on every node, and a rollback works until a newer revision is adopted.
-const Newest = Revision9
+const Newest = Revision10
 
 // The revisions of the rules. The constants of type Change list the changes of Revision4 and later.
 const (
@@ -31,6 +31,8 @@ const (
 	Revision8 = 8
 	// Revision9 adapts the rules to large installations.
 	Revision9 = 9
+	// Revision10 makes a license the sum of its orders, and spends a buyer's moves only on moves.
+	Revision10 = 10
 )
 
 // Change names one decision that a revision has changed. Its value is that revision. Code asks whether the cluster
