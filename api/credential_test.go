@@ -2,15 +2,19 @@ package api_test
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/testsupport/race"
 )
 
 // R1: a read-only role finds no credential in any response, including raw audit rows.
@@ -76,6 +80,81 @@ func TestAuditorsBackupLacksWebhookAddresses(t *testing.T) {
 		if (w.URL == "https://chat.example/hush") != whole || w.HasWithheldURL() == whole ||
 			(w.DisabledMs == 0) != whole {
 			t.Errorf("%s restores %+v", role, w)
+		}
+	}
+}
+
+var (
+	// provingText finds what proves something when it is sent back: signed documents, API tokens and handles.
+	provingText = regexp.MustCompile(`licet-[a-z]+-v\d+(\.[\w-]+){3}|licet_\d+_\w+|"handle":"([^"]+)"`)
+	// provingField finds the fields of a request that take such a text.
+	provingField = regexp.MustCompile(`"(document|statement|key|token|handle)":"[^"]+"`)
+	grantedText  = regexp.MustCompile(`licet_\d+_|"(license_key|connection_string|handle)":"`)
+)
+
+// readEverything returns the proving texts in all that the table of rights lets a role read.
+func (f *fixture) readEverything(x holder, token string, requests map[string]request) (texts []string) {
+	for _, op := range operations() {
+		streams := op.OperationID == "followEvents"
+		if op.method != "GET" || streams || !strings.Contains(access[op.OperationID], x.letter) {
+			continue
+		}
+		for _, customer := range []string{"Acme%20SA", "Bolt", "Core"} {
+			r, isSampled := requests[op.OperationID]
+			if !isSampled {
+				continue // the routes of named users have a fixture of their own, and no documents
+			}
+			r.path = strings.Replace(r.path, "Acme%20SA", customer, 1)
+			for _, found := range provingText.FindAllStringSubmatch(string(f.do(bearer(r, token)).body), -1) {
+				texts = append(texts, cmp.Or(found[2], found[0]))
+			}
+		}
+	}
+	slices.Sort(texts)
+	return slices.Compact(texts)
+}
+
+// M10, R1: each role sends what it can read to each route that it may write to. Unless it may create tokens anyway,
+// that gets it no credential, and no new token.
+func TestWhatARoleReadsOpensNothing(t *testing.T) {
+	race.SkipSequential(t)
+	tried := map[string]bool{}
+	for _, x := range letters {
+		if strings.Contains(access["createToken"], x.letter) {
+			continue
+		}
+		f, requests := newSampleFixture(t)
+		f.prepareRoles()
+		caller := visitor{f, f.proved(roles.ByToken, x.role, x.own), ""}
+
+		// Acme's contract was loaded by hand. An operator has sold to Core, and the caller, if it may, to Bolt.
+		f.revokeKey(f.onboard(shopOrder{Document: purchase(t, "core", 1, "Core", 5)}).Administrator)
+		if strings.Contains(access["addCustomer"], x.letter) {
+			caller.order(purchase(t, "bolt", 1, "Bolt", 5))
+		}
+		lastToken := f.node.view().LastToken()
+
+		for _, text := range f.readEverything(x, caller.token, requests) {
+			for _, op := range operations() {
+				r := requests[op.OperationID]
+				if !strings.Contains(access[op.OperationID], x.letter) || !provingField.MatchString(r.body) {
+					continue
+				}
+				r.body = provingField.ReplaceAllString(r.body, `"$1":"`+text+`"`)
+				r.body = strings.Replace(r.body, `,"pool":"bolt","size":2,"fixed":true`, `,"existing":true`, 1)
+				tried[x.letter+" "+op.OperationID] = true
+				if got := grantedText.Find(f.do(bearer(r, caller.token).bad()).body); got != nil {
+					t.Errorf("%s %s: sending %.30s to %s gets %s", x.role, x.title, text, op.OperationID, got)
+				}
+			}
+		}
+		if f.node.view().LastToken() != lastToken {
+			t.Errorf("%s %s has created a token", x.role, x.title)
+		}
+	}
+	for _, want := range []string{"p addCustomer", "v putContract", "i activate"} {
+		if !tried[want] {
+			t.Errorf("%q was not tried", want)
 		}
 	}
 }

@@ -2,6 +2,8 @@ package api
 
 import (
 	"cmp"
+	"crypto/ed25519"
+	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -92,7 +94,17 @@ func (s *service) selectCustomerFromPath(c *call) error {
 		return problems.Forbidden(c.principal, "a customer may also have the contracts of other vendors")
 	}
 	id, err := s.customerID(c, c.PathValue("customer"))
-	return cmp.Or(err, c.selectCustomer(id))
+	return cmp.Or(err, c.selectCustomer(id), c.checkSellsTo(s.Node.View(), id))
+}
+
+// checkSellsTo keeps a shop to the customers that its token names, if it names any (rule M10).
+func (c *call) checkSellsTo(v *fsm.View, id string) error {
+	allowed := c.principal.Scope.SellsTo
+	meansCustomer := func(name string) bool { return name == id || slices.Equal(v.CustomersCalled(name), []string{id}) }
+	if len(allowed) == 0 || slices.ContainsFunc(allowed, meansCustomer) {
+		return nil
+	}
+	return problems.Forbidden(c.principal, "the token sells only to "+humanize.AbbreviateList(allowed))
 }
 
 func (s *service) lookUpCustomer(c *call) (*fsm.View, *contracts.Customer, error) {
@@ -134,11 +146,21 @@ func (s *service) getCustomerContracts(c *call) (any, error) {
 	}
 	for _, status := range v.ForCustomer(c.customer).Contracts("", math.MaxInt) {
 		contract := convert.ContractWithDocument(v, status)
+		if !hasRight(c.principal, roles.MayReadContracts) {
+			contract.Document = withoutSignature(contract.Document)
+		}
 		contract.References = status.Order.GetReferences()
 		contract.HighestRevision = v.HighestRevisionNumber(status.Contract)
 		out.Customer, out.Contracts = c.customer, append(out.Contracts, contract)
 	}
 	return out, nil
+}
+
+// withoutSignature returns a document that can be read, but not sent back as an order. Whoever repeats an order gets
+// its secrets again, so the signature is what tells a shop from the thief of its token (rule M10).
+func withoutSignature(document string) string {
+	zeros := base64.RawURLEncoding.EncodeToString(make([]byte, ed25519.SignatureSize))
+	return document[:strings.LastIndex(document, ".")+1] + zeros
 }
 
 // updateCustomer changes a hosted customer's name or settings (rule M1).

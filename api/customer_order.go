@@ -92,6 +92,7 @@ func (s *service) addCustomer(c *call) (any, error) {
 		loadContractAndPools = o.loadInSteps // older nodes need separate steps for the pools
 	}
 	for _, stage := range []func() error{
+		o.checkSeller,
 		o.checkPoolOptions,
 		o.claimCustomerName, // rejects another buyer's name, or claims a free one with the extra first load
 		o.reactivateCustomer,
@@ -155,6 +156,12 @@ func (o *order) readContract() (err error) {
 	}
 	o.customer = o.plannedState.CustomerFor(o.contract)
 	o.previousRevision = o.currentRevision()
+	// The errors below would name the contract's present customer.
+	for _, id := range []string{o.customer, cmp.Or(o.plannedState.CustomerOf(o.contract.Key()), o.customer)} {
+		if err := o.call.checkSellsTo(o.plannedState, id); err != nil {
+			return err
+		}
+	}
 	const useOtherName = "Sign the contract with a different customer name."
 	if o.customer == contracts.OwnVendor {
 		return invalidFieldProblem("document", useOtherName,
@@ -186,6 +193,21 @@ func (o *order) customerRecord() *fsmpb.CustomerRecord {
 		return x.CustomerRecord
 	}
 	return nil
+}
+
+// checkSeller keeps a shop from taking over a contract that an operator has loaded, whose file many may have (rule
+// M10). Before rules.PoolsFollowContracts, nothing tells such a contract from one that came with an order.
+func (o *order) checkSeller() error {
+	loadedByHand := o.alreadyLoaded && !cameWithOrder(o.previousRevision) &&
+		o.plannedState.HasRule(rules.PoolsFollowContracts)
+	if !loadedByHand || hasRight(o.call.principal, roles.MayManageTokens) {
+		return nil
+	}
+	if own, err := o.findCreatedToken(tokens.AdministratorName); own != nil || err != nil {
+		return err // the shop repeats an order that it placed under those earlier rules
+	}
+	return problems.Forbidden(o.call.principal, "an operator has already loaded contract "+o.contract.Key()).
+		WithNext("If the customer needs tokens, have an operator run `licet customer add` with this contract.")
 }
 
 // reactivateCustomer makes a removed customer active again, unless the order is a refund.

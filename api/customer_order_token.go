@@ -31,8 +31,13 @@ func (o *order) createTokens() error {
 	return o.createKey()
 }
 
+// createAdministrator gives the customer an administrator's token, unless they have one or one was revoked. A new
+// revision replaces a token that has expired with its seller's (rule M13).
 func (o *order) createAdministrator() error {
-	if o.hasToken(roles.SiteOperator, o.alreadyLoaded) {
+	record := o.customerRecord()
+	wasRevoked := record != nil &&
+		(record.AdministratorRevokedMs > record.ReturnedMs || o.hasRevokedToken(roles.SiteOperator))
+	if wasRevoked || o.hasToken(roles.SiteOperator, o.alreadyLoaded) {
 		return nil
 	}
 	return o.addCallersToken(&fsmpb.CreateToken{
@@ -48,7 +53,9 @@ func (o *order) createKey() error {
 	placed := o.currentRevision().Order
 	revokedKeys := o.plannedState.RevokedKeys(o.customer)
 	// Without a seller, the order is from before revocations were counted, or its contract was loaded by hand.
-	if placed.GetRevokedKeys() != revokedKeys || o.hasToken(roles.Client, o.alreadyLoaded && placed.GetSeller() == "") {
+	uncounted := o.alreadyLoaded && placed.GetSeller() == ""
+	wasRevoked := placed.GetRevokedKeys() != revokedKeys || uncounted && o.hasRevokedToken(roles.Client)
+	if wasRevoked || o.hasToken(roles.Client, uncounted) {
 		return nil
 	}
 
@@ -85,21 +92,20 @@ func (o *order) addCallersToken(command *fsmpb.CreateToken) error {
 	return o.addStep(o.stepID(command.Name), command)
 }
 
-// hasToken reports whether the customer has a valid token with a role. With evenEnded, one that has expired or was
-// revoked counts too, so that repeating an order doesn't undo that.
-func (o *order) hasToken(role roles.Role, evenEnded bool) bool {
-	counts := func(token *tokens.Token) bool {
-		switch {
-		case token.Role != role || token.Scope.Site != "" || token.Scope.Only != "":
-			return false
-		case token.RevokedMs != 0:
-			// Removing a customer revokes their tokens. If the customer has since returned, they need new ones.
-			return evenEnded && token.RevokedMs > o.customerRecord().GetReturnedMs()
-		}
-		return evenEnded || !token.Expired(o.nowMs())
-	}
-	v := o.plannedState.ForCustomer(o.customer)
-	return slices.ContainsFunc(slices.Concat(v.Tokens(0, math.MaxInt), v.RevokedTokens(0, math.MaxInt)), counts)
+// hasToken reports whether the customer has a valid token with a role. With evenExpired, an expired one counts too.
+func (o *order) hasToken(role roles.Role, evenExpired bool) bool {
+	return slices.ContainsFunc(o.plannedState.ForCustomer(o.customer).Tokens(0, math.MaxInt), func(x *tokens.Token) bool {
+		return x.HasWholeRole(role) && (evenExpired || !x.Expired(o.nowMs()))
+	})
+}
+
+// hasRevokedToken reports whether the cluster remembers revoking a token of the customer with a role. Removing a
+// customer revokes their tokens too, and if the customer has since returned, they need new ones.
+func (o *order) hasRevokedToken(role roles.Role) bool {
+	revoked := o.plannedState.ForCustomer(o.customer).RevokedTokens(0, math.MaxInt)
+	return slices.ContainsFunc(revoked, func(x *tokens.Token) bool {
+		return x.HasWholeRole(role) && x.RevokedMs > o.customerRecord().GetReturnedMs()
+	})
 }
 
 // deriveKey computes the secret of a buyer's key. After a rebuild, any of the customer's orders may come first, so the

@@ -2841,7 +2841,7 @@ paths:
       operationId: addCustomer
       tags: [customers]
       summary: Sets up a hosted customer from a signed contract, or adds a further order.
-      description: This imports the contract, and creates a pool, a sign-in for the customer's administrator and a token for desktops. licet checks all steps before it runs the first one, and each step can fail with the same errors as its own route. You can repeat the request at any time, with any `Idempotency-Key`. A repeat completes an interrupted setup, but doesn't restore anything that has since been changed, deleted or revoked. The caller who created the tokens gets their secrets again, and a full operator gets the token for desktops (rule M13). A further contract or revision adds its seats to the pool that the customer already has (rule M11), and licet creates only the tokens that the customer doesn't have yet.
+      description: This imports the contract, and creates a pool, a sign-in for the customer's administrator and a token for desktops. licet checks all steps before it runs the first one, and each step can fail with the same errors as its own route. You can repeat the request at any time, with any `Idempotency-Key`. A repeat completes an interrupted setup, but doesn't restore anything that has since been changed, deleted or revoked. The caller who created the tokens gets their secrets again, and a full operator gets the token for desktops (rule M13). A further contract or revision adds its seats to the pool that the customer already has (rule M11), and licet creates only the tokens that the customer doesn't have yet. It never replaces a revoked administrator's token. A shop can't send a revision that an operator has loaded.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2893,7 +2893,7 @@ paths:
       operationId: getCustomerContracts
       tags: [customers]
       summary: Returns a customer's contracts, from which a seller prepares the next order (rule M10).
-      description: A new customer has no contracts.
+      description: A new customer has no contracts. For a shop, the signature of each `document` is replaced by zeros, because a signed contract is what gets an order's secrets again.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -10120,6 +10120,13 @@ components:
           items: {$ref: "#/components/schemas/NameOfGroup"}
           description: For the `client` role, the groups that all of the token's requests belong to (rule W2).
           x-go-type-skip-optional-pointer: true
+        sells_to:
+          type: array
+          minItems: 1
+          maxItems: 50
+          items: {$ref: "#/components/schemas/Line"}
+          description: For a shop, the only customers that the token can sell to, read and suspend. They need not exist yet.
+          x-go-type-skip-optional-pointer: true
         names: {type: boolean, description: "If true, the token may see real names in reports instead of pseudonyms.", x-go-type-skip-optional-pointer: true}
         max_leases: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "For the `client` role, the maximum number of concurrent leases. 0 means no limit. Defaults to 250,000."}
         max_tickets: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "For the `client` role, the maximum number of concurrent tickets. 0 means no limit. Defaults to 25,000."}
@@ -13319,6 +13326,13 @@ components:
         read_only: {type: boolean, description: "For the `instance` role, prevents the token from changing anything and from reading the license key.", x-go-type-skip-optional-pointer: true}
         customer: {type: string, minLength: 1, maxLength: 254, description: "Limits the token to this customer's contracts, and to their instances, pools and license requests.", x-go-type-skip-optional-pointer: true}
         only: {type: string, minLength: 1, maxLength: 9, pattern: ^(reports|help-desk|observe|shop|slurm)$, description: "Limits the role to one task: `reports` or `slurm` for an auditor, `help-desk` for a site operator, or `observe` or `shop` for an operator.", x-go-type-skip-optional-pointer: true}
+        sells_to:
+          type: array
+          minItems: 1
+          maxItems: 50
+          items: {$ref: "#/components/schemas/Line"}
+          description: For a shop, the only customers that the token can sell to, read and suspend. They need not exist yet.
+          x-go-type-skip-optional-pointer: true
         names: {type: boolean, description: "If true, the token may see real names in reports instead of pseudonyms.", x-go-type-skip-optional-pointer: true}
         vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors.", x-go-type-skip-optional-pointer: true}
         person: {type: string, minLength: 1, maxLength: 254, description: "Assigns the role to the company account with this name (see `oidc.user_claim`) instead of creating a secret. This works for the `operator`, `site-operator` and `auditor` roles.", x-go-type-skip-optional-pointer: true}
@@ -13378,6 +13392,13 @@ components:
         only: {type: string, minLength: 1, maxLength: 9, pattern: ^(reports|help-desk|observe|shop|slurm)$, description: "Limits the role to one task: `reports` or `slurm` for an auditor, `help-desk` for a site operator, or `observe` or `shop` for an operator.", x-go-type-skip-optional-pointer: true}
         names: {type: boolean, description: "If true, the token may see real names in reports instead of pseudonyms.", x-go-type-skip-optional-pointer: true}
         vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors.", x-go-type-skip-optional-pointer: true}
+        sells_to:
+          type: array
+          minItems: 1
+          maxItems: 50
+          items: {$ref: "#/components/schemas/Line"}
+          description: For a shop, the only customers that the token can sell to, read and suspend. They need not exist yet.
+          x-go-type-skip-optional-pointer: true
         maker: {type: string, description: "Who created the token, by their name in the audit trail.", x-go-type-skip-optional-pointer: true}
         revoked: {type: string, format: date-time, description: When the token was revoked.}
         made:

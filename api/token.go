@@ -146,6 +146,7 @@ func (s *service) convertToken(token *tokens.Token) apiv1.Token {
 		Groups:       token.Scope.Groups,
 		Customer:     token.Scope.Customer,
 		Only:         token.Scope.Only,
+		SellsTo:      token.Scope.SellsTo,
 		Names:        token.Scope.Names,
 		Maker:        token.CreatedBy,
 		Revoked:      convert.OptionalTime(token.RevokedMs),
@@ -230,10 +231,14 @@ func readNewToken(form *request.Form) *fsmpb.CreateToken {
 			Only:     form.OptionalName("only"), // limits the role to one task
 			Names:    form.Bool("names"),        // shows real names in reports
 			Vendor:   form.OptionalName("vendor"),
+			SellsTo:  form.Texts("sells_to", roles.MaxSellsTo, plain.CheckLine),
 		},
 	}
 	if len(form.Faults) == 0 && form.Has("groups") && len(command.Scope.Groups) == 0 {
 		form.Rejectf("groups", "groups: name at least one, or leave the field out")
+	}
+	if len(form.Faults) == 0 && form.Has("sells_to") && len(command.Scope.SellsTo) == 0 {
+		form.Rejectf("sells_to", "sells_to: name at least one customer, or leave the field out")
 	}
 	command.MaxLeases = readTokenLimit(form, roles.Role(command.Role), "max_leases", tokens.DefaultMaxLeases)
 	command.MaxTickets = readTokenLimit(form, roles.Role(command.Role), "max_tickets", tokens.DefaultMaxTickets)

@@ -242,7 +242,8 @@ func (c *configurer) putToken(x *fsmpb.TokenConfiguration) *fsmpb.Refusal {
 	}
 	wanted.Scope = scope.Proto()
 	err := cmp.Or(roles.CheckRole(roles.Role(wanted.Role), scope),
-		plain.ErrorIf(scope.Customer != "" || wanted.Origin != nil, "customer: such a token is not configuration"))
+		plain.ErrorIf(scope.Customer != "" || wanted.Origin != nil, "customer: such a token is not configuration"),
+		plain.ErrorIf(rulesForToken(wanted) > c.Meta.Rules, "the cluster's upgrade is not finalised yet"))
 	if err != nil {
 		return refusals.BadInput(err)
 	}

@@ -93,6 +93,9 @@ func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
 		return uint32(rules.KeysBelongToSales)
 	}
 	scope := cmd.GetScope()
+	if len(scope.GetSellsTo()) > 0 {
+		return uint32(rules.ShopsOnlySell)
+	}
 	purpose := scope.GetOnly() // set if the token may be used for only one purpose
 	if purpose == roles.OnlySlurm {
 		return rules.Revision7

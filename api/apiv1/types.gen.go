@@ -6042,6 +6042,9 @@ type Token struct {
 	// Role The role of a token, certificate or user.
 	Role AccessRole `json:"role"`
 
+	// SellsTo For a shop, the only customers that the token can sell to, read and suspend. They need not exist yet.
+	SellsTo []Line `json:"sells_to,omitempty"`
+
 	// Site For the `site-operator` role, the site that the token is limited to.
 	Site string `json:"site,omitempty"`
 
@@ -6126,6 +6129,9 @@ type TokenConfiguration struct {
 	// Role The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Role Name `json:"role"`
 
+	// SellsTo For a shop, the only customers that the token can sell to, read and suspend. They need not exist yet.
+	SellsTo []Line `json:"sells_to,omitempty"`
+
 	// Site For the `site-operator` role, the site that the token is limited to.
 	Site string `json:"site,omitempty"`
 
@@ -6182,6 +6188,9 @@ type TokenCreation struct {
 
 	// Role The role of a token, certificate or user.
 	Role AccessRole `json:"role"`
+
+	// SellsTo For a shop, the only customers that the token can sell to, read and suspend. They need not exist yet.
+	SellsTo []Line `json:"sells_to,omitempty"`
 
 	// Site For the `site-operator` role, the site that the token is limited to.
 	Site string `json:"site,omitempty"`

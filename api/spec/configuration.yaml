@@ -109,6 +109,7 @@ schemas:
       pools: {like: TokenCreation, kind: Note}
       user: {like: TokenCreation, kind: Line}
       groups: {like: TokenCreation, kind: Group}
+      sells_to: {like: TokenCreation, kind: Line}
       names: {like: TokenCreation}
       max_leases: {like: TokenCreation, pointer: true}
       max_tickets: {like: TokenCreation, pointer: true}

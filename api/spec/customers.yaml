@@ -31,8 +31,10 @@ routes:
       desktops. licet checks all steps before it runs the first one, and each step can fail with the same errors as its
       own route. You can repeat the request at any time, with any `Idempotency-Key`. A repeat completes an interrupted
       setup, but doesn't restore anything that has since been changed, deleted or revoked. The caller who created the
-      tokens gets their secrets again, and a full operator gets the token for desktops (rule M13). A further contract or revision adds its seats to the pool that the customer
-      already has (rule M11), and licet creates only the tokens that the customer doesn't have yet.
+      tokens gets their secrets again, and a full operator gets the token for desktops (rule M13). A further contract or
+      revision adds its seats to the pool that the customer already has (rule M11), and licet creates only the tokens
+      that the customer doesn't have yet. It never replaces a revoked administrator's token. A shop can't send a
+      revision that an operator has loaded.
     body: {schema: CustomerOrder}
     responses:
       200: {description: "The customer's pools and tokens for this contract.", schema: CustomerSetup}
@@ -59,7 +61,9 @@ routes:
     operationId: getCustomerContracts
     kinds: [read, MaySell]
     summary: Returns a customer's contracts, from which a seller prepares the next order (rule M10).
-    description: A new customer has no contracts.
+    description: >-
+      A new customer has no contracts. For a shop, the signature of each `document` is replaced by zeros, because a
+      signed contract is what gets an order's secrets again.
     parameters: [CustomerName]
     responses:
       200: {description: The contracts., schema: CustomerContracts}

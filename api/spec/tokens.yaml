@@ -226,6 +226,8 @@ schemas:
         description: >-
           Limits the role to one task: `reports` or `slurm` for an auditor, `help-desk` for a site operator, or
           `observe` or `shop` for an operator.
+      sells_to: {type: array, minItems: 1, maxItems: 50, items: Line,
+        description: "For a shop, the only customers that the token can sell to, read and suspend. They need not exist yet."}
       names: {type: boolean, description: "If true, the token may see real names in reports instead of pseudonyms."}
       vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
         description: "For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors."}
@@ -312,6 +314,7 @@ schemas:
       names: {type: boolean, description: "If true, the token may see real names in reports instead of pseudonyms."}
       vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
         description: "For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors."}
+      sells_to: {like: TokenCreation}
       maker: {type: string, description: "Who created the token, by their name in the audit trail."}
       revoked: {type: string, format: date-time, description: When the token was revoked.}
       made:

@@ -454,6 +454,7 @@ func (s *State) CarryOverCustomers(present []*Customer) {
 		record := store.Clone(x.CustomerRecord)
 		if restored, ok := s.CustomerTable.Get(x.Customer); ok {
 			record.RevokedKeys = max(record.RevokedKeys, restored.RevokedKeys) // rule M13
+			record.AdministratorRevokedMs = max(record.AdministratorRevokedMs, restored.AdministratorRevokedMs)
 		}
 		s.SetCustomer(record)
 	}

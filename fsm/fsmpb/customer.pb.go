@@ -210,9 +210,11 @@ type CustomerRecord struct {
 	EventIgnored bool   `protobuf:"varint,10,opt,name=event_ignored,json=eventIgnored,proto3" json:"event_ignored,omitempty"`
 	LoginDomain  string `protobuf:"bytes,11,opt,name=login_domain,json=loginDomain,proto3" json:"login_domain,omitempty"`
 	// How many keys from the customer's orders have been revoked (rule M13).
-	RevokedKeys   uint64 `protobuf:"varint,15,opt,name=revoked_keys,json=revokedKeys,proto3" json:"revoked_keys,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	RevokedKeys uint64 `protobuf:"varint,15,opt,name=revoked_keys,json=revokedKeys,proto3" json:"revoked_keys,omitempty"`
+	// When an administrator's token was last revoked, or 0 (rule M13).
+	AdministratorRevokedMs int64 `protobuf:"varint,16,opt,name=administrator_revoked_ms,json=administratorRevokedMs,proto3" json:"administrator_revoked_ms,omitempty"`
+	unknownFields          protoimpl.UnknownFields
+	sizeCache              protoimpl.SizeCache
 }
 
 func (x *CustomerRecord) Reset() {
@@ -325,6 +327,13 @@ func (x *CustomerRecord) GetLoginDomain() string {
 func (x *CustomerRecord) GetRevokedKeys() uint64 {
 	if x != nil {
 		return x.RevokedKeys
+	}
+	return 0
+}
+
+func (x *CustomerRecord) GetAdministratorRevokedMs() int64 {
+	if x != nil {
+		return x.AdministratorRevokedMs
 	}
 	return 0
 }
@@ -524,7 +533,7 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"\n" +
 	"\b_addressB\x18\n" +
 	"\x16_recommend_fewer_seatsB\x0f\n" +
-	"\r_login_domain\"\xa1\x03\n" +
+	"\r_login_domain\"\xdb\x03\n" +
 	"\x0eCustomerRecord\x12\x1a\n" +
 	"\bcustomer\x18\x01 \x01(\tR\bcustomer\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -540,7 +549,8 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"\revent_ignored\x18\n" +
 	" \x01(\bR\feventIgnored\x12!\n" +
 	"\flogin_domain\x18\v \x01(\tR\vloginDomain\x12!\n" +
-	"\frevoked_keys\x18\x0f \x01(\x04R\vrevokedKeys\"\xe2\x01\n" +
+	"\frevoked_keys\x18\x0f \x01(\x04R\vrevokedKeys\x128\n" +
+	"\x18administrator_revoked_ms\x18\x10 \x01(\x03R\x16administratorRevokedMs\"\xe2\x01\n" +
 	"\x05Order\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12$\n" +

@@ -146,6 +146,13 @@ func (m *CustomerRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) 
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.AdministratorRevokedMs != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.AdministratorRevokedMs))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x80
+	}
 	if m.RevokedKeys != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.RevokedKeys))
 		i--
@@ -462,6 +469,9 @@ func (m *CustomerRecord) SizeVT() (n int) {
 	}
 	if m.RevokedKeys != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.RevokedKeys))
+	}
+	if m.AdministratorRevokedMs != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.AdministratorRevokedMs))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1145,6 +1155,25 @@ func (m *CustomerRecord) UnmarshalVT(dAtA []byte) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.RevokedKeys |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 16:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field AdministratorRevokedMs", wireType)
+			}
+			m.AdministratorRevokedMs = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.AdministratorRevokedMs |= int64(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

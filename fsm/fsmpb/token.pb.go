@@ -320,7 +320,9 @@ type TokenScope struct {
 	// The groups that the requests of a client token are in (rule W2).
 	Groups []string `protobuf:"bytes,60,rep,name=groups,proto3" json:"groups,omitempty"`
 	// The vendor of a vendor token. Empty means the cluster's first vendor.
-	Vendor        string `protobuf:"bytes,180,opt,name=vendor,proto3" json:"vendor,omitempty"`
+	Vendor string `protobuf:"bytes,180,opt,name=vendor,proto3" json:"vendor,omitempty"`
+	// The only customers that a shop's token may sell to. Empty means any customer.
+	SellsTo       []string `protobuf:"bytes,9,rep,name=sells_to,json=sellsTo,proto3" json:"sells_to,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -423,6 +425,13 @@ func (x *TokenScope) GetVendor() string {
 		return x.Vendor
 	}
 	return ""
+}
+
+func (x *TokenScope) GetSellsTo() []string {
+	if x != nil {
+		return x.SellsTo
+	}
+	return nil
 }
 
 type TokenRecord struct {
@@ -717,7 +726,7 @@ const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"\vRevokeToken\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\x04R\x05token\"'\n" +
 	"\rNoteTokenUses\x12\x16\n" +
-	"\x06tokens\x18\x01 \x03(\x04R\x06tokens\"\xfa\x01\n" +
+	"\x06tokens\x18\x01 \x03(\x04R\x06tokens\"\x95\x02\n" +
 	"\n" +
 	"TokenScope\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x1a\n" +
@@ -729,7 +738,8 @@ const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"\x04only\x18\a \x01(\tR\x04only\x12\x14\n" +
 	"\x05names\x18\b \x01(\bR\x05names\x12\x16\n" +
 	"\x06groups\x18< \x03(\tR\x06groups\x12\x17\n" +
-	"\x06vendor\x18\xb4\x01 \x01(\tR\x06vendor\"\x88\x04\n" +
+	"\x06vendor\x18\xb4\x01 \x01(\tR\x06vendor\x12\x19\n" +
+	"\bsells_to\x18\t \x03(\tR\asellsTo\"\x88\x04\n" +
 	"\vTokenRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +

@@ -315,6 +315,15 @@ func (m *TokenScope) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 			dAtA[i] = 0xe2
 		}
 	}
+	if len(m.SellsTo) > 0 {
+		for iNdEx := len(m.SellsTo) - 1; iNdEx >= 0; iNdEx-- {
+			i -= len(m.SellsTo[iNdEx])
+			copy(dAtA[i:], m.SellsTo[iNdEx])
+			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.SellsTo[iNdEx])))
+			i--
+			dAtA[i] = 0x4a
+		}
+	}
 	if m.Names {
 		i--
 		if m.Names {
@@ -730,6 +739,12 @@ func (m *TokenScope) SizeVT() (n int) {
 	}
 	if m.Names {
 		n += 2
+	}
+	if len(m.SellsTo) > 0 {
+		for _, s := range m.SellsTo {
+			l = len(s)
+			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
+		}
 	}
 	if len(m.Groups) > 0 {
 		for _, s := range m.Groups {
@@ -1743,6 +1758,38 @@ func (m *TokenScope) UnmarshalVT(dAtA []byte) error {
 				}
 			}
 			m.Names = bool(v != 0)
+		case 9:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field SellsTo", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			m.SellsTo = append(m.SellsTo, string(dAtA[iNdEx:postIndex]))
+			iNdEx = postIndex
 		case 60:
 			if wireType != 2 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Groups", wireType)

@@ -420,7 +420,12 @@ type Scope struct {
 	ReadOnly bool
 	// Vendor names the vendor that the role Vendor acts for. Empty means the cluster's first vendor.
 	Vendor string
+	// SellsTo names the only customers that a shop may deal with. Empty means any customer (rule M10).
+	SellsTo []string
 }
+
+// MaxSellsTo is the maximum number of customers in a scope. A vendor key's limits can name as many.
+const MaxSellsTo = 50
 
 // Proto converts the scope for a command or snapshot. It returns nil for an empty scope.
 func (s Scope) Proto() *fsmpb.TokenScope {
@@ -438,16 +443,17 @@ func (s Scope) Proto() *fsmpb.TokenScope {
 		Groups:   s.Groups,
 		ReadOnly: s.ReadOnly,
 		Vendor:   s.Vendor,
+		SellsTo:  s.SellsTo,
 	}
 }
 
 func (s Scope) isEmpty() bool {
 	return s.Site == "" && s.Customer == "" && s.Only == "" && s.User == "" && s.Vendor == "" &&
-		s.Instance == 0 && len(s.Pools) == 0 && len(s.Groups) == 0 &&
+		s.Instance == 0 && len(s.Pools) == 0 && len(s.Groups) == 0 && len(s.SellsTo) == 0 &&
 		!s.Names && !s.ReadOnly
 }
 
-// ScopeFromProto is the reverse of Proto. It sorts the pools.
+// ScopeFromProto is the reverse of Proto. It sorts the pools and the customers.
 func ScopeFromProto(p *fsmpb.TokenScope) Scope {
 	pools := slices.Clone(p.GetPools())
 	slices.Sort(pools)
@@ -462,6 +468,7 @@ func ScopeFromProto(p *fsmpb.TokenScope) Scope {
 		Groups:   p.GetGroups(),
 		ReadOnly: p.GetReadOnly(),
 		Vendor:   p.GetVendor(),
+		SellsTo:  slices.Sorted(slices.Values(p.GetSellsTo())),
 	}
 }
 
@@ -479,6 +486,7 @@ func CheckRole(r Role, s Scope) error {
 	return errors.Join(
 		s.checkFieldsForRole(r),
 		plain.ErrorIf(s.ReadOnly && r != Instance, "read_only: only the role instance supports it"),
+		plain.ErrorIf(len(s.SellsTo) > 0 && s.Only != OnlyShop, "sells_to: only a shop's token supports it"),
 		plain.ErrorIf(!taskSuitsRole,
 			"only: it must be reports or slurm for the role auditor, "+
 				"help-desk for the role site-operator, or observe or shop for the role operator"),
@@ -534,6 +542,8 @@ func (s Scope) CheckTexts() error {
 		plain.CheckRange("number of groups", uint64(len(s.Groups)), 0, MaxRequestGroups),
 		plain.CheckList("groups", s.Groups, plain.CheckGroup),
 		plain.CheckOptional(plain.CheckLine, "user", s.User),
+		plain.CheckRange("number of customers in sells_to", uint64(len(s.SellsTo)), 0, MaxSellsTo),
+		plain.CheckEach("sells_to", s.SellsTo, plain.CheckLine),
 	)
 	return errors.Join(errs...)
 }

@@ -438,3 +438,10 @@ const (
 	// ConfigurationsApplyAtOnce adds the command Configure, and records which groups a directory sync maintains (G1).
 	ConfigurationsApplyAtOnce Change = Revision9
 )
+
+// The changes of Revision10.
+const (
+	// ShopsOnlySell lets a shop's token be limited to some customers, and remembers for ever that a customer's
+	// administrator's token was revoked (M10, M13).
+	ShopsOnlySell Change = Revision10
+)

@@ -52,12 +52,28 @@ func (t *Tables) RevokedKeys(customer string) uint64 {
 	return 0
 }
 
-func (s *State) countRevokedKey(token *Token) {
-	if x := s.HostedCustomer(token.Scope.Customer); x != nil && token.IsKey() && s.HasRule(rules.KeysBelongToSales) {
-		record := store.Clone(x.CustomerRecord)
-		record.RevokedKeys++
-		s.contracts().SetCustomer(record)
+// HasWholeRole reports whether the token has a role, and is limited neither to a site nor to a task.
+func (t *Token) HasWholeRole(role roles.Role) bool {
+	return t.Role == role && t.Scope.Site == "" && t.Scope.Only == ""
+}
+
+// noteRevocation records with the customer what an order must not undo, because the cluster forgets revoked tokens.
+func (s *State) noteRevocation(token *Token) {
+	x := s.HostedCustomer(token.Scope.Customer)
+	if x == nil {
+		return
 	}
+
+	record := store.Clone(x.CustomerRecord)
+	switch {
+	case token.IsKey() && s.HasRule(rules.KeysBelongToSales):
+		record.RevokedKeys++
+	case token.HasWholeRole(roles.SiteOperator) && s.HasRule(rules.ShopsOnlySell):
+		record.AdministratorRevokedMs = s.Now.WallMs
+	default:
+		return
+	}
+	s.contracts().SetCustomer(record)
 }
 
 // CheckOrigin checks a new token that is a buyer's key. A revocation may have overtaken the command.

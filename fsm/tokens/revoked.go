@@ -52,7 +52,7 @@ func (s *State) RevokeUnchecked(token *Token) {
 		s.ForgetRevokedToken(oldest)
 	}
 	s.SetRevokedToken(revoked)
-	s.countRevokedKey(token)
+	s.noteRevocation(token)
 	s.contracts().DropUnusedCustomer(customer)
 }
 

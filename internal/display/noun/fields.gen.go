@@ -53,6 +53,7 @@ var TokenConfigurationFields = Fields{
 	{Name: "pools", Kind: KindList, Min: 1, Max: 64, Of: &Field{Required: true, Kind: KindNote, Min: 1, Max: 64}},
 	{Name: "user", Kind: KindLine, Min: 1, Max: 254},
 	{Name: "groups", Kind: KindList, Min: 1, Max: 64, Of: &Field{Required: true, Kind: KindGroup, Min: 1, Max: 64}},
+	{Name: "sells_to", Kind: KindList, Min: 1, Max: 50, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}},
 	{Name: "names", Kind: KindBool},
 	{Name: "max_leases", Kind: KindNumber, Min: 0, Max: 1000000000},
 	{Name: "max_tickets", Kind: KindNumber, Min: 0, Max: 1000000000},

@@ -150,6 +150,7 @@ func TokenScope(x apiv1.Token) string {
 		labelled("customer", x.Customer),
 		labelled("vendor", x.Vendor),
 		labelled("only", x.Only),
+		labelled("sells to", strings.Join(x.SellsTo, "; ")),
 		withNames,
 	)
 }

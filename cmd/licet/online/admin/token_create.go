@@ -40,6 +40,7 @@ func tokenCreateVerb() command.Verb {
 					"they had been queued that much earlier"),
 			command.RepeatedFlag("group",
 				"with the role client: treat the token's requests as members of `GROUP`; you can repeat the flag"),
+			command.RepeatedFlag("sells-to", "with --only shop: sell only to `CUSTOMER`; you can repeat the flag"),
 			command.BoolFlag("read-only",
 				"with the role instance: allow reading named users and checking logins, but no changes"),
 			command.StringFlag("person", "give the role to the company account `NAME` instead of creating a secret"),
@@ -120,6 +121,12 @@ func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err err
 		}
 		_ = s.Set("instance", humanize.FormatUint(serial)) // the flag exists, and takes any text
 	}
+	switch isShop := s.String("only") == roles.OnlyShop; {
+	case isShop && s.IsSet("customer"):
+		return request, s.Usagef("a shop's token belongs to no customer; to limit it to some, use --sells-to")
+	case !isShop && s.IsSet("sells-to"):
+		return request, s.Usagef("--sells-to needs --only shop")
+	}
 	role, scope, err := role.FromFlags(s)
 	if err != nil {
 		return request, err
@@ -137,6 +144,7 @@ func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err err
 		Names:      scope.Names,
 		Vendor:     scope.Vendor,
 		Groups:     command.SplitItems(s.StringSlice("group")),
+		SellsTo:    s.StringSlice("sells-to"),
 		Person:     s.String("person"),
 		LicenseKey: s.Bool("license-key"),
 		MaxLeases:  command.IfSet(s, "max-leases", s.Uint64),

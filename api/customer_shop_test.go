@@ -1,0 +1,112 @@
+package api_test
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
+)
+
+// M10: a sale needs the terms of the customer's contracts, and the sale of 0.8.0 reads them from the documents.
+func TestShopReadsContractsWithoutSignatures(t *testing.T) {
+	f, document := newFixture(t), purchase(t, "bolt", 1, "Bolt", 5)
+	shop := f.colleague(asShop, 0)
+	key := keyIn(shop.order(document))
+	read := func(caller visitor) string {
+		return into[apiv1.CustomerContracts](caller.ask("GET", "customers/Bolt/contracts", "").want(200)).Contracts[0].Document
+	}
+
+	copied := read(shop)
+	if contract, err := signed.ReadContract(copied); err != nil || contract.Products["cad"].Quantity != 5 {
+		t.Errorf("the shop reads %+v, %v", contract, err)
+	}
+	shop.ask("POST", "customers", `{"document":"`+copied+`"}`).refused(apiv1.CodeDocumentInvalid)
+	if keyIn(shop.order(document)) != key {
+		t.Error("an honest retry gets no key")
+	}
+	if read(shop.operator()) != document {
+		t.Error("an operator doesn't get the signed document")
+	}
+}
+
+// M10: a shop that has got hold of the file of an operator's contract.
+func TestShopCantOrderALoadedContract(t *testing.T) {
+	for _, revision := range []uint32{rules.Revision9, rules.Newest} {
+		f, document := newFixtureWith(t, revision), purchase(t, "bolt", 1, "Bolt", 5)
+		f.send("POST", "/v1/contracts", apiv1.ContractImport{Document: document})
+		shop := f.colleague(asShop, 0)
+		for range 2 {
+			shop.ask("POST", "customers", `{"document":"`+document+`","existing":true}`).refused(apiv1.CodeForbidden)
+		}
+		if f.node.view().IsHosted("Bolt") || len(f.node.view().CustomerPools("Bolt")) > 0 {
+			t.Error("the shop has set up the customer")
+		}
+		if sold := shop.operator().order(document); keyIn(sold) == "" || sold.Administrator == nil {
+			t.Errorf("an operator gets %+v", sold)
+		}
+	}
+}
+
+// M13: neither a repeat nor a renewal undoes the revocation, even when the cluster has forgotten the token.
+func TestOrderKeepsAnAdministratorRevoked(t *testing.T) {
+	for _, revision := range []uint32{rules.Revision9, rules.Newest} {
+		f := newFixtureWith(t, revision)
+		f.onboard(shopOrder{Document: purchase(t, "core", 1, "Core", 5)}) // quotas need a second customer
+		shop := f.colleague(asShop, 0)
+		administrator := shop.order(purchase(t, "bolt", 1, "Bolt", 5)).Administrator
+		f.revokeKey(administrator)
+		for i := 0; revision == rules.Newest && i < contracts.MaxCustomerRevokedTokens; i++ {
+			f.revokeKey(new(f.token(`"name":"t","role":"client","pools":["*"],"customer":"Bolt"`)))
+		}
+		if isKnown := f.node.view().TokenEvenIfRevoked(administrator.ID) != nil; isKnown != (revision == rules.Revision9) {
+			t.Fatalf("under revision %d, the cluster remembers the token: %t", revision, isKnown)
+		}
+
+		lastToken := f.node.view().LastToken()
+		shop.order(purchase(t, "bolt", 1, "Bolt", 5))
+		shop.order(purchase(t, "bolt", 2, "Bolt", 6))
+		if f.node.view().LastToken() != lastToken {
+			t.Errorf("under revision %d, an order has created a token", revision)
+		}
+
+		// A customer who returns after a removal begins again.
+		shop.operator().ask("DELETE", "customers/Bolt", "").want(200)
+		f.daysPass(1)
+		if shop.order(purchase(t, "bolt", 3, "Bolt", 6)).Administrator == nil {
+			t.Errorf("under revision %d, a returning customer gets no administrator", revision)
+		}
+	}
+}
+
+// M10.
+func TestShopLimitedToCustomers(t *testing.T) {
+	f := newFixture(t)
+	f.onboard(shopOrder{Document: purchase(t, "core", 1, "Core", 5)})
+	shop := f.colleague(asShop+`,"sells_to":["Bolt, Inc.","Ann@Example.com"]`, 0)
+	f.onboard(shopOrder{Document: purchase(t, "ann", 1, "ann@example.com", 1)})
+	shop.order(purchase(t, "bolt", 1, "Bolt, Inc.", 5))
+	shop.operator().ask("PATCH", "customers/Bolt,%20Inc.", `{"name":"Bolt Group"}`).want(200)
+	shop.order(purchase(t, "bolt", 2, "Bolt Group", 6))
+
+	for customer, status := range map[string]int{"Bolt%20Group": 200, "ann@example.com": 200, "Core": 403, "Dale": 403} {
+		shop.ask("GET", "customers/"+customer+"/contracts", "").want(status)
+		shop.ask("POST", "customers/"+customer+"/suspend", "{}").want(status)
+		shop.ask("POST", "customers/"+customer+"/resume", "{}").want(status)
+	}
+	for _, document := range []string{
+		purchase(t, "core", 2, "Core", 6), purchase(t, "dale", 1, "Dale", 1), purchase(t, "core", 2, "Bolt, Inc.", 6),
+	} {
+		refusal := shop.ask("POST", "customers", fmt.Sprintf(`{"document":%q}`, document)).refused(apiv1.CodeForbidden)
+		if strings.Contains(refusal.Detail, "Core") {
+			t.Errorf("the shop learns of another customer: %s", refusal.Detail)
+		}
+	}
+
+	for _, fields := range []string{asOperator + `,"sells_to":["Core"]`, asShop + `,"sells_to":[]`} {
+		f.do(request{method: "POST", path: "/v1/tokens", body: `{"name":"t",` + fields + `}`}.bad()).want(400)
+	}
+}
