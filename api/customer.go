@@ -144,16 +144,26 @@ func (s *service) getCustomerContracts(c *call) (any, error) {
 	if customer := v.HostedCustomer(c.customer); customer != nil {
 		out.Customer, out.ContactAddress = c.customer, v.CustomerContact(customer)
 	}
+	if v.HasRule(rules.OrdersAddUp) {
+		out.Revision = v.OrdersRevision(c.customer)
+	}
 	for _, status := range v.ForCustomer(c.customer).Contracts("", math.MaxInt) {
 		contract := convert.ContractWithDocument(v, status)
 		if !hasRight(c.principal, roles.MayReadContracts) {
 			contract.Document = withoutSignature(contract.Document)
 		}
 		contract.References = status.Order.GetReferences()
+		contract.Purchases = convert.List(status.Order.GetPurchases(), convertPurchase)
 		contract.HighestRevision = v.HighestRevisionNumber(status.Contract)
 		out.Customer, out.Contracts = c.customer, append(out.Contracts, contract)
 	}
 	return out, nil
+}
+
+func convertPurchase(x *fsmpb.Purchase) apiv1.Purchase {
+	return apiv1.Purchase{
+		Reference: x.Reference, Opens: x.Opens, Seats: x.Seats, Seconds: x.Seconds, FormerTerms: x.FormerTerms,
+	}
 }
 
 // withoutSignature returns a document that can be read, but not sent back as an order. Whoever repeats an order gets

@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"fmt"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -66,5 +67,34 @@ func TestOrderReferences(t *testing.T) {
 
 	if got := f.contractsOf("Bolt").Contracts[0]; !slices.Equal(got.References, want[1:]) || got.HighestRevision != 4 {
 		t.Errorf("revision %d has the references %q", got.HighestRevision, got.References)
+	}
+}
+
+// M13, M14: the seller reads what each order has bought, and a repeat of the first gets the key from a later revision.
+func TestOrderPurchases(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	prepare := func(revision uint64, reference string) shopOrder {
+		return shopOrder{
+			Document: purchase(t, "order", revision, "Bolt", revision), Reference: reference,
+			Purchase:     &apiv1.Purchase{Reference: reference, Seats: 1, FormerTerms: []string{"moves="}},
+			PreparedFrom: f.contractsOf("Bolt").Revision,
+		}
+	}
+	first := f.onboard(prepare(1, "a"))
+	second, overtaken := prepare(2, "b"), prepare(2, "c")
+	if setup := f.onboard(second); !slices.Equal(first.NewProducts, []string{"cad"}) || setup.NewProducts != nil {
+		t.Errorf("the new products are %q, and then %q", first.NewProducts, setup.NewProducts)
+	}
+	f.send("POST", "/v1/customers", overtaken).refused(apiv1.CodeOrderOvertaken)
+
+	if got := keyIn(f.onboard(prepare(2, "a"))); got == "" || got != keyIn(first) {
+		t.Errorf("a repeat of the first order gets the key %q", got)
+	}
+	if got := keyIn(f.onboard(prepare(2, "b"))); got != "" {
+		t.Error("a repeat of the second order gets the key")
+	}
+	if got := f.contractsOf("Bolt").Contracts[0].Purchases; len(got) != 2 || !reflect.DeepEqual(&got[1], second.Purchase) {
+		t.Errorf("the contract has the purchases %+v", got)
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
@@ -117,6 +118,7 @@ func (s *service) newCustomerOrder(c *call) (*order, error) {
 			Size:         form.Number("size", 1, signed.MaxQuantity),
 			ValidUntilMs: form.OptionalEndMillis("valid_until"),
 			Fixed:        form.Bool("fixed"),
+			PreparedFrom: form.Number("prepared_from", 1, request.MaxID),
 		},
 		adminSignInName:     names.Person(form.OptionalText("person", request.CheckPerson)),
 		forExistingCustomer: form.Bool("existing"),
@@ -125,6 +127,12 @@ func (s *service) newCustomerOrder(c *call) (*order, error) {
 	if reference := form.OptionalText("reference", plain.CheckLine); reference != "" {
 		o.poolOptions.References = []string{reference}
 		o.loadCommand.Rules = uint32(rules.OrdersHaveReferences)
+	}
+	form.Object("purchase", func(inner *request.Form) {
+		o.poolOptions.Purchases = []*fsmpb.Purchase{readPurchase(inner)}
+	})
+	if o.poolOptions.PreparedFrom != 0 || o.poolOptions.Purchases != nil {
+		o.loadCommand.Rules = uint32(rules.OrdersAddUp)
 	}
 	err := form.Finish()
 	if err != nil {
@@ -145,6 +153,16 @@ func (s *service) newCustomerOrder(c *call) (*order, error) {
 		o.loadCommand.Order = o.poolOptions
 	}
 	return o, nil
+}
+
+func readPurchase(form *request.Form) *fsmpb.Purchase {
+	return &fsmpb.Purchase{
+		Reference:   form.OptionalText("reference", plain.CheckLine),
+		Opens:       form.Bool("opens"),
+		Seats:       form.Number("seats", 0, signed.MaxQuantity),
+		Seconds:     form.Number("seconds", 0, base.MaxDateMs/1000),
+		FormerTerms: form.Texts("former_terms", pooling.MaxFormerTerms, pooling.CheckFormerTerm),
+	}
 }
 
 // readContract verifies the order's document, and finds its customer and the revision that it replaces.
@@ -262,7 +280,7 @@ func (o *order) commitOrder() error {
 		return nil
 	}
 	code := problems.From(err).Code
-	claimedName := len(o.steps) > 0 && o.steps[0].requestID == hashRequestID(o.customer)
+	claimedName := len(o.steps) > 0 && o.steps[0].requestID == o.claimID()
 	if claimedName && code == apiv1.CodeIdempotencyMismatch {
 		// The extra first load has failed, because another buyer has just used the id that comes from this name.
 		return o.nameTakenProblem()
@@ -323,10 +341,18 @@ func (o *order) claimFreeName() error {
 			"Otherwise, spell the name as `licet customer list` does, or add it as a new customer.",
 			"There is no customer %q yet.", o.customer)
 	default:
-		// The request id depends only on the name, and the cluster rejects a different command with the same id. So if
-		// two buyers claim the name at the same time, only one succeeds.
-		return o.loadContractWithID(hashRequestID(o.customer))
+		return o.loadContractWithID(o.claimID())
 	}
+}
+
+// claimID is the request id that claims the customer's name. The cluster rejects a different command with the same id,
+// so if two buyers claim the name at the same time, only one succeeds.
+func (o *order) claimID() string {
+	if v := o.initialState; v.HasRule(rules.OrdersAddUp) && len(v.CustomerContracts(o.customer)) > 0 {
+		// An early refund may have overtaken a claim, whose id has then been used up.
+		return hashRequestID(fmt.Sprintln(o.customer, v.OrdersRevision(o.customer)))
+	}
+	return hashRequestID(o.customer)
 }
 
 func (o *order) nameTakenProblem() error {
@@ -401,6 +427,11 @@ func (o *order) buildResponse() (_ any, err error) {
 		out.InForce = new(convert.Contract(o.plannedState, status))
 	}
 	out.WithoutPool = o.unpooledProducts()
+	for _, product := range o.contract.ProductNames() {
+		if o.initialState.IsNewProduct(product) {
+			out.NewProducts = append(out.NewProducts, product)
+		}
+	}
 	out.Warnings = append(o.warnings(), warnings.Unbound(o.contract)...)
 	out.Warnings = append(out.Warnings, o.keyWarnings()...)
 	if out.Administrator, err = o.findAdministrator(); err != nil {

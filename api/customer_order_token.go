@@ -72,13 +72,22 @@ func (o *order) createKey() error {
 		return o.addCallersToken(command)
 	}
 
-	command.Origin = &fsmpb.KeyOrigin{Order: o.stepID(), RevokedKeys: revokedKeys}
+	command.Origin = &fsmpb.KeyOrigin{Order: o.keyOrder(), RevokedKeys: revokedKeys}
 	secret, err := o.deriveKey(command.Origin)
 	if err != nil {
 		return err
 	}
 	giveSecret(command, secret, false)
 	return o.addStep(o.stepID(command.Name), command)
+}
+
+// keyOrder identifies the order whose repeats get the key again. A seller who repeats a reference sends the contract's
+// latest revision, which a later order may have brought. Only nodes that know prepared_from go by the reference.
+func (o *order) keyOrder() string {
+	if len(o.poolOptions.References) == 0 || o.poolOptions.PreparedFrom == 0 {
+		return o.stepID()
+	}
+	return hashRequestID(fmt.Sprintln(o.contract.Key(), o.poolOptions.References))
 }
 
 // addCallersToken creates a token that depends on the caller, and can't outlive them (rule R1).
@@ -165,7 +174,8 @@ func (o *order) findCreatedToken(name string) (out *apiv1.Token, err error) {
 func (o *order) textOf(token *tokens.Token) (string, error) {
 	if token.Origin != nil {
 		secret, err := o.deriveKey(token.Origin)
-		if err != nil || token.Origin.Order != o.stepID() || sha256.Sum256(secret) != token.Hash {
+		isFromOrder := token.Origin.Order == o.stepID() || token.Origin.Order == o.keyOrder()
+		if err != nil || !isFromOrder || sha256.Sum256(secret) != token.Hash {
 			return "", err
 		}
 		return connection.TokenText(tokens.KeyID, secret), nil

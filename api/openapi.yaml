@@ -2846,7 +2846,7 @@ paths:
         "400": [bad_request]
         "401": [unauthorized]
         "403": [forbidden]
-        "409": [contract_ended, customer_differs, customer_exists, person_has_role, pool_exists, pool_name_taken, revision_conflict, revision_stale]
+        "409": [contract_ended, customer_differs, customer_exists, order_overtaken, person_has_role, pool_exists, pool_name_taken, revision_conflict, revision_stale]
         "413": [body_too_large]
         "415": [unsupported_media_type]
         "422": [document_invalid, idempotency_mismatch, invalid]
@@ -10455,6 +10455,11 @@ components:
           items: {type: string}
           description: The references of the contract's last 250 orders that had one. Only returned with a customer's contracts.
           x-go-type-skip-optional-pointer: true
+        purchases:
+          type: array
+          items: {$ref: "#/components/schemas/Purchase"}
+          description: What the contract's last 250 orders have added, the oldest first. Only returned with a customer's contracts.
+          x-go-type-skip-optional-pointer: true
         highest_revision: {type: integer, format: uint64, minimum: 1, description: "The number that the next revision must exceed. Only returned with a customer's contracts.", x-go-type-skip-optional-pointer: true}
         warnings:
           type: array
@@ -10610,10 +10615,28 @@ components:
         size: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The size of the pool, or the seats that a further contract adds to it. Defaults to all seats that the contract grants.", x-go-type-skip-optional-pointer: true}
         valid_until: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "When the pool expires. By default, a new pool expires with the contract."}
         reference: {type: string, minLength: 1, maxLength: 254, description: "Your reference for this order. The contract lists it under `references`, so that you can recognise a repeat before you sign another revision.", x-go-type-skip-optional-pointer: true}
+        prepared_from: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "The `revision` of the customer's contracts that you have read. If they have changed since, the order fails with `order_overtaken`.", x-go-type-skip-optional-pointer: true}
+        purchase: {$ref: "#/components/schemas/Purchase"}
         license_key: {type: boolean, description: "If true, a new token `desktops` comes with a license key.", x-go-type-skip-optional-pointer: true}
         fixed: {type: boolean, description: "If true, only operators may change the pool's size and expiry (rule M5).", x-go-type-skip-optional-pointer: true}
         person: {type: string, minLength: 1, maxLength: 254, description: "The company account of the customer's first administrator. They then sign in with that account instead of a secret token.", x-go-type-skip-optional-pointer: true}
       example: {document: licet-contract-v1.9f86d081884c7d65.eyJpZCI6ImFjbWUtMjAyNiJ9.c2lnbmF0dXJl, fixed: true}
+    Purchase:
+      type: object
+      additionalProperties: false
+      description: What an order has added to its contract (rule M14). The cluster keeps it for `licet customer add --refund`, and grants nothing by it. In an order, it has the order's `reference`.
+      properties:
+        reference: {type: string, minLength: 1, maxLength: 254, description: "Your reference for this order. The contract lists it under `references`, so that you can recognise a repeat before you sign another revision.", x-go-type-skip-optional-pointer: true}
+        opens: {type: boolean, description: "If true, the order began the license, or began it afresh after a trial or a refund.", x-go-type-skip-optional-pointer: true}
+        seats: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: The seats that the order added., x-go-type-skip-optional-pointer: true}
+        seconds: {type: integer, format: uint64, minimum: 0, maximum: 250271596800, description: The time that the order added., x-go-type-skip-optional-pointer: true}
+        former_terms:
+          type: array
+          maxItems: 40
+          items: {type: string, minLength: 1, maxLength: 300}
+          description: "`NAME=VALUE` for each term that the order set, with the value from before."
+          x-go-type-skip-optional-pointer: true
+      example: {reference: pay-2, seconds: 31536000}
     CustomerSetup:
       type: object
       additionalProperties: false
@@ -10634,6 +10657,11 @@ components:
           type: array
           items: {$ref: "#/components/schemas/Name"}
           description: The contract's products that are in none of these pools.
+          x-go-type-skip-optional-pointer: true
+        new_products:
+          type: array
+          items: {$ref: "#/components/schemas/Name"}
+          description: The order's products that no contract had before, which may be mistyped.
           x-go-type-skip-optional-pointer: true
         warnings:
           type: array
@@ -10693,6 +10721,7 @@ components:
           type: array
           items: {$ref: "#/components/schemas/Contract"}
           description: All contracts, with their documents.
+        revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: Changes with each order of the customer. Send it in `prepared_from`. Omitted until the upgrade to 0.9.0 is finalised., x-go-type-skip-optional-pointer: true}
       example:
         customer: Acme SA
         contracts: []
@@ -12938,7 +12967,7 @@ components:
       properties:
         line: {type: integer, format: uint32, minimum: 1, description: The line number in the file.}
         code: {type: string, pattern: "^[a-z][a-z_]*$", description: The error code that says why the row was rejected.}
-    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, block_exists, block_limit_reached, block_not_found, block_of_self, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, customer_name_taken, customer_not_found, customer_removed, customer_suspended, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_prunable, not_ready, not_ticket_holder, nothing_anchored, outcome_unknown, overloaded, person_blocked, person_exists, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, rename_needs_operator, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_at_risk, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
+    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, block_exists, block_limit_reached, block_not_found, block_of_self, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, customer_name_taken, customer_not_found, customer_removed, customer_suspended, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_prunable, not_ready, not_ticket_holder, nothing_anchored, order_overtaken, outcome_unknown, overloaded, person_blocked, person_exists, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, rename_needs_operator, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_at_risk, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
     Problem:
       type: object
       additionalProperties: false

@@ -378,6 +378,9 @@ func (s *State) putSiteQuota(cmd *fsmpb.PutShare) (fsmpb.Result, *fsmpb.Refusal)
 // contracts and pools that it affects, in FollowMarks. pooling.Settle then updates the pools, and clears the marks.
 
 func rulesForPutContract(cmd *fsmpb.PutContract) uint32 {
+	if cmd.GetOrder().GetPreparedFrom() != 0 || len(cmd.GetOrder().GetPurchases()) > 0 {
+		return max(cmd.Rules, uint32(rules.OrdersAddUp))
+	}
 	if len(cmd.GetOrder().GetReferences()) > 0 {
 		return max(cmd.Rules, uint32(rules.OrdersHaveReferences))
 	}
@@ -406,6 +409,12 @@ func (s *State) putContractOrOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 		return
 	}
 
+	o.Refusal = s.OvertakenOrderRefusal(next, cmd.Order)
+	if o.Refusal != nil {
+		return
+	}
+	isRepeat := s.ContractNamed(next.Key()).HasOrder(next, cmd.Order)
+
 	// Try the order on a copy first, because the requested pool can only be checked after the contract is loaded.
 	dryRun := s.View().Fork()
 	dryRun.Command = s.Command
@@ -413,8 +422,8 @@ func (s *State) putContractOrOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 	if o.Refusal == nil {
 		o.Refusal = s.placeOrder(o, cmd, next)
 	}
-	if o.Refusal == nil && len(cmd.Order.References) > 0 {
-		s.contracts().AddOrderReference(next.Key(), cmd.Order.References[0])
+	if o.Refusal == nil && !isRepeat {
+		s.contracts().RecordOrder(next.Key(), cmd.Order)
 	}
 }
 

@@ -74,13 +74,15 @@ func (r *restoration) mergeContract(fromBackup *contracts.Contract) error {
 		fromBackup.Key(), fromBackup.Signer)
 }
 
-// supersedes reports whether fromPresent has a revision that fromBackup lacks, and is signed by a key in force.
+// supersedes reports whether fromPresent has a revision or an order that fromBackup lacks, and is signed by a key in
+// force.
 func (r *restoration) supersedes(fromPresent, fromBackup *contracts.Contract) bool {
 	// The higher top revision wins. If both have the same, the contract that has skipped fewer revisions wins.
 	order := cmp.Or(
 		cmp.Compare(r.HighestRevisionNumber(fromPresent), r.HighestRevisionNumber(fromBackup)),
 		cmp.Compare(fromBackup.MissingRevisionCount(), fromPresent.MissingRevisionCount()))
-	return order > 0 && !r.SignerRevoked(fromPresent)
+	hasLaterOrder := order == 0 && r.HasRule(rules.OrdersAddUp) && fromPresent.HasLaterOrderThan(fromBackup)
+	return (order > 0 || hasLaterOrder) && !r.SignerRevoked(fromPresent)
 }
 
 // carryOverContract puts a contract of the present state in place of the backup's, which may be nil.

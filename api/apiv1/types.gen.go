@@ -189,6 +189,7 @@ const (
 	CodeNotReady               Code = "not_ready"
 	CodeNotTicketHolder        Code = "not_ticket_holder"
 	CodeNothingAnchored        Code = "nothing_anchored"
+	CodeOrderOvertaken         Code = "order_overtaken"
 	CodeOutcomeUnknown         Code = "outcome_unknown"
 	CodeOverloaded             Code = "overloaded"
 	CodePersonBlocked          Code = "person_blocked"
@@ -465,6 +466,8 @@ func (e Code) Valid() bool {
 	case CodeNotTicketHolder:
 		return true
 	case CodeNothingAnchored:
+		return true
+	case CodeOrderOvertaken:
 		return true
 	case CodeOutcomeUnknown:
 		return true
@@ -1962,6 +1965,9 @@ type Contract struct {
 	// Products The contract's products, by product name.
 	Products map[string]Product `json:"products"`
 
+	// Purchases What the contract's last 250 orders have added, the oldest first. Only returned with a customer's contracts.
+	Purchases []Purchase `json:"purchases,omitempty"`
+
 	// References The references of the contract's last 250 orders that had one. Only returned with a customer's contracts.
 	References []string `json:"references,omitempty"`
 
@@ -2183,6 +2189,9 @@ type CustomerContracts struct {
 
 	// Customer The customer's id. Empty if there is no such customer.
 	Customer string `json:"customer"`
+
+	// Revision Changes with each order of the customer. Send it in `prepared_from`. Omitted until the upgrade to 0.9.0 is finalised.
+	Revision uint64 `json:"revision,omitempty"`
 }
 
 // CustomerExport defines model for CustomerExport.
@@ -2234,6 +2243,14 @@ type CustomerOrder struct {
 
 	// Pool The pool that gets the seats, which licet creates if necessary. By default, a further order goes to the pool that the customer already has, and a new pool is named after the contract's id.
 	Pool string `json:"pool,omitempty"`
+
+	// PreparedFrom The `revision` of the customer's contracts that you have read. If they have changed since, the order fails with `order_overtaken`.
+	PreparedFrom uint64 `json:"prepared_from,omitempty"`
+
+	// Purchase What an order has added to its contract (rule M14). The cluster keeps it for `licet customer add --refund`, and grants nothing by it. In an order, it has the order's `reference`.
+	//
+	// Example: {"reference":"pay-2","seconds":31536000}
+	Purchase *Purchase `json:"purchase,omitempty"`
 
 	// Reference Your reference for this order. The contract lists it under `references`, so that you can recognise a repeat before you sign another revision.
 	Reference string `json:"reference,omitempty"`
@@ -2313,6 +2330,9 @@ type CustomerSetup struct {
 
 	// Name The customer's current name.
 	Name string `json:"name,omitempty"`
+
+	// NewProducts The order's products that no contract had before, which may be mistyped.
+	NewProducts []Name `json:"new_products,omitempty"`
 
 	// Pools The pools of the contract.
 	Pools []Pool `json:"pools"`
@@ -4976,6 +4996,26 @@ type PublicKey struct {
 
 	// Vendor The vendor that owns the key. Omitted if the cluster has only its unnamed first vendor.
 	Vendor string `json:"vendor,omitempty"`
+}
+
+// Purchase What an order has added to its contract (rule M14). The cluster keeps it for `licet customer add --refund`, and grants nothing by it. In an order, it has the order's `reference`.
+//
+// Example: {"reference":"pay-2","seconds":31536000}
+type Purchase struct {
+	// FormerTerms `NAME=VALUE` for each term that the order set, with the value from before.
+	FormerTerms []string `json:"former_terms,omitempty"`
+
+	// Opens If true, the order began the license, or began it afresh after a trial or a refund.
+	Opens bool `json:"opens,omitempty"`
+
+	// Reference Your reference for this order. The contract lists it under `references`, so that you can recognise a repeat before you sign another revision.
+	Reference string `json:"reference,omitempty"`
+
+	// Seats The seats that the order added.
+	Seats uint64 `json:"seats,omitempty"`
+
+	// Seconds The time that the order added.
+	Seconds uint64 `json:"seconds,omitempty"`
 }
 
 // Quantities A map from area name to a number, with up to 64 entries. Area names follow the same rules as other names.

@@ -396,6 +396,8 @@ schemas:
       document: {type: string, description: The signed contract. Omitted in lists.}
       references: {type: array, items: {type: string},
         description: "The references of the contract's last 250 orders that had one. Only returned with a customer's contracts."}
+      purchases: {type: array, items: Purchase,
+        description: "What the contract's last 250 orders have added, the oldest first. Only returned with a customer's contracts."}
       highest_revision: {type: integer, format: uint64, minimum: 1,
         description: "The number that the next revision must exceed. Only returned with a customer's contracts."}
       warnings: {like: PoolChange}

@@ -39,7 +39,7 @@ routes:
     responses:
       200: {description: "The customer's pools and tokens for this contract.", schema: CustomerSetup}
     problems: [customer_exists, customer_differs, document_invalid, revision_conflict, revision_stale, contract_ended, pool_exists, pool_name_taken,
-      person_has_role, unsupported]
+      order_overtaken, person_has_role, unsupported]
     client: |
       // AddCustomer imports a contract, and creates a pool, a sign-in and a token for desktops for its
       // customer. You can repeat it at any time: it completes an interrupted setup, and returns the same
@@ -166,6 +166,9 @@ schemas:
         description: "When the pool expires. By default, a new pool expires with the contract."}
       reference: {type: string, minLength: 1, maxLength: 254,
         description: "Your reference for this order. The contract lists it under `references`, so that you can recognise a repeat before you sign another revision."}
+      prepared_from: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
+        description: "The `revision` of the customer's contracts that you have read. If they have changed since, the order fails with `order_overtaken`."}
+      purchase: Purchase
       license_key: {type: boolean, description: "If true, a new token `desktops` comes with a license key."}
       fixed: {type: boolean, description: "If true, only operators may change the pool's size and expiry (rule M5)."}
       person:
@@ -176,6 +179,19 @@ schemas:
           The company account of the customer's first administrator. They then sign in with that account instead of a
           secret token.
     example: {document: "licet-contract-v1.9f86d081884c7d65.eyJpZCI6ImFjbWUtMjAyNiJ9.c2lnbmF0dXJl", fixed: true}
+
+  Purchase:
+    description: >-
+      What an order has added to its contract (rule M14). The cluster keeps it for `licet customer add --refund`, and
+      grants nothing by it. In an order, it has the order's `reference`.
+    properties:
+      reference: {like: CustomerOrder}
+      opens: {type: boolean, description: "If true, the order began the license, or began it afresh after a trial or a refund."}
+      seats: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: The seats that the order added.}
+      seconds: {type: integer, format: uint64, minimum: 0, maximum: 250271596800, description: The time that the order added.}
+      former_terms: {type: array, maxItems: 40, items: {type: string, minLength: 1, maxLength: 300},
+        description: "`NAME=VALUE` for each term that the order set, with the value from before."}
+    example: {reference: pay-2, seconds: 31536000}
 
   CustomerSetup:
     description: >-
@@ -194,6 +210,7 @@ schemas:
       in_force: Contract
       pools: {type: array, items: Pool, description: The pools of the contract.}
       without_pool: {type: array, items: Name, description: "The contract's products that are in none of these pools."}
+      new_products: {type: array, items: Name, description: "The order's products that no contract had before, which may be mistyped."}
       warnings:
         type: array
         items: {type: string}
@@ -262,6 +279,8 @@ schemas:
       customer: {type: string, description: "The customer's id. Empty if there is no such customer."}
       contact_address: {type: string, description: The e-mail address that receives the customer's notifications.}
       contracts: {type: array, items: Contract, description: "All contracts, with their documents."}
+      revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
+        description: "Changes with each order of the customer. Send it in `prepared_from`. Omitted until the upgrade to 0.9.0 is finalised."}
     example: {customer: Acme SA, contracts: []}
 
   CustomerState:

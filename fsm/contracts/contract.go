@@ -242,22 +242,6 @@ func (s *State) SetContract(c *Contract) {
 	s.ChangedContracts = append(s.ChangedContracts, c.Key())
 }
 
-// MaxOrderReferences is how many order references a contract remembers: twenty years of monthly payments.
-const MaxOrderReferences = 250
-
-// AddOrderReference records the vendor's reference for an order of a contract, unless it is known (rule M11).
-func (s *State) AddOrderReference(key, reference string) {
-	c := store.Edit(s.ContractNamed(key))
-	known := c.Order.GetReferences()
-	if slices.Contains(known, reference) {
-		return
-	}
-
-	c.Order = store.Clone(cmp.Or(c.Order, new(fsmpb.Order)))
-	c.Order.References = append(slices.Clone(known[max(len(known)+1-MaxOrderReferences, 0):]), reference)
-	s.SetContract(c)
-}
-
 // IndexContract adds a contract to the indexes and deadlines, or removes it from them.
 func (t *Tables) IndexContract(direction store.Direction, c *Contract) {
 	store.UpdateIndex(&t.ContractsByCustomer, direction, store.OwnedName{Owner: c.Customer(), Name: c.Key()})

@@ -135,18 +135,6 @@ func TestRenamingAVendor(t *testing.T) {
 	Expect(t, "added vendors", r.State.AddedVendorCount(), 1)
 }
 
-// M11: a contract keeps its last 250 order references, each once.
-func TestOrderReferences(t *testing.T) {
-	r := ClaroReplica(t)
-	var want []string
-	for i := range 252 {
-		want = append(want, fmt.Sprint("order-", i))
-		r.Contracts().AddOrderReference("claro", want[i])
-		r.Contracts().AddOrderReference("claro", want[i])
-	}
-	Expect(t, "the references", r.State.ContractNamed("claro").Order.GetReferences(), want[2:])
-}
-
 // C3: a contract has the revision in force and the pending ones.
 func TestRevisionsOfAContract(t *testing.T) {
 	r := NewReplica(t)

@@ -351,8 +351,12 @@ type Order struct {
 	References []string `protobuf:"bytes,6,rep,name=references,proto3" json:"references,omitempty"`
 	// The hash of the actor who last ordered a new revision, and the customer's revoked_keys at that time (rule M13).
 	// The state machine sets them.
-	Seller        string `protobuf:"bytes,10,opt,name=seller,proto3" json:"seller,omitempty"`
-	RevokedKeys   uint64 `protobuf:"varint,11,opt,name=revoked_keys,json=revokedKeys,proto3" json:"revoked_keys,omitempty"`
+	Seller      string `protobuf:"bytes,10,opt,name=seller,proto3" json:"seller,omitempty"`
+	RevokedKeys uint64 `protobuf:"varint,11,opt,name=revoked_keys,json=revokedKeys,proto3" json:"revoked_keys,omitempty"`
+	// What orders have bought (rule M14). A command has at most one, and a contract has those of its latest orders.
+	Purchases []*Purchase `protobuf:"bytes,12,rep,name=purchases,proto3" json:"purchases,omitempty"`
+	// Only in a command: the revision of the customer's contracts from which the seller has prepared the order.
+	PreparedFrom  uint64 `protobuf:"varint,13,opt,name=prepared_from,json=preparedFrom,proto3" json:"prepared_from,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -443,6 +447,99 @@ func (x *Order) GetRevokedKeys() uint64 {
 	return 0
 }
 
+func (x *Order) GetPurchases() []*Purchase {
+	if x != nil {
+		return x.Purchases
+	}
+	return nil
+}
+
+func (x *Order) GetPreparedFrom() uint64 {
+	if x != nil {
+		return x.PreparedFrom
+	}
+	return 0
+}
+
+// Purchase is what an order has added to its contract. The cluster only keeps it, for the seller of a refund.
+type Purchase struct {
+	state     protoimpl.MessageState `protogen:"open.v1"`
+	Reference string                 `protobuf:"bytes,1,opt,name=reference,proto3" json:"reference,omitempty"`
+	// Set if the order has begun the license, so that earlier purchases no longer count.
+	Opens   bool   `protobuf:"varint,2,opt,name=opens,proto3" json:"opens,omitempty"`
+	Seats   uint64 `protobuf:"varint,3,opt,name=seats,proto3" json:"seats,omitempty"`
+	Seconds uint64 `protobuf:"varint,4,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	// NAME=VALUE for each term that the order has set, with the value from before.
+	FormerTerms   []string `protobuf:"bytes,5,rep,name=former_terms,json=formerTerms,proto3" json:"former_terms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Purchase) Reset() {
+	*x = Purchase{}
+	mi := &file_fsm_fsmpb_customer_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Purchase) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Purchase) ProtoMessage() {}
+
+func (x *Purchase) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_customer_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Purchase.ProtoReflect.Descriptor instead.
+func (*Purchase) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_customer_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Purchase) GetReference() string {
+	if x != nil {
+		return x.Reference
+	}
+	return ""
+}
+
+func (x *Purchase) GetOpens() bool {
+	if x != nil {
+		return x.Opens
+	}
+	return false
+}
+
+func (x *Purchase) GetSeats() uint64 {
+	if x != nil {
+		return x.Seats
+	}
+	return 0
+}
+
+func (x *Purchase) GetSeconds() uint64 {
+	if x != nil {
+		return x.Seconds
+	}
+	return 0
+}
+
+func (x *Purchase) GetFormerTerms() []string {
+	if x != nil {
+		return x.FormerTerms
+	}
+	return nil
+}
+
 // Sale is the part of a contract that a vendor has sold with a fixed pool (rule M5).
 type Sale struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -458,7 +555,7 @@ type Sale struct {
 
 func (x *Sale) Reset() {
 	*x = Sale{}
-	mi := &file_fsm_fsmpb_customer_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_customer_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -470,7 +567,7 @@ func (x *Sale) String() string {
 func (*Sale) ProtoMessage() {}
 
 func (x *Sale) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_customer_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_customer_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -483,7 +580,7 @@ func (x *Sale) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Sale.ProtoReflect.Descriptor instead.
 func (*Sale) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_customer_proto_rawDescGZIP(), []int{3}
+	return file_fsm_fsmpb_customer_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Sale) GetPool() string {
@@ -550,7 +647,7 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	" \x01(\bR\feventIgnored\x12!\n" +
 	"\flogin_domain\x18\v \x01(\tR\vloginDomain\x12!\n" +
 	"\frevoked_keys\x18\x0f \x01(\x04R\vrevokedKeys\x128\n" +
-	"\x18administrator_revoked_ms\x18\x10 \x01(\x03R\x16administratorRevokedMs\"\xe2\x01\n" +
+	"\x18administrator_revoked_ms\x18\x10 \x01(\x03R\x16administratorRevokedMs\"\xbd\x02\n" +
 	"\x05Order\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12$\n" +
@@ -562,7 +659,15 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"references\x12\x16\n" +
 	"\x06seller\x18\n" +
 	" \x01(\tR\x06seller\x12!\n" +
-	"\frevoked_keys\x18\v \x01(\x04R\vrevokedKeys\"j\n" +
+	"\frevoked_keys\x18\v \x01(\x04R\vrevokedKeys\x124\n" +
+	"\tpurchases\x18\f \x03(\v2\x16.licet.fsm.v1.PurchaseR\tpurchases\x12#\n" +
+	"\rprepared_from\x18\r \x01(\x04R\fpreparedFrom\"\x91\x01\n" +
+	"\bPurchase\x12\x1c\n" +
+	"\treference\x18\x01 \x01(\tR\treference\x12\x14\n" +
+	"\x05opens\x18\x02 \x01(\bR\x05opens\x12\x14\n" +
+	"\x05seats\x18\x03 \x01(\x04R\x05seats\x12\x18\n" +
+	"\aseconds\x18\x04 \x01(\x04R\aseconds\x12!\n" +
+	"\fformer_terms\x18\x05 \x03(\tR\vformerTerms\"j\n" +
 	"\x04Sale\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12$\n" +
@@ -587,21 +692,23 @@ func file_fsm_fsmpb_customer_proto_rawDescGZIP() []byte {
 }
 
 var file_fsm_fsmpb_customer_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_fsm_fsmpb_customer_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_fsm_fsmpb_customer_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_fsm_fsmpb_customer_proto_goTypes = []any{
 	(CustomerState)(0),     // 0: licet.fsm.v1.CustomerState
 	(*ChangeCustomer)(nil), // 1: licet.fsm.v1.ChangeCustomer
 	(*CustomerRecord)(nil), // 2: licet.fsm.v1.CustomerRecord
 	(*Order)(nil),          // 3: licet.fsm.v1.Order
-	(*Sale)(nil),           // 4: licet.fsm.v1.Sale
+	(*Purchase)(nil),       // 4: licet.fsm.v1.Purchase
+	(*Sale)(nil),           // 5: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_customer_proto_depIdxs = []int32{
 	0, // 0: licet.fsm.v1.CustomerRecord.state:type_name -> licet.fsm.v1.CustomerState
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	4, // 1: licet.fsm.v1.Order.purchases:type_name -> licet.fsm.v1.Purchase
+	2, // [2:2] is the sub-list for method output_type
+	2, // [2:2] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_customer_proto_init() }
@@ -616,7 +723,7 @@ func file_fsm_fsmpb_customer_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_customer_proto_rawDesc), len(file_fsm_fsmpb_customer_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   4,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

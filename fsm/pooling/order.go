@@ -230,7 +230,8 @@ func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Ord
 	current := store.Edit(s.ContractNamed(loaded.Key()))
 	order := store.Clone(given)
 	order.Revision = loaded.Doc.Revision
-	order.References = current.Order.GetReferences() // AddOrderReference adds the new one
+	order.References, order.Purchases = current.Order.GetReferences(), current.Order.GetPurchases() // see RecordOrder
+	order.PreparedFrom = 0
 	if later := current.Order; later.GetRevision() > order.Revision {
 		if isTrial(loaded) && !isTrial(current) {
 			// The limits of a late trial must not apply to the purchase that has replaced it.
@@ -258,8 +259,31 @@ func CheckOrder(order *fsmpb.Order) error {
 		plain.CheckRange("size", order.Size, 0, signed.MaxQuantity),
 		plain.ErrorIf(len(order.References) > 1, "reference: an order can have only one"),
 		plain.CheckOptional(plain.CheckLine, "reference", cmp.Or(order.References...)),
+		checkPurchases(order),
 		plain.ErrorIf(order.ValidUntilMs < 0 || order.ValidUntilMs > base.MaxDateMs,
 			"valid_until: it is not between 1970 and 9900"),
+	)
+}
+
+// MaxFormerTerms is how many terms a purchase can list: a product's values, as they were and are, and a few others.
+// MaxFormerTerm is the length of each, in characters.
+const MaxFormerTerms, MaxFormerTerm = 2*signed.MaxValues + 8, 300
+
+// CheckFormerTerm validates one of a purchase's former terms.
+func CheckFormerTerm(field, term string) error { return signed.CheckText(field, term, MaxFormerTerm) }
+
+func checkPurchases(order *fsmpb.Order) error {
+	if len(order.Purchases) == 0 {
+		return nil
+	}
+	x := order.Purchases[0]
+	return cmp.Or(
+		plain.ErrorIf(len(order.Purchases) > 1 || x.GetReference() != cmp.Or(order.References...),
+			"purchase: an order can have only one, which has the order's reference"),
+		plain.CheckRange("purchase.seats", x.GetSeats(), 0, signed.MaxQuantity),
+		plain.CheckRange("purchase.seconds", x.GetSeconds(), 0, base.MaxDateMs/1000),
+		plain.CheckRange("number of former terms", uint64(len(x.GetFormerTerms())), 0, MaxFormerTerms),
+		plain.CheckEach("purchase.former_terms", x.GetFormerTerms(), CheckFormerTerm),
 	)
 }
 

@@ -60,6 +60,9 @@ var (
 	RevisionStale = newCode("revision_stale", 409,
 		"Contract {contract} already has revision {current}, which is newer than revision {revision}.",
 		"Ask the vendor for a revision higher than {current}.")
+	OrderOvertaken = newCode("order_overtaken", 409,
+		"The customer's contracts have changed since this order for contract {contract} was prepared.",
+		"Read the customer's contracts again, and prepare the order from them.")
 	RevisionConflict = newCode("revision_conflict", 409,
 		"Contract {contract} already has [current?revision {current}, which may have cancelled revision {revision}|"+
 			"a revision {revision} with different content].",

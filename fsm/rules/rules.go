@@ -444,4 +444,6 @@ const (
 	// ShopsOnlySell lets a shop's token be limited to some customers, and remembers for ever that a customer's
 	// administrator's token was revoked (M10, M13).
 	ShopsOnlySell Change = Revision10
+	// OrdersAddUp records what each order has bought, and rejects an order that another one has overtaken (M14).
+	OrdersAddUp Change = Revision10
 )

@@ -1,6 +1,7 @@
 package seats_test
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"testing"
@@ -95,6 +96,10 @@ func (m *mixedRun) drawContract(t *rapid.T, id string, seat signed.Terms) {
 		order := &fsmpb.Order{Pool: Pick(t, "into", "", "p0", "p2"), Size: Pick[uint64](t, "size", 0, 0, 2)}
 		if m.State.HasRule(rules.OrdersHaveReferences) {
 			order.References = Pick(t, "reference", []string{"first"}, []string{"second"}, nil)
+		}
+		if m.State.HasRule(rules.OrdersAddUp) && OneIn(t, 2, "with its purchase") {
+			order.Purchases = []*fsmpb.Purchase{{Reference: cmp.Or(order.References...), Seats: 1}}
+			order.PreparedFrom = Pick(t, "prepared from", 0, 1, m.State.OrdersRevision(doc.Customer))
 		}
 		body.GetPutContract().Order = order
 	}

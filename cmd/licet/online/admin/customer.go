@@ -241,8 +241,9 @@ func customerAddVerb() command.Verb {
 		About: "With --product, licet writes a contract for CUSTOMER, an e-mail address or a name, signs it with\n" +
 			"vendor.key or --key, and prints a license key. If the customer already has the product, even\n" +
 			"from your shop, the command changes that contract, so give only the flags that change.\n" +
-			"Otherwise, FILE is a contract from `licet vendor sign` (- reads standard input). A new customer\n" +
-			"gets a pool, a sign-in and a connection file, and a further order adds its seats to that pool.\n" +
+			"For a payment, give its id in --order, and what it buys in --add-seats and --add-days.\n" +
+			"Without --product, FILE is a contract from `licet vendor sign` (- reads standard input). A new\n" +
+			"customer gets a pool, a sign-in and a connection file, and a further order adds to that pool.\n" +
 			"It is safe to run the command again: it completes the setup, and returns the same secrets.",
 	}
 }

@@ -1,14 +1,13 @@
 package admin
 
 import (
-	"cmp"
 	"crypto"
 	"crypto/ed25519"
 	"errors"
 	"fmt"
+	"net/http"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -17,30 +16,27 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/signing"
-	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/humanize"
 )
 
 // A sale is `licet customer add --product`, which writes the contract itself. It reads the customer's contracts, signs
-// the next revision of the one for the product, and sends it as one order, as a shop would. Its flags say what the
-// customer has afterwards, so a repeat sells nothing twice. If another seller comes in between, the revision's number
-// is taken, and the cluster rejects the order.
-
-const newKeyAdvice = "For a new one, run `licet token create key --license-key --customer CUSTOMER`."
+// the next revision of the one for the product, and sends it as one order, as a shop would. If another seller comes in
+// between, the cluster rejects the order, and the sale starts again.
+//
+// Most flags say what the customer has afterwards, so a repeat sells nothing twice. The others add to the license or
+// take from it, and need the order's reference for that (rule M14).
 
 // maxReference leaves room in the API's limit for the suffix of a reduction.
 const maxReference = 200
-
-// reducedSuffix marks a reduction, which often has the reference of its purchase, and is no repeat of it.
-const reducedSuffix = " (reduced)"
 
 func saleFlags() []cli.Flag {
 	return append([]cli.Flag{
 		command.StringFlag("product", "sell `PRODUCT` to CUSTOMER, without a contract file"),
 		command.StringFlag("seats", "the customer can activate `N` computers in total (default 1)"),
 		command.StringFlag("expires", "the license's last `DAY`, such as 2027-12-31, or never"),
+		command.StringFlag("add-seats", "add `N` seats; with --expires or --add-days, they get a period of their own"),
+		command.StringFlag("add-days", "extend the license by `N` days, from now if it has ended"),
+		command.RepeatedFlag("value", "give the program `NAME=VALUE` with its seat, such as edition=pro; NAME= removes it"),
 		command.StringFlag("trial-days", "start a trial of `N` days, instead of --expires"),
 		command.StringFlag("grace-days", "the license keeps working for `N` days after it expires"),
 		command.StringFlag("updates-until", "cover only the releases up to `DAY`; never removes this limit"),
@@ -49,29 +45,39 @@ func saleFlags() []cli.Flag {
 		command.StringFlag("moves", "allow `N` moves to another computer a year (default: 3 for each seat)"),
 		command.BoolFlag("reduce", "allow fewer seats or an earlier date than the customer has bought"),
 		command.StringFlag("order", "your `REFERENCE` for this payment; a repeat with it changes nothing"),
-		command.StringFlag("contract", "change the contract `ID`, if the customer has several for the product"),
+		command.BoolFlag("refund", "take back what the payment in --order has added, even if it has yet to arrive"),
+		command.StringFlag("contract", "change the contract `ID`, or that of an earlier order with this reference"),
 	}, signing.SignerFlags()...)
 }
 
 // sale is the order that a sale's flags describe.
 type sale struct {
 	*command.Session
-	product    string
-	key        crypto.Signer
-	clusterKey ed25519.PublicKey
+	product, vendor string
+	key             crypto.Signer
+	clusterKey      ed25519.PublicKey
+	draft
+}
 
-	// held has the customer's contracts for the product before the sale. The sale starts from stored, which is nil if
-	// there are none.
+// draft is what one attempt at a sale has read and written.
+type draft struct {
+	customer apiv1.CustomerContracts
+	// isKnownCustomer is false if the cluster has at most the refunds of orders that have yet to arrive.
+	isKnownCustomer bool
+	// held has the customer's contracts for the product before the sale. The sale starts from stored, which is nil for
+	// a new contract.
 	held   []apiv1.Contract
 	stored *apiv1.Contract
 	// previous is the document of stored, and contract is the one to sign.
 	previous, contract *signed.Contract
-	// isKnownOrder is set if the cluster already has the order's reference.
-	isKnownOrder bool
+	// purchase is what the sale adds. It is nil for a refund.
+	purchase *apiv1.Purchase
+	// isKnownOrder is set if the cluster already has the order's reference, and isRefundedOrder if it has only that of
+	// its refund.
+	isKnownOrder, isRefundedOrder bool
 }
 
-// prepare puts the sale's signed contract into an order.
-func (s *sale) prepare(order *apiv1.CustomerOrder) (err error) {
+func (s *sale) checkFlags() error {
 	if err := signed.CheckName("--product", s.product); err != nil {
 		return s.Usagef("%v", err)
 	}
@@ -80,6 +86,31 @@ func (s *sale) prepare(order *apiv1.CustomerOrder) (err error) {
 	}
 	if err := signed.CheckText("--order", s.String("order"), maxReference); err != nil && s.IsSet("order") {
 		return s.Usagef("%v", err)
+	}
+
+	for _, rule := range [][]string{
+		{"add-seats", "seats", "trial-days", "reduce", "refund"},
+		{"add-days", "expires", "trial-days", "reduce", "refund"},
+		{"refund", "seats", "expires", "trial-days", "reduce", "value", "grace-days", "updates-until", "offline-days", "moves"},
+	} {
+		flag, excluded := rule[0], rule[1:]
+		if !s.IsSet(flag) {
+			continue
+		}
+		if i := slices.IndexFunc(excluded, s.IsSet); i >= 0 {
+			return s.Usagef("--%s can't be combined with --%s", flag, excluded[i])
+		}
+		if !s.IsSet("order") {
+			return s.Usagef("--%s needs the payment's reference in --order, so that a repeat changes nothing", flag)
+		}
+	}
+	return nil
+}
+
+// prepare puts the sale's signed contract into an order.
+func (s *sale) prepare(order *apiv1.CustomerOrder) (err error) {
+	if err := s.checkFlags(); err != nil {
+		return err
 	}
 	const defaultKey = "vendor.key"
 	if _, err := os.Stat(defaultKey); s.String("key") == "" && errors.Is(err, os.ErrNotExist) {
@@ -96,23 +127,32 @@ func (s *sale) prepare(order *apiv1.CustomerOrder) (err error) {
 		return err
 	}
 	public, _ := s.key.Public().(ed25519.PublicKey) // LoadSigner accepts no other kind
-	var vendor string
-	if vendor, s.clusterKey, err = s.findKeys(c, signed.KeyID(public)); err != nil {
+	if s.vendor, s.clusterKey, err = s.findKeys(c, signed.KeyID(public)); err != nil {
 		return err
 	}
-	customer, err := s.findCustomer(c)
-	if err != nil {
+	if s.draft, err = s.newDraft(c); err != nil {
+		return err
+	}
+	return s.writeOrder(c, order)
+}
+
+// writeOrder completes a new draft, and puts it into an order.
+func (s *sale) writeOrder(c *client.Client, order *apiv1.CustomerOrder) error {
+	revision := s.customer.Revision // 0 if the cluster keeps no purchases yet
+	if s.addsUp() && revision == 0 {
+		return command.Failf(command.ExitRefused,
+			"Finalise the upgrade, or give the new total with --seats and the new last day with --expires.",
+			"--add-seats, --add-days and --refund need a cluster whose upgrade to licet 0.9.0 is finalised")
+	}
+	if err := s.writeContract(); err != nil {
 		return err
 	}
 
-	order.Reference = s.String("order")
-	if order.Reference != "" && s.Bool("reduce") {
-		order.Reference += reducedSuffix
+	order.Reference, order.PreparedFrom, order.Purchase = s.reference(), revision, nil
+	if x := s.purchase; x != nil && revision != 0 && (x.Reference != "" || x.Opens) {
+		order.Purchase = x
 	}
-	if err := s.writeContract(customer, vendor, order.Reference); err != nil {
-		return err
-	}
-	order.Existing = order.Existing || s.stored != nil
+	order.Existing = s.Bool("existing") || s.isKnownCustomer && (s.stored != nil || s.addsUp())
 	s.reshareKeyLimit(c, *order)
 	return s.sign(order)
 }
@@ -123,6 +163,9 @@ func (s *sale) sign(order *apiv1.CustomerOrder) (err error) {
 	switch {
 	case s.previous == nil || s.previous.ID != contract.ID:
 		contract.Revision = 1
+		if !contract.Ends().After(time.Now()) {
+			contract.Revision = 2 // the cluster takes a first revision that has ended for a mistake, not for a refund
+		}
 	case s.changesContract():
 		contract.Revision = max(contract.Revision, s.stored.HighestRevision) + 1
 		contract.Answers = nil
@@ -151,236 +194,48 @@ func (s *sale) findKeys(c *client.Client, id string) (vendor string, cluster ed2
 	return keys.VendorKeys[i].Vendor, cluster, err
 }
 
-// send places the order. Only the cluster knows the limits of a reseller's key, so send learns them from its refusals.
+// send places the order. It tries again for as long as other orders overtake it, so one of them always makes progress.
 func (s *sale) send(order apiv1.CustomerOrder) (*client.Answer[apiv1.CustomerSetup], error) {
 	for {
 		answer, err := command.Change1(s.Session, (*client.Client).AddCustomer, order).Send()
 		if err == nil {
-			if setup := &answer.Value; setup.InForce != nil && !s.isOver(*setup.InForce) {
-				setup.Warnings = slices.Concat(setup.Warnings,
-					s.revivalWarning(*setup.InForce), s.carryOverWarning(*setup.InForce), s.poolWarnings(*setup))
-			}
+			answer.Value.Warnings = append(answer.Value.Warnings, s.warnings(answer.Value)...)
 			return answer, nil
 		}
 		e, ok := errors.AsType[*client.Error](err)
 		if !ok {
 			return nil, err
 		}
-		what, allowed := e.Facts["what"].String(), e.Facts["allowed"].String()
-		if e.Code != apiv1.CodeVendorKeyLimited || !s.fitKeyLimit(what, allowed) {
+
+		// Only the cluster knows the limits of a reseller's key, so the sale learns them from its refusals.
+		if e.Code == apiv1.CodeVendorKeyLimited && s.fitKeyLimit(e.Facts["what"].String(), e.Facts["allowed"].String()) {
+			err = s.sign(&order)
+		} else if c, isOvertaken := s.restartIfOvertaken(e); isOvertaken {
+			err = s.writeOrder(c, &order)
+		} else {
 			s.explain(e)
+		}
+		if err != nil {
 			return nil, err
 		}
-		if err := s.sign(&order); err != nil {
-			return nil, err
-		}
 	}
 }
 
-// revivalWarning is for a repeated payment without a reference, which looks like a new purchase after a refund.
-func (s *sale) revivalWarning(after apiv1.Contract) []string {
-	if s.stored == nil || s.IsSet("order") {
-		return nil
+// restartIfOvertaken starts a new draft if the customer's contracts have changed since the last, and that may explain e.
+func (s *sale) restartIfOvertaken(e *client.Error) (_ *client.Client, restarted bool) {
+	if e.Status != http.StatusConflict || s.IsSet("request-id") { // a request id is good for one draft
+		return nil, false
 	}
-	hasEnded := func(c apiv1.Contract) bool { return s.isOver(c) && (c.TrialDays > 0) == (after.TrialDays > 0) }
-	if !slices.ContainsFunc(s.held, hasEnded) || !s.isOver(*s.stored) && s.stored.TrialDays == after.TrialDays {
-		return nil
+	c, err := s.Client()
+	if err != nil {
+		return nil, false
 	}
-	if after.TrialDays > 0 {
-		return []string{"An earlier trial of " + s.product + " had ended, and the customer now gets more time."}
+	next, err := s.newDraft(c)
+	if err != nil || next.customer.Revision == s.customer.Revision {
+		return nil, false
 	}
-	return []string{"This sale brings back a license that had ended, perhaps by a refund. " +
-		"With --order, a repeated payment changes nothing."}
-}
-
-// carryOverWarning is for a late renewal, because a shop's refund can look like an expiry.
-func (s *sale) carryOverWarning(after apiv1.Contract) []string {
-	if s.stored == nil || !s.stored.Ended || s.startsAfresh() {
-		return nil
-	}
-	var kept []string
-	product := after.Products[s.product]
-	if product.Quantity > 1 && !s.IsSet("seats") {
-		kept = append(kept, fmt.Sprint("--seats ", product.Quantity))
-	}
-	if after.GraceDays > 0 && !s.IsSet("grace-days") {
-		kept = append(kept, fmt.Sprint("--grace-days ", after.GraceDays))
-	}
-	if product.UpdatesUntil != nil && !s.IsSet("updates-until") {
-		kept = append(kept, "updates until "+humanize.LastDay(*product.UpdatesUntil))
-	}
-	if kept == nil {
-		return nil
-	}
-	return []string{"This sale keeps the terms of the license that had ended: " + strings.Join(kept, ", ") + "."}
-}
-
-// poolWarnings reports the limits from --size and --valid-until. The cluster takes them as intended, but the summary
-// describes the contract alone.
-func (s *sale) poolWarnings(setup apiv1.CustomerSetup) (list []string) {
-	for _, pool := range setup.Pools {
-		d, seats := pool.Definition, setup.InForce.Products[s.product].Quantity
-		if s.IsSet("size") && d.Size < seats {
-			list = append(list, fmt.Sprintf("Pool %s grants only %d of the %d seats.", d.Name, d.Size, seats))
-		}
-		if s.IsSet("valid-until") && d.ValidUntil != nil && d.ValidUntil.Before(setup.InForce.Expiry) {
-			list = append(list, fmt.Sprintf("Pool %s expires on %s, before the contract does.",
-				d.Name, humanize.LastDay(*d.ValidUntil)))
-		}
-	}
-	return list
-}
-
-// describe says what a contract grants of the product.
-func (s *sale) describe(c apiv1.Contract) string {
-	product := c.Products[s.product]
-	text := humanize.Plural(product.Quantity, "seat") + " of " + s.product
-	if c.Waits {
-		text += " from " + humanize.FirstDay(c.Start)
-	}
-	if c.TrialDays > 0 {
-		text += " for a trial of " + humanize.Plural(c.TrialDays, "day") + ","
-	}
-	if c.Expiry.Equal(signed.Never) {
-		text += " without an expiry"
-	} else {
-		text += " until " + humanize.LastDayWithGrace(c.Expiry, c.Ends)
-	}
-	if product.UpdatesUntil != nil {
-		text += ", with updates until " + humanize.LastDay(*product.UpdatesUntil)
-	}
-	return text
-}
-
-// summary puts the cluster's answer into words for a vendor who knows nothing of contracts and pools.
-func (s *sale) summary(setup apiv1.CustomerSetup) []string {
-	if setup.State == apiv1.CustomerRemoved {
-		return []string{setup.Name + " was removed, so nothing changes. To bring them back, change --expires."}
-	}
-	c := *setup.InForce
-	seats := c.Products[s.product].Quantity
-	lines := s.changeNote(setup)
-
-	if c.Next != nil {
-		lines = append(lines, "A further revision of their contract starts on "+humanize.FirstDay(c.Next.Start)+".")
-	}
-	for _, other := range s.held {
-		if other.ID != c.ID && !s.isOver(other) {
-			lines = append(lines, fmt.Sprintf("They still have %s, from contract %s.", s.describe(other), other.ID))
-			seats += other.Products[s.product].Quantity
-		}
-	}
-	if s.isOver(c) {
-		return append(lines, "An activated computer can keep working until its offline days are over.")
-	}
-
-	lines = append(lines, s.termsNote(c)...)
-	for _, pool := range setup.Pools {
-		if _, hasProduct := pool.Use.Products[s.product]; hasProduct && s.stored != nil { // a first sale stays simple
-			lines = append(lines, "Their seats are in pool "+pool.Definition.Name+".")
-		}
-	}
-	if setup.State == apiv1.CustomerSuspended {
-		lines = append(lines, noun.StillSuspendedNote)
-	}
-	return slices.Concat(lines, s.excessNote(setup, seats), s.keyNote(setup))
-}
-
-// changeNote says what the customer has now, and what they had before.
-func (s *sale) changeNote(setup apiv1.CustomerSetup) []string {
-	c := *setup.InForce
-	lines := []string{setup.Name + " has " + s.describe(c) + "."}
-	if s.isOver(c) {
-		lines[0] = fmt.Sprintf("The license of %s for %s has ended.", setup.Name, s.product)
-	}
-	switch {
-	case s.isKnownOrder:
-		lines[0] += " Order " + s.String("order") + " was already added, so nothing changes."
-		if s.isOver(c) && !s.isRefund() {
-			lines = append(lines, "To bring the license back, use another reference in --order.")
-		}
-	case setup.Repeated:
-		lines[0] += " They had this already, so nothing changes."
-	case s.stored != nil && !s.isOver(*s.stored) && s.describe(*s.stored) != s.describe(c):
-		lines = append(lines, "Before, they had "+s.describe(*s.stored)+".")
-		if s.isOver(c) && c.TrialDays == 0 {
-			lines = append(lines, s.refundNote()...)
-		}
-	}
-	return lines
-}
-
-// refundNote names the other orders that a refund ends, and says how to correct it.
-func (s *sale) refundNote() (lines []string) {
-	known, own := s.stored.References, s.String("order")
-	if own != "" && !slices.Contains(known, own) {
-		lines = append(lines, "No sale of this license had the reference "+own+".")
-	}
-	others := slices.DeleteFunc(slices.Clone(known), func(reference string) bool {
-		return reference == own || strings.HasSuffix(reference, reducedSuffix) ||
-			slices.Contains(known, reference+reducedSuffix)
-	})
-	if len(others) > 0 {
-		slices.Reverse(others) // a long list loses its end, so the latest come first
-		lines = append(lines, "This also ends what they bought with other orders: "+humanize.AbbreviateList(others)+".")
-	}
-	return append(lines,
-		"If they should keep any of it, sell that again with all its flags, and with another reference in --order.")
-}
-
-// termsNote describes the terms for activated computers, which a shop's contract may lack.
-func (s *sale) termsNote(c apiv1.Contract) (lines []string) {
-	terms := c.Products[s.product].Terms
-	if terms == nil {
-		return nil
-	}
-	if terms.BorrowDays != nil && terms.Moves != nil {
-		offlineDays := min(*terms.BorrowDays, cmp.Or(c.TrialDays, *terms.BorrowDays))
-		lines = append(lines,
-			fmt.Sprintf("A computer works offline for up to %s. The license allows %s to another computer a year.",
-				humanize.Plural(offlineDays, "day"), humanize.Plural(*terms.Moves, "move")))
-	}
-	if terms.Sessions > 0 {
-		lines = append(lines, "Each seat allows "+humanize.Plural(terms.Sessions, "running program")+" at once.")
-	}
-	return lines
-}
-
-// excessNote says what happens if a reduction leaves more activated computers than seats.
-func (s *sale) excessNote(setup apiv1.CustomerSetup, seats uint64) []string {
-	var used uint64
-	for _, pool := range setup.Pools {
-		used += pool.Use.Products[s.product].Used
-	}
-	if used <= seats || !s.Bool("reduce") && !s.startsAfresh() {
-		return nil
-	}
-	return []string{
-		fmt.Sprintf("%d computers are activated, and can keep working until their offline days are over.", used),
-		fmt.Sprintf("No seat can move until you revoke %d of them, or their days are over.", used-seats),
-		"See `licet lease list " + setup.Pools[0].Definition.Name + "`, and run `licet lease revoke NUMBER`.",
-	}
-}
-
-// keyNote says what has become of an existing customer's license key.
-func (s *sale) keyNote(setup apiv1.CustomerSetup) []string {
-	if setup.Desktops != nil {
-		if setup.Repeated || s.previous == nil && !s.Bool("existing") {
-			return nil
-		}
-		return []string{"The customer had no valid license key, so this change issues a new one."}
-	}
-	s.Context.Context = client.WithCustomer(s.Ctx(), setup.Customer)
-	isKey := func(t apiv1.Token) bool {
-		return roles.Role(t.Role) == roles.Client && (t.Expires == nil || t.Expires.After(time.Now()))
-	}
-	note := "The customer's license key stays the same. "
-	if tokens, err := queryTokens(s.Session).Send(); err != nil { // a shop may sell, but not list tokens
-		note = "This sale issues no license key. "
-	} else if !slices.ContainsFunc(tokens.Value.Tokens, isKey) {
-		note = "The customer's license key was revoked or has expired. "
-	}
-	return []string{note + newKeyAdvice}
+	s.draft = next
+	return c, true
 }
 
 // explain replaces the cluster's advice, which is for vendors who sign contract files.
@@ -391,7 +246,7 @@ func (s *sale) explain(e *client.Error) {
 			s.Args[0], s.product)
 		e.Next = "Check the product's name. To sell it in addition to what they have, add --existing."
 		e.Raw = nil
-	case apiv1.CodeRevisionConflict, apiv1.CodeRevisionStale:
+	case apiv1.CodeRevisionConflict, apiv1.CodeRevisionStale, apiv1.CodeOrderOvertaken:
 		e.Next = "Somebody else has just changed this license. Run the command again."
 		e.Raw = nil
 	}

@@ -3,12 +3,10 @@ package admin
 import (
 	"cmp"
 	"crypto/sha256"
-	"errors"
 	"fmt"
 	"math"
 	"reflect"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -24,14 +22,16 @@ import (
 const (
 	defaultOfflineDays = 30
 	movesPerSeat       = 3
+	maxAddedDays       = 36500
 	oneDay             = 24 * time.Hour
 )
 
-// findCustomer returns the customer's id, e-mail address and contracts. A new customer's address is in lower case.
-func (s *sale) findCustomer(c *client.Client) (found apiv1.CustomerContracts, err error) {
+// newDraft reads the customer's id, e-mail address and contracts. A new customer's address is in lower case.
+func (s *sale) newDraft(c *client.Client) (d draft, err error) {
+	found := &d.customer
 	name, address := strings.TrimSpace(s.Args[0]), ""
 	if err := signed.CheckText("CUSTOMER", name, signed.MaxCustomer); err != nil {
-		return found, s.Usagef("%v", err)
+		return d, s.Usagef("%v", err)
 	}
 	if signed.CheckEmail("", name) == nil {
 		address = strings.ToLower(name)
@@ -39,33 +39,34 @@ func (s *sale) findCustomer(c *client.Client) (found apiv1.CustomerContracts, er
 
 	answer, err := c.CustomerContracts(s.Ctx(), name)
 	if err == nil {
-		found = answer.Value
+		*found = answer.Value
 	} else if isNotFound(err) {
-		found, err = s.findCustomerOnEarlierNode(c, cmp.Or(address, name))
+		*found, err = s.findCustomerOnEarlierNode(c, cmp.Or(address, name))
 	}
 	if err != nil {
-		return found, err
+		return d, err
 	}
 
+	d.isKnownCustomer = found.ContactAddress != "" || !allEarlyRefunds(found.Contracts)
 	found.Customer = cmp.Or(found.Customer, address, name)
 	given := s.String("email")
 	found.ContactAddress = cmp.Or(found.ContactAddress, address, given)
 	if given != "" && !strings.EqualFold(given, found.ContactAddress) {
-		return found, command.Failf(command.ExitRefused,
+		return d, command.Failf(command.ExitRefused,
 			"If this is another buyer, choose another name. Otherwise, leave out --email.",
 			"customer %q has the address %s", found.Customer, found.ContactAddress)
 	}
-	return found, nil
+	return d, nil
 }
 
 // writeContract sets the contract to sign. For a known order, that is the one which the cluster has.
-func (s *sale) writeContract(customer apiv1.CustomerContracts, vendor, reference string) (err error) {
-	for _, c := range customer.Contracts {
-		if _, sellsProduct := c.Products[s.product]; sellsProduct && c.Vendor == vendor {
+func (s *sale) writeContract() (err error) {
+	for _, c := range s.customer.Contracts {
+		if _, sellsProduct := c.Products[s.product]; sellsProduct && c.Vendor == s.vendor {
 			s.held = append(s.held, c)
 		}
 	}
-	if err := s.chooseContract(reference); err != nil {
+	if err := s.chooseContract(); err != nil {
 		return err
 	}
 
@@ -82,34 +83,66 @@ func (s *sale) writeContract(customer apiv1.CustomerContracts, vendor, reference
 		return err
 	}
 
+	if s.Bool("refund") {
+		return s.refund()
+	}
+	return s.sell()
+}
+
+// sell applies the flags to the contract. If the order's refund has overtaken it, that follows at once, so that the
+// result doesn't depend on which came first.
+func (s *sale) sell() error {
+	if err := s.checkHasLicense(); err != nil {
+		return err
+	}
 	if s.startsAfresh() {
 		s.resetTerms()
 	}
-	if err := cmp.Or(s.setPeriod(), s.setUpdates(), s.setSeats(), s.checkTrial(), s.checkChange()); err != nil {
+	err := cmp.Or(s.setPeriod(), s.setUpdates(), s.setSeats(), s.setValues(), s.checkTrial(), s.checkChange())
+	if err == nil && (s.stored == nil || s.isFurtherTrial()) {
+		err = s.startContract()
+	}
+	if err != nil {
 		return err
 	}
-	if s.stored == nil || s.isFurtherTrial() {
-		return s.startContract(customer)
+
+	s.purchase = s.describePurchase()
+	if s.isRefundedOrder = s.hasRefund(s.purchase.Reference); s.isRefundedOrder {
+		s.takeBack()
 	}
 	return nil
 }
 
 // chooseContract finds the contract that the sale changes, whoever has signed it.
-func (s *sale) chooseContract(reference string) error {
-	var candidates []apiv1.Contract
-	named := s.String("contract")
-	for _, c := range s.held {
-		if slices.Contains(c.References, reference) {
-			s.stored, s.isKnownOrder = &c, true
-			return nil
-		}
-		if named == "" || named == c.ID || named == bareID(c) {
-			candidates = append(candidates, c)
-		}
+func (s *sale) chooseContract() error {
+	if known := s.contractWithOrder(s.reference()); known != nil && !s.retriesEmptyOrder(*known) {
+		s.stored, s.isKnownOrder = known, true
+		return nil
 	}
-	if len(candidates) == 0 && named != "" {
-		return command.Failf(command.ExitRefused, "Leave out --contract, or take the id from `licet contract list`.",
-			"%s has no contract %s for %s", s.Args[0], named, s.product)
+	if s.Bool("refund") {
+		s.stored = s.contractWithOrder(s.String("order"))
+		if s.stored == nil && len(s.held) > 0 {
+			s.stored = &s.held[0] // any contract can keep an early refund
+		}
+		return nil
+	}
+
+	named := s.String("contract")
+	if c := s.contractWithOrder(named); c != nil {
+		named = c.ID
+	}
+	candidates := slices.DeleteFunc(slices.Clone(s.held), func(c apiv1.Contract) bool {
+		if named != "" {
+			return named != c.ID && named != bareID(c)
+		}
+		// Seats with their own period need their own contract, or that of a trial or of an early refund.
+		isFree := c.TrialDays > 0 || s.isRefunded(c) && len(c.Purchases) == 0
+		return s.IsSet("add-seats") && s.paysForLicense() && !isFree
+	})
+	if len(candidates) == 0 && named != "" && !s.paysForLicense() {
+		return command.Failf(command.ExitRefused, "If its first order is still on its way, send this one again "+
+			"afterwards. Otherwise, leave out --contract, or take the id from `licet contract list`.",
+			"%s has no contract or order %s for %s", s.Args[0], named, s.product)
 	}
 
 	// Running contracts come before ended ones, and purchases before trials.
@@ -150,15 +183,22 @@ func (s *sale) isRefunded(c apiv1.Contract) bool {
 	return product.Quantity == 0 && (product.Terms == nil || product.Terms.Uses == "")
 }
 
-// isRefund reports whether the sale ends the license.
-func (s *sale) isRefund() bool {
+// endsLicense reports whether the sale has a last day in the past, which refunds the whole license.
+func (s *sale) endsLicense() bool {
 	end, err := s.lastDay("expires")
 	return s.IsSet("expires") && err == nil && !end.After(time.Now())
 }
 
 // startsAfresh reports whether the sale follows a refund or replaces a trial, whose terms nobody has paid for.
 func (s *sale) startsAfresh() bool {
-	return s.stored != nil && !s.isRefund() && (s.isRefunded(*s.stored) || s.stored.TrialDays > 0 && s.IsSet("expires"))
+	switch c := s.stored; {
+	case c == nil || s.isKnownOrder || s.endsLicense():
+		return false
+	case s.addsUp():
+		return s.paysForLicense() && (s.isRefunded(*c) || c.TrialDays > 0)
+	default:
+		return s.isRefunded(*c) || s.IsSet("expires") && (c.TrialDays > 0 || c.Ended && s.hasRefund(s.opener().Reference))
+	}
 }
 
 // resetTerms gives the product the quantity and the periods of a first sale. It keeps what a seat means.
@@ -172,6 +212,9 @@ func (s *sale) resetTerms() {
 	c.Updates = withEntry(c.Updates, s.product, signed.Never, false)
 	if borrow := terms.Borrow; borrow != nil && borrow.Moves != nil {
 		borrow.Days, *borrow.Moves = defaultOfflineDays, movesPerSeat
+	}
+	for name := range terms.Values {
+		s.setValue(name, "")
 	}
 }
 
@@ -187,9 +230,9 @@ func (s *sale) isFurtherTrial() bool {
 }
 
 // startContract makes the sale a new contract. Its id is the same for every seller, so that only one of them succeeds.
-func (s *sale) startContract(customer apiv1.CustomerContracts) error {
+func (s *sale) startContract() error {
 	c := s.contract
-	c.Customer, c.Email = customer.Customer, customer.ContactAddress
+	c.Customer, c.Email = s.customer.Customer, s.customer.ContactAddress
 	if c.Email == "" {
 		return command.Usagef("For a new customer, add --email. `licet customer list` shows the others.",
 			"%q is neither a customer nor an e-mail address", c.Customer)
@@ -197,6 +240,10 @@ func (s *sale) startContract(customer apiv1.CustomerContracts) error {
 	// Starting yesterday allows for a wrong clock.
 	c.Start = time.Now().UTC().Truncate(oneDay).Add(-oneDay)
 
+	if s.IsSet("contract") && s.paysForLicense() {
+		c.ID = s.String("contract")
+		return s.CheckFlag("contract", signed.CheckName)
+	}
 	first := fmt.Sprintf("%.16s-%.6x", s.product, sha256.Sum256([]byte(s.product+" "+c.Customer)))
 	c.ID = first
 	for n := 2; slices.ContainsFunc(s.held, func(x apiv1.Contract) bool { return bareID(x) == c.ID }); n++ {
@@ -226,6 +273,10 @@ func (s *sale) setPeriod() error {
 	c := s.contract
 	var err, graceErr error
 	switch isPurchase, isTrial := s.IsSet("expires"), s.IsSet("trial-days"); {
+	case s.IsSet("add-days"):
+		var days uint32
+		days, err = s.number("add-days", 0, 1, maxAddedDays)
+		c.Expiry, c.TrialDays = addSeconds(s.paidUntil(), int64(days)*int64(oneDay/time.Second)), 0
 	case isPurchase && !isTrial:
 		err = s.setExpiry()
 	case isTrial && !isPurchase:
@@ -233,12 +284,16 @@ func (s *sale) setPeriod() error {
 		c.TrialDays, err = s.number("trial-days", 0, 1, signed.MaxTrialDays)
 	case isPurchase || s.stored == nil:
 		err = s.Usagef("give either --expires, with a date or never, or --trial-days")
+	case s.IsSet("add-seats"):
+		if s.isRefunded(*s.stored) {
+			c.Expiry = signed.Never // checkHasLicense accepts only a perpetual license without seats
+		}
 	case s.isOver(*s.stored) && s.stored.Next == nil:
 		err = command.Failf(command.ExitRefused, "To sell it again, add --expires, with a date or never.",
 			"the license of %s for %s has ended", s.Args[0], s.product)
 	}
 	c.GraceDays, graceErr = s.number("grace-days", c.GraceDays, 0, signed.MaxGraceDays)
-	if s.isRefund() {
+	if s.endsLicense() {
 		c.GraceDays = 0 // a refund may repeat the sale's flags
 	}
 	return cmp.Or(err, graceErr)
@@ -253,6 +308,8 @@ func (s *sale) setExpiry() (err error) {
 	case c.Expiry.After(time.Now()):
 		c.TrialDays = 0
 		return nil
+	case s.addsUp():
+		return s.Usagef("--expires: %s is in the past", s.String("expires"))
 	case !s.Bool("reduce"):
 		return s.Usagef("--expires: %s is in the past; to end a license, add --reduce", s.String("expires"))
 	case s.stored == nil:
@@ -260,13 +317,22 @@ func (s *sale) setExpiry() (err error) {
 			"%s has no license for %s that could end", s.Args[0], s.product)
 	}
 
-	// A refund ends the license now. Its contract must still start before it expires.
+	s.endLicense()
+	return nil
+}
+
+// endLicense ends the contract now, or at its expiry if that has passed. It must still start before it expires.
+func (s *sale) endLicense() {
+	c := s.contract
+	c.GraceDays = 0
+	if latest := time.Now().UTC().Truncate(time.Second).Add(-time.Minute); c.Expiry.After(latest) {
+		c.Expiry = latest // the cluster's clock may be behind
+	}
 	if earliest := c.Start.Add(time.Second); earliest.After(time.Now()) {
 		c.Start = c.Expiry.Add(-oneDay)
 	} else if earliest.After(c.Expiry) {
 		c.Expiry = earliest
 	}
-	return nil
 }
 
 func (s *sale) setUpdates() error {
@@ -294,15 +360,20 @@ func withEntry[V any](entries map[string]V, name string, value V, wanted bool) m
 }
 
 func (s *sale) setSeats() error {
-	c := s.contract
-	product, terms := c.Products[s.product], c.Terms[s.product]
-	before := uint32(product.Quantity) //nolint:gosec // G115: it is at most MaxQuantity
+	terms := s.contract.Terms[s.product]
+	before := s.quantity()
 	seats, seatsErr := s.number("seats", before, 1, signed.MaxQuantity)
-	if s.isRefund() && terms.Uses == "" {
-		seats, product.Overdraft = 0, 0
+	switch isNew := s.stored == nil || s.startsAfresh(); {
+	case s.IsSet("add-seats"):
+		if seats, seatsErr = s.number("add-seats", 0, 1, signed.MaxQuantity); !isNew {
+			seats += before
+		}
+	case s.IsSet("add-days") && !isNew && !s.stored.Ended:
+		seats = max(seats, before) // a late renewal must not undo a later upgrade
+	case s.endsLicense() && terms.Uses == "":
+		seats = 0
 	}
-	product.Quantity = uint64(seats)
-	c.Products[s.product] = product
+	s.setQuantity(seats)
 
 	borrow := terms.Borrow
 	if borrow == nil || borrow.Moves == nil {
@@ -311,13 +382,47 @@ func (s *sale) setSeats() error {
 		}
 		return seatsErr
 	}
-	if *borrow.Moves == before*movesPerSeat && seats > 0 {
-		*borrow.Moves = seats * movesPerSeat
-	}
 	var daysErr, movesErr error
 	borrow.Days, daysErr = s.number("offline-days", borrow.Days, 1, client.Longest)
 	*borrow.Moves, movesErr = s.number("moves", *borrow.Moves, 0, math.MaxUint32)
 	return cmp.Or(seatsErr, daysErr, movesErr)
+}
+
+// setQuantity sets the number of seats. The number of moves follows it, unless the vendor has chosen one.
+func (s *sale) setQuantity(seats uint32) {
+	product, terms := s.contract.Products[s.product], s.contract.Terms[s.product]
+	if hasDefaultMoves(s.contract, s.product) {
+		*terms.Borrow.Moves = max(seats, 1) * movesPerSeat
+	}
+	product.Quantity = uint64(seats)
+	if seats == 0 && terms.Uses == "" {
+		product.Overdraft = 0
+	}
+	s.contract.Products[s.product] = product
+}
+
+func hasDefaultMoves(c *signed.Contract, product string) bool {
+	borrow := c.Terms[product].Borrow
+	return borrow != nil && borrow.Moves != nil &&
+		uint64(*borrow.Moves) == max(c.Products[product].Quantity, 1)*movesPerSeat
+}
+
+func (s *sale) setValues() error {
+	for _, pair := range s.StringSlice("value") {
+		name, value, isPair := strings.Cut(pair, "=")
+		if !isPair {
+			return s.Usagef("--value: %.80q is not NAME=VALUE, such as edition=pro", pair)
+		}
+		s.setValue(name, value) // signing checks both
+	}
+	return nil
+}
+
+// setValue sets a custom value, or removes it if it is empty.
+func (s *sale) setValue(name, value string) {
+	terms := s.contract.Terms[s.product]
+	terms.Values = withEntry(terms.Values, name, value, value != "")
+	s.contract.Terms = withEntry(s.contract.Terms, s.product, terms, !terms.IsZero())
 }
 
 func (s *sale) needsFileError(reason string) error {
@@ -352,7 +457,7 @@ func (s *sale) checkChange() error {
 			"contract %s has more than %s, and its dates apply to all of it", s.stored.ID, s.product)
 	case old.TrialDays > 0:
 		return nil
-	case reducedBy != "" && !s.Bool("reduce"):
+	case reducedBy != "" && !s.Bool("reduce") && !s.Bool("refund"):
 		return command.Failf(command.ExitRefused,
 			"Give the new total of seats and the new last day. If you mean to sell less, add --reduce.",
 			"%s has %s, and --%s %s would leave them with less",
@@ -378,64 +483,4 @@ func (s *sale) reducingFlag() string {
 		return "updates-until"
 	}
 	return ""
-}
-
-// fitKeyLimit bounds what a sale normally leaves open, after a reseller's key has exceeded a limit (rule C2). It
-// reports whether it has changed the contract. It never lowers what the flags ask for.
-func (s *sale) fitKeyLimit(what, allowed string) bool {
-	c := s.contract
-	if s.isKnownOrder {
-		return false
-	}
-	if until, err := time.Parse(time.RFC3339, allowed); err == nil && what == "end" {
-		// A trial ends after its days, so any later expiry will do.
-		expiry := until.UTC().AddDate(0, 0, -int(c.GraceDays))
-		fits := c.TrialDays > 0 && expiry.Before(c.Expiry) && time.Now().AddDate(0, 0, int(c.TrialDays)).Before(expiry)
-		c.Expiry = expiry
-		return fits
-	}
-
-	terms, sessions := c.Terms[s.product], s.sessionsWithin(c, what, allowed)
-	if terms.Seat == signed.SeatSession || sessions == 0 || sessions == terms.Sessions {
-		return false
-	}
-	s.setSessions(sessions)
-	return true
-}
-
-// sessionsWithin shares a key's limit, which counts running programs, among the seats. It is 0 for any other limit.
-func (s *sale) sessionsWithin(c *signed.Contract, what, allowed string) uint32 {
-	limit, err := strconv.ParseUint(allowed, 10, 64)
-	if err != nil || what != "products."+s.product {
-		return 0
-	}
-	return uint32(min(limit/max(c.Products[s.product].Quantity, 1), signed.MaxSessions))
-}
-
-func (s *sale) setSessions(sessions uint32) {
-	terms := s.contract.Terms[s.product]
-	terms.Sessions = sessions
-	s.contract.Terms[s.product] = terms
-}
-
-// reshareKeyLimit gives fewer seats a larger share of a reseller's limit. A dry run without a limit of sessions reveals
-// the key's, and so whether the contract's limit came from it or is a term of the sale.
-func (s *sale) reshareKeyLimit(c *client.Client, order apiv1.CustomerOrder) {
-	old, seats := s.contract.Terms[s.product].Sessions, s.contract.Products[s.product].Quantity
-	if old == 0 || seats >= s.previous.Products[s.product].Quantity {
-		return
-	}
-
-	s.setSessions(0)
-	err := s.sign(&order)
-	if err == nil {
-		_, err = c.AddCustomer(client.WithDryRun(s.Ctx()), order)
-	}
-	s.setSessions(old)
-	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeVendorKeyLimited {
-		what, allowed := e.Facts["what"].String(), e.Facts["allowed"].String()
-		if s.sessionsWithin(s.previous, what, allowed) == old {
-			s.setSessions(s.sessionsWithin(s.contract, what, allowed))
-		}
-	}
 }

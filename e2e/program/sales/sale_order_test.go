@@ -1,0 +1,114 @@
+package sales
+
+import (
+	"cmp"
+	"errors"
+	"testing"
+
+	. "github.com/licet/licet/e2e/harness"
+)
+
+// M14: payments that add to a license, and their refunds.
+func TestSaleAddsAndRefunds(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	v := newSmallVendor(t)
+	const ann = "customer add ann@example.com --product cad "
+	v.run(2, "needs the payment's reference", ann+"--add-seats 1 --expires never")
+	v.run(2, "can't be combined with --seats", ann+"--refund --order 1 --seats 2")
+	v.run(2, "--add-days", ann+"--add-days 36501 --seats 1 --order 1")
+	v.run(3, "no purchase of cad", ann+"--add-days 30 --order 1")
+
+	v.run(0, "Nobody has bought cad before", ann+"--expires never --order 1")
+	key := v.key(ann + "--expires never --order 1")
+	v.run(0, "Order 2 has bought nothing", ann+"--expires never --order 2")
+	v.run(0, "They also have 1 seat", ann+"--expires never --order 2 --add-seats 1")
+	v.run(0, "Order 2 was already added", ann+"--expires never --order 2 --add-seats 1")
+	v.onHost(key, "cad", "a", "", "granted")
+	v.onHost(key, "cad", "b", "", "granted")
+	v.onHost(key, "cad", "c", "", "no seat of cad left")
+	v.run(3, "--contract", ann+"--add-seats 2 --order 3")
+	v.run(0, "has 3 seats", ann+"--add-seats 2 --order 3 --contract 2")
+	v.run(0, "has 2 seats", ann+"--refund --order 2")
+	v.run(0, "Order 2 was already refunded", ann+"--refund --order 2")
+	v.run(0, "Order 9 for cad hasn't arrived", ann+"--refund --order 9")
+	v.run(0, "Nobody has bought cda before", "customer add ann@example.com --product cda --expires never --existing")
+
+	// The flags that state totals are refunded in the same way, also by a reduction that arrives first.
+	const bob = "customer add bob@example.com --product cad "
+	v.run(0, "", bob+"--expires 2090-12-31 --order 1")
+	v.run(0, "hasn't arrived", bob+"--expires 2090-12-31 --reduce --order 2")
+	v.run(0, "until 31 Dec 2090. Order 2 was already refunded", bob+"--expires 2091-12-31 --order 2")
+	v.run(0, "", bob+"--expires 2091-12-31 --order 3")
+	v.run(0, "", bob+"--expires never --seats 4 --order 4")
+	v.run(0, "leaves nothing to take back", bob+"--refund --order 3")
+	v.run(0, "has 1 seat of cad until 31 Dec 2090.", bob+"--refund --order 4")
+	v.run(0, "allows 3 moves", bob)
+
+	// A refund of a purchase doesn't reach the one that has followed it.
+	const cy = "customer add cy@example.com --product cad "
+	v.run(0, "", cy+"--expires 2090-12-31 --seats 5 --grace-days 7 --order 1")
+	v.run(0, "has ended", cy+"--refund --order 1")
+	v.run(0, "has 1 seat of cad until 31 Dec 2090.", cy+"--expires 2090-12-31 --order 2")
+	v.run(0, "has ended", cy+"--expires 2020-01-01 --reduce")
+	v.run(0, "", cy+"--expires 2090-12-31")
+	v.run(0, "has 1 seat of cad until 31 Dec 2090.", cy+"--refund --order 2")
+
+	// A renewal keeps seats that were added later, and a purchase replaces a trial.
+	const dee = "customer add dee@example.com --product cad "
+	v.run(0, "", dee+"--trial-days 14 --seats 9")
+	v.run(3, "no purchase of cad", dee+"--add-seats 1 --order 1")
+	v.run(0, "has 2 seats of cad until 31 Dec 2090.\nBefore", dee+"--add-seats 2 --expires 2090-12-31 --order 1")
+	v.run(0, "renews all 2 seats", dee+"--add-days 365 --seats 1 --order 2")
+	v.run(0, "has 2 seats of cad until 31 Dec 2091.", dee)
+}
+
+// M14: an edition reaches the program, and a refund brings back the terms that are still paid for.
+func TestSaleOfEditions(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	v := newSmallVendor(t)
+	const ann = "customer add ann@example.com --product cad "
+	awaitEdition := func(key, want string) {
+		t.Helper()
+		Eventually(t, "the program has the edition "+want, func() error {
+			values := cmp.Or(v.activate(key, "").Values, new(map[string]string))
+			if got := (*values)["edition"]; got != want {
+				return errors.New("it has " + got)
+			}
+			return nil
+		})
+	}
+	v.run(2, "NAME=VALUE", ann+"--expires never --value pro")
+	v.run(2, "not a valid name", ann+"--expires never --value Edition=pro")
+
+	key := v.key(ann + "--trial-days 14 --value edition=pro")
+	awaitEdition(key, "pro")
+	v.run(0, "no longer has edition=pro", ann+"--expires never --updates-until 2090-01-01 --order 1")
+	awaitEdition(key, "")
+
+	v.run(0, "(edition=pro, note=a,b=c)", ann+"--value edition=pro --value note=a,b=c --moves 9 --order 2")
+	v.run(0, "(edition=max)", ann+"--value edition=max --value note= --updates-until never --order 3")
+	v.run(0, "allows 3 moves", ann+"--refund --order 2")
+	v.run(0, "1 seat of cad (edition=max) without an expiry.", ann)
+	v.run(0, "has 1 seat of cad without an expiry, with updates until 1 Jan 2090.", ann+"--refund --order 3")
+}
+
+// C2, M14: a limited key shares its limit among the seats of each contract, and all those seats work.
+func TestSaleOfCopiesWithLimitedKey(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	v := newSmallVendor(t)
+	v.write("limits.yaml", "{products: {cad: 100}, until: never}")
+	v.run(0, "", "vendor keygen --dir shop")
+	v.run(0, "", "vendor endorse --out record --adds shop/vendor.pub --name shop --key vendor.key --limits limits.yaml")
+	v.run(0, "", "contract vendor key apply record")
+
+	const ann = "customer add ann@example.com --product cad --key shop/vendor.key "
+	key := v.key(ann + "--add-seats 1 --expires never --order 1")
+	v.run(0, "", ann+"--add-seats 1 --expires never --order 2")
+	v.onHost(key, "cad", "a", "", "granted")
+	v.run(0, "", ann+"--add-seats 1 --order 3 --contract 2")
+	v.run(0, "", ann+"--add-seats 3 --add-days 30 --order 4")
+	for _, host := range []string{"b", "c", "d", "e", "f"} {
+		v.onHost(key, "cad", host, "", "granted")
+	}
+	v.onHost(key, "cad", "g", "", "no seat of cad left")
+}
