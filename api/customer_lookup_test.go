@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/fsmpb"
 )
 
 func (f *fixture) contractsOf(customer string) apiv1.CustomerContracts {
@@ -96,5 +97,34 @@ func TestOrderPurchases(t *testing.T) {
 	}
 	if got := f.contractsOf("Bolt").Contracts[0].Purchases; len(got) != 2 || !reflect.DeepEqual(&got[1], second.Purchase) {
 		t.Errorf("the contract has the purchases %+v", got)
+	}
+}
+
+// M13, M14: another order for the same document arrives while the first one creates the buyer's key.
+func TestOrderBetweenContractAndKey(t *testing.T) {
+	t.Parallel()
+	for _, isRefund := range []bool{false, true} {
+		f, document := newFixture(t), purchase(t, "order", 1, "Bolt", 1)
+		prepare := func(reference string) shopOrder {
+			return shopOrder{
+				Document: document, Reference: reference, Purchase: &apiv1.Purchase{Reference: reference},
+				PreparedFrom: f.contractsOf("Bolt").Revision,
+			}
+		}
+		var second apiv1.CustomerSetup
+		f.node.before = func(body *fsmpb.Body) {
+			if body.GetCreateToken().GetOrigin() != nil {
+				f.node.before = nil
+				order := prepare("b")
+				if isRefund {
+					order.Purchase = nil
+				}
+				second = f.onboard(order)
+			}
+		}
+		first := f.onboard(prepare("a"))
+		if (first.Desktops != nil) != isRefund || (second.Desktops != nil) == isRefund {
+			t.Errorf("with a refund (%t), the orders get the keys %v and %v", isRefund, first.Desktops, second.Desktops)
+		}
 	}
 }

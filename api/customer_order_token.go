@@ -22,13 +22,21 @@ import (
 // state has only their hashes, so each node derives them.
 
 func (o *order) createTokens() error {
-	if o.revisionHasEnded() {
-		return nil // a refund needs no tokens
+	if o.revisionHasEnded() || o.refundsOneOrder() {
+		return nil // the shop would send a refund's tokens to nobody
 	}
 	if err := o.createAdministrator(); err != nil || len(o.contract.Doc.Products) == 0 {
 		return err
 	}
 	return o.createKey()
+}
+
+// refundsOneOrder reports whether the order has a reference but no purchase, although its seller states them (rule M14).
+func (o *order) refundsOneOrder() bool {
+	references, purchases := o.poolOptions.References, o.currentRevision().Order.GetPurchases()
+	isOwn := func(x *fsmpb.Purchase) bool { return slices.Contains(references, x.Reference) }
+	return o.poolOptions.PreparedFrom != 0 && len(references) > 0 && len(purchases) > 0 &&
+		!slices.ContainsFunc(purchases, isOwn)
 }
 
 // createAdministrator gives the customer an administrator's token, unless they have one or one was revoked. A new
@@ -78,7 +86,7 @@ func (o *order) createKey() error {
 		return err
 	}
 	giveSecret(command, secret, false)
-	return o.addStep(o.stepID(command.Name), command)
+	return o.addStep(o.stepID(command.Name, command.Origin.Order), command) // two orders can have one document
 }
 
 // keyOrder identifies the order whose repeats get the key again. A seller who repeats a reference sends the contract's

@@ -96,14 +96,14 @@ func TestSaleOfEditions(t *testing.T) {
 func TestSaleOfCopiesWithLimitedKey(t *testing.T) {
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
 	v := newSmallVendor(t)
-	v.write("limits.yaml", "{products: {cad: 100}, until: never}")
+	v.write("limits.yaml", "{products: {cad: 100}, until: 2090-12-31}")
 	v.run(0, "", "vendor keygen --dir shop")
 	v.run(0, "", "vendor endorse --out record --adds shop/vendor.pub --name shop --key vendor.key --limits limits.yaml")
 	v.run(0, "", "contract vendor key apply record")
 
 	const ann = "customer add ann@example.com --product cad --key shop/vendor.key "
-	key := v.key(ann + "--add-seats 1 --expires never --order 1")
-	v.run(0, "", ann+"--add-seats 1 --expires never --order 2")
+	key := v.key(ann + "--add-seats 1 --expires 2090-01-01 --order 1")
+	v.run(0, "", ann+"--add-seats 1 --expires 2090-01-01 --order 2")
 	v.onHost(key, "cad", "a", "", "granted")
 	v.run(0, "", ann+"--add-seats 1 --order 3 --contract 2")
 	v.run(0, "", ann+"--add-seats 3 --add-days 30 --order 4")
