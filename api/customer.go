@@ -144,9 +144,7 @@ func (s *service) getCustomerContracts(c *call) (any, error) {
 	if customer := v.HostedCustomer(c.customer); customer != nil {
 		out.Customer, out.ContactAddress = c.customer, v.CustomerContact(customer)
 	}
-	if v.HasRule(rules.OrdersAddUp) {
-		out.Revision = v.OrdersRevision(c.customer)
-	}
+	out.Revision, out.KeepsPurchases = v.OrdersRevision(c.customer), v.HasRule(rules.OrdersAddUp)
 	for _, status := range v.ForCustomer(c.customer).Contracts("", math.MaxInt) {
 		contract := convert.ContractWithDocument(v, status)
 		if !hasRight(c.principal, roles.MayReadContracts) {

@@ -10721,7 +10721,8 @@ components:
           type: array
           items: {$ref: "#/components/schemas/Contract"}
           description: All contracts, with their documents.
-        revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: Changes with each order of the customer. Send it in `prepared_from`. Omitted until the upgrade to 0.9.0 is finalised., x-go-type-skip-optional-pointer: true}
+        revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: Changes with each order of the customer. Send it in `prepared_from`., x-go-type-skip-optional-pointer: true}
+        keeps_purchases: {type: boolean, description: "Omitted until the upgrade to 0.9.0 is finalised, which an order with `prepared_from` or `purchase` does at once.", x-go-type-skip-optional-pointer: true}
       example:
         customer: Acme SA
         contracts: []

@@ -2190,7 +2190,10 @@ type CustomerContracts struct {
 	// Customer The customer's id. Empty if there is no such customer.
 	Customer string `json:"customer"`
 
-	// Revision Changes with each order of the customer. Send it in `prepared_from`. Omitted until the upgrade to 0.9.0 is finalised.
+	// KeepsPurchases Omitted until the upgrade to 0.9.0 is finalised, which an order with `prepared_from` or `purchase` does at once.
+	KeepsPurchases bool `json:"keeps_purchases,omitempty"`
+
+	// Revision Changes with each order of the customer. Send it in `prepared_from`.
 	Revision uint64 `json:"revision,omitempty"`
 }
 

@@ -280,7 +280,9 @@ schemas:
       contact_address: {type: string, description: The e-mail address that receives the customer's notifications.}
       contracts: {type: array, items: Contract, description: "All contracts, with their documents."}
       revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
-        description: "Changes with each order of the customer. Send it in `prepared_from`. Omitted until the upgrade to 0.9.0 is finalised."}
+        description: "Changes with each order of the customer. Send it in `prepared_from`."}
+      keeps_purchases: {type: boolean,
+        description: "Omitted until the upgrade to 0.9.0 is finalised, which an order with `prepared_from` or `purchase` does at once."}
     example: {customer: Acme SA, contracts: []}
 
   CustomerState:

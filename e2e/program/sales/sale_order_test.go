@@ -60,6 +60,10 @@ func TestSaleAddsAndRefunds(t *testing.T) {
 	v.run(0, "has 2 seats of cad until 31 Dec 2090.\nBefore", dee+"--add-seats 2 --expires 2090-12-31 --order 1")
 	v.run(0, "renews all 2 seats", dee+"--add-days 365 --seats 1 --order 2")
 	v.run(0, "has 2 seats of cad until 31 Dec 2091.", dee)
+
+	const subscription = "customer add eve@example.com --seats 1 --add-days 30 --contract sub-1 --order 1 --product "
+	v.run(0, "", subscription+"cad")
+	v.run(3, "an id of its own", subscription+"cam")
 }
 
 // M14: an edition reaches the program, and a refund brings back the terms that are still paid for.

@@ -138,19 +138,21 @@ func (s *sale) prepare(order *apiv1.CustomerOrder) (err error) {
 
 // writeOrder completes a new draft, and puts it into an order.
 func (s *sale) writeOrder(c *client.Client, order *apiv1.CustomerOrder) error {
-	revision := s.customer.Revision // 0 if the cluster keeps no purchases yet
-	if s.addsUp() && revision == 0 {
+	if s.addsUp() && s.customer.Revision == 0 {
 		return command.Failf(command.ExitRefused,
-			"Finalise the upgrade, or give the new total with --seats and the new last day with --expires.",
-			"--add-seats, --add-days and --refund need a cluster whose upgrade to licet 0.9.0 is finalised")
+			"Upgrade all nodes, or give the new total with --seats and the new last day with --expires.",
+			"--add-seats, --add-days and --refund need licet 0.9.0 on the cluster")
 	}
 	if err := s.writeContract(); err != nil {
 		return err
 	}
 
-	order.Reference, order.PreparedFrom, order.Purchase = s.reference(), revision, nil
-	if x := s.purchase; x != nil && revision != 0 && (x.Reference != "" || x.Opens) {
-		order.Purchase = x
+	order.Reference, order.PreparedFrom, order.Purchase = s.reference(), 0, nil
+	if s.addsUp() || s.customer.KeepsPurchases { // any other sale leaves a rollback possible
+		order.PreparedFrom = s.customer.Revision
+		if x := s.purchase; x != nil && (x.Reference != "" || x.Opens) {
+			order.Purchase = x
+		}
 	}
 	order.Existing = s.Bool("existing") || s.isKnownCustomer && (s.stored != nil || s.addsUp())
 	s.reshareKeyLimit(c, *order)

@@ -242,6 +242,10 @@ func (s *sale) startContract() error {
 
 	if s.IsSet("contract") && s.paysForLicense() {
 		c.ID = s.String("contract")
+		if slices.ContainsFunc(s.customer.Contracts, func(x apiv1.Contract) bool { return bareID(x) == c.ID }) {
+			return command.Failf(command.ExitRefused, "Give each product an id of its own in --contract.",
+				"contract %s doesn't have %s", c.ID, s.product)
+		}
 		return s.CheckFlag("contract", signed.CheckName)
 	}
 	first := fmt.Sprintf("%.16s-%.6x", s.product, sha256.Sum256([]byte(s.product+" "+c.Customer)))
