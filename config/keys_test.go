@@ -174,7 +174,8 @@ func TestExampleLoadsToTheDefaults(t *testing.T) {
 
 // Files that were written for an earlier version stay valid.
 func TestEarlierFileLoads(t *testing.T) {
-	for _, release := range []string{"1793d1a", "b008f8e", "552d427", "a773668", "bebea40", "07c36b9", "c219c35"} {
+	releases := []string{"1793d1a", "b008f8e", "552d427", "a773668", "bebea40", "07c36b9", "c219c35", "84722eb"}
+	for _, release := range releases {
 		text, err := os.ReadFile("testdata/released/" + release + ".yaml")
 		if err != nil {
 			t.Fatal(err)
