@@ -58,7 +58,7 @@ func TestSameAsLatestRelease(t *testing.T) {
 	}
 }
 
-// Q10: today's rules serve long queues in the same order as the latest release's, which look at every ticket.
+// Q10: today's rules serve long queues in the same order as those of revision 8, which look at every ticket.
 func TestSameAsLatestReleaseInLongQueues(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := newMixedRun(t, nil, rules.Newest)

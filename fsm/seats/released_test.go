@@ -14,13 +14,23 @@ func TestHistoriesOfReleases(t *testing.T) {
 	ReplayReleases(t, "seats")
 }
 
-// D1: the same holds for random histories, which a release has applied under its own revision and each earlier one.
+// D1: the same holds for random histories, which a release has applied under each released revision.
 func TestRandomHistoriesOfReleases(t *testing.T) {
 	t.Parallel()
-	for revision := range rules.Revision8 + 1 {
-		file := fmt.Sprintf("c219c35/random-%d.json.gz", revision)
+	for revision := range Releases[len(Releases)-1].Rules + 1 {
+		file := fmt.Sprintf("%s/random-%d.json.gz", recorderOf(revision), revision)
 		for i, history := range ReadHistories(t, "../testdata/released/"+file) {
-			history.Replay(t, fmt.Sprintf("history %d of %s", i, file), uint32(revision))
+			history.Replay(t, fmt.Sprintf("history %d of %s", i, file), revision)
 		}
 	}
+}
+
+// recorderOf returns the release that recorded the random histories of a revision. 0.7.0 was the first to record any.
+func recorderOf(revision uint32) string {
+	for _, release := range Releases {
+		if release.Rules == max(revision, rules.Revision8) {
+			return release.Commit
+		}
+	}
+	return ""
 }

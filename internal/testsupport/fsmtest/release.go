@@ -29,6 +29,7 @@ var Releases = []struct {
 	{"bebea40", 6, 68, 256},
 	{"07c36b9", 7, 88, 612},
 	{"c219c35", 8, 159, 422},
+	{"84722eb", 9, 128, 303},
 }
 
 // ReleasedHistory is a snapshot, the log entries that follow it, and the digest after the last entry.
@@ -40,7 +41,8 @@ var Releases = []struct {
 // orders, trials, renewals and reductions, for pools and for named users, including the ones that it got wrong.
 // Those of 07c36b9 come from its rule scripts, and from the tests of its state machine and its API. They have every
 // kind of command that revision 7 added. Those of c219c35 come from its rule scripts and the tests of its state
-// machine, and have every stored field that revision 8 added.
+// machine, and have every stored field that revision 8 added. Those of 84722eb come from its rule scripts, and from
+// the tests of its state machine and its API. They have every kind of command that revision 9 added.
 type ReleasedHistory struct {
 	// Name says which test or scenario wrote the history. It is empty before bebea40.
 	Name     string
