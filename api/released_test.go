@@ -47,3 +47,23 @@ func TestResumedHandleOfReleases(t *testing.T) {
 	first := strings.TrimPrefix(handle, "resumed_1798927963691_")
 	f.holds(token, "leases/%d/renew", 1, first).refused("lease_ended")
 }
+
+// M13: after an upgrade and a rebuild, repeating a sale gives the buyer the key that they have. The file has the
+// contract, and the token and the short license key that the release has derived for it.
+func TestBuyersKeyOfReleases(t *testing.T) {
+	text, err := os.ReadFile("testdata/released/84722eb/buyers-key.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var document, secret, key string
+	if _, err := fmt.Sscan(string(text), &document, &secret, &key); err != nil {
+		t.Fatal(err)
+	}
+
+	f := newFixture(t)
+	got := f.onboard(shopOrder{Document: document, LicenseKey: true}).Desktops
+	if got == nil || got.Token != secret || got.LicenseKey != key {
+		t.Fatalf("got %+v, want the token %s and the key %s", got, secret, key)
+	}
+	f.wantKey(secret, 200)
+}

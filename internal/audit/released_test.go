@@ -53,6 +53,11 @@ func TestTrailsOfReleases(t *testing.T) {
 			Node: "lyon", StoredEntries: 40,
 			LastHashHex: "4463a66441a374f3de1c51ace48e41f41edbca37fb88dea9e6050e8e0c8d2ab0",
 		},
+		// It has login domains, a spare key, the steps of `licet apply`, a ticket moved to the front, and a rename.
+		"84722eb": {
+			Node: "lyon", StoredEntries: 30,
+			LastHashHex: "b3bfdc0aba424fd35e879dd16ec1f66dc02929c968e42e47669634a3709ce975",
+		},
 	} {
 		original, o := filepath.Join("testdata", "released", release), audittest.PackOptions(t, 1<<20)
 		o.MaxTotalBytes = 1 // everything is due

@@ -31,6 +31,10 @@ func TestBackupsOfReleases(t *testing.T) {
 			"3ba2277009e28919857aaf6a647d4a63fe1b87276ede76ff35e40f5d47eda89c",
 			"1a0ff5186b0c00b7a2cb689d7fc0206262ce4c01a01f71ee48f1b9feeed2e854",
 		},
+		"84722eb": {
+			"d86e4c745c9bb5b7c0553790c2ffa41b80dd6209e9cf644dfefabfc507556a2a",
+			"16e79e101c3b1776986adb88623deb245d262d321c88eb45b932be40e26c5ef4",
+		},
 	} {
 		t.Run(release, func(t *testing.T) {
 			list, err := List(filepath.Join("testdata", "released", release))

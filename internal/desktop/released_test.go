@@ -207,3 +207,15 @@ func TestClusterOfReleases(t *testing.T) {
 		}
 	})
 }
+
+// K12: a machine had stored a random id, and then its system got the id machine-1. After an upgrade, the machine is
+// still known by the stored id, and no other machine is.
+func TestClaimOfReleases(t *testing.T) {
+	store := releasedStore(t, "84722eb")
+	for system, want := range map[string]string{"machine-1": "6ADYDZXUQDVST3JUG3APGXXHHP", "machine-2": "machine-2"} {
+		beOn(t, system, "wsl")
+		if got := store.fingerprintSource(); got != want {
+			t.Errorf("%s is known as %s, want %s", system, got, want)
+		}
+	}
+}

@@ -301,3 +301,23 @@ func TestGroupsAndStepsOfReleases(t *testing.T) {
 		}
 	}
 }
+
+// P3: a pool that was in use expired at 1:30. The statistics store the rest of that hour in the place of a monitored
+// pool's logged time.
+func TestExpiredTimeOfReleases(t *testing.T) {
+	t.Parallel()
+	stored, err := stats.ReadLevel("testdata/released/84722eb", releasedDay, stats.PerPool, true)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	got := map[int]time.Duration{}
+	stored.VisitHours(releasedDay, releasedDay.Add(day), func(h *stats.Hour) {
+		if h.ExpiredMs > 0 || h.LoggedMs > 0 {
+			got[h.From.UTC().Hour()] = h.ExpiredTime()
+		}
+	})
+	if diff := cmp.Diff(map[int]time.Duration{1: 30 * time.Minute}, got); diff != "" {
+		t.Errorf("the expired time by hour, -want +got:\n%s", diff)
+	}
+}

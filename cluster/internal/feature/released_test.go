@@ -29,6 +29,7 @@ func TestAnnouncementsOfReleases(t *testing.T) {
 		"bebea40": {kinds: 72, features: 503},
 		"07c36b9": {kinds: 78, features: 552},
 		"c219c35": {kinds: 78, features: 571},
+		"84722eb": {kinds: 82, features: 632},
 	} {
 		t.Run(release, func(t *testing.T) {
 			dir := t.TempDir()

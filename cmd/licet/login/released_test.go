@@ -52,3 +52,16 @@ func TestProxyInLoginOfReleases(t *testing.T) {
 		t.Errorf("got %+v, %v; want the proxy direct", got, err)
 	}
 }
+
+func TestScopesInLoginOfReleases(t *testing.T) {
+	home := t.TempDir()
+	s := &command.Session{Streams: command.Streams{Environ: []string{"HOME=" + home, "APPDATA=" + home}}}
+	if err := os.CopyFS(connection.UserDirectory(s.Getenv), os.DirFS("testdata/released/84722eb")); err != nil {
+		t.Fatal(err)
+	}
+
+	const want = "openid email offline_access"
+	if got, err := loadLogin(s); err != nil || got.Provider == nil || got.Provider.Scope != want {
+		t.Errorf("got %+v, %v; want the scopes %q", got, err, want)
+	}
+}

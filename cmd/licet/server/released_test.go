@@ -62,3 +62,19 @@ func TestLastFailureOfReleases(t *testing.T) {
 		t.Errorf("the last failure is %+v", got)
 	}
 }
+
+// E6: after an upgrade, a node still knows the address and the CA that it has given to clients.
+func TestGivenConnectionsOfReleases(t *testing.T) {
+	c := releasedNode(t, "84722eb")
+	given := readGiven(c)
+	if len(given) != 1 || !given[0].Direct || !given[0].NoClientCertificate {
+		t.Fatalf("got %+v, want one direct connection without a client certificate", given)
+	}
+
+	// The file's name is a digest of the address and the CA. With another digest, the node would record them twice.
+	c.HTTP.Advertise = "https://localhost:26101"
+	current := currentGiven(c, func(string) []byte { return given[0].CACertificates() })
+	if len(current) != 1 || current[0].Path != given[0].Path {
+		t.Errorf("the node now gives %+v, want %+v", current, given[0])
+	}
+}

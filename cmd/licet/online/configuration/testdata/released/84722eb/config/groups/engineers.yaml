@@ -1,0 +1,3 @@
+groups:
+  engineers:
+    synced: true

@@ -1,0 +1,4 @@
+prices:
+  - product: plm
+    vendor: north
+    cents: 420000

@@ -1,0 +1,3 @@
+settings:
+  offline_hours: 3 days
+  login_domain: acme.example

@@ -1,0 +1,3 @@
+webhooks:
+  - name: ops
+    kinds: [area_shrinks]
