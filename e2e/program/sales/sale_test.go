@@ -25,6 +25,15 @@ type smallVendor struct {
 
 func newSmallVendor(t *testing.T) *smallVendor {
 	t.Helper()
+	v := newVendorsServer(t)
+	v.run(2, "vendor keygen", "customer add ann@example.com --product cad --expires never")
+	v.run(0, "trusts vendor north", "vendor keygen --name north")
+	return v
+}
+
+// newVendorsServer starts the node, which knows no vendor yet.
+func newVendorsServer(t *testing.T) *smallVendor {
+	t.Helper()
 	t.Chdir(t.TempDir())
 	port := DevBasePort(t)
 	v := &smallVendor{t: t}
@@ -32,8 +41,6 @@ func newSmallVendor(t *testing.T) *smallVendor {
 		" --set node.listen="+Loopback(port+1)+" --set gossip.listen="+Loopback(port+2))
 	v.start()
 	t.Cleanup(v.stop)
-	v.run(2, "vendor keygen", "customer add ann@example.com --product cad --expires never")
-	v.run(0, "trusts vendor north", "vendor keygen --name north")
 	return v
 }
 
