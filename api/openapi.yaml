@@ -11241,6 +11241,7 @@ components:
         revoked_by: {type: string, description: Who submitted the key rotation record that revoked the key., x-go-type-skip-optional-pointer: true}
         revoked_with: {type: string, description: The id of the key that signed the revocation., x-go-type-skip-optional-pointer: true}
         limits: {$ref: "#/components/schemas/VendorKeyLimits"}
+        spare_record: {type: string, description: "In a list, the key rotation record that makes this key a spare. It is not secret (rule C9).", x-go-type-skip-optional-pointer: true}
     VendorKeyLimits:
       type: object
       additionalProperties: false

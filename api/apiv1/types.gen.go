@@ -6399,6 +6399,9 @@ type VendorKey struct {
 	// RevokedWith The id of the key that signed the revocation.
 	RevokedWith string `json:"revoked_with,omitempty"`
 
+	// SpareRecord In a list, the key rotation record that makes this key a spare. It is not secret (rule C9).
+	SpareRecord string `json:"spare_record,omitempty"`
+
 	// State Whether a vendor key is active (`in_force`) or `revoked`.
 	State VendorKeyState `json:"state"`
 

@@ -88,6 +88,8 @@ schemas:
       revoked_by: {type: string, description: Who submitted the key rotation record that revoked the key.}
       revoked_with: {type: string, description: The id of the key that signed the revocation.}
       limits: VendorKeyLimits
+      spare_record: {type: string,
+        description: "In a list, the key rotation record that makes this key a spare. It is not secret (rule C9)."}
 
   VendorKeyLimits:
     description: Limits on the contracts that a key can sign. A key without limits can sign any contract.

@@ -54,6 +54,8 @@ func TestVendorEndorse(t *testing.T) {
 		{"vendor", "endorse", "--key", key},
 		{"vendor", "endorse", "--key", key, "--adds", next},
 		{"vendor", "endorse", "--key", key, "--adds", next, "--name", "n", "--days", "367"},
+		{"vendor", "endorse", "--key", key, "--spare"},
+		{"vendor", "endorse", "--key", key, "--adds", next, "--spare", "--days", "7"},
 		{"vendor-key", "apply", next},
 	} {
 		if got := run(t, nil, wrong...); got.Code != command.ExitUsage {

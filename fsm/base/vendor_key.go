@@ -259,6 +259,16 @@ func replacesEndorsement(document string, statement *signed.Statement, stored st
 	return old.Issued.Before(statement.Issued)
 }
 
+// SpareRecord returns the oldest key rotation record that makes k another key's spare, or "" (rule C9).
+func (k VendorKey) SpareRecord() string {
+	for _, document := range k.Endorsements {
+		if statement, err := signed.ReadStatement(document); err == nil && statement.AddsSpare() {
+			return document
+		}
+	}
+	return ""
+}
+
 // OnlyEndorses reports whether a key rotation record does nothing but add an unlimited key that is already active.
 // Even a revoked key may sign such a record. It gains nothing by doing so, and programs that trust no other key
 // need the record.

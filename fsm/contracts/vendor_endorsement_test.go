@@ -9,7 +9,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -113,4 +115,74 @@ func TestEndorsementsAreBounded(t *testing.T) {
 	}
 	keys := r.State.Meta.VendorKeys
 	Equal(t, "endorsements", len(keys[keys.IndexOf(signed.KeyID(PublicKey(added)))].Endorsements), base.MaxEndorsements)
+}
+
+// C9: years later, the spare replaces a lost key for programs that have only that key, however the customer has added
+// the vendor, and whichever release has signed the spare's record.
+func TestSpareTakesOver(t *testing.T) {
+	main, spare, fresh := NewKey(11), NewKey(12), NewKey(13)
+	standing := *signed.SpareStatement(PublicKey(spare))
+	ofEarlierRelease := standing
+	ofEarlierRelease.Issued, ofEarlierRelease.Expiry = Epoch, Epoch.AddDate(0, 0, 1)
+
+	for _, record := range []signed.Statement{standing, ofEarlierRelease} {
+		for _, added := range [][]ed25519.PrivateKey{{main}, {main, spare}, {spare, main}} {
+			r := NewReplica(t)
+			vendor := &fsmpb.AdmitVendor{Name: "north"}
+			for _, key := range added {
+				vendor.Keys = append(vendor.Keys, PublicKey(key))
+			}
+			r.Must(&fsmpb.Body{Kind: &fsmpb.Body_AdmitVendor{AdmitVendor: vendor}})
+			r.JumpClock(Epoch.AddDate(20, 0, 0))
+
+			r.Must(RotationBody(t, record, main))
+			r.MustFail(refusals.VendorKeyOutranked, RotationBody(t, KeyRotation(r.Now, nil, spare), main))
+			r.Must(RotationBody(t, KeyRotation(r.Now, fresh, main), spare))
+			r.Must(RotationBody(t, record, main))
+			r.Must(BoundContractBody(t, NewContract("acme", 1, map[string]uint64{"primary": 1}), fresh, ClusterKey))
+
+			v := CheckRestored(t, r.State).View()
+			binding, documents := v.BindingAndChainUntil("north:acme", 0, true)
+			if !accepts(t, main, binding, documents) {
+				t.Errorf("the program rejects %v", documents)
+			}
+			Equal(t, "the signer of the first key's record",
+				signed.SignerOf(v.VendorKeysOf("north")[0].SpareRecord()), signed.KeyID(PublicKey(main)))
+		}
+	}
+}
+
+// C9: only a spare's record outlives its expiry, and only an active key gives its spare a rank.
+func TestSpareRecordsAreTheOnlyException(t *testing.T) {
+	r, stolen, junior := NewReplica(t), NewKey(11), NewKey(12)
+	for _, change := range []func(*signed.Statement){
+		func(s *signed.Statement) { s.Name = "desk" },
+		func(s *signed.Statement) { s.Expiry = s.Expiry.AddDate(0, 0, 1) },
+		func(s *signed.Statement) { s.Revokes = signed.KeyID(PublicKey(VendorKey)) },
+		func(s *signed.Statement) {
+			s.Limits = &signed.Limits{Products: map[string]uint64{"cad": 1}, Until: signed.Never}
+		},
+	} {
+		expired := *signed.SpareStatement(PublicKey(junior))
+		expired.Issued, expired.Expiry = Epoch.AddDate(0, 0, -9), Epoch.AddDate(0, 0, -8)
+		change(&expired)
+		r.MustFail(refusals.DocumentInvalid, RotationBody(t, expired, VendorKey))
+	}
+
+	rankOfJunior := func() int { return r.State.Meta.VendorKeys.IndexOf(signed.KeyID(PublicKey(junior))) }
+	record := *signed.SpareStatement(PublicKey(junior))
+	r.Must(RotationBody(t, KeyRotation(r.Now, stolen, nil), VendorKey))
+	r.SetRules(rules.Revision9)
+	r.Must(RotationBody(t, record, VendorKey))
+	Equal(t, "the rank under earlier rules", rankOfJunior(), 2)
+
+	r.SetRules(rules.Newest)
+	r.Must(RotationBody(t, KeyRotation(r.Now, nil, stolen), VendorKey))
+	r.Must(RotationBody(t, record, stolen))
+	Equal(t, "the rank from a revoked key", rankOfJunior(), 2)
+	r.Must(RotationBody(t, record, VendorKey))
+	Equal(t, "the rank from an active key", rankOfJunior(), 0)
+
+	r.Must(RotationBody(t, KeyRotation(r.Now, nil, junior), junior))
+	r.MustFail(refusals.VendorKeyRevoked, RotationBody(t, record, VendorKey))
 }

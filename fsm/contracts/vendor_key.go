@@ -150,8 +150,18 @@ func (s *State) applyKeyRotation(
 		if s.HasRule(rules.KeysKeepEndorsements) {
 			keys[i].AddEndorsement(document, statement, signer)
 		}
+		// A key can always hand its rank to another, by replacing itself. A revoked key has no rank left to give.
+		if at := keys.IndexOf(signer); s.addsSpare(statement) && at < i && !keys[at].Revoked() {
+			spare := keys[i]
+			keys = slices.Insert(slices.Delete(keys, i, i+1), at, spare)
+		}
 	}
 	return keys, changed
+}
+
+// addsSpare reports whether the cluster treats a key rotation record as a spare key's (rule C9).
+func (s *State) addsSpare(statement *signed.Statement) bool {
+	return s.HasRule(rules.SparesTakeOver) && statement.AddsSpare()
 }
 
 // protoWithoutEndorsements converts a key for a command's result.
@@ -177,7 +187,7 @@ func (s *State) rotationRefusal(vendor string, statement *signed.Statement, sign
 			"what", "the document", "asked", "a statement", "allowed", "contracts")
 	case statement.Cluster != "" && statement.Cluster != s.Meta.ClusterID:
 		return refusals.New(refusals.DocumentInvalid, "reason", "other_cluster")
-	case s.Now.WallMs >= statement.Expiry.UnixMilli():
+	case s.Now.WallMs >= statement.Expiry.UnixMilli() && !s.addsSpare(statement):
 		return refusals.New(refusals.DocumentInvalid, "reason", "expired")
 	}
 	// addedCount and revokedCount are 0 or 1. A key that is already known, or already revoked, doesn't count.

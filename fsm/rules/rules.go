@@ -446,4 +446,6 @@ const (
 	ShopsOnlySell Change = Revision10
 	// OrdersAddUp records what each order has bought, and rejects an order that another one has overtaken (M14).
 	OrdersAddUp Change = Revision10
+	// SparesTakeOver accepts a spare key's record at any time, and ranks the spare before the key that signed it (C9).
+	SparesTakeOver Change = Revision10
 )

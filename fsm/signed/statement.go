@@ -44,6 +44,26 @@ type Statement struct {
 	Limits *Limits `json:"-"`
 }
 
+// spareName is the name of the key in a spare key's record.
+const spareName = "spare"
+
+// SpareStatement returns the key rotation record that makes a key the spare of the key that signs it (rule C9).
+//
+// A spare may first be needed after many years, when its signer is lost. Released clusters and programs reject a record
+// that spans more than MaxStatementDays, but none compares Issued with the time, so this record is postdated.
+func SpareStatement(spare ed25519.PublicKey) *Statement {
+	return &Statement{
+		Adds: hex.EncodeToString(spare), Name: spareName, Issued: Never.AddDate(0, 0, -1), Expiry: Never,
+	}
+}
+
+// AddsSpare reports whether the record is a spare key's (rule C9). Such a record comes from SpareStatement, or from
+// `licet vendor keygen --name` of release 0.8.0, which differs only in being issued at the time of signing.
+func (s *Statement) AddsSpare() bool {
+	unlimited := s.Limits == nil || s.Limits.Nominal()
+	return s.Name == spareName && s.Revokes == "" && unlimited && s.Expiry.Equal(s.Issued.AddDate(0, 0, 1))
+}
+
 // limitedStatement is the JSON payload of a statement with limits.
 type limitedStatement struct {
 	*Statement

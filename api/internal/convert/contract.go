@@ -226,6 +226,7 @@ func VendorKey(key base.VendorKey) (*apiv1.VendorKey, error) {
 		AddedWith:   key.AddedWithKeyID,
 		RevokedBy:   key.RevokedBy,
 		RevokedWith: key.RevokedWithKeyID,
+		SpareRecord: key.SpareRecord(),
 	}
 	if limits := key.SigningLimits(); limits != nil {
 		out.Limits = &apiv1.VendorKeyLimits{

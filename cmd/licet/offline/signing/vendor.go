@@ -32,6 +32,7 @@ func Vendor() *cli.Command {
 				"If you host the licenses yourself, log in and add --name. The cluster gets only the public key.\n" +
 				"The command also writes NAME.licet, with the cluster's addresses and CA for your application,\n" +
 				"and vendor-spare.key, which takes over if vendor.key is lost or stolen. Keep it somewhere else.\n" +
+				"Customers who run their own cluster also need vendor-spare.record, which never expires.\n" +
 				"It uses existing keys, so you can run it again after an error or a change of address.",
 		}.Command(),
 		command.Verb{

@@ -4,7 +4,6 @@ import (
 	"crypto"
 	"crypto/ed25519"
 	"crypto/rand"
-	"encoding/hex"
 	"errors"
 	"io/fs"
 	"os"
@@ -12,7 +11,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -23,7 +21,7 @@ import (
 
 // A shipped program trusts only the vendor key that is built into it, and the keys that this key has signed. So
 // `licet vendor keygen --name` has the new key sign a spare one at once. The spare ranks first in the cluster, so that
-// it can also revoke a stolen key (rules C2, C9).
+// it can also revoke a stolen key. The record is also saved, because the clusters of customers need it too (rule C9).
 
 // keyFiles is what `licet vendor keygen` prints.
 type keyFiles struct {
@@ -35,6 +33,8 @@ type keyFiles struct {
 	Connection string `json:"connection,omitempty"`
 	// Spare is the file of the spare private key, if it is still in the directory.
 	Spare string `json:"spare_key_file,omitempty"`
+	// SpareRecord is the file of the key rotation record that adds the spare, if this command has written it.
+	SpareRecord string `json:"spare_record_file,omitempty"`
 
 	key         ed25519.PrivateKey // nil unless this command has generated it
 	askPassword func() (string, error)
@@ -69,7 +69,7 @@ func runKeygen(s *command.Session) error {
 		)
 		if s.Short() {
 			p.Line("\nA shipped application can't learn a new key once this one is lost. Before you ship,\n" +
-				"generate a spare pair in another directory, and build in both public keys.")
+				"generate a spare pair in another directory, and sign it with `licet vendor endorse --spare`.")
 		}
 	})
 }
@@ -109,6 +109,9 @@ func (f *keyFiles) setUpVendor(s *command.Session, name string) error {
 		if f.Spare != "" {
 			p.Line("Move %s to a safe place off this computer. It takes over if %s is lost or stolen.",
 				f.Spare, f.Private)
+		}
+		if f.SpareRecord != "" {
+			p.Line("Keep a copy of %s too. Customers who run their own cluster need it.", f.SpareRecord)
 		}
 		p.Line("\nBuild these into your application. Neither is secret.")
 		p.Fields("vendor key", f.VendorKey, "connection", f.Connection+" ("+strings.Join(file.Endpoints, ", ")+")")
@@ -183,7 +186,7 @@ func (f *keyFiles) addVendor(s *command.Session, name string, spare *keyFiles) (
 	return err
 }
 
-// signSpare loads a key rotation record, through which programs that have only f's key accept the spare.
+// signSpare saves and loads a key rotation record, through which programs that have only f's key accept the spare.
 func (f *keyFiles) signSpare(s *command.Session, spare ed25519.PublicKey) (err error) {
 	var signer crypto.Signer = f.key
 	if f.key == nil {
@@ -191,14 +194,16 @@ func (f *keyFiles) signSpare(s *command.Session, spare ed25519.PublicKey) (err e
 			return err
 		}
 	}
-	now := time.Now().UTC().Truncate(time.Second)
-	record := signed.Statement{
-		Adds: hex.EncodeToString(spare), Name: "spare", Issued: now, Expiry: now.AddDate(0, 0, 1),
+	document, err := signed.SpareStatement(spare).Sign(signer)
+	if err != nil {
+		return err
 	}
-	document, err := record.Sign(signer)
-	if err == nil {
-		_, err = command.Change1(s, (*client.Client).ChangeVendorKeys, document).Send()
+
+	f.SpareRecord = filepath.Join(s.String("dir"), "vendor-spare.record")
+	if err := s.Save(f.SpareRecord, []byte(document+"\n"), command.PublicMode); err != nil {
+		return err
 	}
+	_, err = command.Change1(s, (*client.Client).ChangeVendorKeys, document).Send()
 	return err
 }
 

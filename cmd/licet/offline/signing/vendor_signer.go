@@ -247,6 +247,7 @@ func endorseVerb() command.Verb {
 		Flags: SignerFlags(
 			command.StringFlag("adds", "`FILE` with the public key to add"),
 			command.StringFlag("name", "`NAME` of the added key"),
+			command.BoolFlag("spare", "the added key is your spare: it ranks before --key, and the record never expires"),
 			command.StringFlag("limits", "`FILE` that limits what the added key can sign"),
 			command.BoolFlag("older-programs",
 				"make programs built with the 0.2.0 client library accept the added key too"),
@@ -280,26 +281,11 @@ func runEndorse(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	days, err := s.ScaledFlag("days", noun.InDays, 1, signed.MaxStatementDays)
+	record, err := recordFromFlags(s)
 	if err != nil {
 		return err
 	}
-	const defaultDays = 30
-	now := time.Now().UTC().Truncate(time.Second)
-	record := &signed.Statement{
-		Cluster: s.String("cluster"),
-		Name:    s.String("name"),
-		Revokes: s.String("revokes"),
-		Issued:  now,
-		Expiry:  now.AddDate(0, 0, int(cmp.Or(days, defaultDays))),
-	}
-	if s.IsSet("adds") {
-		added, err := readPublicKeys(s, "adds", signed.ParsePublicKey)
-		if err != nil {
-			return err
-		}
-		record.Adds = hex.EncodeToString(added)
-	}
+	record.Cluster = s.String("cluster")
 	if err := limitKey(s, record); err != nil {
 		return err
 	}
@@ -315,6 +301,37 @@ func runEndorse(s *command.Session) error {
 		return s.Save(s.String("out"), []byte(document+"\n"), command.PublicMode)
 	}
 	return s.Write([]byte(document + "\n"))
+}
+
+// recordFromFlags returns a key rotation record with the keys and the dates that the flags ask for.
+func recordFromFlags(s *command.Session) (*signed.Statement, error) {
+	days, err := s.ScaledFlag("days", noun.InDays, 1, signed.MaxStatementDays)
+	if err != nil {
+		return nil, err
+	}
+	var added ed25519.PublicKey
+	if s.IsSet("adds") {
+		if added, err = readPublicKeys(s, "adds", signed.ParsePublicKey); err != nil {
+			return nil, err
+		}
+	}
+
+	if s.Bool("spare") {
+		if added == nil || slices.ContainsFunc([]string{"name", "revokes", "limits", "days"}, s.IsSet) {
+			return nil, s.Usagef("--spare needs --adds, and can't be combined with --name, --revokes, --limits or --days")
+		}
+		return signed.SpareStatement(added), nil
+	}
+
+	const defaultDays = 30
+	now := time.Now().UTC().Truncate(time.Second)
+	return &signed.Statement{
+		Adds:    hex.EncodeToString(added),
+		Name:    s.String("name"),
+		Revokes: s.String("revokes"),
+		Issued:  now,
+		Expiry:  now.AddDate(0, 0, int(cmp.Or(days, defaultDays))),
+	}, nil
 }
 
 // limitKey gives the added key the limits that the flags ask for.

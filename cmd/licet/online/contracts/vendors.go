@@ -22,7 +22,7 @@ func vendorGroup() *cli.Command {
 		command.Verb{
 			Name: "add", Usage: "add a vendor, so that the cluster accepts its contracts",
 			Args: []string{"NAME", "FILE..."}, Flags: command.WriteFlags(), Run: vendorsAdd,
-			About: "Each FILE contains public keys of the vendor (- reads standard input). List the vendor's main\n" +
+			About: "Each FILE contains public keys of the vendor (- reads standard input). List the vendor's spare\n" +
 				"key first, because a key can revoke the keys after it. From then on, only the vendor can change\n" +
 				"its keys. If you add a vendor that was removed, its keys and contracts are restored.\n\n" +
 				"The vendor's contracts are named NAME:ID, which can be at most 64 bytes long, so keep NAME\n" +
