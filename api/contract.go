@@ -77,7 +77,8 @@ func (s *service) putContract(c *call) (any, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	if _, err := s.localView(c); err != nil {
+	before, err := s.localView(c)
+	if err != nil {
 		return nil, err
 	}
 	command.Rules = contracts.RulesForContract(command.Document)
@@ -120,6 +121,7 @@ func (s *service) putContract(c *call) (any, error) {
 	}
 	out.Warnings = append(out.Warnings, warnings.GapsInContract(v, c.principal, status.Contract)...)
 	out.Warnings = append(out.Warnings, warnings.Unbound(status.Contract)...)
+	out.Warnings = append(out.Warnings, warnings.OtherSigner(before, status.Contract)...)
 	return out, nil
 }
 

@@ -289,6 +289,29 @@ func (t *Tables) ProofChain(c *Contract) []string {
 	return slices.Concat(limitedKeyRecord, []string{c.Binding}, successors)
 }
 
+// KeyLeftBehind returns the id of a vendor key that proves a contract which next replaces or adds to, but doesn't prove
+// next, or "" if there is none. A program that has only this key built in would reject next's seats (rule C9). No
+// program has only a spare or a limited key, so those don't count. The tables must be from before next was loaded.
+func (t *Tables) KeyLeftBehind(next *Contract) string {
+	if next.Binding == "" {
+		return ""
+	}
+	for _, key := range t.VendorKeysOf(next.Vendor) {
+		id := key.ID()
+		if key.LimitsStatement != nil || key.SpareRecord() != "" || t.keyVouchesFor(id, next) {
+			continue
+		}
+		provenToday := func(c *Contract) bool {
+			related := c.Key() == next.Key() || !c.Ended && slices.ContainsFunc(next.ProductNames(), c.Grants)
+			return related && t.isBoundHere(c) && t.keyVouchesFor(id, c)
+		}
+		if slices.ContainsFunc(t.CustomerContracts(t.CustomerFor(next)), provenToday) {
+			return id
+		}
+	}
+	return ""
+}
+
 // ContractsProvenBy lists the contracts that still depend on a former signing key: they have not ended, and that key
 // has signed a document in their chain.
 func (t *Tables) ContractsProvenBy(keyID string) (list []string) {

@@ -62,6 +62,16 @@ func Unbound(c *contracts.Contract) (list Sentences) {
 	return list
 }
 
+// OtherSigner warns if programs that work today may reject a contract because of the key that has signed it (rule C9).
+// before is the view from before the contract was loaded.
+func OtherSigner(before *fsm.View, c *contracts.Contract) (list Sentences) {
+	key := before.KeyLeftBehind(c)
+	list.addIf(key != "", "Key %s has signed this contract, so applications that have only the vendor's key %s "+
+		"will reject its seats. Ask the vendor for the key rotation record that links the two keys, such as "+
+		"vendor-spare.record. Load it with `licet contract vendor key apply FILE`.", c.Signer, key)
+	return list
+}
+
 // Shortfalls warns of a contract's seats that nobody can use because of a pool's settings. A product in no pool is
 // normal for a contract that has just been loaded.
 func Shortfalls(contract string, shortfalls []apiv1.Shortfall) []string {

@@ -35,13 +35,18 @@ func newSmallVendor(t *testing.T) *smallVendor {
 func newVendorsServer(t *testing.T) *smallVendor {
 	t.Helper()
 	t.Chdir(t.TempDir())
-	port := DevBasePort(t)
 	v := &smallVendor{t: t}
+	v.create()
+	t.Cleanup(v.stop)
+	return v
+}
+
+// create creates the cluster in the directory server, and starts its node.
+func (v *smallVendor) create() {
+	port := DevBasePort(v.t)
 	v.run(0, "", "init --host localhost --dir server --set http.listen="+Loopback(port)+
 		" --set node.listen="+Loopback(port+1)+" --set gossip.listen="+Loopback(port+2))
 	v.start()
-	t.Cleanup(v.stop)
-	return v
 }
 
 func (v *smallVendor) start() {
