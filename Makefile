@@ -57,7 +57,7 @@ BIN := $(CURDIR)/.bin
 SUITE = '$(BIN)/$<.test' -program '$(CURDIR)/licet' -test.v -test.parallel $(PARALLEL) -test.timeout $(TIMEOUT)
 
 .DEFAULT_GOAL := build
-.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds differential sim-mutations mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions growth hostile million size cover vuln formats promises manual site runbook openssl prometheus ldap oidc slurm haproxy squid browser languages years console-picture upgrade \
+.PHONY: help run demo build test e2e faults faults-all sim sim-soak bounds differential sim-mutations mutations race lint lint-languages fmt generate fuzz fuzz-long bench bench-quick microbench instructions growth hostile million size cover vuln formats promises manual site runbook stripe openssl prometheus ldap oidc slurm haproxy squid browser languages years console-picture upgrade \
          image docker-up docker-down docker-test manifests generated-client dist dist-test release package package-test reproducible vagrant-up ci ahead-test suites clean
 
 help: ## list the targets
@@ -135,6 +135,8 @@ lint: $(BIN)/lint.stamp $(BIN)/tools.stamp ## check the code against .golangci.y
 	$(BIN)/golangci-lint run --allow-serial-runners ./...
 	$(BIN)/golangci-lint run --allow-serial-runners --config .ci/new-code.yml \
 		--new-from-rev "$$(git log -1 --format=%H -- .ci/new-code.yml)" ./...
+	cd examples/stripe && $(BIN)/golangci-lint run --allow-serial-runners
+	cd examples/stripe && $(BIN)/golangci-lint run --allow-serial-runners --config ../../.ci/new-code.yml
 
 lint-languages: $(BIN)/workflows.stamp ## check C, C++, Python, Java, C#, JavaScript, PHP, shell scripts and the workflow; .ci/install brings the linters
 	PATH="$(BIN):$$PATH" .ci/lint-languages
@@ -215,6 +217,9 @@ site: ## build the manual as a website in site/; needs MkDocs and its Material t
 
 runbook: suite/runbook ## run the commands of README.md and docs/, or only those of PAGE=quick-start; needs bash, curl, python3 and openssl 3
 	cd e2e/runbook && $(SUITE) $(if $(PAGE),-test.run '^TestPages$$/^$(PAGE)$$') $(TESTFLAGS)
+
+stripe: build ## test the example shop with a real node and a mock of Stripe
+	cd examples/stripe && go test -count=1 -v -timeout $(TIMEOUT) . $(TESTFLAGS)
 
 openssl: ## verify documents by docs/internals/formats.md alone; needs openssl 3 and bash
 	go test -tags=$(TAGS),openssl -count=1 -run OpenSSL -v ./fsm/signed ./cmd/licet/offline/signing

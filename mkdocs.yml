@@ -47,6 +47,7 @@ nav:
       - docs/activation.md
       - docs/applications.md
       - docs/hosting.md
+      - docs/stripe.md
       - docs/hosted-licenses.md
   - Operate:
       - docs/deploy.md
