@@ -32,6 +32,9 @@ import (
 // activate a pool that an administrator has deactivated.
 func (o *order) warnings() []string {
 	if c := o.currentRevision(); c.HasEnded(o.plannedState.Now) && c.Next == nil {
+		if o.poolOptions.PreparedFrom != 0 && o.revisionHasEnded() {
+			return o.revisionWarnings() // nothing has overtaken the order, so its seller means to end the contract
+		}
 		ended := fmt.Sprintf("Contract %s has ended, so it grants nothing.", c.Key())
 		return append(o.revisionWarnings(), ended)
 	}

@@ -54,7 +54,8 @@ func randomLicense(random *rand.Rand, name string, isNamed bool) *license {
 		seats, days := 1+random.IntN(3), 1+random.IntN(400)
 		switch {
 		case kind == "subscription": // any payment can be the first to arrive
-			if p.days = days; i == 0 {
+			p.days = days
+			if i == 0 {
 				p.seats = 2
 			}
 			p.flags = fmt.Sprint("--seats 2 --add-days ", days)

@@ -107,7 +107,8 @@ func (s *sale) sell() error {
 	}
 
 	s.purchase = s.describePurchase()
-	if s.isRefundedOrder = s.hasRefund(s.purchase.Reference); s.isRefundedOrder {
+	s.isRefundedOrder = s.hasRefund(s.purchase.Reference)
+	if s.isRefundedOrder {
 		s.takeBack()
 	}
 	return nil
@@ -369,7 +370,8 @@ func (s *sale) setSeats() error {
 	seats, seatsErr := s.number("seats", before, 1, signed.MaxQuantity)
 	switch isNew := s.stored == nil || s.startsAfresh(); {
 	case s.IsSet("add-seats"):
-		if seats, seatsErr = s.number("add-seats", 0, 1, signed.MaxQuantity); !isNew {
+		seats, seatsErr = s.number("add-seats", 0, 1, signed.MaxQuantity)
+		if !isNew {
 			seats += before
 		}
 	case s.IsSet("add-days") && !isNew && !s.stored.Ended:
