@@ -145,8 +145,11 @@ func (s *sale) chooseContract() error {
 			"afterwards. Otherwise, leave out --contract, or take the id from `licet contract list`.",
 			"%s has no contract or order %s for %s", s.Args[0], named, s.product)
 	}
+	return s.chooseAmong(candidates)
+}
 
-	// Running contracts come before ended ones, and purchases before trials.
+// chooseAmong prefers running contracts to ended ones, and purchases to trials.
+func (s *sale) chooseAmong(candidates []apiv1.Contract) error {
 	for _, over := range []bool{false, true} {
 		for _, trial := range []bool{false, true} {
 			isOther := func(c apiv1.Contract) bool { return s.isOver(c) != over || (c.TrialDays > 0) != trial }

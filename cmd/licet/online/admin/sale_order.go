@@ -138,7 +138,7 @@ func (s *sale) describePurchase() *apiv1.Purchase {
 	x.Opens = s.stored == nil || s.startsAfresh() || s.isFurtherTrial()
 	hasPeriod := c.TrialDays == 0 && (s.IsSet("expires") || s.IsSet("add-days"))
 	if hasPeriod && (!x.Opens || c.Expiry.Before(signed.Never)) {
-		x.Seconds = uint64(max(c.Expiry.Unix()-s.paidUntil().Unix(), 0)) //nolint:gosec // G115: it is not negative
+		x.Seconds = uint64(max(c.Expiry.Unix()-s.paidUntil().Unix(), 0))
 	}
 	if !x.Opens {
 		x.Seats -= min(x.Seats, s.previous.Products[s.product].Quantity)
@@ -243,8 +243,8 @@ func (s *sale) takeBack() {
 	} else if c.Expiry.Equal(signed.Never) {
 		seconds = 0
 	}
-	c.Expiry = addSeconds(c.Expiry, -int64(seconds))                //nolint:gosec // G115: the cluster bounds each order
-	s.setQuantity(s.quantity() - uint32(min(seats, uint64(s.quantity())))) //nolint:gosec // G115: it is at most the quantity
+	c.Expiry = addSeconds(c.Expiry, -int64(seconds)) //nolint:gosec // G115: the cluster bounds each order
+	s.setQuantity(s.quantity() - uint32(min(seats, uint64(s.quantity()))))
 	s.restoreTerms(own, list)
 
 	if seats > 0 && s.quantity() == 0 || seconds > 0 && !c.Expiry.After(time.Now()) {
