@@ -1944,8 +1944,10 @@ type MeterRecord struct {
 	// The borrowed seats that came back early, and the seconds that they had left together.
 	EarlyReturns    uint64 `protobuf:"varint,30,opt,name=early_returns,json=earlyReturns,proto3" json:"early_returns,omitempty"`
 	ReturnedSeconds uint64 `protobuf:"varint,31,opt,name=returned_seconds,json=returnedSeconds,proto3" json:"returned_seconds,omitempty"`
-	// Those early returns that were revoked in excess of a reduced contract, and spent no move (rule C8).
+	// Those early returns that spent no move (rule C8). Up to revision 9 of the rules, they were all revocations.
 	ExcessRevoked uint64 `protobuf:"varint,32,opt,name=excess_revoked,json=excessRevoked,proto3" json:"excess_revoked,omitempty"`
+	// From revision 10 of the rules: the latest early return, while it can be undone.
+	LastReturn *EarlyReturn `protobuf:"bytes,33,opt,name=last_return,json=lastReturn,proto3" json:"last_return,omitempty"`
 	// The seats that were freed because their site was declared dark (rule S5).
 	FreedDark     uint64 `protobuf:"varint,70,opt,name=freed_dark,json=freedDark,proto3" json:"freed_dark,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -2066,9 +2068,97 @@ func (x *MeterRecord) GetExcessRevoked() uint64 {
 	return 0
 }
 
+func (x *MeterRecord) GetLastReturn() *EarlyReturn {
+	if x != nil {
+		return x.LastReturn
+	}
+	return nil
+}
+
 func (x *MeterRecord) GetFreedDark() uint64 {
 	if x != nil {
 		return x.FreedDark
+	}
+	return 0
+}
+
+// EarlyReturn describes borrowed seats that a machine has given up, and that nobody has used since (rule C8).
+type EarlyReturn struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A hash of the machine's fingerprint.
+	FingerprintHash uint64 `protobuf:"fixed64,1,opt,name=fingerprint_hash,json=fingerprintHash,proto3" json:"fingerprint_hash,omitempty"`
+	Seats           uint64 `protobuf:"varint,2,opt,name=seats,proto3" json:"seats,omitempty"`
+	// When the machine's token expires.
+	EndsMs int64 `protobuf:"varint,3,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`
+	// The month in which the moves were spent.
+	Month int64 `protobuf:"varint,4,opt,name=month,proto3" json:"month,omitempty"`
+	// The seats of the product that stayed in use. Any higher use takes the returned ones.
+	Used          uint64 `protobuf:"varint,5,opt,name=used,proto3" json:"used,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *EarlyReturn) Reset() {
+	*x = EarlyReturn{}
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *EarlyReturn) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*EarlyReturn) ProtoMessage() {}
+
+func (x *EarlyReturn) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use EarlyReturn.ProtoReflect.Descriptor instead.
+func (*EarlyReturn) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{21}
+}
+
+func (x *EarlyReturn) GetFingerprintHash() uint64 {
+	if x != nil {
+		return x.FingerprintHash
+	}
+	return 0
+}
+
+func (x *EarlyReturn) GetSeats() uint64 {
+	if x != nil {
+		return x.Seats
+	}
+	return 0
+}
+
+func (x *EarlyReturn) GetEndsMs() int64 {
+	if x != nil {
+		return x.EndsMs
+	}
+	return 0
+}
+
+func (x *EarlyReturn) GetMonth() int64 {
+	if x != nil {
+		return x.Month
+	}
+	return 0
+}
+
+func (x *EarlyReturn) GetUsed() uint64 {
+	if x != nil {
+		return x.Used
 	}
 	return 0
 }
@@ -2085,7 +2175,7 @@ type PutShare struct {
 
 func (x *PutShare) Reset() {
 	*x = PutShare{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2097,7 +2187,7 @@ func (x *PutShare) String() string {
 func (*PutShare) ProtoMessage() {}
 
 func (x *PutShare) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2110,7 +2200,7 @@ func (x *PutShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutShare.ProtoReflect.Descriptor instead.
 func (*PutShare) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{21}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PutShare) GetShare() *ShareRecord {
@@ -2139,7 +2229,7 @@ type ShareRecord struct {
 
 func (x *ShareRecord) Reset() {
 	*x = ShareRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2151,7 +2241,7 @@ func (x *ShareRecord) String() string {
 func (*ShareRecord) ProtoMessage() {}
 
 func (x *ShareRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2164,7 +2254,7 @@ func (x *ShareRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareRecord.ProtoReflect.Descriptor instead.
 func (*ShareRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{22}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ShareRecord) GetContract() string {
@@ -2377,7 +2467,7 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\n" +
 	"high_water\x18\x04 \x01(\x04R\thighWater\x12\x12\n" +
 	"\x04open\x18\x05 \x01(\x04R\x04open\x120\n" +
-	"\adenials\x18\x06 \x03(\v2\x16.licet.fsm.v1.QuantityR\adenials\"\x81\x03\n" +
+	"\adenials\x18\x06 \x03(\v2\x16.licet.fsm.v1.QuantityR\adenials\"\xbd\x03\n" +
 	"\vMeterRecord\x12\x1a\n" +
 	"\bcontract\x18\x01 \x01(\tR\bcontract\x12\x18\n" +
 	"\aproduct\x18\x02 \x01(\tR\aproduct\x12\x14\n" +
@@ -2391,9 +2481,17 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\x04area\x18\t \x01(\bR\x04area\x12#\n" +
 	"\rearly_returns\x18\x1e \x01(\x04R\fearlyReturns\x12)\n" +
 	"\x10returned_seconds\x18\x1f \x01(\x04R\x0freturnedSeconds\x12%\n" +
-	"\x0eexcess_revoked\x18  \x01(\x04R\rexcessRevoked\x12\x1d\n" +
+	"\x0eexcess_revoked\x18  \x01(\x04R\rexcessRevoked\x12:\n" +
+	"\vlast_return\x18! \x01(\v2\x19.licet.fsm.v1.EarlyReturnR\n" +
+	"lastReturn\x12\x1d\n" +
 	"\n" +
-	"freed_dark\x18F \x01(\x04R\tfreedDark\"S\n" +
+	"freed_dark\x18F \x01(\x04R\tfreedDark\"\x91\x01\n" +
+	"\vEarlyReturn\x12)\n" +
+	"\x10fingerprint_hash\x18\x01 \x01(\x06R\x0ffingerprintHash\x12\x14\n" +
+	"\x05seats\x18\x02 \x01(\x04R\x05seats\x12\x17\n" +
+	"\aends_ms\x18\x03 \x01(\x03R\x06endsMs\x12\x14\n" +
+	"\x05month\x18\x04 \x01(\x03R\x05month\x12\x12\n" +
+	"\x04used\x18\x05 \x01(\x04R\x04used\"S\n" +
 	"\bPutShare\x12/\n" +
 	"\x05share\x18\x01 \x01(\v2\x19.licet.fsm.v1.ShareRecordR\x05share\x12\x16\n" +
 	"\x06remove\x18\x02 \x01(\bR\x06remove\"\x9f\x01\n" +
@@ -2415,7 +2513,7 @@ func file_fsm_fsmpb_pool_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_pool_proto_rawDescData
 }
 
-var file_fsm_fsmpb_pool_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_fsm_fsmpb_pool_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
 var file_fsm_fsmpb_pool_proto_goTypes = []any{
 	(*PutPool)(nil),          // 0: licet.fsm.v1.PutPool
 	(*PutPools)(nil),         // 1: licet.fsm.v1.PutPools
@@ -2438,11 +2536,12 @@ var file_fsm_fsmpb_pool_proto_goTypes = []any{
 	(*FormerPoolRecord)(nil), // 18: licet.fsm.v1.FormerPoolRecord
 	(*UsageRecord)(nil),      // 19: licet.fsm.v1.UsageRecord
 	(*MeterRecord)(nil),      // 20: licet.fsm.v1.MeterRecord
-	(*PutShare)(nil),         // 21: licet.fsm.v1.PutShare
-	(*ShareRecord)(nil),      // 22: licet.fsm.v1.ShareRecord
-	(*Quantity)(nil),         // 23: licet.fsm.v1.Quantity
-	(*Stock)(nil),            // 24: licet.fsm.v1.Stock
-	(*Watch)(nil),            // 25: licet.fsm.v1.Watch
+	(*EarlyReturn)(nil),      // 21: licet.fsm.v1.EarlyReturn
+	(*PutShare)(nil),         // 22: licet.fsm.v1.PutShare
+	(*ShareRecord)(nil),      // 23: licet.fsm.v1.ShareRecord
+	(*Quantity)(nil),         // 24: licet.fsm.v1.Quantity
+	(*Stock)(nil),            // 25: licet.fsm.v1.Stock
+	(*Watch)(nil),            // 26: licet.fsm.v1.Watch
 }
 var file_fsm_fsmpb_pool_proto_depIdxs = []int32{
 	6,  // 0: licet.fsm.v1.PutPool.pool:type_name -> licet.fsm.v1.Pool
@@ -2457,22 +2556,23 @@ var file_fsm_fsmpb_pool_proto_depIdxs = []int32{
 	10, // 9: licet.fsm.v1.PoolProduct.restriction:type_name -> licet.fsm.v1.Restriction
 	12, // 10: licet.fsm.v1.PoolProduct.reservations:type_name -> licet.fsm.v1.Reservation
 	10, // 11: licet.fsm.v1.PoolProduct.borrow_restriction:type_name -> licet.fsm.v1.Restriction
-	23, // 12: licet.fsm.v1.PoolProduct.standby:type_name -> licet.fsm.v1.Quantity
+	24, // 12: licet.fsm.v1.PoolProduct.standby:type_name -> licet.fsm.v1.Quantity
 	17, // 13: licet.fsm.v1.PoolChanged.pool:type_name -> licet.fsm.v1.PoolRecord
 	15, // 14: licet.fsm.v1.PoolChanged.use:type_name -> licet.fsm.v1.PoolUse
 	16, // 15: licet.fsm.v1.PoolUse.products:type_name -> licet.fsm.v1.ProductUse
 	6,  // 16: licet.fsm.v1.PoolRecord.pool:type_name -> licet.fsm.v1.Pool
-	24, // 17: licet.fsm.v1.PoolRecord.stock:type_name -> licet.fsm.v1.Stock
-	25, // 18: licet.fsm.v1.PoolRecord.watch:type_name -> licet.fsm.v1.Watch
-	23, // 19: licet.fsm.v1.UsageRecord.denials:type_name -> licet.fsm.v1.Quantity
-	22, // 20: licet.fsm.v1.PutShare.share:type_name -> licet.fsm.v1.ShareRecord
-	23, // 21: licet.fsm.v1.ShareRecord.areas:type_name -> licet.fsm.v1.Quantity
-	23, // 22: licet.fsm.v1.ShareRecord.products:type_name -> licet.fsm.v1.Quantity
-	23, // [23:23] is the sub-list for method output_type
-	23, // [23:23] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	25, // 17: licet.fsm.v1.PoolRecord.stock:type_name -> licet.fsm.v1.Stock
+	26, // 18: licet.fsm.v1.PoolRecord.watch:type_name -> licet.fsm.v1.Watch
+	24, // 19: licet.fsm.v1.UsageRecord.denials:type_name -> licet.fsm.v1.Quantity
+	21, // 20: licet.fsm.v1.MeterRecord.last_return:type_name -> licet.fsm.v1.EarlyReturn
+	23, // 21: licet.fsm.v1.PutShare.share:type_name -> licet.fsm.v1.ShareRecord
+	24, // 22: licet.fsm.v1.ShareRecord.areas:type_name -> licet.fsm.v1.Quantity
+	24, // 23: licet.fsm.v1.ShareRecord.products:type_name -> licet.fsm.v1.Quantity
+	24, // [24:24] is the sub-list for method output_type
+	24, // [24:24] is the sub-list for method input_type
+	24, // [24:24] is the sub-list for extension type_name
+	24, // [24:24] is the sub-list for extension extendee
+	0,  // [0:24] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_pool_proto_init() }
@@ -2491,7 +2591,7 @@ func file_fsm_fsmpb_pool_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_pool_proto_rawDesc), len(file_fsm_fsmpb_pool_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   23,
+			NumMessages:   24,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

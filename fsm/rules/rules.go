@@ -448,4 +448,13 @@ const (
 	OrdersAddUp Change = Revision10
 	// SparesTakeOver accepts a spare key's record at any time, and ranks the spare before the key that signed it (C9).
 	SparesTakeOver Change = Revision10
+	// UnpaidSeatsGoFree lets the borrowed seats that a reduced or ended contract no longer grants be returned or moved
+	// without a move, and lets the user choose the machines that keep the other seats (C4, C8, K13).
+	UnpaidSeatsGoFree Change = Revision10
+	// ReturnsCanBeUndone gives a move back if a machine borrows its seat again before anybody else has used it (C8).
+	ReturnsCanBeUndone Change = Revision10
+	// TrialMovesAreForgotten keeps the moves of a trial from counting against the purchase that replaces it (C8).
+	TrialMovesAreForgotten Change = Revision10
+	// DenialsSayThatMovesAreSpent adds the fact own_fixed if the user's other borrow can't be returned early (K13).
+	DenialsSayThatMovesAreSpent Change = Revision10
 )

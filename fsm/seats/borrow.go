@@ -19,7 +19,7 @@ import (
 // placeBorrow sets when a borrow of the chosen seats ends: after the requested days, or else with the pool or the
 // user's access, or when the contracts have no more room for it (rules C5, K10, R8).
 func (d *Decision) placeBorrow(t *Tables) {
-	wantedMs := t.requestedEndMs(d.Ask)
+	wantedMs := d.wantedEndMs()
 	if d.lostBorrow != nil && t.HasRule(rules.BorrowsContinue) {
 		wantedMs = d.lostBorrow.endsMs
 	}
@@ -41,6 +41,15 @@ func (d *Decision) placeBorrow(t *Tables) {
 	if t.HasRule(rules.BorrowsContinue) {
 		d.continueBorrow(t, wantedMs)
 	}
+}
+
+// wantedEndMs is the requested end of a borrow. A seat that moves in place of an unpaid one lasts at least as long as
+// that one's token, or it could be passed on again while the token still works (rule K13).
+func (c *Claim) wantedEndMs() int64 {
+	if c.givesUp == nil {
+		return c.tables.requestedEndMs(c.Ask)
+	}
+	return max(c.tables.requestedEndMs(c.Ask), c.givesUp.EndsMs)
 }
 
 // continueBorrow prolongs a borrow towards wantedMs, through contracts that have yet to start. Each of these successors
@@ -203,7 +212,8 @@ func (t *Tables) withBestBorrowDays(r Request) *fsmpb.Checkout {
 		if len(limits) == 1 {
 			return ask
 		}
-		if rating := t.Decide(Request{Ask: ask, token: r.token}).rating(); rating.isBetterThan(best) {
+		d := t.Decide(Request{Ask: ask, token: r.token, mustMove: r.mustMove})
+		if rating := d.rating(); rating.isBetterThan(best) {
 			best = rating
 			chosen = ask
 		}
@@ -214,13 +224,15 @@ func (t *Tables) withBestBorrowDays(r Request) *fsmpb.Checkout {
 // extensionAfterReduction places a claim on the seats that it has borrowed, although their contract has more in use
 // than it grants (rule C4). If 10 seats are borrowed when the contract is reduced to 6, the first 6 users who ask get
 // an extension. Only the borrows granted or extended since the reduction count, or they would all block each other.
+// A borrow that could be extended can also move to another machine.
 func (c *Claim) extensionAfterReduction() (_ placement, ok bool) {
 	t, old := c.tables, c.reusedLease()
-	if !t.HasRule(rules.BorrowsSurviveReductions) || !c.onlyExtends(old) {
+	if !t.HasRule(rules.BorrowsSurviveReductions) || !c.asksForSeatsOf(old) ||
+		c.movesBorrow && !t.HasRule(rules.UnpaidSeatsGoFree) {
 		return placement{}, false
 	}
 	held := old.Held
-	endsMs := min(max(t.requestedEndMs(c.Ask), old.EndsMs), t.heldUntilMs(c.pool, held.Charge), c.accessEndsMs())
+	endsMs := min(max(c.wantedEndMs(), old.EndsMs), t.heldUntilMs(c.pool, held.Charge), c.accessEndsMs())
 	overdrawn := false
 	for _, part := range c.pool.ChargedTo(held.Charge, held.Count) {
 		contract := t.ContractNamed(part.Name)
@@ -228,16 +240,18 @@ func (c *Claim) extensionAfterReduction() (_ placement, ok bool) {
 		for _, line := range contractLinesOf(old.Product, held.Charge, part.N) {
 			allowed, limited := contract.LimitAt(line.Name, t.Now.WallMs)
 			overdrawn = overdrawn || limited && t.UseOfLine(part.Name, line.Name).Used > allowed
-			endsMs = t.extensionEndsMs(old, contract, line, endsMs)
+			endsMs = c.extensionEndsMs(old, contract, line, endsMs)
 		}
 	}
 	return placement{seats: held, endsMs: endsMs}, overdrawn && endsMs >= old.EndsMs
 }
 
-// onlyExtends reports whether a claim asks for the very seats of a borrow, which may be nil, on the same terms.
-func (c *Claim) onlyExtends(old *Lease) bool {
+func (c *Claim) onlyExtends(old *Lease) bool { return !c.movesBorrow && c.asksForSeatsOf(old) }
+
+// asksForSeatsOf reports whether a claim asks for the very seats of a borrow, which may be nil, on the same terms.
+func (c *Claim) asksForSeatsOf(old *Lease) bool {
 	if old == nil || !old.Borrow || old.Withdrawn() || c.purpose != forCheckout ||
-		c.movesBorrow || c.Ask.Count != old.Count() || c.pool.Monitoring != nil {
+		c.Ask.Count != old.Count() || c.pool.Monitoring != nil {
 		return false
 	}
 	preventsExtension := func(x *contracts.Contract) bool {
@@ -249,10 +263,10 @@ func (c *Claim) onlyExtends(old *Lease) bool {
 
 // extensionEndsMs returns the latest time, up to untilMs, to which a borrow can be extended within its pool and one
 // line of a reduced contract. If there is no room, the result is before the borrow's present end.
-func (t *Tables) extensionEndsMs(old *Lease, c *contracts.Contract, line base.Quantity, untilMs int64) int64 {
-	reduced := c.ReducedAfterLease
+func (c *Claim) extensionEndsMs(old *Lease, contract *contracts.Contract, line base.Quantity, untilMs int64) int64 {
+	t, reduced := c.tables, contract.ReducedAfterLease
 	lastIDBeforeReduction := max(reduced.Get(old.Product), reduced.Get(old.Held.Charge.GetUnits()))
-	competes := func(l *Lease) bool { return l.ID > lastIDBeforeReduction && l.ID != old.ID }
+	competes := func(l *Lease) bool { return l.ID > lastIDBeforeReduction && l.ID != old.ID && l != c.givesUp }
 	lastMs := old.EndsMs - 1
 	p, borrowed := t.PoolByID(old.PoolID), old.Held.Count
 	for l := range t.borrowsAfter(p, lastMs) {
@@ -264,9 +278,9 @@ func (t *Tables) extensionEndsMs(old *Lease, c *contracts.Contract, line base.Qu
 		return 0
 	}
 	// The line must have room when the extension begins, and whenever the contract shrinks during the extension.
-	for _, ms := range append([]int64{lastMs}, c.ReductionTimes()...) {
-		allowed, limited := c.LimitAt(line.Name, ms)
-		if limited && lastMs <= ms && ms < untilMs && t.borrowedAt(c, line.Name, ms, competes)+line.N > allowed {
+	for _, ms := range append([]int64{lastMs}, contract.ReductionTimes()...) {
+		allowed, limited := contract.LimitAt(line.Name, ms)
+		if limited && lastMs <= ms && ms < untilMs && t.borrowedAt(contract, line.Name, ms, competes)+line.N > allowed {
 			return ms
 		}
 	}

@@ -70,7 +70,8 @@ func TestSuggestedMovesWork(t *testing.T) {
 		suggested, granted bool
 	}{
 		"no reduction":        {2, rules.Newest, true, true},
-		"one in excess":       {1, rules.Newest, false, false},
+		"one in excess":       {1, rules.Newest, true, true},
+		"under revision 9":    {1, rules.Revision9, false, false},
 		"under earlier rules": {1, rules.Revision8, true, false},
 	} {
 		t.Run(name, func(t *testing.T) {

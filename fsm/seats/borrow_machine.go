@@ -153,21 +153,81 @@ func (c *Claim) findReplacedBorrow() *fsmpb.Refusal {
 	if !c.Ask.Move {
 		return nil
 	}
-	l := c.oldestBorrowOnSourceHost(c.Ask.User)
-	if l == nil && c.Ask.ForAnyLogin && c.tables.LoginsShare(c.pool.Name, c.Ask.Product) {
-		l = c.oldestBorrowOnSourceHost(anyLogin) // the seat is the machine's, whoever borrowed it
-	}
+	l := c.oldestBorrowToMove()
 	switch {
 	case l == nil && c.Ask.MoveFrom != "":
 		return refusals.New(refusals.BorrowNotMovable, "field", "move_from", "product", c.Ask.Product)
 	case l == nil:
 		return nil // there is nothing to move, so the request is an ordinary borrow
 	}
+	return c.moveBorrow(l)
+}
+
+func (c *Claim) oldestBorrowToMove() *Lease {
+	l := c.oldestBorrowOnSourceHost(c.Ask.User)
+	if l == nil && c.Ask.ForAnyLogin && c.tables.LoginsShare(c.pool.Name, c.Ask.Product) {
+		return c.oldestBorrowOnSourceHost(anyLogin) // the seat is the machine's, whoever borrowed it
+	}
+	return l
+}
+
+func (c *Claim) moveBorrow(l *Lease) *fsmpb.Refusal {
 	if refusal := c.borrowMoveRefusal(l); refusal != nil {
 		return refusal
 	}
 	c.movesBorrow = true
 	return c.replace(l)
+}
+
+// moveBesideOwnBorrow is moveBorrow for a machine that may have an unpaid borrow, which the moved one then replaces.
+func (c *Claim) moveBesideOwnBorrow(l *Lease) *fsmpb.Refusal {
+	t, own := c.tables, c.ownBorrow()
+	if own == l || !t.isUnpaid(own) || t.holdingOn(own) != nil || t.holdingOn(l) != nil {
+		return c.moveBorrow(l)
+	}
+
+	c.givesUp = own
+	refusal := c.moveBorrow(l)
+	c.replaced = append(c.replaced, own)
+	return refusal
+}
+
+// grantableMove returns a decision that grants a denied request by moving a borrow, or nil. After a reduction, only
+// some of the user's borrows may have a seat that can be extended, and the machine's own may not be among them.
+func (d *Decision) grantableMove() *Decision {
+	t, refusal := d.tables, d.Refusal()
+	otherMayDo := isScarce(refusal) || refusal.Code == string(refusals.BorrowNotMovable)
+	if !otherMayDo || d.Ask.BorrowDays == 0 || !t.HasRule(rules.UnpaidSeatsGoFree) {
+		return nil
+	}
+	// A machine that has a paid seat moves nothing.
+	own := d.ownBorrow()
+	if own != nil && !t.isUnpaid(own) || own == nil && d.replacedBorrow() != nil && !d.movesBorrow {
+		return nil
+	}
+
+	for _, l := range d.borrowsToMove() {
+		if l == own {
+			continue
+		}
+		r := d.Request
+		r.mustMove = l
+		if move := t.resolve(r).fit(); move.Refusal() == nil && move.givesUp == own {
+			return move
+		}
+	}
+	return nil
+}
+
+// borrowsToMove returns the borrows among which a move may choose: the named host's, or else the user's oldest ones.
+func (c *Claim) borrowsToMove() []*Lease {
+	if c.Ask.MoveFrom == "" {
+		return lists.UpTo(maxListedMachines, c.borrowsOf(c.Ask.User, anyMachine))
+	}
+	if l := c.oldestBorrowToMove(); l != nil {
+		return []*Lease{l}
+	}
+	return nil
 }
 
 func (c *Claim) ownBorrow() *Lease {
@@ -234,7 +294,7 @@ func (s *State) DropLogin(lease uint64, name string) {
 }
 
 func (c *Claim) borrowMoveRefusal(l *Lease) *fsmpb.Refusal {
-	if refusal := c.tables.returnRefusal(l); refusal != nil {
+	if refusal := c.tables.earlyEndRefusal(l, c.freeSeatsOfMove(l)); refusal != nil {
 		refusal.Code = string(refusals.BorrowNotMovable)
 		return refusal
 	}
@@ -246,16 +306,33 @@ func (c *Claim) borrowMoveRefusal(l *Lease) *fsmpb.Refusal {
 	return nil
 }
 
-// wouldGrantMove reports whether a denied request would succeed as a move of l, the user's oldest borrow. The right to
-// move is not enough: after a reduction, the other borrows may still take all seats (rule C4).
-func (c *Claim) wouldGrantMove(l *Lease) bool {
-	if !c.tables.HasRule(rules.OfferedMovesWork) {
-		return c.borrowMoveRefusal(l) == nil
+// suggestedMove returns the borrow that a denied request would get if it asked for a move, or nil. The right to move is
+// not enough: after a reduction, the other borrows may still take all seats (rule C4).
+func (c *Claim) suggestedMove() *Lease {
+	t, oldest := c.tables, c.borrowOn(anyMachine)
+	choosesAmongAll := t.HasRule(rules.UnpaidSeatsGoFree)
+	if oldest == nil || c.replaced != nil && !choosesAmongAll {
+		return nil
+	}
+	if !t.HasRule(rules.OfferedMovesWork) {
+		if c.borrowMoveRefusal(oldest) != nil {
+			return nil
+		}
+		return oldest
 	}
 
-	move := store.Clone(c.Ask)
-	move.Move = true
-	return c.tables.decideCheckout(Request{Ask: move, token: c.token, chosen: c.chosen}).Refusal() == nil
+	ask := store.Clone(c.Ask)
+	ask.Move = true
+	if choosesAmongAll {
+		ask.MoveFrom = ""
+	}
+	switch move := t.decideCheckout(Request{Ask: ask, token: c.token, chosen: c.chosen}); {
+	case move.Refusal() != nil:
+		return nil
+	case choosesAmongAll:
+		return move.replacedBorrow()
+	}
+	return oldest
 }
 
 // oldestBorrowOnSourceHost returns a user's oldest borrow on the host MoveFrom, or on any host if MoveFrom is empty.
@@ -287,18 +364,25 @@ func (t *Tables) MovableBorrows(ask *fsmpb.Checkout, mayRevoke bool) (movable []
 		pools = t.CandidatePoolNames(ask)
 	}
 	ask = store.Clone(ask)
-	ask.MayRevoke = mayRevoke
+	ask.MayRevoke, ask.User, ask.Count = mayRevoke, plain.Lower(ask.User), max(ask.Count, 1)
 	for _, pool := range pools {
 		ask.Pool = pool
 		c := t.resolvePool(Request{Ask: ask})
 		if c.pool == nil {
 			continue
 		}
-		for _, l := range lists.UpTo(maxListedMachines, c.borrowsOf(plain.Lower(ask.User), anyMachine)) {
-			if len(movable) < maxListedMachines && c.borrowMoveRefusal(l) == nil {
+		for _, l := range lists.UpTo(maxListedMachines, c.borrowsOf(ask.User, anyMachine)) {
+			if len(movable) < maxListedMachines && l != c.ownBorrow() && c.couldMove(l) {
 				movable = append(movable, l)
 			}
 		}
 	}
 	return movable
+}
+
+// couldMove reports whether the contracts allow moving a borrow, and have seats for it. It ignores other obstacles,
+// because the request lacks its origin.
+func (c *Claim) couldMove(l *Lease) bool {
+	d := c.tables.decideCheckout(Request{Ask: c.Ask, mustMove: l, explains: true})
+	return d.movesBorrow && !slices.ContainsFunc(d.obstacles, func(x obstacle) bool { return isScarce(x.refusal) })
 }

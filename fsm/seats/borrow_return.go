@@ -1,6 +1,7 @@
 package seats
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/licet/licet/fsm/base"
@@ -14,7 +15,7 @@ import (
 
 // After an early return, a copy of the borrow's token still works while somebody else has the seats. So a contract
 // allows early ends always, never, or for a number of seats called Moves (rule C8). Returning a borrow, revoking it and
-// moving it to another host all count, in the meters.
+// moving it to another host all count, in the meters. The exceptions are in borrow_free.go.
 
 // earlyReturnMonths is the number of calendar months, including this one, that a limit on moves covers.
 const earlyReturnMonths = 12
@@ -50,14 +51,24 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 }
 
 func (s *State) returnLease(l *Lease) (fsmpb.Result, *fsmpb.Refusal) {
-	if refusal := s.returnRefusal(l); refusal != nil {
+	var free map[string]uint64
+	if s.HasRule(rules.UnpaidSeatsGoFree) {
+		free = s.unpaidSeats(l)
+	}
+	if refusal := s.earlyEndRefusal(l, free); refusal != nil {
 		return nil, refusal
 	}
+
 	if l.Borrow {
 		s.rememberEnding(l, CauseReturned, "") // so that a restore doesn't bring the borrow back
 	}
 	ended := &fsmpb.LeaseEnded{Lease: l.ID, Kept: s.holdingOn(l) != nil}
+	undoable := s.canUndoReturn(l)
 	s.EndAndWake(l, CauseReturned)
+	s.spareMoves(l, free)
+	if undoable {
+		s.rememberReturn(l)
+	}
 	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: ended}, nil
 }
 
@@ -67,70 +78,78 @@ func (t *Tables) returnPolicyOf(l *Lease) contracts.ReturnPolicy {
 	return slices.Max(lists.Map(charged, policyOf)) // a higher value is stricter
 }
 
-func (t *Tables) returnRefusal(l *Lease) *fsmpb.Refusal { return t.earlyEndRefusal(l, CauseReturned) }
+// earlyEndRefusal refuses to return, revoke or move a running borrow unless all of its contracts allow that. free has,
+// by contract, the seats that need no move.
+func (t *Tables) earlyEndRefusal(l *Lease, free map[string]uint64) *fsmpb.Refusal {
+	return t.firstRefusalOf(l, func(c *contracts.Contract, seats uint64) *fsmpb.Refusal {
+		if seats <= free[c.Key()] {
+			return nil
+		}
+		return t.movesRefusal(l, c, seats-free[c.Key()])
+	})
+}
 
-// earlyEndRefusal refuses to return, revoke or move a running borrow unless all of its contracts allow that. The cause
-// CausePoolEnded stands for any change of its whole pool, which only a contract with unlimited early returns allows.
-func (t *Tables) earlyEndRefusal(l *Lease, cause fsmpb.SeatCause) *fsmpb.Refusal {
+// poolChangeRefusal refuses to end a running borrow with its whole pool, unless early returns are unlimited.
+func (t *Tables) poolChangeRefusal(l *Lease) *fsmpb.Refusal {
+	return t.firstRefusalOf(l, func(c *contracts.Contract, seats uint64) *fsmpb.Refusal {
+		if refusal := t.movesRefusal(l, c, seats); refusal != nil {
+			return refusal
+		}
+		return notReturnableRefusal(l, c, "moves", uint64(*c.Doc.Terms[l.Product].Borrow.Moves))
+	})
+}
+
+// firstRefusalOf checks a running borrow's seats in each of its contracts that limits early returns.
+func (t *Tables) firstRefusalOf(l *Lease, check func(*contracts.Contract, uint64) *fsmpb.Refusal) *fsmpb.Refusal {
 	if !t.isLiveBorrow(l) {
 		return nil
 	}
-	p := t.PoolByID(l.PoolID)
-	parts := p.CountedIn(l.Held.Charge, l.Held.Count)
-	for i, c := range t.countingContracts(p, l.Held.Charge) {
-		policy := c.ReturnPolicy(l.Product)
-		excess := t.excessSeats(l, cause)[c.Key()]
-		seats := seatsIn(l.Held.Charge, parts[i].N) - excess
-		if policy == contracts.ReturnsFree || excess > 0 && seats == 0 {
+	for c, n := range t.chargedParts(l) {
+		if c.ReturnPolicy(l.Product) == contracts.ReturnsFree {
 			continue
 		}
-		refuse := func(facts ...any) *fsmpb.Refusal {
-			return addFacts(refusals.New(refusals.BorrowNotReturnable,
-				"lease", l.ID, "until", timeText(l.EndsMs), "contract", c.Key(), "product", l.Product), facts...)
-		}
-		if policy == contracts.ReturnsNever {
-			return refuse()
-		}
-		allowed := uint64(*c.Doc.Terms[l.Product].Borrow.Moves)
-		var used uint64
-		for _, row := range t.metersBefore(&Meter{Contract: c.Key(), Product: l.Product}, afterAllMonths) {
-			if row.Month > base.MonthOf(t.Now.Wall())-earlyReturnMonths {
-				used += row.EarlyReturns - row.ExcessRevoked
-			}
-		}
-		if used+seats > allowed {
-			return refuse("moves", allowed, "used", used, "seats", seats)
-		}
-		if cause == CausePoolEnded {
-			return refuse("moves", allowed) // the limit is for single borrows (rule C8)
+		if refusal := check(c, seatsIn(l.Held.Charge, n)); refusal != nil {
+			return refusal
 		}
 	}
 	return nil
 }
 
-// excessSeats returns, by contract, how many seats of a borrow can be revoked without a move, because a revision has
-// reduced the contract to less than is in use (rule C8). Nobody else gets those seats.
-func (t *Tables) excessSeats(l *Lease, cause fsmpb.SeatCause) map[string]uint64 {
-	if !l.Borrow || cause != CauseRevoked || !t.HasRule(rules.ReductionsSpendNoMoves) {
-		return nil
-	}
-
-	excess := map[string]uint64{}
-	for _, part := range t.PoolByID(l.PoolID).CountedIn(l.Held.Charge, l.Held.Count) {
-		c := t.ContractNamed(part.Name)
-		for _, line := range contractLinesOf(l.Product, l.Held.Charge, part.N) {
-			allowed, limited := c.LimitAt(line.Name, t.Now.WallMs)
-			if !limited || c.ReducedAfterLease.Get(line.Name) == 0 || !c.RequiresMachineLock(l.Product) {
-				continue
+// chargedParts yields each contract that counts a borrow, with its part of the charge.
+func (t *Tables) chargedParts(l *Lease) iter.Seq2[*contracts.Contract, uint64] {
+	return func(yield func(*contracts.Contract, uint64) bool) {
+		p := t.PoolByID(l.PoolID)
+		parts := p.CountedIn(l.Held.Charge, l.Held.Count)
+		for i, c := range t.countingContracts(p, l.Held.Charge) {
+			if !yield(c, parts[i].N) {
+				return
 			}
-			over := min(line.N, contracts.Excess(t.UseOfLine(part.Name, line.Name).Used, allowed))
-			if line.Name != l.Product {
-				over = seatsIn(l.Held.Charge, over) // from units to seats
-			}
-			excess[part.Name] = max(excess[part.Name], over)
 		}
 	}
-	return excess
+}
+
+// movesRefusal refuses to end some seats of a borrow early unless a contract has as many moves left.
+func (t *Tables) movesRefusal(l *Lease, c *contracts.Contract, seats uint64) *fsmpb.Refusal {
+	if c.ReturnPolicy(l.Product) == contracts.ReturnsNever {
+		return notReturnableRefusal(l, c)
+	}
+
+	allowed := uint64(*c.Doc.Terms[l.Product].Borrow.Moves)
+	var used uint64
+	for _, row := range t.metersBefore(&Meter{Contract: c.Key(), Product: l.Product}, afterAllMonths) {
+		if row.Month > base.MonthOf(t.Now.Wall())-earlyReturnMonths {
+			used += contracts.Excess(row.EarlyReturns, row.FreeReturns)
+		}
+	}
+	if used+seats > allowed {
+		return notReturnableRefusal(l, c, "moves", allowed, "used", used, "seats", seats)
+	}
+	return nil
+}
+
+func notReturnableRefusal(l *Lease, c *contracts.Contract, facts ...any) *fsmpb.Refusal {
+	return addFacts(refusals.New(refusals.BorrowNotReturnable,
+		"lease", l.ID, "until", timeText(l.EndsMs), "contract", c.Key(), "product", l.Product), facts...)
 }
 
 // poolEndBorrowRefusal refuses to end a pool during a borrow that can't be returned early, and names the oldest.
@@ -139,7 +158,7 @@ func (t *Tables) poolEndBorrowRefusal(p *Pool, poolEndMs int64) *fsmpb.Refusal {
 		return nil
 	}
 	for _, l := range t.LeasesByAge(p) {
-		if refusal := t.earlyEndRefusal(l, CausePoolEnded); refusal != nil && poolEndMs < l.EndsMs {
+		if refusal := t.poolChangeRefusal(l); refusal != nil && poolEndMs < l.EndsMs {
 			return refusal
 		}
 	}

@@ -71,21 +71,29 @@ func (s *State) answerWithDenial(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Check
 	s.recordLongRequest(ask, false)
 	// Tell Ann, who is denied a seat on her new laptop, that her old one has a borrow, and whether she could move it.
 	// Only a fingerprint tells the machines apart.
-	scarce := LacksSeats(refusal) || refusals.Code(refusal.Code) == refusals.BorrowLowWater
-	if scarce && d.Ask.Fingerprint != "" && d.replaced == nil {
-		if l := d.borrowOn(anyMachine); l != nil {
+	if isScarce(refusal) && d.Ask.Fingerprint != "" {
+		if l := d.borrowOn(anyMachine); l != nil && d.replaced == nil {
 			addFacts(refusal, "own_lease", l.ID, "own_until", timeText(l.EndsMs))
-			if d.wouldGrantMove(l) {
-				addFacts(refusal, "movable", l.ID)
+			if s.HasRule(rules.DenialsSayThatMovesAreSpent) && s.earlyEndRefusal(l, s.unpaidSeats(l)) != nil {
+				addFacts(refusal, "own_fixed", uint64(1))
 			}
+		}
+		if l := d.suggestedMove(); l != nil {
+			addFacts(refusal, "movable", l.ID)
 		}
 	}
 	o.Refusal = refusal
 	s.noteDenial(d.pool, ask, refusal, s.Now.WallMs)
 }
 
+// isScarce reports whether a request was denied for lack of seats, or of seats that can be borrowed.
+func isScarce(refusal *fsmpb.Refusal) bool {
+	return LacksSeats(refusal) || refusals.Code(refusal.GetCode()) == refusals.BorrowLowWater
+}
+
 // grant commits a decision without obstacles: it ends the leases that the claim gives up, and creates the new one.
 func (s *State) grant(d *Decision) (l *Lease) {
+	s.undoReturn(d)
 	switch {
 	case d.sharers != nil:
 		key := d.sharers.Key()

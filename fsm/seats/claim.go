@@ -22,6 +22,7 @@ type Request struct {
 	explains           bool          // asks for all obstacles instead of the first
 	chosen             bool          // licet has chosen the pool, because the request named none
 	wantsFurtherBorrow bool          // leaves the borrow alone that the machine already has
+	mustMove           *Lease        // the borrow to move, in place of the one that Ask implies
 	lostBorrow         *lostBorrow   // for forLostBorrow
 	sharedScan         *queueScan    // has the tickets that could hold the request back, or is nil
 	converts           *Lease        // the project's connection, for forConversion
@@ -78,6 +79,11 @@ type Claim struct {
 // Decide is the one answer to whether a request gets seats, and which. It changes nothing. [State.grant] commits it.
 func (t *Tables) Decide(r Request) *Decision {
 	d := t.resolve(r).fit()
+	if d.Refusal() != nil && r.Ask.Move && r.mustMove == nil && r.purpose == forCheckout {
+		if move := d.grantableMove(); move != nil {
+			return move
+		}
+	}
 	if d.foundOwnBorrow && r.purpose == forCheckout && d.Refusal().GetCode() == string(refusals.LeaseNotReplaced) {
 		// It was licet's idea to continue the machine's borrow (rule K11), so the request may still get another.
 		r.wantsFurtherBorrow = true
@@ -242,10 +248,16 @@ func (c *Claim) withoutOwnSeats() *Tables {
 
 // freeGivenBack subtracts the leases that the claim gives back from the scratch counts in t.
 func (c *Claim) freeGivenBack(t *Tables) {
+	free := func(l *Lease) {
+		t.addUse(t.PoolByID(l.PoolID), l.Product, t.occupantOf(l).useDelta().negative())
+		if l.Borrow {
+			t.borrows = store.Without(t.borrows, borrowKey(l.PoolID, l.EndsMs, l.ID))
+		}
+	}
 	l := c.givesBack
-	t.addUse(t.PoolByID(l.PoolID), l.Product, t.occupantOf(l).useDelta().negative())
-	if l.Borrow {
-		t.borrows = store.Without(t.borrows, borrowKey(l.PoolID, l.EndsMs, l.ID))
+	free(l)
+	if c.givesUp != nil {
+		free(c.givesUp)
 	}
 	sessions := c.replaced // they share the seat, but each has its own entry in the limits
 	if c.sharers != nil && len(c.pool.Limits) > 0 {
@@ -258,7 +270,7 @@ func (c *Claim) freeGivenBack(t *Tables) {
 		}
 	}
 	for _, other := range c.moreLingering {
-		t.addUse(c.pool, other.Product, t.occupantOf(other).useDelta().negative())
+		free(other)
 		t.tallyLease(store.Remove, other)
 	}
 }

@@ -97,13 +97,16 @@ func (s *State) removeLease(l *Lease, cause fsmpb.SeatCause) {
 		s.recordLease(LeaseEnded, cause, l, -int64(freed))     //nolint:gosec // G115: a quantity is far below 2^63
 		s.markInvitationsOfLease(p, l, freed)
 	} else {
-		excess := s.excessSeats(l, cause)
+		var unpaid map[string]uint64
+		if cause == CauseRevoked { // a return and a move have the same cause, so they settle their own moves
+			unpaid = s.unpaidSeats(l)
+		}
 		s.changeUse(p, l.Product, l.useDelta().negative())
 		if l.Borrow && cause != CauseReplaced && s.HasRule(rules.MetersHaveDetails) && l.EndsMs > s.Now.WallMs {
 			// The borrow ends before its token. The meters need its seats to be free already.
 			s.meterSeats(l, l.Held, func(row *Meter, seats uint64) {
 				row.EarlyReturns += seats
-				row.ExcessRevoked += excess[row.Contract]
+				row.FreeReturns += unpaid[row.Contract]
 				row.ReturnedSeconds += seats * uint64(l.EndsMs-s.Now.WallMs) / 1000 //nolint:gosec // G115: positive
 			})
 		}
@@ -190,7 +193,7 @@ func (s *State) Revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
 		return nil, refusal
 	}
 	// Only a monitored server can end the leases that it granted, and a vendor may forbid ending a borrow early.
-	if refusal := cmp.Or(s.externalLeaseRefusal(l), s.earlyEndRefusal(l, CauseRevoked)); refusal != nil {
+	if refusal := cmp.Or(s.externalLeaseRefusal(l), s.earlyEndRefusal(l, s.unpaidSeats(l))); refusal != nil {
 		return nil, refusal
 	}
 	by := ByOthers
@@ -200,8 +203,12 @@ func (s *State) Revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
 	if l.Borrow || !s.othersKeepSeats(l) { // a borrow's token works even if other sessions keep the seat taken
 		s.RecordRisks([]*Lease{l}, CauseRevoked, by)
 	}
+	undoable := s.canUndoReturn(l)
 	result := s.endForCaller(l, CauseRevoked, by)
 	s.rememberEnding(l, CauseRevoked, cmd.Reason)
+	if undoable {
+		s.rememberReturn(l)
+	}
 	return result, nil
 }
 

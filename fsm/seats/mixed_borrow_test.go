@@ -61,7 +61,9 @@ func (x *mixedStep) followTokens() (signedFor *laptop) {
 		early := ended.GetLease() == l.lease() && !ended.Already || deleted || moved
 		expired := l.worksAt(x.now.Now.Wall()) == 0
 		if early && !expired {
-			x.givenUp = append(x.givenUp, l.seats...)
+			for _, row := range slices.DeleteFunc(slices.Clone(l.seats), x.wasUnpaid) {
+				x.givenUp = append(x.givenUp, returnedSeats{row, l.lock})
+			}
 		}
 		return early || expired
 	})
@@ -70,6 +72,7 @@ func (x *mixedStep) followTokens() (signedFor *laptop) {
 		if lock := x.now.BorrowLock(status.Lease); lock != nil {
 			signedFor.lock = lock.Fingerprint
 		}
+		x.forgiveReturn(signedFor, status.Lease.Product)
 		text, err := seats.BorrowToken(ClusterID, status).Sign(ClusterKey)
 		if err != nil {
 			x.T.Fatal(err)
@@ -88,6 +91,38 @@ func (x *mixedStep) followTokens() (signedFor *laptop) {
 		}
 	}
 	return signedFor
+}
+
+// returnedSeats are the seats of a borrow that has ended early, and the fingerprint to which it was locked.
+type returnedSeats struct {
+	seatsOfRow
+	lock string
+}
+
+// wasUnpaid reports whether a row's contract had ended before the command, or granted less than was in use (C8).
+func (x *mixedStep) wasUnpaid(row seatsOfRow) bool {
+	c := x.contract(row.contract)
+	if c == nil || !c.RequiresMachineLock(row.product) {
+		return false
+	}
+	return c.HasEnded(x.now.Now) || !c.Grants(row.product) ||
+		sumOf(x.before, "", row.contract, row.line) > soldAt(c, row.line, x.now.Now.Wall())
+}
+
+// forgiveReturn forgets the early ends that a laptop's new borrow may have made free (C8): the laptop's own, or the
+// latest one if the laptop had unpaid seats. TestNoSeatIsPassedAroundWithoutLimit has the exact bound.
+func (x *mixedStep) forgiveReturn(l *laptop, product string) {
+	hadUnpaid := slices.ContainsFunc(l.seats, x.wasUnpaid)
+	if hadUnpaid && x.givenUp != nil {
+		x.givenUp = nil
+		return
+	}
+	for _, last := range slices.Backward(x.returned) {
+		if last.product == product && (hadUnpaid || last.lock == l.lock) {
+			x.returned = slices.DeleteFunc(x.returned, func(y returnedSeats) bool { return y.row == last.row })
+			return
+		}
+	}
 }
 
 // laptopFor returns the laptop of a new borrow. That is a further one, unless the borrow has replaced one of the
@@ -235,7 +270,8 @@ func (x *mixedStep) outlasts(l *laptop) string {
 		for _, at := range times {
 			x.reached("borrow ends with extra seats", at.After(now) && at.Equal(l.tokens[len(l.tokens)-1].Expiry))
 			used, sold := x.offlineAt(row.contract, row.line, at), soldAt(c, row.line, at)
-			if onlyExtends := l.worksAt(now) == earlier.worksAt(now); onlyExtends {
+			// A borrow that could be extended can also move (C4).
+			if l.worksAt(now) == earlier.worksAt(now) || x.outcome.GetLease().GetMoved() {
 				x.reached("extended after a reduction", used > sold)
 				used -= x.runningOutAt(row, at)
 			}

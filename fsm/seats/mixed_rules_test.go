@@ -76,7 +76,7 @@ type mixedStep struct {
 	before, after []seatsOfRow
 	settled       bool
 	// givenUp holds the seats of the borrows that the command has ended early.
-	givenUp []seatsOfRow
+	givenUp []returnedSeats
 }
 
 func (m *mixedRun) checkRules(was *fsm.View, c *fsmpb.Command, o *fsmpb.Outcome) {

@@ -46,7 +46,7 @@ type mixedRun struct {
 	// laptops have the signed borrows that are still valid.
 	laptops []*laptop
 	// returned holds the seats of the borrows that have ended early.
-	returned []seatsOfRow
+	returned []returnedSeats
 	// leaderless is how much of the time before the next entry has passed without a leader.
 	leaderless time.Duration
 	// apply applies a command. It is applyAndCheck, unless another test only borrows the history.

@@ -556,7 +556,7 @@ func (s *State) leaveDroppedContracts(old, next *Pool) *fsmpb.Refusal {
 		if occ.lease != nil {
 			// Moving a borrow counts as ending it early, because its token keeps working offline while somebody else
 			// gets its seats. The contract must allow that (rule C8).
-			if refusal := s.earlyEndRefusal(occ.lease, CausePoolEnded); refusal != nil { // the whole pool changes
+			if refusal := s.poolChangeRefusal(occ.lease); refusal != nil {
 				return refusal
 			}
 		}

@@ -14,9 +14,10 @@ import (
 // seat in before borrowing it, somebody in the queue would get it. A checkout extends a borrow, or gives a crashed
 // program its seat back, in the same way.
 type replacement struct {
-	replaced    []*Lease       // that lease, or nil; only earlier rules replace several
+	replaced    []*Lease       // that lease, and then any givesUp; only earlier rules replace others
 	notReplaced *fsmpb.Refusal // why the claim may not replace the lease that it would have to
 	sharers     *Holding       // its other sessions are to share the requested borrow (rule H4), or nil
+	givesUp     *Lease         // the machine's own, unpaid borrow, which ends together with a moved one, or nil
 	// foundOwnBorrow is true if licet has found the replaced borrow on the same machine (rule K11). movesBorrow is true
 	// if it is on another machine, and so counts as returned (rule K13).
 	foundOwnBorrow, movesBorrow bool
@@ -37,6 +38,9 @@ func (x *replacement) replacedBorrow() *Lease {
 //	an ended lease   a lease that has the program's seats by now; else as for no lease
 //	no lease         only if it asks to borrow: this machine's borrow, or else one that it moves here
 func (c *Claim) findReplacedLeases() *fsmpb.Refusal {
+	if c.mustMove != nil {
+		return c.moveBesideOwnBorrow(c.mustMove)
+	}
 	named := c.Ask.Replaces
 	if named == nil || !c.tables.HasRule(rules.CheckoutsReplaceLeases) {
 		return c.findReplacedBorrow()
@@ -192,14 +196,17 @@ func notReplacedRefusal(lease uint64, why string) *fsmpb.Refusal {
 
 // endReplacedLeases ends the leases that a claim replaces. Only a move counts as an early return (rule K13).
 func (s *State) endReplacedLeases(c *Claim) {
-	cause := CauseReplaced
-	if c.movesBorrow {
-		cause = CauseReturned
-	}
 	for _, l := range c.replaced {
-		if l.Borrow && (c.movesBorrow || l.PoolID != c.pool.ID) {
+		moves := c.movesBorrow && l != c.givesUp
+		if l.Borrow && (moves || l.PoolID != c.pool.ID) {
 			s.rememberEnding(l, CauseReturned, "") // the answer for a program that still presents the old token
 		}
-		s.EndAndWake(l, cause)
+		if !moves {
+			s.EndAndWake(l, CauseReplaced)
+			continue
+		}
+		free := c.freeSeatsOfMove(l)
+		s.EndAndWake(l, CauseReturned)
+		s.spareMoves(l, free)
 	}
 }

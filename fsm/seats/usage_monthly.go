@@ -37,8 +37,10 @@ type Meter struct {
 	CountedMs             int64
 	EarlyReturns          uint64 // the borrowed seats that came back before their tokens expired
 	ReturnedSeconds       uint64 // the time that those had left
-	ExcessRevoked         uint64 // those of them that spent no move, because a reduction had left them in excess
+	FreeReturns           uint64 // those of them that spent no move (rule C8)
 	FreedSiteDown         uint64 // the seats that were freed because their site was marked as down (rule S5)
+	// LastReturn is the latest early return while it can be undone, or nil. Only the line's newest row counts.
+	LastReturn *fsmpb.EarlyReturn
 	store.Hashed
 }
 
@@ -48,7 +50,7 @@ func (m *Meter) Message(e *store.Encoder) (store.RecordKind, store.Message) {
 		Contract: m.Contract, Product: m.Product, Area: m.Area, Month: m.Month,
 		Peak: m.Peak, Open: m.Open, Overdraft: m.Overdraft, SeatMs: m.SeatMs, CountedMs: m.CountedMs,
 		EarlyReturns: m.EarlyReturns, ReturnedSeconds: m.ReturnedSeconds, FreedDark: m.FreedSiteDown,
-		ExcessRevoked: m.ExcessRevoked,
+		ExcessRevoked: m.FreeReturns, LastReturn: m.LastReturn,
 	}
 	return store.KindMeter, &e.MeterRecord
 }
@@ -59,7 +61,7 @@ func MeterFromProto(r *fsmpb.MeterRecord) *Meter {
 		Contract: r.Contract, Product: r.Product, Area: r.Area, Month: r.Month,
 		Peak: r.Peak, Open: r.Open, Overdraft: r.Overdraft, SeatMs: r.SeatMs, CountedMs: r.CountedMs,
 		EarlyReturns: r.EarlyReturns, ReturnedSeconds: r.ReturnedSeconds, FreedSiteDown: r.FreedDark,
-		ExcessRevoked: r.ExcessRevoked,
+		FreeReturns: r.ExcessRevoked, LastReturn: r.LastReturn,
 	}
 }
 
@@ -174,7 +176,7 @@ func (s *State) MergeMeters(replaced *Tables, backupMs int64) {
 			next.CountedMs = max(next.CountedMs, backupRow.CountedMs)
 			next.EarlyReturns = max(next.EarlyReturns, backupRow.EarlyReturns)
 			next.ReturnedSeconds = max(next.ReturnedSeconds, backupRow.ReturnedSeconds)
-			next.ExcessRevoked = max(next.ExcessRevoked, backupRow.ExcessRevoked)
+			next.FreeReturns = max(next.FreeReturns, backupRow.FreeReturns)
 			next.FreedSiteDown = max(next.FreedSiteDown, backupRow.FreedSiteDown)
 		}
 		s.MeterTable.Set(&s.Checksum, next.Key(), next)
@@ -219,7 +221,11 @@ func (s *State) meterUse(contract, product string, before uint64) {
 		s.meterPeakOnly(contract, product, before)
 		return
 	}
-	s.updateMeter(&Meter{Contract: contract, Product: product}, before, s.UseOfLine(contract, product).inUse())
+	after := s.UseOfLine(contract, product).inUse()
+	row := s.updateMeter(&Meter{Contract: contract, Product: product}, before, after)
+	if row.LastReturn != nil && after > row.LastReturn.Used {
+		s.editMeter(contract, product, func(row *Meter) { row.LastReturn = nil }) // the seat has been passed on
+	}
 }
 
 // updateMeter records in this month's row that a line's use has changed from before to after, and returns the row.
@@ -243,6 +249,7 @@ func (s *State) updateMeter(line *Meter, before, after uint64) *Meter {
 	switch {
 	case !hasRow:
 		row = line.newRow(month, before)
+		row.LastReturn = s.lastReturn(line)
 		s.pruneMeters(row)
 	case after <= row.Peak && overdraft <= row.Overdraft &&
 		(row.CountedMs == s.Now.WallMs || !s.HasRule(rules.MetersHaveDetails)):

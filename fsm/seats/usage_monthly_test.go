@@ -175,7 +175,7 @@ func TestMergeOfEveryFigure(t *testing.T) {
 	figures := func(n uint64) *seats.Meter {
 		return &seats.Meter{
 			Contract: "acme", Product: "f", Month: base.MonthOf(Epoch), Peak: n, Overdraft: n, SeatMs: n,
-			CountedMs: Epoch.UnixMilli() + int64(n), EarlyReturns: n, ReturnedSeconds: n, ExcessRevoked: n,
+			CountedMs: Epoch.UnixMilli() + int64(n), EarlyReturns: n, ReturnedSeconds: n, FreeReturns: n,
 			FreedSiteDown: n,
 		}
 	}

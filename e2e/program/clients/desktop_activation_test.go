@@ -200,7 +200,9 @@ func TestActivationByBadFiles(t *testing.T) {
 	s.wants(office, 0, "You have returned", "return --for @return")
 	s.wants(office, 0, "had already ended", "return --for @return")
 
-	// With no moves left the seat stays taken, and the computer gets it back.
+	// Once somebody else has used the seat, the move is spent. With none left, the seat stays taken, and the computer
+	// gets it back.
+	s.wants(office, 0, "", "run cad --wait 0 -- true")
 	activate("third")
 	s.wants(lab, 0, "no longer uses", "return cad --out @return")
 	s.wants(office, 3, "start over", "return --for @return")

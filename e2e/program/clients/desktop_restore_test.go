@@ -62,6 +62,7 @@ func TestActivationSurvivesARestore(t *testing.T) {
 	// Only the two returns have used a move.
 	restore()
 	s.wants(ann, 0, "You have returned", "return cad")
+	s.wants(bob, 0, "", "run cad --user bob --wait 0 -- true") // otherwise Ann would get her move back
 	s.wants(ann, 0, "has borrowed", "borrow cad --days 30")
 	s.wants(ann, 3, "2 already used", "return cad")
 }

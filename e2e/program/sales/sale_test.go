@@ -206,14 +206,14 @@ func TestSale(t *testing.T) {
 	v.run(0, "5 moves", cy+"--moves 5")
 	v.run(0, "2 computers are activated", cy+"--seats 1 --reduce")
 	v.onHost(key, "cad", "d", "", "no seat of cad left")
-	v.onHost(key, "cad", "d", "c", "no seat of cad left")
+	v.onHost(key, "cad", "d", "c", "granted")
 	var export apiv1.LeaseList
 	if err := json.Unmarshal([]byte(v.run(0, `"client"`, "customer export cy@example.com")), &export); err != nil {
 		t.Fatal(err)
 	}
 	v.run(0, "", fmt.Sprint("lease revoke ", export.Leases[0].ID))
-	v.onHost(key, "cad", "d", "", "left for this computer. You can move a seat from: ")
-	v.onHost(key, "cad", "d", export.Leases[1].Client, "granted")
+	v.onHost(key, "cad", "f", "", "left for this computer. You can move a seat from: d.")
+	v.onHost(key, "cad", "f", export.Leases[1].Client, "granted")
 	yesterday := time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly)
 	v.run(0, "for cad has ended.\nBefore, they had 1 seat", cy+"--reduce --expires "+yesterday)
 	v.onHost(key, "cad", "e", "", "The license has ended.")
