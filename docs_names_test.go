@@ -36,6 +36,7 @@ var foreignNames = []string{
 	"UnzipSizeLimit", "UnzipXMLSizeLimit", // excelize
 	"tcp_bbr",    // Linux
 	"HTTP_PROXY", // net/http
+	"plist",      // macOS
 }
 
 // TestDocsNameWhatExists: the identifiers and paths that the docs set in backticks are in the repository.

@@ -6,20 +6,23 @@ import (
 	"errors"
 	"io"
 	"log"
+	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httptrace"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
 	"runtime"
 	"strings"
+	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/transport"
@@ -130,20 +133,106 @@ func TestBuyerTrustsTheSystem(t *testing.T) {
 	}
 }
 
-func TestDenialsForBuyers(t *testing.T) {
-	for _, code := range []apiv1.Code{
-		apiv1.CodeContractNotStarted, apiv1.CodeContractEnded, apiv1.CodeProductNotGranted, apiv1.CodeReleaseNotCovered,
-		apiv1.CodeBorrowForbidden, apiv1.CodeBorrowBeyondTerms, apiv1.CodeBorrowNotReturnable,
-		apiv1.CodeBorrowNotMovable, apiv1.CodeUnauthorized,
-	} {
-		r := &fsmpb.Refusal{Code: string(code)}
-		problem, _ := json.Marshal(apiv1.Problem{Code: code, Detail: "Contract north:ann.", Next: refusals.Next(r)})
-		url, caFile := startInspector(t, answer(http.StatusConflict, "application/problem+json", string(problem)))
-		t.Setenv("LICET_CA", caFile)
-		_, err := shipped(t, url, buyerKey, vendorPEM(t)).Checkout(t.Context(), askAnn)
-		e, _ := errors.AsType[*client.Error](err)
-		if said := e.Detail + " " + e.Advice(); e.Code != code || notForBuyers.MatchString(said) {
-			t.Errorf("%s: a buyer gets %s: %q", code, e.Code, said)
+// denyBuyer returns what a buyer reads of a refusal.
+func denyBuyer(t *testing.T, code refusals.Code, facts map[string]apiv1.Fact) string {
+	t.Helper()
+	next := refusals.Next(refusals.New(code))
+	problem, _ := json.Marshal(apiv1.Problem{
+		Code: apiv1.Code(code), Detail: "Contract north:ann.", Next: next, Facts: facts,
+	})
+	url, caFile := startInspector(t, answer(refusals.Status(code), "application/problem+json", string(problem)))
+	t.Setenv("LICET_CA", caFile)
+
+	_, err := shipped(t, url, buyerKey, vendorPEM(t)).Checkout(t.Context(), askAnn)
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok || e.Code != apiv1.Code(code) {
+		t.Fatalf("got %v, want the code %s", err, code)
+	}
+	return e.Detail + " " + e.Advice()
+}
+
+// A new denial needs a row in buyerDenials.
+func TestEveryDenialHasWordsForBuyers(t *testing.T) {
+	at := apiv1.Text("2030-06-15T12:00:00Z")
+	facts := map[string]apiv1.Fact{
+		"start": at, "until": at, "max": apiv1.Number(2), "asked": apiv1.Number(3), "why": apiv1.Text("it is larger"),
+	}
+	jargon := regexp.MustCompile(`(?i)\b(pool|contract|lease|operator|borrow|token)s?\b|[{}]|T12:|  | \.`)
+	for code := range refusals.Codes() {
+		if !code.Is(refusals.Denial) && code != refusals.BorrowNotReturnable {
+			continue
 		}
+		if said := denyBuyer(t, code, facts); notForBuyers.MatchString(said) || jargon.MatchString(said) {
+			t.Errorf("%s: a buyer reads %q", code, said)
+		}
+	}
+}
+
+func TestBuyerIsToldTheCause(t *testing.T) {
+	for _, tt := range []struct {
+		code         refusals.Code
+		facts        string // they all have the value "x"
+		want, absent string
+	}{
+		{refusals.ProductNotGranted, "", "license for cad has ended", "another key"},
+		{refusals.ContractEnded, "", "license for cad has ended", "starts"},
+		{refusals.ContractEnded, "start", "starts on x", "buy"},
+		{refusals.CountAboveLimit, "", "has no seats of cad. To buy", "at most"},
+		{refusals.QuantityReached, "borrowed_until movable machines", "until x. You can move a seat", "left"},
+		{refusals.BorrowLowWater, "own_fixed own_until", "allows no move", "deactivate"},
+		{refusals.BorrowLowWater, "own_until", "deactivate cad on another", "no move"},
+		{refusals.BorrowNotMovable, "field", "Check that computer's name", "allow"},
+		{refusals.BorrowNotMovable, "user until", "Deactivate cad there", "free on"},
+		{refusals.BorrowNotMovable, "moves until", "(the limit is x a year). Ask", "does not allow"},
+		{refusals.CustomerSuspended, "", "Contact the application's vendor", "company"},
+	} {
+		facts := map[string]apiv1.Fact{}
+		for name := range strings.FieldsSeq(tt.facts) {
+			facts[name] = apiv1.Text("x")
+		}
+		if said := denyBuyer(t, tt.code, facts); !strings.Contains(said, tt.want) || strings.Contains(said, tt.absent) {
+			t.Errorf("%s with %q: a buyer reads %q, want %q and not %q", tt.code, tt.facts, said, tt.want, tt.absent)
+		}
+	}
+}
+
+// failingTransport fails to open any connection.
+type failingTransport struct{ err error }
+
+func (f failingTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	_ = r.Body.Close()
+	httptrace.ContextClientTrace(r.Context()).GetConn(r.Host)
+	return nil, &net.OpError{Op: "dial", Net: "tcp", Err: f.err}
+}
+
+func TestAdviceOnLocalNetworkPermission(t *testing.T) {
+	for _, tt := range []struct {
+		err           error
+		macOS, advise bool
+	}{
+		{os.NewSyscallError("connect", syscall.EHOSTUNREACH), true, true},
+		{os.NewSyscallError("connect", syscall.EHOSTUNREACH), false, false},
+		{os.NewSyscallError("connect", syscall.ECONNREFUSED), true, false},
+		{&net.DNSError{Name: "licet.local"}, true, true},
+		{&net.DNSError{Name: "licet.example"}, true, false},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c, err := client.New(client.Options{
+				Endpoints: []string{"https://a:1"}, ResumeDir: t.TempDir(),
+				HTTPClient: &http.Client{Transport: failingTransport{tt.err}},
+			})
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer c.Close()
+			c.SetMacOS(tt.macOS)
+
+			_, err = c.Checkout(t.Context(), askAnn)
+			e, _ := errors.AsType[*client.Error](err)
+			advice := e.Advice()
+			if strings.Contains(advice, "> Local Network") != tt.advise || !strings.Contains(advice, "Check your") {
+				t.Errorf("%+v: the advice is %q", tt, advice)
+			}
+		})
 	}
 }

@@ -43,7 +43,7 @@ func (c *Client) callInto(ctx context.Context, r *request, meta *Meta, value any
 	response, failed := c.sendWithRetries(ctx, r)
 	if failed != nil {
 		c.noteRejectedKey(failed)
-		c.explainToBuyer(failed)
+		c.explainToBuyer(failed, r.product)
 		return nil, failed
 	}
 	*meta = response.meta
@@ -307,6 +307,9 @@ func (s *callState) giveUpError(ctx context.Context) *Error {
 	}
 	if s.client.hasLicenseKey || errors.As(reason, new(*proxy.Error)) {
 		e.Next = cmp.Or(e.userAdvice, e.Next)
+	}
+	if s.client.runsOnMacOS && mayLackLocalNetwork(reason) {
+		e.Next, e.userAdvice = allowLocalNetwork+e.Next, allowLocalNetwork+e.advice()
 	}
 	return e
 }

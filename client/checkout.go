@@ -126,10 +126,10 @@ func sendWithVendorKeys[T any](
 func (c *Client) checkOutOnce(ctx context.Context, checkout apiv1.Checkout) (*Answer[apiv1.CheckoutDone], error) {
 	r := routeCheckout.write(ctx)
 	r.checkResponse = specOfCheckout(checkout).checkResponse
-	r.mayBorrow = checkout.BorrowDays > 0
+	r.product, r.mayBorrow = checkout.Product, checkout.BorrowDays > 0
 	r.failIfIsolated = true
 	answer, err := c.resumeOrCheckOut(ctx, checkout, r)
-	c.releaseUnproven(ctx, err)
+	c.releaseUnproven(ctx, err, checkout.Replaces)
 	if e, ok := errors.AsType[*Error](err); ok && r.mayBorrow && e.advisesQueue() {
 		e.Next = "A request to borrow can't wait in the queue. Try again when a seat is free."
 		e.Raw = nil // the node's response still has the wrong advice

@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"runtime"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -125,6 +126,7 @@ type Client struct {
 	endpoints      []string
 	token          string
 	hasLicenseKey  bool
+	runsOnMacOS    bool
 	timeout        time.Duration
 	attemptTimeout time.Duration
 	http           *http.Client
@@ -206,6 +208,7 @@ func New(options Options) (*Client, error) {
 		endpoints:            endpoints,
 		token:                token,
 		hasLicenseKey:        options.LicenseKey != "",
+		runsOnMacOS:          runtime.GOOS == "darwin",
 		trustsSystemCAs:      options.trustsSystemCAs(),
 		ignoresCAVariable:    options.ignoresCAVariable,
 		timeout:              timeout,

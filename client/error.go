@@ -11,6 +11,7 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
+	"syscall"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/connection/proxy"
@@ -26,7 +27,8 @@ const (
 	// CodeBadAnswer means that the response did not conform to licet's HTTP API.
 	CodeBadAnswer apiv1.Code = "bad_answer"
 	// CodeUnproven means that the response had no valid proof for Options.VendorKeys. The client
-	// has tried to release any seats that the response granted.
+	// has tried to release any seats that the response granted, except for a locked borrow that
+	// replaces a lease, or whose proof has failed only because this machine's clock is wrong.
 	CodeUnproven apiv1.Code = "unproven"
 	// CodeKeyMistyped means that Options.LicenseKey has a typing error. Nothing was sent.
 	CodeKeyMistyped apiv1.Code = "key_mistyped"
@@ -122,6 +124,15 @@ func isUnknownCA(err error) bool {
 	return errors.As(err, new(*tls.CertificateVerificationError)) && !otherReason
 }
 
+// mayLackLocalNetwork reports whether a connection has failed as it does if macOS denies an application the local
+// network. That denial has no error of its own.
+func mayLackLocalNetwork(err error) bool {
+	if lookup, ok := errors.AsType[*net.DNSError](err); ok {
+		return strings.HasSuffix(strings.TrimSuffix(strings.ToLower(lookup.Name), "."), ".local")
+	}
+	return errors.Is(err, syscall.EHOSTUNREACH)
+}
+
 // issuerOf returns the name of the CA that issued a rejected certificate.
 func issuerOf(err error) string {
 	rejected, ok := errors.AsType[*tls.CertificateVerificationError](err)
@@ -204,6 +215,8 @@ const (
 	checkEndpointAdvice = "Check that the endpoint is a licet node, and that no proxy modifies its responses."
 	checkVersionsAdvice = "Check that the client and the nodes have compatible versions."
 	waitForNetwork      = "Wait until the network outage is over."
+	allowLocalNetwork   = "If the license server is on your local network, " +
+		"allow this application in System Settings > Privacy & Security > Local Network. "
 )
 
 // Advice returns what an end user can do about the error. It is based on Next, but leaves out

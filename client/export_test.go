@@ -10,6 +10,9 @@ import (
 // SetClock replaces the clock that times the seats.
 func (c *Client) SetClock(now func() time.Duration) { c.clock = now }
 
+// SetMacOS says whether the client gives the advice for macOS.
+func (c *Client) SetMacOS(is bool) { c.runsOnMacOS = is }
+
 // Transport is the one that sends the requests.
 func (c *Client) Transport() *http.Transport { return c.http.Transport.(*proxy.Transport).Transport }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/names"
+	"github.com/licet/licet/internal/system/skew"
 )
 
 // A proof is a chain of signatures, from the vendor's key through a contract to one response of the cluster. A
@@ -192,15 +193,33 @@ var errRequestModified = errors.New("the request was modified in transit")
 func verifyVendorProof(vendors []ed25519.PublicKey, proof, request string, content []byte, now time.Time) error {
 	origin, err := signed.VerifyProof(proof, vendors, request, content)
 	if err == nil && !now.Before(origin.Expiry) {
-		err = fmt.Errorf("%w: the contract expired on %s", signed.ErrUnproven, origin.Expiry.Format(time.RFC3339))
+		return expiredProofError{origin.Expiry}
 	}
 	return err
 }
 
+// expiredProofError is the error for a genuine proof whose contract has expired, according to this machine's clock.
+type expiredProofError struct{ expiry time.Time }
+
+func (e expiredProofError) Error() string {
+	return fmt.Sprintf("%v: the contract expired on %s", signed.ErrUnproven, e.expiry.Format(time.RFC3339))
+}
+
+func (expiredProofError) Unwrap() error { return signed.ErrUnproven }
+
+// isDueToClock reports whether a proof has failed only because this machine's clock is ahead of the node's.
+func isDueToClock(err error, meta Meta) bool {
+	expired, ok := errors.AsType[expiredProofError](err)
+	return ok && meta.Date.Before(expired.expiry) && skew.Describe(meta.Date) != ""
+}
+
 func unprovenError(requestID string, meta Meta, body []byte, err error) *Error {
+	detail := fmt.Sprintf("The response from %s is %v.", meta.Endpoint, err)
 	next := "Ask the vendor to sign the contract for this cluster: " +
 		"`licet cluster keys` shows the key that the vendor needs."
 	switch {
+	case isDueToClock(err, meta):
+		detail, next = skew.Describe(meta.Date), skew.Advice
 	case errors.Is(err, errOlderNode):
 		next = "Ask the operator to upgrade the cluster, and to check that no proxy removes the Licet-Prove header."
 	case errors.Is(err, errRequestModified), errors.Is(err, errUnprovenTicket):
@@ -208,17 +227,25 @@ func unprovenError(requestID string, meta Meta, body []byte, err error) *Error {
 	}
 	return &Error{
 		Code: CodeUnproven, RequestID: requestID, Meta: meta, unprovenBody: body, cause: err,
-		Detail: fmt.Sprintf("The response from %s is %v.", meta.Endpoint, err), Next: next,
+		Detail: detail, Next: next,
 	}
 }
 
-// releaseUnproven releases the seats of a response without a valid proof, so that they needn't expire.
-func (c *Client) releaseUnproven(ctx context.Context, err error) {
+// releaseUnproven releases the seats of a response without a valid proof, so that they needn't expire. replaced
+// is the lease that the request has named, or nil.
+func (c *Client) releaseUnproven(ctx context.Context, err error, replaced *apiv1.Replaced) {
 	var done apiv1.CheckoutDone
 	e, ok := errors.AsType[*Error](err)
-	if ok && e.unprovenBody != nil && json.Unmarshal(e.unprovenBody, &done) == nil {
-		c.abandonCheckout(ctx, done)
+	if !ok || e.unprovenBody == nil || json.Unmarshal(e.unprovenBody, &done) != nil {
+		return
 	}
+
+	// A return may spend a move (rule C8). So a machine keeps the seat that it had before, or that it can use once its
+	// clock is right. It receives that seat when it borrows again (rule K11).
+	if done.Lease != nil && done.Lease.Locked && (replaced != nil || isDueToClock(err, e.Meta)) {
+		return
+	}
+	c.abandonCheckout(ctx, done)
 }
 
 // errOlderNode is the error for a request that only a newer node can prove.

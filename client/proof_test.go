@@ -113,6 +113,45 @@ func TestSeatsComeFromTheVendor(t *testing.T) {
 	}
 }
 
+// C6, C8: a wrong clock is named as the cause, and neither it nor a failed extension gives up the machine's seat.
+func TestUnprovenBorrowSpendsNoMove(t *testing.T) {
+	const borrow = `{"lease":{"id":7,"pool":"desk","product":"editor","user":"ann","client":"ws-1","count":1,` +
+		`"borrow":true,"locked":true,"token":"t"},"asked":"x"}`
+	const day = 24 * time.Hour
+	for name, tt := range map[string]struct {
+		serverBehind        time.Duration
+		replaces            *apiv1.Replaced
+		blamesClock, keptIt bool
+	}{
+		"a wrong clock":      {40 * day, nil, true, true},
+		"an expired proof":   {0, nil, false, false},
+		"expired all along":  {day, nil, false, false},
+		"a failed extension": {0, &apiv1.Replaced{Lease: 6, Handle: "h"}, false, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				cluster := newChain(1)
+				cluster.contract.Expiry = time.Now().UTC().Add(-10 * day)
+				n := newNetwork(t, map[string][]step{"a:1": {func(w http.ResponseWriter, r *http.Request) {
+					w.Header().Set("Date", time.Now().Add(-tt.serverBehind).UTC().Format(http.TimeFormat))
+					cluster.answers(t, borrow)(w, r)
+				}, fine(seatBack)}})
+				ask := deskAsk
+				ask.BorrowDays, ask.Replaces = 30, tt.replaces
+
+				_, err := n.client(t, client.Options{VendorKeys: vendorPEM(t)}, "a:1").Checkout(t.Context(), ask)
+				blamesClock := err != nil && strings.Contains(err.Error(), "clock")
+				if client.CodeOf(err) != client.CodeUnproven || blamesClock != tt.blamesClock {
+					t.Errorf("got %v; blaming the clock should be %t", err, tt.blamesClock)
+				}
+				if keptIt := len(n.seen()) == 1; keptIt != tt.keptIt {
+					t.Errorf("keeping the seat is %t, want %t", keptIt, tt.keptIt)
+				}
+			})
+		})
+	}
+}
+
 // C6, E2: during an upgrade, an old node may send no proof. The client then repeats the same
 // request at another node.
 func TestAnotherNodeMayProve(t *testing.T) {

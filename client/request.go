@@ -49,6 +49,8 @@ type request struct {
 	checkResponse responseCheck
 	// claimedTicketID is the ticket whose offer the request claims, or 0.
 	claimedTicketID uint64
+	// product is the one that a checkout asks for, which not every denial names.
+	product string
 	// mayBorrow is true if the answer may have a borrow token.
 	mayBorrow bool
 	// These fields are set if the answer or the request body is streamed.

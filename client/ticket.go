@@ -320,6 +320,6 @@ func (c *Client) claim(
 		r.checkResponse = wanted.checkResponse
 	}
 	answer, err := call[apiv1.CheckoutDone](ctx, c, r)
-	c.releaseUnproven(ctx, err)
+	c.releaseUnproven(ctx, err, nil)
 	return answer, err
 }

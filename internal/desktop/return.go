@@ -125,7 +125,8 @@ func (r Request) notBorrowedError() error {
 // returnAndRemove checks a borrow in and deletes its entry. An expired borrow is deleted even if the check-in fails.
 func returnAndRemove(ctx context.Context, c *client.Client, e Entry) error {
 	_, err := e.ReturnBorrow(ctx, c)
-	if err != nil && time.Now().Before(e.Lease.Ends) {
+	// The cluster denies a return only while the borrow runs, whatever this computer's clock says.
+	if err != nil && time.Now().Before(e.Lease.Ends) || hasCode(err, apiv1.CodeBorrowNotReturnable) {
 		return err
 	}
 	e.Remove()

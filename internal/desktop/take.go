@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/internal/desktop/resume"
 	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/internal/system/roundtrip"
+	"github.com/licet/licet/internal/system/skew"
 )
 
 // optionalQueryTimeout limits optional queries to the cluster, so that a borrowed seat starts quickly without a
@@ -65,7 +66,7 @@ func (s Store) acquireSeat(ctx context.Context, c *client.Client, r Request) (*S
 			case errors.Is(err, errNewBorrow):
 				continue
 			case !waitsLocally || !isTemporary(err):
-				return nil, r.AddBorrowProblem(err, borrowErr)
+				return nil, cmp.Or(s.wrongClockError(r, err, borrowErr), r.AddBorrowProblem(err, borrowErr))
 			}
 			lastAttempt = time.Now()
 			r.OnBorrowBusy()
@@ -74,6 +75,26 @@ func (s Store) acquireSeat(ctx context.Context, c *client.Client, r Request) (*S
 			return nil, ctx.Err()
 		}
 	}
+}
+
+// wrongClockError returns the real cause of a shortage, or nil. If only this computer's clock makes its borrow
+// unusable, the seat that the checkout lacks is the one that the computer has already.
+func (s Store) wrongClockError(r Request, err, borrowErr error) error {
+	denial, denied := errors.AsType[*client.Error](err)
+	blamesTime := errors.Is(borrowErr, client.ErrBorrowEnded) || errors.Is(borrowErr, client.ErrClockTurnedBack)
+	if !denied || !IsSeatShortage(err) || !blamesTime {
+		return nil
+	}
+
+	detail := skew.Describe(denial.Meta.Date)
+	isValid := func(e Entry) bool { return !e.isTiedToOtherMachine() && denial.Meta.Date.Before(e.Lease.Ends) }
+	if detail == "" || !slices.ContainsFunc(s.borrows(r), isValid) {
+		return nil
+	}
+	wrongClock := *denial // keeps the status, and whom the advice names
+	wrongClock.Code, wrongClock.Detail, wrongClock.Next = CodeBorrowUnusable, detail, skew.Advice
+	wrongClock.Facts, wrongClock.Raw = nil, nil
+	return &wrongClock
 }
 
 // borrowMayBecomeFree reports whether a borrow is busy, and not because of the jobs that enclose this program.
@@ -299,15 +320,30 @@ func (r Request) AddBorrowProblem(err, borrowErr error) error {
 	reason := strings.ReplaceAll(borrowErr.Error(), "\n", "; ") + "."
 	if !IsUnanswered(err) || hasCode(err, CodeStorage, client.CodeKeyMistyped) ||
 		errors.Is(borrowErr, client.ErrOtherUser) {
-		e.Detail += " Also, the " + reason
+		// To a buyer, the end of an earlier activation explains nothing that the error doesn't.
+		if !r.HasLicenseKey || !errors.Is(borrowErr, client.ErrBorrowEnded) {
+			e.Detail += " Also, the " + reason
+		}
 		return err
 	}
-	next := "Borrow again when you are on the company network or its VPN."
+	return r.unusableOfflineError(e, borrowErr, reason)
+}
+
+// unusableOfflineError is the error of a user whose borrow is unusable, and whose request e got no response.
+func (r Request) unusableOfflineError(e *client.Error, borrowErr error, reason string) error {
+	var checkDate string // without a response, nothing shows whether the clock is right
+	if errors.Is(borrowErr, client.ErrBorrowEnded) {
+		checkDate = "If it is not " + skew.Local(time.Now()) + ", correct this computer's clock. "
+	}
+	next := checkDate + "Borrow again when you are on the company network or its VPN."
 	switch {
 	case errors.Is(borrowErr, client.ErrClockTurnedBack):
 		next = "Check this computer's date and time. If they are correct, connect to the license server once."
+	case errors.Is(borrowErr, client.ErrLicenseEnded) && r.HasLicenseKey:
+		next = checkDate + "If you have renewed or bought the license since, connect to the internet and try again. " +
+			"To buy or renew it, contact the application's vendor."
 	case errors.Is(borrowErr, client.ErrLicenseEnded):
-		next = LicenseAdvice(borrowErr)
+		next = checkDate + LicenseAdvice(borrowErr)
 	case errors.As(borrowErr, new(borrowFullError)):
 		next = "Close another program that uses it, and try again."
 	case errors.Is(borrowErr, errBorrowBusy):
@@ -318,7 +354,8 @@ func (r Request) AddBorrowProblem(err, borrowErr error) error {
 	case r.HasLicenseKey:
 		forBuyer := *e // keeps the advice about the connection
 		forBuyer.Code, forBuyer.Status = CodeBorrowUnusable, http.StatusServiceUnavailable
-		forBuyer.Detail = "Your " + reason + " The license server can't be reached to renew it. " + e.Detail
+		forBuyer.Detail = "Your " + reason + " " + checkDate +
+			"The license server can't be reached to renew the seat. " + e.Detail
 		forBuyer.Next, forBuyer.Raw = e.Advice(), nil
 		return &forBuyer
 	}

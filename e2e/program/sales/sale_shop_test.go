@@ -52,7 +52,7 @@ func TestSaleBesideShop(t *testing.T) {
 	if out := v.run(0, `"ended":true`, ann+refund+" -o json"); strings.Contains(out, "cancels") {
 		t.Errorf("a refund on the day of the sale cancels no renewal: %s", out)
 	}
-	v.onHost(key, "cad", "b", "", "The license has ended.")
+	v.onHost(key, "cad", "b", "", "The license for cad has ended.")
 	if out := v.run(0, "", "contract list -o json"); strings.Contains(out, `"next"`) {
 		t.Errorf("the refunded renewal still waits: %s", out)
 	}
@@ -69,7 +69,7 @@ func TestSaleBesideShop(t *testing.T) {
 	v.stop()
 	v.start()
 	v.run(0, "has ended. Order 1 was already added", bob+"--expires never --order 1")
-	v.onHost(key, "cad", "a", "", "The license has ended.")
+	v.onHost(key, "cad", "a", "", "The license for cad has ended.")
 	v.run(0, "1 seat of cad without an expiry.", bob+"--expires never --updates-until never --order 2")
 	v.run(0, "already added", bob+refund+" --order 1")
 	v.onHost(key, "cad", "a", "", "granted")
@@ -115,7 +115,7 @@ func TestSaleAfterEnd(t *testing.T) {
 	const gus = "customer add gus@example.com --product cad --grace-days 7 "
 	key = v.key(gus + "--expires 2090-12-31")
 	v.run(0, "has ended", gus+refund)
-	v.onHost(key, "cad", "a", "", "The license has ended.")
+	v.onHost(key, "cad", "a", "", "The license for cad has ended.")
 
 	// A shop's revision with a past expiry is all that the cluster has of a license that has run out.
 	const cy = "customer add cy@example.com --product cad "

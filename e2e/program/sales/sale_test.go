@@ -216,7 +216,7 @@ func TestSale(t *testing.T) {
 	v.onHost(key, "cad", "f", export.Leases[1].Client, "granted")
 	yesterday := time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly)
 	v.run(0, "for cad has ended.\nBefore, they had 1 seat", cy+"--reduce --expires "+yesterday)
-	v.onHost(key, "cad", "e", "", "The license has ended.")
+	v.onHost(key, "cad", "e", "", "The license for cad has ended.")
 	v.run(0, "key stays the same", "customer add cy@example.com --product cam --expires never --existing")
 	v.onHost(key, "cam", "a", "", "granted")
 }
