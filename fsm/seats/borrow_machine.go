@@ -384,5 +384,9 @@ func (t *Tables) MovableBorrows(ask *fsmpb.Checkout, mayRevoke bool) (movable []
 // because the request lacks its origin.
 func (c *Claim) couldMove(l *Lease) bool {
 	d := c.tables.decideCheckout(Request{Ask: c.Ask, mustMove: l, explains: true})
-	return d.movesBorrow && !slices.ContainsFunc(d.obstacles, func(x obstacle) bool { return isScarce(x.refusal) })
+	ended := []refusals.Code{refusals.ContractEnded, refusals.PoolEnded, refusals.ProductNotGranted}
+	hasNoSeat := func(x obstacle) bool {
+		return isScarce(x.refusal) || slices.Contains(ended, refusals.Code(x.refusal.Code))
+	}
+	return d.movesBorrow && !slices.ContainsFunc(d.obstacles, hasNoSeat)
 }
