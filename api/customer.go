@@ -100,7 +100,11 @@ func (s *service) selectCustomerFromPath(c *call) error {
 // checkSellsTo keeps a shop to the customers that its token names, if it names any (rule M10).
 func (c *call) checkSellsTo(v *fsm.View, id string) error {
 	allowed := c.principal.Scope.SellsTo
-	meansCustomer := func(name string) bool { return name == id || slices.Equal(v.CustomersCalled(name), []string{id}) }
+	isNewAddress := len(v.CustomersCalled(id)) == 0 && signed.CheckEmail("", id) == nil
+	meansCustomer := func(name string) bool {
+		return name == id || slices.Equal(v.CustomersCalled(name), []string{id}) ||
+			isNewAddress && strings.EqualFold(name, id)
+	}
 	if len(allowed) == 0 || slices.ContainsFunc(allowed, meansCustomer) {
 		return nil
 	}

@@ -117,7 +117,7 @@ func TestOrderBetweenContractAndKey(t *testing.T) {
 				f.node.before = nil
 				order := prepare("b")
 				if isRefund {
-					order.Purchase = nil
+					order.Purchase, order.Refund = nil, true
 				}
 				second = f.onboard(order)
 			}

@@ -66,6 +66,8 @@ type order struct {
 	// forExistingCustomer is set if the shop says that the customer has ordered before.
 	forExistingCustomer bool
 	wantsLicenseKey     bool
+	// refundsPart is set if the seller says that the order takes back another, which needn't end the contract.
+	refundsPart bool
 
 	// contract is the order's revision. previousRevision was in force before this request, and may be nil. Unlike
 	// currentRevision(), it doesn't change as steps are planned.
@@ -84,7 +86,7 @@ func (s *service) addCustomer(c *call) (any, error) {
 	if err := o.readContract(); err != nil {
 		return nil, err
 	}
-	if o.alreadyLoaded && o.customerRecord().GetState() == contracts.Removed {
+	if o.alreadyLoaded && o.customerRecord().GetState() == contracts.Removed && !o.refundsPart {
 		// A late repeat must not bring the customer back.
 		return o.buildResponse()
 	}
@@ -123,6 +125,7 @@ func (s *service) newCustomerOrder(c *call) (*order, error) {
 		adminSignInName:     names.Person(form.OptionalText("person", request.CheckPerson)),
 		forExistingCustomer: form.Bool("existing"),
 		wantsLicenseKey:     form.Bool("license_key"),
+		refundsPart:         form.Bool("refund"),
 	}
 	if reference := form.OptionalText("reference", plain.CheckLine); reference != "" {
 		o.poolOptions.References = []string{reference}
@@ -230,7 +233,7 @@ func (o *order) checkSeller() error {
 
 // reactivateCustomer makes a removed customer active again, unless the order is a refund.
 func (o *order) reactivateCustomer() error {
-	if o.customerRecord().GetState() != contracts.Removed || o.revisionHasEnded() {
+	if o.customerRecord().GetState() != contracts.Removed || o.isRefund() {
 		return nil
 	}
 	// Without Returns, the state machine refuses to bring a removed customer back.
@@ -268,6 +271,8 @@ func cameWithOrder(contract *contracts.Contract) bool { return contract.Order !=
 
 // revisionHasEnded reports whether the order's revision has already ended, as a refund has.
 func (o *order) revisionHasEnded() bool { return o.contract.EndsMs() <= o.nowMs() }
+
+func (o *order) isRefund() bool { return o.refundsPart || o.revisionHasEnded() }
 
 func invalidFieldProblem(field, next, format string, args ...any) error {
 	return problems.Newf(apiv1.CodeInvalid, format, args...).WithFact("field", apiv1.Text(field)).WithNext(next)
@@ -336,13 +341,19 @@ func (o *order) claimFreeName() error {
 		return problems.FromRefusal(o.contract.EndedRefusal())
 	case o.revisionHasEnded():
 		return nil // an early refund leaves the name free for its purchase
-	case o.forExistingCustomer:
+	case o.forExistingCustomer && !o.followsEarlyRefund():
 		return invalidFieldProblem("existing", "If the customer's first order is still on its way, send this one again afterwards. "+
 			"Otherwise, spell the name as `licet customer list` does, or add it as a new customer.",
 			"There is no customer %q yet.", o.customer)
 	default:
 		return o.loadContractWithID(o.claimID())
 	}
+}
+
+// followsEarlyRefund reports whether the seller has read the early refunds under a free name. Such a seller can't tell
+// them from an existing customer's ended contracts.
+func (o *order) followsEarlyRefund() bool {
+	return o.poolOptions.PreparedFrom != 0 && len(o.initialState.CustomerContracts(o.customer)) > 0
 }
 
 // claimID is the request id that claims the customer's name. The cluster rejects a different command with the same id,

@@ -22,21 +22,13 @@ import (
 // state has only their hashes, so each node derives them.
 
 func (o *order) createTokens() error {
-	if o.revisionHasEnded() || o.refundsOneOrder() {
+	if o.isRefund() {
 		return nil // the shop would send a refund's tokens to nobody
 	}
 	if err := o.createAdministrator(); err != nil || len(o.contract.Doc.Products) == 0 {
 		return err
 	}
 	return o.createKey()
-}
-
-// refundsOneOrder reports whether the order has a reference but no purchase, although its seller states them (rule M14).
-func (o *order) refundsOneOrder() bool {
-	references, purchases := o.poolOptions.References, o.currentRevision().Order.GetPurchases()
-	isOwn := func(x *fsmpb.Purchase) bool { return slices.Contains(references, x.Reference) }
-	return o.poolOptions.PreparedFrom != 0 && len(references) > 0 && len(purchases) > 0 &&
-		!slices.ContainsFunc(purchases, isOwn)
 }
 
 // createAdministrator gives the customer an administrator's token, unless they have one or one was revoked. A new

@@ -10617,6 +10617,7 @@ components:
         reference: {type: string, minLength: 1, maxLength: 254, description: "Your reference for this order. The contract lists it under `references`, so that you can recognise a repeat before you sign another revision.", x-go-type-skip-optional-pointer: true}
         prepared_from: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "The `revision` of the customer's contracts that you have read. If they have changed since, the order fails with `order_overtaken`.", x-go-type-skip-optional-pointer: true}
         purchase: {$ref: "#/components/schemas/Purchase"}
+        refund: {type: boolean, description: "If true, the order creates no token, and doesn't bring back a removed customer.", x-go-type-skip-optional-pointer: true}
         license_key: {type: boolean, description: "If true, a new token `desktops` comes with a license key.", x-go-type-skip-optional-pointer: true}
         fixed: {type: boolean, description: "If true, only operators may change the pool's size and expiry (rule M5).", x-go-type-skip-optional-pointer: true}
         person: {type: string, minLength: 1, maxLength: 254, description: "The company account of the customer's first administrator. They then sign in with that account instead of a secret token.", x-go-type-skip-optional-pointer: true}

@@ -2258,6 +2258,9 @@ type CustomerOrder struct {
 	// Reference Your reference for this order. The contract lists it under `references`, so that you can recognise a repeat before you sign another revision.
 	Reference string `json:"reference,omitempty"`
 
+	// Refund If true, the order creates no token, and doesn't bring back a removed customer.
+	Refund bool `json:"refund,omitempty"`
+
 	// Size The size of the pool, or the seats that a further contract adds to it. Defaults to all seats that the contract grants.
 	Size uint64 `json:"size,omitempty"`
 

@@ -169,6 +169,7 @@ schemas:
       prepared_from: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
         description: "The `revision` of the customer's contracts that you have read. If they have changed since, the order fails with `order_overtaken`."}
       purchase: Purchase
+      refund: {type: boolean, description: "If true, the order creates no token, and doesn't bring back a removed customer."}
       license_key: {type: boolean, description: "If true, a new token `desktops` comes with a license key."}
       fixed: {type: boolean, description: "If true, only operators may change the pool's size and expiry (rule M5)."}
       person:

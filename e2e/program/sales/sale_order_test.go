@@ -115,4 +115,38 @@ func TestSaleOfCopiesWithLimitedKey(t *testing.T) {
 		v.onHost(key, "cad", host, "", "granted")
 	}
 	v.onHost(key, "cad", "g", "", "no seat of cad left")
+
+	// The refunded seats have a pool of their own, from which no seat can move any more.
+	v.run(0, "One license of", ann+"--refund --order 4")
+	v.onHost(key, "cad", "g", "", "You can move a seat from: a, b, c.")
+
+	// The vendor's own key signs what the limited one can't, and the shop then repeats that payment.
+	const bob = "customer add bob@example.com --product cad --add-seats 1 "
+	v.run(0, "", bob+"--expires never --value edition=pro --order 1")
+	v.run(0, "Order 1 was already added", bob+"--expires never --order 1 --key shop/vendor.key")
+	v.run(3, "no such limit", bob+"--order 2 --key shop/vendor.key")
+}
+
+// M9, M14: only a payment brings a removed customer back, and a mistaken refund denies nobody a trial.
+func TestSaleAfterRemovalOrMistake(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	v := newSmallVendor(t)
+	const ann = "customer add ann@example.com --product cad "
+	v.run(0, "", ann+"--add-seats 1 --add-days 30 --order 1")
+	v.run(0, "", ann+"--add-days 30 --order 2")
+	v.run(0, "", "customer remove ann@example.com")
+	v.run(0, "stays removed", ann+"--refund --order 2")
+	v.run(0, "stays removed", ann+"--refund --order 1")
+	v.run(0, "waits for order 3", ann+"--refund --order 3")
+	v.run(0, "was removed", ann+"--add-seats 1 --add-days 30 --order 3")
+	key := v.key(ann + "--add-seats 1 --add-days 30 --order 4")
+	v.onHost(key, "cad", "a", "", "granted")
+	v.onHost(key, "cad", "b", "", "no seat of cad left")
+
+	v.run(0, "", ann+"--moves 4")
+	v.run(0, "use --moves 6", ann+"--add-seats 1 --order 5")
+
+	const bob = "customer add bob@example.com --product cad "
+	v.run(0, "waits for order 9", bob+"--refund --order 9")
+	v.onHost(v.key(bob+"--trial-days 14"), "cad", "a", "", "granted")
 }

@@ -62,7 +62,7 @@ type sale struct {
 // draft is what one attempt at a sale has read and written.
 type draft struct {
 	customer apiv1.CustomerContracts
-	// isKnownCustomer is false if the cluster has at most the refunds of orders that have yet to arrive.
+	// isKnownCustomer is set if the cluster has a record or any contract of the customer.
 	isKnownCustomer bool
 	// held has the customer's contracts for the product before the sale. The sale starts from stored, which is nil for
 	// a new contract.
@@ -147,14 +147,15 @@ func (s *sale) writeOrder(c *client.Client, order *apiv1.CustomerOrder) error {
 		return err
 	}
 
-	order.Reference, order.PreparedFrom, order.Purchase = s.reference(), 0, nil
+	order.Reference, order.Refund = s.reference(), s.Bool("refund")
+	order.PreparedFrom, order.Purchase = 0, nil
 	if s.addsUp() || s.customer.KeepsPurchases { // any other sale leaves a rollback possible
 		order.PreparedFrom = s.customer.Revision
 		if x := s.purchase; x != nil && (x.Reference != "" || x.Opens) {
 			order.Purchase = x
 		}
 	}
-	order.Existing = s.Bool("existing") || s.isKnownCustomer && (s.stored != nil || s.addsUp())
+	order.Existing = s.Bool("existing") || s.stored != nil || s.isKnownCustomer && s.addsUp()
 	s.reshareKeyLimit(c, *order)
 	return s.sign(order)
 }
@@ -209,6 +210,9 @@ func (s *sale) send(order apiv1.CustomerOrder) (*client.Answer[apiv1.CustomerSet
 			return nil, err
 		}
 
+		if e.Code == apiv1.CodeVendorKeyLimited && s.isKnownOrder {
+			return s.answerAsRead(), nil
+		}
 		// Only the cluster knows the limits of a reseller's key, so the sale learns them from its refusals.
 		if e.Code == apiv1.CodeVendorKeyLimited && s.fitKeyLimit(e.Facts["what"].String(), e.Facts["allowed"].String()) {
 			err = s.sign(&order)
@@ -221,6 +225,16 @@ func (s *sale) send(order apiv1.CustomerOrder) (*client.Answer[apiv1.CustomerSet
 			return nil, err
 		}
 	}
+}
+
+// answerAsRead answers the repeat of an order from the contract that was read, if the key can't sign that again.
+func (s *sale) answerAsRead() *client.Answer[apiv1.CustomerSetup] {
+	contract := *s.stored
+	contract.Document = ""
+	return &client.Answer[apiv1.CustomerSetup]{Value: apiv1.CustomerSetup{
+		Customer: s.customer.Customer, Name: s.customer.Customer,
+		Contract: contract.ID, InForce: &contract, Repeated: true, Pools: []apiv1.Pool{},
+	}}
 }
 
 // restartIfOvertaken starts a new draft if the customer's contracts have changed since the last, and that may explain e.
@@ -247,6 +261,9 @@ func (s *sale) explain(e *client.Error) {
 		e.Detail = fmt.Sprintf("%s is already a customer, but has no earlier sale of %s to change.",
 			s.Args[0], s.product)
 		e.Next = "Check the product's name. To sell it in addition to what they have, add --existing."
+		e.Raw = nil
+	case apiv1.CodeVendorKeyLimited:
+		e.Next = "A sale signs the customer's whole contract. Have the vendor run it with a key that has no such limit."
 		e.Raw = nil
 	case apiv1.CodeRevisionConflict, apiv1.CodeRevisionStale, apiv1.CodeOrderOvertaken:
 		e.Next = "Somebody else has just changed this license. Run the command again."

@@ -47,7 +47,7 @@ func (s *sale) newDraft(c *client.Client) (d draft, err error) {
 		return d, err
 	}
 
-	d.isKnownCustomer = found.ContactAddress != "" || !allEarlyRefunds(found.Contracts)
+	d.isKnownCustomer = found.ContactAddress != "" || len(found.Contracts) > 0
 	found.Customer = cmp.Or(found.Customer, address, name)
 	given := s.String("email")
 	found.ContactAddress = cmp.Or(found.ContactAddress, address, given)
@@ -137,8 +137,7 @@ func (s *sale) chooseContract() error {
 			return named != c.ID && named != bareID(c)
 		}
 		// Seats with their own period need their own contract, or that of a trial or of an early refund.
-		isFree := c.TrialDays > 0 || s.isRefunded(c) && len(c.Purchases) == 0
-		return s.IsSet("add-seats") && s.paysForLicense() && !isFree
+		return s.IsSet("add-seats") && s.paysForLicense() && wasBought(c)
 	})
 	if len(candidates) == 0 && named != "" && !s.paysForLicense() {
 		return command.Failf(command.ExitRefused, "If its first order is still on its way, send this one again "+
@@ -230,7 +229,7 @@ func (s *sale) isFurtherTrial() bool {
 		return false
 	}
 	added := time.Duration(int64(s.contract.TrialDays)-int64(s.stored.TrialDays)) * oneDay
-	return s.stored.Expiry.Add(added).Before(time.Now())
+	return s.stored.TrialDays == 0 || s.stored.Expiry.Add(added).Before(time.Now())
 }
 
 // startContract makes the sale a new contract. Its id is the same for every seller, so that only one of them succeeds.
@@ -441,7 +440,7 @@ func (s *sale) needsFileError(reason string) error {
 
 // checkTrial denies a trial, or more days of one, to a customer who has bought the product under any contract.
 func (s *sale) checkTrial() error {
-	hasBought := slices.ContainsFunc(s.held, func(c apiv1.Contract) bool { return c.TrialDays == 0 })
+	hasBought := slices.ContainsFunc(s.held, wasBought)
 	if !hasBought || !s.IsSet("trial-days") || !s.changesContract() && !s.isFurtherTrial() {
 		return nil
 	}

@@ -73,10 +73,15 @@ func (s *sale) isEarlyRefund() bool {
 	return takesBack && s.contractWithOrder(s.String("order")) == nil
 }
 
-// allEarlyRefunds reports whether contracts have nothing but refunded orders, so that no customer was set up for them.
-func allEarlyRefunds(contracts []apiv1.Contract) bool {
-	return !slices.ContainsFunc(contracts, func(c apiv1.Contract) bool { return !c.Ended || len(c.References) == 0 })
+// holdsOnlyRefunds reports whether a contract was written just to record the refunds of orders that hadn't arrived.
+func holdsOnlyRefunds(c apiv1.Contract) bool {
+	const firstRevision = 2 // see sign
+	isPayment := func(reference string) bool { return !strings.HasSuffix(reference, reducedSuffix) }
+	return c.Ended && c.Revision == firstRevision && len(c.Purchases) == 0 &&
+		len(c.References) > 0 && !slices.ContainsFunc(c.References, isPayment)
 }
+
+func wasBought(c apiv1.Contract) bool { return c.TrialDays == 0 && !holdsOnlyRefunds(c) }
 
 // purchases returns the orders that make up the license, including this one.
 func (s *sale) purchases() (list []apiv1.Purchase) {

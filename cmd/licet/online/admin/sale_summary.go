@@ -32,7 +32,7 @@ func (s *sale) warnings(setup apiv1.CustomerSetup) []string {
 	if slices.Contains(setup.NewProducts, s.product) {
 		list = append(list, "Nobody has bought "+s.product+" before. Check that your program asks for this name.")
 	}
-	return slices.Concat(list, s.keptSeatsWarning(*setup.InForce), s.lostValuesWarning(),
+	return slices.Concat(list, s.keptSeatsWarning(*setup.InForce), s.keptMovesWarning(), s.lostValuesWarning(),
 		s.revivalWarning(*setup.InForce), s.carryOverWarning(*setup.InForce), s.poolWarnings(setup))
 }
 
@@ -64,6 +64,20 @@ func (s *sale) keptSeatsWarning(after apiv1.Contract) []string {
 	}
 	return []string{fmt.Sprintf("This sale renews all %d seats. If they should have fewer, use --seats with --reduce.",
 		seats)}
+}
+
+// keptMovesWarning is for added seats that bring no moves, because the vendor has once chosen their number.
+func (s *sale) keptMovesWarning() []string {
+	borrow := s.contract.Terms[s.product].Borrow
+	if x := s.purchase; x == nil || x.Opens || x.Seats == 0 || s.IsSet("moves") || borrow == nil || borrow.Moves == nil {
+		return nil
+	}
+	usual := s.quantity() * movesPerSeat
+	if *borrow.Moves >= usual {
+		return nil
+	}
+	return []string{fmt.Sprintf("The added seats bring no moves, because the license has a number of its own. "+
+		"For %d a seat, use --moves %d.", movesPerSeat, usual)}
 }
 
 // lostValuesWarning is for a purchase that doesn't name the edition of the trial or the license that it replaces.
@@ -163,11 +177,13 @@ func (s *sale) describe(c apiv1.Contract) string {
 
 // summary says what the customer has after the sale.
 func (s *sale) summary(setup apiv1.CustomerSetup) []string {
-	if setup.State == apiv1.CustomerRemoved {
-		return []string{setup.Name + " was removed, so nothing changes. To bring them back, change --expires."}
-	}
-	if s.Bool("refund") && s.isEarlyRefund() {
-		return []string{"The refund of order " + s.String("order") + " is recorded."}
+	switch order := s.String("order"); {
+	case s.Bool("refund") && s.isEarlyRefund():
+		return []string{"The refund is recorded, and waits for order " + order + "."}
+	case setup.State == apiv1.CustomerRemoved && s.Bool("refund"):
+		return []string{"Order " + order + " is refunded. " + setup.Name + " stays removed."}
+	case setup.State == apiv1.CustomerRemoved:
+		return []string{setup.Name + " was removed, so nothing changes. To bring them back, sell them more time."}
 	}
 	c := *setup.InForce
 	seats := c.Products[s.product].Quantity
@@ -207,7 +223,11 @@ func (s *sale) changeNote(setup apiv1.CustomerSetup) []string {
 	c := *setup.InForce
 	lines := []string{setup.Name + " has " + s.describe(c) + "."}
 	if s.isOver(c) {
-		lines[0] = fmt.Sprintf("The license of %s for %s has ended.", setup.Name, s.product)
+		which := "The"
+		if slices.ContainsFunc(s.held, func(x apiv1.Contract) bool { return x.ID != c.ID && !s.isOver(x) }) {
+			which = "One"
+		}
+		lines[0] = fmt.Sprintf("%s license of %s for %s has ended.", which, setup.Name, s.product)
 	}
 	switch {
 	case s.isKnownOrder:
@@ -216,6 +236,9 @@ func (s *sale) changeNote(setup apiv1.CustomerSetup) []string {
 			verb = "refunded"
 		}
 		lines[0] += " Order " + s.String("order") + " was already " + verb + ", so nothing changes."
+		if s.hasRefund(s.reference()) {
+			lines[0] += " It was refunded too."
+		}
 		if s.isOver(c) && !s.endsLicense() && !s.Bool("refund") {
 			lines = append(lines, "To bring the license back, use another reference in --order.")
 		}
@@ -282,15 +305,15 @@ func (s *sale) excessNote(setup apiv1.CustomerSetup, seats uint64) []string {
 	}
 	return []string{
 		fmt.Sprintf("%d computers are activated, and can keep working until their offline days are over.", used),
-		fmt.Sprintf("No seat can move until you revoke %d of them, or their days are over.", used-seats),
-		"See `licet lease list " + setup.Pools[0].Definition.Name + "`, and run `licet lease revoke NUMBER`.",
+		"The first ones that reach the server keep the seats, and the customer can move a seat to another for free.",
 	}
 }
 
 // keyNote says what has become of an existing customer's license key.
 func (s *sale) keyNote(setup apiv1.CustomerSetup) []string {
 	if setup.Desktops != nil {
-		if setup.Repeated || !s.isKnownCustomer {
+		hadLicense := slices.ContainsFunc(s.customer.Contracts, func(c apiv1.Contract) bool { return !holdsOnlyRefunds(c) })
+		if setup.Repeated || !hadLicense {
 			return nil
 		}
 		return []string{"The customer had no valid license key, so this change issues a new one."}
