@@ -164,7 +164,8 @@ func (s *service) getCustomerContracts(c *call) (any, error) {
 
 func convertPurchase(x *fsmpb.Purchase) apiv1.Purchase {
 	return apiv1.Purchase{
-		Reference: x.Reference, Opens: x.Opens, Seats: x.Seats, Seconds: x.Seconds, FormerTerms: x.FormerTerms,
+		Reference: x.Reference, Opens: x.Opens, Seats: x.Seats, TotalSeats: x.TotalSeats, Seconds: x.Seconds,
+		FormerTerms: x.FormerTerms,
 	}
 }
 

@@ -163,6 +163,7 @@ func readPurchase(form *request.Form) *fsmpb.Purchase {
 		Reference:   form.OptionalText("reference", plain.CheckLine),
 		Opens:       form.Bool("opens"),
 		Seats:       form.Number("seats", 0, signed.MaxQuantity),
+		TotalSeats:  form.Number("total_seats", 0, signed.MaxQuantity),
 		Seconds:     form.Number("seconds", 0, base.MaxDateMs/1000),
 		FormerTerms: form.Texts("former_terms", pooling.MaxFormerTerms, pooling.CheckFormerTerm),
 	}

@@ -10630,6 +10630,7 @@ components:
         reference: {type: string, minLength: 1, maxLength: 254, description: "Your reference for this order. The contract lists it under `references`, so that you can recognise a repeat before you sign another revision.", x-go-type-skip-optional-pointer: true}
         opens: {type: boolean, description: "If true, the order began the license, or began it afresh after a trial or a refund.", x-go-type-skip-optional-pointer: true}
         seats: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: The seats that the order added., x-go-type-skip-optional-pointer: true}
+        total_seats: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "The seats that a subscription's payment is for, including those that the license had before.", x-go-type-skip-optional-pointer: true}
         seconds: {type: integer, format: uint64, minimum: 0, maximum: 250271596800, description: The time that the order added., x-go-type-skip-optional-pointer: true}
         former_terms:
           type: array

@@ -5022,6 +5022,9 @@ type Purchase struct {
 
 	// Seconds The time that the order added.
 	Seconds uint64 `json:"seconds,omitempty"`
+
+	// TotalSeats The seats that a subscription's payment is for, including those that the license had before.
+	TotalSeats uint64 `json:"total_seats,omitempty"`
 }
 
 // Quantities A map from area name to a number, with up to 64 entries. Area names follow the same rules as other names.

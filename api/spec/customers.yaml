@@ -189,6 +189,8 @@ schemas:
       reference: {like: CustomerOrder}
       opens: {type: boolean, description: "If true, the order began the license, or began it afresh after a trial or a refund."}
       seats: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: The seats that the order added.}
+      total_seats: {type: integer, format: uint64, minimum: 0, maximum: 1000000000,
+        description: "The seats that a subscription's payment is for, including those that the license had before."}
       seconds: {type: integer, format: uint64, minimum: 0, maximum: 250271596800, description: The time that the order added.}
       former_terms: {type: array, maxItems: 40, items: {type: string, minLength: 1, maxLength: 300},
         description: "`NAME=VALUE` for each term that the order set, with the value from before."}

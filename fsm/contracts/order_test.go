@@ -81,6 +81,7 @@ func TestLimitsOfAPurchase(t *testing.T) {
 	}{
 		{&fsmpb.Purchase{Seats: 1_000_000_000, Seconds: maxSeconds, FormerTerms: terms(40, 300)}, ""},
 		{&fsmpb.Purchase{Seats: 1_000_000_001}, refusals.Invalid},
+		{&fsmpb.Purchase{TotalSeats: 1_000_000_001}, refusals.Invalid},
 		{&fsmpb.Purchase{Seconds: maxSeconds + 1}, refusals.Invalid},
 		{&fsmpb.Purchase{FormerTerms: terms(41, 1)}, refusals.Invalid},
 		{&fsmpb.Purchase{FormerTerms: terms(1, 301)}, refusals.Invalid},

@@ -470,7 +470,9 @@ type Purchase struct {
 	Seats   uint64 `protobuf:"varint,3,opt,name=seats,proto3" json:"seats,omitempty"`
 	Seconds uint64 `protobuf:"varint,4,opt,name=seconds,proto3" json:"seconds,omitempty"`
 	// NAME=VALUE for each term that the order has set, with the value from before.
-	FormerTerms   []string `protobuf:"bytes,5,rep,name=former_terms,json=formerTerms,proto3" json:"former_terms,omitempty"`
+	FormerTerms []string `protobuf:"bytes,5,rep,name=former_terms,json=formerTerms,proto3" json:"former_terms,omitempty"`
+	// The seats that a subscription's payment is for, including those that the license had before.
+	TotalSeats    uint64 `protobuf:"varint,6,opt,name=total_seats,json=totalSeats,proto3" json:"total_seats,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -538,6 +540,13 @@ func (x *Purchase) GetFormerTerms() []string {
 		return x.FormerTerms
 	}
 	return nil
+}
+
+func (x *Purchase) GetTotalSeats() uint64 {
+	if x != nil {
+		return x.TotalSeats
+	}
+	return 0
 }
 
 // Sale is the part of a contract that a vendor has sold with a fixed pool (rule M5).
@@ -661,13 +670,15 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	" \x01(\tR\x06seller\x12!\n" +
 	"\frevoked_keys\x18\v \x01(\x04R\vrevokedKeys\x124\n" +
 	"\tpurchases\x18\f \x03(\v2\x16.licet.fsm.v1.PurchaseR\tpurchases\x12#\n" +
-	"\rprepared_from\x18\r \x01(\x04R\fpreparedFrom\"\x91\x01\n" +
+	"\rprepared_from\x18\r \x01(\x04R\fpreparedFrom\"\xb2\x01\n" +
 	"\bPurchase\x12\x1c\n" +
 	"\treference\x18\x01 \x01(\tR\treference\x12\x14\n" +
 	"\x05opens\x18\x02 \x01(\bR\x05opens\x12\x14\n" +
 	"\x05seats\x18\x03 \x01(\x04R\x05seats\x12\x18\n" +
 	"\aseconds\x18\x04 \x01(\x04R\aseconds\x12!\n" +
-	"\fformer_terms\x18\x05 \x03(\tR\vformerTerms\"j\n" +
+	"\fformer_terms\x18\x05 \x03(\tR\vformerTerms\x12\x1f\n" +
+	"\vtotal_seats\x18\x06 \x01(\x04R\n" +
+	"totalSeats\"j\n" +
 	"\x04Sale\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12$\n" +

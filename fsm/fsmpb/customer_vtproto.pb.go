@@ -369,6 +369,11 @@ func (m *Purchase) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.TotalSeats != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.TotalSeats))
+		i--
+		dAtA[i] = 0x30
+	}
 	if len(m.FormerTerms) > 0 {
 		for iNdEx := len(m.FormerTerms) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.FormerTerms[iNdEx])
@@ -635,6 +640,9 @@ func (m *Purchase) SizeVT() (n int) {
 			l = len(s)
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	if m.TotalSeats != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.TotalSeats))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1771,6 +1779,25 @@ func (m *Purchase) UnmarshalVT(dAtA []byte) error {
 			}
 			m.FormerTerms = append(m.FormerTerms, string(dAtA[iNdEx:postIndex]))
 			iNdEx = postIndex
+		case 6:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field TotalSeats", wireType)
+			}
+			m.TotalSeats = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.TotalSeats |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])

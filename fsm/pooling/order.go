@@ -281,6 +281,7 @@ func checkPurchases(order *fsmpb.Order) error {
 		plain.ErrorIf(len(order.Purchases) > 1 || x.GetReference() != cmp.Or(order.References...),
 			"purchase: an order can have only one, which has the order's reference"),
 		plain.CheckRange("purchase.seats", x.GetSeats(), 0, signed.MaxQuantity),
+		plain.CheckRange("purchase.total_seats", x.GetTotalSeats(), 0, signed.MaxQuantity),
 		plain.CheckRange("purchase.seconds", x.GetSeconds(), 0, base.MaxDateMs/1000),
 		plain.CheckRange("number of former terms", uint64(len(x.GetFormerTerms())), 0, MaxFormerTerms),
 		plain.CheckEach("purchase.former_terms", x.GetFormerTerms(), CheckFormerTerm),

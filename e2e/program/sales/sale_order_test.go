@@ -64,6 +64,14 @@ func TestSaleAddsAndRefunds(t *testing.T) {
 	const subscription = "customer add eve@example.com --seats 1 --add-days 30 --contract sub-1 --order 1 --product "
 	v.run(0, "", subscription+"cad")
 	v.run(3, "an id of its own", subscription+"cam")
+
+	// Seats that were added to a subscription, with or without a reference, outlast the refund of its first period.
+	const eve = "customer add eve@example.com --product cad "
+	v.run(0, "has 3 seats", eve+"--add-seats 2 --order 2")
+	v.run(0, "has 4 seats", eve+"--seats 4")
+	v.run(0, "has 4 seats", eve+"--seats 1 --add-days 30 --order 3")
+	v.run(0, "has 4 seats", eve+"--refund --order 1")
+	v.run(0, "has 2 seats", eve+"--refund --order 2")
 }
 
 // M14: an edition reaches the program, and a refund brings back the terms that are still paid for.
@@ -138,7 +146,7 @@ func TestSaleAfterRemovalOrMistake(t *testing.T) {
 	v.run(0, "stays removed", ann+"--refund --order 2")
 	v.run(0, "stays removed", ann+"--refund --order 1")
 	v.run(0, "waits for order 3", ann+"--refund --order 3")
-	v.run(0, "was removed", ann+"--add-seats 1 --add-days 30 --order 3")
+	v.run(0, "it adds nothing", ann+"--add-seats 1 --add-days 30 --order 3")
 	key := v.key(ann + "--add-seats 1 --add-days 30 --order 4")
 	v.onHost(key, "cad", "a", "", "granted")
 	v.onHost(key, "cad", "b", "", "no seat of cad left")

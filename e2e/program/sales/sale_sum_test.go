@@ -24,9 +24,9 @@ type payment struct {
 
 // license is a buyer's first payment and those that build on it. Without a contract, it is the buyer's only one.
 type license struct {
-	contract    string
-	isPerpetual bool
-	payments    []*payment
+	contract                    string
+	isPerpetual, isSubscription bool
+	payments                    []*payment
 }
 
 // sum is the license that the accepted messages add up to. It has no seats once it has ended.
@@ -36,7 +36,11 @@ func (l *license) sum() (seats, days int) {
 		if isPaid {
 			days += p.days
 		}
-		if isPaid || i == 0 && !l.isPerpetual { // renewals are for the seats of the first payment
+		switch {
+		case l.isSubscription && isPaid:
+			seats = max(seats, p.seats)
+		case l.isSubscription:
+		case isPaid || i == 0 && !l.isPerpetual: // renewals are for the seats of the first payment
 			seats += p.seats
 		}
 	}
@@ -48,17 +52,13 @@ func (l *license) sum() (seats, days int) {
 
 func randomLicense(random *rand.Rand, name string, isNamed bool) *license {
 	kind := []string{"perpetual", "yearly", "subscription"}[random.IntN(3)]
-	l := &license{isPerpetual: kind == "perpetual"}
+	l := &license{isPerpetual: kind == "perpetual", isSubscription: kind == "subscription"}
 	for i := range 2 + random.IntN(3) {
 		p := &payment{reference: fmt.Sprint(name, "-pay-", i)}
 		seats, days := 1+random.IntN(3), 1+random.IntN(400)
 		switch {
-		case kind == "subscription": // any payment can be the first to arrive
-			p.days = days
-			if i == 0 {
-				p.seats = 2
-			}
-			p.flags = fmt.Sprint("--seats 2 --add-days ", days)
+		case l.isSubscription: // any payment can be the first to arrive
+			p.seats, p.days, p.flags = seats, days, fmt.Sprint("--seats ", seats, " --add-days ", days)
 		case i == 0 && l.isPerpetual:
 			p.seats, p.flags = seats, fmt.Sprint("--expires never --add-seats ", seats)
 		case i == 0:

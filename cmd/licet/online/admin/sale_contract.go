@@ -467,7 +467,7 @@ func (s *sale) checkChange() error {
 		return nil
 	case reducedBy != "" && !s.Bool("reduce") && !s.Bool("refund"):
 		return command.Failf(command.ExitRefused,
-			"Give the new total of seats and the new last day. If you mean to sell less, add --reduce.",
+			"Give --"+reducedBy+" what they should have in all, or leave it out. If you mean to sell less, add --reduce.",
 			"%s has %s, and --%s %s would leave them with less",
 			s.Args[0], s.describe(*s.stored), reducedBy, s.String(reducedBy))
 	}

@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -19,6 +20,8 @@ import (
 //	the first, with a period       its days, so that a renewal still has seats to renew
 //	the first, without an expiry   its seats, so that seats which were added to it stay
 //	any other                      its seats and days, and the terms that no later order has set
+//
+// A subscription's payments each state their total of seats. The highest total that wasn't refunded stays.
 
 // reducedSuffix marks a reduction or a refund, which often has the reference of its purchase, and is no repeat of it.
 const reducedSuffix = " (reduced)"
@@ -145,6 +148,9 @@ func (s *sale) describePurchase() *apiv1.Purchase {
 	if hasPeriod && (!x.Opens || c.Expiry.Before(signed.Never)) {
 		x.Seconds = uint64(max(c.Expiry.Unix()-s.paidUntil().Unix(), 0))
 	}
+	if s.IsSet("add-days") {
+		x.TotalSeats, _ = s.Number("seats", 1, signed.MaxQuantity) // setSeats has checked it
+	}
 	if !x.Opens {
 		x.Seats -= min(x.Seats, s.previous.Products[s.product].Quantity)
 		x.FormerTerms = s.formerTerms()
@@ -232,13 +238,10 @@ func (s *sale) refund() error {
 // takeBack removes what the order in --order has added from the contract.
 func (s *sale) takeBack() {
 	c, own, list := s.contract, s.String("order"), s.purchases()
-	var seats, seconds uint64
+	var seconds uint64
 	for _, x := range list {
 		if x.Reference == own {
 			seconds += x.Seconds
-			if !x.Opens || x.Seconds == 0 {
-				seats += x.Seats
-			}
 		}
 	}
 
@@ -249,12 +252,51 @@ func (s *sale) takeBack() {
 		seconds = 0
 	}
 	c.Expiry = addSeconds(c.Expiry, -int64(seconds)) //nolint:gosec // G115: the cluster bounds each order
-	s.setQuantity(s.quantity() - uint32(min(seats, uint64(s.quantity()))))
+	seats := s.refundedSeats(own, list)
+	s.setQuantity(s.quantity() - seats)
 	s.restoreTerms(own, list)
 
 	if seats > 0 && s.quantity() == 0 || seconds > 0 && !c.Expiry.After(time.Now()) {
 		s.endLicense()
 	}
+}
+
+// refundedSeats returns how many seats go with an order. The license may also have been changed without a reference, so
+// this is never more than the refunded orders have added, and leaves what the others have paid for.
+func (s *sale) refundedSeats(own string, list []apiv1.Purchase) uint32 {
+	isRefunded := func(reference string) bool { return reference == own || s.hasRefund(reference) }
+	before := paidSeats(list, func(reference string) bool { return reference != own && isRefunded(reference) })
+	after, quantity := paidSeats(list, isRefunded), uint64(s.quantity())
+
+	var added uint64
+	for _, x := range list {
+		if isRefunded(x.Reference) {
+			added += x.Seats
+		}
+	}
+	return uint32(min(before-min(before, after), added, quantity-min(quantity, after))) //nolint:gosec // G115: see quantity
+}
+
+// paidSeats adds up the seats of a license's orders.
+func paidSeats(list []apiv1.Purchase, isRefunded func(reference string) bool) (seats uint64) {
+	var highestTotal uint64
+	for _, x := range list {
+		if !isRefunded(x.Reference) {
+			highestTotal = max(highestTotal, x.TotalSeats)
+		}
+	}
+
+	for _, x := range list {
+		switch isPaid := !isRefunded(x.Reference); {
+		case isPaid && x.TotalSeats > 0:
+			seats = max(seats, x.TotalSeats)
+		case isPaid:
+			seats += x.Seats
+		case x.Opens && x.Seconds > 0: // renewals are for these seats, unless they state fewer
+			seats = min(x.Seats, cmp.Or(highestTotal, x.Seats))
+		}
+	}
+	return seats
 }
 
 // secondsRefundedSince adds up the time of the orders that were refunded after the given one arrived.

@@ -22,11 +22,11 @@ const newKeyAdvice = "For a new one, run `licet token create key --license-key -
 
 // warnings reports what the seller may not have meant.
 func (s *sale) warnings(setup apiv1.CustomerSetup) []string {
-	if setup.InForce == nil || s.isKnownOrder {
+	if s.isKnownOrder {
 		return nil
 	}
-	list := s.orderWarning(*setup.InForce)
-	if s.isOver(*setup.InForce) {
+	list := s.orderWarning()
+	if setup.InForce == nil || s.isOver(*setup.InForce) {
 		return list
 	}
 	if slices.Contains(setup.NewProducts, s.product) {
@@ -37,7 +37,7 @@ func (s *sale) warnings(setup apiv1.CustomerSetup) []string {
 }
 
 // orderWarning is for a new reference that has no effect, because somebody has probably paid for it.
-func (s *sale) orderWarning(after apiv1.Contract) []string {
+func (s *sale) orderWarning() []string {
 	order := "Order " + s.String("order")
 	switch {
 	case !s.IsSet("order") || s.isRefundedOrder:
@@ -45,7 +45,7 @@ func (s *sale) orderWarning(after apiv1.Contract) []string {
 	case s.isEarlyRefund():
 		return []string{order + " for " + s.product + " hasn't arrived. If it does, it will add nothing. " +
 			"If you meant another order, check the customer, the product and the reference."}
-	case s.IsSet("add-seats") && s.isOver(after):
+	case s.IsSet("add-seats") && !s.contract.Ends().After(time.Now()):
 		return []string{order + " adds seats to a license that has ended. They work once it is renewed."}
 	case s.changesContract():
 		return nil
@@ -99,7 +99,7 @@ func describeValues(values map[string]string) string {
 
 // revivalWarning is for a repeated payment without a reference, which looks like a new purchase after a refund.
 func (s *sale) revivalWarning(after apiv1.Contract) []string {
-	if s.stored == nil || s.IsSet("order") {
+	if s.stored == nil || s.IsSet("order") || holdsOnlyRefunds(*s.stored) {
 		return nil
 	}
 	hasEnded := func(c apiv1.Contract) bool { return s.isOver(c) && (c.TrialDays > 0) == (after.TrialDays > 0) }
@@ -180,6 +180,8 @@ func (s *sale) summary(setup apiv1.CustomerSetup) []string {
 	switch order := s.String("order"); {
 	case s.Bool("refund") && s.isEarlyRefund():
 		return []string{"The refund is recorded, and waits for order " + order + "."}
+	case s.isRefundedOrder && (s.stored == nil || s.isOver(*s.stored)):
+		return []string{"Order " + order + " was already refunded, so it adds nothing."}
 	case setup.State == apiv1.CustomerRemoved && s.Bool("refund"):
 		return []string{"Order " + order + " is refunded. " + setup.Name + " stays removed."}
 	case setup.State == apiv1.CustomerRemoved:
@@ -244,6 +246,9 @@ func (s *sale) changeNote(setup apiv1.CustomerSetup) []string {
 		}
 	case s.isRefundedOrder:
 		lines[0] += " Order " + s.String("order") + " was already refunded, so it adds nothing."
+		if s.stored.TrialDays > 0 {
+			lines = append(lines, "Like any purchase, it has ended their trial.")
+		}
 	case setup.Repeated:
 		lines[0] += " They had this already, so nothing changes."
 	case s.stored != nil && !s.isOver(*s.stored) && s.describe(*s.stored) != s.describe(c):
