@@ -95,7 +95,8 @@ func TestOrderPurchases(t *testing.T) {
 	if got := keyIn(f.onboard(prepare(2, "b"))); got != "" {
 		t.Error("a repeat of the second order gets the key")
 	}
-	if got := f.contractsOf("Bolt").Contracts[0].Purchases; len(got) != 2 || !reflect.DeepEqual(&got[1], second.Purchase) {
+	got := f.contractsOf("Bolt").Contracts[0].Purchases
+	if len(got) != 2 || !reflect.DeepEqual(&got[1], second.Purchase) {
 		t.Errorf("the contract has the purchases %+v", got)
 	}
 }

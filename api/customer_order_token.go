@@ -103,7 +103,8 @@ func (o *order) addCallersToken(command *fsmpb.CreateToken) error {
 
 // hasToken reports whether the customer has a valid token with a role. With evenExpired, an expired one counts too.
 func (o *order) hasToken(role roles.Role, evenExpired bool) bool {
-	return slices.ContainsFunc(o.plannedState.ForCustomer(o.customer).Tokens(0, math.MaxInt), func(x *tokens.Token) bool {
+	all := o.plannedState.ForCustomer(o.customer).Tokens(0, math.MaxInt)
+	return slices.ContainsFunc(all, func(x *tokens.Token) bool {
 		return x.HasWholeRole(role) && (evenExpired || !x.Expired(o.nowMs()))
 	})
 }

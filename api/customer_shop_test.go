@@ -17,7 +17,8 @@ func TestShopReadsContractsWithoutSignatures(t *testing.T) {
 	shop := f.colleague(asShop, 0)
 	key := keyIn(shop.order(document))
 	read := func(caller visitor) string {
-		return into[apiv1.CustomerContracts](caller.ask("GET", "customers/Bolt/contracts", "").want(200)).Contracts[0].Document
+		response := caller.ask("GET", "customers/Bolt/contracts", "").want(200)
+		return into[apiv1.CustomerContracts](response).Contracts[0].Document
 	}
 
 	copied := read(shop)
@@ -62,7 +63,8 @@ func TestOrderKeepsAnAdministratorRevoked(t *testing.T) {
 		for i := 0; revision == rules.Newest && i < contracts.MaxCustomerRevokedTokens; i++ {
 			f.revokeKey(new(f.token(`"name":"t","role":"client","pools":["*"],"customer":"Bolt"`)))
 		}
-		if isKnown := f.node.view().TokenEvenIfRevoked(administrator.ID) != nil; isKnown != (revision == rules.Revision9) {
+		isKnown := f.node.view().TokenEvenIfRevoked(administrator.ID) != nil
+		if isKnown != (revision == rules.Revision9) {
 			t.Fatalf("under revision %d, the cluster remembers the token: %t", revision, isKnown)
 		}
 
@@ -93,7 +95,8 @@ func TestShopLimitedToCustomers(t *testing.T) {
 	shop.operator().ask("PATCH", "customers/Bolt,%20Inc.", `{"name":"Bolt Group"}`).want(200)
 	shop.order(purchase(t, "bolt", 2, "Bolt Group", 6))
 
-	for customer, status := range map[string]int{"Bolt%20Group": 200, "ann@example.com": 200, "Core": 403, "Dale": 403} {
+	statuses := map[string]int{"Bolt%20Group": 200, "ann@example.com": 200, "Core": 403, "Dale": 403}
+	for customer, status := range statuses {
 		shop.ask("GET", "customers/"+customer+"/contracts", "").want(status)
 		shop.ask("POST", "customers/"+customer+"/suspend", "{}").want(status)
 		shop.ask("POST", "customers/"+customer+"/resume", "{}").want(status)

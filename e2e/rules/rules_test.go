@@ -123,9 +123,9 @@ var elsewhere = map[string]string{
 	"pool_fixed":             "TestFixedPool",
 	"customer_limit_reached": "TestCustomerStaysWithinHerShare",
 	"M8":                     "TestSuspension", "M9": "TestRemoval", "M10": "TestShopToken", "M11": "TestFurtherOrdersJoinThePool",
-	"order_overtaken": "TestOvertakenOrder",
-	"U3":              "TestPurchaseTakesOverFromTheTrial", "customer_suspended": "TestSuspension", "customer_removed": "TestRemoval",
+	"U3": "TestPurchaseTakesOverFromTheTrial", "customer_suspended": "TestSuspension", "customer_removed": "TestRemoval",
 	"customer_not_found": "TestRenamedCustomer", "customer_name_taken": "TestRenamedCustomer",
+	"order_overtaken":       "TestOvertakenOrder",
 	"rename_needs_operator": "TestRenameIsRefused",
 	"block_of_self":         "TestBlockedAdministrator", "block_limit_reached": "TestBlocksAreBounded",
 	// Nor for cuts.

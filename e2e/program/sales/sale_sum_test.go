@@ -98,7 +98,8 @@ func (b *buyer) deliver(m message) bool {
 	if m.isRefund {
 		flags = "--refund"
 	}
-	line := fmt.Sprintf("customer add %s --product cad --token-file shop.token --order %s %s", b.address, m.reference, flags)
+	line := fmt.Sprintf("customer add %s --product cad --token-file shop.token --order %s %s",
+		b.address, m.reference, flags)
 	code, out, errs := RunLicet(b.t, []string{"LICET_CONNECTION=server"}, strings.Fields(line)...)
 	isEarly := code == 3 && strings.Contains(errs, "still on its way")
 	if isInterrupted := code == 5; isEarly || isInterrupted {
@@ -132,7 +133,8 @@ func (b *buyer) check(c *client.Client) (total int) {
 			continue
 		}
 		total += seats
-		i := slices.IndexFunc(running, func(c apiv1.Contract) bool { return l.contract == "" || c.ID == "north:"+l.contract })
+		isOwn := func(c apiv1.Contract) bool { return l.contract == "" || c.ID == "north:"+l.contract }
+		i := slices.IndexFunc(running, isOwn)
 		if i < 0 {
 			b.t.Fatalf("%s lacks the %d seats of %s", b.address, seats, l.payments[0].reference)
 		}

@@ -36,7 +36,8 @@ func saleFlags() []cli.Flag {
 		command.StringFlag("expires", "the license's last `DAY`, such as 2027-12-31, or never"),
 		command.StringFlag("add-seats", "add `N` seats; with --expires or --add-days, they get a period of their own"),
 		command.StringFlag("add-days", "extend the license by `N` days, from now if it has ended"),
-		command.RepeatedFlag("value", "give the program `NAME=VALUE` with its seat, such as edition=pro; NAME= removes it"),
+		command.RepeatedFlag("value",
+			"give the program `NAME=VALUE` with its seat, such as edition=pro; NAME= removes it"),
 		command.StringFlag("trial-days", "start a trial of `N` days, instead of --expires"),
 		command.StringFlag("grace-days", "the license keeps working for `N` days after it expires"),
 		command.StringFlag("updates-until", "cover only the releases up to `DAY`; never removes this limit"),
@@ -91,7 +92,10 @@ func (s *sale) checkFlags() error {
 	for _, rule := range [][]string{
 		{"add-seats", "seats", "trial-days", "reduce", "refund"},
 		{"add-days", "expires", "trial-days", "reduce", "refund"},
-		{"refund", "seats", "expires", "trial-days", "reduce", "value", "grace-days", "updates-until", "offline-days", "moves"},
+		{
+			"refund", "seats", "expires", "trial-days", "reduce",
+			"value", "grace-days", "updates-until", "offline-days", "moves",
+		},
 	} {
 		flag, excluded := rule[0], rule[1:]
 		if !s.IsSet(flag) {
@@ -214,7 +218,8 @@ func (s *sale) send(order apiv1.CustomerOrder) (*client.Answer[apiv1.CustomerSet
 			return s.answerAsRead(), nil
 		}
 		// Only the cluster knows the limits of a reseller's key, so the sale learns them from its refusals.
-		if e.Code == apiv1.CodeVendorKeyLimited && s.fitKeyLimit(e.Facts["what"].String(), e.Facts["allowed"].String()) {
+		what, allowed := e.Facts["what"].String(), e.Facts["allowed"].String()
+		if e.Code == apiv1.CodeVendorKeyLimited && s.fitKeyLimit(what, allowed) {
 			err = s.sign(&order)
 		} else if c, isOvertaken := s.restartIfOvertaken(e); isOvertaken {
 			err = s.writeOrder(c, &order)
@@ -237,7 +242,7 @@ func (s *sale) answerAsRead() *client.Answer[apiv1.CustomerSetup] {
 	}}
 }
 
-// restartIfOvertaken starts a new draft if the customer's contracts have changed since the last, and that may explain e.
+// restartIfOvertaken starts a new draft if the customer's contracts have changed, and that may explain e.
 func (s *sale) restartIfOvertaken(e *client.Error) (_ *client.Client, restarted bool) {
 	if e.Status != http.StatusConflict || s.IsSet("request-id") { // a request id is good for one draft
 		return nil, false

@@ -200,7 +200,8 @@ func (s *sale) startsAfresh() bool {
 	case s.addsUp():
 		return s.paysForLicense() && (s.isRefunded(*c) || c.TrialDays > 0)
 	default:
-		return s.isRefunded(*c) || s.IsSet("expires") && (c.TrialDays > 0 || c.Ended && s.hasRefund(s.opener().Reference))
+		wasNeverPaid := c.TrialDays > 0 || c.Ended && s.hasRefund(s.opener().Reference)
+		return s.isRefunded(*c) || s.IsSet("expires") && wasNeverPaid
 	}
 }
 

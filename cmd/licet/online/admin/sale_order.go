@@ -13,8 +13,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// A license is the sum of its orders (rule M14). Each sale records what it has added to its contract, and a refund takes
-// that away again. The first order of a license buys both seats and time, and later ones build on it:
+// A license is the sum of its orders (rule M14). Each sale records what it has added to its contract, and a refund
+// takes that away. The first order of a license buys both seats and time, and later ones build on it:
 //
 //	the refunded order             what goes
 //	the first, with a period       its days, so that a renewal still has seats to renew
@@ -227,9 +227,10 @@ func (s *sale) refund() error {
 	case s.isEarlyRefund():
 		return nil
 	case !slices.ContainsFunc(s.stored.Purchases, isOwn):
-		return command.Failf(command.ExitRefused, "Give the earlier --seats or --expires with --reduce, instead of --refund.",
-			"the cluster doesn't know what order %s has added, because it came with a contract file or before licet 0.9.0",
-			order)
+		return command.Failf(command.ExitRefused,
+			"Give the earlier --seats or --expires with --reduce, instead of --refund.",
+			"the cluster doesn't know what order %s has added, "+
+				"because it came with a contract file or before the upgrade to 0.9.0 was finalised", order)
 	}
 	s.takeBack()
 	return s.checkChange()
@@ -251,7 +252,7 @@ func (s *sale) takeBack() {
 	} else if c.Expiry.Equal(signed.Never) {
 		seconds = 0
 	}
-	c.Expiry = addSeconds(c.Expiry, -int64(seconds)) //nolint:gosec // G115: the cluster bounds each order
+	c.Expiry = addSeconds(c.Expiry, -int64(seconds))
 	seats := s.refundedSeats(own, list)
 	s.setQuantity(s.quantity() - seats)
 	s.restoreTerms(own, list)
@@ -274,7 +275,8 @@ func (s *sale) refundedSeats(own string, list []apiv1.Purchase) uint32 {
 			added += x.Seats
 		}
 	}
-	return uint32(min(before-min(before, after), added, quantity-min(quantity, after))) //nolint:gosec // G115: see quantity
+	seats := min(before-min(before, after), added, quantity-min(quantity, after))
+	return uint32(seats)
 }
 
 // paidSeats adds up the seats of a license's orders.

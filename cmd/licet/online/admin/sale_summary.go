@@ -68,8 +68,8 @@ func (s *sale) keptSeatsWarning(after apiv1.Contract) []string {
 
 // keptMovesWarning is for added seats that bring no moves, because the vendor has once chosen their number.
 func (s *sale) keptMovesWarning() []string {
-	borrow := s.contract.Terms[s.product].Borrow
-	if x := s.purchase; x == nil || x.Opens || x.Seats == 0 || s.IsSet("moves") || borrow == nil || borrow.Moves == nil {
+	x, borrow := s.purchase, s.contract.Terms[s.product].Borrow
+	if x == nil || x.Opens || x.Seats == 0 || s.IsSet("moves") || borrow == nil || borrow.Moves == nil {
 		return nil
 	}
 	usual := s.quantity() * movesPerSeat
@@ -175,17 +175,25 @@ func (s *sale) describe(c apiv1.Contract) string {
 	return text
 }
 
-// summary says what the customer has after the sale.
-func (s *sale) summary(setup apiv1.CustomerSetup) []string {
+// noLicenseNote is all that there is to say if the sale concerns no license that the customer could use, or else "".
+func (s *sale) noLicenseNote(setup apiv1.CustomerSetup) string {
 	switch order := s.String("order"); {
 	case s.Bool("refund") && s.isEarlyRefund():
-		return []string{"The refund is recorded, and waits for order " + order + "."}
+		return "The refund is recorded, and waits for order " + order + "."
 	case s.isRefundedOrder && (s.stored == nil || s.isOver(*s.stored)):
-		return []string{"Order " + order + " was already refunded, so it adds nothing."}
-	case setup.State == apiv1.CustomerRemoved && s.Bool("refund"):
-		return []string{"Order " + order + " is refunded. " + setup.Name + " stays removed."}
-	case setup.State == apiv1.CustomerRemoved:
-		return []string{setup.Name + " was removed, so nothing changes. To bring them back, sell them more time."}
+		return "Order " + order + " was already refunded, so it adds nothing."
+	case setup.State != apiv1.CustomerRemoved:
+		return ""
+	case s.Bool("refund"):
+		return "Order " + order + " is refunded. " + setup.Name + " stays removed."
+	}
+	return setup.Name + " was removed, so nothing changes. To bring them back, sell them more time."
+}
+
+// summary says what the customer has after the sale.
+func (s *sale) summary(setup apiv1.CustomerSetup) []string {
+	if note := s.noLicenseNote(setup); note != "" {
+		return []string{note}
 	}
 	c := *setup.InForce
 	seats := c.Products[s.product].Quantity
@@ -223,24 +231,10 @@ func (s *sale) summary(setup apiv1.CustomerSetup) []string {
 // changeNote says what the customer has now, and what they had before.
 func (s *sale) changeNote(setup apiv1.CustomerSetup) []string {
 	c := *setup.InForce
-	lines := []string{setup.Name + " has " + s.describe(c) + "."}
-	if s.isOver(c) {
-		which := "The"
-		if slices.ContainsFunc(s.held, func(x apiv1.Contract) bool { return x.ID != c.ID && !s.isOver(x) }) {
-			which = "One"
-		}
-		lines[0] = fmt.Sprintf("%s license of %s for %s has ended.", which, setup.Name, s.product)
-	}
+	lines := []string{s.stateNote(setup.Name, c)}
 	switch {
 	case s.isKnownOrder:
-		verb := "added"
-		if s.Bool("refund") {
-			verb = "refunded"
-		}
-		lines[0] += " Order " + s.String("order") + " was already " + verb + ", so nothing changes."
-		if s.hasRefund(s.reference()) {
-			lines[0] += " It was refunded too."
-		}
+		lines[0] += " " + s.repeatNote()
 		if s.isOver(c) && !s.endsLicense() && !s.Bool("refund") {
 			lines = append(lines, "To bring the license back, use another reference in --order.")
 		}
@@ -258,6 +252,28 @@ func (s *sale) changeNote(setup apiv1.CustomerSetup) []string {
 		}
 	}
 	return lines
+}
+
+func (s *sale) stateNote(customer string, c apiv1.Contract) string {
+	if !s.isOver(c) {
+		return customer + " has " + s.describe(c) + "."
+	}
+	which := "The"
+	if slices.ContainsFunc(s.held, func(x apiv1.Contract) bool { return x.ID != c.ID && !s.isOver(x) }) {
+		which = "One"
+	}
+	return fmt.Sprintf("%s license of %s for %s has ended.", which, customer, s.product)
+}
+
+func (s *sale) repeatNote() string {
+	order := "Order " + s.String("order")
+	switch {
+	case s.Bool("refund"):
+		return order + " was already refunded, so nothing changes."
+	case s.hasRefund(s.reference()):
+		return order + " was already added, so nothing changes. It was refunded too."
+	}
+	return order + " was already added, so nothing changes."
 }
 
 // refundNote names the other orders that a refund ends, and says how to correct it.
@@ -317,8 +333,8 @@ func (s *sale) excessNote(setup apiv1.CustomerSetup, seats uint64) []string {
 // keyNote says what has become of an existing customer's license key.
 func (s *sale) keyNote(setup apiv1.CustomerSetup) []string {
 	if setup.Desktops != nil {
-		hadLicense := slices.ContainsFunc(s.customer.Contracts, func(c apiv1.Contract) bool { return !holdsOnlyRefunds(c) })
-		if setup.Repeated || !hadLicense {
+		isLicense := func(c apiv1.Contract) bool { return !holdsOnlyRefunds(c) }
+		if setup.Repeated || !slices.ContainsFunc(s.customer.Contracts, isLicense) {
 			return nil
 		}
 		return []string{"The customer had no valid license key, so this change issues a new one."}
