@@ -591,7 +591,7 @@ schemas:
           default, and at the latest, the pool expires with its contract. Other pools can then have its seats (rule P3).
         minLength: 20
         maxLength: 35
-        flag: "`TIME` when the pool expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day"
+        flag: "`TIME` when the pool expires, such as 30d, 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day"
         label: Valid until
         hint: Optional. The pool expires with its contract at the latest.
       follow:

@@ -223,7 +223,7 @@ var misuse = []struct {
 	{"verify", "verify: KEY is missing"},
 	{"verify licet-key-v1.x", "verify: --public-key is missing"},
 	{"verify licet-key-v1.x --public-key no-such-file", "--public-key: no-such-file: no such file"},
-	{"verify licet-key-v1.x --public-key - --at tomorrow", `--at: "tomorrow" is neither a date`},
+	{"verify licet-key-v1.x --public-key - --at soon", `--at: "soon" is neither a date`},
 	{"verify licet-key-v1.x --public-key -", `--public-key: -: public key: no PEM block "PUBLIC KEY" found`},
 	{"vendor sign", "CONTRACT.yaml is missing"},
 	{"vendor sign -", "vendor sign: --key is missing"},

@@ -170,11 +170,13 @@ var (
 	localTime  = lazy.Regexp(`\d[ T]\d\d?:[\d:]+$`)
 )
 
+const notATime = " is neither a date (2026-12-31) nor a time (2026-12-31T18:00:00Z)"
+
 // ParseTime parses an RFC 3339 time, or a date that has only one meaning. If end is true, a date means the end of that
 // day, and the result is at most [signed.Never], because people write 9999-12-31 for something that doesn't expire.
 func ParseTime(input string, end bool) (time.Time, error) {
 	var readings []time.Time
-	problem := " is neither a date (2026-12-31) nor a time (2026-12-31T18:00:00Z)"
+	problem := notATime
 	text := dateSuffix().ReplaceAllString(input, "$1$2")
 	for _, layout := range slices.Concat(DateLayouts, timeLayouts) {
 		at, err := time.Parse(layout, text)

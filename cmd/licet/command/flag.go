@@ -57,6 +57,12 @@ func (s *Session) ReadFields(fields noun.Fields, into any) error {
 		case f.Flag == "" || !s.IsSet(flag): // the field keeps its value
 		case f.Kind == noun.KindBool:
 			f.Set(into, s.Bool(flag))
+		case f.Kind == noun.KindTime:
+			at, err := s.Expiry(flag)
+			if err != nil {
+				return err
+			}
+			f.Set(into, at)
 		default:
 			value, err := f.Parse("--"+flag, s.String(flag))
 			if err != nil {
@@ -68,33 +74,6 @@ func (s *Session) ReadFields(fields noun.Fields, into any) error {
 	return nil
 }
 
-// TimeFlag is EndTime if endOfDay is true, and otherwise StartTime.
-func (s *Session) TimeFlag(flag string, endOfDay bool) (time.Time, error) {
-	if !s.IsSet(flag) {
-		return time.Time{}, nil
-	}
-	at, err := humanize.ParseTime(s.String(flag), endOfDay)
-	return at, s.labelError("--"+flag, err)
-}
-
-// StartTime parses a flag as a time, or as the start of a date. It returns zero if the flag is not set.
-func (s *Session) StartTime(flag string) (time.Time, error) { return s.TimeFlag(flag, false) }
-
-// EndTime parses a flag as a time, or as the end of a date. It returns zero if the flag is not set.
-func (s *Session) EndTime(flag string) (time.Time, error) { return s.TimeFlag(flag, true) }
-
-// Period reads --from and --to. Each is zero without its flag.
-func (s *Session) Period() (from, to time.Time, err error) {
-	if from, err = s.StartTime("from"); err != nil {
-		return from, to, err
-	}
-	to, err = s.EndTime("to")
-	if err == nil && s.IsSet("to") && !from.Before(to) {
-		err = s.Usagef("--from must be before --to")
-	}
-	return from, to, err
-}
-
 // IfSet returns the value of a flag, or nil if the flag is not set. get is a method such as s.String.
 func IfSet[T any](s *Session, flag string, get func(string) T) *T {
 	if !s.IsSet(flag) {
@@ -103,7 +82,7 @@ func IfSet[T any](s *Session, flag string, get func(string) T) *T {
 	return new(get(flag))
 }
 
-// ParseIfSet is IfSet for a method that can fail, such as s.EndTime.
+// ParseIfSet is IfSet for a method that can fail, such as s.Expiry.
 func ParseIfSet[T any](s *Session, flag string, parse func(string) (T, error)) (*T, error) {
 	if !s.IsSet(flag) {
 		return nil, nil

@@ -109,6 +109,7 @@ func TopicOf(f cli.Flag) string {
 func printTopicHelp(p *Page, app *cli.App, topic string, flags []cli.Flag) {
 	if topic == SharedFlags {
 		p.Line("Flags can come before or after arguments. A duration takes a unit, such as 90s, 30m, 4h or 7d.")
+		p.Line("A time can be a date, a month (2026-12), today, yesterday, last-week, last-month or a duration.")
 		p.Line("\nFlags of all commands:")
 		listFlags(p, app.Flags)
 		if len(flags) > 0 {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -60,6 +61,9 @@ type Session struct {
 	background *sync.RWMutex
 	// lifetime ends when the verb has returned, and not on a signal.
 	lifetime context.Context
+	// started is the time from which a flag such as --expires 7d counts. relativeTimes has the results, by flag.
+	started       time.Time
+	relativeTimes map[string]time.Time
 }
 
 // sessionKey is the key in cli.App.Metadata for the part of the Session that is known before parsing.
@@ -79,6 +83,7 @@ func (v Verb) Command() *cli.Command {
 			s.Args = c.Args().Slice()
 			s.Spelling, _ = c.App.Metadata[spellingKey].(string)
 			s.LegacyOutput = !v.BriefInPipes || s.Spelling != s.Name()
+			s.started, s.relativeTimes = time.Now(), map[string]time.Time{}
 			if err := v.checkArgs(&s); err != nil {
 				return err
 			}
@@ -87,12 +92,17 @@ func (v Verb) Command() *cli.Command {
 			s.lifetime = lifetime
 			s.background = new(sync.RWMutex)
 			defer s.background.Lock() // waits for the tasks, and is never released, so that no new one can start
-			if s.Program.RunOrWatch == nil {
-				return v.Run(&s)
-			}
-			return s.Program.RunOrWatch(&s, v.Run) // with --watch, it runs the verb repeatedly
+			return s.withRetryTimes(v.runOrWatch(&s))
 		},
 	}
+}
+
+// runOrWatch runs the verb, repeatedly with --watch.
+func (v Verb) runOrWatch(s *Session) error {
+	if s.Program.RunOrWatch == nil {
+		return v.Run(s)
+	}
+	return s.Program.RunOrWatch(s, v.Run)
 }
 
 // WithCustomerFlag adds --customer, with which an operator runs the command on a hosted customer's data.
@@ -190,6 +200,7 @@ func (s *Session) ForRefresh(ctx context.Context, c *client.Client, out, errs io
 	cliContext.Context = ctx
 	session.Context = &cliContext
 	session.SharedClient = c
+	session.started = time.Now()
 	session.ScreenRows = s.TerminalHeight()
 	session.Out, session.Err = out, errs
 	return &session

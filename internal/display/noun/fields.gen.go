@@ -174,7 +174,7 @@ var PoolDefinitionFields = Fields{
 	{Name: "more_contracts", Kind: KindList, Min: 0, Max: 255, Of: &Field{Required: true, Kind: KindContract, Min: 1, Max: 64}},
 	{Name: "size", Kind: KindNumber, Min: 1, Max: 1000000000, Required: true, Flag: "allow `N` seats to be in use at once", Label: "Seats", Hint: "How many seats can be in use at once, across all products. If the products cost units, enter units.", About: []apiv1.Code{"contract_exhausted", "quantity_reached"}},
 	{Name: "shared", Kind: KindBool, Flag: "allocate no seats to this pool; use the seats that the contract's other pools leave free", Label: "Use only seats that other pools leave free"},
-	{Name: "valid_until", Kind: KindTime, Min: 20, Max: 35, Flag: "`TIME` when the pool expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day", Label: "Valid until", Hint: "Optional. The pool expires with its contract at the latest."},
+	{Name: "valid_until", Kind: KindTime, Min: 20, Max: 35, Flag: "`TIME` when the pool expires, such as 30d, 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day", Label: "Valid until", Hint: "Optional. The pool expires with its contract at the latest."},
 	{Name: "follow", Kind: KindBool, Flag: "keep the pool's size, contracts and products equal to what you have bought", Label: "Follow the contracts"},
 	{Name: "fixed", Kind: KindBool, Flag: "allow only operators to change the pool's size and expiry, or to delete it"},
 	{Name: "site", Kind: KindName, Min: 1, Max: 64, Flag: "`SITE` whose site operators may manage it; an empty SITE removes the site", Label: "Site", Hint: "Optional. The operators of this site can then manage it."},

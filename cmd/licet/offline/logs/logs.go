@@ -40,7 +40,7 @@ func Command() *cli.Command {
 				"take the numbers of seats from `FILE`, the output of lmstat -a or rlmstat -a"),
 			command.RepeatedFlag("seats", "the seats that you have, as `FEATURE=N`; you can repeat the flag"),
 			command.FeaturesFlag(),
-			command.StringFlag("from", "begin on `DATE`, such as 2026-01-01 (default: the first line)"),
+			command.StringFlag("from", "begin on `DATE`, such as 2026-01-01 or last-year (default: the first line)"),
 			command.StringFlag("to", "end with `DATE` (default: the last line)"),
 			command.StringFlag("zone", "the server's time `ZONE`, such as Europe/Paris, to allow for summer time"),
 		},
@@ -102,9 +102,12 @@ func noteUnusedPatterns(s *command.Session, result *logreport.Report) {
 	}
 }
 
-// moveDateToZone makes a date mean midnight in the server's zone, and not in UTC. at has been parsed from text.
+// moveDateToZone moves the bound of a date or a month from UTC to the server's zone. at has been parsed from text.
 func moveDateToZone(text string, at time.Time, zone *time.Location) time.Time {
-	if zone == nil || len(text) != len(time.DateOnly) {
+	_, err := humanize.ParseTime(text, false)
+	isDate := err == nil && len(text) == len(time.DateOnly)
+	isPeriod := err != nil && !at.IsZero() && humanize.IsMidnight(at) // such as 2026-12 or last-month
+	if zone == nil || !isDate && !isPeriod {
 		return at
 	}
 	return time.Date(at.Year(), at.Month(), at.Day(), 0, 0, 0, 0, zone)

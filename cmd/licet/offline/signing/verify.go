@@ -32,7 +32,7 @@ func Verify() *cli.Command {
 			command.StringFlag("client", "`HOST` or device that borrowed the seats; required for a borrowed seat"),
 			command.StringFlag("mark", "record the latest time seen in `FILE`, "+
 				"to detect a clock that was turned back by more than five minutes"),
-			command.StringFlag("at", "verify as of `TIME` instead of now: 2026-12-31T18:00:00Z, or 2026-12-31"),
+			command.StringFlag("at", "verify as of `TIME` instead of now, such as 2026-12-31, or 7d for a week ahead"),
 		},
 		About: "KEY is a license key, or a file with a license key, a borrowed seat's handle or a report (- reads\n" +
 			"standard input). For a contract, use `licet vendor verify`.\n" +
@@ -99,7 +99,7 @@ func newVerifier(s *command.Session) (v *client.Verifier, err error) {
 		if s.IsSet("mark") {
 			return nil, s.Usagef("use either --mark, which checks the clock, or --at, which replaces it")
 		}
-		if at, err = s.TimeFlag("at", false); err != nil { // a date means the start of that day
+		if at, err = s.TimeFlag("at", humanize.Reading{Ahead: true}); err != nil { // a date means the start of that day
 			return nil, err
 		}
 	}

@@ -227,8 +227,7 @@ func customerAddVerb() command.Verb {
 			command.StringFlag("pool",
 				"put the seats into the pool `NAME` (default: the customer's pool, or else the contract's id)"),
 			command.StringFlag("size", "`N` concurrent seats (default: all seats of the contract)"),
-			command.StringFlag("valid-until",
-				"`TIME` when the pool expires: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day"),
+			command.StringFlag("valid-until", "`TIME` when the pool expires, "+command.ExpiryExamples),
 			command.BoolFlag("fixed", "allow only operators to change the pool's size and expiry"),
 			command.StringFlag("person",
 				"let the administrator sign in with the company account `NAME` instead of a token"),
@@ -265,7 +264,7 @@ func readOrder(s *command.Session) (order apiv1.CustomerOrder, err error) {
 	if order.Size, err = s.Number("size", 1, signed.MaxQuantity); err != nil {
 		return order, err
 	}
-	order.ValidUntil, err = command.ParseIfSet(s, "valid-until", s.EndTime)
+	order.ValidUntil, err = command.ParseIfSet(s, "valid-until", s.Expiry)
 	return order, err
 }
 

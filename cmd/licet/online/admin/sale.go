@@ -33,7 +33,7 @@ func saleFlags() []cli.Flag {
 	return append([]cli.Flag{
 		command.StringFlag("product", "sell `PRODUCT` to CUSTOMER, without a contract file"),
 		command.StringFlag("seats", "the customer can activate `N` computers in total (default 1)"),
-		command.StringFlag("expires", "the license's last `DAY`, such as 2027-12-31, or never"),
+		command.StringFlag("expires", "the license's last `DAY`, such as 2027-12-31, 1y (from today) or never"),
 		command.StringFlag("add-seats", "add `N` seats; with --expires or --add-days, they get a period of their own"),
 		command.StringFlag("add-days", "extend the license by `N` days, from now if it has ended"),
 		command.RepeatedFlag("value",

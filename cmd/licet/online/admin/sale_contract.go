@@ -274,7 +274,7 @@ func (s *sale) lastDay(flag string) (time.Time, error) {
 	if s.String(flag) == humanize.Never {
 		return signed.Never, nil
 	}
-	return s.EndTime(flag)
+	return s.TimeFlag(flag, humanize.Reading{End: true, Ahead: true, Dates: true})
 }
 
 func (s *sale) setPeriod() error {

@@ -25,8 +25,7 @@ func tokenCreateVerb() command.Verb {
 	return command.Verb{
 		Name: "create", Usage: "create a token with a role", Args: []string{"NAME"}, Run: tokenCreate,
 		Flags: command.WriteFlags(role.Flags(
-			command.StringFlag("expires", "`TIME` when the token expires: 2026-12-31T18:00:00Z, "+
-				"or 2026-12-31 for the end of that day (default: never)"),
+			command.StringFlag("expires", "`TIME` when the token expires, "+command.ExpiryExamples+" (default: never)"),
 			&cli.Uint64Flag{
 				Name:  "max-leases",
 				Usage: "with the role client: at most `N` leases at a time; 0 means no limit (default 250,000)",
@@ -152,7 +151,7 @@ func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err err
 	}
 	var priorityErr, expiresErr error
 	request.MaxHeadStart, priorityErr = readMaxPriority(s)
-	request.Expires, expiresErr = command.ParseIfSet(s, "expires", s.EndTime)
+	request.Expires, expiresErr = command.ParseIfSet(s, "expires", s.Expiry)
 	return request, cmp.Or(checkPerson(s), priorityErr, expiresErr)
 }
 

@@ -41,7 +41,7 @@ func accountDormant() *cli.Command {
 			Args: []string{"INSTANCE", "NAME"}, Run: command.WithArg(readSerial, dormantExempt),
 			Flags: command.ReplaceFlags(
 				command.StringFlag("until", "`TIME` when the exemption expires, "+
-					"or a date such as 2027-03-31 for the end of that day (default: never)"),
+					command.ExpiryExamples+" (default: never)"),
 				command.BoolFlag("off", "end the exemption now")),
 			About: "If the user is dormant now, they get a seat again if one is free. When the exemption ends,\n" +
 				"their days without a login are counted from zero.",
@@ -102,7 +102,7 @@ func dormantExempt(s *command.Session, serial uint64) error {
 	if s.IsSet("until") && s.Bool("off") {
 		return s.Usagef("--off ends the exemption now, so omit --until")
 	}
-	until, err := command.ParseIfSet(s, "until", s.EndTime)
+	until, err := command.ParseIfSet(s, "until", s.Expiry)
 	if err != nil {
 		return err
 	}

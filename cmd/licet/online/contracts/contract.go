@@ -64,7 +64,7 @@ func Billing() *cli.Command {
 		Name: "billing", Usage: "show a contract's peaks and overdraft in one month, signed for the vendor",
 		Args: []string{"CONTRACT"}, Run: contractUsage,
 		Flags: command.ViewFlags(
-			command.StringFlag("month", "`MONTH`, such as 2026-12 (default: last month)"),
+			command.StringFlag("month", "`MONTH`, such as 2026-12 or this-month (default: last-month)"),
 			command.StringFlag("out", "also write a signed usage report to `FILE`")),
 		About: "PEAK is the highest number of seats in use at the same time, across all pools. OVERDRAFT is how\n" +
 			"far the usage exceeded the contract. The report contains no user names. The vendor verifies the\n" +
@@ -179,9 +179,9 @@ func showContract(p *command.Page, c apiv1.Contract) {
 
 // contractUsage shows how many seats were in use in a month, and writes a signed usage report for the vendor.
 func contractUsage(s *command.Session) error {
-	month, err := time.Parse("2006-01", s.String("month")) // zero without the flag
-	if err != nil && s.IsSet("month") {
-		return s.Usagef("--month: %.40q is not a month such as 2026-12", s.String("month"))
+	month, err := s.Month("month")
+	if err != nil {
+		return err
 	}
 	if err := signed.CheckContractName("CONTRACT", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)

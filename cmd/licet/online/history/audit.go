@@ -30,7 +30,7 @@ func Audit() *cli.Command {
 				command.StringFlag("limit", "show at most `N` entries, 1 to 1000"),
 				command.StringFlag("after", "only entries after entry `N`"),
 				command.StringFlag("before", "only entries before entry `N`"),
-				command.StringFlag("from", "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31"),
+				command.StringFlag("from", "begin at `TIME`, "+command.FromExamples),
 				command.StringFlag("user", "only entries about the seats and named-user licenses of `USER`"),
 				command.StringFlag("pool", "only entries about `POOL` and its seats"),
 				command.StringFlag("lease", "only entries about lease `N`"),

@@ -33,8 +33,8 @@ func auditExportVerb() command.Verb {
 			command.StringFlag("dir",
 				"read a node's data `DIRECTORY`, or a copy of its audit directory, instead of the cluster"),
 			command.StringFlag("after", "only entries after entry `N`"),
-			command.StringFlag("from", "only entries from `TIME` on: 2026-12-31T18:00:00Z, or 2026-12-31"),
-			command.StringFlag("to", "only entries before `TIME`, or up to the end of a date"),
+			command.StringFlag("from", "only entries from `TIME` on, "+command.FromExamples),
+			command.StringFlag("to", "only entries before `TIME`, or up to the end of a day or month"),
 			command.StringFlag("out", "write to `FILE`, which only you can read"),
 		),
 		About: "Each line is one audit entry: seq, time, index, actor, request_id, kind, outcome, the numbers behind a denial\n" +

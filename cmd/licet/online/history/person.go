@@ -27,8 +27,7 @@ func Person() *cli.Command {
 			Usage: "end somebody's access to all pools and instances, now or on a date",
 			Args:  []string{"NAME"},
 			Flags: command.WriteFlags(
-				command.StringFlag("after",
-					"let them work until `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day in UTC")),
+				command.StringFlag("after", "let them work until `TIME`, "+command.ExpiryExamples+" in UTC")),
 			Run:          personBlock,
 			BriefInPipes: true,
 			About: "This ends the person's seats, queued requests and reservations, blocks them as a named user, revokes\n" +
@@ -195,7 +194,7 @@ func awaitErasure(ctx context.Context, c *client.Client, index uint64) (cleared 
 }
 
 func personBlock(s *command.Session) error {
-	starts, err := command.ParseIfSet(s, "after", s.EndTime)
+	starts, err := command.ParseIfSet(s, "after", s.Expiry)
 	if err != nil {
 		return err
 	}

@@ -116,9 +116,9 @@ func reportFlags(extra ...cli.Flag) []cli.Flag {
 		command.StringFlag("product", "only `PRODUCT`"),
 		command.StringFlag("vendor", "only the pools of `VENDOR`"),
 		command.StringFlag("server", "only the pools of the monitored server `NAME`"),
-		command.StringFlag("from", "begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 "+
-			"(default: the oldest data; for recommend, what-if and forecast, a year before the end)"),
-		command.StringFlag("to", "end at `TIME`, or at the end of a date (default: the newest data)"),
+		command.StringFlag("from", "begin at `TIME`, "+command.FromExamples+
+			" (default: the oldest data; for recommend, what-if and forecast, a year before the end)"),
+		command.StringFlag("to", "end at `TIME`, or at the end of a day or month (default: the newest data)"),
 		command.TopicFlag("report-flags", "dir",
 			"read a node's data `DIRECTORY`, or a copy of its audit directory, instead of the cluster"),
 		command.TopicFlag("report-flags", "file", "read `FILE` from `licet audit export`, instead of the cluster"),

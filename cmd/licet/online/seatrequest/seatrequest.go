@@ -22,6 +22,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/desktop"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // MaxTTL is the longest lease time that any pool or token can allow, in seconds. It also limits --priority, which is a
@@ -105,7 +106,9 @@ func readLeaseFlags(s *command.Session, request *apiv1.Checkout) (err error) {
 	var countErr, ttlErr, releasedErr error
 	request.Count, countErr = s.Number("count", 1, signed.MaxQuantity)
 	request.TTL, ttlErr = s.ScaledFlag("ttl", noun.InSeconds, 1, MaxTTL)
-	request.Released, releasedErr = command.ParseIfSet(s, "released", s.StartTime)
+	request.Released, releasedErr = command.ParseIfSet(s, "released", func(flag string) (time.Time, error) {
+		return s.TimeFlag(flag, humanize.Reading{Dates: true})
+	})
 	const maxCostCentre = 64
 	checkCostCentre := func(label, text string) error { return signed.CheckText(label, text, maxCostCentre) }
 	if err := cmp.Or(countErr, ttlErr, s.CheckFlag("cost-centre", checkCostCentre), releasedErr); err != nil {

@@ -48,8 +48,8 @@ func Pool() *cli.Command {
 			Flags: command.ViewFlags(
 				command.StringFlag("product", "show only `PRODUCT`"),
 				command.StringFlag("from",
-					"begin at `TIME`: 2026-12-31T18:00:00Z, or 2026-12-31 (default: 24 hours ago)"),
-				command.StringFlag("to", "end at `TIME`, or at the end of a date (default: now)"),
+					"begin at `TIME`, "+command.FromExamples+" (default: 24 hours ago)"),
+				command.StringFlag("to", "end at `TIME`, or at the end of a day or month (default: now)"),
 			),
 			About: "This command is kept for scripts, and shows at most 1,000 hours at a time. Otherwise, use\n" +
 				"`licet report usage --pool POOL --by hour`, and `licet denials --by hour` for the reasons of denials.",
