@@ -1,12 +1,15 @@
 package main
 
 import (
+	"encoding/json"
 	"net/http"
+	"net/http/httptest"
 	"regexp"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
@@ -32,4 +35,22 @@ func TestRelativeExpiryIsRetriedWithItsTime(t *testing.T) {
 	run.Want(t, command.ExitUsage, "can't be used with --request-id", append(create, "7d", "--request-id", "abc")...)
 	run.Want(t, command.ExitUsage, "yesterday is in the past", append(create, "yesterday")...)
 	run.Want(t, command.ExitUsage, "7d ago is in the past", append(create, "7d ago")...)
+}
+
+func TestAuditListEndsWithItsPeriod(t *testing.T) {
+	node := httptest.NewServer(commandtest.JSONHandler(map[string]string{
+		"/v1/audit?consistency=stale&from=2027-01-01T00%3A00%3A00Z&limit=1": `{"rows":[{"seq":9}]}`,
+		"/v1/audit?before=9&consistency=stale":                              `{"rows":[{"seq":8}]}`,
+		"/v1/audit?consistency=stale&from=2026-12-01T00%3A00%3A00Z&limit=2": `{"rows":[{"seq":8},{"seq":9}],"next":9}`,
+	}))
+	defer node.Close()
+
+	for _, flags := range []string{"--to 2026-12", "--from 2026-12 --to 2026-12 --limit 2"} {
+		got := run(t, commandtest.EnvironFor(node), strings.Fields("audit list --stale -o json "+flags)...)
+		var list apiv1.AuditList
+		err := json.Unmarshal([]byte(got.Out), &list)
+		if err != nil || len(list.Rows) != 1 || list.Rows[0].Seq != 8 || list.Next != 0 {
+			t.Errorf("%s: %+v", flags, got)
+		}
+	}
 }

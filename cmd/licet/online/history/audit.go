@@ -31,6 +31,7 @@ func Audit() *cli.Command {
 				command.StringFlag("after", "only entries after entry `N`"),
 				command.StringFlag("before", "only entries before entry `N`"),
 				command.StringFlag("from", "begin at `TIME`, "+command.FromExamples),
+				command.StringFlag("to", "only entries before `TIME`, or up to the end of a day or month"),
 				command.StringFlag("user", "only entries about the seats and named-user licenses of `USER`"),
 				command.StringFlag("pool", "only entries about `POOL` and its seats"),
 				command.StringFlag("lease", "only entries about lease `N`"),
@@ -59,7 +60,7 @@ func auditList(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	answer, err := command.Query1(s, (*client.Client).SearchAudit, page).Send()
+	answer, err := searchAudit(s, page)
 	if err != nil {
 		return err
 	}
@@ -85,7 +86,7 @@ func readAuditPage(s *command.Session) (page client.AuditPage, err error) {
 	if s.Bool("changes") {
 		page.Without = noun.RoutineKinds
 	}
-	var afterErr, beforeErr, leaseErr, fromErr error
+	var afterErr, beforeErr, leaseErr, periodErr error
 	page.After, afterErr = command.ParseIfSet(s, "after", s.IndexFlag)
 	page.Before, beforeErr = s.IDFlag("before")
 	page.Lease, leaseErr = s.IDFlag("lease")
@@ -93,8 +94,46 @@ func readAuditPage(s *command.Session) (page client.AuditPage, err error) {
 	const maxLimit = 1 << 30 // keeps the conversion to int from overflowing
 	page.Limit = int(min(limit, maxLimit))
 	emptyErr := s.CheckNotEmpty("actor", "kind", "outcome", "request-id", "user", "pool")
-	page.From, fromErr = s.StartTime("from")
-	return page, cmp.Or(afterErr, beforeErr, leaseErr, limitErr, emptyErr, fromErr)
+	page.From, _, periodErr = s.Period()
+	return page, cmp.Or(afterErr, beforeErr, leaseErr, limitErr, emptyErr, periodErr)
+}
+
+// searchAudit reads a page of entries that ends at --to, for which the API has no parameter.
+func searchAudit(s *command.Session, page client.AuditPage) (*client.Answer[apiv1.AuditList], error) {
+	end, err := firstEntryAfterPeriod(s)
+	if err != nil {
+		return nil, err
+	}
+	forward := page.After != nil || !page.From.IsZero()
+	if end > 0 && !forward {
+		page.Before = min(end, cmp.Or(page.Before, end))
+	}
+	answer, err := command.Query1(s, (*client.Client).SearchAudit, page).Send()
+	if err != nil || end == 0 {
+		return answer, err
+	}
+
+	list := &answer.Value
+	list.Rows = slices.DeleteFunc(list.Rows, func(row apiv1.AuditRow) bool { return row.Seq >= end })
+	list.Missing = slices.DeleteFunc(list.Missing, func(gap apiv1.AuditRange) bool { return gap.From >= end })
+	if list.Next+1 >= end {
+		list.Next = 0
+	}
+	answer.Raw, err = json.Marshal(list) // the JSON output prints Raw
+	return answer, err
+}
+
+// firstEntryAfterPeriod returns the number of the first entry that --to leaves out, or 0 if there is none.
+func firstEntryAfterPeriod(s *command.Session) (uint64, error) {
+	to, err := s.EndTime("to")
+	if err != nil || to.IsZero() {
+		return 0, err
+	}
+	later, err := command.Query1(s, (*client.Client).SearchAudit, client.AuditPage{From: to, Limit: 1}).Send()
+	if err != nil || len(later.Value.Rows) == 0 {
+		return 0, err
+	}
+	return later.Value.Rows[0].Seq, nil
 }
 
 func describeMissingEntries(a *client.Answer[apiv1.AuditList]) (notes []string) {
