@@ -2,6 +2,7 @@ package main
 
 import (
 	"io/fs"
+	"net/http"
 	"os"
 	"path"
 	"regexp"
@@ -127,4 +128,28 @@ func faultOf(app *cli.App, line string) string {
 		}
 	}
 	return ""
+}
+
+func TestShorthandsAreTheFullNames(t *testing.T) {
+	pairs := map[string]string{"whoami": "token self", "webhook ls": "webhook list"}
+	command.Walk(program().App(command.Streams{}).Commands, func(path string, _ *cli.Command) {
+		if group, isList := strings.CutSuffix(path, " list"); isList {
+			pairs[group+" ls"] = path
+		}
+	})
+	node := commandtest.NewFake(t, http.StatusOK, `{}`)
+	environ := append(commandtest.EnvironFor(node.Server), "LICET_OUTPUT=csv")
+
+	for short, full := range pairs {
+		for _, flags := range []string{"", " --help"} {
+			got, want := run(t, environ, strings.Fields(short+flags)...), run(t, environ, strings.Fields(full+flags)...)
+			if got != want {
+				t.Errorf("%s%s: %+v, want %+v", short, flags, got, want)
+			}
+		}
+	}
+	run(t, environ, "pool", "show", "ls")
+	if last := node.Requests[len(node.Requests)-1]; !strings.Contains(last, "/v1/pools/ls") {
+		t.Errorf("a pool called ls was read with %s", last)
+	}
 }

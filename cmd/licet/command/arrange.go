@@ -109,6 +109,9 @@ func (a *argParser) parseWord(word string) error {
 		}
 		return nil
 	}
+	if words := a.expandShorthand(word); words != nil {
+		return a.parseWords(words)
+	}
 	if a.followAlias(word) {
 		return nil
 	}
@@ -122,6 +125,28 @@ func (a *argParser) parseWord(word string) error {
 	a.command = c
 	a.path = append(a.path, c.Name)
 	a.typedPath = append(a.typedPath, word)
+	return nil
+}
+
+// shorthands are words that people know from other programs, with the commands that they stand for. Unlike an [Alias],
+// a shorthand is replaced before anything sees it, so the help and the output are those of the full name.
+var shorthands = map[string][]string{"ls": {"list"}, "whoami": {"token", "self"}}
+
+// expandShorthand returns the words that a shorthand stands for, or nil if they name no command at this place.
+func (a *argParser) expandShorthand(word string) []string {
+	words := shorthands[word]
+	if words == nil || Find(a.app, slices.Concat(a.path, words)...) == nil {
+		return nil
+	}
+	return words
+}
+
+func (a *argParser) parseWords(words []string) error {
+	for _, word := range words {
+		if err := a.parseWord(word); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 
