@@ -35,6 +35,7 @@ func (s *Session) Connect(onWait func(string, time.Duration)) (*client.Client, e
 	if err != nil {
 		return nil, err
 	}
+	s.traffic.update(func(t *traffic) { t.options = new(options) })
 	options.Waiting = onWait
 	options.SetBack = func(uint64, uint64) {
 		s.Note("the cluster has restarted from an older copy of its data, so some seats may be granted twice")

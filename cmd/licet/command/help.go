@@ -352,7 +352,7 @@ func closestName(word string, names []string) string {
 		return ""
 	}
 	for _, name := range names {
-		distance := editDistance(word, name)
+		distance := editDistance(strings.ToLower(word), strings.ToLower(name))
 		if distance < bestDistance && distance <= len(name)/2 {
 			best = name
 			bestDistance = distance
@@ -361,24 +361,25 @@ func closestName(word string, names []string) string {
 	return best
 }
 
-// editDistance returns the Levenshtein distance between two strings.
+// editDistance counts the letters that must be deleted, inserted, replaced or swapped with the next to turn a into b.
 func editDistance(a, b string) int {
-	// row[j] is the distance between the part of a that has been processed and b[:j].
-	row := make([]int, len(b)+1)
+	// row[j] is the distance between the part of a that has been processed and b[:j]. The other rows came before it.
+	row, previous, older := make([]int, len(b)+1), make([]int, len(b)+1), make([]int, len(b)+1)
 	for j := range row {
 		row[j] = j
 	}
 	for i := range len(a) {
-		diagonal := row[0]
+		row, previous, older = older, row, previous
 		row[0] = i + 1
 		for j := range len(b) {
 			cost := 1
 			if a[i] == b[j] {
 				cost = 0
 			}
-			above := row[j+1]
-			row[j+1] = min(above+1, row[j]+1, diagonal+cost) // a deletion, an insertion or a substitution
-			diagonal = above
+			row[j+1] = min(previous[j+1]+1, row[j]+1, previous[j]+cost) // a deletion, an insertion or a substitution
+			if i > 0 && j > 0 && a[i] == b[j-1] && a[i-1] == b[j] {
+				row[j+1] = min(row[j+1], older[j-1]+1)
+			}
 		}
 	}
 	return row[len(b)]

@@ -58,11 +58,18 @@ func QueryFunc[T any](
 			return nil, err
 		}
 		defer c.Close() // at once, because a verb may send thousands of requests
+
+		var answer *client.Answer[T]
 		// Only a command with --stale may show the last known state. Any other may base a change on what it reads.
 		if flagNamed(s.Command.Flags, "stale") != nil && !s.Bool("stale") {
-			return readOrLastKnown(s, c, options, read)
+			answer, err = readOrLastKnown(s, c, options, read)
+		} else {
+			answer, err = read(c, options)
 		}
-		return read(c, options)
+		if answer != nil {
+			s.traffic.update(func(t *traffic) { t.lastRead = &answer.Value }) // a verb may still filter the value
+		}
+		return answer, err
 	}}
 }
 

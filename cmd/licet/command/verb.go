@@ -64,6 +64,8 @@ type Session struct {
 	// started is the time from which a flag such as --expires 7d counts. relativeTimes has the results, by flag.
 	started       time.Time
 	relativeTimes map[string]time.Time
+	// traffic is what a suggestion for a mistyped name needs.
+	traffic *traffic
 }
 
 // sessionKey is the key in cli.App.Metadata for the part of the Session that is known before parsing.
@@ -90,9 +92,10 @@ func (v Verb) Command() *cli.Command {
 			lifetime, end := context.WithCancel(context.Background())
 			defer end()
 			s.lifetime = lifetime
+			s.traffic = new(traffic)
 			s.background = new(sync.RWMutex)
 			defer s.background.Lock() // waits for the tasks, and is never released, so that no new one can start
-			return s.withRetryTimes(v.runOrWatch(&s))
+			return s.withRetryTimes(s.withSuggestion(v.runOrWatch(&s)))
 		},
 	}
 }

@@ -21,7 +21,9 @@ func TestEvents(t *testing.T) {
 				`id: 7`+"\n"+`data: {"seq":7,"time":"2026-09-01T08:00:00Z","actor":"token-3","kind":"checkout","outcome":"ok","event":"checkout_granted","subject":{"pool":"design"},"result":{"lease":{"id":"42"}}}`+"\n\n"+
 				`id: 8`+"\n"+`data: {"seq":8,"time":"2026-09-01T08:00:01Z","actor":"token-3","kind":"checkout","outcome":"pool_full","event":"checkout_denied","detail":"Pool design is full."}`+"\n\n"+
 				`id: 9`+"\n"+`data: {"seq":9,"time":"2026-09-01T08:00:02Z","kind":"expire","outcome":"ok","event":"expired","subject":{},"result":{"leases":["42"]}}`+"\n\n")
-		case "/v1/events?after=9&pool=design":
+		case "/v1/events?after=9&pool=design", // and then the search for a similar pool:
+			"/v1/pools?consistency=stale&limit=200", "/v1/me/pools?consistency=stale&limit=200",
+			"/v1/tokens/self?consistency=stale":
 			w.Header().Set("Content-Type", "application/problem+json")
 			w.WriteHeader(403)
 			_, _ = io.WriteString(w, `{"code":"forbidden","detail":"No.","next":"Ask."}`)
