@@ -35,6 +35,7 @@ require (
 	github.com/prometheus/client_golang v1.25.0 // metrics
 	github.com/prometheus/client_model v0.6.3 // metrics as messages
 	github.com/prometheus/common v0.72.0 // how metrics are written for a scrape
+	github.com/rivo/uniseg v0.4.7 // how many columns of a terminal a text takes, also in Japanese
 	github.com/rogpeppe/go-internal v1.16.0 // tests: scripts (.txtar)
 	github.com/rs/zerolog v1.33.0 // tests: silences toxiproxy, which logs with it
 	github.com/tidwall/btree v1.8.2 // the tables of the state: ordered, and copied at no cost until they change

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/system/roundtrip"
 )
@@ -64,15 +65,15 @@ func runCheck(s *command.Session) error {
 	source := cmp.Or(file.Path, "from flags and environment variables")
 	results := append([]checkResult{newCheckResult("connection", source, nil)}, checks...)
 	err = s.PrintValue(map[string]any{"checks": results}, func(p *command.Page) {
-		var rows [][]string
+		var rows [][]any
 		for _, result := range results {
 			status := "FAILED"
 			if result.OK {
 				status = "ok"
 			}
-			rows = append(rows, []string{result.Check, status, result.Detail})
+			rows = append(rows, []any{result.Check, status, noun.Prose(result.Detail)})
 		}
-		p.Table([]string{"CHECK", "RESULT", "DETAIL"}, rows)
+		p.Table([]string{"CHECK", "RESULT", "DETAIL!"}, rows)
 		for _, next := range collectAdvice(results, decisive) {
 			p.Line("next: %s", next)
 		}

@@ -174,8 +174,7 @@ func (p *Problems) CheckExposure(exposure *apiv1.Exposure) {
 				seats, humanize.Plural(inUse, "seat"), cause)
 		}
 	}
-	report(exposure.NoRideOut, "the pool has no partition grace period (`ride_out`)",
-		"Set one with `licet pool update NAME --ride-out 4h`.")
+	report(exposure.NoRideOut, "the pool has no partition grace period (`ride_out`)", setGraceAdvice)
 	report(exposure.Away, "the program renews at another site's node",
 		"Check that each site's node is running and is listed in the desktops' connection file. "+
 			"Programs then switch to it within 30 minutes.")

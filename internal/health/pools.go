@@ -104,9 +104,7 @@ func (r *Report) checkGracePeriods(pools []apiv1.Pool) {
 		}
 	}
 	if len(exposed) > 0 {
-		r.Warn(partitionCheck,
-			"`licet pool update "+exposed[0]+" --ride-out 4h` keeps users working through a partition for four hours; "+
-				"docs/high-availability.md explains the trade-off.",
+		r.Warn(partitionCheck, "`licet pool update "+exposed[0]+" --ride-out 4h`"+graceAdvice,
 			"these pools have no partition grace period: %s", strings.Join(exposed, ", "))
 	}
 }

@@ -130,6 +130,53 @@ func (s *Snapshot) DropIndirectNodes() {
 	}
 }
 
+// NodeOverview describes a node by its own status if it has responded, and otherwise by what the others know.
+type NodeOverview struct {
+	// ID is empty for an endpoint that has not responded and is no member's address. Status may be nil.
+	ID, Site, Role, State, Version, Endpoint string
+	Status                                   *apiv1.NodeStatus
+}
+
+// Overview lists each member and each endpoint once.
+func (s *Snapshot) Overview() (list []NodeOverview) {
+	for _, m := range slices.Concat(s.leaderless, s.Members) {
+		state := "no response"
+		if m.Healthy {
+			state = "healthy"
+		}
+		list = append(list, NodeOverview{m.ID, m.Site, noun.MemberRole(m).Words, state, m.Version, m.HTTP, nil})
+	}
+
+	for _, node := range s.Nodes {
+		i := slices.IndexFunc(list, func(x NodeOverview) bool {
+			if node.hasStatus() {
+				return x.ID == node.Status.ID
+			}
+			return strings.TrimRight(x.Endpoint, "/") == node.Endpoint
+		})
+		if i < 0 {
+			i = len(list)
+			list = append(list, NodeOverview{State: "no response", Endpoint: node.Endpoint})
+		}
+		if node.hasStatus() {
+			list[i] = s.overviewOf(node)
+		}
+	}
+	return list
+}
+
+func (s *Snapshot) overviewOf(node Node) NodeOverview {
+	status, state := node.Status, "healthy"
+	switch {
+	case !status.Ready:
+		state = "not ready"
+	case slices.ContainsFunc(s.Members, func(m apiv1.Member) bool { return m.ID == status.ID && !m.Healthy }):
+		state = "unhealthy"
+	}
+	role := noun.Words(status.Role).Words
+	return NodeOverview{status.ID, status.Site, role, state, status.Version, node.Endpoint, status}
+}
+
 // Statuses returns the status of each node that has responded.
 func (s *Snapshot) Statuses() (statuses []*apiv1.NodeStatus) {
 	for _, node := range s.Nodes {

@@ -52,10 +52,11 @@ func AbbreviateList(list []string) string {
 // CodeToWords turns a code such as "pool_full" into the words "pool full".
 func CodeToWords[S ~string](code S) string { return strings.ReplaceAll(string(code), "_", " ") }
 
-// The dates of a contract are shown in UTC, so they are the same for every reader.
+// How people see dates and times. Those of a contract are in UTC, so they are the same for every reader.
 const (
-	dayLayout        = "2 Jan 2006"
-	dayAndTimeLayout = "2 Jan 2006, 15:04 MST"
+	DayLayout        = "2 Jan 2006"
+	TimeLayout       = DayLayout + ", 15:04"
+	dayAndTimeLayout = TimeLayout + " MST"
 )
 
 // IsMidnight reports whether a day begins at t, in t's zone.
@@ -68,7 +69,7 @@ func IsMidnight(t time.Time) bool {
 func FirstDay(start time.Time) string {
 	start = start.UTC()
 	if IsMidnight(start) {
-		return start.Format(dayLayout)
+		return start.Format(DayLayout)
 	}
 	return start.Format(dayAndTimeLayout)
 }
@@ -81,7 +82,7 @@ func LastDay(end time.Time) string {
 	case !end.Before(signed.Never):
 		return "further notice"
 	case IsMidnight(end):
-		return end.AddDate(0, 0, -1).Format(dayLayout)
+		return end.AddDate(0, 0, -1).Format(DayLayout)
 	}
 	return end.Format(dayAndTimeLayout)
 }
@@ -131,6 +132,37 @@ func IsDigits(text string) bool { return text != "" && strings.Trim(text, "01234
 
 // FormatUint formats a number in decimal digits, without separators.
 func FormatUint(n uint64) string { return strconv.FormatUint(n, 10) }
+
+// GroupThousands inserts thousands separators into a number, which may have a sign and decimals.
+func GroupThousands(number string) string {
+	const groupSize = 3
+	whole, _, _ := strings.Cut(number, ".")
+	for i := len(whole) - groupSize; i > strings.IndexAny(whole, "0123456789"); i -= groupSize {
+		number = number[:i] + "," + number[i:]
+	}
+	return number
+}
+
+// NameOrder returns a key that sorts names as people expect, with user-2 before user-11.
+func NameOrder(name string) string {
+	const width = 20 // the digits of the largest number
+	return digitRun().ReplaceAllStringFunc(name, func(digits string) string {
+		return strings.Repeat("0", max(width-len(digits), 0)) + digits
+	})
+}
+
+// SortedNames returns a copy of a list, in the order of NameOrder.
+func SortedNames(names []string) []string {
+	order := make(map[string]string, len(names))
+	for _, name := range names {
+		order[name] = NameOrder(name)
+	}
+	return slices.SortedStableFunc(slices.Values(names), func(a, b string) int {
+		return strings.Compare(order[a], order[b])
+	})
+}
+
+var digitRun = lazy.Regexp(`\d+`)
 
 // Never is shown as the expiry of something that doesn't expire.
 const Never = "never"

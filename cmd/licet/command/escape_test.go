@@ -17,8 +17,8 @@ func TestEscaped(t *testing.T) {
 		t.Errorf("escaped text = %q, want %q", &got, want)
 	}
 	got.Reset()
-	_, err := io.WriteString(&escaper{w: &got, coloured: true}, colourise("no", red)+"\x1b[2J\r\n")
-	if err != nil || got.String() != colourise("no", red)+`\u001b[2J`+"\r\n" {
+	_, err := io.WriteString(&escaper{w: &got, coloured: true}, red+"no"+plainColour+"\x1b[2J\r\n")
+	if err != nil || got.String() != red+"no"+plainColour+`\u001b[2J`+"\r\n" {
 		t.Errorf("escaped text = %q (%v), want the colour kept and the other sequence escaped", &got, err)
 	}
 }

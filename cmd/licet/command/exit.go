@@ -190,25 +190,24 @@ func (f *Failure) json() []byte {
 	return text
 }
 
-// PrintError prints an error and its next step to w, and returns the exit code.
-func PrintError(err error, asJSON, coloured bool, w io.Writer) int {
+// PrintError prints an error and its next step to w, which stands for standard error, and returns the exit code.
+func (s *Session) PrintError(err error, w io.Writer) int {
+	return printError(err, s.JSON(), s.errScreen, w)
+}
+
+func printError(err error, asJSON bool, terminal *screen, w io.Writer) int {
 	f, text := AsFailure(err)
 	if asJSON {
 		fmt.Fprintf(Escaped(w), "%s\n", strings.TrimSpace(string(text)))
 		return f.Exit
 	}
-	for i, line := range strings.Split(f.Detail, "\n") {
-		prefix := "licet: "
-		switch {
-		case i > 0:
-			prefix = "       "
-		case coloured:
-			prefix = colourise("licet:", red) + " "
-		}
-		fmt.Fprintln(w, prefix+Sanitise(line))
+	t, label := terminal.newTypesetter(), "licet: "
+	for line := range strings.SplitSeq(f.Detail, "\n") {
+		fmt.Fprintln(w, t.labelled(label, red, Sanitise(line)))
+		label = strings.Repeat(" ", len(label))
 	}
 	if f.Next != "" {
-		fmt.Fprintln(w, "next: "+Sanitise(f.Next))
+		fmt.Fprintln(w, t.labelled("next: ", "", Sanitise(f.Next)))
 	}
 	return f.Exit
 }

@@ -63,15 +63,19 @@ func (s *Session) OutputFormat() string {
 // Interactive reports whether a person reads the output at a terminal.
 func (s *Session) Interactive() bool { return s.interactive && s.OutputFormat() == OutputTable }
 
+// AtTerminal reports whether the output is laid out for a terminal. Unlike Interactive, it follows LICET_FORCE_TTY.
+func (s *Session) AtTerminal() bool { return s.outScreen != nil && s.OutputFormat() == OutputTable }
+
 // Short reports whether tables show only the columns that most people need.
-func (s *Session) Short() bool {
-	return s.outputForm() == outputShort || s.Interactive() && s.outputForm() != outputWide
-}
+func (s *Session) Short() bool { return s.outputForm() == outputShort || s.AtTerminal() && !s.Wide() }
+
+// Wide reports whether tables show all columns.
+func (s *Session) Wide() bool { return s.outputForm() == outputWide }
 
 // Brief reports whether a change is confirmed in a sentence, instead of printing the whole object. Command names from
 // before 0.5.0 still print the whole object into a pipe, because scripts parse it.
 func (s *Session) Brief() bool {
-	return s.Short() || !s.LegacyOutput && s.OutputFormat() == OutputTable && s.outputForm() != outputWide
+	return s.Short() || !s.LegacyOutput && s.OutputFormat() == OutputTable && !s.Wide()
 }
 
 // PrintsList reports whether a command prints a list or a report, which -o can turn into CSV or a workbook. The help

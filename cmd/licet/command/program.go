@@ -78,7 +78,7 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 		explainInterruption(err)
 	}
 	var message strings.Builder
-	code := PrintError(err, wantsJSON(args, streams), streams.usesColour(streams.Err), &message)
+	code := printError(err, wantsJSON(args, streams), streams.screenFor(streams.Err), &message)
 	text := p.adaptText(app, message.String())
 	if IsJournal(streams.Err) {
 		text = WithPriority(PriorityError, text)
@@ -132,7 +132,8 @@ func (p Program) App(streams Streams) *cli.App {
 	session := Session{
 		Program:     p,
 		Streams:     streams,
-		Coloured:    streams.usesColour(streams.Out),
+		outScreen:   streams.screenFor(streams.Out),
+		errScreen:   streams.screenFor(streams.Err),
 		interactive: isTerminal(streams.Out),
 	}
 	app := &cli.App{

@@ -81,7 +81,7 @@ func (s *Session) withSuggestion(err error) error {
 		return err
 	}
 	// An empty result is a success, for which a script should not pay with further requests.
-	if s.Short() || s.Interactive() {
+	if s.Short() || s.AtTerminal() {
 		if question := s.didYouMean(*options, s.suspectsOfAnswer(lastRead)); question != "" {
 			s.Note("%s", question)
 		}

@@ -25,6 +25,8 @@ type Verb struct {
 	Args  []string
 	Flags []cli.Flag
 	Run   func(*Session) error
+	// Empty is required if the command prints a list.
+	Empty Empty
 	// BriefInPipes is set for commands added in 0.5.0 or later. They confirm a change in one sentence even in a pipe,
 	// where older commands print the whole object for scripts.
 	BriefInPipes bool
@@ -44,8 +46,6 @@ type Session struct {
 	Spelling string
 	// LegacyOutput is true if the command was called by a name from before 0.5.0, whose output scripts may parse.
 	LegacyOutput bool
-	// Coloured says that the output gets colours.
-	Coloured bool
 	// SharedClient is the client that all refreshes of --watch share, or nil. ScreenRows is then the terminal's height.
 	SharedClient *client.Client
 	ScreenRows   int
@@ -55,6 +55,12 @@ type Session struct {
 	Vendor string
 	// interactive is true if the output goes to a terminal, even if it is collected in memory first.
 	interactive bool
+	// outScreen and errScreen describe the terminals of the output and of standard error. Each is nil for a pipe.
+	outScreen, errScreen *screen
+	// heldNotes collects the remarks that must wait for a page. It is guarded by noteMu.
+	heldNotes *[]remark
+	// empty describes the list that the verb prints.
+	empty Empty
 	// isolatedClient is the client for the node whose last known state the verb shows, or nil.
 	isolatedClient *client.Client
 	// background is read-locked by each background task. The command takes the write lock to wait for them.
@@ -83,6 +89,7 @@ func (v Verb) Command() *cli.Command {
 			s := c.App.Metadata[sessionKey].(Session)
 			s.Context = c
 			s.Args = c.Args().Slice()
+			s.empty = v.Empty
 			s.Spelling, _ = c.App.Metadata[spellingKey].(string)
 			s.LegacyOutput = !v.BriefInPipes || s.Spelling != s.Name()
 			s.started, s.relativeTimes = time.Now(), map[string]time.Time{}

@@ -121,7 +121,7 @@ func watch(s *command.Session, interval time.Duration, run func(*command.Session
 			if view.Len() == 0 && !lostContact {
 				return last, err
 			}
-			command.PrintError(err, s.JSON(), s.Coloured, &notes)
+			s.PrintError(err, &notes)
 		}
 		last = cmp.Or(view.String(), last)
 		if err := output.draw(last, notes.String(), err != nil); err != nil {
@@ -349,6 +349,7 @@ func fetchUsage(s *command.Session, c *client.Client, pools []apiv1.Pool) []apiv
 }
 
 func (o *overview) show(p *command.Page) {
+	p.NoFooter = true
 	p.Line("%s", o.headline())
 	if o.shownNodes > 0 {
 		p.Line("")
@@ -365,25 +366,23 @@ func (o *overview) show(p *command.Page) {
 }
 
 func (o *overview) showPools(p *command.Page) {
-	var rows [][]string
+	var rows [][]any
 	var dataFrom *time.Time // set if the usage covers less than the whole day
 	for i, pool := range o.Pools {
-		peak, denied := "", ""
+		var peak, denied any
 		if usage := o.Usage[i]; usage.Hours != nil {
-			highWater, denials := peakAndDenials(usage)
-			peak = humanize.FormatUint(highWater)
-			denied = humanize.FormatUint(denials)
+			peak, denied = peakAndDenials(usage)
 			dataFrom = cmp.Or(dataFrom, usage.KeptFrom)
 		}
-		rows = append(rows, []string{
+		rows = append(rows, []any{
 			pool.Definition.Name,
 			fmt.Sprintf("%d %%", percentUsed(pool)),
-			humanize.FormatUint(pool.Use.Used),
+			pool.Use.Used,
 			noun.FormatAmount(pool, noun.PoolCapacity(pool)),
 			peak,
-			humanize.FormatUint(pool.Use.Waiting),
+			pool.Use.Waiting,
 			denied,
-			string(pool.State),
+			pool.State,
 			noun.FormatFreeSeats(pool),
 			noun.DescribeFreeSeats(pool),
 			noun.PoolNoneFreeReason(pool),
@@ -392,7 +391,7 @@ func (o *overview) showPools(p *command.Page) {
 	// If a heading has a "|", scripts see its left side and people its right.
 	p.Table([]string{
 		"POOL", "FULL", "USED", "SIZE", "PEAK", "WAITING", "DENIED", "STATE", "FREE|", "|FREE",
-		"WHY NONE|WHY NONE FREE",
+		"WHY NONE|WHY NONE FREE?",
 	}, rows)
 	if dataFrom != nil {
 		p.Line("PEAK and DENIED start at %s: the cluster no longer has data for earlier hours.",
@@ -441,32 +440,33 @@ func (o *overview) showMembers(p *command.Page) {
 			newest = max(newest, *m.Index)
 		}
 	}
-	var rows [][]string
+	var rows [][]any
 	for _, m := range o.Members[:o.shownNodes] {
 		behind := ""
 		if m.Index != nil {
 			behind = humanize.FormatUint(newest - *m.Index)
 		}
 		lastContact := noun.FormatLastContact(m.LastContactMs)
-		rows = append(rows, []string{m.ID, noun.MemberRole(m).Code, humanize.YesNo(m.Healthy), behind, lastContact})
+		rows = append(rows, []any{m.ID, noun.MemberRole(m), m.Healthy, behind, lastContact})
 	}
 	p.Table([]string{"NODE", "ROLE", "HEALTHY", "BEHIND", "LAST CONTACT"}, rows)
 }
 
 func (o *overview) showTickets(p *command.Page) {
-	var rows [][]string
+	var rows [][]any
 	for _, ticket := range o.Tickets {
-		rows = append(rows, []string{
+		rows = append(rows, []any{
 			ticket.User,
 			ticket.Client,
 			ticket.Pool,
 			ticket.Product,
-			humanize.FormatUint(noun.SeatCount(ticket.Count)),
+			noun.SeatCount(ticket.Count),
 			cmp.Or(noun.FormatPosition(ticket, p.Short || p.Wide), string(ticket.State)),
-			noun.FormatEstimatedWait(ticket),
-			humanize.FormatTime(ticket.Since),
+			noun.EstimatedWait(ticket),
+			ticket.Since,
 		})
 	}
-	header := []string{"WHO WAITS", "CLIENT|HOST", "POOL", "PRODUCT", "COUNT", "POSITION", "ESTIMATED WAIT", "SINCE"}
-	p.Table(header, rows)
+	p.Table([]string{
+		"WHO WAITS", "CLIENT|HOST?", "POOL", "PRODUCT?", "COUNT", "POSITION", "ESTIMATED WAIT", "SINCE",
+	}, rows)
 }

@@ -543,7 +543,7 @@ func loadConfigAndRun(s *command.Session) error {
 func stayDown(s *command.Session, err error) error {
 	code := command.ExitOK
 	if err != nil {
-		code = command.PrintError(err, s.OutputFormat() == command.OutputJSON, false, s.Err)
+		code = s.PrintError(err, s.Err)
 	}
 	if code != command.ExitInternal {
 		s.Note("the node stays down (exit code %d); fix the cause, then restart it", code)

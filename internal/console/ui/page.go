@@ -64,7 +64,7 @@ type Tile struct{ Value, Label, Level, URL string }
 // CountTile returns a tile such as "1,200 seats in use".
 func CountTile(n uint64, singular, suffix, target string) Tile {
 	label := humanize.JoinNonEmpty(" ", humanize.PluralWord(n, singular, singular+"s"), suffix)
-	return Tile{Value: GroupThousands(humanize.FormatUint(n)), Label: label, URL: target}
+	return Tile{Value: humanize.GroupThousands(humanize.FormatUint(n)), Label: label, URL: target}
 }
 
 // AddTile adds a number with its label to the top of the page.

@@ -148,10 +148,10 @@ func (s *Section) AddRow(values ...any) {
 			row[i].Actions = x
 		case []string:
 			row[i].Text = humanize.AbbreviateList(x)
-		case noun.Code:
-			row[i].Text = x.Words
+		case noun.Code, noun.Seconds:
+			row[i].Text = noun.Reader{}.Format(x)
 		case noun.Usage:
-			row[i] = Cell{Text: fmt.Sprintf("%d of %d", x.Used, x.Size), Used: x.Used, Size: x.Size}
+			row[i] = Cell{Text: noun.Reader{}.Format(x), Used: x.Used, Size: x.Size}
 		case int, int64, uint32, uint64, float64:
 			row[i] = Cell{Text: noun.FormatValue(x), Number: true}
 		default:

@@ -37,14 +37,6 @@ func Map[T, R any](items []T, convert func(T) R) (results []R) {
 	return results
 }
 
-// GroupThousands inserts thousands separators into a whole number.
-func GroupThousands(digits string) string {
-	for i := len(digits) - 3; i > 0; i -= 3 {
-		digits = digits[:i] + "," + digits[i:]
-	}
-	return digits
-}
-
 // Capitalise turns the first letter of a text into a capital.
 func Capitalise(s string) string {
 	if s == "" {
@@ -148,31 +140,13 @@ type Badge struct{ Text, Level string }
 // StateHeading is the heading of a column whose cells are shown as badges.
 const StateHeading = "State"
 
-// stateLevels gives the colour of each state.
-var stateLevels = map[string]string{
-	"active": "ok", "answered": "ok", "free": "ok", "healthy": "ok", "got a seat": "ok",
-
-	"expires soon": "warn", "idle": "warn", "open": "warn", "out of service": "warn", "stopped": "warn",
-	"blocked": "warn", "suspended": "warn",
-
-	"ended": "fail", "expired": "fail", "grace period": "fail", "over its limit": "fail", "over-allocated": "fail",
-	"revoked": "fail", "unhealthy": "fail", "no seat": "fail",
-}
-
 // AsBadge turns a text such as "blocked as dormant" or "out of service: no fan" into a badge and the rest.
 func (c Cell) AsBadge() Cell {
 	if c.Badges != nil || c.Text == "" {
 		return c
 	}
-	// The state is the first word if that is a known state, or else the text before a colon or a comma.
-	state, rest := c.Text, ""
-	if first, more, _ := strings.Cut(state, " "); stateLevels[first] != "" {
-		state, rest = first, more
-	} else if i := strings.IndexAny(state, ":,"); i > 0 {
-		state = c.Text[:i]
-		rest = strings.TrimSpace(c.Text[i+1:])
-	}
-	return Cell{Badges: []Badge{{Capitalise(state), cmp.Or(c.Level, stateLevels[state])}}, Text: rest}
+	state, rest, level := noun.SplitState(c.Text)
+	return Cell{Badges: []Badge{{Capitalise(state), cmp.Or(c.Level, level)}}, Text: rest}
 }
 
 // BadgeCell returns a cell with one badge.

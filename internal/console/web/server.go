@@ -182,6 +182,9 @@ type Request struct {
 	Meta client.Meta
 	// NodeIsolated is true if the node couldn't reach a quorum, so its state may be stale.
 	NodeIsolated bool
+	// ForTerminal is true if the command line borrows the console's sentences. They need no links then, and have their
+	// times in the API's notation, which the terminal rewrites.
+	ForTerminal bool
 	// Route is the path pattern of the route that serves the request, if any.
 	Route string
 	// pagingParams are the query parameters that select a page of one of the lists.

@@ -201,20 +201,13 @@ func pagingLinks[K comparable](req *Request, name string, next K) (links []ui.Li
 // AddRow adds a row, with times in the user's time zone and people as links. It returns the first cell, so that the
 // caller can make it a link.
 func (req *Request) AddRow(table *ui.Section, values []any) *ui.Cell {
+	reader := noun.Reader{Zone: req.Zone, Now: req.Now, FormatTime: req.FormatTime}
 	for i, value := range values {
 		switch x := value.(type) {
 		case noun.Person:
 			values[i] = req.PersonCell(string(x))
-		case time.Time:
-			values[i] = req.FormatTime(x)
-		case noun.Since:
-			values[i] = req.FormatTime(time.Time(x)) + " (" + humanize.FormatElapsed(req.Now.Sub(time.Time(x))) + ")"
-		case noun.Day:
-			values[i] = time.Time(x).In(req.Zone).Format("2 Jan 2006")
-		case noun.AtTheLatest:
-			values[i] = x.Words + req.FormatTime(x.At) + " at the latest"
-		case noun.Until:
-			values[i] = x.Words + req.FormatTime(x.At)
+		case time.Time, noun.Since, noun.Day, noun.Text:
+			values[i] = reader.Format(x)
 		}
 	}
 	table.AddRow(values...)
@@ -288,10 +281,13 @@ func TimeZoneForm(req *Request) (*ui.Form, error) {
 
 // FormatTime formats a time in the user's time zone.
 func (req *Request) FormatTime(t time.Time) string {
-	if !t.Before(signed.Never) {
+	switch {
+	case !t.Before(signed.Never):
 		return "further notice"
+	case req.ForTerminal:
+		return humanize.FormatTime(t)
 	}
-	return t.In(req.Zone).Format("2 Jan 2006, 15:04")
+	return t.In(req.Zone).Format(humanize.TimeLayout)
 }
 
 // FormatTimeOr is FormatTime with a fallback for nil.

@@ -50,9 +50,12 @@ func (e *Entry) Summary() (out ui.Phrase) {
 	return out
 }
 
-// IsRoutine reports whether an entry is only bookkeeping: a run of the scheduled tasks ("expire") that did nothing
-// noteworthy, or the record that somebody read entries of the audit trail.
+// IsRoutine reports whether an entry is only bookkeeping: a run of the scheduled tasks ("expire") or a monitored
+// server's status that changed nothing noteworthy, or the record that somebody read entries of the audit trail.
 func IsRoutine(row apiv1.AuditRow) bool {
+	if row.Kind == "observe" {
+		return row.Outcome == "ok" && len(row.Seats)+len(row.Changes) == 0
+	}
 	if row.Kind != "expire" && row.Kind != "note_access" || len(row.Seats) > 0 {
 		return false
 	}
@@ -95,7 +98,7 @@ func (e *Entry) isOnlyAboutSeats() bool {
 	if kind == "expire" && e.firstValue(nonSeatExpiryPaths) != nil {
 		return false // something other than seats has expired too, such as a contract
 	}
-	return kind == "revoke" || isSeatKind(kind)
+	return kind == "revoke" || isSeatKind(kind) || kind == "observe" && len(e.row.Changes) == 0
 }
 
 // isSeatKind reports whether a kind of entry is one of noun.SeatKinds.
@@ -299,6 +302,10 @@ func (n *Narrator) ObjectLink(kind, key string) ui.Link {
 
 // lookUpName returns an object's current name, or "" if the user can't read the object.
 func (n *Narrator) lookUpName(kind, key string) string {
+	if n.ForTerminal {
+		return ""
+	}
+
 	var err error
 	switch kind {
 	case "pool":

@@ -20,7 +20,9 @@ var AccountColumns = Table[account]{
 	{"state", inList, "State", func(x account) any { return AccountState(x) }},
 	{"changed", inList | wideOnly, "", func(x account) any { return x.Changed }},
 	{"last login", inList, "Last login", LastLogin},
-	{"exempt|never dormant", inList | ifUsed, "Never dormant", func(x account) any { return DormancyExemption(x) }},
+	{"exempt|never dormant", inList | ifUsed, "Never dormant", func(x account) any {
+		return Prose(DormancyExemption(x))
+	}},
 }
 
 // AccountState says whether an account is blocked, and why.
@@ -54,7 +56,7 @@ func SyncResults(synced apiv1.Synced) []string {
 }
 
 // LastLogin returns the [Day] of the user's last login, or nil if they have never logged in.
-func LastLogin(x account) any { return valueOr((*Day)(x.LastLogin), nil) }
+func LastLogin(x account) any { return ValueOr((*Day)(x.LastLogin), nil) }
 
 // DormancyExemption says for how long a user is exempt from being blocked as dormant. It is empty if they aren't.
 func DormancyExemption(x account) string {
@@ -88,7 +90,7 @@ var InstanceColumns = Table[instance]{
 	{"", inConsole, "Instance", func(x instance) any { return x.Name }},
 	{"serial", inBoth, "", func(x instance) any { return x.Serial }},
 	{"contract", inBoth, "Contract", func(x instance) any { return x.Contract }},
-	{"name", inBoth, "", func(x instance) any { return x.Name }},
+	{"name!", inBoth, "", func(x instance) any { return x.Name }},
 	{"site", inDetails, "Site", func(x instance) any { return x.Site }},
 	{"state", inBoth, "State", func(x instance) any { return InstanceState(x) }},
 	{"allocated (active)", inList, "", instanceAllocations},
@@ -99,20 +101,18 @@ var InstanceColumns = Table[instance]{
 	{"key|key revision", inList | wideOnly, "", func(x instance) any { return x.KeyRevision }},
 	{"key revision", inDetails, "", func(x instance) any { return x.KeyRevision }},
 	{"created", inDetails, "", func(x instance) any { return x.Created }},
-	{"activated", inDetails, "", func(x instance) any { return valueOr(x.Activated, nil) }},
-	{"expiry", inDetails, "", func(x instance) any { return x.Expiry }},
-	{"grace|grace period", inDetails, "", func(x instance) any { return fmt.Sprintf("%d days", x.GraceDays) }},
-	{"ends", inBoth | wideOnly, "", func(x instance) any { return x.Ends }},
+	{"activated", inDetails, "", func(x instance) any { return ValueOr(x.Activated, nil) }},
+	{"expiry|expiry|valid until", inDetails, "", func(x instance) any {
+		return Code{humanize.FormatTime(x.Expiry), humanize.LastDayWithGrace(x.Expiry, x.Ends)}
+	}},
+	{"grace|grace period|", inDetails, "", func(x instance) any { return fmt.Sprintf("%d days", x.GraceDays) }},
+	{"ends|ends|", inDetails, "", func(x instance) any { return x.Ends }},
+	{"ends|ends|last day", inList | wideOnly, "", func(x instance) any { return LastDay(x.Ends) }},
 	{"note", inBoth | wideOnly, "", func(x instance) any { return x.Note }},
 }
 
 // InstanceState returns the state of an instance, as a code and in words.
-func InstanceState(x instance) Code {
-	if x.State == apiv1.InstanceStateOverAllocation {
-		return Code{string(x.State), "over its limit"}
-	}
-	return Code{string(x.State), humanize.CodeToWords(x.State)}
-}
+func InstanceState(x instance) Code { return Words(x.State) }
 
 // InstanceArea is a part of an application that has its own allocation of named users.
 type InstanceArea struct {
@@ -138,7 +138,7 @@ func AreasOf(x instance) (list []InstanceArea) {
 var InstanceAreaColumns = Table[InstanceArea]{
 	{"area", inList, "Area", func(x InstanceArea) any { return x.Name }},
 	{"allocation", inList, "", func(x InstanceArea) any { return x.Allocation }},
-	{"active", inList, "", func(x InstanceArea) any { return valueOr(x.Active, nil) }},
+	{"active", inList, "", func(x InstanceArea) any { return ValueOr(x.Active, nil) }},
 	{"", inConsole, "Active", func(x InstanceArea) any { return Usage{x.ActiveUsers(), x.AllowedUsers()} }},
 	{"", inConsole, "Blocked", func(x InstanceArea) any { return x.Blocked }},
 	{"", inConsole, "Blocked and waiting", func(x InstanceArea) any { return x.Waiting }},
@@ -252,7 +252,7 @@ var RequestColumns = Table[request]{
 	{"note", inDetails, "Note", func(x request) any { return x.Note }},
 	{"opened", inBoth, "Sent", func(x request) any { return x.Opened }},
 	{"product", inList, "", func(x request) any { return x.Product }},
-	{"closed", inDetails, "", func(x request) any { return valueOr(x.Closed, nil) }},
+	{"closed", inDetails, "", func(x request) any { return ValueOr(x.Closed, nil) }},
 	{"answered by revision", inDetails, "", func(x request) any { return unlessZero(x.Revision) }},
 	{"answer", inDetails, "Answer", func(x request) any {
 		if x.Revision == 0 {

@@ -25,18 +25,18 @@ var ContractColumns = Table[contract]{
 		return slices.Concat(sortedKeys(x.Areas), sortedKeys(x.Products))
 	}},
 	{"e-mail", inDetails, "", func(x contract) any { return x.Email }},
-	{"start", inDetails, "", func(x contract) any { return x.Start }},
-	{"expiry", inBoth, "Valid until", func(x contract) any {
-		return Code{humanize.FormatTime(x.Expiry), humanize.LastDay(x.Expiry)}
-	}},
-	{"grace|grace period", inDetails, "", func(x contract) any { return fmt.Sprintf("%d days", x.GraceDays) }},
+	{"start", inDetails, "", func(x contract) any { return FirstDay(x.Start) }},
+	{"expiry|expiry|valid until", inList, "Valid until", func(x contract) any { return LastDay(x.Expiry) }},
+	{"expiry|expiry|", inDetails, "", func(x contract) any { return x.Expiry }},
+	{"grace|grace period|", inDetails, "", func(x contract) any { return fmt.Sprintf("%d days", x.GraceDays) }},
 	{"", inConsole, "Grace period", func(x contract) any {
 		if x.Ends.After(x.Expiry) {
 			return "until " + humanize.LastDay(x.Ends)
 		}
 		return "none"
 	}},
-	{"ends", inBoth | wideOnly, "", func(x contract) any { return x.Ends }},
+	{"ends|ends|grace period until", inList | wideOnly, "", func(x contract) any { return LastDay(x.Ends) }},
+	{"ends|ends|", inDetails, "", func(x contract) any { return x.Ends }},
 	{"runs until|valid until", inDetails, "", func(x contract) any {
 		return humanize.LastDayWithGrace(x.Expiry, x.Ends)
 	}},
@@ -75,10 +75,10 @@ func ContractAreasOf(x apiv1.Contract, totals map[string]apiv1.AreaTotals) (list
 // ContractAreaColumns are the columns of a contract's area.
 var ContractAreaColumns = Table[ContractArea]{
 	{"area", inList, "Area", func(x ContractArea) any { return x.Name }},
-	{"max", inList, "", func(x ContractArea) any { return x.Max }},
+	{"max|max|purchased", inList, "", func(x ContractArea) any { return x.Max }},
 	{"allocated", inList, "Allocated", func(x ContractArea) any { return Usage{x.Allocated, x.Max} }},
 	{"free", inList, "Free", func(x ContractArea) any { return x.Free }},
-	{"over|over-allocated", inList, "", func(x ContractArea) any { return x.Over }},
+	{"over|over-allocated?", inList, "", func(x ContractArea) any { return x.Over }},
 	{"", inConsole, "Active users", func(x ContractArea) any { return x.Accounts.Active }},
 	{"", inConsole, "Blocked users", func(x ContractArea) any { return x.Accounts.Blocked }},
 }
@@ -100,7 +100,7 @@ func ContractProductsOf(x apiv1.Contract) (list []ContractProduct) {
 // ContractProductColumns are the columns of a contract's product.
 var ContractProductColumns = Table[ContractProduct]{
 	{"product", inList, "Product", func(x ContractProduct) any { return x.Name }},
-	{"model", inList, "License model", func(x ContractProduct) any { return string(x.Model) }},
+	{"model", inList, "License model", func(x ContractProduct) any { return Words(x.Model) }},
 	{"quantity", inList, "", func(x ContractProduct) any { return x.Quantity }},
 	{"overdraft", inList, "", func(x ContractProduct) any { return x.Overdraft }},
 	{"promised|allocated", inList, "Allocated to pools", func(x ContractProduct) any { return x.Promised }},
@@ -111,8 +111,8 @@ var ContractProductColumns = Table[ContractProduct]{
 		}
 		return Usage{x.Used, x.Quantity}
 	}},
-	{"over|over-allocated", inList, "", func(x ContractProduct) any { return x.Over }},
-	{"overdrawn", inList, "", func(x ContractProduct) any { return x.Overdrawn }},
+	{"over|over-allocated?", inList, "", func(x ContractProduct) any { return x.Over }},
+	{"overdrawn?", inList, "", func(x ContractProduct) any { return x.Overdrawn }},
 }
 
 // DescribeTrial says how long a trial lasts; it is empty for other contracts.
@@ -145,20 +145,20 @@ func describeBoundCluster(c contract) any {
 }
 
 // contractState describes a contract, with the given words for one that is active and one that has not started.
-func contractState(c contract, activeWord, startsWord string) string {
-	state := activeWord
+func contractState(c contract, activeWord, startsWord string) Text {
+	state := Textf("%s", activeWord)
 	switch {
 	case c.Ended:
-		state = "ended"
+		state = Textf("ended")
 	case c.Waits: // the contract hasn't started yet
-		return startsWord + " " + humanize.FormatTime(c.Start)
+		return Textf("%s %s", startsWord, FirstDay(c.Start))
 	case c.OverAllocated:
-		state = "over_allocated"
+		state = Textf("%s", Words("over_allocated"))
 	case c.VendorKeyRevoked:
-		state += ", its vendor key revoked"
+		state = Textf("%s, its vendor key revoked", state)
 	}
 	for _, x := range FutureRevisions(c) {
-		state += "; revision " + humanize.FormatUint(x.Revision) + " from " + humanize.FormatTime(x.Start)
+		state = Textf("%s; revision %s from %s", state, x.Revision, FirstDay(x.Start))
 	}
 	return state
 }
@@ -372,8 +372,8 @@ type vendor = apiv1.Vendor
 // VendorColumns are the columns of a vendor whose contracts the cluster accepts.
 var VendorColumns = Table[vendor]{
 	{"name", inList, "Vendor", func(x vendor) any { return x.Name }},
-	{"admitted|added", inList, "Added", func(x vendor) any { return valueOr(x.Admitted, "with the cluster") }},
-	{"removed", inList, "Removed", func(x vendor) any { return valueOr(x.Removed, "") }},
+	{"admitted|added", inList, "Added", func(x vendor) any { return ValueOr(x.Admitted, "with the cluster") }},
+	{"removed", inList, "Removed", func(x vendor) any { return ValueOr(x.Removed, "") }},
 	{"keys in force|active keys", inList, "Active keys", func(x vendor) any { return x.Keys }},
 }
 

@@ -21,15 +21,15 @@ func CustomerColumns() Table[customer] {
 		{"customer", inBoth, "Customer", func(x customer) any { return x.Name }},
 		{"id", inDetails, "", func(x customer) any { return x.ID }},
 		{"state", inDetails | notInPlainList, "State", func(x customer) any { return x.State }},
-		{"since", inDetails, "", func(x customer) any { return valueOr(x.StateSince, nil) }},
+		{"since", inDetails, "", func(x customer) any { return ValueOr(x.StateSince, nil) }},
 		{"users are told to contact", inDetails, "", func(x customer) any { return x.VendorContact }},
 		{"contact address", inDetails, "", func(x customer) any { return x.ContactAddress }},
-		{"due|renewal due", inBoth, "Valid until", func(x customer) any {
-			return showIf(!x.Due.IsZero(), Code{humanize.FormatTime(x.Due), humanize.LastDay(x.Due)})
+		{"due|renewal due|valid until", inBoth, "Valid until", func(x customer) any {
+			return showIf(!x.Due.IsZero(), LastDay(x.Due))
 		}},
-		{"to renew", inBoth, "To renew", func(x customer) any { return showIf(x.Contract != "", renewalSubject(x)) }},
-		{"seats", inBoth, "", func(x customer) any { return x.Seats }},
-		{"used|in use", inBoth, "Seats in use", func(x customer) any {
+		{"to renew?", inBoth, "To renew", func(x customer) any { return showIf(x.Contract != "", renewalSubject(x)) }},
+		{"seats|seats|", inBoth, "", func(x customer) any { return x.Seats }},
+		{"used|in use|seats in use", inBoth, "Seats in use", func(x customer) any {
 			return showIf(x.Seats+x.Used > 0, Usage{x.Used, x.Seats})
 		}},
 		{"accounts|named users", inBoth | ifUsed, "", func(x customer) any { return unlessZero(x.Accounts) }},

@@ -15,9 +15,17 @@ const EndingsTitle = "Ending in the next 90 days"
 
 // EndingColumns are the columns of something that expires soon.
 var EndingColumns = Table[ending]{
-	{"last day", inList, "Last day", func(x ending) any { return humanize.LastDayWithGrace(x.Expiry, x.Ends) }},
-	{"what ends", inList, "What ends", describeEnding},
-	{"affects", inList, "Affects", describeAffected},
+	{"last day", inList, "Last day", lastDayOfEnding},
+	{"what ends!", inList, "What ends", describeEnding},
+	{"affects?", inList, "Affects", describeAffected},
+}
+
+func lastDayOfEnding(x ending) any {
+	text := humanize.LastDayWithGrace(x.Expiry, x.Ends)
+	if x.Ends.After(x.Expiry) || humanize.IsMidnight(x.Ends.UTC()) {
+		return text
+	}
+	return Text{"%s", []any{x.Ends}, text} // it ends at a time of day, which is local for people
 }
 
 func describeEnding(x ending) any {
@@ -42,6 +50,12 @@ func describeEnding(x ending) any {
 }
 
 func describeAffected(x ending) any {
+	sorted := x
+	sorted.Users = humanize.SortedNames(x.Users)
+	return Code{listAffected(x), listAffected(sorted)}
+}
+
+func listAffected(x ending) string {
 	if x.Replaced {
 		return "nobody (already renewed)"
 	}

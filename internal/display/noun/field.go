@@ -17,7 +17,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/plain"
@@ -157,6 +156,15 @@ func fieldNumbersOf(structType reflect.Type) map[string]int {
 // Get returns the field's value in the struct that object points to.
 func (f *Field) Get(object any) any { return f.ValueIn(object).Interface() }
 
+// Cell is Get for display. People see a duration or a size with its unit.
+func (f *Field) Cell(object any) any {
+	value := f.ValueIn(object)
+	if scale, hasUnit := Scales[f.Name]; hasUnit && value.CanUint() {
+		return Code{FormatValue(value.Interface()), scale.Format(value.Uint(), f.Max)}
+	}
+	return value.Interface()
+}
+
 // Set stores a value in the struct that object points to, and allocates the field if it is a pointer. The
 // value must be within the field's bounds.
 func (f *Field) Set(object, value any) {
@@ -199,12 +207,12 @@ const (
 // differs between lists, details and the console.
 type Column[T any] struct {
 	// Name is the label on the command line, which lists print in capitals. A column that was renamed
-	// after a release has both names, as in "client|host"; see NameFor.
+	// after a release has several names, as in "client|host"; see NameFor.
 	Name string
 	In   visibility
 	// Title is the heading in the console. If it is empty, the console omits the column.
 	Title string
-	// Value returns the cell's content, as a plain value or one of the value types below.
+	// Value returns the cell's content, as one of the types in value.go.
 	Value func(T) any
 }
 
@@ -214,23 +222,33 @@ func (c Column[T]) hasValues(objects []T) bool {
 	return slices.ContainsFunc(objects, func(x T) bool { return FormatValue(c.Value(x)) != "" })
 }
 
-// NameFor picks one side of a name such as "client|host". Scripts parse the released name on the left, so pipes and
-// CSV files keep it, and people see the name on the right. An empty side hides the column from those readers, which
-// lets a pair of columns, "state|" and "|state", word the same value differently.
-func NameFor(name string, people bool) string {
-	released, current, renamed := strings.Cut(name, "|")
-	if renamed && people {
-		return current
-	}
-	return released
+// Form is one of the command line's ways to print a table.
+type Form int
+
+// Scripts parse the plain and the short form, so only the terminal's may change.
+const (
+	PlainForm Form = iota
+	// ShortForm is for a pipe with -o short or -o wide.
+	ShortForm
+	TerminalForm
+)
+
+// NameFor picks the part of a name such as "client|host" or "expiry|expiry|valid until" for a form. The last part also
+// serves the later forms. An empty part hides the column from that form, which lets a pair of columns, "state|" and
+// "|state", word the same value differently.
+//
+// A name may end in ? if a narrow terminal should leave the column out first, or in ! if it must keep the column.
+func NameFor(name string, form Form) string {
+	parts := strings.Split(strings.TrimRight(name, "?!"), "|")
+	return parts[min(int(form), len(parts)-1)]
 }
 
 // Table has the columns of a noun in their order.
 type Table[T any] []Column[T]
 
 // List returns a header and one row for each object, for a terminal, a CSV file or a workbook.
-func (t Table[T]) List(objects []T) (header []string, rows [][]string) {
-	rows = make([][]string, len(objects))
+func (t Table[T]) List(objects []T) (header []string, rows [][]any) {
+	rows = make([][]any, len(objects))
 	showOptional := slices.ContainsFunc(t, func(c Column[T]) bool { return c.has(ifUsed) && c.hasValues(objects) })
 	for _, c := range t {
 		if !c.has(inList) || c.has(ifUsed) && !showOptional {
@@ -238,7 +256,7 @@ func (t Table[T]) List(objects []T) (header []string, rows [][]string) {
 		}
 		header = append(header, strings.ToUpper(c.Name))
 		for i, x := range objects {
-			rows[i] = append(rows[i], FormatValue(c.Value(x)))
+			rows[i] = append(rows[i], c.Value(x))
 		}
 	}
 	return header, rows
@@ -255,11 +273,21 @@ func (t Table[T]) Wide() Table[T] {
 	return t
 }
 
-// Short returns a table without the wideOnly columns, and without those that would be empty. It shortens long lists.
+// Short returns a table without the wideOnly columns, and without those that would be empty.
 func (t Table[T]) Short(objects []T) Table[T] {
-	t = slices.DeleteFunc(t.Wide(), func(c Column[T]) bool {
+	return slices.DeleteFunc(t.Wide(), func(c Column[T]) bool {
 		return c.has(wideOnly) || len(objects) > 0 && !c.hasValues(objects)
 	})
+}
+
+// Without returns a table that lacks the columns with a name.
+func (t Table[T]) Without(name string) Table[T] {
+	return slices.DeleteFunc(slices.Clone(t), func(c Column[T]) bool { return NameFor(c.Name, PlainForm) == name })
+}
+
+// Abbreviated returns a table that shortens long lists.
+func (t Table[T]) Abbreviated() Table[T] {
+	t = slices.Clone(t)
 	for i, c := range t {
 		t[i].Value = func(x T) any {
 			const longList = 8
@@ -274,10 +302,10 @@ func (t Table[T]) Short(objects []T) Table[T] {
 }
 
 // Details returns alternating labels and values for the view of a single object.
-func (t Table[T]) Details(x T) (pairs []string) {
+func (t Table[T]) Details(x T) (pairs []any) {
 	for _, c := range t {
 		if c.has(inDetails) {
-			pairs = append(pairs, c.Name, FormatValue(c.Value(x)))
+			pairs = append(pairs, c.Name, c.Value(x))
 		}
 	}
 	return pairs
@@ -303,65 +331,8 @@ func (t Table[T]) Values(x T, extra ...any) (values []any) {
 	return append(values, extra...)
 }
 
-// The following types are values of table cells, which the command line and the web console render differently.
-
-// Usage is the used part of a capacity. A terminal shows the number, and the console shows a bar.
-type Usage struct{ Used, Size uint64 }
-
-// Code is a value with two wordings. A terminal shows Code, as the API has it, and the console shows
-// Words.
-type Code struct{ Code, Words string }
-
-// Person is a name that the console links to the person's history.
-type Person string
-
-// Since is a time in the past, to which the console adds how long ago it was.
-type Since time.Time
-
-// Day is a time of which only the date matters.
-type Day time.Time
-
-// Until is a phrase followed by a time, which the console shows in the reader's time zone.
-type Until struct {
-	Words string
-	At    time.Time
-}
-
-// AtTheLatest is a phrase followed by a time and the words "at the latest".
-type AtTheLatest Until
-
-// FormatValue formats a cell for a terminal or a CSV file. It accepts the types above, strings, string slices,
-// numbers, booleans, times and nil.
-func FormatValue(value any) string {
-	switch x := value.(type) {
-	case nil:
-		return ""
-	case []string:
-		return strings.Join(x, ", ")
-	case bool:
-		return humanize.YesNo(x)
-	case float64:
-		return strconv.FormatFloat(x, 'f', 1, 64)
-	case time.Time:
-		return humanize.FormatTime(x)
-	case Since:
-		return humanize.FormatTime(time.Time(x))
-	case Day:
-		return time.Time(x).Format(time.DateOnly)
-	case Until:
-		return x.Words + humanize.FormatTime(x.At)
-	case AtTheLatest:
-		return x.Words + humanize.FormatTime(x.At) + " at the latest"
-	case Usage:
-		return humanize.FormatUint(x.Used)
-	case Code:
-		return x.Code
-	}
-	return fmt.Sprint(value)
-}
-
-// valueOr returns *value, or fallback if value is nil.
-func valueOr[T any](value *T, fallback any) any {
+// ValueOr returns *value, or fallback if value is nil.
+func ValueOr[T any](value *T, fallback any) any {
 	if value == nil {
 		return fallback
 	}

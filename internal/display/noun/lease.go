@@ -24,7 +24,7 @@ var LeaseColumns = Table[lease]{
 	{"|state", inDetails, "", leaseStateForPeople},
 	{"pool", inBoth, "", func(x lease) any { return x.Pool }},
 	{"product", inBoth, "", func(x lease) any { return x.Product }},
-	{"user", inBoth, "", func(x lease) any { return x.User }},
+	{"user!", inBoth, "", func(x lease) any { return x.User }},
 	{"client|host", inBoth, "Host", func(x lease) any { return x.Client }},
 	{"count", inDetails, "", func(x lease) any { return SeatCount(x.Count) }},
 	{"count|", inList, "", func(x lease) any { return leaseCount(x) }},
@@ -40,13 +40,13 @@ var LeaseColumns = Table[lease]{
 	{"", inConsole, "Product", describeLease},
 	{"shares seat", inDetails, "", func(x lease) any { return sharedWith[x.Seat] }},
 	{"idle", inDetails, "", func(x lease) any {
-		return showIf(x.Idle != 0, fmt.Sprintf("%d s of %d s allowed", x.Idle, x.IdleAfter))
+		return showIf(x.Idle != 0, Textf("%s of %s allowed", Elapsed(x.Idle), Seconds(x.IdleAfter)))
 	}},
 	{"cost centre", inDetails, "", func(x lease) any { return x.CostCentre }},
 	{"state|", inList, "", func(x lease) any { return LeaseState(x) }},
 	{"|state", inList, "", leaseStateForPeople},
-	{"since", inBoth, "Since", func(x lease) any { return Since(x.Since) }},
-	{"ttl|lease time", inDetails, "", func(x lease) any { return showIf(x.TTL != 0, fmt.Sprint(x.TTL, " s")) }},
+	{"since!", inBoth, "Since", func(x lease) any { return Since(x.Since) }},
+	{"ttl|lease time", inDetails, "", func(x lease) any { return showIf(x.TTL != 0, Seconds(x.TTL)) }},
 	{"renewals", inDetails, "", func(x lease) any { return x.Renewals }},
 	{"ends|expires", inBoth | wideOnly, "", leaseExpiry},
 	{"anchored at|home node", inDetails, "", func(x lease) any { return x.Anchor }},
@@ -76,7 +76,7 @@ var ProjectColumns = Table[apiv1.Project]{
 func leaseExpiry(x lease) any {
 	switch {
 	case x.Riding:
-		return valueOr(x.RideUntil, x.Ends)
+		return ValueOr(x.RideUntil, x.Ends)
 	case x.Outside:
 		return nil
 	}
@@ -131,7 +131,7 @@ func leaseStateForPeople(x lease) any {
 	if state == "outside" {
 		return "external"
 	}
-	return state
+	return Prose(state)
 }
 
 func isIdle(x lease) bool { return x.IdleAfter != 0 && x.Idle >= x.IdleAfter }
@@ -209,19 +209,19 @@ func describeUse(seats string, units uint64, resource, job string) string {
 func leaseEnd(x lease) any {
 	switch {
 	case x.Revoked && x.RideUntil != nil: // the home node has yet to confirm the revocation
-		return AtTheLatest{"when node " + x.Anchor + " is reachable again, at ", *x.RideUntil}
+		return Textf("when node %s is reachable again, at %s at the latest", x.Anchor, *x.RideUntil)
 	case x.Revoked && !x.Borrow:
-		return AtTheLatest{"when its job has stopped, at ", x.Ends}
+		return Textf("when its job has stopped, at %s at the latest", x.Ends)
 	case x.Riding && x.RideUntil != nil:
-		return Until{"kept during the network outage of node " + x.Anchor + " until ", *x.RideUntil}
+		return Textf("kept during the network outage of node %s until %s", x.Anchor, *x.RideUntil)
 	case x.Outside:
 		return "when the monitored server no longer lists it"
 	case x.Borrow:
-		return Until{"borrowed until ", x.Ends}
+		return Textf("borrowed until %s", x.Ends)
 	case x.Lingering:
-		return Until{"checked in, kept for its user until ", x.Ends}
+		return Textf("checked in, kept for its user until %s", x.Ends)
 	case x.Warned:
-		return Until{"idle, will be released at ", x.Ends}
+		return Textf("idle, will be released at %s", x.Ends)
 	case isIdle(x):
 		return "idle; when the program closes or somebody else needs the seat"
 	case len(orZero(x.SharedWith)) > 0:
@@ -247,15 +247,16 @@ type ticket = apiv1.Ticket
 var TicketColumns = Table[ticket]{
 	{"ticket", inBoth, "", func(x ticket) any { return x.ID }},
 	{"state", inDetails, "", func(x ticket) any { return x.State }},
-	{"position", inBoth, "Position", func(x ticket) any { return QueuePosition(x) }},
-	{"|for product", inDetails | notInPlainList, "", func(x ticket) any { return ProductPosition(x) }},
+	{"position|position|", inBoth, "Position", func(x ticket) any { return QueuePosition(x) }},
+	{"||position", inBoth, "", func(x ticket) any { return cmp.Or(QueuePosition(x).Code, QueuePosition(x).Words) }},
+	{"|for product?", inDetails | notInPlainList, "", func(x ticket) any { return ProductPosition(x) }},
 	{"", inConsole, "User", func(x ticket) any { return Person(x.User) }},
 	{"head start|priority", inDetails, "", ticketPriority},
 	{"ahead|requests ahead", inDetails, "", func(x ticket) any { return x.Ahead }},
-	{"estimated wait", inBoth, "", func(x ticket) any { return FormatEstimatedWait(x) }},
-	{"state", inList, "", func(x ticket) any { return x.State }},
+	{"estimated wait", inBoth, "", func(x ticket) any { return EstimatedWait(x) }},
+	{"state?", inList, "", func(x ticket) any { return x.State }},
 	{"waited", notInPlainList, "", func(x ticket) any { return humanize.FormatElapsed(time.Since(x.Since)) }},
-	{"pool", notInPlainList, "", func(x ticket) any { return x.Pool }},
+	{"pool!", notInPlainList, "", func(x ticket) any { return x.Pool }},
 	{"pool", inDetails, "", func(x ticket) any {
 		if x.AnyPool && x.State == apiv1.TicketStateWaiting {
 			return x.Pool + ", or whichever pool has free seats first"
@@ -263,7 +264,7 @@ var TicketColumns = Table[ticket]{
 		return x.Pool
 	}},
 	{"product", inBoth, "", func(x ticket) any { return x.Product }},
-	{"user", inBoth, "", func(x ticket) any { return x.User }},
+	{"user!", inBoth, "", func(x ticket) any { return x.User }},
 	{"client|host", inBoth, "", func(x ticket) any { return x.Client }},
 	{"count", inDetails, "", func(x ticket) any { return SeatCount(x.Count) }},
 	{"count", inList, "", func(x ticket) any { return withCost(humanize.FormatUint(SeatCount(x.Count)), x.Units) }},
@@ -285,7 +286,7 @@ func ticketPriority(x ticket) any {
 	if x.MovedToFront {
 		return "moved to the front"
 	}
-	return showIf(x.HeadStart != 0, humanize.FormatUint(uint64(x.HeadStart))+" s")
+	return showIf(x.HeadStart != 0, Seconds(x.HeadStart))
 }
 
 func describeTicket(x ticket) any {
@@ -383,13 +384,13 @@ func DescribeAhead(x ticket) string {
 	return text
 }
 
-// FormatEstimatedWait formats a ticket's estimated remaining wait. It returns "" if there is no estimate.
-func FormatEstimatedWait(x ticket) string {
-	if x.EstimatedWait == 0 {
-		return ""
-	}
-	return "about " + estimatedWait(x).String()
+// EstimatedWait is a ticket's estimated remaining wait. It is empty if there is no estimate.
+func EstimatedWait(x ticket) any {
+	return showIf(x.EstimatedWait != 0, Textf("about %s", estimatedWait(x)))
 }
+
+// FormatEstimatedWait is EstimatedWait for a sentence.
+func FormatEstimatedWait(x ticket) string { return FormatValue(EstimatedWait(x)) }
 
 func estimatedWait(x ticket) time.Duration {
 	return time.Duration(min(x.EstimatedWait, math.MaxInt32)) * time.Second
@@ -399,7 +400,7 @@ func estimatedWait(x ticket) time.Duration {
 func expectedOffer(x ticket) any {
 	switch {
 	case x.State == apiv1.TicketStateOffered:
-		return Until{"a seat is offered until ", x.Ends}
+		return Textf("a seat is offered until %s", x.Ends)
 	case x.OutOfService != "":
 		return "when a seat is back in service: " + x.OutOfService
 	case x.EstimatedWait == 0:
@@ -411,12 +412,12 @@ func expectedOffer(x ticket) any {
 // DenialColumns are the columns of a recent denial.
 var DenialColumns = Table[apiv1.Denial]{
 	{"user", inList, "User", func(x apiv1.Denial) any { return cmp.Or(x.User, "(hidden)") }},
-	{"product", inList, "Product", func(x apiv1.Denial) any { return x.Product }},
+	{"product?", inList, "Product", func(x apiv1.Denial) any { return x.Product }},
 	{"pool", inList, "Pool", func(x apiv1.Denial) any { return x.Pool }},
-	{"reason", inList, "Why", func(x apiv1.Denial) any { return x.Code }},
-	{"host", inList, "", func(x apiv1.Denial) any { return x.Client }},
-	{"last denied", inList, "Last denied", func(x apiv1.Denial) any { return x.Last }},
-	{"times", inList, "Times", func(x apiv1.Denial) any { return x.Times }},
+	{"reason!", inList, "Why", func(x apiv1.Denial) any { return Words(x.Code) }},
+	{"host?", inList, "", func(x apiv1.Denial) any { return x.Client }},
+	{"last denied!", inList, "Last denied", func(x apiv1.Denial) any { return x.Last }},
+	{"times?", inList, "Times", func(x apiv1.Denial) any { return x.Times }},
 	{"state", inList, "State", func(x apiv1.Denial) any {
 		switch {
 		case x.Served != nil:

@@ -18,13 +18,13 @@ var MemberColumns = Table[member]{
 	{"id", inList, "Node", func(x member) any { return x.ID }},
 	{"site", inList, "Site", func(x member) any { return x.Site }},
 	{"role", inList, "Role", func(x member) any { return MemberRole(x) }},
-	{"healthy", inList, "State", func(x member) any {
+	{"healthy|healthy|state", inList, "State", func(x member) any {
 		if x.Healthy {
 			return Code{"yes", "healthy"}
 		}
 		return Code{"no", "unhealthy"}
 	}},
-	{"index", inList, "", func(x member) any { return valueOr(x.Index, nil) }},
+	{"index?", inList, "", func(x member) any { return ValueOr(x.Index, nil) }},
 	{"last contact", inList, "", func(x member) any { return FormatLastContact(x.LastContactMs) }},
 	{"clock|clock offset", inList, "", func(x member) any {
 		if x.ClockOffsetMs == nil {
@@ -33,8 +33,8 @@ var MemberColumns = Table[member]{
 		return humanize.FormatOffset(*x.ClockOffsetMs)
 	}},
 	{"address", inList, "", func(x member) any { return x.Address }},
-	{"http", inList, "", func(x member) any { return x.HTTP }},
-	{"version", inList, "Version", func(x member) any { return x.Version }},
+	{"http?", inList, "", func(x member) any { return x.HTTP }},
+	{"version?", inList, "Version", func(x member) any { return x.Version }},
 }
 
 // MemberRole returns a node's Raft role, worded for the command line and for the console.
@@ -102,7 +102,7 @@ type token = apiv1.Token
 // TokenColumns are the columns of an API token.
 var TokenColumns = Table[token]{
 	{"token", inBoth, "", func(x token) any { return x.ID }},
-	{"name", inBoth, "Name", func(x token) any { return x.Name }},
+	{"name!", inBoth, "Name", func(x token) any { return x.Name }},
 	{"", inConsole, "Name in the audit trail", func(x token) any { return "token-" + humanize.FormatUint(x.ID) }},
 	{"role", inBoth, "Role", func(x token) any { return string(x.Role) }},
 	{"scope", inBoth, "Scope", func(x token) any { return TokenScope(x) }},
@@ -113,8 +113,8 @@ var TokenColumns = Table[token]{
 		return string(x.State)
 	}},
 	{"created", inBoth | wideOnly, "", func(x token) any { return x.Created }},
-	{"expires", inBoth, "Expires", func(x token) any { return valueOr(x.Expires, humanize.Never) }},
-	{"used|last used", inBoth | wideOnly, "Last used", func(x token) any { return valueOr(x.Used, "not yet") }},
+	{"expires", inBoth, "Expires", func(x token) any { return ValueOr(x.Expires, humanize.Never) }},
+	{"used|last used", inBoth | wideOnly, "Last used", func(x token) any { return ValueOr(x.Used, "not yet") }},
 	{"maker|created by", inBoth | wideOnly, "", func(x token) any { return x.Maker }},
 	{"leases", inDetails, "", func(x token) any {
 		return showIf(x.MaxLeases != 0, humanize.FormatUint(x.Leases)+" of "+humanize.FormatUint(x.MaxLeases))
@@ -123,7 +123,7 @@ var TokenColumns = Table[token]{
 		return showIf(x.MaxTickets != 0, humanize.FormatUint(x.Tickets)+" of "+humanize.FormatUint(x.MaxTickets))
 	}},
 	{"priority", inDetails, "", func(x token) any {
-		return showIf(x.MaxHeadStart != 0, "up to "+humanize.FormatUint(uint64(x.MaxHeadStart))+" s")
+		return showIf(x.MaxHeadStart != 0, Textf("up to %s", Seconds(x.MaxHeadStart)))
 	}},
 }
 
@@ -160,7 +160,7 @@ type delivery = apiv1.Delivery
 // DeliveryColumns are the columns of a notification's delivery to one e-mail address or webhook.
 var DeliveryColumns = Table[delivery]{
 	{"delivery", inList, "", func(x delivery) any { return x.ID }},
-	{"notice|notification", inList, "", func(x delivery) any { return x.Notice }},
+	{"notice|notification?", inList, "", func(x delivery) any { return x.Notice }},
 	{"kind", inList, "About", func(x delivery) any {
 		return Code{x.Kind, cmp.Or(x.Subject, humanize.CodeToWords(x.Kind))}
 	}},
@@ -170,5 +170,5 @@ var DeliveryColumns = Table[delivery]{
 	{"state", inList, "", func(x delivery) any { return x.State }},
 	{"", inConsole, "Since", func(x delivery) any { return x.Since }},
 	{"failed|failed attempts", inList, "", func(x delivery) any { return x.Attempts }},
-	{"reason", inList, "What went wrong", func(x delivery) any { return x.Reason }},
+	{"reason!", inList, "What went wrong", func(x delivery) any { return x.Reason }},
 }

@@ -34,7 +34,7 @@ var basePoolColumns = Table[pool]{
 		}
 		return string(x.State)
 	}},
-	{"size", inBoth, "", func(x pool) any { return x.Definition.Size }},
+	{"size?", inBoth, "", func(x pool) any { return x.Definition.Size }},
 	{"counts", inDetails, "", func(x pool) any { return showIf(x.Units != "", "units of product "+x.Units) }},
 	{"has now|current capacity", inDetails, "", func(x pool) any {
 		capacity := humanize.JoinNonEmpty(": ", FormatAmount(x, PoolCapacity(x)), CapacityReason(x.Use.LimitedBy))
@@ -47,8 +47,8 @@ var basePoolColumns = Table[pool]{
 	{"products", inList, "Products", productsAndCosts},
 	settingColumn("shared"),
 	{"created", inDetails, "", func(x pool) any { return x.Created }},
-	{"valid until", inDetails, "", func(x pool) any { return valueOr(x.Definition.ValidUntil, nil) }},
-	{"ends", inBoth | wideOnly, "", poolEnds},
+	{"valid until", inDetails, "", func(x pool) any { return lastDayOf(ValueOr(x.Definition.ValidUntil, nil)) }},
+	{"ends|ends|last day", inBoth | wideOnly, "", func(x pool) any { return lastDayOf(poolEnds(x)) }},
 	{"note", inBoth | wideOnly, "", func(x pool) any { return x.Definition.Note }},
 	{"free|", inList, "", func(x pool) any { return FormatFreeSeats(x) }},
 	{"|free", inList, "", func(x pool) any { return DescribeFreeSeats(x) }},
@@ -60,7 +60,7 @@ var basePoolColumns = Table[pool]{
 		}
 		return "server " + x.Server
 	})},
-	{"last seen", inBoth | ifUsed, "", ifMonitored(func(x *apiv1.Watch) any { return valueOr(x.Seen, nil) })},
+	{"last seen?", inBoth | ifUsed, "", ifMonitored(func(x *apiv1.Watch) any { return ValueOr(x.Seen, nil) })},
 	{"licenses valid", inDetails, "", ifMonitored(func(x *apiv1.Watch) any {
 		return strings.Join(LicenseExpiries(x), "; ")
 	})},
@@ -80,7 +80,9 @@ var basePoolColumns = Table[pool]{
 		return showIf(IsFixed(x.Definition), "only operators can change the size and the end date")
 	}},
 	{"ttl|lease time", inDetails, "", func(x pool) any {
-		return fmt.Sprintf("%d s (%d to %d s)", x.Definition.TTLDefault, x.Definition.TTLMin, x.Definition.TTLMax)
+		d := x.Definition
+		minimum := Code{fmt.Sprint(d.TTLMin), Reader{}.Format(Seconds(d.TTLMin))}
+		return Textf("%s (%s to %s)", Seconds(d.TTLDefault), minimum, Seconds(d.TTLMax))
 	}},
 	settingColumn("linger"),
 	settingColumn("ride_out"),
@@ -88,8 +90,8 @@ var basePoolColumns = Table[pool]{
 	{"idle seats", inDetails, "", func(x pool) any { return describeIdleRelease(x.Definition) }},
 	{"one seat|one seat per", inDetails, "", func(x pool) any { return stricterSeats(x.Definition) }},
 	{"queue", inDetails, "", func(x pool) any {
-		return fmt.Sprintf("%d waiting (limit %d); offers expire after %d s, tickets after %d s",
-			x.Use.Waiting, x.Definition.QueueLimit, x.Definition.OfferTTL, x.Definition.TicketTTL)
+		return Textf("%s waiting (limit %s); offers expire after %s, tickets after %s",
+			x.Use.Waiting, x.Definition.QueueLimit, Seconds(x.Definition.OfferTTL), Seconds(x.Definition.TicketTTL))
 	}},
 	{"restriction", inDetails, "", func(x pool) any { return formatRestriction(x.Definition.Restriction) }},
 	{"guests", inDetails, "", func(x pool) any { return formatGuests(x.Definition.Guests) }},
@@ -99,6 +101,14 @@ var basePoolColumns = Table[pool]{
 	{"in use", inDetails, "", func(x pool) any {
 		return fmt.Sprintf("%d of %s, %d offered", x.Use.Used, FormatAmount(x, PoolCapacity(x)), x.Use.Offered)
 	}},
+}
+
+// lastDayOf is LastDay for a cell that may hold something other than a time.
+func lastDayOf(end any) any {
+	if at, isTime := end.(time.Time); isTime {
+		return LastDay(at)
+	}
+	return end
 }
 
 // callerGroups says whether a pool trusts the groups that clients send, if any of its rules name a group.
@@ -117,24 +127,21 @@ func callerGroups(trusted, ignored string) func(pool) any {
 // IsFixed reports whether only operators may change a pool's size and end (rule M5).
 func IsFixed(d apiv1.PoolDefinition) bool { return orZero(d.Fixed) }
 
-func describeIdleRelease(definition apiv1.PoolDefinition) string {
-	var times []string
+func describeIdleRelease(definition apiv1.PoolDefinition) any {
+	var times []any
 	if definition.IdleAfter != 0 {
-		times = append(times, fmt.Sprintf("after %d s", definition.IdleAfter))
+		times = append(times, Textf("after %s", Seconds(definition.IdleAfter)))
 	}
 	for _, name := range sortedKeys(definition.Products) {
 		if after := definition.Products[name].IdleAfter; after != 0 {
-			times = append(times, fmt.Sprintf("after %d s for %s", after, name))
+			times = append(times, Textf("after %s for %s", Seconds(after), name))
 		}
 	}
-	if len(times) == 0 {
-		return ""
-	}
-	condition := ", if somebody is waiting"
+	condition := "if somebody is waiting"
 	if definition.IdleAlways {
-		condition = ", even if nobody is waiting"
+		condition = "even if nobody is waiting"
 	}
-	return "released " + strings.Join(times, ", ") + condition
+	return showIf(len(times) > 0, Textf("released "+strings.Repeat("%s, ", len(times))+condition, times...))
 }
 
 // stricterSeats lists the products for which the pool lets fewer sessions share a seat than the contract would.
@@ -188,10 +195,10 @@ var PoolProductColumns = Table[PoolProduct]{
 		}
 		return formatFreeCount(x.Free, x.Cost != 0)
 	}},
-	{"offered", inList, "", func(x PoolProduct) any { return x.Offered }},
+	{"offered?", inList, "", func(x PoolProduct) any { return x.Offered }},
 	{"waiting", inList, "Requests waiting", func(x PoolProduct) any { return x.Waiting }},
-	{"borrowed", inList, "Borrowed", func(x PoolProduct) any { return x.Borrowed }},
-	{"borrow days", inList, "May be borrowed", func(x PoolProduct) any {
+	{"borrowed?", inList, "Borrowed", func(x PoolProduct) any { return x.Borrowed }},
+	{"borrow days|borrow days|may be borrowed?", inList, "May be borrowed", func(x PoolProduct) any {
 		days := fmt.Sprint(x.MaxCheckoutDays)
 		switch x.MaxCheckoutDays {
 		case 0:
@@ -201,13 +208,13 @@ var PoolProductColumns = Table[PoolProduct]{
 		}
 		return Code{days, "for " + humanize.Plural(x.MaxCheckoutDays, "day")}
 	}},
-	{"low water|not borrowable", inList, "", func(x PoolProduct) any { return x.LowWater }},
+	{"low water|not borrowable?", inList, "", func(x PoolProduct) any { return x.LowWater }},
 	{"restriction", inList, "", func(x PoolProduct) any {
 		borrowers := formatRestriction(x.BorrowRestriction)
 		return humanize.JoinNonEmpty("; ", formatRestriction(x.Restriction), labelled("to borrow:", borrowers))
 	}},
 	{"free", inList, "", func(x PoolProduct) any { return formatFreeCount(x.Free, x.Cost != 0) }},
-	{"reserved", inList, "Reserved, unused", func(x PoolProduct) any { return showIf(x.Free != nil, x.Reserved) }},
+	{"reserved?", inList, "Reserved, unused", func(x PoolProduct) any { return showIf(x.Free != nil, x.Reserved) }},
 	{"why none|why none free", inList, "", func(x PoolProduct) any { return NoneFreeReason(x.ProductUse) }},
 }
 
@@ -287,7 +294,10 @@ type settingLine struct {
 func (line settingLine) column() Column[pool] {
 	return Column[pool]{Name: line.name, In: inDetails, Value: func(x pool) any {
 		value := PoolDefinitionFields.Named(line.field).ValueIn(&x.Definition)
-		text := strings.ReplaceAll(line.text, "%d", fmt.Sprint(value.Interface()))
+		var text any = strings.ReplaceAll(line.text, "%d", fmt.Sprint(value.Interface()))
+		if strings.Contains(line.text, "%d s") {
+			text = Textf(strings.ReplaceAll(line.text, "%d s", "%s"), Seconds(value.Uint()))
+		}
 		return showIf(line.always || !value.IsZero(), text)
 	}}
 }
@@ -408,7 +418,7 @@ func poolEnds(x pool) any {
 	if dates := expiriesOf(x.Watch); len(dates) > 0 && x.Definition.ValidUntil == nil {
 		return dates[0].Ends
 	}
-	return valueOr(x.Ends, nil)
+	return ValueOr(x.Ends, nil)
 }
 
 // Standby seats are set aside for a site, so that its node can grant them during a network partition.

@@ -262,5 +262,5 @@ func formatFreeCount(n *uint64, amongUnits bool) string {
 	if orZero(n) > 0 && amongUnits {
 		return humanize.Plural(*n, "seat")
 	}
-	return FormatValue(valueOr(n, nil))
+	return FormatValue(ValueOr(n, nil))
 }

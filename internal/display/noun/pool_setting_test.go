@@ -19,11 +19,11 @@ func TestEverySettingIsShown(t *testing.T) {
 		}
 		field.Set(&x.Definition, value)
 		set := PoolColumns.Details(x)
-		name := slices.Index(set, line.name)
+		name := slices.Index(set, any(line.name))
 		want := strings.ReplaceAll(line.text, "%d", fmt.Sprint(field.Max))
-		if name < 0 || set[name+1] != want {
+		if name < 0 || FormatValue(set[name+1]) != want {
 			t.Errorf("%s has no line %q with %q; does another column have that name?", line.field, line.name, want)
-		} else if shown := unset[name+1] != ""; shown != line.always {
+		} else if shown := FormatValue(unset[name+1]) != ""; shown != line.always {
 			t.Errorf("%s is 0, and its line has %q", line.field, unset[name+1])
 		}
 	}

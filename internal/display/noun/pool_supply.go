@@ -36,10 +36,8 @@ var PoolContractColumns = Table[apiv1.PoolContract]{
 	{"contract", inList, "Contract", func(x apiv1.PoolContract) any { return x.Contract }},
 	{"gives|allocated", inList, "Allocated", func(x apiv1.PoolContract) any { return formatCounts(x.Allotted) }},
 	{"used|in use", inList, "In use", func(x apiv1.PoolContract) any { return formatCounts(x.Used) }},
-	{"start", inList, "Start", func(x apiv1.PoolContract) any {
-		return Code{humanize.FormatTime(x.Start), humanize.FirstDay(x.Start)}
-	}},
-	{"ends", inList, "Valid until", func(x apiv1.PoolContract) any {
+	{"start", inList, "Start", func(x apiv1.PoolContract) any { return FirstDay(x.Start) }},
+	{"ends|ends|valid until", inList, "Valid until", func(x apiv1.PoolContract) any {
 		return Code{humanize.FormatTime(x.Ends), contractTerm(x)}
 	}},
 }

@@ -106,7 +106,7 @@ var ResourceColumns = Table[Resource]{
 	{"client|host", inList, "Host", func(x Resource) any { return x.Lease.Client }},
 	{"job", inList, "Job", func(x Resource) any { return x.Lease.Job }},
 	{"since", inList, "Since", func(x Resource) any { return showIf(x.Lease.ID != 0, Since(x.Lease.Since)) }},
-	{"values", inList, "Values", seatValues},
+	{"values?", inList, "Values", seatValues},
 }
 
 // ResourceDefinitionColumns are the columns of a shared resource in the definition of its pool.

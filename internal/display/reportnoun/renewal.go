@@ -120,8 +120,10 @@ func ParseCents(text string) (uint64, error) {
 var Prices = newTable([]column[apiv1.Price]{
 	{"product", inList, "", func(x apiv1.Price) any { return x.Product }},
 	{"vendor", inList, "", func(x apiv1.Price) any { return x.Vendor }},
-	{"a year|price per year", inList, "", func(x apiv1.Price) any { return twoDecimals(float64(x.Cents) / 100) }},
-	{"currency", inList, "", func(x apiv1.Price) any { return x.Currency }},
+	{"a year|price per year", inList, "", func(x apiv1.Price) any {
+		return noun.Money{Amount: float64(x.Cents) / 100, Currency: x.Currency}
+	}},
+	{"currency|currency|", inList, "", func(x apiv1.Price) any { return x.Currency }},
 })
 
 // ProductName names a recommendation's product, with its vendor if other vendors use the same name.
@@ -151,12 +153,12 @@ var WeekHours = newTable([]column[weekHour]{
 
 // WeekGrid has the averages of a week, with a row for each hour and a column for each day. A star
 // marks an hour with denials. week lists the hours in order, one day after another.
-func WeekGrid(week []stats.WeekHour) (header []string, rows [][]string) {
+func WeekGrid(week []stats.WeekHour) (header []string, rows [][]any) {
 	const hoursPerDay = 24
 	header = []string{"HOUR"}
-	rows = make([][]string, hoursPerDay)
+	rows = make([][]any, hoursPerDay)
 	for hour := range rows {
-		rows[hour] = []string{fmt.Sprintf("%02d:00", hour)}
+		rows[hour] = []any{fmt.Sprintf("%02d:00", hour)}
 	}
 	for i, hour := range week {
 		hourOfDay := i % hoursPerDay
@@ -173,26 +175,35 @@ func WeekGrid(week []stats.WeekHour) (header []string, rows [][]string) {
 }
 
 // Charges has the columns of the report seat-hours. by says what the payers are, and names the first column.
-func Charges(by string) noun.Table[charge] {
+func Charges(by, currency string) noun.Table[charge] {
 	if by == "reservation" {
 		return newTable([]column[charge]{
 			{by, inList, "", func(x charge) any { return x.Payer }},
 			{"pool", inList, "", func(x charge) any { return x.Pool }},
 			{"product", inList, "", func(x charge) any { return x.Product }},
-			{"reserved hours", inList, "", func(x charge) any { return twoDecimals(x.ReservedHours) }},
-			{"seat hours", inList, "", func(x charge) any { return twoDecimals(x.SeatHours) }},
-			{"percent used", inList, "", func(x charge) any { return twoDecimals(x.Percent) }},
+			{"reserved hours", inList, "", func(x charge) any { return noun.Decimal(x.ReservedHours) }},
+			{"seat hours", inList, "", func(x charge) any { return noun.Decimal(x.SeatHours) }},
+			{"percent used", inList, "", func(x charge) any { return noun.Decimal(x.Percent) }},
 		})
 	}
 	return newTable([]column[charge]{
-		{strings.ReplaceAll(by, "-", " "), inList, "", func(x charge) any { return x.Payer }},
+		{strings.ReplaceAll(by, "-", " "), inList, "", func(x charge) any { return Payer(x.Payer) }},
 		{"product", inList, "", func(x charge) any { return x.Product }},
-		{"seat hours", inList, "", func(x charge) any { return twoDecimals(x.SeatHours) }},
-		{"percent", inList, "", func(x charge) any { return twoDecimals(x.Percent) }},
+		{"seat hours", inList, "", func(x charge) any { return noun.Decimal(x.SeatHours) }},
+		{"percent", inList, "", func(x charge) any { return noun.Decimal(x.Percent) }},
 		{"amount", inList | ifUsed, "", func(x charge) any {
-			return showIf(x.Priced || x.Amount > 0, twoDecimals(x.Amount)) // an older node doesn't set Priced
+			priced := x.Priced || x.Amount > 0 // an older node doesn't set Priced
+			return showIf(priced, noun.Money{Amount: x.Amount, Currency: currency})
 		}},
 	})
+}
+
+// Payer is the cell for who pays. The name is empty for seats that belong to no site, group or cost centre.
+func Payer(name string) any {
+	if name == "" {
+		return codeWithText("", "(none)")
+	}
+	return name
 }
 
 // UnusedPayer stands in the place of a payer for the part of a cost that nobody is charged.
@@ -212,9 +223,9 @@ func ChargesWithUnused(answer *report.Answer) []report.Charge {
 // Curves returns a table of the simulations behind some recommendations. A scenario is a pool with one number of seats,
 // and a curve is all scenarios of a pool. Each row has the product, the pool, a label and the columns of Scenarios.
 // The label comes in two columns, because scripts and people get different words for the recommended scenario.
-func Curves(list []recommend.Recommendation) (header []string, rows [][]string) {
+func Curves(list []recommend.Recommendation) (header []string, rows [][]any) {
 	var scenarios []replay.Scenario
-	var leadingCells [][]string
+	var leadingCells [][]any
 	for _, product := range list {
 		for _, pool := range product.Pools {
 			if pool.Simulation == nil {
@@ -222,7 +233,7 @@ func Curves(list []recommend.Recommendation) (header []string, rows [][]string) 
 			}
 			for _, scenario := range pool.Simulation.Curve {
 				scenarios = append(scenarios, scenario)
-				leadingCells = append(leadingCells, []string{
+				leadingCells = append(leadingCells, []any{
 					ProductName(product),
 					pool.Pool,
 					scenarioLabel(pool, scenario, "advised"), // POINT, which only scripts see

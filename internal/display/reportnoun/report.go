@@ -32,11 +32,11 @@ func Usage(split string, by string) noun.Table[point] {
 		{by, inList, "", func(x point) any {
 			switch by {
 			case "day":
-				return noun.Day(x.From)
+				return noun.Date(x.From)
 			case "month":
-				return x.From.Format("2006-01")
+				return codeWithText(x.From.Format("2006-01"), x.From.Format("Jan 2006"))
 			}
-			return x.From
+			return noun.Hour(x.From)
 		}},
 		{"peak", inList, "Peak", func(x point) any { return x.Peak }},
 		{"average", inList, "Average", func(x point) any { return x.Average }},
@@ -47,10 +47,23 @@ func Usage(split string, by string) noun.Table[point] {
 	}))
 }
 
+// UsageTotals returns the columns of the usage report for points that cover its whole period.
+func UsageTotals(split string) noun.Table[point] {
+	columns := Usage(split, "all").Without("all")
+	for i := range columns {
+		columns[i].Name += "!" // the sparkline adapts to the terminal instead
+	}
+	return columns
+}
+
 // SubjectOf names the pool, product or site of a point.
 func SubjectOf(split string, x stats.Point) string {
 	_, rows := subjectColumns(split, samePoint).List([]point{x})
-	return noun.FormatValue(rows[0])
+	var names []string
+	for _, cell := range rows[0] {
+		names = append(names, noun.FormatValue(cell))
+	}
+	return noun.FormatValue(names)
 }
 
 func samePoint(x point) point { return x }
@@ -79,14 +92,12 @@ func Denials(by string) noun.Table[denial] {
 		groupShown = inConsole // hides a column without a title; the next one already has the reason
 	}
 	return newTable([]column[denial]{
-		{by, groupShown, "", func(x denial) any { return x.Group }},
-		{"reason", inList, "Reason", func(x denial) any {
-			return codeWithText(string(x.Reason), humanize.CodeToWords(x.Reason))
-		}},
+		{by, groupShown, "", func(x denial) any { return denialGroup(by, x.Group) }},
+		{"reason", inList, "Reason", func(x denial) any { return noun.Words(x.Reason) }},
 		{"requests|denials", inList, "Denials", func(x denial) any { return x.Attempts }},
 		{"true|true denials", inList, "True denials", func(x denial) any { return x.TrueDenials }},
 		{"later|served later", inList, "Served within 10 minutes", func(x denial) any { return x.ServedLater }},
-		{"open|undecided", inList, "Undecided", func(x denial) any { return x.Undecided }},
+		{"open|undecided?", inList, "Undecided", func(x denial) any { return x.Undecided }},
 		{"users", inList, "Users", func(x denial) any { return x.Users }},
 		{"scarce|seat shortage", inList, "Seat shortage", func(x denial) any { return x.IsShortage }},
 		{"jobs", inList | ifUsed, "Jobs", func(x denial) any { return showIf(x.Jobs > 0, x.Jobs) }},
@@ -96,6 +107,17 @@ func Denials(by string) noun.Table[denial] {
 	})
 }
 
+// denialGroup returns the cell that says which hour, day, user or the like a row of denials is about.
+func denialGroup(by, group string) any {
+	if hour, err := time.Parse(time.RFC3339, group); err == nil && by == "hour" {
+		return noun.Hour(hour)
+	}
+	if day, err := time.Parse(time.DateOnly, group); err == nil && by == "day" {
+		return noun.Date(day)
+	}
+	return group
+}
+
 // Holders returns the columns of the holders report, given the time at which it was made.
 func Holders(at time.Time) noun.Table[holder] {
 	return newTable([]column[holder]{
@@ -103,14 +125,16 @@ func Holders(at time.Time) noun.Table[holder] {
 		{"", inConsole, "Host", func(x holder) any { return x.Client }},
 		{"lease", inList, "", func(x holder) any { return x.Lease }},
 		{"pool", inList, "Pool", func(x holder) any { return x.Pool }},
-		{"product", inList, "Product", func(x holder) any { return x.Product }},
-		{"user", inList, "", func(x holder) any { return x.User }},
-		{"client|host", inList, "", func(x holder) any { return x.Client }},
-		{"seats", inList, "", func(x holder) any { return x.Seats }},
-		{"since", inList, "", func(x holder) any { return x.Since }},
-		{"held|held for", inList, "", func(x holder) any { return shortDuration(at.Sub(x.Since)) }},
+		{"product?", inList, "Product", func(x holder) any { return x.Product }},
+		{"user!", inList, "", func(x holder) any { return x.User }},
+		{"client|host?", inList, "", func(x holder) any { return x.Client }},
+		{"seats?", inList, "", func(x holder) any { return x.Seats }},
+		{"since?", inList, "", func(x holder) any { return x.Since }},
+		{"held|held for", inList, "", func(x holder) any {
+			return codeWithText(shortDuration(at.Sub(x.Since)), noun.Reader{}.Format(at.Sub(x.Since)))
+		}},
 		{"", inConsole, "Hours held", func(x holder) any { return max(0, at.Sub(x.Since).Hours()) }},
-		{"last sign|last renewed", inList, "", func(x holder) any { return x.LastRenewal }},
+		{"last sign|last renewed?", inList, "", func(x holder) any { return x.LastRenewal }},
 		{"idle|why idle", inList, "Why it seems idle", idleReasonCell},
 	})
 }
@@ -143,7 +167,7 @@ func Forecasts(split string) noun.Table[forecast] {
 		if t == nil {
 			return ""
 		}
-		return noun.FormatValue(noun.Day(*t))
+		return noun.Date(*t)
 	}
 	subject := func(x forecast) point { return point{Pool: x.Pool, Product: x.Product} }
 	return slices.Concat(subjectColumns(split, subject), newTable([]column[forecast]{
@@ -152,11 +176,11 @@ func Forecasts(split string) noun.Table[forecast] {
 		{"size", inList, "Seats", func(x forecast) any { return showIf(x.Size != 0, x.Size) }},
 		{"peak|recent peak", inList, "Recent peak", func(x forecast) any { return x.Peak }},
 		{"full days|days at capacity", inList, "Recent days at capacity", func(x forecast) any { return x.FullDays }},
-		{"days|days of data", inList, "", func(x forecast) any { return x.Days }},
-		{"a week|weekly growth", inList, "Weekly growth", weeklyGrowthCell},
+		{"days|days of data?", inList, "", func(x forecast) any { return x.Days }},
+		{"a week|weekly growth?", inList, "Weekly growth", weeklyGrowthCell},
 		{"exhausted|runs out on", inList, "Runs out on", func(x forecast) any { return date(x.RunsOutAt) }},
-		{"earliest", inList, "At the earliest", func(x forecast) any { return date(x.EarliestRunOut) }},
-		{"latest", inList, "At the latest", func(x forecast) any { return date(x.LatestRunOut) }},
+		{"earliest?", inList, "At the earliest", func(x forecast) any { return date(x.EarliestRunOut) }},
+		{"latest?", inList, "At the latest", func(x forecast) any { return date(x.LatestRunOut) }},
 		{"|growth so far", inList, "Growth so far", func(x forecast) any {
 			return showIf(x.GrowthPercent != 0, fmt.Sprintf("%+.0f %%", x.GrowthPercent))
 		}},
@@ -187,10 +211,10 @@ var Scenarios = newTable([]column[scenario]{
 	{"more|change", inList, "", func(x scenario) any { return fmt.Sprintf("%+d", x.SeatChange) }},
 	{"size", inList, "Seats", func(x scenario) any { return x.Size }},
 	{"", inConsole, "Change", func(x scenario) any { return x.SeatChange }},
-	{"needs|requests", inList, "Requests", func(x scenario) any { return x.RequestCount }},
+	{"needs|requests?", inList, "Requests", func(x scenario) any { return x.RequestCount }},
 	{"unmet|unserved", inList, "Unserved", func(x scenario) any { return x.Unserved }},
 	{"denials", inList, "Denials", func(x scenario) any { return x.Denials }},
-	{"vanished|denials avoided", inList, "", func(x scenario) any { return x.DenialsAvoided }},
+	{"vanished|denials avoided?", inList, "", func(x scenario) any { return x.DenialsAvoided }},
 	{"waited|served from queue", inList, "Served from the queue", func(x scenario) any { return x.ServedFromQueue }},
 	{"average wait", inList, "", func(x scenario) any {
 		return time.Duration(x.AverageWaitSeconds * float64(time.Second)).Round(time.Second)

@@ -129,11 +129,8 @@ func ByUrgency(a, b *Recommendation) int {
 
 // Money writes an amount such as "12,400 EUR", with cents only if it has some.
 func Money(amount float64, currency string) string {
-	digits, cents, _ := strings.Cut(strconv.FormatFloat(amount, 'f', 2, 64), ".")
-	for i := len(digits) - 3; i > 0; i -= 3 {
-		digits = digits[:i] + "," + digits[i:]
-	}
-	return strings.TrimSuffix(digits+"."+cents, ".00") + " " + currency
+	digits := humanize.GroupThousands(strconv.FormatFloat(amount, 'f', 2, 64))
+	return strings.TrimSuffix(digits, ".00") + " " + currency
 }
 
 // SeatsNeeded is how many seats the recommendation leaves the pool with.

@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strconv"
 	"strings"
 	"time"
 
@@ -71,10 +70,10 @@ func runDebugBackup(s *command.Session) error {
 		p.Fields(
 			"cluster", b.Cluster,
 			"written by", fmt.Sprintf("node %s, version %s", b.Node, b.Version),
-			"at", humanize.FormatTime(b.Created),
-			"index", humanize.FormatUint(b.Index),
-			"term", humanize.FormatUint(b.Term),
-			"state's clock", humanize.FormatTime(summary.Clock),
+			"at", b.Created,
+			"index", b.Index,
+			"term", b.Term,
+			"state's clock", summary.Clock,
 			"digest", b.Digest,
 			"sha256", b.SHA256,
 			"seal|signature", signature,
@@ -84,8 +83,8 @@ func runDebugBackup(s *command.Session) error {
 }
 
 // showTable prints an empty line, and a table with a row for each item.
-func showTable[T any](p *command.Page, header []string, items []T, row func(T) []string) {
-	var rows [][]string
+func showTable[T any](p *command.Page, header []string, items []T, row func(T) []any) {
+	var rows [][]any
 	for _, item := range items {
 		rows = append(rows, row(item))
 	}
@@ -99,8 +98,8 @@ func showCounts(p *command.Page, counts []fsm.Count) {
 		"notices":    "notices|notifications",
 		"audit rows": "audit rows|audit entries",
 	}
-	showTable(p, []string{"HOLDS|CONTENTS", "NUMBER"}, counts, func(c fsm.Count) []string {
-		return []string{p.ChooseWording(cmp.Or(labels[c.Name], c.Name)), strconv.Itoa(c.N)}
+	showTable(p, []string{"HOLDS|CONTENTS", "NUMBER"}, counts, func(c fsm.Count) []any {
+		return []any{p.ChooseWording(cmp.Or(labels[c.Name], c.Name)), c.N}
 	})
 }
 
@@ -258,28 +257,27 @@ func showData(p *command.Page, data dataSummary) {
 		"node", data.Node,
 		"cluster", data.Cluster,
 		"left", left,
-		"term", humanize.FormatUint(data.Term),
+		"term", data.Term,
 		"voted", voted,
 		"log", fmt.Sprintf("entries %d to %d", data.First, data.Last),
-		"last entry", data.describeLastEntry(),
+		"last entry", noun.Prose(data.describeLastEntry()),
 		"state", fmt.Sprintf("at index %d", data.Index),
 		"digest", data.Digest,
-		"state's clock", humanize.FormatTime(data.Clock),
+		"state's clock", data.Clock,
 	)
-	showTable(p, []string{"MEMBER", "ROLE", "ADDRESS"}, data.Members, func(m memberSummary) []string {
-		return []string{m.ID, m.Role, m.Address}
+	showTable(p, []string{"MEMBER", "ROLE", "ADDRESS"}, data.Members, func(m memberSummary) []any {
+		return []any{m.ID, m.Role, m.Address}
 	})
-	showTable(p, []string{"SNAPSHOT", "INDEX", "SIZE", "STATE"}, data.Snapshots, func(s snapshotSummary) []string {
+	showTable(p, []string{"SNAPSHOT", "INDEX", "SIZE", "STATE"}, data.Snapshots, func(s snapshotSummary) []any {
 		state := cmp.Or(s.Fault, p.ChooseWording("whole|intact"))
-		return []string{s.ID, humanize.FormatUint(s.Index), command.FormatMebibytes(s.Bytes), state}
+		return []any{s.ID, s.Index, command.FormatMebibytes(s.Bytes), state}
 	})
 	showCounts(p, data.Counts)
 	if len(data.Tokens) > 0 {
 		showTable(p, []string{"TOKEN", "NAME", "ROLE", "SCOPE", "CREATED", "EXPIRES"}, data.Tokens, tokenSummary.row)
 	}
-	showTable(p, []string{"ENTRY", "TERM", "TIME", "WHAT"}, data.Entries, func(e entrySummary) []string {
-		at := humanize.FormatTimeOr(e.Time, "")
-		return []string{humanize.FormatUint(e.Index), humanize.FormatUint(e.Term), at, describeEntry(e)}
+	showTable(p, []string{"ENTRY", "TERM", "TIME", "WHAT"}, data.Entries, func(e entrySummary) []any {
+		return []any{e.Index, e.Term, noun.ValueOr(e.Time, nil), describeEntry(e)}
 	})
 	showBrokenEntries(p, data,
 		"Entry %d (%s) triggers a bug in this version of licet. `licet cluster recover` skips it.")
@@ -349,7 +347,6 @@ func summariseTokens(v *fsm.View) (list []tokenSummary) {
 	return list
 }
 
-func (t tokenSummary) row() []string {
-	created, expires := humanize.FormatTime(t.Created), humanize.FormatTimeOr(t.Expires, "never")
-	return []string{humanize.FormatUint(t.ID), t.Name, string(t.Role), t.Scope, created, expires}
+func (t tokenSummary) row() []any {
+	return []any{t.ID, t.Name, string(t.Role), t.Scope, t.Created, noun.ValueOr(t.Expires, humanize.Never)}
 }

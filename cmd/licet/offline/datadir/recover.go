@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"strings"
 	"time"
@@ -153,8 +152,8 @@ func showPossibleLoss(p *command.Page, d dataSummary) {
 	p.Fields(
 		"node", d.Node,
 		"cluster", d.Cluster,
-		"last entry", d.describeLastEntry(),
-		"state", fmt.Sprintf("index %d at %s", d.Index, humanize.FormatTime(d.Clock)),
+		"last entry", noun.Prose(d.describeLastEntry()),
+		"state", noun.Textf("index %s at %s", d.Index, d.Clock),
 	)
 	p.Line("")
 	p.Line("If you recover from this node:")

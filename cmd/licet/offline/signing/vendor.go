@@ -50,7 +50,8 @@ func Vendor() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "list", Usage: "list the signed contracts in a directory, ordered by expiry",
-			Args: []string{"[DIRECTORY]"}, Run: runList,
+			Empty: command.Empty{Items: "signed contracts", Next: "`licet vendor sign FILE` signs one."},
+			Args:  []string{"[DIRECTORY]"}, Run: runList,
 			About: "Reads the .contract files in DIRECTORY, or in the current directory, without verifying their\n" +
 				"signatures.\n" +
 				"UPDATES is the earliest date on which updates expire for one of the products. A contract is\n" +
@@ -188,13 +189,14 @@ func describeBoundCluster(binding, contractID string, vendorKey ed25519.PublicKe
 func showContract(p *command.Page, c *signed.Contract, keyID, cluster string) {
 	p.Fields(
 		"contract", c.ID,
-		"revision", humanize.FormatUint(c.Revision),
+		"revision", c.Revision,
 		"customer", c.Customer,
 		"e-mail", c.Email,
-		"start", humanize.FormatTime(c.Start),
-		"expiry", humanize.FormatTime(c.Expiry),
-		"grace", fmt.Sprintf("%d days", c.GraceDays),
-		"ends", humanize.FormatTime(c.Ends()),
+		"start", noun.FirstDay(c.Start),
+		"expiry|expiry|", c.Expiry,
+		"grace|grace|", fmt.Sprintf("%d days", c.GraceDays),
+		"ends|ends|", c.Ends(),
+		"||valid until", humanize.LastDayWithGrace(c.Expiry, c.Ends()),
 		"application", c.Application,
 		"values", noun.FormatCustomValues(c.Values),
 		"trial", noun.DescribeTrial(c.TrialDays),
@@ -209,11 +211,10 @@ func showContract(p *command.Page, c *signed.Contract, keyID, cluster string) {
 		showAreas(p, "OVERDRAFT", c.UserOverdraft)
 	}
 	if len(c.Products) > 0 {
-		var rows [][]string
+		var rows [][]any
 		for _, name := range slices.Sorted(maps.Keys(c.Products)) {
 			product := c.Products[name]
-			quantity := humanize.FormatUint(product.Quantity)
-			rows = append(rows, []string{name, string(product.Model), quantity, humanize.FormatUint(product.Overdraft)})
+			rows = append(rows, []any{name, product.Model, product.Quantity, product.Overdraft})
 		}
 		p.Line("")
 		p.Table([]string{"PRODUCT", "MODEL", "QUANTITY", "OVERDRAFT"}, rows)

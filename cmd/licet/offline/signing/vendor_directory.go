@@ -16,6 +16,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -209,7 +210,7 @@ func (entry listEntry) state() string {
 	case entry.NotBegun:
 		states = append(states, "not begun")
 	}
-	return cmp.Or(strings.Join(states, ", "), "-")
+	return strings.Join(states, ", ")
 }
 
 func runList(s *command.Session) error {
@@ -253,21 +254,24 @@ func runList(s *command.Session) error {
 		s.Note("%s has no .contract files. For the vendors that you buy from, run `licet contract vendor list`", dir)
 	}
 	return s.PrintValue(map[string]any{"contracts": list}, func(p *command.Page) {
-		var rows [][]string
+		var rows [][]any
 		for _, entry := range list {
-			rows = append(rows, []string{
+			rows = append(rows, []any{
 				entry.ID,
-				humanize.FormatUint(entry.Revision),
+				entry.Revision,
 				entry.Customer,
-				humanize.FormatTime(entry.Start),
-				humanize.FormatTime(entry.Expiry),
-				humanize.FormatTime(entry.Ends()),
+				noun.FirstDay(entry.Start),
+				noun.LastDay(entry.Expiry),
+				noun.LastDay(entry.Ends()),
 				updatesCell(entry.Contract),
 				entry.File,
-				entry.state(),
+				noun.Code{Code: cmp.Or(entry.state(), "-"), Words: entry.state()},
 			})
 		}
-		p.Table([]string{"ID", "REVISION", "CUSTOMER", "START", "EXPIRY", "ENDS", "UPDATES", "FILE", "STATE"}, rows)
+		p.Table([]string{
+			"ID", "REVISION", "CUSTOMER", "START?", "EXPIRY|EXPIRY|VALID UNTIL!", "ENDS|ENDS|GRACE PERIOD UNTIL?",
+			"UPDATES", "FILE?", "STATE",
+		}, rows)
 	})
 }
 
@@ -288,9 +292,9 @@ func findSuccessor(c *signed.Contract, revisions []*signed.Contract) *signed.Con
 }
 
 // updatesCell formats the earliest end of a contract's updates for a table.
-func updatesCell(c *signed.Contract) string {
+func updatesCell(c *signed.Contract) noun.Code {
 	if len(c.Updates) == 0 {
-		return "-"
+		return noun.Code{Code: "-"}
 	}
-	return humanize.FormatTime(slices.MinFunc(slices.Collect(maps.Values(c.Updates)), time.Time.Compare))
+	return noun.LastDay(slices.MinFunc(slices.Collect(maps.Values(c.Updates)), time.Time.Compare))
 }

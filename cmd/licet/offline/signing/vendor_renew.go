@@ -11,6 +11,7 @@ import (
 
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -62,7 +63,7 @@ func runRenew(s *command.Session) error {
 		return command.Usagef("Nothing was signed. Fix the list or the contracts, and run the command again.", "%s",
 			strings.Join(problems, "\n"))
 	}
-	var rows [][]string
+	var rows [][]any
 	for _, src := range renewed {
 		if err := src.save(s, src.signedFile()); err != nil {
 			return err
@@ -71,12 +72,10 @@ func runRenew(s *command.Session) error {
 			return err
 		}
 		c := src.contract
-		rows = append(rows, []string{
-			c.ID, humanize.FormatUint(c.Revision), humanize.FormatTime(c.Expiry), updatesCell(c), src.signedFile(),
-		})
+		rows = append(rows, []any{c.ID, c.Revision, noun.LastDay(c.Expiry), updatesCell(c), src.signedFile()})
 	}
 	return s.PrintValue(map[string]any{"renewed": len(renewed)}, func(p *command.Page) {
-		p.Table([]string{"ID", "REVISION", "EXPIRY", "UPDATES", "FILE"}, rows)
+		p.Table([]string{"ID", "REVISION", "EXPIRY|EXPIRY|VALID UNTIL", "UPDATES", "FILE!"}, rows)
 	})
 }
 

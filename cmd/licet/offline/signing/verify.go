@@ -166,16 +166,16 @@ func verifyBorrow(s *command.Session, token string, v *client.Verifier) error {
 	}
 	err := s.PrintValue(result, func(p *command.Page) {
 		p.Fields(
-			"valid", fmt.Sprint(result.Valid),
-			"lease", humanize.FormatUint(borrow.Lease),
+			"valid", noun.Code{Code: fmt.Sprint(result.Valid), Words: humanize.YesNo(result.Valid)},
+			"lease", borrow.Lease,
 			"pool", borrow.Pool,
 			"product", borrow.Product,
 			"user", borrow.User,
-			"client", borrow.Client,
-			"count", humanize.FormatUint(borrow.Count),
+			"client|client|host", borrow.Client,
+			"count", borrow.Count,
 			"cluster", borrow.Cluster,
-			"issued", humanize.FormatTime(borrow.Issued),
-			"expiry", humanize.FormatTime(borrow.Expiry),
+			"issued", borrow.Issued,
+			"expiry", borrow.Expiry,
 		)
 		if result.UpdatesUntil != nil {
 			p.Line("%s", noun.DescribeUpdates(borrow.Product, *result.UpdatesUntil))
@@ -197,14 +197,15 @@ func verifyKey(s *command.Session, key string, v *client.Verifier) error {
 	result := licenseKeyResult{State: phase, At: v.Now(), Ends: license.Ends(), LicenseKey: license}
 	err := s.PrintValue(result, func(p *command.Page) {
 		p.Fields(
-			"state", string(phase),
-			"instance", humanize.FormatUint(license.Serial),
+			"state", phase,
+			"instance", license.Serial,
 			"contract", license.Contract,
 			"cluster", license.Cluster,
-			"key revision", humanize.FormatUint(license.Revision),
-			"expiry", humanize.FormatTime(license.Expiry),
-			"grace", fmt.Sprintf("%d days", license.GraceDays),
-			"ends", humanize.FormatTime(result.Ends),
+			"key revision", license.Revision,
+			"expiry|expiry|", license.Expiry,
+			"grace|grace|", fmt.Sprintf("%d days", license.GraceDays),
+			"ends|ends|", result.Ends,
+			"||valid until", humanize.LastDayWithGrace(license.Expiry, result.Ends),
 		)
 		showAreas(p, "ALLOCATION", license.Allocation)
 	})
@@ -231,9 +232,9 @@ func singleLine(err error) string { return strings.ReplaceAll(err.Error(), "\n",
 
 // showAreas shows a table with a number of users for each area.
 func showAreas(p *command.Page, title string, users map[string]uint64) {
-	var rows [][]string
+	var rows [][]any
 	for _, area := range slices.Sorted(maps.Keys(users)) {
-		rows = append(rows, []string{area, humanize.FormatUint(users[area])})
+		rows = append(rows, []any{area, users[area]})
 	}
 	p.Line("")
 	p.Table([]string{"AREA", title}, rows)
@@ -288,16 +289,16 @@ func verifyUsage(s *command.Session, text string, v *client.Verifier) error {
 }
 
 // ShowUsage prints a contract's usage in one month. extraFields has pairs of names and values for the header.
-func ShowUsage(s *command.Session, p *command.Page, usage apiv1.ContractUsage, extraFields ...string) {
+func ShowUsage(s *command.Session, p *command.Page, usage apiv1.ContractUsage, extraFields ...any) {
 	if p.Spreadsheet {
 		p.Table(usageTable(usage))
 		s.PrintCaveats(p, slices.Concat(describeUnits(usage.Products), usageCaveats(usage))...)
 		return
 	}
-	fields := []string{
+	fields := []any{
 		"contract", usage.Contract,
-		"from", humanize.FormatTime(usage.From),
-		"until", humanize.FormatTime(usage.Until),
+		"from", noun.FirstDay(usage.From),
+		"until", noun.LastDay(usage.Until),
 	}
 	p.Fields(append(fields, extraFields...)...)
 	titles := []string{"PRODUCT", "PEAK", "OVERDRAFT"}
@@ -310,13 +311,13 @@ func ShowUsage(s *command.Session, p *command.Page, usage apiv1.ContractUsage, e
 }
 
 // usageTable has the products and the areas in one table, for a spreadsheet.
-func usageTable(usage apiv1.ContractUsage) (header []string, rows [][]string) {
+func usageTable(usage apiv1.ContractUsage) (header []string, rows [][]any) {
 	add := func(kind string, peaks map[string]apiv1.PeakUsage, hasHours bool) {
 		for _, row := range peakRows(peaks) {
 			if !hasHours {
 				row[len(row)-1] = ""
 			}
-			rows = append(rows, append([]string{usage.Contract, usage.From.Format("2006-01"), kind}, row...))
+			rows = append(rows, append([]any{usage.Contract, usage.From.Format("2006-01"), kind}, row...))
 		}
 	}
 	add("product", usage.Products, usage.DetailedFrom != nil)
@@ -367,12 +368,10 @@ func showPeaks(p *command.Page, titles []string, peaks map[string]apiv1.PeakUsag
 }
 
 // peakRows returns the name, the peak, the overdraft and the seat hours of each product or area.
-func peakRows(peaks map[string]apiv1.PeakUsage) (rows [][]string) {
+func peakRows(peaks map[string]apiv1.PeakUsage) (rows [][]any) {
 	for _, name := range slices.Sorted(maps.Keys(peaks)) {
 		usage := peaks[name]
-		hours := fmt.Sprintf("%.1f", float64(usage.SeatSeconds)/secondsPerHour)
-		peak, overdraft := humanize.FormatUint(usage.Peak), humanize.FormatUint(usage.Overdraft)
-		rows = append(rows, []string{name, peak, overdraft, hours})
+		rows = append(rows, []any{name, usage.Peak, usage.Overdraft, float64(usage.SeatSeconds) / secondsPerHour})
 	}
 	return rows
 }

@@ -27,6 +27,10 @@ func Customer() *cli.Command {
 		command.Verb{
 			Name:  "list",
 			Usage: "list the customers by renewal date",
+			Empty: command.Empty{
+				Items: "customers",
+				Next:  "`licet help customer add` shows how to add one.",
+			},
 			Run:   customerList,
 			Flags: command.ViewFlags(command.BoolFlag("removed", "also list the customers that were removed")),
 			About: "RENEWAL DUE is when the customer's next contract or pool expires. DENIALS counts the denials of\n" +

@@ -45,12 +45,14 @@ func Group() *cli.Command {
 		command.Verb{
 			Name:  "list",
 			Usage: "list the groups",
+			Empty: command.Empty{Items: "groups", Next: "Create one with `licet group create NAME --user USER`."},
 			Flags: command.ViewFlags(),
 			Run:   groupList,
 		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name:  "show",
 			Usage: "list the members of a group",
+			Empty: command.Empty{Items: "members", Next: "Add one with `licet group add GROUP --user USER`."},
 			Args:  name,
 			Flags: command.ViewFlags(),
 			Run:   groupShow,
@@ -96,9 +98,9 @@ func groupList(s *command.Session) error {
 func groupShow(s *command.Session) error {
 	return command.Query1(s, (*client.Client).Group, s.Args[0]).Print(func(p *command.Page, group apiv1.Group) {
 		p.Fields(noun.GroupColumns.Details(group)...)
-		var rows [][]string
+		var rows [][]any
 		for _, member := range noun.MembersOf(group.Members) {
-			rows = append(rows, []string{member})
+			rows = append(rows, []any{member})
 		}
 		p.Line("")
 		p.Table([]string{accountlist.MemberHeading}, rows)

@@ -41,18 +41,18 @@ func showKeys(s *command.Session) error {
 	}
 	return command.PrintAnswer(s, answer, func(p *command.Page, keys apiv1.Keys) {
 		p.SafeLine("cluster %s\n", keys.Cluster)
-		var rows [][]string
+		var rows [][]any
 		// The first signing key is the current one, and the others are its predecessors.
 		purpose := "license keys"
 		for _, key := range keys.SigningKeys {
-			rows = append(rows, []string{key.ID, purpose, command.PEMBody(key.Pem)})
+			rows = append(rows, []any{key.ID, purpose, command.PEMBody(key.Pem)})
 			purpose = "license keys, formerly"
 		}
 		for _, key := range keys.VendorKeys {
 			contracts := humanize.JoinNonEmpty(" of ", "contracts", key.Vendor)
-			rows = append(rows, []string{key.ID, contracts, command.PEMBody(key.Pem)})
+			rows = append(rows, []any{key.ID, contracts, command.PEMBody(key.Pem)})
 		}
-		p.Table([]string{"ID", "SIGNS", "PUBLIC KEY"}, rows)
+		p.Table([]string{"ID", "SIGNS", "PUBLIC KEY?"}, rows)
 		if len(keys.SigningKeys) > 0 {
 			p.SafeLine("\nTo bind a contract to this cluster, the vendor adds this line to it:\n  cluster_key: %s",
 				command.PEMBody(keys.SigningKeys[0].Pem))
@@ -104,13 +104,13 @@ func gossipKeyShow(s *command.Session) error {
 		return c.GossipKeys(s.Ctx())
 	}
 	return command.QueryFunc(s, read).Print(func(p *command.Page, list apiv1.GossipKeyList) {
-		var rows [][]string
+		var rows [][]any
 		for _, m := range list.Members {
 			key := cmp.Or(m.Key, "none")
 			if !m.Answers {
 				key = "does not answer"
 			}
-			rows = append(rows, []string{m.ID, key, m.Other, humanize.FormatUint(m.Generation)})
+			rows = append(rows, []any{m.ID, key, m.Other, m.Generation})
 		}
 		p.Table([]string{"NODE", "KEY", "ALSO ACCEPTS", "GENERATION"}, rows)
 		p.Line("\n%s", gossipKeysSummary(list.Members))
@@ -185,9 +185,9 @@ func signingKeyShow(s *command.Session) error {
 		return c.SigningKeys(s.Ctx())
 	}
 	return command.QueryFunc(s, read).Print(func(p *command.Page, list apiv1.SigningKeyList) {
-		var keys, members [][]string
+		var keys, members [][]any
 		for _, k := range list.Keys {
-			keys = append(keys, []string{k.ID, string(k.State)})
+			keys = append(keys, []any{k.ID, k.State})
 		}
 		missing := false
 		for _, member := range list.Members {
@@ -196,7 +196,7 @@ func signingKeyShow(s *command.Session) error {
 				hasKey = "does not answer"
 			}
 			missing = missing || member.Answers && !member.Current
-			members = append(members, []string{member.ID, hasKey})
+			members = append(members, []any{member.ID, hasKey})
 		}
 		p.Table([]string{"KEY", "STATE"}, keys)
 		p.Line("")

@@ -104,9 +104,9 @@ func showSettings(p *command.Page, settings apiv1.Settings) {
 		settings.JobWaitMinutes = defaults.JobWaitMinutes
 		settings.Currency = defaults.Currency
 	}
-	var rows [][]string
+	var rows [][]any
 	for _, field := range noun.SettingsChangeFields {
-		rows = append(rows, []string{field.Name, noun.FormatValue(field.Get(&settings))})
+		rows = append(rows, []any{field.Name, field.Cell(&settings)})
 	}
 	p.Table([]string{"SETTING", "VALUE"}, rows)
 }

@@ -25,6 +25,7 @@ func Token() *cli.Command {
 		tokenCreateVerb().Command(),
 		command.Verb{
 			Name: "list", Usage: "list the tokens, without their secrets", Run: tokenList,
+			Empty: command.Empty{Items: "tokens", Next: "Create one with `licet token create NAME --role ROLE`."},
 			Flags: command.ViewFlags(command.BoolFlag("revoked", "list revoked tokens instead")),
 			About: "The time of a token's last use is accurate to the hour.",
 		}.WithCustomerFlag().Command(),
@@ -104,7 +105,7 @@ func tokenSelf(s *command.Session) error {
 			Vendor:   principal.Vendor,
 			Names:    principal.Names,
 		})
-		p.Fields("actor", principal.Actor, "proved by", string(principal.Kind), "role", principal.Role, "scope", scope)
+		p.Fields("actor", principal.Actor, "proved by", principal.Kind, "role", principal.Role, "scope", scope)
 		if principal.Issuer != "" {
 			p.Fields("issuer", principal.Issuer, "subject", principal.Subject)
 		}

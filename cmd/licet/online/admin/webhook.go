@@ -52,7 +52,13 @@ func Webhook() *cli.Command {
 			About: "The URL is a secret that the cluster never shows, so you must " +
 				"specify it even if it doesn't change.",
 		}.Command(),
-		command.Verb{Name: "list", Usage: "list the webhooks", Flags: command.ViewFlags(), Run: webhookList}.Command(),
+		command.Verb{
+			Name: "list", Usage: "list the webhooks", Flags: command.ViewFlags(), Run: webhookList,
+			Empty: command.Empty{
+				Items: "webhooks",
+				Next:  "Create one with `licet settings webhook create NAME URL`.",
+			},
+		}.Command(),
 		command.Verb{
 			Name:         "delete",
 			BriefInPipes: true,
@@ -142,20 +148,18 @@ func webhookDelete(s *command.Session, name string) error {
 }
 
 func showWebhook(p *command.Page, w apiv1.Webhook) {
-	p.Fields("webhook", w.Name, "url", w.URL, "kinds", formatKinds(w.Kinds), "changed", humanize.FormatTime(w.Changed))
+	p.Fields("webhook", w.Name, "url", w.URL, "kinds", formatKinds(w.Kinds), "changed", w.Changed)
 }
 
 func formatKinds(kinds []string) string { return cmp.Or(strings.Join(kinds, ", "), "all") }
 
 func webhookList(s *command.Session) error {
 	return command.Query(s, (*client.Client).Webhooks).Print(func(p *command.Page, list apiv1.WebhookList) {
-		var rows [][]string
+		var rows [][]any
 		for _, w := range list.Webhooks {
-			ended := "-" // a webhook ends when its receiver responds with HTTP 410 (Gone)
-			if w.Ended != nil {
-				ended = humanize.FormatTime(*w.Ended)
-			}
-			rows = append(rows, []string{w.Name, w.URL, formatKinds(w.Kinds), ended})
+			// A webhook ends when its receiver responds with HTTP 410 (Gone).
+			ended := noun.ValueOr(w.Ended, noun.Code{Code: "-"})
+			rows = append(rows, []any{w.Name, w.URL, formatKinds(w.Kinds), ended})
 		}
 		p.Table([]string{"WEBHOOK", "URL", "KINDS", "ENDED"}, rows)
 	})
@@ -282,11 +286,16 @@ func Notification() *cli.Command {
 	return command.Group("notification", "list, test and resend the notifications that the cluster sends",
 		command.Verb{
 			Name: "list", Usage: "list the notifications, oldest first", Flags: command.ViewFlags(),
+			Empty: command.Empty{
+				Items: "notifications",
+				Next:  "licet sends one when, for example, a contract is about to end.",
+			},
 			Run: notificationList,
 		}.Command(),
 		command.Verb{
 			Name: "deliveries", Usage: "list the deliveries of notifications, and why any failed",
-			Run: listDeliveries,
+			Empty: command.Empty{Items: "deliveries"},
+			Run:   listDeliveries,
 			Flags: command.ViewFlags(
 				command.StringFlag("state", "show only deliveries in `STATE`: waiting, delivered or dead"),
 				command.StringFlag("notice", "show only deliveries of notification number `NOTICE`")),
@@ -310,12 +319,10 @@ func notificationList(s *command.Session) error {
 		return c.Notices(s.Ctx(), client.NumberPage{After: after}, o...)
 	}
 	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.NoticeList) {
-		var rows [][]string
+		var rows [][]any
 		for _, n := range list.Notices {
-			rows = append(rows, []string{
-				humanize.FormatUint(n.ID), humanize.FormatTime(n.Time), n.Kind, n.Contract, n.Address, n.Subject,
-			})
+			rows = append(rows, []any{n.ID, n.Time, noun.Words(n.Kind), n.Contract, n.Address, noun.Prose(n.Subject)})
 		}
-		p.Table([]string{"NOTICE|NOTIFICATION", "TIME", "KIND", "CONTRACT", "MAILED TO", "SUBJECT"}, rows)
+		p.Table([]string{"NOTICE|NOTIFICATION", "TIME", "KIND?", "CONTRACT?", "MAILED TO?", "SUBJECT!"}, rows)
 	})
 }

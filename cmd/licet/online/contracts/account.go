@@ -71,6 +71,7 @@ func Account() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "list", Usage: "list the named users of an instance", Args: []string{"INSTANCE"},
+			Empty: command.Empty{Items: "named users", Next: "Add one with `licet account create INSTANCE NAME`."},
 			Flags: command.ViewFlags(), Run: command.WithArg(readSerial, accountList),
 		}.Command(),
 		command.Verb{
@@ -79,7 +80,8 @@ func Account() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "totals", Usage: "list how many named users an instance or a contract has in each area",
-			Args: []string{"[INSTANCE]"}, Run: accountTotals,
+			Empty: command.Empty{Items: "areas"},
+			Args:  []string{"[INSTANCE]"}, Run: accountTotals,
 			Flags: command.ViewFlags(command.StringFlag("contract", "count all instances of `CONTRACT`")),
 		}.Command(),
 		accountImportVerb().Command(),
@@ -331,38 +333,36 @@ func markProviderBlock(p *command.Page, a *apiv1.Account) {
 func showAccount(p *command.Page, result apiv1.AccountChanged) {
 	account := result.Account
 	markProviderBlock(p, &account)
-	state := noun.AccountState(account).Code
+	var state any = noun.AccountState(account)
 	if result.Deleted {
 		state = "deleted"
 	}
-	fields := []string{
-		"instance", humanize.FormatUint(account.Serial),
+	fields := []any{
+		"instance", account.Serial,
 		"account", account.Name,
 		"area", account.Area,
 		"state", state,
-		"created", humanize.FormatTime(account.Created),
-		"changed", humanize.FormatTime(account.Changed),
+		"created", account.Created,
+		"changed", account.Changed,
 	}
 	if account.Exempt {
-		fields = append(fields, "never dormant", noun.DormancyExemption(account))
+		fields = append(fields, "never dormant", noun.Prose(noun.DormancyExemption(account)))
 	}
 	if account.Login != nil {
-		loginState := "allowed"
+		loginState := noun.Textf("allowed")
 		if !account.Login.Allowed {
-			loginState = p.ChooseWording("refused|denied") + " (" + account.Login.Reason + ")"
+			loginState = noun.Textf("%s (%s)", p.ChooseWording("refused|denied"), noun.Words(account.Login.Reason))
 		}
-		fields = append(fields, "login", loginState, "last login", noun.FormatValue(noun.LastLogin(account)))
+		fields = append(fields, "login", loginState, "last login", noun.LastLogin(account))
 	}
 	p.Fields(fields...)
 }
 
 func showTotals(p *command.Page, areas map[string]apiv1.AreaTotals) {
-	var rows [][]string
+	var rows [][]any
 	for _, name := range slices.Sorted(maps.Keys(areas)) {
 		x := areas[name]
-		rows = append(rows, []string{
-			name, humanize.FormatUint(x.Maximum), humanize.FormatUint(x.Active), humanize.FormatUint(x.Blocked),
-		})
+		rows = append(rows, []any{name, x.Maximum, x.Active, x.Blocked})
 	}
 	p.Table([]string{"AREA", "MAXIMUM", "ACTIVE", "BLOCKED"}, rows)
 }

@@ -110,16 +110,16 @@ func dormantExempt(s *command.Session, serial uint64) error {
 }
 
 func showDormant(p *command.Page, dormant apiv1.DormantAccounts) {
-	p.Fields("blocked as dormant", humanize.FormatUint(dormant.Total))
+	p.Fields("blocked as dormant", dormant.Total)
 	if warning := noun.DormancyWarning(dormant); warning != "" {
 		p.Line("\nWarning: %s", warning)
 	}
 	if dormant.Total == 0 {
 		return
 	}
-	rows := make([][]string, len(dormant.Accounts))
+	rows := make([][]any, len(dormant.Accounts))
 	for i, name := range dormant.Accounts {
-		rows[i] = []string{name}
+		rows[i] = []any{name}
 	}
 	p.Line("")
 	p.Table([]string{"ACCOUNT"}, rows)

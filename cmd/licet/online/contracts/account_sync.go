@@ -20,7 +20,6 @@ import (
 	"github.com/licet/licet/cmd/licet/online/directory"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/sheet"
@@ -271,7 +270,7 @@ func showSync(p *command.Page, list []apiv1.StagedAccount, x apiv1.Synced) {
 		listedResults = []string{"created_active", "created_blocked", "activated", "moved", "renamed"}
 	}
 	counts := map[string]int{}
-	var rows [][]string
+	var rows [][]any
 	for i, result := range noun.SyncResults(x) {
 		// The results are in the order of the list, and Renamed holds sorted indexes into the list.
 		if _, renamed := slices.BinarySearch(x.Renamed, uint32(i)); renamed && result == "unchanged" {
@@ -279,18 +278,18 @@ func showSync(p *command.Page, list []apiv1.StagedAccount, x apiv1.Synced) {
 		}
 		counts[result]++
 		if i < len(list) && slices.Contains(listedResults, result) {
-			rows = append(rows, []string{list[i].Name, list[i].Area, result})
+			rows = append(rows, []any{list[i].Name, list[i].Area, noun.Words(result)})
 		}
 	}
-	var fields []string
+	var fields []any
 	for _, result := range slices.Sorted(maps.Keys(counts)) {
-		fields = append(fields, result, fmt.Sprint(counts[result]))
+		fields = append(fields, result+"|"+result+"|"+noun.Words(result).Words, counts[result])
 	}
 	if x.MissingTotal > 0 {
-		fields = append(fields, "blocked, not listed", humanize.FormatUint(x.MissingTotal))
+		fields = append(fields, "blocked, not listed", x.MissingTotal)
 	}
 	for _, name := range x.Missing {
-		rows = append(rows, []string{name, "", "not_listed"})
+		rows = append(rows, []any{name, "", noun.Words("not_listed")})
 	}
 	p.Fields(fields...)
 	if len(rows) > 0 {

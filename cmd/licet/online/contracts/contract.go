@@ -35,6 +35,10 @@ func Contract() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "list", Usage: "list the contracts, and what ends soon", Run: contractList,
+			Empty: command.Empty{
+				Items: "contracts",
+				Next:  "Load the file from your vendor with `licet contract load FILE`.",
+			},
 			Flags: command.ViewFlags(
 				command.StringFlag("ending", "list only what ends in the next `DAYS`, such as 90")),
 			About: "In a terminal, a second table shows what ends in the next 90 days: contracts, extra seats, updates,\n" +
@@ -245,6 +249,10 @@ func quotaGroup() *cli.Command {
 	return command.Group("quota", "limit how much of a contract each site can use",
 		command.Verb{
 			Name: "list", Usage: "list the quotas of a contract, and how much of each is used", Args: args[:1],
+			Empty: command.Empty{
+				Items: "quotas",
+				Next:  "`licet help contract quota set` shows how to give a site one.",
+			},
 			Flags: command.ViewFlags(), Run: quotaList,
 		}.Command(),
 		command.Verb{
@@ -335,12 +343,10 @@ func quotaDelete(s *command.Session) error {
 }
 
 func showQuotas(p *command.Page, list ...apiv1.Share) {
-	var rows [][]string
+	var rows [][]any
 	for _, quota := range list {
 		for _, line := range quota.Lines {
-			rows = append(rows, []string{
-				quota.Site, line.Of, line.Name, humanize.FormatUint(line.Share), humanize.FormatUint(line.Taken),
-			})
+			rows = append(rows, []any{quota.Site, line.Of, line.Name, line.Share, line.Taken})
 		}
 	}
 	p.Table([]string{"SITE", "OF", "NAME", "SHARE|QUOTA", "TAKEN"}, rows)

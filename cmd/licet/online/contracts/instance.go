@@ -39,6 +39,7 @@ func Instance() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "list", Usage: "list the instances", Run: instanceList,
+			Empty: command.Empty{Items: "instances", Next: "`licet help instance create` shows how to create one."},
 			Flags: command.ViewFlags(command.StringFlag("contract", "list only the instances of `CONTRACT`")),
 		}.Command(),
 		command.Verb{

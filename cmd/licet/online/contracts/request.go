@@ -35,6 +35,10 @@ func requestGroup() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "list", Usage: "list the requests, oldest first", Run: requestList,
+			Empty: command.Empty{
+				Items: "requests to a vendor",
+				Next:  "`licet help contract request create` shows how to send one.",
+			},
 			Flags: command.ViewFlags(command.StringFlag("contract", "list only the requests for `CONTRACT`")),
 		}.Command(),
 		command.Verb{

@@ -28,7 +28,10 @@ func vendorGroup() *cli.Command {
 				"The vendor's contracts are named NAME:ID, which can be at most 64 bytes long, so keep NAME\n" +
 				"short. You can refer to a contract by its ID alone as long as no other vendor uses the same ID.",
 		}.Command(),
-		command.Verb{Name: "list", Usage: "list the vendors", Flags: command.ViewFlags(), Run: vendorsList}.Command(),
+		command.Verb{
+			Name: "list", Usage: "list the vendors", Flags: command.ViewFlags(), Run: vendorsList,
+			Empty: command.Empty{Items: "vendors", Next: "`licet help contract vendor add` shows how to add one."},
+		}.Command(),
 		command.Verb{
 			Name:  "rename",
 			Usage: "give the cluster's first vendor a name",
@@ -96,6 +99,10 @@ func vendorKeyGroup() *cli.Command {
 	return command.Group("key", "list and rotate the vendor keys that the cluster accepts",
 		command.Verb{
 			Name: "list", Usage: "list the vendor keys in order of rank", Flags: command.ViewFlags(),
+			Empty: command.Empty{
+				Items: "vendor keys",
+				Next:  "`licet help contract vendor add` shows how to add a vendor.",
+			},
 			Run:   vendorKeyList,
 			About: "A key can revoke the same vendor's keys that are listed after it.",
 		}.Command(),
@@ -151,7 +158,7 @@ func vendorKeyApply(s *command.Session) error {
 
 func vendorKeyList(s *command.Session) error {
 	return command.Query(s, (*client.Client).VendorKeys).Print(func(p *command.Page, list apiv1.VendorKeyList) {
-		var rows [][]string
+		var rows [][]any
 		ranks := map[string]int{}
 		// Scripts parse the values that earlier releases printed into a pipe, so only the brief output, which is for
 		// people, has the current wording.
@@ -162,27 +169,27 @@ func vendorKeyList(s *command.Session) error {
 		for _, key := range list.VendorKeys {
 			ranks[key.Vendor]++
 			state := active
-			since := atStart
+			var since any = atStart
 			var actor, signedWith string
 			if key.Limits != nil {
 				state = active + ", with limits"
 			}
 			if key.Added != nil {
-				since = humanize.FormatTime(*key.Added)
+				since = *key.Added
 				actor = key.AddedBy
 				signedWith = key.AddedWith
 			}
 			if key.Revoked != nil {
 				state = "revoked"
-				since = humanize.FormatTime(*key.Revoked)
+				since = *key.Revoked
 				actor = key.RevokedBy
 				signedWith = key.RevokedWith
 			}
 			rank := humanize.JoinNonEmpty(" of ", strconv.Itoa(ranks[key.Vendor]), key.Vendor)
-			rows = append(rows, []string{
+			rows = append(rows, []any{
 				rank, key.ID, key.Name, state, since, actor, signedWith, command.PEMBody(key.Pem),
 			})
 		}
-		p.Table([]string{"RANK", "ID", "NAME", "STATE", "SINCE", "BY", "SIGNED WITH", "PUBLIC KEY"}, rows)
+		p.Table([]string{"RANK", "ID", "NAME", "STATE", "SINCE", "BY?", "SIGNED WITH?", "PUBLIC KEY?"}, rows)
 	})
 }

@@ -123,11 +123,15 @@ func runDoctor(s *command.Session) error {
 	return &command.Failure{
 		Exit: command.ExitInternal, Code: "unhealthy",
 		Detail: fmt.Sprintf("%d of %d checks failed.", failures, len(d.Findings)),
-		Next:   "Follow the next step under each failed check, starting at the top. Then run the command again.",
+		Next:   "Follow the next step under each failed check, starting with the first. Then run the command again.",
 	}
 }
 
 func (d *doctor) show(p *command.Page) {
+	if p.AtTerminal() {
+		d.showProblemsLast(p)
+		return
+	}
 	for _, finding := range d.Findings {
 		name := finding.Check
 		if p.Short { // the output is for a person, not for a script
@@ -140,6 +144,35 @@ func (d *doctor) show(p *command.Page) {
 	}
 	p.Line("\n%s: %d ok, %s, %d failed", humanize.Plural(len(d.Findings), "check"),
 		d.Count(health.Passed), humanize.Plural(d.Count(health.Warning), "warning"), d.Count(health.Failed))
+}
+
+// showProblemsLast lists the checks that have passed, then the warnings, and then the failures, which stay on the
+// screen. Findings with the same next step are one problem.
+func (d *doctor) showProblemsLast(p *command.Page) {
+	line := func(x health.Finding) {
+		p.Labelled(fmt.Sprintf("%-4s  %-13s ", x.Result, x.Title()), string(x.Result), x.Detail)
+	}
+
+	problems := d.Problems()
+	for _, finding := range d.Findings {
+		if finding.Result == health.Passed {
+			line(finding)
+		}
+	}
+
+	p.Gap()
+	if len(problems) == 0 {
+		p.Line("licet has found no problems.")
+		return
+	}
+	p.Line("licet has found %s:", humanize.Plural(len(problems), "problem"))
+	for _, problem := range problems {
+		p.Gap()
+		line(problem)
+		if problem.Next != "" {
+			p.Labelled("      next: ", "", problem.Next)
+		}
+	}
 }
 
 // checkEndpoints checks the cluster at the endpoints, including the members that are not among them.

@@ -24,7 +24,7 @@ import (
 func Status() *cli.Command {
 	return command.Verb{
 		Name: "status", Usage: "show the health of the cluster", Run: showStatus,
-		Flags: command.WatchFlags(command.BoolFlag("all", "query all members, not only the endpoints")),
+		Flags: command.WatchFlags(command.BoolFlag("all", "query all members, not only the endpoints, as on a terminal")),
 		About: "The command also shows broken links between nodes, what the loss of each site would mean, how many\n" +
 			"seats would be lost in a network partition and, after an upgrade, whether you can still roll back.\n" +
 			"Exit code 6: no leader was found. Exit code 1: the nodes are inconsistent with each other.\n" +
@@ -54,9 +54,10 @@ func showStatus(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	snapshot := takeSnapshot(s, c, s.Bool("all"))
-	if snapshot.PublicURL() != "" {
-		// Clients use the public URL, so it is no fault if a healthy member can't be reached at its own address.
+	snapshot := takeSnapshot(s, c, s.Bool("all") || s.AtTerminal())
+	if snapshot.PublicURL() != "" || !s.Bool("all") {
+		// Clients use the public URL or the endpoints, so it is no fault if a healthy member can't be reached at its own
+		// address.
 		snapshot.DropIndirectNodes()
 	}
 	diagnosis := snapshot.Diagnose()
@@ -120,9 +121,14 @@ func showCluster(p *command.Page, snapshot *health.Snapshot, diagnosis health.Di
 		p.Line("%s", diagnosis.Summary)
 		return
 	}
-	showNodes(p, snapshot.Nodes)
-	showResources(p, snapshot.Statuses())
-	p.SafeLine("\n%s", diagnosis.Summary)
+	if p.AtTerminal() {
+		showWholeCluster(p, snapshot, diagnosis)
+		p.Gap()
+	} else {
+		showNodes(p, snapshot.Nodes)
+		showResources(p, snapshot.Statuses())
+		p.SafeLine("\n%s", diagnosis.Summary)
+	}
 	members := topology.Cluster(snapshot.Members)
 	if address := snapshot.PublicURL(); address != "" && members != nil {
 		p.SafeLine("Healthy members behind the public address %s: %d of %d.",
@@ -137,6 +143,44 @@ func showCluster(p *command.Page, snapshot *health.Snapshot, diagnosis health.Di
 	}
 }
 
+// showWholeCluster has the summary, and one row for each member, whether or not it has responded.
+func showWholeCluster(p *command.Page, snapshot *health.Snapshot, diagnosis health.Diagnosis) {
+	if diagnosis.State == health.Working { // any other summary ends the output, as its error
+		p.SafeLine("%s\n", diagnosis.Summary)
+	}
+
+	var rows [][]any
+	for _, x := range snapshot.Overview() {
+		status := cmp.Or(x.Status, new(apiv1.NodeStatus))
+		var disk, certificate, behind, term, index any
+		if status.Disk != nil {
+			disk = command.Drawing(formatFreeDisk(status.Disk))
+		}
+		if status.CertificateEnds != nil {
+			certificate = noun.Day(*status.CertificateEnds)
+		}
+		if x.Status != nil {
+			behind, term, index = health.UnappliedEntries(status.Consensus), status.Consensus.Term, status.State.Index
+		}
+		_, clock := describeClock(status.Clock)
+		rows = append(rows, []any{
+			cmp.Or(x.ID, x.Endpoint), x.Site, x.Role, x.State, disk, x.Version, clock, certificate, x.Endpoint,
+			noun.FormatLastContact(status.Consensus.LastContactMs), behind, term, index,
+			health.ShortDigest(status.State.Digest),
+		})
+	}
+
+	header := []string{"NODE", "SITE!", "ROLE!", "STATE!", "DISK FREE", "VERSION", "CLOCK", "CERTIFICATE UNTIL"}
+	if p.Wide {
+		header = append(header, "ENDPOINT", "LAST CONTACT", "TO APPLY", "TERM", "INDEX", "DIGEST")
+	}
+	p.Table(header, rows)
+}
+
+func formatFreeDisk(disk *apiv1.DiskSpace) string {
+	return health.FormatBytes(disk.FreeBytes) + " (" + health.FormatFreeShare(disk) + ")"
+}
+
 func showProblems(p *command.Page, problems health.Problems) {
 	for _, problem := range problems {
 		p.SafeLine("- %s", problem.Detail)
@@ -145,21 +189,21 @@ func showProblems(p *command.Page, problems health.Problems) {
 }
 
 func showNodes(p *command.Page, nodes []health.Node) {
-	var rows [][]string
+	var rows [][]any
 	for _, node := range nodes {
 		if node.Status == nil {
-			rows = append(rows, []string{"", node.Endpoint, "", "", "", "", "", "", "no"})
+			rows = append(rows, []any{"", node.Endpoint, "", "", "", "", "", "", "no"})
 			continue
 		}
 		status := node.Status
-		rows = append(rows, []string{
+		rows = append(rows, []any{
 			status.ID,
 			node.Endpoint,
 			status.Site,
 			string(status.Role),
 			status.Leader,
-			humanize.FormatUint(status.Consensus.Term),
-			humanize.FormatUint(status.State.Index),
+			status.Consensus.Term,
+			status.State.Index,
 			health.ShortDigest(status.State.Digest),
 			humanize.YesNo(status.Ready),
 		})
@@ -172,18 +216,18 @@ func showResources(p *command.Page, statuses []*apiv1.NodeStatus) {
 	if len(statuses) == 0 {
 		return
 	}
-	var rows [][]string
+	var rows [][]any
 	for _, status := range statuses {
 		var disk, certificate string
 		if status.Disk != nil {
-			disk = health.FormatBytes(status.Disk.FreeBytes) + " (" + health.FormatFreeShare(status.Disk) + ")"
+			disk = formatFreeDisk(status.Disk)
 		}
 		if status.CertificateEnds != nil {
 			certificate = health.FormatExpiry(*status.CertificateEnds)
 		}
 		pipeClock, terminalClock := describeClock(status.Clock)
-		rows = append(rows, []string{
-			status.ID, status.Version, humanize.FormatUint(health.UnappliedEntries(status.Consensus)),
+		rows = append(rows, []any{
+			status.ID, status.Version, health.UnappliedEntries(status.Consensus),
 			noun.FormatLastContact(status.Consensus.LastContactMs), strconv.Itoa(status.Queue.Waiting),
 			pipeClock, terminalClock, disk, certificate,
 		})

@@ -25,6 +25,7 @@ func Audit() *cli.Command {
 		command.Verb{
 			Name:  "list",
 			Usage: "list the newest audit entries, or search them",
+			Empty: command.Empty{Items: "audit entries"},
 			Run:   auditList,
 			Flags: command.ViewFlags(
 				command.StringFlag("limit", "show at most `N` entries, 1 to 1000"),
@@ -39,6 +40,7 @@ func Audit() *cli.Command {
 				command.StringFlag("kind", "only changes of `KIND`, such as create_instance"),
 				command.StringFlag("outcome", "only changes with `OUTCOME`: ok, or a code such as contract_exhausted"),
 				command.StringFlag("request-id", "only the change with request `ID`"),
+				command.BoolFlag("all", "on a terminal, also show licet's own bookkeeping, as a pipe always gets it"),
 				command.BoolFlag("changes", "leave out the requests for seats, and licet's own bookkeeping"),
 			),
 			About: "Each change has an audit entry that says who requested what, and the outcome. Older entries, which the\n" +
@@ -108,7 +110,13 @@ func searchAudit(s *command.Session, page client.AuditPage) (*client.Answer[apiv
 	if end > 0 && !forward {
 		page.Before = min(end, cmp.Or(page.Before, end))
 	}
-	answer, err := command.Query1(s, (*client.Client).SearchAudit, page).Send()
+	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
+		if s.AtTerminal() {
+			return readForTerminal(s, c, page, o)
+		}
+		return c.SearchAudit(s.Ctx(), page, o...)
+	}
+	answer, err := command.QueryFunc(s, read).Send()
 	if err != nil || end == 0 {
 		return answer, err
 	}
@@ -147,7 +155,7 @@ func describeMissingEntries(a *client.Answer[apiv1.AuditList]) (notes []string) 
 // printAuditNotes says where the entries came from, and how to see more.
 func printAuditNotes(s *command.Session, answer *client.Answer[apiv1.AuditList], page client.AuditPage) {
 	if len(answer.Value.Rows) == 0 && (page.Kind != "" || page.Outcome != "") {
-		s.Note("no entry matches; `licet audit list` shows how kinds and outcomes are spelled")
+		s.Note("no entry matches; `licet audit list -o wide` shows how kinds and outcomes are spelled")
 	}
 	if len(answer.Value.Rows) > 0 && answer.Value.Rows[0].Source == apiv1.AuditSourceFile {
 		// Oldest is the first entry that the cluster still keeps in its state.
@@ -164,16 +172,20 @@ func printAuditNotes(s *command.Session, answer *client.Answer[apiv1.AuditList],
 
 // ShowAuditList shows audit entries as a table.
 func ShowAuditList(p *command.Page, list apiv1.AuditList) {
+	if p.AtTerminal() {
+		showSentences(p, list.Rows)
+		return
+	}
 	if p.Short {
 		showShortAudit(p, list)
 		return
 	}
 	header := []string{"ROW|ENTRY", "TIME", "ACTOR", "KIND", "SUBJECT", "OUTCOME", "TOKEN", "WHAT HAPPENED"}
-	var rows [][]string
+	var rows [][]any
 	for _, row := range list.Rows {
-		rows = append(rows, []string{
-			humanize.FormatUint(row.Seq),
-			humanize.FormatTime(row.Time),
+		rows = append(rows, []any{
+			row.Seq,
+			row.Time,
 			noun.Actor(row),
 			row.Kind,
 			string(row.Subject),
@@ -184,21 +196,21 @@ func ShowAuditList(p *command.Page, list apiv1.AuditList) {
 	}
 	for _, optional := range []string{"TOKEN", "WHAT HAPPENED"} {
 		column := slices.Index(header, optional)
-		if !p.Spreadsheet && !slices.ContainsFunc(rows, func(row []string) bool { return row[column] != "" }) {
+		if !p.Spreadsheet && !slices.ContainsFunc(rows, func(row []any) bool { return row[column] != "" }) {
 			header[column] = "" // hides the column
 		}
 	}
 	p.Table(header, rows)
 }
 
-// showShortAudit prints the narrow table for terminals. An entry's subject appears only if it has no summary.
+// showShortAudit prints the narrow table of -o short. An entry's subject appears only if it has no summary.
 func showShortAudit(p *command.Page, list apiv1.AuditList) {
-	var rows [][]string
+	var rows [][]any
 	for _, row := range list.Rows {
 		summary := humanize.JoinNonEmpty(": ", noun.ChangedObject(row),
 			cmp.Or(noun.SummariseEntry(row, humanize.FormatTime), string(row.Subject)))
-		rows = append(rows, []string{
-			humanize.FormatUint(row.Seq), humanize.FormatTime(row.Time),
+		rows = append(rows, []any{
+			row.Seq, row.Time,
 			noun.Actor(row), row.Kind, row.Outcome, summary,
 		})
 	}
@@ -231,16 +243,19 @@ func auditShow(s *command.Session) error {
 }
 
 func showAuditEntry(p *command.Page, entry apiv1.AuditRow) {
+	if p.AtTerminal() {
+		p.SafeLine("%s\n", string(sentenceOf(entry)))
+	}
 	p.Fields(
-		"row|entry", humanize.FormatUint(entry.Seq),
-		"time", humanize.FormatTime(entry.Time),
-		"index", humanize.FormatUint(entry.Index),
+		"row|entry", entry.Seq,
+		"time", entry.Time,
+		"index", entry.Index,
 		"actor", noun.Actor(entry),
 		"token", noun.ActorToken(entry),
 		"request id", entry.RequestID,
-		"kind", entry.Kind,
-		"subject", string(entry.Subject),
-		"outcome", entry.Outcome,
+		"kind", noun.Words(entry.Kind),
+		"subject|subject|", string(entry.Subject),
+		"outcome", noun.Words(entry.Outcome),
 		"repeats", noun.RepeatedDenials(entry),
 		"chain|chain hash", entry.Chain,
 		"source", string(entry.Source),
@@ -258,12 +273,12 @@ func showAuditEntry(p *command.Page, entry apiv1.AuditRow) {
 
 // showEntryEffects lists the fields and the seats that an entry has changed.
 func showEntryEffects(p *command.Page, entry apiv1.AuditRow) {
-	var changes, seats [][]string
+	var changes, seats [][]any
 	for _, c := range entry.Changes {
-		changes = append(changes, []string{c.Field, c.Before, c.After})
+		changes = append(changes, []any{c.Field, noun.Prose(c.Before), noun.Prose(c.After)})
 	}
 	for _, seat := range entry.Seats {
-		seats = append(seats, []string{
+		seats = append(seats, []any{
 			noun.LeaseOrTicket(seat),
 			seat.User,
 			seat.Client,
@@ -271,7 +286,7 @@ func showEntryEffects(p *command.Page, entry apiv1.AuditRow) {
 			seat.Product,
 			seat.CostCentre,
 			fmt.Sprintf("%+d", seat.Seats),
-			noun.SeatEvent(seat, humanize.FormatTime),
+			noun.Prose(noun.SeatEvent(seat, humanize.FormatTime)),
 		})
 	}
 	if len(changes) > 0 {
@@ -281,7 +296,7 @@ func showEntryEffects(p *command.Page, entry apiv1.AuditRow) {
 	if len(seats) > 0 {
 		p.Line("")
 		p.Table([]string{
-			"SEAT", "USER", "CLIENT|HOST", "POOL", "PRODUCT", "COST CENTRE", "IN USE", "WHAT HAPPENED",
+			"SEAT", "USER", "CLIENT|HOST?", "POOL", "PRODUCT?", "COST CENTRE?", "IN USE?", "WHAT HAPPENED!",
 		}, seats)
 	}
 	if omitted := entry.SeatsOmitted + entry.ChangesOmitted; omitted > 0 {
@@ -334,6 +349,11 @@ func showEvents(s *command.Session) error {
 		}
 		// The columns have fixed widths, because later events are not known yet.
 		err = s.PrintValue(entry, func(p *command.Page) {
+			if p.AtTerminal() {
+				label := fmt.Sprintf("%-8d %s  ", entry.Seq, p.Clock(entry.Time))
+				p.Labelled(label, "", string(sentenceOf(entry)))
+				return
+			}
 			p.SafeLine("%-8d %s  %-18s %-12s %s",
 				entry.Seq, humanize.FormatTime(entry.Time), entry.Event, entry.Actor, summariseEvent(entry))
 		})

@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/internal/audit/auditdir"
 	"github.com/licet/licet/internal/audit/auditfile"
 	"github.com/licet/licet/internal/audit/verify"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -361,28 +362,27 @@ func reportVerification(s *command.Session, v *verification) error {
 }
 
 func showVerification(p *command.Page, v *verification) {
-	var rows [][]string
+	var rows [][]any
 	for _, report := range v.Reports {
-		damaged := uint64(len(report.Faults) + report.OmittedFaults) //nolint:gosec // G115: a count or a length is not negative
-		rows = append(rows, []string{
+		rows = append(rows, []any{
 			report.Dir,
 			report.Node,
-			humanize.FormatUint(report.FirstSeq),
-			humanize.FormatUint(report.LastSeq),
-			humanize.FormatUint(report.StoredEntries),
-			humanize.FormatUint(uint64(len(report.Gaps))),
-			humanize.FormatUint(damaged),
+			report.FirstSeq,
+			report.LastSeq,
+			report.StoredEntries,
+			len(report.Gaps),
+			len(report.Faults) + report.OmittedFaults,
 		})
 	}
 	if len(rows) > 0 {
 		p.Table([]string{"FILES", "NODE", "FIRST", "LAST", "ROWS|ENTRIES", "GAPS", "DAMAGE"}, rows)
 	}
-	var nodes [][]string
+	var nodes [][]any
 	for _, n := range v.Nodes {
-		nodes = append(nodes, []string{n.Endpoint, n.Node, humanize.FormatUint(n.Last), n.Chain, n.Problem})
+		nodes = append(nodes, []any{n.Endpoint, n.Node, n.Last, n.Chain, noun.Prose(n.Problem)})
 	}
 	if len(nodes) > 0 {
-		p.Table([]string{"ENDPOINT", "NODE", "LAST", "CHAIN|CHAIN HASH", "PROBLEM"}, nodes)
+		p.Table([]string{"ENDPOINT", "NODE", "LAST", "CHAIN|CHAIN HASH?", "PROBLEM!"}, nodes)
 	}
 	showVerificationFindings(p, v)
 	state := v.State

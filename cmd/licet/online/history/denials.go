@@ -27,6 +27,10 @@ var summaryFlags = []string{"by", "within", "names", "picture", "from", "to", "v
 func Denials() *cli.Command {
 	return command.Verb{
 		Name: "denials", Usage: "list who was denied a seat and why, or count the denials of a period",
+		Empty: command.Empty{
+			Items: "denials",
+			Next:  "The list covers the last 24 hours, and --summary counts older denials too.",
+		},
 		Run: denials, BriefInPipes: true,
 		Flags: reportFlags(command.WatchFlags(
 			command.StringFlag("user", "only the denials of `USER`; in a summary, this implies --names"),

@@ -44,15 +44,20 @@ func Person() *cli.Command {
 		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name: "blocked", Usage: "list the people who are blocked, or will be",
+			Empty: command.Empty{
+				Items: "blocked people",
+				Next:  "When somebody leaves, run `licet person block NAME`.",
+			},
 			Flags: command.ViewFlags(), Run: personBlocked, BriefInPipes: true,
 		}.WithCustomerFlag().Command(),
 		personRenameVerb().WithCustomerFlag().Command(),
 		command.Verb{
-			Name: "show", Usage: "export all data that is stored about a person, as JSON", Args: []string{"NAME"},
+			Name: "show", Usage: "show a person's seats and denials, or export all their data", Args: []string{"NAME"},
 			Run:   personShow,
-			Flags: command.ReadFlags(command.StringFlag("out", "write to `FILE`, which only you can read")),
-			About: "NAME is a login or an e-mail address. The file lists no other users, so you can hand it over. " +
-				"docs/privacy.md explains it.",
+			Flags: command.ReadFlags(command.StringFlag("out", "export to `FILE`, which only you can read")),
+			About: "NAME is a login or an e-mail address. With --out, with -o json or into a pipe, the command exports\n" +
+				"all data that is stored about the person, as JSON. The export lists no other users, so you can hand\n" +
+				"it over. docs/privacy.md explains it.",
 		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name:  "forget",
@@ -68,10 +73,6 @@ func Person() *cli.Command {
 				"With --customer, or with a customer's own token, only that customer's data about the person is erased.",
 		}.WithCustomerFlag().Command(),
 	)
-}
-
-func personShow(s *command.Session) error {
-	return command.ExportPersonalData(s, "the data about "+s.Args[0], (*client.Client).Person)
 }
 
 // personForget erases a person's data, waits until the nodes have removed it from their disks, and says what remains.
@@ -153,9 +154,9 @@ func printCopies(p *command.Page, result apiv1.PersonForgotten) {
 	p.Line("\nAny other node erases the name from its disk automatically, as soon as it is running. " +
 		"Exports and copies of the audit trail still contain the name.")
 	p.Line("%s See backup.dir, backup.copy_dir and backup.copy_command.", noun.ScheduledBackupsNote)
-	var rows [][]string
+	var rows [][]any
 	for _, b := range result.Backups {
-		rows = append(rows, []string{humanize.FormatTime(b.Time), b.Actor, b.Node})
+		rows = append(rows, []any{b.Time, b.Actor, b.Node})
 	}
 	if len(rows) == 0 {
 		p.Line("The cluster knows of no other backup.")

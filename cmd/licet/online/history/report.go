@@ -31,25 +31,33 @@ import (
 
 const defaultExtraSeats = "1,2,5,10"
 
+var noUsage = command.Empty{
+	Items: "usage",
+	Next:  "Reports begin with the first checkout in a pool; `licet pool list` shows the pools.",
+}
+
 // Report is `licet report`.
 func Report() *cli.Command {
 	group := command.Group("report", "report on usage, peaks and idle seats, and recommend how many seats to buy",
 		command.Verb{
 			Name:  "usage",
 			Usage: "show the peak and the average of seats in use, for each hour, day or month",
+			Empty: noUsage,
 			Run:   reportAction("usage", reportUsage),
 			Flags: reportFlags(command.WatchFlags(
 				command.StringFlag("by", "one row for each `UNIT`: hour, day or month, in UTC (default: day)"),
 				command.StringFlag("per",
 					"one row for each `UNIT`: pool, product, pool-product, site or total (default: pool)"),
 				pictureFlag())...),
-			About: "PEAK is the highest number of seats in use at the same time, including offered and lingering seats. AVERAGE is the\n" +
+			About: "A terminal gets one row with a sparkline for each pool, unless you add -o wide, or --by for up to 200 rows.\n" +
+				"PEAK is the highest number of seats in use at the same time, including offered and lingering seats. AVERAGE is the\n" +
 				"average around the clock. A product's row covers all its pools; pool-product shows them separately.\n" +
 				"For the peak of named users, or for a report that the cluster has signed, use `licet report billing`.",
 		}.Command(),
 		seatHoursCommand(), weekCommand(),
 		command.Verb{
 			Name: "idle", Usage: "find seats that seem idle or forgotten", Run: reportAction("holders", reportIdle),
+			Empty: command.Empty{Items: "idle seats"},
 			Flags: reportFlags(
 				command.StringFlag("idle",
 					"a seat seems idle if somebody holds it for `DURATION` without a break (default: 12h)"),
@@ -66,6 +74,7 @@ func Report() *cli.Command {
 		command.Verb{
 			Name:  "forecast",
 			Usage: "predict when pools run out of seats",
+			Empty: noUsage,
 			Run:   reportAction("forecast", reportForecast),
 			Flags: reportFlags(
 				command.StringFlag("per", "one row for each `UNIT`: pool or product (default: pool)"),
@@ -84,6 +93,7 @@ func whatIfCommand() *cli.Command {
 	return command.Verb{
 		Name:  "what-if",
 		Usage: "show how many denials more or fewer seats would have caused",
+		Empty: noUsage,
 		Run:   reportAction("what-if", reportWhatIf),
 		Flags: reportFlags(
 			command.StringFlag("seats", "try `N` more seats, or fewer if N is negative; "+
@@ -129,12 +139,22 @@ func reportUsage(s *command.Session, query reports.Question, report *reports.Ans
 	if err := saveChart(s, chart.Usage(report.Points, query.Step(), query.SplitBy), report.Notes); err != nil {
 		return err
 	}
-	return printReport(s, report, map[string]any{
-		"by":     query.GroupBy,
-		"per":    query.SplitBy,
-		"until":  report.Until,
-		"points": report.Points,
-	}, reportnoun.Usage(query.SplitBy, query.GroupBy), report.Points)
+
+	value := map[string]any{"by": query.GroupBy, "per": query.SplitBy, "until": report.Until, "points": report.Points}
+	const maxRows = 200
+	wantsRows := s.Wide() || s.IsSet("by") && len(report.Points) <= maxRows
+	if !s.AtTerminal() || wantsRows || len(report.Points) == 0 {
+		return printReport(s, report, value, reportnoun.Usage(query.SplitBy, query.GroupBy), report.Points)
+	}
+
+	// The averages of the points cover times of different lengths, so ask for those of the whole period.
+	whole := query
+	whole.GroupBy = "all"
+	totals, err := runQuery(s, whole)
+	if err != nil {
+		return adviseOnReportError(err)
+	}
+	return printPage(s, report, value, func(p *command.Page) { showSparklines(p, query, report, totals.Points) })
 }
 
 func reportIdle(s *command.Session, _ reports.Question, report *reports.Answer) error {
@@ -231,7 +251,7 @@ func readQuery(s *command.Session, kind string) (query reports.Question, err err
 	query.AllowedWait, withinErr = s.Duration("within", replay.DefaultAllowedWait, minFlagDuration, maxFlagDuration)
 	query.IdleAfter, idleErr = s.Duration("idle", reports.DefaultIdle, minFlagDuration, maxFlagDuration)
 	_, chartErr = readChartFormat(s) // so that a bad name fails before the report is computed
-	query.Zone, zoneErr = readZone(s)
+	query.Zone, zoneErr = readZone(s, kind)
 	userErr := applyReportUserFlag(s, &query)
 	if err := cmp.Or(userErr, spanErr, byErr, perErr, withinErr, idleErr, chartErr, zoneErr); err != nil {
 		return query, err
@@ -270,8 +290,11 @@ func applyWhatIfFlags(s *command.Session, query *reports.Question) (err error) {
 	return nil
 }
 
-// readZone returns the time zone of --zone, or nil without that flag.
-func readZone(s *command.Session) (zone *time.Location, err error) {
+// readZone returns the time zone of --zone. Without that flag it is nil, except for the week on a terminal.
+func readZone(s *command.Session, kind string) (zone *time.Location, err error) {
+	if kind == "week" {
+		zone = s.LocalZone()
+	}
 	if s.IsSet("zone") {
 		if zone, err = reports.Zone(s.String("zone")); err != nil {
 			err = s.Usagef("--zone: %v", err)
@@ -440,7 +463,7 @@ func runQueryOnCluster(s *command.Session, query reports.Question) (report *repo
 	}
 	_, err = command.QueryFunc(s, ask).Send()
 	if percentShown > 0 {
-		progress.Done()
+		progress.Erase()
 	}
 	return report, err
 }

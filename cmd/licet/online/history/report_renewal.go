@@ -21,6 +21,7 @@ import (
 	"github.com/licet/licet/internal/humanize"
 	reports "github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/recommend"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 func recommendCommand() *cli.Command {
@@ -34,6 +35,7 @@ func recommendCommand() *cli.Command {
 	return command.Verb{
 		Name:  "recommend",
 		Usage: "recommend for a renewal whether to buy seats, move them or give them up",
+		Empty: noUsage,
 		Run:   recommendSeats,
 		Flags: slices.DeleteFunc(flags, isPoolFlag), // a recommendation always covers all pools of a product
 		About: "The recommendation covers all pools of a product over the last 12 months, and needs three weeks of data.\n" +
@@ -96,11 +98,14 @@ func weekCommand() *cli.Command {
 	return command.Verb{
 		Name:  "week",
 		Usage: "show seat usage by weekday and hour",
+		Empty: noUsage,
 		Run:   reportAction("week", reportWeek),
 		Flags: reportFlags(
-			command.StringFlag("zone", "weekdays and hours are in `ZONE`, such as Europe/Paris (default: UTC)"),
+			command.StringFlag("zone", "weekdays and hours are in `ZONE`, such as Europe/Paris "+
+				"(default: yours on a terminal, and otherwise UTC)"),
 		),
-		About: "The table shows the average number of seats in use. A star marks hours in which checkouts were denied. JSON, CSV and\n" +
+		About: "A terminal gets a heat map of the average number of seats in use, and -o wide or a pipe gets the\n" +
+			"numbers. A star marks hours in which checkouts were denied. JSON, CSV and\n" +
 			"workbooks also have the peak and the number of denials. Dates in --from and --to are in UTC.",
 	}.Command()
 }
@@ -109,6 +114,7 @@ func seatHoursCommand() *cli.Command {
 	return command.Verb{
 		Name:  "seat-hours",
 		Usage: "show who used seats for how long, for chargeback, or how much reservations were used",
+		Empty: noUsage,
 		Run:   reportAction("seat-hours", reportSeatHours),
 		Flags: reportFlags(
 			command.StringFlag("by",
@@ -208,15 +214,24 @@ func selectRecommendations(all []recommend.Recommendation) (shown []recommend.Re
 }
 
 func reportWeek(s *command.Session, query reports.Question, report *reports.Answer) error {
+	zone := cmp.Or(query.Zone, time.UTC)
 	return printPage(s, report, map[string]any{
-		"zone":  cmp.Or(query.Zone, time.UTC).String(),
+		"zone":  zone.String(),
 		"until": report.Until,
 		"week":  report.Week,
 	}, func(p *command.Page) {
-		if p.Spreadsheet {
+		switch {
+		case p.Spreadsheet:
 			p.Table(reportnoun.WeekHours.List(report.Week))
-		} else {
+		case p.AtTerminal() && !slices.ContainsFunc(report.Week, func(x stats.WeekHour) bool { return x.Peak > 0 }):
+			p.Table(nil, nil) // says that there is nothing
+		case p.AtTerminal() && !p.Wide:
+			showHeatMap(p, report, zone)
+		default:
 			p.Table(reportnoun.WeekGrid(report.Week))
+			if p.AtTerminal() {
+				p.Line("\nThe hours are in %s, and * marks those in which checkouts were denied.", zone)
+			}
 		}
 	})
 }
@@ -226,13 +241,23 @@ func reportSeatHours(s *command.Session, query reports.Question, report *reports
 	if len(report.Costs) > 0 {
 		value["costs"] = report.Costs
 	}
-	return printReport(s, report, value, reportnoun.Charges(query.GroupBy), reportnoun.ChargesWithUnused(report))
+	if s.AtTerminal() && len(report.Charges)+len(report.Costs) > 0 {
+		return printPage(s, report, value, func(p *command.Page) { showCharges(p, query.GroupBy, report) })
+	}
+	columns := reportnoun.Charges(query.GroupBy, report.Currency)
+	return printReport(s, report, value, columns, reportnoun.ChargesWithUnused(report))
 }
 
 // Price is `licet settings price`.
 func Price() *cli.Command {
 	return command.Group("price", "record seat prices, so that reports can show costs",
-		command.Verb{Name: "list", Usage: "list the prices", Flags: command.ReadFlags(), Run: priceList}.Command(),
+		command.Verb{
+			Name: "list", Usage: "list the prices", Flags: command.ReadFlags(), Run: priceList,
+			Empty: command.Empty{
+				Items: "prices",
+				Next:  "Record one with `licet settings price set PRODUCT PRICE`.",
+			},
+		}.Command(),
 		command.Verb{
 			Name:         "set",
 			Usage:        "set the yearly price of a seat of a product",

@@ -141,7 +141,7 @@ func printSummary(s *command.Session, sum summary) error {
 // printFields prints the summary for people. It includes the skipped features, because cron would mail separate
 // warnings about them every minute.
 func (sum *summary) printFields(p *command.Page) {
-	fields := []string{
+	fields := []any{
 		"server", sum.Server,
 		"pools", fmt.Sprint(sum.Pools),
 		"in use", fmt.Sprintf("%d of %s", sum.InUse, humanize.Plural(sum.Issued, "seat")),
@@ -249,7 +249,7 @@ func (s *sender) summariseLog(update *serverlog.Update) *logSummary {
 }
 
 // fields returns the names and values that the command prints. sum may be nil.
-func (sum *logSummary) fields() []string {
+func (sum *logSummary) fields() []any {
 	if sum == nil {
 		return nil
 	}
@@ -257,7 +257,7 @@ func (sum *logSummary) fields() []string {
 	if sum.First {
 		news = "followed from now on"
 	}
-	fields := []string{"log", news}
+	fields := []any{"log", news}
 	switch {
 	case time.Since(sum.Written) > serverlog.SilentAfter:
 		fields = append(fields, "not logged", "the log was last written on "+sum.Written.Format(time.DateOnly)+

@@ -374,6 +374,10 @@ func Project() *cli.Command {
 		command.Verb{
 			Name:  "list",
 			Usage: "list the open projects of a pool",
+			Empty: command.Empty{
+				Items: "open projects",
+				Next:  "`licet checkout POOL PRODUCT --project NAME` opens one.",
+			},
 			Args:  []string{"POOL"},
 			Flags: command.ViewFlags(),
 			Run:   command.WithArg(poolName, projectList),

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/desktop"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -439,18 +440,12 @@ func desktopFree(s *command.Session) error {
 		return seatrequest.ForEndUser(err)
 	}
 	products := []freeProduct{}
-	var rows [][]string
+	var rows [][]any
 	for _, pool := range pools {
 		for _, name := range slices.Sorted(maps.Keys(pool.Definition.Products)) {
 			use := pool.Use.Products[name]
-			free := ""
-			if use.Free != nil {
-				free = humanize.FormatUint(*use.Free)
-			}
 			products = append(products, freeProduct{pool.Definition.Name, name, use.Free, use.Used, use.Waiting})
-			rows = append(rows, []string{
-				pool.Definition.Name, name, free, humanize.FormatUint(use.Used), humanize.FormatUint(use.Waiting),
-			})
+			rows = append(rows, []any{pool.Definition.Name, name, noun.ValueOr(use.Free, nil), use.Used, use.Waiting})
 		}
 	}
 	return s.PrintValue(map[string]any{"products": products}, func(p *command.Page) {

@@ -141,11 +141,11 @@ func showFailed(p *command.Page, conditions []apiv1.Condition) {
 }
 
 func showConditions(p *command.Page, explanation apiv1.Explanation) {
-	rows := make([][]string, len(explanation.Conditions))
+	rows := make([][]any, len(explanation.Conditions))
 	for i, c := range explanation.Conditions {
-		rows[i] = []string{c.Name, humanize.CodeToWords(c.Outcome), string(c.Code), c.Detail}
+		rows[i] = []any{noun.Words(c.Name), humanize.CodeToWords(c.Outcome), c.Code, noun.Prose(c.Detail)}
 	}
-	p.Table([]string{"CONDITION", "OUTCOME", "CODE", "WHY"}, rows)
+	p.Table([]string{"CONDITION", "OUTCOME", "CODE|CODE|", "WHY!"}, rows)
 	if explanation.Granted {
 		p.Line("\nThe checkout would be granted.")
 		showDenyingTokens(p, explanation)
@@ -164,18 +164,18 @@ func showDenyingTokens(p *command.Page, explanation apiv1.Explanation) {
 // showPoolAnswers has a line for each pool that would grant the request, and for each condition that
 // fails in the others.
 func showPoolAnswers(p *command.Page, explanation apiv1.Explanation) {
-	var rows [][]string
+	var rows [][]any
 	for _, pool := range explanation.Pools {
 		if pool.Granted {
-			rows = append(rows, []string{pool.Pool, "grants", "", ""})
+			rows = append(rows, []any{pool.Pool, "grants", "", ""})
 		}
 		for _, c := range pool.Conditions {
 			if isFailed(c) {
-				rows = append(rows, []string{pool.Pool, "refuses", string(c.Code), c.Detail})
+				rows = append(rows, []any{pool.Pool, p.ChooseWording("refuses|refuses|denies"), c.Code, noun.Prose(c.Detail)})
 			}
 		}
 	}
-	p.Table([]string{"POOL", "ANSWER", "CODE", "WHY"}, rows)
+	p.Table([]string{"POOL", "ANSWER", "CODE|CODE|", "WHY!"}, rows)
 	if explanation.Granted {
 		p.SafeLine("\nThe checkout would be granted by pool %s.", explanation.Pool)
 		showDenyingTokens(p, explanation)

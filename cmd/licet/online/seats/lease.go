@@ -29,6 +29,10 @@ func Lease() *cli.Command {
 	return command.Group("lease", "see who has seats, and end somebody's session",
 		command.Verb{
 			Name: "list", Usage: "list who has seats, in all pools or for one pool or product",
+			Empty: command.Empty{
+				Items: "seats in use",
+				Next:  "`licet run PRODUCT -- PROGRAM` runs a program with a seat.",
+			},
 			Args: []string{"[POOL]"}, Run: leaseList,
 			Flags: command.ViewFlags(
 				command.StringFlag("pool", "list only the leases in `POOL`"),
@@ -174,10 +178,10 @@ func leaseRenew(s *command.Session, lease savedHandle) error {
 			p.Confirm("renew", "lease %d until %s", renewal.Lease, humanize.FormatTime(renewal.Ends))
 		} else {
 			p.Fields(
-				"lease", humanize.FormatUint(renewal.Lease),
-				"ttl", humanize.FormatUint(uint64(renewal.TTL))+" s",
-				"renewals", humanize.FormatUint(renewal.Renewals),
-				"ends", humanize.FormatTime(renewal.Ends),
+				"lease", renewal.Lease,
+				"ttl", noun.Seconds(renewal.TTL),
+				"renewals", renewal.Renewals,
+				"ends", renewal.Ends,
 			)
 		}
 		if renewal.Warned {

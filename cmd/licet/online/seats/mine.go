@@ -23,6 +23,10 @@ import (
 func Mine() *cli.Command {
 	return command.Verb{
 		Name: "mine", Usage: "list your own seats, or check one in", Run: runMine,
+		Empty: command.Empty{
+			Items: "seats of yours",
+			Next:  "`licet run PRODUCT -- PROGRAM` runs a program with a seat.",
+		},
 		Flags: []cli.Flag{
 			command.BoolFlag("free", "show which products have a free seat for you"),
 			command.StringFlag("return", "check in your `LEASE`"),
@@ -68,18 +72,18 @@ func mineList(s *command.Session) error {
 		if own.More {
 			s.Note("the list is truncated; you have more leases or tickets than are shown")
 		}
-		var rows [][]string
+		var rows [][]any
 		for _, x := range own.Leases {
-			rows = append(rows, []string{
-				humanize.FormatUint(x.ID), "", x.Pool, x.Product, x.Client,
-				noun.LeaseState(x), "", humanize.FormatTime(x.Since), noun.SeatNames(x), x.Job,
+			rows = append(rows, []any{
+				x.ID, "", x.Pool, x.Product, x.Client,
+				noun.Prose(noun.LeaseState(x)), "", x.Since, noun.SeatNames(x), x.Job,
 			})
 		}
 		for _, x := range own.Tickets {
-			rows = append(rows, []string{
-				"", humanize.FormatUint(x.ID), x.Pool, x.Product, x.Client,
-				string(x.State), noun.FormatPosition(x, p.Short || p.Wide),
-				humanize.FormatTime(x.Since), x.Seat, x.Job,
+			rows = append(rows, []any{
+				"", x.ID, x.Pool, x.Product, x.Client,
+				x.State, noun.FormatPosition(x, p.Short || p.Wide),
+				x.Since, x.Seat, x.Job,
 			})
 		}
 		header := []string{"LEASE", "TICKET", "POOL", "PRODUCT", "CLIENT|HOST", "STATE", "POSITION", "SINCE"}
@@ -89,8 +93,8 @@ func mineList(s *command.Session) error {
 
 // withSeatAndJob adds the headings of the two cells that follow in each row, a seat and a job. It leaves the headings
 // empty, which hides the columns, if no row has either.
-func withSeatAndJob(header []string, rows [][]string) []string {
-	hasSeatOrJob := func(row []string) bool { return row[len(header)] != "" || row[len(header)+1] != "" }
+func withSeatAndJob(header []string, rows [][]any) []string {
+	hasSeatOrJob := func(row []any) bool { return row[len(header)] != "" || row[len(header)+1] != "" }
 	if slices.ContainsFunc(rows, hasSeatOrJob) {
 		return append(header, "SEAT", "JOB")
 	}
@@ -102,13 +106,10 @@ func mineFree(s *command.Session) error {
 		return c.MyPools(s.Ctx(), after, 0, o...)
 	}
 	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.MyPoolList) {
-		var rows [][]string
+		var rows [][]any
 		for _, pool := range list.Pools {
 			for _, product := range pool.Products {
-				rows = append(rows, []string{
-					pool.Name, product.Name, humanize.YesNo(product.Free), humanize.FormatUint(product.Used),
-					humanize.FormatUint(product.Waiting),
-				})
+				rows = append(rows, []any{pool.Name, product.Name, product.Free, product.Used, product.Waiting})
 			}
 		}
 		p.Table([]string{"POOL", "PRODUCT", "FREE", "IN USE", "WAITING"}, rows)
@@ -218,7 +219,7 @@ func removeIfEnded(ctx context.Context, c *client.Client, entry desktop.Entry) (
 // listLocalSeats shows the seats stored on this host. cluster is nil if the host is offline.
 func listLocalSeats(s *command.Session, cluster *desktop.Cluster, entries []desktop.Entry) error {
 	mySeats := apiv1.MySeats{User: desktop.Login(), Leases: []apiv1.Lease{}, Tickets: []apiv1.Ticket{}}
-	var rows [][]string
+	var rows [][]any
 	noteHeading := "" // hides the column unless a seat has a note
 	for _, entry := range entries {
 		lease := withoutSecrets(entry.Lease)
@@ -227,20 +228,20 @@ func listLocalSeats(s *command.Session, cluster *desktop.Cluster, entries []desk
 		}
 		note := describeOrigin(cluster, entry)
 		if note != "" {
-			noteHeading = "NOTE"
+			noteHeading = "NOTE!"
 		}
 		mySeats.Leases = append(mySeats.Leases, lease)
-		borrowedUntil := ""
+		var borrowedUntil any
 		if lease.Borrow {
-			borrowedUntil = humanize.FormatTime(lease.Ends)
+			borrowedUntil = lease.Ends
 		}
-		rows = append(rows, []string{
-			humanize.FormatUint(lease.ID), lease.Pool, lease.Product, humanize.FormatUint(lease.Count),
-			humanize.FormatTime(lease.Since), borrowedUntil, noun.SeatNames(lease), lease.Job, note,
+		rows = append(rows, []any{
+			lease.ID, lease.Pool, lease.Product, lease.Count,
+			lease.Since, borrowedUntil, noun.SeatNames(lease), lease.Job, note,
 		})
 	}
 	return s.PrintValue(mySeats, func(p *command.Page) {
-		header := withSeatAndJob([]string{"LEASE", "POOL", "PRODUCT", "SEATS", "SINCE", "BORROWED UNTIL"}, rows)
+		header := withSeatAndJob([]string{"LEASE", "POOL", "PRODUCT", "SEATS", "SINCE", "BORROWED UNTIL!"}, rows)
 		p.Table(append(header, noteHeading), rows)
 	})
 }

@@ -26,6 +26,10 @@ func Pool() *cli.Command {
 		createVerb(),
 		command.Verb{
 			Name: "list", Usage: "list the pools", Run: poolList,
+			Empty: command.Empty{
+				Items: "pools",
+				Next:  "Create one with `licet pool create NAME --contract CONTRACT`.",
+			},
 			Flags: command.ViewFlags(command.StringFlag("contract", "list only the pools of `CONTRACT`")),
 		}.Command(),
 		command.Verb{
@@ -43,6 +47,7 @@ func Pool() *cli.Command {
 			(*client.Client).DeactivatePool).Command(),
 		command.Verb{
 			Name: "usage", Usage: "list peak usage and denials for each hour", Args: []string{"POOL"},
+			Empty:  command.Empty{Items: "usage"},
 			Run:    command.WithArg(poolName, poolUsage),
 			Hidden: true,
 			Flags: command.ViewFlags(
@@ -124,15 +129,15 @@ func poolUsage(s *command.Session, pool string) error {
 	}
 	query := client.UsageOf{Pool: pool, Product: s.String("product"), From: from, To: to}
 	return command.Query1(s, (*client.Client).Usage, query).Print(func(p *command.Page, usage apiv1.Usage) {
-		var rows [][]string
+		var rows [][]any
 		for _, hour := range usage.Hours {
-			var denials []string
+			var codes, words []string
 			for _, code := range slices.Sorted(maps.Keys(hour.Denials)) {
-				denials = append(denials, code+" "+humanize.FormatUint(hour.Denials[code]))
+				count := humanize.FormatUint(hour.Denials[code])
+				codes, words = append(codes, code+" "+count), append(words, count+" ("+noun.Words(code).Words+")")
 			}
-			rows = append(rows, []string{
-				humanize.FormatTime(hour.Hour), humanize.FormatUint(hour.HighWater), strings.Join(denials, ", "),
-			})
+			denials := noun.Code{Code: strings.Join(codes, ", "), Words: strings.Join(words, ", ")}
+			rows = append(rows, []any{noun.Hour(hour.Hour), hour.HighWater, denials})
 		}
 		p.Table([]string{"HOUR", "HIGH WATER|PEAK", "DENIALS"}, rows)
 		if usage.KeptFrom != nil {

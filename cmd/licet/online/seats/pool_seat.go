@@ -31,6 +31,10 @@ func seatGroup() *cli.Command {
 		command.Verb{
 			Name:  "list",
 			Usage: "list a pool's shared resources, and which job is using each",
+			Empty: command.Empty{
+				Items: "shared resources",
+				Next:  "Add one with `licet pool seat create POOL NAME`.",
+			},
 			Args:  []string{"POOL"},
 			Flags: command.ViewFlags(),
 			Run:   command.WithArg(poolName, listSeats),

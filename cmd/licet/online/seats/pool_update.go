@@ -337,12 +337,12 @@ func moveSeats(s *command.Session) error {
 		return c.MoveSeats(ctx, product, move)
 	}
 	return command.ChangeFunc(s, send).Print(func(p *command.Page, changed apiv1.PoolList) {
-		var rows [][]string
+		var rows [][]any
 		for _, pool := range changed.Pools {
 			used, size := noun.ProductUsage(pool, product)
-			rows = append(rows, []string{
-				pool.Definition.Name, product, noun.FormatAmount(pool, size), humanize.FormatUint(used),
-				humanize.FormatUint(pool.Use.Waiting),
+			rows = append(rows, []any{
+				pool.Definition.Name, product, noun.FormatAmount(pool, size), used,
+				pool.Use.Waiting,
 			})
 		}
 		p.Table([]string{"POOL", "PRODUCT", "HAS|CAPACITY", "USED", "WAITING"}, rows)

@@ -19,7 +19,8 @@ func Queue() *cli.Command {
 	return command.Group("queue", "see who is waiting for seats, move a job to the front, and claim an offer",
 		command.Verb{
 			Name: "list", Usage: "list who is waiting, in all pools or for one pool or product",
-			Args: []string{"[POOL]"}, Flags: command.ViewFlags(), Run: queueList,
+			Empty: command.Empty{Items: "waiting requests"},
+			Args:  []string{"[POOL]"}, Flags: command.ViewFlags(), Run: queueList,
 		}.Command(),
 		command.Verb{
 			Name: "top", Usage: "move a waiting ticket to the front of the queue", Args: []string{"TICKET"},

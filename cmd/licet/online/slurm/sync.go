@@ -126,7 +126,7 @@ func syncRepeatedly(s *command.Session, pools *poolReader, licenses []license, i
 			}
 		}
 		if failure != nil && failure.Error() != lastFailure {
-			command.PrintError(failure, s.JSON(), false, s.Err) // without colours
+			s.PrintError(failure, s.Err)
 		}
 		lastSynced = synced
 		lastFailure = fmt.Sprint(failure)
@@ -196,12 +196,9 @@ func printLicenses(s *command.Session, licenses []license) error {
 		return nil
 	}
 	return s.PrintValue(map[string][]license{"licenses": licenses}, func(p *command.Page) {
-		var rows [][]string
+		var rows [][]any
 		for _, l := range licenses {
-			rows = append(rows, []string{
-				l.Name, l.Pool,
-				fmt.Sprint(l.Total), fmt.Sprint(l.Free), fmt.Sprint(l.Held), fmt.Sprint(l.Reserved), l.Note,
-			})
+			rows = append(rows, []any{l.Name, l.Pool, l.Total, l.Free, l.Held, l.Reserved, l.Note})
 		}
 		p.Table([]string{"LICENSE", "POOL", "TOTAL", "FREE", "HELD", "RESERVED", "NOTE"}, rows)
 	})

@@ -90,7 +90,7 @@ func addClusterSettingsTable(req *web.Request, page *ui.Page) {
 		}
 		value := field.Value
 		if field.Kind == "number" {
-			value = ui.GroupThousands(cmp.Or(field.Value, "0"))
+			value = humanize.GroupThousands(cmp.Or(field.Value, "0"))
 		}
 		table.AddFact(field.Label, cmp.Or(value, "none"))
 	}

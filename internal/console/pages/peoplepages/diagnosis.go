@@ -20,6 +20,11 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// Diagnose returns the problem at the top of the page about a person, or nil, so that a terminal can show it too.
+func Diagnose(narrator *wording.Narrator, person apiv1.PersonSummary) *ui.Callout {
+	return (&personView{Narrator: narrator, PersonSummary: person}).diagnose(false)
+}
+
 // diagnose returns the problem that the person is most likely calling the help desk about, or nil if there is none. If
 // the user asked about a product, it describes the person's chance instead: the API's prediction of whether a checkout
 // would succeed now.
@@ -146,7 +151,7 @@ func (v *personView) describeFullArea(account apiv1.PersonAccount) *ui.Callout {
 		Title: v.address("You", v.Name) + " can't log in to " + account.Instance + ".",
 		Text:  "All named-user licenses in area " + account.Account.Area + " are in use.",
 	}
-	if v.CanOpen("/instances/{id}/admit") {
+	if !v.ForTerminal && v.CanOpen("/instances/{id}/admit") {
 		target := ui.Path("instances", account.Account.Serial, "admit") + ui.QueryString("area", account.Account.Area)
 		callout.Actions = ui.LinkTo("Activate waiting users", target)
 	}

@@ -99,30 +99,29 @@ func (v *personView) adminLinks() []ui.Link {
 		v.LinkIf(roles.MayForget, "Erase personal data", base+"/forget"))
 }
 
-// seatsTitle says how many seats the person has. If sessions may share seats, it counts sessions, because a lease
+// CountSeats says how many seats a person has. If sessions may share seats, it counts sessions, because a lease
 // doesn't say which others share its seat.
-func (v *personView) seatsTitle() string {
+func CountSeats(leases []apiv1.Lease) string {
 	var seats uint64
-	for _, lease := range v.Leases {
+	for _, lease := range leases {
 		seats += max(lease.Count, 1)
 	}
-	amount := humanize.Plural(seats, "seat")
-	if seats == 0 {
-		amount = "no seats"
-	}
 	mayShareSeat := func(l apiv1.Lease) bool { return l.Seat != "" }
-	if len(v.Leases) > 1 && slices.ContainsFunc(v.Leases, mayShareSeat) {
-		amount = humanize.Plural(len(v.Leases), "session")
+	switch {
+	case seats == 0:
+		return "no seats"
+	case len(leases) > 1 && slices.ContainsFunc(leases, mayShareSeat):
+		return humanize.Plural(len(leases), "session")
 	}
-	return v.address("You have ", "Holds ") + amount
+	return humanize.Plural(seats, "seat")
 }
 
 func (v *personView) addSeatTables() {
 	if v.More {
 		v.page.AddNote("warn", nil, "This page doesn't list all seats and requests.")
 	}
-	table := v.page.AddTable(v.seatsTitle(), "No program has a seat under the name "+v.Name+".",
-		noun.MyLeaseColumns.Titles("")...)
+	title := v.address("You have ", "Holds ") + CountSeats(v.Leases)
+	table := v.page.AddTable(title, "No program has a seat under the name "+v.Name+".", noun.MyLeaseColumns.Titles("")...)
 	if v.viewingSelf && len(v.Leases) > 0 {
 		table.Lead = "Did you leave a program open on another machine? " +
 			"Release its seat here so that somebody else can use it."
@@ -227,7 +226,7 @@ func (v *personView) addAccountsAndGroups() {
 	v.page.Lead = strings.Join(summary, " · ")
 }
 
-// DownloadPerson streams the same data as `licet person show`.
+// DownloadPerson streams the same data as `licet person show --out`.
 func DownloadPerson(req *web.Request) (*ui.Page, error) {
 	req.ExtendDeadline(web.ReportTimeout)
 	return req.StreamFile("person.json", func(w io.Writer) (*client.Answer[struct{}], error) {

@@ -242,7 +242,7 @@ func (h *productHistory) formatHours(hours float64) string {
 	if h.Query.Has("download") || hours < 100 {
 		return fmt.Sprintf("%.2f", hours)
 	}
-	return ui.GroupThousands(fmt.Sprintf("%.0f", hours))
+	return humanize.GroupThousands(fmt.Sprintf("%.0f", hours))
 }
 
 // addTimeline adds a chart of the hourly usage, and a tile with its peak. It returns the section with the chart.

@@ -1,0 +1,217 @@
+package layout
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// gap is the space between two columns.
+const gap = 2
+
+// Rank says how useful a column is.
+type Rank int
+
+// Key columns are always shown, Ordinary ones as long as they fit, and Minor ones if no text has to wrap for them.
+const (
+	Key Rank = iota - 1
+	Ordinary
+	Minor
+)
+
+// Cell is a text of one line, which the table may wrap.
+type Cell struct {
+	Text string
+	// Whole keeps the text on one line, such as a time or an amount.
+	Whole bool
+	// Paint adds colours to each line of the text. It may be nil.
+	Paint func(string) string
+}
+
+func (c Cell) paint(line string) string {
+	if c.Paint == nil || line == "" {
+		return line
+	}
+	return c.Paint(line)
+}
+
+func (c Cell) wrap(width int) []string {
+	if c.Whole {
+		return []string{c.Text}
+	}
+	return Wrap(c.Text, width)
+}
+
+// Column is a column with a cell for each row.
+type Column struct {
+	Heading Cell
+	Cells   []Cell
+	Rank    Rank
+	// Right aligns the column to the right.
+	Right bool
+
+	// least is the smallest width at which the column is readable, and full is the width at which no cell wraps.
+	least, full, width int
+}
+
+func (c *Column) measure(terminalWidth int) {
+	// A text that is wrapped gets room for a few words on a line, and for a third of itself if the terminal allows.
+	const fewWords, lines = 16, 3
+	for _, cell := range c.Cells {
+		width := Width(cell.Text)
+		c.full = max(c.full, width)
+		if width > c.least {
+			room := max(fewWords, min(width, terminalWidth)/lines)
+			c.least = max(c.least, widest(cell.wrap(room)))
+		}
+	}
+
+	heading := widest(c.Heading.wrap((Width(c.Heading.Text) + 1) * 2 / lines)) // about two lines
+	c.least, c.full = max(c.least, heading), max(c.full, heading)
+	c.width = c.least
+}
+
+func widest(lines []string) (width int) {
+	for _, line := range lines {
+		width = max(width, Width(line))
+	}
+	return width
+}
+
+// Table lays out columns within a width, and returns the headings of those that it has left out. If even the key
+// columns don't fit, it writes each row as a block with one value on each line.
+func Table(columns []*Column, width int) (text string, omitted []string) {
+	for _, c := range columns {
+		c.measure(width)
+	}
+
+	shown := choose(columns, width)
+	if total(shown, func(c *Column) int { return c.least }) > width {
+		return blocks(columns, width), nil
+	}
+	for _, c := range columns {
+		if !slices.Contains(shown, c) {
+			omitted = append(omitted, c.Heading.Text)
+		}
+	}
+
+	widen(shown, width, func(c *Column) int { return c.full })
+	widen(shown, width, func(c *Column) int { return Width(c.Heading.Text) })
+
+	var out strings.Builder
+	writeRow(&out, shown, func(c *Column) []string { return c.Heading.wrap(c.width) }, -1)
+	for row := range shown[0].Cells {
+		writeRow(&out, shown, func(c *Column) []string { return c.Cells[row].wrap(c.width) }, row)
+	}
+	return out.String(), omitted
+}
+
+// choose returns the columns that fit, trying them by rank and then from the left. The order stays the same.
+func choose(columns []*Column, width int) []*Column {
+	byRank := slices.Clone(columns)
+	slices.SortStableFunc(byRank, func(a, b *Column) int { return cmp.Compare(a.Rank, b.Rank) })
+
+	var chosen []*Column
+	for _, candidate := range byRank {
+		need := func(c *Column) int { return c.least }
+		if candidate.Rank == Minor {
+			need = func(c *Column) int { return max(c.full, Width(c.Heading.Text)) }
+		}
+		if more := append(slices.Clip(chosen), candidate); candidate.Rank == Key || total(more, need) <= width {
+			chosen = more
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(columns), func(c *Column) bool { return !slices.Contains(chosen, c) })
+}
+
+func total(columns []*Column, width func(*Column) int) int {
+	sum := -gap
+	for _, c := range columns {
+		sum += gap + width(c)
+	}
+	return sum
+}
+
+// widen shares the unused width evenly among the columns that want more.
+func widen(columns []*Column, width int, wanted func(*Column) int) {
+	spare := width - total(columns, func(c *Column) int { return c.width })
+	for before := -1; spare != before; {
+		before = spare
+		for _, c := range columns {
+			if spare > 0 && c.width < wanted(c) {
+				c.width++
+				spare--
+			}
+		}
+	}
+}
+
+// writeRow writes a row, or the headings if row is negative. These end on the same line, and cells begin on the same.
+func writeRow(out *strings.Builder, columns []*Column, linesOf func(*Column) []string, row int) {
+	cells := make([][]string, len(columns))
+	height := 0
+	for i, c := range columns {
+		cells[i] = linesOf(c)
+		height = max(height, len(cells[i]))
+	}
+
+	lines := make([]string, height)
+	for i, c := range columns {
+		cell, empty := c.Heading, make([]string, height-len(cells[i]))
+		texts := slices.Concat(empty, cells[i])
+		if row >= 0 {
+			cell, texts = c.Cells[row], slices.Concat(cells[i], empty)
+		}
+		for n, text := range texts {
+			left, right := "", spaces(c.width-Width(text))
+			if c.Right {
+				left, right = right, left
+			}
+			lines[n] += left + cell.paint(text) + right + spaces(gap)
+		}
+	}
+	for _, line := range lines {
+		out.WriteString(strings.TrimRight(line, " ") + "\n")
+	}
+}
+
+func blocks(columns []*Column, width int) string {
+	var list []string
+	for row := range columns[0].Cells {
+		var fields []Field
+		for _, c := range columns {
+			label := c.Heading
+			label.Text = strings.ToLower(label.Text)
+			fields = append(fields, Field{label, c.Cells[row]})
+		}
+		list = append(list, Fields(fields, width))
+	}
+	return strings.Join(list, "\n")
+}
+
+// Field is a value with its label.
+type Field struct{ Label, Value Cell }
+
+// Fields lays out labels with their values beside them. A value that begins with a long word goes below its label.
+func Fields(fields []Field, width int) string {
+	indent := 0
+	for _, f := range fields {
+		indent = max(indent, Width(f.Label.Text)+gap)
+	}
+
+	var out strings.Builder
+	for _, f := range fields {
+		out.WriteString(f.Label.paint(f.Label.Text))
+		column := Width(f.Label.Text)
+		for _, line := range f.Value.wrap(width - indent) {
+			start := min(indent, width-Width(line))
+			if start < indent && column > 0 {
+				out.WriteString("\n")
+				column = 0
+			}
+			out.WriteString(spaces(start-column) + f.Value.paint(line) + "\n")
+			column = 0
+		}
+	}
+	return out.String()
+}
