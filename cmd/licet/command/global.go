@@ -28,7 +28,7 @@ func globalFlags() []cli.Flag {
 		StringFlag("timeout",
 			"maximum `DURATION` of a request, including retries, up to 1h (LICET_TIMEOUT; default 15s)"),
 		&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "`FORM` of the output: short, wide, json, " +
-			"or for lists and reports csv or FILE.xlsx (LICET_OUTPUT; default: table, the short form on a terminal)"},
+			"or for lists and reports csv or FILE.xlsx (LICET_OUTPUT; default: table, which fits a terminal)"},
 	}
 }
 

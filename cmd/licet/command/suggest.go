@@ -264,8 +264,8 @@ func (n nameSearch) products(ctx context.Context, _, _ string) (names []string, 
 		}
 	}
 	if name, ok := n.facts["pool"]; ok {
-		if names = n.productsOf(ctx, name.String()); names != nil {
-			return names, false
+		if own := n.productsOf(ctx, name.String()); own != nil {
+			return own, false
 		}
 	}
 

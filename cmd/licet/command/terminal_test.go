@@ -63,7 +63,7 @@ func TestRecentTimesAreRelative(t *testing.T) {
 	const halfHour = 30 * time.Minute
 	got := printed(t, terminal, func(_ *command.Session, p *command.Page) {
 		now := time.Now()
-		p.Table([]string{"X"}, [][]any{{now.Add(-23*time.Hour - halfHour)}, {now.Add(49 * halfHour)}, {now.Add(-49 * halfHour)}})
+		p.Table([]string{"X"}, [][]any{{now.Add(-47*halfHour - 30*time.Second)}, {now.Add(49 * halfHour)}, {now.Add(-49 * halfHour)}})
 	})
 	if !strings.HasPrefix(got, "X\n23 h 3") || strings.Count(got, " ago") != 1 || strings.Count(got, ":") != 2 {
 		t.Errorf("only the first time is within a day:\n%s", got)
@@ -96,7 +96,7 @@ func TestOnlyAlphabeticalListsAreSortedNaturally(t *testing.T) {
 			}
 			p.Table([]string{"A", "B"}, table)
 		})
-		if got = strings.Join(strings.Fields(got)[2:], " "); got != want {
+		if got := strings.Join(strings.Fields(got)[2:], " "); got != want {
 			t.Errorf("%s: got %s, want %s", rows, got, want)
 		}
 	}
