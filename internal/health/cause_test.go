@@ -28,3 +28,44 @@ func TestCausesAreNamedWithAndWithoutALeader(t *testing.T) {
 		}
 	}
 }
+
+func TestOneMissingNodeIsOneProblem(t *testing.T) {
+	var r Report
+	r.OK("versions", "the same")
+	r.Fail("node", adviseOnAbsent("paris"), "no answer")
+	r.Warn("backups", "Copy them.", "not copied")
+	r.Warn("members", adviseOnAbsent("paris"), "paris is silent")
+	r.Warn("members", adviseOnAbsent("nice"), "nice is silent")
+	r.Warn("quorum", lastVoterAdvice, "one more")
+	r.Warn("backups", "Do something else.", "not copied")
+
+	var got []string
+	for _, cause := range r.ByCause() {
+		for _, finding := range cause {
+			got = append(got, finding.Detail)
+		}
+		got = append(got, "|")
+	}
+	if want := "not copied | nice is silent | no answer paris is silent one more |"; strings.Join(got, " ") != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestOverviewHasEachMemberOnce(t *testing.T) {
+	s := Snapshot{
+		Members: []apiv1.Member{{ID: "a", Healthy: true}, {ID: "b", Healthy: true}, {ID: "c", HTTP: "http://c"}},
+		Nodes: []Node{
+			{Endpoint: "http://proxy", Status: &apiv1.NodeStatus{ID: "a", Ready: true}},
+			{Endpoint: "http://a", Status: &apiv1.NodeStatus{ID: "a", Ready: true}},
+			{Endpoint: "http://c"},
+			{Endpoint: "http://typo"},
+		},
+	}
+	got := ""
+	for _, x := range s.Overview() {
+		got += x.ID + ": " + x.State + "; "
+	}
+	if want := "a: healthy; b: healthy; c: no response; : no response; "; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -12,7 +12,6 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -40,13 +39,6 @@ const causeAdvice = "Fix the cause that is shown for the unhealthy member."
 
 // stoppedAdvice completes the advice to start a node.
 const stoppedAdvice = "If a node stops again, `licet doctor --config FILE` on its machine shows why."
-
-// The next steps for seats, and for pools, without a partition grace period. graceAdvice follows a command.
-const (
-	setGraceAdvice = "Set one with `licet pool update NAME --ride-out 4h`."
-	graceAdvice    = " keeps users working through a partition for four hours; " +
-		"docs/high-availability.md explains the trade-off."
-)
 
 // State says whether a cluster is working, or why not.
 type State int
@@ -97,7 +89,13 @@ func (s *Snapshot) Diagnose() Diagnosis {
 func (p *Problems) checkNodeResponse(s *Snapshot, node Node) {
 	status := node.Status
 	if status == nil {
-		p.add(cmp.Or(node.Failure.Next, "Start the node, or check its log."), "%s", node.Failure.Detail)
+		next := cmp.Or(node.Failure.Next, "Start the node, or check its log.")
+		for _, m := range s.Members {
+			if m.HTTP == node.Endpoint && !m.Healthy && !topology.IsRunning(m) {
+				next = adviseOnAbsent(m.ID) // the endpoint is correct
+			}
+		}
+		p.add(next, "%s", node.Failure.Detail)
 		return
 	}
 	if status.Clock != nil && !status.Clock.Believed {
@@ -318,39 +316,6 @@ func (r *Report) Count(result Result) (n int) {
 		}
 	}
 	return n
-}
-
-// Problems returns the warnings and then the failures. Findings that one step fixes become one problem.
-func (r *Report) Problems() (list []Finding) {
-	for _, finding := range r.Findings {
-		i := slices.IndexFunc(list, finding.hasSameFix)
-		switch {
-		case finding.Result == Passed:
-		case i < 0:
-			list = append(list, finding)
-		default:
-			list[i].merge(finding)
-		}
-	}
-
-	isFailure := func(f Finding) bool { return f.Result == Failed }
-	failures := slices.DeleteFunc(slices.Clone(list), func(f Finding) bool { return !isFailure(f) })
-	return append(slices.DeleteFunc(list, isFailure), failures...)
-}
-
-func (f Finding) hasSameFix(other Finding) bool {
-	return f.Detail == other.Detail || f.Next != "" && f.Next == other.Next ||
-		strings.HasSuffix(f.Next, graceAdvice) && other.Next == setGraceAdvice
-}
-
-func (f *Finding) merge(other Finding) {
-	if f.Detail != other.Detail {
-		f.Detail += "; " + other.Detail
-	}
-	if other.Result == Failed {
-		f.Result = Failed
-	}
-	f.Next = other.Next
 }
 
 func (r *Report) addProblems(result Result, check string, problems Problems) {

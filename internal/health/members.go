@@ -87,8 +87,7 @@ func (p *Problems) checkPresence(s *Snapshot) {
 			p.add("Check the network between the nodes, and the member's log.",
 				"member %s is running, but is not responding to the leader", m.ID)
 		case !responded:
-			p.add("Start the node, or remove it with `licet cluster remove "+m.ID+"` if it is permanently gone.",
-				"member %s is not responding to the leader", m.ID)
+			p.add(adviseOnAbsent(m.ID), "member %s is not responding to the leader", m.ID)
 		default:
 			p.add("If it has just started, check again in ten seconds. Otherwise check the network, and its log.",
 				"member %s responds to this command, but not to the leader", m.ID)
@@ -139,7 +138,7 @@ func (p *Problems) checkQuorum(members topology.Cluster) {
 		p.add("Start nodes, or repair the network between them.",
 			"%d of %d voters are healthy; writes need a quorum of %d", healthy, voters, needed)
 	case healthy == needed && healthy < voters:
-		p.add("Start the missing nodes, or restore the network connection to them, before you change anything else.",
+		p.add(lastVoterAdvice,
 			"%d of %d voters are healthy: if one more fails, the cluster loses its quorum and can't accept writes",
 			healthy, voters)
 	}
@@ -393,7 +392,7 @@ func (r *Report) checkPartitions(s *Snapshot, exposure *apiv1.Exposure) {
 	missing := topology.Cluster(s.Members).Where(func(m apiv1.Member) bool { return !m.Healthy && m.Index == nil })
 	// An ongoing partition already explains why members are missing.
 	if len(missing) > 0 && len(problems) == 0 {
-		problems.add("Start the missing nodes, or restore the network connection to them.",
+		problems.add(missingAdvice,
 			"these nodes are down, or isolated by a network partition: %s", strings.Join(missing.IDs(), ", "))
 	}
 	if len(problems) > 0 {

@@ -104,7 +104,7 @@ func (r *Report) checkGracePeriods(pools []apiv1.Pool) {
 		}
 	}
 	if len(exposed) > 0 {
-		r.Warn(partitionCheck, "`licet pool update "+exposed[0]+" --ride-out 4h`"+graceAdvice,
+		r.Warn(partitionCheck, "`licet pool update "+exposed[0]+" --ride-out 4h`"+gracePeriodAdvice,
 			"these pools have no partition grace period: %s", strings.Join(exposed, ", "))
 	}
 }

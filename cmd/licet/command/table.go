@@ -183,17 +183,16 @@ func (p *Page) newColumn(declared string, rows [][]any, i int) *layout.Column {
 		return nil
 	}
 
-	column := &layout.Column{Heading: p.label(heading)}
+	column := &layout.Column{Heading: p.label(heading), Right: i > 0} // the first column has ids
 	texts := map[string]bool{}
 	for _, row := range rows {
 		cell := p.cell(heading, row[i], false)
 		if cell.Text != "" {
 			texts[cell.Text] = true
+			column.Right = column.Right && isAmount(row[i], cell.Text)
 		}
 		cell.Text = cmp.Or(cell.Text, "-")
 		column.Cells = append(column.Cells, cell)
-		// The first column has ids, which look like numbers.
-		column.Right = column.Right || i > 0 && (isAmount(row[i]) || humanize.IsDigits(cell.Text) && len(texts) == 1)
 	}
 
 	switch {
@@ -207,12 +206,12 @@ func (p *Page) newColumn(declared string, rows [][]any, i int) *layout.Column {
 	return column
 }
 
-func isAmount(value any) bool {
+func isAmount(value any, text string) bool {
 	switch value.(type) {
 	case int, int64, uint32, uint64, float64, noun.Decimal, noun.Money, noun.Usage:
 		return true
 	}
-	return false
+	return strings.Trim(text, "+-0123456789. %") == "" && strings.Count(text, ".") < 2
 }
 
 // sortNaturally puts user-2 before user-11, if the rows are in the order of the bytes in a column of names. It does the

@@ -41,6 +41,7 @@ func TestValuesForPeopleAndForScripts(t *testing.T) {
 		{noun.LastDay(summer), "2020-07-01T00:00:00Z", "30 Jun 2020"},
 		{noun.Textf("after %s", noun.Seconds(2592000)), "after 2592000 s", "after 30 days"},
 		{noun.Seconds(301), "301 s", "301 seconds"},
+		{noun.Seconds(626484), "626484 s", "about 7 days"},
 		{11630 * time.Second, "3h13m50s", "3 h 13 min"},
 		{noun.Money{Amount: -123456.7, Currency: "EUR"}, "-123456.70", "-123,456.70 EUR"},
 		{apiv1.CodePoolFull, "pool_full", "pool full"},

@@ -42,7 +42,7 @@ func TestConsolePeople(t *testing.T) {
 		{"PUT", "/instances/1/dormant/rule", `{"days":90}`, "dormant user is blocked from none to 90 days."},
 		{"PUT", "/groups/design", `{"users":["gus","ida"]}`, "changed group design: users: added gus, ida."},
 		{"PATCH", "/settings", `{"offline_hours":72}`, "offline period of applications from 7 days to 3 days."},
-		{"PUT", "/prices/cad", `{"cents":420000}`, "price in cents of cad from 0 to 420000."},
+		{"PUT", "/prices/cad", `{"cents":420000}`, "price of cad from 0.00 to 4,200.00."},
 		{
 			"PUT", "/contracts/acme/shares/lyon", `{"areas":{"primary":300},"products":{"cad":4}}`,
 			"set the quota of site lyon in contract acme: users in primary from 0 to 300; seats of cad from 0 to 4.",

@@ -48,9 +48,12 @@ func (e *Entry) describeChange(change apiv1.AuditChange) fieldChange {
 	return fieldChange{label: label, before: before, after: after}
 }
 
+// Describe puts one of the entry's changes into words.
+func (e *Entry) Describe(change apiv1.AuditChange) string { return e.describeChange(change).String() }
+
 // DescribeChange puts a change into words that has no audit entry yet, such as one in a preview.
 func (n *Narrator) DescribeChange(change apiv1.AuditChange) string {
-	return (&Entry{Narrator: n}).describeChange(change).String()
+	return (&Entry{Narrator: n}).Describe(change)
 }
 
 func (c fieldChange) String() string {
@@ -85,6 +88,9 @@ func (e *Entry) formatValue(field, value string) string {
 		return e.formatDate(field, value)
 	case slices.Contains([]string{"note", "reason", "out_of_service"}, field):
 		return "“" + value + "”"
+	case field == "prices" && parseErr == nil: // the entry doesn't have the currency
+		const centsPerUnit = 100
+		return noun.Reader{}.Format(noun.Money{Amount: float64(n) / centsPerUnit})
 	case strings.HasSuffix(field, "_percent"):
 		return value + " %"
 	}
@@ -274,7 +280,7 @@ var otherFieldLabels = map[string]string{
 	"pseudonym_days":      "time after which reports show pseudonyms",
 	"missed_per_thousand": "target for unserved users per thousand",
 	"job_wait_minutes":    "target for job wait in minutes",
-	"prices":              "price in cents",
+	"prices":              "price",
 	"client":              "host",
 	"count":               "seats",
 	"borrow_days":         "borrow period",

@@ -121,7 +121,7 @@ func (e *Entry) describeAction(limit int) ui.Phrase {
 	}
 	var changed []string
 	for _, change := range e.row.Changes[:min(len(e.row.Changes), limit)] {
-		changed = append(changed, e.describeChange(change).String())
+		changed = append(changed, e.Describe(change))
 	}
 	if more := uint64(len(e.row.Changes[len(changed):])) + e.row.ChangesOmitted; more > 0 {
 		changed = append(changed, "and "+humanize.Plural(more, "more change"))

@@ -107,7 +107,7 @@ var InstanceColumns = Table[instance]{
 	}},
 	{"grace|grace period|", inDetails, "", func(x instance) any { return fmt.Sprintf("%d days", x.GraceDays) }},
 	{"ends|ends|", inDetails, "", func(x instance) any { return x.Ends }},
-	{"ends|ends|last day", inList | wideOnly, "", func(x instance) any { return LastDay(x.Ends) }},
+	{"ends|ends|valid until", inList | wideOnly, "", func(x instance) any { return LastDay(x.Ends) }},
 	{"note", inBoth | wideOnly, "", func(x instance) any { return x.Note }},
 }
 

@@ -47,8 +47,10 @@ var basePoolColumns = Table[pool]{
 	{"products", inList, "Products", productsAndCosts},
 	settingColumn("shared"),
 	{"created", inDetails, "", func(x pool) any { return x.Created }},
-	{"valid until", inDetails, "", func(x pool) any { return lastDayOf(ValueOr(x.Definition.ValidUntil, nil)) }},
-	{"ends|ends|last day", inBoth | wideOnly, "", func(x pool) any { return lastDayOf(poolEnds(x)) }},
+	{"valid until|valid until|own last day", inDetails, "", func(x pool) any {
+		return lastDayOf(ValueOr(x.Definition.ValidUntil, nil))
+	}},
+	{"ends|ends|valid until", inBoth | wideOnly, "", func(x pool) any { return lastDayOf(poolEnds(x)) }},
 	{"note", inBoth | wideOnly, "", func(x pool) any { return x.Definition.Note }},
 	{"free|", inList, "", func(x pool) any { return FormatFreeSeats(x) }},
 	{"|free", inList, "", func(x pool) any { return DescribeFreeSeats(x) }},

@@ -31,7 +31,7 @@ type (
 	Day time.Time
 	// Hour is the start of an hour in a series. It is never shown relative to the present.
 	Hour time.Time
-	// Seconds is a duration that somebody has set. People see it with a suitable unit, and it is never rounded.
+	// Seconds is a duration that somebody has set. People see it with a suitable unit.
 	Seconds uint64
 	// Decimal is a number that scripts get with two decimals.
 	Decimal float64
@@ -60,6 +60,16 @@ func (t Text) fill(format func(any) string) string {
 	return fmt.Sprintf(t.format, texts...)
 }
 
+// words is exact, unless that takes a long number.
+func (s Seconds) words() string {
+	const longNumber = 4 // digits
+	exact := InSeconds.Format(uint64(s), 0)
+	if strings.Index(exact, " ") < longNumber {
+		return exact
+	}
+	return "about " + Reader{}.Format(time.Duration(min(s, math.MaxInt32))*time.Second)
+}
+
 // codeWords has the words for the codes that don't read well with only their underscores replaced.
 var codeWords = map[string]string{
 	"user_barred":       "no access",
@@ -69,6 +79,8 @@ var codeWords = map[string]string{
 	"ttl_out_of_bounds": "lease time not allowed",
 	"over_allocated":    "over-allocated",
 	"over_allocation":   "over its limit",
+	"head_start":        "priority",
+	"ttl":               "lease time",
 	"ride_out":          "partition grace period",
 }
 
@@ -166,7 +178,7 @@ func (r Reader) Format(value any) string { //nolint:cyclop // one case for each 
 	case Day:
 		return time.Time(x).In(r.Zone).Format(humanize.DayLayout)
 	case Seconds:
-		return InSeconds.Format(uint64(x), 0)
+		return x.words()
 	case time.Duration:
 		return strings.TrimSuffix(humanize.FormatElapsed(x), " 0 min")
 	}

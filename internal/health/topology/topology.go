@@ -215,7 +215,6 @@ func (c Cluster) siteLossFindings() (findings []noun.Finding) {
 // unaffected.
 func (c Cluster) DescribeSiteLoss(site string) (effect, next string) {
 	const noQuorum = "the cluster loses its quorum and stops granting seats"
-	const repair = "Bring back the missing nodes or links before you stop any node."
 	voters := c.Voters()
 	hasQuorum, stranded := c.simulateSiteLoss(site)
 	switch {
@@ -223,10 +222,13 @@ func (c Cluster) DescribeSiteLoss(site string) (effect, next string) {
 		return noQuorum, "Spread the voters over at least three sites, so that each site has fewer than half of " +
 			"them. If you have only two sites, see docs/high-availability.md."
 	case !hasQuorum:
-		return noQuorum, repair
+		return noQuorum, RepairAdvice
 	case stranded != nil:
 		sites := humanize.AbbreviateList(stranded)
-		return "the cluster keeps its quorum, but " + sites + " may be unable to grant seats", repair
+		return "the cluster keeps its quorum, but " + sites + " may be unable to grant seats", RepairAdvice
 	}
 	return "the other sites keep granting seats", ""
 }
+
+// RepairAdvice is the next step if the cluster can lose fewer sites than it could with all its nodes and links.
+const RepairAdvice = "Bring back the missing nodes or links before you stop any node."

@@ -95,8 +95,7 @@ func Table(columns []*Column, width int) (text string, omitted []string) {
 		}
 	}
 
-	widen(shown, width, func(c *Column) int { return c.full })
-	widen(shown, width, func(c *Column) int { return Width(c.Heading.Text) })
+	widen(shown, width)
 
 	var out strings.Builder
 	writeRow(&out, shown, func(c *Column) []string { return c.Heading.wrap(c.width) }, -1)
@@ -132,16 +131,23 @@ func total(columns []*Column, width func(*Column) int) int {
 	return sum
 }
 
-// widen shares the unused width evenly among the columns that want more.
-func widen(columns []*Column, width int, wanted func(*Column) int) {
+// widen shares the unused width evenly among the columns whose cells wrap. What is left goes to headings that wrap.
+func widen(columns []*Column, width int) {
 	spare := width - total(columns, func(c *Column) int { return c.width })
 	for before := -1; spare != before; {
 		before = spare
 		for _, c := range columns {
-			if spare > 0 && c.width < wanted(c) {
+			if spare > 0 && c.width < c.full {
 				c.width++
 				spare--
 			}
+		}
+	}
+
+	for _, c := range columns {
+		if more := Width(c.Heading.Text) - c.width; more > 0 && more <= spare {
+			c.width += more
+			spare -= more
 		}
 	}
 }

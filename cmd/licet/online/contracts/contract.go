@@ -37,7 +37,7 @@ func Contract() *cli.Command {
 			Name: "list", Usage: "list the contracts, and what ends soon", Run: contractList,
 			Empty: command.Empty{
 				Items: "contracts",
-				Next:  "Load the file from your vendor with `licet contract add FILE`.",
+				Next:  "Load the file from your vendor with `licet contract apply FILE`.",
 			},
 			Flags: command.ViewFlags(
 				command.StringFlag("ending", "list only what ends in the next `DAYS`, such as 90")),

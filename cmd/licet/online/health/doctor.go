@@ -147,30 +147,36 @@ func (d *doctor) show(p *command.Page) {
 }
 
 // showProblemsLast lists the checks that have passed, then the warnings, and then the failures, which stay on the
-// screen. Findings with the same next step are one problem.
+// screen.
 func (d *doctor) showProblemsLast(p *command.Page) {
-	line := func(x health.Finding) {
-		p.Labelled(fmt.Sprintf("%-4s  %-13s ", x.Result, x.Title()), string(x.Result), x.Detail)
-	}
-
-	problems := d.Problems()
 	for _, finding := range d.Findings {
 		if finding.Result == health.Passed {
-			line(finding)
+			p.Labelled(fmt.Sprintf("ok    %-13s ", finding.Title()), string(finding.Result), finding.Detail)
 		}
 	}
 
 	p.Gap()
-	if len(problems) == 0 {
+	causes := d.ByCause()
+	if len(causes) == 0 {
 		p.Line("licet has found no problems.")
 		return
 	}
-	p.Line("licet has found %s:", humanize.Plural(len(problems), "problem"))
-	for _, problem := range problems {
+	p.Line("licet has found %s:", humanize.Plural(len(causes), "problem"))
+	showCauses(p, causes)
+}
+
+// showCauses prints each problem on a terminal, with its effects and one next step.
+func showCauses(p *command.Page, causes []health.Cause) {
+	for _, cause := range causes {
+		first := cause[0]
 		p.Gap()
-		line(problem)
-		if problem.Next != "" {
-			p.Labelled("      next: ", "", problem.Next)
+		p.Labelled(fmt.Sprintf("%-4s  ", first.Result), string(first.Result),
+			humanize.JoinNonEmpty(": ", first.Title(), first.Detail))
+		for _, effect := range cause[1:] {
+			p.Labelled("      also: ", "", effect.Detail)
+		}
+		if first.Next != "" {
+			p.Labelled("      next: ", "", first.Next)
 		}
 	}
 }

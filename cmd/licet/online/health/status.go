@@ -182,6 +182,11 @@ func formatFreeDisk(disk *apiv1.DiskSpace) string {
 }
 
 func showProblems(p *command.Page, problems health.Problems) {
+	if p.AtTerminal() {
+		showCauses(p, problems.ByCause())
+		p.Gap()
+		return
+	}
 	for _, problem := range problems {
 		p.SafeLine("- %s", problem.Detail)
 		p.SafeLine("  next: %s", problem.Next)

@@ -274,8 +274,9 @@ func showAuditEntry(p *command.Page, entry apiv1.AuditRow) {
 // showEntryEffects lists the fields and the seats that an entry has changed.
 func showEntryEffects(p *command.Page, entry apiv1.AuditRow) {
 	var changes, seats [][]any
+	described := newNarrator().NewEntry(entry)
 	for _, c := range entry.Changes {
-		changes = append(changes, []any{c.Field, noun.Prose(c.Before), noun.Prose(c.After)})
+		changes = append(changes, []any{c.Field, c.Before, c.After, noun.Prose(described.Describe(c))})
 	}
 	for _, seat := range entry.Seats {
 		seats = append(seats, []any{
@@ -291,7 +292,7 @@ func showEntryEffects(p *command.Page, entry apiv1.AuditRow) {
 	}
 	if len(changes) > 0 {
 		p.Line("")
-		p.Table([]string{"CHANGED|FIELD", "BEFORE", "AFTER"}, changes)
+		p.Table([]string{"CHANGED|FIELD|", "BEFORE|BEFORE|", "AFTER|AFTER|", "||CHANGES"}, changes)
 	}
 	if len(seats) > 0 {
 		p.Line("")

@@ -37,10 +37,16 @@ func (s scale) draw(value, top float64) rune {
 	return s[int(math.Ceil(min(value/top, 1)*float64(len(s)-1)))]
 }
 
-// describePeriod returns a text such as "from 1 Dec 2026 to 31 Dec 2026".
+// describePeriod returns a text such as "from 1 Dec 2026 to 31 Dec 2026". A short period has the times of day too,
+// unless it consists of whole days in UTC.
 func describePeriod(report *reports.Answer) string {
-	first, last := report.From.UTC(), report.Until.UTC().Add(-time.Millisecond)
-	return "from " + first.Format(humanize.DayLayout) + " to " + last.Format(humanize.DayLayout)
+	const short = 14 * 24 * time.Hour
+	from, until := report.From.UTC(), report.Until.UTC()
+	if until.Sub(from) < short && (!humanize.IsMidnight(from) || !humanize.IsMidnight(until)) {
+		return "from " + humanize.FormatTime(from) + " to " + humanize.FormatTime(until)
+	}
+	last := until.Add(-time.Millisecond)
+	return "from " + from.Format(humanize.DayLayout) + " to " + last.Format(humanize.DayLayout)
 }
 
 // showSparklines has a row for each pool, product or site. totals has one point for each, over the whole period.
@@ -86,6 +92,7 @@ func showHeatMap(p *command.Page, report *reports.Answer, zone *time.Location) {
 	byAverage := func(a, b stats.WeekHour) int { return cmp.Compare(a.Average, b.Average) }
 	busiest := slices.MaxFunc(report.Week, byAverage)
 	shades := chooseScale(p, "·░▒▓█", ".-+%#")
+	step := busiest.Average / float64(len(shades)-1)
 	// A cell has up to two characters for its shade, and one for the mark of denials.
 	shadeWidth := min(max((p.Width()-labelWidth)/hoursPerDay-1, 1), 2)
 
@@ -100,7 +107,6 @@ func showHeatMap(p *command.Page, report *reports.Answer, zone *time.Location) {
 		line := fmt.Sprintf("%-*s", labelWidth, command.Sanitise(day[0].Weekday))
 		for _, hour := range day {
 			// Round first, so that one seat that is held all night doesn't shade the whole map.
-			step := busiest.Average / float64(len(shades)-1)
 			shade, mark := string(shades.draw(math.Round(hour.Average/step), float64(len(shades)-1))), " "
 			if hour.Hours == 0 {
 				shade = " "
@@ -114,12 +120,15 @@ func showHeatMap(p *command.Page, report *reports.Answer, zone *time.Location) {
 	}
 
 	var legend []string
-	for i, shade := range shades {
-		legend = append(legend, fmt.Sprintf("%c %.1f", shade, busiest.Average*float64(i)/float64(len(shades)-1)))
+	decimals := 0
+	if busiest.Average < float64(2*len(shades)) {
+		decimals = 2
 	}
-	p.Line("\nAbout %s seats; * checkouts were denied.", strings.Join(legend, ", "))
-	p.Line("The busiest hour is %s %02d:00, with %.1f seats. Add -o wide for all numbers.",
-		command.Sanitise(busiest.Weekday), busiest.Hour, busiest.Average)
+	for i, shade := range shades {
+		legend = append(legend, fmt.Sprintf("%c %.*f", shade, decimals, step*float64(i)))
+	}
+	p.Line("\nSeats: %s   * denials", strings.Join(legend, "   "))
+	p.SafeLine("The busiest hour is %s %02d:00. Add -o wide for the numbers.", busiest.Weekday, busiest.Hour)
 }
 
 // showCharges lists the charges, and adds them up for each payer and in all.

@@ -37,7 +37,7 @@ func TestManualReports(t *testing.T) {
 			}
 		}
 		// The manual shows what a terminal shows.
-		got := run(t, []string{"LICET_OUTPUT=short"}, args...)
+		got := run(t, []string{"LICET_FORCE_TTY=100", "TZ=UTC", "LANG=C.UTF-8"}, args...)
 		if got.Code != command.ExitOK || got.Err != "" {
 			t.Errorf("example %s: got %+v, want success without notes", parts[1], got)
 		}

@@ -52,7 +52,7 @@ func (v *personView) diagnose(askedAboutProduct bool) *ui.Callout {
 	if len(v.Leases)+len(v.Events)+len(v.Accounts)+len(v.Groups) == 0 && v.BlockedFrom == nil && !v.viewingSelf {
 		return &ui.Callout{
 			Title: "Nothing that you have access to has this name.",
-			Text:  "Programs may use a login instead of an e-mail address. Try searching for part of the name.",
+			Text:  "Programs may use a login instead of an e-mail address, so try that too.",
 		}
 	}
 	return nil
