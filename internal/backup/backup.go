@@ -169,8 +169,10 @@ type Backup struct {
 	TokenKey []byte
 	// Bytes is the length of the file.
 	Bytes uint64
-	// SHA256 is the checksum of everything before the seal.
+	// SHA256 is the checksum of everything before the seal. The seal signs it.
 	SHA256 string
+	// FileSHA256 is the checksum of the whole file, as sha256sum prints it.
+	FileSHA256 string
 
 	seal string
 }
@@ -313,6 +315,7 @@ func (in *frameReader) readTrailer(b *Backup, version uint32) (bytesBeforeSeal u
 	}
 	b.seal = string(seal)
 	b.Bytes = in.bytesRead
+	b.FileSHA256 = hex.EncodeToString(in.checksum.Sum(nil))
 	return bytesBeforeSeal, nil
 }
 

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -90,6 +91,7 @@ func (s *script) setup(e *testscript.Env) error {
 //	spray N CONTRACT       asks all nodes at once for N instances of one account, prints what became of it
 //	flip FILE N            changes the Nth character of a file's text; from the end if negative
 //	payloads FILE          prints the decoded content of each signed line in a file
+//	sha256 NAME FILE       puts a file's checksum into $NAME
 //	with NAME=VALUE COMMAND...  adds to the environment of licet or on
 //	crash SITE             ends a node with SIGKILL
 //	start SITE             starts a node and waits until it serves
@@ -111,6 +113,7 @@ func (s *script) commands() map[string]func(*testscript.TestScript, bool, []stri
 		"licet": runs("licet"), "on": runs("on"),
 		"exit": plain(s.exit), "until": plain(s.until), "field": plain(field), "contract": plain(s.contract),
 		"soon": plain(soon), "spray": plain(s.spray), "flip": plain(flip), "payloads": plain(payloads),
+		"sha256":  plain(checksum),
 		"with":    runs("with"),
 		"crash":   plain(func(_ *testscript.TestScript, args []string) { s.Node(args[0]).Kill() }),
 		"stop":    plain(func(_ *testscript.TestScript, args []string) { s.Node(args[0]).Stop() }),
@@ -181,6 +184,10 @@ func field(ts *testscript.TestScript, args []string) {
 		}
 	}
 	ts.Setenv(args[0], fmt.Sprint(value))
+}
+
+func checksum(ts *testscript.TestScript, args []string) {
+	ts.Setenv(args[0], fmt.Sprintf("%x", sha256.Sum256([]byte(ts.ReadFile(args[1])))))
 }
 
 func soon(ts *testscript.TestScript, args []string) {

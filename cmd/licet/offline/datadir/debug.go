@@ -75,7 +75,7 @@ func runDebugBackup(s *command.Session) error {
 			"term", b.Term,
 			"state's clock", summary.Clock,
 			"digest", b.Digest,
-			"sha256", b.SHA256,
+			"sha256", b.FileSHA256,
 			"seal|signature", signature,
 		)
 		showCounts(p, summary.Counts)

@@ -178,10 +178,12 @@ func showPossibleLoss(p *command.Page, d dataSummary) {
 type BackupSummary struct {
 	File string `json:"file"`
 	signed.BackupHeader
-	Bytes  uint64      `json:"bytes"`
-	SHA256 string      `json:"sha256"`
-	Clock  time.Time   `json:"clock"`
-	Counts []fsm.Count `json:"counts"`
+	Bytes uint64 `json:"bytes"`
+	// SHA256 covers the part of the file that the seal signs, and FileSHA256 the whole file.
+	SHA256     string      `json:"sha256"`
+	FileSHA256 string      `json:"file_sha256"`
+	Clock      time.Time   `json:"clock"`
+	Counts     []fsm.Count `json:"counts"`
 	// Seal is "verified" if the signature was checked against --public-key, and "own" if it was checked only against
 	// the key in the backup.
 	Seal string `json:"seal"`
@@ -197,6 +199,7 @@ func Describe(name string, b *backup.Backup) BackupSummary {
 		BackupHeader: b.BackupHeader,
 		Bytes:        b.Bytes,
 		SHA256:       b.SHA256,
+		FileSHA256:   b.FileSHA256,
 		Clock:        v.Clock().Wall(),
 		Counts:       v.Counts(),
 		Seal:         "own",

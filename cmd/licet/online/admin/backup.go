@@ -134,7 +134,7 @@ func printBackup(s *command.Session, name string, b *backup.Backup) error {
 		size := command.FormatMebibytes(int64(b.Bytes)) //nolint:gosec // G115: sizes of files and disks are below 2^63
 		p.Line("%s is a backup of cluster %s at index %d, %s.", command.Sanitise(name), b.Cluster, b.Index, size)
 		p.Line("digest %s", b.Digest)
-		p.Line("sha256 %s", b.SHA256)
+		p.Line("sha256 %s", b.FileSHA256)
 		if b.SigningKey != nil {
 			p.Line("The backup contains the cluster's private signing key. Keep it secret.")
 		}
