@@ -415,12 +415,16 @@ func ifMonitored(value func(*apiv1.Watch) any) func(pool) any {
 	}
 }
 
-// poolEnds is when a pool ends. For a monitored pool without an end of its own, that is its first expiry.
+// poolEnds is when a pool ends. For a monitored pool without an end of its own, that is its first expiry. A
+// monitored pool without an expiry may be permanent, but its server may also just not have said when it expires (O9).
 func poolEnds(x pool) any {
-	if dates := expiriesOf(x.Watch); len(dates) > 0 && x.Definition.ValidUntil == nil {
+	if x.Watch == nil || x.Definition.ValidUntil != nil {
+		return ValueOr(x.Ends, nil)
+	}
+	if dates := expiriesOf(x.Watch); len(dates) > 0 {
 		return dates[0].Ends
 	}
-	return ValueOr(x.Ends, nil)
+	return "unknown"
 }
 
 // Standby seats are set aside for a site, so that its node can grant them during a network partition.
