@@ -8707,7 +8707,7 @@ components:
         application/scim+json:
           schema: {$ref: "#/components/schemas/ScimError"}
     BadRequest:
-      description: The request is malformed.
+      description: The request is invalid.
       headers:
         Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
         Licet-Node: {$ref: "#/components/headers/Licet-Node"}

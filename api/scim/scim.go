@@ -155,7 +155,7 @@ func malformedError(scimType, format string, args ...any) error {
 	return &Error{
 		Code:   apiv1.CodeBadRequest,
 		Type:   scimType,
-		Detail: "The request is malformed: " + fmt.Sprintf(format, args...) + ".",
+		Detail: "The request is invalid: " + fmt.Sprintf(format, args...) + ".",
 	}
 }
 

@@ -2,7 +2,7 @@
 refusals:
   - name: BadRequest
     status: 400
-    description: The request is malformed.
+    description: The request is invalid.
     codes: [bad_request]
   - name: Unauthorized
     status: 401

@@ -43,7 +43,7 @@ var (
 		"The cluster is already initialised, with the id {cluster}.",
 		"No action is needed.")
 	Invalid = newCode("invalid", 422,
-		Malformed+".",
+		NotValid+".",
 		"Correct the request and send it again.")
 	IdempotencyMismatch = newCode("idempotency_mismatch", 422,
 		"Request id {request_id} was already used for a different request.",

@@ -2,12 +2,13 @@ package refusals
 
 import "strings"
 
-// A request that is only too large has the same code as a malformed one, because scripts and old logs depend on the
+// A request that is only too large has the same code as an invalid one, because scripts and old logs depend on the
 // codes. Its reason says "limit of N" or "limit is N", and gives it other texts.
 
-// The messages of the two kinds of error, before their reasons.
+// The messages of the two kinds of error, before their reasons. Most invalid requests are well formed, and only have a
+// value that a rule doesn't allow, so neither message says "malformed".
 const (
-	Malformed    = "The request is malformed"
+	NotValid     = "The request is invalid"
 	ExceedsLimit = "The request is too large"
 )
 

@@ -76,7 +76,7 @@ func TestRefusalText(t *testing.T) {
 		t.Errorf("a newer node's code reads %q instead of %q", got, want)
 	}
 	hinted := Detail(&fsmpb.Refusal{Code: string(Invalid), Hint: "name: the value is missing"})
-	if want := "The request is malformed: name: the value is missing."; hinted != want {
+	if want := "The request is invalid: name: the value is missing."; hinted != want {
 		t.Errorf("a hint reads %q instead of %q", hinted, want)
 	}
 }

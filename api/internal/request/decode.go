@@ -346,7 +346,7 @@ func Malformed(faults []Fault) error {
 	}
 
 	reason := strings.Join(texts, "; ")
-	p := problems.Newf(apiv1.CodeBadRequest, "%s: %s.", refusals.Malformed, reason)
+	p := problems.Newf(apiv1.CodeBadRequest, "%s: %s.", refusals.NotValid, reason)
 	if next := refusals.NextAtLimit(texts[0]); next != "" {
 		p = problems.Newf(apiv1.CodeBadRequest, "%s: %s.", refusals.ExceedsLimit, reason).WithNext(next)
 	}

@@ -494,7 +494,7 @@ func AsAPIError(err error) *client.Error {
 func ErrorMessage(err error) string {
 	apiErr := AsAPIError(err)
 	if apiErr.Code == apiv1.CodeBadRequest || apiErr.Code == apiv1.CodeInvalid {
-		reason := strings.TrimPrefix(apiErr.Detail, refusals.Malformed+": ")
+		reason := strings.TrimPrefix(apiErr.Detail, refusals.NotValid+": ")
 		return Sentence(strings.TrimPrefix(reason, refusals.ExceedsLimit+": "))
 	}
 	detail := apiErr.Detail
