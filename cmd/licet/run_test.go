@@ -114,7 +114,7 @@ var misuse = []struct {
 	want string
 }{
 	{"", "licet: a command is missing: dev,"},
-	{"frobnicate", `licet has no command "frobnicate"; its commands are dev,`},
+	{"frobnicate", `licet: there is no command "frobnicate"; the commands are dev,`},
 	{"contrct list", `did you mean "contract"?`},
 	{"completion", "completion: SHELL is missing"},
 	{"completion tcsh", `"tcsh" is not one of the shells bash, zsh and fish`},
@@ -262,7 +262,7 @@ var misuse = []struct {
 		"server --config no-such-file",
 		"no-such-file: no such file or directory\nnext: Specify a configuration file that licet can read",
 	},
-	{"help frobnicate", `licet has no command "frobnicate"`},
+	{"help frobnicate", `licet: there is no command "frobnicate"`},
 	{"pool get design", `did you mean "show"?`},
 	{"quota", `did you mean "contract quota"?`},
 	{"borrow", "`licet borrow return` is now `licet checkin`"},

@@ -96,10 +96,10 @@ func (s Source) Answer(question Question) (*Answer, error) {
 			run.notef("there was no pool %s in this period", question.Pool)
 		}
 	} else if _, isFault := errors.AsType[*core.Fault](err); !isFault {
-		err = core.Faultf(core.Unreadable, "licet could not read the audit trail: %v", err)
+		err = core.Faultf(core.Unreadable, "the audit trail could not be read: %v", err)
 		if run.askedByCustomer() {
 			err = core.Faultf(core.Unreadable,
-				"licet could not read the audit trail; an operator can run this report to see why")
+				"the audit trail could not be read; an operator can run this report to see why")
 		}
 	}
 	if run.askedByCustomer() {
@@ -171,7 +171,7 @@ func (r *reportRun) answerWhatIf() error {
 		case errors.Is(err, replay.ErrNoPool):
 			return core.Faultf(core.NoPool, "the audit trail has no record of pool %s", r.question.Pool)
 		case err != nil:
-			return core.Faultf(core.NoReplay, "licet could not simulate the demand: %v", err)
+			return core.Faultf(core.NoReplay, "the demand could not be simulated: %v", err)
 		}
 		r.Scenarios = append(r.Scenarios, scenario)
 	}

@@ -198,5 +198,5 @@ func rejectNodeChecks(c *cli.Context) error {
 }
 
 func noNodeError(path, advice string) error {
-	return command.Usagef(advice, "`licet %s` needs a node on this machine, and nodes don't run on Windows", path)
+	return command.Usagef(advice, "%s needs a node on this machine, and nodes don't run on Windows", path)
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Arrange lets users write flags anywhere on the command line. urfave/cli stops parsing flags at the first positional
@@ -82,6 +84,19 @@ func (a *argParser) parseNext() error {
 func isFlag(word string) bool { return strings.HasPrefix(word, "-") && word != "-" }
 
 func (a *argParser) commandName() string { return cmp.Or(strings.Join(a.path, " "), "licet") }
+
+// lacks begins an error about an unknown command or flag. Errors follow "licet: ", so it doesn't repeat that name.
+func (a *argParser) lacks() string {
+	if len(a.path) == 0 {
+		return "there is no"
+	}
+	return a.commandName() + " has no"
+}
+
+// usagef returns a usage error that names the command, if there is one yet.
+func (a *argParser) usagef(format string, args ...any) error {
+	return Usagef(a.helpHint(), humanize.JoinNonEmpty(": ", strings.Join(a.path, " "), format), args...)
+}
 
 func (a *argParser) helpHint() string {
 	return "`" + strings.Join(append([]string{"licet", "help"}, a.path...), " ") + "` shows how to use it."
@@ -184,11 +199,11 @@ func (a *argParser) parseFlag(word string) error {
 	takesValue, repeatable := flagArity(flag)
 	switch {
 	case a.seenFlags[canonical] && !repeatable:
-		return Usagef(a.helpHint(), "%s: --%s is given twice", a.commandName(), canonical)
+		return a.usagef("--%s is given twice", canonical)
 	case takesValue && !hasValue:
 		if len(a.remaining) == 0 {
 			a.flagWithoutValue = flag
-			return Usagef(a.helpHint(), "%s: %s needs a value", a.commandName(), dashedName)
+			return a.usagef("%s needs a value", dashedName)
 		}
 		value = a.remaining[0]
 		a.remaining = a.remaining[1:]
@@ -211,7 +226,7 @@ func (a *argParser) checkRequiredFlags() error {
 	}
 	for _, f := range a.command.Flags {
 		if r, ok := f.(cli.RequiredFlag); ok && r.IsRequired() && !a.seenFlags[f.Names()[0]] {
-			return Usagef(a.helpHint(), "%s: --%s is missing", a.commandName(), f.Names()[0])
+			return a.usagef("--%s is missing", f.Names()[0])
 		}
 	}
 	return nil
@@ -278,9 +293,9 @@ func (a *argParser) unknownFlagError(dashedName, name string) error {
 		hint = "If the flag is meant for the program, put -- before the program. " + hint
 	}
 	if guess := cmp.Or(strings.Join(longerNames, " or --"), closestName(name, names)); guess != "" {
-		return Usagef(hint, "%s has no flag %.40s; did you mean --%s?", a.commandName(), dashedName, guess)
+		return Usagef(hint, "%s flag %.40s; did you mean --%s?", a.lacks(), dashedName, guess)
 	}
-	return Usagef(hint, "%s has no flag %.40s", a.commandName(), dashedName)
+	return Usagef(hint, "%s flag %.40s", a.lacks(), dashedName)
 }
 
 // programArgs is the last argument in the usage of a command that runs another program, such as `licet run`.

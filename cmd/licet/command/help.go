@@ -303,10 +303,10 @@ var similarGroups = map[string]string{"vendor": "contract vendor", "contract ven
 func (a *argParser) unknownCommandError(word string) error {
 	names := visibleNames(a.nextCommands())
 	if guess := a.guessCommand(word, names); guess != "" {
-		return Usagef(a.helpHint(), "%s has no command %.40q; did you mean \"%s\"?", a.commandName(), word, guess)
+		return Usagef(a.helpHint(), "%s command %.40q; did you mean \"%s\"?", a.lacks(), word, guess)
 	}
-	return Usagef(a.helpHint(), "%s has no command %.40q; its commands are %s",
-		a.commandName(), word, strings.Join(names, ", "))
+	return Usagef(a.helpHint(), "%s command %.40q; the commands are %s",
+		a.lacks(), word, strings.Join(names, ", "))
 }
 
 // guessCommand guesses the command for a synonym, a command of another group, or a typo. It may return "".

@@ -12,6 +12,8 @@ import (
 	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/licet/licet/internal/humanize"
 )
 
 // Streams holds the standard streams and the environment of a run. Tests supply their own.
@@ -118,7 +120,6 @@ func (p Program) adaptText(app *cli.App, text string) string {
 	// Replace "licet" only before certain words, so that commands which only licet has keep their names.
 	nextWords := append(visibleNames(app.Commands),
 		"COMMAND", // the usage line
-		"has no",  // errors such as "licet has no flag"
 		"- ",      // the help's title
 	)
 	for _, word := range nextWords {
@@ -186,7 +187,7 @@ func onUsageError(c *cli.Context, err error, _ bool) error {
 func missingCommandError(name string, commands []*cli.Command) error {
 	helpCall := strings.TrimSpace("licet help " + name) // name is empty at the top level
 	return Usagef("`"+helpCall+"` shows what they do.",
-		"%s: a command is missing: %s", cmp.Or(name, "licet"), strings.Join(visibleNames(commands), ", "))
+		"%s: %s", humanize.JoinNonEmpty(": ", name, "a command is missing"), strings.Join(visibleNames(commands), ", "))
 }
 
 func programOf(app *cli.App) Program { return app.Metadata[sessionKey].(Session).Program }

@@ -321,7 +321,7 @@ func (a *argParser) followAlias(word string) bool {
 
 // incompleteAliasError is the error for a command line that has only the first words of an old spelling.
 func (a *argParser) incompleteAliasError() error {
-	return Usagef(a.helpHint(), "`licet %s` is now `licet %s`", a.alias.Old, a.alias.New)
+	return Usagef(a.helpHint(), "the command `licet %s` is now `licet %s`", a.alias.Old, a.alias.New)
 }
 
 // applyAlias adds the flags that an old spelling stands for.

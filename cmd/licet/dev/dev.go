@@ -252,7 +252,7 @@ func runTool(ctx context.Context, args ...string) error {
 	tools := command.Program{Commands: []func() *cli.Command{certs.TLS, signing.Vendor}}
 	streams := command.Streams{In: strings.NewReader(""), Out: &output, Err: &output}
 	if code := tools.Run(ctx, append([]string{"licet"}, args...), streams); code != command.ExitOK {
-		return fmt.Errorf("licet %s: %s", strings.Join(args, " "), output.String())
+		return fmt.Errorf("running `licet %s`: %s", strings.Join(args, " "), output.String())
 	}
 	return nil
 }

@@ -404,7 +404,7 @@ func (r *revocation) finish() error {
 	switch last := r.lastMarker; last.Name {
 	case health.RevocationBegun:
 		return command.Failf(command.ExitRefused, "Run it again, without --finish.",
-			"`licet cluster revoke-node` was interrupted at %s. Nothing was changed.",
+			"an earlier `licet cluster revoke-node` was interrupted at %s. Nothing was changed.",
 			humanize.FormatTime(last.Created))
 	case "": // there is no marker
 		return command.Failf(command.ExitRefused, "Begin with `licet cluster revoke-node NODE --dry-run`.",

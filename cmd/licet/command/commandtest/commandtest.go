@@ -54,7 +54,7 @@ func CommandRunner(commands ...func() *cli.Command) Run {
 	return func(t *testing.T, environ []string, args ...string) Result {
 		t.Helper()
 		got := run(t, environ, args...)
-		if strings.Contains(got.Err, "licet has no command") {
+		if strings.Contains(got.Err, "licet: there is no command") {
 			t.Fatalf("the test called a command that its program lacks: %s", got.Err)
 		}
 		return got

@@ -130,7 +130,7 @@ func (c *converter) buildPoolFile(name string, base *apiv1.PoolDefinition) ([]by
 			fmt.Errorf("the pool file would be too long (%d bytes); create several pools", len(text)), err)
 	}
 	if !reflect.DeepEqual(parsed, definition) {
-		return nil, errors.New("licet generated a pool file that it can't read back; please report this bug")
+		return nil, errors.New("the generated pool file can't be read back; please report this bug")
 	}
 	return text, nil
 }

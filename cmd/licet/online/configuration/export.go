@@ -238,11 +238,11 @@ func losesInstances(old, next []byte) bool {
 
 func checkDeletable(dir, file string, text []byte) error {
 	if err := newFiles().add(file, text, apiv1.PoolDefinition{}); err != nil {
-		return fmt.Errorf("licet doesn't delete a file that it can't read: %w", err)
+		return fmt.Errorf("a file that can't be read is not deleted: %w", err)
 	}
 	realDir, _ := filepath.EvalSymlinks(dir) // both have just been read
 	realParent, _ := filepath.EvalSymlinks(filepath.Dir(file))
-	return plain.ErrorIf(!isWithin(realParent, realDir), "licet doesn't delete %s, which is behind a link", file)
+	return plain.ErrorIf(!isWithin(realParent, realDir), "%s is not deleted, because it is behind a link", file)
 }
 
 func writeFiles(s *command.Session, dir string, texts map[string][]byte, stale []string) error {

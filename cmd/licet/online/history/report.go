@@ -211,7 +211,7 @@ func saveChart(s *command.Session, picture chart.Picture, notes []string) error 
 	}
 	if err := writeChartFile(s, picture, format, notes); err != nil {
 		return command.Failf(command.ExitInternal, "Check whether the disk is full, or choose another location.",
-			"licet could not write the chart: %v", command.ShortenPathError(err))
+			"the chart could not be written: %v", command.ShortenPathError(err))
 	}
 	return nil
 }
@@ -496,7 +496,7 @@ func checkTrailIntact(path string) error {
 	summary, err := verify.All([]string{path}, nil)
 	switch {
 	case err != nil:
-		return command.Failf(command.ExitInternal, "", "licet could not read the files: %v",
+		return command.Failf(command.ExitInternal, "", "the files could not be read: %v",
 			command.ShortenPathError(err))
 	case summary.Damaged():
 		return command.Failf(command.ExitRefused,

@@ -132,7 +132,7 @@ func printSummary(s *command.Session, sum summary) error {
 	if conflicts := sum.Foreign; err == nil && len(conflicts) > 0 {
 		return command.Failf(command.ExitRefused,
 			"Monitor the server under a different NAME, or delete the conflicting pools.",
-			"licet skipped %s not created by monitoring server %s: %s",
+			"skipped %s not created by monitoring server %s: %s",
 			humanize.Plural(len(conflicts), "pool"), sum.Server, humanize.AbbreviateList(conflicts))
 	}
 	return err
