@@ -67,7 +67,7 @@ func (s *service) getLease(c *call) (any, error) {
 	if !c.maySeeOwner(v.HandleHash(id, noTicketID)) {
 		return nil, problems.Forbidden(c.principal,
 			"a token that isn't limited to one user needs the lease's handle to read it").
-			WithNext("Send the handle in the header Licet-Handle, or use --handle-file.")
+			WithNext("Use `licet lease show` with --handle-file. In the API, send the header Licet-Handle.")
 	}
 	return convert.Lease(lease), nil
 }

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
-	"errors"
+	"fmt"
 	"slices"
 	"strconv"
 	"strings"
@@ -212,7 +212,7 @@ func checkRole(field, role string) error {
 	if slices.Contains(roles.Roles(), roles.Role(role)) {
 		return nil
 	}
-	return errors.New(field + ": it is not one of the roles in /v1/openapi.yaml")
+	return fmt.Errorf("%s: it is not one of the roles %v", field, roles.Roles())
 }
 
 func readNewToken(form *request.Form) *fsmpb.CreateToken {

@@ -107,7 +107,8 @@ var (
 		"Keep the current name. Only the cluster's first vendor can be renamed.")
 	VendorNeeded = newCode("vendor_needed", 409,
 		"A token with the vendor role must name one vendor (vendors in this cluster: {vendors}).",
-		"Name the vendor with --vendor. If it is missing, add it first with `licet contract vendor add`.")
+		"Name the vendor (`licet token create` with --vendor). "+
+			"If it is missing, add it first with `licet contract vendor add`.")
 	VendorDiffers = newCode("vendor_differs", 409,
 		"Pool {pool} and contract {contract} belong to different vendors.",
 		"Create a new pool for that contract.")
@@ -200,8 +201,8 @@ var (
 		"Pool {pool} is still in use, with {used} seat{used:s} taken"+
 			"[offered? ({offered} of them offered to queued requests)]"+
 			"[waiting? and {waiting} request{waiting:s} in the queue].",
-		"Deactivate the pool and wait until its seats are checked in, or delete it with --force, "+
-			"which ends its leases and queued requests.")
+		"Deactivate the pool and wait until its seats are checked in, or force the deletion "+
+			"(`licet pool delete {pool} --force`), which ends its leases and queued requests.")
 	ContractInUse = newCode("contract_in_use", 409,
 		"Pool {pool} has {used} of {line} in use under contract {contract}, "+
 			"and no other contract of the pool can take over those leases.",
@@ -225,12 +226,12 @@ var (
 	ProductAmbiguous = newDenial("product_ambiguous", 409, Bursts,
 		"More than one [customers?customer has {product}, and the request doesn't say whose seat is meant|"+
 			"vendor has a product named {product}: {vendors}].",
-		"[customers?Name the customer's pool (`--pool`), or use their license key. "+
+		"[customers?Name the customer's pool, or use their license key. "+
 			"`licet contract list` shows their contract, and `licet pool list` its pool|"+
-			"Name the vendor (`--vendor`) or the pool].")
+			"Name the vendor (`licet checkout` with --vendor) or the pool].")
 	ProductNotGranted = newDenial("product_not_granted", 409, NotAnyMore|Bursts,
 		"Contract {contract} does not include product {product}.",
-		"`licet contract show` lists its products. Ask the vendor to add the product if you need it.")
+		"`licet contract show {contract}` lists its products. Ask the vendor to add the product if you need it.")
 	ReleaseNotCovered = newDenial("release_not_covered", 409, Bursts,
 		"Contract {contract} only covers versions of {product} released before {until}, "+
 			"and this version was released on {released}.",
@@ -442,7 +443,7 @@ var (
 	AccountTwice = newCode("account_twice", 409,
 		"Line {line} repeats the name or the permanent id of an earlier line.",
 		"List each person only once, even if their name is written differently. "+
-			"If different people share an id, leave the ids out with `--id-column none`.")
+			"If different people share an id, leave the ids out (`licet account sync` with --id-column none).")
 	TooManyMissing = newCode("too_many_missing", 409,
 		"The list is missing {missing} active user{missing:s} of instance {serial}, "+
 			"but this sync may block at most {max}. Nothing was changed.",
@@ -535,7 +536,8 @@ var (
 			"Only an operator can lift an operator's block.")
 	PersonExists = newCode("person_exists", 409,
 		"The name {user} is in use already, in {what}, so it may be somebody else's.",
-		"Check the new name. If both names are the same person's, confirm that with `--same-person`.")
+		"Check the new name. If both names are the same person's, "+
+			"confirm that (`licet person rename` with --same-person).")
 	RenameNeedsOperator = newCode("rename_needs_operator", 409,
 		"An operator has blocked {user} in the whole cluster, or set their last day, and the new name would escape that.",
 		"Ask an operator to block the new name too, and then repeat the rename.")

@@ -242,7 +242,8 @@ func factIsZero(r *fsmpb.Refusal, name string) bool {
 // monitoredNextSteps replaces the next step of an error that names a monitored server.
 var monitoredNextSteps = map[Code]string{
 	BorrowNotAllowed: "licet only monitors these seats. Borrow them with the tools of server {server}.",
-	PoolInUse: "Delete it with --force, which ends only the leases that licet granted. " +
+	PoolInUse: "Force the deletion (`licet pool delete {pool} --force`), " +
+		"which ends only the leases that licet granted. " +
 		"The pool is created again if licet observes this feature on server {server}.",
 }
 

@@ -269,9 +269,9 @@ var DefaultAdvice = map[apiv1.Code]string{
 	apiv1.CodeProfilingOff: "Set `http.profiling: true` in the node's configuration and restart it.",
 	apiv1.CodeSiteAnswers: "A node that can reach the leader automatically frees the seats of programs that " +
 		"have exited. To end a single lease, run `licet lease revoke`.",
-	apiv1.CodeCustomerExists: "If they are the same company, add --existing, or set `existing` in the HTTP " +
-		"request. If not, sign the contract with a different customer name, such as one that includes a customer " +
-		"number.",
+	apiv1.CodeCustomerExists: "If they are the same company, run `licet customer add` with --existing (`existing` " +
+		"in the API). If not, sign the contract with a different customer name, such as one that includes a " +
+		"customer number.",
 	apiv1.CodeNotReady:       "Use another node, or try again soon.",
 	apiv1.CodeTimeout:        "Try again with a longer timeout, or use another node.",
 	apiv1.CodeOutcomeUnknown: "Send the request again with the same Idempotency-Key to learn its outcome.",

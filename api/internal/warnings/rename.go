@@ -21,7 +21,8 @@ func AfterRename(v *fsm.View, caller roles.Principal, x *fsmpb.PersonRenamed) (l
 	list.addIf(unchanged,
 		"There is nothing to rename for %s. Unless they are renamed already, check the spelling.", oldName)
 	list.addIf(unchanged && v.Customer() == "" && v.HostsCustomers(),
-		"A hosted customer's user is renamed only for that customer. Use `--customer`.")
+		"A hosted customer's user is renamed only for that customer. "+
+			"Use `licet person rename` with --customer.")
 
 	var seats, rest []string
 	for _, l := range fsm.LeftBehind(slices.Concat(v.Listings(), v.UsesOfLogin(oldName)), company, oldName, newName) {

@@ -167,7 +167,7 @@ func AfterScheduling(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockCha
 }
 
 const ambiguousLogin = "This login may be a different person's at each hosted customer. " +
-	"Use --customer to block it for only one."
+	"To block it for only one, use `licet person block` with --customer."
 
 // addKeptLeases describes the leases that a block can't end: borrowed seats, and those of a monitored server.
 func (s *Sentences) addKeptLeases(leases []apiv1.Lease) {

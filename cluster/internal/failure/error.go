@@ -94,11 +94,11 @@ var defaultAdvice = map[Code]string{
 	LeaderOnly: "Send the request to the leader, as `licet cluster restore` does. " +
 		"`licet cluster members` shows which node is the leader.",
 	WrongCluster: "Compare the cluster ids, which `licet cluster keys` and `licet cluster debug backup FILE` show. " +
-		"To restore another cluster's backup, pass both --into and --from.",
+		"To restore another cluster's backup, run `licet cluster restore` with both --into and --from.",
 	BackupInvalid: "Inspect the file with `licet cluster debug backup FILE`. " +
 		"Use a backup that is intact, is not from a newer version of licet, and is not signed with a retired key.",
 	SeatsAtRisk: "Restore the backup once the site is reachable again; `licet status` shows when. " +
-		"To accept that these seats can be in use twice, add --accept-overlap.",
+		"To accept that these seats can be in use twice, run `licet cluster restore` with --accept-overlap.",
 	IdempotencyMismatch: "Send this request with a new Idempotency-Key.",
 	Forbidden: "Ask an operator to create a token with this permission (`licet token create`). " +
 		"`licet token self` shows what your token may do.",
