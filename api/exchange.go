@@ -171,7 +171,7 @@ func (s *service) wordedFor(c *call, problem *problems.Problem) *problems.Proble
 	if c.principal.Role == roles.Client && customer != "" && s.Node.View().IsPrivateBuyer(customer) {
 		return problem.ForPrivateBuyer()
 	}
-	return problem
+	return problem.ForRole(c.principal)
 }
 
 // writeProblem writes an error as a problem document (RFC 9457), or in SCIM's own format on its routes.

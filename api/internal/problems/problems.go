@@ -95,6 +95,35 @@ func (p *Problem) ForPrivateBuyer() *Problem {
 	return &out
 }
 
+// advisedReads has the commands that advice offers for looking something up, and the rights that they need.
+var advisedReads = []struct {
+	command string
+	right   roles.Right
+}{
+	{"licet pool list", roles.MayList},
+	{"licet pool show", roles.MayReadPool},
+	{"licet instance list", roles.MayList},
+	{"licet lease list", roles.MayListSeats},
+	{"licet queue list", roles.MayReadUse},
+	{"licet contract list", roles.MayReadContracts},
+	{"licet contract show", roles.MayReadContracts},
+	{"licet group list", roles.MayReadGroups},
+	{"licet audit list", roles.MayRead},
+	{"licet audit show", roles.MayRead},
+}
+
+// ForRole returns a copy that says whom to ask, if the advice names a command that the caller may not run.
+func (p *Problem) ForRole(caller roles.Principal) *Problem {
+	for _, read := range advisedReads {
+		if caller.Role != "" && strings.Contains(p.Next, "`"+read.command) && caller.DenialReason(read.right) != "" {
+			out := *p
+			out.Next += " Your role may not run `" + read.command + "`, so ask an operator."
+			return &out
+		}
+	}
+	return p
+}
+
 // WithCause adds an error for the log.
 func (p *Problem) WithCause(err error) *Problem {
 	p.Cause = err
