@@ -281,10 +281,12 @@ var StatusByCode = map[apiv1.Code]int{
 
 // DefaultAdvice holds the default advice for this package's own problem codes.
 var DefaultAdvice = map[apiv1.Code]string{
-	apiv1.CodeBadRequest: "Correct the request; /v1/openapi.yaml describes it.",
+	apiv1.CodeBadRequest: "Correct the value that the message names; `licet help` or the API reference says " +
+		"what is allowed.",
 	apiv1.CodeUnauthorized: "Send a token as `Authorization: Bearer TOKEN`; an operator can create one with " +
 		"`licet token create`.",
-	apiv1.CodeRouteNotFound:    "See /v1/openapi.yaml for the list of paths.",
+	apiv1.CodeRouteNotFound: "Check the address, and that the node is not older than the client; " +
+		"/v1/openapi.yaml lists the paths.",
 	apiv1.CodeMethodNotAllowed: "Use one of the methods in the Allow header.",
 	apiv1.CodeBodyTooLarge:     "Send less at once. Add a group's members in steps, and stage named users in parts.",
 	apiv1.CodeUnsupportedMediaType: "Send JSON with `Content-Type: application/json`, or `text/csv` where the API " +

@@ -72,7 +72,7 @@ const (
 var defaultAdvice = map[Code]string{
 	NoLeader: "Try again shortly, or use another node. " +
 		"`licet status` shows which nodes can reach each other.",
-	Overloaded:   "Try again after the time in Retry-After.",
+	Overloaded:   "Try again shortly.",
 	ClockSkew:    "Correct the clock of the node that is wrong, and check its time synchronisation (NTP).",
 	NotReady:     "Try again shortly, or use another node.",
 	ShuttingDown: "Try again on another node.",

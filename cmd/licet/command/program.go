@@ -79,8 +79,12 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		explainInterruption(err)
 	}
+	asJSON := wantsJSON(args, streams)
+	if !asJSON {
+		adviseOnCommandLine(app, err)
+	}
 	var message strings.Builder
-	code := printError(err, wantsJSON(args, streams), streams.screenFor(streams.Err), &message)
+	code := printError(err, asJSON, streams.screenFor(streams.Err), &message)
 	text := p.adaptText(app, message.String())
 	if IsJournal(streams.Err) {
 		text = WithPriority(PriorityError, text)
