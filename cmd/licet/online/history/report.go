@@ -152,7 +152,7 @@ func reportUsage(s *command.Session, query reports.Question, report *reports.Ans
 	whole.GroupBy = "all"
 	totals, err := runQuery(s, whole)
 	if err != nil {
-		return adviseOnReportError(err)
+		return adviseOnReportError(err, query)
 	}
 	return printPage(s, report, value, func(p *command.Page) { showSparklines(p, query, report, totals.Points) })
 }
@@ -323,7 +323,7 @@ var reportFaults = map[string]struct {
 }{
 	core.NoEntries:  {command.ExitNotFound, "Choose a later period, or other files."},
 	core.NoPool:     {command.ExitNotFound, "`licet pool list` shows the pools."},
-	core.TooLong:    {command.ExitUsage, "Choose a shorter period with --from and --to, or try --by day or --pool."},
+	core.TooLong:    {exit: command.ExitUsage}, // see adviseSmallerReport,
 	core.NoReplay:   {command.ExitRefused, "Choose a different number of seats, pool or period."},
 	core.Unreadable: {command.ExitInternal, "`licet audit verify` shows whether the audit trail is intact."},
 }
@@ -343,11 +343,10 @@ func reportAction(
 			err = checkSelection(s, query)
 		}
 		if s.Ctx().Err() != nil {
-			return command.Failf(command.ExitInternal, "Choose a shorter period with --from, or one pool with --pool.",
-				"the report was interrupted")
+			return command.Failf(command.ExitInternal, adviseSmallerReport(query), "the report was interrupted")
 		}
 		if err != nil {
-			return adviseOnReportError(err)
+			return adviseOnReportError(err, query)
 		}
 		return show(s, query, answer)
 	}
@@ -393,10 +392,25 @@ func checkSelection(s *command.Session, query reports.Question) error {
 	return nil
 }
 
+// adviseSmallerReport says how to make a report smaller, with the flags that its command has.
+func adviseSmallerReport(query reports.Question) string {
+	const shorter = "Choose a shorter period with --from and --to, "
+	switch {
+	case query.Kind == "verdict", query.Pool != "" && query.GroupBy != "hour":
+		return shorter + "or one product with --product."
+	case query.GroupBy == "hour":
+		return shorter + "or use --by day."
+	}
+	return shorter + "or one pool with --pool."
+}
+
 // adviseOnReportError adds an exit status and a next step to the errors that it knows.
-func adviseOnReportError(err error) error {
+func adviseOnReportError(err error, query reports.Question) error {
 	if fault, ok := errors.AsType[*core.Fault](err); ok {
 		advice := reportFaults[fault.Code]
+		if fault.Code == core.TooLong {
+			advice.next = adviseSmallerReport(query)
+		}
 		return command.Failf(cmp.Or(advice.exit, command.ExitInternal), advice.next, "%v", fault)
 	}
 	if client.CodeOf(err) == apiv1.CodeRouteNotFound {
