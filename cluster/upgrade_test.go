@@ -276,7 +276,7 @@ func TestWayBack(t *testing.T) {
 			_, err := leader.node.Propose(t.Context(), command(t, putSettings(200_000)))
 			return err
 		})
-		const reason = "a command put_settings used Settings.usage_limit, which that version does not know"
+		const reason = "a change (put settings) used a feature that the older version lacks"
 		closedBy(reason)
 		leader.stop()
 		leader.start()

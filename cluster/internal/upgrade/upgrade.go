@@ -5,6 +5,7 @@ package upgrade
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -84,7 +85,7 @@ func (u *Upgrade) UpdateRollbackStatus() *clusterpb.Rollback {
 	if previous.RollbackBlocker == "" {
 		if reason, wallMs := u.findRollbackBlocker(previous); reason != "" {
 			u.core.Log.Warn("the upgrade can no longer be rolled back",
-				"former_version", previous.Version, "reason", DisplayReason(reason))
+				"former_version", previous.Version, "reason", DisplayReason(reason), "detail", reason)
 			if err := u.Features.BlockRollback(reason, wallMs); err != nil {
 				u.core.Log.Warn("failed to record that the upgrade can no longer be rolled back", "reason", err)
 			}
@@ -158,6 +159,12 @@ func finalisedReason(rules uint32) string { return fmt.Sprintf(finalisedReasonFo
 
 // DisplayReason returns the text that users see for a stored reason why an upgrade can't be rolled back.
 func DisplayReason(closedBy string) string {
+	var kind string
+	if _, err := fmt.Sscanf(closedBy, "a command %s used", &kind); err == nil {
+		// The rest names a field of the log, which only helps developers.
+		return "a change (" + strings.ReplaceAll(kind, "_", " ") + ") used a feature that the older version lacks"
+	}
+
 	var rules uint32
 	if _, err := fmt.Sscanf(closedBy, finalisedReasonFormat, &rules); err != nil {
 		return closedBy
