@@ -204,7 +204,7 @@ func (r Request) withClient(step func(desktop.Store, *client.Client, desktop.Req
 func (r Request) connect() (*client.Client, error) {
 	c, err := client.New(r.Options)
 	if err != nil {
-		return nil, desktop.NoConnectionError(err)
+		return nil, desktop.NoConnectionError(err, r.Options.LicenseKey != "")
 	}
 	return c, nil
 }

@@ -120,7 +120,7 @@ func isTemporary(err error) bool {
 // replaces the old one. Renewing the old lease would be unsafe, because the user can edit the store.
 func (s Store) checkout(ctx context.Context, c *client.Client, r Request) (*client.Seat, error) {
 	if r.NoConnectionFile {
-		return nil, NoConnectionError(connection.ErrNone)
+		return nil, NoConnectionError(connection.ErrNone, r.HasLicenseKey)
 	}
 	var seat *client.Seat
 	replace := func() (err error) {
@@ -378,16 +378,21 @@ func BorrowEndedError(cause error) error {
 // CodeNoConnection means that the connection file is missing or invalid.
 const CodeNoConnection apiv1.Code = "no_connection"
 
-// NoConnectionError explains to a user why an application has no client.
-func NoConnectionError(cause error) error {
+// NoConnectionError explains to a user why an application has no client. A buyer has no license administrator.
+func NoConnectionError(cause error, isBuyer bool) error {
 	if client.CodeOf(cause) == client.CodeKeyMistyped {
 		return cause
+	}
+
+	next := "Ask your license administrator for a connection file."
+	if isBuyer {
+		next = "Install the application again. If that doesn't help, contact the application's vendor."
 	}
 	return &client.Error{
 		Code: CodeNoConnection,
 		Detail: "The connection to the license server is not set up: " +
 			strings.ReplaceAll(cause.Error(), "\n", "; ") + ".",
-		Next: "Ask your license administrator for a connection file.",
+		Next: next,
 	}
 }
 

@@ -521,13 +521,13 @@ func (r *request) newClient() (*client.Client, error) {
 		options, err = client.ForVendor(r.vendor)
 	}
 	if err != nil {
-		return nil, desktop.NoConnectionError(err)
+		return nil, desktop.NoConnectionError(err, r.HasLicenseKey)
 	}
 	options.VendorKeys = r.VendorKeys
 	options.LicenseKey = cmp.Or(r.licenseKey, options.LicenseKey)
 	c, err := client.New(options)
 	if err != nil {
-		return nil, desktop.NoConnectionError(err)
+		return nil, desktop.NoConnectionError(err, r.HasLicenseKey || options.LicenseKey != "")
 	}
 	return c, nil
 }

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/connection"
 )
 
 // node lends seats for three seconds. The trials in e2e/program use real nodes.
@@ -272,6 +273,9 @@ func TestFaultyRequestsTakeNothing(t *testing.T) {
 		startApplication(t, Protocol, first).hears("error", "code", "bad_request", "message", want)
 	}
 	startApplication(t, Protocol, "take\tproduct=cad\tconnection=nowhere").hears("error", "code", "no_connection", "message", "nowhere")
+	key := connection.LicenseKey(connection.TokenText(1, make([]byte, connection.TokenSecretBytes)))
+	startApplication(t, Protocol, "take\tproduct=cad\tconnection=nowhere\tlicense_key="+key).
+		hears("error", "code", "no_connection", "advice", "the application's vendor")
 	// The released libraries recognise a licet-seat that is too old by these words.
 	startApplication(t, Protocol, "newer\tproduct=cad").hears("error", "code", "bad_request", "message", `: "newer" is n`)
 	startApplication(t, Protocol, "return\tproduct=cad").hears("error", "code", "not_borrowed")
