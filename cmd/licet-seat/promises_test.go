@@ -10,3 +10,5 @@ import (
 func TestCommandsStay(t *testing.T) { commandtest.CheckReleasedCommands(t, program()) }
 
 func TestEveryVerbHasAnExample(t *testing.T) { commandtest.CheckExamples(t, program()) }
+
+func TestAdviceNamesWhatExists(t *testing.T) { commandtest.CheckSource(t, program(), "../..") }

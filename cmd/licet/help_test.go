@@ -82,7 +82,7 @@ func TestMentionedCommandsExist(t *testing.T) {
 		for _, part := range fences.FindAllString(string(text), -1) {
 			for _, found := range mention.FindAllStringSubmatch(part, -1) {
 				checked++
-				if fault := faultOf(app, found[1]); fault != "" {
+				if fault := commandtest.CallFault(app, found[1]); fault != "" {
 					t.Errorf("%s: `licet %s`: %s", name, found[1], fault)
 				}
 			}
@@ -99,35 +99,21 @@ func mayAdvise(name string) bool {
 	return isSource && name != "CHANGELOG.md" && !strings.HasSuffix(name, "_test.go") && !strings.HasSuffix(name, ".pb.go")
 }
 
-// faultOf says what is wrong with a command line that may be incomplete or have placeholders.
-func faultOf(app *cli.App, line string) string {
-	words := strings.Fields(line)
-	n := 0
-	for n < len(words) && command.Find(app, words[:n+1]...) != nil {
-		n++
-	}
-	c := command.Find(app, words[:n]...)
-	isWord := func(word string) bool {
-		return strings.Trim(word, "abcdefghijklmnopqrstuvwxyz-") == "" && word[0] != '-'
-	}
-	switch {
-	case c == nil || c.Hidden || len(c.Subcommands) > 0 && n < len(words) && isWord(words[n]):
-		return "there is no such command"
-	case len(c.Subcommands) > 0 || c.Name == "help":
-		return ""
-	}
-	for _, word := range words[n:] {
-		flag, _, _ := strings.Cut(strings.TrimPrefix(word, "--"), "=")
-		named := func(f cli.Flag) bool { return slices.Contains(f.Names(), flag) }
-		switch {
-		case word == "--":
-			return ""
-		case strings.HasPrefix(word, "--") && isWord(flag) && flag != "help" &&
-			!slices.ContainsFunc(slices.Concat(c.VisibleFlags(), app.Flags), named):
-			return "it has no flag " + word
+// Messages also name commands without backticks, and in strings that span several lines.
+func TestAdviceNamesWhatExists(t *testing.T) { commandtest.CheckSource(t, program(), "../..") }
+
+func TestBadAdviceIsFound(t *testing.T) {
+	for output, want := range map[string]int{
+		"licet: the report is too long\nnext: Use --from, or --timeout.\n":   0,
+		"next: Run `licet report usage` with --by, or `git log --all`.\n":    0,
+		"licet: licet could not write the chart\n":                           1,
+		"next: Try --by day or --pool. `licet help report week` has more.\n": 1,
+	} {
+		args := []string{"-o", "short", "report", "week"}
+		if got := commandtest.AdviceFaults(program(), args, output); len(got) != want {
+			t.Errorf("%q: got %q, want %d faults", output, got, want)
 		}
 	}
-	return ""
 }
 
 func TestShorthandsAreTheFullNames(t *testing.T) {

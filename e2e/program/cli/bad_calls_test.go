@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/catalog"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
 	. "github.com/licet/licet/e2e/harness"
 )
 
@@ -505,6 +506,9 @@ func TestBadCalls(t *testing.T) {
 					words := append(strings.Fields(verb), files.words(args)...)
 					code, out, errs := RunHere(env, words...)
 					shown := verb + " " + args
+					for _, fault := range commandtest.AdviceFaults(catalog.Program(""), words, errs) {
+						t.Errorf("%s: %s", shown, fault)
+					}
 					switch {
 					case code != call.code:
 						t.Errorf("%s: exit code %d instead of %d: %.300s", shown, code, call.code, errs)

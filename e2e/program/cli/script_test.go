@@ -22,6 +22,8 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/catalog"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
 	. "github.com/licet/licet/e2e/harness"
 )
 
@@ -140,6 +142,11 @@ func (s *script) run(ts *testscript.TestScript, args []string) int {
 		ts.Fatalf("%q is no command to run; licet is", args[0])
 	}
 	err := ts.Exec("env", slices.Concat(with, []string{BriefGC, Program}, args[1:])...)
+	output := ts.ReadFile("stdout") + ts.ReadFile("stderr")
+	if faults := commandtest.AdviceFaults(catalog.Program(""), args[1:], output); faults != nil {
+		ts.Fatalf("%s", strings.Join(faults, "\n"))
+	}
+
 	var exit *exec.ExitError
 	if errors.As(err, &exit) {
 		return exit.ExitCode()

@@ -32,7 +32,7 @@ type Result struct {
 	Out, Err string
 }
 
-// ProgramRunner returns a function that runs the given program.
+// ProgramRunner returns a function that runs the given program. It also checks each error with [AdviceFaults].
 func ProgramRunner(p command.Program) Run {
 	return func(t *testing.T, environ []string, args ...string) Result {
 		t.Helper()
@@ -43,6 +43,9 @@ func ProgramRunner(p command.Program) Run {
 			Err:     &err,
 			Environ: environ,
 		})
+		for _, fault := range AdviceFaults(p, args, out.String()+err.String()) {
+			t.Errorf("licet %.200s: %s", strings.Join(args, " "), fault)
+		}
 		return Result{code, out.String(), err.String()}
 	}
 }

@@ -13,7 +13,12 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
+	reports "github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/testsupport/manual"
 	"github.com/licet/licet/internal/testsupport/race"
 )
@@ -150,5 +155,19 @@ func TestReportsRejectUnknownNames(t *testing.T) {
 		"--from", "2026-08-02T02:00:00Z", "--to", "2026-08-02T03:00:00Z")
 	if got.Code != command.ExitOK || !strings.Contains(got.Out, `"denials":[]`) {
 		t.Errorf("a night without denials: got %+v, want an empty report", got)
+	}
+}
+
+// Only some reports have --by and --pool.
+func TestAdviceOnALongReport(t *testing.T) {
+	program := command.Program{Commands: []func() *cli.Command{Report}}
+	for name, query := range map[string]reports.Question{
+		"usage": {Kind: "usage", GroupBy: "hour"}, "what-if": {Kind: "what-if"}, "recommend": {Kind: "verdict"},
+	} {
+		failure, _ := command.AsFailure(adviseOnReportError(core.Faultf(core.TooLong, "too long"), query))
+		faults := commandtest.AdviceFaults(program, []string{"report", name}, "next: "+failure.Next)
+		if failure.Next == "" || faults != nil {
+			t.Errorf("%s: the advice is %q: %q", name, failure.Next, faults)
+		}
 	}
 }
