@@ -53,19 +53,18 @@ func TestOneMissingNodeIsOneProblem(t *testing.T) {
 
 func TestOverviewHasEachMemberOnce(t *testing.T) {
 	s := Snapshot{
-		Members: []apiv1.Member{{ID: "a", Healthy: true}, {ID: "b", Healthy: true}, {ID: "c", HTTP: "http://c"}},
+		Members: []apiv1.Member{{ID: "a", Healthy: true}, {ID: "b", Healthy: true}, {ID: "c"}},
 		Nodes: []Node{
 			{Endpoint: "http://proxy", Status: &apiv1.NodeStatus{ID: "a", Ready: true}},
 			{Endpoint: "http://a", Status: &apiv1.NodeStatus{ID: "a", Ready: true}},
 			{Endpoint: "http://c"},
-			{Endpoint: "http://typo"},
 		},
 	}
 	got := ""
 	for _, x := range s.Overview() {
 		got += x.ID + ": " + x.State + "; "
 	}
-	if want := "a: healthy; b: healthy; c: no response; : no response; "; got != want {
+	if want := "a: healthy; b: healthy; c: no response; "; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -90,10 +90,8 @@ func (p *Problems) checkNodeResponse(s *Snapshot, node Node) {
 	status := node.Status
 	if status == nil {
 		next := cmp.Or(node.Failure.Next, "Start the node, or check its log.")
-		for _, m := range s.Members {
-			if m.HTTP == node.Endpoint && !m.Healthy && !topology.IsRunning(m) {
-				next = adviseOnAbsent(m.ID) // the endpoint is correct
-			}
+		if absent := s.absentMembers(); len(absent) == 1 && len(s.Nodes) == len(s.Statuses())+1 {
+			next = adviseOnAbsent(absent[0].ID) // one endpoint and one member are silent, so they are the same
 		}
 		p.add(next, "%s", node.Failure.Detail)
 		return

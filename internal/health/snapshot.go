@@ -132,7 +132,7 @@ func (s *Snapshot) DropIndirectNodes() {
 
 // NodeOverview describes a node by its own status if it has responded, and otherwise by what the others know.
 type NodeOverview struct {
-	// ID is empty for an endpoint that has not responded and is no member's address. Status may be nil.
+	// ID is empty for an endpoint that has not responded, and can't be a member's. Status may be nil.
 	ID, Site, Role, State, Version, Endpoint string
 	Status                                   *apiv1.NodeStatus
 }
@@ -154,6 +154,9 @@ func (s *Snapshot) Overview() (list []NodeOverview) {
 			}
 			return strings.TrimRight(x.Endpoint, "/") == node.Endpoint
 		})
+		if i < 0 && !node.hasStatus() && len(s.absentMembers()) > 0 {
+			continue // it is probably one of those, whose addresses are unknown
+		}
 		if i < 0 {
 			i = len(list)
 			list = append(list, NodeOverview{State: "no response", Endpoint: node.Endpoint})
@@ -163,6 +166,12 @@ func (s *Snapshot) Overview() (list []NodeOverview) {
 		}
 	}
 	return list
+}
+
+// absentMembers returns the members that seem to be down.
+func (s *Snapshot) absentMembers() topology.Cluster {
+	members := slices.Concat(s.leaderless, s.Members)
+	return members.Where(func(m apiv1.Member) bool { return !m.Healthy && !topology.IsRunning(m) })
 }
 
 func (s *Snapshot) overviewOf(node Node) NodeOverview {

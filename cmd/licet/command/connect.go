@@ -58,6 +58,9 @@ func (s *Session) waitNotifier() func(string, time.Duration) {
 	}
 	var once sync.Once
 	return func(reason string, left time.Duration) {
+		if s.Ctx().Err() != nil {
+			return // Ctrl-C has ended the request, and no node is to blame
+		}
 		once.Do(func() {
 			fmt.Fprintf(s.Err, "licet: %s Retrying for another %s; press Ctrl-C to stop.\n",
 				Sanitise(reason), left.Round(time.Second))

@@ -202,6 +202,9 @@ func printError(err error, asJSON bool, terminal *screen, w io.Writer) int {
 		return f.Exit
 	}
 	t, label := terminal.newTypesetter(), "licet: "
+	if t != nil {
+		t.quoting = f.Exit == ExitUsage
+	}
 	for line := range strings.SplitSeq(f.Detail, "\n") {
 		fmt.Fprintln(w, t.labelled(label, red, Sanitise(line)))
 		label = strings.Repeat(" ", len(label))

@@ -95,7 +95,11 @@ func PrintAnswer[T any](s *Session, answer *client.Answer[T], render func(*Page,
 	case answer.Repeated:
 		s.Note("request id %s was already used; this is the recorded outcome of the earlier attempt", answer.RequestID)
 	case answer.Age > 0 && s.isolatedClient == nil: // for an isolated node, the age has already been noted
-		s.Note("this is the local data of node %s, which may be up to %s old", answer.Node, answer.Age)
+		age := answer.Age.String()
+		if s.AtTerminal() {
+			age = humanize.FormatDuration(answer.Age)
+		}
+		s.Note("this is the local data of node %s, which may be up to %s old", answer.Node, age)
 	}
 	return nil
 }

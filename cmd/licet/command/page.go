@@ -94,6 +94,15 @@ func (p *Page) SafeLine(format string, args ...any) {
 	p.Line(format, args...)
 }
 
+// Value adds a line with one cell. Unlike Line, it neither rewrites nor wraps the text that a user has written.
+func (p *Page) Value(value any) {
+	if p.AtTerminal() {
+		fmt.Fprintln(p, p.typesetter.plain(Sanitise(p.typesetter.inSentence().Format(value))))
+	} else {
+		p.Line("%s", Sanitise(noun.FormatValue(value)))
+	}
+}
+
 // Paragraph is Line, after an empty line unless the page is brief.
 func (p *Page) Paragraph(format string, args ...any) {
 	if !p.Brief {
@@ -134,11 +143,11 @@ func (p *Page) ConfirmUpdate(subject string, changes []noun.Change) {
 	case 0:
 		p.Line("%s is unchanged.", strings.ToUpper(subject[:1])+subject[1:])
 	case 1:
-		p.Line("%s %s: %s", p.conjugate("update"), subject, Sanitise(changes[0].String()))
+		p.Value(noun.Textf("%s %s: %s", p.conjugate("update"), subject, changes[0].Text()))
 	default:
 		p.Line("%s %s:", p.conjugate("update"), subject)
 		for _, c := range changes {
-			p.Line("  %s", Sanitise(c.String()))
+			p.Value(noun.Textf("  %s", c.Text()))
 		}
 	}
 }

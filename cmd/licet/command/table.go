@@ -198,10 +198,10 @@ func (p *Page) newColumn(declared string, rows [][]any, i int) *layout.Column {
 	switch {
 	case len(texts) == 0:
 		return nil
-	case strings.HasSuffix(declared, "!"):
-		column.Rank = layout.Key
 	case strings.HasSuffix(declared, "?"), len(texts) == 1 && slices.Contains(p.obvious, column.Cells[0].Text):
 		column.Rank = layout.Minor
+	case strings.HasSuffix(declared, "!"):
+		column.Rank = layout.Key
 	}
 	return column
 }

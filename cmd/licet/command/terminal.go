@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/system/lazy"
 )
 
 // forceVariable makes licet print into a pipe as it would on a terminal. Its value can be the number of columns.
@@ -91,6 +92,8 @@ type typesetter struct {
 	now     time.Time
 	// zones has the abbreviations of the times that were shown, and stated those that the output has named.
 	zones, stated []string
+	// quoting is set for a message about input, whose values and examples must stay as they are typed.
+	quoting bool
 }
 
 func (x *screen) newTypesetter() *typesetter {
@@ -185,7 +188,14 @@ func (t *typesetter) sentence(text string) string {
 	if t == nil {
 		return text
 	}
-	return t.plain(noun.Reader{FormatTime: t.clockInSentence}.Rewrite(text))
+	if t.quoting {
+		return t.plain(text)
+	}
+	return t.plain(t.inSentence().Rewrite(text))
+}
+
+func (t *typesetter) inSentence() noun.Reader {
+	return noun.Reader{Zone: t.zone, Now: t.now, FormatTime: t.clockInSentence}
 }
 
 // labelled returns a sentence after a label such as "note: ", wrapped below its first word. paint may be empty.
@@ -197,14 +207,21 @@ func (t *typesetter) labelled(label, paint, text string) string {
 	return t.painter(paint)(word) + label[len(word):] + layout.Hang(t.sentence(text), len(label), t.columns)
 }
 
-// line rewrites a line, and wraps it if it is prose. Any other line may be a command or a key that somebody copies.
+// copied matches a line that somebody may copy, such as a command or a key, or that is aligned with others.
+var copied = lazy.Regexp(`^(licet|sudo|export|curl) |\S{40}|\S  `)
+
+// line rewrites a line, and wraps it unless that would break it.
 func (t *typesetter) line(text string) string {
 	body := strings.TrimLeft(text, " ")
-	if !strings.HasSuffix(body, ".") && !strings.HasSuffix(body, ":") && !strings.HasPrefix(body, "- ") {
+	if !strings.HasSuffix(body, ".") && (copied().MatchString(body) || hasBareCommand(body)) {
 		return t.sentence(text)
 	}
 	body = strings.TrimPrefix(strings.TrimPrefix(body, "- "), "next: ")
 	return t.labelled(strings.TrimSuffix(text, body), "", body)
+}
+
+func hasBareCommand(text string) bool {
+	return strings.Contains(text, " --") && !strings.Contains(text, "`")
 }
 
 // ANSI colour sequences. Red marks a problem, and yellow an unusual state that may be intended.

@@ -49,6 +49,12 @@ func TestValuesForPeopleAndForScripts(t *testing.T) {
 		// What users have written stays as it is, and so does what they are meant to type.
 		{"my_job 2020-01-04T23:30:00Z", "my_job 2020-01-04T23:30:00Z", "my_job 2020-01-04T23:30:00Z"},
 		{noun.Prose("5 → 600 s; `--ttl 600 s`"), "5 → 600 s; `--ttl 600 s`", "5 -> 10 minutes; `--ttl 600 s`"},
+		{noun.Prose(`note “after 600 s”`), "note “after 600 s”", `note "after 600 s"`},
+		{noun.Change{Field: "note", New: "600 s"}.Text(), "note: (none) -> 600 s", "note: (none) -> 600 s"},
+		{
+			noun.Change{Field: "valid_until", New: "2020-07-01T00:00:00Z"}.Text(),
+			"valid_until: (none) -> 2020-07-01T00:00:00Z", "valid_until: (none) -> 30 Jun 2020",
+		},
 		{noun.Prose("--to 2020-01-04T23:30:00Z"), "--to 2020-01-04T23:30:00Z", "--to 2020-01-04T23:30:00Z"},
 	} {
 		render := func(_ *command.Session, p *command.Page) { p.Table([]string{"X"}, [][]any{{c.value}}) }
@@ -127,5 +133,13 @@ func TestOmittedColumnsAreNamed(t *testing.T) {
 	}
 	if got := printed(t, terminal, render, "-o", "json"); got != "null\n" {
 		t.Errorf("-o json: got %q", got)
+	}
+}
+
+func TestErrorsAboutInputQuoteIt(t *testing.T) {
+	const text = "soon is not a time (2026-12-31T18:00:00Z)"
+	verb := command.Verb{Name: "x", Run: func(*command.Session) error { return command.Usagef("", text) }}
+	if got := commandtest.CommandRunner(verb.Command)(t, terminal, "x"); got.Err != "licet: "+text+"\n" {
+		t.Errorf("got %+v", got)
 	}
 }

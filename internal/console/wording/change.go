@@ -146,7 +146,7 @@ func (e *Entry) formatDate(field, value string) string {
 	switch {
 	case isContract && field == "start":
 		return humanize.FirstDay(t)
-	case isContract:
+	case isContract, field == "valid_until" && humanize.IsMidnight(t.UTC()):
 		return humanize.LastDay(t)
 	}
 	return e.FormatTime(t)

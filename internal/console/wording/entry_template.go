@@ -45,7 +45,8 @@ const (
 	theContract   = "{contract:contract|result.contract}"
 	theGroup      = "{group:group|result.group}[ of customer {customer}]"
 	memberChanges = "[, adding {result.added|add}][, removing {result.removed|remove}]"
-	theRole       = "[ {role}][ for {scope.only}][ at site {scope.site}][ for customer {scope.customer}]"
+	theRole       = "[ {role}]" + theScope
+	theScope      = "[ for {scope.only}][ at site {scope.site}][ for customer {scope.customer}]"
 
 	// These two are conditions for the command "expire", which runs the scheduled tasks. nonSeatExpiryPaths matches if
 	// the command did more than end leases, offers and tickets. noteworthyExpiryPaths matches if it ended those, too.
@@ -247,7 +248,7 @@ var entryTemplates = []entryTemplate{
 	{kind: "create_token", condition: "person", verb: "assigned/assign", object: "{person:person} the role" + theRole},
 	{
 		kind: "create_token", verb: "created/create",
-		object: "a token[ {name}] with the role" + theRole + "[, for pools {scope.pools}][, for {scope.user}]",
+		object: "a token[ {name}][ with the role {role}]" + theScope + "[, for pools {scope.pools}][, for {scope.user}]",
 	},
 	{
 		kind: "revoke_token", condition: "person",

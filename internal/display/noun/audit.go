@@ -144,6 +144,15 @@ func DescribeChange(c apiv1.AuditChange) string {
 	return c.Field + ": added " + c.After + ", and removed " + c.Before
 }
 
+// ChangeText is DescribeChange with values that people see with their units.
+func ChangeText(c apiv1.AuditChange) any {
+	if c.List {
+		return DescribeChange(c)
+	}
+	value := func(text string) any { return FieldValue(c.Field, cmp.Or(text, "none")) }
+	return Text{"%s: %s → %s", []any{c.Field, value(c.Before), value(c.After)}, DescribeChange(c)}
+}
+
 // ChangedObject returns the name or the number of the object whose fields an audit entry has changed, or "".
 func ChangedObject(entry apiv1.AuditRow) string {
 	var subject map[string]any

@@ -392,8 +392,14 @@ type Change struct {
 	New   string `json:"new,omitempty"`
 }
 
-func (c Change) String() string {
-	return c.Field + ": " + cmp.Or(c.Old, "(none)") + " -> " + cmp.Or(c.New, "(none)")
+func (c Change) String() string { return FormatValue(c.Text()) }
+
+// Text is the change with its values, as in "size: 5 -> 8".
+func (c Change) Text() Text {
+	value := func(text string) any { return FieldValue(c.Field, cmp.Or(text, "(none)")) }
+	text := Textf("%s: %s -> %s", c.Field, value(c.Old), value(c.New))
+	text.released = c.Field + ": " + cmp.Or(c.Old, "(none)") + " -> " + cmp.Or(c.New, "(none)")
+	return text
 }
 
 // Changes compares two values of package apiv1 by their JSON. Fields are named by their path, as in

@@ -189,17 +189,19 @@ func (r Reader) Format(value any) string { //nolint:cyclop // one case for each 
 }
 
 // notation matches a time, a long number of seconds or a duration such as 1h5m30s, with what precedes it in a sentence.
-// It matches commands and flags too, so that their values are skipped.
-var notation = lazy.Regexp("`[^`]*`" + `|--[a-z-]+ \S+|(?:^| at |[ (])` +
-	`(?:\d{4}-\d\d-\d\dT[\d:.]+Z|\d{3,} s|(?:\d+h)?\d+m\d+s)\b`)
+// It matches quotations, commands and flags too, so that they are skipped.
+var notation = lazy.Regexp("`[^`]*`" + `|"[^"]*"|“[^”]*”|--[a-z-]+ \S+|(?:^| at |[ (])` +
+	`(?:\d{4}-\d\d-\d\d(?:T[\d:.]+Z| \d\d:\d\d UTC)|\d{3,} s|(?:\d+h)?\d+m\d+s)\b`)
 
-// Rewrite formats the times and durations in a sentence. It leaves alone what the reader is meant to type.
+// Rewrite formats the times and durations in a sentence. It leaves alone what a user has written or is meant to type.
 func (r Reader) Rewrite(sentence string) string {
 	return notation().ReplaceAllStringFunc(sentence, func(found string) string {
 		text := strings.TrimLeft(strings.TrimPrefix(found, " at "), " (")
 		before := strings.TrimSuffix(found, text)
-		if at, err := time.Parse(time.RFC3339, text); err == nil {
-			return strings.Replace(before, " at ", " on ", 1) + r.Format(at)
+		for _, layout := range []string{time.RFC3339, "2006-01-02 15:04 UTC"} {
+			if at, err := time.Parse(layout, text); err == nil {
+				return strings.Replace(before, " at ", " on ", 1) + r.Format(at)
+			}
 		}
 		if n, err := humanize.ParseUint(strings.TrimSuffix(text, " s"), 0, math.MaxUint32); err == nil {
 			return before + r.Format(Seconds(n))
@@ -209,6 +211,24 @@ func (r Reader) Rewrite(sentence string) string {
 		}
 		return found
 	})
+}
+
+// FieldValue is the cell for the value of a field in a change, whose path says what the text stands for.
+func FieldValue(path, text string) any {
+	field := path[strings.LastIndexByte(path, '.')+1:]
+	at, timeErr := time.Parse(time.RFC3339, text)
+	n, numberErr := strconv.ParseUint(text, 10, 64)
+	scale, hasUnit := Scales[field]
+	switch {
+	case field == "note":
+	case timeErr == nil && field == "valid_until":
+		return LastDay(at)
+	case timeErr == nil:
+		return at
+	case numberErr == nil && hasUnit:
+		return Code{text, scale.Format(n, neverDays)}
+	}
+	return text
 }
 
 // stateLevels gives the colour of each state.

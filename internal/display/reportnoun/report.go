@@ -29,7 +29,7 @@ type (
 // column for the pool or the time.
 func Usage(split string, by string) noun.Table[point] {
 	return slices.Concat(subjectColumns(split, samePoint), newTable([]column[point]{
-		{by, inList, "", func(x point) any {
+		{inUTC(by), inList, "", func(x point) any {
 			switch by {
 			case "day":
 				return noun.Date(x.From)
@@ -47,13 +47,17 @@ func Usage(split string, by string) noun.Table[point] {
 	}))
 }
 
+// inUTC names the column for the unit of a report's rows. A terminal has local times, so it is told that days are not.
+func inUTC(by string) string {
+	if by == "day" {
+		return "day|day|day (UTC)"
+	}
+	return by
+}
+
 // UsageTotals returns the columns of the usage report for points that cover its whole period.
 func UsageTotals(split string) noun.Table[point] {
-	columns := Usage(split, "all").Without("all")
-	for i := range columns {
-		columns[i].Name += "!" // the sparkline adapts to the terminal instead
-	}
-	return columns
+	return Usage(split, "all").Without("all")
 }
 
 // SubjectOf names the pool, product or site of a point.
@@ -92,7 +96,7 @@ func Denials(by string) noun.Table[denial] {
 		groupShown = inConsole // hides a column without a title; the next one already has the reason
 	}
 	return newTable([]column[denial]{
-		{by, groupShown, "", func(x denial) any { return denialGroup(by, x.Group) }},
+		{inUTC(by), groupShown, "", func(x denial) any { return denialGroup(by, x.Group) }},
 		{"reason", inList, "Reason", func(x denial) any { return noun.Words(x.Reason) }},
 		{"requests|denials", inList, "Denials", func(x denial) any { return x.Attempts }},
 		{"true|true denials", inList, "True denials", func(x denial) any { return x.TrueDenials }},

@@ -57,7 +57,14 @@ type Column struct {
 func (c *Column) measure(terminalWidth int) {
 	// A text that is wrapped gets room for a few words on a line, and for a third of itself if the terminal allows.
 	const fewWords, lines = 16, 3
-	for _, cell := range c.Cells {
+	cells := c.Cells
+	// A few very long names would push out the other columns, so they get a line of their own instead.
+	isVeryLong := func(cell Cell) bool { return widest(cell.wrap(terminalWidth/2)) > terminalWidth/2 }
+	if usual := slices.DeleteFunc(slices.Clone(cells), isVeryLong); 2*len(usual) >= len(cells) {
+		cells = usual
+	}
+
+	for _, cell := range cells {
 		width := Width(cell.Text)
 		c.full = max(c.full, width)
 		if width > c.least {
@@ -98,9 +105,9 @@ func Table(columns []*Column, width int) (text string, omitted []string) {
 	widen(shown, width)
 
 	var out strings.Builder
-	writeRow(&out, shown, func(c *Column) []string { return c.Heading.wrap(c.width) }, -1)
+	writeRow(&out, shown, -1, width)
 	for row := range shown[0].Cells {
-		writeRow(&out, shown, func(c *Column) []string { return c.Cells[row].wrap(c.width) }, row)
+		writeRow(&out, shown, row, width)
 	}
 	return out.String(), omitted
 }
@@ -153,32 +160,61 @@ func widen(columns []*Column, width int) {
 }
 
 // writeRow writes a row, or the headings if row is negative. These end on the same line, and cells begin on the same.
-func writeRow(out *strings.Builder, columns []*Column, linesOf func(*Column) []string, row int) {
-	cells := make([][]string, len(columns))
+func writeRow(out *strings.Builder, columns []*Column, row, width int) {
+	cells, texts := make([]Cell, len(columns)), make([][]string, len(columns))
 	height := 0
 	for i, c := range columns {
-		cells[i] = linesOf(c)
-		height = max(height, len(cells[i]))
+		cells[i] = c.Heading
+		if row >= 0 {
+			cells[i] = c.Cells[row]
+		}
+		texts[i] = cells[i].wrap(c.width)
+		height = max(height, len(texts[i]))
 	}
 
-	lines := make([]string, height)
-	for i, c := range columns {
-		cell, empty := c.Heading, make([]string, height-len(cells[i]))
-		texts := slices.Concat(empty, cells[i])
-		if row >= 0 {
-			cell, texts = c.Cells[row], slices.Concat(cells[i], empty)
-		}
-		for n, text := range texts {
-			left, right := "", spaces(c.width-Width(text))
-			if c.Right {
-				left, right = right, left
+	for n := range height {
+		line := cursor{out: out, width: width}
+		start := 0
+		for i, c := range columns {
+			if row < 0 && n == 0 {
+				texts[i] = append(make([]string, height-len(texts[i])), texts[i]...)
 			}
-			lines[n] += left + cell.paint(text) + right + spaces(gap)
+			if n < len(texts[i]) {
+				line.write(cells[i], texts[i][n], start+c.indent(texts[i][n]))
+			}
+			start += c.width + gap
 		}
+		out.WriteString("\n")
 	}
-	for _, line := range lines {
-		out.WriteString(strings.TrimRight(line, " ") + "\n")
+}
+
+func (c *Column) indent(text string) int {
+	if c.Right {
+		return max(c.width-Width(text), 0)
 	}
+	return 0
+}
+
+// cursor places texts on a line.
+type cursor struct {
+	out           *strings.Builder
+	column, width int
+}
+
+// write puts a text of a cell at a column, or further left if it would not fit. It begins a new line if that place is
+// taken.
+func (c *cursor) write(cell Cell, text string, column int) {
+	if text == "" {
+		return
+	}
+
+	column = max(min(column, c.width-Width(text)), 0)
+	if c.column > 0 && column < c.column+gap {
+		c.out.WriteString("\n")
+		c.column = 0
+	}
+	c.out.WriteString(spaces(column-c.column) + cell.paint(strings.TrimRight(text, " ")))
+	c.column = column + Width(strings.TrimRight(text, " "))
 }
 
 func blocks(columns []*Column, width int) string {
@@ -207,16 +243,13 @@ func Fields(fields []Field, width int) string {
 
 	var out strings.Builder
 	for _, f := range fields {
-		out.WriteString(f.Label.paint(f.Label.Text))
-		column := Width(f.Label.Text)
-		for _, line := range f.Value.wrap(width - indent) {
-			start := min(indent, width-Width(line))
-			if start < indent && column > 0 {
-				out.WriteString("\n")
-				column = 0
-			}
-			out.WriteString(spaces(start-column) + f.Value.paint(line) + "\n")
-			column = 0
+		label := f.Label.Text
+		for _, text := range f.Value.wrap(width - indent) {
+			line := cursor{out: &out, width: width}
+			line.write(f.Label, label, 0)
+			line.write(f.Value, text, indent)
+			out.WriteString("\n")
+			label = ""
 		}
 	}
 	return out.String()

@@ -46,6 +46,16 @@ func TestTableGivesUpTheLeastUsefulFirst(t *testing.T) {
 	}
 }
 
+func TestOneLongNameKeepsTheTable(t *testing.T) {
+	long := strings.Repeat("n", 30)
+	text, omitted := layout.Table([]*layout.Column{
+		column("ID", layout.Key, "1", "2"), column("USER", layout.Key, "ann", long), column("HOST", layout.Ordinary, "a", "b"),
+	}, 36)
+	if want := "ID  USER  HOST\n1   ann   a\n2   " + long + "\n          b\n"; text != want || omitted != nil {
+		t.Errorf("got\n%swithout %q, want\n%s", text, omitted, want)
+	}
+}
+
 // A table is never too wide, and has every word of each column that it doesn't report as left out.
 func TestTableFitsAndShortensNothing(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {

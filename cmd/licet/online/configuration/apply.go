@@ -245,14 +245,13 @@ var actionLines = map[string]string{
 
 func showChange(p *command.Page, x savedChange) {
 	p.SafeLine(cmp.Or(actionLines[x.Action], "%s"), title(x.Object))
-	lines := x.Definition
-	if lines == nil {
-		for _, field := range x.Fields {
-			lines = append(lines, noun.DescribeChange(field))
-		}
+	for _, line := range x.Definition {
+		p.Value("    " + line)
 	}
-	for _, line := range lines {
-		p.SafeLine("    %s", line)
+	if x.Definition == nil {
+		for _, field := range x.Fields {
+			p.Value(noun.Textf("    %s", noun.ChangeText(field)))
+		}
 	}
 	if x.FieldsOmitted > 0 {
 		p.Line("    and %s", humanize.Plural(x.FieldsOmitted, "more member"))

@@ -256,10 +256,19 @@ func readQuery(s *command.Session, kind string) (query reports.Question, err err
 	if err := cmp.Or(userErr, spanErr, byErr, perErr, withinErr, idleErr, chartErr, zoneErr); err != nil {
 		return query, err
 	}
+	if kind == "usage" && s.AtTerminal() && !s.IsSet("by") && isBrief(query.Span) {
+		query.GroupBy = "hour"
+	}
 	if query.Kind == "what-if" {
 		err = applyWhatIfFlags(s, &query)
 	}
 	return query, err
+}
+
+// isBrief reports whether a period has too few days for a sparkline.
+func isBrief(span core.Span) bool {
+	const fewDays = 4 * 24 * time.Hour
+	return !span.From.IsZero() && cmp.Or(span.To, time.Now()).Sub(span.From) < fewDays
 }
 
 // applyReportUserFlag checks --user, which implies --by user and --names.

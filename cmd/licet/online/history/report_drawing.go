@@ -83,7 +83,7 @@ func showSparklines(p *command.Page, query reports.Question, report *reports.Ans
 	p.Line("Seats in use %s:\n", describePeriod(report))
 	p.Table(append(header, "PEAKS!"), rows)
 	p.Line("\nEach bar is the peak of %s, and %c means the size or else the highest peak. "+
-		"Add -o wide for the numbers, or try --by month.", humanize.Plural(perBar, query.GroupBy), bars[len(bars)-1])
+		"Add -o wide for the numbers.", humanize.Plural(perBar, query.GroupBy), bars[len(bars)-1])
 }
 
 // showHeatMap has a row for each weekday, and a column for each hour.

@@ -135,7 +135,11 @@ func showFailed(p *command.Page, conditions []apiv1.Condition) {
 	for _, c := range conditions {
 		if isFailed(c) && !shown[c.Detail] {
 			shown[c.Detail] = true
-			p.SafeLine("  %s (%s)", c.Detail, string(c.Code))
+			code := " (" + string(c.Code) + ")"
+			if p.AtTerminal() {
+				code = ""
+			}
+			p.SafeLine("  %s%s", c.Detail, code)
 		}
 	}
 }

@@ -154,12 +154,12 @@ func changePool(s *command.Session, verb string, request command.Request[apiv1.P
 	if err != nil {
 		return err
 	}
-	s.NoteRisks(answer.Value.AtRisk)
 	if answer.Value.NoClient && s.Brief() {
 		defer s.Note("desktops and jobs need a token for this pool; see `licet help token create`")
 	}
 	defer s.PrintWarnings(answer.Value.Warnings)
 	return command.PrintAnswer(s, answer, func(p *command.Page, change apiv1.PoolChange) {
+		s.NoteRisks(change.AtRisk)
 		switch {
 		case !p.Brief:
 			showPoolChange(p, change)
@@ -220,6 +220,8 @@ func showEffects(p *command.Page, change apiv1.PoolChange) {
 	leaseEffect := "ended"
 	if p.DryRun && !change.Deleted {
 		leaseEffect = "would not be granted again"
+	} else if p.DryRun && p.AtTerminal() {
+		leaseEffect = "would end"
 	}
 	if change.LeasesTotal > 0 {
 		p.Paragraph("%s %s: %s", humanize.Plural(change.LeasesTotal, "lease"), leaseEffect, joinNumbers(change.Leases))
