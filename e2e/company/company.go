@@ -51,6 +51,9 @@ type Options struct {
 	// Busy makes Until the afternoon of a working day, with full pools and a queue. Without
 	// heartbeats, the seats that are then in use stay for a week.
 	Busy bool
+	// Model sets the company up as the manual recommends: the departments are groups in licet, the pools have the
+	// default partition grace period, and no token expires soon. The demand is the same as without it.
+	Model bool
 	// Watched is how long before Until licet begins to monitor a FlexNet server, or 0 if there is none. With Direct,
 	// that server's jobs don't ask licet first.
 	Watched time.Duration

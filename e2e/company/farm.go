@@ -17,6 +17,8 @@ const (
 	claimDelay = time.Second
 	// seatsPerHour is the farm's demand for each 1,000 people.
 	seatsPerHour = 20
+	// The farm's jobs all have this user, who belongs to this department.
+	farmUser, farmGroup = "farm", "simulation"
 )
 
 // job is a batch job on the company's compute farm. Jobs queue for their seats; ticket is 0 unless the job waits.
@@ -36,14 +38,14 @@ func (c *company) runFarm(pool *Pool) {
 
 func (c *company) submitJob(pool *Pool, seats uint64) {
 	j := &job{program: program{
-		Request: Request{Pool: pool, User: "farm", Group: "simulation", CostCentre: "cc-farm", Count: seats},
+		Request: Request{Pool: pool, User: farmUser, Group: farmGroup, CostCentre: "cc-farm", Count: seats},
 		machine: fmt.Sprint("node-", c.random.IntN(100)), duration: c.randomBetween(20*time.Minute, 3*time.Hour),
 	}}
 	checkout := c.newCheckout(&j.program)
 	checkout.Queue = true
 	j.firstRequest = c.now
 	c.updateStats(&j.program, func(s *Service) { s.Jobs++ })
-	outcome := c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}}))
+	outcome := c.must(c.sendFrom(pool.Site, j.duration, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}}))
 	if outcome.GetLease() != nil {
 		pool.used += seats
 		c.runJob(j, outcome, c.recordSeat(j.Request))
@@ -89,8 +91,8 @@ func (c *company) startWaitingJobs(pool *Pool) {
 		next.ticket = 0
 		c.updateStats(&next.program, func(s *Service) { s.JobWait += c.now.Sub(next.firstRequest) })
 		c.scheduleAfter(claimDelay, func() {
-			claimed := c.must(c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}}))
-			c.runJob(next, claimed, offered)
+			claimed := c.sendFrom(pool.Site, next.duration, &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}})
+			c.runJob(next, c.must(claimed), offered)
 		})
 	}
 }

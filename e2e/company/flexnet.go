@@ -22,6 +22,8 @@ const (
 	flexNetFarmHosts      = 8
 	maxFilesPerBuild      = 12
 	maxSeatsPerFeatureJob = 4
+	// A job asks the server within maxJobDelay of its start, and then runs for up to maxJobDuration.
+	maxJobDelay, maxJobDuration = 10 * time.Second, 2 * time.Hour
 	// firstLmstatHandle is the number by which lmstat identifies a feature's first checkout.
 	firstLmstatHandle = 100
 )
@@ -80,6 +82,9 @@ func (c *company) startFlexNet() {
 	// History.Replay repeats a simulation with other sizes. It discards the log, and then needs no observations.
 	if discardsLog := c.Log == os.DevNull; !discardsLog {
 		s.observe()
+	}
+	if c.Model {
+		c.makeModelFeatures()
 	}
 	s.repeatRandomly(12*time.Minute, func() { s.startProgram(stress) })
 	s.repeatRandomly(30*time.Minute, func() { s.startProgram(flow) })
@@ -165,8 +170,8 @@ func (s *flexNet) submitFeatureJob(f *Feature) {
 		Queue:   true,
 		Holder:  s.randomBytes(seats.HandleHashSize),
 	}
-	delay := s.randomDuration(10 * time.Second)
-	duration := s.randomDuration(2 * time.Hour)
+	delay := s.randomDuration(maxJobDelay)
+	duration := s.randomDuration(maxJobDuration)
 	// run starts the job's program, and calls done when the program has finished or was denied.
 	run := func(done func()) {
 		s.scheduleAfter(delay, func() {
@@ -208,7 +213,7 @@ func (s *flexNet) queueFeatureJob(checkout *fsmpb.Checkout, run func(done func()
 
 // sendAndClaimOffers sends a command to licet, and has jobs claim the offers that come of it.
 func (s *flexNet) sendAndClaimOffers(body *fsmpb.Body) *fsmpb.Outcome {
-	o := s.must(s.sendAsProgram(body))
+	o := s.must(s.sendFrom(sites[0], maxJobDelay+maxJobDuration, body))
 	for _, c := range seats.SeatChanges(o) {
 		if c.Event == fsmpb.SeatEvent_SEAT_EVENT_OFFER_MADE {
 			s.waiting[c.Ticket]()

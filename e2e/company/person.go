@@ -75,7 +75,9 @@ func (c *company) syncDirectory() {
 	lists := make([][]*fsmpb.ListedAccount, len(sites))
 	for _, p := range c.people {
 		if c.chance(dailyLeaveChance) {
+			leaver := p.user
 			c.assignNewUser(p)
+			c.replaceInDepartment(leaver, p)
 		}
 		i := slices.Index(sites, p.site)
 		lists[i] = append(lists[i], &fsmpb.ListedAccount{Name: p.user, Area: area})

@@ -31,7 +31,8 @@ type program struct {
 
 // requestSeat asks for a program's seat. It then holds the lease, or schedules a retry after a denial.
 func (c *company) requestSeat(run *program) {
-	outcome := c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: c.newCheckout(run)}})
+	checkout := &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: c.newCheckout(run)}}
+	outcome := c.sendFrom(run.Pool.Site, run.duration, checkout)
 	run.served = outcome.GetRefusal().GetCode() != string(refusals.PoolFull)
 	if run.firstRequest.IsZero() {
 		c.countFirstRequest(run)
@@ -55,7 +56,7 @@ func (c *company) newCheckout(run *program) *fsmpb.Checkout {
 		Pool: run.Pool.Name, Product: run.Pool.Product, User: run.User, Client: run.machine, Count: run.Count,
 		CostCentre: run.CostCentre, BorrowDays: run.borrowDays, Holder: run.holder,
 	}
-	if run.Group != "" {
+	if run.Group != "" && !c.Model {
 		checkout.Groups = []string{run.Group}
 	}
 	switch {

@@ -146,9 +146,10 @@ func (c *company) sizePools() {
 	}
 }
 
-// setUp loads the contracts and creates the pools, the instances and a token.
+// setUp loads the contracts and creates the groups, the pools, the instances and a token.
 func (c *company) setUp() {
 	c.loadContracts()
+	c.createDepartments()
 	c.createPools()
 	c.createInstances()
 	c.createAuditorToken()
@@ -185,7 +186,7 @@ func (c *company) loadContracts() {
 
 func (c *company) createPools() {
 	for _, p := range c.history.Pools {
-		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: &fsmpb.Pool{
+		pool := &fsmpb.Pool{
 			Name:       p.Name,
 			Contract:   p.Contract,
 			Site:       p.Site,
@@ -196,7 +197,12 @@ func (c *company) createPools() {
 			QueueLimit: 1000,
 			// The programs name their groups, by which reports charge them.
 			TrustCallerGroups: new(true),
-		}}}})
+		}
+		if c.Model {
+			makeModelPool(pool)
+		}
+
+		c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Create: true, Pool: pool}}})
 		c.sendAsOperator(
 			&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: p.Name, Active: true}}},
 		)
@@ -216,11 +222,16 @@ func (c *company) createInstances() {
 }
 
 func (c *company) createAuditorToken() {
+	lifetime := 2 * day // short enough for a warning
+	if c.Model {
+		lifetime = 300 * day
+	}
+
 	c.sendAsOperator(&fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
 		Name:     "auditors",
 		Role:     string(roles.Auditor),
 		Hash:     c.randomBytes(32),
-		ExpiryMs: time.Now().Add(2 * day).UnixMilli(),
+		ExpiryMs: time.Now().Add(lifetime).UnixMilli(),
 	}}})
 }
 

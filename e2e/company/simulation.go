@@ -187,8 +187,16 @@ func (c *company) recordDenial(r Request, queued bool) {
 
 // send applies a command in an entry of its own. It returns nil after an error.
 func (c *company) send(actor, id string, body *fsmpb.Body) *fsmpb.Outcome {
+	return c.apply(c.newCommand(actor, id, body))
+}
+
+func (c *company) newCommand(actor, id string, body *fsmpb.Body) *fsmpb.Command {
 	command, err := fsm.NewCommand(actor, id, body)
 	c.fail(err)
+	return command
+}
+
+func (c *company) apply(command *fsmpb.Command) *fsmpb.Outcome {
 	if c.err != nil {
 		return nil
 	}

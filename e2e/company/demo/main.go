@@ -4,7 +4,9 @@ package main
 
 import (
 	"bufio"
+	"bytes"
 	"context"
+	"crypto/rand"
 	"errors"
 	"flag"
 	"fmt"
@@ -39,15 +41,16 @@ Open the console in your browser. This link signs you in on this machine:
   http://127.0.0.1:%[3]d/sign-in?token=%[4]s
 
 Under Products, cad needs seats moved, render needs more, and plotter is hardly used.
-The products stress and flow are on a FlexNet server, which licet has watched for five weeks.
-Or paste in another terminal, in this directory:
+The products stress and flow are on a FlexNet server, which licet has monitored for five weeks.
+You can also paste these commands into another terminal, in this directory:
 
   export LICET_TOKEN_FILE=%[5]s/token LICET_ENDPOINTS=http://127.0.0.1:%[3]d
-  %[6]s report verdict                       # what to buy, move or drop?
+  %[6]s status                               # is the cluster healthy?
+  %[6]s report recommend                     # which seats to buy, move or give up?
   %[6]s report recommend --html renewal.html # the same as a page to print
-  %[6]s report seat-hours --by cost-centre   # who pays for what?
+  %[6]s report seat-hours --by group         # which department pays for what?
   %[6]s report week --product cad            # when is it busy?
-  %[6]s report idle --pool cad-lyon --all    # who has my seat?
+  %[6]s lease list cad-lyon                  # who has the seats of a full pool?
   %[6]s report billing alpha                 # what does the vendor bill?
 
 Ctrl-C stops the three nodes. The next demo replaces their data in %[5]s.
@@ -65,11 +68,14 @@ func run() error {
 	if err := removeEarlierDemo(); err != nil {
 		return err
 	}
-	fmt.Println("Founding a cluster of three nodes…")
+	fmt.Println("Creating a cluster of three nodes…")
 	if err := createEmptyCluster(); err != nil {
 		return err
 	}
-	fmt.Println("Playing a year of a company's work…")
+	if err := protectCluster(); err != nil {
+		return err
+	}
+	fmt.Println("Simulating a year of a company's work…")
 	if err := fillCluster(); err != nil {
 		return err
 	}
@@ -116,6 +122,30 @@ func createEmptyCluster() error {
 	return errors.Join(runErr, mkdirErr, markErr)
 }
 
+// protectCluster does what the manual asks of every installation: one node copies its backups, and a recovery file has
+// the cluster's keys. A real installation keeps both on other machines. Nobody needs this recovery file's password.
+func protectCluster() error {
+	copies, err := filepath.Abs(filepath.Join(*dir, "backup-copies"))
+	if err != nil {
+		return err
+	}
+	config := filepath.Join(*dir, "bordeaux.yaml")
+	text, err := os.ReadFile(config)
+	if err != nil {
+		return err
+	}
+	text = bytes.Replace(text, []byte(`copy_dir: ""`), fmt.Appendf(nil, "copy_dir: %q", copies), 1)
+	if err := errors.Join(os.Mkdir(copies, 0o700), os.WriteFile(config, text, 0o600)); err != nil {
+		return err
+	}
+
+	cmd := exec.CommandContext(context.Background(),
+		*program, "cluster", "recovery-file", filepath.Join(*dir, "licet.recovery"), "--config", config)
+	cmd.Env = append(os.Environ(), "LICET_KEY_PASSWORD="+rand.Text())
+	cmd.Stderr = os.Stderr
+	return cmd.Run()
+}
+
 // fillCluster writes a year of history into the data directories of the three stopped nodes.
 func fillCluster() error {
 	pem, err := os.ReadFile(filepath.Join(*dir, "vendor.key"))
@@ -128,6 +158,7 @@ func fillCluster() error {
 		From:    now.AddDate(-1, 0, -1),
 		Until:   now,
 		Busy:    true,
+		Model:   true,
 		Watched: 5 * 7 * 24 * time.Hour, // for how long licet has monitored the FlexNet server
 	}
 	if o.Vendor, err = signed.ParsePrivateKey(pem); err != nil {
