@@ -9,6 +9,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -31,10 +32,7 @@ type Terminal struct {
 // StartTerminal starts a program in a terminal of so many rows and columns.
 func StartTerminal(t *testing.T, rows, columns uint16, env []string, args ...string) *Terminal {
 	t.Helper()
-	x := &Terminal{T: t}
-	x.keys, x.screen = openTerminal(t)
-	x.Resize(rows, columns)
-	x.Found = x.Settings()
+	x := NewTerminal(t, rows, columns)
 	command := exec.Command(args[0], args[1:]...)
 	command.Stdin, command.Stdout, command.Stderr = x.screen, x.screen, x.screen
 	command.SysProcAttr = WithParent()
@@ -43,10 +41,23 @@ func StartTerminal(t *testing.T, rows, columns uint16, env []string, args ...str
 	if x.Process, err = StartProcess(args[0], command, append([]string{"TERM=xterm"}, env...)...); err != nil {
 		t.Fatal(err)
 	}
-	go x.listen()
 	t.Cleanup(x.KillAndWait)
 	return x
 }
+
+// NewTerminal returns a terminal without a Process, for programs that the caller starts.
+func NewTerminal(t *testing.T, rows, columns uint16) *Terminal {
+	t.Helper()
+	x := &Terminal{T: t}
+	x.keys, x.screen = openTerminal(t)
+	x.Resize(rows, columns)
+	x.Found = x.Settings()
+	go x.listen()
+	return x
+}
+
+// Screen is the file to which programs write.
+func (x *Terminal) Screen() *os.File { return x.screen }
 
 // openTerminal has both ends stay open, so that neither sees an end while the test looks at it.
 func openTerminal(t *testing.T) (keys, screen *os.File) {
@@ -117,6 +128,37 @@ func (x *Terminal) Reads(pattern string) string {
 		return nil
 	})
 	return found
+}
+
+// Unread returns all that was written to the terminal since the last call of Reads or Unread, with plain newlines.
+func (x *Terminal) Unread() string {
+	x.T.Helper()
+	// A terminal keeps the order of what it is given, so the rest has arrived once this mark has.
+	const mark = "\x00end of the output\x00"
+	if _, err := x.screen.WriteString(mark); err != nil {
+		x.T.Fatal(err)
+	}
+	return strings.ReplaceAll(strings.TrimSuffix(x.Reads(mark), mark), "\r\n", "\n")
+}
+
+// RunOnTerminal runs a program to its end on a terminal of so many columns, and returns all that it wrote there.
+func RunOnTerminal(t *testing.T, columns uint16, env []string, args ...string) (code int, shown string) {
+	t.Helper()
+	x := StartTerminal(t, 50, columns, append([]string{BriefGC}, env...), args...)
+	select {
+	case <-x.Ended:
+	case <-time.After(Patience):
+		t.Fatalf("%q is still running, and shows\n%s", args, x.Unread())
+	}
+	return x.ExitCode(), x.Unread()
+}
+
+// unseen matches escape sequences, and the part of a line that is overwritten after a carriage return.
+var unseen = regexp.MustCompile(`\x1b\[[0-9;?]*[A-Za-z]|[^\n]*\r`)
+
+// PlainText returns the text that stays on a terminal, without its colours.
+func PlainText(shown string) string {
+	return unseen.ReplaceAllString(strings.ReplaceAll(shown, "\r\n", "\n"), "")
 }
 
 // Settings are how the terminal treats what is typed and written.
