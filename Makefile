@@ -215,7 +215,7 @@ site: ## build the manual as a website in site/; needs MkDocs and its Material t
 	mkdocs build --strict
 	@echo 'To read it, run "python3 -m http.server --bind 127.0.0.1 --directory site", and open http://127.0.0.1:8000/.'
 
-runbook: suite/runbook ## run the commands of README.md and docs/, or only those of PAGE=quick-start; needs bash, curl, python3 and openssl 3
+runbook: suite/runbook ## run the commands of README.md and docs/, or only those of PAGE=quick-start; needs Linux, bash, curl, python3 and openssl 3
 	cd e2e/runbook && $(SUITE) $(if $(PAGE),-test.run '^TestPages$$/^$(PAGE)$$') $(TESTFLAGS)
 
 stripe: build ## test the example shop with a real node and a mock of Stripe

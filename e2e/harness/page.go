@@ -13,7 +13,8 @@ import (
 )
 
 // The tests run each page's sh fences from top to bottom in one shell, logged in to a new cluster of `licet dev`.
-// A text fence after an sh fence is the expected output. HTML comments, which readers don't see, change that:
+// A text fence after an sh fence is the expected output, on a terminal of 100 columns in UTC. HTML comments, which
+// readers don't see, change that:
 //
 //	<!-- commands: PLACE -->                 where a section (##) runs; before the first section, the whole page
 //	<!-- before: kill paris, wipe paris -->  what has happened to the nodes before the next fence
@@ -277,23 +278,48 @@ var (
 	counted = regexp.MustCompile(`^[0-9]{1,3}[.,;:)]?$`)
 )
 
-// LooksLike says whether output is as the page shows it, up to times, hashes and the like, spaces, and which node is
-// which. A line … stands for any lines, and … within a line for any text.
+const elapsed = `(\d+\s+h\s+)?\d+\s+(s|min)\b`
+
+// moments are the dates and relative times of a terminal. Each stands for any other of its kind.
+var moments = map[string]*regexp.Regexp{
+	"some day":      regexp.MustCompile(`\b\d\d?\s+(Jan|Feb|Mar|Apr|May|Jun|Jul|Aug|Sep|Oct|Nov|Dec)\s+\d{4}\b`),
+	"some time ago": regexp.MustCompile(`\b(just\s+now|` + elapsed + `\s+ago)\b`),
+	"in some time":  regexp.MustCompile(`\bin\s+` + elapsed),
+}
+
+// wrappedLine is the length from which a line may have been wrapped, at a word that depends on the values in it.
+const wrappedLine = 70
+
+// LooksLike says whether output is as the page shows it, up to times, hashes and the like, spaces, where long lines
+// wrap, and which node is which. A line … stands for any lines, and … within a line for any text.
 func LooksLike(shown, output string) bool {
+	for name, moment := range moments {
+		shown, output = moment.ReplaceAllString(shown, name), moment.ReplaceAllString(output, name)
+	}
+
 	var pattern strings.Builder
+	continues := false
 	for line := range strings.Lines(shown) {
 		if strings.TrimSpace(line) == "…" {
 			pattern.WriteString(`(.*\n)*`)
 			continue
 		}
-		pattern.WriteString(` *`)
-		for i, word := range strings.Fields(line) {
-			if i > 0 {
-				pattern.WriteString(` +`)
-			}
-			pattern.WriteString(patternOf(word))
+
+		space, end := ` +`, ` *\n`
+		isLong := len(line) > wrappedLine
+		if isLong || continues {
+			space = `( +|\n *)`
 		}
-		pattern.WriteString(` *\n`)
+		continues = isLong
+		if isLong {
+			end = `( +| *\n)`
+		}
+
+		words := strings.Fields(line)
+		for i, word := range words {
+			words[i] = patternOf(word)
+		}
+		pattern.WriteString(` *` + strings.Join(words, space) + end)
 	}
 	return regexp.MustCompile(`^` + pattern.String() + `$`).MatchString(output)
 }

@@ -1,4 +1,4 @@
-//go:build suites
+//go:build suites && linux
 
 package runbook
 
@@ -42,7 +42,6 @@ type reader struct {
 	goesOn bool
 	// sourced says that the reader began with nothing but the source.
 	sourced bool
-	fences  int
 	// inbox stands for the mail server and the webhook of examples.
 	inbox *Inbox
 }
@@ -313,10 +312,11 @@ func (r *reader) startShell() {
 
 // environment is that of a reader's terminals. Who begins with the source has no licet in the PATH.
 func (r *reader) environment() []string {
-	// Pages show what a terminal gets. The reader's login must not replace that of whoever runs the test.
+	// The reader's login must not replace that of whoever runs the test.
 	config, _ := os.UserConfigDir()
 	env := []string{
-		"LICET_TIMEOUT=1m", "LC_ALL=C.UTF-8", "LICET_OUTPUT=short", fmt.Sprint("DEVFLAGS=--base-port=", r.base),
+		"LICET_TIMEOUT=1m", "LC_ALL=C.UTF-8", "TZ=UTC", "TERM=xterm", "COLUMNS=",
+		fmt.Sprint("DEVFLAGS=--base-port=", r.base),
 		"XDG_CONFIG_HOME=" + r.scratch, "GOENV=" + cmp.Or(os.Getenv("GOENV"), filepath.Join(config, "go", "env")),
 	}
 	authority := filepath.Join(r.scratch, "receivers.pem")
@@ -330,13 +330,25 @@ func (r *reader) environment() []string {
 	return env
 }
 
+// newScreen returns a terminal for the output of one fence, which from now on is the last output.
+func (r *reader) newScreen() *os.File {
+	r.t.Helper()
+	const rows, columns = 50, 100
+	terminal, shown := NewTerminal(r.t, rows, columns), ""
+	r.output = func() string {
+		shown += terminal.Unread()
+		return PlainText(shown)
+	}
+	return terminal.Screen()
+}
+
 // openTerminal runs a command beside the shell, until the page has ended.
 func (r *reader) openTerminal(f *Fence) {
 	r.t.Helper()
-	var said LockedBuffer
+	screen := r.newScreen()
 	// What runs there ends with the test, however that ends: the input does then.
 	cmd := exec.Command("bash", "-c", "{ read -r; kill -KILL 0; } <&0 >/dev/null 2>&1 &\n"+r.local(f.Text))
-	cmd.Dir, cmd.Stdout, cmd.Stderr = r.dir, &said, &said
+	cmd.Dir, cmd.Stdout, cmd.Stderr = r.dir, screen, screen
 	_, err := cmd.StdinPipe()
 	if err != nil {
 		r.t.Fatal(err)
@@ -345,7 +357,7 @@ func (r *reader) openTerminal(f *Fence) {
 	if err != nil {
 		r.t.Fatal(err)
 	}
-	r.terminals, r.output, r.goesOn = append(r.terminals, p), said.String, true
+	r.terminals, r.goesOn = append(r.terminals, p), true
 }
 
 // closeTerminals presses Ctrl-C in them, which reaches all that runs there.
@@ -439,8 +451,7 @@ func (r *reader) local(text string) string {
 // run pastes commands into the shell.
 func (r *reader) run(f *Fence) {
 	r.t.Helper()
-	r.fences++
-	script, output := filepath.Join(r.scratch, "fence.sh"), filepath.Join(r.scratch, fmt.Sprint("output-", r.fences))
+	script, output := filepath.Join(r.scratch, "fence.sh"), r.newScreen().Name()
 	text := r.local(CheckedEnds(f.Text))
 	if f.Repeat {
 		text = "until " + strings.TrimSpace(text) + "; do sleep 1; done\n"
@@ -467,8 +478,8 @@ func (r *reader) run(f *Fence) {
 	case end = <-said:
 	case <-deadline.C:
 	}
-	shown, _ := os.ReadFile(output)
-	r.output, r.goesOn = func() string { return string(shown) }, false
+	shown := r.output() // without what a program in the background writes later
+	r.output, r.goesOn = func() string { return shown }, false
 	if end != "done\n" {
 		r.t.Fatalf("%s: %s\n%s\nThey said:\n%s", f, strings.TrimSpace(end), f.Text, r.output())
 	}

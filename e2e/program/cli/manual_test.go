@@ -74,6 +74,7 @@ func TestPageReader(t *testing.T) {
 }
 
 func TestShownOutput(t *testing.T) {
+	long := strings.Repeat("word ", 15)
 	for _, c := range []struct {
 		shown, output string
 		want          bool
@@ -89,6 +90,14 @@ func TestShownOutput(t *testing.T) {
 		{"paris leads\n", "lyon leads\n", true},
 		{"paris leads\n", "lyon follows\n", false},
 		{"…\nand more\n", "key 12ab of 3\nand less\n", false},
+		{"ann  just now  in 4 min\n", "ann  1 h 5 min ago  in 59 s\n", true},
+		{"ends in 4 min\n", "ends 4 min ago\n", false},
+		{"lasts 4 min\n", "lasts 5 min\n", false},
+		{"since 4 Jan 2027, 21:05\n", "since 28 Feb 2028, 09:00\n", true},
+		{"since 4 Jan 2027, 21:05\n", "since 2027-01-04T21:05:00Z\n", false},
+		{long + "one\n  two three\n", long + "one two\n  three\n", true},
+		{long + "one\n  two three\n", long + "one\n  three\n", false},
+		{"one\ntwo\n", "one two\n", false},
 	} {
 		if got := LooksLike(c.shown, c.output); got != c.want {
 			t.Errorf("%q for %q: %v", c.output, c.shown, got)
