@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/cmd/licet/command/layout"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -24,6 +25,7 @@ const environmentHelp = `Environment variables (they override the saved login, a
   LICET_OUTPUT       short, wide, json, or csv for lists
   LICET_HANDLE       the secret handle of a lease or ticket
   LICET_KEY_PASSWORD the password of a vendor's private key
+  LICET_FORCE_TTY    a number of columns, to print into a pipe as on a terminal
   NO_COLOR           any value turns colours off
 licet run sets these variables for the program that it starts:
   LICET_VALUE_NAME   each custom value that the contract has for the product
@@ -66,7 +68,12 @@ func writeRequestedHelp(s *Session, app *cli.App) error {
 			return err
 		}
 	}
-	return s.Write([]byte(s.Program.adaptText(app, p.String())))
+
+	text := s.Program.adaptText(app, p.String())
+	if s.AtTerminal() {
+		text = layout.Reflow(text, s.outScreen.width())
+	}
+	return s.Write([]byte(text))
 }
 
 func printMainHelp(p *Page, app *cli.App) {

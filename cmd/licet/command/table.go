@@ -184,11 +184,11 @@ func (p *Page) newColumn(declared string, rows [][]any, i int) *layout.Column {
 	}
 
 	column := &layout.Column{Heading: p.label(heading), Right: i > 0} // the first column has ids
-	texts := map[string]bool{}
+	hasValues := false
 	for _, row := range rows {
 		cell := p.cell(heading, row[i], false)
 		if cell.Text != "" {
-			texts[cell.Text] = true
+			hasValues = true
 			column.Right = column.Right && isAmount(row[i], cell.Text)
 		}
 		cell.Text = cmp.Or(cell.Text, "-")
@@ -196,14 +196,19 @@ func (p *Page) newColumn(declared string, rows [][]any, i int) *layout.Column {
 	}
 
 	switch {
-	case len(texts) == 0:
+	case !hasValues:
 		return nil
-	case strings.HasSuffix(declared, "?"), len(texts) == 1 && slices.Contains(p.obvious, column.Cells[0].Text):
+	case strings.HasSuffix(declared, "?"), p.isObvious(column.Cells):
 		column.Rank = layout.Minor
 	case strings.HasSuffix(declared, "!"):
 		column.Rank = layout.Key
 	}
 	return column
+}
+
+func (p *Page) isObvious(cells []layout.Cell) bool {
+	differs := func(cell layout.Cell) bool { return cell.Text != cells[0].Text }
+	return len(cells) > 1 && slices.Contains(p.obvious, cells[0].Text) && !slices.ContainsFunc(cells, differs)
 }
 
 func isAmount(value any, text string) bool {

@@ -62,7 +62,7 @@ func TestWaitIsToldInATerminal(t *testing.T) {
 func TestWatchInATerminal(t *testing.T) {
 	t.Parallel()
 	node, state := poolNode(t)
-	x := StartTerminal(t, 24, 100, []string{node}, Program, "pool", "list", "--watch", "--every", "1s")
+	x := StartTerminal(t, 24, 100, []string{node, "NO_COLOR=1"}, Program, "pool", "list", "--watch", "--every", "1s")
 	before := x.Found
 	x.Reads(`\x1b\[\?1049h(?s:.*)\x1b\[HNAME .*\n.*inactive`)
 	state.Store("ended")

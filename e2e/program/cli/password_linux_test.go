@@ -15,7 +15,7 @@ import (
 func TestPasswordInATerminal(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	x := StartTerminal(t, 24, 100, nil, Program, "vendor", "keygen", "--password", "--dir", dir)
+	x := StartTerminal(t, 24, 100, []string{"NO_COLOR=1"}, Program, "vendor", "keygen", "--password", "--dir", dir)
 	before := x.Found
 	x.Reads(`^New password: $`)
 	types(x, "correct horse\n")

@@ -135,15 +135,19 @@ var (
 		{"a duration for machines", regexp.MustCompile(`\b\d{3,} s\b|\b(\d+h)?\d+m\d+(\.\d+)?s\b`)},
 		{"a code in place of words", regexp.MustCompile(`(?m)(^|[ (])[a-z]+(_[a-z]+)+\b`)},
 	}
-	// settingName matches the first column of `settings show`, whose names the reader types in `settings set`.
-	settingName = regexp.MustCompile(`(?m)^[a-z_]+  `)
+	// typedNames matches the names that the reader types into a flag or a file, by the command that shows them.
+	typedNames = map[string]*regexp.Regexp{
+		"settings show":         regexp.MustCompile(`(?m)^[a-z_]+  `),
+		"cluster keys":          regexp.MustCompile(`cluster_key:`),
+		"settings webhook list": regexp.MustCompile(`seats_denied`),
+	}
 )
 
 // readingFaults returns what makes a command's output hard to read for a person.
 func readingFaults(name, shown string) (faults []string) {
 	prose := typed.ReplaceAllString(shown, "")
-	if name == "settings show" {
-		prose = settingName.ReplaceAllString(prose, "")
+	if names := typedNames[name]; names != nil {
+		prose = names.ReplaceAllString(prose, "")
 	}
 	for _, kind := range forMachines {
 		if found := kind.pattern.FindString(prose); found != "" {

@@ -22,7 +22,7 @@ func TestTopInATerminal(t *testing.T) {
 	c.On(c.Nodes[0], "checkout", "full", "cad", "--user", "ann", "--client", "a")
 	env := []string{"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN_FILE=" + c.Path("token")}
 	for _, end := range []string{"q", "\x03"} {
-		x := StartTerminal(t, 24, 100, env, Program, "top")
+		x := StartTerminal(t, 24, 100, append(env, "NO_COLOR=1"), Program, "top")
 		before := x.Found
 		x.Reads(`(?s)2 pools, 0 waiting; 3 of 3 nodes are healthy.*NODE .*POOL .*full +100 %.*empty +0 %`)
 		x.Resize(8, 100)

@@ -106,14 +106,14 @@ var TokenColumns = Table[token]{
 	{"", inConsole, "Name in the audit trail", func(x token) any { return "token-" + humanize.FormatUint(x.ID) }},
 	{"role", inBoth, "Role", func(x token) any { return string(x.Role) }},
 	{"scope", inBoth, "Scope", func(x token) any { return TokenScope(x) }},
-	{"state", inBoth, "State", func(x token) any {
+	{"state!", inBoth, "State", func(x token) any {
 		if x.Revoked != nil {
 			return "revoked"
 		}
 		return string(x.State)
 	}},
 	{"created", inBoth | wideOnly, "", func(x token) any { return x.Created }},
-	{"expires", inBoth, "Expires", func(x token) any { return ValueOr(x.Expires, humanize.Never) }},
+	{"expires!", inBoth, "Expires", func(x token) any { return ValueOr(x.Expires, humanize.Never) }},
 	{"used|last used", inBoth | wideOnly, "Last used", func(x token) any { return ValueOr(x.Used, "not yet") }},
 	{"maker|created by", inBoth | wideOnly, "", func(x token) any { return x.Maker }},
 	{"leases", inDetails, "", func(x token) any {
@@ -161,14 +161,14 @@ type delivery = apiv1.Delivery
 var DeliveryColumns = Table[delivery]{
 	{"delivery", inList, "", func(x delivery) any { return x.ID }},
 	{"notice|notification?", inList, "", func(x delivery) any { return x.Notice }},
-	{"kind", inList, "About", func(x delivery) any {
+	{"kind|kind|about", inList, "About", func(x delivery) any {
 		return Code{x.Kind, cmp.Or(x.Subject, humanize.CodeToWords(x.Kind))}
 	}},
-	{"to", inList, "To", func(x delivery) any {
+	{"to!", inList, "To", func(x delivery) any {
 		return Code{cmp.Or(labelled("webhook", x.Webhook), x.Address), cmp.Or(x.Address, x.Webhook)}
 	}},
-	{"state", inList, "", func(x delivery) any { return x.State }},
+	{"state!", inList, "", func(x delivery) any { return x.State }},
 	{"", inConsole, "Since", func(x delivery) any { return x.Since }},
 	{"failed|failed attempts", inList, "", func(x delivery) any { return x.Attempts }},
-	{"reason!", inList, "What went wrong", func(x delivery) any { return x.Reason }},
+	{"reason", inList, "What went wrong", func(x delivery) any { return x.Reason }},
 }

@@ -99,3 +99,11 @@ func TestWrapKeepsTogetherWhatIsReadTogether(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestReflowKeepsExamples(t *testing.T) {
+	const example = "  licet pool list --contract a-long-name\n"
+	got := layout.Reflow("One two three four five six\nseven.\n\n"+example+"  --all  one two three four\n         five\n", 20)
+	if want := "One two three four\nfive six seven.\n\n" + example + "  --all  one two\n         three four\n         five\n"; got != want {
+		t.Errorf("got\n%swant\n%s", got, want)
+	}
+}

@@ -68,4 +68,32 @@ func Hang(text string, indent, width int) string {
 	return strings.Join(lines, "\n")
 }
 
+// definition matches the term at the start of a line such as "  --pool POOL  only POOL".
+var definition = lazy.Regexp(`^  \S+( \S+){0,3}  +`)
+
+// Reflow fits a page of help into a width. It wraps paragraphs and definitions, and leaves indented examples alone.
+func Reflow(text string, width int) string {
+	var out strings.Builder
+	lines := strings.Split(text, "\n")
+	for len(lines) > 0 {
+		term := definition().FindString(lines[0])
+		// A line goes on with the one before it if both begin in the same column.
+		continues := func(line string) bool { return line != "" && indentOf(line) == len(term) }
+		end := 1
+		for continues(spaces(len(term))+lines[0][len(term):]) && end < len(lines) && continues(lines[end]) {
+			end++
+		}
+
+		block := strings.Join(lines[:end], "\n")
+		if isExample := term == "" && indentOf(block) > 0; !isExample && widest(lines[:end]) > width {
+			block = term + Hang(strings.Join(strings.Fields(block[len(term):]), " "), len(term), width)
+		}
+		out.WriteString(block + "\n")
+		lines = lines[end:]
+	}
+	return strings.TrimSuffix(out.String(), "\n")
+}
+
+func indentOf(line string) int { return len(line) - len(strings.TrimLeft(line, " ")) }
+
 func spaces(n int) string { return strings.Repeat(" ", max(n, 0)) }

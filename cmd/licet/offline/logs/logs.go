@@ -168,11 +168,11 @@ func readFiles(s *command.Session, zone *time.Location) (*serverlog.Log, error) 
 	progress := s.NewByteProgress("reading", total)
 	for _, name := range names {
 		if err := readFile(s, reader, name, progress); err != nil {
-			progress.Done()
+			progress.Erase()
 			return nil, explainError(s, err)
 		}
 	}
-	progress.Done()
+	progress.Erase()
 	log, err := reader.Log()
 	if err != nil {
 		return nil, explainError(s, err)
@@ -213,7 +213,7 @@ func analyseLog(s *command.Session, log *serverlog.Log, options logreport.Option
 	total := max(int64(len(log.Entries)), 1)
 	asPercentage := func(n int64) string { return fmt.Sprint(100*n/total, " %") }
 	progress := s.NewProgress("analysing", 0, asPercentage) // a percentage needs no total beside it
-	defer progress.Done()
+	defer progress.Erase()
 	var mu sync.Mutex // guards done and progress
 	done := int64(0)
 	options.Progress = func(entries int) {

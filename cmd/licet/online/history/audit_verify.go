@@ -375,7 +375,7 @@ func showVerification(p *command.Page, v *verification) {
 		})
 	}
 	if len(rows) > 0 {
-		p.Table([]string{"FILES", "NODE", "FIRST", "LAST", "ROWS|ENTRIES", "GAPS", "DAMAGE"}, rows)
+		p.Table([]string{"FILES", "NODE", "FIRST", "LAST", "ROWS|ENTRIES", "GAPS!", "DAMAGE!"}, rows)
 	}
 	var nodes [][]any
 	for _, n := range v.Nodes {
