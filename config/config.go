@@ -274,7 +274,7 @@ func (c Config) WithReloadable(next Config) Config {
 // ClientEnvironment lists the LICET_ variables that are meant for clients. [Load] ignores them.
 var ClientEnvironment = []string{
 	"LICET_TOKEN", "LICET_TOKEN_FILE", "LICET_ENDPOINTS", "LICET_OUTPUT", "LICET_TIMEOUT", "LICET_CA",
-	"LICET_LICENSE_KEY",
+	"LICET_LICENSE_KEY", "LICET_FORCE_TTY",
 	"LICET_CLIENT_CERT", "LICET_CLIENT_KEY", "LICET_HANDLE", "LICET_KEY_PASSWORD", "LICET_CONNECTION", "LICET_SEAT",
 	"LICET_SEAT_NAME", "LICET_HELD",
 }
