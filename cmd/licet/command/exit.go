@@ -48,6 +48,7 @@ const ExitCodesHelp = `Exit codes:
   9  licet run: the seat was lost, and licet stopped the program
   10  licet pool from-flexnet: finished, but licet has no equivalent for parts of the file
   11  licet diff: the cluster differs from the files
+  78  replaces 2 if LICET_SUPERVISED is 1, as in licet's systemd units, because a crash also exits with 2
   126  licet run: the program can't be executed
   127  licet run: the program was not found
   128+N  licet run: the program was terminated by signal N. Once the program has started, all other codes are its own

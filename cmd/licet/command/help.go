@@ -26,6 +26,7 @@ const environmentHelp = `Environment variables (they override the saved login, a
   LICET_HANDLE       the secret handle of a lease or ticket
   LICET_KEY_PASSWORD the password of a vendor's private key
   LICET_FORCE_TTY    a number of columns, to print into a pipe as on a terminal
+  LICET_SUPERVISED   1 in a service: exit with 78 instead of 2 for invalid usage, and write no core file
   NO_COLOR           any value turns colours off
 licet run sets these variables for the program that it starts:
   LICET_VALUE_NAME   each custom value that the contract has for the product

@@ -65,6 +65,9 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 	if len(args) == 0 {
 		args = []string{"licet"}
 	}
+	if streams.Supervised() {
+		disableCoreDumps()
+	}
 	app := p.App(streams)
 	arranged, err := Arrange(app, args[1:]) // puts flags and arguments into the order that urfave/cli needs
 	if err == nil {
@@ -90,6 +93,9 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 		text = WithPriority(PriorityError, text)
 	}
 	_, _ = io.WriteString(streams.Err, text) // a failure here can't be reported
+	if code == ExitUsage && streams.Supervised() {
+		return ExitSupervisedUsage
+	}
 	return code
 }
 

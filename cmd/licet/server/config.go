@@ -43,25 +43,14 @@ func Config() *cli.Command {
 func runConfigCheck(s *command.Session) error {
 	c, err := LoadConfig(s, s.Args[0])
 	if err == nil {
-		err = checkFileContents(c)
-	}
-	if err == nil {
-		_, err = LoadCertificates(c, nil)
+		err = checkStartFiles(c)
 	}
 	// A certificate that is not valid yet only gets a warning, because the server would wait for it.
 	notYetValid := asNotYetValid(err)
 	if err != nil && notYetValid == nil {
 		return err
 	}
-	if err := CheckAPIHost(c); err != nil {
-		s.Note("%v. %s", err, HostRemedy(c.Node.ID))
-	}
-	if err := checkAPIIssuer(c); err != nil {
-		s.Note("%v. %s", err, issuerRemedy)
-	}
-	for _, clients := range StrandedClients(c) {
-		s.Note("%s. %s", clients.Detail, clients.Next)
-	}
+	noteWarnings(s, c)
 	result := struct {
 		File string `json:"file"`
 		Node string `json:"node"`
@@ -80,6 +69,28 @@ func runConfigCheck(s *command.Session) error {
 				notYetValid.NotBefore.UTC().Format(time.RFC3339), time.Now().UTC().Format(time.RFC3339))
 		}
 	})
+}
+
+// noteWarnings prints the problems that don't stop a node from starting, but that keep clients from reaching it.
+func noteWarnings(s *command.Session, c config.Config) {
+	if err := CheckAPIHost(c); err != nil {
+		s.Note("%v. %s", err, HostRemedy(c.Node.ID))
+	}
+	if err := checkAPIIssuer(c); err != nil {
+		s.Note("%v. %s", err, issuerRemedy)
+	}
+	for _, clients := range StrandedClients(c) {
+		s.Note("%s. %s", clients.Detail, clients.Next)
+	}
+}
+
+// checkStartFiles returns a usage error if the node couldn't start with the files that its configuration names.
+func checkStartFiles(c config.Config) error {
+	if err := checkFileContents(c); err != nil {
+		return err
+	}
+	_, err := LoadCertificates(c, nil)
+	return err
 }
 
 // checkFileContents runs the steps with which a starting server reads keys, secrets and the API's certificate, and

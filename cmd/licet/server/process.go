@@ -524,6 +524,9 @@ func Command() *cli.Command {
 func loadConfigAndRun(s *command.Session) error {
 	readConfig := func() (config.Config, error) { return LoadConfig(s, s.String("config")) }
 	c, err := readConfig()
+	if err == nil && s.Supervised() {
+		err = confirmStart(s, c)
+	}
 	if err != nil {
 		return err
 	}
