@@ -21,7 +21,16 @@ spec:
         fsGroup: 65532
         fsGroupChangePolicy: OnRootMismatch
         seccompProfile: {type: RuntimeDefault}
+      # Each pod needs its own worker. Spreading alone lets two pods share one during a drain, and they stay there.
+      # To try licet on a single machine, delete `affinity`.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - {topologyKey: kubernetes.io/hostname, labelSelector: {matchLabels: {app: licet}}}
       topologySpreadConstraints:
+        # Zones are only a preference, because a cluster may have fewer than three, and a volume can't leave its zone.
+        - {maxSkew: 1, topologyKey: topology.kubernetes.io/zone, whenUnsatisfiable: ScheduleAnyway, labelSelector: {matchLabels: {app: licet}}}
+        # This one matters only if you delete `affinity`.
         - {maxSkew: 1, topologyKey: kubernetes.io/hostname, whenUnsatisfiable: DoNotSchedule, nodeTaintsPolicy: Honor, labelSelector: {matchLabels: {app: licet}}}
       containers:
         - name: licet

@@ -4,7 +4,9 @@ package manifests
 import (
 	"os"
 	"path/filepath"
+	"reflect"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -12,6 +14,7 @@ import (
 	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
 	policy "k8s.io/api/policy/v1"
+	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"sigs.k8s.io/kustomize/api/krusty"
@@ -50,12 +53,17 @@ func build(t *testing.T, dir string) (objects []string) {
 	return objects
 }
 
-// TestManifests reads each object as strictly as an API server.
-func TestManifests(t *testing.T) {
+func strictDecoder(t *testing.T) runtime.Decoder {
+	t.Helper()
 	scheme, groups := runtime.NewScheme(),
 		runtime.NewSchemeBuilder(apps.AddToScheme, batch.AddToScheme, core.AddToScheme, policy.AddToScheme)
 	check(t, groups.AddToScheme(scheme))
-	decoder := serializer.NewCodecFactory(scheme, serializer.EnableStrict).UniversalDeserializer()
+	return serializer.NewCodecFactory(scheme, serializer.EnableStrict).UniversalDeserializer()
+}
+
+// TestManifests reads each object as strictly as an API server.
+func TestManifests(t *testing.T) {
+	decoder := strictDecoder(t)
 	restore, err := os.ReadFile("../../deploy/kubernetes/restore.yaml")
 	check(t, err)
 	for _, text := range append(append(build(t, "kubernetes"), build(t, "openshift")...), string(restore)) {
@@ -67,6 +75,57 @@ func TestManifests(t *testing.T) {
 			t.Error("a rolling update could delete a pod while another is down")
 		}
 	}
+}
+
+// TestPlacementAndReadiness checks what keeps a quorum through drains, and what lets pods become voters while they
+// aren't ready yet.
+func TestPlacementAndReadiness(t *testing.T) {
+	for _, dir := range []string{"kubernetes", "openshift"} {
+		set := find[*apps.StatefulSet](t, dir, "licet").Spec
+		pod := set.Template.Spec
+		selectsPods := func(s *meta.LabelSelector) bool { return reflect.DeepEqual(s, set.Selector) }
+		separatesWorkers := func(term core.PodAffinityTerm) bool {
+			return term.TopologyKey == core.LabelHostname && selectsPods(term.LabelSelector)
+		}
+		prefersZones := func(c core.TopologySpreadConstraint) bool {
+			return c.TopologyKey == core.LabelTopologyZone && c.WhenUnsatisfiable == core.ScheduleAnyway &&
+				selectsPods(c.LabelSelector)
+		}
+		required := pod.Affinity.PodAntiAffinity.RequiredDuringSchedulingIgnoredDuringExecution
+		node := pod.Containers[0]
+		peers := find[*core.Service](t, dir, set.ServiceName).Spec
+		budget := find[*policy.PodDisruptionBudget](t, dir, "licet").Spec
+
+		for want, ok := range map[string]bool{
+			"each pod has its own worker":        slices.ContainsFunc(required, separatesWorkers),
+			"pods prefer different zones":        slices.ContainsFunc(pod.TopologySpreadConstraints, prefersZones),
+			"pods start together":                set.PodManagementPolicy == apps.ParallelPodManagement,
+			"the leader reaches unready pods":    peers.PublishNotReadyAddresses,
+			"an unready pod passes its start":    node.StartupProbe.HTTPGet.Path == "/healthz",
+			"an unready pod isn't killed":        node.LivenessProbe.HTTPGet.Path == "/healthz",
+			"the budget counts only ready nodes": node.ReadinessProbe.HTTPGet.Path == "/readyz",
+			"one pod is evicted at a time":       budget.MaxUnavailable.IntValue() == 1 && selectsPods(budget.Selector),
+		} {
+			if !ok {
+				t.Errorf("%s: it isn't true that %s", dir, want)
+			}
+		}
+	}
+}
+
+// find returns the object of a directory that has the given type and name.
+func find[T meta.Object](t *testing.T, dir, name string) (found T) {
+	t.Helper()
+	decoder := strictDecoder(t)
+	for _, text := range build(t, dir) {
+		object, _, err := decoder.Decode([]byte(text), nil, nil)
+		check(t, err)
+		if typed, ok := object.(T); ok && typed.GetName() == name {
+			return typed
+		}
+	}
+	t.Fatalf("%s has no %T named %s", dir, found, name)
+	return found
 }
 
 // OpenShift gives each project its own range of ids, and refuses pods that name others.
