@@ -41,6 +41,8 @@ var rare = []string{
 	`licet_contracts_key_revoked`,
 	// The time is right.
 	`licet_time_ahead_seconds`,
+	// No log is blocked.
+	`licet_log_dropped_lines_total`,
 	// No token expires.
 	`licet_token_end_timestamp_seconds`,
 	// No key is rotated here, and all nodes run the same version.

@@ -40,6 +40,8 @@ type Sample struct {
 	CopiesBackups bool
 	// GraceLeft is the time until each isolated site loses its first seat.
 	GraceLeft map[string]time.Duration
+	// DroppedLogLines counts the lines that the log's output didn't accept.
+	DroppedLogLines uint64
 	// View is the node's state. All metrics about seats are read from it.
 	View *fsm.View
 }
@@ -106,6 +108,7 @@ func (c *nodeCollector) Collect(out chan<- prometheus.Metric) {
 	sample := c.read()
 	e := emitter{c.descs, out}
 	e.gauge("licet_build_info", 1, sample.Version, runtime.Version())
+	e.counter("licet_log_dropped_lines_total", float64(sample.DroppedLogLines))
 	e.emitMembership(&sample)
 	e.emitClockAndPartitions(&sample)
 	e.emitRaft(&sample)
@@ -305,6 +308,8 @@ var nodeFamilies = []Family{
 		"1 while copying the audit trail to the target is failing, otherwise 0.").by("target"),
 	newCounter("licet_audit_copy_lost_rows_total",
 		"Audit entries that this node deleted before they were copied to the target.").by("target").in("rows"),
+	newCounter("licet_log_dropped_lines_total",
+		"Log lines that this node dropped, because its standard error was blocked or failing."),
 	newGauge("licet_certificate_expiry_timestamp_seconds",
 		"Time at which a certificate or its CA expires, by certificate: "+
 			"node (between nodes) or http (the API).").by("certificate"),

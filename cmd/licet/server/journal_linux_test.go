@@ -6,6 +6,7 @@ import (
 	"regexp"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/licet/licet/config"
 )
@@ -20,8 +21,10 @@ func TestOnlyTheJournalGetsPriorities(t *testing.T) {
 
 	for _, inode := range []uint64{stat.Ino + 1, stat.Ino} {
 		t.Setenv("JOURNAL_STREAM", fmt.Sprintf("%d:%d", stat.Dev, inode))
-		log, _ := Process{Logs: file}.newLog(config.Config{})
+		logs := newLogBuffer(file)
+		log, _ := Process{Logs: logs}.newLog(config.Config{})
 		log.Error("a\nb")
+		logs.flush(time.Minute)
 	}
 	if text, _ := os.ReadFile(file.Name()); !regexp.MustCompile(`^2.*a\nb.*\n<3>2.*a\n<3>b.*\n$`).Match(text) {
 		t.Errorf("got %q", text)

@@ -49,6 +49,7 @@ type Node struct {
 	AuditCopiers map[string]*export.Copier
 	backups      *backupScheduler
 	stranded     *strandedWatch
+	logs         *logBuffer
 }
 
 var _ api.Node = Node{}

@@ -1,7 +1,7 @@
 // Package server runs a node: it reads the configuration, and wires the cluster, the API and the console together.
 //
 // process.go starts and stops the parts, config.go turns settings into options, and reload.go applies changes to a
-// running node. node.go and node_status.go adapt the cluster's types to the API's.
+// running node. node.go and node_status.go adapt the cluster's types to the API's. log.go buffers the log.
 package server
 
 import (
@@ -145,6 +145,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 		Node: node, OnLeave: cancel, APICertificateNotAfter: httpTLS.NotAfter,
 		AuditCopiers: auditExports, backups: backups, stranded: stranded,
 	}
+	apiNode.logs, _ = p.Logs.(*logBuffer)
 	meter.RegisterNode(apiNode.Sample)
 	handler, err := api.New(apiOptions(c, apiNode, tokens, issuer, meter, tracer, log))
 	if err != nil {
@@ -296,31 +297,6 @@ func earliestExpiry(certificates []reloadable) (first time.Time) {
 		first = earlierExpiry(first, r.source.NotAfter())
 	}
 	return first
-}
-
-// journal is an hclog.LevelWriter that lets `journalctl -p` find errors and warnings.
-type journal struct{ io.Writer }
-
-func (j journal) LevelWrite(level hclog.Level, text []byte) (int, error) {
-	priority := map[hclog.Level]string{hclog.Error: command.PriorityError, hclog.Warn: command.PriorityWarning}[level]
-	_, err := io.WriteString(j.Writer, command.WithPriority(priority, string(text)))
-	return len(text), err
-}
-
-func (p Process) newLog(c config.Config) (hclog.Logger, *loggerSet) {
-	output := command.EscapeIfTerminal(p.Logs)
-	if command.IsJournal(p.Logs) {
-		output = journal{p.Logs}
-	}
-	loggers := new(loggerSet)
-	return hclog.New(&hclog.LoggerOptions{
-		Level:             hclog.LevelFromString(c.Log.Level),
-		JSONFormat:        c.Log.Format == "json",
-		Output:            output,
-		IndependentLevels: true,
-		TimeFn:            func() time.Time { return time.Now().UTC() },
-		SubloggerHook:     loggers.add,
-	}).With("node", c.Node.ID), loggers
 }
 
 func apiOptions(
@@ -511,14 +487,29 @@ func Command() *cli.Command {
 			command.BoolFlag("stay-down", "if a restart would not help, wait for a signal instead of exiting; "+
 				"for Docker, which ignores exit codes"),
 		},
-		Run: func(s *command.Session) error {
-			err := loadConfigAndRun(s)
-			if s.Bool("stay-down") && s.Ctx().Err() == nil {
-				return stayDown(s, err)
-			}
-			return err
-		},
+		Run: runServer,
 	}.Command()
+}
+
+// runServer prints its own error, through the log's buffer, so that a blocked log can't keep the process from exiting.
+func runServer(s *command.Session) error {
+	logs := newLogBuffer(s.Err)
+	defer logs.flush(logFlushTimeout) // also after a panic
+	s.Err = logs
+
+	code := command.ExitOK
+	if err := loadConfigAndRun(s); err != nil {
+		var message strings.Builder
+		code = s.PrintError(err, &message)
+		fmt.Fprint(logs, logs.withPriority(hclog.Error, message.String()))
+	}
+
+	// Unless a restart may fix the failure, the process waits to be stopped.
+	if s.Bool("stay-down") && s.Ctx().Err() == nil && code != command.ExitInternal {
+		s.Note("the node stays down (exit code %d); fix the cause, then restart it", code)
+		<-s.Ctx().Done()
+	}
+	return command.ProgramExit{Code: code}
 }
 
 func loadConfigAndRun(s *command.Session) error {
@@ -540,19 +531,6 @@ func loadConfigAndRun(s *command.Session) error {
 		Next: "Don't restart the node with this data. To bring the machine back, empty the data directory, " +
 			"start the node and run `licet cluster replace` with its id.",
 	}
-}
-
-// stayDown says why the node has stopped. Unless a restart may fix the failure, the process waits to be stopped.
-func stayDown(s *command.Session, err error) error {
-	code := command.ExitOK
-	if err != nil {
-		code = s.PrintError(err, s.Err)
-	}
-	if code != command.ExitInternal {
-		s.Note("the node stays down (exit code %d); fix the cause, then restart it", code)
-		<-s.Ctx().Done()
-	}
-	return command.ProgramExit{Code: code}
 }
 
 // ExplainPortInUse adds a next step to an "address already in use" error, and returns other errors unchanged.
