@@ -154,3 +154,80 @@ func TestHealedSiteIsNotIsolated(t *testing.T) {
 		eventually(t, "no isolated site", isolated(0))
 	})
 }
+
+// failedTrials returns what this node knows of the links on which only old connections work.
+func (s *site) failedTrials() (failures []string) {
+	list, err := s.node.Members(s.t.Context())
+	if err != nil {
+		s.t.Fatal(err)
+	}
+	for _, m := range list {
+		for to, cause := range m.Links.GetFailedTrials() {
+			failures = append(failures, m.ID+" "+to+" "+cause)
+		}
+	}
+	return failures
+}
+
+func TestFirewallThatSparesOldConnectionsIsReported(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list := sites(t, 3)
+		var firewalled sync.Map
+		for _, s := range list {
+			s.options.Dial = func(ctx context.Context, to string) (net.Conn, error) {
+				if _, blocked := firewalled.Load(s.listen + to); blocked {
+					<-ctx.Done()
+					return nil, ctx.Err()
+				}
+				return dialFrom(t, s.listen)(ctx, to)
+			}
+			s.start()
+		}
+		a, b := followers(t, list)[0], followers(t, list)[1]
+		pace.Sleep(t.Context(), 25*time.Second)
+
+		firewalled.Store(a.listen+b.listen, true)
+		pace.Sleep(t.Context(), 33*time.Second)
+		want := []string{a.options.ID + " " + b.options.ID + " dial_fails"}
+		for _, s := range list {
+			if got := s.failedTrials(); !slices.Equal(got, want) || s.node.Ready() != nil {
+				t.Errorf("%s shows %q and %v, want %q at a ready node", s.options.ID, got, s.node.Ready(), want)
+			}
+			s.awaitMember(a, "a link that still serves", func(m cluster.Member) bool {
+				return m.Healthy && slices.Contains(m.Links.GetReaches(), b.options.ID)
+			})
+		}
+
+		firewalled.Clear()
+		pace.Sleep(t.Context(), 10*time.Second)
+		if got := b.failedTrials(); got != nil {
+			t.Errorf("without the firewall: %q", got)
+		}
+	})
+}
+
+func TestRestartsAndLongLinksFailNoTrials(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		a, b := followers(t, list)[0], followers(t, list)[1]
+		watch := func(seconds int) {
+			for range seconds {
+				pace.Sleep(t.Context(), time.Second)
+				if got := a.failedTrials(); got != nil {
+					t.Fatalf("false alarm: %q", got)
+				}
+			}
+		}
+
+		for _, downtime := range []int{1, 3, 25} {
+			watch(18)
+			b.stop()
+			watch(downtime)
+			b.start()
+		}
+		for _, latency := range []time.Duration{290 * time.Millisecond, 700 * time.Millisecond} {
+			networkOf(t).SetLatency(b.listen, latency)
+			watch(45)
+		}
+	})
+}

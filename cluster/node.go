@@ -277,6 +277,7 @@ func (n *Node) run() {
 	n.running.Go(n.watchCounts)
 	n.running.Go(n.watch.ExpireEndpoints)
 	n.running.Go(n.watch.WatchLinks)
+	n.running.Go(n.watch.TryConnections)
 	n.running.Go(func() { n.core.Meter.WatchProcessor(n.core.Ctx) })
 	n.running.Go(func() {
 		n.joining.JoinOrCreate(n.core.Ctx)

@@ -373,6 +373,8 @@ type dialer struct {
 	// greeting is a short message for the other end, which travels in TLS's field for the server name. It is not
 	// encrypted, and is not compared with the certificate.
 	greeting string
+	// curves are the key exchanges to offer, or nil for the default ones.
+	curves []tls.CurveID
 }
 
 // Dial opens a plain connection to host:port, before any TLS. It is called concurrently, and must return when
@@ -383,7 +385,7 @@ type Dial func(ctx context.Context, address string) (net.Conn, error)
 // raw on error.
 func (d dialer) handshake(ctx context.Context, raw net.Conn, address, protocol, wantNode string) (*nodeConn, error) {
 	current := d.certificates.renewedState()
-	connected, err := current.clientHandshake(ctx, raw, protocol, wantNode, d.greeting)
+	connected, err := current.clientHandshake(ctx, raw, protocol, wantNode, d)
 	if err != nil {
 		d.reportRefusal(address, err)
 		return nil, errors.Join(err, ignoreClosed(raw.Close()))
@@ -431,14 +433,14 @@ var ErrHandshake = errors.New("TLS handshake")
 // clientHandshake performs the client's side of the TLS handshake. wantNode is the expected node id, or empty for any
 // node. The caller closes raw on error.
 func (s *certState) clientHandshake(
-	ctx context.Context, raw net.Conn, protocol, wantNode, greeting string,
+	ctx context.Context, raw net.Conn, protocol, wantNode string, d dialer,
 ) (*nodeConn, error) {
 	connected := &nodeConn{}
 	config := s.tlsConfig(func(presented []*x509.Certificate) (err error) {
 		connected.peerChain, err = s.verifyNode(presented, x509.ExtKeyUsageServerAuth, wantNode)
 		return err
 	}, protocol)
-	config.ServerName = greeting
+	config.ServerName, config.CurvePreferences = d.greeting, d.curves
 	connected.Conn = tls.Client(raw, config)
 	if err := connected.HandshakeContext(ctx); err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrHandshake, s.explainAlert(err))

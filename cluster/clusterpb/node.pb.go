@@ -1046,7 +1046,10 @@ type LinkRow struct {
 	// The members that Raft's last dial didn't reach. True if TCP connected, but the TLS handshake timed out.
 	FailedDials map[string]bool `protobuf:"bytes,9,rep,name=failed_dials,json=failedDials,proto3" json:"failed_dials,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	// The members whose host names don't resolve.
-	Unresolved    []string `protobuf:"bytes,10,rep,name=unresolved,proto3" json:"unresolved,omitempty"`
+	Unresolved []string `protobuf:"bytes,10,rep,name=unresolved,proto3" json:"unresolved,omitempty"`
+	// The voters that respond on an old connection while new ones fail, with the cause as the API names it. Empty before
+	// 0.9.0.
+	FailedTrials  map[string]string `protobuf:"bytes,11,rep,name=failed_trials,json=failedTrials,proto3" json:"failed_trials,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1147,6 +1150,13 @@ func (x *LinkRow) GetFailedDials() map[string]bool {
 func (x *LinkRow) GetUnresolved() []string {
 	if x != nil {
 		return x.Unresolved
+	}
+	return nil
+}
+
+func (x *LinkRow) GetFailedTrials() map[string]string {
+	if x != nil {
+		return x.FailedTrials
 	}
 	return nil
 }
@@ -3783,7 +3793,7 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\x0f_rules_known_ms\"D\n" +
 	"\x06Delays\x12\x17\n" +
 	"\adisk_ms\x18\x01 \x01(\x03R\x06diskMs\x12!\n" +
-	"\fprocessor_ms\x18\x02 \x01(\x03R\vprocessorMs\"\xb7\x03\n" +
+	"\fprocessor_ms\x18\x02 \x01(\x03R\vprocessorMs\"\xca\x04\n" +
 	"\aLinkRow\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x18\n" +
 	"\areaches\x18\x02 \x03(\tR\areaches\x12 \n" +
@@ -3797,10 +3807,14 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\n" +
 	"unresolved\x18\n" +
 	" \x03(\tR\n" +
-	"unresolved\x1a>\n" +
+	"unresolved\x12P\n" +
+	"\rfailed_trials\x18\v \x03(\v2+.licet.cluster.v1.LinkRow.FailedTrialsEntryR\ffailedTrials\x1a>\n" +
 	"\x10FailedDialsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\"\x90\x01\n" +
+	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\x1a?\n" +
+	"\x11FailedTrialsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x90\x01\n" +
 	"\aBacklog\x12\x18\n" +
 	"\aentries\x18\x01 \x01(\x04R\aentries\x12\x1f\n" +
 	"\vmeasured_ms\x18\x02 \x01(\x03R\n" +
@@ -4023,7 +4037,7 @@ func file_cluster_clusterpb_node_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_clusterpb_node_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_clusterpb_node_proto_msgTypes = make([]protoimpl.MessageInfo, 55)
+var file_cluster_clusterpb_node_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
 var file_cluster_clusterpb_node_proto_goTypes = []any{
 	(KeyringStep)(0),                // 0: licet.cluster.v1.KeyringStep
 	(*HandOverSeatsRequest)(nil),    // 1: licet.cluster.v1.HandOverSeatsRequest
@@ -4081,16 +4095,17 @@ var file_cluster_clusterpb_node_proto_goTypes = []any{
 	nil,                             // 53: licet.cluster.v1.PutSecretsRequest.FilesEntry
 	nil,                             // 54: licet.cluster.v1.ProbeReply.LinksEntry
 	nil,                             // 55: licet.cluster.v1.LinkRow.FailedDialsEntry
-	(*fsmpb.Confirmation)(nil),      // 56: licet.fsm.v1.Confirmation
-	(*fsmpb.Command)(nil),           // 57: licet.fsm.v1.Command
-	(*fsmpb.TokenScope)(nil),        // 58: licet.fsm.v1.TokenScope
-	(*fsmpb.Outcome)(nil),           // 59: licet.fsm.v1.Outcome
+	nil,                             // 56: licet.cluster.v1.LinkRow.FailedTrialsEntry
+	(*fsmpb.Confirmation)(nil),      // 57: licet.fsm.v1.Confirmation
+	(*fsmpb.Command)(nil),           // 58: licet.fsm.v1.Command
+	(*fsmpb.TokenScope)(nil),        // 59: licet.fsm.v1.TokenScope
+	(*fsmpb.Outcome)(nil),           // 60: licet.fsm.v1.Outcome
 }
 var file_cluster_clusterpb_node_proto_depIdxs = []int32{
-	56, // 0: licet.cluster.v1.HandOverSeatsRequest.confirmed:type_name -> licet.fsm.v1.Confirmation
+	57, // 0: licet.cluster.v1.HandOverSeatsRequest.confirmed:type_name -> licet.fsm.v1.Confirmation
 	53, // 1: licet.cluster.v1.PutSecretsRequest.files:type_name -> licet.cluster.v1.PutSecretsRequest.FilesEntry
-	56, // 2: licet.cluster.v1.ConfirmRequest.asked:type_name -> licet.fsm.v1.Confirmation
-	56, // 3: licet.cluster.v1.ConfirmReply.confirmed:type_name -> licet.fsm.v1.Confirmation
+	57, // 2: licet.cluster.v1.ConfirmRequest.asked:type_name -> licet.fsm.v1.Confirmation
+	57, // 3: licet.cluster.v1.ConfirmReply.confirmed:type_name -> licet.fsm.v1.Confirmation
 	36, // 4: licet.cluster.v1.ProbeReply.keyring:type_name -> licet.cluster.v1.KeyringState
 	15, // 5: licet.cluster.v1.ProbeReply.recovery:type_name -> licet.cluster.v1.Recovery
 	13, // 6: licet.cluster.v1.ProbeReply.safeguards:type_name -> licet.cluster.v1.Safeguards
@@ -4100,81 +4115,82 @@ var file_cluster_clusterpb_node_proto_depIdxs = []int32{
 	9,  // 10: licet.cluster.v1.ProbeReply.delays:type_name -> licet.cluster.v1.Delays
 	11, // 11: licet.cluster.v1.LinkRow.backlog:type_name -> licet.cluster.v1.Backlog
 	55, // 12: licet.cluster.v1.LinkRow.failed_dials:type_name -> licet.cluster.v1.LinkRow.FailedDialsEntry
-	52, // 13: licet.cluster.v1.JoinReply.fault:type_name -> licet.cluster.v1.Fault
-	15, // 14: licet.cluster.v1.JoinReply.recovery:type_name -> licet.cluster.v1.Recovery
-	28, // 15: licet.cluster.v1.RemoveRequest.principal:type_name -> licet.cluster.v1.Principal
-	52, // 16: licet.cluster.v1.RemoveReply.fault:type_name -> licet.cluster.v1.Fault
-	28, // 17: licet.cluster.v1.TransferRequest.principal:type_name -> licet.cluster.v1.Principal
-	52, // 18: licet.cluster.v1.TransferReply.fault:type_name -> licet.cluster.v1.Fault
-	27, // 19: licet.cluster.v1.ForwardRequest.commands:type_name -> licet.cluster.v1.Forwarded
-	57, // 20: licet.cluster.v1.Forwarded.command:type_name -> licet.fsm.v1.Command
-	28, // 21: licet.cluster.v1.Forwarded.principal:type_name -> licet.cluster.v1.Principal
-	58, // 22: licet.cluster.v1.Principal.scope:type_name -> licet.fsm.v1.TokenScope
-	30, // 23: licet.cluster.v1.ForwardReply.results:type_name -> licet.cluster.v1.ForwardResult
-	59, // 24: licet.cluster.v1.ForwardResult.outcome:type_name -> licet.fsm.v1.Outcome
-	52, // 25: licet.cluster.v1.ForwardResult.fault:type_name -> licet.cluster.v1.Fault
-	52, // 26: licet.cluster.v1.ReadIndexReply.fault:type_name -> licet.cluster.v1.Fault
-	0,  // 27: licet.cluster.v1.Keyring.step:type_name -> licet.cluster.v1.KeyringStep
-	0,  // 28: licet.cluster.v1.KeyringState.step:type_name -> licet.cluster.v1.KeyringStep
-	52, // 29: licet.cluster.v1.GetKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	35, // 30: licet.cluster.v1.GetKeyringReply.keyring:type_name -> licet.cluster.v1.Keyring
-	35, // 31: licet.cluster.v1.PutKeyringRequest.keyring:type_name -> licet.cluster.v1.Keyring
-	52, // 32: licet.cluster.v1.PutKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	28, // 33: licet.cluster.v1.RotateKeyringRequest.principal:type_name -> licet.cluster.v1.Principal
-	52, // 34: licet.cluster.v1.RotateKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	36, // 35: licet.cluster.v1.RotateKeyringReply.keyring:type_name -> licet.cluster.v1.KeyringState
-	43, // 36: licet.cluster.v1.RotateKeyringReply.missed:type_name -> licet.cluster.v1.MissedNode
-	52, // 37: licet.cluster.v1.GetSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	52, // 38: licet.cluster.v1.PutSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	28, // 39: licet.cluster.v1.RotateSigningKeyRequest.principal:type_name -> licet.cluster.v1.Principal
-	52, // 40: licet.cluster.v1.RotateSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	43, // 41: licet.cluster.v1.RotateSigningKeyReply.missed:type_name -> licet.cluster.v1.MissedNode
-	28, // 42: licet.cluster.v1.ReplaceRequest.principal:type_name -> licet.cluster.v1.Principal
-	52, // 43: licet.cluster.v1.ReplaceReply.fault:type_name -> licet.cluster.v1.Fault
-	10, // 44: licet.cluster.v1.ProbeReply.LinksEntry.value:type_name -> licet.cluster.v1.LinkRow
-	7,  // 45: licet.cluster.v1.Node.Probe:input_type -> licet.cluster.v1.ProbeRequest
-	18, // 46: licet.cluster.v1.Node.Promise:input_type -> licet.cluster.v1.PromiseRequest
-	20, // 47: licet.cluster.v1.Node.Join:input_type -> licet.cluster.v1.JoinRequest
-	22, // 48: licet.cluster.v1.Node.Remove:input_type -> licet.cluster.v1.RemoveRequest
-	24, // 49: licet.cluster.v1.Node.Transfer:input_type -> licet.cluster.v1.TransferRequest
-	26, // 50: licet.cluster.v1.Node.Forward:input_type -> licet.cluster.v1.ForwardRequest
-	31, // 51: licet.cluster.v1.Node.ReadIndex:input_type -> licet.cluster.v1.ReadIndexRequest
-	33, // 52: licet.cluster.v1.Node.Vouch:input_type -> licet.cluster.v1.VouchRequest
-	37, // 53: licet.cluster.v1.Node.GetKeyring:input_type -> licet.cluster.v1.GetKeyringRequest
-	39, // 54: licet.cluster.v1.Node.PutKeyring:input_type -> licet.cluster.v1.PutKeyringRequest
-	41, // 55: licet.cluster.v1.Node.RotateKeyring:input_type -> licet.cluster.v1.RotateKeyringRequest
-	44, // 56: licet.cluster.v1.Node.GetSigningKey:input_type -> licet.cluster.v1.GetSigningKeyRequest
-	46, // 57: licet.cluster.v1.Node.PutSigningKey:input_type -> licet.cluster.v1.PutSigningKeyRequest
-	48, // 58: licet.cluster.v1.Node.RotateSigningKey:input_type -> licet.cluster.v1.RotateSigningKeyRequest
-	50, // 59: licet.cluster.v1.Node.Replace:input_type -> licet.cluster.v1.ReplaceRequest
-	16, // 60: licet.cluster.v1.Node.CompareLogs:input_type -> licet.cluster.v1.CompareLogsRequest
-	5,  // 61: licet.cluster.v1.Node.Confirm:input_type -> licet.cluster.v1.ConfirmRequest
-	1,  // 62: licet.cluster.v1.Node.HandOverSeats:input_type -> licet.cluster.v1.HandOverSeatsRequest
-	3,  // 63: licet.cluster.v1.Node.PutSecrets:input_type -> licet.cluster.v1.PutSecretsRequest
-	8,  // 64: licet.cluster.v1.Node.Probe:output_type -> licet.cluster.v1.ProbeReply
-	19, // 65: licet.cluster.v1.Node.Promise:output_type -> licet.cluster.v1.PromiseReply
-	21, // 66: licet.cluster.v1.Node.Join:output_type -> licet.cluster.v1.JoinReply
-	23, // 67: licet.cluster.v1.Node.Remove:output_type -> licet.cluster.v1.RemoveReply
-	25, // 68: licet.cluster.v1.Node.Transfer:output_type -> licet.cluster.v1.TransferReply
-	29, // 69: licet.cluster.v1.Node.Forward:output_type -> licet.cluster.v1.ForwardReply
-	32, // 70: licet.cluster.v1.Node.ReadIndex:output_type -> licet.cluster.v1.ReadIndexReply
-	34, // 71: licet.cluster.v1.Node.Vouch:output_type -> licet.cluster.v1.VouchReply
-	38, // 72: licet.cluster.v1.Node.GetKeyring:output_type -> licet.cluster.v1.GetKeyringReply
-	40, // 73: licet.cluster.v1.Node.PutKeyring:output_type -> licet.cluster.v1.PutKeyringReply
-	42, // 74: licet.cluster.v1.Node.RotateKeyring:output_type -> licet.cluster.v1.RotateKeyringReply
-	45, // 75: licet.cluster.v1.Node.GetSigningKey:output_type -> licet.cluster.v1.GetSigningKeyReply
-	47, // 76: licet.cluster.v1.Node.PutSigningKey:output_type -> licet.cluster.v1.PutSigningKeyReply
-	49, // 77: licet.cluster.v1.Node.RotateSigningKey:output_type -> licet.cluster.v1.RotateSigningKeyReply
-	51, // 78: licet.cluster.v1.Node.Replace:output_type -> licet.cluster.v1.ReplaceReply
-	17, // 79: licet.cluster.v1.Node.CompareLogs:output_type -> licet.cluster.v1.CompareLogsReply
-	6,  // 80: licet.cluster.v1.Node.Confirm:output_type -> licet.cluster.v1.ConfirmReply
-	2,  // 81: licet.cluster.v1.Node.HandOverSeats:output_type -> licet.cluster.v1.HandOverSeatsReply
-	4,  // 82: licet.cluster.v1.Node.PutSecrets:output_type -> licet.cluster.v1.PutSecretsReply
-	64, // [64:83] is the sub-list for method output_type
-	45, // [45:64] is the sub-list for method input_type
-	45, // [45:45] is the sub-list for extension type_name
-	45, // [45:45] is the sub-list for extension extendee
-	0,  // [0:45] is the sub-list for field type_name
+	56, // 13: licet.cluster.v1.LinkRow.failed_trials:type_name -> licet.cluster.v1.LinkRow.FailedTrialsEntry
+	52, // 14: licet.cluster.v1.JoinReply.fault:type_name -> licet.cluster.v1.Fault
+	15, // 15: licet.cluster.v1.JoinReply.recovery:type_name -> licet.cluster.v1.Recovery
+	28, // 16: licet.cluster.v1.RemoveRequest.principal:type_name -> licet.cluster.v1.Principal
+	52, // 17: licet.cluster.v1.RemoveReply.fault:type_name -> licet.cluster.v1.Fault
+	28, // 18: licet.cluster.v1.TransferRequest.principal:type_name -> licet.cluster.v1.Principal
+	52, // 19: licet.cluster.v1.TransferReply.fault:type_name -> licet.cluster.v1.Fault
+	27, // 20: licet.cluster.v1.ForwardRequest.commands:type_name -> licet.cluster.v1.Forwarded
+	58, // 21: licet.cluster.v1.Forwarded.command:type_name -> licet.fsm.v1.Command
+	28, // 22: licet.cluster.v1.Forwarded.principal:type_name -> licet.cluster.v1.Principal
+	59, // 23: licet.cluster.v1.Principal.scope:type_name -> licet.fsm.v1.TokenScope
+	30, // 24: licet.cluster.v1.ForwardReply.results:type_name -> licet.cluster.v1.ForwardResult
+	60, // 25: licet.cluster.v1.ForwardResult.outcome:type_name -> licet.fsm.v1.Outcome
+	52, // 26: licet.cluster.v1.ForwardResult.fault:type_name -> licet.cluster.v1.Fault
+	52, // 27: licet.cluster.v1.ReadIndexReply.fault:type_name -> licet.cluster.v1.Fault
+	0,  // 28: licet.cluster.v1.Keyring.step:type_name -> licet.cluster.v1.KeyringStep
+	0,  // 29: licet.cluster.v1.KeyringState.step:type_name -> licet.cluster.v1.KeyringStep
+	52, // 30: licet.cluster.v1.GetKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	35, // 31: licet.cluster.v1.GetKeyringReply.keyring:type_name -> licet.cluster.v1.Keyring
+	35, // 32: licet.cluster.v1.PutKeyringRequest.keyring:type_name -> licet.cluster.v1.Keyring
+	52, // 33: licet.cluster.v1.PutKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	28, // 34: licet.cluster.v1.RotateKeyringRequest.principal:type_name -> licet.cluster.v1.Principal
+	52, // 35: licet.cluster.v1.RotateKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	36, // 36: licet.cluster.v1.RotateKeyringReply.keyring:type_name -> licet.cluster.v1.KeyringState
+	43, // 37: licet.cluster.v1.RotateKeyringReply.missed:type_name -> licet.cluster.v1.MissedNode
+	52, // 38: licet.cluster.v1.GetSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	52, // 39: licet.cluster.v1.PutSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	28, // 40: licet.cluster.v1.RotateSigningKeyRequest.principal:type_name -> licet.cluster.v1.Principal
+	52, // 41: licet.cluster.v1.RotateSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	43, // 42: licet.cluster.v1.RotateSigningKeyReply.missed:type_name -> licet.cluster.v1.MissedNode
+	28, // 43: licet.cluster.v1.ReplaceRequest.principal:type_name -> licet.cluster.v1.Principal
+	52, // 44: licet.cluster.v1.ReplaceReply.fault:type_name -> licet.cluster.v1.Fault
+	10, // 45: licet.cluster.v1.ProbeReply.LinksEntry.value:type_name -> licet.cluster.v1.LinkRow
+	7,  // 46: licet.cluster.v1.Node.Probe:input_type -> licet.cluster.v1.ProbeRequest
+	18, // 47: licet.cluster.v1.Node.Promise:input_type -> licet.cluster.v1.PromiseRequest
+	20, // 48: licet.cluster.v1.Node.Join:input_type -> licet.cluster.v1.JoinRequest
+	22, // 49: licet.cluster.v1.Node.Remove:input_type -> licet.cluster.v1.RemoveRequest
+	24, // 50: licet.cluster.v1.Node.Transfer:input_type -> licet.cluster.v1.TransferRequest
+	26, // 51: licet.cluster.v1.Node.Forward:input_type -> licet.cluster.v1.ForwardRequest
+	31, // 52: licet.cluster.v1.Node.ReadIndex:input_type -> licet.cluster.v1.ReadIndexRequest
+	33, // 53: licet.cluster.v1.Node.Vouch:input_type -> licet.cluster.v1.VouchRequest
+	37, // 54: licet.cluster.v1.Node.GetKeyring:input_type -> licet.cluster.v1.GetKeyringRequest
+	39, // 55: licet.cluster.v1.Node.PutKeyring:input_type -> licet.cluster.v1.PutKeyringRequest
+	41, // 56: licet.cluster.v1.Node.RotateKeyring:input_type -> licet.cluster.v1.RotateKeyringRequest
+	44, // 57: licet.cluster.v1.Node.GetSigningKey:input_type -> licet.cluster.v1.GetSigningKeyRequest
+	46, // 58: licet.cluster.v1.Node.PutSigningKey:input_type -> licet.cluster.v1.PutSigningKeyRequest
+	48, // 59: licet.cluster.v1.Node.RotateSigningKey:input_type -> licet.cluster.v1.RotateSigningKeyRequest
+	50, // 60: licet.cluster.v1.Node.Replace:input_type -> licet.cluster.v1.ReplaceRequest
+	16, // 61: licet.cluster.v1.Node.CompareLogs:input_type -> licet.cluster.v1.CompareLogsRequest
+	5,  // 62: licet.cluster.v1.Node.Confirm:input_type -> licet.cluster.v1.ConfirmRequest
+	1,  // 63: licet.cluster.v1.Node.HandOverSeats:input_type -> licet.cluster.v1.HandOverSeatsRequest
+	3,  // 64: licet.cluster.v1.Node.PutSecrets:input_type -> licet.cluster.v1.PutSecretsRequest
+	8,  // 65: licet.cluster.v1.Node.Probe:output_type -> licet.cluster.v1.ProbeReply
+	19, // 66: licet.cluster.v1.Node.Promise:output_type -> licet.cluster.v1.PromiseReply
+	21, // 67: licet.cluster.v1.Node.Join:output_type -> licet.cluster.v1.JoinReply
+	23, // 68: licet.cluster.v1.Node.Remove:output_type -> licet.cluster.v1.RemoveReply
+	25, // 69: licet.cluster.v1.Node.Transfer:output_type -> licet.cluster.v1.TransferReply
+	29, // 70: licet.cluster.v1.Node.Forward:output_type -> licet.cluster.v1.ForwardReply
+	32, // 71: licet.cluster.v1.Node.ReadIndex:output_type -> licet.cluster.v1.ReadIndexReply
+	34, // 72: licet.cluster.v1.Node.Vouch:output_type -> licet.cluster.v1.VouchReply
+	38, // 73: licet.cluster.v1.Node.GetKeyring:output_type -> licet.cluster.v1.GetKeyringReply
+	40, // 74: licet.cluster.v1.Node.PutKeyring:output_type -> licet.cluster.v1.PutKeyringReply
+	42, // 75: licet.cluster.v1.Node.RotateKeyring:output_type -> licet.cluster.v1.RotateKeyringReply
+	45, // 76: licet.cluster.v1.Node.GetSigningKey:output_type -> licet.cluster.v1.GetSigningKeyReply
+	47, // 77: licet.cluster.v1.Node.PutSigningKey:output_type -> licet.cluster.v1.PutSigningKeyReply
+	49, // 78: licet.cluster.v1.Node.RotateSigningKey:output_type -> licet.cluster.v1.RotateSigningKeyReply
+	51, // 79: licet.cluster.v1.Node.Replace:output_type -> licet.cluster.v1.ReplaceReply
+	17, // 80: licet.cluster.v1.Node.CompareLogs:output_type -> licet.cluster.v1.CompareLogsReply
+	6,  // 81: licet.cluster.v1.Node.Confirm:output_type -> licet.cluster.v1.ConfirmReply
+	2,  // 82: licet.cluster.v1.Node.HandOverSeats:output_type -> licet.cluster.v1.HandOverSeatsReply
+	4,  // 83: licet.cluster.v1.Node.PutSecrets:output_type -> licet.cluster.v1.PutSecretsReply
+	65, // [65:84] is the sub-list for method output_type
+	46, // [46:65] is the sub-list for method input_type
+	46, // [46:46] is the sub-list for extension type_name
+	46, // [46:46] is the sub-list for extension extendee
+	0,  // [0:46] is the sub-list for field type_name
 }
 
 func init() { file_cluster_clusterpb_node_proto_init() }
@@ -4189,7 +4205,7 @@ func file_cluster_clusterpb_node_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_clusterpb_node_proto_rawDesc), len(file_cluster_clusterpb_node_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   55,
+			NumMessages:   56,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

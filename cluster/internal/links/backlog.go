@@ -1,8 +1,6 @@
 package links
 
 import (
-	"context"
-	"errors"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -11,7 +9,6 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
-	"github.com/licet/licet/transport"
 )
 
 const (
@@ -106,7 +103,7 @@ func (l observedLayer) Dial(address raft.ServerAddress, timeout time.Duration) (
 	defer l.table.mu.Unlock()
 	delete(l.table.failedDials, id)
 	if err != nil {
-		l.table.failedDials[id] = errors.Is(err, transport.ErrHandshake) && errors.Is(err, context.DeadlineExceeded)
+		l.table.failedDials[id] = isStalledHandshake(err)
 	}
 	return conn, err
 }

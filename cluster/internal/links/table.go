@@ -50,7 +50,8 @@ type link struct {
 	connectedAt time.Time
 	roundTrips  []time.Duration
 	// floor follows a shorter round trip at once, and a longer one so slowly that a busy minute hardly raises it.
-	floor time.Duration
+	floor  time.Duration
+	trials trials
 }
 
 func (l link) failingFor() time.Duration { return l.lastFailure.Sub(l.firstFailure) }
@@ -172,6 +173,7 @@ func (t *Table) Rows() Rows {
 			row.RoundTripsMs = stored.GetRoundTripsMs()
 			row.Backlog = stored.GetBacklog()
 			row.FailedDials = stored.GetFailedDials()
+			row.FailedTrials = stored.GetFailedTrials()
 			row.Unresolved = stored.GetUnresolved()
 		}
 		rows[id] = row
@@ -184,6 +186,7 @@ func (t *Table) Rows() Rows {
 func (t *Table) rowFromProbes() *clusterpb.LinkRow {
 	ownRow := &clusterpb.LinkRow{Site: t.site, HttpAddress: t.url, Backlog: t.backlog()}
 	ownRow.FailedDials, ownRow.Unresolved = maps.Clone(t.failedDials), t.unresolved
+	ownRow.FailedTrials = t.failedTrials()
 	for _, id := range slices.Sorted(maps.Keys(t.links)) {
 		switch f := t.links[id]; {
 		case f.firstFailure.IsZero(): // the last probe succeeded
