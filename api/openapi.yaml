@@ -9714,6 +9714,11 @@ components:
           items: {type: string}
           description: The ids of the members whose host names it can't resolve.
           x-go-type-skip-optional-pointer: true
+        failed_connections:
+          type: object
+          additionalProperties: {type: string}
+          description: "The voters that respond to this voter on an old connection while new connections fail, by id. The value is the cause: `dial_fails`, `handshake_stalls` (TCP connects, but TLS times out), `own_certificate` (the other voter rejects this one's certificate) or `peer_certificate` (the reverse). Omitted before 0.9.0."
+          x-go-type-skip-optional-pointer: true
         round_trips_ms:
           type: object
           additionalProperties: {type: integer, format: int64, minimum: 1}

@@ -3600,6 +3600,9 @@ type MemberGossipKey struct {
 
 // MemberLinks Which other members a member can connect to on the node port. The link to a member in neither list is unknown. Omitted if the member has not reported its links recently, or runs a release before 0.6.0.
 type MemberLinks struct {
+	// FailedConnections The voters that respond to this voter on an old connection while new connections fail, by id. The value is the cause: `dial_fails`, `handshake_stalls` (TCP connects, but TLS times out), `own_certificate` (the other voter rejects this one's certificate) or `peer_certificate` (the reverse). Omitted before 0.9.0.
+	FailedConnections map[string]string `json:"failed_connections,omitempty"`
+
 	// Reaches The ids of the members that respond to it.
 	Reaches []string `json:"reaches,omitempty"`
 

@@ -313,6 +313,13 @@ schemas:
         description: The ids of the members that have not responded to it for at least four seconds.}
       unresolved: {type: array, items: {type: string},
         description: The ids of the members whose host names it can't resolve.}
+      failed_connections:
+        type: object
+        additionalProperties: {type: string}
+        description: >-
+          The voters that respond to this voter on an old connection while new connections fail, by id. The value is
+          the cause: `dial_fails`, `handshake_stalls` (TCP connects, but TLS times out), `own_certificate` (the other
+          voter rejects this one's certificate) or `peer_certificate` (the reverse). Omitted before 0.9.0.
       round_trips_ms:
         type: object
         additionalProperties: {type: integer, format: int64, minimum: 1}

@@ -229,6 +229,7 @@ func addLinks(member *apiv1.Member, m cluster.Member) {
 	}
 	member.Links = &apiv1.MemberLinks{Reaches: row.Reaches, Unreachable: row.Unreachable, RoundTripsMs: roundTrips}
 	member.Links.Unresolved = row.Unresolved
+	member.Links.FailedConnections = row.FailedTrials
 	if b := row.Backlog; b != nil && !m.Leader {
 		member.Backlog = &apiv1.MemberBacklog{
 			Entries: b.Entries, MeasuredMs: b.MeasuredMs, ReceivedBytes: b.ReceivedBytes, WrittenBytes: b.WrittenBytes,

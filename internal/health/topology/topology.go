@@ -19,8 +19,18 @@ type Cluster []apiv1.Member
 // IsRunning reports whether a member is known to be running with its data, even if the leader can't reach it.
 func IsRunning(m apiv1.Member) bool { return m.Healthy || m.Links != nil }
 
-// IsLinkBroken reports whether one member is known to be unable to connect to another.
+// IsLinkBroken reports whether one member is known to be unable to connect to another, as an election would have to.
+// An old connection between them may still work.
 func IsLinkBroken(from, to apiv1.Member) bool {
+	return isUnreachable(from, to) || connectionFailure(from, to) != ""
+}
+
+// connectionFailure returns why new connections fail while an old one works, or "".
+func connectionFailure(from, to apiv1.Member) string {
+	return cmp.Or(from.Links, new(apiv1.MemberLinks)).FailedConnections[to.ID]
+}
+
+func isUnreachable(from, to apiv1.Member) bool {
 	if from.Leader && (to.Cause == dialFails || to.Cause == handshakeStalls) {
 		return true
 	}
@@ -82,11 +92,11 @@ func (c Cluster) simulateSiteLoss(site string) (hasQuorum bool, stranded []strin
 	leaders := c.possibleLeaders(lost)
 	survivors := c.survivors(lost)
 	for _, other := range noun.Sites(c) {
-		isUnreachable := func(leader apiv1.Member) bool {
+		isStranded := func(leader apiv1.Member) bool {
 			linked := func(m apiv1.Member) bool { return !IsLinkBroken(leader, m) && !IsLinkBroken(m, leader) }
 			return !slices.ContainsFunc(survivors.AtSite(other), linked)
 		}
-		if other != site && slices.ContainsFunc(leaders, isUnreachable) {
+		if other != site && slices.ContainsFunc(leaders, isStranded) {
 			stranded = append(stranded, other)
 		}
 	}
@@ -168,15 +178,15 @@ func (c Cluster) BrokenLinks() (findings []noun.Finding) {
 	for i, a := range running {
 		for j, b := range running {
 			switch {
-			case !IsLinkBroken(a, b): // nothing to report for this direction
-			case !IsLinkBroken(b, a):
+			case !isUnreachable(a, b): // nothing to report for this direction
+			case !isUnreachable(b, a):
 				add("node %s can't connect to node %s", a, b)
 			case i < j: // both directions are broken, so report the pair only once
 				add("nodes %s and %s can't reach each other", a, b)
 			}
 		}
 	}
-	return findings
+	return append(findings, running.failedConnections()...)
 }
 
 // describeLinks summarises the links of a cluster in which none is known to be broken.

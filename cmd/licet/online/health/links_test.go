@@ -53,3 +53,32 @@ func TestDoctorExplainsLongAndSlowLinks(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyOldConnectionsWork(t *testing.T) {
+	for cause, explanation := range map[string]string{
+		"dial_fails":       "Allow new TCP connections from nice to paris:7101",
+		"handshake_stalls": "drops large packets",
+		"own_certificate":  "paris rejects the certificate of nice",
+		"peer_certificate": "nice rejects the certificate of paris",
+	} {
+		f := commandtest.NewFake(t, 200, "")
+		f.Config.Handler = commandtest.JSONHandler(map[string]string{
+			"/v1/status": encoded(t, statusOf("lyon", "leader", "lyon", 5000, "a")),
+			"/v1/cluster/members": `{"members":[{"id":"lyon","voter":true,"leader":true,"healthy":true},
+				{"id":"nice","voter":true,"healthy":true,"links":{"failed_connections":{"paris":"` + cause + `"}}},
+				{"id":"paris","address":"paris:7101","voter":true,"healthy":true,
+					"links":{"failed_connections":{"nice":"dial_fails"}}}]}`,
+		})
+		for _, verb := range []string{"doctor", "status"} {
+			got := run(t, commandtest.EnvironFor(f.Server), verb)
+			for _, want := range []string{
+				"nice reaches node paris only on an old connection", explanation,
+				"if site lyon is lost, the cluster loses its quorum",
+			} {
+				if !strings.Contains(got.Out, want) {
+					t.Errorf("%s with %s: want %q, got %s", verb, cause, want, got.Out)
+				}
+			}
+		}
+	}
+}
