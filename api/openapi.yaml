@@ -9677,8 +9677,8 @@ components:
         replica: {type: boolean, description: "True if the member is a replica, which never votes.", x-go-type-skip-optional-pointer: true}
         leader: {type: boolean}
         healthy: {type: boolean, description: True if the member responds to this node or to another one and keeps up with the leader.}
-        cause: {type: string, description: "Why the member is unhealthy, if that is known: `slow_disk`, `starved` (of processor time), `dial_fails` (only old connections to it work) or `handshake_stalls` (TCP connects, but TLS times out).", x-go-type-skip-optional-pointer: true}
-        delay_ms: {type: integer, format: int64, minimum: 0, description: "For `slow_disk` and `starved`, the member's last long wait, in milliseconds.", x-go-type-skip-optional-pointer: true}
+        cause: {type: string, description: "Why the member is unhealthy, if that is known: `slow_disk`, `starved` (of processor time), `stalled` (it runs, but finishes no write), `dial_fails` (only old connections to it work) or `handshake_stalls` (TCP connects, but TLS times out).", x-go-type-skip-optional-pointer: true}
+        delay_ms: {type: integer, format: int64, minimum: 0, description: "For `slow_disk`, `starved` and `stalled`, the member's last long wait, in milliseconds.", x-go-type-skip-optional-pointer: true}
         last_contact_ms: {type: integer, format: int64, minimum: 0, description: "The time since the member last heard from the leader, in milliseconds."}
         index: {type: integer, format: uint64, minimum: 0, description: "The index of the last entry in the member's Raft log."}
         clock_offset_ms: {type: integer, format: int64, description: "How far the member's clock is ahead of the responding node's, in milliseconds. Omitted if the member is unreachable."}

@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/cluster/internal/archive"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/feature"
+	"github.com/licet/licet/cluster/internal/fitness"
 	"github.com/licet/licet/cluster/internal/gossip"
 	"github.com/licet/licet/cluster/internal/keys"
 	"github.com/licet/licet/cluster/internal/rights"
@@ -65,6 +66,15 @@ func (n *Node) FirstIndex() (uint64, error) { return n.core.Store.FirstIndex() }
 // Hold blocks the apply loop until release is called. The node stays leader, but completes no
 // writes.
 func (n *Node) Hold() (release func()) { return n.core.Replica.BlockApply() }
+
+// HoldWriter keeps a leader from handing entries to Raft until release is called.
+func (n *Node) HoldWriter() (release func()) { return n.writer.BlockCommits() }
+
+// OwnHealth is what the node has measured about itself.
+func (n *Node) OwnHealth() fitness.Health { return fitness.OfDelays(n.core.Meter.Delays()) }
+
+// IsServing reports whether the node leads, and accepts writes.
+func (n *Node) IsServing() bool { return n.core.IsServingLeader() }
 
 // Move sends this node the request of a member that has moved to a new address.
 func (n *Node) Move(id, address, cluster string) error {

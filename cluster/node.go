@@ -159,6 +159,7 @@ func (n *Node) openReplica() error {
 		return err
 	}
 	r := n.core.Replica
+	r.Work = &n.core.Meter.Applying
 	r.Trail = n.archive.Trail
 	r.SnapshotDir = filepath.Join(n.core.Options.DataDir, raftstore.SnapshotDir)
 	r.Metrics = n.core.Metrics
@@ -201,6 +202,7 @@ func (n *Node) openRaft() error {
 	n.createRaftTransport(log)
 	// The transport wraps the log, so that a new entry wakes up replication to idle followers.
 	storage.Logs = n.core.Meter.TimeWrites(n.core.Transport.Logs())
+	storage.Votes = n.core.Meter.TimeVotes(storage.Votes, n.core.Transport.RecordVoteWrite)
 	config := newRaftConfig(o, log)
 	if n.core.Raft, err = storage.NewRaft(config, n.core.Replica, n.core.Transport); err != nil {
 		select {
@@ -228,6 +230,7 @@ func (n *Node) createRaftTransport(log hclog.Logger) {
 	})
 	n.core.Transport = raftnet.New(n.core.Links.Observe(n.guard.FilteredRaftLayer()), log, raftnet.Options{
 		HeartbeatTimeout: o.HeartbeatTimeout,
+		ElectionTimeout:  o.ElectionTimeout,
 		Stopped:          n.core.Stopped,
 		Logs:             n.core.Logs,
 		DialAddress:      transport.NodeAddress[raft.ServerID, raft.ServerAddress],
@@ -265,6 +268,7 @@ func (n *Node) run() {
 	n.running.Go(func() { n.core.Leader.Run(n.core.Ctx) })
 	n.running.Go(func() { n.core.Transport.PrepareElections(o.ID) })
 	n.running.Go(n.term.Run)
+	n.running.Go(func() { n.members.Pilot.WatchProgress(n.core.Ctx) })
 	n.running.Go(n.timekeeper.TrackLeaderContact)
 	n.running.Go(n.grace.SavePeriodically)
 	n.running.Go(n.standby.Run)

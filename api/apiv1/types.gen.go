@@ -3495,7 +3495,7 @@ type Member struct {
 	// Backlog How far a member is behind the leader. Omitted unless the member reaches the leader, and has lacked a committed entry for several seconds.
 	Backlog *MemberBacklog `json:"backlog,omitempty"`
 
-	// Cause Why the member is unhealthy, if that is known: `slow_disk`, `starved` (of processor time), `dial_fails` (only old connections to it work) or `handshake_stalls` (TCP connects, but TLS times out).
+	// Cause Why the member is unhealthy, if that is known: `slow_disk`, `starved` (of processor time), `stalled` (it runs, but finishes no write), `dial_fails` (only old connections to it work) or `handshake_stalls` (TCP connects, but TLS times out).
 	Cause string `json:"cause,omitempty"`
 
 	// CertificateEnds When the first of the member's certificates expires.
@@ -3504,7 +3504,7 @@ type Member struct {
 	// ClockOffsetMs How far the member's clock is ahead of the responding node's, in milliseconds. Omitted if the member is unreachable.
 	ClockOffsetMs *int64 `json:"clock_offset_ms,omitempty"`
 
-	// DelayMs For `slow_disk` and `starved`, the member's last long wait, in milliseconds.
+	// DelayMs For `slow_disk`, `starved` and `stalled`, the member's last long wait, in milliseconds.
 	DelayMs int64 `json:"delay_ms,omitempty"`
 
 	// Gossip Where a member gossips, and which other members it can't reach that way.

@@ -271,10 +271,11 @@ schemas:
       cause:
         type: string
         description: >-
-          Why the member is unhealthy, if that is known: `slow_disk`, `starved` (of processor time), `dial_fails` (only
-          old connections to it work) or `handshake_stalls` (TCP connects, but TLS times out).
+          Why the member is unhealthy, if that is known: `slow_disk`, `starved` (of processor time), `stalled` (it
+          runs, but finishes no write), `dial_fails` (only old connections to it work) or `handshake_stalls` (TCP
+          connects, but TLS times out).
       delay_ms: {type: integer, format: int64, minimum: 0,
-        description: "For `slow_disk` and `starved`, the member's last long wait, in milliseconds."}
+        description: "For `slow_disk`, `starved` and `stalled`, the member's last long wait, in milliseconds."}
       last_contact_ms: {type: integer, format: int64, minimum: 0, pointer: true,
         description: "The time since the member last heard from the leader, in milliseconds."}
       index: {type: integer, format: uint64, minimum: 0, pointer: true,

@@ -977,9 +977,11 @@ func (x *ProbeReply) GetDelays() *Delays {
 
 // Delays has a node's last long waits. Each is 0 unless such waits persist.
 type Delays struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	DiskMs        int64                  `protobuf:"varint,1,opt,name=disk_ms,json=diskMs,proto3" json:"disk_ms,omitempty"`
-	ProcessorMs   int64                  `protobuf:"varint,2,opt,name=processor_ms,json=processorMs,proto3" json:"processor_ms,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	DiskMs      int64                  `protobuf:"varint,1,opt,name=disk_ms,json=diskMs,proto3" json:"disk_ms,omitempty"`
+	ProcessorMs int64                  `protobuf:"varint,2,opt,name=processor_ms,json=processorMs,proto3" json:"processor_ms,omitempty"`
+	// How long the node's own work has stood still.
+	StalledMs     int64 `protobuf:"varint,3,opt,name=stalled_ms,json=stalledMs,proto3" json:"stalled_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1024,6 +1026,13 @@ func (x *Delays) GetDiskMs() int64 {
 func (x *Delays) GetProcessorMs() int64 {
 	if x != nil {
 		return x.ProcessorMs
+	}
+	return 0
+}
+
+func (x *Delays) GetStalledMs() int64 {
+	if x != nil {
+		return x.StalledMs
 	}
 	return 0
 }
@@ -3790,10 +3799,12 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"LinksEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
 	"\x05value\x18\x02 \x01(\v2\x19.licet.cluster.v1.LinkRowR\x05value:\x028\x01B\x11\n" +
-	"\x0f_rules_known_ms\"D\n" +
+	"\x0f_rules_known_ms\"c\n" +
 	"\x06Delays\x12\x17\n" +
 	"\adisk_ms\x18\x01 \x01(\x03R\x06diskMs\x12!\n" +
-	"\fprocessor_ms\x18\x02 \x01(\x03R\vprocessorMs\"\xca\x04\n" +
+	"\fprocessor_ms\x18\x02 \x01(\x03R\vprocessorMs\x12\x1d\n" +
+	"\n" +
+	"stalled_ms\x18\x03 \x01(\x03R\tstalledMs\"\xca\x04\n" +
 	"\aLinkRow\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x18\n" +
 	"\areaches\x18\x02 \x03(\tR\areaches\x12 \n" +

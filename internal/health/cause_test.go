@@ -10,6 +10,7 @@ import (
 
 func TestCausesAreNamedWithAndWithoutALeader(t *testing.T) {
 	for cause, want := range map[string]string{
+		"stalled":          "lyon is running, but has finished no write for 6",
 		"slow_disk":        "lyon has a slow disk: a write takes 6",
 		"starved":          "lyon is starved",
 		"dial_fails":       "lyon responds on old connections",

@@ -18,6 +18,7 @@ type Cause string
 const (
 	SlowDisk        Cause = "slow_disk"
 	Starved         Cause = "starved"
+	Stalled         Cause = "stalled"
 	DialFails       Cause = "dial_fails"
 	HandshakeStalls Cause = "handshake_stalls"
 )
@@ -27,7 +28,7 @@ type Health struct {
 	Healthy bool
 	// Cause is empty if it is unknown, as for a member that is down.
 	Cause Cause
-	// Delay is the member's last long wait, for SlowDisk and Starved.
+	// Delay is the member's last long wait, for SlowDisk, Starved and Stalled.
 	Delay time.Duration
 }
 
@@ -71,6 +72,8 @@ func OfDelays(d *clusterpb.Delays) Health {
 		return Health{Cause: Starved, Delay: time.Duration(d.ProcessorMs) * time.Millisecond}
 	case d.GetDiskMs() > 0:
 		return Health{Cause: SlowDisk, Delay: time.Duration(d.DiskMs) * time.Millisecond}
+	case d.GetStalledMs() > 0:
+		return Health{Cause: Stalled, Delay: time.Duration(d.StalledMs) * time.Millisecond}
 	}
 	return Health{Healthy: true}
 }

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	// A vote needs three writes, so a slower disk misses elections.
+	// A vote needs three writes, so a slower disk delays elections.
 	slowWrite  = 500 * time.Millisecond
 	slowWakeUp = 250 * time.Millisecond
 	// A node is slow once long waits have cost it tolerance. One wait counts for at most maxCharge, so a single hiccup
@@ -55,11 +55,13 @@ func (g *gauge) recordWrite(wait time.Duration) {
 
 func (g *gauge) isCalm() bool { return g.delay == 0 && !g.lastWasLong }
 
-// Meter measures how long this node waits for its disk and for a processor. It is safe for concurrent use.
+// Meter measures how long this node waits for its disk and for a processor, and whether its work goes on. It is safe
+// for concurrent use.
 type Meter struct {
 	mu              sync.Mutex
 	disk, processor gauge
 	writingSince    time.Time // zero between writes
+	progress
 }
 
 // Delays returns the measurements, or nil if the node is not slow and its latest waits were short.
@@ -72,10 +74,14 @@ func (m *Meter) Delays() *clusterpb.Delays {
 		disk.delay = max(disk.delay, m.disk.delay)
 	}
 
-	if disk.isCalm() && m.processor.isCalm() {
+	if disk.isCalm() && m.processor.isCalm() && m.stalledFor < suspectAfter {
 		return nil
 	}
-	return &clusterpb.Delays{DiskMs: disk.delay.Milliseconds(), ProcessorMs: m.processor.delay.Milliseconds()}
+	delays := &clusterpb.Delays{DiskMs: disk.delay.Milliseconds(), ProcessorMs: m.processor.delay.Milliseconds()}
+	if m.stalledFor >= StalledAfter {
+		delays.StalledMs = m.stalledFor.Milliseconds()
+	}
+	return delays
 }
 
 // WatchProcessor measures how late timers fire, until ctx ends. It looks more closely after a late one.
@@ -101,15 +107,40 @@ type timedLogs struct {
 }
 
 func (t timedLogs) StoreLogs(entries []*raft.Log) error {
-	t.mu.Lock()
-	t.writingSince = time.Now() // Raft appends from one goroutine
-	t.mu.Unlock()
+	defer t.beginWrite()()
+	return t.LogStore.StoreLogs(entries)
+}
 
-	err := t.LogStore.StoreLogs(entries)
+// TimeVotes returns a store whose writes are measured, and also reported to onWrite.
+func (m *Meter) TimeVotes(votes raft.StableStore, onWrite func(took time.Duration)) raft.StableStore {
+	return timedVotes{votes, m, onWrite}
+}
 
-	t.mu.Lock()
-	defer t.mu.Unlock()
-	t.disk.recordWrite(time.Since(t.writingSince))
-	t.writingSince = time.Time{}
-	return err
+type timedVotes struct {
+	raft.StableStore
+	*Meter
+	onWrite func(time.Duration)
+}
+
+// SetUint64 writes a term. Each vote has two such writes, and a third that is no slower.
+func (t timedVotes) SetUint64(key []byte, value uint64) error {
+	end := t.beginWrite()
+	defer func() { t.onWrite(end()) }()
+	return t.StableStore.SetUint64(key, value)
+}
+
+// beginWrite measures a write until end is called. Raft writes from one goroutine.
+func (m *Meter) beginWrite() (end func() time.Duration) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.writingSince = time.Now()
+
+	return func() time.Duration {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		took := time.Since(m.writingSince)
+		m.disk.recordWrite(took)
+		m.writingSince = time.Time{}
+		return took
+	}
 }

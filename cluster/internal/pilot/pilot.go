@@ -1,8 +1,8 @@
 // Package pilot manages the members while a node leads.
 //
 // Once a second the pilot probes all members, and package fitness judges them. The pilot promotes a new member that
-// has stayed healthy, and moves leadership away from a slow leader or to a preferred site. It removes a silent member
-// only if the policy allows that, because automatic removal shrinks the quorum (hashicorp/consul #5922).
+// has stayed healthy, and moves leadership away from a slow or stalled leader, or to a preferred site. It removes a
+// silent member only if the policy allows that, because automatic removal shrinks the quorum (hashicorp/consul #5922).
 package pilot
 
 import (

@@ -54,6 +54,14 @@ func (l *line) excusesSilence(limit time.Duration) bool {
 	return time.Now().Before(l.fullUntil) && time.Since(l.heardAt) < limit
 }
 
+// IsTransferringTo reports whether a slow line to a follower may still be carrying entries or a snapshot.
+func (t Transport) IsTransferringTo(id raft.ServerID) bool {
+	l := t.lineTo(id)
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return time.Now().Before(l.fullUntil)
+}
+
 // heartbeat sends one of Raft's heartbeats. It returns with the answer, or earlier if a transfer excuses the follower.
 func (t Transport) heartbeat(
 	id raft.ServerID, target raft.ServerAddress, args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,

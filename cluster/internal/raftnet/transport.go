@@ -7,7 +7,7 @@
 // When it receives (receive.go), it keeps heartbeats from overtaking votes, accepts entries and snapshots that the node
 // has already applied, and lets the node vote in cases that Raft needlessly refuses.
 //
-// election.go shortens elections on long lines.
+// election.go shortens elections on long lines, and patience.go lets them wait for slow disks.
 //
 // NewLogger filters Raft's log, which otherwise reports every retry as an error.
 //
@@ -53,6 +53,9 @@ type Transport struct {
 	lines *sync.Map
 	// preparations maps a voter's id to a channel that PrepareElections closes when it has dialled that voter.
 	preparations *sync.Map
+	patience     *patience
+	// abstains keeps this node from standing for election.
+	abstains *atomic.Bool
 	// received passes incoming messages to Raft. lastAppend describes the latest append.
 	received   chan raft.RPC
 	lastAppend *atomic.Pointer[AppendSummary]
@@ -67,8 +70,8 @@ type Transport struct {
 
 // Options configure a Transport.
 type Options struct {
-	// HeartbeatTimeout is Raft's setting, from which the transport's timeouts follow.
-	HeartbeatTimeout time.Duration
+	// These are Raft's settings, from which the transport's timeouts follow.
+	HeartbeatTimeout, ElectionTimeout time.Duration
 	// Stopped is closed before Raft shuts down.
 	Stopped <-chan struct{}
 	// Logs is Raft's log.
@@ -99,6 +102,8 @@ func wrap(network *raft.NetworkTransport, o Options) Transport {
 		absences:         new(absences),
 		lines:            new(sync.Map),
 		preparations:     new(sync.Map),
+		patience:         &patience{usual: o.ElectionTimeout, preVotes: map[raft.ServerID]uint64{}},
+		abstains:         new(atomic.Bool),
 		received:         make(chan raft.RPC),
 		lastAppend:       new(atomic.Pointer[AppendSummary]),
 		lastRival:        new(atomic.Pointer[rival]),
@@ -157,9 +162,8 @@ func (t Transport) AppendEntries(
 func (t Transport) RequestVote(
 	id raft.ServerID, target raft.ServerAddress, args *raft.RequestVoteRequest, resp *raft.RequestVoteResponse,
 ) error {
-	return skipDeadConnections(func() error {
-		return t.NetworkTransport.RequestVote(id, t.options.DialAddress(id, target), args, resp)
-	})
+	send := func() error { return t.NetworkTransport.RequestVote(id, t.options.DialAddress(id, target), args, resp) }
+	return t.awaitVote(id, args.Term, func() error { return skipDeadConnections(send) })
 }
 
 // RequestPreVote implements raft.WithPreVote.
@@ -167,13 +171,25 @@ func (t Transport) RequestPreVote(
 	id raft.ServerID, target raft.ServerAddress, args *raft.RequestPreVoteRequest, resp *raft.RequestPreVoteResponse,
 ) error {
 	if args.Term != 0 { // see OpenSpareConnection
+		if t.abstains.Load() {
+			return errAbstains
+		}
 		defer t.yieldToRival(args, time.Now())
 		t.awaitPreparation(id)
 	}
-	return skipDeadConnections(func() error {
+	err := skipDeadConnections(func() error {
 		return t.NetworkTransport.RequestPreVote(id, t.options.DialAddress(id, target), args, resp)
 	})
+	if err == nil && resp.Granted {
+		t.recordPreVote(id, args.Term)
+	}
+	return err
 }
+
+var errAbstains = errors.New("this node is stalled, and doesn't stand for election")
+
+// Abstain keeps this node from standing for election, or lets it again. It still votes for others.
+func (t Transport) Abstain(abstains bool) { t.abstains.Store(abstains) }
 
 // skipDeadConnections repeats a request that fails at once. Pooled connections may date from before the member's last
 // restart, and each would cost a round of the election.

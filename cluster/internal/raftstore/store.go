@@ -459,6 +459,8 @@ func truncateConflicts(logs raft.LogStore, index, term uint64) (needsRestart boo
 type Storage struct {
 	// Logs is the log behind a cache of recent entries. While Raft runs, use it and not the Store.
 	Logs raft.LogStore
+	// Votes has the term and the vote.
+	Votes raft.StableStore
 
 	disk      exitingStore
 	snapshots *Snapshots
@@ -474,7 +476,7 @@ func Prepare(store Store, snapshots *Snapshots, anyoneBehind func() bool) (*Stor
 		return nil, err
 	}
 	err = errors.Join(snapshots.truncateAtSnapshots(logs), snapshots.measureNewest())
-	return &Storage{Logs: logs, disk: disk, snapshots: snapshots}, err
+	return &Storage{Logs: logs, Votes: disk, disk: disk, snapshots: snapshots}, err
 }
 
 // NewRaft calls raft.NewRaft and turns a panic into an error. Raft panics on a gap in the log,
@@ -486,7 +488,7 @@ func (s *Storage) NewRaft(c *raft.Config, machine raft.FSM, trans raft.Transport
 			err = fmt.Errorf("%w: %v", errDamaged, p)
 		}
 	}()
-	r, err = raft.NewRaft(c, machine, s.Logs, s.disk, s.snapshots, trans)
+	r, err = raft.NewRaft(c, machine, s.Logs, s.Votes, s.snapshots, trans)
 	if err != nil {
 		return nil, err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/fitness"
 	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/raftstore"
 	"github.com/licet/licet/cluster/internal/recount"
@@ -47,6 +48,9 @@ type Replica struct {
 	// fatalErr is the first such failure. All later entries are answered with it.
 	fatalErr error
 
+	// Work counts the calls of Apply.
+	Work *fitness.Work
+
 	// The next six fields may be unset, as in tests.
 	Trail       *history.Keeper // writes the audit trail
 	SnapshotDir string          // Raft's snapshot directory
@@ -70,7 +74,7 @@ var _ raft.ConfigurationStore = (*Replica)(nil)
 
 // New returns a Replica with an empty state. It calls fail if it can't apply an entry.
 func New(steady func() time.Time, fail func(error)) *Replica {
-	r := &Replica{state: fsm.New(), steady: steady, stopNode: fail, waiters: map[chan struct{}]uint64{}}
+	r := &Replica{Work: new(fitness.Work), state: fsm.New(), steady: steady, stopNode: fail, waiters: map[chan struct{}]uint64{}}
 	r.view.Store(r.state.View())
 	return r
 }
@@ -87,6 +91,7 @@ type Applied struct {
 
 // Apply implements raft.FSM. It returns *Applied, or an error if the replica has failed.
 func (r *Replica) Apply(l *raft.Log) any {
+	defer r.Work.Begin().End()
 	r.applyMu.Lock()
 	defer r.applyMu.Unlock()
 	if l.Index > r.appliedAheadIndex {

@@ -5,6 +5,7 @@ package writer
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -158,6 +159,7 @@ func rejectIf(batch []*proposal, check func(*proposal) *failure.Error) []*propos
 
 // proposeBatch commits one batch as one Raft entry, and sends each caller its outcome.
 func (w *Writer) proposeBatch(batch []*proposal) {
+	defer w.core.Meter.Batching.Begin().End()
 	w.traceWait(batch)
 	batch = w.startBatch(batch, w.core.Metrics.EntryCommands)
 	if gate := w.upgrade.Gate(); gate != nil { // a voter with an older release can't decode some commands
@@ -233,6 +235,7 @@ func (w *Writer) Commit(term uint64, commands []*fsmpb.Command, traced *entryTra
 	if term == 0 {
 		return nil, failure.Errorf(failure.NotLeader, "This node is not the leader.")
 	}
+	defer w.core.Meter.Committing.Begin().End()
 	entry := &fsmpb.Entry{Term: term, Commands: commands}
 	future, fault := w.stampAndSubmit(entry)
 	if fault != nil {
@@ -261,6 +264,9 @@ func (w *Writer) awaitEntry(
 		// PauseMs reports a forward jump of the clock, so that the jump doesn't count against leases. This entry may be
 		// lost, so the next one must report the jump again.
 		w.core.Clock.ReportJumpAgain(entry.PauseMs)
+		if errors.Is(err, raft.ErrEnqueueTimeout) {
+			w.core.Meter.RecordRefusal()
+		}
 		return nil, failure.FromRaft(err)
 	}
 	// gofail: var afterCommit struct{}
@@ -288,6 +294,12 @@ func (w *Writer) stampAndSubmit(entry *fsmpb.Entry) (future raft.ApplyFuture, fa
 		return nil, fault
 	}
 	return w.submitToRaft(entry)
+}
+
+// BlockCommits keeps entries from reaching Raft until release is called. Tests of whole nodes use it.
+func (w *Writer) BlockCommits() (release func()) {
+	w.stampMu.Lock()
+	return w.stampMu.Unlock
 }
 
 // submitToRaft hands a stamped entry to Raft. The caller holds w.stampMu.

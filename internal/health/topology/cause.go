@@ -34,6 +34,10 @@ func describeCause(m apiv1.Member) (what, next string) {
 	case "starved":
 		return "is starved of processor time: it waits " + delay + " to run",
 			"Check its machine's load, swapping and steal time (`vmstat 1`), and any CPU limit of the service."
+	case "stalled":
+		return "is running, but has finished no write for " + delay,
+			"Check its log and its disks. If this lasts, stop it with SIGQUIT, which logs what it waits for, " +
+				"and start it again."
 	case dialFails:
 		return "responds on old connections, but new ones fail", "Check the firewalls and DNS for " + m.Address + "."
 	case handshakeStalls:
