@@ -76,16 +76,8 @@ func (n *Node) GrantStandby(origin *fsmpb.Command, checkout *fsmpb.Checkout) (ou
 	return n.standby.Grant(origin, checkout)
 }
 
-// IsHomeNodeReachable reports whether the home node with this name is reachable.
-func (n *Node) IsHomeNodeReachable(ctx context.Context, homeNode string) bool {
-	return n.grace.IsReachable(ctx, homeNode)
-}
-
-// SitesInGracePeriod returns the sites whose seats are in the partition grace period, as far as this node knows.
-// selfIsolated is true if this node is isolated itself.
-func (n *Node) SitesInGracePeriod() (sites []partitiongrace.Site, selfIsolated bool) {
-	return n.grace.SitesInGracePeriod()
-}
+// PartitionGrace returns the part of the node that knows which home nodes are reachable, and which are isolated.
+func (n *Node) PartitionGrace() *partitiongrace.Extender { return n.grace }
 
 // Propose is like ProposeFor, with the node itself as the principal.
 func (n *Node) Propose(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, error) {

@@ -288,7 +288,7 @@ func TestRestartsWriteNoErrors(t *testing.T) {
 	for range 2 {
 		for _, s := range []*site{leaderOf(t, list), list[0], list[1], list[2]} {
 			led := s.node.Status().Role == cluster.Leader
-			s.node.HandOver()
+			s.node.HandOver(t.Context())
 			if led && s.node.Status().Role != cluster.Leader {
 				handovers++
 			}
@@ -315,13 +315,13 @@ func TestHandOver(t *testing.T) {
 		replica.options.Nonvoter = true
 		replica.start()
 		replica.ready()
-		lone.node.HandOver()
+		lone.node.HandOver(t.Context())
 		if s := lone.node.Status(); s.Role != cluster.Leader {
 			t.Errorf("the only voter is %s", s.Role)
 		}
 		three := startAll(t, 3)
 		old := leaderOf(t, three)
-		old.node.HandOver()
+		old.node.HandOver(t.Context())
 		if s := old.node.Status(); s.Role == cluster.Leader {
 			t.Error("it still leads")
 		}

@@ -105,7 +105,7 @@ func TestAnchorRidesOutTheLossOfTheMajority(t *testing.T) {
 		lyon.stop()
 		lyon.start()
 		extend("after a restart")
-		sites, here := lyon.node.SitesInGracePeriod()
+		sites, here := lyon.node.PartitionGrace().SitesInGracePeriod()
 		if len(sites) != 1 || sites[0].Site != "lyon" || sites[0].Seats != 1 || !here {
 			t.Errorf("Lyon shows %+v, %t", sites, here)
 		}
@@ -137,7 +137,7 @@ func TestSeatsOfAReplacedNode(t *testing.T) {
 		}
 		kept := func(gone bool) func() error {
 			return func() error {
-				sites, _ := leader.node.SitesInGracePeriod()
+				sites, _ := leader.node.PartitionGrace().SitesInGracePeriod()
 				if len(sites) != 1 || sites[0].Seats != 2 || sites[0].HomeNodesGone != gone {
 					return fmt.Errorf("the leader shows %+v", sites)
 				}

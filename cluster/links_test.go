@@ -54,7 +54,7 @@ func TestEveryNodeKnowsOfABrokenLink(t *testing.T) {
 				return slices.Equal(m.Links.GetUnreachable(), []string{a.options.ID}) && m.Healthy
 			})
 		}
-		if !a.node.IsHomeNodeReachable(t.Context(), b.node.HomeNodeName()) { // S5
+		if !a.node.PartitionGrace().IsReachable(t.Context(), b.node.HomeNodeName()) { // S5
 			t.Error("the site could be marked as down, although the leader reaches it")
 		}
 		b.stop()
@@ -135,7 +135,7 @@ func TestHealedSiteIsNotIsolated(t *testing.T) {
 		isolated := func(want int) func() error {
 			return func() error {
 				for _, asked := range list {
-					if got, _ := asked.node.SitesInGracePeriod(); len(got) != want {
+					if got, _ := asked.node.PartitionGrace().SitesInGracePeriod(); len(got) != want {
 						return fmt.Errorf("%s shows %+v", asked.options.ID, got)
 					}
 				}

@@ -324,7 +324,7 @@ func TestLeadershipIsHandedToWhoIsThere(t *testing.T) {
 				}
 				return nil
 			})
-			list[0].node.HandOver()
+			list[0].node.HandOver(t.Context())
 			if leader := leaderOf(t, list); leader != to {
 				t.Fatalf("%s leads", leader.options.ID)
 			}

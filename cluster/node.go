@@ -354,10 +354,6 @@ const stopTimeout = 10 * time.Second
 // Failed returns a channel that receives the node's first fatal error. The owner should then call Stop and exit.
 func (n *Node) Failed() <-chan error { return n.core.FatalError }
 
-// HandOver transfers leadership if this node leads and there is another voter. The node keeps running and forwards its
-// requests. HandOver returns within half of stopTimeout, and is safe for concurrent use.
-func (n *Node) HandOver() { n.handOver(context.Background()) }
-
 // Stop stops the node. A leader first hands over leadership, and a node that has left the cluster hands over its
 // leases. Stop returns within stopTimeout, or sooner if ctx ends.
 func (n *Node) Stop(ctx context.Context) error {
@@ -371,7 +367,7 @@ func (n *Node) Stop(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, stopTimeout)
 	defer cancel()
-	n.handOver(ctx)
+	n.HandOver(ctx)
 	n.grace.HandOverSeats(ctx)
 
 	// Raft and gossip would log an error for each connection that the stop closes.
@@ -387,9 +383,10 @@ func (n *Node) Stop(ctx context.Context) error {
 	}
 }
 
-// handOver transfers leadership before a stop. It waits at most half of stopTimeout, because Raft
-// never answers if its disk hangs.
-func (n *Node) handOver(ctx context.Context) {
+// HandOver transfers leadership if this node leads and there is another voter. The node keeps running and forwards its
+// requests. HandOver waits at most half of stopTimeout, because Raft never answers if its disk hangs. It is safe for
+// concurrent use.
+func (n *Node) HandOver(ctx context.Context) {
 	hasOtherVoters := slices.ContainsFunc(n.core.OtherMembers(), func(m raft.Server) bool {
 		return m.Suffrage == raft.Voter
 	})

@@ -133,7 +133,7 @@ func TestWhileRenewalsWait(t *testing.T) {
 			})
 		}
 		w.wait(100 * time.Millisecond)
-		w.leader().node().HandOver()
+		w.leader().node().HandOver(t.Context())
 		all.Wait()
 		o, _, err := patiently(t, w.leader(), itself, time.Second, renewal)
 		if n := o.GetLease().GetLease().GetRenewals(); err != nil || int(n) != len(w.members())+1 {

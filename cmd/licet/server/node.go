@@ -54,6 +54,11 @@ type Node struct {
 
 var _ api.Node = Node{}
 
+// IsHomeNodeReachable implements api.Node.
+func (n Node) IsHomeNodeReachable(ctx context.Context, name string) bool {
+	return n.PartitionGrace().IsReachable(ctx, name)
+}
+
 // Read implements api.Node.
 func (n Node) Read(ctx context.Context, r api.ReadConsistency) (*fsm.View, time.Duration, error) {
 	return n.Node.Read(ctx, cluster.Consistency(r))

@@ -61,7 +61,7 @@ func (n Node) Status(context.Context) apiv1.NodeStatus {
 }
 
 func (n Node) gracePeriodSites() *[]apiv1.RidingSite {
-	sites, thisNodeIsIsolated := n.SitesInGracePeriod()
+	sites, thisNodeIsIsolated := n.PartitionGrace().SitesInGracePeriod()
 	if len(sites) == 0 {
 		return nil
 	}

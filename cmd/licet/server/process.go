@@ -186,7 +186,7 @@ func serveUntilStopped(
 		log.Info("stopping")
 	}
 	handler.Drain()
-	node.HandOver()
+	node.HandOver(context.WithoutCancel(ctx))
 	// ctx may be cancelled by now, but the requests in progress need time to finish.
 	drain, cancel := context.WithTimeout(context.WithoutCancel(ctx), drainTimeout)
 	defer cancel()
