@@ -54,7 +54,14 @@ func (s *service) listEndpoints(c *call) (any, error) {
 }
 
 func (s *service) removeMember(c *call) (any, error) {
-	return nil, membershipProblem(s.Node.RemoveMember(c.ctx, c.PathValue("id"), c.principal))
+	remove := s.Node.RemoveMember
+	if c.query.Bool("force") {
+		remove = s.Node.RemoveMemberByForce
+	}
+	if err := c.query.Err(); err != nil {
+		return nil, err
+	}
+	return nil, membershipProblem(remove(c.ctx, c.PathValue("id"), c.principal))
 }
 
 func (s *service) replaceMember(c *call) (any, error) {
@@ -261,6 +268,8 @@ type Node interface {
 	// RemoveMember removes a member for good. For this and the other cluster changes, the leader
 	// checks the caller's rights again.
 	RemoveMember(ctx context.Context, id string, who roles.Principal) error
+	// RemoveMemberByForce is like RemoveMember, but the remaining voters need not be healthy.
+	RemoveMemberByForce(ctx context.Context, id string, who roles.Principal) error
 	// ReplaceMember lets the next empty node that joins with this id take the member's place.
 	ReplaceMember(ctx context.Context, id string, who roles.Principal) error
 	// TransferLeadership moves leadership to the given voter, or to any voter if to is empty.

@@ -413,6 +413,10 @@ func (n *fakeNode) RemoveMember(ctx context.Context, id string, who roles.Princi
 	return n.fault(ctx, "remove "+id+" for "+who.Actor())
 }
 
+func (n *fakeNode) RemoveMemberByForce(ctx context.Context, id string, who roles.Principal) error {
+	return n.fault(ctx, "remove "+id+" by force for "+who.Actor())
+}
+
 func (n *fakeNode) ReplaceMember(ctx context.Context, id string, who roles.Principal) error {
 	return n.fault(ctx, "replace "+id+" for "+who.Actor())
 }

@@ -1861,6 +1861,10 @@ paths:
         "504": [outcome_unknown, timeout]
       parameters:
         - {$ref: "#/components/parameters/MemberID"}
+        - name: force
+          in: query
+          description: Removes a running voter even if the remaining voters have a quorum only with unhealthy members.
+          schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/Timeout"}
       responses:
         "204":

@@ -42,7 +42,7 @@ var routes = []route{
 	{method: "POST", path: "/v1/bulk", kind: write, right: roles.MayHaveSeats, body: requiredBody, params: []string{"dry_run"}, handle: (*service).bulk},
 	{method: "GET", path: "/v1/cluster/members", right: roles.MayRead, handle: (*service).listMembers},
 	{method: "GET", path: "/v1/cluster/endpoints", right: roles.MayManageTokens, handle: (*service).listEndpoints},
-	{method: "DELETE", path: "/v1/cluster/members/{id}", right: roles.MayAdminister, handle: (*service).removeMember},
+	{method: "DELETE", path: "/v1/cluster/members/{id}", right: roles.MayAdminister, params: []string{"force"}, handle: (*service).removeMember},
 	{method: "POST", path: "/v1/cluster/members/{id}/replace", right: roles.MayAdminister, handle: (*service).replaceMember},
 	{method: "POST", path: "/v1/cluster/transfer", right: roles.MayAdminister, body: optionalBody, handle: (*service).transferLeadership},
 	{method: "POST", path: "/v1/cluster/clock", kind: write, right: roles.MayAdminister, body: optionalBody, params: []string{"dry_run"}, handle: (*service).setClock},

@@ -287,6 +287,12 @@ func (c *Client) RemoveMember(ctx context.Context, id string) (*Answer[struct{}]
 	return call[struct{}](ctx, c, routeRemoveMember.change(ctx, id))
 }
 
+// RemoveMemberByForce is like RemoveMember, but the remaining voters need not be healthy, as long
+// as they can commit. Nodes before 0.9.0 reject the request.
+func (c *Client) RemoveMemberByForce(ctx context.Context, id string) (*Answer[struct{}], error) {
+	return call[struct{}](ctx, c, routeRemoveMember.change(ctx, id).set("force", true))
+}
+
 // ReplaceMember lets an empty node take the place of a current or former member. The node must
 // present a certificate for this id within half a minute. Members shows when it has joined. Until
 // then, you can repeat the call.

@@ -130,6 +130,7 @@ func TestEveryRoute(t *testing.T) {
 		second(c.Members(ctx)),
 		second(c.MemberEndpoints(ctx)),
 		second(c.RemoveMember(ctx, "lyon")), second(c.ReplaceMember(ctx, "lyon")),
+		second(c.RemoveMemberByForce(ctx, "lyon")),
 		second(c.TransferLeadership(ctx, "")), second(c.TransferLeadership(ctx, "lyon")), second(c.Leave(ctx)),
 		second(c.Tokens(ctx, client.NumberPage{After: 3, Limit: 7}, read...)), second(c.Token(ctx, 7, read...)),
 		second(c.Principal(ctx, read...)), second(c.RevokeToken(ctx, 7)),

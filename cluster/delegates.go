@@ -166,7 +166,12 @@ func (n *Node) Members(ctx context.Context) ([]Member, error) { return n.members
 
 // RemoveMember asks the leader to remove a member.
 func (n *Node) RemoveMember(ctx context.Context, id string, principal roles.Principal) error {
-	return n.members.Remove(ctx, id, principal)
+	return n.members.Remove(ctx, members.Removal{ID: id}, principal)
+}
+
+// RemoveMemberByForce is like RemoveMember, but the remaining voters need not be healthy, as long as they can commit.
+func (n *Node) RemoveMemberByForce(ctx context.Context, id string, principal roles.Principal) error {
+	return n.members.Remove(ctx, members.Removal{ID: id, Force: true}, principal)
 }
 
 // TransferLeadership hands leadership to a voter.

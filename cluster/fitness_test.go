@@ -3,6 +3,7 @@ package cluster_test
 import (
 	"context"
 	"errors"
+	"math"
 	"net"
 	"strings"
 	"sync/atomic"
@@ -55,16 +56,8 @@ func TestSlowLeaderStepsAsideForAHealthyQuorum(t *testing.T) {
 }
 
 func testSlowDisks(t *testing.T, slowWrites [3]int64, elections uint64) {
-	list := sites(t, 3)
-	var disks [3]slowStore
-	for i, s := range list {
-		disks[i].InmemStore = raft.NewInmemStore()
-		s.options.OpenStore = func() (cluster.Store, error) { return &disks[i], nil }
-		s.options.Policy.PreferredSites = []string{"bordeaux"}
-		s.start()
-	}
+	list, disks := startWithDisks(t)
 	preferred, witness := list[0], list[2]
-	witness.awaitMember(preferred, "the preferred leader", isLeader)
 	witness.propose(putContract(t, 1))
 	sameDigests(t, list)
 	term := witness.node.Status().Term
@@ -119,4 +112,70 @@ func TestNodeBehindNATIsHealthy(t *testing.T) {
 		s.start()
 		s.awaitMember(s, "a healthy node", isLeader)
 	})
+}
+
+// startWithDisks starts three nodes whose disks a test can slow down. The first node leads.
+func startWithDisks(t *testing.T) ([]*site, *[3]slowStore) {
+	list, disks := sites(t, 3), new([3]slowStore)
+	for i, s := range list {
+		disks[i].InmemStore = raft.NewInmemStore()
+		s.options.OpenStore = func() (cluster.Store, error) { return &disks[i], nil }
+		s.options.Policy.PreferredSites = []string{"bordeaux"}
+		s.start()
+	}
+	list[2].awaitMember(list[0], "the preferred leader", isLeader)
+	return list, disks
+}
+
+// slowDown makes a follower's disk slow for good, and waits until the leader knows.
+func (s *site) slowDown(disk *slowStore, leader *site) {
+	disk.slowWrites.Store(math.MaxInt64)
+	s.t.Cleanup(func() { disk.slowWrites.Store(0) })
+	for range 2 {
+		leader.node.Raft().Barrier(0)
+		pace.Sleep(s.t.Context(), 6*time.Second)
+	}
+	leader.awaitMember(s, "a slow disk", func(m cluster.Member) bool { return m.Cause == fitness.SlowDisk })
+}
+
+func TestChangesOfMembersNeedHealthyVoters(t *testing.T) {
+	for _, fate := range []string{"dead", "stolen"} {
+		t.Run(fate, func(t *testing.T) {
+			virtually(t, func(t *testing.T) { testChangesWithSlowVoter(t, fate) })
+		})
+	}
+}
+
+func testChangesWithSlowVoter(t *testing.T, fate string) {
+	list, disks := startWithDisks(t)
+	leader, slow, other := list[0], list[1], list[2]
+	leader.propose(putContract(t, 1))
+	slow.slowDown(&disks[1], leader)
+
+	ctx := t.Context()
+	for change, err := range map[string]error{
+		"remove":            other.node.RemoveMember(ctx, other.options.ID, byOperator),
+		"a follower leaves": other.node.Leave(ctx, byOperator),
+		"the leader leaves": leader.node.Leave(ctx, byOperator),
+		"transfer":          other.node.TransferLeadership(ctx, slow.options.ID, byOperator),
+	} {
+		if codeOf(err) != cluster.MemberRefused || !strings.Contains(err.Error(), "lyon has a slow disk") {
+			t.Errorf("%s: got %v, want a rejection that names the slow disk", change, err)
+		}
+	}
+
+	remove := slow.node.RemoveMemberByForce
+	if fate == "dead" {
+		other.stop()
+		remove = leader.node.RemoveMember
+		if err := leader.node.RemoveMemberByForce(ctx, slow.options.ID, byOperator); err == nil {
+			t.Fatal("force has removed a voter without which nothing can be committed")
+		}
+	}
+	if err := remove(ctx, other.options.ID, byOperator); codeOf(err) == cluster.MemberRefused {
+		t.Fatalf("the %s node was not removed: %v", fate, err)
+	}
+	if voters := leader.node.Sample().Voters; voters != 2 {
+		t.Errorf("%d voters remain, want 2", voters)
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/fitness"
+	"github.com/licet/licet/cluster/internal/members"
 	"github.com/licet/licet/cluster/internal/partitiongrace"
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/fsm"
@@ -79,7 +80,8 @@ func (s *server) Join(ctx context.Context, request *clusterpb.JoinRequest) (*clu
 
 func (s *server) Remove(_ context.Context, request *clusterpb.RemoveRequest) (*clusterpb.RemoveReply, error) {
 	principal := rights.ForwardedPrincipal(request.GetActor(), request.GetPrincipal())
-	return &clusterpb.RemoveReply{Fault: s.node.members.ServeRemove(principal, request.Node).Proto()}, nil
+	removal := members.Removal{ID: request.Node, Force: request.Force}
+	return &clusterpb.RemoveReply{Fault: s.node.members.ServeRemove(principal, removal).Proto()}, nil
 }
 
 func (s *server) Transfer(_ context.Context, request *clusterpb.TransferRequest) (*clusterpb.TransferReply, error) {

@@ -7357,6 +7357,9 @@ type ListMembersParams struct {
 
 // RemoveMemberParams defines parameters for RemoveMember.
 type RemoveMemberParams struct {
+	// Force Removes a running voter even if the remaining voters have a quorum only with unhealthy members.
+	Force *bool `form:"force,omitempty" json:"force,omitempty"`
+
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }

@@ -31,7 +31,12 @@ routes:
       Use this for a node that is permanently gone. To remove a node that is still running, send it
       `POST /v1/cluster/leave` instead. A removed node can rejoin only through `POST /v1/cluster/members/{id}/replace`,
       or with a join token from an operator.
-    parameters: [MemberID]
+    parameters:
+      - MemberID
+      - name: force
+        in: query
+        description: Removes a running voter even if the remaining voters have a quorum only with unhealthy members.
+        schema: {type: boolean, default: false}
     responses:
       204: {description: The member was removed.}
     problems: [member_not_found, member_refused, unsupported, outcome_unknown]
@@ -39,6 +44,10 @@ routes:
       // RemoveMember removes a member from the cluster. The node can come back only through ReplaceMember
       // or a join token. If an attempt breaks off and the retry finds no such member, the call succeeds.
       RemoveMember(id string)
+
+      // RemoveMemberByForce is like RemoveMember, but the remaining voters need not be healthy, as long
+      // as they can commit. Nodes before 0.9.0 reject the request.
+      RemoveMemberByForce(id string)?force=true
 
   - route: POST /v1/cluster/members/{id}/replace
     operationId: replaceMember

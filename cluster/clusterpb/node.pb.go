@@ -2041,7 +2041,9 @@ type RemoveRequest struct {
 	// The name of the original requester, for versions that don't know principal.
 	Actor string `protobuf:"bytes,2,opt,name=actor,proto3" json:"actor,omitempty"`
 	// The requester that the caller authenticated. Old versions with a single operator omit it.
-	Principal     *Principal `protobuf:"bytes,3,opt,name=principal,proto3" json:"principal,omitempty"`
+	Principal *Principal `protobuf:"bytes,3,opt,name=principal,proto3" json:"principal,omitempty"`
+	// The remaining voters need not be healthy, as long as they can commit. Older leaders never ask for more.
+	Force         bool `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2095,6 +2097,13 @@ func (x *RemoveRequest) GetPrincipal() *Principal {
 		return x.Principal
 	}
 	return nil
+}
+
+func (x *RemoveRequest) GetForce() bool {
+	if x != nil {
+		return x.Force
+	}
+	return false
 }
 
 type RemoveReply struct {
@@ -3901,11 +3910,12 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"derivation\x12\x1c\n" +
 	"\tadmission\x18@ \x01(\x04R\tadmission\x12\x12\n" +
 	"\x04lost\x18A \x01(\bR\x04lost\x126\n" +
-	"\brecovery\x18F \x01(\v2\x1a.licet.cluster.v1.RecoveryR\brecovery\"t\n" +
+	"\brecovery\x18F \x01(\v2\x1a.licet.cluster.v1.RecoveryR\brecovery\"\x8a\x01\n" +
 	"\rRemoveRequest\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
 	"\x05actor\x18\x02 \x01(\tR\x05actor\x129\n" +
-	"\tprincipal\x18\x03 \x01(\v2\x1b.licet.cluster.v1.PrincipalR\tprincipal\"<\n" +
+	"\tprincipal\x18\x03 \x01(\v2\x1b.licet.cluster.v1.PrincipalR\tprincipal\x12\x14\n" +
+	"\x05force\x18\x04 \x01(\bR\x05force\"<\n" +
 	"\vRemoveReply\x12-\n" +
 	"\x05fault\x18\x01 \x01(\v2\x17.licet.cluster.v1.FaultR\x05fault\"v\n" +
 	"\x0fTransferRequest\x12\x12\n" +

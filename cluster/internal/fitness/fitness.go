@@ -1,6 +1,6 @@
 // Package fitness decides whether a member is healthy, by what Raft experiences: whether the leader can dial it and
-// is heard by it, and how long it waits for its disk and for a processor. Promotion, the choice of a leader and the
-// list of members all ask Judge.
+// is heard by it, and how long it waits for its disk and for a processor. Every change of members or leadership, and
+// the list of members, asks Judge.
 package fitness
 
 import (
@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/links"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/system/roundtrip"
 )
 
@@ -30,6 +31,21 @@ type Health struct {
 	Cause Cause
 	// Delay is the member's last long wait, for SlowDisk, Starved and Stalled.
 	Delay time.Duration
+}
+
+// Describe words the Cause for a sentence that begins with the member's name.
+func (h Health) Describe() string {
+	switch h.Cause {
+	case SlowDisk:
+		return "has a slow disk (a write takes " + humanize.FormatDuration(h.Delay) + ")"
+	case Starved:
+		return "is starved of processor time (it waits " + humanize.FormatDuration(h.Delay) + " to run)"
+	case DialFails:
+		return "accepts no new connections from the leader"
+	case HandshakeStalls:
+		return "doesn't complete the leader's TLS handshakes"
+	}
+	return "is unhealthy (" + string(h.Cause) + ")"
 }
 
 // Observer is what a node knows when it judges a member.

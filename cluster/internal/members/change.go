@@ -1,6 +1,7 @@
 // Package members changes who belongs to the cluster and who leads it. It lists members (list.go), adds and replaces
 // them (join.go), and moves and removes them (change.go). It hands leadership over on request, or when the leader's
-// clock, state or disk is unfit (handover.go). Package pilot promotes members, and chooses the next leader.
+// clock, state or disk is unfit (handover.go). Before a change, it asks package fitness about the voters (voters.go).
+// Package pilot promotes members, and chooses the next leader.
 //
 // Any node takes an operator's request and passes it to the leader, which checks the principal's rights and logs who
 // asked. A rejected request returns a *failure.Error.
@@ -10,7 +11,6 @@ import (
 	"context"
 	"fmt"
 	"sync"
-	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -24,7 +24,6 @@ import (
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/cluster/internal/upgrade"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/system/pace"
 )
 
 // Manager is the part of a node that changes Raft's configuration and leader. It is safe for concurrent use.
@@ -62,10 +61,19 @@ func New(
 	}
 }
 
-// Remove asks the leader to remove a member. The leader refuses if the remaining healthy voters would not be a quorum.
-func (mgr *Manager) Remove(ctx context.Context, id string, principal roles.Principal) error {
-	request := &clusterpb.RemoveRequest{Node: id, Actor: principal.Actor(), Principal: rights.PrincipalProto(principal)}
-	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeRemove(principal, id) },
+// Removal is a request to remove a member.
+type Removal struct {
+	ID string
+	// Force accepts remaining voters that are unhealthy, as long as they can commit. It is meant for a stolen node.
+	Force bool
+}
+
+// Remove asks the leader to remove a member. The leader refuses if the remaining voters would not be a fit quorum.
+func (mgr *Manager) Remove(ctx context.Context, r Removal, principal roles.Principal) error {
+	request := &clusterpb.RemoveRequest{
+		Node: r.ID, Force: r.Force, Actor: principal.Actor(), Principal: rights.PrincipalProto(principal),
+	}
+	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeRemove(principal, r) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {
 			reply, err := leader.Remove(ctx, request)
 			return reply.GetFault(), err
@@ -80,16 +88,20 @@ func (mgr *Manager) Leave(ctx context.Context, principal roles.Principal) error 
 			"Node %s is the last member, and removing it would destroy the cluster. Stop the node instead.",
 			mgr.core.Options.ID)
 	}
+	own := Removal{ID: mgr.core.Options.ID}
 	if mgr.core.Raft.State() == raft.Leader {
 		if err := mgr.rights.CheckMayAdminister(principal); err != nil {
 			return err
 		}
-		// A leader can't remove itself, so it hands leadership over first.
+		// A leader can't remove itself, so it hands leadership over first, unless that would be in vain.
+		if err := mgr.checkQuorumWithout(own); err != nil {
+			return err
+		}
 		if err := mgr.TransferAsLeader("", principal.Actor(), "it is leaving the cluster"); err != nil {
 			return err
 		}
 	}
-	if err := mgr.Remove(ctx, mgr.core.Options.ID, principal); err != nil {
+	if err := mgr.Remove(ctx, own, principal); err != nil {
 		return err
 	}
 	mgr.core.Removed.Store(true)
@@ -101,36 +113,37 @@ func (mgr *Manager) Leave(ctx context.Context, principal roles.Principal) error 
 }
 
 // ServeRemove is the leader's side of Remove.
-func (mgr *Manager) ServeRemove(principal roles.Principal, id string) *failure.Error {
+func (mgr *Manager) ServeRemove(principal roles.Principal, r Removal) *failure.Error {
 	if err := mgr.rights.CheckMayAdminister(principal); err != nil {
 		return err
 	}
-	return mgr.removeAsLeader(id, principal.Actor())
+	return mgr.removeAsLeader(r, principal.Actor())
 }
 
 // removeAsLeader removes a member, on the leader. The leader refuses to remove itself. It must hand
 // over leadership first, so that there is a leader to answer.
-func (mgr *Manager) removeAsLeader(id, actor string) *failure.Error {
+func (mgr *Manager) removeAsLeader(r Removal, actor string) *failure.Error {
 	if mgr.core.Raft.State() != raft.Leader {
 		return mgr.core.NotLeaderError()
 	}
 	mgr.changing.Lock()
 	defer mgr.changing.Unlock()
-	m, isMember := mgr.core.FindMember(id)
+	m, isMember := mgr.core.FindMember(r.ID)
 	switch {
 	case !isMember:
-		return failure.Errorf(failure.MemberNotFound, "No member has the id %q.", id)
-	case id == mgr.core.Options.ID:
+		return failure.Errorf(failure.MemberNotFound, "No member has the id %q.", r.ID)
+	case r.ID == mgr.core.Options.ID:
 		return failure.Errorf(failure.MemberRefused,
-			"Node %s is the leader. Run `licet cluster transfer` first, or run `licet cluster leave` on that node.", id)
+			"Node %s is the leader. Run `licet cluster transfer` first, or run `licet cluster leave` on that node.",
+			r.ID)
 	}
-	return mgr.removeMember(m, actor)
+	return mgr.removeMember(m, r, actor)
 }
 
 // removeMember removes a server from Raft's configuration. The caller holds mgr.changing.
-func (mgr *Manager) removeMember(m raft.Server, actor string) *failure.Error {
+func (mgr *Manager) removeMember(m raft.Server, r Removal, actor string) *failure.Error {
 	if m.Suffrage == raft.Voter {
-		if err := mgr.checkQuorumWithout(string(m.ID)); err != nil {
+		if err := mgr.checkQuorumWithout(r); err != nil {
 			return err
 		}
 	}
@@ -139,42 +152,6 @@ func (mgr *Manager) removeMember(m raft.Server, actor string) *failure.Error {
 	}
 	mgr.core.Log.Info("member removed", "node", m.ID, "voter", m.Suffrage == raft.Voter, "by", actor)
 	return nil
-}
-
-// checkQuorumWithout refuses to remove a voter if the remaining voters that follow this leader would not be a
-// quorum. Neither the removal nor any later write could be committed then. It retries briefly, because voters may
-// not know the leader yet just after an election.
-func (mgr *Manager) checkQuorumWithout(id string) *failure.Error {
-	patience := mgr.core.Options.HeartbeatTimeout
-	for began := time.Now(); ; {
-		voters, healthy := mgr.countVotersExcept(id)
-		quorum := voters/2 + 1
-		if healthy >= quorum {
-			return nil
-		}
-		if time.Since(began) > patience || !pace.Sleep(mgr.core.Ctx, patience/10) {
-			return failure.Errorf(failure.MemberRefused,
-				"Removing %s would lose the quorum: of the %d remaining voting nodes, %d are healthy and %d are "+
-					"needed. Bring another node up first.", id, voters, healthy, quorum)
-		}
-	}
-}
-
-// countVotersExcept counts the voters other than id, and how many of those follow this leader.
-func (mgr *Manager) countVotersExcept(id string) (voters, healthy int) {
-	answers := mgr.core.ProbeMembers(mgr.core.Ctx)
-	for _, m := range mgr.core.Voters() {
-		if string(m.ID) == id {
-			continue
-		}
-		voters++
-		probe, ok := answers[string(m.Address)]
-		followsThisLeader := ok && probe.Reply.LeaderAddress == mgr.core.Options.Advertise
-		if string(m.ID) == mgr.core.Options.ID || followsThisLeader {
-			healthy++
-		}
-	}
-	return voters, healthy
 }
 
 // ChangeAddress changes a member's address, on the leader. The caller has the member's certificate and data. Two nodes
@@ -266,7 +243,7 @@ func (mgr *Manager) CreatePilot() {
 	mgr.Pilot = pilot.New(mgr.core, pilot.Node{
 		MembershipLock: &mgr.changing,
 		Remove: func(id string) error {
-			return failure.AsError(mgr.removeAsLeader(id, pilot.Actor))
+			return failure.AsError(mgr.removeAsLeader(Removal{ID: id}, pilot.Actor))
 		},
 		TransferLeadership: func(id raft.ServerID) error {
 			err := mgr.transferTo(id)

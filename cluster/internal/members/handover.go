@@ -18,8 +18,8 @@ import (
 	"github.com/licet/licet/internal/system/roundtrip"
 )
 
-// TransferLeadership hands leadership to a voter. If id is empty, it picks the most up-to-date voter at the most
-// preferred site (see core.Policy).
+// TransferLeadership hands leadership to a healthy voter. If id is empty, it picks the most up-to-date voter at the
+// most preferred site (see core.Policy).
 func (mgr *Manager) TransferLeadership(ctx context.Context, id string, principal roles.Principal) error {
 	request := &clusterpb.TransferRequest{
 		Node:      id,
@@ -37,6 +37,11 @@ func (mgr *Manager) TransferLeadership(ctx context.Context, id string, principal
 func (mgr *Manager) ServeTransfer(principal roles.Principal, id string) *failure.Error {
 	if err := mgr.rights.CheckMayAdminister(principal); err != nil {
 		return err
+	}
+	if id != "" && id != mgr.core.Options.ID {
+		if err := mgr.checkFitToLead(id); err != nil {
+			return err
+		}
 	}
 	return mgr.TransferAsLeader(id, principal.Actor(), "requested")
 }

@@ -93,7 +93,7 @@ func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (admissio
 		return admission, fault
 	}
 	if isVoter { // a voter that asks to join has lost its data
-		if fault := mgr.removeMember(m, actor); fault != nil {
+		if fault := mgr.removeMember(m, Removal{ID: request.Node}, actor); fault != nil {
 			return 0, fault
 		}
 	}

@@ -348,6 +348,15 @@ func (r *revocation) removeNode() error {
 		if err == nil {
 			_, err = r.api.RemoveMember(r.Ctx(), r.revokedNode)
 		}
+		// A stolen node must go even if the remaining voters are slow. Older nodes allow that without force, and reject
+		// the parameter.
+		if client.CodeOf(err) == apiv1.CodeMemberRefused {
+			_, forced := r.api.RemoveMemberByForce(r.Ctx(), r.revokedNode)
+			if forced == nil {
+				r.Note("the remaining quorum needs an unhealthy node, so run `licet doctor` afterwards")
+				return nil
+			}
+		}
 		if client.CodeOf(err) == apiv1.CodeMemberNotFound {
 			return nil // an earlier attempt has succeeded
 		}
