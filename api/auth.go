@@ -170,8 +170,8 @@ func (s *service) viewForToken(c *call, id uint64, hash [sha256.Size]byte) (*fsm
 		return local, nil
 	}
 	if id != tokens.KeyID && id-local.LastToken() > maxUnseenTokens {
-		// The id is too far ahead to be real, unless the node is still starting. Ready then returns an error.
-		err := s.Node.Ready()
+		// The id is too far ahead to be real, unless the node is still starting. CanServe then returns an error.
+		err := s.Node.CanServe()
 		return s.Node.View(), err
 	}
 	ctx, cancel := context.WithTimeout(c.ctx, catchUpTimeout)
@@ -358,7 +358,7 @@ func (c *call) authoriseCommand(v *fsm.View, body *fsmpb.Body) error {
 func (s *service) authoriseLocally(c *call, body *fsmpb.Body) error {
 	err := c.authoriseCommand(s.Node.View(), body)
 	if err != nil && body.GetCheckout() != nil {
-		if notReady := s.Node.Ready(); notReady != nil {
+		if notReady := s.Node.CanServe(); notReady != nil {
 			return notReady
 		}
 	}

@@ -258,7 +258,9 @@ type Node interface {
 	Wall() time.Time
 	// Status returns the node's own status. It never fails or blocks.
 	Status(ctx context.Context) apiv1.NodeStatus
-	// Ready returns nil if the node can serve requests, or else the reason why it can't.
+	// CanServe returns nil if the node can serve requests, or else the reason why it can't.
+	CanServe() error
+	// Ready is like CanServe, but a node that is meant to vote must also be a voter.
 	Ready() error
 	// Members lists the members as the leader sees them, sorted by id.
 	Members(ctx context.Context) (apiv1.MemberList, error)

@@ -367,7 +367,7 @@ func (e *eventStream) printf(w io.Writer, format string, args ...any) error {
 // sendHeartbeat ends the stream instead if the node has lost contact with the cluster, or the client its right to read.
 func (e *eventStream) sendHeartbeat(w io.Writer) error {
 	e.lastHeartbeat = time.Now()
-	if e.Node.Ready() != nil {
+	if e.Node.CanServe() != nil {
 		return errStreamEnded
 	}
 	if p, err := e.authenticate(e.call); err != nil || !p.Role.Has(roles.MayRead) {

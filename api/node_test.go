@@ -394,6 +394,8 @@ func (n *fakeNode) Status(context.Context) apiv1.NodeStatus {
 	}
 }
 
+func (n *fakeNode) CanServe() error { return n.Ready() }
+
 func (n *fakeNode) Ready() error {
 	if n.panics {
 		panic("a bug in ready (secret)")

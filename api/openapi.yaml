@@ -4969,7 +4969,7 @@ paths:
       operationId: getReadiness
       tags: [node]
       summary: Checks whether the node is ready to serve requests.
-      description: Use this readiness check to decide whether to send requests to the node.
+      description: Use this readiness check to decide whether to send requests to the node, and whether the next node may be stopped. A node that is meant to vote is ready only once it is a voter, although it serves requests earlier.
       security: []
       x-problems:
         "400": [bad_request]

@@ -105,6 +105,29 @@ func TestOnlyUnbrokenHealthEarnsPromotion(t *testing.T) {
 	})
 }
 
+func TestJoinerIsReadyOnceItVotes(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list, spare := joiners(t, 1, 3)
+		joiner, replica := spare[0], spare[1]
+		list[0].node.SetPolicy(cluster.Policy{Stabilisation: 15 * time.Second})
+		replica.options.Nonvoter = true
+		joiner.start()
+		replica.start()
+
+		replica.ready()
+		eventually(t, "the joiner serves", joiner.node.CanServe)
+		joiner.propose(putContract(t, 1))
+		if err := joiner.node.Ready(); codeOf(err) != cluster.NotReady {
+			t.Errorf("before its promotion, the joiner's readiness is %v", err)
+		}
+
+		joiner.ready()
+		if err := joiner.voter(); err != nil {
+			t.Error(err)
+		}
+	})
+}
+
 func TestNodeBehindNATIsHealthy(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		s := sites(t, 1)[0]

@@ -312,8 +312,24 @@ func (n *Node) startRPCServer() {
 // Endpoints returns the URLs of the members' APIs, and a digest that changes with them.
 func (n *Node) Endpoints() (urls []string, digest string) { return n.watch.Endpoints() }
 
-// Ready returns an *Error that says why the node can't serve now, or nil.
+// Ready is like CanServe, but a node that is meant to vote must also be a voter. Operators and orchestrators stop the
+// next node once this one is ready, and the quorum then needs its vote.
 func (n *Node) Ready() error {
+	if err := n.CanServe(); err != nil {
+		return err
+	}
+	if n.core.Options.Nonvoter || n.core.IsVoter() {
+		return nil
+	}
+
+	fault := failure.Errorf(failure.NotReady, "Node %s serves requests, but is not a voter yet.", n.core.Options.ID)
+	fault.Advice = "Stop no other node yet. The leader promotes a node that has been healthy for " +
+		"autopilot.stabilisation, and `licet cluster members` shows its health."
+	return fault
+}
+
+// CanServe returns an *Error that says why the node can't serve now, or nil.
+func (n *Node) CanServe() error {
 	switch fault := cmp.Or(n.guard.CheckCanServe(), n.core.CheckNotTooSlow()); {
 	case n.core.Stopping.Load():
 		return failure.Errorf(failure.ShuttingDown, "Node %s is shutting down.", n.core.Options.ID)
@@ -342,7 +358,7 @@ func (n *Node) DryRun(ctx context.Context, c *fsmpb.Command) (*fsmpb.Outcome, er
 // up (rule D6).
 func (n *Node) watchCounts() {
 	n.core.Replica.CountChecker.Watch(n.core.Ctx, func() *fsm.View {
-		if n.Ready() != nil {
+		if n.CanServe() != nil {
 			return nil // nothing to check yet
 		}
 		return n.core.View()

@@ -66,7 +66,7 @@ type Status struct {
 	// the cluster holds back a clock jump (rule D3), and 0 if the time is right.
 	TimeAhead time.Duration
 	View      *fsm.View
-	// Fault says why the node can't serve, or is nil.
+	// Fault says why the node is not ready, or is nil.
 	Fault error
 	// DataLost is set if the node has a current or former member's id but no data.
 	DataLost bool
@@ -105,8 +105,7 @@ func (n *Node) Status() Status {
 		s.QuorumLost = fault.QuorumLost
 	}
 	s.LeaderHTTP = n.watch.URL(s.Leader)
-	own, isMember := n.core.FindMember(o.ID)
-	s.Voter = isMember && own.Suffrage == raft.Voter
+	s.Voter = n.core.IsVoter()
 	// Only the leader stamps entries, so a follower with a wrong clock can still serve.
 	if s.Fault == nil && s.Role == Leader && s.Clock.Fault != nil {
 		s.Fault = s.Clock.Fault

@@ -11,7 +11,9 @@ routes:
     operationId: getReadiness
     kinds: [open]
     summary: Checks whether the node is ready to serve requests.
-    description: Use this readiness check to decide whether to send requests to the node.
+    description: >-
+      Use this readiness check to decide whether to send requests to the node, and whether the next node may be stopped.
+      A node that is meant to vote is ready only once it is a voter, although it serves requests earlier.
     responses:
       200: {description: The node is ready., schema: Health}
     problems: [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down]

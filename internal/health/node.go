@@ -80,6 +80,9 @@ func (p *Problems) checkReadiness(s *Snapshot, status *apiv1.NodeStatus) {
 			"If they are gone for good, use `licet cluster recover`.",
 			"%s has been isolated for %s, and grants no new seats except standby seats: %s",
 			status.ID, humanize.FormatElapsed(isolatedFor), status.NotReady)
+	case !status.Ready && s.awaitsPromotion(status.ID):
+		p.add("Stop no other node until the leader has promoted it, after autopilot.stabilisation.",
+			"%s is not ready: %s", status.ID, status.NotReady)
 	case !status.Ready:
 		p.add("Check again in ten seconds, to see whether it is behind and gaining. Otherwise check its log.",
 			"%s is not ready: %s", status.ID, cmp.Or(status.NotReady, "no reason given"))

@@ -211,6 +211,13 @@ func (s *Snapshot) hasBacklog(id string) bool {
 	return slices.ContainsFunc(s.Members, func(m apiv1.Member) bool { return m.ID == id && m.Backlog != nil })
 }
 
+// awaitsPromotion reports whether a healthy node is meant to vote, but doesn't yet.
+func (s *Snapshot) awaitsPromotion(id string) bool {
+	return slices.ContainsFunc(s.Members, func(m apiv1.Member) bool {
+		return m.ID == id && m.Healthy && !m.Voter && !m.Replica
+	})
+}
+
 func readyNodes(nodes []Node) []Node {
 	notReady := func(node Node) bool { return !node.hasStatus() || !node.Status.Ready }
 	return slices.DeleteFunc(slices.Clone(nodes), notReady)

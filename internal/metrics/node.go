@@ -244,7 +244,7 @@ func boolToFloat(b bool) float64 {
 // nodeFamilies are the metrics about a node's health, which are read at each scrape.
 var nodeFamilies = []Family{
 	newGauge("licet_build_info", "Always 1. The labels give the versions of licet and Go.").by("version", "go_version"),
-	newGauge("licet_ready", "1 if this node can serve requests (see /readyz), otherwise 0."),
+	newGauge("licet_ready", "1 if this node is ready (see /readyz), otherwise 0."),
 	newGauge("licet_leader", "1 if this node is the leader and is serving as such, otherwise 0."),
 	newGauge("licet_leader_known", "1 if this node knows of a leader, otherwise 0."),
 	newGauge("licet_voter", "1 if this node is a voter, otherwise 0."),

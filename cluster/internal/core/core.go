@@ -181,6 +181,12 @@ func (c *Core) Pacer() *pace.Pacer { return &c.Replica.Pacer }
 // IsServingLeader reports whether this node is the leader and is ready to accept writes.
 func (c *Core) IsServingLeader() bool { return c.LeaderTerm.Load() != 0 }
 
+// IsVoter reports whether this node is a member that counts towards the quorum.
+func (c *Core) IsVoter() bool {
+	own, isMember := c.FindMember(c.Options.ID)
+	return isMember && own.Suffrage == raft.Voter
+}
+
 // HasClusterData reports whether the node has a log or a snapshot of a cluster.
 func (c *Core) HasClusterData() bool { return c.Raft.LastIndex() > 0 }
 

@@ -131,7 +131,7 @@ func newLocalClient(s *command.Session, local connection.File, timeout time.Dura
 }
 
 // checkFullMember returns the members if the node is ready and is a voter or a replica. Otherwise the error says what
-// is missing.
+// is missing. A node that still runs a release before 0.9.0 is ready before it votes.
 func checkFullMember(ctx context.Context, node *client.Client, c config.Config) ([]apiv1.Member, error) {
 	if _, err := node.Ready(ctx); err != nil {
 		return nil, err

@@ -107,7 +107,7 @@ func (b *backupScheduler) run(ctx context.Context, node *cluster.Node, initialDe
 	backedUp := stateGeneration{rebuiltAtIndex: node.View().CountedAt()}
 	started := time.Now()
 	for b.config.Backup.Every > 0 && pace.SleepUntilBeat(ctx, min(initialDelay, backupPollInterval)) {
-		if node.Ready() != nil {
+		if node.CanServe() != nil {
 			continue
 		}
 		view := node.View()

@@ -433,7 +433,7 @@ func awaitReady(ctx context.Context, node *cluster.Node) error {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
 	for {
-		if err := node.Ready(); err == nil || !pace.Sleep(ctx, 50*time.Millisecond) {
+		if err := node.CanServe(); err == nil || !pace.Sleep(ctx, 50*time.Millisecond) {
 			return err
 		}
 	}
