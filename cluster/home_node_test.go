@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // hurriedClock is the machine's clock, which a test moves on.
@@ -217,6 +218,44 @@ func TestRestoreRespectsAnUnreachableHomeNode(t *testing.T) {
 		}
 		if status, _ := result.View.Lease(kept); status.GetAnchor() == nil || result.View.LeaseCount() != 1 {
 			t.Errorf("after the restore, lease %d is %v; want it alone, with its home node", kept, status)
+		}
+	})
+}
+
+// S3, S5: a home node with a slow disk is not isolated. It frees the seat of a crashed program, but not one that it is
+// extending.
+func TestSlowHomeNodeConfirms(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list, disks := startWithDisks(t)
+		leader, slow := list[0], list[1]
+		leader.putSeats()
+		pool := &fsmpb.Pool{Name: "desk", Contract: "seats", Size: 2, TtlMin: 10, TtlDefault: 30, RideOut: 3600}
+		pool.Products = []*fsmpb.PoolProduct{{Name: "cad"}}
+		leader.propose(fsm.BodyOf(&fsmpb.PutPool{Create: true, Pool: pool}))
+		leader.propose(fsm.BodyOf(&fsmpb.ActivatePool{Pool: "desk", Active: true}))
+		crashed := slow.anchor(seat("desk", "dan")).Lease.Id
+		pace.Sleep(t.Context(), time.Second)
+		running := &fsmpb.Renew{
+			Lease: slow.anchor(seat("desk", "eve")).Lease.Id, Holder: make([]byte, seats.HandleHashSize),
+		}
+		sameDigests(t, list)
+		slow.slowDown(&disks[1], leader)
+
+		// Other writes keep the slow node's log behind the leader's.
+		for range 60 {
+			leader.propose(fsm.BodyOf(&fsmpb.ActivatePool{Pool: "desk", Active: true}))
+			if slow.node.Extend(running).GetLease() == nil {
+				t.Fatal("the running program has lost its seat")
+			}
+			pace.Sleep(t.Context(), time.Second)
+		}
+
+		view := leader.node.View()
+		if view.HandleHash(crashed, 0) != nil || view.LeaseCount() != 1 {
+			t.Errorf("%d leases are left, want only the running program's", view.LeaseCount())
+		}
+		if !leader.node.PartitionGrace().IsReachable(t.Context(), slow.node.HomeNodeName()) {
+			t.Error("the slow node counts as unreachable")
 		}
 	})
 }

@@ -134,6 +134,9 @@ func (e *Extender) confirmLocally(ctx context.Context, request *fsmpb.Confirmati
 	if !e.isThisNode(request.GetNode()) || e.core.IsBlank() {
 		return nil, fmt.Errorf("node %s is not the home node %q", e.core.Options.ID, request.GetNode())
 	}
+	if request.Index == 0 && request.EndedMs == 0 {
+		return request, nil // this promises nothing, so IsReachable needn't wait for a slow disk
+	}
 	if _, err := e.core.Replica.WaitForIndex(ctx, request.Index); err != nil {
 		return nil, err
 	}
@@ -142,11 +145,35 @@ func (e *Extender) confirmLocally(ctx context.Context, request *fsmpb.Confirmati
 	return confirmed, err
 }
 
-// RequestConfirmation asks the home node in the request to confirm that its leases have ended.
+// RequestConfirmation asks the home node in the request to confirm that its leases have ended. A slow node needs long
+// to catch up and to save its promise, so the call waits for as long as the node answers probes. A fixed timeout would
+// treat the node as isolated, because each new attempt asks for a later time, which takes another write.
 func (e *Extender) RequestConfirmation(ctx context.Context, request *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
-	ctx, cancel := context.WithTimeout(ctx, e.core.Timeout(roundtrip.Reply))
-	defer cancel()
 	_, id, _ := seats.SplitHomeNodeName(request.Node)
+	askedAtMs := e.core.View().Clock().LeaseMs()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	go func() {
+		defer cancel()
+		for pace.Sleep(ctx, e.core.Timeout(roundtrip.Reply)) {
+			// After a restore has set the lease clock back, the request's time would cover other leases.
+			if !e.reaches(id) || e.core.View().Clock().LeaseMs() < askedAtMs {
+				return
+			}
+		}
+	}()
+
+	return e.ask(ctx, id, request)
+}
+
+// reaches reports whether a member has answered this node's latest probe.
+func (e *Extender) reaches(id string) bool { return e.core.Links.Rows().Reaches(e.core.Options.ID, id) }
+
+// ReachesLeader reports whether the node has a leader, and a working link to it. If the node extends leases
+// nevertheless, slow nodes are to blame, and not a network partition.
+func (e *Extender) ReachesLeader() bool { return e.reaches(e.core.Leader.ID()) }
+
+func (e *Extender) ask(ctx context.Context, id string, request *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
 	if id == e.core.Options.ID {
 		return e.confirmLocally(ctx, request)
 	}
@@ -165,10 +192,12 @@ func (e *Extender) RequestConfirmation(ctx context.Context, request *fsmpb.Confi
 // IsReachable reports whether a home node responds to this node or to another one. It sends an empty request, which
 // confirms nothing.
 func (e *Extender) IsReachable(ctx context.Context, name string) bool {
-	if _, err := e.RequestConfirmation(ctx, &fsmpb.Confirmation{Node: name}); err == nil {
+	ctx, cancel := context.WithTimeout(ctx, e.core.Timeout(roundtrip.Reply))
+	defer cancel()
+	_, id, _ := seats.SplitHomeNodeName(name)
+	if _, err := e.ask(ctx, id, &fsmpb.Confirmation{Node: name}); err == nil {
 		return true
 	}
-	_, id, _ := seats.SplitHomeNodeName(name)
 	// The home node doesn't respond to this node. It still counts as reachable if only the direct link is broken, and
 	// other nodes have recently passed on its reports.
 	return e.core.Links.Rows().IsBroken(e.core.Options.ID, id) && e.isRunning(name)
@@ -265,8 +294,7 @@ func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
 	var leaseClockMs int64 // the present time on the clock by which leases expire
 	var isNodeIsolated func(name string, overdue bool) bool
 	// A node that is already extending leases counts as isolated at once, unless its link to the leader works.
-	selfIsolated = e.IsolatedFor() > 0 ||
-		e.HomeNode.IsExtending() && !e.core.Links.Rows().Reaches(e.core.Options.ID, e.core.Leader.ID())
+	selfIsolated = e.IsolatedFor() > 0 || e.HomeNode.IsExtending() && !e.ReachesLeader()
 	switch {
 	case selfIsolated:
 		leaseClockMs = e.HomeNode.MaxLeaseClockMs()
