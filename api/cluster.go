@@ -214,6 +214,8 @@ type Node interface {
 	HomeNodeName() string
 	// IsHomeNodeReachable reports whether this node can reach the home node with the given name (rule S5).
 	IsHomeNodeReachable(ctx context.Context, name string) bool
+	// ReachesLeader reports whether the node has a leader, and a working link to it.
+	ReachesLeader() bool
 	// Extend answers a renewal that could not be committed, or returns nil if it may not (rule S2).
 	Extend(renewal *fsmpb.Renew) *fsmpb.Outcome
 	// Resumptions returns what this node knows about resumed leases (rule S7).

@@ -46,8 +46,12 @@ func TestRidingOutACut(t *testing.T) {
 		t.Errorf("an earlier client gets %+v", p)
 	}
 	if x := into[apiv1.Renewed](f.do(renewal.with(rideOut, "true")).want(200)); x.CutOff != "lyon" || x.TTL != 300 ||
-		x.RideFor != 2089 {
+		x.RideFor != 2089 || x.Slow {
 		t.Errorf("during the cut: %+v", x)
+	}
+	f.node.reachesLeader = true
+	if x := into[apiv1.Renewed](f.do(renewal.with(rideOut, "true")).want(200)); x.CutOff != "lyon" || !x.Slow {
+		t.Errorf("in a cluster that is only slow: %+v", x)
 	}
 	f.node.fail = nil
 

@@ -115,7 +115,10 @@ func (s *service) renewLease(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.withProof(c, convert.Renewal(outcome.GetLease()), outcome)
+
+	renewed := convert.Renewal(outcome.GetLease())
+	renewed.Slow = renewed.CutOff != "" && s.Node.ReachesLeader()
+	return s.withProof(c, renewed, outcome)
 }
 
 // returnLease checks in a lease, which releases its seats (rule K3).

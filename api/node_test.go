@@ -53,8 +53,8 @@ type fakeNode struct {
 	// standby is the handle for GrantStandby.
 	standby string
 
-	anchorsAnswer bool
-	endpoints     []string
+	anchorsAnswer, reachesLeader bool
+	endpoints                    []string
 	// rowsRead counts the audit rows read.
 	rowsRead atomic.Int64
 	// patient counts the commands that could have waited.
@@ -393,6 +393,8 @@ func (n *fakeNode) Status(context.Context) apiv1.NodeStatus {
 		State: apiv1.StateSummary{Index: v.Index(), Term: v.Term(), Digest: v.Digest().String(), Clock: v.Clock().Wall()},
 	}
 }
+
+func (n *fakeNode) ReachesLeader() bool { return n.reachesLeader }
 
 func (n *fakeNode) CanServe() error { return n.Ready() }
 

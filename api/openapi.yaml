@@ -11439,6 +11439,7 @@ components:
         validity: {$ref: "#/components/schemas/Validity"}
         anchor: {type: string, description: "The site of the lease's home node, which can extend the lease during a network partition (rule S1).", x-go-type-skip-optional-pointer: true}
         cut_off: {type: string, description: The site that is isolated by a network partition. Only set if its node extended the lease on its own (rule S2)., x-go-type-skip-optional-pointer: true}
+        slow: {type: boolean, description: "If `cut_off` is set, true if the node reaches its leader, so that slow nodes are the cause.", x-go-type-skip-optional-pointer: true}
         ride_for: {type: integer, format: uint32, minimum: 1, description: "If `cut_off` is set, the number of seconds for which the node can keep extending the lease.", x-go-type-skip-optional-pointer: true}
         ride_until: {type: string, format: date-time, description: "If `cut_off` is set, the time until which the node can keep extending the lease."}
         asked: {type: string, description: The hash of the request as the node received it. Only set if you sent `Licet-Prove` (rule C6). docs/internals/formats.md describes how it is computed., x-go-type-skip-optional-pointer: true}

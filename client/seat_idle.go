@@ -118,7 +118,7 @@ const (
 	SeatWaiting
 	// SeatRegained means that the program has a seat again.
 	SeatRegained
-	// SeatCutOff means that a network partition has isolated the site. The seat stays valid for
+	// SeatCutOff means that the site is isolated, or the nodes are too slow. The seat stays valid for
 	// Left.
 	SeatCutOff
 	// SeatEnding warns that the seat will be lost after Left, unless the cluster becomes reachable

@@ -42,8 +42,10 @@ type partitionState struct {
 	// homeTrackerDone is closed when trackHomeNode has returned. It is nil until trackHomeNode starts.
 	homeTrackerDone chan struct{}
 	// isolatedSince is when the first extension of this partition was requested.
-	isolatedSince  *time.Duration
-	isolatedSite   string
+	isolatedSince *time.Duration
+	// outage names the trouble at the start of a sentence, and outageAdvice says what the user can do about it.
+	outage, outageAdvice string
+	// finalWarningAt is when the user is told to save their work.
 	finalWarningAt time.Duration
 	// lastAnnouncement is the last event that the user got about this outage, or 0.
 	lastAnnouncement SeatEventKind
@@ -75,19 +77,28 @@ func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
 		s.renewAt = min(s.renewAt, announceAt)
 		return
 	}
+	announcement := s.partition.describeOutage(extension)
 	announcedEnd := time.Duration(s.partition.graceEnd.Load())
 	switch {
 	case announcedEnd == 0:
 		s.partition.graceEnd.Store(int64(end))
-		s.partition.isolatedSite = extension.CutOff
 		s.partition.finalWarningAt = end - min(finalWarningTime, (end-s.client.clock())/4)
-		s.announceDeadline(SeatCutOff, end, "A network outage has disconnected site "+extension.CutOff+
-			" from the other license servers. Keep the program open: you can work until ")
+		s.announceDeadline(SeatCutOff, end, announcement+" Keep the program open: you can work until ")
 	case end < announcedEnd:
 		// The grace period now ends earlier than the user was told, so move the final warning by as much.
 		s.partition.graceEnd.Store(int64(end))
 		s.partition.finalWarningAt -= announcedEnd - end
 	}
+}
+
+// describeOutage records the cause of an extension for later messages, and returns the sentence that announces it.
+func (p *partitionState) describeOutage(extension apiv1.Renewed) string {
+	if extension.Slow {
+		p.outage, p.outageAdvice = "The slowdown of the license servers", "Tell your license administrator."
+		return "The license servers are too slow to renew your seat as usual."
+	}
+	p.outage, p.outageAdvice = "The network outage at site "+extension.CutOff, waitForNetwork
+	return "A network outage has disconnected site " + extension.CutOff + " from the other license servers."
 }
 
 // safeGraceEnd returns when the grace period ends according to an extension, less a safety margin. The result is never
@@ -120,7 +131,7 @@ func (s *Seat) warnOfOutageIfDue(now time.Duration) {
 	case s.partition.lastAnnouncement == SeatEnding || s.idle.warned:
 		// The user already knows that the seat will end.
 	case end != 0 && now >= s.partition.finalWarningAt:
-		s.announceDeadline(SeatEnding, end, "The network outage at site "+s.partition.isolatedSite+" is not over yet. "+
+		s.announceDeadline(SeatEnding, end, s.partition.outage+" is not over yet. "+
 			"Save your work: you can work only until ")
 	case s.failedRenewals > 0 && left >= minWarningTime && left < min(seconds(s.Lease().TTL), proofLifetime)/4:
 		// Reset graceEnd, so that the user is notified again if an extension still arrives.

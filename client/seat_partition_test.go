@@ -29,6 +29,8 @@ type company struct {
 	// cut is true while lyon has no leader. beyond is then what the desktop gets of the others.
 	cut    bool
 	beyond step
+	// slow makes lyon blame slow nodes for its extensions.
+	slow bool
 }
 
 var alone = answer(503, "application/problem+json",
@@ -52,7 +54,9 @@ func (x *company) decide(node string, r *http.Request) step {
 	case r.URL.Path == "/healthz":
 		return fine("{}")
 	case x.cut && node == lyon && renews && x.anchor == lyon && left > 0:
-		return created(apiv1.Renewed{Lease: 7, TTL: uint32(min(left, 300)), CutOff: "lyon", RideFor: uint32(left)})
+		return created(apiv1.Renewed{
+			Lease: 7, TTL: uint32(min(left, 300)), CutOff: "lyon", RideFor: uint32(left), Slow: x.slow,
+		})
 	case x.cut && node == lyon:
 		return alone
 	case r.Header.Get("Licet-Ride-Out") != "true":
@@ -258,6 +262,23 @@ func TestCheckoutWaitsForAnElectionBeyondTheCut(t *testing.T) {
 		// Only a Seat knows what to do with an anchor.
 		if header := n.seen()[0].header.Get("Licet-Ride-Out"); header != "" {
 			t.Errorf("Licet-Ride-Out: %s", header)
+		}
+	})
+}
+
+// S2: the user isn't told of a network outage if the nodes are only slow.
+func TestSlowClusterIsNoNetworkOutage(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x, s := workAtLyon(t)
+		x.Lock()
+		x.slow = true
+		x.Unlock()
+		x.line(true, hang)
+		pass(4 * time.Hour)
+		for _, e := range mustBeTold(t, s, client.SeatCutOff, client.SeatEnding) {
+			if !strings.Contains(e.Message, "slow") || strings.Contains(e.Message, "network") {
+				t.Errorf("the user is told: %s", e.Message)
+			}
 		}
 	})
 }

@@ -159,9 +159,8 @@ func (s *Seat) notRenewedError() error {
 	if graceEnd := time.Duration(s.partition.graceEnd.Load()); graceEnd != 0 && s.deadline >= graceEnd-maxElectionTime {
 		return &Error{
 			Code: apiv1.CodeNoLeader, Status: http.StatusServiceUnavailable, cause: s.lastRenewalErr,
-			Detail: "The network outage at site " + s.partition.isolatedSite + " has lasted too long, " +
-				"and your seat can't be extended any further.",
-			Next: waitForNetwork, userAdvice: waitForNetwork,
+			Detail: s.partition.outage + " has lasted too long, and your seat can't be extended any further.",
+			Next:   s.partition.outageAdvice, userAdvice: s.partition.outageAdvice,
 		}
 	}
 	cause := s.lastRenewalErr

@@ -5106,6 +5106,9 @@ type Renewed struct {
 	// RideUntil If `cut_off` is set, the time until which the node can keep extending the lease.
 	RideUntil *time.Time `json:"ride_until,omitempty"`
 
+	// Slow If `cut_off` is set, true if the node reaches its leader, so that slow nodes are the cause.
+	Slow bool `json:"slow,omitempty"`
+
 	// TTL The number of seconds from now until the lease expires. If `warned` is set, the value is still 1 during the last second.
 	TTL uint32 `json:"ttl"`
 

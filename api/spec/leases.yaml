@@ -414,6 +414,8 @@ schemas:
         description: >-
           The site that is isolated by a network partition. Only set if its node extended the lease on its own
           (rule S2).
+      slow: {type: boolean,
+        description: "If `cut_off` is set, true if the node reaches its leader, so that slow nodes are the cause."}
       ride_for: {type: integer, format: uint32, minimum: 1,
         description: "If `cut_off` is set, the number of seconds for which the node can keep extending the lease."}
       ride_until: {type: string, format: date-time,

@@ -316,6 +316,8 @@ func (m *machine) Wall() time.Time { return m.now() }
 
 func (m *machine) ID() string { return "machine" }
 
+func (m *machine) ReachesLeader() bool { return false }
+
 func (m *machine) CanServe() error { return nil }
 
 func (m *machine) Ready() error { return nil }

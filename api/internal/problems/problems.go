@@ -163,10 +163,13 @@ func From(err error) *Problem {
 			RetryAfter: nodeErr.RetryAfter(),
 			Cause:      err,
 		}
-		// These facts let clients tell a network partition from a leader election.
+		// These facts let clients tell a network partition from a leader election and from a slow node.
 		if site, duration := isolationOf(err); duration > 0 {
 			seconds := int64(duration / time.Second)
 			return p.WithFact("site", apiv1.Text(site)).WithFact("alone_seconds", apiv1.Number(seconds))
+		}
+		if slow, ok := nodeErr.(interface{ SlowCause() string }); ok && slow.SlowCause() != "" {
+			return p.WithFact("slow", apiv1.Text(slow.SlowCause()))
 		}
 		return p
 	}

@@ -416,8 +416,9 @@ func (c *Core) CheckNotTooSlow() *failure.Error {
 		return nil
 	}
 
-	fault := failure.Errorf(failure.NoLeader, "Node %s is too slow to follow a leader (%s, with waits of %s).",
-		c.Options.ID, own.Cause, own.Delay)
+	fault := failure.Errorf(failure.NoLeader, "Node %s is too slow to serve requests, because it %s.",
+		c.Options.ID, own.Describe())
+	fault.Slowness = string(own.Cause)
 	fault.Advice = "Use another node. `licet doctor` shows how to fix this one."
 	return fault
 }

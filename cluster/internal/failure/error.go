@@ -117,6 +117,8 @@ type Error struct {
 	QuorumLost bool
 	// Risks is set for SeatsAtRisk.
 	Risks []seats.Risk
+	// Slowness is set if the node is too slow to serve. It is the cause that package fitness has found.
+	Slowness string
 	// site and isolatedFor are set if the node has known no leader for leaderwatch.IsolatedAfter.
 	site        string
 	isolatedFor time.Duration
@@ -150,6 +152,9 @@ const RecoverAdvice = "Stop a node that still has its data, and run `licet clust
 
 // Alone returns the site and the duration that were passed to Isolated. For any other error, both are zero.
 func (e *Error) Alone() (site string, isolatedFor time.Duration) { return e.site, e.isolatedFor }
+
+// SlowCause returns Slowness, for the API.
+func (e *Error) SlowCause() string { return e.Slowness }
 
 // Error returns a sentence that explains the failure, with the relevant numbers.
 func (e *Error) Error() string { return e.Detail }

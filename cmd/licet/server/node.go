@@ -59,6 +59,9 @@ func (n Node) IsHomeNodeReachable(ctx context.Context, name string) bool {
 	return n.PartitionGrace().IsReachable(ctx, name)
 }
 
+// ReachesLeader implements api.Node.
+func (n Node) ReachesLeader() bool { return n.PartitionGrace().ReachesLeader() }
+
 // Read implements api.Node.
 func (n Node) Read(ctx context.Context, r api.ReadConsistency) (*fsm.View, time.Duration, error) {
 	return n.Node.Read(ctx, cluster.Consistency(r))

@@ -38,6 +38,10 @@ func (req *Request) isolationBanner() string {
 		return "The license server can't save changes at the moment. The data shown is from " +
 			humanize.FormatElapsed(req.Meta.Age) + " ago."
 	}
+	if req.NodeSlow {
+		return "This license server is too slow to keep up with the others, so the data shown may be out of date. " +
+			"Use the console of another server."
+	}
 	text := fmt.Sprintf("Network outage: this license server can't reach enough of the other sites. "+
 		"The data shown is from %s ago, and you can't make changes.", humanize.FormatElapsed(req.Meta.Age))
 	// Users without a role may not read the status. They see the outage on the seats that they hold.

@@ -60,3 +60,20 @@ func TestPagesOfAServerThatIsCutOff(t *testing.T) {
 		}
 	}
 }
+
+func TestSlowServerBlamesNoNetworkOutage(t *testing.T) {
+	send := consoletest.SignIn(t, map[string]http.HandlerFunc{
+		"/v1/tokens/self": func(w http.ResponseWriter, r *http.Request) {
+			respond := consoletest.Respond(503, `{"code":"no_leader","facts":{"slow":"slow_disk"}}`)
+			if r.URL.Query().Get("consistency") == "stale" {
+				respond = consoletest.Respond(200, `{"role":"operator"}`)
+			}
+			respond(w, r)
+		},
+	})
+	w := send("GET", "/", "")
+	consoletest.WantPage(t, w, 200, "too slow to keep up")
+	if strings.Contains(w.Body.String(), "etwork outage") {
+		t.Error("the page speaks of a network outage")
+	}
+}

@@ -182,6 +182,8 @@ type Request struct {
 	Meta client.Meta
 	// NodeIsolated is true if the node couldn't reach a quorum, so its state may be stale.
 	NodeIsolated bool
+	// NodeSlow is true if the reason for NodeIsolated is the node's disk or processor, and not the network.
+	NodeSlow bool
 	// ForTerminal is true if the command line borrows the console's sentences. They need no links then, and have their
 	// times in the API's notation, which the terminal rewrites.
 	ForTerminal bool

@@ -268,6 +268,9 @@ func (req *Request) authenticate(sess session) (err error) {
 	}
 	err = req.loadUser()
 	if isClusterUnavailable(err) {
+		if apiErr, ok := errors.AsType[*client.Error](err); ok {
+			_, req.NodeSlow = apiErr.Facts["slow"]
+		}
 		err = req.loadUser(LocalRead)
 		req.NodeIsolated = err == nil
 	}

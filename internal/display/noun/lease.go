@@ -213,7 +213,7 @@ func leaseEnd(x lease) any {
 	case x.Revoked && !x.Borrow:
 		return Textf("when its job has stopped, at %s at the latest", x.Ends)
 	case x.Riding && x.RideUntil != nil:
-		return Textf("kept during the network outage of node %s until %s", x.Anchor, *x.RideUntil)
+		return Textf("kept for the isolated or slow node %s until %s", x.Anchor, *x.RideUntil)
 	case x.Outside:
 		return "when the monitored server no longer lists it"
 	case x.Borrow:

@@ -214,7 +214,7 @@ func addSiteTable(req *web.Request, page *ui.Page, cluster topology.Cluster) {
 		effect, remedy := cluster.DescribeSiteLoss(site)
 		loss := ui.Cell{Text: ui.Sentence(effect)}
 		if req.NodeIsolated {
-			loss.Text = "Unknown during a network outage."
+			loss.Text = "Unknown while this node is isolated or slow."
 		} else if remedy != "" {
 			loss.Level = "warn"
 		}

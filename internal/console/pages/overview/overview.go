@@ -111,6 +111,8 @@ func (b *builder) headline() (title, level string) {
 	switch {
 	case b.NodeIsolated && b.IsHostedCustomer():
 		return "The license server is unavailable", "fail"
+	case b.NodeSlow:
+		return "This node is too slow", "fail"
 	case b.NodeIsolated:
 		return "This node is isolated by a network outage", "fail"
 	case b.isHostingVendor && b.clusterAlarms.HasFailure():
