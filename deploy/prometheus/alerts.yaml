@@ -78,7 +78,7 @@ groups:
           description: "The node has not yet applied {{ $value }} committed log entries. Stale reads on it return old data, and all other reads have to wait."
           next: "If the node has just restarted, it is replaying its log, so wait. Otherwise check its CPU (licet_apply_seconds) and its disk (licet_trail_lag_rows)."
       - alert: LicetMemberLags
-        expr: licet_peer_lag_entries > 5000
+        expr: licet_peer_lag_entries > 1000
         for: 5m
         labels: {severity: ticket}
         annotations:

@@ -102,7 +102,7 @@ func (p *Problems) checkNodeResponse(s *Snapshot, node Node) {
 	} else {
 		p.checkReadiness(s, status)
 	}
-	p.checkResources(status)
+	p.checkResources(s, status)
 }
 
 // summarise returns a diagnosis without the list of problems.

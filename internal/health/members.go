@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/health/topology"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -172,13 +173,8 @@ func versionsOf(members []apiv1.Member) (versions []string) {
 	return versions
 }
 
-const (
-	// SkewWarningDivisor sets the threshold for a warning: a fifth of limits.max_clock_skew. The alert in
-	// deploy/prometheus/alerts.yaml has the same one.
-	SkewWarningDivisor = 5
-	// defaultSkewMs is the default of limits.max_clock_skew. It applies if no node has reported its own limit.
-	defaultSkewMs = 5000
-)
+// defaultSkewMs is the default of limits.max_clock_skew. It applies if no node has reported its own limit.
+const defaultSkewMs = 5000
 
 // checkClocks reports the members whose clocks differ from that of the node that listed them.
 func (p *Problems) checkClocks(s *Snapshot) {
@@ -193,7 +189,7 @@ func (p *Problems) checkClocks(s *Snapshot) {
 		if m.ClockOffsetMs == nil {
 			continue
 		}
-		if offset := *m.ClockOffsetMs; max(offset, -offset) > limit/SkewWarningDivisor {
+		if offset := *m.ClockOffsetMs; max(offset, -offset) > limit/threshold.SkewDivisor {
 			p.add("Check the time service on both machines (`chronyc tracking`).",
 				"%s's clock differs by %s from the clock of the queried node; the limit is %s", m.ID,
 				humanize.FormatOffset(offset), humanize.FormatDuration(time.Duration(limit)*time.Millisecond))
@@ -338,7 +334,7 @@ func (p *Problems) checkLag(s *Snapshot, replicas []*apiv1.NodeStatus) {
 	newest := slices.MaxFunc(replicas, byIndex)
 	for _, node := range replicas {
 		lag := newest.State.Index - node.State.Index
-		if node.Cluster == newest.Cluster && lag > maxLagEntries && !s.hasBacklog(node.ID) {
+		if node.Cluster == newest.Cluster && lag > threshold.LagEntries && !s.hasBacklog(node.ID) {
 			p.add("Wait. If the node does not catch up, check its log and its disk.",
 				"%s is %d entries behind %s", node.ID, lag, newest.ID)
 		}

@@ -13,19 +13,10 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/health/topology"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
-)
-
-// The thresholds for warnings about a node. The alerts in deploy/prometheus/alerts.yaml have the same ones.
-const (
-	// A disk should have both minFreeShare of its size and minFreeBytes free.
-	minFreeShare  = 0.1
-	minFreeBytes  = 1 << 30
-	maxLagEntries = 1000
-	// MaxContactAgeMs is the longest time that a healthy follower goes without hearing from the leader.
-	MaxContactAgeMs = 2000
 )
 
 func (r *Report) checkNodes(s *Snapshot) {
@@ -36,7 +27,7 @@ func (r *Report) checkNodes(s *Snapshot) {
 		}
 		var problems Problems
 		problems.checkReadiness(s, node.Status)
-		problems.checkResources(node.Status)
+		problems.checkResources(s, node.Status)
 		text := node.Status.ID + " is ready, " + string(node.Status.Role)
 		if disk := node.Status.Disk; disk != nil {
 			text += ", " + FormatBytes(disk.FreeBytes) + " of disk space left"
@@ -99,12 +90,13 @@ func UnappliedEntries(c apiv1.Consensus) uint64 {
 	return c.CommitIndex - min(c.CommitIndex, c.AppliedIndex)
 }
 
-func (p *Problems) checkResources(status *apiv1.NodeStatus) {
-	if behind := UnappliedEntries(status.Consensus); behind > maxLagEntries {
+func (p *Problems) checkResources(s *Snapshot, status *apiv1.NodeStatus) {
+	if behind := UnappliedEntries(status.Consensus); behind > threshold.LagEntries {
 		p.add("If the node has just started, wait. Otherwise check its CPU and its disk.",
 			"%s has %d committed entries still to apply", status.ID, behind)
 	}
-	if ms := status.Consensus.LastContactMs; ms != nil && *ms > MaxContactAgeMs && status.Leader != "" {
+	maxSilenceMs := threshold.SilenceFor(s.heartbeatTimeoutOf(status.ID)).Milliseconds()
+	if ms := status.Consensus.LastContactMs; ms != nil && *ms >= maxSilenceMs && status.Leader != "" {
 		p.add("Unless a member is shown as slow, check the network between the node and the leader.",
 			"%s last heard from the leader %s ago",
 			status.ID, humanize.FormatDuration(time.Duration(*ms)*time.Millisecond))
@@ -125,7 +117,7 @@ func (p *Problems) checkResources(status *apiv1.NodeStatus) {
 
 // checkExpiry reports a certificate that expires soon. expiry is nil if there is no such certificate.
 func (p *Problems) checkExpiry(certificate string, expiry *time.Time) {
-	if expiry == nil || time.Until(*expiry) >= noun.CertificateWarningPeriod {
+	if expiry == nil || time.Until(*expiry) >= threshold.CertificateWarning {
 		return
 	}
 	// The status doesn't say who issued a certificate, so the next step covers both cases.
@@ -136,7 +128,7 @@ func (p *Problems) checkExpiry(certificate string, expiry *time.Time) {
 
 // IsSpaceLow reports whether a disk needs a warning. Both numbers are in bytes.
 func IsSpaceLow(free, size uint64) bool {
-	return size > 0 && (float64(free) < minFreeShare*float64(size) || free < minFreeBytes)
+	return size > 0 && (float64(free) < threshold.WarnFreeShare*float64(size) || free < threshold.WarnFreeBytes)
 }
 
 // checkAuditCoverage reports how many days the audit trail will cover, on the node where it covers the fewest.

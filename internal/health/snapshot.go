@@ -211,6 +211,16 @@ func (s *Snapshot) hasBacklog(id string) bool {
 	return slices.ContainsFunc(s.Members, func(m apiv1.Member) bool { return m.ID == id && m.Backlog != nil })
 }
 
+// heartbeatTimeoutOf returns a member's raft.heartbeat_timeout, or 0 if it is not known.
+func (s *Snapshot) heartbeatTimeoutOf(id string) time.Duration {
+	for _, m := range s.Members {
+		if m.ID == id {
+			return time.Duration(m.HeartbeatTimeoutMs) * time.Millisecond
+		}
+	}
+	return 0
+}
+
 // awaitsPromotion reports whether a healthy node is meant to vote, but doesn't yet.
 func (s *Snapshot) awaitsPromotion(id string) bool {
 	return slices.ContainsFunc(s.Members, func(m apiv1.Member) bool {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/links"
+	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/humanize"
-	"github.com/licet/licet/internal/system/roundtrip"
 )
 
 // Cause is why a member is unhealthy. The API has the same values.
@@ -56,9 +56,6 @@ type Observer struct {
 	HeartbeatTimeout time.Duration
 }
 
-// maxSilence is how long a healthy member may go without hearing from the leader.
-const maxSilence = 2 * time.Second
-
 // Judge returns a member's health. reply is nil if the member has not answered the latest probe.
 func (o Observer) Judge(id string, reply *clusterpb.ProbeReply) Health {
 	if health := OfDelays(reply.GetDelays()); !health.Healthy {
@@ -66,7 +63,7 @@ func (o Observer) Judge(id string, reply *clusterpb.ProbeReply) Health {
 	}
 
 	hearsLeader := reply != nil && reply.ContactMs >= 0 &&
-		reply.ContactMs < roundtrip.Scale(maxSilence, o.HeartbeatTimeout).Milliseconds()
+		reply.ContactMs < threshold.SilenceFor(o.HeartbeatTimeout).Milliseconds()
 	stalled, dialFailed := o.Links[o.Dialler].GetFailedDials()[id]
 	switch {
 	case hearsLeader, reply.GetLeads():

@@ -8,18 +8,15 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
+	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/system/pace"
 )
 
 const (
-	// A vote needs three writes, so a slower disk delays elections.
-	slowWrite  = 500 * time.Millisecond
-	slowWakeUp = 250 * time.Millisecond
+	slowWrite, stuckWrite, slowWakeUp = threshold.SlowWrite, threshold.StuckWrite, threshold.SlowWakeUp
 	// A node is slow once long waits have cost it tolerance. One wait counts for at most maxCharge, so a single hiccup
 	// or a suspended machine is not enough.
-	tolerance, maxCharge = 6 * time.Second, 4 * time.Second
-	// A write that takes stuckWrite is enough by itself, because the cluster grants nothing meanwhile.
-	stuckWrite = 7 * time.Second
+	tolerance, maxCharge = threshold.Tolerance, 4 * time.Second
 )
 
 // gauge adds up long waits. Each short wait halves the sum.

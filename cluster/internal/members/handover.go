@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/internal/system/roundtrip"
 )
@@ -171,10 +172,6 @@ func (mgr *Manager) ResolveDivergence() {
 	}
 }
 
-// minFreeBytes is the free space below which a disk counts as almost full. It covers a few minutes of writes and a
-// snapshot of a medium-sized state.
-const minFreeBytes = 64 << 20
-
 // WatchDiskSpace transfers leadership when the disk is almost full, before it fills up and stops the node. It does so
 // once per shortage, so that nodes with full disks don't pass leadership round for ever.
 func (mgr *Manager) WatchDiskSpace() {
@@ -186,13 +183,13 @@ func (mgr *Manager) WatchDiskSpace() {
 		case err != nil:
 			mgr.core.Log.Debug("can't measure the free disk space", "reason", err)
 			continue
-		case free < minFreeBytes && !almostFull:
+		case free < threshold.MinFreeBytes && !almostFull:
 			mgr.core.Log.Error("the disk is almost full; free up space, or the node will stop",
 				"free_bytes", free, "directory", filepath.Clean(mgr.core.Options.DataDir))
-		case free >= minFreeBytes && almostFull:
+		case free >= threshold.MinFreeBytes && almostFull:
 			mgr.core.Log.Info("the disk has enough free space again", "free_bytes", free)
 		}
-		almostFull = free < minFreeBytes
+		almostFull = free < threshold.MinFreeBytes
 		if !almostFull {
 			transferred = false
 		} else if !transferred && mgr.core.Raft.State() == raft.Leader {

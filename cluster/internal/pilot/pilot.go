@@ -18,12 +18,11 @@ import (
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/fitness"
 	"github.com/licet/licet/cluster/internal/peers"
+	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/system/pace"
 )
 
 const (
-	// maxTrailingEntries is how many log entries a member may lag behind, and still be promoted or lead.
-	maxTrailingEntries = 1024
 	// settleTime spaces out a slow leader's attempts to step aside, and the writes that test a slow disk.
 	settleTime = 3 * time.Second
 	// Actor is the name logged for automatic changes of members or leadership.
@@ -145,7 +144,7 @@ func (p *Pilot) record(answers map[string]peers.ProbeResult) {
 // its join reply yet. It has no signing key, and as a voter it could no longer ask for one.
 func (p *Pilot) hasCaughtUp(reply *clusterpb.ProbeReply) bool {
 	return reply.GetCluster() != "" && reply.HasClusterData() && reply.LastTerm == p.core.Raft.CurrentTerm() &&
-		reply.LastIndex+maxTrailingEntries >= p.lastIndex && reply.Links[reply.Node].GetBacklog() == nil
+		reply.LastIndex+threshold.LagEntries >= p.lastIndex && reply.Links[reply.Node].GetBacklog() == nil
 }
 
 func (p *Pilot) isFitFor(m member, d time.Duration) bool {

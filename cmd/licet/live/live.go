@@ -20,7 +20,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/health"
+	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -426,7 +426,7 @@ func (o *overview) headline() string {
 		text += fmt.Sprintf("%d of %d nodes are healthy, %s; ", healthy, len(o.Members), leader)
 	}
 	text += fmt.Sprintf("index %d", o.meta.Index)
-	if o.meta.Age.Milliseconds() > health.MaxContactAgeMs {
+	if o.meta.Age >= threshold.Silence {
 		text += fmt.Sprintf(", as seen by node %s %s ago", o.meta.Node, humanize.FormatDuration(o.meta.Age))
 	}
 	return command.Sanitise(text)

@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/config"
+	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/system/pace"
 )
@@ -99,10 +100,7 @@ func (r reloadable) reloadAndLog(log hclog.Logger) {
 	}
 }
 
-const (
-	expiryWarningPeriod = 30 * 24 * time.Hour
-	expiryCheckInterval = 24 * time.Hour
-)
+const expiryCheckInterval = 24 * time.Hour
 
 // watchExpiry warns of certificates that are about to expire, at once and each day, until ctx ends.
 func watchExpiry(ctx context.Context, log hclog.Logger, certificates ...reloadable) {
@@ -120,7 +118,7 @@ func (r reloadable) warnIfExpiring(log hclog.Logger, now time.Time) {
 	expiry := r.source.NotAfter()
 	remaining := expiry.Sub(now)
 	switch validUntil := expiry.UTC().Format(time.RFC3339); {
-	case expiry.IsZero() || remaining > expiryWarningPeriod:
+	case expiry.IsZero() || remaining > threshold.CertificateWarning:
 	case remaining > 0:
 		log.Warn("expires soon; replace it", "what", r.name, "valid_until", validUntil, "days",
 			int(remaining/(24*time.Hour)))

@@ -20,10 +20,6 @@ type Finding struct {
 	Next  string // what to do, or "" if all is well
 }
 
-// CertificateWarningPeriod is how long before its end a certificate needs attention. The alert
-// LicetCertificateExpires has the same bound.
-const CertificateWarningPeriod = 30 * 24 * time.Hour
-
 // rollbackNoticePeriod is for how long licet mentions that an upgrade can no longer be rolled back.
 const rollbackNoticePeriod = 30 * 24 * time.Hour
 

@@ -55,8 +55,8 @@ func Doctor() *cli.Command {
 			"  config        fails if the configuration, or a file that it refers to, is invalid\n" +
 			"  certificates  fails if a certificate does not match or has expired; warns 30 days before it expires\n" +
 			"  data          fails if the directory belongs to another node, or to one that left the cluster\n" +
-			"  space         fails below 100 MiB of free space; warns below 1 GiB or 10 %\n" +
-			"  disk          fails if writing 4 KiB usually takes more than 200 ms; warns above 20 ms\n" +
+			"  space         fails below 64 MiB of free space; warns below 1 GiB or 10 %\n" +
+			"  disk          fails if writing 4 KiB usually takes more than 250 ms; warns above 20 ms\n" +
 			"  process       fails if the node has stopped with an error, and shows it; warns if it is not running\n" +
 			"  ports         fails if another program is using a port, or the running node is unreachable\n" +
 			"  peers         fails if another node does not respond, expects a different number of nodes, or\n" +

@@ -13,6 +13,7 @@ import (
 
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/internal/health"
+	"github.com/licet/licet/internal/health/threshold"
 )
 
 const (
@@ -20,11 +21,6 @@ const (
 	probeWrites     = 64
 	probeBlockBytes = 4096
 	probeTime       = 3 * time.Second
-	// The thresholds for one such write. Each change to the cluster waits for one on a quorum of nodes.
-	warnLatency = 20 * time.Millisecond
-	failLatency = 200 * time.Millisecond
-	// minFreeBytes is the free space below which a node should not be started.
-	minFreeBytes = 100 << 20
 )
 
 // checkDisk checks the free space and the speed of the data directory's disk. The directory need not exist yet.
@@ -48,7 +44,7 @@ func (d *doctor) checkSpace(dir string, disk cluster.Disk) {
 	const next = "Free some space, or enlarge the disk: a node with a full disk stops."
 	text := fmt.Sprintf("%s of %s left for %s", health.FormatBytes(disk.Free), health.FormatBytes(disk.Size), dir)
 	switch {
-	case disk.Free < minFreeBytes:
+	case disk.Free < threshold.MinFreeBytes:
 		d.Fail("space", next, "%s", text)
 	case health.IsSpaceLow(disk.Free, disk.Size):
 		d.Warn("space", next, "%s", text)
@@ -97,9 +93,9 @@ func (d *doctor) measureDisk(dir string) (err error) {
 		formatLatency(median), formatLatency(worst), len(latencies))
 	const next = "Put node.data_dir on a dedicated disk. Every write waits for the disks of a quorum of nodes."
 	switch {
-	case median > failLatency:
+	case median > threshold.FailFlush:
 		d.Fail("disk", next, "%s", text)
-	case median > warnLatency || worst > failLatency:
+	case median > threshold.WarnFlush || worst > threshold.FailFlush:
 		d.Warn("disk", next, "%s", text)
 	default:
 		d.OK("disk", "%s", text)

@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
-	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/health"
+	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/transport"
 )
 
@@ -79,7 +79,7 @@ func (d *doctor) checkHTTPCertificate(c config.HTTP) {
 			"the certificate %s does not match the key %s", c.Cert, c.Key)
 	case left <= 0:
 		d.Fail("certificates", "Issue a new certificate for the API.", "%s %s", c.Cert, health.FormatExpiry(expiry))
-	case left < noun.CertificateWarningPeriod:
+	case left < threshold.CertificateWarning:
 		d.Warn("certificates", "Issue a new certificate for the API.", "%s %s", c.Cert, health.FormatExpiry(expiry))
 	default:
 		d.OK("certificates", "%s (the API certificate) %s", c.Cert, health.FormatExpiry(expiry))
@@ -93,12 +93,12 @@ func (d *doctor) checkCertificate(cfg config.Config, certificates *transport.Cer
 	case name != cfg.Node.ID:
 		d.Fail("certificates", "Correct tls.cert or node.id.",
 			"%s is the certificate of node %s, not of %s", cfg.TLS.Cert, name, cfg.Node.ID)
-	case cfg.TLS.CaKey != "" && time.Until(expiry) < noun.CertificateWarningPeriod:
+	case cfg.TLS.CaKey != "" && time.Until(expiry) < threshold.CertificateWarning:
 		d.Warn("certificates", "Switch to a new CA, as described in docs/tls.md.",
 			"the CA certificate in %s %s", cfg.TLS.CA, health.FormatExpiry(expiry))
 	case cfg.TLS.CaKey != "":
 		d.OK("certificates", "the node issues its own certificate with %s, and renews it every day", cfg.TLS.CaKey)
-	case time.Until(expiry) < noun.CertificateWarningPeriod:
+	case time.Until(expiry) < threshold.CertificateWarning:
 		d.Warn("certificates", "Issue a new certificate and replace the file.",
 			"%s, or a CA certificate in its chain, %s", cfg.TLS.Cert, health.FormatExpiry(expiry))
 	default:

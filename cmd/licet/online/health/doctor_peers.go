@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/internal/health"
+	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/system/roundtrip"
 	"github.com/licet/licet/transport"
@@ -90,7 +91,7 @@ func (d *doctor) checkPeer(cfg config.Config, peer cluster.SurveyResult) {
 	case skew > limit:
 		d.Fail("clocks", "Correct the wrong clock, and check its time service (`chronyc tracking`).",
 			"%s's clock differs by %s from this machine's; the limit is %s", peer.Node, offset, limit)
-	case skew > limit/health.SkewWarningDivisor:
+	case skew > limit/threshold.SkewDivisor:
 		d.Warn("clocks", "Check the time service on both machines (`chronyc tracking`).",
 			"%s's clock differs by %s from this machine's; the limit is %s", peer.Node, offset, limit)
 	default:
