@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/cluster/internal/fitness"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/system/pace"
 )
 
@@ -115,12 +116,12 @@ func TestLongCommandMovesNoLeader(t *testing.T) {
 	sameDigests(t, list)
 	term := leader.node.Raft().CurrentTerm()
 	for _, s := range list {
-		defer s.node.Hold()()
+		t.Cleanup(s.node.Hold())
 	}
 
-	defer keepWriting(t, leader)()
+	t.Cleanup(keepWriting(t, leader))
 	eventually(t, "a stall that would have been noticed", func() error {
-		if delay := leader.node.OwnHealth().Delay; delay < fitness.StalledAfter+3*fitness.Tick {
+		if delay := leader.node.OwnHealth().Delay; delay < threshold.Stall+3*fitness.Tick {
 			return errors.New(delay.String())
 		}
 		return nil

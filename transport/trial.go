@@ -31,7 +31,8 @@ func (c *Certificates) TryConnection(ctx context.Context, trial Trial) error {
 
 	abort := func() { _ = conn.abort() } // nothing was sent
 	defer abort()
-	defer context.AfterFunc(ctx, abort)()
+	stop := context.AfterFunc(ctx, abort)
+	defer stop()
 
 	// A rejection arrives only after the handshake. Otherwise, the gRPC server of every release speaks first.
 	if _, err := conn.Read(make([]byte, 1)); err != nil {

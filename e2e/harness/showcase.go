@@ -26,6 +26,8 @@ const (
 
 // ReadingCommands are command lines that only read, with at least one for each such command of licet. They run in a
 // Showcase, which fills in the variables.
+//
+//nolint:dupword // a command is followed by the same one with flags
 var ReadingCommands = lines(`
 	status
 	status --all

@@ -107,7 +107,7 @@ func (p *replayer) standBefore(n *Node) string {
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body, _ := io.ReadAll(r.Body) // the node rejects a part
 		r.Body = io.NopCloser(bytes.NewReader(body))
-		request := fmt.Sprintln(n.ID, r.Method, r.URL, r.Header["Accept"], r.Header["Authorization"], body)
+		request := fmt.Sprintln(n.ID, r.Method, r.URL, r.Header["Accept"], r.Header["Authorization"], string(body))
 		record, _ := cmp.Or(p.responses.Load(), new(sync.Map)).LoadOrStore(request,
 			sync.OnceValue(func() *httptest.ResponseRecorder {
 				response := httptest.NewRecorder()

@@ -40,6 +40,8 @@ func (h Health) Describe() string {
 		return "has a slow disk (a write takes " + humanize.FormatDuration(h.Delay) + ")"
 	case Starved:
 		return "is starved of processor time (it waits " + humanize.FormatDuration(h.Delay) + " to run)"
+	case Stalled:
+		return "has finished no write for " + humanize.FormatDuration(h.Delay)
 	case DialFails:
 		return "accepts no new connections from the leader"
 	case HandshakeStalls:

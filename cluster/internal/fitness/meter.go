@@ -75,7 +75,7 @@ func (m *Meter) Delays() *clusterpb.Delays {
 		return nil
 	}
 	delays := &clusterpb.Delays{DiskMs: disk.delay.Milliseconds(), ProcessorMs: m.processor.delay.Milliseconds()}
-	if m.stalledFor >= StalledAfter {
+	if m.stalledFor >= threshold.Stall {
 		delays.StalledMs = m.stalledFor.Milliseconds()
 	}
 	return delays
@@ -104,7 +104,8 @@ type timedLogs struct {
 }
 
 func (t timedLogs) StoreLogs(entries []*raft.Log) error {
-	defer t.beginWrite()()
+	end := t.beginWrite()
+	defer end()
 	return t.LogStore.StoreLogs(entries)
 }
 

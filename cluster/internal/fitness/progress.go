@@ -11,8 +11,6 @@ import (
 const (
 	// Tick is how often CheckProgress must be called.
 	Tick = time.Second
-	// StalledAfter is how long no work may end. It is longer than stuckWrite, so that a slow disk is known by then.
-	StalledAfter = 10 * time.Second
 	// suspectAfter is early enough that the followers report a long command before their leader is blamed for it.
 	suspectAfter = 3 * time.Second
 )

@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/fitness"
+	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/system/pace"
 )
 
@@ -16,7 +17,7 @@ import (
 // shares no goroutine with the work that it watches, and waits for neither Raft nor the log.
 func (p *Pilot) WatchProgress(ctx context.Context) {
 	var gaveWayAt time.Time
-	limit := p.core.Timeout(fitness.StalledAfter)
+	limit := p.core.Timeout(threshold.Stall)
 	for pace.SleepUntilBeat(ctx, fitness.Tick) {
 		leads := p.core.Raft.State() == raft.Leader
 		// A leader with a wrong clock serves nothing on purpose, and has its own way to step down.

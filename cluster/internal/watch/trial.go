@@ -58,7 +58,7 @@ func (w *Watcher) tryConnection(m raft.Server, kind links.Trial) error {
 
 	probe := w.core.Peers.ProbeOne(w.core.Ctx, peer, w.core.NewProbeRequest())
 	if probe.Err != nil || timedOut && probe.RepliedAt.Sub(probe.SentAt) > timeout/trialRoundTrips {
-		return nil //nolint:nilerr // the trial says nothing about such a member
+		return nil // the trial says nothing about such a member
 	}
 	return err
 }

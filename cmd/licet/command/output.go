@@ -33,7 +33,8 @@ const (
 func (s *Session) printPage(fill func(*Page)) error {
 	p := s.newPage()
 	if p.AtTerminal() {
-		defer s.holdNotes(p.typesetter)()
+		release := s.holdNotes(p.typesetter)
+		defer release()
 	}
 
 	fill(p)

@@ -101,7 +101,7 @@ func (p *Page) Fields(pairs ...any) {
 
 	if p.AtTerminal() {
 		fields = slices.DeleteFunc(fields, func(f layout.Field) bool { return f.Value.Text == "" })
-		p.WriteString(layout.Fields(fields, p.Width()))
+		fmt.Fprint(p, layout.Fields(fields, p.Width()))
 	}
 }
 
@@ -168,7 +168,7 @@ func (p *Page) fitTable(header []string, rows [][]any) {
 	}
 
 	text, omitted := layout.Table(columns, p.Width())
-	p.WriteString(text)
+	fmt.Fprint(p, text)
 	for _, heading := range omitted {
 		if !slices.Contains(p.omitted, heading) {
 			p.omitted = append(p.omitted, heading)

@@ -67,10 +67,10 @@ func TestValuesForPeopleAndForScripts(t *testing.T) {
 }
 
 func TestRecentTimesAreRelative(t *testing.T) {
-	const halfHour = 30 * time.Minute
+	const step = 30 * time.Minute
 	got := printed(t, terminal, func(_ *command.Session, p *command.Page) {
 		now := time.Now()
-		p.Table([]string{"X"}, [][]any{{now.Add(-47*halfHour - 30*time.Second)}, {now.Add(49 * halfHour)}, {now.Add(-49 * halfHour)}})
+		p.Table([]string{"X"}, [][]any{{now.Add(-47*step - 30*time.Second)}, {now.Add(49 * step)}, {now.Add(-49 * step)}})
 	})
 	if !strings.HasPrefix(got, "X\n23 h 3") || strings.Count(got, " ago") != 1 || strings.Count(got, ":") != 2 {
 		t.Errorf("only the first time is within a day:\n%s", got)
@@ -81,7 +81,7 @@ func TestAnswerComesFirstAndNamesItsZoneOnce(t *testing.T) {
 	got := printed(t, terminal, func(s *command.Session, p *command.Page) {
 		s.Note("last updated at 2020-01-04T10:00:00Z")
 		p.Line("It ends at 2020-01-05T10:00:00Z.")
-		p.Line("licet join " + strings.Repeat("--a-flag ", 9))
+		p.Line("licet join %s", strings.Repeat("--a-flag ", 9))
 	})
 	want := "It ends on 5 Jan 2020, 11:00 CET.\nlicet join " + strings.Repeat("--a-flag ", 9) +
 		"\nnote: last updated on 4 Jan 2020, 11:00\n"

@@ -49,7 +49,7 @@ type Node struct {
 	AuditCopiers map[string]*export.Copier
 	backups      *backupScheduler
 	stranded     *strandedWatch
-	logs         *logBuffer
+	logs         io.Writer
 }
 
 var _ api.Node = Node{}

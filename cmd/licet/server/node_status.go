@@ -145,8 +145,8 @@ func roleOf(s cluster.Status) apiv1.Role {
 // Sample returns the node's own statistics, and those of the audit exporters, the backups and the API's certificate.
 func (n Node) Sample() metrics.Sample {
 	sample := n.Node.Sample()
-	if n.logs != nil {
-		sample.DroppedLogLines = n.logs.dropped.Load()
+	if buffer, isBuffered := n.logs.(*logBuffer); isBuffered {
+		sample.DroppedLogLines = buffer.dropped.Load()
 	}
 	if b := n.backups; b != nil {
 		sample.LastBackupAt = b.last.Load().Created

@@ -143,9 +143,8 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	given.reloadAndLog(log)
 	apiNode := Node{
 		Node: node, OnLeave: cancel, APICertificateNotAfter: httpTLS.NotAfter,
-		AuditCopiers: auditExports, backups: backups, stranded: stranded,
+		AuditCopiers: auditExports, backups: backups, stranded: stranded, logs: p.Logs,
 	}
-	apiNode.logs, _ = p.Logs.(*logBuffer)
 	meter.RegisterNode(apiNode.Sample)
 	handler, err := api.New(apiOptions(c, apiNode, tokens, issuer, meter, tracer, log))
 	if err != nil {

@@ -119,6 +119,7 @@ func TestNodeWithTheEnvironmentOfItsUnit(t *testing.T) {
 	}
 	node.MustSignal(syscall.SIGABRT)
 	exitStatus()
+	//nolint:misspell // the method has this name
 	if status, _ := node.Cmd.ProcessState.Sys().(syscall.WaitStatus); !status.Signaled() || status.CoreDump() {
 		t.Errorf("the node ended with %v", node.Cmd.ProcessState)
 	}

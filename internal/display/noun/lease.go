@@ -253,7 +253,7 @@ var TicketColumns = Table[ticket]{
 	{"", inConsole, "User", func(x ticket) any { return Person(x.User) }},
 	{"head start|priority", inDetails, "", ticketPriority},
 	{"ahead|requests ahead", inDetails, "", func(x ticket) any { return x.Ahead }},
-	{"estimated wait", inBoth, "", func(x ticket) any { return EstimatedWait(x) }},
+	{"estimated wait", inBoth, "", EstimatedWait},
 	{"state?", inList, "", func(x ticket) any { return x.State }},
 	{"waited", notInPlainList, "", func(x ticket) any { return humanize.FormatElapsed(time.Since(x.Since)) }},
 	{"pool!", notInPlainList, "", func(x ticket) any { return x.Pool }},

@@ -153,7 +153,7 @@ type Reader struct {
 }
 
 // Format formats a cell.
-func (r Reader) Format(value any) string { //nolint:cyclop // one case for each kind of value
+func (r Reader) Format(value any) string {
 	switch x := value.(type) {
 	case nil, string, Person:
 		return FormatValue(x)

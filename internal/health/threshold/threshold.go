@@ -10,7 +10,7 @@ import (
 
 // These make a node unhealthy, so that it is not promoted and doesn't lead.
 const (
-	// SlowWrite is a long wait for the Raft log. A vote needs three writes, so a slower disk misses elections.
+	// SlowWrite is a long wait for the Raft log. A vote needs three writes, so a slower disk delays elections.
 	SlowWrite = 500 * time.Millisecond
 	// SlowWakeUp is a long wait for a processor.
 	SlowWakeUp = 250 * time.Millisecond
@@ -18,6 +18,8 @@ const (
 	Tolerance = 6 * time.Second
 	// StuckWrite is a write that is enough by itself, because the cluster grants nothing meanwhile.
 	StuckWrite = 7 * time.Second
+	// Stall is how long a node's work may stand still. It is longer than StuckWrite, so a slow disk is known by then.
+	Stall = 10 * time.Second
 	// Silence is how long a node may go without hearing from the leader, with the default settings.
 	Silence = 2 * time.Second
 )

@@ -14,6 +14,7 @@ func TestManualAndAlertsHaveTheSameThresholds(t *testing.T) {
 			fmt.Sprintf("writes of %v seconds or more add up to %v seconds", SlowWrite.Seconds(), Tolerance.Seconds()),
 			fmt.Sprintf("one write takes %v seconds", StuckWrite.Seconds()),
 			fmt.Sprintf("waits of %v seconds or more add up to %v seconds", SlowWakeUp.Seconds(), Tolerance.Seconds()),
+			fmt.Sprintf("finishes none for %v seconds", Stall.Seconds()),
 			fmt.Sprintf("No message for %v seconds", Silence.Seconds()),
 			fmt.Sprintf("takes more than %d ms", WarnFlush.Milliseconds()),
 			fmt.Sprintf("More than %d entries", LagEntries),

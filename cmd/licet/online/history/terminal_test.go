@@ -106,7 +106,8 @@ func TestChargesHaveTotals(t *testing.T) {
 	report := &reports.Answer{
 		Currency: "EUR",
 		Charges: []reports.Charge{
-			{Payer: "lyon", Product: "cad", Amount: 1000.1}, {Payer: "lyon", Product: "cam", Amount: 0.2},
+			{Payer: "lyon", Product: "cad", Amount: 1000.1},
+			{Payer: "lyon", Product: "cam", Amount: 0.2},
 			{Payer: "paris", Product: "cad", Amount: 20},
 		},
 		Costs: []reports.Cost{{Product: "cad", Unused: 300}},
