@@ -91,7 +91,8 @@ func (c *company) startWaitingJobs(pool *Pool) {
 		next.ticket = 0
 		c.updateStats(&next.program, func(s *Service) { s.JobWait += c.now.Sub(next.firstRequest) })
 		c.scheduleAfter(claimDelay, func() {
-			claimed := c.sendFrom(pool.Site, next.duration, &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}})
+			body := &fsmpb.Body{Kind: &fsmpb.Body_ClaimOffer{ClaimOffer: claim}}
+			claimed := c.sendFrom(pool.Site, next.duration, body)
 			c.runJob(next, c.must(claimed), offered)
 		})
 	}

@@ -74,7 +74,9 @@ var _ raft.ConfigurationStore = (*Replica)(nil)
 
 // New returns a Replica with an empty state. It calls fail if it can't apply an entry.
 func New(steady func() time.Time, fail func(error)) *Replica {
-	r := &Replica{Work: new(fitness.Work), state: fsm.New(), steady: steady, stopNode: fail, waiters: map[chan struct{}]uint64{}}
+	r := &Replica{
+		Work: new(fitness.Work), state: fsm.New(), steady: steady, stopNode: fail, waiters: map[chan struct{}]uint64{},
+	}
 	r.view.Store(r.state.View())
 	return r
 }

@@ -70,7 +70,9 @@ func TestRecentTimesAreRelative(t *testing.T) {
 	const step = 30 * time.Minute
 	got := printed(t, terminal, func(_ *command.Session, p *command.Page) {
 		now := time.Now()
-		p.Table([]string{"X"}, [][]any{{now.Add(-47*step - 30*time.Second)}, {now.Add(49 * step)}, {now.Add(-49 * step)}})
+		p.Table([]string{"X"}, [][]any{
+			{now.Add(-47*step - 30*time.Second)}, {now.Add(49 * step)}, {now.Add(-49 * step)},
+		})
 	})
 	if !strings.HasPrefix(got, "X\n23 h 3") || strings.Count(got, " ago") != 1 || strings.Count(got, ":") != 2 {
 		t.Errorf("only the first time is within a day:\n%s", got)

@@ -248,7 +248,8 @@ var entryTemplates = []entryTemplate{
 	{kind: "create_token", condition: "person", verb: "assigned/assign", object: "{person:person} the role" + theRole},
 	{
 		kind: "create_token", verb: "created/create",
-		object: "a token[ {name}][ with the role {role}]" + theScope + "[, for pools {scope.pools}][, for {scope.user}]",
+		object: "a token[ {name}][ with the role {role}]" + theScope +
+			"[, for pools {scope.pools}][, for {scope.user}]",
 	},
 	{
 		kind: "revoke_token", condition: "person",

@@ -49,7 +49,8 @@ func TestTableGivesUpTheLeastUsefulFirst(t *testing.T) {
 func TestOneLongNameKeepsTheTable(t *testing.T) {
 	long := strings.Repeat("n", 30)
 	text, omitted := layout.Table([]*layout.Column{
-		column("ID", layout.Key, "1", "2"), column("USER", layout.Key, "ann", long), column("HOST", layout.Ordinary, "a", "b"),
+		column("ID", layout.Key, "1", "2"), column("USER", layout.Key, "ann", long),
+		column("HOST", layout.Ordinary, "a", "b"),
 	}, 36)
 	if want := "ID  USER  HOST\n1   ann   a\n2   " + long + "\n          b\n"; text != want || omitted != nil {
 		t.Errorf("got\n%swithout %q, want\n%s", text, omitted, want)
@@ -66,7 +67,8 @@ func TestTableFitsAndShortensNothing(t *testing.T) {
 		for i := range rapid.IntRange(1, 9).Draw(t, "columns") {
 			c := column(fmt.Sprint("H", i), layout.Rank(rapid.IntRange(-1, min(i-1, 1)).Draw(t, "rank")))
 			for range rows {
-				c.Cells = append(c.Cells, layout.Cell{Text: strings.Join(rapid.SliceOfN(word, 1, 5).Draw(t, "cell"), " ")})
+				words := rapid.SliceOfN(word, 1, 5).Draw(t, "cell")
+				c.Cells = append(c.Cells, layout.Cell{Text: strings.Join(words, " ")})
 			}
 			columns = append(columns, c)
 		}
@@ -102,8 +104,10 @@ func TestWrapKeepsTogetherWhatIsReadTogether(t *testing.T) {
 
 func TestReflowKeepsExamples(t *testing.T) {
 	const example = "  licet pool list --contract a-long-name\n"
-	got := layout.Reflow("One two three four five six\nseven.\n\n"+example+"  --all  one two three four\n         five\n", 20)
-	if want := "One two three four\nfive six seven.\n\n" + example + "  --all  one two\n         three four\n         five\n"; got != want {
+	const flag = "  --all  one two three four\n         five\n"
+	got := layout.Reflow("One two three four five six\nseven.\n\n"+example+flag, 20)
+	want := "One two three four\nfive six seven.\n\n" + example + "  --all  one two\n         three four\n         five\n"
+	if got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
 }

@@ -24,7 +24,7 @@ import (
 func Status() *cli.Command {
 	return command.Verb{
 		Name: "status", Usage: "show the health of the cluster", Run: showStatus,
-		Flags: command.WatchFlags(command.BoolFlag("all", "query all members, not only the endpoints, as on a terminal")),
+		Flags: command.WatchFlags(command.BoolFlag("all", "query all members, as a terminal always does")),
 		About: "The command also shows broken links between nodes, what the loss of each site would mean, how many\n" +
 			"seats would be lost in a network partition and, after an upgrade, whether you can still roll back.\n" +
 			"Exit code 6: no leader was found. Exit code 1: the nodes are inconsistent with each other.\n" +
@@ -56,8 +56,8 @@ func showStatus(s *command.Session) error {
 	}
 	snapshot := takeSnapshot(s, c, s.Bool("all") || s.AtTerminal())
 	if snapshot.PublicURL() != "" || !s.Bool("all") {
-		// Clients use the public URL or the endpoints, so it is no fault if a healthy member can't be reached at its own
-		// address.
+		// Clients use the public URL or the endpoints, so it is no fault if a healthy member can't be reached at its
+		// own address.
 		snapshot.DropIndirectNodes()
 	}
 	diagnosis := snapshot.Diagnose()

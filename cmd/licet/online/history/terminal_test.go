@@ -13,8 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/urfave/cli/v2"
-
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
@@ -79,8 +77,8 @@ func TestAuditListSkipsBookkeepingAndLosesNoEntry(t *testing.T) {
 
 // The row of a pool agrees with the days that a spreadsheet gets.
 func TestSparklineSumsUpTheDays(t *testing.T) {
-	file := officeFile(t)
-	days, err := csv.NewReader(strings.NewReader(run(t, nil, "report", "usage", "--from", "2026-07-01", "--file", file, "-o", "csv").Out)).ReadAll()
+	usage := []string{"report", "usage", "--from", "2026-07-01", "--file", officeFile(t)}
+	days, err := csv.NewReader(strings.NewReader(run(t, []string{"LICET_OUTPUT=csv"}, usage...).Out)).ReadAll()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +93,7 @@ func TestSparklineSumsUpTheDays(t *testing.T) {
 		idle += map[bool]string{true: "_", false: "[^_]"}[dayPeak == 0]
 	}
 
-	got := run(t, append(terminal, "LICET_FORCE_TTY=200"), "report", "usage", "--from", "2026-07-01", "--file", file).Out
+	got := run(t, append(terminal, "LICET_FORCE_TTY=200"), usage...).Out
 	want := fmt.Sprintf(`(?m)^%s +%d +[\d.]+ +\d+ +%d  %s$`, pool, peak, denials, idle)
 	if !regexp.MustCompile(want).MatchString(got) {
 		t.Errorf("no row matches %s:\n%s", want, got)
@@ -115,7 +113,7 @@ func TestChargesHaveTotals(t *testing.T) {
 	show := func(s *command.Session) error {
 		return s.PrintValue(nil, func(p *command.Page) { showCharges(p, "site", report) })
 	}
-	got := commandtest.CommandRunner(func() *cli.Command { return command.Verb{Name: "x", Run: show}.Command() })(t, terminal, "x")
+	got := commandtest.CommandRunner(command.Verb{Name: "x", Run: show}.Command)(t, terminal, "x")
 	want := "(unused) 300.00 EUR lyon 1,000.30 EUR paris 20.00 EUR Total 1,320.30 EUR"
 	if !strings.HasSuffix(strings.Join(strings.Fields(got.Out), " "), want) {
 		t.Errorf("got %+v, want the totals %s", got, want)

@@ -175,7 +175,8 @@ func showPoolAnswers(p *command.Page, explanation apiv1.Explanation) {
 		}
 		for _, c := range pool.Conditions {
 			if isFailed(c) {
-				rows = append(rows, []any{pool.Pool, p.ChooseWording("refuses|refuses|denies"), c.Code, noun.Prose(c.Detail)})
+				answer := p.ChooseWording("refuses|refuses|denies")
+				rows = append(rows, []any{pool.Pool, answer, c.Code, noun.Prose(c.Detail)})
 			}
 		}
 	}

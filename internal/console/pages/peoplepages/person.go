@@ -121,7 +121,8 @@ func (v *personView) addSeatTables() {
 		v.page.AddNote("warn", nil, "This page doesn't list all seats and requests.")
 	}
 	title := v.address("You have ", "Holds ") + CountSeats(v.Leases)
-	table := v.page.AddTable(title, "No program has a seat under the name "+v.Name+".", noun.MyLeaseColumns.Titles("")...)
+	table := v.page.AddTable(title, "No program has a seat under the name "+v.Name+".",
+		noun.MyLeaseColumns.Titles("")...)
 	if v.viewingSelf && len(v.Leases) > 0 {
 		table.Lead = "Did you leave a program open on another machine? " +
 			"Release its seat here so that somebody else can use it."

@@ -21,7 +21,8 @@ import (
 func LogReport(summary *logreport.Report) ([]byte, error) {
 	page := &ui.Page{
 		Title: "License usage from " + reportnoun.LogPeriod(summary),
-		Lead:  fmt.Sprintf("From %s lines of the license server's log.", humanize.GroupThousands(fmt.Sprint(summary.Lines))),
+		Lead: fmt.Sprintf("From %s lines of the license server's log.",
+			humanize.GroupThousands(fmt.Sprint(summary.Lines))),
 	}
 	// A package's entry already covers its components.
 	features := ui.Filter(summary.Features, func(x *logreport.FeatureUsage) bool { return x.Package == "" })
