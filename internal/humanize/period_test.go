@@ -45,7 +45,7 @@ func TestPeriods(t *testing.T) {
 	// Summer time begins on this Sunday, which has 23 hours.
 	paris, err := time.LoadLocation("Europe/Paris")
 	if err != nil {
-		t.Skip(err)
+		t.Fatal(err)
 	}
 	wantPeriod(t, Reading{}, inTokyo.In(paris), "today", "2027-03-27T23:00:00", "2027-03-28T22:00:00")
 	wantPeriod(t, Reading{}, inTokyo.In(paris), "this-week", "2027-03-21T23:00:00", "2027-03-28T22:00:00")

@@ -3,6 +3,7 @@ package command
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -97,7 +98,7 @@ func (p *Page) Fields(pairs ...any) {
 			fmt.Fprintf(w, "%s\t%s\n", key, Sanitise(text))
 		}
 	}
-	_ = w.Flush()
+	_ = w.Flush() // writing to a Buffer can't fail
 
 	if p.AtTerminal() {
 		fields = slices.DeleteFunc(fields, func(f layout.Field) bool { return f.Value.Text == "" })
@@ -153,27 +154,31 @@ func (p *Page) fitTable(header []string, rows [][]any) {
 	rows = slices.Clone(rows)
 	sortNaturally(rows, 0)
 	var columns []*layout.Column
+	zones, zonesOf := p.typesetter.zones, map[string][]string{}
 	for i, declared := range header {
+		p.typesetter.zones = nil
 		column := p.newColumn(declared, rows, i)
 		if column == nil {
 			continue
 		}
+		zonesOf[column.Heading.Text] = p.typesetter.zones
 		if len(columns) == 0 || p.Wide {
 			column.Rank = layout.Key
 		}
 		columns = append(columns, column)
 	}
-	if len(columns) == 0 {
-		return
-	}
 
 	text, omitted := layout.Table(columns, p.Width())
 	fmt.Fprint(p, text)
 	for _, heading := range omitted {
+		delete(zonesOf, heading) // the footer names only the zones of times that are shown
 		if !slices.Contains(p.omitted, heading) {
 			p.omitted = append(p.omitted, heading)
 		}
 	}
+
+	zones = append(zones, slices.Concat(slices.Collect(maps.Values(zonesOf))...)...)
+	p.typesetter.zones = slices.Compact(slices.Sorted(slices.Values(zones)))
 }
 
 // newColumn returns column i of a table, or nil if it is hidden or has no values.

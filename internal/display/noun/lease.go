@@ -418,7 +418,7 @@ var DenialColumns = Table[apiv1.Denial]{
 	{"host?", inList, "", func(x apiv1.Denial) any { return x.Client }},
 	{"last denied!", inList, "Last denied", func(x apiv1.Denial) any { return x.Last }},
 	{"times?", inList, "Times", func(x apiv1.Denial) any { return x.Times }},
-	{"state", inList, "State", func(x apiv1.Denial) any {
+	{"state!", inList, "State", func(x apiv1.Denial) any {
 		switch {
 		case x.Served != nil:
 			return "got a seat"

@@ -88,6 +88,9 @@ func widest(lines []string) (width int) {
 // Table lays out columns within a width, and returns the headings of those that it has left out. If even the key
 // columns don't fit, it writes each row as a block with one value on each line.
 func Table(columns []*Column, width int) (text string, omitted []string) {
+	if len(columns) == 0 {
+		return "", nil
+	}
 	for _, c := range columns {
 		c.measure(width)
 	}

@@ -65,7 +65,7 @@ func showSparklines(p *command.Page, query reports.Question, report *reports.Ans
 	times := slices.SortedFunc(maps.Keys(starts), time.Time.Compare)
 	room := min(max(p.Width()-nameWidth-otherColumns, fewestBars), mostBars)
 	perBar := (len(times) + room - 1) / room
-	bars := chooseScale(p, "_▁▂▃▄▅▆▇█", "_.-=+*#")
+	bars := chooseScale(p, "_▁▂▃▄▅▆▇", "_.-=+*#") // a full block would touch the row above
 
 	header, rows := reportnoun.UsageTotals(query.SplitBy).List(totals)
 	for i, total := range totals {

@@ -52,7 +52,10 @@ func readForTerminal(
 		return c.SearchAudit(s.Ctx(), page, options...)
 	}
 
-	page.Without = cmp.Or(page.Without, noun.InternalKinds)
+	page.Without = noun.InternalKinds
+	if s.Bool("changes") {
+		page.Without = noun.RoutineKinds + ",observe" // a monitored server's checkouts are no changes either
+	}
 	page.WithoutRenewals = true
 	forward := page.After != nil || !page.From.IsZero()
 	var shown apiv1.AuditList
