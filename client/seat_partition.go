@@ -190,7 +190,7 @@ func (s *Seat) retryAtQuorum(ctx context.Context, extended renewalResult, renewa
 	if err == nil && answer.Value.CutOff == "" || isLeaseGone(err) {
 		// Send later requests to the node that has answered.
 		s.client.preferredEndpoint.Store(&others.endpoints[others.preferredIndex()])
-		return renewalResult{answer: answer, err: err}
+		return renewalResult{answer: answer, err: err, homeExtension: seconds(extended.answer.Value.TTL)}
 	}
 	return extended
 }

@@ -175,6 +175,24 @@ func TestNobodyHearsOfWhatDoesNoHarm(t *testing.T) {
 	})
 }
 
+// S3: an isolated node remains a home node only while its extension runs, so a longer renewal by the quorum must not
+// postpone the next visit to it.
+func TestSeatReturnsHomeWithinTheExtension(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		x, _ := workAtLyon(t)
+		x.line(true, created(apiv1.Renewed{Lease: 7, TTL: 3600, Anchor: "a:1"}))
+		pass(100 * time.Second)
+
+		healed := time.Now()
+		x.line(false, nil)
+		pass(100 * time.Second)
+
+		if renewed := x.line(false, nil).Add(-4*time.Hour - 300*time.Second); renewed.Before(healed) {
+			t.Errorf("the last renewal through lyon was at %s, before the partition ended at %s", renewed, healed)
+		}
+	})
+}
+
 // A program that follows no events still tells its user, also in a pool that rides out nothing.
 func TestFailingRenewalsAreLogged(t *testing.T) {
 	var said bytes.Buffer

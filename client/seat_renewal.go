@@ -191,6 +191,8 @@ type renewalResult struct {
 	newLease          *apiv1.Lease
 	newLeaseSentAt    time.Duration
 	replacementDenied bool
+	// homeExtension is the length of the home node's extension, if another node has renewed the lease after it.
+	homeExtension time.Duration
 }
 
 // startRenewal sends a renewal in the background. It keeps the previous request id if that renewal's outcome is unknown
@@ -240,6 +242,10 @@ func (s *Seat) handleRenewal(result renewalResult) {
 		s.handleFailedRenewal(result.err)
 	default:
 		s.applyRenewal(s.renewalSentAt, result.answer.Value)
+		if result.homeExtension > 0 {
+			// The node stops being a home node when its extension expires (rule S3), so return to it before then.
+			s.renewAt = min(s.renewAt, s.renewalSentAt+result.homeExtension/renewalsPerTTL)
+		}
 	}
 }
 

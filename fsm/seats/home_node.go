@@ -291,11 +291,18 @@ func (t *Tables) MayExtendInPartition(id uint64) bool {
 	return ok && l.HomeNodes != nil || id > t.Counters.LastLease
 }
 
-// LeaseOutlasts reports whether a lease is gone, or was renewed until an extension's end on the lease clock.
-func (t *Tables) LeaseOutlasts(id uint64, extensionEndMs int64) bool {
+// LeaseOutlasts reports whether a lease is gone, or was renewed until the end of a node's extension on the lease clock.
+// While the node is a home node, only a renewal through it counts. Otherwise it would stop being one just after a
+// partition, although the client still relies on it (rule S3).
+func (t *Tables) LeaseOutlasts(id uint64, node string, extensionEndMs int64) bool {
 	l, ok := t.LeaseTable.Get(id)
 	if !ok {
 		return id <= t.Counters.LastLease // a higher id is not gone, but newer than the view
+	}
+	for _, anchor := range l.HomeNodes.GetAnchors() {
+		if anchor.Node == node {
+			return anchor.EndsMs >= extensionEndMs
+		}
 	}
 	return l.EndsMs >= extensionEndMs
 }

@@ -105,8 +105,8 @@ func TestHomeNodesInTime(t *testing.T) {
 	r.Take("p", 5, 1)
 	v = r.State.View()
 	Expect(t, "outlasts", []bool{
-		v.LeaseOutlasts(2, start+70_000), v.LeaseOutlasts(2, start+70_001), v.LeaseOutlasts(4, start+90_000),
-		v.LeaseOutlasts(6, 0),
+		v.LeaseOutlasts(2, AtLyon, start+70_000), v.LeaseOutlasts(2, AtLyon, start+70_001),
+		v.LeaseOutlasts(4, AtParis, start+90_000), v.LeaseOutlasts(6, AtLyon, 0),
 	}, []bool{true, false, true, false})
 	Expect(t, "may be extended", []bool{
 		v.MayExtendInPartition(2), v.MayExtendInPartition(4), v.MayExtendInPartition(5), v.MayExtendInPartition(6),

@@ -81,6 +81,8 @@ type record struct {
 
 // extension is a renewal that this node has granted without the cluster.
 type extension struct {
+	// node is this node's name in the lease.
+	node string
 	// endsMs is the lease's committed end, and index is the log index of the state that the node used. While the
 	// extension runs, confirmations stay before endsMs and at or below index.
 	endsMs int64
@@ -223,6 +225,7 @@ func (h *HomeNode) extendInMemory(renewal *fsmpb.Renew, nodeName string) (*fsmpb
 	// margin (withDrift) for clocks that run at slightly different speeds.
 	h.clock.recordExtension(steady.Add(ttl))
 	granted := extension{
+		node:        nodeName,
 		endsMs:      endsMs,
 		index:       view.Index(),
 		expiresAt:   steady.Add(withDrift(ttl)),
@@ -316,11 +319,11 @@ func (h *HomeNode) viewAndDraftRecord() (*fsm.View, record) {
 	return view, next
 }
 
-// dropExpiredExtensions forgets the extensions that have run out, or that a committed renewal now covers.
+// dropExpiredExtensions forgets the extensions that have run out, or that a renewal through this node now covers.
 func (h *HomeNode) dropExpiredExtensions(view *fsm.View) {
 	_, steady := h.options.Now()
 	maps.DeleteFunc(h.extensions, func(lease uint64, ext extension) bool {
-		return !steady.Before(ext.expiresAt) || view.LeaseOutlasts(lease, ext.expiresByMs)
+		return !steady.Before(ext.expiresAt) || view.LeaseOutlasts(lease, ext.node, ext.expiresByMs)
 	})
 }
 

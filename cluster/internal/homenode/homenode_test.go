@@ -77,10 +77,16 @@ func (w *world) restart() {
 
 func (w *world) commit(body *fsmpb.Body) {
 	w.t.Helper()
+	w.RecordOutcome(w.commitVia(name, body), w.now.Add(w.skew), w.now)
+	w.check(w.Save(true))
+}
+
+func (w *world) commitVia(node string, body *fsmpb.Body) *fsmpb.Outcome {
+	w.t.Helper()
 	index := w.state.View().Index() + 1
 	c, err := fsm.NewCommand("operator", fmt.Sprint(index), body)
 	w.check(err)
-	c.Anchor = name
+	c.Anchor = node
 	data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: w.now.UnixMilli(), Commands: []*fsmpb.Command{c}})
 	w.check(err)
 	outcomes, err := w.state.Apply(index, 1, data)
@@ -89,8 +95,7 @@ func (w *world) commit(body *fsmpb.Body) {
 		w.t.Fatalf("the command was rejected: %v", refusals.Detail(outcomes[0].Refusal))
 	}
 	w.view, w.applied = w.state.View(), w.now
-	w.RecordOutcome(outcomes[0], w.now.Add(w.skew), w.now)
-	w.check(w.Save(true))
+	return outcomes[0]
 }
 
 func (w *world) pass(d time.Duration) {
@@ -174,6 +179,24 @@ func TestRenewalOvertakesAnExtension(t *testing.T) {
 		w.IsExtending() {
 		t.Errorf("Confirm returned %v, %v; want the full confirmation and no running extension", c, err)
 	}
+}
+
+// S3: as a partition ends, a client can reach the quorum before its home node does. The node must remain a home node
+// until the next renewal, in case the partition returns.
+func TestRenewalElsewhereKeepsTheHomeNode(t *testing.T) {
+	w := newWorld(t)
+	w.pass(10 * time.Minute)
+	w.extends(true)
+	w.pass(5 * time.Second)
+	w.commitVia("paris/paris#0", &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renewal}})
+	w.confirms(false)
+
+	w.pass(15 * time.Second)
+	w.extends(true)
+
+	// A client that has moved for good asks for no further extension.
+	w.pass(61 * time.Second)
+	w.confirms(true)
 }
 
 // S2: the bound holds whatever the anchor's wall clock shows, and whenever it applied the entry.
