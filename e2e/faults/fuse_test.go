@@ -33,6 +33,8 @@ type fuseDisk struct {
 	spared int
 	// slow is how long changes and flushes take beyond what they take.
 	slow time.Duration
+	// slowFlush delays only the flushes.
+	slowFlush time.Duration
 	// hung is not nil while everything waits for it to be closed.
 	hung chan struct{}
 	// unflushed are the writes that a loss of power takes back, oldest first, by the number of the file.
@@ -90,7 +92,7 @@ func (d *fuseDisk) set(change func(*fuseDisk)) {
 // asUsual has the disk do what it is asked.
 func (d *fuseDisk) asUsual() {
 	d.set(func(d *fuseDisk) {
-		d.writes, d.flushes, d.torn, d.slow, d.spared = 0, 0, false, 0, 0
+		d.writes, d.flushes, d.torn, d.slow, d.slowFlush, d.spared = 0, 0, false, 0, 0, 0
 		if d.hung != nil {
 			close(d.hung)
 			d.hung = nil
@@ -141,6 +143,11 @@ func (d *fuseDisk) change(ctx context.Context) syscall.Errno {
 
 // flush is what comes before files are forced to the disk.
 func (d *fuseDisk) flush(ctx context.Context) syscall.Errno {
+	d.mu.Lock()
+	delay := d.slowFlush
+	d.mu.Unlock()
+	pause(ctx, delay)
+
 	if errno := d.wait(ctx, true); errno != 0 {
 		return errno
 	}

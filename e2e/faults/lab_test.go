@@ -104,6 +104,7 @@ const (
 	gossipTraffic
 	nodeTraffic
 	largePackets
+	newConnections // to the node port
 )
 
 // loss is packets of a kind that go from one node to another and do not arrive.
@@ -155,6 +156,8 @@ func (x loss) rules() string {
 		return from + " drop\n"
 	case largePackets:
 		return from + " meta length > 1200 drop\n"
+	case newConnections:
+		return fmt.Sprintf("%s tcp dport %d tcp flags & (syn|ack) == syn drop\n", from, x.to.Advertised())
 	case gossipTraffic:
 		return fmt.Sprintf("%s meta l4proto { tcp, udp } th dport %d drop\n%s meta l4proto { tcp, udp } th sport %d drop\n",
 			from, x.to.GossipPort, from, x.from.GossipPort)

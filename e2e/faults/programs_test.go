@@ -86,6 +86,21 @@ func startPrograms(c *Cluster) *programs {
 	return p
 }
 
+// refill replaces all jobs. Each pool then has a running job on each of two hosts, which shares that host's faults, and
+// a job that waits for one of their seats.
+func (p *programs) refill(a, b Host) {
+	p.finish(p.all...)
+
+	for _, pool := range []string{"desks", "rigs"} {
+		for _, host := range []Host{a, b} {
+			j := p.launch(host, pool, "--user", p.nextName(pool))
+			j.excuses = []string{"Not renewed"}
+			p.awaitStart(j)
+		}
+		p.start(pool, "Not renewed")
+	}
+}
+
 // start starts a job, which may have to wait for its seat.
 func (p *programs) start(pool string, excuses ...string) *runningJob {
 	p.c.T.Helper()

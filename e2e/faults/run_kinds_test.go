@@ -38,6 +38,8 @@ type faultKind struct {
 	often bool
 	// alone: nothing else goes on meanwhile. replaces: it may take a fresh node, of which a run has two.
 	alone, replaces bool
+	// paired: the plan adds one of secondFaults.
+	paired bool
 	// do makes it happen, and returns what ends it; nil if there is nothing that it could happen to.
 	do func(*faultRun, *plannedFault) (heal func())
 }
@@ -130,6 +132,10 @@ var faultTable = []faultKind{
 	{name: "starved", alone: true, diagnosis: "is starved", do: onNode("", (*faultRun).starve)},
 	{name: "small-mtu", alone: true, diagnosis: "accepts.*large packets", do: onNode("", (*faultRun).dropLargePackets)},
 	{name: "lost-dns", named: true, alone: true, diagnosis: "can't look up", do: onNode("", (*faultRun).loseDNS)},
+	// Pairs of faults.
+	{name: "slow-voter", disk: orderedDisk, alone: true, paired: true, do: withSecondFault((*faultRun).slowFlushes)},
+	{name: "blocked-log", alone: true, paired: true, do: withSecondFault((*faultRun).blockLog)},
+	{name: "firewall", alone: true, paired: true, do: withSecondFault((*faultRun).blockNewConnections)},
 	// Files of a node that is stopped.
 	{name: "damaged-log", alone: true, replaces: true, do: onNode("", func(r *faultRun, n *Node) func() { return r.damage(n, damageLog) })},
 	{

@@ -33,6 +33,8 @@ type plannedFault struct {
 	draw *rand.Rand
 	// point is a failpoint, if the fault is at one.
 	point string
+	// second is set if the kind is paired.
+	second *secondFault
 }
 
 func (p *faultPlan) String() string {
@@ -41,6 +43,9 @@ func (p *faultPlan) String() string {
 		text := f.kind.name
 		if f.point != "" {
 			text += " " + f.point
+		}
+		if f.second != nil {
+			text += " with " + f.second.name
 		}
 		if f.overlaps {
 			text = "+ " + text
@@ -78,6 +83,9 @@ func drawPlan(seed uint64) *faultPlan {
 		f.overlaps = i > 0 && draw.IntN(5) < 2 && !f.kind.alone && !p.faults[i-1].kind.alone
 		f.lasts = 300*time.Millisecond + time.Duration(draw.IntN(2200))*time.Millisecond
 		f.draw = rand.New(rand.NewPCG(seed, uint64(i+1)))
+		if f.kind.paired {
+			f.second = &secondFaults[f.draw.IntN(len(secondFaults))]
+		}
 	}
 	return p
 }
