@@ -202,7 +202,7 @@ func (n *Node) openRaft() error {
 	n.createRaftTransport(log)
 	// The transport wraps the log, so that a new entry wakes up replication to idle followers.
 	storage.Logs = n.core.Meter.TimeWrites(n.core.Transport.Logs())
-	storage.Votes = n.core.Meter.TimeVotes(storage.Votes, n.core.Transport.RecordVoteWrite)
+	storage.Votes = n.core.Meter.TimeVotes(storage.Votes, n.core.Transport.RecordOwnVote)
 	config := newRaftConfig(o, log)
 	if n.core.Raft, err = storage.NewRaft(config, n.core.Replica, n.core.Transport); err != nil {
 		select {
@@ -231,6 +231,7 @@ func (n *Node) createRaftTransport(log hclog.Logger) {
 	n.core.Transport = raftnet.New(n.core.Links.Observe(n.guard.FilteredRaftLayer()), log, raftnet.Options{
 		HeartbeatTimeout: o.HeartbeatTimeout,
 		ElectionTimeout:  o.ElectionTimeout,
+		LastWrite:        n.core.Meter.LastWrite,
 		Stopped:          n.core.Stopped,
 		Logs:             n.core.Logs,
 		DialAddress:      transport.NodeAddress[raft.ServerID, raft.ServerAddress],

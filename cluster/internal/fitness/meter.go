@@ -58,6 +58,7 @@ type Meter struct {
 	mu              sync.Mutex
 	disk, processor gauge
 	writingSince    time.Time // zero between writes
+	lastWrite       time.Duration
 	progress
 }
 
@@ -104,41 +105,56 @@ type timedLogs struct {
 }
 
 func (t timedLogs) StoreLogs(entries []*raft.Log) error {
-	end := t.beginWrite()
-	defer end()
+	defer t.beginWrite().endWrite()
 	return t.LogStore.StoreLogs(entries)
 }
 
-// TimeVotes returns a store whose writes are measured, and also reported to onWrite.
-func (m *Meter) TimeVotes(votes raft.StableStore, onWrite func(took time.Duration)) raft.StableStore {
-	return timedVotes{votes, m, onWrite}
+// TimeVotes returns a store whose writes are measured. It calls onVote when a vote is complete.
+func (m *Meter) TimeVotes(votes raft.StableStore, onVote func()) raft.StableStore {
+	return timedVotes{votes, m, onVote}
 }
 
 type timedVotes struct {
 	raft.StableStore
 	*Meter
-	onWrite func(time.Duration)
+	onVote func()
 }
 
-// SetUint64 writes a term. Each vote has two such writes, and a third that is no slower.
+// SetUint64 writes a term.
 func (t timedVotes) SetUint64(key []byte, value uint64) error {
-	end := t.beginWrite()
-	defer func() { t.onWrite(end()) }()
+	defer t.beginWrite().endWrite()
 	return t.StableStore.SetUint64(key, value)
 }
 
-// beginWrite measures a write until end is called. Raft writes from one goroutine.
-func (m *Meter) beginWrite() (end func() time.Duration) {
+// Set writes the candidate, which is the last part of a vote.
+func (t timedVotes) Set(key, value []byte) error {
+	defer t.onVote()
+	defer t.beginWrite().endWrite()
+	return t.StableStore.Set(key, value)
+}
+
+// LastWrite returns how long the last write took, or the one that is under way if that is longer.
+func (m *Meter) LastWrite() (took time.Duration, underWay bool) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if m.writingSince.IsZero() {
+		return m.lastWrite, false
+	}
+	return max(m.lastWrite, time.Since(m.writingSince)), true
+}
+
+// beginWrite starts to measure a write. Raft writes from one goroutine.
+func (m *Meter) beginWrite() *Meter {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.writingSince = time.Now()
+	return m
+}
 
-	return func() time.Duration {
-		m.mu.Lock()
-		defer m.mu.Unlock()
-		took := time.Since(m.writingSince)
-		m.disk.recordWrite(took)
-		m.writingSince = time.Time{}
-		return took
-	}
+func (m *Meter) endWrite() {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.lastWrite = time.Since(m.writingSince)
+	m.disk.recordWrite(m.lastWrite)
+	m.writingSince = time.Time{}
 }

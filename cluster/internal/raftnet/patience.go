@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // A vote takes three writes, so a disk that is fast enough to commit entries can be too slow for the election timeout.
@@ -23,9 +25,8 @@ type patience struct {
 	preVotes map[raft.ServerID]uint64
 	// overdue counts the promised votes that are late.
 	overdue int
-	// ownWrite is how long this node's last write of a vote took, until it is forgotten.
-	ownWrite time.Duration
-	forget   *time.Timer
+	// ownVote is how long this node's own vote may take, while it is about to store that on a slow disk.
+	ownVote time.Duration
 }
 
 // changePatience calls change under the lock, and passes the resulting timeout to Raft.
@@ -38,9 +39,8 @@ func (t Transport) changePatience(change func(*patience)) {
 		return
 	}
 
-	const writesPerVote = 4 // one more than it takes
 	config := r.ReloadableConfig()
-	timeout := max(p.usual, min(writesPerVote*p.ownWrite, maxVoteTimeouts*p.usual))
+	timeout := max(p.usual, min(p.ownVote, maxVoteTimeouts*p.usual))
 	if p.overdue > 0 {
 		timeout = maxVoteTimeouts * p.usual
 	}
@@ -56,24 +56,38 @@ func (t Transport) changePatience(change func(*patience)) {
 	_, _ = r.ReloadConfig(raised), r.ReloadConfig(config) // both are valid, because Raft has accepted the usual timeout
 }
 
-// RecordVoteWrite notes how long this node took to store its term or its vote. A slow candidate needs that much time
-// before it can count any votes.
-func (t Transport) RecordVoteWrite(took time.Duration) {
+// RecordOwnVote notes that this node has stored its vote, and can now count the others.
+func (t Transport) RecordOwnVote() { t.changePatience(func(p *patience) { p.ownVote = 0 }) }
+
+// recordPreVote notes a promised vote. Raft may now begin the election, and does nothing else until it has stored its
+// own vote.
+func (t Transport) recordPreVote(id raft.ServerID, term uint64) {
+	const writesPerVote = 4 // one more than it takes
+	isSlow := false
 	t.changePatience(func(p *patience) {
-		p.ownWrite = took
-		if p.forget != nil {
-			p.forget.Stop()
+		p.preVotes[id] = term
+		if t.options.LastWrite != nil && t.isCandidateFor(term-1) { // a late pre-vote changes nothing
+			took, _ := t.options.LastWrite()
+			p.ownVote = writesPerVote * took
+			isSlow = p.ownVote > p.usual
 		}
-		p.forget = time.AfterFunc(2*maxVoteTimeouts*p.usual, func() {
-			t.changePatience(func(p *patience) { p.ownWrite = 0 })
-		})
 	})
+
+	if isSlow {
+		// Raft picks at random among what is ready, and must see the new timeout before the pre-vote.
+		pace.Sleep(t.ctx, t.options.ElectionTimeout/50)
+	}
 }
 
-func (t Transport) recordPreVote(id raft.ServerID, term uint64) {
-	t.patience.mu.Lock()
-	defer t.patience.mu.Unlock()
-	t.patience.preVotes[id] = term
+// isStoringOwnVote reports whether this candidate is waiting for a slow disk. It then refuses pre-votes. Raft would
+// grant them just before it counts its votes, and so end the term that it has won.
+func (t Transport) isStoringOwnVote() bool {
+	r := t.attachedRaft.Load()
+	if r == nil || r.State() != raft.Candidate || t.options.LastWrite == nil {
+		return false
+	}
+	took, underWay := t.options.LastWrite()
+	return underWay && took > t.options.ElectionTimeout/10
 }
 
 // awaitVote asks for a vote. If the voter has just granted a pre-vote, it is alive, so the election waits for it.

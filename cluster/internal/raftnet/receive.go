@@ -42,7 +42,8 @@ func (t Transport) receive() {
 				args.ID = t.candidateID(args.ID)
 				args.LeadershipTransfer = args.LeadershipTransfer || t.silentLeader() != ""
 			case *raft.RequestPreVoteRequest:
-				if args.Term == 0 { // from OpenSpareConnection, and Raft would log a rejection
+				// Term 0 is from OpenSpareConnection, and Raft would log a rejection.
+				if args.Term == 0 || t.isStoringOwnVote() {
 					message.Respond(new(raft.RequestPreVoteResponse), nil)
 					continue
 				}

@@ -72,6 +72,8 @@ type Transport struct {
 type Options struct {
 	// These are Raft's settings, from which the transport's timeouts follow.
 	HeartbeatTimeout, ElectionTimeout time.Duration
+	// LastWrite says how long a write to the disk takes at present, and whether one is under way. It may be nil.
+	LastWrite func() (took time.Duration, underWay bool)
 	// Stopped is closed before Raft shuts down.
 	Stopped <-chan struct{}
 	// Logs is Raft's log.
