@@ -154,6 +154,39 @@ func (s *slowVoter) SetUint64(key []byte, value uint64) error {
 	return s.slowStore.SetUint64(key, value)
 }
 
+func startSlowVoters(t *testing.T) ([]*site, map[*site]*slowVoter) {
+	list, disks := sites(t, 3), map[*site]*slowVoter{}
+	for _, s := range list {
+		disk := new(slowVoter)
+		disk.InmemStore, disks[s] = raft.NewInmemStore(), disk
+		s.options.OpenStore = func() (cluster.Store, error) { return disk, nil }
+		s.start()
+	}
+	return list, disks
+}
+
+// A follower that took each entry in a write of its own would be minutes behind when the cluster needs it.
+func TestSlowFollowerKeepsUp(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list, disks := startSlowVoters(t)
+		leader := leaderOf(t, list)
+		rest := others(list, leader)
+		leader.propose(putContract(t, 1))
+		disks[rest[0]].delay.Store(int64(2 * time.Second))
+
+		stop := keepWriting(t, leader)
+		pace.Sleep(t.Context(), time.Minute)
+		stop()
+		rest[1].stop()
+
+		began := time.Now()
+		leader.propose(putContract(t, 2))
+		if took := time.Since(began); took > 10*time.Second {
+			t.Errorf("a write took %s", took)
+		}
+	})
+}
+
 func TestSlowVotersElectALeader(t *testing.T) {
 	for name, c := range map[string]struct {
 		slow, behind int
@@ -165,13 +198,7 @@ func TestSlowVotersElectALeader(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			virtually(t, func(t *testing.T) {
-				list, disks := sites(t, 3), map[*site]*slowVoter{}
-				for _, s := range list {
-					disk := new(slowVoter)
-					disk.InmemStore, disks[s] = raft.NewInmemStore(), disk
-					s.options.OpenStore = func() (cluster.Store, error) { return disk, nil }
-					s.start()
-				}
+				list, disks := startSlowVoters(t)
 				leader := leaderOf(t, list)
 				rest := others(list, leader)
 				leader.propose(putContract(t, 1))

@@ -48,6 +48,8 @@ type member struct {
 	// responds is about the last round. fitSince is zero unless the member is healthy and has caught up.
 	responds bool
 	fitSince time.Time
+	// owes is the end of the leader's log two rounds ago, and one round ago.
+	owes [2]uint64
 }
 
 // Pilot is safe for concurrent use.
@@ -131,6 +133,10 @@ func (p *Pilot) record(answers map[string]peers.ProbeResult) {
 		if m.responds {
 			m.reply, m.heardAt = reply, now
 		}
+		if m.responds && reply.LastIndex < m.owes[0] {
+			p.core.Transport.SendBatchesTo(server.ID)
+		}
+		m.owes = [2]uint64{m.owes[1], p.lastIndex}
 		m.fitSince = cmp.Or(m.fitSince, now)
 		if !observer.Judge(id, reply).Healthy || !p.hasCaughtUp(reply) {
 			m.fitSince = time.Time{}

@@ -2,6 +2,7 @@ package raftnet
 
 import (
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -17,6 +18,9 @@ import (
 
 // line is what a leader knows about its line to one follower. It is safe for concurrent use.
 type line struct {
+	// batchesUntil is nil unless the follower has lagged recently; see SendBatchesTo.
+	batchesUntil atomic.Pointer[time.Time]
+
 	mu sync.Mutex
 	// fullUntil is when half the slowest supported bandwidth would have carried the last transfers.
 	fullUntil time.Time

@@ -10,6 +10,9 @@ import (
 
 // AppendEntriesPipeline implements raft.Transport.
 func (t Transport) AppendEntriesPipeline(id raft.ServerID, target raft.ServerAddress) (raft.AppendPipeline, error) {
+	if t.lineTo(id).needsBatches() {
+		return nil, raft.ErrPipelineReplicationNotSupported
+	}
 	p, err := t.NetworkTransport.AppendEntriesPipeline(id, t.options.DialAddress(id, target))
 	if err != nil {
 		return nil, err
@@ -30,6 +33,25 @@ type commitUpdate struct{ term, previousIndex, previousTerm, commitIndex uint64 
 // errPipelineFull makes Raft continue without the pipeline.
 var errPipelineFull = errors.New("the follower's answers are not being read")
 
+// errFollowerLags also makes Raft continue without the pipeline.
+var errFollowerLags = errors.New("the follower lags, and gets its entries in batches for now")
+
+// SendBatchesTo stops using the pipeline to a follower for a while. A follower writes each message of a pipeline to its
+// disk separately, so a slow one would fall behind by minutes. One message at a time carries all that is new.
+func (t Transport) SendBatchesTo(id raft.ServerID) {
+	const batchFor = 30 * time.Second
+	t.lineTo(id).batchesUntil.Store(new(time.Now().Add(batchFor)))
+}
+
+func (l *line) needsBatches() bool {
+	until := l.batchesUntil.Load()
+	if until != nil && time.Now().After(*until) {
+		l.batchesUntil.CompareAndSwap(until, nil)
+		return false
+	}
+	return until != nil
+}
+
 // pipeline wraps Raft's pipeline to one follower, and skips redundant commit updates. Raft calls it from one goroutine.
 type pipeline struct {
 	raft.AppendPipeline
@@ -48,6 +70,9 @@ type pipeline struct {
 func (p *pipeline) AppendEntries(
 	args *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse,
 ) (raft.AppendFuture, error) {
+	if p.line.needsBatches() {
+		return nil, errFollowerLags
+	}
 	if redundant := p.recordAttempt(args); redundant {
 		if due := p.pauseWhileIdle(args.PrevLogEntry, args.LeaderCommitIndex); !due {
 			return nil, nil //nolint:nilnil // see above
