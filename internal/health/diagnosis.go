@@ -86,14 +86,18 @@ func (s *Snapshot) Diagnose() Diagnosis {
 	return diagnosis
 }
 
+// adviseOnSilent returns the next step for a node that has given no status.
+func (s *Snapshot) adviseOnSilent(node Node) string {
+	if absent := s.absentMembers(); len(absent) == 1 && len(s.Nodes) == len(s.Statuses())+1 {
+		return adviseOnAbsent(absent[0].ID) // one endpoint and one member are silent, so they are the same
+	}
+	return cmp.Or(node.Failure.Next, "Start the node, or check its log.")
+}
+
 func (p *Problems) checkNodeResponse(s *Snapshot, node Node) {
 	status := node.Status
 	if status == nil {
-		next := cmp.Or(node.Failure.Next, "Start the node, or check its log.")
-		if absent := s.absentMembers(); len(absent) == 1 && len(s.Nodes) == len(s.Statuses())+1 {
-			next = adviseOnAbsent(absent[0].ID) // one endpoint and one member are silent, so they are the same
-		}
-		p.add(next, "%s", node.Failure.Detail)
+		p.add(s.adviseOnSilent(node), "%s", node.Failure.Detail)
 		return
 	}
 	if status.Clock != nil && !status.Clock.Believed {

@@ -22,7 +22,7 @@ import (
 func (r *Report) checkNodes(s *Snapshot) {
 	for _, node := range s.Nodes {
 		if node.Status == nil {
-			r.Fail("node", node.Failure.Next, "%s", node.Failure.Detail)
+			r.Fail("node", s.adviseOnSilent(node), "%s", node.Failure.Detail)
 			continue
 		}
 		var problems Problems

@@ -142,7 +142,7 @@ func AsFailure(err error) (*Failure, []byte) {
 // would blame the cluster.
 func explainInterruption(err error) {
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == client.CodeUnreachable {
-		e.Detail, e.Next = "The command was interrupted before a license server had responded.", "Run it again."
+		e.Detail, e.Next = "The command was interrupted while it was waiting for a license server.", "Run it again."
 	}
 }
 

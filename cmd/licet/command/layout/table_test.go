@@ -106,7 +106,8 @@ func TestReflowKeepsExamples(t *testing.T) {
 	const example = "  licet pool list --contract a-long-name\n"
 	const flag = "  --all  one two three four\n         five\n"
 	got := layout.Reflow("One two three four five six\nseven.\n\n"+example+flag, 20)
-	want := "One two three four\nfive six seven.\n\n" + example + "  --all  one two\n         three four\n         five\n"
+	want := "One two three four\nfive six seven.\n\n" + example +
+		"  --all  one two\n         three four\n         five\n"
 	if got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
