@@ -93,10 +93,7 @@ func (p Program) Run(ctx context.Context, args []string, streams Streams) int {
 		text = WithPriority(PriorityError, text)
 	}
 	_, _ = io.WriteString(streams.Err, text) // a failure here can't be reported
-	if code == ExitUsage && streams.Supervised() {
-		return ExitSupervisedUsage
-	}
-	return code
+	return streams.ExitStatus(code)
 }
 
 // The prefixes that give a line its priority in systemd's journal, as in sd-daemon(3).

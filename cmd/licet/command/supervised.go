@@ -10,3 +10,11 @@ const ExitSupervisedUsage = 78
 
 // Supervised reports whether a service manager runs this command.
 func (s Streams) Supervised() bool { return s.Getenv(SupervisedVariable) == "1" }
+
+// ExitStatus returns the status with which the process exits after an error of licet's own.
+func (s Streams) ExitStatus(code int) int {
+	if code == ExitUsage && s.Supervised() {
+		return ExitSupervisedUsage
+	}
+	return code
+}

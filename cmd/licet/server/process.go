@@ -508,7 +508,7 @@ func runServer(s *command.Session) error {
 		s.Note("the node stays down (exit code %d); fix the cause, then restart it", code)
 		<-s.Ctx().Done()
 	}
-	return command.ProgramExit{Code: code}
+	return command.ProgramExit{Code: s.ExitStatus(code)}
 }
 
 func loadConfigAndRun(s *command.Session) error {
