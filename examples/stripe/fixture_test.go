@@ -53,6 +53,11 @@ func newFixture(t *testing.T) *fixture {
 	t.Chdir(t.TempDir())
 	t.Setenv("HOME", t.TempDir())
 	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	for _, variable := range os.Environ() {
+		if name, _, _ := strings.Cut(variable, "="); strings.HasPrefix(name, "LICET_") {
+			t.Setenv(name, "") // the developer's settings could name a real cluster
+		}
+	}
 	f.startNode(t)
 	f.licet(t, "vendor keygen --name north")
 	check(t, os.WriteFile("limits.yaml", []byte("{products: {cad: 1000, cam: 1000}, until: 9999-12-31}"), 0o600))
