@@ -2,6 +2,9 @@ module github.com/licet/licet
 
 go 1.26.0
 
+// `make site` copies the examples there.
+ignore ./site
+
 // Each module that is required directly says why it is there, and why its version is pinned, if it is. `go mod why -m MODULE` says who needs the others.
 require (
 	github.com/KimMachineGun/automemlimit v1.0.2 // the memory limit of a container, under both versions of cgroups
