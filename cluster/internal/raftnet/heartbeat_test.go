@@ -49,8 +49,14 @@ func (s stalling) SetUint64(key []byte, value uint64) error {
 // starts an election.
 func loneVoter(t *testing.T, disk stalling, other raft.Server) (*raft.Raft, *raft.NetworkTransport) {
 	t.Helper()
+	return loneVoterWith(t, Options{}, disk, other)
+}
+
+func loneVoterWith(t *testing.T, o Options, disk stalling, other raft.Server) (*raft.Raft, *raft.NetworkTransport) {
+	t.Helper()
+	o.Logs, o.DialAddress = disk, plainAddress
 	wire := raft.NewNetworkTransportWithLogger(loop{make(chan net.Conn)}, 0, time.Minute, hclog.NewNullLogger())
-	trans := wrap(wire, Options{Logs: disk, DialAddress: plainAddress})
+	trans := wrap(wire, o)
 	snapshots := raft.NewInmemSnapshotStore()
 	c := raft.DefaultConfig()
 	c.LocalID, c.Logger, c.HeartbeatTimeout, c.ElectionTimeout = "voter", hclog.NewNullLogger(), time.Hour, time.Hour

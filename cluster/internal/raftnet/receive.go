@@ -27,6 +27,10 @@ func (t Transport) receive() {
 		case message := <-t.NetworkTransport.Consumer():
 			switch args := message.Command.(type) {
 			case *raft.AppendEntriesRequest:
+				if t.delaysElection(args) {
+					message.Respond(nil, errLeaderSilent)
+					continue
+				}
 				t.lastAppend.Store(&AppendSummary{
 					Term:          args.Term,
 					PreviousIndex: args.PrevLogEntry,
@@ -64,6 +68,29 @@ func (t Transport) receive() {
 	}
 }
 
+// arrival is the term of a message, and when it arrived.
+type arrival struct {
+	term uint64
+	at   time.Time
+}
+
+var errLeaderSilent = errors.New("the leader's heartbeats have stopped, and another voter stands for election")
+
+// delaysElection reports whether an append is left over from a leader that is gone. A slow disk can take minutes to
+// write what the connection still holds, and Raft refuses to vote until then. Dropping a message is always safe.
+func (t Transport) delaysElection(args *raft.AppendEntriesRequest) bool {
+	heard, candidate := t.lastHeartbeat.Load(), t.lastRival.Load()
+	if heard == nil || candidate == nil || t.options.LastWrite == nil {
+		return false
+	}
+	leaderIsSilent := heard.term == args.Term && time.Since(heard.at) >= t.options.HeartbeatTimeout
+	if !leaderIsSilent || candidate.receivedAt.Before(heard.at) {
+		return false
+	}
+	took, _ := t.options.LastWrite()
+	return took > t.options.ElectionTimeout/10
+}
+
 // deliver waits until Raft's main loop takes a message.
 func (t Transport) deliver(message raft.RPC) {
 	select {
@@ -91,6 +118,7 @@ func (t Transport) handleHeartbeat(message raft.RPC) {
 		t.deliver(message)
 		return
 	}
+	t.lastHeartbeat.Store(&arrival{args.Term, time.Now()})
 	header := raft.RPCHeader{ProtocolVersion: args.ProtocolVersion}
 	message.Respond(&raft.AppendEntriesResponse{RPCHeader: header, Term: args.Term, Success: true}, nil)
 	// The main loop must still see the heartbeat, or it would start an election. Its response is discarded.

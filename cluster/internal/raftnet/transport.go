@@ -57,9 +57,10 @@ type Transport struct {
 	// abstains keeps this node from standing for election.
 	abstains *atomic.Bool
 	// received passes incoming messages to Raft. lastAppend describes the latest append.
-	received   chan raft.RPC
-	lastAppend *atomic.Pointer[AppendSummary]
-	lastRival  *atomic.Pointer[rival]
+	received      chan raft.RPC
+	lastAppend    *atomic.Pointer[AppendSummary]
+	lastHeartbeat *atomic.Pointer[arrival]
+	lastRival     *atomic.Pointer[rival]
 	// heartbeats holds a heartbeat that has been answered but not yet passed to Raft.
 	heartbeats chan raft.RPC
 	// snapshots gets each snapshot once all of it has arrived.
@@ -108,6 +109,7 @@ func wrap(network *raft.NetworkTransport, o Options) Transport {
 		abstains:         new(atomic.Bool),
 		received:         make(chan raft.RPC),
 		lastAppend:       new(atomic.Pointer[AppendSummary]),
+		lastHeartbeat:    new(atomic.Pointer[arrival]),
 		lastRival:        new(atomic.Pointer[rival]),
 		heartbeats:       make(chan raft.RPC, 1),
 		snapshots:        make(chan raft.RPC),
