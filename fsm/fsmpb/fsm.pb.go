@@ -4627,6 +4627,7 @@ type Record struct {
 	//	*Record_Sighting
 	//	*Record_FormerPool
 	//	*Record_Block
+	//	*Record_Rename
 	//	*Record_Token
 	//	*Record_Delivery
 	//	*Record_Webhook
@@ -4891,6 +4892,15 @@ func (x *Record) GetBlock() *BlockRecord {
 	return nil
 }
 
+func (x *Record) GetRename() *RenameRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_Rename); ok {
+			return x.Rename
+		}
+	}
+	return nil
+}
+
 func (x *Record) GetToken() *TokenRecord {
 	if x != nil {
 		if x, ok := x.Kind.(*Record_Token); ok {
@@ -5122,6 +5132,10 @@ type Record_Block struct {
 	Block *BlockRecord `protobuf:"bytes,50,opt,name=block,proto3,oneof"`
 }
 
+type Record_Rename struct {
+	Rename *RenameRecord `protobuf:"bytes,51,opt,name=rename,proto3,oneof"`
+}
+
 type Record_Token struct {
 	Token *TokenRecord `protobuf:"bytes,60,opt,name=token,proto3,oneof"`
 }
@@ -5228,6 +5242,8 @@ func (*Record_Sighting) isRecord_Kind() {}
 func (*Record_FormerPool) isRecord_Kind() {}
 
 func (*Record_Block) isRecord_Kind() {}
+
+func (*Record_Rename) isRecord_Kind() {}
 
 func (*Record_Token) isRecord_Kind() {}
 
@@ -7484,7 +7500,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	" \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\awaiting\x12<\n" +
 	"\tactivated\x18\xf0\x01 \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\tactivated\x12\x14\n" +
 	"\x05moved\x182 \x01(\x04R\x05moved\x124\n" +
-	"\ablocked\x18\v \x03(\v2\x1a.licet.fsm.v1.BlockChangedR\ablocked\"\xa8\x11\n" +
+	"\ablocked\x18\v \x03(\v2\x1a.licet.fsm.v1.BlockChangedR\ablocked\"\xde\x11\n" +
 	"\x06Record\x12.\n" +
 	"\x04meta\x18\x01 \x01(\v2\x18.licet.fsm.v1.MetaRecordH\x00R\x04meta\x12:\n" +
 	"\bcontract\x18\x02 \x01(\v2\x1c.licet.fsm.v1.ContractRecordH\x00R\bcontract\x12:\n" +
@@ -7509,7 +7525,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\bsighting\x180 \x01(\v2\x1c.licet.fsm.v1.SightingRecordH\x00R\bsighting\x12A\n" +
 	"\vformer_pool\x181 \x01(\v2\x1e.licet.fsm.v1.FormerPoolRecordH\x00R\n" +
 	"formerPool\x121\n" +
-	"\x05block\x182 \x01(\v2\x19.licet.fsm.v1.BlockRecordH\x00R\x05block\x121\n" +
+	"\x05block\x182 \x01(\v2\x19.licet.fsm.v1.BlockRecordH\x00R\x05block\x124\n" +
+	"\x06rename\x183 \x01(\v2\x1a.licet.fsm.v1.RenameRecordH\x00R\x06rename\x121\n" +
 	"\x05token\x18< \x01(\v2\x19.licet.fsm.v1.TokenRecordH\x00R\x05token\x12:\n" +
 	"\bdelivery\x18F \x01(\v2\x1c.licet.fsm.v1.DeliveryRecordH\x00R\bdelivery\x127\n" +
 	"\awebhook\x18G \x01(\v2\x1b.licet.fsm.v1.WebhookRecordH\x00R\awebhook\x12.\n" +
@@ -7913,18 +7930,19 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*SightingRecord)(nil),        // 169: licet.fsm.v1.SightingRecord
 	(*FormerPoolRecord)(nil),      // 170: licet.fsm.v1.FormerPoolRecord
 	(*BlockRecord)(nil),           // 171: licet.fsm.v1.BlockRecord
-	(*ToldRecord)(nil),            // 172: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 173: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 174: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 175: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 176: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 177: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 178: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 179: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 180: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 181: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 182: licet.fsm.v1.OwnSeats
-	(*Sale)(nil),                  // 183: licet.fsm.v1.Sale
+	(*RenameRecord)(nil),          // 172: licet.fsm.v1.RenameRecord
+	(*ToldRecord)(nil),            // 173: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 174: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 175: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 176: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 177: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 178: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 179: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 180: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 181: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 182: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 183: licet.fsm.v1.OwnSeats
+	(*Sale)(nil),                  // 184: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -8122,55 +8140,56 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	169, // 192: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
 	170, // 193: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
 	171, // 194: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
-	144, // 195: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	147, // 196: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	148, // 197: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	172, // 198: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	47,  // 199: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	173, // 200: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	174, // 201: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	115, // 202: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	144, // 203: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	175, // 204: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	176, // 205: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	177, // 206: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	178, // 207: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	37,  // 208: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	154, // 209: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	19,  // 210: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	179, // 211: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	35,  // 212: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	180, // 213: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	181, // 214: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	33,  // 215: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	34,  // 216: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	37,  // 217: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	182, // 218: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	42,  // 219: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	37,  // 220: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	40,  // 221: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	114, // 222: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	121, // 223: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	183, // 224: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
-	114, // 225: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
-	38,  // 226: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
-	114, // 227: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
-	39,  // 228: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
-	41,  // 229: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	41,  // 230: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	114, // 231: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	114, // 232: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	114, // 233: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	114, // 234: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	114, // 235: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	44,  // 236: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
-	114, // 237: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
-	26,  // 238: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	239, // [239:239] is the sub-list for method output_type
-	239, // [239:239] is the sub-list for method input_type
-	239, // [239:239] is the sub-list for extension type_name
-	239, // [239:239] is the sub-list for extension extendee
-	0,   // [0:239] is the sub-list for field type_name
+	172, // 195: licet.fsm.v1.Record.rename:type_name -> licet.fsm.v1.RenameRecord
+	144, // 196: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	147, // 197: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	148, // 198: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	173, // 199: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	47,  // 200: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	174, // 201: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	175, // 202: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	115, // 203: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	144, // 204: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	176, // 205: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	177, // 206: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	178, // 207: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	179, // 208: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	37,  // 209: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	154, // 210: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	19,  // 211: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	180, // 212: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	35,  // 213: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	181, // 214: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	182, // 215: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	33,  // 216: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	34,  // 217: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	37,  // 218: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	183, // 219: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	42,  // 220: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	37,  // 221: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	40,  // 222: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	114, // 223: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	121, // 224: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	184, // 225: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
+	114, // 226: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
+	38,  // 227: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
+	114, // 228: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
+	39,  // 229: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
+	41,  // 230: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	41,  // 231: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	114, // 232: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	114, // 233: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	114, // 234: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	114, // 235: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	114, // 236: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	44,  // 237: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	114, // 238: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	26,  // 239: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	240, // [240:240] is the sub-list for method output_type
+	240, // [240:240] is the sub-list for method input_type
+	240, // [240:240] is the sub-list for extension type_name
+	240, // [240:240] is the sub-list for extension extendee
+	0,   // [0:240] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -8363,6 +8382,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Record_Sighting)(nil),
 		(*Record_FormerPool)(nil),
 		(*Record_Block)(nil),
+		(*Record_Rename)(nil),
 		(*Record_Token)(nil),
 		(*Record_Delivery)(nil),
 		(*Record_Webhook)(nil),

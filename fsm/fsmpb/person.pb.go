@@ -624,6 +624,88 @@ func (x *PersonRenamed) GetTickets() uint64 {
 	return 0
 }
 
+// RenameRecord remembers that somebody has given up a name, so that files and backups can't bring it back (rule R9).
+type RenameRecord struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The audit row of the rename.
+	Row uint64 `protobuf:"varint,1,opt,name=row,proto3" json:"row,omitempty"`
+	// Empty for the cluster's own people.
+	Customer string `protobuf:"bytes,2,opt,name=customer,proto3" json:"customer,omitempty"`
+	// The hash of the former name, as in a BlockRecord.
+	Hash string `protobuf:"bytes,3,opt,name=hash,proto3" json:"hash,omitempty"`
+	// The name that the person has now, which a later rename or an erasure replaces.
+	NewName string `protobuf:"bytes,4,opt,name=new_name,json=newName,proto3" json:"new_name,omitempty"`
+	// The company's login domain at the time.
+	LoginDomain   string `protobuf:"bytes,5,opt,name=login_domain,json=loginDomain,proto3" json:"login_domain,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RenameRecord) Reset() {
+	*x = RenameRecord{}
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RenameRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RenameRecord) ProtoMessage() {}
+
+func (x *RenameRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RenameRecord.ProtoReflect.Descriptor instead.
+func (*RenameRecord) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *RenameRecord) GetRow() uint64 {
+	if x != nil {
+		return x.Row
+	}
+	return 0
+}
+
+func (x *RenameRecord) GetCustomer() string {
+	if x != nil {
+		return x.Customer
+	}
+	return ""
+}
+
+func (x *RenameRecord) GetHash() string {
+	if x != nil {
+		return x.Hash
+	}
+	return ""
+}
+
+func (x *RenameRecord) GetNewName() string {
+	if x != nil {
+		return x.NewName
+	}
+	return ""
+}
+
+func (x *RenameRecord) GetLoginDomain() string {
+	if x != nil {
+		return x.LoginDomain
+	}
+	return ""
+}
+
 // ForgetPerson erases a person's name (rule R4).
 type ForgetPerson struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -642,7 +724,7 @@ type ForgetPerson struct {
 
 func (x *ForgetPerson) Reset() {
 	*x = ForgetPerson{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -654,7 +736,7 @@ func (x *ForgetPerson) String() string {
 func (*ForgetPerson) ProtoMessage() {}
 
 func (x *ForgetPerson) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -667,7 +749,7 @@ func (x *ForgetPerson) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgetPerson.ProtoReflect.Descriptor instead.
 func (*ForgetPerson) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{6}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ForgetPerson) GetMarks() [][]byte {
@@ -717,7 +799,7 @@ type Belongings struct {
 
 func (x *Belongings) Reset() {
 	*x = Belongings{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -729,7 +811,7 @@ func (x *Belongings) String() string {
 func (*Belongings) ProtoMessage() {}
 
 func (x *Belongings) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -742,7 +824,7 @@ func (x *Belongings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Belongings.ProtoReflect.Descriptor instead.
 func (*Belongings) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{7}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Belongings) GetCustomer() string {
@@ -807,7 +889,7 @@ type Tenure struct {
 
 func (x *Tenure) Reset() {
 	*x = Tenure{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -819,7 +901,7 @@ func (x *Tenure) String() string {
 func (*Tenure) ProtoMessage() {}
 
 func (x *Tenure) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -832,7 +914,7 @@ func (x *Tenure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Tenure.ProtoReflect.Descriptor instead.
 func (*Tenure) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{8}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Tenure) GetPool() string {
@@ -870,7 +952,7 @@ type PersonForgotten struct {
 
 func (x *PersonForgotten) Reset() {
 	*x = PersonForgotten{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -882,7 +964,7 @@ func (x *PersonForgotten) String() string {
 func (*PersonForgotten) ProtoMessage() {}
 
 func (x *PersonForgotten) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -895,7 +977,7 @@ func (x *PersonForgotten) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PersonForgotten.ProtoReflect.Descriptor instead.
 func (*PersonForgotten) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{9}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *PersonForgotten) GetRecords() uint64 {
@@ -936,7 +1018,7 @@ type ForgottenRecord struct {
 
 func (x *ForgottenRecord) Reset() {
 	*x = ForgottenRecord{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -948,7 +1030,7 @@ func (x *ForgottenRecord) String() string {
 func (*ForgottenRecord) ProtoMessage() {}
 
 func (x *ForgottenRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -961,7 +1043,7 @@ func (x *ForgottenRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForgottenRecord.ProtoReflect.Descriptor instead.
 func (*ForgottenRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{10}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ForgottenRecord) GetRow() uint64 {
@@ -1019,7 +1101,7 @@ type BackupRecord struct {
 
 func (x *BackupRecord) Reset() {
 	*x = BackupRecord{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1031,7 +1113,7 @@ func (x *BackupRecord) String() string {
 func (*BackupRecord) ProtoMessage() {}
 
 func (x *BackupRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1044,7 +1126,7 @@ func (x *BackupRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRecord.ProtoReflect.Descriptor instead.
 func (*BackupRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{11}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *BackupRecord) GetRow() uint64 {
@@ -1091,7 +1173,7 @@ type Erasure struct {
 
 func (x *Erasure) Reset() {
 	*x = Erasure{}
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1103,7 +1185,7 @@ func (x *Erasure) String() string {
 func (*Erasure) ProtoMessage() {}
 
 func (x *Erasure) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_person_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_person_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1116,7 +1198,7 @@ func (x *Erasure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Erasure.ProtoReflect.Descriptor instead.
 func (*Erasure) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{12}
+	return file_fsm_fsmpb_person_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Erasure) GetRunning() bool {
@@ -1211,7 +1293,13 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\x06tokens\x18\x06 \x03(\x04R\x06tokens\x12\x1c\n" +
 	"\tinstances\x18\a \x03(\x04R\tinstances\x12\x18\n" +
 	"\ablocked\x18\b \x01(\bR\ablocked\x12\x18\n" +
-	"\atickets\x18\t \x01(\x04R\atickets\"\x8b\x01\n" +
+	"\atickets\x18\t \x01(\x04R\atickets\"\x8e\x01\n" +
+	"\fRenameRecord\x12\x10\n" +
+	"\x03row\x18\x01 \x01(\x04R\x03row\x12\x1a\n" +
+	"\bcustomer\x18\x02 \x01(\tR\bcustomer\x12\x12\n" +
+	"\x04hash\x18\x03 \x01(\tR\x04hash\x12\x19\n" +
+	"\bnew_name\x18\x04 \x01(\tR\anewName\x12!\n" +
+	"\flogin_domain\x18\x05 \x01(\tR\vloginDomain\"\x8b\x01\n" +
 	"\fForgetPerson\x12\x14\n" +
 	"\x05marks\x18\x01 \x03(\fR\x05marks\x12\x14\n" +
 	"\x05words\x18\x02 \x03(\fR\x05words\x120\n" +
@@ -1268,7 +1356,7 @@ func file_fsm_fsmpb_person_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_person_proto_rawDescData
 }
 
-var file_fsm_fsmpb_person_proto_msgTypes = make([]protoimpl.MessageInfo, 13)
+var file_fsm_fsmpb_person_proto_msgTypes = make([]protoimpl.MessageInfo, 14)
 var file_fsm_fsmpb_person_proto_goTypes = []any{
 	(*NoteAccess)(nil),      // 0: licet.fsm.v1.NoteAccess
 	(*BlockPerson)(nil),     // 1: licet.fsm.v1.BlockPerson
@@ -1276,18 +1364,19 @@ var file_fsm_fsmpb_person_proto_goTypes = []any{
 	(*BlockRecord)(nil),     // 3: licet.fsm.v1.BlockRecord
 	(*RenamePerson)(nil),    // 4: licet.fsm.v1.RenamePerson
 	(*PersonRenamed)(nil),   // 5: licet.fsm.v1.PersonRenamed
-	(*ForgetPerson)(nil),    // 6: licet.fsm.v1.ForgetPerson
-	(*Belongings)(nil),      // 7: licet.fsm.v1.Belongings
-	(*Tenure)(nil),          // 8: licet.fsm.v1.Tenure
-	(*PersonForgotten)(nil), // 9: licet.fsm.v1.PersonForgotten
-	(*ForgottenRecord)(nil), // 10: licet.fsm.v1.ForgottenRecord
-	(*BackupRecord)(nil),    // 11: licet.fsm.v1.BackupRecord
-	(*Erasure)(nil),         // 12: licet.fsm.v1.Erasure
+	(*RenameRecord)(nil),    // 6: licet.fsm.v1.RenameRecord
+	(*ForgetPerson)(nil),    // 7: licet.fsm.v1.ForgetPerson
+	(*Belongings)(nil),      // 8: licet.fsm.v1.Belongings
+	(*Tenure)(nil),          // 9: licet.fsm.v1.Tenure
+	(*PersonForgotten)(nil), // 10: licet.fsm.v1.PersonForgotten
+	(*ForgottenRecord)(nil), // 11: licet.fsm.v1.ForgottenRecord
+	(*BackupRecord)(nil),    // 12: licet.fsm.v1.BackupRecord
+	(*Erasure)(nil),         // 13: licet.fsm.v1.Erasure
 }
 var file_fsm_fsmpb_person_proto_depIdxs = []int32{
-	7, // 0: licet.fsm.v1.ForgetPerson.within:type_name -> licet.fsm.v1.Belongings
-	8, // 1: licet.fsm.v1.Belongings.pools:type_name -> licet.fsm.v1.Tenure
-	7, // 2: licet.fsm.v1.ForgottenRecord.within:type_name -> licet.fsm.v1.Belongings
+	8, // 0: licet.fsm.v1.ForgetPerson.within:type_name -> licet.fsm.v1.Belongings
+	9, // 1: licet.fsm.v1.Belongings.pools:type_name -> licet.fsm.v1.Tenure
+	8, // 2: licet.fsm.v1.ForgottenRecord.within:type_name -> licet.fsm.v1.Belongings
 	3, // [3:3] is the sub-list for method output_type
 	3, // [3:3] is the sub-list for method input_type
 	3, // [3:3] is the sub-list for extension type_name
@@ -1306,7 +1395,7 @@ func file_fsm_fsmpb_person_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_person_proto_rawDesc), len(file_fsm_fsmpb_person_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   13,
+			NumMessages:   14,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

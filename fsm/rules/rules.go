@@ -457,4 +457,10 @@ const (
 	TrialMovesAreForgotten Change = Revision10
 	// DenialsSayThatMovesAreSpent adds the fact own_fixed if the user's other borrow can't be returned early (K13).
 	DenialsSayThatMovesAreSpent Change = Revision10
+	// RenamesLast remembers renames, repeats them in a restored backup, and keeps who may lift a block (R9, R10).
+	RenamesLast Change = Revision10
+	// NamesSplitAtTheFirstAtSign reads a name in access rules as blocks have always read it (W1).
+	NamesSplitAtTheFirstAtSign Change = Revision10
+	// PeopleTakeOneLicense treats a login and its address at the login domain as one named user (A1).
+	PeopleTakeOneLicense Change = Revision10
 )

@@ -257,6 +257,7 @@ const (
 	KindSighting   RecordKind = 48
 	KindFormerPool RecordKind = 49
 	KindBlock      RecordKind = 50
+	KindRename     RecordKind = 51
 
 	KindCancellation RecordKind = 55 // a ticket that has left the queue on request
 
