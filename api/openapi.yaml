@@ -1530,10 +1530,10 @@ paths:
           schema: {$ref: "#/components/schemas/Time"}
         - name: by
           in: query
-          description: "How to group the results. For `usage`: day, hour, month or all. For `denials`: reason, user, pool, product, site, hour or day. For `seat-hours`: site, group, user, cost-centre or reservation."
+          description: "How to group the results. For `usage`: day, hour, month or all. For `denials`: reason, user, pool, product, site, hour or day. For `seat-hours`: site, group, department, user, cost-centre or reservation."
           schema:
             type: string
-            enum: [day, hour, month, all, reason, user, pool, product, site, group, cost-centre, reservation]
+            enum: [day, hour, month, all, reason, user, pool, product, site, group, department, cost-centre, reservation]
         - name: per
           in: query
           description: What `usage` reports separately. `product` covers all of a product's pools, and `pool-product` each of them. `forecast` accepts only `pool` or `product`, and always reports on single pools.
@@ -13228,6 +13228,7 @@ components:
         missed_per_thousand: {type: integer, format: uint64, minimum: 0, maximum: 500, x-omitempty: false, description: "The target for recommendations: how many of a thousand users on a day may go unserved, which means that they get no seat within ten minutes. Defaults to 10.", x-go-type-skip-optional-pointer: true}
         job_wait_minutes: {type: integer, format: uint64, minimum: 0, maximum: 10080, x-omitempty: false, description: "The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.", x-go-type-skip-optional-pointer: true}
         currency: {type: string, description: The currency of the prices. Defaults to EUR., x-go-type-skip-optional-pointer: true}
+        departments: {type: string, description: "The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names begin with `dept-`. By default, every group counts as a department.", x-go-type-skip-optional-pointer: true}
         usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of hourly usage records to keep. There is one record for each pool, product and hour in which usage changed. Defaults to 250,000."}
         request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: "How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600 (rule E1)."}
         request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000 (rule E1)."}
@@ -13253,6 +13254,7 @@ components:
         missed_per_thousand: {type: integer, format: uint64, minimum: 0, maximum: 500, description: "The target for recommendations: how many of a thousand users on a day may go unserved, which means that they get no seat within ten minutes. Defaults to 10.", x-omitempty: true}
         job_wait_minutes: {type: integer, format: uint64, minimum: 0, maximum: 10080, description: "The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.", x-omitempty: true}
         currency: {type: string, description: The currency of the prices. Defaults to EUR., minLength: 1, maxLength: 8}
+        departments: {type: string, description: "The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names begin with `dept-`. By default, every group counts as a department.", maxLength: 4000}
         usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of hourly usage records to keep. There is one record for each pool, product and hour in which usage changed. Defaults to 250,000."}
         request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: "How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600 (rule E1)."}
         request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000 (rule E1)."}

@@ -24,6 +24,8 @@ func RulesFor(body *fsmpb.Body) uint32 {
 
 func rulesForSettings(cmd *fsmpb.PutSettings) uint32 {
 	switch settings := cmd.GetSettings(); {
+	case settings != nil && settings.Departments != nil:
+		return uint32(rules.GroupsCanBeDepartments)
 	case cmd.GetReplace():
 		return uint32(rules.ConfigurationsApplyAtOnce)
 	case settings == nil:
@@ -35,6 +37,13 @@ func rulesForSettings(cmd *fsmpb.PutSettings) uint32 {
 		return rules.Revision5
 	case settings.RetentionDays != nil || settings.PseudonymDays != nil:
 		return rules.Revision3
+	}
+	return 0
+}
+
+func rulesForConfigure(cmd *fsmpb.Configure) uint32 {
+	if settings := cmd.GetSettings(); settings != nil && settings.Departments != nil {
+		return uint32(rules.GroupsCanBeDepartments)
 	}
 	return 0
 }

@@ -1042,6 +1042,7 @@ const (
 	GetReportParamsByAll         GetReportParamsBy = "all"
 	GetReportParamsByCostCentre  GetReportParamsBy = "cost-centre"
 	GetReportParamsByDay         GetReportParamsBy = "day"
+	GetReportParamsByDepartment  GetReportParamsBy = "department"
 	GetReportParamsByGroup       GetReportParamsBy = "group"
 	GetReportParamsByHour        GetReportParamsBy = "hour"
 	GetReportParamsByMonth       GetReportParamsBy = "month"
@@ -1061,6 +1062,8 @@ func (e GetReportParamsBy) Valid() bool {
 	case GetReportParamsByCostCentre:
 		return true
 	case GetReportParamsByDay:
+		return true
+	case GetReportParamsByDepartment:
 		return true
 	case GetReportParamsByGroup:
 		return true
@@ -5526,6 +5529,9 @@ type Settings struct {
 	// Currency The currency of the prices. Defaults to EUR.
 	Currency string `json:"currency,omitempty"`
 
+	// Departments The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names begin with `dept-`. By default, every group counts as a department.
+	Departments string `json:"departments,omitempty"`
+
 	// JobWaitMinutes The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.
 	JobWaitMinutes uint64 `json:"job_wait_minutes"`
 
@@ -5578,6 +5584,9 @@ type SettingsChange struct {
 
 	// Currency The currency of the prices. Defaults to EUR.
 	Currency *string `json:"currency,omitempty"`
+
+	// Departments The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names begin with `dept-`. By default, every group counts as a department.
+	Departments *string `json:"departments,omitempty"`
 
 	// JobWaitMinutes The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.
 	JobWaitMinutes *uint64 `json:"job_wait_minutes,omitempty"`
@@ -8929,7 +8938,7 @@ type GetReportParams struct {
 	// To The end of the period, exclusive.
 	To *Time `form:"to,omitempty" json:"to,omitempty"`
 
-	// By How to group the results. For `usage`: day, hour, month or all. For `denials`: reason, user, pool, product, site, hour or day. For `seat-hours`: site, group, user, cost-centre or reservation.
+	// By How to group the results. For `usage`: day, hour, month or all. For `denials`: reason, user, pool, product, site, hour or day. For `seat-hours`: site, group, department, user, cost-centre or reservation.
 	By *GetReportParamsBy `form:"by,omitempty" json:"by,omitempty"`
 
 	// Per What `usage` reports separately. `product` covers all of a product's pools, and `pool-product` each of them. `forecast` accepts only `pool` or `product`, and always reports on single pools.

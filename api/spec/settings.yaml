@@ -189,6 +189,14 @@ schemas:
         description: The currency of the prices. Defaults to EUR.
         flag: the currency of the prices, such as EUR
         label: Currency of the prices
+      departments:
+        type: string
+        description: >-
+          The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names
+          begin with `dept-`. By default, every group counts as a department.
+        flag: the groups that reports charge as departments, such as "Design, Testing, dept-*"; empty for all groups
+        label: Groups that are departments
+        hint: Separate the names with commas, as in Design, Testing, dept-*. If this is empty, every group is charged.
       usage_limit:
         type: integer
         format: uint64
@@ -257,6 +265,7 @@ schemas:
       missed_per_thousand: {like: Settings, x-omitempty: true, pointer: true}
       job_wait_minutes: {like: Settings, x-omitempty: true, pointer: true}
       currency: {like: Settings, minLength: 1, maxLength: 8, pointer: true}
+      departments: {like: Settings, maxLength: 4000, pointer: true}
       usage_limit: {like: Settings, pointer: true}
       request_ttl_seconds: {like: Settings, pointer: true}
       request_limit: {like: Settings, pointer: true}

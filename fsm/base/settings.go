@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
@@ -35,6 +36,8 @@ type Settings struct {
 	MissedPerThousand, JobWaitMinutes uint64
 	// Currency is the currency of the prices.
 	Currency string
+	// Departments lists the groups that reports charge, separated by commas. A name may end in *.
+	Departments string
 	// LoginDomain is the company's login domain, or "" (rule W1).
 	LoginDomain string
 }
@@ -72,6 +75,7 @@ const (
 	maxMissedPerThousand = 500
 	maxJobWaitMinutes    = 7 * 24 * 60
 	maxCurrencyBytes     = 8
+	maxDepartmentsBytes  = 4000
 )
 
 // Validate returns an error for the first setting that is out of range.
@@ -92,7 +96,19 @@ func (x Settings) Validate() error {
 		plain.ErrorIf(x.Currency == "" || len(x.Currency) > maxCurrencyBytes,
 			"currency: it must have 1 to %d bytes, such as EUR", maxCurrencyBytes),
 		plain.CheckNote("currency", x.Currency),
+		plain.CheckText("departments", x.Departments, maxDepartmentsBytes),
+		plain.CheckEach("departments", x.DepartmentNames(), plain.CheckGroup),
 	)
+}
+
+// DepartmentNames returns the entries of Departments.
+func (x Settings) DepartmentNames() (names []string) {
+	for entry := range strings.SplitSeq(x.Departments, ",") {
+		if name := strings.Trim(entry, " "); name != "" {
+			names = append(names, name)
+		}
+	}
+	return names
 }
 
 // Proto converts the settings. It omits the fields that were added later while they have their default, so that
@@ -114,6 +130,7 @@ func (x Settings) Proto() *fsmpb.Settings {
 		JobWaitMinutes:    nilIfDefault(x.JobWaitMinutes, defaults.JobWaitMinutes),
 		OperatorAddress:   nilIfDefault(x.OperatorAddress, ""),
 		Currency:          nilIfDefault(x.Currency, defaults.Currency),
+		Departments:       nilIfDefault(x.Departments, ""),
 		LoginDomain:       nilIfDefault(x.LoginDomain, ""),
 	}
 }
@@ -164,6 +181,7 @@ func (x Settings) OverriddenBy(p *fsmpb.Settings) Settings {
 		JobWaitMinutes:    lists.ValueOr(p.JobWaitMinutes, x.JobWaitMinutes),
 		OperatorAddress:   lists.ValueOr(p.OperatorAddress, x.OperatorAddress),
 		Currency:          lists.ValueOr(p.Currency, x.Currency),
+		Departments:       lists.ValueOr(p.Departments, x.Departments),
 		LoginDomain:       plain.Lower(lists.ValueOr(p.LoginDomain, x.LoginDomain)),
 	}
 }

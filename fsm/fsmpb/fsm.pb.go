@@ -2664,7 +2664,9 @@ type Settings struct {
 	// 0 removes one.
 	Prices []*Quantity `protobuf:"bytes,15,rep,name=prices,proto3" json:"prices,omitempty"`
 	// It needs revision 9 of the rules.
-	LoginDomain   *string `protobuf:"bytes,16,opt,name=login_domain,json=loginDomain,proto3,oneof" json:"login_domain,omitempty"`
+	LoginDomain *string `protobuf:"bytes,16,opt,name=login_domain,json=loginDomain,proto3,oneof" json:"login_domain,omitempty"`
+	// The groups that are departments, separated by commas. It needs revision 10 of the rules.
+	Departments   *string `protobuf:"bytes,17,opt,name=departments,proto3,oneof" json:"departments,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2807,6 +2809,13 @@ func (x *Settings) GetPrices() []*Quantity {
 func (x *Settings) GetLoginDomain() string {
 	if x != nil && x.LoginDomain != nil {
 		return *x.LoginDomain
+	}
+	return ""
+}
+
+func (x *Settings) GetDepartments() string {
+	if x != nil && x.Departments != nil {
+		return *x.Departments
 	}
 	return ""
 }
@@ -7335,7 +7344,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04area\x18\x02 \x01(\tR\x04area\"&\n" +
 	"\fForgetReport\x12\x16\n" +
-	"\x06serial\x18\x01 \x01(\x04R\x06serial\"\x9e\x06\n" +
+	"\x06serial\x18\x01 \x01(\x04R\x06serial\"\xd5\x06\n" +
 	"\bSettings\x12.\n" +
 	"\x13request_ttl_seconds\x18\x01 \x01(\x04R\x11requestTtlSeconds\x12#\n" +
 	"\rrequest_limit\x18\x02 \x01(\x04R\frequestLimit\x12#\n" +
@@ -7355,14 +7364,16 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x10job_wait_minutes\x18\r \x01(\x04H\x04R\x0ejobWaitMinutes\x88\x01\x01\x12\x1f\n" +
 	"\bcurrency\x18\x0e \x01(\tH\x05R\bcurrency\x88\x01\x01\x12.\n" +
 	"\x06prices\x18\x0f \x03(\v2\x16.licet.fsm.v1.QuantityR\x06prices\x12&\n" +
-	"\flogin_domain\x18\x10 \x01(\tH\x06R\vloginDomain\x88\x01\x01B\x13\n" +
+	"\flogin_domain\x18\x10 \x01(\tH\x06R\vloginDomain\x88\x01\x01\x12%\n" +
+	"\vdepartments\x18\x11 \x01(\tH\aR\vdepartments\x88\x01\x01B\x13\n" +
 	"\x11_operator_addressB\x11\n" +
 	"\x0f_retention_daysB\x11\n" +
 	"\x0f_pseudonym_daysB\x16\n" +
 	"\x14_missed_per_thousandB\x13\n" +
 	"\x11_job_wait_minutesB\v\n" +
 	"\t_currencyB\x0f\n" +
-	"\r_login_domain\"\x85\x16\n" +
+	"\r_login_domainB\x0e\n" +
+	"\f_departments\"\x85\x16\n" +
 	"\aOutcome\x12/\n" +
 	"\arefusal\x18\x01 \x01(\v2\x15.licet.fsm.v1.RefusalR\arefusal\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +

@@ -3965,6 +3965,15 @@ func (m *Settings) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Departments != nil {
+		i -= len(*m.Departments)
+		copy(dAtA[i:], *m.Departments)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(*m.Departments)))
+		i--
+		dAtA[i] = 0x1
+		i--
+		dAtA[i] = 0x8a
+	}
 	if m.LoginDomain != nil {
 		i -= len(*m.LoginDomain)
 		copy(dAtA[i:], *m.LoginDomain)
@@ -11269,6 +11278,10 @@ func (m *Settings) SizeVT() (n int) {
 	}
 	if m.LoginDomain != nil {
 		l = len(*m.LoginDomain)
+		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
+	}
+	if m.Departments != nil {
+		l = len(*m.Departments)
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
@@ -20225,6 +20238,39 @@ func (m *Settings) UnmarshalVT(dAtA []byte) error {
 			}
 			s := string(dAtA[iNdEx:postIndex])
 			m.LoginDomain = &s
+			iNdEx = postIndex
+		case 17:
+			if wireType != 2 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Departments", wireType)
+			}
+			var stringLen uint64
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				stringLen |= uint64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			intStringLen := int(stringLen)
+			if intStringLen < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			postIndex := iNdEx + intStringLen
+			if postIndex < 0 {
+				return protohelpers.ErrInvalidLength
+			}
+			if postIndex > l {
+				return io.ErrUnexpectedEOF
+			}
+			s := string(dAtA[iNdEx:postIndex])
+			m.Departments = &s
 			iNdEx = postIndex
 		default:
 			iNdEx = preIndex

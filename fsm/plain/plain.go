@@ -43,10 +43,13 @@ func CheckLine(field, text string) error {
 }
 
 // CheckNote validates a note: one line of printable UTF-8 with at most MaxNote bytes. A note may be empty.
-func CheckNote(field, note string) error {
+func CheckNote(field, note string) error { return CheckText(field, note, MaxNote) }
+
+// CheckText is CheckNote with another limit, in bytes.
+func CheckText(field, note string, limit int) error {
 	switch {
-	case len(note) > MaxNote:
-		return fmt.Errorf("%s: %d bytes exceed the limit of %d", field, len(note), MaxNote)
+	case len(note) > limit:
+		return fmt.Errorf("%s: %d bytes exceed the limit of %d", field, len(note), limit)
 	case strings.ToValidUTF8(note, "") != note:
 		return fmt.Errorf("%s: it is not UTF-8 text", field)
 	}

@@ -446,6 +446,8 @@ const (
 	ShopsOnlySell Change = Revision10
 	// OrdersAddUp records what each order has bought, and rejects an order that another one has overtaken (M14).
 	OrdersAddUp Change = Revision10
+	// GroupsCanBeDepartments adds the setting that says which groups reports charge (C12).
+	GroupsCanBeDepartments Change = Revision10
 	// SparesTakeOver accepts a spare key's record at any time, and ranks the spare before the key that signed it (C9).
 	SparesTakeOver Change = Revision10
 	// UnpaidSeatsGoFree lets the borrowed seats that a reduced or ended contract no longer grants be returned or moved

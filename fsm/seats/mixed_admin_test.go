@@ -44,6 +44,9 @@ func (m *mixedRun) administer(t *rapid.T) {
 		m.step(CustomerBody(&fsmpb.ChangeCustomer{Customer: "ACME", State: uint32(contracts.Active)}))
 	case "price":
 		m.step(PriceBody(Pick(t, "product", "cad", "solver"), Pick[uint64](t, "cents", 0, 420001)))
+		if m.State.HasRule(rules.GroupsCanBeDepartments) {
+			m.step(DepartmentsBody(Pick(t, "departments", "", "design, dept-*", "a;b")))
+		}
 	case "move":
 		pools := rapid.Permutation([]string{"p0", "p1"}).Draw(t, "from and to")
 		move := &fsmpb.MoveSeats{

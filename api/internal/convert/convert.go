@@ -167,6 +167,7 @@ func Settings(settings base.Settings) apiv1.Settings {
 		MissedPerThousand: settings.MissedPerThousand,
 		JobWaitMinutes:    settings.JobWaitMinutes,
 		Currency:          settings.Currency,
+		Departments:       settings.Departments,
 		LoginDomain:       settings.LoginDomain,
 	}
 }

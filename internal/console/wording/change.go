@@ -225,9 +225,9 @@ func fieldLabel(field string) string {
 
 // plainFields are the fields whose names serve as their labels.
 var plainFields = []string{
-	"active", "address", "area", "cap", "contract", "cost_centre", "currency", "domains", "groups", "job", "limits",
-	"login_domain", "name", "networks", "note", "number", "pool", "product", "products", "project", "reason",
-	"reservations", "revision", "role", "seats", "server", "site", "user", "users", "value", "values",
+	"active", "address", "area", "cap", "contract", "cost_centre", "currency", "departments", "domains", "groups",
+	"job", "limits", "login_domain", "name", "networks", "note", "number", "pool", "product", "products", "project",
+	"reason", "reservations", "revision", "role", "seats", "server", "site", "user", "users", "value", "values",
 }
 
 // otherFieldLabels has the labels that are missing from noun.FieldWords, which is generated from the API's spec.

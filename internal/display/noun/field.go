@@ -99,7 +99,7 @@ func (f *Field) Check(label, text string) error {
 	if uint64(len(text)) > f.Max {
 		return fmt.Errorf("%s: %d bytes exceed the limit of %d", label, len(text), f.Max)
 	}
-	return plain.CheckNote(label, text)
+	return plain.CheckText(label, text, len(text))
 }
 
 // Parse converts user input to a text, a number or a time. Empty input clears an optional text. The error

@@ -51,6 +51,12 @@ func PriceBody(product string, cents uint64) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: &fsmpb.PutSettings{Settings: settings}}}
 }
 
+// DepartmentsBody says which groups are departments.
+func DepartmentsBody(list string) *fsmpb.Body {
+	cmd := &fsmpb.PutSettings{Settings: &fsmpb.Settings{Departments: &list}}
+	return &fsmpb.Body{Kind: &fsmpb.Body_PutSettings{PutSettings: cmd}}
+}
+
 // TokenBody creates an API token, with a made-up hash in place of a real secret's.
 func TokenBody(name string, role roles.Role, scope *fsmpb.TokenScope) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
