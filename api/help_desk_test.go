@@ -68,6 +68,35 @@ func TestMovingNeedsAllPoolsOfATicket(t *testing.T) {
 	}
 }
 
+// Q13: whoever may revoke a lease may remove a ticket, if all of its pools are theirs.
+func TestWhoMayRemoveATicket(t *testing.T) {
+	f := newStoryFixture(t, rules.Newest)
+	f.pool(`{"name":"west","site":"paris","contract":"acme","size":1,"queue_limit":5,"products":{"cad":{}}}`)
+	f.take("lab", "cad", "ann", `,"count":2`).want(201)
+	f.take("west", "cad", "bob", "").want(201)
+	f.take("lab", "cad", "cid", `,"queue":true`).want(202)
+	f.send("POST", "/v1/checkouts", apiv1.Checkout{Product: "cad", User: "dee", Client: "pc", Queue: true}).want(202)
+	f.take("west", "cad", "eve", `,"queue":true`).want(202)
+	as := func(fields string) visitor { return visitor{f: f, token: f.token(fields).Token} }
+
+	desk := as(`"name":"l","role":"site-operator","site":"lyon","only":"help-desk"`)
+	desk.ask("DELETE", "tickets/2", "").refused(apiv1.CodeForbidden)
+	desk.ask("DELETE", "tickets/3", "").refused(apiv1.CodeForbidden)
+	as(`"name":"all","role":"client","pools":["*"]`).ask("DELETE", "tickets/3", "").refused(apiv1.CodeForbidden)
+	eve := as(`"name":"eve","role":"client","pools":["*"],"user":"eve"`)
+	eve.ask("DELETE", "tickets/1", "").refused(apiv1.CodeForbidden)
+	eve.ask("DELETE", "tickets/3", "").want(200)
+	desk.ask("DELETE", "tickets/1?reason=on+holiday", "").want(200)
+
+	row := into[apiv1.AuditList](f.get("/v1/audit?kind=revoke_ticket&user=cid").want(200)).Rows[0]
+	wantText(t, row.ActorName+" "+row.Seats[0].Event+" "+row.Seats[0].Cause, "l ticket_ended revoked")
+	if !strings.Contains(string(row.Subject), "on holiday") {
+		t.Errorf("the audit entry lacks the reason: %s", row.Subject)
+	}
+	f.do(request{method: "DELETE", path: "/v1/tickets/1"}).refused(apiv1.CodeTicketGone)
+	f.do(request{method: "DELETE", path: "/v1/tickets/9"}).refused(apiv1.CodeTicketNotFound)
+}
+
 // K7
 func TestExplanationKnowsTheUsersTicket(t *testing.T) {
 	f, _, _, _ := newQueueFixture(t)

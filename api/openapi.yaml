@@ -6784,55 +6784,6 @@ paths:
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
-  /v1/tickets/{ticket}:
-    get:
-      operationId: getTicket
-      tags: [queue]
-      summary: Returns a ticket, or waits until it changes (rule Q3).
-      description: With `wait`, the request is a long poll. The node responds as soon as seats are offered, when the number of tickets ahead has changed, or when the wait time is over. It checks that number every second at the front of the queue, and every ten seconds far back. By default, a node allows 1,000 waiting requests, of which 250 can come from one token or address. Further requests fail with `overloaded`, unless they have `Licet-May-Defer`. Polling doesn't keep the ticket alive, so you must also call `keepTicket`.
-      x-problems:
-        "400": [bad_request]
-        "401": [unauthorized]
-        "403": [forbidden]
-        "404": [ticket_not_found]
-        "410": [ticket_gone]
-        "500": [internal]
-        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
-        "504": [index_timeout, timeout]
-      parameters:
-        - {$ref: "#/components/parameters/TicketID"}
-        - {$ref: "#/components/parameters/Wait"}
-        - name: Licet-May-Defer
-          in: header
-          description: Set to `true` to let the node respond at once with `poll_after_ms`, instead of keeping the request open. The node does so if the ticket is far from an offer, or if too many requests are waiting.
-          schema: {type: boolean, default: false}
-        - name: Licet-Handle
-          in: header
-          description: The ticket's secret handle. A client token that isn't limited to one user needs it to see who the ticket belongs to.
-          schema: {type: string, minLength: 1, maxLength: 128, pattern: "^[A-Za-z0-9_-]+$"}
-        - {$ref: "#/components/parameters/Consistency"}
-        - {$ref: "#/components/parameters/MinIndex"}
-        - {$ref: "#/components/parameters/Timeout"}
-      responses:
-        "200":
-          description: The ticket, without its handle.
-          headers:
-            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
-            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
-            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
-            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
-            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
-          content:
-            application/json:
-              schema: {$ref: "#/components/schemas/Ticket"}
-        "400": {$ref: "#/components/responses/BadRequest"}
-        "401": {$ref: "#/components/responses/Unauthorized"}
-        "403": {$ref: "#/components/responses/Forbidden"}
-        "404": {$ref: "#/components/responses/NotFound"}
-        "410": {$ref: "#/components/responses/Gone"}
-        "500": {$ref: "#/components/responses/Internal"}
-        "503": {$ref: "#/components/responses/Unavailable"}
-        "504": {$ref: "#/components/responses/TimedOut"}
   /v1/tickets/{ticket}/keep:
     post:
       operationId: keepTicket
@@ -7008,6 +6959,104 @@ paths:
         "415": {$ref: "#/components/responses/MediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/tickets/{ticket}:
+    get:
+      operationId: getTicket
+      tags: [queue]
+      summary: Returns a ticket, or waits until it changes (rule Q3).
+      description: With `wait`, the request is a long poll. The node responds as soon as seats are offered, when the number of tickets ahead has changed, or when the wait time is over. It checks that number every second at the front of the queue, and every ten seconds far back. By default, a node allows 1,000 waiting requests, of which 250 can come from one token or address. Further requests fail with `overloaded`, unless they have `Licet-May-Defer`. Polling doesn't keep the ticket alive, so you must also call `keepTicket`.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [ticket_not_found]
+        "410": [ticket_gone]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/TicketID"}
+        - {$ref: "#/components/parameters/Wait"}
+        - name: Licet-May-Defer
+          in: header
+          description: Set to `true` to let the node respond at once with `poll_after_ms`, instead of keeping the request open. The node does so if the ticket is far from an offer, or if too many requests are waiting.
+          schema: {type: boolean, default: false}
+        - name: Licet-Handle
+          in: header
+          description: The ticket's secret handle. A client token that isn't limited to one user needs it to see who the ticket belongs to.
+          schema: {type: string, minLength: 1, maxLength: 128, pattern: "^[A-Za-z0-9_-]+$"}
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/MinIndex"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: The ticket, without its handle.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Ticket"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+    delete:
+      operationId: revokeTicket
+      tags: [queue]
+      summary: Removes a request from the queue, without needing its handle (rule Q13).
+      description: You must be allowed to revoke leases in every pool in which the ticket waits. Its program gets `ticket_gone` with the fact `cause` set to `cancelled`, and stops waiting.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [ticket_not_found]
+        "410": [ticket_gone]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "501": [unsupported]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/TicketID"}
+        - name: reason
+          in: query
+          description: The reason for the audit trail.
+          schema: {$ref: "#/components/schemas/Line"}
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: The ticket has left the queue.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/TicketLeft"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
   /v1/tickets/{ticket}/front:

@@ -382,7 +382,7 @@ func (c *eventCollector) addExplanation(event *apiv1.PersonEvent, entry *trail.W
 		tokenName = token.Name
 	}
 	event.By = cmp.Or(decision.Outcome.ActorName, tokenName)
-	event.Note = decision.Body.GetRevoke().GetReason()
+	event.Note = cmp.Or(decision.Body.GetRevoke().GetReason(), decision.Body.GetRevokeTicket().GetReason())
 }
 
 // addEvent adds an event, unless it only completes one that is already listed.

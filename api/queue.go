@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/licet/licet/api/internal/waiters"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
 )
@@ -66,6 +68,18 @@ func (s *service) moveToFront(c *call) (any, error) {
 		return nil, err
 	}
 	return convert.Ticket(outcome.GetTicket()), nil
+}
+
+// revokeTicket removes a request from the queue, without its handle (rule Q13).
+func (s *service) revokeTicket(c *call) (any, error) {
+	reason := c.query.Text("reason", plain.CheckLine)
+	id, err := parsePathID(c, "ticket")
+	if err := cmp.Or(c.query.Err(), err); err != nil {
+		return nil, err
+	}
+
+	_, err = s.submit(c, &fsmpb.RevokeTicket{Ticket: id, Reason: reason})
+	return apiv1.TicketLeft{Ticket: id}, err
 }
 
 // getTicket returns a ticket, or waits until it changes (rule Q3).

@@ -92,7 +92,7 @@ var access = map[string]string{
 	"listLeases": "osuhal", "listClusterTickets": "osua", "getLimitUse": "osua", "moveToFront": "osu",
 	"listEndings": "ouav",
 	"createPool":  "osu", "moveSeats": "osu", "replacePool": "osu", "deletePool": "osu", "activatePool": "osu",
-	"deactivatePool": "osu", "applyPools": "osu", "revokeLease": "osuh",
+	"deactivatePool": "osu", "applyPools": "osu", "revokeLease": "osuh", "revokeTicket": "osuh",
 	"checkout": "osuc", "explainCheckout": "osuhac", "renewLease": "osuc", "returnLease": "osuc",
 	"returnBorrow": "osuc", "confirmBorrow": "osuc", "bulk": "osuc", "convertProject": "osuc",
 	"find": "osuhwparlicv", "getPerson": "osuhal", "listDenials": "osuhal",

@@ -159,6 +159,7 @@ var routes = []route{
 	{method: "POST", path: "/v1/tickets/{ticket}/keep", kind: write, right: roles.MayHaveSeats, scopeParam: "ticket", held: true, body: requiredBody, params: []string{"dry_run"}, handle: (*service).keepTicket},
 	{method: "POST", path: "/v1/tickets/{ticket}/claim", kind: write, right: roles.MayHaveSeats, scopeParam: "ticket", body: requiredBody, proves: true, params: []string{"dry_run"}, handle: (*service).claimOffer},
 	{method: "POST", path: "/v1/tickets/{ticket}/leave", kind: write, right: roles.MayHaveSeats, scopeParam: "ticket", held: true, body: requiredBody, params: []string{"dry_run"}, handle: (*service).leaveQueue},
+	{method: "DELETE", path: "/v1/tickets/{ticket}", kind: write, right: roles.MayEndSeats, scopeParam: "ticket", params: []string{"reason", "dry_run"}, handle: (*service).revokeTicket},
 	{method: "POST", path: "/v1/tickets/{ticket}/front", kind: write, right: roles.MayManagePools, scopeParam: "ticket", params: []string{"dry_run"}, handle: (*service).moveToFront},
 	{method: "GET", path: "/v1/requests", kind: read, right: roles.MayReadRequests, params: []string{"contract", "after", "limit", "consistency", "min_index"}, handle: (*service).listRequests},
 	{method: "POST", path: "/v1/requests", kind: write, right: roles.MayOpenRequests, body: requiredBody, params: []string{"dry_run"}, handle: (*service).openRequest},

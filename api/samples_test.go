@@ -143,6 +143,7 @@ var samples = map[string]request{
 	"claimOffer":    {method: "POST", path: "/v1/tickets/1/claim"},
 	"leaveQueue":    {method: "POST", path: "/v1/tickets/2/leave"},
 
+	"revokeTicket":       {method: "DELETE", path: "/v1/tickets/2?reason=twice"},
 	"moveToFront":        {method: "POST", path: "/v1/tickets/2/front"},
 	"listClusterTickets": {method: "GET", path: "/v1/tickets?after=0&limit=10"},
 	"getLimitUse":        {method: "GET", path: "/v1/pools/design/limits"},

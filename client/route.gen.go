@@ -150,6 +150,7 @@ const (
 	routeKeepTicket           route = "POST /v1/tickets/{ticket}/keep"
 	routeClaimOffer           route = "POST /v1/tickets/{ticket}/claim"
 	routeLeaveQueue           route = "POST /v1/tickets/{ticket}/leave"
+	routeRevokeTicket         route = "DELETE /v1/tickets/{ticket}"
 	routeMoveToFront          route = "POST /v1/tickets/{ticket}/front"
 	routeListRequests         route = "GET /v1/requests"
 	routeOpenRequest          route = "POST /v1/requests"
@@ -771,6 +772,11 @@ func (c *Client) KeepTicket(ctx context.Context, id uint64, handle string) (*Ans
 // ticket is already gone.
 func (c *Client) LeaveQueue(ctx context.Context, id uint64, handle string) (*Answer[apiv1.TicketLeft], error) {
 	return call[apiv1.TicketLeft](ctx, c, routeLeaveQueue.write(ctx, id).with(apiv1.Held{Handle: handle}))
+}
+
+// RevokeTicket removes a request from the queue without its handle (rule Q13). The reason may be empty.
+func (c *Client) RevokeTicket(ctx context.Context, id uint64, reason string) (*Answer[apiv1.TicketLeft], error) {
+	return call[apiv1.TicketLeft](ctx, c, routeRevokeTicket.write(ctx, id).set("reason", reason))
 }
 
 // MoveToFront puts a waiting ticket ahead of all others in its queues (rule Q11).

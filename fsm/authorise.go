@@ -73,8 +73,9 @@ func (v *View) authoriseSingle(p roles.Principal, body *fsmpb.Body) (AuthResult,
 	if rename := body.GetRenamePerson(); rename != nil && result == Granted {
 		return v.authoriseRename(p, rename)
 	}
-	if move := body.GetMoveToFront(); move != nil && result == Granted {
-		return v.authoriseQueues(p, move.Ticket)
+	ticket := max(body.GetMoveToFront().GetTicket(), body.GetRevokeTicket().GetTicket())
+	if ticket != 0 && result == Granted {
+		return v.authoriseQueues(p, ticket)
 	}
 	return result, reason
 }
@@ -506,7 +507,9 @@ func projectTarget(_ *View, cmd *fsmpb.ConvertProject) target {
 
 func leaseTarget(_ *View, cmd *fsmpb.Revoke) target { return target{leaseID: cmd.GetLease()} }
 
-func ticketTarget(_ *View, cmd *fsmpb.MoveToFront) target { return target{ticketID: cmd.GetTicket()} }
+func ticketTarget[C interface{ GetTicket() uint64 }](_ *View, cmd C) target {
+	return target{ticketID: cmd.GetTicket()}
+}
 
 func heldLeaseTarget[C interface{ GetLease() uint64 }](_ *View, cmd C) target {
 	return target{leaseID: cmd.GetLease(), needsHandle: true}

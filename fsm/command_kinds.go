@@ -37,7 +37,9 @@ func init() {
 	register((*body).GetKeepTicket, (*seats.State).KeepTicket).requires(roles.MayHaveSeats, heldTicketTarget)
 	register((*body).GetClaimOffer, (*seats.State).ClaimOffer).requires(roles.MayHaveSeats, heldTicketTarget)
 	register((*body).GetLeaveQueue, (*seats.State).LeaveQueue).requires(roles.MayHaveSeats, heldTicketTarget)
-	// View.Authorise authorises each pool in which the ticket waits.
+	// View.Authorise authorises each pool in which the ticket of a RevokeTicket or a MoveToFront waits.
+	register((*body).GetRevokeTicket, (*seats.State).RevokeTicket).
+		requires(roles.MayEndSeats, ticketTarget).minRules(rules.Revision10)
 	register((*body).GetMoveToFront, (*seats.State).MoveToFront).
 		requires(roles.MayManagePools, ticketTarget).minRules(rules.Revision9)
 	register((*body).GetConvertProject, (*seats.State).ConvertProject).requires(roles.MayHaveSeats, projectTarget)

@@ -86,7 +86,7 @@ func drawTerms(t *rapid.T, doc *signed.Contract, products ...string) {
 var seatMilestones = slices.Concat(
 	bothWays(
 		"checkout", "renew", "check_in", "return_borrow", "revoke", "convert_project", "keep_ticket", "claim_offer", "leave_queue",
-		"put_pool", "activate_pool", "delete_pool", "put_contract", "change_group", "move_to_front",
+		"put_pool", "activate_pool", "delete_pool", "put_contract", "change_group", "move_to_front", "revoke_ticket",
 	),
 	[]string{
 		"expire accepted", "bulk accepted", "offer timed out", "ticket timed out", "lease timed out", "borrow",
@@ -398,12 +398,14 @@ func (m *modelRun) drawTicket(t *rapid.T) *fsmpb.Body {
 			x = y
 		}
 	}
-	kinds := []string{"keep", "keep", "keep", "claim", "leave", "front"}
+	kinds := []string{"keep", "keep", "keep", "claim", "leave", "front", "revoke"}
 	if x.Offered {
-		kinds = []string{"claim", "keep", "claim", "keep", "leave", "claim", "front"}
+		kinds = []string{"claim", "keep", "claim", "keep", "leave", "claim", "front", "claim", "revoke"}
 	}
 	h := m.drawHolder(t, x.Ask.Holder)
 	switch rapid.SampledFrom(kinds).Draw(t, "what to do") {
+	case "revoke":
+		return &fsmpb.Body{Kind: &fsmpb.Body_RevokeTicket{RevokeTicket: &fsmpb.RevokeTicket{Ticket: x.Id}}}
 	case "front":
 		return FrontBody(x.Id)
 	case "keep":

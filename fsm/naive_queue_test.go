@@ -397,6 +397,14 @@ func (n *naive) leave(out *fsmpb.Outcome, cmd *fsmpb.LeaveQueue) {
 	}
 }
 
+// revokeTicket implements Q13.
+func (n *naive) revokeTicket(out *fsmpb.Outcome, cmd *fsmpb.RevokeTicket) {
+	holder := n.ticketWith(cmd.Ticket).GetAsk().GetHolder()
+	if _, out.Refusal = n.heldTicket(cmd.Ticket, holder); out.Refusal == nil {
+		n.leave(out, &fsmpb.LeaveQueue{Ticket: cmd.Ticket, Holder: holder})
+	}
+}
+
 // moveToFront implements Q11.
 func (n *naive) moveToFront(out *fsmpb.Outcome, cmd *fsmpb.MoveToFront) {
 	t, refusal := n.heldTicket(cmd.Ticket, n.ticketWith(cmd.Ticket).GetAsk().GetHolder())

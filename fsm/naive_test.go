@@ -289,6 +289,8 @@ func (n *naive) decide(o op) *fsmpb.Outcome {
 		n.claim(out, k.ClaimOffer)
 	case *fsmpb.Body_LeaveQueue:
 		n.leave(out, k.LeaveQueue)
+	case *fsmpb.Body_RevokeTicket:
+		n.revokeTicket(out, k.RevokeTicket)
 	case *fsmpb.Body_MoveToFront:
 		n.moveToFront(out, k.MoveToFront)
 	case *fsmpb.Body_Bulk:

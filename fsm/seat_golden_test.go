@@ -226,6 +226,12 @@ func goldenFront() []goldenEntry {
 	}
 }
 
+// goldenRevokedTicket removes a waiting request. It is part of goldenLog; never change it.
+func goldenRevokedTicket() []goldenEntry {
+	revoke := &fsmpb.RevokeTicket{Ticket: 13, Reason: "on holiday"}
+	return []goldenEntry{{"revoke_ticket", 0, &fsmpb.Body{Kind: &fsmpb.Body_RevokeTicket{RevokeTicket: revoke}}}}
+}
+
 // goldenWatching covers watched pools. The entries are part of goldenLog; never change them.
 func goldenWatching() []goldenEntry {
 	fem := func(inUse uint64, lines ...*fsmpb.ObservedLine) *fsmpb.ObservedFeature {

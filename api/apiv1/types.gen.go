@@ -9140,6 +9140,21 @@ type ListClusterTicketsParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// RevokeTicketParams defines parameters for RevokeTicket.
+type RevokeTicketParams struct {
+	// Reason The reason for the audit trail.
+	Reason *Line `form:"reason,omitempty" json:"reason,omitempty"`
+
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // GetTicketParams defines parameters for GetTicket.
 type GetTicketParams struct {
 	// Wait How many seconds to wait for a change.

@@ -126,6 +126,23 @@ routes:
       // ticket is already gone.
       LeaveQueue(id uint64, handle string)
 
+  - route: DELETE /v1/tickets/{ticket}
+    operationId: revokeTicket
+    kinds: [write, MayEndSeats, scoped]
+    summary: Removes a request from the queue, without needing its handle (rule Q13).
+    description: >-
+      You must be allowed to revoke leases in every pool in which the ticket waits. Its program gets `ticket_gone` with
+      the fact `cause` set to `cancelled`, and stops waiting.
+    parameters:
+      - TicketID
+      - {name: reason, in: query, description: The reason for the audit trail., schema: Line}
+    responses:
+      200: {description: The ticket has left the queue., schema: TicketLeft}
+    problems: [ticket_not_found, ticket_gone, unsupported]
+    client: |
+      // RevokeTicket removes a request from the queue without its handle (rule Q13). The reason may be empty.
+      RevokeTicket(id uint64, reason string)?reason=reason
+
   - route: POST /v1/tickets/{ticket}/front
     operationId: moveToFront
     kinds: [write, MayManagePools, scoped]

@@ -195,6 +195,13 @@ func (p *player) leave(ts *testscript.TestScript, args []string) send {
 	}
 }
 
+func (p *player) revokeTicket(ts *testscript.TestScript, args []string) send {
+	x, _, _ := p.who(ts, args)
+	return func(ctx context.Context, c *client.Client) (reply, error) {
+		return replied(c.RevokeTicket(ctx, x.ticket, "on holiday"))
+	}
+}
+
 func (p *player) front(ts *testscript.TestScript, args []string) send {
 	x, _, _ := p.who(ts, args)
 	return func(ctx context.Context, c *client.Client) (reply, error) {

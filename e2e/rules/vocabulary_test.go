@@ -176,6 +176,7 @@ func vocabulary() []word {
 		sends("keep WHO [as=NAME]", "go on waiting", (*p).keep),
 		sends("leave WHO [as=NAME]", "give a ticket up", (*p).leave),
 		sends("front WHO", "move a ticket to the front of the queue", (*p).front),
+		sends("revoke-ticket WHO", "remove a ticket without its handle", (*p).revokeTicket),
 		does("ticket WHO waits|offered|gone", "whether a ticket waits", (*p).cmdTicket),
 		does("position WHO N", "its place; the first is 1", (*p).cmdPosition),
 		does("estimate WHO DURATION|none", "about how long it still waits", (*p).cmdEstimate),

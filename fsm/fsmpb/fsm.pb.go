@@ -321,6 +321,7 @@ type Body struct {
 	//	*Body_ClaimOffer
 	//	*Body_LeaveQueue
 	//	*Body_MoveToFront
+	//	*Body_RevokeTicket
 	//	*Body_Bulk
 	//	*Body_MoveSeats
 	//	*Body_Observe
@@ -752,6 +753,15 @@ func (x *Body) GetMoveToFront() *MoveToFront {
 	if x != nil {
 		if x, ok := x.Kind.(*Body_MoveToFront); ok {
 			return x.MoveToFront
+		}
+	}
+	return nil
+}
+
+func (x *Body) GetRevokeTicket() *RevokeTicket {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_RevokeTicket); ok {
+			return x.RevokeTicket
 		}
 	}
 	return nil
@@ -1304,6 +1314,10 @@ type Body_MoveToFront struct {
 	MoveToFront *MoveToFront `protobuf:"bytes,151,opt,name=move_to_front,json=moveToFront,proto3,oneof"`
 }
 
+type Body_RevokeTicket struct {
+	RevokeTicket *RevokeTicket `protobuf:"bytes,152,opt,name=revoke_ticket,json=revokeTicket,proto3,oneof"`
+}
+
 type Body_Bulk struct {
 	Bulk *Bulk `protobuf:"bytes,52,opt,name=bulk,proto3,oneof"`
 }
@@ -1553,6 +1567,8 @@ func (*Body_ClaimOffer) isBody_Kind() {}
 func (*Body_LeaveQueue) isBody_Kind() {}
 
 func (*Body_MoveToFront) isBody_Kind() {}
+
+func (*Body_RevokeTicket) isBody_Kind() {}
 
 func (*Body_Bulk) isBody_Kind() {}
 
@@ -7169,7 +7185,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\bcustomer\x18\v \x01(\tR\bcustomer\x12\x12\n" +
 	"\x04site\x18\f \x01(\tR\x04site\x12\x1d\n" +
 	"\n" +
-	"may_recall\x18\r \x01(\bR\tmayRecall\"\xc8*\n" +
+	"may_recall\x18\r \x01(\bR\tmayRecall\"\x8c+\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
@@ -7219,7 +7235,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"claimOffer\x12;\n" +
 	"\vleave_queue\x183 \x01(\v2\x18.licet.fsm.v1.LeaveQueueH\x00R\n" +
 	"leaveQueue\x12@\n" +
-	"\rmove_to_front\x18\x97\x01 \x01(\v2\x19.licet.fsm.v1.MoveToFrontH\x00R\vmoveToFront\x12(\n" +
+	"\rmove_to_front\x18\x97\x01 \x01(\v2\x19.licet.fsm.v1.MoveToFrontH\x00R\vmoveToFront\x12B\n" +
+	"\rrevoke_ticket\x18\x98\x01 \x01(\v2\x1a.licet.fsm.v1.RevokeTicketH\x00R\frevokeTicket\x12(\n" +
 	"\x04bulk\x184 \x01(\v2\x12.licet.fsm.v1.BulkH\x00R\x04bulk\x128\n" +
 	"\n" +
 	"move_seats\x185 \x01(\v2\x17.licet.fsm.v1.MoveSeatsH\x00R\tmoveSeats\x121\n" +
@@ -7845,115 +7862,116 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*ClaimOffer)(nil),            // 73: licet.fsm.v1.ClaimOffer
 	(*LeaveQueue)(nil),            // 74: licet.fsm.v1.LeaveQueue
 	(*MoveToFront)(nil),           // 75: licet.fsm.v1.MoveToFront
-	(*MoveSeats)(nil),             // 76: licet.fsm.v1.MoveSeats
-	(*Observe)(nil),               // 77: licet.fsm.v1.Observe
-	(*PutPools)(nil),              // 78: licet.fsm.v1.PutPools
-	(*ConfirmBorrow)(nil),         // 79: licet.fsm.v1.ConfirmBorrow
-	(*BlockPerson)(nil),           // 80: licet.fsm.v1.BlockPerson
-	(*KeepStandby)(nil),           // 81: licet.fsm.v1.KeepStandby
-	(*ReportOutage)(nil),          // 82: licet.fsm.v1.ReportOutage
-	(*ChangeGroup)(nil),           // 83: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 84: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 85: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 86: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 87: licet.fsm.v1.NoteTokenUses
-	(*ChangeVendorKeys)(nil),      // 88: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 89: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 90: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 91: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 92: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 93: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 94: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 95: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 96: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 97: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 98: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 99: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 100: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 101: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 102: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 103: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 104: licet.fsm.v1.SetClock
-	(*RenamePerson)(nil),          // 105: licet.fsm.v1.RenamePerson
-	(*BlockDormant)(nil),          // 106: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 107: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 108: licet.fsm.v1.ExemptAccount
-	(*TransferAccounts)(nil),      // 109: licet.fsm.v1.TransferAccounts
-	(*AdmitVendor)(nil),           // 110: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 111: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 112: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 113: licet.fsm.v1.ChangeCustomer
-	(*Quantity)(nil),              // 114: licet.fsm.v1.Quantity
-	(*ShareRecord)(nil),           // 115: licet.fsm.v1.ShareRecord
-	(*PoolConfiguration)(nil),     // 116: licet.fsm.v1.PoolConfiguration
-	(*InstanceConfiguration)(nil), // 117: licet.fsm.v1.InstanceConfiguration
-	(*TokenConfiguration)(nil),    // 118: licet.fsm.v1.TokenConfiguration
-	(*ObjectName)(nil),            // 119: licet.fsm.v1.ObjectName
-	(*Confirmation)(nil),          // 120: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 121: licet.fsm.v1.Order
-	(*SeatChange)(nil),            // 122: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 123: licet.fsm.v1.PoolRecord
-	(*RiskRecord)(nil),            // 124: licet.fsm.v1.RiskRecord
-	(*AccountStatus)(nil),         // 125: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 126: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 127: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 128: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 129: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 130: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 131: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 132: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 133: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 134: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 135: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 136: licet.fsm.v1.Observed
-	(*BorrowStatus)(nil),          // 137: licet.fsm.v1.BorrowStatus
-	(*BlockChanged)(nil),          // 138: licet.fsm.v1.BlockChanged
-	(*PersonRenamed)(nil),         // 139: licet.fsm.v1.PersonRenamed
-	(*GroupChanged)(nil),          // 140: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 141: licet.fsm.v1.DarkSite
-	(*AnchorStatus)(nil),          // 142: licet.fsm.v1.AnchorStatus
-	(*StandbyRecalled)(nil),       // 143: licet.fsm.v1.StandbyRecalled
-	(*TokenRecord)(nil),           // 144: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 145: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 146: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 147: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 148: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 149: licet.fsm.v1.NoticeRecord
-	(*PersonForgotten)(nil),       // 150: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 151: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 152: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 153: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 154: licet.fsm.v1.CustomerRecord
-	(*Configured)(nil),            // 155: licet.fsm.v1.Configured
-	(*AccountRecord)(nil),         // 156: licet.fsm.v1.AccountRecord
-	(*Members)(nil),               // 157: licet.fsm.v1.Members
-	(*StageRecord)(nil),           // 158: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 159: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 160: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 161: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 162: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 163: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 164: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 165: licet.fsm.v1.PaceRecord
-	(*CancellationRecord)(nil),    // 166: licet.fsm.v1.CancellationRecord
-	(*MeterRecord)(nil),           // 167: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 168: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 169: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 170: licet.fsm.v1.FormerPoolRecord
-	(*BlockRecord)(nil),           // 171: licet.fsm.v1.BlockRecord
-	(*RenameRecord)(nil),          // 172: licet.fsm.v1.RenameRecord
-	(*ToldRecord)(nil),            // 173: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 174: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 175: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 176: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 177: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 178: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 179: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 180: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 181: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 182: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 183: licet.fsm.v1.OwnSeats
-	(*Sale)(nil),                  // 184: licet.fsm.v1.Sale
+	(*RevokeTicket)(nil),          // 76: licet.fsm.v1.RevokeTicket
+	(*MoveSeats)(nil),             // 77: licet.fsm.v1.MoveSeats
+	(*Observe)(nil),               // 78: licet.fsm.v1.Observe
+	(*PutPools)(nil),              // 79: licet.fsm.v1.PutPools
+	(*ConfirmBorrow)(nil),         // 80: licet.fsm.v1.ConfirmBorrow
+	(*BlockPerson)(nil),           // 81: licet.fsm.v1.BlockPerson
+	(*KeepStandby)(nil),           // 82: licet.fsm.v1.KeepStandby
+	(*ReportOutage)(nil),          // 83: licet.fsm.v1.ReportOutage
+	(*ChangeGroup)(nil),           // 84: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 85: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 86: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 87: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 88: licet.fsm.v1.NoteTokenUses
+	(*ChangeVendorKeys)(nil),      // 89: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 90: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 91: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 92: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 93: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 94: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 95: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 96: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 97: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 98: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 99: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 100: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 101: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 102: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 103: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 104: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 105: licet.fsm.v1.SetClock
+	(*RenamePerson)(nil),          // 106: licet.fsm.v1.RenamePerson
+	(*BlockDormant)(nil),          // 107: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 108: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 109: licet.fsm.v1.ExemptAccount
+	(*TransferAccounts)(nil),      // 110: licet.fsm.v1.TransferAccounts
+	(*AdmitVendor)(nil),           // 111: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 112: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 113: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 114: licet.fsm.v1.ChangeCustomer
+	(*Quantity)(nil),              // 115: licet.fsm.v1.Quantity
+	(*ShareRecord)(nil),           // 116: licet.fsm.v1.ShareRecord
+	(*PoolConfiguration)(nil),     // 117: licet.fsm.v1.PoolConfiguration
+	(*InstanceConfiguration)(nil), // 118: licet.fsm.v1.InstanceConfiguration
+	(*TokenConfiguration)(nil),    // 119: licet.fsm.v1.TokenConfiguration
+	(*ObjectName)(nil),            // 120: licet.fsm.v1.ObjectName
+	(*Confirmation)(nil),          // 121: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 122: licet.fsm.v1.Order
+	(*SeatChange)(nil),            // 123: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 124: licet.fsm.v1.PoolRecord
+	(*RiskRecord)(nil),            // 125: licet.fsm.v1.RiskRecord
+	(*AccountStatus)(nil),         // 126: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 127: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 128: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 129: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 130: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 131: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 132: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 133: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 134: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 135: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 136: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 137: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 138: licet.fsm.v1.BorrowStatus
+	(*BlockChanged)(nil),          // 139: licet.fsm.v1.BlockChanged
+	(*PersonRenamed)(nil),         // 140: licet.fsm.v1.PersonRenamed
+	(*GroupChanged)(nil),          // 141: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 142: licet.fsm.v1.DarkSite
+	(*AnchorStatus)(nil),          // 143: licet.fsm.v1.AnchorStatus
+	(*StandbyRecalled)(nil),       // 144: licet.fsm.v1.StandbyRecalled
+	(*TokenRecord)(nil),           // 145: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 146: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 147: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 148: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 149: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 150: licet.fsm.v1.NoticeRecord
+	(*PersonForgotten)(nil),       // 151: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 152: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 153: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 154: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 155: licet.fsm.v1.CustomerRecord
+	(*Configured)(nil),            // 156: licet.fsm.v1.Configured
+	(*AccountRecord)(nil),         // 157: licet.fsm.v1.AccountRecord
+	(*Members)(nil),               // 158: licet.fsm.v1.Members
+	(*StageRecord)(nil),           // 159: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 160: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 161: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 162: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 163: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 164: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 165: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 166: licet.fsm.v1.PaceRecord
+	(*CancellationRecord)(nil),    // 167: licet.fsm.v1.CancellationRecord
+	(*MeterRecord)(nil),           // 168: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 169: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 170: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 171: licet.fsm.v1.FormerPoolRecord
+	(*BlockRecord)(nil),           // 172: licet.fsm.v1.BlockRecord
+	(*RenameRecord)(nil),          // 173: licet.fsm.v1.RenameRecord
+	(*ToldRecord)(nil),            // 174: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 175: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 176: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 177: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 178: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 179: licet.fsm.v1.ForgottenRecord
+	(*VendorRecord)(nil),          // 180: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 181: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 182: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 183: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 184: licet.fsm.v1.OwnSeats
+	(*Sale)(nil),                  // 185: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -7996,211 +8014,212 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	73,  // 37: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
 	74,  // 38: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
 	75,  // 39: licet.fsm.v1.Body.move_to_front:type_name -> licet.fsm.v1.MoveToFront
-	4,   // 40: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
-	76,  // 41: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
-	77,  // 42: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
-	78,  // 43: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
-	79,  // 44: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
-	80,  // 45: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
-	81,  // 46: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
-	82,  // 47: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
-	83,  // 48: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	84,  // 49: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	85,  // 50: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	86,  // 51: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	87,  // 52: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	88,  // 53: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	89,  // 54: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	90,  // 55: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	91,  // 56: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	92,  // 57: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	93,  // 58: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	94,  // 59: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	95,  // 60: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	96,  // 61: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	97,  // 62: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	98,  // 63: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	99,  // 64: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
-	6,   // 65: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
-	8,   // 66: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
-	7,   // 67: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
-	100, // 68: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	101, // 69: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	102, // 70: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	103, // 71: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	104, // 72: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	105, // 73: licet.fsm.v1.Body.rename_person:type_name -> licet.fsm.v1.RenamePerson
-	106, // 74: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	107, // 75: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	108, // 76: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	109, // 77: licet.fsm.v1.Body.transfer_accounts:type_name -> licet.fsm.v1.TransferAccounts
-	110, // 78: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	111, // 79: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	112, // 80: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	113, // 81: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
-	3,   // 82: licet.fsm.v1.Body.configure:type_name -> licet.fsm.v1.Configure
-	19,  // 83: licet.fsm.v1.Configure.settings:type_name -> licet.fsm.v1.Settings
-	114, // 84: licet.fsm.v1.Configure.prices:type_name -> licet.fsm.v1.Quantity
-	83,  // 85: licet.fsm.v1.Configure.groups:type_name -> licet.fsm.v1.ChangeGroup
-	115, // 86: licet.fsm.v1.Configure.quotas:type_name -> licet.fsm.v1.ShareRecord
-	116, // 87: licet.fsm.v1.Configure.pools:type_name -> licet.fsm.v1.PoolConfiguration
-	117, // 88: licet.fsm.v1.Configure.instances:type_name -> licet.fsm.v1.InstanceConfiguration
-	118, // 89: licet.fsm.v1.Configure.tokens:type_name -> licet.fsm.v1.TokenConfiguration
-	95,  // 90: licet.fsm.v1.Configure.webhooks:type_name -> licet.fsm.v1.PutWebhook
-	119, // 91: licet.fsm.v1.Configure.unlisted:type_name -> licet.fsm.v1.ObjectName
-	2,   // 92: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	120, // 93: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
-	19,  // 94: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	121, // 95: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	114, // 96: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	114, // 97: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	114, // 98: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	114, // 99: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
-	26,  // 100: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	122, // 101: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	66,  // 102: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
-	21,  // 103: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
-	21,  // 104: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	123, // 105: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	123, // 106: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	124, // 107: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
-	28,  // 108: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	29,  // 109: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	19,  // 110: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	30,  // 111: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	25,  // 112: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	22,  // 113: licet.fsm.v1.Outcome.restored:type_name -> licet.fsm.v1.RestoreChanges
-	125, // 114: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	126, // 115: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	127, // 116: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	128, // 117: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	129, // 118: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	130, // 119: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	131, // 120: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	132, // 121: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	133, // 122: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	134, // 123: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	135, // 124: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	136, // 125: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	137, // 126: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
-	138, // 127: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
-	139, // 128: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
-	140, // 129: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	141, // 130: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	142, // 131: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
-	143, // 132: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
-	144, // 133: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	145, // 134: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	146, // 135: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	147, // 136: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	148, // 137: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	149, // 138: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	115, // 139: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	150, // 140: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	151, // 141: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	152, // 142: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	153, // 143: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	154, // 144: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	155, // 145: licet.fsm.v1.Outcome.configured:type_name -> licet.fsm.v1.Configured
-	123, // 146: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	43,  // 147: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	156, // 148: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	19,  // 149: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	24,  // 150: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	130, // 151: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	115, // 152: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	144, // 153: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	148, // 154: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	157, // 155: licet.fsm.v1.Version.group:type_name -> licet.fsm.v1.Members
-	23,  // 156: licet.fsm.v1.RestoreChanges.objects:type_name -> licet.fsm.v1.ObjectChange
-	21,  // 157: licet.fsm.v1.ObjectChange.before:type_name -> licet.fsm.v1.Version
-	21,  // 158: licet.fsm.v1.ObjectChange.after:type_name -> licet.fsm.v1.Version
-	114, // 159: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	114, // 160: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	20,  // 161: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	27,  // 162: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	114, // 163: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	43,  // 164: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	114, // 165: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	114, // 166: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	114, // 167: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	152, // 168: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	152, // 169: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
-	152, // 170: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
-	138, // 171: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
-	32,  // 172: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	37,  // 173: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	43,  // 174: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	45,  // 175: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	36,  // 176: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	156, // 177: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	158, // 178: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	129, // 179: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	159, // 180: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	160, // 181: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	149, // 182: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	123, // 183: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	161, // 184: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	162, // 185: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	163, // 186: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	164, // 187: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	165, // 188: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	166, // 189: licet.fsm.v1.Record.cancellation:type_name -> licet.fsm.v1.CancellationRecord
-	167, // 190: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	168, // 191: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	169, // 192: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	170, // 193: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	171, // 194: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
-	172, // 195: licet.fsm.v1.Record.rename:type_name -> licet.fsm.v1.RenameRecord
-	144, // 196: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	147, // 197: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	148, // 198: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	173, // 199: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	47,  // 200: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	174, // 201: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	175, // 202: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	115, // 203: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	144, // 204: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	176, // 205: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	177, // 206: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	178, // 207: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	179, // 208: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	37,  // 209: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	154, // 210: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	19,  // 211: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	180, // 212: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	35,  // 213: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	181, // 214: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	182, // 215: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	33,  // 216: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	34,  // 217: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	37,  // 218: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	183, // 219: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	42,  // 220: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	37,  // 221: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	40,  // 222: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	114, // 223: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	121, // 224: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	184, // 225: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
-	114, // 226: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
-	38,  // 227: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
-	114, // 228: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
-	39,  // 229: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
-	41,  // 230: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	41,  // 231: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	114, // 232: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	114, // 233: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	114, // 234: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	114, // 235: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	114, // 236: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	44,  // 237: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
-	114, // 238: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
-	26,  // 239: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	240, // [240:240] is the sub-list for method output_type
-	240, // [240:240] is the sub-list for method input_type
-	240, // [240:240] is the sub-list for extension type_name
-	240, // [240:240] is the sub-list for extension extendee
-	0,   // [0:240] is the sub-list for field type_name
+	76,  // 40: licet.fsm.v1.Body.revoke_ticket:type_name -> licet.fsm.v1.RevokeTicket
+	4,   // 41: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
+	77,  // 42: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
+	78,  // 43: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
+	79,  // 44: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
+	80,  // 45: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
+	81,  // 46: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
+	82,  // 47: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
+	83,  // 48: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
+	84,  // 49: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	85,  // 50: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	86,  // 51: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	87,  // 52: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	88,  // 53: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	89,  // 54: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	90,  // 55: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	91,  // 56: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	92,  // 57: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	93,  // 58: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	94,  // 59: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	95,  // 60: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	96,  // 61: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	97,  // 62: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	98,  // 63: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	99,  // 64: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	100, // 65: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	6,   // 66: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
+	8,   // 67: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
+	7,   // 68: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
+	101, // 69: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	102, // 70: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	103, // 71: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	104, // 72: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	105, // 73: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	106, // 74: licet.fsm.v1.Body.rename_person:type_name -> licet.fsm.v1.RenamePerson
+	107, // 75: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	108, // 76: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	109, // 77: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	110, // 78: licet.fsm.v1.Body.transfer_accounts:type_name -> licet.fsm.v1.TransferAccounts
+	111, // 79: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	112, // 80: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	113, // 81: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	114, // 82: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	3,   // 83: licet.fsm.v1.Body.configure:type_name -> licet.fsm.v1.Configure
+	19,  // 84: licet.fsm.v1.Configure.settings:type_name -> licet.fsm.v1.Settings
+	115, // 85: licet.fsm.v1.Configure.prices:type_name -> licet.fsm.v1.Quantity
+	84,  // 86: licet.fsm.v1.Configure.groups:type_name -> licet.fsm.v1.ChangeGroup
+	116, // 87: licet.fsm.v1.Configure.quotas:type_name -> licet.fsm.v1.ShareRecord
+	117, // 88: licet.fsm.v1.Configure.pools:type_name -> licet.fsm.v1.PoolConfiguration
+	118, // 89: licet.fsm.v1.Configure.instances:type_name -> licet.fsm.v1.InstanceConfiguration
+	119, // 90: licet.fsm.v1.Configure.tokens:type_name -> licet.fsm.v1.TokenConfiguration
+	96,  // 91: licet.fsm.v1.Configure.webhooks:type_name -> licet.fsm.v1.PutWebhook
+	120, // 92: licet.fsm.v1.Configure.unlisted:type_name -> licet.fsm.v1.ObjectName
+	2,   // 93: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
+	121, // 94: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	19,  // 95: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
+	122, // 96: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	115, // 97: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	115, // 98: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	115, // 99: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	115, // 100: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	26,  // 101: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	123, // 102: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	66,  // 103: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	21,  // 104: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
+	21,  // 105: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
+	124, // 106: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	124, // 107: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	125, // 108: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
+	28,  // 109: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	29,  // 110: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	19,  // 111: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	30,  // 112: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	25,  // 113: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	22,  // 114: licet.fsm.v1.Outcome.restored:type_name -> licet.fsm.v1.RestoreChanges
+	126, // 115: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	127, // 116: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	128, // 117: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	129, // 118: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	130, // 119: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	131, // 120: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	132, // 121: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	133, // 122: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	134, // 123: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	135, // 124: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	136, // 125: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	137, // 126: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	138, // 127: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	139, // 128: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
+	140, // 129: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
+	141, // 130: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	142, // 131: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	143, // 132: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
+	144, // 133: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
+	145, // 134: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	146, // 135: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	147, // 136: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	148, // 137: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	149, // 138: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	150, // 139: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	116, // 140: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	151, // 141: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	152, // 142: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	153, // 143: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	154, // 144: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	155, // 145: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	156, // 146: licet.fsm.v1.Outcome.configured:type_name -> licet.fsm.v1.Configured
+	124, // 147: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	43,  // 148: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	157, // 149: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	19,  // 150: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	24,  // 151: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	131, // 152: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	116, // 153: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	145, // 154: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	149, // 155: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	158, // 156: licet.fsm.v1.Version.group:type_name -> licet.fsm.v1.Members
+	23,  // 157: licet.fsm.v1.RestoreChanges.objects:type_name -> licet.fsm.v1.ObjectChange
+	21,  // 158: licet.fsm.v1.ObjectChange.before:type_name -> licet.fsm.v1.Version
+	21,  // 159: licet.fsm.v1.ObjectChange.after:type_name -> licet.fsm.v1.Version
+	115, // 160: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	115, // 161: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	20,  // 162: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	27,  // 163: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	115, // 164: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	43,  // 165: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	115, // 166: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	115, // 167: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	115, // 168: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	153, // 169: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	153, // 170: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	153, // 171: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
+	139, // 172: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
+	32,  // 173: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	37,  // 174: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	43,  // 175: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	45,  // 176: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	36,  // 177: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	157, // 178: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	159, // 179: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	130, // 180: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	160, // 181: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	161, // 182: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	150, // 183: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	124, // 184: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	162, // 185: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	163, // 186: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	164, // 187: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	165, // 188: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	166, // 189: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	167, // 190: licet.fsm.v1.Record.cancellation:type_name -> licet.fsm.v1.CancellationRecord
+	168, // 191: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	169, // 192: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	170, // 193: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	171, // 194: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	172, // 195: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
+	173, // 196: licet.fsm.v1.Record.rename:type_name -> licet.fsm.v1.RenameRecord
+	145, // 197: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	148, // 198: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	149, // 199: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	174, // 200: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	47,  // 201: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	175, // 202: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	176, // 203: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	116, // 204: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	145, // 205: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	177, // 206: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	178, // 207: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	179, // 208: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	180, // 209: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	37,  // 210: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	155, // 211: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	19,  // 212: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	181, // 213: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	35,  // 214: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	182, // 215: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	183, // 216: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	33,  // 217: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	34,  // 218: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	37,  // 219: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	184, // 220: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	42,  // 221: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	37,  // 222: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	40,  // 223: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	115, // 224: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	122, // 225: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	185, // 226: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
+	115, // 227: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
+	38,  // 228: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
+	115, // 229: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
+	39,  // 230: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
+	41,  // 231: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	41,  // 232: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	115, // 233: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	115, // 234: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	115, // 235: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	115, // 236: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	115, // 237: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	44,  // 238: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	115, // 239: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	26,  // 240: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	241, // [241:241] is the sub-list for method output_type
+	241, // [241:241] is the sub-list for method input_type
+	241, // [241:241] is the sub-list for extension type_name
+	241, // [241:241] is the sub-list for extension extendee
+	0,   // [0:241] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -8267,6 +8286,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_ClaimOffer)(nil),
 		(*Body_LeaveQueue)(nil),
 		(*Body_MoveToFront)(nil),
+		(*Body_RevokeTicket)(nil),
 		(*Body_Bulk)(nil),
 		(*Body_MoveSeats)(nil),
 		(*Body_Observe)(nil),

@@ -225,6 +225,59 @@ func (x *MoveToFront) GetTicket() uint64 {
 	return 0
 }
 
+// RevokeTicket takes a ticket out of the queue without its handle (rule Q13).
+type RevokeTicket struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Ticket        uint64                 `protobuf:"varint,1,opt,name=ticket,proto3" json:"ticket,omitempty"`
+	Reason        string                 `protobuf:"bytes,2,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RevokeTicket) Reset() {
+	*x = RevokeTicket{}
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RevokeTicket) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RevokeTicket) ProtoMessage() {}
+
+func (x *RevokeTicket) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RevokeTicket.ProtoReflect.Descriptor instead.
+func (*RevokeTicket) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *RevokeTicket) GetTicket() uint64 {
+	if x != nil {
+		return x.Ticket
+	}
+	return 0
+}
+
+func (x *RevokeTicket) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 // CancellationRecord remembers that a ticket has left the queue on request (rule Q12).
 type CancellationRecord struct {
 	state  protoimpl.MessageState `protogen:"open.v1"`
@@ -237,7 +290,7 @@ type CancellationRecord struct {
 
 func (x *CancellationRecord) Reset() {
 	*x = CancellationRecord{}
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -249,7 +302,7 @@ func (x *CancellationRecord) String() string {
 func (*CancellationRecord) ProtoMessage() {}
 
 func (x *CancellationRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -262,7 +315,7 @@ func (x *CancellationRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancellationRecord.ProtoReflect.Descriptor instead.
 func (*CancellationRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{4}
+	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *CancellationRecord) GetTicket() uint64 {
@@ -308,7 +361,7 @@ type TicketStatus struct {
 
 func (x *TicketStatus) Reset() {
 	*x = TicketStatus{}
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -320,7 +373,7 @@ func (x *TicketStatus) String() string {
 func (*TicketStatus) ProtoMessage() {}
 
 func (x *TicketStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[5]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -333,7 +386,7 @@ func (x *TicketStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TicketStatus.ProtoReflect.Descriptor instead.
 func (*TicketStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{5}
+	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *TicketStatus) GetTicket() *TicketRecord {
@@ -427,7 +480,7 @@ type PaceRecord struct {
 
 func (x *PaceRecord) Reset() {
 	*x = PaceRecord{}
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -439,7 +492,7 @@ func (x *PaceRecord) String() string {
 func (*PaceRecord) ProtoMessage() {}
 
 func (x *PaceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[6]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -452,7 +505,7 @@ func (x *PaceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PaceRecord.ProtoReflect.Descriptor instead.
 func (*PaceRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{6}
+	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PaceRecord) GetPool() uint64 {
@@ -518,7 +571,7 @@ type TicketRecord struct {
 
 func (x *TicketRecord) Reset() {
 	*x = TicketRecord{}
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -530,7 +583,7 @@ func (x *TicketRecord) String() string {
 func (*TicketRecord) ProtoMessage() {}
 
 func (x *TicketRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[7]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -543,7 +596,7 @@ func (x *TicketRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TicketRecord.ProtoReflect.Descriptor instead.
 func (*TicketRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{7}
+	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *TicketRecord) GetId() uint64 {
@@ -669,7 +722,10 @@ const file_fsm_fsmpb_queue_proto_rawDesc = "" +
 	"\x06ticket\x18\x01 \x01(\x04R\x06ticket\x12\x16\n" +
 	"\x06holder\x18\x02 \x01(\fR\x06holder\"%\n" +
 	"\vMoveToFront\x12\x16\n" +
-	"\x06ticket\x18\x01 \x01(\x04R\x06ticket\"H\n" +
+	"\x06ticket\x18\x01 \x01(\x04R\x06ticket\">\n" +
+	"\fRevokeTicket\x12\x16\n" +
+	"\x06ticket\x18\x01 \x01(\x04R\x06ticket\x12\x16\n" +
+	"\x06reason\x18\x02 \x01(\tR\x06reason\"H\n" +
 	"\x12CancellationRecord\x12\x16\n" +
 	"\x06ticket\x18\x01 \x01(\x04R\x06ticket\x12\x1a\n" +
 	"\bsequence\x18\x02 \x01(\x04R\bsequence\"\xeb\x02\n" +
@@ -725,25 +781,26 @@ func file_fsm_fsmpb_queue_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_queue_proto_rawDescData
 }
 
-var file_fsm_fsmpb_queue_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_fsm_fsmpb_queue_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_fsm_fsmpb_queue_proto_goTypes = []any{
 	(*KeepTicket)(nil),         // 0: licet.fsm.v1.KeepTicket
 	(*ClaimOffer)(nil),         // 1: licet.fsm.v1.ClaimOffer
 	(*LeaveQueue)(nil),         // 2: licet.fsm.v1.LeaveQueue
 	(*MoveToFront)(nil),        // 3: licet.fsm.v1.MoveToFront
-	(*CancellationRecord)(nil), // 4: licet.fsm.v1.CancellationRecord
-	(*TicketStatus)(nil),       // 5: licet.fsm.v1.TicketStatus
-	(*PaceRecord)(nil),         // 6: licet.fsm.v1.PaceRecord
-	(*TicketRecord)(nil),       // 7: licet.fsm.v1.TicketRecord
-	(*Checkout)(nil),           // 8: licet.fsm.v1.Checkout
-	(*Choice)(nil),             // 9: licet.fsm.v1.Choice
-	(*Charge)(nil),             // 10: licet.fsm.v1.Charge
+	(*RevokeTicket)(nil),       // 4: licet.fsm.v1.RevokeTicket
+	(*CancellationRecord)(nil), // 5: licet.fsm.v1.CancellationRecord
+	(*TicketStatus)(nil),       // 6: licet.fsm.v1.TicketStatus
+	(*PaceRecord)(nil),         // 7: licet.fsm.v1.PaceRecord
+	(*TicketRecord)(nil),       // 8: licet.fsm.v1.TicketRecord
+	(*Checkout)(nil),           // 9: licet.fsm.v1.Checkout
+	(*Choice)(nil),             // 10: licet.fsm.v1.Choice
+	(*Charge)(nil),             // 11: licet.fsm.v1.Charge
 }
 var file_fsm_fsmpb_queue_proto_depIdxs = []int32{
-	7,  // 0: licet.fsm.v1.TicketStatus.ticket:type_name -> licet.fsm.v1.TicketRecord
-	8,  // 1: licet.fsm.v1.TicketRecord.ask:type_name -> licet.fsm.v1.Checkout
-	9,  // 2: licet.fsm.v1.TicketRecord.choice:type_name -> licet.fsm.v1.Choice
-	10, // 3: licet.fsm.v1.TicketRecord.charge:type_name -> licet.fsm.v1.Charge
+	8,  // 0: licet.fsm.v1.TicketStatus.ticket:type_name -> licet.fsm.v1.TicketRecord
+	9,  // 1: licet.fsm.v1.TicketRecord.ask:type_name -> licet.fsm.v1.Checkout
+	10, // 2: licet.fsm.v1.TicketRecord.choice:type_name -> licet.fsm.v1.Choice
+	11, // 3: licet.fsm.v1.TicketRecord.charge:type_name -> licet.fsm.v1.Charge
 	4,  // [4:4] is the sub-list for method output_type
 	4,  // [4:4] is the sub-list for method input_type
 	4,  // [4:4] is the sub-list for extension type_name
@@ -764,7 +821,7 @@ func file_fsm_fsmpb_queue_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_queue_proto_rawDesc), len(file_fsm_fsmpb_queue_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -2,6 +2,8 @@ package seats
 
 import (
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
@@ -31,6 +33,21 @@ func (s *State) SetCancellation(r *fsmpb.CancellationRecord) {
 func (s *State) dropCancellation(key PoolKey) {
 	s.CancellationTable.Delete(&s.Checksum, key.ID)
 	s.cancellationAge.Keys.Delete(key)
+}
+
+// RevokeTicket takes a ticket out of the queue, or withdraws its offer, without its handle (rule Q13).
+func (s *State) RevokeTicket(cmd *fsmpb.RevokeTicket) (fsmpb.Result, *fsmpb.Refusal) {
+	if err := plain.CheckOptional(plain.CheckLine, "reason", cmd.Reason); err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	ticket, refusal := s.FindTicket(cmd.Ticket)
+	if refusal != nil {
+		return nil, refusal
+	}
+
+	s.DropTicket(s.PoolByID(ticket.PoolID), ticket, CauseRevoked)
+	s.rememberCancellation(ticket)
+	return &fsmpb.Outcome_Ticket{Ticket: &fsmpb.TicketStatus{Ticket: publicTicket(ticket), Gone: true}}, nil
 }
 
 func (s *State) rememberCancellation(ticket *Ticket) {

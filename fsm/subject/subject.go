@@ -512,6 +512,7 @@ func commandReference(body *fsmpb.Body) Reference {
 			body.GetClaimOffer().GetTicket(),
 			body.GetLeaveQueue().GetTicket(),
 			body.GetMoveToFront().GetTicket(),
+			body.GetRevokeTicket().GetTicket(),
 		),
 	}
 }

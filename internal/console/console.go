@@ -187,6 +187,7 @@ var routes = []route{
 	{path: "/seats", right: roles.MayListSeats, page: poolpages.SeatsPage},
 	{path: "/seats/{id}/end", right: roles.MayEndSeats, form: poolpages.RevokeSeatForm},
 	{path: "/tickets/{id}/front", right: roles.MayManagePools, form: poolpages.MoveToFrontForm},
+	{path: "/tickets/{id}/remove", right: roles.MayEndSeats, form: poolpages.RemoveTicketForm},
 
 	{path: "/products", right: roles.MayReport, page: reportpages.ProductsPage},
 	{path: "/products/{product}", page: reportpages.ProductPage},

@@ -158,6 +158,7 @@ var routes = []route{
 	{"GET", "/v1/tickets", "", false},
 	{"GET", "/v1/tickets/1", "", false},
 	{"POST", "/v1/tickets/1/front", "", false},
+	{"DELETE", "/v1/tickets/1", "", false},
 	{"POST", "/v1/tickets/1/keep", `{"handle": "h"}`, false},
 	{"POST", "/v1/tickets/1/claim", `{"handle": "h"}`, false},
 	{"POST", "/v1/tickets/1/leave", `{"handle": "h"}`, false},

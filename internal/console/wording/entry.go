@@ -98,8 +98,10 @@ func (e *Entry) isOnlyAboutSeats() bool {
 	if kind == "expire" && e.firstValue(nonSeatExpiryPaths) != nil {
 		return false // something other than seats has expired too, such as a contract
 	}
-	return kind == "revoke" || isSeatKind(kind) || kind == "observe" && len(e.row.Changes) == 0
+	return isRevocation(kind) || isSeatKind(kind) || kind == "observe" && len(e.row.Changes) == 0
 }
+
+func isRevocation(kind string) bool { return kind == "revoke" || kind == "revoke_ticket" }
 
 // isSeatKind reports whether a kind of entry is one of noun.SeatKinds.
 func isSeatKind(kind string) bool { return slices.Contains(strings.Split(noun.SeatKinds, ","), kind) }
@@ -259,7 +261,7 @@ func (e *Entry) kindBadge() ui.Badge {
 	switch kind := e.row.Kind; {
 	case e.row.Outcome != "ok":
 		return ui.Badge{Text: "Rejected", Level: "fail"}
-	case kind == "revoke":
+	case isRevocation(kind):
 		return ui.Badge{Text: "Revoked", Level: "warn"}
 	case kind == "note_access":
 		return ui.Badge{Text: "Access"}
@@ -381,6 +383,7 @@ var seatEventTemplates = map[string]string{
 	"offer_withdrawn":       "{whose} offer of {what} in {pool} was withdrawn",
 	"ticket_ended":          "{whose} queued request for {what} ended",
 	"ticket_ended returned": "{user} left the queue for {what}{times}",
+	"ticket_ended revoked":  "{whose} queued request for {what} was removed[ by {by}][, with the note “{note}”]",
 	"ticket_ended claimed":  "{user} claimed the offer of {what}",
 	"ticket_ended ran_out":  "{whose} place in the queue for {what} expired because the program stopped polling",
 	"ticket_ended pool_ended": "{whose} queued request for {what} ended because {pool} " +

@@ -242,6 +242,7 @@ var entryTemplates = []entryTemplate{
 	{kind: "keep_ticket", verb: "kept/keep", object: "a place in a queue"},
 	{kind: "claim_offer", verb: "claimed/claim", object: "an offered seat"},
 	{kind: "leave_queue", verb: "left/leave", object: "a queue"},
+	{kind: "revoke_ticket", verb: "removed/remove", object: "ticket {ticket} from the queue"},
 	{kind: "move_to_front", verb: "moved/move", object: "ticket {ticket} to the front of the queue"},
 	{kind: "bulk", verb: "sent/send", object: "a batch of seat requests"},
 

@@ -265,12 +265,16 @@ var TicketColumns = Table[ticket]{
 	}},
 	{"product", inBoth, "", func(x ticket) any { return x.Product }},
 	{"user!", inBoth, "", func(x ticket) any { return x.User }},
-	{"client|host", inBoth, "", func(x ticket) any { return x.Client }},
+	{"client|host", inBoth, "Host", func(x ticket) any { return x.Client }},
 	{"count", inDetails, "", func(x ticket) any { return SeatCount(x.Count) }},
 	{"count!", inList, "", func(x ticket) any { return withCost(humanize.FormatUint(SeatCount(x.Count)), x.Units) }},
 	{"units", inDetails, "", func(x ticket) any { return unlessZero(x.Units) }},
 	{"project", inBoth, "", func(x ticket) any { return x.Project }},
-	{"", inConsole, "Product", describeTicket},
+	{"", inConsole, "Job", func(x ticket) any { return x.Job }},
+	{"", inConsole, "Product", func(x ticket) any {
+		x.Job = "" // it has a column of its own
+		return describeTicket(x)
+	}},
 	{"since", inDetails, "Since", func(x ticket) any { return Since(x.Since) }},
 	{"ends|expires", inBoth | wideOnly, "", func(x ticket) any { return x.Ends }},
 	{"", inConsole, "Expected", expectedOffer},

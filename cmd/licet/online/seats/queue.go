@@ -53,10 +53,12 @@ func Queue() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name:  "leave",
-			Usage: "leave the queue, or decline an offer",
+			Usage: "leave the queue, decline an offer, or remove somebody's waiting job",
 			Args:  []string{"TICKET"},
-			Flags: command.WriteFlags(handleFlag()),
-			Run:   command.WithArg(readTicket, queueLeave),
+			Flags: command.WriteFlags(handleFlag(),
+				command.StringFlag("reason", "record `TEXT` in the audit trail as the reason for removing the job")),
+			Run:   command.WithArg(ticketID, queueLeaveOrRevoke),
+			About: "Whoever may revoke leases needs no handle. The job stops waiting, and doesn't queue again.",
 		}.Command(),
 	)
 }
@@ -215,6 +217,17 @@ func queueClaim(s *command.Session) error {
 		}
 	}
 	return printCheckout(s, answer)
+}
+
+func queueLeaveOrRevoke(s *command.Session, id uint64) error {
+	if s.IsSet("reason") && s.IsSet("handle-file") {
+		return s.Usagef("--reason is for removing a job without its handle, so leave out --handle-file")
+	}
+	if s.IsSet("reason") || !hasHandle(s) {
+		return command.Change2(s, (*client.Client).RevokeTicket, id, s.String("reason")).Print(showTicketLeft)
+	}
+
+	return command.WithArg(readTicket, queueLeave)(s)
 }
 
 func queueLeave(s *command.Session, ticket savedHandle) error {

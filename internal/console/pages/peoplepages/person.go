@@ -145,7 +145,7 @@ func (v *personView) addQueuedRequestTable() {
 		table.Head = []string{"Program", "Position", "Estimated wait", ""}
 	}
 	for _, ticket := range v.Tickets {
-		var actions []ui.Link
+		actions := poolpages.TicketLinks(v.Request, ticket)
 		if v.viewingSelf {
 			target := ui.Path("mine", "tickets", ticket.ID)
 			actions = []ui.Link{{Text: "Stop waiting", URL: target, Subject: ticket.Product}}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -97,7 +98,7 @@ func addQueueTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 			rest, next = rest[:limit], skip+uint64(limit) //nolint:gosec // G115: a page size is positive
 		}
 		for _, ticket := range rest {
-			req.AddRow(table, noun.TicketColumns.Values(ticket, moveToFrontLink(req, ticket)))
+			req.AddRow(table, noun.TicketColumns.Values(ticket, TicketLinks(req, ticket)))
 			req.LinkProduct(table, ticket.Product)
 		}
 		return next, err
@@ -114,14 +115,40 @@ func readQueue(req *web.Request, pool apiv1.Pool) ([]apiv1.Ticket, error) {
 	return tickets, err
 }
 
-func moveToFrontLink(req *web.Request, ticket apiv1.Ticket) []ui.Link {
-	if ticket.Position <= 1 {
-		return nil
+// TicketLinks returns the buttons that move a waiting request to the front, and remove it from the queue.
+func TicketLinks(req *web.Request, ticket apiv1.Ticket) (links []ui.Link) {
+	subject := fmt.Sprintf("ticket %d of %s", ticket.ID, ticket.User)
+	if ticket.Position > 1 {
+		front := ui.Link{Text: "Move to the front", URL: ui.Path("tickets", ticket.ID, "front"), Subject: subject}
+		links = req.LinksIf(roles.MayManagePools, front)
 	}
-	return req.LinksIf(roles.MayManagePools, ui.Link{
-		Text: "Move to the front", URL: ui.Path("tickets", ticket.ID, "front"),
-		Subject: fmt.Sprintf("ticket %d of %s", ticket.ID, ticket.User),
+
+	remove := ui.Link{Text: "Remove", URL: ui.Path("tickets", ticket.ID, "remove"), Subject: subject}
+	return append(links, req.LinksIf(roles.MayEndSeats, remove)...)
+}
+
+// RemoveTicketForm takes somebody's request out of the queue (rule Q13).
+func RemoveTicketForm(req *web.Request) (*ui.Form, error) {
+	ticket, err := web.Read(req, req.Client.Ticket, req.PathID())
+	if err != nil {
+		return nil, err
+	}
+
+	form := ui.NewConfirmation("Remove the request of "+ticket.User+" from the queue?", "Remove the request",
+		ui.PersonPath(ticket.User))
+	if req.HasRight(roles.MayReadUse) {
+		form.Back = ui.Path("pools", ticket.Pool)
+	}
+	reason := ""
+	form.AddText("reason", "Reason", &reason).SetHint("Optional. The reason is recorded in the audit trail.")
+
+	effect := fmt.Sprintf("%s on %s will stop waiting for %s, and won't queue again by itself.",
+		strings.TrimSpace("The job "+ticket.Job), ticket.Client, ticket.Product)
+	form.PreviewAndApply("The request of "+ticket.User+" was removed.", func(ctx context.Context) ([]string, error) {
+		_, err := req.Client.RevokeTicket(ctx, ticket.ID, reason)
+		return []string{effect}, err
 	})
+	return form, nil
 }
 
 // MoveToFrontForm puts a waiting request ahead of all others (rule Q11).
