@@ -29,7 +29,11 @@ import (
 )
 
 func (s *service) getConfiguration(c *call, v *fsm.View) (any, error) {
-	return convert.Configuration(v, c.principal, s.nowMs()), nil
+	out := convert.Configuration(v, c.principal, s.nowMs())
+	if c.customer != "" || !v.HasRule(rules.FilesAreRemembered) {
+		return out, nil
+	}
+	return c.withETag(v.ConfigurationRevision(), out), nil
 }
 
 // configure applies a change of the configuration (rule G1). configuration_result.go describes its outcome.
@@ -42,8 +46,21 @@ func (s *service) configure(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if r.command.Sequence != 0 || r.command.ResetSource != "" || c.expectedRevision != 0 {
+		err := s.requireSupport(c, rules.FilesAreRemembered, "a sequence or If-Match here", "leave it out")
+		if err != nil {
+			return nil, err
+		}
+	}
+	if c.customer != "" && c.expectedRevision != 0 {
+		return nil, problems.Forbidden(c.principal, "the configuration's revision is not a hosted customer's")
+	}
+
 	if c.pinnedView, err = s.leaderView(c); err != nil {
 		return nil, err
+	}
+	if c.pinnedView.HasRule(rules.FilesAreRemembered) && hasRight(c.principal, roles.MayAdminister) {
+		r.command.CallerExpiryMs = c.principal.ExpiryMs
 	}
 	for _, resolve := range r.resolvers {
 		if err := resolve(); err != nil {
@@ -118,6 +135,14 @@ func (r *changeReader) read() error {
 	})
 	form.Objects("unlisted", plain.MaxConfigured, add(fsm.ObjectUnlisted, r.readUnlisted))
 	r.command.Prune = form.Bool("prune")
+
+	r.command.ResetSource = form.OptionalText("reset_source", plain.CheckLine)
+	r.command.Sequence, r.command.Source = form.Number("sequence", 1, request.MaxID), form.OptionalName("source")
+	if r.command.Sequence != 0 {
+		r.command.Source = cmp.Or(r.command.Source, "default")
+	} else if r.command.Source != "" {
+		form.Rejectf("sequence", "sequence: a source needs a number")
+	}
 	return cmp.Or(form.Finish(), malformed)
 }
 

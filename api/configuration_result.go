@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -46,7 +47,7 @@ func (r *changeReader) describe(outcome *fsmpb.Outcome) (out apiv1.Configuration
 		}
 	}
 
-	out.Changes = []apiv1.ObjectChange{}
+	out.Changes, out.Recorded = []apiv1.ObjectChange{}, outcome.GetConfigured().GetRecorded()
 	deletedPools := map[string]bool{}
 	for _, x := range outcome.GetConfigured().GetObjects() {
 		change := d.describeObject(x)
@@ -72,9 +73,16 @@ func (r *changeReader) describe(outcome *fsmpb.Outcome) (out apiv1.Configuration
 
 func (d *changeDescriber) describeObject(x *fsmpb.ConfiguredObject) apiv1.ObjectChange {
 	change := apiv1.ObjectChange{Object: d.names[x.List][x.Position-1], Position: x.Position, Action: x.Action}
-	if change.Object.Kind == fsm.ObjectToken && x.Id != 0 && !d.call.dryRun {
+	if change.Object.Kind == fsm.ObjectToken && x.Id != 0 && (!d.call.dryRun || x.Action == fsm.ActionExpired) {
 		change.Object.ID = x.Id
 	}
+	if x.Action == fsm.ActionExpired && x.Id != 0 {
+		change.Warnings = warnings.ExtendedToken(change.Object.Name, x.Id)
+	}
+	if x.List == fsm.ObjectUnlisted && change.Object.Kind == fsm.ObjectPool {
+		change.LastUsed = convert.OptionalTime(d.before.LastUsedMs(change.Object.Name))
+	}
+	change.HandChanges = convert.List(x.HandChanges, d.convertHandChange)
 
 	for _, row := range x.Rows {
 		step := d.outcomeOf(row, change.Object.Name)
@@ -86,9 +94,44 @@ func (d *changeDescriber) describeObject(x *fsmpb.ConfiguredObject) apiv1.Object
 		if x.Action != fsm.ActionDelete || change.Object.Kind == fsm.ObjectSettings {
 			change.Warnings = append(change.Warnings, d.warningsAbout(x, step)...)
 		}
+		// The items of a PutPools have no revision of the rules, unlike an activation or a deletion.
+		if step.GetPool() != nil && step.Rules == 0 {
+			change.Pool = d.describePool(x, step)
+			change.Warnings = slices.Concat(change.Warnings, change.Pool.Warnings,
+				noun.DescribeRisks(change.Pool.AtRisk, humanize.FormatTime), warnings.ExcludedHolders(step.GetPool()))
+		}
+	}
+	if x.List == fsm.ObjectToken && x.Action == fsm.ActionUpdate && len(x.Rows) == 2 {
+		change.Fields = d.replacedFields(x)
 	}
 	change.Warnings = slices.Compact(change.Warnings)
 	return change
+}
+
+func (d *changeDescriber) convertHandChange(x *fsmpb.HandChange) apiv1.HandChange {
+	out := apiv1.HandChange{Time: convert.Time(x.WallMs)}
+	if !hasRight(d.call.principal, roles.MayRead) {
+		return out
+	}
+	out.By = cmp.Or(x.ActorName, x.Actor)
+	if token := d.before.TokenOfActor(x.Actor); token != nil {
+		out.By = fmt.Sprintf("%s (%s)", token.Name, x.Actor)
+	}
+	return out
+}
+
+// replacedFields compares a person's role with the one that it replaces. One step revokes the old role and the other
+// creates the new one, so neither has changed fields.
+func (d *changeDescriber) replacedFields(x *fsmpb.ConfiguredObject) (list []apiv1.AuditChange) {
+	definition := func(row uint64) apiv1.TokenConfiguration {
+		token := convert.TokenConfiguration(d.after, tokens.TokenFromProto(d.outcomeOf(row, "").GetToken()))
+		token.ID = 0
+		return token
+	}
+	for _, change := range noun.Changes(definition(x.Rows[0]), definition(x.Rows[1])) {
+		list = append(list, apiv1.AuditChange{Field: change.Field, Before: change.Old, After: change.New})
+	}
+	return list
 }
 
 // outcomeOf returns the outcome in an audit entry, or nil. If the entry is about several pools, it picks the named one.
@@ -122,8 +165,6 @@ func (d *changeDescriber) warningsAbout(x *fsmpb.ConfiguredObject, step *fsmpb.O
 			warnings.AboutSync(d.before, d.after, result.Group.Group), d.groupWarnings(result.Group))
 	case *fsmpb.Outcome_Share:
 		return warnings.AfterPutQuota(convert.SiteQuota(d.after, contracts.SiteQuotaFromProto(result.Share)))
-	case *fsmpb.Outcome_Pool:
-		return d.poolWarnings(x, step)
 	case *fsmpb.Outcome_Instance:
 		if status, gone := d.after.Instance(x.Id); gone == nil {
 			return noun.ExcessUsers(convert.Instance(status))
@@ -136,19 +177,14 @@ func (d *changeDescriber) warningsAbout(x *fsmpb.ConfiguredObject, step *fsmpb.O
 	return nil
 }
 
-func (d *changeDescriber) poolWarnings(x *fsmpb.ConfiguredObject, step *fsmpb.Outcome) []string {
-	if step.Rules != 0 {
-		return nil // the step is an activation, because the items of a PutPools have no revision of the rules
-	}
+func (d *changeDescriber) describePool(x *fsmpb.ConfiguredObject, step *fsmpb.Outcome) *apiv1.PoolChange {
 	put := &fsmpb.PutPool{Pool: d.command.Pools[x.Position-1].Pool, Create: x.Action == fsm.ActionCreate}
 	if d.call.dryRun && !d.reviewed[put.Pool.Name] {
 		d.after.ExcludedHolders(step.GetPool())
 	}
 	change := d.convertPoolChange(d.call, step)
 	d.reviewDefinition(d.call, d.after, put, step, &change)
-
-	return slices.Concat(change.Warnings, noun.DescribeRisks(change.AtRisk, humanize.FormatTime),
-		warnings.ExcludedHolders(step.GetPool()))
+	return new(d.withContractNames(d.call, change).(apiv1.PoolChange))
 }
 
 // groupWarnings says in a dry run who would lose their access to the pools that name a changed group.

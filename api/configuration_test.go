@@ -31,16 +31,22 @@ type repository struct {
 	environ      []string
 	// dropsAnswers makes the connection fail after a write has been applied.
 	dropsAnswers *atomic.Bool
+	// beforeWrite runs once, when the next write arrives.
+	beforeWrite *atomic.Pointer[func()]
 }
 
 func newRepository(f *fixture) *repository {
 	r := &repository{fixture: f, dir: filepath.Join(f.t.TempDir(), "config"), secrets: f.t.TempDir()}
-	r.dropsAnswers = new(atomic.Bool)
+	r.dropsAnswers, r.beforeWrite = new(atomic.Bool), new(atomic.Pointer[func()])
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, request *http.Request) {
 		if request.Header.Get("Authorization") == "Bearer root" { // the client rejects the spaces in the real token
 			request.Header.Set("Authorization", "Bearer "+token)
 		}
-		if r.dropsAnswers.Load() && request.Method == http.MethodPost && request.URL.RawQuery == "" {
+		isWrite := request.Method == http.MethodPost && request.URL.RawQuery == ""
+		if isWrite && r.beforeWrite.Load() != nil {
+			(*r.beforeWrite.Swap(nil))()
+		}
+		if r.dropsAnswers.Load() && isWrite {
 			f.handler.ServeHTTP(httptest.NewRecorder(), request)
 			panic(http.ErrAbortHandler)
 		}
@@ -173,7 +179,8 @@ func TestDriftAndRevert(t *testing.T) {
 	wantText(t, fmt.Sprint(entries[0].Changes[0]), fmt.Sprint(apiv1.AuditChange{
 		Field: "pools.design.size", Before: "5", After: "2",
 	}))
-	wantText(t, r.apply("--prune"), "- pool extra", "    contract: acme", "    size: 2", "    products:",
+	wantText(t, r.apply("--prune"), "- pool extra", "    # never used, as far as the usage history goes back",
+		"    contract: acme", "    size: 2", "    products:",
 		"      cad: {}", "    queue_limit: 0", "    ride_out: 0", "1 object deleted.")
 	writes := len(r.audit("?kind=configure").Rows)
 	wantText(t, r.with("LICET_WEBHOOK_OPS", "https://hooks.example/hidden").apply("--prune"), equal)
@@ -233,7 +240,8 @@ func TestPruning(t *testing.T) {
 	refused := func(r *repository, file string, parts ...string) {
 		t.Helper()
 		r.remove(file)
-		wantParts(t, r.run(command.ExitRefused, "apply", "--prune"), append(parts, "Nothing was changed")...)
+		wantParts(t, r.run(command.ExitRefused, "apply", "--prune", "--allow-empty"),
+			append(parts, "Nothing was changed")...)
 		r.run(0, "export", "--replace")
 	}
 
@@ -254,19 +262,21 @@ func TestPruning(t *testing.T) {
 		"groups: {staff: {users: [Ann]}}", "tokens: [{name: spare, role: operator}]")
 	r.returned(seat).want(200)
 	r.node.setNow(r.node.Wall().Add(9 * 24 * time.Hour))
-	wantParts(t, r.apply("--prune"), "- pool busy", "- token made (number 1)\n    role: operator", "2 objects deleted.")
+	wantParts(t, r.apply("--prune", "--allow-empty"), "- pool busy",
+		"- token made (number 1)\n    role: operator", "2 objects deleted.")
 }
 
 // G2: after pruning, the files still apply, and no token has lost its purpose unnoticed.
 func TestPruningWhatTokensName(t *testing.T) {
 	r, operator := companyRepository(t)
 	operator.open("desk", "")
+	operator.open("other", "")
 	r.create("acme", "wiki", 5).want(201)
 	r.token(`"name":"desktops","role":"client","pools":["desk"]`)
 	r.token(`"name":"app","role":"instance","instance":1`)
 	r.run(0, "export")
 
-	r.remove("pools")
+	r.remove("pools/desk.yaml")
 	wantParts(t, r.run(command.ExitDiffers, "diff", "--prune"), "name a deleted pool", "desktops (pool desk)")
 	r.remove("instances.yaml")
 	wantParts(t, r.run(command.ExitRefused, "diff", "--prune"), "wiki still has the token app", "remove that token")

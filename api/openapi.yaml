@@ -155,6 +155,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -168,6 +169,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
             Location: {$ref: "#/components/headers/Location"}
           content:
@@ -269,6 +271,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -317,6 +320,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -370,6 +374,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -425,6 +430,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -482,6 +488,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -532,6 +539,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
@@ -669,6 +677,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -724,6 +733,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -771,6 +781,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
@@ -821,6 +832,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -880,6 +892,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -939,6 +952,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -1125,6 +1139,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -1180,6 +1195,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -1228,6 +1244,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -1465,6 +1482,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -1625,6 +1643,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -1638,6 +1657,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
             Licet-Proof: {$ref: "#/components/headers/Licet-Proof"}
             Location: {$ref: "#/components/headers/Location"}
@@ -1653,6 +1673,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
             Licet-Proof: {$ref: "#/components/headers/Licet-Proof"}
             Location: {$ref: "#/components/headers/Location"}
@@ -1765,6 +1786,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -1992,6 +2014,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -2164,6 +2187,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -2351,7 +2375,7 @@ paths:
       operationId: getConfiguration
       tags: [configuration]
       summary: Returns what administrators have set, without any secret (rule G1).
-      description: A site operator gets only the pools and instances of their site. The response leaves out monitored pools, expired tokens and whatever belongs to hosted customers.
+      description: A site operator gets only the pools and instances of their site. The response leaves out monitored pools, expired tokens and whatever belongs to hosted customers. It has an `ETag` once the upgrade to 0.9.0 is finalised.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2372,6 +2396,7 @@ paths:
             Licet-Index: {$ref: "#/components/headers/Licet-Index"}
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+            ETag: {$ref: "#/components/headers/ETag"}
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Configuration"}
@@ -2391,7 +2416,8 @@ paths:
         "401": [unauthorized]
         "403": [forbidden]
         "404": [contract_not_found, pool_not_found, vendor_not_found]
-        "409": [borrow_not_returnable, contract_ambiguous, contract_ended, contract_exhausted, contract_in_use, contract_not_started, customer_differs, group_in_use, last_operator_token, not_prunable, pool_in_use, pool_name_taken, product_not_granted, seat_name_in_use, share_exceeded, terms_exceeded, vendor_differs]
+        "409": [borrow_not_returnable, contract_ambiguous, contract_ended, contract_exhausted, contract_in_use, contract_not_started, customer_differs, group_in_use, last_operator_token, not_prunable, pool_in_use, pool_name_taken, product_not_granted, seat_name_in_use, sequence_outdated, share_exceeded, terms_exceeded, vendor_differs]
+        "412": [changed_meanwhile]
         "413": [body_too_large]
         "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid]
@@ -2400,6 +2426,7 @@ paths:
         "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
         "504": [outcome_unknown, timeout]
       parameters:
+        - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/DryRun"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
         - {$ref: "#/components/parameters/Timeout"}
@@ -2418,6 +2445,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -2427,6 +2455,7 @@ paths:
         "403": {$ref: "#/components/responses/Forbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
         "409": {$ref: "#/components/responses/Conflict"}
+        "412": {$ref: "#/components/responses/PreconditionFailed"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/MediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
@@ -2546,6 +2575,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -2724,6 +2754,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -2776,6 +2807,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -2877,6 +2909,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -2967,6 +3000,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -3022,6 +3056,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -3154,6 +3189,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -3199,6 +3235,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -3562,6 +3599,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/RequestKey"}
           content:
             application/scim+json:
@@ -3575,6 +3613,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/RequestKey"}
             Location: {$ref: "#/components/headers/ScimLocation"}
           content:
@@ -3679,6 +3718,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/RequestKey"}
           content:
             application/scim+json:
@@ -3737,6 +3777,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/RequestKey"}
           content:
             application/scim+json:
@@ -3786,6 +3827,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/RequestKey"}
         "400": {$ref: "#/components/responses/ScimRefused"}
         "401": {$ref: "#/components/responses/ScimRefused"}
@@ -3916,6 +3958,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -3970,6 +4013,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -4018,6 +4062,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -4108,6 +4153,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -4121,6 +4167,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
             Location: {$ref: "#/components/headers/Location"}
           content:
@@ -4217,6 +4264,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -4264,6 +4312,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -4347,6 +4396,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -4466,6 +4516,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -4584,6 +4635,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -4716,6 +4768,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -4775,6 +4828,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
             Licet-Proof: {$ref: "#/components/headers/Licet-Proof"}
           content:
@@ -4830,6 +4884,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -4881,6 +4936,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -4930,6 +4986,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -5268,6 +5325,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -5315,6 +5373,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -5402,6 +5461,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -5484,6 +5544,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -5569,6 +5630,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -5614,6 +5676,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -5663,6 +5726,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -5889,6 +5953,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -5941,6 +6006,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -5994,6 +6060,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -6127,6 +6194,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -6140,6 +6208,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
             Location: {$ref: "#/components/headers/Location"}
           content:
@@ -6270,6 +6339,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -6317,6 +6387,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -6359,6 +6430,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -6401,6 +6473,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -6452,6 +6525,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -6507,6 +6581,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -6645,6 +6720,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
             Licet-Proof: {$ref: "#/components/headers/Licet-Proof"}
           content:
@@ -6691,6 +6767,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -6822,6 +6899,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -6879,6 +6957,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -6892,6 +6971,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
             Licet-Proof: {$ref: "#/components/headers/Licet-Proof"}
             Location: {$ref: "#/components/headers/Location"}
@@ -6947,6 +7027,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -7045,6 +7126,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -7091,6 +7173,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -7180,6 +7263,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -7193,6 +7277,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
             Location: {$ref: "#/components/headers/Location"}
           content:
@@ -7283,6 +7368,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -7404,6 +7490,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -7495,6 +7582,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -7547,6 +7635,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -7673,6 +7762,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -7686,6 +7776,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
             Location: {$ref: "#/components/headers/Location"}
           content:
@@ -7739,6 +7830,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -7752,6 +7844,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
             Location: {$ref: "#/components/headers/Location"}
           content:
@@ -7869,6 +7962,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -7921,6 +8015,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -8007,6 +8102,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -8061,6 +8157,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -8107,6 +8204,7 @@ paths:
             Licet-Term: {$ref: "#/components/headers/Licet-Term"}
             Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
             Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
             Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
           content:
             application/json:
@@ -8709,6 +8807,9 @@ components:
     Licet-Dry-Run:
       description: Set if the request was a dry run, so nothing was changed.
       schema: {type: boolean}
+    Licet-Warning:
+      description: A sentence for the user, if the write has changed an object that was last set from files (rule G4).
+      schema: {type: string}
     Idempotency-Key:
       description: The request id of the write.
       required: true
@@ -10190,7 +10291,7 @@ components:
         max_tickets: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "For the `client` role, the maximum number of concurrent tickets. 0 means no limit. Defaults to 25,000."}
         max_head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "For the `client` role, the highest priority (`head_start`) that the token may request, in seconds. It applies even if a pool's own maximum is lower (rule Q8).", x-go-type-skip-optional-pointer: true}
         expires: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "When the token expires. By default, it never does."}
-        id: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "The token to change. Without an id, the token is created unless an equal one exists.", x-go-type-skip-optional-pointer: true}
+        id: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "The token to change. Without an id, the cluster chooses among the unlisted tokens (rule G3).", x-go-type-skip-optional-pointer: true}
         recreate: {type: boolean, description: Creates the token even if one of its name was revoked (rule G3)., x-go-type-skip-optional-pointer: true}
     WebhookConfiguration:
       type: object
@@ -10229,6 +10330,9 @@ components:
           description: The objects that only the cluster has. Any that `define` has too are ignored.
           x-go-type-skip-optional-pointer: true
         prune: {type: boolean, description: "Deletes the unlisted objects, instead of only reporting them (rule G2).", x-go-type-skip-optional-pointer: true}
+        sequence: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: A rising number. The request is rejected if its source has applied a higher one (rule G5)., x-go-type-skip-optional-pointer: true}
+        source: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "What `sequence` counts for, such as a repository. The default is `default`.", x-go-type-skip-optional-pointer: true}
+        reset_source: {type: string, minLength: 1, maxLength: 129, description: "A source whose number is forgotten first. Write that of a site's operators as SITE/NAME.", x-go-type-skip-optional-pointer: true}
       example:
         define:
           groups:
@@ -10249,11 +10353,25 @@ components:
           x-go-type-skip-optional-pointer: true
         fields_omitted: {type: integer, format: uint64, minimum: 1, description: How many further members a group has gained or lost., x-go-type-skip-optional-pointer: true}
         secret: {type: string, description: "A new token, or an instance's new license key. A dry run has none.", x-go-type-skip-optional-pointer: true}
+        pool: {$ref: "#/components/schemas/PoolChange"}
+        last_used: {type: string, format: date-time, description: "For an unlisted pool, the start of the last hour in which it had a seat in use, if any is on record."}
+        hand_changes:
+          type: array
+          items: {$ref: "#/components/schemas/HandChange"}
+          description: The first and the latest few changes since the object was last set from files (rule G4).
+          x-go-type-skip-optional-pointer: true
         warnings:
           type: array
           items: {type: string}
           description: Effects that may not be intended. Only in the response to a change, or to its dry run.
           x-go-type-skip-optional-pointer: true
+    HandChange:
+      type: object
+      additionalProperties: false
+      required: [time]
+      properties:
+        time: {type: string, format: date-time}
+        by: {type: string, description: "The person or the token, if you may read the audit trail.", x-go-type-skip-optional-pointer: true}
     ConfigurationResult:
       type: object
       additionalProperties: false
@@ -10263,6 +10381,7 @@ components:
           type: array
           items: {$ref: "#/components/schemas/ObjectChange"}
           description: The objects that differed, in the order of the changes.
+        recorded: {type: integer, format: uint64, minimum: 1, description: "How many objects are newly recorded as set from files, plus 1 for each change of a source's number.", x-go-type-skip-optional-pointer: true}
         warnings:
           type: array
           items: {type: string}
@@ -13030,7 +13149,7 @@ components:
       properties:
         line: {type: integer, format: uint32, minimum: 1, description: The line number in the file.}
         code: {type: string, pattern: "^[a-z][a-z_]*$", description: The error code that says why the row was rejected.}
-    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, block_exists, block_limit_reached, block_not_found, block_of_self, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, customer_name_taken, customer_not_found, customer_removed, customer_suspended, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_prunable, not_ready, not_ticket_holder, nothing_anchored, order_overtaken, outcome_unknown, overloaded, person_blocked, person_exists, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, rename_needs_operator, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_at_risk, seats_reserved, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
+    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, block_exists, block_limit_reached, block_not_found, block_of_self, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, customer_name_taken, customer_not_found, customer_removed, customer_suspended, delivery_not_found, document_invalid, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, member_not_found, member_refused, method_not_allowed, no_leader, no_pool, not_holder, not_initialised, not_offered, not_prunable, not_ready, not_ticket_holder, nothing_anchored, order_overtaken, outcome_unknown, overloaded, person_blocked, person_exists, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, rename_needs_operator, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_at_risk, seats_reserved, sequence_outdated, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
     Problem:
       type: object
       additionalProperties: false
@@ -13376,7 +13495,8 @@ components:
           maxItems: 64
           items: {$ref: "#/components/schemas/PoolEntry"}
           description: The pools that the token may use. The list replaces the current one.
-        never_expires: {type: boolean, description: "Lifts the token's expiry, even if it has passed. Only an operator whose own token never expires may do this.", x-go-type-skip-optional-pointer: true}
+        never_expires: {type: boolean, description: "Lifts the token's expiry, even if it has passed. Your own token must have no expiry.", x-go-type-skip-optional-pointer: true}
+        expires: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "The new expiry. You can't extend a token beyond your own, or give a buyer's key an expiry."}
       example: {max_leases: 500000}
     MadeToken:
       type: object

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/spelling"
+	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
@@ -60,6 +61,9 @@ func (s *service) runCommand(c *call, body *fsmpb.Body) (*fsmpb.Outcome, error) 
 			p.Rows = append(p.Rows, apiv1.RejectedRow{Line: row.Line, Code: apiv1.Code(row.Code)})
 		}
 		return nil, p
+	}
+	if outcome.Overridden != "" { // in a header, because many responses have no body or no field for warnings
+		c.responseHeader.Set("Licet-Warning", warnings.Overridden(outcome.Overridden))
 	}
 	return outcome, nil
 }

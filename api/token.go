@@ -20,6 +20,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/input/names"
@@ -108,6 +109,7 @@ func (s *service) limitToken(c *call) (any, error) {
 		MaxLeases:    c.form.NumberOrNil("max_leases", tokens.MaxTokenLimit),
 		MaxTickets:   c.form.NumberOrNil("max_tickets", tokens.MaxTokenLimit),
 		NeverExpires: c.form.Bool("never_expires"),
+		ExpiryMs:     c.form.OptionalMillis("expires"),
 	}
 	if n := c.form.NumberOrNil("max_head_start", base.MaxTTL); n != nil {
 		command.MaxHeadStart = new(uint32(*n)) //nolint:gosec // G115: the form has checked its range
@@ -118,7 +120,12 @@ func (s *service) limitToken(c *call) (any, error) {
 	}
 	if len(c.form.Fields) == 0 {
 		c.form.Rejectf("body",
-			"at least one of pools, max_leases, max_tickets, max_head_start and never_expires is required")
+			"at least one of pools, max_leases, max_tickets, max_head_start, expires and never_expires is required")
+	}
+	if command.ExpiryMs != 0 {
+		if err := s.requireSupport(c, rules.ExpiriesCanChange, "another expiry", "create a new token"); err != nil {
+			return nil, err
+		}
 	}
 	outcome, err := s.submit(c, command)
 	if err != nil {

@@ -84,6 +84,9 @@ func (c *Client) tryEndpoint(ctx context.Context, endpoint string, r *request) (
 	meta := parseMeta(endpoint, response.Header)
 	result, failure := readResponse(r, response, meta)
 	c.trackLogIndex(r, httpRequest, meta)
+	if warning := response.Header.Get("Licet-Warning"); warning != "" && c.onWarning != nil {
+		c.onWarning(warning)
+	}
 	if failure == nil {
 		failure = c.verifyResponse(r, response.Header, result)
 	}

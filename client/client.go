@@ -107,6 +107,9 @@ type Options struct {
 	// seen, and met is the lower index that it has just received. The cluster records the event
 	// too. SetBack may be called from several goroutines at once.
 	SetBack func(seen, met uint64)
+	// Warned, if set, is called with a sentence for the user when a write has changed an object that
+	// was set from files (rule G4). It may be called from several goroutines at once.
+	Warned func(warning string)
 	// HTTPClient, if set, sends the requests instead of the built-in HTTP client. Leave its Timeout
 	// and Jar unset. Redirects are never followed. CA, Certificate and Key must then be nil, and
 	// Proxy is ignored.
@@ -144,6 +147,7 @@ type Client struct {
 	// highestLogIndex is the highest log index in any answer to a write.
 	highestLogIndex *atomic.Uint64
 	onRollback      func(seen, met uint64) // Options.SetBack
+	onWarning       func(string)           // Options.Warned
 	// anyNodeResponded is true once any node has answered, which shows that the configured endpoints are correct.
 	anyNodeResponded *atomic.Bool
 	// anyNodeWasSlow is true once an endpoint has accepted a connection for TLS, but has not responded in time.
@@ -220,6 +224,7 @@ func New(options Options) (*Client, error) {
 		prefersProvableSeats: options.ProvableSeats,
 		highestLogIndex:      new(atomic.Uint64),
 		onRollback:           options.SetBack,
+		onWarning:            options.Warned,
 		lastUnprovenTicket:   new(atomic.Uint64),
 		currentToken:         currentToken,
 		anyNodeWasSlow:       new(atomic.Bool),

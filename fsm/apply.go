@@ -144,7 +144,9 @@ func (s *State) stepRequest(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 		if recalled := s.recallStandby(c, body); recalled != nil {
 			return recalled
 		}
+		revisions := s.appliedRevisions(body)
 		outcome = s.execute(c, body)
+		s.noteHandChanges(revisions, outcome)
 	}
 	s.recordRequest(c, key, outcome, idReused)
 	return outcome
@@ -377,7 +379,7 @@ func tokenVersion(t *tables, cmd *fsmpb.LimitToken) *fsmpb.Version {
 	if len(cmd.GetPools()) > 0 {
 		r.Scope = &fsmpb.TokenScope{Pools: token.Scope.Pools}
 	}
-	if cmd.GetNeverExpires() {
+	if cmd.GetNeverExpires() || cmd.GetExpiryMs() != 0 {
 		r.ExpiryMs = token.ExpiryMs
 	}
 	return &fsmpb.Version{Kind: &fsmpb.Version_Token{Token: r}}

@@ -54,11 +54,13 @@ func (v *View) Authorise(p roles.Principal, body *fsmpb.Body) (AuthResult, strin
 	if transfer := body.GetTransferAccounts(); transfer != nil {
 		return v.authoriseTransfer(p, transfer)
 	}
-	if outlivesToken(p, body) {
-		return Denied, "a token that expires can't export a private key, or create a token that outlives it"
+	if v.outlivesCaller(p.ExpiryMs, body) {
+		return Denied, "a token that expires can't export a private key, or make another token outlive it"
 	}
-	if body.GetLimitToken().GetNeverExpires() && !p.IsFullOperator() {
-		return Denied, "only an operator whose own token never expires can lift an expiry"
+	if lift := body.GetLimitToken(); lift.GetNeverExpires() && !p.IsFullOperator() {
+		if token := v.Token(lift.Token); token == nil || token.IsKey() {
+			return Denied, "only an operator can lift the expiry of a buyer's key, or of a token that doesn't exist"
+		}
 	}
 	// The token of a vendor's online shop may send the commands that fulfil an order (rule M10).
 	if p.Scope.Only == roles.OnlyShop && shopMaySend(body) {
@@ -123,14 +125,19 @@ func (v *View) authoriseQueues(p roles.Principal, id uint64) (AuthResult, string
 	return Granted, ""
 }
 
-// outlivesToken reports whether an expiring token asks for something that would last longer than itself (rule R1).
-func outlivesToken(p roles.Principal, body *fsmpb.Body) bool {
-	if p.ExpiryMs == 0 {
+// outlivesCaller reports whether a caller whose token expires asks for something that would last longer (rule R1).
+func (t *tables) outlivesCaller(callerExpiryMs int64, body *fsmpb.Body) bool {
+	if callerExpiryMs == 0 {
 		return false
 	}
 	if token := body.GetCreateToken(); token != nil {
 		// Only an order gives a token an origin, and only if the seller may create the buyer's key (rule M13).
-		return token.Origin == nil && (token.ExpiryMs == 0 || token.ExpiryMs > p.ExpiryMs)
+		return token.Origin == nil && (token.ExpiryMs == 0 || token.ExpiryMs > callerExpiryMs)
+	}
+	if change := body.GetLimitToken(); change != nil {
+		old := t.Token(change.Token)
+		shortens := old != nil && (old.ExpiryMs == 0 || change.ExpiryMs <= old.ExpiryMs)
+		return change.NeverExpires || change.ExpiryMs > callerExpiryMs && !shortens
 	}
 	return body.GetExportSigningKey() != nil
 }

@@ -168,7 +168,8 @@ func init() {
 	register((*body).GetPutSettings, (*State).putSettings).requires(roles.MayAdminister, nil).
 		minRulesFunc(rulesForSettings).checksRevision(replacedSettings).recordsDiff(settingsVersion)
 	// View.Authorise authorises each object of a Configure.
-	register((*body).GetConfigure, (*State).configure).minRulesFunc(rulesForConfigure)
+	register((*body).GetConfigure, (*State).configure).
+		minRulesFunc(rulesForConfigure).checksRevision(replacedConfiguration)
 	register((*body).GetSetClock, (*State).setClock).requires(roles.MayAdminister, nil)
 	registerRaw((*body).GetNoteSetback, (*base.State).RecordDataRollback).requires(roles.MaySelf, nil)
 	// These two leave no audit entries of their own, so State.Step applies them in place of a handler.

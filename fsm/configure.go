@@ -18,7 +18,7 @@ import (
 // A Configure says how some objects are to be. The state machine gets them there in steps, which are the commands that
 // an administrator would send one by one. So each step has the rules and the audit entry of its command, and only its
 // order is decided here. If a step is refused, all are undone (rule G1). configure_objects.go has the steps of each
-// kind of object.
+// kind of object, and configure_applied.go remembers what was set from files.
 
 // The lists of a Configure. All but ObjectUnlisted are also the kinds of an fsmpb.ObjectName.
 const (
@@ -57,6 +57,8 @@ type configurer struct {
 	// tokens has the cluster's own tokens by name, and revoked the names of its revoked ones.
 	tokens  map[string][]uint64
 	revoked map[string]bool
+	// pairs has the tokens that each definition stands for.
+	pairs []tokenPair
 	// instanceTokens has the name of an unexpired token for each instance that has one.
 	instanceTokens map[uint64]string
 }
@@ -80,6 +82,11 @@ func (s *State) configure(cmd *fsmpb.Configure) (fsmpb.Result, *fsmpb.Refusal) {
 	}
 
 	c := &configurer{State: s, cmd: cmd, request: s.Command}
+	if refusal := c.sequenceRefusal(); refusal != nil {
+		return nil, refusal
+	}
+	c.pairTokens()
+
 	recorder := s.seats().Recorder
 	dropped, refusal := s.seats().PostponeQueues(func() *fsmpb.Refusal {
 		refusal := c.attempt(false)
@@ -93,7 +100,12 @@ func (s *State) configure(cmd *fsmpb.Configure) (fsmpb.Result, *fsmpb.Refusal) {
 	if refusal != nil {
 		return nil, refusal
 	}
+
 	c.result.TicketsTotal = dropped
+	if s.HasRule(rules.FilesAreRemembered) {
+		c.rememberSequence()
+		c.rememberObjects()
+	}
 	return &fsmpb.Outcome_Configured{Configured: c.result}, nil
 }
 
@@ -103,7 +115,8 @@ func (c *configurer) attempt(newQuotasLast bool) *fsmpb.Refusal {
 	before := c.View()
 	c.result, c.objects = new(fsmpb.Configured), map[place]*fsmpb.ConfiguredObject{}
 	c.tokens = nil
-	defined := c.definedNames()
+	defined := map[objectKey]bool{}
+	c.eachDefined(func(_ place, key objectKey) { defined[key] = true })
 
 	for _, stage := range []func() *fsmpb.Refusal{
 		func() *fsmpb.Refusal { return c.prune(defined, pruneFirst) },
@@ -210,34 +223,56 @@ type objectKey struct {
 	id                   uint64
 }
 
-// definedNames returns the objects that the command defines. A client can't always tell that a file means an object of
-// the cluster, because contracts and groups have several spellings.
-func (c *configurer) definedNames() map[objectKey]bool {
-	defined := map[objectKey]bool{{kind: ObjectSettings}: c.cmd.Settings != nil}
-	for _, x := range c.cmd.Prices {
-		defined[objectKey{kind: ObjectPrice, name: x.Name}] = true
+func keyOf(x *fsmpb.ObjectName) objectKey {
+	return objectKey{x.GetKind(), x.GetContract(), x.GetName(), x.GetId()}
+}
+
+func (k objectKey) proto() *fsmpb.ObjectName {
+	return &fsmpb.ObjectName{Kind: k.kind, Contract: k.contract, Name: k.name, Id: k.id}
+}
+
+// groupKey has the name as the group spells it, if the group exists.
+func (t *tables) groupKey(name string) objectKey {
+	if g := t.FindGroup("", name); g != nil {
+		name = g.Name
 	}
-	for _, x := range c.cmd.Groups {
-		if g := c.FindGroup("", x.Group); g != nil {
-			defined[objectKey{kind: ObjectGroup, name: g.Name}] = true
+	return objectKey{kind: ObjectGroup, name: name}
+}
+
+// eachDefined visits the objects that the command defines. A client can't always tell that a file means an object of
+// the cluster, because contracts and groups have several spellings, and tokens can share a name.
+func (c *configurer) eachDefined(visit func(place, objectKey)) {
+	at := func(index int, key objectKey) {
+		visit(place{key.kind, uint32(index)}, key) //nolint:gosec // G115: it is below plain.MaxConfigured
+	}
+	if c.cmd.Settings != nil {
+		at(0, objectKey{kind: ObjectSettings})
+	}
+	for i, x := range c.cmd.Prices {
+		at(i, objectKey{kind: ObjectPrice, name: x.Name})
+	}
+	for i, x := range c.cmd.Groups {
+		if c.FindGroup("", x.Group) != nil {
+			at(i, c.groupKey(x.Group))
 		}
 	}
-	for _, x := range c.cmd.Quotas {
-		defined[objectKey{kind: ObjectQuota, contract: x.Contract, name: x.Site}] = true
+	for i, x := range c.cmd.Quotas {
+		at(i, objectKey{kind: ObjectQuota, contract: x.Contract, name: x.Site})
 	}
-	for _, x := range c.cmd.Pools {
-		defined[objectKey{kind: ObjectPool, name: x.Pool.GetName()}] = true
+	for i, x := range c.cmd.Pools {
+		at(i, objectKey{kind: ObjectPool, name: x.Pool.GetName()})
 	}
-	for _, x := range c.cmd.Instances {
-		defined[objectKey{kind: ObjectInstance, contract: x.Contract, name: x.Name}] = true
+	for i, x := range c.cmd.Instances {
+		at(i, objectKey{kind: ObjectInstance, contract: x.Contract, name: x.Name})
 	}
-	for _, x := range c.cmd.Tokens {
-		defined[objectKey{kind: ObjectToken, id: x.Id}] = true
+	for i, pair := range c.pairs {
+		for _, id := range lists.SortedSet(append([]uint64{pair.id}, pair.equal...)) {
+			at(i, objectKey{kind: ObjectToken, id: id})
+		}
 	}
-	for _, x := range c.cmd.Webhooks {
-		defined[objectKey{kind: ObjectWebhook, name: x.Name}] = true
+	for i, x := range c.cmd.Webhooks {
+		at(i, objectKey{kind: ObjectWebhook, name: x.Name})
 	}
-	return defined
 }
 
 // Objects are pruned in turns, because a token keeps its instance in use, and a pool its groups.
@@ -261,7 +296,7 @@ func pruningTurn(kind string) int {
 func (c *configurer) prune(defined map[objectKey]bool, turn int) *fsmpb.Refusal {
 	return forEach(c, ObjectUnlisted, c.cmd.Unlisted, func(x *fsmpb.ObjectName) *fsmpb.Refusal {
 		switch {
-		case defined[objectKey{x.Kind, x.Contract, x.Name, x.Id}], pruningTurn(x.Kind) != turn:
+		case defined[keyOf(x)], pruningTurn(x.Kind) != turn:
 			return nil
 		case !c.cmd.Prune:
 			c.note(ActionKeep)
@@ -305,14 +340,16 @@ func (t *tables) deletionOf(x *fsmpb.ObjectName) store.Message {
 }
 
 // authoriseConfigure grants an operator everything. Of the configuration, other roles can change only pools and
-// instances, within their scope. A hosted customer's objects are not part of it.
+// instances, within their scope. A hosted customer can only define pools, as `licet pool apply` does.
 func (v *View) authoriseConfigure(p roles.Principal, cmd *fsmpb.Configure) (AuthResult, string) {
 	reason := p.DenialReason(roles.MayAdminister)
 	others := len(cmd.Prices) + len(cmd.Groups) + len(cmd.Quotas) + len(cmd.Tokens) + len(cmd.Webhooks)
 	switch {
 	case reason == "":
 		return Granted, ""
-	case cmd.Settings != nil || others > 0 || p.Scope.Customer != "":
+	case cmd.Settings != nil || others > 0 || cmd.ResetSource != "":
+		return Denied, reason
+	case p.Scope.Customer != "" && (len(cmd.Pools) == 0 || len(cmd.Instances)+len(cmd.Unlisted) > 0 || cmd.Sequence != 0):
 		return Denied, reason
 	}
 

@@ -2,11 +2,8 @@ package fsm
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
-	"math"
 	"slices"
-	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -16,11 +13,9 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
-	"github.com/licet/licet/fsm/tokens"
 )
 
 // These are the steps of a Configure for each kind of object. Many commands leave a trace even if they store the same
@@ -229,135 +224,6 @@ func (c *configurer) putWebhook(x *fsmpb.PutWebhook) *fsmpb.Refusal {
 		return nil
 	}
 	return c.step(ActionUpdate, next)
-}
-
-// putToken creates a token, or changes its pools and limits (rule G3).
-func (c *configurer) putToken(x *fsmpb.TokenConfiguration) *fsmpb.Refusal {
-	wanted := store.Clone(cmp.Or(x.Token, new(fsmpb.CreateToken)))
-	scope := roles.ScopeFromProto(wanted.Scope)
-	if i := c.InstanceNamed(x.Contract, x.Instance); i != nil {
-		scope.Instance = i.Serial
-	} else if x.Instance != "" {
-		return refusals.BadInput(fmt.Errorf("instance: contract %.64q has no instance %.64q", x.Contract, x.Instance))
-	}
-	wanted.Scope = scope.Proto()
-	err := cmp.Or(roles.CheckRole(roles.Role(wanted.Role), scope),
-		plain.ErrorIf(scope.Customer != "" || wanted.Origin != nil, "customer: such a token is not configuration"),
-		plain.ErrorIf(rulesForToken(wanted) > c.Meta.Rules, "the cluster's upgrade is not finalised yet"))
-	if err != nil {
-		return refusals.BadInput(err)
-	}
-
-	old := c.Token(x.Id)
-	switch {
-	case old == nil || old.Name != wanted.Name:
-		return c.addToken(wanted, x.Recreate)
-	case accessDifferences(old, wanted) == nil:
-		return c.changeToken(old, wanted)
-	case old.Person == "" || wanted.Person == "":
-		return refusals.BadInput(fmt.Errorf("name: the cluster's token %s differs in %s, and only its pools and "+
-			"limits can change; copy its definition from `licet export`, or give the new token another name",
-			old.Name, strings.Join(accessDifferences(old, wanted), " and ")))
-	}
-	// A person's role has no secret that anybody would have to replace.
-	if refusal := c.step(ActionUpdate, &fsmpb.RevokeToken{Token: old.ID}); refusal != nil {
-		return refusal
-	}
-	return c.createTokenAsCaller(wanted)
-}
-
-// accessDifferences compares what a token keeps for life, and names the parts that differ.
-func accessDifferences(old *tokens.Token, wanted *fsmpb.CreateToken) (parts []string) {
-	compare := func(part string, same bool) {
-		if !same {
-			parts = append(parts, part)
-		}
-	}
-	groupsOf := func(scope roles.Scope) []string { return lists.SortedSet(lists.Map(scope.Groups, plain.Lower)) }
-	restOf := func(scope roles.Scope) *fsmpb.TokenScope {
-		scope.Pools, scope.User, scope.Groups = nil, "", nil
-		return scope.Proto()
-	}
-
-	scope := roles.ScopeFromProto(wanted.Scope)
-	compare("role", string(old.Role) == wanted.Role)
-	compare("expiry", old.ExpiryMs == wanted.ExpiryMs)
-	compare("person", plain.Lower(old.Person) == plain.Lower(wanted.Person))
-	compare("user", plain.Lower(old.Scope.User) == plain.Lower(scope.User))
-	compare("groups", slices.Equal(groupsOf(old.Scope), groupsOf(scope)))
-	compare("scope", proto.Equal(restOf(old.Scope), restOf(scope)))
-	return parts
-}
-
-// limitsFor returns the command that gives a token the wanted pools and limits, or nil if it has them.
-func (t *tables) limitsFor(old *tokens.Token, wanted *fsmpb.CreateToken) *fsmpb.LimitToken {
-	pools := wanted.Scope.GetPools()
-	// The list may have a pool that was deleted. If it has not changed, that is no error.
-	if resolved, _ := t.ResolveTokenPools(pools); slices.Equal(resolved, old.Scope.Pools) ||
-		slices.Equal(pools, old.Scope.Pools) {
-		pools = nil
-	}
-	if pools == nil && old.MaxLeases == wanted.MaxLeases && old.MaxTickets == wanted.MaxTickets &&
-		old.MaxPriority == wanted.MaxHeadStart {
-		return nil
-	}
-	return &fsmpb.LimitToken{
-		Token: old.ID, Pools: pools,
-		MaxLeases: &wanted.MaxLeases, MaxTickets: &wanted.MaxTickets, MaxHeadStart: &wanted.MaxHeadStart,
-	}
-}
-
-func (c *configurer) changeToken(old *tokens.Token, wanted *fsmpb.CreateToken) *fsmpb.Refusal {
-	if command := c.limitsFor(old, wanted); command != nil {
-		return c.step(ActionUpdate, command)
-	}
-	return nil
-}
-
-// addToken creates a token, unless there is an equal one, or it has expired or was revoked.
-func (c *configurer) addToken(wanted *fsmpb.CreateToken, recreate bool) *fsmpb.Refusal {
-	c.indexTokens()
-	isEqual := func(id uint64) bool {
-		old := c.Token(id)
-		return old != nil && accessDifferences(old, wanted) == nil && c.limitsFor(old, wanted) == nil
-	}
-	switch {
-	case wanted.ExpiryMs != 0 && wanted.ExpiryMs <= c.Now.WallMs:
-		c.note(ActionExpired)
-	case slices.ContainsFunc(c.tokens[wanted.Name], isEqual):
-	case c.revoked[wanted.Name] && !recreate:
-		c.note(ActionRevoked)
-	default:
-		c.tokens[wanted.Name] = append(c.tokens[wanted.Name], c.LastToken()+1)
-		return c.createTokenAsCaller(wanted)
-	}
-	return nil
-}
-
-func (c *configurer) indexTokens() {
-	if c.tokens != nil {
-		return
-	}
-	c.tokens, c.revoked, c.instanceTokens = map[string][]uint64{}, map[string]bool{}, map[uint64]string{}
-	for _, token := range c.TokensOpenTo("") {
-		c.tokens[token.Name] = append(c.tokens[token.Name], token.ID)
-		if token.Scope.Instance != 0 && !token.Expired(c.Now.WallMs) {
-			c.instanceTokens[token.Scope.Instance] = token.Name
-		}
-	}
-	for _, token := range c.RevokedTokens(0, math.MaxInt) {
-		c.revoked[token.Name] = c.revoked[token.Name] || token.Scope.Customer == ""
-	}
-}
-
-// createTokenAsCaller checks the one right that an operator can lack (rule R1). View.Authorise can't, because it
-// doesn't know which tokens will be created.
-func (c *configurer) createTokenAsCaller(wanted *fsmpb.CreateToken) *fsmpb.Refusal {
-	caller := c.TokenOfActor(c.Actor)
-	if caller != nil && caller.Role == roles.Operator && outlivesToken(caller.Principal(), BodyOf(wanted)) {
-		return refusals.BadInput(errors.New("expires: a new token can't outlive the token that you are using"))
-	}
-	return c.step(ActionCreate, wanted)
 }
 
 // tokenUseDays is for how long after its last use a token counts as in use. It covers a weekly job.

@@ -54,6 +54,7 @@ func (f *erasurePass) run() {
 	f.eraseInDenials()
 	f.eraseInBlocks()
 	f.eraseInSignIns()
+	f.eraseInHandChanges()
 }
 
 // isForgotten reports whether a name in the current record is one of those to erase.

@@ -72,6 +72,7 @@ func (r *restoration) tableRules() []tableRule {
 			adjust: r.regroupInstances, carryOver: r.keepLaterInstances, finish: r.finishInstances,
 		},
 		{tables: "meterTable", adjust: func() { r.seats().MergeMeters(&r.present.Tables, r.backup.Now.WallMs) }},
+		{tables: "applied", carryOver: r.keepSequences},
 		{tables: "deliveryTable", adjust: r.notices().GiveUpOldDeliveries},
 
 		// Emptied.

@@ -42,6 +42,9 @@ func rulesForSettings(cmd *fsmpb.PutSettings) uint32 {
 }
 
 func rulesForConfigure(cmd *fsmpb.Configure) uint32 {
+	if cmd.GetSource() != "" || cmd.GetSequence() != 0 || cmd.GetResetSource() != "" || cmd.GetCallerExpiryMs() != 0 {
+		return uint32(rules.FilesAreRemembered)
+	}
 	if settings := cmd.GetSettings(); settings != nil && settings.Departments != nil {
 		return uint32(rules.GroupsCanBeDepartments)
 	}
@@ -88,6 +91,9 @@ func rulesForGroup(cmd *fsmpb.ChangeGroup) uint32 {
 }
 
 func rulesForLimits(cmd *fsmpb.LimitToken) uint32 {
+	if cmd.GetExpiryMs() != 0 {
+		return uint32(rules.ExpiriesCanChange)
+	}
 	if cmd.GetNeverExpires() {
 		return uint32(rules.KeysBelongToSales)
 	}

@@ -235,6 +235,8 @@ func (s *State) load(r *fsmpb.Record) error {
 		s.contracts().SetCustomer(k.Customer)
 	case *fsmpb.Record_Block:
 		return s.accounts().LoadBlock(k.Block)
+	case *fsmpb.Record_Applied:
+		s.setApplied(k.Applied)
 	case *fsmpb.Record_Group:
 		s.seats().SetGroup(k.Group)
 	case *fsmpb.Record_Share:

@@ -85,6 +85,8 @@ type tables struct {
 
 	// sentNotices records which notifications have been created, so that none is repeated.
 	sentNotices store.Table[string, *sentNotice]
+	// applied records which objects were set from files, by objectKey.String.
+	applied store.Table[string, *appliedObject]
 	// restoration holds the parts of a backup that have been uploaded for a restore.
 	restoration store.Table[uint32, *restorationPart]
 }
@@ -93,6 +95,7 @@ type tables struct {
 func (t *tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
 	visit(store.PrimaryTable("sentNotices", &t.sentNotices))
+	visit(store.PrimaryTable("applied", &t.applied))
 	visit(store.PrimaryTable("restoration", &t.restoration))
 }
 
@@ -142,6 +145,7 @@ func (t *tables) primaryTables() []store.Stored {
 		store.Rows(&t.FormerPoolTable),
 		store.Rows(&t.CustomerTable),
 		store.Rows(&t.BlockTable),
+		store.Rows(&t.applied),
 		store.Rows(&t.restoration),
 		store.Rows(&t.WriteTable),
 	}

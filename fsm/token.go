@@ -114,12 +114,16 @@ func (s *State) limitToken(cmd *fsmpb.LimitToken) (fsmpb.Result, *fsmpb.Refusal)
 		token.Scope.Pools = slices.Sorted(slices.Values(cmd.Pools))
 		token.PoolChanges++
 	}
-	if cmd.NeverExpires {
-		token.ExpiryMs = 0
+	if cmd.NeverExpires || cmd.ExpiryMs != 0 {
+		token.ExpiryMs = cmd.ExpiryMs
+	}
+	if token.ExpiryMs != old.ExpiryMs && s.HasRule(rules.ExpiriesCanChange) {
+		token.PoolChanges++
 	}
 	err := errors.Join(
 		plain.ErrorIf(cmd.NeverExpires && token.Role != roles.Client,
 			"never_expires: the role %s does not support it", token.Role),
+		s.checkNewExpiry(token, cmd),
 		tokens.CheckTokenLimits(token.Role, token.MaxLeases, token.MaxTickets, token.MaxPriority),
 		roles.CheckRole(token.Role, token.Scope),
 	)
@@ -135,4 +139,18 @@ func (s *State) limitToken(cmd *fsmpb.LimitToken) (fsmpb.Result, *fsmpb.Refusal)
 	}
 	s.tokens().SetToken(token)
 	return tokens.TokenResult(token), nil
+}
+
+// checkNewExpiry checks the date that a command gives a token, if any (rule R1).
+func (s *State) checkNewExpiry(token *tokens.Token, cmd *fsmpb.LimitToken) error {
+	if cmd.ExpiryMs == 0 {
+		return nil
+	}
+	return cmp.Or(
+		plain.ErrorIf(cmd.NeverExpires, "expires: it can't be combined with never_expires"),
+		plain.ErrorIf(token.Role != roles.Client, "expires: only the expiry of a client token can change"),
+		plain.ErrorIf(token.IsKey(), "expires: a buyer's key works for as long as their contract does"),
+		plain.ErrorIf(cmd.ExpiryMs <= s.Now.WallMs || cmd.ExpiryMs > base.MaxDateMs,
+			"expires: it is not between now and 9900; to end a token now, revoke it"),
+	)
 }

@@ -239,6 +239,7 @@ const (
 	CodeSeatOutOfService       Code = "seat_out_of_service"
 	CodeSeatsAtRisk            Code = "seats_at_risk"
 	CodeSeatsReserved          Code = "seats_reserved"
+	CodeSequenceOutdated       Code = "sequence_outdated"
 	CodeShareExceeded          Code = "share_exceeded"
 	CodeShuttingDown           Code = "shutting_down"
 	CodeSigningKeyInUse        Code = "signing_key_in_use"
@@ -566,6 +567,8 @@ func (e Code) Valid() bool {
 	case CodeSeatsAtRisk:
 		return true
 	case CodeSeatsReserved:
+		return true
+	case CodeSequenceOutdated:
 		return true
 	case CodeShareExceeded:
 		return true
@@ -1871,6 +1874,15 @@ type ConfigurationChange struct {
 	// Prune Deletes the unlisted objects, instead of only reporting them (rule G2).
 	Prune bool `json:"prune,omitempty"`
 
+	// ResetSource A source whose number is forgotten first. Write that of a site's operators as SITE/NAME.
+	ResetSource string `json:"reset_source,omitempty"`
+
+	// Sequence A rising number. The request is rejected if its source has applied a higher one (rule G5).
+	Sequence uint64 `json:"sequence,omitempty"`
+
+	// Source What `sequence` counts for, such as a repository. The default is `default`.
+	Source string `json:"source,omitempty"`
+
 	// Unlisted The objects that only the cluster has. Any that `define` has too are ignored.
 	Unlisted []ObjectName `json:"unlisted,omitempty"`
 }
@@ -1879,6 +1891,9 @@ type ConfigurationChange struct {
 type ConfigurationResult struct {
 	// Changes The objects that differed, in the order of the changes.
 	Changes []ObjectChange `json:"changes"`
+
+	// Recorded How many objects are newly recorded as set from files, plus 1 for each change of a source's number.
+	Recorded uint64 `json:"recorded,omitempty"`
 
 	// Warnings Effects that may not be intended. Only in the response to a change, or to its dry run.
 	Warnings []string `json:"warnings,omitempty"`
@@ -2845,6 +2860,13 @@ type Guests struct {
 
 	// Users A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	Users Entries `json:"users"`
+}
+
+// HandChange defines model for HandChange.
+type HandChange struct {
+	// By The person or the token, if you may read the audit trail.
+	By   string    `json:"by,omitempty"`
+	Time time.Time `json:"time"`
 }
 
 // Handle The secret that was returned with a lease or ticket, and proves that you hold it (rule K6).
@@ -3926,8 +3948,19 @@ type ObjectChange struct {
 	// FieldsOmitted How many further members a group has gained or lost.
 	FieldsOmitted uint64 `json:"fields_omitted,omitempty"`
 
+	// HandChanges The first and the latest few changes since the object was last set from files (rule G4).
+	HandChanges []HandChange `json:"hand_changes,omitempty"`
+
+	// LastUsed For an unlisted pool, the start of the last hour in which it had a seat in use, if any is on record.
+	LastUsed *time.Time `json:"last_used,omitempty"`
+
 	// Object An object of the configuration.
 	Object ObjectName `json:"object"`
+
+	// Pool The result of changing a pool. Each list has at most 1,000 entries, and its `_total` field has the full count.
+	//
+	// Example: {"deleted":false,"leases":[],"leases_total":0,"pool":{"created":"2026-09-01T08:00:00Z","definition":{"contract":"acme-2026","name":"design","products":{"cad":{"cap":3}},"size":10},"revision":1742,"state":"inactive","use":{"offered":0,"products":{"cad":{"borrowed":0,"offered":0,"used":0,"waiting":0}},"used":0,"waiting":0}},"tickets":[],"tickets_total":0,"users":[],"users_total":0}
+	Pool *PoolChange `json:"pool,omitempty"`
 
 	// Position Its place in its list of the request, from 1.
 	Position uint32 `json:"position"`
@@ -6154,7 +6187,7 @@ type TokenConfiguration struct {
 	// Groups For the `client` role, the groups that all of the token's requests belong to (rule W2).
 	Groups []NameOfGroup `json:"groups,omitempty"`
 
-	// ID The token to change. Without an id, the token is created unless an equal one exists.
+	// ID The token to change. Without an id, the cluster chooses among the unlisted tokens (rule G3).
 	ID uint64 `json:"id,omitempty"`
 
 	// Instance For the `instance` role, the name of the instance.
@@ -6270,6 +6303,9 @@ type TokenCreation struct {
 //
 // Example: {"max_leases":500000}
 type TokenLimits struct {
+	// Expires The new expiry. You can't extend a token beyond your own, or give a buyer's key an expiry.
+	Expires *time.Time `json:"expires,omitempty"`
+
 	// MaxHeadStart The highest priority (`head_start`) that the token may request, in seconds. With 0, only each pool's own maximum applies.
 	MaxHeadStart *uint32 `json:"max_head_start,omitempty"`
 
@@ -6279,7 +6315,7 @@ type TokenLimits struct {
 	// MaxTickets The maximum number of concurrent tickets. 0 means no limit.
 	MaxTickets *uint64 `json:"max_tickets,omitempty"`
 
-	// NeverExpires Lifts the token's expiry, even if it has passed. Only an operator whose own token never expires may do this.
+	// NeverExpires Lifts the token's expiry, even if it has passed. Your own token must have no expiry.
 	NeverExpires bool `json:"never_expires,omitempty"`
 
 	// Pools The pools that the token may use. The list replaces the current one.
@@ -7428,6 +7464,9 @@ type GetConfigurationParams struct {
 type ConfigureParams struct {
 	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IfMatch Applies the change only if the object still has this revision, which you get from `ETag` or `revision` in an earlier read (rule E4, RFC 9110). Send exactly one tag. Use `"1"` to require that a group, quota or webhook does not exist yet. `*` accepts any revision, which is the same as omitting the header.
+	IfMatch *IfMatch `json:"If-Match,omitempty"`
 
 	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
 	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`

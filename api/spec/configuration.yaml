@@ -5,14 +5,14 @@ routes:
     summary: Returns what administrators have set, without any secret (rule G1).
     description: >-
       A site operator gets only the pools and instances of their site. The response leaves out monitored pools, expired
-      tokens and whatever belongs to hosted customers.
+      tokens and whatever belongs to hosted customers. It has an `ETag` once the upgrade to 0.9.0 is finalised.
     responses:
-      200: {description: The configuration., schema: Configuration}
+      200: {description: The configuration., schema: Configuration, headers: [ETag]}
     client: Configuration()
 
   - route: POST /v1/configuration
     operationId: configure
-    kinds: [write, large, MayList]
+    kinds: [replace, large, MayList]
     summary: Creates, changes and deletes objects of the configuration, all or none (rule G1).
     description: >-
       You need the permissions of the single requests, except that an auditor may make a dry run. An object that already
@@ -25,7 +25,7 @@ routes:
       product_not_granted, terms_exceeded, share_exceeded, pool_not_found, pool_name_taken, pool_in_use,
       group_in_use, not_prunable,
       vendor_not_found, vendor_differs, customer_differs, contract_not_started, borrow_not_returnable, seat_name_in_use,
-      last_operator_token, unsupported]
+      last_operator_token, unsupported, sequence_outdated]
     client: |
       // Configure applies all of a change, or none of it (rule G1). Only its answer has the new secrets.
       Configure(change apiv1.ConfigurationChange)
@@ -116,7 +116,7 @@ schemas:
       max_head_start: {like: TokenCreation}
       expires: {like: TokenCreation}
       id: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
-        description: "The token to change. Without an id, the token is created unless an equal one exists."}
+        description: "The token to change. Without an id, the cluster chooses among the unlisted tokens (rule G3)."}
       recreate: {type: boolean, description: Creates the token even if one of its name was revoked (rule G3).}
 
   WebhookConfiguration:
@@ -147,6 +147,12 @@ schemas:
       unlisted: {type: array, maxItems: 10000, items: ObjectName,
         description: The objects that only the cluster has. Any that `define` has too are ignored.}
       prune: {type: boolean, description: "Deletes the unlisted objects, instead of only reporting them (rule G2)."}
+      sequence: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
+        description: "A rising number. The request is rejected if its source has applied a higher one (rule G5)."}
+      source: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
+        description: "What `sequence` counts for, such as a repository. The default is `default`."}
+      reset_source: {type: string, minLength: 1, maxLength: 129,
+        description: "A source whose number is forgotten first. Write that of a site's operators as SITE/NAME."}
     example: {define: {groups: {managers: {users: [ann]}}}}
 
   ObjectChange:
@@ -163,11 +169,24 @@ schemas:
       fields_omitted: {type: integer, format: uint64, minimum: 1,
         description: How many further members a group has gained or lost.}
       secret: {type: string, description: "A new token, or an instance's new license key. A dry run has none."}
+      pool: PoolChange
+      last_used: {type: string, format: date-time,
+        description: "For an unlisted pool, the start of the last hour in which it had a seat in use, if any is on record."}
+      hand_changes: {type: array, items: HandChange,
+        description: "The first and the latest few changes since the object was last set from files (rule G4)."}
       warnings: {like: PoolChange}
+
+  HandChange:
+    required: [time]
+    properties:
+      time: {type: string, format: date-time}
+      by: {type: string, description: "The person or the token, if you may read the audit trail."}
 
   ConfigurationResult:
     required: [changes]
     properties:
       changes: {type: array, items: ObjectChange, description: "The objects that differed, in the order of the changes."}
+      recorded: {type: integer, format: uint64, minimum: 1,
+        description: "How many objects are newly recorded as set from files, plus 1 for each change of a source's number."}
       warnings: {like: PoolChange}
     example: {changes: [{object: {kind: pool, name: design}, position: 1, action: update, fields: [{field: size, before: "5", after: "8"}]}]}

@@ -32,7 +32,7 @@ kinds:
     kinds: [cluster]
     serve: ["kind: write"]
     parameters: [DryRun, IdempotencyKey]
-    headers: [Licet-Index, Licet-Term, Licet-Repeated, Licet-Dry-Run, Idempotency-Key]
+    headers: [Licet-Index, Licet-Term, Licet-Repeated, Licet-Dry-Run, Licet-Warning, Idempotency-Key]
     problems: [idempotency_mismatch, invalid, clock_skew, not_initialised, superseded, outcome_unknown]
   # Replaces something, and can name the revision that it is based on.
   replace:
@@ -130,6 +130,9 @@ headers:
   Licet-Dry-Run:
     description: Set if the request was a dry run, so nothing was changed.
     schema: {type: boolean}
+  Licet-Warning:
+    description: A sentence for the user, if the write has changed an object that was last set from files (rule G4).
+    schema: {type: string}
   Idempotency-Key:
     description: The request id of the write.
     required: true

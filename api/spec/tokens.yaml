@@ -156,7 +156,9 @@ schemas:
       pools: {type: array, minItems: 1, maxItems: 64, items: PoolEntry, pointer: true,
         description: The pools that the token may use. The list replaces the current one.}
       never_expires: {type: boolean,
-        description: "Lifts the token's expiry, even if it has passed. Only an operator whose own token never expires may do this."}
+        description: "Lifts the token's expiry, even if it has passed. Your own token must have no expiry."}
+      expires: {type: string, format: date-time, minLength: 20, maxLength: 35,
+        description: "The new expiry. You can't extend a token beyond your own, or give a buyer's key an expiry."}
     example: {max_leases: 500000}
 
   MadeToken:

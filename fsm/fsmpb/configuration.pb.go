@@ -170,7 +170,7 @@ type TokenConfiguration struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Its hash is used only if the token is created.
 	Token *CreateToken `protobuf:"bytes,1,opt,name=token,proto3" json:"token,omitempty"`
-	// The token to change, because names need not be unique. With 0, any equal token will do.
+	// The token to change, because names need not be unique. With 0, the state machine chooses it (rule G3).
 	Id uint64 `protobuf:"varint,2,opt,name=id,proto3" json:"id,omitempty"`
 	// These name the instance of the token's scope, which the same command may create.
 	Contract string `protobuf:"bytes,3,opt,name=contract,proto3" json:"contract,omitempty"`
@@ -320,7 +320,9 @@ type Configured struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
 	Objects []*ConfiguredObject    `protobuf:"bytes,1,rep,name=objects,proto3" json:"objects,omitempty"`
 	// The number of tickets that the new configuration could never serve, and that were dropped.
-	TicketsTotal  uint64 `protobuf:"varint,2,opt,name=tickets_total,json=ticketsTotal,proto3" json:"tickets_total,omitempty"`
+	TicketsTotal uint64 `protobuf:"varint,2,opt,name=tickets_total,json=ticketsTotal,proto3" json:"tickets_total,omitempty"`
+	// The number of AppliedRecords that the command has added or changed.
+	Recorded      uint64 `protobuf:"varint,3,opt,name=recorded,proto3" json:"recorded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -369,6 +371,13 @@ func (x *Configured) GetTicketsTotal() uint64 {
 	return 0
 }
 
+func (x *Configured) GetRecorded() uint64 {
+	if x != nil {
+		return x.Recorded
+	}
+	return 0
+}
+
 type ConfiguredObject struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// The command's list that has the object, and its position there, from 1.
@@ -378,7 +387,9 @@ type ConfiguredObject struct {
 	// The audit entries of the single commands that changed it.
 	Rows []uint64 `protobuf:"varint,4,rep,packed,name=rows,proto3" json:"rows,omitempty"`
 	// The id of a token, or the serial number of an instance.
-	Id            uint64 `protobuf:"varint,5,opt,name=id,proto3" json:"id,omitempty"`
+	Id uint64 `protobuf:"varint,5,opt,name=id,proto3" json:"id,omitempty"`
+	// The changes by hand since the object was last set from files.
+	HandChanges   []*HandChange `protobuf:"bytes,6,rep,name=hand_changes,json=handChanges,proto3" json:"hand_changes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -448,6 +459,137 @@ func (x *ConfiguredObject) GetId() uint64 {
 	return 0
 }
 
+func (x *ConfiguredObject) GetHandChanges() []*HandChange {
+	if x != nil {
+		return x.HandChanges
+	}
+	return nil
+}
+
+// AppliedRecord says that an object was set from files (rule G4). With the kind "source", it has a source's number.
+type AppliedRecord struct {
+	state  protoimpl.MessageState `protogen:"open.v1"`
+	Object *ObjectName            `protobuf:"bytes,1,opt,name=object,proto3" json:"object,omitempty"`
+	// A checksum of the object as the files left it, or the source's highest number.
+	Revision uint64 `protobuf:"varint,2,opt,name=revision,proto3" json:"revision,omitempty"`
+	// The first and the latest few changes by hand since then.
+	HandChanges   []*HandChange `protobuf:"bytes,3,rep,name=hand_changes,json=handChanges,proto3" json:"hand_changes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *AppliedRecord) Reset() {
+	*x = AppliedRecord{}
+	mi := &file_fsm_fsmpb_configuration_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *AppliedRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*AppliedRecord) ProtoMessage() {}
+
+func (x *AppliedRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_configuration_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use AppliedRecord.ProtoReflect.Descriptor instead.
+func (*AppliedRecord) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_configuration_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *AppliedRecord) GetObject() *ObjectName {
+	if x != nil {
+		return x.Object
+	}
+	return nil
+}
+
+func (x *AppliedRecord) GetRevision() uint64 {
+	if x != nil {
+		return x.Revision
+	}
+	return 0
+}
+
+func (x *AppliedRecord) GetHandChanges() []*HandChange {
+	if x != nil {
+		return x.HandChanges
+	}
+	return nil
+}
+
+type HandChange struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// As in Command.
+	Actor         string `protobuf:"bytes,1,opt,name=actor,proto3" json:"actor,omitempty"`
+	ActorName     string `protobuf:"bytes,2,opt,name=actor_name,json=actorName,proto3" json:"actor_name,omitempty"`
+	WallMs        int64  `protobuf:"varint,3,opt,name=wall_ms,json=wallMs,proto3" json:"wall_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HandChange) Reset() {
+	*x = HandChange{}
+	mi := &file_fsm_fsmpb_configuration_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HandChange) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HandChange) ProtoMessage() {}
+
+func (x *HandChange) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_configuration_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HandChange.ProtoReflect.Descriptor instead.
+func (*HandChange) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_configuration_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *HandChange) GetActor() string {
+	if x != nil {
+		return x.Actor
+	}
+	return ""
+}
+
+func (x *HandChange) GetActorName() string {
+	if x != nil {
+		return x.ActorName
+	}
+	return ""
+}
+
+func (x *HandChange) GetWallMs() int64 {
+	if x != nil {
+		return x.WallMs
+	}
+	return 0
+}
+
 var File_fsm_fsmpb_configuration_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_configuration_proto_rawDesc = "" +
@@ -477,17 +619,29 @@ const file_fsm_fsmpb_configuration_proto_rawDesc = "" +
 	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x1a\n" +
 	"\bcontract\x18\x02 \x01(\tR\bcontract\x12\x12\n" +
 	"\x04name\x18\x03 \x01(\tR\x04name\x12\x0e\n" +
-	"\x02id\x18\x04 \x01(\x04R\x02id\"k\n" +
+	"\x02id\x18\x04 \x01(\x04R\x02id\"\x87\x01\n" +
 	"\n" +
 	"Configured\x128\n" +
 	"\aobjects\x18\x01 \x03(\v2\x1e.licet.fsm.v1.ConfiguredObjectR\aobjects\x12#\n" +
-	"\rtickets_total\x18\x02 \x01(\x04R\fticketsTotal\"~\n" +
+	"\rtickets_total\x18\x02 \x01(\x04R\fticketsTotal\x12\x1a\n" +
+	"\brecorded\x18\x03 \x01(\x04R\brecorded\"\xbb\x01\n" +
 	"\x10ConfiguredObject\x12\x12\n" +
 	"\x04list\x18\x01 \x01(\tR\x04list\x12\x1a\n" +
 	"\bposition\x18\x02 \x01(\rR\bposition\x12\x16\n" +
 	"\x06action\x18\x03 \x01(\tR\x06action\x12\x12\n" +
 	"\x04rows\x18\x04 \x03(\x04R\x04rows\x12\x0e\n" +
-	"\x02id\x18\x05 \x01(\x04R\x02idB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
+	"\x02id\x18\x05 \x01(\x04R\x02id\x12;\n" +
+	"\fhand_changes\x18\x06 \x03(\v2\x18.licet.fsm.v1.HandChangeR\vhandChanges\"\x9a\x01\n" +
+	"\rAppliedRecord\x120\n" +
+	"\x06object\x18\x01 \x01(\v2\x18.licet.fsm.v1.ObjectNameR\x06object\x12\x1a\n" +
+	"\brevision\x18\x02 \x01(\x04R\brevision\x12;\n" +
+	"\fhand_changes\x18\x03 \x03(\v2\x18.licet.fsm.v1.HandChangeR\vhandChanges\"Z\n" +
+	"\n" +
+	"HandChange\x12\x14\n" +
+	"\x05actor\x18\x01 \x01(\tR\x05actor\x12\x1d\n" +
+	"\n" +
+	"actor_name\x18\x02 \x01(\tR\tactorName\x12\x17\n" +
+	"\awall_ms\x18\x03 \x01(\x03R\x06wallMsB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
 
 var (
 	file_fsm_fsmpb_configuration_proto_rawDescOnce sync.Once
@@ -501,7 +655,7 @@ func file_fsm_fsmpb_configuration_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_configuration_proto_rawDescData
 }
 
-var file_fsm_fsmpb_configuration_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
+var file_fsm_fsmpb_configuration_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_fsm_fsmpb_configuration_proto_goTypes = []any{
 	(*PoolConfiguration)(nil),     // 0: licet.fsm.v1.PoolConfiguration
 	(*InstanceConfiguration)(nil), // 1: licet.fsm.v1.InstanceConfiguration
@@ -509,20 +663,25 @@ var file_fsm_fsmpb_configuration_proto_goTypes = []any{
 	(*ObjectName)(nil),            // 3: licet.fsm.v1.ObjectName
 	(*Configured)(nil),            // 4: licet.fsm.v1.Configured
 	(*ConfiguredObject)(nil),      // 5: licet.fsm.v1.ConfiguredObject
-	(*Pool)(nil),                  // 6: licet.fsm.v1.Pool
-	(*Quantity)(nil),              // 7: licet.fsm.v1.Quantity
-	(*CreateToken)(nil),           // 8: licet.fsm.v1.CreateToken
+	(*AppliedRecord)(nil),         // 6: licet.fsm.v1.AppliedRecord
+	(*HandChange)(nil),            // 7: licet.fsm.v1.HandChange
+	(*Pool)(nil),                  // 8: licet.fsm.v1.Pool
+	(*Quantity)(nil),              // 9: licet.fsm.v1.Quantity
+	(*CreateToken)(nil),           // 10: licet.fsm.v1.CreateToken
 }
 var file_fsm_fsmpb_configuration_proto_depIdxs = []int32{
-	6, // 0: licet.fsm.v1.PoolConfiguration.pool:type_name -> licet.fsm.v1.Pool
-	7, // 1: licet.fsm.v1.InstanceConfiguration.allocation:type_name -> licet.fsm.v1.Quantity
-	8, // 2: licet.fsm.v1.TokenConfiguration.token:type_name -> licet.fsm.v1.CreateToken
-	5, // 3: licet.fsm.v1.Configured.objects:type_name -> licet.fsm.v1.ConfiguredObject
-	4, // [4:4] is the sub-list for method output_type
-	4, // [4:4] is the sub-list for method input_type
-	4, // [4:4] is the sub-list for extension type_name
-	4, // [4:4] is the sub-list for extension extendee
-	0, // [0:4] is the sub-list for field type_name
+	8,  // 0: licet.fsm.v1.PoolConfiguration.pool:type_name -> licet.fsm.v1.Pool
+	9,  // 1: licet.fsm.v1.InstanceConfiguration.allocation:type_name -> licet.fsm.v1.Quantity
+	10, // 2: licet.fsm.v1.TokenConfiguration.token:type_name -> licet.fsm.v1.CreateToken
+	5,  // 3: licet.fsm.v1.Configured.objects:type_name -> licet.fsm.v1.ConfiguredObject
+	7,  // 4: licet.fsm.v1.ConfiguredObject.hand_changes:type_name -> licet.fsm.v1.HandChange
+	3,  // 5: licet.fsm.v1.AppliedRecord.object:type_name -> licet.fsm.v1.ObjectName
+	7,  // 6: licet.fsm.v1.AppliedRecord.hand_changes:type_name -> licet.fsm.v1.HandChange
+	7,  // [7:7] is the sub-list for method output_type
+	7,  // [7:7] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_configuration_proto_init() }
@@ -539,7 +698,7 @@ func file_fsm_fsmpb_configuration_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_configuration_proto_rawDesc), len(file_fsm_fsmpb_configuration_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   6,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

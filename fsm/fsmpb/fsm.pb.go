@@ -1673,9 +1673,16 @@ type Configure struct {
 	// The objects that only the cluster has. One that the command also defines doesn't count.
 	Unlisted []*ObjectName `protobuf:"bytes,9,rep,name=unlisted,proto3" json:"unlisted,omitempty"`
 	// Delete the unlisted objects (rule G2).
-	Prune         bool `protobuf:"varint,10,opt,name=prune,proto3" json:"prune,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	Prune bool `protobuf:"varint,10,opt,name=prune,proto3" json:"prune,omitempty"`
+	// A number that must not fall from one command of the source to the next, or 0 for none (rule G5).
+	Source   string `protobuf:"bytes,11,opt,name=source,proto3" json:"source,omitempty"`
+	Sequence uint64 `protobuf:"varint,12,opt,name=sequence,proto3" json:"sequence,omitempty"`
+	// The source whose number is forgotten first. That of a site is written SITE/NAME.
+	ResetSource string `protobuf:"bytes,13,opt,name=reset_source,json=resetSource,proto3" json:"reset_source,omitempty"`
+	// When the caller's token or role expires, or 0. No token may be made to last longer (rule R1).
+	CallerExpiryMs int64 `protobuf:"varint,14,opt,name=caller_expiry_ms,json=callerExpiryMs,proto3" json:"caller_expiry_ms,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Configure) Reset() {
@@ -1776,6 +1783,34 @@ func (x *Configure) GetPrune() bool {
 		return x.Prune
 	}
 	return false
+}
+
+func (x *Configure) GetSource() string {
+	if x != nil {
+		return x.Source
+	}
+	return ""
+}
+
+func (x *Configure) GetSequence() uint64 {
+	if x != nil {
+		return x.Sequence
+	}
+	return 0
+}
+
+func (x *Configure) GetResetSource() string {
+	if x != nil {
+		return x.ResetSource
+	}
+	return ""
+}
+
+func (x *Configure) GetCallerExpiryMs() int64 {
+	if x != nil {
+		return x.CallerExpiryMs
+	}
+	return 0
 }
 
 // Bulk carries up to 1,000 checkouts, renewals and check-ins. They are applied in order, and each
@@ -2879,6 +2914,8 @@ type Outcome struct {
 	// The leases whose seats an operator's command has freed early, from revision 8 of the rules on. Read them with
 	// seats.Risks.
 	Risks []*RiskRecord `protobuf:"bytes,212,rep,name=risks,proto3" json:"risks,omitempty"`
+	// If the command has changed an object that was set from files, the kind of that object (rule G4).
+	Overridden string `protobuf:"bytes,215,opt,name=overridden,proto3" json:"overridden,omitempty"`
 	// Types that are valid to be assigned to Result:
 	//
 	//	*Outcome_Contract
@@ -3057,6 +3094,13 @@ func (x *Outcome) GetRisks() []*RiskRecord {
 		return x.Risks
 	}
 	return nil
+}
+
+func (x *Outcome) GetOverridden() string {
+	if x != nil {
+		return x.Overridden
+	}
+	return ""
 }
 
 func (x *Outcome) GetResult() isOutcome_Result {
@@ -4665,6 +4709,7 @@ type Record struct {
 	//	*Record_Group
 	//	*Record_Backup
 	//	*Record_Forgotten
+	//	*Record_Applied
 	//	*Record_Vendor
 	//	*Record_ShelvedContract
 	//	*Record_Customer
@@ -5034,6 +5079,15 @@ func (x *Record) GetForgotten() *ForgottenRecord {
 	return nil
 }
 
+func (x *Record) GetApplied() *AppliedRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_Applied); ok {
+			return x.Applied
+		}
+	}
+	return nil
+}
+
 func (x *Record) GetVendor() *VendorRecord {
 	if x != nil {
 		if x, ok := x.Kind.(*Record_Vendor); ok {
@@ -5209,6 +5263,10 @@ type Record_Forgotten struct {
 	Forgotten *ForgottenRecord `protobuf:"bytes,103,opt,name=forgotten,proto3,oneof"`
 }
 
+type Record_Applied struct {
+	Applied *AppliedRecord `protobuf:"bytes,110,opt,name=applied,proto3,oneof"`
+}
+
 type Record_Vendor struct {
 	Vendor *VendorRecord `protobuf:"bytes,180,opt,name=vendor,proto3,oneof"`
 }
@@ -5293,6 +5351,8 @@ func (*Record_Group) isRecord_Kind() {}
 func (*Record_Backup) isRecord_Kind() {}
 
 func (*Record_Forgotten) isRecord_Kind() {}
+
+func (*Record_Applied) isRecord_Kind() {}
 
 func (*Record_Vendor) isRecord_Kind() {}
 
@@ -7286,7 +7346,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\rremove_vendor\x18\xb6\x01 \x01(\v2\x1a.licet.fsm.v1.RemoveVendorH\x00R\fremoveVendor\x12H\n" +
 	"\x0fchange_customer\x18\xbe\x01 \x01(\v2\x1c.licet.fsm.v1.ChangeCustomerH\x00R\x0echangeCustomer\x127\n" +
 	"\tconfigure\x18] \x01(\v2\x17.licet.fsm.v1.ConfigureH\x00R\tconfigureB\x06\n" +
-	"\x04kindJ\x06\b\x90N\x10\x91NR\x0erestore_backup\"\x8b\x04\n" +
+	"\x04kindJ\x06\b\x90N\x10\x91NR\x0erestore_backup\"\x8c\x05\n" +
 	"\tConfigure\x122\n" +
 	"\bsettings\x18\x01 \x01(\v2\x16.licet.fsm.v1.SettingsR\bsettings\x12.\n" +
 	"\x06prices\x18\x02 \x03(\v2\x16.licet.fsm.v1.QuantityR\x06prices\x121\n" +
@@ -7298,7 +7358,11 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\bwebhooks\x18\b \x03(\v2\x18.licet.fsm.v1.PutWebhookR\bwebhooks\x124\n" +
 	"\bunlisted\x18\t \x03(\v2\x18.licet.fsm.v1.ObjectNameR\bunlisted\x12\x14\n" +
 	"\x05prune\x18\n" +
-	" \x01(\bR\x05prune\"0\n" +
+	" \x01(\bR\x05prune\x12\x16\n" +
+	"\x06source\x18\v \x01(\tR\x06source\x12\x1a\n" +
+	"\bsequence\x18\f \x01(\x04R\bsequence\x12!\n" +
+	"\freset_source\x18\r \x01(\tR\vresetSource\x12(\n" +
+	"\x10caller_expiry_ms\x18\x0e \x01(\x03R\x0ecallerExpiryMs\"0\n" +
 	"\x04Bulk\x12(\n" +
 	"\x05items\x18\x01 \x03(\v2\x12.licet.fsm.v1.BodyR\x05items\"\x83\x01\n" +
 	"\n" +
@@ -7390,7 +7454,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x11_job_wait_minutesB\v\n" +
 	"\t_currencyB\x0f\n" +
 	"\r_login_domainB\x0e\n" +
-	"\f_departments\"\x85\x16\n" +
+	"\f_departments\"\xa6\x16\n" +
 	"\aOutcome\x12/\n" +
 	"\arefusal\x18\x01 \x01(\v2\x15.licet.fsm.v1.RefusalR\arefusal\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -7407,7 +7471,10 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\awatched\x18\xca\x01 \x03(\v2\x18.licet.fsm.v1.PoolRecordR\awatched\x12&\n" +
 	"\x0eactor_customer\x18\xd2\x01 \x01(\tR\ractorCustomer\x125\n" +
 	"\bfollowed\x18\xd3\x01 \x03(\v2\x18.licet.fsm.v1.PoolRecordR\bfollowed\x12/\n" +
-	"\x05risks\x18\xd4\x01 \x03(\v2\x18.licet.fsm.v1.RiskRecordR\x05risks\x12:\n" +
+	"\x05risks\x18\xd4\x01 \x03(\v2\x18.licet.fsm.v1.RiskRecordR\x05risks\x12\x1f\n" +
+	"\n" +
+	"overridden\x18\xd7\x01 \x01(\tR\n" +
+	"overridden\x12:\n" +
 	"\bcontract\x18\n" +
 	" \x01(\v2\x1c.licet.fsm.v1.ContractStatusH\x00R\bcontract\x12:\n" +
 	"\binstance\x18\v \x01(\v2\x1c.licet.fsm.v1.InstanceStatusH\x00R\binstance\x124\n" +
@@ -7528,7 +7595,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	" \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\awaiting\x12<\n" +
 	"\tactivated\x18\xf0\x01 \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\tactivated\x12\x14\n" +
 	"\x05moved\x182 \x01(\x04R\x05moved\x124\n" +
-	"\ablocked\x18\v \x03(\v2\x1a.licet.fsm.v1.BlockChangedR\ablocked\"\xde\x11\n" +
+	"\ablocked\x18\v \x03(\v2\x1a.licet.fsm.v1.BlockChangedR\ablocked\"\x97\x12\n" +
 	"\x06Record\x12.\n" +
 	"\x04meta\x18\x01 \x01(\v2\x18.licet.fsm.v1.MetaRecordH\x00R\x04meta\x12:\n" +
 	"\bcontract\x18\x02 \x01(\v2\x1c.licet.fsm.v1.ContractRecordH\x00R\bcontract\x12:\n" +
@@ -7566,7 +7633,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\rrevoked_token\x18e \x01(\v2\x19.licet.fsm.v1.TokenRecordH\x00R\frevokedToken\x122\n" +
 	"\x05group\x18\xa0\x01 \x01(\v2\x19.licet.fsm.v1.GroupRecordH\x00R\x05group\x124\n" +
 	"\x06backup\x18f \x01(\v2\x1a.licet.fsm.v1.BackupRecordH\x00R\x06backup\x12=\n" +
-	"\tforgotten\x18g \x01(\v2\x1d.licet.fsm.v1.ForgottenRecordH\x00R\tforgotten\x125\n" +
+	"\tforgotten\x18g \x01(\v2\x1d.licet.fsm.v1.ForgottenRecordH\x00R\tforgotten\x127\n" +
+	"\aapplied\x18n \x01(\v2\x1b.licet.fsm.v1.AppliedRecordH\x00R\aapplied\x125\n" +
 	"\x06vendor\x18\xb4\x01 \x01(\v2\x1a.licet.fsm.v1.VendorRecordH\x00R\x06vendor\x12J\n" +
 	"\x10shelved_contract\x18\xb5\x01 \x01(\v2\x1c.licet.fsm.v1.ContractRecordH\x00R\x0fshelvedContract\x12;\n" +
 	"\bcustomer\x18\xbe\x01 \x01(\v2\x1c.licet.fsm.v1.CustomerRecordH\x00R\bcustomerB\x06\n" +
@@ -7966,12 +8034,13 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*GroupRecord)(nil),           // 177: licet.fsm.v1.GroupRecord
 	(*BackupRecord)(nil),          // 178: licet.fsm.v1.BackupRecord
 	(*ForgottenRecord)(nil),       // 179: licet.fsm.v1.ForgottenRecord
-	(*VendorRecord)(nil),          // 180: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 181: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 182: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 183: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 184: licet.fsm.v1.OwnSeats
-	(*Sale)(nil),                  // 185: licet.fsm.v1.Sale
+	(*AppliedRecord)(nil),         // 180: licet.fsm.v1.AppliedRecord
+	(*VendorRecord)(nil),          // 181: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 182: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 183: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 184: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 185: licet.fsm.v1.OwnSeats
+	(*Sale)(nil),                  // 186: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -8183,43 +8252,44 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	177, // 206: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
 	178, // 207: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
 	179, // 208: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	180, // 209: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	37,  // 210: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	155, // 211: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	19,  // 212: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	181, // 213: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	35,  // 214: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	182, // 215: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	183, // 216: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	33,  // 217: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	34,  // 218: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	37,  // 219: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	184, // 220: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	42,  // 221: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	37,  // 222: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	40,  // 223: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	115, // 224: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	122, // 225: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	185, // 226: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
-	115, // 227: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
-	38,  // 228: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
-	115, // 229: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
-	39,  // 230: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
-	41,  // 231: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	41,  // 232: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	115, // 233: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	115, // 234: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	115, // 235: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	115, // 236: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	115, // 237: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	44,  // 238: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
-	115, // 239: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
-	26,  // 240: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	241, // [241:241] is the sub-list for method output_type
-	241, // [241:241] is the sub-list for method input_type
-	241, // [241:241] is the sub-list for extension type_name
-	241, // [241:241] is the sub-list for extension extendee
-	0,   // [0:241] is the sub-list for field type_name
+	180, // 209: licet.fsm.v1.Record.applied:type_name -> licet.fsm.v1.AppliedRecord
+	181, // 210: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	37,  // 211: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	155, // 212: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	19,  // 213: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	182, // 214: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	35,  // 215: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	183, // 216: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	184, // 217: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	33,  // 218: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	34,  // 219: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	37,  // 220: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	185, // 221: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	42,  // 222: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	37,  // 223: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	40,  // 224: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	115, // 225: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	122, // 226: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	186, // 227: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
+	115, // 228: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
+	38,  // 229: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
+	115, // 230: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
+	39,  // 231: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
+	41,  // 232: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	41,  // 233: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	115, // 234: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	115, // 235: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	115, // 236: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	115, // 237: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	115, // 238: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	44,  // 239: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	115, // 240: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	26,  // 241: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	242, // [242:242] is the sub-list for method output_type
+	242, // [242:242] is the sub-list for method input_type
+	242, // [242:242] is the sub-list for extension type_name
+	242, // [242:242] is the sub-list for extension extendee
+	0,   // [0:242] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -8426,6 +8496,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Record_Group)(nil),
 		(*Record_Backup)(nil),
 		(*Record_Forgotten)(nil),
+		(*Record_Applied)(nil),
 		(*Record_Vendor)(nil),
 		(*Record_ShelvedContract)(nil),
 		(*Record_Customer)(nil),

@@ -456,7 +456,7 @@ type TokenRecord struct {
 	// The person whose company account has the role. The token then has no secret.
 	Person       string `protobuf:"bytes,13,opt,name=person,proto3" json:"person,omitempty"`
 	MaxHeadStart uint32 `protobuf:"varint,14,opt,name=max_head_start,json=maxHeadStart,proto3" json:"max_head_start,omitempty"`
-	// How often its pools were changed.
+	// How often its pools or its expiry were changed.
 	PoolChanges uint64 `protobuf:"varint,15,opt,name=pool_changes,json=poolChanges,proto3" json:"pool_changes,omitempty"`
 	// The hashes of the earlier names of its user, the latest first (rule R9).
 	FormerUsers   []string   `protobuf:"bytes,16,rep,name=former_users,json=formerUsers,proto3" json:"former_users,omitempty"`
@@ -623,7 +623,9 @@ type LimitToken struct {
 	MaxHeadStart *uint32                `protobuf:"varint,4,opt,name=max_head_start,json=maxHeadStart,proto3,oneof" json:"max_head_start,omitempty"`
 	Pools        []string               `protobuf:"bytes,5,rep,name=pools,proto3" json:"pools,omitempty"`
 	// Lifts the expiry of a client token.
-	NeverExpires  bool `protobuf:"varint,6,opt,name=never_expires,json=neverExpires,proto3" json:"never_expires,omitempty"`
+	NeverExpires bool `protobuf:"varint,6,opt,name=never_expires,json=neverExpires,proto3" json:"never_expires,omitempty"`
+	// The new expiry of a client token, in Unix milliseconds. With 0, it stays.
+	ExpiryMs      int64 `protobuf:"varint,7,opt,name=expiry_ms,json=expiryMs,proto3" json:"expiry_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -700,6 +702,13 @@ func (x *LimitToken) GetNeverExpires() bool {
 	return false
 }
 
+func (x *LimitToken) GetExpiryMs() int64 {
+	if x != nil {
+		return x.ExpiryMs
+	}
+	return 0
+}
+
 var File_fsm_fsmpb_token_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_token_proto_rawDesc = "" +
@@ -762,7 +771,7 @@ const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"\x0emax_head_start\x18\x0e \x01(\rR\fmaxHeadStart\x12!\n" +
 	"\fpool_changes\x18\x0f \x01(\x04R\vpoolChanges\x12!\n" +
 	"\fformer_users\x18\x10 \x03(\tR\vformerUsers\x12/\n" +
-	"\x06origin\x18\x11 \x01(\v2\x17.licet.fsm.v1.KeyOriginR\x06origin\"\x84\x02\n" +
+	"\x06origin\x18\x11 \x01(\v2\x17.licet.fsm.v1.KeyOriginR\x06origin\"\xa1\x02\n" +
 	"\n" +
 	"LimitToken\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\x04R\x05token\x12\"\n" +
@@ -772,7 +781,8 @@ const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"maxTickets\x88\x01\x01\x12)\n" +
 	"\x0emax_head_start\x18\x04 \x01(\rH\x02R\fmaxHeadStart\x88\x01\x01\x12\x14\n" +
 	"\x05pools\x18\x05 \x03(\tR\x05pools\x12#\n" +
-	"\rnever_expires\x18\x06 \x01(\bR\fneverExpiresB\r\n" +
+	"\rnever_expires\x18\x06 \x01(\bR\fneverExpires\x12\x1b\n" +
+	"\texpiry_ms\x18\a \x01(\x03R\bexpiryMsB\r\n" +
 	"\v_max_leasesB\x0e\n" +
 	"\f_max_ticketsB\x11\n" +
 	"\x0f_max_head_startB\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"

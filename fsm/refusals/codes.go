@@ -324,6 +324,10 @@ var (
 	GroupInUse = newCode("group_in_use", 409,
 		"Group {group} is still used by [pools>1?{pools} pools, including|pool] {pool}.",
 		"Remove the group from the rules of each pool first. `licet group list` shows the pools that use each group.")
+	SequenceOutdated = newCode("sequence_outdated", 409,
+		"Source {source} has already applied number {latest}, so the files of number {sequence} are out of date.",
+		"Apply the latest files. If the numbers have started again, an operator can run "+
+			"`licet apply --reset-sequence {source}`.")
 	NotPrunable = newCode("not_prunable", 409,
 		"[token?Token {name} [own?is the one that you are using|"+
 			"[held?has leases or queued requests|was used in the last {days} days]]|"+

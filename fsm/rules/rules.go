@@ -465,4 +465,9 @@ const (
 	NamesSplitAtTheFirstAtSign Change = Revision10
 	// PeopleTakeOneLicense treats a login and its address at the login domain as one named user (A1).
 	PeopleTakeOneLicense Change = Revision10
+	// FilesAreRemembered records which objects were set from files, and the numbers of their sources. It also gives the
+	// configuration a revision, and pairs the definitions of tokens with tokens (G1, G3, G4, G5).
+	FilesAreRemembered Change = Revision10
+	// ExpiriesCanChange lets a client token get another expiry (G3, R1).
+	ExpiriesCanChange Change = Revision10
 )

@@ -170,6 +170,16 @@ func (t *Tables) Usage(pool, product string, from, to int64, limit int) []*Usage
 	return lists.UpTo(limit, store.RowsWhile(t.UsageTable, UsageKey(pool, product, from), inRange))
 }
 
+// LastUsedMs returns the start of the last hour in which a pool had a seat in use, or 0 if none is on record.
+func (t *Tables) LastUsedMs(pool string) (ms int64) {
+	for row := range store.RowsWithPrefix(t.UsageTable, store.NameKey(pool, "")) {
+		if row.HighWater > 0 {
+			ms = max(ms, row.Hour*base.HourMs)
+		}
+	}
+	return ms
+}
+
 // ProductsWithUsage returns the products that have usage rows in a pool, with "" for the whole pool.
 func (t *Tables) ProductsWithUsage(pool string) []string {
 	return lists.Map(t.oldestUsagePerProduct(pool), func(row *Usage) string { return row.Product })

@@ -275,6 +275,8 @@ const (
 	KindBackup       RecordKind = 102
 	KindForgotten    RecordKind = 103 // a person whose name was erased
 
+	KindApplied RecordKind = 110 // an object that was set from files
+
 	KindGroup RecordKind = 160
 
 	KindVendor          RecordKind = 180

@@ -55,8 +55,8 @@ type Token struct {
 	RevokedMs int64
 	// Person, if set, names the company account that gets the role. The token then has no secret and no Hash.
 	Person string
-	// PoolChanges counts the changes to Scope.Pools. Revision covers this count instead of the pools, so that
-	// a token whose pools never changed has the same revision as in earlier releases.
+	// PoolChanges counts the changes to Scope.Pools and ExpiryMs. Revision covers this count instead of them, so that
+	// a token in which they never changed has the same revision as in earlier releases.
 	PoolChanges uint64
 	// FormerUsers has the person.Hash of earlier names of Scope.User, whose seats the token can keep (rule R9).
 	FormerUsers []string
@@ -120,7 +120,7 @@ func TokenFromProto(p *fsmpb.TokenRecord) *Token {
 	return x
 }
 
-// Revision returns a number that changes with the token's limits and pools.
+// Revision returns a number that changes with the token's limits, pools and expiry.
 func (t *Token) Revision() uint64 {
 	return store.RevisionOf(&fsmpb.TokenRecord{
 		Id:           t.ID,

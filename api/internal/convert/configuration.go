@@ -95,7 +95,7 @@ func addClusterWide(out *apiv1.Configuration, v *fsm.View) {
 // addTokens adds the cluster's own tokens, unless they have expired or their instance is gone.
 func addTokens(out *apiv1.Configuration, v *fsm.View, nameOf func(string) string, nowMs int64) {
 	for _, t := range v.TokensOpenTo("") {
-		token := tokenConfiguration(v, t)
+		token := TokenConfiguration(v, t)
 		instance, noInstance := v.FindInstance(t.Scope.Instance)
 		if noInstance == nil {
 			token.Instance, token.Contract = instance.Name, nameOf(instance.Contract)
@@ -107,7 +107,8 @@ func addTokens(out *apiv1.Configuration, v *fsm.View, nameOf func(string) string
 	}
 }
 
-func tokenConfiguration(v *fsm.View, t *tokens.Token) apiv1.TokenConfiguration {
+// TokenConfiguration returns a token's definition, without its instance.
+func TokenConfiguration(v *fsm.View, t *tokens.Token) apiv1.TokenConfiguration {
 	out := apiv1.TokenConfiguration{
 		ID: t.ID, Name: t.Name, Role: string(t.Role), Only: t.Scope.Only, Person: t.Person, Site: t.Scope.Site,
 		Vendor: VendorNameOfRole(v, t.Role, t.Scope), ReadOnly: t.Scope.ReadOnly, User: t.Scope.User,

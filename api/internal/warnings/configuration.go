@@ -42,3 +42,16 @@ func DormantBlocked(result *fsmpb.DormantAccounts) (list Sentences) {
 	list.addIf(len(result.Names) > 0, "The rule for dormant users blocks %s.", humanize.AbbreviateList(result.Names))
 	return list
 }
+
+// ExtendedToken warns of a token whose definition has expired, but which was given a later expiry by hand.
+func ExtendedToken(name string, id uint64) (list Sentences) {
+	list.addIf(true, "Token %s still works, because it has a later expiry than the files say. "+
+		"To end it, run `licet token revoke %d`.", name, id)
+	return list
+}
+
+// Overridden returns the warning about a change by hand of an object that was set from files (rule G4).
+func Overridden(kind string) string {
+	return "The " + kind + " came from configuration files, so the next apply will undo this change " +
+		"unless you also make it there."
+}

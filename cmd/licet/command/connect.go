@@ -40,6 +40,8 @@ func (s *Session) Connect(onWait func(string, time.Duration)) (*client.Client, e
 	options.SetBack = func(uint64, uint64) {
 		s.Note("the cluster has restarted from an older copy of its data, so some seats may be granted twice")
 	}
+	var once sync.Once // a verb may send a dry run first, or change many objects
+	options.Warned = func(warning string) { once.Do(func() { s.PrintWarnings([]string{warning}) }) }
 	options.ProvableSeats = s.Bool("proof")
 	c, err := client.New(options)
 	if err == nil {

@@ -25,10 +25,14 @@ func (w *Warnings) Collect(ctx context.Context) context.Context {
 // NoteWarnings collects the warnings of a response, if its request has a context from Collect. The body stays readable.
 func NoteWarnings(response *http.Response) error {
 	w, collects := response.Request.Context().Value(warningsKey{}).(*Warnings)
-	if !collects || response.Request.Method == http.MethodGet ||
-		response.Header.Get("Content-Type") != "application/json" {
+	if !collects || response.Request.Method == http.MethodGet {
 		return nil
 	}
+	w.add(response.Header.Values("Licet-Warning"))
+	if response.Header.Get("Content-Type") != "application/json" {
+		return nil
+	}
+
 	text, err := io.ReadAll(response.Body)
 	if err := errors.Join(err, response.Body.Close()); err != nil {
 		return err
@@ -38,12 +42,16 @@ func NoteWarnings(response *http.Response) error {
 		Warnings []string `json:"warnings"`
 	}
 	_ = json.Unmarshal(text, &body) // the client reports a malformed body
-	for _, warning := range DropCommandAdvice(body.Warnings) {
+	w.add(body.Warnings)
+	return nil
+}
+
+func (w *Warnings) add(warnings []string) {
+	for _, warning := range DropCommandAdvice(warnings) {
 		if !slices.Contains(*w, warning) {
 			*w = append(*w, warning)
 		}
 	}
-	return nil
 }
 
 // DropCommandAdvice drops the sentence with which a warning sends its reader to the command line.

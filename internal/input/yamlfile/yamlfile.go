@@ -233,9 +233,11 @@ type Node struct {
 	Kind Kind
 	Line int
 	// Text is a scalar as it was written, without quotes.
-	Text  string
-	Items []*Node
-	Pairs []Pair
+	Text string
+	// Unquoted is true for a text without quotes.
+	Unquoted bool
+	Items    []*Node
+	Pairs    []Pair
 }
 
 // Pair is one entry of a mapping.
@@ -260,6 +262,7 @@ func convertNode(source ast.Node) *Node {
 				node.Text = strings.ReplaceAll(written, "\t", " ")
 			}
 			node.trimSpaces()
+			node.Unquoted = true
 		}
 	case *ast.LiteralNode:
 		node.Kind = Text

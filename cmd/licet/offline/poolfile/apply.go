@@ -14,52 +14,83 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/yamlfile"
 )
 
 // This part has what `licet pool apply` and `licet apply` share.
 
+// Listing is what was found in some directories.
+type Listing struct {
+	Files []string
+	// Gaps describes the places where files may be missing, such as the directory of a submodule that wasn't fetched.
+	Gaps []string
+}
+
 // List replaces directories by their files. With nested, it includes those of their subdirectories.
-func List(s *command.Session, names []string, nested bool) (files []string, err error) {
+func List(s *command.Session, names []string, nested bool) (all Listing, err error) {
 	if len(names) == 0 {
-		return nil, s.Usagef("-f FILE is missing")
+		return all, s.Usagef("-f FILE is missing")
 	}
 	for _, name := range names {
 		if info, err := os.Stat(name); err != nil || !info.IsDir() {
-			files = append(files, name)
+			all.Files = append(all.Files, name)
 			continue
 		}
-		found, err := InDirectory(name, nested)
-		if err != nil {
-			return nil, s.Usagef("%v", command.ShortenPathError(err))
+		before := len(all.Files)
+		if err := all.AddDirectory(name, nested); err != nil {
+			return all, s.Usagef("%v", command.ShortenPathError(err))
 		}
-		if len(found) == 0 {
-			return nil, s.Usagef("the directory %s has no .yaml, .yml or .json file", name)
+		if len(all.Files) == before {
+			return all, s.Usagef("the directory %s has no .yaml, .yml or .json file", name)
 		}
-		files = append(files, found...)
 	}
-	return files, nil
+	return all, nil
 }
 
-// InDirectory returns a directory's YAML and JSON files, without the hidden ones. It follows symbolic links, because
+// AddDirectory adds a directory's YAML and JSON files, without the hidden ones. It follows symbolic links, because
 // pruning would delete the objects of a directory that it skipped.
-func InDirectory(dir string, nested bool) (files []string, err error) {
+func (l *Listing) AddDirectory(dir string, nested bool) error {
 	entries, err := os.ReadDir(dir)
+	entries = slices.DeleteFunc(entries, func(x os.DirEntry) bool { return strings.HasPrefix(x.Name(), ".") })
+	if len(entries) == 0 {
+		l.Gaps = append(l.Gaps, "the directory "+dir+" is empty")
+	}
+
 	for _, entry := range entries {
 		path := filepath.Join(dir, entry.Name())
 		info, statErr := os.Stat(path)
 		switch isDir := statErr == nil && info.IsDir(); {
-		case strings.HasPrefix(entry.Name(), "."):
 		case isDir && nested:
-			more, err := InDirectory(path, true)
-			if err != nil {
-				return nil, err
-			}
-			files = append(files, more...)
+			err = cmp.Or(err, l.AddDirectory(path, true))
 		case !isDir && HasExtension(path):
-			files = append(files, path)
+			l.Files = append(l.Files, path)
+		case statErr != nil:
+			l.Gaps = append(l.Gaps, path+" is a broken link or can't be read")
 		}
 	}
-	return files, err
+	return err
+}
+
+// WarnOfMissingCommas warns of each member such as `ann bob`, which YAML reads as one name. Quotes say that it is one.
+func WarnOfMissingCommas(s *command.Session, file string, text []byte) {
+	var visit func(field string, node *yamlfile.Node)
+	visit = func(field string, node *yamlfile.Node) {
+		for _, pair := range node.Pairs {
+			visit(pair.Key.Text, pair.Value)
+		}
+		kind := strings.TrimPrefix(strings.TrimPrefix(field, "include_"), "exclude_")
+		listsMembers := slices.Contains([]string{"users", "emails", "machines"}, kind)
+		for _, item := range node.Items {
+			if listsMembers && item.Unquoted && strings.Contains(item.Text, " ") {
+				s.PrintWarnings([]string{fmt.Sprintf("%s:%d: %.80q counts as one name. Is a comma missing? "+
+					"If not, put the name in quotes.", file, item.Line, item.Text)})
+			}
+			visit("", item)
+		}
+	}
+	if root, _ := yamlfile.Parse(text); root != nil { // reading the file reports a fault
+		visit("", root)
+	}
 }
 
 // HasExtension reports whether a file's name ends as that of a YAML or JSON file does.

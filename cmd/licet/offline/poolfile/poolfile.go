@@ -57,6 +57,7 @@ func ReadWithLines(
 	if err != nil {
 		return nil, nil, command.Usagef("`licet pool example` prints a pool file with every field.", "%v", err)
 	}
+	WarnOfMissingCommas(s, name, text)
 	if pool.Inactive {
 		s.Note("%s: only `licet apply` follows `inactive`; use `licet pool deactivate %s`", name, pool.Definition.Name)
 	}

@@ -194,6 +194,7 @@ func groupImport(s *command.Session) error {
 	if err != nil {
 		return s.Usagef("%v", err)
 	}
+	poolfile.WarnOfMissingCommas(s, s.Args[0], text)
 	sorted := slices.Sorted(maps.Keys(file.Groups))
 	if err := checkImport(s, file, sorted); err != nil {
 		return err

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -218,7 +217,7 @@ func tokenUpdateVerb() command.Verb {
 		Flags: command.ReplaceFlags(
 			command.StringFlag("pools", "comma-separated `LIST` that replaces the token's pools; "+
 				"'*' means all pools, and 'VENDOR:*' all pools of a vendor"),
-			command.StringFlag("expires", "with the `VALUE` never, lift the token's expiry, even if it has passed"),
+			command.StringFlag("expires", "the new `TIME` when the token expires, or never; it also revives an expired token"),
 			command.StringFlag("max-leases", "at most `N` leases at a time; 0 means no limit"),
 			command.StringFlag("max-tickets", "at most `N` tickets at a time; 0 means no limit"),
 			command.StringFlag("max-head-start",
@@ -242,9 +241,12 @@ func tokenUpdate(s *command.Session, id uint64) error {
 		return err
 	}
 	limits := apiv1.TokenLimits{Pools: pools, MaxLeases: maxLeases, MaxTickets: maxTickets, MaxHeadStart: priority}
-	limits.NeverExpires = s.IsSet("expires")
-	if limits.NeverExpires && s.String("expires") != humanize.Never {
-		return s.Usagef("--expires: the only value is never; for another date, create a new token")
+	limits.NeverExpires = s.String("expires") == humanize.Never
+	if !limits.NeverExpires {
+		var err error
+		if limits.Expires, err = command.ParseIfSet(s, "expires", s.Expiry); err != nil {
+			return err
+		}
 	}
 	if limits == (apiv1.TokenLimits{}) {
 		return s.Usagef("--pools, --expires, --max-leases, --max-tickets or --max-head-start is missing")
@@ -254,15 +256,13 @@ func tokenUpdate(s *command.Session, id uint64) error {
 		return err
 	}
 	limitsOf := func(token apiv1.Token) any {
-		return struct {
-			apiv1.TokenLimits
-			Expires *time.Time `json:"expires"`
-		}{apiv1.TokenLimits{
+		return apiv1.TokenLimits{
 			Pools:        &token.Pools,
 			MaxLeases:    &token.MaxLeases,
 			MaxTickets:   &token.MaxTickets,
 			MaxHeadStart: &token.MaxHeadStart,
-		}, token.Expires}
+			Expires:      token.Expires,
+		}
 	}
 	change := command.Change2(s, (*client.Client).LimitToken, id, limits)
 	return change.Print(command.BriefOrDetailed(func(p *command.Page, token apiv1.Token) {

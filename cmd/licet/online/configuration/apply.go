@@ -26,6 +26,8 @@ func planFlags(more ...cli.Flag) []cli.Flag {
 		command.BoolFlag("prune", "delete what only the cluster has, unless it is in use"),
 		command.AllowEmptyFlag(),
 		command.RepeatedFlag("recreate-token", "create the token `NAME` again, although it was revoked"),
+		command.StringFlag("sequence", "a rising `NUMBER`, such as a CI pipeline's; fail if a higher one has been applied"),
+		command.StringFlag("source", "the `NAME` for which --sequence counts, such as a repository's (default: default)"),
 	}, more...)
 }
 
@@ -48,6 +50,7 @@ func Apply() *cli.Command {
 		Run: apply, BriefInPipes: true,
 		Flags: planFlags(
 			command.StringFlag("secrets", "`DIRECTORY` for new tokens and license keys, which are never printed"),
+			command.StringFlag("reset-sequence", "forget the number that `SOURCE` has applied; this needs no files"),
 			command.DryRunFlag()),
 		About: "Either everything changes or nothing does, and it is safe to run the command again. Each file\n" +
 			"describes whole objects, so deleting a line restores the default. Nothing is deleted without --prune.\n\n" +
@@ -59,41 +62,51 @@ func Apply() *cli.Command {
 func isPreview(s *command.Session) bool { return s.Command.Name == "diff" || s.Bool("dry-run") }
 
 func diff(s *command.Session) error {
-	p, preview, err := previewFiles(s)
-	if err != nil {
-		return err
-	}
-	if err := p.printResult(preview.Value, nil, true); err != nil {
-		return err
-	}
-	differs := func(x apiv1.ObjectChange) bool { return x.Action != fsm.ActionExpired }
-	if slices.ContainsFunc(preview.Value.Changes, differs) {
-		return command.ProgramExit{Code: command.ExitDiffers}
-	}
-	return nil
+	return withPreview(s, func(p *plan, preview apiv1.ConfigurationResult) error {
+		if err := p.printResult(preview, nil, true); err != nil {
+			return err
+		}
+		// An expired definition differs only from a token that still works.
+		differs := func(x apiv1.ObjectChange) bool { return x.Action != fsm.ActionExpired || x.Object.ID != 0 }
+		if slices.ContainsFunc(preview.Changes, differs) {
+			return command.ProgramExit{Code: command.ExitDiffers}
+		}
+		return nil
+	})
 }
 
 func apply(s *command.Session) error {
-	p, preview, err := previewFiles(s)
-	if err != nil {
-		return err
+	if s.IsSet("reset-sequence") && len(inputs(s)) == 0 {
+		return resetSequence(s)
 	}
-	if s.Bool("dry-run") {
-		return p.printResult(preview.Value, nil, true)
-	}
+	return withPreview(s, func(p *plan, preview apiv1.ConfigurationResult) error {
+		if s.Bool("dry-run") {
+			return p.printResult(preview, nil, true)
+		}
 
-	secrets, err := openSecrets(s, p, preview.Value)
-	if err != nil {
-		return err
+		secrets, err := openSecrets(s, p, preview)
+		if err != nil {
+			return err
+		}
+		if preview.Recorded == 0 && !slices.ContainsFunc(preview.Changes, isChange) {
+			return p.printResult(preview, nil, false)
+		}
+		result, saved, err := secrets.send(p.change, p.revision)
+		if err != nil {
+			return p.explain(err)
+		}
+		return p.printResult(result, saved, false)
+	})
+}
+
+func resetSequence(s *command.Session) error {
+	change := apiv1.ConfigurationChange{ResetSource: s.String("reset-sequence")}
+	if change.ResetSource == "" {
+		return s.Usagef("--reset-sequence: SOURCE is missing")
 	}
-	if !slices.ContainsFunc(preview.Value.Changes, isChange) {
-		return p.printResult(preview.Value, nil, false)
-	}
-	result, saved, err := secrets.send(p.change)
-	if err != nil {
-		return p.explain(err)
-	}
-	return p.printResult(result, saved, false)
+	return command.Change1(s, (*client.Client).Configure, change).Print(func(p *command.Page, _ apiv1.ConfigurationResult) {
+		p.Confirm("clear", "the sequence number of source %s", change.ResetSource)
+	})
 }
 
 func isChange(x apiv1.ObjectChange) bool {
@@ -102,40 +115,55 @@ func isChange(x apiv1.ObjectChange) bool {
 
 func inputs(s *command.Session) []string { return slices.Concat(s.StringSlice("filename"), s.Args) }
 
-// previewFiles reads the files, and asks the cluster what they would change.
-func previewFiles(s *command.Session) (*plan, *client.Answer[apiv1.ConfigurationResult], error) {
+// planAttempts is how often licet plans again while somebody else keeps changing the configuration.
+const planAttempts = 5
+
+// withPreview reads the files, asks the cluster what they would change, and passes the answer to finish. If the
+// configuration changes in the meantime, it plans again, because the plan's checks may no longer hold (rule E4).
+func withPreview(s *command.Session, finish func(*plan, apiv1.ConfigurationResult) error) error {
 	list, err := poolfile.List(s, inputs(s), true)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 	c, err := s.Client()
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 	defaults, err := pooldef.Defaults(s.Ctx(), c)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 	f, err := readFiles(s, list, defaults)
 	if err != nil {
-		return nil, nil, err
+		return err
 	}
 
-	cluster, err := c.Configuration(s.Ctx())
-	if err != nil {
-		return nil, nil, explainOlderNode(err)
+	attempt := func() error {
+		cluster, err := c.Configuration(s.Ctx())
+		if err != nil {
+			return explainOlderNode(err)
+		}
+		p, err := newPlan(s, f, cluster)
+		if err != nil {
+			return err
+		}
+		preview, err := c.Configure(client.WithDryRun(client.WithRevision(s.Ctx(), p.revision)), p.change)
+		if err != nil {
+			return p.explain(err)
+		}
+		return finish(p, preview.Value)
 	}
-	p, err := newPlan(s, f, &cluster.Value)
-	if err != nil {
-		return nil, nil, err
+	for range planAttempts {
+		if err = attempt(); client.CodeOf(err) != apiv1.CodeChangedMeanwhile {
+			break
+		}
 	}
-	preview, err := c.Configure(client.WithDryRun(s.Ctx()), p.change)
-	return p, preview, p.explain(err)
+	return err
 }
 
 func explainOlderNode(err error) error {
 	if client.CodeOf(err) == apiv1.CodeRouteNotFound {
-		return command.Failf(command.ExitInternal, "Upgrade the cluster. Until then, use `licet pool apply`.",
+		return command.Failf(command.ExitInternal, "Upgrade the cluster, or use the licet of its version.",
 			"the node runs an older version, which can't export or apply a whole configuration")
 	}
 	return err
@@ -154,12 +182,9 @@ func (p *plan) printResult(result apiv1.ConfigurationResult, saved map[int]strin
 	changes := []savedChange{}
 	var warnings []string
 	for i, x := range result.Changes {
-		x.Secret = ""
-		if x.Action == fsm.ActionUpdate && x.Object.Kind == fsm.ObjectToken && x.Fields == nil {
-			x.Fields = p.replacedFields(p.change.Define.Tokens[x.Position-1])
-		}
+		x.Secret, x.Pool = "", nil
 		changes = append(changes, savedChange{x, saved[i], p.definitionLines(x)})
-		warnings = append(warnings, x.Warnings...)
+		warnings = slices.Concat(warnings, p.namesakeWarnings(x), x.Warnings)
 	}
 	defer p.PrintWarnings(append(warnings, result.Warnings...))
 
@@ -168,28 +193,24 @@ func (p *plan) printResult(result apiv1.ConfigurationResult, saved map[int]strin
 		counts := map[string]int{}
 		for _, x := range changes {
 			counts[x.Action]++
-			showChange(page, x)
+			p.showChange(page, x)
 		}
 		page.Line("%s", summary(counts, preview))
 	})
 }
 
-// replacedFields compares a person's role with the one that it replaces. The cluster revokes one and creates the other,
-// so it has no changed fields to report.
-func (p *plan) replacedFields(next apiv1.TokenConfiguration) (list []apiv1.AuditChange) {
-	old := p.tokens[next.ID]
-	for _, field := range noun.TokenConfigurationFields {
-		text := func(x *apiv1.TokenConfiguration) string {
-			if field.ValueIn(x).IsZero() {
-				return ""
-			}
-			return strings.Trim(string(jsonOf(field.Get(x))), `"`)
-		}
-		if before, after := text(&old), text(&next); before != after {
-			list = append(list, apiv1.AuditChange{Field: field.Name, Before: before, After: after})
+// namesakeWarnings warns of a new token whose name the files use twice, as after copying a definition.
+func (p *plan) namesakeWarnings(x apiv1.ObjectChange) []string {
+	if x.Action != fsm.ActionCreate || x.Object.Kind != fsm.ObjectToken {
+		return nil
+	}
+	for i, other := range p.change.Define.Tokens {
+		if other.Name == x.Object.Name && i != int(x.Position-1) {
+			at := p.places[fsm.ObjectToken][x.Position-1]
+			return []string{at.of("") + ": The files define several tokens with the name " + other.Name + "."}
 		}
 	}
-	return list
+	return nil
 }
 
 // definitionLines shows a reviewer what a change creates or deletes. It returns nil if the change's fields say that.
@@ -243,21 +264,30 @@ var actionLines = map[string]string{
 	fsm.ActionExpired: "! %s has expired; remove it from the files, or give it a later date",
 }
 
-func showChange(p *command.Page, x savedChange) {
-	p.SafeLine(cmp.Or(actionLines[x.Action], "%s"), title(x.Object))
+func (p *plan) showChange(page *command.Page, x savedChange) {
+	page.SafeLine(cmp.Or(actionLines[x.Action], "%s"), title(x.Object))
+	for _, edit := range x.HandChanges {
+		page.SafeLine("    # changed by hand at %s", humanize.JoinNonEmpty(" by ", humanize.FormatTime(edit.Time), edit.By))
+	}
+	if x.LastUsed != nil {
+		page.Line("    # last used in the hour from %s", humanize.FormatTime(*x.LastUsed))
+	} else if x.Action == fsm.ActionDelete && x.Object.Kind == fsm.ObjectPool && p.revision != 0 {
+		page.Line("    # never used, as far as the usage history goes back")
+	}
+
 	for _, line := range x.Definition {
-		p.Value("    " + line)
+		page.Value("    " + line)
 	}
 	if x.Definition == nil {
 		for _, field := range x.Fields {
-			p.Value(noun.Textf("    %s", noun.ChangeText(field)))
+			page.Value(noun.Textf("    %s", noun.ChangeText(field)))
 		}
 	}
 	if x.FieldsOmitted > 0 {
-		p.Line("    and %s", humanize.Plural(x.FieldsOmitted, "more member"))
+		page.Line("    and %s", humanize.Plural(x.FieldsOmitted, "more member"))
 	}
 	if x.File != "" {
-		p.SafeLine("    saved in %s", x.File)
+		page.SafeLine("    saved in %s", x.File)
 	}
 }
 

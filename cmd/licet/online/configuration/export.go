@@ -176,8 +176,8 @@ func fileNameOf(group string) string {
 func distinctTokens(tokens []apiv1.TokenConfiguration) (list []apiv1.TokenConfiguration) {
 	byDefinition := map[string]apiv1.TokenConfiguration{}
 	for _, token := range tokens {
-		token.ID = 0
-		byDefinition[token.Name+" "+definitionOf(token)] = token
+		token.ID, token.Pools = 0, slices.Sorted(slices.Values(token.Pools))
+		byDefinition[token.Name+" "+string(jsonOf(token))] = token
 	}
 	for _, key := range slices.Sorted(maps.Keys(byDefinition)) {
 		list = append(list, byDefinition[key])
@@ -192,12 +192,12 @@ func checkExisting(
 	if _, err := os.Stat(dir); os.IsNotExist(err) {
 		return nil, nil
 	}
-	existing, err := poolfile.InDirectory(dir, true)
-	if err != nil {
+	var existing poolfile.Listing
+	if err := existing.AddDirectory(dir, true); err != nil {
 		return nil, s.Usagef("%v", err)
 	}
 
-	for _, file := range existing {
+	for _, file := range existing.Files {
 		relative, _ := filepath.Rel(dir, file) // the file is in the directory
 		text, exported := texts[relative]
 		old, _ := os.ReadFile(file) // a file that can't be read counts as different
@@ -226,8 +226,8 @@ func checkExisting(
 // losesInstances reports whether a file defines an instance that its replacement lacks.
 func losesInstances(old, next []byte) bool {
 	instancesIn := func(text []byte) map[apiv1.ObjectName]apiv1.InstanceConfiguration {
-		file, _, _ := sections.ReadWithLines("", text) // a pool's file has no sections
-		return byName(cmp.Or(file, new(apiv1.Configuration)).Instances, instanceName)
+		file, _, _ := sectionFile.ReadWithLines("", text) // a pool's file has no sections
+		return byName(cmp.Or(file, new(sectionsAsRead)).Instances, instanceName)
 	}
 	lost := instancesIn(old)
 	for name := range instancesIn(next) {

@@ -1,6 +1,5 @@
 // Package configuration has `licet export`, `licet diff` and `licet apply`, which keep a cluster's configuration in
-// files (rule G1). The files and the cluster are compared here only to leave out what is plainly equal. The cluster
-// decides what the rest changes.
+// files (rule G1). They send whole objects, and only the cluster decides what differs.
 package configuration
 
 import (
@@ -18,14 +17,14 @@ import (
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/input/yamlfile"
 )
 
-// sections is the format of every file that is not a pool's. A file can have any of them.
+// sections writes every file that is not a pool's. A file can have any of them.
 var sections = command.YAMLFormat[apiv1.Configuration]{
-	Description: "a configuration",
 	Fields: noun.Fields{
 		{Name: "settings", Kind: noun.KindObject, Fields: noun.SettingsChangeFields},
 		section("prices", noun.KindList, plain.MaxConfigured, noun.PriceConfigurationFields),
@@ -35,7 +34,40 @@ var sections = command.YAMLFormat[apiv1.Configuration]{
 		section("tokens", noun.KindList, plain.MaxConfigured, noun.TokenConfigurationFields),
 		section("webhooks", noun.KindList, plain.MaxConfigured, noun.WebhookConfigurationFields),
 	},
-	Validate: checkOnlyForAPI,
+}
+
+// sectionFile reads such a file.
+var sectionFile = command.YAMLFormat[sectionsAsRead]{
+	Description: "a configuration", Fields: sections.Fields, Validate: checkSections,
+}
+
+// sectionsAsRead is a configuration whose prices can also be written as amounts, such as 4200.00.
+type sectionsAsRead struct {
+	apiv1.Configuration
+	Prices []struct {
+		apiv1.PriceConfiguration
+		Cents *uint64 `json:"cents,omitempty"`
+		Price string  `json:"price,omitempty"`
+	} `json:"prices,omitempty"`
+}
+
+// checkSections also gives the configuration its prices in cents.
+func checkSections(file *sectionsAsRead) error {
+	errs := []error{checkOnlyForAPI(&file.Configuration)}
+	for i, x := range file.Prices {
+		price, err := x.PriceConfiguration, error(nil)
+		switch {
+		case (x.Cents == nil) == (x.Price == ""):
+			err = errors.New("write either `price: 4200.00` or `cents: 420000`")
+		case x.Cents != nil:
+			price.Cents = *x.Cents
+		default:
+			price.Cents, err = reportnoun.ParseCents(x.Price)
+		}
+		errs = append(errs, plain.ErrorIf(err != nil, "prices[%d].price: %v", i, err))
+		file.Configuration.Prices = append(file.Configuration.Prices, price)
+	}
+	return errors.Join(errs...)
 }
 
 func section(name string, kind noun.Kind, limit uint64, fields noun.Fields) noun.Field {
@@ -110,19 +142,24 @@ type files struct {
 	instances []defined[apiv1.InstanceConfiguration]
 	tokens    []defined[apiv1.TokenConfiguration]
 	webhooks  []defined[apiv1.WebhookConfiguration]
-	// emptySections has the place of a section without entries, by the kind of its objects.
-	emptySections map[string]place
+	// gaps describes where the input may be incomplete, by the kind of the objects that could be missing there.
+	gaps map[string]string
 }
 
-func newFiles() *files { return &files{emptySections: map[string]place{}} }
+// anyKind is the key of a gap from which objects of any kind could be missing.
+const anyKind = ""
+
+func newFiles() *files { return &files{gaps: map[string]string{}} }
 
 // readFiles reads files, and reports the mistakes of all at once. defaults are those of a pool.
-func readFiles(s *command.Session, list []string, defaults apiv1.PoolDefinition) (*files, error) {
+func readFiles(s *command.Session, list poolfile.Listing, defaults apiv1.PoolDefinition) (*files, error) {
 	all := newFiles()
+	all.gaps[anyKind] = cmp.Or(list.Gaps...)
 	var errs []error
-	for _, name := range list {
+	for _, name := range list.Files {
 		text, err := s.ReadFile("FILE", name, command.MaxYAMLSize)
 		if err == nil {
+			poolfile.WarnOfMissingCommas(s, name, text)
 			err = all.add(name, text, defaults)
 		}
 		errs = append(errs, err)
@@ -148,10 +185,15 @@ func (f *files) add(name string, text []byte, defaults apiv1.PoolDefinition) err
 		return err
 	}
 
-	file, lines, err := sections.ReadWithLines(name, text)
+	read, lines, err := sectionFile.ReadWithLines(name, text)
 	if err != nil {
 		return err
 	}
+	if len(lines) == 0 {
+		f.gaps[anyKind] = name + " defines nothing"
+	}
+
+	file := &read.Configuration
 	at := func(path string) place { return place{name, lines, path} }
 	if file.Settings != nil {
 		f.settings = append(f.settings, defined[apiv1.SettingsChange]{*file.Settings, at("settings")})
@@ -171,7 +213,7 @@ func (f *files) add(name string, text []byte, defaults apiv1.PoolDefinition) err
 		fsm.ObjectWebhook: len(file.Webhooks),
 	} {
 		if section := kind + "s"; count == 0 && lines[section] != 0 {
-			f.emptySections[kind] = at(section)
+			f.gaps[kind] = at(section).of("") + ": " + section + " is empty"
 		}
 	}
 	return nil
@@ -241,6 +283,10 @@ func poolName(x apiv1.PoolConfiguration) apiv1.ObjectName {
 
 func instanceName(x apiv1.InstanceConfiguration) apiv1.ObjectName {
 	return apiv1.ObjectName{Kind: fsm.ObjectInstance, Name: x.Name, Contract: x.Contract}
+}
+
+func tokenName(x apiv1.TokenConfiguration) apiv1.ObjectName {
+	return apiv1.ObjectName{Kind: fsm.ObjectToken, Name: x.Name, ID: x.ID}
 }
 
 func webhookName(x apiv1.WebhookConfiguration) apiv1.ObjectName {

@@ -1,10 +1,10 @@
 package configuration
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
+	"maps"
 	"slices"
 	"strings"
 
@@ -14,87 +14,106 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
-// plan is the request that takes a cluster to the files.
+// plan is the request that takes a cluster to the files. It has every object of the files.
 type plan struct {
 	*command.Session
 	change apiv1.ConfigurationChange
+	// revision is that of the configuration which the plan is based on. It is 0 until an upgrade to 0.9.0 is finalised.
+	revision uint64
 	// places has the place of each object in change.Define, by kind and in the same order.
 	places map[string][]place
 	// definitions has those objects in the same way, and under fsm.ObjectUnlisted the cluster's unlisted ones.
 	definitions map[string][]any
-	// tokens has the cluster's tokens by their ids.
-	tokens map[uint64]apiv1.TokenConfiguration
+	// lacking has the titles of the objects whose names are in no file, by kind.
+	lacking map[string][]string
 	// seesOneSite is set for a site operator.
 	seesOneSite bool
 }
 
-func newPlan(s *command.Session, f *files, cluster *apiv1.Configuration) (*plan, error) {
+func newPlan(s *command.Session, f *files, current *client.Answer[apiv1.Configuration]) (*plan, error) {
+	cluster := &current.Value
 	p := &plan{
-		Session: s, places: map[string][]place{}, definitions: map[string][]any{},
-		tokens: map[uint64]apiv1.TokenConfiguration{}, seesOneSite: isOfOneSite(cluster),
+		Session: s, revision: current.Revision, seesOneSite: isOfOneSite(cluster),
+		places: map[string][]place{}, definitions: map[string][]any{}, lacking: map[string][]string{},
 	}
 	p.change.Prune = s.Bool("prune")
-	define := &p.change.Define
 
-	define.Prices = compare(p, f.prices, cluster.Prices, priceName, sameJSON)
-	define.Instances = compare(p, f.instances, cluster.Instances, instanceName, sameJSON)
+	p.change.Define.Prices = define(p, f.prices, cluster.Prices, priceName)
+	p.change.Define.Instances = define(p, f.instances, cluster.Instances, instanceName)
 	p.addSettings(f.settings, cluster.Settings)
 	err := cmp.Or(
+		p.addSequence(),
 		p.addQuotas(f.quotas, cluster.Quotas),
-		p.addPools(f.pools, cluster.Pools),
+		p.addPools(slices.Clone(f.pools), cluster.Pools),
 		p.addGroups(f.groups, groupsOf(cluster)),
 		p.addTokens(f.tokens, cluster.Tokens),
 		p.addWebhooks(f.webhooks, cluster.Webhooks))
-
-	count := len(f.prices) + len(f.groups) + len(f.quotas) + len(f.pools) + len(f.instances) + len(f.tokens) +
-		len(f.webhooks)
-	if p.change.Prune && count == 0 && len(p.change.Unlisted) > 0 {
-		return nil, command.Usagef("Check the directory, or delete the objects with their own commands.",
-			"the files define no object, so --prune would delete everything. Nothing was changed")
+	if err != nil || !p.change.Prune {
+		return p, err
 	}
-	return p, cmp.Or(err, p.guardEmptySections(f.emptySections))
+	return p, p.guardPruning(f.gaps)
 }
 
-// guardEmptySections refuses to prune an object whose section is there but empty, as after a failed template.
-func (p *plan) guardEmptySections(empty map[string]place) error {
-	for _, name := range p.change.Unlisted {
-		if at, isEmpty := empty[name.Kind]; isEmpty && p.change.Prune {
+func (p *plan) addSequence() (err error) {
+	p.change.Source, p.change.ResetSource = p.String("source"), p.String("reset-sequence")
+	p.change.Sequence, err = p.IDFlag("sequence")
+	switch {
+	case err != nil:
+		return err
+	case p.change.Source != "" && p.change.Sequence == 0:
+		return p.Usagef("--source needs --sequence")
+	case p.revision == 0 && (p.change.Sequence != 0 || p.change.ResetSource != ""):
+		return command.Failf(command.ExitRefused, "Leave the flag out until then. Nothing was changed.",
+			"the cluster can't check a --sequence until its upgrade to 0.9.0 is finalised")
+	}
+	return nil
+}
+
+// guardPruning refuses to delete an object that may only be missing because the input is incomplete, as after a failed
+// template or checkout (rule G2).
+func (p *plan) guardPruning(gaps map[string]string) error {
+	onlySettings := len(p.places) == len(p.places[fsm.ObjectSettings])
+	if onlySettings && len(p.lacking) > 0 {
+		return command.Usagef("Check the directory, or delete the objects with their own commands.",
+			"the files define no object, so --prune would delete everything. Nothing was changed")
+	}
+
+	for _, kind := range slices.Sorted(maps.Keys(p.lacking)) {
+		lacking, gap := p.lacking[kind], cmp.Or(gaps[kind], gaps[anyKind])
+		// Removing the only group or webhook is an everyday change, unlike losing all of several, or the last pool.
+		isUnusual := len(lacking) > 1 || kind == fsm.ObjectPool || kind == fsm.ObjectSettings
+		if gap == "" && p.places[kind] == nil && isUnusual {
+			gap = "no file has any " + strings.TrimSuffix(kind, "s") + "s"
+		}
+		if gap != "" {
 			return p.GuardEmpty(command.Failf(command.ExitRefused,
-				"Nothing was changed. Export the list again, or delete the line.",
-				"%s: %s is empty, so --prune would delete %s", at.of(""), at.path, title(name)))
+				"Nothing was changed. Check that all files are there, including those of git submodules.",
+				"%s, so --prune would delete %s", gap, humanize.AbbreviateList(lacking)))
 		}
 	}
 	return nil
 }
 
-// compare returns the objects of the files that may differ from the cluster's, and adds those that only the cluster
-// has to the plan.
-func compare[T any](
-	p *plan, wanted []defined[T], current []T, nameOf func(T) apiv1.ObjectName, same func(wanted, current T) bool,
-) (differing []T) {
-	unlisted := byName(current, nameOf)
+// define returns the objects of the files, and adds those that only the cluster has to the plan.
+func define[T any](p *plan, wanted []defined[T], current []T, nameOf func(T) apiv1.ObjectName) (list []T) {
+	inFiles := map[apiv1.ObjectName]bool{}
 	for _, x := range wanted {
 		name := nameOf(x.value)
-		if old, exists := unlisted[name]; !exists || !same(x.value, old) {
-			differing = append(differing, x.value)
-			p.noteDefinition(name.Kind, x.value, x.place)
-		}
-		delete(unlisted, name)
+		inFiles[name], list = true, append(list, x.value)
+		p.places[name.Kind] = append(p.places[name.Kind], x.place)
+		p.definitions[name.Kind] = append(p.definitions[name.Kind], x.value)
 	}
 
 	for _, x := range current {
-		if _, isUnlisted := unlisted[nameOf(x)]; isUnlisted {
-			p.addUnlisted(nameOf(x), x)
+		if name := nameOf(x); !inFiles[name] {
+			p.addUnlisted(name, x)
+			p.lacking[name.Kind] = append(p.lacking[name.Kind], title(name))
 		}
 	}
-	return differing
-}
-
-func (p *plan) noteDefinition(kind string, value any, at place) {
-	p.places[kind] = append(p.places[kind], at)
-	p.definitions[kind] = append(p.definitions[kind], value)
+	return list
 }
 
 func (p *plan) addUnlisted(name apiv1.ObjectName, value any) {
@@ -115,15 +134,13 @@ func jsonOf(value any) []byte {
 	return text
 }
 
-func sameJSON[T any](a, b T) bool { return bytes.Equal(jsonOf(a), jsonOf(b)) }
-
 // addSettings treats settings that all have their defaults as if the cluster had none.
 func (p *plan) addSettings(wanted []defined[apiv1.SettingsChange], current *apiv1.SettingsChange) {
 	var list []apiv1.SettingsChange
 	if current != nil && (len(wanted) > 0 || *current != apiv1.SettingsChange{}) {
 		list = append(list, *current)
 	}
-	for _, settings := range compare(p, wanted, list, settingsName, sameJSON) {
+	for _, settings := range define(p, wanted, list, settingsName) {
 		p.change.Define.Settings = &settings
 	}
 }
@@ -137,64 +154,35 @@ func (p *plan) addQuotas(wanted []defined[apiv1.QuotaConfiguration], current []a
 	for _, x := range wanted {
 		err = cmp.Or(err, guardEmptyRules(p, x.place, x.value, stored[quotaName(x.value)]))
 	}
-	p.change.Define.Quotas = compare(p, wanted, current, quotaName, sameJSON)
+	p.change.Define.Quotas = define(p, wanted, current, quotaName)
 	return err
 }
 
-func (p *plan) addPools(wanted []defined[apiv1.PoolConfiguration], current []apiv1.PoolConfiguration) error {
+func (p *plan) addPools(wanted []defined[apiv1.PoolConfiguration], current []apiv1.PoolConfiguration) (err error) {
 	stored := byName(current, poolName)
-	differs := map[string]bool{}
 	for i := range wanted {
 		pool := &wanted[i].value
 		old := stored[poolName(*pool)]
 		poolfile.LeaveSizeToContracts(p.Session, wanted[i].file, &pool.Definition, old.Definition)
-		if !sameJSON(shortest(*pool), shortest(old)) {
-			differs[pool.Definition.Name] = true
-			if err := guardEmptyRules(p, wanted[i].place, pool.Definition, old.Definition); err != nil {
-				return err
-			}
-		}
+		err = cmp.Or(err, guardEmptyRules(p, wanted[i].place, pool.Definition, shortest(old).Definition))
 	}
-
-	// A pool that matches its file can still change, if it gets what other pools leave of a contract (rule P12).
-	p.change.Define.Pools = compare(p, wanted, current, poolName, func(x, _ apiv1.PoolConfiguration) bool {
-		takesTheRest := x.Definition.Size == 0 && !x.Definition.Shared
-		return !differs[x.Definition.Name] && (!takesTheRest || len(differs) == 0)
-	})
-	return nil
+	p.change.Define.Pools = define(p, wanted, current, poolName)
+	return err
 }
 
-// addGroups sends only the members that an existing group gains or loses.
-func (p *plan) addGroups(wanted []defined[namedGroup], current []namedGroup) error {
-	stored := byName(current, groupName)
+func (p *plan) addGroups(wanted []defined[namedGroup], current []namedGroup) (err error) {
+	// The cluster numbers the groups in the order of their names.
 	slices.SortFunc(wanted, func(a, b defined[namedGroup]) int { return cmp.Compare(a.value.name, b.value.name) })
-	spelled := byName(current, groupKey)
-	for i := range wanted {
-		group := &wanted[i].value
-		if err := p.guardEmpty(wanted[i], spelled[groupKey(*group)]); err != nil {
-			return err
-		}
-
-		if old, exists := stored[groupName(*group)]; exists && !old.Synced && !group.Synced {
-			group.Remove = &apiv1.GroupMembers{
-				Users:    without(old.Users, group.Users),
-				Machines: without(old.Machines, group.Machines),
-				Networks: without(old.Networks, group.Networks),
-			}
-			group.Users = without(group.Users, old.Users)
-			group.Machines = without(group.Machines, old.Machines)
-			group.Networks = without(group.Networks, old.Networks)
-		}
+	stored := byName(current, groupKey)
+	for _, x := range wanted {
+		err = cmp.Or(err, p.guardEmpty(x, stored[groupKey(x.value)]))
 	}
 
 	p.change.Define.Groups = map[string]apiv1.GroupConfiguration{}
-	for _, x := range compare(p, wanted, current, groupName, func(x, old namedGroup) bool {
-		return x.Synced && old.Synced ||
-			x.Remove != nil && memberCount(x.GroupConfiguration)+len(noun.MembersOf(x.Remove)) == 0
-	}) {
+	for _, x := range define(p, wanted, current, groupName) {
 		p.change.Define.Groups[x.name] = x.GroupConfiguration
 	}
-	return nil
+	return err
 }
 
 func (p *plan) guardEmpty(x defined[namedGroup], old namedGroup) error {
@@ -220,62 +208,38 @@ func (p *plan) guardEmpty(x defined[namedGroup], old namedGroup) error {
 	return poolfile.GuardEmptyLists(p.Session, x.of(""), x.value.name, members(x.value), members(old))
 }
 
-func without(list, others []string) []string {
-	inOthers := make(map[string]bool, len(others))
-	for _, x := range others {
-		inOthers[x] = true
-	}
-	return slices.DeleteFunc(slices.Clone(list), func(x string) bool { return inOthers[x] })
-}
-
-// definitionOf is the same for tokens that differ only in their ids and secrets.
-func definitionOf(token apiv1.TokenConfiguration) string {
-	token.ID = 0
-	token.Pools = slices.Sorted(slices.Values(token.Pools))
-	return string(jsonOf(token))
-}
-
-// addTokens pairs definitions with tokens, whose names need not be unique (rule G3). A definition stands for all tokens
-// that are equal to it, as during a rotation, or else for the newest other token of its name.
+// addTokens lists the cluster's tokens as unlisted. Their names need not be unique, so only the cluster can tell which
+// of them a definition stands for (rule G3).
 func (p *plan) addTokens(wanted []defined[apiv1.TokenConfiguration], current []apiv1.TokenConfiguration) error {
-	inFiles, inCluster, namesakes := map[string]bool{}, map[string]bool{}, map[string]int{}
-	for _, x := range wanted {
-		namesakes[x.value.Name]++
-		inFiles[definitionOf(x.value)] = true
+	tokens := define(p, wanted, nil, tokenName)
+	p.change.Define.Tokens = tokens
+	inFiles, inCluster := map[string][]*apiv1.TokenConfiguration{}, map[string]int{}
+	for i, x := range tokens {
+		inFiles[x.Name] = append(inFiles[x.Name], &tokens[i])
 	}
-	unpaired := map[string][]uint64{}
 	for _, x := range current {
-		inCluster[definitionOf(x)], p.tokens[x.ID] = true, x
-		if !inFiles[definitionOf(x)] {
-			unpaired[x.Name] = append(unpaired[x.Name], x.ID)
-		}
+		inCluster[x.Name]++
 	}
 
-	recreate := command.SplitItems(p.StringSlice("recreate-token"))
-	for _, name := range recreate {
-		if namesakes[name] == 0 {
+	for _, name := range command.SplitItems(p.StringSlice("recreate-token")) {
+		if inFiles[name] == nil {
 			return p.Usagef("--recreate-token: the files have no token %.80q", name)
 		}
-	}
-	for _, x := range wanted {
-		token := x.value
-		if inCluster[definitionOf(token)] {
-			continue
-		}
-		if ids := unpaired[token.Name]; len(ids) > 0 {
-			token.ID, unpaired[token.Name] = ids[len(ids)-1], ids[:len(ids)-1]
-		}
-		token.Recreate = slices.Contains(recreate, token.Name)
-		p.change.Define.Tokens = append(p.change.Define.Tokens, token)
-		p.noteDefinition(fsm.ObjectToken, token, x.place)
-		if token.ID == 0 && namesakes[token.Name] > 1 {
-			p.PrintWarnings([]string{x.of("") + ": The files define several tokens with the name " + token.Name + "."})
+		for _, x := range inFiles[name] {
+			x.Recreate = true
 		}
 	}
 
 	for _, x := range current {
-		if slices.Contains(unpaired[x.Name], x.ID) {
-			p.addUnlisted(apiv1.ObjectName{Kind: fsm.ObjectToken, Name: x.Name, ID: x.ID}, x)
+		switch namesakes := inFiles[x.Name]; {
+		case namesakes == nil:
+			p.lacking[fsm.ObjectToken] = append(p.lacking[fsm.ObjectToken], title(tokenName(x)))
+			p.addUnlisted(tokenName(x), x)
+		case p.revision != 0:
+			p.addUnlisted(tokenName(x), x)
+		case len(namesakes) == 1 && inCluster[x.Name] == 1:
+			// An older cluster must be told. Of several namesakes, it only creates the missing ones.
+			namesakes[0].ID = x.ID
 		}
 	}
 	return nil
@@ -299,7 +263,7 @@ func (p *plan) addWebhooks(wanted []defined[apiv1.WebhookConfiguration], current
 		p.Note("to create webhook %s, `licet apply` will need its URL in %s", webhook.Name, variable)
 		webhook.URL = "https://unknown.invalid/"
 	}
-	p.change.Define.Webhooks = compare(p, wanted, current, webhookName, sameJSON)
+	p.change.Define.Webhooks = define(p, wanted, current, webhookName)
 	return nil
 }
 
@@ -319,7 +283,12 @@ func (p *plan) explain(err error) error {
 	case e.Code == apiv1.CodeOutcomeUnknown:
 		e.RequestID, e.Next = "", "Run the same command again. The cluster has applied either all changes or none."
 	case e.Code == apiv1.CodeBodyTooLarge, e.Code == apiv1.CodeInvalid && exceedsLimit:
-		e.Next = "Nothing was changed. Apply some of the files first, without --prune, and then all."
+		e.Next = "Nothing was changed. Apply the files in parts, without --prune. " +
+			"A very large group needs `synced: true`, and `licet group create --replace --users-from`."
+	case e.Code == apiv1.CodeChangedMeanwhile:
+		e.Detail, e.Next = "Somebody else keeps changing the configuration. Nothing was changed.", "Run the command again."
+	case e.Code == apiv1.CodeForbidden && p.change.ResetSource != "":
+		e.Next = "Ask an operator to reset the sequence."
 	case e.Code == apiv1.CodeForbidden && p.seesOneSite:
 		e.Next = "A site operator can change only the pools and instances of their site. Pass only their files with -f."
 	case list == fsm.ObjectUnlisted && 0 < position && position <= len(p.change.Unlisted):

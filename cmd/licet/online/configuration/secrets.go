@@ -2,6 +2,7 @@ package configuration
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"errors"
@@ -107,26 +108,32 @@ func (x *secrets) finishEarlierRun() error {
 		return os.Remove(name)
 	}
 
-	_, saved, err := x.sendPending(pending)
+	_, saved, err := x.sendPending(pending, 0)
 	for _, file := range saved {
 		x.Note("an earlier run was interrupted before it had saved %s", file)
 	}
 	return err
 }
 
-// send applies a change, and returns the files of its secrets by the index of their change.
-func (x *secrets) send(change apiv1.ConfigurationChange) (apiv1.ConfigurationResult, map[int]string, error) {
+// send applies a change to a revision, and returns the files of its secrets by the index of their change.
+func (x *secrets) send(
+	change apiv1.ConfigurationChange, revision uint64,
+) (apiv1.ConfigurationResult, map[int]string, error) {
 	pending := pendingRequest{rand.Text(), change}
 	if x.dir != "" {
 		if err := x.Save(filepath.Join(x.dir, pendingFile), jsonOf(pending), command.SecretMode); err != nil {
 			return apiv1.ConfigurationResult{}, nil, err
 		}
 	}
-	return x.sendPending(pending)
+	return x.sendPending(pending, revision)
 }
 
-func (x *secrets) sendPending(pending pendingRequest) (apiv1.ConfigurationResult, map[int]string, error) {
-	answer, err := x.client.Configure(client.WithRequestID(x.Ctx(), pending.ID), pending.Change)
+func (x *secrets) sendPending(pending pendingRequest, revision uint64) (apiv1.ConfigurationResult, map[int]string, error) {
+	ctx := client.WithRevision(client.WithRequestID(x.Ctx(), pending.ID), revision)
+	answer, err := x.client.Configure(ctx, pending.Change)
+	if client.CodeOf(err) == apiv1.CodeChangedMeanwhile && x.dir != "" {
+		err = cmp.Or(os.Remove(filepath.Join(x.dir, pendingFile)), err) // the request has created no secret
+	}
 	if err != nil {
 		return apiv1.ConfigurationResult{}, nil, err
 	}

@@ -1,9 +1,7 @@
 package seats
 
 import (
-	"bytes"
 	"cmp"
-	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,10 +13,9 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
-	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/pooldef"
-	"github.com/licet/licet/internal/humanize"
 )
 
 func applyVerb() *cli.Command {
@@ -44,28 +41,22 @@ func applyVerb() *cli.Command {
 	}.Command()
 }
 
-// applyStep is the change that makes one pool match its file. `licet pool apply` first tries each step in a dry
-// run. It then sends all steps in one request or, if that is not possible, one by one.
+// applyStep is a pool's file, and what applying it does.
 type applyStep struct {
 	file    string
 	lines   command.Lines
 	desired apiv1.PoolDefinition
 	// current is nil if the pool does not exist yet.
 	current *apiv1.Pool
-	// result is the response to the dry run, and later to the write. It is nil if nothing changes, or if shortageErr
-	// is set.
-	result *client.Answer[apiv1.PoolChange]
-	// shortageErr is set if the dry run failed for lack of seats, which another step may free.
-	shortageErr error
+	// result is nil if the pool already matches its file.
+	result *apiv1.PoolChange
+	// changes are those of an existing pool.
+	changes []noun.Change
 }
 
-// sizeFromContracts is the size of a definition that leaves it to the cluster to size the pool from its contracts.
-const sizeFromContracts = 0
-
-func (step *applyStep) poolExists() bool { return step.current != nil }
-
+// poolApply sends the request of `licet apply`, with only pools in it (rule G1).
 func poolApply(s *command.Session) error {
-	files, err := poolfile.List(s, slices.Concat(s.StringSlice("filename"), s.Args), false)
+	list, err := poolfile.List(s, slices.Concat(s.StringSlice("filename"), s.Args), false)
 	if err != nil {
 		return err
 	}
@@ -73,24 +64,68 @@ func poolApply(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	steps, err := readSteps(s, c, files)
+	steps, err := readSteps(s, c, list.Files)
 	if err != nil {
 		return err
 	}
+
+	var change apiv1.ConfigurationChange
 	for _, step := range steps {
-		existing, err := c.Pool(s.Ctx(), step.desired.Name)
-		if err == nil {
-			step.current = &existing.Value
-		} else if client.CodeOf(err) != apiv1.CodePoolNotFound {
-			return step.annotateError(err)
-		}
-		current := cmp.Or(step.current, new(apiv1.Pool)).Definition
-		if err := poolfile.GuardEmptyRules(s, step.file, step.lines, "", step.desired, current); err != nil {
+		if err := step.readPool(s, c); err != nil {
 			return err
 		}
-		step.leaveSizeToContracts(s)
+		change.Define.Pools = append(change.Define.Pools, apiv1.PoolConfiguration{Definition: step.desired})
 	}
-	return applySteps(s, c, steps)
+
+	answer, err := previewPools(s, c, change)
+	if err == nil && !s.Bool("dry-run") && (len(answer.Value.Changes) > 0 || answer.Value.Recorded > 0) {
+		answer, err = c.Configure(s.Ctx(), change)
+	}
+	if err != nil {
+		return explainApplyError(steps, err)
+	}
+
+	for _, x := range answer.Value.Changes {
+		steps[x.Position-1].setResult(x)
+	}
+	return printSteps(s, steps, answer.Value.Warnings)
+}
+
+// previewPools makes a dry run, and corrects the change so that it activates no pool. Only the dry run can tell,
+// because the state of a pool that has ended doesn't say whether it is inactive.
+func previewPools(
+	s *command.Session, c *client.Client, change apiv1.ConfigurationChange,
+) (*client.Answer[apiv1.ConfigurationResult], error) {
+	answer, err := c.Configure(client.WithDryRun(s.Ctx()), change)
+	if err != nil {
+		return nil, err
+	}
+
+	activates := func(x apiv1.AuditChange) bool { return x.Field == "active" }
+	corrected := false
+	for _, x := range answer.Value.Changes {
+		if x.Action == fsm.ActionUpdate && slices.ContainsFunc(x.Fields, activates) {
+			change.Define.Pools[x.Position-1].Inactive, corrected = true, true
+		}
+	}
+	if corrected {
+		return c.Configure(client.WithDryRun(s.Ctx()), change)
+	}
+	return answer, nil
+}
+
+// readPool reads the pool that the file replaces, if any, and checks the file against it.
+func (step *applyStep) readPool(s *command.Session, c *client.Client) error {
+	existing, err := c.Pool(s.Ctx(), step.desired.Name)
+	if err == nil {
+		step.current = &existing.Value
+	} else if client.CodeOf(err) != apiv1.CodePoolNotFound {
+		return step.annotateError(err)
+	}
+
+	step.leaveSizeToContracts(s)
+	current := cmp.Or(step.current, new(apiv1.Pool)).Definition
+	return poolfile.GuardEmptyRules(s, step.file, step.lines, "", step.desired, current)
 }
 
 // leaveSizeToContracts spares a fixed pool, for which a vendor has sold exactly the number of seats in the file.
@@ -100,153 +135,16 @@ func (step *applyStep) leaveSizeToContracts(s *command.Session) {
 	}
 }
 
-// applySteps tries all steps, carries them out unless --dry-run is set, and prints what was done.
-func applySteps(s *command.Session, c *client.Client, steps []*applyStep) error {
-	// Find out what each step would change on its own.
-	for _, step := range steps {
-		if err := step.dryRun(s.Ctx(), c); err != nil {
-			return step.annotateError(err)
+func (step *applyStep) setResult(x apiv1.ObjectChange) {
+	// A node of 0.8.0 sends only the changed fields, and not the pool.
+	step.result = cmp.Or(x.Pool, &apiv1.PoolChange{Pool: apiv1.Pool{Definition: step.desired}, Warnings: x.Warnings})
+	if x.Pool != nil && step.current != nil {
+		step.changes = poolChanges(step.current.Definition, x.Pool.Pool.Definition)
+	} else if step.current != nil {
+		for _, field := range x.Fields {
+			step.changes = append(step.changes, noun.Change{Field: field.Field, Old: field.Before, New: field.After})
 		}
 	}
-	slices.SortStableFunc(steps, func(a, b *applyStep) int { return cmp.Compare(a.sortRank(), b.sortRank()) })
-	// A pool that matches its file can still change, if its size depends on a pool that does.
-	changing := slices.DeleteFunc(slices.Clone(steps), func(step *applyStep) bool {
-		return !step.hasChanges() && !slices.ContainsFunc(steps, step.dependsOn)
-	})
-	if len(changing) == 0 || len(changing) == 1 && changing[0].poolExists() {
-		// At most one update is needed anyway.
-		return applyOneByOne(s, c, steps)
-	}
-	losses, err := applyBatch(s, c, changing)
-	if err == nil {
-		return printSteps(s, steps, losses...)
-	}
-	reason := explainBatchFallback(err)
-	if reason == "" {
-		return annotateBatchError(changing, err)
-	}
-	if len(changing) > 1 {
-		s.Note("%s, so licet checks and changes the pools one by one. If one of them fails, "+
-			"the earlier ones stay changed", reason)
-	}
-	return applyOneByOne(s, c, steps)
-}
-
-func (step *applyStep) hasChanges() bool { return step.result != nil || step.shortageErr != nil }
-
-// dependsOn reports whether another step can change the size of this step's pool. For example, if this pool gets
-// whatever remains of a contract, it grows by 5 seats when another pool of that contract shrinks by 5.
-func (step *applyStep) dependsOn(other *applyStep) bool {
-	// A shared pool is allocated no seats of its own.
-	getsRemainingSeats := step.desired.Size == sizeFromContracts && !step.desired.Shared
-	if !getsRemainingSeats || !step.poolExists() || !other.hasChanges() {
-		return false
-	}
-	otherContracts := noun.ContractsOf(other.desired)
-	if other.poolExists() {
-		otherContracts = append(otherContracts, noun.ContractsOf(other.current.Definition)...)
-	}
-	for _, own := range noun.ContractsOf(step.current.Definition) {
-		for _, name := range otherContracts {
-			// A file may write "c1" for the contract "acme:c1", so add own's vendor prefix before comparing.
-			if noun.QualifyContract(own, name) == own {
-				return true
-			}
-		}
-	}
-	return false
-}
-
-// applyOneByOne sends a request for each step, and stops at the first that fails.
-func applyOneByOne(s *command.Session, c *client.Client, steps []*applyStep) error {
-	// A step that lacks seats can only succeed if an existing pool changes first. If none does, fail before any write.
-	mayFreeSeats := slices.ContainsFunc(steps, func(step *applyStep) bool {
-		return step.result != nil && step.poolExists()
-	})
-	lacksSeats := func(step *applyStep) bool { return step.shortageErr != nil }
-	if i := slices.IndexFunc(steps, lacksSeats); i >= 0 && !mayFreeSeats {
-		return steps[i].annotateError(steps[i].shortageErr)
-	}
-	if s.Bool("dry-run") {
-		return printSteps(s, steps)
-	}
-	for i, step := range steps {
-		if !step.hasChanges() {
-			continue
-		}
-		var err error
-		if step.result, err = step.send(s.Ctx(), c); err != nil {
-			return cmp.Or(printSteps(s, steps[:i]), step.annotateError(addRetryAdvice(err, len(steps[i+1:]))))
-		}
-		step.shortageErr = nil
-	}
-	return printSteps(s, steps)
-}
-
-// sortRank puts the pools that shrink first and the pools that lack seats last, so that seats are freed before
-// they are needed.
-func (step *applyStep) sortRank() int {
-	const (
-		freesSeats = iota
-		neutral
-		needsSeats
-	)
-	fileSetsSize := step.desired.Size != sizeFromContracts
-	switch {
-	case step.shortageErr != nil:
-		return needsSeats
-	case step.poolExists() && fileSetsSize && step.desired.Size < step.current.Definition.Size:
-		return freesSeats
-	}
-	return neutral
-}
-
-// dryRun asks the cluster what the step would change, and sets step.result or step.shortageErr. Comparing locally is
-// not enough, because the cluster normalises a definition.
-func (step *applyStep) dryRun(ctx context.Context, c *client.Client) error {
-	if step.poolExists() {
-		desired := step.desired
-		desired.TrustCallerGroups = cmp.Or(desired.TrustCallerGroups, new(false)) // as in a stored pool
-		if bytes.Equal(poolfile.Print(step.current.Definition), poolfile.Print(desired)) {
-			return nil // the pool already matches its file
-		}
-		spellOutRemovals(&step.desired, step.current.Definition)
-	}
-	answer, err := step.send(client.WithDryRun(ctx), c)
-	switch code := client.CodeOf(err); {
-	case code == apiv1.CodeContractExhausted, code == apiv1.CodeShareExceeded, code == apiv1.CodeContractInUse:
-		step.shortageErr = err
-	case err != nil:
-		return err
-	case !step.poolExists() || poolChanges(step.current.Definition, answer.Value.Pool.Definition) != nil:
-		step.result = answer
-	}
-	return nil
-}
-
-// spellOutRemovals explicitly clears the fields that were deleted from the file, because the API keeps their
-// values if they are omitted.
-func spellOutRemovals(d *apiv1.PoolDefinition, current apiv1.PoolDefinition) {
-	if d.Fixed == nil && noun.IsFixed(current) {
-		d.Fixed = new(false)
-	}
-	if d.TrustCallerGroups == nil && noun.TrustsClientGroups(current) {
-		d.TrustCallerGroups = new(false)
-	}
-	if len(d.Guests) == 0 && len(current.Guests) > 0 {
-		d.Guests = []apiv1.Guests{}
-	}
-	if len(d.Seats) == 0 && len(current.Seats) > 0 {
-		// Seats lists named resources, such as test rigs. Replace them with resources that have only numbers.
-		d.Seats = noun.DefinedResources(*d)
-	}
-}
-
-func (step *applyStep) send(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-	if !step.poolExists() {
-		return pooldef.Create(ctx, c, step.desired)
-	}
-	return c.ReplacePool(ctx, step.desired, client.IfRevision(step.current.Revision))
 }
 
 // annotateError names the step's file in the cluster's error.
@@ -258,97 +156,33 @@ func (step *applyStep) annotateError(err error) error {
 	return err
 }
 
-// addRetryAdvice says how to go on after a step has failed. remaining counts the files that were not tried.
-func addRetryAdvice(err error, remaining int) error {
+// explainApplyError adds the file that made the cluster reject the request, or corrects the cluster's advice.
+func explainApplyError(steps []*applyStep, err error) error {
 	e, ok := errors.AsType[*client.Error](err)
 	if !ok {
 		return err
 	}
-	if e.Code == apiv1.CodeOutcomeUnknown {
-		// Applying a file twice is harmless, so no request id is needed.
-		e.RequestID = ""
-		e.Next = "Apply the file again."
-	}
-	if remaining > 0 {
-		e.Next += " licet stopped here, with " + humanize.Plural(remaining, "file") +
-			" left; applying all files again is safe."
+	e.Raw = nil // the node's original JSON lacks what is added here
+	position, _ := e.Facts["position"].Int()
+	_, exceedsLimit := e.Facts["limit"]
+
+	switch {
+	case e.Code == apiv1.CodeOutcomeUnknown:
+		e.RequestID, e.Next = "", "Apply the files again." // that is harmless, so no request id is needed
+	case e.Code == apiv1.CodeRouteNotFound, e.Code == apiv1.CodeUnsupported:
+		e.Detail = "The cluster can't apply files until its upgrade to 0.8.0 or later is finalised."
+		e.Next = "Until then, use `licet pool create` and `licet pool edit`, or the licet of the cluster's version."
+	case e.Code == apiv1.CodeForbidden:
+		e.Next += " On a cluster of 0.8.0, a hosted customer needs `licet pool create` and `licet pool edit`."
+	case e.Code == apiv1.CodeBodyTooLarge, e.Code == apiv1.CodeInvalid && exceedsLimit:
+		e.Next = "Nothing was changed. Apply fewer files at a time."
+	case 0 < position && position <= int64(len(steps)):
+		if len(steps) > 1 {
+			e.Detail += " This takes the other files into account. No pool was changed."
+		}
+		return steps[position-1].annotateError(err)
 	}
 	return err
-}
-
-var errTooManyPools = fmt.Errorf("more than %d pools change", plain.MaxPoolsAtOnce)
-
-// applyBatch sends all steps in one request, so that all pools change or none does (rule P12), and stores each step's
-// result. With --dry-run, it also returns what other pools would lose through the change.
-func applyBatch(s *command.Session, c *client.Client, steps []*applyStep) ([]apiv1.PoolLoss, error) {
-	if len(steps) > plain.MaxPoolsAtOnce {
-		return nil, errTooManyPools
-	}
-	var items []apiv1.PoolBatchItem
-	for _, step := range steps {
-		item := apiv1.PoolBatchItem{Definition: step.desired, Create: !step.poolExists()}
-		if step.poolExists() {
-			item.Revision = step.current.Revision
-		}
-		items = append(items, item)
-	}
-	ctx := s.Ctx()
-	if s.Bool("dry-run") {
-		ctx = client.WithDryRun(ctx)
-	}
-	answer, err := c.ApplyPools(ctx, items...)
-	if err != nil {
-		return nil, err
-	}
-	if len(answer.Value.Pools) != len(steps) {
-		return nil, fmt.Errorf("the node's response has %d pools instead of %d", len(answer.Value.Pools), len(steps))
-	}
-	for i, step := range steps {
-		step.result = &client.Answer[apiv1.PoolChange]{Value: answer.Value.Pools[i]}
-		step.shortageErr = nil
-		if step.poolExists() && poolChanges(step.current.Definition, step.result.Value.Pool.Definition) == nil {
-			step.result = nil // the pool has not changed after all
-		}
-	}
-	return answer.Value.Losses, nil
-}
-
-// explainBatchFallback says why the steps must be sent one by one. It returns "" if that would not avoid err.
-func explainBatchFallback(err error) string {
-	if errors.Is(err, errTooManyPools) {
-		return err.Error()
-	}
-	e, ok := errors.AsType[*client.Error](err)
-	if !ok {
-		return ""
-	}
-	_, exceedsLimit := e.Facts["limit"] // Facts are the error's details, by name
-	switch {
-	case e.Code == apiv1.CodeRouteNotFound:
-		return "the node runs an older version"
-	case e.Code == apiv1.CodeUnsupported:
-		return "the cluster's upgrade is not finalised yet"
-	case e.Code == apiv1.CodeBodyTooLarge, e.Code == apiv1.CodeInvalid && exceedsLimit:
-		return "the files are too large for one request"
-	}
-	return ""
-}
-
-// annotateBatchError adds the name of the file that made the cluster reject the batch.
-func annotateBatchError(steps []*applyStep, err error) error {
-	e, ok := errors.AsType[*client.Error](err)
-	if !ok {
-		return err
-	}
-	for _, step := range steps {
-		if e.Facts["definition"] == apiv1.Text(step.desired.Name) {
-			if len(steps) > 1 {
-				e.Detail += " This takes the other files into account. No pool was changed."
-			}
-			return step.annotateError(err)
-		}
-	}
-	return addRetryAdvice(err, 0)
 }
 
 // readSteps parses each file into a step. It reports the errors of all files at once.
@@ -388,31 +222,34 @@ type stepOutput struct {
 }
 
 // printSteps prints what each step did or would do. It wraps the steps in an Answer, whose Raw is the JSON output.
-func printSteps(s *command.Session, steps []*applyStep, losses ...apiv1.PoolLoss) (err error) {
-	a := &client.Answer[[]*applyStep]{Value: steps}
-	a.DryRun = s.Bool("dry-run")
+func printSteps(s *command.Session, steps []*applyStep, moreWarnings []string) (err error) {
+	// The pools that give up seats come first.
+	rank := func(step *applyStep) int {
+		if step.current != nil && step.desired.Size != 0 && step.desired.Size < step.current.Definition.Size {
+			return 0
+		}
+		return 1
+	}
+	slices.SortStableFunc(steps, func(a, b *applyStep) int { return rank(a) - rank(b) })
+
 	list := []stepOutput{}
 	var warnings []string
 	for _, step := range steps {
-		output := stepOutput{Pool: step.desired.Name, File: step.file, Action: "none"}
-		switch {
-		case !step.poolExists():
+		output := stepOutput{Pool: step.desired.Name, File: step.file, Action: "none", Changes: step.changes}
+		if step.result != nil {
+			output.Action, output.Warnings = "update", step.result.Warnings
+			s.NoteRisks(step.result.AtRisk)
+		}
+		if step.current == nil {
 			output.Action = "create"
-			if step.result != nil { // it is nil if the pool can't be checked yet
-				output.Warnings = step.result.Value.Warnings
-			}
-		case step.shortageErr != nil:
-			output.Action = "update"
-		case step.result != nil:
-			output.Action = "update"
-			output.Changes = poolChanges(step.current.Definition, step.result.Value.Pool.Definition)
-			output.Warnings = step.result.Value.Warnings
-			s.NoteRisks(step.result.Value.AtRisk)
 		}
 		list = append(list, output)
 		warnings = append(warnings, output.Warnings...)
 	}
-	defer s.PrintWarnings(warnings)
+	defer s.PrintWarnings(append(warnings, moreWarnings...))
+
+	a := &client.Answer[[]*applyStep]{Value: steps}
+	a.DryRun = s.Bool("dry-run")
 	if a.Raw, err = json.Marshal(map[string]any{"pools": list}); err != nil {
 		return err
 	}
@@ -420,26 +257,20 @@ func printSteps(s *command.Session, steps []*applyStep, losses ...apiv1.PoolLoss
 		for _, step := range steps {
 			step.show(p)
 		}
-		showLosses(p, losses)
 	})
 }
 
 func (step *applyStep) show(p *command.Page) {
-	name := step.desired.Name
-	switch {
-	case step.shortageErr != nil:
-		f, _ := command.AsFailure(step.shortageErr)
-		p.Line("Pool %s can't be checked until the other pools have been changed. With their current settings: %s",
-			name, command.Sanitise(f.Detail))
-	case !step.poolExists():
-		showCreated(p, step.result.Value)
-	case step.result == nil:
-		p.ConfirmUpdate("pool "+name, nil)
-	default:
-		update := updateResult{step.result, step.current.Definition}
-		update.confirm(p, step.result.Value)
+	if step.current == nil && step.result != nil {
+		showCreated(p, *step.result)
+		return
 	}
-	if step.poolExists() {
+
+	p.ConfirmUpdate("pool "+step.desired.Name, step.changes)
+	if step.result != nil {
+		showEffects(p, *step.result)
+	}
+	if step.current != nil {
 		showInactive(p, *step.current)
 	}
 }

@@ -310,7 +310,47 @@ func applyDraft(s *command.Session, c *client.Client, file string, opened *apiv1
 	} else {
 		step.leaveSizeToContracts(s)
 	}
-	return applySteps(s, c, steps)
+	if err := step.replacePool(s, c); err != nil {
+		return step.annotateError(err)
+	}
+	return printSteps(s, steps, nil)
+}
+
+// replacePool changes the pool by hand, unless the draft is as it was opened.
+func (step *applyStep) replacePool(s *command.Session, c *client.Client) error {
+	spellOutRemovals(&step.desired, step.current.Definition)
+	ctx, err := s.WriteContext()
+	if err != nil || bytes.Equal(poolfile.Print(step.current.Definition), poolfile.Print(step.desired)) {
+		return err
+	}
+
+	answer, err := c.ReplacePool(ctx, step.desired, client.IfRevision(step.current.Revision))
+	if err != nil {
+		return err
+	}
+	step.changes = poolChanges(step.current.Definition, answer.Value.Pool.Definition)
+	if step.changes != nil {
+		step.result = &answer.Value
+	}
+	return nil
+}
+
+// spellOutRemovals explicitly clears the fields that were deleted from the file, because the API keeps their
+// values if they are omitted.
+func spellOutRemovals(d *apiv1.PoolDefinition, current apiv1.PoolDefinition) {
+	if d.Fixed == nil && noun.IsFixed(current) {
+		d.Fixed = new(false)
+	}
+	if d.TrustCallerGroups == nil {
+		d.TrustCallerGroups = new(false)
+	}
+	if len(d.Guests) == 0 && len(current.Guests) > 0 {
+		d.Guests = []apiv1.Guests{}
+	}
+	if len(d.Seats) == 0 && len(current.Seats) > 0 {
+		// Seats lists named resources, such as test rigs. Replace them with resources that have only numbers.
+		d.Seats = noun.DefinedResources(*d)
+	}
 }
 
 func moveSeatsVerb() *cli.Command {
