@@ -1502,7 +1502,7 @@ paths:
       operationId: getReport
       tags: [audit]
       summary: Generates a report from this node's audit trail.
-      description: The response is newline-delimited JSON, and each line has the progress in `percent`. Some lines carry a part of `points`, `holders`, `verdicts` or `charges`. The last line has either `answer`, or a `fault` with `code` and `detail`. docs/reports.md explains the statistics.
+      description: The response is newline-delimited JSON, and each line has the progress in `percent`. Some lines carry a part of `points`, `holders`, `verdicts` or `charges`. The last line has either `answer`, or a `fault` with `code` and `detail`. For `seat-hours`, each priced charge has its `rate` per hour, and the answer has each product's `costs` and, by department, each department's `totals`. docs/reports.md explains the statistics.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]

@@ -104,7 +104,8 @@ routes:
     description: >-
       The response is newline-delimited JSON, and each line has the progress in `percent`. Some lines carry a part of
       `points`, `holders`, `verdicts` or `charges`. The last line has either `answer`, or a `fault` with `code` and
-      `detail`. docs/reports.md explains the statistics.
+      `detail`. For `seat-hours`, each priced charge has its `rate` per hour, and the answer has each product's `costs`
+      and, by department, each department's `totals`. docs/reports.md explains the statistics.
     parameters:
       - name: report
         in: path

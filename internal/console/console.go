@@ -193,6 +193,7 @@ var routes = []route{
 	{path: "/products/{product}", page: reportpages.ProductPage},
 	{path: "/products/{product}/move", right: roles.MayManagePools, form: reportpages.MoveSeatsForm},
 	{path: "/products/{product}/price", right: roles.MayAdminister, form: reportpages.PriceForm},
+	{path: "/reports/charges", right: roles.MayReport, page: reportpages.ChargesPage},
 	{path: "/reports/renewal", right: roles.MayReport, page: reportpages.RenewalPage},
 	{path: "/reports", right: roles.MayReport, page: reportpages.IndexPage},
 	{path: "/reports/{report}", right: roles.MayReport, page: reportpages.ReportPage},

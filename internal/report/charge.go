@@ -29,6 +29,8 @@ type Charge struct {
 	Percent float64 `json:"percent"`
 	// Amount is the payer's share of the product's Cost. It is 0 without a price.
 	Amount float64 `json:"amount,omitempty"`
+	// Rate is the Amount for each seat hour. It is higher in a pool whose seats were often free.
+	Rate float64 `json:"rate,omitempty"`
 	// Priced tells an Amount of less than half a cent from a product without a price.
 	Priced bool `json:"priced,omitempty"`
 	// Pool and ReservedHours are set only for a reservation.
@@ -43,6 +45,7 @@ type bill struct {
 	seatMs map[chargeKey]float64
 	// spellings maps each group or cost centre in lower case to its first spelling in alphabetical order.
 	spellings               map[string]string
+	departments             departments
 	sent                    sentNames
 	hasNames, hasPseudonyms bool
 }
@@ -55,6 +58,7 @@ type chargeKey struct {
 
 func (r *reportRun) answerSeatHours() error {
 	b := &bill{reportRun: r, seatMs: map[chargeKey]float64{}, spellings: map[string]string{}}
+	b.departments = r.loadDepartments()
 	asked := r.question.Span // reading may move its start
 	var err error
 	if b.isBySite() {
@@ -89,6 +93,10 @@ func (r *reportRun) answerSeatHours() error {
 			})
 		}
 	}
+	if r.question.GroupBy == "department" && len(r.Costs) > 0 {
+		r.Totals, _ = Totals(r.Charges)
+	}
+	b.noteUnknownDepartments()
 	r.noteShorterPeriod(asked)
 	if len(r.Charges) == 0 && r.question.GroupBy == "reservation" {
 		r.notef("no reservation was recorded in this period")
@@ -129,7 +137,7 @@ func (b *bill) addFromDayRecords(reader *dayReader) error {
 			}
 			wanted := (event.Kind != events.SeatTimeUsed) == (b.question.GroupBy == "reservation")
 			if event.Kind.IsSeatTime() && wanted && b.question.Matches(name, event.Product) {
-				hidden := namesHiddenOn[event.At.Unix()]
+				hidden := namesHiddenOn[event.At.Truncate(core.Day).Unix()]
 				seatMs[usage{event.Checkout, hidden, trustsCaller, event.Kind == events.SeatsReserved}] += event.Seats
 			}
 		})
@@ -152,14 +160,14 @@ func (b *bill) payersOf(checkout *fsmpb.Checkout, trustsCaller bool) []string {
 		return []string{checkout.User}
 	case "reservation":
 		return checkout.VouchedGroups
-	case "group":
+	case "group", "department":
 		names = groupsIn(trustsCaller, checkout.VouchedGroups, checkout.Groups)
 	}
 	var payers []string
 	for _, name := range names {
 		lower := strings.ToLower(name)
 		b.spellings[lower] = min(cmp.Or(b.spellings[lower], name), name)
-		if name != "" && !slices.Contains(payers, lower) {
+		if name != "" && !slices.Contains(payers, lower) && b.departments.has(lower) {
 			payers = append(payers, lower)
 		}
 	}
@@ -254,6 +262,9 @@ func (b *bill) charges(cents map[chargeKey]float64) []Charge {
 	for _, charge := range merged {
 		charge.Percent = 100 * charge.SeatHours / cmp.Or(charge.ReservedHours, hoursByProduct[charge.Product])
 		charge.Amount /= 100 // from cents to the currency
+		if charge.SeatHours > 0 {
+			charge.Rate = charge.Amount / charge.SeatHours
+		}
 		list = append(list, charge)
 	}
 	slices.SortFunc(list, func(a, b Charge) int {

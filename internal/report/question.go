@@ -60,7 +60,7 @@ func Choices(kind string) (by, per []string) {
 	case "denials":
 		return []string{"reason", "user", "pool", "product", "site", "hour", "day"}, nil
 	case "seat-hours":
-		return []string{"site", "group", "user", "cost-centre", "reservation"}, nil
+		return []string{"site", "group", "department", "user", "cost-centre", "reservation"}, nil
 	case "forecast":
 		return nil, []string{"pool", "product"}
 	}
@@ -70,7 +70,7 @@ func Choices(kind string) (by, per []string) {
 // NamesPeople reports whether the answer can have people in it.
 func (q Question) NamesPeople() bool {
 	return q.Kind == "holders" || q.User != "" ||
-		slices.Contains([]string{"user", "group", "cost-centre", "reservation"}, q.GroupBy)
+		slices.Contains([]string{"user", "group", "department", "cost-centre", "reservation"}, q.GroupBy)
 }
 
 // IsPseudonym reports whether a name in an answer only stands for a person (rule R5).
@@ -133,6 +133,8 @@ type Answer struct {
 	Charges         []Charge                   `json:"charges,omitzero"`
 	// Costs come with Charges, for the products that have a price.
 	Costs []Cost `json:"costs,omitempty"`
+	// Totals come with the Costs of a report by department.
+	Totals []PayerTotal `json:"totals,omitempty"`
 }
 
 // Line is one line of a report as a node streams it. The last line has Answer or Fault.

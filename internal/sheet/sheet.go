@@ -102,10 +102,10 @@ var workbookParts = []struct{ name, text string }{
 // they look like numbers, because 4100.1 and 4100.10 are different cost centres.
 var textColumns = []string{
 	"account", "actor", "address", "area", "asked by", "by", "client", "contract", "cost centre", "customer", "daemon",
-	"feature", "for", "from node", "group", "host", "id", "instance", "job", "leader", "limit", "machine", "maker",
-	"member", "name", "node", "note", "of", "person", "pool", "pools", "product", "products", "program", "project",
-	"reason", "reservation", "scope", "seat", "sender", "server", "site", "subject", "taken by", "to", "user", "values",
-	"vendor", "version", "webhook", "who waits",
+	"department", "feature", "for", "from node", "group", "host", "id", "instance", "job", "leader", "limit", "machine",
+	"maker", "member", "name", "node", "note", "of", "person", "pool", "pools", "product", "products", "program",
+	"project", "reason", "reservation", "scope", "seat", "sender", "server", "site", "subject", "taken by", "to",
+	"user", "values", "vendor", "version", "webhook", "who waits",
 }
 
 // writeTable writes rows as worksheet XML. The first row has the headers.

@@ -177,6 +177,7 @@ var Guides = map[string]string{ //nolint:gosec // G101: these are the names of p
 	"/seats":                        "pools#take-back-a-seat",
 	"/products":                     "reports#how-many-seats-should-we-renew",
 	"/reports":                      "reports",
+	"/reports/charges":              "reports#which-department-pays-for-what",
 
 	"/cluster":            "high-availability",
 	"/cluster/sites":      "high-availability#if-a-site-has-lost-power",

@@ -191,23 +191,26 @@ func Charges(by, currency string) noun.Table[charge] {
 		{"product", inList, "", func(x charge) any { return x.Product }},
 		{"seat hours", inList, "", func(x charge) any { return noun.Decimal(x.SeatHours) }},
 		{"percent", inList, "", func(x charge) any { return noun.Decimal(x.Percent) }},
-		{"amount", inList | ifUsed, "", func(x charge) any {
-			priced := x.Priced || x.Amount > 0 // an older node doesn't set Priced
-			return showIf(priced, noun.Money{Amount: x.Amount, Currency: currency})
-		}},
+		{"||rate?", inList | ifUsed, "", func(x charge) any { return RateOf(x, currency) }},
+		{"amount", inList | ifUsed, "", func(x charge) any { return AmountOf(x, currency) }},
 	})
 }
 
 // Payer is the cell for who pays. The name is empty for seats that belong to no site, group or cost centre.
 func Payer(name string) any {
 	if name == "" {
-		return codeWithText("", "(none)")
+		return codeWithText("", NoPayer)
 	}
 	return name
 }
 
-// UnusedPayer stands in the place of a payer for the part of a cost that nobody is charged.
-const UnusedPayer = "(unused)"
+// These stand in the place of a payer.
+const (
+	// NoPayer has the seat hours that belong to no site, group or cost centre.
+	NoPayer = "(none)"
+	// UnusedPayer has the part of a cost that nobody is charged.
+	UnusedPayer = "(unused)"
+)
 
 // ChargesWithUnused returns a report's charges and then the unused costs, so that the amounts add up to the costs.
 func ChargesWithUnused(answer *report.Answer) []report.Charge {

@@ -261,6 +261,8 @@ func readQuery(s *command.Session, kind string) (query reports.Question, err err
 	}
 	if query.Kind == "what-if" {
 		err = applyWhatIfFlags(s, &query)
+	} else if s.IsSet("month") {
+		err = applyMonthFlag(s, &query)
 	}
 	return query, err
 }

@@ -138,31 +138,21 @@ func showCharges(p *command.Page, by string, report *reports.Answer) {
 	p.Line("Seat hours %s:\n", describePeriod(report))
 	p.Table(header, rows)
 
-	// Whole cents add up to exactly what the rows show.
-	const centsPerUnit = 100
-	var total int64
-	cents := map[string]int64{}
-	for _, charge := range charges {
-		amount := int64(math.Round(charge.Amount * centsPerUnit))
-		cents[charge.Payer] += amount
-		total += amount
-	}
+	payers, total := reports.Totals(charges)
 	if total == 0 {
 		return
 	}
 
-	money := func(cents int64) noun.Money {
-		return noun.Money{Amount: float64(cents) / centsPerUnit, Currency: report.Currency}
-	}
+	money := func(amount float64) noun.Money { return noun.Money{Amount: amount, Currency: report.Currency} }
 	p.Gap()
-	if len(cents) == len(charges) {
+	if len(payers) == len(charges) {
 		p.Fields("total", money(total))
 		return
 	}
 
 	var sums [][]any
-	for _, payer := range humanize.SortedNames(slices.Collect(maps.Keys(cents))) {
-		sums = append(sums, []any{reportnoun.Payer(payer), money(cents[payer])})
+	for _, x := range payers {
+		sums = append(sums, []any{reportnoun.Payer(x.Payer), money(x.Amount)})
 	}
 	p.Table([]string{header[0], "ALL PRODUCTS!"}, append(sums, []any{noun.Prose("Total"), money(total)}))
 }

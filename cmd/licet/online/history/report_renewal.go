@@ -118,14 +118,17 @@ func seatHoursCommand() *cli.Command {
 		Run:   reportAction("seat-hours", reportSeatHours),
 		Flags: reportFlags(
 			command.StringFlag("by",
-				"one row for each product and `UNIT`: site, group, user, cost-centre or reservation (default: site)"),
+				"one row for each product and `UNIT`: site, group, department, user, cost-centre or reservation "+
+					"(default: site, or with --month, department)"),
+			command.StringFlag("month",
+				"the charges of `MONTH` in UTC, such as 2026-12 or last-month, with rates and totals"),
 			namesFlag(),
 		),
 		About: "Offered and lingering seats count as in use. Groups are those of the access rules. A seat is split\n" +
 			"evenly among the people who share it at the time, and among each person's groups. PERCENT is the\n" +
 			"share of the product's seat hours. If the product has a price, AMOUNT divides the cost of the seats\n" +
 			"that were bought, and the row (unused) has the rest. --by reservation shows how much of each\n" +
-			"reservation was used.",
+			"reservation was used. --by department counts only the groups in the setting `departments`.",
 	}.Command()
 }
 
@@ -236,13 +239,34 @@ func reportWeek(s *command.Session, query reports.Question, report *reports.Answ
 	})
 }
 
+// applyMonthFlag makes the report cover the month in --month, by department unless --by is set.
+func applyMonthFlag(s *command.Session, query *reports.Question) (err error) {
+	if s.IsSet("from") || s.IsSet("to") || query.GroupBy == "reservation" {
+		return s.Usagef("--month can't be combined with --from, --to or --by reservation")
+	}
+	if !s.IsSet("by") {
+		query.GroupBy = "department"
+	}
+	query.From, err = s.Month("month")
+	query.To = query.From.AddDate(0, 1, 0)
+	return err
+}
+
 func reportSeatHours(s *command.Session, query reports.Question, report *reports.Answer) error {
 	value := map[string]any{"by": query.GroupBy, "until": report.Until, "charges": report.Charges}
 	if len(report.Costs) > 0 {
 		value["costs"] = report.Costs
 	}
+	if len(report.Totals) > 0 {
+		value["totals"] = report.Totals
+	}
 	if s.AtTerminal() && len(report.Charges)+len(report.Costs) > 0 {
 		return printPage(s, report, value, func(p *command.Page) { showCharges(p, query.GroupBy, report) })
+	}
+	if s.IsSet("month") {
+		return printPage(s, report, value, func(p *command.Page) {
+			p.Table(reportnoun.Statement(query.From, query.GroupBy, report))
+		})
 	}
 	columns := reportnoun.Charges(query.GroupBy, report.Currency)
 	return printReport(s, report, value, columns, reportnoun.ChargesWithUnused(report))

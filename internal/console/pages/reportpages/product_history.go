@@ -121,7 +121,7 @@ func (h *productHistory) parseFilter() bool {
 	}
 	h.addPoolSelect(form, pools, "All pools")
 	h.chargeBy = "cost-centre"
-	chargeBy := form.AddSelect("by", h.hoursLabel()+" by", &h.chargeBy, "cost-centre", "site", "group", "user")
+	chargeBy := form.AddSelect("by", h.hoursLabel()+" by", &h.chargeBy, ui.SortedKeys(chargeLabels)...)
 	chargeBy.Labels = chargeLabels
 	if h.nameIsAmbiguous {
 		form.AddText("vendor", "", &h.vendor).Kind = "hidden"
@@ -152,7 +152,9 @@ func (h *productHistory) hoursLabel() string {
 	return "Unit hours"
 }
 
-var chargeLabels = map[string]string{"cost-centre": "Cost centre", "site": "Site", "group": "Group", "user": "User"}
+var chargeLabels = map[string]string{
+	"cost-centre": "Cost centre", "site": "Site", "group": "Group", "department": "Department", "user": "User",
+}
 
 // footnote returns the notes of the last report, except the one about units, which the page already explains.
 func (h *productHistory) footnote() string {

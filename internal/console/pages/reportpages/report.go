@@ -28,7 +28,9 @@ func IndexPage(*web.Request) (*ui.Page, error) {
 	table := page.AddTable("Choose a report", "", "Report", "Question")
 	table.FixedOrder = true
 	table.AddRow(ui.Cell{Text: "Products", URL: "/products"},
-		"Do we need to buy more, when is it busy, and who pays for what?")
+		"Do we need to buy more, and when is it busy?")
+	table.AddRow(ui.Cell{Text: "Monthly charges", URL: "/reports/charges"},
+		"Which department pays for what? All products in one spreadsheet, with rates and totals.")
 	table.AddRow(ui.Cell{Text: "Renewal", URL: "/reports/renewal"},
 		"What should we buy, move or drop? A summary and a section for each product, laid out for printing.")
 	for _, kind := range reportKinds {
