@@ -56,6 +56,8 @@ type Source struct {
 	customerPools core.CustomerPools
 	// pools has the definitions from State, or else from the audit entries that the report has read so far.
 	pools map[string]*fsmpb.PoolRecord
+	// renames is nil until loadRenames has run.
+	renames *renameLog
 	// purchases is nil without a State.
 	purchases *purchases
 }

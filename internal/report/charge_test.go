@@ -108,7 +108,7 @@ func TestDayRecordsSpareTheEntriesOfWholeDays(t *testing.T) {
 		!a.Until.Equal(days.To) {
 		t.Errorf("charges are %s in %+v, want ann=144 cho=72 up to the span's end, without reading entries", got, a)
 	}
-	if err := os.Truncate(filepath.Join(r.Files.Dir, "seat-hours", "2026-03-04.0.sheet"), 100); err != nil {
+	if err := os.Truncate(filepath.Join(r.Files.Dir, "seat-hours", "2026-03-04.0.day"), 100); err != nil {
 		t.Fatal(err)
 	}
 	if got, a := charged(t, r.Source(), "user", days); got != "ann=144 cho=72" || a.Rows == 0 {

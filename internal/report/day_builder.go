@@ -32,7 +32,11 @@ type dayBuilder struct {
 	// seqBeforeLastEvent is such a number for the next day: 99 if the latest event came from entry 100.
 	seqBeforeLastEvent uint64
 	pools              map[string]*poolDay
+	consumersByLogin   map[string]map[poolConsumer]bool
 	groups             groupDirectory
+	// laterGroups has the groups of the seat snapshot at the entry laterGroupsSeq.
+	laterGroups    map[groupKey]*fsmpb.Members
+	laterGroupsSeq uint64
 	// finishedDays collects the days that have ended, unless onDayFinished is set to receive them.
 	finishedDays  []*dayrecord.Record
 	onDayFinished func(*dayrecord.Record) error
@@ -60,8 +64,17 @@ func (b *dayBuilder) readNewEntries() error {
 		}
 		b.seqBeforeLastEvent = b.startAfterSeq
 		b.pools = map[string]*poolDay{}
-		b.groups = groupDirectory{}
+		b.consumersByLogin = map[string]map[poolConsumer]bool{}
+		b.groups = newGroupDirectory()
+		b.ledger = events.NewLedger(b.addEvent)
+		b.ledger.NameNow = func(pool *fsmpb.PoolRecord, user string, since time.Time) string {
+			return b.source.renamed(pool, user, since, b.ledger.LastSeq)
+		}
 	}
+	if err := b.loadRenames(); err != nil {
+		return err
+	}
+
 	err := b.readEvents(b.addEvent)
 	if err == nil {
 		b.advance(b.Until)
@@ -73,6 +86,9 @@ func (b *dayBuilder) addEvent(event *events.Event) {
 	if event.Kind == events.GroupChanged {
 		b.advance(b.ledger.Now)
 		b.changeGroup(event.Group, event.At)
+	} else if event.Kind == events.PersonRenamed {
+		b.advance(b.ledger.Now)
+		b.renamePerson(event.Renamed, event.At)
 	}
 	otherPool := b.question.Pool != "" && b.question.Pool != event.Pool
 	if event.Pool == "" || otherPool || !b.source.customerPools.Contains([]byte(event.Pool)) {
@@ -88,6 +104,7 @@ func (b *dayBuilder) addEvent(event *events.Event) {
 	case events.PoolDefined:
 		// The pool may now belong to somebody else, so write the seat time so far under the old definition.
 		pool.pages[dayrecord.SeatTimePage] = b.encodeSeatTime(pool, event.At)
+		event.Definition = events.WithUsers(event.Definition, func(user string) string { return user })
 		pool.definition = event
 		b.restartMeters(pool, event.At)
 	case events.Granted:

@@ -34,6 +34,7 @@ func (h *HourlyStats) ClearCaches() {
 	// A report that is still running adds to the old cache, so erased names don't come back.
 	h.periodCache.Store(cache)
 	h.currentDays.Store(nil)
+	h.renames.Store(new(renameLog))
 	h.levelCache.Purge()
 }
 
@@ -260,8 +261,9 @@ func UpdateDayRecords(source Source) error {
 
 // dayRecordPath returns the file of a day's record. The name includes how often the cluster's clock has been set
 // back. A setback can move audit entries to other days, so the records from before it must no longer be found.
+// Nor must the .sheet files of releases up to 0.8.0, whose groups can be wrong after an erasure or a rename.
 func (s Source) dayRecordPath(date time.Time) string {
-	name := fmt.Sprintf("%s.%d.sheet", date.Format(time.DateOnly), len(s.ClockSetbacks))
+	name := fmt.Sprintf("%s.%d.day", date.Format(time.DateOnly), len(s.ClockSetbacks))
 	return filepath.Join(s.Path, dayRecordDir, name)
 }
 

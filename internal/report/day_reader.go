@@ -38,6 +38,10 @@ func (r *reportRun) withDayReader(kind int, read func(*dayReader) error) error {
 	if err := cmp.Or(r.seek(r.question.From), err); err != nil {
 		return err
 	}
+	if err := r.loadRenames(); err != nil {
+		return err
+	}
+
 	reader := &dayReader{
 		reportRun:      r,
 		sent:           sentNames{},
@@ -100,18 +104,18 @@ func (r *dayReader) eachPool(visit func(pool string) error) error {
 func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) error {
 	pageDecoder := dayrecord.Decoder{Pool: pool}
 	key := dayrecord.PageKey{Pool: pool, Kind: r.pageKind}
-	site := ""
+	definition := &fsmpb.PoolRecord{Pool: &fsmpb.Pool{Name: pool}}
 	var domain person.Domain
 	resolve := func(event *events.Event) { r.sent.resolve(domain, event) }
 	pageDecoder.Adapt(resolve)
-	visible := r.source.maySee(&fsmpb.Pool{Name: pool}, r.readFrom)
+	visible := r.source.maySee(definition.Pool, r.readFrom)
 	for i := range r.records {
 		if err := r.loadPage(i, key); err != nil {
 			return err
 		}
 		decodeErr := pageDecoder.Decode(r.buffer, r.records[i].Date, func(event *events.Event) {
 			if event.Kind == events.PoolDefined {
-				site = event.Definition.Pool.Site
+				definition = event.Definition
 				visible = r.source.maySee(event.Definition.Pool, event.At)
 				if next := r.source.domainOf(event.Definition); next != domain {
 					domain = next
@@ -119,12 +123,12 @@ func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) error {
 				}
 				event.Definition.Pool.LoginDomain = string(domain) // a replay has no company
 			}
-			event.Site = site
+			event.Site = definition.Pool.Site
 			// To this user, a pool exists only if it was visible at some time.
 			r.poolFound = r.poolFound || visible
 			// Always pass on the end of a lease or ticket, which would otherwise seem to last for ever.
 			if visible || event.Kind == events.Released || event.Kind == events.Dequeued {
-				visit(event)
+				visit(r.source.withLatestNames(definition, event))
 			}
 		})
 		if err := cmp.Or(decodeErr, r.reportProgress()); err != nil {

@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit/auditdir"
+	"github.com/licet/licet/internal/audit/auditindex"
 	"github.com/licet/licet/internal/audit/fold"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
@@ -106,6 +107,8 @@ const (
 type HourlyStats struct {
 	// Outcomes caches decoded outcomes. It may be set before the first update.
 	Outcomes *fold.OutcomeCache
+	// Index speeds up the search for renames. It may be set before the first report.
+	Index *auditindex.Index
 
 	dir                               string
 	lastCountedSeq, neededSnapshotSeq atomic.Uint64
@@ -115,6 +118,7 @@ type HourlyStats struct {
 	levelCache  *lru.Cache[levelKey, *stats.StoredDay]
 	cachedBytes atomic.Int64
 	periodCache atomic.Pointer[lru.Cache[periodKey, *cachedPeriod]]
+	renames     atomic.Pointer[renameLog]
 
 	firstEntryCache auditdir.FirstEntryCache
 
@@ -138,8 +142,7 @@ func NewHourlyStats(dir string) *HourlyStats {
 	return h
 }
 
-// NeededSnapshot returns the number of an audit entry if the statistics can't go on until there is a seat snapshot at
-// or after that entry.
+// NeededSnapshot returns the number of an audit entry if reports need a seat snapshot at or after that entry.
 func (h *HourlyStats) NeededSnapshot() uint64 { return h.neededSnapshotSeq.Load() }
 
 // Update counts the audit entries up to last, and stores the hours that are complete. setbacks must include all clock
@@ -360,6 +363,9 @@ func (h *HourlyStats) startRun(source Source) error {
 		AfterHour: h.finishHour,
 	}
 	run.ledger = events.NewLedger(func(event *events.Event) {
+		if events.OmitsMembers(event.Group) {
+			h.neededSnapshotSeq.Store(run.ledger.LastSeq)
+		}
 		if change, ok := stats.ChangeOf(event); ok {
 			h.advance(event.At)
 			h.aggregator.AddChange(&change)

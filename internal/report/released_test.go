@@ -273,6 +273,14 @@ func TestGroupsAndStepsOfReleases(t *testing.T) {
 		t.Fatal(err)
 	}
 
+	// The release's day records are made anew, because an erasure or a rename could spoil their groups.
+	if err := report.UpdateDayRecords(s); err != nil {
+		t.Fatal(err)
+	}
+	if old, _ := filepath.Glob(filepath.Join(s.Path, "seat-hours", "*.sheet")); old != nil {
+		t.Errorf("names stay in %v", old)
+	}
+
 	for by, want := range map[string]string{"group": "=0.75 wings=0.5", "reservation": "wings=0.5"} {
 		if got, a := charged(t, s, by, span); got != want || a.Rows != 0 {
 			t.Errorf("seat hours by %s: %s, want %s from the day record alone; %+v", by, got, want, a)

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/report/core"
@@ -57,6 +57,11 @@ func (b *dayBuilder) addUsage(pool *poolDay, event *events.Event) {
 			used = new(consumption)
 			used.meter, used.reservations = b.meterOf(pool, who)
 			pool.consumers[who] = used
+			login := person.Login(who.User)
+			if b.consumersByLogin[login] == nil {
+				b.consumersByLogin[login] = map[poolConsumer]bool{}
+			}
+			b.consumersByLogin[login][poolConsumer{pool, who}] = true
 		}
 		shares := sharesPerSeat / int64(len(payersOf)) / payersOf[payer.Person] * event.Seats
 		used.shares += shares
@@ -165,7 +170,12 @@ func (b *dayBuilder) restartMeters(pool *poolDay, at time.Time) {
 func (b *dayBuilder) reassign(pool *poolDay, who consumer, at time.Time) {
 	used := pool.consumers[who]
 	if used.shares == 0 {
+		login := person.Login(who.User)
 		delete(pool.consumers, who)
+		delete(b.consumersByLogin[login], poolConsumer{pool, who})
+		if len(b.consumersByLogin[login]) == 0 {
+			delete(b.consumersByLogin, login)
+		}
 		return
 	}
 	b.consume(pool, who, -used.shares, at)
@@ -176,19 +186,29 @@ func (b *dayBuilder) reassign(pool *poolDay, who consumer, at time.Time) {
 // encodeSeatTime returns a copy of a pool's seat time page, with what its meters have counted up to a moment.
 func (b *dayBuilder) encodeSeatTime(pool *poolDay, until time.Time) []byte {
 	encoded := slices.Clone(pool.pages[dayrecord.SeatTimePage])
-	for key, m := range pool.meters {
-		b.addShares(m, 0, until)
-		if ms := int64(m.seatMs + 0.5); ms > 0 {
-			checkout := &fsmpb.Checkout{
-				Product: key.product, User: key.user, CostCentre: key.costCentre,
-				Groups: splitGroups(key.claimedGroups), VouchedGroups: splitGroups(key.groups),
-			}
-			event := &events.Event{Kind: key.kind, At: b.date, Seats: ms, Checkout: checkout}
-			encoded = dayrecord.AppendEvent(encoded, b.date, event)
-			pool.products[key.product] = true
-		}
+	for key := range pool.meters {
+		encoded = b.appendMeter(encoded, pool, key, until)
 	}
 	return encoded
+}
+
+// appendMeter encodes what a meter has counted up to a moment. The event has the last time at which the meter ran,
+// which says whose name the account's user was.
+func (b *dayBuilder) appendMeter(encoded []byte, pool *poolDay, key account, until time.Time) []byte {
+	m := pool.meters[key]
+	b.addShares(m, 0, until)
+	ms := int64(m.seatMs + 0.5)
+	if ms <= 0 {
+		return encoded
+	}
+
+	pool.products[key.product] = true
+	checkout := &fsmpb.Checkout{
+		Product: key.product, User: key.user, CostCentre: key.costCentre,
+		Groups: splitGroups(key.claimedGroups), VouchedGroups: splitGroups(key.groups),
+	}
+	at := core.Later(b.date, until.Add(-time.Millisecond))
+	return dayrecord.AppendEvent(encoded, b.date, &events.Event{Kind: key.kind, At: at, Seats: ms, Checkout: checkout})
 }
 
 func splitGroups(joined string) []string {
@@ -210,67 +230,4 @@ func (p *poolDay) requester(payer events.Payer) *seats.Requester {
 	var noState *seats.Tables
 	checkout := &fsmpb.Checkout{User: payer.User, Machine: payer.Host, Ip: payer.IP, Logins: true}
 	return noState.RequesterOf(p.rules(), checkout)
-}
-
-// groupDirectory has the members of the cluster's stored groups, by customer and name.
-type groupDirectory map[string]map[string]seats.Who
-
-// storedGroupsOf returns the stored groups that list a payer. A hosted customer must not learn of the cluster's groups,
-// except those that the pool's rules refer to (rule M3).
-func (b *dayBuilder) storedGroupsOf(pool *poolDay, payer events.Payer) (list []string) {
-	requester := pool.requester(payer)
-	record := pool.definition.Definition
-	groups := b.groups[""]
-	if view := b.source.State; view != nil && view.IsHosted(view.CustomerOf(record.Pool.Contract)) {
-		groups = map[string]seats.Who{}
-		for _, who := range seats.WhosOf(record.Pool) {
-			for _, name := range who.Groups {
-				if !slices.Contains(record.PrivateGroups, name) {
-					groups[name] = b.groups[""][name]
-				}
-			}
-		}
-		maps.Copy(groups, b.groups[view.CustomerOf(record.Pool.Contract)])
-	}
-	for name, members := range groups {
-		if requester.Matches(members) {
-			list = append(list, name)
-		}
-	}
-	return list
-}
-
-// changeGroup updates a stored group, or forgets all groups if change is nil. The seats in use count for the new
-// groups from then on, as they do for limits.
-func (b *dayBuilder) changeGroup(change *fsmpb.GroupChanged, at time.Time) {
-	added := whoOf(change.GetAdded())
-	removed := whoOf(change.GetRemoved())
-	affectsAll := change == nil || max(change.AddedTotal, change.RemovedTotal) > base.NamedAtOnce
-	if change == nil {
-		clear(b.groups)
-	} else {
-		if b.groups[change.Customer] == nil {
-			b.groups[change.Customer] = map[string]seats.Who{}
-		}
-		groups := b.groups[change.Customer]
-		groups[change.Group] = groups[change.Group].Without(removed).With(added)
-		if change.Size == 0 {
-			delete(groups, change.Group)
-		} else if affectsAll && b.source.State != nil {
-			// An audit entry lists only the first thousand members. Today's stand in until the next seat snapshot.
-			groups[change.Group] = b.source.State.FindGroup(change.Customer, change.Group).Who()
-		}
-	}
-	for _, pool := range b.pools {
-		for who := range pool.consumers {
-			requester := pool.requester(who.Payer)
-			if affectsAll || requester.Matches(added) || requester.Matches(removed) {
-				b.reassign(pool, who, at)
-			}
-		}
-	}
-}
-
-func whoOf(members *fsmpb.Members) seats.Who {
-	return (&seats.Group{GroupRecord: &fsmpb.GroupRecord{Members: members}}).Who()
 }

@@ -118,6 +118,7 @@ func openKeeper(o auditdir.Options, log hclog.Logger, fail func(error)) (*Keeper
 	// The statistics and the search index share the outcomes that Submit keeps.
 	state.stats.Outcomes = &state.outcomes
 	state.index.Outcomes = &state.outcomes
+	state.stats.Index = &state.index
 	// OnDiscontinuity gets the number of an entry that ends a gap or restores a backup. Earlier entries then no longer
 	// show who holds seats, so maintenance must save a new snapshot of the seats.
 	o.OnDiscontinuity = state.seatSnapshotNeededAt.Store

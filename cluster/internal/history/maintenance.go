@@ -304,6 +304,7 @@ func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error)
 		LastSeq:       lastEntry,
 		Now:           now,
 		ClockSetbacks: view.ClockSetbacks(),
+		Stats:         k.maintenance.stats,
 		State:         view,
 		OnProgress:    yieldOrStop,
 	}

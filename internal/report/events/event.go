@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
@@ -29,6 +30,8 @@ type Event struct {
 	Payers []Payer
 	// Group is set for GroupChanged. nil means that a seat snapshot is about to list all groups.
 	Group *fsmpb.GroupChanged
+	// Renamed is set for PersonRenamed.
+	Renamed *fsmpb.PersonRenamed
 	// Repeats counts the identical denials that the audit trail has compacted into this one.
 	Repeats uint64
 	// Seats is the change in the seats in use for UsageChanged, and seat-milliseconds for seat time.
@@ -72,7 +75,13 @@ const (
 	SeatsReserved               // like SeatTimeUsed, for a reservation
 	ReservationUsed             // like SeatTimeUsed, for the part of a reservation that was used
 	GroupChanged                // a stored group got or lost members; it belongs to no pool
+	PersonRenamed               // a person got a new name; it belongs to no pool
 )
+
+// OmitsMembers reports whether a group has gained or lost more members than its audit entry lists. change may be nil.
+func OmitsMembers(change *fsmpb.GroupChanged) bool {
+	return max(change.GetAddedTotal(), change.GetRemovedTotal()) > base.NamedAtOnce
+}
 
 // IsSeatTime reports whether Event.Seats is in seat-milliseconds.
 func (k Kind) IsSeatTime() bool {

@@ -165,7 +165,7 @@ func (l *Ledger) beginLease(
 	if payer.ClaimedGroups == "" {
 		payer.ClaimedGroups = JoinGroups(checkout.Groups) // earlier versions recorded them only in the request
 	}
-	lease.ownHolding = holding{pool: record.Pool, product: record.Product, payers: []Payer{payer}}
+	lease.ownHolding = holding{pool: record.Pool, product: record.Product, payers: []Payer{l.payerNow(lease, payer)}}
 	l.endLease(record.Id) // if the ledger already has a lease with this id, the new one replaces it
 	l.Leases[record.Id] = lease
 	if lease.sharesSeats() {

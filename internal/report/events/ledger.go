@@ -36,6 +36,8 @@ type Ledger struct {
 	pending    pendingChange
 	// OutcomeCache may be nil.
 	OutcomeCache *fold.OutcomeCache
+	// NameNow returns the name that a pool's user of some time has as of LastSeq. If it is nil, renames are ignored.
+	NameNow func(pool *fsmpb.PoolRecord, user string, since time.Time) string
 
 	// LastSeq and Now are the number and the time of the latest audit entry.
 	LastSeq uint64
@@ -122,6 +124,7 @@ func (l *Ledger) applyOutcome(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 		known.ExpiresAt = core.TimeFromMs(status.EndsMs)
 	}
 	l.emitGroup(outcome)
+	l.applyRename(outcome.GetRenamed())
 	if l.entriesListChanges {
 		l.applyListedChanges(body, outcome)
 	} else {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
@@ -134,7 +135,13 @@ func (r Recorder) PutLyon(pool *fsmpb.Pool) {
 
 // NewCompany returns a cluster with the newest rules and no pools, which writes every audit entry to its files. Its
 // clock starts on Monday, 2 March 2026, at 8:00 UTC.
-func NewCompany(t *testing.T) Recorder {
+func NewCompany(t testing.TB) Recorder {
+	t.Helper()
+	return NewCompanyWith(t, rules.Newest)
+}
+
+// NewCompanyWith is like NewCompany, for a given revision of the rules.
+func NewCompanyWith(t testing.TB, revision uint32) Recorder {
 	t.Helper()
 	files, _, err := audit.Open(
 		auditdir.Options{Dir: t.TempDir(), Node: "lyon", MaxFileBytes: 1 << 20, MaxTotalBytes: 1 << 30},
@@ -143,7 +150,7 @@ func NewCompany(t *testing.T) Recorder {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = files.Close() }) // the test is over
-	r := Recorder{NewCluster(t, func(*trail.Write) {}), files}
+	r := Recorder{NewClusterWith(t, revision, func(*trail.Write) {}), files}
 	r.KeepAllEntries()
 	r.Flush()
 	return r
