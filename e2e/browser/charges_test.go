@@ -33,7 +33,7 @@ func TestBrowserMonthlyCharges(t *testing.T) {
 		sees("cost in "+month.Format("January 2006"), "Every group counts as a department", "sales")
 	const field = "Groups that are departments"
 	b.click("Choose the departments").fill(field, "design; testing").click("Save").sees("semicolon").
-		fill(field, "Design, test*").click("Save", "Confirm: Save").sees("The settings were saved")
+		fill(field, "Design, test*").click("Save").sees("The settings were saved")
 	b.click("Reports", "Monthly charges").
 		sees("All products together cost", "design", "testing", "(none)", "Rate per hour", "not sales", "not Every group")
 

@@ -19,7 +19,7 @@ func (r *reportRun) loadDepartments() (list departments) {
 		list = append(list, strings.ToLower(name))
 	}
 	if list == nil {
-		r.notef("every group counts as a department, because the setting departments names none")
+		r.notef("every group counts as a department, because no departments have been chosen in the settings")
 	}
 	return list
 }

@@ -2,6 +2,7 @@ package reportpages
 
 import (
 	"cmp"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/internal/console/ui"
@@ -36,8 +37,8 @@ func ChargesPage(req *web.Request) (*ui.Page, error) {
 	}
 
 	page.Lead = "What the seats of all products cost in " + month.Format("January 2006") + " (UTC), and who pays."
-	if len(query.notes) > 0 {
-		page.AddNotes("warn", formatNotes(query.notes))
+	for _, note := range query.notes {
+		page.AddNotes("warn", formatNotes([]string{note}))
 	}
 	if len(answer.Charges)+len(answer.Costs) > 0 {
 		page.Actions = ui.LinkTo("Download as a spreadsheet", req.URLWith("download", "true"))
@@ -83,6 +84,7 @@ func addChargeTables(req *web.Request, page *ui.Page, by string, answer *report.
 	if len(answer.Costs) > 0 {
 		payers, all := report.Totals(charges)
 		totals := page.AddTable("Totals", "", chargeLabels[by], "Amount")
+		totals.HalfWidth = true
 		totals.Lead = "All products together cost " + reader.Format(money(all)) + "."
 		for _, x := range payers {
 			totals.AddRow(payer(x.Payer), number(money(x.Amount)))
@@ -98,7 +100,8 @@ func addChargeTables(req *web.Request, page *ui.Page, by string, answer *report.
 	}
 	if len(charges) > 0 {
 		table.Footnote = "A pool's users also pay for the hours in which its seats were free, so an hour costs more " +
-			"in a quiet pool. (unused) is the cost of the seats that are in no pool, or in a pool that nobody used. " +
+			"in a quiet pool. (none) is for the hours that belong to no " + strings.ToLower(chargeLabels[by]) +
+			", and (unused) for the seats that are in no pool, or in a pool that nobody used. " +
 			"A product has amounts once you enter its price."
 	}
 	req.Paginate(table)
@@ -112,7 +115,9 @@ func statementSheet(month time.Time, by string, answer *report.Answer) [][]strin
 		sheet = append(sheet, ui.Map(row, noun.FormatValue))
 	}
 	for _, note := range answer.Notes {
-		sheet = append(sheet, []string{"note: " + note})
+		row := make([]string, len(header))
+		row[0] = "note: " + note
+		sheet = append(sheet, row)
 	}
 	return sheet
 }
