@@ -155,7 +155,7 @@ func (b *dayBuilder) changeGroup(change *fsmpb.GroupChanged, at time.Time) {
 
 // laterMembers stands in for an audit entry that omits members. It prefers the next seat snapshot to today's state,
 // which lacks the people who have since been erased or renamed.
-func (b *dayBuilder) laterMembers(key groupKey) (members *fsmpb.Members, known bool) {
+func (b *dayBuilder) laterMembers(key groupKey) (*fsmpb.Members, bool) {
 	i := slices.IndexFunc(b.snapshots, func(s audit.SeatSnapshot) bool { return s.Seq >= b.ledger.LastSeq })
 	if i >= 0 && b.snapshots[i].Seq != b.laterGroupsSeq {
 		b.laterGroups, b.laterGroupsSeq = map[groupKey]*fsmpb.Members{}, b.snapshots[i].Seq
@@ -168,7 +168,7 @@ func (b *dayBuilder) laterMembers(key groupKey) (members *fsmpb.Members, known b
 		})
 	}
 
-	if members, known = b.laterGroups[key]; known && i >= 0 {
+	if members, known := b.laterGroups[key]; known && i >= 0 {
 		return members, true
 	}
 	if b.source.State == nil {

@@ -114,7 +114,7 @@ func TestChargesHaveTotals(t *testing.T) {
 		return s.PrintValue(nil, func(p *command.Page) { showCharges(p, "site", report) })
 	}
 	got := commandtest.CommandRunner(command.Verb{Name: "x", Run: show}.Command)(t, terminal, "x")
-	want := "(unused) 300.00 EUR lyon 1,000.30 EUR paris 20.00 EUR Total 1,320.30 EUR"
+	want := "lyon 1,000.30 EUR paris 20.00 EUR (unused) 300.00 EUR Total 1,320.30 EUR"
 	if !strings.HasSuffix(strings.Join(strings.Fields(got.Out), " "), want) {
 		t.Errorf("got %+v, want the totals %s", got, want)
 	}

@@ -84,7 +84,6 @@ func addChargeTables(req *web.Request, page *ui.Page, by string, answer *report.
 	if len(answer.Costs) > 0 {
 		payers, all := report.Totals(charges)
 		totals := page.AddTable("Totals", "", chargeLabels[by], "Amount")
-		totals.HalfWidth = true
 		totals.Lead = "All products together cost " + reader.Format(money(all)) + "."
 		for _, x := range payers {
 			totals.AddRow(payer(x.Payer), number(money(x.Amount)))
