@@ -83,12 +83,14 @@ func (b *dayBuilder) readNewEntries() error {
 }
 
 func (b *dayBuilder) addEvent(event *events.Event) {
-	if event.Kind == events.GroupChanged {
+	switch event.Kind {
+	case events.GroupChanged:
 		b.advance(b.ledger.Now)
 		b.changeGroup(event.Group, event.At)
-	} else if event.Kind == events.PersonRenamed {
+	case events.PersonRenamed:
 		b.advance(b.ledger.Now)
 		b.renamePerson(event.Renamed, event.At)
+	default:
 	}
 	otherPool := b.question.Pool != "" && b.question.Pool != event.Pool
 	if event.Pool == "" || otherPool || !b.source.customerPools.Contains([]byte(event.Pool)) {

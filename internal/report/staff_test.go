@@ -197,8 +197,9 @@ func (s *staff) checkIn(wanted func(*fsmpb.LeaseRecord) bool) {
 // same placeholder.
 func (s *staff) forget(e *employee) {
 	logins := e.logins
+	isTheirs := func(login string) bool { return slices.Contains(e.logins, login) }
 	for _, other := range s.people {
-		if other != e && slices.ContainsFunc(other.logins, func(x string) bool { return slices.Contains(e.logins, x) }) {
+		if other != e && slices.ContainsFunc(other.logins, isTheirs) {
 			logins = []string{e.login()}
 		}
 	}
@@ -270,9 +271,8 @@ func (s *staff) step() {
 	case "records":
 		s.check(report.UpdateDayRecords(s.withState()))
 	case "report":
-		answer(s.rt, s.withState(), report.Question{
-			Kind: "seat-hours", GroupBy: "user", Span: core.Span{From: core.Later(s.Now.Truncate(day), reporttest.Epoch)},
-		}) // fills the node's caches
+		today := core.Span{From: core.Later(s.Now.Truncate(day), reporttest.Epoch)}
+		answer(s.rt, s.withState(), report.Question{Kind: "seat-hours", GroupBy: "user", Span: today}) // fills caches
 	}
 }
 
