@@ -17,7 +17,8 @@ import (
 )
 
 func poolFile(name string, size int, more ...string) string {
-	return fmt.Sprintf("{name: %s, contract: acme, size: %d, products: {cad: {}}, %s}", name, size, strings.Join(more, ", "))
+	return fmt.Sprintf("{name: %s, contract: acme, size: %d, products: {cad: {}}, %s}",
+		name, size, strings.Join(more, ", "))
 }
 
 // G2
@@ -206,8 +207,8 @@ func TestExpiryOfClientTokens(t *testing.T) {
 		caller.ask("PATCH", "tokens/1", `{"expires":"`+day(31)+`"}`).refused(apiv1.CodeForbidden)
 		caller.ask("PATCH", "tokens/1", `{"never_expires":true}`).refused(apiv1.CodeForbidden)
 		for _, id := range []string{`,"id":1`, ""} {
-			caller.ask("POST", "configuration",
-				`{"define":{"tokens":[{"name":"farm","role":"client","pools":["*"]`+id+`}]}}`).refused(apiv1.CodeInvalid)
+			body := `{"define":{"tokens":[{"name":"farm","role":"client","pools":["*"]` + id + `}]}}`
+			caller.ask("POST", "configuration", body).refused(apiv1.CodeInvalid)
 		}
 	}
 	operator.ask("PATCH", "tokens/2", `{"expires":"`+day(5)+`"}`).refused(apiv1.CodeInvalid) // not a client's

@@ -10332,7 +10332,7 @@ components:
         prune: {type: boolean, description: "Deletes the unlisted objects, instead of only reporting them (rule G2).", x-go-type-skip-optional-pointer: true}
         sequence: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: A rising number. The request is rejected if its source has applied a higher one (rule G5)., x-go-type-skip-optional-pointer: true}
         source: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "What `sequence` counts for, such as a repository. The default is `default`.", x-go-type-skip-optional-pointer: true}
-        reset_source: {type: string, minLength: 1, maxLength: 129, description: "A source whose number is forgotten first. Write that of a site's operators as SITE/NAME.", x-go-type-skip-optional-pointer: true}
+        reset_source: {type: string, minLength: 1, maxLength: 254, description: "A source whose number is forgotten first. Write that of a site's operators as SITE/NAME.", x-go-type-skip-optional-pointer: true}
       example:
         define:
           groups:

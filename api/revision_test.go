@@ -46,6 +46,7 @@ func TestEveryReplacementCanNameItsRevision(t *testing.T) {
 		"updateSettings": {"/v1/settings", "PATCH", "/v1/settings", `{"warn_percent":60}`},
 		"renameVendor":   {"/v1/vendors", "PATCH", "/v1/vendors/first", `{"name":"east"}`},
 		"updateCustomer": {"/v1/customers/Acme%20SA", "PATCH", "/v1/customers/Acme%20SA", `{"name":"East"}`},
+		"configure":      {"/v1/configuration", "PATCH", "/v1/settings", `{"warn_percent":60}`},
 		"limitToken":     {"/v1/tokens/2", "PATCH", "/v1/tokens/2", `{"max_leases":7}`},
 		"changeAccount": {
 			"/v1/instances/2/accounts/ann@acme.example", "PATCH", "/v1/instances/2/accounts/ann@acme.example",

@@ -65,7 +65,7 @@ var access = map[string]string{
 	"getProfile": "o", "removeMember": "o", "replaceMember": "o", "transferLeadership": "o", "setClock": "o",
 	"rotateGossipKey": "o", "createJoinToken": "o", "leaveCluster": "o", "restoreBackup": "o", "updateSettings": "o",
 	"listGroups": "oua", "getGroup": "oua", "putGroup": "ou", "editGroup": "ou", "deleteGroup": "ou",
-	"getClusterLimits": "oa", "getConfiguration": "osua", "configure": "os",
+	"getClusterLimits": "oa", "getConfiguration": "osua", "configure": "osu",
 
 	"declareDark": "o", "getExposure": "oa", "listPrices": "oa", "putPrice": "o", "observeServer": "ow",
 	"getLogCursor": "ow",

@@ -344,12 +344,11 @@ func (t *tables) deletionOf(x *fsmpb.ObjectName) store.Message {
 func (v *View) authoriseConfigure(p roles.Principal, cmd *fsmpb.Configure) (AuthResult, string) {
 	reason := p.DenialReason(roles.MayAdminister)
 	others := len(cmd.Prices) + len(cmd.Groups) + len(cmd.Quotas) + len(cmd.Tokens) + len(cmd.Webhooks)
+	onlyPools := len(cmd.Pools) > 0 && len(cmd.Instances)+len(cmd.Unlisted) == 0 && cmd.Sequence == 0
 	switch {
 	case reason == "":
 		return Granted, ""
-	case cmd.Settings != nil || others > 0 || cmd.ResetSource != "":
-		return Denied, reason
-	case p.Scope.Customer != "" && (len(cmd.Pools) == 0 || len(cmd.Instances)+len(cmd.Unlisted) > 0 || cmd.Sequence != 0):
+	case cmd.Settings != nil || others > 0 || cmd.ResetSource != "", p.Scope.Customer != "" && !onlyPools:
 		return Denied, reason
 	}
 

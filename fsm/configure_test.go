@@ -2,9 +2,11 @@ package fsm_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -70,6 +72,48 @@ func TestConfigureChangesEverythingOrNothing(t *testing.T) {
 	digest = LicensingDigest(r.State)
 	Equal(t, "objects of a second run", len(r.Must(fsm.BodyOf(again)).GetConfigured().Objects), 0)
 	Equal(t, "state after a second run", LicensingDigest(r.State), digest)
+}
+
+// G4, G5, R4
+func TestWhatFilesLeaveOutlastsRestartsAndRestores(t *testing.T) {
+	r := ThemisReplica(t)
+	r.SetRules(rules.Newest)
+	files := func(sequence uint64) *fsmpb.Body {
+		return fsm.BodyOf(&fsmpb.Configure{
+			Groups: []*fsmpb.ChangeGroup{groupOf("staff", "ann")}, Source: "ci", Sequence: sequence,
+		})
+	}
+	r.Must(files(1))
+	for i := range 7 {
+		sender := &fsmpb.Command{ActorName: fmt.Sprintf("admin%d@x.org", i)}
+		Equal(t, "kind", r.DoFrom(sender, fsm.BodyOf(groupOf("staff", fmt.Sprint("u", i)))).Overridden, "group")
+	}
+	backup := SnapshotBytes(t, r.State.View())
+	r.Must(files(5))
+	r.Must(ForgetBody("admin5@x.org"))
+
+	r.RestoreBackup(backup)
+	r.Restart()
+	r.MustFail(refusals.SequenceOutdated, files(4))
+	var names []string
+	for _, change := range r.Must(files(5)).GetConfigured().Objects[0].HandChanges {
+		name, _, _ := strings.Cut(strings.ReplaceAll(change.ActorName, "-", "@"), "@")
+		names = append(names, name)
+	}
+	Equal(t, "changes by hand", names, []string{"admin0", "admin3", "admin4", base.ErasedName, "admin6"})
+}
+
+// G5
+func TestSourcesAreLimited(t *testing.T) {
+	r := ThemisReplica(t)
+	r.SetRules(rules.Newest)
+	for i := range 1000 {
+		r.Must(fsm.BodyOf(&fsmpb.Configure{Source: fmt.Sprint("s", i), Sequence: 1}))
+	}
+	r.MustFail(refusals.Invalid, fsm.BodyOf(&fsmpb.Configure{Source: "more", Sequence: 1}))
+	r.Must(fsm.BodyOf(&fsmpb.Configure{Source: "s1", Sequence: 2}))
+	r.Must(fsm.BodyOf(&fsmpb.Configure{ResetSource: "s1"}))
+	r.Must(fsm.BodyOf(&fsmpb.Configure{Source: "more", Sequence: 1}))
 }
 
 // goldenConfiguration covers a refused and an accepted Configure. The entries are part of goldenLog; never change them.

@@ -151,7 +151,7 @@ schemas:
         description: "A rising number. The request is rejected if its source has applied a higher one (rule G5)."}
       source: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
         description: "What `sequence` counts for, such as a repository. The default is `default`."}
-      reset_source: {type: string, minLength: 1, maxLength: 129,
+      reset_source: {type: string, minLength: 1, maxLength: 254,
         description: "A source whose number is forgotten first. Write that of a site's operators as SITE/NAME."}
     example: {define: {groups: {managers: {users: [ann]}}}}
 

@@ -41,3 +41,15 @@ func TestFormWithoutPreviewShowsWarningsAfterwards(t *testing.T) {
 	send("POST", "/cluster/tokens/7/pools", "pools=lab")
 	consoletest.WantWords(t, send("GET", "/cluster/tokens", ""), "were updated. Mind the gap.")
 }
+
+// G4
+func TestFormsShowTheWarningOfTheHeader(t *testing.T) {
+	send := consoletest.SignIn(t, map[string]http.HandlerFunc{
+		"/v1/groups/guests": func(w http.ResponseWriter, r *http.Request) {
+			w.Header().Set("Licet-Warning", "The next apply will undo this.")
+			consoletest.Respond(200, `{}`)(w, r)
+		},
+	})
+	page := send("POST", "/new/group", consoletest.FilledIn(send("GET", "/new/group", ""), "group", "guests"))
+	consoletest.WantWords(t, page, "Warning: The next apply will undo this.")
+}

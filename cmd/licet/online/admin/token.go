@@ -217,7 +217,7 @@ func tokenUpdateVerb() command.Verb {
 		Flags: command.ReplaceFlags(
 			command.StringFlag("pools", "comma-separated `LIST` that replaces the token's pools; "+
 				"'*' means all pools, and 'VENDOR:*' all pools of a vendor"),
-			command.StringFlag("expires", "the new `TIME` when the token expires, or never; it also revives an expired token"),
+			command.StringFlag("expires", "`TIME` when the token expires, or never, even if it has expired"),
 			command.StringFlag("max-leases", "at most `N` leases at a time; 0 means no limit"),
 			command.StringFlag("max-tickets", "at most `N` tickets at a time; 0 means no limit"),
 			command.StringFlag("max-head-start",

@@ -26,8 +26,8 @@ func planFlags(more ...cli.Flag) []cli.Flag {
 		command.BoolFlag("prune", "delete what only the cluster has, unless it is in use"),
 		command.AllowEmptyFlag(),
 		command.RepeatedFlag("recreate-token", "create the token `NAME` again, although it was revoked"),
-		command.StringFlag("sequence", "a rising `NUMBER`, such as a CI pipeline's; fail if a higher one has been applied"),
-		command.StringFlag("source", "the `NAME` for which --sequence counts, such as a repository's (default: default)"),
+		command.StringFlag("sequence", "a rising `NUMBER`, such as a pipeline's; fail if a higher one was applied"),
+		command.StringFlag("source", "`NAME` of what --sequence counts for, such as a repository (default: default)"),
 	}, more...)
 }
 
@@ -104,7 +104,8 @@ func resetSequence(s *command.Session) error {
 	if change.ResetSource == "" {
 		return s.Usagef("--reset-sequence: SOURCE is missing")
 	}
-	return command.Change1(s, (*client.Client).Configure, change).Print(func(p *command.Page, _ apiv1.ConfigurationResult) {
+	request := command.Change1(s, (*client.Client).Configure, change)
+	return request.Print(func(p *command.Page, _ apiv1.ConfigurationResult) {
 		p.Confirm("clear", "the sequence number of source %s", change.ResetSource)
 	})
 }
@@ -267,7 +268,8 @@ var actionLines = map[string]string{
 func (p *plan) showChange(page *command.Page, x savedChange) {
 	page.SafeLine(cmp.Or(actionLines[x.Action], "%s"), title(x.Object))
 	for _, edit := range x.HandChanges {
-		page.SafeLine("    # changed by hand at %s", humanize.JoinNonEmpty(" by ", humanize.FormatTime(edit.Time), edit.By))
+		page.SafeLine("    # changed by hand at %s",
+			humanize.JoinNonEmpty(" by ", humanize.FormatTime(edit.Time), edit.By))
 	}
 	if x.LastUsed != nil {
 		page.Line("    # last used in the hour from %s", humanize.FormatTime(*x.LastUsed))

@@ -286,7 +286,8 @@ func (p *plan) explain(err error) error {
 		e.Next = "Nothing was changed. Apply the files in parts, without --prune. " +
 			"A very large group needs `synced: true`, and `licet group create --replace --users-from`."
 	case e.Code == apiv1.CodeChangedMeanwhile:
-		e.Detail, e.Next = "Somebody else keeps changing the configuration. Nothing was changed.", "Run the command again."
+		e.Detail = "Somebody else keeps changing the configuration. Nothing was changed."
+		e.Next = "Run the command again."
 	case e.Code == apiv1.CodeForbidden && p.change.ResetSource != "":
 		e.Next = "Ask an operator to reset the sequence."
 	case e.Code == apiv1.CodeForbidden && p.seesOneSite:

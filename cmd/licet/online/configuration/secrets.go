@@ -128,7 +128,9 @@ func (x *secrets) send(
 	return x.sendPending(pending, revision)
 }
 
-func (x *secrets) sendPending(pending pendingRequest, revision uint64) (apiv1.ConfigurationResult, map[int]string, error) {
+func (x *secrets) sendPending(
+	pending pendingRequest, revision uint64,
+) (apiv1.ConfigurationResult, map[int]string, error) {
 	ctx := client.WithRevision(client.WithRequestID(x.Ctx(), pending.ID), revision)
 	answer, err := x.client.Configure(ctx, pending.Change)
 	if client.CodeOf(err) == apiv1.CodeChangedMeanwhile && x.dir != "" {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/urfave/cli/v2"
@@ -125,7 +126,18 @@ func (step *applyStep) readPool(s *command.Session, c *client.Client) error {
 
 	step.leaveSizeToContracts(s)
 	current := cmp.Or(step.current, new(apiv1.Pool)).Definition
+	if step.desired.Follow == nil && noun.FollowsContracts(current) && hasSameSeats(step.desired, current) {
+		step.desired.Follow = new(true) // the file may be from before pools could follow their contracts
+	}
 	return poolfile.GuardEmptyRules(s, step.file, step.lines, "", step.desired, current)
+}
+
+func hasSameSeats(file, current apiv1.PoolDefinition) bool {
+	// A file may write "c1" for the contract "acme:c1".
+	sameContract := func(name, own string) bool { return name == own || noun.QualifyContract(own, name) == own }
+	anyRules := func(_, _ apiv1.PoolProduct) bool { return true }
+	return file.Size == current.Size && maps.EqualFunc(file.Products, current.Products, anyRules) &&
+		slices.EqualFunc(noun.ContractsOf(file), noun.ContractsOf(current), sameContract)
 }
 
 // leaveSizeToContracts spares a fixed pool, for which a vendor has sold exactly the number of seats in the file.
