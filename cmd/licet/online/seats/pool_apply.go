@@ -14,7 +14,6 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
-	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/pooldef"
 )
@@ -105,7 +104,7 @@ func previewPools(
 	activates := func(x apiv1.AuditChange) bool { return x.Field == "active" }
 	corrected := false
 	for _, x := range answer.Value.Changes {
-		if x.Action == fsm.ActionUpdate && slices.ContainsFunc(x.Fields, activates) {
+		if x.Action == "update" && slices.ContainsFunc(x.Fields, activates) {
 			change.Define.Pools[x.Position-1].Inactive, corrected = true, true
 		}
 	}
