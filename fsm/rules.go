@@ -104,6 +104,9 @@ func rulesForLimits(cmd *fsmpb.LimitToken) uint32 {
 }
 
 func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
+	if cmd.GetReplaces() != 0 {
+		return uint32(rules.OldKeysAreRecognised)
+	}
 	if cmd.GetOrigin() != nil {
 		return uint32(rules.KeysBelongToSales)
 	}

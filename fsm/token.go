@@ -31,6 +31,7 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 		tokens.CheckTokenLimits(role, cmd.MaxLeases, cmd.MaxTickets, cmd.MaxHeadStart),
 		tokens.CheckCredential(cmd),
 		s.CheckOrigin(cmd),
+		s.CheckReplacement(cmd),
 		plain.ErrorIf(cmd.ExpiryMs < 0 || cmd.ExpiryMs > base.MaxDateMs, "expires: it is not between 1970 and 9900"),
 		plain.ErrorIf(cmd.Bootstrap && (role != roles.Operator || cmd.ExpiryMs != 0),
 			"bootstrap: the token must have the role operator, and no expiry"),
@@ -48,8 +49,8 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 	}
 	scope.Pools, _ = s.ResolveTokenPools(scope.Pools) // tokenRefusal has checked the pools
 	// tokenRefusal has checked that the person has no role in force, so any token of theirs has expired.
-	if expired := s.TokenOfPerson(cmd.Person); expired != nil {
-		s.tokens().RevokeUnchecked(expired)
+	if old := cmp.Or(s.TokenOfPerson(cmd.Person), s.Token(cmd.Replaces)); old != nil {
+		s.tokens().RevokeUnchecked(old)
 	}
 	s.Counters.LastToken++
 	token := &tokens.Token{

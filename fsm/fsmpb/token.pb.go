@@ -42,7 +42,9 @@ type CreateToken struct {
 	// The longest head start in a queue that a client token may claim, in seconds (rule Q8).
 	MaxHeadStart uint32 `protobuf:"varint,10,opt,name=max_head_start,json=maxHeadStart,proto3" json:"max_head_start,omitempty"`
 	// Set if the token is a buyer's key.
-	Origin        *KeyOrigin `protobuf:"bytes,11,opt,name=origin,proto3" json:"origin,omitempty"`
+	Origin *KeyOrigin `protobuf:"bytes,11,opt,name=origin,proto3" json:"origin,omitempty"`
+	// A client token of the same customer, which the command revokes.
+	Replaces      uint64 `protobuf:"varint,12,opt,name=replaces,proto3" json:"replaces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -152,6 +154,13 @@ func (x *CreateToken) GetOrigin() *KeyOrigin {
 		return x.Origin
 	}
 	return nil
+}
+
+func (x *CreateToken) GetReplaces() uint64 {
+	if x != nil {
+		return x.Replaces
+	}
+	return 0
 }
 
 // KeyOrigin says where a buyer's key comes from (rule M13).
@@ -713,7 +722,7 @@ var File_fsm_fsmpb_token_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"\n" +
-	"\x15fsm/fsmpb/token.proto\x12\flicet.fsm.v1\"\xe3\x02\n" +
+	"\x15fsm/fsmpb/token.proto\x12\flicet.fsm.v1\"\xff\x02\n" +
 	"\vCreateToken\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x12\n" +
 	"\x04role\x18\x02 \x01(\tR\x04role\x12.\n" +
@@ -728,7 +737,8 @@ const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"\x06person\x18\t \x01(\tR\x06person\x12$\n" +
 	"\x0emax_head_start\x18\n" +
 	" \x01(\rR\fmaxHeadStart\x12/\n" +
-	"\x06origin\x18\v \x01(\v2\x17.licet.fsm.v1.KeyOriginR\x06origin\"D\n" +
+	"\x06origin\x18\v \x01(\v2\x17.licet.fsm.v1.KeyOriginR\x06origin\x12\x1a\n" +
+	"\breplaces\x18\f \x01(\x04R\breplaces\"D\n" +
 	"\tKeyOrigin\x12\x14\n" +
 	"\x05order\x18\x01 \x01(\tR\x05order\x12!\n" +
 	"\frevoked_keys\x18\x02 \x01(\x04R\vrevokedKeys\"#\n" +

@@ -444,6 +444,9 @@ const (
 	// ShopsOnlySell lets a shop's token be limited to some customers, and remembers for ever that a customer's
 	// administrator's token was revoked (M10, M13).
 	ShopsOnlySell Change = Revision10
+	// OldKeysAreRecognised keeps the hash of a customer's revoked client token, records attempts to use it, and lets a
+	// new token replace it in one command (M15).
+	OldKeysAreRecognised Change = Revision10
 	// OrdersAddUp records what each order has bought, and rejects an order that another one has overtaken (M14).
 	OrdersAddUp Change = Revision10
 	// GroupsCanBeDepartments adds the setting that says which groups reports charge (C12).

@@ -135,16 +135,20 @@ func (t *Tables) movesRefusal(l *Lease, c *contracts.Contract, seats uint64) *fs
 	}
 
 	allowed := uint64(*c.Doc.Terms[l.Product].Borrow.Moves)
-	var used uint64
-	for _, row := range t.metersBefore(&Meter{Contract: c.Key(), Product: l.Product}, afterAllMonths) {
+	if used := t.MovesUsed(c, l.Product); used+seats > allowed {
+		return notReturnableRefusal(l, c, "moves", allowed, "used", used, "seats", seats)
+	}
+	return nil
+}
+
+// MovesUsed returns how many moves of a product count against a contract's limit now (rule C8).
+func (t *Tables) MovesUsed(c *contracts.Contract, product string) (used uint64) {
+	for _, row := range t.metersBefore(&Meter{Contract: c.Key(), Product: product}, afterAllMonths) {
 		if row.Month > base.MonthOf(t.Now.Wall())-earlyReturnMonths {
 			used += contracts.Excess(row.EarlyReturns, row.FreeReturns)
 		}
 	}
-	if used+seats > allowed {
-		return notReturnableRefusal(l, c, "moves", allowed, "used", used, "seats", seats)
-	}
-	return nil
+	return used
 }
 
 func notReturnableRefusal(l *Lease, c *contracts.Contract, facts ...any) *fsmpb.Refusal {

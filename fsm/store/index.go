@@ -301,6 +301,13 @@ func (x withoutKey[T]) Ascend(from T, visit func(T) bool) {
 // These functions walk parts of tables and indexes. A loop must not change the collection that it walks. To
 // change entries, collect them first.
 
+// NewIndex returns an empty index that belongs to no table.
+func NewIndex[T any](less func(a, b T) bool) Index[T] {
+	x := Index[T]{Less: less}
+	(*indexCollection[T])(&x).Clear()
+	return x
+}
+
 // KeysWhile yields the keys of an index in order, starting at from, until inRange returns false.
 func KeysWhile[T any](index Index[T], from T, inRange func(T) bool) iter.Seq[T] {
 	return func(yield func(T) bool) {

@@ -1,13 +1,16 @@
 package tokens
 
 import (
+	"cmp"
 	"crypto/sha256"
+	"crypto/subtle"
 	"errors"
 	"slices"
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
@@ -42,6 +45,36 @@ func (t *Tables) PresentedToken(id uint64, hash [sha256.Size]byte) *Token {
 		id, _ = t.keysByHash.Get(string(hash[:])) // 0 if there is none, and no token has that id
 	}
 	return t.Token(id)
+}
+
+// IsCustomersClient reports whether a customer's programs use the token, as they use any license key.
+func (t *Token) IsCustomersClient() bool { return t.Role == roles.Client && t.Scope.Customer != "" }
+
+// KeyEvenIfRevoked returns the customer's client token that has this id and hash, or nil. It may have expired or been
+// revoked, so it authenticates nobody (rule M15).
+func (t *Tables) KeyEvenIfRevoked(id uint64, hash [sha256.Size]byte) *Token {
+	revoked, _ := store.FirstFrom(t.revokedByHash, store.OwnedID{Owner: string(hash[:])})
+	for _, x := range []*Token{t.PresentedToken(id, hash), t.TokenEvenIfRevoked(revoked.ID)} {
+		if x != nil && subtle.ConstantTimeCompare(x.Hash[:], hash[:]) == 1 && x.IsCustomersClient() {
+			return x
+		}
+	}
+	return nil
+}
+
+// EndMs returns the wall time at which the token was revoked, or else its expiry, which may be 0.
+func (t *Token) EndMs() int64 { return cmp.Or(t.RevokedMs, t.ExpiryMs) }
+
+// IsValid reports whether the token works at wall time nowMs.
+func (t *Token) IsValid(nowMs int64) bool { return t.RevokedMs == 0 && !t.Expired(nowMs) }
+
+// CheckReplacement checks the token that a new one replaces. Whoever may create the new one may revoke that token.
+func (t *Tables) CheckReplacement(cmd *fsmpb.CreateToken) error {
+	old := t.Token(cmd.Replaces)
+	matches := old != nil && old.IsCustomersClient() &&
+		cmd.Role == string(old.Role) && cmd.GetScope().GetCustomer() == old.Scope.Customer
+	return plain.ErrorIf(cmd.Replaces != 0 && !matches,
+		"replaces: token %d is revoked, or the two aren't client tokens of the same customer", cmd.Replaces)
 }
 
 // RevokedKeys returns how many of a customer's keys have been revoked, however long ago.

@@ -40,7 +40,9 @@ func (s *State) RevokeUnchecked(token *Token) {
 	}
 	revoked := store.Edit(token)
 	revoked.RevokedMs = s.Now.WallMs
-	revoked.Hash = [sha256.Size]byte{} // the hash of the secret is no longer needed
+	if !token.IsCustomersClient() || !s.HasRule(rules.OldKeysAreRecognised) {
+		revoked.Hash = [sha256.Size]byte{} // the hash of the secret is no longer needed
+	}
 	// A customer who has used up their quota loses their own oldest, and so can't displace those of others (rule M6).
 	customer := token.Scope.Customer
 	oldestOwn, quotaFull := contracts.OldestOwned(s.revokedOf, customer, contracts.MaxCustomerRevokedTokens)
@@ -56,11 +58,12 @@ func (s *State) RevokeUnchecked(token *Token) {
 	s.contracts().DropUnusedCustomer(customer)
 }
 
-// SetRevokedToken stores a revoked token and updates the index.
+// SetRevokedToken stores a revoked token and updates the indexes.
 func (s *State) SetRevokedToken(x *Token) {
 	s.RevokedTokenTable.Set(&s.Checksum, x.ID, x)
 	if x.Scope.Customer != "" {
 		s.revokedOf.Keys.Set(store.OwnedID{Owner: x.Scope.Customer, ID: x.ID})
+		s.revokedByHash.Keys.Set(store.OwnedID{Owner: string(x.Hash[:]), ID: x.ID})
 	}
 }
 
@@ -69,6 +72,7 @@ func (s *State) ForgetRevokedToken(id uint64) {
 	x, _ := s.RevokedTokenTable.Get(id)
 	s.RevokedTokenTable.Delete(&s.Checksum, id)
 	s.revokedOf.Keys.Delete(store.OwnedID{Owner: x.Scope.Customer, ID: id})
+	s.revokedByHash.Keys.Delete(store.OwnedID{Owner: string(x.Hash[:]), ID: id})
 }
 
 // RevokedTokens returns up to limit revoked tokens in id order, starting after the given id. If the tables are a view
@@ -134,6 +138,8 @@ type Tables struct {
 	PersonTokens store.Ordered[string, uint64]
 	// keysByHash maps the Hash of each token with an Origin to its id.
 	keysByHash store.Ordered[string, uint64]
+	// revokedByHash lists the customers' rows in RevokedTokenTable by their Hash.
+	revokedByHash store.Index[store.OwnedID]
 }
 
 // Each visits all tables and indexes, beginning with the embedded ones.
@@ -148,6 +154,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedMap("operators", &t.operators))
 	visit(store.DerivedMap("personTokens", &t.PersonTokens))
 	visit(store.DerivedMap("keysByHash", &t.keysByHash))
+	visit(store.DerivedIndex("revokedByHash", &t.revokedByHash, store.OwnedID.Less))
 }
 
 // State applies commands to the tables. It is not safe for concurrent use.

@@ -236,8 +236,17 @@ func (t *Tables) indexToken(d store.Direction, token *Token) {
 	store.SetOrDelete(d == store.Add && token.Person != "", t.PersonTokens, plain.Lower(token.Person), token.ID)
 }
 
-// NoteTokenUses sets the tokens' last use to now, at most once every TokenUseIntervalMs. It skips tokens
-// that no longer exist.
+// NeedsUseNoted reports whether to record a use of a token at wall time nowMs: once every TokenUseIntervalMs, and at
+// the first attempt with a customer's key that has ended (rule M15).
+func (t *Tables) NeedsUseNoted(x *Token, nowMs int64) bool {
+	isDue := nowMs-x.LastUsedMs >= TokenUseIntervalMs
+	if !x.IsValid(nowMs) && x.IsCustomersClient() && t.HasRule(rules.OldKeysAreRecognised) {
+		return isDue || x.LastUsedMs <= x.EndMs()
+	}
+	return isDue && x.RevokedMs == 0
+}
+
+// NoteTokenUses sets the tokens' last use to now, where NeedsUseNoted says so. It skips tokens that no longer exist.
 func (s *State) NoteTokenUses(o *fsmpb.Outcome, cmd *fsmpb.NoteTokenUses) {
 	if n := len(cmd.Tokens); n == 0 || n > tokenUsesAtOnce {
 		err := fmt.Errorf("tokens: the list has %d entries, but must have 1 to %d", n, tokenUsesAtOnce)
@@ -245,10 +254,17 @@ func (s *State) NoteTokenUses(o *fsmpb.Outcome, cmd *fsmpb.NoteTokenUses) {
 		return
 	}
 	for _, id := range cmd.Tokens {
-		if x, ok := s.TokenTable.Get(id); ok && s.Now.WallMs-x.LastUsedMs >= TokenUseIntervalMs {
-			next := store.Edit(x)
-			next.LastUsedMs = s.Now.WallMs
+		x := s.TokenEvenIfRevoked(id)
+		if x == nil || !s.NeedsUseNoted(x, s.Now.WallMs) {
+			continue
+		}
+
+		next := store.Edit(x)
+		next.LastUsedMs = s.Now.WallMs
+		if x.RevokedMs == 0 {
 			s.SetToken(next)
+		} else {
+			s.SetRevokedToken(next)
 		}
 	}
 }
