@@ -109,13 +109,14 @@ type service struct {
 	stateWaiters waiters.Set
 	pollSchedule waiters.Schedule
 	// longRequests enforces MaxWaits and MaxWaitsPerCaller.
-	longRequests limits.WaitCounter
-	rateLimiter  atomic.Pointer[limits.RateLimiter]
-	tokenUses    tokenUses
-	poolCache    poolCache
-	renewalsMu   sync.Mutex
-	renewals     fsm.RenewalList
-	backupSlots  chan struct{}
+	longRequests  limits.WaitCounter
+	rateLimiter   atomic.Pointer[limits.RateLimiter]
+	tokenUses     tokenUses
+	poolCache     poolCache
+	renewalsMu    sync.Mutex
+	renewals      fsm.RenewalList
+	customerIndex customerIndex
+	backupSlots   chan struct{}
 	// trailScans limits concurrent reports and searches for a person, and customerRequests limits the running
 	// requests of hosted customers.
 	trailScans, customerRequests limits.QuotaCounter

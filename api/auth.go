@@ -191,6 +191,11 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 			WithCause(err)
 	}
 	token := v.PresentedToken(id, hash)
+	if token == nil || token.Expired(s.nowMs()) {
+		if key := v.KeyEvenIfRevoked(id, hash); key != nil && v.HasRule(rules.OldKeysAreRecognised) {
+			s.tokenUses.recordUse(s, v, key) // so that the vendor learns of the attempt (rule M15)
+		}
+	}
 	// Zeros match no secret. Comparing against them makes an unknown id take as long as a wrong secret.
 	var expectedHash [sha256.Size]byte
 	if token != nil {
@@ -210,7 +215,7 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 			"Token %d (%s) expired at %s.", id, token.Name, convert.Time(token.ExpiryMs).Format(time.RFC3339)).
 			WithNext("Ask an operator to create a new token with `licet token create`.")
 	}
-	s.tokenUses.recordUse(s, token)
+	s.tokenUses.recordUse(s, v, token)
 	return token.Principal(), nil
 }
 
@@ -257,7 +262,7 @@ func (s *service) verifyOIDCToken(c *call, token string) (roles.Principal, error
 		principal.Scope = assigned.Scope
 		principal.ExpiryMs = assigned.ExpiryMs
 		c.roleTokenID = assigned.ID
-		s.tokenUses.recordUse(s, assigned)
+		s.tokenUses.recordUse(s, s.Node.View(), assigned)
 		return principal, nil
 	}
 	// A person needs no role for the routes about their own data.

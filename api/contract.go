@@ -288,13 +288,19 @@ func (s *service) withContractNames(c *call, body any) any {
 		}
 	}
 	editQuota := func(x *apiv1.Share) { x.Contract = nameOf(x.Contract) }
-	editCustomer := func(x *apiv1.Customer) { x.Contract = nameOf(x.Contract) }
+	editCustomer := func(x *apiv1.Customer) {
+		x.Contract = nameOf(x.Contract)
+		if x.Details != nil {
+			editEach(x.Details.Contracts, editContract)
+		}
+	}
 	// Only the call that matches the body's type has an effect.
 	editBody(&body, editContract)
 	editBody(&body, editInstance)
 	editBody(&body, editRequest)
 	editBody(&body, editPool)
 	editBody(&body, editQuota)
+	editBody(&body, func(x *apiv1.Found) { editEach(x.Contracts, editKey) })
 	editBody(&body, func(x *apiv1.ContractList) { editEach(x.Contracts, editContract) })
 	editBody(&body, func(x *apiv1.InstanceList) { editEach(x.Instances, editInstance) })
 	editBody(&body, func(x *apiv1.LicenseRequestList) { editEach(x.Requests, editRequest) })

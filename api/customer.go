@@ -131,7 +131,9 @@ func (s *service) getCustomer(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.withETag(customer.Revision(), s.convertCustomer(v, customer)), nil
+	out := s.convertCustomer(v, customer)
+	out.Details = s.visibilityOf(c, v).customerDetails(customer)
+	return c.withETag(customer.Revision(), out), nil
 }
 
 // getCustomerContracts returns what a seller needs to sign a customer's next order (rule M10).

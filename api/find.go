@@ -22,53 +22,82 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
-// nameSearch is one search for people, hosts, pools and products, with the best matches so far.
+// nameSearch is one search for customers, people, hosts, pools and so on, with the best matches so far.
 type nameSearch struct {
 	*visibility
-	pattern         names.Pattern
-	people          topMatches[apiv1.FoundPerson]
-	hosts           topMatches[topMatches[struct{}]] // each host has its users
-	pools, products topMatches[struct{}]
+	pattern                    names.Pattern
+	customers                  topMatches[apiv1.FoundCustomer]
+	people                     topMatches[apiv1.FoundPerson]
+	hosts                      topMatches[topMatches[struct{}]] // each host has its users
+	pools, products, contracts topMatches[struct{}]
 }
 
 func (s *service) find(c *call) (any, error) {
-	text := c.query.RequiredText("q", request.CheckPerson)
+	return s.findText(c, c.query.RequiredText("q", request.CheckPerson))
+}
+
+func (s *service) findPrivately(c *call) (any, error) {
+	text := c.form.Text("q", request.CheckPerson)
+	if err := c.form.Finish(); err != nil {
+		return nil, err
+	}
+	return s.findText(c, text)
+}
+
+func (s *service) findText(c *call, text string) (any, error) {
 	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
 	search := &nameSearch{visibility: s.visibilityOf(c, v), pattern: names.PatternOf(text)}
-	for _, step := range []func(){
-		search.searchSeats, search.searchHistory, search.searchAccounts,
-		search.searchGroups, search.searchPools, search.searchContracts,
-	} {
-		if err := c.ctx.Err(); err != nil {
-			return nil, err
-		}
-		step()
+	if search.searchKey(text) {
+		return search.results(), nil
 	}
 
-	found := apiv1.Found{
-		People:   []apiv1.FoundPerson{},
-		Machines: []apiv1.FoundMachine{},
-		Pools:    search.pools.names(),
-		Products: search.products.names(),
-		More: search.people.truncated || search.hosts.truncated ||
-			search.pools.truncated || search.products.truncated,
+	pools := []string{}
+	for _, search.view = range search.viewsToSearch(text) {
+		pools = append(search.view.VisiblePoolNames(), pools...) // nil for the view of all pools, which comes alone
+		for _, step := range []func(){
+			search.searchContracts, search.searchSeats, search.searchAccounts, search.searchGroups, search.searchPools,
+		} {
+			if err := c.ctx.Err(); err != nil {
+				return nil, err
+			}
+			step()
+		}
 	}
-	for _, m := range search.people.list {
-		m.value.Name = m.name
+	search.view = v
+	search.searchHistory(pools)
+	return search.results(), nil
+}
+
+func (s *nameSearch) results() apiv1.Found {
+	found := apiv1.Found{
+		People:    []apiv1.FoundPerson{},
+		Machines:  []apiv1.FoundMachine{},
+		Pools:     s.pools.names(),
+		Products:  s.products.names(),
+		Contracts: s.contracts.names(),
+		More: s.people.truncated || s.hosts.truncated || s.pools.truncated || s.products.truncated ||
+			s.customers.truncated || s.contracts.truncated,
+	}
+	for _, m := range s.customers.list {
+		found.Customers = append(found.Customers, m.value)
+	}
+	for _, m := range s.people.list {
+		m.value.Name, m.value.Customer = m.name, m.customer
 		found.People = append(found.People, m.value)
 	}
-	for _, m := range search.hosts.list {
-		found.Machines = append(found.Machines, apiv1.FoundMachine{Name: m.name, People: m.value.names()})
+	for _, m := range s.hosts.list {
+		host := apiv1.FoundMachine{Name: m.name, Customer: m.customer, People: m.value.names()}
+		found.Machines = append(found.Machines, host)
 	}
-	return found, nil
+	return found
 }
 
 // matchPerson adds a person to the results and returns their entry, or nil if they are not among the best matches.
 // The person also matches if otherText does, which can be their full name, for example.
-func (s *nameSearch) matchPerson(domain person.Domain, name, otherText string) *apiv1.FoundPerson {
+func (s *nameSearch) matchPerson(customer string, domain person.Domain, name, otherText string) *apiv1.FoundPerson {
 	name = domain.Address(name)
 	rank, found := s.pattern.Rank(name)
 	if !found && otherText != "" {
@@ -77,7 +106,10 @@ func (s *nameSearch) matchPerson(domain person.Domain, name, otherText string) *
 	if !found || auditindex.IsErasedName(name) {
 		return nil
 	}
-	return s.people.findOrInsert(rank, names.Key(name))
+	if person.IsAddress(name) {
+		customer = "" // an address is the same person everywhere (rule M7)
+	}
+	return s.people.findOrInsert(rank, names.Key(name), s.shownCustomer(customer))
 }
 
 // matchRequester records the host and the user of a lease or request if they match and the caller may see them.
@@ -89,12 +121,14 @@ func (s *nameSearch) matchRequester(user, host, pool string) *apiv1.FoundPerson 
 	if !matches || !s.seesSeats(s.isCallerIn(pool, user), pool) {
 		return nil
 	}
+	customer := s.view.CustomerOfPool(pool)
 	if hostMatches && !auditindex.IsErasedName(user) {
-		if users := s.hosts.findOrInsert(rank, plain.Lower(host)); users != nil {
-			users.findOrInsert(0, domain.Address(names.Key(user))) // a host's users all have the same rank
+		if users := s.hosts.findOrInsert(rank, plain.Lower(host), s.shownCustomer(customer)); users != nil {
+			users.findOrInsert(0, domain.Address(names.Key(user)), "") // a host's users all have the same rank
 		}
+		s.matchCustomer(customer, "host", host)
 	}
-	return s.matchPerson(domain, user, "")
+	return s.matchPerson(customer, domain, user, "")
 }
 
 func (s *nameSearch) searchSeats() {
@@ -109,7 +143,7 @@ func (s *nameSearch) searchSeats() {
 		}
 	}
 	if s.callerName != "" {
-		s.matchPerson(s.view.DomainIn(""), s.callerName, "") // callers can find themselves even if they have no seat
+		s.matchPerson("", s.view.DomainIn(""), s.callerName, "") // callers can find themselves even without a seat
 	}
 	if s.seesOtherPeople {
 		s.view.SeatUsers(visit)
@@ -126,7 +160,8 @@ func (s *nameSearch) searchSeats() {
 }
 
 // searchHistory searches the node's index of recent users, and the newest audit entries that are not indexed yet.
-func (s *nameSearch) searchHistory() {
+// It reads the users of the given pools, or of all if pools is nil.
+func (s *nameSearch) searchHistory(pools []string) {
 	if !s.seesOtherPeople && s.callerName == "" {
 		return
 	}
@@ -143,7 +178,7 @@ func (s *nameSearch) searchHistory() {
 			found.LastSeen = new(convert.Time(ms))
 		}
 	}
-	indexedSeq := s.Node.TrailIndex().VisitRequesters(s.view.VisiblePoolNames(), visit)
+	indexedSeq := s.Node.TrailIndex().VisitRequesters(pools, visit)
 	lastSeq := newestAuditSeq(s.view)
 	scanLimitSeq := lastSeq - min(lastSeq, maxExaminedEntries)
 	for _, entry := range s.view.WritesAfter(max(indexedSeq, scanLimitSeq), maxExaminedEntries) {
@@ -162,14 +197,15 @@ func (s *nameSearch) searchAccounts() {
 		if !s.seesInstance(instance.Serial) {
 			continue
 		}
-		domain := s.view.LoginDomainOf(s.view.CustomerOf(instance.Contract))
+		customer := s.view.CustomerOf(instance.Contract)
+		domain := s.view.LoginDomainOf(customer)
 		list, _ := s.view.Accounts(instance.Serial, "", math.MaxInt) // empty if the instance manages its own users
 		for _, account := range list {
 			otherText := fullName(account)
 			for _, email := range account.Profile.GetEmails() {
 				otherText += " " + email.Value
 			}
-			if found := s.matchPerson(domain, account.Name, otherText); found != nil {
+			if found := s.matchPerson(customer, domain, account.Name, otherText); found != nil {
 				found.HasAccount = true
 				found.DisplayName = cmp.Or(found.DisplayName, fullName(account))
 			}
@@ -185,14 +221,14 @@ func fullName(a *accounts.Account) string {
 func (s *nameSearch) searchGroups() {
 	if s.hasRight(roles.MayReadGroups) {
 		for _, g := range s.view.Groups("", seats.MaxGroups) {
-			s.matchListedUsers(s.view.LoginDomainOf(g.Customer), g.Members.GetUsers())
+			s.matchListedUsers(g.Customer, s.view.LoginDomainOf(g.Customer), g.Members.GetUsers())
 		}
 	}
 }
 
-func (s *nameSearch) matchListedUsers(domain person.Domain, users []string) {
+func (s *nameSearch) matchListedUsers(customer string, domain person.Domain, users []string) {
 	for _, user := range users {
-		if p := s.matchPerson(domain, user, ""); p != nil {
+		if p := s.matchPerson(customer, domain, user, ""); p != nil {
 			p.Listed = true
 		}
 	}
@@ -200,7 +236,7 @@ func (s *nameSearch) matchListedUsers(domain person.Domain, users []string) {
 
 func (s *nameSearch) matchName(matches *topMatches[struct{}], name string) {
 	if rank, found := s.pattern.Rank(name); found {
-		matches.findOrInsert(rank, name)
+		matches.findOrInsert(rank, name, "")
 	}
 }
 
@@ -208,7 +244,7 @@ func (s *nameSearch) searchPools() {
 	for _, pool := range s.view.PoolDefinitions() {
 		inScope := s.coversPool(pool.Name)
 		if inScope && s.hasRight(roles.MayList) {
-			s.matchListedUsers(pool.Domain(), pool.People())
+			s.matchListedUsers(s.view.CustomerOf(pool.Contract), pool.Domain(), pool.People())
 		}
 		// Callers find a pool if they may see who uses it, may read the pool itself, or may check out its product.
 		seesAllUse := inScope && (s.seesOtherPeople || s.hasRight(roles.MayReport))
@@ -243,6 +279,10 @@ func (s *nameSearch) searchContracts() {
 			for name := range contract.Doc.Products {
 				s.matchName(&s.products, name)
 			}
+			s.matchName(&s.contracts, contract.Key())
+			visitCustomerNames(s.view, contract.Contract, func(kind, text string) {
+				s.matchCustomer(contract.Customer(), kind, text)
+			})
 		}
 	}
 }
@@ -257,15 +297,17 @@ type topMatches[T any] struct {
 }
 
 type match[T any] struct {
-	rank  int // lower is better
-	name  string
-	value T
+	rank int // lower is better
+	name string
+	// customer tells the namesakes of hosted customers apart.
+	customer string
+	value    T
 }
 
 // findOrInsert returns the value that is kept for a name, or nil if there are enough better matches.
-func (t *topMatches[T]) findOrInsert(rank int, name string) *T {
+func (t *topMatches[T]) findOrInsert(rank int, name, customer string) *T {
 	i, known := slices.BinarySearchFunc(t.list, name, func(m *match[T], name string) int {
-		return cmp.Or(m.rank-rank, len(m.name)-len(name), strings.Compare(m.name, name))
+		return cmp.Or(m.rank-rank, len(m.name)-len(name), cmp.Compare(m.name, name), cmp.Compare(m.customer, customer))
 	})
 	if known {
 		return &t.list[i].value
@@ -277,8 +319,17 @@ func (t *topMatches[T]) findOrInsert(rank int, name string) *T {
 		}
 		t.list = t.list[:maxMatches-1] // the worst match makes room
 	}
-	t.list = slices.Insert(t.list, i, &match[T]{rank: rank, name: name})
+	t.list = slices.Insert(t.list, i, &match[T]{rank: rank, name: name, customer: customer})
 	return &t.list[i].value
+}
+
+// improve is findOrInsert for an object that can match in several ways. It returns nil if one was at least as good.
+func (t *topMatches[T]) improve(rank int, name string) *T {
+	t.list = slices.DeleteFunc(t.list, func(m *match[T]) bool { return m.name == name && m.rank > rank })
+	if slices.ContainsFunc(t.list, func(m *match[T]) bool { return m.name == name }) {
+		return nil
+	}
+	return t.findOrInsert(rank, name, "")
 }
 
 func (t *topMatches[T]) names() []string {
@@ -301,6 +352,14 @@ func (s *service) visibilityOf(c *call, v *fsm.View) *visibility {
 }
 
 func (v *visibility) hasRight(right roles.Right) bool { return hasRight(v.call.principal, right) }
+
+// shownCustomer returns a hosted customer's id if the caller may list customers, and otherwise "".
+func (v *visibility) shownCustomer(id string) string {
+	if !v.hasRight(roles.MayRead) {
+		return ""
+	}
+	return v.view.CompanyOf(id)
+}
 
 func (v *visibility) isCallerIn(pool, user string) bool {
 	return v.callerName != "" && v.view.IsPersonIn(pool, names.Key(user), v.callerName)

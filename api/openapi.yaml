@@ -3115,7 +3115,7 @@ paths:
     get:
       operationId: getCustomer
       tags: [customers]
-      summary: Returns a hosted customer.
+      summary: Returns a hosted customer, and whether they can work now (rule M15).
       description: A customer's administrator can read only their own customer.
       x-problems:
         "400": [bad_request]
@@ -5780,8 +5780,8 @@ paths:
     get:
       operationId: find
       tags: [people]
-      summary: Searches for people, machines, pools and products by part of their name.
-      description: The results include only what your role may read. The search finds people through their seats, their requests in the last 31 days, their named-user records, and the lists in groups and pools. A person without a role finds only themselves and the pools and products that they may use.
+      summary: Searches for customers, contracts, people, machines, pools and products by part of their name.
+      description: The results include only what your role may read. The search finds people through their seats, their requests in the last 31 days, their named-user records, and the lists in groups and pools. A person without a role finds only themselves and the pools and products that they may use. It finds a hosted customer also by an e-mail address, an order's reference or a host. With more than 1,000 hosted customers, it finds only the beginnings of names (rule M15).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -5814,6 +5814,49 @@ paths:
         "400": {$ref: "#/components/responses/BadRequest"}
         "401": {$ref: "#/components/responses/Unauthorized"}
         "403": {$ref: "#/components/responses/Forbidden"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+    post:
+      operationId: findPrivately
+      tags: [people]
+      summary: Searches for a text that must not get into a URL, such as a license key (rule M15).
+      description: A key finds its customer, even if it was revoked, provided that you may list that customer's tokens.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/MinIndex"}
+        - {$ref: "#/components/parameters/Timeout"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/SearchText"}
+      responses:
+        "200":
+          description: The search results.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/Found"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
@@ -5890,6 +5933,7 @@ paths:
           description: Also checks whether the person would get a seat of this product.
           schema: {$ref: "#/components/schemas/Name"}
         - {$ref: "#/components/parameters/BeforeRow"}
+        - {$ref: "#/components/parameters/OfCustomer"}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
         - {$ref: "#/components/parameters/Timeout"}
@@ -7741,6 +7785,7 @@ paths:
         "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid]
         "500": [internal]
+        "501": [unsupported]
         "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
         "504": [outcome_unknown, timeout]
       parameters:
@@ -7792,6 +7837,7 @@ paths:
         "415": {$ref: "#/components/responses/MediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "500": {$ref: "#/components/responses/Internal"}
+        "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
   /v1/tokens/bootstrap:
@@ -10486,6 +10532,7 @@ components:
         used: {type: integer, format: uint64, minimum: 0, description: The seats in use across all pools.}
         over: {type: integer, format: uint64, minimum: 0, description: The amount by which `promised` exceeds `quantity` (rule C4).}
         overdrawn: {type: integer, format: uint64, minimum: 0, description: The amount by which `used` exceeds `quantity` (rule P7).}
+        moves_used: {type: integer, format: uint64, minimum: 0, description: "Only in a customer's `details`: the moves of the last 12 calendar months (rule C8).", x-go-type-skip-optional-pointer: true}
         updates_until: {type: string, format: date-time, description: The contract covers only program versions that were released before this time (rule C7). Omitted if it covers all versions.}
         extra:
           type: array
@@ -10875,6 +10922,7 @@ components:
           type: array
           items: {type: string}
           description: After a change of `login_domain`, sentences about the rules whose meaning has changed.
+        details: {$ref: "#/components/schemas/CustomerDetails"}
         open_requests: {type: integer, format: uint64, minimum: 0, description: "The number of the customer's open license requests.", x-go-type-skip-optional-pointer: true}
         revision: {$ref: "#/components/schemas/Revision"}
         due: {type: string, format: date-time, description: "The next time that a contract expires, taking imported renewals into account, or that a pool reaches its `valid_until`. If `ended` is true, the last such time."}
@@ -10889,6 +10937,35 @@ components:
         active: {type: integer, format: uint64, minimum: 0, description: The number of active named users.}
         refusals: {type: integer, format: uint64, minimum: 0, description: "The number of checkouts that the customer's pools denied in the last 30 days, as far back as the `usage_hours` and `usage_limit` settings keep usage."}
       example: {name: Acme SA, due: "2027-01-01T00:00:00Z", ended: false, contract: acme-2026, trial: false, seats: 10, used: 7, accounts: 0, active: 0, refusals: 3}
+    CustomerDetails:
+      type: object
+      additionalProperties: false
+      description: What a support desk needs to know about a customer. Only `GET /v1/customers/{customer}` returns it.
+      required: [can_work, summary, problems, contracts, keys, leases, denials]
+      properties:
+        can_work: {type: boolean, description: "False if no license or no key works, or a computer without a seat would be denied again."}
+        summary: {type: string, description: The same as a sentence.}
+        problems:
+          type: array
+          items: {type: string}
+          description: Sentences about what doesn't work, and why.
+        contracts:
+          type: array
+          items: {$ref: "#/components/schemas/Contract"}
+          description: All contracts, with their orders and the moves that were used.
+        keys:
+          type: array
+          items: {$ref: "#/components/schemas/Token"}
+          description: The client tokens, including revoked ones, if you may list tokens. `used` includes failed attempts.
+        leases:
+          type: array
+          items: {$ref: "#/components/schemas/Lease"}
+          description: The first 50 leases.
+        denials:
+          type: array
+          items: {$ref: "#/components/schemas/Denial"}
+          description: Up to 50 denials of the last 24 hours, newest first.
+        more: {type: boolean, description: True if the customer has further leases or denials., x-go-type-skip-optional-pointer: true}
     CustomerContracts:
       type: object
       additionalProperties: false
@@ -12377,6 +12454,14 @@ components:
         products:
           type: array
           items: {type: string}
+        customers:
+          type: array
+          items: {$ref: "#/components/schemas/FoundCustomer"}
+          x-go-type-skip-optional-pointer: true
+        contracts:
+          type: array
+          items: {$ref: "#/components/schemas/ContractName"}
+          x-go-type-skip-optional-pointer: true
         more: {type: boolean, description: True if at least one list was truncated.}
       example:
         people:
@@ -12427,12 +12512,30 @@ components:
         served: {type: string, format: date-time, description: When the person got a seat of the product afterwards.}
         queued: {type: boolean, description: True if the person joined a queue afterwards., x-go-type-skip-optional-pointer: true}
         has_seat: {type: boolean, description: "True if the person was denied a further seat, and still has one of the product on that host.", x-go-type-skip-optional-pointer: true}
+    SearchText:
+      type: object
+      additionalProperties: false
+      required: [q]
+      properties:
+        q: {type: string, minLength: 1, maxLength: 254, description: "A license key, a customer's token, or words to search for."}
+      example: {q: ann}
+    FoundCustomer:
+      type: object
+      additionalProperties: false
+      required: [id, name]
+      properties:
+        id: {type: string}
+        name: {type: string}
+        match: {type: string, description: "What has matched, such as `order pay-1`, unless it is the name.", x-go-type-skip-optional-pointer: true}
+        exact: {type: boolean, description: True if the text is the whole of what has matched., x-go-type-skip-optional-pointer: true}
+        key: {type: integer, format: uint64, minimum: 1, description: The id of the token that has matched., x-go-type-skip-optional-pointer: true}
     FoundPerson:
       type: object
       additionalProperties: false
       required: [name]
       properties:
         name: {type: string}
+        customer: {type: string, description: "The hosted customer whose login this is, if you may list customers.", x-go-type-skip-optional-pointer: true}
         display_name: {type: string, description: "The person's full name, from a directory.", x-go-type-skip-optional-pointer: true}
         leases: {type: integer, format: uint64, minimum: 0, x-go-type-skip-optional-pointer: true}
         tickets: {type: integer, format: uint64, minimum: 0, x-go-type-skip-optional-pointer: true}
@@ -12445,6 +12548,7 @@ components:
       required: [name, people]
       properties:
         name: {type: string}
+        customer: {type: string, description: "The hosted customer whose machine this is, if you may list customers.", x-go-type-skip-optional-pointer: true}
         people:
           type: array
           items: {type: string}
@@ -12458,6 +12562,12 @@ components:
         display_name: {type: string, description: "The person's full name, from a directory.", x-go-type-skip-optional-pointer: true}
         blocked_as: {type: string, description: "The login or address under which an administrator has blocked the person, if any (rule R7).", x-go-type-skip-optional-pointer: true}
         blocked_from: {type: string, format: date-time, description: "When a scheduled block will end the person's access (rule R8)."}
+        block_customer: {type: string, description: "The customer, if that block is limited to one.", x-go-type-skip-optional-pointer: true}
+        customers:
+          type: array
+          items: {type: string}
+          description: Up to 25 of the hosted customers who have a user with this name, if you may list customers.
+          x-go-type-skip-optional-pointer: true
         scheduled_as: {type: string, description: The login or address under which that block is scheduled., x-go-type-skip-optional-pointer: true}
         groups:
           type: array
@@ -13515,6 +13625,7 @@ components:
       properties:
         name: {$ref: "#/components/schemas/Name"}
         role: {$ref: "#/components/schemas/AccessRole"}
+        replaces: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "For the `client` role, a client token of the same customer to revoke in the same step (rule M15).", x-go-type-skip-optional-pointer: true}
         license_key: {type: boolean, description: "For the `client` role, also return the token as a license key.", x-go-type-skip-optional-pointer: true}
         expires: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "When the token expires. By default, it never does."}
         site: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "For the `site-operator` role, the site that the token is limited to.", x-go-type-skip-optional-pointer: true}

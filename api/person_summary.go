@@ -36,6 +36,9 @@ func (s *service) getPerson(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.customer != c.principal.Scope.Customer && !hasRight(c.principal, roles.MayRead) {
+		return nil, problems.Forbidden(c.principal, "the caller may not choose a customer")
+	}
 	person := &summary{visibility: s.visibilityOf(c, v)}
 	person.isCaller = person.isCallerIn("", name)
 	if person.isCaller && names.Key(name) != person.callerName {
@@ -60,6 +63,7 @@ func (s *service) getPerson(c *call) (any, error) {
 	person.addSeats()
 	person.addAccounts()
 	person.addPredictions(product)
+	person.addCustomers()
 	if person.seesOtherPeople {
 		person.addProductNames()
 	}
@@ -78,12 +82,35 @@ func (s *summary) addBlockedName() {
 			name = s.Name
 		}
 		if block.InForce(s.nowMs()) {
-			s.BlockedAs = name
+			s.BlockedAs, s.BlockCustomer = name, block.Customer
 		} else if block.StartsMs == blocks.AccessEndsMs() {
 			s.ScheduledAs = name
+			if s.BlockedAs == "" {
+				s.BlockCustomer = block.Customer
+			}
 			s.BlockedFrom = convert.OptionalTime(block.StartsMs)
 		}
 	}
+}
+
+// addCustomers adds the hosted customers at which the summary has found the name.
+func (s *summary) addCustomers() {
+	add := func(customer string) {
+		if id := s.shownCustomer(customer); id != "" && len(s.Customers) < maxMatches {
+			s.Customers = appendNew(s.Customers, id)
+		}
+	}
+	for _, lease := range s.Leases {
+		add(s.view.CustomerOfPool(lease.Pool))
+	}
+	for _, event := range s.Events {
+		add(s.view.CustomerOfPool(event.Seat.Pool))
+	}
+	for _, account := range s.Accounts {
+		instance, _ := s.view.Instance(account.Account.Serial) // addAccounts has found it
+		add(s.view.CustomerOf(instance.Contract))
+	}
+	slices.Sort(s.Customers)
 }
 
 func (s *summary) seesPool(pool string) bool { return s.seesSeats(s.isCaller, pool) }

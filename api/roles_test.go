@@ -95,7 +95,7 @@ var access = map[string]string{
 	"deactivatePool": "osu", "applyPools": "osu", "revokeLease": "osuh", "revokeTicket": "osuh",
 	"checkout": "osuc", "explainCheckout": "osuhac", "renewLease": "osuc", "returnLease": "osuc",
 	"returnBorrow": "osuc", "confirmBorrow": "osuc", "bulk": "osuc", "convertProject": "osuc",
-	"find": "osuhwparlicv", "getPerson": "osuhal", "listDenials": "osuhal",
+	"find": "osuhwparlicv", "findPrivately": "osuhwparlicv", "getPerson": "osuhal", "listDenials": "osuhal",
 	// No role grants these operations. The caller must be a person.
 	"getMySeats": "", "listMyPools": "", "returnMyLease": "", "leaveMyTicket": "",
 	"getLease": "osuhac", "getTicket": "osuhac", "keepTicket": "osuc", "claimOffer": "osuc", "leaveQueue": "osuc",
@@ -110,7 +110,7 @@ var unscoped = []string{
 // filtered lists the operations that return only the items within the caller's scope.
 var filtered = []string{
 	"listInstances", "listPools", "listContracts", "listVendors", "listVendorKeys", "find", "getPerson", "listTokens",
-	"listDenials", "listClusterTickets", "listEndings", "getConfiguration",
+	"listDenials", "listClusterTickets", "listEndings", "getConfiguration", "findPrivately",
 }
 
 // proofs are the ways in which a caller can authenticate with a role.

@@ -182,6 +182,7 @@ func (s *service) tokenWithCounts(v *fsm.View, x *tokens.Token) apiv1.Token {
 func (s *service) createToken(c *call) (any, error) {
 	command := readNewToken(c.form)
 	command.Scope.Instance = c.form.Number("instance", 1, request.MaxID)
+	command.Replaces = c.form.Number("replaces", 1, request.MaxID)
 	asKey := c.form.Bool("license_key")
 	if asKey && roles.Role(command.Role) != roles.Client {
 		c.form.Rejectf("license_key", "license_key: this field doesn't apply to the role %.40q", command.Role)
@@ -202,6 +203,12 @@ func (s *service) createToken(c *call) (any, error) {
 	}
 	if err := s.bindTokenToVendor(c, command); err != nil {
 		return nil, err
+	}
+	if command.Replaces != 0 {
+		err := s.requireSupport(c, rules.OldKeysAreRecognised, "replacing a key", "create a key, and revoke the old one")
+		if err != nil {
+			return nil, err
+		}
 	}
 	before := s.Node.View()
 	token, err := s.commitNewToken(c, command, asKey)
@@ -351,14 +358,15 @@ type tokenUses struct {
 }
 
 // recordUse is called on every use of a token. It only takes the lock if the recorded time is out of date.
-func (u *tokenUses) recordUse(s *service, token *tokens.Token) {
+func (u *tokenUses) recordUse(s *service, v *fsm.View, token *tokens.Token) {
 	now := s.nowMs()
-	if now-token.LastUsedMs < tokens.TokenUseIntervalMs {
+	if !v.NeedsUseNoted(token, now) {
 		return
 	}
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	lastAttempt, tried := u.lastAttemptMsByID[token.ID]
+	tried = tried && (token.IsValid(now) || lastAttempt > token.EndMs()) // a failed attempt is news after a recent use
 	if tried && now-lastAttempt < tokenUseRetryMs || len(u.pendingIDs) >= maxUsesPerCommand || s.isDraining() {
 		return
 	}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/connection"
 )
 
 // Person writes everything that is stored about a person to w, as a JSON apiv1.PersonFile. The node
@@ -51,9 +52,18 @@ func FromAddress(ip string) ReadOption { return func(q url.Values) { q.Set("addr
 // WithUsersToken makes Explain check the client token that the request's user used last, instead of the caller's.
 func WithUsersToken() ReadOption { return func(q url.Values) { q.Set("users_token", "true") } }
 
-// Find searches for people, hosts, pools and products by part of their name. The results include
-// only what the caller's role may read.
+// Find searches for customers, contracts, people, hosts, pools and products by part of their name, and for a customer
+// by a license key, which it keeps out of the URL. The results include only what the caller's role may read.
 func (c *Client) Find(ctx context.Context, part string, options ...ReadOption) (*Answer[apiv1.Found], error) {
+	if connection.MayBeSecret(part) {
+		found, err := call[apiv1.Found](ctx, c, routeFindPrivately.read(options).with(apiv1.SearchText{Q: part}))
+		if CodeOf(err) != apiv1.CodeMethodNotAllowed { // licet 0.8.0 lacks the route, and finds no keys
+			return found, err
+		}
+		if _, _, isKey := connection.ParseCredential(part); isKey {
+			return nil, err
+		}
+	}
 	r := routeFind.read(options)
 	r.query.Set("q", part)
 	return call[apiv1.Found](ctx, c, r)
@@ -74,7 +84,7 @@ type PersonQuery struct {
 func (c *Client) PersonSummary(
 	ctx context.Context, q PersonQuery, options ...ReadOption,
 ) (*Answer[apiv1.PersonSummary], error) {
-	r := routeGetPerson.read(options)
+	r := routeGetPerson.read(options).ofCustomer(ctx)
 	r.query.Set("name", q.Name)
 	r.set("product", q.Product)
 	r.set("before", q.Before)

@@ -124,6 +124,7 @@ const (
 	routeObserveServer        route = "POST /v1/observations"
 	routeGetLogCursor         route = "GET /v1/observations/{name}/cursor"
 	routeFind                 route = "GET /v1/search"
+	routeFindPrivately        route = "POST /v1/search"
 	routeListDenials          route = "GET /v1/denials"
 	routeGetPerson            route = "GET /v1/person"
 	routeBlockPerson          route = "POST /v1/people/block"
@@ -385,7 +386,7 @@ func (c *Client) AddCustomer(ctx context.Context, order apiv1.CustomerOrder) (*A
 	return call[apiv1.CustomerSetup](ctx, c, routeAddCustomer.write(ctx).with(order))
 }
 
-// Customer returns a hosted customer.
+// Customer returns a hosted customer, and whether they can work now (rule M15).
 func (c *Client) Customer(ctx context.Context, name string, options ...ReadOption) (*Answer[apiv1.Customer], error) {
 	return call[apiv1.Customer](ctx, c, routeGetCustomer.read(options, name))
 }

@@ -2138,6 +2138,9 @@ type Customer struct {
 	// Contract A contract's id, or `VENDOR:ID` if several vendors use that id. `own:POOL` takes the place of a contract for the resource pool POOL (rule V4).
 	Contract ContractName `json:"contract"`
 
+	// Details What a support desk needs to know about a customer. Only `GET /v1/customers/{customer}` returns it.
+	Details *CustomerDetails `json:"details,omitempty"`
+
 	// Due The next time that a contract expires, taking imported renewals into account, or that a pool reaches its `valid_until`. If `ended` is true, the last such time.
 	Due time.Time `json:"due"`
 
@@ -2213,6 +2216,33 @@ type CustomerContracts struct {
 
 	// Revision Changes with each order of the customer. Send it in `prepared_from`.
 	Revision uint64 `json:"revision,omitempty"`
+}
+
+// CustomerDetails What a support desk needs to know about a customer. Only `GET /v1/customers/{customer}` returns it.
+type CustomerDetails struct {
+	// CanWork False if no license or no key works, or a computer without a seat would be denied again.
+	CanWork bool `json:"can_work"`
+
+	// Contracts All contracts, with their orders and the moves that were used.
+	Contracts []Contract `json:"contracts"`
+
+	// Denials Up to 50 denials of the last 24 hours, newest first.
+	Denials []Denial `json:"denials"`
+
+	// Keys The client tokens, including revoked ones, if you may list tokens. `used` includes failed attempts.
+	Keys []Token `json:"keys"`
+
+	// Leases The first 50 leases.
+	Leases []Lease `json:"leases"`
+
+	// More True if the customer has further leases or denials.
+	More bool `json:"more,omitempty"`
+
+	// Problems Sentences about what doesn't work, and why.
+	Problems []string `json:"problems"`
+
+	// Summary The same as a sentence.
+	Summary string `json:"summary"`
 }
 
 // CustomerExport defines model for CustomerExport.
@@ -2687,7 +2717,9 @@ type ExtraSeats struct {
 //
 // Example: {"machines":[],"more":false,"people":[{"leases":1,"name":"ann@acme.example"}],"pools":[],"products":[]}
 type Found struct {
-	Machines []FoundMachine `json:"machines"`
+	Contracts []ContractName  `json:"contracts,omitempty"`
+	Customers []FoundCustomer `json:"customers,omitempty"`
+	Machines  []FoundMachine  `json:"machines"`
 
 	// More True if at least one list was truncated.
 	More     bool          `json:"more"`
@@ -2696,9 +2728,25 @@ type Found struct {
 	Products []string      `json:"products"`
 }
 
+// FoundCustomer defines model for FoundCustomer.
+type FoundCustomer struct {
+	// Exact True if the text is the whole of what has matched.
+	Exact bool   `json:"exact,omitempty"`
+	ID    string `json:"id"`
+
+	// Key The id of the token that has matched.
+	Key uint64 `json:"key,omitempty"`
+
+	// Match What has matched, such as `order pay-1`, unless it is the name.
+	Match string `json:"match,omitempty"`
+	Name  string `json:"name"`
+}
+
 // FoundMachine defines model for FoundMachine.
 type FoundMachine struct {
-	Name string `json:"name"`
+	// Customer The hosted customer whose machine this is, if you may list customers.
+	Customer string `json:"customer,omitempty"`
+	Name     string `json:"name"`
 
 	// People Up to 25 of the people who requested seats from this machine.
 	People []string `json:"people"`
@@ -2706,6 +2754,9 @@ type FoundMachine struct {
 
 // FoundPerson defines model for FoundPerson.
 type FoundPerson struct {
+	// Customer The hosted customer whose login this is, if you may list customers.
+	Customer string `json:"customer,omitempty"`
+
 	// DisplayName The person's full name, from a directory.
 	DisplayName string `json:"display_name,omitempty"`
 
@@ -4331,6 +4382,9 @@ type PersonSummary struct {
 	// Accounts The person's named-user records, in the instances that you may read.
 	Accounts []PersonAccount `json:"accounts,omitempty"`
 
+	// BlockCustomer The customer, if that block is limited to one.
+	BlockCustomer string `json:"block_customer,omitempty"`
+
 	// BlockedAs The login or address under which an administrator has blocked the person, if any (rule R7).
 	BlockedAs string `json:"blocked_as,omitempty"`
 
@@ -4339,6 +4393,9 @@ type PersonSummary struct {
 
 	// Chances Whether the person would get a seat now, for the product that you named and for up to five products that they requested recently.
 	Chances []PersonChance `json:"chances"`
+
+	// Customers Up to 25 of the hosted customers who have a user with this name, if you may list customers.
+	Customers []string `json:"customers,omitempty"`
 
 	// DisplayName The person's full name, from a directory.
 	DisplayName string `json:"display_name,omitempty"`
@@ -4911,6 +4968,9 @@ type Product struct {
 	// Model How the product's seats are counted. Omitted if pools still have the product but the contract no longer does.
 	Model Model `json:"model,omitempty"`
 
+	// MovesUsed Only in a customer's `details`: the moves of the last 12 calendar months (rule C8).
+	MovesUsed uint64 `json:"moves_used,omitempty"`
+
 	// Over The amount by which `promised` exceeds `quantity` (rule C4).
 	Over uint64 `json:"over"`
 
@@ -5461,6 +5521,12 @@ type ScimUserList struct {
 //
 // Example: {"active":true,"schemas":["urn:ietf:params:scim:schemas:core:2.0:User"],"userName":"ann@acme.example"}
 type ScimUserRequest = map[string]any
+
+// SearchText Example: {"q":"ann"}
+type SearchText struct {
+	// Q A license key, a customer's token, or words to search for.
+	Q string `json:"q"`
+}
 
 // SeatLimit The maximum number of seats that certain users can have at once, counting both leases and offers. A limit that lists no users, domains, groups, machines or networks applies to everybody, and must then have `each` set to `person` or `machine` (rule W3).
 type SeatLimit struct {
@@ -6282,6 +6348,9 @@ type TokenCreation struct {
 
 	// ReadOnly For the `instance` role, prevents the token from changing anything and from reading the license key.
 	ReadOnly bool `json:"read_only,omitempty"`
+
+	// Replaces For the `client` role, a client token of the same customer to revoke in the same step (rule M15).
+	Replaces uint64 `json:"replaces,omitempty"`
 
 	// Role The role of a token, certificate or user.
 	Role AccessRole `json:"role"`
@@ -8707,6 +8776,9 @@ type GetPersonParams struct {
 	// Before Lists the entries before the one with this number. Use `previous` from the current page. You can't combine this with `after`.
 	Before *BeforeRow `form:"before,omitempty" json:"before,omitempty"`
 
+	// Customer The hosted customer that the request is about, spelled as in its contracts. Operators use this parameter. A customer's own token doesn't need it (rule M1).
+	Customer *OfCustomer `form:"customer,omitempty" json:"customer,omitempty"`
+
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
@@ -9100,6 +9172,18 @@ type FindParams struct {
 	// Q The words to search for. A name must contain all of them, ignoring case and accents.
 	Q Line `form:"q" json:"q"`
 
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// FindPrivatelyParams defines parameters for FindPrivately.
+type FindPrivatelyParams struct {
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
@@ -9649,6 +9733,9 @@ type OpenRequestJSONRequestBody = LicenseRequestOpening
 
 // CloseRequestJSONRequestBody defines body for CloseRequest for application/json ContentType.
 type CloseRequestJSONRequestBody = LicenseRequestClosing
+
+// FindPrivatelyJSONRequestBody defines body for FindPrivately for application/json ContentType.
+type FindPrivatelyJSONRequestBody = SearchText
 
 // MoveSeatsJSONRequestBody defines body for MoveSeats for application/json ContentType.
 type MoveSeatsJSONRequestBody = SeatMoves

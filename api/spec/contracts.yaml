@@ -214,6 +214,8 @@ schemas:
         description: "The amount by which `promised` exceeds `quantity` (rule C4)."}
       overdrawn: {type: integer, format: uint64, minimum: 0,
         description: "The amount by which `used` exceeds `quantity` (rule P7)."}
+      moves_used: {type: integer, format: uint64, minimum: 0,
+        description: "Only in a customer's `details`: the moves of the last 12 calendar months (rule C8)."}
       updates_until:
         type: string
         format: date-time

@@ -49,7 +49,7 @@ routes:
   - route: GET /v1/customers/{customer}
     operationId: getCustomer
     kinds: [read, MayReadContracts]
-    summary: Returns a hosted customer.
+    summary: Returns a hosted customer, and whether they can work now (rule M15).
     description: A customer's administrator can read only their own customer.
     parameters: [CustomerName]
     responses:
@@ -246,6 +246,7 @@ schemas:
       recommend_fewer_seats: {type: boolean, description: "True if recommendations may suggest giving up the customer's seats."}
       login_domain: {type: string, description: "The e-mail domain of the customer's logins (rule W1)."}
       warnings: {like: Settings, pointer: true}
+      details: CustomerDetails
       open_requests: {type: integer, format: uint64, minimum: 0, description: The number of the customer's open license requests.}
       revision: Revision
       due:
@@ -275,6 +276,20 @@ schemas:
           The number of checkouts that the customer's pools denied in the last 30 days, as far back as the `usage_hours`
           and `usage_limit` settings keep usage.
     example: {name: Acme SA, due: "2027-01-01T00:00:00Z", ended: false, contract: acme-2026, trial: false, seats: 10, used: 7, accounts: 0, active: 0, refusals: 3}
+
+  CustomerDetails:
+    description: What a support desk needs to know about a customer. Only `GET /v1/customers/{customer}` returns it.
+    required: [can_work, summary, problems, contracts, keys, leases, denials]
+    properties:
+      can_work: {type: boolean, description: "False if no license or no key works, or a computer without a seat would be denied again."}
+      summary: {type: string, description: The same as a sentence.}
+      problems: {type: array, items: {type: string}, description: "Sentences about what doesn't work, and why."}
+      contracts: {type: array, items: Contract, description: "All contracts, with their orders and the moves that were used."}
+      keys: {type: array, items: Token,
+        description: "The client tokens, including revoked ones, if you may list tokens. `used` includes failed attempts."}
+      leases: {type: array, items: Lease, description: The first 50 leases.}
+      denials: {type: array, items: Denial, description: "Up to 50 denials of the last 24 hours, newest first."}
+      more: {type: boolean, description: True if the customer has further leases or denials.}
 
   CustomerContracts:
     required: [customer, contracts]

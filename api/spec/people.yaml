@@ -2,11 +2,12 @@ routes:
   - route: GET /v1/search
     operationId: find
     kinds: [read, MaySelf, personal]
-    summary: Searches for people, machines, pools and products by part of their name.
+    summary: Searches for customers, contracts, people, machines, pools and products by part of their name.
     description: >-
       The results include only what your role may read. The search finds people through their seats, their requests in
       the last 31 days, their named-user records, and the lists in groups and pools. A person without a role finds only
-      themselves and the pools and products that they may use.
+      themselves and the pools and products that they may use. It finds a hosted customer also by an e-mail address, an
+      order's reference or a host. With more than 1,000 hosted customers, it finds only the beginnings of names (rule M15).
     parameters:
       - name: q
         in: query
@@ -14,6 +15,15 @@ routes:
         description: The words to search for. A name must contain all of them, ignoring case and accents.
         schema: Line
         example: ann
+    responses:
+      200: {description: The search results., schema: Found}
+
+  - route: POST /v1/search
+    operationId: findPrivately
+    kinds: [read, MaySelf, personal]
+    summary: Searches for a text that must not get into a URL, such as a license key (rule M15).
+    description: A key finds its customer, even if it was revoked, provided that you may list that customer's tokens.
+    body: {schema: SearchText}
     responses:
       200: {description: The search results., schema: Found}
 
@@ -58,6 +68,7 @@ routes:
         description: Also checks whether the person would get a seat of this product.
         schema: Name
       - BeforeRow
+      - OfCustomer
     responses:
       200: {description: "The person's summary. For an unknown person, the lists are empty.", schema: PersonSummary}
 
@@ -200,6 +211,8 @@ schemas:
       machines: {type: array, items: FoundMachine}
       pools: {type: array, items: {type: string}}
       products: {type: array, items: {type: string}}
+      customers: {type: array, items: FoundCustomer}
+      contracts: {type: array, items: ContractName}
       more: {type: boolean, description: True if at least one list was truncated.}
     example: {people: [{name: ann@acme.example, leases: 1}], machines: [], pools: [], products: [], more: false}
 
@@ -242,10 +255,26 @@ schemas:
       has_seat: {type: boolean,
         description: "True if the person was denied a further seat, and still has one of the product on that host."}
 
+  SearchText:
+    required: [q]
+    properties:
+      q: {type: string, minLength: 1, maxLength: 254, description: "A license key, a customer's token, or words to search for."}
+    example: {q: ann}
+
+  FoundCustomer:
+    required: [id, name]
+    properties:
+      id: {type: string}
+      name: {type: string}
+      match: {type: string, description: "What has matched, such as `order pay-1`, unless it is the name."}
+      exact: {type: boolean, description: True if the text is the whole of what has matched.}
+      key: {type: integer, format: uint64, minimum: 1, description: The id of the token that has matched.}
+
   FoundPerson:
     required: [name]
     properties:
       name: {type: string}
+      customer: {type: string, description: "The hosted customer whose login this is, if you may list customers."}
       display_name: {type: string, description: "The person's full name, from a directory."}
       leases: {type: integer, format: uint64, minimum: 0}
       tickets: {type: integer, format: uint64, minimum: 0}
@@ -258,6 +287,7 @@ schemas:
     required: [name, people]
     properties:
       name: {type: string}
+      customer: {type: string, description: "The hosted customer whose machine this is, if you may list customers."}
       people: {type: array, items: {type: string},
         description: Up to 25 of the people who requested seats from this machine.}
 
@@ -270,6 +300,9 @@ schemas:
         description: "The login or address under which an administrator has blocked the person, if any (rule R7)."}
       blocked_from: {type: string, format: date-time,
         description: "When a scheduled block will end the person's access (rule R8)."}
+      block_customer: {type: string, description: "The customer, if that block is limited to one."}
+      customers: {type: array, items: {type: string},
+        description: "Up to 25 of the hosted customers who have a user with this name, if you may list customers."}
       scheduled_as: {type: string, description: The login or address under which that block is scheduled.}
       groups: {type: array, items: {type: string},
         description: "The groups in the cluster that list the person, if you may read groups."}

@@ -35,7 +35,7 @@ routes:
         schema: Token
         headers: [Location]
     problems: [vendor_needed, vendor_not_found, vendor_removed, instance_not_found, pool_not_found, token_expired, token_limit_reached, instance_removed,
-      person_has_role, customer_limit_reached]
+      person_has_role, customer_limit_reached, unsupported]
     client: |
       // CreateToken creates an API token. Only this answer contains its secret.
       CreateToken(token apiv1.TokenCreation)
@@ -175,6 +175,8 @@ schemas:
     properties:
       name: Name
       role: AccessRole
+      replaces: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
+        description: "For the `client` role, a client token of the same customer to revoke in the same step (rule M15)."}
       license_key: {type: boolean, description: "For the `client` role, also return the token as a license key."}
       expires: {type: string, format: date-time, minLength: 20, maxLength: 35,
         description: "When the token expires. By default, it never does."}

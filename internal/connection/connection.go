@@ -368,6 +368,25 @@ func LicenseKey(token string) string {
 	return string(bytes.Join(slices.Collect(slices.Chunk(key, keyGroup)), []byte("-")))
 }
 
+// ParseCredential is ParseToken for a token or a license key that somebody has pasted.
+func ParseCredential(text string) (id uint64, secret []byte, ok bool) {
+	if token, err := ParseLicenseKey(text); err == nil {
+		text = token
+	}
+	return ParseToken(cleanPasted(text))
+}
+
+// MayBeSecret reports whether a text has enough letters and digits for a license key or a token, even a damaged one.
+// Such a text must not get into a URL.
+func MayBeSecret(text string) bool {
+	const half = keyLength / 2
+	if !strings.Contains(text, " ") && strings.Count(text, "@") == 1 {
+		return false // an e-mail address
+	}
+	words := strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	return len(strings.Join(words, "")) >= half
+}
+
 // maskKeyID masks or unmasks the id, because people would miscount its leading zeros.
 func maskKeyID(body []byte) { subtle.XORBytes(body[keySecretBytes:], body[keySecretBytes:], body) }
 

@@ -43,7 +43,7 @@ func New(options Options) http.Handler {
 		handler := server.Handle(route.serve)
 		server.RouteRights[route.path] = route.right
 		mux.Handle("GET "+route.path, handler)
-		if route.form != nil {
+		if route.form != nil || route.path == "/search" {
 			mux.Handle("POST "+route.path, handler)
 		}
 	}
@@ -118,6 +118,7 @@ var routes = []route{
 	{path: "/customers", right: roles.MayRead, page: contractpages.CustomersPage},
 	{path: "/customers/{customer}", right: roles.MayReadContracts, page: load(contractpages.CustomerPage)},
 	{path: "/customers/{customer}/change", right: roles.MayAdminister, form: load(contractpages.EditCustomerForm)},
+	{path: "/customers/{customer}/key", right: roles.MayManageTokens, form: load(contractpages.NewKeyForm)},
 	{path: "/customers/{customer}/suspend", right: roles.MaySell, form: load(contractpages.SuspendCustomerForm)},
 	{path: "/customers/{customer}/resume", right: roles.MaySell, form: load(contractpages.ResumeCustomerForm)},
 	{path: "/customers/{customer}/export", right: roles.MayReadPeople, page: contractpages.DownloadCustomer},
@@ -180,7 +181,7 @@ var routes = []route{
 	{path: "/groups/{group}/change", right: roles.MayManageGroups, form: peoplepages.EditGroupForm},
 	{path: "/groups/{group}/delete", right: roles.MayManageGroups, form: peoplepages.DeleteGroupForm},
 	{path: "/new/group", right: roles.MayManageGroups, form: peoplepages.CreateGroupForm},
-	{path: "/search", page: peoplepages.SearchPage},
+	{path: "/search", page: peoplepages.SearchPage(reportpages.IndexPage)},
 	{path: "/people", right: roles.MayListSeats, page: peoplepages.PeoplePage},
 	{path: "/people/{name}", page: peoplepages.PersonPage},
 	{path: "/people/{name}/stored", right: roles.MayReadPeople, page: peoplepages.DownloadPerson},
@@ -211,11 +212,11 @@ var routes = []route{
 	{path: "/cluster/roles", right: roles.MayRead, page: clusterpages.RolesPage},
 	{path: "/cluster/roles/{id}/remove", right: roles.MayAdminister, form: clusterpages.RemoveRoleForm},
 	{path: "/new/role", right: roles.MayAdminister, form: clusterpages.AssignRoleForm},
-	{path: "/people/{name}/block", right: roles.MayBlockPeople, form: peoplepages.BlockForm},
-	{path: "/people/{name}/end", right: roles.MayBlockPeople, form: peoplepages.EndAccessForm},
-	{path: "/people/{name}/rename", right: roles.MayBlockPeople, form: peoplepages.RenameForm},
-	{path: "/people/{name}/unblock", right: roles.MayBlockPeople, form: peoplepages.UnblockForm},
-	{path: "/people/{name}/forget", right: roles.MayForget, form: peoplepages.EraseForm},
+	{path: "/people/{name}/block", right: roles.MayBlockPeople, form: atCustomer(peoplepages.BlockForm)},
+	{path: "/people/{name}/end", right: roles.MayBlockPeople, form: atCustomer(peoplepages.EndAccessForm)},
+	{path: "/people/{name}/rename", right: roles.MayBlockPeople, form: atCustomer(peoplepages.RenameForm)},
+	{path: "/people/{name}/unblock", right: roles.MayBlockPeople, form: atCustomer(peoplepages.UnblockForm)},
+	{path: "/people/{name}/forget", right: roles.MayForget, form: atCustomer(peoplepages.EraseForm)},
 	{path: "/cluster/webhooks", right: roles.MayRead, page: clusterpages.WebhooksPage},
 	{path: "/cluster/webhooks/{webhook}/change", right: roles.MayAdminister, form: clusterpages.EditWebhookForm},
 	{path: "/cluster/webhooks/{webhook}/test", right: roles.MayAdminister, form: clusterpages.WebhookTestForm},
@@ -236,6 +237,9 @@ var routes = []route{
 	{path: "/mine/tickets/{id}", form: peoplepages.LeaveQueueForm},
 	{path: "/free", page: peoplepages.AvailableSeatsPage},
 }
+
+// atCustomer is short, so that each route fits on its line.
+var atCustomer = peoplepages.AtCustomer
 
 // load reads the pool, instance or customer that the path names, and passes it to a page or a form.
 func load[Object *apiv1.Pool | apiv1.Instance | apiv1.Customer, Result ui.Page | ui.Form](

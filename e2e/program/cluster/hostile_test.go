@@ -71,6 +71,7 @@ var routes = []route{
 	{"DELETE", "/v1/contracts/nobody/shares/lyon", "", false},
 	{"GET", "/v1/denials", "", false},
 	{"GET", "/v1/search", "", false},
+	{"POST", "/v1/search", `{"q": "nobody"}`, false},
 	{"GET", "/v1/person", "", false},
 	{"POST", "/v1/people/search", `{"who": "nobody"}`, false},
 	{"POST", "/v1/people/block", `{"who": "nobody"}`, false},

@@ -62,6 +62,15 @@ function follow() {
 document.addEventListener("visibilitychange", follow);
 follow();
 
+// A filter's text gets into the URL, so a license key or token that is pasted there goes to the search instead.
+document.querySelector("form.filter")?.addEventListener("input", event => {
+  const field = /** @type {HTMLInputElement} */ (event.target), search = /** @type {HTMLInputElement} */ (byId("q"));
+  if (!search || !/^\W*((\w{6}\W*){8}|licet_\d+_\w+\W*)$/.test(field.value)) return;
+  event.stopPropagation();
+  [search.value, field.value] = [field.value, ""];
+  search.form.submit();
+}, true);
+
 for (const form of document.querySelectorAll("form[data-typing]")) {
   let typing;
   form.addEventListener("input", () => {

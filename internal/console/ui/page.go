@@ -169,8 +169,8 @@ type Frame struct {
 	// Guide is the URL of the part of the manual that explains the page.
 	Guide string
 	// Search is true if the user may search.
-	Search     bool
-	SearchTerm string
+	Search                 bool
+	SearchTerm, SearchHint string
 	// Index is the log index of the state that the page shows. A live page refreshes after a later change.
 	Index uint64
 	// Style is set for a page that is saved as a file.

@@ -88,6 +88,27 @@ func (req *Request) HostsCustomers() bool {
 	return err == nil && len(resp.Value.Customers) > 0
 }
 
+// RequestMoreLink returns the button that asks a contract's vendor for more, with further parameters for its form. A
+// user who hosts the contract's customer is that vendor, and gets none.
+func (req *Request) RequestMoreLink(contract string, parameters ...string) []ui.Link {
+	if req.HasRight(roles.MayRead) {
+		if x, err := req.ReadContract(contract); err == nil && x.CustomerID != "" {
+			return nil
+		}
+	}
+	query := ui.QueryString(append([]string{"contract", contract}, parameters...)...)
+	return req.LinkIf(roles.MayOpenRequests, "Request more", "/new/request"+query)
+}
+
+// PersonCellAt is PersonCell for a user of a hosted customer, who is not their namesake at another. customer may be "".
+func (req *Request) PersonCellAt(name, customer string) ui.Cell {
+	cell := req.PersonCell(name)
+	if cell.URL != "" && customer != "" && req.HasRight(roles.MayRead) {
+		cell.URL += ui.QueryString("customer", customer)
+	}
+	return cell
+}
+
 // connectionFile returns a file with a token, the cluster's addresses and its CA. It returns nil for an empty token.
 func (req *Request) connectionFile(token string) *ui.Download {
 	if token == "" {

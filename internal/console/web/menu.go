@@ -18,13 +18,13 @@ type menuEntry []ui.Link
 
 // mainMenu lists the entries. It must fit on one line of a laptop's screen, so a new page is usually a tab.
 var mainMenu = []menuEntry{
+	{{Text: "Customers", URL: CustomersPath}},
 	{{Text: "Products", URL: "/products"}},
 	{{Text: "Pools", URL: "/pools"}},
 	{{Text: "People", URL: "/people"}, {Text: "Seats", URL: "/seats"}, {Text: "Groups", URL: "/groups"}},
 	{{Text: "Instances", URL: "/instances"}},
 	{
 		{Text: "Contracts", URL: "/contracts"},
-		{Text: "Customers", URL: CustomersPath},
 		{Text: "Requests", URL: "/requests"},
 		{Text: "Vendors", URL: "/vendors"},
 	},
@@ -136,6 +136,8 @@ var Guides = map[string]string{ //nolint:gosec // G101: these are the names of p
 	"/free":      "console#the-page-for-users",
 	"/audit":     "pools#find-out-who-changed-something",
 	"/customers": "hosting",
+
+	"/customers/{customer}": "reference/customers#support",
 
 	"/contracts":                   "pools#load-the-contract",
 	"/contracts/{contract}":        "pools#renew-a-contract-or-buy-more-seats",

@@ -295,6 +295,10 @@ func (req *Request) Render(page *ui.Page) {
 	}
 	frame.Menu, frame.Tabs = req.Menu()
 	frame.Search = req.CanOpen("/search")
+	frame.SearchHint = "User or product"
+	if slices.ContainsFunc(frame.Menu, func(x ui.Link) bool { return x.URL == CustomersPath }) {
+		frame.SearchHint = "Address, key, order"
+	}
 	if req.HTTP.URL.Path == "/search" {
 		frame.SearchTerm = req.Query.Get("q")
 	}

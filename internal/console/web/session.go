@@ -401,6 +401,9 @@ func SecretPage(req *Request) (*ui.Page, error) {
 		Lead:    "Copy it now. It won't be shown again.",
 		Actions: ui.LinkTo("Back to the list", secret.Back),
 	}
+	if strings.HasPrefix(secret.Back, CustomersPath+"/") {
+		page.Actions[0].Text = "Back to the customer"
+	}
 	if secret.Back == "/" {
 		// The user came from the overview's getting-started steps.
 		page.Lead = "Download the connection file now. You won't be able to download it again."

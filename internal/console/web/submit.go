@@ -33,7 +33,9 @@ func (req *Request) ServeForm(form *ui.Form) (*ui.Page, error) {
 	form.ID = rand.Text()
 	form.AddRevisionFields()
 	if req.HTTP.Method != http.MethodPost {
-		return page, req.openForm(page, form)
+		err := req.openForm(page, form)
+		page.Lead = form.Lead // the dry run may have changed it
+		return page, err
 	}
 	release, err := req.limitFormMemory(form)
 	if err != nil {

@@ -250,7 +250,7 @@ var entryTemplates = []entryTemplate{
 	{
 		kind: "create_token", verb: "created/create",
 		object: "a token[ {name}][ with the role {role}]" + theScope +
-			"[, for pools {scope.pools}][, for {scope.user}]",
+			"[, for pools {scope.pools}][, for {scope.user}][, and revoked token {replaces}]",
 	},
 	{
 		kind: "revoke_token", condition: "person",

@@ -185,7 +185,7 @@ type Pattern struct {
 
 // PatternOf returns the pattern for what somebody typed.
 func PatternOf(typed string) Pattern {
-	text := foldForSearch(Person(typed))
+	text := Fold(typed)
 	return Pattern{text, strings.Fields(text)}
 }
 
@@ -218,6 +218,9 @@ func (p Pattern) Rank(name string) (rank int, found bool) {
 	}
 	return rankOther, true
 }
+
+// Fold returns a text as a Pattern compares it.
+func Fold(typed string) string { return foldForSearch(Person(typed)) }
 
 // foldForSearch converts a text to lower case, and removes its accents.
 func foldForSearch(text string) string {

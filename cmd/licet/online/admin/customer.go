@@ -38,9 +38,10 @@ func Customer() *cli.Command {
 				"requests for more seats, which `licet contract request list` shows.",
 		}.Command(),
 		command.Verb{
-			Name: "show", Usage: "show a customer", Args: customerArg, Flags: command.ViewFlags(), Run: customerShow,
-			BriefInPipes: true,
-			About:        "CUSTOMER is the customer's current name or its id, which is the name in its first contract.",
+			Name: "show", Usage: "show whether a customer can work, and their licenses, keys and computers",
+			Args: customerArg, Flags: command.ViewFlags(), Run: customerShow, BriefInPipes: true,
+			About: "CUSTOMER is the customer's current name or its id, which is the name in its first contract.\n" +
+				"It can also be their e-mail address, a license key, an order's reference or a computer's host name.",
 		}.Command(),
 		customerUpdateVerb().Command(),
 		command.Verb{
@@ -109,15 +110,6 @@ func customerList(s *command.Session) error {
 	}
 	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.CustomerList) {
 		command.PrintList(p, noun.CustomerColumns(), list.Customers)
-	})
-}
-
-func customerShow(s *command.Session) error {
-	query := command.Query1(s, (*client.Client).Customer, s.Args[0])
-	return query.Print(func(p *command.Page, customer apiv1.Customer) {
-		// Only the scripts that read `licet customer list` rely on the older labels, such as "refusals" for "denials".
-		p.Wide = true
-		p.Fields(noun.CustomerColumns().Details(customer)...)
 	})
 }
 

@@ -47,6 +47,7 @@ func tokenCreateVerb() command.Verb {
 				"write the addresses, CA certificate and token to the connection `FILE`, which only you can read"),
 			oneLineFlag(),
 			licenseKeyFlag(),
+			&cli.Uint64Flag{Name: "replaces", Usage: "revoke the customer's key `NUMBER` in the same step"},
 			command.StringFlag("proxy",
 				"with --connection: make desktops use the proxy at `URL`, or none with \"direct\""),
 			tokenOutFlag())...),
@@ -146,6 +147,7 @@ func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err err
 		SellsTo:    s.StringSlice("sells-to"),
 		Person:     s.String("person"),
 		LicenseKey: s.Bool("license-key"),
+		Replaces:   s.Uint64("replaces"),
 		MaxLeases:  command.IfSet(s, "max-leases", s.Uint64),
 		MaxTickets: command.IfSet(s, "max-tickets", s.Uint64),
 	}

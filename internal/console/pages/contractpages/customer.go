@@ -1,10 +1,8 @@
 package contractpages
 
 import (
-	"cmp"
 	"context"
 	"io"
-	"slices"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -113,35 +111,6 @@ func dueDateCell(req *web.Request, customer apiv1.Customer) any {
 	return cell
 }
 
-// CustomerPage shows a hosted customer.
-func CustomerPage(req *web.Request, customer apiv1.Customer) (*ui.Page, error) {
-	page := &ui.Page{
-		Title:   customer.Name,
-		Badges:  ui.Cell{Text: customer.State}.AsBadge().Badges,
-		Actions: customerActions(req, customer),
-		Live:    true,
-	}
-	if customer.State == apiv1.CustomerSuspended {
-		page.AddNote("warn", nil, "Suspended since %s. %s", req.FormatTimeOr(customer.StateSince, ""),
-			noun.ContactNote(customer))
-	}
-	page.AddTile(noun.FormatValue(customer.Used)+" of "+noun.FormatValue(customer.Seats), "seats in use")
-	if customer.Accounts > 0 {
-		page.AddTile(noun.FormatValue(customer.Active)+" of "+noun.FormatValue(customer.Accounts), "named users active")
-	}
-	page.AddTile(noun.FormatValue(customer.Refusals), "denials in 30 days")
-	facts := page.AddTable("Details", "")
-	facts.AddFact("Id", customer.ID)
-	facts.AddFact("Contact address", customer.ContactAddress)
-	facts.AddFact("Login domain", customer.LoginDomain)
-	fewerSeats := "hidden"
-	if customer.RecommendFewerSeats {
-		fewerSeats = "allowed"
-	}
-	facts.AddFact("Recommendations to give up seats", fewerSeats)
-	return page, addCustomerTables(req, page, customer)
-}
-
 func customerActions(req *web.Request, customer apiv1.Customer) []ui.Link {
 	linkIf := func(right roles.Right, text, verb string) []ui.Link {
 		return req.LinkIf(right, text, ui.Path("customers", customer.ID, verb))
@@ -155,31 +124,6 @@ func customerActions(req *web.Request, customer apiv1.Customer) []ui.Link {
 		actions = append(actions, linkIf(roles.MaySell, "Resume", "resume")...)
 	}
 	return append(actions, linkIf(roles.MayAdminister, "Remove", "remove")...)
-}
-
-// addCustomerTables lists a customer's contracts with their pools, and its open requests.
-func addCustomerTables(req *web.Request, page *ui.Page, customer apiv1.Customer) error {
-	pools, poolsErr := req.AllPools(client.OfCustomer(customer.ID))
-	contracts, err := req.AllContracts(client.OfCustomer(customer.ID))
-	if err := cmp.Or(poolsErr, err); err != nil {
-		return err
-	}
-
-	table := page.AddTable("Contracts", "The customer has no contract.", "Contract", "Valid until", "Pools")
-	for _, contract := range contracts {
-		name := ui.NameCell("contracts", contract.ID)
-		if contract.TrialDays > 0 {
-			name.Text += " (trial)"
-		}
-		var poolLinks ui.Cell
-		for _, pool := range pools {
-			if pool.Definition.Contract == contract.ID || slices.Contains(pool.Definition.MoreContracts, contract.ID) {
-				poolLinks.AddLink(pool.Definition.Name, ui.Path("pools", pool.Definition.Name))
-			}
-		}
-		table.AddRow(name, humanize.LastDay(contract.Expiry), poolLinks)
-	}
-	return addOpenRequests(req, page, contracts)
 }
 
 // addOpenRequests adds a table of the open license requests of some contracts, if there are any.

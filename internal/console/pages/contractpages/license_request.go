@@ -24,8 +24,9 @@ func RequestsPage(req *web.Request) (*ui.Page, error) {
 	if isVendor(req) {
 		page.Title = "Requests from customers"
 		page.Lead = "To grant a request, sign a revision of its contract that lists the request's number under answers."
+	} else {
+		page.Actions = req.LinkIf(roles.MayOpenRequests, "Request more", "/new/request")
 	}
-	page.Actions = req.LinkIf(roles.MayOpenRequests, "Request more", "/new/request")
 	contract, err := instanceContract(req)
 	if err != nil {
 		return nil, err

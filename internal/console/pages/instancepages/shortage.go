@@ -75,9 +75,10 @@ func noteAreaShortage(
 		actions = req.LinksIf(roles.MayManageInstances, button)
 	}
 	if len(actions) == 0 || contractHidden {
-		requestURL := "/new/request" + ui.QueryString("contract", instance.Contract, "area", area.Name)
-		requestLink := ui.Link{Text: "Request more", URL: requestURL, Subject: area.Name}
-		actions = append(actions, req.LinksIf(roles.MayOpenRequests, requestLink)...)
+		for _, link := range req.RequestMoreLink(instance.Contract, "area", area.Name) {
+			link.Subject = area.Name
+			actions = append(actions, link)
+		}
 	}
 	level := "warn"
 	if area.Waiting > 0 {

@@ -30,6 +30,8 @@ type personView struct {
 	apiv1.PersonSummary
 	page        *ui.Page
 	viewingSelf bool
+	// customer is the hosted customer to which the user has limited the page, or "".
+	customer string
 }
 
 // address chooses between the words for the person themselves and those for somebody else who views their page.
@@ -48,6 +50,7 @@ func PersonPage(req *web.Request) (*ui.Page, error) {
 // buildPersonPage builds the page about a person. With the parameter "before", it shows only older history.
 func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
 	view := &personView{Narrator: wording.NewNarrator(req), viewingSelf: req.IsSelf(name)}
+	view.customer = selectCustomer(req)
 	query := client.PersonQuery{Name: name, Before: req.QueryNumber("before")}
 	form := &ui.Form{Button: view.address("Would I get a seat?", "Would they get a seat?")}
 	product := form.AddText("product", "Product", &query.Product)
@@ -62,7 +65,13 @@ func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
 	if err != nil {
 		return nil, err
 	}
+	if len(summary.Customers) > 1 && isUndecided(req, name) {
+		return customerChoice(req, summary.Name, summary.Customers), nil
+	}
 	view.PersonSummary = summary
+	if req.Query.Has("customer") {
+		form.AddField("hidden", "customer", "", view.customer, nil)
+	}
 	product.Options = view.Products
 
 	showsPresent := query.Before == 0
@@ -83,7 +92,8 @@ func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
 	if view.BlockedFrom != nil && view.BlockedAs == "" {
 		view.page.AddNote("warn", nil, "The access of %s ends on %s.", view.Name, req.FormatTime(*view.BlockedFrom))
 	}
-	rename := view.LinkIf(roles.MayBlockPeople, "Rename", ui.PersonPath(view.Name)+"/rename")
+	view.noteCustomers()
+	rename := view.LinkIf(roles.MayBlockPeople, "Rename", ui.PersonPath(view.Name)+"/rename"+customerQuery(view.customer))
 	view.page.Actions = append(view.blockButtons(), rename...)
 	last := view.page.Sections[len(view.page.Sections)-1]
 	last.Actions = append(last.Actions, view.adminLinks()...)
@@ -91,12 +101,12 @@ func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
 }
 
 func (v *personView) adminLinks() []ui.Link {
-	base := ui.PersonPath(v.Name)
+	base, query := ui.PersonPath(v.Name), customerQuery(v.customer)
 	return slices.Concat(
 		v.LinkIf(roles.MayRead, "View in the audit trail", "/audit"+ui.QueryString("user", v.Name)),
-		v.LinkIf(roles.MayReadPeople, "Download personal data", base+"/stored"),
+		v.LinkIf(roles.MayReadPeople, "Download personal data", base+"/stored"+query),
 		v.LinkIf(roles.MayAdminister, "Assign a role", "/new/role"+ui.QueryString("person", v.Name)),
-		v.LinkIf(roles.MayForget, "Erase personal data", base+"/forget"))
+		v.LinkIf(roles.MayForget, "Erase personal data", base+"/forget"+query))
 }
 
 // CountSeats says how many seats a person has. If sessions may share seats, it counts sessions, because a lease
@@ -230,6 +240,7 @@ func (v *personView) addAccountsAndGroups() {
 // DownloadPerson streams the same data as `licet person show --out`.
 func DownloadPerson(req *web.Request) (*ui.Page, error) {
 	req.ExtendDeadline(web.ReportTimeout)
+	selectCustomer(req)
 	return req.StreamFile("person.json", func(w io.Writer) (*client.Answer[struct{}], error) {
 		return req.Client.Person(req.Ctx, req.HTTP.PathValue("name"), w, web.LocalRead)
 	})
@@ -365,7 +376,7 @@ func RenameForm(req *web.Request) (*ui.Form, error) {
 		if err != nil {
 			return nil, err
 		}
-		form.SuccessURL = ui.PersonPath(resp.Value.NewName)
+		form.SuccessURL = ui.PersonPath(resp.Value.NewName) + customerQuery(req.Query.Get("customer"))
 		noun.RenameEffects(resp.Value, func(verb, what string) {
 			lines = append(lines, "licet will "+verb+" "+what+".")
 		})
@@ -382,7 +393,12 @@ func RenameForm(req *web.Request) (*ui.Form, error) {
 // Nobody gets the buttons on their own page.
 func (v *personView) blockButtons() []ui.Link {
 	link := func(text, name, action string) []ui.Link {
-		return v.LinkIf(roles.MayBlockPeople, text, ui.PersonPath(name)+action)
+		query := customerQuery(v.customer)
+		changesBlock := action != "/block" && (v.BlockedAs != "" || v.BlockedFrom != nil)
+		if changesBlock && len(v.Customers)+len(v.customer) > 0 {
+			query = ui.QueryString("customer", v.BlockCustomer)
+		}
+		return v.LinkIf(roles.MayBlockPeople, text, ui.PersonPath(name)+action+query)
 	}
 	switch {
 	case v.viewingSelf:
@@ -406,7 +422,7 @@ func addBlockedTable(req *web.Request, page *ui.Page) {
 	web.FillTable(req, table, "blocked", func(after string, _ int) (string, error) {
 		list, err := web.Read(req, req.Client.Blocks, after)
 		for _, block := range list.Blocks {
-			*req.AddRow(table, noun.BlockColumns.Values(block)) = req.PersonCell(block.Name)
+			*req.AddRow(table, noun.BlockColumns.Values(block)) = req.PersonCellAt(block.Name, block.Customer)
 		}
 		return list.Next, err
 	})
@@ -452,8 +468,8 @@ func describeErasure(name string, erasure apiv1.PersonForgotten) []string {
 	}
 	lines := []string{"The name " + name + " will be erased from the audit trail and the reports.", records}
 	if len(erasure.Customers) > 0 {
-		lines = append(lines, noun.SameNameWarning(erasure.Customers)+" To erase the data at only one customer, "+
-			"ask that customer's administrator, or use licet person forget with --customer.")
+		lines = append(lines, noun.SameNameWarning(erasure.Customers)+
+			" To erase the data at only one customer, open this form from that customer's user.")
 	}
 	if len(erasure.AlsoErased) > 0 {
 		lines = append(lines, "Their former names, hosts and tokens will also be erased: "+
@@ -478,7 +494,8 @@ func erasedPage(req *web.Request, erasure apiv1.PersonForgotten) *ui.Page {
 			"Exports and copies of the audit trail still contain the name.",
 	}
 	eraseLink := func(name string) []ui.Link {
-		return []ui.Link{{Text: "Erase this name too", URL: ui.Path("people", name, "forget"), Subject: name}}
+		target := ui.Path("people", name, "forget") + customerQuery(req.Query.Get("customer"))
+		return []ui.Link{{Text: "Erase this name too", URL: target, Subject: name}}
 	}
 	for _, name := range erasure.OtherNames {
 		page.AddNote("warn", eraseLink(name), "Their user records also contained the name %s. "+

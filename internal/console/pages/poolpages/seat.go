@@ -256,6 +256,9 @@ func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
 	form := ui.NewConfirmation("Revoke the seat of "+lease.User+"?", "Revoke the seat", "/seats")
 	if req.Query.Get("back") == "person" { // the user came from a person's page
 		form.Back = ui.PersonPath(lease.User)
+	} else if customer := req.Query.Get("customer"); customer != "" {
+		form.Back = ui.Path("customers", customer)
+		form.Title, form.Button = "Free the seat of "+lease.Client+"?", "Free the seat"
 	} else if req.HasRight(roles.MayReadPool) {
 		form.Back = ui.Path("pools", lease.Pool)
 	}
@@ -264,6 +267,9 @@ func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
 
 	form.DryRun = func(ctx context.Context) ([]string, error) {
 		ended, err := web.Value(req.Client.Revoke(ctx, lease.ID, reason))
+		if client.CodeOf(err) == apiv1.CodeBorrowNotReturnable && strings.Contains(ui.AsAPIError(err).Next, "`") {
+			form.Lead = ui.AsAPIError(err).Next // the vendor's command, which an error message would leave out
+		}
 		return describeRevocation(req, lease, ended), err
 	}
 	form.Apply = func(ctx context.Context) (string, error) {

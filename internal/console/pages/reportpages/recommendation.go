@@ -279,8 +279,7 @@ func requestMoreLink(req *web.Request, page *ui.Page, product *productInfo) []ui
 	if product.recommendation.SeatsToBuy > 0 {
 		seats = fmt.Sprint(product.recommendation.SeatsToBuy)
 	}
-	query := ui.QueryString("contract", contract, "product", product.purchasedProduct(), "seats", seats)
-	return req.LinkIf(roles.MayOpenRequests, "Request more", "/new/request"+query)
+	return req.RequestMoreLink(contract, "product", product.purchasedProduct(), "seats", seats)
 }
 
 // SummariseRecommendations says what following the recommendations saves or costs, and adds one note for each kind.

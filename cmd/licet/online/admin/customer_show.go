@@ -1,0 +1,95 @@
+package admin
+
+import (
+	"strings"
+	"time"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/connection"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+)
+
+func customerShow(s *command.Session) error {
+	answer, err := lookUpCustomer(s, s.Args[0])
+	if err != nil {
+		return err
+	}
+	return command.PrintAnswer(s, answer, showCustomer)
+}
+
+// lookUpCustomer reads the customer who has a name, or else the only one whom the search finds by exactly that text.
+func lookUpCustomer(s *command.Session, text string) (*client.Answer[apiv1.Customer], error) {
+	// A key must get neither into a URL nor into an error message.
+	var notFound error = command.Failf(command.ExitNotFound,
+		"Check that the key is from this cluster, and that you may list tokens.", "no customer has this key")
+	if _, _, isKey := connection.ParseCredential(text); !isKey {
+		answer, err := command.Query1(s, (*client.Client).Customer, text).Send()
+		if client.CodeOf(err) != apiv1.CodeCustomerNotFound {
+			return answer, err
+		}
+		notFound = err
+	}
+
+	found, err := command.Query1(s, (*client.Client).Find, text).Send()
+	if err != nil {
+		return nil, err
+	}
+	var ids []string
+	for _, x := range found.Value.Customers {
+		if x.Exact {
+			ids = append(ids, x.ID)
+		}
+	}
+
+	switch len(ids) {
+	case 0:
+		return nil, notFound
+	case 1:
+		return command.Query1(s, (*client.Client).Customer, ids[0]).Send()
+	}
+	return nil, s.Usagef("%q could mean the customers %s", text, humanize.AbbreviateList(ids))
+}
+
+// showCustomer prints what the console's page about the customer shows. Scripts get their fields first.
+func showCustomer(p *command.Page, customer apiv1.Customer) {
+	// Only the scripts that read `licet customer list` rely on the older labels, such as "refusals" for "denials".
+	p.Wide = true
+	details := customer.Details
+	if details == nil || !p.AtTerminal() { // licet 0.8.0 sends no details
+		p.Fields(noun.CustomerColumns().Details(customer)...)
+	}
+	if details == nil {
+		return
+	}
+
+	p.Gap()
+	p.SafeLine("%s", strings.Join(append([]string{details.Summary}, details.Problems...), " "))
+	showList(p, noun.LicenseColumns(), noun.LicensesOf(details))
+	showList(p, noun.ComputerColumns(), details.Leases)
+	showList(p, noun.AttemptColumns(), noun.AttemptsOf(details))
+	showList(p, noun.KeyColumns(), details.Keys)
+	showList(p, noun.OrderColumns(), noun.OrdersOf(details))
+	if details.More {
+		p.Paragraph("`licet lease list` and `licet denials` have the remaining seats and denials.")
+	}
+	if !p.AtTerminal() {
+		return
+	}
+
+	p.Gap()
+	p.Fields(noun.CustomerColumns().Details(customer)...)
+	for _, x := range noun.SigningTasksOf(customer, time.Now()) {
+		p.Gap()
+		p.SafeLine("%s:\n  %s", x.Task, x.Command)
+	}
+}
+
+func showList[T any](p *command.Page, columns noun.Table[T], items []T) {
+	if len(items) > 0 {
+		p.Gap()
+		command.PrintList(p, columns, items)
+	}
+}

@@ -1,0 +1,96 @@
+package peoplepages
+
+import (
+	"slices"
+
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/person"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/console/web"
+)
+
+// The same login is a different person at each hosted customer (rule M7). The parameter "customer" says which one a
+// page or form is about. If it is empty, the user has chosen all of them.
+
+// selectCustomer makes the API calls about people apply to the customer in the query, and returns that customer.
+func selectCustomer(req *web.Request) string {
+	customer := req.Query.Get("customer")
+	req.Ctx = client.WithCustomer(req.Ctx, customer)
+	return customer
+}
+
+// isUndecided reports whether a name may mean different people, of whom the user has chosen none.
+func isUndecided(req *web.Request, name string) bool {
+	return !req.Query.Has("customer") && !person.IsAddress(name) && req.HasRight(roles.MayRead)
+}
+
+// customerChoice asks which customer's person is meant.
+func customerChoice(req *web.Request, name string, customers []string) *ui.Page {
+	page := &ui.Page{
+		Title:  "Which customer's " + name + " do you mean?",
+		Lead:   "The same login is a different person at each customer.",
+		Filter: &ui.Form{Button: "Continue"},
+	}
+	page.Filter.AddText("customer", "Customer", new(string))
+
+	table := page.AddTable("Customers who have used this login recently", "", "Customer")
+	for _, id := range customers {
+		table.AddRow(ui.Cell{Text: id, URL: req.URLWith("customer", id)})
+	}
+	table.Actions = ui.LinkTo("The whole cluster", req.HTTP.URL.EscapedPath()+"?customer=")
+	return page
+}
+
+// AtCustomer makes a form about a person apply to one hosted customer. If any has a user with that login, it first asks
+// which is meant.
+func AtCustomer(build func(*web.Request) (*ui.Form, error)) func(*web.Request) (*ui.Form, error) {
+	return func(req *web.Request) (*ui.Form, error) {
+		if name := req.HTTP.PathValue("name"); isUndecided(req, name) && req.HostsCustomers() {
+			summary, err := web.Read(req, req.Client.PersonSummary, client.PersonQuery{Name: name})
+			if err != nil {
+				return nil, err
+			}
+			if len(summary.Customers) > 0 {
+				req.Render(customerChoice(req, name, summary.Customers))
+				return nil, nil
+			}
+		}
+
+		customer := selectCustomer(req)
+		form, err := build(req)
+		if err == nil && customer != "" {
+			form.Lead = "This applies only to customer " + customer + ". " + form.Lead
+			form.Back += customerQuery(customer)
+		}
+		return form, err
+	}
+}
+
+// customerQuery returns the query that selects a customer, or "" for none.
+func customerQuery(customer string) string {
+	if customer == "" {
+		return ""
+	}
+	return ui.QueryString("customer", customer)
+}
+
+// noteCustomers says whose user the person is.
+func (v *personView) noteCustomers() {
+	var links ui.Cell
+	for _, id := range v.Customers {
+		links.AddLink(id, ui.Path("customers", id))
+	}
+	if v.customer != "" && len(v.Customers) == 0 {
+		links.AddLink(v.customer, ui.Path("customers", v.customer))
+	}
+	if len(links.Parts) == 0 {
+		return
+	}
+
+	note := ui.Note{Level: "ok", Text: "A user at ", Parts: slices.Concat(links.Parts, ui.PlainPhrase("."))}
+	if v.customer != "" && v.HasRight(roles.MayRead) {
+		note.Actions = ui.LinkTo("View this name at all customers", ui.PersonPath(v.Name)+"?customer=")
+	}
+	v.page.Notes = append(v.page.Notes, note)
+}
