@@ -66,7 +66,7 @@ help: ## list the targets
 run: build ## build licet and start three nodes on this machine; Ctrl-C stops them
 	@./licet dev $(DEVFLAGS)
 
-demo: build ## start three nodes with a company of 150 people and a year of its history; Ctrl-C stops them
+demo: build ## start three nodes with a company of 150 people and a year of its history, or with DEVFLAGS=--vendor a vendor with buyers; Ctrl-C stops them
 	@go build -o $(BIN)/demo ./e2e/company/demo && $(BIN)/demo $(DEVFLAGS)
 
 build: ## build ./licet, one static file

@@ -1,5 +1,6 @@
 // Command demo is `make demo`. It runs `licet dev` on a cluster with a small company and a year of
-// its history. Each run begins anew, so that the history reaches up to the present.
+// its history. Each run begins anew, so that the history reaches up to the present. With -vendor, the cluster has a
+// vendor's buyers instead.
 package main
 
 import (
@@ -31,6 +32,7 @@ var (
 	program = flag.String("licet", "./licet", "the `PROGRAM` that runs the nodes")
 	dir     = flag.String("dir", "licet-demo", "`DIRECTORY` for the cluster's data")
 	port    = flag.Int("base-port", 7001, "first `PORT`, as for licet dev")
+	vendor  = flag.Bool("vendor", false, "show a vendor with buyers, instead of a company")
 )
 
 // welcome takes these arguments: 1 people, 2 pools, 3 the port, 4 the token, 5 the data directory, 6 the program.
@@ -74,6 +76,9 @@ func run() error {
 	}
 	if err := protectCluster(); err != nil {
 		return err
+	}
+	if *vendor {
+		return runVendor()
 	}
 	fmt.Println("Simulating a year of a company's work…")
 	if err := fillCluster(); err != nil {
