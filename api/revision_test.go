@@ -68,6 +68,9 @@ func TestEveryReplacementCanNameItsRevision(t *testing.T) {
 			if op.OperationID == "putGroup" || op.OperationID == "limitToken" {
 				mine.path = theirs.path
 			}
+			if op.OperationID == "configure" {
+				mine.body = `{"define":{}}` // the sample's pool exceeds the quota
+			}
 			read := f.revisionAt(theirs.read)
 			f.do(request{method: theirs.method, path: theirs.path, body: theirs.body}).want(200)
 			now := f.revisionAt(theirs.read)
