@@ -42,18 +42,9 @@ func (s *service) configure(c *call) (any, error) {
 	if err := r.read(); err != nil {
 		return nil, err
 	}
-	err := s.requireSupport(c, rules.ConfigurationsApplyAtOnce, "applying a configuration", "use the single commands")
+	err := r.checkSupport()
 	if err != nil {
 		return nil, err
-	}
-	if r.command.Sequence != 0 || r.command.ResetSource != "" || c.expectedRevision != 0 {
-		err := s.requireSupport(c, rules.FilesAreRemembered, "a sequence or If-Match here", "leave it out")
-		if err != nil {
-			return nil, err
-		}
-	}
-	if c.customer != "" && c.expectedRevision != 0 {
-		return nil, problems.Forbidden(c.principal, "the configuration's revision is not a hosted customer's")
 	}
 
 	if c.pinnedView, err = s.leaderView(c); err != nil {
@@ -76,6 +67,18 @@ func (s *service) configure(c *call) (any, error) {
 		return nil, withFieldOfHint(problems.From(err))
 	}
 	return r.describe(outcome)
+}
+
+// checkSupport rejects what the cluster can't do yet, or doesn't do for the caller.
+func (r *changeReader) checkSupport() error {
+	c := r.call
+	switch {
+	case c.customer != "" && c.expectedRevision != 0:
+		return problems.Forbidden(c.principal, "the configuration's revision is not a hosted customer's")
+	case r.command.Sequence != 0 || r.command.ResetSource != "" || c.expectedRevision != 0:
+		return r.requireSupport(c, rules.FilesAreRemembered, "a sequence or If-Match here", "leave it out")
+	}
+	return r.requireSupport(c, rules.ConfigurationsApplyAtOnce, "applying a configuration", "use the single commands")
 }
 
 // withFieldOfHint adds the fact "field", by which a client finds the line of a file. A hint begins with a field's path.

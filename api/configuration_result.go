@@ -83,7 +83,12 @@ func (d *changeDescriber) describeObject(x *fsmpb.ConfiguredObject) apiv1.Object
 		change.LastUsed = convert.OptionalTime(d.before.LastUsedMs(change.Object.Name))
 	}
 	change.HandChanges = convert.List(x.HandChanges, d.convertHandChange)
+	d.describeSteps(x, &change)
+	return change
+}
 
+// describeSteps adds the fields and the warnings of an object's steps.
+func (d *changeDescriber) describeSteps(x *fsmpb.ConfiguredObject, change *apiv1.ObjectChange) {
 	for _, row := range x.Rows {
 		step := d.outcomeOf(row, change.Object.Name)
 		if step == nil {
@@ -105,7 +110,6 @@ func (d *changeDescriber) describeObject(x *fsmpb.ConfiguredObject) apiv1.Object
 		change.Fields = d.replacedFields(x)
 	}
 	change.Warnings = slices.Compact(change.Warnings)
-	return change
 }
 
 func (d *changeDescriber) convertHandChange(x *fsmpb.HandChange) apiv1.HandChange {

@@ -57,10 +57,8 @@ func (v *View) Authorise(p roles.Principal, body *fsmpb.Body) (AuthResult, strin
 	if v.outlivesCaller(p.ExpiryMs, body) {
 		return Denied, "a token that expires can't export a private key, or make another token outlive it"
 	}
-	if lift := body.GetLimitToken(); lift.GetNeverExpires() && !p.IsFullOperator() {
-		if token := v.Token(lift.Token); token == nil || token.IsKey() {
-			return Denied, "only an operator can lift the expiry of a buyer's key, or of a token that doesn't exist"
-		}
+	if v.liftsKeyExpiry(body.GetLimitToken()) && !p.IsFullOperator() {
+		return Denied, "only an operator can lift the expiry of a buyer's key, or of a token that doesn't exist"
 	}
 	// The token of a vendor's online shop may send the commands that fulfil an order (rule M10).
 	if p.Scope.Only == roles.OnlyShop && shopMaySend(body) {
@@ -123,6 +121,11 @@ func (v *View) authoriseQueues(p roles.Principal, id uint64) (AuthResult, string
 		return Denied, "the ticket also waits in a pool of a different site or customer"
 	}
 	return Granted, ""
+}
+
+// liftsKeyExpiry reports whether a command, which may be nil, lifts the expiry of what could be a buyer's key.
+func (v *View) liftsKeyExpiry(cmd *fsmpb.LimitToken) bool {
+	return cmd.GetNeverExpires() && (v.Token(cmd.Token) == nil || v.Token(cmd.Token).IsKey())
 }
 
 // outlivesCaller reports whether a caller whose token expires asks for something that would last longer (rule R1).

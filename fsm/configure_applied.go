@@ -65,11 +65,7 @@ func (t *tables) objectRevision(key objectKey) uint64 {
 	case ObjectPrice:
 		return t.Prices().Get(key.name)
 	case ObjectGroup:
-		if g := t.FindGroup("", key.name); g != nil && g.Synced {
-			return 1 // its members are not configuration
-		} else if g != nil {
-			return g.Revision()
-		}
+		return t.groupRevision(key.name)
 	case ObjectQuota:
 		if x, ok := t.ShareTable.Get(store.NameKey(key.contract, key.name)); ok && !t.isHostedContract(x.Contract) {
 			return x.Revision()
@@ -93,6 +89,17 @@ func (t *tables) objectRevision(key objectKey) uint64 {
 }
 
 func (t *tables) isHostedContract(contract string) bool { return t.IsHosted(t.CustomerOf(contract)) }
+
+func (t *tables) groupRevision(name string) uint64 {
+	switch g := t.FindGroup("", name); {
+	case g == nil:
+		return 0
+	case g.Synced:
+		return 1 // its members are not configuration
+	default:
+		return g.Revision()
+	}
+}
 
 func (t *tables) poolRevision(name string) uint64 {
 	p := t.PoolDefinition(name)
@@ -249,10 +256,10 @@ func (t *tables) appliedRevisions(body *fsmpb.Body) (list []watchedObject) {
 func (s *State) noteHandChanges(watched []watchedObject, o *fsmpb.Outcome) {
 	for _, x := range watched {
 		key, changes := keyOf(x.Object), slices.Clone(x.HandChanges)
-		switch revision := s.objectRevision(key); {
-		case revision == x.before:
+		switch s.objectRevision(key) {
+		case x.before:
 			continue
-		case revision == x.Revision: // the object is as the files left it
+		case x.Revision: // the object is as the files left it
 			changes = nil
 		default:
 			if len(changes) == maxHandChanges {

@@ -43,6 +43,21 @@ func (c *configurer) pairTokens() {
 		}
 	}
 	candidates = lists.SortedSet(candidates)
+	matched := c.pairEqualTokens(candidates)
+
+	others := map[string][]uint64{}
+	for _, id := range slices.DeleteFunc(candidates, func(id uint64) bool { return matched[id] }) {
+		others[c.Token(id).Name] = append(others[c.Token(id).Name], id)
+	}
+	for i, x := range c.cmd.Tokens {
+		if ids := others[x.Token.GetName()]; x.Id == 0 && c.pairs[i].equal == nil && len(ids) > 0 {
+			c.pairs[i].id, others[x.Token.GetName()] = ids[len(ids)-1], ids[:len(ids)-1]
+		}
+	}
+}
+
+// pairEqualTokens finds the candidates that are equal to each definition, and returns them all.
+func (c *configurer) pairEqualTokens(candidates []uint64) map[uint64]bool {
 	byDefinition := map[string][]uint64{}
 	for _, id := range candidates {
 		// A token goes on listing a pool that was deleted, which its definition may leave out.
@@ -72,16 +87,7 @@ func (c *configurer) pairTokens() {
 			matched[id] = true
 		}
 	}
-
-	others := map[string][]uint64{}
-	for _, id := range slices.DeleteFunc(candidates, func(id uint64) bool { return matched[id] }) {
-		others[c.Token(id).Name] = append(others[c.Token(id).Name], id)
-	}
-	for i, x := range c.cmd.Tokens {
-		if ids := others[x.Token.GetName()]; x.Id == 0 && c.pairs[i].equal == nil && len(ids) > 0 {
-			c.pairs[i].id, others[x.Token.GetName()] = ids[len(ids)-1], ids[:len(ids)-1]
-		}
-	}
+	return matched
 }
 
 // definitionOf returns the command that would create a token like this one.

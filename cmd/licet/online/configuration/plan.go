@@ -288,9 +288,7 @@ func (p *plan) explain(err error) error {
 	case e.Code == apiv1.CodeChangedMeanwhile:
 		e.Detail = "Somebody else keeps changing the configuration. Nothing was changed."
 		e.Next = "Run the command again."
-	case e.Code == apiv1.CodeForbidden && p.change.ResetSource != "":
-		e.Next = "Ask an operator to reset the sequence."
-	case e.Code == apiv1.CodeForbidden && p.seesOneSite:
+	case e.Code == apiv1.CodeForbidden && p.seesOneSite && p.change.ResetSource == "":
 		e.Next = "A site operator can change only the pools and instances of their site. Pass only their files with -f."
 	case list == fsm.ObjectUnlisted && 0 < position && position <= len(p.change.Unlisted):
 		e.Detail = "The files lack " + title(p.change.Unlisted[position-1]) + ". " + e.Detail + " Nothing was changed."
