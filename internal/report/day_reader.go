@@ -168,6 +168,15 @@ func (r *dayReader) readDemand(pool, product string) (*replay.Demand, error) {
 		key := supplyKey{pool, record.Pool.Contract, product}
 		demand.GrantedSeats = r.usableSeats(key, record.Pool.Size, r.Until.Add(-time.Millisecond))
 	}
+	if view := r.source.State; view != nil {
+		company := view.CompanyOf(view.CustomerOf(demand.Definition.GetPool().GetContract()))
+		demand.MembersOf = func(name string) *fsmpb.Members {
+			if group := view.FindGroup(company, name); group != nil {
+				return group.Members
+			}
+			return nil
+		}
+	}
 	return demand, err
 }
 

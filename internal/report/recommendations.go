@@ -187,12 +187,16 @@ func (r *reportRun) readProductUsage() ([]*recommend.ProductUsage, error) {
 func (r *reportRun) readUsageOf(seatOrUnit, only string, levels stats.Level) ([]*recommend.ProductUsage, error) {
 	pools := map[poolProduct]*recommend.PoolUsage{}
 	products := map[recommend.ProductKey]*recommend.ProductUsage{}
+	isSold := r.soldBesideOwnUse()
 	addPool := func(hour *stats.Hour) stats.Label {
 		stock := r.unitPools[hour.Pool]
 		if (stock != nil) != (seatOrUnit == "unit") || (stock != nil && !r.asksAboutUnitsOf(stock)) {
 			return stats.Label{}
 		}
 		key := poolProduct{hour.Pool, cmp.Or(stock.GetUnits(), hour.Product)}
+		if isSold(hour.Contract, key.Product) {
+			return stats.Label{}
+		}
 		if pools[key] == nil {
 			pools[key] = recommend.NewPoolUsage(key.Product)
 		}
@@ -232,6 +236,28 @@ func (r *reportRun) readUsageOf(seatOrUnit, only string, levels stats.Level) ([]
 		}
 	}
 	return slices.Collect(maps.Values(products)), nil
+}
+
+// soldBesideOwnUse returns a test for the seats that a hosted customer has of a product that the cluster's owner uses
+// too. The owner can't move or drop those, and doesn't buy them, so the recommendation leaves them out.
+func (r *reportRun) soldBesideOwnUse() func(contract, product string) bool {
+	view := r.source.State
+	if view == nil || r.askedByCustomer() {
+		return func(string, string) bool { return false }
+	}
+
+	own := map[string]bool{}
+	for _, pool := range view.PoolDefinitions() {
+		if view.IsHosted(view.CustomerOf(pool.Contract)) || !r.source.maySee(pool.Pool, r.source.Now) {
+			continue
+		}
+		for _, product := range pool.Products {
+			own[base.ProductKey(contracts.VendorOf(pool.Contract), cmp.Or(pool.Stock.GetUnits(), product.Name))] = true
+		}
+	}
+	return func(contract, product string) bool {
+		return own[base.ProductKey(contracts.VendorOf(contract), product)] && view.IsHosted(view.CustomerOf(contract))
+	}
 }
 
 // asksAboutUnitsOf reports whether the question names no product, a pool's units, or a product that costs some.

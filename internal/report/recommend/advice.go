@@ -68,6 +68,9 @@ func (p *ProductUsage) Recommend(initial Recommendation, until time.Time) Recomm
 	b.Certainty = certaintyLevelNames[b.certainty]
 	b.Why = strings.Join(b.sentences, " ")
 	b.Reason = b.mainReason()
+	if costs := b.describeSettingCosts(); len(costs) > 0 {
+		b.Reason += " " + costs[0]
+	}
 	return b.Recommendation
 }
 
@@ -151,7 +154,7 @@ func (b *builder) isIdleTooBrieflyToDrop() bool { return b.Peak == 0 && b.Days <
 // chooseAdvice picks the most urgent advice that applies.
 func (b *builder) chooseAdvice() {
 	shortPools := b.poolsWhere(func(p *PoolUsage) bool { return p.Shortfall > 0 })
-	blockedPools := b.poolsWhere(func(p *PoolUsage) bool { return p.blockedByRules })
+	crowdedPools := b.poolsWhere((*PoolUsage).productsCompete)
 	fullPools := b.poolsWhere(func(p *PoolUsage) bool { return p.isPolledAndOftenFull(b.until) })
 	unexplained := b.poolsWhere((*PoolUsage).hasUnexplainedDenials)
 	tooFew := poolsWithVerb(shortPools, "has", "have") + " too few " + b.SeatOrUnit + "s"
@@ -171,9 +174,9 @@ func (b *builder) chooseAdvice() {
 		b.setAdvicef(Check, "%s, but you own enough. %s", tooFew, b.describeActions())
 	case len(shortPools) > 0:
 		b.setAdvicef(Move, "%s, but there are enough elsewhere. %s", tooFew, b.describeActions())
-	case len(blockedPools) > 0:
-		b.setAdvicef(Check, "%s settings that make users wait. Change the settings before you buy or drop any %ss.",
-			poolsWithVerb(blockedPools, "has", "have"), b.SeatOrUnit)
+	case len(crowdedPools) > 0:
+		b.setAdvicef(Check, "%s products. Raise the size before you buy or drop any %ss.",
+			poolsWithVerb(crowdedPools, "is too small for its", "are too small for their"), b.SeatOrUnit)
 	case len(unexplained) > 0:
 		b.setAdvicef(Check, "%s checkouts, but licet can't tell how many seats would have prevented that. "+
 			"Check the denials report.", poolsWithVerb(unexplained, "denied", "denied"))

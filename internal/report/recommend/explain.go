@@ -46,11 +46,15 @@ func (b *builder) explain() {
 			b.certainty = LowCertainty
 		}
 		for _, setting := range slices.Sorted(maps.Keys(pool.BlockedBySetting)) {
+			if pool.wasSimulated() && (setting == "reservations" || setting == "low_water") {
+				continue // more seats serve these requests, so the recommendation includes them
+			}
 			b.AddReasonf(MediumCertainty,
 				"The setting %q of pool %s blocked %s, for which the recommendation includes no seats.",
 				setting, pool.Pool, humanize.Plural(pool.BlockedBySetting[setting], "request"))
 		}
 	}
+	b.sentences = append(b.sentences, b.describeSettingCosts()...)
 	if b.UnusedSeats > 0 && b.Price > 0 {
 		b.AddReasonf(HighCertainty, "You pay %s a year for %s that nobody used.",
 			Money(b.UnusedCost, b.Currency), humanize.Plural(b.UnusedSeats, b.SeatOrUnit))
@@ -102,20 +106,17 @@ func (b *builder) explainSimulation(pool *PoolUsage) {
 	definition := pool.Definition.Pool
 	productsShareSeats := len(definition.Products) > 1 && b.SeatOrUnit == "seat"
 	switch {
-	case pool.sizeThatAvoidsBuying > 0:
+	case pool.productsCompete():
 		b.AddReasonf(HighCertainty, "The products in pool %s compete for its seats. "+
 			"Cap each product at the number of seats that it has now, and raise the pool's size to %d.", pool.Pool,
 			pool.sizeThatAvoidsBuying)
 	case pool.CoveredTime < HighCertaintyDays*core.Day && b.Days >= HighCertaintyDays:
 		b.AddReasonf(MediumCertainty, "Pool %s is only %d days old.", pool.Pool, pool.CoveredTime/core.Day)
 	case pool.Shortfall == 0: // the other cases are ways to do without buying
-	case definition.Linger > 0:
-		b.AddReasonf(MediumCertainty, "Seats in pool %s linger after check-in, so a shorter linger time may also help.",
-			pool.Pool)
 	case definition.Shared || productsShareSeats:
 		b.AddReasonf(MediumCertainty, "Pool %s shares its seats with other pools or products, "+
 			"so more seats for them may also help.", pool.Pool)
-	case pool.Simulation.Unserved < minSignificantUnserved && today.Jobs == 0:
+	case max(today.Unserved, today.UnservedUserDays) < minSignificantUnserved && today.Jobs == 0:
 		b.AddReasonf(MediumCertainty, "So few requests for %s went unserved that this may be chance.",
 			pool.displayName())
 	}

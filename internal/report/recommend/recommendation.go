@@ -308,7 +308,7 @@ func (b *builder) reconcileWithContracts() {
 // adjustDropForSpecialCases drops all seats of a product that nobody wants. It drops none if the seats are protected,
 // or if the recorded usage may understate the demand.
 func (b *builder) adjustDropForSpecialCases() {
-	mayHideDemand := func(p *PoolUsage) bool { return p.blockedByRules || p.hasUnexplainedDenials() }
+	mayHideDemand := func(p *PoolUsage) bool { return p.productsCompete() || p.hasUnexplainedDenials() }
 	switch {
 	case slices.ContainsFunc(b.PoolUsages, func(p *PoolUsage) bool { return p.VendorForbidsFewerSeats }): // rule M7
 		b.SeatsToDrop = 0

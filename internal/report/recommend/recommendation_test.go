@@ -51,14 +51,16 @@ func TestRecommendation(t *testing.T) {
 			},
 			advice: recommend.Buy, sentence: "Pool lyon has too few seats. Buy 1 more seat.", sure: "medium",
 		},
-		"a reservation is no shortage": {
+		"an idle reservation costs seats": {
 			history: func(r reporttest.Recorder) {
 				r.AddSite("lyon", 4, &fsmpb.Reservation{Name: "board", Seats: 2, Groups: []string{"board"}})
 				r.RunWorkdays(21, 4, 2)
 			},
-			advice:   recommend.Check,
-			sentence: "Pool lyon has settings that make users wait. Change the settings before you buy or drop any seats.",
-			sure:     "medium", why: `The setting "reservations" of pool lyon blocked 42 requests`,
+			// Lyon needs 4 + 2 seats, and Paris 2 of its 10.
+			advice:   recommend.Move,
+			sentence: "Pool lyon has too few seats, but there are enough elsewhere. Move 2 seats and drop 6 seats.",
+			sure:     "medium", why: "In pool lyon, the reservation board costs 2 seats.",
+			moves: moves{{From: "paris", To: "lyon", Seats: 2}},
 		},
 		"both are full": {
 			history:  func(r reporttest.Recorder) { r.RunWorkdays(21, 6, 11) },

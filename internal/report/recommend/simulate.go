@@ -97,7 +97,7 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 		changeToServeAll = search.smallestChange(servesEverybody, changeToServeAll)
 	}
 
-	p.chooseChange(search.scenario(0), bestChange, target, until.Sub(demand.From))
+	p.chooseChange(search.scenario(0), bestChange, until.Sub(demand.From))
 	p.tryLargerPool(*demand, target, until)
 	p.keepSeatsIfDenied(demand, until)
 	// seatsFor returns the seats that a variant of the demand needs. It uses fast replays, which ignore the pool's
@@ -110,12 +110,15 @@ func (p *PoolUsage) findSeats(demand *replay.Demand, target replay.Target, until
 		return uint64(max(1, core.SignedDiff(p.Size, 0)+bestChange+difference))
 	}
 	// There is no number to doubt if the pool needs other settings, or has no seats of its own.
-	hasNumber := !p.blockedByRules && !p.isShared() && search.err == nil
+	hasNumber := !p.productsCompete() && !p.isShared() && search.err == nil
 	if hasNumber {
 		wanted := search.scenario(bestChange).Size
 		p.warnOfBusyDays(demand, wanted, seatsFor)
 		p.warnOfFallenDemand(demand, wanted, seatsFor)
 		p.countIdleSeats(demand, wanted, seatsFor)
+	}
+	if !p.productsCompete() && (p.Shortfall > 0 || !p.isShared()) {
+		p.priceSettings(search, target, bestChange)
 	}
 	p.Simulation = p.buildSimulation(search, bestChange, changeToServeAll)
 	if hasNumber {
@@ -174,23 +177,16 @@ func WithAvoidedDenials(list []replay.Scenario) []replay.Scenario {
 	return list
 }
 
-// chooseChange decides what to recommend: more seats (p.Shortfall), other rules (p.blockedByRules), fewer seats
-// (p.SpareSeats), or nothing. bestChange meets the target, and replayed is the length of the replayed period.
-func (p *PoolUsage) chooseChange(
-	today replay.Scenario, bestChange int64, target replay.Target, replayed time.Duration,
-) {
+// chooseChange decides what to recommend: more seats (p.Shortfall), fewer seats (p.SpareSeats), or nothing.
+// bestChange meets the target, and replayed is the length of the replayed period.
+func (p *PoolUsage) chooseChange(today replay.Scenario, bestChange int64, replayed time.Duration) {
 	p.changeToMeetTarget = bestChange
 	p.isPartialReplay = replayed < p.CoveredTime-2*core.Day
 	// A partial replay may miss the days with a shortage, so consult the statistics too.
 	oftenShort := today.ShortageDays >= minShortageDays || p.isPartialReplay && p.shortageDays() >= minShortageDays
-	hasShortage := bestChange > 0 && oftenShort
 	switch {
-	case hasShortage && !target.MetBy(today.IgnoringReservations()):
-		// The pool misses the target even apart from the requests that reservations have blocked.
-		p.Shortfall = uint64(bestChange) //nolint:gosec // G115: a pool is short only if bestChange is positive.
-	case hasShortage, !target.AllowsUnserved(today.ReservedUserDays+today.LimitedUserDays, today.UserDays):
-		// Reservations are the only reason for the shortage, or they and the limits block too many people.
-		p.blockedByRules = true
+	case bestChange > 0 && oftenShort:
+		p.Shortfall = uint64(bestChange)
 	case bestChange > 0 || !p.mayShrink():
 		// The shortage is rare, or the pool must not shrink, so it keeps its size.
 	case p.isPartialReplay || p.DeletedPoolsPeak > 0:
@@ -219,10 +215,12 @@ func (p *PoolUsage) tryLargerPool(demand replay.Demand, target replay.Target, un
 	}
 	if scenario, err := demand.WhatIf(0, until); err == nil && target.MetBy(scenario) {
 		p.Shortfall = 0
-		p.blockedByRules = true
 		p.sizeThatAvoidsBuying = demand.Definition.Pool.Size
 	}
 }
+
+// productsCompete reports whether the pool needs a larger size, and not more seats of the product.
+func (p *PoolUsage) productsCompete() bool { return p.sizeThatAvoidsBuying > 0 }
 
 // seatSearch replays a demand with different changes of seats, each at most once. It stops replaying after its first
 // error, which it keeps in err for the caller to check.

@@ -86,8 +86,7 @@ type PoolUsage struct {
 	changeToMeetTarget int64
 	hiddenDemand       map[int64]uint64
 	busyDays           *BusyDays
-	// blockedByRules is true if the pool misses the target because of its settings.
-	blockedByRules bool
+	settingCosts       []settingCost
 	// sizeThatAvoidsBuying is set by tryLargerPool.
 	sizeThatAvoidsBuying uint64
 	alternatives         []alternative

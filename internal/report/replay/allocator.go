@@ -125,7 +125,7 @@ func (a *stateAllocator) applyAt(at int64, body *fsmpb.Body) *fsmpb.Outcome {
 	if a.run.err != nil {
 		return nil
 	}
-	// A recorded checkout lists the groups that its user was in, so a replay needn't define any groups.
+	// A recorded checkout lists the groups that its user was in, apart from Demand.newGroups.
 	command.Ip = body.GetCheckout().GetIp()
 	command.Groups = body.GetCheckout().GetVouchedGroups()
 	const term = 1 // a replay has no elections
@@ -251,6 +251,11 @@ func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
 		if refusal := a.execute(body).GetRefusal(); refusal != nil {
 			run.err = fmt.Errorf("with %+d seats, the pool's definition would be invalid: %s",
 				run.SeatChange, refusals.Detail(refusal))
+		}
+	}
+	for _, name := range groupsOf(pool) {
+		if run.MembersOf != nil && slices.Contains(run.newGroups, name) {
+			a.execute(fsm.BodyOf(&fsmpb.ChangeGroup{Group: name, Add: run.MembersOf(name), Replace: true}))
 		}
 	}
 	return a

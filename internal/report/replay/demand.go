@@ -36,6 +36,11 @@ type Demand struct {
 	Gaps core.Gaps
 	// GrantedSeats is the most that the pool's contracts grant of the product, or 0 if that is unknown.
 	GrantedSeats uint64
+	// MembersOf, if it is set, returns a group's present members, or nil. A checkout records only the groups that its
+	// pool named at the time, so a replay needs the members of those in newGroups.
+	MembersOf func(group string) *fsmpb.Members
+	// newGroups are the groups that reservations and limits have named only since the history began.
+	newGroups []string
 
 	// Definition is the pool's latest definition.
 	Definition                        *fsmpb.PoolRecord
@@ -114,7 +119,26 @@ func (d *Demand) setDefinition(next *fsmpb.PoolRecord) {
 	if !sameSeats && !pool.Shared { // a shared pool only uses the seats that other pools leave
 		d.contractsExhaustedMs = 0
 	}
+	if known := groupsOf(old); old != nil {
+		for _, group := range groupsOf(pool) {
+			if !slices.Contains(known, group) && !slices.Contains(d.newGroups, group) {
+				d.newGroups = append(d.newGroups, group)
+			}
+		}
+	}
 	d.Definition = next
+}
+
+func groupsOf(pool *fsmpb.Pool) (groups []string) {
+	for _, limit := range pool.GetLimits() {
+		groups = append(groups, limit.Groups...)
+	}
+	for _, product := range pool.GetProducts() {
+		for _, reservation := range product.Reservations {
+			groups = append(groups, reservation.Groups...)
+		}
+	}
+	return groups
 }
 
 func (d *Demand) addTicket(event *events.Event) {

@@ -244,10 +244,8 @@ func (s *simulation) sumResults() {
 			byOutcome[*worst]--
 			byOutcome[outcome]++
 			*worst = outcome
-			s.LimitedUserDays = byOutcome[dayLimited]
-			s.ReservedUserDays = byOutcome[dayReserved]
-			s.UnservedUserDays = byOutcome[dayUnserved] + s.ReservedUserDays
-			s.UserDays = byOutcome[dayServed] + s.LimitedUserDays + s.UnservedUserDays
+			s.UnservedUserDays = byOutcome[dayUnserved]
+			s.UserDays = byOutcome[dayServed] + s.UnservedUserDays
 		}
 		if s.untilMs-request.AtMs < core.RecentTime.Milliseconds() {
 			s.Recent = s.Service
@@ -266,7 +264,8 @@ func (s *simulation) sumResults() {
 // expected to wait, so only the length of its wait counts, and whether it gave up.
 func (s *simulation) countDelayed(request *Request) uint8 {
 	shortage := events.IsShortage(request.firstDenial)
-	if request.day() != s.lastShortageDay && (request.replayQueuedMs != 0 || shortage) {
+	setAside := dayByRule[request.firstDenial] == dayUnserved
+	if request.day() != s.lastShortageDay && (request.replayQueuedMs != 0 || shortage || setAside) {
 		s.lastShortageDay = request.day()
 		s.ShortageDays++
 	}
@@ -297,8 +296,8 @@ func (s *simulation) countDelayed(request *Request) uint8 {
 }
 
 var dayByRule = map[refusals.Code]uint8{
-	refusals.SeatsReserved: dayReserved, refusals.BorrowLowWater: dayReserved,
-	refusals.LimitReached: dayLimited, refusals.LimitTooSmall: dayLimited, refusals.CountAboveLimit: dayLimited,
+	refusals.SeatsReserved: dayUnserved, refusals.BorrowLowWater: dayUnserved,
+	refusals.LimitReached: dayServed, refusals.LimitTooSmall: dayServed, refusals.CountAboveLimit: dayServed,
 }
 
 // Suppose that a program asked each minute from 9:00 to 9:05, which is one attempt with 5 repeats. The replay has just

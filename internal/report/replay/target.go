@@ -43,12 +43,10 @@ type Service struct {
 	JobWaitSeconds float64 `json:"job_wait_seconds"`
 	JobsLost       uint64  `json:"jobs_lost"`
 	// UserDays counts each user once a day; see NumberUserDays. UnservedUserDays are those with a request that found
-	// no seat in time. They include ReservedUserDays, on which the free seats were reserved for others, or a pool could
-	// be cut down to its reservations. On LimitedUserDays, only a limit blocked the user.
+	// no seat in time. They include those on which the free seats were reserved for others, or a pool could be cut
+	// down to its reservations. A user whom only a limit blocked counts as served.
 	UserDays         uint64 `json:"user_days"`
 	UnservedUserDays uint64 `json:"unserved_user_days"`
-	ReservedUserDays uint64 `json:"-"`
-	LimitedUserDays  uint64 `json:"-"`
 }
 
 // Add adds the service of another pool.
@@ -59,13 +57,6 @@ func (s *Service) Add(other Service) {
 	s.JobsLost += other.JobsLost
 	s.UserDays += other.UserDays
 	s.UnservedUserDays += other.UnservedUserDays
-}
-
-// IgnoringReservations returns the scenario as if reservations had blocked nobody.
-func (s Scenario) IgnoringReservations() Scenario {
-	s.UnservedUserDays -= s.ReservedUserDays
-	s.Recent.UnservedUserDays -= s.Recent.ReservedUserDays
-	return s
 }
 
 // Target says how much waiting a recommendation accepts.
@@ -99,8 +90,6 @@ func (t Target) MetBy(s Scenario) bool { return t.Accepts(s.Service) && t.Accept
 const (
 	dayExcluded uint8 = iota
 	dayServed
-	dayLimited
-	dayReserved
 	dayUnserved
 )
 
