@@ -374,6 +374,9 @@ func shortfallsOf(v *fsm.View, caller roles.Principal, list []accounts.ContractS
 			if obstacle.Pool != nil {
 				out.Pool = obstacle.Pool.Name
 			}
+			if obstacle.Alike > 1 {
+				out.Pools = obstacle.Alike
+			}
 			if out.Pool == "" || v.CoversPool(caller, out.Pool) {
 				byContract[obstacle.Contract] = append(byContract[obstacle.Contract], out)
 			}

@@ -83,12 +83,12 @@ func TestWhoMayRemoveATicket(t *testing.T) {
 	desk.ask("DELETE", "tickets/2", "").refused(apiv1.CodeForbidden)
 	desk.ask("DELETE", "tickets/3", "").refused(apiv1.CodeForbidden)
 	as(`"name":"all","role":"client","pools":["*"]`).ask("DELETE", "tickets/3", "").refused(apiv1.CodeForbidden)
-	eve := as(`"name":"eve","role":"client","pools":["*"],"user":"eve"`)
+	eve := as(`"name":"eve","role":"client","pools":["*"],"user":"eve@acme.example"`)
 	eve.ask("DELETE", "tickets/1", "").refused(apiv1.CodeForbidden)
 	eve.ask("DELETE", "tickets/3", "").want(200)
 	desk.ask("DELETE", "tickets/1?reason=on+holiday", "").want(200)
 
-	row := into[apiv1.AuditList](f.get("/v1/audit?kind=revoke_ticket&user=cid").want(200)).Rows[0]
+	row := into[apiv1.AuditList](f.get("/v1/audit?kind=revoke_ticket&user=cid@acme.example").want(200)).Rows[0]
 	wantText(t, row.ActorName+" "+row.Seats[0].Event+" "+row.Seats[0].Cause, "l ticket_ended revoked")
 	if !strings.Contains(string(row.Subject), "on holiday") {
 		t.Errorf("the audit entry lacks the reason: %s", row.Subject)

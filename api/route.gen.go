@@ -144,6 +144,8 @@ var routes = []route{
 	{method: "POST", path: "/v1/pools", kind: write, large: true, right: roles.MayManagePools, body: requiredBody, params: []string{"dry_run"}, handle: (*service).createPool},
 	{method: "GET", path: "/v1/pools/{pool}", kind: read, right: roles.MayReadPool, scopeParam: "pool", params: []string{"consistency", "min_index"}, handle: (*service).getPool},
 	{method: "GET", path: "/v1/pools/{pool}/limits", kind: read, right: roles.MayReadUse, scopeParam: "pool", params: []string{"consistency", "min_index"}, handle: (*service).getLimitUse},
+	{method: "GET", path: "/v1/pools/{pool}/history", kind: read, right: roles.MayReadUse, scopeParam: "pool", params: []string{"before", "limit", "consistency", "min_index"}, handle: (*service).getPoolHistory},
+	{method: "GET", path: "/v1/pools/{pool}/undo", kind: read, right: roles.MayManagePools, scopeParam: "pool", params: []string{"entry", "consistency", "min_index"}, handle: (*service).getPoolUndo},
 	{method: "PUT", path: "/v1/pools/{pool}", kind: write, large: true, right: roles.MayManagePools, scopeParam: "pool", body: requiredBody, takesIfMatch: true, params: []string{"dry_run"}, handle: (*service).replacePool},
 	{method: "DELETE", path: "/v1/pools/{pool}", kind: write, right: roles.MayManagePools, scopeParam: "pool", params: []string{"force", "dry_run"}, handle: (*service).deletePool},
 	{method: "POST", path: "/v1/pools/{pool}/activate", kind: write, right: roles.MayManagePools, scopeParam: "pool", params: []string{"dry_run"}, handle: (*service).activatePool},

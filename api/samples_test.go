@@ -146,6 +146,8 @@ var samples = map[string]request{
 	"revokeTicket":       {method: "DELETE", path: "/v1/tickets/2?reason=twice"},
 	"moveToFront":        {method: "POST", path: "/v1/tickets/2/front"},
 	"listClusterTickets": {method: "GET", path: "/v1/tickets?after=0&limit=10"},
+	"getPoolHistory":     {method: "GET", path: "/v1/pools/design/history?before=1000&limit=10"},
+	"getPoolUndo":        {method: "GET", path: "/v1/pools/design/undo"},
 	"getLimitUse":        {method: "GET", path: "/v1/pools/design/limits"},
 	"listEndings":        {method: "GET", path: "/v1/endings?days=3650"},
 
@@ -318,6 +320,9 @@ func newSampleFixture(t testing.TB) (*fixture, map[string]request) {
 	f.putContract("acme", 1, map[string]uint64{"primary": 30, "extranet": 5}, sampleProducts)
 	key := into[apiv1.Instance](f.create("acme", "bordeaux", 15).want(201)).Key
 	seats := f.sampleSeats()
+	design := into[apiv1.Pool](f.get("/v1/pools/design").want(200)).Definition
+	design.Note = "a change to undo"
+	f.send("PUT", "/v1/pools/design", design).want(200)
 	all := make(map[string]request, len(samples))
 	for id, r := range samples {
 		all[id] = r

@@ -135,6 +135,8 @@ const (
 	routeCreatePool           route = "POST /v1/pools"
 	routeGetPool              route = "GET /v1/pools/{pool}"
 	routeGetLimitUse          route = "GET /v1/pools/{pool}/limits"
+	routeGetPoolHistory       route = "GET /v1/pools/{pool}/history"
+	routeGetPoolUndo          route = "GET /v1/pools/{pool}/undo"
 	routeReplacePool          route = "PUT /v1/pools/{pool}"
 	routeDeletePool           route = "DELETE /v1/pools/{pool}"
 	routeActivatePool         route = "POST /v1/pools/{pool}/activate"
@@ -688,6 +690,16 @@ func (c *Client) Pool(ctx context.Context, pool string, options ...ReadOption) (
 // PoolLimitUse returns how much of each of a pool's limits is in use (rule W3).
 func (c *Client) PoolLimitUse(ctx context.Context, pool string, options ...ReadOption) (*Answer[apiv1.PoolLimitUse], error) {
 	return call[apiv1.PoolLimitUse](ctx, c, routeGetLimitUse.read(options, pool))
+}
+
+// PoolHistory lists one page of a pool's changes before an audit entry, or the latest ones if before is 0.
+func (c *Client) PoolHistory(ctx context.Context, pool string, before uint64, limit int, options ...ReadOption) (*Answer[apiv1.PoolHistory], error) {
+	return call[apiv1.PoolHistory](ctx, c, routeGetPoolHistory.list(limit, options, pool).set("before", before))
+}
+
+// PoolUndo returns what ApplyPools needs to undo an entry of a pool's history, or the latest change if entry is 0.
+func (c *Client) PoolUndo(ctx context.Context, pool string, entry uint64, options ...ReadOption) (*Answer[apiv1.PoolUndo], error) {
+	return call[apiv1.PoolUndo](ctx, c, routeGetPoolUndo.read(options, pool).set("entry", entry))
 }
 
 // DeletePool deletes a pool. With force, it also ends the pool's leases and tickets.

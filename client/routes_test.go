@@ -221,6 +221,7 @@ func TestEveryRoute(t *testing.T) {
 		second(c.ReturnBorrow(ctx, "token")), second(c.Ticket(ctx, 7, read...)),
 		second(c.WaitTicket(ctx, 7, time.Hour)), second(c.Tickets(ctx, "design", 3, 7, read...)),
 		second(c.KeepTicket(ctx, 7, "h")), second(c.ClaimOffer(ctx, 7, "h")), second(c.LeaveQueue(ctx, 7, "h")),
+		second(c.PoolHistory(ctx, "lab", 9, 7, read...)), second(c.PoolUndo(ctx, "lab", 9, read...)),
 		second(c.RevokeTicket(ctx, 7, "why")), second(c.MoveToFront(ctx, 7)), second(c.ClusterTickets(ctx, 3, 7, read...)),
 		second(c.Tickets(ctx, "design", 0, 7, client.FrontOfQueue())), second(c.Endings(ctx, 30, read...)),
 		second(c.PoolLimitUse(ctx, "design", read...)), second(c.Explain(ctx, ask, client.WithUsersToken())),

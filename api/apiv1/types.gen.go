@@ -188,6 +188,7 @@ const (
 	CodeNotPrunable            Code = "not_prunable"
 	CodeNotReady               Code = "not_ready"
 	CodeNotTicketHolder        Code = "not_ticket_holder"
+	CodeNotUndoable            Code = "not_undoable"
 	CodeNothingAnchored        Code = "nothing_anchored"
 	CodeOrderOvertaken         Code = "order_overtaken"
 	CodeOutcomeUnknown         Code = "outcome_unknown"
@@ -465,6 +466,8 @@ func (e Code) Valid() bool {
 	case CodeNotReady:
 		return true
 	case CodeNotTicketHolder:
+		return true
+	case CodeNotUndoable:
 		return true
 	case CodeNothingAnchored:
 		return true
@@ -4683,6 +4686,37 @@ type PoolDefinition struct {
 // PoolEntry A pool that a client token may use. `*` matches all pools, and `VENDOR:*` matches all pools of one vendor. Wildcards also match pools that are created later.
 type PoolEntry = string
 
+// PoolHistory defines model for PoolHistory.
+type PoolHistory struct {
+	Entries []PoolHistoryEntry `json:"entries"`
+
+	// Incomplete True if this node lacks some of the audit entries.
+	Incomplete bool `json:"incomplete,omitempty"`
+
+	// Previous The value of `before` for the earlier changes. Omitted if there are none.
+	Previous uint64 `json:"previous,omitempty"`
+}
+
+// PoolHistoryEntry What an audit entry has changed in a pool.
+type PoolHistoryEntry struct {
+	// Actor The name of the person or token that made the change.
+	Actor   string        `json:"actor,omitempty"`
+	Changes []AuditChange `json:"changes,omitempty"`
+
+	// Created True if the entry created the pool.
+	Created bool `json:"created,omitempty"`
+
+	// Kind The kind of the audit entry, such as `put_pool`.
+	Kind string `json:"kind"`
+
+	// Seq The number of the audit entry.
+	Seq  uint64    `json:"seq"`
+	Time time.Time `json:"time"`
+
+	// Undoable True if somebody changed the pool's settings, which can be undone.
+	Undoable bool `json:"undoable,omitempty"`
+}
+
 // PoolLimitUse defines model for PoolLimitUse.
 type PoolLimitUse struct {
 	// Limits The use of each limit, by its name.
@@ -4799,6 +4833,18 @@ type PoolSupply struct {
 
 	// Shrinks The next time that a pool loses seats or units, because one of its contracts expires without a renewal, or because its contracts then grant less than is in use now (rule C11).
 	Shrinks *PoolShrinking `json:"shrinks,omitempty"`
+}
+
+// PoolUndo defines model for PoolUndo.
+type PoolUndo struct {
+	// Changes What the undo would change, in fields such as `pools.lab.size`.
+	Changes []AuditChange `json:"changes"`
+
+	// Entry The change that would be undone.
+	Entry uint64 `json:"entry"`
+
+	// Pools A move of seats has several pools.
+	Pools []PoolBatchItem `json:"pools"`
 }
 
 // PoolUse The current usage of a pool.
@@ -5789,6 +5835,9 @@ type Shortfall struct {
 
 	// Pool The pool that `cause` is about.
 	Pool string `json:"pool,omitempty"`
+
+	// Pools How many pools have this cause, if several do. `pool` is then the one with the fewest free seats.
+	Pools uint64 `json:"pools,omitempty"`
 
 	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Product Name `json:"product"`
@@ -8909,6 +8958,24 @@ type DeactivatePoolParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// GetPoolHistoryParams defines parameters for GetPoolHistory.
+type GetPoolHistoryParams struct {
+	// Before Lists the entries before the one with this number. Use `previous` from the current page. You can't combine this with `after`.
+	Before *BeforeRow `form:"before,omitempty" json:"before,omitempty"`
+
+	// Limit The maximum number of items on a page.
+	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // GetLimitUseParams defines parameters for GetLimitUse.
 type GetLimitUseParams struct {
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
@@ -8970,6 +9037,21 @@ type ListTicketsParams struct {
 
 	// Front Returns only the waiting tickets at the front of the queue, on one page, and ignores `after`.
 	Front *bool `form:"front,omitempty" json:"front,omitempty"`
+
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// GetPoolUndoParams defines parameters for GetPoolUndo.
+type GetPoolUndoParams struct {
+	// Entry The change's `seq` in the pool's history. By default, the latest change that can be undone.
+	Entry *uint64 `form:"entry,omitempty" json:"entry,omitempty"`
 
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`

@@ -293,6 +293,8 @@ schemas:
           `cap` or `size` for that property of the pool; `supply` if a quota or other pools limit a following pool; or
           `fixed` if an operator has fixed the size or the expiry. Later versions may add other values.
       pool: {type: string, description: The pool that `cause` is about.}
+      pools: {type: integer, format: uint64, minimum: 2,
+        description: "How many pools have this cause, if several do. `pool` is then the one with the fewest free seats."}
 
   Contract:
     description: A contract, with its current allocation and usage.

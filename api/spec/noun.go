@@ -14,7 +14,7 @@ import (
 // nounKeys are the property keys that only package noun uses.
 // [github.com/licet/licet/internal/display/noun.Field] explains them, except for these two:
 //
-//   - `words` names the field in the console's audit trail.
+//   - `words` names a field in the audit trail. A pool's setting needs it only if it has no `label`.
 //   - `unit` makes a number a duration, which people read and type as 90s or 4h. It is a key of [secondsPerUnit].
 //
 // Both apply to all fields of the same name, in any schema.

@@ -55,6 +55,39 @@ routes:
     problems: [pool_not_found]
     client: PoolLimitUse(pool string)
 
+  - route: GET /v1/pools/{pool}/history
+    operationId: getPoolHistory
+    kinds: [read, MayReadUse, scoped]
+    summary: Lists the changes to a pool, the newest first (rule P14).
+    description: >-
+      A request searches only a part of the audit trail, so a page may be short or empty although it has `previous`.
+      Hosted customers can't read a pool's history.
+    parameters: [PoolName, BeforeRow, Limit]
+    responses:
+      200: {description: A page of changes., schema: PoolHistory}
+    problems: [pool_not_found]
+    client: |
+      // PoolHistory lists one page of a pool's changes before an audit entry, or the latest ones if before is 0.
+      PoolHistory(pool string, before uint64, limit int)?before=before&limit=limit
+
+  - route: GET /v1/pools/{pool}/undo
+    operationId: getPoolUndo
+    kinds: [read, MayManagePools, scoped]
+    summary: Returns the definitions that would undo a change to a pool (rule P14).
+    description: The request changes nothing. To undo the change, send `pools` to `POST /v1/pool-changes`.
+    parameters:
+      - PoolName
+      - name: entry
+        in: query
+        description: The change's `seq` in the pool's history. By default, the latest change that can be undone.
+        schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
+    responses:
+      200: {description: The definitions., schema: PoolUndo}
+    problems: [pool_not_found, not_undoable]
+    client: |
+      // PoolUndo returns what ApplyPools needs to undo an entry of a pool's history, or the latest change if entry is 0.
+      PoolUndo(pool string, entry uint64)?entry=entry
+
   - route: PUT /v1/pools/{pool}
     operationId: replacePool
     kinds: [write, large, MayManagePools, scoped]
@@ -258,14 +291,14 @@ schemas:
         description: >-
           Allows requests from these machines. An entry is a host name (`ws-17`), a prefix (`lab-*`) or a domain
           (`*.lab.example`).
-        label: Allowed machines
+        label: Allowed hosts
         hint: "For example ws-17, lab-* or *.lab.example."
       exclude_machines:
         is: Entries
         description: >-
           Denies requests from these machines. An entry is a host name (`ws-17`), a prefix (`lab-*`) or a domain
           (`*.lab.example`).
-        label: Excluded machines
+        label: Excluded hosts
       include_networks:
         is: Entries
         description: >-
@@ -333,7 +366,7 @@ schemas:
       machines:
         is: Entries
         description: "The machines that can use the reserved seats, such as `ws-17`, `lab-*` or `*.lab.example`."
-        label: For these machines
+        label: For these hosts
       networks:
         is: Entries
         description: The networks that can use the reserved seats, as IP addresses or CIDR ranges.
@@ -385,7 +418,7 @@ schemas:
       machines:
         is: Entries
         description: "The machines that the limit applies to, such as `ws-17`, `lab-*` or `*.lab.example`."
-        label: For these machines
+        label: For these hosts
       networks:
         is: Entries
         description: The networks that the limit applies to, as IP addresses or CIDR ranges.
@@ -437,7 +470,6 @@ schemas:
         hint: >-
           For example lyon=3, paris=2. Users at these sites can start that many programs during a network outage. At
           other times, the seats are available to everybody.
-        words: standby seats
       seat:
         type: string
         minLength: 1
@@ -563,7 +595,6 @@ schemas:
         label: Seats
         hint: How many seats can be in use at once, across all products. If the products cost units, enter units.
         about: [contract_exhausted, quantity_reached]
-        words: size
         setting: custom
       shared:
         type: boolean
@@ -574,7 +605,6 @@ schemas:
           use them (rule P1).
         flag: allocate no seats to this pool; use the seats that the contract's other pools leave free
         label: Use only seats that other pools leave free
-        words: shared with other pools
         setting:
           since: 0
           show: {name: shared, text: "yes"}
@@ -592,7 +622,7 @@ schemas:
         minLength: 20
         maxLength: 35
         flag: "`TIME` when the pool expires, such as 30d, 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day"
-        label: Valid until
+        label: Expiry date
         hint: Optional. The pool expires with its contract at the latest.
       follow:
         type: boolean
@@ -604,7 +634,6 @@ schemas:
           (rule P11).
         flag: keep the pool's size, contracts and products equal to what you have bought
         label: Follow the contracts
-        words: follows its contracts
         setting: custom
       fixed:
         type: boolean
@@ -614,7 +643,7 @@ schemas:
           of hosted customers. Defaults to false for a new pool. If an API request omits the field, an existing pool
           keeps its setting (rule M5).
         flag: allow only operators to change the pool's size and expiry, or to delete it
-        words: size and expiry locked
+        words: only operators may change the size and expiry date
         setting: custom
       site:
         type: string
@@ -645,7 +674,6 @@ schemas:
         flag: position `N` in the search order for requests that name no pool; 1 is tried first, 0 last
         label: Position in the pool search order
         hint: For programs that don't name a pool. Position 1 is tried first. Leave empty to try this pool last.
-        words: pool order
         setting:
           since: 4
           show: none
@@ -698,7 +726,7 @@ schemas:
           the cluster and the groups in the caller's token or sign-in count. Defaults to false for a new pool. If an API
           request omits the field, an existing pool keeps its setting (rule W2).
         flag: trust the groups that clients send; a new pool ignores them by default
-        words: trusting groups sent by clients
+        words: trust the groups sent by clients
         setting: custom
       login_domain:
         type: string
@@ -722,7 +750,6 @@ schemas:
         heading: Queue
         label: Maximum queued requests
         hint: Leave empty to turn the queue off.
-        words: queue limit
         setting:
           since: 0
           show: none
@@ -743,7 +770,6 @@ schemas:
         flag: at most `N` requests per user may wait in the queue
         label: Maximum queued requests per user
         hint: Leave empty for no limit per user.
-        words: queue limit per user
         setting:
           since: 0
           show: {name: waiting each|queue limit, text: at most %d requests per user}
@@ -762,10 +788,9 @@ schemas:
           a request has waited this long, nobody overtakes it. The default, 0, serves the queue strictly in order
           (rule Q6).
         flag: let smaller requests overtake a queued request until it has waited for `DURATION`
-        label: Small requests may overtake a large one for
+        label: Time that small requests may overtake a large one
         hint: For example 10 minutes. Leave empty to serve the queue strictly in order.
         unit: seconds
-        words: time that small requests may overtake
         setting:
           since: 4
           show: {name: passing|queue overtaking, text: smaller requests may overtake a waiting request for %d s}
@@ -788,7 +813,6 @@ schemas:
           An urgent request is queued as if it had arrived this much earlier, for example 30 minutes. Leave empty to
           allow a priority only for tokens that have their own maximum.
         unit: seconds
-        words: maximum priority in the queue
         setting:
           since: 5
           show: {name: priority, text: any user may ask for up to %d s}
@@ -808,7 +832,6 @@ schemas:
         label: Time to claim an offered seat
         hint: Leave empty for 1 minute.
         unit: seconds
-        words: time to claim an offered seat
         setting:
           since: 0
           show: none
@@ -845,7 +868,6 @@ schemas:
           This requires an `offer_ttl` of at least 600 seconds. Defaults to false.
         label: E-mail users when it is their turn
         hint: The time to claim an offered seat must then be at least 10 minutes.
-        words: e-mail about offers
         setting:
           since: 0
           show: none
@@ -865,10 +887,9 @@ schemas:
           within this time, which frees the seat of a crashed program. Defaults to 300, or to `ttl_min` or `ttl_max` if
           300 is outside that range.
         heading: When a program closes
-        label: Free a crashed program's seat after
+        label: Time until a crashed program's seat is freed
         hint: Leave empty for 5 minutes.
         unit: seconds
-        words: default lease time
         setting: custom
       ttl_min:
         type: integer
@@ -897,10 +918,9 @@ schemas:
         description: >-
           How long a seat stays reserved for its user after check-in, in seconds. The default, 0, frees the seat at
           once.
-        label: Keep a checked-in seat for its user for
+        label: Time that a checked-in seat is kept for its user
         hint: For example 2 minutes. Leave empty to free the seat at once.
         unit: seconds
-        words: linger time
         setting:
           since: 0
           show: {name: linger, text: "%d s", always: true}
@@ -921,12 +941,11 @@ schemas:
           console if the cluster has several sites. Otherwise, and in the HTTP API, it is 0 (rule S1).
         flag: "partition grace period: users at an isolated site keep their seats for `DURATION`; 0 turns it off"
         heading: During a network outage
-        label: Users at an isolated site keep working for
+        label: Time that users at an isolated site keep working
         hint: >-
           For example 4 hours. If the site loses power, its seats stay in use for just as long. Leave empty to allow
           only a few minutes.
         unit: seconds
-        words: partition grace period
         setting:
           since: 4
           show: {name: ride out|partition grace period, text: "%d s"}
@@ -954,7 +973,6 @@ schemas:
           How long a program can go unused before it loses its seat, for example 30 minutes. The user is warned first.
           Leave empty to never reclaim seats.
         unit: seconds
-        words: idle timeout
         setting: custom
       idle_always:
         type: boolean
@@ -964,7 +982,6 @@ schemas:
           pool or on one of its products. Defaults to false (rule L3).
         flag: reclaim idle seats even if nobody is waiting
         label: Reclaim idle seats even if nobody is waiting
-        words: reclaiming idle seats when nobody is waiting
         setting:
           since: 4
           show: none
@@ -1293,6 +1310,34 @@ schemas:
       pools: {type: array, items: PoolChange, description: "The result for each pool, in the order of the request."}
       losses: {type: array, items: PoolLoss,
         description: The capacity that pools outside the request would lose. Only set in a dry run.}
+
+  PoolHistory:
+    required: [entries]
+    properties:
+      entries: {type: array, items: PoolHistoryEntry}
+      previous: {type: integer, format: uint64, minimum: 1,
+        description: "The value of `before` for the earlier changes. Omitted if there are none."}
+      incomplete: {type: boolean, description: True if this node lacks some of the audit entries.}
+
+  PoolHistoryEntry:
+    description: What an audit entry has changed in a pool.
+    required: [seq, time, kind]
+    properties:
+      seq: {type: integer, format: uint64, minimum: 1, description: The number of the audit entry.}
+      time: {type: string, format: date-time}
+      kind: {type: string, description: "The kind of the audit entry, such as `put_pool`."}
+      actor: {type: string, description: The name of the person or token that made the change.}
+      created: {type: boolean, description: True if the entry created the pool.}
+      changes: {type: array, items: AuditChange}
+      undoable: {type: boolean, description: "True if somebody changed the pool's settings, which can be undone."}
+
+  PoolUndo:
+    required: [entry, pools, changes]
+    properties:
+      entry: {type: integer, format: uint64, minimum: 1, description: The change that would be undone.}
+      pools: {type: array, items: PoolBatchItem, description: A move of seats has several pools.}
+      changes: {type: array, items: AuditChange,
+        description: "What the undo would change, in fields such as `pools.lab.size`."}
 
   SeatMoves:
     required: [product, moves]

@@ -99,7 +99,11 @@ func readSetting(name string, property object) (setting, error) {
 		result.goType = "bool"
 		result.maximum = 1
 	}
-	if err := cmp.Or(requireKeys(property, "words", "setting"), result.resolveGoName()); err != nil {
+	nameKey := "words"
+	if get(property, "label") != nil {
+		nameKey = "label"
+	}
+	if err := cmp.Or(requireKeys(property, nameKey, "setting"), result.resolveGoName()); err != nil {
 		return result, err
 	}
 	keys := as[object](get(property, "setting"))

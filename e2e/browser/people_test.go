@@ -57,7 +57,7 @@ func refusedColleague(t *testing.T, w *week) {
 	}
 	day := func(ago int) string { return time.Now().In(paris).AddDate(0, 0, -ago).Format(time.DateOnly) }
 	b := w.dana().click("Audit").fill("First day", day(1), "Show", "changes").click("Find")
-	b.sees("changed pool sketch-lab: size from 1 to 2", "desk@acme.example revoked "+engineer+"'s seat of sketch",
+	b.sees("changed pool sketch-lab: seats from 1 to 2", "desk@acme.example revoked "+engineer+"'s seat of sketch",
 		"not Denied", "not cad-lyon from contract")
 	b.fill("Show", "refusals", "User", nina).click("Find").downloads("Download as a spreadsheet",
 		nina+" was denied sketch on =laptop. Pool sketch-lab had 1 of 1 seat in use.")

@@ -28,8 +28,8 @@ func renewal(t *testing.T, w *week) {
 		complains("Maximum queued requests", "whole number").complains("Site", "Le Havre")
 	b.fill("Name", "flow-lyon", "Seats", "10", "Maximum queued requests", "9", "Site", "lyon",
 		"Maximum queued requests per user", "2", "Seats of flow that can't be borrowed", "3")
-	b.fill("Users at an isolated site keep working for", "4 hours").
-		click("Create the pool").sees("until " + term).click("Settings").sees("keep working for 4 hours")
+	b.fill("Time that users at an isolated site keep working", "4 hours").
+		click("Create the pool").sees("until " + term).click("Settings").sees("keep working 4 hours")
 	b.click("Contracts", "delta", "Create a pool").fill("Name", "flow-spare", "Seats", "15",
 		"Use only seats that other pools leave free", "on").click("Create the pool").
 		sees("can grant only 11 of its 15 seats").click("Confirm: Create the pool")

@@ -106,7 +106,7 @@ func TestBrowserNitroLM(t *testing.T) {
 		click("Create the pool").complains("Maximum days to borrow a", "3650")
 	b.fill("Maximum days to borrow a", "7").click("Create the pool").complains("Seats", "10")
 	b.fill("Seats", "10", "Maximum queued requests", "9", "Time to claim an offered seat", "10 minutes",
-		"Valid until", "2090-06-30").click("Create the pool").sees("until 30 Jun 2090", "Europe/Paris", "for 7 days")
+		"Expiry date", "2090-06-30").click("Create the pool").sees("until 30 Jun 2090", "Europe/Paris", "for 7 days")
 	b.click("Access rules", "Edit: the whole pool").
 		fill("Allowed domains", "acme example").click("Save").complains("Allowed domains", "not a domain")
 	b.fill("Allowed domains", "acme.example", "Allowed e-mail addresses", "guest@other.example").

@@ -26,6 +26,7 @@ var chapters = []struct {
 	{"sessions", endedSessions},
 	{"administration", administration},
 	{"a renewal", renewal},
+	{"a pool's past", poolsPastAndQueue},
 	{"every page", everyPage},
 }
 

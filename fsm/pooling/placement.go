@@ -323,6 +323,8 @@ type Obstacle struct {
 	Contract string
 	// Pool is nil if no pool takes the product from the contract.
 	Pool *seats.Pool
+	// Alike counts the pools that have this cause. If there are several, none is to blame, and Pool is the fullest.
+	Alike uint64
 }
 
 // causesByLikelihood lists the values of Obstacle.Cause, with the most likely oversight first.
@@ -369,9 +371,18 @@ func ObstacleOf(t *seats.Tables, shortfall Shortfall) Obstacle {
 	if len(certain) > 0 {
 		candidates = certain
 	}
-	return slices.MinFunc(candidates, func(a, b Obstacle) int {
-		return slices.Index(causesByLikelihood, a.Cause) - slices.Index(causesByLikelihood, b.Cause)
+
+	free := func(p *seats.Pool) uint64 { return contracts.Excess(p.Size, t.UseOf(p).InUse()) }
+	likeliest := slices.MinFunc(candidates, func(a, b Obstacle) int {
+		return cmp.Or(slices.Index(causesByLikelihood, a.Cause)-slices.Index(causesByLikelihood, b.Cause),
+			cmp.Compare(free(a.Pool), free(b.Pool)))
 	})
+	for _, x := range candidates {
+		if x.Cause == likeliest.Cause && x.Contract == likeliest.Contract {
+			likeliest.Alike++
+		}
+	}
+	return likeliest
 }
 
 // causeIn says why a pool grants no more of a product. fixed says that only operators may enlarge or extend it.

@@ -220,7 +220,7 @@ func compare(prefix string, before, after protoreflect.Message) (list []Change) 
 	fields := before.Descriptor().Fields()
 	for i := range fields.Len() {
 		f := fields.Get(i)
-		name := prefix + strings.TrimSuffix(string(f.Name()), "_ms")
+		name := prefix + fieldName(f)
 		old, next := before.Get(f), after.Get(f)
 		switch {
 		case before.Has(f) == after.Has(f) && old.Equal(next): // unchanged
@@ -239,6 +239,10 @@ func compare(prefix string, before, after protoreflect.Message) (list []Change) 
 		}
 	}
 	return list
+}
+
+func fieldName(f protoreflect.FieldDescriptor) string {
+	return strings.TrimSuffix(string(f.Name()), "_ms")
 }
 
 // compareNamed returns the differences between two lists of objects, such as products. path is the list's name.

@@ -158,6 +158,8 @@ var routes = []route{
 	{path: "/pools/{pool}", right: roles.MayReadPool, page: load(poolpages.TabPage(poolpages.SeatsTab))},
 	{path: "/pools/{pool}/usage", right: roles.MayReport, page: load(poolpages.TabPage(reportpages.PoolUsageTab))},
 	{path: "/pools/{pool}/settings", right: roles.MayReadPool, page: load(poolpages.TabPage(poolpages.SettingsTab))},
+	{path: "/pools/{pool}/history", right: roles.MayReadUse, page: load(poolpages.TabPage(poolpages.HistoryTab))},
+	{path: "/pools/{pool}/undo/{id}", right: roles.MayManagePools, form: poolpages.UndoForm},
 	{path: "/pools/{pool}/access", right: roles.MayReadPool, page: load(poolpages.TabPage(poolpages.AccessTab))},
 	{path: "/pools/{pool}/access/change", right: roles.MayManagePools, form: load(poolpages.AccessForm)},
 	{path: "/pools/{pool}/guest", right: roles.MayManagePools, form: load(poolpages.GuestForm)},

@@ -279,6 +279,7 @@ var StatusByCode = map[apiv1.Code]int{
 	apiv1.CodeAuditRowNotFound: http.StatusNotFound,
 	apiv1.CodeCustomerExists:   http.StatusConflict,
 	apiv1.CodeSiteAnswers:      http.StatusConflict,
+	apiv1.CodeNotUndoable:      http.StatusConflict,
 	apiv1.CodeProfilingOff:     http.StatusNotFound,
 }
 
@@ -300,6 +301,7 @@ var DefaultAdvice = map[apiv1.Code]string{
 		"are missing.",
 	apiv1.CodeAuditRowNotFound: "Try the other nodes. Each node keeps older audit entries in its own files, up " +
 		"to the size set in audit.total_bytes.",
+	apiv1.CodeNotUndoable:  "Change the pool's settings by hand.",
 	apiv1.CodeProfilingOff: "Set `http.profiling: true` in the node's configuration and restart it.",
 	apiv1.CodeSiteAnswers: "A node that can reach the leader automatically frees the seats of programs that " +
 		"have exited. To end a single lease, run `licet lease revoke`.",

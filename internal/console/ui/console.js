@@ -1,4 +1,4 @@
-// Pages work without this script. It adds live numbers, filtering while typing, the time zone and a button that copies.
+// Pages work without this script. It adds live numbers, filtering while typing, suggestions, the time zone and a button that copies.
 "use strict";
 
 const byId = id => document.getElementById(id);
@@ -80,6 +80,18 @@ for (const form of document.querySelectorAll("form[data-typing]")) {
       history.replaceState(null, "", "?" + new URLSearchParams(new FormData(form)));
       refresh();
     }, 250);
+  });
+}
+
+// A text area can't have suggestions, so a list below it adds them.
+for (const list of document.querySelectorAll("select")) {
+  if (!list.dataset.adds) continue;
+  list.hidden = false;
+  list.addEventListener("change", () => {
+    const field = /** @type {HTMLTextAreaElement} */ (byId(list.dataset.adds));
+    const lines = new Set([...field.value.split("\n"), list.value]);
+    field.value = [...lines].filter(line => line.trim()).join("\n");
+    list.value = "";
   });
 }
 

@@ -31,7 +31,7 @@ type Field struct {
 	// Kind selects how the field is rendered, such as "text" or "checkbox". The kinds "heading" and "group" only
 	// structure the form, and take no input.
 	Kind string
-	// Options are the values of a select field, or the suggestions of a text input.
+	// Options are the values of a select field, or the suggestions of a text input or a list.
 	Options []string
 	// Labels has the labels of the options whose label differs from their value.
 	Labels   map[string]string

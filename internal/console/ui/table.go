@@ -26,6 +26,8 @@ type Section struct {
 	Rows [][]Cell
 	// FixedOrder prevents sorting.
 	FixedOrder bool
+	// Compact runs a row's cells together on a phone, without their headings. It suits a long log.
+	Compact bool
 	// HalfWidth lets two sections stand side by side where there is room.
 	HalfWidth bool
 	// Footnote follows the table, and explains any gaps in its data.

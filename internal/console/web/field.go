@@ -5,6 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
@@ -39,6 +41,9 @@ func (req *Request) AddInput(form *ui.Form, spec *noun.Field, into any) (field *
 		} else {
 			field = form.AddList(spec.Name, spec.Label, value)
 		}
+		if strings.HasSuffix(spec.Name, "groups") {
+			field.Options = req.GroupNames()
+		}
 	case *bool:
 		field = form.AddCheckbox(spec.Name, spec.Label, value)
 	case *uint32:
@@ -66,6 +71,21 @@ func (req *Request) AddInputs(form *ui.Form, fields noun.Fields, into any) (show
 	}
 	form.AddPeopleUploads(form.Fields[first:])
 	return shown
+}
+
+// maxSuggestions is how many existing names a field suggests.
+const maxSuggestions = 500
+
+// GroupNames returns the suggestions for a field that takes groups. There are none if the user can't list them.
+func (req *Request) GroupNames() []string {
+	list, _ := Read(req, req.Client.Groups, client.GroupPage{Limit: maxSuggestions})
+	return ui.Map(list.Groups, func(x apiv1.Group) string { return x.Name })
+}
+
+// PoolNames is like GroupNames, for pools.
+func (req *Request) PoolNames() []string {
+	list, _ := Read(req, req.Client.Pools, client.PoolPage{Limit: maxSuggestions})
+	return ui.Map(list.Pools, func(x apiv1.Pool) string { return x.Definition.Name })
 }
 
 // addPeopleList adds a list of people, which accepts pasted text or a file in any format of package accountlist. The

@@ -31,7 +31,7 @@ var (
 // fieldChange is a change in words. For a list, before has the removed entries, and after the added ones.
 type fieldChange struct {
 	label, before, after string
-	isList               bool
+	isList, isCheckbox   bool
 }
 
 func (e *Entry) describeChange(change apiv1.AuditChange) fieldChange {
@@ -41,11 +41,12 @@ func (e *Entry) describeChange(change apiv1.AuditChange) fieldChange {
 	if isProduct && (e.row.Kind == "put_contract" || e.row.Kind == "put_share") {
 		label, field = "seats of "+product, "seats"
 	}
-	if listFieldPattern().MatchString(field) {
+	if change.List || listFieldPattern().MatchString(field) {
 		return fieldChange{label: label, before: change.Before, after: change.After, isList: true}
 	}
 	before, after := e.formatValue(field, change.Before), e.formatValue(field, change.After)
-	return fieldChange{label: label, before: before, after: after}
+	spec := noun.PoolDefinitionFields.Named(field)
+	return fieldChange{label: label, before: before, after: after, isCheckbox: spec != nil && spec.Kind == noun.KindBool}
 }
 
 // Describe puts one of the entry's changes into words.
@@ -54,6 +55,42 @@ func (e *Entry) Describe(change apiv1.AuditChange) string { return e.describeCha
 // DescribeChange puts a change into words that has no audit entry yet, such as one in a preview.
 func (n *Narrator) DescribeChange(change apiv1.AuditChange) string {
 	return (&Entry{Narrator: n}).Describe(change)
+}
+
+// DescribePoolChange puts an entry of a pool's history into words.
+func (n *Narrator) DescribePoolChange(entry apiv1.PoolHistoryEntry) string {
+	if entry.Created {
+		return "Created the pool."
+	}
+	if entry.Kind == "activate_pool" && len(entry.Changes) > 0 {
+		return map[string]string{"true": "Activated", "false": "Deactivated"}[entry.Changes[0].After] + " the pool."
+	}
+
+	causes := map[string]string{"put_contract": "Through a contract", "restore_backup": "Through a restore"}
+	return ui.Sentence(humanize.JoinNonEmpty(": ", causes[entry.Kind],
+		strings.Join(ui.Map(entry.Changes, n.DescribeChange), "; ")))
+}
+
+// PoolEdits lists changes to a pool, and to any others, for the user to confirm.
+func (n *Narrator) PoolEdits(pool string, changes []apiv1.AuditChange) []ui.Edit {
+	return ui.Map(changes, func(change apiv1.AuditChange) ui.Edit {
+		change.Field = strings.TrimPrefix(change.Field, "pools."+pool+".")
+		return (&Entry{Narrator: n}).describeChange(change).edit()
+	})
+}
+
+// edit returns the change as a row of a table. For a list, the names that it loses or gains read "with ann".
+func (c fieldChange) edit() ui.Edit {
+	with := func(names, others string) string {
+		switch {
+		case !c.isList:
+			return names
+		case names == "":
+			return "without " + others
+		}
+		return "with " + names
+	}
+	return ui.Edit{Label: ui.Capitalise(c.label), Before: with(c.before, c.after), After: with(c.after, c.before)}
 }
 
 func (c fieldChange) String() string {
@@ -65,6 +102,9 @@ func (c fieldChange) String() string {
 			return strings.Split(list, ", ")
 		}
 		return humanize.JoinNonEmpty(": ", c.label, ui.DescribeListChange(split(c.after), split(c.before), " and "))
+	}
+	if state := map[string]string{"yes": "on", "no": "off"}[c.after]; c.isCheckbox && state != "" {
+		return "turned " + state + " “" + ui.Capitalise(c.label) + "”"
 	}
 	return c.label + " from " + c.before + " to " + c.after
 }
@@ -78,7 +118,7 @@ func (e *Entry) formatValue(field, value string) string {
 		if scale.Never { // the field is a period that can be set to "never"
 			return "never"
 		}
-		return "none"
+		return cmp.Or(valueLabels[field+" "], "none")
 	case hasUnit && parseErr == nil:
 		if n == 0 && !scale.Never {
 			return "none"
@@ -103,18 +143,21 @@ func (e *Entry) formatValue(field, value string) string {
 
 // valueLabels has the words for special values. A key is either "FIELD VALUE", or a value of any field.
 var valueLabels = map[string]string{
-	"true":                "yes",
-	"false":               "no",
-	"cap 0":               "all",
-	"max_leases 0":        "no limit",
-	"max_tickets 0":       "no limit",
-	"order 0":             "none",
-	"seat person_machine": "per user and host",
-	"seat person":         "per user",
-	"seat machine":        "per host",
-	"blocked limit":       "blocked (area full)",
-	"blocked directory":   "blocked by the directory",
-	"blocked dormant":     "blocked as dormant",
+	"true":                 "yes",
+	"false":                "no",
+	"trust_caller_groups ": "yes",
+	"follow ":              "no",
+	"fixed ":               "no",
+	"cap 0":                "all",
+	"max_leases 0":         "no limit",
+	"max_tickets 0":        "no limit",
+	"order 0":              "none",
+	"seat person_machine":  "per user and host",
+	"seat person":          "per user",
+	"seat machine":         "per host",
+	"blocked limit":        "blocked (area full)",
+	"blocked directory":    "blocked by the directory",
+	"blocked dormant":      "blocked as dormant",
 }
 
 // scaleOf returns the unit in which a field is stored, such as seconds or days. ok is false if it has none.
@@ -153,7 +196,7 @@ func (e *Entry) formatDate(field, value string) string {
 }
 
 // describeField returns the label for a field path, and the name of the field, which decides how values are formatted.
-// For example, "products.cad.cap" gives "cap of cad" and "cap".
+// For example, "products.cad.cap" gives "maximum seats of cad" and "cap".
 func describeField(path string) (label, field string) {
 	if path == "seat" {
 		// At the top level, "seat" is the seat that a checkout asked for, not a product's setting. Its value is
@@ -173,8 +216,11 @@ func describeField(path string) (label, field string) {
 			break
 		}
 	}
+	if label := formLabel(noun.PoolProductFields, field); label != "" && strings.HasPrefix(path, "products.") {
+		return strings.ReplaceAll(label, "PRODUCT", strings.TrimPrefix(suffix, " of ")), field
+	}
 	fallbackLabel := strings.ReplaceAll(humanize.CodeToWords(field), ".", " ")
-	return cmp.Or(fieldLabel(field), fallbackLabel) + suffix, field
+	return strings.ReplaceAll(cmp.Or(fieldLabel(field), fallbackLabel), "PRODUCT", "the product") + suffix, field
 }
 
 // cutObject splits "pools.lab.size" into "pool lab" and "size". A name may contain dots, so it ends before the first
@@ -205,6 +251,8 @@ var fieldPaths = []struct {
 		" of the reservation $name for $product",
 	},
 	{lazy.Regexp(`^products\.(?P<product>.+)\.borrow_restriction\.(?P<field>\w+)$`), " for borrowing $product"},
+	{lazy.Regexp(`^products\.(?P<product>.+)\.(?P<field>standby)\.(?P<site>.+)$`), " of $product at $site"},
+	{lazy.Regexp(`^(?P<field>guests)\.(?P<product>.+)\.users$`), " of $product"},
 	{lazy.Regexp(`^products\.(?P<product>.+?)(\.restriction)?\.(?P<field>\w+)$`), " of $product"},
 	{lazy.Regexp(`^limits\.(?P<name>.+)\.(?P<field>\w+)$`), " of the limit $name"},
 	{lazy.Regexp(`^seats\.(?P<name>.+)\.values\.(?P<key>\w+)\.(?P<field>value)$`), " $key of seat $name"},
@@ -215,17 +263,30 @@ var fieldPaths = []struct {
 	{lazy.Regexp(`^(?P<field>prices)\.(?P<name>.+)$`), " of $name"},
 }
 
-// fieldLabel returns a readable label for a field that an audit entry can contain, or "" for any other field.
+// Label returns the label that a pool's setting has in both a form and the history.
+func Label(field string) string { return ui.Capitalise(fieldLabel(field)) }
+
+// fieldLabel returns a readable label for a field that an audit entry can contain, or "" for any other field. A pool's
+// settings have the labels of their forms.
 func fieldLabel(field string) string {
 	if slices.Contains(plainFields, field) {
-		return cmp.Or(noun.FieldWords[field], humanize.CodeToWords(field))
+		return humanize.CodeToWords(field)
 	}
-	return cmp.Or(noun.FieldWords[field], otherFieldLabels[field])
+	return cmp.Or(noun.FieldWords[field], otherFieldLabels[field], formLabel(noun.PoolDefinitionFields, field),
+		formLabel(noun.RestrictionFields, field), formLabel(noun.PoolProductFields, field))
+}
+
+// formLabel returns the label of a field's input as part of a sentence, or "" if it has none.
+func formLabel(fields noun.Fields, name string) string {
+	if spec := fields.Named(name); spec != nil && spec.Label != "" {
+		return strings.ToLower(spec.Label[:1]) + spec.Label[1:]
+	}
+	return ""
 }
 
 // plainFields are the fields whose names serve as their labels.
 var plainFields = []string{
-	"active", "address", "area", "cap", "contract", "cost_centre", "currency", "departments", "domains", "groups",
+	"active", "address", "area", "contract", "cost_centre", "currency", "departments", "domains", "groups",
 	"job", "limits", "login_domain", "name", "networks", "note", "number", "pool", "product", "products", "project",
 	"reason", "reservations", "revision", "role", "seats", "server", "site", "user", "users", "value", "values",
 }
@@ -234,26 +295,9 @@ var plainFields = []string{
 var otherFieldLabels = map[string]string{
 	"more_contracts":      "additional contracts",
 	"named_users":         "named users",
-	"valid_until":         "expiry",
 	"observed":            "status on the monitored server",
-	"max_checkout_days":   "maximum borrow period",
-	"low_water":           "seats that can't be borrowed",
-	"seat":                "seat counting",
-	"sessions":            "sessions per seat",
 	"each":                "counted per",
 	"machines":            "hosts",
-	"include_domains":     "allowed domains",
-	"include_emails":      "allowed e-mail addresses",
-	"include_users":       "allowed logins",
-	"include_groups":      "allowed groups",
-	"include_machines":    "allowed hosts",
-	"include_networks":    "allowed networks",
-	"exclude_domains":     "excluded domains",
-	"exclude_emails":      "excluded e-mail addresses",
-	"exclude_users":       "excluded logins",
-	"exclude_groups":      "excluded groups",
-	"exclude_machines":    "excluded hosts",
-	"exclude_networks":    "excluded networks",
 	"allocation":          "users",
 	"areas":               "users",
 	"blocked":             "state",

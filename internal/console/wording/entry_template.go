@@ -297,16 +297,8 @@ func (e *Entry) AddChangeTable(page *ui.Page) {
 	}
 	table := page.AddTable("Changes", "", "Field", "Before", "After")
 	for _, change := range e.row.Changes {
-		described := e.describeChange(change)
-		before, after := described.before, described.after
-		// For a list, before has only the removed names and after only the added ones, so they read "with ann".
-		if described.isList && before != "" {
-			before = "with " + before
-		}
-		if described.isList && after != "" {
-			after = "with " + after
-		}
-		table.AddRow(strings.TrimSuffix(ui.Sentence(described.label), "."), before, after)
+		edit := e.describeChange(change).edit()
+		table.AddRow(edit.Label, edit.Before, edit.After)
 	}
 	e.Paginate(table)
 	noteOmitted(page, e.row.ChangesOmitted)

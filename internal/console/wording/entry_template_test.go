@@ -92,6 +92,19 @@ func TestEveryChangeHasWords(t *testing.T) {
 	}
 }
 
+func TestHistoryHasTheLabelsOfTheForm(t *testing.T) {
+	for prefix, fields := range map[string]noun.Fields{
+		"": noun.PoolDefinitionFields, "restriction.": noun.RestrictionFields, "products.cad.": noun.PoolProductFields,
+	} {
+		for _, spec := range fields {
+			got := new(Entry).describeChange(apiv1.AuditChange{Field: prefix + spec.Name}).edit().Label
+			if want := strings.ReplaceAll(spec.Label, "PRODUCT", "cad"); want != "" && got != want {
+				t.Errorf("the history calls %s %q, and the form %q", spec.Name, got, want)
+			}
+		}
+	}
+}
+
 func TestChangesOfSeveralObjectsNameTheirObject(t *testing.T) {
 	for change, want := range map[apiv1.AuditChange]string{
 		{Field: "pools", Before: "benches"}:                                           "pools: removed benches",

@@ -428,6 +428,13 @@ func ShortfallWarning(c contract, shortfall apiv1.Shortfall) Warning {
 		next = "Raise the quota of the pool's site, or reduce the other pools of contract " + c.ID + ". " +
 			"Then run `" + update + " --follow`."
 	}
+	if IsUnallocated(shortfall) {
+		spare := shortfall.Bought - shortfall.Usable
+		why = humanize.FormatUint(spare) + humanize.PluralWord(spare, " is", " are") + " not allocated to any pool"
+		next = fmt.Sprintf("Unless that is deliberate, run `licet pool move-seats %d %s %s`. "+
+			"`licet report recommend` says which pool needs them.", spare, shortfall.Product, shortfall.Pool)
+	}
+
 	bought := humanize.Plural(shortfall.Bought, "purchased "+seatOrUnit(shortfall.Units))
 	usable := "0"
 	if shortfall.Usable > 0 {
@@ -435,6 +442,12 @@ func ShortfallWarning(c contract, shortfall apiv1.Shortfall) Warning {
 	}
 	problem := fmt.Sprintf("pools can grant %s of %s of %s, because %s", usable, bought, shortfall.Product, why)
 	return Warning{problem, next}
+}
+
+// IsUnallocated reports whether several pools divide a contract's seats, and leave some over. No single pool is then
+// too small.
+func IsUnallocated(x apiv1.Shortfall) bool {
+	return x.Pools > 1 && (x.Cause == "size" || x.Cause == "cap")
 }
 
 // IsDeliberateShortfall reports whether a shortfall is deliberate, because the vendor has fixed a pool's size or

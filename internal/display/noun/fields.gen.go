@@ -109,8 +109,8 @@ var RestrictionFields = Fields{
 	{Name: "exclude_users", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Excluded logins"},
 	{Name: "include_groups", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindGroup, Min: 1, Max: 254}, Label: "Allowed groups"},
 	{Name: "exclude_groups", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindGroup, Min: 1, Max: 254}, Label: "Excluded groups"},
-	{Name: "include_machines", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Allowed machines", Hint: "For example ws-17, lab-* or *.lab.example."},
-	{Name: "exclude_machines", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Excluded machines"},
+	{Name: "include_machines", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Allowed hosts", Hint: "For example ws-17, lab-* or *.lab.example."},
+	{Name: "exclude_machines", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Excluded hosts"},
 	{Name: "include_networks", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Allowed networks", Hint: "For example 192.0.2.0/24."},
 	{Name: "exclude_networks", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "Excluded networks"},
 }
@@ -128,7 +128,7 @@ var ReservationFields = Fields{
 	{Name: "users", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these users", Hint: "One per line."},
 	{Name: "domains", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these domains"},
 	{Name: "groups", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindGroup, Min: 1, Max: 254}, Label: "For these groups"},
-	{Name: "machines", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these machines"},
+	{Name: "machines", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these hosts"},
 	{Name: "networks", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these networks"},
 }
 
@@ -141,7 +141,7 @@ var SeatLimitFields = Fields{
 	{Name: "users", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these users", Hint: "One per line."},
 	{Name: "domains", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these domains"},
 	{Name: "groups", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindGroup, Min: 1, Max: 254}, Label: "For these groups"},
-	{Name: "machines", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these machines"},
+	{Name: "machines", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these hosts"},
 	{Name: "networks", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these networks"},
 }
 
@@ -174,7 +174,7 @@ var PoolDefinitionFields = Fields{
 	{Name: "more_contracts", Kind: KindList, Min: 0, Max: 255, Of: &Field{Required: true, Kind: KindContract, Min: 1, Max: 64}},
 	{Name: "size", Kind: KindNumber, Min: 1, Max: 1000000000, Required: true, Flag: "allow `N` seats to be in use at once", Label: "Seats", Hint: "How many seats can be in use at once, across all products. If the products cost units, enter units.", About: []apiv1.Code{"contract_exhausted", "quantity_reached"}},
 	{Name: "shared", Kind: KindBool, Flag: "allocate no seats to this pool; use the seats that the contract's other pools leave free", Label: "Use only seats that other pools leave free"},
-	{Name: "valid_until", Kind: KindTime, Min: 20, Max: 35, Flag: "`TIME` when the pool expires, such as 30d, 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day", Label: "Valid until", Hint: "Optional. The pool expires with its contract at the latest."},
+	{Name: "valid_until", Kind: KindTime, Min: 20, Max: 35, Flag: "`TIME` when the pool expires, such as 30d, 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day", Label: "Expiry date", Hint: "Optional. The pool expires with its contract at the latest."},
 	{Name: "follow", Kind: KindBool, Flag: "keep the pool's size, contracts and products equal to what you have bought", Label: "Follow the contracts"},
 	{Name: "fixed", Kind: KindBool, Flag: "allow only operators to change the pool's size and expiry, or to delete it"},
 	{Name: "site", Kind: KindName, Min: 1, Max: 64, Flag: "`SITE` whose site operators may manage it; an empty SITE removes the site", Label: "Site", Hint: "Optional. The operators of this site can then manage it."},
@@ -189,16 +189,16 @@ var PoolDefinitionFields = Fields{
 	{Name: "login_domain", Kind: KindLine, Min: 1, Max: 254, Flag: "treat the login ann as the user ann@`DOMAIN`; an empty DOMAIN removes the setting"},
 	{Name: "queue_limit", Kind: KindNumber, Min: 0, Max: 10000, Flag: "at most `N` requests may wait in the queue; 0 turns the queue off", Label: "Maximum queued requests", Hint: "Leave empty to turn the queue off.", Heading: "Queue"},
 	{Name: "queue_limit_each", Kind: KindNumber, Min: 0, Max: 10000, Flag: "at most `N` requests per user may wait in the queue", Label: "Maximum queued requests per user", Hint: "Leave empty for no limit per user."},
-	{Name: "pass_for", Kind: KindNumber, Min: 0, Max: 2592000, Flag: "let smaller requests overtake a queued request until it has waited for `DURATION`", Label: "Small requests may overtake a large one for", Hint: "For example 10 minutes. Leave empty to serve the queue strictly in order."},
+	{Name: "pass_for", Kind: KindNumber, Min: 0, Max: 2592000, Flag: "let smaller requests overtake a queued request until it has waited for `DURATION`", Label: "Time that small requests may overtake a large one", Hint: "For example 10 minutes. Leave empty to serve the queue strictly in order."},
 	{Name: "max_head_start", Kind: KindNumber, Min: 0, Max: 2592000, Flag: "maximum priority: an urgent request may be queued as if it had arrived up to `DURATION` earlier", Label: "Maximum priority for urgent requests", Hint: "An urgent request is queued as if it had arrived this much earlier, for example 30 minutes. Leave empty to allow a priority only for tokens that have their own maximum."},
 	{Name: "offer_ttl", Kind: KindNumber, Min: 1, Max: 2592000, Label: "Time to claim an offered seat", Hint: "Leave empty for 1 minute."},
 	{Name: "ticket_ttl", Kind: KindNumber, Min: 10, Max: 2592000},
 	{Name: "mail_offers", Kind: KindBool, Label: "E-mail users when it is their turn", Hint: "The time to claim an offered seat must then be at least 10 minutes."},
-	{Name: "ttl_default", Kind: KindNumber, Min: 10, Max: 2592000, Label: "Free a crashed program's seat after", Hint: "Leave empty for 5 minutes.", Heading: "When a program closes"},
+	{Name: "ttl_default", Kind: KindNumber, Min: 10, Max: 2592000, Label: "Time until a crashed program's seat is freed", Hint: "Leave empty for 5 minutes.", Heading: "When a program closes"},
 	{Name: "ttl_min", Kind: KindNumber, Min: 10, Max: 2592000},
 	{Name: "ttl_max", Kind: KindNumber, Min: 10, Max: 2592000},
-	{Name: "linger", Kind: KindNumber, Min: 0, Max: 86400, Label: "Keep a checked-in seat for its user for", Hint: "For example 2 minutes. Leave empty to free the seat at once."},
-	{Name: "ride_out", Kind: KindNumber, Min: 0, Max: 604800, Flag: "partition grace period: users at an isolated site keep their seats for `DURATION`; 0 turns it off", Label: "Users at an isolated site keep working for", Hint: "For example 4 hours. If the site loses power, its seats stay in use for just as long. Leave empty to allow only a few minutes.", Heading: "During a network outage"},
+	{Name: "linger", Kind: KindNumber, Min: 0, Max: 86400, Label: "Time that a checked-in seat is kept for its user", Hint: "For example 2 minutes. Leave empty to free the seat at once."},
+	{Name: "ride_out", Kind: KindNumber, Min: 0, Max: 604800, Flag: "partition grace period: users at an isolated site keep their seats for `DURATION`; 0 turns it off", Label: "Time that users at an isolated site keep working", Hint: "For example 4 hours. If the site loses power, its seats stay in use for just as long. Leave empty to allow only a few minutes.", Heading: "During a network outage"},
 	{Name: "idle_after", Kind: KindNumber, Min: 0, Max: 31622400, Flag: "reclaim a seat for a queued request once its program has been idle for `DURATION`; 0 turns this off", Label: "Idle timeout", Hint: "How long a program can go unused before it loses its seat, for example 30 minutes. The user is warned first. Leave empty to never reclaim seats.", Heading: "Idle seats"},
 	{Name: "idle_always", Kind: KindBool, Flag: "reclaim idle seats even if nobody is waiting", Label: "Reclaim idle seats even if nobody is waiting"},
 }
@@ -225,27 +225,11 @@ var SettingsChangeFields = Fields{
 
 // FieldWords has what the audit trail calls a field, by the field's name.
 var FieldWords = map[string]string{
-	"standby":             "standby seats",
-	"size":                "size",
-	"shared":              "shared with other pools",
-	"follow":              "follows its contracts",
-	"fixed":               "size and expiry locked",
-	"order":               "pool order",
-	"trust_caller_groups": "trusting groups sent by clients",
-	"queue_limit":         "queue limit",
-	"queue_limit_each":    "queue limit per user",
-	"pass_for":            "time that small requests may overtake",
-	"max_head_start":      "maximum priority in the queue",
-	"offer_ttl":           "time to claim an offered seat",
+	"fixed":               "only operators may change the size and expiry date",
+	"trust_caller_groups": "trust the groups sent by clients",
 	"ticket_ttl":          "ticket timeout",
-	"mail_offers":         "e-mail about offers",
-	"ttl_default":         "default lease time",
 	"ttl_min":             "minimum lease time",
 	"ttl_max":             "maximum lease time",
-	"linger":              "linger time",
-	"ride_out":            "partition grace period",
-	"idle_after":          "idle timeout",
-	"idle_always":         "reclaiming idle seats when nobody is waiting",
 }
 
 // fieldScales has the fields that are durations, by name.

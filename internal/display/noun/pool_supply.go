@@ -293,3 +293,21 @@ func contractMismatchWarnings(x pool, now time.Time) (list []Warning) {
 	}
 	return list
 }
+
+// SpellOutRemovals explicitly clears the fields that a new definition lacks, because the API keeps their
+// values if they are omitted.
+func SpellOutRemovals(d *apiv1.PoolDefinition, current apiv1.PoolDefinition) {
+	if d.Fixed == nil && IsFixed(current) {
+		d.Fixed = new(false)
+	}
+	if d.TrustCallerGroups == nil {
+		d.TrustCallerGroups = new(false)
+	}
+	if len(d.Guests) == 0 && len(current.Guests) > 0 {
+		d.Guests = []apiv1.Guests{}
+	}
+	if len(d.Seats) == 0 && len(current.Seats) > 0 {
+		// Seats lists named resources, such as test rigs. Replace them with resources that have only numbers.
+		d.Seats = DefinedResources(*d)
+	}
+}

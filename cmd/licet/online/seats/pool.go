@@ -35,7 +35,8 @@ func Pool() *cli.Command {
 		command.Verb{
 			Name: "show", Usage: "show a pool and its seat usage, or its pool file with -o yaml",
 			Args:  []string{"POOL"},
-			Flags: command.ViewFlags(), Run: command.WithArg(poolName, poolShow),
+			Flags: command.ViewFlags(command.BoolFlag("history", "show who has changed what, the newest first")),
+			Run:   command.WithArg(poolName, poolShow),
 		}.Command(),
 		updateVerb(), editVerb(), applyVerb(),
 		command.Verb{
@@ -86,6 +87,10 @@ func poolDelete(s *command.Session, pool string) error {
 }
 
 func poolShow(s *command.Session, pool string) error {
+	if s.Bool("history") {
+		return poolHistory(s, pool)
+	}
+
 	answer, err := command.Query1(s, (*client.Client).Pool, pool).Send()
 	if err != nil {
 		return err

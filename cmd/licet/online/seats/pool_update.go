@@ -29,18 +29,24 @@ func updateVerb() *cli.Command {
 		Args:         []string{"[POOL]"},
 		Run:          poolUpdate,
 		BriefInPipes: true,
-		Flags: command.ReplaceFlags(append(poolfile.Flags(),
-			command.RepeatedFlag("remove-product", "stop serving `PRODUCT`"),
-			&cli.BoolFlag{
-				Name:     "replace-products",
-				Category: poolfile.Topic,
-				Usage:    "remove the products that --product doesn't name",
-			})...),
+		Flags: command.ReplaceFlags(append(poolChangeFlags(),
+			command.StringFlag("undo", "undo the change `ENTRY` of the pool's history, or the latest with --undo last"),
+		)...),
 		About: "Settings that you don't pass stay unchanged. licet shows the old and the new values.\n" +
 			"--dry-run also lists the users who have a seat now but would be denied one after the change.\n" +
 			"To admit a contractor until a date, use --guest, and then `licet person block USER --after DATE`.\n" +
 			"For settings that have no flag, use `licet pool edit`.",
 	}.Command()
+}
+
+func poolChangeFlags() []cli.Flag {
+	return append(poolfile.Flags(),
+		command.RepeatedFlag("remove-product", "stop serving `PRODUCT`"),
+		&cli.BoolFlag{
+			Name:     "replace-products",
+			Category: poolfile.Topic,
+			Usage:    "remove the products that --product doesn't name",
+		})
 }
 
 // poolToChange is the pool that the argument or --name names.
@@ -70,6 +76,9 @@ func poolUpdate(s *command.Session) error {
 	pool, err := poolToChange(s)
 	if err != nil {
 		return err
+	}
+	if s.IsSet("undo") {
+		return poolUndo(s, pool)
 	}
 	if !s.LegacyOutput && !hasChanges {
 		return s.Usagef("nothing to change; pass a flag, or run `licet pool edit %s` to open the pool in an editor",
@@ -318,7 +327,7 @@ func applyDraft(s *command.Session, c *client.Client, file string, opened *apiv1
 
 // replacePool changes the pool by hand, unless the draft is as it was opened.
 func (step *applyStep) replacePool(s *command.Session, c *client.Client) error {
-	spellOutRemovals(&step.desired, step.current.Definition)
+	noun.SpellOutRemovals(&step.desired, step.current.Definition)
 	ctx, err := s.WriteContext()
 	if err != nil || bytes.Equal(poolfile.Print(step.current.Definition), poolfile.Print(step.desired)) {
 		return err
@@ -333,24 +342,6 @@ func (step *applyStep) replacePool(s *command.Session, c *client.Client) error {
 		step.result = &answer.Value
 	}
 	return nil
-}
-
-// spellOutRemovals explicitly clears the fields that were deleted from the file, because the API keeps their
-// values if they are omitted.
-func spellOutRemovals(d *apiv1.PoolDefinition, current apiv1.PoolDefinition) {
-	if d.Fixed == nil && noun.IsFixed(current) {
-		d.Fixed = new(false)
-	}
-	if d.TrustCallerGroups == nil {
-		d.TrustCallerGroups = new(false)
-	}
-	if len(d.Guests) == 0 && len(current.Guests) > 0 {
-		d.Guests = []apiv1.Guests{}
-	}
-	if len(d.Seats) == 0 && len(current.Seats) > 0 {
-		// Seats lists named resources, such as test rigs. Replace them with resources that have only numbers.
-		d.Seats = noun.DefinedResources(*d)
-	}
 }
 
 func moveSeatsVerb() *cli.Command {

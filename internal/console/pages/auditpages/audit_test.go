@@ -21,7 +21,7 @@ var sentences = []struct{ row, want string }{
 			`"changes":[{"field":"size","before":"5","after":"8"},{"field":"offer_ttl","before":"60","after":"600"},
 {"field":"products.c.a.d.restriction.exclude_domains","before":"a.example","after":"b.example"},` +
 			`{"field":"note","after":"=1+1"}]`,
-		"zoe@acme.example changed pool lab: size from 5 to 8; time to claim an offered seat from 1 minute to " +
+		"zoe@acme.example changed pool lab: seats from 5 to 8; time to claim an offered seat from 1 minute to " +
 			"10 minutes; " +
 			"excluded domains of c.a.d: added b.example and removed a.example; and 1 more change.",
 	},
@@ -99,7 +99,7 @@ func TestTheAuditReadsAsSentences(t *testing.T) {
 		`<a href="/pools/lab">lab</a>`)
 	consoletest.WantPage(t, send("GET", "/audit", ""), 200, `data-head="Host">pc<`,
 		"This happened 3 times.", `fail">Rejected<`)
-	consoletest.WantWords(t, send("GET", "/audit/2", ""), "Size58", "Notenone“=1+1”")
+	consoletest.WantWords(t, send("GET", "/audit/2", ""), "Seats58", "Notenone“=1+1”")
 	if !strings.Contains(asked[0], "without=note_token_uses") || !strings.Contains(asked[0], "renewals=false") {
 		t.Errorf("bookkeeping is asked for: %s", asked[0])
 	}

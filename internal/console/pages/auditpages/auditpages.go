@@ -40,6 +40,7 @@ func ListPage(req *web.Request) (*ui.Page, error) {
 	narrator := wording.NewNarrator(req)
 	table := &ui.Section{
 		Title: "Newest first", Empty: "No entries found.", Head: wording.EntryHeadings, FixedOrder: true,
+		Compact: true,
 	}
 	// Ask for a few more than fit, because routine entries are dropped.
 	selection.query.Limit = web.RowsPerPage + web.RowsPerPage/5
@@ -163,7 +164,7 @@ func parseSearch(req *web.Request) (selection *search, form *ui.Form, valid bool
 	selection = &search{show: showDefault}
 	form = &ui.Form{Button: "Find"}
 	form.AddText("user", "User", &selection.query.User)
-	form.AddText("pool", "Pool", &selection.query.Pool)
+	form.AddText("pool", "Pool", &selection.query.Pool).Options = req.PoolNames()
 	form.AddLastDay("from", "First day", req.Zone, &selection.firstDayEnd)
 	last := form.AddLastDay("to", "Last day", req.Zone, &selection.lastDayEnd)
 	show := form.AddSelect("show", "Show", &selection.show)

@@ -270,9 +270,9 @@ func CreateTokenForm(req *web.Request) (*ui.Form, error) {
 // addTokenScopeFields adds the fields that limit a token, grouped by the roles to which they apply.
 func addTokenScopeFields(req *web.Request, form *ui.Form, creation *apiv1.TokenCreation) {
 	form.BeginCollapsedGroup("For a client")
-	addPoolsField(form, &creation.Pools)
+	addPoolsField(req, form, &creation.Pools)
 	form.AddText("user", "Only for this user", &creation.User)
-	form.AddList("groups", "Groups that its requests belong to", &creation.Groups)
+	form.AddList("groups", "Groups that its requests belong to", &creation.Groups).Options = req.GroupNames()
 	form.BeginCollapsedGroup("For an instance")
 	ui.AddNumber(form, "instance", "Instance number", &creation.Instance).ShowErrors(apiv1.CodeInstanceNotFound)
 	form.AddCheckbox("read_only", "Read-only", &creation.ReadOnly)
@@ -314,8 +314,9 @@ func addTokenRoleField(req *web.Request, form *ui.Form, into *apiv1.AccessRole) 
 	field.AddOption(roles.OnlyShop, "Shop: sells to hosted customers")
 }
 
-func addPoolsField(form *ui.Form, into *[]string) *ui.Field {
+func addPoolsField(req *web.Request, form *ui.Form, into *[]string) *ui.Field {
 	field := form.AddList("pools", "Pools", into).ShowErrors(apiv1.CodePoolNotFound, apiv1.CodeVendorNotFound)
+	field.Options = req.PoolNames()
 	field.SetHint("One per line. * matches all pools, " +
 		"and acme:* matches all pools of the vendor acme, including pools that you create later.")
 	return field
@@ -331,7 +332,7 @@ func TokenPoolsForm(req *web.Request) (*ui.Form, error) {
 	form.Revision = token.Revision
 	form.Lead = "The token keeps its secret, so connection files keep working. " +
 		"If you remove a pool, programs that use this token lose their seats in that pool."
-	addPoolsField(form, &token.Pools).Require()
+	addPoolsField(req, form, &token.Pools).Require()
 	form.Apply = func(ctx context.Context) (string, error) {
 		_, err := req.Client.LimitToken(ctx, token.ID, apiv1.TokenLimits{Pools: &token.Pools})
 		return "The token's pools were updated.", err

@@ -309,6 +309,11 @@ func (b *builder) noteShortfalls(list apiv1.ContractList) {
 }
 
 func shortfallLinks(req *web.Request, contract apiv1.Contract, shortfall apiv1.Shortfall) []ui.Link {
+	if noun.IsUnallocated(shortfall) {
+		link := ui.Link{Text: "View the product", URL: ui.Path("products", shortfall.Product), Subject: shortfall.Product}
+		return req.LinksIf(roles.MayReport, link)
+	}
+
 	remedy := ui.Link{Text: "Edit the pool", URL: ui.Path("pools", shortfall.Pool, "change"), Subject: shortfall.Pool}
 	switch shortfall.Cause {
 	case "no_pool":

@@ -89,7 +89,7 @@ func addCheckoutTest(req *web.Request, page *ui.Page, definition apiv1.PoolDefin
 	form.AddText("address", "IP address, if not yours", &ip)
 	ui.AddNumber(form, "borrow_days", "Days to borrow, if any", &checkout.BorrowDays)
 	if noun.TrustsClientGroups(definition) {
-		form.AddText("groups", "Group, if any", &group)
+		form.AddText("groups", "Group, if any", &group).Options = req.GroupNames()
 	}
 	page.Filter = form
 	if !form.ParseQuery(req.Query) || checkout.User == "" {
@@ -271,7 +271,7 @@ func TrustForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	form.AddText("login_domain", "Login domain", &definition.LoginDomain).
 		SetHint("With acme.example, the login ann counts as ann@acme.example. " +
 			"If you leave this empty, ann matches any address that starts with ann@.")
-	form.AddCheckbox("trust_caller_groups", "Trust the groups sent by clients", &trusts).
+	form.AddCheckbox("trust_caller_groups", wording.Label("trust_caller_groups"), &trusts).
 		SetHint("Anybody can then claim to be in any group.")
 	return saveOnSubmit(req, form, pool, func() error {
 		definition.TrustCallerGroups = &trusts

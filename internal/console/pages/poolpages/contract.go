@@ -177,7 +177,7 @@ func ChoicePage(req *web.Request) (*ui.Page, error) {
 	form.AddText("user", "User", &checkout.User)
 	form.AddText("vendor", "Vendor, if ambiguous", &checkout.Vendor)
 	form.AddText("project", "Project, if any", &checkout.Project)
-	form.AddText("groups", "Group, if any", &groups)
+	form.AddText("groups", "Group, if any", &groups).Options = req.GroupNames()
 	page.Filter = form
 	if !form.ParseQuery(req.Query) || checkout.Product == "" {
 		return page, nil

@@ -19,6 +19,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/console/wording"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/pooldef"
 	"github.com/licet/licet/internal/humanize"
@@ -170,7 +171,7 @@ func EditForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	form.Validate = inputs.validate
 	fixed := noun.IsFixed(pool.Definition)
 	if req.HasRight(roles.MayAdminister) {
-		form.AddCheckbox("fixed", "Only operators may change the size and expiry date", &fixed)
+		form.AddCheckbox("fixed", wording.Label("fixed"), &fixed)
 	} else if fixed {
 		form.Lead = "The operator of this license server has locked the pool's size and expiry date. " +
 			"You can change the other settings."
@@ -208,11 +209,15 @@ func saveOnSubmit(req *web.Request, form *ui.Form, pool *apiv1.Pool, collect fun
 			products := humanize.AbbreviateList(ui.SortedKeys(result.Definition.Products))
 			lines = []string{"The pool will have " + size + " of " + products + "."}
 		}
-		return slices.Concat(lines, noun.DescribeLosses(resp.Value.Losses),
-			describeAffected(resp.Value, "The new rules would no longer allow"),
-			noun.DescribeRisks(resp.Value.AtRisk, req.FormatTime)), nil
+		return append(lines, describeEffects(req, resp.Value)...), nil
 	})
 	return form
+}
+
+// describeEffects says whom a pool's new definition affects.
+func describeEffects(req *web.Request, change apiv1.PoolChange) []string {
+	return slices.Concat(noun.DescribeLosses(change.Losses),
+		describeAffected(change, "The new rules would no longer allow"), noun.DescribeRisks(change.AtRisk, req.FormatTime))
 }
 
 // poolInputs builds and validates the fields of the forms that create and edit a pool. The fields write into its

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/console/wording"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -174,6 +175,9 @@ func TabPage(fill func(*web.Request, *ui.Page, *apiv1.Pool) error) func(*web.Req
 		addTab("Usage", "/usage")
 		addTab("Access rules", "/access")
 		addTab("Settings", "/settings")
+		if req.User.Customer == "" {
+			addTab("History", "/history")
+		}
 		return page, fill(req, page, pool)
 	}
 }
@@ -260,7 +264,7 @@ func SettingsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 		}
 	}
 	if noun.IsFixed(pool.Definition) {
-		page.Sections[0].AddFact("Only operators may change the size and expiry date", "yes")
+		page.Sections[0].AddFact(wording.Label("fixed"), "yes")
 	}
 	addContractTable(req, page, pool)
 	addClosingTable(req, page, pool)

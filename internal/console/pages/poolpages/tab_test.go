@@ -18,7 +18,7 @@ func TestPoolHasTabs(t *testing.T) {
 		"":          {"Seats in use", "Queue", "not Delete"},
 		"/usage":    {"4 seats at peak", "3 denials", "not Delete"},
 		"/access":   {"Allow and exclude lists", "not Delete"},
-		"/settings": {"Seats5", "for its user for2 minutes", "Idle timeoutnot set", "Delete"},
+		"/settings": {"Seats5", "for its user2 minutes", "Idle timeoutnot set", "Delete"},
 	} {
 		w := send("GET", "/pools/lab"+tab, "")
 		consoletest.WantPage(t, w, 200, `<a href="/pools/lab`+tab+`" aria-current="page">`,

@@ -50,6 +50,16 @@ func listPeriods(req *web.Request) []period {
 	}
 }
 
+// chosenDays is the key of a period whose days the user enters. console.css shows their fields only for this key.
+const chosenDays = "days"
+
+// periodOfDays returns the period between two days, each given by the midnight at its end.
+func periodOfDays(firstDayEnd, lastDayEnd time.Time) period {
+	first, last := firstDayEnd.AddDate(0, 0, -1), lastDayEnd.AddDate(0, 0, -1)
+	suffix := "from " + first.Format(recommend.DateLayout) + " to " + last.Format(recommend.DateLayout)
+	return period{key: chosenDays, titleSuffix: suffix, from: first, to: lastDayEnd}
+}
+
 // productHistory builds the charts and tables of past usage on a product's page.
 type productHistory struct {
 	// reportQuery runs reports for the selected Product, Pool and period. Pool is empty for all pools.
@@ -113,6 +123,11 @@ func (h *productHistory) parseFilter() bool {
 	for _, period := range periods {
 		periodField.AddOption(period.key, period.label)
 	}
+	periodField.AddOption(chosenDays, "Other dates")
+	start := ChartStart(h.Request).In(h.Zone)
+	firstDayEnd, lastDayEnd := new(start.AddDate(0, 0, 1)), new(start.AddDate(0, 0, ChartDays))
+	form.AddLastDay("from", "First day", h.Zone, &firstDayEnd).Require()
+	lastDay := form.AddLastDay("to", "Last day", h.Zone, &lastDayEnd).Require()
 	pools := ui.Map(h.pools, func(pool apiv1.Pool) string { return pool.Definition.Name })
 	if h.recommendation != nil {
 		for _, pool := range h.recommendation.Pools {
@@ -132,6 +147,13 @@ func (h *productHistory) parseFilter() bool {
 	}
 	i := slices.IndexFunc(periods, func(x period) bool { return x.key == key })
 	h.period = periods[max(i, 0)] // the first period is the default
+	if key == chosenDays {
+		h.period = periodOfDays(firstDayEnd.In(h.Zone), lastDayEnd.In(h.Zone))
+	}
+	if key == chosenDays && (lastDayEnd.Before(*firstDayEnd) || h.period.from.After(h.Now)) {
+		lastDay.Error = "The first day must not be after the last day, or after today."
+		return false
+	}
 	if chargeLabels[h.chargeBy] == "" {
 		h.chargeBy = "cost-centre"
 	}
