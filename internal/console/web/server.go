@@ -297,7 +297,7 @@ func (req *Request) Render(page *ui.Page) {
 	frame.Search = req.CanOpen("/search")
 	frame.SearchHint = "User or product"
 	if slices.ContainsFunc(frame.Menu, func(x ui.Link) bool { return x.URL == CustomersPath }) {
-		frame.SearchHint = "Address, key, order"
+		frame.SearchHint = "Address or key"
 	}
 	if req.HTTP.URL.Path == "/search" {
 		frame.SearchTerm = req.Query.Get("q")

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -40,7 +41,9 @@ func (x License) CountsMoves() bool {
 func LicenseColumns() Table[License] {
 	return Table[License]{
 		{"product", inList, "Product", func(x License) any { return withRemark(x.Name, trialRemark(x.Contract)) }},
-		{"seats in use", inList, "Seats in use", func(x License) any { return Usage{x.Used, x.Quantity} }},
+		{"seats in use", inList, "Seats in use", func(x License) any {
+			return Code{FormatValue(x.Used), Reader{}.Format(Usage{x.Used, x.Quantity})} // no bar, since full is normal
+		}},
 		{"valid from?", inList, "Valid from", func(x License) any { return FirstDay(x.Contract.Start) }},
 		{"valid until!", inList, "Valid until", func(x License) any {
 			c := x.Contract
@@ -139,6 +142,14 @@ func ComputerColumns() Table[apiv1.Lease] {
 // AttemptsOf lists a customer's denials and the last attempt with each key that no longer works, the newest first.
 func AttemptsOf(x *apiv1.CustomerDetails) []apiv1.Denial {
 	list := slices.Clone(x.Denials)
+	for i, denial := range list { // these denials address the buyer, and not the vendor
+		switch code := refusals.Code(denial.Code); {
+		case code.Is(refusals.Scarce):
+			list[i].Detail, list[i].Facts = "No seat was free.", nil
+		case code == refusals.CustomerSuspended:
+			list[i].Detail, list[i].Facts = "The customer was suspended.", nil
+		}
+	}
 	for _, key := range x.Keys {
 		end, fault := key.Revoked, "been revoked"
 		if end == nil {

@@ -97,6 +97,7 @@ func (v *customerView) addComputers() {
 func (v *customerView) addAttempts() {
 	columns := noun.AttemptColumns()
 	table := v.page.AddTable("Failed attempts", "Nobody was denied a seat in the last 24 hours.", columns.Titles()...)
+	table.FixedOrder = true
 	for _, x := range noun.AttemptsOf(v.Details) {
 		values := columns.Values(x)
 		values[len(values)-1] = wording.ExplainDenial(v.Request,

@@ -11,7 +11,9 @@ import (
 )
 
 // The same login is a different person at each hosted customer (rule M7). The parameter "customer" says which one a
-// page or form is about. If it is empty, the user has chosen all of them.
+// page or form is about, and the parameter "everywhere" that the user has chosen all of them.
+
+const everywhere = "?everywhere=true"
 
 // selectCustomer makes the API calls about people apply to the customer in the query, and returns that customer.
 func selectCustomer(req *web.Request) string {
@@ -22,7 +24,8 @@ func selectCustomer(req *web.Request) string {
 
 // isUndecided reports whether a name may mean different people, of whom the user has chosen none.
 func isUndecided(req *web.Request, name string) bool {
-	return !req.Query.Has("customer") && !person.IsAddress(name) && req.HasRight(roles.MayRead)
+	hasChosen := req.Query.Get("customer") != "" || req.Query.Has("everywhere")
+	return !hasChosen && !person.IsAddress(name) && req.HostsCustomers()
 }
 
 // customerChoice asks which customer's person is meant.
@@ -34,27 +37,24 @@ func customerChoice(req *web.Request, name string, customers []string) *ui.Page 
 	}
 	page.Filter.AddText("customer", "Customer", new(string))
 
-	table := page.AddTable("Customers who have used this login recently", "", "Customer")
+	table := page.AddTable("Customers who have used this login recently", "None that licet knows of.", "Customer")
 	for _, id := range customers {
 		table.AddRow(ui.Cell{Text: id, URL: req.URLWith("customer", id)})
 	}
-	table.Actions = ui.LinkTo("The whole cluster", req.HTTP.URL.EscapedPath()+"?customer=")
+	table.Actions = ui.LinkTo("The whole cluster", req.HTTP.URL.EscapedPath()+everywhere)
 	return page
 }
 
-// AtCustomer makes a form about a person apply to one hosted customer. If any has a user with that login, it first asks
-// which is meant.
+// AtCustomer makes a form about a person apply to one hosted customer. For a login, it first asks which is meant.
 func AtCustomer(build func(*web.Request) (*ui.Form, error)) func(*web.Request) (*ui.Form, error) {
 	return func(req *web.Request) (*ui.Form, error) {
-		if name := req.HTTP.PathValue("name"); isUndecided(req, name) && req.HostsCustomers() {
+		if name := req.HTTP.PathValue("name"); isUndecided(req, name) {
 			summary, err := web.Read(req, req.Client.PersonSummary, client.PersonQuery{Name: name})
 			if err != nil {
 				return nil, err
 			}
-			if len(summary.Customers) > 0 {
-				req.Render(customerChoice(req, name, summary.Customers))
-				return nil, nil
-			}
+			req.Render(customerChoice(req, name, summary.Customers))
+			return nil, nil
 		}
 
 		customer := selectCustomer(req)
@@ -88,9 +88,9 @@ func (v *personView) noteCustomers() {
 		return
 	}
 
-	note := ui.Note{Level: "ok", Text: "A user at ", Parts: slices.Concat(links.Parts, ui.PlainPhrase("."))}
+	note := ui.Note{Level: "ok", Text: "This page is about the user at ", Parts: slices.Concat(links.Parts, ui.PlainPhrase("."))}
 	if v.customer != "" && v.HasRight(roles.MayRead) {
-		note.Actions = ui.LinkTo("View this name at all customers", ui.PersonPath(v.Name)+"?customer=")
+		note.Actions = ui.LinkTo("View this name at all customers", ui.PersonPath(v.Name)+everywhere)
 	}
 	v.page.Notes = append(v.page.Notes, note)
 }

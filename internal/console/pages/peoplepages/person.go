@@ -69,8 +69,10 @@ func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
 		return customerChoice(req, summary.Name, summary.Customers), nil
 	}
 	view.PersonSummary = summary
-	if req.Query.Has("customer") {
-		form.AddField("hidden", "customer", "", view.customer, nil)
+	for _, choice := range []string{"customer", "everywhere"} {
+		if req.Query.Has(choice) {
+			form.AddField("hidden", choice, "", req.Query.Get(choice), nil)
+		}
 	}
 	product.Options = view.Products
 
@@ -395,8 +397,8 @@ func (v *personView) blockButtons() []ui.Link {
 	link := func(text, name, action string) []ui.Link {
 		query := customerQuery(v.customer)
 		changesBlock := action != "/block" && (v.BlockedAs != "" || v.BlockedFrom != nil)
-		if changesBlock && len(v.Customers)+len(v.customer) > 0 {
-			query = ui.QueryString("customer", v.BlockCustomer)
+		if changesBlock && v.HostsCustomers() {
+			query = cmp.Or(customerQuery(v.BlockCustomer), everywhere)
 		}
 		return v.LinkIf(roles.MayBlockPeople, text, ui.PersonPath(name)+action+query)
 	}

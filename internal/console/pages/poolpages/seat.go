@@ -269,6 +269,7 @@ func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
 		ended, err := web.Value(req.Client.Revoke(ctx, lease.ID, reason))
 		if client.CodeOf(err) == apiv1.CodeBorrowNotReturnable && strings.Contains(ui.AsAPIError(err).Next, "`") {
 			form.Lead = ui.AsAPIError(err).Next // the vendor's command, which an error message would leave out
+			err = ui.Errorf(http.StatusConflict, "%s", ui.FormatTimestamps(ui.AsAPIError(err).Detail, req.FormatTime))
 		}
 		return describeRevocation(req, lease, ended), err
 	}
