@@ -36,6 +36,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/limits"
+	"github.com/licet/licet/api/internal/support"
 	"github.com/licet/licet/api/internal/waiters"
 	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
@@ -115,7 +116,7 @@ type service struct {
 	poolCache     poolCache
 	renewalsMu    sync.Mutex
 	renewals      fsm.RenewalList
-	customerIndex customerIndex
+	customerIndex support.Index
 	backupSlots   chan struct{}
 	// trailScans limits concurrent reports and searches for a person, and customerRequests limits the running
 	// requests of hosted customers.

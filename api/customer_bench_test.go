@@ -1,7 +1,8 @@
+//go:build unix
+
 package api_test
 
 import (
-	"encoding/json"
 	"errors"
 	"flag"
 	"fmt"
@@ -11,42 +12,18 @@ import (
 	"runtime"
 	"runtime/metrics"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
 
-	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/audit/auditdir"
 	"github.com/licet/licet/internal/console"
 )
 
 var buyers = flag.Int("buyers", 100_000, "how many buyers BenchmarkSupportDesk has")
-
-// sellQuickly adds a buyer with an activated laptop, without checking the requests against the API's description.
-func (f *fixture) sellQuickly(i int) (licenseKey string) {
-	send := func(r request) []byte {
-		w := httptest.NewRecorder()
-		f.handler.ServeHTTP(w, r.http(f.t.Context()))
-		if w.Code >= http.StatusMultipleChoices {
-			f.t.Fatalf("%s: %s", r.path, w.Body)
-		}
-		return w.Body.Bytes()
-	}
-	name := fmt.Sprintf("buyer%d@example.org", i)
-	document := purchase(f.t, fmt.Sprint("sale-", i), 1, name, 1, forOneComputer(name))
-	order := fmt.Sprintf(`{"document":%q,"reference":"pi_%d","license_key":true}`, document, i)
-	var setup apiv1.CustomerSetup
-	if err := json.Unmarshal(send(request{method: "POST", path: "/v1/customers", body: order}), &setup); err != nil {
-		f.t.Fatal(err)
-	}
-
-	body := activation(fmt.Sprint("laptop-", i), "")
-	send(request{method: "POST", path: "/v1/checkouts", body: body, usual: setup.Desktops.Token})
-	f.log.Reset()
-	return setup.Desktops.LicenseKey
-}
 
 // sellToMany also writes and indexes the audit trail, as a node would. It returns the last key.
 func (f *fixture) sellToMany(n int) (licenseKey string) {
@@ -65,6 +42,13 @@ func (f *fixture) sellToMany(n int) (licenseKey string) {
 		f.t.Fatal(err)
 	}
 	return licenseKey
+}
+
+// processorTime is what this process has used so far. Unlike the elapsed time, other programs hardly affect it.
+func processorTime() time.Duration {
+	var usage syscall.Rusage
+	_ = syscall.Getrusage(syscall.RUSAGE_SELF, &usage) // it can't fail for RUSAGE_SELF
+	return time.Duration(usage.Utime.Nano() + usage.Stime.Nano())
 }
 
 func liveHeapBytes() float64 {
@@ -98,10 +82,10 @@ func BenchmarkSupportDesk(b *testing.B) {
 	cookies = show(b, "POST", "/sign-in", "token="+token, "/").Result().Cookies()
 	show(b, "GET", "/customers", "", "Customers") // a node's first list builds the order by renewal date
 
-	before, began := liveHeapBytes(), time.Now()
+	before, began := liveHeapBytes(), processorTime()
 	show(b, "GET", "/search?q=nobody", "", "No results")
-	b.Logf("the first search builds the index in %s, with %.0f bytes for each buyer",
-		time.Since(began), (liveHeapBytes()-before)/float64(*buyers))
+	b.Logf("the first search builds the index in %s of processor time, with %.0f bytes for each buyer",
+		processorTime()-began, (liveHeapBytes()-before)/float64(*buyers))
 
 	last, next := *buyers-1, *buyers
 	name := fmt.Sprintf("buyer%d@example.org", last)
@@ -114,13 +98,17 @@ func BenchmarkSupportDesk(b *testing.B) {
 		{"common login", "GET", "/search?q=admin", "", "best matches"},
 	} {
 		b.Run(x[0], func(b *testing.B) {
+			var used time.Duration
 			for b.Loop() {
 				b.StopTimer()
 				next++
 				f.sellQuickly(next) // the index has to follow
 				b.StartTimer()
+				began := processorTime()
 				show(b, x[1], x[2], x[3], x[4])
+				used += processorTime() - began
 			}
+			b.ReportMetric(float64(used.Nanoseconds())/float64(b.N), "cpu-ns/op")
 		})
 	}
 }

@@ -1,267 +1,70 @@
 package api
 
 import (
-	"cmp"
-	"fmt"
 	"math"
 	"slices"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/support"
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
-	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/tokens"
-	"github.com/licet/licet/internal/humanize"
 )
 
-const (
-	// maxDetailRows limits the leases and the denials in a customer's details.
-	maxDetailRows = 50
-	// maxDiagnosedProducts limits the products for which the details try a checkout.
-	maxDiagnosedProducts = 20
-)
+// maxDetailRows limits the leases and the denials in a customer's details.
+const maxDetailRows = 50
 
-// supportDesk gathers what the caller may see of one hosted customer, and finds out whether they can work (rule M15).
-// Its view is limited to that customer.
-type supportDesk struct {
-	*visibility
-	apiv1.CustomerDetails
-	customer *contracts.Customer
-}
-
+// customerDetails returns what the caller may see of the view's customer, and whether they can work (rule M15).
 func (v *visibility) customerDetails(customer *contracts.Customer) *apiv1.CustomerDetails {
-	d := &supportDesk{visibility: v, customer: customer}
-	d.Problems = []string{}
-	d.addContracts()
-	d.addSeats()
-
 	keys := slices.Concat(v.view.Tokens(0, math.MaxInt), v.view.RevokedTokens(0, math.MaxInt))
 	keys = slices.DeleteFunc(keys, func(x *tokens.Token) bool {
 		return !x.IsCustomersClient() || !v.hasRight(roles.MayReadTokens)
 	})
-	d.Keys = convert.List(keys, v.convertToken)
+	isInUse := func(l *seats.Lease) bool { return !l.Lingering && !v.view.LeaseHasEnded(l) }
+	leases := v.view.Leases(seats.LeaseFilter{InPool: v.coversPool, Selects: isInUse, Limit: maxDetailRows + 1})
+	denials := v.denialsOf(v.view, "", "", v.nowMs())
 
-	d.diagnose(keys)
-	return &d.CustomerDetails
-}
-
-func (d *supportDesk) addContracts() {
-	d.Contracts = []apiv1.Contract{}
-	for _, status := range d.view.Contracts("", math.MaxInt) {
-		contract := convert.Contract(d.view, status)
-		contract.References = status.Order.GetReferences()
-		contract.Purchases = convert.List(status.Order.GetPurchases(), convertPurchase)
-		for name, product := range contract.Products {
-			product.MovesUsed = d.view.MovesUsed(status.Contract, name)
-			contract.Products[name] = product
-		}
-		d.Contracts = append(d.Contracts, contract)
+	details := &apiv1.CustomerDetails{
+		Contracts: convert.List(v.view.Contracts("", math.MaxInt), v.contractWithOrders),
+		Keys:      convert.List(keys, v.convertToken),
+		Leases:    convert.List(leases[:min(len(leases), maxDetailRows)], convert.Lease),
+		Denials:   v.denialsForVendor(denials[:min(len(denials), maxDetailRows)]),
+		More:      max(len(leases), len(denials)) > maxDetailRows,
 	}
+	diagnosis := support.Diagnosis{
+		CustomerDetails: details, View: v.view, Customer: customer,
+		Actor: v.call.actor, CoversPool: v.coversPool, NowMs: v.nowMs(),
+	}
+	diagnosis.Run(keys)
+	return details
 }
 
-func (d *supportDesk) addSeats() {
-	isInUse := func(l *seats.Lease) bool { return !l.Lingering && !d.view.LeaseHasEnded(l) }
-	leases := d.view.Leases(seats.LeaseFilter{InPool: d.coversPool, Selects: isInUse, Limit: maxDetailRows + 1})
-	denials := d.denialsOf(d.view, "", "", d.nowMs())
-	d.More = max(len(leases), len(denials)) > maxDetailRows
+func (v *visibility) contractWithOrders(status accounts.ContractStatus) apiv1.Contract {
+	contract := convert.Contract(v.view, status)
+	contract.References = status.Order.GetReferences()
+	contract.Purchases = convert.List(status.Order.GetPurchases(), convertPurchase)
+	for name, product := range contract.Products {
+		product.MovesUsed = v.view.MovesUsed(status.Contract, name)
+		contract.Products[name] = product
+	}
+	return contract
+}
 
-	hasSeat := d.view.HolderFinder()
-	d.Leases = convert.List(leases[:min(len(leases), maxDetailRows)], convert.Lease)
-	d.Denials = convert.List(denials[:min(len(denials), maxDetailRows)], func(x *seats.Denial) apiv1.Denial {
-		return d.convertDenial(x, x.ServedMs == 0 && hasSeat(x))
+// denialsForVendor converts denials, and rewords those that address the denied user.
+func (v *visibility) denialsForVendor(denials []*seats.Denial) []apiv1.Denial {
+	hasSeat := v.view.HolderFinder()
+	return convert.List(denials, func(x *seats.Denial) apiv1.Denial {
+		out := v.convertDenial(x, x.ServedMs == 0 && hasSeat(x))
+		switch code := refusals.Code(out.Code); {
+		case code.Is(refusals.Scarce):
+			out.Detail, out.Facts = "No seat was free.", nil
+		case code == refusals.CustomerSuspended:
+			out.Detail, out.Facts = "The customer was suspended.", nil
+		}
+		return out
 	})
-}
-
-func (d *supportDesk) addProblem(format string, args ...any) {
-	d.Problems = append(d.Problems, fmt.Sprintf(format, args...))
-}
-
-// diagnose lists all problems, so that the customer needn't write again after the first is solved.
-func (d *supportDesk) diagnose(keys []*tokens.Token) {
-	d.Summary = d.customer.Name + " can't work now."
-	if d.customer.State != contracts.Active {
-		d.addProblem("The customer has been %s.", customerStates[d.customer.State])
-		return
-	}
-
-	hasKey := d.checkKeys(keys)
-	var usable, stuckHosts []string
-	products := d.products()
-	for _, product := range products {
-		works, stuckHost := d.checkProduct(product)
-		if works {
-			usable = append(usable, product)
-		}
-		if stuckHost != "" {
-			stuckHosts = append(stuckHosts, stuckHost)
-		}
-	}
-	hasUsers := func(c *contracts.Contract) bool { return len(c.Users) > 0 && c.InForce(d.view.Now) }
-	if slices.ContainsFunc(d.view.CustomerContracts(d.customer.Customer), hasUsers) {
-		usable = append(usable, "their named-user licenses")
-	} else if len(products) == 0 {
-		d.addProblem("The customer has no license in force.")
-	}
-
-	switch {
-	case !hasKey || len(usable) == 0:
-	case len(stuckHosts) > 0:
-		d.Summary = d.customer.Name + " can't work on " + humanize.AbbreviateList(convert.SortedSet(stuckHosts)) + "."
-	default:
-		d.CanWork, d.Summary = true, d.customer.Name+" can use "+humanize.AbbreviateList(usable)+" now."
-	}
-}
-
-// checkKeys reports whether the customer uses a valid key, or needs none.
-func (d *supportDesk) checkKeys(keys []*tokens.Token) bool {
-	var lastValidUseMs int64 = -1
-	var tried *tokens.Token
-	for _, key := range keys {
-		if key.IsValid(d.nowMs()) {
-			lastValidUseMs = max(lastValidUseMs, key.LastUsedMs)
-		} else if key.LastUsedMs > key.EndMs() && (tried == nil || key.LastUsedMs > tried.LastUsedMs) {
-			tried = key
-		}
-	}
-
-	switch {
-	case len(keys) > 0 && lastValidUseMs < 0:
-		d.addProblem("All their keys have been revoked or have expired, so they need a new one.")
-		return false
-	case tried != nil && tried.LastUsedMs > lastValidUseMs:
-		// A stranger may have a key that was revoked because it leaked, while the customer's new one is in use.
-		d.addProblem("The last attempt was with key %d, which no longer works. They must enter a current key.", tried.ID)
-		return lastValidUseMs > 0
-	}
-	return true
-}
-
-// products returns those that the customer has asked for recently, and then those in their contracts.
-func (d *supportDesk) products() (list []string) {
-	add := func(name string) {
-		if len(list) < maxDiagnosedProducts && !slices.Contains(list, name) {
-			list = append(list, name)
-		}
-	}
-	for _, denial := range d.Denials {
-		add(denial.Product)
-	}
-	for _, c := range d.view.CustomerContracts(d.customer.Customer) {
-		isUnit := map[string]bool{} // programs don't ask for the units in which other products are priced
-		for _, terms := range c.Doc.Terms {
-			isUnit[terms.Uses] = true
-		}
-		for _, name := range c.ProductNames() {
-			if !isUnit[name] {
-				add(name)
-			}
-		}
-	}
-	return list
-}
-
-// checkProduct tries the last denied request for a product again, or else that of a holder. works is false if nobody
-// can have the product. stuckHost is a host that has no seat at all, and would be denied again.
-func (d *supportDesk) checkProduct(product string) (works bool, stuckHost string) {
-	if !d.checkLicense(product) {
-		return false, ""
-	}
-
-	holders := slices.DeleteFunc(slices.Clone(d.Leases), func(l apiv1.Lease) bool { return l.Product != product })
-	var last apiv1.Denial
-	isUnserved := func(x apiv1.Denial) bool { return x.Product == product && x.Served == nil && !x.Queued && !x.HasSeat }
-	if i := slices.IndexFunc(d.Denials, isUnserved); i >= 0 {
-		last = d.Denials[i]
-	}
-	user, host := last.User, last.Client
-	if user == "" && len(holders) > 0 {
-		user, host = holders[0].User, holders[0].Client
-	}
-
-	failure := d.tryCheckout(product, user, host)
-	switch code := refusals.Code(failure.Code); {
-	case code.Is(refusals.NotYet|refusals.NotAnyMore) || code == refusals.NoPool:
-		d.addProblem("%s", failure.Detail)
-		return false, ""
-	case code.Is(refusals.NotForYou) && user != "":
-		d.addProblem("%s", failure.Detail)
-	case code.Is(refusals.Scarce) && last.User != "" && len(holders) > 0:
-		hosts := convert.SortedSet(convert.List(holders, func(l apiv1.Lease) string { return l.Client }))
-		d.addProblem("No seat of %s is free for %s, because the license is in use on %s.",
-			product, host, humanize.AbbreviateList(hosts))
-		d.checkMoves(product)
-	case last.User != "" && (code.Is(refusals.NotNow) || !refusals.Code(last.Code).Is(unavoidableDenials)):
-		// A denial doesn't record the whole request, such as the program's version, so the cause may persist.
-		d.addProblem("The last attempt on %s failed. %s", host, last.Detail)
-		return true, ""
-	default:
-		return true, ""
-	}
-
-	if slices.ContainsFunc(d.Leases, func(l apiv1.Lease) bool { return l.Client == host }) {
-		return true, ""
-	}
-	return true, host
-}
-
-// checkLicense reports whether any contract grants a product now.
-func (d *supportDesk) checkLicense(product string) bool {
-	problem := "The customer has not bought " + product + "."
-	var latest time.Time
-	for _, c := range d.view.CustomerContracts(d.customer.Customer) {
-		if _, listed := c.Doc.Products[product]; !listed {
-			continue
-		}
-		if c.InForce(d.view.Now) && !c.IsRefunded() {
-			return true
-		}
-		if c.Doc.Ends().Before(latest) {
-			continue
-		}
-
-		latest = c.Doc.Ends()
-		switch {
-		case c.IsRefunded():
-			problem = "The license for " + product + " was refunded or cancelled."
-		case !c.HasEnded(d.view.Now):
-			problem = "The license for " + product + " starts on " + humanize.FirstDay(c.Doc.Start) + "."
-		case c.Doc.TrialDays > 0:
-			problem = "The trial of " + product + " ended on " + humanize.LastDay(latest) + "."
-		default:
-			problem = "The license for " + product + " ended on " + humanize.LastDay(latest) + "."
-		}
-	}
-	d.addProblem("%s", problem)
-	return false
-}
-
-// checkMoves says so if the customer can't move a seat to another computer themselves.
-func (d *supportDesk) checkMoves(product string) {
-	for _, c := range d.Contracts {
-		x := c.Products[product]
-		if !c.Ended && x.Used > 0 && x.Terms != nil && x.Terms.Moves != nil && x.MovesUsed >= uint64(*x.Terms.Moves) {
-			d.addProblem("The license for %s has no move left.", product)
-			return
-		}
-	}
-}
-
-// tryCheckout returns the first condition that a checkout would fail. Without a user, it stands for anybody.
-func (d *supportDesk) tryCheckout(product, user, host string) apiv1.Condition {
-	checkout := &fsmpb.Checkout{
-		Product: product, User: cmp.Or(user, "anybody"), Client: cmp.Or(host, unknownHost),
-		Choice: &fsmpb.Choice{Customer: d.customer.Customer}, Holder: make([]byte, seats.HandleHashSize),
-	}
-	answers, refusal := d.view.ForCustomer("").ExplainChoice(checkout, d.call.actor, d.nowMs())
-	conditions := []seats.Condition{{Checked: true, Refusal: refusal}}
-	for _, answer := range answers {
-		if answer.Chosen && d.coversPool(answer.Pool) {
-			conditions = answer.Conditions
-		}
-	}
-	return firstFailureOf(conditions)
 }

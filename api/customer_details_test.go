@@ -3,6 +3,8 @@ package api_test
 import (
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"net/url"
 	"slices"
 	"strings"
@@ -35,6 +37,30 @@ func (f *fixture) newBuyer(login string) buyer {
 	document := purchase(f.t, "cad-"+login, 1, name, 1, forOneComputer(name))
 	setup := f.onboard(shopOrder{Document: document, Reference: "pay-" + login, LicenseKey: true})
 	return buyer{visitor{f, setup.Desktops.Token, ""}, name, *setup.Desktops}
+}
+
+// sellQuickly adds a buyer with an activated laptop, without checking the requests against the API's description.
+func (f *fixture) sellQuickly(i int) (licenseKey string) {
+	send := func(r request) []byte {
+		w := httptest.NewRecorder()
+		f.handler.ServeHTTP(w, r.http(f.t.Context()))
+		if w.Code >= http.StatusMultipleChoices {
+			f.t.Fatalf("%s: %s", r.path, w.Body)
+		}
+		return w.Body.Bytes()
+	}
+	name := fmt.Sprintf("buyer%d@example.org", i)
+	document := purchase(f.t, fmt.Sprint("sale-", i), 1, name, 1, forOneComputer(name))
+	order := fmt.Sprintf(`{"document":%q,"reference":"pi_%d","license_key":true}`, document, i)
+	var setup apiv1.CustomerSetup
+	if err := json.Unmarshal(send(request{method: "POST", path: "/v1/customers", body: order}), &setup); err != nil {
+		f.t.Fatal(err)
+	}
+
+	body := activation(fmt.Sprint("laptop-", i), "")
+	send(request{method: "POST", path: "/v1/checkouts", body: body, usual: setup.Desktops.Token})
+	f.log.Reset()
+	return setup.Desktops.LicenseKey
 }
 
 func activation(host, more string) string {

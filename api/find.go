@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/api/internal/support"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
@@ -280,7 +281,7 @@ func (s *nameSearch) searchContracts() {
 				s.matchName(&s.products, name)
 			}
 			s.matchName(&s.contracts, contract.Key())
-			visitCustomerNames(s.view, contract.Contract, func(kind, text string) {
+			support.VisitNames(s.view, contract.Contract, func(kind, text string) {
 				s.matchCustomer(contract.Customer(), kind, text)
 			})
 		}

@@ -122,16 +122,7 @@ func (s *service) firstFailure(v *fsm.View, checkout *fsmpb.Checkout, actor stri
 	if err != nil {
 		return apiv1.Condition{Code: apiv1.CodeInvalid, Detail: problems.Sentence(err.Error())}
 	}
-	return firstFailureOf(conditions)
-}
-
-func firstFailureOf(conditions []seats.Condition) apiv1.Condition {
-	for _, condition := range conditions {
-		if failure := convert.Condition(condition); failure.Code != "" {
-			return failure
-		}
-	}
-	return apiv1.Condition{}
+	return convert.FirstFailure(conditions)
 }
 
 // firstFailureInAnyProject is like firstFailure, but gives the checkout a new project if it needs one.

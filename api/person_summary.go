@@ -285,7 +285,7 @@ func (s *summary) explainChoice(pools []string, past pastCheckout) (string, apiv
 			if failure := s.ticketFailure(answer.Pool, checkout); failure.Code != "" {
 				return answer.Pool, failure
 			}
-			return answer.Pool, firstFailureOf(answer.Conditions)
+			return answer.Pool, convert.FirstFailure(answer.Conditions)
 		}
 	}
 	return "", apiv1.Condition{}
@@ -311,7 +311,7 @@ func (s *summary) ticketFailure(pool string, checkout *fsmpb.Checkout) apiv1.Con
 	if ticket == nil {
 		return apiv1.Condition{}
 	}
-	return firstFailureOf(s.view.ExplainTicket(pool, ticket, s.nowMs()))
+	return convert.FirstFailure(s.view.ExplainTicket(pool, ticket, s.nowMs()))
 }
 
 // explainInPool returns the first condition that a request fails in a pool. Its Code is empty if none fails.

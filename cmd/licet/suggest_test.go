@@ -67,7 +67,7 @@ func TestMistypedNamesGetASuggestion(t *testing.T) {
 		{"pool,show,dexxxn", command.ExitNotFound, "", 2},
 		{"pool,show,desing,-o,json", command.ExitNotFound, "", 1},
 		{"contract,show,temis", command.ExitNotFound, "Did you mean themis?", 2},
-		{"customer,show,Senot Ltd", command.ExitNotFound, "Did you mean 'Zenit Ltd'?", 5},
+		{"customer,show,Senot Ltd", command.ExitNotFound, "Did you mean 'Zenit Ltd'?", 6},
 		{"lease,list,--pool,desing,-o,short", command.ExitOK, "note: Did you mean design?\n", 2},
 		{"lease,list,--pool,design,-o,short", command.ExitOK, "", 2},
 		{"lease,list,--pool,desing", command.ExitOK, "", 1},

@@ -3,7 +3,6 @@ package tokens
 import (
 	"cmp"
 	"crypto/sha256"
-	"crypto/subtle"
 	"errors"
 	"slices"
 
@@ -55,7 +54,7 @@ func (t *Token) IsCustomersClient() bool { return t.Role == roles.Client && t.Sc
 func (t *Tables) KeyEvenIfRevoked(id uint64, hash [sha256.Size]byte) *Token {
 	revoked, _ := store.FirstFrom(t.revokedByHash, store.OwnedID{Owner: string(hash[:])})
 	for _, x := range []*Token{t.PresentedToken(id, hash), t.TokenEvenIfRevoked(revoked.ID)} {
-		if x != nil && subtle.ConstantTimeCompare(x.Hash[:], hash[:]) == 1 && x.IsCustomersClient() {
+		if x != nil && x.Hash == hash && x.IsCustomersClient() {
 			return x
 		}
 	}

@@ -399,3 +399,13 @@ func Condition(condition seats.Condition) apiv1.Condition {
 	}
 	return out
 }
+
+// FirstFailure converts the first condition that fails. The result has no code if none does.
+func FirstFailure(conditions []seats.Condition) apiv1.Condition {
+	for _, condition := range conditions {
+		if failure := Condition(condition); failure.Code != "" {
+			return failure
+		}
+	}
+	return apiv1.Condition{}
+}

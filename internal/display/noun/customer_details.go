@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -142,14 +141,6 @@ func ComputerColumns() Table[apiv1.Lease] {
 // AttemptsOf lists a customer's denials and the last attempt with each key that no longer works, the newest first.
 func AttemptsOf(x *apiv1.CustomerDetails) []apiv1.Denial {
 	list := slices.Clone(x.Denials)
-	for i, denial := range list { // these denials address the buyer, and not the vendor
-		switch code := refusals.Code(denial.Code); {
-		case code.Is(refusals.Scarce):
-			list[i].Detail, list[i].Facts = "No seat was free.", nil
-		case code == refusals.CustomerSuspended:
-			list[i].Detail, list[i].Facts = "The customer was suspended.", nil
-		}
-	}
 	for _, key := range x.Keys {
 		end, fault := key.Revoked, "been revoked"
 		if end == nil {

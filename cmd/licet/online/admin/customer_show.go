@@ -1,6 +1,7 @@
 package admin
 
 import (
+	"cmp"
 	"strings"
 	"time"
 
@@ -22,10 +23,8 @@ func customerShow(s *command.Session) error {
 
 // lookUpCustomer reads the customer who has a name, or else the only one whom the search finds by exactly that text.
 func lookUpCustomer(s *command.Session, text string) (*client.Answer[apiv1.Customer], error) {
-	// A key must get neither into a URL nor into an error message.
-	var notFound error = command.Failf(command.ExitNotFound,
-		"Check that the key is from this cluster, and that you may list tokens.", "no customer has this key")
-	if _, _, isKey := connection.ParseCredential(text); !isKey {
+	var notFound error
+	if _, _, isKey := connection.ParseCredential(text); !isKey { // a key must get into no URL and no error message
 		answer, err := command.Query1(s, (*client.Client).Customer, text).Send()
 		if client.CodeOf(err) != apiv1.CodeCustomerNotFound {
 			return answer, err
@@ -35,7 +34,7 @@ func lookUpCustomer(s *command.Session, text string) (*client.Answer[apiv1.Custo
 
 	found, err := command.Query1(s, (*client.Client).Find, text).Send()
 	if err != nil {
-		return nil, err
+		return nil, cmp.Or(notFound, err)
 	}
 	var ids []string
 	for _, x := range found.Value.Customers {
@@ -46,7 +45,8 @@ func lookUpCustomer(s *command.Session, text string) (*client.Answer[apiv1.Custo
 
 	switch len(ids) {
 	case 0:
-		return nil, notFound
+		return nil, cmp.Or[error](notFound, command.Failf(command.ExitNotFound,
+			"Check that the key is from this cluster, and that you may list tokens.", "no customer has this key"))
 	case 1:
 		return command.Query1(s, (*client.Client).Customer, ids[0]).Send()
 	}
