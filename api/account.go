@@ -191,6 +191,9 @@ func (s *service) accountWithLogin(v *fsm.View, a *accounts.Account) apiv1.Accou
 	out.Login = s.loginStatusOf(v, a.Serial, a)
 	out.LastLogin = convert.OptionalTime(a.LastLoginDayMs)
 	out.ExternalID = a.Profile.GetExternalId()
+	if other := v.OtherSpelling(a.Serial, a.Name); other != nil {
+		out.SameAs = other.Name
+	}
 	return out
 }
 

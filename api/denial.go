@@ -106,8 +106,9 @@ func (v *visibility) seesDeniedUser(d *seats.Denial) bool {
 
 // findsDenial applies the optional filter by user, which must not reveal a hidden name.
 func (v *visibility) findsDenial(user string, d *seats.Denial) bool {
+	domain := v.view.DomainIn(d.Pool)
 	return user == "" || v.seesDeniedUser(d) &&
-		(v.view.IsPersonIn(d.Pool, d.User, user) || v.view.DomainIn(d.Pool).Finds(user, d.User))
+		(v.view.IsPersonIn(d.Pool, d.User, user) || domain.Parse(user).Finds(domain.Parse(d.User)))
 }
 
 // convertDenial converts a denial for the API. It leaves out the person if the caller may not see names.

@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/system/roundtrip"
 )
 
@@ -40,7 +41,7 @@ func (s *service) logIn(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	account, refusal := v.Account(serial, spelling.StoredAccountName(v, serial, name))
+	account, refusal := v.Account(serial, spelling.FindAccountName(v, name, serial))
 	code := refusals.Code(refusal.GetCode())
 	// An unknown user or a removed instance leads to a denied login, not to an error.
 	if refusal != nil && code != refusals.AccountNotFound && code != refusals.InstanceRemoved {
@@ -59,13 +60,18 @@ func (s *service) logIn(c *call) (any, error) {
 	}
 	instance, _ := v.Instance(serial) // the login is allowed, so the instance exists
 	permit, _ := s.buildPermit(c, v, instance, []string{account.Name})
+	login.Account = account.Name
+	if names.Key(name) != names.Key(account.Name) {
+		// The application knows the user by their address in place of their login, or the other way round.
+		login.Account = names.Person(name)
+		permit.Accounts = signed.AccountsSum([]string{login.Account})
+	}
 	if endsMs := v.AccountAccessEndsMs(account); endsMs < permit.Until.UnixMilli() {
 		permit.Until = convert.Time(endsMs).Truncate(time.Second)
 	}
 	if login.Permit, err = s.signPermit(c, v, permit); err != nil {
 		return nil, err
 	}
-	login.Account = account.Name
 	s.recordLogin(c.ctx, account)
 	return login, nil
 }

@@ -9258,6 +9258,7 @@ components:
         login: {$ref: "#/components/schemas/Login"}
         last_login: {type: string, format: date-time, description: "The start of the day (UTC) on which the user last logged in, if they ever have. Like `login`, it is omitted in responses to writes."}
         external_id: {type: string, description: "The user's permanent id in the directory, if licet knows it. Omitted in responses to writes.", x-go-type-skip-optional-pointer: true}
+        same_as: {type: string, description: "The instance's second named user for this person, under their login or their address at the login domain. Such pairs date from before the domain was set, or from licet 0.8.0. Omitted in responses to writes.", x-go-type-skip-optional-pointer: true}
         revision: {$ref: "#/components/schemas/Revision"}
       example: {serial: 1, name: ann@acme.example, area: primary, state: active, created: "2026-09-01T08:01:00Z", changed: "2026-09-01T08:01:00Z"}
     Dormancy:

@@ -144,3 +144,51 @@ func TestErasureSparesAHostedNamesake(t *testing.T) {
 		}
 	}
 }
+
+// W1, R7: an allow list and a block read a name with a second @ alike.
+func TestSecondAtSign(t *testing.T) {
+	root := ownCompany(t, "")
+	root.open("design", `,"restriction":{"include_emails":["ann@acme.example"]}`)
+	wantNames(t, root.admitted("design", "ann@acme.example", "ann@acme.example@other.example"), "ann@acme.example")
+}
+
+// A1, W1.
+func TestPersonTakesOneLicense(t *testing.T) {
+	root := ownCompany(t, "")
+	f := root.f
+	key := into[apiv1.Instance](f.create("acme", "hq", 9).want(201)).Key
+	f.send("POST", "/v1/activations", map[string]string{"key": key}).want(200)
+	creates := func(name string) *reply {
+		return root.ask("POST", "instances/1/accounts", `{"name":"`+name+`","area":"primary"}`)
+	}
+	syncs := func(users ...string) *reply {
+		var list apiv1.SyncList
+		for _, name := range users {
+			list.Accounts = append(list.Accounts, apiv1.ListedAccount{Name: name, Area: "primary"})
+		}
+		return f.send("POST", "/v1/instances/1/syncs?block_missing=9", list)
+	}
+	for _, name := range []string{"kim", "lee", "lee@acme.example", "max"} {
+		creates(name).want(201)
+	}
+	root.setsDomain("acme.example").want(200)
+
+	creates("Kim@acme.example").refused(apiv1.CodeAccountExists)
+	f.csv(1, "name,area\nkim@acme.example,primary").refused(apiv1.CodeImportRefused)
+	f.csv(1, "name,area\nnew@acme.example,primary\nnew,primary").refused(apiv1.CodeImportRefused)
+	f.do(samplePatch(1, "max", `{"name":"kim@acme.example"}`)).refused(apiv1.CodeAccountExists)
+	syncs("kim", "kim@acme.example").refused(apiv1.CodeAccountTwice)
+	login := into[apiv1.Login](root.ask("POST", "instances/1/logins", `{"name":"kim@acme.example"}`).want(200))
+	wantText(t, fmt.Sprint(login.Allowed, " ", login.Account), "true kim@acme.example")
+
+	// A directory decides the spelling, and the older pair stays until somebody merges it.
+	syncs("kim@acme.example", "kim@other.example", "lee", "lee@acme.example", "max").want(200)
+	const scimUsers = "/scim/v2/instances/1/primary/Users"
+	f.do(request{method: "POST", path: scimUsers, body: `{"userName":"max@acme.example"}`}).want(201)
+	wantNames(t, f.node.view().ActiveAccountNames(1),
+		"kim@acme.example", "kim@other.example", "lee", "lee@acme.example", "max@acme.example")
+	lee := into[apiv1.Account](root.ask("GET", "instances/1/accounts/lee", "").want(200))
+	wantText(t, lee.SameAs, "lee@acme.example")
+	f.do(samplePatch(1, "lee", `{"name":"lee@acme.example","merge":true}`)).want(200)
+	wantText(t, fmt.Sprint(len(f.node.view().ActiveAccountNames(1))), "4")
+}

@@ -268,7 +268,7 @@ func (v *View) IsRequestFor(name string, ask *fsmpb.Checkout) bool {
 	}
 	return len(pools) > 0 && !slices.ContainsFunc(pools, func(pool string) bool {
 		p := v.PoolDefinition(pool)
-		return p == nil || !p.Domain().Same(p.CompanyDomain.Address(name), ask.User)
+		return p == nil || !p.Domain().Parse(p.CompanyDomain.Address(name)).Is(p.Domain().Parse(ask.User))
 	})
 }
 

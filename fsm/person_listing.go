@@ -112,7 +112,7 @@ func (t *tables) ownerOf(token *tokens.Token, customer string) string {
 // LeftBehind returns a company's listings that match a person's old name, but not their new one.
 func LeftBehind(listings []Listing, company, oldName, newName string) (list []Listing) {
 	for _, l := range listings {
-		if l.Company == company && l.Domain.Lists(l.People, oldName) && !l.Domain.Lists(l.People, newName) {
+		if l.Company == company && l.Domain.Parse(oldName).In(l.People) && !l.Domain.Parse(newName).In(l.People) {
 			list = append(list, l)
 		}
 	}
@@ -121,7 +121,7 @@ func LeftBehind(listings []Listing, company, oldName, newName string) (list []Li
 
 // KnowsPerson reports whether a rule, group, token, named user, lease or ticket in the view matches a name.
 func (v *View) KnowsPerson(name string) bool {
-	matches := func(l Listing) bool { return l.Domain.Lists(l.People, name) }
+	matches := func(l Listing) bool { return v.ParseName(l.Domain, name).In(l.People) }
 	return slices.ContainsFunc(v.Listings(), matches) || slices.ContainsFunc(v.UsesOfLogin(name), matches) ||
 		len(v.OtherNames([]string{name})) > 0
 }

@@ -49,7 +49,13 @@ func (v *View) renamingOf(cmd *fsmpb.RenamePerson) *renaming {
 func (r *renaming) owns(customer string) bool { return r.before.CompanyOf(customer) == r.company }
 
 func (r *renaming) isOld(d person.Domain, name string) bool {
-	return slices.ContainsFunc(r.oldNames, func(old string) bool { return d.Same(old, plain.Lower(name)) })
+	parsed := d.Parse(plain.Lower(name))
+	return slices.ContainsFunc(r.oldNames, func(old string) bool { return d.Parse(old).Is(parsed) })
+}
+
+// isListed reports whether an entry of a sorted list matches a name.
+func (r *renaming) isListed(d person.Domain, name string, users ...string) bool {
+	return r.before.ParseName(d, name).In(users)
 }
 
 // newFor returns the new name for an entry with the old one. A login stays a login, if the new name has one.
@@ -62,11 +68,11 @@ func (r *renaming) newFor(d person.Domain, entry string) string {
 
 // renameIn returns a sorted list of users as the rename leaves it.
 func (r *renaming) renameIn(d person.Domain, users []string, excludes bool) []string {
-	if !slices.ContainsFunc(r.oldNames, func(old string) bool { return d.Lists(users, old) }) {
+	if !slices.ContainsFunc(r.oldNames, func(old string) bool { return r.isListed(d, old, users...) }) {
 		return users
 	}
 	if excludes {
-		if d.Lists(users, r.newName) {
+		if r.isListed(d, r.newName, users...) {
 			return users
 		}
 		return lists.Union(users, []string{d.Address(r.newName)})
@@ -154,10 +160,11 @@ func (r *renaming) otherPerson() string {
 
 	for _, l := range slices.Concat(v.UsesOfLogin(r.newName), v.Listings()) {
 		isOther := func(entry string) bool {
-			return l.Domain.Same(entry, r.newName) ||
-				l.Domain.Matches(entry, r.newName) && !l.Domain.Matches(entry, r.oldNames[0])
+			return l.Domain.Parse(entry).Is(l.Domain.Parse(r.newName)) ||
+				r.isListed(l.Domain, r.newName, entry) && !r.isListed(l.Domain, r.oldNames[0], entry)
 		}
-		if l.Company == r.company && l.Domain.Lists(l.People, r.newName) && slices.ContainsFunc(l.People, isOther) {
+		hasNewName := l.Company == r.company && r.isListed(l.Domain, r.newName, l.People...)
+		if hasNewName && slices.ContainsFunc(l.People, isOther) {
 			if l.Kind == InToken {
 				return "a token" // its name may be the person's, which an erasure would miss here
 			}

@@ -181,7 +181,8 @@ func (s *State) SetMetaAndRules(m *base.Meta) {
 	adopted := func(change rules.Change) bool { return s.HasRule(change) && !change.In(oldRevision) }
 	rolledBack := func(change rules.Change) bool { return !s.HasRule(change) && change.In(oldRevision) }
 	toggled := func(change rules.Change) bool { return s.HasRule(change) != change.In(oldRevision) }
-	if toggled(rules.GroupsHaveDirectoryNames) || toggled(rules.AllReservationsCount) {
+	if toggled(rules.GroupsHaveDirectoryNames) || toggled(rules.AllReservationsCount) ||
+		toggled(rules.NamesSplitAtTheFirstAtSign) {
 		s.ReindexAccessRules()
 	}
 	if toggled(rules.CommandsReachFewTickets) {

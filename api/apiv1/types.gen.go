@@ -1203,6 +1203,9 @@ type Account struct {
 	// Revision A checksum of the object's editable fields, for use in `If-Match` (rule E4). Compare revisions only for equality.
 	Revision Revision `json:"revision,omitempty"`
 
+	// SameAs The instance's second named user for this person, under their login or their address at the login domain. Such pairs date from before the domain was set, or from licet 0.8.0. Omitted in responses to writes.
+	SameAs string `json:"same_as,omitempty"`
+
 	// Serial The instance's serial number.
 	Serial uint64 `json:"serial"`
 

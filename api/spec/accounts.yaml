@@ -472,6 +472,11 @@ schemas:
           responses to writes.
       external_id: {type: string,
         description: "The user's permanent id in the directory, if licet knows it. Omitted in responses to writes."}
+      same_as:
+        type: string
+        description: >-
+          The instance's second named user for this person, under their login or their address at the login domain. Such
+          pairs date from before the domain was set, or from licet 0.8.0. Omitted in responses to writes.
       revision: Revision
     example: {serial: 1, name: ann@acme.example, area: primary, state: active, created: "2026-09-01T08:01:00Z", changed: "2026-09-01T08:01:00Z"}
 

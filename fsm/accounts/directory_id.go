@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -85,16 +86,26 @@ func (t *Tables) belongsToPredecessor(a *Account, entry *fsmpb.ListedAccount) bo
 }
 
 // duplicateFinder returns a function that takes the entries of a list in order, and reports whether an earlier one had
-// the same name or permanent id. Older rules allow a list to repeat an id.
-func (t *Tables) duplicateFinder(entries int) func(*fsmpb.ListedAccount) bool {
+// the same name or permanent id. Older rules allow a list to repeat an id. It may have both a person's login and their
+// address only if both are accounts already, so that an upgrade stops no nightly sync.
+func (t *Tables) duplicateFinder(i *Instance, entries int) func(*fsmpb.ListedAccount) bool {
 	names := make(map[string]bool, entries)
 	ids := map[string]bool{}
+	var domain person.Domain
+	if t.HasRule(rules.PeopleTakeOneLicense) {
+		domain = t.LoginDomainOf(t.CustomerOf(i.Contract))
+	}
+
 	return func(entry *fsmpb.ListedAccount) bool {
 		name, id := plain.Lower(entry.Name), entry.ExternalId
 		if t.HasRule(rules.DirectoriesDecide) {
 			id = idKey(id)
 		}
 		duplicate := names[name] || ids[id]
+		for _, other := range domain.Spellings(name)[1:] {
+			isNew := func(name string) bool { return t.accountNamed(i.Serial, name) == nil }
+			duplicate = duplicate || names[other] && (isNew(name) || isNew(other))
+		}
 		names[name] = true
 		if id != "" && t.HasRule(rules.IdsTellPeopleApart) {
 			ids[id] = true
@@ -107,7 +118,7 @@ func (t *Tables) duplicateFinder(entries int) func(*fsmpb.ListedAccount) bool {
 // account with the entry's name or permanent id. The exception is a blocked account of a different person who had the
 // name before.
 func (t *Tables) hasConflictingAccount(i *Instance, entry *fsmpb.ListedAccount) bool {
-	if a := t.accountNamed(i.Serial, entry.Name); a != nil && (a.Active() || !t.belongsToPredecessor(a, entry)) {
+	if a := t.accountOfPerson(i.Serial, entry.Name); a != nil && (a.Active() || !t.belongsToPredecessor(a, entry)) {
 		return true
 	}
 	return t.HasRule(rules.IdsTellPeopleApart) && len(t.accountsWithExternalID(i.Serial, entry.ExternalId)) > 0
@@ -147,6 +158,22 @@ func (r *syncRun) collectRenamed() {
 			if plain.Lower(a.Name) != plain.Lower(entry.Name) {
 				r.renamed = append(r.renamed, listedAccount{a, index})
 			}
+		}
+	}
+}
+
+// collectRespelled adds to r.renamed the accounts that the list spells differently, such as ann for ann@example.com.
+func (r *syncRun) collectRespelled() {
+	// Use these maps for lookups only. Their iteration order is not deterministic (rule D1).
+	hasEntry, hasAccount := map[*Account]bool{}, map[int]bool{}
+	for _, x := range r.renamed {
+		hasEntry[x.account], hasAccount[x.listIndex] = true, true
+	}
+
+	for index, entry := range r.list {
+		a := r.accountOfPerson(r.instance.Serial, entry.Name)
+		if a != nil && a != r.accountAt(index) && !hasEntry[a] && !hasAccount[index] {
+			r.renamed = append(r.renamed, listedAccount{a, index})
 		}
 	}
 }
@@ -264,7 +291,7 @@ func (s *State) RenameAccount(cmd *fsmpb.RenameAccount) (fsmpb.Result, *fsmpb.Re
 	next := store.Edit(account)
 	s.setName(next, account.Name, cmd.NewName)
 	// Keys ignore case, so the lookup finds the account itself if only the case of its name changes.
-	namesake, _ := s.AccountTable.Get(next.key())
+	namesake := s.accountOfPerson(cmd.Serial, cmd.NewName)
 	if namesake != nil && namesake != account {
 		if !cmd.Merge {
 			return nil, refusals.New(refusals.AccountExists, "serial", cmd.Serial, "account", namesake.Name)

@@ -36,7 +36,7 @@ func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.
 			"serial", i.Serial, "rows", uint64(len(list)), "rejected", summary.RejectedTotal)
 	}
 	for _, entry := range list {
-		if earlier := s.accountNamed(i.Serial, entry.Name); earlier != nil {
+		if earlier := s.accountOfPerson(i.Serial, entry.Name); earlier != nil {
 			// rejectRows accepts a taken name only if it belongs to another person's blocked account (rule A3).
 			s.dropAndUncountAccount(i, earlier)
 		}
@@ -59,7 +59,7 @@ func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.
 
 // rejectRows records in summary every row that can't be imported. Earlier rows get the free licenses first.
 func (s *State) rejectRows(i *Instance, list []*fsmpb.ListedAccount, summary *fsmpb.ImportDone) {
-	isDuplicate := s.duplicateFinder(len(list))
+	isDuplicate := s.duplicateFinder(i, len(list))
 	licensesTaken := make(map[string]uint64)
 	ceilings := s.ceilings(i)
 	for index, entry := range list {

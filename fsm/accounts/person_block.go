@@ -153,14 +153,14 @@ func (t *Tables) blockMatches(
 	if b.Customer != customer && t.IsHosted(customer) {
 		userDomain = cmp.Or(override, t.LoginDomainOf(customer))
 	}
-	blocked, user := cmp.Or(domain, userDomain).AddressHash(b.Hash), userDomain.AddressHash(hash)
+	blocked, user := cmp.Or(domain, userDomain).ParseHash(b.Hash), userDomain.ParseHash(hash)
 
 	// Where a vendor hosts several customers, a cluster-wide block on jdoe@vendor.example must not block a customer's
 	// unrelated jdoe (rule M7).
 	if b.Customer != customer && t.QuotasApplyTo(customer, roles.Scope{}) {
-		return blocked == user
+		return blocked.Is(user)
 	}
-	return person.HashesMatch(blocked, user)
+	return blocked.Matches(user)
 }
 
 // BlocksOnUser returns a user's blocks in the whole cluster and at a customer, outside any pool.

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/store"
 )
@@ -159,6 +160,10 @@ func (s *State) activateOrQueue(i *Instance, a *Account, area string) *Account {
 func (s *State) handleDuplicateCreate(
 	i *Instance, a *Account, cmd *fsmpb.CreateAccount,
 ) (fsmpb.Result, *fsmpb.Refusal) {
+	if plain.Lower(a.Name) != plain.Lower(cmd.Name) {
+		return s.createUnderOtherSpelling(i, a, cmd)
+	}
+
 	// Creating Ann at basic is a real duplicate if she is assigned to basic. It is also one if her account is in basic
 	// and listed there without being assigned, because the provider has disabled her or has never mentioned her.
 	alreadyInArea := a.AssignedTo(cmd.Area) || a.Area == cmd.Area && a.ListedAt(cmd.Area)
@@ -167,6 +172,26 @@ func (s *State) handleDuplicateCreate(
 	}
 	// If no area is on record, listedAreasOrOwn returns the account's own. Record it, so that enableInArea sees a move.
 	a = s.setScimAreas(i, a, a.listedAreasOrOwn(), a.scimEnabledAreas)
+	return s.enableInArea(i, a, cmd.Area)
+}
+
+// createUnderOtherSpelling handles the creation of ann@example.com if ann exists. An identity provider looks for its
+// own spelling only, so it takes over an account that no directory knows yet.
+func (s *State) createUnderOtherSpelling(
+	i *Instance, a *Account, cmd *fsmpb.CreateAccount,
+) (fsmpb.Result, *fsmpb.Refusal) {
+	if cmd.ScimArea == "" || a.Profile != nil {
+		return nil, refusals.New(refusals.AccountExists, "serial", cmd.Serial, "account", a.Name)
+	}
+
+	rename := &fsmpb.RenameAccount{Serial: a.Serial, Name: a.Name, NewName: cmd.Name}
+	if _, refusal := s.RenameAccount(rename); refusal != nil {
+		return nil, refusal
+	}
+	a = s.accountNamed(a.Serial, cmd.Name)
+	if cmd.Blocked {
+		return s.disableInArea(i, a, cmd.Area)
+	}
 	return s.enableInArea(i, a, cmd.Area)
 }
 

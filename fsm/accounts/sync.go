@@ -48,6 +48,7 @@ func (s *State) SyncAccounts(cmd *fsmpb.SyncAccounts) (fsmpb.Result, *fsmpb.Refu
 	}
 	run := &syncRun{State: s, instance: i, list: list, ceilings: s.ceilings(i), results: make([]byte, len(list))}
 	run.collectRenamed()
+	run.collectRespelled()
 	refusal = cmp.Or(
 		run.collectMissing(cmd.BlockMissing, cmd.Areas),
 		s.checkAccountQuota(i, run.renamed, list...),
@@ -93,7 +94,7 @@ func (s *State) syncedList(i *Instance, cmd *fsmpb.SyncAccounts) ([]*fsmpb.Liste
 	if refusal != nil {
 		return nil, refusal
 	}
-	isDuplicate := s.duplicateFinder(len(list))
+	isDuplicate := s.duplicateFinder(i, len(list))
 	for n, a := range list {
 		if a.Blocked {
 			err := fmt.Errorf("line %d: a sync can't list a blocked user; list only active users", lineOf(n, a))

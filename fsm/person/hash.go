@@ -3,7 +3,6 @@ package person
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"strings"
 
 	"github.com/licet/licet/fsm/plain"
 )
@@ -22,11 +21,11 @@ func Digits(text string) (digits [HashLen]byte) {
 
 // Hash returns the hash of a name's login, followed by that of the domain if the name is an address. It ignores case.
 func Hash(name string) string {
-	login, domain, isAddress := strings.Cut(plain.Lower(name), "@")
-	if !isAddress {
-		return appendDigits("", login)
+	n := NoDomain.Parse(plain.Lower(name))
+	if !n.hasDomain {
+		return appendDigits("", n.login)
 	}
-	return appendDigits(appendDigits("", login), domain)
+	return appendDigits(appendDigits("", n.login), n.domain)
 }
 
 func appendDigits(hash, text string) string {
@@ -37,13 +36,12 @@ func appendDigits(hash, text string) string {
 // LoginHash is Login for a Hash.
 func LoginHash(hash string) string { return hash[:min(len(hash), HashLen)] }
 
-// AddressHash is Address for a Hash.
-func (d Domain) AddressHash(hash string) string {
-	if d == "" || len(hash) > HashLen {
-		return hash
+// ParseHash is Parse for a Hash. Compare the result only with other parsed hashes.
+func (d Domain) ParseHash(hash string) Name {
+	login := LoginHash(hash)
+	domain := hash[len(login):]
+	if domain == "" && d != "" {
+		domain = appendDigits("", string(d))
 	}
-	return appendDigits(hash, string(d))
+	return Name{login: login, domain: domain, hasDomain: domain != ""}
 }
-
-// HashesMatch is Matches for two hashes, without a login domain.
-func HashesMatch(a, b string) bool { return a == b || a == LoginHash(b) || b == LoginHash(a) }

@@ -1,15 +1,15 @@
 // Package person decides whether two names are one person (rule W1). Access rules, blocks, tokens, searches, reports
 // and erasure all ask here.
 //
-// A name is a login (kim) or an e-mail address (kim@example.com), in lower case. The login domain says what a login
-// means:
+// A name is a login (kim) or an e-mail address (kim@example.com), in lower case. The login ends at the first @. The
+// login domain says what a login means:
 //
 //	                              login domain example.com   no login domain
-//	kim, kim@example.com          Same, and Matches          only Matches
+//	kim, kim@example.com          Is, and Matches            only Matches
 //	kim, kim@contractor.example   neither                    only Matches
 //	two different addresses       neither                    neither
 //
-// Whatever counts people uses Same or Key, and whatever looks for a person uses Matches or Lists.
+// Whatever counts people uses Is or Key, and whatever looks for a person uses Matches or In.
 package person
 
 import (
@@ -17,19 +17,80 @@ import (
 	"strings"
 )
 
-// Domain is a login domain, or "" if there is none.
+// Domain is a login domain.
 type Domain string
+
+// NoDomain is the Domain of a company or pool that has none.
+const NoDomain Domain = ""
+
+// Name is a login or an address, as read at a login domain.
+type Name struct {
+	text, login string
+	// domain is the address's, or else the login domain. hasDomain is false for a login without a login domain.
+	domain    string
+	hasDomain bool
+	readAt    Domain
+}
+
+// Parse reads a name at a login domain.
+func (d Domain) Parse(text string) Name {
+	login, domain, isAddress := strings.Cut(text, "@")
+	if !isAddress && login != "" {
+		domain = string(d)
+	}
+	return Name{text: text, login: login, domain: domain, hasDomain: isAddress || domain != "", readAt: d}
+}
+
+// ParseEarlier reads a name as access rules did before rules.NamesSplitAtTheFirstAtSign. It is only good for In.
+func (d Domain) ParseEarlier(text string) Name {
+	name := d.Parse(text)
+	if at := strings.LastIndexByte(text, '@'); at >= 0 {
+		name.login, name.domain = text[:at], DomainOf(text)
+	}
+	return name
+}
+
+// Is reports whether two names are certainly one person.
+func (n Name) Is(other Name) bool { return n.hasDomain == other.hasDomain && n.Matches(other) }
+
+// Matches reports whether a rule or a search for one name reaches the other.
+func (n Name) Matches(other Name) bool {
+	return n.login == other.login && (n.domain == other.domain || !n.hasDomain || !other.hasDomain)
+}
+
+// Finds is like Matches, for a search among denials. Without a login domain, an address finds only itself there.
+func (n Name) Finds(other Name) bool { return n.Matches(other) && (other.hasDomain || !n.hasDomain) }
+
+// In reports whether an entry of a sorted list matches the name, if the list is read at the same login domain.
+func (n Name) In(sorted []string) bool {
+	switch {
+	case len(sorted) == 0:
+		return false
+	case contains(sorted, n.text):
+		return true
+	case n.text != n.login:
+		return (n.readAt == "" || string(n.readAt) == n.domain) && contains(sorted, n.login)
+	case n.hasDomain:
+		return contains(sorted, n.login+"@"+n.domain)
+	}
+
+	prefix := n.login + "@"
+	i, _ := slices.BinarySearch(sorted, prefix)
+	return i < len(sorted) && strings.HasPrefix(sorted[i], prefix)
+}
+
+func contains(sorted []string, name string) bool {
+	_, found := slices.BinarySearch(sorted, name)
+	return found
+}
 
 // IsAddress reports whether a name is an e-mail address, and not a login.
 func IsAddress(name string) bool { return strings.Contains(name, "@") }
 
-// Login returns the part of a name before the first @. Names that match have the same login, so indexes use it.
-func Login(name string) string {
-	login, _, _ := strings.Cut(name, "@")
-	return login
-}
+// Login returns the login of a name. Names that match have the same login, so indexes use it.
+func Login(name string) string { return NoDomain.Parse(name).login }
 
-// DomainOf returns the domain of an address, or "" for a login. The local part may contain an @.
+// DomainOf returns the host that gets an address's mail, or "" for a login. Rules about whole domains compare it.
 func DomainOf(name string) string {
 	at := strings.LastIndexByte(name, '@')
 	if at < 0 {
@@ -51,14 +112,11 @@ func (d Domain) Key(name string) string {
 	if d == "" {
 		return name
 	}
-	if login, domain, _ := strings.Cut(name, "@"); login != "" && Domain(domain) == d {
-		return login
+	if n := d.Parse(name); n.login != "" && Domain(n.domain) == d {
+		return n.login
 	}
 	return name
 }
-
-// Same reports whether two names are certainly one person.
-func (d Domain) Same(a, b string) bool { return d.Key(a) == d.Key(b) }
 
 // Spellings returns the names, followed by the other names that are certainly the same people's.
 func (d Domain) Spellings(names ...string) []string {
@@ -71,37 +129,4 @@ func (d Domain) Spellings(names ...string) []string {
 		}
 	}
 	return list
-}
-
-// Matches reports whether a rule or a search for one name reaches the other.
-func (d Domain) Matches(a, b string) bool { return d.Lists([]string{a}, b) }
-
-// Finds is like Matches, for a search among denials. Without a login domain, an address finds only itself there.
-func (d Domain) Finds(sought, name string) bool {
-	return d.Same(sought, name) || d == "" && sought == Login(name)
-}
-
-// Lists reports whether an entry of a sorted list matches a name.
-func (d Domain) Lists(sorted []string, name string) bool {
-	if len(sorted) == 0 {
-		return false
-	}
-	if contains(sorted, name) {
-		return true
-	}
-	if at := strings.LastIndexByte(name, '@'); at >= 0 {
-		return (d == "" || string(d) == DomainOf(name)) && contains(sorted, name[:at])
-	}
-	if d != "" {
-		return contains(sorted, d.Address(name))
-	}
-
-	prefix := name + "@"
-	i, _ := slices.BinarySearch(sorted, prefix)
-	return i < len(sorted) && strings.HasPrefix(sorted[i], prefix)
-}
-
-func contains(sorted []string, name string) bool {
-	_, found := slices.BinarySearch(sorted, name)
-	return found
 }

@@ -18,6 +18,10 @@ func TestWhoIsWho(t *testing.T) {
 		{"", "kim", "kim@x.org", false, true},
 		{"", "kim", "kimberly@x.org", false, false},
 		{"", "kim@x.org", "kim@y.org", false, false},
+		{"", "kim@x.org", "kim@x.org@y.org", false, false},
+		{"", "kim", "kim@x.org@y.org", false, true},
+		{"y.org", "kim@x.org", "kim@x.org@y.org", false, false},
+		{"y.org", "kim", "kim@x.org@y.org", false, false},
 		{"x.org", "kim", "kim@x.org", true, true},
 		{"x.org", "kim", "kim@y.org", false, false},
 		{"x.org", "kim", "kim@lab.x.org", false, false},
@@ -26,13 +30,22 @@ func TestWhoIsWho(t *testing.T) {
 	} {
 		for _, pair := range [][2]string{{x.a, x.b}, {x.b, x.a}} {
 			d, a, b := x.domain, pair[0], pair[1]
+			hashA, hashB := d.ParseHash(person.Hash(a)), d.ParseHash(person.Hash(b))
 			got := []bool{
-				d.Same(a, b), slices.Contains(d.Spellings(a), b),
-				d.Matches(a, b), person.HashesMatch(d.AddressHash(person.Hash(a)), d.AddressHash(person.Hash(b))),
+				d.Parse(a).Is(d.Parse(b)), slices.Contains(d.Spellings(a), b), hashA.Is(hashB),
+				d.Parse(a).Matches(d.Parse(b)), d.Parse(a).In([]string{b}), hashA.Matches(hashB),
 			}
-			if want := []bool{x.same, x.same, x.matches, x.matches}; !slices.Equal(got, want) {
+			if want := []bool{x.same, x.same, x.same, x.matches, x.matches, x.matches}; !slices.Equal(got, want) {
 				t.Errorf("%s and %s at %q: got %v, want %v", a, b, d, got, want)
 			}
 		}
+	}
+}
+
+// D1: old logs are replayed with the old reading, in which an address could be the login of a longer name.
+func TestEarlierRulesSplitAtTheLastAtSign(t *testing.T) {
+	name := person.NoDomain.ParseEarlier("kim@x.org@y.org")
+	if !name.In([]string{"kim@x.org"}) || name.In([]string{"kim"}) {
+		t.Error("the login of kim@x.org@y.org is not kim@x.org")
 	}
 }

@@ -442,8 +442,8 @@ var (
 		"`licet account list {serial}` shows its users.")
 	AccountExists = newCode("account_exists", 409,
 		"Instance {serial} already has a user {account}.",
-		"Choose another name; names are not case-sensitive. If both names belong to the same person, "+
-			"merge them using `licet account rename` with --merge.")
+		"Choose another name; case is ignored, and a login stands for its address at the login domain. "+
+			"If two named users are the same person, merge them using `licet account rename` with --merge.")
 	AccountTwice = newCode("account_twice", 409,
 		"Line {line} repeats the name or the permanent id of an earlier line.",
 		"List each person only once, even if their name is written differently. "+

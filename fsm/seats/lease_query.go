@@ -266,7 +266,8 @@ func (t *Tables) IsPersonIn(pool, user string, names ...string) bool {
 			return false
 		}
 		p, ok := t.PoolTable.Get(pool)
-		return t.DomainIn(pool).Same(name, user) || ok && p.CompanyDomain.Address(name) == user
+		domain := t.DomainIn(pool)
+		return domain.Parse(name).Is(domain.Parse(user)) || ok && p.CompanyDomain.Address(name) == user
 	})
 }
 

@@ -299,7 +299,15 @@ func (r *Requester) IsOneOf(users []string) bool {
 	if !r.LoginsMatchEmails {
 		return sortedContains(users, r.User)
 	}
-	return r.Pool.Domain().Lists(users, r.User)
+	return len(users) > 0 && r.Tables.ParseName(r.Pool.Domain(), r.User).In(users)
+}
+
+// ParseName reads a name as the cluster's access rules do. Without a state (nil), the newest rules apply.
+func (t *Tables) ParseName(d person.Domain, name string) person.Name {
+	if t != nil && !t.HasRule(rules.NamesSplitAtTheFirstAtSign) {
+		return d.ParseEarlier(name)
+	}
+	return d.Parse(name)
 }
 
 func anyHasPrefix(sorted []string, prefix string) bool {
@@ -426,7 +434,7 @@ func EditUsers(p *fsmpb.Pool, edit func(users []string, excludes bool) []string)
 func (t *Tables) GroupsOf(spellings []string) (list []string) {
 	domain := t.LoginDomainOf(t.OnlyCustomer)
 	for _, g := range t.Groups("", math.MaxInt) {
-		isMember := func(user string) bool { return domain.Lists(g.Members.GetUsers(), user) }
+		isMember := func(user string) bool { return t.ParseName(domain, user).In(g.Members.GetUsers()) }
 		if slices.ContainsFunc(spellings, isMember) {
 			list = append(list, g.Name)
 		}

@@ -381,7 +381,7 @@ func (t *Tables) poolsNamingAnyCase(name string) (pools []*Pool) {
 // changes this. It changes only derived data, so a second call undoes it after a rollback.
 func (t *Tables) ReindexAccessRules() {
 	for _, p := range t.PoolTable.Rows.Values() {
-		if len(p.lookup.groups) > 0 || p.lookup.reserved > 0 {
+		if len(p.lookup.groups)+len(p.Limits) > 0 || p.lookup.reserved > 0 {
 			t.reassignLanes(p)
 			t.RecountLimits(p)
 		}

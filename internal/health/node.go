@@ -210,8 +210,8 @@ func subtractSites(sites, others []string) []string {
 	})
 }
 
-// checkInstances warns of people whom an instance counts twice, because earlier releases distinguished names by
-// their spelling (rule N1). It reports nothing if the token may not read named users.
+// checkInstances warns of people whom an instance counts twice, under two spellings of a name (rule N1), or under
+// their login and their address (rule W1). It reports nothing if the token may not read named users.
 func (r *Report) checkInstances(ctx context.Context, c *client.Client) {
 	fetch := func(after uint64) (*client.Answer[apiv1.InstanceList], error) {
 		return c.Instances(ctx, client.InstancePage{After: after, Limit: pageSize})
@@ -229,14 +229,19 @@ func (r *Report) checkDuplicateUsers(ctx context.Context, c *client.Client, inst
 	// An error means that the instance keeps its own users, or is gone.
 	accounts, _ := readAll(fetch, func(l apiv1.AccountList) ([]apiv1.Account, string) { return l.Accounts, l.Next })
 	people := map[string][]string{} // describes the accounts of each person, by the normalised name
+	logins := map[string]string{}   // by the address that the same person has too
 	for _, a := range accounts {
 		key := names.Key(a.Name)
+		if other := names.Key(a.SameAs); len(other) > len(key) {
+			logins[other], key = a.Name, other
+		}
 		people[key] = append(people[key], fmt.Sprintf("%s (%s, %s)", a.Name, a.Area, noun.AccountState(a).Code))
 	}
 	maps.DeleteFunc(people, func(_ string, accounts []string) bool { return len(accounts) == 1 })
 	for _, name := range slices.Sorted(maps.Keys(people)) {
-		// Each run of the command merges two accounts. The normalised name serves as both the old and the new name.
-		command := fmt.Sprintf("`licet account rename %d %s %[2]s --merge`", instance.Serial, humanize.ShellQuote(name))
+		// Each run of the command merges two accounts. A normalised name can be both the old and the new name.
+		command := fmt.Sprintf("`licet account rename %d %s %s --merge`",
+			instance.Serial, humanize.ShellQuote(cmp.Or(logins[name], name)), humanize.ShellQuote(name))
 		if merges := len(people[name]) - 1; merges > 1 {
 			command += fmt.Sprintf(" (%d times)", merges)
 		}

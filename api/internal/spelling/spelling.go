@@ -16,7 +16,6 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -90,28 +89,15 @@ func StoredAccountName(v *fsm.View, serial uint64, name string) string {
 	return names.Person(name)
 }
 
-// FindAccountName is StoredAccountName for an administrator who means an existing named user, in the first of the
-// instances that has them. With a login domain, a login also finds its address, and the other way round (rule W1).
+// FindAccountName is StoredAccountName for a caller who means an existing named user, in the first of the instances
+// that has them. With a login domain, a login also finds its address, and the other way round (rule W1).
 func FindAccountName(v *fsm.View, name string, serials ...uint64) string {
 	for _, serial := range serials {
-		instance, refusal := v.Instance(serial)
-		if refusal != nil {
-			continue
-		}
 		if len(AccountsOf(v, serial, name)) > 0 {
 			return StoredAccountName(v, serial, name)
 		}
-
-		domain := v.LoginDomainOf(v.CustomerOf(instance.Contract))
-		for _, other := range domain.Spellings(names.Key(name))[1:] {
-			ofNamesake := func(email *fsmpb.Email) bool {
-				address := names.Key(email.Value)
-				return person.Login(address) == other && !domain.Same(address, other)
-			}
-			found := AccountsOf(v, serial, other)
-			if len(found) > 0 && !slices.ContainsFunc(found[0].Profile.GetEmails(), ofNamesake) {
-				return found[0].Name
-			}
+		if other := v.OtherSpelling(serial, names.Key(name)); other != nil {
+			return other.Name
 		}
 	}
 	return names.Person(name)

@@ -87,7 +87,8 @@ func isLogin(name string) bool { return !person.IsAddress(name) }
 // hasLoginOnlyAt returns a test for an address that stands for its login under one domain, but not under the other.
 func hasLoginOnlyAt(at, notAt person.Domain) func(string) bool {
 	return func(name string) bool {
-		return at.Matches(name, person.Login(name)) && !notAt.Matches(name, person.Login(name))
+		login := []string{person.Login(name)}
+		return at.Parse(name).In(login) && !notAt.Parse(name).In(login)
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 func AfterRename(v *fsm.View, caller roles.Principal, x *fsmpb.PersonRenamed) (list Sentences) {
 	oldName, newName := x.GetUser(), x.GetNewName()
 	domain, company := v.LoginDomainOf(v.Customer()), v.CompanyOf(v.Customer())
+	old := domain.Parse(oldName)
 	unchanged := !fsm.HasRenamed(x)
 	list.addIf(unchanged,
 		"There is nothing to rename for %s. Unless they are renamed already, check the spelling.", oldName)
@@ -29,19 +30,19 @@ func AfterRename(v *fsm.View, caller roles.Principal, x *fsmpb.PersonRenamed) (l
 		if l.Kind == fsm.InSeat {
 			seats = append(seats, l.Name)
 		} else {
-			matches := func(name string) bool { return l.Domain.Matches(name, oldName) }
+			matches := func(name string) bool { return l.Domain.Parse(name).Matches(l.Domain.Parse(oldName)) }
 			rest = append(rest, entriesWhere([]fsm.Listing{l}, matches)...)
 		}
 	}
 	list.addIfAny(rest, "These names may be somebody else's, so they stay: %s. Change any that are this person's.")
 	list.addIfAny(seats, "Their seats and queued requests in pool %s count under the old name until they end.")
-	lacksOld := func(name string) bool { return !domain.Lists(v.FindGroup(v.Customer(), name).Who().Users, oldName) }
+	lacksOld := func(name string) bool { return !old.In(v.FindGroup(v.Customer(), name).Who().Users) }
 	list.addIfAny(slices.DeleteFunc(slices.Clone(x.GetGroups()), lacksOld), "Group %s has both names now. "+
 		"A group keeps the old one if a pool excludes the group, or if the login may be somebody else's.")
 	isOwnBlock := func(b *accounts.Block) bool { return b.Customer == v.Customer() && b.InForce(v.Now.WallMs) }
 	list.addIf(!x.GetBlocked() && slices.ContainsFunc(v.BlocksOnUser(v.Customer(), newName), isOwnBlock),
 		"%s is blocked, so the renamed tokens and reservations end.", newName)
-	list.addIf(len(x.GetTokens()) > 0 && domain.Same(names.Key(caller.Person), oldName),
+	list.addIf(len(x.GetTokens()) > 0 && old.Is(domain.Parse(names.Key(caller.Person))),
 		"This is your own account. You have your role only when you sign in under the new name.")
 	return list
 }

@@ -72,7 +72,8 @@ func askOlderNode(
 	question.User = ""
 	answer, err := Ask(ctx, c, question, progress, options...)
 	if err == nil {
-		isOther := func(x *replay.DenialCount) bool { return !person.Domain("").Finds(user, x.Group) }
+		sought := person.NoDomain.Parse(user)
+		isOther := func(x *replay.DenialCount) bool { return !sought.Finds(person.NoDomain.Parse(x.Group)) }
 		answer.Denials = slices.DeleteFunc(answer.Denials, isOther)
 	}
 	return answer, err

@@ -67,7 +67,7 @@ func (c *DenialCounter) Add(demand *Demand, until time.Time) error {
 	}
 	domain := person.Domain(demand.Definition.GetPool().GetLoginDomain())
 	for _, request := range demand.Requests {
-		if c.User != "" && !domain.Finds(c.User, request.checkout.User) {
+		if c.User != "" && !domain.Parse(c.User).Finds(domain.Parse(request.checkout.User)) {
 			continue
 		}
 		for i := range len(request.laterAttempts) + 1 {

@@ -80,7 +80,8 @@ func listDenials(s *command.Session) error {
 	missing := noun.MissingDenialsNote(answer.Value)
 	if product := s.String("product"); product != "" || s.IsSet("user") {
 		answer.Value.Denials = slices.DeleteFunc(answer.Value.Denials, func(x apiv1.Denial) bool {
-			return isOlderNode && !person.Domain("").Finds(user, x.User) || product != "" && x.Product != product
+			isOther := !person.NoDomain.Parse(user).Finds(person.NoDomain.Parse(x.User))
+			return isOlderNode && isOther || product != "" && x.Product != product
 		})
 		// The JSON output prints Raw. The API's totals are left out, because they would count the other denials too.
 		filtered := map[string]any{"denials": answer.Value.Denials}

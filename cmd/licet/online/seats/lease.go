@@ -109,7 +109,7 @@ func otherSpellingOfUser(s *command.Session) string {
 		return ""
 	}
 	for _, lease := range all.Value.Leases {
-		if lease.User != typed && person.Domain("").Matches(typed, lease.User) {
+		if lease.User != typed && person.NoDomain.Parse(typed).Matches(person.NoDomain.Parse(lease.User)) {
 			return lease.User
 		}
 	}
