@@ -58,6 +58,7 @@ func (s *service) configure(c *call) (any, error) {
 			return nil, err
 		}
 	}
+	r.formerNames = spelling.ReplaceFormerNames(c.pinnedView, r.command, r.reusedNames, r.names)
 
 	if c.dryRun && hasRight(c.principal, roles.MayRead) && !hasRight(c.principal, roles.MayAdminister) {
 		c.principal.Role = roles.Operator // a dry run shows an auditor nothing that they can't read
@@ -98,6 +99,9 @@ type changeReader struct {
 	names map[string][]apiv1.ObjectName
 	// resolvers has the second results of the objectReaders.
 	resolvers []func() error
+	// reusedNames has the names that the request gives to newcomers, and formerNames those that were replaced.
+	reusedNames map[string]uint64
+	formerNames []apiv1.FormerName
 }
 
 // objectReader adds one object to the command, and returns its name. Its second result, which may be nil, gives the
@@ -135,6 +139,7 @@ func (r *changeReader) read() error {
 		f.Objects("instances", plain.MaxConfigured, add(fsm.ObjectInstance, r.readInstance))
 		f.Objects("tokens", plain.MaxConfigured, add(fsm.ObjectToken, r.readToken))
 		f.Objects("webhooks", plain.MaxConfigured, add(fsm.ObjectWebhook, r.readWebhook))
+		f.Object("reused_names", r.readReusedNames)
 	})
 	form.Objects("unlisted", plain.MaxConfigured, add(fsm.ObjectUnlisted, r.readUnlisted))
 	r.command.Prune = form.Bool("prune")
@@ -289,6 +294,19 @@ func (r *changeReader) readWebhook(f *request.Form) (apiv1.ObjectName, func() er
 	}
 	r.command.Webhooks = append(r.command.Webhooks, webhook)
 	return apiv1.ObjectName{Name: webhook.Name}, nil
+}
+
+func (r *changeReader) readReusedNames(f *request.Form) {
+	if len(f.Fields) > plain.MaxConfigured {
+		f.Rejectf("reused_names", "%d names exceed the limit of %d", len(f.Fields), plain.MaxConfigured)
+		f.Skip()
+		return
+	}
+
+	r.reusedNames = map[string]uint64{}
+	for _, name := range slices.Sorted(maps.Keys(f.Fields)) {
+		r.reusedNames[names.Key(name)] = f.Number(name, 1, request.MaxID)
+	}
 }
 
 func (r *changeReader) readUnlisted(f *request.Form) (apiv1.ObjectName, func() error) {

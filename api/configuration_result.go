@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
@@ -50,6 +51,9 @@ func (r *changeReader) describe(outcome *fsmpb.Outcome) (out apiv1.Configuration
 	out.Changes, out.Recorded = []apiv1.ObjectChange{}, outcome.GetConfigured().GetRecorded()
 	deletedPools := map[string]bool{}
 	for _, x := range outcome.GetConfigured().GetObjects() {
+		if spelling.IsLeftOut(r.command, x) {
+			continue
+		}
 		change := d.describeObject(x)
 		if change.Secret, err = d.secretOf(x, change); err != nil {
 			return out, unfinishedf(outcome.Index, err, "a new secret could not be computed")
@@ -60,7 +64,9 @@ func (r *changeReader) describe(outcome *fsmpb.Outcome) (out apiv1.Configuration
 		}
 	}
 
-	out.Warnings = noun.DescribeLosses(r.previewLosses(c, r.command))
+	out.FormerNames = r.formerNames
+	out.Warnings = convert.List(r.formerNames, func(x apiv1.FormerName) string { return x.Warning })
+	out.Warnings = append(out.Warnings, noun.DescribeLosses(r.previewLosses(c, r.command))...)
 	if len(deletedPools) > 0 && hasRight(c.principal, roles.MayRead) {
 		out.Warnings = append(out.Warnings, warnings.TokensOfDeletedPools(d.after, deletedPools)...)
 	}

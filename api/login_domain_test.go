@@ -29,7 +29,7 @@ func (x visitor) admitted(pool string, users ...string) []string {
 	})
 }
 
-func wantNames(t *testing.T, got []string, want ...string) {
+func wantNames(t testing.TB, got []string, want ...string) {
 	t.Helper()
 	if !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)

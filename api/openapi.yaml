@@ -10310,6 +10310,12 @@ components:
           maxItems: 10000
           items: {$ref: "#/components/schemas/WebhookConfiguration"}
           x-go-type-skip-optional-pointer: true
+        reused_names:
+          type: object
+          maxProperties: 10000
+          additionalProperties: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
+          description: The names of renamed or erased people that now mean newcomers, each with the audit entry at which it became free (rule R10).
+          x-go-type-skip-optional-pointer: true
       example:
         groups:
           managers:
@@ -10503,6 +10509,17 @@ components:
       properties:
         time: {type: string, format: date-time}
         by: {type: string, description: "The person or the token, if you may read the audit trail.", x-go-type-skip-optional-pointer: true}
+    FormerName:
+      type: object
+      additionalProperties: false
+      description: A name in a definition whose owner was renamed or erased. The cluster has replaced it (rule R10).
+      required: [object, position, name, warning]
+      properties:
+        object: {$ref: "#/components/schemas/ObjectName"}
+        position: {type: integer, format: uint32, minimum: 1, description: "Its place in its list of the request, from 1."}
+        name: {type: string, description: "The name in lower case, or a note that contains an erased name."}
+        new_name: {type: string, description: "The person's present name. Omitted if they were erased.", x-go-type-skip-optional-pointer: true}
+        warning: {type: string, description: The entry of `warnings` that is about this name.}
     ConfigurationResult:
       type: object
       additionalProperties: false
@@ -10512,6 +10529,10 @@ components:
           type: array
           items: {$ref: "#/components/schemas/ObjectChange"}
           description: The objects that differed, in the order of the changes.
+        former_names:
+          type: array
+          items: {$ref: "#/components/schemas/FormerName"}
+          x-go-type-skip-optional-pointer: true
         recorded: {type: integer, format: uint64, minimum: 1, description: "How many objects are newly recorded as set from files, plus 1 for each change of a source's number.", x-go-type-skip-optional-pointer: true}
         warnings:
           type: array

@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/trail"
@@ -165,6 +166,9 @@ func (s *service) buildErasure(
 		out.Customers = slices.Sorted(maps.Keys(customersWithName))
 	}
 	cmd := &fsmpb.ForgetPerson{Marks: trail.NameMarks(search.Spellings), Within: search.Belongings}
+	if v.HasRule(rules.ErasedLoginsStayApart) {
+		cmd.Logins = loginsOfMarks(search.Spellings)
+	}
 	if canEraseTraces(v) {
 		cmd.Words = trail.WordMarks(search.TextsToErase())
 	}
@@ -173,6 +177,21 @@ func (s *service) buildErasure(
 	}
 	describeErasedTraces(v, search, spellings, out)
 	return cmd, nil
+}
+
+// loginsOfMarks returns the ForgetPerson.Logins for the marks of some spellings.
+func loginsOfMarks(spellings []string) (numbers []uint32) {
+	var logins []string
+	for _, name := range spellings {
+		login := person.Login(names.Key(name))
+		if !slices.Contains(logins, login) {
+			logins = append(logins, login)
+		}
+		for range trail.NameMarks([]string{name}) {
+			numbers = append(numbers, uint32(slices.Index(logins, login))) //nolint:gosec // G115: at most 256
+		}
+	}
+	return numbers
 }
 
 // canEraseTraces reports whether the cluster can also erase the names of hosts and tokens. Until its upgrade is

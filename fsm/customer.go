@@ -105,6 +105,7 @@ func (s *State) storeCustomer(old *contracts.Customer, next *fsmpb.CustomerRecor
 		next.Address = ""
 		s.dropCorrespondence(next.Customer)
 		s.accounts().DeleteBlocks(accounts.BlockKey(next.Customer, ""))
+		s.accounts().KeepLatestRenames(next.Customer, 0)
 	case old.State == contracts.Removed: // the customer has come back
 		next.ReturnedMs = s.Now.WallMs
 	}

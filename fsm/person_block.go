@@ -37,6 +37,14 @@ const (
 	maxSpellings = 16
 )
 
+// blockLimit returns how many blocks a customer, or the cluster, can have. It remembers as many renames.
+func blockLimit(customer string) int {
+	if customer == "" {
+		return maxClusterBlocks
+	}
+	return MaxCustomerBlocks
+}
+
 // blockPerson blocks a person now or from a date, or lifts the block (rules R7, R8).
 func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusal) {
 	err := cmp.Or(
@@ -243,10 +251,7 @@ func (b *blockPass) checkAddedBlock(user string) *fsmpb.Refusal {
 	if b.covers(b.Command.GetCustomer(), b.Command.GetActorName()) || token != nil && b.ownsToken(token) {
 		return refusals.New(refusals.BlockOfSelf, "user", user)
 	}
-	limit := maxClusterBlocks
-	if b.customer != "" {
-		limit = MaxCustomerBlocks
-	}
+	limit := blockLimit(b.customer)
 	blocks := store.RowsWithPrefix(b.BlockTable, accounts.BlockKey(b.customer, ""))
 	// The first comparison is only a shortcut, which usually saves collecting the blocks.
 	if b.BlockTable.Len() > limit && len(slices.Collect(blocks)) > limit {

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"errors"
 	"math"
 	"slices"
 
@@ -15,6 +16,7 @@ import (
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
@@ -58,12 +60,12 @@ func (r *renaming) isListed(d person.Domain, name string, users ...string) bool 
 	return r.before.ParseName(d, name).In(users)
 }
 
-// newFor returns the new name for an entry with the old one. A login stays a login, if the new name has one.
-func (r *renaming) newFor(d person.Domain, entry string) string {
+// spellLike returns a new name for an entry of a list. A login stays a login, if the new name has one.
+func spellLike(d person.Domain, entry, newName string) string {
 	if person.IsAddress(entry) {
-		return d.Address(r.newName)
+		return d.Address(newName)
 	}
-	return d.Key(r.newName)
+	return d.Key(newName)
 }
 
 // renameIn returns a sorted list of users as the rename leaves it.
@@ -79,7 +81,7 @@ func (r *renaming) renameIn(d person.Domain, users []string, excludes bool) []st
 	}
 	return lists.SortedSet(lists.Map(users, func(entry string) string {
 		if r.isOld(d, entry) {
-			return r.newFor(d, entry)
+			return spellLike(d, entry, r.newName)
 		}
 		return entry
 	}))
@@ -130,7 +132,9 @@ func (s *State) renamePerson(cmd *fsmpb.RenamePerson) (fsmpb.Result, *fsmpb.Refu
 	result, refusal := r.apply(trial)
 	// A repeated rename changes nothing, and succeeds.
 	changes := refusal != nil || HasRenamed(result) || r.hasBothAccounts()
-	if where := r.otherPerson(); changes && where != "" && !cmd.SamePerson {
+	where := r.otherPerson()
+	isOnePerson := where == "" || cmd.SamePerson
+	if changes && !isOnePerson {
 		return nil, refusals.New(refusals.PersonExists, "user", r.newName, "what", where)
 	}
 	if changes && r.escapesOperatorsBlock() {
@@ -141,8 +145,34 @@ func (s *State) renamePerson(cmd *fsmpb.RenamePerson) (fsmpb.Result, *fsmpb.Refu
 	}
 
 	result, _ = r.apply(s)
+	if isOnePerson && s.HasRule(rules.RenamesLast) {
+		r.remember(s, changes)
+	}
 	result.User, result.NewName, result.Customer = r.oldNames[0], r.newName, cmd.Customer
 	return &fsmpb.Outcome_Renamed{Renamed: result}, nil
+}
+
+// remember stores the rename for rule R10. It does so even if nothing has the old name now, because a file or a backup
+// may have it.
+func (r *renaming) remember(s *State, changes bool) {
+	customer, oldName := r.before.OnlyCustomer, r.oldNames[0]
+	isRepeated := func(x *accounts.Rename) bool { return x.NewName == r.newName }
+	if !changes && slices.ContainsFunc(s.RenamesFrom(customer, oldName), isRepeated) {
+		return
+	}
+
+	for _, x := range s.RenamesOf(customer) {
+		if r.isOld(r.domain, x.NewName) {
+			next := store.Clone(x.RenameRecord)
+			next.NewName = r.newName
+			s.accounts().SetRename(next)
+		}
+	}
+	s.accounts().SetRename(&fsmpb.RenameRecord{
+		Row: s.Counters.LastAuditRow + 1, Customer: customer, Hash: person.Hash(oldName), NewName: r.newName,
+		LoginDomain: string(r.domain),
+	})
+	s.accounts().KeepLatestRenames(customer, blockLimit(customer))
 }
 
 // HasRenamed reports whether a rename has changed anything. x may be nil.
@@ -226,8 +256,8 @@ func (r *renaming) renameInPools(s *State, result *fsmpb.PersonRenamed) *fsmpb.R
 		next := store.Edit(p)
 		next.Pool = store.Clone(p.Pool)
 		next.Revision = s.Counters.LastAuditRow + 1 // the number of this command's audit row
-		err := seats.EditUsers(next.Pool, func(users []string, excludes bool) []string {
-			return r.renameIn(p.Domain(), users, excludes)
+		err := seats.EditUsers(next.Pool, func(which seats.UserList, users []string) []string {
+			return r.renameIn(p.Domain(), users, which.Excludes)
 		})
 		if proto.Equal(p.Pool, next.Pool) {
 			continue
@@ -280,7 +310,7 @@ func (r *renaming) renameInGroups(s *State, result *fsmpb.PersonRenamed) *fsmpb.
 func (r *renaming) renameTokens(s *State, result *fsmpb.PersonRenamed) *fsmpb.Refusal {
 	for _, token := range r.tokens() {
 		next := store.Edit(token)
-		name := r.newFor(r.domain, r.before.ownerOf(token, r.before.OnlyCustomer))
+		name := spellLike(r.domain, r.before.ownerOf(token, r.before.OnlyCustomer), r.newName)
 		switch {
 		case token.Person != "":
 			if other := s.TokenOfPerson(name); other != nil {
@@ -310,7 +340,8 @@ func (r *renaming) renameAccounts(s *State, result *fsmpb.PersonRenamed) *fsmpb.
 		// If an instance has the person under two spellings, the second stays for the administrator to delete.
 		if found := r.accountsNamed(i, r.oldNames...); len(found) > 0 {
 			old := found[0].Name
-			cmd := &fsmpb.RenameAccount{Serial: i.Serial, Name: old, NewName: r.newFor(r.domain, old), KeepId: true}
+			name := spellLike(r.domain, old, r.newName)
+			cmd := &fsmpb.RenameAccount{Serial: i.Serial, Name: old, NewName: name, KeepId: true}
 			if _, refusal := s.accounts().RenameAccount(cmd); refusal != nil {
 				return refusal
 			}
@@ -324,9 +355,14 @@ func (r *renaming) renameAccounts(s *State, result *fsmpb.PersonRenamed) *fsmpb.
 func (r *renaming) renameBlocks(s *State, result *fsmpb.PersonRenamed) *fsmpb.Refusal {
 	customer := r.before.OnlyCustomer
 	for _, old := range s.BlocksOnUser(customer, r.oldNames[0]) {
-		if old.Customer == customer && !slices.Contains(s.BlocksOnUser(customer, r.newName), old) {
-			result.Blocked = r.copyBlock(s, old) || result.Blocked
+		if old.Customer != customer || slices.Contains(s.BlocksOnUser(customer, r.newName), old) {
+			continue
 		}
+		copied, refusal := r.copyBlock(s, old)
+		if refusal != nil {
+			return refusal
+		}
+		result.Blocked = copied || result.Blocked
 	}
 
 	for _, b := range s.BlocksOnUser(customer, r.newName) {
@@ -347,7 +383,7 @@ func (r *renaming) renameBlocks(s *State, result *fsmpb.PersonRenamed) *fsmpb.Re
 }
 
 // copyBlock blocks the new name like the old one, unless it is blocked as early, and reports whether it has done so.
-func (r *renaming) copyBlock(s *State, old *accounts.Block) bool {
+func (r *renaming) copyBlock(s *State, old *accounts.Block) (bool, *fsmpb.Refusal) {
 	pass := &blockPass{State: s, customer: old.Customer}
 	name, present := pass.findBlock(r.newName)
 	hash := person.Hash(name)
@@ -358,8 +394,21 @@ func (r *renaming) copyBlock(s *State, old *accounts.Block) bool {
 			s.accounts().SetBlock(linked)
 		}
 	}
-	if present != nil && (!present.Scheduled() || present.StartsMs <= old.FromMs()) {
-		return false
+	isBlockedAsEarly := present != nil && (!present.Scheduled() || present.StartsMs <= old.FromMs())
+	if present != nil && present.ByOperator != old.ByOperator && old.Customer != "" && s.HasRule(rules.RenamesLast) {
+		// A name has one block. The operator's can stand for both, unless it starts later.
+		operators, customers := old, present
+		if present.ByOperator {
+			operators, customers = present, old
+		}
+		if operators.Scheduled() && customers.InForce(operators.StartsMs-1) {
+			return false, refusals.BadInput(errors.New("one of the names has an operator's block, and the other an " +
+				"earlier one that the customer may lift; lift or move one of them first"))
+		}
+		isBlockedAsEarly = present.ByOperator
+	}
+	if isBlockedAsEarly {
+		return false, nil
 	}
 
 	s.accounts().SetBlock(&fsmpb.BlockRecord{
@@ -367,7 +416,7 @@ func (r *renaming) copyBlock(s *State, old *accounts.Block) bool {
 		ByOperator: old.ByOperator || present != nil && present.ByOperator, FormerDomains: old.FormerDomains,
 		PersonIds: old.PersonIds, KeptInPools: old.KeptInPools,
 	})
-	return true
+	return true, nil
 }
 
 func (r *renaming) hashesOfOldName() []string {

@@ -25,6 +25,7 @@ import (
 // contain the name itself, so it has these fields:
 //
 //   - Marks: hashes of the spellings of the name.
+//   - Logins: which of the marks belong to the same login, if the person has had several.
 //   - Words: hashes of the names of the person's machines and tokens, which are erased from free text.
 //   - RuleNames: hashes of the names of the reservations and limits that are named after the person.
 //   - Within: if set, it limits the erasure to one hosted customer.
@@ -51,6 +52,7 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 		Words:     cmd.Words,
 		Within:    cmd.Within,
 		RuleNames: cmd.RuleNames,
+		Logins:    cmd.Logins,
 	}}
 	if s.Command.GetCustomer() != "" {
 		// AskedMs marks the record as requested by the customer, so that it counts against their quota.
@@ -81,7 +83,7 @@ func checkMarks(cmd *fsmpb.ForgetPerson, limit int) error {
 	if wrongCount || slices.ContainsFunc(slices.Concat(cmd.Marks, cmd.Words, cmd.RuleNames), wrongSize) {
 		return fmt.Errorf("marks: the list must have 1 to %d entries of %d bytes each", limit, size)
 	}
-	return nil
+	return plain.ErrorIf(len(cmd.Logins) != 0 && len(cmd.Logins) != len(cmd.Marks), "logins: each mark needs one")
 }
 
 // forgetRefusal checks that the customer of a new record exists, and is within their quota of forgotten names.
@@ -126,23 +128,6 @@ func (s *State) storeForgottenPerson(person *trail.Forgotten) {
 	}
 }
 
-// repeatErasures erases from a restored backup the people who were forgotten since, or ever if it is another cluster's.
-func (r *restoration) repeatErasures() {
-	store.ReplaceRows(&r.Checksum, r.ForgottenTable, r.present.ForgottenTable)
-	store.ReplaceRows(&r.Checksum, r.BackupTable, r.present.BackupTable)
-
-	var backupRow uint64
-	if r.isOwn() {
-		backupRow = r.backup.Counters.LastAuditRow
-	}
-	pass := &erasurePass{State: r.State, eraser: r.Eraser(backupRow)}
-	if pass.eraser.LastForgettingRow != 0 {
-		pass.endSeats()
-		pass.run()
-		r.base().RunErasureAfterRow(0)
-	}
-}
-
 // MarkLimit returns how many marks, and how many words, one ForgetPerson may have.
 func (t *tables) MarkLimit() int {
 	if !t.HasRule(rules.ForgettingErasesWords) {
@@ -157,7 +142,9 @@ func (v *View) EarlierForgetCommand(actor, requestID string) *fsmpb.ForgetPerson
 	// An unknown request id gives row 0, which has no record.
 	row, _ := v.RequestIndex.Get(trail.RequestKey(actor, requestID))
 	if x, ok := v.ForgottenTable.Get(row); ok {
-		return &fsmpb.ForgetPerson{Marks: x.Marks, Words: x.Words, Within: x.Within, RuleNames: x.RuleNames}
+		return &fsmpb.ForgetPerson{
+			Marks: x.Marks, Logins: x.Logins, Words: x.Words, Within: x.Within, RuleNames: x.RuleNames,
+		}
 	}
 	return nil
 }

@@ -55,6 +55,7 @@ func (f *erasurePass) run() {
 	f.eraseInBlocks()
 	f.eraseInSignIns()
 	f.eraseInHandChanges()
+	f.eraseInRenames()
 }
 
 // isForgotten reports whether a name in the current record is one of those to erase.
@@ -217,11 +218,7 @@ func (f *erasurePass) eraseInAccounts() {
 			continue
 		case f.isForgotten(account.Name):
 			f.matchedRecords = append(f.matchedRecords, store.Clone(account.Proto()))
-			f.accounts().DropAccount(account)
-			if i, ok := f.InstanceTable.Get(account.Serial); ok {
-				f.accounts().SubtractAccountCounts(i, accounts.CountsOf(account))
-				f.accounts().EndEpisodeIfLicenseFree(i, account.Area) // a free license ends any series of denials
-			}
+			f.accounts().EraseAccount(account)
 		case account.Profile != nil || account.FixedDirectoryID != "" || len(account.FormerNames) > 0:
 			f.eraseInAccountProfile(account)
 		}
@@ -262,6 +259,14 @@ func (f *erasurePass) eraseInBlocks() {
 	for _, x := range f.BlockTable.Rows.Values() {
 		f.location = &trail.Location{Customer: x.Customer}
 		erase(f, x.BlockRecord, f.accounts().SetBlock)
+	}
+}
+
+// eraseInRenames leaves placeholders, which say that the former names were an erased person's (rule R10).
+func (f *erasurePass) eraseInRenames() {
+	for _, x := range f.RenameTable.Rows.Values() {
+		f.location = &trail.Location{Customer: x.Customer}
+		erase(f, x.RenameRecord, f.accounts().SetRename)
 	}
 }
 

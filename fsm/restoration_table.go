@@ -40,7 +40,7 @@ type tableRule struct {
 	finish func()
 }
 
-// tableRules lists every table once. Blocks and erasures reach into all tables, as the commands do that make them.
+// tableRules lists every table once. Blocks, renames and erasures reach into all tables, as their commands do.
 func (r *restoration) tableRules() []tableRule {
 	return []tableRule{
 		// As in the backup.
@@ -53,7 +53,7 @@ func (r *restoration) tableRules() []tableRule {
 		{tables: "vendorTable shelfTable", merge: r.mergeVendors},
 		{tables: "contractTable", merge: r.mergeContracts, adjust: r.carryOverLaterContracts},
 		{tables: "counters", merge: r.skipForeignIDs},
-		{tables: "tokenTable revokedTokenTable", merge: r.keepTokens},
+		{tables: "tokenTable revokedTokenTable", merge: r.keepTokens, carryOver: r.keepNewcomersTokens},
 		{tables: "customerTable", merge: r.keepCustomers},
 
 		// As on Friday, if the backup is the cluster's own.
@@ -63,6 +63,7 @@ func (r *restoration) tableRules() []tableRule {
 			adjust: r.seats().DropAllHomeNodes, repeat: r.forgetLaterSeats, carryOver: r.keepSeats,
 		},
 		{tables: "blockTable", repeat: r.carryOverBlocks, finish: r.enforceBlocks},
+		{tables: "renameTable", repeat: r.repeatRenames, carryOver: r.keepFormerNames},
 		{tables: "forgottenTable backupTable", repeat: r.repeatErasures},
 
 		// As in the backup, but brought up to date.

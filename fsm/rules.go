@@ -136,6 +136,9 @@ func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
 }
 
 func rulesForForgetting(cmd *fsmpb.ForgetPerson) uint32 {
+	if len(cmd.GetLogins()) > 0 {
+		return uint32(rules.ErasedLoginsStayApart)
+	}
 	if len(cmd.GetRuleNames()) > 0 {
 		return uint32(rules.ForgettingRenamesRules)
 	}

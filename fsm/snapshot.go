@@ -237,6 +237,8 @@ func (s *State) load(r *fsmpb.Record) error {
 		return s.accounts().LoadBlock(k.Block)
 	case *fsmpb.Record_Applied:
 		s.setApplied(k.Applied)
+	case *fsmpb.Record_Rename:
+		s.accounts().SetRename(k.Rename)
 	case *fsmpb.Record_Group:
 		s.seats().SetGroup(k.Group)
 	case *fsmpb.Record_Share:

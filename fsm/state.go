@@ -146,6 +146,7 @@ func (t *tables) primaryTables() []store.Stored {
 		store.Rows(&t.CustomerTable),
 		store.Rows(&t.BlockTable),
 		store.Rows(&t.applied),
+		store.Rows(&t.RenameTable),
 		store.Rows(&t.restoration),
 		store.Rows(&t.WriteTable),
 	}

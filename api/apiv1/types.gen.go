@@ -1862,6 +1862,9 @@ type Configuration struct {
 	Prices    []PriceConfiguration          `json:"prices,omitempty"`
 	Quotas    []QuotaConfiguration          `json:"quotas,omitempty"`
 
+	// ReusedNames The names of renamed or erased people that now mean newcomers, each with the audit entry at which it became free (rule R10).
+	ReusedNames map[string]uint64 `json:"reused_names,omitempty"`
+
 	// Settings Changes to the cluster-wide settings. Omitted settings stay as they are, except in a configuration.
 	//
 	// Example: {"request_ttl_seconds":7200}
@@ -1896,7 +1899,8 @@ type ConfigurationChange struct {
 // ConfigurationResult Example: {"changes":[{"action":"update","fields":[{"after":"8","before":"5","field":"size"}],"object":{"kind":"pool","name":"design"},"position":1}]}
 type ConfigurationResult struct {
 	// Changes The objects that differed, in the order of the changes.
-	Changes []ObjectChange `json:"changes"`
+	Changes     []ObjectChange `json:"changes"`
+	FormerNames []FormerName   `json:"former_names,omitempty"`
 
 	// Recorded How many objects are newly recorded as set from files, plus 1 for each change of a source's number.
 	Recorded uint64 `json:"recorded,omitempty"`
@@ -2717,6 +2721,24 @@ type ExtraSeats struct {
 	// Quantity A number of named users or seats.
 	Quantity Count     `json:"quantity"`
 	Start    time.Time `json:"start"`
+}
+
+// FormerName A name in a definition whose owner was renamed or erased. The cluster has replaced it (rule R10).
+type FormerName struct {
+	// Name The name in lower case, or a note that contains an erased name.
+	Name string `json:"name"`
+
+	// NewName The person's present name. Omitted if they were erased.
+	NewName string `json:"new_name,omitempty"`
+
+	// Object An object of the configuration.
+	Object ObjectName `json:"object"`
+
+	// Position Its place in its list of the request, from 1.
+	Position uint32 `json:"position"`
+
+	// Warning The entry of `warnings` that is about this name.
+	Warning string `json:"warning"`
 }
 
 // Found Search results. Each list has at most 25 entries, best match first.

@@ -42,6 +42,13 @@ schemas:
       instances: {type: array, maxItems: 10000, items: InstanceConfiguration}
       tokens: {type: array, maxItems: 10000, items: TokenConfiguration}
       webhooks: {type: array, maxItems: 10000, items: WebhookConfiguration}
+      reused_names:
+        type: object
+        maxProperties: 10000
+        additionalProperties: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
+        description: >-
+          The names of renamed or erased people that now mean newcomers, each with the audit entry at which it became
+          free (rule R10).
     example: {groups: {managers: {users: [ann]}}, prices: [{product: cad, vendor: first, cents: 420000}]}
 
   PriceConfiguration:
@@ -182,10 +189,21 @@ schemas:
       time: {type: string, format: date-time}
       by: {type: string, description: "The person or the token, if you may read the audit trail."}
 
+  FormerName:
+    description: A name in a definition whose owner was renamed or erased. The cluster has replaced it (rule R10).
+    required: [object, position, name, warning]
+    properties:
+      object: ObjectName
+      position: {like: ObjectChange}
+      name: {type: string, description: "The name in lower case, or a note that contains an erased name."}
+      new_name: {type: string, description: The person's present name. Omitted if they were erased.}
+      warning: {type: string, description: The entry of `warnings` that is about this name.}
+
   ConfigurationResult:
     required: [changes]
     properties:
       changes: {type: array, items: ObjectChange, description: "The objects that differed, in the order of the changes."}
+      former_names: {type: array, items: FormerName}
       recorded: {type: integer, format: uint64, minimum: 1,
         description: "How many objects are newly recorded as set from files, plus 1 for each change of a source's number."}
       warnings: {like: PoolChange}

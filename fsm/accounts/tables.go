@@ -18,6 +18,8 @@ type Tables struct {
 	EpisodeTable  store.Table[string, *Episode]
 	// BlockTable holds the people who are blocked, by BlockKey.
 	BlockTable store.Table[string, *Block]
+	// RenameTable holds the names that people have given up. Its keys begin with a BlockKey.
+	RenameTable store.Table[string, *Rename]
 
 	// The remaining fields are derived from the rows.
 
@@ -61,6 +63,7 @@ type Tables struct {
 func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
 	visit(store.PrimaryTable("blockTable", &t.BlockTable))
+	visit(store.PrimaryTable("renameTable", &t.RenameTable))
 	visit(store.PrimaryTable("instanceTable", &t.InstanceTable))
 	visit(store.PrimaryTable("accountTable", &t.AccountTable))
 	visit(store.PrimaryTable("stageTable", &t.StageTable))

@@ -717,7 +717,10 @@ type ForgetPerson struct {
 	// If present, only this customer's person is meant. It needs revision 5 of the rules.
 	Within *Belongings `protobuf:"bytes,3,opt,name=within,proto3" json:"within,omitempty"`
 	// Marks of the reservations and limits that are named after the person. It needs revision 9 of the rules.
-	RuleNames     [][]byte `protobuf:"bytes,4,rep,name=rule_names,json=ruleNames,proto3" json:"rule_names,omitempty"`
+	RuleNames [][]byte `protobuf:"bytes,4,rep,name=rule_names,json=ruleNames,proto3" json:"rule_names,omitempty"`
+	// For each of marks, which of the person's logins it is about, from 0. Each login gets its own placeholder, because
+	// somebody else may have had it at another time. It needs revision 10 of the rules.
+	Logins        []uint32 `protobuf:"varint,5,rep,packed,name=logins,proto3" json:"logins,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -776,6 +779,13 @@ func (x *ForgetPerson) GetWithin() *Belongings {
 func (x *ForgetPerson) GetRuleNames() [][]byte {
 	if x != nil {
 		return x.RuleNames
+	}
+	return nil
+}
+
+func (x *ForgetPerson) GetLogins() []uint32 {
+	if x != nil {
+		return x.Logins
 	}
 	return nil
 }
@@ -1012,6 +1022,7 @@ type ForgottenRecord struct {
 	// When the customer's own administrator asked for it, or 0 if an operator did.
 	AskedMs       int64    `protobuf:"varint,5,opt,name=asked_ms,json=askedMs,proto3" json:"asked_ms,omitempty"`
 	RuleNames     [][]byte `protobuf:"bytes,6,rep,name=rule_names,json=ruleNames,proto3" json:"rule_names,omitempty"`
+	Logins        []uint32 `protobuf:"varint,7,rep,packed,name=logins,proto3" json:"logins,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1084,6 +1095,13 @@ func (x *ForgottenRecord) GetAskedMs() int64 {
 func (x *ForgottenRecord) GetRuleNames() [][]byte {
 	if x != nil {
 		return x.RuleNames
+	}
+	return nil
+}
+
+func (x *ForgottenRecord) GetLogins() []uint32 {
+	if x != nil {
+		return x.Logins
 	}
 	return nil
 }
@@ -1299,13 +1317,14 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\bcustomer\x18\x02 \x01(\tR\bcustomer\x12\x12\n" +
 	"\x04hash\x18\x03 \x01(\tR\x04hash\x12\x19\n" +
 	"\bnew_name\x18\x04 \x01(\tR\anewName\x12!\n" +
-	"\flogin_domain\x18\x05 \x01(\tR\vloginDomain\"\x8b\x01\n" +
+	"\flogin_domain\x18\x05 \x01(\tR\vloginDomain\"\xa3\x01\n" +
 	"\fForgetPerson\x12\x14\n" +
 	"\x05marks\x18\x01 \x03(\fR\x05marks\x12\x14\n" +
 	"\x05words\x18\x02 \x03(\fR\x05words\x120\n" +
 	"\x06within\x18\x03 \x01(\v2\x18.licet.fsm.v1.BelongingsR\x06within\x12\x1d\n" +
 	"\n" +
-	"rule_names\x18\x04 \x03(\fR\truleNames\"\xe0\x01\n" +
+	"rule_names\x18\x04 \x03(\fR\truleNames\x12\x16\n" +
+	"\x06logins\x18\x05 \x03(\rR\x06logins\"\xe0\x01\n" +
 	"\n" +
 	"Belongings\x12\x1a\n" +
 	"\bcustomer\x18\x01 \x01(\tR\bcustomer\x12\x1c\n" +
@@ -1324,7 +1343,7 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\x0fPersonForgotten\x12\x18\n" +
 	"\arecords\x18\x01 \x01(\x04R\arecords\x12\x10\n" +
 	"\x03row\x18\x02 \x01(\x04R\x03row\x12\x1a\n" +
-	"\bcustomer\x18\x03 \x01(\tR\bcustomer\"\xbb\x01\n" +
+	"\bcustomer\x18\x03 \x01(\tR\bcustomer\"\xd3\x01\n" +
 	"\x0fForgottenRecord\x12\x10\n" +
 	"\x03row\x18\x01 \x01(\x04R\x03row\x12\x14\n" +
 	"\x05marks\x18\x02 \x03(\fR\x05marks\x12\x14\n" +
@@ -1332,7 +1351,8 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\x06within\x18\x04 \x01(\v2\x18.licet.fsm.v1.BelongingsR\x06within\x12\x19\n" +
 	"\basked_ms\x18\x05 \x01(\x03R\aaskedMs\x12\x1d\n" +
 	"\n" +
-	"rule_names\x18\x06 \x03(\fR\truleNames\"c\n" +
+	"rule_names\x18\x06 \x03(\fR\truleNames\x12\x16\n" +
+	"\x06logins\x18\a \x03(\rR\x06logins\"c\n" +
 	"\fBackupRecord\x12\x10\n" +
 	"\x03row\x18\x01 \x01(\x04R\x03row\x12\x17\n" +
 	"\awall_ms\x18\x02 \x01(\x03R\x06wallMs\x12\x14\n" +

@@ -464,6 +464,8 @@ const (
 	DenialsSayThatMovesAreSpent Change = Revision10
 	// RenamesLast remembers renames, repeats them in a restored backup, and keeps who may lift a block (R9, R10).
 	RenamesLast Change = Revision10
+	// ErasedLoginsStayApart gives each login of an erased person a placeholder of its own (R4).
+	ErasedLoginsStayApart Change = Revision10
 	// NamesSplitAtTheFirstAtSign reads a name in access rules as blocks have always read it (W1).
 	NamesSplitAtTheFirstAtSign Change = Revision10
 	// PeopleTakeOneLicense treats a login and its address at the login domain as one named user (A1).

@@ -400,31 +400,41 @@ func (p *Pool) People() (list []string) {
 	return list
 }
 
+// UserList identifies one of a pool's lists of users across its definitions. A restriction's users and e-mail addresses
+// count as one list.
+type UserList struct {
+	kind, product, name string
+	Excludes            bool
+}
+
 // EditUsers replaces each list of users in a definition, and checks the result. edit returns a sorted list.
-func EditUsers(p *fsmpb.Pool, edit func(users []string, excludes bool) []string) (err error) {
-	editBoth := func(users, emails *[]string, excludes bool) {
-		*users, *emails = edit(*users, excludes), edit(*emails, excludes)
+func EditUsers(p *fsmpb.Pool, edit func(which UserList, users []string) []string) (err error) {
+	editBoth := func(which UserList, users, emails *[]string) {
+		*users, *emails = edit(which, *users), edit(which, *emails)
 		logins := slices.DeleteFunc(slices.Clone(*emails), person.IsAddress)
 		*users, *emails = lists.Union(*users, logins), lists.Difference(*emails, logins)
 	}
-	for _, r := range RestrictionsOf(p) {
+	editRestriction := func(kind, product string, r *fsmpb.Restriction) {
 		if r != nil {
-			editBoth(&r.IncludeUsers, &r.IncludeEmails, false)
-			editBoth(&r.ExcludeUsers, &r.ExcludeEmails, true)
+			editBoth(UserList{kind: kind, product: product}, &r.IncludeUsers, &r.IncludeEmails)
+			editBoth(UserList{kind: kind, product: product, Excludes: true}, &r.ExcludeUsers, &r.ExcludeEmails)
 			_, invalid := normalRestriction("pool "+p.Name+": restriction", r)
 			err = cmp.Or(err, invalid)
 		}
 	}
 
+	editRestriction("restriction", "", p.Restriction)
 	for _, x := range p.Limits {
-		x.Users = edit(x.Users, false)
+		x.Users = edit(UserList{kind: "limit", name: x.Name}, x.Users)
 	}
 	for _, x := range p.Guests {
-		x.Users = edit(x.Users, false)
+		x.Users = edit(UserList{kind: "guests", product: x.Product}, x.Users)
 	}
 	for _, x := range p.Products {
+		editRestriction("restriction", x.Name, x.Restriction)
+		editRestriction("borrow restriction", x.Name, x.BorrowRestriction)
 		for _, r := range x.Reservations {
-			r.Users = edit(r.Users, false)
+			r.Users = edit(UserList{kind: "reservation", product: x.Name, name: r.Name}, r.Users)
 		}
 	}
 	return err

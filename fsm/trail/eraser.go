@@ -32,6 +32,8 @@ type Eraser struct {
 	// ruleNames holds the marks of reservations and limits, and ruleMarksByRow has them in each command's order.
 	ruleNames      markSet
 	ruleMarksByRow map[uint64][][]byte
+	// logins holds the ForgottenRecord.Logins.
+	logins map[rowMark]uint32
 	// LastForgettingRow is the latest audit row that forgot somebody, or 0.
 	LastForgettingRow uint64
 	// markedLengths says which lengths the marked texts have, modulo 256. Texts of other lengths needn't be hashed.
@@ -41,6 +43,11 @@ type Eraser struct {
 	// OnMatch, if set, is called with each location at which the Eraser finds somebody who was forgotten for the
 	// whole cluster.
 	OnMatch func(*Location)
+}
+
+type rowMark struct {
+	row  uint64
+	mark Mark
 }
 
 // markSet holds the marks of names, or of words.
@@ -59,13 +66,18 @@ func newMarkSet() markSet {
 func NewEraser(people ...*Forgotten) *Eraser {
 	e := &Eraser{
 		names: newMarkSet(), words: newMarkSet(), ruleNames: newMarkSet(),
-		ruleMarksByRow: map[uint64][][]byte{}, poolTransfers: map[string]uint64{},
+		ruleMarksByRow: map[uint64][][]byte{}, poolTransfers: map[string]uint64{}, logins: map[rowMark]uint32{},
 	}
 	for _, person := range people {
 		e.add(e.names, person, person.Marks)
 		e.add(e.words, person, person.Words)
 		e.add(e.ruleNames, person, person.RuleNames)
 		e.ruleMarksByRow[person.Row] = person.RuleNames
+		for i, mark := range person.Marks[:min(len(person.Marks), len(person.Logins))] {
+			if len(mark) == len(Mark{}) {
+				e.logins[rowMark{person.Row, Mark(mark)}] = person.Logins[i]
+			}
+		}
 		for _, tenure := range person.Within.GetPools() {
 			e.poolTransfers[tenure.Pool] = max(e.poolTransfers[tenure.Pool], tenure.From, tenure.Before)
 		}
@@ -147,7 +159,15 @@ func (e *Eraser) RowThatForgot(name string, at *Location) uint64 {
 
 // IsForgottenWord reports whether a text is a host, token or actor of somebody who was forgotten.
 func (e *Eraser) IsForgottenWord(text string, at *Location) bool {
-	return e.hasMarkedLength(text) && e.findForgettingRow(e.words, markOf(text), at) != 0
+	return e.RowThatForgotWord(text, at) != 0
+}
+
+// RowThatForgotWord is RowThatForgot for a host, token or actor.
+func (e *Eraser) RowThatForgotWord(text string, at *Location) uint64 {
+	if !e.hasMarkedLength(text) {
+		return 0
+	}
+	return e.findForgettingRow(e.words, markOf(text), at)
 }
 
 // isForgottenText reports whether a text is the name, or one of the words, of somebody who was forgotten.
@@ -184,8 +204,7 @@ func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string 
 	}
 	switch {
 	case kind == personField && e.RowThatForgot(text, at) != 0:
-		// Use a distinct address for each person, so that reports still count people and address lists stay valid.
-		return fmt.Sprintf("%s-%d@%[1]s.invalid", base.ErasedName, e.RowThatForgot(text, at))
+		return e.Placeholder(text, e.RowThatForgot(text, at))
 	case kind == groupNameField && e.IsForgottenWord(text, at),
 		kind == labelField && e.isForgottenText(text, at),
 		kind == actorField && e.isForgottenActor(text, at),
@@ -197,6 +216,16 @@ func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string 
 		return e.eraseRuleName(text, at)
 	}
 	return text
+}
+
+// Placeholder returns what an audit row's erasure makes of a name. It is a distinct address for each person and login,
+// so that reports still tell people apart, and address lists stay valid.
+func (e *Eraser) Placeholder(name string, row uint64) string {
+	suffix := ""
+	if login := e.logins[rowMark{row, markOf(name)}]; login != 0 {
+		suffix = fmt.Sprint(".", login)
+	}
+	return fmt.Sprintf("%s-%d%s@%[1]s.invalid", base.ErasedName, row, suffix)
 }
 
 // eraseRuleName replaces a forgotten name of a reservation or a limit. Different names stay different.

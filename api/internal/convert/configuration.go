@@ -46,6 +46,7 @@ func Configuration(v *fsm.View, caller roles.Principal, nowMs int64) apiv1.Confi
 			})
 		}
 	}
+	out.ReusedNames = v.ReusedNames()
 	addClusterWide(&out, v)
 	addTokens(&out, v, nameOf, nowMs)
 	return out

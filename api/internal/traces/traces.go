@@ -363,7 +363,7 @@ func (s *Search) domainsInState(login string) map[person.Domain]bool {
 	for _, record := range v.RecordsAbout(matcher) {
 		pool := ""
 		switch x := record.(type) {
-		case *fsmpb.BlockRecord:
+		case *fsmpb.BlockRecord, *fsmpb.RenameRecord:
 			continue
 		case *fsmpb.GroupRecord:
 			if domains := v.PoolDomains(); len(domains) == 1 { // only pools use groups

@@ -251,6 +251,10 @@ func AuditCoverage(node string, coverage *apiv1.HistoryReach) (summary, next str
 	return fmt.Sprintf("%s, which is less than the target of %s", summary, target), next
 }
 
+// OtherCopiesNote says which copies of an erased name licet can't reach.
+const OtherCopiesNote = "Exports, copies of the audit trail, and your configuration files with their history in git " +
+	"may still contain the name. `licet diff` names the lines to remove."
+
 // ScheduledBackupsNote says where an erased name remains, besides the backups that the cluster lists. The current
 // settings can't rule these out, because a node may have had different settings earlier.
 const ScheduledBackupsNote = "Scheduled backups still contain the name, on each node and in the directory that " +
@@ -260,7 +264,7 @@ const ScheduledBackupsNote = "Scheduled backups still contain the name, on each 
 // HostedBackupsNote explains the remaining backups to a hosted customer's administrator, who has no access to
 // the nodes.
 const HostedBackupsNote = "The license servers erase the name from their disks automatically. " +
-	"Backups and exports still contain it until the operator of this cluster deletes them."
+	"Backups and exports still contain it until the operator of this cluster deletes them. So may your pool files."
 
 // SameNameWarning warns an operator that several hosted customers have a user with the name to be erased.
 func SameNameWarning(customers []string) string {

@@ -65,7 +65,7 @@ func WithUsers(record *fsmpb.PoolRecord, rename func(user string) string) *fsmpb
 
 	record = proto.CloneOf(record)
 	// The error is about the limits of new definitions, which don't apply to history.
-	_ = seats.EditUsers(record.Pool, func(users []string, _ bool) []string {
+	_ = seats.EditUsers(record.Pool, func(_ seats.UserList, users []string) []string {
 		for i, user := range users {
 			users[i] = rename(user)
 		}

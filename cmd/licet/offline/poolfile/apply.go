@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/input/yamlfile"
 )
 
@@ -126,6 +127,33 @@ func GuardEmptyRules[T any](s *command.Session, file string, lines command.Lines
 		}
 	}
 	return nil
+}
+
+// LocateFormerName puts the file and the lines before the cluster's warning about a former name (rule R10). at is the
+// object's path in its file, which is empty for a pool.
+func LocateFormerName(warnings []string, x apiv1.FormerName, file string, lines command.Lines, at string, object any) {
+	var found []int
+	for path, entries := range entriesByPath(at, object) {
+		for i, entry := range entries {
+			if line := lines[fmt.Sprintf("%s[%d]", path, i)]; line != 0 && names.Key(entry) == x.Name {
+				found = append(found, line)
+			}
+		}
+	}
+	slices.Sort(found)
+	if found == nil {
+		lineOf := func(field string) int { return lines[humanize.JoinNonEmpty(".", at, field)] }
+		line := cmp.Or(lineOf("person"), lineOf("user"), lineOf("operator_address"), lineOf("note"), lines[at], 1)
+		found = []int{line}
+	}
+
+	var places []string
+	for _, line := range slices.Compact(found) {
+		places = append(places, fmt.Sprintf("%s:%d", file, line))
+	}
+	if i := slices.Index(warnings, x.Warning); i >= 0 {
+		warnings[i] = strings.Join(places, ", ") + ": " + x.Warning
+	}
 }
 
 // entriesByPath returns what each list or section of an object has, except for the empty ones. A pool's product without

@@ -68,7 +68,7 @@ func diff(s *command.Session) error {
 		}
 		// An expired definition differs only from a token that still works.
 		differs := func(x apiv1.ObjectChange) bool { return x.Action != fsm.ActionExpired || x.Object.ID != 0 }
-		if slices.ContainsFunc(preview.Changes, differs) {
+		if slices.ContainsFunc(preview.Changes, differs) || len(preview.FormerNames) > 0 {
 			return command.ProgramExit{Code: command.ExitDiffers}
 		}
 		return nil
@@ -180,6 +180,14 @@ type savedChange struct {
 
 // printResult prints the changes. saved has the files of their secrets, by their index.
 func (p *plan) printResult(result apiv1.ConfigurationResult, saved map[int]string, preview bool) error {
+	for _, x := range result.FormerNames {
+		at, object := p.places[x.Object.Kind][x.Position-1], p.definitions[x.Object.Kind][x.Position-1]
+		if pool, ok := object.(apiv1.PoolConfiguration); ok {
+			object = pool.Definition
+		}
+		poolfile.LocateFormerName(result.Warnings, x, at.file, at.lines, at.path, object)
+	}
+
 	changes := []savedChange{}
 	var warnings []string
 	for i, x := range result.Changes {
@@ -196,7 +204,7 @@ func (p *plan) printResult(result apiv1.ConfigurationResult, saved map[int]strin
 			counts[x.Action]++
 			p.showChange(page, x)
 		}
-		page.Line("%s", summary(counts, preview))
+		page.Line("%s", summary(counts, len(result.FormerNames) > 0, preview))
 	})
 }
 
@@ -293,7 +301,7 @@ func (p *plan) showChange(page *command.Page, x savedChange) {
 	}
 }
 
-func summary(counts map[string]int, preview bool) string {
+func summary(counts map[string]int, hasFormerNames, preview bool) string {
 	var parts []string
 	for _, action := range []string{fsm.ActionCreate, fsm.ActionUpdate, fsm.ActionDelete} {
 		if n := counts[action]; n > 0 && preview {
@@ -311,6 +319,8 @@ func summary(counts map[string]int, preview bool) string {
 		return "No changes, but the files define a revoked token."
 	case counts[fsm.ActionExpired] > 0 && parts == nil:
 		return "No changes, but the files define an expired token."
+	case hasFormerNames && parts == nil:
+		return "No changes, but the files name somebody who was renamed or erased."
 	case parts == nil:
 		return "No changes. The cluster matches the files."
 	}

@@ -113,6 +113,7 @@ func filesOf(c apiv1.Configuration) map[string][]byte {
 	for name, part := range map[string]apiv1.Configuration{
 		"prices": {Prices: c.Prices}, "quotas": {Quotas: c.Quotas}, "instances": {Instances: c.Instances},
 		"tokens": {Tokens: distinctTokens(c.Tokens)}, "webhooks": {Webhooks: c.Webhooks},
+		"reused-names": {ReusedNames: c.ReusedNames},
 	} {
 		if text := sections.Write(&part); len(bytes.TrimSpace(text)) > 0 {
 			add("", name, text)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
 
@@ -33,6 +34,10 @@ var sections = command.YAMLFormat[apiv1.Configuration]{
 		section("instances", noun.KindList, plain.MaxConfigured, noun.InstanceConfigurationFields),
 		section("tokens", noun.KindList, plain.MaxConfigured, noun.TokenConfigurationFields),
 		section("webhooks", noun.KindList, plain.MaxConfigured, noun.WebhookConfigurationFields),
+		{
+			Name: "reused_names", Kind: noun.KindMap, Max: plain.MaxConfigured,
+			Of: &noun.Field{Kind: noun.KindNumber, Min: 1, Max: math.MaxInt64},
+		},
 	},
 }
 
@@ -142,6 +147,8 @@ type files struct {
 	instances []defined[apiv1.InstanceConfiguration]
 	tokens    []defined[apiv1.TokenConfiguration]
 	webhooks  []defined[apiv1.WebhookConfiguration]
+	// reusedNames has the former names that the files give to newcomers (rule R10).
+	reusedNames map[string]uint64
 	// gaps describes where the input may be incomplete, by the kind of the objects that could be missing there.
 	gaps map[string]string
 }
@@ -149,7 +156,9 @@ type files struct {
 // anyKind is the key of a gap from which objects of any kind could be missing.
 const anyKind = ""
 
-func newFiles() *files { return &files{gaps: map[string]string{}} }
+func newFiles() *files {
+	return &files{reusedNames: map[string]uint64{}, gaps: map[string]string{}}
+}
 
 // readFiles reads files, and reports the mistakes of all at once. defaults are those of a pool.
 func readFiles(s *command.Session, list poolfile.Listing, defaults apiv1.PoolDefinition) (*files, error) {
@@ -206,6 +215,9 @@ func (f *files) add(name string, text []byte, defaults apiv1.PoolDefinition) err
 	addAll(&f.instances, file.Instances, at("instances"))
 	addAll(&f.tokens, file.Tokens, at("tokens"))
 	addAll(&f.webhooks, file.Webhooks, at("webhooks"))
+	for reused, entry := range file.ReusedNames {
+		f.reusedNames[reused] = max(f.reusedNames[reused], entry)
+	}
 
 	for kind, count := range map[string]int{
 		fsm.ObjectPrice: len(file.Prices), fsm.ObjectGroup: len(file.Groups), fsm.ObjectQuota: len(file.Quotas),

@@ -41,6 +41,7 @@ func newPlan(s *command.Session, f *files, current *client.Answer[apiv1.Configur
 	}
 	p.change.Prune = s.Bool("prune")
 
+	p.change.Define.ReusedNames = f.reusedNames
 	p.change.Define.Prices = define(p, f.prices, cluster.Prices, priceName)
 	p.change.Define.Instances = define(p, f.instances, cluster.Instances, instanceName)
 	p.addSettings(f.settings, cluster.Settings)

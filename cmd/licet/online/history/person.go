@@ -151,8 +151,8 @@ func printCopies(p *command.Page, result apiv1.PersonForgotten) {
 		p.Line("\n%s", noun.HostedBackupsNote)
 		return
 	}
-	p.Line("\nAny other node erases the name from its disk automatically, as soon as it is running. " +
-		"Exports and copies of the audit trail still contain the name.")
+	p.Line("\nAny other node erases the name from its disk automatically, as soon as it is running. %s",
+		noun.OtherCopiesNote)
 	p.Line("%s See backup.dir, backup.copy_dir and backup.copy_command.", noun.ScheduledBackupsNote)
 	var rows [][]any
 	for _, b := range result.Backups {
@@ -234,7 +234,8 @@ func personRenameVerb() command.Verb {
 			command.BoolFlag("same-person", "confirm that whatever has the new name already is this person's")),
 		Run: personRename, BriefInPipes: true,
 		About: "This changes access rules, reservations, limits, groups, tokens and named users in one step. Blocks and\n" +
-			"exclusions apply to both names afterwards. Running programs keep their seats.",
+			"exclusions apply to both names afterwards. Running programs keep their seats.\n" +
+			"The rename outlasts a restore and old configuration files. `licet diff` names the lines to correct.",
 	}
 }
 

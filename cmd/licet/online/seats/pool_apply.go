@@ -88,6 +88,10 @@ func poolApply(s *command.Session) error {
 	for _, x := range answer.Value.Changes {
 		steps[x.Position-1].setResult(x)
 	}
+	for _, x := range answer.Value.FormerNames {
+		step := steps[x.Position-1]
+		poolfile.LocateFormerName(answer.Value.Warnings, x, step.file, step.lines, "", step.desired)
+	}
 	return printSteps(s, steps, answer.Value.Warnings)
 }
 

@@ -492,8 +492,7 @@ func describeErasure(name string, erasure apiv1.PersonForgotten) []string {
 func erasedPage(req *web.Request, erasure apiv1.PersonForgotten) *ui.Page {
 	page := &ui.Page{
 		Title: "The personal data was erased",
-		Lead: "Each node erases the name from its disk as soon as it is running. " +
-			"Exports and copies of the audit trail still contain the name.",
+		Lead: "Each node erases the name from its disk as soon as it is running. " + noun.OtherCopiesNote,
 	}
 	eraseLink := func(name string) []ui.Link {
 		target := ui.Path("people", name, "forget") + customerQuery(req.Query.Get("customer"))

@@ -1,0 +1,120 @@
+package spelling
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// Files may be older than a rename or an erasure (rule R10). The node replaces their former names before it sends the
+// command, because an erased name must not enter the log again.
+
+// ReplaceFormerNames replaces the former names in a command, and describes them. reused has the names that the files
+// give to newcomers. objects names the objects of each of the command's lists.
+func ReplaceFormerNames(
+	v *fsm.View, cmd *fsmpb.Configure, reused map[string]uint64, objects map[string][]apiv1.ObjectName,
+) (found []apiv1.FormerName) {
+	u := v.NameUpdaterForFiles(reused)
+	note := func(list string, index int) {
+		for _, x := range u.TakeFound() {
+			found = append(found, describeFormerName(x, objects[list][index], index))
+		}
+	}
+
+	if x := cmd.Settings; x.GetOperatorAddress() != "" {
+		x.OperatorAddress = new(u.UpdateAddress(x.GetOperatorAddress(), v.Settings().OperatorAddress))
+		note(fsm.ObjectSettings, 0)
+	}
+	for i, x := range cmd.Groups {
+		updateMembers(v, u, x)
+		note(fsm.ObjectGroup, i)
+	}
+	for i, x := range cmd.Pools {
+		x.Pool = u.UpdatePool(v.CustomerOf(x.Pool.Contract), x.Pool)
+		note(fsm.ObjectPool, i)
+	}
+	for i, x := range cmd.Instances {
+		if stored := v.InstanceNamed(x.Contract, x.Name); stored != nil {
+			x.Note = u.UpdateNote(x.Note, stored.Note)
+			note(fsm.ObjectInstance, i)
+		}
+	}
+	for i, x := range cmd.Tokens {
+		if !x.Recreate && !u.UpdateToken(x.Token) {
+			cmd.Tokens[i] = leftOutToken()
+		}
+		note(fsm.ObjectToken, i)
+	}
+	return found
+}
+
+// leftOutName is the name of a leftOutToken.
+const leftOutName = "left-out-after-erasure"
+
+// leftOutToken holds the position of an erased person's token in a command. It has expired, and so is never created.
+func leftOutToken() *fsmpb.TokenConfiguration {
+	return &fsmpb.TokenConfiguration{
+		Token: &fsmpb.CreateToken{Name: leftOutName, Role: string(roles.Auditor), ExpiryMs: 1},
+	}
+}
+
+// IsLeftOut reports whether an object of a command's result only holds the place of an erased person's token.
+func IsLeftOut(cmd *fsmpb.Configure, x *fsmpb.ConfiguredObject) bool {
+	return x.List == fsm.ObjectToken && cmd.Tokens[x.Position-1].Token.Name == leftOutName
+}
+
+// updateMembers handles both forms of a group: all its members, and the differences that licet 0.8.0 sends.
+func updateMembers(v *fsm.View, u *fsm.NameUpdater, x *fsmpb.ChangeGroup) {
+	var stored []string
+	if !x.Replace {
+		stored = v.FindGroup("", x.Group).Who().Users
+	}
+	wanted := seats.NormaliseList(slices.Concat(stored, x.Add.GetUsers()))
+	wanted = without(wanted, seats.NormaliseList(x.Remove.GetUsers()))
+
+	next := u.UpdateMembers("", x.Group, wanted)
+	if slices.Equal(next, wanted) {
+		return
+	}
+	x.Add.Users = without(next, stored)
+	if x.Remove != nil {
+		x.Remove.Users = without(stored, next)
+	}
+}
+
+// without returns the entries of a list that a sorted one lacks.
+func without(list, sorted []string) []string {
+	return slices.DeleteFunc(slices.Clone(list), func(entry string) bool {
+		_, found := slices.BinarySearch(sorted, entry)
+		return found
+	})
+}
+
+func describeFormerName(x fsm.FormerName, object apiv1.ObjectName, index int) apiv1.FormerName {
+	out := apiv1.FormerName{Object: object, Position: uint32(index + 1), Name: x.Name} //nolint:gosec // G115: bounded
+	where := humanize.JoinNonEmpty(" ", object.Kind, object.Name)
+	switch {
+	case object.Kind == fsm.ObjectInstance:
+		out.Warning = fmt.Sprintf("The note of %s names an erased person, so licet keeps the note that it has.", where)
+		return out
+	case !base.IsErased(x.NewName):
+		out.NewName = x.NewName
+		out.Warning = fmt.Sprintf("In %s, licet uses the new name of %s, who was renamed to %s.",
+			where, x.Name, x.NewName)
+	case object.Kind == fsm.ObjectToken:
+		out.Warning = fmt.Sprintf("licet doesn't create %s, because %s was erased.", where, x.Name)
+	default:
+		out.Warning = fmt.Sprintf("In %s, licet leaves out %s, who was erased.", where, x.Name)
+	}
+
+	out.Warning += fmt.Sprintf(" Correct the file. If it means a newcomer of that name, "+
+		"add `reused_names: {%q: %d}` to the files of `licet apply`.", x.Name, x.Row)
+	return out
+}

@@ -1,0 +1,164 @@
+package fsm
+
+import (
+	"bytes"
+	"cmp"
+	"slices"
+
+	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/trail"
+)
+
+// A restore repeats the renames and erasures that have happened since the backup (rules R4, R10).
+
+// importedRow is the audit row given to the renames and erasures of a backup whose audit trail doesn't continue. They
+// come before everything in the present trail, so they apply only to files.
+const importedRow = 1
+
+// backupRow returns the last row of the present audit trail that the backup knows of.
+func (r *restoration) backupRow() uint64 {
+	switch {
+	case r.isOwn():
+		return r.backup.Counters.LastAuditRow
+	case r.HasRule(rules.RenamesLast):
+		return importedRow
+	}
+	return 0
+}
+
+// repeatRenames gives the people in the backup's pools, groups and instances their present names. It removes those who
+// were erased too, because a name can belong to an erased person first, and to a renamed one later.
+func (r *restoration) repeatRenames() {
+	if r.present.RenameTable.Len() == 0 {
+		return
+	}
+	u := &NameUpdater{
+		present: r.present, eraser: r.present.Eraser(r.backupRow()),
+		writtenAt: func(string) uint64 { return r.backupRow() },
+		backup:    r.backup.nameOwners(), owners: r.present.nameOwners(),
+	}
+
+	for _, g := range r.GroupTable.Rows.Values() {
+		if users := u.UpdateMembers(g.Customer, g.Name, g.Who().Users); !slices.Equal(users, g.Who().Users) {
+			next := store.Clone(g.GroupRecord)
+			next.Members.Users = users
+			r.seats().SetGroup(next)
+		}
+	}
+
+	for _, p := range r.PoolTable.Rows.Values() {
+		if definition := u.UpdatePool(r.CustomerOf(p.Contract), p.Pool); definition != p.Pool {
+			next := store.Edit(p)
+			next.Pool = definition
+			next.Revision = r.Counters.LastAuditRow + 1 // the number of the restore's audit row
+			r.seats().ReplacePool(p, next)
+			r.seats().SchedulePoolUpdate(seats.FollowMark{Pool: p.Name}) // it may have lost a reservation
+		}
+	}
+	r.seats().RematchGroups(r.PoolTable.Rows.Values(), new(fsmpb.PoolChanged))
+
+	for _, i := range r.InstanceTable.Rows.Values() {
+		r.renameAccountsOf(u, i)
+	}
+}
+
+func (r *restoration) renameAccountsOf(u *NameUpdater, i *accounts.Instance) {
+	list := peopleList{customer: r.CustomerOf(i.Contract)}
+	newNames := map[*accounts.Account]string{}
+	for _, a := range slices.Collect(r.InstanceAccounts(i.Serial)) {
+		switch former, ok := u.follow(list, plain.Lower(a.Name)); {
+		case ok && base.IsErased(former.NewName):
+			r.accounts().EraseAccount(a)
+		case ok:
+			newNames[a] = former.NewName
+		}
+	}
+	r.accounts().RenameAccounts(i, newNames)
+}
+
+// repeatErasures erases from a restored backup the people who were forgotten since, or ever if it is another cluster's.
+func (r *restoration) repeatErasures() {
+	store.ReplaceRows(&r.Checksum, r.ForgottenTable, r.present.ForgottenTable)
+	store.ReplaceRows(&r.Checksum, r.BackupTable, r.present.BackupTable)
+
+	// A renamed person may have an erased name by now.
+	taken := map[string]bool{}
+	isLater := func(x *accounts.Rename) bool { return x.Row > r.backupRow() }
+	for x := range store.RowsWhere(r.present.RenameTable, isLater) {
+		for _, mark := range trail.WordMarks(r.LoginDomainOf(x.Customer).Spellings(x.NewName)) {
+			taken[string(mark)] = true
+		}
+	}
+	withoutTaken := func(x *trail.Forgotten) *trail.Forgotten {
+		record := store.Clone(x.ForgottenRecord)
+		for i, mark := range record.Marks {
+			if taken[string(mark)] {
+				record.Marks[i] = nil // the others keep their positions
+			}
+		}
+		return &trail.Forgotten{ForgottenRecord: record}
+	}
+
+	later := store.RowsAfter(r.ForgottenTable, r.backupRow(), r.ForgottenTable.Len())
+	pass := &erasurePass{State: r.State, eraser: trail.NewEraser(lists.Map(later, withoutTaken)...)}
+	if pass.eraser.LastForgettingRow != 0 {
+		pass.endSeats()
+		pass.run()
+		r.base().RunErasureAfterRow(0)
+	}
+}
+
+// keepNewcomersTokens undoes what repeatErasures has done to Friday's tokens. Any with an erased name is a newcomer's.
+func (r *restoration) keepNewcomersTokens() {
+	if r.isAncestor() && r.HasRule(rules.RenamesLast) {
+		r.present.CopyTokensTo(r.tokens(), false)
+	}
+}
+
+// keepFormerNames keeps Friday's renames. If Friday doesn't descend from Monday, as in a cluster that replaces a lost
+// one, it adds Monday's renames and erasures.
+func (r *restoration) keepFormerNames() {
+	mondays := r.RenameTable.Rows.Values()
+	store.DeleteRows(&r.Checksum, r.RenameTable, func(*accounts.Rename) bool { return true })
+	if !r.isAncestor() && r.HasRule(rules.RenamesLast) {
+		r.importErasures()
+		// Of several people who have given up one name, files mean the first.
+		slices.SortStableFunc(mondays, func(a, b *accounts.Rename) int { return cmp.Compare(b.Row, a.Row) })
+		for _, x := range mondays {
+			record := store.Clone(x.RenameRecord)
+			record.Row = importedRow
+			r.accounts().SetRename(record)
+		}
+	}
+
+	for _, x := range r.present.RenameTable.Rows.Values() {
+		r.accounts().SetRename(x.RenameRecord)
+	}
+}
+
+// importErasures stores one record with the names that Monday's cluster has erased everywhere.
+func (r *restoration) importErasures() {
+	var marks [][]byte
+	if earlier, ok := r.ForgottenTable.Get(importedRow); ok {
+		marks = slices.Clone(earlier.Marks)
+	}
+	for _, x := range r.backup.ForgottenTable.Rows.Values() {
+		if x.Within == nil {
+			marks = append(marks, x.Marks...)
+		}
+	}
+	if len(marks) == 0 {
+		return
+	}
+
+	slices.SortFunc(marks, bytes.Compare)
+	record := &fsmpb.ForgottenRecord{Row: importedRow, Marks: slices.CompactFunc(marks, bytes.Equal)}
+	r.ForgottenTable.Set(&r.Checksum, importedRow, &trail.Forgotten{ForgottenRecord: record})
+}
