@@ -217,7 +217,7 @@ func (s *staff) backUp() {
 	}
 }
 
-// restoreBackup also writes the groups again, in which earlier rules bring back former names.
+// restoreBackup writes the groups again under earlier rules, whose restore brings back former names.
 func (s *staff) restoreBackup() {
 	for _, body := range s.restore {
 		s.must(body)
@@ -231,8 +231,10 @@ func (s *staff) restoreBackup() {
 			members[name] = append(members[name], e.login())
 		}
 	}
-	for _, name := range departmentNames {
-		putGroup(s.Recorder, "", name, members[name]...)
+	if s.State.Rules() < rules.Revision10 {
+		for _, name := range departmentNames {
+			putGroup(s.Recorder, "", name, members[name]...)
+		}
 	}
 }
 
