@@ -48,7 +48,7 @@ func (s *service) readPoolHistory(
 	c *call, v *fsm.View, pool *seats.Pool, scan *auditScan, before uint64,
 ) (changes []pastChange, page apiv1.PoolHistory, err error) {
 	if c.customer != "" { // the entries name the vendor's staff, and the pool may have had another owner
-		return nil, page, problems.Newf(apiv1.CodeForbidden, "A pool's history is not available to hosted customers.").
+		return nil, page, problems.Forbidden(c.principal, "hosted customers can't read a pool's history").
 			WithNext("Ask the operator of this license server.")
 	}
 
@@ -175,9 +175,11 @@ func addUndonePool(c *call, v *fsm.View, undo *apiv1.PoolUndo, o *fsmpb.Outcome)
 			undo.Entry, pool.Name, strings.Join(conflicts, ", ")).
 			WithNext("Undo the later change first, or change the pool's settings by hand.")
 	}
+
 	prefix := fsm.PoolList + "." + pool.Name + "."
 	undo.Changes = append(undo.Changes, convert.AuditChanges(prefix, poolDifference(pool.Pool, undone))...)
-	undo.Pools = append(undo.Pools, apiv1.PoolBatchItem{Definition: replacementOf(pool, undone), Revision: pool.Revision})
+	item := apiv1.PoolBatchItem{Definition: replacementOf(pool, undone), Revision: pool.Revision}
+	undo.Pools = append(undo.Pools, item)
 	return nil
 }
 

@@ -70,7 +70,8 @@ func (p pastOfPool) history(query string) string {
 func TestUndoRestoresEachKindOfSetting(t *testing.T) {
 	const plain = `"size":4,"products":{"cad":{}}`
 	for _, tt := range []struct{ contract, a, b string }{
-		{"big", plain, `"size":9,"linger":60,"note":"x","valid_until":"2090-01-01T00:00:00Z","products":{"cad":{"cap":3},"sim":{}}`},
+		{"big", plain, `"size":9,"linger":60,"note":"x","products":{"cad":{"cap":3},"sim":{}}`},
+		{"big", plain, plain + `,"valid_until":"2090-01-01T00:00:00Z"`},
 		{"big", plain + `,"guests":[]`, plain + `,"guests":[{"product":"cad","users":["kim"]}]`},
 		{"big", plain + `,"trust_caller_groups":false`, plain + `,"trust_caller_groups":true`},
 		{"big", plain + `,"fixed":false`, plain + `,"fixed":true`},
@@ -110,7 +111,8 @@ func TestUndoRestoresEachKindOfSetting(t *testing.T) {
 // P14
 func TestUndoKeepsLaterChanges(t *testing.T) {
 	fields := func(size int, excluded, cad string) string {
-		return fmt.Sprintf(`"size":%d,"restriction":{"exclude_users":[%s]},"products":{"cad":{%s}}`, size, excluded, cad)
+		return fmt.Sprintf(`"size":%d,"restriction":{"exclude_users":[%s]},"products":{"cad":{%s}}`,
+			size, excluded, cad)
 	}
 	p := newPast(t, "big", fields(5, `"old"`, ""))
 	first := p.put(fields(8, `"ann"`, `"cap":6`))
@@ -189,7 +191,8 @@ func TestUnallocatedSeatsBlameNoPool(t *testing.T) {
 	p.take("two", "cad", "ann", "").want(201)
 
 	contract := into[apiv1.ContractList](p.get("/v1/contracts").want(200)).Contracts[0]
-	if got := noun.ShortfallWarning(contract, contract.Shortfalls[0]); !strings.HasSuffix(got.What, "49 are not allocated to any pool") ||
+	got := noun.ShortfallWarning(contract, contract.Shortfalls[0])
+	if !strings.HasSuffix(got.What, "49 are not allocated to any pool") ||
 		!strings.Contains(got.Next, "`licet pool move-seats 49 cad two`") {
 		t.Errorf("the warning is %q", got)
 	}

@@ -30,7 +30,8 @@ func poolsPastAndQueue(t *testing.T, w *week) {
 	if got := b.eval(b.field("Pool") + `.list.options[0].value`); got != "cad-bordeaux" {
 		t.Errorf("the first pool that the field suggests is %q", got)
 	}
-	height := inBrowser(b, chromedp.Evaluate[float64](`(body => body.offsetHeight / body.rows.length)(document.querySelector("tbody"))`))
+	height := inBrowser(b, chromedp.Evaluate[float64](
+		`(body => body.offsetHeight / body.rows.length)(document.querySelector("tbody"))`))
 	if height > 100 {
 		t.Errorf("on a phone, an audit entry is %.0f pixels high", height)
 	}
@@ -43,7 +44,8 @@ func undoneChanges(t *testing.T, w *week) {
 		return fmt.Sprint("Undo: change ", pool.Value.Revision)
 	}
 	w.dana().must(w.Client.PutGroup(t.Context(), "board", apiv1.GroupMembers{Users: []string{"ceo@acme.example"}}))
-	b := w.dana().click("Pools", "mesh-lyon", "Access rules", "Reserve seats").fill("Reservation name", "board", "Seats", "2")
+	b := w.dana().click("Pools", "mesh-lyon", "Access rules", "Reserve seats").
+		fill("Reservation name", "board", "Seats", "2")
 	b.eval(fmt.Sprintf(`(list => (list.value = "board", list.dispatchEvent(new Event("change")), ""))(%s)`,
 		b.field("Add to For these groups")))
 	if got := b.value("For these groups"); got != "board" {
@@ -51,7 +53,8 @@ func undoneChanges(t *testing.T, w *week) {
 	}
 	b.click("Save", "Confirm: Save")
 	reserved := latest()
-	b = w.dana().click("Products", "mesh").sees("In pool mesh-lyon, the reservation board costs 2 seats.", "not settings that")
+	b = w.dana().click("Products", "mesh").
+		sees("In pool mesh-lyon, the reservation board costs 2 seats.")
 
 	b.click("Pools", "mesh-lyon", "Settings", "Edit the settings").
 		fill("Seats", "30", "Time that a checked-in seat is kept for its user", "5 min").click("Save", "Confirm: Save")

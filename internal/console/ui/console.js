@@ -1,4 +1,5 @@
-// Pages work without this script. It adds live numbers, filtering while typing, suggestions, the time zone and a button that copies.
+// Pages work without this script. It adds live numbers, filtering while typing, suggestions, the time zone
+// and a button that copies.
 "use strict";
 
 const byId = id => document.getElementById(id);

@@ -46,7 +46,8 @@ func (e *Entry) describeChange(change apiv1.AuditChange) fieldChange {
 	}
 	before, after := e.formatValue(field, change.Before), e.formatValue(field, change.After)
 	spec := noun.PoolDefinitionFields.Named(field)
-	return fieldChange{label: label, before: before, after: after, isCheckbox: spec != nil && spec.Kind == noun.KindBool}
+	isCheckbox := spec != nil && spec.Kind == noun.KindBool
+	return fieldChange{label: label, before: before, after: after, isCheckbox: isCheckbox}
 }
 
 // Describe puts one of the entry's changes into words.

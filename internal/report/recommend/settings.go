@@ -30,7 +30,8 @@ type costlySetting struct {
 func costlySettings(pool *fsmpb.Pool) (list []costlySetting) {
 	for i, product := range pool.Products {
 		for j, reservation := range product.Reservations {
-			list = append(list, costlySetting{"the reservation " + reservation.Name, reservation.Seats, func(p *fsmpb.Pool) {
+			name := "the reservation " + reservation.Name
+			list = append(list, costlySetting{name, reservation.Seats, func(p *fsmpb.Pool) {
 				p.Products[i].Reservations = slices.Delete(p.Products[i].Reservations, j, j+1)
 			}})
 		}
@@ -77,7 +78,8 @@ type settingCost struct {
 // describeSettingCosts has a sentence for each setting that costs seats.
 func (b *builder) describeSettingCosts() (sentences []string) {
 	// A hosted customer gets no hint to give up seats (rule M7).
-	for _, pool := range b.poolsWhere(func(p *PoolUsage) bool { return !p.VendorForbidsFewerSeats || p.Shortfall > 0 }) {
+	mayHint := func(p *PoolUsage) bool { return !p.VendorForbidsFewerSeats || p.Shortfall > 0 }
+	for _, pool := range b.poolsWhere(mayHint) {
 		for _, cost := range pool.settingCosts {
 			sentences = append(sentences, fmt.Sprintf("In pool %s, %s costs %s.",
 				pool.Pool, cost.name, humanize.Plural(cost.seats, b.SeatOrUnit)))

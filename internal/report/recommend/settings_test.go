@@ -21,6 +21,7 @@ func TestRecommendationUnderNewSettings(t *testing.T) {
 	type reservations = []*fsmpb.Reservation
 	board := &fsmpb.Reservation{Name: "board", Seats: 3, Users: []string{"ceo"}}
 	team := &fsmpb.Reservation{Name: "team", Seats: 2, Groups: []string{"team"}}
+	limit := &fsmpb.Limit{Name: "all", Seats: 4, Machines: []string{"host"}}
 	for name, tt := range map[string]struct {
 		reservations reservations
 		limits       []*fsmpb.Limit
@@ -30,7 +31,7 @@ func TestRecommendationUnderNewSettings(t *testing.T) {
 		"an idle reservation":     {reservations: reservations{board}, want: "lyon 9, drop 7, [board costs 3]"},
 		"a group that works":      {reservations: reservations{team}, want: "lyon 6, drop 10, []"},
 		"only the idle one costs": {reservations: reservations{team, board}, want: "lyon 9, drop 7, [board costs 3]"},
-		"a limit":                 {limits: []*fsmpb.Limit{{Name: "all", Seats: 4, Machines: []string{"host"}}}, want: "lyon 4, drop 12, []"},
+		"a limit":                 {limits: []*fsmpb.Limit{limit}, want: "lyon 4, drop 12, []"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -73,7 +74,8 @@ func TestRecommendationLeavesOutHostedCustomers(t *testing.T) {
 		t.Fatal(err)
 	}
 	r.Do(fsm.BodyOf(&fsmpb.PutContract{Document: document}))
-	r.Do(fsm.BodyOf(&fsmpb.ChangeGroup{Customer: "Bolt", Group: "staff", Replace: true})) // makes Bolt a hosted customer
+	// A group of its own makes Bolt a hosted customer.
+	r.Do(fsm.BodyOf(&fsmpb.ChangeGroup{Customer: "Bolt", Group: "staff", Replace: true}))
 	r.PutPool(&fsmpb.Pool{
 		Name: "paris", Contract: "bolt", Size: 3, TtlDefault: base.MaxTTL, TtlMax: base.MaxTTL,
 		Products: []*fsmpb.PoolProduct{{Name: "cad"}},

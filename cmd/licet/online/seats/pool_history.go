@@ -39,7 +39,8 @@ func poolHistory(s *command.Session, pool string) error {
 			s.Note("%s", pooldef.IncompleteHistory)
 		}
 		if history.Previous > 0 {
-			s.Note("for earlier changes, run `licet audit list --pool %s --changes --before %d`", pool, history.Previous)
+			s.Note("for earlier changes, run `licet audit list --pool %s --changes --before %d`",
+				pool, history.Previous)
 		}
 	})
 }

@@ -310,8 +310,8 @@ func (b *builder) noteShortfalls(list apiv1.ContractList) {
 
 func shortfallLinks(req *web.Request, contract apiv1.Contract, shortfall apiv1.Shortfall) []ui.Link {
 	if noun.IsUnallocated(shortfall) {
-		link := ui.Link{Text: "View the product", URL: ui.Path("products", shortfall.Product), Subject: shortfall.Product}
-		return req.LinksIf(roles.MayReport, link)
+		url := ui.Path("products", shortfall.Product)
+		return req.LinksIf(roles.MayReport, ui.Link{Text: "View the product", URL: url, Subject: shortfall.Product})
 	}
 
 	remedy := ui.Link{Text: "Edit the pool", URL: ui.Path("pools", shortfall.Pool, "change"), Subject: shortfall.Pool}

@@ -217,7 +217,8 @@ func saveOnSubmit(req *web.Request, form *ui.Form, pool *apiv1.Pool, collect fun
 // describeEffects says whom a pool's new definition affects.
 func describeEffects(req *web.Request, change apiv1.PoolChange) []string {
 	return slices.Concat(noun.DescribeLosses(change.Losses),
-		describeAffected(change, "The new rules would no longer allow"), noun.DescribeRisks(change.AtRisk, req.FormatTime))
+		describeAffected(change, "The new rules would no longer allow"),
+		noun.DescribeRisks(change.AtRisk, req.FormatTime))
 }
 
 // poolInputs builds and validates the fields of the forms that create and edit a pool. The fields write into its

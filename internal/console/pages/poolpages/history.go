@@ -28,7 +28,8 @@ func HistoryTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	narrator := wording.NewNarrator(req)
 	for _, entry := range history.Entries {
 		subject := fmt.Sprint("change ", entry.Seq)
-		links := req.LinksIf(roles.MayRead, ui.Link{Text: "Details", URL: ui.Path("audit", entry.Seq), Subject: subject})
+		details := ui.Link{Text: "Details", URL: ui.Path("audit", entry.Seq), Subject: subject}
+		links := req.LinksIf(roles.MayRead, details)
 		if entry.Undoable {
 			undo := ui.Link{Text: "Undo", URL: ui.Path("pools", name, "undo", entry.Seq), Subject: subject}
 			links = append(req.LinksIf(roles.MayManagePools, undo), links...)
