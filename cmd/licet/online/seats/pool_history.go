@@ -52,7 +52,7 @@ func poolUndo(s *command.Session, pool string) (err error) {
 			return s.Usagef("--undo can't be combined with --%s", name)
 		}
 	}
-	
+
 	var entry uint64
 	if s.String("undo") != "last" {
 		entry, err = s.ParseID("--undo", s.String("undo"))
