@@ -400,7 +400,8 @@ func (n *naive) leave(out *fsmpb.Outcome, cmd *fsmpb.LeaveQueue) {
 // revokeTicket implements Q13.
 func (n *naive) revokeTicket(out *fsmpb.Outcome, cmd *fsmpb.RevokeTicket) {
 	holder := n.ticketWith(cmd.Ticket).GetAsk().GetHolder()
-	if _, out.Refusal = n.heldTicket(cmd.Ticket, holder); out.Refusal == nil {
+	_, out.Refusal = n.heldTicket(cmd.Ticket, holder)
+	if out.Refusal == nil {
 		n.leave(out, &fsmpb.LeaveQueue{Ticket: cmd.Ticket, Holder: holder})
 	}
 }

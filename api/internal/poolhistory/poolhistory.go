@@ -1,0 +1,141 @@
+// Package poolhistory reads a pool's changes from audit entries, and works out how to undo them (rule P14). An undo is
+// no command of its own: the client sends the resulting definitions like any others.
+package poolhistory
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/subject"
+	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/display/noun"
+)
+
+// Kinds are the kinds of audit entries that a pool's history has.
+var Kinds = []string{"put_pool", "put_pools", "move_seats", "activate_pool", "put_contract", "restore_backup"}
+
+// Change is an entry of a pool's history.
+type Change struct {
+	apiv1.PoolHistoryEntry
+	// undone are the outcomes that an undo reverses. A move of seats has one for each of its pools.
+	undone []*fsmpb.Outcome
+}
+
+// ChangeIn returns what an audit entry has changed in a pool.
+func ChangeIn(v *fsm.View, pool *seats.Pool, entry *trail.Write) (change Change, err error) {
+	row, rowErr := convert.AuditEntry(entry, v)
+	decisions, err := subject.Decisions(entry)
+	if err := cmp.Or(rowErr, err); err != nil {
+		return change, err
+	}
+
+	change.PoolHistoryEntry = apiv1.PoolHistoryEntry{
+		Seq: row.Seq, Time: row.Time, Kind: row.Kind, Actor: cmp.Or(row.ActorName, row.Actor),
+	}
+	add := func(o *fsmpb.Outcome) { change.Changes = append(change.Changes, convert.AuditChanges("", o)...) }
+	for _, d := range decisions {
+		o, record := d.Outcome, d.Outcome.GetPool().GetPool()
+		isOwn := record.GetId() == pool.ID
+		if isOwn {
+			add(&fsmpb.Outcome{Before: o.Before, After: o.After})
+			change.Created = o.Before == nil && record.Revision == row.Seq && record.CreatedMs == entry.WallMs &&
+				(d.Body == nil || d.Body.GetPutPool().GetCreate())
+		}
+		if o.Before.GetPool().GetPool() != nil && (isOwn || row.Kind == "move_seats") {
+			change.undone = append(change.undone, o)
+		}
+
+		for _, x := range o.Followed { // its contracts have created or resized the pool
+			if x.Pool.GetName() == pool.Name && entry.WallMs >= pool.CreatedMs && !isOwn {
+				change.Created = x.FormerSize == 0 && entry.WallMs == pool.CreatedMs
+				add(difference(&fsmpb.Pool{Size: x.FormerSize}, &fsmpb.Pool{Size: x.Pool.Size}))
+			}
+		}
+		for _, x := range o.GetRestored().GetObjects() {
+			if x.List == fsm.PoolList && x.Name == pool.Name {
+				add(&fsmpb.Outcome{Before: x.Before, After: x.After})
+			}
+		}
+	}
+	change.Undoable = len(change.undone) > 0
+	return change, nil
+}
+
+// difference returns an outcome that has changed one definition into another.
+func difference(before, after *fsmpb.Pool) *fsmpb.Outcome {
+	version := func(pool *fsmpb.Pool) *fsmpb.Version {
+		return &fsmpb.Version{Kind: &fsmpb.Version_Pool{Pool: &fsmpb.PoolRecord{Pool: pool}}}
+	}
+	return &fsmpb.Outcome{Before: version(before), After: version(after)}
+}
+
+// Undo returns the definitions that take back the change with the number seq. If seq is 0, it is the first of changes
+// that can be undone. The errors are problems for the caller.
+func Undo(
+	v *fsm.View, caller roles.Principal, pool string, changes []Change, seq uint64,
+) (*apiv1.PoolUndo, error) {
+	i := slices.IndexFunc(changes, func(x Change) bool { return x.Undoable && (seq == 0 || x.Seq == seq) })
+	if i < 0 {
+		return nil, problems.Newf(apiv1.CodeNotUndoable, "Pool %s has no such change of its settings.", pool).
+			WithNext("`licet pool show " + pool + " --history` lists the changes.")
+	}
+
+	undo := &apiv1.PoolUndo{Entry: changes[i].Seq}
+	for _, outcome := range changes[i].undone {
+		if err := addUndonePool(v, caller, undo, outcome); err != nil {
+			return nil, err
+		}
+	}
+	if len(undo.Changes) == 0 {
+		return nil, problems.Newf(apiv1.CodeNotUndoable, "Change %d of pool %s is already undone.",
+			undo.Entry, pool).WithNext("You don't have to do anything.")
+	}
+	return undo, nil
+}
+
+// addUndonePool adds the definition that reverses an outcome.
+func addUndonePool(v *fsm.View, caller roles.Principal, undo *apiv1.PoolUndo, o *fsmpb.Outcome) error {
+	record := o.GetPool().GetPool()
+	pool := v.PoolDefinition(record.Pool.Name)
+	if pool == nil || pool.ID != record.Id || !v.CoversPool(caller, pool.Name) {
+		return problems.Newf(apiv1.CodeNotUndoable,
+			"Change %d also changed a pool that was deleted, or that you can't manage.", undo.Entry)
+	}
+
+	undone, conflicts := subject.Undo(pool.Pool, o.Before.GetPool().GetPool(), o.After.GetPool().GetPool())
+	if len(conflicts) > 0 {
+		return problems.Newf(apiv1.CodeNotUndoable, "Since change %d, pool %s has got other values for: %s.",
+			undo.Entry, pool.Name, strings.Join(conflicts, ", ")).
+			WithNext("Undo the later change first, or change the pool's settings by hand.")
+	}
+
+	prefix := fsm.PoolList + "." + pool.Name + "."
+	undo.Changes = append(undo.Changes, convert.AuditChanges(prefix, difference(pool.Pool, undone))...)
+	item := apiv1.PoolBatchItem{Definition: replacementOf(pool, undone), Revision: pool.Revision}
+	undo.Pools = append(undo.Pools, item)
+	return nil
+}
+
+// replacementOf returns the request that gives a pool exactly a definition. It spells out the empty fields that would
+// otherwise keep their present values.
+func replacementOf(pool *seats.Pool, next *fsmpb.Pool) apiv1.PoolDefinition {
+	d := convert.Pool(&fsmpb.PoolRecord{Pool: next}, nil).Definition
+	noun.SpellOutRemovals(&d, convert.Pool(pool.Proto(), nil).Definition)
+	if pool.GetFollow() {
+		d.Follow = new(next.GetFollow())
+	} else if next.GetFollow() {
+		d.Size = 0 // the contracts may grant another number by now
+	}
+	for i, seat := range d.Seats {
+		d.Seats[i].OutOfService = cmp.Or(seat.OutOfService, new(""))
+	}
+	return d
+}
