@@ -51,7 +51,7 @@ func commands() []func() *cli.Command {
 		health.Alive, health.Ready, server.Config, certs.TLS, admin.Keys, admin.Gossip, datadir.Debug)
 	settings := command.WithSubcommands(admin.Settings, history.Price, admin.Webhook, admin.Notification)
 	lease := command.WithSubcommands(seats.Lease, seats.Mine, seats.Project)
-	pool := command.WithSubcommands(seats.Pool, flexnet.Import)
+	pool := command.WithSubcommands(func() *cli.Command { return seats.Pool(history.OfPool) }, flexnet.Import)
 	report := command.WithSubcommands(history.Report, contracts.Billing, logs.Command)
 	audit := command.WithSubcommands(history.Audit, history.Events)
 	return slices.Concat(

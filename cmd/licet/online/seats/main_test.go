@@ -9,6 +9,6 @@ import (
 )
 
 var run = commandtest.ProgramRunner(command.Program{
-	Commands: []func() *cli.Command{Pool, Checkout, runcmd.Command, Lease, Queue},
+	Commands: []func() *cli.Command{func() *cli.Command { return Pool(nil) }, Checkout, runcmd.Command, Lease, Queue},
 	Aliases:  []command.Alias{{Old: "pool change", New: "pool update", Flag: "replace-products"}},
 })

@@ -20,8 +20,15 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Pool is `licet pool`.
-func Pool() *cli.Command {
+// Pool is `licet pool`. showHistory uses the console's sentences, which licet-seat must not get through this package.
+func Pool(showHistory func(s *command.Session, pool string) error) *cli.Command {
+	show := func(s *command.Session, pool string) error {
+		if s.Bool("history") {
+			return showHistory(s, pool)
+		}
+		return poolShow(s, pool)
+	}
+
 	return command.Group("pool", "create pools of seats or shared resources, reserve seats, and set access rules",
 		createVerb(),
 		command.Verb{
@@ -36,7 +43,7 @@ func Pool() *cli.Command {
 			Name: "show", Usage: "show a pool and its seat usage, or its pool file with -o yaml",
 			Args:  []string{"POOL"},
 			Flags: command.ViewFlags(command.BoolFlag("history", "show who has changed what, the newest first")),
-			Run:   command.WithArg(poolName, poolShow),
+			Run:   command.WithArg(poolName, show),
 		}.Command(),
 		updateVerb(), editVerb(), applyVerb(),
 		command.Verb{
@@ -87,10 +94,6 @@ func poolDelete(s *command.Session, pool string) error {
 }
 
 func poolShow(s *command.Session, pool string) error {
-	if s.Bool("history") {
-		return poolHistory(s, pool)
-	}
-
 	answer, err := command.Query1(s, (*client.Client).Pool, pool).Send()
 	if err != nil {
 		return err
