@@ -168,7 +168,7 @@ func goldenLog(t TB) []goldenEntry {
 		goldenColleagues(), goldenCounts(t), goldenOwnSeats(), goldenSecondMonth(), goldenWatching(),
 		goldenCustomers(), goldenBatches(), goldenEvents(), goldenConfirmations(token), goldenBlocks(),
 		goldenStandby(), goldenProviders(), goldenScheduledBlocks(), goldenTransfers(), goldenPeople(), goldenFront(),
-		goldenConfiguration(), goldenOrders(t), goldenRevokedTicket())
+		goldenConfiguration(), goldenOrders(t), goldenRevokedTicket(), goldenLastingNames())
 }
 
 // goldenColleagues covers a role for a person's company account, and commands that name the revision
@@ -545,6 +545,7 @@ func TestGoldenSnapshot(t *testing.T) {
 		"snapshot-keys-v1": 72, "snapshot-limits-v1": 78, "snapshot-missing-v1": 81, "snapshot-notices-v1": 92,
 		"snapshot-restoration-v1": 108, "snapshot-renewal-v1": 116, "snapshot-rules-v1": 131,
 		"snapshot-applications-v1": 147, "snapshot-privacy-v1": 159, "snapshot-seats-v1": 197,
+		"snapshot-names-v1": 274,
 	} {
 		t.Run(name, func(t *testing.T) { goldenSnapshot(t, name, entries) })
 	}

@@ -3,6 +3,7 @@ package fsm_test
 import (
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/trail"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -32,5 +33,19 @@ func goldenPeople() []goldenEntry {
 		{"put_settings", 0, LoginDomainBody("example.org")},
 		{"rename_person", 0, RenamePersonBody(&fsmpb.RenamePerson{User: "eve", NewName: "eva"})},
 		{"forget_person", 0, forget},
+	}
+}
+
+// goldenLastingNames is part of goldenLog; never change it.
+func goldenLastingNames() []goldenEntry {
+	forget := &fsmpb.ForgetPerson{Marks: trail.WordMarks([]string{"kay", "kai"}), Logins: []uint32{0, 1}}
+	configure := &fsmpb.Configure{
+		Groups: []*fsmpb.ChangeGroup{groupOf("bench-users", "kai")}, Source: "git", Sequence: 7,
+	}
+	return []goldenEntry{
+		{"configure", 0, fsm.BodyOf(configure)},
+		{"change_group", 0, fsm.BodyOf(groupOf("bench-users", "kai", "lou"))},
+		{"rename_person", 0, RenamePersonBody(&fsmpb.RenamePerson{User: "kai", NewName: "kay"})},
+		{"forget_person", 0, fsm.BodyOf(forget)},
 	}
 }
