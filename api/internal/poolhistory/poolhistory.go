@@ -40,33 +40,39 @@ func ChangeIn(v *fsm.View, pool *seats.Pool, entry *trail.Write) (change Change,
 	change.PoolHistoryEntry = apiv1.PoolHistoryEntry{
 		Seq: row.Seq, Time: row.Time, Kind: row.Kind, Actor: cmp.Or(row.ActorName, row.Actor),
 	}
-	add := func(o *fsmpb.Outcome) { change.Changes = append(change.Changes, convert.AuditChanges("", o)...) }
 	for _, d := range decisions {
 		o, record := d.Outcome, d.Outcome.GetPool().GetPool()
 		isOwn := record.GetId() == pool.ID
 		if isOwn {
-			add(&fsmpb.Outcome{Before: o.Before, After: o.After})
+			change.add(&fsmpb.Outcome{Before: o.Before, After: o.After})
 			change.Created = o.Before == nil && record.Revision == row.Seq && record.CreatedMs == entry.WallMs &&
-				(d.Body == nil || d.Body.GetPutPool().GetCreate())
+				(d.Body == nil || d.Body.GetPutPool().GetCreate()) // the items of a batch have no bodies
+		} else {
+			change.addIndirect(pool, o, entry.WallMs)
 		}
 		if o.Before.GetPool().GetPool() != nil && (isOwn || row.Kind == "move_seats") {
 			change.undone = append(change.undone, o)
 		}
-
-		for _, x := range o.Followed { // its contracts have created or resized the pool
-			if x.Pool.GetName() == pool.Name && entry.WallMs >= pool.CreatedMs && !isOwn {
-				change.Created = x.FormerSize == 0 && entry.WallMs == pool.CreatedMs
-				add(difference(&fsmpb.Pool{Size: x.FormerSize}, &fsmpb.Pool{Size: x.Pool.Size}))
-			}
-		}
-		for _, x := range o.GetRestored().GetObjects() {
-			if x.List == fsm.PoolList && x.Name == pool.Name {
-				add(&fsmpb.Outcome{Before: x.Before, After: x.After})
-			}
-		}
 	}
 	change.Undoable = len(change.undone) > 0
 	return change, nil
+}
+
+func (c *Change) add(o *fsmpb.Outcome) { c.Changes = append(c.Changes, convert.AuditChanges("", o)...) }
+
+// addIndirect adds what a contract or a restore has done to a pool.
+func (c *Change) addIndirect(pool *seats.Pool, o *fsmpb.Outcome, atMs int64) {
+	for _, x := range o.Followed {
+		if x.Pool.GetName() == pool.Name && atMs >= pool.CreatedMs {
+			c.Created = x.FormerSize == 0 && atMs == pool.CreatedMs
+			c.add(difference(&fsmpb.Pool{Size: x.FormerSize}, &fsmpb.Pool{Size: x.Pool.Size}))
+		}
+	}
+	for _, x := range o.GetRestored().GetObjects() {
+		if x.List == fsm.PoolList && x.Name == pool.Name {
+			c.add(&fsmpb.Outcome{Before: x.Before, After: x.After})
+		}
+	}
 }
 
 // difference returns an outcome that has changed one definition into another.
