@@ -79,7 +79,7 @@ func BenchmarkSupportDesk(b *testing.B) {
 		}
 		return w
 	}
-	cookies = show(b, "POST", "/sign-in", "token="+token, "/").Result().Cookies()
+	cookies = show(b, "POST", "/sign-in", "token="+f.colleague(asOperator, 0).token, "/").Result().Cookies()
 	show(b, "GET", "/customers", "", "Customers") // a node's first list builds the order by renewal date
 
 	before, began := liveHeapBytes(), processorTime()

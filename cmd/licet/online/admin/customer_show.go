@@ -23,8 +23,12 @@ func customerShow(s *command.Session) error {
 
 // lookUpCustomer reads the customer who has a name, or else the only one whom the search finds by exactly that text.
 func lookUpCustomer(s *command.Session, text string) (*client.Answer[apiv1.Customer], error) {
+	// A key must get into no URL and no error message, even with a typing error.
+	const hyphensInKey = 7
+	_, _, isKey := connection.ParseCredential(text)
+	isKey = isKey || connection.MayBeSecret(text) && strings.Count(text, "-") == hyphensInKey
 	var notFound error
-	if _, _, isKey := connection.ParseCredential(text); !isKey { // a key must get into no URL and no error message
+	if !isKey {
 		answer, err := command.Query1(s, (*client.Client).Customer, text).Send()
 		if client.CodeOf(err) != apiv1.CodeCustomerNotFound {
 			return answer, err
@@ -46,7 +50,7 @@ func lookUpCustomer(s *command.Session, text string) (*client.Answer[apiv1.Custo
 	switch len(ids) {
 	case 0:
 		return nil, cmp.Or[error](notFound, command.Failf(command.ExitNotFound,
-			"Check that the key is from this cluster, and that you may list tokens.", "no customer has this key"))
+			"Check each character, and that you may list tokens.", "no customer has this key"))
 	case 1:
 		return command.Query1(s, (*client.Client).Customer, ids[0]).Send()
 	}
