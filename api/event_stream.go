@@ -34,7 +34,7 @@ type eventFilter struct {
 func (f *eventFilter) needsOwners() bool { return f.pool != "" || f.user != "" }
 
 // matches reports whether an entry passes the filter. It also adds the entry's leases and tickets to seen.
-func (f *eventFilter) matches(entry *trail.Write, seen *seatOwners) (bool, error) {
+func (f *eventFilter) matches(entry *trail.Write, seen *waiters.Owners) (bool, error) {
 	if !f.auditFilter.matches(entry) {
 		return false, nil
 	}
@@ -44,8 +44,8 @@ func (f *eventFilter) matches(entry *trail.Write, seen *seatOwners) (bool, error
 	decisions, err := subject.Decisions(entry)
 	matches := false
 	for _, ref := range subject.SeatReferences(decisions) {
-		seen.remember(ref)
-		matches = matches || f.matchesReference(seen.viewAfterBatch, seen.addOwner(ref))
+		seen.Remember(ref)
+		matches = matches || f.matchesReference(seen.After, seen.AddOwner(ref))
 	}
 	return matches, err
 }
@@ -56,16 +56,10 @@ func (f *eventFilter) matchesReference(v *fsm.View, ref subject.Reference) bool 
 	if f.ticket != 0 && ref.Ticket != f.ticket {
 		return false
 	}
-	if isOwnerUnknown(ref) {
+	if waiters.IsOwnerUnknown(ref) {
 		return true
 	}
 	return (f.pool == "" || ref.Pool == f.pool) && (f.user == "" || v.IsPersonIn(ref.Pool, names.Key(ref.User), f.user))
-}
-
-func hasSeatID(ref subject.Reference) bool { return ref.Lease != 0 || ref.Ticket != 0 }
-
-func isOwnerUnknown(ref subject.Reference) bool {
-	return ref.Pool == "" && ref.Changed && hasSeatID(ref)
 }
 
 // topics returns topics of which every entry that passes the filter has at least one.
@@ -93,7 +87,7 @@ func visitTopics(before, after *fsm.View, visit func(waiters.Topic)) bool {
 	field := func(name, value string) { visit(waiters.Topic{Field: name, Value: value}) }
 	field("any", "")
 
-	owners := seatOwners{viewBeforeBatch: before, viewAfterBatch: after}
+	owners := waiters.Owners{Before: before, After: after}
 	for _, entry := range after.WritesAfter(newestAuditSeq(before), math.MaxInt) {
 		decisions, err := subject.Decisions(entry)
 		if err != nil {
@@ -109,69 +103,16 @@ func visitTopics(before, after *fsm.View, visit func(waiters.Topic)) bool {
 		}
 
 		for _, ref := range subject.SeatReferences(decisions) {
-			ref = owners.addOwner(ref)
+			ref = owners.AddOwner(ref)
 			visit(waiters.Topic{Ticket: ref.Ticket})
 			field("user", person.Login(names.Key(ref.User)))
 			field("pool", ref.Pool)
-			if isOwnerUnknown(ref) {
+			if waiters.IsOwnerUnknown(ref) {
 				field("unknown owner", "")
 			}
 		}
 	}
 	return after.OldestWrite() <= newestAuditSeq(before)+1
-}
-
-// maxRememberedSeats limits how many leases and tickets a stream remembers while it catches up with the state.
-const maxRememberedSeats = 10_000
-
-type seatID struct{ lease, ticket uint64 }
-
-// seatOwners maps a lease or ticket id to its pool and user, for audit entries that carry only the id. It consults the
-// entries seen so far, and the views from before and after those entries. A resumed stream has no view from before.
-type seatOwners struct {
-	viewBeforeBatch, viewAfterBatch *fsm.View
-	remembered                      map[seatID]subject.Reference
-}
-
-// remember stores the pool and user of a lease or ticket, if the reference has them.
-func (o *seatOwners) remember(ref subject.Reference) {
-	if ref.User == "" || !hasSeatID(ref) {
-		return
-	}
-	if o.remembered == nil || len(o.remembered) >= maxRememberedSeats {
-		o.remembered = make(map[seatID]subject.Reference)
-	}
-	if ref.Lease != 0 {
-		o.remembered[seatID{lease: ref.Lease}] = ref
-	}
-	if ref.Ticket != 0 {
-		o.remembered[seatID{ticket: ref.Ticket}] = ref
-	}
-}
-
-// addOwner fills in the pool and user of a reference that has only an id, if they are known.
-func (o *seatOwners) addOwner(ref subject.Reference) subject.Reference {
-	if ref.User != "" || !hasSeatID(ref) {
-		return ref
-	}
-	id := seatID{ref.Lease, ref.Ticket}
-	if ref.Lease != 0 {
-		id.ticket = 0
-	}
-	if known, ok := o.remembered[id]; ok {
-		ref.Pool, ref.User = known.Pool, known.User
-		return ref
-	}
-	for _, v := range []*fsm.View{o.viewBeforeBatch, o.viewAfterBatch} {
-		if v == nil {
-			continue
-		}
-		if pool, user, ok := v.LeaseOrTicketOwner(id.lease, id.ticket); ok {
-			ref.Pool, ref.User = pool, user
-			break
-		}
-	}
-	return ref
 }
 
 const (
@@ -193,8 +134,8 @@ type eventStream struct {
 	*service
 	call   *call
 	filter eventFilter
-	// A lease that the current batch ends is only in owners.viewBeforeBatch, and a new one only in viewAfterBatch.
-	owners                    seatOwners
+	// A lease that the current batch ends is only in owners.Before, and a new one only in After.
+	owners                    waiters.Owners
 	lastExaminedSeq           uint64
 	lastHeartbeat, caughtUpAt time.Time
 }
@@ -305,7 +246,7 @@ func (e *eventStream) sendBatch(w io.Writer, v *fsm.View) (more bool, err error)
 	if err != nil {
 		return false, err
 	}
-	e.owners.viewAfterBatch = v
+	e.owners.After = v
 	for _, entry := range entries {
 		if entry.FirstSeq() > e.lastExaminedSeq+1 || e.mustEnd() {
 			// If an entry is missing, the client gets an error about it when it reconnects.
@@ -324,19 +265,19 @@ func (e *eventStream) sendBatch(w io.Writer, v *fsm.View) (more bool, err error)
 }
 
 // rememberView runs between batches. Once the stream has caught up with a view, it keeps that view as
-// owners.viewBeforeBatch for the next batch. If the stream stays behind, it drops the old view after a while, so that a
+// owners.Before for the next batch. If the stream stays behind, it drops the old view after a while, so that a
 // slow client can't pin it in memory.
 func (e *eventStream) rememberView(v *fsm.View) {
-	e.owners.viewAfterBatch = nil
+	e.owners.After = nil
 	if !e.filter.needsOwners() {
 		return
 	}
 	switch {
 	case e.lastExaminedSeq >= newestAuditSeq(v):
-		e.owners = seatOwners{viewBeforeBatch: v}
+		e.owners = waiters.Owners{Before: v}
 		e.caughtUpAt = time.Now()
 	case time.Since(e.caughtUpAt) > eventWriteTimeout:
-		e.owners.viewBeforeBatch = nil
+		e.owners.Before = nil
 	}
 }
 

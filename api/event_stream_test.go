@@ -395,7 +395,4 @@ func TestEventsOfSeats(t *testing.T) {
 		says(w.follow(t, events(fmt.Sprint("?pool=design&after=", last))), "2 checkout_denied", "4 seat_revoked",
 			"8 bulk", "9 expired")
 	})
-	if n := api.Noted(25_000); n > 10_000 {
-		t.Errorf("a stream remembers %d leases", n)
-	}
 }

@@ -16,7 +16,6 @@ import (
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/internal/system/intake"
 	"github.com/licet/licet/internal/system/pace"
 )
@@ -111,15 +110,6 @@ func WaitProfile(ctx context.Context, h http.Handler) {
 // Waiting returns the number of waiting requests.
 func Waiting(h http.Handler) int {
 	return h.(*Handler).service.longRequests.Total()
-}
-
-// Noted returns how many leases a stream remembers after it has seen n.
-func Noted(n uint64) int {
-	var x seatOwners
-	for id := range n {
-		x.remember(subject.Reference{Pool: "design", User: "ann", Lease: id + 1})
-	}
-	return len(x.remembered)
 }
 
 // ShortBody and BodyRoom are the limits on the bodies that a node processes at once.

@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"math"
-	"slices"
 	"strings"
 	"time"
 
@@ -27,10 +26,10 @@ import (
 type nameSearch struct {
 	*visibility
 	pattern                    names.Pattern
-	customers                  topMatches[apiv1.FoundCustomer]
-	people                     topMatches[apiv1.FoundPerson]
-	hosts                      topMatches[topMatches[struct{}]] // each host has its users
-	pools, products, contracts topMatches[struct{}]
+	customers                  support.Best[apiv1.FoundCustomer]
+	people                     support.Best[apiv1.FoundPerson]
+	hosts                      support.Best[support.Best[struct{}]] // each host has its users
+	pools, products, contracts support.Best[struct{}]
 }
 
 func (s *service) find(c *call) (any, error) {
@@ -76,21 +75,21 @@ func (s *nameSearch) results() apiv1.Found {
 	found := apiv1.Found{
 		People:    []apiv1.FoundPerson{},
 		Machines:  []apiv1.FoundMachine{},
-		Pools:     s.pools.names(),
-		Products:  s.products.names(),
-		Contracts: s.contracts.names(),
-		More: s.people.truncated || s.hosts.truncated || s.pools.truncated || s.products.truncated ||
-			s.customers.truncated || s.contracts.truncated,
+		Pools:     s.pools.Names(),
+		Products:  s.products.Names(),
+		Contracts: s.contracts.Names(),
+		More: s.people.Truncated || s.hosts.Truncated || s.pools.Truncated || s.products.Truncated ||
+			s.customers.Truncated || s.contracts.Truncated,
 	}
-	for _, m := range s.customers.list {
-		found.Customers = append(found.Customers, m.value)
+	for _, m := range s.customers.List {
+		found.Customers = append(found.Customers, m.Value)
 	}
-	for _, m := range s.people.list {
-		m.value.Name, m.value.Customer = m.name, m.customer
-		found.People = append(found.People, m.value)
+	for _, m := range s.people.List {
+		m.Value.Name, m.Value.Customer = m.Name, m.Customer
+		found.People = append(found.People, m.Value)
 	}
-	for _, m := range s.hosts.list {
-		host := apiv1.FoundMachine{Name: m.name, Customer: m.customer, People: m.value.names()}
+	for _, m := range s.hosts.List {
+		host := apiv1.FoundMachine{Name: m.Name, Customer: m.Customer, People: m.Value.Names()}
 		found.Machines = append(found.Machines, host)
 	}
 	return found
@@ -110,7 +109,7 @@ func (s *nameSearch) matchPerson(customer string, domain person.Domain, name, ot
 	if person.IsAddress(name) {
 		customer = "" // an address is the same person everywhere (rule M7)
 	}
-	return s.people.findOrInsert(rank, names.Key(name), s.shownCustomer(customer))
+	return s.people.FindOrInsert(rank, names.Key(name), s.shownCustomer(customer))
 }
 
 // matchRequester records the host and the user of a lease or request if they match and the caller may see them.
@@ -124,8 +123,8 @@ func (s *nameSearch) matchRequester(user, host, pool string) *apiv1.FoundPerson 
 	}
 	customer := s.view.CustomerOfPool(pool)
 	if hostMatches && !auditindex.IsErasedName(user) {
-		if users := s.hosts.findOrInsert(rank, plain.Lower(host), s.shownCustomer(customer)); users != nil {
-			users.findOrInsert(0, domain.Address(names.Key(user)), "") // a host's users all have the same rank
+		if users := s.hosts.FindOrInsert(rank, plain.Lower(host), s.shownCustomer(customer)); users != nil {
+			users.FindOrInsert(0, domain.Address(names.Key(user)), "") // a host's users all have the same rank
 		}
 		s.matchCustomer(customer, "host", host)
 	}
@@ -235,9 +234,9 @@ func (s *nameSearch) matchListedUsers(customer string, domain person.Domain, use
 	}
 }
 
-func (s *nameSearch) matchName(matches *topMatches[struct{}], name string) {
+func (s *nameSearch) matchName(matches *support.Best[struct{}], name string) {
 	if rank, found := s.pattern.Rank(name); found {
-		matches.findOrInsert(rank, name, "")
+		matches.FindOrInsert(rank, name, "")
 	}
 }
 
@@ -286,55 +285,6 @@ func (s *nameSearch) searchContracts() {
 			})
 		}
 	}
-}
-
-// maxMatches is the length of each list that a search returns.
-const maxMatches = 25
-
-// topMatches keeps the best matches of a search: an equal name, then those that begin with the text, then the shortest.
-type topMatches[T any] struct {
-	list      []*match[T]
-	truncated bool
-}
-
-type match[T any] struct {
-	rank int // lower is better
-	name string
-	// customer tells the namesakes of hosted customers apart.
-	customer string
-	value    T
-}
-
-// findOrInsert returns the value that is kept for a name, or nil if there are enough better matches.
-func (t *topMatches[T]) findOrInsert(rank int, name, customer string) *T {
-	i, known := slices.BinarySearchFunc(t.list, name, func(m *match[T], name string) int {
-		return cmp.Or(m.rank-rank, len(m.name)-len(name), cmp.Compare(m.name, name), cmp.Compare(m.customer, customer))
-	})
-	if known {
-		return &t.list[i].value
-	}
-	if len(t.list) == maxMatches {
-		t.truncated = true
-		if i == maxMatches {
-			return nil
-		}
-		t.list = t.list[:maxMatches-1] // the worst match makes room
-	}
-	t.list = slices.Insert(t.list, i, &match[T]{rank: rank, name: name, customer: customer})
-	return &t.list[i].value
-}
-
-// improve is findOrInsert for an object that can match in several ways. It returns nil if one was at least as good.
-func (t *topMatches[T]) improve(rank int, name string) *T {
-	t.list = slices.DeleteFunc(t.list, func(m *match[T]) bool { return m.name == name && m.rank > rank })
-	if slices.ContainsFunc(t.list, func(m *match[T]) bool { return m.name == name }) {
-		return nil
-	}
-	return t.findOrInsert(rank, name, "")
-}
-
-func (t *topMatches[T]) names() []string {
-	return convert.List(t.list, func(m *match[T]) string { return m.name })
 }
 
 // visibility decides what a caller may see of people (rule R6). The search and a person's summary share it.

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/support"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/connection"
@@ -29,7 +30,7 @@ func (s *nameSearch) matchCustomer(id, kind, text string) {
 	if !found || !s.seesCustomer(id) || !s.view.IsHosted(id) {
 		return
 	}
-	if x := s.customers.improve(rank, id); x != nil {
+	if x := s.customers.Improve(rank, id); x != nil {
 		*x = apiv1.FoundCustomer{ID: id, Name: s.view.HostedCustomer(id).Name, Exact: rank == 0}
 		if text != x.Name {
 			x.Match = humanize.JoinNonEmpty(" ", kind, text)
@@ -49,7 +50,7 @@ func (s *nameSearch) searchKey(text string) bool {
 		return true
 	}
 	if x := s.view.HostedCustomer(key.Scope.Customer); x != nil {
-		*s.customers.improve(0, x.Customer) = apiv1.FoundCustomer{
+		*s.customers.Improve(0, x.Customer) = apiv1.FoundCustomer{
 			ID: x.Customer, Name: x.Name, Match: "key " + humanize.FormatUint(key.ID), Exact: true, Key: key.ID,
 		}
 	}
@@ -62,9 +63,9 @@ func (s *nameSearch) viewsToSearch(text string) (views []*fsm.View) {
 		return []*fsm.View{s.view}
 	}
 
-	ids := s.customerIndex.Find(s.view, text, maxMatches+1)
+	ids := s.customerIndex.Find(s.view, text, support.MaxMatches+1)
 	for _, denial := range s.view.RecentDenials(s.nowMs()) { // a new computer has no lease yet
-		if len(ids) < 2*maxMatches && denial.Customer != "" && s.pattern.Matches(denial.Client) {
+		if len(ids) < 2*support.MaxMatches && denial.Customer != "" && s.pattern.Matches(denial.Client) {
 			ids = appendNew(ids, denial.Customer)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/spelling"
+	"github.com/licet/licet/api/internal/support"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
@@ -96,7 +97,7 @@ func (s *summary) addBlockedName() {
 // addCustomers adds the hosted customers at which the summary has found the name.
 func (s *summary) addCustomers() {
 	add := func(customer string) {
-		if id := s.shownCustomer(customer); id != "" && len(s.Customers) < maxMatches {
+		if id := s.shownCustomer(customer); id != "" && len(s.Customers) < support.MaxMatches {
 			s.Customers = appendNew(s.Customers, id)
 		}
 	}

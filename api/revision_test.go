@@ -21,6 +21,9 @@ func (f *fixture) revisionAt(path string) string {
 	f.t.Helper()
 	a := f.get(path).want(200)
 	tag, field := a.header.Get("ETag"), revisionField.FindSubmatch(a.body)
+	if own := regexp.MustCompile(`"revision":(\d+),"seats"`).FindSubmatch(a.body); own != nil {
+		field = own // a customer's own revision follows those of their contracts
+	}
 	switch {
 	case tag == "" && field == nil:
 		f.t.Fatalf("%s has no revision: %s", path, a.body)
