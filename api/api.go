@@ -36,7 +36,6 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/limits"
-	"github.com/licet/licet/api/internal/support"
 	"github.com/licet/licet/api/internal/waiters"
 	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
@@ -110,14 +109,15 @@ type service struct {
 	stateWaiters waiters.Set
 	pollSchedule waiters.Schedule
 	// longRequests enforces MaxWaits and MaxWaitsPerCaller.
-	longRequests  limits.WaitCounter
-	rateLimiter   atomic.Pointer[limits.RateLimiter]
-	tokenUses     tokenUses
-	poolCache     poolCache
-	renewalsMu    sync.Mutex
-	renewals      fsm.RenewalList
-	customerIndex support.Index
-	backupSlots   chan struct{}
+	longRequests    limits.WaitCounter
+	rateLimiter     atomic.Pointer[limits.RateLimiter]
+	tokenUses       tokenUses
+	poolCache       poolCache
+	renewalsMu      sync.Mutex
+	renewals        fsm.RenewalList
+	customerIndexMu sync.Mutex
+	customerIndex   fsm.CustomerIndex
+	backupSlots     chan struct{}
 	// trailScans limits concurrent reports and searches for a person, and customerRequests limits the running
 	// requests of hosted customers.
 	trailScans, customerRequests limits.QuotaCounter

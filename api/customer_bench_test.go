@@ -27,7 +27,8 @@ var buyers = flag.Int("buyers", 100_000, "how many buyers BenchmarkSupportDesk h
 
 // sellToMany also writes and indexes the audit trail, as a node would. It returns the last key.
 func (f *fixture) sellToMany(n int) (licenseKey string) {
-	w, _, err := audit.Open(auditdir.Options{Dir: f.t.TempDir(), Node: "lyon", MaxFileBytes: 1 << 26, MaxTotalBytes: 1 << 34})
+	options := auditdir.Options{Dir: f.t.TempDir(), Node: "lyon", MaxFileBytes: 1 << 26, MaxTotalBytes: 1 << 34}
+	w, _, err := audit.Open(options)
 	for i := 0; i < n && err == nil; i++ {
 		licenseKey = f.sellQuickly(i)
 		f.node.setNow(f.node.now.Add(10 * time.Second))
@@ -68,7 +69,8 @@ func BenchmarkSupportDesk(b *testing.B) {
 	})
 	var cookies []*http.Cookie
 	show := func(b *testing.B, method, path, body, want string) *httptest.ResponseRecorder {
-		w, r := httptest.NewRecorder(), httptest.NewRequestWithContext(b.Context(), method, path, strings.NewReader(body))
+		w := httptest.NewRecorder()
+		r := httptest.NewRequestWithContext(b.Context(), method, path, strings.NewReader(body))
 		r.Header.Set("Content-Type", "application/x-www-form-urlencoded")
 		for _, c := range cookies {
 			r.AddCookie(c)

@@ -121,7 +121,8 @@ func TestBuyerCanWork(t *testing.T) {
 	bob.hears("can't work now. The customer has been suspended.")
 
 	f.daysPass(101)
-	ann.hears("can't work now. The license for cad ended on " + epoch.AddDate(0, 0, 100).Format("2 Jan 2006, 15:04 UTC."))
+	end := epoch.AddDate(0, 0, 100).Format("2 Jan 2006, 15:04 UTC")
+	ann.hears("can't work now. The license for cad ended on " + end + ".")
 }
 
 func (b buyer) awaitAttempt(want time.Time) {

@@ -280,7 +280,7 @@ func (s *nameSearch) searchContracts() {
 				s.matchName(&s.products, name)
 			}
 			s.matchName(&s.contracts, contract.Key())
-			support.VisitNames(s.view, contract.Contract, func(kind, text string) {
+			s.view.VisitCustomerNames(contract.Contract, func(kind, text string) {
 				s.matchCustomer(contract.Customer(), kind, text)
 			})
 		}

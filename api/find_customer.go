@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // This part finds a hosted customer by what they send to a support desk (rule M15).
@@ -59,11 +60,15 @@ func (s *nameSearch) searchKey(text string) bool {
 
 // viewsToSearch returns the caller's view, or else one view for each customer who may have a match.
 func (s *nameSearch) viewsToSearch(text string) (views []*fsm.View) {
-	if s.view.Customer() != "" || s.view.CustomerTable.Len() <= maxScannedCustomers {
+	if s.view.Customer() != "" || s.view.CustomerCount() <= maxScannedCustomers {
 		return []*fsm.View{s.view}
 	}
 
+	s.customerIndexMu.Lock()
+	s.customerIndex.Fold = names.Fold
 	ids := s.customerIndex.Find(s.view, text, support.MaxMatches+1)
+	s.customerIndexMu.Unlock()
+
 	for _, denial := range s.view.RecentDenials(s.nowMs()) { // a new computer has no lease yet
 		if len(ids) < 2*support.MaxMatches && denial.Customer != "" && s.pattern.Matches(denial.Client) {
 			ids = appendNew(ids, denial.Customer)

@@ -205,8 +205,8 @@ func (s *service) createToken(c *call) (any, error) {
 		return nil, err
 	}
 	if command.Replaces != 0 {
-		err := s.requireSupport(c, rules.OldKeysAreRecognised, "replacing a key", "create a key, and revoke the old one")
-		if err != nil {
+		const workaround = "create a key, and revoke the old one"
+		if err := s.requireSupport(c, rules.OldKeysAreRecognised, "replacing a key", workaround); err != nil {
 			return nil, err
 		}
 	}

@@ -52,7 +52,8 @@ func (d *supportDesk) activates(key, host string, want apiv1.Code) {
 
 // runsCommand runs the command on the page that has a flag, as it is printed.
 func (d *supportDesk) runsCommand(flag string) {
-	command := d.eval(`[...document.querySelectorAll("code")].find(x => x.textContent.includes("` + flag + `")).textContent`)
+	const commands = `[...document.querySelectorAll("code")].map(x => x.textContent)`
+	command := d.eval(commands + `.find(x => x.includes("` + flag + `"))`)
 	d.On(d.Nodes[0], append(strings.Fields(strings.ReplaceAll(command, "'", ""))[1:], "--key", d.signingKey)...)
 }
 
@@ -139,7 +140,8 @@ func (d *supportDesk) blockOneAdmin(key string) {
 		sees("An administrator has blocked admin")
 	d.activates(key, "workshop", apiv1.CodePersonBlocked)
 	d.open(url+"/customers/ann@example.com").sees("can use cad now").click("admin").sees("not has blocked")
-	d.open(url+"/customers/bob@example.com").sees("blocked").click("admin", "Unblock this person", "Confirm: Unblock this person")
+	d.open(url+"/customers/bob@example.com").sees("blocked").
+		click("admin", "Unblock this person", "Confirm: Unblock this person")
 	d.activates(key, "workshop", "")
 
 	// A block on the whole cluster stays possible, and can be lifted from any customer's user.

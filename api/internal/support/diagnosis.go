@@ -1,5 +1,5 @@
-// Package support serves a vendor's support desk (rule M15). It finds a hosted customer by what they have sent, and
-// works out whether they can work.
+// Package support serves a vendor's support desk (rule M15). It ranks the matches of a search, and works out whether a
+// hosted customer can work.
 package support
 
 import (
@@ -101,7 +101,8 @@ func (d *Diagnosis) checkKeys(keys []*tokens.Token) bool {
 		return false
 	case tried != nil && tried.LastUsedMs > lastValidUseMs:
 		// A stranger may have a key that was revoked because it leaked, while the customer's new one is in use.
-		d.addProblem("The last attempt was with key %d, which no longer works. They must enter a current key.", tried.ID)
+		d.addProblem("The last attempt was with key %d, which no longer works. They must enter a current key.",
+			tried.ID)
 		return lastValidUseMs > 0
 	}
 	return true
@@ -139,11 +140,7 @@ func (d *Diagnosis) checkProduct(product string) (works bool, stuckHost string) 
 	}
 
 	holders := slices.DeleteFunc(slices.Clone(d.Leases), func(l apiv1.Lease) bool { return l.Product != product })
-	var last apiv1.Denial
-	isUnserved := func(x apiv1.Denial) bool { return x.Product == product && x.Served == nil && !x.Queued && !x.HasSeat }
-	if i := slices.IndexFunc(d.Denials, isUnserved); i >= 0 {
-		last = d.Denials[i]
-	}
+	last := d.lastUnserved(product)
 	user, host := last.User, last.Client
 	if user == "" && len(holders) > 0 {
 		user, host = holders[0].User, holders[0].Client
@@ -161,11 +158,8 @@ func (d *Diagnosis) checkProduct(product string) (works bool, stuckHost string) 
 		d.addProblem("No seat of %s is free for %s, because the license is in use on %s.",
 			product, host, humanize.AbbreviateList(hosts))
 		d.checkMoves(product)
-	case last.User != "" && (code.Is(refusals.NotNow) || !refusals.Code(last.Code).Is(retriedDenials)):
-		// A denial doesn't record the whole request, such as the program's version, so the cause may persist.
-		d.addProblem("The last attempt on %s failed. %s", host, last.Detail)
-		return true, ""
 	default:
+		d.checkOtherDenial(last, code)
 		return true, ""
 	}
 
@@ -173,6 +167,24 @@ func (d *Diagnosis) checkProduct(product string) (works bool, stuckHost string) 
 		return true, ""
 	}
 	return true, host
+}
+
+// lastUnserved returns the newest denial of a product after which its user has had no seat, or else the zero value.
+func (d *Diagnosis) lastUnserved(product string) apiv1.Denial {
+	for _, x := range d.Denials {
+		if x.Product == product && x.Served == nil && !x.Queued && !x.HasSeat {
+			return x
+		}
+	}
+	return apiv1.Denial{}
+}
+
+// checkOtherDenial reports a denial whose cause may persist. now is the answer to a similar request, which lacks what
+// a denial doesn't record, such as the program's version.
+func (d *Diagnosis) checkOtherDenial(last apiv1.Denial, now refusals.Code) {
+	if last.User != "" && (now.Is(refusals.NotNow) || !refusals.Code(last.Code).Is(retriedDenials)) {
+		d.addProblem("The last attempt on %s failed. %s", last.Client, last.Detail)
+	}
 }
 
 // checkLicense reports whether any contract grants a product now.

@@ -87,7 +87,8 @@ func OrdersOf(x *apiv1.CustomerDetails) (list []Order) {
 	for _, c := range x.Contracts {
 		for _, reference := range slices.Backward(c.References) {
 			order := Order{apiv1.Purchase{Reference: reference}, c.ID}
-			if i := slices.IndexFunc(c.Purchases, func(p apiv1.Purchase) bool { return p.Reference == reference }); i >= 0 {
+			hasReference := func(p apiv1.Purchase) bool { return p.Reference == reference }
+			if i := slices.IndexFunc(c.Purchases, hasReference); i >= 0 {
 				order.Purchase = c.Purchases[i]
 			}
 			list = append(list, order)

@@ -97,9 +97,11 @@ func ContractPage(req *web.Request) (*ui.Page, error) {
 	page.Lead = strings.Join(append([]string{describeTerm(contract)}, noun.SharedUserNotes(contract)...), " ")
 	NoteContracts(req, page, contract)
 	noteWaitingUsers(req, page, &contract)
-	page.Actions = slices.Concat(req.LoadContractLink(), req.RequestMoreLink(contract.ID), contractLinks(req, contract.ID))
+	page.Actions = slices.Concat(req.LoadContractLink(), req.RequestMoreLink(contract.ID),
+		contractLinks(req, contract.ID))
 	if contract.CustomerID != "" && req.HasRight(roles.MayRead) {
-		page.Actions = append(ui.LinkTo("View the customer", ui.Path("customers", contract.CustomerID)), page.Actions...)
+		customer := ui.Link{Text: "View the customer", URL: ui.Path("customers", contract.CustomerID)}
+		page.Actions = slices.Insert(page.Actions, 0, customer)
 	}
 	if len(contract.Areas) > 0 {
 		addContractUserTable(req, page, contract, query)

@@ -205,7 +205,8 @@ func NewKeyForm(req *web.Request, customer apiv1.Customer) (*ui.Form, error) {
 			return nil, ui.ErrNoPage
 		}
 		creation.Pools, creation.User, creation.Groups = old.Pools, old.User, old.Groups
-		creation.MaxLeases, creation.MaxTickets, creation.MaxHeadStart = &old.MaxLeases, &old.MaxTickets, old.MaxHeadStart
+		creation.MaxLeases, creation.MaxTickets = &old.MaxLeases, &old.MaxTickets
+		creation.MaxHeadStart = old.MaxHeadStart
 		if old.State == apiv1.TokenStateActive {
 			creation.Expires = old.Expires
 		}

@@ -1,8 +1,6 @@
 package peoplepages
 
 import (
-	"slices"
-
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/roles"
@@ -88,7 +86,8 @@ func (v *personView) noteCustomers() {
 		return
 	}
 
-	note := ui.Note{Level: "ok", Text: "This page is about the user at ", Parts: slices.Concat(links.Parts, ui.PlainPhrase("."))}
+	links.Parts = append(links.Parts, ui.Link{Text: "."})
+	note := ui.Note{Level: "ok", Text: "This page is about the user at ", Parts: links.Parts}
 	if v.customer != "" && v.HasRight(roles.MayRead) {
 		note.Actions = ui.LinkTo("View this name at all customers", ui.PersonPath(v.Name)+everywhere)
 	}

@@ -95,7 +95,8 @@ func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
 		view.page.AddNote("warn", nil, "The access of %s ends on %s.", view.Name, req.FormatTime(*view.BlockedFrom))
 	}
 	view.noteCustomers()
-	rename := view.LinkIf(roles.MayBlockPeople, "Rename", ui.PersonPath(view.Name)+"/rename"+customerQuery(view.customer))
+	rename := view.LinkIf(roles.MayBlockPeople, "Rename",
+		ui.PersonPath(view.Name)+"/rename"+customerQuery(view.customer))
 	view.page.Actions = append(view.blockButtons(), rename...)
 	last := view.page.Sections[len(view.page.Sections)-1]
 	last.Actions = append(last.Actions, view.adminLinks()...)
@@ -492,7 +493,7 @@ func describeErasure(name string, erasure apiv1.PersonForgotten) []string {
 func erasedPage(req *web.Request, erasure apiv1.PersonForgotten) *ui.Page {
 	page := &ui.Page{
 		Title: "The personal data was erased",
-		Lead: "Each node erases the name from its disk as soon as it is running. " + noun.OtherCopiesNote,
+		Lead:  "Each node erases the name from its disk as soon as it is running. " + noun.OtherCopiesNote,
 	}
 	eraseLink := func(name string) []ui.Link {
 		target := ui.Path("people", name, "forget") + customerQuery(req.Query.Get("customer"))

@@ -127,7 +127,8 @@ func addPeopleResults(req *web.Request, page *ui.Page, people []apiv1.FoundPerso
 		if person.DisplayName != "" {
 			name.Text = person.DisplayName + " (" + person.Name + ")"
 		}
-		table.AddRow(name, customerCell(person.Customer), describeActivity(person), req.FormatTimeOr(person.LastSeen, ""))
+		table.AddRow(name, customerCell(person.Customer), describeActivity(person),
+			req.FormatTimeOr(person.LastSeen, ""))
 	}
 }
 

@@ -1,24 +1,24 @@
-package support
+package fsm
 
 import (
 	"slices"
 	"strings"
-	"sync"
 
-	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
-	"github.com/licet/licet/internal/input/names"
 )
 
-// maxIndexedLeases limits the leases of one pool whose users and hosts are in the index.
+// maxIndexedLeases limits the leases of one pool whose users and hosts are in a CustomerIndex.
 const maxIndexedLeases = 1000
 
-// Index finds customers by the beginning of a name of theirs. Commands don't maintain it: each search reads the
-// customers that have changed since the last one. The zero value is ready to use, and safe for concurrent use.
-type Index struct {
-	mu        sync.Mutex
+// CustomerIndex finds customers by the beginning of a name of theirs (rule M15). Commands don't maintain it: each
+// search reads the customers that have changed since the last one. It is not safe for concurrent use.
+type CustomerIndex struct {
+	// Fold gives all spellings of a name one form. It must be set before the first search.
+	Fold func(string) string
+
 	customers store.Follower[string, *contracts.Customer]
 	contracts store.Follower[string, *contracts.Contract]
 	uses      store.Follower[uint64, *seats.PoolUse] // they change with a pool, and with its leases
@@ -27,13 +27,11 @@ type Index struct {
 	termsOf map[string][]string
 }
 
-// Find returns up to limit customers with a term that begins with a text. v must not be limited to a customer.
-func (x *Index) Find(v *fsm.View, text string, limit int) (ids []string) {
-	text = names.Fold(text)
-	x.mu.Lock()
-	defer x.mu.Unlock()
+// Find returns up to limit customers with a term that begins with a text.
+func (x *CustomerIndex) Find(v *View, text string, limit int) (ids []string) {
 	x.update(v)
 
+	text = x.Fold(text)
 	hasPrefix := func(k store.OwnedName) bool { return len(ids) < limit && strings.HasPrefix(k.Owner, text) }
 	for k := range store.KeysWhile(x.byTerm, store.OwnedName{Owner: text}, hasPrefix) {
 		if !slices.Contains(ids, k.Name) {
@@ -43,43 +41,42 @@ func (x *Index) Find(v *fsm.View, text string, limit int) (ids []string) {
 	return ids
 }
 
-func (x *Index) update(v *fsm.View) {
+func (x *CustomerIndex) update(v *View) {
 	if x.termsOf == nil {
 		x.termsOf, x.byTerm = map[string][]string{}, store.NewIndex(store.OwnedName.Less)
 	}
 
-	changed := map[string]bool{}
+	var changed []string
 	for id := range x.customers.Changes(v.CustomerTable.Rows) {
-		changed[id] = true
+		changed = append(changed, id)
 	}
 	for _, c := range x.contracts.Changes(v.ContractTable.Rows) {
-		changed[c.Customer()] = true
+		changed = append(changed, c.Customer())
 	}
 	for _, use := range x.uses.Changes(v.PoolUses) {
-		changed[v.CustomerOf(use.Pool.Contract)] = true
+		changed = append(changed, v.CustomerOf(use.Pool.Contract))
 	}
-	delete(changed, "") // a pool's contract is gone
 
-	for id := range changed {
-		old, terms := x.termsOf[id], searchTermsOf(v.ForCustomer(id))
-		if slices.Equal(old, terms) {
-			continue
+	for _, id := range lists.SortedSet(changed) {
+		if id == "" {
+			continue // a pool's contract is gone
 		}
-		for _, term := range old {
+		old, terms := x.termsOf[id], x.readTerms(v.ForCustomer(id))
+		for _, term := range lists.Difference(old, terms) {
 			store.UpdateIndex(&x.byTerm, store.Remove, store.OwnedName{Owner: term, Name: id})
 		}
-		for _, term := range terms {
+		for _, term := range lists.Difference(terms, old) {
 			store.UpdateIndex(&x.byTerm, store.Add, store.OwnedName{Owner: term, Name: id})
 		}
 		x.termsOf[id] = terms
 	}
 }
 
-// searchTermsOf returns the folded names in one customer's view, and what follows each space or @ in them. Most terms
-// share their bytes with the state.
-func searchTermsOf(v *fsm.View) (terms []string) {
+// readTerms returns the folded names in one customer's view, and what follows each space or @ in them, sorted. Most
+// terms share their bytes with the state.
+func (x *CustomerIndex) readTerms(v *View) (terms []string) {
 	add := func(_, text string) {
-		for text = names.Fold(text); text != ""; {
+		for text = x.Fold(text); text != ""; {
 			terms = append(terms, text)
 			end := strings.IndexAny(text, " @")
 			if end < 0 {
@@ -89,7 +86,7 @@ func searchTermsOf(v *fsm.View) (terms []string) {
 		}
 	}
 	for _, c := range v.CustomerContracts(v.Customer()) {
-		VisitNames(v, c, add)
+		v.VisitCustomerNames(c, add)
 		add("contract", c.Doc.ID)
 		for _, name := range c.ProductNames() {
 			add("product", name)
@@ -102,13 +99,11 @@ func searchTermsOf(v *fsm.View) (terms []string) {
 			add("user", l.User)
 		}
 	}
-
-	slices.Sort(terms)
-	return slices.Clone(slices.Compact(terms))
+	return slices.Clone(lists.SortedSet(terms)) // without the room that the duplicates took
 }
 
-// VisitNames visits the texts that identify the customer of a contract.
-func VisitNames(v *fsm.View, c *contracts.Contract, visit func(kind, text string)) {
+// VisitCustomerNames visits the texts that identify the customer of a contract. kind is empty for their name.
+func (v *View) VisitCustomerNames(c *contracts.Contract, visit func(kind, text string)) {
 	if x := v.HostedCustomer(c.Customer()); x != nil {
 		visit("", x.Name)
 		visit("id", x.Customer)
@@ -119,3 +114,6 @@ func VisitNames(v *fsm.View, c *contracts.Contract, visit func(kind, text string
 		visit("order", reference)
 	}
 }
+
+// CustomerCount returns the number of hosted customers, including removed ones.
+func (v *View) CustomerCount() int { return v.CustomerTable.Len() }
