@@ -74,7 +74,8 @@ func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (any, error) 
 		return nil, err
 	}
 	result := outcome.GetGroup()
-	list = append(list, warnings.AfterGroupChange(s.viewWithChange(c, command, outcome), c.principal, result)...)
+	v := s.viewWithChange(c, command, outcome)
+	list = append(list, warnings.AfterGroupChange(v, c.principal, result)...)
 	return apiv1.GroupChange{
 		Name:         result.GetGroup(),
 		Size:         result.GetSize(),
@@ -84,6 +85,7 @@ func (s *service) changeGroup(c *call, command *fsmpb.ChangeGroup) (any, error) 
 		RemovedTotal: result.GetRemovedTotal(),
 		Tickets:      append([]uint64{}, result.GetTickets()...),
 		TicketsTotal: result.GetTicketsTotal(),
+		FormerNames:  warnings.FormerNames(v, c.customer, fsm.InGroup, result.GetGroup(), result.GetAdded().GetUsers()),
 		Warnings:     list,
 	}, nil
 }

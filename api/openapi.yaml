@@ -11406,6 +11406,11 @@ components:
           items: {type: integer, format: uint64, minimum: 1}
           description: The tickets that were dropped from the queue.
         tickets_total: {type: integer, format: uint64, minimum: 0}
+        former_names:
+          type: array
+          items: {type: string}
+          description: Describes the added users who have the name of a renamed or erased person (rule R10).
+          x-go-type-skip-optional-pointer: true
         warnings:
           type: array
           items: {type: string}

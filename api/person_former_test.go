@@ -47,8 +47,9 @@ func TestOldFilesKeepARename(t *testing.T) {
 	root.renames("bob.fox", "bob.lee").want(200)
 	wantParts(t, r.run(command.ExitDiffers, "diff", "--prune"),
 		"No changes, but the files name somebody who was renamed or erased.",
-		"groups/designers.yaml:5: In group designers, licet uses the new name of ann, who was renamed to ann.roy.",
-		"pools/open.yaml:7: In pool open, licet uses the new name of bob, who was renamed to bob.lee@acme.example.",
+		"groups/designers.yaml:5: In group designers, ann was renamed to ann.roy, so licet reads the name as `ann.roy`.",
+		"pools/open.yaml:7: In pool open, bob was renamed to bob.lee@acme.example, so licet reads the name as "+
+			"`bob, bob.fox@acme.example, bob.lee@acme.example`.",
 		"tokens.yaml:7: In token made, ", "tokens.yaml:2: In token bob, ")
 
 	r.write("visitors.yaml", "groups: {visitors: {users: [dan]}}")
@@ -78,7 +79,7 @@ func TestOldFilesKeepAnErasure(t *testing.T) {
 		`{"contract":"acme","name":"hq","allocation":{"primary":1},"note":"ask zoe"}`).want(201)
 	root.ask("POST", "pools", `{"name":"hers","contract":"acme","size":2,"restriction":{"include_users":["zoe"]},
 		"limits":[{"name":"cad-zoe","seats":1,"users":["zoe"]}],
-		"products":{"cad":{"reservations":[{"name":"r","seats":1,"users":["zoe"]}]}}}`).want(201)
+		"note":"ask zoe","products":{"cad":{"reservations":[{"name":"r","seats":1,"users":["zoe"]}]}}}`).want(201)
 	root.ask("POST", "pools/hers/activate", "").want(200)
 	root.makes(`"role":"operator"`)
 	root.ask("POST", "tokens", `{"name":"zoe","role":"operator"}`).want(201)
@@ -113,12 +114,12 @@ func TestNewcomerGetsAFormerName(t *testing.T) {
 		root.ask("PUT", "groups/"+name, `{"users":["cid"]}`).want(200)
 		root.open(name, `,"restriction":{"include_groups":["`+name+`"]}`)
 	}
-	root.renames("ann", "roy").warns(t, "nothing to rename")
+	root.renames("ann", "roy").warns(t, "nothing to rename", "reads ann as roy")
 	renamedAt := r.lastRow()
 	r.run(0, "export")
 
 	// By hand, and then in the file.
-	root.ask("PATCH", "groups/a", `{"add":{"users":["ann"]}}`).want(200)
+	root.ask("PATCH", "groups/a", `{"add":{"users":["ann"]}}`).warns(t, "other people's names: ann (now roy)")
 	r.write("groups/a.yaml", "groups: {a: {users: [ann, cid]}}")
 	wantText(t, r.apply(), equal)
 
@@ -130,10 +131,46 @@ func TestNewcomerGetsAFormerName(t *testing.T) {
 	r.apply()
 	wantNames(t, root.admitted("b", "ann", "roy"), "ann")
 
-	// That line doesn't cover the newcomer's own rename.
+	// An overlooked line doesn't give the newcomer what their predecessor has.
+	root.ask("PUT", "groups/c", `{"users":["roy"]}`).want(200)
+	root.ask("POST", "tokens", `{"name":"admin","role":"auditor","person":"roy"}`).want(201)
+	r.write("overlooked.yaml", "groups: {c: {users: [ann]}}", "tokens: [{name: admin, role: auditor, person: ann}]")
+	wantParts(t, r.apply(), "No changes, but", "overlooked.yaml:1: ", "overlooked.yaml:2: ", "make that change by hand")
+
+	// Neither that line nor an invented number covers the newcomer's own rename.
+	r.write("invented.yaml", "reused_names: {cid: 99999}")
+	root.renames("cid", "dan").want(200)
 	root.renames("ann", "lee").want(200)
 	r.apply()
 	wantNames(t, root.admitted("b", "ann", "roy", "lee"), "lee")
+	wantNames(t, root.admitted("a", "cid", "dan"), "dan")
+}
+
+// R9, R10.
+func TestRenamingBack(t *testing.T) {
+	r, root := companyRepository(t)
+	root.ask("PUT", "groups/team", `{"users":["vic"]}`).want(200)
+	root.open("open", `,"restriction":{"exclude_users":["vic"]}`)
+	r.run(0, "export")
+	root.renames("vic", "val").want(200)
+
+	change := into[apiv1.GroupChange](root.ask("PUT", "groups/team?dry_run=true", `{"users":["vic"]}`).want(200))
+	wantNames(t, change.FormerNames, "vic (now val)")
+	root.renames("val", "vic").want(200)
+	if text := r.apply(); strings.Contains(text, "renamed") {
+		t.Errorf("vic is right again, but apply says:\n%s", text)
+	}
+}
+
+// R10.
+func TestUndoUsesThePresentName(t *testing.T) {
+	root := ownCompany(t, "")
+	root.open("open", `,"restriction":{"exclude_users":["bob"]}`)
+	root.define("PUT", "open", 2, "").want(200)
+	root.renames("bob", "fox").want(200)
+
+	undo := into[apiv1.PoolUndo](root.ask("GET", "pools/open/undo", "").want(200))
+	wantNames(t, undo.Pools[0].Definition.Restriction.ExcludeUsers, "fox")
 }
 
 // M7, R10: a hosted customer doesn't learn that somebody else's namesake was erased.

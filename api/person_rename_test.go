@@ -73,7 +73,7 @@ func TestRenamedUserKeepsWorking(t *testing.T) {
 	admin.define("PUT", "bolt", 3, `,"limits":[{"name":"hers","seats":1,"users":["ann"]}]`).want(200)
 	own := admin.makes(`"role":"client","pools":["bolt"],"user":"ann"`)
 	running := leaseIn(own.seat("", "ann"))
-	admin.operator().renames("ann", "roy").warns(t, "nothing to rename", "--customer")
+	admin.operator().renames("ann", "roy").warns(t, "nothing to rename", "reads ann as roy", "--customer")
 	admin.renames("ann", "ANN").refused(apiv1.CodeInvalid)
 
 	got := into[apiv1.PersonRenamed](admin.renames("Ann", "roy").want(200))

@@ -258,12 +258,13 @@ func (c *firm) goBack(old staffCopy, applies bool) {
 	}
 }
 
-// allowForNamesakes covers the one case that a file leaves open: it lists a name whose present owner is on that list
+// allowForNamesakes covers the one case that a file leaves open: it lists a name whose other owner is on that list
 // already, and so may mean either person. Both may then stay as they were.
 func (c *firm) allowForNamesakes(list string, before []int, old staffCopy) {
 	for _, id := range old.lists[list] {
 		for _, heir := range before {
-			if heir == id || !slices.Contains(c.everHad[id], c.names[heir]) {
+			isShared := func(name string) bool { return slices.Contains(c.everHad[heir], name) }
+			if heir == id || !slices.ContainsFunc(c.everHad[id], isShared) {
 				continue
 			}
 			for _, x := range []int{id, heir} {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
@@ -28,6 +29,8 @@ type FormerName struct {
 	Name, NewName string
 	// Row is the last audit row at which somebody gave up Name. Whoever has the name after that is a newcomer.
 	Row uint64
+	// Entries are what a list gets in place of Name. An exclusion can keep several names.
+	Entries string
 	// mayBeNamesake is set if only the login is the renamed person's, and no login domain says more.
 	mayBeNamesake bool
 }
@@ -41,16 +44,35 @@ type NameUpdater struct {
 	// backup and owners, which is about the present, are nil for files. Those may be newer than writtenAt says.
 	backup, owners *nameOwners
 	found          []FormerName
-	// tokens has the names and owners of the cluster's own tokens, once they are needed.
-	tokens map[[2]string]bool
+	// tokens has the results of ownersOf.
+	tokens map[string][]string
 }
 
 // NameUpdaterForFiles returns a NameUpdater for configuration files. reused has the names that the files give to
-// newcomers, each with the Row of its FormerName.
+// newcomers, each with the Row of its FormerName. Any other number is ignored,
+// because it could cover later renames.
 func (v *View) NameUpdaterForFiles(reused map[string]uint64) *NameUpdater {
 	domain := v.LoginDomainOf("")
-	writtenAt := func(name string) uint64 { return max(reused[domain.Key(name)], reused[domain.Address(name)]) }
+	writtenAt := func(name string) uint64 {
+		row := max(reused[domain.Key(name)], reused[domain.Address(name)])
+		_, isErasure := v.ForgottenTable.Get(row)
+		isRename := func(x *accounts.Rename) bool { return x.Row == row }
+		if row == 0 || isErasure || slices.ContainsFunc(v.RenamesFrom("", name), isRename) {
+			return row
+		}
+		return 0
+	}
 	return &NameUpdater{present: v, eraser: v.Eraser(0), writtenAt: writtenAt}
+}
+
+// NameUpdaterSince returns a NameUpdater for the names in an audit row, or in any old text if row is 0.
+func (v *View) NameUpdaterSince(row uint64) *NameUpdater {
+	return &NameUpdater{present: v, eraser: v.Eraser(row), writtenAt: func(string) uint64 { return row }}
+}
+
+// Follow says what has become of the owner of a name at a customer. ok is false if they still have it.
+func (u *NameUpdater) Follow(customer, name string) (_ FormerName, ok bool) {
+	return u.follow(peopleList{customer: customer}, name)
 }
 
 // TakeFound returns the names that were replaced since the last call, each once.
@@ -162,11 +184,15 @@ func (u *NameUpdater) update(list peopleList, users []string) []string {
 			former, ok = u.follow(list, name)
 		}
 		if !ok {
+			former, ok = u.predecessorOn(list, name, given)
+		}
+		if !ok {
 			next = append(next, name)
 			continue
 		}
 		names := u.replacements(list, former)
 		if !slices.Contains(names, name) || len(lists.Difference(names, given)) > 0 {
+			former.Entries = strings.Join(names, ", ")
 			u.found = append(u.found, former)
 		}
 		next = append(next, names...)
@@ -176,6 +202,25 @@ func (u *NameUpdater) update(list peopleList, users []string) []string {
 		return users
 	}
 	return lists.SortedSet(next)
+}
+
+// predecessorOn finds a line that was overlooked when the files gave a name to a newcomer: the newcomer would replace
+// the name's previous owner in a list. Its result has no Row.
+func (u *NameUpdater) predecessorOn(list peopleList, name string, users []string) (FormerName, bool) {
+	domain := u.domainOf(list)
+	if u.backup != nil || u.writtenAt(name) == 0 || domain.Parse(name).In(list.stored) {
+		return FormerName{}, false
+	}
+
+	earlier := *u
+	earlier.writtenAt = func(string) uint64 { return u.writtenAt(name) - 1 }
+	former, ok := earlier.follow(list, name)
+	former.Row = 0
+	meansPredecessor := func(other string) bool {
+		x, _ := u.follow(list, other)
+		return domain.Parse(cmp.Or(x.NewName, other)).Is(domain.Parse(former.NewName))
+	}
+	return former, ok && domain.Parse(former.NewName).In(list.stored) && !slices.ContainsFunc(users, meansPredecessor)
 }
 
 // keptNames finds the names in a list that were former names already, which an exclusion keeps beside the new ones
@@ -283,6 +328,9 @@ func (u *NameUpdater) UpdatePool(customer string, p *fsmpb.Pool) *fsmpb.Pool {
 	_ = seats.EditUsers(next, func(which seats.UserList, users []string) []string {
 		return u.update(peopleList{customer, person.Domain(p.LoginDomain), which.Excludes, stored[which]}, users)
 	})
+	if old := u.present.PoolDefinition(p.Name); old != nil {
+		next.Note = u.UpdateNote(customer, p.Note, old.Note)
+	}
 	if len(u.found) == foundBefore {
 		return p
 	}
@@ -313,8 +361,8 @@ func (u *NameUpdater) eraseRuleNames(customer string, p *fsmpb.Pool) {
 
 // UpdateNote returns the note that the cluster has, if an erasure has made that out of a file's. It leaves any other
 // note alone, because a new text may contain an erased name by chance.
-func (u *NameUpdater) UpdateNote(note, stored string) string {
-	if note == stored || u.eraser.EraseProse(note, new(trail.Location)) != stored {
+func (u *NameUpdater) UpdateNote(customer, note, stored string) string {
+	if note == stored || u.eraser.EraseProse(note, &trail.Location{Customer: customer}) != stored {
 		return note
 	}
 	u.found = append(u.found, FormerName{Name: note})
@@ -343,6 +391,9 @@ func (u *NameUpdater) UpdateToken(x *fsmpb.CreateToken) bool {
 	name := plain.Lower(*owner)
 
 	former, ok := u.follow(peopleList{}, name)
+	if !ok {
+		former, ok = u.predecessorOn(peopleList{stored: u.ownersOf(x.Name)}, name, nil)
+	}
 	if owner == &x.Name && !base.IsErased(former.NewName) {
 		// A rename changes the name of an administrator's token only, whereas an erasure finds any token of the person.
 		ok = ok && tokens.CheckPersonRole(roles.Role(x.Role)) == nil && signed.CheckName("name", former.NewName) == nil
@@ -350,7 +401,7 @@ func (u *NameUpdater) UpdateToken(x *fsmpb.CreateToken) bool {
 			former, ok = FormerName{Name: name, NewName: u.eraser.Placeholder(name, row), Row: row}, true
 		}
 	}
-	if !ok || u.hasToken(x.Name, name) {
+	if !ok || slices.Contains(u.ownersOf(x.Name), name) { // an administrator has made such a token on purpose
 		return true
 	}
 
@@ -359,19 +410,20 @@ func (u *NameUpdater) UpdateToken(x *fsmpb.CreateToken) bool {
 	return !base.IsErased(former.NewName)
 }
 
-// hasToken reports whether the cluster has a token for a former name, which an administrator has then made on purpose.
-func (u *NameUpdater) hasToken(name, owner string) bool {
+// ownersOf returns the sorted owners of the cluster's tokens with a name.
+func (u *NameUpdater) ownersOf(token string) []string {
 	if u.tokens == nil {
-		u.tokens = map[[2]string]bool{}
+		u.tokens = map[string][]string{}
 		for _, x := range u.present.TokensOpenTo("") {
-			u.tokens[[2]string{x.Name, plain.Lower(cmp.Or(x.Person, x.Scope.User, x.Name))}] = true
+			owner := plain.Lower(cmp.Or(x.Person, x.Scope.User, x.Name))
+			u.tokens[x.Name] = lists.Union(u.tokens[x.Name], []string{owner})
 		}
 	}
-	return u.tokens[[2]string{name, owner}]
+	return u.tokens[token]
 }
 
-// ReusedNames returns the former names that newcomers have in the cluster's own pools, groups and tokens, as
-// NameUpdaterForFiles takes them.
+// ReusedNames returns the former names that newcomers have in pools, groups and tokens, as NameUpdaterForFiles takes
+// them. It looks only at the company of the view's customer, or at the cluster's own.
 func (v *View) ReusedNames() map[string]uint64 {
 	u := v.NameUpdaterForFiles(nil)
 	if u.hasNothingToDo() {
@@ -393,11 +445,12 @@ func (v *View) ReusedNames() map[string]uint64 {
 	reused := map[string]uint64{}
 	for _, l := range v.Listings() {
 		for _, name := range l.People {
-			former, ok := u.follow(peopleList{ownDomain: l.Domain}, name)
+			former, ok := u.follow(peopleList{customer: l.Company, ownDomain: l.Domain}, name)
 			isExcluded := func(x *accounts.Rename) bool {
 				return !base.IsErased(x.NewName) && l.Domain.Parse(x.NewName).In(excluded[l.String()])
 			}
-			if ok && l.Company == "" && !slices.ContainsFunc(v.RenamesFrom("", name), isExcluded) {
+			isOwn := l.Company == v.CompanyOf(v.OnlyCustomer)
+			if ok && isOwn && !slices.ContainsFunc(v.RenamesFrom(l.Company, name), isExcluded) {
 				reused[name] = former.Row
 			}
 		}

@@ -188,6 +188,12 @@ func (r *renaming) otherPerson() string {
 		return "" // a directory has renamed the person already
 	}
 
+	wasTheirs := func(x *accounts.Rename) bool { return x.Hash == person.Hash(r.newName) && wasOld(x.NewName) }
+	if slices.ContainsFunc(v.RenamesFrom(v.OnlyCustomer, r.newName), wasTheirs) &&
+		!v.nameOwners().hasGivenOut(r.domain, r.newName) {
+		return "" // the person takes a former name back, which their exclusions and blocks have kept
+	}
+
 	for _, l := range slices.Concat(v.UsesOfLogin(r.newName), v.Listings()) {
 		isOther := func(entry string) bool {
 			return l.Domain.Parse(entry).Is(l.Domain.Parse(r.newName)) ||

@@ -39,11 +39,8 @@ func (r *restoration) repeatRenames() {
 	if r.present.RenameTable.Len() == 0 {
 		return
 	}
-	u := &NameUpdater{
-		present: r.present, eraser: r.present.Eraser(r.backupRow()),
-		writtenAt: func(string) uint64 { return r.backupRow() },
-		backup:    r.backup.nameOwners(), owners: r.present.nameOwners(),
-	}
+	u := r.present.NameUpdaterSince(r.backupRow())
+	u.backup, u.owners = r.backup.nameOwners(), r.present.nameOwners()
 
 	for _, g := range r.GroupTable.Rows.Values() {
 		if users := u.UpdateMembers(g.Customer, g.Name, g.Who().Users); !slices.Equal(users, g.Who().Users) {

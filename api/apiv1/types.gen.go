@@ -2854,6 +2854,9 @@ type GroupChange struct {
 	Added      *GroupMembers `json:"added,omitempty"`
 	AddedTotal uint64        `json:"added_total"`
 
+	// FormerNames Describes the added users who have the name of a renamed or erased person (rule R10).
+	FormerNames []string `json:"former_names,omitempty"`
+
 	// Name The name of a group, up to 64 bytes. It may have spaces and accents, but no comma, semicolon or equals sign, and must not start with a slash. Names that differ only in case mean the same group (rule W2).
 	Name NameOfGroup `json:"name"`
 

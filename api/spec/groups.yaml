@@ -152,5 +152,7 @@ schemas:
       tickets: {type: array, items: {type: integer, format: uint64, minimum: 1},
         description: The tickets that were dropped from the queue.}
       tickets_total: {type: integer, format: uint64, minimum: 0}
+      former_names: {type: array, items: {type: string},
+        description: "Describes the added users who have the name of a renamed or erased person (rule R10)."}
       warnings: {like: PoolChange}
     example: {name: managers, size: 2, added: {users: [cid]}, added_total: 1, removed_total: 0, tickets: [], tickets_total: 0}

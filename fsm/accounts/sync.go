@@ -104,7 +104,11 @@ func (s *State) syncedList(i *Instance, cmd *fsmpb.SyncAccounts) ([]*fsmpb.Liste
 			return nil, refusal
 		}
 		if isDuplicate(a) {
-			return nil, refusals.New(refusals.AccountTwice, "serial", i.Serial, "line", uint64(lineOf(n, a)))
+			facts := []any{"serial", i.Serial, "line", uint64(lineOf(n, a))}
+			if s.HasRule(rules.PeopleTakeOneLicense) {
+				facts = append(facts, "account", a.Name)
+			}
+			return nil, refusals.New(refusals.AccountTwice, facts...)
 		}
 	}
 	return list, nil

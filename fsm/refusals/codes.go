@@ -445,7 +445,7 @@ var (
 		"Choose another name; case is ignored, and a login stands for its address at the login domain. "+
 			"If two named users are the same person, merge them using `licet account rename` with --merge.")
 	AccountTwice = newCode("account_twice", 409,
-		"Line {line} repeats the name or the permanent id of an earlier line.",
+		"[account?The user {account}|Line {line}] repeats the name or the permanent id of an earlier line.",
 		"List each person only once, even if their name is written differently. "+
 			"If different people share an id, leave the ids out (`licet account sync` with --id-column none).")
 	TooManyMissing = newCode("too_many_missing", 409,

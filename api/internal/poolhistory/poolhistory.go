@@ -123,6 +123,7 @@ func addUndonePool(v *fsm.View, caller roles.Principal, undo *apiv1.PoolUndo, o 
 			WithNext("Undo the later change first, or change the pool's settings by hand.")
 	}
 
+	undone = v.NameUpdaterSince(undo.Entry).UpdatePool(v.CustomerOf(pool.Contract), undone) // rule R10
 	prefix := fsm.PoolList + "." + pool.Name + "."
 	undo.Changes = append(undo.Changes, convert.AuditChanges(prefix, difference(pool.Pool, undone))...)
 	item := apiv1.PoolBatchItem{Definition: replacementOf(pool, undone), Revision: pool.Revision}

@@ -1,6 +1,7 @@
 package spelling
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -42,7 +43,7 @@ func ReplaceFormerNames(
 	}
 	for i, x := range cmd.Instances {
 		if stored := v.InstanceNamed(x.Contract, x.Name); stored != nil {
-			x.Note = u.UpdateNote(x.Note, stored.Note)
+			x.Note = u.UpdateNote(v.CustomerOf(x.Contract), x.Note, stored.Note)
 			note(fsm.ObjectInstance, i)
 		}
 	}
@@ -100,21 +101,29 @@ func without(list, sorted []string) []string {
 func describeFormerName(x fsm.FormerName, object apiv1.ObjectName, index int) apiv1.FormerName {
 	out := apiv1.FormerName{Object: object, Position: uint32(index + 1), Name: x.Name} //nolint:gosec // G115: bounded
 	where := humanize.JoinNonEmpty(" ", object.Kind, object.Name)
+	isErased := base.IsErased(x.NewName)
 	switch {
-	case object.Kind == fsm.ObjectInstance:
+	case x.NewName == "":
 		out.Warning = fmt.Sprintf("The note of %s names an erased person, so licet keeps the note that it has.", where)
 		return out
-	case !base.IsErased(x.NewName):
+	case !isErased:
 		out.NewName = x.NewName
-		out.Warning = fmt.Sprintf("In %s, licet uses the new name of %s, who was renamed to %s.",
-			where, x.Name, x.NewName)
+		out.Warning = fmt.Sprintf("In %s, %s was renamed to %s, so licet reads the name as `%s`. Write that instead.",
+			where, x.Name, x.NewName, cmp.Or(x.Entries, x.NewName))
 	case object.Kind == fsm.ObjectToken:
-		out.Warning = fmt.Sprintf("licet doesn't create %s, because %s was erased.", where, x.Name)
+		out.Warning = fmt.Sprintf("licet doesn't create %s, because %s was erased. Remove the token.", where, x.Name)
+	case object.Kind == fsm.ObjectPool:
+		out.Warning = fmt.Sprintf("In %s, %s was erased, so licet reads the name as %s, which matches nobody. "+
+			"Remove the name, or write that instead if it is a list's only entry.", where, x.Name, x.NewName)
 	default:
-		out.Warning = fmt.Sprintf("In %s, licet leaves out %s, who was erased.", where, x.Name)
+		out.Warning = fmt.Sprintf("In %s, %s was erased, so licet leaves the name out. Remove it.", where, x.Name)
 	}
 
-	out.Warning += fmt.Sprintf(" Correct the file. If it means a newcomer of that name, "+
-		"add `reused_names: {%q: %d}` to the files of `licet apply`.", x.Name, x.Row)
+	if x.Row == 0 {
+		out.Warning += " If the newcomer is to replace their predecessor here, make that change by hand."
+	} else {
+		out.Warning += fmt.Sprintf(" If a newcomer is meant, add them by hand, or correct all other lines "+
+			"and then put `reused_names: {%q: %d}` into a new file for `licet apply`.", x.Name, x.Row)
+	}
 	return out
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/roles"
@@ -95,7 +96,8 @@ func hasLoginOnlyAt(at, notAt person.Domain) func(string) bool {
 // entriesWhere describes the listings that have such names, as in "group design (ann, bob)".
 func entriesWhere(listings []fsm.Listing, passes func(name string) bool) (list []string) {
 	for _, l := range listings {
-		found := slices.DeleteFunc(slices.Clone(l.People), func(name string) bool { return !passes(name) })
+		isLeftOut := func(name string) bool { return !passes(name) || base.IsErased(name) }
+		found := slices.DeleteFunc(slices.Clone(l.People), isLeftOut)
 		if len(found) > 0 {
 			list = append(list, fmt.Sprintf("%s (%s)", l, humanize.AbbreviateList(found)))
 		}

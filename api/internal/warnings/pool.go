@@ -35,6 +35,7 @@ func AfterPutPool(v *fsm.View, caller roles.Principal, put *fsmpb.PutPool, outco
 		guestExclusions(before, after),
 		poolDomainChange(v, caller, before, after),
 		excludedLogins(v, before, after),
+		formerNamesInPool(v, before, after),
 		newlyExcludedNetworks(v, caller, before, after),
 		sharedReservations(before, after),
 		FollowingEnded(put.Pool, outcome),
@@ -232,7 +233,9 @@ func newlyExcludedNetworks(v *fsm.View, caller roles.Principal, before, after *f
 // AfterGroupChange warns of a new member who is no user, and if the pools that exclude the group now exclude networks
 // of only one version of IP. v must include the change.
 func AfterGroupChange(v *fsm.View, caller roles.Principal, change *fsmpb.GroupChanged) (list Sentences) {
-	list = misplacedUser(change.GetAdded().GetUsers())
+	added := change.GetAdded().GetUsers()
+	list = append(misplacedUser(added),
+		formerNamesAdded(v, change.GetCustomer(), fsm.InGroup, change.GetGroup(), added)...)
 	group := v.FindGroup(change.GetCustomer(), change.GetGroup())
 	changedNetworks := len(change.GetAdded().GetNetworks()) + len(change.GetRemoved().GetNetworks())
 	if group == nil || changedNetworks == 0 || len(group.Members.GetNetworks()) == 0 {

@@ -1,14 +1,18 @@
 package warnings
 
 import (
+	"cmp"
 	"slices"
+	"sync"
 
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 )
@@ -21,6 +25,9 @@ func AfterRename(v *fsm.View, caller roles.Principal, x *fsmpb.PersonRenamed) (l
 	unchanged := !fsm.HasRenamed(x)
 	list.addIf(unchanged,
 		"There is nothing to rename for %s. Unless they are renamed already, check the spelling.", oldName)
+	isThis := func(r *accounts.Rename) bool { return r.NewName == newName }
+	list.addIf(unchanged && slices.ContainsFunc(v.RenamesFrom(v.Customer(), oldName), isThis),
+		"In configuration files and backups, licet reads %s as %s from now on.", oldName, newName)
 	list.addIf(unchanged && v.Customer() == "" && v.HostsCustomers(),
 		"A hosted customer's user is renamed only for that customer. "+
 			"Use `licet person rename` with --customer.")
@@ -45,6 +52,47 @@ func AfterRename(v *fsm.View, caller roles.Principal, x *fsmpb.PersonRenamed) (l
 	list.addIf(len(x.GetTokens()) > 0 && old.Is(domain.Parse(names.Key(caller.Person))),
 		"This is your own account. You have your role only when you sign in under the new name.")
 	return list
+}
+
+// FormerNames returns those of a pool's or group's new names that were a renamed or erased person's, and that nobody
+// else has yet (rule R10). v must include the change.
+func FormerNames(v *fsm.View, customer, kind, object string, added []string) (list []string) {
+	if len(added) == 0 {
+		return nil
+	}
+
+	company := v.CompanyOf(customer)
+	updater := v.NameUpdaterSince(0)
+	v = v.ForCustomer(company)
+	others := sync.OnceValue(func() []fsm.Listing {
+		return slices.DeleteFunc(v.Listings(), func(l fsm.Listing) bool { return l.Kind == kind && l.Name == object })
+	})
+	for _, name := range added {
+		x, ok := updater.Follow(customer, name)
+		switch {
+		case !ok, slices.ContainsFunc(v.LoginDomainOf(customer).Spellings(name), v.HasAccount):
+		case base.IsErased(x.NewName) && fsm.LeftBehind(others(), company, name, "") == nil:
+			list = append(list, name+" (erased)")
+		case !base.IsErased(x.NewName) && fsm.LeftBehind(others(), company, name, x.NewName) == nil:
+			list = append(list, name+" (now "+x.NewName+")")
+		}
+	}
+	return list
+}
+
+func formerNamesAdded(v *fsm.View, customer, kind, object string, added []string) (list Sentences) {
+	list.addIfAny(FormerNames(v, customer, kind, object, added),
+		"These were other people's names: %s. Take them out again, unless they are newcomers'.")
+	return list
+}
+
+// formerNamesInPool leaves out the exclusions, which are meant to keep former names.
+func formerNamesInPool(v *fsm.View, before, after *fsmpb.Pool) Sentences {
+	peopleOf := func(p *fsmpb.Pool) seats.Who {
+		return seats.Who{Users: seats.NormaliseList((&seats.Pool{Pool: cmp.Or(p, new(fsmpb.Pool))}).People())}
+	}
+	added := peopleOf(after).Without(peopleOf(before)).Without(seats.Excluded(cmp.Or(after, new(fsmpb.Pool))))
+	return formerNamesAdded(v, v.CustomerOf(after.GetContract()), fsm.InPool, after.GetName(), added.Users)
 }
 
 // maxRenamesNamed is how many of a sync's renamed users get a warning of their own.

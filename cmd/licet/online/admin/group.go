@@ -242,6 +242,26 @@ func checkImport(s *command.Session, file *poolfile.Groups, sorted []string) err
 			return err
 		}
 	}
+	return checkFormerNames(s, file, sorted)
+}
+
+// checkFormerNames refuses a file that is older than a rename or an erasure (rule R10).
+func checkFormerNames(s *command.Session, file *poolfile.Groups, sorted []string) error {
+	c, err := s.Client()
+	if err != nil {
+		return err
+	}
+
+	for _, name := range sorted {
+		// The import itself reports any error, together with how far it got.
+		preview, err := c.PutGroup(client.WithDryRun(s.Ctx()), name, file.Groups[name])
+		if err == nil && len(preview.Value.FormerNames) > 0 {
+			return command.Failf(command.ExitRefused,
+				"Nothing was changed. Correct the file. If a newcomer is meant, first add them with `licet group add`.",
+				"%s: group %s has the former names of renamed or erased people: %s",
+				s.Args[0], name, humanize.AbbreviateList(preview.Value.FormerNames))
+		}
+	}
 	return nil
 }
 
