@@ -84,6 +84,8 @@ var elsewhere = map[string]string{
 	"S6": "TestSitesHaveNetworks and TestSeatComesHomeAndIsHandedOver",
 	"E2": "TestLeaderKilled", "E3": "TestAllKilled",
 	"G1": "TestExportedConfigurationsApplyElsewhere", "G2": "TestPruning", "G3": "TestTokensInFiles",
+	"G4": "TestChangesByHandAndFilesLearnOfEachOther", "G5": "TestOlderPipelineIsRejected",
+	"R10":               "TestYearsOfStaffChangesWithFilesAndBackups",
 	"not_prunable":      "TestPruning",
 	"sequence_outdated": "TestOlderPipelineIsRejected",
 	"not_initialised":   "TestInitialise: a cluster that serves is initialised",
