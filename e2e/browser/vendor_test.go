@@ -139,14 +139,14 @@ func (d *supportDesk) blockOneAdmin(key string) {
 	d.click("Block this person").sees("only to customer bob@example.com").click("Confirm: Block this person").
 		sees("An administrator has blocked admin")
 	d.activates(key, "workshop", apiv1.CodePersonBlocked)
-	d.open(url+"/customers/ann@example.com").sees("can use cad now").click("admin").sees("not has blocked")
+	d.open(url + "/customers/ann@example.com").sees("can use cad now").click("admin").sees("not has blocked")
 	d.open(url+"/customers/bob@example.com").sees("blocked").
 		click("admin", "Unblock this person", "Confirm: Unblock this person")
 	d.activates(key, "workshop", "")
 
 	// A block on the whole cluster stays possible, and can be lifted from any customer's user.
-	d.open(url+"/people/admin/block").click("The whole cluster", "Confirm: Block this person")
-	d.click("ann@example.com").sees("An administrator has blocked admin").
+	d.open(url+"/people/admin/block").click("The whole cluster", "Confirm: Block this person").sees("has blocked")
+	d.open(url+"/people/admin").click("ann@example.com").sees("An administrator has blocked admin").
 		click("Unblock this person", "Confirm: Unblock this person")
 	d.activates(key, "workshop", "")
 }

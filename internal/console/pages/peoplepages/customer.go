@@ -60,6 +60,8 @@ func AtCustomer(build func(*web.Request) (*ui.Form, error)) func(*web.Request) (
 		if err == nil && customer != "" {
 			form.Lead = "This applies only to customer " + customer + ". " + form.Lead
 			form.Back += customerQuery(customer)
+		} else if err == nil && req.Query.Has("everywhere") {
+			form.Back += everywhere
 		}
 		return form, err
 	}
