@@ -5,13 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"iter"
-	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
-	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -218,39 +216,6 @@ func (t *Tables) findAccount(serial uint64, name string) (*Account, *fsmpb.Refus
 // accountNamed returns an account of an instance, or nil.
 func (t *Tables) accountNamed(serial uint64, name string) *Account {
 	a, _ := t.AccountTable.Get(AccountKey(serial, name))
-	return a
-}
-
-// OtherSpelling returns the account that a person has under the other one of their login and their address at the
-// login domain, or nil (rule W1). An account kim with the e-mail address kim@contractor.example is a namesake's.
-func (t *Tables) OtherSpelling(serial uint64, name string) *Account {
-	i, ok := t.InstanceTable.Get(serial)
-	if !ok {
-		return nil
-	}
-
-	domain := t.LoginDomainOf(t.CustomerOf(i.Contract))
-	name = plain.Lower(name)
-	isNamesake := func(a *Account) bool {
-		return a != nil && slices.ContainsFunc(a.Profile.GetEmails(), func(email *fsmpb.Email) bool {
-			address := plain.Lower(email.Value)
-			return person.Login(address) == plain.Lower(a.Name) && !domain.Parse(address).Is(domain.Parse(name))
-		})
-	}
-	for _, other := range domain.Spellings(name)[1:] {
-		if a := t.accountNamed(serial, other); !isNamesake(a) && !isNamesake(t.accountNamed(serial, name)) {
-			return a
-		}
-	}
-	return nil
-}
-
-// accountOfPerson returns the account that keeps a name from getting a license of its own, or nil (rule A1).
-func (t *Tables) accountOfPerson(serial uint64, name string) *Account {
-	a := t.accountNamed(serial, name)
-	if a == nil && t.HasRule(rules.PeopleTakeOneLicense) {
-		return t.OtherSpelling(serial, name)
-	}
 	return a
 }
 

@@ -162,22 +162,6 @@ func (r *syncRun) collectRenamed() {
 	}
 }
 
-// collectRespelled adds to r.renamed the accounts that the list spells differently, such as ann for ann@example.com.
-func (r *syncRun) collectRespelled() {
-	// Use these maps for lookups only. Their iteration order is not deterministic (rule D1).
-	hasEntry, hasAccount := map[*Account]bool{}, map[int]bool{}
-	for _, x := range r.renamed {
-		hasEntry[x.account], hasAccount[x.listIndex] = true, true
-	}
-
-	for index, entry := range r.list {
-		a := r.accountOfPerson(r.instance.Serial, entry.Name)
-		if a != nil && a != r.accountAt(index) && !hasEntry[a] && !hasAccount[index] {
-			r.renamed = append(r.renamed, listedAccount{a, index})
-		}
-	}
-}
-
 // applyRenames renames accounts, and returns their indexes in the list. It frees all old names first, because
 // two people may swap names. If a new name is already taken, it merges the two accounts, or deletes the other
 // account if that belongs to a different person.

@@ -175,26 +175,6 @@ func (s *State) handleDuplicateCreate(
 	return s.enableInArea(i, a, cmd.Area)
 }
 
-// createUnderOtherSpelling handles the creation of ann@example.com if ann exists. An identity provider looks for its
-// own spelling only, so it takes over an account that no directory knows yet.
-func (s *State) createUnderOtherSpelling(
-	i *Instance, a *Account, cmd *fsmpb.CreateAccount,
-) (fsmpb.Result, *fsmpb.Refusal) {
-	if cmd.ScimArea == "" || a.Profile != nil {
-		return nil, refusals.New(refusals.AccountExists, "serial", cmd.Serial, "account", a.Name)
-	}
-
-	rename := &fsmpb.RenameAccount{Serial: a.Serial, Name: a.Name, NewName: cmd.Name}
-	if _, refusal := s.RenameAccount(rename); refusal != nil {
-		return nil, refusal
-	}
-	a = s.accountNamed(a.Serial, cmd.Name)
-	if cmd.Blocked {
-		return s.disableInArea(i, a, cmd.Area)
-	}
-	return s.enableInArea(i, a, cmd.Area)
-}
-
 func (s *State) setScimAreas(i *Instance, a *Account, listed, enabled []string) *Account {
 	next := store.Edit(a)
 	next.scimListedAreas = listed
