@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -156,5 +157,24 @@ func TestRestorationIsNoCommand(t *testing.T) {
 	body := (&fsmpb.Body{}).ProtoReflect().Descriptor()
 	if !body.ReservedRanges().Has(trail.KindRestore) || !body.ReservedNames().Has(protoreflect.Name(trail.KindName(trail.KindRestore))) {
 		t.Errorf("Body does not reserve %d, %s", trail.KindRestore, trail.KindName(trail.KindRestore))
+	}
+}
+
+// R10: a cluster that replaces a lost one knows its renames and erasures.
+func TestReplacementClusterKnowsFormerNames(t *testing.T) {
+	lost := NewReplica(t)
+	lost.Must(fsm.BodyOf(&fsmpb.AdoptRules{Rules: rules.Newest}))
+	lost.Must(RenamePersonBody(&fsmpb.RenamePerson{User: "ann", NewName: "roy"}))
+	lost.Must(ForgetBody("zoe"))
+	meta := *lost.State.Meta
+	meta.ClusterID = "lost"
+	lost.State.SetMetaAndRules(&meta)
+	backup := SnapshotBytes(t, lost.State.View())
+
+	r := NewReplica(t)
+	for range 2 {
+		r.RestoreBackup(backup)
+		users := r.State.View().NameUpdaterForFiles(nil).UpdateMembers("", "team", []string{"ann", "bob", "zoe"})
+		Equal(t, "the members", users, []string{"bob", "roy"})
 	}
 }

@@ -63,13 +63,14 @@ func TestEveryListOfUsersIsEdited(t *testing.T) {
 	people := slices.Sorted(slices.Values((&seats.Pool{Pool: p}).People()))
 	Expect(t, "people", people, []string{"ann", "ann", "ann", "ann", "ann@x.org", "bob", "bob@x.org"})
 
-	err := seats.EditUsers(p, func(users []string, excludes bool) []string {
-		return Pluck(users, func(string) string { return map[bool]string{false: "in", true: "out"}[excludes] })
+	err := seats.EditUsers(p, func(which seats.UserList, users []string) []string {
+		name := map[bool]string{false: "in", true: "out"}[which.Excludes]
+		return Pluck(users, func(string) string { return name })
 	})
 	Expect(t, "the error", err, nil)
 	SameMessage(t, "the pool", p, pool(one("in"), nil, one("out"), nil))
 
-	err = seats.EditUsers(p, func([]string, bool) []string { return one("both") })
+	err = seats.EditUsers(p, func(seats.UserList, []string) []string { return one("both") })
 	Expect(t, "including and excluding is an error", err != nil, true)
 }
 
