@@ -143,6 +143,7 @@ func seatBeginning() []op {
 	pools[2].Shared, pools[0].Linger, pools[3].Linger = true, 20, 60
 	pools[0].PassFor, pools[3].Order = 15, 1
 	pools[0].QueueLimitEach, pools[3].QueueLimitEach = 1, 1
+	pools[3].IdleAfter = 10 // drawn definitions seldom meet both an idle holder and a ticket
 	pools[2].Products[0].Reservations = []*fsmpb.Reservation{{Name: "boss", Seats: 1, Users: []string{"ann@x.org"}}}
 	ops := []op{{doc: acme}, {doc: other}}
 	for _, p := range pools {
