@@ -87,8 +87,11 @@ func (t Transport) isStoringOwnVote() bool {
 		return false
 	}
 	took, underWay := t.options.LastWrite()
-	return underWay && took > t.options.ElectionTimeout/10
+	return underWay && t.isSlowWrite(took)
 }
+
+// isSlowWrite reports whether a write to the disk takes long enough to hold up an election.
+func (t Transport) isSlowWrite(took time.Duration) bool { return took > t.options.ElectionTimeout/10 }
 
 // awaitVote asks for a vote. If the voter has just granted a pre-vote, it is alive, so the election waits for it.
 func (t Transport) awaitVote(id raft.ServerID, term uint64, ask func() error) error {

@@ -88,7 +88,7 @@ func (t Transport) delaysElection(args *raft.AppendEntriesRequest) bool {
 		return false
 	}
 	took, _ := t.options.LastWrite()
-	return took > t.options.ElectionTimeout/10
+	return t.isSlowWrite(took)
 }
 
 // deliver waits until Raft's main loop takes a message.
