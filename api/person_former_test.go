@@ -90,9 +90,11 @@ func TestOldFilesKeepAnErasure(t *testing.T) {
 	root.person("block", "zoe").want(200)
 	root.person("forget", "zoe").want(200)
 	root.person("forget", "zoe@acme.example").want(200)
+	root.ask("PATCH", "instances/1", `{"note":"another note"}`).want(200)
 	erasedAt := r.lastRow()
 	r.write("visitors.yaml", "groups: {visitors: {users: [dan]}}")
-	wantParts(t, r.apply("--prune"), "1 object created.", "licet doesn't create token zoe, because zoe was erased.",
+	wantParts(t, r.apply("--prune"), "1 object created, 1 object updated.", `reads it as "ask *"`,
+		"licet doesn't create token zoe, because zoe was erased.",
 		"settings.yaml:2: ", "instances.yaml:", "groups/designers.yaml:3: ", "pools/hers.yaml:")
 
 	wantNames(t, r.tokenOwners(), "made:")
@@ -170,6 +172,26 @@ func TestUndoUsesThePresentName(t *testing.T) {
 
 	undo := into[apiv1.PoolUndo](root.ask("GET", "pools/open/undo", "").want(200))
 	wantNames(t, undo.Pools[0].Definition.Restriction.ExcludeUsers, "fox")
+
+	root.open("lab", `,"restriction":{"include_users":["ivy","kim"]}`)
+	root.define("PUT", "lab", 2, `,"restriction":{"include_users":["kim"],"exclude_users":["ivy"]}`).want(200)
+	change := root.f.lastRow()
+	root.renames("ivy", "lou").want(200)
+	undo = into[apiv1.PoolUndo](root.ask("GET", fmt.Sprint("pools/lab/undo?entry=", change), "").want(200))
+	wantNames(t, undo.Pools[0].Definition.Restriction.IncludeUsers, "kim", "lou")
+	wantNames(t, undo.Pools[0].Definition.Restriction.ExcludeUsers)
+}
+
+// R4, R9.
+func TestErasureSparesTheHeirOfAName(t *testing.T) {
+	root := ownCompany(t, "acme.example")
+	root.f.create("acme", "hq", 5).want(201)
+	root.ask("POST", "instances/1/accounts", `{"name":"sia@acme.example","area":"primary"}`).want(201)
+	root.renames("sia", "sia.b").want(200)
+	root.open("open", `,"restriction":{"exclude_users":["sia"]}`)
+
+	root.person("forget", "sia.b").want(200)
+	wantNames(t, root.admitted("open", "sia", "bob"), "bob")
 }
 
 // M7, R10: a hosted customer doesn't learn that somebody else's namesake was erased.

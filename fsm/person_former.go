@@ -51,7 +51,8 @@ func (v *View) NameUpdaterForFiles(reused map[string]uint64) *NameUpdater {
 	domain := v.LoginDomainOf("")
 	writtenAt := func(name string) uint64 {
 		row := max(reused[domain.Key(name)], reused[domain.Address(name)])
-		_, isErasure := v.ForgottenTable.Get(row)
+		erasure, isErasure := v.ForgottenTable.Get(row)
+		isErasure = isErasure && trail.NewEraser(erasure).RowThatForgot(name, new(trail.Location)) != 0
 		isRename := func(x *accounts.Rename) bool { return x.Row == row }
 		if row == 0 || isErasure || slices.ContainsFunc(v.RenamesFrom("", name), isRename) {
 			return row

@@ -28,8 +28,9 @@ func (u *NameUpdater) UpdateMembers(customer, group string, users []string) []st
 // UpdatePool returns a customer's pool with the present names, or p itself if it has them. Erased people lose their
 // reservations, and the rules that were named after them lose those names (rule R4).
 func (u *NameUpdater) UpdatePool(customer string, p *fsmpb.Pool) *fsmpb.Pool {
-	stored := map[seats.UserList][]string{}
+	stored, storedNote := map[seats.UserList][]string{}, ""
 	if old := u.present.PoolDefinition(p.Name); old != nil {
+		storedNote = old.Note
 		_ = seats.EditUsers(store.Clone(old.Pool), func(which seats.UserList, users []string) []string { // only reads
 			stored[which] = lists.Union(stored[which], users)
 			return users
@@ -43,9 +44,7 @@ func (u *NameUpdater) UpdatePool(customer string, p *fsmpb.Pool) *fsmpb.Pool {
 	_ = seats.EditUsers(next, func(which seats.UserList, users []string) []string {
 		return u.update(peopleList{customer, person.Domain(p.LoginDomain), which.Excludes, stored[which]}, users)
 	})
-	if old := u.present.PoolDefinition(p.Name); old != nil {
-		next.Note = u.UpdateNote(customer, p.Note, old.Note)
-	}
+	next.Note = u.UpdateNote(customer, p.Note, storedNote)
 	if len(u.found) == foundBefore {
 		return p
 	}
@@ -74,14 +73,15 @@ func (u *NameUpdater) eraseRuleNames(customer string, p *fsmpb.Pool) {
 	}
 }
 
-// UpdateNote returns the note that the cluster has, if an erasure has made that out of a file's. It leaves any other
-// note alone, because a new text may contain an erased name by chance.
+// UpdateNote returns a note without erased names, unless it is the stored one. A hosted customer's note changes only
+// if an erasure has made the stored one out of it, because they must not learn of other erasures (rule M7).
 func (u *NameUpdater) UpdateNote(customer, note, stored string) string {
-	if note == stored || u.eraser.EraseProse(note, &trail.Location{Customer: customer}) != stored {
+	erased := u.eraser.EraseProse(note, &trail.Location{Customer: customer})
+	if note == stored || note == erased || u.present.IsHosted(customer) && erased != stored {
 		return note
 	}
-	u.found = append(u.found, FormerName{Name: note})
-	return stored
+	u.found = append(u.found, FormerName{Name: note, Entries: erased})
+	return erased
 }
 
 // UpdateAddress returns "" in place of an erased person's address, unless the cluster has stored it again.

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
@@ -116,14 +118,21 @@ func addUndonePool(v *fsm.View, caller roles.Principal, undo *apiv1.PoolUndo, o 
 			"Change %d also changed a pool that was deleted, or that you can't manage.", undo.Entry)
 	}
 
-	undone, conflicts := subject.Undo(pool.Pool, o.Before.GetPool().GetPool(), o.After.GetPool().GetPool())
+	// People may have been renamed since (rule R10).
+	names := v.NameUpdaterSince(undo.Entry)
+	withPresentNames := func(version *fsmpb.Pool) *fsmpb.Pool {
+		version = proto.CloneOf(cmp.Or(version, new(fsmpb.Pool)))
+		version.Name = pool.Name
+		return names.UpdatePool(v.CustomerOf(pool.Contract), version)
+	}
+	before, after := withPresentNames(o.Before.GetPool().GetPool()), withPresentNames(o.After.GetPool().GetPool())
+	undone, conflicts := subject.Undo(pool.Pool, before, after)
 	if len(conflicts) > 0 {
 		return problems.Newf(apiv1.CodeNotUndoable, "Since change %d, pool %s has got other values for: %s.",
 			undo.Entry, pool.Name, strings.Join(conflicts, ", ")).
 			WithNext("Undo the later change first, or change the pool's settings by hand.")
 	}
 
-	undone = v.NameUpdaterSince(undo.Entry).UpdatePool(v.CustomerOf(pool.Contract), undone) // rule R10
 	prefix := fsm.PoolList + "." + pool.Name + "."
 	undo.Changes = append(undo.Changes, convert.AuditChanges(prefix, difference(pool.Pool, undone))...)
 	item := apiv1.PoolBatchItem{Definition: replacementOf(pool, undone), Revision: pool.Revision}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
@@ -42,10 +43,9 @@ func ReplaceFormerNames(
 		note(fsm.ObjectPool, i)
 	}
 	for i, x := range cmd.Instances {
-		if stored := v.InstanceNamed(x.Contract, x.Name); stored != nil {
-			x.Note = u.UpdateNote(v.CustomerOf(x.Contract), x.Note, stored.Note)
-			note(fsm.ObjectInstance, i)
-		}
+		stored := cmp.Or(v.InstanceNamed(x.Contract, x.Name), new(accounts.Instance))
+		x.Note = u.UpdateNote(v.CustomerOf(x.Contract), x.Note, stored.Note)
+		note(fsm.ObjectInstance, i)
 	}
 	for i, x := range cmd.Tokens {
 		if !x.Recreate && !u.UpdateToken(x.Token) {
@@ -104,7 +104,8 @@ func describeFormerName(x fsm.FormerName, object apiv1.ObjectName, index int) ap
 	isErased := base.IsErased(x.NewName)
 	switch {
 	case x.NewName == "":
-		out.Warning = fmt.Sprintf("The note of %s names an erased person, so licet keeps the note that it has.", where)
+		out.Warning = fmt.Sprintf("The note of %s names an erased person or their host, so licet reads it as %q. "+
+			"Reword it. If the word means something else, also set the note by hand.", where, x.Entries)
 		return out
 	case !isErased:
 		out.NewName = x.NewName

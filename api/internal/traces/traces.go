@@ -114,6 +114,13 @@ func (s *Search) IsPerson(name string) bool {
 // addFormerName includes a former name in the search, unless an account has it now or the command has no room for it.
 func (s *Search) addFormerName(name string) {
 	name = plain.Lower(name)
+	// A named user knows its former names before the search gets to the rename's audit entry.
+	for _, x := range s.View.RenamesFrom(s.View.Customer(), name) {
+		if s.IsPerson(x.NewName) {
+			s.skipIfReused(&fsmpb.PersonRenamed{User: name, NewName: x.NewName, Customer: x.Customer})
+		}
+	}
+
 	switch {
 	case s.IsPerson(name), slices.Contains(s.SkippedNames, name), base.IsErased(name):
 		// The name is already known, or has been erased.
