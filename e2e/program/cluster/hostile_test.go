@@ -26,7 +26,7 @@ type route struct {
 // write tells whether the route takes a request id and a dry run.
 func (r route) write() bool {
 	return r.method != "GET" && !strings.HasPrefix(r.path, "/v1/cluster/") && r.path != "/v1/checkouts/explain" &&
-		r.path != "/v1/restore" && !strings.HasSuffix(r.path, "/logins") && !r.open
+		r.path != "/v1/search" && r.path != "/v1/restore" && !strings.HasSuffix(r.path, "/logins") && !r.open
 }
 
 // routes are all of them; TestRoutesComplete holds that against the node's own document.
@@ -146,6 +146,8 @@ var routes = []route{
 	{"POST", "/v1/pools/nobody/projects/convert", `{"project": "x", "product": "cad", "lease": 1, "handle": "h"}`, false},
 	{"GET", "/v1/pools/nobody/tickets", "", false},
 	{"GET", "/v1/pools/nobody/limits", "", false},
+	{"GET", "/v1/pools/nobody/history", "", false},
+	{"GET", "/v1/pools/nobody/undo", "", false},
 	{"POST", "/v1/checkouts", `{"pool": "nobody", "product": "cad", "user": "ann", "client": "host"}`, false},
 	{"POST", "/v1/checkouts/explain", `{"pool": "nobody", "product": "cad", "user": "ann", "client": "host"}`, false},
 	{"GET", "/v1/leases", "", false},
