@@ -155,9 +155,9 @@ func (b *builder) describeWaiting(pool *PoolUsage, scenario replay.Scenario) str
 		parts = append(parts, fmt.Sprintf("%s of a day's users would wait for more than %s",
 			unservedShare(scenario.Service), humanize.Plural(int(pool.allowedWait/time.Minute), "minute")))
 	}
-	if scenario.BlockedByRules > 0 {
-		parts = append(parts, "causes such as a rule or an expired license would block "+
-			humanize.Plural(scenario.BlockedByRules, "request"))
+	for _, setting := range slices.Sorted(maps.Keys(scenario.BlockedBySetting)) {
+		parts = append(parts, pool.nameSetting(setting)+" would block "+
+			humanize.Plural(scenario.BlockedBySetting[setting], "request"))
 	}
 	if scenario.Jobs > 0 {
 		parts = append(parts, fmt.Sprintf("jobs would wait %.1f minutes on average", scenario.JobWaitSeconds/60))

@@ -63,8 +63,9 @@ func (p *PoolUsage) priceSettings(search *seatSearch, target replay.Target, best
 		without.minChange = max(without.minChange, search.minChange-core.SignedDiff(setting.seats, 0))
 		cost := bestChange - without.smallestChange(target.MetBy, bestChange)
 		search.err = cmp.Or(search.err, without.err)
-		if cost > 0 && search.err == nil {
-			p.settingCosts = append(p.settingCosts, settingCost{setting.name, uint64(cost)})
+		// Whoever has set seats aside also wants to know that it costs nothing.
+		if (cost > 0 || setting.seats > 0) && search.err == nil {
+			p.settingCosts = append(p.settingCosts, settingCost{setting.name, uint64(max(cost, 0))})
 		}
 	}
 }
@@ -75,15 +76,36 @@ type settingCost struct {
 	seats uint64
 }
 
-// describeSettingCosts has a sentence for each setting that costs seats.
+// describeSettingCosts has a sentence for each setting that costs seats, or sets some aside.
 func (b *builder) describeSettingCosts() (sentences []string) {
 	// A hosted customer gets no hint to give up seats (rule M7).
 	mayHint := func(p *PoolUsage) bool { return !p.VendorForbidsFewerSeats || p.Shortfall > 0 }
 	for _, pool := range b.poolsWhere(mayHint) {
 		for _, cost := range pool.settingCosts {
-			sentences = append(sentences, fmt.Sprintf("In pool %s, %s costs %s.",
-				pool.Pool, cost.name, humanize.Plural(cost.seats, b.SeatOrUnit)))
+			effect := "costs " + humanize.Plural(cost.seats, b.SeatOrUnit)
+			if cost.seats == 0 {
+				effect = "needs no extra " + b.SeatOrUnit + "s"
+			}
+			sentences = append(sentences, fmt.Sprintf("In pool %s, %s %s.", pool.Pool, cost.name, effect))
 		}
 	}
 	return sentences
+}
+
+// nameSetting describes a key of replay.Scenario.BlockedBySetting.
+func (p *PoolUsage) nameSetting(setting string) string {
+	var reservations []string
+	for _, product := range p.Definition.GetPool().GetProducts() {
+		for _, reservation := range product.Reservations {
+			reservations = append(reservations, reservation.Name)
+		}
+	}
+
+	switch {
+	case setting == "":
+		return "causes such as an expired license"
+	case setting == "reservations" && len(reservations) == 1:
+		return "the reservation " + reservations[0]
+	}
+	return fmt.Sprintf("the setting %q", setting)
 }

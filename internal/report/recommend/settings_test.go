@@ -25,13 +25,21 @@ func TestRecommendationUnderNewSettings(t *testing.T) {
 	for name, tt := range map[string]struct {
 		reservations reservations
 		limits       []*fsmpb.Limit
-		want         string
+		want, says   string
 	}{
-		"none":                    {want: "lyon 6, drop 10, []"},
-		"an idle reservation":     {reservations: reservations{board}, want: "lyon 9, drop 7, [board costs 3]"},
-		"a group that works":      {reservations: reservations{team}, want: "lyon 6, drop 10, []"},
+		"none": {want: "lyon 6, drop 10, []"},
+		"an idle reservation": {
+			reservations: reservations{board}, want: "lyon 9, drop 7, [board costs 3]",
+			says: "the reservation board would block",
+		},
+		"a group that works": {
+			reservations: reservations{team}, want: "lyon 6, drop 10, []",
+			says: "In pool lyon, the reservation team needs no extra seats.",
+		},
 		"only the idle one costs": {reservations: reservations{team, board}, want: "lyon 9, drop 7, [board costs 3]"},
-		"a limit":                 {limits: []*fsmpb.Limit{limit}, want: "lyon 4, drop 12, []"},
+		"a limit": {
+			limits: []*fsmpb.Limit{limit}, want: "lyon 4, drop 12, []", says: `the setting "limits" would block`,
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -55,6 +63,9 @@ func TestRecommendationUnderNewSettings(t *testing.T) {
 			summary := fmt.Sprintf("lyon %d, drop %d, %v", got.Pools[0].SeatsNeeded(), got.SeatsToDrop, costs)
 			if summary != tt.want || strings.Contains(got.Reason, " costs ") != (costs != nil) {
 				t.Errorf("got %s, want %s: %+v", summary, tt.want, got)
+			}
+			if text := got.Why + " " + got.Pools[0].Why; !strings.Contains(text, tt.says) {
+				t.Errorf("got %q, want it to say %q", text, tt.says)
 			}
 		})
 	}

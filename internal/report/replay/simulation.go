@@ -290,6 +290,10 @@ func (s *simulation) countDelayed(request *Request) uint8 {
 		}
 	case late:
 		s.BlockedByRules++
+		if s.BlockedBySetting == nil {
+			s.BlockedBySetting = map[string]uint64{}
+		}
+		s.BlockedBySetting[events.SettingByDenial[request.firstDenial]]++
 		return dayByRule[request.firstDenial]
 	}
 	return dayServed

@@ -42,7 +42,8 @@ func TestWhatIf(t *testing.T) {
 		}
 		c.Wait(79 * time.Minute)
 	}
-	ignored := cmpopts.IgnoreFields(replay.Scenario{}, "Service", "Recent", "PeakSeats", "ShortageDays")
+	ignored := cmpopts.IgnoreFields(replay.Scenario{}, "Service", "Recent", "PeakSeats", "ShortageDays",
+		"BlockedBySetting")
 	for _, tt := range []replay.Scenario{
 		{
 			SeatChange: 0, Size: 2, RequestCount: 12, Unserved: 4, Denials: 6, ServedFromQueue: 1,

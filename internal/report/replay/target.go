@@ -17,6 +17,8 @@ type Scenario struct {
 	RequestCount   uint64 `json:"needs"`
 	Unserved       uint64 `json:"unmet"`
 	BlockedByRules uint64 `json:"held"`
+	// BlockedBySetting splits BlockedByRules by the pool's setting. Other causes are under "".
+	BlockedBySetting map[string]uint64 `json:"-"`
 	// Denials counts the denied checkouts.
 	Denials uint64 `json:"denials"`
 	// DenialsAvoided is how many fewer denials there are than with today's seats. It is negative if there are more.
