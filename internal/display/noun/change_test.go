@@ -54,3 +54,13 @@ size: 10 -> 12
 		t.Errorf("a pool differs from itself: %v", same)
 	}
 }
+
+func TestOnlyPeopleSeePriceChangesAsAmounts(t *testing.T) {
+	text := ChangeText(apiv1.AuditChange{Field: "prices.north:cad", Before: "420000", After: "420050"})
+	if got := (Reader{}).Format(text); got != "prices.north:cad: 4,200.00 → 4,200.50" {
+		t.Errorf("a person reads %q", got)
+	}
+	if got := FormatValue(text); !strings.Contains(got, "420000") || !strings.HasSuffix(got, "420050") {
+		t.Errorf("a script reads %q", got)
+	}
+}

@@ -220,6 +220,9 @@ func FieldValue(path, text string) any {
 	n, numberErr := strconv.ParseUint(text, 10, 64)
 	scale, hasUnit := Scales[field]
 	switch {
+	case numberErr == nil && strings.HasPrefix(path, "prices."):
+		const centsPerUnit = 100
+		return Code{text, Reader{}.Format(Money{Amount: float64(n) / centsPerUnit})}
 	case field == "note":
 	case timeErr == nil && field == "valid_until":
 		return LastDay(at)
