@@ -294,8 +294,8 @@ func (s *service) updateSettings(c *call) (any, error) {
 	}
 
 	out := convert.Settings(base.SettingsFromProto(outcome.GetSettings()))
-	if changes.LoginDomain != nil {
-		out.Warnings = warnings.AfterDomainChange(s.viewWithChange(c, command, outcome), former).OrNil()
+	if changes.LoginDomain != nil || changes.Departments != nil {
+		out.Warnings = warnings.AfterPutSettings(s.viewWithChange(c, command, outcome), changes, former).OrNil()
 	}
 	return out, nil
 }

@@ -56,7 +56,7 @@ func TestStatementByDepartment(t *testing.T) {
 		"MONTH|DEPARTMENT|PRODUCT|SEAT HOURS|RATE|AMOUNT|TOTAL|CURRENCY",
 		"2026-03|(none)|solver|10.00|1.25|12.50||EUR",
 		"2026-03|Design|solver|6.00|1.25|7.50||EUR",
-		"2026-03|dept-7|solver|4.00|15.00|60.00||EUR",
+		"2026-03|dept-7|solver|4.00|15|60.00||EUR",
 		"2026-03|(unused)|solver|0.00||20.00||EUR",
 		"2026-03|(none)|(all)||||12.50|EUR",
 		"2026-03|Design|(all)||||7.50|EUR",
@@ -72,6 +72,27 @@ func TestStatementByDepartment(t *testing.T) {
 	}
 	if len(a.Notes) != 1 || !strings.Contains(a.Notes[0], `"slaes"`) {
 		t.Errorf("the notes are %q, want one about the mistyped name", a.Notes)
+	}
+}
+
+func TestStatementSheet(t *testing.T) {
+	t.Parallel()
+	answer := &report.Answer{Charges: []report.Charge{{SeatHours: 2886.444, Amount: 8587.14, Rate: 2.974989}}}
+	header, rows := reportnoun.StatementSheet(reporttest.Epoch, "cost-centre", answer, "a pool was stale")
+	// 2,886.44 times this rate is 8,587.14.
+	if got := noun.FormatValue(rows[0][4]); got != "2.974993417" {
+		t.Errorf("the rate is %s", got)
+	}
+
+	notes := ""
+	for _, row := range rows[1:] {
+		if len(row) != len(header) || row[0] != nil {
+			t.Fatalf("a note has the row %q", row)
+		}
+		notes += fmt.Sprint(row[len(row)-1])
+	}
+	if !strings.Contains(notes, "belong to no cost centre") || !strings.HasSuffix(notes, "a pool was stale") {
+		t.Errorf("the notes are %s", notes)
 	}
 }
 

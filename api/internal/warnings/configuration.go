@@ -1,8 +1,12 @@
 package warnings
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -14,9 +18,34 @@ func AfterSettings(before, after *fsm.View, step *fsmpb.Outcome) (list Sentences
 	if old.GetLoginDomain() != next.GetLoginDomain() {
 		list = AfterDomainChange(after, before.LoginDomainOf(""))
 	}
+	if old.GetDepartments() != next.GetDepartments() {
+		list = append(list, unknownDepartments(after)...)
+	}
 	days := next.GetRetentionDays()
 	list.addIf(days != 0 && days < before.Settings().RetentionDays,
 		"History that is older than %s is deleted for good.", humanize.Plural(days, "day"))
+	return list
+}
+
+// AfterPutSettings returns the warnings about a request that has changed some settings.
+func AfterPutSettings(after *fsm.View, changes *fsmpb.Settings, formerDomain person.Domain) (list Sentences) {
+	if changes.LoginDomain != nil {
+		list = AfterDomainChange(after, formerDomain)
+	}
+	if changes.Departments != nil {
+		list = append(list, unknownDepartments(after)...)
+	}
+	return list
+}
+
+// unknownDepartments warns of the names that are probably mistyped. A pattern may be meant for future groups.
+func unknownDepartments(v *fsm.View) (list Sentences) {
+	unknown := slices.DeleteFunc(v.Settings().DepartmentNames(), func(name string) bool {
+		return strings.HasSuffix(name, "*") || v.FindGroup("", name) != nil
+	})
+	list.addIf(len(unknown) > 0, "These departments match no stored group: %s. "+
+		"Check their spelling, unless clients or an identity provider send these groups.",
+		humanize.AbbreviateList(unknown))
 	return list
 }
 

@@ -206,7 +206,7 @@ func (s *Session) PrintCaveats(p *Page, notes ...string) {
 		if p.Spreadsheet && len(p.tables) > 0 {
 			header := p.tables[0][0]
 			row := make([]string, len(header))
-			row[0] = "note: " + Sanitise(note)
+			row[max(0, slices.Index(header, "NOTES"))] = "note: " + Sanitise(note)
 			p.tables = append(p.tables, [][]string{row})
 		}
 	}

@@ -1,7 +1,9 @@
 package reportnoun
 
 import (
+	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -28,7 +30,7 @@ func Statement(month time.Time, by string, answer *report.Answer) (header []stri
 
 	charges := ChargesWithUnused(answer)
 	for _, x := range charges {
-		add(x.Payer, x.Product, noun.Decimal(x.SeatHours), RateOf(x, ""), AmountOf(x, ""), nil)
+		add(x.Payer, x.Product, noun.Decimal(x.SeatHours), exactRate(x), AmountOf(x, ""), nil)
 	}
 	if len(answer.Costs) == 0 {
 		return header, rows
@@ -39,6 +41,38 @@ func Statement(month time.Time, by string, answer *report.Answer) (header []stri
 		add(x.Payer, "(all)", nil, nil, nil, noun.Decimal(x.Amount))
 	}
 	return header, rows
+}
+
+// exactRate is the cell that gives a charge's amount when it is multiplied by the seat hours as they are printed.
+func exactRate(x report.Charge) any {
+	hours, _ := strconv.ParseFloat(noun.FormatValue(noun.Decimal(x.SeatHours)), 64)
+	if hours == 0 || x.Rate == 0 {
+		return RateOf(x, "")
+	}
+	const precision = 1e9
+	return strconv.FormatFloat(math.Round(precision*x.Amount/hours)/precision, 'f', -1, 64)
+}
+
+// ExplainCharges says how to read the charges, in the console and in a spreadsheet.
+func ExplainCharges(by string) []string {
+	return []string{
+		"A pool's users also pay for the hours in which its seats were free, so an hour costs more in a quiet pool.",
+		NoPayer + " is for the hours that belong to no " + strings.ReplaceAll(by, "-", " ") + ", and " + UnusedPayer +
+			" for the seats that are in no pool, or in a pool that nobody used.",
+		"A product has amounts once you enter its price.",
+	}
+}
+
+// StatementSheet is Statement with a last column for notes, which has a row for each explanation and each given note.
+func StatementSheet(month time.Time, by string, answer *report.Answer, notes ...string) ([]string, [][]any) {
+	header, rows := Statement(month, by, answer)
+	for i := range rows {
+		rows[i] = append(rows[i], nil)
+	}
+	for _, note := range append(ExplainCharges(by), notes...) {
+		rows = append(rows, append(make([]any, len(header)), "note: "+note))
+	}
+	return append(header, "NOTES"), rows
 }
 
 // AmountOf is the cell for what a charge costs. It is nil for a product without a price.

@@ -265,7 +265,11 @@ func reportSeatHours(s *command.Session, query reports.Question, report *reports
 	}
 	if s.IsSet("month") {
 		return printPage(s, report, value, func(p *command.Page) {
-			p.Table(reportnoun.Statement(query.From, query.GroupBy, report))
+			if p.Spreadsheet {
+				p.Table(reportnoun.StatementSheet(query.From, query.GroupBy, report))
+			} else {
+				p.Table(reportnoun.Statement(query.From, query.GroupBy, report))
+			}
 		})
 	}
 	columns := reportnoun.Charges(query.GroupBy, report.Currency)

@@ -44,7 +44,7 @@ func ChargesPage(req *web.Request) (*ui.Page, error) {
 		page.Actions = ui.LinkTo("Download as a spreadsheet", req.URLWith("download", "true"))
 	}
 	if by == "department" && req.CanOpen("/cluster/settings") {
-		page.Actions = append(page.Actions, ui.Link{Text: "Choose the departments", URL: "/cluster/settings"})
+		page.Actions = append(page.Actions, ui.LinkTo("Choose the departments", "/cluster/settings#f-departments")...)
 	}
 	addChargeTables(req, page, by, answer)
 	return page, nil
@@ -98,25 +98,17 @@ func addChargeTables(req *web.Request, page *ui.Page, by string, answer *report.
 			number(reportnoun.RateOf(x, answer.Currency)), number(reportnoun.AmountOf(x, answer.Currency)))
 	}
 	if len(charges) > 0 {
-		table.Footnote = "A pool's users also pay for the hours in which its seats were free, so an hour costs more " +
-			"in a quiet pool. (none) is for the hours that belong to no " + strings.ToLower(chargeLabels[by]) +
-			", and (unused) for the seats that are in no pool, or in a pool that nobody used. " +
-			"A product has amounts once you enter its price."
+		table.Footnote = strings.Join(reportnoun.ExplainCharges(by), " ")
 	}
 	req.Paginate(table)
 }
 
 // statementSheet returns the rows that `licet report seat-hours --month` writes into a workbook.
 func statementSheet(month time.Time, by string, answer *report.Answer) [][]string {
-	header, rows := reportnoun.Statement(month, by, answer)
+	header, rows := reportnoun.StatementSheet(month, by, answer, answer.Notes...)
 	sheet := [][]string{header}
 	for _, row := range rows {
 		sheet = append(sheet, ui.Map(row, noun.FormatValue))
-	}
-	for _, note := range answer.Notes {
-		row := make([]string, len(header))
-		row[0] = "note: " + note
-		sheet = append(sheet, row)
 	}
 	return sheet
 }

@@ -241,7 +241,7 @@ func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
 	names := ui.SortedKeys(hours)
 	slices.SortStableFunc(names, func(a, b string) int { return cmp.Compare(hours[b], hours[a]) })
 	for _, name := range names {
-		payerCell := ui.Cell{Text: cmp.Or(name, "not specified")}
+		payerCell := ui.Cell{Text: cmp.Or(name, reportnoun.NoPayer)}
 		if h.chargeBy == "user" && name != reportnoun.UnusedPayer {
 			payerCell = reportedPersonCell(h.Request, name)
 		}

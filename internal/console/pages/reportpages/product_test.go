@@ -68,7 +68,7 @@ func TestProductOfTwoVendors(t *testing.T) {
 	}
 	w := send("GET", "/products/cad?vendor=first", "")
 	consoletest.WantPage(t, w, 200, "cad from your first vendor", "From 1 Mar 2026 on.", "8 of 20", "peak 9 of 20",
-		"Weekly pattern in a", "&lt;ann&gt;</a>", ">person-0123456789ab</td>", "3,000", "75.0 %", "not specified")
+		"Weekly pattern in a", "&lt;ann&gt;</a>", ">person-0123456789ab</td>", "3,000", "75.0 %", "(none)")
 	consoletest.WantPage(t, w, 200, "The shortage is in a.", `href="/products/cad?pool=a&amp;vendor=first"`)
 	if !regexp.MustCompile(`button first"[^>]*>Move 6 seats to Lyon</a> <a[^>]*>Request more`).
 		MatchString(w.Body.String()) || strings.Contains(w.Body.String(), "oslo") {
