@@ -128,8 +128,10 @@ func addUndonePool(v *fsm.View, caller roles.Principal, undo *apiv1.PoolUndo, o 
 	before, after := withPresentNames(o.Before.GetPool().GetPool()), withPresentNames(o.After.GetPool().GetPool())
 	undone, conflicts := subject.Undo(pool.Pool, before, after)
 	if len(conflicts) > 0 {
-		return problems.Newf(apiv1.CodeNotUndoable, "Since change %d, pool %s has got other values for: %s.",
-			undo.Entry, pool.Name, strings.Join(conflicts, ", ")).
+		fields := strings.Join(conflicts, ", ")
+		return problems.Newf(apiv1.CodeNotUndoable,
+			"Since change %d, these settings of pool %s have changed again: %s.",
+			undo.Entry, pool.Name, fields).WithFact("fields", apiv1.Text(fields)).
 			WithNext("Undo the later change first, or change the pool's settings by hand.")
 	}
 

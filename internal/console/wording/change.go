@@ -24,6 +24,8 @@ var (
 	// objectFieldPattern captures the kind of object and the rest of a field in an entry that changes several
 	// objects, such as "pools.lab.size".
 	objectFieldPattern = lazy.Regexp(`^(pool|instance|group|quota|webhook)s\.(.+)$`)
+	// namedEntryPattern captures the list and the name in a path such as "limits.students".
+	namedEntryPattern = lazy.Regexp(`^(limits|seats|products\..+\.reservations)\.(.+)$`)
 	// secondsFieldPattern matches the fields that count seconds and have no entry in [noun.Scales].
 	secondsFieldPattern = lazy.Regexp(`^(ttl.*|.*_ttl)$`)
 )
@@ -266,6 +268,15 @@ var fieldPaths = []struct {
 
 // Label returns the label that a pool's setting has in both a form and the history.
 func Label(field string) string { return ui.Capitalise(fieldLabel(field)) }
+
+// PathLabel returns the label for the path of a pool's setting, or of a named entry in one of its lists.
+func PathLabel(path string) string {
+	if found := namedEntryPattern().FindStringSubmatch(path); found != nil {
+		return PathLabel(found[1]) + " (" + found[2] + ")"
+	}
+	label, _ := describeField(path)
+	return ui.Capitalise(label)
+}
 
 // fieldLabel returns a readable label for a field that an audit entry can contain, or "" for any other field. A pool's
 // settings have the labels of their forms.

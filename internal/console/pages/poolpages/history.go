@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/roles"
@@ -57,7 +58,7 @@ func UndoForm(req *web.Request) (*ui.Form, error) {
 	form.PreviewAndApply("The change was undone.", func(ctx context.Context) (lines []string, err error) {
 		if undo.Entry == 0 { // Apply sends what DryRun has shown
 			if undo, err = web.Value(req.Client.PoolUndo(req.Ctx, name, req.PathID())); err != nil {
-				return nil, err
+				return nil, labelConflicts(err)
 			}
 		}
 
@@ -68,4 +69,17 @@ func UndoForm(req *web.Request) (*ui.Form, error) {
 		return slices.Concat(lines, noun.DescribeLosses(result.Losses)), err
 	})
 	return form, nil
+}
+
+// labelConflicts gives the settings that prevent an undo the labels that they have in the forms.
+func labelConflicts(err error) error {
+	problem := *ui.AsAPIError(err)
+	fields := problem.Facts["fields"].String()
+	start, found := strings.CutSuffix(problem.Detail, ": "+fields+".")
+	if !found {
+		return err
+	}
+
+	problem.Detail = start + ": " + strings.Join(ui.Map(strings.Split(fields, ", "), wording.PathLabel), ", ") + "."
+	return &problem
 }

@@ -130,24 +130,38 @@ func TicketLinks(req *web.Request, ticket apiv1.Ticket) (links []ui.Link) {
 // RemoveTicketForm takes somebody's request out of the queue (rule Q13).
 func RemoveTicketForm(req *web.Request) (*ui.Form, error) {
 	ticket, err := web.Read(req, req.Client.Ticket, req.PathID())
-	if err != nil {
+	// After a double click, the ticket is gone. The cluster then recognises the form's request ID.
+	isGone := client.CodeOf(err) == apiv1.CodeTicketGone && req.HTTP.Method == http.MethodPost
+	if err != nil && !isGone {
 		return nil, err
 	}
 
-	form := ui.NewConfirmation("Remove the request of "+ticket.User+" from the queue?", "Remove the request",
-		ui.PersonPath(ticket.User))
-	if req.HasRight(roles.MayReadUse) {
-		form.Back = ui.Path("pools", ticket.Pool)
-	}
+	form := ui.NewConfirmation("Remove the request of "+cmp.Or(ticket.User, "this user")+" from the queue?",
+		"Remove the request", "")
 	reason := ""
 	form.AddText("reason", "Reason", &reason).SetHint("Optional. The reason is recorded in the audit trail.")
+	form.AddText("user", "", &ticket.User).Kind = "hidden"
+	form.AddText("pool", "", &ticket.Pool).Kind = "hidden"
+	back := func() string {
+		if req.HasRight(roles.MayReadUse) {
+			return ui.Path("pools", ticket.Pool)
+		}
+		return ui.PersonPath(ticket.User)
+	}
+	form.Back = back()
 
-	effect := fmt.Sprintf("%s on %s will stop waiting for %s, and won't queue again by itself.",
-		strings.TrimSpace("The job "+ticket.Job), ticket.Client, ticket.Product)
-	form.PreviewAndApply("The request of "+ticket.User+" was removed.", func(ctx context.Context) ([]string, error) {
-		_, err := req.Client.RevokeTicket(ctx, ticket.ID, reason)
-		return []string{effect}, err
-	})
+	if !isGone {
+		form.DryRun = func(ctx context.Context) ([]string, error) {
+			_, err := req.Client.RevokeTicket(req.WithFormID(ctx, form), req.PathID(), reason)
+			return []string{fmt.Sprintf("%s on %s will stop waiting for %s, and won't queue again by itself.",
+				strings.TrimSpace("The job "+ticket.Job), ticket.Client, ticket.Product)}, err
+		}
+	}
+	form.Apply = func(ctx context.Context) (string, error) {
+		form.Back = back() // now from the hidden fields
+		_, err := req.Client.RevokeTicket(ctx, req.PathID(), reason)
+		return "The request of " + ticket.User + " was removed.", err
+	}
 	return form, nil
 }
 
