@@ -83,9 +83,14 @@ func (b buyer) hears(want string) {
 	b.f.t.Helper()
 	x := b.details()
 	got := strings.Join(append([]string{strings.TrimPrefix(x.Summary, b.name+" ")}, x.Problems...), " ")
-	if got != want || x.CanWork == strings.HasPrefix(want, "can't") {
+	if got != want || x.CanWork != strings.HasPrefix(want, "can use") {
 		b.f.t.Errorf("can work: %t, %q\nwant %q", x.CanWork, got, want)
 	}
+}
+
+func worksOffline(host string, activated time.Time) string {
+	until := activated.AddDate(0, 0, 30).Format("2 Jan 2006, 15:04 UTC")
+	return "works on " + host + " until " + until + ", but can't renew. "
 }
 
 // M15: the details say why a buyer can't work, and stop saying so once the cause is gone.
@@ -118,7 +123,7 @@ func TestBuyerCanWork(t *testing.T) {
 	bob.ask("POST", "checkouts", `{"product":"cam","user":"admin","client":"desk"}`).want(404)
 	bob.hears(works + " The customer has not bought cam.")
 	f.do(request{method: "POST", path: "/v1/customers/bob@example.com/suspend"}).want(200)
-	bob.hears("can't work now. The customer has been suspended.")
+	bob.hears(worksOffline("desk", epoch) + "The customer has been suspended.")
 
 	f.daysPass(101)
 	end := epoch.AddDate(0, 0, 100).Format("2 Jan 2006, 15:04 UTC")
@@ -162,7 +167,8 @@ func TestReplacedKey(t *testing.T) {
 		ann.activate("old", "").want(401)
 	}
 	ann.awaitAttempt(epoch.Add(time.Second))
-	ann.hears("can't work now. The last attempt was with key 2, which no longer works. They must enter a current key.")
+	ann.hears(worksOffline("old", epoch) +
+		"The last attempt was with key 2, which no longer works. They must enter a current key.")
 	if n := f.node.usesNoted(); n > 3 {
 		t.Errorf("%d uses were noted, want at most one of each key and one attempt", n)
 	}
@@ -174,7 +180,8 @@ func TestReplacedKey(t *testing.T) {
 	ann.hears("can use cad now.")
 
 	f.revokeKey(&next)
-	ann.hears("can't work now. All their keys have been revoked or have expired, so they need a new one.")
+	ann.hears(worksOffline("old", epoch.Add(time.Minute)) +
+		"All their keys have been revoked or have expired, so they need a new one.")
 }
 
 // M15: until the upgrade is finalised, a revoked key leaves the state as licet 0.8.0 would.
@@ -233,6 +240,14 @@ func TestSearchFindsBuyers(t *testing.T) {
 			"Studio":          "ann@example.com host studio-old, bob@example.com host studio-old",
 			"nobody":          "",
 
+			"Ann Smith <ANN@example.com>": "ann@example.com",
+			"mailto:ann@example.com":      "ann@example.com",
+			"Order #pay-bob.":             "bob@example.com order pay-bob",
+			"ATTIC.local":                 "ann@example.com host attic",
+
+			"My key: " + bob.key.LicenseKey + ".": fmt.Sprint("bob@example.com key ", bob.key.ID),
+			"Key:" + bob.key.LicenseKey:           fmt.Sprint("bob@example.com key ", bob.key.ID),
+
 			strings.ToLower(ann.key.LicenseKey): fmt.Sprint("ann@example.com key ", ann.key.ID),
 			bob.key.LicenseKey:                  fmt.Sprint("bob@example.com key ", bob.key.ID),
 			bob.token:                           fmt.Sprint("bob@example.com key ", bob.key.ID),
@@ -271,6 +286,21 @@ func TestSearchForKeyKeepsToRights(t *testing.T) {
 		caller.findsCustomers("pay-ann", strings.Replace(want, "key 2", "order pay-ann", 1))
 	}
 	bob.findsCustomers(ann.key.LicenseKey, "")
+}
+
+// M15: a key that is pasted into a reason doesn't reach the audit trail.
+func TestKeyInReasonIsMasked(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	ann := f.newBuyer("ann")
+	ann.activate("old", "").want(201)
+
+	reason := url.QueryEscape("She sent " + ann.key.LicenseKey + ".")
+	f.do(request{method: "DELETE", path: fmt.Sprint("/v1/leases/", ann.details().Leases[0].ID, "?reason=", reason)})
+	trail, _ := json.Marshal(into[apiv1.AuditList](f.get("/v1/audit").want(200)))
+	if got := string(trail); strings.Contains(got, ann.key.LicenseKey) || !strings.Contains(got, "sent [key removed].") {
+		t.Errorf("the audit trail is %s", got)
+	}
 }
 
 // M7: a login is a different person at each customer.

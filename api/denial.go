@@ -127,7 +127,7 @@ func (v *visibility) convertDenial(denial *seats.Denial, hasSeat bool) apiv1.Den
 	if !v.seesDeniedUser(denial) {
 		return out
 	}
-	out.User, out.Client = denial.User, denial.Client
+	out.User, out.Client, out.Customer = denial.User, denial.Client, v.shownCustomer(denial.Customer)
 	// A monitored server's log gives only the code.
 	if len(denial.Refusal.GetFacts()) > 0 {
 		p := problems.FromRefusal(denial.Refusal)

@@ -68,7 +68,12 @@ func (s *service) findText(c *call, text string) (any, error) {
 	}
 	search.view = v
 	search.searchHistory(pools)
-	return search.results(), nil
+
+	found := search.results()
+	if name := support.NextText(text, found); name != "" {
+		return s.findText(c, name)
+	}
+	return found, nil
 }
 
 func (s *nameSearch) results() apiv1.Found {

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"slices"
 
@@ -39,9 +40,9 @@ func (s *nameSearch) matchCustomer(id, kind, text string) {
 	}
 }
 
-// searchKey finds the owner of a license key or token. It reports whether the text is one, whoever owns it.
+// searchKey finds the owner of a license key or token. It reports whether the text has one, whoever owns it.
 func (s *nameSearch) searchKey(text string) bool {
-	id, secret, isToken := connection.ParseCredential(text)
+	id, secret, isToken := connection.ParseCredential(cmp.Or(connection.FindKey(text), text))
 	if !isToken {
 		return false
 	}

@@ -12609,6 +12609,7 @@ components:
         client: {type: string, description: The host., x-go-type-skip-optional-pointer: true}
         product: {type: string}
         pool: {type: string, description: Omitted if the request found no pool., x-go-type-skip-optional-pointer: true}
+        customer: {type: string, description: "The hosted customer's id, if the caller may list customers.", x-go-type-skip-optional-pointer: true}
         code: {type: string, description: "The reason, such as `pool_full`."}
         detail: {type: string, description: The reason as a sentence., x-go-type-skip-optional-pointer: true}
         facts:

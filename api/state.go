@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/spelling"
+	"github.com/licet/licet/api/internal/support"
 	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -133,6 +134,7 @@ func (s *service) prepareCommand(c *call, body *fsmpb.Body) (*fsmpb.Command, err
 	if err := s.normaliseCommand(c, body); err != nil {
 		return nil, err
 	}
+	support.MaskKeys(body)
 	command, err := fsm.NewCommand(c.actor, c.requestID, body)
 	if err != nil {
 		return nil, err

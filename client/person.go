@@ -60,7 +60,7 @@ func (c *Client) Find(ctx context.Context, part string, options ...ReadOption) (
 		if CodeOf(err) != apiv1.CodeMethodNotAllowed { // licet 0.8.0 lacks the route, and finds no keys
 			return found, err
 		}
-		if _, _, isKey := connection.ParseCredential(part); isKey {
+		if connection.FindKey(part) != "" {
 			return nil, err
 		}
 	}

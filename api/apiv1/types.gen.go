@@ -2515,6 +2515,9 @@ type Denial struct {
 	// Code The reason, such as `pool_full`.
 	Code string `json:"code"`
 
+	// Customer The hosted customer's id, if the caller may list customers.
+	Customer string `json:"customer,omitempty"`
+
 	// Detail The reason as a sentence.
 	Detail string          `json:"detail,omitempty"`
 	Facts  map[string]Fact `json:"facts,omitempty"`

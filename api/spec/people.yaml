@@ -244,6 +244,7 @@ schemas:
       client: {type: string, description: The host.}
       product: {type: string}
       pool: {type: string, description: Omitted if the request found no pool.}
+      customer: {type: string, description: "The hosted customer's id, if the caller may list customers."}
       code: {type: string, description: "The reason, such as `pool_full`."}
       detail: {type: string, description: The reason as a sentence.}
       facts: {type: object, additionalProperties: {oneOf: [{type: integer, format: int64}, {type: string}]}, x-go-type: "map[string]Fact"}

@@ -75,7 +75,7 @@ func TestBrowserSupportDesk(t *testing.T) {
 	d.activates(bob, "workshop", "")
 	clear(examined)
 	d.signIn(c.Leader(), c.TokenFor(apiv1.TokenCreation{Name: "seller", Role: "operator"}).Token)
-	d.click("Customers").sees("bob@example.com")
+	d.sees("admin at ann@example.com").click("Customers").sees("bob@example.com")
 
 	d.freeComputers(ann)
 	d.replaceKey(ann)
@@ -83,7 +83,7 @@ func TestBrowserSupportDesk(t *testing.T) {
 
 	d.searches("pay-2").sees("order pay-2", "not ann@").click("bob@example.com")
 	d.runsCommand("--expires")
-	d.sees("31 Dec 2091").click("Suspend", "Suspend the customer").sees("bob@example.com can't work now", "suspended")
+	d.sees("31 Dec 2091").click("Suspend", "Suspend the customer").sees("works on workshop until", "suspended")
 	d.activates(bob, "workshop", apiv1.CodeCustomerSuspended)
 
 	contract := d.eval(`document.querySelector("a[href^='/contracts/']").textContent`)
@@ -95,7 +95,8 @@ func TestBrowserSupportDesk(t *testing.T) {
 func (d *supportDesk) freeComputers(key string) {
 	d.searches("ann@example.com").click("ann@example.com").
 		sees("ann@example.com can't work on new-laptop", "in use on old-laptop", "31 Dec 2090", "pay-1", "not workshop")
-	d.at(phone).click("Free the seat: cad on old-laptop", "Confirm: Free the seat").
+	d.at(phone).click("Free the seat: cad on old-laptop").sees("one of the license's moves").
+		click("Confirm: Free the seat").
 		sees("ann@example.com can use cad now", "0 of 1").at(laptop)
 	d.activates(key, "new-laptop", "")
 
@@ -111,9 +112,9 @@ func (d *supportDesk) freeComputers(key string) {
 func (d *supportDesk) replaceKey(old string) {
 	d.searches(old).sees("ann@example.com can use cad now", "You searched for key 2, which is valid")
 	d.hasNoKeyInURL(old)
-	next := d.click("Replace: key 2", "Confirm: Replace the key").value("License key")
+	next := d.click("Replace: key 2").sees("don't use https").click("Confirm: Replace the key").value("License key")
 	d.activates(old, "third-laptop", apiv1.CodeUnauthorized)
-	d.click("Back to the customer").sees("can't work now", "A program sent key 2, which had been revoked")
+	d.click("Back to the customer").sees("but can't renew", "A program sent key 2, which had been revoked")
 	d.activates(next, "third-laptop", "")
 	d.sees("can use cad now")
 
@@ -122,11 +123,13 @@ func (d *supportDesk) replaceKey(old string) {
 	d.hasNoKeyInURL(old)
 	d.click("Customers").types("Find a customer", "")
 	d.load(chromedp.Func(func(ctx context.Context, _ *chromedp.Target) error {
-		_, err := chromedp.Call(ctx, input.InsertText, input.InsertTextParams{Text: old})
+		_, err := chromedp.Call(ctx, input.InsertText, input.InsertTextParams{Text: "My key: " + old + "."})
 		return err
 	}))
 	d.sees("You searched for key 2, which no longer works")
 	d.hasNoKeyInURL(old)
+	d.open(d.Nodes[0].URL()+"/customers?find="+next).sees("which is valid", "Copy")
+	d.hasNoKeyInURL(next)
 }
 
 func (d *supportDesk) blockOneAdmin(key string) {
@@ -135,7 +138,8 @@ func (d *supportDesk) blockOneAdmin(key string) {
 	clear(examined)
 	d.open(url+"/people/admin").sees("Which customer's admin", "not workshop")
 	clear(examined)
-	d.click("bob@example.com").sees("workshop", "not laptop")
+	d.click("bob@example.com").sees("workshop", "not laptop", "not Assign a role")
+	d.click("View in the audit trail").sees("workshop", "not laptop").open(url + "/people/admin?customer=bob@example.com")
 	d.click("Block this person").sees("only to customer bob@example.com").click("Confirm: Block this person").
 		sees("An administrator has blocked admin")
 	d.activates(key, "workshop", apiv1.CodePersonBlocked)

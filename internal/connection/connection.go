@@ -381,7 +381,7 @@ func ParseCredential(text string) (id uint64, secret []byte, ok bool) {
 func MayBeSecret(text string) bool {
 	const half = keyLength / 2
 	if !strings.Contains(text, " ") && strings.Count(text, "@") == 1 {
-		return false // an e-mail address
+		return FindKey(text) != "" // an e-mail address, unless a key clings to it
 	}
 	words := strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
 	return len(strings.Join(words, "")) >= half

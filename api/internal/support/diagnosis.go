@@ -49,6 +49,7 @@ func (d *Diagnosis) Run(keys []*tokens.Token) {
 	switch d.Customer.State {
 	case contracts.Suspended:
 		d.addProblem("The customer has been suspended.")
+		d.noteOfflineWork()
 		return
 	case contracts.Removed:
 		d.addProblem("The customer has been removed.")
@@ -75,11 +76,27 @@ func (d *Diagnosis) Run(keys []*tokens.Token) {
 	}
 
 	switch {
-	case !hasKey || len(usable) == 0:
+	case len(usable) == 0:
+	case !hasKey:
+		d.noteOfflineWork()
 	case len(stuckHosts) > 0:
 		d.Summary = d.Customer.Name + " can't work on " + humanize.AbbreviateList(convert.SortedSet(stuckHosts)) + "."
 	default:
 		d.CanWork, d.Summary = true, d.Customer.Name+" can use "+humanize.AbbreviateList(usable)+" now."
+	}
+}
+
+// noteOfflineWork corrects the summary of a customer whom the cluster turns away, if they have borrowed seats.
+func (d *Diagnosis) noteOfflineWork() {
+	var hosts []string
+	for _, l := range d.Leases {
+		if l.Borrow && l.Ends.UnixMilli() > d.NowMs {
+			hosts = append(hosts, l.Client+" until "+humanize.LastDay(l.Ends))
+		}
+	}
+	if len(hosts) > 0 {
+		d.Summary = d.Customer.Name + " works on " + humanize.AbbreviateList(convert.SortedSet(hosts)) +
+			", but can't renew."
 	}
 }
 

@@ -66,7 +66,7 @@ follow();
 // A filter's text gets into the URL, so a license key or token that is pasted there goes to the search instead.
 document.querySelector("form.filter")?.addEventListener("input", event => {
   const field = /** @type {HTMLInputElement} */ (event.target), search = /** @type {HTMLInputElement} */ (byId("q"));
-  if (!search || !/^\W*((\w{6}\W*){8}|licet_\d+_\w+\W*)$/.test(field.value)) return;
+  if (!search || !/^\W*(\w{6}\W*){8}$|(\w{5,7}-){7}\w{5}|\w{48}|(\w{6} ){7}\w{6}/.test(field.value)) return;
   event.stopPropagation();
   [search.value, field.value] = [field.value, ""];
   search.form.submit();
@@ -101,6 +101,14 @@ if (!document.cookie.includes("licet-zone=")) {
   document.cookie = `licet-zone=${zone}; path=/; samesite=lax`;
   if (zone !== document.body.dataset.zone && document.body.dataset.index) refresh();
 }
+
+// A refresh replaces the buttons beside commands, so the document listens for them.
+document.documentElement.classList.toggle("copies", !!navigator.clipboard);
+document.addEventListener("click", async ({target}) => {
+  if (!(target instanceof Element && target.matches("button.copy"))) return;
+  await navigator.clipboard.writeText(target.previousElementSibling.textContent);
+  target.textContent = "Copied";
+});
 
 if (byId("copier") && navigator.clipboard) {
   byId("copier").hidden = false;

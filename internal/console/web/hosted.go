@@ -130,6 +130,15 @@ func (req *Request) connectionFile(token string) *ui.Download {
 	}
 }
 
+// KeyWarning says so if a customer's programs would refuse to send a license key to the cluster, and is otherwise "".
+func (req *Request) KeyWarning() string {
+	if connection.New(req.desktopEndpoints(), nil, nil, "").HasTLS() {
+		return ""
+	}
+	return "License keys don't work with this cluster, because its addresses don't use https. " +
+		"Send the customer the new connection file instead."
+}
+
 // desktopEndpoints returns the cluster's public address. Without one, it returns the address at which the browser
 // has reached this node, followed by the members' addresses.
 func (req *Request) desktopEndpoints() []string {

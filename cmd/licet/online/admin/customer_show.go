@@ -2,6 +2,7 @@ package admin
 
 import (
 	"cmp"
+	"errors"
 	"strings"
 	"time"
 
@@ -25,8 +26,9 @@ func customerShow(s *command.Session) error {
 func lookUpCustomer(s *command.Session, text string) (*client.Answer[apiv1.Customer], error) {
 	// A key must get into no URL and no error message, even with a typing error.
 	const hyphensInKey = 7
-	_, _, isKey := connection.ParseCredential(text)
-	isKey = isKey || connection.MayBeSecret(text) && strings.Count(text, "-") == hyphensInKey
+	key := connection.FindKey(text)
+	_, _, isIntact := connection.ParseCredential(cmp.Or(key, text))
+	isKey := isIntact || key != "" || connection.MayBeSecret(text) && strings.Count(text, "-") == hyphensInKey
 	var notFound error
 	if !isKey {
 		answer, err := command.Query1(s, (*client.Client).Customer, text).Send()
@@ -49,12 +51,24 @@ func lookUpCustomer(s *command.Session, text string) (*client.Answer[apiv1.Custo
 
 	switch len(ids) {
 	case 0:
-		return nil, cmp.Or[error](notFound, command.Failf(command.ExitNotFound,
-			"Check each character, and that you may list tokens.", "no customer has this key"))
+		return nil, noCustomerError(notFound, isIntact)
 	case 1:
 		return command.Query1(s, (*client.Client).Customer, ids[0]).Send()
 	}
 	return nil, s.Usagef("%q could mean the customers %s", text, humanize.AbbreviateList(ids))
+}
+
+// noCustomerError is for a search without a result. notFound is the cluster's answer for a name, or nil for a key.
+func noCustomerError(notFound error, isIntactKey bool) error {
+	if e, isName := errors.AsType[*client.Error](notFound); isName {
+		e.Detail += " No order or computer has exactly that name either."
+		return notFound
+	}
+	if isIntactKey {
+		return command.Failf(command.ExitNotFound, "The key has no typing error. To find all customers, "+
+			"you need the role operator or auditor.", "no customer that you may see has this key")
+	}
+	return command.Failf(command.ExitNotFound, "Check each character.", "no customer has this key")
 }
 
 // showCustomer prints what the console's page about the customer shows. Scripts get their fields first.

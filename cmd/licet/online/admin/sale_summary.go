@@ -33,7 +33,8 @@ func (s *sale) warnings(setup apiv1.CustomerSetup) []string {
 		list = append(list, "Nobody has bought "+s.product+" before. Check that your program asks for this name.")
 	}
 	return slices.Concat(list, s.keptSeatsWarning(*setup.InForce), s.keptMovesWarning(), s.lostValuesWarning(),
-		s.revivalWarning(*setup.InForce), s.carryOverWarning(*setup.InForce), s.poolWarnings(setup))
+		s.fewerMovesWarning(*setup.InForce), s.revivalWarning(*setup.InForce), s.carryOverWarning(*setup.InForce),
+		s.poolWarnings(setup))
 }
 
 // orderWarning is for a new reference that has no effect, because somebody has probably paid for it.
@@ -78,6 +79,19 @@ func (s *sale) keptMovesWarning() []string {
 	}
 	return []string{fmt.Sprintf("The added seats bring no moves, because the license has a number of its own. "+
 		"For %d a seat, use --moves %d.", movesPerSeat, usual)}
+}
+
+// fewerMovesWarning is for a --moves that was meant to add some, but is lower than the license's number.
+func (s *sale) fewerMovesWarning(after apiv1.Contract) []string {
+	if s.stored == nil || !s.IsSet("moves") {
+		return nil
+	}
+	old, now := s.stored.Products[s.product].Terms, after.Products[s.product].Terms
+	if old == nil || now == nil || old.Moves == nil || now.Moves == nil || *now.Moves >= *old.Moves {
+		return nil
+	}
+	return []string{fmt.Sprintf("This lowers the moves from %d to %d a year. To allow one more than before, "+
+		"use --moves %d.", *old.Moves, *now.Moves, uint64(*old.Moves)+1)}
 }
 
 // lostValuesWarning is for a purchase that doesn't name the edition of the trial or the license that it replaces.

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/display/noun"
@@ -24,6 +25,10 @@ func newCustomerLinkIfAllowed(req *web.Request) []ui.Link {
 
 // CustomersPage lists the customers whose licenses a vendor hosts on this cluster.
 func CustomersPage(req *web.Request) (*ui.Page, error) {
+	if key := connection.FindKey(req.Query.Get("find")); key != "" {
+		return redirectToOwner(req, key)
+	}
+
 	page := &ui.Page{
 		Title:   "Customers",
 		Lead:    "Customers who are due for renewal are listed first.",
@@ -47,6 +52,21 @@ func CustomersPage(req *web.Request) (*ui.Page, error) {
 		return list.Next, err
 	})
 	return page, nil
+}
+
+// redirectToOwner leads to the customer who has a key. It serves browsers without the console's script, which would
+// have sent the key to the search.
+func redirectToOwner(req *web.Request, key string) (*ui.Page, error) {
+	req.Query.Del("find") // so that no link has it
+	found, err := web.Read(req, req.Client.Find, key)
+	if err != nil || len(found.Customers) == 0 {
+		return &ui.Page{
+			Title: "No customer has this key", Lead: "Check that it is complete.",
+			Actions: ui.LinkTo("All customers", web.CustomersPath),
+		}, err
+	}
+	x := found.Customers[0]
+	return req.Redirect(ui.Path("customers", x.ID) + ui.QueryString("key", humanize.FormatUint(x.Key)))
 }
 
 // overviewSections are the sections of a hosting vendor's overview. Each has the customers of one of the API's filters.

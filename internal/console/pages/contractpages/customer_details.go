@@ -1,6 +1,7 @@
 package contractpages
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -38,6 +39,9 @@ func CustomerPage(req *web.Request, customer apiv1.Customer) (*ui.Page, error) {
 		page.Callout.Level = "fail"
 	} else if len(details.Problems) > 0 {
 		page.Callout.Level = "warn"
+	}
+	if customer.State == apiv1.CustomerActive && !details.CanWork {
+		page.Badges = nil // "Active" would contradict the summary
 	}
 	if customer.State == apiv1.CustomerSuspended {
 		page.AddNote("warn", nil, "Suspended since %s. %s", req.FormatTimeOr(customer.StateSince, ""),
@@ -216,7 +220,7 @@ func NewKeyForm(req *web.Request, customer apiv1.Customer) (*ui.Form, error) {
 
 	form.DryRun = func(ctx context.Context) ([]string, error) {
 		_, err := req.Client.CreateToken(req.WithFormID(ctx, form), creation)
-		return []string{"licet shows you a new key to send to the customer.", effect}, err
+		return []string{cmp.Or(req.KeyWarning(), "licet shows you a new key to send to the customer."), effect}, err
 	}
 	form.Apply = func(ctx context.Context) (string, error) {
 		key, err := web.Value(req.Client.CreateToken(ctx, creation))
@@ -225,7 +229,7 @@ func NewKeyForm(req *web.Request, customer apiv1.Customer) (*ui.Form, error) {
 		}
 		return "", req.ShowSecretOnce(form, web.Secret{
 			Title: "The new key of " + customer.Name, Label: "License key", Value: key.LicenseKey, Desktops: key.Token,
-			Lead: "Send this key to the customer. It won't be shown again.",
+			Lead: cmp.Or(req.KeyWarning(), "Send this key to the customer.") + " It won't be shown again.",
 		})
 	}
 	return form, nil

@@ -75,6 +75,20 @@ func customerQuery(customer string) string {
 	return ui.QueryString("customer", customer)
 }
 
+// auditLinksAtCustomer links to the person's entries in the customer's pools. The audit trail has no filter for a
+// customer.
+func (v *personView) auditLinksAtCustomer() (links []ui.Link) {
+	pools, _ := v.AllPools(client.OfCustomer(v.customer)) // the page is useful without these links
+	for _, pool := range pools[:min(len(pools), web.MaxNotes)] {
+		text, name := "View in the audit trail", pool.Definition.Name
+		if len(pools) > 1 {
+			text += " of " + name
+		}
+		links = append(links, v.LinkIf(roles.MayRead, text, "/audit"+ui.QueryString("user", v.Name, "pool", name))...)
+	}
+	return links
+}
+
 // noteCustomers says whose user the person is.
 func (v *personView) noteCustomers() {
 	var links ui.Cell

@@ -202,7 +202,12 @@ func AddDenialTable(req *web.Request, page *ui.Page, title string, list apiv1.De
 	for _, denial := range list.Denials {
 		const userColumn, poolColumn, reasonColumn = 0, 2, 3
 		row := noun.DenialColumns.Values(denial)
-		if denial.User != "" {
+		if denial.Customer != "" {
+			row[userColumn] = ui.Cell{Parts: []ui.Link{
+				{Text: denial.User, URL: req.PersonCellAt(denial.User, denial.Customer).URL}, {Text: " at "},
+				{Text: denial.Customer, URL: ui.Path("customers", denial.Customer)},
+			}}
+		} else if denial.User != "" {
 			row[userColumn] = req.PersonCell(denial.User)
 		}
 		if denial.Pool != "" {

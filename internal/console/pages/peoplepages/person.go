@@ -105,10 +105,13 @@ func buildPersonPage(req *web.Request, name string) (*ui.Page, error) {
 
 func (v *personView) adminLinks() []ui.Link {
 	base, query := ui.PersonPath(v.Name), customerQuery(v.customer)
-	return slices.Concat(
-		v.LinkIf(roles.MayRead, "View in the audit trail", "/audit"+ui.QueryString("user", v.Name)),
-		v.LinkIf(roles.MayReadPeople, "Download personal data", base+"/stored"+query),
-		v.LinkIf(roles.MayAdminister, "Assign a role", "/new/role"+ui.QueryString("person", v.Name)),
+	audit := v.LinkIf(roles.MayRead, "View in the audit trail", "/audit"+ui.QueryString("user", v.Name))
+	role := v.LinkIf(roles.MayAdminister, "Assign a role", "/new/role"+ui.QueryString("person", v.Name))
+	if v.customer != "" {
+		audit, role = v.auditLinksAtCustomer(), nil // the form's roles are for colleagues, and cover all customers
+	}
+	return slices.Concat(audit,
+		v.LinkIf(roles.MayReadPeople, "Download personal data", base+"/stored"+query), role,
 		v.LinkIf(roles.MayForget, "Erase personal data", base+"/forget"+query))
 }
 

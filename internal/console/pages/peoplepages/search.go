@@ -103,9 +103,13 @@ func explainResults(req *web.Request, page *ui.Page, term string, found apiv1.Fo
 	case found.More && len(page.Sections) > 0:
 		page.Sections[0].Lead = "These are the best matches. Type more of the name to find others."
 	case len(page.Sections) > 0:
-	case connection.MayBeSecret(term):
+	case connection.FindKey(term) != "" && !req.HasRight(roles.MayReadTokens):
+		page.AddTable("No results", "Your role can't search for license keys. Ask an operator or an auditor.")
+	case connection.MayBeSecret(term) && req.HasRight(roles.MayReadTokens):
 		page.AddTable("No results", "The search covers only what your role has access to. "+
 			"If this is a license key, check that it is complete and that each character is right.")
+	case connection.MayBeSecret(term):
+		page.AddTable("No results", "The search covers only what your role has access to.")
 	default:
 		table := page.AddTable("No results", "The search covers only what your role has access to. "+
 			"A person without a seat or a named-user license can be found for a month after their last request.")

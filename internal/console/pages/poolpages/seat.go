@@ -285,13 +285,27 @@ func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
 			form.Lead = ui.AsAPIError(err).Next // the vendor's command, which an error message would leave out
 			err = ui.Errorf(http.StatusConflict, "%s", ui.FormatTimestamps(ui.AsAPIError(err).Detail, req.FormatTime))
 		}
-		return describeRevocation(req, lease, ended), err
+		return append(describeRevocation(req, lease, ended), describeMove(req, lease)...), err
 	}
 	form.Apply = func(ctx context.Context) (string, error) {
 		ended, err := web.Value(req.Client.Revoke(ctx, lease.ID, reason))
 		return "The seat of " + lease.User + " " + cmp.Or(req.DescribeDelayedRelease(ended), "was revoked") + ".", err
 	}
 	return form, nil
+}
+
+// describeMove says so if freeing the seat of the customer in the query takes one of their license's moves.
+func describeMove(req *web.Request, lease apiv1.Lease) []string {
+	id := req.Query.Get("customer")
+	if id == "" || !lease.Borrow {
+		return nil
+	}
+	customer, err := web.Read(req, req.Client.Customer, id)
+	countsMoves := func(x noun.License) bool { return x.Name == lease.Product && x.CountsMoves() }
+	if err != nil || customer.Details == nil || !slices.ContainsFunc(noun.LicensesOf(customer.Details), countsMoves) {
+		return nil
+	}
+	return []string{"Freeing an activated computer's seat takes one of the license's moves."}
 }
 
 // describeRevocation says what revoking a lease means for its user, and until when the seat stays taken.
