@@ -13685,12 +13685,12 @@ components:
         missed_per_thousand: {type: integer, format: uint64, minimum: 0, maximum: 500, description: "The target for recommendations: how many of a thousand users on a day may go unserved, which means that they get no seat within ten minutes. Defaults to 10.", x-omitempty: true}
         job_wait_minutes: {type: integer, format: uint64, minimum: 0, maximum: 10080, description: "The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.", x-omitempty: true}
         currency: {type: string, description: The currency of the prices. Defaults to EUR., minLength: 1, maxLength: 8}
-        departments: {type: string, description: "The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names begin with `dept-`. By default, every group counts as a department.", maxLength: 4000}
         usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of hourly usage records to keep. There is one record for each pool, product and hour in which usage changed. Defaults to 250,000."}
         request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: "How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600 (rule E1)."}
         request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000 (rule E1)."}
         request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: "The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB (rule E1)."}
         login_domain: {type: string, description: "Your company's e-mail domain. With `acme.example`, the login `ann` means `ann@acme.example` and no other address. A pool can override it, and hosted customers have their own. By default there is none (rule W1).", maxLength: 253}
+        departments: {type: string, description: "The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names begin with `dept-`. By default, every group counts as a department.", maxLength: 4000}
       example: {request_ttl_seconds: 7200}
     Exposure:
       type: object

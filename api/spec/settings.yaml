@@ -265,10 +265,10 @@ schemas:
       missed_per_thousand: {like: Settings, x-omitempty: true, pointer: true}
       job_wait_minutes: {like: Settings, x-omitempty: true, pointer: true}
       currency: {like: Settings, minLength: 1, maxLength: 8, pointer: true}
-      departments: {like: Settings, maxLength: 4000, pointer: true}
       usage_limit: {like: Settings, pointer: true}
       request_ttl_seconds: {like: Settings, pointer: true}
       request_limit: {like: Settings, pointer: true}
       request_bytes: {like: Settings, pointer: true}
       login_domain: {like: Settings, maxLength: 253, pointer: true}
+      departments: {like: Settings, maxLength: 4000, pointer: true}
     example: {request_ttl_seconds: 7200}

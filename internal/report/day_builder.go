@@ -91,7 +91,11 @@ func (b *dayBuilder) addEvent(event *events.Event) {
 		b.advance(b.ledger.Now)
 		b.renamePerson(event.Renamed, event.At)
 	default:
+		b.addPoolEvent(event)
 	}
+}
+
+func (b *dayBuilder) addPoolEvent(event *events.Event) {
 	otherPool := b.question.Pool != "" && b.question.Pool != event.Pool
 	if event.Pool == "" || otherPool || !b.source.customerPools.Contains([]byte(event.Pool)) {
 		return

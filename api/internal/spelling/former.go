@@ -109,7 +109,7 @@ func describeFormerName(x fsm.FormerName, object apiv1.ObjectName, index int) ap
 		return out
 	case !isErased:
 		out.NewName = x.NewName
-		out.Warning = fmt.Sprintf("In %s, %s was renamed to %s, so licet reads the name as `%s`. Write that instead.",
+		out.Warning = fmt.Sprintf("In %s, %s was renamed to %s, so licet reads the name as %#q. Write that instead.",
 			where, x.Name, x.NewName, cmp.Or(x.Entries, x.NewName))
 	case object.Kind == fsm.ObjectToken:
 		out.Warning = fmt.Sprintf("licet doesn't create %s, because %s was erased. Remove the token.", where, x.Name)

@@ -215,12 +215,12 @@ var SettingsChangeFields = Fields{
 	{Name: "missed_per_thousand", Kind: KindNumber, Min: 0, Max: 500, Flag: "recommend enough seats that at most this many of a thousand users on a day go unserved", Label: "Target: unserved users per thousand", Hint: "A user is unserved if they get no seat within ten minutes. With 0, licet recommends enough seats for everybody."},
 	{Name: "job_wait_minutes", Kind: KindNumber, Min: 0, Max: 10080, Flag: "recommend enough seats that jobs wait at most this long on average", Label: "Target: how long jobs may wait on average"},
 	{Name: "currency", Kind: KindNote, Min: 1, Max: 8, Flag: "the currency of the prices, such as EUR", Label: "Currency of the prices"},
-	{Name: "departments", Kind: KindNote, Min: 0, Max: 4000, Flag: "the groups that reports charge as departments, such as \"Design, Testing, dept-*\"; empty for all groups", Label: "Groups that are departments", Hint: "Separate the names with commas, as in Design, Testing, dept-*. If this is empty, every group is charged."},
 	{Name: "usage_limit", Kind: KindNumber, Min: 1000, Max: 10000000, Flag: "maximum number of hourly usage records that the cluster keeps", Label: "Maximum usage records"},
 	{Name: "request_ttl_seconds", Kind: KindNumber, Min: 60, Max: 604800, Flag: "how long the cluster remembers the outcome of a request, for safe retries", Label: "Requests are remembered for"},
 	{Name: "request_limit", Kind: KindNumber, Min: 1000, Max: 10000000, Flag: "maximum number of request outcomes that the cluster remembers", Label: "Maximum remembered requests"},
 	{Name: "request_bytes", Kind: KindNumber, Min: 1048576, Max: 17179869184, Flag: "maximum total size of the request outcomes that the cluster remembers", Label: "Memory for remembered requests"},
 	{Name: "login_domain", Kind: KindNote, Min: 0, Max: 253, Flag: "your company's e-mail domain, so that the login ann means ann@DOMAIN and nobody else; empty for none", Label: "Login domain"},
+	{Name: "departments", Kind: KindNote, Min: 0, Max: 4000, Flag: "the groups that reports charge as departments, such as \"Design, Testing, dept-*\"; empty for all groups", Label: "Groups that are departments", Hint: "Separate the names with commas, as in Design, Testing, dept-*. If this is empty, every group is charged."},
 }
 
 // FieldWords has what the audit trail calls a field, by the field's name.

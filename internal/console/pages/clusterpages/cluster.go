@@ -162,14 +162,19 @@ func SettingsForm(req *web.Request) (*ui.Form, error) {
 	settings := &resp.Value // the form writes the user's input here
 	form := ui.NewForm("Edit the settings", "Save", "/cluster")
 	form.Revision = resp.Revision
-	for _, spec := range noun.SettingsChangeFields {
-		if spec.Name == "usage_limit" {
-			form.BeginCollapsedGroup("Memory limits")
-		}
-		if input := req.AddInput(form, &spec, settings); input != nil {
-			input.Required = spec.Min > 0 // an empty field would mean 0
+	addInputs := func(memoryLimits bool) {
+		for _, spec := range noun.SettingsChangeFields {
+			if memoryLimits != (spec.Name == "usage_limit" || strings.HasPrefix(spec.Name, "request_")) {
+				continue
+			}
+			if input := req.AddInput(form, &spec, settings); input != nil {
+				input.Required = spec.Min > 0 // an empty field would mean 0
+			}
 		}
 	}
+	addInputs(false)
+	form.BeginCollapsedGroup("Memory limits")
+	addInputs(true)
 
 	form.Apply = func(ctx context.Context) (_ string, err error) {
 		// Send only the changed settings. Sending one that older nodes lack would make an upgrade irreversible.
