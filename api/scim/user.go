@@ -148,10 +148,10 @@ func duplicateIDError(existing *accounts.Account) error {
 }
 
 // deletePreviousNameHolder deletes the blocked account of a previous holder of the requested name, so that the new
-// person inherits nothing (rule A3). It fails if the previous holder is active or waits for a license. target is the
-// account that the request changes, or nil.
+// person inherits nothing (rule A3). The holder may have had the name's other spelling (rule W1). It fails if they are
+// active or wait for a license. target is the account that the request changes, or nil.
 func (d *directory) deletePreviousNameHolder(requested *userChange, target *accounts.Account) error {
-	earlier := d.findByName(requested.name)
+	earlier := d.view.AccountOfPerson(d.serial, d.Cluster.StoredName(d.view, d.serial, requested.name))
 	if earlier == nil || earlier == target || !earlier.HasOtherExternalID(requested.externalID()) {
 		return nil
 	}

@@ -249,7 +249,7 @@ func (s *State) CreateAccount(cmd *fsmpb.CreateAccount) (fsmpb.Result, *fsmpb.Re
 	if refusal := checkArea(i, cmd.Area); refusal != nil {
 		return nil, refusal
 	}
-	if a := s.accountOfPerson(cmd.Serial, cmd.Name); a != nil {
+	if a := s.AccountOfPerson(cmd.Serial, cmd.Name); a != nil {
 		return s.handleDuplicateCreate(i, a, cmd)
 	}
 	if refusal := s.checkAccountQuota(i, nil, &fsmpb.ListedAccount{Name: cmd.Name}); refusal != nil {

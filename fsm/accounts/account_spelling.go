@@ -37,8 +37,8 @@ func (t *Tables) OtherSpelling(serial uint64, name string) *Account {
 	return nil
 }
 
-// accountOfPerson returns the account that keeps a name from getting a license of its own, or nil (rule A1).
-func (t *Tables) accountOfPerson(serial uint64, name string) *Account {
+// AccountOfPerson returns the account that keeps a name from getting a license of its own, or nil (rule A1).
+func (t *Tables) AccountOfPerson(serial uint64, name string) *Account {
 	a := t.accountNamed(serial, name)
 	if a == nil && t.HasRule(rules.PeopleTakeOneLicense) {
 		return t.OtherSpelling(serial, name)
@@ -75,7 +75,7 @@ func (r *syncRun) collectRespelled() {
 	}
 
 	for index, entry := range r.list {
-		a := r.accountOfPerson(r.instance.Serial, entry.Name)
+		a := r.AccountOfPerson(r.instance.Serial, entry.Name)
 		if a != nil && a != r.accountAt(index) && !hasEntry[a] && !hasAccount[index] {
 			r.renamed = append(r.renamed, listedAccount{a, index})
 		}

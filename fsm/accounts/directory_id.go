@@ -118,7 +118,7 @@ func (t *Tables) duplicateFinder(i *Instance, entries int) func(*fsmpb.ListedAcc
 // account with the entry's name or permanent id. The exception is a blocked account of a different person who had the
 // name before.
 func (t *Tables) hasConflictingAccount(i *Instance, entry *fsmpb.ListedAccount) bool {
-	if a := t.accountOfPerson(i.Serial, entry.Name); a != nil && (a.Active() || !t.belongsToPredecessor(a, entry)) {
+	if a := t.AccountOfPerson(i.Serial, entry.Name); a != nil && (a.Active() || !t.belongsToPredecessor(a, entry)) {
 		return true
 	}
 	return t.HasRule(rules.IdsTellPeopleApart) && len(t.accountsWithExternalID(i.Serial, entry.ExternalId)) > 0
@@ -275,7 +275,7 @@ func (s *State) RenameAccount(cmd *fsmpb.RenameAccount) (fsmpb.Result, *fsmpb.Re
 	next := store.Edit(account)
 	s.setName(next, account.Name, cmd.NewName)
 	// Keys ignore case, so the lookup finds the account itself if only the case of its name changes.
-	namesake := s.accountOfPerson(cmd.Serial, cmd.NewName)
+	namesake := s.AccountOfPerson(cmd.Serial, cmd.NewName)
 	if namesake != nil && namesake != account {
 		if !cmd.Merge {
 			return nil, refusals.New(refusals.AccountExists, "serial", cmd.Serial, "account", namesake.Name)

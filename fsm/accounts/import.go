@@ -36,7 +36,7 @@ func (s *State) ImportAccounts(cmd *fsmpb.ImportAccounts) (fsmpb.Result, *fsmpb.
 			"serial", i.Serial, "rows", uint64(len(list)), "rejected", summary.RejectedTotal)
 	}
 	for _, entry := range list {
-		if earlier := s.accountOfPerson(i.Serial, entry.Name); earlier != nil {
+		if earlier := s.AccountOfPerson(i.Serial, entry.Name); earlier != nil {
 			// rejectRows accepts a taken name only if it belongs to another person's blocked account (rule A3).
 			s.dropAndUncountAccount(i, earlier)
 		}

@@ -68,7 +68,7 @@ func (s *State) RenameAccounts(i *Instance, newNames map[*Account]string) {
 	for hasShrunk := true; hasShrunk; {
 		leaving, taken := lists.Set(renamed), map[string]bool{}
 		renamed = slices.DeleteFunc(renamed, func(a *Account) bool {
-			owner := s.accountOfPerson(i.Serial, newNames[a])
+			owner := s.AccountOfPerson(i.Serial, newNames[a])
 			isInUse := taken[newNames[a]] || owner != nil && !leaving[owner]
 			taken[newNames[a]] = true
 			return isInUse

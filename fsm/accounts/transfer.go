@@ -128,7 +128,7 @@ func (s *State) receiveAccounts(i *Instance, moving []*Account, area string) (fs
 func (t *Tables) checkUnique(a *Account) *fsmpb.Refusal {
 	byID, _ := t.AccountByID(a.Serial, a.DirectoryID())
 	byExternalID := cmp.Or(t.accountsWithExternalID(a.Serial, a.Profile.GetExternalId())...)
-	if other := cmp.Or(t.accountOfPerson(a.Serial, a.Name), byID, byExternalID); other != nil {
+	if other := cmp.Or(t.AccountOfPerson(a.Serial, a.Name), byID, byExternalID); other != nil {
 		return refusals.New(refusals.AccountExists, "serial", a.Serial, "account", other.Name)
 	}
 	return nil
