@@ -428,7 +428,11 @@ func badValues(s *openapi3.Schema) []string {
 		for _, value := range badValues(s.AdditionalProperties.Schema.Value) {
 			bad = append(bad, `{"primary":`+value+`}`)
 		}
-		for _, name := range []string{"", "a b", "../x", "\x00", "é", "-a", strings.Repeat("a", 65)} {
+		keys := []string{"", "\x00", strings.Repeat("a", 255)}
+		if !strings.Contains(s.Description, "people") { // their names are free text
+			keys = append(keys, "a b", "../x", "é", "-a", strings.Repeat("a", 65))
+		}
+		for _, name := range keys {
 			text, _ := json.Marshal(map[string]int{name: 1})
 			bad = append(bad, string(text))
 		}

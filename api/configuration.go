@@ -305,6 +305,9 @@ func (r *changeReader) readReusedNames(f *request.Form) {
 
 	r.reusedNames = map[string]uint64{}
 	for _, name := range slices.Sorted(maps.Keys(f.Fields)) {
+		if err := request.CheckPerson("reused_names", name); err != nil {
+			f.Rejectf(name, "%.200s", err.Error())
+		}
 		r.reusedNames[names.Key(name)] = f.Number(name, 1, request.MaxID)
 	}
 }

@@ -124,7 +124,7 @@ func TestPoolsOwnDomainNamesWhatItChanges(t *testing.T) {
 	wantNames(t, root.admitted("design", "kay", "kay@branch.example"), "kay@branch.example")
 
 	own := root.makes(`"role":"client","pools":["design"],"user":"sam"`)
-	root.renames("sam", "sue").warns(t, "nothing to rename")
+	root.renames("sam", "sue").warns(t, "nothing to rename", "reads sam@acme.example as sue@")
 	root.person("block", "sam@acme.example").want(200)
 	own.seat("design", "sam").want(201)
 }

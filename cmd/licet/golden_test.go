@@ -477,7 +477,10 @@ func TestGroupImport(t *testing.T) {
 	}
 	f := commandtest.NewFake(t, 200, groupAnswer)
 	got := run(t, commandtest.EnvironFor(f.Server), "group", "import", file)
-	want := []string{"GET /v1/groups/lab", "GET /v1/groups/staff", "PUT /v1/groups/lab", "PUT /v1/groups/staff"}
+	want := []string{
+		"GET /v1/groups/lab", "GET /v1/groups/staff", "PUT /v1/groups/lab?dry_run=true",
+		"PUT /v1/groups/staff?dry_run=true", "PUT /v1/groups/lab", "PUT /v1/groups/staff",
+	}
 	if got.Code != command.ExitOK || !slices.Equal(f.Requests, want) {
 		t.Errorf("%+v, asked %v", got, f.Requests)
 	}

@@ -1,6 +1,7 @@
 package replay_test
 
 import (
+	"reflect"
 	"testing"
 	"time"
 
@@ -44,7 +45,7 @@ func TestReplaysAgree(t *testing.T) {
 			rt.Fatalf("missed %v, refused %d; replayed %+v, %v", missed, refused, x, err)
 		}
 		plain, state, isPlain, err := d.WithBothAllocators(rapid.Int64Range(-3, 4).Draw(rt, "more"), c.Now)
-		if err != nil || isPlain == limited || isPlain && plain != state {
+		if err != nil || isPlain == limited || isPlain && !reflect.DeepEqual(plain, state) {
 			rt.Fatalf("%v, plain %v:\n%+v\n%+v", err, isPlain, plain, state)
 		}
 	})

@@ -47,5 +47,5 @@ func TestNotesFollowTheReport(t *testing.T) {
 		},
 	})
 	consoletest.WantOrder(t, send("GET", "/reports/usage", ""),
-		"</table>", "licet saw no log (<code>licet observe --log</code>). A pool was stale.")
+		"</table>", "licet saw no log (<code>licet observe --log</code>", "). A pool was stale.")
 }

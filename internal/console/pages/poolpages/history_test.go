@@ -37,7 +37,7 @@ func TestRemovingRequestTwiceReturnsToQueue(t *testing.T) {
 		}
 		consoletest.Respond(200, `{"id":4,"pool":"lab","user":"farm"}`)(w, r)
 	}
-	send := consoletest.SignIn(t, map[string]http.HandlerFunc{"/v1/tickets/4": ticket, "ROUTE": ticket})
+	send := consoletest.SignIn(t, map[string]http.HandlerFunc{"/v1/tickets/4": ticket})
 	const path = "/tickets/4/remove"
 	first, other := consoletest.FilledIn(send("GET", path, "")), consoletest.FilledIn(send("GET", path, ""))
 
