@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/connection"
 )
 
 // buyer has one seat of cad for a computer, with one move, for 100 days.
@@ -122,6 +123,10 @@ func TestBuyerCanWork(t *testing.T) {
 	bob.activate("desk", "").want(201)
 	bob.ask("POST", "checkouts", `{"product":"cam","user":"admin","client":"desk"}`).want(404)
 	bob.hears(works + " The customer has not bought cam.")
+	cy := f.newBuyer("cy")
+	cy.activate("home", "").want(201)
+	f.do(request{method: "POST", path: "/v1/people/block?customer=cy@example.com", body: `{"name":"admin"}`}).want(200)
+	cy.hears(worksOffline("home", epoch) + "An administrator has blocked admin.")
 	f.do(request{method: "POST", path: "/v1/customers/bob@example.com/suspend"}).want(200)
 	bob.hears(worksOffline("desk", epoch) + "The customer has been suspended.")
 
@@ -219,6 +224,7 @@ func (x visitor) findsCustomers(text, want string) {
 // M15: the search finds what buyers send, whether it reads all names or its index.
 func TestSearchFindsBuyers(t *testing.T) {
 	t.Parallel()
+	mail := strings.Repeat("Hello,\nit doesn't start.\n", 20)
 	for _, others := range []int{0, 1000} {
 		f := newFixture(t)
 		for i := range others {
@@ -233,6 +239,7 @@ func TestSearchFindsBuyers(t *testing.T) {
 		ann.activate("attic", "").want(409)
 		bob.activate("studio-old", "").want(201)
 		f.revokeKey(&bob.key)
+		file := connection.File{Endpoints: []string{"https://example.com"}, Token: bob.token}
 		for text, want := range map[string]string{
 			"ANN@example.com": "ann@example.com",
 			"pay-bob":         "bob@example.com order pay-bob",
@@ -246,6 +253,9 @@ func TestSearchFindsBuyers(t *testing.T) {
 			"ATTIC.local":                 "ann@example.com host attic",
 
 			"My key: " + bob.key.LicenseKey + ".": fmt.Sprint("bob@example.com key ", bob.key.ID),
+			mail + bob.key.LicenseKey:             fmt.Sprint("bob@example.com key ", bob.key.ID),
+			mail + "ann@example.com":              "ann@example.com",
+			file.ConnectionString():               fmt.Sprint("bob@example.com key ", bob.key.ID),
 			"Key:" + bob.key.LicenseKey:           fmt.Sprint("bob@example.com key ", bob.key.ID),
 
 			strings.ToLower(ann.key.LicenseKey): fmt.Sprint("ann@example.com key ", ann.key.ID),

@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/support"
 	"github.com/licet/licet/fsm"
@@ -19,6 +20,7 @@ import (
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/audit/auditindex"
 	"github.com/licet/licet/internal/audit/fold"
+	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -37,9 +39,19 @@ func (s *service) find(c *call) (any, error) {
 }
 
 func (s *service) findPrivately(c *call) (any, error) {
-	text := c.form.Text("q", request.CheckPerson)
+	text := c.form.TextUpTo("q", support.MaxMailBytes)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
+	}
+	if _, _, hasKey := connection.FindCredential(text); hasKey || request.CheckPerson("q", text) == nil {
+		return s.findText(c, text)
+	}
+
+	text = support.NameIn(text) // no name looks like the text, but a whole e-mail does
+	if request.CheckPerson("q", text) != nil {
+		return nil, problems.Newf(apiv1.CodeBadRequest,
+			"The text is not a name, and has no key, e-mail address or order in it.").
+			WithNext("Search for one name of at most 254 bytes.")
 	}
 	return s.findText(c, text)
 }
@@ -49,11 +61,12 @@ func (s *service) findText(c *call, text string) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	search := &nameSearch{visibility: s.visibilityOf(c, v), pattern: names.PatternOf(text)}
+	search := &nameSearch{visibility: s.visibilityOf(c, v)}
 	if search.searchKey(text) {
 		return search.results(), nil
 	}
 
+	search.pattern = names.PatternOf(text)
 	pools := []string{}
 	for _, search.view = range search.viewsToSearch(text) {
 		pools = append(search.view.VisiblePoolNames(), pools...) // nil for the view of all pools, which comes alone
@@ -70,7 +83,7 @@ func (s *service) findText(c *call, text string) (any, error) {
 	search.searchHistory(pools)
 
 	found := search.results()
-	if name := support.NextText(text, found); name != "" {
+	if name := support.NameIn(text); name != "" && name != text && support.IsEmpty(found) {
 		return s.findText(c, name)
 	}
 	return found, nil

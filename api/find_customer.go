@@ -1,7 +1,6 @@
 package api
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"slices"
 
@@ -42,7 +41,7 @@ func (s *nameSearch) matchCustomer(id, kind, text string) {
 
 // searchKey finds the owner of a license key or token. It reports whether the text has one, whoever owns it.
 func (s *nameSearch) searchKey(text string) bool {
-	id, secret, isToken := connection.ParseCredential(cmp.Or(connection.FindKey(text), text))
+	id, secret, isToken := connection.FindCredential(text)
 	if !isToken {
 		return false
 	}

@@ -130,8 +130,7 @@ func TestUndoKeepsLaterChanges(t *testing.T) {
 	second := p.put(fields(6, `"bob"`, reserve(1)))
 	third := p.put(fields(7, `"bob"`, reserve(2)))
 	wantText(t, p.undoOf(second).refused(apiv1.CodeNotUndoable).Detail,
-		fmt.Sprintf("Since change %d, these settings of pool one have changed again: %s.",
-			second, "size, products.cad.reservations.r"))
+		"A later change of pool one has set these settings again: size, products.cad.reservations.r.")
 	p.undo(third)
 	p.undo(second)
 	wantText(t, fmt.Sprint(p.now().Definition.Size, p.now().Definition.Products["cad"].Reservations), "5 []")

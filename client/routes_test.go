@@ -151,7 +151,7 @@ func TestEveryRoute(t *testing.T) {
 		second(c.BlockPerson(ctx, "ann")), second(c.UnblockPerson(ctx, "ann")), second(c.Blocks(ctx, "0", read...)),
 		second(c.Person(ctx, "ann", io.Discard, read...)), second(c.ForgetPerson(ctx, "ann")),
 		second(c.Denials(ctx, client.DenialQuery{Pool: "design", Unserved: true, Limit: 5}, read...)),
-		second(c.Find(ctx, "ann", read...)),
+		second(c.Find(ctx, "ann", read...)), second(c.Find(ctx, strings.Repeat("SECRET-", 8), read...)),
 		second(c.PersonSummary(ctx, client.PersonQuery{Name: "ann", Product: "cad", Before: 7}, read...)),
 		second(c.Report(ctx, client.ReportQuestion{
 			Kind: "what-if", Pool: "design", From: time.Now(), Within: time.Minute, Seats: []int64{-1, 2}, Names: true,

@@ -5601,7 +5601,7 @@ type ScimUserRequest = map[string]any
 
 // SearchText Example: {"q":"ann"}
 type SearchText struct {
-	// Q A license key, a customer's token, or words to search for.
+	// Q A license key, a customer's token, words to search for, or an e-mail that has a key, an address or an order in it.
 	Q string `json:"q"`
 }
 

@@ -259,7 +259,7 @@ schemas:
   SearchText:
     required: [q]
     properties:
-      q: {type: string, minLength: 1, maxLength: 254, description: "A license key, a customer's token, or words to search for."}
+      q: {type: string, minLength: 1, maxLength: 8000, description: "A license key, a customer's token, words to search for, or an e-mail that has a key, an address or an order in it."}
     example: {q: ann}
 
   FoundCustomer:

@@ -34,8 +34,7 @@ func TestBrowserMonthlyCharges(t *testing.T) {
 	const field = "Groups that are departments"
 	b.click("Choose the departments").fill(field, "design; testing").click("Save").sees("semicolon").
 		fill(field, "Design, test*").click("Save").sees("The settings were saved")
-	b.click("Reports", "Monthly charges").
-		sees("All products together cost", "design", "testing", "(none)", "Rate per hour", "not sales", "not Every group")
+	b.sees("All products together cost", "design", "testing", "(none)", "Rate per hour", "not sales", "not Every group")
 
 	const download = "Download as a spreadsheet"
 	total := b.eval(`document.body.innerText.match(/together cost ([\d,.]+) EUR/)[1]`)

@@ -113,7 +113,7 @@ func firstLook(t *testing.T, w *week) {
 	}
 	w.Takes(apiv1.Checkout{Pool: "plotter-paris", Product: "plotter", User: "guest@acme.example", Client: "kiosk"}, "")
 	b.at(phone).click("plotter-paris", "Revoke: guest@acme.example on kiosk", "Confirm: Revoke the seat").
-		sees("The seat of guest@acme.example was revoked")
+		sees("The seat of guest@acme.example on", "was revoked")
 }
 
 // endedSessions has an administrator sign out in one window, with a form open in another.

@@ -1,6 +1,7 @@
 package connection
 
 import (
+	"cmp"
 	"regexp"
 	"strings"
 	"sync"
@@ -8,9 +9,11 @@ import (
 )
 
 var (
-	// keyShape matches a token, or a license key with its hyphens, even with a typing error.
+	// keyShape matches a token, a connection string, or a license key with its hyphens. The key may have a typing
+	// error, or lack so few groups that one could guess them.
 	keyShape = sync.OnceValue(func() *regexp.Regexp {
-		return regexp.MustCompile(tokenPrefix + `\d+_[0-9a-f]{64,}|(?:[[:alnum:]]{5,7}\p{Pd}){7}[[:alnum:]]{5,7}`)
+		return regexp.MustCompile(tokenPrefix + `\d+_[0-9a-f]{64,}|` + regexp.QuoteMeta(linePrefix) + `[\w.-]*\w|` +
+			`(?:[[:alnum:]]{5,7}\p{Pd}){7}[[:alnum:]]{5,7}|(?:[[:alnum:]]{6}\p{Pd}){5,}[[:alnum:]]{1,6}`)
 	})
 	// looseKey matches as many letters and digits as a license key has, however they are grouped.
 	looseKey = sync.OnceValue(func() *regexp.Regexp {
@@ -18,7 +21,7 @@ var (
 	})
 )
 
-// FindKey returns the first license key or token in a text, such as a sentence from an e-mail, or else "". It prefers
+// FindKey returns the first license key, token or connection string in a text, such as a sentence from an e-mail, or else "". It prefers
 // a correct license key to one with a typing error.
 func FindKey(text string) string {
 	isInWord := false
@@ -35,6 +38,15 @@ func FindKey(text string) string {
 		}
 	}
 	return keyShape().FindString(text)
+}
+
+// FindCredential is ParseCredential for the first license key, token or connection string in a text.
+func FindCredential(text string) (id uint64, secret []byte, ok bool) {
+	key := cmp.Or(FindKey(text), text)
+	if file, err := parseLine(key); err == nil {
+		key = file.Token
+	}
+	return ParseCredential(key)
 }
 
 // MaskKeys returns a text without its license keys and tokens.

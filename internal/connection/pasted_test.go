@@ -12,7 +12,8 @@ func TestKeysInText(t *testing.T) {
 	token := connection.TokenText(7, connection.KeySecret(bytes.Repeat([]byte{0xa7}, connection.TokenSecretBytes)))
 	key := connection.LicenseKey(token)
 	for _, secret := range []string{
-		key, token, key[:len(key)-1], strings.ToLower(strings.ReplaceAll(key, "-", " ")), strings.ReplaceAll(key, "-", ""),
+		key, token, key[:len(key)-1], key[:len(key)-7], connection.File{Token: token}.ConnectionString(),
+		strings.ToLower(strings.ReplaceAll(key, "-", " ")), strings.ReplaceAll(key, "-", ""),
 	} {
 		for _, frame := range []string{"*", "My key: *.", "Key:*", "ann@example.com:*", "first * and then (*)"} {
 			text := strings.ReplaceAll(frame, "*", secret)

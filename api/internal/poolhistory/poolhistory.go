@@ -130,8 +130,8 @@ func addUndonePool(v *fsm.View, caller roles.Principal, undo *apiv1.PoolUndo, o 
 	if len(conflicts) > 0 {
 		fields := strings.Join(conflicts, ", ")
 		return problems.Newf(apiv1.CodeNotUndoable,
-			"Since change %d, these settings of pool %s have changed again: %s.",
-			undo.Entry, pool.Name, fields).WithFact("fields", apiv1.Text(fields)).
+			"A later change of pool %s has set these settings again: %s.",
+			pool.Name, fields).WithFact("fields", apiv1.Text(fields)).
 			WithNext("Undo the later change first, or change the pool's settings by hand.")
 	}
 

@@ -49,7 +49,7 @@ func (d *Diagnosis) Run(keys []*tokens.Token) {
 	switch d.Customer.State {
 	case contracts.Suspended:
 		d.addProblem("The customer has been suspended.")
-		d.noteOfflineWork()
+		d.noteOfflineWork(nil)
 		return
 	case contracts.Removed:
 		d.addProblem("The customer has been removed.")
@@ -78,19 +78,21 @@ func (d *Diagnosis) Run(keys []*tokens.Token) {
 	switch {
 	case len(usable) == 0:
 	case !hasKey:
-		d.noteOfflineWork()
+		d.noteOfflineWork(nil)
 	case len(stuckHosts) > 0:
 		d.Summary = d.Customer.Name + " can't work on " + humanize.AbbreviateList(convert.SortedSet(stuckHosts)) + "."
+		d.noteOfflineWork(stuckHosts)
 	default:
 		d.CanWork, d.Summary = true, d.Customer.Name+" can use "+humanize.AbbreviateList(usable)+" now."
 	}
 }
 
-// noteOfflineWork corrects the summary of a customer whom the cluster turns away, if they have borrowed seats.
-func (d *Diagnosis) noteOfflineWork() {
+// noteOfflineWork corrects the summary of a customer whom the cluster turns away, if they have borrowed seats on
+// one of the given hosts. nil stands for all hosts.
+func (d *Diagnosis) noteOfflineWork(among []string) {
 	var hosts []string
 	for _, l := range d.Leases {
-		if l.Borrow && l.Ends.UnixMilli() > d.NowMs {
+		if l.Borrow && l.Ends.UnixMilli() > d.NowMs && (among == nil || slices.Contains(among, l.Client)) {
 			hosts = append(hosts, l.Client+" until "+humanize.LastDay(l.Ends))
 		}
 	}
@@ -150,7 +152,7 @@ func (d *Diagnosis) products() (list []string) {
 }
 
 // checkProduct tries the last denied request for a product again, or else that of a holder. works is false if nobody
-// can have the product. stuckHost is a host that has no seat at all, and would be denied again.
+// can have the product. stuckHost is a host that would be denied again, and has no seat that it could renew.
 func (d *Diagnosis) checkProduct(product string) (works bool, stuckHost string) {
 	if !d.checkLicense(product) {
 		return false, ""
@@ -170,6 +172,9 @@ func (d *Diagnosis) checkProduct(product string) (works bool, stuckHost string) 
 		return false, ""
 	case code.Is(refusals.NotForYou) && user != "":
 		d.addProblem("%s", failure.Detail)
+		if slices.ContainsFunc(holders, func(l apiv1.Lease) bool { return l.Client == host && l.Borrow }) {
+			return true, host
+		}
 	case code.Is(refusals.Scarce) && last.User != "" && len(holders) > 0:
 		hosts := convert.SortedSet(convert.List(holders, func(l apiv1.Lease) string { return l.Client }))
 		d.addProblem("No seat of %s is free for %s, because the license is in use on %s.",

@@ -2,6 +2,7 @@ package support
 
 import (
 	"regexp"
+	"slices"
 	"strings"
 	"sync"
 
@@ -12,6 +13,12 @@ import (
 	"github.com/licet/licet/internal/connection"
 )
 
+// MaxMailBytes limits a text that is pasted into the search.
+const MaxMailBytes = 8000
+
+// freeTexts are the fields of commands into which people paste from e-mails.
+var freeTexts = []protoreflect.Name{"reason", "note", "contact"}
+
 // pastedName matches an e-mail address, an order's reference or a host name with what usually surrounds it. One of
 // its groups has the name.
 var pastedName = sync.OnceValue(func() *regexp.Regexp {
@@ -19,14 +26,18 @@ var pastedName = sync.OnceValue(func() *regexp.Regexp {
 		`(?:\border\b[\s:#]+|#)(\S*[\pL\d])|([\pL\d_-]+)\.(?:local|localdomain|lan)\b`)
 })
 
-// NextText returns the name in a pasted text, if a search for the whole text has found nothing. Otherwise it returns "".
-func NextText(text string, x apiv1.Found) string {
+// NameIn returns the first e-mail address, order's reference or host name in a pasted text, or else "".
+func NameIn(text string) string {
 	groups := pastedName().FindStringSubmatch(text)
-	matches := len(x.Customers) + len(x.People) + len(x.Machines) + len(x.Pools) + len(x.Products) + len(x.Contracts)
-	if matches > 0 || groups == nil || groups[1] == text {
+	if groups == nil {
 		return ""
 	}
 	return strings.Join(groups[1:], "")
+}
+
+// IsEmpty reports whether a search has found nothing.
+func IsEmpty(x apiv1.Found) bool {
+	return len(x.Customers)+len(x.People)+len(x.Machines)+len(x.Pools)+len(x.Products)+len(x.Contracts) == 0
 }
 
 // MaskKeys removes license keys and tokens from a command's reasons and notes, which stay in the audit trail.
@@ -34,7 +45,7 @@ func MaskKeys(body *fsmpb.Body) {
 	switch body.Kind.(type) { // the frequent commands have no free text, and needn't pay for reflection
 	case *fsmpb.Body_Revoke, *fsmpb.Body_RevokeTicket, *fsmpb.Body_OpenLicenseRequest, *fsmpb.Body_CloseLicenseRequest,
 		*fsmpb.Body_CreateInstance, *fsmpb.Body_ResizeInstance, *fsmpb.Body_PutPool, *fsmpb.Body_PutPools,
-		*fsmpb.Body_Configure:
+		*fsmpb.Body_Configure, *fsmpb.Body_ChangeCustomer:
 		maskNotes(body.ProtoReflect())
 	}
 }
@@ -42,7 +53,7 @@ func MaskKeys(body *fsmpb.Body) {
 func maskNotes(m protoreflect.Message) {
 	m.Range(func(field protoreflect.FieldDescriptor, value protoreflect.Value) bool {
 		switch {
-		case field.Kind() == protoreflect.StringKind && (field.Name() == "reason" || field.Name() == "note"):
+		case field.Kind() == protoreflect.StringKind && slices.Contains(freeTexts, field.Name()):
 			if masked := connection.MaskKeys(value.String()); masked != value.String() {
 				m.Set(field, protoreflect.ValueOfString(masked))
 			}

@@ -69,6 +69,7 @@ document.querySelector("form.filter")?.addEventListener("input", event => {
   if (!search || !/^\W*(\w{6}\W*){8}$|(\w{5,7}-){7}\w{5}|\w{48}|(\w{6} ){7}\w{6}/.test(field.value)) return;
   event.stopPropagation();
   [search.value, field.value] = [field.value, ""];
+  field.blur(); // Enter would send the empty filter instead
   search.form.submit();
 }, true);
 

@@ -213,7 +213,7 @@ var entryTemplates = []entryTemplate{
 	{kind: "put_pool", condition: "changes", verb: "changed/change", object: thePool},
 	{kind: "put_pool", verb: "saved/save", object: thePool},
 	{kind: "configure", verb: "applied/apply", object: "configuration files"},
-	{kind: "put_pools", verb: "applied/apply", object: "pool definitions"},
+	{kind: "put_pools", verb: "changed/change", object: "the settings of pools"},
 	{kind: "activate_pool", condition: "active", verb: "activated/activate", object: "{pool:pool}", omitChanges: true},
 	{kind: "activate_pool", verb: "deactivated/deactivate", object: "{pool:pool}", omitChanges: true},
 	{kind: "delete_pool", verb: "deleted/delete", object: "{pool:pool}"},

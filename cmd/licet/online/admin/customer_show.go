@@ -26,9 +26,9 @@ func customerShow(s *command.Session) error {
 func lookUpCustomer(s *command.Session, text string) (*client.Answer[apiv1.Customer], error) {
 	// A key must get into no URL and no error message, even with a typing error.
 	const hyphensInKey = 7
-	key := connection.FindKey(text)
-	_, _, isIntact := connection.ParseCredential(cmp.Or(key, text))
-	isKey := isIntact || key != "" || connection.MayBeSecret(text) && strings.Count(text, "-") == hyphensInKey
+	_, _, isIntact := connection.FindCredential(text)
+	isKey := isIntact || connection.FindKey(text) != "" ||
+		connection.MayBeSecret(text) && strings.Count(text, "-") == hyphensInKey
 	var notFound error
 	if !isKey {
 		answer, err := command.Query1(s, (*client.Client).Customer, text).Send()

@@ -162,6 +162,10 @@ func SettingsForm(req *web.Request) (*ui.Form, error) {
 	settings := &resp.Value // the form writes the user's input here
 	form := ui.NewForm("Edit the settings", "Save", "/cluster")
 	form.Revision = resp.Revision
+	if req.Query.Get("back") == "charges" {
+		form.Back = "/reports/charges"
+	}
+
 	addInputs := func(memoryLimits bool) {
 		for _, spec := range noun.SettingsChangeFields {
 			if memoryLimits != (spec.Name == "usage_limit" || strings.HasPrefix(spec.Name, "request_")) {

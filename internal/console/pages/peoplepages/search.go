@@ -20,7 +20,7 @@ import (
 // The box posts its text, because that may be a license key. Any other text then moves into the URL.
 func SearchPage(reports func(*web.Request) (*ui.Page, error)) func(*web.Request) (*ui.Page, error) {
 	return func(req *web.Request) (*ui.Page, error) {
-		const maxBodyBytes = 16 << 10
+		const maxBodyBytes = 32 << 10
 		req.HTTP.Body = http.MaxBytesReader(req.Writer, req.HTTP.Body, maxBodyBytes)
 		term := strings.TrimSpace(cmp.Or(req.HTTP.PostFormValue("q"), req.Query.Get("q")))
 		page := &ui.Page{Title: "Results for “" + term + "”"}
@@ -82,7 +82,8 @@ func addSearchResults(req *web.Request, page *ui.Page, term string) (apiv1.Found
 	found, err := web.Read(req, req.Client.Find, term)
 	if client.CodeOf(err) == apiv1.CodeBadRequest {
 		page.Title = "Search"
-		page.AddTable("No results", "The search text is too long, or contains characters that aren't allowed in names.")
+		page.AddTable("No results", "The search text is too long, or contains characters that aren't allowed in names. "+
+			"Paste only the name, key or order.")
 		return found, nil
 	}
 

@@ -74,12 +74,13 @@ func UndoForm(req *web.Request) (*ui.Form, error) {
 // labelConflicts gives the settings that prevent an undo the labels that they have in the forms.
 func labelConflicts(err error) error {
 	problem := *ui.AsAPIError(err)
-	fields := problem.Facts["fields"].String()
-	start, found := strings.CutSuffix(problem.Detail, ": "+fields+".")
-	if !found {
+	fields, isConflict := problem.Facts["fields"]
+	if !isConflict {
 		return err
 	}
 
-	problem.Detail = start + ": " + strings.Join(ui.Map(strings.Split(fields, ", "), wording.PathLabel), ", ") + "."
+	labels := ui.Map(strings.Split(fields.String(), ", "), wording.PathLabel)
+	problem.Detail = "A later change has set these settings again: " + strings.Join(labels, ", ") + "."
+	problem.Next = "Choose Cancel to return to the history, and undo the later change first."
 	return &problem
 }

@@ -289,7 +289,8 @@ func RevokeSeatForm(req *web.Request) (*ui.Form, error) {
 	}
 	form.Apply = func(ctx context.Context) (string, error) {
 		ended, err := web.Value(req.Client.Revoke(ctx, lease.ID, reason))
-		return "The seat of " + lease.User + " " + cmp.Or(req.DescribeDelayedRelease(ended), "was revoked") + ".", err
+		result := cmp.Or(req.DescribeDelayedRelease(ended), "was revoked")
+		return fmt.Sprintf("The seat of %s on %s %s.", lease.User, lease.Client, result), err
 	}
 	return form, nil
 }

@@ -44,7 +44,8 @@ func ChargesPage(req *web.Request) (*ui.Page, error) {
 		page.Actions = ui.LinkTo("Download as a spreadsheet", req.URLWith("download", "true"))
 	}
 	if by == "department" && req.CanOpen("/cluster/settings") {
-		page.Actions = append(page.Actions, ui.LinkTo("Choose the departments", "/cluster/settings#f-departments")...)
+		page.Actions = append(page.Actions,
+			ui.LinkTo("Choose the departments", "/cluster/settings?back=charges#f-departments")...)
 	}
 	addChargeTables(req, page, by, answer)
 	return page, nil
@@ -98,7 +99,8 @@ func addChargeTables(req *web.Request, page *ui.Page, by string, answer *report.
 			number(reportnoun.RateOf(x, answer.Currency)), number(reportnoun.AmountOf(x, answer.Currency)))
 	}
 	if len(charges) > 0 {
-		table.Footnote = strings.Join(reportnoun.ExplainCharges(by), " ")
+		table.Footnote = strings.Join(reportnoun.ExplainCharges(by), " ") +
+			" The rates are rounded here, and exact in the spreadsheet."
 	}
 	req.Paginate(table)
 }
