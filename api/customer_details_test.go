@@ -308,7 +308,8 @@ func TestKeyInReasonIsMasked(t *testing.T) {
 	reason := url.QueryEscape("She sent " + ann.key.LicenseKey + ".")
 	f.do(request{method: "DELETE", path: fmt.Sprint("/v1/leases/", ann.details().Leases[0].ID, "?reason=", reason)})
 	trail, _ := json.Marshal(into[apiv1.AuditList](f.get("/v1/audit").want(200)))
-	if got := string(trail); strings.Contains(got, ann.key.LicenseKey) || !strings.Contains(got, "sent [key removed].") {
+	got := string(trail)
+	if strings.Contains(got, ann.key.LicenseKey) || !strings.Contains(got, "sent [key removed].") {
 		t.Errorf("the audit trail is %s", got)
 	}
 }

@@ -103,7 +103,8 @@ func TestLicenseKeysAndReadOnlyTokens(t *testing.T) {
 		stranger := into[apiv1.Instance](f.create("strange", "strange", 1).want(201))
 		f.do(bearer(sample, stranger.Key)).want(403)
 
-		reads := strings.Contains(access[id], "i") && (op.method == "GET" && id != "getInstanceKey" || id == "logIn" || id == "findPrivately")
+		reads := strings.Contains(access[id], "i") &&
+			(op.method == "GET" && id != "getInstanceKey" || id == "logIn" || id == "findPrivately")
 		readOnly := f.token(fmt.Sprintf(`"name":"t","role":"instance","instance":%d,"read_only":true`, serial)).Token
 		f.checkAccess(sample, readOnly, roles.Instance, op, reads)
 		f.checkAccess(sample, f.keyOf(serial), roles.Licensee, op, slices.Contains(byKey, id))

@@ -179,9 +179,11 @@ var samples = map[string]request{
 	"editGroup":   {method: "PATCH", path: "/v1/groups/staff", body: `{"add":{"users":["bob"]},"remove":{"users":["ann"]}}`},
 	"deleteGroup": {method: "DELETE", path: "/v1/groups/staff"},
 
-	"limitToken":    {method: "PATCH", path: "/v1/tokens/1", body: `{"max_leases":0}`},
-	"listShares":    {method: "GET", path: "/v1/contracts/acme/shares"},
-	"putShare":      {method: "PUT", path: "/v1/contracts/acme/shares/lyon", body: `{"areas":{"primary":5},"products":{}}`},
+	"limitToken": {method: "PATCH", path: "/v1/tokens/1", body: `{"max_leases":0}`},
+	"listShares": {method: "GET", path: "/v1/contracts/acme/shares"},
+	"putShare": {
+		method: "PUT", path: "/v1/contracts/acme/shares/lyon", body: `{"areas":{"primary":5},"products":{}}`,
+	},
 	"removeShare":   {method: "DELETE", path: "/v1/contracts/acme/shares/lyon"},
 	"listDenials":   {method: "GET", path: "/v1/denials"},
 	"find":          {method: "GET", path: "/v1/search?q=ann"},

@@ -174,7 +174,8 @@ func everyPage(t *testing.T, w *week) {
 	b.walk(w, walked, "/secret", "/contracts/beta/shares", "/groups/reviewers", "/cluster/sites/bordeaux/dark",
 		"/instances/2/unblock?account="+engineer, "/instances/2/admit?area=staff", "/instances/2/dormant/remove-rule",
 		"/instances/2/replace-key", "/pools/cad-lyon/guest/remove?user=kim@contractor.example",
-		fmt.Sprintf("/tickets/%d/front", behind.Value.Ticket.ID), fmt.Sprintf("/tickets/%d/remove", behind.Value.Ticket.ID),
+		fmt.Sprintf("/tickets/%d/front", behind.Value.Ticket.ID),
+		fmt.Sprintf("/tickets/%d/remove", behind.Value.Ticket.ID),
 		"/pools/cad-lyon", "/pools/cad-lyon/start", "/pools/cad-lyon/convert?project=wing",
 		"/pools/cad-lyon/remove-contract", "/products/cad", "/search?q=lyon", "/people/zoe@acme.example/unblock",
 		"/pools/benches/disable-seat?seat=1", "/pools/benches/enable-seat?seat=2", fmt.Sprintf("/cluster/tokens/%d/pools", desktops.ID))

@@ -139,7 +139,8 @@ func (d *supportDesk) blockOneAdmin(key string) {
 	d.open(url+"/people/admin").sees("Which customer's admin", "not workshop")
 	clear(examined)
 	d.click("bob@example.com").sees("workshop", "not laptop", "not Assign a role")
-	d.click("View in the audit trail").sees("workshop", "not laptop").open(url + "/people/admin?customer=bob@example.com")
+	d.click("View in the audit trail").sees("workshop", "not laptop").
+		open(url + "/people/admin?customer=bob@example.com")
 	d.click("Block this person").sees("only to customer bob@example.com").click("Confirm: Block this person").
 		sees("An administrator has blocked admin")
 	d.activates(key, "workshop", apiv1.CodePersonBlocked)

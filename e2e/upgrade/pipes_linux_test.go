@@ -40,7 +40,7 @@ var changes = []exception{
 	{`settings show`, `^departments[ ,].*\n`, "a new setting follows the others"},
 	{`customer show`, `(?s)\n\S+ can use .*`, "the customer's licenses and keys follow the fields"},
 	{`report seat-hours.* -o json`, `"rate":[\d.]+,`, "a charge has its rate"},
-	{`diff .* -o json`, `"position":\d+`, "the request now has all objects of the files, and not only the changed ones"},
+	{`diff .* -o json`, `"position":\d+`, "the request has all objects of the files, not only the changed ones"},
 }
 
 // moving are the values that a program measures itself, and that differ in each call.

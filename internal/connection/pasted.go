@@ -21,8 +21,8 @@ var (
 	})
 )
 
-// FindKey returns the first license key, token or connection string in a text, such as a sentence from an e-mail, or else "". It prefers
-// a correct license key to one with a typing error.
+// FindKey returns the first license key, token or connection string in a text, such as a sentence from an e-mail, or
+// else "". It prefers a correct license key to one with a typing error.
 func FindKey(text string) string {
 	isInWord := false
 	for i, r := range text {

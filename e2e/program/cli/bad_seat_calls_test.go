@@ -152,7 +152,9 @@ var badSeatCalls = map[string][]badCall{
 	},
 	"queue keep":  {{2, ""}, {2, "x"}, {2, "1"}, {4, "99 --handle-file @handle"}},
 	"queue claim": {{2, ""}, {2, "x"}, {2, "1"}, {4, "99 --handle-file @handle"}},
-	"queue leave": {{2, ""}, {2, "x"}, {4, "99"}, {2, "1 --reason x --handle-file @handle"}, {4, "99 --handle-file @handle"}},
+	"queue leave": {
+		{2, ""}, {2, "x"}, {4, "99"}, {2, "1 --reason x --handle-file @handle"}, {4, "99 --handle-file @handle"},
+	},
 }
 
 func init() { maps.Copy(badCalls, badSeatCalls) }

@@ -27,7 +27,10 @@ func TestConsolePeople(t *testing.T) {
 		{"POST", "/pools/lab/activate", "", "activated pool lab."},
 		{"POST", "/checkouts", sam, "Checked out samlabcadbench"},
 		{"DELETE", "/leases/5?reason=hung", "", "operator revoked sam's seat of cad on bench, with the note “hung”."},
-		{"POST", "/seat-moves", `{"product":"cad","moves":[{"from":"lab","to":"of-paris","seats":1}]}`, "seats in pool lab from 2 to 1"},
+		{
+			"POST", "/seat-moves", `{"product":"cad","moves":[{"from":"lab","to":"of-paris","seats":1}]}`,
+			"seats in pool lab from 2 to 1",
+		},
 		{
 			"DELETE", "/pools/of-lyon",
 			"", "tried to delete pool of-lyon, but the request was rejected. " +

@@ -204,7 +204,8 @@ func AddDenialTable(req *web.Request, page *ui.Page, title string, list apiv1.De
 		row := noun.DenialColumns.Values(denial)
 		if denial.Customer != "" {
 			row[userColumn] = ui.Cell{Parts: []ui.Link{
-				{Text: denial.User, URL: req.PersonCellAt(denial.User, denial.Customer).URL}, {Text: " at "},
+				{Text: denial.User, URL: req.PersonCellAt(denial.User, denial.Customer).URL},
+				{Text: " at "},
 				{Text: denial.Customer, URL: ui.Path("customers", denial.Customer)},
 			}}
 		} else if denial.User != "" {
