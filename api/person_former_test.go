@@ -49,8 +49,8 @@ func TestOldFilesKeepARename(t *testing.T) {
 	wantParts(t, r.run(command.ExitDiffers, "diff", "--prune"),
 		"No changes, but the files name somebody who was renamed or erased.",
 		"groups/designers.yaml:5: In group designers, ann was renamed to ann.roy, so licet reads the name as `ann.roy`.",
-		"pools/open.yaml:7: In pool open, bob was renamed to bob.lee@acme.example, so licet reads the name as "+
-			"`bob, bob.fox@acme.example, bob.lee@acme.example`.",
+		"pools/open.yaml:7: In pool open, bob was renamed to bob.lee@acme.example, and a list needs both names, "+
+			"so licet reads the name there as `bob, bob.fox@acme.example, bob.lee@acme.example`.",
 		"tokens.yaml:7: In token made, ", "tokens.yaml:2: In token bob, ")
 
 	r.write("visitors.yaml", "groups: {visitors: {users: [dan]}}")

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
@@ -107,6 +108,11 @@ func describeFormerName(x fsm.FormerName, object apiv1.ObjectName, index int) ap
 		out.Warning = fmt.Sprintf("The note of %s names an erased person or their host, so licet reads it as %q. "+
 			"Reword it. If the word means something else, also set the note by hand.", where, x.Entries)
 		return out
+	case !isErased && slices.Contains(strings.Split(x.Entries, ", "), x.Name):
+		out.NewName = x.NewName
+		out.Warning = fmt.Sprintf("In %s, %s was renamed to %s, and a list needs both names, so licet reads the name "+
+			"there as %#q. Write that only in the lists in which `licet export` has both.",
+			where, x.Name, x.NewName, x.Entries)
 	case !isErased:
 		out.NewName = x.NewName
 		out.Warning = fmt.Sprintf("In %s, %s was renamed to %s, so licet reads the name as %#q. Write that instead.",

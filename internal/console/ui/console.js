@@ -66,7 +66,7 @@ follow();
 // A filter's text gets into the URL, so a license key or token that is pasted there goes to the search instead.
 document.querySelector("form.filter")?.addEventListener("input", event => {
   const field = /** @type {HTMLInputElement} */ (event.target), search = /** @type {HTMLInputElement} */ (byId("q"));
-  if (!search || !/^\W*(\w{6}\W*){8}$|(\w{5,7}-){7}\w{5}|\w{48}|(\w{6} ){7}\w{6}/.test(field.value)) return;
+  if (!search || !/^\W*(\w{6}\W*){8}$|(\w{5,7}-){7}\w{5}|(\w{6}-){5}\w|\w{48}|(\w{6} ){7}\w{6}/.test(field.value)) return;
   event.stopPropagation();
   [search.value, field.value] = [field.value, ""];
   field.blur(); // Enter would send the empty filter instead

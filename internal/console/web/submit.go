@@ -87,6 +87,9 @@ func (req *Request) openForm(page *ui.Page, form *ui.Form) error {
 		// The object's state doesn't allow the change. Show that on the form instead of an error page, so that the user
 		// can go back with Cancel.
 		form.ShowError(err)
+		if len(form.Fields) == 0 { // nothing that the user could enter would help
+			form.Button = ""
+		}
 		return nil
 	}
 	return err

@@ -162,8 +162,8 @@ func SettingsForm(req *web.Request) (*ui.Form, error) {
 	settings := &resp.Value // the form writes the user's input here
 	form := ui.NewForm("Edit the settings", "Save", "/cluster")
 	form.Revision = resp.Revision
-	if req.Query.Get("back") == "charges" {
-		form.Back = "/reports/charges"
+	if month := req.Query.Get("charges"); month != "" { // the user came from that month's charges
+		form.Back = "/reports/charges" + ui.QueryString("month", month)
 	}
 
 	addInputs := func(memoryLimits bool) {

@@ -82,8 +82,8 @@ func addSearchResults(req *web.Request, page *ui.Page, term string) (apiv1.Found
 	found, err := web.Read(req, req.Client.Find, term)
 	if client.CodeOf(err) == apiv1.CodeBadRequest {
 		page.Title = "Search"
-		page.AddTable("No results", "The search text is too long, or contains characters that aren't allowed in names. "+
-			"Paste only the name, key or order.")
+		page.AddTable("No results", "The search text is too long for a name, or has characters that aren't allowed. "+
+			"Paste only the name or the order's reference. If it has a license key, check that the key is complete.")
 		return found, nil
 	}
 

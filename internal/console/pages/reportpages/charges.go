@@ -44,8 +44,8 @@ func ChargesPage(req *web.Request) (*ui.Page, error) {
 		page.Actions = ui.LinkTo("Download as a spreadsheet", req.URLWith("download", "true"))
 	}
 	if by == "department" && req.CanOpen("/cluster/settings") {
-		page.Actions = append(page.Actions,
-			ui.LinkTo("Choose the departments", "/cluster/settings?back=charges#f-departments")...)
+		settings := "/cluster/settings" + ui.QueryString("charges", month.Format(reportnoun.MonthLayout))
+		page.Actions = append(page.Actions, ui.LinkTo("Choose the departments", settings+"#f-departments")...)
 	}
 	addChargeTables(req, page, by, answer)
 	return page, nil
