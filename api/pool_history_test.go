@@ -66,6 +66,13 @@ func (p pastOfPool) history(query string) string {
 	return strings.Join(lines, "; ")
 }
 
+// P14.
+func TestUnknownPoolHasNoHistory(t *testing.T) {
+	f := newFixture(t)
+	f.get("/v1/pools/nowhere/history").refused(apiv1.CodePoolNotFound)
+	f.get("/v1/pools/nowhere/undo").refused(apiv1.CodePoolNotFound)
+}
+
 // P14: each change is undone exactly, in both directions.
 func TestUndoRestoresEachKindOfSetting(t *testing.T) {
 	const plain = `"size":4,"products":{"cad":{}}`
