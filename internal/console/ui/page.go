@@ -241,9 +241,7 @@ func PersonPath(name string) string {
 }
 
 // markLicetCommands marks the commands in a text that was also written for terminals. Other texts keep their backticks.
-// A percent sign stays on the line of its number.
 func markLicetCommands(text string) []Link {
-	text = strings.ReplaceAll(text, " %", "\u00a0%")
 	if strings.Contains(text, "`licet ") {
 		return MarkCommands(text)
 	}
