@@ -149,7 +149,7 @@ func (s *service) convertToken(token *tokens.Token) apiv1.Token {
 		ReadOnly:     token.Scope.ReadOnly,
 		MaxLeases:    token.MaxLeases,
 		MaxTickets:   token.MaxTickets,
-		MaxHeadStart: token.MaxPriority,
+		MaxHeadStart: token.MaxHeadStart,
 		Groups:       token.Scope.Groups,
 		Customer:     token.Scope.Customer,
 		Only:         token.Scope.Only,

@@ -18,7 +18,7 @@ import (
 func (t *tables) trackChanges() {
 	store.Track(&t.ContractTable.Rows)
 	store.Track(&t.CustomerTable.Rows)
-	store.Track(&t.ShareTable.Rows)
+	store.Track(&t.SiteQuotaTable.Rows)
 	store.Track(&t.PoolTable.Rows)
 	store.Track(&t.PoolUses)
 	store.Track(&t.TicketTable.Rows)
@@ -60,7 +60,7 @@ func (f *contractFollower) changes(t *tables) (x contractChanges) {
 	for id := range f.customers.Changes(t.CustomerTable.Rows) {
 		x.customers = append(x.customers, id)
 	}
-	for _, quota := range f.quotas.Changes(t.ShareTable.Rows) {
+	for _, quota := range f.quotas.Changes(t.SiteQuotaTable.Rows) {
 		x.terms = append(x.terms, quota.Contract)
 	}
 	for _, p := range f.pools.Changes(t.PoolTable.Rows) {

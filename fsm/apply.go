@@ -362,7 +362,7 @@ func accountVersion[C accountCommand](t *tables, cmd C) *fsmpb.Version {
 func siteQuotaVersion(t *tables, cmd *fsmpb.PutShare) *fsmpb.Version {
 	share := cmd.GetShare()
 	r := new(fsmpb.ShareRecord)
-	if stored, ok := t.ShareTable.Get(store.NameKey(share.GetContract(), share.GetSite())); ok {
+	if stored, ok := t.SiteQuotaTable.Get(store.NameKey(share.GetContract(), share.GetSite())); ok {
 		r.Areas = stored.Areas.Proto()
 		r.Products = stored.Products.Proto()
 	}
@@ -375,7 +375,7 @@ func tokenVersion(t *tables, cmd *fsmpb.LimitToken) *fsmpb.Version {
 	if !ok {
 		return nil
 	}
-	r := &fsmpb.TokenRecord{MaxLeases: token.MaxLeases, MaxTickets: token.MaxTickets, MaxHeadStart: token.MaxPriority}
+	r := &fsmpb.TokenRecord{MaxLeases: token.MaxLeases, MaxTickets: token.MaxTickets, MaxHeadStart: token.MaxHeadStart}
 	if len(cmd.GetPools()) > 0 {
 		r.Scope = &fsmpb.TokenScope{Pools: token.Scope.Pools}
 	}

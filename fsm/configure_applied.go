@@ -67,7 +67,7 @@ func (t *tables) objectRevision(key objectKey) uint64 {
 	case ObjectGroup:
 		return t.groupRevision(key.name)
 	case ObjectQuota:
-		if x, ok := t.ShareTable.Get(store.NameKey(key.contract, key.name)); ok && !t.isHostedContract(x.Contract) {
+		if x, ok := t.SiteQuotaTable.Get(store.NameKey(key.contract, key.name)); ok && !t.isHostedContract(x.Contract) {
 			return x.Revision()
 		}
 	case ObjectPool:

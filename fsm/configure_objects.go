@@ -43,7 +43,7 @@ func (c *configurer) putGroup(x *fsmpb.ChangeGroup) *fsmpb.Refusal {
 
 func (c *configurer) putQuotas(includeNew bool) *fsmpb.Refusal {
 	return forEach(c, ObjectQuota, c.cmd.Quotas, func(x *fsmpb.ShareRecord) *fsmpb.Refusal {
-		old, exists := c.ShareTable.Get(store.NameKey(x.Contract, x.Site))
+		old, exists := c.SiteQuotaTable.Get(store.NameKey(x.Contract, x.Site))
 		if !exists && !includeNew || exists && proto.Equal(old.Proto(), x) {
 			return nil
 		}

@@ -94,7 +94,7 @@ func (c *configurer) pairEqualTokens(candidates []uint64) map[uint64]bool {
 func definitionOf(x *tokens.Token) *fsmpb.CreateToken {
 	return &fsmpb.CreateToken{
 		Name: x.Name, Role: string(x.Role), Scope: x.Scope.Proto(), ExpiryMs: x.ExpiryMs, Person: x.Person,
-		MaxLeases: x.MaxLeases, MaxTickets: x.MaxTickets, MaxHeadStart: x.MaxPriority,
+		MaxLeases: x.MaxLeases, MaxTickets: x.MaxTickets, MaxHeadStart: x.MaxHeadStart,
 	}
 }
 
@@ -204,7 +204,7 @@ func (t *tables) limitsFor(old *tokens.Token, wanted *fsmpb.CreateToken) *fsmpb.
 		pools = nil
 	}
 	if pools == nil && old.MaxLeases == wanted.MaxLeases && old.MaxTickets == wanted.MaxTickets &&
-		old.MaxPriority == wanted.MaxHeadStart && old.ExpiryMs == wanted.ExpiryMs {
+		old.MaxHeadStart == wanted.MaxHeadStart && old.ExpiryMs == wanted.ExpiryMs {
 		return nil
 	}
 

@@ -360,14 +360,14 @@ func (s *State) putSiteQuota(cmd *fsmpb.PutShare) (fsmpb.Result, *fsmpb.Refusal)
 	}
 	if cmd.Remove {
 		s.accounts().MarkGroupForReview(quota.Contract)
-		s.ShareTable.Delete(&s.Checksum, store.NameKey(quota.Contract, quota.Site))
+		s.SiteQuotaTable.Delete(&s.Checksum, store.NameKey(quota.Contract, quota.Site))
 		s.seats().RestockSite(quota)
 		return nil, nil
 	}
 	if err := s.contracts().CheckSiteQuota(c, quota); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	s.ShareTable.Set(&s.Checksum, store.NameKey(quota.Contract, quota.Site), quota)
+	s.SiteQuotaTable.Set(&s.Checksum, store.NameKey(quota.Contract, quota.Site), quota)
 	s.seats().RestockSite(quota)
 	return &fsmpb.Outcome_Share{Share: quota.Proto()}, nil
 }
@@ -508,7 +508,7 @@ func (t *tables) vendorInUseRefusal(vendor *contracts.VendorRow, vendorContracts
 // quotas, contact address and the records of its notifications.
 func (s *State) dropContract(c *contracts.Contract) {
 	s.dropRequestsAndContact(c.Key())
-	store.DeleteWithPrefix(&s.Checksum, s.ShareTable, store.NameKey(c.Key(), ""))
+	store.DeleteWithPrefix(&s.Checksum, s.SiteQuotaTable, store.NameKey(c.Key(), ""))
 	for _, kind := range []notices.NoticeKind{notices.ContractExpires, notices.GraceBegun, notices.ContractOver} {
 		sent := &sentNotice{Kind: kind, Name: c.Key()}
 		s.sentNotices.Delete(&s.Checksum, sent.key())

@@ -38,7 +38,7 @@ func (v *View) LimitUses() (list []LimitUse) {
 	total("vendors", v.AddedVendorCount(), contracts.MaxVendors, refusals.VendorLimitReached)
 	total("signing keys", len(v.Meta.SigningKeys), base.MaxKeys, refusals.SigningKeyLimitReached)
 	total("webhooks", v.WebhookTable.Len(), notices.MaxWebhooks, refusals.WebhookLimitReached)
-	total("monitored pools", v.SightingTable.Len(), monitoring.MaxMonitoredPools, refusals.TooManyWatched)
+	total("monitored pools", v.ObservationTable.Len(), monitoring.MaxMonitoredPools, refusals.TooManyWatched)
 	blocks := slices.Collect(store.RowsWithPrefix(v.BlockTable, accounts.BlockKey("", "")))
 	total("blocked names", len(blocks), maxClusterBlocks, refusals.BlockLimitReached)
 	add("products with a price", "", len(v.Meta.Prices), base.MaxPrices, "Set the prices of unused products to 0.")

@@ -33,7 +33,7 @@ func (v *View) ChangesOfRestoring(restored *View) *fsmpb.RestoreChanges {
 	compareTable(c, v.PoolTable, restored.PoolTable, poolObject)
 	compareTable(c, v.InstanceTable, restored.InstanceTable, instanceObject)
 	compareTable(c, v.GroupTable, restored.GroupTable, groupObject)
-	compareTable(c, v.ShareTable, restored.ShareTable, siteQuotaObject)
+	compareTable(c, v.SiteQuotaTable, restored.SiteQuotaTable, siteQuotaObject)
 	compareTable(c, v.WebhookTable, restored.WebhookTable, webhookObject)
 	c.add(changedObject(settingsObject(c.before), settingsObject(c.after)))
 	compareTable(c, v.AccountTable, restored.AccountTable, accountObject)

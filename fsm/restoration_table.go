@@ -44,7 +44,7 @@ type tableRule struct {
 func (r *restoration) tableRules() []tableRule {
 	return []tableRule{
 		// As in the backup.
-		{tables: "groupTable shareTable formerPoolTable usageTable"},
+		{tables: "groupTable siteQuotaTable formerPoolTable usageTable"},
 		{tables: "stageTable requestTable episodeTable"},
 		{tables: "webhookTable contactTable noticeTable sentNotices"},
 
@@ -67,7 +67,7 @@ func (r *restoration) tableRules() []tableRule {
 		{tables: "forgottenTable backupTable", repeat: r.repeatErasures},
 
 		// As in the backup, but brought up to date.
-		{tables: "sightingTable", adjust: r.expireObservations},
+		{tables: "observationTable", adjust: r.expireObservations},
 		{
 			tables: "instanceTable accountTable",
 			adjust: r.regroupInstances, carryOver: r.keepLaterInstances, finish: r.finishInstances,

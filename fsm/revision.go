@@ -133,7 +133,7 @@ func replacedGroup(t *tables, cmd *fsmpb.ChangeGroup) (what string, revision uin
 
 func replacedSiteQuota(t *tables, cmd *fsmpb.PutShare) (what string, revision uint64) {
 	share := cmd.GetShare()
-	x, _ := t.ShareTable.Get(store.NameKey(share.GetContract(), share.GetSite()))
+	x, _ := t.SiteQuotaTable.Get(store.NameKey(share.GetContract(), share.GetSite()))
 	return fmt.Sprintf("the share of site %.64s", share.GetSite()), x.Revision()
 }
 

@@ -243,7 +243,7 @@ func (s *State) load(r *fsmpb.Record) error {
 		s.seats().SetGroup(k.Group)
 	case *fsmpb.Record_Share:
 		key := store.NameKey(k.Share.Contract, k.Share.Site)
-		s.ShareTable.Set(&s.Checksum, key, contracts.SiteQuotaFromProto(k.Share))
+		s.SiteQuotaTable.Set(&s.Checksum, key, contracts.SiteQuotaFromProto(k.Share))
 	case *fsmpb.Record_RevokedToken:
 		s.tokens().SetRevokedToken(tokens.TokenFromProto(k.RevokedToken))
 	case *fsmpb.Record_Backup:

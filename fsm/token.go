@@ -54,17 +54,17 @@ func (s *State) createToken(cmd *fsmpb.CreateToken) (fsmpb.Result, *fsmpb.Refusa
 	}
 	s.Counters.LastToken++
 	token := &tokens.Token{
-		ID:          s.Counters.LastToken,
-		Name:        cmd.Name,
-		Role:        role,
-		Scope:       scope,
-		Person:      cmd.Person,
-		CreatedMs:   s.Now.WallMs,
-		ExpiryMs:    cmd.ExpiryMs,
-		MaxLeases:   cmd.MaxLeases,
-		MaxTickets:  cmd.MaxTickets,
-		MaxPriority: cmd.MaxHeadStart,
-		Origin:      cmd.Origin,
+		ID:           s.Counters.LastToken,
+		Name:         cmd.Name,
+		Role:         role,
+		Scope:        scope,
+		Person:       cmd.Person,
+		CreatedMs:    s.Now.WallMs,
+		ExpiryMs:     cmd.ExpiryMs,
+		MaxLeases:    cmd.MaxLeases,
+		MaxTickets:   cmd.MaxTickets,
+		MaxHeadStart: cmd.MaxHeadStart,
+		Origin:       cmd.Origin,
 	}
 	copy(token.Hash[:], cmd.Hash)
 	if s.Meta.Rules >= rules.Revision3 { // older rules don't record who created a token
@@ -110,7 +110,7 @@ func (s *State) limitToken(cmd *fsmpb.LimitToken) (fsmpb.Result, *fsmpb.Refusal)
 	token := store.Edit(old)
 	token.MaxLeases = lists.ValueOr(cmd.MaxLeases, token.MaxLeases)
 	token.MaxTickets = lists.ValueOr(cmd.MaxTickets, token.MaxTickets)
-	token.MaxPriority = lists.ValueOr(cmd.MaxHeadStart, token.MaxPriority)
+	token.MaxHeadStart = lists.ValueOr(cmd.MaxHeadStart, token.MaxHeadStart)
 	if len(cmd.Pools) > 0 {
 		token.Scope.Pools = slices.Sorted(slices.Values(cmd.Pools))
 		token.PoolChanges++
@@ -125,7 +125,7 @@ func (s *State) limitToken(cmd *fsmpb.LimitToken) (fsmpb.Result, *fsmpb.Refusal)
 		plain.ErrorIf(cmd.NeverExpires && token.Role != roles.Client,
 			"never_expires: the role %s does not support it", token.Role),
 		s.checkNewExpiry(token, cmd),
-		tokens.CheckTokenLimits(token.Role, token.MaxLeases, token.MaxTickets, token.MaxPriority),
+		tokens.CheckTokenLimits(token.Role, token.MaxLeases, token.MaxTickets, token.MaxHeadStart),
 		roles.CheckRole(token.Role, token.Scope),
 	)
 	if err != nil {

@@ -82,7 +82,7 @@ func (t *Tables) checkSiteQuota(old, next *Instance) *fsmpb.Refusal {
 // Current selects the contracts in force. If none of those has a quota, it falls back to a future or ended contract. So
 // Paris stays limited when its contracts end and a new one has no quota yet.
 func (t *Tables) siteQuotas(contract, site string) []*contracts.SiteQuota {
-	if t.ShareTable.Len() == 0 {
+	if t.SiteQuotaTable.Len() == 0 {
 		return nil
 	}
 	withQuota := slices.DeleteFunc(t.GroupOf(contract), func(c *contracts.Contract) bool {
@@ -92,7 +92,7 @@ func (t *Tables) siteQuotas(contract, site string) []*contracts.SiteQuota {
 		return nil
 	}
 	return lists.Map(withQuota.Current(t.Now), func(c *contracts.Contract) *contracts.SiteQuota {
-		quota, _ := t.ShareTable.Get(store.NameKey(c.Key(), site))
+		quota, _ := t.SiteQuotaTable.Get(store.NameKey(c.Key(), site))
 		return quota
 	})
 }

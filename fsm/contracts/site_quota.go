@@ -57,19 +57,19 @@ func (x *SiteQuota) Revision() uint64 {
 }
 
 // SiteQuotas returns the quotas of all contracts, sorted by contract and site.
-func (t *Tables) SiteQuotas() []*SiteQuota { return t.ShareTable.Rows.Values() }
+func (t *Tables) SiteQuotas() []*SiteQuota { return t.SiteQuotaTable.Rows.Values() }
 
 // SiteQuotasOfContract returns the sites' quotas of a contract, sorted by site.
 func (t *Tables) SiteQuotasOfContract(contract string) []*SiteQuota {
-	return slices.Collect(store.RowsWithPrefix(t.ShareTable, store.NameKey(contract, "")))
+	return slices.Collect(store.RowsWithPrefix(t.SiteQuotaTable, store.NameKey(contract, "")))
 }
 
 // HasSiteQuota reports whether a site has a quota of a contract.
 func (t *Tables) HasSiteQuota(contract, site string) bool {
-	if t.ShareTable.Len() == 0 {
+	if t.SiteQuotaTable.Len() == 0 {
 		return false // this saves building the key
 	}
-	_, exists := t.ShareTable.Get(store.NameKey(contract, site))
+	_, exists := t.SiteQuotaTable.Get(store.NameKey(contract, site))
 	return exists
 }
 

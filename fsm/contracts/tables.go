@@ -19,8 +19,8 @@ type Tables struct {
 	ShelfTable  store.Table[string, *ShelvedContract]
 	// ContractTable is keyed by Contract.Key.
 	ContractTable store.Table[string, *Contract]
-	// ShareTable holds the quotas that limit a site's use of a contract. It is keyed by contract and site.
-	ShareTable store.Table[string, *SiteQuota]
+	// SiteQuotaTable holds the quotas that limit a site's use of a contract. It is keyed by contract and site.
+	SiteQuotaTable store.Table[string, *SiteQuota]
 	// CustomerTable holds the hosted customers, whom a vendor serves from its own cluster. It is keyed by customer id.
 	CustomerTable store.Table[string, *Customer]
 
@@ -54,7 +54,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.PrimaryTable("vendorTable", &t.VendorTable))
 	visit(store.PrimaryTable("shelfTable", &t.ShelfTable))
 	visit(store.PrimaryTable("contractTable", &t.ContractTable))
-	visit(store.PrimaryTable("shareTable", &t.ShareTable))
+	visit(store.PrimaryTable("siteQuotaTable", &t.SiteQuotaTable))
 	visit(store.PrimaryTable("customerTable", &t.CustomerTable))
 	visit(store.DerivedMap("keyOwners", &t.KeyOwners))
 	visit(store.DerivedIndex("contractsByCustomer", &t.ContractsByCustomer, store.OwnedName.Less))

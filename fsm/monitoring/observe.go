@@ -70,8 +70,8 @@ func (s *State) Observe(cmd *fsmpb.Observe) (fsmpb.Result, *fsmpb.Refusal) {
 
 // poolLimitRefusal refuses an observation after which there would be more than MaxMonitoredPools monitored pools.
 func (s *State) poolLimitRefusal(cmd *fsmpb.Observe) *fsmpb.Refusal {
-	// SightingTable has one row for each monitored pool.
-	total := uint64(s.SightingTable.Len()) //nolint:gosec // G115: a count is not negative
+	// ObservationTable has one row for each monitored pool.
+	total := uint64(s.ObservationTable.Len()) //nolint:gosec // G115: a count is not negative
 	for _, f := range cmd.Features {
 		if _, exists := s.PoolTable.Get(seats.MonitoredPoolName(cmd.Server, f.Name)); !exists && !f.Ignored {
 			total++

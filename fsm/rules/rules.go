@@ -362,12 +362,12 @@ const (
 	// OwnLeasesAreReused lets a checkout choose among its user's lingering leases, even if the pool no longer has a
 	// linger time (K3). Any lease that it replaces leaves room in its API token's limit (K9).
 	OwnLeasesAreReused Change = Revision8
-	// TicketsStandAlone adds to a ticket's status its position for its product, and its pool's TTLs (Q3).
-	TicketsStandAlone Change = Revision9
 )
 
 // The changes of Revision9.
 const (
+	// TicketsStandAlone adds to a ticket's status its position for its product, and its pool's TTLs (Q3).
+	TicketsStandAlone Change = Revision9
 	// CompaniesHaveLoginDomains adds a login domain to the cluster's settings and to hosted customers (W1).
 	CompaniesHaveLoginDomains Change = Revision9
 	// LimitsFitLargeCustomers raises the limits on a pool's contracts and products, a contract's products and size, the

@@ -193,7 +193,7 @@ func (t *Tables) withBestBorrowDays(r Request) *fsmpb.Checkout {
 	if !t.wantsLongestBorrow(r.Ask) {
 		return r.Ask
 	}
-	p, refusal := t.findPool(r.Ask.Pool)
+	p, refusal := t.FindPool(r.Ask.Pool)
 	if refusal != nil {
 		return r.Ask
 	}

@@ -129,7 +129,7 @@ func (t *Tables) BorrowLock(l *fsmpb.LeaseRecord) *signed.Lock {
 	}
 	// One program may run on each borrowed seat, unless the contract lets the sessions of a person or host share it.
 	lock := &signed.Lock{Fingerprint: l.Fingerprint, Sessions: 1}
-	if p, refusal := t.findPool(l.Pool); refusal == nil {
+	if p, refusal := t.FindPool(l.Pool); refusal == nil {
 		if seatSharing := t.sharingOf(p, l.Product); seatSharing.kind != signed.SeatSession {
 			lock.Sessions = seatSharing.sessionsPerSeat
 		}

@@ -108,7 +108,7 @@ func (t *Tables) contractsOfCharge(p *Pool, charge *fsmpb.Charge) []*contracts.C
 
 // findContractsOfCharge is countingContracts for an earlier outcome, or nil if the pool or a contract is gone.
 func (t *Tables) findContractsOfCharge(pool string, charge *fsmpb.Charge) []*contracts.Contract {
-	p, refusal := t.findPool(pool)
+	p, refusal := t.FindPool(pool)
 	if refusal != nil || slices.Contains(t.countingContracts(p, charge), nil) {
 		return nil
 	}
@@ -149,7 +149,7 @@ func (m *Meter) UnitsOf() (product string, ok bool) {
 // outcome comes from its vendor, or "" (rule C6).
 func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
 	if ask := o.GetTicket().GetTicket().GetAsk(); ask != nil {
-		if p, refusal := t.findPool(ask.Pool); refusal == nil {
+		if p, refusal := t.FindPool(ask.Pool); refusal == nil {
 			for _, c := range t.ContractsOfPool(p) { // a ticket grants nothing, so any bound contract will do
 				if t.ProofChain(c) != nil && !c.HasEnded(t.Now) {
 					return c.Key()

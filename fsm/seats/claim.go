@@ -127,7 +127,7 @@ func (t *Tables) resolve(r Request) *Claim {
 // resolvePool is the first part of resolve, and is enough for looking up the requester's borrows.
 func (t *Tables) resolvePool(r Request) *Claim {
 	c := &Claim{Request: r, tables: t}
-	c.pool, _ = t.findPool(r.Ask.Pool)
+	c.pool, _ = t.FindPool(r.Ask.Pool)
 	if c.pool != nil {
 		c.contract = t.leadContract(c.pool, r.Ask)
 	}

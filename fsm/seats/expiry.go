@@ -232,7 +232,7 @@ func (t *Tables) PoolIsDeleting(pool string) bool {
 
 // DeletePool removes a pool. It needs Force if the pool has leases or tickets, and then drains the first batch.
 func (s *State) DeletePool(cmd *fsmpb.DeletePool) (fsmpb.Result, *fsmpb.Refusal) {
-	p, refusal := s.findPool(cmd.Pool)
+	p, refusal := s.FindPool(cmd.Pool)
 	if refusal != nil {
 		return nil, refusal
 	}

@@ -113,7 +113,7 @@ func (d *Decision) counts() *Tables {
 
 func (c *Claim) checkPool() (refusal *fsmpb.Refusal) {
 	if c.pool == nil {
-		_, refusal = c.tables.findPool(c.Ask.Pool)
+		_, refusal = c.tables.FindPool(c.Ask.Pool)
 	}
 	return refusal
 }
@@ -199,7 +199,7 @@ func (p *Pool) ttlRefusal(ttl uint32) *fsmpb.Refusal {
 func (c *Claim) checkPriority() *fsmpb.Refusal {
 	allowed := c.pool.MaxHeadStart
 	if c.token != nil {
-		allowed = max(allowed, c.token.MaxPriority)
+		allowed = max(allowed, c.token.MaxHeadStart)
 	}
 	if c.Ask.HeadStart <= allowed || c.Ticket != nil && slices.Contains(c.Ticket.PoolIDs(), c.pool.ID) {
 		return nil

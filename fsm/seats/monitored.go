@@ -177,7 +177,7 @@ func (s *State) SetLogCursor(p *Pool, cursor *fsmpb.LogCursor) {
 // ClearLogCursors deletes the log cursors of a restored backup, so that recording starts afresh. If Monday's backup is
 // restored on Friday, its cursors would ask for four days of events that the audit trail may already have.
 func (s *State) ClearLogCursors() {
-	for _, last := range s.SightingTable.Rows.Values() {
+	for _, last := range s.ObservationTable.Rows.Values() {
 		if last.Cursor != nil {
 			s.SetLogCursor(s.PoolByID(last.Pool), nil)
 		}
@@ -193,7 +193,7 @@ func (s *State) SetStoredStatus(p *Pool, status []byte) {
 
 // ClearStoredStatuses deletes the last status of every server. A status can name people who have no lease (rule R4).
 func (s *State) ClearStoredStatuses() {
-	for _, last := range s.SightingTable.Rows.Values() {
+	for _, last := range s.ObservationTable.Rows.Values() {
 		if len(last.Status) > 0 {
 			s.SetStoredStatus(s.PoolByID(last.Pool), nil)
 		}
@@ -287,7 +287,7 @@ func (x *observation) Message(*store.Encoder) (store.RecordKind, store.Message) 
 
 // LastObservation returns the last observation of a pool, or nil if the pool is not monitored.
 func (t *Tables) LastObservation(p *Pool) *fsmpb.SightingRecord {
-	if x, ok := t.SightingTable.Get(p.ID); ok {
+	if x, ok := t.ObservationTable.Get(p.ID); ok {
 		return x.SightingRecord
 	}
 	return nil
@@ -297,10 +297,10 @@ func (t *Tables) LastObservation(p *Pool) *fsmpb.SightingRecord {
 func (s *State) SetObservation(p *Pool, next *fsmpb.SightingRecord) {
 	s.StaleDue.Keys.Delete(base.LeaseDeadline{Ms: s.LastObservation(p).GetUntilMs(), TaggedID: p.ID})
 	if next == nil {
-		s.SightingTable.Delete(&s.Checksum, p.ID)
+		s.ObservationTable.Delete(&s.Checksum, p.ID)
 		return
 	}
-	s.SightingTable.Set(&s.Checksum, p.ID, &observation{SightingRecord: next})
+	s.ObservationTable.Set(&s.Checksum, p.ID, &observation{SightingRecord: next})
 	if next.UntilMs != 0 {
 		s.StaleDue.Keys.Set(base.LeaseDeadline{Ms: next.UntilMs, TaggedID: p.ID})
 	}
@@ -318,7 +318,7 @@ func (s *State) LoadObservation(r *fsmpb.SightingRecord) error {
 
 // MonitoredPools yields the monitored pools, and when each was last observed.
 func (t *Tables) MonitoredPools(yield func(*Pool, time.Time) bool) {
-	t.SightingTable.Rows.Scan(func(id uint64, x *observation) bool {
+	t.ObservationTable.Rows.Scan(func(id uint64, x *observation) bool {
 		return yield(t.PoolByID(id), time.UnixMilli(x.SeenMs).UTC())
 	})
 }

@@ -183,7 +183,7 @@ func (s *State) moveUseToNewContract(from string, p *Pool) {
 
 // ActivatePool activates or deactivates a pool (rule P6).
 func (s *State) ActivatePool(cmd *fsmpb.ActivatePool) (fsmpb.Result, *fsmpb.Refusal) {
-	p, refusal := s.findPool(cmd.Pool)
+	p, refusal := s.FindPool(cmd.Pool)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -335,8 +335,8 @@ func (t *Tables) PoolHasEnded(p *Pool) bool {
 	return p.Ended || p.Deleting || c.Ended || t.Now.WallMs >= p.endsMs(c)
 }
 
-// findPool looks up a pool by name. A pool that is being deleted is not found.
-func (t *Tables) findPool(name string) (*Pool, *fsmpb.Refusal) {
+// FindPool looks up a pool by name. A pool that is being deleted is not found.
+func (t *Tables) FindPool(name string) (*Pool, *fsmpb.Refusal) {
 	if p, ok := t.PoolTable.Get(name); ok && !p.Deleting {
 		return p, nil
 	}
@@ -349,11 +349,12 @@ func (t *Tables) findPool(name string) (*Pool, *fsmpb.Refusal) {
 
 func (s *State) poolResult(p *Pool, changed *fsmpb.PoolChanged) fsmpb.Result {
 	changed.Pool = p.Proto()
-	changed.Use = s.poolUseProto(p)
+	changed.Use = s.CountsOf(p)
 	return &fsmpb.Outcome_Pool{Pool: changed}
 }
 
-func (t *Tables) poolUseProto(p *Pool) *fsmpb.PoolUse {
+// CountsOf returns the seats in use, offered and awaited in a pool and in each of its products.
+func (t *Tables) CountsOf(p *Pool) *fsmpb.PoolUse {
 	total := t.UseOf(p)
 	out := &fsmpb.PoolUse{Used: total.InUse(), Offered: total.Offered, Waiting: total.Waiting}
 	for _, product := range p.Products {

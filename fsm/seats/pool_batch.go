@@ -367,7 +367,7 @@ func (t *Tables) sumMovesByPool(moves []*fsmpb.SeatMove) ([]*poolShift, *fsmpb.R
 
 // poolAtRevision returns a pool if it has the expected revision (rule E4). 0 accepts any.
 func (t *Tables) poolAtRevision(name string, expected uint64) (*Pool, *fsmpb.Refusal) {
-	p, refusal := t.findPool(name)
+	p, refusal := t.FindPool(name)
 	if refusal == nil && expected != 0 && expected != p.Revision {
 		refusal = refusals.New(refusals.PoolChanged, "pool", name, "revision", p.Revision, "expected", expected)
 	}

@@ -360,7 +360,7 @@ func (t *Tables) usedOfQuotaByPool(quota *contracts.SiteQuota, p *Pool) (total b
 // poolQuotaRefusal refuses a change that would take a pool's site beyond its quota (rule P8).
 func (t *Tables) poolQuotaRefusal(old, next *Pool) *fsmpb.Refusal {
 	for _, key := range next.Contracts() {
-		if quota, ok := t.ShareTable.Get(store.NameKey(key, next.Site)); ok {
+		if quota, ok := t.SiteQuotaTable.Get(store.NameKey(key, next.Site)); ok {
 			_, taken := t.UsedOfQuota(quota)
 			growth := t.usedOfQuotaByPool(quota, next).ExcessOver(t.usedOfQuotaByPool(quota, old))
 			if refusal := quota.ExceededRefusal(quota.Products, taken, growth); refusal != nil {

@@ -34,7 +34,7 @@ type PoolStatus struct {
 func (t *Tables) PoolStatus(p *Pool) PoolStatus {
 	last := t.PoolTerm(p)
 	status := PoolStatus{
-		Pool: p, Tables: t, Use: t.poolUseProto(p), Expiry: last.Expiry(), HasEnded: t.PoolHasEnded(p),
+		Pool: p, Tables: t, Use: t.CountsOf(p), Expiry: last.Expiry(), HasEnded: t.PoolHasEnded(p),
 		Ends: time.UnixMilli(min(cmp.Or(p.ValidUntilMs, last.UntilMs), last.UntilMs)).UTC(),
 	}
 
@@ -122,7 +122,7 @@ func UsableSeats(p *fsmpb.Pool, product string) uint64 {
 
 // Pool looks up a pool by name. It returns a refusal if there is none.
 func (t *Tables) Pool(name string) (PoolStatus, *fsmpb.Refusal) {
-	p, refusal := t.findPool(name)
+	p, refusal := t.FindPool(name)
 	if refusal != nil {
 		return PoolStatus{}, refusal
 	}
@@ -131,7 +131,7 @@ func (t *Tables) Pool(name string) (PoolStatus, *fsmpb.Refusal) {
 
 // QueueHasRoom reports whether one more ticket can wait in a pool.
 func (t *Tables) QueueHasRoom(name string) bool {
-	p, refusal := t.findPool(name)
+	p, refusal := t.FindPool(name)
 	return refusal == nil && t.UseOf(p).Waiting < uint64(p.QueueLimit)
 }
 
@@ -150,12 +150,6 @@ func (t *Tables) PoolDefinitionsAfter(contract, after string, limit int) []*Pool
 	}
 	return lists.UpTo(limit, all)
 }
-
-// CountsOf returns the Use of a pool's status, without working out its free seats.
-func (t *Tables) CountsOf(p *Pool) *fsmpb.PoolUse { return t.poolUseProto(p) }
-
-// FindPool is like Pool, without working out the pool's use.
-func (t *Tables) FindPool(name string) (*Pool, *fsmpb.Refusal) { return t.findPool(name) }
 
 // PoolDefinition returns a pool without working out its use, or nil.
 func (t *Tables) PoolDefinition(name string) *Pool {

@@ -290,7 +290,7 @@ func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, d *demand)
 		available = min(d.wanted-d.covered, contracts.Excess(line.Quantity, promisedByOthers))
 	}
 	// With a quota of 25, of which this pool has 10 and the site's other pools 12, this pool is allowed 10 + 3.
-	quota, limited := t.ShareTable.Get(store.NameKey(c.Key(), next.Site))
+	quota, limited := t.SiteQuotaTable.Get(store.NameKey(c.Key(), next.Site))
 	if !limited {
 		return available
 	}

@@ -278,7 +278,7 @@ func (r *restore) settlePool(p *Pool) {
 	r.leaveForeignContracts(p)
 	if old, exists := r.present.PoolTable.Get(p.Name); exists && p.Monitoring != nil && old.Monitoring != nil {
 		// The leases refer to the status lines of the present observation. The pool stays stale until the next one.
-		if last, observed := r.present.SightingTable.Get(old.ID); observed {
+		if last, observed := r.present.ObservationTable.Get(old.ID); observed {
 			record := store.Clone(last.SightingRecord)
 			record.Pool, record.UntilMs, record.Cursor, record.Status = p.ID, 0, nil, nil
 			r.SetObservation(p, record)

@@ -34,7 +34,7 @@ func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
 		for _, item := range append([]*fsmpb.Outcome{o}, o.GetBulk().GetOutcomes()...) {
 			if result := item.GetPool(); result != nil {
 				p := s.PoolByID(result.Pool.Id)
-				result.Use = s.poolUseProto(p) // new offers may have changed it
+				result.Use = s.CountsOf(p) // new offers may have changed it
 				if p.GetFollow() {
 					result.Pool = p.Proto() // its size and products may have changed too (rule P11)
 				}

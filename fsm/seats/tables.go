@@ -29,9 +29,9 @@ type Tables struct {
 	ShortageTable   store.Table[string, *ProductShortage]
 	// CancellationTable has the last tickets that have left the queue on request, by their ids.
 	CancellationTable store.Table[uint64, *cancellation]
-	// SightingTable and PaceTable are keyed by pool id.
-	SightingTable store.Table[uint64, *observation] // the last observation of each monitored pool
-	PaceTable     store.Table[uint64, *queuePace]   // the speed of each queue
+	// ObservationTable and PaceTable are keyed by pool id.
+	ObservationTable store.Table[uint64, *observation] // the last observation of each monitored pool
+	PaceTable        store.Table[uint64, *queuePace]   // the speed of each queue
 
 	// The remaining fields are derived from the tables above. The first group is about pools.
 
@@ -131,7 +131,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.PrimaryTable("denialTable", &t.DenialTable))
 	visit(store.PrimaryTable("shortageTable", &t.ShortageTable))
 	visit(store.PrimaryTable("meterTable", &t.MeterTable))
-	visit(store.PrimaryTable("sightingTable", &t.SightingTable))
+	visit(store.PrimaryTable("observationTable", &t.ObservationTable))
 	visit(store.PrimaryTable("paceTable", &t.PaceTable))
 	visit(store.DerivedIndex("poolsOf", &t.poolsOf, store.OwnedName.Less))
 	visit(store.DerivedIndex("dependentPools", &t.dependentPools, store.OwnedName.Less))

@@ -46,9 +46,9 @@ type Token struct {
 	CreatedMs, ExpiryMs, LastUsedMs int64
 	// MaxLeases and MaxTickets limit how many leases and tickets a client token may hold at once. 0 means no limit.
 	MaxLeases, MaxTickets uint64
-	// MaxPriority is the highest priority that the token may request in a queue, even if the pool allows less. A
+	// MaxHeadStart is the highest priority that the token may request in a queue, even if the pool allows less. A
 	// request with priority n queues as if it had arrived n seconds earlier (rule Q8).
-	MaxPriority uint32
+	MaxHeadStart uint32
 	// CreatedBy is the actor who created the token (rule R1). It is empty for tokens created before rules.Revision3.
 	CreatedBy string
 	// RevokedMs is when the token was revoked, or 0.
@@ -89,7 +89,7 @@ func (t *Token) Proto() *fsmpb.TokenRecord {
 		Maker:        t.CreatedBy,
 		RevokedMs:    t.RevokedMs,
 		Person:       t.Person,
-		MaxHeadStart: t.MaxPriority,
+		MaxHeadStart: t.MaxHeadStart,
 		PoolChanges:  t.PoolChanges,
 		FormerUsers:  t.FormerUsers,
 		Origin:       t.Origin,
@@ -99,22 +99,22 @@ func (t *Token) Proto() *fsmpb.TokenRecord {
 // TokenFromProto converts the token record of a snapshot or outcome. In an outcome, the hash is absent.
 func TokenFromProto(p *fsmpb.TokenRecord) *Token {
 	x := &Token{
-		ID:          p.GetId(),
-		Name:        p.GetName(),
-		Role:        roles.Role(p.GetRole()),
-		Scope:       roles.ScopeFromProto(p.GetScope()),
-		CreatedMs:   p.GetCreatedMs(),
-		ExpiryMs:    p.GetExpiryMs(),
-		LastUsedMs:  p.GetUsedMs(),
-		MaxLeases:   p.GetMaxLeases(),
-		MaxTickets:  p.GetMaxTickets(),
-		CreatedBy:   p.GetMaker(),
-		RevokedMs:   p.GetRevokedMs(),
-		Person:      p.GetPerson(),
-		MaxPriority: p.GetMaxHeadStart(),
-		PoolChanges: p.GetPoolChanges(),
-		FormerUsers: p.GetFormerUsers(),
-		Origin:      p.GetOrigin(),
+		ID:           p.GetId(),
+		Name:         p.GetName(),
+		Role:         roles.Role(p.GetRole()),
+		Scope:        roles.ScopeFromProto(p.GetScope()),
+		CreatedMs:    p.GetCreatedMs(),
+		ExpiryMs:     p.GetExpiryMs(),
+		LastUsedMs:   p.GetUsedMs(),
+		MaxLeases:    p.GetMaxLeases(),
+		MaxTickets:   p.GetMaxTickets(),
+		CreatedBy:    p.GetMaker(),
+		RevokedMs:    p.GetRevokedMs(),
+		Person:       p.GetPerson(),
+		MaxHeadStart: p.GetMaxHeadStart(),
+		PoolChanges:  p.GetPoolChanges(),
+		FormerUsers:  p.GetFormerUsers(),
+		Origin:       p.GetOrigin(),
 	}
 	copy(x.Hash[:], p.GetHash())
 	return x
@@ -126,7 +126,7 @@ func (t *Token) Revision() uint64 {
 		Id:           t.ID,
 		MaxLeases:    t.MaxLeases,
 		MaxTickets:   t.MaxTickets,
-		MaxHeadStart: t.MaxPriority,
+		MaxHeadStart: t.MaxHeadStart,
 		PoolChanges:  t.PoolChanges,
 	})
 }
@@ -278,7 +278,7 @@ func (s *State) LoadToken(r *fsmpb.TokenRecord) error {
 	err := errors.Join(
 		signed.CheckName("name", token.Name),
 		roles.CheckRole(token.Role, token.Scope),
-		CheckTokenLimits(token.Role, token.MaxLeases, token.MaxTickets, token.MaxPriority),
+		CheckTokenLimits(token.Role, token.MaxLeases, token.MaxTickets, token.MaxHeadStart),
 	)
 	if err != nil {
 		return store.Damaged(fmt.Errorf("token %d: %w", token.ID, err))
@@ -412,7 +412,7 @@ func (t *Tables) TokenWithLimits(actor string) *Token {
 		return nil
 	}
 	id, _ := strconv.ParseUint(number, 10, 64) // a malformed number finds no token
-	if x, ok := t.TokenTable.Get(id); ok && (x.MaxLeases != 0 || x.MaxTickets != 0 || x.MaxPriority != 0) {
+	if x, ok := t.TokenTable.Get(id); ok && (x.MaxLeases != 0 || x.MaxTickets != 0 || x.MaxHeadStart != 0) {
 		return x
 	}
 	return nil

@@ -232,7 +232,7 @@ func tokenUpdateVerb() command.Verb {
 
 func tokenUpdate(s *command.Session, id uint64) error {
 	readLimit := func(flag string) (uint64, error) { return s.Number(flag, 0, tokens.MaxTokenLimit) }
-	readPriority := func(string) (uint32, error) { return readMaxPriority(s) }
+	readPriority := func(string) (uint32, error) { return readMaxHeadStart(s) }
 	maxLeases, leasesErr := command.ParseIfSet(s, "max-leases", readLimit)
 	maxTickets, ticketsErr := command.ParseIfSet(s, "max-tickets", readLimit)
 	priority, priorityErr := command.ParseIfSet(s, "max-head-start", readPriority)

@@ -152,7 +152,7 @@ func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err err
 		MaxTickets: command.IfSet(s, "max-tickets", s.Uint64),
 	}
 	var priorityErr, expiresErr error
-	request.MaxHeadStart, priorityErr = readMaxPriority(s)
+	request.MaxHeadStart, priorityErr = readMaxHeadStart(s)
 	request.Expires, expiresErr = command.ParseIfSet(s, "expires", s.Expiry)
 	return request, cmp.Or(checkPerson(s), priorityErr, expiresErr)
 }
@@ -170,8 +170,8 @@ func checkPerson(s *command.Session) error {
 	return nil
 }
 
-// readMaxPriority returns --max-head-start in seconds. The flag and the API call a priority in the queue a head start.
-func readMaxPriority(s *command.Session) (uint32, error) {
+// readMaxHeadStart returns --max-head-start in seconds. The flag and the API call a priority in the queue a head start.
+func readMaxHeadStart(s *command.Session) (uint32, error) {
 	return s.ScaledFlag("max-head-start", noun.InSeconds, 0, base.MaxTTL)
 }
 
