@@ -9,7 +9,9 @@ import (
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -99,17 +101,17 @@ func (s *service) addMovableHosts(c *call, checkout *fsmpb.Checkout, p *problems
 // name. It doesn't reveal that name.
 func (s *service) explainOtherLogin(checkout *fsmpb.Checkout, p *problems.Problem) {
 	view := s.Node.View()
-	pools := []string{checkout.Pool}
+	list := []string{checkout.Pool}
 	if checkout.Choice != nil {
-		pools = view.CandidatePoolNames(checkout)
+		list = view.CandidatePoolNames(checkout)
 	}
-	host := func(name string) string { return seats.ShortHostName(plain.Lower(name)) }
+	host := func(name string) string { return pools.ShortHostName(plain.Lower(name)) }
 	from, user := host(checkout.MoveFrom), plain.Lower(checkout.User)
-	isOthers := func(l *seats.Lease) bool {
+	isOthers := func(l *leases.Lease) bool {
 		return l.Borrow && l.Product == checkout.Product && l.User != user && host(l.Client) == from
 	}
-	for _, pool := range pools {
-		if found := view.Leases(seats.LeaseFilter{Pool: pool, Selects: isOthers, Limit: 1}); len(found) > 0 {
+	for _, pool := range list {
+		if found := view.Leases(leases.LeaseFilter{Pool: pool, Selects: isOthers, Limit: 1}); len(found) > 0 {
 			p.Detail = fmt.Sprintf("Another user has borrowed %s on the machine that you named, as lease %d.",
 				checkout.Product, found[0].Lease.Id)
 			p.Next = "Ask your license administrator to revoke that lease, and then borrow without a move."

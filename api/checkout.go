@@ -16,8 +16,10 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -41,7 +43,7 @@ func readCheckout(f *request.Form) *fsmpb.Checkout {
 		Ttl:         f.Uint32("ttl", base.MaxTTL),
 		Project:     f.OptionalText("project", plain.CheckLine),
 		Groups:      f.Texts("groups", maxGroups, request.CheckGroup),
-		BorrowDays:  f.Uint32("borrow_days", seats.MaxCheckoutDays),
+		BorrowDays:  f.Uint32("borrow_days", pools.MaxCheckoutDays),
 		Queue:       f.Bool("queue"),
 		ReleasedMs:  f.OptionalMillis("released"),
 		CostCentre:  f.OptionalText("cost_centre", seats.CheckCostCentre),
@@ -67,8 +69,8 @@ func readReplacedLease(f *request.Form) (replaced *fsmpb.Replaced) {
 }
 
 func readSeatNumbers(f *request.Form) (numbers []uint32) {
-	f.Array("seat_numbers", seats.MaxListedSeats, func(path string, value any) {
-		n := f.ParseNumber("seat_numbers", path, value, 1, seats.MaxSharedResources)
+	f.Array("seat_numbers", pools.MaxListedSeats, func(path string, value any) {
+		n := f.ParseNumber("seat_numbers", path, value, 1, pools.MaxSharedResources)
 		numbers = append(numbers, uint32(n)) //nolint:gosec // G115: at most MaxSharedResources
 	})
 	return numbers
@@ -373,7 +375,7 @@ func (s *service) listProjects(c *call) (any, error) {
 	}
 	var page apiv1.ProjectList
 	found := v.Projects(pool.Name, after, limit+1)
-	toAPI := func(x *seats.Holding) apiv1.Project { return convert.Project(v.ShownProject(x)) }
+	toAPI := func(x *leases.Holding) apiv1.Project { return convert.Project(v.ShownProject(x)) }
 	page.Projects, page.Next, err = buildPage(c.ctx, found, limit, toAPI,
 		func(x apiv1.Project) string { return x.Project })
 	return page, err
@@ -413,7 +415,7 @@ func (s *service) useOldestConnection(c *call, command *fsmpb.ConvertProject) er
 	if err != nil {
 		return err
 	}
-	found := v.Leases(seats.LeaseFilter{Pool: command.Pool, Project: command.Project, Limit: 1})
+	found := v.Leases(leases.LeaseFilter{Pool: command.Pool, Project: command.Project, Limit: 1})
 	if len(found) == 0 {
 		return problems.Newf(apiv1.CodeLeaseNotFound,
 			"Nobody is connected to project %s of pool %s.", command.Project, command.Pool).
@@ -449,7 +451,7 @@ func (c *call) verifiedGroups(v *fsm.View, checkouts ...*fsmpb.Checkout) []strin
 	// A user may be in hundreds of groups. Keep those that no rule refers to out of the Raft log.
 	isUnused := func(name string) bool { return !v.GroupIsNamed(name) }
 	referenced := slices.DeleteFunc(slices.Clone(caller.Groups), isUnused)
-	return referenced[:min(len(referenced), seats.MaxVouchedGroups)]
+	return referenced[:min(len(referenced), pools.MaxVouchedGroups)]
 }
 
 // addOrigin adds the caller's address and groups to a request for seats. They stay out of the body, so

@@ -17,12 +17,12 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/input/names"
@@ -124,14 +124,14 @@ func (r *changeReader) read() error {
 	form.Object("define", func(f *request.Form) {
 		f.Object("settings", add(fsm.ObjectSettings, r.readSettings))
 		f.Objects("prices", plain.MaxConfigured, add(fsm.ObjectPrice, r.readPrice))
-		f.Object("groups", func(groups *request.Form) {
-			if len(groups.Fields) > seats.MaxGroups {
-				groups.Rejectf("groups", "%d groups exceed the limit of %d", len(groups.Fields), seats.MaxGroups)
-				groups.Skip()
+		f.Object("groups", func(groupList *request.Form) {
+			if len(groupList.Fields) > groups.MaxGroups {
+				groupList.Rejectf("groups", "%d groups exceed the limit of %d", len(groupList.Fields), groups.MaxGroups)
+				groupList.Skip()
 				return
 			}
-			for _, name := range slices.Sorted(maps.Keys(groups.Fields)) {
-				groups.Object(name, add(fsm.ObjectGroup, r.groupReader(name)))
+			for _, name := range slices.Sorted(maps.Keys(groupList.Fields)) {
+				groupList.Object(name, add(fsm.ObjectGroup, r.groupReader(name)))
 			}
 		})
 		f.Objects("quotas", plain.MaxConfigured, add(fsm.ObjectQuota, r.readQuota))

@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/e2e/seed"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/testsupport/fsmtest"
 	"github.com/licet/licet/internal/testsupport/seatmix"
@@ -129,7 +129,7 @@ func dividesAlike(t *testing.T, a, b *fsm.View) bool {
 	t.Helper()
 	for _, p := range a.PoolDefinitions() {
 		if !proto.Equal(p.Stock, b.PoolDefinition(p.Name).Stock) {
-			hasChoice := func(p *seats.Pool) bool {
+			hasChoice := func(p *pools.Pool) bool {
 				return len(p.MoreContracts) > 0 || a.HasSiteQuota(p.Contract, p.Site)
 			}
 			if !slices.ContainsFunc(a.PoolDefinitions(), hasChoice) {

@@ -21,12 +21,14 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/humanize"
@@ -195,7 +197,7 @@ func (s *service) updateCustomer(c *call) (any, error) {
 		return new(form.Text(field, check))
 	}
 	command.Address = removable("contact_address", signed.CheckEmail)
-	command.LoginDomain = removable("login_domain", seats.CheckLoginDomain)
+	command.LoginDomain = removable("login_domain", pools.CheckLoginDomain)
 	if form.Has("recommend_fewer_seats") {
 		command.RecommendFewerSeats = new(form.Bool("recommend_fewer_seats"))
 	}
@@ -398,7 +400,7 @@ func (s *service) exportCustomer(c *call) (any, error) {
 func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.CustomerExport {
 	const noLimit = math.MaxInt
 	convertContract := func(c accounts.ContractStatus) apiv1.Contract { return convert.ContractWithDocument(v, c) }
-	convertGroup := func(g *seats.Group) apiv1.Group { return convert.GroupWithMembers(v, g) }
+	convertGroup := func(g *groups.Group) apiv1.Group { return convert.GroupWithMembers(v, g) }
 	convertAccount := func(a *accounts.Account) apiv1.Account { return s.accountWithLogin(v, a) }
 	convertInstance := func(i accounts.InstanceStatus) apiv1.ExportedInstance {
 		accounts, _ := v.Accounts(i.Serial, "", noLimit) // the view has the instance
@@ -408,11 +410,11 @@ func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.C
 		Exported:  s.Node.Wall().UTC(),
 		Customer:  s.convertCustomer(v, customer),
 		Contracts: convert.List(v.Contracts("", noLimit), convertContract),
-		Pools:     convert.List(v.PoolTables().PoolDefinitions(), convert.PoolsIn(v.PoolTables())),
+		Pools:     convert.List(v.SeatTables().PoolDefinitions(), convert.PoolsIn(v.SeatTables())),
 		Groups:    convert.List(v.Groups("", noLimit), convertGroup),
 		Instances: convert.List(v.Instances("", 0, noLimit), convertInstance),
 		Tokens:    convert.List(v.Tokens(0, noLimit), s.convertToken),
-		Leases:    convert.List(v.Leases(seats.LeaseFilter{Limit: noLimit}), convert.Lease),
+		Leases:    convert.List(v.Leases(leases.LeaseFilter{Limit: noLimit}), convert.Lease),
 		Requests:  convert.List(v.LicenseRequests("", 0, noLimit), convert.LicenseRequest),
 	}
 }
@@ -546,7 +548,7 @@ func (r *removal) deleteGroups() error {
 func (r *removal) reportBorrows() {
 	var borrows uint64
 	var lastExpiry time.Time
-	for _, lease := range convert.List(r.initialState.Leases(seats.LeaseFilter{Limit: math.MaxInt}), convert.Lease) {
+	for _, lease := range convert.List(r.initialState.Leases(leases.LeaseFilter{Limit: math.MaxInt}), convert.Lease) {
 		if !lease.Borrow {
 			continue
 		}

@@ -9,10 +9,11 @@ import (
 	"github.com/licet/licet/api/internal/support"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/tokens"
+	"github.com/licet/licet/fsm/usage"
 )
 
 // maxDetailRows limits the leases and the denials in a customer's details.
@@ -24,16 +25,16 @@ func (v *visibility) customerDetails(customer *contracts.Customer) *apiv1.Custom
 	keys = slices.DeleteFunc(keys, func(x *tokens.Token) bool {
 		return !x.IsCustomersClient() || !v.hasRight(roles.MayReadTokens)
 	})
-	isInUse := func(l *seats.Lease) bool { return !l.Lingering && !v.view.LeaseHasEnded(l) }
-	leases := v.view.Leases(seats.LeaseFilter{InPool: v.coversPool, Selects: isInUse, Limit: maxDetailRows + 1})
+	isInUse := func(l *leases.Lease) bool { return !l.Lingering && !v.view.LeaseHasEnded(l) }
+	list := v.view.Leases(leases.LeaseFilter{InPool: v.coversPool, Selects: isInUse, Limit: maxDetailRows + 1})
 	denials := v.denialsOf(v.view, "", "", v.nowMs())
 
 	details := &apiv1.CustomerDetails{
 		Contracts: convert.List(v.view.Contracts("", math.MaxInt), v.contractWithOrders),
 		Keys:      convert.List(keys, v.convertToken),
-		Leases:    convert.List(leases[:min(len(leases), maxDetailRows)], convert.Lease),
+		Leases:    convert.List(list[:min(len(list), maxDetailRows)], convert.Lease),
 		Denials:   v.denialsForVendor(denials[:min(len(denials), maxDetailRows)]),
-		More:      max(len(leases), len(denials)) > maxDetailRows,
+		More:      max(len(list), len(denials)) > maxDetailRows,
 	}
 	diagnosis := support.Diagnosis{
 		CustomerDetails: details, View: v.view, Customer: customer,
@@ -55,9 +56,9 @@ func (v *visibility) contractWithOrders(status accounts.ContractStatus) apiv1.Co
 }
 
 // denialsForVendor converts denials, and rewords those that address the denied user.
-func (v *visibility) denialsForVendor(denials []*seats.Denial) []apiv1.Denial {
+func (v *visibility) denialsForVendor(denials []*usage.Denial) []apiv1.Denial {
 	hasSeat := v.view.HolderFinder()
-	return convert.List(denials, func(x *seats.Denial) apiv1.Denial {
+	return convert.List(denials, func(x *usage.Denial) apiv1.Denial {
 		out := v.convertDenial(x, x.ServedMs == 0 && hasSeat(x))
 		switch code := refusals.Code(out.Code); {
 		case code.Is(refusals.Scarce):

@@ -20,6 +20,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -373,7 +374,7 @@ func (o *order) nameTakenProblem() error {
 		o.contract.Doc.Customer).WithFact("customer", apiv1.Text(o.customer))
 }
 
-func (o *order) pools() []*seats.Pool { return o.plannedState.ContractPools(o.contract.Key()) }
+func (o *order) pools() []*pools.Pool { return o.plannedState.ContractPools(o.contract.Key()) }
 
 func (o *order) checkPoolOptions() error {
 	const sizeAdvice = "Leave out the size. You can change a pool afterwards with `licet pool update`."

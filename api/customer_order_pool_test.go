@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -119,10 +119,10 @@ func TestManyOrders(t *testing.T) {
 	f := newFixture(t)
 	admin, desktops := f.people(f.onboard(shopOrder{Document: purchase(t, "bolt", 1, "Bolt", 1, expiringIn(5))}))
 	admin.define("PUT", "bolt", 1, `,"shared":true,"restriction":{"exclude_users":["intern"]}`).want(200)
-	for i := range seats.MaxMoreContracts + 2 {
+	for i := range pools.MaxMoreContracts + 2 {
 		f.onboard(shopOrder{Document: purchase(t, fmt.Sprint("m", i), 1, "Bolt", 1, expiringIn(5)), Existing: true})
 	}
-	desktops.wantSeats(seats.MaxMoreContracts + 3)
+	desktops.wantSeats(pools.MaxMoreContracts + 3)
 	desktops.seat("", "intern").refused(apiv1.CodeUserBarred)
 	f.daysPass(30)
 	x := f.onboard(shopOrder{Document: purchase(t, "next", 1, "Bolt", 3), Existing: true})

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -36,7 +36,7 @@ func (f *fixture) wantPoolAndNote(pools, note string) {
 func TestRetryCompletesAFurtherOrder(t *testing.T) {
 	const note = "Ask Ann."
 	pending := func(c *signed.Contract) { c.Start = epoch.AddDate(0, 1, 0) }
-	samePool := func(a, b *seats.Pool) bool { return a.Active == b.Active && proto.Equal(a.Pool, b.Pool) }
+	samePool := func(a, b *pools.Pool) bool { return a.Active == b.Active && proto.Equal(a.Pool, b.Pool) }
 	for name, x := range map[string]struct {
 		order shopOrder
 		pools string

@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/pooling"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 )
 
 // During a rolling upgrade, older nodes can't load an order's contract and create its pools in one command. So this
@@ -53,14 +53,14 @@ func (o *order) simulateOrderedPools() ([]*fsmpb.Pool, error) {
 	if o.alreadyLoaded && o.previousRevision.UsedByPool {
 		return nil, nil
 	}
-	return convert.List(simulation.plannedState.ContractPools(o.contract.Key()), func(p *seats.Pool) *fsmpb.Pool {
+	return convert.List(simulation.plannedState.ContractPools(o.contract.Key()), func(p *pools.Pool) *fsmpb.Pool {
 		return fixedSizeDefinition(simulation.plannedState, p)
 	}), nil
 }
 
 // fixedSizeDefinition returns a pool's definition without the setting Follow, which older nodes don't know. The setting
 // lets a pool grow with its contracts, so a shared pool gets the largest size that it will need instead.
-func fixedSizeDefinition(v *fsm.View, pool *seats.Pool) *fsmpb.Pool {
+func fixedSizeDefinition(v *fsm.View, pool *pools.Pool) *fsmpb.Pool {
 	definition := proto.CloneOf(pool.Pool)
 	definition.Follow = nil
 	if pool.GetFollow() && pool.Shared {
@@ -104,7 +104,7 @@ func (o *order) putPool(requestID string, command *fsmpb.PutPool) error {
 	return o.addStep(requestID, command)
 }
 
-func (o *order) changePool(step string, current *seats.Pool, wanted *fsmpb.Pool) error {
+func (o *order) changePool(step string, current *pools.Pool, wanted *fsmpb.Pool) error {
 	if proto.Equal(wanted, current.Pool) {
 		return nil
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
@@ -68,13 +68,13 @@ func (o *order) revisionWarnings() (list []string) {
 // poolWarnings warns about pools that are inactive, expire early, or are not the ones that the vendor expects.
 func (o *order) poolWarnings() (list []string) {
 	warn := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
-	pools := o.pools()
-	isNamed := func(p *seats.Pool) bool { return p.Name == o.poolOptions.Pool }
-	if o.poolOptions.Pool != "" && len(pools) > 0 && !slices.ContainsFunc(pools, isNamed) {
+	poolList := o.pools()
+	isNamed := func(p *pools.Pool) bool { return p.Name == o.poolOptions.Pool }
+	if o.poolOptions.Pool != "" && len(poolList) > 0 && !slices.ContainsFunc(poolList, isNamed) {
 		warn("The seats are not in pool %s, because the contract already has pool %s.",
-			o.poolOptions.Pool, pools[0].Name)
+			o.poolOptions.Pool, poolList[0].Name)
 	}
-	for _, p := range pools {
+	for _, p := range poolList {
 		expiresEarly := p.ValidUntilMs != 0 && p.ValidUntilMs < o.contract.Doc.Expiry.UnixMilli()
 		switch {
 		case !p.Active:
@@ -92,7 +92,7 @@ func (o *order) poolWarnings() (list []string) {
 }
 
 // olderPoolWithSameProduct returns an older pool of the customer that shares a product with the new pool p, or nil.
-func (o *order) olderPoolWithSameProduct(p *seats.Pool) *seats.Pool {
+func (o *order) olderPoolWithSameProduct(p *pools.Pool) *pools.Pool {
 	if o.initialState.PoolDefinition(p.Name) != nil {
 		return nil
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/usage"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -63,7 +63,7 @@ func (s *service) listDenials(c *call) (any, error) {
 }
 
 // denialsOf returns the recent denials that the caller may see. An empty pool or user matches all.
-func (v *visibility) denialsOf(view *fsm.View, pool, user string, nowMs int64) (list []*seats.Denial) {
+func (v *visibility) denialsOf(view *fsm.View, pool, user string, nowMs int64) (list []*usage.Denial) {
 	for _, denial := range view.RecentDenials(nowMs) {
 		if (pool == "" || denial.Pool == pool) && v.seesDenial(denial) && v.findsDenial(user, denial) {
 			list = append(list, denial)
@@ -74,7 +74,7 @@ func (v *visibility) denialsOf(view *fsm.View, pool, user string, nowMs int64) (
 
 // denialNeedsAttention reports whether a denied person counts as unserved. They don't if they have since got a seat
 // or joined a queue, or if an administrator has blocked them. A denial that they could avoid counts for only an hour.
-func denialNeedsAttention(denial *seats.Denial, nowMs int64) bool {
+func denialNeedsAttention(denial *usage.Denial, nowMs int64) bool {
 	blocked := refusals.Code(denial.Refusal.GetCode()) == refusals.PersonBlocked
 	if denial.ServedMs != 0 || denial.Queued || blocked {
 		return false
@@ -82,16 +82,16 @@ func denialNeedsAttention(denial *seats.Denial, nowMs int64) bool {
 	return deniedInLastHour(denial, nowMs) || isUnavoidableDenial(denial)
 }
 
-func deniedInLastHour(denial *seats.Denial, nowMs int64) bool {
+func deniedInLastHour(denial *usage.Denial, nowMs int64) bool {
 	return nowMs-denial.LastMs < base.HourMs
 }
 
-func isUnavoidableDenial(denial *seats.Denial) bool {
+func isUnavoidableDenial(denial *usage.Denial) bool {
 	return refusals.Code(denial.Refusal.GetCode()).Is(unavoidableDenials) || denial.LacksSeats()
 }
 
 // seesDenial reports whether a denial is in the caller's scope. A denial without a pool belongs to no site.
-func (v *visibility) seesDenial(d *seats.Denial) bool {
+func (v *visibility) seesDenial(d *usage.Denial) bool {
 	if d.Pool == "" {
 		scope := v.call.principal.Scope
 		return scope.Site == "" && (scope.Customer == "" || scope.Customer == d.Customer)
@@ -100,19 +100,19 @@ func (v *visibility) seesDenial(d *seats.Denial) bool {
 }
 
 // seesDeniedUser follows rule R5. The list covers only one day, so only a PseudonymDays of 0 hides any names.
-func (v *visibility) seesDeniedUser(d *seats.Denial) bool {
+func (v *visibility) seesDeniedUser(d *usage.Denial) bool {
 	return v.view.Settings().PseudonymDays != 0 || v.hasRight(roles.MayRead) || v.isCallerIn(d.Pool, d.User)
 }
 
 // findsDenial applies the optional filter by user, which must not reveal a hidden name.
-func (v *visibility) findsDenial(user string, d *seats.Denial) bool {
+func (v *visibility) findsDenial(user string, d *usage.Denial) bool {
 	domain := v.view.DomainIn(d.Pool)
 	return user == "" || v.seesDeniedUser(d) &&
 		(v.view.IsPersonIn(d.Pool, d.User, user) || domain.Parse(user).Finds(domain.Parse(d.User)))
 }
 
 // convertDenial converts a denial for the API. It leaves out the person if the caller may not see names.
-func (v *visibility) convertDenial(denial *seats.Denial, hasSeat bool) apiv1.Denial {
+func (v *visibility) convertDenial(denial *usage.Denial, hasSeat bool) apiv1.Denial {
 	out := apiv1.Denial{
 		Product: denial.Product,
 		Pool:    denial.Pool,

@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 )
 
 // endingSearch finds what expires between two wall times, as far as the caller may see it (rule C11).
@@ -47,8 +47,8 @@ func (s *service) listEndings(c *call) (any, error) {
 
 func (s *endingSearch) isDue(ms int64) bool { return s.fromMs < ms && ms <= s.untilMs }
 
-func (s *endingSearch) listable(pools []*seats.Pool) []*seats.Pool {
-	return slices.DeleteFunc(pools, func(p *seats.Pool) bool {
+func (s *endingSearch) listable(list []*pools.Pool) []*pools.Pool {
+	return slices.DeleteFunc(list, func(p *pools.Pool) bool {
 		return !s.hasRight(roles.MayList) || !s.coversPool(p.Name) || p.Deleting
 	})
 }
@@ -106,13 +106,13 @@ func (s *endingSearch) addContract(c *contracts.Contract) {
 
 // addHolders adds the pools that have the products of an ending's losses, and the users who have such seats now.
 // Without losses, it adds them for all products.
-func (s *endingSearch) addHolders(x *apiv1.Ending, pools []*seats.Pool) {
+func (s *endingSearch) addHolders(x *apiv1.Ending, list []*pools.Pool) {
 	isLost := map[string]bool{}
 	for _, loss := range x.Losses {
 		isLost[loss.Product] = true
 	}
 
-	for _, p := range pools {
+	for _, p := range list {
 		losesAll := len(x.Losses) == 0 || p.Stock.GetUnits() != "" && isLost[p.Stock.GetUnits()]
 		isInPool := func(loss apiv1.EndingLoss) bool { return p.Product(loss.Product) != nil }
 		if !losesAll && !slices.ContainsFunc(x.Losses, isInPool) {
@@ -143,7 +143,7 @@ func (s *endingSearch) addNamedUsers(x *apiv1.Ending, c *contracts.Contract) {
 }
 
 // addPool adds a pool's own expiry, and those of the licenses that it monitors.
-func (s *endingSearch) addPool(p *seats.Pool) {
+func (s *endingSearch) addPool(p *pools.Pool) {
 	customer := s.view.CustomerOf(p.Contract)
 	var list []apiv1.Ending
 	if s.isDue(p.ValidUntilMs) && !s.view.PoolHasEnded(p) {
@@ -160,7 +160,7 @@ func (s *endingSearch) addPool(p *seats.Pool) {
 	}
 
 	for _, x := range list {
-		s.addHolders(&x, []*seats.Pool{p})
+		s.addHolders(&x, []*pools.Pool{p})
 		s.found = append(s.found, x)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/tokens"
@@ -47,7 +48,7 @@ func (s *service) explainCheckout(c *call) (any, error) {
 	spelling.NormaliseCheckout(v, checkout)
 	s.addSimulatedOrigin(c, v, checkout)
 	s.addMoveRights(c, checkout)
-	checkout.Holder = make([]byte, seats.HandleHashSize) // a dummy, which doesn't affect the decision
+	checkout.Holder = make([]byte, leases.HandleHashSize) // a dummy, which doesn't affect the decision
 	viewer := s.visibilityOf(c, v)
 	if withUsersToken && viewer.seesOtherPeople {
 		return viewer.explainWithUsersToken(checkout)

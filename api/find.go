@@ -14,10 +14,11 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/audit/auditindex"
 	"github.com/licet/licet/internal/audit/fold"
 	"github.com/licet/licet/internal/connection"
@@ -150,7 +151,7 @@ func (s *nameSearch) matchRequester(user, host, pool string) *apiv1.FoundPerson 
 }
 
 func (s *nameSearch) searchSeats() {
-	visit := func(x seats.SeatUser) {
+	visit := func(x pools.SeatUser) {
 		found := s.matchRequester(x.User, x.Client, x.Pool)
 		switch {
 		case found == nil:
@@ -169,10 +170,10 @@ func (s *nameSearch) searchSeats() {
 		owns := func(pool string) bool { return s.call.mayManageOwnSeatsIn(s.view, pool) }
 		leases, tickets := s.view.SeatsOf(names.Spellings(s.callerName), owns, maxItemsPerPerson)
 		for _, x := range leases {
-			visit(seats.SeatUser{User: s.callerName, Client: x.Lease.Client, Pool: x.Lease.Pool})
+			visit(pools.SeatUser{User: s.callerName, Client: x.Lease.Client, Pool: x.Lease.Pool})
 		}
 		for _, x := range tickets {
-			visit(seats.SeatUser{User: s.callerName, Client: x.Ticket.Ask.Client, Pool: x.Ticket.Ask.Pool, Waits: true})
+			visit(pools.SeatUser{User: s.callerName, Client: x.Ticket.Ask.Client, Pool: x.Ticket.Ask.Pool, Waits: true})
 		}
 	}
 }
@@ -238,7 +239,7 @@ func fullName(a *accounts.Account) string {
 
 func (s *nameSearch) searchGroups() {
 	if s.hasRight(roles.MayReadGroups) {
-		for _, g := range s.view.Groups("", seats.MaxGroups) {
+		for _, g := range s.view.Groups("", groups.MaxGroups) {
 			s.matchListedUsers(g.Customer, s.view.LoginDomainOf(g.Customer), g.Members.GetUsers())
 		}
 	}
@@ -281,7 +282,7 @@ func (s *nameSearch) searchPools() {
 }
 
 // mayUse considers only an exclusion of the caller, and not other denials such as a full pool, as listMyPools does.
-func (s *nameSearch) mayUse(p *seats.Pool, product string) bool {
+func (s *nameSearch) mayUse(p *pools.Pool, product string) bool {
 	if s.callerName == "" || !p.Active || !s.call.mayManageOwnSeatsIn(s.view, p.Name) {
 		return false
 	}

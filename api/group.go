@@ -8,9 +8,9 @@ import (
 	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/input/names"
 )
@@ -25,7 +25,7 @@ func (s *service) listGroups(c *call) (any, error) {
 		return nil, err
 	}
 	var page apiv1.GroupList
-	toAPI := func(group *seats.Group) apiv1.Group { return convert.Group(v, group) }
+	toAPI := func(group *groups.Group) apiv1.Group { return convert.Group(v, group) }
 	cursorOf := func(group apiv1.Group) string { return group.Name }
 	page.Groups, page.Next, err = buildPage(c.ctx, v.Groups(after, limit+1), limit, toAPI, cursorOf)
 	return page, err

@@ -15,10 +15,10 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/system/lazy"
 )
@@ -32,7 +32,7 @@ func hashHandle(handle string) []byte {
 		handle = signInHandlePattern().FindStringSubmatch(handle)[ordinaryHandlePart]
 	}
 	sum := sha256.Sum256([]byte(handle))
-	return sum[:seats.HandleHashSize]
+	return sum[:leases.HandleHashSize]
 }
 
 // newHandle derives the handle for the lease or ticket that one item of the request creates.

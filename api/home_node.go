@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -55,7 +56,7 @@ func (s *service) isAtCallerSite(c *call) (sameSite, known bool) {
 	if site == "" {
 		return false, false
 	}
-	nodeSite, _, _ := seats.SplitHomeNodeName(s.Node.HomeNodeName())
+	nodeSite, _, _ := leases.SplitHomeNodeName(s.Node.HomeNodeName())
 	return strings.EqualFold(site, nodeSite), true
 }
 
@@ -161,7 +162,7 @@ func (s *service) isSiteIsolated(c *call, site string) bool {
 func (s *service) declareDark(c *call) (any, error) {
 	site := c.PathValue("site")
 	for _, homeNode := range s.Node.View().HomeNodesToMarkDown(site) {
-		_, node, _ := seats.SplitHomeNodeName(homeNode)
+		_, node, _ := leases.SplitHomeNodeName(homeNode)
 		if s.Node.IsHomeNodeReachable(c.ctx, homeNode) {
 			return nil, problems.Newf(apiv1.CodeSiteAnswers,
 				"Site %s can't be marked as down: its node %s is reachable, so programs may still be running there.",
@@ -175,7 +176,7 @@ func (s *service) declareDark(c *call) (any, error) {
 	result := outcome.GetDark()
 	return apiv1.DarkSite{
 		Site: result.GetSite(), Leases: result.GetLeases(), Seats: result.GetSeats(),
-		AtRisk: SeatsAtRisk(seats.Risks(outcome.Risks, seats.AllIsolated)),
+		AtRisk: SeatsAtRisk(leases.Risks(outcome.Risks, leases.AllIsolated)),
 	}, nil
 }
 

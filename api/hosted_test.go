@@ -8,8 +8,8 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -112,7 +112,7 @@ func TestForgottenNameOfAPool(t *testing.T) {
 	unbound := alder.f.token(`"name":"old","role":"client","pools":["lab"]`)
 	hers.seat("lab", "zquill").want(201)
 	birch.ask("DELETE", "pools/lab?force=true", "").want(200)
-	for i := range seats.MaxFormerPools {
+	for i := range pools.MaxFormerPools {
 		birch.define("POST", fmt.Sprint("p", i), 1, "").want(201)
 		birch.ask("DELETE", fmt.Sprint("pools/p", i), "").want(200)
 	}

@@ -12,17 +12,18 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 )
 
 func (s *service) listLeases(c *call) (any, error) {
-	filter := seats.LeaseFilter{
+	filter := leases.LeaseFilter{
 		Pool:              c.query.Name("pool"),
 		Project:           c.query.Text("project", plain.CheckLine),
 		After:             c.query.AfterID(),
@@ -90,7 +91,7 @@ func readRenewal(f *request.Form) *fsmpb.Renew {
 		Holder:     holder,
 		Resumption: resumption,
 		Ttl:        f.Uint32("ttl", base.MaxTTL),
-		Idle:       uint32(f.Number("idle", 0, seats.MaxIdle)), //nolint:gosec // G115: at most MaxIdle
+		Idle:       uint32(f.Number("idle", 0, pools.MaxIdle)), //nolint:gosec // G115: at most MaxIdle
 	}
 }
 

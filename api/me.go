@@ -11,10 +11,11 @@ import (
 	"github.com/licet/licet/api/internal/spelling"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -66,9 +67,9 @@ func (s *service) listMyPools(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	toAPI := func(p *seats.Pool) apiv1.MyPool { return s.usableProductsOfPool(c, v, p) }
+	toAPI := func(p *pools.Pool) apiv1.MyPool { return s.usableProductsOfPool(c, v, p) }
 	fetch := func(after string, n int) []apiv1.MyPool {
-		return convert.List(v.PoolTables().PoolDefinitionsAfter("", after, n), toAPI)
+		return convert.List(v.SeatTables().PoolDefinitionsAfter("", after, n), toAPI)
 	}
 	nameOf := func(x apiv1.MyPool) string { return x.Name }
 	isUsable := func(pool apiv1.MyPool) bool { return len(pool.Products) > 0 }
@@ -79,13 +80,13 @@ func (s *service) listMyPools(c *call) (any, error) {
 	return page, err
 }
 
-func (s *service) usableProductsOfPool(c *call, v *fsm.View, p *seats.Pool) apiv1.MyPool {
+func (s *service) usableProductsOfPool(c *call, v *fsm.View, p *pools.Pool) apiv1.MyPool {
 	out := apiv1.MyPool{Name: p.Name}
 	if !p.Active || v.PoolHasEnded(p) || !c.mayManageOwnSeatsIn(v, p.Name) || c.ctx.Err() != nil {
 		return out
 	}
 
-	pool := convert.Pool(&fsmpb.PoolRecord{Pool: p.Pool, Watch: p.Monitoring}, v.PoolTables().CountsOf(p))
+	pool := convert.Pool(&fsmpb.PoolRecord{Pool: p.Pool, Watch: p.Monitoring}, v.SeatTables().CountsOf(p))
 	for _, product := range slices.Sorted(maps.Keys(pool.Definition.Products)) {
 		denial := s.simulateOwnCheckout(c, v, p.Name, product)
 		if denial == apiv1.CodeUserBarred {
@@ -109,7 +110,7 @@ func (s *service) simulateOwnCheckout(c *call, v *fsm.View, pool, product string
 		User:    c.personName(),
 		Client:  unknownHost,
 		Count:   1,
-		Holder:  make([]byte, seats.HandleHashSize),
+		Holder:  make([]byte, leases.HandleHashSize),
 	}
 	spelling.NormaliseCheckout(v, checkout)
 	s.addSimulatedOrigin(c, v, checkout) // the caller's address and groups, which access rules may check

@@ -20,8 +20,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
@@ -490,7 +490,7 @@ func (n *fakeNode) Restore(ctx context.Context, backup io.Reader, r api.RestoreR
 	return apiv1.Restored{Cluster: r.SourceCluster, Node: "lyon", Created: epoch, Digest: "d", NowDigest: "e"}, nil
 }
 
-func (n *fakeNode) HomeNodeName() string { return seats.HomeNodeName("", n.ID(), 0) }
+func (n *fakeNode) HomeNodeName() string { return leases.HomeNodeName("", n.ID(), 0) }
 
 func (n *fakeNode) IsHomeNodeReachable(context.Context, string) bool { return n.anchorsAnswer }
 
@@ -506,7 +506,7 @@ func (n *fakeNode) IsResumedAfter(uint64, []byte, uint64) bool { return false }
 
 func (n *fakeNode) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	v := n.View()
-	o, _ := v.Extend(renewal, seats.ExtensionInput{
+	o, _ := v.Extend(renewal, leases.ExtensionInput{
 		Node: n.HomeNodeName(), LeaseMs: n.Wall().UnixMilli() - v.Clock().PauseMs,
 		WallMs: n.Wall().UnixMilli(),
 	})

@@ -11,9 +11,9 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -171,7 +171,7 @@ func TestBlockEndsJobsUnderAnotherLogin(t *testing.T) {
 func TestBlockListsUnnamedLeases(t *testing.T) {
 	f, _ := annsLease(t)
 	root := visitor{f: f, token: token}
-	root.seat("far", seats.UnnamedUser).want(201)
+	root.seat("far", pools.UnnamedUser).want(201)
 	root.person("block", "eve").warns(t, "which an isolated site granted: 2.", "check the spelling")
 }
 

@@ -8,8 +8,8 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/audit/auditdir"
@@ -27,7 +27,7 @@ func TestHerPersonAmongNamesakes(t *testing.T) {
 		f.take("lab", "cad", "eve", "").want(409)
 		ask := &fsmpb.Checkout{
 			Pool: "far", Product: "cad", User: "ann@acme.example", Client: "foreign",
-			Holder: make([]byte, seats.HandleHashSize),
+			Holder: make([]byte, leases.HandleHashSize),
 		}
 		f.node.propose(t, slices.Repeat([]*fsmpb.Body{{Kind: &fsmpb.Body_Checkout{Checkout: ask}}}, 60)...)
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/groups"
 )
 
 func (x visitor) renames(name, newName string, more ...string) *reply {
@@ -173,7 +173,7 @@ func TestRenameWithinLimits(t *testing.T) {
 	admin.define("PUT", "bolt", 3, `,"restriction":{"exclude_groups":["out"]}`).want(200)
 	fill(0, contracts.MaxCustomerMembers)
 	admin.renames("1", "one").refused(apiv1.CodeCustomerLimitReached)
-	fill(0, seats.MaxMembers)
+	fill(0, groups.MaxMembers)
 	admin.renames("1", "one").refused(apiv1.CodeGroupLimitReached)
 
 	for users := range slices.Chunk(numbered(-fsm.MaxCustomerBlocks, fsm.MaxCustomerBlocks), 10) {

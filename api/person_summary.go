@@ -14,8 +14,8 @@ import (
 	"github.com/licet/licet/api/internal/support"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -298,7 +298,7 @@ func (s *summary) repeatCheckout(pool string, past pastCheckout) *fsmpb.Checkout
 	checkout.Pool = pool
 	checkout.Choice = nil
 	checkout.Queue = false
-	checkout.Holder = make([]byte, seats.HandleHashSize) // a placeholder for the handle's hash
+	checkout.Holder = make([]byte, leases.HandleHashSize) // a placeholder for the handle's hash
 	checkout.User = s.Name
 	checkout.Client = cmp.Or(checkout.Client, unknownHost)
 	spelling.NormaliseCheckout(s.view, checkout)

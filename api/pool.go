@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -35,14 +36,14 @@ func (s *service) listPools(c *call) (any, error) {
 		return nil, err
 	}
 
-	t := v.PoolTables()
-	fetch := func(after string, n int) []*seats.Pool { return t.PoolDefinitionsAfter(contract, after, n) }
-	wanted := func(p *seats.Pool) bool {
+	t := v.SeatTables()
+	fetch := func(after string, n int) []*pools.Pool { return t.PoolDefinitionsAfter(contract, after, n) }
+	wanted := func(p *pools.Pool) bool {
 		ofCustomer := c.customer == "" || v.CustomerOf(p.Contract) == c.customer
 		return ofCustomer && v.Covers(c.principal, p.Site, p.Contract) && matches(p.Name) &&
 			(!onlyFull || t.PoolStatus(p).UnderPressure())
 	}
-	found := fetchMatching(c.ctx, after, limit, fetch, (*seats.Pool).GetName, wanted)
+	found := fetchMatching(c.ctx, after, limit, fetch, (*pools.Pool).GetName, wanted)
 
 	var page apiv1.PoolList
 	cursorOf := func(x apiv1.Pool) string { return x.Definition.Name }
@@ -50,7 +51,7 @@ func (s *service) listPools(c *call) (any, error) {
 	return page, err
 }
 
-func (s *service) lookUpPool(c *call) (*fsm.View, *seats.Pool, error) {
+func (s *service) lookUpPool(c *call) (*fsm.View, *pools.Pool, error) {
 	v, err := s.readView(c)
 	if err != nil {
 		return nil, nil, err
@@ -106,7 +107,7 @@ func (s *service) getLimitUse(c *call) (any, error) {
 	out := apiv1.PoolLimitUse{Limits: map[string]apiv1.SeatLimitUse{}}
 	for _, limit := range pool.Limits {
 		use := v.UseOfLimit(pool, limit)
-		if limit.Each != seats.EachGroup && !hasRight(c.principal, roles.MayListSeats) {
+		if limit.Each != pools.EachGroup && !hasRight(c.principal, roles.MayListSeats) {
 			use.Fullest = ""
 		}
 		out.Limits[limit.Name] = apiv1.SeatLimitUse{Used: use.Used, Fullest: use.Fullest, Full: use.Full}
@@ -162,7 +163,7 @@ func (s *service) explainTakenPoolName(c *call, name string, err error) error {
 	}
 	v := s.latestView(c)
 	if v.PoolDefinition(name) != nil && !v.CoversPool(c.principal, name) {
-		return problems.FromRefusal(seats.PoolNameTaken(name))
+		return problems.FromRefusal(pools.PoolNameTaken(name))
 	}
 	return err
 }

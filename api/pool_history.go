@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/trail"
 )
 
@@ -30,7 +30,7 @@ func (s *service) getPoolHistory(c *call) (any, error) {
 
 // readPoolHistory returns a pool's changes before an entry, the newest first, and a page without its entries.
 func (s *service) readPoolHistory(
-	c *call, v *fsm.View, pool *seats.Pool, scan *auditScan, before uint64,
+	c *call, v *fsm.View, pool *pools.Pool, scan *auditScan, before uint64,
 ) (changes []poolhistory.Change, page apiv1.PoolHistory, err error) {
 	if c.customer != "" { // the entries name the vendor's staff, and the pool may have had another owner
 		return nil, page, problems.Forbidden(c.principal, "hosted customers can't read a pool's history").

@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/internal/display/noun"
 )
 
@@ -49,9 +49,9 @@ func (s *service) listClusterTickets(c *call) (any, error) {
 	}
 
 	viewer := s.visibilityOf(c, v)
-	visible := func(x *seats.Ticket) bool { return viewer.coversPool(x.Ask.Pool) }
-	found := fetchMatching(c.ctx, after, limit, v.TicketsAfter, func(x *seats.Ticket) uint64 { return x.ID }, visible)
-	toAPI := func(x *seats.Ticket) apiv1.Ticket { return convert.Ticket(v.TicketStatus(x)) }
+	visible := func(x *queue.Ticket) bool { return viewer.coversPool(x.Ask.Pool) }
+	found := fetchMatching(c.ctx, after, limit, v.TicketsAfter, func(x *queue.Ticket) uint64 { return x.ID }, visible)
+	toAPI := func(x *queue.Ticket) apiv1.Ticket { return convert.Ticket(v.TicketStatus(x)) }
 	var page apiv1.TicketList
 	page.Tickets, page.Next, err = buildPage(c.ctx, found, limit, toAPI, ticketID)
 	return page, err

@@ -8,16 +8,17 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/seats"
 )
 
 // SeatsAtRisk converts a list of risks for a response, the longest first. It returns nil for an empty list.
-func SeatsAtRisk(risks []seats.Risk) *apiv1.SeatsAtRisk {
+func SeatsAtRisk(risks []leases.Risk) *apiv1.SeatsAtRisk {
 	if len(risks) == 0 {
 		return nil
 	}
 	out := &apiv1.SeatsAtRisk{Leases: []apiv1.LeaseAtRisk{}}
-	longestFirst := func(a, b seats.Risk) int { return cmp.Compare(b.UntilMs, a.UntilMs) }
+	longestFirst := func(a, b leases.Risk) int { return cmp.Compare(b.UntilMs, a.UntilMs) }
 	for _, risk := range slices.SortedStableFunc(slices.Values(risks), longestFirst) {
 		out.Seats += risk.Seats
 		out.LeasesTotal += risk.Leases
@@ -44,10 +45,10 @@ func (s *service) seatsAtRisk(c *call, outcome *fsmpb.Outcome) *apiv1.SeatsAtRis
 	known := map[string]bool{}
 	isolated := func(homeNode string) bool {
 		if _, ok := known[homeNode]; !ok {
-			site, _, _ := seats.SplitHomeNodeName(homeNode)
+			site, _, _ := leases.SplitHomeNodeName(homeNode)
 			known[homeNode] = s.isSiteIsolated(c, site) || overridden && !s.Node.IsHomeNodeReachable(c.ctx, homeNode)
 		}
 		return known[homeNode]
 	}
-	return SeatsAtRisk(seats.Risks(outcome.GetRisks(), isolated))
+	return SeatsAtRisk(leases.Risks(outcome.GetRisks(), isolated))
 }

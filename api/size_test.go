@@ -12,9 +12,9 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/audit/auditindex"
 )
@@ -31,7 +31,7 @@ func TestForgottenUsageIsNotInvented(t *testing.T) {
 				Kind: &fsmpb.Body_Checkout{
 					Checkout: &fsmpb.Checkout{
 						Pool: fmt.Sprint("p", i), Product: "cad", User: "u", Client: "c", Count: 2,
-						Holder: make([]byte, seats.HandleHashSize),
+						Holder: make([]byte, leases.HandleHashSize),
 					},
 				},
 			})
@@ -66,7 +66,7 @@ func TestRefusedImportsLeaveNothingStaged(t *testing.T) {
 
 func TestLeasesAreFoundWithoutAWalk(t *testing.T) {
 	f, _ := newSampleFixture(t)
-	for _, filter := range []seats.LeaseFilter{{Users: []string{"ann@acme.example"}}, {Project: "x"}, {Pool: "tokens"}} {
+	for _, filter := range []leases.LeaseFilter{{Users: []string{"ann@acme.example"}}, {Project: "x"}, {Pool: "tokens"}} {
 		read := 0
 		filter.Limit, filter.InPool = 10, func(string) bool { read++; return true }
 		if found := f.node.view().Leases(filter); len(found) == 0 || read != len(found) {

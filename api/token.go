@@ -175,7 +175,7 @@ func (s *service) convertToken(token *tokens.Token) apiv1.Token {
 // tokenWithCounts is like convertToken, and adds how many leases and tickets the token holds.
 func (s *service) tokenWithCounts(v *fsm.View, x *tokens.Token) apiv1.Token {
 	out := s.convertToken(x)
-	out.Leases, out.Tickets = v.HeldByToken(x.ID)
+	out.Leases, out.Tickets = v.LeasesOfToken(x.ID), v.TicketsOfToken(x.ID)
 	return out
 }
 

@@ -17,9 +17,10 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/usage"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -72,8 +73,8 @@ func (s *service) readHourRange(q *request.Query) (from, to int64) {
 }
 
 // hourlyUsage returns the peak use (HighWater) and the denials for each hour, of the whole pool if product is "".
-func hourlyUsage(v *fsm.View, pool *seats.Pool, product string, from, to int64) []apiv1.UsageHour {
-	use := v.PoolTables().CountsOf(pool)
+func hourlyUsage(v *fsm.View, pool *pools.Pool, product string, from, to int64) []apiv1.UsageHour {
+	use := v.SeatTables().CountsOf(pool)
 	hours := make([]apiv1.UsageHour, max(0, to-from))
 	for i := range hours {
 		hours[i] = apiv1.UsageHour{Hour: convert.Time((from + int64(i)) * hourMs), Denials: map[string]uint64{}}
@@ -181,8 +182,8 @@ func (s *service) readMeteredMonth(c *call) (from, until time.Time) {
 	// The signed document has whole seconds. Round up, or a cluster in its first second would have an empty period.
 	now := s.Node.Wall().UTC().Add(time.Second - 1).Truncate(time.Second)
 	month, isValid := readUsageMonthParameter(c, now)
-	from = seats.MonthBegins(month)
-	until = seats.MonthBegins(month + 1)
+	from = usage.MonthBegins(month)
+	until = usage.MonthBegins(month + 1)
 	if until.After(now) {
 		until = now
 	}
@@ -200,7 +201,7 @@ func (s *service) readMeteredMonth(c *call) (from, until time.Time) {
 			"month: the cluster doesn't record usage yet; "+
 				"it starts a day after all nodes have been upgraded to this version")
 	case !from.Before(until):
-		c.query.Reject("month", "month: no usage was recorded in "+seats.MonthBegins(month).Format(monthLayout)+
+		c.query.Reject("month", "month: no usage was recorded in "+usage.MonthBegins(month).Format(monthLayout)+
 			"; the cluster has recorded usage since "+since.Format(time.RFC3339)+", so choose a later month")
 	}
 	return from, until

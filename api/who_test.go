@@ -9,9 +9,9 @@ import (
 
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -46,7 +46,7 @@ func TestGroups(t *testing.T) {
 	f.send("PATCH", "/v1/groups/staff", apiv1.GroupEdit{}).refused(apiv1.CodeGroupNotFound)
 	f.do(request{method: "DELETE", path: "/v1/groups/staff"}).refused(apiv1.CodeGroupNotFound)
 	var everybody []string
-	for i := range seats.MaxMembers {
+	for i := range groups.MaxMembers {
 		everybody = append(everybody, fmt.Sprintf("first%d.lastname@acme.example", i))
 	}
 	machine := apiv1.GroupMembers{Machines: []string{"WS-1.local"}}

@@ -13,7 +13,7 @@ import (
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/internal/system/pace"
 )
 
@@ -67,7 +67,7 @@ func TestAnchorRidesOutTheLossOfTheMajority(t *testing.T) {
 		renewal := func(user string) *fsmpb.Renew {
 			return &fsmpb.Renew{
 				Lease:  lyon.anchor(seat("far", user)).Lease.Id,
-				Holder: make([]byte, seats.HandleHashSize),
+				Holder: make([]byte, leases.HandleHashSize),
 			}
 		}
 		revoked := renewal("bob")
@@ -236,7 +236,7 @@ func TestSlowHomeNodeConfirms(t *testing.T) {
 		crashed := slow.anchor(seat("desk", "dan")).Lease.Id
 		pace.Sleep(t.Context(), time.Second)
 		running := &fsmpb.Renew{
-			Lease: slow.anchor(seat("desk", "eve")).Lease.Id, Holder: make([]byte, seats.HandleHashSize),
+			Lease: slow.anchor(seat("desk", "eve")).Lease.Id, Holder: make([]byte, leases.HandleHashSize),
 		}
 		sameDigests(t, list)
 		slow.slowDown(&disks[1], leader)

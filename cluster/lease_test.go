@@ -8,15 +8,15 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 )
 
 // seat returns a checkout of one seat, which queues if none is free.
 func seat(pool, user string) *fsmpb.Body {
 	return &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: &fsmpb.Checkout{
-		Pool: pool, Product: "cad", User: user, Client: "ws", Queue: true, Holder: make([]byte, seats.HandleHashSize),
+		Pool: pool, Product: "cad", User: user, Client: "ws", Queue: true, Holder: make([]byte, leases.HandleHashSize),
 	}}}
 }
 

@@ -16,7 +16,7 @@ import (
 	"github.com/licet/licet/e2e/sim/network"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/internal/system/pace"
 )
 
@@ -129,7 +129,7 @@ func TestHealedSiteIsNotIsolated(t *testing.T) {
 		s.propose(&fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: activate}})
 		renewal := &fsmpb.Renew{
 			Lease:  s.anchor(seat("far", "ann")).Lease.Id,
-			Holder: make([]byte, seats.HandleHashSize),
+			Holder: make([]byte, leases.HandleHashSize),
 		}
 		sameDigests(t, list)
 		isolated := func(want int) func() error {

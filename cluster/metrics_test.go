@@ -12,9 +12,9 @@ import (
 
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/metrics"
 )
 
@@ -196,7 +196,7 @@ func TestTicketWaitIsCountedOnce(t *testing.T) {
 
 func checkIn(lease uint64) *fsmpb.Body {
 	return &fsmpb.Body{
-		Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: lease, Holder: make([]byte, seats.HandleHashSize)}},
+		Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: lease, Holder: make([]byte, leases.HandleHashSize)}},
 	}
 }
 

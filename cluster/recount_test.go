@@ -9,9 +9,10 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/metrics"
 )
@@ -63,14 +64,14 @@ func poolOfPurchases(limits ...*fsmpb.Limit) *fsmpb.Body {
 }
 
 func limitOfTwo() *fsmpb.Body {
-	return poolOfPurchases(&fsmpb.Limit{Name: "each", Seats: 2, Each: seats.EachPerson})
+	return poolOfPurchases(&fsmpb.Limit{Name: "each", Seats: 2, Each: pools.EachPerson})
 }
 
 func seatForAnn() *fsmpb.Body {
 	return &fsmpb.Body{
 		Kind: &fsmpb.Body_Checkout{
 			Checkout: &fsmpb.Checkout{
-				Pool: "both", Product: "cad", User: "ann", Client: "ws", Holder: make([]byte, seats.HandleHashSize),
+				Pool: "both", Product: "cad", User: "ann", Client: "ws", Holder: make([]byte, leases.HandleHashSize),
 			},
 		},
 	}

@@ -13,7 +13,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 )
 
 // S8, S10: a node grants each standby seat once, reports its users, and has no handles after a restart.
@@ -26,7 +26,7 @@ func TestStandbySeatsAreGrantedOnce(t *testing.T) {
 		lyon := list[1]
 		lyon.ready()
 		lyon.putSeats()
-		site, _, _ := seats.SplitHomeNodeName(lyon.node.HomeNodeName())
+		site, _, _ := leases.SplitHomeNodeName(lyon.node.HomeNodeName())
 		pool := &fsmpb.Pool{
 			Name: "far", Contract: "seats", Size: 3, RideOut: 3600,
 			Restriction: &fsmpb.Restriction{ExcludeUsers: []string{"eve"}},
@@ -101,7 +101,7 @@ func isolateWithStandby(t *testing.T, before ...*fsmpb.Body) (bordeaux, lyon *si
 	list := startAll(t, 3)
 	bordeaux, lyon = list[0], list[1]
 	lyon.putSeats()
-	site, _, _ := seats.SplitHomeNodeName(lyon.node.HomeNodeName())
+	site, _, _ := leases.SplitHomeNodeName(lyon.node.HomeNodeName())
 	pool := &fsmpb.Pool{
 		Name: "far", Contract: "seats", Size: 3, RideOut: 60,
 		Products: []*fsmpb.PoolProduct{{Name: "cad", Standby: []*fsmpb.Quantity{{Name: site, N: 3}}}},
@@ -156,7 +156,7 @@ func TestStandbyUsersOutlastRestart(t *testing.T) {
 		file := filepath.Join(lyon.options.DataDir, "standby.granted")
 		eventually(t, "Lyon reports the users, and deletes their names", func() error {
 			got := ""
-			for _, x := range lyon.node.View().Leases(seats.LeaseFilter{Limit: 9}) {
+			for _, x := range lyon.node.View().Leases(leases.LeaseFilter{Limit: 9}) {
 				got += x.Lease.User + " on " + x.Lease.Client + ", "
 			}
 			if _, err := os.Stat(file); got != "asmith on ws, bob on ws, " || !errors.Is(err, fs.ErrNotExist) {
@@ -182,7 +182,7 @@ func TestStandbySeatsEndWithAccess(t *testing.T) {
 		}
 		granted, handle := grant("a", "eve")
 		hash := sha256.Sum256([]byte(handle))
-		renewal := &fsmpb.Renew{Lease: granted.GetLease().GetLease().GetId(), Holder: hash[:seats.HandleHashSize]}
+		renewal := &fsmpb.Renew{Lease: granted.GetLease().GetLease().GetId(), Holder: hash[:leases.HandleHashSize]}
 		for _, o := range []*fsmpb.Outcome{granted, lyon.node.Extend(renewal)} {
 			status := o.GetLease()
 			lasts := time.Duration(max(status.GetLease().GetTtl(), status.GetAnchor().GetRideFor())) * time.Second

@@ -7,7 +7,7 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/internal/lists"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -20,7 +20,7 @@ func (t *tables) trackChanges() {
 	store.Track(&t.CustomerTable.Rows)
 	store.Track(&t.SiteQuotaTable.Rows)
 	store.Track(&t.PoolTable.Rows)
-	store.Track(&t.PoolUses)
+	t.TrackUses()
 	store.Track(&t.TicketTable.Rows)
 	store.Track(&t.ShortageTable.Rows)
 	store.Track(&t.InstanceTable.Rows)
@@ -34,7 +34,7 @@ type contractFollower struct {
 	contracts store.Follower[string, *contracts.Contract]
 	customers store.Follower[string, *contracts.Customer]
 	quotas    store.Follower[string, *contracts.SiteQuota]
-	pools     store.Follower[string, *seats.Pool]
+	pools     store.Follower[string, *pools.Pool]
 	instances store.Follower[uint64, *accounts.Instance]
 	counts    store.Follower[uint64, accounts.Counts]
 }
@@ -48,7 +48,7 @@ type contractChanges struct {
 	// customers has the present and former customers of the contracts whose rows have changed.
 	customers []string
 	// pools and instances have changed themselves.
-	pools     []*seats.Pool
+	pools     []*pools.Pool
 	instances []uint64
 }
 

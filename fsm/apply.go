@@ -191,8 +191,8 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	// These steps act only on what was changed, so they need no check for a refusal.
 	s.accounts().UpdateChangedGroups(nil) // nil leaves any blocking of users to the next Expire command
 	s.accounts().EndSharedEpisodes()
-	s.seats().MeterAccounts()
-	s.seats().MeterRevised(o.GetExpired().GetLines()) // the contracts whose extra seats have begun or ended
+	s.usage().MeterAccounts()
+	s.usage().MeterRevised(o.GetExpired().GetLines()) // the contracts whose extra seats have begun or ended
 	if o.Refusal == nil {
 		s.accounts().ScheduleReviews() // a later command gives any freed licenses to waiting users
 		return o

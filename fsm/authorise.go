@@ -8,8 +8,8 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/tokens"
 )
@@ -230,7 +230,7 @@ func (v *View) authoriseClient(p roles.Principal, t target) (AuthResult, string)
 func (v *View) authoriseClientForUser(p roles.Principal, t target, user string) (AuthResult, string) {
 	limitedToUser := p.Scope.User != ""
 	switch {
-	case user == seats.UnnamedUser && t.needsHandle && t.right == roles.MayHaveSeats:
+	case user == pools.UnnamedUser && t.needsHandle && t.right == roles.MayHaveSeats:
 		// A node has granted this seat during a network partition, and the cluster may not know yet to whom (rule S10).
 		return Granted, ""
 	case limitedToUser && user != "" && !v.isOwnUser(p, t, plain.Lower(user)):

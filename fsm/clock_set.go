@@ -9,11 +9,14 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
+	"github.com/licet/licet/fsm/usage"
 )
 
 // redateRows moves all future dates back to the present. Otherwise the delivery of a notification, or the next
@@ -40,8 +43,8 @@ func (s *State) redateRows() {
 	// Forget the expiry notifications that the wrong clock has triggered, so that they go out again when due.
 	store.DeleteRows(&s.Checksum, s.sentNotices, func(x *sentNotice) bool { return x.SentMs > now && x.EndMs != 0 })
 	redate(s, s.sentNotices, nil, func(x *sentNotice) []*int64 { return []*int64{&x.SentMs} })
-	s.seats().DropDenials(func(d *seats.Denial) bool { return max(d.LastMs, d.ServedMs) > now })
-	store.DeleteRows(&s.Checksum, s.ShortageTable, func(x *seats.ProductShortage) bool {
+	s.usage().DropDenials(func(d *usage.Denial) bool { return max(d.LastMs, d.ServedMs) > now })
+	store.DeleteRows(&s.Checksum, s.ShortageTable, func(x *usage.ProductShortage) bool {
 		return max(x.LastMs, x.NotifiedMs) > now
 	})
 	// Discard unfinished uploads: lists of accounts with a future date, and the parts of a backup.
@@ -55,10 +58,10 @@ func (s *State) redateTables() {
 	redate(s, s.InstanceTable, s.accounts().SetInstanceAndDormancy, func(x *accounts.Instance) []*int64 {
 		return []*int64{&x.CreatedMs, &x.ActivatedMs, &x.PromisedMs, &x.FirstLoginMs}
 	})
-	redate(s, s.PoolTable, s.seats().SetPool, func(x *seats.Pool) []*int64 { return []*int64{&x.CreatedMs} })
-	redate(s, s.HoldingTable, s.seats().RedateHolding, func(x *seats.Holding) []*int64 { return []*int64{&x.SinceMs} })
-	redate(s, s.TicketTable, s.seats().RedateTicket, func(x *seats.Ticket) []*int64 { return []*int64{&x.SinceMs} })
-	redate(s, s.LeaseTable, nil, func(x *seats.Lease) []*int64 {
+	redate(s, s.PoolTable, s.seats().SetPool, func(x *pools.Pool) []*int64 { return []*int64{&x.CreatedMs} })
+	redate(s, s.HoldingTable, s.leases().SetHolding, func(x *leases.Holding) []*int64 { return []*int64{&x.SinceMs} })
+	redate(s, s.TicketTable, s.queue().RedateTicket, func(x *queue.Ticket) []*int64 { return []*int64{&x.SinceMs} })
+	redate(s, s.LeaseTable, nil, func(x *leases.Lease) []*int64 {
 		if x.Borrow {
 			return nil // a borrow's start is part of its signed token
 		}
@@ -129,30 +132,23 @@ func redate[K cmp.Ordered, T any, R interface {
 
 // mergeFutureUsage merges the usage of future hours into the current hour.
 func (s *State) mergeFutureUsage() {
-	hour := s.seats().CurrentHour()
-	for _, usage := range s.UsageTable.Rows.Values() {
-		if usage.Hour <= hour {
+	hour := s.usage().CurrentHour()
+	for _, row := range s.UsageTable.Rows.Values() {
+		if row.Hour <= hour {
 			continue
 		}
-		s.seats().DeleteUsage(usage)
-		merged := &seats.Usage{Pool: usage.Pool, Product: usage.Product, Hour: hour, Open: usage.Open}
+		s.usage().DeleteUsage(row)
+		merged := &usage.Usage{Pool: row.Pool, Product: row.Product, Hour: hour, Open: row.Open}
 		if old, ok := s.UsageTable.Get(merged.Key()); ok {
 			merged = store.Edit(old)
-			s.seats().DeleteUsage(old)
+			s.usage().DeleteUsage(old)
 		}
-		merged.HighWater = max(merged.HighWater, usage.HighWater)
-		merged.Denials = merged.Denials.Plus(usage.Denials)
+		merged.HighWater = max(merged.HighWater, row.HighWater)
+		merged.Denials = merged.Denials.Plus(row.Denials)
 		s.UsageTable.Set(&s.Checksum, merged.Key(), merged)
 		s.IndexUsage(store.Add, merged)
 	}
 	s.Counters.UsageFromHour = min(s.Counters.UsageFromHour, hour)
-	// Clear the cached hourly peak of each pool as a whole, and of each of its products.
-	for _, poolUse := range s.PoolUses.Values() {
-		s.CacheHighWater(poolUse.Pool, "", 0, 0)
-		for _, usage := range poolUse.Products() {
-			s.CacheHighWater(poolUse.Pool, usage.Product, 0, 0)
-		}
-	}
 }
 
 // mergeFutureMeters merges the peaks of future months into the current month, and returns the future months. A
@@ -166,23 +162,16 @@ func (s *State) mergeFutureMeters() (months []int64) {
 			s.mergeMeterIntoMonth(meter, month)
 		case meter.Month == month && meter.CountedMs > s.Now.WallMs:
 			// The month is right, but the meter has counted seat hours beyond the present.
-			s.MeterTable.Set(&s.Checksum, meter.Key(), s.seats().RewindMeter(meter))
+			s.MeterTable.Set(&s.Checksum, meter.Key(), s.usage().RewindMeter(meter))
 		}
-	}
-	for _, key := range s.Draws.Keys() {
-		draw, _ := s.Draws.Get(key)
-		draw = store.Edit(draw)
-		draw.CachedMonthEndMs = 0
-		draw.CachedPeak = 0
-		s.Draws.Set(key, draw)
 	}
 	return lists.SortedSet(months)
 }
 
 // mergeMeterIntoMonth deletes the meter of a future month, and carries its peaks over to the current month's meter.
-func (s *State) mergeMeterIntoMonth(future *seats.Meter, month int64) {
+func (s *State) mergeMeterIntoMonth(future *usage.Meter, month int64) {
 	s.MeterTable.Delete(&s.Checksum, future.Key())
-	merged := &seats.Meter{
+	merged := &usage.Meter{
 		Contract: future.Contract,
 		Product:  future.Product,
 		Area:     future.Area,
@@ -252,6 +241,7 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 	s.Now = base.Clock{WallMs: toMs, PauseMs: toMs - wrongClock.LeaseMs()}
 	setback := &fsmpb.ClockSetback{FromMs: wrongClock.WallMs, ToMs: toMs, Months: s.mergeFutureMeters()}
 	s.mergeFutureUsage()
+	s.ClearCachedPeaks()
 	s.redateRows()
 	s.reopenPools()
 	result := &fsmpb.ClockSet{FromMs: wrongClock.WallMs, ToMs: toMs}
@@ -377,7 +367,7 @@ func (s *State) reopenPools() {
 			continue
 		}
 		p := s.seats().SetEnded(old, false)
-		s.Deadlines.Keys.Set(seats.PoolDeadline(p))
+		s.Deadlines.Keys.Set(pools.PoolDeadline(p))
 		s.UpdateEndingPools(p)
 		// Add the waiting requests that accept any pool to this pool's queue, and then offer them its free seats.
 		s.seats().WidenQueues(p.Contract, map[uint64]bool{})

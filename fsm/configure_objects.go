@@ -251,7 +251,7 @@ func (c *configurer) inUseRefusal(deletion store.Message) *fsmpb.Refusal {
 		if token == nil {
 			return nil
 		}
-		leases, tickets := c.HeldByToken(token.ID)
+		leases, tickets := c.LeasesOfToken(token.ID), c.TicketsOfToken(token.ID)
 		switch {
 		case token == c.TokenOfActor(c.Actor):
 			return refusals.New(refusals.NotPrunable, "name", token.Name, "token", token.ID, "own", uint64(1))
@@ -266,6 +266,6 @@ func (c *configurer) inUseRefusal(deletion store.Message) *fsmpb.Refusal {
 // ExcludedHolders adds to the result of a pool's change who keeps their seats, but could not get them again.
 func (v *View) ExcludedHolders(changed *fsmpb.PoolChanged) {
 	if p := v.PoolDefinition(changed.Pool.Pool.Name); p != nil {
-		(&seats.State{Tables: &v.Tables, Current: new(base.Current)}).FindExcludedHolders(p, changed)
+		seats.NewState(&v.Tables, new(base.Current)).FindExcludedHolders(p, changed)
 	}
 }

@@ -241,8 +241,8 @@ func (s *State) carryOverContractHistory(old, next *contracts.Contract) {
 	s.contracts().RememberPast(old, next)            // so that a purchase doesn't change last month's costs
 	s.contracts().NoteReductions(old, next)          // to tell which seats were borrowed before a reduction
 	s.contracts().NoteUnchangedValues(old, next)     // so that a renewal doesn't undo another contract's upgrade
-	s.seats().FreezePastOverdrafts(old, next)        // a past use of 12 seats stays 2 too many, although next has 15
-	s.seats().ForgetTrialMoves(old, next)            // so that a purchase starts with all its moves
+	s.usage().FreezePastOverdrafts(old, next)        // a past use of 12 seats stays 2 too many, although next has 15
+	s.leases().ForgetTrialMoves(old, next)           // so that a purchase starts with all its moves
 	next.Backlog = old.Backlog                       // so that the revisions can be scheduled again
 	next.DateChanges = old.DateChanges
 	// New dates make the contract's license keys outdated. That doesn't apply to a contract that shares its named

@@ -11,14 +11,16 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -50,7 +52,7 @@ func (s *State) createCustomerRecords() {
 
 // changeCustomer changes a customer's record (rules M1, M8, M9).
 func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.Refusal) {
-	domainErr := seats.CheckLoginDomain("login_domain", cmd.GetLoginDomain())
+	domainErr := pools.CheckLoginDomain("login_domain", cmd.GetLoginDomain())
 	if err := cmp.Or(contracts.CheckCustomerChange(cmd), s.CheckEventTime(cmd), domainErr); err != nil {
 		return nil, refusals.BadInput(err)
 	}
@@ -384,22 +386,22 @@ func (v *View) MayKnowOfPool(users []string, pool string) bool {
 	if !isPrivate {
 		return true
 	}
-	return exists && slices.ContainsFunc(seats.NormaliseList(users), func(user string) bool {
-		ownLease := seats.LeaseFilter{Pool: p.Name, Users: []string{user}, Limit: 1}
+	return exists && slices.ContainsFunc(groups.NormaliseList(users), func(user string) bool {
+		ownLease := leases.LeaseFilter{Pool: p.Name, Users: []string{user}, Limit: 1}
 		return v.IsOnePerson(user) &&
 			(v.poolNamesUser(p, user) || len(v.Leases(ownLease)) > 0 || len(v.UserTicketStatuses(p, user, 1)) > 0)
 	})
 }
 
 // poolNamesUser reports whether a pool's guests, its include list or that of one of its products match a user.
-func (v *View) poolNamesUser(p *seats.Pool, user string) bool {
+func (v *View) poolNamesUser(p *pools.Pool, user string) bool {
 	// If the pool's login domain is acme.com, ann in a list matches ann@acme.com. For a pool without a login domain,
 	// such matching is turned off, because it would also reveal the pool to ann@bolt.com.
-	requester := &seats.Requester{Tables: &v.Tables, Pool: p, User: user, LoginsMatchEmails: p.Domain() != ""}
+	requester := &pools.Requester{Tables: v.PoolTables(), Pool: p, User: user, LoginsMatchEmails: p.Domain() != ""}
 	includes := func(r *fsmpb.Restriction) bool {
-		return requester.IsOneOf(r.GetIncludeEmails()) || requester.Matches(seats.Included(r))
+		return requester.IsOneOf(r.GetIncludeEmails()) || requester.Matches(pools.Included(r))
 	}
-	return includes(p.Restriction) || requester.IsOneOf(seats.GuestsOf(p.Pool)) ||
+	return includes(p.Restriction) || requester.IsOneOf(pools.GuestsOf(p.Pool)) ||
 		slices.ContainsFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return includes(x.Restriction) })
 }
 

@@ -6,7 +6,7 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/internal/lists"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -21,7 +21,7 @@ type CustomerIndex struct {
 
 	customers store.Follower[string, *contracts.Customer]
 	contracts store.Follower[string, *contracts.Contract]
-	uses      store.Follower[uint64, *seats.PoolUse] // they change with a pool, and with its leases
+	uses      store.Follower[uint64, *pools.PoolUse] // they change with a pool, and with its leases
 	// byTerm has each term as an Owner, with the id of its customer as the Name.
 	byTerm  store.Index[store.OwnedName]
 	termsOf map[string][]string
@@ -53,7 +53,7 @@ func (x *CustomerIndex) update(v *View) {
 	for _, c := range x.contracts.Changes(v.ContractTable.Rows) {
 		changed = append(changed, c.Customer())
 	}
-	for _, use := range x.uses.Changes(v.PoolUses) {
+	for _, use := range v.ChangedUses(&x.uses) {
 		changed = append(changed, v.CustomerOf(use.Pool.Contract))
 	}
 

@@ -7,7 +7,9 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
@@ -23,7 +25,7 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 	result := new(fsmpb.Expired)
 	if c := cmd.GetConfirmed(); c != nil {
 		// A node that may extend leases during a network partition confirms that it has stopped doing so (rule S3).
-		s.seats().ApplyConfirmation(c)
+		s.leases().ApplyConfirmation(c)
 	}
 	s.accounts().DeleteOrphanedAccounts()
 	s.accounts().BlockDueDormantAccounts(result)
@@ -70,7 +72,7 @@ func (s *State) applyDueDeadlines(result *fsmpb.Expired) {
 
 // restock divides a pool's size among its contracts again, after one has ended or was revised. Hundreds of contracts
 // can share a deadline, so a pool that has several waits for the last of them.
-func (s *State) restock(p *seats.Pool, revised bool) {
+func (s *State) restock(p *pools.Pool, revised bool) {
 	if s.postponesRestocks && len(p.MoreContracts) > 0 {
 		lists.AddOnce(&s.postponedRestocks, postponedRestock{p.Name, revised})
 		return
@@ -100,11 +102,10 @@ func (s *State) restockPostponed() {
 
 func (s *State) drainEndedPools(result *fsmpb.Expired) {
 	for budget := base.ExpireLimit; budget > 0 && !s.seats().Recorder.NearlyFull(); {
-		name, _, ok := s.EndingPools.Min()
-		if !ok {
+		p := s.NextPoolToDrain()
+		if p == nil {
 			break
 		}
-		p, _ := s.PoolTable.Get(name)
 		endedBefore := countExpiredItems(result)
 		// A lease that may still be in use is only withdrawn, and doesn't appear in result.
 		withdrawn := s.seats().DrainPool(p, result, budget)
@@ -120,7 +121,7 @@ func countExpiredItems(result *fsmpb.Expired) int {
 // expireLeasesAndTickets applies the deadlines that have passed on the lease clock.
 func (s *State) expireLeasesAndTickets(result *fsmpb.Expired) {
 	for n := 0; n < base.ExpireLimit && !s.seats().Recorder.NearlyFull(); n++ {
-		next, ok := s.LeaseDue.Keys.Min()
+		next, ok := s.NextEnd()
 		if !ok || next.Ms > s.Now.LeaseMs() {
 			break
 		}
@@ -163,7 +164,7 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 		s.seats().WakeChangedPools()
 	case base.BorrowEnds:
 		l, _ := s.LeaseTable.Get(deadline.ID)
-		s.seats().EndAndWake(l, seats.CauseRanOut)
+		s.seats().EndAndWake(l, leases.CauseRanOut)
 		result.Leases = append(result.Leases, deadline.ID)
 	}
 }
@@ -184,7 +185,7 @@ func (s *State) applyContractEnd(key string) {
 // NextDue returns when an Expire command next has work to do, in Unix milliseconds, or false if nothing is pending.
 func (t *tables) NextDue() (earliestMs int64, found bool) {
 	// Unfinished work is due at once. Orphans are removed instances whose accounts have yet to be deleted.
-	if t.EndingPools.Len() > 0 || t.Orphans.Len() > 0 || t.Meta.Erasure.GetRunning() {
+	if t.NextPoolToDrain() != nil || t.Orphans.Len() > 0 || t.Meta.Erasure.GetRunning() {
 		return t.Now.WallMs, true
 	}
 	next, found := t.Deadlines.Keys.Min()
@@ -201,11 +202,12 @@ func (t *tables) NextDue() (earliestMs int64, found bool) {
 	consider(t.NextDormancyMs())
 	consider(t.NextReviewMs())
 	consider(t.NextBlockMs())
-	for _, deadlines := range []store.Index[base.LeaseDeadline]{t.LeaseDue, t.StaleDue} {
-		first, pending := deadlines.Keys.Min()
-		// These deadlines are on the lease clock, which is PauseMs behind the wall clock.
-		consider(first.Ms+t.Now.PauseMs, pending)
-	}
+
+	// These deadlines are on the lease clock, which is PauseMs behind the wall clock.
+	end, pending := t.NextEnd()
+	consider(end.Ms+t.Now.PauseMs, pending)
+	stale, pending := t.NextStale()
+	consider(stale.Ms+t.Now.PauseMs, pending)
 	return earliestMs, found
 }
 
@@ -295,7 +297,7 @@ func (t *tables) redefinedPoolsOf(outcome *fsmpb.Outcome) (names map[string]bool
 	names = map[string]bool{}
 	for _, item := range t.outcomeAndSteps(outcome) {
 		if changed := item.GetPool(); changed != nil {
-			definition := &seats.Pool{Pool: changed.Pool.Pool}
+			definition := &pools.Pool{Pool: changed.Pool.Pool}
 			names[definition.Name] = true
 			contractKeys = append(contractKeys, definition.Contracts()...)
 		}

@@ -6,8 +6,8 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -18,7 +18,7 @@ import (
 const maxFormerDomains = 8
 
 func (s *State) putSettings(cmd *fsmpb.PutSettings) (fsmpb.Result, *fsmpb.Refusal) {
-	if err := seats.CheckLoginDomain("login_domain", cmd.GetSettings().GetLoginDomain()); err != nil {
+	if err := pools.CheckLoginDomain("login_domain", cmd.GetSettings().GetLoginDomain()); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 
@@ -42,7 +42,7 @@ func (s *State) leaveLoginDomain(company string, before *View) {
 		}
 	}
 	for _, p := range s.CustomerPools(company) { // the cluster's blocks apply in a hosted customer's pools too
-		s.accounts().KeepLoginsBlocked(&before.Tables.Tables, p.Pool, p.Pool)
+		s.accounts().KeepLoginsBlocked(before.AccountTables(), p.Pool, p.Pool)
 	}
 	s.applyLoginDomain(company)
 	if s.BlockTable.Len() > 0 {
@@ -61,13 +61,13 @@ func (s *State) addFormerDomain(b *accounts.Block, former person.Domain) {
 
 // applyLoginDomain gives a customer's pools, or all pools, the login domains of their companies.
 func (s *State) applyLoginDomain(customer string) {
-	pools := s.CustomerPools(customer)
+	list := s.CustomerPools(customer)
 	if customer == "" {
-		pools = s.PoolTable.Rows.Values()
+		list = s.PoolTable.Rows.Values()
 	}
 
-	var changed []*seats.Pool
-	for _, p := range pools {
+	var changed []*pools.Pool
+	for _, p := range list {
 		if p.CompanyDomain != s.LoginDomainOf(s.CustomerOf(p.Contract)) {
 			changed = append(changed, store.Edit(p))
 		}
@@ -77,16 +77,16 @@ func (s *State) applyLoginDomain(customer string) {
 
 // replaceAccessRules stores edited pools in which the state machine has changed whom the rules mean. It returns the
 // number of tickets that these pools can no longer serve.
-func (s *State) replaceAccessRules(pools ...*seats.Pool) uint64 {
-	for _, next := range pools {
+func (s *State) replaceAccessRules(list ...*pools.Pool) uint64 {
+	for _, next := range list {
 		s.seats().ReplacePool(s.PoolByID(next.ID), next)
 	}
 	dropped := new(fsmpb.PoolChanged)
-	s.seats().RematchGroups(pools, dropped)
+	s.seats().RematchGroups(list, dropped)
 
 	// Usage reports need each definition that a pool has had. The audit entry's list of resized pools carries these,
 	// although their sizes are unchanged.
-	for _, next := range pools {
+	for _, next := range list {
 		record := next.Proto()
 		record.FormerSize = next.Size
 		s.seats().Recorder.AddResizedPool(record)

@@ -18,7 +18,10 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
@@ -39,7 +42,7 @@ var (
 // The naive model has no limits, so this test checks the invariants, the indexes, a second replica
 // and restored snapshots. It also checks that deferred work gets done.
 func TestSmallBounds(t *testing.T) {
-	if seats.MaxQueue > 10 {
+	if pools.MaxQueue > 10 {
 		t.Fatal("the bounds are not small: run `make bounds`")
 	}
 	counts, signatures, entries := map[string]int{}, map[string]string{}, uint64(0)
@@ -111,7 +114,7 @@ func (m *boundsRun) step(t *rapid.T, aims []bound) {
 // send applies one command, checks the state, and counts the bounds that it crossed.
 func (m *boundsRun) send(o op) *fsmpb.Outcome {
 	if p := o.body.GetPutPool().GetPool(); p != nil {
-		p.QueueLimit = min(p.QueueLimit, seats.MaxQueue)
+		p.QueueLimit = min(p.QueueLimit, pools.MaxQueue)
 	}
 	m.ids++
 	if o.actor == "" {
@@ -410,7 +413,7 @@ func replaced(added bool, before, limit int) bool { return added && before >= li
 var bounds = []bound{
 	{"MaxQueue", (*boundsRun).upset, func(x crossing) bool {
 		p, ok := x.was.PoolTable.Get(x.body.GetPutPool().GetPool().GetName())
-		return ok && x.did("put_pool") && len(x.was.PoolTickets(p, seats.MaxQueue+1)) > seats.MaxQueue
+		return ok && x.did("put_pool") && len(x.was.PoolTickets(p, pools.MaxQueue+1)) > pools.MaxQueue
 	}},
 	{"MaxChoices", one(func(*boundsRun, int) *fsmpb.Body {
 		return CheckoutBody(&fsmpb.Checkout{
@@ -418,29 +421,34 @@ var bounds = []bound{
 		})
 	}), func(x crossing) bool {
 		ask := x.body.GetCheckout()
-		lacks := func(p *seats.Pool) bool { return p.Product(ask.Product) == nil }
-		return ask.GetChoice() != nil && len(slices.DeleteFunc(x.was.PoolTable.Rows.Values(), lacks)) > seats.MaxChoices
+		lacks := func(p *pools.Pool) bool { return p.Product(ask.Product) == nil }
+		return ask.GetChoice() != nil && len(slices.DeleteFunc(x.was.PoolTable.Rows.Values(), lacks)) > pools.MaxChoices
 	}},
-	{"MaxPassing", (*boundsRun).crowd, func(x crossing) bool { return x.now.WaiterCounts.Keys.Len() >= seats.MaxPassing }},
+	{"MaxPassing", (*boundsRun).crowd, func(x crossing) bool {
+		return slices.ContainsFunc(x.now.PoolTable.Rows.Values(), func(p *pools.Pool) bool {
+			return p.PassFor > 0 && x.now.UseOf(p).Waiting >= queue.MaxPassing
+		})
+	}},
 	{"NamedAtOnce", (*boundsRun).upset, func(x crossing) bool {
-		return x.out.GetPool().GetTicketsTotal() > base.NamedAtOnce || x.did("delete_pool") && x.now.EndingPools.Len() > 0
+		return x.out.GetPool().GetTicketsTotal() > base.NamedAtOnce ||
+			x.did("delete_pool") && x.now.NextPoolToDrain() != nil
 	}},
 	{"ExpireLimit", (*boundsRun).expire, func(x crossing) bool {
-		next, ok := x.now.LeaseDue.Keys.Min()
+		next, ok := x.now.NextEnd()
 		return x.did("expire") && ok && next.Ms <= x.now.Now.LeaseMs()
 	}},
 	{"MaxSortedLeases", (*boundsRun).crowd, func(x crossing) bool {
-		return x.did("checkout") && len(x.now.Leases(seats.LeaseFilter{
+		return x.did("checkout") && len(x.now.Leases(leases.LeaseFilter{
 			Pool:  x.body.GetCheckout().Pool,
 			Limit: 10,
-		})) > seats.MaxSortedLeases
+		})) > leases.MaxSortedLeases
 	}},
 	{"sweepLimit", (*boundsRun).removeInstance, func(x crossing) bool {
 		return x.did("expire") && x.now.Orphans.Len() > 0
 	}},
 	{"erasureBatch", (*boundsRun).forget, func(x crossing) bool { return x.did("expire") && x.now.Meta.Erasure.GetRunning() }},
 	{"MaxEndings", (*boundsRun).crowd, func(x crossing) bool {
-		return replaced(x.did("revoke"), x.was.EndingTable.Len(), seats.MaxEndings)
+		return replaced(x.did("revoke"), x.was.EndingTable.Len(), leases.MaxEndings)
 	}},
 	{"maxForgotten", (*boundsRun).forget, func(x crossing) bool {
 		return replaced(x.did("forget_person"), x.was.ForgottenTable.Len(), fsm.MaxForgotten)

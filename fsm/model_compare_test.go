@@ -15,8 +15,8 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -168,19 +168,19 @@ func (m *modelRun) compareAccounts(v *fsm.View) {
 }
 
 func (m *modelRun) compareSeats(v *fsm.View) {
-	var leases []*fsmpb.LeaseStatus
+	var list []*fsmpb.LeaseStatus
 	lingering, waiting := 0, 0
 	for _, l := range m.n.leases {
-		leases = append(leases, m.n.status(l))
+		list = append(list, m.n.status(l))
 		if l.Lingering {
 			lingering++
 		}
 	}
-	listed := v.Leases(seats.LeaseFilter{Limit: 1000})
+	listed := v.Leases(leases.LeaseFilter{Limit: 1000})
 	for _, x := range listed {
 		x.Lease.Reserved, x.Lease.Reservation = 0, ""
 	}
-	sameList(m.tb, "leases", listed, leases)
+	sameList(m.tb, "leases", listed, list)
 	for _, l := range m.n.leases {
 		if got, _ := v.LeaseTable.Get(l.Id); !bytes.Equal(got.HandleHash[:], l.Holder) {
 			m.tb.Fatalf("K6: lease %d has handle %x instead of %x", l.Id, got.HandleHash, l.Holder)
@@ -197,7 +197,7 @@ func (m *modelRun) compareSeats(v *fsm.View) {
 	}
 	Equal(m.tb, "numbers of leases, waiting tickets and projects",
 		[]int{v.LeaseCount(), v.WaitingTicketCount(), v.ProjectCount()},
-		[]int{len(leases) - lingering, waiting, len(m.n.openProjects())})
+		[]int{len(list) - lingering, waiting, len(m.n.openProjects())})
 	m.compareUsage()
 }
 

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -38,7 +38,7 @@ func (m *modelRun) drawPool(t *rapid.T) op {
 func poolOp(p *fsmpb.Pool) op {
 	o, reserved := op{body: PoolBody(p, false)}, uint64(0)
 	for _, x := range p.Products {
-		count := seats.ReservedSeats(x, "")
+		count := pools.ReservedSeats(x, "")
 		reserved += count
 		o.malformed = o.malformed || x.Cap != 0 && count > x.Cap
 	}

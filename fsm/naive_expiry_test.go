@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 )
 
 // expire implements D4. It handles wall clock deadlines first and then lease clock deadlines, each
@@ -156,7 +156,7 @@ func (n *naive) drain(p *naivePool, done *fsmpb.Expired, deleted bool) (withdraw
 		switch {
 		case l.Pool != p.Name, l.Anchorage != nil && !deleted:
 		case n.worksOffline(l) && !deleted:
-			l.Anchorage = &fsmpb.Anchorage{Withdrawn: n.index, Cause: int32(seats.CausePoolEnded), AwaitsHolder: true}
+			l.Anchorage = &fsmpb.Anchorage{Withdrawn: n.index, Cause: int32(leases.CausePoolEnded), AwaitsHolder: true}
 			withdrawn = append(withdrawn, l.Id)
 		default:
 			if !deleted && !l.Borrow && !l.Lingering {

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -113,7 +113,7 @@ func (n *naive) checkIn(out *fsmpb.Outcome, cmd *fsmpb.CheckIn) {
 	queue := slices.SortedFunc(slices.Values(n.waiting(l.Pool, "")), byTurn)
 	starves := len(queue) > 0 && (n.wall-queue[0].SinceMs >= 3600_000 || queue[0].TurnMs < 0) // Q9, Q11
 	if linger := n.pool(l.Pool).Linger; linger > 0 && !starves && l.Project == "" && !l.Warned && len(n.sessionsOf(l)) == 1 {
-		l.Lingering, l.Holder, l.EndsMs = true, make([]byte, seats.HandleHashSize), n.now()+int64(linger)*1000
+		l.Lingering, l.Holder, l.EndsMs = true, make([]byte, leases.HandleHashSize), n.now()+int64(linger)*1000
 		l.HeardMs, l.Idle, l.Overdue = n.wall, 0, false
 	} else {
 		n.endLease(l)

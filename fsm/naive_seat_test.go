@@ -7,7 +7,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/usage"
 )
 
 // naiveChange is one change in the use of a pool's product, or one denial. An empty product stands
@@ -249,7 +249,7 @@ func (n *naive) denied(p *naivePool, product, code string) {
 func (n *naive) usage() map[string]*fsmpb.UsageRecord {
 	rows := map[string]*fsmpb.UsageRecord{}
 	for _, m := range n.changes {
-		key := seats.UsageKey(m.pool, m.product, m.hour)
+		key := usage.UsageKey(m.pool, m.product, m.hour)
 		row := rows[key]
 		if row == nil {
 			row = &fsmpb.UsageRecord{Pool: m.pool, Product: m.product, Hour: m.hour, HighWater: m.before, Open: m.before}

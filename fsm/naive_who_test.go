@@ -10,8 +10,9 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 )
 
 // naiveAsker is somebody who asks a pool for seats, or holds some.
@@ -74,7 +75,7 @@ func (a naiveAsker) member(group string) bool {
 }
 
 // is implements W1.
-func (a naiveAsker) is(w seats.WhoLists) bool {
+func (a naiveAsker) is(w groups.WhoLists) bool {
 	return a.named(w.GetUsers()) || inDomains(w.GetDomains(), a.address(a.ask.User)) || slices.ContainsFunc(w.GetGroups(), a.member) ||
 		a.on(w.GetMachines()) || a.within(w.GetNetworks())
 }
@@ -125,7 +126,7 @@ func (a naiveAsker) keptOut(r *fsmpb.Restriction, invited bool) string {
 		{"exclude_machines", a.on(r.ExcludeMachines)},
 		{"exclude_networks", a.within(r.ExcludeNetworks) || a.ask.Ip == "" && r.ExcludeNetworks != nil},
 		{"exclude_domains", !invited && !a.named(in.Users) && inDomains(r.ExcludeDomains, a.address(a.ask.User))},
-		{"not_included", !invited && seats.WhoOf(in).Len() > 0 && !a.is(in)},
+		{"not_included", !invited && groups.WhoOf(in).Len() > 0 && !a.is(in)},
 	} {
 		if x.holds {
 			return x.rule
@@ -177,7 +178,7 @@ func (a naiveAsker) counts() (list []naiveCount) {
 		short, _, _ := strings.Cut(a.machine(), ".")
 		whose := map[string][]string{"": {x.Name}, "person": {a.address(a.ask.User)}, "machine": {short}, "group": x.Groups}[x.Each]
 		for _, name := range whose {
-			applies := x.Each == "group" && a.member(name) || x.Each != "group" && (seats.WhoOf(x).Len() == 0 || a.is(x))
+			applies := x.Each == "group" && a.member(name) || x.Each != "group" && (groups.WhoOf(x).Len() == 0 || a.is(x))
 			key := fmt.Sprint(x.Each, "/", x.Product, "/", name)
 			if applies && !taken[key] && cmp.Or(x.Product, a.ask.Product) == a.ask.Product {
 				taken[key], list = true, append(list, naiveCount{x, name})
@@ -188,14 +189,14 @@ func (a naiveAsker) counts() (list []naiveCount) {
 }
 
 // counted returns the seats of a count among some leases, and all offers but one.
-func (n *naive) counted(p *naivePool, c naiveCount, leases []*fsmpb.LeaseRecord, butTicket uint64) (sum uint64) {
+func (n *naive) counted(p *naivePool, c naiveCount, list []*fsmpb.LeaseRecord, butTicket uint64) (sum uint64) {
 	sessions := map[string]uint32{}
-	for _, l := range leases {
+	for _, l := range list {
 		if l.Pool != p.Name || !slices.Contains(n.asker(p, askOfLease(l)).counts(), c) {
 			continue
 		}
-		key := fmt.Sprint(seats.HoldingKey(l), l.Sessions)
-		if before := sessions[key]; seats.HoldingKey(l) == "" || before == 0 || l.Sessions != 0 && before%l.Sessions == 0 {
+		key := fmt.Sprint(leases.HoldingKey(l), l.Sessions)
+		if before := sessions[key]; leases.HoldingKey(l) == "" || before == 0 || l.Sessions != 0 && before%l.Sessions == 0 {
 			sum += max(l.Count, 1)
 		}
 		sessions[key]++

@@ -9,11 +9,13 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
+	"github.com/licet/licet/fsm/usage"
 )
 
 // Each check in this file decides whether one subject, such as a contract or a pool, needs a notification ("notice" in
@@ -320,7 +322,7 @@ func (t *tables) checkUsage(subject *sentNotice, used, size uint64, notice notic
 
 // checkPoolUsage checks a pool's use. It takes the hour's high-water mark, so that it sees a peak between two scans.
 // sizeOf is usableSize, or a cache of it.
-func (t *tables) checkPoolUsage(name string, sizeOf func(*seats.Pool) uint64) noticeCheck {
+func (t *tables) checkPoolUsage(name string, sizeOf func(*pools.Pool) uint64) noticeCheck {
 	subject := &sentNotice{Kind: notices.PoolFilling, Name: name}
 	p, ok := t.PoolTable.Get(name)
 	if !ok || t.PoolHasEnded(p) {
@@ -332,7 +334,7 @@ func (t *tables) checkPoolUsage(name string, sizeOf func(*seats.Pool) uint64) no
 	if len(p.Products) == 1 {
 		product = p.Products[0].Name
 	}
-	if row, ok := t.UsageTable.Get(seats.UsageKey(name, product, t.Now.WallMs/base.HourMs)); ok {
+	if row, ok := t.UsageTable.Get(usage.UsageKey(name, product, t.Now.WallMs/base.HourMs)); ok {
 		used = max(used, row.HighWater)
 	}
 	return t.checkUsage(subject, used, sizeOf(p), notices.Notice{
@@ -344,7 +346,7 @@ func (t *tables) checkPoolUsage(name string, sizeOf func(*seats.Pool) uint64) no
 	})
 }
 
-func (t *tables) usableSize(p *seats.Pool) uint64 {
+func (t *tables) usableSize(p *pools.Pool) uint64 {
 	if len(p.MoreContracts) == 0 {
 		return p.MaxInUse()
 	}
@@ -377,33 +379,33 @@ func (t *tables) checkServer(server string) []noticeCheck {
 	if !t.HasRule(rules.ObservationsSayMore) {
 		return nil
 	}
-	monitored := func(p *seats.Pool) bool { return p.Active && !p.Monitoring.Ignored && !t.PoolHasEnded(p) }
-	pools := slices.Collect(lists.Where(t.PoolsOfServer(server), monitored))
-	return append(t.checkLicenseExpiries(server, pools), t.checkServerDown(server, pools))
+	monitored := func(p *pools.Pool) bool { return p.Active && !p.Monitoring.Ignored && !t.PoolHasEnded(p) }
+	poolList := slices.Collect(lists.Where(t.PoolsOfServer(server), monitored))
+	return append(t.checkLicenseExpiries(server, poolList), t.checkServerDown(server, poolList))
 }
 
 // serverNotice returns a notification to the operators about pools of one server. It names the first pool, and has
 // the number of pools in Size. pools must not be empty.
-func (t *tables) serverNotice(kind notices.NoticeKind, pools []*seats.Pool) notices.Notice {
+func (t *tables) serverNotice(kind notices.NoticeKind, list []*pools.Pool) notices.Notice {
 	return notices.Notice{
-		Kind: kind, Server: pools[0].Monitoring.Server, Pool: pools[0].Name, Size: uint64(len(pools)),
+		Kind: kind, Server: list[0].Monitoring.Server, Pool: list[0].Name, Size: uint64(len(list)),
 		Address: t.Meta.Settings.OperatorAddress,
 	}
 }
 
 // checkServerDown checks whether all pools of a server are stale, which means that no recent status has arrived.
-func (t *tables) checkServerDown(server string, pools []*seats.Pool) noticeCheck {
+func (t *tables) checkServerDown(server string, list []*pools.Pool) noticeCheck {
 	sent, wasSent := t.previousNotice(&sentNotice{Kind: notices.ServerDown, Name: server})
 	if wasSent && t.Now.WallMs-sent.SentMs < outageNoticeIntervalMs {
 		return noticeCheck{previous: sent}
 	}
-	hasRecentStatus := func(p *seats.Pool) bool { return !p.Monitoring.Stale }
-	if len(pools) == 0 || slices.ContainsFunc(pools, hasRecentStatus) {
+	hasRecentStatus := func(p *pools.Pool) bool { return !p.Monitoring.Stale }
+	if len(list) == 0 || slices.ContainsFunc(list, hasRecentStatus) {
 		// The server is up, or is no longer monitored, so any reported outage is over.
 		return noticeCheck{previous: sent, previousObsolete: wasSent}
 	}
-	notice := t.serverNotice(notices.ServerDown, pools)
-	for _, p := range pools {
+	notice := t.serverNotice(notices.ServerDown, list)
+	for _, p := range list {
 		notice.SinceMs = max(notice.SinceMs, t.LastObservation(p).GetSeenMs())
 	}
 	// An outage is identified by its start, which its record keeps in the general-purpose field Step.
@@ -416,10 +418,10 @@ func (t *tables) checkServerDown(server string, pools []*seats.Pool) noticeCheck
 
 // checkLicenseExpiries checks whether a reminder is due, for each date on which some of a server's licenses will soon
 // expire. It also checks which records of earlier reminders are obsolete.
-func (t *tables) checkLicenseExpiries(server string, pools []*seats.Pool) (checks []noticeCheck) {
+func (t *tables) checkLicenseExpiries(server string, poolList []*pools.Pool) (checks []noticeCheck) {
 	var dates []int64
-	expiring := map[int64][]*seats.Pool{}
-	for _, p := range pools {
+	expiring := map[int64][]*pools.Pool{}
+	for _, p := range poolList {
 		for _, expiry := range p.Monitoring.Expiries {
 			if reminderStep(t.Now.WallMs, expiry.EndsMs) != 0 {
 				dates = append(dates, expiry.EndsMs)

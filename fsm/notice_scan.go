@@ -13,11 +13,13 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
+	"github.com/licet/licet/fsm/usage"
 )
 
 // scanBatch is how many subjects of each kind one step of the scan checks.
@@ -33,9 +35,9 @@ type NoticeScan struct {
 	t *tables
 
 	contractChanges contractFollower
-	useChanges      store.Follower[uint64, *seats.PoolUse]
-	ticketChanges   store.Follower[uint64, *seats.Ticket]
-	shortageChanges store.Follower[string, *seats.ProductShortage]
+	useChanges      store.Follower[uint64, *pools.PoolUse]
+	ticketChanges   store.Follower[uint64, *queue.Ticket]
+	shortageChanges store.Follower[string, *usage.ProductShortage]
 	tokenChanges    store.Follower[uint64, *tokens.Token]
 	sentChanges     store.Follower[string, *sentNotice]
 
@@ -133,7 +135,7 @@ func (scan *NoticeScan) followContracts() {
 
 func (scan *NoticeScan) followUse() {
 	t, nowMs := scan.t, scan.t.Now.WallMs
-	for _, use := range scan.useChanges.Changes(t.PoolUses) {
+	for _, use := range t.ChangedUses(&scan.useChanges) {
 		p := use.Pool
 		scan.poolUses.add(p.Name, nowMs)
 		// The use decides whether a later loss of seats matters. That check reads each product in each contract, and
@@ -154,7 +156,7 @@ func (scan *NoticeScan) followUse() {
 }
 
 // addOffer keeps the many tickets that need nothing off the agenda, where they would delay the offers.
-func (scan *NoticeScan) addOffer(ticket *seats.Ticket) {
+func (scan *NoticeScan) addOffer(ticket *queue.Ticket) {
 	if scan.t.checkOffer(ticket.ID).hasWork() {
 		scan.tickets.add(ticket.ID, scan.t.Now.WallMs)
 	}
@@ -221,7 +223,7 @@ func (t *tables) contractDueMs(id string) int64 {
 }
 
 // datesOfPool returns the dates of a pool and of its contracts. p may be nil.
-func (t *tables) datesOfPool(p *seats.Pool) []int64 {
+func (t *tables) datesOfPool(p *pools.Pool) []int64 {
 	if p == nil {
 		return nil
 	}
@@ -240,7 +242,7 @@ func (t *tables) poolDatesDueMs(name string, outlook pooling.Outlook) int64 {
 func (scan *NoticeScan) poolUseDueMs(name string) int64 {
 	t, nowMs := scan.t, scan.t.Now.WallMs
 	nextMs := firstAfter(nowMs, t.datesOfPool(t.PoolDefinition(name))...)
-	check := t.checkPoolUsage(name, func(p *seats.Pool) uint64 {
+	check := t.checkPoolUsage(name, func(p *pools.Pool) uint64 {
 		if scan.sizes[name].untilMs <= nowMs {
 			scan.sizes[name] = cachedSize{t.usableSize(p), nextMs}
 		}
@@ -382,7 +384,7 @@ func (s *State) createDueNotices(cmd *fsmpb.PostNotices) {
 		s.applyNoticeCheck(s.checkPoolExpiry(name))
 		s.applyNoticeCheck(s.checkPoolUsage(name, s.usableSize))
 		s.applyNoticeCheck(s.checkPoolShrinking(name, outlook))
-		s.seats().ReportShortages(name)
+		s.usage().ReportShortages(name)
 	}
 	for _, x := range cmd.Areas {
 		s.applyNoticeCheck(s.checkAreaExcess(x.Serial, x.Area))

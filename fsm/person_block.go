@@ -10,9 +10,13 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -63,7 +67,7 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 		return nil, refusals.New(refusals.PersonBlocked, "user", sender)
 	}
 	pass := &blockPass{State: s, customer: cmd.Customer, result: new(fsmpb.BlockChanged)}
-	pass.spellings = seats.NormaliseList(append([]string{cmd.User}, cmd.Users...))
+	pass.spellings = groups.NormaliseList(append([]string{cmd.User}, cmd.Users...))
 	user, old := pass.findBlock(plain.Lower(cmd.User))
 	if old != nil && old.Scheduled() {
 		pass.result.FormerStartsMs = old.StartsMs
@@ -356,7 +360,7 @@ func (b *blockPass) covers(customer, user string) bool {
 }
 
 // coversSeat reports whether one of the pass's blocks applies to a user of a pool, or to their sign-in, if any.
-func (b *blockPass) coversSeat(p *seats.Pool, user, signIn string) bool {
+func (b *blockPass) coversSeat(p *pools.Pool, user, signIn string) bool {
 	return (b.loginMatches(user) || b.loginMatches(signIn)) &&
 		slices.ContainsFunc(b.BlocksOnSeat(p.Pool, user, signIn), b.enforcesBlock)
 }
@@ -382,8 +386,8 @@ func (b *blockPass) enforce() {
 }
 
 // dropTicketsIn removes the blocked users' tickets from a pool's queue.
-func (b *blockPass) dropTicketsIn(p *seats.Pool) {
-	ofBlockedUser := func(t *seats.Ticket) bool { return b.coversSeat(p, t.Ask.User, t.Ask.SignIn) }
+func (b *blockPass) dropTicketsIn(p *pools.Pool) {
+	ofBlockedUser := func(t *queue.Ticket) bool { return b.coversSeat(p, t.Ask.User, t.Ask.SignIn) }
 	if !slices.ContainsFunc(b.PoolTickets(p, math.MaxInt), ofBlockedUser) {
 		return
 	}
@@ -394,11 +398,11 @@ func (b *blockPass) dropTicketsIn(p *seats.Pool) {
 }
 
 // coveredLeases returns the blocked people's leases in all pools.
-func (b *blockPass) coveredLeases() []*seats.Lease {
+func (b *blockPass) coveredLeases() []*leases.Lease {
 	// Scan all leases. The index by user is no help, because the login jdoe matches jdoe@ at any domain.
-	isCovered := func(l *seats.Lease) bool { return b.coversSeat(b.PoolByID(l.PoolID), l.User, l.SignIn()) }
-	filter := seats.LeaseFilter{Selects: isCovered, Limit: math.MaxInt}
-	return lists.Map(b.View().ForCustomer(b.customer).Leases(filter), func(status *fsmpb.LeaseStatus) *seats.Lease {
+	isCovered := func(l *leases.Lease) bool { return b.coversSeat(b.PoolByID(l.PoolID), l.User, l.SignIn()) }
+	filter := leases.LeaseFilter{Selects: isCovered, Limit: math.MaxInt}
+	return lists.Map(b.View().ForCustomer(b.customer).Leases(filter), func(status *fsmpb.LeaseStatus) *leases.Lease {
 		l, _ := b.LeaseTable.Get(status.Lease.Id)
 		return l
 	})
@@ -406,10 +410,10 @@ func (b *blockPass) coveredLeases() []*seats.Lease {
 
 // endLeases ends the blocked people's leases as far as a block can, and adds them to the result.
 func (b *blockPass) endLeases() {
-	leases := b.coveredLeases()
-	revoked := slices.DeleteFunc(slices.Clone(leases), (*seats.Lease).OutlastsBlock)
-	b.seats().RecordRisks(revoked, seats.CauseRevoked, seats.ByOthers)
-	for _, before := range leases {
+	list := b.coveredLeases()
+	revoked := slices.DeleteFunc(slices.Clone(list), (*leases.Lease).OutlastsBlock)
+	b.seats().RecordRisks(revoked, leases.CauseRevoked, leases.ByOthers)
+	for _, before := range list {
 		// Look the lease up again, because ending one session can change the others on its seat.
 		l, ok := b.LeaseTable.Get(before.ID)
 		if !ok {
@@ -430,14 +434,14 @@ func (b *blockPass) endLeases() {
 }
 
 // freeReservations takes users out of a pool's reservations, and reports whether it had any of them.
-func (s *State) freeReservations(p *seats.Pool, isLeaving func(user string) bool) bool {
-	if p.Deleting || !slices.ContainsFunc(seats.Reserved(p.Pool).Users, isLeaving) {
+func (s *State) freeReservations(p *pools.Pool, isLeaving func(user string) bool) bool {
+	if p.Deleting || !slices.ContainsFunc(pools.Reserved(p.Pool).Users, isLeaving) {
 		return false
 	}
 	next := store.Edit(p)
 	next.Pool = store.Clone(p.Pool)
 	next.Revision = s.Counters.LastAuditRow + 1 // the number of this command's audit row
-	seats.Unreserve(next.Pool, isLeaving)
+	pools.Unreserve(next.Pool, isLeaving)
 	s.replaceAccessRules(next)
 	// If licet manages the pool's size, have that size checked again.
 	s.seats().SchedulePoolUpdate(seats.FollowMark{Pool: p.Name})

@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/trail"
 )
@@ -312,7 +312,7 @@ func (v *View) ReusedNames() map[string]uint64 {
 	// An exclusion has both names of one person, which doesn't make the old one a newcomer's.
 	excluded := map[string][]string{}
 	for _, p := range v.PoolDefinitions() {
-		who := seats.Excluded(p.Pool)
+		who := pools.Excluded(p.Pool)
 		excluded[Listing{Kind: InPool, Name: p.Name}.String()] = who.Users
 		for _, name := range who.Groups {
 			if g := v.GroupIn(p, name); g != nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
@@ -28,10 +28,10 @@ func (u *NameUpdater) UpdateMembers(customer, group string, users []string) []st
 // UpdatePool returns a customer's pool with the present names, or p itself if it has them. Erased people lose their
 // reservations, and the rules that were named after them lose those names (rule R4).
 func (u *NameUpdater) UpdatePool(customer string, p *fsmpb.Pool) *fsmpb.Pool {
-	stored, storedNote := map[seats.UserList][]string{}, ""
+	stored, storedNote := map[pools.UserList][]string{}, ""
 	if old := u.present.PoolDefinition(p.Name); old != nil {
 		storedNote = old.Note
-		_ = seats.EditUsers(store.Clone(old.Pool), func(which seats.UserList, users []string) []string { // only reads
+		_ = pools.EditUsers(store.Clone(old.Pool), func(which pools.UserList, users []string) []string { // only reads
 			stored[which] = lists.Union(stored[which], users)
 			return users
 		})
@@ -41,7 +41,7 @@ func (u *NameUpdater) UpdatePool(customer string, p *fsmpb.Pool) *fsmpb.Pool {
 	u.eraseRuleNames(customer, next)
 	foundBefore := len(u.found)
 	// Whoever stores the definition checks it. If that is a restore, a list may exceed its limit by the added names.
-	_ = seats.EditUsers(next, func(which seats.UserList, users []string) []string {
+	_ = pools.EditUsers(next, func(which pools.UserList, users []string) []string {
 		return u.update(peopleList{customer, person.Domain(p.LoginDomain), which.Excludes, stored[which]}, users)
 	})
 	next.Note = u.UpdateNote(customer, p.Note, storedNote)
@@ -49,7 +49,7 @@ func (u *NameUpdater) UpdatePool(customer string, p *fsmpb.Pool) *fsmpb.Pool {
 		return p
 	}
 
-	seats.Unreserve(next, base.IsErased)
+	pools.Unreserve(next, base.IsErased)
 	return next
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
 )
@@ -62,7 +62,7 @@ func (v *View) UsesOfLogin(name string) (list []Listing) {
 			}
 		}
 	}
-	v.SeatUsers(func(x seats.SeatUser) {
+	v.SeatUsers(func(x pools.SeatUser) {
 		if person.Login(x.User) != login {
 			return
 		}
@@ -77,7 +77,7 @@ func (v *View) listing(kind, name, customer string, people ...string) Listing {
 	return Listing{kind, name, v.CompanyOf(customer), people, v.LoginDomainOf(customer)}
 }
 
-func (v *View) poolListing(kind string, p *seats.Pool, people ...string) Listing {
+func (v *View) poolListing(kind string, p *pools.Pool, people ...string) Listing {
 	return Listing{kind, p.Name, v.CompanyOf(v.CustomerOf(p.Contract)), people, p.Domain()}
 }
 

@@ -11,13 +11,14 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
@@ -254,7 +255,7 @@ func (r *renaming) apply(s *State) (*fsmpb.PersonRenamed, *fsmpb.Refusal) {
 }
 
 func (r *renaming) renameInPools(s *State, result *fsmpb.PersonRenamed) *fsmpb.Refusal {
-	var changed []*seats.Pool
+	var changed []*pools.Pool
 	for _, p := range r.before.PoolDefinitions() {
 		if p.Deleting || len(p.People()) == 0 || !r.owns(s.CustomerOf(p.Contract)) {
 			continue
@@ -262,7 +263,7 @@ func (r *renaming) renameInPools(s *State, result *fsmpb.PersonRenamed) *fsmpb.R
 		next := store.Edit(p)
 		next.Pool = store.Clone(p.Pool)
 		next.Revision = s.Counters.LastAuditRow + 1 // the number of this command's audit row
-		err := seats.EditUsers(next.Pool, func(which seats.UserList, users []string) []string {
+		err := pools.EditUsers(next.Pool, func(which pools.UserList, users []string) []string {
 			return r.renameIn(p.Domain(), users, which.Excludes)
 		})
 		if proto.Equal(p.Pool, next.Pool) {
@@ -280,11 +281,11 @@ func (r *renaming) renameInPools(s *State, result *fsmpb.PersonRenamed) *fsmpb.R
 
 func (r *renaming) renameInGroups(s *State, result *fsmpb.PersonRenamed) *fsmpb.Refusal {
 	// A group keeps the old name if a pool excludes it, or takes the old login for a namesake at its own domain.
-	keepsOld := map[*seats.Group]bool{}
+	keepsOld := map[*groups.Group]bool{}
 	login := r.domain.Key(r.oldNames[0])
 	for _, p := range r.before.PoolDefinitions() {
-		excluded := seats.Excluded(p.Pool).Groups
-		for _, who := range seats.WhosOf(p.Pool) {
+		excluded := pools.Excluded(p.Pool).Groups
+		for _, who := range pools.WhosOf(p.Pool) {
 			for _, name := range who.Groups {
 				g := r.before.GroupIn(p, name)
 				_, hasLogin := slices.BinarySearch(g.Who().Users, login)

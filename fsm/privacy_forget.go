@@ -13,12 +13,13 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/fsm/usage"
 )
 
 // Forgetting a person erases their name from the state and the audit trail (rule R4). The ForgetPerson command must not
@@ -67,7 +68,7 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 		return nil, refusals.New(refusals.PersonHasSeats, "leases", leases, "tickets", tickets)
 	}
 	pass.run()
-	s.seats().ClearStoredStatuses()
+	s.pools().ClearStoredStatuses()
 	s.storeForgottenPerson(person)
 	s.base().RunErasureAfterRow(0)
 	records := uint64(len(pass.matchedRecords))
@@ -246,7 +247,7 @@ func (s *State) replaceAuditRow(old, next *trail.Write) {
 // backups. These tables are bounded, so it scans them whole.
 func (s *State) dropOldRecords() {
 	cutoffMs := s.RetainedFromMs()
-	s.seats().DropDenials(func(d *seats.Denial) bool { return d.LastMs < cutoffMs })
+	s.usage().DropDenials(func(d *usage.Denial) bool { return d.LastMs < cutoffMs })
 	for _, x := range s.NoticeTable.Rows.Values() {
 		if x.WallMs < cutoffMs {
 			s.notices().DropNotice(x.ID)
@@ -344,7 +345,7 @@ func (v *View) VisitListedMachines(machines []string, visit func(entry, kind, na
 	search := func(kind, name string, entries []string) {
 		for _, entry := range entries {
 			host := strings.TrimSuffix(entry, "*") // an entry may end with a wildcard
-			if slices.Contains(machines, host) || slices.Contains(machines, seats.ShortHostName(host)) {
+			if slices.Contains(machines, host) || slices.Contains(machines, pools.ShortHostName(host)) {
 				visit(entry, kind, name)
 			}
 		}

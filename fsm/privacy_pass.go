@@ -9,12 +9,16 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/fsm/usage"
 )
 
 // erasurePass is one pass over the state that erases the names of forgotten people (rule R4). Ann may be forgotten for
@@ -73,7 +77,7 @@ func (f *erasurePass) belongsToOtherCustomer() bool {
 }
 
 // affectedPools returns the pools that the pass can affect.
-func (f *erasurePass) affectedPools() []*seats.Pool {
+func (f *erasurePass) affectedPools() []*pools.Pool {
 	if f.onlyCustomer != "" {
 		return f.CustomerPools(f.onlyCustomer)
 	}
@@ -311,11 +315,11 @@ func (f *erasurePass) countSeats() (leases, tickets uint64) {
 
 // endSeats ends the leases and tickets of the people to forget.
 func (f *erasurePass) endSeats() {
-	leases := slices.DeleteFunc(f.LeaseTable.Rows.Values(), func(l *seats.Lease) bool {
+	list := slices.DeleteFunc(f.LeaseTable.Rows.Values(), func(l *leases.Lease) bool {
 		f.setLocationToPool(l.PoolID)
 		return !f.isForgotten(l.User)
 	})
-	tickets := slices.DeleteFunc(f.TicketTable.Rows.Values(), func(t *seats.Ticket) bool {
+	tickets := slices.DeleteFunc(f.TicketTable.Rows.Values(), func(t *queue.Ticket) bool {
 		f.setLocationToPool(t.PoolID)
 		return !f.isForgotten(t.Ask.User)
 	})
@@ -323,10 +327,10 @@ func (f *erasurePass) endSeats() {
 		// Look the ticket up again: dropping an earlier ticket may have given it an offer.
 		if t, ok := f.TicketTable.Get(old.ID); ok {
 			f.matchedRecords = append(f.matchedRecords, store.Clone(f.TicketStatus(t).Ticket))
-			f.seats().DropTicket(f.PoolByID(t.PoolID), t, seats.CauseRevoked)
+			f.seats().DropTicket(f.PoolByID(t.PoolID), t, leases.CauseRevoked)
 		}
 	}
-	for _, l := range leases {
+	for _, l := range list {
 		record := store.Clone(l.Record(new(fsmpb.LeaseRecord)))
 		f.setLocationToPool(l.PoolID)
 		if !f.isForgotten(record.SignIn) {
@@ -335,7 +339,7 @@ func (f *erasurePass) endSeats() {
 		f.matchedRecords = append(f.matchedRecords, record)
 		// End the lease as checked in. Otherwise, in a pool that monitors another license server, licet would assume
 		// that the program still runs there, and keep its seats in a new lease with the same name.
-		f.seats().EndAndWake(l, seats.CauseReturned)
+		f.seats().EndAndWake(l, leases.CauseReturned)
 	}
 }
 
@@ -366,24 +370,24 @@ func (f *erasurePass) eraseInPools() {
 func normaliseErasedUserLists(spec *fsmpb.Pool) {
 	normalise := func(r *fsmpb.Restriction) {
 		if r != nil {
-			r.IncludeEmails = seats.NormaliseList(r.IncludeEmails)
-			r.ExcludeEmails = seats.NormaliseList(r.ExcludeEmails)
-			r.IncludeUsers = seats.NormaliseList(r.IncludeUsers)
-			r.ExcludeUsers = seats.NormaliseList(r.ExcludeUsers)
+			r.IncludeEmails = groups.NormaliseList(r.IncludeEmails)
+			r.ExcludeEmails = groups.NormaliseList(r.ExcludeEmails)
+			r.IncludeUsers = groups.NormaliseList(r.IncludeUsers)
+			r.ExcludeUsers = groups.NormaliseList(r.ExcludeUsers)
 		}
 	}
 	normalise(spec.Restriction)
 	for _, x := range spec.Limits {
-		x.Users = seats.NormaliseList(x.Users)
+		x.Users = groups.NormaliseList(x.Users)
 	}
 	for _, x := range spec.Guests {
-		x.Users = seats.NormaliseList(x.Users)
+		x.Users = groups.NormaliseList(x.Users)
 	}
 	for _, x := range spec.Products {
 		normalise(x.Restriction)
 		normalise(x.BorrowRestriction)
 		for _, r := range x.Reservations {
-			r.Users = seats.NormaliseList(r.Users)
+			r.Users = groups.NormaliseList(r.Users)
 		}
 	}
 }
@@ -421,7 +425,7 @@ func (f *erasurePass) eraseInLeaseDetails(hasName func(string) bool) {
 		record := &fsmpb.LeaseRecord{Id: l.ID, CostCentre: old.CostCentre, Job: old.Job, Groups: old.Groups}
 		erase(f, record, func(r *fsmpb.LeaseRecord) {
 			next := store.Edit(l)
-			next.EditDetails(func(x *seats.LeaseDetails) {
+			next.EditDetails(func(x *leases.LeaseDetails) {
 				x.CostCentre = r.CostCentre
 				x.Job = r.Job
 				x.Groups = r.Groups
@@ -462,12 +466,12 @@ func (f *erasurePass) eraseInGroups() {
 		if removed.Len() == 0 {
 			continue
 		}
-		found := &fsmpb.GroupRecord{Name: g.Name, Customer: g.Customer, Members: removed.Members(seats.MaxMembers)}
+		found := &fsmpb.GroupRecord{Name: g.Name, Customer: g.Customer, Members: removed.Members(groups.MaxMembers)}
 		f.matchedRecords = append(f.matchedRecords, found)
 		next := &fsmpb.GroupRecord{
-			Name: g.Name, Customer: g.Customer, Members: kept.Members(seats.MaxMembers), Synced: g.Synced,
+			Name: g.Name, Customer: g.Customer, Members: kept.Members(groups.MaxMembers), Synced: g.Synced,
 		}
-		f.seats().SetGroup(next)
+		f.groups().SetGroup(next)
 	}
 	// Erasing ann@example.com from a group or a pool also affects the leases and tickets of the login "ann", which
 	// matched that address. So match them with the pools' rules again.
@@ -478,7 +482,7 @@ func (f *erasurePass) eraseInGroups() {
 
 // eraseInDenials deletes the entries of the list of denials that contain a name.
 func (f *erasurePass) eraseInDenials() {
-	f.seats().DropDenials(func(d *seats.Denial) (found bool) {
+	f.usage().DropDenials(func(d *usage.Denial) (found bool) {
 		f.location = &trail.Location{Customer: d.Customer}
 		erase(f, d.DenialRecord, func(*fsmpb.DenialRecord) { found = true })
 		return found
@@ -495,7 +499,7 @@ func (f *erasurePass) eraseInEndings() {
 				r.Holder = x.Holder
 				r.EndedMs = x.EndedMs
 				r.Customer = x.Customer
-				f.seats().SetEnding(r)
+				f.leases().SetEnding(r)
 			})
 		}
 	}
@@ -509,7 +513,7 @@ func (f *erasurePass) eraseInOtherLogins() {
 		for _, name := range l.OtherLogins() {
 			f.setLocationToPool(l.PoolID)
 			erase(f, &fsmpb.LeaseRecord{Id: l.ID, User: name}, func(*fsmpb.LeaseRecord) {
-				f.seats().DropLogin(l.ID, name)
+				f.leases().DropLogin(l.ID, name)
 			})
 		}
 	}

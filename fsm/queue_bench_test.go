@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -78,7 +79,7 @@ func newBenchQueue(b *testing.B, shape queueShape, tickets int) *benchQueue {
 		q.must(ChangeGroupBody(&fsmpb.ChangeGroup{Group: name, Replace: true, Add: members}))
 	}
 	p := &fsmpb.Pool{
-		Size: cmp.Or(q.size, 100_000), Shared: true, QueueLimit: seats.MaxQueue, Linger: q.linger, PassFor: q.passFor,
+		Size: cmp.Or(q.size, 100_000), Shared: true, QueueLimit: pools.MaxQueue, Linger: q.linger, PassFor: q.passFor,
 		MaxHeadStart: q.priority,
 	}
 	for i := range cmp.Or(q.products, 100) {
@@ -88,9 +89,9 @@ func newBenchQueue(b *testing.B, shape queueShape, tickets int) *benchQueue {
 		p.Products[0].Reservations = []*fsmpb.Reservation{{Name: "r", Seats: q.reserved, Groups: groups[:1]}}
 	}
 	for _, limit := range []*fsmpb.Limit{
-		{Each: seats.EachPerson, Seats: q.perUser},
-		{Each: seats.EachMachine, Seats: q.perHost},
-		{Each: seats.EachGroup, Seats: q.perGroup, Groups: groups},
+		{Each: pools.EachPerson, Seats: q.perUser},
+		{Each: pools.EachMachine, Seats: q.perHost},
+		{Each: pools.EachGroup, Seats: q.perGroup, Groups: groups},
 	} {
 		if limit.Seats > 0 {
 			limit.Name = limit.Each

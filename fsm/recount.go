@@ -5,9 +5,10 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/trail"
 )
@@ -80,10 +81,10 @@ func (s *State) reload(r store.Row, encoder *store.Encoder) error {
 		s.trail().AddWrite(row)
 	case *contracts.Contract:
 		s.contracts().SetContract(store.Edit(row))
-	case *seats.Pool:
+	case *pools.Pool:
 		return s.seats().LoadPool(row.Proto())
-	case *seats.Lease:
-		p, err := s.seats().PoolOfRecord("lease", row.ID, row.Pool)
+	case *leases.Lease:
+		p, err := s.PoolOfRecord("lease", row.ID, row.Pool)
 		if err != nil {
 			return err
 		}
@@ -125,7 +126,7 @@ func (v *View) WouldMiscount(c *fsmpb.Command) bool {
 	if err != nil {
 		return false
 	}
-	spec, err := seats.NormalisePool(body.GetPutPool().GetPool())
+	spec, err := pools.NormalisePool(body.GetPutPool().GetPool())
 	if err != nil {
 		return false
 	}
@@ -134,7 +135,7 @@ func (v *View) WouldMiscount(c *fsmpb.Command) bool {
 		return false
 	}
 	v.ResolveTrust(spec, old) // fills in the default of spec.TrustCallerGroups, as the command would
-	next := &seats.Pool{Pool: spec}
+	next := &pools.Pool{Pool: spec}
 	hasStock := old.Stock != nil || v.NeedsStock(old, next)
-	return hasStock && !seats.CountsAlike(old, next)
+	return hasStock && !pools.CountsAlike(old, next)
 }

@@ -139,11 +139,11 @@ func (s *State) PrepareRecovery(nowMs int64) {
 	s.skipIDs(nowMs - s.Now.WallMs)
 	s.seats().NoteForgotten(lastLease, nowMs) // records which lease ids may have been lost
 	if s.HasRule(rules.RestoresKeepLeases) {
-		s.seats().ForgetExtendedLeases()
+		s.leases().ForgetExtendedLeases()
 	}
 	if s.HasRule(rules.HoldersLearnOfRestores) {
 		// A lease's home node has to confirm that the lease has ended, and the lost nodes never will (rule S5).
-		s.seats().DropAllHomeNodes()
+		s.leases().DropAllHomeNodes()
 	}
 }
 

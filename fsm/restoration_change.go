@@ -7,10 +7,11 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -137,7 +138,7 @@ func (c *stateComparison) keepDifference(old, next *[]string) {
 	}
 }
 
-func poolObject(t *tables, p *seats.Pool) *fsmpb.ObjectChange {
+func poolObject(t *tables, p *pools.Pool) *fsmpb.ObjectChange {
 	if p.Deleting {
 		return nil
 	}
@@ -159,9 +160,9 @@ func accountObject(t *tables, a *accounts.Account) *fsmpb.ObjectChange {
 	return x
 }
 
-func groupObject(t *tables, g *seats.Group) *fsmpb.ObjectChange {
+func groupObject(t *tables, g *groups.Group) *fsmpb.ObjectChange {
 	x := t.customerObject("groups", g.Customer, g.Name)
-	x.After = &fsmpb.Version{Kind: &fsmpb.Version_Group{Group: g.Who().Members(seats.MaxMembers)}}
+	x.After = &fsmpb.Version{Kind: &fsmpb.Version_Group{Group: g.Who().Members(groups.MaxMembers)}}
 	return x
 }
 

@@ -46,7 +46,7 @@ func (r *restoration) repeatRenames() {
 		if users := u.UpdateMembers(g.Customer, g.Name, g.Who().Users); !slices.Equal(users, g.Who().Users) {
 			next := store.Clone(g.GroupRecord)
 			next.Members.Users = users
-			r.seats().SetGroup(next)
+			r.groups().SetGroup(next)
 		}
 	}
 

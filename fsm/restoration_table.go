@@ -60,7 +60,7 @@ func (r *restoration) tableRules() []tableRule {
 		{
 			tables: "leaseTable holdingTable endingTable ticketTable cancellationTable paceTable " +
 				"denialTable shortageTable",
-			adjust: r.seats().DropAllHomeNodes, repeat: r.forgetLaterSeats, carryOver: r.keepSeats,
+			adjust: r.leases().DropAllHomeNodes, repeat: r.forgetLaterSeats, carryOver: r.keepSeats,
 		},
 		{tables: "blockTable", repeat: r.carryOverBlocks, finish: r.enforceBlocks},
 		{tables: "renameTable", repeat: r.repeatRenames, carryOver: r.keepFormerNames},
@@ -72,7 +72,7 @@ func (r *restoration) tableRules() []tableRule {
 			tables: "instanceTable accountTable",
 			adjust: r.regroupInstances, carryOver: r.keepLaterInstances, finish: r.finishInstances,
 		},
-		{tables: "meterTable", adjust: func() { r.seats().MergeMeters(&r.present.Tables, r.backup.Now.WallMs) }},
+		{tables: "meterTable", adjust: func() { r.usage().MergeMeters(r.present.UsageTables(), r.backup.Now.WallMs) }},
 		{tables: "applied", carryOver: r.keepSequences},
 		{tables: "deliveryTable", adjust: r.notices().GiveUpOldDeliveries},
 
@@ -163,7 +163,8 @@ func (r *restoration) skipForeignIDs() error {
 
 func (r *restoration) keepTokens() error {
 	if copied := r.present.CopyTokensTo(r.tokens(), !r.isOwn()); copied && !r.isOwn() {
-		r.seats().ClearAPITokens() // the token ids in the backup's leases and tickets would name the wrong tokens
+		r.leases().ClearLeaseTokens()
+		r.queue().ClearTicketTokens()
 	}
 	return nil
 }
@@ -186,21 +187,21 @@ func (r *restoration) forgetLaterSeats() {
 	if r.isOwn() {
 		r.seats().CatchUpWith(&r.present.Tables)
 	} else if r.HasRule(rules.RestoresKeepLeases) {
-		r.seats().ForgetLeasesOf(&r.present.Tables)
+		r.leases().ForgetLeasesOf(r.present.LeaseTables())
 	}
-	r.seats().KeepDenialsOf(&r.present.Tables)
+	r.usage().KeepDenialsOf(r.present.UsageTables())
 }
 
 func (r *restoration) keepSeats() {
 	if r.keeps(rules.RestoresKeepLeases) {
 		r.seats().KeepSeatsOf(r.present.Fork().seats(), &r.backup.Tables)
-		r.seats().KeepDenialsOf(&r.present.Tables)
+		r.usage().KeepDenialsOf(r.present.UsageTables())
 	}
 }
 
 func (r *restoration) expireObservations() {
 	r.seats().ExpireObservations(math.MaxInt64) // however recent they are
-	r.seats().ClearLogCursors()
+	r.pools().ClearLogCursors()
 }
 
 func (r *restoration) regroupInstances() {

@@ -3,10 +3,11 @@ package fsm
 import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -52,10 +53,10 @@ func rulesForConfigure(cmd *fsmpb.Configure) uint32 {
 }
 
 func rulesForPutPool(cmd *fsmpb.PutPool) uint32 {
-	revision := max(cmd.GetRules(), seats.RulesForPool(cmd.GetPool()))
+	revision := max(cmd.GetRules(), pools.RulesForPool(cmd.GetPool()))
 	if p := cmd.GetPool(); p != nil {
-		for _, selector := range seats.WhosOf(p) { // the users and groups that the pool's rules name
-			revision = max(revision, seats.RulesForGroupNames(selector.Groups...))
+		for _, selector := range pools.WhosOf(p) { // the users and groups that the pool's rules name
+			revision = max(revision, groups.RulesForGroupNames(selector.Groups...))
 		}
 	}
 	return revision
@@ -87,7 +88,7 @@ func rulesForGroup(cmd *fsmpb.ChangeGroup) uint32 {
 	if cmd.GetCustomer() != "" {
 		revision = rules.Revision5
 	}
-	return max(revision, seats.RulesForGroupNames(cmd.GetGroup()))
+	return max(revision, groups.RulesForGroupNames(cmd.GetGroup()))
 }
 
 func rulesForLimits(cmd *fsmpb.LimitToken) uint32 {
@@ -118,7 +119,7 @@ func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
 	if purpose == roles.OnlySlurm {
 		return rules.Revision7
 	}
-	if revision := seats.RulesForGroupNames(scope.GetGroups()...); revision != 0 {
+	if revision := groups.RulesForGroupNames(scope.GetGroups()...); revision != 0 {
 		return revision
 	}
 	role := roles.Role(cmd.GetRole())

@@ -5,13 +5,15 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"runtime"
+	"slices"
 	"testing"
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -42,7 +44,7 @@ var seatViews = map[int]*fsm.View{}
 func benchPool(n int) string { return fmt.Sprintf("pool-%05d", n) }
 
 func benchHolder(n int) []byte {
-	h := make([]byte, seats.HandleHashSize)
+	h := make([]byte, leases.HandleHashSize)
 	binary.BigEndian.PutUint64(h, uint64(n)+1)
 	return h
 }
@@ -197,27 +199,23 @@ func BenchmarkSeatsExpire(b *testing.B) {
 }
 
 // nthDue returns the n-th next deadline on the lease clock.
-func nthDue(s *fsm.State, n int) (ms int64) {
-	s.LeaseDue.Keys.Ascend(base.LeaseDeadline{}, func(d base.LeaseDeadline) bool {
-		ms = d.Ms
-		n--
-		return n > 0
-	})
-	return ms
+func nthDue(s *fsm.State, n int) int64 {
+	var ends []int64
+	for _, l := range s.LeaseTable.Rows.Scan {
+		ends = append(ends, l.EndsMs)
+	}
+	for _, ticket := range s.TicketTable.Rows.Scan {
+		ends = append(ends, ticket.EndsMs)
+	}
+	slices.Sort(ends)
+	return ends[min(n, len(ends))-1]
 }
 
 // claimOffers claims every offer and queues a new ticket in its place.
 func claimOffers(b *testing.B, s *fsm.State) {
 	b.Helper()
-	var offered []*seats.Ticket
-	s.LeaseDue.Keys.Ascend(base.LeaseDeadline{}, func(d base.LeaseDeadline) bool {
-		if d.IsTicket() {
-			t, _ := s.TicketTable.Get(d.ID())
-			offered = append(offered, t)
-		}
-		return len(offered) < base.ExpireLimit
-	})
-	for _, t := range offered {
+	isOffered := func(t *queue.Ticket) bool { return t.Offered }
+	for _, t := range slices.Collect(store.RowsWhere(s.TicketTable, isOffered)) {
 		again := store.Clone(t.Ask)
 		for _, body := range []*fsmpb.Body{
 			{

@@ -15,10 +15,10 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/notices"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/fsm/usage"
 )
 
 // A snapshot is a stream in this format:
@@ -185,20 +185,20 @@ func (s *State) load(r *fsmpb.Record) error {
 	case *fsmpb.Record_Project:
 		return s.seats().LoadHolding(k.Project)
 	case *fsmpb.Record_Ending:
-		s.seats().SetEnding(k.Ending)
+		s.leases().SetEnding(k.Ending)
 	case *fsmpb.Record_Cancellation:
-		s.seats().SetCancellation(k.Cancellation)
+		s.queue().SetCancellation(k.Cancellation)
 	case *fsmpb.Record_Ticket:
-		return s.seats().LoadTicket(k.Ticket)
+		return s.queue().LoadTicket(k.Ticket)
 	case *fsmpb.Record_Usage:
-		row := seats.UsageFromProto(k.Usage)
+		row := usage.UsageFromProto(k.Usage)
 		s.UsageTable.Set(&s.Checksum, row.Key(), row)
 		s.IndexUsage(store.Add, row)
 	case *fsmpb.Record_Meter:
-		row := seats.MeterFromProto(k.Meter)
+		row := usage.MeterFromProto(k.Meter)
 		s.MeterTable.Set(&s.Checksum, row.Key(), row)
 	case *fsmpb.Record_Pace:
-		return s.seats().LoadPace(k.Pace)
+		return s.queue().LoadPace(k.Pace)
 	case *fsmpb.Record_Write:
 		return s.trail().LoadWrite(k.Write)
 	case *fsmpb.Record_Account:
@@ -222,15 +222,15 @@ func (s *State) load(r *fsmpb.Record) error {
 	case *fsmpb.Record_Told:
 		s.loadSentNotice(k.Told)
 	case *fsmpb.Record_Denial:
-		s.seats().SetDenial(k.Denial)
+		s.usage().SetDenial(k.Denial)
 	case *fsmpb.Record_Shortage:
-		s.seats().SetShortage(k.Shortage)
+		s.usage().SetShortage(k.Shortage)
 	case *fsmpb.Record_RestorationPart:
 		s.setRestorationPart(k.RestorationPart)
 	case *fsmpb.Record_Sighting:
-		return s.seats().LoadObservation(k.Sighting)
+		return s.pools().LoadObservation(k.Sighting)
 	case *fsmpb.Record_FormerPool:
-		s.seats().SetFormerPool(k.FormerPool)
+		s.pools().SetFormerPool(k.FormerPool)
 	case *fsmpb.Record_Customer:
 		s.contracts().SetCustomer(k.Customer)
 	case *fsmpb.Record_Block:
@@ -240,7 +240,7 @@ func (s *State) load(r *fsmpb.Record) error {
 	case *fsmpb.Record_Rename:
 		s.accounts().SetRename(k.Rename)
 	case *fsmpb.Record_Group:
-		s.seats().SetGroup(k.Group)
+		s.groups().SetGroup(k.Group)
 	case *fsmpb.Record_Share:
 		key := store.NameKey(k.Share.Contract, k.Share.Site)
 		s.SiteQuotaTable.Set(&s.Checksum, key, contracts.SiteQuotaFromProto(k.Share))

@@ -5,6 +5,7 @@ import (
 	"sort"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 )
@@ -46,7 +47,7 @@ func (s *State) recallStandby(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome
 	}
 	recalled := new(fsmpb.StandbyRecalled)
 	for _, l := range leases[:needed] {
-		s.seats().RecallStandby(l)
+		s.leases().RecallStandby(l)
 		recalled.Leases = append(recalled.Leases, l.ID)
 	}
 	result := &fsmpb.Outcome_StandbyRecalled{StandbyRecalled: recalled}
@@ -54,7 +55,7 @@ func (s *State) recallStandby(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome
 }
 
 // standbyRecallCandidates returns the standby leases that may be in a command's way, the most likely ones first.
-func (s *State) standbyRecallCandidates(body *fsmpb.Body) []*seats.Lease {
+func (s *State) standbyRecallCandidates(body *fsmpb.Body) []*leases.Lease {
 	if checkout := body.GetCheckout(); checkout != nil {
 		if !s.seats().LacksPurchasedSeats(checkout) {
 			return nil // the checkout succeeds without an overdraft, or fails for another reason than a lack of seats
@@ -65,10 +66,10 @@ func (s *State) standbyRecallCandidates(body *fsmpb.Body) []*seats.Lease {
 }
 
 // forkWithoutLeases returns a fork in which some standby leases have been released.
-func (v *View) forkWithoutLeases(leases []*seats.Lease) *State {
+func (v *View) forkWithoutLeases(list []*leases.Lease) *State {
 	s := v.Fork()
-	for _, l := range leases {
-		s.seats().EndLease(l, seats.CauseReturned, seats.ByHolder)
+	for _, l := range list {
+		s.seats().EndLease(l, leases.CauseReturned, leases.ByHolder)
 	}
 	s.seats().ServeQueues()
 	return s
@@ -118,11 +119,11 @@ func (v *View) Pools(contract, after string, limit int) []seats.PoolStatus {
 	return v.withStandbyFree().Pools(contract, after, limit)
 }
 
-// PoolTables returns the tables from which Pool and Pools read, for a caller that needs only a part of a status.
-func (v *View) PoolTables() *seats.Tables { return &v.withStandbyFree().Tables }
+// SeatTables returns the tables from which Pool and Pools read, for a caller that needs only a part of a status.
+func (v *View) SeatTables() *seats.Tables { return &v.withStandbyFree().Tables }
 
 // PlanStandby returns the standby leases that a node should keep at wall time nowMs, and the seats that it should take.
-func (v *View) PlanStandby(node string, nowMs int64) (keep []*seats.Lease, take []*fsmpb.StandbySeat) {
+func (v *View) PlanStandby(node string, nowMs int64) (keep []*leases.Lease, take []*fsmpb.StandbySeat) {
 	return v.At(nowMs).Fork().seats().PlanStandby(node)
 }
 
@@ -138,6 +139,6 @@ func (v *View) StandbyRequests(node string, c *fsmpb.Command, cmd *fsmpb.Checkou
 	}
 	s.Actor = c.Actor
 	s.Command = c
-	site, _, _ := seats.SplitHomeNodeName(node) // node includes the name of its site
+	site, _, _ := leases.SplitHomeNodeName(node) // node includes the name of its site
 	return s.seats().StandbyRequests(cmd, site)
 }

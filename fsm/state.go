@@ -9,7 +9,11 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -17,6 +21,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/fsm/usage"
 )
 
 // State is the state machine. It is not safe for concurrent use; readers use a View.
@@ -43,7 +48,7 @@ func New() *State {
 }
 
 // linkSeats points seatState to the tables and the current command of s.
-func (s *State) linkSeats() { s.seatState = seats.State{Tables: &s.Tables, Current: &s.Current} }
+func (s *State) linkSeats() { s.seatState = *seats.NewState(&s.Tables, &s.Current) }
 
 // These methods return the parts of the state machine that apply the commands of each package.
 
@@ -58,6 +63,16 @@ func (s *State) tokens() *tokens.State { return s.TokenState(&s.Current) }
 func (s *State) notices() *notices.State { return s.NoticeState(&s.Current) }
 
 func (s *State) accounts() *accounts.State { return s.AccountState(&s.Current) }
+
+func (s *State) groups() *groups.State { return s.GroupState(&s.Current) }
+
+func (s *State) pools() *pools.State { return s.PoolState(&s.Current) }
+
+func (s *State) usage() *usage.State { return s.UsageState(&s.Current) }
+
+func (s *State) leases() *leases.State { return s.LeaseState(&s.Current) }
+
+func (s *State) queue() *queue.State { return s.QueueState(&s.Current) }
 
 func (s *State) seats() *seats.State { return &s.seatState }
 
@@ -171,7 +186,7 @@ func (v *View) DryRun(c *fsmpb.Command, nowMs int64) (*fsmpb.Outcome, error) {
 	if err != nil {
 		return nil, err
 	}
-	var recalled []*seats.Lease
+	var recalled []*leases.Lease
 	if MayNeedStandby(body) {
 		recalled = v.RecallableStandby()
 	}
@@ -237,7 +252,7 @@ func (v *View) ExplainChoice(cmd *fsmpb.Checkout, actor string, nowMs int64) ([]
 }
 
 // ExplainTicket returns the conditions that keep a ticket waiting in one of its pools, at wall time nowMs.
-func (v *View) ExplainTicket(pool string, ticket *seats.Ticket, nowMs int64) []seats.Condition {
+func (v *View) ExplainTicket(pool string, ticket *queue.Ticket, nowMs int64) []seats.Condition {
 	return v.At(nowMs).Tables.ExplainTicket(pool, ticket)
 }
 
@@ -292,7 +307,7 @@ func (v *View) Counts() []Count {
 		{"accounts", v.AccountTable.Len()},
 		{"pools", v.PoolTable.Len()},
 		{"leases", v.LeaseTable.Len()},
-		{"projects", v.OpenProjects},
+		{"projects", v.ProjectCount()},
 		{"tickets", v.TicketTable.Len()},
 		{"license requests", v.RequestTable.Len()},
 		{"notices", v.NoticeTable.Len()},
@@ -305,19 +320,6 @@ func (v *View) Counts() []Count {
 		{"audit rows", v.WriteTable.Len()},
 	}
 }
-
-// LeaseCount returns the number of leases, without lingering and standby ones. An expired lease counts until an
-// Expire command removes it. Like the other counts, it takes constant time.
-func (v *View) LeaseCount() int {
-	return v.LeaseTable.Len() - v.LingeringLeases.Keys.Len() - v.StandbyCount()
-}
-
-// WaitingTicketCount returns the number of tickets that wait for an offer. A ticket that waits in several pools has an
-// extra queue entry for each further pool, but counts once.
-func (v *View) WaitingTicketCount() int { return v.WaitingTickets.Keys.Len() - v.ExtraQueueEntries }
-
-// ProjectCount returns the number of open projects.
-func (v *View) ProjectCount() int { return v.OpenProjects }
 
 // initialise sets the cluster's id and keys. It works only once. After that, only the first vendor's
 // key rotation record can change its keys (rule C2).

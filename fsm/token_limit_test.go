@@ -44,8 +44,8 @@ func seatFor(user string) *fsmpb.Body {
 // k1-client-limits.txtar tests the rule itself.
 func TestTokenWithoutLimitsIsNotCounted(t *testing.T) {
 	r := newLimitRun(t)
-	if o := r.as("token-4", seatFor("c")); o.Refusal != nil || r.s.TokenLeases.Len() != 0 {
-		t.Errorf("%v, and %d tokens are counted", o, r.s.TokenLeases.Len())
+	if o := r.as("token-4", seatFor("c")); o.Refusal != nil || r.s.LeasesOfToken(4) != 0 {
+		t.Errorf("%v, and %d leases are counted", o, r.s.LeasesOfToken(4))
 	}
 }
 
@@ -71,7 +71,7 @@ func TestLimitsOfARestoredBackup(t *testing.T) {
 		}); err != nil {
 			t.Fatal(err)
 		}
-		leases, _ := r.s.View().HeldByToken(2)
+		leases := r.s.View().LeasesOfToken(2)
 		if want := map[bool]uint64{false: 1, true: 0}[foreign]; leases != want {
 			t.Errorf("foreign %v: %d leases of token 2", foreign, leases)
 		}

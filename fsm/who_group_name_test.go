@@ -7,10 +7,11 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -35,7 +36,7 @@ func TestGroupNamesIgnoreCase(t *testing.T) {
 	t.Parallel()
 	s := stateWithGroups(t, rules.Revision5, map[string]string{"Sales": "ann", "sales": "bob", "Staff": "cid"})
 	in := func(group, user string, vouched ...string) bool {
-		return s.RequesterOf(&seats.Pool{Pool: new(fsmpb.Pool)}, &fsmpb.Checkout{User: user, VouchedGroups: vouched}).InGroup(group)
+		return s.RequesterOf(&pools.Pool{Pool: new(fsmpb.Pool)}, &fsmpb.Checkout{User: user, VouchedGroups: vouched}).InGroup(group)
 	}
 	for _, folds := range []bool{false, true} {
 		Equal(t, "a stored group", in("staff", "cid"), folds)
@@ -52,7 +53,7 @@ func TestGroupNamesIgnoreCase(t *testing.T) {
 		}
 	}
 	Equal(t, "the twin that is left", in("Sales", "bob"), true)
-	if got := lists.Map(s.CustomerGroups("", "", 9), (*seats.Group).GetName); !slices.Equal(got, []string{"Staff", "sales"}) {
+	if got := lists.Map(s.CustomerGroups("", "", 9), (*groups.Group).GetName); !slices.Equal(got, []string{"Staff", "sales"}) {
 		t.Errorf("the groups are %q", got)
 	}
 }
@@ -88,7 +89,7 @@ func TestLimitsFollowTheRulesForGroupNames(t *testing.T) {
 		t.Helper()
 		s.Command = &fsmpb.Command{Actor: "ann"}
 		Equal(t, "the refusal", refusals.Code(s.Execute(s.Command, body).GetRefusal().GetCode()), refused)
-		n, _ := s.Tallies.Get("p0\x00team\x00")
+		n := s.UseOfLimit(s.PoolDefinition("p0"), &fsmpb.Limit{Name: "team"}).Used
 		Equal(t, "seats that count", n, counted)
 	}
 	send(PoolBody(p, false), "", 0)

@@ -7,9 +7,9 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/trail"
@@ -25,17 +25,17 @@ func TestWhoUnderEarlierRules(t *testing.T) {
 	s.SetMetaAndRules(&base.Meta{ClusterID: ClusterID, Rules: rules.Revision3, Settings: base.DefaultSettings})
 	spec := &fsmpb.Pool{Restriction: &fsmpb.Restriction{ExcludeEmails: []string{"ann@x.org"}}}
 	s.ResolveTrust(spec, nil)
-	old := &seats.Pool{Pool: spec}
+	old := &pools.Pool{Pool: spec}
 	barred := func() string {
 		ask := &fsmpb.Checkout{User: "ann"}
-		s.Seats().AddObservedOrigin(ask)
+		s.PoolState(&s.Current).AddObservedOrigin(ask)
 		return s.RequesterOf(old, ask).ExcludedBy(spec.Restriction)
 	}
 	if spec.TrustCallerGroups != nil || barred() != "" || fsm.RulesFor(PoolBody(spec, true)) != 0 {
 		t.Fatalf("the earlier rules have changed: %v", spec)
 	}
 	s.AdoptRules(rules.Revision4)
-	again, fresh := &seats.Pool{Pool: new(fsmpb.Pool)}, &seats.Pool{Pool: new(fsmpb.Pool)}
+	again, fresh := &pools.Pool{Pool: new(fsmpb.Pool)}, &pools.Pool{Pool: new(fsmpb.Pool)}
 	s.ResolveTrust(again.Pool, old)
 	s.ResolveTrust(fresh.Pool, nil)
 	if !again.TrustsCaller() || fresh.TrustsCaller() || barred() == "" {

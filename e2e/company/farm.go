@@ -5,14 +5,14 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 )
 
 const (
 	// maxJobSeats is the size of the farm's largest job.
 	maxJobSeats = 16
 	// keepAliveInterval is how often a waiting job keeps its ticket alive, as the client does by default.
-	keepAliveInterval = seats.DefaultTicketTTL * time.Second / 3
+	keepAliveInterval = pools.DefaultTicketTTL * time.Second / 3
 	// claimDelay is how long a job takes to claim an offer.
 	claimDelay = time.Second
 	// seatsPerHour is the farm's demand for each 1,000 people.

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/monitoring"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/monitor/serverstatus"
 )
@@ -75,7 +77,7 @@ func (c *company) startFlexNet() {
 		s.startLog()
 	}
 	for _, f := range c.history.Features {
-		if size := c.Sizes[seats.MonitoredPoolName(Server, f.Name)]; size != 0 {
+		if size := c.Sizes[pools.MonitoredPoolName(Server, f.Name)]; size != 0 {
 			f.Issued = size
 		}
 	}
@@ -161,14 +163,14 @@ func (s *flexNet) startBuild(f *Feature) {
 // submitFeatureJob starts a job. Its program needs some seconds before it asks the server, and fails if it is refused.
 func (s *flexNet) submitFeatureJob(f *Feature) {
 	checkout := &fsmpb.Checkout{
-		Pool:    seats.MonitoredPoolName(Server, f.Name),
+		Pool:    pools.MonitoredPoolName(Server, f.Name),
 		Product: f.Name,
 		User:    "farm",
 		Client:  fmt.Sprint("node-", s.demand.IntN(flexNetFarmHosts)),
 		Count:   1 + s.demand.Uint64N(maxSeatsPerFeatureJob),
-		Ttl:     seats.DefaultTTLMax,
+		Ttl:     pools.DefaultTTLMax,
 		Queue:   true,
-		Holder:  s.randomBytes(seats.HandleHashSize),
+		Holder:  s.randomBytes(leases.HandleHashSize),
 	}
 	delay := s.randomDuration(maxJobDelay)
 	duration := s.randomDuration(maxJobDuration)

@@ -6,8 +6,8 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -79,7 +79,7 @@ func (c *company) holdSeatForDay(pool string, person int) {
 		User:    fmt.Sprint("user-", person),
 		Client:  fmt.Sprint("ws-", person),
 		Ttl:     base.MaxTTL,
-		Holder:  c.randomBytes(seats.HandleHashSize),
+		Holder:  c.randomBytes(leases.HandleHashSize),
 	}
 	outcome := c.sendAsProgram(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
 	checkIn := &fsmpb.CheckIn{Lease: outcome.GetLease().GetLease().GetId(), Holder: checkout.Holder}

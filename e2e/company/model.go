@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/internal/display/noun"
 )
 
@@ -64,7 +64,7 @@ func (c *company) makeModelFeatures() {
 func (c *company) sendFrom(site string, duration time.Duration, body *fsmpb.Body) *fsmpb.Outcome {
 	command := c.newCommand("programs", c.requestID(), body)
 	if c.Model && command != nil && c.now.Add(duration).After(c.Until) {
-		command.Anchor = seats.HomeNodeName(site, site, 0)
+		command.Anchor = leases.HomeNodeName(site, site, 0)
 	}
 	return c.apply(command)
 }

@@ -4,8 +4,9 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 )
 
 // This file simulates the programs that a company's employees run, to generate a history of seat usage. A program
@@ -51,7 +52,7 @@ func (c *company) requestSeat(run *program) {
 // newCheckout builds a request with a new handle. Programs send renewals (heartbeats) only in the last part of the
 // history. Before that, a lease must last for the whole run.
 func (c *company) newCheckout(run *program) *fsmpb.Checkout {
-	run.holder = c.randomBytes(seats.HandleHashSize)
+	run.holder = c.randomBytes(leases.HandleHashSize)
 	checkout := &fsmpb.Checkout{
 		Pool: run.Pool.Name, Product: run.Pool.Product, User: run.User, Client: run.machine, Count: run.Count,
 		CostCentre: run.CostCentre, BorrowDays: run.borrowDays, Holder: run.holder,
@@ -66,7 +67,7 @@ func (c *company) newCheckout(run *program) *fsmpb.Checkout {
 		// The program is still running when the history ends. It keeps its seat for a week, so that pools stay full.
 		checkout.Ttl = uint32(c.Until.Add(7*day).Sub(c.now) / time.Second)
 	default:
-		checkout.Ttl = uint32(run.duration/time.Second) + seats.DefaultTTL
+		checkout.Ttl = uint32(run.duration/time.Second) + pools.DefaultTTL
 	}
 	return checkout
 }
@@ -87,7 +88,7 @@ func (c *company) holdLease(run *program, lease *fsmpb.LeaseStatus, seat *Seat, 
 	id := lease.GetLease().GetId()
 	stops := c.now.Add(run.duration)
 	// Any lease time but the default was chosen by newCheckout to last without renewals.
-	renews := lease.GetLease().GetTtl() == seats.DefaultTTL
+	renews := lease.GetLease().GetTtl() == pools.DefaultTTL
 	end := func(outcome *fsmpb.Outcome) {
 		c.must(outcome)
 		seat.Until = c.now

@@ -8,9 +8,9 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -119,7 +119,7 @@ func (m *machine) borrowToken(in Input) string {
 		Expiry:  modelTime.Add(24 * time.Hour),
 	}
 	if x, refusal := m.view.Lease(in.Lease); refusal == nil {
-		content = seats.BorrowToken(m.view.ClusterID(), x)
+		content = leases.BorrowToken(m.view.ClusterID(), x)
 	}
 	token, err := content.Sign(signingKey)
 	if err != nil {
@@ -129,9 +129,9 @@ func (m *machine) borrowToken(in Input) string {
 }
 
 // liveIDs returns the ids of the existing leases, tickets and instances, in order.
-func (m *machine) liveIDs() (leases, tickets, serials []uint64) {
-	for _, x := range m.view.Leases(seats.LeaseFilter{Limit: listLimit}) {
-		leases = append(leases, x.Lease.Id)
+func (m *machine) liveIDs() (list, tickets, serials []uint64) {
+	for _, x := range m.view.Leases(leases.LeaseFilter{Limit: listLimit}) {
+		list = append(list, x.Lease.Id)
 	}
 	for _, x := range m.view.Tickets(m.setup.Pool, 0, listLimit) {
 		tickets = append(tickets, x.Ticket.Id)
@@ -139,7 +139,7 @@ func (m *machine) liveIDs() (leases, tickets, serials []uint64) {
 	for _, x := range m.view.Instances(m.setup.Contract, 0, listLimit) {
 		serials = append(serials, x.Serial)
 	}
-	return leases, tickets, serials
+	return list, tickets, serials
 }
 
 // describe returns a text with everything that later responses depend on, except ids and secrets. Two machines with the
@@ -153,7 +153,7 @@ func (m *machine) describe() string {
 			text.WriteString("; " + r.Text)
 		}
 	}
-	for _, x := range m.view.Leases(seats.LeaseFilter{Limit: listLimit}) {
+	for _, x := range m.view.Leases(leases.LeaseFilter{Limit: listLimit}) {
 		fmt.Fprint(&text, " ", x.Lease.Renewals)
 	}
 	return text.String()

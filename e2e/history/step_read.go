@@ -3,7 +3,7 @@ package history
 import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 )
 
 // This file works out the response (an Output) that a client's read operation (an Input) should get in a given state.
@@ -26,7 +26,7 @@ func Read(s *Setup, in Input, v *fsm.View) (out Output) {
 		}
 		out.Facts = ticketText(x)
 	case ReadLeases:
-		for _, x := range v.Leases(seats.LeaseFilter{Pool: s.Pool, Limit: listLimit}) {
+		for _, x := range v.Leases(leases.LeaseFilter{Pool: s.Pool, Limit: listLimit}) {
 			out.Rows = append(out.Rows, Row{x.Lease.Id, leaseText(x)})
 		}
 	case ReadTickets:

@@ -5,7 +5,7 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 )
 
 // This file translates a client's write operation (an Input) into a command for the state machine, and the command's
@@ -65,7 +65,7 @@ func Body(s *Setup, in Input, token string) *fsmpb.Body {
 // holderOf returns the hash of a secret, as the state stores it.
 func holderOf(name string) []byte {
 	sum := sha256.Sum256([]byte(name))
-	return sum[:seats.HandleHashSize]
+	return sum[:leases.HandleHashSize]
 }
 
 // OutputOf returns the response that a client gets for an outcome. Output.N is the number of a lease's renewals, or of

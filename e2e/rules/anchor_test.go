@@ -7,12 +7,12 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 )
 
 type rideOutKey struct{}
 
-func (m *machine) HomeNodeName() string { return seats.HomeNodeName("", m.ID(), 0) }
+func (m *machine) HomeNodeName() string { return leases.HomeNodeName("", m.ID(), 0) }
 
 func (p *player) cmdRideOut(_ *testscript.TestScript, args []string) {
 	p.ctx = context.WithValue(p.ctx, rideOutKey{}, args[0] == "yes")

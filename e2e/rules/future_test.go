@@ -7,7 +7,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -60,14 +60,14 @@ func (l ledger) dropsBelow(line string, used int, now time.Time) time.Time {
 // start. Only the choice of the pools is licet's.
 func (h *hosting) borrowable(c *signed.Contract, product string, from time.Time) time.Time {
 	l, now := h.bought, h.clock.now()
-	pools := h.leader().node.Status().View.ContractPools(c.ID)
+	list := h.leader().node.Status().View.ContractPools(c.ID)
 	own := ledger{c.ID: l[c.ID]}.runsOut(product, from)
 	end := own
 	for _, id := range slices.Sorted(maps.Keys(l)) {
 		periods := l.periods(id)
 		i := slices.IndexFunc(periods, func(x *signed.Contract) bool { return x.Start.After(now) })
-		hasBoth := func(p *seats.Pool) bool { return p.DrawsOn(id) && p.Product(product) != nil }
-		if i < 0 || l.current(id, now) != nil || !slices.ContainsFunc(pools, hasBoth) {
+		hasBoth := func(p *pools.Pool) bool { return p.DrawsOn(id) && p.Product(product) != nil }
+		if i < 0 || l.current(id, now) != nil || !slices.ContainsFunc(list, hasBoth) {
 			continue
 		}
 		next := periods[i]

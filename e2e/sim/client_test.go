@@ -12,9 +12,10 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/trail"
 )
 
@@ -40,7 +41,7 @@ func newClient(w *world, name string) *client {
 var errGivenUp = errors.New("given up")
 
 // holder is the client's secret, as the state keeps it.
-func (c *client) holder() []byte { return []byte(fmt.Sprintf("%-16s", c.name))[:seats.HandleHashSize] }
+func (c *client) holder() []byte { return []byte(fmt.Sprintf("%-16s", c.name))[:leases.HandleHashSize] }
 
 // run asks until the run ends.
 func (c *client) run() {
@@ -173,7 +174,9 @@ func (c *client) again(command *fsmpb.Command, key string, first *fsmpb.Outcome)
 }
 
 // pools has the pools and their products.
-var pools = map[string][]string{"p0": {"f", "g"}, "p1": {"f"}, "p2": {"t"}, "farm": {"h"}, "cae": {"modeller", "solver"}, "staff": {"w"}}
+var productsOf = map[string][]string{
+	"p0": {"f", "g"}, "p1": {"f"}, "p2": {"t"}, "farm": {"h"}, "cae": {"modeller", "solver"}, "staff": {"w"},
+}
 
 func (c *client) checkout() {
 	ask := &fsmpb.Checkout{
@@ -200,7 +203,8 @@ func (c *client) checkout() {
 		ask.Pool, ask.Product, ask.Project, ask.Count = "staff", "w", "", 0
 	}
 	if c.rng.IntN(6) == 0 {
-		ask.Pool, ask.Product, ask.Project, ask.Count, ask.Choice = "cae", pools["cae"][c.rng.IntN(2)], "", 1+c.rng.Uint64N(2), nil
+		ask.Pool, ask.Product = "cae", productsOf["cae"][c.rng.IntN(2)]
+		ask.Project, ask.Count, ask.Choice = "", 1+c.rng.Uint64N(2), nil
 	}
 	borrow := ask.Project == "" && c.rng.IntN(12) == 0
 	if borrow {
@@ -234,7 +238,7 @@ func (c *client) checkout() {
 func (c *client) borrowed(x *fsmpb.LeaseStatus) {
 	for range 100 {
 		if s, n := c.node(); n != nil {
-			token, err := n.SignBorrow(seats.BorrowToken(n.Status().View.ClusterID(), x))
+			token, err := n.SignBorrow(leases.BorrowToken(n.Status().View.ClusterID(), x))
 			if fault, ok := errors.AsType[*cluster.Error](err); ok && fault.Code() == string(cluster.NotReady) {
 				// A member that has just joined gets the key from the others.
 				c.world.wait(20 * time.Millisecond)
@@ -376,15 +380,15 @@ func (c *client) changePool() {
 func poolBody(name string, size uint64, create bool) *fsmpb.Body {
 	p := &fsmpb.Pool{
 		Name: name, Contract: "c", Size: size, TtlMin: 10, TtlMax: 60, TtlDefault: 10,
-		QueueLimit: min(20, seats.MaxQueue), OfferTtl: 3, TicketTtl: 12,
+		QueueLimit: min(20, pools.MaxQueue), OfferTtl: 3, TicketTtl: 12,
 	}
 	if name == "staff" {
 		limitStaff(p)
 	}
 	if name == "farm" {
-		p.IdleAfter = seats.MinIdle
+		p.IdleAfter = pools.MinIdle
 	}
-	for _, product := range pools[name] {
+	for _, product := range productsOf[name] {
 		x := &fsmpb.PoolProduct{Name: product}
 		if product != "t" {
 			x.MaxCheckoutDays = 2

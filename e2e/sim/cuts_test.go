@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/testsupport/race"
 	"github.com/licet/licet/internal/testsupport/seatmix"
@@ -192,7 +192,7 @@ func (o *outage) pool(name string, change func(*fsmpb.Pool)) *fsmpb.Body {
 	p.Name, p.Contract, p.Size, p.Shared = name, "r", seatsBought*o.cost(), o.shared || name != ridingPools[0]
 	p.TtlMin, p.TtlDefault, p.TtlMax, p.RideOut = base.MinTTL, base.MinTTL, uint32(longestLease/time.Second),
 		uint32(o.beliefs.rideOut/time.Second)
-	p.QueueLimit, p.OfferTtl, p.TicketTtl = min(5, seats.MaxQueue), 3, 30
+	p.QueueLimit, p.OfferTtl, p.TicketTtl = min(5, pools.MaxQueue), 3, 30
 	change(p)
 	return &fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: p}}}
 }

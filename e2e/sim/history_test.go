@@ -13,8 +13,8 @@ import (
 	"github.com/licet/licet/e2e/history"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 )
 
 // chronicle is a history of clients with a pool and instances of their own. It holds what they were told against each
@@ -31,7 +31,7 @@ const chroniclers = 3
 
 func newChronicle(w *world) *chronicle {
 	setup := history.Default()
-	setup.QueueLimit = min(setup.QueueLimit, seats.MaxQueue)
+	setup.QueueLimit = min(setup.QueueLimit, pools.MaxQueue)
 	return &chronicle{world: w, recorder: history.New(setup, func() time.Duration { return time.Since(w.began) })}
 }
 

@@ -5,7 +5,7 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -67,7 +67,7 @@ func (x *witness) checkCharges() {
 			x.world.count("entries with a seat of two purchases")
 		}
 	}
-	for _, l := range x.view.Leases(seats.LeaseFilter{Pool: "cae", Limit: 1000}) {
+	for _, l := range x.view.Leases(leases.LeaseFilter{Pool: "cae", Limit: 1000}) {
 		add(l.Lease.Product, l.Lease.Count, l.Lease.Charge)
 	}
 	for _, t := range x.view.Tickets("cae", 0, 1000) {

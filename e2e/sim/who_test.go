@@ -4,6 +4,8 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/seats"
 )
 
@@ -16,7 +18,7 @@ const (
 func limitStaff(p *fsmpb.Pool) {
 	p.LoginDomain, p.Restriction = "x.org", &fsmpb.Restriction{ExcludeNetworks: []string{guestNetwork}}
 	p.Limits = []*fsmpb.Limit{
-		{Name: "each", Seats: mostEach, Each: seats.EachPerson},
+		{Name: "each", Seats: mostEach, Each: pools.EachPerson},
 		{Name: "team", Seats: mostTeam, Groups: []string{"team"}},
 	}
 }
@@ -38,7 +40,7 @@ func (c *client) joinOrLeave() {
 
 // seatsOf counts the leases and offers of some users in a pool.
 func (x *witness) seatsOf(p seats.PoolStatus, counts func(user string) bool) (n uint64) {
-	for _, l := range x.view.Leases(seats.LeaseFilter{Pool: p.Name, Limit: 1000}) {
+	for _, l := range x.view.Leases(leases.LeaseFilter{Pool: p.Name, Limit: 1000}) {
 		if counts(l.Lease.User) {
 			n++
 		}
@@ -68,7 +70,7 @@ func (x *witness) checkLimits(p seats.PoolStatus) {
 	if len(p.Limits) == 0 {
 		return
 	}
-	for _, l := range x.view.Leases(seats.LeaseFilter{Pool: p.Name, Limit: 1000}) {
+	for _, l := range x.view.Leases(leases.LeaseFilter{Pool: p.Name, Limit: 1000}) {
 		if n := x.seatsOf(p, func(user string) bool { return user == l.Lease.User }); n > mostEach || l.Lease.Ip == "10.9.0.1" {
 			x.world.violate("%s has %d seats of %s, one from %s", l.Lease.User, n, p.Name, l.Lease.Ip)
 		}

@@ -13,6 +13,8 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/trail"
@@ -175,7 +177,7 @@ func (x *witness) countBounds(outcomes []*fsmpb.Outcome) {
 			x.world.count("bound of names")
 		}
 	}
-	if len(x.view.Tickets("p0", 0, seats.MaxQueue+1)) > seats.MaxQueue {
+	if len(x.view.Tickets("p0", 0, pools.MaxQueue+1)) > pools.MaxQueue {
 		x.world.count("bound of a queue")
 	}
 }
@@ -278,10 +280,10 @@ func (x *witness) checkSeats() {
 func (x *witness) recount(p seats.PoolStatus) {
 	var held uint64
 	sessions := map[string]uint32{}
-	for _, l := range x.view.Leases(seats.LeaseFilter{Pool: p.Name, Limit: 1000}) {
+	for _, l := range x.view.Leases(leases.LeaseFilter{Pool: p.Name, Limit: 1000}) {
 		// H1: only every so many sessions take a seat.
 		if l.Lease.Seat == "" || sessions[l.Lease.Machine]%l.Lease.Sessions == 0 {
-			held += seats.Weight(l.Lease)
+			held += pools.Weight(l.Lease)
 		}
 		sessions[l.Lease.Machine]++
 		if l.Lease.Warned {
@@ -292,7 +294,7 @@ func (x *witness) recount(p seats.PoolStatus) {
 	held += uint64(len(projects))
 	for _, t := range x.view.Tickets(p.Name, 0, 1000) {
 		// H3: nobody waits for a team project that is open.
-		open := slices.ContainsFunc(projects, func(h *seats.Holding) bool { return h.Project == t.Ticket.Ask.Project })
+		open := slices.ContainsFunc(projects, func(h *leases.Holding) bool { return h.Project == t.Ticket.Ask.Project })
 		if open && !t.Ticket.Offered && t.Ticket.EndsMs > x.view.Clock().LeaseMs() {
 			x.world.violate("ticket %d waits for project %s, which is open", t.Ticket.Id, t.Ticket.Ask.Project)
 		}

@@ -102,3 +102,6 @@ func (s *State) contracts() *contracts.State { return s.ContractState(s.Current)
 
 // notices does the same for package notices.
 func (s *State) notices() *notices.State { return s.NoticeState(s.Current) }
+
+// AccountTables returns the part of larger tables that this package has.
+func (t *Tables) AccountTables() *Tables { return t }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
@@ -80,6 +81,20 @@ func (q Quantities) With(changes Quantities) Quantities {
 // Plus returns the sum of q and more, name by name. It drops names with a count of 0.
 func (q Quantities) Plus(more Quantities) Quantities {
 	return q.combine(more, func(a, b uint64) uint64 { return a + b })
+}
+
+// Raised returns q with n more of one name, modulo 2^64. It drops that name at zero.
+func (q Quantities) Raised(name string, n uint64) Quantities {
+	byName := func(x Quantity, y string) int { return strings.Compare(x.Name, y) }
+	i, found := slices.BinarySearchFunc(q, name, byName)
+	before, after := q[:i], q[i:]
+	if found {
+		n, after = n+q[i].N, after[1:]
+	}
+	if n == 0 {
+		return slices.Concat(before, after)
+	}
+	return slices.Concat(before, Quantities{{Name: name, N: n}}, after)
 }
 
 // Minus returns q minus less, name by name. It drops names with a count of 0. No count in less may exceed its

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 )
@@ -24,12 +25,12 @@ const (
 // storeStatus spreads a command's features over their pools. A feature without a fresh pool, such as an ignored one,
 // goes with its neighbour.
 func (s *State) storeStatus(cmd *fsmpb.Observe) {
-	var last *seats.Pool
+	var last *pools.Pool
 	from := 0
 	storeUpTo := func(to int) {
 		if last != nil {
 			part := &fsmpb.Observe{Features: cmd.Features[from:to]}
-			s.SetStoredStatus(last, store.AppendSized(nil, part, part.SizeVT()))
+			s.pools().SetStoredStatus(last, store.AppendSized(nil, part, part.SizeVT()))
 			from = to
 		}
 	}
@@ -44,7 +45,7 @@ func (s *State) storeStatus(cmd *fsmpb.Observe) {
 
 // storedStatus returns the bytes that a command's delta can refer to.
 func storedStatus(t *seats.Tables, cmd *fsmpb.Observe) (stored []byte) {
-	prefix := seats.MonitoredPoolName(cmd.Server, "")
+	prefix := pools.MonitoredPoolName(cmd.Server, "")
 	for p := range t.PoolsOfServer(cmd.Server) {
 		if len(stored) < maxStoredStatus && coversFeature(cmd, strings.TrimPrefix(p.Name, prefix)) {
 			stored = append(stored, t.LastObservation(p).GetStatus()...)

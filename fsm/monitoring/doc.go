@@ -17,7 +17,12 @@
 // and log.go replays the log. delta.go keeps an observation short in Raft's log.
 package monitoring
 
-import "github.com/licet/licet/fsm/seats"
+import (
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/seats"
+)
 
 // State applies observations to the seats. It is not safe for concurrent use.
 type State struct{ *seats.State }
+
+func (s *State) pools() *pools.State { return s.PoolState(s.Current) }

@@ -7,10 +7,11 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -22,8 +23,8 @@ type statusLine struct {
 
 // job is the lease of a program that checked out from licet, with the status lines matched so far.
 type job struct {
-	*seats.Lease
-	requester      *seats.Requester
+	*leases.Lease
+	requester      *pools.Requester
 	unmatchedSeats uint64
 	matchedLines   []*fsmpb.LineSeats
 }
@@ -43,17 +44,17 @@ func (j *job) matchedSeats() uint64 { return j.Held.Count - j.unmatchedSeats }
 
 // syncLeases brings a pool's leases up to date with a feature's status lines and log events. It returns the sorted
 // keys of the lines.
-func (s *State) syncLeases(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb.LogEvent) (keys []uint64) {
+func (s *State) syncLeases(p *pools.Pool, f *fsmpb.ObservedFeature, log []*fsmpb.LogEvent) (keys []uint64) {
 	all, known, newLines := classifyLines(f.Lines, s.LastObservation(p).GetLines())
 	// An expired job's lease ran out while the server still showed its seats. The lease has become external, but has
 	// kept its handle, so that the job can take the seats back (rule O4).
 	var jobs, expired []*job
-	var external []*seats.Lease
+	var external []*leases.Lease
 	for _, l := range s.LeasesByAge(p) {
 		switch {
 		case !l.IsExternal():
 			jobs = append(jobs, &job{Lease: l, requester: s.HolderOf(p, l), unmatchedSeats: l.Held.Count})
-		case l.HandleHash != [seats.HandleHashSize]byte{}:
+		case l.HandleHash != [leases.HandleHashSize]byte{}:
 			expired = append(expired, &job{Lease: l, unmatchedSeats: l.Held.Count})
 		default:
 			external = append(external, l)
@@ -76,7 +77,7 @@ func (s *State) syncLeases(p *seats.Pool, f *fsmpb.ObservedFeature, log []*fsmpb
 	// The remaining seats become external leases. The server may count more seats than its status lines show, so a
 	// made-up line without a user's name takes the rest (rule O2).
 	unnamed := &statusLine{
-		ObservedLine:   &fsmpb.ObservedLine{User: seats.UnnamedUser, Client: p.Monitoring.Server},
+		ObservedLine:   &fsmpb.ObservedLine{User: pools.UnnamedUser, Client: p.Monitoring.Server},
 		unmatchedSeats: unaccounted,
 	}
 	ending, beginning := diffExternalLeases(external, append(all, unnamed), unaccounted)
@@ -104,16 +105,16 @@ func (j *job) mergedLines(limit uint64) (lines []*fsmpb.LineSeats) {
 
 // shrinkExpiredJob reduces the external lease that an expired job has left behind to the status lines that are
 // still there, and to at most limit seats. It returns the seats that remain.
-func (s *State) shrinkExpiredJob(p *seats.Pool, j *job, limit uint64) uint64 {
+func (s *State) shrinkExpiredJob(p *pools.Pool, j *job, limit uint64) uint64 {
 	lines := j.mergedLines(limit)
-	count := seats.SeatsOfLines(lines)
+	count := pools.SeatsOfLines(lines)
 	if count == j.Held.Count {
 		s.storeLines(j)
 		return count
 	}
-	s.EndLease(j.Lease, seats.CauseReturned, seats.ByHolder)
+	s.EndLease(j.Lease, leases.CauseReturned, leases.ByHolder)
 	if count > 0 {
-		s.AddExternalLease(p, &seats.Lease{User: j.User, Client: j.Client, HandleHash: j.HandleHash}, lines...)
+		s.AddExternalLease(p, &leases.Lease{User: j.User, Client: j.Client, HandleHash: j.HandleHash}, lines...)
 	}
 	return count
 }
@@ -127,7 +128,7 @@ func (s *State) storeLines(j *job) {
 	}
 	next := store.Edit(j.Lease)
 	next.SetStatusLines(lines)
-	s.ReplaceLease(j.Lease, next)
+	s.LeaseState(s.Current).ReplaceLease(j.Lease, next)
 }
 
 // externalHolder identifies an external lease. If any field changes, the lease ends and a new one begins.
@@ -139,8 +140,8 @@ type externalHolder struct {
 // diffExternalLeases returns the external leases that must end and begin, so that they match the seats that are
 // left of the status lines, up to a total (rule O2).
 func diffExternalLeases(
-	old []*seats.Lease, lines []*statusLine, total uint64,
-) (ending []*seats.Lease, beginning []externalHolder) {
+	old []*leases.Lease, lines []*statusLine, total uint64,
+) (ending []*leases.Lease, beginning []externalHolder) {
 	var wanted []externalHolder
 	// missing counts the wanted leases that don't exist yet. Identical status lines result in identical holders.
 	missing := map[externalHolder]int{}
@@ -170,8 +171,8 @@ func diffExternalLeases(
 }
 
 // beginExternalLease adds an external lease that began at the given wall time.
-func (s *State) beginExternalLease(p *seats.Pool, holder externalHolder, sinceMs int64) *seats.Lease {
-	l := &seats.Lease{User: strings.Clone(holder.user), Client: strings.Clone(holder.client), SinceMs: sinceMs}
+func (s *State) beginExternalLease(p *pools.Pool, holder externalHolder, sinceMs int64) *leases.Lease {
+	l := &leases.Lease{User: strings.Clone(holder.user), Client: strings.Clone(holder.client), SinceMs: sinceMs}
 	s.AddExternalLease(p, l, &fsmpb.LineSeats{Key: holder.key, Seats: holder.seats})
 	return l
 }
@@ -237,10 +238,10 @@ func (j *job) rematch(previous *fsmpb.LineSeats, known map[uint64][]*statusLine)
 // matchLeftoverLines corrects earlier wrong matches. If a user starts jobs A and B together, B's status line may be
 // matched with A. When A ends, that line is left over, and is now matched with B. A job that is newer than the
 // previous observation gets no such line, and the lines of external leases are not reassigned.
-func (s *State) matchLeftoverLines(p *seats.Pool, jobs []*job, all []*statusLine, external []*seats.Lease) {
+func (s *State) matchLeftoverLines(p *pools.Pool, jobs []*job, all []*statusLine, external []*leases.Lease) {
 	if !s.HasRule(rules.ObservationsSayMore) {
 		// Earlier revisions of the rules give leftover lines only to jobs that have lost a line.
-		keptItsLines := func(j *job) bool { return seats.SeatsOfLines(j.StatusLines()) <= j.matchedSeats() }
+		keptItsLines := func(j *job) bool { return pools.SeatsOfLines(j.StatusLines()) <= j.matchedSeats() }
 		jobs = slices.DeleteFunc(slices.Clone(jobs), keptItsLines)
 	}
 	if s.HasRule(rules.OldLinesFillNoNewJobs) {
@@ -264,7 +265,7 @@ const maxNameWords = 6
 // matchByUser matches status lines with the jobs of their user: first those on the same host, and then any.
 func matchByUser(jobs []*job, lines []*statusLine) {
 	if len(jobs) > 0 {
-		matchByUserAndPlace(jobs, lines, seats.ShortHostName)
+		matchByUserAndPlace(jobs, lines, pools.ShortHostName)
 		matchByUserAndPlace(jobs, lines, func(string) string { return "" })
 	}
 }
@@ -276,7 +277,7 @@ func matchByUserAndPlace(jobs []*job, lines []*statusLine, place func(host strin
 	unmatchedJobs := map[origin][]*job{}
 	for _, j := range jobs {
 		if j.unmatchedSeats > 0 && !j.Lingering {
-			key := origin{person.Login(j.User), place(j.requester.Machine())}
+			key := origin{person.Login(j.User), place(j.requester.Machine)}
 			unmatchedJobs[key] = append(unmatchedJobs[key], j)
 		}
 	}

@@ -6,12 +6,14 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/usage"
 )
 
 // Only the status decides who has seats, so an event that is missing from the log does no lasting harm (rule O8).
@@ -36,7 +38,7 @@ func LogKinds() []string {
 // The reasons for a monitored server's denials, besides PoolFull. They appear only in the history.
 const (
 	DeniedByServer refusals.Code = "denied_by_server"
-	Substituted                  = seats.Substituted
+	Substituted                  = usage.Substituted
 )
 
 // cursorRefusal refuses a log that doesn't continue from the stored cursor, so that no event is recorded twice.
@@ -115,7 +117,7 @@ func (s *State) finishLog(cmd *fsmpb.Observe, logs featureLogs) {
 	}
 	// One of the server's pools stores the cursor.
 	if _, p := s.FindLogCursor(cmd.Server); p != nil {
-		s.SetLogCursor(p, &fsmpb.LogCursor{Text: strings.Clone(cmd.Log.To), SinceMs: readUntilMs})
+		s.pools().SetLogCursor(p, &fsmpb.LogCursor{Text: strings.Clone(cmd.Log.To), SinceMs: readUntilMs})
 	}
 }
 
@@ -140,8 +142,8 @@ func LoggedRequest(kind string) (fsmpb.SeatEvent, refusals.Code) {
 // status is the pool's part of the observation, or nil. ending has the leases that the status no longer shows, and
 // beginning has the holders that are new in it.
 func (s *State) replayLog(
-	p *seats.Pool, status *fsmpb.ObservedFeature, log []*fsmpb.LogEvent,
-	ending []*seats.Lease, beginning []externalHolder,
+	p *pools.Pool, status *fsmpb.ObservedFeature, log []*fsmpb.LogEvent,
+	ending []*leases.Lease, beginning []externalHolder,
 ) {
 	steps := make([]logStep, len(log)) // steps[i] is the effect of log[i]
 	unloggedEnding, unloggedBeginning := matchLeasesWithEvents(log, steps, ending, beginning)
@@ -149,7 +151,7 @@ func (s *State) replayLog(
 		pairShortCheckouts(log, steps, s.jobLogins(p))
 	}
 	for _, l := range unloggedEnding {
-		s.EndLease(l, seats.CauseReturned, seats.ByHolder)
+		s.EndLease(l, leases.CauseReturned, leases.ByHolder)
 	}
 	if len(log) > 0 {
 		s.applyLogSteps(p, status, log, steps)
@@ -162,7 +164,7 @@ func (s *State) replayLog(
 // logStep is the effect of one logged event on the external leases.
 type logStep struct {
 	// endedLease is set for a check-in that ends a lease, and newHolder for a checkout that begins one.
-	endedLease *seats.Lease
+	endedLease *leases.Lease
 	newHolder  *externalHolder
 	// checkInIndex is set for a short checkout, which no status has shown, to the index of its check-in. That index is
 	// never 0, because the check-in comes after the checkout.
@@ -178,8 +180,8 @@ type logHolder struct {
 
 // matchLeasesWithEvents fills in steps. It matches each user's ending leases with their first check-ins in the log, and
 // the beginning leases with their last checkouts. It returns the leases that have no event.
-func matchLeasesWithEvents(log []*fsmpb.LogEvent, steps []logStep, ending []*seats.Lease, beginning []externalHolder) (
-	unloggedEnding []*seats.Lease, unloggedBeginning []externalHolder,
+func matchLeasesWithEvents(log []*fsmpb.LogEvent, steps []logStep, ending []*leases.Lease, beginning []externalHolder) (
+	unloggedEnding []*leases.Lease, unloggedBeginning []externalHolder,
 ) {
 	// Both maps hold the indexes of the events that are not matched yet.
 	checkIns := map[logHolder][]int{}
@@ -238,7 +240,7 @@ func pairShortCheckouts(log []*fsmpb.LogEvent, steps []logStep, jobLogins map[ui
 }
 
 // jobLogins returns the hashed logins of the users who have run a job since the pool's last observation.
-func (s *State) jobLogins(p *seats.Pool) map[uint64]bool {
+func (s *State) jobLogins(p *pools.Pool) map[uint64]bool {
 	logins := map[uint64]bool{}
 	for _, login := range s.LastObservation(p).GetJobs() {
 		logins[login] = true
@@ -253,10 +255,10 @@ func (s *State) jobLogins(p *seats.Pool) map[uint64]bool {
 
 // applyLogSteps carries out the step of each event, at the event's time. A checkout or check-in with an empty step has
 // no effect.
-func (s *State) applyLogSteps(p *seats.Pool, status *fsmpb.ObservedFeature, log []*fsmpb.LogEvent, steps []logStep) {
+func (s *State) applyLogSteps(p *pools.Pool, status *fsmpb.ObservedFeature, log []*fsmpb.LogEvent, steps []logStep) {
 	sessions := &sessionReplay{
 		State: s, pool: p, seatPerSession: s.usesSeatPerSession(p, status),
-		newestLease: map[userOnHost]*seats.Lease{}, extraSessions: map[uint64]int{}, endsInLog: map[uint64]bool{},
+		newestLease: map[userOnHost]*leases.Lease{}, extraSessions: map[uint64]int{}, endsInLog: map[uint64]bool{},
 	}
 	for _, l := range s.LeasesByAge(p) {
 		sessions.newestLease[newUserOnHost(l.User, l.Client)] = l
@@ -296,13 +298,13 @@ func (s *State) applyLogSteps(p *seats.Pool, status *fsmpb.ObservedFeature, log 
 type userOnHost struct{ user, host string }
 
 func newUserOnHost(user, client string) userOnHost {
-	return userOnHost{plain.Lower(user), seats.ShortHostName(plain.Lower(client))}
+	return userOnHost{plain.Lower(user), pools.ShortHostName(plain.Lower(client))}
 }
 
 // usesSeatPerSession reports whether the server gives each session its own seat. f is the server's status report for
 // the pool, with a line for each session. For example, if it has two one-seat lines for the same user and host, a total
 // of 2 seats in use means yes, and a total of 1 means no.
-func (s *State) usesSeatPerSession(p *seats.Pool, f *fsmpb.ObservedFeature) bool {
+func (s *State) usesSeatPerSession(p *pools.Pool, f *fsmpb.ObservedFeature) bool {
 	holders := map[userOnHost]bool{}
 	listedSeats := uint64(0)
 	for _, line := range f.GetLines() {
@@ -319,10 +321,10 @@ func (s *State) usesSeatPerSession(p *seats.Pool, f *fsmpb.ObservedFeature) bool
 // sessionReplay begins and ends the external leases of one pool while its log is replayed.
 type sessionReplay struct {
 	*State
-	pool           *seats.Pool
+	pool           *pools.Pool
 	seatPerSession bool
 	// newestLease has the newest lease, external or not, of each user on each host.
-	newestLease map[userOnHost]*seats.Lease
+	newestLease map[userOnHost]*leases.Lease
 	// extraSessions has, by lease id, the number of short sessions that have joined a lease, less the check-ins since,
 	// or alreadyEnded.
 	extraSessions map[uint64]int
@@ -340,7 +342,7 @@ const alreadyEnded = -1
 //	short, needs more seats              gets a new lease
 //	long, the log ends the existing one  gets a new lease, and the existing one ends early
 //	long, the existing one stays         gets a new lease beside it
-func (r *sessionReplay) begin(holder externalHolder, atMs int64, isShort bool) *seats.Lease {
+func (r *sessionReplay) begin(holder externalHolder, atMs int64, isShort bool) *leases.Lease {
 	key := newUserOnHost(holder.user, holder.client)
 	if existing := r.newestLease[key]; r.mayShareSeat(existing, holder, atMs) {
 		if isShort && holder.seats <= existing.Held.Count {
@@ -360,7 +362,7 @@ func (r *sessionReplay) begin(holder externalHolder, atMs int64, isShort bool) *
 }
 
 // mayShareSeat reports whether a session that begins at atMs may use the seat of an existing lease, which may be nil.
-func (r *sessionReplay) mayShareSeat(existing *seats.Lease, holder externalHolder, atMs int64) bool {
+func (r *sessionReplay) mayShareSeat(existing *leases.Lease, holder externalHolder, atMs int64) bool {
 	if existing == nil || existing.SinceMs > atMs || !r.HasRule(rules.LoggedSessionsShareSeats) {
 		return false
 	}
@@ -369,7 +371,7 @@ func (r *sessionReplay) mayShareSeat(existing *seats.Lease, holder externalHolde
 }
 
 // end ends one session on a lease. If that was the last session, the lease ends too.
-func (r *sessionReplay) end(l *seats.Lease, atMs int64) {
+func (r *sessionReplay) end(l *leases.Lease, atMs int64) {
 	if r.extraSessions[l.ID] == alreadyEnded {
 		return
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -67,9 +67,9 @@ func (x *observer) want(body *fsmpb.Body, want string) {
 	words := []string{o.GetRefusal().GetCode()}
 	for _, c := range o.SeatChanges {
 		switch c.Event {
-		case seats.LeaseSeen:
+		case leases.LeaseSeen:
 			words = append(words, fmt.Sprint("+", c.User, (c.SinceMs-began)/1000))
-		case seats.LeaseEnded:
+		case leases.LeaseEnded:
 			words = append(words, fmt.Sprint("-", c.User, (c.HeardMs-began)/1000))
 		default:
 			words = append(words, fmt.Sprint(c.Lacks, ":", c.User, (c.SinceMs-began)/1000))

@@ -13,9 +13,9 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -73,7 +73,7 @@ func (s *State) poolLimitRefusal(cmd *fsmpb.Observe) *fsmpb.Refusal {
 	// ObservationTable has one row for each monitored pool.
 	total := uint64(s.ObservationTable.Len()) //nolint:gosec // G115: a count is not negative
 	for _, f := range cmd.Features {
-		if _, exists := s.PoolTable.Get(seats.MonitoredPoolName(cmd.Server, f.Name)); !exists && !f.Ignored {
+		if _, exists := s.PoolTable.Get(pools.MonitoredPoolName(cmd.Server, f.Name)); !exists && !f.Ignored {
 			total++
 		}
 	}
@@ -84,8 +84,8 @@ func (s *State) poolLimitRefusal(cmd *fsmpb.Observe) *fsmpb.Refusal {
 }
 
 // poolOfFeature returns the pool that mirrors a server's feature, or nil.
-func (s *State) poolOfFeature(server, feature string) *seats.Pool {
-	if p, ok := s.PoolTable.Get(seats.MonitoredPoolName(server, feature)); ok && p.Monitoring.GetServer() == server {
+func (s *State) poolOfFeature(server, feature string) *pools.Pool {
+	if p, ok := s.PoolTable.Get(pools.MonitoredPoolName(server, feature)); ok && p.Monitoring.GetServer() == server {
 		return p
 	}
 	return nil
@@ -95,7 +95,7 @@ func (s *State) poolOfFeature(server, feature string) *seats.Pool {
 func (s *State) observeFeature(
 	cmd *fsmpb.Observe, f *fsmpb.ObservedFeature, logs featureLogs, result *fsmpb.Observed,
 ) {
-	p, exists := s.PoolTable.Get(seats.MonitoredPoolName(cmd.Server, f.Name))
+	p, exists := s.PoolTable.Get(pools.MonitoredPoolName(cmd.Server, f.Name))
 	switch {
 	case f.Ignored:
 		if exists && p.Monitoring.GetServer() == cmd.Server && !s.PoolHasEnded(p) {
@@ -122,10 +122,10 @@ func (s *State) observeFeature(
 }
 
 // poolsMissingFromStatus returns the server's pools whose features have disappeared from its status (rule O6).
-func (s *State) poolsMissingFromStatus(cmd *fsmpb.Observe) (list []*seats.Pool) {
-	prefix := seats.MonitoredPoolName(cmd.Server, "")
+func (s *State) poolsMissingFromStatus(cmd *fsmpb.Observe) (list []*pools.Pool) {
+	prefix := pools.MonitoredPoolName(cmd.Server, "")
 	byName := func(f *fsmpb.ObservedFeature, name string) int { return strings.Compare(f.Name, name) }
-	s.PoolTable.Rows.Ascend(prefix+cmd.From, func(name string, p *seats.Pool) bool {
+	s.PoolTable.Rows.Ascend(prefix+cmd.From, func(name string, p *pools.Pool) bool {
 		feature, ok := strings.CutPrefix(name, prefix)
 		if !ok || !coversFeature(cmd, feature) {
 			return false
@@ -168,7 +168,7 @@ func hasTooFewFreeSeats(f *fsmpb.ObservedFeature) bool {
 
 // updatePool gives a pool the size and the holders of its feature, and stores the observation, which is valid for
 // validFor seconds. It then removes the offers and tickets that the pool can no longer serve.
-func (s *State) updatePool(p *seats.Pool, f *fsmpb.ObservedFeature, validFor uint32, log []*fsmpb.LogEvent) {
+func (s *State) updatePool(p *pools.Pool, f *fsmpb.ObservedFeature, validFor uint32, log []*fsmpb.LogEvent) {
 	old := p
 	watch := s.updatedWatch(p.Monitoring, f)
 	if p.Size != f.Issued || !proto.Equal(p.Monitoring, watch) {
@@ -194,7 +194,7 @@ func (s *State) updatePool(p *seats.Pool, f *fsmpb.ObservedFeature, validFor uin
 
 // storeObservation replaces a pool's SightingRecord. lineKeys let the next observation tell old status lines from new
 // ones. The record expires by the lease clock, which stands still while the cluster has no leader.
-func (s *State) storeObservation(p *seats.Pool, f *fsmpb.ObservedFeature, validFor uint32, lineKeys []uint64) {
+func (s *State) storeObservation(p *pools.Pool, f *fsmpb.ObservedFeature, validFor uint32, lineKeys []uint64) {
 	next := &fsmpb.SightingRecord{
 		Pool:    p.ID,
 		SeenMs:  s.Now.WallMs,
@@ -210,11 +210,11 @@ func (s *State) storeObservation(p *seats.Pool, f *fsmpb.ObservedFeature, validF
 	// Note whether the server takes two seats or one for a user's two sessions on one host, so that licet counts the
 	// logged checkouts in the same way (rule O8).
 	next.CountsSessions = s.HasRule(rules.LoggedSessionsShareSeats) && s.usesSeatPerSession(p, f)
-	s.SetObservation(p, next)
+	s.pools().SetObservation(p, next)
 }
 
 // ignorePool stops monitoring a pool, and keeps its settings in case the feature is monitored again (rule O10).
-func (s *State) ignorePool(p *seats.Pool) {
+func (s *State) ignorePool(p *pools.Pool) {
 	if p.Monitoring.Ignored {
 		return
 	}
@@ -270,7 +270,7 @@ func coversFeature(cmd *fsmpb.Observe, feature string) bool {
 
 // checkFeature validates a feature, its holders, and the name of the pool that will mirror it.
 func checkFeature(server string, f *fsmpb.ObservedFeature) error {
-	poolName := seats.MonitoredPoolName(server, f.Name)
+	poolName := pools.MonitoredPoolName(server, f.Name)
 	err := cmp.Or(
 		signed.CheckName("features", f.Name),
 		plain.CheckRange("length of the pool's name", uint64(len(poolName)), 1, uint64(MaxMonitoredName)),

@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/monitoring"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -22,7 +23,7 @@ func newState() *monitoring.State {
 	t.Init(t.Each)
 	t.Now.WallMs = startMs
 	t.Meta.Rules = rules.Newest
-	return &monitoring.State{State: &seats.State{Tables: t, Current: new(base.Current)}}
+	return &monitoring.State{State: seats.NewState(t, new(base.Current))}
 }
 
 // status returns an observation of the pool flex.cad, which has five seats. Each user has a status line for one.
@@ -41,7 +42,7 @@ func observe(t *testing.T, s *monitoring.State, cmd *fsmpb.Observe, want ...stri
 		t.Fatalf("the observation failed: %v", refusal)
 	}
 	var got []string
-	for _, x := range s.Leases(seats.LeaseFilter{Limit: 10}) {
+	for _, x := range s.Leases(leases.LeaseFilter{Limit: 10}) {
 		got = append(got, fmt.Sprintf("#%d %s %d", x.Lease.Id, x.Lease.User, x.Lease.Count))
 	}
 	if !slices.Equal(got, want) {
@@ -68,7 +69,7 @@ func TestJobCountsOnce(t *testing.T) {
 		User:    "ann",
 		Client:  "pc",
 		Count:   1,
-		Holder:  make([]byte, seats.HandleHashSize),
+		Holder:  make([]byte, leases.HandleHashSize),
 	}
 	outcome := new(fsmpb.Outcome)
 	s.Checkout(outcome, ask)

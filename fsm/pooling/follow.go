@@ -19,6 +19,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
@@ -29,7 +30,7 @@ type poolUpdate struct {
 	*seats.State
 	// formerVersions has each of changedPools as it was before, or nil for a new pool.
 	changedPools   []string
-	formerVersions map[string]*seats.Pool
+	formerVersions map[string]*pools.Pool
 }
 
 // Settle updates the pools of the contracts that the current command has marked, and clears the marks. It returns a
@@ -69,7 +70,7 @@ func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
 }
 
 func newUpdate(s *seats.State) *poolUpdate {
-	return &poolUpdate{State: s, formerVersions: map[string]*seats.Pool{}}
+	return &poolUpdate{State: s, formerVersions: map[string]*pools.Pool{}}
 }
 
 func (u *poolUpdate) finish() {
@@ -83,21 +84,21 @@ func (u *poolUpdate) finish() {
 func isTrial(c *contracts.Contract) bool { return c.Doc.TrialDays > 0 }
 
 // editableCopy returns a copy of a pool whose definition may be changed.
-func editableCopy(p *seats.Pool) *seats.Pool {
+func editableCopy(p *pools.Pool) *pools.Pool {
 	next := store.Edit(p)
 	next.Pool = store.Clone(p.Pool)
 	return next
 }
 
 // replacePool stores next as a new revision of old.
-func (u *poolUpdate) replacePool(old, next *seats.Pool) {
+func (u *poolUpdate) replacePool(old, next *pools.Pool) {
 	u.noteChange(old.Name, old)
 	next.Revision = u.Counters.LastAuditRow + 1 // the number of this command's audit entry
 	u.RedefinePool(old, next)
 }
 
 // noteChange remembers a pool as it was before the command first changed it. old is nil for a new pool.
-func (u *poolUpdate) noteChange(name string, old *seats.Pool) {
+func (u *poolUpdate) noteChange(name string, old *pools.Pool) {
 	if _, known := u.formerVersions[name]; !known {
 		u.formerVersions[name] = old
 		u.changedPools = append(u.changedPools, name)
@@ -106,7 +107,7 @@ func (u *poolUpdate) noteChange(name string, old *seats.Pool) {
 
 // recordChange adds a changed pool to the command's outcome, for reports. For an existing pool, it leaves out the
 // access rules and the products that the pool already had, which can be long and haven't changed.
-func (u *poolUpdate) recordChange(p *seats.Pool) {
+func (u *poolUpdate) recordChange(p *pools.Pool) {
 	old := u.formerVersions[p.Name]
 	if old == nil {
 		u.Recorder.AddResizedPool(p.Proto())
@@ -124,12 +125,12 @@ func (u *poolUpdate) recordChange(p *seats.Pool) {
 	}})
 }
 
-func productNames(p *seats.Pool) []string { return lists.Map(p.Products, (*fsmpb.PoolProduct).GetName) }
+func productNames(p *pools.Pool) []string { return lists.Map(p.Products, (*fsmpb.PoolProduct).GetName) }
 
-func isFollowing(p *seats.Pool) bool { return p.GetFollow() && !p.Deleting }
+func isFollowing(p *pools.Pool) bool { return p.GetFollow() && !p.Deleting }
 
 // resize gives a following pool the size that its contracts grant. An ended pool keeps its last size.
-func (u *poolUpdate) resize(p *seats.Pool) {
+func (u *poolUpdate) resize(p *pools.Pool) {
 	if u.LastContract(p).HasEnded(u.Now) {
 		return
 	}
@@ -152,7 +153,7 @@ func reservedSeats(x *fsmpb.PoolProduct) uint64 {
 
 // pruneContracts removes the contracts that supply no seats from an edited pool, unless none would be left. A pool
 // uses its contracts in order, so pruneContracts also puts purchases before trials (rule U3).
-func (u *poolUpdate) pruneContracts(next *seats.Pool) {
+func (u *poolUpdate) pruneContracts(next *pools.Pool) {
 	var purchases, trials []string
 	for _, c := range u.ContractsOfPool(next) {
 		if !u.poolNeedsContract(next, c) {
@@ -172,7 +173,7 @@ func (u *poolUpdate) pruneContracts(next *seats.Pool) {
 
 // poolNeedsContract reports whether a contract must stay in a pool: it supplies one of the pool's products, has a
 // pending revision, or has seats in use there.
-func (u *poolUpdate) poolNeedsContract(p *seats.Pool, c *contracts.Contract) bool {
+func (u *poolUpdate) poolNeedsContract(p *pools.Pool, c *contracts.Contract) bool {
 	if c.Next != nil || c.HasEnded(u.Now) {
 		return c.Next != nil || u.UsesContract(p, c.Key())
 	}
@@ -205,7 +206,7 @@ func StartFollowing(s *seats.State, customer string) {
 
 // hasAllSeats reports whether a pool has room for all seats of its purchased contracts, and every product of those
 // contracts is in some pool. If the pool has no current purchase, its last contract is checked instead.
-func hasAllSeats(t *seats.Tables, p *seats.Pool) bool {
+func hasAllSeats(t *seats.Tables, p *pools.Pool) bool {
 	counted := purchasesOf(t, p)
 	if len(counted) == 0 {
 		counted = append(counted, t.LastContract(p))
@@ -228,7 +229,7 @@ func hasAllSeats(t *seats.Tables, p *seats.Pool) bool {
 }
 
 // purchasesOf returns a pool's contracts, without trials and those that have ended.
-func purchasesOf(t *seats.Tables, p *seats.Pool) []*contracts.Contract {
+func purchasesOf(t *seats.Tables, p *pools.Pool) []*contracts.Contract {
 	return slices.DeleteFunc(t.ContractsOfPool(p), func(c *contracts.Contract) bool {
 		return isTrial(c) || c.HasEnded(t.Now)
 	})

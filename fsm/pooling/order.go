@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -86,14 +87,14 @@ func (pl *placement) applyOrderToCurrentPools(endsTrial bool) *fsmpb.Refusal {
 
 // currentPools returns, for each product of the contract, one of the pools that already take it from the contract: the
 // pool that the order names, or else the first in the ranking of candidatePools.
-func (pl *placement) currentPools() (own []*seats.Pool) {
+func (pl *placement) currentPools() (own []*pools.Pool) {
 	all := pl.CustomerPools(pl.contract.Customer())
 	for _, product := range Products(pl.contract.Doc) {
-		lacksContract := func(p *seats.Pool) bool { return !pl.TakesProductFrom(p, pl.contract, product) }
-		pools := slices.DeleteFunc(pl.candidatesAmong(all, product), lacksContract)
-		if len(pools) > 0 {
-			named := slices.IndexFunc(pools, func(p *seats.Pool) bool { return p.Name == pl.order.Pool })
-			lists.AddOnce(&own, pools[max(named, 0)])
+		lacksContract := func(p *pools.Pool) bool { return !pl.TakesProductFrom(p, pl.contract, product) }
+		poolList := slices.DeleteFunc(pl.candidatesAmong(all, product), lacksContract)
+		if len(poolList) > 0 {
+			named := slices.IndexFunc(poolList, func(p *pools.Pool) bool { return p.Name == pl.order.Pool })
+			lists.AddOnce(&own, poolList[max(named, 0)])
 		}
 	}
 	return own
@@ -101,7 +102,7 @@ func (pl *placement) currentPools() (own []*seats.Pool) {
 
 // isSizedByVendor reports whether a pool's size says what was sold, and not how the customer divides their seats.
 // Unless the pool is Fixed, that has to be inferred.
-func (pl *placement) isSizedByVendor(p *seats.Pool) bool {
+func (pl *placement) isSizedByVendor(p *pools.Pool) bool {
 	// An order with a size leaves Follow nil, whereas false shows that somebody chose the size later. And if the
 	// contract has several pools, their sizes divide its seats.
 	return p.GetFixed() || p.Follow == nil && len(pl.ContractPools(p.Contract)) == 1
@@ -110,7 +111,7 @@ func (pl *placement) isSizedByVendor(p *seats.Pool) bool {
 // liftSizeAndExpiry removes the expiry and the vendor's size from a pool, so that a purchase doesn't inherit them from
 // a trial or from a contract that has ended. For example, a trial's pool that was fixed at 2 seats starts to follow,
 // and so grows to the 10 seats that were bought. A size that the customer has chosen stays.
-func (pl *placement) liftSizeAndExpiry(old, next *seats.Pool) {
+func (pl *placement) liftSizeAndExpiry(old, next *pools.Pool) {
 	next.ValidUntilMs = 0
 	if pl.isSizedByVendor(old) {
 		next.Follow = new(true)
@@ -127,7 +128,7 @@ func (pl *placement) liftSizeAndExpiry(old, next *seats.Pool) {
 //	says nothing     has an explicit size   still 10
 //
 // In the last case, licet has chosen the pool because the contract takes over from its purchases, as a renewal does.
-func (pl *placement) applyOrderToJoinedPool(old, next *seats.Pool) {
+func (pl *placement) applyOrderToJoinedPool(old, next *pools.Pool) {
 	if !pl.isDeliveringOrder {
 		return
 	}
@@ -148,7 +149,7 @@ func (pl *placement) applyOrderToJoinedPool(old, next *seats.Pool) {
 }
 
 // applyOrder copies the settings that an order specifies to an edited pool.
-func applyOrder(p *seats.Pool, order *fsmpb.Order) {
+func applyOrder(p *pools.Pool, order *fsmpb.Order) {
 	if order.Size != 0 {
 		p.Size = order.Size
 		p.Follow = nil
@@ -331,11 +332,11 @@ func (pl *placement) createNumberedPool(products []string) *fsmpb.Refusal {
 // templateFor returns the pool from which a new pool for a product copies its access rules. A purchase thus gives no
 // access to users whom the customer has excluded. If the customer has no pool of this vendor yet, the template is a
 // nameless pool with default settings.
-func (pl *placement) templateFor(product string) *seats.Pool {
-	if pools := pl.candidatePools(product); len(pools) > 0 {
-		return pools[0] // the best match
+func (pl *placement) templateFor(product string) *pools.Pool {
+	if list := pl.candidatePools(product); len(list) > 0 {
+		return list[0] // the best match
 	}
-	return &seats.Pool{Pool: &fsmpb.Pool{QueueLimit: firstQueueLimit}}
+	return &pools.Pool{Pool: &fsmpb.Pool{QueueLimit: firstQueueLimit}}
 }
 
 // createPool creates an active pool. The pool is shared, which means that it sets none of the contract's seats aside,
@@ -359,7 +360,7 @@ func (pl *placement) createPool(name string, products []string) *fsmpb.Refusal {
 
 // poolFromTemplate returns a pool for some products with the access rules and settings of a template. It doesn't copy
 // reservations, because their users would then have reserved seats in both pools.
-func poolFromTemplate(template *seats.Pool, products []string) *seats.Pool {
+func poolFromTemplate(template *pools.Pool, products []string) *pools.Pool {
 	p := editableCopy(template)
 	wanted := lists.Set(products)
 	p.Products = slices.DeleteFunc(p.Products, func(x *fsmpb.PoolProduct) bool { return !wanted[x.Name] })
@@ -385,7 +386,7 @@ func poolFromTemplate(template *seats.Pool, products []string) *seats.Pool {
 	}
 	// Add the products that the template lacks, with the longest possible borrowing period.
 	for _, name := range products {
-		p.AddProduct(&fsmpb.PoolProduct{Name: name, MaxCheckoutDays: seats.MaxCheckoutDays})
+		p.AddProduct(&fsmpb.PoolProduct{Name: name, MaxCheckoutDays: pools.MaxCheckoutDays})
 	}
 	return p
 }

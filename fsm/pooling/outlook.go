@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -62,15 +63,15 @@ func timelinesAround(t *seats.Tables, c, revision *contracts.Contract) iter.Seq[
 // contractsAround returns the contracts whose seats count together with c's. Unless the customer is hosted, the seats
 // of others reach c's users only through c's own pools.
 func contractsAround(t *seats.Tables, c, revision *contracts.Contract) (candidates []*contracts.Contract) {
-	pools := t.ContractPools(c.Key())
-	if t.IsHosted(c.Customer()) || len(pools) == 0 && c.UsedByPool {
-		candidates, pools = t.CustomerContracts(c.Customer()), nil
-	} else if len(pools) > 0 {
-		candidates = t.ContractsOfPool(pools[0])
+	list := t.ContractPools(c.Key())
+	if t.IsHosted(c.Customer()) || len(list) == 0 && c.UsedByPool {
+		candidates, list = t.CustomerContracts(c.Customer()), nil
+	} else if len(list) > 0 {
+		candidates = t.ContractsOfPool(list[0])
 	}
 	return slices.DeleteFunc(candidates, func(other *contracts.Contract) bool {
-		lacksIt := func(p *seats.Pool) bool { return !p.DrawsOn(other.Key()) }
-		return other.Vendor != c.Vendor || slices.ContainsFunc(pools, lacksIt) ||
+		lacksIt := func(p *pools.Pool) bool { return !p.DrawsOn(other.Key()) }
+		return other.Vendor != c.Vendor || slices.ContainsFunc(list, lacksIt) ||
 			other != c && !isTrial(revision) && !isUsableAfter(t, other, c)
 	})
 }
@@ -96,7 +97,7 @@ func NewOutlook(t *seats.Tables) Outlook { return Outlook{t, map[*contracts.Cont
 
 // NextShrinking returns a pool's next loss of seats, or nil. That is any drop below the present use, and the end of any
 // contract that needs a renewal. The end of the whole pool has reminders of its own.
-func (o Outlook) NextShrinking(p *seats.Pool) (first *seats.Shrinking) {
+func (o Outlook) NextShrinking(p *pools.Pool) (first *seats.Shrinking) {
 	if c := o.t.ContractNamed(p.Contract); len(p.MoreContracts) == 0 && c.Next == nil && len(c.Doc.Extra) == 0 &&
 		!o.t.IsHosted(c.Customer()) {
 		return nil // the usual pool, which only ends
@@ -136,7 +137,7 @@ func (o Outlook) matters(drop contracts.Drop, used uint64, termEndsMs int64) boo
 }
 
 // ShrinkingToAnnounce is NextShrinking for commands, whose results depend on the rules.
-func (o Outlook) ShrinkingToAnnounce(p *seats.Pool) *seats.Shrinking {
+func (o Outlook) ShrinkingToAnnounce(p *pools.Pool) *seats.Shrinking {
 	if !o.t.HasRule(rules.EndsFollowTheTimeline) {
 		return o.t.EarlierShrinking(p)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -94,9 +95,9 @@ func (pl *placement) productsNeedingPool(added []string) []string {
 	})
 }
 
-func poolsWithProduct(pools []*seats.Pool, product string) []*seats.Pool {
-	lacks := func(p *seats.Pool) bool { return p.Deleting || p.Product(product) == nil }
-	return slices.DeleteFunc(slices.Clone(pools), lacks)
+func poolsWithProduct(list []*pools.Pool, product string) []*pools.Pool {
+	lacks := func(p *pools.Pool) bool { return p.Deleting || p.Product(product) == nil }
+	return slices.DeleteFunc(slices.Clone(list), lacks)
 }
 
 // Suppose that a customer has a pool with 10 seats of cad, and buys a second contract for 5 more. The contract "joins"
@@ -122,10 +123,10 @@ func (pl *placement) groupAlike(products []string) (groups [][]string) {
 		return slices.Collect(slices.Chunk(products, 1))
 	}
 
-	pools, others := pl.CustomerPools(pl.contract.Customer()), pl.CustomerContracts(pl.contract.Customer())
+	poolList, others := pl.CustomerPools(pl.contract.Customer()), pl.CustomerContracts(pl.contract.Customer())
 	positions := map[string]int{}
 	for _, product := range products {
-		traits := lists.Map(poolsWithProduct(pools, product), (*seats.Pool).GetName)
+		traits := lists.Map(poolsWithProduct(poolList, product), (*pools.Pool).GetName)
 		traits = append(traits, "/"+pl.contract.Doc.Terms[product].Uses)
 		for _, c := range others {
 			_, granted := c.Doc.Products[product]
@@ -145,23 +146,23 @@ func (pl *placement) groupAlike(products []string) (groups [][]string) {
 
 // candidatePools returns the customer's pools of the contract's vendor, the best one for a product first. If any
 // have the product, it returns only those, because the others may have other access rules.
-func (pl *placement) candidatePools(product string) []*seats.Pool {
+func (pl *placement) candidatePools(product string) []*pools.Pool {
 	return pl.candidatesAmong(pl.CustomerPools(pl.contract.Customer()), product)
 }
 
-func (pl *placement) candidatesAmong(customerPools []*seats.Pool, product string) []*seats.Pool {
-	pools := slices.DeleteFunc(slices.Clone(customerPools), func(p *seats.Pool) bool {
+func (pl *placement) candidatesAmong(customerPools []*pools.Pool, product string) []*pools.Pool {
+	list := slices.DeleteFunc(slices.Clone(customerPools), func(p *pools.Pool) bool {
 		return p.Deleting || contracts.VendorOf(p.Contract) != pl.contract.Vendor
 	})
-	if withProduct := poolsWithProduct(pools, product); len(withProduct) > 0 {
-		pools = withProduct
+	if withProduct := poolsWithProduct(list, product); len(withProduct) > 0 {
+		list = withProduct
 	}
-	slices.SortFunc(pools, pl.compareCandidates)
-	return pools
+	slices.SortFunc(list, pl.compareCandidates)
+	return list
 }
 
 // compareCandidates sorts the better pool for the contract first. The criteria are in order of importance (rule P11).
-func (pl *placement) compareCandidates(a, b *seats.Pool) int {
+func (pl *placement) compareCandidates(a, b *pools.Pool) int {
 	trueFirst := func(x, y bool) int {
 		switch {
 		case x == y:
@@ -183,23 +184,23 @@ func (pl *placement) compareCandidates(a, b *seats.Pool) int {
 
 // pooledFrom returns a test of whether any pool takes seats of a product from c, or a sale keeps them from all.
 func pooledFrom(t *seats.Tables, c *contracts.Contract) func(product string) bool {
-	pools := t.ContractPools(c.Key())
+	list := t.ContractPools(c.Key())
 	return func(product string) bool {
 		return c.HasSaleOf(product) ||
-			slices.ContainsFunc(pools, func(p *seats.Pool) bool { return t.TakesProductFrom(p, c, product) })
+			slices.ContainsFunc(list, func(p *pools.Pool) bool { return t.TakesProductFrom(p, c, product) })
 	}
 }
 
 // joinBestPool adds the contract to the first pool that can take the product. It also adds the contract to that pool's
 // siblings, which take the product from the same contracts and would otherwise end with them.
-func (pl *placement) joinBestPool(pools []*seats.Pool, products []string) {
+func (pl *placement) joinBestPool(list []*pools.Pool, products []string) {
 	product := products[0] // the others are alike
 	if pooledFrom(pl.Tables, pl.contract)(product) {
 		return // placing an earlier product has given this one a pool too
 	}
 	// Store the edited pools only at the end, so that each pool is judged against the unchanged others.
-	var chosen, edited []*seats.Pool
-	for _, p := range pools {
+	var chosen, edited []*pools.Pool
+	for _, p := range list {
 		if len(chosen) > 0 && !pl.joinsAsSibling(p, chosen[0], product) || !pl.mayJoin(p, product) {
 			continue
 		}
@@ -216,7 +217,7 @@ func (pl *placement) joinBestPool(pools []*seats.Pool, products []string) {
 
 // joinsAsSibling reports whether p has the product from the same contracts as the first chosen pool. An order with
 // an explicit size goes to one pool only, so it has no siblings.
-func (pl *placement) joinsAsSibling(p, first *seats.Pool, product string) bool {
+func (pl *placement) joinsAsSibling(p, first *pools.Pool, product string) bool {
 	return pl.order.Size == 0 && p.Product(product) != nil && p.HasContractsOf(first)
 }
 
@@ -230,7 +231,7 @@ func (pl *placement) joinsAsSibling(p, first *seats.Pool, product string) bool {
 //	follows         none, or without a size    15, from its contracts
 //	lists cad       has the size 5             15, from the order
 //	is fixed at 10  has no size                10, so only a successor may join
-func (pl *placement) mayJoin(p *seats.Pool, product string) bool {
+func (pl *placement) mayJoin(p *pools.Pool, product string) bool {
 	orderHasSize := pl.order.Size != 0
 	sameExpiry := pl.order.ValidUntilMs == p.ValidUntilMs
 	switch {
@@ -255,7 +256,7 @@ func (pl *placement) mayJoin(p *seats.Pool, product string) bool {
 
 // mayJoinAsSuccessor reports whether the contract may join a pool that won't grow. The contract must then take over
 // from the pool's purchased contracts, as next year's renewal does, rather than add seats to them.
-func (pl *placement) mayJoinAsSuccessor(p *seats.Pool) bool {
+func (pl *placement) mayJoinAsSuccessor(p *pools.Pool) bool {
 	purchases := purchasesOf(pl.Tables, p)
 	if len(purchases) == 0 {
 		return true // the pool has only trials and contracts that have ended
@@ -269,7 +270,7 @@ func (pl *placement) mayJoinAsSuccessor(p *seats.Pool) bool {
 }
 
 // poolWithContract returns a copy of p to which the contract and products are added, or a refusal if they don't fit.
-func (pl *placement) poolWithContract(p *seats.Pool, products ...string) (*seats.Pool, *fsmpb.Refusal) {
+func (pl *placement) poolWithContract(p *pools.Pool, products ...string) (*pools.Pool, *fsmpb.Refusal) {
 	next := editableCopy(p)
 	days := pl.borrowingDays(p)
 	for _, product := range products {
@@ -280,7 +281,7 @@ func (pl *placement) poolWithContract(p *seats.Pool, products ...string) (*seats
 		pl.applyOrderToJoinedPool(p, next)
 	}
 	// One size counts all of the pool's products and contracts, so they must agree on what a seat is.
-	if refusal := pl.CountingRefusal(p, next); refusal != nil {
+	if refusal := pl.PoolState(pl.Current).CountingRefusal(p, next); refusal != nil {
 		return nil, refusal
 	}
 	pl.pruneContracts(next)
@@ -295,16 +296,16 @@ func (pl *placement) poolWithContract(p *seats.Pool, products ...string) (*seats
 
 // borrowingDays returns for how long a pool's new product can be borrowed. For an order the pool allows the maximum, so
 // that the vendor decides. Otherwise the product gets no more than the administrator has allowed for the others.
-func (pl *placement) borrowingDays(p *seats.Pool) uint32 {
+func (pl *placement) borrowingDays(p *pools.Pool) uint32 {
 	if pl.contract.Order != nil {
-		return seats.MaxCheckoutDays
+		return pools.MaxCheckoutDays
 	}
 	return slices.Min(lists.Map(p.Products, (*fsmpb.PoolProduct).GetMaxCheckoutDays))
 }
 
 // overlapsOtherPools reports whether next would gain seats that another pool has. A pool draws all its products from
 // all its contracts, so it would bypass the other pool's size or access rules.
-func (pl *placement) overlapsOtherPools(old, next *seats.Pool) bool {
+func (pl *placement) overlapsOtherPools(old, next *pools.Pool) bool {
 	all := productNames(next)
 	added := slices.DeleteFunc(slices.Clone(all), func(product string) bool { return old.Product(product) != nil })
 	return slices.ContainsFunc(pl.ContractsOfPool(next), func(c *contracts.Contract) bool {
@@ -322,7 +323,7 @@ type Obstacle struct {
 	Cause    string
 	Contract string
 	// Pool is nil if no pool takes the product from the contract.
-	Pool *seats.Pool
+	Pool *pools.Pool
 	// Alike counts the pools that have this cause. If there are several, none is to blame, and Pool is the fullest.
 	Alike uint64
 }
@@ -346,7 +347,7 @@ var causesByLikelihood = []string{
 // their contracts together.
 func ObstacleOf(t *seats.Tables, shortfall Shortfall) Obstacle {
 	var candidates, certain []Obstacle
-	bought := map[*seats.Pool]uint64{}
+	bought := map[*pools.Pool]uint64{}
 	for _, key := range shortfall.Contracts {
 		only := []purchase{{t.ContractNamed(key), t.ContractPools(key)}}
 		alone := shortfallOf(t, only, shortfall.Product, t.Now.WallMs)
@@ -372,7 +373,7 @@ func ObstacleOf(t *seats.Tables, shortfall Shortfall) Obstacle {
 		candidates = certain
 	}
 
-	free := func(p *seats.Pool) uint64 { return contracts.Excess(p.Size, t.UseOf(p).InUse()) }
+	free := func(p *pools.Pool) uint64 { return contracts.Excess(p.Size, t.UseOf(p).InUse()) }
 	likeliest := slices.MinFunc(candidates, func(a, b Obstacle) int {
 		return cmp.Or(slices.Index(causesByLikelihood, a.Cause)-slices.Index(causesByLikelihood, b.Cause),
 			cmp.Compare(free(a.Pool), free(b.Pool)))
@@ -386,7 +387,7 @@ func ObstacleOf(t *seats.Tables, shortfall Shortfall) Obstacle {
 }
 
 // causeIn says why a pool grants no more of a product. fixed says that only operators may enlarge or extend it.
-func causeIn(t *seats.Tables, p *seats.Pool, product string, fixed bool) string {
+func causeIn(t *seats.Tables, p *pools.Pool, product string, fixed bool) string {
 	switch expired := t.PoolHasEnded(p); {
 	case !expired && !p.Active:
 		return "inactive"
@@ -403,7 +404,7 @@ func causeIn(t *seats.Tables, p *seats.Pool, product string, fixed bool) string 
 }
 
 // boughtFor returns how much of a product has been bought with a pool's contracts.
-func boughtFor(t *seats.Tables, p *seats.Pool, product string) (n uint64) {
+func boughtFor(t *seats.Tables, p *pools.Pool, product string) (n uint64) {
 	for _, c := range t.ContractsOfPool(p) {
 		if t.TakesProductFrom(p, c, product) {
 			n += boughtAt(c, product, t.Now.WallMs)
@@ -472,7 +473,7 @@ func Peak(doc *signed.Contract, products []string) (n uint64) {
 
 // PeakSize returns a pool size that is large enough for all that the pool's contracts grant, now or later. Each
 // contract counts with the highest Peak of its current and pending revisions.
-func PeakSize(t *seats.Tables, p *seats.Pool) (size uint64) {
+func PeakSize(t *seats.Tables, p *pools.Pool) (size uint64) {
 	for _, c := range t.ContractsOfPool(p) {
 		var peak uint64
 		for revision := c; revision != nil; revision = revision.Next {

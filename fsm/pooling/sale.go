@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 )
@@ -104,7 +105,7 @@ func KeepSales(s *seats.State, present *seats.Tables) {
 				missing = append(missing, sale)
 			}
 			if p != nil && s.CustomerOf(p.Contract) == c.Customer() && (!p.GetFixed() || isDeleted(sale)) {
-				update.applySale(&seats.Pool{Pool: &fsmpb.Pool{
+				update.applySale(&pools.Pool{Pool: &fsmpb.Pool{
 					Name: p.Name, Size: cmp.Or(sale.Size, p.Size), ValidUntilMs: sale.ValidUntilMs,
 					Fixed: new(true), Follow: new(sale.Size == 0),
 				}})
@@ -123,7 +124,7 @@ func KeepSales(s *seats.State, present *seats.Tables) {
 // Call it after the later orders have been delivered, and then call Settle.
 func CarryOverSales(s *seats.State, present *seats.Tables) {
 	update := newUpdate(s)
-	var shrinking, others []*seats.Pool
+	var shrinking, others []*pools.Pool
 	for _, sold := range present.PoolTable.Rows.Values() {
 		restored, exists := s.PoolTable.Get(sold.Name)
 		if !exists || !update.missesSale(restored, sold) {
@@ -143,7 +144,7 @@ func CarryOverSales(s *seats.State, present *seats.Tables) {
 
 // missesSale reports whether the vendor has changed the terms of a restored pool since the backup. sold is the present
 // pool of the same name.
-func (u *poolUpdate) missesSale(restored, sold *seats.Pool) bool {
+func (u *poolUpdate) missesSale(restored, sold *pools.Pool) bool {
 	if restored.Deleting || sold.Deleting || contracts.IsResourceContract(restored.Contract) {
 		return false
 	}
@@ -159,7 +160,7 @@ func (u *poolUpdate) missesSale(restored, sold *seats.Pool) bool {
 }
 
 // applySale copies the vendor's terms to the restored pool. The customer's own settings stay as in the backup.
-func (u *poolUpdate) applySale(sold *seats.Pool) {
+func (u *poolUpdate) applySale(sold *pools.Pool) {
 	restored, _ := u.PoolTable.Get(sold.Name)
 	// Set the expiry first. If the backup's has passed, replacePool would end the leases of running programs.
 	extended := editableCopy(restored)

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 )
@@ -20,7 +21,7 @@ type Shortfall struct {
 	// Contracts lists the purchased contracts with the product. Unpooled lists those that supply it to no pool.
 	Contracts, Unpooled []string
 	// Pools lists the pools that take the product from these contracts, including inactive and expired ones.
-	Pools []*seats.Pool
+	Pools []*pools.Pool
 }
 
 // ShortfallsAt returns by vendor and product the purchased seats of some products that no pool of a customer can grant
@@ -55,7 +56,7 @@ func ShortfallsAt(t *seats.Tables, customer string, ms int64, products []string)
 
 // FullPool returns a following pool that leaves out products of a contract because it would exceed a limit, and which
 // limit. The pool is nil if there is none.
-func FullPool(t *seats.Tables, c *contracts.Contract) (_ *seats.Pool, leftOut []string, limit error) {
+func FullPool(t *seats.Tables, c *contracts.Contract) (_ *pools.Pool, leftOut []string, limit error) {
 	leftOut = UnpooledProducts(t, c)
 	if len(leftOut) == 0 || c.HasEnded(t.Now) {
 		return nil, nil, nil
@@ -80,9 +81,9 @@ func FullPool(t *seats.Tables, c *contracts.Contract) (_ *seats.Pool, leftOut []
 }
 
 // poolsByProduct lists each pool under those of some products that it has, and maybe under others.
-func poolsByProduct(pools []*seats.Pool, products []string) map[string][]*seats.Pool {
-	poolsWith := map[string][]*seats.Pool{}
-	for _, p := range pools {
+func poolsByProduct(list []*pools.Pool, products []string) map[string][]*pools.Pool {
+	poolsWith := map[string][]*pools.Pool{}
+	for _, p := range list {
 		names := products
 		if len(p.Products) < len(products) {
 			names = productNames(p)
@@ -97,7 +98,7 @@ func poolsByProduct(pools []*seats.Pool, products []string) map[string][]*seats.
 // purchase is a contract, with at least those of its pools that have some product.
 type purchase struct {
 	*contracts.Contract
-	pools []*seats.Pool
+	pools []*pools.Pool
 }
 
 func boughtAt(c *contracts.Contract, product string, ms int64) uint64 {
@@ -114,21 +115,21 @@ func boughtAt(c *contracts.Contract, product string, ms int64) uint64 {
 // For example, two contracts for 10 seats each supply one pool of 15. The bounds are 10 + 10 and 15, so 15 are usable.
 func shortfallOf(t *seats.Tables, purchases []purchase, product string, ms int64) Shortfall {
 	shortfall := Shortfall{Product: product}
-	isOpen := func(p *seats.Pool) bool { return p.Active && (p.ValidUntilMs == 0 || ms < p.ValidUntilMs) }
-	capacityIn := func(p *seats.Pool) uint64 { return capacityOf(p, product, ms > t.Now.WallMs) }
+	isOpen := func(p *pools.Pool) bool { return p.Active && (p.ValidUntilMs == 0 || ms < p.ValidUntilMs) }
+	capacityIn := func(p *pools.Pool) uint64 { return capacityOf(p, product, ms > t.Now.WallMs) }
 	var usableByContract uint64
-	supply := map[*seats.Pool]uint64{} // the bought seats of all contracts of each open pool
+	supply := map[*pools.Pool]uint64{} // the bought seats of all contracts of each open pool
 	for _, c := range purchases {
 		bought := boughtAt(c.Contract, product, ms)
 		shortfall.Bought += bought
 		shortfall.Contracts = append(shortfall.Contracts, c.Key())
-		unrelated := func(p *seats.Pool) bool { return !t.TakesProductFrom(p, c.Contract, product) }
-		pools := slices.DeleteFunc(c.pools, unrelated)
-		if len(pools) == 0 {
+		unrelated := func(p *pools.Pool) bool { return !t.TakesProductFrom(p, c.Contract, product) }
+		poolList := slices.DeleteFunc(c.pools, unrelated)
+		if len(poolList) == 0 {
 			shortfall.Unpooled = append(shortfall.Unpooled, c.Key())
 		}
 		var capacity uint64
-		for _, p := range pools {
+		for _, p := range poolList {
 			lists.AddOnce(&shortfall.Pools, p)
 			if isOpen(p) {
 				supply[p] += bought
@@ -137,14 +138,14 @@ func shortfallOf(t *seats.Tables, purchases []purchase, product string, ms int64
 		}
 		usableByContract += min(bought, capacity)
 	}
-	usableIn := func(p *seats.Pool) uint64 { return min(supply[p], capacityIn(p)) }
+	usableIn := func(p *pools.Pool) uint64 { return min(supply[p], capacityIn(p)) }
 	shortfall.Usable = min(usableByContract, lists.Sum(shortfall.Pools, usableIn))
 	return shortfall
 }
 
 // capacityOf returns how much of a product a pool's size and cap allow. For a future time, the size of a pool that
 // grows with its contracts (Follow) is no limit.
-func capacityOf(p *seats.Pool, product string, isFuture bool) uint64 {
+func capacityOf(p *pools.Pool, product string, isFuture bool) uint64 {
 	capacity := p.Size
 	if isFuture && p.GetFollow() {
 		capacity = signed.MaxQuantity

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
@@ -128,6 +129,20 @@ func New(code Code, pairs ...any) *fsmpb.Refusal {
 func BadInput(err error) *fsmpb.Refusal {
 	return &fsmpb.Refusal{Code: string(Invalid), Hint: strings.ReplaceAll(err.Error(), "\n", "; ")}
 }
+
+// BadInputf is BadInput for a formatted text.
+func BadInputf(format string, args ...any) *fsmpb.Refusal {
+	return BadInput(fmt.Errorf(format, args...))
+}
+
+// AddFacts adds facts to a refusal, as pairs like those of New, and returns it.
+func AddFacts(refusal *fsmpb.Refusal, facts ...any) *fsmpb.Refusal {
+	refusal.Facts = append(refusal.Facts, New("", facts...).Facts...)
+	return refusal
+}
+
+// Time formats a wall time for a fact.
+func Time(wallMs int64) string { return time.UnixMilli(wallMs).UTC().Format(time.RFC3339) }
 
 // Fact returns a refusal's fact of that name, or nil.
 func Fact(r *fsmpb.Refusal, name string) *fsmpb.Fact {

@@ -5,8 +5,10 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/usage"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -26,10 +28,10 @@ func TestAbbreviatedChangesAreReadWhole(t *testing.T) {
 	returned := r.Must(CheckInBody(1, Holder(1)))
 
 	for o, want := range map[*fsmpb.Outcome]*fsmpb.SeatChange{
-		granted: {Event: seats.LeaseBegan, Lease: 1, Seats: 1, Project: "j1"},
-		queued:  {Event: seats.TicketBegan, Ticket: 1, Lacks: string(refusals.CapReached), Project: "j2"},
+		granted: {Event: leases.LeaseBegan, Lease: 1, Seats: 1, Project: "j1"},
+		queued:  {Event: leases.TicketBegan, Ticket: 1, Lacks: string(refusals.CapReached), Project: "j2"},
 		returned: {
-			Event: seats.LeaseEnded, Cause: seats.CauseReturned, Lease: 1, Seats: -1, Project: "j1",
+			Event: leases.LeaseEnded, Cause: leases.CauseReturned, Lease: 1, Seats: -1, Project: "j1",
 			HeardMs: r.Now.UnixMilli(),
 		},
 	} {
@@ -64,7 +66,7 @@ func TestWhoseDenialItIs(t *testing.T) {
 
 	listed := func(customer string, after time.Duration) []string {
 		list := r.State.View().ForCustomer(customer).RecentDenials(Epoch.Add(after).UnixMilli())
-		return Pluck(list, (*seats.Denial).Person)
+		return Pluck(list, (*usage.Denial).Person)
 	}
 	Expect(t, "Acme's", listed("acme", 24*time.Hour-time.Millisecond), []string{"cy", "ann"})
 	Expect(t, "Acme's after a day", listed("acme", 24*time.Hour), []string{"cy"})
@@ -85,7 +87,7 @@ func TestConversionNeedsTheProjectsHandle(t *testing.T) {
 	}
 
 	names := func(pool, after string) []string {
-		return Pluck(r.State.Projects(pool, after, 9), func(x *seats.Holding) string { return x.Project })
+		return Pluck(r.State.Projects(pool, after, 9), func(x *leases.Holding) string { return x.Project })
 	}
 	Expect(t, "projects", [][]string{names("reven", ""), names("reven", "j1"), names("design", "")},
 		[][]string{{"j1", "j2"}, {"j2"}, nil})

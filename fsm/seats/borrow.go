@@ -2,13 +2,14 @@ package seats
 
 import (
 	"cmp"
-	"iter"
 	"slices"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
@@ -30,7 +31,7 @@ func (d *Decision) placeBorrow(t *Tables) {
 		wantedMs = min(wantedMs, d.accessEndsMs())
 	}
 	wantedMs = min(wantedMs, cmp.Or(d.pool.ValidUntilMs, wantedMs))
-	d.endsMs = min(wantedMs, t.heldUntilMs(d.pool, d.seats.Charge))
+	d.endsMs = min(wantedMs, t.HeldUntilMs(d.pool, d.seats.Charge))
 	if !t.HasRule(rules.BorrowsLastAsAllowed) {
 		return
 	}
@@ -75,10 +76,10 @@ func (d *Decision) continueBorrow(t *Tables, wantedMs int64) {
 func (d *Decision) bestSuccessor(t *Tables, wantedMs int64) (best *contracts.Contract, untilMs int64) {
 	charge := d.seats.Charge
 	untilMs = d.endsMs
-	for _, c := range lists.Map(d.pool.Contracts(), t.successor) {
+	for _, c := range lists.Map(d.pool.Contracts(), t.Successor) {
 		breaksOff := func(from *contracts.Contract) bool { return from == c || !t.CanContinueBorrow(c, from, d.Ask) }
 		if c.StartMs() <= t.Now.WallMs || c.StartMs() > d.endsMs ||
-			slices.ContainsFunc(t.countingContracts(d.pool, charge), breaksOff) ||
+			slices.ContainsFunc(t.CountingContracts(d.pool, charge), breaksOff) ||
 			t.newSource(d.pool, c, d.Ask.Product, charge.GetCost()).free[boughtTier] < d.seats.Count {
 			continue
 		}
@@ -91,7 +92,7 @@ func (d *Decision) bestSuccessor(t *Tables, wantedMs int64) (best *contracts.Con
 }
 
 // chargeAt returns a borrow's charge once the successors that have seats at a wall time have taken it over.
-func (t *Tables) chargeAt(l *Lease, ms int64) *fsmpb.Charge {
+func (t *Tables) chargeAt(l *leases.Lease, ms int64) *fsmpb.Charge {
 	for i, key := range slices.Backward(l.Held.Charge.GetSuccessors()) {
 		if n, _ := contracts.SeatTimeline(l.Product, t.ContractNamed(key)).At(ms); n > 0 {
 			next := store.Clone(l.Held.Charge)
@@ -104,8 +105,8 @@ func (t *Tables) chargeAt(l *Lease, ms int64) *fsmpb.Charge {
 }
 
 // handOver charges a pool's borrows to their successors that have started. It returns false if some are left over.
-func (s *State) handOver(p *Pool, done *fsmpb.Expired) (finished bool) {
-	for _, l := range slices.Collect(s.borrowsAfter(p, s.Now.WallMs)) {
+func (s *State) handOver(p *pools.Pool, done *fsmpb.Expired) (finished bool) {
+	for _, l := range slices.Collect(s.BorrowsAfter(p, s.Now.WallMs)) {
 		held := l.Held
 		held.Charge = s.chargeAt(l, s.Now.WallMs)
 		if held.Charge == l.Held.Charge {
@@ -120,32 +121,10 @@ func (s *State) handOver(p *Pool, done *fsmpb.Expired) (finished bool) {
 	return true
 }
 
-// isLiveBorrow reports whether a lease is a borrow whose token has not expired (rule K10).
-func (t *Tables) isLiveBorrow(l *Lease) bool {
-	if !l.Borrow || t.Now.WallMs >= l.EndsMs {
-		return false
-	}
-	return t.HasRule(rules.BorrowsCountUntilTheyEnd) || !t.LeaseHasEnded(l)
-}
-
-func (s *State) meterSeats(l *Lease, held SeatCount, update func(row *Meter, seats uint64)) {
-	for _, part := range s.PoolByID(l.PoolID).CountedIn(held.Charge, held.Count) {
-		s.editMeter(part.Name, l.Product, func(row *Meter) { update(row, seatsIn(held.Charge, part.N)) })
-	}
-}
-
-func borrowKey(pool uint64, endsMs int64, id uint64) PoolKey {
-	return PoolKey{pool, uint64(endsMs), id} //nolint:gosec // G115: it is after 1970
-}
-
-func (t *Tables) borrowsAfter(p *Pool, ms int64) iter.Seq[*Lease] {
-	return rowsIn(t.LeaseTable, t.borrows, borrowKey(p.ID, ms+1, 0))
-}
-
 // borrowedAt returns how much of a contract's line will still be borrowed at a time. include may be nil.
-func (t *Tables) borrowedAt(c *contracts.Contract, line string, ms int64, include func(*Lease) bool) (n uint64) {
+func (t *Tables) borrowedAt(c *contracts.Contract, line string, ms int64, include func(*leases.Lease) bool) (n uint64) {
 	for _, p := range t.ContractPools(c.Key()) {
-		for l := range t.borrowsAfter(p, ms) {
+		for l := range t.BorrowsAfter(p, ms) {
 			for _, part := range p.CountedIn(t.chargeAt(l, ms), l.Held.Count) {
 				if part.Name == c.Key() && (include == nil || include(l)) {
 					n += contractLinesOf(l.Product, l.Held.Charge, part.N).Get(line)
@@ -179,7 +158,7 @@ func (t *Tables) roomUntilMs(c *contracts.Contract, needed base.Quantities, unti
 
 // wantsLongestBorrow reports whether a request asks for MaxCheckoutDays, which means "as long as possible" (rule K4).
 func (t *Tables) wantsLongestBorrow(ask *fsmpb.Checkout) bool {
-	return ask.BorrowDays == MaxCheckoutDays && t.HasRule(rules.BorrowsLastAsAllowed)
+	return ask.BorrowDays == pools.MaxCheckoutDays && t.HasRule(rules.BorrowsLastAsAllowed)
 }
 
 func (t *Tables) decideCheckout(r Request) *Decision {
@@ -232,7 +211,7 @@ func (c *Claim) extensionAfterReduction() (_ placement, ok bool) {
 		return placement{}, false
 	}
 	held := old.Held
-	endsMs := min(max(c.wantedEndMs(), old.EndsMs), t.heldUntilMs(c.pool, held.Charge), c.accessEndsMs())
+	endsMs := min(max(c.wantedEndMs(), old.EndsMs), t.HeldUntilMs(c.pool, held.Charge), c.accessEndsMs())
 	overdrawn := false
 	for _, part := range c.pool.ChargedTo(held.Charge, held.Count) {
 		contract := t.ContractNamed(part.Name)
@@ -246,10 +225,10 @@ func (c *Claim) extensionAfterReduction() (_ placement, ok bool) {
 	return placement{seats: held, endsMs: endsMs}, overdrawn && endsMs >= old.EndsMs
 }
 
-func (c *Claim) onlyExtends(old *Lease) bool { return !c.movesBorrow && c.asksForSeatsOf(old) }
+func (c *Claim) onlyExtends(old *leases.Lease) bool { return !c.movesBorrow && c.asksForSeatsOf(old) }
 
 // asksForSeatsOf reports whether a claim asks for the very seats of a borrow, which may be nil, on the same terms.
-func (c *Claim) asksForSeatsOf(old *Lease) bool {
+func (c *Claim) asksForSeatsOf(old *leases.Lease) bool {
 	if old == nil || !old.Borrow || old.Withdrawn() || c.purpose != forCheckout ||
 		c.Ask.Count != old.Count() || c.pool.Monitoring != nil {
 		return false
@@ -258,23 +237,23 @@ func (c *Claim) asksForSeatsOf(old *Lease) bool {
 		return x.SharedResources != nil || x.Doc.Terms[old.Product].Cost != old.Held.Charge.GetCost()
 	}
 	return c.tables.chargeAllows(c.pool, old.Held, c.Ask) &&
-		!slices.ContainsFunc(c.tables.contractsOfCharge(c.pool, old.Held.Charge), preventsExtension)
+		!slices.ContainsFunc(c.tables.ContractsOfCharge(c.pool, old.Held.Charge), preventsExtension)
 }
 
 // extensionEndsMs returns the latest time, up to untilMs, to which a borrow can be extended within its pool and one
 // line of a reduced contract. If there is no room, the result is before the borrow's present end.
-func (c *Claim) extensionEndsMs(old *Lease, contract *contracts.Contract, line base.Quantity, untilMs int64) int64 {
+func (c *Claim) extensionEndsMs(old *leases.Lease, contract *contracts.Contract, line base.Quantity, untilMs int64) int64 {
 	t, reduced := c.tables, contract.ReducedAfterLease
 	lastIDBeforeReduction := max(reduced.Get(old.Product), reduced.Get(old.Held.Charge.GetUnits()))
-	competes := func(l *Lease) bool { return l.ID > lastIDBeforeReduction && l.ID != old.ID && l != c.givesUp }
+	competes := func(l *leases.Lease) bool { return l.ID > lastIDBeforeReduction && l.ID != old.ID && l != c.givesUp }
 	lastMs := old.EndsMs - 1
 	p, borrowed := t.PoolByID(old.PoolID), old.Held.Count
-	for l := range t.borrowsAfter(p, lastMs) {
+	for l := range t.BorrowsAfter(p, lastMs) {
 		if l.Product == old.Product && competes(l) {
 			borrowed += l.Held.Count
 		}
 	}
-	if borrowed > p.borrowLimit(old.Product) {
+	if borrowed > p.BorrowLimit(old.Product) {
 		return 0
 	}
 	// The line must have room when the extension begins, and whenever the contract shrinks during the extension.

@@ -10,11 +10,11 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
-	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/fsm/store"
 )
 
 // A borrow's token keeps working even if a restore or a recovery has lost, or "forgotten", its lease. The borrow gets
@@ -72,7 +72,7 @@ func (t *Tables) issuedHere(token *signed.Borrow) bool {
 
 // isLeaseOf reports whether a token was issued for the lease l, which has the id that the token names. If another
 // cluster issued the token, the ids may match by chance, so the pool and the start or end must match too.
-func (t *Tables) isLeaseOf(token *signed.Borrow, l *Lease) bool {
+func (t *Tables) isLeaseOf(token *signed.Borrow, l *leases.Lease) bool {
 	sameTime := l.SinceMs/1000 == token.Issued.Unix() || l.EndsMs/1000 == token.Expiry.Unix()
 	return t.issuedHere(token) || l.Borrow && l.Pool == token.Pool && sameTime
 }
@@ -104,7 +104,7 @@ func (t *Tables) checkoutForToken(token *signed.Borrow, given *fsmpb.Checkout) *
 		Product:     token.Product,
 		Client:      token.Client,
 		Count:       token.Count,
-		BorrowDays:  uint32(min(max(days, 1), MaxCheckoutDays)),
+		BorrowDays:  uint32(min(max(days, 1), pools.MaxCheckoutDays)),
 		User:        cmp.Or(given.GetUser(), token.User),
 		Machine:     given.GetMachine(),
 		Holder:      given.GetHolder(),
@@ -126,7 +126,7 @@ func (t *Tables) daysUntil(wallMs int64) int64 {
 }
 
 func (t *Tables) borrowState(token *signed.Borrow, ask *fsmpb.Checkout) string {
-	unlessEnded := func(l *Lease, state string) string {
+	unlessEnded := func(l *leases.Lease, state string) string {
 		if t.LeaseHasEnded(l) {
 			return borrowEnded
 		}
@@ -135,11 +135,11 @@ func (t *Tables) borrowState(token *signed.Borrow, ask *fsmpb.Checkout) string {
 	if l, ok := t.LeaseTable.Get(token.Lease); ok && t.isLeaseOf(token, l) {
 		return unlessEnded(l, borrowCounted)
 	}
-	presented := &Lease{
+	presented := &leases.Lease{
 		ID: token.Lease, Pool: ask.Pool, Product: ask.Product, User: ask.User, Client: ask.Client,
-		Details: &LeaseDetails{machine: ask.Machine, fingerprint: ask.Fingerprint, locked: token.Lock != nil},
+		Details: &leases.LeaseDetails{Machine: ask.Machine, Fingerprint: ask.Fingerprint, Locked: token.Lock != nil},
 	}
-	if t.endIsRecorded(presented) || t.Now.WallMs >= token.Expiry.UnixMilli() {
+	if t.EndIsRecorded(presented) || t.Now.WallMs >= token.Expiry.UnixMilli() {
 		return borrowEnded
 	}
 	if c := t.resolvePool(Request{Ask: ask}); c.pool != nil {
@@ -149,7 +149,7 @@ func (t *Tables) borrowState(token *signed.Borrow, ask *fsmpb.Checkout) string {
 	}
 	// A missing lease has ended, unless this state can't have seen its end: the id is in a lost range, is higher than
 	// any that the state has issued, or comes from another cluster.
-	if t.isForgotten(token.Lease) || token.Lease > t.Counters.LastLease || !t.issuedHere(token) {
+	if t.IsForgotten(token.Lease) || token.Lease > t.Counters.LastLease || !t.issuedHere(token) {
 		return borrowUncounted
 	}
 	return borrowEnded
@@ -158,7 +158,7 @@ func (t *Tables) borrowState(token *signed.Borrow, ask *fsmpb.Checkout) string {
 // decideLostBorrow looks for seats for a forgotten borrow until its token expires. It returns nil if there are none.
 func (t *Tables) decideLostBorrow(r Request, token *signed.Borrow, logins []string) *Decision {
 	// The lease gets its old id back, so that id must be one that a restore has set aside.
-	if _, idInUse := t.LeaseTable.Get(token.Lease); idInUse || !t.isForgotten(token.Lease) {
+	if _, idInUse := t.LeaseTable.Get(token.Lease); idInUse || !t.IsForgotten(token.Lease) {
 		return nil
 	}
 	r.purpose = forLostBorrow
@@ -179,61 +179,13 @@ func (c *Claim) canKeepResources() bool {
 		replacedNumbers = reused.ResourceNumbers()
 	}
 	isUnavailable := func(n uint32) bool {
-		seat := c.pool.resourceNumbered(n)
-		_, taken := c.tables.holderOfResource(c.pool.ID, n)
+		seat := c.pool.ResourceNumbered(n)
+		_, taken := c.tables.HolderOfResource(c.pool.ID, n)
 		return seat == nil || seat.OutOfService != nil || taken && !slices.Contains(replacedNumbers, n)
 	}
 	isLeftOut := func(n uint32) bool { return !slices.Contains(numbers, n) }
 	return uint64(len(numbers)) == c.Ask.Count && !slices.ContainsFunc(numbers, isUnavailable) &&
 		!slices.ContainsFunc(replacedNumbers, isLeftOut)
-}
-
-// A token must not bring back a borrow that was returned or revoked, so the state keeps an ending for each of those.
-// Extending a borrow replaces its lease with one that has a higher id. If Ann's lease 7 was extended as lease 9, the
-// ending of 9 must apply to the token of 7 too. So an ending can be found in two ways:
-//
-//	EndingTable    by lease id, which matches only the token of 9
-//	endedBorrows   by borrower, a hash of pool, product, user and machine, which also matches the token of 7
-//
-// If several users (logins) of a machine share one borrow, the hash has anyLogin in place of the user. A forgotten
-// borrow is returned without its fingerprint, so its hash has only the machine's name (machineKeyInToken).
-
-func (t *Tables) endIsRecorded(l *Lease) bool {
-	_, hasOwnEnding := t.EndingTable.Get(l.ID)
-	endedFor := func(user, machine string) bool {
-		borrower := hashBorrower(l.Pool, l.Product, user, machine)
-		first, ok := store.FirstFrom(t.endedBorrows, PoolKey{group: borrower, ID: l.ID}) // a search from 7 finds 9
-		return ok && first.group == borrower
-	}
-	endedOn := func(machine string) bool { return endedFor(l.User, machine) || endedFor(anyLogin, machine) }
-	return hasOwnEnding || endedOn(l.machineKey()) || l.machineKey() != "" && endedOn(l.machineKeyInToken())
-}
-
-// hashBorrower hashes what an extension doesn't change. It takes the pool's name, since a restore may lose the pool.
-func hashBorrower(pool, product, user, machine string) uint64 {
-	return loginHash(user) ^ store.Hash64(pool+" "+product+" "+machine)
-}
-
-// borrowerHash returns the hash under which a lease's end is recorded, or 0 if its machine is unknown.
-func (l *Lease) borrowerHash() uint64 {
-	machine, user := l.machineKey(), l.User
-	if machine == "" {
-		return 0
-	}
-	if len(l.OtherLogins()) > 0 {
-		user = anyLogin // a token may name any of them
-	}
-	return hashBorrower(l.Pool, l.Product, user, machine)
-}
-
-const unknownFingerprint = "unknown"
-
-// machineKeyInToken is machineKey for a borrow with a fingerprint, as its token shows it without the lock.
-func (l *Lease) machineKeyInToken() string {
-	if l.Details.locked {
-		return lockedKey(plain.Lower(l.Client), unknownFingerprint)
-	}
-	return portableKey(l.Client, unknownFingerprint)
 }
 
 // returnForgotten records the return of a forgotten borrow. If the backup has the borrow that it extended, that one
@@ -248,43 +200,24 @@ func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refu
 		return nil, refusals.New(refusals.BorrowNotReturnable, "lease", token.Lease,
 			"until", token.Expiry.Format(time.RFC3339), "contract", c.contract.Key(), "product", token.Product)
 	}
-	lost := &Lease{ID: token.Lease, Pool: token.Pool, Borrow: true} // it names no machine, and so covers no other token
+	lost := &leases.Lease{ID: token.Lease, Pool: token.Pool, Borrow: true} // it names no machine, and so covers no other token
 	if s.HasRule(rules.ReturnsCoverExtendedBorrows) {
 		token.Attach(nil)
 		locked := !token.AttachLock(nil)
 		lost.Product, lost.User, lost.Client = token.Product, token.User, token.Client
 		lost.EndsMs = token.Expiry.UnixMilli()
-		lost.Details = &LeaseDetails{fingerprint: unknownFingerprint, locked: locked}
+		lost.Details = &leases.LeaseDetails{Fingerprint: leases.UnknownFingerprint, Locked: locked}
 		if locked && s.LoginsShare(token.Pool, token.Product) {
-			lost.User = anyLogin
+			lost.User = leases.AnyLogin
 		}
 	}
 	var result fsmpb.Result = &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: token.Lease}}
-	if earlier := s.borrowExtendedBy(lost); earlier != nil {
+	if earlier := s.BorrowExtendedBy(lost); earlier != nil {
 		var refusal *fsmpb.Refusal
 		if result, refusal = s.returnLease(earlier); refusal != nil {
 			return nil, refusal
 		}
 	}
-	s.rememberEnding(lost, CauseReturned, "")
+	s.leases().RememberEnding(lost, leases.CauseReturned, "")
 	return result, nil
-}
-
-// borrowExtendedBy returns the stored borrow that a lost one has extended, or nil. A token has no fingerprint, so if
-// several machines of its name qualify, they all keep their seats.
-func (t *Tables) borrowExtendedBy(lost *Lease) *Lease {
-	p := t.PoolDefinition(lost.Pool)
-	if p == nil || lost.machineKey() == "" {
-		return nil
-	}
-	found := lists.UpTo(2, lists.Where(t.borrowsAfter(p, t.Now.WallMs), func(l *Lease) bool {
-		sameUser := lost.User == anyLogin || t.personIn(p, l.User) == t.personIn(p, lost.User)
-		// An extension never ends sooner. Tokens have whole seconds.
-		return l.ID < lost.ID && l.EndsMs/1000 <= lost.EndsMs/1000 && l.Product == lost.Product && sameUser &&
-			l.machineKey() != "" && l.machineKeyInToken() == lost.machineKey()
-	}))
-	if len(found) != 1 {
-		return nil
-	}
-	return found[0]
 }

@@ -8,9 +8,9 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -42,7 +42,7 @@ func activateOn(r *Replica, user, host, machineID string) (*fsmpb.LeaseRecord, *
 		Pool: "lab", Product: "cad", User: user, Client: host, Holder: Holder(1), BorrowDays: 3,
 		Fingerprint: signed.Sum([]byte(machineID)),
 	})).GetLease()
-	b, lock := seats.BorrowToken(ClusterID, status), r.State.View().BorrowLock(status.Lease)
+	b, lock := leases.BorrowToken(ClusterID, status), r.State.View().BorrowLock(status.Lease)
 	b.RequireLock()
 	token, err := b.Sign(ClusterKey)
 	if err != nil {
@@ -150,7 +150,7 @@ func TestForgottenBorrowNeedsItsResources(t *testing.T) {
 	survivor := backUp(r)
 	borrow := OwnCheckout("lab", 2)
 	borrow.GetCheckout().BorrowDays = 3
-	content := seats.BorrowToken(ClusterID, r.Must(borrow).GetLease())
+	content := leases.BorrowToken(ClusterID, r.Must(borrow).GetLease())
 	token, err := content.Sign(ClusterKey)
 	if err != nil {
 		t.Fatal(err)
@@ -201,7 +201,7 @@ func TestForgottenReturnSparesALongerBorrow(t *testing.T) {
 		})).GetLease()
 	}
 	giveBack := func(status *fsmpb.LeaseStatus) {
-		token, err := seats.BorrowToken(ClusterID, status).Sign(ClusterKey)
+		token, err := leases.BorrowToken(ClusterID, status).Sign(ClusterKey)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -224,7 +224,7 @@ func TestTokenOfAnotherClusterMatchesByPoolAndTime(t *testing.T) {
 		Pool: "lab", Product: "cad", User: "ann", Client: "pc", Holder: Holder(1), BorrowDays: 3,
 	})).GetLease()
 	state := func(edit func(*signed.Borrow)) string {
-		b := seats.BorrowToken("predecessor", status)
+		b := leases.BorrowToken("predecessor", status)
 		edit(b)
 		token, err := b.Sign(ClusterKey)
 		if err != nil {
@@ -269,7 +269,7 @@ func TestReturnOfAForgottenBorrow(t *testing.T) {
 		}
 		borrow("ann", 2)
 		survivor := backUp(r)
-		token, err := seats.BorrowToken(ClusterID, borrow(x.user, 5)).Sign(ClusterKey)
+		token, err := leases.BorrowToken(ClusterID, borrow(x.user, 5)).Sign(ClusterKey)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,11 +1,12 @@
 package seats
 
 import (
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
-	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/usage"
 )
 
 // A contract's moves limit how often a seat is passed on while its old token still works (rule C8). Some early ends
@@ -20,7 +21,7 @@ import (
 // A seat is unpaid if its contract has ended, or was reduced to less than is in use.
 
 // unpaidSeats returns, by contract, how many seats of a borrow are unpaid. Only contracts with moves count.
-func (t *Tables) unpaidSeats(l *Lease) map[string]uint64 {
+func (t *Tables) unpaidSeats(l *leases.Lease) map[string]uint64 {
 	if !t.HasRule(rules.ReductionsSpendNoMoves) {
 		return nil
 	}
@@ -29,16 +30,16 @@ func (t *Tables) unpaidSeats(l *Lease) map[string]uint64 {
 }
 
 // seatsInExcess is unpaidSeats, where used says how much of a contract's line to compare with what it grants.
-func (t *Tables) seatsInExcess(l *Lease, used func(c *contracts.Contract, line string) uint64) map[string]uint64 {
-	if !t.isLiveBorrow(l) {
+func (t *Tables) seatsInExcess(l *leases.Lease, used func(c *contracts.Contract, line string) uint64) map[string]uint64 {
+	if !t.IsLiveBorrow(l) {
 		return nil
 	}
 
 	excess := map[string]uint64{}
-	for c, n := range t.chargedParts(l) {
+	for c, n := range t.ChargedParts(l) {
 		if t.HasRule(rules.UnpaidSeatsGoFree) && (c.HasEnded(t.Now) || !c.Grants(l.Product)) {
 			if c.RequiresMachineLock(l.Product) {
-				excess[c.Key()] = seatsIn(l.Held.Charge, n)
+				excess[c.Key()] = pools.SeatsIn(l.Held.Charge, n)
 			}
 			continue
 		}
@@ -51,7 +52,7 @@ func (t *Tables) seatsInExcess(l *Lease, used func(c *contracts.Contract, line s
 			}
 			over := min(line.N, contracts.Excess(used(c, line.Name), allowed))
 			if line.Name != l.Product {
-				over = seatsIn(l.Held.Charge, over) // from units to seats
+				over = pools.SeatsIn(l.Held.Charge, over) // from units to seats
 			}
 			excess[c.Key()] = max(excess[c.Key()], over)
 		}
@@ -60,13 +61,13 @@ func (t *Tables) seatsInExcess(l *Lease, used func(c *contracts.Contract, line s
 }
 
 // isUnpaid reports whether all seats of a borrow, which may be nil, are unpaid.
-func (t *Tables) isUnpaid(l *Lease) bool {
+func (t *Tables) isUnpaid(l *leases.Lease) bool {
 	if l == nil || !t.HasRule(rules.UnpaidSeatsGoFree) {
 		return false
 	}
 	unpaid := t.unpaidSeats(l)
-	for c, n := range t.chargedParts(l) {
-		if unpaid[c.Key()] < seatsIn(l.Held.Charge, n) {
+	for c, n := range t.ChargedParts(l) {
+		if unpaid[c.Key()] < pools.SeatsIn(l.Held.Charge, n) {
 			return false
 		}
 	}
@@ -74,14 +75,14 @@ func (t *Tables) isUnpaid(l *Lease) bool {
 }
 
 // freeSeatsOfMove returns, by contract, how many seats of a borrow the claim can move without spending a move.
-func (c *Claim) freeSeatsOfMove(l *Lease) map[string]uint64 {
+func (c *Claim) freeSeatsOfMove(l *leases.Lease) map[string]uint64 {
 	t := c.tables
 	if !t.HasRule(rules.UnpaidSeatsGoFree) {
 		return nil
 	}
 	if c.givesUp != nil {
 		free := map[string]uint64{}
-		for contract := range t.chargedParts(l) {
+		for contract := range t.ChargedParts(l) {
 			if contract.RequiresMachineLock(l.Product) {
 				free[contract.Key()] = c.givesUp.Count()
 			}
@@ -91,7 +92,7 @@ func (c *Claim) freeSeatsOfMove(l *Lease) map[string]uint64 {
 
 	// A move leaves the excess as it is, so the seats that have moved or were extended since the reduction don't count.
 	return t.seatsInExcess(l, func(contract *contracts.Contract, line string) uint64 {
-		isOld := func(x *Lease) bool { return x.ID <= contract.ReducedAfterLease.Get(line) }
+		isOld := func(x *leases.Lease) bool { return x.ID <= contract.ReducedAfterLease.Get(line) }
 		allowed, _ := contract.LimitAt(line, t.Now.WallMs)
 		if !isOld(l) || t.UseOfLine(contract.Key(), line).Used <= allowed {
 			return 0 // without reading all borrows
@@ -100,65 +101,23 @@ func (c *Claim) freeSeatsOfMove(l *Lease) map[string]uint64 {
 	})
 }
 
-// spareMoves records which seats of a borrow that has just ended early have spent no move.
-func (s *State) spareMoves(l *Lease, free map[string]uint64) {
-	if len(free) > 0 {
-		s.meterSeats(l, l.Held, func(row *Meter, seats uint64) { row.FreeReturns += min(seats, free[row.Contract]) })
-	}
-}
-
-// ForgetTrialMoves runs when the revision next is about to replace old.
-func (s *State) ForgetTrialMoves(old, next *contracts.Contract) {
-	if old.Doc.TrialDays == 0 || next.Doc.TrialDays > 0 || !s.HasRule(rules.TrialMovesAreForgotten) {
-		return
-	}
-	for _, line := range s.meteredLines(old) {
-		for _, row := range s.metersBefore(line, afterAllMonths) {
-			row = store.Edit(row)
-			row.FreeReturns, row.LastReturn = row.EarlyReturns, nil
-			s.MeterTable.Set(&s.Checksum, row.Key(), row)
-		}
-	}
-}
-
 // A program returns a seat that it can't use, as when its computer's date is wrong, and borrows it again at its next
 // start. So each meter remembers its line's latest return, until the use rises again or the machine comes back.
 
 // canUndoReturn reports whether ending a lease now would spend moves that its machine can get back. Freed units could
 // go to another product, and sessions that share the borrow would go on using it.
-func (t *Tables) canUndoReturn(l *Lease) bool {
-	if !t.HasRule(rules.ReturnsCanBeUndone) || !t.isLiveBorrow(l) || l.lockedFingerprint() == "" ||
-		l.Held.Charge.GetUnits() != "" || t.holdingOn(l) != nil {
+func (t *Tables) canUndoReturn(l *leases.Lease) bool {
+	if !t.HasRule(rules.ReturnsCanBeUndone) || !t.IsLiveBorrow(l) || l.LockedFingerprint() == "" ||
+		l.Held.Charge.GetUnits() != "" || t.HoldingOn(l) != nil {
 		return false
 	}
 	unpaid := t.unpaidSeats(l)
-	for c := range t.chargedParts(l) {
+	for c := range t.ChargedParts(l) {
 		if unpaid[c.Key()] > 0 {
 			return false
 		}
 	}
-	return t.returnPolicyOf(l) == contracts.ReturnsCounted
-}
-
-// rememberReturn notes a borrow that has just ended early, for undoReturn.
-func (s *State) rememberReturn(l *Lease) {
-	s.meterSeats(l, l.Held, func(row *Meter, seats uint64) {
-		row.LastReturn = &fsmpb.EarlyReturn{
-			FingerprintHash: store.Hash64(l.lockedFingerprint()), Seats: seats, EndsMs: l.EndsMs,
-			Month: row.Month, Used: s.meteredUse(row),
-		}
-	})
-}
-
-// lastReturn returns the early return of a line that can be undone, or nil. A month without a row ends that chance.
-func (t *Tables) lastReturn(line *Meter) *fsmpb.EarlyReturn {
-	month := base.MonthOf(t.Now.Wall())
-	for _, month := range [...]int64{month, month - 1} {
-		if row, ok := t.MeterTable.Get(line.keyOf(month)); ok {
-			return row.LastReturn
-		}
-	}
-	return nil
+	return t.ReturnPolicyOf(l) == contracts.ReturnsCounted
 }
 
 // undoReturn gives back the moves of the seats that a borrow is about to take, in two cases. Either the same machine
@@ -169,8 +128,8 @@ func (s *State) undoReturn(d *Decision) {
 		return
 	}
 	for _, part := range d.pool.CountedIn(d.seats.Charge, d.seats.Count) {
-		line := &Meter{Contract: part.Name, Product: d.Ask.Product}
-		last := s.lastReturn(line)
+		line := &usage.Meter{Contract: part.Name, Product: d.Ask.Product}
+		last := s.LastReturn(line)
 		if last == nil || part.N < last.Seats {
 			continue
 		}
@@ -181,8 +140,8 @@ func (s *State) undoReturn(d *Decision) {
 			continue
 		}
 
-		s.editMeter(line.Contract, line.Product, func(row *Meter) { row.LastReturn = nil })
-		if row, ok := s.MeterTable.Get(line.keyOf(last.Month)); ok {
+		s.usage().EditMeter(line.Contract, line.Product, func(row *usage.Meter) { row.LastReturn = nil })
+		if row, ok := s.MeterTable.Get(line.KeyOf(last.Month)); ok {
 			row = store.Edit(row)
 			row.FreeReturns += last.Seats
 			s.MeterTable.Set(&s.Checksum, row.Key(), row)

@@ -11,9 +11,9 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -80,7 +80,7 @@ func (b *buyer) giveUp(host string, revoke bool) *fsmpb.Refusal {
 	if revoke {
 		return b.Do(fsm.BodyOf(&fsmpb.Revoke{Lease: b.borrows[host].Lease.Id})).Refusal
 	}
-	token, err := seats.BorrowToken(ClusterID, b.borrows[host]).Sign(ClusterKey)
+	token, err := leases.BorrowToken(ClusterID, b.borrows[host]).Sign(ClusterKey)
 	if err != nil {
 		b.T.Fatal(err)
 	}
@@ -187,7 +187,7 @@ func TestDenialNamesThePaidSeat(t *testing.T) {
 		Equal(t, "the move that is suggested to "+host, fmt.Sprint(suggested), fmt.Sprint(paid))
 		for _, from := range []string{"", "*"} {
 			listed := b.State.MovableBorrows(b.ask(host, from, 30), false)
-			Expect(t, "the list of "+host, Pluck(listed, func(l *seats.Lease) uint64 { return l.ID }), []uint64{paid})
+			Expect(t, "the list of "+host, Pluck(listed, func(l *leases.Lease) uint64 { return l.ID }), []uint64{paid})
 		}
 	}
 }
@@ -205,7 +205,7 @@ func TestDenialSaysThatMovesAreSpent(t *testing.T) {
 // strays counts the computers whose tokens work although the cluster no longer counts them.
 func (b *buyer) strays(worksUntil map[string]int64) (n uint64) {
 	for host, ms := range worksUntil {
-		covers := func(l *seats.Lease) bool { return l.Client == host && l.EndsMs >= ms }
+		covers := func(l *leases.Lease) bool { return l.Client == host && l.EndsMs >= ms }
 		if ms > b.Now.UnixMilli() && !slices.ContainsFunc(b.State.LeaseTable.Rows.Values(), covers) {
 			n++
 		}

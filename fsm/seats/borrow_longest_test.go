@@ -5,16 +5,16 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 func longestBorrow(user string, count uint64) *fsmpb.Body {
 	body := BriefCheckout(user, count)
-	body.GetCheckout().BorrowDays, body.GetCheckout().Ttl = seats.MaxCheckoutDays, 0
+	body.GetCheckout().BorrowDays, body.GetCheckout().Ttl = pools.MaxCheckoutDays, 0
 	return body
 }
 

@@ -9,135 +9,33 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
-// A borrow is locked to the machine whose fingerprint came with the request, unless it is portable and no contract
-// demands a lock (rule K12). A user may have lost its token, or the whole machine. The next borrow then replaces the
-// lost one, so that nobody is locked out by their own borrow (rules K11, K13). Tables.Borrowers lists each borrow once
-// for each kind of search:
-//
-//	user      machine key  finds
-//	ann       anyMachine   all of Ann's borrows
-//	ann       hostKey      her borrows on a host of that name, whatever its fingerprint
-//	ann       lockedKey    her borrows that are locked to one machine
-//	ann       portableKey  her borrows without a lock for one client name
-//	anyLogin  lockedKey    everybody's borrows that are locked to one machine
-//	anyLogin  hostKey      everybody's locked borrows on a host of that name
-//
-// If a contract counts machines, all logins of a machine share its borrow. Bob's request then extends Ann's borrow, and
-// the new lease lists her among its other logins. Her token keeps working.
-
-const anyMachine, anyLogin = "", ""
-
-// lockedKey includes the host name, because the containers of one image may share a fingerprint.
-func lockedKey(machine, fingerprint string) string {
-	return "locked " + ShortHostName(machine) + " " + fingerprint
+func (c *Claim) borrowsOf(user, machine string) iter.Seq[*leases.Lease] {
+	return c.tables.FindBorrows(c.pool, c.Ask.Product, user, machine)
 }
 
-// portableKey has the client's whole name, because one machine may borrow for many others.
-func portableKey(client, fingerprint string) string {
-	return "named " + plain.Lower(client) + " " + fingerprint
-}
-
-func hostKey(machine string) string { return "host " + ShortHostName(machine) }
-
-func borrowerKey(pool uint64, user, product, machine string, id uint64) PoolKey {
-	return PoolKey{pool, loginHash(user) ^ store.Hash64(product+" "+machine), id}
-}
-
-// hostName returns the canonical name of a lease's machine (rule N1).
-func (l *Lease) hostName() string { return cmp.Or(l.details().machine, plain.Lower(l.Client)) }
-
-func (l *Lease) machineKey() string {
-	switch {
-	case l.details().fingerprint == "":
-		return ""
-	case l.Details.locked:
-		return lockedKey(l.hostName(), l.Details.fingerprint)
-	}
-	return portableKey(l.Client, l.Details.fingerprint)
-}
-
-func (t *Tables) indexBorrow(d store.Direction, l *Lease) {
-	store.UpdateIndex(&t.borrows, d, borrowKey(l.PoolID, l.EndsMs, l.ID))
-	indexUnder := func(user, machine string) {
-		store.UpdateIndex(&t.Borrowers, d, borrowerKey(l.PoolID, user, l.Product, machine, l.ID))
-	}
-	for _, user := range l.logins() {
-		indexUnder(user, anyMachine)
-		indexUnder(user, hostKey(l.hostName()))
-	}
-	machine := l.machineKey()
-	if machine != "" {
-		indexUnder(l.User, machine)
-	} else if l.Withdrawn() {
-		// Without a fingerprint, another request from the same user and client normally asks for a second seat. But a
-		// withdrawn borrow has ended for its holder and only keeps its seats, so such a request may replace it.
-		indexUnder(l.User, portableKey(l.Client, ""))
-	}
-	if l.lockedFingerprint() != "" {
-		indexUnder(anyLogin, machine)
-		indexUnder(anyLogin, hostKey(l.hostName()))
-	}
-}
-
-func (c *Claim) borrowsOf(user, machine string) iter.Seq[*Lease] {
-	t := c.tables
-	from := borrowerKey(c.pool.ID, user, c.Ask.Product, machine, 0)
-	isUser := func(name string) bool {
-		return user == anyLogin || t.personIn(c.pool, name) == t.personIn(c.pool, user)
-	}
-	// A key's group is a hash, which other borrows may share. So check the product and the user again.
-	return lists.Where(t.leasesInGroup(t.Borrowers, from), func(l *Lease) bool {
-		return t.isLiveBorrow(l) && l.Product == c.Ask.Product && slices.ContainsFunc(l.logins(), isUser)
-	})
-}
-
-func (c *Claim) borrowOn(machine string) *Lease {
+func (c *Claim) borrowOn(machine string) *leases.Lease {
 	return lists.First(c.borrowsOf(c.Ask.User, machine))
-}
-
-func (l *Lease) lockedFingerprint() string {
-	if !l.details().locked {
-		return ""
-	}
-	return l.Details.fingerprint
 }
 
 // leaseLock returns the fingerprint that a new borrow stores, and whether it is locked to that. A borrow stays locked
 // when it is replaced, even by a program that doesn't support locks.
 func (d *Decision) leaseLock() (fingerprint string, locked bool) {
-	if old := d.replacedBorrow(); old != nil && !d.movesBorrow && old.lockedFingerprint() != "" {
-		return old.lockedFingerprint(), true
+	if old := d.replacedBorrow(); old != nil && !d.movesBorrow && old.LockedFingerprint() != "" {
+		return old.LockedFingerprint(), true
 	}
 	if d.Ask.Fingerprint == "" || !d.Ask.Portable {
 		return d.Ask.Fingerprint, d.Ask.Fingerprint != ""
 	}
 	demandsLock := func(c *contracts.Contract) bool { return c.RequiresMachineLock(d.Ask.Product) }
-	return d.Ask.Fingerprint, slices.ContainsFunc(d.tables.countingContracts(d.pool, d.seats.Charge), demandsLock)
-}
-
-// BorrowLock returns the content of a borrow's machine lock, or nil. The caller adds the hash of the borrow's token.
-func (t *Tables) BorrowLock(l *fsmpb.LeaseRecord) *signed.Lock {
-	if !l.GetLocked() {
-		return nil
-	}
-	// One program may run on each borrowed seat, unless the contract lets the sessions of a person or host share it.
-	lock := &signed.Lock{Fingerprint: l.Fingerprint, Sessions: 1}
-	if p, refusal := t.FindPool(l.Pool); refusal == nil {
-		if seatSharing := t.sharingOf(p, l.Product); seatSharing.kind != signed.SeatSession {
-			lock.Sessions = seatSharing.sessionsPerSeat
-		}
-	}
-	if stored, ok := t.LeaseTable.Get(l.Id); ok {
-		lock.Final = t.returnPolicyOf(stored) == contracts.ReturnsNever
-	}
-	return lock
+	return d.Ask.Fingerprint, slices.ContainsFunc(d.tables.CountingContracts(d.pool, d.seats.Charge), demandsLock)
 }
 
 // findReplacedBorrow replaces the machine's own borrow in the pool, or else moves the user's from another machine.
@@ -163,15 +61,15 @@ func (c *Claim) findReplacedBorrow() *fsmpb.Refusal {
 	return c.moveBorrow(l)
 }
 
-func (c *Claim) oldestBorrowToMove() *Lease {
+func (c *Claim) oldestBorrowToMove() *leases.Lease {
 	l := c.oldestBorrowOnSourceHost(c.Ask.User)
 	if l == nil && c.Ask.ForAnyLogin && c.tables.LoginsShare(c.pool.Name, c.Ask.Product) {
-		return c.oldestBorrowOnSourceHost(anyLogin) // the seat is the machine's, whoever borrowed it
+		return c.oldestBorrowOnSourceHost(leases.AnyLogin) // the seat is the machine's, whoever borrowed it
 	}
 	return l
 }
 
-func (c *Claim) moveBorrow(l *Lease) *fsmpb.Refusal {
+func (c *Claim) moveBorrow(l *leases.Lease) *fsmpb.Refusal {
 	if refusal := c.borrowMoveRefusal(l); refusal != nil {
 		return refusal
 	}
@@ -180,9 +78,9 @@ func (c *Claim) moveBorrow(l *Lease) *fsmpb.Refusal {
 }
 
 // moveBesideOwnBorrow is moveBorrow for a machine that may have an unpaid borrow, which the moved one then replaces.
-func (c *Claim) moveBesideOwnBorrow(l *Lease) *fsmpb.Refusal {
+func (c *Claim) moveBesideOwnBorrow(l *leases.Lease) *fsmpb.Refusal {
 	t, own := c.tables, c.ownBorrow()
-	if own == l || !t.isUnpaid(own) || t.holdingOn(own) != nil || t.holdingOn(l) != nil {
+	if own == l || !t.isUnpaid(own) || t.HoldingOn(own) != nil || t.HoldingOn(l) != nil {
 		return c.moveBorrow(l)
 	}
 
@@ -220,21 +118,21 @@ func (d *Decision) grantableMove() *Decision {
 }
 
 // borrowsToMove returns the borrows among which a move may choose: the named host's, or else the user's oldest ones.
-func (c *Claim) borrowsToMove() []*Lease {
+func (c *Claim) borrowsToMove() []*leases.Lease {
 	if c.Ask.MoveFrom == "" {
-		return lists.UpTo(maxListedMachines, c.borrowsOf(c.Ask.User, anyMachine))
+		return lists.UpTo(maxListedMachines, c.borrowsOf(c.Ask.User, leases.AnyMachine))
 	}
 	if l := c.oldestBorrowToMove(); l != nil {
-		return []*Lease{l}
+		return []*leases.Lease{l}
 	}
 	return nil
 }
 
-func (c *Claim) ownBorrow() *Lease {
+func (c *Claim) ownBorrow() *leases.Lease {
 	return cmp.Or(
-		c.borrowOn(lockedKey(machineOf(c.Ask), c.Ask.Fingerprint)),
-		c.borrowOn(portableKey(c.Ask.Client, c.Ask.Fingerprint)),
-		c.borrowOn(portableKey(c.Ask.Client, "")), // a withdrawn one without a fingerprint
+		c.borrowOn(leases.LockedKey(pools.MachineOf(c.Ask), c.Ask.Fingerprint)),
+		c.borrowOn(leases.PortableKey(c.Ask.Client, c.Ask.Fingerprint)),
+		c.borrowOn(leases.PortableKey(c.Ask.Client, "")), // a withdrawn one without a fingerprint
 		c.borrowSharedByLogins())
 }
 
@@ -246,70 +144,49 @@ func (c *Claim) extendsBorrow() bool {
 // maxOtherLogins is how many logins a borrow remembers beside its user. Further ones can use it, but not move it.
 const maxOtherLogins = 16
 
-// LoginsShare reports whether the locked borrows of a product serve all logins of their machines.
-func (t *Tables) LoginsShare(pool, product string) bool {
-	p := t.PoolDefinition(pool)
-	return p != nil && t.HasRule(rules.LoginsShareBorrows) && t.sharingOf(p, product).kind == signed.SeatMachine
-}
-
-func (c *Claim) borrowSharedByLogins() *Lease {
+func (c *Claim) borrowSharedByLogins() *leases.Lease {
 	if c.Ask.Fingerprint == "" || !c.tables.LoginsShare(c.pool.Name, c.Ask.Product) {
 		return nil
 	}
-	machine := lockedKey(machineOf(c.Ask), c.Ask.Fingerprint)
-	isOnMachine := func(l *Lease) bool { return l.machineKey() == machine }
-	return lists.First(lists.Where(c.borrowsOf(anyLogin, machine), isOnMachine))
+	machine := leases.LockedKey(pools.MachineOf(c.Ask), c.Ask.Fingerprint)
+	isOnMachine := func(l *leases.Lease) bool { return l.MachineKey() == machine }
+	return lists.First(lists.Where(c.borrowsOf(leases.AnyLogin, machine), isOnMachine))
 }
-
-// OtherLogins returns the other users who have a token for a borrow. The caller must not change the list.
-func (l *Lease) OtherLogins() []string { return l.details().otherLogins }
-
-// logins returns a new list of all users of a borrow, the earliest first.
-func (l *Lease) logins() []string { return append(slices.Clone(l.OtherLogins()), l.User) }
 
 func (c *Claim) inheritedLogins() (others []string) {
 	if c.lostBorrow != nil && c.lostBorrow.logins != nil {
 		return c.lostBorrow.logins
 	}
 	t, extended := c.tables, c.replacedBorrow()
-	if extended == nil || c.movesBorrow || extended.lockedFingerprint() == "" ||
+	if extended == nil || c.movesBorrow || extended.LockedFingerprint() == "" ||
 		!t.LoginsShare(c.pool.Name, c.Ask.Product) {
 		return nil
 	}
-	for _, name := range extended.logins() {
-		if len(others) < maxOtherLogins && t.personIn(c.pool, name) != t.personIn(c.pool, c.Ask.User) {
+	for _, name := range extended.Logins() {
+		if len(others) < maxOtherLogins && t.PersonIn(c.pool, name) != t.PersonIn(c.pool, c.Ask.User) {
 			others = append(others, name)
 		}
 	}
 	return others
 }
 
-// DropLogin takes a name off the other logins of a stored borrow.
-func (s *State) DropLogin(lease uint64, name string) {
-	l, _ := s.LeaseTable.Get(lease)
-	next := store.Edit(l)
-	isName := func(x string) bool { return x == name }
-	next.EditDetails(func(x *LeaseDetails) { x.otherLogins = slices.DeleteFunc(slices.Clone(x.otherLogins), isName) })
-	s.ReplaceLease(l, next)
-}
-
-func (c *Claim) borrowMoveRefusal(l *Lease) *fsmpb.Refusal {
-	if refusal := c.tables.earlyEndRefusal(l, c.freeSeatsOfMove(l)); refusal != nil {
+func (c *Claim) borrowMoveRefusal(l *leases.Lease) *fsmpb.Refusal {
+	if refusal := c.tables.EarlyEndRefusal(l, c.freeSeatsOfMove(l)); refusal != nil {
 		refusal.Code = string(refusals.BorrowNotMovable)
 		return refusal
 	}
 	// With a shared API token, Bob could claim to be Ann and take her borrow away. A contract's number of moves bounds
 	// the harm. Without one, the caller needs the right to revoke the old borrow (rule K13).
-	if !c.Ask.MayRevoke && c.tables.returnPolicyOf(l) == contracts.ReturnsFree {
-		return refusals.New(refusals.BorrowNotMovable, "lease", l.ID, "until", timeText(l.EndsMs), "user", c.Ask.User)
+	if !c.Ask.MayRevoke && c.tables.ReturnPolicyOf(l) == contracts.ReturnsFree {
+		return refusals.New(refusals.BorrowNotMovable, "lease", l.ID, "until", refusals.Time(l.EndsMs), "user", c.Ask.User)
 	}
 	return nil
 }
 
 // suggestedMove returns the borrow that a denied request would get if it asked for a move, or nil. The right to move is
 // not enough: after a reduction, the other borrows may still take all seats (rule C4).
-func (c *Claim) suggestedMove() *Lease {
-	t, oldest := c.tables, c.borrowOn(anyMachine)
+func (c *Claim) suggestedMove() *leases.Lease {
+	t, oldest := c.tables, c.borrowOn(leases.AnyMachine)
 	choosesAmongAll := t.HasRule(rules.UnpaidSeatsGoFree)
 	if oldest == nil || c.replaced != nil && !choosesAmongAll {
 		return nil
@@ -337,18 +214,18 @@ func (c *Claim) suggestedMove() *Lease {
 
 // oldestBorrowOnSourceHost returns a user's oldest borrow on the host MoveFrom, or on any host if MoveFrom is empty.
 // It prefers an exact match. Otherwise, pc1 and pc1.acme.example match each other, but two different domains don't.
-func (c *Claim) oldestBorrowOnSourceHost(user string) *Lease {
+func (c *Claim) oldestBorrowOnSourceHost(user string) *leases.Lease {
 	from := plain.Lower(c.Ask.MoveFrom)
 	if from == "" {
-		return c.borrowOn(anyMachine)
+		return c.borrowOn(leases.AnyMachine)
 	}
-	var similar *Lease
-	for l := range c.borrowsOf(user, hostKey(from)) {
-		host := strings.TrimSuffix(l.hostName(), ".") // a fully qualified name may end with a dot
+	var similar *leases.Lease
+	for l := range c.borrowsOf(user, leases.HostKey(from)) {
+		host := strings.TrimSuffix(l.HostName(), ".") // a fully qualified name may end with a dot
 		if host == from {
 			return l
 		}
-		if similar == nil && (ShortHostName(host) == from || host == ShortHostName(from)) {
+		if similar == nil && (pools.ShortHostName(host) == from || host == pools.ShortHostName(from)) {
 			similar = l
 		}
 	}
@@ -358,7 +235,7 @@ func (c *Claim) oldestBorrowOnSourceHost(user string) *Lease {
 const maxListedMachines = 10
 
 // MovableBorrows returns up to maxListedMachines borrows that a checkout could move, from all pools that it may use.
-func (t *Tables) MovableBorrows(ask *fsmpb.Checkout, mayRevoke bool) (movable []*Lease) {
+func (t *Tables) MovableBorrows(ask *fsmpb.Checkout, mayRevoke bool) (movable []*leases.Lease) {
 	pools := []string{ask.Pool}
 	if ask.Choice != nil {
 		pools = t.CandidatePoolNames(ask)
@@ -371,7 +248,7 @@ func (t *Tables) MovableBorrows(ask *fsmpb.Checkout, mayRevoke bool) (movable []
 		if c.pool == nil {
 			continue
 		}
-		for _, l := range lists.UpTo(maxListedMachines, c.borrowsOf(ask.User, anyMachine)) {
+		for _, l := range lists.UpTo(maxListedMachines, c.borrowsOf(ask.User, leases.AnyMachine)) {
 			if len(movable) < maxListedMachines && l != c.ownBorrow() && c.couldMove(l) {
 				movable = append(movable, l)
 			}
@@ -382,7 +259,7 @@ func (t *Tables) MovableBorrows(ask *fsmpb.Checkout, mayRevoke bool) (movable []
 
 // couldMove reports whether the contracts allow moving a borrow, and have seats for it. It ignores other obstacles,
 // because the request lacks its origin.
-func (c *Claim) couldMove(l *Lease) bool {
+func (c *Claim) couldMove(l *leases.Lease) bool {
 	d := c.tables.decideCheckout(Request{Ask: c.Ask, mustMove: l, explains: true})
 	ended := []refusals.Code{refusals.ContractEnded, refusals.PoolEnded, refusals.ProductNotGranted}
 	hasNoSeat := func(x obstacle) bool {

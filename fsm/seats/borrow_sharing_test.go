@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -51,7 +51,7 @@ func TestBorrowAndJobKeepOneSeat(t *testing.T) {
 			m := NewPurchases(t, Sale{Quantity: 1, Terms: perPerson})
 			m.Open(&fsmpb.Pool{
 				Size: 1, RideOut: 3600, TtlDefault: 7200, TtlMax: 7200,
-				Limits: []*fsmpb.Limit{{Name: "each", Each: seats.EachPerson, Seats: 1}},
+				Limits: []*fsmpb.Limit{{Name: "each", Each: pools.EachPerson, Seats: 1}},
 			}, "a")
 			borrowBesideJob(m, 1)
 			m.WantUse("cad", 1)

@@ -8,9 +8,12 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/usage"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -26,7 +29,7 @@ func TestBoundsOfAPool(t *testing.T) {
 		"the smallest size": {1, 0, func(p *fsmpb.Pool, n int64) { p.Size = uint64(n) }},
 		"the earliest end":  {0, -1, func(p *fsmpb.Pool, n int64) { p.ValidUntilMs = n }},
 		"the latest end":    {base.MaxDateMs, base.MaxDateMs + 1, func(p *fsmpb.Pool, n int64) { p.ValidUntilMs = n }},
-		"a mailed offer": {seats.MinMailedOffer, seats.MinMailedOffer - 1, func(p *fsmpb.Pool, n int64) {
+		"a mailed offer": {pools.MinMailedOffer, pools.MinMailedOffer - 1, func(p *fsmpb.Pool, n int64) {
 			p.MailOffers, p.OfferTtl = true, uint32(n)
 		}},
 		"a domain's length": {253, 254, func(p *fsmpb.Pool, n int64) { p.LoginDomain = strings.Repeat("a", int(n)) }},
@@ -53,7 +56,7 @@ func TestBoundsOfAPool(t *testing.T) {
 		for _, n := range []int64{x.valid, x.invalid} {
 			p := SeatPool("p", 5, &fsmpb.PoolProduct{Name: "f"}, &fsmpb.PoolProduct{Name: "g"})
 			x.set(p, n)
-			_, err := seats.NormalisePool(p)
+			_, err := pools.NormalisePool(p)
 			Expect(t, fmt.Sprint(name, " is valid with ", n, ": ", err), err == nil, n == x.valid)
 		}
 	}
@@ -62,7 +65,7 @@ func TestBoundsOfAPool(t *testing.T) {
 		"": true, "AZ-09.org": true, "*.x.org": false, ".org": false, "org.": false, "x..org": false, "x/": false,
 		"x:": false, "x`": false, "x{": false,
 	} {
-		Expect(t, domain+" is a login domain", seats.CheckLoginDomain("domain", domain) == nil, valid)
+		Expect(t, domain+" is a login domain", pools.CheckLoginDomain("domain", domain) == nil, valid)
 	}
 }
 
@@ -145,8 +148,8 @@ func TestHintsOfRestrictions(t *testing.T) {
 			IncludeDomains: one("x.org"),
 		},
 	}
-	Expect(t, "excluded", seats.Excluded(p), seats.Who{Users: []string{"ann@x.org", "bob", "cy"}, Groups: one("ops")})
-	pool := &seats.Pool{Pool: p}
+	Expect(t, "excluded", pools.Excluded(p), groups.Who{Users: []string{"ann@x.org", "bob", "cy"}, Groups: one("ops")})
+	pool := &pools.Pool{Pool: p}
 	Expect(t, "tells apart", []bool{pool.TellsApart("x.org", "y.org"), pool.TellsApart("y.org", "z.org")},
 		[]bool{true, false})
 }
@@ -164,7 +167,7 @@ func TestUsageOfACustomerIsBounded(t *testing.T) {
 	}
 
 	hours := func(to int64) []int64 {
-		return Pluck(r.State.Usage("acme", "f", 0, to, 9), func(x *seats.Usage) int64 { return x.Hour - first })
+		return Pluck(r.State.Usage("acme", "f", 0, to, 9), func(x *usage.Usage) int64 { return x.Hour - first })
 	}
 	Expect(t, "the hours", hours(first+5), []int64{2, 3, 4})
 	Expect(t, "those before an hour", hours(first+4), []int64{2, 3})

@@ -5,56 +5,25 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/queue"
 )
 
-// A command's outcome lists what happened to leases and tickets, for the audit trail and for reports. To save space,
-// the change for a new lease or ticket is abbreviated: it leaves out the names that the outcome's result has too.
-
-// Short names for the events of a seat change, and for their causes.
-const (
-	LeaseBegan       = fsmpb.SeatEvent_SEAT_EVENT_LEASE_BEGAN
-	LeaseSeen        = fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN
-	LeaseLingers     = fsmpb.SeatEvent_SEAT_EVENT_LEASE_LINGERS
-	LeaseEnded       = fsmpb.SeatEvent_SEAT_EVENT_LEASE_ENDED
-	LeaseWithdrawn   = fsmpb.SeatEvent_SEAT_EVENT_LEASE_WITHDRAWN
-	StandbyGranted   = fsmpb.SeatEvent_SEAT_EVENT_STANDBY_GRANTED
-	TicketBegan      = fsmpb.SeatEvent_SEAT_EVENT_TICKET_BEGAN
-	OfferMade        = fsmpb.SeatEvent_SEAT_EVENT_OFFER_MADE
-	OfferWithdrawn   = fsmpb.SeatEvent_SEAT_EVENT_OFFER_WITHDRAWN
-	TicketEnded      = fsmpb.SeatEvent_SEAT_EVENT_TICKET_ENDED
-	TicketMoved      = fsmpb.SeatEvent_SEAT_EVENT_TICKET_MOVED
-	borrowShared     = fsmpb.SeatEvent_SEAT_EVENT_BORROW_SHARED
-	borrowUnshared   = fsmpb.SeatEvent_SEAT_EVENT_BORROW_UNSHARED
-	CostChanged      = fsmpb.SeatEvent_SEAT_EVENT_COST_CHANGED
-	ProjectConverted = fsmpb.SeatEvent_SEAT_EVENT_PROJECT_CONVERTED
-
-	NoCause          = fsmpb.SeatCause_SEAT_CAUSE_UNSPECIFIED
-	CauseReturned    = fsmpb.SeatCause_SEAT_CAUSE_RETURNED
-	CauseRevoked     = fsmpb.SeatCause_SEAT_CAUSE_REVOKED
-	CauseRanOut      = fsmpb.SeatCause_SEAT_CAUSE_RAN_OUT
-	causeLingerEnded = fsmpb.SeatCause_SEAT_CAUSE_LINGERED
-	CausePoolEnded   = fsmpb.SeatCause_SEAT_CAUSE_POOL_ENDED
-	causeImpossible  = fsmpb.SeatCause_SEAT_CAUSE_IMPOSSIBLE
-	causeClaimed     = fsmpb.SeatCause_SEAT_CAUSE_CLAIMED
-	causeIdle        = fsmpb.SeatCause_SEAT_CAUSE_IDLE
-	CauseReplaced    = fsmpb.SeatCause_SEAT_CAUSE_REPLACED
-)
-
-func (s *State) recordGrant(claim *Claim, l *Lease) {
+func (s *State) recordGrant(claim *Claim, l *leases.Lease) {
 	if s.Recorder.Outcome == nil {
 		return
 	}
 	c := s.Recorder.add()
-	c.Event = LeaseBegan
-	c.Seats = l.useDelta().used
+	c.Event = leases.LeaseBegan
+	c.Seats = l.UseDelta().Used
 	c.Ticket = claim.ticketID()
-	if claim.holdingRef.key != "" && claim.joins == nil { // a holding's seats are recorded with its first session
-		c.Seats = s.occupantOf(l).useDelta().used
+	if claim.holdingRef.Key != "" && claim.joins == nil { // a holding's seats are recorded with its first session
+		c.Seats = s.occupantOf(l).useDelta().Used
 	}
 }
 
 // recordLease records what happens to a lease after its grant. taken is the change in the seats in use.
-func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lease, taken int64) {
+func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *leases.Lease, taken int64) {
 	if s.Recorder.Outcome == nil || l.Standby() != nil {
 		return
 	}
@@ -62,17 +31,17 @@ func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *Lea
 	*c = fsmpb.SeatChange{
 		Event: event, Cause: cause, Seats: taken,
 		Lease: l.ID, Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Project: l.Project(),
-		SinceMs: l.SinceMs, CostCentre: l.details().CostCentre,
+		SinceMs: l.SinceMs, CostCentre: l.DetailsOrNone().CostCentre,
 	}
-	if cause == CauseReturned || cause == CauseReplaced {
+	if cause == leases.CauseReturned || cause == leases.CauseReplaced {
 		c.HeardMs = cmp.Or(s.Recorder.checkedInMs, s.Now.WallMs)
 	} else {
-		c.HeardMs = s.lastHeardMs(l)
+		c.HeardMs = s.LastHeardMs(l)
 	}
 	s.Recorder.addSize(c)
 }
 
-func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, ticket *Ticket, taken int64) {
+func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, ticket *queue.Ticket, taken int64) {
 	if s.Recorder.Outcome != nil {
 		c := s.Recorder.add()
 		*c = fsmpb.SeatChange{Event: event, Cause: cause, Seats: taken}
@@ -233,7 +202,7 @@ func AskOf(body *fsmpb.Body, o *fsmpb.Outcome) *fsmpb.Checkout {
 // recordRequest copies into the outcome, for reports, a request that the audit entry's command doesn't show.
 func (s *State) recordRequest(ask *fsmpb.Checkout) {
 	if s.Recorder.Outcome != nil && s.Recorder.Outcome.Ask == nil {
-		s.Recorder.Outcome.Ask = PublicAsk(ask)
+		s.Recorder.Outcome.Ask = queue.PublicAsk(ask)
 	}
 }
 

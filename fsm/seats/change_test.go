@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
@@ -56,8 +57,8 @@ func TestLastHeardAcrossAnUpgrade(t *testing.T) {
 		}}})
 		SameMessage(t, "renewal", o,
 			&fsmpb.Outcome{Index: o.Index, Term: o.Term, Result: &fsmpb.Outcome_Lease{Lease: &fsmpb.LeaseStatus{
-				Lease:  &fsmpb.LeaseRecord{Id: uint64(i + 1), Ttl: seats.DefaultTTL, Renewals: 1},
-				EndsMs: renewed + seats.DefaultTTL*1000,
+				Lease:  &fsmpb.LeaseRecord{Id: uint64(i + 1), Ttl: pools.DefaultTTL, Renewals: 1},
+				EndsMs: renewed + pools.DefaultTTL*1000,
 			}}})
 	}
 	r.Now = r.Now.Add(time.Hour)

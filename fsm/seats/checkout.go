@@ -6,7 +6,10 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -54,7 +57,7 @@ func (s *State) answerWithLease(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Checko
 }
 
 // answerWithTicket queues a checkout, or denies it. The ticket takes the place of expired, which is normally nil.
-func (s *State) answerWithTicket(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Checkout, expired *Ticket) {
+func (s *State) answerWithTicket(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Checkout, expired *queue.Ticket) {
 	ask.Replaces = nil // a user who has to wait keeps the lease that they wanted to replace
 	if s.HasRule(rules.TicketsSayWhy) {
 		s.Recorder.queueReason = d.Refusal().Code
@@ -64,7 +67,7 @@ func (s *State) answerWithTicket(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Check
 		return
 	}
 	o.Result = s.enqueue(d.Claim, expired)
-	s.markDenialsQueued(d.pool, ask)
+	s.usage().MarkDenialsQueued(d.pool, ask)
 }
 
 func (s *State) answerWithDenial(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Checkout, refusal *fsmpb.Refusal) {
@@ -72,18 +75,18 @@ func (s *State) answerWithDenial(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Check
 	// Tell Ann, who is denied a seat on her new laptop, that her old one has a borrow, and whether she could move it.
 	// Only a fingerprint tells the machines apart.
 	if isScarce(refusal) && d.Ask.Fingerprint != "" {
-		if l := d.borrowOn(anyMachine); l != nil && d.replaced == nil {
-			addFacts(refusal, "own_lease", l.ID, "own_until", timeText(l.EndsMs))
-			if s.HasRule(rules.DenialsSayThatMovesAreSpent) && s.earlyEndRefusal(l, s.unpaidSeats(l)) != nil {
-				addFacts(refusal, "own_fixed", uint64(1))
+		if l := d.borrowOn(leases.AnyMachine); l != nil && d.replaced == nil {
+			refusals.AddFacts(refusal, "own_lease", l.ID, "own_until", refusals.Time(l.EndsMs))
+			if s.HasRule(rules.DenialsSayThatMovesAreSpent) && s.EarlyEndRefusal(l, s.unpaidSeats(l)) != nil {
+				refusals.AddFacts(refusal, "own_fixed", uint64(1))
 			}
 		}
 		if l := d.suggestedMove(); l != nil {
-			addFacts(refusal, "movable", l.ID)
+			refusals.AddFacts(refusal, "movable", l.ID)
 		}
 	}
 	o.Refusal = refusal
-	s.noteDenial(d.pool, ask, refusal, s.Now.WallMs)
+	s.usage().NoteDenial(d.pool, ask, refusal, s.Now.WallMs)
 }
 
 // isScarce reports whether a request was denied for lack of seats, or of seats that can be borrowed.
@@ -92,17 +95,17 @@ func isScarce(refusal *fsmpb.Refusal) bool {
 }
 
 // grant commits a decision without obstacles: it ends the leases that the claim gives up, and creates the new one.
-func (s *State) grant(d *Decision) (l *Lease) {
+func (s *State) grant(d *Decision) (l *leases.Lease) {
 	s.undoReturn(d)
 	switch {
 	case d.sharers != nil:
 		key := d.sharers.Key()
 		s.endReplacedLeases(d.Claim) // if that ends a borrow, the holding gets seats again
-		s.setSeatsOfHolding(d.pool, s.Holding(key), SeatCount{})
+		s.setSeatsOfHolding(d.pool, s.Holding(key), pools.SeatCount{})
 		l = s.createLease(d)
 		next := store.Edit(s.Holding(key))
 		next.Borrow = l.ID
-		s.setHolding(next)
+		s.leases().SetHolding(next)
 	case d.replaced != nil && d.givesBack != nil:
 		s.endReplacedLeases(d.Claim)
 		l = s.createLease(d)
@@ -120,12 +123,12 @@ func (s *State) grant(d *Decision) (l *Lease) {
 	return l
 }
 
-func (s *State) createLease(d *Decision) *Lease {
+func (s *State) createLease(d *Decision) *leases.Lease {
 	s.makeMoves(d.moves)
-	if d.holdingRef.key != "" && d.joins == nil {
+	if d.holdingRef.Key != "" && d.joins == nil {
 		d.Claim = s.placeSession(d.Claim, d.seats)
 	}
-	if d.holdingRef.key != "" {
+	if d.holdingRef.Key != "" {
 		return s.addSession(d)
 	}
 	l := s.addLease(d, d.seats)
@@ -135,15 +138,11 @@ func (s *State) createLease(d *Decision) *Lease {
 	return l
 }
 
-// HandleHashSize is the length of a checkout's Holder field, in bytes. A program proves that a lease is its own with a
-// secret, the handle. Holder is the truncated SHA-256 of that handle (rule K6).
-const HandleHashSize = 16
-
 // receive validates a checkout, and returns a normalised copy with the origin of the current command.
 func (s *State) receive(cmd *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 	ask, err := normaliseCheckout(cmd)
 	if err == nil {
-		s.AddObservedOrigin(ask)
+		s.pools().AddObservedOrigin(ask)
 	}
 	return ask, err
 }
@@ -152,7 +151,7 @@ func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 	if ask == nil {
 		return nil, fmt.Errorf("checkout: the value is missing")
 	}
-	normal := PublicAsk(ask)
+	normal := queue.PublicAsk(ask)
 	normal.Holder = ask.Holder
 	normal.Choice = ask.Choice
 	normal.Replaces = ask.Replaces
@@ -165,8 +164,8 @@ func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 		plain.CheckLine("client", normal.Client),
 		plain.CheckRange("count", normal.Count, 1, signed.MaxQuantity),
 		plain.CheckRange("number of groups", uint64(len(normal.Groups)), 0, roles.MaxRequestGroups),
-		plain.CheckRange("number of seat_numbers", uint64(len(normal.Replaces.GetSeatNumbers())), 0, MaxListedSeats),
-		checkHandleHash(normal.Holder),
+		plain.CheckRange("number of seat_numbers", uint64(len(normal.Replaces.GetSeatNumbers())), 0, pools.MaxListedSeats),
+		leases.CheckHandleHash(normal.Holder),
 		plain.CheckOptional(plain.CheckLine, "project", normal.Project),
 		plain.CheckOptional(plain.CheckLine, "machine", normal.Machine),
 		plain.CheckOptional(signed.CheckName, "seat", normal.Seat),
@@ -183,27 +182,37 @@ func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 			"released: it is not between 1970 and 9900"))
 }
 
-// PublicAsk copies the fields of a request that results may show, without the handle's hash and internal ones.
-func PublicAsk(ask *fsmpb.Checkout) *fsmpb.Checkout {
-	return &fsmpb.Checkout{
-		Pool: ask.Pool, Product: ask.Product, Count: ask.Count, Seat: ask.Seat, ReleasedMs: ask.ReleasedMs,
-		User: ask.User, Client: ask.Client, Machine: ask.Machine, Groups: ask.Groups,
-		Project: ask.Project, CostCentre: ask.CostCentre, Job: ask.Job,
-		Ttl: ask.Ttl, Queue: ask.Queue, HeadStart: ask.HeadStart,
-		BorrowDays: ask.BorrowDays, Fingerprint: ask.Fingerprint, Portable: ask.Portable,
-		Move: ask.Move, MoveFrom: ask.MoveFrom, MayRevoke: ask.MayRevoke, ForAnyLogin: ask.ForAnyLogin,
-	}
-}
-
 // MaxCostCentre is the length of the longest cost centre, in characters.
 const MaxCostCentre = 64
 
 // CheckCostCentre accepts 1 to MaxCostCentre characters of text on one line.
 func CheckCostCentre(field, text string) error { return signed.CheckText(field, text, MaxCostCentre) }
 
-func checkHandleHash(holder []byte) error {
-	if len(holder) != HandleHashSize {
-		return fmt.Errorf("holder: it has %d bytes instead of %d", len(holder), HandleHashSize)
+// receiveForExplaining is receive at nowMs, for a checkout that carries its own origin. s must be a copy of the state.
+func (s *State) receiveForExplaining(cmd *fsmpb.Checkout, nowMs int64) (*fsmpb.Checkout, error) {
+	s.Now = s.Now.Tick(nowMs, 0)
+	s.Command = &fsmpb.Command{
+		Ip: cmd.GetIp(), Groups: cmd.GetVouchedGroups(), ActorName: cmd.GetSignIn(),
+		Proof: cmd.GetProof(), TrustedKeys: cmd.GetTrustedKeys(),
 	}
-	return nil
+	return s.receive(cmd)
+}
+
+// recordOrigin adds to the outcome the address and groups by which a pool judged a request, for reports to replay.
+func (s *State) recordOrigin(p *pools.Pool, ask *fsmpb.Checkout) {
+	if p == nil || !p.Lookup.NeedsOrigin || s.Recorder.Outcome == nil {
+		return
+	}
+	requester := s.RequesterOf(p, ask)
+	recorded := queue.PublicAsk(ask) // a copy without secrets and without the fields that AddObservedOrigin sets
+	recorded.Ip = ask.Ip
+	for _, name := range p.Lookup.Groups {
+		if requester.InGroup(name) && len(recorded.VouchedGroups) < pools.MaxVouchedGroups {
+			recorded.VouchedGroups = append(recorded.VouchedGroups, name)
+		}
+	}
+	// Without an address or groups, the command's body already says everything.
+	if recorded.Ip != "" || len(recorded.VouchedGroups) > 0 {
+		s.Recorder.Outcome.Ask = recorded
+	}
 }

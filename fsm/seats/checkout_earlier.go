@@ -6,8 +6,8 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/internal/lists"
-	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -20,41 +20,32 @@ func (s *State) answerWithOwnTicket(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Ch
 	if s.Meta.Rules > 0 || !ask.Queue && ask.Project == "" {
 		return false
 	}
-	p, own := s.PoolDefinition(ask.Pool), s.firstTicketFor(ask)
+	p, own := s.PoolDefinition(ask.Pool), s.FirstTicketFor(ask)
 	switch {
 	case own == nil:
 		return false
 	case d.Refusal() == nil && d.joins != nil:
 		s.answerWithLease(o, d, ask)
 		if own.Ask.Project == ask.Project {
-			s.DropTicket(p, own, causeClaimed) // the user now shares the seat that they were waiting for
+			s.DropTicket(p, own, leases.CauseClaimed) // the user now shares the seat that they were waiting for
 		}
-	case ask.Queue && s.ticketAlive(own):
+	case ask.Queue && s.TicketAlive(own):
 		if own.Ask.Client == ask.Client { // the program may have lost its handle, so the ticket takes the new one
 			next := store.Edit(own)
 			next.Ask = store.Clone(own.Ask)
 			next.Ask.Holder = ask.Holder
 			if !own.Offered {
-				next.EndsMs = s.newTicketEndMs(p)
+				next.EndsMs = s.queue().NewTicketEndMs(p)
 			}
 			s.setTicket(p, own, next)
 		}
-		o.Result = s.ticketResult(own)
+		o.Result = s.queue().TicketResult(own)
 	case d.mayWait():
 		s.answerWithTicket(o, d, ask, own)
 	default:
 		return false
 	}
 	return true
-}
-
-func (t *Tables) firstTicketFor(ask *fsmpb.Checkout) *Ticket {
-	p := t.PoolDefinition(ask.Pool)
-	if p == nil {
-		return nil
-	}
-	sameProduct := func(x *Ticket) bool { return x.Ask.Product == ask.Product }
-	return lists.First(lists.Where(t.ticketsOfUser(p, ask.User), sameProduct))
 }
 
 // earlierChoiceRefusal answers as the nodes do that can't choose a pool: they see an invalid name.
@@ -79,9 +70,9 @@ func (t *Tables) withEarlierRelease(charge *fsmpb.Charge, ask *fsmpb.Checkout) *
 }
 
 // replaceAllSessions tries to let a borrow end all sessions of a seat, as before rules.SessionsShareBorrows.
-func (c *Claim) replaceAllSessions(holding *Holding) bool {
+func (c *Claim) replaceAllSessions(holding *leases.Holding) bool {
 	const maxSessions = 64
-	sessions := c.tables.sessionsOf(holding.Key(), maxSessions+1)
+	sessions := c.tables.SessionsOf(holding.Key(), maxSessions+1)
 	if c.Ask.BorrowDays == 0 || len(sessions) > maxSessions || holding.Number > 0 ||
 		slices.ContainsFunc(sessions, c.isForOtherHolder) {
 		return false
@@ -92,7 +83,7 @@ func (c *Claim) replaceAllSessions(holding *Holding) bool {
 
 // tryMoveAtOldCost is tryMoveOccupant before rules.SeatsMoveAsRequests. Only the part of the charge that is on the
 // contracts to leave moves, and each seat costs what it did before.
-func (s *State) tryMoveAtOldCost(p *Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
+func (s *State) tryMoveAtOldCost(p *pools.Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
 	old := occ.held.Charge
 	ask := store.Clone(s.requestOf(occ))
 	ask.ReleasedMs = old.GetReleasedMs()
@@ -123,8 +114,8 @@ func (s *State) tryMoveAtOldCost(p *Pool, occ occupant, mustLeave func(*contract
 }
 
 // wakeAtNextExpire leaves the seats that a renewal has freed to the next Expire, as before rules.QueuesAreServedLast.
-func (s *State) wakeAtNextExpire(p *Pool) {
-	if !s.HasRule(rules.QueuesAreServedLast) && s.queues.Keys.Len() > 0 {
+func (s *State) wakeAtNextExpire(p *pools.Pool) {
+	if !s.HasRule(rules.QueuesAreServedLast) && s.AnyPoolHasQueue() {
 		s.setStockDue(p, s.Now.WallMs)
 	}
 }
@@ -134,50 +125,32 @@ func (s *State) wakeAtNextExpire(p *Pool) {
 //
 // A person can have several holdings, of which only the newest can close. So closeHolding swaps the seats into the
 // newest holding, and ends as many sessions as that has.
-func (s *State) closeHolding(p *Pool, occ occupant, done *fsmpb.Expired) {
+func (s *State) closeHolding(p *pools.Pool, occ occupant, done *fsmpb.Expired) {
 	newest := s.Holding(occ.holding.Key())
 	sessions := s.leasesOf(occ)
 	s.swapSeats(p, occ.holding, newest)
 	kept := uint64(len(sessions)) - newest.Connections
 	for _, l := range sessions[kept:] {
-		s.EndLease(l, CausePoolEnded, ByHolder)
+		s.EndLease(l, leases.CausePoolEnded, leases.ByHolder)
 		done.Leases = append(done.Leases, l.ID)
 	}
 }
 
-// WaitingClient returns the host on which the user already waits for the pool's product, or "" (rule Q5).
-func (t *Tables) WaitingClient(ask *fsmpb.Checkout) string {
-	onAnyHost := &fsmpb.Checkout{Pool: ask.Pool, Product: ask.Product, User: plain.Lower(ask.User)}
-	if ticket := t.firstTicketFor(onAnyHost); t.ticketAlive(ticket) {
-		return ticket.Ask.Client
-	}
-	return ""
-}
-
 // recordedWeight is the weight of a converted project's token. Earlier rules record 1, even if it costs several units.
-func (t *Tables) recordedWeight(token SeatCount) int64 {
+func (t *Tables) recordedWeight(token pools.SeatCount) int64 {
 	if !t.HasRule(rules.ConversionsTellUnits) {
 		return 1
 	}
-	return token.takenDelta().used
+	return token.TakenDelta().Used
 }
 
 // revokeWithBlockNote ends a blocked user's standby lease if earlier rules apply, and reports whether it has.
-func (s *State) revokeWithBlockNote(l *Lease) bool {
+func (s *State) revokeWithBlockNote(l *leases.Lease) bool {
 	if s.HasRule(rules.BlocksHoldAtRenewals) {
 		return false
 	}
-	_, _ = s.Revoke(&fsmpb.Revoke{Lease: l.ID, Reason: blockedNote}) // the lease has just been stored
+	_, _ = s.Revoke(&fsmpb.Revoke{Lease: l.ID, Reason: leases.BlockedNote}) // the lease has just been stored
 	return true
-}
-
-// inferHeardMs is lastHeardMs for a lease from before rules.LeasesKeepTheirOrigin, which has only its end.
-func (t *Tables) inferHeardMs(l *Lease) int64 {
-	seconds := l.TTL
-	if l.Lingering {
-		seconds = t.PoolByID(l.PoolID).Linger
-	}
-	return min(max(t.wallEndMs(l)-int64(seconds)*1000, l.SinceMs), t.Now.WallMs)
 }
 
 // askToExplain is c.Ask. Earlier rules explain an empty pool for a plain request, which other contracts may serve.

@@ -8,6 +8,8 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 )
@@ -16,7 +18,7 @@ import (
 // needs no signed contract.
 func stateWithOneRig(t *testing.T) *State {
 	t.Helper()
-	s := &State{Tables: new(Tables), Current: new(base.Current)}
+	s := NewState(new(Tables), new(base.Current))
 	s.Init(s.Each)
 	s.Meta.Rules = rules.Newest
 	s.Now.WallMs = time.Date(2026, 3, 2, 9, 0, 0, 0, time.UTC).UnixMilli()
@@ -32,7 +34,7 @@ func stateWithOneRig(t *testing.T) *State {
 }
 
 // holderOfUser stands in for the hash of a user's secret handle.
-func holderOfUser(user string) []byte { return bytes.Repeat([]byte(user[:1]), HandleHashSize) }
+func holderOfUser(user string) []byte { return bytes.Repeat([]byte(user[:1]), leases.HandleHashSize) }
 
 // checkOutRig asks for a rig in any pool, and then serves the queues, as package fsm does after each command.
 func checkOutRig(s *State, user string, queue bool) *fsmpb.Outcome {
@@ -99,7 +101,7 @@ func TestLifeOfASeat(t *testing.T) {
 	expectCounts(1, 0, 0)
 
 	// A renewal in the last millisecond moves the end. One at the end comes too late, even before the expiry.
-	const ttlMs = DefaultTTL * 1000
+	const ttlMs = pools.DefaultTTL * 1000
 	renew := &fsmpb.Renew{Lease: second.Id, Holder: bob}
 	s.Now.WallMs += ttlMs - 1
 	if got, want := succeeds(s.Renew(renew)).GetLease().GetEndsMs(), s.Now.WallMs+ttlMs; got != want {
@@ -111,7 +113,7 @@ func TestLifeOfASeat(t *testing.T) {
 	// The expiry frees the seat, which goes to the next ticket.
 	checkOutRig(s, "cem", true)
 	expectCounts(1, 0, 1)
-	due, _ := s.LeaseDue.Keys.Min()
+	due, _ := s.NextEnd()
 	expired := new(fsmpb.Expired)
 	s.ExpireLeaseOrTicket(due, expired)
 	s.ServeQueues()

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"math"
 	"slices"
 	"strings"
 
@@ -12,18 +11,15 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
-)
-
-// Limits for requests that name no pool (rule K8).
-const (
-	MaxChoices = 256       // the number of pools that licet tries
-	MaxOrder   = 1_000_000 // the highest value of a pool's order setting
 )
 
 // checkoutInAnyPool decides a checkout as if it had named the chosen pool, and records that request for reports.
@@ -44,29 +40,29 @@ func (s *State) checkoutInAnyPool(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 		if o.Ask != nil && customer != "" && s.HasRule(rules.CustomersAreApart) {
 			o.Ask.Choice = &fsmpb.Choice{Customer: customer}
 		}
-		s.noteDenial(nil, original, refusal, s.Now.WallMs)
+		s.usage().NoteDenial(nil, original, refusal, s.Now.WallMs)
 		return
 	}
 	s.checkout(o, ask, true)
 	s.recordRequest(ask)
 	if o.Refusal != nil && len(tried) > 1 {
-		addFacts(o.Refusal, "pools", uint64(len(tried)))
+		refusals.AddFacts(o.Refusal, "pools", uint64(len(tried)))
 	}
 	if status := o.GetTicket(); status != nil {
 		ticket, _ := s.TicketTable.Get(status.Ticket.Id)
-		o.Result = s.ticketResult(s.waitInAllPools(ticket, original.Choice))
+		o.Result = s.queue().TicketResult(s.waitInAllPools(ticket, original.Choice))
 	}
 }
 
 // choosePool returns a request with the best pool in place of its choice, and all pools that it tried (rule K8).
-func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Checkout, []*Pool, *fsmpb.Refusal) {
-	pools := s.candidatePools(original.Choice, original)
-	if len(pools) == 0 {
+func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Checkout, []*pools.Pool, *fsmpb.Refusal) {
+	poolList := s.CandidatePools(original.Choice, original)
+	if len(poolList) == 0 {
 		refusal := refusals.New(refusals.NoPool, "product", original.Product)
 		if c := original.Choice; c.Vendor != nil {
-			addFacts(refusal, "vendor", s.VendorName(*c.Vendor))
+			refusals.AddFacts(refusal, "vendor", s.VendorName(*c.Vendor))
 		} else if len(c.VendorKeys) > 0 {
-			addFacts(refusal, "vendor_keys", strings.Join(c.VendorKeys, ", "))
+			refusals.AddFacts(refusal, "vendor_keys", strings.Join(c.VendorKeys, ", "))
 		}
 		return nil, nil, refusal
 	}
@@ -76,11 +72,11 @@ func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Check
 	token := s.TokenWithLimits(actor)
 	var vendors []string   // the vendors of the pools that the person can use
 	var customers []string // the hosted customers to whom the person may belong, even if their license has ended
-	for _, p := range pools {
+	for _, p := range poolList {
 		ask.Pool = p.Name
 		d := s.decideCheckout(Request{Ask: ask, token: token, chosen: true})
 		owner := s.hostedOwner(p)
-		if owner != "" && len(pools) > 1 && d.checkRestriction().GetCode() != string(refusals.UserBarred) {
+		if owner != "" && len(poolList) > 1 && d.checkRestriction().GetCode() != string(refusals.UserBarred) {
 			lists.AddOnce(&customers, owner)
 		}
 		rating := d.rating()
@@ -100,11 +96,11 @@ func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Check
 		return nil, nil, refusals.New(refusals.ProductAmbiguous, "product", ask.Product, "customers", n)
 	}
 	ask.Pool = best.pool.Name
-	return ask, pools, nil
+	return ask, poolList, nil
 }
 
 // hostedOwner returns the hosted customer whose pool licet must not choose in place of another customer's, or "".
-func (t *Tables) hostedOwner(p *Pool) string {
+func (t *Tables) hostedOwner(p *pools.Pool) string {
 	if !t.HostsCustomers() || !t.HasRule(rules.ChoicesStayWithOneCustomer) {
 		return ""
 	}
@@ -160,81 +156,6 @@ func (s *State) ExplainPoolChoice(cmd *fsmpb.Checkout, actor string, nowMs int64
 	return list, nil
 }
 
-func (t *Tables) candidatePools(c *fsmpb.Choice, ask *fsmpb.Checkout) (list []*Pool) {
-	switch {
-	case len(c.Pools) > 0 && !roles.HasWildcard(c.Pools):
-		list = lists.Map(c.Pools, t.PoolDefinition)
-	case c.Customer != "":
-		list = t.CustomerPools(c.Customer)
-	default:
-		list = t.poolsIn(t.byProduct, ask.Product)
-	}
-	unsuitable := func(p *Pool) bool { return p == nil || p.Product(ask.Product) == nil || !t.choiceIncludes(c, p) }
-	list = slices.DeleteFunc(list, unsuitable)
-	if (ask.Proof || len(c.VendorKeys) > 0) && slices.ContainsFunc(list, t.hasBoundContract) {
-		// Only a bound contract can prove that a seat is genuine. The program would reject any other seat, and fail.
-		list = slices.DeleteFunc(list, func(p *Pool) bool { return !t.hasBoundContract(p) })
-	}
-	notMonitored := func(p *Pool) bool { return p.Monitoring == nil }
-	if t.HasRule(rules.ObservationsSayMore) && slices.ContainsFunc(list, notMonitored) {
-		// Starting to monitor a server must not redirect anybody, unless the operator gives its pool an order.
-		list = slices.DeleteFunc(list, func(p *Pool) bool { return p.Monitoring != nil && p.Order == 0 })
-	}
-	slices.SortFunc(list, t.comparePools)
-	return list[:min(len(list), MaxChoices)]
-}
-
-// CandidatePoolNames returns the names of the pools that licet would try for a checkout without a pool.
-func (t *Tables) CandidatePoolNames(ask *fsmpb.Checkout) []string {
-	return namesOfPools(t.candidatePools(ask.Choice, ask))
-}
-
-func (t *Tables) choiceIncludes(c *fsmpb.Choice, p *Pool) bool {
-	vendor := contracts.VendorOf(p.Contract)
-	ofVendor := func(id string) bool {
-		owner, known := t.VendorOfKey(id)
-		return known && owner == vendor
-	}
-	return !p.Deleting &&
-		(len(c.Pools) == 0 || t.coversPool(c.Pools, p.Pool)) &&
-		(c.Site == "" || c.Site == p.Site) &&
-		(c.Customer == "" || c.Customer == t.ContractNamed(p.Contract).Customer()) &&
-		(c.Vendor == nil || *c.Vendor == vendor) &&
-		(len(c.VendorKeys) == 0 || slices.ContainsFunc(c.VendorKeys, ofVendor))
-}
-
-// hasBoundContract reports whether a pool has a contract that is signed for this cluster (rule C6).
-func (t *Tables) hasBoundContract(p *Pool) bool {
-	return slices.ContainsFunc(t.ContractsOfPool(p), func(c *contracts.Contract) bool { return c.Binding != "" })
-}
-
-func (t *Tables) comparePools(a, b *Pool) int {
-	order := func(p *Pool) uint32 { return cmp.Or(p.Order, MaxOrder+1) }
-	purchased := func(c *contracts.Contract) bool { return !t.yieldsToPurchases(c) }
-	isTrial := func(p *Pool) bool { return t.Trials.Len() > 0 && !slices.ContainsFunc(t.ContractsOfPool(p), purchased) }
-	return cmp.Or(
-		cmp.Compare(order(a), order(b)),
-		compareFlags(isTrial(a), isTrial(b)),
-		compareFlags(a.Shared, b.Shared),
-		strings.Compare(a.Name, b.Name))
-}
-
-// compareFlags orders false before true.
-func compareFlags(a, b bool) int {
-	switch {
-	case a == b:
-		return 0
-	case a:
-		return 1
-	}
-	return -1
-}
-
-// yieldsToPurchases reports whether a contract's seats are used only while no purchased seat is free (rule U3).
-func (t *Tables) yieldsToPurchases(c *contracts.Contract) bool {
-	return c.Doc.TrialDays > 0 && t.HasRule(rules.PurchasesTakeOver)
-}
-
 // merit ranks what a pool would answer, from worst to best. licet takes the first pool with the highest merit.
 type merit int
 
@@ -255,7 +176,7 @@ const (
 )
 
 type poolRating struct {
-	pool       *Pool
+	pool       *pools.Pool
 	merit      merit
 	tieBreaker int64 // a granted borrow's end, or the maximum that a denial names
 }
@@ -308,66 +229,12 @@ func (d *Decision) rating() poolRating {
 	return rating
 }
 
-// A ticket whose request named no pool waits in the queue of every pool that could serve it, with the same turn in
-// each, until one of them offers it seats (rule Q7). It is stored once, under its home pool. The other pools count and
-// index it as they do their own tickets.
-
-// ticketChoice says where else a ticket waits. It is immutable.
-type ticketChoice struct {
-	scope               *fsmpb.Choice // the pools that the caller may use, of one vendor
-	otherPoolIDs        []uint64      // ascending, without its home pool; empty once the ticket has an offer
-	nextContractStartMs int64         // when the start of a contract lets one more pool serve the ticket, or 0
-}
-
-// PoolIDs returns the ids of the pools in which a ticket waits, its home pool first.
-func (t *Ticket) PoolIDs() []uint64 {
-	if t.choice == nil {
-		return []uint64{t.PoolID}
-	}
-	return append([]uint64{t.PoolID}, t.choice.otherPoolIDs...)
-}
-
-// isQueuedIn reports whether a pool is among a ticket's PoolIDs. The ticket must have a choice.
-func (t *Ticket) isQueuedIn(pool uint64) bool {
-	_, found := slices.BinarySearch(t.choice.otherPoolIDs, pool)
-	return found || t.PoolID == pool
-}
-
-// AskIn returns a ticket's request as it would be in one of its pools.
-func (t *Ticket) AskIn(p *Pool) *fsmpb.Checkout {
-	if t.PoolID == p.ID {
-		return t.Ask
-	}
-	ask := store.Clone(t.Ask)
-	ask.Pool = p.Name
-	return ask
-}
-
-func (t *Tables) indexChoice(d store.Direction, ticket *Ticket) {
-	c := ticket.choice
-	if c == nil {
-		return
-	}
-	owner := store.NameKey(c.scope.GetVendor(), ticket.Ask.Product)
-	store.UpdateIndex(&t.choosers, d, store.OwnedID{Owner: owner, ID: ticket.ID})
-	if ms := c.nextContractStartMs; ms != 0 {
-		store.UpdateIndex(&t.Deadlines, d, base.Deadline{Ms: ms, Kind: base.TicketWakes, ID: ticket.ID})
-	}
-	t.ExtraQueueEntries += int(d) * len(c.otherPoolIDs)
-	for _, id := range c.otherPoolIDs {
-		p := t.PoolByID(id)
-		t.indexTicketInPool(d, id, ticket)
-		t.indexWaiting(d, p, ticket)
-		t.addUse(p, ticket.Ask.Product, useDelta{waiting: int64(d)})
-	}
-}
-
 // inviteArrivedTickets invites each ticket that has just entered the queue of its holding's pool (rule H3).
 func (s *State) inviteArrivedTickets() {
 	for len(s.arrivedTickets) > 0 {
 		k := s.arrivedTickets[0]
 		s.arrivedTickets = s.arrivedTickets[1:]
-		if ticket, _ := s.TicketTable.Get(k.ID); ticket.IsWaiting() && ticket.isQueuedIn(k.Pool) {
+		if ticket, _ := s.TicketTable.Get(k.ID); ticket.IsWaiting() && ticket.IsQueuedIn(k.Pool) {
 			p := s.PoolByID(k.Pool)
 			s.updateInvitations(p, holdingMark{ask: ticket.AskIn(p)})
 		}
@@ -376,25 +243,25 @@ func (s *State) inviteArrivedTickets() {
 
 // switchToOpenHolding turns an offer into an invitation if its holding has opened in another pool
 // meanwhile, so that a project or person doesn't take a second seat. It returns the ticket and its current pool.
-func (s *State) switchToOpenHolding(ticket *Ticket, from *Pool) (*Ticket, *Pool) {
-	joinsHolding := func(p *Pool) bool {
+func (s *State) switchToOpenHolding(ticket *queue.Ticket, from *pools.Pool) (*queue.Ticket, *pools.Pool) {
+	joinsHolding := func(p *pools.Pool) bool {
 		d := s.decideOffer(p, ticket)
 		return d.Refusal() == nil && d.joins != nil
 	}
 	if s.HoldingTable.Len() == 0 || joinsHolding(from) {
 		return ticket, from
 	}
-	pools := s.candidatePools(ticket.choice.scope, ticket.Ask)
-	i := slices.IndexFunc(pools, joinsHolding)
+	list := s.CandidatePools(ticket.Choice.Scope, ticket.Ask)
+	i := slices.IndexFunc(list, joinsHolding)
 	if i < 0 {
 		return ticket, from
 	}
-	return s.makeOffer(pools[i], s.withdrawOffer(from, ticket), placement{}), pools[i]
+	return s.makeOffer(list[i], s.withdrawOffer(from, ticket), placement{}), list[i]
 }
 
 // waitInAllPools lets a new ticket wait in all pools of a choice. The ticket keeps to the vendor and any hosted
 // customer of its first pool, even if another later has a product of the same name.
-func (s *State) waitInAllPools(ticket *Ticket, c *fsmpb.Choice) *Ticket {
+func (s *State) waitInAllPools(ticket *queue.Ticket, c *fsmpb.Choice) *queue.Ticket {
 	first := s.PoolByID(ticket.PoolID)
 	vendor := contracts.VendorOf(first.Contract)
 	scope := &fsmpb.Choice{
@@ -412,16 +279,16 @@ func (s *State) waitInAllPools(ticket *Ticket, c *fsmpb.Choice) *Ticket {
 
 // queuesFor returns the pools that could serve a ticket, active or not, in the order in which a checkout tries them. It
 // leaves out pools whose contract has not started. nextStartMs is the earliest of those starts, or 0 if there is none.
-func (t *Tables) queuesFor(ticket *Ticket, scope *fsmpb.Choice) (pools []uint64, nextStartMs int64) {
+func (t *Tables) queuesFor(ticket *queue.Ticket, scope *fsmpb.Choice) (pools []uint64, nextStartMs int64) {
 	// Check a copy without an offer, because ticketRefusal doesn't check the number of seats for an offer.
 	ticket = store.Edit(ticket)
 	ticket.Offered = false
-	for _, p := range t.candidatePools(scope, ticket.Ask) {
+	for _, p := range t.CandidatePools(scope, ticket.Ask) {
 		switch refusal := t.ticketRefusal(p, ticket); {
 		case refusal == nil:
 			pools = append(pools, p.ID)
 		case refusal.Code == string(refusals.ContractPending):
-			startMs := t.leadContract(p, ticket.Ask).StartMs()
+			startMs := t.LeadContract(p, ticket.Ask).StartMs()
 			nextStartMs = min(cmp.Or(nextStartMs, startMs), startMs)
 		}
 	}
@@ -429,14 +296,14 @@ func (t *Tables) queuesFor(ticket *Ticket, scope *fsmpb.Choice) (pools []uint64,
 }
 
 // UpdateTicketQueues puts a waiting ticket that named no pool into the queues that could serve it now.
-func (s *State) UpdateTicketQueues(t *Ticket) {
-	pools, nextStartMs := s.queuesFor(t, t.choice.scope)
-	s.requeue(t, t.choice.scope, pools, nextStartMs)
+func (s *State) UpdateTicketQueues(t *queue.Ticket) {
+	pools, nextStartMs := s.queuesFor(t, t.Choice.Scope)
+	s.requeue(t, t.Choice.Scope, pools, nextStartMs)
 }
 
 // requeue makes a ticket wait in exactly the given pools. It keeps its home pool if that is among them, and moves
 // to the first one otherwise. If pools is empty, the ticket stays where it is until its pools reject it.
-func (s *State) requeue(old *Ticket, scope *fsmpb.Choice, pools []uint64, nextStartMs int64) *Ticket {
+func (s *State) requeue(old *queue.Ticket, scope *fsmpb.Choice, pools []uint64, nextStartMs int64) *queue.Ticket {
 	if len(pools) == 0 {
 		pools = old.PoolIDs()
 	}
@@ -450,43 +317,37 @@ func (s *State) requeue(old *Ticket, scope *fsmpb.Choice, pools []uint64, nextSt
 		next.Ask = old.AskIn(newHome)
 	}
 	others := slices.DeleteFunc(slices.Sorted(slices.Values(pools)), func(id uint64) bool { return id == newHome.ID })
-	next.choice = &ticketChoice{scope: scope, otherPoolIDs: others, nextContractStartMs: nextStartMs}
+	next.Choice = &queue.Choice{Scope: scope, OtherPoolIDs: others, NextContractStartMs: nextStartMs}
 	for _, id := range pools {
 		if !slices.Contains(oldQueues, id) {
-			s.arrivedTickets = append(s.arrivedTickets, PoolKey{Pool: id, ID: old.ID})
+			s.arrivedTickets = append(s.arrivedTickets, leases.PoolKey{Pool: id, ID: old.ID})
 			p := s.PoolByID(id)
 			s.markQueue(p, old.Ask.Product)
 			if s.UseOf(p).Waiting == 0 {
-				s.startTimingQueue(p)
+				s.queue().StartTimingQueue(p)
 			}
 		}
 	}
 	if slices.Equal(oldQueues, next.PoolIDs()) {
-		s.indexChoice(store.Remove, old)
-		s.TicketTable.Set(&s.Checksum, next.ID, next)
-		s.indexChoice(store.Add, next)
+		s.queue().MoveTicket(old, next)
 		return next
 	}
 
 	s.markTicket(old)
 	s.markTicket(next)
-	s.reindexTicket(oldHome, old, nil)
-	s.addUse(oldHome, old.Ask.Product, useDelta{waiting: -1})
-	s.TicketTable.Set(&s.Checksum, next.ID, next)
-	s.reindexTicket(newHome, nil, next)
-	s.addUse(newHome, next.Ask.Product, useDelta{waiting: 1})
-	s.markLeftQueues(old, slices.DeleteFunc(oldQueues, next.isQueuedIn))
+	s.queue().MoveTicket(old, next)
+	s.markLeftQueues(old, slices.DeleteFunc(oldQueues, next.IsQueuedIn))
 	if newHome != oldHome {
 		if o := s.Recorder.Outcome; o.GetTicket() != nil && s.HasRule(rules.QueuesAreServedLast) {
 			// If the ticket began in this command, its abbreviated change must still name the old pool.
 			o.SeatChanges = SeatChanges(o)
 		}
-		s.recordTicket(TicketMoved, NoCause, next, 0)
+		s.recordTicket(leases.TicketMoved, leases.NoCause, next, 0)
 	}
 	return next
 }
 
-func (s *State) markLeftQueues(ticket *Ticket, pools []uint64) {
+func (s *State) markLeftQueues(ticket *queue.Ticket, pools []uint64) {
 	for _, id := range pools {
 		s.markQueue(s.PoolByID(id), ticket.Ask.Product) // the ticket may have held others back there
 		s.recheckEndingPool(s.PoolByID(id))
@@ -495,16 +356,16 @@ func (s *State) markLeftQueues(ticket *Ticket, pools []uint64) {
 
 // rejectTicket takes a ticket out of a pool that can't serve it, and reports whether that ended it. A
 // ticket whose request named no pool keeps its place in the others, unless it has let an offer expire.
-func (s *State) rejectTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) (ended bool) {
-	missedOffer := ticket.Offered && s.ticketExpired(ticket)
-	if ticket.choice != nil && !missedOffer {
-		pools, nextStartMs := s.queuesFor(ticket, ticket.choice.scope)
-		pools = slices.DeleteFunc(pools, func(id uint64) bool { return id == p.ID })
-		if len(pools) > 0 {
+func (s *State) rejectTicket(p *pools.Pool, ticket *queue.Ticket, cause fsmpb.SeatCause) (ended bool) {
+	missedOffer := ticket.Offered && s.TicketExpired(ticket)
+	if ticket.Choice != nil && !missedOffer {
+		list, nextStartMs := s.queuesFor(ticket, ticket.Choice.Scope)
+		list = slices.DeleteFunc(list, func(id uint64) bool { return id == p.ID })
+		if len(list) > 0 {
 			if ticket.Offered {
 				ticket = s.withdrawOffer(p, ticket)
 			}
-			s.requeue(ticket, ticket.choice.scope, pools, nextStartMs)
+			s.requeue(ticket, ticket.Choice.Scope, list, nextStartMs)
 			return false
 		}
 	}
@@ -515,7 +376,7 @@ func (s *State) rejectTicket(p *Pool, ticket *Ticket, cause fsmpb.SeatCause) (en
 // WidenQueues adds the tickets that named no pool to each pool of a contract that can now serve them, without offers.
 // It skips the pools whose ids are in done, and adds the others.
 func (s *State) WidenQueues(contract string, done map[uint64]bool) {
-	if s.choosers.Keys.Len() == 0 {
+	if !s.AnyTicketHasChoice() {
 		return
 	}
 	for _, p := range s.ContractPools(contract) {
@@ -526,11 +387,10 @@ func (s *State) WidenQueues(contract string, done map[uint64]bool) {
 	}
 }
 
-func (s *State) widenQueue(p *Pool) {
+func (s *State) widenQueue(p *pools.Pool) {
 	for _, product := range p.Products {
-		owner := store.NameKey(contracts.VendorOf(p.Contract), product.Name)
-		for _, ticket := range store.RowsOwned(s.TicketTable, s.choosers, []string{owner}, 0, math.MaxInt) {
-			if ticket.Offered || ticket.isQueuedIn(p.ID) || !s.choiceIncludes(ticket.choice.scope, p) {
+		for _, ticket := range s.TicketsWithChoice(contracts.VendorOf(p.Contract), product.Name) {
+			if ticket.Offered || ticket.IsQueuedIn(p.ID) || !s.ChoiceIncludes(ticket.Choice.Scope, p) {
 				continue
 			}
 			code := refusals.Code(s.ticketRefusal(p, ticket).GetCode())

@@ -10,6 +10,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -21,16 +23,16 @@ import (
 // K8: the pool after the last that licet tries serves only those who name it.
 func TestMaxChoices(t *testing.T) {
 	r := ChoiceReplica(t)
-	for i := range seats.MaxChoices + 1 {
+	for i := range pools.MaxChoices + 1 {
 		r.OpenPool(&fsmpb.Pool{Name: fmt.Sprintf("p%03d", i), Size: 1}, "a")
-		if i < seats.MaxChoices-1 {
+		if i < pools.MaxChoices-1 {
 			r.Must(ChoiceCheckout(fmt.Sprintf("p%03d", i), 1))
 		}
 	}
 	Equal(t, "pool", r.Must(ChoiceCheckout("", 1)).GetLease().GetLease().GetPool(),
-		fmt.Sprintf("p%03d", seats.MaxChoices-1))
+		fmt.Sprintf("p%03d", pools.MaxChoices-1))
 	x, _ := r.State.TicketTable.Get(r.Must(ChoiceCheckout("", 1)).GetTicket().GetTicket().GetId())
-	Equal(t, "queues", len(x.PoolIDs()), seats.MaxChoices)
+	Equal(t, "queues", len(x.PoolIDs()), pools.MaxChoices)
 }
 
 // K8: a request that names no pool gets no hosted customer's seat in place of another's.
@@ -72,7 +74,7 @@ func TestPassingBeyondItsBound(t *testing.T) {
 	r.Must(ChoiceCheckout("farm", 1))
 	most := r.Must(ChoiceCheckout("farm", 199)).GetLease().GetLease().GetId()
 	r.Must(ChoiceCheckout("farm", 200))
-	for count := uint64(seats.MaxPassing + 5); count > 0; count-- {
+	for count := uint64(queue.MaxPassing + 5); count > 0; count-- {
 		r.Must(ChoiceCheckout("farm", count))
 	}
 	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: most}}})
@@ -149,7 +151,7 @@ func TestTicketThatOnlyAnOpenSeatCanServe(t *testing.T) {
 	elsewhere.GetCheckout().Client = "laptop"
 	m.Must(elsewhere)
 	m.Must(m.Redefine(func(p *fsmpb.Pool) {
-		p.Size, p.Limits = 1, []*fsmpb.Limit{{Name: "each", Seats: 2, Each: seats.EachPerson}}
+		p.Size, p.Limits = 1, []*fsmpb.Limit{{Name: "each", Seats: 2, Each: pools.EachPerson}}
 	}))
 	anywhere := BriefCheckout("ann", 2)
 	ask := anywhere.GetCheckout()

@@ -2,11 +2,13 @@ package seats
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
@@ -16,16 +18,16 @@ import (
 // Request is a question to Decide. With only Ask, it is an ordinary checkout in a named pool.
 type Request struct {
 	Ask                *fsmpb.Checkout
-	Ticket             *Ticket // set if the request is already in the queue
+	Ticket             *queue.Ticket // set if the request is already in the queue
 	purpose            purpose
 	token              *tokens.Token // the caller's API token, or nil if that has no limits
 	explains           bool          // asks for all obstacles instead of the first
 	chosen             bool          // licet has chosen the pool, because the request named none
 	wantsFurtherBorrow bool          // leaves the borrow alone that the machine already has
-	mustMove           *Lease        // the borrow to move, in place of the one that Ask implies
+	mustMove           *leases.Lease // the borrow to move, in place of the one that Ask implies
 	lostBorrow         *lostBorrow   // for forLostBorrow
 	sharedScan         *queueScan    // has the tickets that could hold the request back, or is nil
-	converts           *Lease        // the project's connection, for forConversion
+	converts           *leases.Lease // the project's connection, for forConversion
 }
 
 // purpose says why a request is decided. The table conditions says what each purpose waives.
@@ -57,18 +59,18 @@ type Claim struct {
 	tables *Tables
 	// pool is nil if there is no such pool, and model is empty if the pool or its contract lacks the product. The
 	// other fields are then empty too.
-	pool        *Pool
+	pool        *pools.Pool
 	product     *fsmpb.PoolProduct
 	model       signed.Model
 	contract    *contracts.Contract // the pool's lead contract for the request
 	reservation string              // the set of those that the request may use
 	weight      uint64              // the least that the request would take of the pool
 	// holdingRef names the request's holding, if it shares seats. joins is that holding if it is open and has room.
-	holdingRef holdingRef
-	joins      *Holding
-	givesBack  *Lease // the lingering or replaced lease whose seats the request takes over, or nil
+	holdingRef leases.HoldingRef
+	joins      *leases.Holding
+	givesBack  *leases.Lease // the lingering or replaced lease whose seats the request takes over, or nil
 	// moreLingering has further lingering leases that the request takes over, because givesBack has too few seats.
-	moreLingering []*Lease
+	moreLingering []*leases.Lease
 	replacement
 	projectRefusal *fsmpb.Refusal // why the request can't join its open project
 	// knownSources has the claim's first sources once they were needed, and all of them if knowsAllSources is set.
@@ -129,16 +131,16 @@ func (t *Tables) resolvePool(r Request) *Claim {
 	c := &Claim{Request: r, tables: t}
 	c.pool, _ = t.FindPool(r.Ask.Pool)
 	if c.pool != nil {
-		c.contract = t.leadContract(c.pool, r.Ask)
+		c.contract = t.LeadContract(c.pool, r.Ask)
 	}
 	return c
 }
 
 // claimInQueue is resolve for a waiting ticket, whose conditions were checked at its start and at each pool change.
-func (t *Tables) claimInQueue(p *Pool, ask *fsmpb.Checkout, reservation string) *Claim {
+func (t *Tables) claimInQueue(p *pools.Pool, ask *fsmpb.Checkout, reservation string) *Claim {
 	c := &Claim{
 		Request: Request{Ask: ask, purpose: forWaiting}, tables: t, pool: p, product: p.Product(ask.Product),
-		contract: t.leadContract(p, ask), reservation: reservation,
+		contract: t.LeadContract(p, ask), reservation: reservation,
 	}
 	c.weigh()
 	return c
@@ -148,7 +150,7 @@ func (t *Tables) claimInQueue(p *Pool, ask *fsmpb.Checkout, reservation string) 
 // weight is 16.
 func (c *Claim) weigh() {
 	cost := uint64(0)
-	if c.tables.costsMayDiffer(c.pool) && len(c.sources()) > 0 {
+	if c.tables.CostsMayDiffer(c.pool) && len(c.sources()) > 0 {
 		cost = slices.MinFunc(c.sources(), func(a, b source) int { return cmp.Compare(a.cost, b.cost) }).cost
 	} else if c.pool.Stock != nil {
 		cost = c.contract.Doc.Terms[c.Ask.Product].Cost
@@ -170,12 +172,12 @@ func (c *Claim) firstSources() sources {
 	if c.knownSources != nil {
 		return c.knownSources
 	}
-	if len(c.pool.MoreContracts) == 0 || c.Ask.BorrowDays > 0 || !t.countsSeats(c.pool) {
+	if len(c.pool.MoreContracts) == 0 || c.Ask.BorrowDays > 0 || !t.CountsSeats(c.pool) {
 		return c.sources()
 	}
 
 	_, noRoomInPool := t.fitPool(c, c.weight)
-	needed, bestTier := c.weight+t.amountAboutToMove(c.pool, c.Ask.Product), promisedTier
+	needed, bestTier := c.weight+t.AmountAboutToMove(c.pool, c.Ask.Product), promisedTier
 	if c.pool.Shared {
 		bestTier = boughtTier
 	}
@@ -195,7 +197,7 @@ func (c *Claim) leaseEndMs() int64 {
 	return c.tables.Now.WallMs + int64(cmp.Or(c.Ask.Ttl, c.pool.TtlDefault))*1000
 }
 
-func (c *Claim) reusedLease() *Lease {
+func (c *Claim) reusedLease() *leases.Lease {
 	if c.givesBack == nil || c.givesBack.PoolID != c.pool.ID {
 		return nil
 	}
@@ -203,18 +205,18 @@ func (c *Claim) reusedLease() *Lease {
 }
 
 // reusedLeases returns all leases of the claim's pool whose seats it takes over.
-func (c *Claim) reusedLeases() []*Lease {
+func (c *Claim) reusedLeases() []*leases.Lease {
 	if c.reusedLease() == nil {
 		return nil
 	}
-	return append([]*Lease{c.givesBack}, c.moreLingering...)
+	return append([]*leases.Lease{c.givesBack}, c.moreLingering...)
 }
 
-func (c *Claim) turn() turn {
+func (c *Claim) turn() queue.Turn {
 	if c.Ticket != nil {
-		return c.Ticket.turn()
+		return c.Ticket.Turn()
 	}
-	return turn{ms: arrivalsFromMs + c.tables.turnMsOf(c.Ask), id: math.MaxUint64}
+	return c.tables.TurnOfNew(c.Ask)
 }
 
 func (c *Claim) ticketID() uint64 {
@@ -234,12 +236,12 @@ func (c *Claim) withoutOwnSeats() *Tables {
 	}
 	t := c.tables.withScratchCounts()
 	if hasOffer {
-		t.tallyOffer(store.Remove, c.Ticket)
+		t.TallyOffer(store.Remove, c.Ticket)
 		return t
 	}
 	if borrowStaysInUse {
 		// The sessions that share the borrow keep its seats, which are then no longer borrowed (rule H4).
-		t.addUse(c.pool, old.Product, useDelta{borrowed: old.useDelta().borrowed}.negative())
+		t.AddUse(c.pool, old.Product, pools.UseDelta{Borrowed: old.UseDelta().Borrowed}.Negative())
 		return t
 	}
 	c.freeGivenBack(t)
@@ -248,10 +250,10 @@ func (c *Claim) withoutOwnSeats() *Tables {
 
 // freeGivenBack subtracts the leases that the claim gives back from the scratch counts in t.
 func (c *Claim) freeGivenBack(t *Tables) {
-	free := func(l *Lease) {
-		t.addUse(t.PoolByID(l.PoolID), l.Product, t.occupantOf(l).useDelta().negative())
+	free := func(l *leases.Lease) {
+		t.AddUse(t.PoolByID(l.PoolID), l.Product, t.occupantOf(l).useDelta().Negative())
 		if l.Borrow {
-			t.borrows = store.Without(t.borrows, borrowKey(l.PoolID, l.EndsMs, l.ID))
+			t.HideBorrow(l)
 		}
 	}
 	l := c.givesBack
@@ -263,25 +265,23 @@ func (c *Claim) freeGivenBack(t *Tables) {
 	if c.sharers != nil && len(c.pool.Limits) > 0 {
 		sessions = t.leasesOf(holdingOccupant(c.sharers))
 	}
-	t.tallyLease(store.Remove, l)
+	t.TallyLease(store.Remove, l)
 	for _, other := range sessions {
 		if other != l {
-			t.tallyLease(store.Remove, other)
+			t.TallyLease(store.Remove, other)
 		}
 	}
 	for _, other := range c.moreLingering {
 		free(other)
-		t.tallyLease(store.Remove, other)
+		t.TallyLease(store.Remove, other)
 	}
 }
 
-// withScratchCounts returns a copy of the tables in which addUse and the tallies can be changed for the length of a
+// withScratchCounts returns a copy of the tables in which AddUse and the tallies can be changed for the length of a
 // decision. Unlike a fork, it is cheap and doesn't write to t, which may belong to a view.
 func (t *Tables) withScratchCounts() *Tables {
 	scratch := *t
-	scratch.PoolUses = store.Overlay(t.PoolUses)
-	scratch.Draws = store.Overlay(t.Draws)
-	scratch.Tallies = store.Overlay(t.Tallies)
-	scratch.limitLists.Keys = nil // they must not follow these tallies
+	scratch.DetachCounts()
+	scratch.DetachTallies()
 	return &scratch
 }

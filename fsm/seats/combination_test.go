@@ -8,10 +8,11 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -59,14 +60,14 @@ func TestTogetherMovedSeatsTakeTheNewCost(t *testing.T) {
 	told := m.Must(keepOnlyContract(m, "b", 110)).SeatChanges
 	m.WantUse("units", 0, 84)
 	Equal(t, "what the outcome tells", []any{len(told), told[0].Event, told[0].Seats},
-		[]any{1, seats.CostChanged, int64(82)})
+		[]any{1, leases.CostChanged, int64(82)})
 }
 
 // U1, W3, R2: a renewal moves seats to a dearer contract only within the limits, and tells of it.
 func TestTogetherRenewalMovesWithinLimits(t *testing.T) {
 	m := NewPurchases(t, Sale{Quantity: 10, Cost: 1, EndsSoon: true}, Sale{Quantity: 100, Cost: 3})
 	m.Open(&fsmpb.Pool{
-		Size: 110, Shared: true, Limits: []*fsmpb.Limit{{Name: "each", Each: seats.EachPerson, Seats: 4}},
+		Size: 110, Shared: true, Limits: []*fsmpb.Limit{{Name: "each", Each: pools.EachPerson, Seats: 4}},
 	}, "a", "b")
 	m.WantLease("ann", nil)
 	m.WantLease("bob", &fsmpb.Checkout{Count: 2})

@@ -8,9 +8,9 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -68,7 +68,7 @@ func TestConfigureLeavesUnchangedPoolsAlone(t *testing.T) {
 		}
 		return p
 	}
-	sizes := func() []uint64 { return Pluck(r.State.PoolDefinitions(), (*seats.Pool).GetSize) }
+	sizes := func() []uint64 { return Pluck(r.State.PoolDefinitions(), (*pools.Pool).GetSize) }
 	fixed, other, rest := define("fixed", "a", 2), define("other", "b", 1), define("rest", "a", 0)
 
 	Expect(t, "created", configurePools(r, fixed, other, rest), []string{"fixed", "other", "rest"})

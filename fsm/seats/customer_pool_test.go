@@ -7,10 +7,11 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -306,10 +307,11 @@ func TestTokensOfAForeignBackupHoldNothing(t *testing.T) {
 		}
 	}
 	r.Take("p", 1, 1)
-	Expect(t, "held", fmt.Sprint(r.State.HeldByToken(1)), "2 1")
+	Expect(t, "held", fmt.Sprint(r.State.LeasesOfToken(1), r.State.TicketsOfToken(1)), "2 1")
 
-	r.Seats().ClearAPITokens()
-	Expect(t, "held afterwards", fmt.Sprint(r.State.HeldByToken(1)), "0 0")
+	r.Leases().ClearLeaseTokens()
+	r.Queue().ClearTicketTokens()
+	Expect(t, "held afterwards", fmt.Sprint(r.State.LeasesOfToken(1), r.State.TicketsOfToken(1)), "0 0")
 	CheckRestored(t, r.State)
 }
 
@@ -325,7 +327,7 @@ func TestFullestPoolAndGroup(t *testing.T) {
 	m.State.EachLimitUse(func(what, fullest string, used, limit int, _ string) {
 		uses = append(uses, fmt.Sprint(what, ": ", fullest, " ", used))
 		if what == "contracts in a pool" {
-			Expect(t, "the limit of contracts", limit, seats.MaxMoreContracts+1)
+			Expect(t, "the limit of contracts", limit, pools.MaxMoreContracts+1)
 		}
 	})
 	Expect(t, "the uses", uses, []string{
@@ -347,14 +349,14 @@ func TestGroupsFollowAContractsCustomer(t *testing.T) {
 	})
 	r.Must(askFor("plain", "ann"))
 	p := r.State.PoolDefinition("plain")
-	Equal(t, "the limit's use", r.State.UseOfLimit(p, p.Limits[0]), seats.LimitUse{Used: 1, Full: 1})
+	Equal(t, "the limit's use", r.State.UseOfLimit(p, p.Limits[0]), queue.LimitUse{Used: 1, Full: 1})
 
 	r.SetRules(rules.Revision4) // later rules refuse such a revision
 	moved := *r.State.ContractNamed("plain").Doc
 	moved.Revision, moved.Customer = 2, "b"
 	r.Must(ContractBody(MustSign(t, &moved, VendorKey)))
 	CheckDerived(t, r.State)
-	Equal(t, "its use at the other customer", r.State.UseOfLimit(p, p.Limits[0]), seats.LimitUse{})
+	Equal(t, "its use at the other customer", r.State.UseOfLimit(p, p.Limits[0]), queue.LimitUse{})
 }
 
 // M2: a pool with a former pool's name starts without that one's statistics, unless it has the same owner and site.

@@ -9,8 +9,9 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/usage"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -54,13 +55,13 @@ func TestShareOfUsage(t *testing.T) {
 	r.OpenPoolOfOne("a", "a")
 	r.Must(SeatOrTicket("a", "ann"))
 	r.Must(SeatOrTicket("b", "ann"))
-	for n := range seats.MaxFormerPools + 5 {
+	for n := range pools.MaxFormerPools + 5 {
 		name := fmt.Sprint("a", n)
 		r.OpenPoolOfOne("a", name)
 		r.Must(SeatOrTicket(name, "ann"))
 		remove(name)
 	}
-	Equal(t, "rows", r.State.UsageTable.Len(), seats.MaxFormerPools+2)
+	Equal(t, "rows", r.State.UsageTable.Len(), pools.MaxFormerPools+2)
 	Equal(t, "first whole hour", r.State.View().UsageFrom("a"), 0)
 	CheckState(t, r.State)
 }
@@ -82,7 +83,7 @@ func TestShareOfUsageHours(t *testing.T) {
 		r.Revoke(r.Must(SeatOrTicket("a", "ann")).GetLease().GetLease().GetId(), "")
 	}
 	v := r.State.View()
-	rows := func(pool string) []*seats.Usage { return v.Usage(pool, "f", 0, math.MaxInt64, math.MaxInt) }
+	rows := func(pool string) []*usage.Usage { return v.Usage(pool, "f", 0, math.MaxInt64, math.MaxInt) }
 	Equal(t, "her rows", len(rows("a"))+len(rows("a2")), share)
 	Equal(t, "first whole hours", []int64{
 		v.UsageFrom("a"), v.UsageFrom("a2"), v.UsageFrom("b"),

@@ -17,6 +17,7 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -88,7 +89,7 @@ func TestSameAsLatestReleaseInLongQueues(t *testing.T) {
 }
 
 func allocateAlike(a, b *fsm.State) bool {
-	sameStock := func(x, y *seats.Pool) bool { return proto.Equal(x.Stock, y.Stock) }
+	sameStock := func(x, y *pools.Pool) bool { return proto.Equal(x.Stock, y.Stock) }
 	return slices.EqualFunc(a.PoolTable.Rows.Values(), b.PoolTable.Rows.Values(), sameStock)
 }
 

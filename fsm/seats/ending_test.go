@@ -6,8 +6,9 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -19,15 +20,15 @@ func TestEndingsAreBounded(t *testing.T) {
 	r.Revoke(2, "first")
 	r.Now = r.Now.Add(time.Second)
 	r.Revoke(1, "second")
-	for i := range uint64(seats.MaxEndings - 2) {
-		r.Seats().SetEnding(&fsmpb.EndingRecord{Lease: 100 + i, EndedMs: r.State.Now.LeaseMs()})
+	for i := range uint64(leases.MaxEndings - 2) {
+		r.Leases().SetEnding(&fsmpb.EndingRecord{Lease: 100 + i, EndedMs: r.State.Now.LeaseMs()})
 	}
 	Equal(t, "at the limit", r.WhyEnded(2, 2), "Lease 2 was revoked: first.")
 	r.Take("p0", 3, 1)
 	r.Revoke(3, "")
 	Equal(t, "beyond it", []string{r.WhyEnded(1, 1), r.WhyEnded(2, 2), r.WhyEnded(3, 3)},
 		[]string{"Lease 1 was revoked: second.", "Lease 2 has ended.", "Lease 3 was revoked."})
-	Equal(t, "endings", r.State.EndingTable.Len(), seats.MaxEndings)
+	Equal(t, "endings", r.State.EndingTable.Len(), leases.MaxEndings)
 }
 
 // R4: a reason can name a person.
@@ -69,11 +70,11 @@ func TestCancellationsAreBounded(t *testing.T) {
 	leave(2)
 	leave(1)
 	r.RestoreBackup(backup)
-	for i := range uint64(seats.MaxCancellations - 2) {
-		r.Seats().SetCancellation(&fsmpb.CancellationRecord{Ticket: 100 + i, Sequence: 2 + i})
+	for i := range uint64(queue.MaxCancellations - 2) {
+		r.Queue().SetCancellation(&fsmpb.CancellationRecord{Ticket: 100 + i, Sequence: 2 + i})
 	}
 	Equal(t, "at the limit", causes(), []string{"cancelled", "cancelled", ""})
 	leave(3)
 	Equal(t, "beyond it", causes(), []string{"cancelled", "", "cancelled"})
-	Equal(t, "cancellations", r.State.CancellationTable.Len(), seats.MaxCancellations)
+	Equal(t, "cancellations", r.State.CancellationTable.Len(), queue.MaxCancellations)
 }

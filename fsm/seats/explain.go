@@ -6,6 +6,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 )
 
@@ -39,38 +40,13 @@ func (t *Tables) explain(ask *fsmpb.Checkout, actor string, chosen bool) (list [
 	return list
 }
 
-// OwnTicket returns the first waiting ticket that a request's user has in a pool, for the same product and host. It
-// returns nil if there is none. The request's names must be normalised.
-func (t *Tables) OwnTicket(pool string, ask *fsmpb.Checkout) *Ticket {
-	p := t.PoolDefinition(pool)
-	if p == nil {
-		return nil
-	}
-
-	isOwn := func(x *Ticket) bool {
-		return t.ticketAlive(x) && x.Ask.Product == ask.Product && x.Ask.Project == ask.Project &&
-			machineOf(x.Ask) == machineOf(ask) && t.personIn(p, x.Ask.User) == t.personIn(p, ask.User)
-	}
-	// The index has the number of seats in its key. Without a match, also try the user's first tickets for any number.
-	places := placesOf(&fsmpb.Checkout{
-		Product: ask.Product, User: ask.User, Machine: machineOf(ask), Count: max(ask.Count, 1), Project: ask.Project,
-	})
-	for _, place := range []uint64{places[len(places)-1], lingerPlace(ask.Product, ask.User)} {
-		tickets := lists.UpTo(MaxPassing, t.ticketsUnder(t.ticketPlaces, p, place))
-		if i := slices.IndexFunc(tickets, isOwn); i >= 0 {
-			return tickets[i]
-		}
-	}
-	return nil
-}
-
 // ExplainTicket returns the conditions that keep a ticket waiting in one of its pools.
-func (t *Tables) ExplainTicket(pool string, ticket *Ticket) []Condition {
+func (t *Tables) ExplainTicket(pool string, ticket *queue.Ticket) []Condition {
 	p := t.PoolDefinition(pool)
 	d := t.Decide(Request{Ask: ticket.AskIn(p), Ticket: ticket, explains: true})
 
 	// A denial counts the whole queue as ahead, because it is meant for a new request.
-	notAhead := t.UseOf(p).Waiting - t.aheadIn(p, ticket)
+	notAhead := t.UseOf(p).Waiting - t.AheadIn(p, ticket)
 	return lists.Map(d.obstacles, func(x obstacle) Condition {
 		if fact := refusals.Fact(x.refusal, "ahead"); fact != nil {
 			//nolint:gosec // G115: they count tickets

@@ -4,6 +4,8 @@ import (
 	"testing"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/seats"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -30,11 +32,11 @@ func TestExplanationOfAChoice(t *testing.T) {
 
 // K7: a ticket's explanation has all that it waits for, and a user's own ticket is the one for that product and host.
 func TestExplanationOfATicket(t *testing.T) {
-	limits := []*fsmpb.Limit{{Name: "each", Each: seats.EachPerson, Seats: 1}}
+	limits := []*fsmpb.Limit{{Name: "each", Each: pools.EachPerson, Seats: 1}}
 	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 1, Limits: limits})
 	r.Must(ask("ann", new(fsmpb.Checkout)))
 	r.Must(ask("ann", new(fsmpb.Checkout)))
-	own := func(user string, x *fsmpb.Checkout) *seats.Ticket {
+	own := func(user string, x *fsmpb.Checkout) *queue.Ticket {
 		return r.State.OwnTicket("p", ask(user, x).GetCheckout())
 	}
 

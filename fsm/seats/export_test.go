@@ -1,29 +1,16 @@
 package seats
 
-import "github.com/licet/licet/fsm/fsmpb"
+import (
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
+)
 
 // This file gives the tests in package seats_test the private names that they need.
 
-const (
-	MaxAnchors         = maxHomeNodes
-	MaxExtension       = maxExtensionSeconds
-	MaxForgottenRanges = maxForgottenRanges
-	MaxSeatValues      = maxResourceValues
-)
-
-func (l *Lease) AnchorAt(node string) *fsmpb.Anchor {
-	for _, anchor := range l.HomeNodes.GetAnchors() {
-		if anchor.Node == node {
-			return anchor
-		}
-	}
-	return nil
-}
+const MaxForgottenRanges = maxForgottenRanges
 
 var NormaliseCheckout = normaliseCheckout
 
-var PublicTicket = publicTicket
-
-func (s *State) ChoosePool(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout, []*Pool, *fsmpb.Refusal) {
+func (s *State) ChoosePool(from *fsmpb.Checkout, actor string) (*fsmpb.Checkout, []*pools.Pool, *fsmpb.Refusal) {
 	return s.choosePool(from, actor)
 }

@@ -2,13 +2,15 @@ package seats
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -20,15 +22,15 @@ type Decision struct {
 	*Claim
 	placement
 	obstacles     []obstacle
-	shortage      *Shortage    // set if the condition "seats" has failed for lack of free ones
-	wouldOvertake bool         // an earlier ticket waits for the seats, and not only for room in a limit
-	fullCounter   LimitCounter // the one that lacks room for the claim, if a limit is the obstacle
-	ownSeatsFree  *Tables      // caches withoutOwnSeats
+	shortage      *Shortage          // set if the condition "seats" has failed for lack of free ones
+	wouldOvertake bool               // an earlier ticket waits for the seats, and not only for room in a limit
+	fullCounter   pools.LimitCounter // the one that lacks room for the claim, if a limit is the obstacle
+	ownSeatsFree  *Tables            // caches withoutOwnSeats
 }
 
 // placement says which seats a claim gets. It is empty for a claim that joins a holding or has an offer.
 type placement struct {
-	seats  SeatCount
+	seats  pools.SeatCount
 	endsMs int64  // when a borrow of the seats would end
 	moves  []move // they must be made first, to free the seats
 }
@@ -131,12 +133,10 @@ func (c *Claim) checkContract() *fsmpb.Refusal {
 
 func (c *Claim) checkPoolExpiry() *fsmpb.Refusal {
 	if until := c.pool.ValidUntilMs; until != 0 && (c.pool.Ended || c.tables.Now.WallMs >= until) {
-		return refusals.New(refusals.PoolEnded, "pool", c.pool.Name, "end", timeText(until))
+		return refusals.New(refusals.PoolEnded, "pool", c.pool.Name, "end", refusals.Time(until))
 	}
 	return nil
 }
-
-func timeText(wallMs int64) string { return time.UnixMilli(wallMs).UTC().Format(time.RFC3339) }
 
 func (c *Claim) checkActive() *fsmpb.Refusal {
 	if !c.pool.Active {
@@ -164,7 +164,7 @@ func releaseRefusal(c *contracts.Contract, ask *fsmpb.Checkout) *fsmpb.Refusal {
 		return nil
 	}
 	return refusals.New(refusals.ReleaseNotCovered, "contract", c.Key(), "product", ask.Product,
-		"released", timeText(ask.ReleasedMs), "until", until.Format(time.RFC3339))
+		"released", refusals.Time(ask.ReleasedMs), "until", until.Format(time.RFC3339))
 }
 
 // checkModel checks that the request suits the product's license model (rules T1, K4). A floating seat takes no
@@ -184,16 +184,7 @@ func (c *Claim) checkModel() *fsmpb.Refusal {
 	return refusals.New(code, "product", c.product.Name, "model", string(c.model))
 }
 
-func (c *Claim) checkTTL() *fsmpb.Refusal { return c.pool.ttlRefusal(c.Ask.Ttl) }
-
-// ttlRefusal refuses a lease time that a pool doesn't allow. 0 leaves the choice to the pool.
-func (p *Pool) ttlRefusal(ttl uint32) *fsmpb.Refusal {
-	if ttl != 0 && (ttl < p.TtlMin || ttl > p.TtlMax) {
-		return refusals.New(refusals.TTLOutOfBounds, "pool", p.Name,
-			"ttl", uint64(ttl), "min", uint64(p.TtlMin), "max", uint64(p.TtlMax))
-	}
-	return nil
-}
+func (c *Claim) checkTTL() *fsmpb.Refusal { return c.pool.TTLRefusal(c.Ask.Ttl) }
 
 // checkPriority denies more priority than the pool or the token allows, except in queues that a ticket has entered.
 func (c *Claim) checkPriority() *fsmpb.Refusal {
@@ -220,7 +211,7 @@ func (c *Claim) checkBorrow() *fsmpb.Refusal {
 	code := refusals.BorrowTooLong
 	switch {
 	case days <= maximum:
-		return c.tables.RequesterOf(c.pool, c.Ask).exclusionRefusal(c.product.BorrowRestriction, refusals.BorrowBarred,
+		return c.tables.RequesterOf(c.pool, c.Ask).ExclusionRefusal(c.product.BorrowRestriction, refusals.BorrowBarred,
 			"user", c.Ask.User, "pool", c.pool.Name, "product", c.product.Name)
 	case c.pool.Monitoring != nil:
 		return refusals.New(refusals.BorrowNotAllowed,
@@ -246,7 +237,7 @@ func (c *Claim) checkCount() *fsmpb.Refusal {
 	if c.Ticket != nil && c.Ticket.Offered {
 		return nil // an offer already has its seats (rule Q2)
 	}
-	if c.Ask.Seat != "" && c.pool.findResource(c.Ask.Seat) == nil {
+	if c.Ask.Seat != "" && c.pool.FindResource(c.Ask.Seat) == nil {
 		return refusals.New(refusals.SeatNotFound, "pool", c.pool.Name, "seat", c.Ask.Seat)
 	}
 	maximum := c.maxSeats(c.firstSources())
@@ -264,7 +255,7 @@ func (c *Claim) checkCount() *fsmpb.Refusal {
 // counts for the token that claims the offer, even if another token queued for it.
 func (c *Claim) checkLeaseLimits() *fsmpb.Refusal {
 	// A hosted customer has a quota for the leases that share one seat, because the pool's size doesn't limit them.
-	inSameHolding := func(l *Lease) bool { return l.HoldingKey() == c.holdingRef.key }
+	inSameHolding := func(l *leases.Lease) bool { return l.HoldingKey() == c.holdingRef.Key }
 	atQuota := c.joins != nil && c.joins.Connections >= contracts.MaxCustomerSessions
 	if atQuota && c.contract.Doc.Terms[c.Ask.Product].Sessions == 0 &&
 		!slices.ContainsFunc(c.replaced, inSameHolding) &&
@@ -275,8 +266,8 @@ func (c *Claim) checkLeaseLimits() *fsmpb.Refusal {
 	if c.token == nil {
 		return nil
 	}
-	held, _ := c.tables.TokenLeases.Get(c.token.ID)
-	isOfToken := func(l *Lease) bool { return l.apiToken == c.token.ID }
+	held := c.tables.LeasesOfToken(c.token.ID)
+	isOfToken := func(l *leases.Lease) bool { return l.APIToken == c.token.ID }
 	endsOne := slices.ContainsFunc(c.reusedLeases(), isOfToken) ||
 		c.tables.HasRule(rules.OwnLeasesAreReused) && slices.ContainsFunc(c.replaced, isOfToken)
 	return c.token.CheckLimit("leases", held, endsOne, c.token.MaxLeases)
@@ -293,7 +284,7 @@ func (d *Decision) chooseSeats() *fsmpb.Refusal {
 	}
 	refusal := d.checkLowWater()
 	if refusal == nil {
-		d.shortage = d.place(nil, noLimit)
+		d.shortage = d.place(nil, pools.NoLimit)
 		if d.shortage == nil {
 			return d.checkPlacement()
 		}
@@ -304,12 +295,12 @@ func (d *Decision) chooseSeats() *fsmpb.Refusal {
 		return nil
 	}
 	if old := d.reusedLease(); d.tables.HasRule(rules.BorrowsContinue) && LacksSeats(refusal) && d.onlyExtends(old) {
-		addFacts(refusal, "borrowed_until", timeText(old.EndsMs))
+		refusals.AddFacts(refusal, "borrowed_until", refusals.Time(old.EndsMs))
 	}
 	return refusal
 }
 
-// place looks for free seats that no earlier ticket has earmarked, and that weigh at most maxWeight.
+// place looks for free seats that no earlier ticket has earmarked, and that weigh at most MaxWeight.
 func (d *Decision) place(earmarks earmarks, maxWeight uint64) (shortage *Shortage) {
 	t := d.counts()
 	// An explanation names a limit once, and then says whether there would be seats without it.
@@ -348,21 +339,21 @@ func (d *Decision) checkLowWater() *fsmpb.Refusal {
 	}
 	product := d.product.Name
 	return d.inUnits(refusals.New(refusals.BorrowLowWater, "pool", d.pool.Name, "product", product,
-		"asked", d.Ask.Count, "borrowed", d.counts().UseOf(d.pool).ofProduct(product).borrowed,
-		"limit", d.pool.borrowLimit(product), "low_water", d.product.LowWater), 0)
+		"asked", d.Ask.Count, "borrowed", d.counts().UseOf(d.pool).OfProduct(product).Borrowed,
+		"limit", d.pool.BorrowLimit(product), "low_water", d.product.LowWater), 0)
 }
 
 func (d *Decision) shortageRefusal() *fsmpb.Refusal {
 	t, p, shortage := d.tables, d.pool, d.shortage
 	switch resource := shortage.awaitedResource; {
 	case shortage.Code == refusals.SeatOutOfService:
-		return refusals.New(shortage.Code, "pool", p.Name, "seat", resourceTitle(resource),
+		return refusals.New(shortage.Code, "pool", p.Name, "seat", pools.ResourceTitle(resource),
 			"note", resource.GetOutOfService())
 	case resource != nil:
-		return refusals.New(shortage.Code, "pool", p.Name, "seat", resourceTitle(resource))
+		return refusals.New(shortage.Code, "pool", p.Name, "seat", pools.ResourceTitle(resource))
 	case shortage.Code == refusals.PoolStale:
 		return refusals.New(refusals.PoolStale,
-			"pool", p.Name, "server", p.Monitoring.Server, "seen", timeText(t.LastObservation(p).GetSeenMs()))
+			"pool", p.Name, "server", p.Monitoring.Server, "seen", refusals.Time(t.LastObservation(p).GetSeenMs()))
 	}
 	total := t.UseOf(p)
 	facts := []any{
@@ -377,7 +368,7 @@ func (d *Decision) shortageRefusal() *fsmpb.Refusal {
 			facts = append(facts, "only", strings.Join(suitable, " and "))
 		}
 	}
-	if out := p.Size - t.sizeInService(p); out > 0 {
+	if out := p.Size - t.SizeInService(p); out > 0 {
 		facts = append(facts, "out_of_service", out)
 	}
 	return d.inUnits(d.withLingering(refusals.New(shortage.Code, facts...), shortage.wholePool), shortage.unitsPerSeat)
@@ -393,14 +384,14 @@ func (d *Decision) yieldToQueue() *fsmpb.Refusal {
 		return d.conversionQueueRefusal()
 	case d.joins != nil, d.reusesOwnSeats(), d.onlyChangesPool():
 		return nil // the claim takes no seats that a ticket could get
-	case waiting == 0 && !t.poolsCompete(d.pool, d.Ask.Product):
+	case waiting == 0 && !t.PoolsCompete(d.pool, d.Ask.Product):
 		return nil
 	}
 	scan, offerIsDue := d.scanTicketsAhead()
-	limits := &limitQueue{tables: t, pool: d.pool}
+	limits := t.limitsOf(d.pool)
 	ahead := waiting + scan.countAheadInOtherPools(d.Claim)
 	mustWait := offerIsDue || scan.holdsBack(d.Claim)
-	if maxWeight := limits.maxWeight(d.Ask, d.turn()); len(scan.earmarks) > 0 || d.seats.Count > maxWeight {
+	if maxWeight := limits.MaxWeight(d.Ask, d.turn()); len(scan.earmarks) > 0 || d.seats.Count > maxWeight {
 		hadSeats := d.seats.Count > 0 // only an explanation gets here without
 		if shortage := d.place(scan.earmarks, maxWeight); shortage != nil {
 			ahead += shortage.aheadInOtherPools
@@ -410,10 +401,10 @@ func (d *Decision) yieldToQueue() *fsmpb.Refusal {
 	switch {
 	case mustWait:
 		d.wouldOvertake = true
-		return d.queueAheadRefusal(&t.UseOf(d.pool).use, ahead)
-	case limits.blocks(d.Ask, d.turn()):
-		d.fullCounter = limits.tightest(d.Ask, d.turn())
-		refusal := d.queueAheadRefusal(&t.UseOf(d.pool).use, waiting)
+		return d.queueAheadRefusal(t.UseOf(d.pool).CountsOf(""), ahead)
+	case limits.Blocks(d.Ask, d.turn()):
+		d.fullCounter = limits.Tightest(d.Ask, d.turn())
+		refusal := d.queueAheadRefusal(t.UseOf(d.pool).CountsOf(""), waiting)
 		refusal.Hint = "an earlier request waits for the room that is left in limit " + d.fullCounter.Name
 		return refusal
 	case len(d.obstacles) == 0 && t.HasRule(rules.BorrowsCountUntilTheyEnd):
@@ -422,7 +413,7 @@ func (d *Decision) yieldToQueue() *fsmpb.Refusal {
 	return nil
 }
 
-func (c *Claim) queueAheadRefusal(counts *use, ahead uint64) *fsmpb.Refusal {
+func (c *Claim) queueAheadRefusal(counts *pools.Use, ahead uint64) *fsmpb.Refusal {
 	return c.inUnits(refusals.New(refusals.QueueAhead, "pool", c.pool.Name, "product", c.product.Name,
 		"asked", c.Ask.Count, "used", counts.Used, "limit", c.pool.Size, "offered", counts.Offered, "ahead", ahead), 0)
 }
@@ -438,19 +429,10 @@ func (c *Claim) inUnits(refusal *fsmpb.Refusal, cost uint64) *fsmpb.Refusal {
 		units := int64(c.Ask.Count * cost) //nolint:gosec // G115: at most 10^18
 		refusals.Fact(refusal, "asked").Value = &fsmpb.Fact_Number{Number: units}
 	}
-	return addFacts(refusal, "cost", cost)
+	return refusals.AddFacts(refusal, "cost", cost)
 }
 
-func badInput(format string, args ...any) *fsmpb.Refusal {
-	return refusals.BadInput(fmt.Errorf(format, args...))
-}
-
-func addFacts(refusal *fsmpb.Refusal, facts ...any) *fsmpb.Refusal {
-	refusal.Facts = append(refusal.Facts, refusals.New("", facts...).Facts...)
-	return refusal
-}
-
-func (t *Tables) ticketRefusal(p *Pool, ticket *Ticket) *fsmpb.Refusal {
-	token, _ := t.TokenTable.Get(ticket.apiToken)
+func (t *Tables) ticketRefusal(p *pools.Pool, ticket *queue.Ticket) *fsmpb.Refusal {
+	token, _ := t.TokenTable.Get(ticket.APIToken)
 	return t.Decide(Request{Ask: ticket.AskIn(p), Ticket: ticket, purpose: forWaiting, token: token}).Refusal()
 }

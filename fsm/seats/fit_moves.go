@@ -4,15 +4,13 @@ import (
 	"cmp"
 	"iter"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
-	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/store"
 )
 
 // Nobody is denied while the contracts have room for everybody (rule U4). If Bob's desktop has the only seat that
@@ -24,8 +22,8 @@ import (
 const MaxMoveSteps = 1000
 
 type move struct {
-	lease *Lease
-	seats SeatCount
+	lease *leases.Lease
+	seats pools.SeatCount
 }
 
 // makeMoves commits the moves of a placement. Each leaves every contract within its quantity.
@@ -46,7 +44,7 @@ type moverKey struct {
 	holding string
 }
 
-func moverKeyOf(l *Lease) moverKey {
+func moverKeyOf(l *leases.Lease) moverKey {
 	if key := l.HoldingKey(); key != "" {
 		return moverKey{holding: key}
 	}
@@ -64,30 +62,15 @@ type roomSearch struct {
 	visited  map[*contracts.Contract]bool // those on the current path, and dead ends
 	// settled has the moves of the earlier paths, and moved the seats that they lead to.
 	settled      []move
-	moved        map[moverKey]SeatCount
-	firstUnmoved map[PoolKey]uint64 // by a class's first key, the id below which all its leases are in moved
+	moved        map[moverKey]pools.SeatCount
+	firstUnmoved map[leases.LeaseClass]uint64 // the id below which all leases of a class are in moved
 }
 
 func (t *Tables) mayMakeRoomFor(c *Claim) bool {
-	return t.links.Len() > 0 && len(c.sources()) > 0 && c.purpose != forStandby && t.HasRule(rules.LeasesMakeRoom) &&
-		(len(c.pool.MoreContracts) > 0 || len(t.withLinked([]string{c.pool.Contract})) > 1) &&
-		t.amountAboutToMove(c.pool, cmp.Or(c.sources()[0].unitLine, c.Ask.Product)) == 0
-}
-
-// withLinked adds to some contracts all those that moves can reach, through pools that have several contracts.
-func (t *Tables) withLinked(keys []string) []string {
-	if t.links.Len() == 0 || !t.HasRule(rules.LeasesMakeRoom) {
-		return keys
-	}
-	known := lists.Set(keys)
-	for i := 0; i < len(keys); i++ {
-		for _, other := range store.KeysAfter(t.links, store.NameKey(keys[i], "")) {
-			if !known[other] {
-				keys, known[other] = append(keys, other), true
-			}
-		}
-	}
-	return keys
+	return t.AnyPoolJoinsContracts() && len(c.sources()) > 0 && c.purpose != forStandby &&
+		t.HasRule(rules.LeasesMakeRoom) &&
+		(len(c.pool.MoreContracts) > 0 || len(t.WithLinked([]string{c.pool.Contract})) > 1) &&
+		t.AmountAboutToMove(c.pool, cmp.Or(c.sources()[0].unitLine, c.Ask.Product)) == 0
 }
 
 func (t *Tables) makeRoom(c *Claim, group sources, tier int, earmarks earmarks) *plan {
@@ -104,7 +87,7 @@ func (t *Tables) makeRoom(c *Claim, group sources, tier int, earmarks earmarks) 
 // unusedWithinReach returns how much of a group's line is unused in the running contracts that moves can reach.
 func (t *Tables) unusedWithinReach(c *Claim, group sources, tier int) (unused uint64) {
 	lineName := cmp.Or(group[0].unitLine, c.Ask.Product)
-	for _, key := range t.withLinked(c.pool.Contracts()) {
+	for _, key := range t.WithLinked(c.pool.Contracts()) {
 		contract := t.ContractNamed(key)
 		line, _ := contract.ProductLine(lineName)
 		if tier == overdraftTier {
@@ -121,7 +104,7 @@ func (t *Tables) unusedWithinReach(c *Claim, group sources, tier int) (unused ui
 func (t *Tables) searchRoom(c *Claim, group sources, weight uint64, tier int, earmarks earmarks) (*plan, uint64) {
 	m := &roomSearch{
 		claim: c, group: group, tier: tier, earmarks: earmarks,
-		moved: map[moverKey]SeatCount{}, firstUnmoved: map[PoolKey]uint64{},
+		moved: map[moverKey]pools.SeatCount{}, firstUnmoved: map[leases.LeaseClass]uint64{},
 	}
 	now := &plan{Tables: t}
 	free := func(after *plan) uint64 { return m.free(after, c, group) }
@@ -180,11 +163,11 @@ func (m *roomSearch) vacate(now *plan, group sources, free func(*plan) uint64) *
 }
 
 // waysToMove yields the plans that move one seat of a class to a contract that has room, or with chains can get some.
-func (m *roomSearch) waysToMove(class leaseClass, now *plan, from *contracts.Contract, chains bool) iter.Seq[*plan] {
+func (m *roomSearch) waysToMove(class movers, now *plan, from *contracts.Contract, chains bool) iter.Seq[*plan] {
 	occ := m.plannedSeats(now, class.first)
 	ask := now.requestOf(occupant{product: occ.product, lease: class.first})
 	ask.Count = 1
-	mover := now.claimInQueue(now.PoolByID(class.first.PoolID), ask, occ.held.reservation)
+	mover := now.claimInQueue(now.PoolByID(class.first.PoolID), ask, occ.held.Reservation)
 	return func(yield func(*plan) bool) {
 		for _, to := range mover.sources() {
 			free := func(after *plan) uint64 { return m.free(after, mover, sources{to}) }
@@ -192,7 +175,7 @@ func (m *roomSearch) waysToMove(class leaseClass, now *plan, from *contracts.Con
 			if !mayTake(to, from, occ) || hasRoom(now) == chains {
 				continue
 			}
-			mayShift := func(l *Lease) bool { return m.shift(now, l, from, to) != nil }
+			mayShift := func(l *leases.Lease) bool { return m.shift(now, l, from, to) != nil }
 			l := lists.First(lists.Where(class.members, mayShift))
 			next := now
 			if l != nil && chains {
@@ -214,19 +197,19 @@ func mayTake(to source, from *contracts.Contract, occ occupant) bool {
 }
 
 // shift returns a lease's seats with one of them charged to another contract, or nil if that isn't allowed.
-func (m *roomSearch) shift(now *plan, l *Lease, from *contracts.Contract, to source) *SeatCount {
+func (m *roomSearch) shift(now *plan, l *leases.Lease, from *contracts.Contract, to source) *pools.SeatCount {
 	p, occ := now.PoolByID(l.PoolID), m.plannedSeats(now, l)
 	parts := base.QuantitiesFromProto(p.ChargedTo(occ.held.Charge, occ.held.Count))
 	n := min(parts.Get(from.Key()), max(to.cost, 1))
 	// A program has been told until when it may run, and its home nodes may extend it that long.
-	outlasts := func(l *Lease) bool { return min(l.keptUntilMs()+now.Now.PauseMs, from.EndsMs()) > to.EndsMs() }
-	isOwn := func(own *Lease) bool { return own != nil && moverKeyOf(own) == moverKeyOf(l) }
+	outlasts := func(l *leases.Lease) bool { return min(l.KeptUntilMs()+now.Now.PauseMs, from.EndsMs()) > to.EndsMs() }
+	isOwn := func(own *leases.Lease) bool { return own != nil && moverKeyOf(own) == moverKeyOf(l) }
 	if n == 0 || isOwn(m.claim.givesBack) || slices.ContainsFunc(m.claim.moreLingering, isOwn) ||
 		slices.ContainsFunc(now.leasesOf(occ), outlasts) {
 		return nil
 	}
 	seats := occ.held
-	seats.Charge = sources{to}.charge(plus(plus(parts, from.Key(), -n), to.Key(), n))
+	seats.Charge = sources{to}.charge(parts.Raised(from.Key(), -n).Raised(to.Key(), n))
 	seats.Charge.ReleasedMs = occ.held.Charge.GetReleasedMs()
 	if !now.chargeAllowsSessions(p, seats, occ) {
 		return nil
@@ -234,7 +217,7 @@ func (m *roomSearch) shift(now *plan, l *Lease, from *contracts.Contract, to sou
 	return &seats
 }
 
-func (m *roomSearch) plannedSeats(now *plan, l *Lease) occupant {
+func (m *roomSearch) plannedSeats(now *plan, l *leases.Lease) occupant {
 	occ := now.movableSeatsOf(l)
 	if seats, ok := m.moved[moverKeyOf(l)]; ok {
 		occ.held = seats
@@ -250,65 +233,48 @@ func (m *roomSearch) plannedSeats(now *plan, l *Lease) occupant {
 func (m *roomSearch) extend(now *plan, next move) *plan {
 	p, occ := now.PoolByID(next.lease.PoolID), m.plannedSeats(now, next.lease)
 	after := &plan{now.withoutOccupant(p, occ), append(slices.Clip(now.moves), next)}
-	after.addUse(p, occ.product, next.seats.takenDelta())
+	after.AddUse(p, occ.product, next.seats.TakenDelta())
 	return after
 }
 
-// leaseClass is a set of leases of a pool that are charged to the same contracts, and that the same contracts would
-// grant. The search looks at one lease of each class, so its cost doesn't grow with the number of leases.
-type leaseClass struct {
-	first   *Lease
-	members iter.Seq[*Lease]
+// movers are the leases of a class that have yet to move. The search looks at one lease of each class, so its cost
+// doesn't grow with the number of leases.
+type movers struct {
+	first   *leases.Lease
+	members iter.Seq[*leases.Lease]
 }
 
 // classesOn yields the classes that have seats of a contract, until the search has used up its steps.
-func (m *roomSearch) classesOn(now *plan, c *contracts.Contract) iter.Seq[leaseClass] {
-	isOnContract := func(l *Lease) bool {
-		return slices.Contains(now.contractsOfCharge(now.PoolByID(l.PoolID), m.plannedSeats(now, l).held.Charge), c)
+func (m *roomSearch) classesOn(now *plan, c *contracts.Contract) iter.Seq[movers] {
+	isOnContract := func(l *leases.Lease) bool {
+		return slices.Contains(now.ContractsOfCharge(now.PoolByID(l.PoolID), m.plannedSeats(now, l).held.Charge), c)
 	}
-	return func(yield func(leaseClass) bool) {
-		index, keys := m.classKeysOn(c.Key())
-		for _, key := range keys {
-			members := m.unmovedMembers(now, index, key)
+	return func(yield func(movers) bool) {
+		product := m.claim.Ask.Product
+		for _, class := range now.ClassesOfLines(c.Key(), product, cmp.Or(m.group[0].unitLine, product)) {
+			members := m.unmovedMembers(now, class)
 			first := lists.First(members)
-			if m.steps > MaxMoveSteps || first != nil && isOnContract(first) && !yield(leaseClass{first, members}) {
+			if m.steps > MaxMoveSteps || first != nil && isOnContract(first) && !yield(movers{first, members}) {
 				return
 			}
 		}
 		// A lease that the plan has moved is in a class of its own.
 		for _, x := range slices.Concat(m.settled, now.moves) {
-			if isOnContract(x.lease) && (!m.step() || !yield(leaseClass{x.lease, slices.Values([]*Lease{x.lease})})) {
+			if isOnContract(x.lease) && (!m.step() || !yield(movers{x.lease, slices.Values([]*leases.Lease{x.lease})})) {
 				return
 			}
 		}
 	}
 }
 
-// classKeysOn returns an index, and in it the first key of each class that has seats of the claim's line in a contract.
-func (m *roomSearch) classKeysOn(contract string) (_ store.Index[PoolKey], keys []PoolKey) {
-	t, product := m.claim.tables, m.claim.Ask.Product
-	if !t.HasRule(rules.CommandsReachFewTickets) {
-		return t.leaseClasses, t.earlierClassesOn(contract)
-	}
-	for _, line := range slices.Compact([]string{product, cmp.Or(m.group[0].unitLine, product)}) {
-		keys = slices.AppendSeq(keys, firstOfEachGroup(t.lineClasses, store.Hash64(lineKey(contract, line))))
-	}
-	slices.SortStableFunc(keys, func(a, b PoolKey) int {
-		x, _ := t.LeaseTable.Get(a.ID)
-		y, _ := t.LeaseTable.Get(b.ID)
-		return cmp.Compare(x.Pool, y.Pool)
-	})
-	return t.lineClasses, keys
-}
-
-func (m *roomSearch) unmovedMembers(now *plan, index store.Index[PoolKey], first PoolKey) iter.Seq[*Lease] {
-	return func(yield func(*Lease) bool) {
-		from, allMoved := PoolKey{first.Pool, first.group, m.firstUnmoved[first]}, true
-		for l := range now.leasesInGroup(index, from) {
+func (m *roomSearch) unmovedMembers(now *plan, class leases.LeaseClass) iter.Seq[*leases.Lease] {
+	return func(yield func(*leases.Lease) bool) {
+		allMoved := true
+		for l := range now.LeasesOfClass(class, m.firstUnmoved[class]) {
 			_, moved := m.moved[moverKeyOf(l)]
 			allMoved = allMoved && moved
 			if allMoved {
-				m.firstUnmoved[first] = l.ID + 1
+				m.firstUnmoved[class] = l.ID + 1
 			}
 			onPath := slices.ContainsFunc(now.moves, func(x move) bool { return moverKeyOf(x.lease) == moverKeyOf(l) })
 			if !moved && !onPath && (!m.step() || !yield(l)) {
@@ -323,43 +289,10 @@ func (m *roomSearch) step() bool {
 	return m.steps <= MaxMoveSteps
 }
 
-// movableSeatsOf returns the seats that can move for a lease: its own, or the first holding of its key. The result is
-// empty if there are none. A borrow's token names its contracts, and a standby seat is recalled instead.
-func (t *Tables) movableSeatsOf(l *Lease) occupant {
-	if l.Borrow || l.Standby() != nil {
-		return occupant{}
+// movableSeatsOf returns the seats that can move for a lease of a class: its own, or the first holding of its key.
+func (t *Tables) movableSeatsOf(l *leases.Lease) occupant {
+	if l.HoldingKey() != "" {
+		return holdingOccupant(t.FirstHoldingOf(l))
 	}
-	if l.HoldingKey() == "" {
-		return t.occupantOf(l)
-	}
-	if first := t.firstHoldingOf(l); first != nil {
-		return holdingOccupant(first)
-	}
-	return occupant{}
-}
-
-// indexClass adds a lease to its class, or removes it. Only pools with several contracts have classes.
-func (t *Tables) indexClass(d store.Direction, l *Lease) {
-	u, ok := t.PoolUses.Get(l.PoolID)
-	if !ok || len(u.Pool.MoreContracts) == 0 {
-		return
-	}
-	occ := t.movableSeatsOf(l)
-	if occ.held.Count == 0 {
-		return
-	}
-	names := lists.Map(occ.held.Charge.GetContracts(), (*fsmpb.Quantity).GetName)
-	needs := l.details()
-	// The hash orders the moves, so this text must never change.
-	class := store.Hash64(occ.product + " [" + strings.Join(names, " ") + "] " +
-		strconv.FormatUint(occ.held.Charge.GetCost(), 10) + " " + strconv.FormatInt(needs.releasedMs, 10) + " " +
-		strconv.FormatBool(needs.needsProof) + " [" + strings.Join(needs.trustedKeys, " ") + "]\n")
-
-	if !t.HasRule(rules.CommandsReachFewTickets) {
-		store.UpdateIndex(&t.leaseClasses, d, PoolKey{l.PoolID, class, l.ID})
-	}
-	for _, part := range u.Pool.ChargedTo(occ.held.Charge, 0) {
-		line := store.Hash64(lineKey(part.Name, cmp.Or(occ.held.Charge.GetUnits(), occ.product)))
-		store.UpdateIndex(&t.lineClasses, d, PoolKey{line, class + l.PoolID, l.ID}) // each pool has its own classes
-	}
+	return t.occupantOf(l)
 }

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -353,7 +354,7 @@ func TestTicketKeepsRoomAgainstADearerSeat(t *testing.T) {
 			m := NewPurchases(t, Sale{Quantity: 30, Cost: 3, OldVersionsOnly: true}, Sale{Quantity: 2, Cost: 2})
 			m.SetRules(rules.Newest)
 			m.Open(&fsmpb.Pool{
-				Size: 32, Limits: []*fsmpb.Limit{{Name: "each", Each: seats.EachPerson, Seats: limit}},
+				Size: 32, Limits: []*fsmpb.Limit{{Name: "each", Each: pools.EachPerson, Seats: limit}},
 			}, "a", "b")
 			m.WantLease("bob", &fsmpb.Checkout{ReleasedMs: newRelease})
 			wantTicket(m, "ann", &fsmpb.Checkout{ReleasedMs: newRelease})

@@ -2,13 +2,13 @@ package seats
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 )
@@ -28,13 +28,11 @@ type Shortage struct {
 	awaitedResource   *fsmpb.OwnSeat // the shared resource that the claim has to wait for, or nil
 }
 
-const noLimit = math.MaxUint64
-
-// findSeats places a claim on seats that no earlier ticket has earmarked, and that weigh at most maxWeight. It moves
+// findSeats places a claim on seats that no earlier ticket has earmarked, and that weigh at most MaxWeight. It moves
 // running leases to other contracts if the claim would otherwise get no seats, or only overdraft.
 func (t *Tables) findSeats(c *Claim, earmarks earmarks, maxWeight uint64) (placement, *Shortage) {
 	seats, tier, shortage := t.findFreeSeats(c, earmarks, maxWeight)
-	poolIsShort := shortage != nil && shortage.Code != refusals.QuantityReached && t.countsSeats(c.pool)
+	poolIsShort := shortage != nil && shortage.Code != refusals.QuantityReached && t.CountsSeats(c.pool)
 	if tier <= boughtTier || poolIsShort || !t.mayMakeRoomFor(c) {
 		return placement{seats: seats}, shortage
 	}
@@ -60,7 +58,7 @@ func (t *Tables) findSeats(c *Claim, earmarks earmarks, maxWeight uint64) (place
 
 // findFreeSeats tries each group of a claim's sources, and takes the best that has room. tier is the one that the seats
 // need, or tierCount if there are none. The shortage is then that of the first group.
-func (t *Tables) findFreeSeats(c *Claim, earmarks earmarks, maxWeight uint64) (_ SeatCount, tier int, _ *Shortage) {
+func (t *Tables) findFreeSeats(c *Claim, earmarks earmarks, maxWeight uint64) (_ pools.SeatCount, tier int, _ *Shortage) {
 	var all sources
 	switch {
 	case t != c.tables:
@@ -73,7 +71,7 @@ func (t *Tables) findFreeSeats(c *Claim, earmarks earmarks, maxWeight uint64) (_
 	aheadInOtherPools, heldBack := earmarks.deductFrom(t, c, all)
 	comparesCosts := t.HasRule(rules.AllCostsAreWeighed)
 	var best sources
-	var seats SeatCount
+	var seats pools.SeatCount
 	var first *Shortage
 	var unitsOverLimit uint64
 	for group := range all.groups {
@@ -105,7 +103,7 @@ func (t *Tables) findFreeSeats(c *Claim, earmarks earmarks, maxWeight uint64) (_
 	first.unitsOverLimit = unitsOverLimit
 	first.aheadInOtherPools = aheadInOtherPools
 	first.heldBack = heldBack
-	return SeatCount{}, tierCount, first
+	return pools.SeatCount{}, tierCount, first
 }
 
 // usableSources returns the groups that could serve a claim if nothing were in use, with what they have free in t. If
@@ -123,14 +121,14 @@ func (c *Claim) usableAmong(t *Tables, all sources) sources {
 	if usable == nil {
 		return all
 	}
-	if c.purpose != forWaiting || !t.HasRule(rules.LimitsRuleOutContracts) || !t.costsMayDiffer(c.pool) {
+	if c.purpose != forWaiting || !t.HasRule(rules.LimitsRuleOutContracts) || !t.CostsMayDiffer(c.pool) {
 		return usable
 	}
 	// If a ticket alone would exceed a limit in some group, it would seem to wait for that limit, and earmark nothing
 	// in the cheaper groups.
 	counters := t.RequesterOf(c.pool, c.Ask).LimitCounters(c.Ask.Product)
 	within := usable.groupsWhere(func(g sources) bool {
-		return !slices.ContainsFunc(counters, func(x LimitCounter) bool { return x.Seats < g.amountNeeded(c.Ask) })
+		return !slices.ContainsFunc(counters, func(x pools.LimitCounter) bool { return x.Seats < g.amountNeeded(c.Ask) })
 	})
 	if within == nil {
 		return usable
@@ -138,24 +136,20 @@ func (c *Claim) usableAmong(t *Tables, all sources) sources {
 	return within
 }
 
-func (t *Tables) costsMayDiffer(p *Pool) bool {
-	return len(p.MoreContracts) > 0 && p.Stock.GetUnits() != "" && t.HasRule(rules.AllCostsAreWeighed)
-}
-
-func (t *Tables) fitPool(c *Claim, weight uint64) (SeatCount, *Shortage) {
+func (t *Tables) fitPool(c *Claim, weight uint64) (pools.SeatCount, *Shortage) {
 	if shortage := t.awaitedResource(c, c.reusedLease()); shortage != nil {
-		return SeatCount{}, shortage
+		return pools.SeatCount{}, shortage
 	}
-	seats := t.seatsFromPool(c.pool, c.Ask.Product, c.reservation, weight)
+	seats := t.SeatsFromPool(c.pool, c.Ask.Product, c.reservation, weight)
 	return seats, t.poolShortage(c.pool, c.product, c.reservation, weight)
 }
 
 // poolShortage says why a pool has no room for a weight, or is nil. Seats reserved for others count as used (rule P7).
-func (t *Tables) poolShortage(p *Pool, product *fsmpb.PoolProduct, reservation string, weight uint64) *Shortage {
+func (t *Tables) poolShortage(p *pools.Pool, product *fsmpb.PoolProduct, reservation string, weight uint64) *Shortage {
 	total := t.UseOf(p)
-	counts := total.ofProduct(product.Name)
-	ownReserved := t.freeInReservation(p, product.Name, reservation)
-	size := t.sizeInService(p)
+	counts := total.OfProduct(product.Name)
+	ownReserved := t.FreeInReservation(p, product.Name, reservation)
+	size := t.SizeInService(p)
 	productLimit := min(size, cmp.Or(product.Cap, size))
 	switch {
 	case t.PoolIsStale(p):
@@ -164,41 +158,41 @@ func (t *Tables) poolShortage(p *Pool, product *fsmpb.PoolProduct, reservation s
 		return &Shortage{Code: refusals.PoolFull, used: total.Used, limit: size, wholePool: true}
 	case counts.Used+weight > productLimit:
 		return &Shortage{Code: refusals.CapReached, used: counts.Used, limit: productLimit}
-	case total.freeReserved <= ownReserved:
+	case total.FreeReserved <= ownReserved:
 		return nil
 	case weight <= ownReserved && t.HasRule(rules.ReservationsGiveWay) && !t.takesServersSeats(p, weight):
 		return nil // or else a pool with too few seats for all its reservations would serve none
 	}
 	// Normally every reservation leaves less for all products. But if a size of 15 is only the sum of 10 cad and 5 cam,
 	// a reservation of cam must not take seats from cad.
-	perProduct := p.countsProductsApart()
-	if taken := total.Used + total.freeReserved - ownReserved; !perProduct && taken+weight > size {
+	perProduct := p.CountsProductsApart()
+	if taken := total.Used + total.FreeReserved - ownReserved; !perProduct && taken+weight > size {
 		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: size, wholePool: true}
 	}
-	if t.reservesInContracts(p, product) && counts.freeReserved > ownReserved {
+	if t.reservesInContracts(p, product) && counts.FreeReserved > ownReserved {
 		// If the contracts lack the seats in any case, their shortage says more.
 		if _, left := t.productCapacity(p, product.Name); perProduct || weight <= left {
 			productLimit = min(productLimit, counts.Used+left)
 		}
 	}
-	if taken := counts.Used + counts.freeReserved - ownReserved; taken+weight > productLimit {
+	if taken := counts.Used + counts.FreeReserved - ownReserved; taken+weight > productLimit {
 		return &Shortage{Code: refusals.SeatsReserved, used: taken, limit: productLimit}
 	}
 	return nil
 }
 
 // takesServersSeats reports whether a weight would need seats that a monitored server reserves (rule O1).
-func (t *Tables) takesServersSeats(p *Pool, weight uint64) bool {
+func (t *Tables) takesServersSeats(p *pools.Pool, weight uint64) bool {
 	return p.Monitoring != nil && t.HasRule(rules.ReservationsAlwaysHold) &&
-		t.UseOf(p).Used+p.Monitoring.Reserved+weight > p.capOf(p.Products[0])
+		t.UseOf(p).Used+p.Monitoring.Reserved+weight > p.CapOf(p.Products[0])
 }
 
 // reservesInContracts reports whether a product's reservations also count against what the pool's contracts can give of
 // it. That may be less than the pool's size and cap, as in a shared pool or after a contract has ended.
-func (t *Tables) reservesInContracts(p *Pool, product *fsmpb.PoolProduct) bool {
+func (t *Tables) reservesInContracts(p *pools.Pool, product *fsmpb.PoolProduct) bool {
 	hasSeatsOfContracts := p.Stock.GetUnits() == "" && !contracts.IsResourceContract(p.Contract)
 	return len(product.Reservations) > 0 &&
-		(p.countsProductsApart() || hasSeatsOfContracts && t.HasRule(rules.ReservationsAlwaysHold))
+		(p.CountsProductsApart() || hasSeatsOfContracts && t.HasRule(rules.ReservationsAlwaysHold))
 }
 
 // contractShortage says why a group of contracts can't give the pool a weight, or returns nil. Three amounts show which
@@ -211,7 +205,7 @@ func (t *Tables) reservesInContracts(p *Pool, product *fsmpb.PoolProduct) bool {
 func (t *Tables) contractShortage(c *Claim, group sources, weight uint64) *Shortage {
 	p := c.pool
 	line := cmp.Or(group[0].unitLine, c.Ask.Product)
-	moving := t.amountAboutToMove(p, line) // seats of an ended contract come first
+	moving := t.AmountAboutToMove(p, line) // seats of an ended contract come first
 	need := weight + moving
 	free := group.free(overdraftTier)
 	if need <= free {
@@ -228,10 +222,10 @@ func (t *Tables) contractShortage(c *Claim, group sources, weight uint64) *Short
 		// The numbers of the only contract say more, because they include its other pools.
 		usage := t.UseOfLine(p.Contract, line)
 		shortage.used = usage.Used
-		shortage.limit = t.contractQuantity(p.Contract, line)
+		shortage.limit = t.ContractQuantity(p.Contract, line)
 		if shortage.onlyUnpromised {
-			shortage.used = t.usedBeyondPromises(usage)
-			shortage.limit = contracts.Excess(shortage.limit, usage.promised)
+			shortage.used = t.UsedBeyondPromises(usage)
+			shortage.limit = contracts.Excess(shortage.limit, usage.Promised)
 		}
 	}
 	return shortage
@@ -240,12 +234,7 @@ func (t *Tables) contractShortage(c *Claim, group sources, weight uint64) *Short
 // belowLowWater reports whether a borrow would leave too few seats for online use (rule K4).
 func (t *Tables) belowLowWater(c *Claim, weight uint64) bool {
 	product := c.Ask.Product
-	return c.Ask.BorrowDays > 0 && t.UseOf(c.pool).ofProduct(product).borrowed+weight > c.pool.borrowLimit(product)
-}
-
-func (p *Pool) borrowLimit(product string) uint64 {
-	x := p.Product(product)
-	return contracts.Excess(p.capOf(x), x.LowWater)
+	return c.Ask.BorrowDays > 0 && t.UseOf(c.pool).OfProduct(product).Borrowed+weight > c.pool.BorrowLimit(product)
 }
 
 // ranksBefore reports whether group a serves a request better than group b. For a borrow, the group whose bought seats
@@ -291,7 +280,7 @@ func (t *Tables) chargeFor(c *Claim, group sources) *fsmpb.Charge {
 		parts = group.split(weight, overdraftTier)
 	}
 
-	if shared := c.pool.lookup.oneSeat; shared != nil && weight == 1 && group[0].unitLine == "" {
+	if shared := c.pool.Lookup.OneSeat; shared != nil && weight == 1 && group[0].unitLine == "" {
 		return t.withEarlierRelease(shared[parts[0].Name], c.Ask)
 	}
 	return t.withEarlierRelease(group.charge(parts), c.Ask)
@@ -312,14 +301,14 @@ func (t *Tables) poolLimitFor(c *Claim) uint64 {
 	p, product := c.pool, c.product
 	reservedByServer := p.Monitoring.GetReserved()
 	room := contracts.Excess(p.Size, reservedByServer)
-	limit := contracts.Excess(room, p.lookup.reserved-seatsReservedFor(product, c.reservation))
+	limit := contracts.Excess(room, p.Lookup.Reserved-pools.SeatsReservedFor(product, c.reservation))
 	// If the size is only the sum of the products, a reservation reduces just what was bought of its own product.
-	if p.countsProductsApart() {
+	if p.CountsProductsApart() {
 		limit = room
 	}
 	if t.reservesInContracts(p, product) {
 		capacity, _ := t.productCapacity(p, product.Name)
-		if p.countsProductsApart() {
+		if p.CountsProductsApart() {
 			limit, room = capacity, capacity
 		}
 		room = min(room, capacity)
@@ -328,9 +317,9 @@ func (t *Tables) poolLimitFor(c *Claim) uint64 {
 		room = min(room, contracts.Excess(product.Cap, reservedByServer))
 	}
 
-	limit = min(limit, contracts.Excess(room, ReservedSeats(product, c.reservation)))
+	limit = min(limit, contracts.Excess(room, pools.ReservedSeats(product, c.reservation)))
 	if t.HasRule(rules.ReservationsAlwaysHold) {
-		limit = max(limit, min(room, seatsReservedFor(product, c.reservation))) // other reservations give way
+		limit = max(limit, min(room, pools.SeatsReservedFor(product, c.reservation))) // other reservations give way
 	}
 	return limit
 }

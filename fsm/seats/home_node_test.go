@@ -2,14 +2,15 @@ package seats_test
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -64,7 +65,7 @@ func TestEveryAnchorMustConfirm(t *testing.T) {
 	advance(r, 10*time.Minute)
 	wantUsed(r, 2)
 	confirmAll(r, AtParis)
-	confirmAll(r, seats.HomeNodeName("", "lyon", 9))
+	confirmAll(r, leases.HomeNodeName("", "lyon", 9))
 	r.Must(ConfirmBody(AtLyon, r.LeaseMs(Epoch.Add(time.Minute))-1, r.State.LastIndex))
 	wantUsed(r, 2)
 	x, _ := r.State.View().Lease(id)
@@ -99,13 +100,15 @@ func TestRenewalAfterACut(t *testing.T) {
 func TestAnchorsAreBounded(t *testing.T) {
 	r := SmallReplica(t, ridingPool("p"))
 	id := takeVia(r, AtLyon, 1, 1)
-	for i := range seats.MaxAnchors {
-		o := r.MustVia(seats.HomeNodeName("", fmt.Sprint("n", i), 0), RenewalBody(id, Holder(1)))
-		if got := o.GetLease().Anchor != nil; got != (i < seats.MaxAnchors-1) {
+	for i := range leases.MaxHomeNodes {
+		o := r.MustVia(leases.HomeNodeName("", fmt.Sprint("n", i), 0), RenewalBody(id, Holder(1)))
+		if got := o.GetLease().Anchor != nil; got != (i < leases.MaxHomeNodes-1) {
 			t.Errorf("node %d is an anchor: %t", i+2, got)
 		}
 	}
-	if l, _ := r.State.LeaseTable.Get(id); len(l.HomeNodes.Anchors) != seats.MaxAnchors || l.AnchorAt(AtLyon) == nil {
+	l, _ := r.State.LeaseTable.Get(id)
+	isLyon := func(a *fsmpb.Anchor) bool { return a.Node == AtLyon }
+	if anchors := l.HomeNodes.Anchors; len(anchors) != leases.MaxHomeNodes || !slices.ContainsFunc(anchors, isLyon) {
 		t.Errorf("the anchors are %v", l.HomeNodes)
 	}
 }
@@ -176,7 +179,7 @@ func TestExtensions(t *testing.T) {
 	}}})
 	ttl := func(lease uint64, user byte, node string, confirmed, at time.Duration) uint32 {
 		now := Epoch.Add(at)
-		o, _ := r.State.View().Extend(&fsmpb.Renew{Lease: lease, Holder: Holder(user)}, seats.ExtensionInput{
+		o, _ := r.State.View().Extend(&fsmpb.Renew{Lease: lease, Holder: Holder(user)}, leases.ExtensionInput{
 			Node: node, ConfirmedEndMs: r.LeaseMs(Epoch.Add(confirmed)),
 			LeaseMs: r.LeaseMs(now), WallMs: now.UnixMilli(),
 		})
@@ -192,7 +195,7 @@ func TestExtensions(t *testing.T) {
 		"for an earlier client":    {ttl(plain, 2, AtLyon, 0, 0), 0},
 		"unknown":                  {ttl(99, 1, AtLyon, 0, 0), 0},
 		"within the committed end": {ttl(long, 3, AtLyon, 0, 7200*time.Second-2010*time.Second), 2000},
-		"beyond a long lease":      {ttl(long, 3, AtLyon, 0, 2*time.Hour), seats.MaxExtension},
+		"beyond a long lease":      {ttl(long, 3, AtLyon, 0, 2*time.Hour), leases.MaxExtensionSeconds},
 	} {
 		if x[0] != x[1] {
 			t.Errorf("%s: %d s instead of %d s", what, x[0], x[1])
@@ -221,8 +224,8 @@ func TestDarkSite(t *testing.T) {
 	r.Revoke(takeVia(r, AtLyon, 2, 1), "")
 	moved := takeVia(r, AtLyon, 3, 1)
 	advance(r, 10*time.Minute)
-	r.MustVia(seats.HomeNodeName("", "lyon", 9), RenewalBody(moved, Holder(3)))
-	want := seats.IsolatedSite{
+	r.MustVia(leases.HomeNodeName("", "lyon", 9), RenewalBody(moved, Holder(3)))
+	want := leases.IsolatedSite{
 		Site: "lyon", Seats: 3, Leases: 3, Revoked: 1, UntilMs: Epoch.Add(61 * time.Minute).UnixMilli(),
 	}
 	got := r.State.View().IsolatedSites(r.LeaseMs(r.Now), func(_ string, overdue bool) bool { return overdue })
@@ -264,7 +267,7 @@ func TestLastSecondsOfAnExtension(t *testing.T) {
 	lease := takeVia(r, AtLyon, 1, 1) // ends at 60 s
 	editPool(r, func(p *fsmpb.Pool) { p.RideOut = 2000 })
 	extend := func(id uint64, user byte, node string, at time.Duration) string {
-		home := seats.ExtensionInput{Node: node, LeaseMs: r.LeaseMs(Epoch.Add(at)), WallMs: Epoch.Add(at).UnixMilli()}
+		home := leases.ExtensionInput{Node: node, LeaseMs: r.LeaseMs(Epoch.Add(at)), WallMs: Epoch.Add(at).UnixMilli()}
 		o, endMs := r.State.Extend(RenewalBody(id, Holder(user)).GetRenew(), home)
 		if endMs != 0 {
 			endMs -= r.LeaseMs(Epoch)

@@ -5,7 +5,8 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
-	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 )
 
 // A lease is overdue once it has been idle for longer than its pool allows, and a holding once all its sessions are. To
@@ -17,28 +18,18 @@ const (
 	maxIdleExamined   = 128 // the idle leases that one renewal examines to find out what the queue needs
 )
 
-// Idleness is the idle time that a lease's last renewal reported, and what licet decided about it.
-type Idleness struct {
-	seconds uint32 // for how long nobody had used the program
-	// overdue is true if that was too long for the pool, and Warned if the lease was therefore not extended.
-	overdue, Warned bool
-}
-
-// Idleness returns the lease's idleness, which is zero if it has reported none.
-func (l *Lease) Idleness() Idleness { return l.sessionOrNone().Idleness }
-
 // updateIdleness records a renewal's idle time in next, the renewed copy of l, and undoes the extension if the seat is
 // to be reclaimed (rule L2). timeoutSeconds is 0 if the pool doesn't reclaim idle seats.
-func (s *State) updateIdleness(p *Pool, l, next *Lease, seconds, timeoutSeconds uint32) {
+func (s *State) updateIdleness(p *pools.Pool, l, next *leases.Lease, seconds, timeoutSeconds uint32) {
 	if timeoutSeconds == 0 {
-		next.setIdleness(Idleness{})
+		next.SetIdleness(leases.Idleness{})
 		return
 	}
-	ageSeconds := min(max(s.Now.WallMs-l.SinceMs, 0)/1000, MaxIdle) // time before the checkout doesn't count
-	idleness := Idleness{seconds: min(seconds, uint32(ageSeconds))}
-	idleness.overdue = idleness.seconds >= timeoutSeconds
-	idleness.Warned = idleness.overdue && s.otherSessionsAreIdle(l) && (p.IdleAlways || s.queueNeedsSeats(p, l))
-	next.setIdleness(idleness)
+	ageSeconds := min(max(s.Now.WallMs-l.SinceMs, 0)/1000, pools.MaxIdle) // time before the checkout doesn't count
+	idleness := leases.Idleness{Seconds: min(seconds, uint32(ageSeconds))}
+	idleness.Overdue = idleness.Seconds >= timeoutSeconds
+	idleness.Warned = idleness.Overdue && s.otherSessionsAreIdle(l) && (p.IdleAlways || s.queueNeedsSeats(p, l))
+	next.SetIdleness(idleness)
 	switch {
 	case idleness.Warned && l.Idleness().Warned:
 		next.EndsMs = l.EndsMs // the end stays as announced
@@ -48,43 +39,17 @@ func (s *State) updateIdleness(p *Pool, l, next *Lease, seconds, timeoutSeconds 
 }
 
 // otherSessionsAreIdle reports whether all other sessions of a lease's holding are overdue, and none is about to join.
-func (t *Tables) otherSessionsAreIdle(l *Lease) bool {
+func (t *Tables) otherSessionsAreIdle(l *leases.Lease) bool {
 	key := l.HoldingKey()
 	if key == "" {
 		return true
 	}
-	inUse := func(other *Lease) bool { return other.ID != l.ID && !other.Idleness().overdue }
+	inUse := func(other *leases.Lease) bool { return other.ID != l.ID && !other.Idleness().Overdue }
 	// Sessions in use come first in the index. If there is one besides l, it is among the first two.
-	if slices.ContainsFunc(t.sessionsOf(key, 2), inUse) {
+	if slices.ContainsFunc(t.SessionsOf(key, 2), inUse) {
 		return false
 	}
-	return lists.First(t.invitedTo(t.PoolByID(l.PoolID), holdingRef{key: key, place: t.Holding(key).place()})) == nil
-}
-
-// setIdleness changes a lease that is not stored yet.
-func (l *Lease) setIdleness(to Idleness) {
-	if to == l.Idleness() {
-		return
-	}
-	next := *l.sessionOrNone()
-	next.Idleness = to
-	l.session = &next
-	if next == (session{}) {
-		l.session = nil // an empty value is not stored
-	}
-}
-
-func (t *Tables) indexSession(d store.Direction, l *Lease) {
-	idleness := l.Idleness()
-	if key := l.HoldingKey(); key != "" {
-		store.UpdateIndex(&t.members, d, sessionKey{key, idleness.overdue, l.ID})
-	}
-	const warnedGroup, overdueGroup = 0, 1 // Warned leases sort first.
-	if idleness.Warned {
-		store.UpdateIndex(&t.idlers, d, PoolKey{l.PoolID, warnedGroup, l.ID})
-	} else if idleness.overdue {
-		store.UpdateIndex(&t.idlers, d, PoolKey{l.PoolID, overdueGroup, l.ID})
-	}
+	return lists.First(t.InvitedTo(t.PoolByID(l.PoolID), leases.HoldingRef{Key: key, Place: t.Holding(key).Place()})) == nil
 }
 
 // queueNeedsSeats reports whether ending the idle lease l would help to serve a waiting ticket (rule L3). It simulates
@@ -92,7 +57,7 @@ func (t *Tables) indexSession(d store.Direction, l *Lease) {
 //
 // Ending l may help only together with other idle leases, for example if a ticket asks for two seats. So the other idle
 // leases end one by one in both copies. l is needed if the copy without it gets ahead at any point.
-func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
+func (s *State) queueNeedsSeats(p *pools.Pool, l *leases.Lease) bool {
 	if !s.ticketsAwaitSeatsOf(p, l.Product) {
 		return false
 	}
@@ -120,17 +85,16 @@ func (s *State) queueNeedsSeats(p *Pool, l *Lease) bool {
 
 // ticketsAwaitSeatsOf reports whether any ticket waits for seats that a pool has. A ticket counts even if its user has
 // reached a limit on their seats, because reclaiming an idle seat may bring them below the limit.
-func (t *Tables) ticketsAwaitSeatsOf(p *Pool, product string) bool {
-	waits := func(pool *Pool) bool { return t.UseOf(pool).Waiting > 0 && t.servesQueue(pool) }
+func (t *Tables) ticketsAwaitSeatsOf(p *pools.Pool, product string) bool {
+	waits := func(pool *pools.Pool) bool { return t.UseOf(pool).Waiting > 0 && t.ServesQueue(pool) }
 	return len(p.Limits) > 0 && waits(p) ||
 		slices.ContainsFunc(t.scanQueues(p, product).queues, func(q *scannedQueue) bool { return waits(q.pool) })
 }
 
 // otherIdleLeases returns competing pools' idle leases that don't share l's seat, up to maxIdleExamined unwarned.
-func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, unwarned []*Lease) {
+func (t *Tables) otherIdleLeases(p *pools.Pool, l *leases.Lease) (warned, unwarned []*leases.Lease) {
 	for _, pool := range t.sharedPoolsOf(p) {
-		idleLeases := rowsIn(t.LeaseTable, t.idlers, PoolKey{Pool: pool.ID})
-		for _, other := range lists.UpTo(maxIdleExamined+1, idleLeases) { // one more, because l may be among them
+		for _, other := range lists.UpTo(maxIdleExamined+1, t.IdleLeases(pool)) { // l may be among them
 			sameHolding := l.HoldingKey() != "" && other.HoldingKey() == l.HoldingKey()
 			switch {
 			case other.ID == l.ID, sameHolding, !t.otherSessionsAreIdle(other):
@@ -146,9 +110,9 @@ func (t *Tables) otherIdleLeases(p *Pool, l *Lease) (warned, unwarned []*Lease) 
 
 // sharedPoolsOf returns p and, if it is shared, the shared pools that compete with it. The search is transitive: if p
 // uses contract A, and another shared pool uses A and B, then the shared pools of B count too.
-func (t *Tables) sharedPoolsOf(p *Pool) (list []*Pool) {
+func (t *Tables) sharedPoolsOf(p *pools.Pool) (list []*pools.Pool) {
 	if !p.Shared {
-		return []*Pool{p}
+		return []*pools.Pool{p}
 	}
 	contracts := p.Contracts()
 	known := func(key string) bool { return slices.Contains(contracts, key) }
@@ -171,17 +135,17 @@ type idleSimulation struct {
 	leaseBudget int // how many more leases may end; it bounds the work for one renewal
 }
 
-func (sim *idleSimulation) endSessions(l *Lease) {
-	list := []*Lease{l}
+func (sim *idleSimulation) endSessions(l *leases.Lease) {
+	list := []*leases.Lease{l}
 	if key := l.HoldingKey(); key != "" {
-		list = sim.sessionsOf(key, sim.leaseBudget)
+		list = sim.SessionsOf(key, sim.leaseBudget)
 	}
 	outcome := new(fsmpb.Outcome)
 	sim.Recorder = ChangeRecorder{Outcome: outcome}
 	for _, lease := range list {
 		if _, ok := sim.LeaseTable.Get(lease.ID); ok && sim.leaseBudget > 0 {
 			sim.leaseBudget--
-			sim.EndAndWake(lease, causeIdle)
+			sim.EndAndWake(lease, leases.CauseIdle)
 			sim.ServeQueues()
 		}
 	}

@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -47,7 +48,7 @@ func TestIsolatedNodeExtendsNoIdleLease(t *testing.T) {
 	advance(r, 10*time.Minute)
 	r.MustVia(AtLyon, IdleBody(lease, 600))
 	extend := func(idle, ttl uint32) (*fsmpb.Outcome, int64) {
-		home := seats.ExtensionInput{Node: AtLyon, LeaseMs: r.State.Now.LeaseMs(), WallMs: r.Now.UnixMilli()}
+		home := leases.ExtensionInput{Node: AtLyon, LeaseMs: r.State.Now.LeaseMs(), WallMs: r.Now.UnixMilli()}
 		return r.State.Extend(&fsmpb.Renew{Lease: lease, Holder: Holder(1), Idle: idle, Ttl: ttl}, home)
 	}
 
@@ -79,7 +80,7 @@ func TestIdleLeaseGivesWayUnderALimit(t *testing.T) {
 	r.Must(PoolBody(&fsmpb.Pool{
 		Name: "p", Contract: "acme", Size: 9, QueueLimit: 5, IdleAfter: 60, TtlDefault: 3600, TicketTtl: 3600,
 		Products: []*fsmpb.PoolProduct{{Name: "a"}, {Name: "b"}},
-		Limits:   []*fsmpb.Limit{{Name: "each", Each: seats.EachPerson, Seats: 1}},
+		Limits:   []*fsmpb.Limit{{Name: "each", Each: pools.EachPerson, Seats: 1}},
 	}, true))
 	r.Must(ActivatePoolBody("p", true))
 	r.Must(ask("ann", &fsmpb.Checkout{Product: "a"}))

@@ -3,22 +3,13 @@ package seats
 import (
 	"cmp"
 
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
-)
-
-// Ender says who ends a lease, and so whether its program may still be running.
-type Ender int
-
-// The parties that can end a lease.
-const (
-	ByHolder Ender = iota // the program has given up the lease, or the lease's time is over
-	ByOthers              // anybody else, including the lease's user and the cluster itself
-	ByForce               // an operator who says that the job on the lease's shared resources has stopped
+	"github.com/licet/licet/fsm/usage"
 )
 
 // EndLease is the only way to end a lease. It reports whether the lease is gone, or is only withdrawn.
@@ -28,11 +19,11 @@ const (
 // borrow token expires (rule K10). Lease.HomeNodes records every withdrawal, even of a lease without a home node.
 //
 // A lease may be ended again while it is withdrawn, as when an operator revokes a hung job's rig by force.
-func (s *State) EndLease(l *Lease, cause fsmpb.SeatCause, by Ender) (gone bool) {
-	if s.overridesHomeNodes(l, by) {
-		l = s.dropHomeNodes(l, func(*fsmpb.Anchor) bool { return true })
+func (s *State) EndLease(l *leases.Lease, cause fsmpb.SeatCause, by leases.Ender) (gone bool) {
+	if s.OverridesHomeNodes(l, by) {
+		l = s.leases().DropHomeNodes(l, func(*fsmpb.Anchor) bool { return true })
 	}
-	awaitsHomeNodes, awaitsHolder := s.awaitedAtEnd(l, cause, by)
+	awaitsHomeNodes, awaitsHolder := s.AwaitedAtEnd(l, cause, by)
 	switch {
 	case !awaitsHomeNodes && !awaitsHolder:
 		s.removeLease(l, cause)
@@ -42,10 +33,8 @@ func (s *State) EndLease(l *Lease, cause fsmpb.SeatCause, by Ender) (gone bool) 
 		next.HomeNodes = &fsmpb.Anchorage{
 			Anchors: l.HomeNodes.GetAnchors(), Withdrawn: s.LastIndex, Cause: int32(cause), AwaitsHolder: awaitsHolder,
 		}
-		s.leasesByPool.Keys.Delete(l.poolKey()) // a withdrawn lease has another key
-		s.leasesByPool.Keys.Set(next.poolKey())
-		s.ReplaceLease(l, next)
-		s.recordLease(LeaseWithdrawn, cause, next, 0)
+		s.leases().ReplaceLease(l, next)
+		s.recordLease(leases.LeaseWithdrawn, cause, next, 0)
 		if s.HasRule(rules.EndingFollowsWithdrawals) {
 			s.recheckEndingPool(s.PoolByID(l.PoolID)) // this may have been the last lease that an ended pool had to end
 		}
@@ -53,66 +42,40 @@ func (s *State) EndLease(l *Lease, cause fsmpb.SeatCause, by Ender) (gone bool) 
 		next := store.Edit(l)
 		next.HomeNodes = store.Clone(l.HomeNodes)
 		next.HomeNodes.AwaitsHolder = false
-		s.ReplaceLease(l, next)
+		s.leases().ReplaceLease(l, next)
 	}
 	return false
 }
 
-// awaitedAtEnd says for whom a lease's seats would stay taken if the lease ended now.
-func (t *Tables) awaitedAtEnd(l *Lease, cause fsmpb.SeatCause, by Ender) (homeNodes, holder bool) {
-	homeNodes = by != ByHolder && len(l.HomeNodes.GetAnchors()) > 0 && !t.overridesHomeNodes(l, by)
-	return homeNodes, by == ByOthers && t.holderKeepsSeats(l, cause)
-}
-
-// overridesHomeNodes reports whether an end frees a lease's seats without its home nodes' confirmations. Force does so
-// only for shared resources (rule S4), because freeing a vendor's seats needs an operator's rights, and must appear in
-// the signed usage report (rule S5).
-func (t *Tables) overridesHomeNodes(l *Lease, by Ender) bool {
-	return by == ByForce && l.HomeNodes != nil && t.HasRule(rules.ForceOverridesHomeNodes) &&
-		contracts.IsResourceContract(t.PoolByID(l.PoolID).Contract)
-}
-
-func (t *Tables) holderKeepsSeats(l *Lease, cause fsmpb.SeatCause) bool {
-	if l.Borrow {
-		// The token works offline until it expires. Only a return, a revocation or deleting the pool overrides that.
-		licenseEnded := cause == CausePoolEnded && !t.PoolByID(l.PoolID).Deleting
-		return licenseEnded && t.HasRule(rules.BorrowsCountUntilTheyEnd) && t.isLiveBorrow(l)
-	}
-	if len(l.ResourceNumbers()) == 0 || l.Lingering || !t.HasRule(rules.ResourcesAwaitHolders) {
-		return false
-	}
-	return t.Now.LeaseMs() < l.EndsMs && (!l.Withdrawn() || l.HomeNodes.AwaitsHolder)
-}
-
 // removeLease deletes a lease and frees its seats. Only EndLease knows whether that is safe.
-func (s *State) removeLease(l *Lease, cause fsmpb.SeatCause) {
+func (s *State) removeLease(l *leases.Lease, cause fsmpb.SeatCause) {
 	p := s.PoolByID(l.PoolID)
 	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), true) // a seat of an ended contract is freed first
-	s.LeaseTable.Delete(&s.Checksum, l.ID)
-	s.indexLease(store.Remove, l)
+	s.leases().DeleteLease(l)
+	s.FollowLease(store.Remove, l)
 	s.markLease(p, l)
 	if l.Held.Count == 0 {
 		freed := s.leaveHolding(p, l.HoldingKey())
-		s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), false) // it may have stayed open with that seat
-		s.recordLease(LeaseEnded, cause, l, -int64(freed))     //nolint:gosec // G115: a quantity is far below 2^63
+		s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), false)    // it may have stayed open with that seat
+		s.recordLease(leases.LeaseEnded, cause, l, -int64(freed)) //nolint:gosec // G115: a quantity is far below 2^63
 		s.markInvitationsOfLease(p, l, freed)
 	} else {
 		var unpaid map[string]uint64
-		if cause == CauseRevoked { // a return and a move have the same cause, so they settle their own moves
+		if cause == leases.CauseRevoked { // a return and a move have the same cause, so they settle their own moves
 			unpaid = s.unpaidSeats(l)
 		}
-		s.changeUse(p, l.Product, l.useDelta().negative())
-		if l.Borrow && cause != CauseReplaced && s.HasRule(rules.MetersHaveDetails) && l.EndsMs > s.Now.WallMs {
+		s.changeUse(p, l.Product, l.UseDelta().Negative())
+		if l.Borrow && cause != leases.CauseReplaced && s.HasRule(rules.MetersHaveDetails) && l.EndsMs > s.Now.WallMs {
 			// The borrow ends before its token. The meters need its seats to be free already.
-			s.meterSeats(l, l.Held, func(row *Meter, seats uint64) {
+			s.leases().MeterSeats(l, l.Held, func(row *usage.Meter, seats uint64) {
 				row.EarlyReturns += seats
 				row.FreeReturns += unpaid[row.Contract]
 				row.ReturnedSeconds += seats * uint64(l.EndsMs-s.Now.WallMs) / 1000 //nolint:gosec // G115: positive
 			})
 		}
-		s.recordLease(LeaseEnded, cause, l, l.Held.freedDelta().used)
-		if sharers := s.holdingOn(l); sharers != nil {
-			s.setSeatsOfHolding(p, sharers, l.Held.first(sharers.seatsPerSession))
+		s.recordLease(leases.LeaseEnded, cause, l, l.Held.FreedDelta().Used)
+		if sharers := s.HoldingOn(l); sharers != nil {
+			s.setSeatsOfHolding(p, sharers, l.Held.First(sharers.SeatsPerSession))
 		}
 	}
 	if p.Monitoring != nil {
@@ -121,13 +84,10 @@ func (s *State) removeLease(l *Lease, cause fsmpb.SeatCause) {
 	s.recheckEndingPool(p)
 }
 
-// Withdrawn reports whether a lease has ended for its holder, but still keeps its seats (rule S4).
-func (l *Lease) Withdrawn() bool { return l.HomeNodes != nil && l.HomeNodes.Withdrawn != 0 }
-
 // endWithdrawn ends a withdrawn lease whose program can't be running any more.
-func (s *State) endWithdrawn(l *Lease) {
+func (s *State) endWithdrawn(l *leases.Lease) {
 	p := s.PoolByID(l.PoolID)
-	s.EndLease(l, fsmpb.SeatCause(l.HomeNodes.Cause), ByHolder)
+	s.EndLease(l, fsmpb.SeatCause(l.HomeNodes.Cause), leases.ByHolder)
 	if p.Deleting {
 		s.DrainPool(p, new(fsmpb.Expired), 0) // ends nothing, but removes the pool if this was its last lease
 	} else {
@@ -135,26 +95,11 @@ func (s *State) endWithdrawn(l *Lease) {
 	}
 }
 
-func (t *Tables) awaitedUntilMs(l *Lease) int64 {
-	if !l.HomeNodes.AwaitsHolder {
-		return 0
-	}
-	return t.wallEndMs(l)
-}
-
-// AwaitedHomeNode describes the home node that a withdrawn lease is waiting for. It returns nil for any other lease.
-func (t *Tables) AwaitedHomeNode(id uint64) *fsmpb.AnchorStatus {
-	if l, ok := t.LeaseTable.Get(id); ok && l.Withdrawn() {
-		return t.homeNodeStatus(t.PoolByID(l.PoolID), l)
-	}
-	return nil
-}
-
 // CheckIn releases a lease (rule K3). It also succeeds if the lease has already ended.
 func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
-	l, refusal := s.leaseOfHolder(cmd.Lease, cmd.Holder)
+	l, refusal := s.LeaseOfHolder(cmd.Lease, cmd.Holder)
 	switch {
-	case !cmd.ByPerson && s.isResumedAfter(cmd.Lease, cmd.Holder, cmd.Resumption):
+	case !cmd.ByPerson && s.IsResumedAfter(cmd.Lease, cmd.Holder, cmd.Resumption):
 		return alreadyEndedResult(cmd.Lease), nil
 	case refusal.GetCode() == string(refusals.LeaseEnded):
 		if l := s.StoredLease(cmd.Lease, cmd.Holder); l != nil && l.Withdrawn() && !l.Borrow && !cmd.ByPerson {
@@ -169,17 +114,17 @@ func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 		return nil, refusals.New(refusals.BorrowTokenNeeded, "lease", l.ID)
 	}
 	switch p := s.PoolByID(l.PoolID); {
-	case cmd.ByPerson && (l.HomeNodes != nil || s.holderKeepsSeats(l, CauseReturned)):
-		return s.endForCaller(l, CauseReturned, ByOthers), nil
+	case cmd.ByPerson && (l.HomeNodes != nil || s.HolderKeepsSeats(l, leases.CauseReturned)):
+		return s.endForCaller(l, leases.CauseReturned, leases.ByOthers), nil
 	case l.Idleness().Warned:
-		result := s.endForCaller(l, causeIdle, ByHolder)
-		s.rememberEnding(l, causeIdle, "")
+		result := s.endForCaller(l, leases.CauseIdle, leases.ByHolder)
+		s.leases().RememberEnding(l, leases.CauseIdle, "")
 		return result, nil
-	case s.mayLinger(p, l):
+	case s.MayLinger(p, l):
 		s.linger(p, l)
 		return &fsmpb.Outcome_LeaseEnded{LeaseEnded: &fsmpb.LeaseEnded{Lease: l.ID}}, nil
 	}
-	return s.endForCaller(l, CauseReturned, ByHolder), nil
+	return s.endForCaller(l, leases.CauseReturned, leases.ByHolder), nil
 }
 
 // Revoke ends a lease without its handle (rule K6).
@@ -193,46 +138,37 @@ func (s *State) Revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
 		return nil, refusal
 	}
 	// Only a monitored server can end the leases that it granted, and a vendor may forbid ending a borrow early.
-	if refusal := cmp.Or(s.externalLeaseRefusal(l), s.earlyEndRefusal(l, s.unpaidSeats(l))); refusal != nil {
+	if refusal := cmp.Or(s.externalLeaseRefusal(l), s.EarlyEndRefusal(l, s.unpaidSeats(l))); refusal != nil {
 		return nil, refusal
 	}
-	by := ByOthers
+	by := leases.ByOthers
 	if cmd.Force {
-		by = ByForce
+		by = leases.ByForce
 	}
-	if l.Borrow || !s.othersKeepSeats(l) { // a borrow's token works even if other sessions keep the seat taken
-		s.RecordRisks([]*Lease{l}, CauseRevoked, by)
+	if l.Borrow || !s.OthersKeepSeats(l) { // a borrow's token works even if other sessions keep the seat taken
+		s.RecordRisks([]*leases.Lease{l}, leases.CauseRevoked, by)
 	}
 	undoable := s.canUndoReturn(l)
-	result := s.endForCaller(l, CauseRevoked, by)
-	s.rememberEnding(l, CauseRevoked, cmd.Reason)
+	result := s.endForCaller(l, leases.CauseRevoked, by)
+	s.leases().RememberEnding(l, leases.CauseRevoked, cmd.Reason)
 	if undoable {
-		s.rememberReturn(l)
+		s.leases().RememberReturn(l)
 	}
 	return result, nil
 }
 
 // endForCaller ends a lease, and returns a result that says what keeps its seats in use, if anything does.
-func (s *State) endForCaller(l *Lease, cause fsmpb.SeatCause, by Ender) fsmpb.Result {
+func (s *State) endForCaller(l *leases.Lease, cause fsmpb.SeatCause, by leases.Ender) fsmpb.Result {
 	p := s.PoolByID(l.PoolID)
-	ended := &fsmpb.LeaseEnded{Lease: l.ID, Kept: s.othersKeepSeats(l)}
+	ended := &fsmpb.LeaseEnded{Lease: l.ID, Kept: s.OthersKeepSeats(l)}
 	if s.EndLease(l, cause, by) {
 		s.WakePool(p)
 	} else {
 		withdrawn, _ := s.LeaseTable.Get(l.ID)
-		ended.Anchor = s.homeNodeStatus(p, withdrawn)
-		ended.HeldUntilMs = s.awaitedUntilMs(withdrawn)
+		ended.Anchor = s.HomeNodeStatus(p, withdrawn)
+		ended.HeldUntilMs = s.AwaitedUntilMs(withdrawn)
 	}
 	return &fsmpb.Outcome_LeaseEnded{LeaseEnded: ended}
-}
-
-// othersKeepSeats reports whether other leases of a person or host go on using a lease's seats after its end.
-func (t *Tables) othersKeepSeats(l *Lease) bool {
-	if l.sessionOrNone().holdingKey == "" {
-		return l.Borrow && t.holdingOn(l) != nil
-	}
-	holding := t.Holding(l.session.holdingKey)
-	return holding.Connections > 1 || holding.Borrow != 0
 }
 
 func alreadyEndedResult(lease uint64) fsmpb.Result {

@@ -10,9 +10,12 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/person"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/usage"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -34,7 +37,7 @@ func ticketIDs(list []*fsmpb.TicketStatus) []uint64 {
 	return Pluck(list, func(x *fsmpb.TicketStatus) uint64 { return x.Ticket.Id })
 }
 
-func poolNames(list []*seats.Pool) []string { return Pluck(list, (*seats.Pool).GetName) }
+func poolNames(list []*pools.Pool) []string { return Pluck(list, (*pools.Pool).GetName) }
 
 // twoBusyCustomers has the pools acme and bolt. Bob has lease 1 in acme, and Ann lease 2 in bolt. The tickets are
 // Ann's 1 and 4 in acme, and Cy's 2 and Bob's 3 in bolt.
@@ -69,21 +72,21 @@ func TestListsOfCustomers(t *testing.T) {
 	}
 	Expect(t, "Bolt's rows", describeSeats(bolt, 9), []string{"bolt0/0", "2/0", "0/2", "0/3"})
 
-	id := func(x *seats.Ticket) uint64 { return x.ID }
+	id := func(x *queue.Ticket) uint64 { return x.ID }
 	Expect(t, "a page of tickets", Pluck(v.TicketsAfter(1, 2), id), []uint64{2, 3})
 	Expect(t, "a page of Acme's", Pluck(acme.TicketsAfter(1, 2), id), []uint64{4})
 	Expect(t, "a page of a pool's", ticketIDs(v.Tickets("bolt", 2, 9)), []uint64{3})
 	Expect(t, "a page of another's", ticketIDs(v.Tickets("bolt", 1, 1)), []uint64{2})
-	Expect(t, "Acme's leases", leaseIDs(acme.Leases(seats.LeaseFilter{Limit: 9})), []uint64{1})
+	Expect(t, "Acme's leases", leaseIDs(acme.Leases(leases.LeaseFilter{Limit: 9})), []uint64{1})
 
 	Expect(t, "visible pools", [][]string{v.VisiblePoolNames(), bolt.VisiblePoolNames()}, [][]string{nil, {"bolt"}})
 	Expect(t, "a page of pools", poolNames(v.PoolDefinitionsAfter("", "acme", 9)), []string{"bolt"})
 	Expect(t, "a contract's pools", poolNames(v.PoolDefinitionsAfter("acme", "", 9)), []string{"acme"})
 	Expect(t, "its next page", poolNames(v.PoolDefinitionsAfter("acme", "acme", 9)), nil)
 
-	var users []seats.SeatUser
-	bolt.SeatUsers(func(x seats.SeatUser) { users = append(users, x) })
-	Expect(t, "Bolt's users", users, []seats.SeatUser{
+	var users []pools.SeatUser
+	bolt.SeatUsers(func(x pools.SeatUser) { users = append(users, x) })
+	Expect(t, "Bolt's users", users, []pools.SeatUser{
 		{User: "ann", Client: "h1", Pool: "bolt"},
 		{User: "cy", Client: "h3", Pool: "bolt", Waits: true},
 		{User: "bob", Client: "h4", Pool: "bolt", Waits: true},
@@ -130,22 +133,22 @@ func TestLeaseFilters(t *testing.T) {
 	is := func(want string) func(string) bool { return func(name string) bool { return name == want } }
 
 	for _, x := range []struct {
-		filter seats.LeaseFilter
+		filter leases.LeaseFilter
 		want   []uint64
 	}{
-		{seats.LeaseFilter{Users: []string{"ann@x.org"}}, []uint64{1}},
-		{seats.LeaseFilter{Users: []string{"ann@y.org"}}, []uint64{2, 3}},
-		{seats.LeaseFilter{Users: []string{"ann"}}, []uint64{1, 2, 3}},
-		{seats.LeaseFilter{Users: []string{"ann", "bob"}, After: 1, Limit: 2}, []uint64{2, 3}},
-		{seats.LeaseFilter{Pool: "q"}, []uint64{3, 5}},
-		{seats.LeaseFilter{Pool: "q", After: 3}, []uint64{5}},
-		{seats.LeaseFilter{Pool: "none"}, nil},
-		{seats.LeaseFilter{Project: "ann"}, nil},
-		{seats.LeaseFilter{After: 3}, []uint64{4, 5}},
-		{seats.LeaseFilter{InPool: is("p")}, []uint64{1, 2, 4}},
-		{seats.LeaseFilter{MatchesUserOrHost: is("on-q")}, []uint64{3, 5}},
-		{seats.LeaseFilter{MatchesUserOrHost: is("bob@x.org")}, []uint64{4}},
-		{seats.LeaseFilter{Selects: func(l *seats.Lease) bool { return l.ID == 2 }}, []uint64{2}},
+		{leases.LeaseFilter{Users: []string{"ann@x.org"}}, []uint64{1}},
+		{leases.LeaseFilter{Users: []string{"ann@y.org"}}, []uint64{2, 3}},
+		{leases.LeaseFilter{Users: []string{"ann"}}, []uint64{1, 2, 3}},
+		{leases.LeaseFilter{Users: []string{"ann", "bob"}, After: 1, Limit: 2}, []uint64{2, 3}},
+		{leases.LeaseFilter{Pool: "q"}, []uint64{3, 5}},
+		{leases.LeaseFilter{Pool: "q", After: 3}, []uint64{5}},
+		{leases.LeaseFilter{Pool: "none"}, nil},
+		{leases.LeaseFilter{Project: "ann"}, nil},
+		{leases.LeaseFilter{After: 3}, []uint64{4, 5}},
+		{leases.LeaseFilter{InPool: is("p")}, []uint64{1, 2, 4}},
+		{leases.LeaseFilter{MatchesUserOrHost: is("on-q")}, []uint64{3, 5}},
+		{leases.LeaseFilter{MatchesUserOrHost: is("bob@x.org")}, []uint64{4}},
+		{leases.LeaseFilter{Selects: func(l *leases.Lease) bool { return l.ID == 2 }}, []uint64{2}},
 	} {
 		x.filter.Limit = cmp.Or(x.filter.Limit, 9)
 		Expect(t, fmt.Sprintf("%+v", x.filter), leaseIDs(v.Leases(x.filter)), x.want)
@@ -169,7 +172,7 @@ func TestOwnTicketIsExplained(t *testing.T) {
 
 	find := func(user string, x *fsmpb.Checkout) uint64 {
 		request := ask(user, x).GetCheckout()
-		return cmp.Or(v.OwnTicket(request.Pool, request), new(seats.Ticket)).ID
+		return cmp.Or(v.OwnTicket(request.Pool, request), new(queue.Ticket)).ID
 	}
 	Expect(t, "own tickets", []uint64{
 		find("bob", &fsmpb.Checkout{}), find("bob", &fsmpb.Checkout{Client: "laptop", Count: 2}),
@@ -205,7 +208,7 @@ func TestProspects(t *testing.T) {
 			r.Must(ask(user, &fsmpb.Checkout{Client: host}))
 		}
 		last, _ := r.State.FindTicket(5)
-		Expect(t, name, r.State.ProspectOf(last), seats.Prospect{Ahead: 4, Rivals: x.rivals, OfferTTL: 45})
+		Expect(t, name, r.State.ProspectOf(last), queue.Prospect{Ahead: 4, Rivals: x.rivals, OfferTTL: 45})
 	}
 }
 
@@ -224,7 +227,7 @@ func TestDeniedHoldersAreFound(t *testing.T) {
 	} {
 		x := strings.Fields(who)
 		record := &fsmpb.DenialRecord{User: x[0], Product: x[1], Machine: x[2], Pool: "p"}
-		Expect(t, who, holds(&seats.Denial{DenialRecord: record}), want)
+		Expect(t, who, holds(&usage.Denial{DenialRecord: record}), want)
 	}
 }
 
@@ -242,7 +245,7 @@ func TestUseOfLimits(t *testing.T) {
 	v := r.State.View()
 	p := v.PoolDefinition("p")
 
-	Expect(t, "the use", v.UseOfLimit(p, p.Limits[0]), seats.LimitUse{Used: 4, Full: 2, Fullest: "bob"})
+	Expect(t, "the use", v.UseOfLimit(p, p.Limits[0]), queue.LimitUse{Used: 4, Full: 2, Fullest: "bob"})
 	Expect(t, "hosts", v.HostsInLimit("p", "each", "Bob"), []string{"h0", "h1", "h2"})
 	Expect(t, "hosts of another limit", v.HostsInLimit("p", "other", "bob"), nil)
 	Expect(t, "hosts of another pool", v.HostsInLimit("none", "each", "bob"), nil)
@@ -284,7 +287,7 @@ func TestMovableBorrowsAreListed(t *testing.T) {
 	movable := func(x *fsmpb.Checkout, mayRevoke bool) []uint64 {
 		x.Product, x.BorrowDays, x.Fingerprint = "cad", 1, "another"
 		list := r.State.MovableBorrows(ask("Ann", x).GetCheckout(), mayRevoke)
-		return Pluck(list, func(l *seats.Lease) uint64 { return l.ID })
+		return Pluck(list, func(l *leases.Lease) uint64 { return l.ID })
 	}
 	Expect(t, "movable", [][]uint64{
 		movable(&fsmpb.Checkout{Pool: "lab"}, true), movable(&fsmpb.Checkout{Choice: new(fsmpb.Choice)}, true),

@@ -88,7 +88,7 @@ func (m *mixedRun) tryRestore(t *rapid.T) {
 	CheckRestored(t, s)
 	for _, l := range s.LeaseTable.Rows.Values() {
 		_, stored := present.LeaseTable.Get(l.ID)
-		use, exists := present.PoolUses.Get(l.PoolID)
+		use, exists := present.FindUse(l.PoolID)
 		if !stored && !l.Borrow && !l.IsExternal() && exists && !present.PoolHasEnded(use.Pool) {
 			t.Fatalf("the restore has brought lease %d back; want it to stay ended", l.ID)
 		}

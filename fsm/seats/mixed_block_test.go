@@ -8,13 +8,14 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 )
 
 // These rules of mixedRules concern blocked people and suspended customers.
 
 // blocksOn returns the blocks on a user of a pool, or on their sign-in.
-func blocksOn(v *fsm.View, p *seats.Pool, user, signIn string) accounts.Blocks {
+func blocksOn(v *fsm.View, p *pools.Pool, user, signIn string) accounts.Blocks {
 	customer := v.CustomerOf(p.Contract)
 	return slices.Concat(v.BlocksOnSeat(p.Pool, user, ""), v.BlocksOnUser(customer, signIn))
 }
@@ -27,7 +28,7 @@ func (x *mixedStep) accessEnds() string {
 	if !ok || x.outcome.Repeated || x.body.GetConfirmBorrow() != nil {
 		return ""
 	}
-	lastsAsLong := func(old *seats.Lease) bool { return old.Borrow && old.User == l.User && old.EndsMs == l.EndsMs }
+	lastsAsLong := func(old *leases.Lease) bool { return old.Borrow && old.User == l.User && old.EndsMs == l.EndsMs }
 	for _, b := range blocksOn(x.now, x.now.PoolByID(l.PoolID), l.User, l.SignIn()) {
 		if status.EndsMs > b.StartsMs && !slices.ContainsFunc(x.was.LeaseTable.Rows.Values(), lastsAsLong) {
 			return fmt.Sprintf("lease %d of %s lasts until %d, beyond %v", l.ID, l.User, status.EndsMs, b)

@@ -14,10 +14,11 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/person"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 	"github.com/licet/licet/internal/testsupport/seatmix"
@@ -73,7 +74,7 @@ func (x *mixedStep) followTokens() (signedFor *laptop) {
 			signedFor.lock = lock.Fingerprint
 		}
 		x.forgiveReturn(signedFor, status.Lease.Product)
-		text, err := seats.BorrowToken(ClusterID, status).Sign(ClusterKey)
+		text, err := leases.BorrowToken(ClusterID, status).Sign(ClusterKey)
 		if err != nil {
 			x.T.Fatal(err)
 		}
@@ -135,7 +136,7 @@ func (x *mixedStep) laptopFor(l *fsmpb.LeaseRecord) *laptop {
 			_, host, _ := strings.Cut(x.laptops[i].name, " ")
 			x.laptops[i].name = person.Login(l.User) + " " + host
 		}
-		if i >= 0 && c.Cause == seats.CauseReplaced && x.laptops[i].name == name &&
+		if i >= 0 && c.Cause == leases.CauseReplaced && x.laptops[i].name == name &&
 			(x.laptops[i].lock == "" || l.Locked && l.Fingerprint == x.laptops[i].lock) {
 			x.reached("borrowed again without the handle", x.body.GetCheckout().Replaces == nil)
 			return x.laptops[i]
@@ -221,7 +222,7 @@ func withoutBorrows(rows []seatsOfRow) []seatsOfRow {
 }
 
 // breaksLowWater reports whether a request to borrow would leave too little for online use at a weight (K4).
-func (x *mixedStep) breaksLowWater(p *seats.Pool, weight uint64) bool {
+func (x *mixedStep) breaksLowWater(p *pools.Pool, weight uint64) bool {
 	for _, l := range x.was.LeaseTable.Rows.Values() {
 		if l.Borrow && l.Pool == p.Name && l.Product == x.ask.Product {
 			weight += l.Held.Count
@@ -348,7 +349,7 @@ func (m *mixedRun) reduce(t *rapid.T) {
 		b := l.tokens[len(l.tokens)-1]
 		m.step(CheckoutBody(&fsmpb.Checkout{
 			Pool: b.Pool, Product: b.Product, User: b.User, Client: b.Client, Count: b.Count, Fingerprint: l.lock,
-			BorrowDays: seats.MaxCheckoutDays, Holder: Holder(1),
+			BorrowDays: pools.MaxCheckoutDays, Holder: Holder(1),
 			Replaces: &fsmpb.Replaced{Lease: b.Lease, Holder: Holder(1)},
 		}))
 	}

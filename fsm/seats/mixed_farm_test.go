@@ -10,8 +10,8 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 	"github.com/licet/licet/internal/testsupport/seatmix"
@@ -114,10 +114,10 @@ func (f *farmRun) definePool(name string) {
 	}
 	for i := range f.dice.IntN(5) {
 		limit := &fsmpb.Limit{
-			Name: fmt.Sprint("l", i), Each: roll(f, seats.EachPerson, seats.EachMachine, seats.EachGroup, ""),
+			Name: fmt.Sprint("l", i), Each: roll(f, pools.EachPerson, pools.EachMachine, pools.EachGroup, ""),
 			Product: roll(f, "", "", "", "x", "y"), Seats: f.cost * roll[uint64](f, 2, 3, 4, 7, 14),
 		}
-		if limit.Each == seats.EachGroup || limit.Each == "" {
+		if limit.Each == pools.EachGroup || limit.Each == "" {
 			limit.Groups = roll(f, []string{"g0"}, []string{"g0", "g1"})
 		}
 		p.Limits = append(p.Limits, limit)

@@ -10,10 +10,11 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/monitoring"
 	"github.com/licet/licet/fsm/person"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 	"github.com/licet/licet/internal/testsupport/seatmix"
@@ -32,7 +33,7 @@ func (m *mixedRun) observe(t *rapid.T, server string) {
 		})
 	}
 	for _, l := range m.State.LeaseTable.Rows.Values() {
-		if l.Pool == seats.MonitoredPoolName(server, "rig") && len(l.StatusLines()) == 0 {
+		if l.Pool == pools.MonitoredPoolName(server, "rig") && len(l.StatusLines()) == 0 {
 			add(person.Login(l.User), Pick(t, "machine", l.Client, "h7"))
 		}
 	}
@@ -45,7 +46,7 @@ func (m *mixedRun) observe(t *rapid.T, server string) {
 	m.lines[server], f.InUse = f.Lines, Pick(t, "total", f.InUse, f.InUse, f.InUse, f.InUse+1, f.InUse/2)
 	f.Queued, f.Logged = Pick[uint64](t, "queued", 0, 0, 2), !OneIn(t, 4, "no log")
 	// drawPool relies on the first observation to create the pool.
-	_, exists := m.State.PoolTable.Get(seats.MonitoredPoolName(server, "rig"))
+	_, exists := m.State.PoolTable.Get(pools.MonitoredPoolName(server, "rig"))
 	f.Ignored = exists && OneIn(t, 20, "ignored")
 	body := ObserveBody(server, f)
 	if f.Logged {
@@ -71,7 +72,7 @@ func (m *mixedRun) drawLog(t *rapid.T, server string) *fsmpb.ObservedLog {
 // regain has a job whose lease has run out ask for its seats again. It never has to wait (rule O4).
 func (m *mixedRun) regain(t *rapid.T) {
 	for _, l := range m.State.LeaseTable.Rows.Values() {
-		if _, ended := m.State.FindLease(l.ID - 1); l.IsExternal() && l.HandleHash != [seats.HandleHashSize]byte{} &&
+		if _, ended := m.State.FindLease(l.ID - 1); l.IsExternal() && l.HandleHash != [leases.HandleHashSize]byte{} &&
 			ended != nil {
 			o := m.step(CheckoutBody(&fsmpb.Checkout{
 				Pool: l.Pool, Product: l.Product, User: l.User, Client: l.Client, Count: 3, Queue: true,
@@ -91,7 +92,7 @@ func (m *mixedRun) regain(t *rapid.T) {
 func (x *mixedStep) mirrors() string {
 	for p := range x.now.MonitoredPools {
 		var outside, filled uint64
-		for _, l := range x.now.PoolLeases(p, seats.MaxQueue) {
+		for _, l := range x.now.PoolLeases(p, pools.MaxQueue) {
 			count := uint64(0)
 			for _, line := range l.StatusLines() {
 				count += line.Seats

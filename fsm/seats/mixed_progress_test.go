@@ -10,6 +10,9 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/seats"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -58,7 +61,7 @@ func (m *mixedRun) checkProgress(t *rapid.T) {
 	}
 	for finished := 0; ; finished++ {
 		now := busy.count()
-		waiting = slices.DeleteFunc(waiting, func(x *seats.Ticket) bool {
+		waiting = slices.DeleteFunc(waiting, func(x *queue.Ticket) bool {
 			current, waits := busy.s.TicketTable.Get(x.ID)
 			if !waits || !idle.served[x.ID] {
 				return true
@@ -102,7 +105,7 @@ func (r *progressRun) count() seatCount {
 	return seatCount{&mixedStep{now: v, after: rowsOut(v)}}
 }
 
-func (c seatCount) shortagesOf(x *seats.Ticket) (found shortages) {
+func (c seatCount) shortagesOf(x *queue.Ticket) (found shortages) {
 	p := c.now.PoolByID(x.PoolID)
 	product := p.Product(x.Ask.Product)
 	if product == nil {
@@ -143,7 +146,7 @@ func (c seatCount) shortagesOf(x *seats.Ticket) (found shortages) {
 }
 
 // leftOf returns how much a contract has left for a request, and how much if other pools kept only their allocations.
-func (c seatCount) leftOf(p *seats.Pool, id string, ask *fsmpb.Checkout) (left, ifAlone int64) {
+func (c seatCount) leftOf(p *pools.Pool, id string, ask *fsmpb.Checkout) (left, ifAlone int64) {
 	line, _ := c.weight(id, ask)
 	grant := c.grant(id, line)
 	left = int64(grant.Quantity+grant.Overdraft) - c.used(p.Name, id, line)
@@ -182,7 +185,7 @@ func (c seatCount) usedOfProduct(pool, product string) (n int64) {
 }
 
 // surelyFits reports whether a ticket's pool is open to everybody, and has a contract with room for the ticket.
-func (c seatCount) surelyFits(x *seats.Ticket) bool {
+func (c seatCount) surelyFits(x *queue.Ticket) bool {
 	p := c.now.PoolByID(x.PoolID)
 	isOpen := p.Active && !p.Ended && p.Restriction == nil && p.Product(x.Ask.Product).GetRestriction() == nil &&
 		len(p.Guests) == 0
@@ -227,7 +230,7 @@ func (r *progressRun) apply(body *fsmpb.Body) *fsmpb.Outcome {
 
 // ask queues a job. It claims no priority, which would let it overtake tickets because the clock stands still here.
 func (r *progressRun) ask(like *fsmpb.Checkout) *fsmpb.Outcome {
-	ask := seats.PublicAsk(like)
+	ask := queue.PublicAsk(like)
 	ask.Holder, ask.Queue, ask.HeadStart, ask.BorrowDays = Holder(1), true, 0, 0
 	o := r.apply(CheckoutBody(ask))
 	if l := o.GetLease().GetLease(); l != nil {
@@ -269,7 +272,7 @@ func (r *progressRun) finishOldest(again bool) bool {
 	// This also ends borrows, and leases that wait for their home node or their job.
 	if l, runs := r.s.LeaseTable.Get(l.ID); runs {
 		direct := SeatsOf(r.s)
-		direct.EndLease(l, seats.CauseReturned, seats.ByHolder)
+		direct.EndLease(l, leases.CauseReturned, leases.ByHolder)
 		if r.freed != nil {
 			r.freed(l.Pool)
 		}
@@ -282,7 +285,7 @@ func (r *progressRun) finishOldest(again bool) bool {
 func (r *progressRun) claimOffers() {
 	for {
 		tickets := r.s.TicketTable.Rows.Values()
-		i := slices.IndexFunc(tickets, func(x *seats.Ticket) bool { return x.Offered })
+		i := slices.IndexFunc(tickets, func(x *queue.Ticket) bool { return x.Offered })
 		if i < 0 {
 			return
 		}
@@ -295,12 +298,12 @@ func (r *progressRun) claimOffers() {
 	}
 }
 
-func (r *progressRun) leave(x *seats.Ticket) {
+func (r *progressRun) leave(x *queue.Ticket) {
 	r.apply(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: x.ID, Holder: Holder(1)}}})
 }
 
 // grantsAlone reports whether a ticket is due its seats once all other tickets have left.
-func (r *progressRun) grantsAlone(x *seats.Ticket) bool {
+func (r *progressRun) grantsAlone(x *queue.Ticket) bool {
 	for _, other := range r.s.TicketTable.Rows.Values() {
 		if other.ID != x.ID {
 			r.leave(other)

@@ -5,7 +5,10 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/person"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 )
@@ -13,7 +16,7 @@ import (
 // These rules of mixedRules say who must wait, and who must not.
 
 // couldUse reports whether a waiting ticket could have seats of a contract that a request wants in a pool.
-func (x *mixedStep) couldUse(t *seats.Ticket, p *seats.Pool, id string) bool {
+func (x *mixedStep) couldUse(t *queue.Ticket, p *pools.Pool, id string) bool {
 	return t.IsWaiting() && slices.ContainsFunc(t.PoolIDs(), func(in uint64) bool {
 		its := x.was.PoolByID(in)
 		if its.ID == p.ID {
@@ -32,7 +35,7 @@ func (x *mixedStep) couldUse(t *seats.Ticket, p *seats.Pool, id string) bool {
 
 // hasLargerBorrow reports whether a request for a borrow may stand for a larger one that its user already has.
 func (x *mixedStep) hasLargerBorrow() bool {
-	return x.ask.BorrowDays > 0 && slices.ContainsFunc(x.was.LeaseTable.Rows.Values(), func(l *seats.Lease) bool {
+	return x.ask.BorrowDays > 0 && slices.ContainsFunc(x.was.LeaseTable.Rows.Values(), func(l *leases.Lease) bool {
 		return l.Borrow && l.Product == x.ask.Product && l.Count() > x.ask.Count &&
 			person.Login(l.User) == person.Login(x.ask.User)
 	})
@@ -50,7 +53,7 @@ func (x *mixedStep) refusal() string {
 		if x.breaksLowWater(p, need) {
 			continue
 		}
-		couldUse := func(t *seats.Ticket) bool { return x.couldUse(t, p, id) }
+		couldUse := func(t *queue.Ticket) bool { return x.couldUse(t, p, id) }
 		grant := x.grant(id, line)
 		promised := sumOf(x.before, p.Name, id, line)+need <= p.PromiseIn(id, line) &&
 			sumOf(x.before, "", id, line)+need <= grant.Quantity+grant.Overdraft
@@ -90,7 +93,7 @@ func (x *mixedStep) passing() string {
 	if p == nil || l == nil {
 		return ""
 	}
-	for _, t := range x.was.PoolTickets(p, seats.MaxQueue) {
+	for _, t := range x.was.PoolTickets(p, pools.MaxQueue) {
 		if !t.IsWaiting() || t.Ask.Product != l.Product || l.Reserved > 0 || len(p.Limits) > 0 ||
 			x.now.MayBePassed(p, t) {
 			continue

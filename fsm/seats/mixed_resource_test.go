@@ -12,6 +12,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
@@ -30,7 +32,7 @@ func (x naiveSeat) is(name string) bool { return name == x.Name || name == fmt.S
 
 func (x naiveSeat) free() bool { return x.holders == 0 && x.GetOutOfService() == "" }
 
-func naiveSeats(v *fsm.View, p *seats.Pool) (list []naiveSeat) {
+func naiveSeats(v *fsm.View, p *pools.Pool) (list []naiveSeat) {
 	for i := range p.Size {
 		x := naiveSeat{OwnSeat: &fsmpb.OwnSeat{Number: uint32(i + 1)}}
 		if len(p.Seats) > 0 {
@@ -55,8 +57,8 @@ func countSeats(list []naiveSeat, has func(naiveSeat) bool) uint64 {
 	return uint64(len(slices.DeleteFunc(slices.Clone(list), func(x naiveSeat) bool { return !has(x) })))
 }
 
-func ownPools(v *fsm.View) []*seats.Pool {
-	return slices.DeleteFunc(v.PoolTable.Rows.Values(), func(p *seats.Pool) bool {
+func ownPools(v *fsm.View) []*pools.Pool {
+	return slices.DeleteFunc(v.PoolTable.Rows.Values(), func(p *pools.Pool) bool {
 		return !contracts.IsResourceContract(p.Contract) || p.Monitoring != nil
 	})
 }
@@ -120,7 +122,7 @@ func (x *mixedStep) stopping() string {
 // ownQueue tells rule Q1 for pools in which only the seats themselves decide.
 func (x *mixedStep) ownQueue() string {
 	// wants reports whether any free seat would bring a request nearer to its seats, and gets whether there are enough.
-	judge := func(v *fsm.View, p *seats.Pool, ask *fsmpb.Checkout) (wants, gets bool) {
+	judge := func(v *fsm.View, p *pools.Pool, ask *fsmpb.Checkout) (wants, gets bool) {
 		all := naiveSeats(v, p)
 		wants = ask.Count <= countSeats(all, func(seat naiveSeat) bool {
 			return seat.GetOutOfService() == "" && (ask.Seat == "" || seat.is(ask.Seat) && seat.free())
@@ -129,10 +131,10 @@ func (x *mixedStep) ownQueue() string {
 		return wants, wants && sumOf(rowsOut(v), p.Name, "", "")+ask.Count+idle <= p.Size
 	}
 	// first judges the first ticket that wants a seat, among those whose turn is no later than a time.
-	first := func(v *fsm.View, p *seats.Pool, turnMs int64) (waits, gets bool) {
-		queue := v.PoolTickets(p, seats.MaxQueue)
-		slices.SortStableFunc(queue, func(a, b *seats.Ticket) int { return cmp.Compare(a.TurnMs, b.TurnMs) })
-		for _, t := range queue {
+	first := func(v *fsm.View, p *pools.Pool, turnMs int64) (waits, gets bool) {
+		scanned := v.PoolTickets(p, pools.MaxQueue)
+		slices.SortStableFunc(scanned, func(a, b *queue.Ticket) int { return cmp.Compare(a.TurnMs, b.TurnMs) })
+		for _, t := range scanned {
 			if wants, gets := judge(v, p, t.Ask); t.IsWaiting() && t.TurnMs <= turnMs && wants {
 				return true, gets
 			}

@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 )
 
 // seatsOfRow is what one contract bears of a lease, a holding or an offer.
@@ -15,22 +17,22 @@ type seatsOfRow struct {
 	// n is its part of all, and cost that of one seat.
 	n, all, cost uint64
 	// leases are those that may be using the seats.
-	leases []*seats.Lease
-	offer  *seats.Ticket
+	leases []*leases.Lease
+	offer  *queue.Ticket
 }
 
 func rowsOut(v *fsm.View) (list []seatsOfRow) {
-	add := func(row, pool, product string, held seats.SeatCount, leases []*seats.Lease, offer *seats.Ticket) {
+	add := func(row, pool, product string, held pools.SeatCount, leaseList []*leases.Lease, offer *queue.Ticket) {
 		p, _ := v.PoolTable.Get(pool)
 		for _, x := range p.ChargedTo(held.Charge, held.Count) {
 			list = append(list, seatsOfRow{
 				row, pool, product, x.Name, cmp.Or(held.Charge.GetUnits(), product), x.N, held.Count,
-				held.Charge.GetCost(), leases, offer,
+				held.Charge.GetCost(), leaseList, offer,
 			})
 		}
 	}
-	sessionsOf := func(h *seats.Holding) []*seats.Lease {
-		elsewhere := func(l *seats.Lease) bool { return l.HoldingKey() != h.Key() }
+	sessionsOf := func(h *leases.Holding) []*leases.Lease {
+		elsewhere := func(l *leases.Lease) bool { return l.HoldingKey() != h.Key() }
 		return slices.DeleteFunc(v.LeaseTable.Rows.Values(), elsewhere)
 	}
 	holdings := v.HoldingTable.Rows.Values()
@@ -38,12 +40,12 @@ func rowsOut(v *fsm.View) (list []seatsOfRow) {
 		if l.Held.Count == 0 {
 			continue
 		}
-		row, leases := fmt.Sprint("lease ", l.ID), []*seats.Lease{l}
-		if i := slices.IndexFunc(holdings, func(h *seats.Holding) bool { return h.Borrow == l.ID }); i >= 0 {
+		row, leaseList := fmt.Sprint("lease ", l.ID), []*leases.Lease{l}
+		if i := slices.IndexFunc(holdings, func(h *leases.Holding) bool { return h.Borrow == l.ID }); i >= 0 {
 			// The row keeps its name when the sessions outlast the borrow.
-			row, leases = holdings[i].Key(), append(leases, sessionsOf(holdings[i])...)
+			row, leaseList = holdings[i].Key(), append(leaseList, sessionsOf(holdings[i])...)
 		}
-		add(row, l.Pool, l.Product, l.Held, leases, nil)
+		add(row, l.Pool, l.Product, l.Held, leaseList, nil)
 	}
 	for _, h := range holdings {
 		if h.Borrow == 0 {

@@ -12,6 +12,8 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -108,7 +110,7 @@ func (m *mixedRun) checkRules(was *fsm.View, c *fsmpb.Command, o *fsmpb.Outcome)
 	// following pools, and serves the queues before a late Expire does. Its audit entry never lists seats.
 	dueBefore, wasPending := was.NextDue()
 	expireIsLate := wasPending && dueBefore <= x.now.Now.WallMs
-	sameSize := func(a, b *seats.Pool) bool { return a.Size == b.Size }
+	sameSize := func(a, b *pools.Pool) bool { return a.Size == b.Size }
 	resized := !slices.EqualFunc(was.PoolDefinitions(), x.now.PoolDefinitions(), sameSize)
 	untold := body.GetCompleteRestoration() != nil &&
 		(m.lines != nil || was.StandbyCount() > 0 || expireIsLate || resized)
@@ -168,7 +170,7 @@ func (x *mixedStep) covers(id string, ask *fsmpb.Checkout) bool {
 }
 
 // serving returns the contracts of a pool that would grant a request. The first one in force says what a seat is.
-func (x *mixedStep) serving(p *seats.Pool, ask *fsmpb.Checkout) []string {
+func (x *mixedStep) serving(p *pools.Pool, ask *fsmpb.Checkout) []string {
 	first := slices.IndexFunc(p.Contracts(), func(id string) bool { return x.covers(id, &fsmpb.Checkout{Product: ask.Product}) })
 	list := slices.DeleteFunc(p.Contracts(), func(id string) bool {
 		return !x.covers(id, ask) ||
@@ -190,7 +192,7 @@ func (x *mixedStep) weight(id string, ask *fsmpb.Checkout) (line string, n uint6
 }
 
 // hasRoom reports whether one contract alone, and the pool's size, surely have the seats for a request.
-func (x *mixedStep) hasRoom(out []seatsOfRow, p *seats.Pool, id string, ask *fsmpb.Checkout, overdraft bool) bool {
+func (x *mixedStep) hasRoom(out []seatsOfRow, p *pools.Pool, id string, ask *fsmpb.Checkout, overdraft bool) bool {
 	line, need := x.weight(id, ask)
 	grant, taken := x.grant(id, line), uint64(0)
 	if overdraft {
@@ -243,13 +245,13 @@ func (x *mixedStep) charges() string {
 		}
 	}
 	x.reached("cost changed", slices.ContainsFunc(x.outcome.SeatChanges, func(c *fsmpb.SeatChange) bool {
-		return c.Event == seats.CostChanged
+		return c.Event == leases.CostChanged
 	}))
 	return ""
 }
 
 // chargeOfLease checks a lease that has just come to some seats, or whose seats have just come to a contract.
-func (x *mixedStep) chargeOfLease(p *seats.Pool, now seatsOfRow, l *seats.Lease, fresh bool) string {
+func (x *mixedStep) chargeOfLease(p *pools.Pool, now seatsOfRow, l *leases.Lease, fresh bool) string {
 	before, old := x.was.LeaseTable.Get(l.ID)
 	if x.asks[l.ID] == nil || old && !fresh || !x.settled && x.contract(now.contract).HasEnded(x.now.Now) {
 		return ""
@@ -265,7 +267,7 @@ func (x *mixedStep) chargeOfLease(p *seats.Pool, now seatsOfRow, l *seats.Lease,
 	if l.Borrow && old {
 		ask.BorrowDays = uint32((l.EndsMs - x.now.Now.WallMs + base.DayMs - 1) / base.DayMs)
 	}
-	if ask.BorrowDays == seats.MaxCheckoutDays {
+	if ask.BorrowDays == pools.MaxCheckoutDays {
 		ask.BorrowDays = 1 // as many as are allowed
 	}
 	if x.body.GetClaimOffer() != nil && !x.settled {
@@ -291,7 +293,7 @@ func (x *mixedStep) chargeOfLease(p *seats.Pool, now seatsOfRow, l *seats.Lease,
 
 // resumed reports whether a checkout has replaced a lease.
 func (x *mixedStep) resumed() bool {
-	replaced := func(c *fsmpb.SeatChange) bool { return c.Cause == seats.CauseReplaced }
+	replaced := func(c *fsmpb.SeatChange) bool { return c.Cause == leases.CauseReplaced }
 	return slices.ContainsFunc(x.outcome.SeatChanges, replaced)
 }
 
@@ -301,7 +303,7 @@ func limitsOf(v *fsm.View, out []seatsOfRow) (used, most map[string]uint64) {
 	used, most = map[string]uint64{}, map[string]uint64{}
 	for _, x := range withoutStandby(out) {
 		p, _ := v.PoolTable.Get(x.pool)
-		var quotas []seats.LimitCounter
+		var quotas []pools.LimitCounter
 		if x.offer != nil {
 			quotas = v.RequesterOf(p, x.offer.Ask).LimitCounters(x.product)
 		}
@@ -342,7 +344,7 @@ func (x *mixedStep) growth() string {
 			}
 		}
 	}
-	onStandby := func(c *fsmpb.SeatChange) bool { return c.Event == seats.StandbyGranted }
+	onStandby := func(c *fsmpb.SeatChange) bool { return c.Event == leases.StandbyGranted }
 	if slices.ContainsFunc(x.outcome.SeatChanges, onStandby) {
 		return "" // an isolated node may have exceeded a limit (S10)
 	}
@@ -367,14 +369,16 @@ func (x *mixedStep) hasPool(name string) bool {
 }
 
 // newcomer returns the pool of a checkout that met no seats of its own and no work for Expire, or nil.
-func (x *mixedStep) newcomer() *seats.Pool {
+func (x *mixedStep) newcomer() *pools.Pool {
 	p, _ := x.now.PoolTable.Get(x.ask.GetPool())
 	due, pending := x.was.NextDue()
 	if x.body.GetCheckout() == nil || x.body.GetCheckout().Replaces != nil || pending && due <= x.now.Now.WallMs ||
-		x.was.LingeringLeases.Keys.Len() > 0 {
+		x.was.AnyLeaseLingers() {
 		return nil
 	}
-	if x.ask.BorrowDays > 0 && x.was.Borrowers.Keys.Len() > 0 && (x.ask.Fingerprint != "" || x.resumed()) {
+	isBorrow := func(l *leases.Lease) bool { return l.Borrow }
+	if x.ask.BorrowDays > 0 && slices.ContainsFunc(x.was.LeaseTable.Rows.Values(), isBorrow) &&
+		(x.ask.Fingerprint != "" || x.resumed()) {
 		return nil
 	}
 	return p
@@ -399,12 +403,12 @@ func (x *mixedStep) overdraft() string {
 func (x *mixedStep) losses() string {
 	var lost []*fsmpb.SeatChange
 	for _, c := range x.outcome.SeatChanges {
-		if c.Event == seats.LeaseEnded || c.Event == seats.TicketEnded || c.Event == seats.CostChanged || c.Event == seats.OfferWithdrawn {
+		if c.Event == leases.LeaseEnded || c.Event == leases.TicketEnded || c.Event == leases.CostChanged || c.Event == leases.OfferWithdrawn {
 			lost = append(lost, c)
 		}
 	}
 	// With several, the room may have come too late for this one.
-	if x.body.GetExpire() == nil || len(lost) != 1 || lost[0].Cause != seats.CausePoolEnded ||
+	if x.body.GetExpire() == nil || len(lost) != 1 || lost[0].Cause != leases.CausePoolEnded ||
 		x.asks[lost[0].Lease] == nil || x.outcome.GetExpired().Moved > 0 {
 		return ""
 	}
@@ -473,7 +477,7 @@ func (x *mixedStep) sharers() string {
 }
 
 func (x *mixedStep) free() string {
-	tables := x.now.PoolTables()
+	tables := x.now.SeatTables()
 	for _, p := range x.now.Pools("", "", 10) {
 		for i, product := range p.Products {
 			// Nothing in the pools names Eve, but limits for each person and host count her too.
@@ -553,7 +557,7 @@ func (x *mixedStep) people() string {
 	}
 	login := store.Clone(l)
 	login.User, login.ByLogin = "ann", false
-	if seats.HoldingKey(l) != seats.HoldingKey(login) {
+	if leases.HoldingKey(l) != leases.HoldingKey(login) {
 		return "ann has another holding"
 	}
 	return ""

@@ -14,8 +14,8 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/monitoring"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -145,11 +145,11 @@ func (m *mixedRun) createPool(t *rapid.T, name string) {
 }
 
 // drawPool returns one of the pools, and creates it first if it is missing. It may still return nil.
-func (m *mixedRun) drawPool(t *rapid.T) *seats.Pool {
+func (m *mixedRun) drawPool(t *rapid.T) *pools.Pool {
 	name := Pick(t, "pool", "p0", "p0", "p1", "p0", "p1", "p2")
 	server := name
 	if m.lines != nil {
-		name = seats.MonitoredPoolName(server, "rig")
+		name = pools.MonitoredPoolName(server, "rig")
 	}
 	if _, ok := m.State.PoolTable.Get(name); !ok && m.lines != nil {
 		m.observe(t, server)
@@ -443,7 +443,7 @@ func (m *mixedRun) applyAndCheck(c *fsmpb.Command) *fsmpb.Outcome {
 }
 
 // meet notes which settings a pool has together.
-func (m *mixedRun) meet(p *seats.Pool) {
+func (m *mixedRun) meet(p *pools.Pool) {
 	var has []string
 	settings := seatmix.Settings
 	if m.own {

@@ -9,6 +9,8 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
 )
 
@@ -17,24 +19,24 @@ import (
 // and its weight changes if a seat has another cost in B.
 
 // leaveEndedContracts moves an occupant's seats off the contracts that have ended, or else ends its use of them.
-func (s *State) leaveEndedContracts(p *Pool, occ occupant, done *fsmpb.Expired) {
+func (s *State) leaveEndedContracts(p *pools.Pool, occ occupant, done *fsmpb.Expired) {
 	if occ.holding != nil {
 		// Ending another of the person's holdings may have changed this one.
-		holding, open := s.HoldingTable.Get(occ.holding.rowKey())
+		holding, open := s.HoldingTable.Get(occ.holding.RowKey())
 		if !open || !s.HoldingLapsed(p, holding) {
 			return
 		}
 		occ.holding = holding
 		occ.held = holding.Held
 	}
-	move := func() bool { return s.tryMoveOccupant(p, occ, s.hasEnded, overdraftTier) }
+	move := func() bool { return s.tryMoveOccupant(p, occ, s.ContractHasEnded, overdraftTier) }
 	if s.isMovable(occ) && (move() || s.makeRoomForOccupant(p, occ) && move()) {
 		done.Moved++
 		return
 	}
 	switch {
 	case occ.lease != nil:
-		sharers := s.holdingOn(occ.lease)
+		sharers := s.HoldingOn(occ.lease)
 		s.endWithLicense(occ.lease, done)
 		if sharers != nil {
 			s.leaveEndedContracts(p, holdingOccupant(sharers), done)
@@ -43,8 +45,8 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, done *fsmpb.Expired) 
 		s.recallSessions(p, occ.holding.Key(), done)
 	case occ.holding != nil:
 		s.closeHolding(p, occ, done)
-	case s.ticketExpired(occ.offer):
-		s.removeTicket(p, occ.offer, CauseRanOut)
+	case s.TicketExpired(occ.offer):
+		s.removeTicket(p, occ.offer, leases.CauseRanOut)
 		done.Offers = append(done.Offers, occ.offer.ID)
 	default:
 		s.returnToQueues(p, occ.offer)
@@ -52,12 +54,12 @@ func (s *State) leaveEndedContracts(p *Pool, occ occupant, done *fsmpb.Expired) 
 }
 
 // makeRoomForOccupant tries to move other leases so that an occupant finds room in a running contract (rule U4).
-func (s *State) makeRoomForOccupant(p *Pool, occ occupant) bool {
+func (s *State) makeRoomForOccupant(p *pools.Pool, occ occupant) bool {
 	if occ.offer != nil || !s.HasRule(rules.LeasesMakeRoom) {
 		return false
 	}
 	t := s.withoutOccupant(p, occ)
-	c := t.claimInQueue(p, s.requestOf(occ), occ.held.reservation)
+	c := t.claimInQueue(p, s.requestOf(occ), occ.held.Reservation)
 	c.givesBack = s.leasesOf(occ)[0]
 	for group := range c.sources().groups {
 		if plan := t.makeRoom(c, group, overdraftTier, nil); plan != nil {
@@ -68,16 +70,16 @@ func (s *State) makeRoomForOccupant(p *Pool, occ occupant) bool {
 	return false
 }
 
-func (t *Tables) withoutOccupant(p *Pool, occ occupant) *Tables {
+func (t *Tables) withoutOccupant(p *pools.Pool, occ occupant) *Tables {
 	scratch := t.withScratchCounts()
-	scratch.addUse(p, occ.product, occ.useDelta().negative())
+	scratch.AddUse(p, occ.product, occ.useDelta().Negative())
 	return scratch
 }
 
 // tryMoveOccupant moves an occupant's seats off the contracts that it must leave, asking for them as a new request
 // would, up to lastTier. It returns false, and changes nothing, if there is no room.
-func (s *State) tryMoveOccupant(p *Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
-	charged := s.countingContracts(p, occ.held.Charge)
+func (s *State) tryMoveOccupant(p *pools.Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
+	charged := s.CountingContracts(p, occ.held.Charge)
 	firstToLeave := slices.IndexFunc(charged, mustLeave)
 	if firstToLeave < 0 {
 		return false
@@ -102,7 +104,7 @@ func (s *State) tryMoveOccupant(p *Pool, occ occupant, mustLeave func(*contracts
 				continue
 			}
 			held.Charge = group.charge(parts)
-			held.reserved = min(held.reserved, held.Count)
+			held.Reserved = min(held.Reserved, held.Count)
 			if s.chargeAllowsSessions(p, held, occ) && s.tryRecharge(p, occ, held) {
 				return true
 			}
@@ -112,7 +114,7 @@ func (s *State) tryMoveOccupant(p *Pool, occ occupant, mustLeave func(*contracts
 }
 
 // recallSessions ends a key's newest sessions, until the others fit into the holdings whose contracts continue.
-func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
+func (s *State) recallSessions(p *pools.Pool, key string, done *fsmpb.Expired) {
 	// Holdings can swap seats, so if two have lost their contracts, the two newest close.
 	newestFirst := s.HoldingsOf(key)
 	staying := newestFirst
@@ -121,8 +123,8 @@ func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
 			staying = staying[1:]
 		}
 	}
-	room := lists.Sum(staying, func(x *Holding) uint64 { return x.Connections })
-	running := slices.DeleteFunc(s.sessionsOf(key, math.MaxInt), (*Lease).Withdrawn)
+	room := lists.Sum(staying, func(x *leases.Holding) uint64 { return x.Connections })
+	running := slices.DeleteFunc(s.SessionsOf(key, math.MaxInt), (*leases.Lease).Withdrawn)
 	kept := min(room, uint64(len(running)))
 	for _, l := range running[kept:] {
 		s.endWithLicense(l, done)
@@ -132,13 +134,6 @@ func (s *State) recallSessions(p *Pool, key string, done *fsmpb.Expired) {
 	s.chooseSeatsOfNewestHolding(p, key, false)
 }
 
-// HoldingLapsed reports whether a holding has seats of a contract that has ended.
-func (t *Tables) HoldingLapsed(p *Pool, x *Holding) bool {
-	return slices.ContainsFunc(t.contractsOfCharge(p, t.seatsOf(x).held.Charge), t.hasEnded)
-}
-
-func (t *Tables) hasEnded(c *contracts.Contract) bool { return c.HasEnded(t.Now) }
-
 // chooseSeatsOfNewestHolding chooses the seats of a key's newest holding, by swapping seats with an older holding if
 // necessary:
 //
@@ -147,18 +142,18 @@ func (t *Tables) hasEnded(c *contracts.Contract) bool { return c.HasEnded(t.Now)
 //   - Otherwise it gets seats of a running contract, because its contract decides until when all sessions may run.
 //
 // If the oldest of Ann's three holdings loses its contract, she thus loses only the sessions of the newest.
-func (s *State) chooseSeatsOfNewestHolding(p *Pool, key string, wantLapsed bool) {
+func (s *State) chooseSeatsOfNewestHolding(p *pools.Pool, key string, wantLapsed bool) {
 	if key == "" || len(p.MoreContracts) == 0 || !s.HasRule(rules.SharedSeatsAwaitHomeNodes) {
 		return
 	}
 	all := s.HoldingsOf(key)
-	hasWantedSeats := func(x *Holding) bool { return s.HoldingLapsed(p, x) == wantLapsed }
+	hasWantedSeats := func(x *leases.Holding) bool { return s.HoldingLapsed(p, x) == wantLapsed }
 	if i := slices.IndexFunc(all, hasWantedSeats); i > 0 {
 		s.swapSeats(p, all[i], all[0])
 	}
 }
 
-func (s *State) swapSeats(p *Pool, a, b *Holding) {
+func (s *State) swapSeats(p *pools.Pool, a, b *leases.Holding) {
 	s.setHeld(occupant{holding: a}, b.Held)
 	s.setHeld(occupant{holding: b}, a.Held)
 	if a.Held.Count != b.Held.Count {
@@ -169,7 +164,7 @@ func (s *State) swapSeats(p *Pool, a, b *Holding) {
 // isMovable reports whether an occupant may continue under another contract when its own has ended.
 func (t *Tables) isMovable(occ occupant) bool {
 	if occ.holding != nil && t.HasRule(rules.SharedSeatsAwaitHomeNodes) {
-		running := slices.ContainsFunc(t.leasesOf(occ), func(l *Lease) bool { return !l.Withdrawn() })
+		running := slices.ContainsFunc(t.leasesOf(occ), func(l *leases.Lease) bool { return !l.Withdrawn() })
 		return running && occ.holding.Borrow == 0
 	}
 	l, hadSuccessor := occ.lease, len(occ.held.Charge.GetSuccessors()) > 0 // which was refunded
@@ -183,43 +178,38 @@ func (t *Tables) isMovable(occ occupant) bool {
 //	now + 1 ms          one command couldn't move them all, and the next continues
 //	a contract's start  nothing more can move; the size is divided again at that start
 //	0                   nothing more can move, and nothing is planned
-func (s *State) SettleStock(p *Pool, done *fsmpb.Expired) {
+func (s *State) SettleStock(p *pools.Pool, done *fsmpb.Expired) {
 	p = s.Restock(s.setStockDue(p, 0))
 	if !s.handOver(p, done) {
 		s.setStockDue(p, s.Now.WallMs+1)
 		return
 	}
-	if s.usesEndedContract(p) {
-		for _, occ := range s.occupants(p, s.hasEnded) {
+	if s.UsesEndedContract(p) {
+		for _, occ := range s.occupants(p, s.ContractHasEnded) {
 			if done.Moved+uint64(len(done.Leases)) >= base.ExpireLimit || s.Recorder.NearlyFull() {
 				s.setStockDue(p, s.Now.WallMs+1) // the next Expire continues
 				return
 			}
-			if slices.ContainsFunc(s.contractsOfCharge(p, occ.held.Charge), s.hasEnded) { // and not only a successor
+			if slices.ContainsFunc(s.ContractsOfCharge(p, occ.held.Charge), s.ContractHasEnded) { // and not only a successor
 				s.leaveEndedContracts(p, occ, done)
 			}
 		}
 		// Restock set DueMs to now, because seats of the ended contract were still in use.
 		p = s.Restock(s.setStockDue(p, 0))
-		if s.usesEndedContract(p) && s.HasRule(rules.IsolatedSeatsBlockNothing) {
+		if s.UsesEndedContract(p) && s.HasRule(rules.IsolatedSeatsBlockNothing) {
 			// The remaining seats wait for their home nodes, so running again at once wouldn't help.
-			p = s.setStockDue(p, s.nextContractStartMs(p))
+			p = s.setStockDue(p, s.NextContractStartMs(p))
 		}
 	}
 	s.DropImpossibleTicketsAround(p)
 	s.WakeContracts(p.Contracts()...)
 }
 
-func (t *Tables) usesEndedContract(p *Pool) bool {
-	ended := func(key string) bool { return t.ContractNamed(key).HasEnded(t.Now) }
-	return len(p.MoreContracts) > 0 && !t.PoolHasEnded(p) && slices.ContainsFunc(t.UseOf(p).usedContracts(), ended)
-}
-
 // moveOnRenewal tries to move the seats of a renewed lease if their contract ends before the lease would, is overdrawn,
 // is a trial, or would no longer grant the lease. The response to the renewal then gives the program the signed proof
 // of its new contract. It returns the updated lease.
-func (s *State) moveOnRenewal(p *Pool, l *Lease) *Lease {
-	if s.sharesBorrow(l) {
+func (s *State) moveOnRenewal(p *pools.Pool, l *leases.Lease) *leases.Lease {
+	if s.SharesBorrow(l) {
 		return l // the borrow's token names its contracts
 	}
 	occ := s.occupantOf(l)
@@ -233,30 +223,11 @@ func (s *State) moveOnRenewal(p *Pool, l *Lease) *Lease {
 			return true
 		}
 		wouldDeny := s.HasRule(rules.SeatsMoveAsRequests) && s.Fitness(c, ask) != contracts.ServesRequest
-		return wouldDeny || s.yieldsToPurchases(c) // a trial is used only while no purchased seat is free
+		return wouldDeny || s.YieldsToPurchases(c) // a trial is used only while no purchased seat is free
 	}
 	if s.tryMoveOccupant(p, occ, mustLeave, boughtTier) {
 		s.wakeAtNextExpire(p)
 	}
 	l, _ = s.LeaseTable.Get(l.ID)
 	return l
-}
-
-// amountAboutToMove returns how many seats or units of a line have yet to move off a pool's ended contracts. If A still
-// has 3, new requests must leave 3 of B's seats free for them.
-func (t *Tables) amountAboutToMove(p *Pool, line string) (n uint64) {
-	if len(p.MoreContracts) == 0 {
-		return 0
-	}
-	// An unfinished SettleStock is due again within a millisecond. A later deadline is only the start of a contract.
-	isSettling := p.Stock.GetDueMs() != 0 && p.Stock.DueMs <= t.Now.WallMs+1
-	for _, used := range t.UseOf(p).ofProduct(line).usedByContract(t.UseOf(p).Pool) {
-		// The move begins when an Expire command sets c.Ended. Seats that it leaves behind will never move.
-		c := t.ContractNamed(used.Name)
-		hasEnded := c != nil && c.HasEnded(t.Now) && p.DrawsOn(used.Name)
-		if hasEnded && (!c.Ended || isSettling || !t.HasRule(rules.IsolatedSeatsBlockNothing)) {
-			n += used.N
-		}
-	}
-	return n
 }

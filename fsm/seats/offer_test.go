@@ -7,9 +7,9 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -26,13 +26,13 @@ func TestTicketOverIsNotRevived(t *testing.T) {
 	r := SmallReplica(t, &fsmpb.Pool{Name: "p", Size: 1})
 	lease := r.Take("p", 1, 1).GetLease().Lease.Id
 	ticket := r.Take("p", 2, 1).GetTicket().Ticket.Id
-	r.Now = r.Now.Add(seats.DefaultTicketTTL * time.Second)
+	r.Now = r.Now.Add(pools.DefaultTicketTTL * time.Second)
 	r.MustFail(refusals.TicketGone, keepBody(ticket, Holder(2)))
 	again := r.Take("p", 2, 1).GetTicket().Ticket.Id
 	if again == ticket {
 		t.Fatalf("ticket %d was gone and is there again", ticket)
 	}
-	r.Now = r.Now.Add(seats.DefaultTicketTTL * time.Second)
+	r.Now = r.Now.Add(pools.DefaultTicketTTL * time.Second)
 	r.Must(CheckInBody(lease, Holder(1)))
 	r.MustFail(refusals.TicketGone, ClaimBody(again, Holder(2)))
 	r.Must(ExpireBody())
@@ -47,7 +47,7 @@ func TestOfferOverIsNotRevived(t *testing.T) {
 	ticket := r.Take("p", 2, 1).GetTicket().Ticket.Id
 	r.Must(CheckInBody(lease, Holder(1)))
 	r.WantOffered(ticket, true)
-	r.Now = r.Now.Add(seats.DefaultOfferTTL * time.Second)
+	r.Now = r.Now.Add(pools.DefaultOfferTTL * time.Second)
 	r.Must(ActivatePoolBody("p", false))
 	r.MustFail(refusals.TicketGone, keepBody(ticket, Holder(2)))
 	CheckRestored(t, r.State)
@@ -199,7 +199,7 @@ func TestPoolChangeReachesTheWholeQueue(t *testing.T) {
 		}
 		r.Must(ContractBody(MustSign(t, c, VendorKey)))
 		pool := func(products ...*fsmpb.PoolProduct) *fsmpb.Pool {
-			return &fsmpb.Pool{Name: "p", Contract: "acme", Size: 1, QueueLimit: seats.MaxQueue, Products: products}
+			return &fsmpb.Pool{Name: "p", Contract: "acme", Size: 1, QueueLimit: pools.MaxQueue, Products: products}
 		}
 		ask := func(product string, user int) *fsmpb.Outcome {
 			return r.Must(CheckoutBody(&fsmpb.Checkout{
@@ -210,11 +210,11 @@ func TestPoolChangeReachesTheWholeQueue(t *testing.T) {
 		r.Must(PoolBody(pool(&fsmpb.PoolProduct{Name: "f"}, &fsmpb.PoolProduct{Name: "g"}), true))
 		r.Must(ActivatePoolBody("p", true))
 		lease := ask("f", 0).GetLease().Lease.Id
-		for user := range seats.MaxQueue {
+		for user := range pools.MaxQueue {
 			ask("f", user+1)
 		}
 		r.Must(CheckInBody(lease, Holder(1)))
-		ask("f", seats.MaxQueue+1)
+		ask("f", pools.MaxQueue+1)
 
 		r.Must(PoolBody(pool(&fsmpb.PoolProduct{Name: "g"}), false))
 		if got := len(r.State.View().Tickets("p", 0, 10)); got != left {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -111,7 +112,7 @@ func TestBlockHoldsAtRenewals(t *testing.T) {
 	editPool(r, func(p *fsmpb.Pool) { p.LoginDomain = "example.com" })
 	renewal := RenewalBody(1, Holder(1))
 	extend := func() *fsmpb.Outcome {
-		home := seats.ExtensionInput{Node: AtLyon, LeaseMs: r.LeaseMs(r.Now), WallMs: r.Now.UnixMilli()}
+		home := leases.ExtensionInput{Node: AtLyon, LeaseMs: r.LeaseMs(r.Now), WallMs: r.Now.UnixMilli()}
 		o, _ := r.State.Extend(renewal.GetRenew(), home)
 		return o
 	}
@@ -122,7 +123,7 @@ func TestBlockHoldsAtRenewals(t *testing.T) {
 	wantBlocked(t, extend())
 	o := r.Do(renewal)
 	wantBlocked(t, o)
-	Equal(t, "the audited change", o.SeatChanges[0].Event, seats.LeaseWithdrawn)
+	Equal(t, "the audited change", o.SeatChanges[0].Event, leases.LeaseWithdrawn)
 	wantUsed(r, 1)
 	r.Must(BlockPersonBody(&fsmpb.BlockPerson{User: "asmith@example.com", Lift: true}))
 	wantBlocked(t, r.Do(renewal))
@@ -196,7 +197,7 @@ func TestSignInIsPersonalData(t *testing.T) {
 	hasName := func(x any) bool { return bytes.Contains(fmt.Append(nil, x), []byte(annsAccount)) }
 	Equal(t, "the name in a lease", hasName(asAnn(r, AtLyon, smithAsks(5)).GetLease()), false)
 	Equal(t, "the name in a ticket", hasName(asAnn(r, "", smithAsks(1)).GetTicket()), false)
-	Equal(t, "the name in a list", hasName(r.State.Leases(seats.LeaseFilter{Limit: 9})), false)
+	Equal(t, "the name in a list", hasName(r.State.Leases(leases.LeaseFilter{Limit: 9})), false)
 	dataOf := func(name string) any { return r.State.View().RecordsAbout(trail.EraserOf([]string{name}, nil)) }
 	Equal(t, "the name in the login's data", hasName(dataOf("asmith")), false)
 	Equal(t, "the name in her data", bytes.Count(fmt.Append(nil, dataOf(annsAccount)), []byte(annsAccount)), 2)
@@ -220,7 +221,7 @@ func TestScheduledBlockEndsExtensions(t *testing.T) {
 	Equal(t, "the end of the grace period", status.Anchor.UntilMs, starts.UnixMilli())
 	extend := func(before time.Duration) *fsmpb.Outcome {
 		now := starts.Add(-before)
-		home := seats.ExtensionInput{Node: AtLyon, LeaseMs: r.LeaseMs(now), WallMs: now.UnixMilli()}
+		home := leases.ExtensionInput{Node: AtLyon, LeaseMs: r.LeaseMs(now), WallMs: now.UnixMilli()}
 		o, _ := r.State.Extend(RenewalBody(1, Holder(1)).GetRenew(), home)
 		return o
 	}

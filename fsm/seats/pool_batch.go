@@ -5,12 +5,11 @@ import (
 	"fmt"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
@@ -45,8 +44,8 @@ func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
 	}
 	// The most flexible pools come last, because they can make do with the seats that the others leave.
 	flexibility := func(p *fsmpb.Pool) int {
-		if takesTheRest(p) {
-			return s.RaisedLimit(earlierMaxContracts, MaxMoreContracts+1)
+		if pools.TakesTheRest(p) {
+			return s.RaisedLimit(pools.EarlierMaxContracts, pools.MaxMoreContracts+1)
 		}
 		return len(p.MoreContracts)
 	}
@@ -54,46 +53,6 @@ func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
 		return cmp.Or(flexibility(a.Pool)-flexibility(b.Pool), cmp.Compare(a.Pool.Name, b.Pool.Name))
 	})
 	return s.defineAllOrNone(func(s *State, b *poolBatch) *fsmpb.Refusal { return s.storeUsingStandIns(b, puts) })
-}
-
-// takesTheRest reports whether a definition sets no size, and takes what its contracts have left (rule P11).
-func takesTheRest(p *fsmpb.Pool) bool { return p.GetFollow() && p.Size == 0 }
-
-// WithoutUnchanged drops the definitions that the stored pools plainly match. Storing one again could be refused, for
-// example if its contract has ended. A pool stays if it takes the rest of a contract that another pool changes on.
-func (t *Tables) WithoutUnchanged(puts []*fsmpb.PutPool) []*fsmpb.PutPool {
-	unchanged, changedContracts := map[*fsmpb.PutPool]bool{}, map[string]bool{}
-	for _, put := range puts {
-		old := t.PoolDefinition(put.Pool.Name)
-		unchanged[put] = old != nil && t.matches(old, put.Pool)
-		if unchanged[put] {
-			continue
-		}
-		next := &Pool{Pool: put.Pool}
-		for _, key := range append(next.Contracts(), cmp.Or(old, next).Contracts()...) {
-			changedContracts[key] = true
-		}
-	}
-
-	isChanged := func(key string) bool { return changedContracts[key] }
-	return slices.DeleteFunc(puts, func(put *fsmpb.PutPool) bool {
-		return unchanged[put] && (!takesTheRest(put.Pool) || put.Pool.Shared ||
-			!slices.ContainsFunc(t.PoolDefinition(put.Pool.Name).Contracts(), isChanged))
-	})
-}
-
-// matches reports whether a pool is as a command defines it, apart from a size that follows its contracts.
-func (t *Tables) matches(old *Pool, given *fsmpb.Pool) bool {
-	spec, err := t.ValidPool(t.withFollowedSize(given))
-	if err != nil {
-		return false
-	}
-	if takesTheRest(given) {
-		spec.Size = old.Size
-	}
-	spec.Follow, spec.Fixed = cmp.Or(spec.Follow, old.Follow), cmp.Or(spec.Fixed, old.Fixed)
-	t.ResolveTrust(spec, old)
-	return proto.Equal(spec, old.Pool)
 }
 
 // defineAllOrNone defines several pools, or changes nothing. Whether a pool may grow depends on the changes before it,
@@ -122,7 +81,7 @@ func (s *State) defineAllOrNone(storeAll func(*State, *poolBatch) *fsmpb.Refusal
 }
 
 func (s *State) storeUsingStandIns(batch *poolBatch, puts []*fsmpb.PutPool) *fsmpb.Refusal {
-	standIns := lists.Map(puts, s.standIn)
+	standIns := lists.Map(puts, s.StandIn)
 	originals := lists.Map(standIns, s.swapPool) // frees the 5 seats that B gives up
 	batchBytes := 0
 	for i, put := range puts {
@@ -131,7 +90,7 @@ func (s *State) storeUsingStandIns(batch *poolBatch, puts []*fsmpb.PutPool) *fsm
 			batchBytes += old.Proto().SizeVT()
 		}
 		if refusal := batch.add(s, put, s.storeBatchPool); refusal != nil {
-			return addFacts(refusal, "definition", put.Pool.Name)
+			return refusals.AddFacts(refusal, "definition", put.Pool.Name)
 		}
 		next, _ := s.PoolTable.Get(put.Pool.Name)
 		batchBytes += next.Proto().SizeVT()
@@ -170,14 +129,14 @@ func (s *State) storeBatchPool(o *fsmpb.Outcome, put *fsmpb.PutPool) (finish fun
 }
 
 // swapPool stores and counts p in place of the pool with the same name, which it returns. It does nothing if p is nil.
-func (s *State) swapPool(p *Pool) *Pool {
+func (s *State) swapPool(p *pools.Pool) *pools.Pool {
 	if p == nil {
 		return nil
 	}
 	stored, _ := s.PoolTable.Get(p.Name)
-	s.countPool(store.Remove, stored)
+	s.CountPool(store.Remove, stored)
 	s.SetPool(store.Edit(p)) // SetPool modifies its argument, and a view may still be reading p
-	s.countPool(store.Add, p)
+	s.CountPool(store.Add, p)
 	return stored
 }
 
@@ -203,84 +162,11 @@ func (b *poolBatch) add(
 	return item.Refusal
 }
 
-// standIn returns the stored pool without the allotments that the new definition is sure to give up, or nil for a new
-// pool. It must not release more, because a pool may always keep what it has, even if the contract is overbooked (rule
-// C4). If B's stand-in had only 3 seats, A could take 17, and B would still keep 5: 22 seats out of 20.
-func (t *Tables) standIn(put *fsmpb.PutPool) *Pool {
-	old, exists := t.PoolTable.Get(put.Pool.Name)
-	definition, err := t.ValidPool(t.withFollowedSize(put.Pool))
-	if !exists || err != nil || contracts.IsResourceContract(old.Contract) {
-		return old // the pool has no seats to exchange, or the definition will be refused
-	}
-	next := &Pool{Pool: definition}
-	reduced := store.Edit(old)
-	reduced.Pool = store.Clone(old.Pool)
-	// A shared stand-in releases all its seats, while its allotments still count against its site's quota.
-	reduced.Shared = old.Shared || next.Shared || takesTheRest(put.Pool)
-	if next.Site != old.Site {
-		reduced.Site = "" // frees the quota of the site that the pool leaves
-	}
-	// Only with the same, unchanged contracts can keptStock predict which of them will supply the remaining seats.
-	sameContracts := slices.Equal(old.Contracts(), next.Contracts()) ||
-		old.HasContractsOf(next) && t.HasRule(rules.AllocationsIgnoreOrder)
-	fillsInSameOrder := !reduced.Shared && sameContracts && !t.stockIsDue(old)
-	reduced.Stock = t.keptStock(old, next, fillsInSameOrder)
-	return reduced
-}
-
-// keptStock returns the allotments of old, each reduced to the most that the definition next may need of it.
-//
-// An unshared pool takes seats from its contracts in order. fillsInSameOrder says that next will do so as old did, so a
-// later contract supplies only what the earlier ones don't. For example, a pool with 10 + 10 seats from two contracts
-// that shrinks to 12 keeps 10 + 2. Otherwise either contract may be needed in full, and the pool keeps 10 + 10.
-func (t *Tables) keptStock(old, next *Pool, fillsInSameOrder bool) *fsmpb.Stock {
-	stock := new(fsmpb.Stock)
-	maxDemand := t.maxDemands(next)
-	fromEarlierContracts := map[string]uint64{} // seats by line
-	for key, allotted := range old.allotments { // an iterator, in the order of the stock
-		if !next.DrawsOn(key.contract) {
-			continue // or else the stand-in could make room for another pool by shifting to this contract
-		}
-		stillNeeded := contracts.Excess(maxDemand(key), fromEarlierContracts[key.line])
-		kept := &fsmpb.Allotment{Contract: key.contract, Line: key.line, N: min(allotted, stillNeeded)}
-		stock.Allotments = append(stock.Allotments, kept)
-		// Don't rely on a contract that has ended or is overbooked. The later contracts may have to replace its seats.
-		c := t.ContractNamed(key.contract)
-		line, _ := c.ProductLine(key.line)
-		if fillsInSameOrder && !c.HasEnded(t.Now) && t.UseOfLine(key.contract, key.line).promised <= line.Quantity {
-			fromEarlierContracts[key.line] += kept.N
-		}
-	}
-	return stock
-}
-
-// maxDemands returns the most that a pool may want of each line that its contracts could allot to it.
-func (t *Tables) maxDemands(p *Pool) func(contractLine) uint64 {
-	units := map[contractLine]bool{}
-	for _, c := range t.ContractsOfPool(p) {
-		for _, product := range p.Products {
-			if c != nil && c.Doc.Terms[product.Name].Uses != "" {
-				units[contractLine{c.Key(), c.Doc.Terms[product.Name].Uses}] = true
-			}
-		}
-	}
-	return func(key contractLine) uint64 {
-		// If one product of a pool costs units, all do (rule U2), so the whole pool can draw on their line.
-		if units[key] {
-			return p.MaxInUse()
-		}
-		if product := p.Product(key.line); product != nil && p.DrawsOn(key.contract) {
-			return p.capOf(product)
-		}
-		return 0
-	}
-}
-
 // MaxMoves is the maximum number of moves in one MoveSeats.
 const MaxMoves = 100
 
 type poolShift struct {
-	*Pool
+	*pools.Pool
 	gained, lost uint64
 }
 
@@ -306,7 +192,7 @@ func (s *State) MoveSeats(cmd *fsmpb.MoveSeats) (fsmpb.Result, *fsmpb.Refusal) {
 			return nil, refusal
 		}
 		if current+shift.gained <= shift.lost {
-			return nil, badInput("seats: pool %s has %d of %s and must keep at least one, so you can't move %d",
+			return nil, refusals.BadInputf("seats: pool %s has %d of %s and must keep at least one, so you can't move %d",
 				shift.Name, current, cmd.Product, shift.lost-shift.gained)
 		}
 		next := current + shift.gained - shift.lost
@@ -329,7 +215,7 @@ func (s *State) MoveSeats(cmd *fsmpb.MoveSeats) (fsmpb.Result, *fsmpb.Refusal) {
 
 func (t *Tables) sumMovesByPool(moves []*fsmpb.SeatMove) ([]*poolShift, *fsmpb.Refusal) {
 	var shifts []*poolShift
-	shiftOf := func(p *Pool) *poolShift {
+	shiftOf := func(p *pools.Pool) *poolShift {
 		i := slices.IndexFunc(shifts, func(shift *poolShift) bool { return shift.Pool == p })
 		if i < 0 {
 			i = len(shifts)
@@ -351,11 +237,11 @@ func (t *Tables) sumMovesByPool(moves []*fsmpb.SeatMove) ([]*poolShift, *fsmpb.R
 			case refusal != nil:
 				return nil, refusal
 			case from == to:
-				return nil, badInput("to: seats can't be moved from a pool to itself")
+				return nil, refusals.BadInputf("to: seats can't be moved from a pool to itself")
 			case from.Shared:
-				return nil, badInput("from: pool %s is shared, so it has no allocated seats to move", from.Name)
+				return nil, refusals.BadInputf("from: pool %s is shared, so it has no allocated seats to move", from.Name)
 			case !slices.ContainsFunc(from.Contracts(), to.DrawsOn):
-				return nil, badInput("to: seats can only move within a contract, "+
+				return nil, refusals.BadInputf("to: seats can only move within a contract, "+
 					"and pools %s and %s have no contract in common", from.Name, to.Name)
 			}
 			shiftOf(from).lost += m.Seats
@@ -366,7 +252,7 @@ func (t *Tables) sumMovesByPool(moves []*fsmpb.SeatMove) ([]*poolShift, *fsmpb.R
 }
 
 // poolAtRevision returns a pool if it has the expected revision (rule E4). 0 accepts any.
-func (t *Tables) poolAtRevision(name string, expected uint64) (*Pool, *fsmpb.Refusal) {
+func (t *Tables) poolAtRevision(name string, expected uint64) (*pools.Pool, *fsmpb.Refusal) {
 	p, refusal := t.FindPool(name)
 	if refusal == nil && expected != 0 && expected != p.Revision {
 		refusal = refusals.New(refusals.PoolChanged, "pool", name, "revision", p.Revision, "expected", expected)
@@ -383,12 +269,12 @@ func (x *poolShift) amountBeforeMove(product string) (uint64, *fsmpb.Refusal) {
 	case entry == nil:
 		return 0, refusals.New(refusals.ProductNotInPool, "pool", x.Name, "product", product)
 	case units != "":
-		return 0, badInput("product: pool %s counts units of %s, so move units instead", x.Name, units)
+		return 0, refusals.BadInputf("product: pool %s counts units of %s, so move units instead", x.Name, units)
 	case x.GetFollow() && !x.Shared:
 		// The size is the sum of all the pool's products, so count only what it has of this one.
 		return lists.Sum(x.Contracts(), func(key string) uint64 { return x.PromiseIn(key, product) }), nil
 	}
-	return x.capOf(entry), nil
+	return x.CapOf(entry), nil
 }
 
 // Resized returns a copy of a pool in which a product has next seats instead of current. If inUnits is true, both
@@ -420,13 +306,4 @@ func Resized(old *fsmpb.Pool, product string, current, next uint64, inUnits bool
 		}
 	}
 	return spec
-}
-
-// PoolVersion returns a pool as the audit trail records it before and after a change, or nil if there is none.
-func (t *Tables) PoolVersion(name string) *fsmpb.Version {
-	p, ok := t.PoolTable.Get(name)
-	if !ok {
-		return nil
-	}
-	return &fsmpb.Version{Kind: &fsmpb.Version_Pool{Pool: &fsmpb.PoolRecord{Pool: p.Pool, Active: p.Active}}}
 }

@@ -9,9 +9,9 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/store"
 )
 
 // A pool may have fewer seats than its definition says, because its contracts supply fewer, or other pools draw on them
@@ -42,14 +42,14 @@ func (x PoolStatus) Capacities() (total Capacity, products []Capacity) {
 		capacity := Capacity{LimitedBy: free[i].Why}
 		if !free[i].deniesAll {
 			supply := t.lineSupplyOf(p, product.Name)
-			capacity = Capacity{N: p.capOf(product)}
+			capacity = Capacity{N: p.CapOf(product)}
 			if p.Monitoring != nil {
 				capacity.N = p.Size // the cap doesn't apply to users who check out from the monitored server
 			}
 			if supply.currentCapacity < capacity.N {
 				capacity = Capacity{N: supply.currentCapacity, LimitedBy: supply.limitedBy()}
 			}
-			if size := t.sizeInService(p); size < capacity.N {
+			if size := t.SizeInService(p); size < capacity.N {
 				capacity = Capacity{N: size, LimitedBy: refusals.NoneInService}
 			}
 			wanted[supply.line] += capacity.N
@@ -73,12 +73,12 @@ func (x PoolStatus) Capacities() (total Capacity, products []Capacity) {
 // overuseAllowance returns how many seats are in use beyond the capacities of their products, or 0 if no product has
 // room. Adding them to the pool's capacity keeps one overused product from making the whole pool look full. For
 // example, with 10 of 5 and 0 of 5 seats in use, the pool shows 10 of 15 instead of 10 of 10.
-func (t *Tables) overuseAllowance(p *Pool, products []Capacity) uint64 {
+func (t *Tables) overuseAllowance(p *pools.Pool, products []Capacity) uint64 {
 	poolUse := t.UseOf(p)
 	excess := poolUse.Used
 	hasRoom := false
 	for i, product := range p.Products {
-		used := poolUse.ofProduct(product.Name).Used
+		used := poolUse.OfProduct(product.Name).Used
 		excess -= min(used, products[i].N)
 		hasRoom = hasRoom || used < products[i].N
 	}
@@ -86,14 +86,6 @@ func (t *Tables) overuseAllowance(p *Pool, products []Capacity) uint64 {
 		return 0
 	}
 	return excess
-}
-
-// PoolsOfContracts returns the names of the pools that draw on any of the contracts, sorted.
-func (t *Tables) PoolsOfContracts(keys []string) (names []string) {
-	for _, key := range lists.SortedSet(slices.Clone(keys)) {
-		names = append(names, store.NamesOwnedBy(t.poolsOf, key)...)
-	}
-	return lists.SortedSet(names)
 }
 
 // PendingRevisionStart returns when a contract's revision will take effect, or 0 if it is not pending.
@@ -122,7 +114,7 @@ type lineSupply struct {
 	overdrawn bool
 }
 
-func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
+func (t *Tables) lineSupplyOf(p *pools.Pool, product string) lineSupply {
 	poolSources := t.sourcesFor(p, &fsmpb.Checkout{Product: product})
 	supply := lineSupply{line: t.lineOf(p, product), overdrawn: len(poolSources) > 0}
 	used := t.usedOfLine(p, product, supply.line)
@@ -130,7 +122,7 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 	for _, src := range poolSources {
 		key := src.Key()
 		allPools := t.UseOfLine(key, supply.line)
-		granted := t.contractQuantity(key, supply.line)
+		granted := t.ContractQuantity(key, supply.line)
 		supply.granted += granted
 		supply.free += src.free[overdraftTier] // all free seats, including the overdraft
 		supply.maxCapacity += src.capacity
@@ -140,9 +132,9 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 		freeOfLine += src.freeInLine
 		supply.maxLineCapacity += t.newSource(p, src.Contract, supply.line, 1).capacity
 
-		promisedToNobody := contracts.Excess(granted, allPools.promised)
+		promisedToNobody := contracts.Excess(granted, allPools.Promised)
 		supply.openToPool += min(p.PromiseIn(key, supply.line)+promisedToNobody, granted)
-		supply.overdrawn = supply.overdrawn && (allPools.inUse() > granted || t.exceedsOwnQuantity(key, product))
+		supply.overdrawn = supply.overdrawn && (allPools.InUse() > granted || t.exceedsOwnQuantity(key, product))
 	}
 	supply.currentCapacity = min(used+supply.free, supply.maxCapacity)
 	supply.currentLineCapacity = min(used+freeOfLine, supply.maxLineCapacity)
@@ -150,11 +142,11 @@ func (t *Tables) lineSupplyOf(p *Pool, product string) lineSupply {
 }
 
 // usedOfLine returns a pool's use of a product, and of the others that share the supply of its units.
-func (t *Tables) usedOfLine(p *Pool, product, line string) (used uint64) {
+func (t *Tables) usedOfLine(p *pools.Pool, product, line string) (used uint64) {
 	if line == product {
-		return t.UseOf(p).ofProduct(product).Used
+		return t.UseOf(p).OfProduct(product).Used
 	}
-	for _, other := range t.UseOf(p).products.appendTo(nil) {
+	for _, other := range t.UseOf(p).UnsortedProducts() {
 		if other.Product == product || t.lineOf(p, other.Product) == line {
 			used += other.Used
 		}
@@ -163,12 +155,12 @@ func (t *Tables) usedOfLine(p *Pool, product, line string) (used uint64) {
 }
 
 func (t *Tables) exceedsOwnQuantity(contract, product string) bool {
-	quantity := t.contractQuantity(contract, product)
-	return quantity > 0 && t.UseOfLine(contract, product).inUse() > quantity
+	quantity := t.ContractQuantity(contract, product)
+	return quantity > 0 && t.UseOfLine(contract, product).InUse() > quantity
 }
 
-func (t *Tables) lineOf(p *Pool, product string) string {
-	return cmp.Or(t.definingContract(p, product).Doc.Terms[product].Uses, product)
+func (t *Tables) lineOf(p *pools.Pool, product string) string {
+	return cmp.Or(t.DefiningContract(p, product).Doc.Terms[product].Uses, product)
 }
 
 // limitedBy says what keeps the pool from having more. It names the first of these limits that applies:
@@ -198,12 +190,12 @@ type Shrinking struct {
 }
 
 // PoolTimeline returns what a pool's contracts supply of a product, whatever its size and expiry, and its use now.
-func (t *Tables) PoolTimeline(p *Pool, product string) (_ contracts.Timeline, used uint64) {
+func (t *Tables) PoolTimeline(p *pools.Pool, product string) (_ contracts.Timeline, used uint64) {
 	return t.partOfTimeline(p, product, contracts.SeatTimeline(product, t.ContractsOfPool(p)...))
 }
 
 // partOfTimeline is PoolTimeline for some periods of the pool's contracts. It overwrites them.
-func (t *Tables) partOfTimeline(p *Pool, product string, timeline contracts.Timeline) (contracts.Timeline, uint64) {
+func (t *Tables) partOfTimeline(p *pools.Pool, product string, timeline contracts.Timeline) (contracts.Timeline, uint64) {
 	if len(p.MoreContracts) > 0 && !t.AllDefineAlike(product) {
 		timeline = slices.DeleteFunc(timeline, func(x contracts.Period) bool {
 			return t.countsDifferently(p, t.ContractNamed(x.Revision.Key()), product)
@@ -215,15 +207,15 @@ func (t *Tables) partOfTimeline(p *Pool, product string, timeline contracts.Time
 			timeline[i].N = t.partOf(p, x.Revision.Key(), line, x.N)
 		}
 	}
-	return timeline, t.usedOfLine(p, product, line) - t.UseOf(p).ofProduct(product).standby
+	return timeline, t.usedOfLine(p, product, line) - t.UseOf(p).OfProduct(product).Standby
 }
 
 // partOf returns how much a pool can have of a contract's line, while that has the given quantity.
-func (t *Tables) partOf(p *Pool, contract, line string, quantity uint64) uint64 {
-	unpromised := contracts.Excess(quantity, t.UseOfLine(contract, line).promised)
+func (t *Tables) partOf(p *pools.Pool, contract, line string, quantity uint64) uint64 {
+	unpromised := contracts.Excess(quantity, t.UseOfLine(contract, line).Promised)
 	part := min(p.PromiseIn(contract, line)+unpromised, quantity) // a revision may have less than was promised
 	if t.HasSiteQuota(contract, p.Site) {
-		return min(part, p.allotted(contract, line))
+		return min(part, p.Allotted(contract, line))
 	}
 	return part
 }
@@ -243,23 +235,23 @@ type Supply struct {
 // CurrentSupply returns how many seats or units a pool with several contracts has now: those that are promised to it,
 // plus those that are promised to none. For example, a pool of 30 has 20 of contract A's 25 seats, and 10 of B's.
 // Another pool has 3 of A's. When B has ended, the pool has 22.
-func (t *Tables) CurrentSupply(p *Pool) uint64 {
-	supplyNow := func(d *demand) uint64 {
+func (t *Tables) CurrentSupply(p *pools.Pool) uint64 {
+	supplyNow := func(d *pools.Demand) uint64 {
 		if !t.HasRule(rules.SuppliesFollowTheTimeline) {
 			return t.earlierSupplyAt(p, d, t.Now.WallMs)
 		}
-		return min(d.wanted, lists.Sum(d.contracts, func(c *contracts.Contract) uint64 {
-			granted, _ := contracts.SeatTimeline(d.line, c).At(t.Now.WallMs)
-			return t.partOf(p, c.Key(), d.line, granted)
+		return min(d.Wanted, lists.Sum(d.Contracts, func(c *contracts.Contract) uint64 {
+			granted, _ := contracts.SeatTimeline(d.Line, c).At(t.Now.WallMs)
+			return t.partOf(p, c.Key(), d.Line, granted)
 		}))
 	}
-	return min(p.Size, lists.Sum(t.demands(p), supplyNow))
+	return min(p.Size, lists.Sum(t.Demands(p), supplyNow))
 }
 
-func (t *Tables) supplies(p *Pool) (list []Supply) {
+func (t *Tables) supplies(p *pools.Pool) (list []Supply) {
 	used := map[string]base.Quantities{}
-	t.UseOf(p).eachUsedLine(func(contract, line string, taken uint64) {
-		taken -= t.UseOf(p).inSuccessors.Get(lineKey(contract, line)) + t.standbyChargedTo(p, contract, line)
+	t.UseOf(p).EachUsedLine(func(contract, line string, taken uint64) {
+		taken -= t.UseOf(p).InSuccessors.Get(pools.LineKey(contract, line)) + t.StandbyChargedTo(p, contract, line)
 		if taken > 0 {
 			used[contract] = append(used[contract], base.Quantity{Name: line, N: taken})
 		}
@@ -268,7 +260,7 @@ func (t *Tables) supplies(p *Pool) (list []Supply) {
 	for _, c := range t.ContractsOfPool(p) {
 		supply := Supply{
 			Contract: c.Key(), StartMs: c.StartMs(), EndsMs: c.Term().UntilMs, Expiry: c.Term().Expiry(),
-			Proven: t.ProofChain(c) != nil, Allotted: p.allottedByLine(c.Key()), Used: used[c.Key()],
+			Proven: t.ProofChain(c) != nil, Allotted: p.AllottedByLine(c.Key()), Used: used[c.Key()],
 		}
 		for _, product := range p.Products {
 			if t.countsDifferently(p, c, product.Name) {
@@ -280,21 +272,11 @@ func (t *Tables) supplies(p *Pool) (list []Supply) {
 	return list
 }
 
-func (p *Pool) allottedByLine(contract string) (allotted base.Quantities) {
-	for key, n := range p.allotments {
-		if key.contract == contract && n > 0 {
-			allotted = append(allotted, base.Quantity{Name: key.line, N: n})
-		}
-	}
-	slices.SortFunc(allotted, func(a, b base.Quantity) int { return cmp.Compare(a.Name, b.Name) })
-	return allotted
-}
-
 // countsDifferently reports whether c grants a product, but defines a seat unlike the pool's defining contract.
-func (t *Tables) countsDifferently(p *Pool, c *contracts.Contract, product string) bool {
+func (t *Tables) countsDifferently(p *pools.Pool, c *contracts.Contract, product string) bool {
 	_, granted := c.Doc.Products[product]
 	if !granted || c.HasEnded(t.Now) || len(p.MoreContracts) > 0 && t.AllDefineAlike(product) {
 		return false // this saves searching the pool's contracts
 	}
-	return !contracts.SameSeatDefinition(c, t.definingContract(p, product), product)
+	return !contracts.SameSeatDefinition(c, t.DefiningContract(p, product), product)
 }

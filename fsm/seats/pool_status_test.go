@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
@@ -76,7 +77,7 @@ func TestStatusSaysWhatLimitsAPool(t *testing.T) {
 		x.setUp(r)
 		Expect(t, "the status", describeStatus(r, "p"), x.want)
 	}
-	Expect(t, "full", []bool{seats.Full(1, 1), seats.Full(1, 2), seats.Full(0, 0)}, []bool{true, false, false})
+	Expect(t, "full", []bool{pools.Full(1, 1), pools.Full(1, 2), pools.Full(0, 0)}, []bool{true, false, false})
 }
 
 // U2, P9: products that share units have no more together than the units.
@@ -143,7 +144,7 @@ func TestUsableSeats(t *testing.T) {
 		Size: 4, Seats: []*fsmpb.OwnSeat{{Name: "a", OutOfService: new("broken")}, {Name: "b"}, {Name: "c"}},
 		Products: []*fsmpb.PoolProduct{{Name: "f", Cap: 2}, {Name: "g", Cap: 4}},
 	}
-	usable := func(product string) uint64 { return seats.UsableSeats(p, product) }
+	usable := func(product string) uint64 { return pools.UsableSeats(p, product) }
 	Expect(t, "usable", Pluck([]string{"", "f", "g"}, usable), []uint64{3, 2, 3})
 	for _, p.Size = range []uint64{1, 0} {
 		Expect(t, "usable in a small pool", usable(""), 0)
@@ -192,7 +193,7 @@ func TestRulesThatAPoolNeeds(t *testing.T) {
 	reserving := func(x *fsmpb.Reservation) *fsmpb.Pool {
 		return with(&fsmpb.PoolProduct{Reservations: []*fsmpb.Reservation{x}})
 	}
-	for revision, pools := range map[uint32][]*fsmpb.Pool{
+	for revision, list := range map[uint32][]*fsmpb.Pool{
 		0: {
 			nil, with(&fsmpb.PoolProduct{Cap: 1}), reserving(&fsmpb.Reservation{Users: names, Groups: names}),
 			{Restriction: &fsmpb.Restriction{IncludeDomains: names, ExcludeDomains: names, IncludeEmails: names}},
@@ -215,8 +216,8 @@ func TestRulesThatAPoolNeeds(t *testing.T) {
 		7: {{Follow: new(false)}, with(&fsmpb.PoolProduct{Standby: []*fsmpb.Quantity{{}}})},
 		9: {{Guests: []*fsmpb.Guests{{}}}},
 	} {
-		for _, p := range pools {
-			Expect(t, fmt.Sprint("the rules for ", p), seats.RulesForPool(p), revision)
+		for _, p := range list {
+			Expect(t, fmt.Sprint("the rules for ", p), pools.RulesForPool(p), revision)
 		}
 	}
 }

@@ -2,319 +2,18 @@ package seats
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
-// A stock divides a pool's size among the lines of its contracts. Suppose that a pool of 30 has contracts A and B, with
-// 20 seats each. It is allotted 20 of A and 10 of B, which it promises. If it is shared, it is allotted 20 of each, the
-// most that it could grant, and promises nothing. A pool without a stock has its whole size from its only contract.
-//
-// Work that can't be done at once, such as applying the start of a contract, is left to the leader's Expire command,
-// which runs when the stock is due.
-
-// MaxMoreContracts is how many contracts a pool can have beside its first (rule U1).
-const MaxMoreContracts = 255
-
-// Contracts returns the keys of the pool's contracts, in the order in which it draws on them.
-func (p *Pool) Contracts() []string { return append([]string{p.Contract}, p.MoreContracts...) }
-
-// DrawsOn reports whether a contract is one of the pool's. p may be nil.
-func (p *Pool) DrawsOn(contract string) bool {
-	return p != nil && (p.Contract == contract || slices.Contains(p.MoreContracts, contract))
-}
-
-// ContractsOfPool returns the pool's contracts, in the order in which it draws on them.
-func (t *Tables) ContractsOfPool(p *Pool) []*contracts.Contract {
-	list := append(make([]*contracts.Contract, 0, 1+len(p.MoreContracts)), t.ContractNamed(p.Contract))
-	for _, key := range p.MoreContracts {
-		list = append(list, t.ContractNamed(key))
-	}
-	return list
-}
-
-// LastContract returns the pool's contract that ends last.
-func (t *Tables) LastContract(p *Pool) *contracts.Contract {
-	last, _ := t.ContractTable.Get(p.Contract)
-	for _, key := range p.MoreContracts {
-		if c, _ := t.ContractTable.Get(key); c.EndsMs() > last.EndsMs() {
-			last = c
-		}
-	}
-	return last
-}
-
-// allotments yields how much of each line of each contract a pool promises or, if it is shared, could grant.
-func (p *Pool) allotments(yield func(contractLine, uint64) bool) {
-	if p.released {
-		return
-	}
-	if p.Stock == nil {
-		for _, product := range p.Products {
-			if !yield(contractLine{p.Contract, product.Name}, p.capOf(product)) {
-				return
-			}
-		}
-		return
-	}
-	for _, allotment := range p.Stock.GetAllotments() {
-		if !yield(contractLine{allotment.Contract, allotment.Line}, allotment.N) {
-			return
-		}
-	}
-}
-
-type contractLine struct{ contract, line string }
-
-// allotmentIndex finds the allotments of a large stock.
-type allotmentIndex struct {
-	stock  *fsmpb.Stock
-	byLine map[contractLine]uint64
-}
-
-func (p *Pool) indexAllotments() {
-	const few = 8
-	if len(p.Stock.GetAllotments()) <= few {
-		p.allotmentIndex = allotmentIndex{}
-	} else if p.allotmentIndex.stock != p.Stock {
-		p.allotmentIndex = allotmentIndex{p.Stock, make(map[contractLine]uint64, len(p.Stock.Allotments))}
-		for _, x := range p.Stock.Allotments {
-			p.allotmentIndex.byLine[contractLine{x.Contract, x.Line}] = x.N
-		}
-	}
-}
-
-func (p *Pool) allotted(contract, line string) uint64 {
-	if p.released {
-		return 0
-	}
-	switch p.Stock {
-	case nil:
-		if product := p.Product(line); product != nil && contract == p.Contract {
-			return p.capOf(product)
-		}
-		return 0
-	case p.allotmentIndex.stock: // an edited copy of a pool may have another
-		return p.allotmentIndex.byLine[contractLine{contract, line}]
-	}
-	for key, n := range p.allotments {
-		if key == (contractLine{contract, line}) {
-			return n
-		}
-	}
-	return 0
-}
-
-// PromiseIn returns how much of a contract's line a pool promises (rule P1). p may be nil.
-func (p *Pool) PromiseIn(contract, line string) uint64 {
-	if p == nil || p.Shared {
-		return 0
-	}
-	return p.allotted(contract, line)
-}
-
-// NeedsStock reports whether a pool needs a stock, as it does with several contracts or with units. old may be nil.
-func (t *Tables) NeedsStock(old, next *Pool) bool {
-	switch {
-	case len(next.MoreContracts) > 0:
-		return true
-	case old != nil && t.UseOf(old).hasCharges():
-		return true // seats in use are still charged to particular contracts, and only a stock can count them
-	case next.GetFollow() && (!next.Shared || next.Site != ""):
-		// 10 seats of A and 5 of B give the size 15 (rule P11). Without a stock, it would be allotted 15 of each, and
-		// keep them from other pools by its promise, or through its site's quota.
-		return true
-	}
-	c, ok := t.ContractTable.Get(next.Contract)
-	usesUnits := func(x *fsmpb.PoolProduct) bool { return c.Doc.Terms[x.Name].Uses != "" }
-	return ok && len(c.Doc.Terms) > 0 && slices.ContainsFunc(next.Products, usesUnits)
-}
-
-// allot returns the stock for next, and the demands, which show whether it is enough. old's promises count as free.
-func (t *Tables) allot(old, next *Pool) (*fsmpb.Stock, []*demand) {
-	stock := new(fsmpb.Stock)
-	supplies := t.productSupplies(next)
-	demands := t.demandsOn(supplies, next)
-	t.sortForAllotting(old, next, demands)
-	for _, d := range demands {
-		t.allotDemand(stock, old, next, d)
-	}
-	for i, supply := range supplies {
-		product := next.Products[i]
-		if terms := supply.defining.Doc.Terms[product.Name]; terms.Uses != "" {
-			stock.Units = terms.Uses
-			stock.Costs = append(stock.Costs, &fsmpb.Quantity{Name: product.Name, N: terms.Cost})
-		}
-	}
-	stock.DueMs = t.nextContractStartMs(next)
-	if old != nil && (t.usesEndedContract(old) || t.stockIsDue(old)) {
-		// Expire has yet to restock the pool or to move its leases, and editing the pool must not postpone that.
-		stock.DueMs = t.Now.WallMs
-	}
-	return stock, demands
-}
-
-// demand compares the seats that a pool wants of one line with those that its contracts can give. For the pool of 30:
-//
-//	                               wanted  covered  allotted
-//	unshared                       30      20 + 10  20 + 10
-//	unshared, B later reduced to 5 30      20 + 5   20 + 10
-//	shared                         30      20 + 20  20 + 20
-type demand struct {
-	line          string
-	product       string // the first one that is charged to the line
-	wanted        uint64
-	contracts     []*contracts.Contract // those that can give some: first those in force, then those to come
-	covered       uint64                // what they can really give
-	allotted      uint64                // covered, plus earlier promises that they no longer cover
-	exceededQuota *contracts.SiteQuota  // the site's quota if that was too small, or nil
-	// quotaRoom caches what the site's quota of each contract allows the pool. All demands of the pool share it.
-	quotaRoom map[string]base.Quantities
-}
-
-// demands returns what a pool wants of each line, in the order of its products. Products with the same units share one.
-func (t *Tables) demands(p *Pool) []*demand { return t.demandsOn(t.productSupplies(p), p) }
-
-func (t *Tables) demandsOn(supplies []productSupply, p *Pool) (list []*demand) {
-	byLine := map[string]*demand{}
-	quotaRoom := map[string]base.Quantities{}
-	for i, product := range p.Products {
-		defining := supplies[i].defining
-		line := cmp.Or(defining.Doc.Terms[product.Name].Uses, product.Name)
-		d := byLine[line]
-		if d == nil {
-			d = &demand{line: line, product: product.Name, quotaRoom: quotaRoom}
-			byLine[line] = d
-			list = append(list, d)
-		}
-		d.wanted = min(p.Size, d.wanted+cmp.Or(product.Cap, p.Size))
-
-		ask := &fsmpb.Checkout{Product: product.Name}
-		for _, required := range []contracts.Fitness{contracts.ServesRequest, contracts.HasNotBegun} {
-			for _, c := range supplies[i].listing {
-				if t.Fitness(c, ask) == required && contracts.SameSeatDefinition(c, defining, product.Name) {
-					lists.AddOnce(&d.contracts, c)
-				}
-			}
-		}
-	}
-	return list
-}
-
-// productSupply has the contracts of a pool that list one of its products, and the product's definingContract.
-type productSupply struct {
-	listing  []*contracts.Contract
-	defining *contracts.Contract
-}
-
-// productSupplies returns the supply of each of a pool's products, in their order. It looks each contract up once.
-func (t *Tables) productSupplies(p *Pool) []productSupply {
-	list := make([]productSupply, len(p.Products))
-	for _, c := range t.ContractsOfPool(p) {
-		p.eachProductOf(c, func(i int) { list[i].listing = append(list[i].listing, c) })
-	}
-
-	last := t.LastContract(p)
-	for i, product := range p.Products {
-		ask := &fsmpb.Checkout{Product: product.Name}
-		list[i].defining = cmp.Or(t.fittest(slices.Values(list[i].listing), ask), last)
-	}
-	return list
-}
-
-// eachProductOf visits the positions of the pool's products that a contract lists. It walks the shorter list.
-func (p *Pool) eachProductOf(c *contracts.Contract, visit func(i int)) {
-	if len(c.Doc.Products) < len(p.Products) {
-		for _, name := range c.ProductNames() {
-			if i, found := p.findProduct(name); found {
-				visit(i)
-			}
-		}
-		return
-	}
-	for i, product := range p.Products {
-		if _, granted := c.Doc.Products[product.Name]; granted {
-			visit(i)
-		}
-	}
-}
-
-func (t *Tables) allotDemand(stock *fsmpb.Stock, old, next *Pool, d *demand) {
-	firstAdded := len(stock.Allotments)
-	for _, c := range d.contracts {
-		available := t.availableFor(old, next, c, d)
-		stock.Allotments = append(stock.Allotments, &fsmpb.Allotment{Contract: c.Key(), Line: d.line, N: available})
-		d.covered += available
-	}
-	d.allotted = d.covered
-	if next.Shared || next.GetFollow() {
-		return // it has no promises to keep, or shrinks with its contracts (rule P11)
-	}
-	// Keep the old promises, as far as the seats are still wanted. If a vendor reduces a contract from 20 seats to 15,
-	// a pool of 20 goes on promising 20, and the contract's status shows that 5 too many are promised (rule C4).
-	for _, allotment := range stock.Allotments[firstAdded:] {
-		uncovered := contracts.Excess(old.PromiseIn(allotment.Contract, allotment.Line), allotment.N)
-		more := min(uncovered, d.wanted-d.allotted)
-		allotment.N += more
-		d.allotted += more
-	}
-}
-
-func (t *Tables) nextContractStartMs(p *Pool) (ms int64) {
-	for _, c := range t.ContractsOfPool(p) {
-		if start := c.StartMs(); start > t.Now.WallMs && (ms == 0 || start < ms) {
-			ms = start
-		}
-	}
-	return ms
-}
-
-// availableFor returns what a contract adds to a demand, and sets d.exceededQuota if a quota lowers that (rule P8).
-func (t *Tables) availableFor(old, next *Pool, c *contracts.Contract, d *demand) uint64 {
-	line, _ := c.ProductLine(d.line)
-	// A shared pool sets nothing aside, so it may use the whole line, and the overdraft that is allowed beyond it.
-	available := min(d.wanted, line.Quantity+line.Overdraft)
-	if !next.Shared {
-		// An unshared pool takes only what it still lacks, and can't promise an overdraft (rule P7).
-		promisedByOthers := t.UseOfLine(c.Key(), d.line).promised - old.PromiseIn(c.Key(), d.line)
-		available = min(d.wanted-d.covered, contracts.Excess(line.Quantity, promisedByOthers))
-	}
-	// With a quota of 25, of which this pool has 10 and the site's other pools 12, this pool is allowed 10 + 3.
-	quota, limited := t.SiteQuotaTable.Get(store.NameKey(c.Key(), next.Site))
-	if !limited {
-		return available
-	}
-	room, cached := d.quotaRoom[c.Key()]
-	if !cached {
-		_, taken := t.UsedOfQuota(quota)
-		room = quota.Products.ExcessOver(taken).Plus(t.usedOfQuotaByPool(quota, old)) // it can keep what it has
-		d.quotaRoom[c.Key()] = room
-	}
-	if allowed := room.Get(d.line); allowed < available {
-		d.exceededQuota = quota
-		return allowed
-	}
-	return available
-}
-
-// fallsShort reports whether an unshared pool was allotted less than it wants. Such a pool must keep its stock, because
-// a pool without a stock promises its whole size.
-func fallsShort(p *Pool, demands []*demand) bool {
-	return !p.Shared && slices.ContainsFunc(demands, func(d *demand) bool { return d.allotted < d.wanted })
-}
-
 // Restock computes a pool's stock again after one of its contracts has changed. It returns the updated pool.
-func (s *State) Restock(old *Pool) *Pool {
+func (s *State) Restock(old *pools.Pool) *pools.Pool {
 	if old.GetFollow() {
 		s.SchedulePoolUpdate(FollowMark{Pool: old.Name}) // the pool is resized at the end of the command
 	}
@@ -322,16 +21,16 @@ func (s *State) Restock(old *Pool) *Pool {
 		return old
 	}
 	next := store.Edit(old)
-	stock, demands := s.allot(old, next)
+	stock, demands := s.Allot(old, next)
 	// With other allotments, tickets in any pool of the contracts may get seats, or lose all chance of them. So have
 	// Expire check the queues at once.
 	same := func(a, b *fsmpb.Allotment) bool { return a.Contract == b.Contract && a.Line == b.Line && a.N == b.N }
-	ticketsWait := s.queues.Keys.Len() > 0
+	ticketsWait := s.AnyPoolHasQueue()
 	if len(old.MoreContracts) > 0 && ticketsWait && !slices.EqualFunc(old.Stock.Allotments, stock.Allotments, same) {
 		stock.DueMs = s.Now.WallMs
 	}
 	next.Stock = nil
-	if s.NeedsStock(old, next) || fallsShort(next, demands) {
+	if s.NeedsStock(old, next) || pools.FallsShort(next, demands) {
 		next.Stock = stock
 	}
 	s.ReplacePool(old, next)
@@ -339,7 +38,7 @@ func (s *State) Restock(old *Pool) *Pool {
 }
 
 // setStockDue sets when Expire next applies changes of a pool's contracts, and returns the pool as it is stored then.
-func (s *State) setStockDue(old *Pool, ms int64) *Pool {
+func (s *State) setStockDue(old *pools.Pool, ms int64) *pools.Pool {
 	next := store.Edit(old)
 	next.Stock = store.Clone(old.Stock)
 	next.Stock.DueMs = ms
@@ -349,12 +48,6 @@ func (s *State) setStockDue(old *Pool, ms int64) *Pool {
 		s.Deadlines.Keys.Set(base.Deadline{Ms: ms, Kind: base.StockChanges, Name: old.Name})
 	}
 	return next
-}
-
-// stockIsDue reports whether a pool's contracts have changed, and Expire has not applied that yet.
-func (t *Tables) stockIsDue(p *Pool) bool {
-	due := p.Stock.GetDueMs()
-	return due != 0 && due <= t.Now.WallMs
 }
 
 // RestockSite restocks the pools that a changed quota limits.
@@ -382,26 +75,26 @@ func (s *State) RestockAll() {
 // checkAndAssignStock checks the definition of a pool that may need a stock, and sets next.Stock if it does (rules P1,
 // P8, U1, U2). The contracts must agree on what a seat is, have enough seats within the site's quota, and have room for
 // the seats in use of any contract that the pool gives up.
-func (s *State) checkAndAssignStock(old, next *Pool) *fsmpb.Refusal {
-	if refusal := s.contractsRefusal(old, next); refusal != nil {
+func (s *State) checkAndAssignStock(old, next *pools.Pool) *fsmpb.Refusal {
+	if refusal := s.pools().ContractsRefusal(old, next); refusal != nil {
 		return refusal
 	}
-	if refusal := s.CountingRefusal(old, next); refusal != nil {
+	if refusal := s.pools().CountingRefusal(old, next); refusal != nil {
 		return refusal
 	}
-	stock, demands := s.allot(old, next)
-	oldDemands := s.demandsToKeep(old, next)
+	stock, demands := s.Allot(old, next)
+	oldDemands := s.DemandsToKeep(old, next)
 	for _, newDemand := range demands {
-		if refusal := s.demandRefusal(old, next, newDemand, oldDemands[newDemand.line]); refusal != nil {
+		if refusal := s.pools().DemandRefusal(old, next, newDemand, oldDemands[newDemand.Line]); refusal != nil {
 			return refusal
 		}
 	}
 	// Without a stock, leases that came from another contract would count towards the new first one.
 	changesFirstContractInUse := old != nil && old.Contract != next.Contract && s.UseOf(old).Used > 0
-	if s.NeedsStock(old, next) || fallsShort(next, demands) || changesFirstContractInUse {
+	if s.NeedsStock(old, next) || pools.FallsShort(next, demands) || changesFirstContractInUse {
 		next.Stock = stock
 	}
-	if refusal := s.poolQuotaRefusal(old, next); refusal != nil {
+	if refusal := s.PoolQuotaRefusal(old, next); refusal != nil {
 		return refusal
 	}
 	if old == nil || len(slices.DeleteFunc(old.Contracts(), next.DrawsOn)) == 0 {
@@ -412,142 +105,9 @@ func (s *State) checkAndAssignStock(old, next *Pool) *fsmpb.Refusal {
 	return stateCopy.leaveDroppedContracts(old, poolCopy)
 }
 
-// demandsToKeep returns old's demands by line. If a contract has shrunk, the pool may keep what it promised, but may
-// not grow. It loses that right if it replaces all its contracts, switches Shared on or off, or has expired.
-func (t *Tables) demandsToKeep(old, next *Pool) map[string]*demand {
-	byLine := map[string]*demand{}
-	if keepsAnyContract(old, next) && old.Shared == next.Shared && !old.released {
-		for _, d := range t.demands(old) {
-			byLine[d.line] = d
-		}
-	}
-	return byLine
-}
-
-func keepsAnyContract(old, next *Pool) bool {
-	return slices.ContainsFunc(next.Contracts(), old.DrawsOn)
-}
-
-func (s *State) contractsRefusal(old, next *Pool) *fsmpb.Refusal {
-	for _, key := range next.Contracts() {
-		switch c := s.ContractNamed(key); {
-		case c == nil:
-			return refusals.New(refusals.ContractNotFound, "contract", key)
-		case c.HasEnded(s.Now) && !old.DrawsOn(key):
-			return c.EndedRefusal()
-		}
-	}
-	return nil
-}
-
-func checkMoreContracts(p *fsmpb.Pool) error {
-	for i, key := range p.MoreContracts {
-		switch err := signed.CheckContractName("more_contracts", key); {
-		case err != nil:
-			return err
-		case key == p.Contract || slices.Contains(p.MoreContracts[:i], key):
-			return fmt.Errorf("more_contracts: the pool has contract %s twice", key)
-		case contracts.VendorOf(key) != contracts.VendorOf(p.Contract):
-			return fmt.Errorf("more_contracts: %s and %s belong to different vendors; give each vendor its own pool",
-				p.Contract, key)
-		}
-	}
-	return nil
-}
-
-// CountingRefusal checks that one size can count all the products and contracts of a pool. A pool can't combine a
-// contract that counts users with one that counts hosts, or a product that costs units with one that doesn't. Only what
-// the pool gains is checked, so it may keep the combinations that it already had.
-func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
-	var units []string // for each product, the units in which its seats are paid, or ""
-	gainsProduct := old == nil
-	keepsContract := keepsAnyContract(old, next)
-	supplies := s.productSupplies(next)
-	for i, product := range next.Products {
-		hadProduct := keepsContract && old.Product(product.Name) != nil
-		if refusal := s.productCountingRefusal(old, next, supplies[i], product.Name, hadProduct); refusal != nil {
-			return refusal
-		}
-		units = append(units, supplies[i].defining.Doc.Terms[product.Name].Uses)
-		gainsProduct = gainsProduct || !hadProduct
-	}
-	if first := slices.IndexFunc(units, func(name string) bool { return name != "" }); first >= 0 && gainsProduct {
-		for i, product := range next.Products {
-			if units[i] != units[first] && product.Name != units[first] { // the units are a product too
-				return badInput("products: %s costs units of %s and %s does not, so they can't share a pool size; "+
-					"give each its own pool", next.Products[first].Name, units[first], product.Name)
-			}
-		}
-	}
-	for _, c := range s.ContractsOfPool(next) {
-		grants := func(x *fsmpb.PoolProduct) bool { _, ok := c.Doc.Products[x.Name]; return ok }
-		if !old.DrawsOn(c.Key()) && !slices.ContainsFunc(next.Products, grants) {
-			return refusals.New(refusals.ProductNotGranted, "contract", c.Key(), "product", next.Products[0].Name)
-		}
-	}
-	return nil
-}
-
-func (s *State) productCountingRefusal(
-	old, next *Pool, supply productSupply, product string, hadProduct bool,
-) *fsmpb.Refusal {
-	lead := supply.defining
-	if _, granted := lead.Doc.Products[product]; !granted && !hadProduct {
-		return refusals.New(refusals.ProductNotGranted, "contract", strings.Join(next.Contracts(), " or "),
-			"product", product)
-	}
-	for _, c := range supply.listing {
-		if c.HasEnded(s.Now) || contracts.SameSeatDefinition(c, lead, product) {
-			continue
-		}
-		if alreadyCombined := hadProduct && old.DrawsOn(c.Key()) && old.DrawsOn(lead.Key()); !alreadyCombined {
-			return badInput("more_contracts: product %s has a different model, seat, sessions or units "+
-				"in %s and %s; give each contract its own pool", product, lead.Key(), c.Key())
-		}
-	}
-	return nil
-}
-
-// demandRefusal refuses a pool that wants more of a line than its contracts or its site's quota have, or that gives up
-// a contract without which it can't keep its promise. A reduction always passes.
-func (s *State) demandRefusal(old, next *Pool, d, oldDemand *demand) *fsmpb.Refusal {
-	if next.GetFollow() || next.released {
-		return nil // it takes what its contracts have left, or nothing
-	}
-	var oldWanted, oldPromise uint64
-	if oldDemand != nil {
-		oldWanted = oldDemand.wanted
-		promiseIn := func(c *contracts.Contract) uint64 { return old.PromiseIn(c.Key(), d.line) }
-		oldPromise = lists.Sum(oldDemand.contracts, promiseIn)
-	}
-	// Nobody has chosen the promise of a following pool, so that goes with its contract.
-	wasFollowing := oldDemand != nil && old.GetFollow() && s.HasRule(rules.FollowersDropContracts)
-	keepsPromise := wasFollowing || d.allotted >= min(d.wanted, oldPromise)
-	if d.covered >= d.wanted || (keepsPromise && d.wanted <= oldWanted) {
-		return nil
-	}
-	if quota := d.exceededQuota; quota != nil {
-		_, taken := s.UsedOfQuota(quota)
-		limit := quota.Products.Get(d.line)
-		asked := max(taken.Get(d.line), limit) + d.wanted - d.covered // the quota that the site would need
-		return refusals.New(refusals.ShareExceeded, "contract", quota.Contract, "site", quota.Site,
-			"line", d.line, "asked", asked, "max", limit)
-	}
-	if next.Shared {
-		return nil // it promises nothing, so it may want more than its contracts have
-	}
-	var promised, quantity uint64
-	for _, c := range d.contracts {
-		line, _ := c.ProductLine(d.line)
-		promised += s.UseOfLine(c.Key(), d.line).promised
-		quantity += line.Quantity
-	}
-	return exhaustedRefusal(strings.Join(next.Contracts(), " + "), d.line, d.wanted, d.covered, promised, quantity)
-}
-
 // leaveDroppedContracts moves the seats of the contracts that a pool has just given up. It stops with a refusal if some
 // find no room in the other contracts, even as overdraft (rule P1).
-func (s *State) leaveDroppedContracts(old, next *Pool) *fsmpb.Refusal {
+func (s *State) leaveDroppedContracts(old, next *pools.Pool) *fsmpb.Refusal {
 	dropped := func(c *contracts.Contract) bool { return !next.DrawsOn(c.Key()) }
 	if old == nil || !slices.ContainsFunc(s.ContractsOfPool(old), dropped) {
 		return nil
@@ -556,16 +116,16 @@ func (s *State) leaveDroppedContracts(old, next *Pool) *fsmpb.Refusal {
 		if occ.lease != nil {
 			// Moving a borrow counts as ending it early, because its token keeps working offline while somebody else
 			// gets its seats. The contract must allow that (rule C8).
-			if refusal := s.poolChangeRefusal(occ.lease); refusal != nil {
+			if refusal := s.PoolChangeRefusal(occ.lease); refusal != nil {
 				return refusal
 			}
 		}
 		if !s.tryMoveOccupant(next, occ, dropped, overdraftTier) {
-			from := s.countingContracts(next, occ.held.Charge)
+			from := s.CountingContracts(next, occ.held.Charge)
 			key := from[slices.IndexFunc(from, dropped)].Key()
 			line := cmp.Or(occ.held.Charge.GetUnits(), occ.product)
 			return refusals.New(refusals.ContractInUse, "pool", next.Name, "contract", key, "line", line,
-				"used", s.UseOf(next).usedOfLine(key, line))
+				"used", s.UseOf(next).UsedOfLine(key, line))
 		}
 	}
 	return nil
@@ -573,19 +133,12 @@ func (s *State) leaveDroppedContracts(old, next *Pool) *fsmpb.Refusal {
 
 // chargeAllToFirstContract gives a charge to all seats that have none, before the pool's first contract changes. Seats
 // without a charge count as the first contract's, and would otherwise change their contract unnoticed.
-func (s *State) chargeAllToFirstContract(p *Pool) {
+func (s *State) chargeAllToFirstContract(p *pools.Pool) {
 	for _, occ := range s.occupants(p, func(c *contracts.Contract) bool { return c.Key() == p.Contract }) {
 		if held := occ.held; held.Charge == nil {
 			held.Charge = &fsmpb.Charge{Contracts: p.ChargedTo(nil, held.Count)}
 			s.setHeld(occ, held)
 		}
 	}
-	u := store.Edit(s.UseOf(p))
-	for _, counts := range u.Products() {
-		counts = store.Edit(counts)
-		counts.charged = counts.usedByContract(u.Pool)
-		counts.usedWithCharge = counts.Used
-		u.setProduct(counts)
-	}
-	s.PoolUses.Set(p.ID, u)
+	s.CountAllAsCharged(p)
 }

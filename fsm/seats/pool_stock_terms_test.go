@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -15,9 +15,9 @@ import (
 // contract the pools have in common.
 func TestIdleSeatsOfPurchases(t *testing.T) {
 	m := TwoPurchases(t, Unchanged)
-	m.Must(m.Redefine(func(p *fsmpb.Pool) { p.Shared, p.Size, p.IdleAfter = true, 10, seats.MinIdle }))
+	m.Must(m.Redefine(func(p *fsmpb.Pool) { p.Shared, p.Size, p.IdleAfter = true, 10, pools.MinIdle }))
 	m.Must(PoolBody(&fsmpb.Pool{
-		Name: "second", Contract: "b", Size: 10, Shared: true, IdleAfter: seats.MinIdle,
+		Name: "second", Contract: "b", Size: 10, Shared: true, IdleAfter: pools.MinIdle,
 		Products: []*fsmpb.PoolProduct{{Name: "cad"}},
 	}, true))
 	m.Must(ActivatePoolBody("second", true))
@@ -26,10 +26,10 @@ func TestIdleSeatsOfPurchases(t *testing.T) {
 	for _, body := range []*fsmpb.Body{elsewhere, BriefCheckout("bob", 1), BriefCheckout("cid", 3), waits} {
 		m.Must(body)
 	}
-	m.Now = m.Now.Add(seats.MinIdle * time.Second)
+	m.Now = m.Now.Add(pools.MinIdle * time.Second)
 	for i, want := range []bool{true, false} {
 		id := uint64(i + 1)
-		m.Must(IdleBody(id, seats.MinIdle))
+		m.Must(IdleBody(id, pools.MinIdle))
 		l, _ := m.State.LeaseTable.Get(id)
 		Equal(t, "the warning of "+l.User, l.Idleness().Warned, want)
 	}

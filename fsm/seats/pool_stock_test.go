@@ -8,9 +8,9 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -164,7 +164,7 @@ func TestManySeatsMove(t *testing.T) {
 func TestListOfContracts(t *testing.T) {
 	m := TwoPurchases(t, Unchanged)
 	var more []string
-	for i := range seats.MaxMoreContracts + 1 {
+	for i := range pools.MaxMoreContracts + 1 {
 		more = append(more, fmt.Sprint("c", i))
 		m.Load(PurchaseContract(more[i], 1, 2))
 	}

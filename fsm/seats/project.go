@@ -6,6 +6,8 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
@@ -17,25 +19,13 @@ var projectOpenCodes = map[signed.Model]refusals.Code{
 	signed.Team: refusals.ProjectOpenAsTeam,
 }
 
-// projectModel returns the model of a project's token. It assumes Team if a contract revision has dropped the product.
-func (t *Tables) projectModel(p *Pool, product string) signed.Model {
-	if t.definingContract(p, product).Doc.Products[product].Model == signed.Mono {
-		return signed.Mono
-	}
-	return signed.Team
-}
-
-func (x *Holding) projectRefusal(code refusals.Code) *fsmpb.Refusal {
-	return refusals.New(code, "project", x.Project, "pool", x.Pool, "product", x.Product, "connections", x.Connections)
-}
-
 // joinProjectRefusal says why a claim can't join its open project, which has only one token (rules T2, T3, T4).
-func (c *Claim) joinProjectRefusal(open *Holding) *fsmpb.Refusal {
+func (c *Claim) joinProjectRefusal(open *leases.Holding) *fsmpb.Refusal {
 	switch {
 	case open.Product != c.product.Name:
-		return open.projectRefusal(projectOpenCodes[c.tables.projectModel(c.pool, open.Product)])
+		return open.ProjectRefusal(projectOpenCodes[c.tables.ProjectModel(c.pool, open.Product)])
 	case c.model == signed.Mono:
-		return open.projectRefusal(refusals.ProjectBusy)
+		return open.ProjectRefusal(refusals.ProjectBusy)
 	case len(c.pool.MoreContracts) > 0:
 		return c.tables.holdingReleaseRefusal(c.pool, open, c.Ask)
 	}
@@ -43,22 +33,22 @@ func (c *Claim) joinProjectRefusal(open *Holding) *fsmpb.Refusal {
 }
 
 // tokensInOtherPools returns the tokens that a claim's project has in other pools of the same vendor and company.
-func (c *Claim) tokensInOtherPools() (list []*Holding) {
+func (c *Claim) tokensInOtherPools() (list []*leases.Holding) {
 	t := c.tables
 	if c.Ask.Project == "" || !t.HasRule(rules.MonoProjectsSpanPools) {
 		return nil
 	}
 
-	companyOf := func(p *Pool) string { return t.CompanyOf(t.CustomerOf(p.Contract)) }
+	companyOf := func(p *pools.Pool) string { return t.CompanyOf(t.CustomerOf(p.Contract)) }
 	company := companyOf(c.pool)
-	var pools []*Pool
+	var poolList []*pools.Pool
 	if company == "" {
-		pools = t.poolsIn(t.projectPools, c.Ask.Project)
+		poolList = t.PoolsWithProject(c.Ask.Project)
 	} else {
-		pools = t.CustomerPools(company) // thousands of other customers may use the same name
+		poolList = t.CustomerPools(company) // thousands of other customers may use the same name
 	}
-	for _, p := range pools {
-		x, open := t.HoldingTable.Get(projectKey(p.Name, c.Ask.Project))
+	for _, p := range poolList {
+		x, open := t.HoldingTable.Get(leases.ProjectKey(p.Name, c.Ask.Project))
 		sameVendor := contracts.VendorOf(p.Contract) == contracts.VendorOf(c.pool.Contract)
 		if open && p.ID != c.pool.ID && sameVendor && companyOf(p) == company {
 			list = append(list, x)
@@ -70,15 +60,15 @@ func (c *Claim) tokensInOtherPools() (list []*Holding) {
 // otherPoolsRefusal keeps licet's choice of a pool from giving a mono project a second user (rule K8). A team project
 // may have a token in each pool, because its users need not have a pool in common.
 func (c *Claim) otherPoolsRefusal() *fsmpb.Refusal {
-	if !c.chosen && (c.Ticket == nil || c.Ticket.choice == nil) {
+	if !c.chosen && (c.Ticket == nil || c.Ticket.Choice == nil) {
 		return nil
 	}
 	for _, x := range c.tokensInOtherPools() {
-		switch model := c.tables.projectModel(c.tables.PoolDefinition(x.Pool), x.Product); {
+		switch model := c.tables.ProjectModel(c.tables.PoolDefinition(x.Pool), x.Product); {
 		case model != c.model:
-			return x.projectRefusal(projectOpenCodes[model])
+			return x.ProjectRefusal(projectOpenCodes[model])
 		case model == signed.Mono:
-			return x.projectRefusal(refusals.ProjectBusy)
+			return x.ProjectRefusal(refusals.ProjectBusy)
 		}
 	}
 	return nil
@@ -87,7 +77,7 @@ func (c *Claim) otherPoolsRefusal() *fsmpb.Refusal {
 // ConvertProject switches an open project to a product of the other model, without closing it (rule T5). It is decided
 // like a checkout of the new product by the project's connection, which gives back the present token.
 func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.Refusal) {
-	l, refusal := s.leaseOfHolder(cmd.Lease, cmd.Holder)
+	l, refusal := s.LeaseOfHolder(cmd.Lease, cmd.Holder)
 	if refusal != nil {
 		return nil, refusal
 	}
@@ -97,30 +87,23 @@ func (s *State) ConvertProject(cmd *fsmpb.ConvertProject) (fsmpb.Result, *fsmpb.
 	project := s.Holding(l.HoldingKey())
 	if cmd.Product != project.Product {
 		// Either the old or the new product is mono, so a project that can be converted has one connection.
-		connection := s.sessionsOf(project.Key(), 1)[0]
+		connection := s.SessionsOf(project.Key(), 1)[0]
 		ask := &fsmpb.Checkout{
 			Pool: cmd.Pool, Product: cmd.Product, Project: cmd.Project, Count: 1,
 			User: l.User, Client: l.Client, Holder: cmd.Holder,
 		}
 		if s.HasRule(rules.PoolsKnowWhoAsks) {
 			ask.Logins = true
-			l.copyOriginTo(ask)
+			l.CopyOriginTo(ask)
 		}
 		d := s.Decide(Request{Ask: ask, purpose: forConversion, converts: connection})
 		if refusal := d.Refusal(); refusal != nil {
 			return nil, refusal
 		}
 		project = s.convertToken(d, project)
-		s.markDenialsServed(d.pool, cmd.Product, l, s.Now.WallMs)
+		s.usage().MarkDenialsServed(d.pool, cmd.Product, l.User, l.HostName(), s.Now.WallMs)
 	}
 	return &fsmpb.Outcome_Project{Project: &fsmpb.ProjectStatus{Project: s.ShownProject(project)}}, nil
-}
-
-// ShownProject returns a project's record for a response, with the reservation that its token is in at present.
-func (t *Tables) ShownProject(x *Holding) *fsmpb.ProjectRecord {
-	record := x.Proto()
-	record.Reserved, record.Reservation = t.shownReservation(t.PoolDefinition(x.Pool), x.Product, x.Held, x.reserverKey)
-	return record
 }
 
 func (c *Claim) conversionRefusal() *fsmpb.Refusal {
@@ -128,10 +111,10 @@ func (c *Claim) conversionRefusal() *fsmpb.Refusal {
 		return refusal
 	}
 	project := c.tables.Holding(c.converts.HoldingKey())
-	if current := c.tables.projectModel(c.pool, project.Product); c.model == current {
-		return project.projectRefusal(projectOpenCodes[current])
+	if current := c.tables.ProjectModel(c.pool, project.Product); c.model == current {
+		return project.ProjectRefusal(projectOpenCodes[current])
 	}
-	connections := lists.Sum(append(c.tokensInOtherPools(), project), func(x *Holding) uint64 { return x.Connections })
+	connections := lists.Sum(append(c.tokensInOtherPools(), project), func(x *leases.Holding) uint64 { return x.Connections })
 	if c.model == signed.Mono && connections > 1 {
 		return refusals.New(refusals.ProjectShared, "project", project.Project, "connections", connections)
 	}
@@ -142,10 +125,10 @@ func (c *Claim) conversionRefusal() *fsmpb.Refusal {
 // only tickets for the new product count, and not those that would share its new team token (rule H3).
 func (c *Claim) conversionQueueRefusal() *fsmpb.Refusal {
 	t := c.tables
-	counts := t.UseOf(c.pool).countsOf(c.product.Name)
+	counts := t.UseOf(c.pool).CountsOf(c.product.Name)
 	ahead := counts.Waiting
 	if c.model == signed.Team && t.HasRule(rules.TicketsJoinSharedSeats) {
-		for ticket := range t.waitingFor(c.pool, t.holdingRefOf(c.pool, c.Ask)) {
+		for ticket := range t.WaitingFor(c.pool, t.HoldingRefOf(c.pool, c.Ask)) {
 			if ticket.Ask.Product == c.product.Name {
 				ahead--
 			}
@@ -157,13 +140,13 @@ func (c *Claim) conversionQueueRefusal() *fsmpb.Refusal {
 	return c.queueAheadRefusal(counts, ahead)
 }
 
-func (s *State) convertToken(d *Decision, project *Holding) *Holding {
-	s.changeUse(d.pool, project.Product, project.Held.freedDelta())
+func (s *State) convertToken(d *Decision, project *leases.Holding) *leases.Holding {
+	s.changeUse(d.pool, project.Product, project.Held.FreedDelta())
 	s.makeMoves(d.moves)
-	s.changeUse(d.pool, d.product.Name, d.seats.takenDelta())
+	s.changeUse(d.pool, d.product.Name, d.seats.TakenDelta())
 	record := func(product string, taken int64) {
 		*s.Recorder.add() = fsmpb.SeatChange{
-			Event: ProjectConverted, Seats: taken,
+			Event: leases.ProjectConverted, Seats: taken,
 			Pool: d.pool.Name, Product: product, User: d.Ask.User, Client: d.Ask.Client, Project: d.Ask.Project,
 		}
 	}
@@ -172,26 +155,19 @@ func (s *State) convertToken(d *Decision, project *Holding) *Holding {
 		record(d.product.Name, s.recordedWeight(d.seats))
 	}
 
-	s.tallyLease(store.Remove, d.converts)
+	s.TallyLease(store.Remove, d.converts)
 	next := store.Edit(project)
 	next.Product = d.product.Name
 	next.Held = d.seats
-	s.setHolding(next)
-	for _, old := range s.sessionsOf(project.Key(), math.MaxInt) {
+	s.leases().SetHolding(next)
+	for _, old := range s.SessionsOf(project.Key(), math.MaxInt) {
 		moved := store.Edit(old)
 		moved.Product = d.product.Name
 		s.LeaseTable.Set(&s.Checksum, old.ID, moved)
-		s.tallyLease(store.Add, moved)
+		s.TallyLease(store.Add, moved)
 	}
 	s.MarkPoolChanged(d.pool) // the token counts towards other limits now
 	s.markInvitationsStale(d.pool, d.Ask)
 	s.WakePool(d.pool)
 	return next
-}
-
-// Projects returns up to limit open projects of a pool whose names come after the given one.
-func (t *Tables) Projects(pool, after string, limit int) []*Holding {
-	ofPool := func(x *Holding) bool { return x.Pool == pool && x.Project != "" }
-	from := projectKey(pool, after) + "\x00" // the smallest key after that project's
-	return lists.UpTo(limit, store.RowsWhile(t.HoldingTable, from, ofPool))
 }

@@ -2,12 +2,13 @@ package seats
 
 import (
 	"cmp"
-	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 )
@@ -34,20 +35,20 @@ type queueScan struct {
 	earmarks  earmarks
 	scarcity
 	// walkedTo and offer are the argument and the result of the last call of nextOffer.
-	walkedTo turn
+	walkedTo queue.Turn
 	offer    possibleOffer
 }
 
 type laneHead struct {
-	waiterKey
+	queue.LaneKey
 	queue *scannedQueue
 	// standsForLane is set until openLane has run. The key is then the lane's first, which a limit may hold back.
 	standsForLane bool
 }
 
 type scannedQueue struct {
-	pool     *Pool
-	limits   limitQueue
+	pool     *pools.Pool
+	limits   queue.LimitQueue
 	products map[string]bool // those whose lanes are in the scan
 	// hasAllProducts is set once all waiting products are in the scan, and hasAllPools once all competing queues are.
 	hasAllProducts, hasAllPools bool
@@ -67,18 +68,18 @@ type productLane struct{ product, reservation string }
 
 // possibleOffer is an offer that a pool could make. ticket is nil if there is none.
 type possibleOffer struct {
-	ticket *Ticket
-	pool   *Pool
+	ticket *queue.Ticket
+	pool   *pools.Pool
 	placement
 }
 
 // nextOffer finds the first ticket before a turn that can get seats now, and records what the tickets before it hold
 // back. Several requests can share a scan, for as long as the tables don't change.
-func (q *queueScan) nextOffer(before turn) possibleOffer {
+func (q *queueScan) nextOffer(before queue.Turn) possibleOffer {
 	if q.walkedTo != before {
 		q.walkedTo, q.earmarks, q.scarcity = before, nil, nil
-		for _, queue := range q.queues {
-			queue.blocks = blocks{}
+		for _, scanned := range q.queues {
+			scanned.blocks = blocks{}
 		}
 		q.offer = q.walk()
 	}
@@ -89,8 +90,8 @@ func (q *queueScan) walk() possibleOffer {
 	t := q.tables
 	for head := range q.headsWithEffect {
 		queue := head.queue
-		ticket, _ := t.TicketTable.Get(head.id)
-		c := t.claimInQueue(queue.pool, ticket.Ask, head.reservation)
+		ticket, _ := t.TicketTable.Get(head.ID)
+		c := t.claimInQueue(queue.pool, ticket.Ask, head.Reservation)
 		passable := t.MayBePassed(queue.pool, ticket)
 		if short := t.awaitedResource(c, nil); short != nil {
 			// While Ann waits for rig 1, Bob may have rig 2, unless that leaves her no seat on which to take rig 1.
@@ -106,8 +107,8 @@ func (q *queueScan) walk() possibleOffer {
 			continue
 		}
 		earlier := q.earmarks.without(ticket)
-		placed, shortage := t.findSeats(c, earlier, min(t.roomInLimits(c), queue.limits.maxWeight(c.Ask, head.turn)))
-		if shortage == nil && !t.ticketExpired(ticket) {
+		placed, shortage := t.findSeats(c, earlier, min(t.roomInLimits(c), queue.limits.MaxWeight(c.Ask, head.Turn)))
+		if shortage == nil && !t.TicketExpired(ticket) {
 			return possibleOffer{ticket, queue.pool, placed}
 		}
 		if !passable {
@@ -119,7 +120,7 @@ func (q *queueScan) walk() possibleOffer {
 
 // headsWithEffect yields the heads that a walk must look at, given what it has recorded so far.
 func (q *queueScan) headsWithEffect(yield func(laneHead) bool) {
-	for i := 0; i < len(q.heads) && q.heads[i].compare(q.walkedTo) < 0; {
+	for i := 0; i < len(q.heads) && q.heads[i].Compare(q.walkedTo) < 0; {
 		switch head := q.heads[i]; {
 		case head.hasNoEffect(), q.tables.isPassedOver(head):
 			i++
@@ -135,8 +136,8 @@ func (q *queueScan) headsWithEffect(yield func(laneHead) bool) {
 
 // hasNoEffect reports whether a ticket can get nothing, and would hold back no more than the tickets before it.
 func (h laneHead) hasNoEffect() bool {
-	return h.queue.pool.Product(h.product) == nil ||
-		h.queue.poolFull && h.reservation == "" && h.kind.resourceName == ""
+	return h.queue.pool.Product(h.Product) == nil ||
+		h.queue.poolFull && h.Reservation == "" && h.Kind.ResourceName == ""
 }
 
 // isPassedOver reports whether a lane's tickets may be passed, and the pool lacks room even for their cheapest seats.
@@ -148,9 +149,9 @@ func (t *Tables) isPassedOver(head laneHead) bool {
 
 	room := contracts.Excess(p.Size, t.UseOf(p).Used)
 	fits := func(c *contracts.Contract) bool {
-		return max(head.kind.seats, 1)*max(c.Doc.Terms[head.product].Cost, 1) <= room
+		return max(head.Kind.Seats, 1)*max(c.Doc.Terms[head.Product].Cost, 1) <= room
 	}
-	first, _ := t.TicketTable.Get(head.id)
+	first, _ := t.TicketTable.Get(head.ID)
 	return t.MayBePassed(p, first) && !slices.ContainsFunc(t.ContractsOfPool(p), fits)
 }
 
@@ -173,7 +174,7 @@ func (q *queueScan) skip(head laneHead, c *Claim, earlier earmarks, shortage *Sh
 		if len(queue.pool.MoreContracts) == 0 {
 			queue.block(c, shortage.wholePool)
 		}
-		for _, mark := range earlier.madeBy(c, head.id) {
+		for _, mark := range earlier.madeBy(c, head.ID) {
 			// The tickets for hundreds of products may all wait for the same units.
 			isOnUnits := mark.line != c.Ask.Product && q.tables.HasRule(rules.CommandsReachFewTickets)
 			if !isOnUnits || !slices.ContainsFunc(earlier, mark.repeats) {
@@ -202,7 +203,7 @@ func (q *queueScan) holdsBack(c *Claim) bool {
 	}
 	blocked := queue.poolFull || len(rivals) > 0
 	t := q.tables
-	if isSet(c.reservation) && c.givesBack != nil && c.givesBack.Lingering {
+	if pools.IsSet(c.reservation) && c.givesBack != nil && c.givesBack.Lingering {
 		t = c.withoutOwnSeats() // the user's lingering seats leave their reservations (rule K3)
 	}
 	if c.fitsReservation(t) {
@@ -217,7 +218,7 @@ func (c *Claim) scanTicketsAhead() (scan *queueScan, offerIsDue bool) {
 	if scan == nil {
 		scan = c.tables.scanQueues(c.pool, c.Ask.Product)
 	}
-	before := lastTurn
+	before := queue.LastTurn
 	if c.Ticket != nil || c.Ask.HeadStart > 0 {
 		before = c.turn()
 	}
@@ -225,94 +226,21 @@ func (c *Claim) scanTicketsAhead() (scan *queueScan, offerIsDue bool) {
 	// A new request normally finds no ticket that could be served, because every command ends by serving the queues.
 	// The exception is a contract that has just begun, which no command has applied to the pool yet.
 	offer := scan.nextOffer(before)
-	return scan, offer.ticket != nil && (c.Ticket != nil || offer.pool.ID == c.pool.ID && c.tables.stockIsDue(c.pool))
+	return scan, offer.ticket != nil && (c.Ticket != nil || offer.pool.ID == c.pool.ID && c.tables.StockIsDue(c.pool))
 }
 
 func (q *queueScan) sortHeads() { slices.SortFunc(q.heads, q.compareHeads) }
 
 func (q *queueScan) compareHeads(a, b laneHead) int {
-	if a.id == b.id {
-		return q.tables.comparePools(a.queue.pool, b.queue.pool)
+	if a.ID == b.ID {
+		return q.tables.ComparePools(a.queue.pool, b.queue.pool)
 	}
-	return a.compare(b.turn)
+	return a.Compare(b.Turn)
 }
 
 func (q *queueScan) findPool(pool uint64) (int, bool) {
 	return slices.BinarySearchFunc(q.queues, pool,
 		func(b *scannedQueue, id uint64) int { return cmp.Compare(b.pool.ID, id) })
-}
-
-// MaxPassing is the most tickets of a lane that are examined for passing its head. The smallest requests come first, so
-// if the free seats are too few for those, they are also too few for the rest.
-const MaxPassing = 64
-
-// MayBePassed reports whether later requests may take the free seats that are too few for a ticket (rule Q6). The pool
-// allows this during the ticket's first PassFor seconds. A priority counts as time that the ticket has already waited,
-// and a ticket that was moved to the front is never passed. So if a ticket may be passed, all behind it may be too.
-func (t *Tables) MayBePassed(p *Pool, ticket *Ticket) bool {
-	waitedMs := t.Now.WallMs - ticket.SinceMs
-	passableMs := (int64(p.PassFor) - int64(ticket.Ask.HeadStart)) * 1000
-	return p.PassFor > 0 && waitedMs < passableMs && !ticket.WasMovedToFront()
-}
-
-// ticketsPassing returns the tickets that may pass the head of a lane. If that needs 3 seats, they are the earliest
-// ticket for 1 seat and the earliest for 2.
-func (q *queueScan) ticketsPassing(head laneHead) (list []laneHead) {
-	t := q.tables
-	first, _ := t.TicketTable.Get(head.id)
-	if !t.MayBePassed(head.queue.pool, first) {
-		return nil
-	}
-	inLane := func(k waiterKey) bool {
-		k.count = 0
-		return k.at(head.turn) == head.waiterKey
-	}
-	cursor := head.at(turn{})
-	for range MaxPassing {
-		cursor = head.queue.nextWaiter(t.WaiterCounts, cursor, inLane)
-		if cursor.pool == 0 {
-			return list
-		}
-		switch ticket, _ := t.TicketTable.Get(cursor.id); {
-		case t.ticketExpired(ticket):
-			cursor.id++
-		case ticket == first:
-			return list // the remaining tickets need at least as many seats
-		default:
-			list = append(list, laneHead{waiterKey: cursor, queue: head.queue})
-			cursor.turn = lastTurn // skip the other tickets for this number of seats
-		}
-	}
-	return list
-}
-
-// turn is a ticket's place in every queue in which it waits. A ticket with priority 60 is placed as if it had arrived a
-// minute earlier. Later requests can thus get ahead of a ticket only for a limited time, and nobody starves (rule Q8).
-type turn struct {
-	// ms is arrivalsFromMs plus the ticket's TurnMs, which is its arrival on the lease clock, minus the priority.
-	// TurnMs is 0 for tickets from before the cluster had priorities, and negative for those that were moved to the
-	// front.
-	ms int64
-	id uint64 // the ticket's id, which breaks ties
-}
-
-// arrivalsFromMs leaves room for the turns before any arrival.
-const arrivalsFromMs = 1 << 53
-
-// lastTurn comes after the turn of every ticket. The zero value comes before them all.
-var lastTurn = turn{math.MaxInt64, math.MaxUint64}
-
-func (a turn) compare(b turn) int { return cmp.Or(cmp.Compare(a.ms, b.ms), cmp.Compare(a.id, b.id)) }
-
-func (t *Ticket) turn() turn { return turn{arrivalsFromMs + t.TurnMs, t.ID} }
-
-func inTurn(a, b *Ticket) int { return a.turn().compare(b.turn()) }
-
-func (t *Tables) turnMsOf(ask *fsmpb.Checkout) int64 {
-	if !t.HasRule(rules.TicketsHavePriorities) {
-		return 0
-	}
-	return max(0, t.Now.LeaseMs()-int64(ask.HeadStart)*1000)
 }
 
 // earmark keeps later requests from taking the seats of a contract that a ticket waits for (rule Q1). It has no amount.
@@ -380,7 +308,7 @@ func (t *Tables) needsLastSeats(src source, ask *fsmpb.Checkout) bool {
 }
 
 // without leaves out a ticket's own earmarks, the last in the list, so that it doesn't block itself in another pool.
-func (list earmarks) without(ticket *Ticket) earmarks {
+func (list earmarks) without(ticket *queue.Ticket) earmarks {
 	for len(list) > 0 && list[len(list)-1].ticketID == ticket.ID {
 		list = list[:len(list)-1]
 	}
@@ -442,7 +370,7 @@ func (mark *earmark) findIn(list sources, product string, likely int) int {
 // leaveOf returns the most that the earmarks would leave a claim of a group, even if all leases moved away.
 func (list earmarks) leaveOf(t *Tables, c *Claim, group sources) uint64 {
 	if len(list) == 0 {
-		return noLimit
+		return pools.NoLimit
 	}
 	emptied := slices.Clone(group)
 	for i, src := range emptied {

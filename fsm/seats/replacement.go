@@ -5,6 +5,8 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
@@ -14,10 +16,10 @@ import (
 // seat in before borrowing it, somebody in the queue would get it. A checkout extends a borrow, or gives a crashed
 // program its seat back, in the same way.
 type replacement struct {
-	replaced    []*Lease       // that lease, and then any givesUp; only earlier rules replace others
-	notReplaced *fsmpb.Refusal // why the claim may not replace the lease that it would have to
-	sharers     *Holding       // its other sessions are to share the requested borrow (rule H4), or nil
-	givesUp     *Lease         // the machine's own, unpaid borrow, which ends together with a moved one, or nil
+	replaced    []*leases.Lease // that lease, and then any givesUp; only earlier rules replace others
+	notReplaced *fsmpb.Refusal  // why the claim may not replace the lease that it would have to
+	sharers     *leases.Holding // its other sessions are to share the requested borrow (rule H4), or nil
+	givesUp     *leases.Lease   // the machine's own, unpaid borrow, which ends together with a moved one, or nil
 	// foundOwnBorrow is true if licet has found the replaced borrow on the same machine (rule K11). movesBorrow is true
 	// if it is on another machine, and so counts as returned (rule K13).
 	foundOwnBorrow, movesBorrow bool
@@ -25,7 +27,7 @@ type replacement struct {
 	regainsMonitoredSeats bool
 }
 
-func (x *replacement) replacedBorrow() *Lease {
+func (x *replacement) replacedBorrow() *leases.Lease {
 	if len(x.replaced) == 0 || !x.replaced[0].Borrow {
 		return nil
 	}
@@ -45,13 +47,13 @@ func (c *Claim) findReplacedLeases() *fsmpb.Refusal {
 	if named == nil || !c.tables.HasRule(rules.CheckoutsReplaceLeases) {
 		return c.findReplacedBorrow()
 	}
-	l, refusal := c.tables.leaseOfProgram(named.Lease, named.Holder, named.Resumption)
+	l, refusal := c.tables.LeaseOfProgram(named.Lease, named.Holder, named.Resumption)
 	if refusal != nil {
 		if code := refusals.Code(refusal.Code); code != refusals.LeaseEnded && code != refusals.LeaseNotFound {
 			return notReplacedRefusal(named.Lease, "the handle is not that lease's")
 		}
 		if stale := c.supersededLease(); stale != nil {
-			c.replaced, c.givesBack = []*Lease{stale}, stale
+			c.replaced, c.givesBack = []*leases.Lease{stale}, stale
 			return nil
 		}
 		l = c.leaseWithExpiredLines()
@@ -74,18 +76,18 @@ func (c *Claim) askFor(count uint64) {
 	c.Ask.Count = count
 }
 
-func (c *Claim) replace(l *Lease) *fsmpb.Refusal {
+func (c *Claim) replace(l *leases.Lease) *fsmpb.Refusal {
 	t := c.tables
 	if why := c.whyNotReplace(l); why != "" {
 		return notReplacedRefusal(l.ID, why)
 	}
-	c.replaced = []*Lease{l}
-	others := t.holdingOn(l)
-	if t.sharesWithOthers(l) {
+	c.replaced = []*leases.Lease{l}
+	others := t.HoldingOn(l)
+	if t.SharesWithOthers(l) {
 		others = t.Holding(l.HoldingKey())
 	}
 	switch {
-	case t.sharesBorrow(l):
+	case t.SharesBorrow(l):
 		return nil // the borrow keeps the seats
 	case others == nil:
 	case !t.HasRule(rules.SessionsShareBorrows):
@@ -103,12 +105,12 @@ func (c *Claim) replace(l *Lease) *fsmpb.Refusal {
 	return nil
 }
 
-func (c *Claim) isLockedOutOf(l *Lease) bool {
-	lockedTo := l.lockedFingerprint()
+func (c *Claim) isLockedOutOf(l *leases.Lease) bool {
+	lockedTo := l.LockedFingerprint()
 	return lockedTo != "" && c.Ask.Fingerprint != "" && c.Ask.Fingerprint != lockedTo && !c.movesBorrow
 }
 
-func (c *Claim) whyNotReplace(l *Lease) string {
+func (c *Claim) whyNotReplace(l *leases.Lease) string {
 	p := c.tables.PoolByID(l.PoolID)
 	switch {
 	case len(l.StatusLines()) > 0 && (p.ID != c.pool.ID || c.Ask.Count < l.Count()):
@@ -123,27 +125,22 @@ func (c *Claim) whyNotReplace(l *Lease) string {
 		return "the connections of a project can't be replaced"
 	case l.Borrow && c.Ask.BorrowDays == 0:
 		return "only a borrow can replace a borrow"
-	case len(l.ResourceNumbers()) > 0 && (p.ID != c.pool.ID || !p.resourcesStillSuit(l, c.Ask)):
+	case len(l.ResourceNumbers()) > 0 && (p.ID != c.pool.ID || !l.StillSuits(p, c.Ask)):
 		// A job may still be using rig 1, so it must keep it.
 		return "its seat is out of service, has left the pool, or is not the one that was asked for"
 	}
 	return ""
 }
 
-func (c *Claim) isForOtherHolder(l *Lease) bool { return c.tables.isForOtherHolder(l, c.Ask) }
+func (c *Claim) isForOtherHolder(l *leases.Lease) bool { return c.tables.isForOtherHolder(l, c.Ask) }
 
-func (t *Tables) isForOtherHolder(l *Lease, ask *fsmpb.Checkout) bool {
+func (t *Tables) isForOtherHolder(l *leases.Lease, ask *fsmpb.Checkout) bool {
 	p := t.PoolByID(l.PoolID)
-	if l.User == UnnamedUser && p.Monitoring == nil && t.HasRule(rules.SitesKeepStandbySeats) {
+	if l.User == pools.UnnamedUser && p.Monitoring == nil && t.HasRule(rules.SitesKeepStandbySeats) {
 		return false // no node has reported who got this standby seat, so the lease's handle is enough
 	}
-	return t.personIn(p, l.User) != t.personIn(p, ask.User) ||
-		ShortHostName(l.hostName()) != ShortHostName(machineOf(ask))
-}
-
-func (p *Pool) resourcesStillSuit(l *Lease, ask *fsmpb.Checkout) bool {
-	removed := func(n uint32) bool { return p.resourceNumbered(n) == nil }
-	return p.canReuse(l, ask) && !slices.ContainsFunc(l.ResourceNumbers(), removed)
+	return t.PersonIn(p, l.User) != t.PersonIn(p, ask.User) ||
+		pools.ShortHostName(l.HostName()) != pools.ShortHostName(pools.MachineOf(ask))
 }
 
 // onlyChangesPool reports whether a replacement in another pool may bypass the queues. It may if nobody waits in the
@@ -153,8 +150,8 @@ func (d *Decision) onlyChangesPool() bool {
 		d.keepsContracts(d.givesBack)
 }
 
-func (d *Decision) keepsContracts(l *Lease) bool {
-	held := d.tables.occupantOf(l).held
+func (d *Decision) keepsContracts(l *leases.Lease) bool {
+	held := d.tables.SeatsOfLease(l)
 	oldCharge := d.tables.PoolByID(l.PoolID).CountedIn(held.Charge, held.Count)
 	same := func(a, b *fsmpb.Quantity) bool { return a.Name == b.Name && a.N == b.N }
 	return slices.EqualFunc(oldCharge, d.pool.CountedIn(d.seats.Charge, d.seats.Count), same)
@@ -172,11 +169,11 @@ func (d *Decision) coverReplacedBorrow() *fsmpb.Refusal {
 		// These contracts had already given the seats for that long, even if the pool now ends earlier.
 		d.endsMs = max(d.endsMs, old.EndsMs)
 	}
-	oldPolicy := d.tables.returnPolicyOf(old)
-	newPolicy := d.tables.returnPolicyOf(&Lease{PoolID: d.pool.ID, Product: old.Product, Held: d.seats})
+	oldPolicy := d.tables.ReturnPolicyOf(old)
+	newPolicy := d.tables.ReturnPolicyOf(&leases.Lease{PoolID: d.pool.ID, Product: old.Product, Held: d.seats})
 	switch {
 	case d.endsMs < old.EndsMs:
-		return notReplacedRefusal(old.ID, "it lasts until "+timeText(old.EndsMs)+", which is longer")
+		return notReplacedRefusal(old.ID, "it lasts until "+refusals.Time(old.EndsMs)+", which is longer")
 	case d.endsMs > d.accessEndsMs() && (d.Ask.Count > old.Count() || d.Ask.User != old.User):
 		// The old token outlasts the user's access, so the new one may allow no more than that does (rule R8).
 		return notReplacedRefusal(old.ID, "it lasts beyond the end of your access")
@@ -199,14 +196,14 @@ func (s *State) endReplacedLeases(c *Claim) {
 	for _, l := range c.replaced {
 		moves := c.movesBorrow && l != c.givesUp
 		if l.Borrow && (moves || l.PoolID != c.pool.ID) {
-			s.rememberEnding(l, CauseReturned, "") // the answer for a program that still presents the old token
+			s.leases().RememberEnding(l, leases.CauseReturned, "") // the answer for a program that still presents the old token
 		}
 		if !moves {
-			s.EndAndWake(l, CauseReplaced)
+			s.EndAndWake(l, leases.CauseReplaced)
 			continue
 		}
 		free := c.freeSeatsOfMove(l)
-		s.EndAndWake(l, CauseReturned)
-		s.spareMoves(l, free)
+		s.EndAndWake(l, leases.CauseReturned)
+		s.leases().SpareMoves(l, free)
 	}
 }

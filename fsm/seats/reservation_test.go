@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -75,10 +76,10 @@ func TestReservationsByBruteForce(t *testing.T) {
 		r.Must(ActivatePoolBody("p", true))
 
 		for range 40 {
-			leases := r.State.View().Leases(seats.LeaseFilter{Limit: 100})
+			leaseList := r.State.View().Leases(leases.LeaseFilter{Limit: 100})
 			var holders []string
 			var shown uint64
-			for _, x := range leases {
+			for _, x := range leaseList {
 				holders = append(holders, slices.Repeat([]string{x.Lease.User}, int(x.Lease.Count))...)
 				shown += x.Lease.Reserved
 				covers := func(y *fsmpb.Reservation) bool {
@@ -94,8 +95,8 @@ func TestReservationsByBruteForce(t *testing.T) {
 			switch step := Pick(rt, "step", "out", "out", "out", "out", "in", "in", "in", "define"); {
 			case step == "define":
 				define(false)
-			case step == "in" && len(leases) > 0:
-				r.Must(CheckInBody(Pick(rt, "lease", leases...).Lease.Id, Holder(1)))
+			case step == "in" && len(leaseList) > 0:
+				r.Must(CheckInBody(Pick(rt, "lease", leaseList...).Lease.Id, Holder(1)))
 			default:
 				user, count := Pick(rt, "user", people...), Pick[uint64](rt, "count", 1, 1, 2, 3)
 				holders = append(holders, slices.Repeat([]string{user}, int(count))...)

@@ -1,79 +1,17 @@
 package seats
 
 import (
-	"cmp"
-	"errors"
-	"fmt"
+	"math"
 	"slices"
-	"strconv"
-	"strings"
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
-
-// A resource pool grants shared resources, such as test rigs. Each of its seats (OwnSeat) has a number, and may have a
-// name, values for the job's environment, and a note that it is out of service. Without a list of such details, a pool
-// has the seats from 1 to its size. It has a built-in, unsigned contract, and so does a monitored pool.
-
-// Limits for a resource pool (rule V6).
-const (
-	MaxListedSeats    = plain.MaxListedSeats
-	maxResourceValues = 32
-	// MaxSharedResources limits the size of any resource pool, because a lease lists the number of each of its seats.
-	MaxSharedResources = plain.MaxSharedResources
-)
-
-// findResource returns a resource pool's seat with this name or number, or nil. The caller must not change it.
-func (p *Pool) findResource(name string) *fsmpb.OwnSeat {
-	if name == "" || !contracts.IsResourceContract(p.Contract) || p.Monitoring != nil {
-		return nil
-	}
-	if seat := p.lookup.resources[name]; seat != nil {
-		return seat
-	}
-	n, _ := strconv.ParseUint(name, 10, 32) // after an error, n is a number that no seat has
-	return p.resourceNumbered(uint32(n))
-}
-
-func (p *Pool) resourceNumbered(n uint32) *fsmpb.OwnSeat {
-	byNumber := func(x *fsmpb.OwnSeat, n uint32) int { return cmp.Compare(x.Number, n) }
-	if i, found := slices.BinarySearchFunc(p.Seats, n, byNumber); found {
-		return p.Seats[i]
-	}
-	if len(p.Seats) > 0 || n == 0 || uint64(n) > p.Size {
-		return nil
-	}
-	return &fsmpb.OwnSeat{Number: n}
-}
-
-// SeatValues returns the values of a seat in a resource pool, or nil if it has none (rule V6).
-func (t *Tables) SeatValues(pool string, number uint32) []*fsmpb.SeatValue {
-	if p, ok := t.PoolTable.Get(pool); ok {
-		return p.resourceNumbered(number).GetValues()
-	}
-	return nil
-}
-
-func resourceTitle(x *fsmpb.OwnSeat) string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
-
-func indexResources(list []*fsmpb.OwnSeat) (named map[string]*fsmpb.OwnSeat, outOfService []*fsmpb.OwnSeat) {
-	named = map[string]*fsmpb.OwnSeat{}
-	for _, seat := range list {
-		if seat.Name != "" {
-			named[seat.Name] = seat
-		}
-		if seat.OutOfService != nil {
-			outOfService = append(outOfService, seat)
-		}
-	}
-	return named, outOfService
-}
 
 // withAllResources returns a copy of a command with a complete list of seats. It takes what the command leaves out from
 // the stored pool. A pool file or an older client therefore neither renumbers seats nor puts a broken one back into
@@ -81,110 +19,39 @@ func indexResources(list []*fsmpb.OwnSeat) (named map[string]*fsmpb.OwnSeat, out
 func (t *Tables) withAllResources(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusal) {
 	old, exists := t.PoolTable.Get(cmd.Pool.Name)
 	if !exists || cmd.Create || cmd.Expected != 0 && cmd.Expected != old.Revision {
-		old = &Pool{Pool: new(fsmpb.Pool)} // either the pool is new, or putPool is going to refuse the command
+		old = &pools.Pool{Pool: new(fsmpb.Pool)} // either the pool is new, or putPool is going to refuse the command
 	}
 	cmd = store.Clone(cmd)
-	next := &Pool{Pool: cmd.Pool}
+	next := &pools.Pool{Pool: cmd.Pool}
 	if len(next.Seats) == 0 {
 		next.Seats = store.Clone(old.Pool).Seats
 	}
 	if len(next.Seats) == 0 {
 		return cmd, nil // the stored pool has no list either
 	}
-	if err := t.normaliseResources(next.Pool, old); err != nil {
+	if err := t.NormaliseResources(next.Pool, old); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	// A named seat that is in use must keep its name and number. Its job knows the seat by name, but the lease holds
 	// the number, so a second job could get the same resource under a new number.
 	for _, oldSeat := range old.Seats {
-		leaseID, _ := t.holderOfResource(old.ID, oldSeat.Number)
-		if leaseID != 0 && oldSeat.Name != "" && next.resourceNumbered(oldSeat.Number).GetName() != oldSeat.Name {
+		leaseID, _ := t.HolderOfResource(old.ID, oldSeat.Number)
+		if leaseID != 0 && oldSeat.Name != "" && next.ResourceNumbered(oldSeat.Number).GetName() != oldSeat.Name {
 			return nil, refusals.New(refusals.SeatNameInUse, "pool", old.Name, "seat", oldSeat.Name, "lease", leaseID)
 		}
 	}
 	return cmd, nil
 }
 
-// normaliseResources validates a pool's list of seats, makes it as long as the pool's size, and sorts it by number. It
-// drops a list that consists only of the numbers from 1 to the size, because that is the default.
-func (t *Tables) normaliseResources(p *fsmpb.Pool, old *Pool) error {
-	if err := plain.CheckRange("number of seats", uint64(len(p.Seats)), 1, MaxListedSeats); err != nil {
-		return err
-	}
-	size := int(min(p.Size, MaxSharedResources))
-	hasNamesOrValues := false
-	for _, seat := range p.Seats {
-		if err := normaliseResource(seat); err != nil {
-			return err
-		}
-		hasNamesOrValues = hasNamesOrValues || seat.Name != "" || len(seat.Values) > 0
-	}
-	if hasNamesOrValues && len(p.Seats) != size {
-		// Such a list describes real resources. If it were padded, jobs would get a resource that doesn't exist.
-		return fmt.Errorf("size: it is %d, but the pool's list of seats has %d; "+
-			"`licet pool seat create` and `licet pool seat delete` change both", size, len(p.Seats))
-	}
-	for len(p.Seats) < size {
-		p.Seats = append(p.Seats, new(fsmpb.OwnSeat))
-	}
-	if err := t.inheritResources(p.Seats, old); err != nil {
-		return err
-	}
-	slices.SortFunc(p.Seats, func(a, b *fsmpb.OwnSeat) int { return cmp.Compare(a.Number, b.Number) })
-	p.Seats = p.Seats[:size] // a pool that shrinks loses its highest numbers
-	_, outOfService := indexResources(p.Seats)
-	if !hasNamesOrValues && len(outOfService) == 0 && int(p.Seats[size-1].Number) == size {
-		p.Seats = nil
-		return nil
-	}
-	return plain.CheckRange("size of a pool that lists its seats", p.Size, 1, MaxListedSeats)
-}
-
-// inheritResources fills in what a list leaves out: each seat's number, and whether it is out of service. A seat gets
-// the number of the stored seat with its name, or else the lowest free number.
-func (t *Tables) inheritResources(list []*fsmpb.OwnSeat, old *Pool) error {
-	taken := map[string]bool{} // names and numbers, which can't collide, because no name consists only of digits
-	for _, seat := range list {
-		seat.Number = cmp.Or(seat.Number, old.lookup.resources[seat.Name].GetNumber())
-		for _, key := range []string{seat.Name, fmt.Sprint(seat.Number)} {
-			if taken[key] {
-				return fmt.Errorf("seats: %s appears twice", key)
-			}
-			taken[key] = key != "" && key != "0" // any number of seats may lack a name or a number
-		}
-	}
-	nextNumber := uint32(1)
-	for _, seat := range list {
-		if seat.Number == 0 {
-			for taken[fmt.Sprint(nextNumber)] {
-				nextNumber++
-			}
-			seat.Number = nextNumber
-			nextNumber++
-		}
-		// A nil note keeps the stored one, and an empty note puts the seat back into service. A resource that only
-		// takes over the number of a broken one is not broken itself.
-		oldSeat := cmp.Or(old.lookup.resources[seat.Name], old.resourceNumbered(seat.Number))
-		nameDiffers := seat.Name != "" && oldSeat.GetName() != "" && seat.Name != oldSeat.Name
-		if seat.OutOfService == nil && oldSeat != nil && (!nameDiffers || !t.HasRule(rules.FaultsStayWithNames)) {
-			seat.OutOfService = oldSeat.OutOfService
-		}
-		if seat.GetOutOfService() == "" {
-			seat.OutOfService = nil
-		}
-	}
-	return nil
-}
-
 // PutAnyPool creates or changes a pool of a vendor's seats, or a resource pool.
 func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	switch {
 	case cmd.Pool.GetFollow() && contracts.IsResourceContract(cmd.Pool.Contract):
-		o.Refusal = badInput("follow: this pool has no vendor's contract; give it a size")
+		o.Refusal = refusals.BadInputf("follow: this pool has no vendor's contract; give it a size")
 	case contracts.IsResourceContract(cmd.Pool.GetContract()) && s.HasRule(rules.VendorsAreMany):
 		s.putResourcePool(o, cmd)
 	case len(cmd.Pool.GetSeats()) > 0:
-		o.Refusal = badInput("seats: only a resource pool can list its seats, and this pool has a vendor's contract")
+		o.Refusal = refusals.BadInputf("seats: only a resource pool can list its seats, and this pool has a vendor's contract")
 	default:
 		s.putPool(o, cmd)
 	}
@@ -192,13 +59,13 @@ func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 
 // putResourcePool creates or changes a resource pool together with its built-in contract. A new pool is active at once.
 func (s *State) putResourcePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
-	var monitored *Pool // the stored pool, if the command changes a monitored one
+	var monitored *pools.Pool // the stored pool, if the command changes a monitored one
 	if stored, exists := s.PoolTable.Get(cmd.Pool.Name); exists && stored.Monitoring != nil && !cmd.Create {
 		monitored = stored
 	}
 	spec, err := s.ValidPool(cmd.Pool)
 	if err == nil {
-		err = checkResourcePool(spec, monitored)
+		err = pools.CheckResourcePool(spec, monitored)
 	}
 	if err != nil {
 		o.Refusal = refusals.BadInput(err)
@@ -209,12 +76,12 @@ func (s *State) putResourcePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 		return
 	}
 	// putPool checks the pool against its contract. So store the contract first, and undo that if putPool refuses.
-	old, next := s.ContractNamed(spec.Contract), builtInContractOf(spec)
-	s.swapContract(old, next)
+	old, next := s.ContractNamed(spec.Contract), pools.BuiltInContractOf(spec)
+	s.pools().SwapContract(old, next)
 	s.putPool(o, cmd)
 	switch {
 	case o.Refusal != nil:
-		s.swapContract(next, old)
+		s.pools().SwapContract(next, old)
 	case cmd.Create:
 		o.Result, o.Refusal = s.ActivatePool(&fsmpb.ActivatePool{Pool: spec.Name, Active: true})
 	case monitored != nil && s.PoolHasEnded(monitored):
@@ -225,77 +92,75 @@ func (s *State) putResourcePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	}
 }
 
-func builtInContractOf(p *fsmpb.Pool) *contracts.Contract {
-	return contracts.NewResourceContract(&fsmpb.OwnSeats{Pool: p.Name, Product: p.Products[0].Name, Seats: p.Size})
-}
-
-func checkResourcePool(p *fsmpb.Pool, monitored *Pool) error {
-	switch product := p.Products[0]; {
-	case p.Contract != contracts.ResourceContractKey(p.Name) || len(p.MoreContracts) > 0:
-		return fmt.Errorf("contract: resource pool %s can only use its built-in contract %s",
-			p.Name, contracts.ResourceContractKey(p.Name))
-	case len(p.Products) != 1:
-		return errors.New("products: a resource pool has exactly one product; create a separate pool for each product")
-	case monitored != nil:
-		return checkMonitoredChange(monitored, p)
-	case hasStandby(product):
-		return errors.New("standby: a resource pool can't have standby seats, " +
-			"because licet doesn't know which resources a site can reach")
-	case product.Seat != "" || p.IdleAfter+product.IdleAfter != 0:
-		return errors.New("seat, idle_after: a resource pool can't set these, because a job has its resource " +
-			"to itself until it finishes")
+// awaitedResource returns why a claim must wait for one particular resource, which is in use or out of service (rules
+// V6, V7), or nil. The resources of the lease own, which may be nil, count as free.
+func (t *Tables) awaitedResource(c *Claim, own *leases.Lease) *Shortage {
+	if resource := t.ResourceToRepair(c.pool, c.Ask, c.reservation); resource != nil {
+		return &Shortage{Code: refusals.SeatOutOfService, awaitedResource: resource}
 	}
-	return plain.CheckRange("size", p.Size, 1, MaxSharedResources)
-}
-
-// swapContract replaces a contract's row without any effect on its pools. Either old or next may be nil.
-func (s *State) swapContract(old, next *contracts.Contract) {
-	if old != nil {
-		s.IndexContract(store.Remove, old)
-	}
-	if next == nil {
-		s.ContractTable.Delete(&s.Checksum, old.Key())
-		return
-	}
-	s.ContractTable.Set(&s.Checksum, next.Key(), next)
-	s.IndexContract(store.Add, next)
-}
-
-func normaliseResource(seat *fsmpb.OwnSeat) error {
-	field := "seats." + resourceTitle(seat)
-	if err := cmp.Or(
-		plain.ErrorIf(seat.Name == "" && seat.Number == 0, "seats: each needs a name or a number"),
-		plain.CheckOptional(signed.CheckName, "seats", seat.Name),
-		plain.ErrorIf(seat.Name != "" && strings.Trim(seat.Name, "0123456789") == "",
-			"seats: the name %s would be mistaken for a number; add a letter", seat.Name),
-		plain.CheckRange(field+".number", uint64(seat.Number), 0, MaxSharedResources),
-		plain.CheckNote(field+".out_of_service", seat.GetOutOfService()),
-		plain.CheckRange(field+": number of values", uint64(len(seat.Values)), 0, maxResourceValues),
-	); err != nil {
-		return err
-	}
-	// The values become environment variables, in capitals, so the case of their names doesn't matter.
-	const letters, digits = "abcdefghijklmnopqrstuvwxyz", "0123456789"
-	slices.SortStableFunc(seat.Values, func(a, b *fsmpb.SeatValue) int {
-		return strings.Compare(plain.Lower(a.Name), plain.Lower(b.Name))
-	})
-	for i, v := range seat.Values {
-		err := cmp.Or(signed.CheckName(field+".values", v.Name), plain.CheckNote(field+".values."+v.Name, v.Value))
-		if err != nil {
-			return err
-		}
-		name := plain.Lower(v.Name)
-		switch {
-		case strings.Trim(name, letters+digits+"_") != "" || !strings.Contains(letters, name[:1]):
-			return fmt.Errorf("%s.values: %s must begin with a letter, and have only letters, digits and underscores",
-				field, v.Name)
-		case name == "name":
-			return fmt.Errorf("%s.values: a value can't be called name, which is reserved for the seat's name", field)
-		case i > 0 && name == plain.Lower(seat.Values[i-1].Name):
-			return fmt.Errorf("%s.values: %s appears twice", field, name)
-		case v.Value == "":
-			return fmt.Errorf("%s.values.%s: it is empty", field, v.Name)
+	if resource := c.pool.FindResource(c.Ask.Seat); resource != nil {
+		if lease, taken := t.HolderOfResource(c.pool.ID, resource.Number); taken && (own == nil || own.ID != lease) {
+			return &Shortage{Code: refusals.SeatInUse, awaitedResource: resource}
 		}
 	}
 	return nil
+}
+
+// isOverbooked reports whether a pool has more reserved seats than seats in service (rule P7).
+func (t *Tables) isOverbooked(p *pools.Pool) bool {
+	return len(p.Lookup.OutOfService) > 0 && t.HasRule(rules.ReservationsGiveWay) &&
+		pools.ReservedSeats(p.Products[0], "")+uint64(len(p.Lookup.OutOfService)) > p.Size
+}
+
+// needsRoomForResource reports whether later requests must leave room, which means one free seat, for a claim that
+// waits for a named resource (rule V6). The caller has found that the resource is taken, by a lease or an offer.
+//
+// Say all 3 rigs work, and Ann waits for rig 1. She needs both that rig and an unreserved seat:
+//
+//	rig 1 is held with   its check-in frees            so later requests
+//	an unreserved seat   the rig and a seat for Ann    may take all free seats
+//	QA's reserved seat   the rig and a seat for QA     must leave Ann one unreserved seat
+func (t *Tables) needsRoomForResource(c *Claim) bool {
+	p := c.pool
+	if len(p.Products[0].Reservations) == 0 || !t.HasRule(rules.TicketsKeepTheirRoom) {
+		return false
+	}
+	holder := t.LeaseOnResource(p, c.Ask)
+	if holder == nil {
+		return true // An offer has the resource, possibly under another reservation.
+	}
+	reserved, name := t.ShownReservation(p, holder.Product, holder.Held, holder.ReserverKey)
+	return reserved == holder.Held.Count && pools.MaskOf(c.product, name)&pools.MaskOf(c.product, c.reservation) == 0
+}
+
+// takesRoomOf reports whether a later claim would take the seat that is kept for a ticket like Ann's. While QA holds
+// rig 1, Bob may have one of the 2 unreserved seats, but not both. Only one is kept, however many tickets wait.
+func (t *Tables) takesRoomOf(ticketReservations []string, c *Claim) bool {
+	// A ticket competes with the claim if they have a reservation in common, or if both need unreserved seats.
+	competes := func(reservation string) bool {
+		return reservation == c.reservation || pools.MaskOf(c.product, reservation)&pools.MaskOf(c.product, c.reservation) != 0 ||
+			t.FreeInReservation(c.pool, c.Ask.Product, reservation) == 0 && !c.fitsReservation(t)
+	}
+	return slices.ContainsFunc(ticketReservations, competes) &&
+		(t.awaitedResource(c, nil) != nil || t.poolShortage(c.pool, c.product, c.reservation, c.weight+1) != nil)
+}
+
+// WithdrawOffersWithoutSeat puts tickets back into the queue if their offers can't be honoured any more, the latest
+// first. That happens when an offered rig breaks, or when a pool that monitors another license server shrinks.
+func (s *State) WithdrawOffersWithoutSeat(p *pools.Pool) {
+	// A pool that monitors another license server has a resource contract too.
+	if !contracts.IsResourceContract(p.Contract) || !s.HasRule(rules.ResourcesHaveNames) {
+		return
+	}
+	for _, ticket := range slices.Backward(s.PoolTickets(p, math.MaxInt)) {
+		if !ticket.Offered || s.TicketExpired(ticket) {
+			continue
+		}
+		// The resource that the ticket named may have been removed or renumbered.
+		resource := p.FindResource(ticket.Ask.Seat)
+		lost := resource.GetNumber() != ticket.ResourceNumber || resource.GetOutOfService() != ""
+		if lost || s.UseOf(p).Used+p.Monitoring.GetReserved() > s.SizeInService(p) {
+			s.returnToQueues(p, ticket)
+		}
+	}
 }

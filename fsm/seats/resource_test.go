@@ -10,9 +10,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -21,7 +21,7 @@ func TestListOfSeatsIsChecked(t *testing.T) {
 	r := NewReplica(t)
 	var many []*fsmpb.OwnSeat
 	var keys []string
-	for i := range seats.MaxListedSeats + 1 {
+	for i := range pools.MaxListedSeats + 1 {
 		many, keys = append(many, &fsmpb.OwnSeat{Name: fmt.Sprint("r", i)}), append(keys, fmt.Sprint("k", i))
 	}
 	for want, list := range map[string][]*fsmpb.OwnSeat{
@@ -30,13 +30,13 @@ func TestListOfSeatsIsChecked(t *testing.T) {
 		"seats: ":                         {{Name: "a b"}},
 		"a appears twice":                 {{Name: "a"}, {Name: "a"}},
 		"2 appears twice":                 {{Name: "a", Number: 2}, {Number: 2}},
-		"10001 is not between":            {{Number: seats.MaxSharedResources + 1}},
+		"10001 is not between":            {{Number: pools.MaxSharedResources + 1}},
 		"must begin with a letter":        {{Name: "a", Values: SeatValues("2nd")}},
 		"only letters, digits and":        {{Name: "a", Values: SeatValues("a-b")}},
 		"can't be called name":            {{Name: "a", Values: SeatValues("NAME")}},
 		"port appears twice":              {{Name: "a", Values: SeatValues("Port", "id", "port")}},
 		"it is empty":                     {{Name: "a", Values: []*fsmpb.SeatValue{{Name: "port"}}}},
-		"33 is not between":               {{Name: "a", Values: SeatValues(keys[:seats.MaxSeatValues+1]...)}},
+		"33 is not between":               {{Name: "a", Values: SeatValues(keys[:pools.MaxResourceValues+1]...)}},
 		"out_of_service: it has the char": {{Name: "a", OutOfService: new("a\nb")}},
 		"1001 is not between":             many,
 	} {
@@ -45,11 +45,11 @@ func TestListOfSeatsIsChecked(t *testing.T) {
 			t.Errorf("%s instead of %s", got.Hint, want)
 		}
 	}
-	r.MustFail(refusals.Invalid, LabPoolBody(seats.MaxListedSeats+1, true,
+	r.MustFail(refusals.Invalid, LabPoolBody(pools.MaxListedSeats+1, true,
 		&fsmpb.OwnSeat{Number: 1, OutOfService: new("broken")}))
 	Equal(t, "contracts", r.State.ContractTable.Len(), 0)
-	many[0].Values = SeatValues(keys[:seats.MaxSeatValues]...)
-	r.Must(LabPoolBody(seats.MaxListedSeats, true, many[:seats.MaxListedSeats]...))
+	many[0].Values = SeatValues(keys[:pools.MaxResourceValues]...)
+	r.Must(LabPoolBody(pools.MaxListedSeats, true, many[:pools.MaxListedSeats]...))
 	Equal(t, "rules", r.State.Meta.Rules, uint32(rules.Newest))
 }
 
@@ -95,11 +95,11 @@ func TestRemovedSeatIsNotReplaced(t *testing.T) {
 func TestOwnPool(t *testing.T) {
 	r := NewReplica(t)
 	r.MustFail(refusals.PoolNotFound, ResourcePoolBody("rigs", 3, false))
-	r.MustFail(refusals.Invalid, ResourcePoolBody("rigs", seats.MaxSharedResources+1, true))
+	r.MustFail(refusals.Invalid, ResourcePoolBody("rigs", pools.MaxSharedResources+1, true))
 	Equal(t, "contracts after refusals", r.State.ContractTable.Len(), 0)
-	r.Must(ResourcePoolBody("rigs", seats.MaxSharedResources, true))
+	r.Must(ResourcePoolBody("rigs", pools.MaxSharedResources, true))
 	r.MustFail(refusals.PoolExists, ResourcePoolBody("rigs", 1, true))
-	r.Must(OwnCheckout("rigs", seats.MaxSharedResources))
+	r.Must(OwnCheckout("rigs", pools.MaxSharedResources))
 	r.MustFail(refusals.Invalid, InstanceBody("own:rigs", "lyon", Primary(0)))
 	borrowed := ResourcePoolBody("other", 1, true)
 	borrowed.GetPutPool().Pool.Contract = "own:rigs"
@@ -111,9 +111,8 @@ func TestOwnPool(t *testing.T) {
 	}
 	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: "rigs", Force: true}}})
 	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 1, Holder: Holder(1)}}})
-	Equal(t, "what is left", r.State.ContractTable.Len()+r.State.MeterTable.Len()+
-		r.State.TakenSeatNumbers.Keys.Len()+r.State.SeatNumberGaps.Keys.Len()+
-		r.State.Deadlines.Keys.Len(), 0)
+	Equal(t, "what is left", r.State.ContractTable.Len()+r.State.MeterTable.Len()+r.State.Deadlines.Keys.Len(), 0)
+	CheckDerived(t, r.State)
 }
 
 // V5: the naive model looks for the lowest free numbers by counting from 1.
@@ -177,7 +176,7 @@ func TestWhatAResourcePoolMayChange(t *testing.T) {
 		"idle":      func(p *fsmpb.Pool) { p.IdleAfter, p.Products[0].IdleAfter = 60, 60 },
 		"standby":   func(p *fsmpb.Pool) { p.Products[0].Standby = []*fsmpb.Quantity{{Name: "lyon", N: 1}} },
 		"following": func(p *fsmpb.Pool) { p.Follow = new(true) },
-		"size":      func(p *fsmpb.Pool) { p.Size = seats.MaxSharedResources + 1 },
+		"size":      func(p *fsmpb.Pool) { p.Size = pools.MaxSharedResources + 1 },
 	} {
 		ExpectRefusal(t, what, tryChange(r, byOperator, "f", edit), refusals.Invalid)
 	}

@@ -7,6 +7,8 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
@@ -28,7 +30,7 @@ func (s *State) KeepSeatsOf(present *State, backup *Tables) {
 	r := &restore{State: s, present: present, backup: backup}
 	r.repeatNewerEndings()
 	r.copyEndings()
-	r.copyCancellations()
+	r.queue().KeepCancellationsOf(present.QueueTables())
 	revived := r.clearBackup()
 	r.switchLeaseClock(revived)
 
@@ -48,7 +50,7 @@ func (s *State) KeepSeatsOf(present *State, backup *Tables) {
 }
 
 // restoredPool returns the pool that takes over a present pool's seats, or nil. A recreated pool counts, by its name.
-func (r *restore) restoredPool(presentID uint64) *Pool {
+func (r *restore) restoredPool(presentID uint64) *pools.Pool {
 	old := r.present.PoolByID(presentID)
 	p, exists := r.PoolTable.Get(old.Name)
 	if !exists || p.Deleting && !old.Deleting || slices.Contains(r.ContractsOfPool(old), nil) {
@@ -67,18 +69,18 @@ func (r *restore) restoredPool(presentID uint64) *Pool {
 // repeatNewerEndings ends the present leases whose end only the backup has seen, which is possible after a recovery.
 func (r *restore) repeatNewerEndings() {
 	for _, l := range r.present.LeaseTable.Rows.Values() {
-		if l.ID > r.backup.Counters.LastLease || r.present.lastHeardMs(l) >= r.backup.Now.WallMs {
+		if l.ID > r.backup.Counters.LastLease || r.present.LastHeardMs(l) >= r.backup.Now.WallMs {
 			continue
 		}
 		inBackup, stored := r.backup.LeaseTable.Get(l.ID)
-		gone := !stored && !r.backup.isForgotten(l.ID)
-		revoked := stored && inBackup.Withdrawn() && inBackup.HomeNodes.Cause != int32(CausePoolEnded)
+		gone := !stored && !r.backup.IsForgotten(l.ID)
+		revoked := stored && inBackup.Withdrawn() && inBackup.HomeNodes.Cause != int32(leases.CausePoolEnded)
 		switch {
 		case l.HomeNodes != nil:
 		case gone:
-			r.present.EndLease(l, CauseReplaced, ByHolder)
+			r.present.EndLease(l, leases.CauseReplaced, leases.ByHolder)
 		case revoked:
-			r.present.EndLease(l, CauseRevoked, ByOthers)
+			r.present.EndLease(l, leases.CauseRevoked, leases.ByOthers)
 		}
 	}
 }
@@ -90,20 +92,20 @@ func (r *restore) copyEndings() {
 		for _, x := range r.EndingTable.Rows.Values() {
 			record := store.Clone(x.EndingRecord)
 			record.EndedMs += shiftMs
-			r.dropEnding(record.Lease)
-			r.SetEnding(record)
+			r.leases().DropEnding(record.Lease)
+			r.leases().SetEnding(record)
 		}
 	}
 	for _, x := range r.present.EndingTable.Rows.Values() {
 		if l, stored := r.present.LeaseTable.Get(x.Lease); !x.LicenseEnded || stored && !r.regainsPool(l) {
-			r.addEnding(x.EndingRecord)
+			r.leases().AddEnding(x.EndingRecord)
 		}
 	}
 }
 
 // regainsPool reports whether a present lease was withdrawn only because its pool has ended, which the restore undoes.
-func (r *restore) regainsPool(l *Lease) bool {
-	if !l.Withdrawn() || l.HomeNodes.Cause != int32(CausePoolEnded) || r.present.hasLivePool(l.PoolID) {
+func (r *restore) regainsPool(l *leases.Lease) bool {
+	if !l.Withdrawn() || l.HomeNodes.Cause != int32(leases.CausePoolEnded) || r.present.hasLivePool(l.PoolID) {
 		return false
 	}
 	x, hasEnding := r.present.EndingTable.Get(l.ID)
@@ -115,21 +117,21 @@ func (r *restore) regainsPool(l *Lease) bool {
 // present state has lost them in an earlier restore or recovery, or together with their pool.
 func (r *restore) clearBackup() (revived []uint64) {
 	for _, ticket := range r.TicketTable.Rows.Values() {
-		r.removeTicket(r.PoolByID(ticket.PoolID), ticket, CauseReturned)
+		r.removeTicket(r.PoolByID(ticket.PoolID), ticket, leases.CauseReturned)
 	}
-	store.DeleteRows(&r.Checksum, r.PaceTable, func(*queuePace) bool { return true })
+	r.queue().ClearPaces()
 	borrowers := map[uint64]bool{}
 	for _, l := range r.present.LeaseTable.Rows.Scan {
-		if l.Borrow && l.borrowerHash() != 0 {
-			borrowers[l.borrowerHash()] = true
+		if l.Borrow && l.BorrowerHash() != 0 {
+			borrowers[l.BorrowerHash()] = true
 		}
 	}
 	for _, id := range r.LeaseTable.Rows.Keys() {
 		switch l, stored := r.LeaseTable.Get(id); {
 		case !stored:
 		case r.isOutdated(l):
-			r.EndLease(l, CauseReplaced, ByHolder)
-		case l.Standby() != nil || l.Borrow && borrowers[l.borrowerHash()] || r.collides(l):
+			r.EndLease(l, leases.CauseReplaced, leases.ByHolder)
+		case l.Standby() != nil || l.Borrow && borrowers[l.BorrowerHash()] || r.collides(l):
 			r.lose(l)
 		default:
 			revived = append(revived, id)
@@ -139,32 +141,32 @@ func (r *restore) clearBackup() (revived []uint64) {
 }
 
 // isOutdated reports whether the present state has a later version of a lease of the backup, or has seen it end.
-func (r *restore) isOutdated(l *Lease) bool {
+func (r *restore) isOutdated(l *leases.Lease) bool {
 	_, inPresent := r.present.LeaseTable.Get(l.ID)
-	unseen := l.ID > r.present.Counters.LastLease || r.present.isForgotten(l.ID) || !r.present.hasLivePool(l.PoolID)
+	unseen := l.ID > r.present.Counters.LastLease || r.present.IsForgotten(l.ID) || !r.present.hasLivePool(l.PoolID)
 	_, hasEnding := r.EndingTable.Get(l.ID)
-	return inPresent || !unseen || hasEnding && !l.Withdrawn() || l.Borrow && r.endIsRecorded(l)
+	return inPresent || !unseen || hasEnding && !l.Withdrawn() || l.Borrow && r.EndIsRecorded(l)
 }
 
-func (r *restore) collides(l *Lease) bool {
+func (r *restore) collides(l *leases.Lease) bool {
 	old, exists := r.present.PoolTable.Get(l.Pool)
 	if !exists {
 		return false
 	}
 	isTaken := func(n uint32) bool {
-		_, taken := r.present.holderOfResource(old.ID, n)
+		_, taken := r.present.HolderOfResource(old.ID, n)
 		return taken
 	}
 	sharesSeat := l.HoldingKey() != "" && r.present.Holding(l.HoldingKey()) != nil
 	return l.IsExternal() || sharesSeat || slices.ContainsFunc(l.ResourceNumbers(), isTaken)
 }
 
-func (r *restore) lose(l *Lease) {
-	r.EndLease(l, CauseReplaced, ByHolder)
+func (r *restore) lose(l *leases.Lease) {
+	r.EndLease(l, leases.CauseReplaced, leases.ByHolder)
 	r.noteLost(l)
 }
 
-func (r *restore) noteLost(l *Lease) {
+func (r *restore) noteLost(l *leases.Lease) {
 	if !l.IsExternal() && !l.Lingering && !l.Withdrawn() {
 		r.lost = append(r.lost, l.ID)
 	}
@@ -178,21 +180,21 @@ func (r *restore) switchLeaseClock(revived []uint64) {
 		if l, ok := r.LeaseTable.Get(id); ok && !l.Borrow && !l.IsExternal() {
 			next := store.Edit(l)
 			next.EndsMs += shiftMs
-			r.ReplaceLease(l, next)
+			r.leases().ReplaceLease(l, next)
 		}
 	}
 }
 
 // copyLeases loads the present leases and holdings from their records. That can't fail, because their pools exist.
 func (r *restore) copyLeases() {
-	targets := map[uint64]*Pool{}
+	targets := map[uint64]*pools.Pool{}
 	for _, old := range r.present.PoolTable.Rows.Scan {
 		targets[old.ID] = r.restoredPool(old.ID)
 	}
 	for _, l := range r.present.LeaseTable.Rows.Scan {
 		old, p := r.present.PoolByID(l.PoolID), targets[l.PoolID]
 		renumbered := func(n uint32) bool {
-			same := p.lookup.resources[old.resourceNumbered(n).GetName()]
+			same := p.Lookup.Resources[old.ResourceNumbered(n).GetName()]
 			return same != nil && same.Number != n
 		}
 		if p == nil || slices.ContainsFunc(l.ResourceNumbers(), renumbered) {
@@ -219,7 +221,7 @@ func (r *restore) copyLeases() {
 }
 
 // chargeIn returns the charge with which seats of the pool old count against the same contracts in p.
-func chargeIn(p, old *Pool, held SeatCount) *fsmpb.Charge {
+func chargeIn(p, old *pools.Pool, held pools.SeatCount) *fsmpb.Charge {
 	if held.Charge == nil && held.Count > 0 && p.Contract != old.Contract {
 		return &fsmpb.Charge{Contracts: old.ChargedTo(nil, held.Count)}
 	}
@@ -240,13 +242,13 @@ func (r *restore) copyTickets() (lastLost uint64) {
 			other := r.restoredPool(id)
 			return other == nil || other.ID != id
 		})
-		_ = r.LoadTicket(record)
+		_ = r.queue().LoadTicket(record)
 	}
 	for _, pace := range r.present.PaceTable.Rows.Scan {
 		if p := r.restoredPool(pace.Pool); p != nil {
 			record := store.Clone(pace.PaceRecord)
 			record.Pool = p.ID
-			r.setPace(record)
+			r.queue().SetPace(record)
 		}
 	}
 	return lastLost
@@ -256,23 +258,23 @@ func (r *restore) copyTickets() (lastLost uint64) {
 func (r *restore) recordUsage(before *Tables) {
 	for _, p := range r.PoolTable.Rows.Values() {
 		for _, counts := range r.UseOf(p).Products() {
-			if was := before.UseOf(p).ofProduct(counts.Product).InUse(); counts.InUse() != was {
-				r.updateHourlyUsage(p, counts.Product, was)
+			if was := before.UseOf(p).OfProduct(counts.Product).InUse(); counts.InUse() != was {
+				r.usage().UpdateHourlyUsage(p, counts.Product, was)
 			}
 		}
 		if was := before.UseOf(p).InUse(); len(p.Products) > 1 && r.UseOf(p).InUse() != was {
-			r.updateHourlyUsage(p, "", was)
+			r.usage().UpdateHourlyUsage(p, "", was)
 		}
 	}
-	r.meterSwitchToBackup(before)
+	r.usage().MeterSwitchToBackup(before.UsageTables())
 }
 
-func (r *restore) settlePool(p *Pool) {
+func (r *restore) settlePool(p *pools.Pool) {
 	r.RecountLimits(p) // the sessions were loaded before their holdings
-	if old := r.present.PoolDefinition(p.Name); old != nil && p.lookup.reserved+old.lookup.reserved > 0 {
+	if old := r.present.PoolDefinition(p.Name); old != nil && p.Lookup.Reserved+old.Lookup.Reserved > 0 {
 		r.rematchReservations(p)
 	}
-	if p.Stock == nil && r.UseOf(p).hasCharges() || r.usesEndedContract(p) {
+	if p.Stock == nil && r.UseOf(p).HasCharges() || r.UsesEndedContract(p) {
 		p = r.Restock(p)
 	}
 	r.leaveForeignContracts(p)
@@ -281,7 +283,7 @@ func (r *restore) settlePool(p *Pool) {
 		if last, observed := r.present.ObservationTable.Get(old.ID); observed {
 			record := store.Clone(last.SightingRecord)
 			record.Pool, record.UntilMs, record.Cursor, record.Status = p.ID, 0, nil, nil
-			r.SetObservation(p, record)
+			r.pools().SetObservation(p, record)
 		}
 	}
 	if !p.Active || p.Monitoring != nil {
@@ -292,7 +294,7 @@ func (r *restore) settlePool(p *Pool) {
 
 // leaveForeignContracts moves the seats of contracts that the restored pool doesn't draw on, as a change of the pool
 // would (rule P1). Leases that find no room are lost.
-func (r *restore) leaveForeignContracts(p *Pool) {
+func (r *restore) leaveForeignContracts(p *pools.Pool) {
 	foreign := func(c *contracts.Contract) bool { return !p.DrawsOn(c.Key()) }
 	for r.UseOf(p).CheckCharges() != nil {
 		stuck := map[uint64]bool{}
@@ -323,13 +325,13 @@ func (r *restore) dropOverdrawn(revived []uint64) {
 		if !ok || l.Borrow || r.PoolByID(l.PoolID).Monitoring != nil {
 			continue
 		}
-		charge := r.occupantOf(l).held.Charge
+		charge := r.SeatsOfLease(l).Charge
 		line := cmp.Or(charge.GetUnits(), l.Product)
 		overdrawn := func(c *contracts.Contract) bool {
-			return r.UseOfLine(c.Key(), line).Used > r.contractQuantity(c.Key(), line) ||
+			return r.UseOfLine(c.Key(), line).Used > r.ContractQuantity(c.Key(), line) ||
 				r.exceedsOwnQuantity(c.Key(), l.Product)
 		}
-		if slices.ContainsFunc(r.contractsOfCharge(r.PoolByID(l.PoolID), charge), overdrawn) {
+		if slices.ContainsFunc(r.ContractsOfCharge(r.PoolByID(l.PoolID), charge), overdrawn) {
 			r.lose(l)
 		}
 	}
@@ -355,7 +357,7 @@ func (r *restore) noteLosses(lastLostTicket uint64, revivedAny bool) {
 	if revivedAny {
 		next.WallMs = r.Now.WallMs
 	}
-	r.setForgotten(next, r.lost)
+	r.leases().SetForgotten(next, r.lost)
 }
 
 // A recovery or a restore can lose leases. These are called forgotten, and Meta.LostLeases has the ranges of their ids.
@@ -363,15 +365,6 @@ func (r *restore) noteLosses(lastLostTicket uint64, revivedAny bool) {
 
 // maxForgottenRanges limits the ranges of forgotten lease ids that the state keeps. Each restore or recovery adds one.
 const maxForgottenRanges = 64
-
-// isForgotten reports whether a restore or a recovery has lost a lease, and the state knows of no end to it.
-func (t *Tables) isForgotten(lease uint64) bool {
-	if _, ended := t.EndingTable.Get(lease); ended {
-		return false
-	}
-	covers := func(r *fsmpb.LeaseRange) bool { return r.After < lease && lease <= r.Last }
-	return slices.ContainsFunc(t.Meta.LostLeases.GetLeases(), covers)
-}
 
 // NoteForgotten marks the leases with ids above lastKnown as forgotten, and the standby leases too. The caller has
 // already advanced Counters.LastLease past all ids that may have been issued. nowMs is the time of the restore.
@@ -386,8 +379,8 @@ func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
 	ranges = ranges[max(len(ranges)-maxForgottenRanges, 0):]
 	// Each standby lease may by now have a user whom the state doesn't know.
 	var standby []*fsmpb.LeaseRange
-	for _, l := range slices.Collect(s.standbyLeases()) {
-		s.EndLease(l, CauseReturned, ByHolder)
+	for _, l := range slices.Collect(s.StandbyLeases()) {
+		s.EndLease(l, leases.CauseReturned, leases.ByHolder)
 		standby = append(standby, &fsmpb.LeaseRange{After: l.ID - 1, Last: l.ID})
 	}
 	if len(standby) > 0 {
@@ -405,16 +398,16 @@ func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
 //
 // For example, the backup says that lease 5 has rig 1, but the requester had rig 1 under the forgotten lease 9. Lease 5
 // then counts as ended, unless it is a borrow or its holder has renewed it since the restore.
-func (c *Claim) supersededLease() *Lease {
+func (c *Claim) supersededLease() *leases.Lease {
 	t := c.tables
 	replaced := c.Ask.Replaces
-	if !t.isForgotten(replaced.Lease) || c.Ask.BorrowDays > 0 {
+	if !t.IsForgotten(replaced.Lease) || c.Ask.BorrowDays > 0 {
 		return nil
 	}
 	for _, number := range replaced.SeatNumbers {
-		id, _ := t.holderOfResource(c.pool.ID, number)
+		id, _ := t.HolderOfResource(c.pool.ID, number)
 		l, taken := t.LeaseTable.Get(id)
-		if taken && id < replaced.Lease && !l.Borrow && t.lastHeardMs(l) < t.Meta.LostLeases.WallMs {
+		if taken && id < replaced.Lease && !l.Borrow && t.LastHeardMs(l) < t.Meta.LostLeases.WallMs {
 			return l
 		}
 	}
@@ -422,59 +415,6 @@ func (c *Claim) supersededLease() *Lease {
 }
 
 func (t *Tables) hasLivePool(id uint64) bool {
-	u, ok := t.PoolUses.Get(id)
+	u, ok := t.FindUse(id)
 	return ok && !t.PoolHasEnded(u.Pool)
-}
-
-// maxForgottenLeases limits the ranges once single leases are added to them.
-const maxForgottenLeases = 1000
-
-// setForgotten stores next, with the given leases added. Beyond the limit, it joins the oldest ranges, because a
-// needless new checkout does less harm than stopping a program.
-func (s *State) setForgotten(next *fsmpb.Forgotten, leases []uint64) {
-	all := slices.Clone(next.Leases)
-	for _, id := range leases {
-		all = append(all, &fsmpb.LeaseRange{After: id - 1, Last: id})
-	}
-	slices.SortStableFunc(all, func(a, b *fsmpb.LeaseRange) int { return cmp.Compare(a.After, b.After) })
-	var joined []*fsmpb.LeaseRange
-	for _, x := range all {
-		if n := len(joined); n > 0 && x.After <= joined[n-1].Last {
-			joined[n-1].Last = max(joined[n-1].Last, x.Last)
-		} else {
-			joined = append(joined, store.Clone(x))
-		}
-	}
-	if excess := len(joined) - maxForgottenLeases; excess > 0 {
-		joined[excess].After = joined[0].After
-		joined = joined[excess:]
-	}
-	m := store.Edit(s.Meta)
-	m.LostLeases = &fsmpb.Forgotten{Leases: joined, LastTicket: next.LastTicket, WallMs: next.WallMs}
-	s.BaseState(s.Current).SetMeta(m)
-}
-
-// ForgetLeasesOf follows NoteForgotten, and adds the leases of the state that another cluster's backup replaces.
-func (s *State) ForgetLeasesOf(present *Tables) {
-	var lost []uint64
-	for id, l := range present.LeaseTable.Rows.Scan {
-		if same, kept := s.LeaseTable.Get(id); !l.Withdrawn() && (!kept || same.HandleHash != l.HandleHash) {
-			lost = append(lost, id)
-		}
-	}
-	s.setForgotten(s.Meta.LostLeases, lost)
-}
-
-// ForgetExtendedLeases marks the leases that only their home nodes keep alive as forgotten, because they expire as
-// soon as a recovery has removed those. It follows NoteForgotten.
-func (s *State) ForgetExtendedLeases() {
-	var lost []uint64
-	for _, k := range s.leasesByHomeNode.Keys.Items() {
-		if l, _ := s.LeaseTable.Get(k.id); k.running && l.EndsMs <= s.Now.LeaseMs() {
-			lost = append(lost, k.id)
-		}
-	}
-	if len(lost) > 0 {
-		s.setForgotten(s.Meta.LostLeases, lost)
-	}
 }

@@ -2,6 +2,7 @@ package seats
 
 import (
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
@@ -23,7 +24,7 @@ func (s *State) CatchUpWith(present *Tables) {
 		record := store.Clone(ending.EndingRecord)
 		// Each state has its own lease clock, and the ending must not lie in the future of this one.
 		record.EndedMs = min(record.EndedMs, s.Now.LeaseMs())
-		s.addEnding(record)
+		s.leases().AddEnding(record)
 	}
 	for _, l := range s.LeaseTable.Rows.Values() {
 		if l.Borrow {
@@ -45,18 +46,18 @@ func (s *State) updateRestoredLease(id uint64, present *Tables) {
 	current, stillExists := present.LeaseTable.Get(id)
 	_, hasEnding := s.EndingTable.Get(id)
 	switch {
-	case !hasEnding && (present.isForgotten(id) || !present.hasLivePool(l.PoolID)):
+	case !hasEnding && (present.IsForgotten(id) || !present.hasLivePool(l.PoolID)):
 		// Nobody ended the lease itself: it was lost in an earlier restore, or together with its pool. Keep it,
 		// because its program may still be running.
 	case !stillExists, current.Lingering && !l.Lingering:
-		s.EndLease(l, CauseReturned, ByHolder)
+		s.EndLease(l, leases.CauseReturned, leases.ByHolder)
 	case current.Withdrawn() && !l.Withdrawn():
-		s.EndLease(l, fsmpb.SeatCause(current.HomeNodes.Cause), ByOthers)
+		s.EndLease(l, fsmpb.SeatCause(current.HomeNodes.Cause), leases.ByOthers)
 	case current.Renewals > l.Renewals:
 		// Each state has its own lease clock, so carry over the remaining time instead of the end.
 		next := store.Edit(l)
 		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+current.EndsMs-present.Now.LeaseMs())
-		s.ReplaceLease(l, next)
+		s.leases().ReplaceLease(l, next)
 	}
 }
 
@@ -73,22 +74,22 @@ func (s *State) dropOutdatedTickets(present *Tables) {
 		_, waits := present.TicketTable.Get(ticket.ID)
 		// A ticket that has disappeared together with its pool didn't leave the queue, so it is restored.
 		if poolsWithForgotten[ticket.PoolID] || !waits && present.hasLivePool(ticket.PoolID) {
-			s.DropTicket(s.PoolByID(ticket.PoolID), ticket, CauseReturned)
+			s.DropTicket(s.PoolByID(ticket.PoolID), ticket, leases.CauseReturned)
 		}
 	}
 }
 
-func (s *State) updateRestoredBorrow(l *Lease, present *Tables) {
+func (s *State) updateRestoredBorrow(l *leases.Lease, present *Tables) {
 	if _, stillExists := present.LeaseTable.Get(l.ID); stillExists {
 		return
 	}
 	// The borrow may be missing from the present state because it was extended. Normally keepLaterBorrows then
 	// replaces it with the extension, which it matches by machine. A borrow whose machine is unknown can't be
 	// matched, so it must end here, or its seats would count twice.
-	mayCountTwice := l.machineKey() == "" && !present.isForgotten(l.ID) && present.hasLivePool(l.PoolID)
-	if mayCountTwice || s.endIsRecorded(l) {
+	mayCountTwice := l.MachineKey() == "" && !present.IsForgotten(l.ID) && present.hasLivePool(l.PoolID)
+	if mayCountTwice || s.EndIsRecorded(l) {
 		// Any other cause would count as an early return, which the present usage statistics already include.
-		s.EndLease(l, CauseReplaced, ByHolder)
+		s.EndLease(l, leases.CauseReplaced, leases.ByHolder)
 	}
 }
 
@@ -100,13 +101,13 @@ func (s *State) keepLaterBorrows(present *Tables) {
 			continue
 		}
 		record := l.Record(new(fsmpb.LeaseRecord))
-		token := BorrowToken("", &fsmpb.LeaseStatus{Lease: record, EndsMs: l.EndsMs})
+		token := leases.BorrowToken("", &fsmpb.LeaseStatus{Lease: record, EndsMs: l.EndsMs})
 		ask := s.checkoutForToken(token, &fsmpb.Checkout{
 			Machine: record.SpelledClient, Holder: record.Holder, Groups: record.Groups, CostCentre: record.CostCentre,
 			Fingerprint: record.Fingerprint, Replaces: &fsmpb.Replaced{SeatNumbers: record.SeatNumbers},
 		})
 		ask.Portable = ask.Portable && !record.Locked
-		l.copyOriginTo(ask)
+		l.CopyOriginTo(ask)
 		if d := s.decideLostBorrow(Request{Ask: ask}, token, record.OtherLogins); d != nil {
 			s.grant(d)
 		}

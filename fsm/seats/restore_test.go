@@ -6,11 +6,12 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/usage"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -28,7 +29,7 @@ func deletePool(name string) *fsmpb.Body {
 
 func lyonIsIsolated(node string) bool { return node == AtLyon }
 
-func describeRisks(risks []seats.Risk) (list []string) {
+func describeRisks(risks []leases.Risk) (list []string) {
 	for _, risk := range risks {
 		list = append(list, fmt.Sprintf("%d:%d@%s", risk.Lease, risk.Seats, risk.Site))
 	}
@@ -41,7 +42,7 @@ func restoreRisking(r *Replica, backup []byte, want ...string) {
 	r.Must(ExpireBody())
 	before := r.State.View()
 	r.RestoreBackup(backup)
-	Equal(r.T, "the risks", describeRisks(before.RisksOfRestoring(&r.State.Tables, lyonIsIsolated)), want)
+	Equal(r.T, "the risks", describeRisks(before.RisksOfRestoring(r.State.LeaseTables(), lyonIsIsolated)), want)
 }
 
 // K14, S3: the seats of an isolated site stay taken, whether the backup has their leases or not.
@@ -227,7 +228,7 @@ func TestRecoveryForgetsExtendedLeases(t *testing.T) {
 	r := SmallReplica(t, ridingPool("p"))
 	id := takeVia(r, AtLyon, 1, 1)
 	advance(r, 10*time.Minute)
-	risks := seats.Risks(r.State.RisksOfDropping(lyonIsIsolated), lyonIsIsolated)
+	risks := leases.Risks(r.State.RisksOfDropping(lyonIsIsolated), lyonIsIsolated)
 	Equal(t, "the risks", describeRisks(risks), []string{"1:1@lyon"})
 	recoverFrom(r, backUp(r))
 	advance(r, 0)
@@ -376,7 +377,7 @@ func TestRestoreRecordsTheKeptSeats(t *testing.T) {
 	r.RestoreBackup(backup)
 	for product, want := range map[string]uint64{"a": 2, "b": 3, "": 5} {
 		hours := r.State.View().Usage("design", product, 0, 1<<40, 9)
-		peaks := Pluck(hours, func(x *seats.Usage) uint64 { return x.HighWater })
+		peaks := Pluck(hours, func(x *usage.Usage) uint64 { return x.HighWater })
 		Expect(t, "the peaks of "+product, peaks, []uint64{want})
 	}
 }

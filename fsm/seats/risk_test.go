@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -49,13 +50,13 @@ func TestActionsNameTheirRisks(t *testing.T) {
 }
 
 // previewRisks returns the risks of a command's dry run while Lyon is isolated.
-func previewRisks(r *Replica, body *fsmpb.Body) []seats.Risk {
+func previewRisks(r *Replica, body *fsmpb.Body) []leases.Risk {
 	r.T.Helper()
 	o, err := r.State.View().DryRun(MustCommand(r.T, "preview", body), r.Now.UnixMilli())
 	if err != nil || o.Refusal != nil {
 		r.T.Fatalf("the dry run fails: %v, %v", err, o.GetRefusal())
 	}
-	return seats.Risks(o.Risks, lyonIsIsolated)
+	return leases.Risks(o.Risks, lyonIsIsolated)
 }
 
 // K15: a borrowed seat is at risk until its period ends.
@@ -76,7 +77,7 @@ func TestRetryNamesTheSameRisks(t *testing.T) {
 	Equal(t, "the dry run", describeRisks(previewRisks(r, deletePool("p"))), want)
 	for _, attempt := range []string{"the first attempt", "the retry"} {
 		o := r.Send("delete", deletePool("p"))
-		Equal(t, attempt, describeRisks(seats.Risks(o.Risks, lyonIsIsolated)), want)
+		Equal(t, attempt, describeRisks(leases.Risks(o.Risks, lyonIsIsolated)), want)
 		r.Restart()
 	}
 }
@@ -98,12 +99,12 @@ func TestOutcomeSumsUpFurtherRisks(t *testing.T) {
 	}
 	o := r.Must(deletePool("p"))
 	Equal(t, "the records", len(o.Risks), seats.MaxNamedRisks+2)
-	var leases, count uint64
-	for _, risk := range seats.Risks(o.Risks, lyonIsIsolated) {
-		leases += risk.Leases
+	var list, count uint64
+	for _, risk := range leases.Risks(o.Risks, lyonIsIsolated) {
+		list += risk.Leases
 		count += risk.Seats
 	}
-	Equal(t, "the leases and seats at risk", []uint64{leases, count}, []uint64{150, 300})
+	Equal(t, "the leases and seats at risk", []uint64{list, count}, []uint64{150, 300})
 }
 
 // R4: erasing a person also removes their name from the risks in the audit trail.

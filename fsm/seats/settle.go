@@ -6,6 +6,8 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/rules"
 )
 
@@ -25,7 +27,7 @@ func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
 		status := o.GetTicket()
 		if status != nil && !status.Gone {
 			if ticket, ok := s.TicketTable.Get(status.GetTicket().GetId()); ok {
-				o.Result = s.ticketResult(ticket)
+				o.Result = s.queue().TicketResult(ticket)
 			}
 		}
 	}
@@ -64,7 +66,7 @@ func (s *State) PostponeQueues(run func() *fsmpb.Refusal) (dropped uint64, refus
 
 	changed := new(fsmpb.PoolChanged)
 	for _, id := range slices.Sorted(maps.Keys(work.pools)) {
-		if use, exists := s.PoolUses.Get(id); exists && !use.Pool.Deleting {
+		if use, exists := s.FindUse(id); exists && !use.Pool.Deleting {
 			s.DropImpossibleTickets(use.Pool, changed)
 		}
 	}
@@ -79,12 +81,12 @@ func (s *State) postponeMarks() {
 		lists.Map(s.changedQueues, func(m queueMark) uint64 { return m.pool }),
 		lists.Map(s.joinable, func(m holdingMark) uint64 { return m.pool }))
 	for _, id := range pools {
-		if use, exists := s.PoolUses.Get(id); exists {
+		if use, exists := s.FindUse(id); exists {
 			s.changedContracts = append(s.changedContracts, use.Pool.Contracts()...)
 		}
 	}
 	s.postponed.contracts = append(s.postponed.contracts, slices.Concat(s.changedContracts, s.FreedContracts)...)
-	s.marks = marks{}
+	s.marks = marks{tables: s.Tables}
 }
 
 // ServeQueues makes the invitations and offers that the marked changes allow, and clears the marks.
@@ -98,14 +100,14 @@ func (s *State) ServeQueues() {
 	}
 	// Tickets that named no pool may now fit more pools.
 	for _, id := range lists.Distinct(s.redefinedPools) {
-		if u, ok := s.PoolUses.Get(id); ok {
+		if u, ok := s.FindUse(id); ok {
 			s.widenQueue(u.Pool)
 		}
 	}
 	widened := map[uint64]bool{}
 	for _, key := range lists.SortedSet(s.changedContracts) {
 		s.WidenQueues(key, widened)
-		for _, p := range s.poolsWithQueue(key) {
+		for _, p := range s.PoolsWithQueue(key) {
 			s.joinable = append(s.joinable, holdingMark{pool: p.ID}) // all holdings of the pool
 		}
 		s.FreedContracts = append(s.FreedContracts, key) // the change may have freed seats
@@ -116,7 +118,7 @@ func (s *State) ServeQueues() {
 	for s.offerNext() {
 		s.inviteMarked()
 	}
-	s.marks = marks{}
+	s.marks = marks{tables: s.Tables}
 }
 
 func (s *State) inviteMarked() {
@@ -124,14 +126,14 @@ func (s *State) inviteMarked() {
 	for len(s.joinable) > 0 {
 		mark := s.joinable[0]
 		s.joinable = s.joinable[1:]
-		if u, ok := s.PoolUses.Get(mark.pool); ok {
+		if u, ok := s.FindUse(mark.pool); ok {
 			s.inviteTo(u.Pool, mark)
 		}
 		s.inviteArrivedTickets()
 	}
 }
 
-func (s *State) inviteTo(p *Pool, mark holdingMark) {
+func (s *State) inviteTo(p *pools.Pool, mark holdingMark) {
 	if mark.ask == nil {
 		s.updatePoolInvitations(p, mark.onlyAdds)
 	} else {
@@ -140,7 +142,7 @@ func (s *State) inviteTo(p *Pool, mark holdingMark) {
 }
 
 func (s *State) offerNext() bool {
-	for _, p := range s.poolsWithQueue(s.withLinked(s.FreedContracts)...) {
+	for _, p := range s.PoolsWithQueue(s.WithLinked(s.FreedContracts)...) {
 		s.changedQueues = append(s.changedQueues, queueMark{pool: p.ID})
 	}
 	s.FreedContracts = nil
@@ -150,7 +152,7 @@ func (s *State) offerNext() bool {
 		if slices.ContainsFunc(scan.queues, func(q *scannedQueue) bool { return s.offerLingering(scan, q) }) {
 			return true
 		}
-		if offer := scan.nextOffer(lastTurn); offer.ticket != nil {
+		if offer := scan.nextOffer(queue.LastTurn); offer.ticket != nil {
 			s.makeOffer(offer.pool, offer.ticket, offer.placement)
 			return true
 		}
@@ -169,15 +171,16 @@ func (s *State) offerNext() bool {
 // scanChangedQueues scans the first of the changedQueues, and moves those up behind it that must be served together
 // with it. It returns how many it has scanned. A pool serves its products in the order of their tickets, and a ticket
 // that waits in several pools gets its offer from the first of them in order (rule K8).
-func (s *State) scanChangedQueues() (*queueScan, int) {
-	scan, list := &queueScan{tables: s.Tables}, s.changedQueues
-	n := s.earlierBatchSize()
+func (m *marks) scanChangedQueues() (*queueScan, int) {
+	t := m.tables
+	scan, list := &queueScan{tables: t}, m.changedQueues
+	n := m.earlierBatchSize()
 	for i := 0; i < n; i++ {
 		known := len(scan.heads)
-		if u, ok := s.PoolUses.Get(list[i].pool); ok && !s.hasNothingToOffer(u, list[i].product) {
+		if u, ok := t.FindUse(list[i].pool); ok && !t.HasNothingToOffer(u, list[i].product) {
 			scan.add(u.Pool, list[i].product)
 		}
-		if !s.HasRule(rules.CommandsReachFewTickets) {
+		if !t.HasRule(rules.CommandsReachFewTickets) {
 			continue
 		}
 		if !slices.ContainsFunc(list[n:], func(mark queueMark) bool { return mark.pool != list[i].pool }) {
@@ -187,7 +190,7 @@ func (s *State) scanChangedQueues() (*queueScan, int) {
 
 		related := map[uint64]bool{list[i].pool: true}
 		for _, head := range scan.allHeads()[known:] {
-			ticket, _ := s.TicketTable.Get(head.id)
+			ticket, _ := t.TicketTable.Get(head.ID)
 			for _, id := range ticket.PoolIDs() {
 				related[id] = true
 			}

@@ -5,8 +5,10 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/store"
 )
 
 // Before rules.QueuesAreServedLast, each command served ("woke") some queues in the middle of its work. Today the Wake
@@ -17,14 +19,14 @@ import (
 // no others. The passes overlap. Don't merge or reorder them, because that could change the order of the offers.
 
 // EndAndWake is EndLease for a holder, followed by WakePool.
-func (s *State) EndAndWake(l *Lease, cause fsmpb.SeatCause) {
+func (s *State) EndAndWake(l *leases.Lease, cause fsmpb.SeatCause) {
 	p := s.PoolByID(l.PoolID)
-	s.EndLease(l, cause, ByHolder)
+	s.EndLease(l, cause, leases.ByHolder)
 	s.WakePool(p)
 }
 
 // WakePool offers a pool's free seats to waiting tickets, under earlier rules only.
-func (s *State) WakePool(p *Pool) {
+func (s *State) WakePool(p *pools.Pool) {
 	if s.HasRule(rules.QueuesAreServedLast) {
 		return
 	}
@@ -99,13 +101,13 @@ func (s *State) WakePassing() {
 func (s *State) finishUnderEarlierRules(o *fsmpb.Outcome, body *fsmpb.Body) {
 	ticket, _ := s.TicketTable.Get(o.GetTicket().GetTicket().GetId())
 	// Even limits in another pool cause the result to be refreshed.
-	if ticket.IsWaiting() && body.GetCheckout() != nil && s.LimitCount > 0 {
+	if ticket.IsWaiting() && body.GetCheckout() != nil && s.AnyPoolHasLimits() {
 		if p := s.PoolByID(ticket.PoolID); len(p.Limits) > 0 {
 			s.updateInvitations(p, holdingMark{ask: ticket.Ask})
 		}
-		// Serve the queues now, so that the result shows any offer or invitation. ticketResult reads the ticket again.
+		// Serve the queues now, so that the result shows any offer or invitation. TicketResult reads the ticket again.
 		s.WakeChangedPools()
-		o.Result = s.ticketResult(ticket)
+		o.Result = s.queue().TicketResult(ticket)
 	}
 	if len(s.changedQueues) > 0 {
 		s.WakeChangedPools()
@@ -115,20 +117,20 @@ func (s *State) finishUnderEarlierRules(o *fsmpb.Outcome, body *fsmpb.Body) {
 // offerFirst makes an offer to the oldest ticket that can get seats, in scan or in changedQueues, and reports whether
 // there is one. It removes the pools that can make no offer from changedQueues.
 func (s *State) offerFirst(scan *queueScan) bool {
-	first := scan.nextOffer(lastTurn)
+	first := scan.nextOffer(queue.LastTurn)
 	poolsWithOffers := s.changedQueues[:0]
 	for _, mark := range s.changedQueues {
-		use, exists := s.PoolUses.Get(mark.pool)
+		use, exists := s.FindUse(mark.pool)
 		if !exists {
 			continue
 		}
-		candidate := s.scanQueues(use.Pool, "").nextOffer(lastTurn)
+		candidate := s.scanQueues(use.Pool, "").nextOffer(queue.LastTurn)
 		if candidate.ticket == nil {
 			continue
 		}
 		poolsWithOffers = append(poolsWithOffers, mark)
 		if first.ticket == nil ||
-			cmp.Or(cmp.Compare(candidate.ticket.ID, first.ticket.ID), s.comparePools(candidate.pool, first.pool)) < 0 {
+			cmp.Or(cmp.Compare(candidate.ticket.ID, first.ticket.ID), s.ComparePools(candidate.pool, first.pool)) < 0 {
 			first = candidate
 		}
 	}
@@ -142,24 +144,42 @@ func (s *State) offerFirst(scan *queueScan) bool {
 
 // markFreedUnderEarlierRules keeps at most one marked contract, and reports whether those rules apply. A pool with a
 // stock needs no mark, because its competitors are always scanned with it.
-func (s *State) markFreedUnderEarlierRules(p *Pool) bool {
-	if s.HasRule(rules.QueuesAreServedLast) {
+func (m *marks) markFreedUnderEarlierRules(p *pools.Pool) bool {
+	if m.tables.HasRule(rules.QueuesAreServedLast) {
 		return false
 	}
 	if p.Stock == nil {
-		s.FreedContracts = []string{p.Contract}
+		m.FreedContracts = []string{p.Contract}
 	}
+	return true
+}
+
+// markPoolUnderEarlierRules marks a whole pool where today's rules mark a product, and reports whether those apply.
+func (m *marks) markPoolUnderEarlierRules(p *pools.Pool) bool {
+	if m.tables.HasRule(rules.CommandsReachFewTickets) {
+		return false
+	}
+	m.MarkPoolChanged(p)
+	return true
+}
+
+// inviteUnderEarlierRules updates a holding's invitations at once, and reports whether those rules apply.
+func (s *State) inviteUnderEarlierRules(p *pools.Pool, mark holdingMark) bool {
+	if s.HasRule(rules.QueuesAreServedLast) {
+		return false
+	}
+	s.inviteTo(p, mark)
 	return true
 }
 
 // earlierScansOmit reports whether a scan for the pool rival, which may be nil, leaves out the queue of p. It did if
 // neither has a stock, and no ticket in p waits for a product for which rival competes.
-func (t *Tables) earlierScansOmit(p, rival *Pool) bool {
+func (t *Tables) earlierScansOmit(p, rival *pools.Pool) bool {
 	if t.HasRule(rules.QueuesAreServedLast) || rival == nil || rival.Stock != nil || p.Stock != nil {
 		return false
 	}
 	return !slices.ContainsFunc(rival.Products, func(x *fsmpb.PoolProduct) bool {
-		return t.poolsCompete(rival, x.Name) && t.UseOf(p).ofProduct(x.Name).Waiting > 0
+		return t.PoolsCompete(rival, x.Name) && t.UseOf(p).OfProduct(x.Name).Waiting > 0
 	})
 }
 
@@ -167,7 +187,7 @@ func (t *Tables) earlierScansOmit(p, rival *Pool) bool {
 type scarcity []scarceProduct
 
 type scarceProduct struct {
-	pool           *Pool // where the ticket waits
+	pool           *pools.Pool // where the ticket waits
 	product        string
 	onlyUnpromised bool // false if the ticket also competes for the seats that are promised to other pools
 }
@@ -219,56 +239,11 @@ func (x scarceProduct) holdsBack(c *Claim) bool {
 	return competes
 }
 
-// firstOfEarlierTickets is firstWithRoom for tickets from before rules.QueuesAreServedLast, which share a lane even if
-// different contracts would serve them. A ticket right behind a like one that lacks room is skipped, whatever its cost.
-func (l *limitQueue) firstOfEarlierTickets(from waiterKey) (_ turn, found bool) {
-	t := l.tables
-	index := t.waiters
-	if from.count != 0 {
-		index = t.WaiterCounts
-	}
-	var lastSkipped *fsmpb.Checkout
-	for key := range store.KeysWhile(index, from, func(k waiterKey) bool { return k.at(from.turn) == from }) {
-		ticket, _ := t.TicketTable.Get(key.id)
-		if !requestsCountAlike(ticket.Ask, lastSkipped) &&
-			!t.ticketExceedsLimit(l.pool, ticket, holdingRef{}) && !l.blocks(ticket.Ask, key.turn) {
-			return key.turn, true
-		}
-		lastSkipped = ticket.Ask
-	}
-	return turn{}, false
-}
-
-func requestsCountAlike(a, b *fsmpb.Checkout) bool {
-	return b != nil && a.User == b.User && a.Client == b.Client && a.Machine == b.Machine && a.Count == b.Count &&
-		a.Ip == b.Ip && a.Logins == b.Logins &&
-		slices.Equal(a.Groups, b.Groups) && slices.Equal(a.VouchedGroups, b.VouchedGroups)
-}
-
 // earlierBatchSize returns with how many of the changedQueues a scan begins. Before rules.CommandsReachFewTickets, it
 // took them all if any ticket could be waiting in several pools.
-func (s *State) earlierBatchSize() int {
-	if s.choosers.Keys.Len() > 0 && !s.HasRule(rules.CommandsReachFewTickets) {
-		return len(s.changedQueues)
+func (m *marks) earlierBatchSize() int {
+	if m.tables.AnyTicketHasChoice() && !m.tables.HasRule(rules.CommandsReachFewTickets) {
+		return len(m.changedQueues)
 	}
 	return 1
-}
-
-// earlierClassesOn is classKeysOn before rules.CommandsReachFewTickets. It has the classes of all products.
-func (t *Tables) earlierClassesOn(contract string) (keys []PoolKey) {
-	for _, p := range t.ContractPools(contract) {
-		keys = slices.AppendSeq(keys, firstOfEachGroup(t.leaseClasses, p.ID))
-	}
-	return keys
-}
-
-// ReindexEarlierClasses empties the index behind earlierClassesOn when the cluster adopts
-// rules.CommandsReachFewTickets, and fills it again after a rollback.
-func (t *Tables) ReindexEarlierClasses() {
-	store.DerivedIndex("", &t.leaseClasses, PoolKey.less).Clear()
-	if !t.HasRule(rules.CommandsReachFewTickets) {
-		for _, l := range t.LeaseTable.Rows.Scan {
-			t.indexClass(store.Add, l)
-		}
-	}
 }

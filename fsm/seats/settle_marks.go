@@ -1,26 +1,29 @@
 package seats
 
 import (
-	"slices"
-
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/rules"
 )
 
 // marks records what the current command has changed. It is empty between commands.
 type marks struct {
+	tables *Tables
+
 	changedQueues  []queueMark // the queues that may be able to move
 	FreedContracts []string    // the contracts with freed units that several pools compete for
 	// changedContracts lists the contracts whose terms or pools have changed. ServeQueues treats them like
 	// FreedContracts, but first checks again which pools and holdings the tickets may use.
 	changedContracts []string
-	redefinedPools   []uint64      // the pools that have changed without any effect on other pools' seats
-	joinable         []holdingMark // the holdings whose invitations may be out of date
-	arrivedTickets   []PoolKey     // tickets that have just entered a further queue, and may join a holding there
-	changedUsers     []PoolKey     // those whose tickets may now get their lingering seats, as in lingerWaits
+	redefinedPools   []uint64         // the pools that have changed without any effect on other pools' seats
+	joinable         []holdingMark    // the holdings whose invitations may be out of date
+	arrivedTickets   []leases.PoolKey // tickets that have just entered a further queue, and may join a holding there
+	changedUsers     []leases.PoolKey // those whose tickets may now get their lingering seats, as in lingerWaits
 }
 
 // queueMark names the tickets for a product in a pool, or for all its products if product is empty.
@@ -37,150 +40,130 @@ type holdingMark struct {
 	readAll  bool // the invited tickets may be anywhere in the queue, and not only at its front
 }
 
-func (s *State) needsMarks() bool {
-	return s.TicketTable.Len() > 0 && s.HasRule(rules.QueuesAreServedLast)
+func (m *marks) needsMarks() bool {
+	return m.tables.TicketTable.Len() > 0 && m.tables.HasRule(rules.QueuesAreServedLast)
 }
 
 // markQueue marks the tickets for a product. Call it before the change, which may end the pool's crowding.
-func (s *State) markQueue(p *Pool, product string) {
-	if !s.countsSeats(p) {
+func (m *marks) markQueue(p *pools.Pool, product string) {
+	if !m.tables.CountsSeats(p) {
 		product = ""
-	} else if s.isCrowded(p) {
-		lists.AddOnce(&s.changedQueues, queueMark{pool: p.ID})
+	} else if m.tables.IsCrowded(p) {
+		lists.AddOnce(&m.changedQueues, queueMark{pool: p.ID})
 	}
-	lists.AddOnce(&s.changedQueues, queueMark{p.ID, product})
+	lists.AddOnce(&m.changedQueues, queueMark{p.ID, product})
 }
 
 // MarkPoolChanged marks a pool in which any lease or ticket may have changed.
-func (s *State) MarkPoolChanged(p *Pool) {
-	if s.needsMarks() {
-		s.markQueue(p, "")
-		s.markRoomToJoin(p)
+func (m *marks) MarkPoolChanged(p *pools.Pool) {
+	if m.needsMarks() {
+		m.markQueue(p, "")
+		m.markRoomToJoin(p)
 	}
 }
 
 // markRoomToJoin notes that a ticket whose user or group was at its limit may now be allowed to join a holding.
-func (s *State) markRoomToJoin(p *Pool) {
+func (m *marks) markRoomToJoin(p *pools.Pool) {
 	if len(p.Limits) > 0 {
-		lists.AddOnce(&s.joinable, holdingMark{pool: p.ID, onlyAdds: s.HasRule(rules.CommandsReachFewTickets)})
+		lists.AddOnce(&m.joinable, holdingMark{pool: p.ID, onlyAdds: m.tables.HasRule(rules.CommandsReachFewTickets)})
 	}
 }
 
 // markLease marks the tickets for which it matters that a lease begins, ends or starts to linger.
-func (s *State) markLease(p *Pool, l *Lease) {
-	if !s.HasRule(rules.CommandsReachFewTickets) {
-		s.MarkPoolChanged(p)
-	} else if s.needsMarks() {
-		s.markRequest(s.HolderOf(p, l), l.Product, max(l.Count(), 1))
+func (m *marks) markLease(p *pools.Pool, l *leases.Lease) {
+	if m.needsMarks() && !m.markPoolUnderEarlierRules(p) {
+		m.markRequest(m.tables.HolderOf(p, l), l.Product, max(l.Count(), 1))
 	}
 }
 
 // markTicket is markLease for a ticket that is about to enter or leave its queues, or to lose its offer.
-func (s *State) markTicket(ticket *Ticket) {
-	if s.HasRule(rules.CommandsReachFewTickets) {
+func (m *marks) markTicket(ticket *queue.Ticket) {
+	t := m.tables
+	if t.HasRule(rules.CommandsReachFewTickets) {
 		for _, id := range ticket.PoolIDs() {
-			s.markRequest(s.RequesterOf(s.PoolByID(id), ticket.Ask), ticket.Ask.Product, ticket.Ask.Count)
+			m.markRequest(t.RequesterOf(t.PoolByID(id), ticket.Ask), ticket.Ask.Product, ticket.Ask.Count)
 		}
 	}
 }
 
-func (s *State) markRequest(r *Requester, product string, count uint64) {
+func (m *marks) markRequest(r *pools.Requester, product string, count uint64) {
+	t := m.tables
 	p := r.Pool
-	s.markQueue(p, product)
-	if s.LingeringLeases.Keys.Len() > 0 {
-		lists.AddOnce(&s.changedUsers, PoolKey{Pool: p.ID, group: loginHash(r.User)})
+	m.markQueue(p, product)
+	if t.AnyLeaseLingers() {
+		lists.AddOnce(&m.changedUsers, leases.PoolKey{Pool: p.ID, Group: pools.LoginHash(r.User)})
 	}
-	if len(p.Limits) == 0 || !s.countsSeats(p) {
-		s.markRoomToJoin(p)
+	if len(p.Limits) == 0 || !t.CountsSeats(p) {
+		m.markRoomToJoin(p)
 		return
 	}
 
-	// A counter delays nobody if it has room for this request, a ticket, and what an earlier ticket keeps.
-	ample := count + 2*max(count, s.largestTicket(p))
-	if r.roomFor(product) < ample {
-		s.markCounters(p, r.waitCounters(product), ample)
+	products, isTight := t.ProductsDelayedBy(r, product, count)
+	if isTight {
+		m.markRoomToJoin(p)
 	}
-}
-
-// markCounters marks the tickets in those of some counters that have less than ample room.
-func (s *State) markCounters(p *Pool, counters []waitCounter, ample uint64) {
-	for i := 0; i < len(counters); i++ {
-		c := counters[i]
-		if s.roomInCounter(c) >= ample {
-			continue
-		}
-		s.markRoomToJoin(p)
-		for w := range s.waitersOn(p.ID, c.list) {
-			lists.AddOnce(&s.changedQueues, queueMark{p.ID, w.product})
-			// These tickets may start or stop keeping room in their wider counters.
-			for _, wider := range w.counters[slices.Index(w.counters, c)+1:] {
-				if wider.level == hostLevel && c.level == userLevel {
-					s.markQueue(p, "") // the user's tickets may be on thousands of hosts
-					return
-				}
-				lists.AddOnce(&counters, wider)
-			}
-		}
+	for _, name := range products {
+		lists.AddOnce(&m.changedQueues, queueMark{p.ID, name})
 	}
 }
 
 // markUse marks the tickets that a change of a product's counts affects. It must run before the change.
-func (s *State) markUse(p *Pool, product string, delta useDelta) {
-	if s.needsMarks() {
-		s.markQueue(p, product)
-		if delta.offered <= 0 && !s.countsSeats(p) { // an offer brings nobody below a limit
-			s.markRoomToJoin(p)
+func (m *marks) markUse(p *pools.Pool, product string, delta pools.UseDelta) {
+	t := m.tables
+	if m.needsMarks() {
+		m.markQueue(p, product)
+		if delta.Offered <= 0 && !t.CountsSeats(p) { // an offer brings nobody below a limit
+			m.markRoomToJoin(p)
 		}
 	}
-	if delta.used >= 0 || s.TicketTable.Len() == 0 && s.HasRule(rules.QueuesAreServedLast) {
+	if delta.Used >= 0 || t.TicketTable.Len() == 0 && t.HasRule(rules.QueuesAreServedLast) {
 		return
 	}
 
 	// Other pools may get the freed seats if the pools compete, or if this one uses more than its promise.
-	exceedsPromise := !p.Shared && s.UseOf(p).ofProduct(product).Used > p.PromiseIn(p.Contract, product)
+	exceedsPromise := !p.Shared && t.UseOf(p).OfProduct(product).Used > p.PromiseIn(p.Contract, product)
 	switch {
-	case !exceedsPromise && !s.poolsCompete(p, product), s.markFreedUnderEarlierRules(p):
-	case s.countsSeats(p) && delta.charge.GetUnits() == "":
-		for _, rival := range s.rivalsFor(p, product) {
-			s.markQueue(rival, product)
+	case !exceedsPromise && !t.PoolsCompete(p, product), m.markFreedUnderEarlierRules(p):
+	case t.CountsSeats(p) && delta.Charge.GetUnits() == "":
+		for _, rival := range t.RivalsFor(p, product) {
+			m.markQueue(rival, product)
 		}
 	default:
-		s.FreedContracts = lists.Distinct(append(s.FreedContracts, p.Contracts()...))
+		m.FreedContracts = lists.Distinct(append(m.FreedContracts, p.Contracts()...))
 	}
 }
 
-func (s *State) markInvitationsStale(p *Pool, ask *fsmpb.Checkout) {
+func (s *State) markInvitationsStale(p *pools.Pool, ask *fsmpb.Checkout) {
 	s.markHolding(p, holdingMark{pool: p.ID, ask: ask})
 }
 
-func (s *State) markHolding(p *Pool, mark holdingMark) {
-	if !s.HasRule(rules.QueuesAreServedLast) {
-		s.inviteTo(p, mark)
-	} else if s.needsMarks() {
+func (s *State) markHolding(p *pools.Pool, mark holdingMark) {
+	if !s.inviteUnderEarlierRules(p, mark) && s.needsMarks() {
 		s.joinable = append(s.joinable, mark)
 	}
 }
 
 // MarkContractsChanged marks contracts whose terms or pools have changed.
-func (s *State) MarkContractsChanged(contracts ...string) {
-	if s.needsMarks() {
-		s.changedContracts = append(s.changedContracts, contracts...)
+func (m *marks) MarkContractsChanged(contracts ...string) {
+	if m.needsMarks() {
+		m.changedContracts = append(m.changedContracts, contracts...)
 	}
 }
 
 // markRedefined marks a changed pool, and all pools of its contracts unless it takes the same of them as before.
-func (s *State) markRedefined(old, next *Pool) {
-	if !s.needsMarks() {
+func (m *marks) markRedefined(old, next *pools.Pool) {
+	t := m.tables
+	if !m.needsMarks() {
 		return
 	}
-	takesTheSame := TakesTheSame(old.Pool, next.Pool) && proto.Equal(old.Stock, next.Stock) &&
-		old.released == s.releasesSeats(next)
-	if !takesTheSame || !s.countsSeats(next) {
-		s.MarkContractsChanged(append(old.Contracts(), next.Contracts()...)...)
+	takesTheSame := pools.TakesTheSame(old.Pool, next.Pool) && proto.Equal(old.Stock, next.Stock) &&
+		old.Released == t.ReleasesSeats(next)
+	if !takesTheSame || !t.CountsSeats(next) {
+		m.MarkContractsChanged(append(old.Contracts(), next.Contracts()...)...)
 		return
 	}
 
-	s.redefinedPools = append(s.redefinedPools, next.ID)
-	s.markQueue(next, "")
-	s.markInvitationsStale(next, nil)
+	m.redefinedPools = append(m.redefinedPools, next.ID)
+	m.markQueue(next, "")
+	m.joinable = append(m.joinable, holdingMark{pool: next.ID})
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -54,9 +55,9 @@ func TestExposureCountsEachSeatOnce(t *testing.T) {
 	r.Revoke(take(home, &fsmpb.Checkout{Count: 32}), "")
 	r.Must(CheckInBody(take(home, &fsmpb.Checkout{Count: 64}), Holder(1)))
 
-	want := seats.Exposure{Safe: 1, RemoteHomeNode: 2, NoHomeNode: 4, NoPartitionGrace: 8}
+	want := leases.Exposure{Safe: 1, RemoteHomeNode: 2, NoHomeNode: 4, NoPartitionGrace: 8}
 	Expect(t, "the exposure", r.State.Exposure(), want)
-	Expect(t, "that of standby seats", standbyReplica(t).State.Exposure(), seats.Exposure{})
+	Expect(t, "that of standby seats", standbyReplica(t).State.Exposure(), leases.Exposure{})
 }
 
 // S2, S3: what the cluster tells about home nodes, whose leases last a minute and have an hour of grace.
@@ -73,14 +74,14 @@ func TestHomeNodesInTime(t *testing.T) {
 	v := r.State.View()
 	wall := func(seconds int) int64 { return Epoch.Add(time.Duration(seconds) * time.Second).UnixMilli() }
 
-	lyon := seats.IsolatedSite{Site: "lyon", Seats: 3, Leases: 2, Revoked: 1, UntilMs: wall(3670)}
-	paris := seats.IsolatedSite{Site: "paris", Seats: 2, Leases: 2, UntilMs: wall(3680)}
+	lyon := leases.IsolatedSite{Site: "lyon", Seats: 3, Leases: 2, Revoked: 1, UntilMs: wall(3670)}
+	paris := leases.IsolatedSite{Site: "paris", Seats: 2, Leases: 2, UntilMs: wall(3680)}
 	always, ifOverdue := func(string, bool) bool { return true }, func(_ string, late bool) bool { return late }
-	Expect(t, "isolated sites", v.IsolatedSites(start, always), []seats.IsolatedSite{lyon, paris})
+	Expect(t, "isolated sites", v.IsolatedSites(start, always), []leases.IsolatedSite{lyon, paris})
 	Expect(t, "before any is overdue", v.IsolatedSites(start+71_999, ifOverdue), nil)
 	Expect(t, "two seconds after an end", len(v.IsolatedSites(start+72_000, ifOverdue)), 2)
 	paris.Seats, paris.Leases = 1, 1
-	Expect(t, "after the grace period", v.IsolatedSites(start+3_670_000, always), []seats.IsolatedSite{paris})
+	Expect(t, "after the grace period", v.IsolatedSites(start+3_670_000, always), []leases.IsolatedSite{paris})
 
 	Expect(t, "first losses", []int64{
 		v.FirstLossMs(AtLyon, start), v.FirstLossMs(AtParis, start), v.FirstLossMs(AtParis, start+3_670_000),
@@ -134,7 +135,7 @@ func TestExtensionEndsWithAccess(t *testing.T) {
 		now - 5000:     "false 0 -5000 0 -5000",
 	} {
 		x := extensionAt(now)
-		ok := seats.ShortenExtension(x, accessEndsMs)
+		ok := leases.ShortenExtension(x, accessEndsMs)
 		Expect(t, "the extension", fmt.Sprint(ok, x.Lease.Ttl, x.EndsMs-now, x.Anchor.RideFor, x.Anchor.UntilMs-now),
 			want)
 	}
@@ -220,7 +221,7 @@ func TestStandbyQueries(t *testing.T) {
 // S5: a site is marked as down by its name, and a node by its own.
 func TestWhichHomeNodesAreMarkedDown(t *testing.T) {
 	r := SmallReplica(t, ridingPool("p"))
-	second := seats.HomeNodeName("paris", "p2", 1)
+	second := leases.HomeNodeName("paris", "p2", 1)
 	takeVia(r, AtParis, 1, 1)
 	revoked := takeVia(r, second, 2, 1)
 	takeVia(r, AtLyon, 3, 1)

@@ -2,7 +2,6 @@ package seats
 
 import (
 	"cmp"
-	"iter"
 	"math"
 	"slices"
 
@@ -10,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
 )
 
@@ -44,7 +44,7 @@ type source struct {
 func (x source) usableUntilMs() int64 { return cmp.Or(x.borrowUntilMs, x.EndsMs()) }
 
 // newSource works out what a contract can give a pool of a product. cost is the units per seat, or 0.
-func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost uint64) source {
+func (t *Tables) newSource(p *pools.Pool, c *contracts.Contract, product string, cost uint64) source {
 	src := source{Contract: c, cost: cost}
 	if p.Stock != nil {
 		src.unitLine = c.Doc.Terms[product].Uses
@@ -53,17 +53,17 @@ func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost 
 	line, _ := c.ProductLine(lineName)
 	allPools := t.UseOfLine(key, lineName)
 	promised := p.PromiseIn(key, lineName)
-	used := t.UseOf(p).usedOfLine(key, lineName)
+	used := t.UseOf(p).UsedOfLine(key, lineName)
 	quota := uint64(math.MaxInt64)
 	if t.HasSiteQuota(key, p.Site) {
-		quota = p.allotted(key, lineName) // rule P8
+		quota = p.Allotted(key, lineName) // rule P8
 	}
 	withOverdraft := line.Quantity + line.Overdraft
-	src.capacity = min(promised+contracts.Excess(withOverdraft, allPools.promised), withOverdraft, quota)
+	src.capacity = min(promised+contracts.Excess(withOverdraft, allPools.Promised), withOverdraft, quota)
 	src.unusedPromise = contracts.Excess(promised, used)
 
 	// Beyond its promise, the pool can have whatever is neither promised nor in use, up to its quota.
-	taken := allPools.promised + t.usedBeyondPromises(allPools)
+	taken := allPools.Promised + t.UsedBeyondPromises(allPools)
 	unusedQuota := contracts.Excess(quota, used)
 	leftOfBought := min(src.unusedPromise+contracts.Excess(line.Quantity, taken), unusedQuota)
 	src.leftByOtherPools = min(src.unusedPromise+contracts.Excess(withOverdraft, taken), unusedQuota)
@@ -88,80 +88,21 @@ func (t *Tables) newSource(p *Pool, c *contracts.Contract, product string, cost 
 	return src
 }
 
-// leadContract returns the first of a pool's contracts that serves a request. If none does, it returns the one that
-// comes closest, so that the denial names what is missing (rule U1). If Ann starts release 2025:
-//
-//	   a seat is   covers      role
-//	A  per person  up to 2024  the defining contract, so seats are per person
-//	B  per host    up to 2025  can't serve, because it defines a seat differently
-//	C  per person  up to 2025  the lead contract
-//	D  per person  up to 2025  may serve too, because it is as good as the lead
-func (t *Tables) leadContract(p *Pool, ask *fsmpb.Checkout) *contracts.Contract {
-	if len(p.MoreContracts) == 0 {
-		return t.LastContract(p)
-	}
-	var defining *contracts.Contract
-	if (ask.ReleasedMs != 0 || ask.BorrowDays != 0 || ask.Proof) && t.HasRule(rules.SessionsFitTheirSeats) {
-		defining = t.definingContract(p, ask.Product)
-	}
-
-	candidates := func(yield func(*contracts.Contract) bool) {
-		stops := func(key string) bool {
-			c := t.ContractNamed(key)
-			return (defining == nil || contracts.SameSeatDefinition(c, defining, ask.Product)) && !yield(c)
-		}
-		if stops(p.Contract) {
-			return
-		}
-		for _, key := range p.MoreContracts {
-			if stops(key) {
-				return
-			}
-		}
-	}
-	if lead := t.fittest(candidates, ask); lead != nil {
-		return lead
-	}
-	return t.LastContract(p)
-}
-
-// fittest returns the first contract that serves a request, or else the closest. It is nil if none has the product.
-func (t *Tables) fittest(candidates iter.Seq[*contracts.Contract], ask *fsmpb.Checkout) (lead *contracts.Contract) {
-	best := contracts.LacksProduct
-	for c := range candidates {
-		if f := t.Fitness(c, ask); f > best || f == best && f.IsCloser(c, lead, ask.Product) {
-			lead, best = c, f
-		}
-		if best == contracts.ServesRequest {
-			break
-		}
-	}
-	return lead
-}
-
-// definingContract returns the contract that says what a seat of a product is in a pool: the lead of a plain request.
-func (t *Tables) definingContract(p *Pool, product string) *contracts.Contract {
-	if len(p.MoreContracts) == 0 {
-		return t.LastContract(p)
-	}
-	return t.leadContract(p, &fsmpb.Checkout{Product: product})
-}
-
 // chargeAllows reports whether the contracts to which some seats are charged would grant a request, and one proof
 // covers them all if it gets any. In a pool with one contract, the request's conditions have established that.
-func (t *Tables) chargeAllows(p *Pool, held SeatCount, ask *fsmpb.Checkout) bool {
+func (t *Tables) chargeAllows(p *pools.Pool, held pools.SeatCount, ask *fsmpb.Checkout) bool {
 	if len(p.MoreContracts) == 0 {
 		return true
 	}
-	lead := t.leadContract(p, ask)
-	list := t.contractsOfCharge(p, held.Charge)
+	lead := t.LeadContract(p, ask)
+	list := t.ContractsOfCharge(p, held.Charge)
 	denies := func(c *contracts.Contract) bool { return !t.WouldGrant(c, lead, ask) }
 	return !slices.ContainsFunc(list, denies) && (!t.ProvesFor(lead, ask) || t.ProvingContractOf(list) != nil)
 }
 
 // leastCapableFirst returns a pool's contracts in the order in which a request takes their seats (rule U4). That is the
 // pool's order, except that a purchase goes before those that allow more, whose seats other requests may need.
-func (t *Tables) leastCapableFirst(p *Pool, product string) []*contracts.Contract {
+func (t *Tables) leastCapableFirst(p *pools.Pool, product string) []*contracts.Contract {
 	list := t.ContractsOfPool(p)
 	if len(list) == 1 || !t.HasRule(rules.LeasesMakeRoom) {
 		return list
@@ -184,7 +125,7 @@ func (t *Tables) leastCapableFirst(p *Pool, product string) []*contracts.Contrac
 		if alike {
 			continue
 		}
-		if at := slices.IndexFunc(capabilities[:i], own.IsBelow); at >= 0 && !t.yieldsToPurchases(c) {
+		if at := slices.IndexFunc(capabilities[:i], own.IsBelow); at >= 0 && !t.YieldsToPurchases(c) {
 			copy(list[at+1:], list[at:i])
 			copy(capabilities[at+1:], capabilities[at:i])
 			list[at], capabilities[at] = c, own
@@ -198,16 +139,16 @@ func (t *Tables) leastCapableFirst(p *Pool, product string) []*contracts.Contrac
 // a group.
 type sources []source
 
-func (t *Tables) sourcesFor(p *Pool, ask *fsmpb.Checkout) sources {
-	return t.sourcesUnder(p, t.leadContract(p, ask), ask)
+func (t *Tables) sourcesFor(p *pools.Pool, ask *fsmpb.Checkout) sources {
+	return t.sourcesUnder(p, t.LeadContract(p, ask), ask)
 }
 
-func (t *Tables) sourcesUnder(p *Pool, lead *contracts.Contract, ask *fsmpb.Checkout) sources {
+func (t *Tables) sourcesUnder(p *pools.Pool, lead *contracts.Contract, ask *fsmpb.Checkout) sources {
 	return t.sourcesUpTo(p, lead, ask, func(source) bool { return false })
 }
 
 // sourcesUpTo stops at a source that is enough, unless it has already found several groups.
-func (t *Tables) sourcesUpTo(p *Pool, lead *contracts.Contract, ask *fsmpb.Checkout, enough func(source) bool) sources {
+func (t *Tables) sourcesUpTo(p *pools.Pool, lead *contracts.Contract, ask *fsmpb.Checkout, enough func(source) bool) sources {
 	if p.Stock == nil {
 		return sources{t.newSource(p, lead, ask.Product, 0)}
 	}

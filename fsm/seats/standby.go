@@ -3,48 +3,31 @@ package seats
 import (
 	"bytes"
 	"cmp"
-	"iter"
 	"slices"
 	"strings"
 
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
-)
-
-// An isolated node can't create leases, so it checks out standby seats in advance, and grants one by giving a user its
-// handle (rule S8). In such a lease, Client is the node's site. The lease takes its seat like any other, but is not
-// usage until it has a user.
-//
-// Only the node knows whether the seat is unused. So the cluster never takes one back by itself, but recalls it if a
-// request would otherwise be denied or use overdraft, and the node releases it (rule S9).
-
-const (
-	maxStandby = 1000 // in the whole cluster
-	// StandbyTTLMs is how long a standby lease lasts without a renewal. It is short, because a node that has crashed
-	// can't release the leases of its former process.
-	StandbyTTLMs = 15_000
-	// When a contract ends, its leases move to the pool's other contracts, and need free seats there (rule U1).
-	// standbyReleaseLeadMs is how long before that the pool gives up its standby seats.
-	standbyReleaseLeadMs = 60_000
+	"github.com/licet/licet/fsm/usage"
 )
 
 // PlanStandby returns the standby leases that a node should keep, and the seats that it should take. It finds them by
 // trying the changes out, so s must be a throwaway copy of the state.
-func (s *State) PlanStandby(node string) (keep []*Lease, take []*fsmpb.StandbySeat) {
-	site, _, _ := SplitHomeNodeName(node)
-	unusable := func(l *Lease) bool { return l.Standby().Abandoned || s.LeaseHasEnded(l) }
+func (s *State) PlanStandby(node string) (keep []*leases.Lease, take []*fsmpb.StandbySeat) {
+	site, _, _ := leases.SplitHomeNodeName(node)
+	unusable := func(l *leases.Lease) bool { return l.Standby().Abandoned || s.LeaseHasEnded(l) }
 	own := slices.DeleteFunc(s.StandbyAt(node), unusable)
 	// A seat stays only if the node could take it again now. To find out, release all of them, serve the waiting
 	// requests, and put back each lease for which a seat is still spare.
 	for _, l := range own {
-		s.EndLease(l, CauseReturned, ByHolder)
+		s.EndLease(l, leases.CauseReturned, leases.ByHolder)
 	}
 	s.ServeQueues()
 	for _, l := range own {
@@ -54,7 +37,7 @@ func (s *State) PlanStandby(node string) (keep []*Lease, take []*fsmpb.StandbySe
 			keep = append(keep, l)
 		}
 	}
-	for _, p := range s.poolsIn(s.standbyPools, site) {
+	for _, p := range s.PoolsWithStandbyAt(site) {
 		for _, product := range p.Products {
 			for s.takeStandby(node, &fsmpb.StandbySeat{Pool: p.Name, Product: product.Name}) {
 				take = append(take, &fsmpb.StandbySeat{Pool: p.Name, Product: product.Name})
@@ -69,7 +52,7 @@ func (s *State) PlanStandby(node string) (keep []*Lease, take []*fsmpb.StandbySe
 func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusal) {
 	node := strings.Clone(s.Command.GetAnchor())
 	err := cmp.Or(
-		plain.CheckRange("number of seats to keep", uint64(len(cmd.Keep)), 0, maxStandby),
+		plain.CheckRange("number of seats to keep", uint64(len(cmd.Keep)), 0, pools.MaxStandby),
 		plain.ErrorIf(node == "", "anchor: the value is missing"))
 	if err != nil {
 		return nil, refusals.BadInput(err)
@@ -86,22 +69,22 @@ func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusa
 		switch {
 		case l.Withdrawn(): // it ends when the node confirms that it has stopped extending it (rule S4)
 		case released[handleHash]:
-			s.EndLease(l, CauseReturned, ByHolder)
+			s.EndLease(l, leases.CauseReturned, leases.ByHolder)
 		case !s.LeaseHasEnded(l):
 			// A node loses its handles when it restarts. A user may have got one, so the lease is left to expire.
-			next := l.editStandby()
+			next := l.EditStandby()
 			next.Standby().Abandoned = !pending[handleHash]
 			if pending[handleHash] {
-				next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+StandbyTTLMs)
-				s.addHomeNode(s.PoolByID(l.PoolID), next)
+				next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+pools.StandbyTTLMs)
+				s.leases().AddHomeNode(s.PoolByID(l.PoolID), next)
 			}
-			s.ReplaceLease(l, next)
+			s.leases().ReplaceLease(l, next)
 		}
 		delete(pending, handleHash)
 	}
 	s.ServeQueues() // waiting requests get the released seats before any new standby lease does
 	for _, seat := range cmd.Keep {
-		if pending[string(seat.GetHolder())] && len(seat.GetHolder()) == HandleHashSize {
+		if pending[string(seat.GetHolder())] && len(seat.GetHolder()) == leases.HandleHashSize {
 			s.takeStandby(node, seat)
 			delete(pending, string(seat.Holder))
 		}
@@ -109,126 +92,23 @@ func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusa
 	return &fsmpb.Outcome_StandbyKept{StandbyKept: &fsmpb.AnchorStatus{ClockMs: s.Now.LeaseMs()}}, nil
 }
 
-func (l *Lease) editStandby() *Lease {
-	next := store.Edit(l)
-	next.Details = &LeaseDetails{standby: store.Clone(l.Standby())}
-	return next
-}
-
 // takeStandby creates a standby lease if the node's site lacks one and a seat is spare, and reports whether it did.
 func (s *State) takeStandby(node string, seat *fsmpb.StandbySeat) bool {
-	site, _, _ := SplitHomeNodeName(node)
+	site, _, _ := leases.SplitHomeNodeName(node)
 	d := s.decideSpareSeat(site, seat.Pool, seat.Product)
-	if d == nil || s.StandbyCount() >= maxStandby {
+	if d == nil || s.StandbyCount() >= pools.MaxStandby {
 		return false
 	}
 	// The lease never shares its seat with another (rule H1), because each standby seat may go to a different person.
 	l := s.newLease(d, d.seats)
-	l.User, l.Client = UnnamedUser, site
+	l.User, l.Client = pools.UnnamedUser, site
 	copy(l.HandleHash[:], seat.Holder)
-	l.Details = &LeaseDetails{standby: &fsmpb.Standby{Node: node}}
-	l.EndsMs = s.Now.LeaseMs() + StandbyTTLMs
+	l.Details = &leases.LeaseDetails{Standby: &fsmpb.Standby{Node: node}}
+	l.EndsMs = s.Now.LeaseMs() + pools.StandbyTTLMs
 	l.HomeNodes = nil // newLease set these before EndsMs was changed
-	s.addHomeNode(d.pool, l)
+	s.leases().AddHomeNode(d.pool, l)
 	s.storeLease(d.pool, l)
 	return true
-}
-
-// Standby returns nil unless the lease is a standby seat without a known user.
-func (l *Lease) Standby() *fsmpb.Standby { return l.details().standby }
-
-// standbyLeases yields all standby leases, by pool and then by age.
-func (t *Tables) standbyLeases() iter.Seq[*Lease] {
-	return store.RowsBy(t.LeaseTable, t.standby, PoolKey{}, func(k PoolKey) (uint64, bool) { return k.ID, true })
-}
-
-// StandbyAt returns the standby leases of a node, by pool and then by age.
-func (t *Tables) StandbyAt(node string) []*Lease {
-	return slices.Collect(lists.Where(t.standbyLeases(), func(l *Lease) bool { return l.Standby().Node == node }))
-}
-
-// StandbyCount returns the number of standby leases.
-func (t *Tables) StandbyCount() int { return t.standby.Keys.Len() }
-
-// WantsStandby reports whether any pool is configured to have standby seats.
-func (t *Tables) WantsStandby() bool { return t.standbyPools.Keys.Len() > 0 }
-
-// StandbySeats counts a site's standby seats of a product. A seat is ready if its node still renews it and would
-// release it on request. The others are unconfirmed: they may have a user whom the node has not reported yet. So are
-// those in spent, which the caller knows that it can't grant.
-func (t *Tables) StandbySeats(p *Pool, product, site string, spent []uint64) (ready, unconfirmed uint64) {
-	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
-		if l.Product != product || l.Client != site {
-			continue
-		}
-		if t.isRecallable(l) && !slices.Contains(spent, l.ID) {
-			ready++
-		} else {
-			unconfirmed++
-		}
-	}
-	return ready, unconfirmed
-}
-
-func (t *Tables) standbyChargedTo(p *Pool, contract, line string) (n uint64) {
-	for l := range rowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
-		if cmp.Or(l.Held.Charge.GetUnits(), l.Product) == line {
-			n += base.QuantitiesFromProto(p.ChargedTo(l.Held.Charge, l.Held.Count)).Get(contract)
-		}
-	}
-	return n
-}
-
-// ignoresRecall reports whether a standby lease's node should have released it by now. A node can't release an
-// abandoned lease, because it no longer has the lease's handle.
-func (t *Tables) ignoresRecall(l *Lease) bool {
-	timeoutMs := int64(2000)
-	if t.HasRule(rules.RecallsReachFarSites) {
-		timeoutMs = 3000
-	}
-	standby := l.Standby()
-	return standby.RecalledMs != 0 && !standby.Abandoned && t.Now.LeaseMs() >= standby.RecalledMs+timeoutMs
-}
-
-func (t *Tables) isRecallable(l *Lease) bool {
-	return !l.Standby().Abandoned && !l.Withdrawn() && t.Now.LeaseMs() < l.EndsMs && !t.ignoresRecall(l)
-}
-
-// RecallableStandby returns the standby leases of the nodes that seem connected, because they ignore no recall.
-func (t *Tables) RecallableStandby() []*Lease {
-	isolatedNodes := map[string]bool{}
-	for l := range lists.Where(t.standbyLeases(), t.ignoresRecall) {
-		isolatedNodes[l.Standby().Node] = true
-	}
-	responds := func(l *Lease) bool { return t.isRecallable(l) && !isolatedNodes[l.Standby().Node] }
-	return slices.Collect(lists.Where(t.standbyLeases(), responds))
-}
-
-// StandbyToRecallFor returns the recallable leases whose release may free a seat for a request, the most promising
-// first. Either name may be empty. Without a pool, it returns all recallable leases.
-func (t *Tables) StandbyToRecallFor(pool, product string) []*Lease {
-	p := t.PoolDefinition(pool)
-	list := t.RecallableStandby()
-	if p != nil {
-		unrelated := func(l *Lease) bool {
-			return l.Product != product && !slices.ContainsFunc(p.Contracts(), t.PoolByID(l.PoolID).DrawsOn)
-		}
-		list = slices.DeleteFunc(list, unrelated)
-	}
-	slices.SortStableFunc(list, func(a, b *Lease) int {
-		return cmp.Or(
-			compareFlags(a.Product != product, b.Product != product),
-			compareFlags(a.Pool != pool, b.Pool != pool),
-			compareFlags(a.Standby().RecalledMs != 0, b.Standby().RecalledMs != 0)) // it is meant for another request
-	})
-	return list
-}
-
-// RecallStandby asks a standby lease's node to release it. A repeated recall keeps the time of the first.
-func (s *State) RecallStandby(l *Lease) {
-	next := l.editStandby()
-	next.Standby().RecalledMs = cmp.Or(l.Standby().RecalledMs, s.Now.LeaseMs())
-	s.ReplaceLease(l, next)
 }
 
 // LacksPurchasedSeats reports whether a checkout would find no seats, or only overdraft. It changes nothing.
@@ -247,50 +127,6 @@ func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
 	return LacksSeats(d.Refusal()) || d.Refusal() == nil && !s.fitsWithoutOverdraft(d.pool, ask.Product, d.seats)
 }
 
-// IsOverdrawn reports whether a lease is charged to a contract whose overdraft is in use. l may be nil.
-func (t *Tables) IsOverdrawn(l *fsmpb.LeaseRecord) bool {
-	line := cmp.Or(l.GetCharge().GetUnits(), l.GetProduct())
-	return slices.ContainsFunc(l.GetCharge().GetContracts(), func(part *fsmpb.Quantity) bool {
-		return t.ContractNamed(part.Name).Overdrawn(line, t.UseOfLine(part.Name, line).inUse()) > 0
-	})
-}
-
-func hasStandby(x *fsmpb.PoolProduct) bool { return len(x.GetStandby()) > 0 }
-
-// standbyFor returns how many standby seats of a product a site should have. x may be nil.
-func standbyFor(x *fsmpb.PoolProduct, site string) uint64 {
-	return base.QuantitiesFromProto(x.GetStandby()).Get(site)
-}
-
-func normaliseStandby(field string, product *fsmpb.PoolProduct) error {
-	product.Standby = slices.DeleteFunc(product.Standby, func(site *fsmpb.Quantity) bool { return site.GetN() == 0 })
-	slices.SortFunc(product.Standby, func(a, b *fsmpb.Quantity) int { return strings.Compare(a.Name, b.Name) })
-	err := plain.CheckRange(field+": number of sites", uint64(len(product.Standby)), 0, signed.MaxAreas)
-	for i, site := range product.Standby {
-		err = cmp.Or(err,
-			signed.CheckName(field, site.Name),
-			plain.CheckRange(field+"."+site.Name, site.N, 0, maxStandby),
-			plain.ErrorIf(i > 0 && product.Standby[i-1].Name == site.Name, "%s: %s appears twice", field, site.Name))
-	}
-	return err
-}
-
-// standbyRefusal keeps a hosted customer from raising a number of standby seats, because all share maxStandby.
-func (s *State) standbyRefusal(old, next *Pool) *fsmpb.Refusal {
-	if s.Command.GetCustomer() == "" {
-		return nil
-	}
-	for _, product := range next.Products {
-		raised := func(q *fsmpb.Quantity) bool {
-			return old == nil || q.N > standbyFor(old.Product(product.Name), q.Name)
-		}
-		if slices.ContainsFunc(product.Standby, raised) {
-			return badInput("standby: only the operator of the license server can set this")
-		}
-	}
-	return nil
-}
-
 // decideSpareSeat looks for a purchased seat that nobody has reserved or is waiting for. It returns nil if there is
 // none, or if the site needs no further standby seat.
 func (t *Tables) decideSpareSeat(site, pool, product string) *Decision {
@@ -298,12 +134,13 @@ func (t *Tables) decideSpareSeat(site, pool, product string) *Decision {
 	if p == nil || p.RideOut == 0 {
 		return nil // an isolated node needs a partition grace period to keep the lease alive
 	}
-	endsSoon := func(c *contracts.Contract) bool { return !c.Ended && c.EndsMs() < t.Now.WallMs+standbyReleaseLeadMs }
+	endsSoon := func(c *contracts.Contract) bool {
+		return !c.Ended && c.EndsMs() < t.Now.WallMs+pools.StandbyReleaseLeadMs
+	}
 	if len(p.MoreContracts) > 0 && slices.ContainsFunc(t.ContractsOfPool(p), endsSoon) {
 		return nil // the leases that will move to another contract need the seats
 	}
-	existing, _ := t.standbyCounts.Get(standbyKey(pool, product, site))
-	if existing >= standbyFor(p.Product(product), site) {
+	if !t.LacksStandby(p, product, site) {
 		return nil
 	}
 	// The seat's future user is unknown, so prefer a contract that serves the most demanding program.
@@ -317,10 +154,8 @@ func (t *Tables) decideSpareSeat(site, pool, product string) *Decision {
 	return nil
 }
 
-func standbyKey(pool, product, site string) string { return pool + "\x00" + product + "\x00" + site }
-
 // fitsWithoutOverdraft reports whether seats that aren't counted yet fit into what their contracts have left.
-func (t *Tables) fitsWithoutOverdraft(p *Pool, product string, held SeatCount) bool {
+func (t *Tables) fitsWithoutOverdraft(p *pools.Pool, product string, held pools.SeatCount) bool {
 	return !slices.ContainsFunc(p.ChargedTo(held.Charge, held.Count), func(part *fsmpb.Quantity) bool {
 		return t.newSource(p, t.ContractNamed(part.Name), product, held.Charge.GetCost()).free[boughtTier] < part.N
 	})
@@ -373,8 +208,8 @@ func (s *State) ReportOutage(cmd *fsmpb.ReportOutage) (fsmpb.Result, *fsmpb.Refu
 	}
 	for _, resumption := range cmd.Resumptions {
 		if l := s.StoredLease(resumption.GetLease(), resumption.GetHolder()); l != nil {
-			if next := store.Edit(l); s.noteResumption(next, resumption.Number) {
-				s.ReplaceLease(l, next)
+			if next := store.Edit(l); s.leases().NoteResumption(next, resumption.Number) {
+				s.leases().ReplaceLease(l, next)
 			}
 		}
 	}
@@ -387,56 +222,48 @@ func (s *State) AssignStandby(request *fsmpb.OutageRequest) {
 	ask := request.Ask
 	old, exists := s.LeaseTable.Get(request.Lease)
 	if !exists && !request.Reloaded { // after a reload, an earlier report may have counted this use
-		l := &Lease{ID: request.Lease, Pool: ask.Pool, Product: ask.Product}
-		l.Details = &LeaseDetails{CostCentre: ask.CostCentre}
-		s.copyReportedUse(l, request)
-		s.recordLease(StandbyGranted, NoCause, l, 0) // the lease is never stored, so it takes no seat
+		l := &leases.Lease{ID: request.Lease, Pool: ask.Pool, Product: ask.Product}
+		l.Details = &leases.LeaseDetails{CostCentre: ask.CostCentre}
+		s.leases().CopyReportedUse(l, request)
+		s.recordLease(leases.StandbyGranted, leases.NoCause, l, 0) // the lease is never stored, so it takes no seat
 		s.meterOutage(request, l, s.Now.WallMs)
-		s.recordLease(LeaseEnded, CauseRanOut, l, 0)
+		s.recordLease(leases.LeaseEnded, leases.CauseRanOut, l, 0)
 	}
 	// An external lease can have UnnamedUser too.
-	if !exists || old.IsExternal() || old.User != UnnamedUser || !bytes.Equal(old.HandleHash[:], ask.Holder) {
+	if !exists || old.IsExternal() || old.User != pools.UnnamedUser || !bytes.Equal(old.HandleHash[:], ask.Holder) {
 		return
 	}
 	p, next := s.PoolByID(old.PoolID), store.Edit(old)
-	s.copyReportedUse(next, request)
+	s.leases().CopyReportedUse(next, request)
 	(&Decision{Claim: s.claimInQueue(p, ask, "")}).copyRequestTo(next)
-	s.noteResumption(next, old.Resumption())
+	s.leases().NoteResumption(next, old.Resumption())
 	if ask.SignIn == "" && old.SignIn() != "" && old.SignIn() != next.User {
 		next.SetSignIn(old.SignIn()) // a renewal has brought it
 	}
 	next.TTL = cmp.Or(ask.Ttl, next.TTL)
-	next.apiToken = s.TokenWithLimits(request.Actor).IDOrZero()
+	next.APIToken = s.TokenWithLimits(request.Actor).IDOrZero()
 	s.beginStandbyUse(p, old, next)
 	unmeteredUntilMs := s.Now.WallMs
 	if old.Standby() == nil {
 		unmeteredUntilMs = old.SinceMs // the report is late, and the lease has been metered as unreported
 	}
 	s.meterOutage(request, next, unmeteredUntilMs)
-	if s.blocksOnLease(p, next).InForce(s.Now.WallMs) && !s.revokeWithBlockNote(next) {
+	if s.BlocksOnLease(p, next).InForce(s.Now.WallMs) && !s.revokeWithBlockNote(next) {
 		s.EndBlockedLease(next)
 	}
 }
 
-func (s *State) copyReportedUse(l *Lease, request *fsmpb.OutageRequest) {
-	l.User = plain.Lower(request.Ask.User)
-	l.Client = request.Ask.Client
-	// The times of the grant and of the last renewal come from the node's clock, and must not lie in the future.
-	l.SinceMs = min(max(request.AtMs, 0), s.Now.WallMs)
-	l.HeardMs = min(max(request.HeardMs, l.HeardMs), s.Now.WallMs)
-}
-
-func (s *State) beginStandbyUse(p *Pool, old, next *Lease) {
-	s.EndLease(old, CauseReplaced, ByHolder)
+func (s *State) beginStandbyUse(p *pools.Pool, old, next *leases.Lease) {
+	s.EndLease(old, leases.CauseReplaced, leases.ByHolder)
 	s.storeLease(p, next)
 	s.UpdateEndingPools(p)
-	s.recordLease(StandbyGranted, NoCause, next, next.useDelta().used)
+	s.recordLease(leases.StandbyGranted, leases.NoCause, next, next.UseDelta().Used)
 }
 
 // beginUnreportedStandbyUse moves a lease from standby to unreported when a program renews it, and returns the lease as
 // stored. It waits for the second renewal, because the first may arrive just before the report. It doesn't wait if the
 // lease is Abandoned, because its node reports all that it knows before it gives a lease up.
-func (s *State) beginUnreportedStandbyUse(p *Pool, l *Lease) *Lease {
+func (s *State) beginUnreportedStandbyUse(p *pools.Pool, l *leases.Lease) *leases.Lease {
 	if l.Standby() == nil || l.Renewals == 0 && !l.Standby().Abandoned {
 		return l
 	}
@@ -456,12 +283,12 @@ func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb
 		return nil, nil
 	}
 	original.Replaces = nil // an isolated node can't end another lease
-	pools := []*Pool{s.PoolDefinition(original.Pool)}
+	list := []*pools.Pool{s.PoolDefinition(original.Pool)}
 	if original.Choice != nil {
-		_, pools, _ = s.choosePool(original, s.Actor)
+		_, list, _ = s.choosePool(original, s.Actor)
 	}
-	for _, p := range pools {
-		if p == nil || standbyFor(p.Product(original.Product), site) == 0 {
+	for _, p := range list {
+		if p == nil || pools.StandbyFor(p.Product(original.Product), site) == 0 {
 			continue
 		}
 		ask := store.Clone(original)
@@ -469,7 +296,7 @@ func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb
 		d := s.Decide(Request{Ask: ask, purpose: forOffer, token: s.TokenWithLimits(s.Actor)})
 		if d.Refusal() == nil {
 			asks = append(asks, ask)
-		} else if len(pools) == 1 && !d.mayWait() {
+		} else if len(list) == 1 && !d.mayWait() {
 			return nil, d.Refusal()
 		}
 	}
@@ -478,19 +305,19 @@ func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb
 
 // meterOutage accounts for the time that a standby seat was used before countedFromMs, when normal metering took over.
 // It adds the time to the usage meters, and to the grant that the caller has just recorded for the audit trail.
-func (s *State) meterOutage(request *fsmpb.OutageRequest, l *Lease, countedFromMs int64) {
+func (s *State) meterOutage(request *fsmpb.OutageRequest, l *leases.Lease, countedFromMs int64) {
 	if s.findContractsOfCharge(l.Pool, request.Charge) == nil {
 		return // the pool or one of the contracts no longer exists
 	}
 	p := s.PoolDefinition(l.Pool)
 	// The seat was in use for one more lease time after its last renewal. An isolated node limits that time.
-	ttlSeconds := min(cmp.Or(request.Ask.Ttl, p.TtlDefault), maxExtensionSeconds)
+	ttlSeconds := min(cmp.Or(request.Ask.Ttl, p.TtlDefault), leases.MaxExtensionSeconds)
 	endMs := min(countedFromMs, max(l.SinceMs, l.HeardMs)+int64(ttlSeconds)*1000)
 	usedMs := uint64(max(endMs-l.SinceMs, 0))
 	for _, charged := range p.ChargedTo(request.Charge, 1) {
 		// The use counts for the present month, because an earlier month's usage report may be signed already.
 		addUse := func(product string, amount uint64) {
-			s.editMeter(charged.Name, product, func(row *Meter) {
+			s.usage().EditMeter(charged.Name, product, func(row *usage.Meter) {
 				row.SeatMs += amount * usedMs
 				row.Peak = max(row.Peak, amount)
 			})

@@ -10,10 +10,10 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -75,7 +75,7 @@ func TestStandbySeatsAreNotUsage(t *testing.T) {
 	Equal(t, "the month's peak", meter.Peak, 1)
 	Equal(t, "the seat time", meter.SeatMs, 10_000)
 	Equal(t, "the hour's peak", v.Usage("p", "f", 0, 1<<40, 1)[0].HighWater, 1)
-	Equal(t, "the listed leases", len(v.Leases(seats.LeaseFilter{Limit: 9})), 1)
+	Equal(t, "the listed leases", len(v.Leases(leases.LeaseFilter{Limit: 9})), 1)
 	Equal(t, "the counted leases", v.LeaseCount(), 1)
 }
 
@@ -245,7 +245,7 @@ func TestUnreportedStandbySeatBecomesUsage(t *testing.T) {
 	advance(r, 15*time.Second)
 	confirmAll(r, AtLyon)
 	wantUsed(r, 1)
-	Equal(t, "the listed leases", len(r.State.Leases(seats.LeaseFilter{Limit: 9})), 1)
+	Equal(t, "the listed leases", len(r.State.Leases(leases.LeaseFilter{Limit: 9})), 1)
 }
 
 // K14 in revision 7: whoever has got one of the backup's standby seats checks out again, unless it was revoked.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
@@ -157,8 +157,8 @@ func TestOverdraftOfAProductInUnits(t *testing.T) {
 
 	m.MustFail(refusals.CountAboveLimit, ask("ann", &fsmpb.Checkout{Product: "modeller", Count: 4}))
 	lease := m.Must(ask("ann", &fsmpb.Checkout{Product: "modeller", Count: 3})).GetLease().Lease
-	Expect(t, "the weight", seats.Weight(lease), 6)
-	Expect(t, "the weight without units", seats.Weight(&fsmpb.LeaseRecord{Count: 3}), 3)
+	Expect(t, "the weight", pools.Weight(lease), 6)
+	Expect(t, "the weight without units", pools.Weight(&fsmpb.LeaseRecord{Count: 3}), 3)
 }
 
 // C10: a lease's license lasts as far as later contracts have room, both in its pool and for all pools together.

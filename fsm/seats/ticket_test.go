@@ -6,7 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/queue"
 )
 
 // A ticket shows every field of its checkout except the handle's hash (rule K6). This must hold for
@@ -37,7 +37,7 @@ func TestTicketIsShownWhole(t *testing.T) {
 	want.Ip, want.VouchedGroups, want.TrustedKeys = "", nil, nil
 	want.SignIn = ""
 	want.Logins, want.Proof, want.Apart = false, false, false
-	if got := seats.PublicTicket(&seats.Ticket{Ask: ask}).Ask; !proto.Equal(got, want) {
+	if got := queue.PublicTicket(&queue.Ticket{Ask: ask}).Ask; !proto.Equal(got, want) {
 		t.Errorf("%v instead of %v", got, want)
 	}
 	if len(ask.Holder) == 0 {

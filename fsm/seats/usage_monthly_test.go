@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/usage"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -80,7 +81,7 @@ func TestMeters(t *testing.T) {
 		t.Errorf("since %s, %v", since, ok)
 	}
 	for month := int64(0); month < 40_000; month += 7 {
-		if at := seats.MonthBegins(month); base.MonthOf(at) != month || base.MonthOf(at.Add(-time.Second)) != month-1 {
+		if at := usage.MonthBegins(month); base.MonthOf(at) != month || base.MonthOf(at.Add(-time.Second)) != month-1 {
 			t.Fatalf("month %d begins at %s", month, at)
 		}
 	}
@@ -102,19 +103,19 @@ func TestSeatHours(t *testing.T) {
 	hours := func(s *fsm.State) (list []uint64) {
 		c, _ := s.View().Contract("acme")
 		for month := first; month < first+4; month++ {
-			list = append(list, MeterOf(s.View(), c.Contract, "cad", seats.MonthBegins(month)).SeatMs/base.HourMs)
+			list = append(list, MeterOf(s.View(), c.Contract, "cad", usage.MonthBegins(month)).SeatMs/base.HourMs)
 		}
 		return list
 	}
 	backup := SnapshotBytes(t, r.State.View())
-	r.Now = seats.MonthBegins(first + 1).Add(-5 * time.Hour)
+	r.Now = usage.MonthBegins(first + 1).Add(-5 * time.Hour)
 	take(1)
 	two := take(2)
 	r.Now = r.Now.Add(2 * time.Hour)
 	r.Must(CheckInBody(two, Holder(1)))
-	r.Now = seats.MonthBegins(first + 2).Add(10 * time.Hour)
+	r.Now = usage.MonthBegins(first + 2).Add(10 * time.Hour)
 	take(1)
-	whole := uint64(seats.MonthBegins(first+2).Sub(seats.MonthBegins(first+1)) / time.Hour)
+	whole := uint64(usage.MonthBegins(first+2).Sub(usage.MonthBegins(first+1)) / time.Hour)
 	want := []uint64{5 + 2*2, whole, 10, 0}
 	Equal(t, "seat hours", hours(CheckRestored(t, r.State)), want)
 
@@ -127,7 +128,7 @@ func TestSeatHours(t *testing.T) {
 	Equal(t, "after a backup without seats was restored", hours(restored), []uint64{9, whole, 12, 0})
 
 	right := r.Now
-	r.JumpClock(seats.MonthBegins(first + 3).Add(time.Hour))
+	r.JumpClock(usage.MonthBegins(first + 3).Add(time.Hour))
 	take(1)
 	r.SetClockBack(right)
 	Equal(t, "after the clock was set back", hours(r.State), want)
@@ -172,14 +173,14 @@ func TestMetersOfAPoolThatMoves(t *testing.T) {
 
 // K14, C4: of two rows for the same month, a restore keeps the higher of each figure.
 func TestMergeOfEveryFigure(t *testing.T) {
-	figures := func(n uint64) *seats.Meter {
-		return &seats.Meter{
+	figures := func(n uint64) *usage.Meter {
+		return &usage.Meter{
 			Contract: "acme", Product: "f", Month: base.MonthOf(Epoch), Peak: n, Overdraft: n, SeatMs: n,
 			CountedMs: Epoch.UnixMilli() + int64(n), EarlyReturns: n, ReturnedSeconds: n, FreeReturns: n,
 			FreedSiteDown: n,
 		}
 	}
-	stateWith := func(row *seats.Meter) *seats.State {
+	stateWith := func(row *usage.Meter) *seats.State {
 		s := SmallReplica(t).Seats()
 		s.MeterTable.Set(&s.Checksum, row.Key(), row)
 		return s
@@ -187,7 +188,7 @@ func TestMergeOfEveryFigure(t *testing.T) {
 
 	for _, x := range [][2]uint64{{1, 2}, {2, 1}} {
 		backup, want := stateWith(figures(x[0])), stateWith(figures(2))
-		backup.MergeMeters(stateWith(figures(x[1])).Tables, Epoch.UnixMilli())
+		backup.UsageState(backup.Current).MergeMeters(stateWith(figures(x[1])).UsageTables(), Epoch.UnixMilli())
 		Expect(t, fmt.Sprint("the row of ", x), backup.MeterTable.Rows.Values(), want.MeterTable.Rows.Values())
 	}
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/usage"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -278,7 +278,7 @@ func TestPagesAgainstAWatcher(t *testing.T) {
 				b.revise(withoutCad)
 			case step < 7:
 				b.revise(selling(rapid.Uint64Range(1, 4).Draw(t, "quantity")), func(c *signed.Contract) {
-					start := seats.MonthBegins(base.MonthOf(b.Now) + rapid.Int64Range(0, 2).Draw(t, "start"))
+					start := usage.MonthBegins(base.MonthOf(b.Now) + rapid.Int64Range(0, 2).Draw(t, "start"))
 					expiry := start.AddDate(0, rapid.IntRange(1, 2).Draw(t, "months"),
 						14*rapid.IntRange(0, 1).Draw(t, "a half"))
 					c.Extra = []signed.Extra{{Product: "cad", Quantity: 2, Start: start, Expiry: expiry}}[:step-5]
@@ -286,7 +286,7 @@ func TestPagesAgainstAWatcher(t *testing.T) {
 			default:
 				// Time stops wherever extra seats can begin or end.
 				for range step - 6 {
-					next := seats.MonthBegins(base.MonthOf(b.Now) + 1)
+					next := usage.MonthBegins(base.MonthOf(b.Now) + 1)
 					if b.Now.Day() == 1 {
 						next = b.Now.AddDate(0, 0, 14)
 					}

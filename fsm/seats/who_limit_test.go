@@ -4,9 +4,9 @@ import (
 	"testing"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -47,7 +47,7 @@ func TestOnlyGuestOfAnOpenPool(t *testing.T) {
 
 // W2: only a group's name that an earlier version would refuse, and this one accepts, needs the newer rules.
 func TestRulesThatGroupNamesNeed(t *testing.T) {
-	needs := func(name string) uint32 { return seats.RulesForGroupNames("eng", name) }
+	needs := func(name string) uint32 { return groups.RulesForGroupNames("eng", name) }
 	Expect(t, "the rules", Pluck([]string{"ops", "CAD Users", ""}, needs), []uint32{0, rules.Revision6, 0})
 }
 

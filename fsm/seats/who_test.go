@@ -7,9 +7,10 @@ import (
 	"testing"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -60,17 +61,17 @@ func TestEveryListOfUsersIsEdited(t *testing.T) {
 	}
 	one := func(name string) []string { return []string{name} }
 	p := pool(one("ann"), one("ann@x.org"), one("bob"), one("bob@x.org"))
-	people := slices.Sorted(slices.Values((&seats.Pool{Pool: p}).People()))
+	people := slices.Sorted(slices.Values((&pools.Pool{Pool: p}).People()))
 	Expect(t, "people", people, []string{"ann", "ann", "ann", "ann", "ann@x.org", "bob", "bob@x.org"})
 
-	err := seats.EditUsers(p, func(which seats.UserList, users []string) []string {
+	err := pools.EditUsers(p, func(which pools.UserList, users []string) []string {
 		name := map[bool]string{false: "in", true: "out"}[which.Excludes]
 		return Pluck(users, func(string) string { return name })
 	})
 	Expect(t, "the error", err, nil)
 	SameMessage(t, "the pool", p, pool(one("in"), nil, one("out"), nil))
 
-	err = seats.EditUsers(p, func(seats.UserList, []string) []string { return one("both") })
+	err = pools.EditUsers(p, func(pools.UserList, []string) []string { return one("both") })
 	Expect(t, "including and excluding is an error", err != nil, true)
 }
 
@@ -145,9 +146,9 @@ func TestHostsAndNetworks(t *testing.T) {
 	}
 
 	for _, name := range []string{"", "*", "*.", "a*b", "*.a*", "a?"} {
-		Expect(t, "invalid host "+name, seats.CheckMachine("hosts", name) != nil, true)
+		Expect(t, "invalid host "+name, groups.CheckMachine("hosts", name) != nil, true)
 	}
 	for _, network := range []string{"10.0.0.0/33", "fe80::1%eth0", "::ffff:10.0.0.0/104", "lab"} {
-		Expect(t, "invalid network "+network, seats.CheckNetwork("networks", network) != nil, true)
+		Expect(t, "invalid network "+network, groups.CheckNetwork("networks", network) != nil, true)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/health/topology"
@@ -188,7 +188,7 @@ func (r *Report) checkSiteNetworks(exposure *apiv1.Exposure, sites []string) {
 	for _, site := range subtractSites(exposure.Sites, sites) {
 		problems.add("Correct the group's name, or install a node at that site.",
 			"group %s%s lists networks, but no node responds at site %[2]s; the sites are %s",
-			seats.SiteGroupPrefix, site, strings.Join(sites, ", "))
+			groups.SiteGroupPrefix, site, strings.Join(sites, ", "))
 	}
 	detail := "no seats are in use"
 	caveat := ". To let licet tell which site a program is at, "
@@ -198,7 +198,7 @@ func (r *Report) checkSiteNetworks(exposure *apiv1.Exposure, sites []string) {
 	}
 	if unlisted := subtractSites(sites, exposure.Sites); len(unlisted) > 0 {
 		detail += caveat + "list the networks of " + strings.Join(unlisted, ", ") +
-			": `licet group create " + seats.SiteGroupPrefix + unlisted[0] + " --network NETWORK`"
+			": `licet group create " + groups.SiteGroupPrefix + unlisted[0] + " --network NETWORK`"
 	}
 	r.warnOrOK(partitionCheck, problems, "%s", detail)
 }

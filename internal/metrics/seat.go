@@ -6,6 +6,7 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
@@ -99,11 +100,11 @@ func (p *productSeats) add(x productSeats) {
 // emitSeats emits all seatFamilies. It reads the counters of each pool, and never individual leases.
 func (e emitter) emitSeats(v *fsm.View, cancelled func() error) {
 	var pools []seats.PoolStatus
-	for _, p := range v.PoolTables().PoolDefinitions() {
+	for _, p := range v.SeatTables().PoolDefinitions() {
 		if cancelled() != nil {
 			return
 		}
-		pools = append(pools, v.PoolTables().PoolStatus(p))
+		pools = append(pools, v.SeatTables().PoolStatus(p))
 	}
 
 	e.emitContracts(v)
@@ -221,7 +222,7 @@ func (e emitter) emitPool(v *fsm.View, p seats.PoolStatus) {
 // server's reserved seats count as occupied. Such a pool is also full if no request fits into its free seats (NoRoom).
 func isPoolFull(p seats.PoolStatus) bool {
 	occupied := p.Use.GetUsed() + p.Monitoring.GetReserved()
-	return seats.Full(occupied, seats.UsableSeats(p.Pool.Pool, "")) || p.Monitoring.GetNoRoom() // "": all products
+	return pools.Full(occupied, pools.UsableSeats(p.Pool.Pool, "")) || p.Monitoring.GetNoRoom() // "": all products
 }
 
 // emitPoolQueue emits the age of the first queued request (ticket), and the estimated wait of the first one that has

@@ -12,9 +12,9 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -97,7 +97,7 @@ func checkout(pool, product, user string, count uint64) *fsmpb.Body {
 		Client:  "ws",
 		Count:   count,
 		Queue:   true,
-		Holder:  make([]byte, seats.HandleHashSize),
+		Holder:  make([]byte, leases.HandleHashSize),
 	}}}
 }
 
@@ -200,7 +200,7 @@ func TestWaits(t *testing.T) {
 	m.do(checkout("design", "cad", "bob", 1), checkout("design", "cad", "cid", 1), checkout("design", "cad", "dan", 1))
 	m.do(
 		&fsmpb.Body{
-			Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 1, Holder: make([]byte, seats.HandleHashSize)}},
+			Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: 1, Holder: make([]byte, leases.HandleHashSize)}},
 		},
 	)
 	if got := m.state.OfferWaitsMs(); !slices.Equal(got, []int64{3000, 2000}) {

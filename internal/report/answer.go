@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/audit/auditdir"
@@ -124,7 +124,7 @@ func (s Source) endOf(question Question) time.Time {
 }
 
 func (s Source) nameAt(what, name string, at time.Time) string {
-	if s.DisplayName == nil || name == seats.UnnamedUser {
+	if s.DisplayName == nil || name == pools.UnnamedUser {
 		return name
 	}
 	return s.DisplayName(what, name, at)

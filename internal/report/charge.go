@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
@@ -133,7 +133,7 @@ func (b *bill) addFromDayRecords(reader *dayReader) error {
 		trustsCaller := true
 		err := reader.visitEvents(name, func(event *events.Event) {
 			if event.Kind == events.PoolDefined {
-				trustsCaller = (&seats.Pool{Pool: event.Definition.Pool}).TrustsCaller()
+				trustsCaller = (&pools.Pool{Pool: event.Definition.Pool}).TrustsCaller()
 			}
 			wanted := (event.Kind != events.SeatTimeUsed) == (b.question.GroupBy == "reservation")
 			if event.Kind.IsSeatTime() && wanted && b.question.Matches(name, event.Product) {

@@ -6,8 +6,9 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/person"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
@@ -21,7 +22,7 @@ type groupDirectory struct {
 	// byLogin finds a user's groups without looking at the others.
 	byLogin map[string][]membership
 	// hosts has the hosts and networks of the groups that list any.
-	hosts map[*storedGroup]seats.Who
+	hosts map[*storedGroup]groups.Who
 }
 
 type groupKey struct{ customer, name string }
@@ -38,7 +39,7 @@ type membership struct {
 }
 
 func newGroupDirectory() groupDirectory {
-	return groupDirectory{byLogin: map[string][]membership{}, hosts: map[*storedGroup]seats.Who{}}
+	return groupDirectory{byLogin: map[string][]membership{}, hosts: map[*storedGroup]groups.Who{}}
 }
 
 func (d *groupDirectory) drop(key groupKey) {
@@ -89,8 +90,8 @@ func (d *groupDirectory) remove(member membership) {
 	}
 }
 
-func hostsOf(members *fsmpb.Members) seats.Who {
-	who := (&seats.Group{GroupRecord: &fsmpb.GroupRecord{Members: members}}).Who()
+func hostsOf(members *fsmpb.Members) groups.Who {
+	who := (&groups.Group{GroupRecord: &fsmpb.GroupRecord{Members: members}}).Who()
 	who.Users = nil
 	return who
 }
@@ -102,11 +103,11 @@ func (b *dayBuilder) storedGroupsOf(pool *poolDay, payer events.Payer) (list []s
 	owner := b.source.ownerOf(record)
 	isInRules := func(name string) bool {
 		isHidden := slices.Contains(record.PrivateGroups, name) || b.groups.groups[groupKey{owner, name}] != nil
-		namesIt := func(who seats.Who) bool { return slices.Contains(who.Groups, name) }
-		return !isHidden && slices.ContainsFunc(seats.WhosOf(record.Pool), namesIt)
+		namesIt := func(who groups.Who) bool { return slices.Contains(who.Groups, name) }
+		return !isHidden && slices.ContainsFunc(pools.WhosOf(record.Pool), namesIt)
 	}
 	requester := pool.requester(payer)
-	try := func(group *storedGroup, members seats.Who) {
+	try := func(group *storedGroup, members groups.Who) {
 		counts := group.customer == owner || group.customer == "" && isInRules(group.name)
 		if counts && !group.isDropped && requester.Matches(members) {
 			list = append(list, group.name)
@@ -114,7 +115,7 @@ func (b *dayBuilder) storedGroupsOf(pool *poolDay, payer events.Payer) (list []s
 	}
 
 	for _, member := range b.groups.byLogin[person.Login(payer.User)] {
-		try(member.group, seats.Who{Users: []string{member.user}})
+		try(member.group, groups.Who{Users: []string{member.user}})
 	}
 	for group, hosts := range b.groups.hosts {
 		try(group, hosts)
@@ -174,7 +175,7 @@ func (b *dayBuilder) laterMembers(key groupKey) (*fsmpb.Members, bool) {
 	if b.source.State == nil {
 		return nil, false
 	}
-	return b.source.State.FindGroup(key.customer, key.name).Who().Members(seats.MaxMembers), true
+	return b.source.State.FindGroup(key.customer, key.name).Who().Members(groups.MaxMembers), true
 }
 
 // renamePerson gives the new name the old one's place in groups (rule R9). It closes the old name's meters, because a

@@ -6,15 +6,15 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/internal/report/events"
 )
 
 // A report counts each person under their address (rule R6). Day records keep the names as they were sent, so a login
 // domain that is set today also applies to the past.
 
-func rulesOf(record *fsmpb.PoolRecord) *seats.Pool {
-	return &seats.Pool{Pool: record.Pool, CompanyDomain: person.Domain(record.CompanyDomain)}
+func rulesOf(record *fsmpb.PoolRecord) *pools.Pool {
+	return &pools.Pool{Pool: record.Pool, CompanyDomain: person.Domain(record.CompanyDomain)}
 }
 
 // domainOf returns today's login domain for an earlier definition of a pool, which may have been deleted since.
@@ -30,7 +30,7 @@ func (s Source) domainOf(past *fsmpb.PoolRecord) person.Domain {
 }
 
 func addressOf(domain person.Domain, user string) string {
-	if user == "" || user == seats.UnnamedUser {
+	if user == "" || user == pools.UnnamedUser {
 		return user
 	}
 	return domain.Address(user)

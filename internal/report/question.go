@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
@@ -176,8 +176,8 @@ func (r *reportRun) applyFilters() {
 		}
 	}
 	if server := r.question.Server; server != "" {
-		ofServer := func(p *seats.Pool) bool { return p.Monitoring.GetServer() == server }
-		prefix := seats.MonitoredPoolName(server, "")
+		ofServer := func(p *pools.Pool) bool { return p.Monitoring.GetServer() == server }
+		prefix := pools.MonitoredPoolName(server, "")
 		r.restrictTo(func(p *fsmpb.Pool) bool { return strings.HasPrefix(p.Name, prefix) })
 		if mayNote && !slices.ContainsFunc(view.PoolDefinitions(), ofServer) {
 			r.notef("no server is monitored under the name %s", server)

@@ -14,7 +14,7 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/report"
@@ -99,7 +99,7 @@ func newBooks(t *testing.T, rt reporttest.TB) *books {
 }
 
 func (b *books) leases() []*fsmpb.LeaseStatus {
-	return b.State.View().Leases(seats.LeaseFilter{Limit: 1000})
+	return b.State.View().Leases(leases.LeaseFilter{Limit: 1000})
 }
 
 // shares splits each seat among the people who have it now.

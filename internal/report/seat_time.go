@@ -7,9 +7,10 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
 	"github.com/licet/licet/internal/report/events"
@@ -98,7 +99,7 @@ func (b *dayBuilder) consume(pool *poolDay, who consumer, shares int64, at time.
 		delete(inUse, used.reservations)
 	}
 
-	var assignment seats.Assignment
+	var assignment pools.Assignment
 	reservations := pool.rules().Product(who.product).Reservations
 	for i, reservation := range reservations {
 		assignment.Idle[i] = reservation.Seats * sharesPerSeat
@@ -118,16 +119,16 @@ func (b *dayBuilder) meterOf(pool *poolDay, who consumer) (own *meter, reservati
 	own = core.Entry(&pool.meters, account{
 		events.SeatTimeUsed, who.product, who.User, who.CostCentre, events.JoinGroups(verified), who.ClaimedGroups,
 	})
-	groups := groupsIn(pool.rules().TrustsCaller(), verified, splitGroups(who.ClaimedGroups))
+	groupList := groupsIn(pool.rules().TrustsCaller(), verified, splitGroups(who.ClaimedGroups))
 	isOwnGroup := func(name string) bool {
-		return slices.ContainsFunc(groups, func(own string) bool { return plain.Lower(own) == plain.Lower(name) })
+		return slices.ContainsFunc(groupList, func(own string) bool { return plain.Lower(own) == plain.Lower(name) })
 	}
 	list := pool.rules().Product(who.product).GetReservations()
-	if len(list) > seats.MaxReservations {
+	if len(list) > pools.MaxReservations {
 		return own, 0 // only a damaged audit file has so many
 	}
 	for i, reservation := range list {
-		members := seats.WhoOf(reservation)
+		members := groups.WhoOf(reservation)
 		members.Groups = nil
 		if slices.ContainsFunc(reservation.Groups, isOwnGroup) || pool.requester(who.Payer).Matches(members) {
 			reservations |= 1 << i
@@ -223,11 +224,11 @@ func groupsIn(trustsCaller bool, verified, claimed []string) []string {
 	return verified
 }
 
-func (p *poolDay) rules() *seats.Pool { return rulesOf(p.definition.Definition) }
+func (p *poolDay) rules() *pools.Pool { return rulesOf(p.definition.Definition) }
 
 // requester returns a payer as the pool's access rules see them. It can't match a list of groups.
-func (p *poolDay) requester(payer events.Payer) *seats.Requester {
-	var noState *seats.Tables
+func (p *poolDay) requester(payer events.Payer) *pools.Requester {
+	var noState *pools.Tables
 	checkout := &fsmpb.Checkout{User: payer.User, Machine: payer.Host, Ip: payer.IP, Logins: true}
 	return noState.RequesterOf(p.rules(), checkout)
 }

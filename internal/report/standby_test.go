@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 )
@@ -16,7 +16,7 @@ func TestStandbySeatHoursAreCharged(t *testing.T) {
 	n := newNode(t)
 	n.PutPool(sited("design", "lyon", 4))
 	ask := &fsmpb.Checkout{
-		Pool: "design", Product: "cad", User: "ann", Client: "ws", Ttl: 60, Holder: make([]byte, seats.HandleHashSize),
+		Pool: "design", Product: "cad", User: "ann", Client: "ws", Ttl: 60, Holder: make([]byte, leases.HandleHashSize),
 	}
 	grant := &fsmpb.OutageRequest{Ask: ask, Lease: 9, AtMs: n.Now.UnixMilli(), HeardMs: n.Now.UnixMilli() + 119*60_000}
 	n.Wait(3 * time.Hour)

@@ -14,8 +14,8 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
 )
@@ -111,7 +111,7 @@ func addContractAreas(out *apiv1.Contract, contract accounts.ContractStatus) {
 	}
 }
 
-func contractProductOf(doc *signed.Contract, product seats.ProductStatus) apiv1.Product {
+func contractProductOf(doc *signed.Contract, product pools.ProductStatus) apiv1.Product {
 	out := apiv1.Product{
 		Model:     apiv1.Model(product.Model),
 		Quantity:  product.Quantity,

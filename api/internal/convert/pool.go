@@ -11,7 +11,10 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
 )
@@ -24,9 +27,9 @@ func PoolStatus(status seats.PoolStatus) apiv1.Pool {
 }
 
 // PoolsIn returns a function that works out and converts the status of each pool of a list, which share some work.
-func PoolsIn(t *seats.Tables) func(*seats.Pool) apiv1.Pool {
+func PoolsIn(t *seats.Tables) func(*pools.Pool) apiv1.Pool {
 	outlook := pooling.NewOutlook(t)
-	return func(p *seats.Pool) apiv1.Pool { return poolWithOutlook(t.PoolStatus(p), outlook) }
+	return func(p *pools.Pool) apiv1.Pool { return poolWithOutlook(t.PoolStatus(p), outlook) }
 }
 
 func poolWithOutlook(status seats.PoolStatus, outlook pooling.Outlook) apiv1.Pool {
@@ -104,7 +107,7 @@ func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 		},
 	}
 	convertDefinition(reflect.ValueOf(record.GetPool()).Elem(), reflect.ValueOf(&out.Definition).Elem())
-	pool := seats.Pool{Pool: record.GetPool()}
+	pool := pools.Pool{Pool: record.GetPool()}
 	out.Definition.TrustCallerGroups = new(pool.TrustsCaller())
 	out.CompanyDomain = record.GetCompanyDomain()
 	out.Watch = monitoringOf(record.GetWatch())
@@ -176,7 +179,7 @@ func monitoringOf(watch *fsmpb.Watch) *apiv1.Watch {
 
 // StandbySeats lists, by product and site, the seats that a pool sets aside for use during a network partition.
 // spent has the standby leases that this node can't grant.
-func StandbySeats(v *fsm.View, p *seats.Pool, spent []uint64) (list []apiv1.StandbySeats) {
+func StandbySeats(v *fsm.View, p *pools.Pool, spent []uint64) (list []apiv1.StandbySeats) {
 	for _, product := range p.Products {
 		for _, site := range product.Standby {
 			entry := apiv1.StandbySeats{Product: product.Name, Site: site.Name}
@@ -188,7 +191,7 @@ func StandbySeats(v *fsm.View, p *seats.Pool, spent []uint64) (list []apiv1.Stan
 }
 
 // Group converts a group without its members, and adds the pools that refer to it.
-func Group(v *fsm.View, g *seats.Group) apiv1.Group {
+func Group(v *fsm.View, g *groups.Group) apiv1.Group {
 	return apiv1.Group{
 		Name:     g.Name,
 		Size:     g.Size(),
@@ -198,7 +201,7 @@ func Group(v *fsm.View, g *seats.Group) apiv1.Group {
 }
 
 // GroupWithMembers is like Group, and adds the members.
-func GroupWithMembers(v *fsm.View, g *seats.Group) apiv1.Group {
+func GroupWithMembers(v *fsm.View, g *groups.Group) apiv1.Group {
 	out := Group(v, g)
 	out.Members = GroupMembers(g.Members)
 	return out
@@ -307,7 +310,7 @@ func Renewal(status *fsmpb.LeaseStatus) apiv1.Renewed {
 
 // HomeSite returns the site of a lease's home node, or "" if it has none.
 func HomeSite(a *fsmpb.AnchorStatus) string {
-	site, _, _ := seats.SplitHomeNodeName(a.GetNode())
+	site, _, _ := leases.SplitHomeNodeName(a.GetNode())
 	return site
 }
 

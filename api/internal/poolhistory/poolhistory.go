@@ -14,8 +14,8 @@ import (
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/display/noun"
@@ -32,7 +32,7 @@ type Change struct {
 }
 
 // ChangeIn returns what an audit entry has changed in a pool.
-func ChangeIn(v *fsm.View, pool *seats.Pool, entry *trail.Write) (change Change, err error) {
+func ChangeIn(v *fsm.View, pool *pools.Pool, entry *trail.Write) (change Change, err error) {
 	row, rowErr := convert.AuditEntry(entry, v)
 	decisions, err := subject.Decisions(entry)
 	if err := cmp.Or(rowErr, err); err != nil {
@@ -63,7 +63,7 @@ func ChangeIn(v *fsm.View, pool *seats.Pool, entry *trail.Write) (change Change,
 func (c *Change) add(o *fsmpb.Outcome) { c.Changes = append(c.Changes, convert.AuditChanges("", o)...) }
 
 // addIndirect adds what a contract or a restore has done to a pool.
-func (c *Change) addIndirect(pool *seats.Pool, o *fsmpb.Outcome, atMs int64) {
+func (c *Change) addIndirect(pool *pools.Pool, o *fsmpb.Outcome, atMs int64) {
 	for _, x := range o.Followed {
 		if x.Pool.GetName() == pool.Name && atMs >= pool.CreatedMs {
 			c.Created = x.FormerSize == 0 && atMs == pool.CreatedMs
@@ -144,7 +144,7 @@ func addUndonePool(v *fsm.View, caller roles.Principal, undo *apiv1.PoolUndo, o 
 
 // replacementOf returns the request that gives a pool exactly a definition. It spells out the empty fields that would
 // otherwise keep their present values.
-func replacementOf(pool *seats.Pool, next *fsmpb.Pool) apiv1.PoolDefinition {
+func replacementOf(pool *pools.Pool, next *fsmpb.Pool) apiv1.PoolDefinition {
 	d := convert.Pool(&fsmpb.PoolRecord{Pool: next}, nil).Definition
 	noun.SpellOutRemovals(&d, convert.Pool(pool.Proto(), nil).Definition)
 	if pool.GetFollow() {

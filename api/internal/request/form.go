@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/input/text"
@@ -451,7 +451,7 @@ func (f *Form) rejectCount(name string, n, maximum int) {
 		what, n, maximum = "contracts in a pool", n+1, maximum+1
 	case name == "products":
 		what = "products in a pool"
-	case maximum == seats.MaxMembers:
+	case maximum == groups.MaxMembers:
 		what = "members in a group"
 	}
 	f.Rejectf(name, "%s: %d %s exceed the limit of %d", name, n, what, maximum)

@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -78,8 +78,8 @@ func updateMembers(v *fsm.View, u *fsm.NameUpdater, x *fsmpb.ChangeGroup) {
 	if !x.Replace {
 		stored = v.FindGroup("", x.Group).Who().Users
 	}
-	wanted := seats.NormaliseList(slices.Concat(stored, x.Add.GetUsers()))
-	wanted = without(wanted, seats.NormaliseList(x.Remove.GetUsers()))
+	wanted := groups.NormaliseList(slices.Concat(stored, x.Add.GetUsers()))
+	wanted = without(wanted, groups.NormaliseList(x.Remove.GetUsers()))
 
 	next := u.UpdateMembers("", x.Group, wanted)
 	if slices.Equal(next, wanted) {

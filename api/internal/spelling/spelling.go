@@ -16,9 +16,9 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
@@ -218,7 +218,7 @@ func (n SentNames) HostName(client string) string {
 // BorrowToken builds the content of a borrow token. It uses the names that were sent, because the
 // offline verifier knows only those.
 func (n SentNames) BorrowToken(cluster string, lease *fsmpb.LeaseStatus) *signed.Borrow {
-	borrow := seats.BorrowToken(cluster, lease)
+	borrow := leases.BorrowToken(cluster, lease)
 	borrow.Client = n.HostName(borrow.Client)
 	if names.Key(borrow.User) == names.Key(n.user) && plain.CheckLine("user", n.user) == nil {
 		borrow.User = plain.Lower(n.user)

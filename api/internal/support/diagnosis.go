@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/tokens"
@@ -255,7 +256,7 @@ func (d *Diagnosis) checkMoves(product string) {
 func (d *Diagnosis) tryCheckout(product, user, host string) apiv1.Condition {
 	checkout := &fsmpb.Checkout{
 		Product: product, User: cmp.Or(user, "anybody"), Client: cmp.Or(host, "anywhere"),
-		Choice: &fsmpb.Choice{Customer: d.Customer.Customer}, Holder: make([]byte, seats.HandleHashSize),
+		Choice: &fsmpb.Choice{Customer: d.Customer.Customer}, Holder: make([]byte, leases.HandleHashSize),
 	}
 	answers, refusal := d.View.ForCustomer("").ExplainChoice(checkout, d.Actor, d.NowMs)
 	conditions := []seats.Condition{{Checked: true, Refusal: refusal}}

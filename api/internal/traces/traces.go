@@ -16,6 +16,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
@@ -188,7 +190,7 @@ func (s *Search) examineEntry(entry *trail.Write) {
 			s.actors = addTrace(s.actors, entry.Actor(), maxTraces)
 		}
 		if r := decision.Body.GetRevoke(); r.GetReason() != "" {
-			s.revokedLeases = addTrace(s.revokedLeases, r.Lease, seats.MaxEndings)
+			s.revokedLeases = addTrace(s.revokedLeases, r.Lease, leases.MaxEndings)
 		}
 		s.addRuleNames(decision)
 		for _, r := range subject.Renames(decision) {
@@ -416,7 +418,7 @@ func (s *Search) addRuleName(name string) {
 // earlier release may have erased the user, but not the rule's name.
 func (s *Search) examineRules(p *fsmpb.Pool) (others []string) {
 	isOther := func(user string) bool { return !s.IsPerson(user) && !base.IsErased(user) }
-	examine := func(name string, who seats.Who) {
+	examine := func(name string, who groups.Who) {
 		if who.Len() == 0 || who.Len() > len(who.Users) || slices.ContainsFunc(who.Users, isOther) {
 			others = append(others, name)
 		} else {
@@ -424,11 +426,11 @@ func (s *Search) examineRules(p *fsmpb.Pool) (others []string) {
 		}
 	}
 	for _, limit := range p.GetLimits() {
-		examine(limit.Name, seats.WhoOf(limit))
+		examine(limit.Name, groups.WhoOf(limit))
 	}
 	for _, product := range p.GetProducts() {
 		for _, reservation := range product.Reservations {
-			examine(reservation.Name, seats.WhoOf(reservation))
+			examine(reservation.Name, groups.WhoOf(reservation))
 		}
 	}
 	return others

@@ -5,13 +5,13 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/queue"
 )
 
 // Distance rates how far a ticket is from an offer. It is at most the number of earlier tickets for its product. A
 // ticket that could pass most of those, for example because their users are at a limit, counts as near the front. It
 // doesn't count as first, because thousands of tickets can have that chance at once.
-func Distance(p seats.Prospect) int {
+func Distance(p queue.Prospect) int {
 	const forPassing, perRival = 32, 8
 	return int(min(p.Ahead, forPassing+perRival*p.Rivals)) //nolint:gosec // G115: at most the length of a queue
 }
@@ -29,7 +29,7 @@ type Schedule struct {
 }
 
 // Pause returns the time until a ticket's next poll. estimate is its estimated wait, or 0.
-func (s *Schedule) Pause(p seats.Prospect, estimate time.Duration) time.Duration {
+func (s *Schedule) Pause(p queue.Prospect, estimate time.Duration) time.Duration {
 	class := bits.Len(uint(Distance(p)))
 	var pause time.Duration
 	for i := range class + 1 {

@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -23,14 +23,14 @@ func AfterDomainChange(v *fsm.View, former person.Domain) (list Sentences) {
 	if domain == former {
 		return nil
 	}
-	inherits := func(p *seats.Pool) bool {
+	inherits := func(p *pools.Pool) bool {
 		return p.LoginDomain == "" && v.CompanyOf(v.CustomerOf(p.Contract)) == v.Customer()
 	}
 	rules := slices.DeleteFunc(v.Listings(), func(l fsm.Listing) bool {
 		return l.Kind == fsm.InToken || l.Kind == fsm.InPool && !inherits(v.PoolDefinition(l.Name))
 	})
 	list = changedMeanings(rules, former, domain)
-	list.addIfAny(poolsWhere(v, func(p *seats.Pool) bool { return inherits(p) && p.TellsApart(former, domain) }),
+	list.addIfAny(poolsWhere(v, func(p *pools.Pool) bool { return inherits(p) && p.TellsApart(former, domain) }),
 		"The rules for domains in pool %s treat users who work under a login differently from now on.")
 
 	var wide []string
@@ -120,9 +120,9 @@ func excludedLogins(v *fsm.View, before, after *fsmpb.Pool) (list Sentences) {
 		return nil
 	}
 
-	added := seats.GuestsOf(after)
+	added := pools.GuestsOf(after)
 	if before != nil {
-		added = seats.Excluded(after).Without(seats.Excluded(before)).Users
+		added = pools.Excluded(after).Without(pools.Excluded(before)).Users
 	}
 	var logins []string
 	for _, name := range added {

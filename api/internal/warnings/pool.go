@@ -13,8 +13,8 @@ import (
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
@@ -77,7 +77,7 @@ func groupsOf(p *fsmpb.Pool) (groups []string) {
 	if p == nil {
 		return nil
 	}
-	for _, who := range seats.WhosOf(p) {
+	for _, who := range pools.WhosOf(p) {
 		groups = append(groups, who.Groups...)
 	}
 	return convert.SortedSet(groups)
@@ -102,7 +102,7 @@ func (r accessRule) excludesByName(user string) bool {
 // accessRulesOf returns the rules for using a pool, and for using and borrowing each product. p may be nil.
 func accessRulesOf(p *fsmpb.Pool) []accessRule {
 	pool := "pool " + p.GetName()
-	list := []accessRule{{p.GetRestriction(), pool, nil, seats.GuestsOf(p)}}
+	list := []accessRule{{p.GetRestriction(), pool, nil, pools.GuestsOf(p)}}
 	for _, product := range p.GetProducts() {
 		subject := product.Name + " in " + pool
 		outer := []*fsmpb.Restriction{p.Restriction, product.Restriction}
@@ -114,7 +114,7 @@ func accessRulesOf(p *fsmpb.Pool) []accessRule {
 }
 
 func allowListLength(r *fsmpb.Restriction) int {
-	return seats.Included(r).Len() + len(r.GetIncludeEmails())
+	return pools.Included(r).Len() + len(r.GetIncludeEmails())
 }
 
 // allowLists warns if a change creates or removes an allow list, because that affects all users (rule P5).
@@ -163,7 +163,7 @@ func versionsOf(networks []string) (versions ipVersions) {
 type exclusions struct {
 	view   *fsm.View
 	caller roles.Principal
-	pool   *seats.Pool
+	pool   *pools.Pool
 }
 
 // versionsOfGroup returns the versions of a group's networks. A hosted customer learns nothing about the members of the

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
@@ -74,7 +75,7 @@ func capsBelowSize(before, p *fsmpb.Pool) []string {
 func removedCaps(before, after *fsmpb.Pool) (list Sentences) {
 	var products []string
 	for _, old := range before.GetProducts() {
-		if product := (&seats.Pool{Pool: after}).Product(old.Name); old.Cap != 0 && product != nil && product.Cap == 0 {
+		if product := (&pools.Pool{Pool: after}).Product(old.Name); old.Cap != 0 && product != nil && product.Cap == 0 {
 			products = append(products, old.Name)
 		}
 	}
@@ -87,30 +88,30 @@ func removedCaps(before, after *fsmpb.Pool) (list Sentences) {
 // gapsAround is gaps for a changed pool, and for the pools from which it may have taken seats.
 func gapsAround(v *fsm.View, caller roles.Principal, before, after *fsmpb.Pool) Sentences {
 	pool := v.PoolDefinition(after.Name)
-	if pool == nil || seats.TakesTheSame(before, after) && !isExtended(before, after) {
+	if pool == nil || pools.TakesTheSame(before, after) && !isExtended(before, after) {
 		return nil
 	}
-	pools := []*seats.Pool{pool}
+	list := []*pools.Pool{pool}
 	if !pool.Shared {
-		pools = v.DependentPools(pool.Contracts()...)
+		list = v.DependentPools(pool.Contracts()...)
 	}
-	return gaps(v, caller, pools, func(p *seats.Pool, product string) bool {
+	return gaps(v, caller, list, func(p *pools.Pool, product string) bool {
 		return p == pool || pool.Product(product) != nil
 	})
 }
 
 // GapsInContract is gaps for the pools of a contract, whose new revision may allow more than their other contracts.
 func GapsInContract(v *fsm.View, caller roles.Principal, c *contracts.Contract) Sentences {
-	granted := func(_ *seats.Pool, product string) bool { return c.Grants(product) }
+	granted := func(_ *pools.Pool, product string) bool { return c.Grants(product) }
 	return gaps(v, caller, v.DependentPools(c.Key()), granted)
 }
 
 // gaps names the pools that can't serve what one of their contracts allows, for the products that matter (rule U5).
 func gaps(
-	v *fsm.View, caller roles.Principal, pools []*seats.Pool, matters func(p *seats.Pool, product string) bool,
+	v *fsm.View, caller roles.Principal, poolList []*pools.Pool, matters func(p *pools.Pool, product string) bool,
 ) (list Sentences) {
 	const maxWarnings = 5
-	for _, p := range pools {
+	for _, p := range poolList {
 		if len(list) == maxWarnings || len(p.MoreContracts) == 0 || v.PoolHasEnded(p) || !v.CoversPool(caller, p.Name) {
 			continue
 		}

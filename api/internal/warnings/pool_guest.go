@@ -6,8 +6,9 @@ import (
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -21,19 +22,19 @@ func guestWarnings(v *fsm.View, caller roles.Principal, before, after *fsmpb.Poo
 		return nil
 	}
 	company := v.CompanyOf(v.CustomerOf(pool.Contract))
-	isOtherPool := func(p *seats.Pool) bool {
+	isOtherPool := func(p *pools.Pool) bool {
 		return p != pool && v.CompanyOf(v.CustomerOf(p.Contract)) == company && v.CoversPool(caller, p.Name) &&
 			!v.PoolHasEnded(p)
 	}
 
-	added := seats.Who{Users: limitedUsers(after)}.Without(seats.Who{Users: limitedUsers(before)}).Users
+	added := groups.Who{Users: limitedUsers(after)}.Without(groups.Who{Users: limitedUsers(before)}).Users
 	for _, user := range added[:min(len(added), maxGuests)] {
-		others := poolsWhere(v, func(p *seats.Pool) bool { return p.Active && isOtherPool(p) && isOpenTo(v, p, user) })
+		others := poolsWhere(v, func(p *pools.Pool) bool { return p.Active && isOtherPool(p) && isOpenTo(v, p, user) })
 		list.addIf(len(others) > 0, "%s can still use pool %s. Exclude them there if they shouldn't.",
 			user, humanize.AbbreviateList(others))
 	}
 	for _, x := range after.Guests {
-		list.addIf(pool.Product(x.Product) == nil && !(seats.TakesTheSame(before, after) && len(added) == 0),
+		list.addIf(pool.Product(x.Product) == nil && !(pools.TakesTheSame(before, after) && len(added) == 0),
 			"Pool %s has no product %s, so being its guest gives %s nothing.",
 			pool.Name, x.Product, humanize.AbbreviateList(x.Users))
 	}
@@ -44,7 +45,7 @@ func guestWarnings(v *fsm.View, caller roles.Principal, before, after *fsmpb.Poo
 	var guests []string
 	for _, p := range v.PoolsWithGuests() {
 		if isOtherPool(p) {
-			guests = append(guests, seats.GuestsOf(p.Pool)...)
+			guests = append(guests, pools.GuestsOf(p.Pool)...)
 		}
 	}
 	guests = slices.DeleteFunc(convert.SortedSet(guests), func(user string) bool { return !isOpenTo(v, pool, user) })
@@ -84,8 +85,8 @@ func guestExclusions(before, after *fsmpb.Pool) (list Sentences) {
 // newGuests returns the users who are guests of a product in after, but not in before. Either may be nil.
 func newGuests(before, after *fsmpb.Pool) (users []string) {
 	for _, x := range after.GetGuests() {
-		old := seats.Who{Users: guestsOfProduct(before, x.Product)}
-		users = append(users, seats.Who{Users: x.Users}.Without(old).Users...)
+		old := groups.Who{Users: guestsOfProduct(before, x.Product)}
+		users = append(users, groups.Who{Users: x.Users}.Without(old).Users...)
 	}
 	return users
 }
@@ -100,21 +101,21 @@ func guestsOfProduct(p *fsmpb.Pool, product string) []string {
 }
 
 // isOpenTo reports whether a user may use any product of a pool, without being one of its guests.
-func isOpenTo(v *fsm.View, p *seats.Pool, user string) bool {
+func isOpenTo(v *fsm.View, p *pools.Pool, user string) bool {
 	requester := v.RequesterOf(p, &fsmpb.Checkout{User: user, Logins: true})
-	return p.Monitoring == nil && !v.IsBlockedInPool(p.Pool, user) && !requester.IsOneOf(seats.GuestsOf(p.Pool)) &&
+	return p.Monitoring == nil && !v.IsBlockedInPool(p.Pool, user) && !requester.IsOneOf(pools.GuestsOf(p.Pool)) &&
 		slices.ContainsFunc(p.Products, requester.MayUse)
 }
 
 // newProductsAreOpen names the users whom some products exclude, but a new one doesn't, like the guests of 0.7.0.
-func newProductsAreOpen(v *fsm.View, before *fsmpb.Pool, pool *seats.Pool) (list Sentences) {
+func newProductsAreOpen(v *fsm.View, before *fsmpb.Pool, pool *pools.Pool) (list Sentences) {
 	for _, product := range pool.Products {
-		if (&seats.Pool{Pool: before}).Product(product.Name) != nil {
+		if (&pools.Pool{Pool: before}).Product(product.Name) != nil {
 			continue
 		}
 		allowed := slices.DeleteFunc(limitedUsers(before), func(user string) bool {
 			requester := v.RequesterOf(pool, &fsmpb.Checkout{User: user, Logins: true})
-			return !requester.MayUse(product) || requester.IsOneOf(seats.GuestsOf(pool.Pool)) ||
+			return !requester.MayUse(product) || requester.IsOneOf(pools.GuestsOf(pool.Pool)) ||
 				v.IsBlockedInPool(pool.Pool, user)
 		})
 		list.addIf(len(allowed) > 0, "The new product %s is also open to %s, whose access to pool %s is limited. "+
@@ -126,7 +127,7 @@ func newProductsAreOpen(v *fsm.View, before *fsmpb.Pool, pool *seats.Pool) (list
 
 // limitedUsers returns a pool's guests, and the users whom any of its products excludes by name, sorted. p may be nil.
 func limitedUsers(p *fsmpb.Pool) []string {
-	users := seats.GuestsOf(p)
+	users := pools.GuestsOf(p)
 	for _, product := range p.GetProducts() {
 		users = append(users, product.Restriction.GetExcludeUsers()...)
 		users = append(users, product.Restriction.GetExcludeEmails()...)

@@ -11,8 +11,9 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 )
@@ -88,10 +89,10 @@ func formerNamesAdded(v *fsm.View, customer, kind, object string, added []string
 
 // formerNamesInPool leaves out the exclusions, which are meant to keep former names.
 func formerNamesInPool(v *fsm.View, before, after *fsmpb.Pool) Sentences {
-	peopleOf := func(p *fsmpb.Pool) seats.Who {
-		return seats.Who{Users: seats.NormaliseList((&seats.Pool{Pool: cmp.Or(p, new(fsmpb.Pool))}).People())}
+	peopleOf := func(p *fsmpb.Pool) groups.Who {
+		return groups.Who{Users: groups.NormaliseList((&pools.Pool{Pool: cmp.Or(p, new(fsmpb.Pool))}).People())}
 	}
-	added := peopleOf(after).Without(peopleOf(before)).Without(seats.Excluded(cmp.Or(after, new(fsmpb.Pool))))
+	added := peopleOf(after).Without(peopleOf(before)).Without(pools.Excluded(cmp.Or(after, new(fsmpb.Pool))))
 	return formerNamesAdded(v, v.CustomerOf(after.GetContract()), fsm.InPool, after.GetName(), added.Users)
 }
 

@@ -21,12 +21,13 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
@@ -137,7 +138,7 @@ func ownRole(caller roles.Principal, token apiv1.Token) (list Sentences) {
 
 // This part has the warnings about blocking, unblocking and erasing a person, whose name may have several spellings.
 
-func poolsWhere(v *fsm.View, passes func(*seats.Pool) bool) (list []string) {
+func poolsWhere(v *fsm.View, passes func(*pools.Pool) bool) (list []string) {
 	for _, p := range v.PoolDefinitions() {
 		if passes(p) {
 			list = append(list, p.Name)
@@ -204,8 +205,8 @@ func OfflineAccess(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChang
 
 // unnamedLeases returns the ids of the standby seats that are in use, and in which no block can find a person.
 func unnamedLeases(v *fsm.View) (ids []string) {
-	isUnknown := func(l *seats.Lease) bool { return !l.IsExternal() && !l.Withdrawn() && l.SignIn() == "" }
-	filter := seats.LeaseFilter{Users: []string{seats.UnnamedUser}, Selects: isUnknown, Limit: math.MaxInt}
+	isUnknown := func(l *leases.Lease) bool { return !l.IsExternal() && !l.Withdrawn() && l.SignIn() == "" }
+	filter := leases.LeaseFilter{Users: []string{pools.UnnamedUser}, Selects: isUnknown, Limit: math.MaxInt}
 	for _, x := range v.Leases(filter) {
 		ids = append(ids, fmt.Sprint(x.Lease.Id))
 	}
@@ -328,7 +329,7 @@ func AfterUnblock(v *fsm.View, change *fsmpb.BlockChanged, out apiv1.BlockChange
 // blockedReservations names the blocked people in the reservations of a definition, which may be nil.
 func blockedReservations(v *fsm.View, pool *fsmpb.Pool) (list Sentences) {
 	isNotBlocked := func(user string) bool { return !v.IsBlockedInPool(pool, user) }
-	blocked := slices.DeleteFunc(seats.Reserved(pool).Users, isNotBlocked)
+	blocked := slices.DeleteFunc(pools.Reserved(pool).Users, isNotBlocked)
 	list.addIfAny(blocked, "No seats are reserved for blocked people, so licet leaves out the reservation for %s.")
 	return list
 }
@@ -337,7 +338,7 @@ func usersIncludePerson(users, spellings []string) bool {
 	return slices.ContainsFunc(users, func(user string) bool { return slices.Contains(spellings, user) })
 }
 
-func groupsIncludePerson(v *fsm.View, p *seats.Pool, groups, spellings []string) bool {
+func groupsIncludePerson(v *fsm.View, p *pools.Pool, groups, spellings []string) bool {
 	return slices.ContainsFunc(groups, func(name string) bool {
 		group := v.GroupIn(p, name)
 		isVisible := group != nil && (v.Customer() == "" || group.Customer == v.Customer())
@@ -347,7 +348,7 @@ func groupsIncludePerson(v *fsm.View, p *seats.Pool, groups, spellings []string)
 
 // groupWarnings names the pools that reserve seats for a group of somebody who leaves.
 func groupWarnings(v *fsm.View, spellings []string) (list Sentences) {
-	reserves := func(p *seats.Pool) bool { return groupsIncludePerson(v, p, seats.Reserved(p.Pool).Groups, spellings) }
+	reserves := func(p *pools.Pool) bool { return groupsIncludePerson(v, p, pools.Reserved(p.Pool).Groups, spellings) }
 	list.addIfAny(poolsWhere(v, reserves),
 		"Seats stay reserved for their group in pool %s. Check that it still needs them.")
 	return list
@@ -370,14 +371,14 @@ func AfterErasure(v *fsm.View, search *traces.Search) (list Sentences) {
 		"The person's access still ends at %s, because licet keeps a hash of the name.",
 		convert.Time(endsMs).Format(timeLayout))
 	const blockFirst = " To keep them out, block them before you erase it. Use `licet person block`."
-	endsExclusion := func(p *seats.Pool) bool {
+	endsExclusion := func(p *pools.Pool) bool {
 		excludes := func(r *fsmpb.Restriction) bool {
 			users := slices.Concat(r.GetExcludeUsers(), r.GetExcludeEmails())
 			return usersIncludePerson(users, spellings) || groupsIncludePerson(v, p, r.GetExcludeGroups(), spellings)
 		}
-		isGuest := usersIncludePerson(seats.GuestsOf(p.Pool), spellings)
+		isGuest := usersIncludePerson(pools.GuestsOf(p.Pool), spellings)
 		return !v.IsBlockedInPool(p.Pool, name) &&
-			(isGuest || slices.ContainsFunc(seats.RestrictionsOf(p.Pool), excludes))
+			(isGuest || slices.ContainsFunc(pools.RestrictionsOf(p.Pool), excludes))
 	}
 	list.addIfAny(poolsWhere(v, endsExclusion), "Erasing the name ends their exclusion from pool %s."+blockFirst)
 	var instances []string
@@ -385,7 +386,7 @@ func AfterErasure(v *fsm.View, search *traces.Search) (list Sentences) {
 		instances = convert.SortedSet(append(instances, instancesUnblockedByErasure(v, user)...))
 	}
 	list.addIfAny(instances, "Erasing the name ends their block on %s, so a sync can add them again."+blockFirst)
-	reserves := func(p *seats.Pool) bool { return usersIncludePerson(seats.Reserved(p.Pool).Users, spellings) }
+	reserves := func(p *pools.Pool) bool { return usersIncludePerson(pools.Reserved(p.Pool).Users, spellings) }
 	effect := "Erasing the name ends their reservation in pool %s."
 	if !v.HasRule(rules.LeaversLoseReservations) {
 		effect = "The upgrade is not finalised yet, so their seats stay reserved in pool %s. Remove the reservation there."

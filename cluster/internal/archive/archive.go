@@ -26,8 +26,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/internal/audit/auditdir"
@@ -197,7 +197,7 @@ type RestoreResult struct {
 	// View is the state after the restore, or the unchanged state after a dry run.
 	View *fsm.View
 	// Risks lists the seats that the restore doesn't keep for their programs.
-	Risks []seats.Risk
+	Risks []leases.Risk
 	// Changes lists what the restore adds, removes and changes. It is nil for a repeated request.
 	Changes *fsmpb.RestoreChanges
 	// LostLoginDomain is the backup's login domain, if the cluster keeps another. Either may be empty.
@@ -353,15 +353,15 @@ func (a *Archive) tryRestore(b *backup.Backup, present *fsm.View, key ed25519.Pu
 // any of them, unless the request accepts that.
 func (a *Archive) checkRisks(
 	ctx context.Context, present, restored *fsm.View, request RestoreRequest,
-) ([]seats.Risk, *failure.Error) {
+) ([]leases.Risk, *failure.Error) {
 	isolated := map[string]bool{}
-	risks := present.RisksOfRestoring(&restored.Tables, func(homeNode string) bool {
+	risks := present.RisksOfRestoring(restored.LeaseTables(), func(homeNode string) bool {
 		if _, asked := isolated[homeNode]; !asked {
 			isolated[homeNode] = !a.grace.IsReachable(ctx, homeNode)
 		}
 		return isolated[homeNode]
 	})
-	atIsolatedSite := func(risk seats.Risk) bool { return risk.Site != "" }
+	atIsolatedSite := func(risk leases.Risk) bool { return risk.Site != "" }
 	if request.AcceptOverlap || !slices.ContainsFunc(risks, atIsolatedSite) {
 		return risks, nil
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 )
 
 // Code says why a request to a node failed. Codes are stable.
@@ -116,7 +116,7 @@ type Error struct {
 	// QuorumLost is set if the cluster can't elect a leader until it is recovered.
 	QuorumLost bool
 	// Risks is set for SeatsAtRisk.
-	Risks []seats.Risk
+	Risks []leases.Risk
 	// Slowness is set if the node is too slow to serve. It is the cause that package fitness has found.
 	Slowness string
 	// site and isolatedFor are set if the node has known no leader for leaderwatch.IsolatedAfter.

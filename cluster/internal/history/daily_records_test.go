@@ -15,8 +15,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/report"
@@ -27,7 +27,7 @@ import (
 func TestSheetsAreKeptAndErased(t *testing.T) {
 	k, w, _ := idleKeeper(t)
 	key := ed25519.NewKeyFromSeed(bytes.Repeat([]byte{1}, ed25519.SeedSize))
-	public, holder := key.Public().(ed25519.PublicKey), make([]byte, seats.HandleHashSize)
+	public, holder := key.Public().(ed25519.PublicKey), make([]byte, leases.HandleHashSize)
 	k.signingKey = func(*fsm.View) ed25519.PrivateKey { return key }
 	go k.run()
 	defer k.Close()

@@ -32,7 +32,7 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/internal/atomicfile"
 )
 
@@ -196,13 +196,13 @@ func (h *HomeNode) extendInMemory(renewal *fsmpb.Renew, nodeName string) (*fsmpb
 		return nil, 0
 	}
 	if h.latestResumption(renewal.Lease, renewal.Holder) > renewal.Resumption {
-		return &fsmpb.Outcome{Refusal: seats.Resumed(renewal.Lease)}, 0
+		return &fsmpb.Outcome{Refusal: leases.Resumed(renewal.Lease)}, 0
 	}
 	wall, steady := h.options.Now()
 	// The cluster's wall clock shows at most the later of two estimates: this node's wall clock plus the allowed skew,
 	// and the lease clock plus the time that it has stood still.
 	latestWallMs := max(wall.Add(h.options.MaxSkew()).UnixMilli(), leaseMs+view.Clock().PauseMs)
-	outcome, endsMs := view.Extend(renewal, seats.ExtensionInput{
+	outcome, endsMs := view.Extend(renewal, leases.ExtensionInput{
 		Node:           nodeName,
 		ConfirmedEndMs: max(next.EndedMs, h.clock.lapsedUntilMs()),
 		LeaseMs:        leaseMs,
@@ -329,7 +329,7 @@ func (h *HomeNode) dropExpiredExtensions(view *fsm.View) {
 
 // withDrift lengthens a duration by one part in DriftParts, because this node's clocks may run slower than the
 // leader's.
-func withDrift(d time.Duration) time.Duration { return d + d/seats.DriftParts }
+func withDrift(d time.Duration) time.Duration { return d + d/leases.DriftParts }
 
 // leaseClock keeps an upper bound for the cluster's lease clock, which an isolated node can't read, and which never
 // runs faster than real time (rule D2). For example, if the node sent a request 30 s ago, and the lease clock read

@@ -11,9 +11,9 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/atomicfile"
 )
 
@@ -55,7 +55,7 @@ func newWorld(t *testing.T) *world {
 	return w
 }
 
-var renewal = &fsmpb.Renew{Lease: 1, Holder: make([]byte, seats.HandleHashSize)}
+var renewal = &fsmpb.Renew{Lease: 1, Holder: make([]byte, leases.HandleHashSize)}
 
 func (w *world) check(err error) {
 	w.t.Helper()

@@ -21,7 +21,7 @@ import (
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/internal/system/roundtrip"
 	"github.com/licet/licet/transport"
@@ -43,13 +43,13 @@ func New(core *core.Core, timekeeper *timekeeper.Timekeeper, guard *guard.Guard)
 
 // HomeNodeName returns the name that identifies this node as a home node, for fsmpb.Command (rule S1).
 func (e *Extender) HomeNodeName() string {
-	return seats.HomeNodeName(e.core.Options.Site, e.core.Options.ID, e.core.Identity.Admission())
+	return leases.HomeNodeName(e.core.Options.Site, e.core.Options.ID, e.core.Identity.Admission())
 }
 
 // isThisNode reports whether a home node's name stands for this node. It ignores the site, which may have been renamed.
 func (e *Extender) isThisNode(name string) bool {
-	_, node, admission := seats.SplitHomeNodeName(name)
-	_, ownID, ownAdmission := seats.SplitHomeNodeName(e.HomeNodeName())
+	_, node, admission := leases.SplitHomeNodeName(name)
+	_, ownID, ownAdmission := leases.SplitHomeNodeName(e.HomeNodeName())
 	return node == ownID && admission == ownAdmission
 }
 
@@ -149,7 +149,7 @@ func (e *Extender) confirmLocally(ctx context.Context, request *fsmpb.Confirmati
 // to catch up and to save its promise, so the call waits for as long as the node answers probes. A fixed timeout would
 // treat the node as isolated, because each new attempt asks for a later time, which takes another write.
 func (e *Extender) RequestConfirmation(ctx context.Context, request *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
-	_, id, _ := seats.SplitHomeNodeName(request.Node)
+	_, id, _ := leases.SplitHomeNodeName(request.Node)
 	askedAtMs := e.core.View().Clock().LeaseMs()
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -194,7 +194,7 @@ func (e *Extender) ask(ctx context.Context, id string, request *fsmpb.Confirmati
 func (e *Extender) IsReachable(ctx context.Context, name string) bool {
 	ctx, cancel := context.WithTimeout(ctx, e.core.Timeout(roundtrip.Reply))
 	defer cancel()
-	_, id, _ := seats.SplitHomeNodeName(name)
+	_, id, _ := leases.SplitHomeNodeName(name)
 	if _, err := e.ask(ctx, id, &fsmpb.Confirmation{Node: name}); err == nil {
 		return true
 	}
@@ -259,7 +259,7 @@ func TakeOverSeats(
 	propose func(context.Context, *fsmpb.Body) error,
 ) error {
 	caller, _ := transport.CallerNodeID(ctx)
-	if _, node, _ := seats.SplitHomeNodeName(confirmation.GetNode()); node != caller || !confirmation.GetLeft() {
+	if _, node, _ := leases.SplitHomeNodeName(confirmation.GetNode()); node != caller || !confirmation.GetLeft() {
 		return fmt.Errorf("node %s can't hand over the seats of %.80q", caller, confirmation.GetNode())
 	}
 	for {
@@ -279,7 +279,7 @@ func TakeOverSeats(
 
 // Site counts the seats that are kept for a site during its partition grace period.
 type Site struct {
-	seats.IsolatedSite
+	leases.IsolatedSite
 	// HomeNodesGone is set if the seats wait only for nodes that were removed or replaced, so no partition is to blame.
 	HomeNodesGone bool
 	// HasRunningHomeNode is set if some member still reaches one of those home nodes.
@@ -315,7 +315,7 @@ func (e *Extender) SitesInGracePeriod() (sites []Site, selfIsolated bool) {
 			return false
 		}
 		if selfIsolated || e.isMember(name) {
-			site, _, _ := seats.SplitHomeNodeName(name)
+			site, _, _ := leases.SplitHomeNodeName(name)
 			homeNodesBySite[site] = append(homeNodesBySite[site], name)
 		}
 		return true
@@ -346,7 +346,7 @@ func firstLossMs(view *fsm.View, homeNodes []string, leaseClockMs int64) (first 
 // is late in confirming the end of a lease. That alone doesn't prove isolation, because a node that is back still
 // waits for its extensions to expire.
 func (e *Extender) isIsolated(name string, overdue bool) bool {
-	_, id, _ := seats.SplitHomeNodeName(name)
+	_, id, _ := leases.SplitHomeNodeName(name)
 	if !e.isMember(name) {
 		// A removed node counts at once. A replaced one counts once a seat is waiting for its confirmation, which the
 		// replacement can't give (rule S3).
@@ -367,14 +367,14 @@ func (e *Extender) isIsolated(name string, overdue bool) bool {
 
 // isRunning reports whether the table of links has recent news from a home node.
 func (e *Extender) isRunning(name string) bool {
-	_, id, _ := seats.SplitHomeNodeName(name)
+	_, id, _ := leases.SplitHomeNodeName(name)
 	return e.isMember(name) && e.core.Links.Rows().HasReported(id)
 }
 
 // isMember reports whether a home node's name stands for a current member, and not for an earlier node with the same
 // id.
 func (e *Extender) isMember(name string) bool {
-	_, id, admission := seats.SplitHomeNodeName(name)
+	_, id, admission := leases.SplitHomeNodeName(name)
 	_, member := e.core.FindMember(id)
 	return member && admission == strconv.FormatUint(e.core.AdmissionOf(id), 10)
 }

@@ -29,6 +29,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/atomicfile"
@@ -41,7 +43,7 @@ const (
 	recallCheckEvery = 100 * time.Millisecond
 	// planEvery is how often the keeper compares its seats with the pools' settings.
 	planEvery  = 500 * time.Millisecond
-	renewEvery = seats.StandbyTTLMs * time.Millisecond / 3
+	renewEvery = pools.StandbyTTLMs * time.Millisecond / 3
 	// handleLength is the length of a handle, which is the same as for ordinary leases.
 	handleLength = 32
 )
@@ -168,7 +170,7 @@ func (k *Keeper) commitSeats(ctx context.Context) error {
 // because the node no longer has its handle.
 func (k *Keeper) hasRecalledSeat(view *fsm.View) bool {
 	ownLeases := view.StandbyAt(k.grace.HomeNodeName())
-	return slices.ContainsFunc(ownLeases, func(lease *seats.Lease) bool {
+	return slices.ContainsFunc(ownLeases, func(lease *leases.Lease) bool {
 		return lease.Standby().RecalledMs != 0 && !lease.Standby().Abandoned
 	})
 }
@@ -195,8 +197,8 @@ func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
 	}
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	leases := byHandleHash(keptLeases)
-	isSurplus := func(spare seat) bool { return k.closed || leases[string(spare.Holder)] == nil }
+	list := byHandleHash(keptLeases)
+	isSurplus := func(spare seat) bool { return k.closed || list[string(spare.Holder)] == nil }
 	for _, spare := range k.unusedSeats {
 		if isSurplus(spare) {
 			k.hashesToRelease = append(k.hashesToRelease, spare.Holder)
@@ -214,7 +216,7 @@ func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
 	for _, spare := range newSeats {
 		handle := (rand.Text() + rand.Text())[:handleLength] // one random text is too short
 		sum := sha256.Sum256([]byte(handle))
-		spare.Holder = sum[:seats.HandleHashSize]
+		spare.Holder = sum[:leases.HandleHashSize]
 		k.unusedSeats = append(k.unusedSeats, seat{spare, handle})
 	}
 	cmd := &fsmpb.KeepStandby{Release: k.hashesToRelease}
@@ -224,12 +226,12 @@ func (k *Keeper) planSeats(view *fsm.View) *fsmpb.KeepStandby {
 	return cmd
 }
 
-func byHandleHash(list []*seats.Lease) map[string]*seats.Lease {
-	leases := map[string]*seats.Lease{}
+func byHandleHash(list []*leases.Lease) map[string]*leases.Lease {
+	leaseList := map[string]*leases.Lease{}
 	for _, lease := range list {
-		leases[string(lease.HandleHash[:])] = lease
+		leaseList[string(lease.HandleHash[:])] = lease
 	}
-	return leases
+	return leaseList
 }
 
 // maxDenials is the maximum number of denials that a node remembers during one partition.
@@ -366,12 +368,12 @@ func (k *Keeper) recordDenial(checkout *fsmpb.Checkout, requestKey string) {
 // Extend extends a lease while the node is isolated. For a standby seat, it also records when it was last in use.
 func (k *Keeper) Extend(renewal *fsmpb.Renew) *fsmpb.Outcome {
 	blocks := k.blocksOnGrant(renewal)
-	blocked := &fsmpb.Outcome{Refusal: seats.BlockedLeaseRefusal(renewal.Lease)}
+	blocked := &fsmpb.Outcome{Refusal: leases.BlockedLeaseRefusal(renewal.Lease)}
 	if blocks.InForce(k.timekeeper.Wall().UnixMilli()) {
 		return blocked
 	}
 	outcome := k.grace.Extend(renewal)
-	if lease := outcome.GetLease(); lease != nil && !seats.ShortenExtension(lease, blocks.AccessEndsMs()) {
+	if lease := outcome.GetLease(); lease != nil && !leases.ShortenExtension(lease, blocks.AccessEndsMs()) {
 		return blocked
 	}
 	k.mu.Lock()
@@ -475,7 +477,7 @@ func (k *Keeper) saveUnreleased() {
 // loadUnreleased queues the seats in the file for release, and deletes the file.
 func (k *Keeper) loadUnreleased() {
 	if hashes, err := os.ReadFile(k.unreleasedFile()); err == nil {
-		k.hashesToRelease = slices.Collect(slices.Chunk(hashes, seats.HandleHashSize))
+		k.hashesToRelease = slices.Collect(slices.Chunk(hashes, leases.HandleHashSize))
 		_ = os.Remove(k.unreleasedFile()) // a second release has no effect
 	}
 }

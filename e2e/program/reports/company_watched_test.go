@@ -7,7 +7,7 @@ import (
 
 	"github.com/licet/licet/e2e/company"
 	. "github.com/licet/licet/e2e/harness"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 )
@@ -38,7 +38,7 @@ func watchWeek(t *testing.T, direct bool) *company.Feature {
 	})
 	c.StartAll()
 	for _, f := range history.Features {
-		span := core.Span{Pool: seats.MonitoredPoolName(company.Server, f.Name), From: until.Add(-week), To: until}
+		span := core.Span{Pool: pools.MonitoredPoolName(company.Server, f.Name), From: until.Add(-week), To: until}
 		a := audited{books{history, span}, t, c}
 		leastPeaks, leastHours := blurred(f, span, -time.Minute).use(keys["hour"])
 		mostPeaks, mostHours := blurred(f, span, time.Minute).use(keys["hour"])

@@ -14,7 +14,7 @@ import (
 	"github.com/licet/licet/e2e/company"
 	. "github.com/licet/licet/e2e/harness"
 	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/logreport"
@@ -135,7 +135,7 @@ func checkRecommendedSeats(t *testing.T, command string, year *company.History, 
 			if fewer {
 				x.needed = x.needed * 7 / 8
 			}
-			sizes[seats.MonitoredPoolName(company.Server, name)] = x.needed
+			sizes[pools.MonitoredPoolName(company.Server, name)] = x.needed
 		}
 		again, err := year.Replay(sizes)
 		if err != nil {

@@ -136,3 +136,24 @@ func Distinct[T comparable](list []T) []T {
 		return repeats
 	})
 }
+
+// CompareFlags orders false before true.
+func CompareFlags(a, b bool) int {
+	switch {
+	case a == b:
+		return 0
+	case a:
+		return 1
+	}
+	return -1
+}
+
+// Fullest returns the name and the count of the row whose count is highest.
+func Fullest[R interface{ GetName() string }](rows []R, count func(R) int) (name string, most int) {
+	for _, row := range rows {
+		if n := count(row); n > most {
+			name, most = row.GetName(), n
+		}
+	}
+	return name, most
+}

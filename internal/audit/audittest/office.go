@@ -10,8 +10,8 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
@@ -115,7 +115,7 @@ func (o *Office) CheckoutCommand(user string) *fsmpb.Body {
 		Kind: &fsmpb.Body_Checkout{
 			Checkout: &fsmpb.Checkout{
 				Pool: "design", Product: "cad", User: user, Client: "pc-" + user, Count: 1,
-				Holder: holder[:seats.HandleHashSize],
+				Holder: holder[:leases.HandleHashSize],
 			},
 		},
 	}

@@ -16,7 +16,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/monitoring"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/monitor/serverlog"
@@ -72,7 +72,7 @@ func (s Status) ObservationParts(o Options) (parts []apiv1.Observation, skipped 
 		if unlisted > 0 {
 			skipped = append(skipped, Skipped{
 				Name: fmt.Sprintf("the names of %d users of %s", unlisted, f.Name),
-				Why:  "there are too many to list; their seats are counted under " + seats.UnnamedUser,
+				Why:  "there are too many to list; their seats are counted under " + pools.UnnamedUser,
 			})
 		}
 		if size > bytesLeft {
@@ -176,10 +176,10 @@ func quantity(n int64) uint64 { return uint64(max(n, 0)) }
 
 // userName normalises a user's name. It truncates again afterwards, because normalising can change the length.
 func userName(text string) string {
-	return cmp.Or(truncateName(names.Person(truncateName(text))), seats.UnnamedUser)
+	return cmp.Or(truncateName(names.Person(truncateName(text))), pools.UnnamedUser)
 }
 
-func machineName(text string) string { return cmp.Or(truncateName(text), seats.UnnamedUser) }
+func machineName(text string) string { return cmp.Or(truncateName(text), pools.UnnamedUser) }
 
 func truncateName(text string) string {
 	return strings.TrimSpace(strings.ToValidUTF8(text[:min(len(text), maxNameBytes)], ""))
@@ -232,7 +232,7 @@ func (f namedFeature) whySkipped(server string, sameName int) string {
 	// If names collide, a feature whose name licet did not have to change keeps it.
 	renamed := f.product != f.Name || f.NeedsDaemonPrefix
 	switch {
-	case len(seats.MonitoredPoolName(server, f.product)) > monitoring.MaxMonitoredName:
+	case len(pools.MonitoredPoolName(server, f.product)) > monitoring.MaxMonitoredName:
 		return fmt.Sprintf("its pool name would be longer than %d characters; use a shorter NAME",
 			monitoring.MaxMonitoredName)
 	case signed.CheckName("name", f.product) != nil:
@@ -252,7 +252,7 @@ var invalidNameChars = lazy.Regexp(`[^A-Za-z0-9._-]`)
 func productName(server, feature string) string {
 	const hashLength = 6
 	name := invalidNameChars().ReplaceAllString(feature, "_")
-	bytesLeft := monitoring.MaxMonitoredName - len(seats.MonitoredPoolName(server, ""))
+	bytesLeft := monitoring.MaxMonitoredName - len(pools.MonitoredPoolName(server, ""))
 	if len(name) > bytesLeft && bytesLeft > 2*hashLength { // with less room, too little of the name would remain
 		const hashBits, bitsPerHexDigit = 64, 4
 		shortHash := hashOf(feature) >> (hashBits - bitsPerHexDigit*hashLength)

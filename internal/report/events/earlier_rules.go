@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 )
 
 // Reports need to know when seats were taken and freed. Today's audit entries list those changes, but entries from
@@ -251,7 +251,7 @@ func (l *Ledger) inferNextOffer(pool *poolState) bool {
 		case uint64(max(pool.seatsInUse+wanted, 0)) > pool.Pool.Size || l.hasJustExpired(queued.expiresAt):
 			// The ticket holds up the whole queue until the pool has room for it, or its expiry is applied.
 			return false
-		case uint64(max(pool.seatsInUseByProduct[product]+wanted, 0)) > seats.UsableSeats(pool.Pool, product):
+		case uint64(max(pool.seatsInUseByProduct[product]+wanted, 0)) > pools.UsableSeats(pool.Pool, product):
 			// The ticket holds up only the later tickets for the same product.
 			cappedProducts = append(cappedProducts, product)
 		default:

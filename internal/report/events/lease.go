@@ -10,8 +10,9 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/report/core"
 )
 
@@ -57,12 +58,12 @@ type SharedKey struct{ pool, name string }
 func (l *Lease) sharesSeats() bool { return l.SharedKey.pool != "" }
 
 // sharedKeyOf returns the key of a lease's shared seats, or zero if it has its own. The key's name is the project, or
-// else the seats.HoldingKey of the person or host. The two kinds of name never collide.
+// else the leases.HoldingKey of the person or host. The two kinds of name never collide.
 func sharedKeyOf(record *fsmpb.LeaseRecord) SharedKey {
 	if record.Project == "" && record.Seat == "" { // Seat says which sessions share a seat
 		return SharedKey{}
 	}
-	return SharedKey{record.Pool, cmp.Or(record.Project, seats.HoldingKey(record))}
+	return SharedKey{record.Pool, cmp.Or(record.Project, leases.HoldingKey(record))}
 }
 
 // UserKey identifies one user of a product in a pool.
@@ -175,7 +176,7 @@ func (l *Ledger) beginLease(
 			l.sharedHoldings[lease.SharedKey] = shared
 		}
 		l.countSharer(lease, 1)
-		shared.seatsPerSession = int64(seats.Weight(record)) //nolint:gosec // G115: a quantity is far below 2^63
+		shared.seatsPerSession = int64(pools.Weight(record)) //nolint:gosec // G115: a quantity is far below 2^63
 	}
 	held := l.holdingOf(lease)
 	l.setSeats(held, held.seats+addedSeats)
@@ -319,7 +320,7 @@ func (p *poolState) guessQueueReason(queued *ticket) refusals.Code {
 	costPerSeat := max(base.QuantitiesFromProto(p.Stock.GetCosts()).Get(product), 1)
 	needed := max(queued.checkout.Count, 1) * costPerSeat
 	poolFull := p.seatsInUse > core.SignedDiff(p.Pool.Size, needed)
-	capReached := p.seatsInUseByProduct[product] > core.SignedDiff(seats.UsableSeats(p.Pool, product), needed)
+	capReached := p.seatsInUseByProduct[product] > core.SignedDiff(pools.UsableSeats(p.Pool, product), needed)
 	switch {
 	case p.Watch.GetStale():
 		return refusals.PoolStale

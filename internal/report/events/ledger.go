@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -203,7 +204,7 @@ func (l *Ledger) applyChange(change *fsmpb.SeatChange, checkout *fsmpb.Checkout,
 		if status := outcome.GetLease(); status.GetLease() != nil && checkout != nil {
 			l.beginLease(status, change.Seats, checkout, change.Ticket)
 		}
-	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN, seats.StandbyGranted:
+	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_SEEN, leases.StandbyGranted:
 		l.beginExternalLease(change)
 	case fsmpb.SeatEvent_SEAT_EVENT_LEASE_LINGERS:
 		if lease != nil {

@@ -7,7 +7,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/internal/report/core"
 )
 
@@ -87,7 +87,7 @@ func (l *Ledger) applyContractDrivenPools(outcome *fsmpb.Outcome) {
 			next.Pool.Contract = record.Pool.Contract
 			next.Pool.MoreContracts = record.Pool.MoreContracts
 			for _, product := range record.Pool.Products {
-				(&seats.Pool{Pool: next.Pool}).AddProduct(product)
+				(&pools.Pool{Pool: next.Pool}).AddProduct(product)
 			}
 			l.definePool(next, false)
 		}

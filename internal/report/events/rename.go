@@ -8,8 +8,9 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 )
 
 // applyRename passes a person's running leases and access rules on to their new name (rule R9). renamed may be nil.
@@ -59,17 +60,17 @@ func (l *Ledger) changePayer(lease *Lease, payer Payer) {
 // the lists of users again, in which an erasure has left its placeholders where the names were (rule R4).
 func WithUsers(record *fsmpb.PoolRecord, rename func(user string) string) *fsmpb.PoolRecord {
 	needsWork := func(user string) bool { return base.IsErased(user) || rename(user) != user }
-	if !slices.ContainsFunc((&seats.Pool{Pool: record.Pool}).People(), needsWork) {
+	if !slices.ContainsFunc((&pools.Pool{Pool: record.Pool}).People(), needsWork) {
 		return record
 	}
 
 	record = proto.CloneOf(record)
 	// The error is about the limits of new definitions, which don't apply to history.
-	_ = seats.EditUsers(record.Pool, func(_ seats.UserList, users []string) []string {
+	_ = pools.EditUsers(record.Pool, func(_ pools.UserList, users []string) []string {
 		for i, user := range users {
 			users[i] = rename(user)
 		}
-		return seats.NormaliseList(users)
+		return groups.NormaliseList(users)
 	})
 	return record
 }

@@ -8,7 +8,7 @@ import (
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/replay"
@@ -141,7 +141,7 @@ func (p *PoolUsage) IsOnlyPolled() bool {
 // MonitoredPoolDefinition returns a pool without rules, because a monitored server doesn't apply licet's.
 func MonitoredPoolDefinition(name, product string, size uint64, watch *fsmpb.Watch) *fsmpb.PoolRecord {
 	return &fsmpb.PoolRecord{Active: true, Watch: watch, Pool: &fsmpb.Pool{
-		Name: name, Contract: contracts.ResourceContractKey(name), Size: size, QueueLimit: seats.MaxQueue,
+		Name: name, Contract: contracts.ResourceContractKey(name), Size: size, QueueLimit: pools.MaxQueue,
 		Products: []*fsmpb.PoolProduct{{Name: product}},
 	}}
 }

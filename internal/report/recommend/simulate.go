@@ -11,7 +11,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm/contracts"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
@@ -210,7 +210,7 @@ func (p *PoolUsage) tryLargerPool(demand replay.Demand, target replay.Target, un
 	demand.Definition = proto.CloneOf(demand.Definition)
 	demand.Definition.Pool.Size = 0
 	for _, product := range demand.Definition.Pool.Products {
-		product.Cap = seats.UsableSeats(p.Definition.Pool, product.Name)
+		product.Cap = pools.UsableSeats(p.Definition.Pool, product.Name)
 		demand.Definition.Pool.Size += product.Cap
 	}
 	if scenario, err := demand.WhatIf(0, until); err == nil && target.MetBy(scenario) {

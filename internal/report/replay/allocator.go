@@ -13,9 +13,10 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
@@ -149,7 +150,7 @@ func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (r
 	checkout.User = cmp.Or(checkout.User, replayName)
 	checkout.Client = cmp.Or(checkout.Client, replayName)
 	if checkout.BorrowDays > 0 {
-		checkout.BorrowDays = seats.MaxCheckoutDays // the borrow must last until the replay releases it
+		checkout.BorrowDays = pools.MaxCheckoutDays // the borrow must last until the replay releases it
 	}
 	outcome := a.execute(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
 	for _, change := range outcome.GetSeatChanges() {
@@ -203,7 +204,7 @@ func (a *stateAllocator) serveNext() *Request {
 	if !a.mayHaveOffers {
 		return nil
 	}
-	for _, status := range a.state.View().Tickets(a.run.Pool, 0, seats.MaxQueue) {
+	for _, status := range a.state.View().Tickets(a.run.Pool, 0, pools.MaxQueue) {
 		if request := a.requestsByTicket[status.Ticket.Id]; status.Ticket.Offered && request != nil {
 			delete(a.requestsByTicket, request.leaseOrTicketID)
 			claim := &fsmpb.ClaimOffer{Ticket: request.leaseOrTicketID, Holder: a.handle}
@@ -222,7 +223,7 @@ func newStateAllocator(run *simulation, pool *fsmpb.Pool) *stateAllocator {
 	a := &stateAllocator{
 		run:              run,
 		state:            fsm.New(),
-		handle:           make([]byte, seats.HandleHashSize),
+		handle:           make([]byte, leases.HandleHashSize),
 		distinct:         run.distinctSeats(),
 		requestsByLease:  map[uint64]*Request{},
 		requestsByTicket: map[uint64]*Request{},
@@ -275,14 +276,14 @@ func adaptPoolForReplay(pool *fsmpb.Pool) {
 	pool.TtlDefault = base.MaxTTL
 	overrideSettings(pool)
 	// An unset TrustCallerGroups means true in a stored pool, but false in a new one, so set it explicitly.
-	pool.TrustCallerGroups = new((&seats.Pool{Pool: pool}).TrustsCaller())
+	pool.TrustCallerGroups = new((&pools.Pool{Pool: pool}).TrustsCaller())
 	for _, product := range pool.Products {
 		// replayContract supplies the Seat and Sessions that were in effect.
 		product.Seat = ""
 		product.Sessions = 0
 		product.Restriction = nil
 		product.BorrowRestriction = nil
-		product.MaxCheckoutDays = seats.MaxCheckoutDays
+		product.MaxCheckoutDays = pools.MaxCheckoutDays
 	}
 }
 
@@ -354,7 +355,7 @@ func (s *distinctSeats) rewriteSeatList(pool *fsmpb.Pool, realSize uint64) {
 	pool.Contract = contracts.ResourceContractKey(pool.Name) // makes it a pool of shared resources
 	if len(realSeats) == 0 {
 		// The real pool has no list, so its seats are simply numbered from 1.
-		if pool.Size > seats.MaxListedSeats {
+		if pool.Size > pools.MaxListedSeats {
 			return // there are too many to list
 		}
 		for n := uint32(1); uint64(n) <= realSize; n++ {
@@ -375,7 +376,7 @@ func (s *distinctSeats) rewriteSeatList(pool *fsmpb.Pool, realSize uint64) {
 	}
 	list := slices.Concat(requested, others)
 	// New seats get the highest free numbers.
-	for number := uint32(seats.MaxSharedResources); uint64(len(list)) < min(pool.Size, seats.MaxListedSeats); number-- {
+	for number := uint32(pools.MaxSharedResources); uint64(len(list)) < min(pool.Size, pools.MaxListedSeats); number-- {
 		if !slices.ContainsFunc(realSeats, func(seat *fsmpb.OwnSeat) bool { return seat.Number == number }) {
 			list = append(list, &fsmpb.OwnSeat{Number: number})
 		}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
 )
@@ -294,7 +294,7 @@ func (p *trackedPool) isUndefined() bool { return p.definition.Pool.Contract == 
 
 // hasProduct reports whether the pool's definition lists a product. An undefined pool may have any product.
 func (p *trackedPool) hasProduct(product string) bool {
-	return product == wholePool || p.isUndefined() || (&seats.Pool{Pool: p.definition.Pool}).Product(product) != nil
+	return product == wholePool || p.isUndefined() || (&pools.Pool{Pool: p.definition.Pool}).Product(product) != nil
 }
 
 // contribution is what a pool, or one of its products, adds to its counters. It remembers the values, so that
@@ -346,7 +346,7 @@ func (a *Aggregator) attachContribution(pool *trackedPool, product string) {
 	poolHasProduct := pool.hasProduct(product)
 	part.size = pool.definition.Pool.Size
 	if pool.definition.Watch == nil { // the product's cap doesn't apply to the users of a monitored server
-		part.size = seats.UsableSeats(pool.definition.Pool, product)
+		part.size = pools.UsableSeats(pool.definition.Pool, product)
 	}
 	part.isLive = poolHasProduct && !pool.deleted
 	if pool.excluded || (a.Product != "" && a.Product != product) {

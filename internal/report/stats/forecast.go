@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/internal/report/core"
 )
 
@@ -85,7 +85,7 @@ func forecastSeries(days []Point) Forecast {
 		forecast.FullDays += point.FullDays
 		// A pool that has grown since is not full any more.
 		fullAtCurrentSize := point.FullDays > 0 && point.Size >= forecast.Size
-		if seats.Full(point.Peak, forecast.Size) || fullAtCurrentSize {
+		if pools.Full(point.Peak, forecast.Size) || fullAtCurrentSize {
 			forecast.Outlook = Full
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/internal/report/core"
 )
 
@@ -96,7 +96,7 @@ func (h *Hour) CoveredTime() time.Duration { return h.To.Sub(h.From) - h.StaleTi
 // didn't fit, because its requests may take several tokens each.
 func (h *Hour) WasFull() bool {
 	monitoredShortage := h.Origin != OriginLicet && h.ShortageDenials+h.Queued > 0
-	return h.FullMs > 0 || seats.Full(h.Peak, h.Size) || monitoredShortage
+	return h.FullMs > 0 || pools.Full(h.Peak, h.Size) || monitoredShortage
 }
 
 // Origin says how licet knows about the seats in an Hour. Files store these numbers.

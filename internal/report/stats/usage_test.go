@@ -7,8 +7,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/fsm/usage"
 	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/internal/reporttest"
 	"github.com/licet/licet/internal/report/stats"
@@ -107,7 +107,7 @@ func TestUsageIsThatOfTheState(t *testing.T) {
 	})
 }
 
-func denied(row *seats.Usage) (n uint64) {
+func denied(row *usage.Usage) (n uint64) {
 	if row != nil {
 		for _, q := range row.Denials {
 			n += q.N

@@ -18,10 +18,11 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/fsm/usage"
 )
 
 // This file checks that a state is consistent. A state consists of stored rows, and of data that is derived from them
@@ -187,8 +188,8 @@ func CheckDigest(t TB, s *fsm.State) {
 func LicensingDigest(s *fsm.State) store.Lanes {
 	return recomputedDigest(s, func(r store.Row) bool {
 		switch r.(type) {
-		case *trail.Write, *seats.Usage, *accounts.Episode, *notices.Notice, *notices.Delivery,
-			*seats.Denial, *seats.ProductShortage:
+		case *trail.Write, *usage.Usage, *accounts.Episode, *notices.Notice, *notices.Delivery,
+			*usage.Denial, *usage.ProductShortage:
 			return false
 		}
 		return true
@@ -239,7 +240,7 @@ func SameDerived(t TB, got, want *fsm.State) {
 	got.Each(func(x store.Named) {
 		if data, ok := x.Collection.(store.Derived); ok && !data.Equal(wanted[x.Name]) {
 			allFields := cmp.Exporter(func(reflect.Type) bool { return true })
-			diff := cmp.Diff(wanted[x.Name].Entries(), data.Entries(), allFields, cmpopts.IgnoreTypes(&seats.Pool{}))
+			diff := cmp.Diff(wanted[x.Name].Entries(), data.Entries(), allFields, cmpopts.IgnoreTypes(&pools.Pool{}))
 			t.Fatalf("D6: at index %d, %s doesn't agree with the rows (-want +got):\n%s", got.LastIndex, x.Name, diff)
 		}
 	})

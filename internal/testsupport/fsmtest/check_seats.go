@@ -8,6 +8,8 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -23,9 +25,9 @@ type seatBook struct {
 
 func bookOf(v *fsm.View) seatBook {
 	b := seatBook{map[[2]string]int64{}, map[string]string{}}
-	for _, u := range v.PoolUses.Values() {
-		for _, x := range u.Products() {
-			b.take(u.Pool.Name, x.Product, int64(x.InUse()))
+	for _, p := range v.PoolTable.Rows.Scan {
+		for _, x := range v.UseOf(p).Products() {
+			b.take(p.Name, x.Product, int64(x.InUse()))
 		}
 	}
 	for _, l := range v.LeaseTable.Rows.Values() {
@@ -63,28 +65,28 @@ func (b seatBook) follow(c *fsmpb.SeatChange) bool {
 	}
 	was := b.holders[key]
 	switch c.Event {
-	case seats.LeaseBegan, seats.LeaseSeen, seats.StandbyGranted, seats.TicketBegan:
+	case leases.LeaseBegan, leases.LeaseSeen, leases.StandbyGranted, leases.TicketBegan:
 		b.holders[key] = as(false)
 		return was == ""
-	case seats.LeaseLingers, seats.OfferMade:
+	case leases.LeaseLingers, leases.OfferMade:
 		b.holders[key] = as(true)
 		return was == as(false)
 	case fsmpb.SeatEvent_SEAT_EVENT_DENIAL_SEEN, fsmpb.SeatEvent_SEAT_EVENT_QUEUEING_SEEN,
 		fsmpb.SeatEvent_SEAT_EVENT_OUTAGE_DENIAL:
 		return c.Seats == 0
-	case seats.TicketMoved:
+	case leases.TicketMoved:
 		b.holders[key] = as(false)
 		return was != as(false) && strings.HasSuffix(was, "false")
-	case seats.OfferWithdrawn:
+	case leases.OfferWithdrawn:
 		b.holders[key] = as(false)
 		return was == as(true)
 	case fsmpb.SeatEvent_SEAT_EVENT_BORROW_SHARED, fsmpb.SeatEvent_SEAT_EVENT_BORROW_UNSHARED:
 		return was == as(false)
-	case seats.LeaseEnded, seats.TicketEnded:
+	case leases.LeaseEnded, leases.TicketEnded:
 		delete(b.holders, key)
-		return c.Cause != seats.NoCause && (was == as(false) || was == as(true))
+		return c.Cause != leases.NoCause && (was == as(false) || was == as(true))
 	}
-	return c.Event == seats.ProjectConverted || (c.Event == seats.CostChanged || c.Event == seats.LeaseWithdrawn) &&
+	return c.Event == leases.ProjectConverted || (c.Event == leases.CostChanged || c.Event == leases.LeaseWithdrawn) &&
 		was != ""
 }
 
@@ -142,7 +144,7 @@ func SeatsFault(was, now *fsm.View, commands []*fsmpb.Command, outcomes []*fsmpb
 }
 
 // queueFault compares the queue, which works only on what a command has marked, with a fresh decision about a ticket.
-func queueFault(v *fsm.View, x *seats.Ticket) string {
+func queueFault(v *fsm.View, x *queue.Ticket) string {
 	if x.Offered {
 		return ""
 	}

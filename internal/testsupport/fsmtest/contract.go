@@ -9,9 +9,10 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/usage"
 )
 
 // NewContract returns a contract that is valid for a year from Epoch. Callers may change it.
@@ -109,7 +110,7 @@ func CustomersReplica(t TB, customers ...string) *Replica {
 func (r *Replica) OpenPoolOfOne(contract, name string) {
 	p := SeatPool(name, 1, &fsmpb.PoolProduct{Name: "f"})
 	p.Contract = contract
-	p.QueueLimit = seats.MaxQueue
+	p.QueueLimit = pools.MaxQueue
 	r.Must(PoolBody(p, true))
 	r.Must(ActivatePoolBody(name, true))
 }
@@ -122,7 +123,7 @@ func SeatOrTicket(pool, user string) *fsmpb.Body {
 }
 
 // MeterOf returns the use of a product or area in the month of a time, up to the state's clock.
-func MeterOf(v *fsm.View, c *contracts.Contract, name string, month time.Time) *seats.Meter {
+func MeterOf(v *fsm.View, c *contracts.Contract, name string, month time.Time) *usage.Meter {
 	lines := v.Metered(c, base.MonthOf(month), v.Clock().Wall())
-	return lines[slices.IndexFunc(lines, func(m *seats.Meter) bool { return m.Product == name })]
+	return lines[slices.IndexFunc(lines, func(m *usage.Meter) bool { return m.Product == name })]
 }

@@ -5,17 +5,17 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 )
 
 // These helpers are for tests of network partitions. A lease's home node (its "anchor") keeps extending the lease
 // while the node is isolated. A node can also hold standby seats, which it grants by itself while it is isolated.
 
 // AtLyon and AtParis are home nodes at two sites.
-var AtLyon, AtParis = seats.HomeNodeName("", "lyon", 0), seats.HomeNodeName("paris", "p1", 7)
+var AtLyon, AtParis = leases.HomeNodeName("", "lyon", 0), leases.HomeNodeName("paris", "p1", 7)
 
 // DefaultHomeNode is the home node in tests that need only one.
-var DefaultHomeNode = seats.HomeNodeName("lyon", "lyon", 0)
+var DefaultHomeNode = leases.HomeNodeName("lyon", "lyon", 0)
 
 // ConfirmBody carries a home node's confirmation that it no longer extends the leases that have ended.
 func ConfirmBody(node string, endedMs int64, index uint64) *fsmpb.Body {
@@ -59,7 +59,7 @@ func (r *Replica) PlannedStandby(node string) *fsmpb.Body {
 }
 
 // OutageGrant returns the record of an isolated node that grants the standby seat l to a user now.
-func (r *Replica) OutageGrant(l *seats.Lease, user string) *fsmpb.OutageRequest {
+func (r *Replica) OutageGrant(l *leases.Lease, user string) *fsmpb.OutageRequest {
 	request := &fsmpb.Checkout{Pool: l.Pool, Product: l.Product, User: user, Client: "h", Holder: l.HandleHash[:]}
 	return &fsmpb.OutageRequest{Ask: request, Lease: l.ID, AtMs: r.Now.UnixMilli()}
 }

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -124,7 +124,7 @@ func ChoiceReplica(t *testing.T) *Replica {
 func (r *Replica) OpenPool(p *fsmpb.Pool, product string) {
 	p.Contract = "acme"
 	p.Products = []*fsmpb.PoolProduct{{Name: product}}
-	p.QueueLimit = seats.MaxQueue
+	p.QueueLimit = pools.MaxQueue
 	r.Must(PoolBody(p, asNewPool))
 	r.Must(ActivatePoolBody(p.Name, true))
 }

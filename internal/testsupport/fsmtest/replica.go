@@ -8,7 +8,9 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
@@ -200,11 +202,17 @@ func (r *Replica) Notices() *notices.State { return r.State.NoticeState(&r.State
 // Contracts gives direct access to the tables of package contracts, without a command.
 func (r *Replica) Contracts() *contracts.State { return r.State.ContractState(&r.State.Current) }
 
+// Leases gives direct access to the tables of package leases, without a command.
+func (r *Replica) Leases() *leases.State { return r.State.LeaseState(&r.State.Current) }
+
+// Queue gives direct access to the tables of package queue, without a command.
+func (r *Replica) Queue() *queue.State { return r.State.QueueState(&r.State.Current) }
+
 // Seats gives direct access to the tables of package seats, without a command.
 func (r *Replica) Seats() *seats.State { return SeatsOf(r.State) }
 
 // SeatsOf is Replica.Seats for any state. Each result has its own marks of the queues to serve.
-func SeatsOf(s *fsm.State) *seats.State { return &seats.State{Tables: &s.Tables, Current: &s.Current} }
+func SeatsOf(s *fsm.State) *seats.State { return seats.NewState(&s.Tables, &s.Current) }
 
 // MustCommand wraps a body in a command of Actor, with the given request id.
 func MustCommand(t TB, id string, body *fsmpb.Body) *fsmpb.Command {

@@ -2,14 +2,14 @@ package fsmtest
 
 import (
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 )
 
 // Holder returns a holder id that depends only on n.
 func Holder(n byte) []byte {
-	h := make([]byte, seats.HandleHashSize)
+	h := make([]byte, leases.HandleHashSize)
 	h[0] = n
 	return h
 }

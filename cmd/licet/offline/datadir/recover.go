@@ -18,7 +18,7 @@ import (
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/internal/backup"
@@ -64,10 +64,10 @@ func runRecover(s *command.Session) error {
 	}
 	summary := summariseData(c.Node.DataDir, info)
 	isOtherNode := func(homeNode string) bool {
-		_, node, _ := seats.SplitHomeNodeName(homeNode)
+		_, node, _ := leases.SplitHomeNodeName(homeNode)
 		return node != info.Node
 	}
-	summary.AtRisk = api.SeatsAtRisk(seats.Risks(info.View.RisksOfDropping(isOtherNode), isOtherNode))
+	summary.AtRisk = api.SeatsAtRisk(leases.Risks(info.View.RisksOfDropping(isOtherNode), isOtherNode))
 	if !s.Bool("accept-loss") {
 		if err := s.PrintValue(summary, func(p *command.Page) { showPossibleLoss(p, summary) }); err != nil {
 			return err

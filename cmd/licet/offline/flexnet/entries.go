@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
@@ -146,7 +146,7 @@ func (c *converter) resolveHost(line int, kind, name string) (list []entry) {
 	looksLikeIPv4 := strings.Trim(name, "0123456789.*-") == "" && strings.Contains(name, ".")
 	looksLikeIPv6 := strings.Contains(name, ":")
 	if kind == "HOST" && !looksLikeIPv4 && !looksLikeIPv6 && name != "*" {
-		if seats.CheckMachine("", name) == nil {
+		if groups.CheckMachine("", name) == nil {
 			c.usesEntryKind[hostEntry] = true
 			return []entry{{hostEntry, strings.ToLower(name)}}
 		}
@@ -273,7 +273,7 @@ const maxNetworks = 256
 // expandAddress converts a FlexNet address such as 10.1.*.* or 10.1.2.16-31 to CIDR networks. It returns nil if the
 // address is invalid or needs more than maxNetworks.
 func expandAddress(text string) []string {
-	if seats.CheckNetwork("", text) == nil {
+	if groups.CheckNetwork("", text) == nil {
 		return []string{text} // licet accepts it as it is
 	}
 	if strings.Contains(text, ":") {

@@ -17,7 +17,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/groups"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -184,7 +185,7 @@ func (c *converter) tooLongError() error {
 
 func tooManyProducts(n int) error {
 	return fmt.Errorf("the file has %d products, but a pool can have at most %d; split the options file", n,
-		seats.MaxPoolProducts)
+		pools.MaxPoolProducts)
 }
 
 // maxListEntries is how many entries a restriction or reservation may list.
@@ -196,11 +197,11 @@ const maxFileBytes = 1 << 20
 // checkLengths fails if the pool exceeds one of the cluster's size limits.
 func (c *converter) checkLengths(d *apiv1.PoolDefinition) error {
 	switch {
-	case len(d.Products) > seats.MaxPoolProducts:
+	case len(d.Products) > pools.MaxPoolProducts:
 		return tooManyProducts(len(d.Products))
-	case len(d.Limits) > seats.MaxLimits:
+	case len(d.Limits) > pools.MaxLimits:
 		return fmt.Errorf("the file defines %d limits, but a pool can have at most %d; split the options file",
-			len(d.Limits), seats.MaxLimits)
+			len(d.Limits), pools.MaxLimits)
 	case d.Size > signed.MaxQuantity:
 		return fmt.Errorf("the features have %d seats in total, but a pool can have at most %d", d.Size,
 			signed.MaxQuantity)
@@ -210,10 +211,10 @@ func (c *converter) checkLengths(d *apiv1.PoolDefinition) error {
 		errs = append(errs, c.rulesByProduct[name].checkLength(name))
 	}
 	for _, g := range c.groupsInFileOrder {
-		if c.exportsGroups && len(g.entries) > seats.MaxMembers {
+		if c.exportsGroups && len(g.entries) > groups.MaxMembers {
 			errs = append(errs,
 				fmt.Errorf("%.80s: the group has %d members, but licet allows at most %d", g.name, len(g.entries),
-					seats.MaxMembers))
+					groups.MaxMembers))
 		}
 	}
 	return errors.Join(errs...)

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
@@ -136,7 +136,7 @@ func parseOptions(text, domain string, exportsGroups bool, base *apiv1.PoolDefin
 		c.parseGroup(l)
 		c.registerFeature(l)
 	}
-	if featureCount := len(c.qualifiers); featureCount > seats.MaxPoolProducts {
+	if featureCount := len(c.qualifiers); featureCount > pools.MaxPoolProducts {
 		c.fatalErr = tooManyProducts(featureCount)
 		return c
 	}
@@ -273,7 +273,7 @@ func (rules *featureRules) accessList(keyword string) *entrySet {
 type seatRule struct {
 	entrySet
 	name string
-	// countedPer is seats.EachPerson for a limit that applies to each person separately, and otherwise empty.
+	// countedPer is pools.EachPerson for a limit that applies to each person separately, and otherwise empty.
 	countedPer string
 	seats      uint64
 }
@@ -341,7 +341,7 @@ func (c *converter) parseMax(l optionLine) {
 		return
 	}
 	if kind == "USER" {
-		limit.countedPer = seats.EachPerson
+		limit.countedPer = pools.EachPerson
 	}
 	forAllUsers := kind == "USER" && name == "ALL_USERS"
 	switch {
@@ -363,7 +363,7 @@ func (c *converter) parseMax(l optionLine) {
 func (rules *featureRules) includeOnlyLimitedUsers(line int) {
 	rules.useAccess.include.add(nil, line)
 	for _, earlier := range rules.limits {
-		if earlier.countedPer == seats.EachPerson {
+		if earlier.countedPer == pools.EachPerson {
 			rules.useAccess.include.add(earlier.entries)
 		}
 	}

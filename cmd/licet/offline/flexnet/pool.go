@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
@@ -120,10 +120,10 @@ func (c *converter) convertReservations(rules *featureRules, product *apiv1.Pool
 	remaining := product.Cap
 	for _, rule := range rules.reservations {
 		switch {
-		case remaining == 0 || len(product.Reservations) == seats.MaxReservations:
+		case remaining == 0 || len(product.Reservations) == pools.MaxReservations:
 			c.warnf(rule.lines[0],
 				"the reservation is left out: earlier reservations already take all seats, "+
-					"or reach the limit of %d per product", seats.MaxReservations)
+					"or reach the limit of %d per product", pools.MaxReservations)
 			continue
 		case rule.seats > remaining:
 			c.warnf(rule.lines[0], "only %d seats are left to reserve, so the reservation is reduced to that number",
@@ -173,7 +173,7 @@ func (c *converter) convertTimeout(rules *featureRules, keyword string) uint32 {
 	if timeout.line == 0 {
 		return 0
 	}
-	seconds := min(max(timeout.value, usualMinTimeoutSeconds), seats.MaxIdle)
+	seconds := min(max(timeout.value, usualMinTimeoutSeconds), pools.MaxIdle)
 	switch {
 	case timeout.value == 0:
 		c.warnf(timeout.line, "%s: a time of 0 is left out", keyword)
@@ -205,10 +205,10 @@ func (c *converter) convertBorrowing(rules *featureRules, product *apiv1.PoolPro
 	product.LowWater = rules.lowWater.value
 	switch hours := rules.borrowHours; {
 	case hours.line != 0:
-		days := min(hours.value/24, seats.MaxCheckoutDays)
-		if hours.value%24 != 0 || hours.value/24 > seats.MaxCheckoutDays {
+		days := min(hours.value/24, pools.MaxCheckoutDays)
+		if hours.value%24 != 0 || hours.value/24 > pools.MaxCheckoutDays {
 			c.warnf(hours.line, "licet counts whole days, up to %[2]d; the pool turns %[1]d hours into %[3]s",
-				hours.value, seats.MaxCheckoutDays, humanize.Plural(days, "day"))
+				hours.value, pools.MaxCheckoutDays, humanize.Plural(days, "day"))
 		}
 		product.MaxCheckoutDays = uint32(days)
 	case product.BorrowRestriction != nil || rules.lowWater.line != 0: // the file has only other borrowing options
@@ -229,7 +229,7 @@ func (c *converter) convertLinger(d *apiv1.PoolDefinition) uint32 {
 		longest = max(longest, n)
 	}
 	allEqual := len(distinct) == 1
-	if allEqual && longest <= seats.MaxLinger {
+	if allEqual && longest <= pools.MaxLinger {
 		return uint32(longest)
 	}
 	for name := range d.Products {
@@ -239,7 +239,7 @@ func (c *converter) convertLinger(d *apiv1.PoolDefinition) uint32 {
 			continue
 		case allEqual:
 			c.warnf(option.line, "%d seconds is too long; a pool's linger time can be at most %d seconds", option.value,
-				seats.MaxLinger)
+				pools.MaxLinger)
 		default:
 			c.warnf(option.line, "the file sets different linger times, but a pool has one for all products; "+
 				"create a separate pool for products that differ")

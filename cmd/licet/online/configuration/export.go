@@ -18,7 +18,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -134,11 +134,11 @@ func shortest(pool apiv1.PoolConfiguration) apiv1.PoolConfiguration {
 		}
 	}
 
-	lowest, highest := cmp.Or(d.TTLMin, seats.DefaultTTLMin), cmp.Or(d.TTLMax, seats.DefaultTTLMax)
+	lowest, highest := cmp.Or(d.TTLMin, pools.DefaultTTLMin), cmp.Or(d.TTLMax, pools.DefaultTTLMax)
 	for field, standard := range map[*uint32]uint32{
-		&d.TTLMin: seats.DefaultTTLMin, &d.TTLMax: seats.DefaultTTLMax,
-		&d.TTLDefault: min(max(seats.DefaultTTL, lowest), highest),
-		&d.OfferTTL:   seats.DefaultOfferTTL, &d.TicketTTL: seats.DefaultTicketTTL,
+		&d.TTLMin: pools.DefaultTTLMin, &d.TTLMax: pools.DefaultTTLMax,
+		&d.TTLDefault: min(max(pools.DefaultTTL, lowest), highest),
+		&d.OfferTTL:   pools.DefaultOfferTTL, &d.TicketTTL: pools.DefaultTicketTTL,
 	} {
 		if *field == standard {
 			*field = 0

@@ -15,8 +15,8 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/humanize"
@@ -29,7 +29,7 @@ var sections = command.YAMLFormat[apiv1.Configuration]{
 	Fields: noun.Fields{
 		{Name: "settings", Kind: noun.KindObject, Fields: noun.SettingsChangeFields},
 		section("prices", noun.KindList, plain.MaxConfigured, noun.PriceConfigurationFields),
-		section("groups", noun.KindMap, seats.MaxGroups, noun.GroupConfigurationFields),
+		section("groups", noun.KindMap, groups.MaxGroups, noun.GroupConfigurationFields),
 		section("quotas", noun.KindList, plain.MaxConfigured, noun.QuotaConfigurationFields),
 		section("instances", noun.KindList, plain.MaxConfigured, noun.InstanceConfigurationFields),
 		section("tokens", noun.KindList, plain.MaxConfigured, noun.TokenConfigurationFields),

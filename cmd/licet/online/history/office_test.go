@@ -15,7 +15,7 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/audit/auditfile"
 )
@@ -176,7 +176,7 @@ func (o *office) workday(week int, day time.Time) {
 func (o *office) work(name, product string, until time.Time, attempt int) {
 	out := o.do(&fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: &fsmpb.Checkout{
 		Pool: "design", Product: product, User: name, Client: "ws-" + name[:3],
-		Holder: make([]byte, seats.HandleHashSize),
+		Holder: make([]byte, leases.HandleHashSize),
 		Queue:  name[0] == 'f',
 	}}})
 	switch {
@@ -199,7 +199,7 @@ func (o *office) wait(ticket uint64, until time.Time) {
 		case x.Ticket.Offered:
 			out := o.do(&fsmpb.Body{
 				Kind: &fsmpb.Body_ClaimOffer{
-					ClaimOffer: &fsmpb.ClaimOffer{Ticket: ticket, Holder: make([]byte, seats.HandleHashSize)},
+					ClaimOffer: &fsmpb.ClaimOffer{Ticket: ticket, Holder: make([]byte, leases.HandleHashSize)},
 				},
 			})
 			o.hold(out.GetLease().GetLease().GetId(), until)
@@ -212,7 +212,7 @@ func (o *office) wait(ticket uint64, until time.Time) {
 // hold renews a lease each hour, and returns it.
 func (o *office) hold(lease uint64, until time.Time) {
 	o.plan(slices.MinFunc([]time.Time{o.now.Add(time.Hour), until}, time.Time.Compare), func() {
-		if holder := make([]byte, seats.HandleHashSize); o.now.Before(until) {
+		if holder := make([]byte, leases.HandleHashSize); o.now.Before(until) {
 			o.do(&fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: lease, Holder: holder}}})
 			o.hold(lease, until)
 		} else {

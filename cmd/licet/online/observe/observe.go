@@ -19,7 +19,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/monitoring"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
@@ -371,7 +371,7 @@ func (sum *summary) add(part apiv1.Observation, result apiv1.Observed) {
 	sum.Stale += result.Stale
 	sum.Foreign = append(sum.Foreign, result.Foreign...)
 	for _, f := range part.Features {
-		switch pool := seats.MonitoredPoolName(part.Server, f.Name); {
+		switch pool := pools.MonitoredPoolName(part.Server, f.Name); {
 		case f.Ignored:
 			sum.Ignored++
 		case slices.Contains(result.Ended, pool):

@@ -7,8 +7,8 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/console/wording"
@@ -211,7 +211,7 @@ func LimitForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	// These labels can't clash with real values, which have no spaces.
 	const allProducts, together = "all products", "all together"
 	definition := &pool.Definition
-	limit := apiv1.SeatLimit{Each: seats.EachPerson}
+	limit := apiv1.SeatLimit{Each: pools.EachPerson}
 	i := slices.IndexFunc(definition.Limits, func(l apiv1.SeatLimit) bool { return l.Name == req.Query.Get("name") })
 	isNew := i < 0
 	if !isNew {
@@ -228,7 +228,7 @@ func LimitForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	}
 	form.AddSelect("product", "Product", &product,
 		append([]string{allProducts}, ui.SortedKeys(definition.Products)...)...)
-	form.AddSelect("each", "Counted per", &countedPer, seats.EachPerson, seats.EachMachine, seats.EachGroup, together)
+	form.AddSelect("each", "Counted per", &countedPer, pools.EachPerson, pools.EachMachine, pools.EachGroup, together)
 	req.AddInputs(form, noun.SeatLimitFields, &limit)
 	return saveOnSubmit(req, form, pool, func() error {
 		limit.Product = ""

@@ -15,8 +15,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/console/wording"
@@ -475,12 +475,12 @@ func (in *poolInputs) validateSize() error {
 }
 
 func validateTimes(definition *apiv1.PoolDefinition) (errs []error) {
-	if definition.MailOffers && cmp.Or(definition.OfferTTL, seats.DefaultOfferTTL) < seats.MinMailedOffer {
+	if definition.MailOffers && cmp.Or(definition.OfferTTL, pools.DefaultOfferTTL) < pools.MinMailedOffer {
 		errs = append(errs, ui.FieldError("offer_ttl", "Allow at least %d minutes if people are notified by e-mail.",
-			seats.MinMailedOffer/60))
+			pools.MinMailedOffer/60))
 	}
-	minimum := cmp.Or(definition.TTLMin, seats.DefaultTTLMin)
-	maximum := cmp.Or(definition.TTLMax, seats.DefaultTTLMax)
+	minimum := cmp.Or(definition.TTLMin, pools.DefaultTTLMin)
+	maximum := cmp.Or(definition.TTLMax, pools.DefaultTTLMax)
 	if definition.TTLDefault != 0 && (definition.TTLDefault < minimum || definition.TTLDefault > maximum) {
 		errs = append(errs,
 			ui.FieldError("ttl_default", "This pool allows lease times from %s to %s.",

@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/person"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/display/noun"
@@ -339,7 +339,7 @@ func describeRevocation(req *web.Request, lease apiv1.Lease, ended apiv1.LeaseEn
 // listResources returns the seats of a resource pool, with their leases.
 func listResources(req *web.Request, definition apiv1.PoolDefinition) ([]noun.Resource, error) {
 	var leases []apiv1.Lease
-	page := client.LeasePage{Pool: definition.Name, Limit: seats.MaxListedSeats}
+	page := client.LeasePage{Pool: definition.Name, Limit: pools.MaxListedSeats}
 	for lease, err := range req.Client.AllLeases(req.Ctx, page, web.LocalRead) {
 		if err != nil {
 			return nil, err
@@ -352,7 +352,7 @@ func listResources(req *web.Request, definition apiv1.PoolDefinition) ([]noun.Re
 // addResourceTable shows which job has each of a pool's resources, and which are out of service (rules V6, V7).
 func addResourceTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 	definition := pool.Definition
-	if !noun.HasResources(pool) || definition.Size > seats.MaxListedSeats {
+	if !noun.HasResources(pool) || definition.Size > pools.MaxListedSeats {
 		return
 	}
 

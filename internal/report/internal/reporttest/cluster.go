@@ -10,11 +10,12 @@ import (
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/fsm/usage"
 	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/stats"
 )
@@ -25,7 +26,7 @@ var (
 	// VendorKey signs the test contracts.
 	VendorKey = ed25519.NewKeyFromSeed(bytes.Repeat([]byte{1}, ed25519.SeedSize))
 	// Handle is the handle of all test leases.
-	Handle = make([]byte, seats.HandleHashSize)
+	Handle = make([]byte, leases.HandleHashSize)
 )
 
 // TB is the part of testing.T that rapid.T has too.
@@ -157,7 +158,7 @@ func (c *Cluster) SeatsInUse(pool, product string) uint64 {
 
 // UsageInState returns the usage that the state machine itself has counted for the pool, product and hour of a report's
 // point, or nil. Tests compare the two.
-func (c *Cluster) UsageInState(point stats.Point) *seats.Usage {
+func (c *Cluster) UsageInState(point stats.Point) *usage.Usage {
 	if point.Pool == "lab" {
 		// A point for a whole pool names no product, but the state counts usage by product. The pool that the tests
 		// call "lab" has only "cad", so that product's usage is the pool's.

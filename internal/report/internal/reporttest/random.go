@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/leases"
 )
 
 // RunRandomTraffic lets people and jobs check out seats, queue, give up and check in at random. They claim offers at
@@ -50,9 +50,9 @@ func RunRandomTraffic(rt *rapid.T, c *Cluster) {
 func RandomCommand(t *rapid.T, c *Cluster) *fsmpb.Body {
 	pool := rapid.SampledFrom([]string{"design", "lab"}).Draw(t, "pool")
 	view := c.State.View()
-	var leases, tickets []uint64
-	for _, x := range view.Leases(seats.LeaseFilter{Pool: pool, Limit: 100}) {
-		leases = append(leases, x.Lease.Id)
+	var list, tickets []uint64
+	for _, x := range view.Leases(leases.LeaseFilter{Pool: pool, Limit: 100}) {
+		list = append(list, x.Lease.Id)
 	}
 	for _, x := range view.Tickets(pool, 0, 100) {
 		tickets = append(tickets, x.Ticket.Id)
@@ -64,11 +64,11 @@ func RandomCommand(t *rapid.T, c *Cluster) *fsmpb.Body {
 	// The more numbers a case has, the more often it is drawn. All numbers without a case are checkouts.
 	switch rapid.IntRange(0, 19).Draw(t, "what") {
 	case 0:
-		return &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: drawID("lease", leases), Holder: Handle}}}
+		return &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: &fsmpb.Renew{Lease: drawID("lease", list), Holder: Handle}}}
 	case 1, 2, 3, 4:
-		return CheckIn(drawID("lease", leases))
+		return CheckIn(drawID("lease", list))
 	case 5:
-		return &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: drawID("lease", leases)}}}
+		return &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: drawID("lease", list)}}}
 	case 6, 7:
 		return Claim(drawID("ticket", tickets))
 	case 8:
@@ -93,8 +93,8 @@ func RandomCommand(t *rapid.T, c *Cluster) *fsmpb.Body {
 		items := make([]*fsmpb.Body, rapid.IntRange(1, 20).Draw(t, "items"))
 		for i := range items {
 			items[i] = Checkout(randomCheckout(t, pool))
-			if len(leases) > 0 && i%3 == 0 {
-				items[i] = CheckIn(drawID("lease", leases))
+			if len(list) > 0 && i%3 == 0 {
+				items[i] = CheckIn(drawID("lease", list))
 			}
 		}
 		return &fsmpb.Body{Kind: &fsmpb.Body_Bulk{Bulk: &fsmpb.Bulk{Items: items}}}

@@ -1,0 +1,108 @@
+package leases
+
+import (
+	"cmp"
+	"iter"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
+)
+
+// LeaseClass names a set of leases of a pool that are charged to the same contracts, and that the same contracts would
+// grant.
+type LeaseClass struct{ first PoolKey }
+
+// ClassesOfLines returns the classes that have seats of some lines of a contract, in the order of their pools' names.
+func (t *Tables) ClassesOfLines(contract string, lines ...string) []LeaseClass {
+	if !t.HasRule(rules.CommandsReachFewTickets) {
+		return t.earlierClassesOn(contract)
+	}
+
+	var keys []PoolKey
+	for _, line := range slices.Compact(lines) {
+		keys = slices.AppendSeq(keys, FirstOfEachGroup(t.lineClasses, store.Hash64(pools.LineKey(contract, line))))
+	}
+	slices.SortStableFunc(keys, func(a, b PoolKey) int {
+		x, _ := t.LeaseTable.Get(a.ID)
+		y, _ := t.LeaseTable.Get(b.ID)
+		return cmp.Compare(x.Pool, y.Pool)
+	})
+	return lists.Map(keys, func(k PoolKey) LeaseClass { return LeaseClass{k} })
+}
+
+// LeasesOfClass yields the leases of a class in id order, beginning at an id.
+func (t *Tables) LeasesOfClass(class LeaseClass, fromID uint64) iter.Seq[*Lease] {
+	index, from := t.lineClasses, class.first
+	if !t.HasRule(rules.CommandsReachFewTickets) {
+		index = t.leaseClasses
+	}
+	from.ID = fromID
+	return t.leasesInGroup(index, from)
+}
+
+// indexClass adds a lease to its class, or removes it. Only pools with several contracts have classes.
+func (t *Tables) indexClass(d store.Direction, l *Lease) {
+	u, ok := t.FindUse(l.PoolID)
+	if !ok || len(u.Pool.MoreContracts) == 0 || l.Borrow || l.Standby() != nil {
+		return // a borrow's token names its contracts, and a standby seat is recalled instead
+	}
+	product, held := l.Product, l.Held
+	if l.HoldingKey() != "" {
+		if first := t.FirstHoldingOf(l); first != nil {
+			product, held = first.Product, first.Held
+		}
+	}
+	if held.Count == 0 {
+		return
+	}
+
+	names := lists.Map(held.Charge.GetContracts(), (*fsmpb.Quantity).GetName)
+	needs := l.DetailsOrNone()
+	// The hash orders the moves, so this text must never change.
+	class := store.Hash64(product + " [" + strings.Join(names, " ") + "] " +
+		strconv.FormatUint(held.Charge.GetCost(), 10) + " " + strconv.FormatInt(needs.ReleasedMs, 10) + " " +
+		strconv.FormatBool(needs.NeedsProof) + " [" + strings.Join(needs.TrustedKeys, " ") + "]\n")
+
+	if !t.HasRule(rules.CommandsReachFewTickets) {
+		store.UpdateIndex(&t.leaseClasses, d, PoolKey{l.PoolID, class, l.ID})
+	}
+	for _, part := range u.Pool.ChargedTo(held.Charge, 0) {
+		line := store.Hash64(pools.LineKey(part.Name, cmp.Or(held.Charge.GetUnits(), product)))
+		store.UpdateIndex(&t.lineClasses, d, PoolKey{line, class + l.PoolID, l.ID}) // each pool has its own classes
+	}
+}
+
+// StorePool stores a pool, on whose contracts the classes of its leases depend.
+func (s *State) StorePool(p *pools.Pool) {
+	var reclassified []*Lease
+	if old := s.UseOf(p); old != nil && firstOfSeveral(old.Pool) != firstOfSeveral(p) {
+		reclassified = s.PoolLeases(p, math.MaxInt)
+	}
+	s.reclassify(reclassified, func() { s.pools().StorePoolRow(p) })
+}
+
+// reclassify moves leases to the classes that they have after a change.
+func (t *Tables) reclassify(list []*Lease, change func()) {
+	for _, l := range list {
+		t.indexClass(store.Remove, l)
+	}
+	change()
+	for _, l := range list {
+		t.indexClass(store.Add, l)
+	}
+}
+
+// firstOfSeveral returns the first contract of a pool that has several, on which the classes of its leases depend.
+func firstOfSeveral(p *pools.Pool) string {
+	if len(p.MoreContracts) == 0 {
+		return ""
+	}
+	return p.Contract
+}

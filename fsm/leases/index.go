@@ -1,0 +1,95 @@
+package leases
+
+import (
+	"iter"
+	"math"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/store"
+)
+
+// To add an index over leases or tickets, add a field to Tables, list it in Tables.Each, and fill it in IndexLease or
+// indexTicket. Loading, copying and checking then need no further code.
+
+func (t *Tables) IndexLease(d store.Direction, l *Lease) {
+	store.UpdateIndex(&t.leasesByPool, d, l.poolKey())
+	store.UpdateIndex(&t.leaseTerms, d, newLeaseNameKey(l.User, l.ID))
+	if l.Project() != "" {
+		store.UpdateIndex(&t.leaseTerms, d, newLeaseNameKey(l.Project(), l.ID))
+	}
+	if l.Project() != "" || l.Session != nil {
+		t.indexSession(d, l)
+	}
+	t.indexClass(d, l)
+	t.indexReserver(d, l.Held, l.ReserverKey)
+	if l.APIToken != 0 {
+		store.UpdateCount(t.tokenLeases, d, l.APIToken, 1)
+	}
+	for _, n := range l.ResourceNumbers() {
+		t.indexResource(d, resourceKey{l.PoolID, n, l.ID})
+	}
+	t.indexLeaseEnd(d, l)
+}
+
+// indexLeaseEnd is the part of IndexLease for all the fields that can change during a lease.
+func (t *Tables) indexLeaseEnd(d store.Direction, l *Lease) {
+	// The wall clock and the lease clock can't be compared, so each has its own index.
+	if l.Borrow {
+		store.UpdateIndex(&t.Deadlines, d, base.Deadline{Ms: l.EndsMs, Kind: base.BorrowEnds, ID: l.ID})
+		t.indexBorrow(d, l)
+	} else {
+		store.UpdateIndex(&t.leaseDue, d, l.Deadline())
+	}
+	if l.Lingering {
+		store.UpdateIndex(&t.lingeringLeases, d, lingerKey{l.PoolID, pools.LoginHash(l.User), l.Product, l.ID})
+		store.UpdateCount(t.lingeringSeats, d, store.NameKey(l.Pool, l.Product), l.Count())
+		store.UpdateCount(t.lingeringSeats, d, store.NameKey(l.Pool, ""), l.Count())
+	}
+	for _, anchor := range l.HomeNodes.GetAnchors() {
+		k := runningHomeNodeKey(anchor.Node, anchor.EndsMs)
+		if l.Withdrawn() {
+			k = withdrawnHomeNodeKey(anchor.Node, l.HomeNodes.Withdrawn)
+		}
+		k.id = l.ID
+		store.UpdateIndex(&t.leasesByHomeNode, d, k)
+	}
+	if standby := l.Standby(); standby != nil {
+		store.UpdateIndex(&t.standby, d, PoolKey{Pool: l.PoolID, ID: l.ID})
+		if !standby.Abandoned {
+			store.UpdateCount(t.standbyCounts, d, standbyKey(l.Pool, l.Product, l.Client), 1) // Client is its site
+		}
+	}
+}
+
+// PoolKey orders a pool's leases or tickets by id. Those with the same group, such as a user's hash, stay together.
+type PoolKey struct{ Pool, Group, ID uint64 }
+
+func (a PoolKey) Less(b PoolKey) bool {
+	switch {
+	case a.Pool != b.Pool:
+		return a.Pool < b.Pool
+	case a.Group != b.Group:
+		return a.Group < b.Group
+	}
+	return a.ID < b.ID
+}
+
+func RowsIn[R store.Row](table store.Table[uint64, R], index store.Index[PoolKey], from PoolKey) iter.Seq[R] {
+	return store.RowsBy(table, index, from, func(k PoolKey) (uint64, bool) { return k.ID, k.Pool == from.Pool })
+}
+
+func (t *Tables) leasesInGroup(index store.Index[PoolKey], from PoolKey) iter.Seq[*Lease] {
+	return store.RowsBy(t.LeaseTable, index, from, func(k PoolKey) (uint64, bool) {
+		return k.ID, k.Pool == from.Pool && k.Group == from.Group
+	})
+}
+
+func FirstOfEachGroup(index store.Index[PoolKey], pool uint64) iter.Seq[PoolKey] {
+	return func(yield func(PoolKey) bool) {
+		key, ok := store.FirstFrom(index, PoolKey{Pool: pool})
+		for ok && key.Pool == pool && yield(key) {
+			key, ok = store.FirstFrom(index, PoolKey{pool, key.Group, math.MaxUint64})
+		}
+	}
+}

@@ -1,0 +1,416 @@
+package pools
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/person"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/store"
+)
+
+// Changing one pool can affect others. For example, a contract has 10 seats. Pool A promises 6, and the shared pool B
+// uses the other 4. If A grows to 8, its tickets can get 2 more seats, and a ticket for 3 seats in B is impossible.
+//
+// Wherever a pool changes, old is the stored pool, or nil for a new one, and next replaces it.
+
+// Limits and defaults for a pool. Times are in seconds.
+const (
+	MaxPoolProducts  = signed.MaxLargeProducts
+	MaxReservations  = 64
+	MaxCheckoutDays  = 3650
+	MaxQueue         = 10_000
+	DefaultTTLMin    = 30
+	DefaultTTLMax    = 24 * 3600
+	DefaultTTL       = 300
+	MaxLinger        = 24 * 3600
+	DefaultOfferTTL  = 60
+	DefaultTicketTTL = 120
+	MinMailedOffer   = 600 // the shortest offer time for a pool that announces offers by e-mail
+)
+
+// NextPool returns a pool with a new definition, and with what it keeps of old, which may be nil. The pool embeds spec,
+// so later changes to spec apply to both.
+func (s *State) NextPool(cmd *fsmpb.PutPool, old *Pool, spec *fsmpb.Pool) *Pool {
+	next := &Pool{Pool: spec, CreatedMs: s.Now.WallMs, Revision: s.Counters.LastAuditRow + 1}
+	if old == nil {
+		return next
+	}
+
+	next.Active = old.Active
+	next.CreatedMs = old.CreatedMs
+	next.ID = old.ID
+	next.Monitoring = old.Monitoring
+	if len(cmd.Pool.Guests) == 0 { // a client that knows nothing of guests must not remove them
+		spec.Guests = old.Guests
+	}
+	return next
+}
+
+// NoteContractsHavePool sets UsedByPool in the pool's contracts. A vendor's shop may send the same order twice, and the
+// flag keeps the second one from recreating a pool that has been deleted meanwhile.
+func (s *State) NoteContractsHavePool(old, p *Pool) {
+	for _, c := range s.ContractsOfPool(p) {
+		if !c.UsedByPool && c.SharedResources == nil && s.HasRule(rules.CustomersHaveRecords) {
+			next := store.Edit(c)
+			next.UsedByPool = true
+			s.contracts().SetContract(next)
+		}
+		if !old.DrawsOn(c.Key()) { // the pool takes the place of a deleted one
+			listed := func(product string) bool { return p.Product(product) != nil }
+			replaced := func(x *fsmpb.Sale) bool { return slices.ContainsFunc(x.Lines, listed) }
+			s.contracts().ReplaceSales(c.Key(), replaced)
+		}
+	}
+
+	if old != nil && !slices.Equal(old.Contracts(), p.Contracts()) {
+		s.contracts().NoteFormerPool(p.Name, slices.DeleteFunc(old.Contracts(), p.DrawsOn))
+	}
+}
+
+// Pool grants seats of its contracts' products to programs (rules P1 to P7). For example, a pool of size 10 offers cad
+// and sim, with a cap of 3 on sim: 10 seats can be in use at once, at most 3 of them for sim. It is immutable.
+type Pool struct {
+	*fsmpb.Pool        // the operator's definition, with defaults filled in and lists sorted
+	ID          uint64 // it is never reused
+	Active      bool
+	// Ended is set once a command has applied ValidUntilMs (rules P3, D4). PoolHasEnded also looks at the clock.
+	Ended     bool
+	CreatedMs int64
+	Deleting  bool // the last leases and tickets of a deleted pool are being ended
+	// Revision is the audit entry that last changed the definition. It grows even if the pool is deleted and recreated.
+	Revision   uint64
+	Stock      *fsmpb.Stock // nil for a simple pool, which has one contract and no units (rules U1, U2)
+	Monitoring *fsmpb.Watch // nil unless the pool mirrors another server (rule O1)
+	Oversized  bool         // it follows its contracts and should shrink, but the seats are still in use
+	// CompanyDomain is the login domain of the pool's company, by which its seats are counted. Use Domain.
+	CompanyDomain person.Domain
+	// privateGroups lists, sorted, the definition's groups that can only mean the customer's own (rule M3).
+	privateGroups  []string
+	Lookup         Lookup // SetPool derives it from the definition
+	Released       bool   // SetPool derives it too: the pool has expired, and its allotments don't count
+	allotmentIndex allotmentIndex
+	store.Hashed
+}
+
+// Message returns the pool's record for snapshots and checksums.
+func (p *Pool) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindPool, p.Proto()
+}
+
+// Proto returns the pool as a protobuf record, which shares its memory.
+func (p *Pool) Proto() *fsmpb.PoolRecord {
+	return &fsmpb.PoolRecord{
+		Pool: p.Pool, Id: p.ID, Revision: p.Revision, CreatedMs: p.CreatedMs,
+		Active: p.Active, Ended: p.Ended, Deleting: p.Deleting,
+		Stock: p.Stock, Watch: p.Monitoring, PrivateGroups: p.privateGroups, Oversized: p.Oversized,
+		CompanyDomain: string(p.CompanyDomain),
+	}
+}
+
+// Product returns the pool's product with this name, or nil. The products must be sorted.
+func (p *Pool) Product(name string) *fsmpb.PoolProduct {
+	if i, found := p.findProduct(name); found {
+		return p.Products[i]
+	}
+	return nil
+}
+
+// AddProduct gives an edited pool a product, unless it has one of that name.
+func (p *Pool) AddProduct(product *fsmpb.PoolProduct) {
+	if i, found := p.findProduct(product.Name); !found {
+		p.Products = slices.Insert(p.Products, i, product)
+	}
+}
+
+func (p *Pool) findProduct(name string) (int, bool) {
+	byName := func(x *fsmpb.PoolProduct, name string) int { return cmp.Compare(x.Name, name) }
+	return slices.BinarySearchFunc(p.Products, name, byName)
+}
+
+func sortProducts(p *fsmpb.Pool) {
+	slices.SortFunc(p.Products, func(a, b *fsmpb.PoolProduct) int { return cmp.Compare(a.Name, b.Name) })
+}
+
+func (p *Pool) CapOf(x *fsmpb.PoolProduct) uint64 { return min(p.Size, cmp.Or(x.Cap, p.Size)) }
+
+// MaxInUse returns the pool's size, or the sum of its caps if that is less (rule P2).
+func (p *Pool) MaxInUse() (n uint64) {
+	for _, product := range p.Products {
+		if product.Cap == 0 || p.Monitoring != nil { // a monitored server doesn't obey licet's caps
+			return p.Size
+		}
+		n += product.Cap
+	}
+	return min(n, p.Size)
+}
+
+func ReservationNamed(product *fsmpb.PoolProduct, name string) *fsmpb.Reservation {
+	for _, r := range product.GetReservations() {
+		if r.Name == name {
+			return r
+		}
+	}
+	return nil
+}
+
+// EndsMs returns when the pool ends: at its own expiry or with contract c, whichever is earlier (rules C5, P3).
+func (p *Pool) EndsMs(c *contracts.Contract) int64 {
+	return min(cmp.Or(p.ValidUntilMs, c.EndsMs()), c.EndsMs())
+}
+
+// PoolHasEnded reports whether the pool is being deleted, has expired, or all its contracts have ended. It is true from
+// that moment, even before a command has set Ended.
+func (t *Tables) PoolHasEnded(p *Pool) bool {
+	c := t.LastContract(p) // the one that ends last
+	return p.Ended || p.Deleting || c.Ended || t.Now.WallMs >= p.EndsMs(c)
+}
+
+// FindPool looks up a pool by name. A pool that is being deleted is not found.
+func (t *Tables) FindPool(name string) (*Pool, *fsmpb.Refusal) {
+	if p, ok := t.PoolTable.Get(name); ok && !p.Deleting {
+		return p, nil
+	}
+	// Validate the name first, because the refusal would record it.
+	if err := signed.CheckName("pool", name); err != nil {
+		return nil, refusals.BadInput(err)
+	}
+	return nil, refusals.New(refusals.PoolNotFound, "pool", name)
+}
+
+func (s *State) PoolResult(p *Pool, changed *fsmpb.PoolChanged) fsmpb.Result {
+	changed.Pool = p.Proto()
+	changed.Use = s.CountsOf(p)
+	return &fsmpb.Outcome_Pool{Pool: changed}
+}
+
+// CountsOf returns the seats in use, offered and awaited in a pool and in each of its products.
+func (t *Tables) CountsOf(p *Pool) *fsmpb.PoolUse {
+	total := t.UseOf(p)
+	out := &fsmpb.PoolUse{Used: total.InUse(), Offered: total.Offered, Waiting: total.Waiting}
+	for _, product := range p.Products {
+		counts := total.OfProduct(product.Name)
+		out.Products = append(out.Products, &fsmpb.ProductUse{
+			Name: product.Name, Used: counts.InUse(),
+			Offered: counts.Offered, Borrowed: counts.Borrowed, Waiting: counts.Waiting,
+		})
+	}
+	return out
+}
+
+// StorePoolRow stores a pool without indexing it.
+func (s *State) StorePoolRow(p *Pool) {
+	p.Lookup = newPoolLookup(p.Pool)
+	p.Released = s.ReleasesSeats(p)
+	p.indexAllotments()
+	s.PoolTable.Set(&s.Checksum, p.Name, p)
+
+	use := new(PoolUse)
+	if old := s.UseOf(p); old != nil {
+		use = store.Edit(old)
+	}
+	use.Pool = p
+	s.poolUses.Set(p.ID, use)
+}
+
+// DeletePoolRow deletes an empty pool that is no longer indexed.
+func (s *State) DeletePoolRow(p *Pool) {
+	s.PoolTable.Delete(&s.Checksum, p.Name)
+	s.poolUses.Delete(p.ID)
+	s.SetObservation(p, nil)
+}
+
+func (t *Tables) IndexPool(d store.Direction, p *Pool) {
+	for _, key := range p.Contracts() {
+		store.UpdateIndex(&t.poolsOf, d, store.OwnedName{Owner: key, Name: p.Name})
+		if p.GetFollow() || len(p.MoreContracts) > 0 {
+			store.UpdateIndex(&t.dependentPools, d, store.OwnedName{Owner: key, Name: p.Name})
+		}
+	}
+	for _, key := range p.MoreContracts {
+		store.UpdateCount(t.links, d, store.NameKey(p.Contract, key), 1)
+		store.UpdateCount(t.links, d, store.NameKey(key, p.Contract), 1)
+	}
+	if d == store.Remove || (p.ValidUntilMs != 0 && !p.Ended) {
+		store.UpdateIndex(&t.Deadlines, d, PoolDeadline(p))
+	}
+	for _, product := range p.Products {
+		store.UpdateIndex(&t.byProduct, d, store.OwnedName{Owner: product.Name, Name: p.Name})
+		for _, site := range product.Standby {
+			store.UpdateIndex(&t.standbyPools, d, store.OwnedName{Owner: site.Name, Name: p.Name})
+		}
+	}
+	store.SetOrDelete(d == store.Add && len(p.Guests) > 0, t.guestPools, p.Name, struct{}{})
+	t.CountPool(d, p)
+	t.limitCount += int(d) * len(p.Limits)
+	for _, name := range p.Lookup.Groups {
+		store.UpdateIndex(&t.groupPools, d, store.OwnedID{Owner: plain.Lower(name), ID: p.ID})
+	}
+}
+
+// ContractPools returns the pools of a contract, sorted by name.
+func (t *Tables) ContractPools(contract string) []*Pool { return t.poolsIn(t.poolsOf, contract) }
+
+// DependentPools returns the pools of some contracts whose seats depend on the other pools, sorted by name. They are
+// those that follow their contracts, or have several.
+func (t *Tables) DependentPools(contracts ...string) []*Pool {
+	return t.poolsIn(t.dependentPools, contracts...)
+}
+
+// PoolsWithProduct returns the pools that have a product, sorted by name.
+func (t *Tables) PoolsWithProduct(product string) []*Pool { return t.poolsIn(t.byProduct, product) }
+
+// PoolsWithStandbyAt returns the pools that want standby seats at a site, sorted by name.
+func (t *Tables) PoolsWithStandbyAt(site string) []*Pool { return t.poolsIn(t.standbyPools, site) }
+
+// AnyPoolHasLimits reports whether seats have to be counted against limits at all.
+func (t *Tables) AnyPoolHasLimits() bool { return t.limitCount > 0 }
+
+// AnyPoolHasQueue reports whether a ticket waits anywhere.
+func (t *Tables) AnyPoolHasQueue() bool { return t.queues.Keys.Len() > 0 }
+
+// AnyPoolJoinsContracts reports whether any pool has several contracts.
+func (t *Tables) AnyPoolJoinsContracts() bool { return t.links.Len() > 0 }
+
+// poolsIn returns the pools that an index lists under some owners, each of them once.
+func (t *Tables) poolsIn(index store.Index[store.OwnedName], owners ...string) []*Pool {
+	var names []string
+	for _, owner := range owners {
+		names = append(names, store.NamesOwnedBy(index, owner)...)
+	}
+	if len(owners) > 1 {
+		names = lists.Distinct(names)
+	}
+	return lists.Map(names, t.PoolDefinition)
+}
+
+func NamesOfPools(list []*Pool) []string {
+	return lists.Map(list, func(p *Pool) string { return p.Name })
+}
+
+// CountPool adds a pool to the counts that depend on its definition, or takes it out. For example, with 4 seats in use
+// in each pool, a contract's line counts:
+//
+//	pool                  allotted  promised  in use beyond the promise
+//	of size 10            10        10        0
+//	reduced to size 3     3         3         1
+//	shared, of size 10    10        0         4
+//
+//nolint:gosec // G115: a quantity, a number of tickets, or a sum of them, is far below 2^63
+func (t *Tables) CountPool(d store.Direction, p *Pool) {
+	sign := int64(d)
+	for _, product := range p.Products {
+		if len(product.Reservations) == 0 && p.Monitoring == nil {
+			continue
+		}
+		poolUse, productUse := t.UseOf(p).edit(product.Name)
+		unused := p.freeReservedSeats(product, productUse.ReservedInUse)
+		productUse.FreeReserved = 0
+		if d == store.Add {
+			productUse.FreeReserved = unused
+		}
+		store.AddSigned(&poolUse.FreeReserved, sign*int64(unused))
+		t.setUse(poolUse, productUse)
+	}
+	for key, allotted := range p.allotments {
+		store.UpdateCount(t.linePools, d, store.NameKey(key.contract, key.line), 1)
+		lineUse := store.Edit(t.UseOfLine(key.contract, key.line))
+		if p.Stock != nil {
+			store.AddSigned(&lineUse.poolsWithStock, sign) // the line's pools are then assumed to compete
+		}
+		if !p.Shared {
+			store.AddSigned(&lineUse.Promised, sign*int64(allotted))
+		}
+		t.SetLineUse(key.contract, key.line, lineUse)
+	}
+	t.UseOf(p).EachUsedLine(func(contract, line string, used uint64) {
+		lineUse := store.Edit(t.UseOfLine(contract, line))
+		unpromised := contracts.Excess(used, p.PromiseIn(contract, line))
+		store.AddSigned(lineUse.beyondPromiseCounter(p), sign*int64(unpromised))
+		t.SetLineUse(contract, line, lineUse)
+	})
+	// The contracts know of the pool's tickets, so that a seat that another pool frees can be offered to them.
+	for _, productUse := range t.UseOf(p).Products() {
+		t.countSharedQueue(p, productUse.Product, sign*int64(productUse.Waiting))
+		if productUse.Waiting > 0 {
+			store.UpdateIndex(&t.productQueues, d, productQueueKey(p, productUse.Product))
+		}
+	}
+	if t.UseOf(p).Waiting > 0 {
+		t.indexQueue(d, p)
+	}
+	if dueMs := p.Stock.GetDueMs(); dueMs != 0 {
+		store.UpdateIndex(&t.Deadlines, d, base.Deadline{Ms: dueMs, Kind: base.StockChanges, Name: p.Name})
+	}
+}
+
+// PoolDeadline returns the entry of Deadlines for a pool's valid_until.
+func PoolDeadline(p *Pool) base.Deadline {
+	return base.Deadline{Ms: p.ValidUntilMs, Kind: base.PoolEnds, Name: p.Name}
+}
+
+// PoolIsDeleting reports whether a pool was deleted but still has leases or tickets.
+func (t *Tables) PoolIsDeleting(pool string) bool {
+	p, ok := t.PoolTable.Get(pool)
+	return ok && p.Deleting
+}
+
+// TTLRefusal refuses a lease time that a pool doesn't allow. 0 leaves the choice to the pool.
+func (p *Pool) TTLRefusal(ttl uint32) *fsmpb.Refusal {
+	if ttl != 0 && (ttl < p.TtlMin || ttl > p.TtlMax) {
+		return refusals.New(refusals.TTLOutOfBounds, "pool", p.Name,
+			"ttl", uint64(ttl), "min", uint64(p.TtlMin), "max", uint64(p.TtlMax))
+	}
+	return nil
+}
+
+// PoolFromProto returns the pool of a snapshot's record, if it can be added to the tables.
+func (t *Tables) PoolFromProto(r *fsmpb.PoolRecord) (*Pool, error) {
+	p := &Pool{
+		Pool:          r.Pool,
+		ID:            r.Id,
+		Active:        r.Active,
+		Ended:         r.Ended,
+		CreatedMs:     r.CreatedMs,
+		Deleting:      r.Deleting,
+		Revision:      r.Revision,
+		Stock:         r.Stock,
+		Monitoring:    r.Watch,
+		Oversized:     r.Oversized,
+		CompanyDomain: person.Domain(r.CompanyDomain),
+		privateGroups: r.PrivateGroups,
+	}
+	if _, ok := t.ContractTable.Get(p.GetContract()); !ok {
+		return nil, store.Damaged(fmt.Errorf("pool %q of an unknown contract %q", p.GetName(), p.GetContract()))
+	}
+	for _, key := range p.MoreContracts {
+		if _, ok := t.ContractTable.Get(key); !ok || p.Stock == nil {
+			return nil, store.Damaged(
+				fmt.Errorf("pool %q of an unknown contract %q, or without a stock", p.Name, key))
+		}
+	}
+	if _, ok := t.PoolTable.Get(p.Name); ok {
+		return nil, store.Damaged(fmt.Errorf("pool %s appears twice", p.Name))
+	}
+	if t.UseOf(p) != nil || p.ID == 0 || p.ID > t.Counters.LastPool { // every stored pool has seat counts under its id
+		return nil, store.Damaged(fmt.Errorf("pool %s has the number %d, which is 0 or already in use", p.Name, p.ID))
+	}
+	return p, nil
+}
+
+// PoolOfRecord returns the pool that a snapshot's record names. what and id identify the record in the error.
+func (t *Tables) PoolOfRecord(what string, id any, pool string) (*Pool, error) {
+	p, ok := t.PoolTable.Get(pool)
+	if !ok {
+		return nil, store.Damaged(fmt.Errorf("%s %v of an unknown pool %q", what, id, pool))
+	}
+	return p, nil
+}

@@ -1,0 +1,231 @@
+package queue
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/store"
+)
+
+// indexTicket adds or removes the index entries that stay the same during a ticket's life.
+func (t *Tables) indexTicket(d store.Direction, ticket *Ticket) {
+	t.indexTicketInPool(d, ticket.PoolID, ticket)
+	if ticket.APIToken != 0 {
+		store.UpdateCount(t.tokenTickets, d, ticket.APIToken, 1)
+	}
+	t.indexChoice(d, ticket)
+}
+
+func (t *Tables) indexTicketInPool(d store.Direction, pool uint64, ticket *Ticket) {
+	user := pools.LoginHash(ticket.Ask.User)
+	store.UpdateIndex(&t.ticketsByPool, d, leases.PoolKey{Pool: pool, ID: ticket.ID})
+	store.UpdateIndex(&t.ticketUsers, d, userTicketKey{user, pool, ticket.Turn()})
+	t.updateLingerWaits(pool, user)
+}
+
+// reindexTicket updates the indexes, but not the seat counts, when next replaces old. Either may be nil; otherwise both
+// have the same id, pool and user. It touches only the entries that differ.
+func (t *Tables) reindexTicket(p *pools.Pool, old, next *Ticket) {
+	t.indexOffer(store.Remove, old)
+	t.indexOffer(store.Add, next)
+
+	switch {
+	case old == nil:
+		t.indexTicket(store.Add, next)
+		store.UpdateIndex(&t.ticketDue, store.Add, next.deadline())
+	case next == nil:
+		t.indexTicket(store.Remove, old)
+		store.UpdateIndex(&t.ticketDue, store.Remove, old.deadline())
+	case old.EndsMs != next.EndsMs:
+		store.UpdateIndex(&t.ticketDue, store.Remove, old.deadline())
+		store.UpdateIndex(&t.ticketDue, store.Add, next.deadline())
+	}
+	if old.IsWaiting() != next.IsWaiting() { // both have the same request and turn, and so the same keys
+		t.indexWaiting(store.AddIf(next.IsWaiting()), p, cmp.Or(next, old))
+	}
+	if old.IsInvited() != next.IsInvited() {
+		t.indexInvitation(store.AddIf(next.IsInvited()), cmp.Or(next, old))
+	}
+}
+
+// indexOffer counts what is offered to a ticket against limits and resources, or undoes that. ticket may be nil.
+func (t *Tables) indexOffer(d store.Direction, ticket *Ticket) {
+	if t.AnyPoolHasLimits() {
+		t.TallyOffer(d, ticket)
+	}
+	if ticket != nil && ticket.ResourceNumber != 0 {
+		t.IndexOfferedResource(d, ticket.PoolID, ticket.ResourceNumber)
+	}
+}
+
+func (t *Tables) indexWaiting(d store.Direction, p *pools.Pool, ticket *Ticket) {
+	t.indexLane(d, p, ticket)
+	t.indexPlaces(d, p.ID, ticket)
+	store.UpdateCount(t.ticketSizes, d, ticketSizeKey(p, ticket.Ask.Count), 1)
+	store.UpdateIndex(&t.waitingTickets, d, ticketKey{pool: p.ID, Turn: ticket.Turn()})
+	store.UpdateIndex(&t.ticketProducts, d, ticketKey{p.ID, ticket.productHash(), ticket.Turn()})
+}
+
+// ticketKey orders a pool's tickets by their turns. nameHash can keep those of a user, project or machine together.
+type ticketKey struct {
+	pool, nameHash uint64
+	Turn
+}
+
+func (a ticketKey) less(b ticketKey) bool {
+	switch {
+	case a.pool != b.pool:
+		return a.pool < b.pool
+	case a.nameHash != b.nameHash:
+		return a.nameHash < b.nameHash
+	case a.ms != b.ms:
+		return a.ms < b.ms
+	}
+	return a.ID < b.ID
+}
+
+// userTicketKey orders the tickets of a login by their pools and turns.
+type userTicketKey struct {
+	loginHash, pool uint64
+	Turn
+}
+
+func (a userTicketKey) less(b userTicketKey) bool {
+	return ticketKey{a.loginHash, a.pool, a.Turn}.less(ticketKey{b.loginHash, b.pool, b.Turn})
+}
+
+func (t *Tables) indexLane(d store.Direction, p *pools.Pool, ticket *Ticket) {
+	w := t.waiterKeyOf(p, ticket)
+	store.UpdateIndex(&t.waiters, d, w)
+	if d == store.Add {
+		t.setWaiter(w, t.newWaiter(p, ticket, w))
+	} else {
+		t.setWaiter(w, nil)
+	}
+	if p.PassFor > 0 {
+		// If the first ticket wants 8 seats and 2 are free, this pool lets smaller requests pass it (rule Q6).
+		w.count = ticket.Ask.Count
+		store.UpdateIndex(&t.waitersBySize, d, w)
+	}
+}
+
+// LaneKey is a waiting ticket's key in the index of lanes. The tickets of a lane have the same pool, product,
+// reservation and kind, and so compete for the same seats. A free seat of sim is offered without reading those for cad.
+type LaneKey struct {
+	Pool                 uint64
+	Product, Reservation string
+	Kind                 AskKind
+	// count sorts the tickets within a lane. It is the number of requested seats in waitersBySize, and 0 in waiters.
+	count uint64
+	Turn
+}
+
+// lane identifies a lane within its pool.
+type lane struct {
+	product, reservation string
+	kind                 AskKind
+}
+
+func (a LaneKey) lane() lane { return lane{a.Product, a.Reservation, a.Kind} }
+
+func (a LaneKey) at(x Turn) LaneKey {
+	a.Turn = x
+	return a
+}
+
+func (a LaneKey) less(b LaneKey) bool {
+	switch {
+	case a.Pool != b.Pool:
+		return a.Pool < b.Pool
+	case a.Product != b.Product:
+		return a.Product < b.Product
+	case a.Reservation != b.Reservation:
+		return a.Reservation < b.Reservation
+	case a.Kind != b.Kind:
+		x, y := a.Kind, b.Kind
+		return cmp.Or(
+			cmp.Compare(x.releasedMs, y.releasedMs),
+			cmp.Compare(x.Seats, y.Seats),
+			cmp.Compare(x.trustedKeys, y.trustedKeys),
+			cmp.Compare(x.ResourceName, y.ResourceName)) < 0
+	case a.count != b.count:
+		return a.count < b.count
+	}
+	return a.Compare(b.Turn) < 0
+}
+
+// AskKind splits a product's tickets into further lanes if the pool's seats are not interchangeable, so that nobody
+// waits behind a ticket that can't use the free seats anyway. That happens in two kinds of pool:
+//
+//	shared resources   Ann waits for the test rig "rig-1". Bob can have "rig-2" meanwhile.
+//	several contracts  Only the new contract covers Ann's recent program. Bob's older one can use the old contract.
+type AskKind struct {
+	releasedMs int64
+	// seats is the number of requested seats. While one of 3 rigs is out of service, a ticket for all 3 has to wait for
+	// the repair, but a ticket for 2 doesn't.
+	Seats uint64
+	// trustedKeys is set if the program demands a proof, which only contracts of these keys can give.
+	trustedKeys  string
+	ResourceName string
+}
+
+// kindOfAsk is empty if the pool can serve all requests for the product and reservation from the same seats.
+func kindOfAsk(p *pools.Pool, ask *fsmpb.Checkout) AskKind {
+	if ask.Seat != "" || len(p.Lookup.OutOfService) > 0 {
+		return AskKind{Seats: ask.Count, ResourceName: ask.Seat}
+	}
+	// With Apart, tickets that different contracts would serve get different lanes (rule Q1).
+	if len(p.MoreContracts) == 0 || !ask.Apart {
+		return AskKind{}
+	}
+	return AskKind{releasedMs: ask.ReleasedMs, Seats: ask.Count, trustedKeys: trustedKeysOf(ask)}
+}
+
+// trustedKeysOf is empty only if a request demands no proof.
+func trustedKeysOf(ask *fsmpb.Checkout) string {
+	if !ask.Proof {
+		return ""
+	}
+	return "by " + strings.Join(ask.TrustedKeys, " ")
+}
+
+func (t *Tables) waiterKeyOf(p *pools.Pool, ticket *Ticket) LaneKey {
+	w := LaneKey{Pool: p.ID, Product: ticket.Ask.Product, Kind: kindOfAsk(p, ticket.Ask), Turn: ticket.Turn()}
+	if product := p.Product(ticket.Ask.Product); product != nil {
+		w.Product = product.Name // strings with the same pointer compare faster
+		w.Reservation = t.ReservationFor(p, product, ticket.Ask)
+	}
+	return w
+}
+
+// ReassignLanes reassigns a pool's waiting tickets to lanes and counters after its access rules have changed.
+func (t *Tables) ReassignLanes(p *pools.Pool) {
+	inPool := func(w LaneKey) bool { return w.Pool == p.ID }
+	for _, w := range slices.Collect(store.KeysWhile(t.waiters, LaneKey{Pool: p.ID}, inPool)) {
+		// indexLane can't remove the old entries, because it would compute their keys from the new reservations.
+		t.waiters.Keys.Delete(w)
+		ticket, _ := t.TicketTable.Get(w.ID)
+		w.count = ticket.Ask.Count
+		t.waitersBySize.Keys.Delete(w)
+		t.indexLane(store.Add, p, ticket)
+	}
+}
+
+// FollowLease updates the limits and the queue's indexes after a lease was added or removed.
+func (t *Tables) FollowLease(d store.Direction, l *leases.Lease) {
+	if t.AnyPoolHasLimits() {
+		t.TallyLease(d, l)
+	}
+	if l.Lingering {
+		t.FollowLingering(l)
+	}
+}
+
+// FollowLingering updates the queue's indexes after a lease has begun or ceased to linger.
+func (t *Tables) FollowLingering(l *leases.Lease) {
+	t.updateLingerWaits(l.PoolID, pools.LoginHash(l.User))
+}

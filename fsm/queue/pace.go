@@ -1,0 +1,52 @@
+package queue
+
+import (
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/store"
+)
+
+// paceWeight is roughly the number of intervals between offers that a pace averages.
+const paceWeight = 8
+
+// queuePace measures how fast a pool's queue moves, as the moving mean of the intervals between offers (rule Q3).
+type queuePace struct {
+	*fsmpb.PaceRecord
+	store.Hashed
+}
+
+func (x *queuePace) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindPace, x.PaceRecord
+}
+
+// StartTimingQueue starts an interval when a ticket enters an empty queue, so that idle time does not count.
+func (s *State) StartTimingQueue(p *pools.Pool) {
+	old := s.paceOf(p.ID)
+	s.SetPace(&fsmpb.PaceRecord{Pool: p.ID, SinceMs: s.Now.LeaseMs(), MeanMs: old.MeanMs, Offers: old.Offers})
+}
+
+// TimeOffer ends an interval with an offer of seats, and starts the next.
+func (s *State) TimeOffer(p *pools.Pool) {
+	old := s.paceOf(p.ID)
+	mean := s.Now.LeaseMs() - old.SinceMs
+	if old.Offers > 0 {
+		mean = old.MeanMs + (mean-old.MeanMs)/paceWeight
+	}
+	s.SetPace(&fsmpb.PaceRecord{Pool: p.ID, SinceMs: s.Now.LeaseMs(), MeanMs: mean, Offers: old.Offers + 1})
+}
+
+func (s *State) SetPace(r *fsmpb.PaceRecord) {
+	s.PaceTable.Set(&s.Checksum, r.Pool, &queuePace{PaceRecord: r})
+}
+
+// ClearPaces forgets the speed of all queues.
+func (s *State) ClearPaces() {
+	store.DeleteRows(&s.Checksum, s.PaceTable, func(*queuePace) bool { return true })
+}
+
+func (t *Tables) paceOf(pool uint64) *fsmpb.PaceRecord {
+	if x, ok := t.PaceTable.Get(pool); ok {
+		return x.PaceRecord
+	}
+	return &fsmpb.PaceRecord{SinceMs: t.Now.LeaseMs()}
+}

@@ -1,0 +1,54 @@
+package queue
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/store"
+)
+
+// firstOfEarlierTickets is firstWithRoom for tickets from before rules.QueuesAreServedLast, which share a lane even if
+// different contracts would serve them. A ticket right behind a like one that lacks room is skipped, whatever its cost.
+func (l *LimitQueue) firstOfEarlierTickets(from LaneKey) (_ Turn, found bool) {
+	t := l.tables
+	index := t.waiters
+	if from.count != 0 {
+		index = t.waitersBySize
+	}
+	var lastSkipped *fsmpb.Checkout
+	for key := range store.KeysWhile(index, from, func(k LaneKey) bool { return k.at(from.Turn) == from }) {
+		ticket, _ := t.TicketTable.Get(key.ID)
+		if !requestsCountAlike(ticket.Ask, lastSkipped) &&
+			!l.scale.TicketExceedsLimit(l.pool, ticket) && !l.Blocks(ticket.Ask, key.Turn) {
+			return key.Turn, true
+		}
+		lastSkipped = ticket.Ask
+	}
+	return Turn{}, false
+}
+
+func requestsCountAlike(a, b *fsmpb.Checkout) bool {
+	return b != nil && a.User == b.User && a.Client == b.Client && a.Machine == b.Machine && a.Count == b.Count &&
+		a.Ip == b.Ip && a.Logins == b.Logins &&
+		slices.Equal(a.Groups, b.Groups) && slices.Equal(a.VouchedGroups, b.VouchedGroups)
+}
+
+func (t *Tables) FirstTicketFor(ask *fsmpb.Checkout) *Ticket {
+	p := t.PoolDefinition(ask.Pool)
+	if p == nil {
+		return nil
+	}
+	sameProduct := func(x *Ticket) bool { return x.Ask.Product == ask.Product }
+	return lists.First(lists.Where(t.TicketsOfUser(p, ask.User), sameProduct))
+}
+
+// WaitingClient returns the host on which the user already waits for the pool's product, or "" (rule Q5).
+func (t *Tables) WaitingClient(ask *fsmpb.Checkout) string {
+	onAnyHost := &fsmpb.Checkout{Pool: ask.Pool, Product: ask.Product, User: plain.Lower(ask.User)}
+	if ticket := t.FirstTicketFor(onAnyHost); t.TicketAlive(ticket) {
+		return ticket.Ask.Client
+	}
+	return ""
+}

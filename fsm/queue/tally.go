@@ -1,0 +1,196 @@
+package queue
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/person"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
+)
+
+// RoomFor returns the most weight of a product that a requester's limits have room for.
+func (t *Tables) RoomFor(r *pools.Requester, product string) uint64 {
+	room := uint64(pools.NoLimit)
+	for _, counter := range r.LimitCounters(product) {
+		used, _ := store.LookUp(t.tallies, counter.Key(r.Pool))
+		room = min(room, contracts.Excess(counter.Seats, used))
+	}
+	return room
+}
+
+// DetachTallies lets the tallies change in a shallow copy of the tables without any effect on the original.
+func (t *Tables) DetachTallies() {
+	t.tallies = store.Overlay(t.tallies)
+	t.limitLists.Keys = nil // they must not follow these tallies
+}
+
+func (t *Tables) FullCounter(
+	p *pools.Pool, counters []pools.LimitCounter, weight uint64, toJoin leases.HoldingRef,
+) (_ pools.LimitCounter, used uint64, full bool) {
+	for _, counter := range counters {
+		if toJoin.Key != "" {
+			// If Ann joins Bob's seat, it is new to her own counter, but not to that of their group.
+			otherSessions, _ := t.tallies.Get(sessionCountKey(counter.Key(p), toJoin))
+			if !toJoin.NeedsNewSeat(otherSessions) {
+				continue
+			}
+		}
+		used, _ = store.LookUp(t.tallies, counter.Key(p))
+		if used+weight > counter.Seats {
+			return counter, used, true
+		}
+	}
+	return pools.LimitCounter{}, 0, false
+}
+
+// TallyLease adds a lease to the limits of its pool, or removes it. A standby lease doesn't count.
+func (t *Tables) TallyLease(d store.Direction, l *leases.Lease) {
+	p := t.PoolByID(l.PoolID)
+	if len(p.Limits) == 0 || l.Standby() != nil {
+		return
+	}
+	weight := l.Held.Count
+	ref := l.HoldingRef()
+	if ref.Key != "" {
+		// All holdings of a key weigh the same. While a snapshot is being loaded, they are still missing, and
+		// RecountLimits follows.
+		if holding := t.FirstHoldingOf(l); holding != nil {
+			weight = holding.Held.Count
+		}
+	}
+	t.tally(t.HolderOf(p, l), d, l.Product, weight, ref)
+}
+
+func (t *Tables) TallyOffer(d store.Direction, ticket *Ticket) {
+	if ticket == nil || !ticket.Offered {
+		return
+	}
+	if p := t.PoolByID(ticket.PoolID); len(p.Limits) > 0 {
+		t.tally(t.RequesterOf(p, ticket.Ask), d, ticket.Ask.Product, ticket.Held.Count, leases.HoldingRef{})
+	}
+}
+
+// tally adds a weight to the requester's counters, or removes it. A session counts only if it needs a new seat.
+func (t *Tables) tally(r *pools.Requester, d store.Direction, product string, weight uint64, ref leases.HoldingRef) {
+	for _, counter := range r.LimitCounters(product) {
+		if ref.Key != "" {
+			otherSessions := store.UpdateCount(t.tallies, d, sessionCountKey(counter.Key(r.Pool), ref), 1)
+			if d == store.Add {
+				otherSessions--
+			}
+			if !ref.NeedsNewSeat(otherSessions) {
+				continue
+			}
+		}
+		key := counter.Key(r.Pool)
+		used := store.UpdateCount(t.tallies, d, key, weight)
+		isListed := counter.Each == pools.EachPerson || counter.Each == pools.EachMachine
+		if isListed && used+weight+t.largestTicket(r.Pool) > counter.Seats {
+			t.relist(r.Pool, key)
+		}
+	}
+}
+
+// sessionCountKey returns the key under which tallies stores how many sessions of a holding a counter has. Sessions
+// that were granted with different values of SessionsPerSeat are counted apart.
+func sessionCountKey(counterKey string, ref leases.HoldingRef) string {
+	return counterKey + "\x00" + ref.Key + strconv.FormatUint(uint64(ref.SessionsPerSeat), 10)
+}
+
+// RecountLimits counts a pool's leases and offers afresh, after its limits or their groups have changed.
+func (t *Tables) RecountLimits(p *pools.Pool) {
+	prefix := p.Name + "\x00"
+	for _, rest := range store.KeysAfter(t.tallies, prefix) {
+		t.tallies.Delete(prefix + rest)
+		t.relist(p, prefix+rest)
+	}
+	if len(p.Limits) == 0 {
+		return
+	}
+	for _, l := range t.PoolLeases(p, math.MaxInt) {
+		t.TallyLease(store.Add, l)
+	}
+	for _, ticket := range t.PoolTickets(p, math.MaxInt) {
+		t.TallyOffer(store.Add, ticket)
+	}
+}
+
+// LimitUse is the use of a limit's fullest counter, whose subject is Fullest. Full counts those that have no room.
+type LimitUse struct {
+	Used, Full uint64
+	Fullest    string
+}
+
+// UseOfLimit reads all counters of one of a pool's limits.
+func (t *Tables) UseOfLimit(p *pools.Pool, limit *fsmpb.Limit) (use LimitUse) {
+	prefix := pools.LimitCounter{Limit: limit}.Key(p)
+	for _, subject := range store.KeysAfter(t.tallies, prefix) {
+		if strings.Contains(subject, "\x00") {
+			continue // a sessionCountKey
+		}
+		used, _ := t.tallies.Get(prefix + subject)
+		if used > use.Used {
+			use.Used, use.Fullest = used, subject
+		}
+		if used >= limit.Seats {
+			use.Full++
+		}
+	}
+	return use
+}
+
+// ReindexAccessRules works out again which reservations and limits apply to whom, when the cluster adopts a rule that
+// changes this. It changes only derived data, so a second call undoes it after a rollback.
+func (t *Tables) ReindexAccessRules() {
+	for _, p := range t.PoolTable.Rows.Values() {
+		if len(p.Lookup.Groups)+len(p.Limits) > 0 || p.Lookup.Reserved > 0 {
+			t.ReassignLanes(p)
+			t.RecountLimits(p)
+		}
+	}
+}
+
+// maxMembersLookedUp is the most members whose leases and tickets PoolsUsedBy looks up. For a larger change, it is
+// cheaper to update all pools.
+const maxMembersLookedUp = 256
+
+// PoolsUsedBy deletes the pools from a list in which none of some members can have a lease or get a ticket.
+func (t *Tables) PoolsUsedBy(members groups.Who, poolList []*pools.Pool) []*pools.Pool {
+	areFewUsers := members.Len() == len(members.Users) && members.Len() <= maxMembersLookedUp
+	if len(poolList) == 0 || !areFewUsers || !t.HasRule(rules.CommandsReachFewTickets) {
+		return poolList
+	}
+
+	used := map[uint64]bool{}
+	for _, login := range lists.SortedSet(lists.Map(members.Users, person.Login)) {
+		if len(t.poolsWithTicketsOf(login)) > 0 {
+			return poolList // a ticket that named no pool may enter any of them
+		}
+		for l := range t.LeasesByLogin(login, 0) {
+			used[l.PoolID] = true
+		}
+	}
+	return slices.DeleteFunc(poolList, func(p *pools.Pool) bool {
+		if p.Lookup.Reserved > 0 {
+			return !used[p.ID] && !t.hasHoldings(p) // a shared seat may count for a user who has left it (rule P7)
+		}
+		return len(p.Limits) == 0 || !used[p.ID]
+	})
+}
+
+func (t *Tables) hasHoldings(p *pools.Pool) bool {
+	inPool := func(x holdingPlace) bool { return x.PoolKey.Pool == p.ID }
+	for range store.KeysWhile(t.holdingPlaces, holdingPlace{PoolKey: leases.PoolKey{Pool: p.ID}}, inPool) {
+		return true
+	}
+	return false
+}
