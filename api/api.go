@@ -1,4 +1,4 @@
-// Package api serves licet's HTTP API, which openapi.yaml describes.
+// Package api serves licet's HTTP API, which openapi.yaml describes. It is not a stable API.
 //
 // Every request takes the same path. It gets a request id, passes the rate limits, and is matched against the table of
 // routes. The route says which right, parameters and body the request needs. The package authenticates the caller,

@@ -159,18 +159,11 @@ func (s *service) getCustomerContracts(c *call) (any, error) {
 			contract.Document = withoutSignature(contract.Document)
 		}
 		contract.References = status.Order.GetReferences()
-		contract.Purchases = convert.List(status.Order.GetPurchases(), convertPurchase)
+		contract.Purchases = convert.List(status.Order.GetPurchases(), convert.Purchase)
 		contract.HighestRevision = v.HighestRevisionNumber(status.Contract)
 		out.Customer, out.Contracts = c.customer, append(out.Contracts, contract)
 	}
 	return out, nil
-}
-
-func convertPurchase(x *fsmpb.Purchase) apiv1.Purchase {
-	return apiv1.Purchase{
-		Reference: x.Reference, Opens: x.Opens, Seats: x.Seats, TotalSeats: x.TotalSeats, Seconds: x.Seconds,
-		FormerTerms: x.FormerTerms,
-	}
 }
 
 // withoutSignature returns a document that can be read, but not sent back as an order. Whoever repeats an order gets

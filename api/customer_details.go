@@ -47,7 +47,7 @@ func (v *visibility) customerDetails(customer *contracts.Customer) *apiv1.Custom
 func (v *visibility) contractWithOrders(status accounts.ContractStatus) apiv1.Contract {
 	contract := convert.Contract(v.view, status)
 	contract.References = status.Order.GetReferences()
-	contract.Purchases = convert.List(status.Order.GetPurchases(), convertPurchase)
+	contract.Purchases = convert.List(status.Order.GetPurchases(), convert.Purchase)
 	for name, product := range contract.Products {
 		product.MovesUsed = v.view.MovesUsed(status.Contract, name)
 		contract.Products[name] = product

@@ -9622,7 +9622,7 @@ components:
       required: [event, pool, product, user, client]
       properties:
         event: {type: string, description: "What happened: `lease_began`, `lease_seen`, `lease_lingers`, `lease_withdrawn`, `lease_ended`, `ticket_began`, `offer_made`, `offer_withdrawn`, `ticket_ended`, `cost_changed`, `project_converted` or `refused` (a denial). `borrow_shared` and `borrow_unshared` say that running programs have begun or ceased to share a borrowed seat. A monitored server's log adds `denial_seen`, `queueing_seen` and `dequeueing_seen`. A node that was isolated adds `standby_granted` and `outage_denial`. Later versions may add other values."}
-        cause: {type: string, description: "Why the lease or ticket ended: `returned`, `revoked`, `idle`, `ran_out`, `lingered`, `replaced`, `pool_ended`, `impossible` or `claimed`. For a denial, the error code.", x-go-type-skip-optional-pointer: true}
+        cause: {type: string, description: "Why the lease or ticket ended: `returned`, `revoked`, `idle`, `ran_out`, `lingered`, `replaced`, `pool_ended`, `impossible` or `claimed`. For a denial, the error code. Every event of a restore has `restored`.", x-go-type-skip-optional-pointer: true}
         seats: {type: integer, format: int64, description: "The change in the number of the product's seats in use, including offered seats.", x-go-type-skip-optional-pointer: true}
         lease: {type: integer, format: uint64, minimum: 1, x-go-type-skip-optional-pointer: true}
         ticket: {type: integer, format: uint64, minimum: 1, x-go-type-skip-optional-pointer: true}

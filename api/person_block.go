@@ -10,7 +10,6 @@ import (
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/warnings"
-	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
@@ -63,7 +62,7 @@ func (s *service) changeBlock(c *call, unblock bool) (any, error) {
 
 	v := s.viewAfter(c, outcome).ForCustomer(c.customer)
 	change := outcome.GetBlock()
-	out := convertBlockChange(v, name, change)
+	out := convert.BlockChange(v, name, change)
 	if unblock {
 		out.Warnings = warnings.AfterUnblock(v, change, out)
 		return out, nil
@@ -78,44 +77,6 @@ func (s *service) changeBlock(c *call, unblock bool) (any, error) {
 	out.Warnings = slices.Concat(out.Warnings, warnings.OfflineAccess(v, change, out, s.Node.Wall()),
 		warnings.AfterBlock(v, change, name))
 	return out, nil
-}
-
-// convertBlockChange replaces the ids of instances and tokens with their names.
-func convertBlockChange(v *fsm.View, name string, change *fsmpb.BlockChanged) apiv1.BlockChange {
-	out := apiv1.BlockChange{
-		Name:        name,
-		Customer:    v.Customer(),
-		Leases:      change.GetLeases(),
-		Tickets:     change.GetTickets(),
-		Pools:       change.GetUnreserved(),
-		FormerStart: convert.OptionalTime(change.GetFormerStartsMs()),
-		Instances:   instanceNames(v, change.GetInstances()),
-		Tokens:      tokenNames(v, change.GetTokens()),
-	}
-	for _, id := range change.GetKeptLeases() {
-		if lease, refusal := v.Lease(id); refusal == nil {
-			out.KeptLeases = append(out.KeptLeases, convert.Lease(lease))
-		}
-	}
-	return out
-}
-
-func instanceNames(v *fsm.View, serials []uint64) (list []string) {
-	for _, serial := range serials {
-		if instance, refusal := v.Instance(serial); refusal == nil {
-			list = append(list, instance.Name)
-		}
-	}
-	return list
-}
-
-func tokenNames(v *fsm.View, ids []uint64) (list []string) {
-	for _, id := range ids {
-		if token := v.TokenEvenIfRevoked(id); token != nil {
-			list = append(list, token.Name)
-		}
-	}
-	return list
 }
 
 func (s *service) listBlocks(c *call) (any, error) {

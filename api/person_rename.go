@@ -4,6 +4,7 @@ import (
 	"cmp"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/input/accountlist"
@@ -30,7 +31,7 @@ func (s *service) renamePerson(c *call) (any, error) {
 	result := outcome.GetRenamed()
 	return apiv1.PersonRenamed{
 		Name: result.GetUser(), NewName: result.GetNewName(), Pools: result.GetPools(), Groups: result.GetGroups(),
-		Tokens: tokenNames(v, result.GetTokens()), Instances: instanceNames(v, result.GetInstances()),
+		Tokens: convert.TokenNames(v, result.GetTokens()), Instances: convert.InstanceNames(v, result.GetInstances()),
 		Blocked: result.GetBlocked(), Tickets: result.GetTickets(),
 		Warnings: warnings.AfterRename(v, c.principal, result),
 	}, nil

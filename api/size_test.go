@@ -66,7 +66,9 @@ func TestRefusedImportsLeaveNothingStaged(t *testing.T) {
 
 func TestLeasesAreFoundWithoutAWalk(t *testing.T) {
 	f, _ := newSampleFixture(t)
-	for _, filter := range []leases.LeaseFilter{{Users: []string{"ann@acme.example"}}, {Project: "x"}, {Pool: "tokens"}} {
+	for _, filter := range []leases.LeaseFilter{
+		{Users: []string{"ann@acme.example"}}, {Project: "x"}, {Pool: "tokens"},
+	} {
 		read := 0
 		filter.Limit, filter.InPool = 10, func(string) bool { read++; return true }
 		if found := f.node.view().Leases(filter); len(found) == 0 || read != len(found) {

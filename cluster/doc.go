@@ -1,6 +1,8 @@
-// Package cluster runs one node. It replicates the state machine of package fsm with hashicorp/raft. Node only
-// starts, stops and reports. Its parts do the work, each in a package below internal, and
-// docs/internals/architecture.md has a diagram of them. A node does four things:
+// Package cluster runs one node. It is not a stable API.
+//
+// It replicates the state machine of package fsm with hashicorp/raft. Node only starts, stops and reports. Its parts do
+// the work, each in a package below internal, and docs/internals/architecture.md has a diagram of them.
+// A node does four things:
 //
 // Create (package joining): new nodes find each other and agree on one founder, which starts Raft. Package identity
 // ties the data directory to the node and its cluster.

@@ -1,4 +1,5 @@
 // Package config turns one YAML file, the environment and command-line overrides into one validated [Config].
+// It is not a stable API.
 //
 // A key is written section.key. The environment (LICET_<SECTION>_<KEY>) overrides the file, and an override
 // (section.key=value) overrides both; lists are comma-separated in these two. Every source must be right on its

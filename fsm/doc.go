@@ -2,7 +2,7 @@
 // accounts, pools, leases, tokens, notifications and the audit trail. Each of these subjects has a package below this
 // one, as docs/internals/architecture.md shows. This package joins them, and has the work that spans several: checking
 // rights, loading a contract, expiry, finding due notifications, erasing a person, snapshots and restoring a backup.
-// Comments cite the rules of docs/internals/rules.md by number.
+// Comments cite the rules of docs/internals/rules.md by number. It is not a stable API.
 //
 // A [State] belongs to one goroutine. [State.View] returns an immutable [View] in constant time, which is safe for
 // concurrent use. Both embed the tables of all subjects (state.go), and so have all their queries.

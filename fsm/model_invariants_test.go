@@ -237,9 +237,4 @@ func (x *transition) products() string {
 }
 
 // seatChanges checks that the changes lead from the state before an entry to the state after it.
-func (x *transition) seatChanges() string {
-	if x.kinds["forget_person"] || x.kinds["set_clock"] {
-		return "" // They change the names or the dates by which a reader knows seats.
-	}
-	return SeatChangesFault(x.was, x.now, x.outcomes)
-}
+func (x *transition) seatChanges() string { return SeatChangesFault(x.was, x.now, x.outcomes) }

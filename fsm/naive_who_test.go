@@ -178,7 +178,8 @@ func (a naiveAsker) counts() (list []naiveCount) {
 		short, _, _ := strings.Cut(a.machine(), ".")
 		whose := map[string][]string{"": {x.Name}, "person": {a.address(a.ask.User)}, "machine": {short}, "group": x.Groups}[x.Each]
 		for _, name := range whose {
-			applies := x.Each == "group" && a.member(name) || x.Each != "group" && (groups.WhoOf(x).Len() == 0 || a.is(x))
+			applies := x.Each == "group" && a.member(name) ||
+				x.Each != "group" && (groups.WhoOf(x).Len() == 0 || a.is(x))
 			key := fmt.Sprint(x.Each, "/", x.Product, "/", name)
 			if applies && !taken[key] && cmp.Or(x.Product, a.ask.Product) == a.ask.Product {
 				taken[key], list = true, append(list, naiveCount{x, name})
@@ -196,7 +197,8 @@ func (n *naive) counted(p *naivePool, c naiveCount, list []*fsmpb.LeaseRecord, b
 			continue
 		}
 		key := fmt.Sprint(leases.HoldingKey(l), l.Sessions)
-		if before := sessions[key]; leases.HoldingKey(l) == "" || before == 0 || l.Sessions != 0 && before%l.Sessions == 0 {
+		if before := sessions[key]; leases.HoldingKey(l) == "" || before == 0 ||
+			l.Sessions != 0 && before%l.Sessions == 0 {
 			sum += max(l.Count, 1)
 		}
 		sessions[key]++

@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/trail"
 )
@@ -126,6 +127,10 @@ func (s *State) takeOverFrom(present *View, params Restoration) (*fsmpb.Outcome,
 	outcome := &fsmpb.Outcome{Index: params.Index, Term: params.Term}
 	if s.HasRule(rules.RestoresRecordChanges) {
 		outcome.Result = &fsmpb.Outcome_Restored{Restored: present.ChangesOfRestoring(&View{tables: s.tables})}
+	}
+	if s.HasRule(rules.RestoresRecordSeats) {
+		outcome.Rules = s.Meta.Rules
+		seats.RecordRestore(outcome, &present.Tables, &s.Tables)
 	}
 	key := trail.RequestKey(params.Actor, params.RequestID)
 	s.trail().RecordWrite(key, params.Actor, params.Backup.auditBody(), outcome, false)

@@ -36,7 +36,8 @@ func TestGroupNamesIgnoreCase(t *testing.T) {
 	t.Parallel()
 	s := stateWithGroups(t, rules.Revision5, map[string]string{"Sales": "ann", "sales": "bob", "Staff": "cid"})
 	in := func(group, user string, vouched ...string) bool {
-		return s.RequesterOf(&pools.Pool{Pool: new(fsmpb.Pool)}, &fsmpb.Checkout{User: user, VouchedGroups: vouched}).InGroup(group)
+		ask := &fsmpb.Checkout{User: user, VouchedGroups: vouched}
+		return s.RequesterOf(&pools.Pool{Pool: new(fsmpb.Pool)}, ask).InGroup(group)
 	}
 	for _, folds := range []bool{false, true} {
 		Equal(t, "a stored group", in("staff", "cid"), folds)
@@ -53,7 +54,8 @@ func TestGroupNamesIgnoreCase(t *testing.T) {
 		}
 	}
 	Equal(t, "the twin that is left", in("Sales", "bob"), true)
-	if got := lists.Map(s.CustomerGroups("", "", 9), (*groups.Group).GetName); !slices.Equal(got, []string{"Staff", "sales"}) {
+	got := lists.Map(s.CustomerGroups("", "", 9), (*groups.Group).GetName)
+	if !slices.Equal(got, []string{"Staff", "sales"}) {
 		t.Errorf("the groups are %q", got)
 	}
 }

@@ -1,5 +1,5 @@
 // Package transport carries Raft and the RPCs between nodes over one TLS port. ALPN selects the protocol. The
-// package also issues (authority.go) and verifies (verify.go) the certificates.
+// package also issues (authority.go) and verifies (verify.go) the certificates. It is not a stable API.
 //
 // Raft does not authenticate its peers, so only certificates protect the log (see CVE-2021-37219, where any
 // certificate from the CA could speak Raft). Both incoming and outgoing connections therefore need mutual TLS

@@ -1466,7 +1466,7 @@ type AuditRow struct {
 //
 // Example: {"cause":"ran_out","client":"ws-17","event":"lease_ended","last_heard":"2026-06-01T12:00:00Z","lease":7,"pool":"design","product":"cad","seats":-1,"user":"ann@acme.example"}
 type AuditSeat struct {
-	// Cause Why the lease or ticket ended: `returned`, `revoked`, `idle`, `ran_out`, `lingered`, `replaced`, `pool_ended`, `impossible` or `claimed`. For a denial, the error code.
+	// Cause Why the lease or ticket ended: `returned`, `revoked`, `idle`, `ran_out`, `lingered`, `replaced`, `pool_ended`, `impossible` or `claimed`. For a denial, the error code. Every event of a restore has `restored`.
 	Cause      string `json:"cause,omitempty"`
 	Client     string `json:"client"`
 	CostCentre string `json:"cost_centre,omitempty"`

@@ -1,5 +1,5 @@
 // Package scim lets a directory provision the accounts in one area of an instance, using SCIM 2.0
-// (RFC 7643, RFC 7644).
+// (RFC 7643, RFC 7644). It is not a stable API.
 //
 // Package api routes, authenticates and decodes a request, and then calls one of the functions that
 // take a [Request]. They reach the node only through [Cluster]. They return either an [*Error] or

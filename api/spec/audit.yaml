@@ -373,7 +373,7 @@ schemas:
         type: string
         description: >-
           Why the lease or ticket ended: `returned`, `revoked`, `idle`, `ran_out`, `lingered`, `replaced`, `pool_ended`,
-          `impossible` or `claimed`. For a denial, the error code.
+          `impossible` or `claimed`. For a denial, the error code. Every event of a restore has `restored`.
       seats: {type: integer, format: int64,
         description: "The change in the number of the product's seats in use, including offered seats."}
       lease: {type: integer, format: uint64, minimum: 1}

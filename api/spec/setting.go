@@ -213,7 +213,7 @@ func (s *source) settingFiles(files fs.FS) (map[string][]byte, error) {
 	}
 	outputs := map[string][]byte{"cmd/licet/offline/poolfile/pool.gen.yaml": []byte(example)}
 	generators := map[string]func([]setting) string{
-		"fsm/seats/pool_fields.gen.go":                stateMachineTable,
+		"fsm/pools/fields.gen.go":                     stateMachineTable,
 		"internal/display/noun/pool_setting.gen.go":   poolShowTable,
 		"internal/report/replay/settings.gen.go":      replayFunctions,
 		"internal/testsupport/seatmix/setting.gen.go": workloadSettings,
@@ -250,7 +250,7 @@ func inCheckOrder(settings []setting) []setting {
 
 // stateMachineTable generates the table of bounds with which the state machine validates a pool.
 func stateMachineTable(settings []setting) string {
-	text := "package seats\n\n" +
+	text := "package pools\n\n" +
 		"// poolFields are the plain settings of a pool, in the order in which they are checked.\n" +
 		"var poolFields = []poolField{\n"
 	for _, x := range inCheckOrder(settings) {

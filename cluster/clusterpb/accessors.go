@@ -1,4 +1,4 @@
-// Package clusterpb has the messages and services with which nodes talk to each other.
+// Package clusterpb has the messages and services with which nodes talk to each other. It is not a stable API.
 package clusterpb
 
 // These accessors give clear names to released protobuf fields. Like the generated getters, they accept nil.

@@ -1,6 +1,6 @@
 // Package company gives a cluster the history of a company, for tests, measurements and the demo.
 // It plays the company's requests on the real state machine with a simulated clock, so a year takes
-// seconds or minutes. The same options always give the same events.
+// seconds or minutes. The same options always give the same events. It is not a stable API.
 //
 // The numbers below are assumptions, not measurements:
 //

@@ -1,5 +1,6 @@
 // Package harness runs licet for the end-to-end tests: clusters of real processes, the users and loads that use them,
 // and stand-ins for the servers around them. It holds what the tests of several directories need.
+// It is not a stable API.
 //
 // A package of tests imports it with a dot, and calls Main from its TestMain. Most tests begin with StartCluster.
 // A function that takes a test, or belongs to something that was made with one, ends that test when it fails.

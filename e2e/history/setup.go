@@ -1,5 +1,5 @@
 // Package history records the requests of clients and the responses that they got, and checks with porcupine whether
-// that history is linearizable.
+// that history is linearizable. It is not a stable API.
 //
 // The state machine of package fsm defines the correct responses; its own tests show that it keeps the rules. Nothing
 // expires in the model, so the pool's times must be far longer than the history, and nobody else may use its contract.

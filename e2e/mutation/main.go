@@ -27,7 +27,12 @@ import (
 	"github.com/licet/licet/e2e/mutation/mutant"
 )
 
-var mutated = []string{"fsm/contracts", "fsm/accounts", "fsm/seats"}
+// partsOfSeats are tested through package seats, too.
+var partsOfSeats = []string{"fsm/groups", "fsm/pools", "fsm/usage", "fsm/leases", "fsm/queue"}
+
+var mutated = append([]string{"fsm/contracts", "fsm/accounts", "fsm/seats"}, partsOfSeats...)
+
+const tested = "fsm/contracts,fsm/accounts,fsm/seats,fsm/pools,fsm/leases,fsm/queue," + scriptPackage
 
 var (
 	workDir = flag.String("dir", ".bin/mutation", "the `directory` for the test programs and unreached.txt")
@@ -36,7 +41,7 @@ var (
 	only    = flag.String("only", "", "draw only mutants whose names match this `regexp`, such as fit.go:120:")
 	run     = flag.String("run", "", "run only the tests whose names match this `regexp`")
 	skip    = flag.String("skip", "^$", "leave out the tests whose names match this `regexp`")
-	suites  = flag.String("packages", strings.Join(mutated, ",")+","+scriptPackage, "whose tests to run")
+	suites  = flag.String("packages", tested, "whose tests to run")
 )
 
 func main() {

@@ -37,7 +37,9 @@ type test struct {
 // judges reports whether a failure of the test counts for a mutation. The tests of a mutated package count only for
 // that package.
 func (t *test) judges(m mutation) bool {
-	return t.reaches[m.id] && (t.pkg == filepath.Dir(m.file) || !slices.Contains(mutated, t.pkg))
+	pkg := filepath.Dir(m.file)
+	isOwn := t.pkg == pkg || t.pkg == "fsm/seats" && slices.Contains(partsOfSeats, pkg)
+	return t.reaches[m.id] && (isOwn || !slices.Contains(mutated, t.pkg))
 }
 
 // compile builds the test program of a package with all mutations, and lists its tests.

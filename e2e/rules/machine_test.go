@@ -103,7 +103,7 @@ func (m *machine) apply(pause time.Duration, commands ...*fsmpb.Command) ([]*fsm
 	if err != nil {
 		return nil, err
 	}
-	if fault := fsmtest.SeatsFault(was, m.state.View(), commands, outcomes); fault != "" {
+	if fault := fsmtest.SeatsFault(was, m.state.View(), outcomes); fault != "" {
 		m.t.Errorf("entry %d: %s", len(m.log)+1, fault)
 	}
 	if wrong, err := m.state.View().Miscounted(nil); len(wrong) > 0 || err != nil {

@@ -1,5 +1,5 @@
 // Package seed derives the random choices of tests from one number, so that a run can be repeated.
-// The number is 1 unless the environment variable TEST_SEED says otherwise.
+// The number is 1 unless the environment variable TEST_SEED says otherwise. It is not a stable API.
 package seed
 
 import (

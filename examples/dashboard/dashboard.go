@@ -1,5 +1,5 @@
 // Package dashboard is an example of an application that manages its own users. A real application
-// would also check passwords and restrict access to /admin.
+// would also check passwords and restrict access to /admin. It is not a stable API.
 package dashboard
 
 import (

@@ -1,5 +1,5 @@
 // Package intranet is an example of an application whose named users the cluster manages. A real
-// application would also check passwords and restrict access to /admin.
+// application would also check passwords and restrict access to /admin. It is not a stable API.
 package intranet
 
 import (

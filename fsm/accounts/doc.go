@@ -1,5 +1,5 @@
 // Package accounts is the part of the state machine that manages named-user licenses. Such a license belongs to
-// one person until they are blocked or deleted, whether or not they are logged in.
+// one person until they are blocked or deleted, whether or not they are logged in. It is not a stable API.
 //
 // A vendor's contract grants a number of named users in each area, which is a category of user such as "primary"
 // or "extranet". An [Instance] is one installation of the vendor's application, and has an allocation: its part of

@@ -133,7 +133,7 @@ func (l ClockSetbacks) InMonth(month int64) (found ClockSetbacks) {
 }
 
 // ExpireLimit keeps an Expire command, which applies the deadlines that are due, short. One command handles up to this
-// many each of Deadlines, LeaseDeadlines, and the leases and tickets of pools that have ended.
+// many each of Deadlines, expired leases and tickets, and the leases and tickets of pools that have ended.
 const ExpireLimit = 1000
 
 // deadlineKind says what happens at a Deadline.

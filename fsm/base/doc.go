@@ -1,5 +1,5 @@
 // Package base holds the part of the replicated state that all subjects need: the clock, the settings, the keys
-// and the id counters. It is the lowest package of the state machine that has data.
+// and the id counters. It is the lowest package of the state machine that has data. It is not a stable API.
 //
 // Start with tables.go, whose three types set the pattern for the packages above:
 //

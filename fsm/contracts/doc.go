@@ -1,4 +1,4 @@
-// Package contracts is the part of the state machine that knows who has bought what from whom.
+// Package contracts is the part of the state machine that knows who has bought what from whom. It is not a stable API.
 //
 // Its main types are the rows of its tables:
 //

@@ -1,5 +1,5 @@
 // Package fsmpb holds the protobuf messages of the state machine: commands, outcomes and snapshot
-// records. All other Go files here are generated from the .proto files by `make generate`.
+// records. All other Go files here are generated from the .proto files by `make generate`. It is not a stable API.
 //
 // A Raft log entry is an Entry with a batch of Commands. Each Command has an encoded Body, which
 // holds one kind of command. The state machine answers it with an Outcome, which has a result or a

@@ -2912,7 +2912,7 @@ type Outcome struct {
 	// A pool that has lost the reservation of a blocked or erased person is here in full, with former_size (rule R7).
 	Followed []*PoolRecord `protobuf:"bytes,211,rep,name=followed,proto3" json:"followed,omitempty"`
 	// The leases whose seats an operator's command has freed early, from revision 8 of the rules on. Read them with
-	// leases.Risks.
+	// seats.Risks.
 	Risks []*RiskRecord `protobuf:"bytes,212,rep,name=risks,proto3" json:"risks,omitempty"`
 	// If the command has changed an object that was set from files, the kind of that object (rule G4).
 	Overridden string `protobuf:"bytes,215,opt,name=overridden,proto3" json:"overridden,omitempty"`

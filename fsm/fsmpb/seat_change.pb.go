@@ -156,6 +156,8 @@ const (
 	SeatCause_SEAT_CAUSE_IDLE SeatCause = 20
 	// Another lease of its user took its place (rule K9).
 	SeatCause_SEAT_CAUSE_REPLACED SeatCause = 21
+	// A backup was restored. Unlike the other causes, it also comes with events that end nothing.
+	SeatCause_SEAT_CAUSE_RESTORED SeatCause = 22
 )
 
 // Enum value maps for SeatCause.
@@ -171,6 +173,7 @@ var (
 		7:  "SEAT_CAUSE_CLAIMED",
 		20: "SEAT_CAUSE_IDLE",
 		21: "SEAT_CAUSE_REPLACED",
+		22: "SEAT_CAUSE_RESTORED",
 	}
 	SeatCause_value = map[string]int32{
 		"SEAT_CAUSE_UNSPECIFIED": 0,
@@ -183,6 +186,7 @@ var (
 		"SEAT_CAUSE_CLAIMED":     7,
 		"SEAT_CAUSE_IDLE":        20,
 		"SEAT_CAUSE_REPLACED":    21,
+		"SEAT_CAUSE_RESTORED":    22,
 	}
 )
 
@@ -589,7 +593,7 @@ const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
 	"\x1aSEAT_EVENT_STANDBY_GRANTED\x10\x1b\x12\x1c\n" +
 	"\x18SEAT_EVENT_OUTAGE_DENIAL\x10\x1c\x12\x1c\n" +
 	"\x18SEAT_EVENT_BORROW_SHARED\x10\x1d\x12\x1e\n" +
-	"\x1aSEAT_EVENT_BORROW_UNSHARED\x10\x1e*\x85\x02\n" +
+	"\x1aSEAT_EVENT_BORROW_UNSHARED\x10\x1e*\x9e\x02\n" +
 	"\tSeatCause\x12\x1a\n" +
 	"\x16SEAT_CAUSE_UNSPECIFIED\x10\x00\x12\x17\n" +
 	"\x13SEAT_CAUSE_RETURNED\x10\x01\x12\x16\n" +
@@ -600,7 +604,8 @@ const file_fsm_fsmpb_seat_change_proto_rawDesc = "" +
 	"\x15SEAT_CAUSE_IMPOSSIBLE\x10\x06\x12\x16\n" +
 	"\x12SEAT_CAUSE_CLAIMED\x10\a\x12\x13\n" +
 	"\x0fSEAT_CAUSE_IDLE\x10\x14\x12\x17\n" +
-	"\x13SEAT_CAUSE_REPLACED\x10\x15B\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
+	"\x13SEAT_CAUSE_REPLACED\x10\x15\x12\x17\n" +
+	"\x13SEAT_CAUSE_RESTORED\x10\x16B\"Z github.com/licet/licet/fsm/fsmpbb\x06proto3"
 
 var (
 	file_fsm_fsmpb_seat_change_proto_rawDescOnce sync.Once

@@ -162,6 +162,7 @@ func SyncedAfter(cmd *fsmpb.ChangeGroup, old *Group) (synced bool, changed *bool
 	return synced, new(synced)
 }
 
+// NormalMembers validates a command's members, and returns them sorted and normalised.
 func NormalMembers(m *fsmpb.Members) (Who, error) {
 	err := cmp.Or(
 		plain.CheckEach("users", m.GetUsers(), plain.CheckLine),
@@ -272,6 +273,7 @@ func (t *Tables) GroupNamedExactly(customer, name string) *Group {
 	return g
 }
 
+// MemberCount is w.Len as an unsigned number.
 func MemberCount(w Who) uint64 { return uint64(w.Len()) } //nolint:gosec // G115: a length is not negative
 
 // EachGroupLimitUse reports this package's entries of fsm.View.LimitUses.

@@ -8,6 +8,7 @@ import (
 // SiteGroupPrefix is the prefix of the name of a group that lists the networks of a site (rule S6).
 const SiteGroupPrefix = "site-"
 
+// SiteNetworks yields the sites that have networks, by name.
 func (t *Tables) SiteNetworks(yield func(site string, networks []string) bool) {
 	t.GroupTable.Rows.Ascend(SiteGroupPrefix, func(name string, group *Group) bool {
 		site, isSiteGroup := strings.CutPrefix(name, SiteGroupPrefix)

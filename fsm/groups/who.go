@@ -11,10 +11,6 @@ import (
 	"github.com/licet/licet/fsm/plain"
 )
 
-// A pool's access rules (restrictions, reservations and limits) each apply to certain users or hosts. A user's name is
-// either a login (ann) or an e-mail address (ann@example.org). A client can claim any group, so the receiving node adds
-// the request's origin: the address that it saw (Ip), and the groups of the caller's token or login (VouchedGroups).
-
 // Who says whom a restriction, reservation, limit or group is about (rule W1). All lists are sorted.
 type Who struct{ Users, Domains, Groups, Machines, Networks []string }
 

@@ -67,4 +67,5 @@ func BlockedLeaseRefusal(id uint64) *fsmpb.Refusal {
 		"note", BlockedNote, "user_blocked", uint64(1))
 }
 
+// BlockedNote is the reason that a blocked holder is shown.
 const BlockedNote = "an administrator has blocked this user"

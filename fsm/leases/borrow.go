@@ -32,6 +32,7 @@ import (
 // If a contract counts machines, all logins of a machine share its borrow. Bob's request then extends Ann's borrow, and
 // the new lease lists her among its other logins. Her token keeps working.
 
+// AnyMachine and AnyLogin widen a search for borrows.
 const AnyMachine, AnyLogin = "", ""
 
 // LockedKey includes the host name, because the containers of one image may share a fingerprint.
@@ -44,6 +45,7 @@ func PortableKey(client, fingerprint string) string {
 	return "named " + plain.Lower(client) + " " + fingerprint
 }
 
+// HostKey is the machine key that has only a host's name.
 func HostKey(machine string) string { return "host " + pools.ShortHostName(machine) }
 
 func borrowerKey(pool uint64, user, product, machine string, id uint64) PoolKey {
@@ -53,6 +55,7 @@ func borrowerKey(pool uint64, user, product, machine string, id uint64) PoolKey 
 // HostName returns the canonical name of a lease's machine (rule N1).
 func (l *Lease) HostName() string { return cmp.Or(l.DetailsOrNone().Machine, plain.Lower(l.Client)) }
 
+// MachineKey returns a borrow's LockedKey or PortableKey, or "" if it has no fingerprint.
 func (l *Lease) MachineKey() string {
 	switch {
 	case l.DetailsOrNone().Fingerprint == "":
@@ -96,6 +99,7 @@ func (t *Tables) FindBorrows(p *pools.Pool, product, user, machine string) iter.
 	})
 }
 
+// LockedFingerprint returns the fingerprint to which a borrow is locked, or "".
 func (l *Lease) LockedFingerprint() string {
 	if !l.DetailsOrNone().Locked {
 		return ""
@@ -150,9 +154,11 @@ func (t *Tables) IsLiveBorrow(l *Lease) bool {
 	return t.HasRule(rules.BorrowsCountUntilTheyEnd) || !t.LeaseHasEnded(l)
 }
 
+// MeterSeats changes the meter of each contract that counts a lease's seats.
 func (s *State) MeterSeats(l *Lease, held pools.SeatCount, update func(row *usage.Meter, seats uint64)) {
 	for _, part := range s.PoolByID(l.PoolID).CountedIn(held.Charge, held.Count) {
-		s.usage().EditMeter(part.Name, l.Product, func(row *usage.Meter) { update(row, pools.SeatsIn(held.Charge, part.N)) })
+		s.usage().EditMeter(part.Name, l.Product,
+			func(row *usage.Meter) { update(row, pools.SeatsIn(held.Charge, part.N)) })
 	}
 }
 
@@ -160,6 +166,7 @@ func borrowKey(pool uint64, endsMs int64, id uint64) PoolKey {
 	return PoolKey{pool, uint64(endsMs), id} //nolint:gosec // G115: it is after 1970
 }
 
+// BorrowsAfter yields a pool's borrows that end after a wall time, in that order.
 func (t *Tables) BorrowsAfter(p *pools.Pool, ms int64) iter.Seq[*Lease] {
 	return RowsIn(t.LeaseTable, t.borrows, borrowKey(p.ID, ms+1, 0))
 }
@@ -179,6 +186,7 @@ func (t *Tables) HideBorrow(l *Lease) {
 // If several users (logins) of a machine share one borrow, the hash has AnyLogin in place of the user. A forgotten
 // borrow is returned without its fingerprint, so its hash has only the machine's name (machineKeyInToken).
 
+// EndIsRecorded reports whether a borrow, or an extension of it, was ended early.
 func (t *Tables) EndIsRecorded(l *Lease) bool {
 	_, hasOwnEnding := t.EndingTable.Get(l.ID)
 	endedFor := func(user, machine string) bool {
@@ -207,6 +215,7 @@ func (l *Lease) BorrowerHash() uint64 {
 	return hashBorrower(l.Pool, l.Product, user, machine)
 }
 
+// UnknownFingerprint stands for that of a token without its lock.
 const UnknownFingerprint = "unknown"
 
 // machineKeyInToken is MachineKey for a borrow with a fingerprint, as its token shows it without the lock.

@@ -17,11 +17,12 @@ import (
 
 // After an early return, a copy of the borrow's token still works while somebody else has the seats. So a contract
 // allows early ends always, never, or for a number of seats called Moves (rule C8). Returning a borrow, revoking it and
-// moving it to another host all count, in the meters. The exceptions are in borrow_free.go.
+// moving it to another host all count, in the meters. Package seats has the exceptions.
 
 // earlyReturnMonths is the number of calendar months, including this one, that a limit on moves covers.
 const earlyReturnMonths = 12
 
+// ReturnPolicyOf returns the strictest policy of a borrow's contracts.
 func (t *Tables) ReturnPolicyOf(l *Lease) contracts.ReturnPolicy {
 	charged := t.CountingContracts(t.PoolByID(l.PoolID), l.Held.Charge)
 	policyOf := func(c *contracts.Contract) contracts.ReturnPolicy { return c.ReturnPolicy(l.Product) }
@@ -109,7 +110,8 @@ func notReturnableRefusal(l *Lease, c *contracts.Contract, facts ...any) *fsmpb.
 // SpareMoves records which seats of a borrow that has just ended early have spent no move.
 func (s *State) SpareMoves(l *Lease, free map[string]uint64) {
 	if len(free) > 0 {
-		s.MeterSeats(l, l.Held, func(row *usage.Meter, seats uint64) { row.FreeReturns += min(seats, free[row.Contract]) })
+		s.MeterSeats(l, l.Held,
+			func(row *usage.Meter, seats uint64) { row.FreeReturns += min(seats, free[row.Contract]) })
 	}
 }
 
@@ -127,7 +129,7 @@ func (s *State) ForgetTrialMoves(old, next *contracts.Contract) {
 	}
 }
 
-// RememberReturn notes a borrow that has just ended early, for undoReturn.
+// RememberReturn notes a borrow that has just ended early, so that its machine can undo that.
 func (s *State) RememberReturn(l *Lease) {
 	s.MeterSeats(l, l.Held, func(row *usage.Meter, seats uint64) {
 		row.LastReturn = &fsmpb.EarlyReturn{

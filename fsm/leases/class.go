@@ -39,12 +39,9 @@ func (t *Tables) ClassesOfLines(contract string, lines ...string) []LeaseClass {
 
 // LeasesOfClass yields the leases of a class in id order, beginning at an id.
 func (t *Tables) LeasesOfClass(class LeaseClass, fromID uint64) iter.Seq[*Lease] {
-	index, from := t.lineClasses, class.first
-	if !t.HasRule(rules.CommandsReachFewTickets) {
-		index = t.leaseClasses
-	}
+	from := class.first
 	from.ID = fromID
-	return t.leasesInGroup(index, from)
+	return t.leasesInGroup(t.classIndex(), from)
 }
 
 // indexClass adds a lease to its class, or removes it. Only pools with several contracts have classes.
@@ -70,9 +67,7 @@ func (t *Tables) indexClass(d store.Direction, l *Lease) {
 		strconv.FormatUint(held.Charge.GetCost(), 10) + " " + strconv.FormatInt(needs.ReleasedMs, 10) + " " +
 		strconv.FormatBool(needs.NeedsProof) + " [" + strings.Join(needs.TrustedKeys, " ") + "]\n")
 
-	if !t.HasRule(rules.CommandsReachFewTickets) {
-		store.UpdateIndex(&t.leaseClasses, d, PoolKey{l.PoolID, class, l.ID})
-	}
+	t.indexEarlierClass(d, l, class)
 	for _, part := range u.Pool.ChargedTo(held.Charge, 0) {
 		line := store.Hash64(pools.LineKey(part.Name, cmp.Or(held.Charge.GetUnits(), product)))
 		store.UpdateIndex(&t.lineClasses, d, PoolKey{line, class + l.PoolID, l.ID}) // each pool has its own classes

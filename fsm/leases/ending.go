@@ -38,6 +38,7 @@ func (t *Tables) OverridesHomeNodes(l *Lease, by Ender) bool {
 		contracts.IsResourceContract(t.PoolByID(l.PoolID).Contract)
 }
 
+// HolderKeepsSeats reports whether a lease's holder could go on using its seats if others ended it.
 func (t *Tables) HolderKeepsSeats(l *Lease, cause fsmpb.SeatCause) bool {
 	if l.Borrow {
 		// The token works offline until it expires. Only a return, a revocation or deleting the pool overrides that.
@@ -53,6 +54,7 @@ func (t *Tables) HolderKeepsSeats(l *Lease, cause fsmpb.SeatCause) bool {
 // Withdrawn reports whether a lease has ended for its holder, but still keeps its seats (rule S4).
 func (l *Lease) Withdrawn() bool { return l.HomeNodes != nil && l.HomeNodes.Withdrawn != 0 }
 
+// AwaitedUntilMs returns until what wall time a withdrawn lease waits for its holder, or 0.
 func (t *Tables) AwaitedUntilMs(l *Lease) int64 {
 	if !l.HomeNodes.AwaitsHolder {
 		return 0
@@ -127,6 +129,7 @@ func (t *Tables) WhyEnded(id uint64, holder []byte) *fsmpb.Refusal {
 	return refusals.New(refusals.LeaseEnded, "lease", id, "cause", "revoked")
 }
 
+// LicenseEnded reports whether a lease's pool or contract has ended, and its holder may be told so.
 func (t *Tables) LicenseEnded(l *Lease) bool {
 	p := t.PoolByID(l.PoolID)
 	return t.HasRule(rules.HoldersLearnOfTheEnd) && !p.Deleting && (t.PoolHasEnded(p) ||
@@ -176,6 +179,7 @@ func (s *State) SetEnding(r *fsmpb.EndingRecord) {
 	}
 }
 
+// DropEnding undoes SetEnding.
 func (s *State) DropEnding(lease uint64) {
 	x, _ := s.EndingTable.Get(lease)
 	s.EndingTable.Delete(&s.Checksum, lease)

@@ -2,9 +2,6 @@ package leases
 
 import "github.com/licet/licet/fsm/fsmpb"
 
-// A command's outcome lists what happened to leases and tickets, for the audit trail and for reports. To save space,
-// the change for a new lease or ticket is abbreviated: it leaves out the names that the outcome's result has too.
-
 // Short names for the events of a seat change, and for their causes.
 const (
 	LeaseBegan       = fsmpb.SeatEvent_SEAT_EVENT_LEASE_BEGAN
@@ -33,4 +30,5 @@ const (
 	CauseClaimed     = fsmpb.SeatCause_SEAT_CAUSE_CLAIMED
 	CauseIdle        = fsmpb.SeatCause_SEAT_CAUSE_IDLE
 	CauseReplaced    = fsmpb.SeatCause_SEAT_CAUSE_REPLACED
+	CauseRestored    = fsmpb.SeatCause_SEAT_CAUSE_RESTORED
 )

@@ -8,6 +8,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A recovery or a restore can lose leases. These are called forgotten, and Meta.LostLeases has the ranges of their ids.
+// Nobody has ended them, so their holders are told to check out again (rule K14).
+
 // IsForgotten reports whether a restore or a recovery has lost a lease, and the state knows of no end to it.
 func (t *Tables) IsForgotten(lease uint64) bool {
 	if _, ended := t.EndingTable.Get(lease); ended {

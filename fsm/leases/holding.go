@@ -66,6 +66,7 @@ func (x *Holding) Proto() *fsmpb.ProjectRecord {
 	}
 }
 
+// ProjectKey is the key of a project's holding.
 func ProjectKey(pool, project string) string { return pool + "\x00" + project }
 
 // seatKey is the key of a person's or machine's holdings. Only sessions that ask for the same count share seats.
@@ -81,6 +82,7 @@ func (x *Holding) Key() string {
 	return seatKey(x.Pool, x.Product, x.User, x.Machine, x.SeatsPerSession)
 }
 
+// RowKey returns the holding's key in HoldingTable.
 func (x *Holding) RowKey() string {
 	if x.Project != "" {
 		return x.Key()
@@ -193,6 +195,7 @@ func (t *Tables) LingeringInHolding(key string) *Lease {
 	return nil
 }
 
+// SharesWithOthers reports whether a lease's holding has other sessions.
 func (t *Tables) SharesWithOthers(l *Lease) bool {
 	key := l.HoldingKey()
 	return key != "" && len(t.SessionsOf(key, 2)) > 1
@@ -254,6 +257,7 @@ func (l *Lease) Count() uint64 { return l.Held.Seats() + l.sessionOrNone().Share
 // MaxBorrowSharers is how many sessions of a seat are compared with a request to borrow it.
 const MaxBorrowSharers = 64
 
+// HoldingOn returns the holding that shares a borrow, or nil.
 func (t *Tables) HoldingOn(borrow *Lease) *Holding {
 	if key, ok := t.sharedBorrows.Get(borrow.ID); ok {
 		return t.Holding(key)
@@ -270,6 +274,7 @@ func (t *Tables) BorrowUnder(holding *Holding) *Lease {
 	return borrow
 }
 
+// SharesBorrow reports whether a session has the seats of a borrow.
 func (t *Tables) SharesBorrow(l *Lease) bool {
 	return l.Held.Count == 0 && t.BorrowUnder(t.Holding(l.HoldingKey())) != nil
 }
@@ -323,10 +328,12 @@ func (t *Tables) HoldingRefOf(p *pools.Pool, ask *fsmpb.Checkout) HoldingRef {
 	return ref
 }
 
+// HoldingRef says which holding a lease belongs to.
 func (l *Lease) HoldingRef() HoldingRef {
 	return HoldingRef{Key: l.HoldingKey(), Sharing: l.sessionOrNone().Sharing}
 }
 
+// UnlimitedRoom is the room of a holding that takes any number of sessions.
 const UnlimitedRoom = math.MaxUint64
 
 // RoomIn returns how many more sessions a holding takes. The holding may be nil.
@@ -350,10 +357,12 @@ func PlaceOf(product, user, machine string, count uint64) uint64 {
 	return store.Hash64(product+"\x00"+person.Login(user)+"\x00"+machine) + count
 }
 
+// Place is PlaceOf for the holding.
 func (x *Holding) Place() uint64 {
 	return PlaceOf(cmp.Or(x.Project, x.Product), x.User, x.Machine, x.SeatsPerSession)
 }
 
+// ProjectRefusal returns a refusal that describes an open project.
 func (x *Holding) ProjectRefusal(code refusals.Code) *fsmpb.Refusal {
 	return refusals.New(code, "project", x.Project, "pool", x.Pool, "product", x.Product, "connections", x.Connections)
 }

@@ -84,6 +84,7 @@ func (s *State) AddHomeNode(p *pools.Pool, l *Lease) bool {
 	return true
 }
 
+// DropHomeNodes removes some home nodes from a lease, and returns it as stored.
 func (s *State) DropHomeNodes(l *Lease, drops func(*fsmpb.Anchor) bool) *Lease {
 	next := store.Edit(l)
 	next.HomeNodes = store.Clone(l.HomeNodes)
@@ -226,7 +227,7 @@ type ExtensionInput struct {
 // not extend the lease, and a refusal if the holder has lost it or the TTL is not allowed. Only an extension sets
 // committedEndMs.
 //
-// In the example above, a renewal at 10:20 extends the lease until 10:25 at most. Until then, the caller must not
+// In the example at the top, a renewal at 10:20 extends the lease until 10:25 at most. Until then, the caller must not
 // confirm 10:00, nor any log index beyond the view's, because the cluster may have revoked the lease meanwhile.
 func (t *Tables) Extend(cmd *fsmpb.Renew, home ExtensionInput) (o *fsmpb.Outcome, committedEndMs int64) {
 	l, refusal := t.LeaseOfProgram(cmd.Lease, cmd.Holder, cmd.Resumption)
@@ -337,11 +338,13 @@ func (t *Tables) StoredLease(id uint64, holder []byte) *Lease {
 	return nil
 }
 
+// IsResumedAfter reports whether a later program has resumed a lease.
 func (t *Tables) IsResumedAfter(id uint64, holder []byte, resumption uint64) bool {
 	l := t.StoredLease(id, holder)
 	return l != nil && l.Resumption() > resumption
 }
 
+// LeaseOfProgram is LeaseOfHolder, and also refuses a program whose lease another has resumed.
 func (t *Tables) LeaseOfProgram(id uint64, holder []byte, resumption uint64) (*Lease, *fsmpb.Refusal) {
 	if t.IsResumedAfter(id, holder, resumption) {
 		return nil, Resumed(id)

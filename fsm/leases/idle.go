@@ -10,7 +10,7 @@ import (
 // Idleness is the idle time that a lease's last renewal reported, and what licet decided about it.
 type Idleness struct {
 	Seconds uint32 // for how long nobody had used the program
-	// overdue is true if that was too long for the pool, and Warned if the lease was therefore not extended.
+	// Overdue is true if that was too long for the pool, and Warned if the lease was therefore not extended.
 	Overdue, Warned bool
 }
 

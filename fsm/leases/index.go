@@ -9,14 +9,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// To add an index over leases or tickets, add a field to Tables, list it in Tables.Each, and fill it in IndexLease or
-// indexTicket. Loading, copying and checking then need no further code.
+// To add an index over leases, add a field to Tables, list it in Tables.Each, and fill it in IndexLease.
+// Loading, copying and checking then need no further code.
 
+// IndexLease adds a lease to all indexes of this package, or removes it.
 func (t *Tables) IndexLease(d store.Direction, l *Lease) {
 	store.UpdateIndex(&t.leasesByPool, d, l.poolKey())
-	store.UpdateIndex(&t.leaseTerms, d, newLeaseNameKey(l.User, l.ID))
+	store.UpdateIndex(&t.leaseNames, d, newLeaseNameKey(l.User, l.ID))
 	if l.Project() != "" {
-		store.UpdateIndex(&t.leaseTerms, d, newLeaseNameKey(l.Project(), l.ID))
+		store.UpdateIndex(&t.leaseNames, d, newLeaseNameKey(l.Project(), l.ID))
 	}
 	if l.Project() != "" || l.Session != nil {
 		t.indexSession(d, l)
@@ -65,6 +66,7 @@ func (t *Tables) indexLeaseEnd(d store.Direction, l *Lease) {
 // PoolKey orders a pool's leases or tickets by id. Those with the same group, such as a user's hash, stay together.
 type PoolKey struct{ Pool, Group, ID uint64 }
 
+// Less orders keys by pool, group and id.
 func (a PoolKey) Less(b PoolKey) bool {
 	switch {
 	case a.Pool != b.Pool:
@@ -75,6 +77,7 @@ func (a PoolKey) Less(b PoolKey) bool {
 	return a.ID < b.ID
 }
 
+// RowsIn yields the rows that an index lists under one pool, beginning at a key.
 func RowsIn[R store.Row](table store.Table[uint64, R], index store.Index[PoolKey], from PoolKey) iter.Seq[R] {
 	return store.RowsBy(table, index, from, func(k PoolKey) (uint64, bool) { return k.ID, k.Pool == from.Pool })
 }
@@ -85,6 +88,7 @@ func (t *Tables) leasesInGroup(index store.Index[PoolKey], from PoolKey) iter.Se
 	})
 }
 
+// FirstOfEachGroup yields the first key of each group of a pool.
 func FirstOfEachGroup(index store.Index[PoolKey], pool uint64) iter.Seq[PoolKey] {
 	return func(yield func(PoolKey) bool) {
 		key, ok := store.FirstFrom(index, PoolKey{Pool: pool})

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// RenewalTTL returns the lease time of a renewal that asks for one, or for none with 0.
 func RenewalTTL(p *pools.Pool, l *Lease, asked uint32) (uint32, *fsmpb.Refusal) {
 	current := min(max(l.TTL, p.TtlMin), p.TtlMax) // the pool's limits may have changed
 	return cmp.Or(asked, current), p.TTLRefusal(asked)
@@ -64,7 +65,7 @@ func (t *Tables) NextLeaseEnd() (_ base.LeaseDeadline, found bool) { return t.le
 // UseDelta returns what the lease adds to the seat counts.
 func (l *Lease) UseDelta() pools.UseDelta { return l.UseDeltaOf(l.Held) }
 
-// UseDeltaOf is useDelta for other seats.
+// UseDeltaOf is UseDelta for other seats.
 func (l *Lease) UseDeltaOf(held pools.SeatCount) pools.UseDelta {
 	delta := held.TakenDelta()
 	if l.Borrow {
@@ -74,10 +75,12 @@ func (l *Lease) UseDeltaOf(held pools.SeatCount) pools.UseDelta {
 	return delta
 }
 
+// Deadline says when a lease that is no borrow expires.
 func (l *Lease) Deadline() base.LeaseDeadline {
 	return base.LeaseDeadline{Ms: l.KeptUntilMs(), TaggedID: l.ID << 1}
 }
 
+// SetLastHeard notes, in a copy of a lease, that its holder has just been heard.
 func (s *State) SetLastHeard(l *Lease) {
 	if s.HasRule(rules.LeasesKeepTheirOrigin) {
 		l.HeardMs = s.Now.WallMs
@@ -125,7 +128,7 @@ type LeaseDetails struct {
 	Project         string
 	VouchedGroups   []string // the caller's groups, as the node observed them (rule W1)
 	SignIn          string   // the company account behind the lease, if that is not its user (rule R7)
-	// machine is the canonical name of the host, if Client differs from it by more than a domain and ASCII case.
+	// Machine is the canonical name of the host, if Client differs from it by more than a domain and ASCII case.
 	Machine         string
 	resourceNumbers []uint32 // its shared resources (rule V5)
 	// These restrict the contracts to which the seats may move (rules U1, T5): the program's release date, whether it
@@ -133,21 +136,22 @@ type LeaseDetails struct {
 	ReleasedMs  int64
 	NeedsProof  bool
 	TrustedKeys []string
-	// These are for a pool that monitors another license server (rules O2, O3). external means that licet didn't grant
+	// These are for a pool that monitors another license server (rules O2, O3). External means that licet didn't grant
 	// the lease, and StatusLines says where that server's status shows its seats.
 	External    bool
 	StatusLines []*fsmpb.LineSeats
-	// fingerprint identifies the machine that asked for a borrow. A locked borrow works only there (rule K12).
+	// Fingerprint identifies the machine that asked for a borrow. A locked borrow works only there (rule K12).
 	Fingerprint string
 	Locked      bool
 	OtherLogins []string // the machine's other users who have earlier tokens for this borrow (rule K11)
-	// standby is set while a node keeps the lease in reserve for a partition. Client is then its site (rule S8).
+	// Standby is set while a node keeps the lease in reserve for a partition. Client is then its site (rule S8).
 	Standby    *fsmpb.Standby
 	resumption uint64 // the latest one that the cluster has heard of (rule S7)
 }
 
 var noDetails = new(LeaseDetails)
 
+// DetailsOrNone returns Details, or empty ones. The caller must not change them.
 func (l *Lease) DetailsOrNone() *LeaseDetails { return cmp.Or(l.Details, noDetails) }
 
 // EditDetails changes a copy of a lease's details. The lease must be new, or a copy itself.
@@ -160,6 +164,7 @@ func (l *Lease) EditDetails(change func(*LeaseDetails)) {
 // Project returns the project that a lease is connected to, or "".
 func (l *Lease) Project() string { return l.DetailsOrNone().Project }
 
+// CopyOriginTo gives a request the groups, address and requirements of the lease's checkout.
 func (l *Lease) CopyOriginTo(ask *fsmpb.Checkout) {
 	x := l.DetailsOrNone()
 	ask.Groups, ask.VouchedGroups = x.Groups, x.VouchedGroups
@@ -167,6 +172,7 @@ func (l *Lease) CopyOriginTo(ask *fsmpb.Checkout) {
 	ask.ReleasedMs, ask.Proof, ask.TrustedKeys = x.ReleasedMs, x.NeedsProof, x.TrustedKeys
 }
 
+// NewLeaseDetails returns a pointer to a copy, or nil if the details are empty.
 func NewLeaseDetails(x LeaseDetails) *LeaseDetails {
 	noTexts := x.CostCentre == "" && x.Job == "" && x.Project == "" && x.Machine == "" && x.Fingerprint == ""
 	noLists := len(x.Groups) == 0 && len(x.VouchedGroups) == 0 && len(x.resourceNumbers) == 0 && len(x.StatusLines) == 0
@@ -275,8 +281,9 @@ func LeaseFromProto(r *fsmpb.LeaseRecord, p *pools.Pool) *Lease {
 	if r.Seat != "" {
 		l.Held = pools.SeatCount{} // its holding counts the shared seat
 		l.Session = &Session{
-			HoldingKey: HoldingKey(r), Sharing: pools.Sharing{signed.SeatKind(r.Seat), r.Sessions},
-			Machine: r.Machine, SharedSeats: r.Count, ByLogin: r.ByLogin, Idleness: idleness,
+			HoldingKey: HoldingKey(r),
+			Sharing:    pools.Sharing{Kind: signed.SeatKind(r.Seat), SessionsPerSeat: r.Sessions},
+			Machine:    r.Machine, SharedSeats: r.Count, ByLogin: r.ByLogin, Idleness: idleness,
 		}
 	} else if r.Idle != 0 {
 		l.Session = &Session{Idleness: idleness}
@@ -304,6 +311,7 @@ func BorrowToken(cluster string, status *fsmpb.LeaseStatus) *signed.Borrow {
 // secret, the handle. Holder is the truncated SHA-256 of that handle (rule K6).
 const HandleHashSize = 16
 
+// CheckHandleHash validates the Holder field of a command.
 func CheckHandleHash(holder []byte) error {
 	if len(holder) != HandleHashSize {
 		return fmt.Errorf("holder: it has %d bytes instead of %d", len(holder), HandleHashSize)
@@ -311,6 +319,7 @@ func CheckHandleHash(holder []byte) error {
 	return nil
 }
 
+// ChargeOf returns the charge of the seats that a lease has or shares, or nil.
 func (t *Tables) ChargeOf(p *pools.Pool, l *Lease) *fsmpb.Charge {
 	if p.Stock == nil {
 		return nil

@@ -34,3 +34,17 @@ func (t *Tables) ReindexEarlierClasses() {
 		}
 	}
 }
+
+func (t *Tables) indexEarlierClass(d store.Direction, l *Lease, class uint64) {
+	if !t.HasRule(rules.CommandsReachFewTickets) {
+		store.UpdateIndex(&t.leaseClasses, d, PoolKey{l.PoolID, class, l.ID})
+	}
+}
+
+// classIndex returns lineClasses, or the index behind earlierClassesOn.
+func (t *Tables) classIndex() store.Index[PoolKey] {
+	if !t.HasRule(rules.CommandsReachFewTickets) {
+		return t.leaseClasses
+	}
+	return t.lineClasses
+}

@@ -57,6 +57,7 @@ func (t *Tables) LeasesByAge(p *pools.Pool) []*Lease {
 
 func byAge(a, b *Lease) int { return cmp.Compare(a.ID, b.ID) }
 
+// HasLeases reports whether a pool has any lease, even a withdrawn one.
 func (t *Tables) HasLeases(p *pools.Pool) bool { return len(t.PoolLeases(p, 1)) > 0 }
 
 // leaseNameKey finds a lease by its login or project. Hashes can collide, so a search must also compare the lease.
@@ -91,7 +92,7 @@ func (t *Tables) LeasesByLogin(name string, after uint64) iter.Seq[*Lease] {
 	return func(yield func(*Lease) bool) {
 		want := newLeaseNameKey(name, after+1)
 		for {
-			k, found := store.FirstFrom(t.leaseTerms, want)
+			k, found := store.FirstFrom(t.leaseNames, want)
 			if !found {
 				return
 			}
@@ -155,10 +156,12 @@ func (t *Tables) LeaseStatus(p *pools.Pool, l *Lease) *fsmpb.LeaseStatus {
 	return status
 }
 
+// LeaseEndsMs is WallEndMs, unless the lease's pool, contracts or person's access end sooner.
 func (t *Tables) LeaseEndsMs(p *pools.Pool, l *Lease) int64 {
 	return min(t.WallEndMs(l), t.usableUntilMs(p, l))
 }
 
+// WallEndMs returns a lease's end on the wall clock.
 func (t *Tables) WallEndMs(l *Lease) int64 {
 	if l.Borrow {
 		return l.EndsMs
@@ -254,6 +257,7 @@ func (t *Tables) Leases(f LeaseFilter) []*fsmpb.LeaseStatus {
 	return lists.Map(lists.UpTo(f.Limit, slices.Values(slices.Compact(list))), t.StatusOfLease)
 }
 
+// MatchingLeases yields the view's leases that match a filter, in id order.
 func (t *Tables) MatchingLeases(f *LeaseFilter) iter.Seq[*Lease] {
 	return func(yield func(*Lease) bool) {
 		ids, indexed := t.indexedLeaseIDs(f.Pool)
@@ -352,10 +356,6 @@ func (t *Tables) HostsInLimit(pool, limit, user string) (hosts []string) {
 	}
 	return hosts
 }
-
-// An API token can be limited to a number of leases and tickets, each of which records the token that created it, and
-// to a list of pools. Each entry of that list is a pool's name, the wildcard "*" for all pools, or a wildcard such as
-// "acme:*" for all pools of one vendor. The cluster's first vendor has an empty id.
 
 // ClearLeaseTokens clears the leases' token ids. In another cluster's backup, they name the wrong API tokens.
 func (s *State) ClearLeaseTokens() {

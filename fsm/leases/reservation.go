@@ -14,6 +14,7 @@ func reserverKey(pool, product string, held pools.SeatCount, age uint64) PoolKey
 	return PoolKey{store.Hash64(pool + " " + product + held.Reservation), held.Count, age}
 }
 
+// ReserverKey identifies the lease for ShownReservation.
 func (l *Lease) ReserverKey() PoolKey { return reserverKey(l.Pool, l.Product, l.Held, l.ID) }
 
 func (x *Holding) reserverKey() PoolKey {
@@ -29,7 +30,9 @@ func (t *Tables) indexReserver(d store.Direction, held pools.SeatCount, key func
 
 // ShownReservation returns how much of some seats is in reservations at present, and the name of the first of them. Of
 // the seats with the same set, the oldest count as the reserved ones.
-func (t *Tables) ShownReservation(p *pools.Pool, product string, held pools.SeatCount, key func() PoolKey) (n uint64, name string) {
+func (t *Tables) ShownReservation(
+	p *pools.Pool, product string, held pools.SeatCount, key func() PoolKey,
+) (n uint64, name string) {
 	if !pools.IsSet(held.Reservation) {
 		return held.Reserved, held.Reservation
 	}

@@ -30,6 +30,7 @@ func (t *Tables) SizeInService(p *pools.Pool) uint64 {
 	return size
 }
 
+// LeaseOnResource returns the lease that has the resource which a request names, or nil.
 func (t *Tables) LeaseOnResource(p *pools.Pool, ask *fsmpb.Checkout) *Lease {
 	resource := p.FindResource(ask.Seat)
 	if resource == nil {

@@ -71,6 +71,7 @@ func (t *Tables) confirmationOverdue(node string, leaseNowMs int64) bool {
 	return t.homeNodeLeaseEndsBetween(node, 0, leaseNowMs-confirmationTimeoutMs)
 }
 
+// LeasesOfHomeNode returns the leases that a node may extend.
 func (t *Tables) LeasesOfHomeNode(node string) []*Lease {
 	leaseID := func(k homeNodeKey) (uint64, bool) { return k.id, k.node == node }
 	return slices.Collect(store.RowsBy(t.LeaseTable, t.leasesByHomeNode, homeNodeKey{node: node}, leaseID))
@@ -133,6 +134,7 @@ func (t *Tables) HomeNodesToMarkDown(name string) []string {
 // SeatCounter adds up the seats of leases without counting a shared seat twice. It has the sessions seen, by holding.
 type SeatCounter map[string]uint64
 
+// AddLease returns the seats that a lease adds to those seen before.
 func (c SeatCounter) AddLease(t *Tables, l *Lease) pools.SeatCount {
 	key := l.HoldingKey()
 	if key == "" {

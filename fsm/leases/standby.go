@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// EditStandby returns a copy of a standby lease whose Standby may be changed.
 func (l *Lease) EditStandby() *Lease {
 	next := store.Edit(l)
 	next.Details = &LeaseDetails{Standby: store.Clone(l.Standby())}
@@ -53,6 +54,7 @@ func (t *Tables) StandbySeats(p *pools.Pool, product, site string, spent []uint6
 	return ready, unconfirmed
 }
 
+// StandbyChargedTo returns how much of a contract's line a pool's standby seats take.
 func (t *Tables) StandbyChargedTo(p *pools.Pool, contract, line string) (n uint64) {
 	for l := range RowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
 		if cmp.Or(l.Held.Charge.GetUnits(), l.Product) == line {
@@ -102,7 +104,8 @@ func (t *Tables) StandbyToRecallFor(pool, product string) []*Lease {
 		return cmp.Or(
 			lists.CompareFlags(a.Product != product, b.Product != product),
 			lists.CompareFlags(a.Pool != pool, b.Pool != pool),
-			lists.CompareFlags(a.Standby().RecalledMs != 0, b.Standby().RecalledMs != 0)) // it is meant for another request
+			// A seat that is recalled already is meant for another request.
+			lists.CompareFlags(a.Standby().RecalledMs != 0, b.Standby().RecalledMs != 0))
 	})
 	return list
 }
@@ -130,6 +133,7 @@ func (t *Tables) LacksStandby(p *pools.Pool, product, site string) bool {
 	return existing < pools.StandbyFor(p.Product(product), site)
 }
 
+// CopyReportedUse gives a copy of a standby lease the user and the times that its node reports.
 func (s *State) CopyReportedUse(l *Lease, request *fsmpb.OutageRequest) {
 	l.User = plain.Lower(request.Ask.User)
 	l.Client = request.Ask.Client

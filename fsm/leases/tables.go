@@ -19,7 +19,7 @@ type Tables struct {
 
 	leaseDue         store.Index[base.LeaseDeadline] // by their ends on the lease clock; borrows are in Deadlines
 	leasesByPool     store.Index[PoolKey]
-	leaseTerms       store.Index[leaseNameKey] // by login or project
+	leaseNames       store.Index[leaseNameKey] // by login or project
 	leasesByHomeNode store.Index[homeNodeKey]
 	lingeringLeases  store.Index[lingerKey]
 	lingeringSeats   store.Ordered[string, uint64] // by the NameKey of pool and product
@@ -57,7 +57,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.PrimaryTable("endingTable", &t.EndingTable))
 	visit(store.DerivedIndex("leaseDue", &t.leaseDue, base.LeaseDeadline.Less))
 	visit(store.DerivedIndex("leasesByPool", &t.leasesByPool, PoolKey.Less))
-	visit(store.DerivedIndex("leaseTerms", &t.leaseTerms, leaseNameKey.less))
+	visit(store.DerivedIndex("leaseNames", &t.leaseNames, leaseNameKey.less))
 	visit(store.DerivedIndex("leasesByHomeNode", &t.leasesByHomeNode, homeNodeKey.less))
 	visit(store.DerivedIndex("lingeringLeases", &t.lingeringLeases, lingerKey.less))
 	visit(store.DerivedMap("lingeringSeats", &t.lingeringSeats))

@@ -1,4 +1,5 @@
 // Package monitoring applies observations of other license servers, such as FlexNet and RLM (rules O1 to O11).
+// It is not a stable API.
 //
 // An observation is one status of a server. It lists the server's features, and for each feature a status line per
 // holder. Each feature has a monitored pool, and each holder has a lease in that pool:
@@ -10,7 +11,7 @@
 // An observation may also carry the new events of the server's log. They give the exact times of checkouts and
 // check-ins, the checkouts that were too short for any status to show, and the denials.
 //
-// The package has no tables of its own. Pools and leases belong to package seats, so counts, queues and reports
+// The package has no tables of its own. It uses ordinary pools and leases, so counts, queues and reports
 // work as in any other pool. [State] wraps the state of that package, and [State.Observe] is the only command.
 //
 // Start reading in observe.go, which creates and resizes the pools. Then line.go matches status lines with leases,

@@ -1,5 +1,6 @@
 // Package notices is the part of the state machine that stores notifications and tracks their delivery by e-mail
 // and to webhooks (rule A6). Other packages decide when a notification is due, and the leader does the sending.
+// It is not a stable API.
 //
 // A notification goes through these steps:
 //

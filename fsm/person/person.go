@@ -1,5 +1,5 @@
 // Package person decides whether two names are one person (rule W1). Access rules, blocks, tokens, searches, reports
-// and erasure all ask here.
+// and erasure all ask here. It is not a stable API.
 //
 // A name is a login (kim) or an e-mail address (kim@example.com), in lower case. The login ends at the first @. The
 // login domain says what a login means:

@@ -1,6 +1,6 @@
 // Package plain validates the texts and numbers that the state machine accepts. Programs can use it to
 // check their input without linking the state machine. It is part of licet-seat, a small program for desktops,
-// so it imports only the standard library and package signed.
+// so it imports only the standard library and package signed. It is not a stable API.
 //
 // [CheckLine], [CheckNote] and [CheckGroup] validate one text each. They take the name of the field and its value, and
 // their errors begin with that name. Other functions combine such checks:

@@ -1,4 +1,5 @@
 // Package pooling gets the seats that customers have bought into pools (rules M11, P11). It has no tables of its own.
+// It is not a stable API.
 //
 // A pool "follows" its contracts if they determine its size and products. A command that changes a contract only
 // leaves a mark (a seats.FollowMark), and Settle updates the pools at the end of the command. Settle first applies

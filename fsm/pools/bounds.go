@@ -11,7 +11,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 )
 
-// The limits of a pool before rules.LimitsFitLargeCustomers.
+// EarlierMaxContracts and earlierMaxProducts are the limits of a pool before rules.LimitsFitLargeCustomers.
 const EarlierMaxContracts, earlierMaxProducts = 16, 256
 
 // MaxPoolLines limits a pool's products, each counted once for every contract of the pool that grants it. The stock has

@@ -25,8 +25,10 @@ func NewSeatCount(number, reserved uint64, reservation string, charge *fsmpb.Cha
 	return SeatCount{number * max(charge.GetCost(), 1), reservation, reserved, charge}
 }
 
+// Seats returns the number of seats, whatever they cost.
 func (x SeatCount) Seats() uint64 { return x.Count / max(x.Charge.GetCost(), 1) }
 
+// First returns the first n of the seats.
 func (x SeatCount) First(n uint64) SeatCount {
 	x.Count = n * max(x.Charge.GetCost(), 1)
 	x.Reserved = min(x.Reserved, x.Count)
@@ -75,10 +77,12 @@ func (p *Pool) CountedIn(charge *fsmpb.Charge, n uint64) []*fsmpb.Quantity {
 	return parts
 }
 
+// CountingContracts returns the contracts of CountedIn.
 func (t *Tables) CountingContracts(p *Pool, charge *fsmpb.Charge) []*contracts.Contract {
 	return append(t.ContractsOfCharge(p, charge), lists.Map(charge.GetSuccessors(), t.Successor)...)
 }
 
+// Successor returns a contract as it will be when it starts.
 func (t *Tables) Successor(key string) *contracts.Contract { return t.ContractNamed(key).AtStart() }
 
 // SeatsIn converts n, one contract's part of a charge, to seats. A seat with units of two contracts counts in both.

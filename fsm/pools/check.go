@@ -20,7 +20,7 @@ import (
 )
 
 // A pool's new definition is first validated on its own (NormalisePool), and then checked against its contracts and its
-// site's quota. This file has the latter checks for a simple pool, which has one contract and no stock.
+// site's quota. stock.go has the latter checks for a pool with a stock.
 
 // CheckAndCompletePool checks a pool's new definition, and fills in what depends on the state, except next.Stock.
 func (s *State) CheckAndCompletePool(cmd *fsmpb.PutPool, old, next *Pool) *fsmpb.Refusal {
@@ -72,6 +72,7 @@ func (s *State) PromiseRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Re
 	return nil
 }
 
+// ExhaustedRefusal says that a contract's line has too little left for a pool.
 func ExhaustedRefusal(contract, line string, asked, free, allocated, limit uint64) *fsmpb.Refusal {
 	return refusals.New(refusals.ContractExhausted, "contract", contract, "of", "product", "line", line,
 		"product", line, "asked", asked, "free", free, "allocated", allocated, "max", limit)

@@ -18,6 +18,7 @@ const (
 	MaxOrder   = 1_000_000 // the highest value of a pool's order setting
 )
 
+// CandidatePools returns the pools that licet tries for a request without a pool, in order (rule K8).
 func (t *Tables) CandidatePools(c *fsmpb.Choice, ask *fsmpb.Checkout) (list []*Pool) {
 	switch {
 	case len(c.Pools) > 0 && !roles.HasWildcard(c.Pools):
@@ -47,6 +48,7 @@ func (t *Tables) CandidatePoolNames(ask *fsmpb.Checkout) []string {
 	return NamesOfPools(t.CandidatePools(ask.Choice, ask))
 }
 
+// ChoiceIncludes reports whether a choice covers a pool.
 func (t *Tables) ChoiceIncludes(c *fsmpb.Choice, p *Pool) bool {
 	vendor := contracts.VendorOf(p.Contract)
 	ofVendor := func(id string) bool {
@@ -66,6 +68,7 @@ func (t *Tables) hasBoundContract(p *Pool) bool {
 	return slices.ContainsFunc(t.ContractsOfPool(p), func(c *contracts.Contract) bool { return c.Binding != "" })
 }
 
+// ComparePools gives the order in which licet tries pools (rule K8).
 func (t *Tables) ComparePools(a, b *Pool) int {
 	order := func(p *Pool) uint32 { return cmp.Or(p.Order, MaxOrder+1) }
 	purchased := func(c *contracts.Contract) bool { return !t.YieldsToPurchases(c) }

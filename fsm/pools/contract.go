@@ -70,8 +70,10 @@ func (t *Tables) DefiningContract(p *Pool, product string) *contracts.Contract {
 	return t.LeadContract(p, &fsmpb.Checkout{Product: product})
 }
 
+// ContractHasEnded reports whether a contract has ended by now.
 func (t *Tables) ContractHasEnded(c *contracts.Contract) bool { return c.HasEnded(t.Now) }
 
+// UsesEndedContract reports whether a running pool still has seats of an ended contract in use.
 func (t *Tables) UsesEndedContract(p *Pool) bool {
 	ended := func(key string) bool { return t.ContractNamed(key).HasEnded(t.Now) }
 	return len(p.MoreContracts) > 0 && !t.PoolHasEnded(p) && slices.ContainsFunc(t.UseOf(p).usedContracts(), ended)
@@ -96,12 +98,15 @@ func (t *Tables) AmountAboutToMove(p *Pool, line string) (n uint64) {
 	return n
 }
 
+// NoLimit is a weight or room that restricts nothing.
 const NoLimit = math.MaxUint64
 
+// CostsMayDiffer reports whether a seat's cost in a pool can depend on its contract.
 func (t *Tables) CostsMayDiffer(p *Pool) bool {
 	return len(p.MoreContracts) > 0 && p.Stock.GetUnits() != "" && t.HasRule(rules.AllCostsAreWeighed)
 }
 
+// BorrowLimit returns how much of a product may be borrowed at once (rule K4).
 func (p *Pool) BorrowLimit(product string) uint64 {
 	x := p.Product(product)
 	return contracts.Excess(p.CapOf(x), x.LowWater)

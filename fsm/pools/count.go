@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Use counts the seats of a pool, or of one of its products.
 type Use struct {
 	// Used is the weight of all leases, holdings and offers. The next three fields are parts of it.
 	Used, Offered, Borrowed, Standby uint64
@@ -79,6 +80,7 @@ func (u *PoolUse) Equal(other *PoolUse) bool {
 		slices.EqualFunc(u.products.appendTo(nil), other.products.appendTo(nil), same)
 }
 
+// OfProduct returns a product's counts, which are zero if it is unused.
 func (u *PoolUse) OfProduct(product string) *ProductUse { return u.products.get(product) }
 
 // Products returns by name the products with a non-zero count, even if they were removed from the pool.
@@ -91,10 +93,12 @@ func (u *PoolUse) Products() []*ProductUse {
 // UnsortedProducts is like Products, but is cheaper, and may include idle ones.
 func (u *PoolUse) UnsortedProducts() []*ProductUse { return u.products.appendTo(nil) }
 
+// HasCharges reports whether any seats in use have a charge.
 func (u *PoolUse) HasCharges() bool {
 	return slices.ContainsFunc(u.products.appendTo(nil), func(x *ProductUse) bool { return len(x.charged) > 0 })
 }
 
+// CountsOf returns the counts of a product, or of the whole pool for "".
 func (u *PoolUse) CountsOf(product string) *Use {
 	if product == "" {
 		return &u.Use
@@ -127,8 +131,10 @@ func (u *PoolUse) setProduct(counts *ProductUse) {
 	u.products = u.products.with(name, counts, 0)
 }
 
+// LineKey names one line of a contract.
 func LineKey(contract, line string) string { return contract + " " + line }
 
+// UsedOfLine returns how much of a contract's line the pool uses.
 func (u *PoolUse) UsedOfLine(contract, line string) uint64 {
 	return u.OfProduct(line).usedOf(contract, u.Pool)
 }
@@ -158,6 +164,7 @@ func (u *PoolUse) usedByLine() (list base.Quantities) {
 	return list
 }
 
+// EachUsedLine visits the lines that the pool uses, in order.
 func (u *PoolUse) EachUsedLine(visit func(contract, line string, used uint64)) {
 	for _, x := range u.usedByLine() {
 		contract, line, _ := strings.Cut(x.Name, " ")
@@ -237,6 +244,7 @@ func (t *Tables) setUse(poolUse *PoolUse, counts *ProductUse) {
 	t.poolUses.Set(poolUse.Pool.ID, poolUse)
 }
 
+// TakenDelta returns the change of counts when the seats are taken.
 func (x SeatCount) TakenDelta() UseDelta {
 	//nolint:gosec // G115: seats are far below 2^63
 	return UseDelta{Used: int64(x.Count), Charge: x.Charge}.Plus(x.ReservedDelta())
@@ -249,12 +257,15 @@ func (x SeatCount) OfferedDelta() UseDelta {
 	return delta
 }
 
+// ReservedDelta is the part of TakenDelta that concerns reservations.
 func (x SeatCount) ReservedDelta() UseDelta {
 	return UseDelta{reserved: int64(x.reservable()), reservation: x.Reservation} //nolint:gosec // G115: as above
 }
 
+// FreedDelta undoes TakenDelta.
 func (x SeatCount) FreedDelta() UseDelta { return x.TakenDelta().Negative() }
 
+// UseDelta is a change of a product's counts.
 type UseDelta struct {
 	Used, Offered, Borrowed, Waiting int64
 	reservation                      string
@@ -276,6 +287,7 @@ func (x UseDelta) Plus(y UseDelta) UseDelta {
 	}
 }
 
+// Negative returns the opposite change.
 func (x UseDelta) Negative() UseDelta {
 	x.Used = -x.Used
 	x.Offered = -x.Offered
@@ -287,9 +299,9 @@ func (x UseDelta) Negative() UseDelta {
 
 // LineUse holds the seat counts of one product over all pools of a contract (rule P1). It is derived and immutable.
 type LineUse struct {
-	// promised counts the seats that are promised to unshared pools, and Used those in use in all pools.
+	// Promised counts the seats that are promised to unshared pools, and Used those in use in all pools.
 	Promised, Used uint64
-	// standby is the part of Used that is no usage: standby seats, and borrows that the contract will take over.
+	// Standby is the part of Used that is no usage: standby seats, and borrows that the contract will take over.
 	Standby uint64
 	// sharedUse plus excessUse is what pools use beyond their promises. excessUse is for unshared pools without a
 	// stock, such as one that has shrunk to 4 with 6 in use.
@@ -302,6 +314,7 @@ type LineUse struct {
 	CachedPeak       uint64
 }
 
+// InUse returns the seats that count as usage.
 func (u *LineUse) InUse() uint64 { return u.Used - u.Standby }
 
 func (u *LineUse) add(n int64, standby bool) {
@@ -311,11 +324,13 @@ func (u *LineUse) add(n int64, standby bool) {
 	}
 }
 
+// IsZero reports whether no pool promises, uses or waits for the line.
 func (u *LineUse) IsZero() bool {
 	return u.Promised == 0 && u.Used == 0 && u.sharedUse == 0 && u.excessUse == 0 &&
 		u.sharedPoolTickets == 0 && u.poolsWithStock == 0
 }
 
+// UsedBeyondPromises returns how much of a line pools use without a promise.
 func (t *Tables) UsedBeyondPromises(u *LineUse) uint64 {
 	if t.HasRule(rules.ExcessIsShared) {
 		return u.sharedUse + u.excessUse
@@ -348,6 +363,7 @@ func (t *Tables) UseOfLine(contract, product string) *LineUse {
 	return noLineUse
 }
 
+// SetLineUse stores an edited copy of a line's counts.
 func (t *Tables) SetLineUse(contract, product string, u *LineUse) {
 	store.SetOrDelete(!u.IsZero(), t.lineUses, store.NameKey(contract, product), u)
 }

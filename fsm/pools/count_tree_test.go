@@ -7,7 +7,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestuseTreeIsAnImmutableMap(t *testing.T) {
+func TestUseTreeIsAnImmutableMap(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		names := rapid.StringMatching("[ab]{1,5}")
@@ -33,7 +33,7 @@ func TestuseTreeIsAnImmutableMap(t *testing.T) {
 	})
 }
 
-func TestuseTreePartsNamesWithTheSameHash(t *testing.T) {
+func TestUseTreePartsNamesWithTheSameHash(t *testing.T) {
 	t.Parallel()
 	const belowAllHashBits = 64 / branchBits
 	var tree useTree

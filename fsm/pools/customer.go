@@ -179,13 +179,15 @@ func (t *Tables) FormerPoolNames(customer string) []string {
 	return store.NamesOwnedBy(t.formerPoolsOf, customer)
 }
 
-func (s *State) FreePoolName(name string) *formerPool {
+// FreePoolName lets anybody have a deleted pool's name. It returns who had it, or nil.
+func (s *State) FreePoolName(name string) *fsmpb.FormerPoolRecord {
 	former, ok := s.FormerPoolTable.Get(name)
-	if ok {
-		s.FormerPoolTable.Delete(&s.Checksum, name)
-		s.formerPoolsOf.Keys.Delete(store.OwnedName{Owner: former.Customer, Name: name})
+	if !ok {
+		return nil
 	}
-	return former
+	s.FormerPoolTable.Delete(&s.Checksum, name)
+	s.formerPoolsOf.Keys.Delete(store.OwnedName{Owner: former.Customer, Name: name})
+	return former.FormerPoolRecord
 }
 
 // PoolNameTaken refuses a pool's name without saying who has it.
@@ -289,10 +291,6 @@ func (t *Tables) CustomerOfScope(scope roles.Scope) (customer string) {
 	}
 	return customer
 }
-
-// A pool that follows its contracts is resized automatically (rule P11): if it has 10 seats and the customer buys 5
-// more, it grows to 15. A command only marks what has changed. At its end, package pooling works out the new pools, and
-// stores them with RedefinePool.
 
 // FollowedSize returns how many seats the contracts of next grant the pool, and how many seats are still in use beyond
 // what their lines grant. The pool's size must include both. For example, if product A has expired with 3 seats in use,

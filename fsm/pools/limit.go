@@ -12,13 +12,6 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// A limit caps the weight that a user, a host or a group has in a pool (rule W3). It has a counter for each of its
-// subjects. If the vendor allows three sessions per seat, and Ann runs four programs, Tables.tallies has two numbers
-// for her counter:
-//
-//	counter.Key              2 seats, which is what the limit restricts
-//	sessionCountKey          4 sessions, which shows that a fifth needs no new seat
-
 // MaxLimits is the maximum number of limits in a pool.
 const MaxLimits = 1000
 

@@ -17,11 +17,6 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Changing one pool can affect others. For example, a contract has 10 seats. Pool A promises 6, and the shared pool B
-// uses the other 4. If A grows to 8, its tickets can get 2 more seats, and a ticket for 3 seats in B is impossible.
-//
-// Wherever a pool changes, old is the stored pool, or nil for a new one, and next replaces it.
-
 // Limits and defaults for a pool. Times are in seconds.
 const (
 	MaxPoolProducts  = signed.MaxLargeProducts
@@ -140,6 +135,7 @@ func sortProducts(p *fsmpb.Pool) {
 	slices.SortFunc(p.Products, func(a, b *fsmpb.PoolProduct) int { return cmp.Compare(a.Name, b.Name) })
 }
 
+// CapOf returns the most that a product can have of the pool.
 func (p *Pool) CapOf(x *fsmpb.PoolProduct) uint64 { return min(p.Size, cmp.Or(x.Cap, p.Size)) }
 
 // MaxInUse returns the pool's size, or the sum of its caps if that is less (rule P2).
@@ -153,6 +149,7 @@ func (p *Pool) MaxInUse() (n uint64) {
 	return min(n, p.Size)
 }
 
+// ReservationNamed returns a product's reservation, or nil.
 func ReservationNamed(product *fsmpb.PoolProduct, name string) *fsmpb.Reservation {
 	for _, r := range product.GetReservations() {
 		if r.Name == name {
@@ -186,6 +183,7 @@ func (t *Tables) FindPool(name string) (*Pool, *fsmpb.Refusal) {
 	return nil, refusals.New(refusals.PoolNotFound, "pool", name)
 }
 
+// PoolResult completes the result of a command that has changed a pool.
 func (s *State) PoolResult(p *Pool, changed *fsmpb.PoolChanged) fsmpb.Result {
 	changed.Pool = p.Proto()
 	changed.Use = s.CountsOf(p)
@@ -228,6 +226,7 @@ func (s *State) DeletePoolRow(p *Pool) {
 	s.SetObservation(p, nil)
 }
 
+// IndexPool adds a stored pool to the indexes and counts, or removes it.
 func (t *Tables) IndexPool(d store.Direction, p *Pool) {
 	for _, key := range p.Contracts() {
 		store.UpdateIndex(&t.poolsOf, d, store.OwnedName{Owner: key, Name: p.Name})
@@ -292,6 +291,7 @@ func (t *Tables) poolsIn(index store.Index[store.OwnedName], owners ...string) [
 	return lists.Map(names, t.PoolDefinition)
 }
 
+// NamesOfPools returns the pools' names, in the same order.
 func NamesOfPools(list []*Pool) []string {
 	return lists.Map(list, func(p *Pool) string { return p.Name })
 }

@@ -105,6 +105,7 @@ func (t *Tables) VisiblePoolNames() []string {
 	return append([]string{}, NamesOfPools(t.PoolDefinitions())...)
 }
 
+// AscendPools visits the view's pools after a name, in order.
 func (t *Tables) AscendPools(after string, visit func(*Pool) bool) {
 	visitLater := func(p *Pool) bool { return p.Name <= after || visit(p) }
 	contracts.AscendForCustomer(t.PoolTable, t.OnlyCustomer, t.CustomerPools, after, visitLater)
@@ -118,6 +119,7 @@ func (t *Tables) PoolsOfContracts(keys []string) (names []string) {
 	return lists.SortedSet(names)
 }
 
+// AllottedByLine returns what a contract gives the pool, by line.
 func (p *Pool) AllottedByLine(contract string) (allotted base.Quantities) {
 	for key, n := range p.allotments {
 		if key.contract == contract && n > 0 {

@@ -21,6 +21,7 @@ import (
 // product's list. Before rules.AllReservationsCount, the text was the name of one reservation.
 const setPrefix = "#"
 
+// IsSet reports whether a text names a set of reservations.
 func IsSet(reservation string) bool { return strings.HasPrefix(reservation, setPrefix) }
 
 // MaskOf reads the text of a set. It leaves out reservations that the product doesn't have.
@@ -73,6 +74,7 @@ func ReservedSeats(product *fsmpb.PoolProduct, except string) (n uint64) {
 	return n
 }
 
+// SeatsReservedFor adds up the reservations of a set.
 func SeatsReservedFor(product *fsmpb.PoolProduct, reservation string) uint64 {
 	return ReservedSeats(product, "") - ReservedSeats(product, reservation)
 }
@@ -191,15 +193,12 @@ func (t *Tables) FreeInReservation(p *Pool, product, reservation string, rivals 
 	return a.Add(MaskOf(x, reservation), math.MaxUint64)
 }
 
+// SeatsFromPool returns seats without a charge, for a user with a set of reservations.
 func (t *Tables) SeatsFromPool(p *Pool, product, reservation string, weight uint64) SeatCount {
-	seats := SeatCount{Count: weight, Reservation: reservation}
-	if !IsSet(reservation) {
-		seats.Reserved = min(t.FreeInReservation(p, product, reservation), weight)
-		if seats.Reserved == 0 {
-			seats.Reservation = ""
-		}
+	if reservation != "" && !IsSet(reservation) {
+		return t.seatsFromOneReservation(p, product, reservation, weight)
 	}
-	return seats
+	return SeatCount{Count: weight, Reservation: reservation}
 }
 
 // reservable returns how much of the seats may count towards their reservations.

@@ -40,6 +40,7 @@ func (p *Pool) FindResource(name string) *fsmpb.OwnSeat {
 	return p.ResourceNumbered(uint32(n))
 }
 
+// ResourceNumbered returns a resource pool's seat, or nil.
 func (p *Pool) ResourceNumbered(n uint32) *fsmpb.OwnSeat {
 	byNumber := func(x *fsmpb.OwnSeat, n uint32) int { return cmp.Compare(x.Number, n) }
 	if i, found := slices.BinarySearchFunc(p.Seats, n, byNumber); found {
@@ -59,6 +60,7 @@ func (t *Tables) SeatValues(pool string, number uint32) []*fsmpb.SeatValue {
 	return nil
 }
 
+// ResourceTitle returns a resource's name, or else its number.
 func ResourceTitle(x *fsmpb.OwnSeat) string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
 
 func indexResources(list []*fsmpb.OwnSeat) (named map[string]*fsmpb.OwnSeat, outOfService []*fsmpb.OwnSeat) {
@@ -145,10 +147,12 @@ func (t *Tables) inheritResources(list []*fsmpb.OwnSeat, old *Pool) error {
 	return nil
 }
 
+// BuiltInContractOf returns the contract for a resource pool or a monitored one.
 func BuiltInContractOf(p *fsmpb.Pool) *contracts.Contract {
 	return contracts.NewResourceContract(&fsmpb.OwnSeats{Pool: p.Name, Product: p.Products[0].Name, Seats: p.Size})
 }
 
+// CheckResourcePool validates a resource pool. monitored is the stored pool if that is monitored.
 func CheckResourcePool(p *fsmpb.Pool, monitored *Pool) error {
 	switch product := p.Products[0]; {
 	case p.Contract != contracts.ResourceContractKey(p.Name) || len(p.MoreContracts) > 0:
@@ -220,6 +224,7 @@ func normaliseResource(seat *fsmpb.OwnSeat) error {
 	return nil
 }
 
+// ResourceToRepair returns a broken resource without which a request can't be served, or nil.
 func (t *Tables) ResourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation string) *fsmpb.OwnSeat {
 	if len(p.Lookup.OutOfService) == 0 {
 		return nil

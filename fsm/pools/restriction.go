@@ -22,15 +22,15 @@ import (
 // Included returns whom a restriction includes, apart from its e-mail addresses.
 func Included(r *fsmpb.Restriction) groups.Who {
 	return groups.Who{
-		r.GetIncludeUsers(), r.GetIncludeDomains(), r.GetIncludeGroups(),
-		r.GetIncludeMachines(), r.GetIncludeNetworks(),
+		Users: r.GetIncludeUsers(), Domains: r.GetIncludeDomains(), Groups: r.GetIncludeGroups(),
+		Machines: r.GetIncludeMachines(), Networks: r.GetIncludeNetworks(),
 	}
 }
 
 func excluded(r *fsmpb.Restriction) groups.Who {
 	return groups.Who{
-		r.GetExcludeUsers(), r.GetExcludeDomains(), r.GetExcludeGroups(),
-		r.GetExcludeMachines(), r.GetExcludeNetworks(),
+		Users: r.GetExcludeUsers(), Domains: r.GetExcludeDomains(), Groups: r.GetExcludeGroups(),
+		Machines: r.GetExcludeMachines(), Networks: r.GetExcludeNetworks(),
 	}
 }
 
@@ -66,7 +66,10 @@ func normalRestriction(field string, r *fsmpb.Restriction) (*fsmpb.Restriction, 
 	}
 	for _, pair := range []struct{ includes, excludes []string }{
 		{in.Domains, out.Domains},
-		{slices.Concat(next.IncludeEmails, in.Users), groups.NormaliseList(slices.Concat(next.ExcludeEmails, out.Users))},
+		{
+			slices.Concat(next.IncludeEmails, in.Users),
+			groups.NormaliseList(slices.Concat(next.ExcludeEmails, out.Users)),
+		},
 		{in.Groups, out.Groups},
 		{in.Machines, out.Machines},
 		{in.Networks, out.Networks},
@@ -222,6 +225,7 @@ func (s *State) SignInBeside(user string) string {
 	return strings.Clone(name) // a command's strings point into its whole log entry
 }
 
+// KeepLoginsBlocked lets no blocked login in when a pool's login domain changes (rule R7).
 func (s *State) KeepLoginsBlocked(old, next *Pool) {
 	if old.LoginDomain != next.LoginDomain && s.HasRule(rules.CompaniesHaveLoginDomains) {
 		s.AccountState(s.Current).KeepLoginsBlocked(s.AccountTables(), old.Pool, next.Pool)

@@ -53,10 +53,12 @@ func (t *Tables) RivalsFor(p *Pool, product string) (list []*Pool) {
 	return list
 }
 
+// PoolsWithQueue returns the pools of some contracts in which tickets wait.
 func (t *Tables) PoolsWithQueue(contracts ...string) []*Pool {
 	return t.poolsIn(t.queues, contracts...)
 }
 
+// ServesQueue reports whether a pool makes offers.
 func (t *Tables) ServesQueue(p *Pool) bool { return p.Active && !t.PoolHasEnded(p) }
 
 // WithLinked adds to some contracts all those that moves can reach, through pools that have several contracts.

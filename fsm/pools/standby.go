@@ -12,22 +12,8 @@ import (
 	"github.com/licet/licet/fsm/signed"
 )
 
-// An isolated node can't create leases, so it checks out standby seats in advance, and grants one by giving a user its
-// handle (rule S8). In such a lease, Client is the node's site. The lease takes its seat like any other, but is not
-// usage until it has a user.
-//
-// Only the node knows whether the seat is unused. So the cluster never takes one back by itself, but recalls it if a
-// request would otherwise be denied or use overdraft, and the node releases it (rule S9).
-
-const (
-	MaxStandby = 1000 // in the whole cluster
-	// StandbyTTLMs is how long a standby lease lasts without a renewal. It is short, because a node that has crashed
-	// can't release the leases of its former process.
-	StandbyTTLMs = 15_000
-	// When a contract ends, its leases move to the pool's other contracts, and need free seats there (rule U1).
-	// StandbyReleaseLeadMs is how long before that the pool gives up its standby seats.
-	StandbyReleaseLeadMs = 60_000
-)
+// MaxStandby limits the standby seats of the whole cluster.
+const MaxStandby = 1000
 
 // WantsStandby reports whether any pool is configured to have standby seats.
 func (t *Tables) WantsStandby() bool { return t.standbyPools.Keys.Len() > 0 }

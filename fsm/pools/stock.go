@@ -94,6 +94,7 @@ func (p *Pool) indexAllotments() {
 	}
 }
 
+// Allotted returns how much of a contract's line the pool is allotted.
 func (p *Pool) Allotted(contract, line string) uint64 {
 	if p.Released {
 		return 0
@@ -270,6 +271,7 @@ func (t *Tables) allotDemand(stock *fsmpb.Stock, old, next *Pool, d *Demand) {
 	}
 }
 
+// NextContractStartMs returns when the next of a pool's contracts starts, or 0.
 func (t *Tables) NextContractStartMs(p *Pool) (ms int64) {
 	for _, c := range t.ContractsOfPool(p) {
 		if start := c.StartMs(); start > t.Now.WallMs && (ms == 0 || start < ms) {
@@ -335,6 +337,7 @@ func keepsAnyContract(old, next *Pool) bool {
 	return slices.ContainsFunc(next.Contracts(), old.DrawsOn)
 }
 
+// ContractsRefusal refuses a pool that gains an unknown or ended contract.
 func (s *State) ContractsRefusal(old, next *Pool) *fsmpb.Refusal {
 	for _, key := range next.Contracts() {
 		switch c := s.ContractNamed(key); {

@@ -45,6 +45,7 @@ func (x Sharing) stricter(y Sharing) Sharing {
 	return Sharing{kind, sessions}
 }
 
+// String describes the sharing for a refusal.
 func (x Sharing) String() string {
 	units := map[signed.SeatKind]string{
 		signed.SeatSession:       "session",

@@ -14,6 +14,10 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
+// An API token can be limited to a number of leases and tickets, each of which records the token that created it, and
+// to a list of pools. Each entry of that list is a pool's name, the wildcard "*" for all pools, or a wildcard such as
+// "acme:*" for all pools of one vendor. The cluster's first vendor has an empty id.
+
 // ScopeCoversPool reports whether a client token's scope covers a pool. A scope with a customer covers only that
 // customer's pools (rule M4). Otherwise "*" covers even a misspelt name, so that the caller is told that the pool
 // doesn't exist, rather than that access is denied.

@@ -16,6 +16,10 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// A pool's access rules (restrictions, reservations and limits) each apply to certain users or hosts. A user's name is
+// either a login (ann) or an e-mail address (ann@example.org). A client can claim any group, so the receiving node adds
+// the request's origin: the address that it saw (Ip), and the groups of the caller's token or login (VouchedGroups).
+
 // MaxVouchedGroups bounds the groups that a node vouches for in one command.
 const MaxVouchedGroups = plain.MaxEntries
 
@@ -77,6 +81,7 @@ func WhosOf(p *fsmpb.Pool) []groups.Who {
 	return list
 }
 
+// Lookup has what checkouts need to know of a pool's definition.
 type Lookup struct {
 	Groups       []string                  // sorted
 	Guests       []string                  // sorted
@@ -101,34 +106,19 @@ func newPoolLookup(p *fsmpb.Pool) (lookup Lookup) {
 	return lookup
 }
 
-// hasRevision4AccessRules reports whether a pool has access rules that need rules.Revision4: any but restrictions by
-// domain or e-mail address, and reservations for users, domains or groups.
-func hasRevision4AccessRules(p *fsmpb.Pool) bool {
-	isNewerRestriction := func(r *fsmpb.Restriction) bool {
-		return Included(r).Len()+excluded(r).Len() > len(r.GetIncludeDomains())+len(r.GetExcludeDomains())
-	}
-	isNewerReservation := func(r *fsmpb.Reservation) bool { return len(r.GetMachines())+len(r.GetNetworks()) > 0 }
-	hasNewerRules := func(product *fsmpb.PoolProduct) bool {
-		return product.GetBorrowRestriction() != nil || isNewerRestriction(product.GetRestriction()) ||
-			slices.ContainsFunc(product.GetReservations(), isNewerReservation)
-	}
-	return p.TrustCallerGroups != nil || p.LoginDomain != "" || len(p.Limits) > 0 ||
-		isNewerRestriction(p.Restriction) || slices.ContainsFunc(p.Products, hasNewerRules)
-}
-
 // Requester describes a user who requests or holds seats, as a pool's access rules see them.
 type Requester struct {
 	Tables *Tables
 	Pool   *Pool
-	// User, machine and ClaimedGroups come from the caller.
+	// User, Machine and ClaimedGroups come from the caller.
 	User, Machine string
 	ClaimedGroups []string
-	// ip and VouchedGroups were observed or verified by the receiving node. ip is empty if the address is unknown.
+	// IP and VouchedGroups were observed or verified by the receiving node. IP is empty if the address is unknown.
 	IP                string
 	VouchedGroups     []string
 	LoginsMatchEmails bool   // a login can match an e-mail address
 	IsInvited         bool   // they are a guest of the product that MayUse has last checked
-	filterHash        uint64 // the login's hash for a loginFilter, or 0 until it is needed
+	filterHash        uint64 // the login's hash for Group.MayList, or 0 until it is needed
 }
 
 // RequesterOf returns who is behind a request. It is short enough to be inlined, which saves an allocation.

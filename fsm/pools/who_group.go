@@ -34,6 +34,7 @@ func (t *Tables) GroupIn(p *Pool, name string) (group *groups.Group) {
 	return group
 }
 
+// GroupRefusal says why a group, which may be nil, can't be deleted or have the members next.
 func (s *State) GroupRefusal(cmd *fsmpb.ChangeGroup, old *groups.Group, next groups.Who) *fsmpb.Refusal {
 	if old == nil && (!cmd.Replace || cmd.Delete) {
 		return refusals.New(refusals.GroupNotFound, "group", cmd.Group)
@@ -71,6 +72,7 @@ func (r *Requester) listsGroup(userGroups []string, nameInRule string) bool {
 // equalFold doesn't depend on Unicode tables, which can differ between the nodes' builds, as strings.EqualFold does.
 func equalFold(a, b string) bool { return len(a) == len(b) && plain.Lower(a) == plain.Lower(b) }
 
+// PoolsNamingAnyCase returns the pools whose rules have a group of this name.
 func (t *Tables) PoolsNamingAnyCase(name string) (pools []*Pool) {
 	name = plain.Lower(name)
 	sameName := func(k store.OwnedID) bool { return k.Owner == name }

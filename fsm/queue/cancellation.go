@@ -34,6 +34,7 @@ func (s *State) dropCancellation(key leases.PoolKey) {
 	s.cancellationAge.Keys.Delete(key)
 }
 
+// RememberCancellation records that a ticket has left the queue on request.
 func (s *State) RememberCancellation(ticket *Ticket) {
 	if !s.HasRule(rules.CancelledTicketsStayOut) {
 		return

@@ -11,7 +11,15 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// indexTicket adds or removes the index entries that stay the same during a ticket's life.
+// To add an index over tickets, add a field to Tables, list it in Tables.Each, and compare it with a plain scan in
+// TestIndexesAgreeWithScans. Fill it in one of these:
+//
+//	indexTicket        once for each ticket
+//	indexTicketInPool  for each of a ticket's pools
+//	indexWaiting       likewise, while the ticket has no offer
+//	indexOffer         while it has one
+
+// indexTicket adds or removes the index entries that an offer doesn't change.
 func (t *Tables) indexTicket(d store.Direction, ticket *Ticket) {
 	t.indexTicketInPool(d, ticket.PoolID, ticket)
 	if ticket.APIToken != 0 {
@@ -27,8 +35,8 @@ func (t *Tables) indexTicketInPool(d store.Direction, pool uint64, ticket *Ticke
 	t.updateLingerWaits(pool, user)
 }
 
-// reindexTicket updates the indexes, but not the seat counts, when next replaces old. Either may be nil; otherwise both
-// have the same id, pool and user. It touches only the entries that differ.
+// reindexTicket updates the indexes, but not the home pool's counts, when next replaces old. Either may be nil;
+// otherwise both have the same id, pool and user. It touches only the entries that differ.
 func (t *Tables) reindexTicket(p *pools.Pool, old, next *Ticket) {
 	t.indexOffer(store.Remove, old)
 	t.indexOffer(store.Add, next)
@@ -99,8 +107,8 @@ func (a userTicketKey) less(b userTicketKey) bool {
 }
 
 func (t *Tables) indexLane(d store.Direction, p *pools.Pool, ticket *Ticket) {
-	w := t.waiterKeyOf(p, ticket)
-	store.UpdateIndex(&t.waiters, d, w)
+	w := t.laneKeyOf(p, ticket)
+	store.UpdateIndex(&t.lanes, d, w)
 	if d == store.Add {
 		t.setWaiter(w, t.newWaiter(p, ticket, w))
 	} else {
@@ -109,7 +117,7 @@ func (t *Tables) indexLane(d store.Direction, p *pools.Pool, ticket *Ticket) {
 	if p.PassFor > 0 {
 		// If the first ticket wants 8 seats and 2 are free, this pool lets smaller requests pass it (rule Q6).
 		w.count = ticket.Ask.Count
-		store.UpdateIndex(&t.waitersBySize, d, w)
+		store.UpdateIndex(&t.lanesBySize, d, w)
 	}
 }
 
@@ -119,7 +127,7 @@ type LaneKey struct {
 	Pool                 uint64
 	Product, Reservation string
 	Kind                 AskKind
-	// count sorts the tickets within a lane. It is the number of requested seats in waitersBySize, and 0 in waiters.
+	// count sorts the tickets within a lane. It is the number of requested seats in lanesBySize, and 0 in lanes.
 	count uint64
 	Turn
 }
@@ -165,7 +173,7 @@ func (a LaneKey) less(b LaneKey) bool {
 //	several contracts  Only the new contract covers Ann's recent program. Bob's older one can use the old contract.
 type AskKind struct {
 	releasedMs int64
-	// seats is the number of requested seats. While one of 3 rigs is out of service, a ticket for all 3 has to wait for
+	// Seats is the number of requested seats. While one of 3 rigs is out of service, a ticket for all 3 has to wait for
 	// the repair, but a ticket for 2 doesn't.
 	Seats uint64
 	// trustedKeys is set if the program demands a proof, which only contracts of these keys can give.
@@ -193,7 +201,7 @@ func trustedKeysOf(ask *fsmpb.Checkout) string {
 	return "by " + strings.Join(ask.TrustedKeys, " ")
 }
 
-func (t *Tables) waiterKeyOf(p *pools.Pool, ticket *Ticket) LaneKey {
+func (t *Tables) laneKeyOf(p *pools.Pool, ticket *Ticket) LaneKey {
 	w := LaneKey{Pool: p.ID, Product: ticket.Ask.Product, Kind: kindOfAsk(p, ticket.Ask), Turn: ticket.Turn()}
 	if product := p.Product(ticket.Ask.Product); product != nil {
 		w.Product = product.Name // strings with the same pointer compare faster
@@ -205,12 +213,12 @@ func (t *Tables) waiterKeyOf(p *pools.Pool, ticket *Ticket) LaneKey {
 // ReassignLanes reassigns a pool's waiting tickets to lanes and counters after its access rules have changed.
 func (t *Tables) ReassignLanes(p *pools.Pool) {
 	inPool := func(w LaneKey) bool { return w.Pool == p.ID }
-	for _, w := range slices.Collect(store.KeysWhile(t.waiters, LaneKey{Pool: p.ID}, inPool)) {
+	for _, w := range slices.Collect(store.KeysWhile(t.lanes, LaneKey{Pool: p.ID}, inPool)) {
 		// indexLane can't remove the old entries, because it would compute their keys from the new reservations.
-		t.waiters.Keys.Delete(w)
+		t.lanes.Keys.Delete(w)
 		ticket, _ := t.TicketTable.Get(w.ID)
 		w.count = ticket.Ask.Count
-		t.waitersBySize.Keys.Delete(w)
+		t.lanesBySize.Keys.Delete(w)
 		t.indexLane(store.Add, p, ticket)
 	}
 }

@@ -72,14 +72,14 @@ func (l *LimitQueue) Blocks(ask *fsmpb.Checkout, askTurn Turn) bool {
 	return room != pools.NoLimit && l.scale.WeightInQueue(l.pool, ask, l.MaxWeight(ask, askTurn)) > room
 }
 
-// Tightest returns the counter because of which blocks is true.
+// Tightest returns the counter because of which Blocks is true.
 func (l *LimitQueue) Tightest(ask *fsmpb.Checkout, askTurn Turn) pools.LimitCounter {
 	counters := l.tables.RequesterOf(l.pool, ask).LimitCounters(ask.Product)
 	left := func(c pools.LimitCounter) uint64 { return l.roomLeftIn(newWaitCounter(l.pool, c), ask.Count, askTurn) }
 	return slices.MinFunc(counters, func(a, b pools.LimitCounter) int { return cmp.Compare(left(a), left(b)) })
 }
 
-// MaxWeight is roomLeft as a bound for findSeats, which matters only if a request can get seats of different weights.
+// MaxWeight is roomLeft as a bound for the seats, which matters only if a request can get seats of different weights.
 func (l *LimitQueue) MaxWeight(ask *fsmpb.Checkout, askTurn Turn) uint64 {
 	if !l.tables.CostsMayDiffer(l.pool) || !l.tables.HasRule(rules.TicketsKeepRoomAtAnyCost) {
 		return pools.NoLimit
@@ -189,7 +189,7 @@ func (l *LimitQueue) keeps(w *waiter, c waitCounter) (weight uint64, failed leve
 	return l.weightOf(w, widerRoom), failed
 }
 
-// weightOf is weightWithin for a waiter.
+// weightOf returns a waiter's weight for the room in its limits.
 func (l *LimitQueue) weightOf(w *waiter, room uint64) uint64 {
 	t := l.tables
 	if l.pool.Stock == nil || t.CountsSeats(l.pool) {
@@ -300,7 +300,7 @@ func (l *LimitQueue) ticketsPassing(head LaneKey) (list []LaneKey) {
 // nextBySize returns the next ticket of a lane in the order of sizes, or the zero value. It skips the tickets that
 // would exceed a limit, or take room that an earlier ticket keeps.
 func (l *LimitQueue) nextBySize(from LaneKey) LaneKey {
-	index := l.tables.waitersBySize
+	index := l.tables.lanesBySize
 	key, _ := store.FirstFrom(index, from)
 	for ; key.Pool == from.Pool && key.lane() == from.lane(); key, _ = store.FirstFrom(index, key.at(LastTurn)) {
 		if first, found := l.firstWithRoom(key); found {

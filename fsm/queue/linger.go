@@ -11,9 +11,6 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// If a pool has a linger time, a lease keeps its seats for that long after its check-in, for the same user: for one of
-// their tickets, or else for their next checkout (rule K3).
-
 // maxWaitBesideLingerMs is how long the first ticket of a pool waits before seats stop lingering there (rule Q9).
 // Otherwise a user with a steady stream of jobs could keep a seat for ever.
 const maxWaitBesideLingerMs = base.HourMs

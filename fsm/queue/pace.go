@@ -1,6 +1,8 @@
 package queue
 
 import (
+	"fmt"
+
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/store"
@@ -35,6 +37,7 @@ func (s *State) TimeOffer(p *pools.Pool) {
 	s.SetPace(&fsmpb.PaceRecord{Pool: p.ID, SinceMs: s.Now.LeaseMs(), MeanMs: mean, Offers: old.Offers + 1})
 }
 
+// SetPace stores the speed of a queue.
 func (s *State) SetPace(r *fsmpb.PaceRecord) {
 	s.PaceTable.Set(&s.Checksum, r.Pool, &queuePace{PaceRecord: r})
 }
@@ -49,4 +52,13 @@ func (t *Tables) paceOf(pool uint64) *fsmpb.PaceRecord {
 		return x.PaceRecord
 	}
 	return &fsmpb.PaceRecord{SinceMs: t.Now.LeaseMs()}
+}
+
+// LoadPace adds the speed of a queue from a snapshot. Its pool must be loaded already.
+func (s *State) LoadPace(r *fsmpb.PaceRecord) error {
+	if _, ok := s.FindUse(r.Pool); !ok {
+		return store.Damaged(fmt.Errorf("the pace of an unknown pool %d", r.Pool))
+	}
+	s.SetPace(r)
+	return nil
 }

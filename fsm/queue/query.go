@@ -47,14 +47,14 @@ func (t *Tables) Seats(yield func(*fsmpb.Outcome) bool) {
 // SeatsOf returns up to limit leases and up to limit tickets of one person, in the pools that pass the filter. users
 // holds the spellings of the name (rule N1). It does not scan other people's leases.
 func (t *Tables) SeatsOf(users []string, inPool func(pool string) bool, limit int) (
-	leaseList []*fsmpb.LeaseStatus, tickets []*fsmpb.TicketStatus,
+	held []*fsmpb.LeaseStatus, tickets []*fsmpb.TicketStatus,
 ) {
 	f := leases.LeaseFilter{Users: groups.NormaliseList(users), InPool: inPool, Limit: limit}
 	endedOrLingering := func(status *fsmpb.LeaseStatus) bool {
 		_, refusal := t.FindLease(status.Lease.Id)
 		return refusal != nil
 	}
-	leaseList = slices.DeleteFunc(t.Leases(f), endedOrLingering)
+	held = slices.DeleteFunc(t.Leases(f), endedOrLingering)
 
 	pools := lists.SortedSet(slices.Concat(lists.Map(f.Users, t.poolsWithTicketsOf)...))
 	for _, p := range lists.Map(pools, t.PoolDefinition) {
@@ -67,7 +67,7 @@ func (t *Tables) SeatsOf(users []string, inPool func(pool string) bool, limit in
 			tickets = append(tickets, t.UserTicketStatuses(p, user, limit-len(tickets))...)
 		}
 	}
-	return leaseList, tickets
+	return held, tickets
 }
 
 // UserTicketStatuses returns up to limit unexpired tickets that a person has in a pool.
@@ -121,7 +121,8 @@ func (t *Tables) OwnTicket(pool string, ask *fsmpb.Checkout) *Ticket {
 	}
 	// The index has the number of seats in its key. Without a match, also try the user's first tickets for any number.
 	places := placesOf(&fsmpb.Checkout{
-		Product: ask.Product, User: ask.User, Machine: pools.MachineOf(ask), Count: max(ask.Count, 1), Project: ask.Project,
+		Product: ask.Product, User: ask.User, Machine: pools.MachineOf(ask),
+		Count: max(ask.Count, 1), Project: ask.Project,
 	})
 	for _, place := range []uint64{places[len(places)-1], lingerPlace(ask.Product, ask.User)} {
 		tickets := lists.UpTo(MaxPassing, t.ticketsUnder(t.ticketPlaces, p, place))
@@ -138,8 +139,7 @@ func (s *State) ClearTicketTokens() {
 		if ticket.APIToken != 0 {
 			next := store.Edit(ticket)
 			next.APIToken = 0
-			s.TicketTable.Set(&s.Checksum, ticket.ID, next)
-			store.UpdateCount(s.tokenTickets, store.Remove, ticket.APIToken, 1)
+			s.ReplaceTicket(ticket, next)
 		}
 	}
 }

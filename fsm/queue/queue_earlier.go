@@ -13,9 +13,9 @@ import (
 // different contracts would serve them. A ticket right behind a like one that lacks room is skipped, whatever its cost.
 func (l *LimitQueue) firstOfEarlierTickets(from LaneKey) (_ Turn, found bool) {
 	t := l.tables
-	index := t.waiters
+	index := t.lanes
 	if from.count != 0 {
-		index = t.waitersBySize
+		index = t.lanesBySize
 	}
 	var lastSkipped *fsmpb.Checkout
 	for key := range store.KeysWhile(index, from, func(k LaneKey) bool { return k.at(from.Turn) == from }) {
@@ -35,6 +35,7 @@ func requestsCountAlike(a, b *fsmpb.Checkout) bool {
 		slices.Equal(a.Groups, b.Groups) && slices.Equal(a.VouchedGroups, b.VouchedGroups)
 }
 
+// FirstTicketFor returns the user's first ticket for the request's pool and product, or nil.
 func (t *Tables) FirstTicketFor(ask *fsmpb.Checkout) *Ticket {
 	p := t.PoolDefinition(ask.Pool)
 	if p == nil {

@@ -40,11 +40,12 @@ func (t *Tables) largestTicket(p *pools.Pool) uint64 {
 
 func ticketSizeKey(p *pools.Pool, seats uint64) uint64 { return p.ID*(signed.MaxQuantity+1) + seats }
 
+// WaitingProducts returns the products for which tickets wait in a pool, sorted.
 func (t *Tables) WaitingProducts(p *pools.Pool) (list []string) {
-	key, _ := store.FirstFrom(t.waiters, LaneKey{Pool: p.ID})
+	key, _ := store.FirstFrom(t.lanes, LaneKey{Pool: p.ID})
 	for key.Pool == p.ID {
 		list = append(list, key.Product)
-		key, _ = store.FirstFrom(t.waiters, LaneKey{Pool: p.ID, Product: key.Product + "\x00"})
+		key, _ = store.FirstFrom(t.lanes, LaneKey{Pool: p.ID, Product: key.Product + "\x00"})
 	}
 	return list
 }
@@ -52,9 +53,9 @@ func (t *Tables) WaitingProducts(p *pools.Pool) (list []string) {
 // FirstOfEachLane yields the first ticket of each lane of a product.
 func (t *Tables) FirstOfEachLane(p *pools.Pool, product string) iter.Seq[LaneKey] {
 	return func(yield func(LaneKey) bool) {
-		first, _ := store.FirstFrom(t.waiters, LaneKey{Pool: p.ID, Product: product})
+		first, _ := store.FirstFrom(t.lanes, LaneKey{Pool: p.ID, Product: product})
 		for first.Pool == p.ID && first.Product == product && yield(first) {
-			first, _ = store.FirstFrom(t.waiters, first.at(LastTurn))
+			first, _ = store.FirstFrom(t.lanes, first.at(LastTurn))
 		}
 	}
 }

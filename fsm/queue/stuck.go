@@ -27,7 +27,7 @@ func (t *Tables) NewStuckTickets(p *pools.Pool) StuckTickets {
 }
 
 func (x StuckTickets) likeness(ticket *Ticket, list waitList) likeness {
-	return likeness{x.tables.waiterKeyOf(x.pool, ticket).lane(), ticket.Ask.User, ticket.Ask.Count, list}
+	return likeness{x.tables.laneKeyOf(x.pool, ticket).lane(), ticket.Ask.User, ticket.Ask.Count, list}
 }
 
 // Add records a ticket that waits for seats, or for an earlier ticket.

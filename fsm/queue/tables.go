@@ -30,8 +30,8 @@ type Tables struct {
 	ticketProducts    store.Index[ticketKey]        // by productHash
 	ticketPlaces      store.Index[ticketKey]        // by each of their places
 	ticketSizes       store.Ordered[uint64, uint64] // their number, by ticketSizeKey
-	waiters           store.Index[LaneKey]          // in lanes
-	waitersBySize     store.Index[LaneKey]          // likewise, for the pools that let small requests overtake
+	lanes             store.Index[LaneKey]          // in lanes
+	lanesBySize       store.Index[LaneKey]          // likewise, for the pools that let small requests overtake
 	limitLists        store.Index[listEntry]        // by their counters, as limit_index.go explains
 
 	// These also depend on leases and holdings.
@@ -60,8 +60,8 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("ticketProducts", &t.ticketProducts, ticketKey.less))
 	visit(store.DerivedIndex("ticketPlaces", &t.ticketPlaces, ticketKey.less))
 	visit(store.DerivedMap("ticketSizes", &t.ticketSizes))
-	visit(store.DerivedIndex("waiters", &t.waiters, LaneKey.less))
-	visit(store.DerivedIndex("waitersBySize", &t.waitersBySize, LaneKey.less))
+	visit(store.DerivedIndex("lanes", &t.lanes, LaneKey.less))
+	visit(store.DerivedIndex("lanesBySize", &t.lanesBySize, LaneKey.less))
 	visit(store.DerivedIndex("limitLists", &t.limitLists, listEntry.less))
 	visit(store.DerivedMap("tallies", &t.tallies))
 	visit(store.DerivedIndex("holdingPlaces", &t.holdingPlaces, holdingPlace.less))

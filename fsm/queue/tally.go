@@ -2,20 +2,22 @@ package queue
 
 import (
 	"math"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/groups"
-	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/leases"
-	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/pools"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
+
+// A limit caps the weight that a user, a host or a group has in a pool (rule W3). It has a counter for each of its
+// subjects. If the vendor allows three sessions per seat, and Ann runs four programs, Tables.tallies has two numbers
+// for her counter:
+//
+//	counter.Key              2 seats, which is what the limit restricts
+//	sessionCountKey          4 sessions, which shows that a fifth needs no new seat
 
 // RoomFor returns the most weight of a product that a requester's limits have room for.
 func (t *Tables) RoomFor(r *pools.Requester, product string) uint64 {
@@ -33,6 +35,7 @@ func (t *Tables) DetachTallies() {
 	t.limitLists.Keys = nil // they must not follow these tallies
 }
 
+// FullCounter returns the first counter that lacks room for a weight, or for a session that joins toJoin.
 func (t *Tables) FullCounter(
 	p *pools.Pool, counters []pools.LimitCounter, weight uint64, toJoin leases.HoldingRef,
 ) (_ pools.LimitCounter, used uint64, full bool) {
@@ -70,6 +73,7 @@ func (t *Tables) TallyLease(d store.Direction, l *leases.Lease) {
 	t.tally(t.HolderOf(p, l), d, l.Product, weight, ref)
 }
 
+// TallyOffer is TallyLease for a ticket's offer. The ticket may be nil.
 func (t *Tables) TallyOffer(d store.Direction, ticket *Ticket) {
 	if ticket == nil || !ticket.Offered {
 		return
@@ -146,51 +150,4 @@ func (t *Tables) UseOfLimit(p *pools.Pool, limit *fsmpb.Limit) (use LimitUse) {
 		}
 	}
 	return use
-}
-
-// ReindexAccessRules works out again which reservations and limits apply to whom, when the cluster adopts a rule that
-// changes this. It changes only derived data, so a second call undoes it after a rollback.
-func (t *Tables) ReindexAccessRules() {
-	for _, p := range t.PoolTable.Rows.Values() {
-		if len(p.Lookup.Groups)+len(p.Limits) > 0 || p.Lookup.Reserved > 0 {
-			t.ReassignLanes(p)
-			t.RecountLimits(p)
-		}
-	}
-}
-
-// maxMembersLookedUp is the most members whose leases and tickets PoolsUsedBy looks up. For a larger change, it is
-// cheaper to update all pools.
-const maxMembersLookedUp = 256
-
-// PoolsUsedBy deletes the pools from a list in which none of some members can have a lease or get a ticket.
-func (t *Tables) PoolsUsedBy(members groups.Who, poolList []*pools.Pool) []*pools.Pool {
-	areFewUsers := members.Len() == len(members.Users) && members.Len() <= maxMembersLookedUp
-	if len(poolList) == 0 || !areFewUsers || !t.HasRule(rules.CommandsReachFewTickets) {
-		return poolList
-	}
-
-	used := map[uint64]bool{}
-	for _, login := range lists.SortedSet(lists.Map(members.Users, person.Login)) {
-		if len(t.poolsWithTicketsOf(login)) > 0 {
-			return poolList // a ticket that named no pool may enter any of them
-		}
-		for l := range t.LeasesByLogin(login, 0) {
-			used[l.PoolID] = true
-		}
-	}
-	return slices.DeleteFunc(poolList, func(p *pools.Pool) bool {
-		if p.Lookup.Reserved > 0 {
-			return !used[p.ID] && !t.hasHoldings(p) // a shared seat may count for a user who has left it (rule P7)
-		}
-		return len(p.Limits) == 0 || !used[p.ID]
-	})
-}
-
-func (t *Tables) hasHoldings(p *pools.Pool) bool {
-	inPool := func(x holdingPlace) bool { return x.PoolKey.Pool == p.ID }
-	for range store.KeysWhile(t.holdingPlaces, holdingPlace{PoolKey: leases.PoolKey{Pool: p.ID}}, inPool) {
-		return true
-	}
-	return false
 }

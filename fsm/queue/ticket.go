@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"iter"
 	"math"
-	"slices"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -23,7 +22,7 @@ type Ticket struct {
 	ID             uint64
 	Ask            *fsmpb.Checkout
 	SinceMs        int64
-	TurnMs         int64 // see turn
+	TurnMs         int64 // see Turn
 	EndsMs         int64 // when the ticket is dropped or its offer ends, on the lease clock
 	Offered        bool
 	Held           pools.SeatCount // the seats that are kept for the offer
@@ -34,6 +33,7 @@ type Ticket struct {
 	store.Hashed
 }
 
+// NewTicketEndMs returns when a ticket expires if it begins or is kept alive now.
 func (s *State) NewTicketEndMs(p *pools.Pool) int64 { return s.Now.LeaseMs() + int64(p.TicketTtl)*1000 }
 
 // KeepTicket extends a waiting ticket (rule Q3). It does not extend an offer.
@@ -43,7 +43,7 @@ func (s *State) KeepTicket(cmd *fsmpb.KeepTicket) (fsmpb.Result, *fsmpb.Refusal)
 		return nil, refusal
 	}
 	if !ticket.Offered {
-		// Only the expiry changes, so setTicket's counting and recording are not needed.
+		// Only the expiry changes, so there is nothing to count or record.
 		next := store.Edit(ticket)
 		next.EndsMs = s.NewTicketEndMs(p)
 		s.StoreTicket(p, ticket, next)
@@ -54,6 +54,7 @@ func (s *State) KeepTicket(cmd *fsmpb.KeepTicket) (fsmpb.Result, *fsmpb.Refusal)
 // IsWaiting reports whether the ticket is still waiting for an offer. It returns false for nil.
 func (t *Ticket) IsWaiting() bool { return t != nil && !t.Offered }
 
+// UseDelta returns what the ticket adds to its pool's counts.
 func (t *Ticket) UseDelta() pools.UseDelta {
 	if !t.Offered {
 		return pools.UseDelta{Waiting: 1}
@@ -64,7 +65,7 @@ func (t *Ticket) UseDelta() pools.UseDelta {
 // RedateTicket stores a ticket with another SinceMs, on which its class may depend.
 func (s *State) RedateTicket(next *Ticket) { s.ReplaceTicket(next, next) }
 
-// ReplaceTicket stores a ticket whose index entries may all differ, but which has the same pools and seats.
+// ReplaceTicket stores a ticket whose index entries may all differ, but which has the same home pool and seats.
 func (s *State) ReplaceTicket(old, next *Ticket) {
 	p := s.PoolByID(next.PoolID)
 	s.reindexTicket(p, old, nil)
@@ -75,8 +76,10 @@ func (s *State) ReplaceTicket(old, next *Ticket) {
 // gets no offer, and can't be kept alive.
 func (t *Tables) TicketExpired(x *Ticket) bool { return t.Now.LeaseMs() >= x.EndsMs }
 
+// TicketAlive reports whether a ticket exists and has not expired.
 func (t *Tables) TicketAlive(x *Ticket) bool { return x != nil && !t.TicketExpired(x) }
 
+// TicketResult returns a ticket's present status as a command's result.
 func (s *State) TicketResult(t *Ticket) fsmpb.Result {
 	stored, _ := s.TicketTable.Get(t.ID) // it may have received an offer in the meantime
 	return &fsmpb.Outcome_Ticket{Ticket: s.TicketStatus(cmp.Or(stored, t))}
@@ -160,6 +163,7 @@ func (t *Tables) statusWithoutPosition(ticket *Ticket) *fsmpb.TicketStatus {
 	return &fsmpb.TicketStatus{Ticket: PublicTicket(ticket), EndsMs: endsMs, Units: t.unitsOf(p, ticket)}
 }
 
+// TicketStatusAt returns the status of a ticket whose position in a queue is known.
 func (t *Tables) TicketStatusAt(queuePool *pools.Pool, ticket *Ticket, ahead uint64) *fsmpb.TicketStatus {
 	p := t.PoolByID(ticket.PoolID)
 	status := t.statusWithoutPosition(ticket)
@@ -201,6 +205,7 @@ func (t *Tables) FindTicket(id uint64) (*Ticket, *fsmpb.Refusal) {
 	return nil, refusals.New(refusals.TicketNotFound, "ticket", id)
 }
 
+// TicketOfHolder is FindTicket, and checks the hash of the handle. It also returns the home pool.
 func (t *Tables) TicketOfHolder(id uint64, holder []byte) (*Ticket, *pools.Pool, *fsmpb.Refusal) {
 	if err := leases.CheckHandleHash(holder); err != nil {
 		return nil, nil, refusals.BadInput(err)
@@ -215,6 +220,7 @@ func (t *Tables) TicketOfHolder(id uint64, holder []byte) (*Ticket, *pools.Pool,
 	return ticket, t.PoolByID(ticket.PoolID), nil
 }
 
+// TicketsOfUser yields a person's tickets in a pool, in queue order.
 func (t *Tables) TicketsOfUser(p *pools.Pool, user string) iter.Seq[*Ticket] {
 	samePerson := func(x *Ticket) bool { return t.PersonIn(p, x.Ask.User) == t.PersonIn(p, user) }
 	from := userTicketKey{loginHash: pools.LoginHash(user), pool: p.ID}
@@ -276,6 +282,7 @@ func (t *Tables) statusesIn(p *pools.Pool, tickets []*Ticket) []*fsmpb.TicketSta
 	})
 }
 
+// AheadIn counts the tickets that wait before one in a pool.
 func (t *Tables) AheadIn(p *pools.Pool, ticket *Ticket) uint64 {
 	if ticket.Offered {
 		return 0
@@ -313,10 +320,10 @@ func (t *Tables) ProspectOf(ticket *Ticket) Prospect {
 // rivalsIn counts the earlier tickets in a ticket's lane. Where a ticket can pass those of other users or hosts, only
 // those of its own user or host count.
 func (t *Tables) rivalsIn(p *pools.Pool, ticket *Ticket) uint64 {
-	own := t.waiterKeyOf(p, ticket)
+	own := t.laneKeyOf(p, ticket)
 	first := own
 	first.Turn = Turn{}
-	inLane := store.CountBetween(t.waiters, first, own)
+	inLane := store.CountBetween(t.lanes, first, own)
 	if len(p.Limits) == 0 && p.PassFor == 0 && p.Linger == 0 {
 		return inLane
 	}
@@ -339,6 +346,7 @@ func (t *Tables) rivalsIn(p *pools.Pool, ticket *Ticket) uint64 {
 	return min(inLane, atLimit)
 }
 
+// PublicTicket returns a ticket's record without the fields that only the state machine needs.
 func PublicTicket(ticket *Ticket) *fsmpb.TicketRecord {
 	record := ticket.Proto()
 	record.Ask = PublicAsk(ticket.Ask)
@@ -382,12 +390,10 @@ func (s *State) StoreTicket(p *pools.Pool, old, next *Ticket) {
 	s.reindexTicket(p, old, next)
 }
 
-// MoveTicket stores a waiting ticket that has another choice, and counts it in the queues of that.
-func (s *State) MoveTicket(old, next *Ticket) {
-	if slices.Equal(old.PoolIDs(), next.PoolIDs()) {
-		s.indexChoice(store.Remove, old)
-		s.TicketTable.Set(&s.Checksum, next.ID, next)
-		s.indexChoice(store.Add, next)
+// ChangeTicketPools stores a waiting ticket that has another Choice, and counts it in the pools in which it now waits.
+func (s *State) ChangeTicketPools(old, next *Ticket) {
+	if old.PoolID == next.PoolID {
+		s.ReplaceTicket(old, next)
 		return
 	}
 
@@ -410,11 +416,12 @@ func PublicAsk(ask *fsmpb.Checkout) *fsmpb.Checkout {
 	}
 }
 
+// AwaitedRepair returns the broken resource that a ticket waits for, or nil.
 func (t *Tables) AwaitedRepair(p *pools.Pool, ticket *Ticket) *fsmpb.OwnSeat {
 	if len(p.Lookup.OutOfService) == 0 {
 		return nil
 	}
-	return t.ResourceToRepair(p, ticket.Ask, t.waiterKeyOf(p, ticket).Reservation)
+	return t.ResourceToRepair(p, ticket.Ask, t.laneKeyOf(p, ticket).Reservation)
 }
 
 // LoadTicket adds a ticket from a snapshot. All its pools must be loaded already.
@@ -433,14 +440,5 @@ func (s *State) LoadTicket(r *fsmpb.TicketRecord) error {
 	t := ticketFromProto(r, p)
 	s.StoreTicket(p, nil, t)
 	s.AddUse(p, t.Ask.Product, t.UseDelta())
-	return nil
-}
-
-// LoadPace adds the speed of a queue from a snapshot. Its pool must be loaded already.
-func (s *State) LoadPace(r *fsmpb.PaceRecord) error {
-	if _, ok := s.FindUse(r.Pool); !ok {
-		return store.Damaged(fmt.Errorf("the pace of an unknown pool %d", r.Pool))
-	}
-	s.SetPace(r)
 	return nil
 }

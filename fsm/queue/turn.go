@@ -12,7 +12,8 @@ import (
 )
 
 // MaxPassing is the most tickets of a lane that are examined for passing its head. The smallest requests come first, so
-// if the free seats are too few for those, they are also too few for the rest.
+// if the free seats are too few for those, they are also too few for the rest. It bounds searches among one user's
+// tickets too.
 const MaxPassing = 64
 
 // MayBePassed reports whether later requests may take the free seats that are too few for a ticket (rule Q6). The pool
@@ -24,8 +25,9 @@ func (t *Tables) MayBePassed(p *pools.Pool, ticket *Ticket) bool {
 	return p.PassFor > 0 && waitedMs < passableMs && !ticket.WasMovedToFront()
 }
 
-// Turn is a ticket's place in every queue in which it waits. A ticket with priority 60 is placed as if it had arrived a
-// minute earlier. Later requests can thus get ahead of a ticket only for a limited time, and nobody starves (rule Q8).
+// Turn is a ticket's position in every queue in which it waits. A ticket with priority 60 is placed as if it had
+// arrived a minute earlier. Later requests can thus get ahead of a ticket only for a limited time, and nobody starves
+// (rule Q8).
 type Turn struct {
 	// ms is arrivalsFromMs plus the ticket's TurnMs, which is its arrival on the lease clock, minus the priority.
 	// TurnMs is 0 for tickets from before the cluster had priorities, and negative for those that were moved to the
@@ -40,12 +42,16 @@ const arrivalsFromMs = 1 << 53
 // LastTurn comes after the turn of every ticket. The zero value comes before them all.
 var LastTurn = Turn{math.MaxInt64, math.MaxUint64}
 
+// Compare orders turns from the front of the queue to its end.
 func (a Turn) Compare(b Turn) int { return cmp.Or(cmp.Compare(a.ms, b.ms), cmp.Compare(a.ID, b.ID)) }
 
+// Turn returns the ticket's position in its queues.
 func (t *Ticket) Turn() Turn { return Turn{arrivalsFromMs + t.TurnMs, t.ID} }
 
+// InTurn orders tickets by their turns.
 func InTurn(a, b *Ticket) int { return a.Turn().Compare(b.Turn()) }
 
+// TurnMsOf returns the TurnMs of a ticket that begins now.
 func (t *Tables) TurnMsOf(ask *fsmpb.Checkout) int64 {
 	if !t.HasRule(rules.TicketsHavePriorities) {
 		return 0
@@ -53,7 +59,7 @@ func (t *Tables) TurnMsOf(ask *fsmpb.Checkout) int64 {
 	return max(0, t.Now.LeaseMs()-int64(ask.HeadStart)*1000)
 }
 
-// TurnOfNew returns the place that a request would get if it queued now.
+// TurnOfNew returns the position that a request would get if it queued now.
 func (t *Tables) TurnOfNew(ask *fsmpb.Checkout) Turn {
 	return Turn{ms: arrivalsFromMs + t.TurnMsOf(ask), ID: math.MaxUint64}
 }

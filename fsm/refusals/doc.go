@@ -1,4 +1,5 @@
 // Package refusals defines the error codes with which the state machine refuses a command, and their messages.
+// It is not a stable API.
 //
 // A refusal is an fsmpb.Refusal, which has a [Code] and named facts, such as the pool and the number of seats in
 // use. The state machine builds one with [New], or with [BadInput] if validation fails:

@@ -1,4 +1,4 @@
-// Package roles defines who may do what. It has no data, and it doesn't authenticate anybody.
+// Package roles defines who may do what. It has no data, and it doesn't authenticate anybody. It is not a stable API.
 //
 // A [Principal] is an authenticated caller, who has a [Role] and a [Scope]. The role is a named set of rights,
 // and each route and each kind of command requires one [Right]. The scope narrows the role, for example to one

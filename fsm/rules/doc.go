@@ -1,4 +1,5 @@
 // Package rules numbers the revisions of the state machine's rules, and names each change in behaviour.
+// It is not a stable API.
 //
 // All nodes must compute the same state from the same log, even while they run different versions of licet, and
 // old logs must replay as they were first decided. So the state machine never simply changes a decision. It keeps

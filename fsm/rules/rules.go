@@ -475,4 +475,6 @@ const (
 	FilesAreRemembered Change = Revision10
 	// ExpiriesCanChange lets a client token get another expiry (G3, R1).
 	ExpiriesCanChange Change = Revision10
+	// RestoresRecordSeats lists in the audit entry of a restore what it did to leases and tickets (R2).
+	RestoresRecordSeats Change = Revision10
 )

@@ -242,7 +242,9 @@ func (c *Claim) asksForSeatsOf(old *leases.Lease) bool {
 
 // extensionEndsMs returns the latest time, up to untilMs, to which a borrow can be extended within its pool and one
 // line of a reduced contract. If there is no room, the result is before the borrow's present end.
-func (c *Claim) extensionEndsMs(old *leases.Lease, contract *contracts.Contract, line base.Quantity, untilMs int64) int64 {
+func (c *Claim) extensionEndsMs(
+	old *leases.Lease, contract *contracts.Contract, line base.Quantity, untilMs int64,
+) int64 {
 	t, reduced := c.tables, contract.ReducedAfterLease
 	lastIDBeforeReduction := max(reduced.Get(old.Product), reduced.Get(old.Held.Charge.GetUnits()))
 	competes := func(l *leases.Lease) bool { return l.ID > lastIDBeforeReduction && l.ID != old.ID && l != c.givesUp }

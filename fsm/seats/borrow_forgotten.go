@@ -200,7 +200,8 @@ func (s *State) returnForgotten(token *signed.Borrow) (fsmpb.Result, *fsmpb.Refu
 		return nil, refusals.New(refusals.BorrowNotReturnable, "lease", token.Lease,
 			"until", token.Expiry.Format(time.RFC3339), "contract", c.contract.Key(), "product", token.Product)
 	}
-	lost := &leases.Lease{ID: token.Lease, Pool: token.Pool, Borrow: true} // it names no machine, and so covers no other token
+	// It names no machine, and so covers no other token.
+	lost := &leases.Lease{ID: token.Lease, Pool: token.Pool, Borrow: true}
 	if s.HasRule(rules.ReturnsCoverExtendedBorrows) {
 		token.Attach(nil)
 		locked := !token.AttachLock(nil)

@@ -30,7 +30,9 @@ func (t *Tables) unpaidSeats(l *leases.Lease) map[string]uint64 {
 }
 
 // seatsInExcess is unpaidSeats, where used says how much of a contract's line to compare with what it grants.
-func (t *Tables) seatsInExcess(l *leases.Lease, used func(c *contracts.Contract, line string) uint64) map[string]uint64 {
+func (t *Tables) seatsInExcess(
+	l *leases.Lease, used func(c *contracts.Contract, line string) uint64,
+) map[string]uint64 {
 	if !t.IsLiveBorrow(l) {
 		return nil
 	}

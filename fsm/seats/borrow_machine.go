@@ -178,7 +178,8 @@ func (c *Claim) borrowMoveRefusal(l *leases.Lease) *fsmpb.Refusal {
 	// With a shared API token, Bob could claim to be Ann and take her borrow away. A contract's number of moves bounds
 	// the harm. Without one, the caller needs the right to revoke the old borrow (rule K13).
 	if !c.Ask.MayRevoke && c.tables.ReturnPolicyOf(l) == contracts.ReturnsFree {
-		return refusals.New(refusals.BorrowNotMovable, "lease", l.ID, "until", refusals.Time(l.EndsMs), "user", c.Ask.User)
+		return refusals.New(refusals.BorrowNotMovable,
+			"lease", l.ID, "until", refusals.Time(l.EndsMs), "user", c.Ask.User)
 	}
 	return nil
 }
@@ -192,10 +193,7 @@ func (c *Claim) suggestedMove() *leases.Lease {
 		return nil
 	}
 	if !t.HasRule(rules.OfferedMovesWork) {
-		if c.borrowMoveRefusal(oldest) != nil {
-			return nil
-		}
-		return oldest
+		return c.earlierSuggestedMove(oldest)
 	}
 
 	ask := store.Clone(c.Ask)

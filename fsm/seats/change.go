@@ -9,6 +9,9 @@ import (
 	"github.com/licet/licet/fsm/queue"
 )
 
+// A command's outcome lists what happened to leases and tickets, for the audit trail and for reports. To save space,
+// the change for a new lease or ticket is abbreviated: it leaves out the names that the outcome's result has too.
+
 func (s *State) recordGrant(claim *Claim, l *leases.Lease) {
 	if s.Recorder.Outcome == nil {
 		return

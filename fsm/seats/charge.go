@@ -80,7 +80,8 @@ type occupant struct {
 func (t *Tables) occupantOf(l *leases.Lease) occupant {
 	if key := l.HoldingKey(); key != "" {
 		holding := t.Holding(key)
-		if l = t.BorrowUnder(holding); l == nil {
+		l = t.BorrowUnder(holding)
+		if l == nil {
 			return holdingOccupant(holding)
 		}
 	}
@@ -117,7 +118,8 @@ func (t *Tables) occupants(p *pools.Pool, matches func(*contracts.Contract) bool
 		}
 	}
 	leaseList := t.LeasesByAge(p)
-	slices.SortStableFunc(leaseList, func(a, b *leases.Lease) int { return lists.CompareFlags(a.Lingering, b.Lingering) })
+	slices.SortStableFunc(leaseList,
+		func(a, b *leases.Lease) int { return lists.CompareFlags(a.Lingering, b.Lingering) })
 	seenKeys := map[string]bool{}
 	for _, l := range leaseList {
 		if key := l.HoldingKey(); key == "" {

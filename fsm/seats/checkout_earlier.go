@@ -83,7 +83,9 @@ func (c *Claim) replaceAllSessions(holding *leases.Holding) bool {
 
 // tryMoveAtOldCost is tryMoveOccupant before rules.SeatsMoveAsRequests. Only the part of the charge that is on the
 // contracts to leave moves, and each seat costs what it did before.
-func (s *State) tryMoveAtOldCost(p *pools.Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
+func (s *State) tryMoveAtOldCost(
+	p *pools.Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int,
+) bool {
 	old := occ.held.Charge
 	ask := store.Clone(s.requestOf(occ))
 	ask.ReleasedMs = old.GetReleasedMs()
@@ -159,4 +161,12 @@ func (c *Claim) askToExplain() *fsmpb.Checkout {
 		return &fsmpb.Checkout{Product: c.Ask.Product}
 	}
 	return c.Ask
+}
+
+// earlierSuggestedMove is suggestedMove before rules.OfferedMovesWork, which doesn't ask whether there would be a seat.
+func (c *Claim) earlierSuggestedMove(oldest *leases.Lease) *leases.Lease {
+	if c.borrowMoveRefusal(oldest) != nil {
+		return nil
+	}
+	return oldest
 }

@@ -329,13 +329,13 @@ func (s *State) requeue(old *queue.Ticket, scope *fsmpb.Choice, pools []uint64, 
 		}
 	}
 	if slices.Equal(oldQueues, next.PoolIDs()) {
-		s.queue().MoveTicket(old, next)
+		s.queue().ChangeTicketPools(old, next)
 		return next
 	}
 
 	s.markTicket(old)
 	s.markTicket(next)
-	s.queue().MoveTicket(old, next)
+	s.queue().ChangeTicketPools(old, next)
 	s.markLeftQueues(old, slices.DeleteFunc(oldQueues, next.IsQueuedIn))
 	if newHome != oldHome {
 		if o := s.Recorder.Outcome; o.GetTicket() != nil && s.HasRule(rules.QueuesAreServedLast) {

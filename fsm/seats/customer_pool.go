@@ -7,6 +7,10 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
+// A pool that follows its contracts is resized automatically (rule P11): if it has 10 seats and the customer buys 5
+// more, it grows to 15. A command only marks what has changed. At its end, package pooling works out the new pools, and
+// stores them with RedefinePool.
+
 // RematchForNewCustomer makes the group names in a contract's pools refer to its new customer's. old may be nil.
 func (s *State) RematchForNewCustomer(old, next *contracts.Contract) {
 	if old != nil && old.Customer() != next.Customer() && s.CustomersHaveGroups() {

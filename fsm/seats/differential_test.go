@@ -61,6 +61,7 @@ func TestSameAsLatestRelease(t *testing.T) {
 
 // Q10: today's rules serve long queues in the same order as those of revision 8, which look at every ticket.
 func TestSameAsLatestReleaseInLongQueues(t *testing.T) {
+	var commands, compared, offers int
 	rapid.Check(t, func(t *rapid.T) {
 		m := newMixedRun(t, nil, rules.Newest)
 		m.plainFarm = true // the release adds up neither a user's reservations nor their lingering seats
@@ -70,6 +71,7 @@ func TestSameAsLatestReleaseInLongQueues(t *testing.T) {
 			released.SetRules(rules.Revision8)
 			want := m.applyTo(released.State, c)
 
+			commands++
 			body, _ := fsm.DecodeBody(c.Body)
 			if movedOtherwise(before, got, m.State, released.State) {
 				return got // the release misses some moves, as TestOtherProductsDontHideMoves shows
@@ -77,6 +79,9 @@ func TestSameAsLatestReleaseInLongQueues(t *testing.T) {
 			if !allocateAlike(m.State, released.State) {
 				return got // the release allocates in the order of a pool's contracts (rule U5)
 			}
+
+			compared++
+			offers += len(m.State.OfferWaitsMs())
 			Equal(t, fmt.Sprint(body, " lacks seats"), seats.LacksSeats(got.Refusal), seats.LacksSeats(want.Refusal))
 			if !slices.Equal(whoHasSeats(m.State), whoHasSeats(released.State)) {
 				t.Fatalf("%v changed\n%v\nwant\n%v\nin %v", body, got.SeatChanges, want.SeatChanges,
@@ -86,6 +91,11 @@ func TestSameAsLatestReleaseInLongQueues(t *testing.T) {
 		}
 		m.playFarm(t)
 	})
+
+	t.Logf("%d of %d commands compared, with %d offers", compared, commands, offers)
+	if compared < commands*9/10 || offers < compared/100 || offers == 0 {
+		t.Error("too little was compared: want 90 % of the commands, and an offer in 1 % of those")
+	}
 }
 
 func allocateAlike(a, b *fsm.State) bool {

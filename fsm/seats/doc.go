@@ -1,5 +1,6 @@
-// Package seats is the part of the state machine that decides who gets a seat. [Tables] holds its data and answers
-// queries, and [State] applies commands. Rule numbers such as K1 refer to docs/internals/rules.md.
+// Package seats is the part of the state machine that decides who gets a seat. The data is in the packages groups,
+// pools, usage, leases and queue, which keep their own indexes and define their terms. Rule numbers such as K1 refer to
+// docs/internals/rules.md. It is not a stable API.
 //
 // # Deciding a request
 //
@@ -14,49 +15,31 @@
 // [State.FinishCommand] serves them, with the search for seats that a checkout uses (fit_seats.go).
 // [State.EndLease] is the only way to end a lease. TestLifeOfASeat takes the whole path.
 //
-// # Terms
-//
-// These add to the manual's concepts.
-//
-//	ask          the checkout command of a request or a ticket
-//	line         what a contract grants of one product: a bought quantity, and an overdraft on top of it
-//	weight       what seats take of a pool: their number, or their cost if the product is priced in units of a line
-//	promise      the part of a line that is set aside for a pool; a shared pool has none
-//	stock        what each contract gives a pool that has several, or that counts units
-//	charge       the record of which contracts some seats come from
-//	source       what one contract can give a request; sources with the same cost form a group
-//	holding      seats that several leases share, which are its sessions
-//	invitation   an offer without seats, to join a holding
-//	turn         a ticket's place in the queue
-//	lane         the tickets of a pool that compete for the same seats
-//	place        the hash under which a holding and the tickets that might join it are indexed
-//	withdrawn    a lease that has ended for its holder, but keeps its seats while a program may be using them
-//	lease clock  the clock by which leases and tickets expire; it stands still while the cluster has no leader
+// A source is what one contract can give a request. Sources with the same cost form a group.
 //
 // # Rows and rules
 //
 // Rows are immutable, so a change stores an edited copy. Indexes and counts are derived from the rows.
 //
 // Old logs must replay unchanged, so HasRule guards each decision that has changed. Read it as true. Behaviour that
-// only old logs need is in the files named _earlier.go, and so are the calls that begin with Wake.
+// only old logs need is in the files named _earlier.go. Calls that begin with Wake do nothing under today's rules.
 //
 // # Files
 //
 // A name stands for all files that begin with it.
 //
-//	tables, index, count             the data, what is derived from it, and loading it
-//	checkout, claim, fit, choice     deciding a request, and choosing its pool
-//	explain                          why a request is denied, or a ticket waits
-//	source, charge, move, terms      what contracts can give, what they have given, and the vendor's terms
-//	lease, expiry                    leases, and how they end
-//	linger, idle, replacement        keeping a seat after check-in, reclaiming it, and replacing a lease
-//	holding, project                 seats that several leases share
-//	ticket, queue, settle            tickets, their order, and making offers
-//	borrow                           seats for offline use
-//	home_node, standby               working through a network partition
-//	restore, risk                    leases across a restore, and seats that an operator frees early
-//	pool, customer, site             defining pools, their access rules and free seats, and quotas
-//	who, reservation, token          groups, limits and reserved seats, and the pools of API tokens
-//	resource, monitored              shared resources, and pools that monitor another license server
-//	change, denial, usage            what the audit trail and the reports learn about seats
+//	checkout, claim, fit, choice  deciding a request, and choosing its pool
+//	explain                       why a request is denied, or a ticket waits
+//	source, charge, move, terms   what contracts can give, what they have given, and the vendor's terms
+//	lease, expiry, block          granting and ending leases
+//	linger, idle, replacement     keeping a seat after check-in, reclaiming it, and replacing a lease
+//	holding, project              seats that several leases share
+//	ticket, queue, settle         queueing a request, what tickets hold back, and making offers
+//	borrow                        seats for offline use
+//	home_node, standby            working through a network partition
+//	restore, risk                 leases across a restore, and seats that an operator frees early
+//	pool, customer, group         changing pools and groups, and a pool's free seats
+//	limit, reservation            limits and reserved seats in a decision
+//	resource, monitored           shared resources, and pools that monitor another license server
+//	change                        what the audit trail learns about seats
 package seats

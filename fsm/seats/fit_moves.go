@@ -260,7 +260,8 @@ func (m *roomSearch) classesOn(now *plan, c *contracts.Contract) iter.Seq[movers
 		}
 		// A lease that the plan has moved is in a class of its own.
 		for _, x := range slices.Concat(m.settled, now.moves) {
-			if isOnContract(x.lease) && (!m.step() || !yield(movers{x.lease, slices.Values([]*leases.Lease{x.lease})})) {
+			if isOnContract(x.lease) &&
+				(!m.step() || !yield(movers{x.lease, slices.Values([]*leases.Lease{x.lease})})) {
 				return
 			}
 		}

@@ -58,7 +58,9 @@ func (t *Tables) findSeats(c *Claim, earmarks earmarks, maxWeight uint64) (place
 
 // findFreeSeats tries each group of a claim's sources, and takes the best that has room. tier is the one that the seats
 // need, or tierCount if there are none. The shortage is then that of the first group.
-func (t *Tables) findFreeSeats(c *Claim, earmarks earmarks, maxWeight uint64) (_ pools.SeatCount, tier int, _ *Shortage) {
+func (t *Tables) findFreeSeats(
+	c *Claim, earmarks earmarks, maxWeight uint64,
+) (_ pools.SeatCount, tier int, _ *Shortage) {
 	var all sources
 	switch {
 	case t != c.tables:
@@ -128,7 +130,8 @@ func (c *Claim) usableAmong(t *Tables, all sources) sources {
 	// in the cheaper groups.
 	counters := t.RequesterOf(c.pool, c.Ask).LimitCounters(c.Ask.Product)
 	within := usable.groupsWhere(func(g sources) bool {
-		return !slices.ContainsFunc(counters, func(x pools.LimitCounter) bool { return x.Seats < g.amountNeeded(c.Ask) })
+		return !slices.ContainsFunc(counters,
+			func(x pools.LimitCounter) bool { return x.Seats < g.amountNeeded(c.Ask) })
 	})
 	if within == nil {
 		return usable

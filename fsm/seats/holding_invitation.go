@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/queue"
@@ -15,13 +14,9 @@ import (
 // invitationsBefore counts the invitations to a holding that are ahead of a request's ticket, which may be nil. They
 // all are if the ticket has been offered seats of its own.
 func (t *Tables) invitationsBefore(p *pools.Pool, ref leases.HoldingRef, own *queue.Ticket) (n uint64) {
-	var firstWaiting *queue.Ticket
-	if !t.HasRule(rules.QueuesAreServedLast) {
-		firstWaiting = lists.First(t.WaitingFor(p, ref))
-	}
+	end := t.earlierEndOfInvitations(p, ref)
 	for ticket := range t.InvitedTo(p, ref) {
-		if own != nil && own.Held.Count == 0 && queue.InTurn(own, ticket) <= 0 ||
-			firstWaiting != nil && queue.InTurn(firstWaiting, ticket) < 0 {
+		if own != nil && own.Held.Count == 0 && queue.InTurn(own, ticket) <= 0 || end.Compare(ticket.Turn()) < 0 {
 			break
 		}
 		n++

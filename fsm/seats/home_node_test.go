@@ -96,7 +96,7 @@ func TestRenewalAfterACut(t *testing.T) {
 	wantUsed(r, 0)
 }
 
-// S1: a node beyond maxHomeNodes pushes no anchor out, and does not become one.
+// S1: a node beyond MaxHomeNodes pushes no anchor out, and does not become one.
 func TestAnchorsAreBounded(t *testing.T) {
 	r := SmallReplica(t, ridingPool("p"))
 	id := takeVia(r, AtLyon, 1, 1)

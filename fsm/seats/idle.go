@@ -49,7 +49,8 @@ func (t *Tables) otherSessionsAreIdle(l *leases.Lease) bool {
 	if slices.ContainsFunc(t.SessionsOf(key, 2), inUse) {
 		return false
 	}
-	return lists.First(t.InvitedTo(t.PoolByID(l.PoolID), leases.HoldingRef{Key: key, Place: t.Holding(key).Place()})) == nil
+	ref := leases.HoldingRef{Key: key, Place: t.Holding(key).Place()}
+	return lists.First(t.InvitedTo(t.PoolByID(l.PoolID), ref)) == nil
 }
 
 // queueNeedsSeats reports whether ending the idle lease l would help to serve a waiting ticket (rule L3). It simulates

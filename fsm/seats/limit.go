@@ -110,8 +110,8 @@ func (t *Tables) roomInLimits(c *Claim) uint64 {
 	return t.RoomFor(t.RequesterOf(c.pool, c.Ask), c.Ask.Product)
 }
 
-// joiningExceedsLimit reports whether serving a ticket would exceed a limit. Such a ticket gets no offer, and holds back
-// only requests that count towards the same limits (rule W3).
+// joiningExceedsLimit reports whether serving a ticket would exceed a limit. Such a ticket gets no offer, and holds
+// back only requests that count towards the same limits (rule W3).
 func (t *Tables) joiningExceedsLimit(p *pools.Pool, ticket *queue.Ticket, toJoin leases.HoldingRef) bool {
 	if len(p.Limits) == 0 {
 		return false

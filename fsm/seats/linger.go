@@ -16,6 +16,9 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// If a pool has a linger time, a lease keeps its seats for that long after its check-in, for the same user: for one of
+// their tickets, or else for their next checkout (rule K3).
+
 // linger keeps a lease after its check-in, without what belonged to the running program.
 func (s *State) linger(p *pools.Pool, l *leases.Lease) {
 	next := store.Edit(l)
@@ -127,7 +130,8 @@ func (d *Decision) isFirstInLineFor(reused *leases.Lease) bool {
 	t, p := d.tables, d.pool
 	examined := 0
 	for ticket := range t.WaitingOfLogin(p, d.Ask.Product, d.Ask.User) {
-		if ticket.Turn().Compare(d.turn()) >= 0 || examined == queue.MaxPassing && t.HasRule(rules.CommandsReachFewTickets) {
+		if ticket.Turn().Compare(d.turn()) >= 0 ||
+			examined == queue.MaxPassing && t.HasRule(rules.CommandsReachFewTickets) {
 			break // offerLingering doesn't look any further either
 		}
 		if t.PersonIn(p, ticket.Ask.User) != t.PersonIn(p, d.Ask.User) || t.TicketExpired(ticket) ||
@@ -148,8 +152,8 @@ const maxLingerBystanders = 4
 
 // offerLingering offers lingering seats to one ticket of the same user, and reports whether it could.
 // It tries the users whose leases or tickets have changed, those who are first in a lane, and a few others.
-func (s *State) offerLingering(scan *queueScan, queue *scannedQueue) bool {
-	p, limit := queue.pool, math.MaxInt
+func (s *State) offerLingering(scan *queueScan, scanned *scannedQueue) bool {
+	p, limit := scanned.pool, math.MaxInt
 	var shared *queueScan
 	if s.HasRule(rules.CommandsReachFewTickets) {
 		limit, shared = maxLingerBystanders, scan
@@ -166,7 +170,7 @@ func (s *State) offerLingering(scan *queueScan, queue *scannedQueue) bool {
 	}
 
 	for _, user := range slices.Compact(users) {
-		if s.offerLingeringTo(p, s.ticketsBesideLingering(queue, user.Group), shared) {
+		if s.offerLingeringTo(p, s.ticketsBesideLingering(scanned, user.Group), shared) {
 			return true
 		}
 	}
@@ -188,7 +192,8 @@ func (t *Tables) ticketsBesideLingering(scanned *scannedQueue, login uint64) (li
 	for l := range t.LingeringByProduct(p.ID, login) {
 		if scanned.products[l.Product] {
 			last = nil
-			list = append(list, lists.UpTo(queue.MaxPassing, lists.Where(t.WaitingOfLogin(p, l.Product, l.User), suited))...)
+			list = append(list,
+				lists.UpTo(queue.MaxPassing, lists.Where(t.WaitingOfLogin(p, l.Product, l.User), suited))...)
 		}
 	}
 

@@ -49,7 +49,8 @@ func (x *mixedStep) lapses() string {
 		if key == "" || !x.settled || l.Withdrawn() || x.now.PoolHasEnded(p) {
 			continue
 		}
-		lasting := slices.DeleteFunc(x.now.HoldingsOf(key), func(h *leases.Holding) bool { return x.now.HoldingLapsed(p, h) })
+		lasting := slices.DeleteFunc(x.now.HoldingsOf(key),
+			func(h *leases.Holding) bool { return x.now.HoldingLapsed(p, h) })
 		if len(lasting) == 0 || x.now.HoldingLapsed(p, x.now.Holding(key)) {
 			return fmt.Sprintf("lease %d runs on a contract that has ended", l.ID)
 		}

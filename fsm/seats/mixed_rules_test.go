@@ -106,17 +106,7 @@ func (m *mixedRun) checkRules(was *fsm.View, c *fsmpb.Command, o *fsmpb.Outcome)
 			m.T.Fatalf("%s: %s\nafter %v\nwhich came to %v\nin %v", rule.promise, fault, body, o, x.describe())
 		}
 	}
-	// A restoration withdraws the offers of monitored pools, drops the tickets behind standby seats, resizes the
-	// following pools, and serves the queues before a late Expire does. Its audit entry never lists seats.
-	dueBefore, wasPending := was.NextDue()
-	expireIsLate := wasPending && dueBefore <= x.now.Now.WallMs
-	sameSize := func(a, b *pools.Pool) bool { return a.Size == b.Size }
-	resized := !slices.EqualFunc(was.PoolDefinitions(), x.now.PoolDefinitions(), sameSize)
-	untold := body.GetCompleteRestoration() != nil &&
-		(m.lines != nil || was.StandbyCount() > 0 || expireIsLate || resized)
-	// These change the names or the dates by which a reader knows seats.
-	untold = untold || body.GetForgetPerson() != nil || body.GetSetClock() != nil
-	if fault := SeatChangesFault(was, x.now, []*fsmpb.Outcome{o}); fault != "" && !untold {
+	if fault := SeatChangesFault(was, x.now, []*fsmpb.Outcome{o}); fault != "" {
 		m.T.Fatalf("R2: outcomes tell all that happened to seats: %s\nafter %v\nwhich came to %v\nin %v",
 			fault, body, o, x.describe())
 	}
@@ -403,7 +393,8 @@ func (x *mixedStep) overdraft() string {
 func (x *mixedStep) losses() string {
 	var lost []*fsmpb.SeatChange
 	for _, c := range x.outcome.SeatChanges {
-		if c.Event == leases.LeaseEnded || c.Event == leases.TicketEnded || c.Event == leases.CostChanged || c.Event == leases.OfferWithdrawn {
+		if c.Event == leases.LeaseEnded || c.Event == leases.TicketEnded ||
+			c.Event == leases.CostChanged || c.Event == leases.OfferWithdrawn {
 			lost = append(lost, c)
 		}
 	}
@@ -445,8 +436,9 @@ func (x *mixedStep) replaced() string {
 	next := x.outcome.GetLease()
 	x.reached("replaced", next != nil)
 	switch {
-	case !old.Borrow && x.ask.Fingerprint != "" && x.now.LoginsShare(next.GetLease().GetPool(), x.ask.Product):
-		// The request may be for its machine's borrow instead (K11). The program then checks its own lease in.
+	case !old.Borrow && next.GetMoved(),
+		!old.Borrow && x.ask.Fingerprint != "" && x.now.LoginsShare(next.GetLease().GetPool(), x.ask.Product):
+		// The request may be for a borrow that exists instead (K11, K13). The program then checks its own lease in.
 	case stays != (next == nil):
 		return fmt.Sprintf("lease %d is there: %t", id, stays)
 	case next != nil && old.Borrow && next.Lease.EndsMs < old.EndsMs:

@@ -69,7 +69,8 @@ func (s *State) keepLinesAsExternal(p *pools.Pool, l *leases.Lease, cause fsmpb.
 	case leases.CauseRanOut:
 		// The lease has only expired, so its handle stays with the lines. A suspended job can then take them back
 		// when it wakes, instead of waiting for seats that it occupies itself.
-		s.AddExternalLease(p, &leases.Lease{User: l.User, Client: l.Client, HandleHash: l.HandleHash}, l.StatusLines()...)
+		s.AddExternalLease(p, &leases.Lease{User: l.User, Client: l.Client, HandleHash: l.HandleHash},
+			l.StatusLines()...)
 	default:
 		// The lease was taken from the job, so each line becomes an external lease without a handle.
 		for _, line := range l.StatusLines() {

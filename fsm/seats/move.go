@@ -78,7 +78,9 @@ func (t *Tables) withoutOccupant(p *pools.Pool, occ occupant) *Tables {
 
 // tryMoveOccupant moves an occupant's seats off the contracts that it must leave, asking for them as a new request
 // would, up to lastTier. It returns false, and changes nothing, if there is no room.
-func (s *State) tryMoveOccupant(p *pools.Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int) bool {
+func (s *State) tryMoveOccupant(
+	p *pools.Pool, occ occupant, mustLeave func(*contracts.Contract) bool, lastTier int,
+) bool {
 	charged := s.CountingContracts(p, occ.held.Charge)
 	firstToLeave := slices.IndexFunc(charged, mustLeave)
 	if firstToLeave < 0 {
@@ -190,7 +192,8 @@ func (s *State) SettleStock(p *pools.Pool, done *fsmpb.Expired) {
 				s.setStockDue(p, s.Now.WallMs+1) // the next Expire continues
 				return
 			}
-			if slices.ContainsFunc(s.ContractsOfCharge(p, occ.held.Charge), s.ContractHasEnded) { // and not only a successor
+			// An ended successor alone changes nothing.
+			if slices.ContainsFunc(s.ContractsOfCharge(p, occ.held.Charge), s.ContractHasEnded) {
 				s.leaveEndedContracts(p, occ, done)
 			}
 		}

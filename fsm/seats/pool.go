@@ -14,6 +14,11 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
+// Changing one pool can affect others. For example, a contract has 10 seats. Pool A promises 6, and the shared pool B
+// uses the other 4. If A grows to 8, its tickets can get 2 more seats, and a ticket for 3 seats in B is impossible.
+//
+// Wherever a pool changes, old is the stored pool, or nil for a new one, and next replaces it.
+
 func (s *State) putPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	if serveQueues := s.definePool(o, cmd); serveQueues != nil {
 		serveQueues()
@@ -127,9 +132,7 @@ func (s *State) ActivatePool(cmd *fsmpb.ActivatePool) (fsmpb.Result, *fsmpb.Refu
 func (t *Tables) competingPoolsWithQueue(changed *pools.Pool) (list []*pools.Pool) {
 	switch {
 	case !t.HasRule(rules.CommandsReachFewTickets):
-		for _, key := range changed.Contracts() {
-			list = append(list, t.PoolsWithQueue(key)...)
-		}
+		list = t.earlierCompetingPools(changed)
 	case t.CountsSeats(changed):
 		for _, product := range changed.Products {
 			list = append(list, t.RivalsFor(changed, product.Name)...)
@@ -138,7 +141,8 @@ func (t *Tables) competingPoolsWithQueue(changed *pools.Pool) (list []*pools.Poo
 	default:
 		list = t.PoolsWithQueue(changed.Contracts()...)
 	}
-	return slices.DeleteFunc(list, func(p *pools.Pool) bool { return p.ID == changed.ID || (!p.Shared && p.Stock == nil) })
+	return slices.DeleteFunc(list,
+		func(p *pools.Pool) bool { return p.ID == changed.ID || (!p.Shared && p.Stock == nil) })
 }
 
 // DropImpossibleTickets drops the tickets that the changed pool could never serve.

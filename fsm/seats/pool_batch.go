@@ -192,7 +192,8 @@ func (s *State) MoveSeats(cmd *fsmpb.MoveSeats) (fsmpb.Result, *fsmpb.Refusal) {
 			return nil, refusal
 		}
 		if current+shift.gained <= shift.lost {
-			return nil, refusals.BadInputf("seats: pool %s has %d of %s and must keep at least one, so you can't move %d",
+			return nil, refusals.BadInputf(
+				"seats: pool %s has %d of %s and must keep at least one, so you can't move %d",
 				shift.Name, current, cmd.Product, shift.lost-shift.gained)
 		}
 		next := current + shift.gained - shift.lost
@@ -239,7 +240,8 @@ func (t *Tables) sumMovesByPool(moves []*fsmpb.SeatMove) ([]*poolShift, *fsmpb.R
 			case from == to:
 				return nil, refusals.BadInputf("to: seats can't be moved from a pool to itself")
 			case from.Shared:
-				return nil, refusals.BadInputf("from: pool %s is shared, so it has no allocated seats to move", from.Name)
+				return nil, refusals.BadInputf(
+					"from: pool %s is shared, so it has no allocated seats to move", from.Name)
 			case !slices.ContainsFunc(from.Contracts(), to.DrawsOn):
 				return nil, refusals.BadInputf("to: seats can only move within a contract, "+
 					"and pools %s and %s have no contract in common", from.Name, to.Name)

@@ -195,7 +195,9 @@ func (t *Tables) PoolTimeline(p *pools.Pool, product string) (_ contracts.Timeli
 }
 
 // partOfTimeline is PoolTimeline for some periods of the pool's contracts. It overwrites them.
-func (t *Tables) partOfTimeline(p *pools.Pool, product string, timeline contracts.Timeline) (contracts.Timeline, uint64) {
+func (t *Tables) partOfTimeline(
+	p *pools.Pool, product string, timeline contracts.Timeline,
+) (contracts.Timeline, uint64) {
 	if len(p.MoreContracts) > 0 && !t.AllDefineAlike(product) {
 		timeline = slices.DeleteFunc(timeline, func(x contracts.Period) bool {
 			return t.countsDifferently(p, t.ContractNamed(x.Revision.Key()), product)

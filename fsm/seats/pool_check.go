@@ -51,7 +51,8 @@ func (s *State) contractSwitchRefusal(to *contracts.Contract, old, next *pools.P
 		}
 		taken := s.UseOfLine(to.Key(), counts.Product).Used
 		if limit := line.Quantity + line.Overdraft; taken+counts.Used > limit {
-			return pools.ExhaustedRefusal(to.Key(), counts.Product, counts.Used, contracts.Excess(limit, taken), taken, limit)
+			return pools.ExhaustedRefusal(to.Key(), counts.Product,
+				counts.Used, contracts.Excess(limit, taken), taken, limit)
 		}
 	}
 	// None of the new contract's seats are set aside for the pool yet, so PromiseRefusal checks it like a new pool.

@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// Earlier rules treated pools and their usage statistics differently in these ways.
+// Earlier rules treated pools differently in these ways.
 
 // maxTicketsToCheck returns how many tickets a change of their pool checks again. Earlier rules check only MaxQueue,
 // although a pool can have more, because tickets with an offer don't count towards queue_limit.
@@ -70,4 +70,12 @@ func (t *Tables) EarlierShrinking(p *pools.Pool) (first *Shrinking) {
 		}
 	}
 	return first
+}
+
+// earlierCompetingPools returns the pools with tickets on each of a pool's contracts, whatever their products.
+func (t *Tables) earlierCompetingPools(changed *pools.Pool) (list []*pools.Pool) {
+	for _, key := range changed.Contracts() {
+		list = append(list, t.PoolsWithQueue(key)...)
+	}
+	return list
 }

@@ -114,7 +114,8 @@ func (c *Claim) conversionRefusal() *fsmpb.Refusal {
 	if current := c.tables.ProjectModel(c.pool, project.Product); c.model == current {
 		return project.ProjectRefusal(projectOpenCodes[current])
 	}
-	connections := lists.Sum(append(c.tokensInOtherPools(), project), func(x *leases.Holding) uint64 { return x.Connections })
+	connections := lists.Sum(append(c.tokensInOtherPools(), project),
+		func(x *leases.Holding) uint64 { return x.Connections })
 	if c.model == signed.Mono && connections > 1 {
 		return refusals.New(refusals.ProjectShared, "project", project.Project, "connections", connections)
 	}

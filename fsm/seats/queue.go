@@ -89,27 +89,27 @@ func (q *queueScan) nextOffer(before queue.Turn) possibleOffer {
 func (q *queueScan) walk() possibleOffer {
 	t := q.tables
 	for head := range q.headsWithEffect {
-		queue := head.queue
+		scanned := head.queue
 		ticket, _ := t.TicketTable.Get(head.ID)
-		c := t.claimInQueue(queue.pool, ticket.Ask, head.Reservation)
-		passable := t.MayBePassed(queue.pool, ticket)
+		c := t.claimInQueue(scanned.pool, ticket.Ask, head.Reservation)
+		passable := t.MayBePassed(scanned.pool, ticket)
 		if short := t.awaitedResource(c, nil); short != nil {
 			// While Ann waits for rig 1, Bob may have rig 2, unless that leaves her no seat on which to take rig 1.
 			if short.Code == refusals.SeatInUse && !passable && t.needsRoomForResource(c) {
-				queue.reservationsNeedingRoom = append(queue.reservationsNeedingRoom, c.reservation)
+				scanned.reservationsNeedingRoom = append(scanned.reservationsNeedingRoom, c.reservation)
 			}
 			continue
 		}
 		if q.holdsBack(c) {
 			if !passable {
-				queue.block(c, false)
+				scanned.block(c, false)
 			}
 			continue
 		}
 		earlier := q.earmarks.without(ticket)
-		placed, shortage := t.findSeats(c, earlier, min(t.roomInLimits(c), queue.limits.MaxWeight(c.Ask, head.Turn)))
+		placed, shortage := t.findSeats(c, earlier, min(t.roomInLimits(c), scanned.limits.MaxWeight(c.Ask, head.Turn)))
 		if shortage == nil && !t.TicketExpired(ticket) {
-			return possibleOffer{ticket, queue.pool, placed}
+			return possibleOffer{ticket, scanned.pool, placed}
 		}
 		if !passable {
 			q.skip(head, c, earlier, shortage)
@@ -157,22 +157,22 @@ func (t *Tables) isPassedOver(head laneHead) bool {
 
 // skip records what a ticket that gets no seats holds back. shortage is nil if the ticket has merely expired.
 func (q *queueScan) skip(head laneHead, c *Claim, earlier earmarks, shortage *Shortage) {
-	queue := head.queue
-	if q.tables.isOverbooked(queue.pool) && c.fitsReservation(q.tables) {
+	scanned := head.queue
+	if q.tables.isOverbooked(scanned.pool) && c.fitsReservation(q.tables) {
 		// The reservation has room only on paper: say, two teams have reserved 2 rigs each, and 3 are in service. The
 		// teams must then take turns.
-		queue.reservationsCompete = true
+		scanned.reservationsCompete = true
 	}
 	switch {
 	case shortage == nil:
 		// The ticket hides the rest of its lane from the scan, so keep the seats until an Expire command removes it.
-		queue.block(c, true)
+		scanned.block(c, true)
 	case shortage.Code != refusals.QuantityReached, q.noteScarcity(c, shortage):
-		queue.block(c, shortage.wholePool)
+		scanned.block(c, shortage.wholePool)
 	default:
 		// Later requests may be able to use the pool's other contracts.
-		if len(queue.pool.MoreContracts) == 0 {
-			queue.block(c, shortage.wholePool)
+		if len(scanned.pool.MoreContracts) == 0 {
+			scanned.block(c, shortage.wholePool)
 		}
 		for _, mark := range earlier.madeBy(c, head.ID) {
 			// The tickets for hundreds of products may all wait for the same units.
@@ -191,25 +191,25 @@ func (q *scannedQueue) block(c *Claim, wholePool bool) {
 
 // holdsBack reports whether a claim must wait behind the skipped tickets, whichever contract it would use.
 func (q *queueScan) holdsBack(c *Claim) bool {
-	queue := new(scannedQueue)
+	scanned := new(scannedQueue)
 	if i, found := q.findPool(c.pool.ID); found {
-		queue = q.queues[i]
+		scanned = q.queues[i]
 	}
 	rivals := make([]string, 0, 8)
-	for _, lane := range queue.blockedLanes {
+	for _, lane := range scanned.blockedLanes {
 		if lane.product == c.Ask.Product {
 			rivals = append(rivals, lane.reservation)
 		}
 	}
-	blocked := queue.poolFull || len(rivals) > 0
+	blocked := scanned.poolFull || len(rivals) > 0
 	t := q.tables
 	if pools.IsSet(c.reservation) && c.givesBack != nil && c.givesBack.Lingering {
 		t = c.withoutOwnSeats() // the user's lingering seats leave their reservations (rule K3)
 	}
 	if c.fitsReservation(t) {
-		blocked = queue.reservationsCompete || len(rivals) > 0 && !c.fitsReservation(t, rivals...)
+		blocked = scanned.reservationsCompete || len(rivals) > 0 && !c.fitsReservation(t, rivals...)
 	}
-	return blocked || q.tables.takesRoomOf(queue.reservationsNeedingRoom, c) || q.countAheadInOtherPools(c) > 0
+	return blocked || q.tables.takesRoomOf(scanned.reservationsNeedingRoom, c) || q.countAheadInOtherPools(c) > 0
 }
 
 // scanTicketsAhead also reports whether the claim must wait because an earlier ticket is about to get seats.

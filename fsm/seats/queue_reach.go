@@ -65,13 +65,13 @@ func (q *queueScan) add(p *pools.Pool, product string) {
 }
 
 func (q *queueScan) addAllProducts(p *pools.Pool) {
-	queue := q.queueOf(p)
-	if queue.hasAllProducts {
+	scanned := q.queueOf(p)
+	if scanned.hasAllProducts {
 		return
 	}
-	queue.hasAllProducts = true
+	scanned.hasAllProducts = true
 	for _, product := range q.tables.WaitingProducts(p) {
-		if !queue.products[product] {
+		if !scanned.products[product] {
 			q.add(p, product)
 		}
 	}
@@ -109,8 +109,8 @@ func (q *queueScan) addPool(p *pools.Pool) {
 	if !q.tables.ServesQueue(p) {
 		return
 	}
-	if queue := q.queueOf(p); !queue.hasAllPools {
-		queue.hasAllPools = true
+	if scanned := q.queueOf(p); !scanned.hasAllPools {
+		scanned.hasAllPools = true
 		for _, product := range q.tables.WaitingProducts(p) {
 			q.addLanes(p, product)
 		}
@@ -120,8 +120,8 @@ func (q *queueScan) addPool(p *pools.Pool) {
 func (q *queueScan) queueOf(p *pools.Pool) *scannedQueue {
 	at, found := q.findPool(p.ID)
 	if !found {
-		queue := &scannedQueue{pool: p, limits: q.tables.limitsOf(p), products: map[string]bool{}}
-		q.queues = slices.Insert(q.queues, at, queue)
+		scanned := &scannedQueue{pool: p, limits: q.tables.limitsOf(p), products: map[string]bool{}}
+		q.queues = slices.Insert(q.queues, at, scanned)
 	}
 	return q.queues[at]
 }
@@ -132,14 +132,14 @@ func (q *queueScan) addLanes(p *pools.Pool, product string) {
 	if t.UseOf(p).OfProduct(product).Waiting == 0 || !t.ServesQueue(p) {
 		return
 	}
-	queue := q.queueOf(p)
-	if queue.products[product] {
+	scanned := q.queueOf(p)
+	if scanned.products[product] {
 		return
 	}
-	queue.products[product] = true
+	scanned.products[product] = true
 
 	for first := range t.FirstOfEachLane(p, product) {
-		q.heads = append(q.heads, laneHead{LaneKey: first, queue: queue, standsForLane: true})
+		q.heads = append(q.heads, laneHead{LaneKey: first, queue: scanned, standsForLane: true})
 	}
 }
 

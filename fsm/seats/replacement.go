@@ -196,7 +196,8 @@ func (s *State) endReplacedLeases(c *Claim) {
 	for _, l := range c.replaced {
 		moves := c.movesBorrow && l != c.givesUp
 		if l.Borrow && (moves || l.PoolID != c.pool.ID) {
-			s.leases().RememberEnding(l, leases.CauseReturned, "") // the answer for a program that still presents the old token
+			// The answer for a program that still presents the old token.
+			s.leases().RememberEnding(l, leases.CauseReturned, "")
 		}
 		if !moves {
 			s.EndAndWake(l, leases.CauseReplaced)

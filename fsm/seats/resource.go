@@ -138,7 +138,8 @@ func (t *Tables) needsRoomForResource(c *Claim) bool {
 func (t *Tables) takesRoomOf(ticketReservations []string, c *Claim) bool {
 	// A ticket competes with the claim if they have a reservation in common, or if both need unreserved seats.
 	competes := func(reservation string) bool {
-		return reservation == c.reservation || pools.MaskOf(c.product, reservation)&pools.MaskOf(c.product, c.reservation) != 0 ||
+		return reservation == c.reservation ||
+			pools.MaskOf(c.product, reservation)&pools.MaskOf(c.product, c.reservation) != 0 ||
 			t.FreeInReservation(c.pool, c.Ask.Product, reservation) == 0 && !c.fitsReservation(t)
 	}
 	return slices.ContainsFunc(ticketReservations, competes) &&

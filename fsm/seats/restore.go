@@ -360,9 +360,6 @@ func (r *restore) noteLosses(lastLostTicket uint64, revivedAny bool) {
 	r.leases().SetForgotten(next, r.lost)
 }
 
-// A recovery or a restore can lose leases. These are called forgotten, and Meta.LostLeases has the ranges of their ids.
-// Nobody has ended them, so their holders are told to check out again (rule K14).
-
 // maxForgottenRanges limits the ranges of forgotten lease ids that the state keeps. Each restore or recovery adds one.
 const maxForgottenRanges = 64
 

@@ -247,3 +247,14 @@ func (m *marks) earlierBatchSize() int {
 	}
 	return 1
 }
+
+// earlierEndOfInvitations returns the turn behind which invitations don't count. Earlier rules stop at the first ticket
+// that waits for the holding.
+func (t *Tables) earlierEndOfInvitations(p *pools.Pool, ref leases.HoldingRef) queue.Turn {
+	if !t.HasRule(rules.QueuesAreServedLast) {
+		for ticket := range t.WaitingFor(p, ref) {
+			return ticket.Turn()
+		}
+	}
+	return queue.LastTurn
+}

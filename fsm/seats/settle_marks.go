@@ -23,7 +23,7 @@ type marks struct {
 	redefinedPools   []uint64         // the pools that have changed without any effect on other pools' seats
 	joinable         []holdingMark    // the holdings whose invitations may be out of date
 	arrivedTickets   []leases.PoolKey // tickets that have just entered a further queue, and may join a holding there
-	changedUsers     []leases.PoolKey // those whose tickets may now get their lingering seats, as in lingerWaits
+	changedUsers     []leases.PoolKey // those whose tickets may now get their lingering seats, by pool and login
 }
 
 // queueMark names the tickets for a product in a pool, or for all its products if product is empty.

@@ -148,7 +148,9 @@ func (t *Tables) sourcesUnder(p *pools.Pool, lead *contracts.Contract, ask *fsmp
 }
 
 // sourcesUpTo stops at a source that is enough, unless it has already found several groups.
-func (t *Tables) sourcesUpTo(p *pools.Pool, lead *contracts.Contract, ask *fsmpb.Checkout, enough func(source) bool) sources {
+func (t *Tables) sourcesUpTo(
+	p *pools.Pool, lead *contracts.Contract, ask *fsmpb.Checkout, enough func(source) bool,
+) sources {
 	if p.Stock == nil {
 		return sources{t.newSource(p, lead, ask.Product, 0)}
 	}

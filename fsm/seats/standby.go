@@ -18,6 +18,22 @@ import (
 	"github.com/licet/licet/fsm/usage"
 )
 
+// An isolated node can't create leases, so it checks out standby seats in advance, and grants one by giving a user its
+// handle (rule S8). In such a lease, Client is the node's site. The lease takes its seat like any other, but is not
+// usage until it has a user.
+//
+// Only the node knows whether the seat is unused. So the cluster never takes one back by itself, but recalls it if a
+// request would otherwise be denied or use overdraft, and the node releases it (rule S9).
+
+const (
+	// StandbyTTLMs is how long a standby lease lasts without a renewal. It is short, because a node that has crashed
+	// can't release the leases of its former process.
+	StandbyTTLMs = 15_000
+	// When a contract ends, its leases move to the pool's other contracts, and need free seats there (rule U1).
+	// standbyReleaseLeadMs is how long before that the pool gives up its standby seats.
+	standbyReleaseLeadMs = 60_000
+)
+
 // PlanStandby returns the standby leases that a node should keep, and the seats that it should take. It finds them by
 // trying the changes out, so s must be a throwaway copy of the state.
 func (s *State) PlanStandby(node string) (keep []*leases.Lease, take []*fsmpb.StandbySeat) {
@@ -75,7 +91,7 @@ func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusa
 			next := l.EditStandby()
 			next.Standby().Abandoned = !pending[handleHash]
 			if pending[handleHash] {
-				next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+pools.StandbyTTLMs)
+				next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+StandbyTTLMs)
 				s.leases().AddHomeNode(s.PoolByID(l.PoolID), next)
 			}
 			s.leases().ReplaceLease(l, next)
@@ -104,7 +120,7 @@ func (s *State) takeStandby(node string, seat *fsmpb.StandbySeat) bool {
 	l.User, l.Client = pools.UnnamedUser, site
 	copy(l.HandleHash[:], seat.Holder)
 	l.Details = &leases.LeaseDetails{Standby: &fsmpb.Standby{Node: node}}
-	l.EndsMs = s.Now.LeaseMs() + pools.StandbyTTLMs
+	l.EndsMs = s.Now.LeaseMs() + StandbyTTLMs
 	l.HomeNodes = nil // newLease set these before EndsMs was changed
 	s.leases().AddHomeNode(d.pool, l)
 	s.storeLease(d.pool, l)
@@ -135,7 +151,7 @@ func (t *Tables) decideSpareSeat(site, pool, product string) *Decision {
 		return nil // an isolated node needs a partition grace period to keep the lease alive
 	}
 	endsSoon := func(c *contracts.Contract) bool {
-		return !c.Ended && c.EndsMs() < t.Now.WallMs+pools.StandbyReleaseLeadMs
+		return !c.Ended && c.EndsMs() < t.Now.WallMs+standbyReleaseLeadMs
 	}
 	if len(p.MoreContracts) > 0 && slices.ContainsFunc(t.ContractsOfPool(p), endsSoon) {
 		return nil // the leases that will move to another contract need the seats

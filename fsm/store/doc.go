@@ -1,4 +1,5 @@
 // Package store provides the in-memory tables and indexes of the state machine. It knows nothing about the rules.
+// It is not a stable API.
 //
 // A [Table] holds rows by key, and is written to snapshots. A stored [Row] never changes. To change one, copy it
 // with [Edit] and store the copy with [Table.Set]. Each change updates a [Checksum] of all rows, from which the

@@ -1,5 +1,5 @@
 // Package subject says what a row of the audit trail is about, for people, searches and exports. It only reads
-// rows, and has no state.
+// rows, and has no state. It is not a stable API.
 //
 // It offers three views of a row:
 //

@@ -1,5 +1,5 @@
 // Package tokens is the part of the state machine that stores API tokens. They have nothing to do with project
-// tokens, which belong to package seats.
+// tokens, which belong to packages leases and queue. It is not a stable API.
 //
 // A [Token] gives its holder a role within a scope, both of which package roles defines. The state stores only the
 // hash of a token's secret. A token for a person has no secret, and gives its role to whoever signs in with that

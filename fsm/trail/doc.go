@@ -1,4 +1,4 @@
-// Package trail is the part of the state machine that keeps the audit trail.
+// Package trail is the part of the state machine that keeps the audit trail. It is not a stable API.
 //
 // A [Write] is one row of the trail: a command with its outcome (write.go). The state holds only the most recent
 // rows, and each node copies them into its audit files. The rows serve two purposes:

@@ -328,7 +328,7 @@ func (loc *Location) effectsOnCustomer(owned *fsmpb.Belongings, o *fsmpb.Outcome
 	restored := &fsmpb.RestoreChanges{Objects: filterParts(owned, loc, o.GetRestored().GetObjects())}
 	switch {
 	case len(restored.Objects) > 0:
-		return &fsmpb.Outcome{Result: &fsmpb.Outcome_Restored{Restored: restored}}
+		return &fsmpb.Outcome{SeatChanges: o.SeatChanges, Result: &fsmpb.Outcome_Restored{Restored: restored}}
 	case accounts.SizeVT() > 0: // an empty message has an encoded size of 0
 		return &fsmpb.Outcome{SeatChanges: o.SeatChanges, Result: &fsmpb.Outcome_Expired{Expired: accounts}}
 	case len(o.SeatChanges) > 0:

@@ -23,6 +23,7 @@ import (
 // Say that a contract grants 10 seats. March begins with 8 in use, the use rises to 12 after an hour, and falls to 9
 // two hours later. March's row then has Open 8, Peak 12, Overdraft 2, and 8*1 + 12*2 = 32 seat hours so far.
 
+// AfterAllMonths is later than every Meter.Month.
 const AfterAllMonths = 1 << 40
 
 // Meter is the use of one line over all pools or instances of a contract during one month. It is immutable. Months
@@ -85,6 +86,7 @@ func MonthBegins(month int64) time.Time {
 	return time.Date(int(month/12), time.Month(month%12+1), 1, 0, 0, 0, 0, time.UTC)
 }
 
+// MetersBefore returns a line's rows before a month, in order.
 func (t *Tables) MetersBefore(line *Meter, month int64) []*Meter {
 	end := line.KeyOf(month)
 	isEarlier := func(row *Meter) bool { return row.Key() < end }
@@ -148,6 +150,7 @@ func grantedLines(c *contracts.Contract) (lines []*Meter) {
 	return lines
 }
 
+// MeteredUse returns a line's present use.
 func (t *Tables) MeteredUse(line *Meter) uint64 {
 	if line.Area {
 		return t.ActiveAccounts(line.Contract).Get(line.Product)
@@ -267,6 +270,7 @@ func (s *State) updateMeter(line *Meter, before, after uint64) *Meter {
 	return row
 }
 
+// EditMeter changes a product's row for this month.
 func (s *State) EditMeter(contract, product string, change func(*Meter)) {
 	line := &Meter{Contract: contract, Product: product}
 	row := store.Edit(s.updateMeter(line, s.MeteredUse(line), s.MeteredUse(line)))
@@ -334,6 +338,7 @@ func (m *Meter) grantedBy(c *contracts.Contract) bool {
 	return granted && (!countsUnits || c.Doc.Terms[product].Uses != "")
 }
 
+// MeteredLines returns the lines that a contract grants, and then the others that have rows.
 func (t *Tables) MeteredLines(c *contracts.Contract) []*Meter {
 	lines := grantedLines(c)
 	inContract := func(row *Meter) bool { return row.Contract == c.Key() }

@@ -47,6 +47,7 @@ func (s *State) RecordUse(p *pools.Pool, product string, delta pools.UseDelta) {
 	}
 }
 
+// MoveUseToNewContract counts and meters a simple pool's seats under its new contract.
 func (s *State) MoveUseToNewContract(from string, p *pools.Pool) {
 	for _, counts := range s.UseOf(p).Products() {
 		source := store.Edit(s.UseOfLine(from, counts.Product))

@@ -470,3 +470,11 @@ func LicenseRequest(r *accounts.LicenseRequest) apiv1.LicenseRequest {
 		Product:  r.Product,
 	}
 }
+
+// Purchase converts one purchase of an order.
+func Purchase(x *fsmpb.Purchase) apiv1.Purchase {
+	return apiv1.Purchase{
+		Reference: x.Reference, Opens: x.Opens, Seats: x.Seats, TotalSeats: x.TotalSeats, Seconds: x.Seconds,
+		FormerTerms: x.FormerTerms,
+	}
+}

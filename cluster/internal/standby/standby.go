@@ -30,7 +30,6 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
-	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/atomicfile"
@@ -43,7 +42,7 @@ const (
 	recallCheckEvery = 100 * time.Millisecond
 	// planEvery is how often the keeper compares its seats with the pools' settings.
 	planEvery  = 500 * time.Millisecond
-	renewEvery = pools.StandbyTTLMs * time.Millisecond / 3
+	renewEvery = seats.StandbyTTLMs * time.Millisecond / 3
 	// handleLength is the length of a handle, which is the same as for ordinary leases.
 	handleLength = 32
 )

@@ -1,5 +1,5 @@
 // Package catalog lists the commands of licet. It is separate from main so that tests can run a command without
-// starting a process.
+// starting a process. It is not a stable API.
 package catalog
 
 import (

@@ -1,5 +1,6 @@
 // Package command is the framework for licet's commands, built on urfave/cli. It handles arguments and flags, the API
 // client, output, files, errors and exit codes. A [Verb] defines a command, and a [Session] is one run of it.
+// It is not a stable API.
 package command
 
 import (

@@ -1,4 +1,4 @@
-// Package dev starts a cluster on one machine, with all that it needs, to try licet out.
+// Package dev starts a cluster on one machine, with all that it needs, to try licet out. It is not a stable API.
 package dev
 
 import (

@@ -1,6 +1,6 @@
 // Package install has the commands that root runs on a node's machine: init and recovery-file (init.go), join and
 // invite (join.go), convert (convert.go) and revoke-node (revoke.go, with its output in revoke_plan.go).
-// installer.go chooses a node's settings and writes its files, and service.go starts it.
+// installer.go chooses a node's settings and writes its files, and service.go starts it. It is not a stable API.
 package install
 
 import (

@@ -1,4 +1,4 @@
-// Package live implements the views that refresh themselves: the --watch flag and `licet top`.
+// Package live implements the views that refresh themselves: the --watch flag and `licet top`. It is not a stable API.
 package live
 
 import (

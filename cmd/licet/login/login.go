@@ -1,4 +1,4 @@
-// Package login has `licet login` and `licet logout`, and keeps the saved token fresh.
+// Package login has `licet login` and `licet logout`, and keeps the saved token fresh. It is not a stable API.
 package login
 
 import (

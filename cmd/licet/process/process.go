@@ -1,5 +1,6 @@
 // Package process runs a job: a program and all that it starts. The job behaves as it would without
 // licet, except that it can be paused and ended as a whole. docs/reference/run.md says what each system allows.
+// It is not a stable API.
 //
 // On Unix, licet starts itself again as the job's guard, which is the program's parent and outlives a
 // licet that is killed or stopped. On Windows, a job object holds the processes together.

@@ -1,5 +1,5 @@
 // Package recovery reads and writes the recovery file. That password-protected file has the keys and settings which,
-// together with a backup, rebuild a cluster after all its machines were lost.
+// together with a backup, rebuild a cluster after all its machines were lost. It is not a stable API.
 package recovery
 
 import (

@@ -1,4 +1,5 @@
 // Package role reads a role with its scope from flags, and from the text that certificates carry.
+// It is not a stable API.
 package role
 
 import (

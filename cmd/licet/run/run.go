@@ -1,4 +1,5 @@
 // Package run implements `licet run`, which waits for seats, runs a program, and holds the seats until it exits.
+// It is not a stable API.
 //
 // A job is the program and all processes that it starts. It has a request for each product, and a ticket is a request's
 // place in a queue. A shared resource is a numbered seat that stands for a thing, such as a test rig.

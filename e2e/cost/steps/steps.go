@@ -1,5 +1,6 @@
 // Package steps counts the work of a program that was built with the overlay from the directory below. A step is one
 // round of a loop, one call of a function literal, or one element of a list that a library walks or copies.
+// It is not a stable API.
 //
 // All functions except Register are safe for concurrent use.
 package steps

@@ -1,4 +1,5 @@
 // Package mutant switches on one of the mutants that e2e/mutation compiles into the state machine.
+// It is not a stable API.
 package mutant
 
 import (

@@ -1,4 +1,5 @@
 // Package network connects the nodes of a test in memory, under the virtual time of testing/synctest.
+// It is not a stable API.
 package network
 
 import (

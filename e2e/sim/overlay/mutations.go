@@ -69,7 +69,7 @@ var mutations = []mutation{
 	}},
 	// The state machine.
 	{name: "a pool change looks at no more tickets than may wait", edits: []edit{
-		{"fsm/seats/pool_earlier.go", "\treturn math.MaxInt\n", "\treturn min(math.MaxInt, MaxQueue)\n"},
+		{"fsm/seats/pool_earlier.go", "\treturn math.MaxInt\n", "\treturn min(math.MaxInt, pools.MaxQueue)\n"},
 	}, test: "./fsm TestSmallBounds"},
 	{name: "the state depends on when it is stepped", edits: []edit{
 		{"fsm/base/clock.go", "PauseMs: c.PauseMs + pause}", "PauseMs: c.PauseMs + pause*(time.Now().UnixNano()%2)}"},
@@ -141,26 +141,26 @@ var mutations = []mutation{
 	}},
 	{name: "a lease that ends frees its seats twice", edits: []edit{
 		{
-			"fsm/seats/lease_end.go", "s.changeUse(p, l.Product, l.useDelta().negative())",
-			"s.changeUse(p, l.Product, l.useDelta().negative())\n\t\tif s.UseOf(p).Used >= l.Held.Count {\n\t\t\ts.changeUse(p, l.Product, l.useDelta().negative())\n\t\t}",
+			"fsm/seats/lease_end.go", "s.changeUse(p, l.Product, l.UseDelta().Negative())",
+			"s.changeUse(p, l.Product, l.UseDelta().Negative())\n\t\tif s.UseOf(p).Used >= l.Held.Count {\n\t\t\ts.changeUse(p, l.Product, l.UseDelta().Negative())\n\t\t}",
 		},
 	}},
 	{name: "a lease that ends frees no seats", edits: []edit{
-		{"fsm/seats/lease_end.go", "s.changeUse(p, l.Product, l.useDelta().negative())", "_ = p"},
+		{"fsm/seats/lease_end.go", "s.changeUse(p, l.Product, l.UseDelta().Negative())", "_ = p"},
 	}},
 	{name: "an offer holds no seat", edits: []edit{
-		{"fsm/seats/charge.go", "delta.offered = delta.used\n", "delta.offered, delta.used = delta.used, 0\n"},
+		{"fsm/pools/count.go", "delta.Offered = delta.Used\n", "delta.Offered, delta.Used = delta.Used, 0\n"},
 	}},
 	{name: "some tickets are passed over", edits: []edit{
 		{
 			"fsm/seats/queue.go",
-			"if shortage == nil && !t.ticketExpired(ticket) {",
-			"if shortage == nil && !t.ticketExpired(ticket) && ticket.ID%5 != 0 {",
+			"if shortage == nil && !t.TicketExpired(ticket) {",
+			"if shortage == nil && !t.TicketExpired(ticket) && ticket.ID%5 != 0 {",
 		},
 		{"fsm/seats/queue.go", "if !passable {\n\t\t\tq.skip(", "if !passable && ticket.ID%5 != 0 {\n\t\t\tq.skip("},
 	}},
 	{name: "a seat that was claimed stays on offer", edits: []edit{
-		{"fsm/seats/ticket.go", "\ts.removeTicket(p, ticket, causeClaimed)\n\td.seats", "\td.seats"},
+		{"fsm/seats/ticket.go", "\ts.removeTicket(p, ticket, leases.CauseClaimed)\n\td.seats", "\td.seats"},
 	}},
 	{name: "a fence is given twice", edits: []edit{
 		{
@@ -191,7 +191,7 @@ var mutations = []mutation{
 		{"cluster/internal/homenode/homenode.go", "LeaseMs:        leaseMs,", "LeaseMs: leaseMs - 3000,"},
 	}, test: "load cuts"},
 	{name: "an anchor extends beyond its pool's end", edits: []edit{
-		{"fsm/seats/home_node.go", "usableUntilMs-home.WallMs", "usableUntilMs"},
+		{"fsm/leases/home_node.go", "usableUntilMs-home.WallMs", "usableUntilMs"},
 	}, test: "load cuts"},
 	{name: "an anchor extends what it has confirmed", edits: []edit{
 		{
@@ -244,13 +244,13 @@ var mutations = []mutation{
 		{"cluster/internal/leadertask/leadertask.go", "\t\tconfirmed = nil\n", "\t\tconfirmed = request\n"},
 	}, test: "load cuts"},
 	{name: "an anchored seat is freed before the bound", edits: []edit{
-		{"fsm/seats/home_node.go", "ms = max(ms, anchor.UntilMs)", "ms = max(ms, anchor.UntilMs-3000)"},
+		{"fsm/leases/home_node.go", "ms = max(ms, anchor.UntilMs)", "ms = max(ms, anchor.UntilMs-3000)"},
 	}, test: "load cuts"},
 	{name: "an anchored seat forgets its former anchors", edits: []edit{
-		{"fsm/seats/home_node.go", "anchors = append(anchors, anchor)", "_ = anchor"},
+		{"fsm/leases/home_node.go", "anchors = append(anchors, anchor)", "_ = anchor"},
 	}, test: "load cuts"},
 	{name: "an anchored seat is freed as soon as it is taken away", edits: []edit{
-		{"fsm/seats/lease_end.go", "len(l.HomeNodes.GetAnchors()) > 0", "len(l.HomeNodes.GetAnchors()) < 0"},
+		{"fsm/leases/ending.go", "len(l.HomeNodes.GetAnchors()) > 0", "len(l.HomeNodes.GetAnchors()) < 0"},
 	}, test: "load cuts"},
 	{name: "an anchored seat that sessions share is freed with its contract", edits: []edit{
 		{"fsm/seats/move.go", "s.recallSessions(p, occ.holding.Key(), done)", "s.closeHolding(p, occ, done)"},
@@ -427,12 +427,12 @@ var mutations = []mutation{
 	}, test: "./cluster TestNodeThatDiffersDoesNotServe"},
 	// Counts.
 	{name: "a new limit overlooks the seats of a pool with two contracts", edits: []edit{
-		{"fsm/seats/pool.go", "if !CountsAlike(old, next) &&", "if old == nil &&"},
+		{"fsm/seats/pool.go", "if !pools.CountsAlike(old, next) &&", "if old == nil &&"},
 	}, test: "./fsm/seats TestMixedSettings"},
 	{name: "a returned lease stays in the counts of limits", edits: []edit{
 		{
-			"fsm/seats/index.go", "if t.LimitCount > 0 {\n\t\tt.tallyLease(d, l)",
-			"if t.LimitCount > 0 && d == store.Add {\n\t\tt.tallyLease(d, l)",
+			"fsm/queue/index.go", "if t.AnyPoolHasLimits() {\n\t\tt.TallyLease(d, l)",
+			"if t.AnyPoolHasLimits() && d == store.Add {\n\t\tt.TallyLease(d, l)",
 		},
 	}, test: "./fsm/seats TestMixedSettings"},
 	{name: "wrong counts get into a snapshot", edits: []edit{
@@ -490,10 +490,10 @@ var mutations = []mutation{
 		},
 	}, test: "./fsm/seats TestMixedOwnSeats"},
 	{name: "a ticket for a reserved rig keeps no room", edits: []edit{
-		{"fsm/seats/resource_number.go", "if len(p.Products[0].Reservations) == 0 ||", "if true ||"},
+		{"fsm/seats/resource.go", "if len(p.Products[0].Reservations) == 0 ||", "if true ||"},
 	}, test: "./fsm/seats TestMixedOwnSeats"},
 	{name: "a ticket keeps no room in its limits", edits: []edit{
-		{"fsm/seats/queue_limit.go", "if !l.tables.HasRule(rules.TicketsKeepTheirRoom) ||", "if true ||"},
+		{"fsm/queue/limit.go", "if !l.tables.HasRule(rules.TicketsKeepTheirRoom) ||", "if true ||"},
 	}, test: "./fsm/seats TestMixedOwnSeats"},
 	{name: "an offer outlives its rig", edits: []edit{
 		{"fsm/seats/pool.go", "\ts.WithdrawOffersWithoutSeat(p)\n", ""},
@@ -532,12 +532,12 @@ var mutations = []mutation{
 	}, test: "./fsm/seats TestTogether.*"},
 	{name: "no lease makes room", edits: without("LeasesMakeRoom"), test: "./fsm/seats TestNobodyIsDeniedBesideRoom"},
 	{name: "a ticket lacks its units", edits: []edit{
-		{"fsm/seats/ticket.go", "Units: t.unitsOf(p, ticket)}", "Units: 0}"},
+		{"fsm/queue/ticket.go", "Units: t.unitsOf(p, ticket)}", "Units: 0}"},
 	}, test: "./fsm/seats TestMixedSettings"},
 	{name: "a checkout serves no queue", edits: []edit{
 		{
 			"fsm/seats/settle.go", "if len(s.changedQueues)+len(s.changedContracts)+len(s.joinable) > 0 {",
-			"if body.GetCheckout() != nil && o.GetLease() != nil {\n\t\ts.marks = marks{}\n\t}\n" +
+			"if body.GetCheckout() != nil && o.GetLease() != nil {\n\t\ts.marks = marks{tables: s.Tables}\n\t}\n" +
 				"\tif len(s.changedQueues)+len(s.changedContracts)+len(s.joinable) > 0 {",
 		},
 	}, test: "./fsm/seats TestTogether.*"},
@@ -590,9 +590,12 @@ var mutations = []mutation{
 	{name: "isolated: standby leases share a seat", edits: []edit{
 		{
 			"fsm/seats/standby.go", "l := s.newLease(d, d.seats)\n",
-			"d.Ask.User, d.Ask.Client = UnnamedUser, site\n\t_ = d.findHolding()\n\tsession := s.createLease(d)\n\tl := store.Edit(session)\n",
+			"d.Ask.User, d.Ask.Client = pools.UnnamedUser, site\n\t_ = d.findHolding()\n\tsession := s.createLease(d)\n\tl := store.Edit(session)\n",
 		},
-		{"fsm/seats/standby.go", "s.storeLease(d.pool, l)\n\treturn true", "s.ReplaceLease(session, l)\n\treturn true"},
+		{
+			"fsm/seats/standby.go", "s.storeLease(d.pool, l)\n\treturn true",
+			"s.leases().ReplaceLease(session, l)\n\treturn true",
+		},
 	}, test: "./e2e/sim TestBranchKeepsWorking"},
 	// Borrows, restores and blocks during a partition.
 	{name: "desks: a borrow ends the other sessions", edits: without("SessionsShareBorrows"), test: "load desks"},

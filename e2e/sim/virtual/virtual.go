@@ -1,4 +1,5 @@
 // Package virtual makes a process ready for nodes that run under the virtual time of testing/synctest.
+// It is not a stable API.
 package virtual
 
 import (

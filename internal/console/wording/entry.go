@@ -370,6 +370,8 @@ var seatEventTemplates = map[string]string{
 	"lease_ended ran_out":     "{whose} {seat} on {machine} expired{times}[; the program was last seen on {heard}]",
 	"lease_ended lingered":    "{whose} {seat} was released to {pool} after the linger time",
 	"lease_ended replaced":    "{whose} {seat} on {machine} was replaced by a new lease, such as a borrowed seat",
+	"lease_ended restored":    "{whose} {seat} on {machine} ended because a backup was restored",
+	"lease_began restored":    "{whose} {seat} on {machine} came back with a restored backup",
 	"lease_ended pool_ended": "{whose} {seat} on {machine} ended because {pool} was no longer available[, " +
 		"after a change by {by}]",
 	"cost_changed":    "{whose} {seat} in {pool} moved to a contract with a different cost in units",

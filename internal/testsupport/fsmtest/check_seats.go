@@ -13,7 +13,6 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/fsm/trail"
 )
 
 // seatBook is what a reader of seat changes knows: seats in use by pool and product, and the state
@@ -21,10 +20,19 @@ import (
 type seatBook struct {
 	used    map[[2]string]int64
 	holders map[string]string
+	// anonymous leaves out names and dates, which an erasure or a setback of the clock changes.
+	anonymous bool
 }
 
-func bookOf(v *fsm.View) seatBook {
-	b := seatBook{map[[2]string]int64{}, map[string]string{}}
+func (b seatBook) describe(pool string, flag bool, identity ...any) string {
+	if b.anonymous {
+		identity = nil
+	}
+	return fmt.Sprint(pool, identity, flag)
+}
+
+func bookOf(v *fsm.View, anonymous bool) seatBook {
+	b := seatBook{map[[2]string]int64{}, map[string]string{}, anonymous}
 	for _, p := range v.PoolTable.Rows.Scan {
 		for _, x := range v.UseOf(p).Products() {
 			b.take(p.Name, x.Product, int64(x.InUse()))
@@ -35,12 +43,12 @@ func bookOf(v *fsm.View) seatBook {
 			continue
 		}
 		r := l.Record(new(fsmpb.LeaseRecord))
-		b.holders[fmt.Sprint("lease ", l.ID)] = fmt.Sprint(
-			l.Pool, l.User, l.Client, l.Project(), r.CostCentre, l.SinceMs, l.Lingering)
+		b.holders[fmt.Sprint("lease ", l.ID)] = b.describe(
+			l.Pool, l.Lingering, l.User, l.Client, l.Project(), r.CostCentre, l.SinceMs)
 	}
 	for _, t := range v.TicketTable.Rows.Values() {
-		b.holders[fmt.Sprint("ticket ", t.ID)] = fmt.Sprint(t.Ask.Pool, t.Ask.User, t.Ask.Client, t.Ask.Project,
-			t.Ask.CostCentre, t.SinceMs, t.Offered)
+		b.holders[fmt.Sprint("ticket ", t.ID)] = b.describe(
+			t.Ask.Pool, t.Offered, t.Ask.User, t.Ask.Client, t.Ask.Project, t.Ask.CostCentre, t.SinceMs)
 	}
 	return b
 }
@@ -61,7 +69,7 @@ func (b seatBook) follow(c *fsmpb.SeatChange) bool {
 		key = fmt.Sprint("lease ", c.Lease)
 	}
 	as := func(flag bool) string {
-		return fmt.Sprint(c.Pool, c.User, c.Client, c.Project, c.CostCentre, c.SinceMs, flag)
+		return b.describe(c.Pool, flag, c.User, c.Client, c.Project, c.CostCentre, c.SinceMs)
 	}
 	was := b.holders[key]
 	switch c.Event {
@@ -92,7 +100,8 @@ func (b seatBook) follow(c *fsmpb.SeatChange) bool {
 
 // SeatChangesFault says why the seat changes in some outcomes don't lead from one state to the next, or returns "".
 func SeatChangesFault(was, now *fsm.View, outcomes []*fsmpb.Outcome) string {
-	book := bookOf(was)
+	rewrites := func(o *fsmpb.Outcome) bool { return o.GetForgotten() != nil || o.GetClockSet() != nil }
+	book := bookOf(was, slices.ContainsFunc(outcomes, rewrites))
 	for _, o := range outcomes {
 		if o.Repeated {
 			continue
@@ -105,31 +114,25 @@ func SeatChangesFault(was, now *fsm.View, outcomes []*fsmpb.Outcome) string {
 			}
 		}
 	}
-	if now := bookOf(now); !maps.Equal(book.used, now.used) || !maps.Equal(book.holders, now.holders) {
+	if now := bookOf(now, book.anonymous); !maps.Equal(book.used, now.used) || !maps.Equal(book.holders, now.holders) {
 		return fmt.Sprintf("they lead to %v instead of %v", book, now)
 	}
 	return ""
 }
-
-// untoldCommands change the names or dates by which a seatBook knows seats, or replace the whole state.
-var untoldCommands = []string{"forget_person", "set_clock", "complete_restoration"}
 
 // maxCheckedSeats is the most leases and tickets that SeatsFault reads.
 const maxCheckedSeats = 100
 
 // SeatsFault says which rule about seats a log entry has broken, or returns "". These rules hold after every entry
 // under the newest revision, whatever a test is about.
-func SeatsFault(was, now *fsm.View, commands []*fsmpb.Command, outcomes []*fsmpb.Outcome) string {
+func SeatsFault(was, now *fsm.View, outcomes []*fsmpb.Outcome) string {
 	rows := max(was.LeaseTable.Len()+was.TicketTable.Len(), now.LeaseTable.Len()+now.TicketTable.Len())
 	if rows == 0 || rows > maxCheckedSeats || was.Rules() != rules.Newest {
 		return ""
 	}
 
-	isUntold := func(c *fsmpb.Command) bool { return slices.Contains(untoldCommands, trail.CommandName(c)) }
-	if !slices.ContainsFunc(commands, isUntold) {
-		if fault := SeatChangesFault(was, now, outcomes); fault != "" {
-			return "R2: the outcomes don't tell what happened to seats: " + fault
-		}
+	if fault := SeatChangesFault(was, now, outcomes); fault != "" {
+		return "R2: the outcomes don't tell what happened to seats: " + fault
 	}
 
 	if dueMs, isPending := now.NextDue(); isPending && dueMs <= now.Now.WallMs {

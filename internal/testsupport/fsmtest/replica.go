@@ -112,7 +112,7 @@ func (r *Replica) isShort() bool { return len(r.Log) < checkedSteps && r.logByte
 
 func (r *Replica) checkSeats(was *fsm.View, c *fsmpb.Command, outcomes []*fsmpb.Outcome) {
 	r.T.Helper()
-	if fault := SeatsFault(was, r.State.View(), []*fsmpb.Command{c}, outcomes); fault != "" {
+	if fault := SeatsFault(was, r.State.View(), outcomes); fault != "" {
 		r.T.Fatalf("after %s: %s", trail.CommandName(c), fault)
 	}
 }

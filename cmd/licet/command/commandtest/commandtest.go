@@ -1,4 +1,5 @@
 // Package commandtest runs commands inside a test's process, and provides fake nodes and sample files.
+// It is not a stable API.
 package commandtest
 
 import (

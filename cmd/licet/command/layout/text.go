@@ -1,5 +1,5 @@
 // Package layout fits text and tables into the width of a terminal. It wraps lines and leaves out columns, but never
-// shortens a word, because somebody may have to type it back.
+// shortens a word, because somebody may have to type it back. It is not a stable API.
 package layout
 
 import (

@@ -1,4 +1,4 @@
-// Package line simulates a network partition for `licet dev`, without root and without a proxy.
+// Package line simulates a network partition for `licet dev`, without root and without a proxy. It is not a stable API.
 //
 // If the control file DATA_DIR.line exists when a node starts, the node watches it. While the file contains "cut",
 // all traffic on the node port is dropped. The API and gossip, which is only a hint, keep working. Without the file,

@@ -1,5 +1,5 @@
 // Package certs is `licet cluster tls`, which creates and checks the certificates of nodes and clients. It works on
-// local files, and needs no cluster.
+// local files, and needs no cluster. It is not a stable API.
 package certs
 
 import (

@@ -1,5 +1,5 @@
 // Package datadir has the commands that work on a backup or on a stopped node's data directory: `licet cluster debug`
-// and `licet cluster recover`.
+// and `licet cluster recover`. It is not a stable API.
 package datadir
 
 import (

@@ -1,5 +1,6 @@
 // Package flexnet is `licet pool from-flexnet`, which converts a FlexNet options file to a pool file. It parses the
 // options into rules for each feature, builds a pool definition from them, and writes that as commented YAML.
+// It is not a stable API.
 package flexnet
 
 import (

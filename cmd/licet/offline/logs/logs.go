@@ -1,5 +1,5 @@
 // Package logs is `licet report logs`, which reports on the debug logs of a FlexNet or RLM server without a cluster.
-// Package serverlog parses the logs, and package logreport analyses them.
+// Package serverlog parses the logs, and package logreport analyses them. It is not a stable API.
 package logs
 
 import (

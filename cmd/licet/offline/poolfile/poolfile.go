@@ -1,4 +1,5 @@
 // Package poolfile reads the definition of a pool from a file and from flags, and prints its file.
+// It is not a stable API.
 package poolfile
 
 import (

@@ -1,5 +1,5 @@
 // Package signing has the commands for signed documents: `licet vendor`, which creates keys and signs
-// contracts, and `licet verify`.
+// contracts, and `licet verify`. It is not a stable API.
 package signing
 
 import (

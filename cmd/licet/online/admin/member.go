@@ -1,4 +1,5 @@
 // Package admin has the commands that administer a cluster: members, keys, tokens, settings, notifications and backups.
+// It is not a stable API.
 package admin
 
 import (

@@ -1,5 +1,5 @@
 // Package configuration has `licet export`, `licet diff` and `licet apply`, which keep a cluster's configuration in
-// files (rule G1). They send whole objects, and only the cluster decides what differs.
+// files (rule G1). They send whole objects, and only the cluster decides what differs. It is not a stable API.
 package configuration
 
 import (

@@ -1,5 +1,5 @@
 // Package contracts has the commands for vendors and their contracts, and for the instances, named users, quotas
-// and license requests that belong to a contract.
+// and license requests that belong to a contract. It is not a stable API.
 package contracts
 
 import (

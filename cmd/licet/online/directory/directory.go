@@ -1,4 +1,4 @@
-// Package directory reads people from an LDAP directory, for named users and for groups.
+// Package directory reads people from an LDAP directory, for named users and for groups. It is not a stable API.
 package directory
 
 import (

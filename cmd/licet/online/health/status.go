@@ -1,5 +1,6 @@
 // Package health has the commands that report whether a cluster and a node are healthy, and what to do if not. The
 // checks of a cluster are in internal/health. This package prints them, and adds the checks of this machine's node.
+// It is not a stable API.
 package health
 
 import (

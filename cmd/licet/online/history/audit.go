@@ -1,5 +1,5 @@
 // Package history has the commands for the audit trail, its live events and the reports computed from it. It also
-// has the commands that block a person, and that export or erase their data.
+// has the commands that block a person, and that export or erase their data. It is not a stable API.
 package history
 
 import (

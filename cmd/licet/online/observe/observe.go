@@ -1,5 +1,5 @@
 // Package observe is `licet observe`, which reports the seats and the usage of a FlexNet or RLM server to the
-// cluster.
+// cluster. It is not a stable API.
 package observe
 
 import (

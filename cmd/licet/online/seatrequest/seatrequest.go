@@ -1,5 +1,5 @@
 // Package seatrequest has what the commands that request seats share: their flags, their waiting through outages, and
-// their advice after a denial.
+// their advice after a denial. It is not a stable API.
 package seatrequest
 
 import (

@@ -1,4 +1,5 @@
 // Package seats has the commands for pools, and for checking seats out and in, borrowing and queueing.
+// It is not a stable API.
 package seats
 
 import (

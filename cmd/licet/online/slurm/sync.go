@@ -1,4 +1,5 @@
 // Package slurm is `licet slurm sync`, which makes Slurm keep a job pending until its seats are free.
+// It is not a stable API.
 //
 // Slurm counts licenses itself, and starts a job if enough of them are neither in use by its jobs nor reserved. It
 // doesn't know about seats that are used outside Slurm, so licet reserves those in Slurm. For example, if desktops
