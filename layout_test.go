@@ -11,6 +11,7 @@ import (
 	"path"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -116,7 +117,7 @@ func TestNoPackageIsTooLarge(t *testing.T) {
 			for _, file := range files {
 				lines += positions.File(file.Pos()).LineCount()
 			}
-			if lines > maxLines && pkg != "fsm/seats" {
+			if lines > maxLines {
 				t.Errorf("%s has %d lines, want at most %d: move a part into its own package", pkg, lines, maxLines)
 			}
 		}
@@ -139,7 +140,7 @@ func TestEachEndToEndTestHasATarget(t *testing.T) {
 		}
 		source, err := os.ReadFile("e2e/" + name)
 		tagged := strings.HasPrefix(string(source), "//go:build suites")
-		isSuite := strings.Contains(string(makefile), ": suite/"+path.Dir(name)+" ")
+		isSuite := regexp.MustCompile(`: suite/` + path.Dir(name) + `\s`).Match(makefile)
 		switch {
 		case path.Dir(name) == ".":
 			t.Errorf("e2e/%s belongs in the directory of its subject", name)
@@ -157,22 +158,7 @@ func TestEachEndToEndTestHasATarget(t *testing.T) {
 // nothing, because its methods count too.
 func TestNodeHasNoLargeType(t *testing.T) {
 	const most = 60
-	own, embeds := map[string]int{}, map[string][]string{}
-	for dir, list := range sourceFiles(t, "cluster") {
-		pkg := filepath.Base(dir)
-		for _, file := range list {
-			for node := range ast.Preorder(file) {
-				switch x := node.(type) {
-				case *ast.FuncDecl:
-					if x.Recv != nil {
-						own[typeName(pkg, x.Recv.List[0].Type)]++
-					}
-				case *ast.TypeSpec:
-					embeds[typeName(pkg, x.Name)] = embedded(pkg, x.Type)
-				}
-			}
-		}
-	}
+	own, embeds := typesIn(t, "cluster")
 	if own["cluster.Node"] == 0 {
 		t.Fatal("no methods of cluster.Node were found")
 	}
@@ -189,6 +175,73 @@ func TestNodeHasNoLargeType(t *testing.T) {
 			t.Errorf("%s has %d methods, more than %d: give a part of its work a type of its own", name, count, most)
 		}
 	}
+}
+
+// The tables of the state machine embed each other by design, so only the methods that a type declares count.
+func TestStateMachineHasNoLargeType(t *testing.T) {
+	const most = 200
+	own, _ := typesIn(t, "fsm")
+	if own["seats.State"] == 0 {
+		t.Fatal("no methods of seats.State were found")
+	}
+	for name, count := range own {
+		if count > most {
+			t.Errorf("%s has %d methods, more than %d: give a part of its work a type of its own", name, count, most)
+		}
+	}
+}
+
+// Only the package that declares an index may touch it.
+func TestIndexesOfSeatsArePrivate(t *testing.T) {
+	for _, name := range []string{"groups", "pools", "usage", "leases", "queue", "seats"} {
+		text, err := os.ReadFile("fsm/" + name + "/tables.go")
+		if err != nil || !strings.Contains(string(text), "store.Derived") {
+			t.Fatalf("%s declares no index: %v", name, err)
+		}
+		for _, line := range regexp.MustCompile(`store\.Derived.*&t\.[A-Z].*`).FindAll(text, -1) {
+			t.Errorf("%s exports an index: %s", name, line)
+		}
+	}
+}
+
+func TestUnpromisedPackagesSaySo(t *testing.T) {
+	const sentence = "It is not a stable API."
+	promised := []string{"api/apiv1", "client", "client/activation", "fsm/signed"}
+	for _, root := range []string{"api", "client", "cluster", "cmd", "config", "e2e", "examples", "fsm", "transport"} {
+		for pkg, files := range sourceFiles(t, root) {
+			if files[0].Name.Name == "main" || strings.Contains(pkg, "/internal/") {
+				continue
+			}
+			saysSo := slices.ContainsFunc(files, func(f *ast.File) bool {
+				return strings.Contains(strings.Join(strings.Fields(f.Doc.Text()), " "), sentence)
+			})
+			if want := !slices.Contains(promised, pkg); saysSo != want {
+				t.Errorf("the comment of %s says %q: %t, want %t", pkg, sentence, saysSo, want)
+			}
+		}
+	}
+}
+
+// typesIn returns the number of methods that each type below a directory declares, and the types that it embeds.
+func typesIn(t *testing.T, root string) (own map[string]int, embeds map[string][]string) {
+	t.Helper()
+	own, embeds = map[string]int{}, map[string][]string{}
+	for dir, list := range sourceFiles(t, root) {
+		pkg := filepath.Base(dir)
+		for _, file := range list {
+			for node := range ast.Preorder(file) {
+				switch x := node.(type) {
+				case *ast.FuncDecl:
+					if x.Recv != nil {
+						own[typeName(pkg, x.Recv.List[0].Type)]++
+					}
+				case *ast.TypeSpec:
+					embeds[typeName(pkg, x.Name)] = embedded(pkg, x.Type)
+				}
+			}
+		}
+	}
+	return own, embeds
 }
 
 // embedded returns the types that a struct embeds.

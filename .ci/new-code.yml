@@ -1,9 +1,8 @@
-# `make lint` applies these rules only to the lines that have changed since this file last did. When you move
-# many files, git may see their lines as new: check your own, and then change this file.
+# `make lint` applies these rules only to the lines that have changed since the latest release.
 version: "2"
 
 run:
-  build-tags: [hashicorpmetrics, openssl, smallbounds, suites]
+  build-tags: [hashicorpmetrics, openssl, smallbounds, differential, suites]
   relative-path-mode: gomod
 
 linters:

@@ -54,7 +54,7 @@ var rare = []string{
 // A working cluster exports the metrics that docs/reference/metrics.md lists, and each of them changes. A
 // library metric that is misspelt or was renamed upstream would otherwise stay at 0 unnoticed.
 func TestMetricsOfACluster(t *testing.T) {
-	if !metricsTag {
+	if !metrics.HasRaft {
 		t.Fatal("this test needs the build tag hashicorpmetrics, without which Raft and memberlist report to nobody: go test -tags=hashicorpmetrics, or make test")
 	}
 	list := sites(t, 3)

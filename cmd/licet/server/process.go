@@ -1,4 +1,5 @@
 // Package server runs a node: it reads the configuration, and wires the cluster, the API and the console together.
+// It is not a stable API.
 //
 // process.go starts and stops the parts, config.go turns settings into options, and reload.go applies changes to a
 // running node. node.go and node_status.go adapt the cluster's types to the API's. log.go buffers the log.
@@ -162,10 +163,17 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	stopReloads := startReloading(log, watchedFiles(c), watched, reloadable{"configuration", reloader})
 	go watchExpiry(ctx, log, allCertificates...)
 	defer stopReloads()
-	log.Info("started", "version", p.Version, "http", c.HTTP.Advertise, "address", c.Node.Advertise)
+	p.logStart(log, c)
 	server := api.NewServer(withConsole(ctx, c, handler, node, issuer, log.Named("console")),
 		api.DefaultTimeouts(c.Limits.RequestTimeout), log.Named("http"))
 	return serveUntilStopped(ctx, node, listener, handler, server, log)
+}
+
+func (p Process) logStart(log hclog.Logger, c config.Config) {
+	log.Info("started", "version", p.Version, "http", c.HTTP.Advertise, "address", c.Node.Advertise)
+	if !metrics.HasRaft {
+		log.Warn("this build has no metrics of Raft and gossip: build licet with make, or with -tags hashicorpmetrics")
+	}
 }
 
 // serveUntilStopped serves HTTP until ctx ends or the node fails. It then shuts down gracefully: it rejects new

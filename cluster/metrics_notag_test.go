@@ -1,5 +1,0 @@
-//go:build !hashicorpmetrics
-
-package cluster_test
-
-const metricsTag = false
