@@ -71,10 +71,10 @@ func newHistory(t *rapid.T) *history {
 		for _, limit := range []*fsmpb.Limit{ // from the narrowest to the widest
 			{Name: "user", Each: pools.EachPerson},
 			{Name: "host", Each: pools.EachMachine, Product: "cad"},
-			{Name: "team", Users: users[:2]},
+			{Name: "team", Users: users[:2]}, {Name: "crew", Users: users[1:]},
 		} {
-			limit.Seats = rapid.Uint64Range(0, 8).Draw(t, "limit")
-			if limit.Seats > 2 {
+			limit.Seats = pick[uint64](t, 0, 4, 4, 7)
+			if limit.Seats > 0 {
 				p.Limits = append(p.Limits, limit)
 			}
 		}
@@ -104,7 +104,7 @@ func (h *history) addTicket(t *rapid.T) {
 			Project: pick(t, "", "", "", "bridge", "tower"),
 		},
 	}
-	x.TurnMs = x.SinceMs - int64(x.Ask.HeadStart)*1000
+	x.TurnMs = x.SinceMs - int64(x.Ask.HeadStart)*1000 - pick[int64](t, 0, 0, 25_000) // the lease clock has paused
 	h.StoreTicket(p, nil, x)
 	h.AddUse(p, x.Ask.Product, x.UseDelta())
 }
@@ -323,7 +323,9 @@ func (h *history) withinLimits(p *pools.Pool) (list []*Ticket) {
 	return list
 }
 
-func mayBePassed(p *pools.Pool, x *Ticket) bool { return x.TurnMs > nowMs-int64(p.PassFor)*1000 }
+func mayBePassed(p *pools.Pool, x *Ticket) bool {
+	return x.TurnMs > 0 && x.SinceMs-int64(x.Ask.HeadStart)*1000 > nowMs-int64(p.PassFor)*1000
+}
 
 func (h *history) checkLanes(t *rapid.T, p *pools.Pool) {
 	allowed := h.withinLimits(p)
