@@ -71,7 +71,8 @@ func newHistory(t *rapid.T) *history {
 		for _, limit := range []*fsmpb.Limit{ // from the narrowest to the widest
 			{Name: "user", Each: pools.EachPerson},
 			{Name: "host", Each: pools.EachMachine, Product: "cad"},
-			{Name: "team", Users: users[:2]}, {Name: "crew", Users: users[1:]},
+			{Name: "team", Users: users[:2]},
+			{Name: "crew", Users: users[1:]},
 		} {
 			limit.Seats = pick[uint64](t, 0, 4, 4, 7)
 			if limit.Seats > 0 {

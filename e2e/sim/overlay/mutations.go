@@ -554,8 +554,8 @@ var mutations = []mutation{
 	{name: "a ticket holds back contracts that it can't use", edits: []edit{
 		{
 			"fsm/seats/queue.go",
-			"if len(queue.pool.MoreContracts) == 0 {",
-			"if queue.pool != nil {",
+			"if len(scanned.pool.MoreContracts) == 0 {",
+			"if scanned.pool != nil {",
 		},
 	}, test: "./fsm/seats TestTogether.*"},
 	// Starting programs at an isolated site.
