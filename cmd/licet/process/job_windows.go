@@ -57,7 +57,7 @@ type Job struct {
 }
 
 // Start starts a job. This process joins the job object, so the program is in it from its first moment.
-func Start(p Program, _ Signals) (*Job, error) {
+func Start(p Program, signals Signals) (*Job, error) {
 	//nolint:gosec // G204: the user has chosen the program.
 	c := exec.CommandContext(context.Background(), p.Path)
 	c.Args = p.Args
@@ -80,8 +80,9 @@ func Start(p Program, _ Signals) (*Job, error) {
 	if err := j.setKillOnClose(p.Tied); err != nil {
 		return nil, err
 	}
-	if err := windows.AssignProcessToJobObject(object, windows.CurrentProcess()); err != nil {
-		return nil, os.NewSyscallError("AssignProcessToJobObject", err)
+	catchSessionEnd(signals.C)
+	if err := j.join(); err != nil {
+		return nil, err
 	}
 	if err := c.Start(); err != nil {
 		return nil, err
@@ -95,15 +96,48 @@ func Start(p Program, _ Signals) (*Job, error) {
 	return j, nil
 }
 
-// setKillOnClose sets whether the job ends with this process. In either case, a child may leave the job with
-// CREATE_BREAKAWAY_FROM_JOB. If that were forbidden, a child with this flag would fail to start.
-func (j *Job) setKillOnClose(tied bool) error {
-	var limits windows.JOBOBJECT_EXTENDED_LIMIT_INFORMATION
-	limits.BasicLimitInformation.LimitFlags = windows.JOB_OBJECT_LIMIT_BREAKAWAY_OK
-	if tied {
-		limits.BasicLimitInformation.LimitFlags |= windows.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE
+// join puts this process into the job object.
+//
+// A child may ask to leave its job with CREATE_BREAKAWAY_FROM_JOB, and fails to start if that is forbidden. Git Bash
+// asks for it with every command. Nothing may leave an exclusive job, so that has a second job object inside it: a
+// child can leave the inner one, and stays in the first above it that forbids leaving.
+func (j *Job) join() error {
+	objects := []windows.Handle{j.object}
+	if j.Exclusive {
+		inner, err := windows.CreateJobObject(nil, nil)
+		if err != nil {
+			return os.NewSyscallError("CreateJobObject", err)
+		}
+		if err := setLimits(inner, windows.JOB_OBJECT_LIMIT_BREAKAWAY_OK); err != nil {
+			return err
+		}
+		objects = append(objects, inner)
 	}
-	return callJobInformation(j, setJob, windows.JobObjectExtendedLimitInformation, &limits)
+
+	for _, object := range objects {
+		if err := windows.AssignProcessToJobObject(object, windows.CurrentProcess()); err != nil {
+			return os.NewSyscallError("AssignProcessToJobObject", err)
+		}
+	}
+	return nil
+}
+
+// setKillOnClose sets whether the job ends with this process.
+func (j *Job) setKillOnClose(tied bool) error {
+	var flags uint32
+	if !j.Exclusive {
+		flags = windows.JOB_OBJECT_LIMIT_BREAKAWAY_OK
+	}
+	if tied {
+		flags |= windows.JOB_OBJECT_LIMIT_KILL_ON_JOB_CLOSE
+	}
+	return setLimits(j.object, flags)
+}
+
+func setLimits(object windows.Handle, flags uint32) error {
+	var limits windows.JOBOBJECT_EXTENDED_LIMIT_INFORMATION
+	limits.BasicLimitInformation.LimitFlags = flags
+	return callJobInformation(object, setJob, windows.JobObjectExtendedLimitInformation, &limits)
 }
 
 // watch supervises the job until it is over. It polls, because Windows only reports a job object that is empty, and
@@ -158,9 +192,9 @@ func (j *Job) Terminate() {
 
 // callJobInformation sets or queries a class of the job's information. Package windows has these calls too, but
 // they take the address as a number, and Go may move what it points to.
-func callJobInformation[T any](j *Job, call *windows.LazyProc, class uintptr, info *T) error {
+func callJobInformation[T any](object windows.Handle, call *windows.LazyProc, class uintptr, info *T) error {
 	//nolint:gosec // G103: the call takes a pointer.
-	ok, _, err := call.Call(uintptr(j.object), class, uintptr(unsafe.Pointer(info)), unsafe.Sizeof(*info), 0)
+	ok, _, err := call.Call(uintptr(object), class, uintptr(unsafe.Pointer(info)), unsafe.Sizeof(*info), 0)
 	if ok == 0 {
 		return os.NewSyscallError(call.Name, err)
 	}
@@ -174,7 +208,8 @@ func (j *Job) members() (others []uint32) {
 		_, count uint32
 		ids      [1024]uintptr
 	}
-	_ = callJobInformation(j, queryJob, windows.JobObjectBasicProcessIdList, &list) // a list that is too long is cut
+	// A list that is too long is cut.
+	_ = callJobInformation(j.object, queryJob, windows.JobObjectBasicProcessIdList, &list)
 	for _, id := range list.ids[:min(int(list.count), len(list.ids))] {
 		if pid := uint32(id); pid != windows.GetCurrentProcessId() { //nolint:gosec // G115: ids have 32 bits.
 			others = append(others, pid)
@@ -250,7 +285,7 @@ func (j *Job) Activity() (activity Activity, known bool) {
 		_                  [4]uint32
 	}
 	var created, ended, kernel, user windows.Filetime
-	if callJobInformation(j, queryJob, windows.JobObjectBasicAccountingInformation, &accounting) != nil ||
+	if callJobInformation(j.object, queryJob, windows.JobObjectBasicAccountingInformation, &accounting) != nil ||
 		windows.GetProcessTimes(windows.CurrentProcess(), &created, &ended, &kernel, &user) != nil {
 		return Activity{}, false
 	}
