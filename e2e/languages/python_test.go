@@ -45,6 +45,15 @@ with licet.seat("cad") as seat:
 		a.expect("parent True")
 		a.expect("worker True")
 	}})
+	rows = append(rows, trial{name: "gevent-close-stuck", run: func(a *application) {
+		a.runsPatched(geventPatch, `import signal
+with licet.seat("cad"):
+    with open(f"/proc/self/task/{os.getpid()}/children") as children:
+        os.kill(int(children.read()), signal.SIGSTOP)
+print("closed")
+select.select([0], [], [])`)
+		a.expect("closed")
+	}})
 	for worker, patch := range map[string]string{
 		"gevent":   geventPatch,
 		"eventlet": "import eventlet; eventlet.monkey_patch()",

@@ -132,7 +132,9 @@ class Child:
                 self._process.wait(_CLOSE)
             except subprocess.TimeoutExpired:
                 self._process.kill()
-                self._process.wait()
+                # With a timeout, because gevent's loop doesn't count the child as a reason to run.
+                with contextlib.suppress(subprocess.TimeoutExpired):
+                    self._process.wait(_CLOSE)
 
     def _connected(self) -> bool:
         return self._unread.ours and self._input.ours and (self.ended or self._output.ours)
