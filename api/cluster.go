@@ -362,6 +362,7 @@ var newerCheckoutFields = []struct {
 }{
 	{"a cost centre", "cost centres", rules.LeasesKeepTheirOrigin, isSet((*fsmpb.Checkout).GetCostCentre)},
 	{"a resource name", "requests for a specific resource", rules.ResourcesHaveNames, isSet((*fsmpb.Checkout).GetSeat)},
+	{"a selection", "selecting by values", rules.RequestsSelectResources, isSet((*fsmpb.Checkout).GetWhere)},
 	{"a job name", "job names", rules.ResourcesHaveNames, isSet((*fsmpb.Checkout).GetJob)},
 	{"a priority", "priorities", rules.TicketsHavePriorities, isSet((*fsmpb.Checkout).GetHeadStart)},
 	{

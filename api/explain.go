@@ -117,7 +117,8 @@ func (v *visibility) poolAnswers(checkout *fsmpb.Checkout, actor string) ([]seat
 func (v *visibility) describeConditions(user string, conditions []seats.Condition) apiv1.Explanation {
 	out := convert.Explanation(conditions)
 	for i, x := range out.Conditions {
-		out.Conditions[i].Detail += v.describeOwnHosts(v.call, user, x.Code, x.Facts)
+		out.Conditions[i].Detail += v.describeOwnHosts(v.call, user, x.Code, x.Facts) +
+			v.describeKnownValues(v.call, x.Code, x.Facts)
 	}
 	return out
 }

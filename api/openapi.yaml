@@ -1548,10 +1548,10 @@ paths:
           schema: {$ref: "#/components/schemas/Time"}
         - name: by
           in: query
-          description: "How to group the results. For `usage`: day, hour, month or all. For `denials`: reason, user, pool, product, site, hour or day. For `seat-hours`: site, group, department, user, cost-centre or reservation."
+          description: "How to group the results. For `usage`: day, hour, month or all. For `denials`: reason, user, pool, product, site, hour, day or selection. For `seat-hours`: site, group, department, user, cost-centre or reservation."
           schema:
             type: string
-            enum: [day, hour, month, all, reason, user, pool, product, site, group, department, cost-centre, reservation]
+            enum: [day, hour, month, all, reason, user, pool, product, site, group, department, cost-centre, reservation, selection]
         - name: per
           in: query
           description: What `usage` reports separately. `product` covers all of a product's pools, and `pool-product` each of them. `forecast` accepts only `pool` or `product`, and always reports on single pools.
@@ -9781,6 +9781,12 @@ components:
           x-go-type-skip-optional-pointer: true
         cost_centre: {type: string, minLength: 1, maxLength: 64, description: "The cost centre that pays for the seats, for reports. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
         seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The name or number of one specific resource to check out from a resource pool (rule V6). During an upgrade, this field fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
+        where:
+          type: object
+          maxProperties: 16
+          additionalProperties: {type: string, minLength: 1, maxLength: 500}
+          description: "The values that the resources from a resource pool must have, such as `{\"bus\": \"can\"}` (rule V9). Commas separate the items of a value, and a resource must have all that are listed here. During an upgrade, this field fails with `unsupported` until the upgrade is finalised."
+          x-go-type-skip-optional-pointer: true
         job: {type: string, minLength: 1, maxLength: 254, description: "A label for the job that appears in lists, such as the URL of its CI page. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
         borrow_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: Borrows the seats for offline use for this many days (rule K4). Use 3650 to borrow for as long as the pool and the contract allow., x-go-type-skip-optional-pointer: true}
         replaces: {$ref: "#/components/schemas/Replaced"}
@@ -12872,7 +12878,7 @@ components:
           type: object
           maxProperties: 32
           additionalProperties: {type: string, minLength: 1, maxLength: 500}
-          description: Up to 32 key-value pairs that are passed to the job that gets the resource, such as its address. A key starts with a letter and contains only letters, digits and underscores. Keys must differ by more than case, and `name` is not allowed as a key. A client token sees the values only when it checks out the resource. By default, there are none.
+          description: Up to 32 key-value pairs that are passed to the job that gets the resource, such as its address. A key starts with a letter and contains only letters, digits and underscores. Keys must differ by more than case, and `name` is not allowed as a key. A checkout can select by them with `where`. A client token sees the values only when it checks out the resource. By default, there are none.
           x-go-type-skip-optional-pointer: true
         out_of_service: {type: string, minLength: 0, maxLength: 500, description: "The reason why the resource is out of service. While this is set, licet grants the resource to nobody. An empty string puts the resource back into service. If you omit the field, the resource keeps its current state."}
     PoolDefinition:
@@ -13097,6 +13103,12 @@ components:
       properties:
         used: {type: integer, format: uint64, minimum: 0, description: "The seats in use, including offered and lingering seats."}
         offered: {type: integer, format: uint64, minimum: 0, description: The seats that are offered to queued requests and not claimed yet.}
+        offered_seats:
+          type: array
+          items: {type: integer, format: uint32, minimum: 1}
+          x-go-type: "[]uint32"
+          description: The numbers of the shared resources that are offered (rule V10). Omitted in responses to writes.
+          x-go-type-skip-optional-pointer: true
         waiting: {type: integer, format: uint64, minimum: 0, description: The number of queued requests.}
         free: {type: integer, format: uint64, minimum: 0, description: The largest number of seats of any one product that a user without a reservation could check out now (rule P9). Omitted in responses to writes.}
         capacity: {type: integer, format: uint64, minimum: 0, description: The number of seats or units that can be in use while other pools keep what they have (rule P9). Omitted in responses to writes.}
@@ -13499,6 +13511,7 @@ components:
         units: {type: integer, format: uint64, minimum: 1, description: "The number of units that the seats cost, if the product costs units (rule U2).", x-go-type-skip-optional-pointer: true}
         project: {type: string, x-go-type-skip-optional-pointer: true}
         seat: {type: string, description: The specific resource that the checkout asked for., x-go-type-skip-optional-pointer: true}
+        where: {type: string, description: "The values that the checkout asked for, such as `bus=can, os=android`.", x-go-type-skip-optional-pointer: true}
         job: {type: string, description: The job label from the checkout., x-go-type-skip-optional-pointer: true}
         out_of_service: {type: string, description: "If the request is waiting for a resource that is out of service, the reason that the operator gave (rule V7).", x-go-type-skip-optional-pointer: true}
         state:

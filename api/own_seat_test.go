@@ -2,6 +2,7 @@ package api_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -61,12 +62,40 @@ func TestNamedSeats(t *testing.T) {
 	check("bulk", into[apiv1.BulkDone](f.do(request{method: "POST", path: "/v1/bulk", body: bulk}).want(200)).Results[1].Lease, values)
 }
 
+// V9: only a caller who may list the rigs learns which values exist.
+func TestSelectionByValues(t *testing.T) {
+	f := newSeatsFixture(t)
+	const rigs = `{"name":"a","values":{"bus":"usb"}},{"name":"b","values":{"bus":"can,wifi"}}`
+	f.do(request{method: "POST", path: "/v1/pools", body: fmt.Sprintf(labPool, 2, rigs)}).want(201)
+	if l := into[apiv1.CheckoutDone](f.askRig(`,"where":{"Bus":"wifi,can"}`).want(201)).Lease; (*l.OwnSeats)[0].Name != "b" {
+		t.Errorf("got %+v, want rig b", *l.OwnSeats)
+	}
+	if x := into[apiv1.CheckoutDone](f.askRig(`,"where":{"bus":"can"},"queue":true`).want(202)).Ticket; x.Where != "bus=can" {
+		t.Errorf("ticket = %+v, want one for bus=can", x)
+	}
+
+	ci := f.token(`"name":"ci","role":"client","pools":["lab"]`).Token
+	const body = `{"pool":"lab","product":"rig","user":"ci","client":"runner","where":%s}`
+	for _, path := range []string{"/v1/checkouts", "/v1/checkouts/explain"} {
+		for token, want := range map[string]bool{"": true, ci: false} {
+			text := string(f.do(request{method: "POST", path: path, usual: token, body: fmt.Sprintf(body, `{"bus":"lin"}`)}).body)
+			if !strings.Contains(text, "no seat with bus=lin") || strings.Contains(text, "bus=usb") != want {
+				t.Errorf("%s should name the values: %v, but says %s", path, want, text)
+			}
+		}
+	}
+	for _, where := range []string{`{"bus":""}`, `{"bus":null}`, `{"bus":1}`, `{"a=b":"c"}`, `{"bus":" , "}`, `"bus=can"`} {
+		f.do(request{method: "POST", path: "/v1/checkouts", faulty: true, body: fmt.Sprintf(body, where)}).want(400)
+	}
+}
+
 // During an upgrade, no command has a field that the earlier version can't read.
 func TestNamedSeatsDuringAnUpgrade(t *testing.T) {
 	f := newFixtureWith(t, rules.Revision4)
 	f.do(request{method: "POST", path: "/v1/pools", body: fmt.Sprintf(labPool, 2, "")}).want(201)
 	f.askRig(`,"seat":"1"`).refused(apiv1.CodeUnsupported)
 	f.askRig(`,"job":"nightly"`).refused(apiv1.CodeUnsupported)
+	f.askRig(`,"where":{"bus":"can"}`).refused(apiv1.CodeUnsupported)
 	l := into[apiv1.CheckoutDone](f.askRig("").want(201)).Lease
 	f.do(request{method: "DELETE", path: fmt.Sprint("/v1/leases/", l.ID, "?force=true")}).want(200)
 	for _, w := range f.node.View().WritesAfter(0, 100) {

@@ -135,6 +135,9 @@ func (c *call) readReportQuestion() report.Question {
 	if question.User != "" && (kind != "denials" || !question.ShowRealNames) {
 		query.Reject("user", "user: only the denials report accepts a user, and only with names=true")
 	}
+	if question.User != "" && question.GroupBy == report.BySelection {
+		query.Reject("user", "user: the report by selection covers all users")
+	}
 	if question.Zone != nil && kind != "week" {
 		query.Reject("zone", "zone: only the week report accepts a time zone")
 	}

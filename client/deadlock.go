@@ -174,6 +174,8 @@ func (check deadlockCheck) blockedByOuterSeats(ctx context.Context, pool string,
 		held = heldInPool + check.ownWeight
 	case apiv1.CodeLimitReached: // one of the pool's limits for users, groups or hosts
 		limit = numericFact(condition, "max")
+	case apiv1.CodeSeatInUse: // the resources that match a selection, which the outer seats need not be among
+		limit = 0
 	}
 	if held > 0 && limit > 0 && held+check.requestedWeight(condition) > limit {
 		return true

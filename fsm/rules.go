@@ -186,7 +186,7 @@ func (s *State) SetMetaAndRules(m *base.Meta) {
 	rolledBack := func(change rules.Change) bool { return !s.HasRule(change) && change.In(oldRevision) }
 	toggled := func(change rules.Change) bool { return s.HasRule(change) != change.In(oldRevision) }
 	if toggled(rules.GroupsHaveDirectoryNames) || toggled(rules.AllReservationsCount) ||
-		toggled(rules.NamesSplitAtTheFirstAtSign) {
+		toggled(rules.NamesSplitAtTheFirstAtSign) || toggled(rules.RequestsSelectResources) {
 		s.ReindexAccessRules()
 	}
 	if toggled(rules.CommandsReachFewTickets) {

@@ -199,6 +199,8 @@ func (s *State) load(r *fsmpb.Record) error {
 		s.MeterTable.Set(&s.Checksum, row.Key(), row)
 	case *fsmpb.Record_Pace:
 		return s.queue().LoadPace(k.Pace)
+	case *fsmpb.Record_Demand:
+		return s.queue().LoadDemand(k.Demand)
 	case *fsmpb.Record_Write:
 		return s.trail().LoadWrite(k.Write)
 	case *fsmpb.Record_Account:

@@ -138,6 +138,7 @@ func (t *tables) primaryTables() []store.Stored {
 		store.Rows(&t.UsageTable),
 		store.Rows(&t.MeterTable),
 		store.Rows(&t.PaceTable),
+		store.Rows(&t.DemandTable),
 		store.Rows(&t.AccountTable),
 		store.Rows(&t.StageTable),
 		store.Rows(&t.RequestTable),

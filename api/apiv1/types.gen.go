@@ -1056,6 +1056,7 @@ const (
 	GetReportParamsByProduct     GetReportParamsBy = "product"
 	GetReportParamsByReason      GetReportParamsBy = "reason"
 	GetReportParamsByReservation GetReportParamsBy = "reservation"
+	GetReportParamsBySelection   GetReportParamsBy = "selection"
 	GetReportParamsBySite        GetReportParamsBy = "site"
 	GetReportParamsByUser        GetReportParamsBy = "user"
 )
@@ -1084,6 +1085,8 @@ func (e GetReportParamsBy) Valid() bool {
 	case GetReportParamsByReason:
 		return true
 	case GetReportParamsByReservation:
+		return true
+	case GetReportParamsBySelection:
 		return true
 	case GetReportParamsBySite:
 		return true
@@ -1725,6 +1728,9 @@ type Checkout struct {
 
 	// VendorKeys The ids of the vendor keys that the program trusts. licet then considers only the pools of those vendors. If these keys can verify the proofs of some contracts, licet uses only those contracts.
 	VendorKeys []string `json:"vendor_keys,omitempty"`
+
+	// Where The values that the resources from a resource pool must have, such as `{"bus": "can"}` (rule V9). Commas separate the items of a value, and a resource must have all that are listed here. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
+	Where map[string]string `json:"where,omitempty"`
 }
 
 // CheckoutDone The result of a checkout: a lease if the seats were granted, or a ticket if the request was queued.
@@ -4185,7 +4191,7 @@ type OwnSeat struct {
 	// OutOfService The reason why the resource is out of service. While this is set, licet grants the resource to nobody. An empty string puts the resource back into service. If you omit the field, the resource keeps its current state.
 	OutOfService *string `json:"out_of_service,omitempty"`
 
-	// Values Up to 32 key-value pairs that are passed to the job that gets the resource, such as its address. A key starts with a letter and contains only letters, digits and underscores. Keys must differ by more than case, and `name` is not allowed as a key. A client token sees the values only when it checks out the resource. By default, there are none.
+	// Values Up to 32 key-value pairs that are passed to the job that gets the resource, such as its address. A key starts with a letter and contains only letters, digits and underscores. Keys must differ by more than case, and `name` is not allowed as a key. A checkout can select by them with `where`. A client token sees the values only when it checks out the resource. By default, there are none.
 	Values map[string]string `json:"values,omitempty"`
 }
 
@@ -4891,6 +4897,9 @@ type PoolUse struct {
 
 	// Offered The seats that are offered to queued requests and not claimed yet.
 	Offered uint64 `json:"offered"`
+
+	// OfferedSeats The numbers of the shared resources that are offered (rule V10). Omitted in responses to writes.
+	OfferedSeats []uint32 `json:"offered_seats,omitempty"`
 
 	// Products The usage of each product, by product name.
 	Products map[string]ProductUse `json:"products"`
@@ -6194,6 +6203,9 @@ type Ticket struct {
 	// Units The number of units that the seats cost, if the product costs units (rule U2).
 	Units uint64 `json:"units,omitempty"`
 	User  string `json:"user"`
+
+	// Where The values that the checkout asked for, such as `bus=can, os=android`.
+	Where string `json:"where,omitempty"`
 }
 
 // TicketLeft Example: {"already":false,"ticket":7}
@@ -9162,7 +9174,7 @@ type GetReportParams struct {
 	// To The end of the period, exclusive.
 	To *Time `form:"to,omitempty" json:"to,omitempty"`
 
-	// By How to group the results. For `usage`: day, hour, month or all. For `denials`: reason, user, pool, product, site, hour or day. For `seat-hours`: site, group, department, user, cost-centre or reservation.
+	// By How to group the results. For `usage`: day, hour, month or all. For `denials`: reason, user, pool, product, site, hour, day or selection. For `seat-hours`: site, group, department, user, cost-centre or reservation.
 	By *GetReportParamsBy `form:"by,omitempty" json:"by,omitempty"`
 
 	// Per What `usage` reports separately. `product` covers all of a product's pools, and `pool-product` each of them. `forecast` accepts only `pool` or `product`, and always reports on single pools.

@@ -126,10 +126,11 @@ routes:
         in: query
         description: >-
           How to group the results. For `usage`: day, hour, month or all. For `denials`: reason, user, pool, product,
-          site, hour or day. For `seat-hours`: site, group, department, user, cost-centre or reservation.
+          site, hour, day or selection. For `seat-hours`: site, group, department, user, cost-centre or reservation.
         schema:
           type: string
-          enum: [day, hour, month, all, reason, user, pool, product, site, group, department, cost-centre, reservation]
+          enum: [day, hour, month, all, reason, user, pool, product, site, group, department, cost-centre, reservation,
+            selection]
       - name: per
         in: query
         description: >-

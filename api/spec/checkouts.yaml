@@ -179,6 +179,14 @@ schemas:
         description: >-
           The name or number of one specific resource to check out from a resource pool (rule V6). During an upgrade,
           this field fails with `unsupported` until the upgrade is finalised.
+      where:
+        type: object
+        maxProperties: 16
+        additionalProperties: {type: string, minLength: 1, maxLength: 500}
+        description: >-
+          The values that the resources from a resource pool must have, such as `{"bus": "can"}` (rule V9). Commas
+          separate the items of a value, and a resource must have all that are listed here. During an upgrade, this
+          field fails with `unsupported` until the upgrade is finalised.
       job:
         type: string
         minLength: 1

@@ -546,8 +546,8 @@ schemas:
         description: >-
           Up to 32 key-value pairs that are passed to the job that gets the resource, such as its address. A key starts
           with a letter and contains only letters, digits and underscores. Keys must differ by more than case, and
-          `name` is not allowed as a key. A client token sees the values only when it checks out the resource. By
-          default, there are none.
+          `name` is not allowed as a key. A checkout can select by them with `where`. A client token sees the values
+          only when it checks out the resource. By default, there are none.
       out_of_service:
         type: string
         minLength: 0
@@ -1139,6 +1139,8 @@ schemas:
         description: "The seats in use, including offered and lingering seats."}
       offered: {type: integer, format: uint64, minimum: 0,
         description: The seats that are offered to queued requests and not claimed yet.}
+      offered_seats: {type: array, items: {type: integer, format: uint32, minimum: 1}, x-go-type: "[]uint32",
+        description: "The numbers of the shared resources that are offered (rule V10). Omitted in responses to writes."}
       waiting: {type: integer, format: uint64, minimum: 0, description: The number of queued requests.}
       free:
         type: integer

@@ -203,6 +203,7 @@ schemas:
         description: "The number of units that the seats cost, if the product costs units (rule U2)."}
       project: {type: string}
       seat: {type: string, description: The specific resource that the checkout asked for.}
+      where: {type: string, description: "The values that the checkout asked for, such as `bus=can, os=android`."}
       job: {type: string, description: The job label from the checkout.}
       out_of_service:
         type: string

@@ -29,6 +29,8 @@ export interface Request {
   pool?: string;
   /** The name or number of one particular shared resource. By default, any free one is used. */
   seat?: string | number;
+  /** The values that the shared resources must have, such as { bus: ["can", "wifi"] }. */
+  where?: Readonly<Record<string, string | readonly string[]>>;
   /** A label for the job that appears in lists, such as the URL of its CI page. */
   job?: string;
   /** The user. The default is the login name. */

@@ -34,7 +34,8 @@ function encode(verb, request) {
   for (const [option, given] of Object.entries(request)) {
     if (LOCAL_OPTIONS.includes(option)) continue;
     const name = option === "groups" ? "group" : option.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`);
-    const values = [given ?? []].flat();
+    const values = name === "where" ? Object.entries(given ?? {}).map(([key, items]) => `${key}=${items ?? ""}`)
+      : [given ?? []].flat();
     // licet-seat rejects an empty key, whereas an unset variable or an empty list would turn the proof off.
     if (name === "vendor_key" && values.length === 0) values.push("");
     for (const value of values) {

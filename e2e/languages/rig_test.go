@@ -14,8 +14,8 @@ import (
 
 // trialRigs are the shared resources of a trial's pool. The last has no name.
 var trialRigs = []apiv1.OwnSeat{
-	{Name: "rig-a", Values: map[string]string{"address": "192.0.2.5"}},
-	{Name: "rig-b", Values: map[string]string{"address": editionValue}},
+	{Name: "rig-a", Values: map[string]string{"address": "192.0.2.5", "bus": "can"}},
+	{Name: "rig-b", Values: map[string]string{"address": editionValue, "bus": "can,wifi"}},
 	{Number: 3},
 }
 
@@ -43,6 +43,18 @@ var rigTrials = []trial{
 		a.do("return", "error seat_in_use")
 		a.do("close", "closed")
 		a.do("return", "returned")
+	}},
+	// V9
+	{name: "rig-selected", since060: true, current: true, run: func(a *application) {
+		a.do("where")
+		a.take()
+		a.checkResources("2/rig-b/" + editionValue + ";")
+	}},
+	{name: "rig-selected-borrow", since060: true, current: true, only: "python", run: func(a *application) {
+		a.do("borrow", "borrowed ")
+		a.do("where")
+		a.do("take", "held")
+		a.checkResources("2/rig-b/" + editionValue + ";") // and not the borrowed rig-a
 	}},
 	// V8
 	{name: "rig-revoked", ttl: 45, run: func(a *application) {

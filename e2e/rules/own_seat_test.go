@@ -41,7 +41,7 @@ func (p *player) cmdOwnSeats(ts *testscript.TestScript, args []string) {
 	leases, err := p.reader(ts).Leases(p.ctx, client.LeasePage{Pool: args[0]})
 	ts.Check(err)
 	var got []string
-	for _, x := range noun.ResourcesOf(pool.Value.Definition, leases.Value.Leases) {
+	for _, x := range noun.ResourcesOf(pool.Value, leases.Value.Leases) {
 		user, _, _ := strings.Cut(x.Lease.User, "@")
 		got = append(
 			got,

@@ -4691,6 +4691,7 @@ type Record struct {
 	//	*Record_Usage
 	//	*Record_Pace
 	//	*Record_Cancellation
+	//	*Record_Demand
 	//	*Record_Meter
 	//	*Record_Ending
 	//	*Record_Sighting
@@ -4912,6 +4913,15 @@ func (x *Record) GetCancellation() *CancellationRecord {
 	if x != nil {
 		if x, ok := x.Kind.(*Record_Cancellation); ok {
 			return x.Cancellation
+		}
+	}
+	return nil
+}
+
+func (x *Record) GetDemand() *DemandRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_Demand); ok {
+			return x.Demand
 		}
 	}
 	return nil
@@ -5191,6 +5201,10 @@ type Record_Cancellation struct {
 	Cancellation *CancellationRecord `protobuf:"bytes,55,opt,name=cancellation,proto3,oneof"`
 }
 
+type Record_Demand struct {
+	Demand *DemandRecord `protobuf:"bytes,56,opt,name=demand,proto3,oneof"`
+}
+
 type Record_Meter struct {
 	Meter *MeterRecord `protobuf:"bytes,46,opt,name=meter,proto3,oneof"`
 }
@@ -5315,6 +5329,8 @@ func (*Record_Usage) isRecord_Kind() {}
 func (*Record_Pace) isRecord_Kind() {}
 
 func (*Record_Cancellation) isRecord_Kind() {}
+
+func (*Record_Demand) isRecord_Kind() {}
 
 func (*Record_Meter) isRecord_Kind() {}
 
@@ -7595,7 +7611,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	" \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\awaiting\x12<\n" +
 	"\tactivated\x18\xf0\x01 \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\tactivated\x12\x14\n" +
 	"\x05moved\x182 \x01(\x04R\x05moved\x124\n" +
-	"\ablocked\x18\v \x03(\v2\x1a.licet.fsm.v1.BlockChangedR\ablocked\"\x97\x12\n" +
+	"\ablocked\x18\v \x03(\v2\x1a.licet.fsm.v1.BlockChangedR\ablocked\"\xcd\x12\n" +
 	"\x06Record\x12.\n" +
 	"\x04meta\x18\x01 \x01(\v2\x18.licet.fsm.v1.MetaRecordH\x00R\x04meta\x12:\n" +
 	"\bcontract\x18\x02 \x01(\v2\x1c.licet.fsm.v1.ContractRecordH\x00R\bcontract\x12:\n" +
@@ -7614,7 +7630,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06ticket\x18+ \x01(\v2\x1a.licet.fsm.v1.TicketRecordH\x00R\x06ticket\x121\n" +
 	"\x05usage\x18, \x01(\v2\x19.licet.fsm.v1.UsageRecordH\x00R\x05usage\x12.\n" +
 	"\x04pace\x18- \x01(\v2\x18.licet.fsm.v1.PaceRecordH\x00R\x04pace\x12F\n" +
-	"\fcancellation\x187 \x01(\v2 .licet.fsm.v1.CancellationRecordH\x00R\fcancellation\x121\n" +
+	"\fcancellation\x187 \x01(\v2 .licet.fsm.v1.CancellationRecordH\x00R\fcancellation\x124\n" +
+	"\x06demand\x188 \x01(\v2\x1a.licet.fsm.v1.DemandRecordH\x00R\x06demand\x121\n" +
 	"\x05meter\x18. \x01(\v2\x19.licet.fsm.v1.MeterRecordH\x00R\x05meter\x124\n" +
 	"\x06ending\x18/ \x01(\v2\x1a.licet.fsm.v1.EndingRecordH\x00R\x06ending\x12:\n" +
 	"\bsighting\x180 \x01(\v2\x1c.licet.fsm.v1.SightingRecordH\x00R\bsighting\x12A\n" +
@@ -8022,25 +8039,26 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*UsageRecord)(nil),           // 165: licet.fsm.v1.UsageRecord
 	(*PaceRecord)(nil),            // 166: licet.fsm.v1.PaceRecord
 	(*CancellationRecord)(nil),    // 167: licet.fsm.v1.CancellationRecord
-	(*MeterRecord)(nil),           // 168: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 169: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 170: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 171: licet.fsm.v1.FormerPoolRecord
-	(*BlockRecord)(nil),           // 172: licet.fsm.v1.BlockRecord
-	(*RenameRecord)(nil),          // 173: licet.fsm.v1.RenameRecord
-	(*ToldRecord)(nil),            // 174: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 175: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 176: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 177: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 178: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 179: licet.fsm.v1.ForgottenRecord
-	(*AppliedRecord)(nil),         // 180: licet.fsm.v1.AppliedRecord
-	(*VendorRecord)(nil),          // 181: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 182: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 183: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 184: licet.fsm.v1.ClockSetback
-	(*OwnSeats)(nil),              // 185: licet.fsm.v1.OwnSeats
-	(*Sale)(nil),                  // 186: licet.fsm.v1.Sale
+	(*DemandRecord)(nil),          // 168: licet.fsm.v1.DemandRecord
+	(*MeterRecord)(nil),           // 169: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 170: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 171: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 172: licet.fsm.v1.FormerPoolRecord
+	(*BlockRecord)(nil),           // 173: licet.fsm.v1.BlockRecord
+	(*RenameRecord)(nil),          // 174: licet.fsm.v1.RenameRecord
+	(*ToldRecord)(nil),            // 175: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 176: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 177: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 178: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 179: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 180: licet.fsm.v1.ForgottenRecord
+	(*AppliedRecord)(nil),         // 181: licet.fsm.v1.AppliedRecord
+	(*VendorRecord)(nil),          // 182: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 183: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 184: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 185: licet.fsm.v1.ClockSetback
+	(*OwnSeats)(nil),              // 186: licet.fsm.v1.OwnSeats
+	(*Sale)(nil),                  // 187: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -8234,62 +8252,63 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	165, // 188: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
 	166, // 189: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
 	167, // 190: licet.fsm.v1.Record.cancellation:type_name -> licet.fsm.v1.CancellationRecord
-	168, // 191: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	169, // 192: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	170, // 193: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	171, // 194: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	172, // 195: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
-	173, // 196: licet.fsm.v1.Record.rename:type_name -> licet.fsm.v1.RenameRecord
-	145, // 197: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	148, // 198: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	149, // 199: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	174, // 200: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	47,  // 201: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	175, // 202: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	176, // 203: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	116, // 204: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	145, // 205: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	177, // 206: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	178, // 207: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	179, // 208: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	180, // 209: licet.fsm.v1.Record.applied:type_name -> licet.fsm.v1.AppliedRecord
-	181, // 210: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	37,  // 211: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	155, // 212: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	19,  // 213: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	182, // 214: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	35,  // 215: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	183, // 216: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	184, // 217: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	33,  // 218: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	34,  // 219: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	37,  // 220: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	185, // 221: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	42,  // 222: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	37,  // 223: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	40,  // 224: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	115, // 225: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	122, // 226: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	186, // 227: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
-	115, // 228: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
-	38,  // 229: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
-	115, // 230: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
-	39,  // 231: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
-	41,  // 232: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	41,  // 233: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	115, // 234: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	115, // 235: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	115, // 236: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	115, // 237: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	115, // 238: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	44,  // 239: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
-	115, // 240: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
-	26,  // 241: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	242, // [242:242] is the sub-list for method output_type
-	242, // [242:242] is the sub-list for method input_type
-	242, // [242:242] is the sub-list for extension type_name
-	242, // [242:242] is the sub-list for extension extendee
-	0,   // [0:242] is the sub-list for field type_name
+	168, // 191: licet.fsm.v1.Record.demand:type_name -> licet.fsm.v1.DemandRecord
+	169, // 192: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	170, // 193: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	171, // 194: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	172, // 195: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	173, // 196: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
+	174, // 197: licet.fsm.v1.Record.rename:type_name -> licet.fsm.v1.RenameRecord
+	145, // 198: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	148, // 199: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	149, // 200: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	175, // 201: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	47,  // 202: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	176, // 203: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	177, // 204: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	116, // 205: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	145, // 206: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	178, // 207: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	179, // 208: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	180, // 209: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	181, // 210: licet.fsm.v1.Record.applied:type_name -> licet.fsm.v1.AppliedRecord
+	182, // 211: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	37,  // 212: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	155, // 213: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	19,  // 214: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	183, // 215: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	35,  // 216: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	184, // 217: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	185, // 218: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	33,  // 219: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	34,  // 220: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	37,  // 221: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	186, // 222: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	42,  // 223: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	37,  // 224: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	40,  // 225: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	115, // 226: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	122, // 227: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	187, // 228: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
+	115, // 229: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
+	38,  // 230: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
+	115, // 231: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
+	39,  // 232: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
+	41,  // 233: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	41,  // 234: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	115, // 235: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	115, // 236: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	115, // 237: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	115, // 238: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	115, // 239: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	44,  // 240: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	115, // 241: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	26,  // 242: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	243, // [243:243] is the sub-list for method output_type
+	243, // [243:243] is the sub-list for method input_type
+	243, // [243:243] is the sub-list for extension type_name
+	243, // [243:243] is the sub-list for extension extendee
+	0,   // [0:243] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -8478,6 +8497,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Record_Usage)(nil),
 		(*Record_Pace)(nil),
 		(*Record_Cancellation)(nil),
+		(*Record_Demand)(nil),
 		(*Record_Meter)(nil),
 		(*Record_Ending)(nil),
 		(*Record_Sighting)(nil),

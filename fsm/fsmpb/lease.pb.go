@@ -51,6 +51,8 @@ type Checkout struct {
 	Seat string `protobuf:"bytes,14,opt,name=seat,proto3" json:"seat,omitempty"`
 	// What lists call the job that has the seats. Optional.
 	Job string `protobuf:"bytes,15,opt,name=job,proto3" json:"job,omitempty"`
+	// The values that its own seats must have, as a selection.Selection (rule V9).
+	Where string `protobuf:"bytes,16,opt,name=where,proto3" json:"where,omitempty"`
 	// The seconds by which the request stands as if it had come earlier (rule Q8).
 	HeadStart uint32 `protobuf:"varint,210,opt,name=head_start,json=headStart,proto3" json:"head_start,omitempty"`
 	// The lease whose place the new one takes (rule K9).
@@ -219,6 +221,13 @@ func (x *Checkout) GetSeat() string {
 func (x *Checkout) GetJob() string {
 	if x != nil {
 		return x.Job
+	}
+	return ""
+}
+
+func (x *Checkout) GetWhere() string {
+	if x != nil {
+		return x.Where
 	}
 	return ""
 }
@@ -1949,7 +1958,7 @@ var File_fsm_fsmpb_lease_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\n" +
-	"\x15fsm/fsmpb/lease.proto\x12\flicet.fsm.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/stock.proto\x1a\x15fsm/fsmpb/watch.proto\"\x81\a\n" +
+	"\x15fsm/fsmpb/lease.proto\x12\flicet.fsm.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/stock.proto\x1a\x15fsm/fsmpb/watch.proto\"\x97\a\n" +
 	"\bCheckout\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x18\n" +
 	"\aproduct\x18\x02 \x01(\tR\aproduct\x12\x12\n" +
@@ -1969,7 +1978,8 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\vcost_centre\x18\r \x01(\tR\n" +
 	"costCentre\x12\x12\n" +
 	"\x04seat\x18\x0e \x01(\tR\x04seat\x12\x10\n" +
-	"\x03job\x18\x0f \x01(\tR\x03job\x12\x1e\n" +
+	"\x03job\x18\x0f \x01(\tR\x03job\x12\x14\n" +
+	"\x05where\x18\x10 \x01(\tR\x05where\x12\x1e\n" +
 	"\n" +
 	"head_start\x18\xd2\x01 \x01(\rR\theadStart\x123\n" +
 	"\breplaces\x18\xd3\x01 \x01(\v2\x16.licet.fsm.v1.ReplacedR\breplaces\x12!\n" +

@@ -536,6 +536,70 @@ func (x *PaceRecord) GetOffers() uint64 {
 	return 0
 }
 
+// DemandRecord has the selections that a pool's requests have recently used (rule V11).
+type DemandRecord struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The pool's id.
+	Pool uint64 `protobuf:"varint,1,opt,name=pool,proto3" json:"pool,omitempty"`
+	// When a request last had a selection, in Unix milliseconds.
+	LastMs int64 `protobuf:"varint,2,opt,name=last_ms,json=lastMs,proto3" json:"last_ms,omitempty"`
+	// Each selection with a count of its uses, the latest first.
+	Selections    []*Quantity `protobuf:"bytes,3,rep,name=selections,proto3" json:"selections,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *DemandRecord) Reset() {
+	*x = DemandRecord{}
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *DemandRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*DemandRecord) ProtoMessage() {}
+
+func (x *DemandRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use DemandRecord.ProtoReflect.Descriptor instead.
+func (*DemandRecord) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *DemandRecord) GetPool() uint64 {
+	if x != nil {
+		return x.Pool
+	}
+	return 0
+}
+
+func (x *DemandRecord) GetLastMs() int64 {
+	if x != nil {
+		return x.LastMs
+	}
+	return 0
+}
+
+func (x *DemandRecord) GetSelections() []*Quantity {
+	if x != nil {
+		return x.Selections
+	}
+	return nil
+}
+
 type TicketRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -553,8 +617,10 @@ type TicketRecord struct {
 	Reservation string `protobuf:"bytes,7,opt,name=reservation,proto3" json:"reservation,omitempty"`
 	// The id of the API token that created the ticket, or 0 if that token has no limits.
 	ApiToken uint64 `protobuf:"varint,8,opt,name=api_token,json=apiToken,proto3" json:"api_token,omitempty"`
-	// The own seat that is held for an offer, if the request named one (rule V6).
-	SeatNumber uint32 `protobuf:"varint,9,opt,name=seat_number,json=seatNumber,proto3" json:"seat_number,omitempty"`
+	// The own seats that are held for an offer, in ascending order (rule V10). A single one is in
+	// seat_number, and several are in seat_numbers. Before revision 10, only a named seat is held.
+	SeatNumber  uint32   `protobuf:"varint,9,opt,name=seat_number,json=seatNumber,proto3" json:"seat_number,omitempty"`
+	SeatNumbers []uint32 `protobuf:"varint,10,rep,packed,name=seat_numbers,json=seatNumbers,proto3" json:"seat_numbers,omitempty"`
 	// Set if the request named no pool (rule Q7). Outcomes have it without its content.
 	Choice *Choice `protobuf:"bytes,40,opt,name=choice,proto3" json:"choice,omitempty"`
 	// The ids of the pools in whose queues it stands besides that of ask.pool, in ascending order.
@@ -571,7 +637,7 @@ type TicketRecord struct {
 
 func (x *TicketRecord) Reset() {
 	*x = TicketRecord{}
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -583,7 +649,7 @@ func (x *TicketRecord) String() string {
 func (*TicketRecord) ProtoMessage() {}
 
 func (x *TicketRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -596,7 +662,7 @@ func (x *TicketRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TicketRecord.ProtoReflect.Descriptor instead.
 func (*TicketRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{8}
+	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *TicketRecord) GetId() uint64 {
@@ -669,6 +735,13 @@ func (x *TicketRecord) GetSeatNumber() uint32 {
 	return 0
 }
 
+func (x *TicketRecord) GetSeatNumbers() []uint32 {
+	if x != nil {
+		return x.SeatNumbers
+	}
+	return nil
+}
+
 func (x *TicketRecord) GetChoice() *Choice {
 	if x != nil {
 		return x.Choice
@@ -708,7 +781,7 @@ var File_fsm_fsmpb_queue_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_queue_proto_rawDesc = "" +
 	"\n" +
-	"\x15fsm/fsmpb/queue.proto\x12\flicet.fsm.v1\x1a\x15fsm/fsmpb/lease.proto\x1a\x15fsm/fsmpb/stock.proto\"<\n" +
+	"\x15fsm/fsmpb/queue.proto\x12\flicet.fsm.v1\x1a\x15fsm/fsmpb/lease.proto\x1a\x18fsm/fsmpb/quantity.proto\x1a\x15fsm/fsmpb/stock.proto\"<\n" +
 	"\n" +
 	"KeepTicket\x12\x16\n" +
 	"\x06ticket\x18\x01 \x01(\x04R\x06ticket\x12\x16\n" +
@@ -749,7 +822,13 @@ const file_fsm_fsmpb_queue_proto_rawDesc = "" +
 	"\x04pool\x18\x01 \x01(\x04R\x04pool\x12\x19\n" +
 	"\bsince_ms\x18\x02 \x01(\x03R\asinceMs\x12\x17\n" +
 	"\amean_ms\x18\x03 \x01(\x03R\x06meanMs\x12\x16\n" +
-	"\x06offers\x18\x04 \x01(\x04R\x06offers\"\xd8\x03\n" +
+	"\x06offers\x18\x04 \x01(\x04R\x06offers\"s\n" +
+	"\fDemandRecord\x12\x12\n" +
+	"\x04pool\x18\x01 \x01(\x04R\x04pool\x12\x17\n" +
+	"\alast_ms\x18\x02 \x01(\x03R\x06lastMs\x126\n" +
+	"\n" +
+	"selections\x18\x03 \x03(\v2\x16.licet.fsm.v1.QuantityR\n" +
+	"selections\"\xfb\x03\n" +
 	"\fTicketRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12(\n" +
 	"\x03ask\x18\x02 \x01(\v2\x16.licet.fsm.v1.CheckoutR\x03ask\x12\x19\n" +
@@ -761,7 +840,9 @@ const file_fsm_fsmpb_queue_proto_rawDesc = "" +
 	"\vreservation\x18\a \x01(\tR\vreservation\x12\x1b\n" +
 	"\tapi_token\x18\b \x01(\x04R\bapiToken\x12\x1f\n" +
 	"\vseat_number\x18\t \x01(\rR\n" +
-	"seatNumber\x12,\n" +
+	"seatNumber\x12!\n" +
+	"\fseat_numbers\x18\n" +
+	" \x03(\rR\vseatNumbers\x12,\n" +
 	"\x06choice\x18( \x01(\v2\x14.licet.fsm.v1.ChoiceR\x06choice\x12\x1f\n" +
 	"\vother_pools\x18) \x03(\x04R\n" +
 	"otherPools\x12\x17\n" +
@@ -781,7 +862,7 @@ func file_fsm_fsmpb_queue_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_queue_proto_rawDescData
 }
 
-var file_fsm_fsmpb_queue_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
+var file_fsm_fsmpb_queue_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
 var file_fsm_fsmpb_queue_proto_goTypes = []any{
 	(*KeepTicket)(nil),         // 0: licet.fsm.v1.KeepTicket
 	(*ClaimOffer)(nil),         // 1: licet.fsm.v1.ClaimOffer
@@ -791,21 +872,24 @@ var file_fsm_fsmpb_queue_proto_goTypes = []any{
 	(*CancellationRecord)(nil), // 5: licet.fsm.v1.CancellationRecord
 	(*TicketStatus)(nil),       // 6: licet.fsm.v1.TicketStatus
 	(*PaceRecord)(nil),         // 7: licet.fsm.v1.PaceRecord
-	(*TicketRecord)(nil),       // 8: licet.fsm.v1.TicketRecord
-	(*Checkout)(nil),           // 9: licet.fsm.v1.Checkout
-	(*Choice)(nil),             // 10: licet.fsm.v1.Choice
-	(*Charge)(nil),             // 11: licet.fsm.v1.Charge
+	(*DemandRecord)(nil),       // 8: licet.fsm.v1.DemandRecord
+	(*TicketRecord)(nil),       // 9: licet.fsm.v1.TicketRecord
+	(*Quantity)(nil),           // 10: licet.fsm.v1.Quantity
+	(*Checkout)(nil),           // 11: licet.fsm.v1.Checkout
+	(*Choice)(nil),             // 12: licet.fsm.v1.Choice
+	(*Charge)(nil),             // 13: licet.fsm.v1.Charge
 }
 var file_fsm_fsmpb_queue_proto_depIdxs = []int32{
-	8,  // 0: licet.fsm.v1.TicketStatus.ticket:type_name -> licet.fsm.v1.TicketRecord
-	9,  // 1: licet.fsm.v1.TicketRecord.ask:type_name -> licet.fsm.v1.Checkout
-	10, // 2: licet.fsm.v1.TicketRecord.choice:type_name -> licet.fsm.v1.Choice
-	11, // 3: licet.fsm.v1.TicketRecord.charge:type_name -> licet.fsm.v1.Charge
-	4,  // [4:4] is the sub-list for method output_type
-	4,  // [4:4] is the sub-list for method input_type
-	4,  // [4:4] is the sub-list for extension type_name
-	4,  // [4:4] is the sub-list for extension extendee
-	0,  // [0:4] is the sub-list for field type_name
+	9,  // 0: licet.fsm.v1.TicketStatus.ticket:type_name -> licet.fsm.v1.TicketRecord
+	10, // 1: licet.fsm.v1.DemandRecord.selections:type_name -> licet.fsm.v1.Quantity
+	11, // 2: licet.fsm.v1.TicketRecord.ask:type_name -> licet.fsm.v1.Checkout
+	12, // 3: licet.fsm.v1.TicketRecord.choice:type_name -> licet.fsm.v1.Choice
+	13, // 4: licet.fsm.v1.TicketRecord.charge:type_name -> licet.fsm.v1.Charge
+	5,  // [5:5] is the sub-list for method output_type
+	5,  // [5:5] is the sub-list for method input_type
+	5,  // [5:5] is the sub-list for extension type_name
+	5,  // [5:5] is the sub-list for extension extendee
+	0,  // [0:5] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_queue_proto_init() }
@@ -814,6 +898,7 @@ func file_fsm_fsmpb_queue_proto_init() {
 		return
 	}
 	file_fsm_fsmpb_lease_proto_init()
+	file_fsm_fsmpb_quantity_proto_init()
 	file_fsm_fsmpb_stock_proto_init()
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -821,7 +906,7 @@ func file_fsm_fsmpb_queue_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_queue_proto_rawDesc), len(file_fsm_fsmpb_queue_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   9,
+			NumMessages:   10,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

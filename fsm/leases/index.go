@@ -27,8 +27,8 @@ func (t *Tables) IndexLease(d store.Direction, l *Lease) {
 	if l.APIToken != 0 {
 		store.UpdateCount(t.tokenLeases, d, l.APIToken, 1)
 	}
-	for _, n := range l.ResourceNumbers() {
-		t.indexResource(d, resourceKey{l.PoolID, n, l.ID})
+	if numbers := l.ResourceNumbers(); len(numbers) > 0 {
+		t.indexResources(d, resourceKey{pool: l.PoolID, leaseID: l.ID}, pools.SetOf(numbers...))
 	}
 	t.indexLeaseEnd(d, l)
 }

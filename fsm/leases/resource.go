@@ -1,98 +1,92 @@
 package leases
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/pools"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
-// A pool of shared resources has one product, and each of its seats is a numbered thing, such as a test rig. The pool
-// decides a request by counting seats, like any other, and picks the numbers only when it creates the lease. Counting
-// is not enough if a request names a resource, or if some are out of service. A reservation keeps a number of seats,
-// not particular rigs: if 1 of 3 is reserved for QA and another is broken, Ann can't get 2 until it is repaired.
+// A pool of shared resources has one product, and each of its seats is a numbered thing, such as a test rig. A
+// reservation keeps a number of seats, not particular rigs: if 1 of 3 is reserved for QA and another is broken, Ann
+// can't get 2 until it is repaired.
 
 // SizeInService returns how many seats of a pool can be in use now. A resource that was taken out of service while in
 // use still counts until its holder checks it in (rule V7).
 func (t *Tables) SizeInService(p *pools.Pool) uint64 {
-	if len(p.Seats) == 0 {
+	if len(p.Lookup.OutOfService) == 0 {
 		return p.Size
 	}
-	size := uint64(len(p.Seats))
-	for _, resource := range p.Lookup.OutOfService {
-		if _, taken := t.HolderOfResource(p.ID, resource.Number); !taken {
-			size--
+	taken, _ := t.TakenResources(p)
+	return p.Size - p.Lookup.OutOfService.Without(taken).Len()
+}
+
+// LeasesOnResources yields for each of some resources the lease that has it, if any.
+func (t *Tables) LeasesOnResources(p *pools.Pool, set pools.ResourceSet) iter.Seq[*Lease] {
+	return func(yield func(*Lease) bool) {
+		taken, offered := t.TakenResources(p)
+		for n := range set.And(taken).Without(offered).Numbers {
+			id, _ := t.HolderOfResource(p.ID, n)
+			if l, ok := t.LeaseTable.Get(id); ok && !yield(l) {
+				return
+			}
 		}
 	}
-	return size
 }
 
-// LeaseOnResource returns the lease that has the resource which a request names, or nil.
-func (t *Tables) LeaseOnResource(p *pools.Pool, ask *fsmpb.Checkout) *Lease {
-	resource := p.FindResource(ask.Seat)
-	if resource == nil {
-		return nil
-	}
-	id, _ := t.HolderOfResource(p.ID, resource.Number)
-	l, _ := t.LeaseTable.Get(id)
-	return l
-}
-
-// Suits reports whether a lease of pool p has the resource that a request names, and none that is out of service.
+// Suits reports whether a request could take over a lease of pool p. None of the lease's resources may be out of
+// service, and either all of them or enough for the request must match.
 func (l *Lease) Suits(p *pools.Pool, ask *fsmpb.Checkout) bool {
-	inLease := func(x *fsmpb.OwnSeat) bool { return slices.Contains(l.ResourceNumbers(), x.GetNumber()) }
-	return (ask.Seat == "" || inLease(p.FindResource(ask.Seat))) && !slices.ContainsFunc(p.Lookup.OutOfService, inLease)
+	if !pools.Selects(ask) && len(p.Lookup.OutOfService) == 0 {
+		return true
+	}
+	own := pools.SetOf(l.ResourceNumbers()...)
+	matches := !pools.Selects(ask) || own.And(p.Matching(ask)).Len() >= max(min(own.Len(), ask.Count), 1)
+	return matches && len(own.And(p.Lookup.OutOfService)) == 0
 }
 
-// AssignResources takes resources that are in service for a new lease: the one that the request names, then those that
-// the user had before, and then the lowest free ones.
-func (t *Tables) AssignResources(p *pools.Pool, l *Lease, ask *fsmpb.Checkout, reused []*Lease) {
-	details := store.Edit(l.DetailsOrNone())
-	needsMore := func() bool { return uint64(len(details.resourceNumbers)) < l.Held.Count }
-	takeIfFree := func(seat *fsmpb.OwnSeat) {
-		if seat == nil || seat.OutOfService != nil || !needsMore() {
-			return
-		}
-		if _, taken := t.HolderOfResource(p.ID, seat.Number); !taken {
-			t.indexResource(store.Add, resourceKey{pool: p.ID, number: seat.Number, leaseID: l.ID})
-			details.resourceNumbers = append(details.resourceNumbers, seat.Number)
-		}
-	}
-	takeIfFree(p.FindResource(ask.Seat))
-	for _, n := range ask.Replaces.GetSeatNumbers() {
-		takeIfFree(p.ResourceNumbered(n))
-	}
-	if t.HasRule(rules.ResourcesHaveNames) {
-		for _, n := range slices.Concat(lists.Map(reused, (*Lease).ResourceNumbers)...) {
-			takeIfFree(p.ResourceNumbered(n))
-		}
-	}
-	for i := 0; i < len(p.Seats) && needsMore(); i++ {
-		takeIfFree(p.Seats[i])
-	}
-	for needsMore() { // a pool that doesn't list its resources has only numbers
-		takeIfFree(&fsmpb.OwnSeat{Number: t.lowestFreeResource(p.ID)})
-	}
-	slices.Sort(details.resourceNumbers)
-	l.Details = details
+// StillSuits is Suits, and also requires that the pool still has all the lease's resources.
+func (l *Lease) StillSuits(p *pools.Pool, ask *fsmpb.Checkout) bool {
+	removed := func(n uint32) bool { return p.ResourceNumbered(n) == nil }
+	return l.Suits(p, ask) && !slices.ContainsFunc(l.ResourceNumbers(), removed)
+}
+
+// ResourceNumbers returns the numbers of the lease's shared resources in ascending order, or nil (rule V5).
+func (l *Lease) ResourceNumbers() []uint32 { return l.DetailsOrNone().resourceNumbers }
+
+// SetResources gives a new lease its shared resources, in ascending order.
+func (l *Lease) SetResources(numbers []uint32) {
+	l.Details = store.Edit(l.DetailsOrNone())
+	l.Details.resourceNumbers = numbers
 }
 
 // resourceKey is the index key for one of a pool's shared resources (rule V5).
 type resourceKey struct {
-	pool    uint64
-	number  uint32
-	leaseID uint64 // the lease that has the resource, or 0; less ignores it
+	pool   uint64
+	number uint32
+	// One of these has the resource. less ignores them.
+	leaseID, ticketID uint64
 }
 
 func (a resourceKey) less(b resourceKey) bool {
 	return a.pool < b.pool || a.pool == b.pool && a.number < b.number
 }
 
-// ResourceNumbers returns the numbers of the lease's shared resources in ascending order, or nil (rule V5).
-func (l *Lease) ResourceNumbers() []uint32 { return l.DetailsOrNone().resourceNumbers }
+// resourceUse has the resources of a pool that leases or offers have taken, and those of the offers alone.
+type resourceUse struct{ taken, offered pools.ResourceSet }
+
+// Equal lets a recount compare the index.
+func (a resourceUse) Equal(b resourceUse) bool {
+	return slices.Equal(a.taken, b.taken) && slices.Equal(a.offered, b.offered)
+}
+
+// TakenResources returns the resources of a pool that leases or offers have, and those of the offers alone.
+func (t *Tables) TakenResources(p *pools.Pool) (taken, offered pools.ResourceSet) {
+	use, _ := t.resourceUses.Get(p.ID)
+	return use.taken, use.offered
+}
 
 // HolderOfResource reports whether a resource is taken, and by which lease. lease is 0 if an offer has it.
 func (t *Tables) HolderOfResource(pool uint64, n uint32) (lease uint64, taken bool) {
@@ -100,34 +94,33 @@ func (t *Tables) HolderOfResource(pool uint64, n uint32) (lease uint64, taken bo
 	return x.leaseID, taken
 }
 
-// lowestFreeResource returns 1, or else the first gap. There is one, after the highest taken number.
-func (t *Tables) lowestFreeResource(pool uint64) uint32 {
-	if _, taken := t.HolderOfResource(pool, 1); !taken {
-		return 1
-	}
-	gap, _ := store.FirstFrom(t.resourceGaps, resourceKey{pool: pool, number: 1})
-	return gap.number
+// TicketOnResource returns the id of the ticket whose offer has a resource, or 0.
+func (t *Tables) TicketOnResource(pool uint64, n uint32) uint64 {
+	x, _ := t.takenResources.Keys.Get(resourceKey{pool: pool, number: n})
+	return x.ticketID
 }
 
-// indexResource marks a number as taken or free, even twice. Taking 3 closes any gap at 3, and opens one at 4 if 4 is
-// free. Freeing 3 does the reverse.
-func (t *Tables) indexResource(d store.Direction, x resourceKey) {
-	store.UpdateIndex(&t.takenResources, d, x)
-	if _, taken := t.HolderOfResource(x.pool, x.number-1); taken {
-		store.UpdateIndex(&t.resourceGaps, -d, resourceKey{pool: x.pool, number: x.number})
-	}
-	if _, taken := t.HolderOfResource(x.pool, x.number+1); !taken {
-		store.UpdateIndex(&t.resourceGaps, d, resourceKey{pool: x.pool, number: x.number + 1})
-	}
+// IndexOfferedResources marks resources as taken by a ticket's offer, or as free again.
+func (t *Tables) IndexOfferedResources(d store.Direction, pool, ticket uint64, set pools.ResourceSet) {
+	t.indexResources(d, resourceKey{pool: pool, ticketID: ticket}, set)
 }
 
-// IndexOfferedResource marks a resource as taken by an offer, or as free again.
-func (t *Tables) IndexOfferedResource(d store.Direction, pool uint64, number uint32) {
-	t.indexResource(d, resourceKey{pool: pool, number: number})
-}
+func (t *Tables) indexResources(d store.Direction, holder resourceKey, set pools.ResourceSet) {
+	if len(set) == 0 {
+		return
+	}
+	for holder.number = range set.Numbers {
+		store.UpdateIndex(&t.takenResources, d, holder)
+	}
 
-// StillSuits is suits, and also requires that the pool still has all the lease's resources.
-func (l *Lease) StillSuits(p *pools.Pool, ask *fsmpb.Checkout) bool {
-	removed := func(n uint32) bool { return p.ResourceNumbered(n) == nil }
-	return l.Suits(p, ask) && !slices.ContainsFunc(l.ResourceNumbers(), removed)
+	use, _ := t.resourceUses.Get(holder.pool)
+	switch {
+	case d == store.Remove:
+		use = resourceUse{use.taken.Without(set), use.offered.Without(set)}
+	case holder.ticketID == 0:
+		use = resourceUse{use.taken.Or(set), use.offered.Without(set)}
+	default:
+		use = resourceUse{use.taken.Or(set), use.offered.Or(set)}
+	}
+	store.SetOrDelete(len(use.taken) > 0, t.resourceUses, holder.pool, use)
 }

@@ -43,10 +43,8 @@ type Tables struct {
 	endingsOf    store.Index[customerEnding] // the endings of each customer, by their time
 	endedBorrows store.Index[PoolKey]        // the endings of borrows, by borrower
 
-	// takenResources holds the numbers of the shared resources that leases and offers have.
-	takenResources store.Index[resourceKey]
-	// resourceGaps holds each free number that follows a taken one, to find the lowest free number quickly.
-	resourceGaps store.Index[resourceKey]
+	takenResources store.Index[resourceKey]           // the shared resources that leases and offers have
+	resourceUses   store.Ordered[uint64, resourceUse] // the same as sets, by pool id
 }
 
 // Each visits all tables and indexes, beginning with the embedded ones.
@@ -78,7 +76,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("endingsOf", &t.endingsOf, customerEnding.less))
 	visit(store.DerivedIndex("endedBorrows", &t.endedBorrows, PoolKey.Less))
 	visit(store.DerivedIndex("takenResources", &t.takenResources, resourceKey.less))
-	visit(store.DerivedIndex("resourceGaps", &t.resourceGaps, resourceKey.less))
+	visit(store.DerivedMap("resourceUses", &t.resourceUses))
 }
 
 // State applies commands to the tables.

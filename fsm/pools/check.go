@@ -84,7 +84,8 @@ func NormalisePool(definition *fsmpb.Pool) (*fsmpb.Pool, error) {
 	if definition == nil {
 		return nil, fmt.Errorf("pool: the value is missing")
 	}
-	p := store.Clone(definition)
+	p := store.Clone(withoutResources(definition))
+	p.Seats = definition.Seats // NormaliseResources sees to them
 	p.TtlMin = cmp.Or(p.TtlMin, DefaultTTLMin)
 	p.TtlMax = cmp.Or(p.TtlMax, DefaultTTLMax)
 	p.OfferTtl = cmp.Or(p.OfferTtl, DefaultOfferTTL)

@@ -206,7 +206,10 @@ func (t *Tables) CountsOf(p *Pool) *fsmpb.PoolUse {
 
 // StorePoolRow stores a pool without indexing it.
 func (s *State) StorePoolRow(p *Pool) {
+	previous, _ := s.PoolTable.Get(p.Name)
+	resources := newResourceLookup(p, previous)
 	p.Lookup = newPoolLookup(p.Pool)
+	p.Lookup.resourceLookup = resources
 	p.Released = s.ReleasesSeats(p)
 	p.indexAllotments()
 	s.PoolTable.Set(&s.Checksum, p.Name, p)

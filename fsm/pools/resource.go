@@ -8,8 +8,11 @@ import (
 	"strconv"
 	"strings"
 
+	"google.golang.org/protobuf/proto"
+
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
@@ -30,10 +33,10 @@ const (
 
 // FindResource returns a resource pool's seat with this name or number, or nil. The caller must not change it.
 func (p *Pool) FindResource(name string) *fsmpb.OwnSeat {
-	if name == "" || !contracts.IsResourceContract(p.Contract) || p.Monitoring != nil {
+	if name == "" || !IsResourcePool(p.Pool, p.Monitoring) {
 		return nil
 	}
-	if seat := p.Lookup.Resources[name]; seat != nil {
+	if seat := p.Lookup.byName[name]; seat != nil {
 		return seat
 	}
 	n, _ := strconv.ParseUint(name, 10, 32) // after an error, n is a number that no seat has
@@ -63,29 +66,20 @@ func (t *Tables) SeatValues(pool string, number uint32) []*fsmpb.SeatValue {
 // ResourceTitle returns a resource's name, or else its number.
 func ResourceTitle(x *fsmpb.OwnSeat) string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
 
-func indexResources(list []*fsmpb.OwnSeat) (named map[string]*fsmpb.OwnSeat, outOfService []*fsmpb.OwnSeat) {
-	named = map[string]*fsmpb.OwnSeat{}
-	for _, seat := range list {
-		if seat.Name != "" {
-			named[seat.Name] = seat
-		}
-		if seat.OutOfService != nil {
-			outOfService = append(outOfService, seat)
-		}
-	}
-	return named, outOfService
-}
-
 // NormaliseResources validates a pool's list of seats, makes it as long as the pool's size, and sorts it by number. It
-// drops a list that consists only of the numbers from 1 to the size, because that is the default.
+// drops a list that consists only of the numbers from 1 to the size, because that is the default. The new list shares
+// all that is unchanged with the old pool, so that it is cheap to compare.
 func (t *Tables) NormaliseResources(p *fsmpb.Pool, old *Pool) error {
 	if err := plain.CheckRange("number of seats", uint64(len(p.Seats)), 1, MaxListedSeats); err != nil {
 		return err
 	}
 	size := int(min(p.Size, MaxSharedResources))
 	hasNamesOrValues := false
+	p.Seats = lists.Map(p.Seats, func(x *fsmpb.OwnSeat) *fsmpb.OwnSeat {
+		return &fsmpb.OwnSeat{Number: x.Number, Name: x.Name, Values: x.Values, OutOfService: x.OutOfService}
+	})
 	for _, seat := range p.Seats {
-		if err := normaliseResource(seat); err != nil {
+		if err := normaliseResource(seat, old.predecessorOf(seat).GetValues()); err != nil {
 			return err
 		}
 		hasNamesOrValues = hasNamesOrValues || seat.Name != "" || len(seat.Values) > 0
@@ -103,31 +97,67 @@ func (t *Tables) NormaliseResources(p *fsmpb.Pool, old *Pool) error {
 	}
 	slices.SortFunc(p.Seats, func(a, b *fsmpb.OwnSeat) int { return cmp.Compare(a.Number, b.Number) })
 	p.Seats = p.Seats[:size] // a pool that shrinks loses its highest numbers
-	_, outOfService := indexResources(p.Seats)
-	if !hasNamesOrValues && len(outOfService) == 0 && int(p.Seats[size-1].Number) == size {
+	for i, seat := range p.Seats {
+		stored := old.ResourceNumbered(seat.Number)
+		if isSameButForService(seat, stored) && seat.GetOutOfService() == stored.GetOutOfService() {
+			p.Seats[i] = stored
+		}
+	}
+	if isDefaultList(p.Seats) {
 		p.Seats = nil
 		return nil
 	}
 	return plain.CheckRange("size of a pool that lists its seats", p.Size, 1, MaxListedSeats)
 }
 
+// isDefaultList reports whether a sorted list of seats has nothing but the numbers from 1 to its length.
+func isDefaultList(list []*fsmpb.OwnSeat) bool {
+	hasDetails := func(x *fsmpb.OwnSeat) bool { return x.Name != "" || len(x.Values) > 0 || x.OutOfService != nil }
+	return len(list) == 0 || int(list[len(list)-1].Number) == len(list) && !slices.ContainsFunc(list, hasDetails)
+}
+
+// KeepsAllButService reports whether a pool's next definition only takes resources into or out of service.
+func (p *Pool) KeepsAllButService(next *fsmpb.Pool) bool {
+	for n := range p.Lookup.all.Numbers {
+		if !isSameButForService(p.ResourceNumbered(n), (&Pool{Pool: next}).ResourceNumbered(n)) {
+			return false
+		}
+	}
+	return proto.Equal(withoutResources(p.Pool), withoutResources(next))
+}
+
+// isSameButForService compares resources whose values are shared if they are equal. Either may be nil.
+func isSameButForService(a, b *fsmpb.OwnSeat) bool {
+	return a != nil && b != nil && a.Number == b.Number && a.Name == b.Name && slices.Equal(a.Values, b.Values)
+}
+
+func withoutResources(p *fsmpb.Pool) *fsmpb.Pool {
+	if len(p.Seats) > 0 {
+		p = store.ShallowCopy(p)
+		p.Seats = nil
+	}
+	return p
+}
+
 // inheritResources fills in what a list leaves out: each seat's number, and whether it is out of service. A seat gets
 // the number of the stored seat with its name, or else the lowest free number.
 func (t *Tables) inheritResources(list []*fsmpb.OwnSeat, old *Pool) error {
-	taken := map[string]bool{} // names and numbers, which can't collide, because no name consists only of digits
+	names, taken := make(map[string]bool, len(list)), make(map[uint32]bool, len(list))
 	for _, seat := range list {
-		seat.Number = cmp.Or(seat.Number, old.Lookup.Resources[seat.Name].GetNumber())
-		for _, key := range []string{seat.Name, fmt.Sprint(seat.Number)} {
-			if taken[key] {
-				return fmt.Errorf("seats: %s appears twice", key)
-			}
-			taken[key] = key != "" && key != "0" // any number of seats may lack a name or a number
+		seat.Number = cmp.Or(seat.Number, old.Lookup.byName[seat.Name].GetNumber())
+		switch {
+		case names[seat.Name]:
+			return fmt.Errorf("seats: %s appears twice", seat.Name)
+		case taken[seat.Number]:
+			return fmt.Errorf("seats: %d appears twice", seat.Number)
 		}
+		// Any number of seats may lack a name or a number.
+		names[seat.Name], taken[seat.Number] = seat.Name != "", seat.Number != 0
 	}
 	nextNumber := uint32(1)
 	for _, seat := range list {
 		if seat.Number == 0 {
-			for taken[fmt.Sprint(nextNumber)] {
+			for taken[nextNumber] {
 				nextNumber++
 			}
 			seat.Number = nextNumber
@@ -135,7 +165,7 @@ func (t *Tables) inheritResources(list []*fsmpb.OwnSeat, old *Pool) error {
 		}
 		// A nil note keeps the stored one, and an empty note puts the seat back into service. A resource that only
 		// takes over the number of a broken one is not broken itself.
-		oldSeat := cmp.Or(old.Lookup.Resources[seat.Name], old.ResourceNumbered(seat.Number))
+		oldSeat := old.predecessorOf(seat)
 		nameDiffers := seat.Name != "" && oldSeat.GetName() != "" && seat.Name != oldSeat.Name
 		if seat.OutOfService == nil && oldSeat != nil && (!nameDiffers || !t.HasRule(rules.FaultsStayWithNames)) {
 			seat.OutOfService = oldSeat.OutOfService
@@ -145,6 +175,11 @@ func (t *Tables) inheritResources(list []*fsmpb.OwnSeat, old *Pool) error {
 		}
 	}
 	return nil
+}
+
+// predecessorOf returns the pool's resource with the name of a new one, or else with its number, or nil.
+func (p *Pool) predecessorOf(next *fsmpb.OwnSeat) *fsmpb.OwnSeat {
+	return cmp.Or(p.Lookup.byName[next.Name], p.ResourceNumbered(next.Number))
 }
 
 // BuiltInContractOf returns the contract for a resource pool or a monitored one.
@@ -185,7 +220,8 @@ func (s *State) SwapContract(old, next *contracts.Contract) {
 	s.IndexContract(store.Add, next)
 }
 
-func normaliseResource(seat *fsmpb.OwnSeat) error {
+// normaliseResource validates a resource, and sorts its values. If those equal the stored ones, it shares them.
+func normaliseResource(seat *fsmpb.OwnSeat, stored []*fsmpb.SeatValue) error {
 	field := "seats." + ResourceTitle(seat)
 	if err := cmp.Or(
 		plain.ErrorIf(seat.Name == "" && seat.Number == 0, "seats: each needs a name or a number"),
@@ -200,9 +236,15 @@ func normaliseResource(seat *fsmpb.OwnSeat) error {
 	}
 	// The values become environment variables, in capitals, so the case of their names doesn't matter.
 	const letters, digits = "abcdefghijklmnopqrstuvwxyz", "0123456789"
+	seat.Values = slices.Clone(seat.Values)
 	slices.SortStableFunc(seat.Values, func(a, b *fsmpb.SeatValue) int {
 		return strings.Compare(plain.Lower(a.Name), plain.Lower(b.Name))
 	})
+	same := func(a, b *fsmpb.SeatValue) bool { return a.Name == b.Name && a.Value == b.Value }
+	if slices.EqualFunc(seat.Values, stored, same) {
+		seat.Values = stored
+		return nil
+	}
 	for i, v := range seat.Values {
 		err := cmp.Or(signed.CheckName(field+".values", v.Name), plain.CheckNote(field+".values."+v.Name, v.Value))
 		if err != nil {
@@ -220,26 +262,6 @@ func normaliseResource(seat *fsmpb.OwnSeat) error {
 		case v.Value == "":
 			return fmt.Errorf("%s.values.%s: it is empty", field, v.Name)
 		}
-	}
-	return nil
-}
-
-// ResourceToRepair returns a broken resource without which a request can't be served, or nil.
-func (t *Tables) ResourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation string) *fsmpb.OwnSeat {
-	if len(p.Lookup.OutOfService) == 0 {
-		return nil
-	}
-	if resource := p.FindResource(ask.Seat); resource.GetOutOfService() != "" {
-		return resource
-	}
-	reservedForOthers := ReservedSeats(p.Products[0], reservation)
-	if ask.Count <= SeatsReservedFor(p.Products[0], reservation) && t.HasRule(rules.ReservationsGiveWay) {
-		// A request that fits into its own reservation needn't leave seats for the other reservations (rule P7).
-		reservedForOthers = 0
-	}
-	if ask.Count+reservedForOthers+uint64(len(p.Lookup.OutOfService)) > p.Size {
-		// Too few are in service: Ann's 2 + 1 reserved + 1 broken exceed 3. Any repair would help, so name the first.
-		return p.Lookup.OutOfService[0]
 	}
 	return nil
 }

@@ -83,14 +83,13 @@ func WhosOf(p *fsmpb.Pool) []groups.Who {
 
 // Lookup has what checkouts need to know of a pool's definition.
 type Lookup struct {
-	Groups       []string                  // sorted
-	Guests       []string                  // sorted
-	NeedsOrigin  bool                      // the pool names a network, or a group, which may contain some
-	Resources    map[string]*fsmpb.OwnSeat // by name
-	OutOfService []*fsmpb.OwnSeat
-	Reserved     uint64 // the seats of all reservations
+	Groups      []string // sorted
+	Guests      []string // sorted
+	NeedsOrigin bool     // the pool names a network, or a group, which may contain some
+	Reserved    uint64   // the seats of all reservations
 	// OneSeat has the charge of one plain seat for each of several contracts. Most leases share these.
 	OneSeat map[string]*fsmpb.Charge
+	resourceLookup
 }
 
 func newPoolLookup(p *fsmpb.Pool) (lookup Lookup) {
@@ -101,7 +100,6 @@ func newPoolLookup(p *fsmpb.Pool) (lookup Lookup) {
 	lookup.Groups = lists.SortedSet(lookup.Groups)
 	lookup.Guests = GuestsOf(p)
 	lookup.Reserved = lists.Sum(p.Products, func(x *fsmpb.PoolProduct) uint64 { return ReservedSeats(x, "") })
-	lookup.Resources, lookup.OutOfService = indexResources(p.Seats)
 	lookup.OneSeat = chargesOfOneSeat(p)
 	return lookup
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -62,11 +63,13 @@ func (t *Tables) reindexTicket(p *pools.Pool, old, next *Ticket) {
 
 // indexOffer counts what is offered to a ticket against limits and resources, or undoes that. ticket may be nil.
 func (t *Tables) indexOffer(d store.Direction, ticket *Ticket) {
+	if ticket == nil || !ticket.Offered {
+		return
+	}
+	store.UpdateIndex(&t.offers, d, leases.PoolKey{Pool: ticket.PoolID, ID: ticket.ID})
+	t.IndexOfferedResources(d, ticket.PoolID, ticket.ID, ticket.Resources)
 	if t.AnyPoolHasLimits() {
 		t.TallyOffer(d, ticket)
-	}
-	if ticket != nil && ticket.ResourceNumber != 0 {
-		t.IndexOfferedResource(d, ticket.PoolID, ticket.ResourceNumber)
 	}
 }
 
@@ -159,7 +162,7 @@ func (a LaneKey) less(b LaneKey) bool {
 			cmp.Compare(x.releasedMs, y.releasedMs),
 			cmp.Compare(x.Seats, y.Seats),
 			cmp.Compare(x.trustedKeys, y.trustedKeys),
-			cmp.Compare(x.ResourceName, y.ResourceName)) < 0
+			cmp.Compare(x.selection, y.selection)) < 0
 	case a.count != b.count:
 		return a.count < b.count
 	}
@@ -169,7 +172,7 @@ func (a LaneKey) less(b LaneKey) bool {
 // AskKind splits a product's tickets into further lanes if the pool's seats are not interchangeable, so that nobody
 // waits behind a ticket that can't use the free seats anyway. That happens in two kinds of pool:
 //
-//	shared resources   Ann waits for the test rig "rig-1". Bob can have "rig-2" meanwhile.
+//	shared resources   Ann waits for a test rig with CAN. Bob can have a plain one meanwhile.
 //	several contracts  Only the new contract covers Ann's recent program. Bob's older one can use the old contract.
 type AskKind struct {
 	releasedMs int64
@@ -177,14 +180,21 @@ type AskKind struct {
 	// the repair, but a ticket for 2 doesn't.
 	Seats uint64
 	// trustedKeys is set if the program demands a proof, which only contracts of these keys can give.
-	trustedKeys  string
-	ResourceName string
+	trustedKeys string
+	// selection is the resource that the request names, and the values that it asks for.
+	selection string
 }
 
+// Selects reports whether the lane's tickets accept only certain resources.
+func (k AskKind) Selects() bool { return k.selection != "" }
+
 // kindOfAsk is empty if the pool can serve all requests for the product and reservation from the same seats.
-func kindOfAsk(p *pools.Pool, ask *fsmpb.Checkout) AskKind {
-	if ask.Seat != "" || len(p.Lookup.OutOfService) > 0 {
-		return AskKind{Seats: ask.Count, ResourceName: ask.Seat}
+func (t *Tables) kindOfAsk(p *pools.Pool, ask *fsmpb.Checkout) AskKind {
+	switch {
+	case ask.Where != "":
+		return AskKind{Seats: ask.Count, selection: ask.Seat + " " + ask.Where}
+	case ask.Seat != "", len(p.Lookup.OutOfService) > 0, p.HasResources() && t.HasRule(rules.RequestsSelectResources):
+		return AskKind{Seats: ask.Count, selection: ask.Seat}
 	}
 	// With Apart, tickets that different contracts would serve get different lanes (rule Q1).
 	if len(p.MoreContracts) == 0 || !ask.Apart {
@@ -202,7 +212,7 @@ func trustedKeysOf(ask *fsmpb.Checkout) string {
 }
 
 func (t *Tables) laneKeyOf(p *pools.Pool, ticket *Ticket) LaneKey {
-	w := LaneKey{Pool: p.ID, Product: ticket.Ask.Product, Kind: kindOfAsk(p, ticket.Ask), Turn: ticket.Turn()}
+	w := LaneKey{Pool: p.ID, Product: ticket.Ask.Product, Kind: t.kindOfAsk(p, ticket.Ask), Turn: ticket.Turn()}
 	if product := p.Product(ticket.Ask.Product); product != nil {
 		w.Product = product.Name // strings with the same pointer compare faster
 		w.Reservation = t.ReservationFor(p, product, ticket.Ask)

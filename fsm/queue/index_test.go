@@ -226,6 +226,8 @@ func (h *history) checkTotals(t *rapid.T) {
 func (h *history) checkOrder(t *rapid.T, p *pools.Pool) {
 	all, waiting := h.scan(p)
 	same(t, "the pool's tickets", ids(h.PoolTickets(p, math.MaxInt)), slices.Sorted(slices.Values(ids(all))))
+	same(t, "the offers", ids(h.Offers(p)),
+		slices.Sorted(slices.Values(ids(where(all, func(x *Ticket) bool { return x.Offered })))))
 
 	var largest uint64
 	ofProduct := map[string]uint64{}

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
@@ -162,10 +163,18 @@ func (l *LimitQueue) waitsForOtherCause(w *waiter, c waitCounter) bool {
 		return false
 	}
 	ticket, _ := t.TicketTable.Get(w.ID)
-	// The check-in of the resource that the ticket names will free room in its holder's counters.
-	holder := t.LeaseOnResource(p, ticket.Ask)
-	return t.MayBePassed(p, ticket) || t.AwaitedRepair(p, ticket) != nil ||
-		holder != nil && slices.Contains(waitCounters(t.HolderOf(p, holder), holder.Product), c)
+	if t.MayBePassed(p, ticket) || t.AwaitedRepair(p, ticket) != nil {
+		return true
+	}
+	if !pools.Selects(ticket.Ask) || ticket.Ask.Count > 1 {
+		return false
+	}
+
+	// The check-in of a matching resource will free room in its holder's counters.
+	freesRoom := func(holder *leases.Lease) bool {
+		return slices.Contains(waitCounters(t.HolderOf(p, holder), holder.Product), c)
+	}
+	return slices.ContainsFunc(lists.UpTo(MaxPassing, t.LeasesOnResources(p, p.Matching(ticket.Ask))), freesRoom)
 }
 
 // keeps returns the room that a ticket keeps in one of its counters. It keeps none if a narrower counter is full, so

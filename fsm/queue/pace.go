@@ -24,7 +24,7 @@ func (x *queuePace) Message(*store.Encoder) (store.RecordKind, store.Message) {
 // StartTimingQueue starts an interval when a ticket enters an empty queue, so that idle time does not count.
 func (s *State) StartTimingQueue(p *pools.Pool) {
 	old := s.paceOf(p.ID)
-	s.SetPace(&fsmpb.PaceRecord{Pool: p.ID, SinceMs: s.Now.LeaseMs(), MeanMs: old.MeanMs, Offers: old.Offers})
+	s.setPace(&fsmpb.PaceRecord{Pool: p.ID, SinceMs: s.Now.LeaseMs(), MeanMs: old.MeanMs, Offers: old.Offers})
 }
 
 // TimeOffer ends an interval with an offer of seats, and starts the next.
@@ -34,17 +34,11 @@ func (s *State) TimeOffer(p *pools.Pool) {
 	if old.Offers > 0 {
 		mean = old.MeanMs + (mean-old.MeanMs)/paceWeight
 	}
-	s.SetPace(&fsmpb.PaceRecord{Pool: p.ID, SinceMs: s.Now.LeaseMs(), MeanMs: mean, Offers: old.Offers + 1})
+	s.setPace(&fsmpb.PaceRecord{Pool: p.ID, SinceMs: s.Now.LeaseMs(), MeanMs: mean, Offers: old.Offers + 1})
 }
 
-// SetPace stores the speed of a queue.
-func (s *State) SetPace(r *fsmpb.PaceRecord) {
+func (s *State) setPace(r *fsmpb.PaceRecord) {
 	s.PaceTable.Set(&s.Checksum, r.Pool, &queuePace{PaceRecord: r})
-}
-
-// ClearPaces forgets the speed of all queues.
-func (s *State) ClearPaces() {
-	store.DeleteRows(&s.Checksum, s.PaceTable, func(*queuePace) bool { return true })
 }
 
 func (t *Tables) paceOf(pool uint64) *fsmpb.PaceRecord {
@@ -59,6 +53,6 @@ func (s *State) LoadPace(r *fsmpb.PaceRecord) error {
 	if _, ok := s.FindUse(r.Pool); !ok {
 		return store.Damaged(fmt.Errorf("the pace of an unknown pool %d", r.Pool))
 	}
-	s.SetPace(r)
+	s.setPace(r)
 	return nil
 }

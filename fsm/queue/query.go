@@ -117,6 +117,7 @@ func (t *Tables) OwnTicket(pool string, ask *fsmpb.Checkout) *Ticket {
 
 	isOwn := func(x *Ticket) bool {
 		return t.TicketAlive(x) && x.Ask.Product == ask.Product && x.Ask.Project == ask.Project &&
+			(ask.Where == "" || x.Ask.Where == ask.Where) &&
 			pools.MachineOf(x.Ask) == pools.MachineOf(ask) && t.PersonIn(p, x.Ask.User) == t.PersonIn(p, ask.User)
 	}
 	// The index has the number of seats in its key. Without a match, also try the user's first tickets for any number.

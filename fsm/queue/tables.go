@@ -11,8 +11,9 @@ type Tables struct {
 	leases.Tables
 
 	TicketTable       store.Table[uint64, *Ticket]
-	CancellationTable store.Table[uint64, *cancellation] // the last tickets that have left the queue on request
-	PaceTable         store.Table[uint64, *queuePace]    // the speed of each queue, by pool id
+	CancellationTable store.Table[uint64, *cancellation]   // the last tickets that have left the queue on request
+	PaceTable         store.Table[uint64, *queuePace]      // the speed of each queue, by pool id
+	DemandTable       store.Table[uint64, *resourceDemand] // the recent selections, by pool id
 
 	// The remaining fields are derived from the rows.
 
@@ -21,6 +22,7 @@ type Tables struct {
 	ticketsByPool store.Index[leases.PoolKey]
 	ticketUsers   store.Index[userTicketKey]
 	choosers      store.Index[store.OwnedID]    // those that named no pool, by vendor and product
+	offers        store.Index[leases.PoolKey]   // those that have an offer or an invitation
 	invitations   store.Index[ticketKey]        // those that are invited, by each of their places
 	tokenTickets  store.Ordered[uint64, uint64] // their number for each API token with limits
 
@@ -49,10 +51,12 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.PrimaryTable("ticketTable", &t.TicketTable))
 	visit(store.PrimaryTable("cancellationTable", &t.CancellationTable))
 	visit(store.PrimaryTable("paceTable", &t.PaceTable))
+	visit(store.PrimaryTable("demandTable", &t.DemandTable))
 	visit(store.DerivedIndex("ticketDue", &t.ticketDue, base.LeaseDeadline.Less))
 	visit(store.DerivedIndex("ticketsByPool", &t.ticketsByPool, leases.PoolKey.Less))
 	visit(store.DerivedIndex("ticketUsers", &t.ticketUsers, userTicketKey.less))
 	visit(store.DerivedIndex("choosers", &t.choosers, store.OwnedID.Less))
+	visit(store.DerivedIndex("offers", &t.offers, leases.PoolKey.Less))
 	visit(store.DerivedIndex("invitations", &t.invitations, ticketKey.less))
 	visit(store.DerivedMap("tokenTickets", &t.tokenTickets))
 	visit(store.DerivedIndex("waitingTickets", &t.waitingTickets, ticketKey.less))
@@ -81,3 +85,23 @@ func (t *Tables) QueueState(current *base.Current) *State { return &State{t, cur
 
 // QueueTables returns the part of larger tables that this package has.
 func (t *Tables) QueueTables() *Tables { return t }
+
+// ForgetPool deletes what the queue has learnt about a pool: its pace and its recent selections.
+func (s *State) ForgetPool(id uint64) {
+	s.PaceTable.Delete(&s.Checksum, id)
+	s.DemandTable.Delete(&s.Checksum, id)
+}
+
+// CopyPool gives a pool what other tables have learnt about the pool with the id from.
+func (s *State) CopyPool(other *Tables, from, to uint64) {
+	if x, ok := other.PaceTable.Get(from); ok {
+		record := store.Clone(x.PaceRecord)
+		record.Pool = to
+		s.setPace(record)
+	}
+	if x, ok := other.DemandTable.Get(from); ok {
+		record := store.Clone(x.DemandRecord)
+		record.Pool = to
+		s.setDemand(record)
+	}
+}

@@ -123,7 +123,7 @@ func (t *Tables) RecountLimits(p *pools.Pool) {
 	for _, l := range t.PoolLeases(p, math.MaxInt) {
 		t.TallyLease(store.Add, l)
 	}
-	for _, ticket := range t.PoolTickets(p, math.MaxInt) {
+	for _, ticket := range t.Offers(p) {
 		t.TallyOffer(store.Add, ticket)
 	}
 }

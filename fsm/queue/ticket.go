@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"iter"
 	"math"
+	"slices"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -19,17 +20,17 @@ import (
 
 // Ticket is a checkout that waits for seats or has an offer (rules Q1 to Q5). It is immutable.
 type Ticket struct {
-	ID             uint64
-	Ask            *fsmpb.Checkout
-	SinceMs        int64
-	TurnMs         int64 // see Turn
-	EndsMs         int64 // when the ticket is dropped or its offer ends, on the lease clock
-	Offered        bool
-	Held           pools.SeatCount // the seats that are kept for the offer
-	ResourceNumber uint32          // the shared resource that is kept for it, or 0 if any will do (rule V6)
-	PoolID         uint64          // its home pool, even if it also waits in others
-	APIToken       uint64          // as in Lease
-	Choice         *Choice         // set if the request named no pool (rule Q7)
+	ID        uint64
+	Ask       *fsmpb.Checkout
+	SinceMs   int64
+	TurnMs    int64 // see Turn
+	EndsMs    int64 // when the ticket is dropped or its offer ends, on the lease clock
+	Offered   bool
+	Held      pools.SeatCount   // the seats that are kept for the offer
+	Resources pools.ResourceSet // which shared resources those are (rule V10)
+	PoolID    uint64            // its home pool, even if it also waits in others
+	APIToken  uint64            // as in Lease
+	Choice    *Choice           // set if the request named no pool (rule Q7)
 	store.Hashed
 }
 
@@ -119,7 +120,11 @@ func (t *Ticket) record(into *fsmpb.TicketRecord) *fsmpb.TicketRecord {
 		Charge:      t.Held.Charge,
 		ApiToken:    t.APIToken,
 		Joins:       t.IsInvited(),
-		SeatNumber:  t.ResourceNumber,
+	}
+	if t.Resources.Len() == 1 {
+		into.SeatNumber = lists.First(t.Resources.Numbers)
+	} else if len(t.Resources) > 0 {
+		into.SeatNumbers = slices.Collect(t.Resources.Numbers)
 	}
 	if c := t.Choice; c != nil {
 		into.Choice = c.Scope
@@ -132,7 +137,11 @@ func (t *Ticket) record(into *fsmpb.TicketRecord) *fsmpb.TicketRecord {
 func ticketFromProto(r *fsmpb.TicketRecord, p *pools.Pool) *Ticket {
 	ticket := &Ticket{
 		ID: r.Id, PoolID: p.ID, Ask: r.Ask, APIToken: r.ApiToken,
-		SinceMs: r.SinceMs, TurnMs: r.TurnMs, EndsMs: r.EndsMs, Offered: r.Offered, ResourceNumber: r.SeatNumber,
+		SinceMs: r.SinceMs, TurnMs: r.TurnMs, EndsMs: r.EndsMs, Offered: r.Offered,
+		Resources: pools.SetOf(r.SeatNumbers...),
+	}
+	if r.SeatNumber != 0 {
+		ticket.Resources = pools.SetOf(r.SeatNumber)
 	}
 	if r.Choice != nil {
 		ticket.Choice = &Choice{Scope: r.Choice, OtherPoolIDs: r.OtherPools, NextContractStartMs: r.WakeMs}
@@ -250,6 +259,11 @@ func (t *Tables) ticketsUnder(index store.Index[ticketKey], p *pools.Pool, nameH
 // PoolTickets returns up to limit tickets of a pool in id order, including offers and expired tickets.
 func (t *Tables) PoolTickets(p *pools.Pool, limit int) []*Ticket {
 	return lists.UpTo(limit, leases.RowsIn(t.TicketTable, t.ticketsByPool, leases.PoolKey{Pool: p.ID}))
+}
+
+// Offers returns in id order a pool's tickets that have an offer or an invitation, even an expired one.
+func (t *Tables) Offers(p *pools.Pool) []*Ticket {
+	return slices.Collect(leases.RowsIn(t.TicketTable, t.offers, leases.PoolKey{Pool: p.ID}))
 }
 
 // HasTickets reports whether a pool has any ticket, including offers and expired tickets.
@@ -407,7 +421,8 @@ func (s *State) ChangeTicketPools(old, next *Ticket) {
 // PublicAsk copies the fields of a request that results may show, without the handle's hash and internal ones.
 func PublicAsk(ask *fsmpb.Checkout) *fsmpb.Checkout {
 	return &fsmpb.Checkout{
-		Pool: ask.Pool, Product: ask.Product, Count: ask.Count, Seat: ask.Seat, ReleasedMs: ask.ReleasedMs,
+		Pool: ask.Pool, Product: ask.Product, Count: ask.Count, ReleasedMs: ask.ReleasedMs,
+		Seat: ask.Seat, Where: ask.Where,
 		User: ask.User, Client: ask.Client, Machine: ask.Machine, Groups: ask.Groups,
 		Project: ask.Project, CostCentre: ask.CostCentre, Job: ask.Job,
 		Ttl: ask.Ttl, Queue: ask.Queue, HeadStart: ask.HeadStart,

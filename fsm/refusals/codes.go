@@ -257,7 +257,8 @@ var (
 		"Ask for a lower priority. An operator can raise the limit with --max-head-start, either for everybody "+
 			"(`licet pool update {pool}`) or for one token (`licet token update`).")
 	CountAboveLimit = newDenial("count_above_limit", 409, Bursts,
-		"Pool {pool} can grant at most {max} seat{max:s} of {product}, but you asked for {asked}."+seatCost,
+		"Pool {pool} can grant at most {max} seat{max:s} of {product}[where? with {where}], "+
+			"but you asked for {asked}."+seatCost,
 		"Ask for at most {max} seat{max:s}.")
 
 	PoolFull = newDenial("pool_full", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeHolders,
@@ -293,11 +294,14 @@ var (
 			"(`licet token update {token}` with --max-leases or --max-tickets).")
 
 	SeatNotFound = newDenial("seat_not_found", 404, 0,
-		"Pool {pool} has no seat {seat}.",
-		"`licet pool seat list {pool}` shows its seats. Only the seats of a resource pool have names and numbers.")
+		"Pool {pool} has no seat [where?[seat?{seat} ]with {where}|{seat}]."+
+			"[combined? Each condition matches some seat, but no seat matches them all.]",
+		"`licet pool seat list {pool}` shows its seats. "+
+			"Only the seats of a resource pool have names, numbers and values.")
 	SeatInUse = newDenial("seat_in_use", 409, NotNow|Queues|SeeHolders,
-		"Seat {seat} of pool {pool} is in use.",
-		ifNoQueue+"Wait for it in the queue (`licet checkout` with --queue), or ask for any free seat].")
+		"[where?"+noSeatFree+" with {where} in pool {pool} ({used} of {limit} in use)."+youAsked+
+			"|Seat {seat} of pool {pool} is in use.]",
+		ifNoQueue+"Wait in the queue (`licet checkout` with --queue), or ask for any free seat].")
 	SeatOutOfService = newDenial("seat_out_of_service", 409, NotNow|Queues,
 		"Seat {seat} of pool {pool} is out of service: {note}.",
 		ifNoQueue+"Wait in the queue (`licet checkout` with --queue)]. "+

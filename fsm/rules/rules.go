@@ -477,4 +477,7 @@ const (
 	ExpiriesCanChange Change = Revision10
 	// RestoresRecordSeats lists in the audit entry of a restore what it did to leases and tickets (R2).
 	RestoresRecordSeats Change = Revision10
+	// RequestsSelectResources lets a request select resources by their values, and has each offer keep particular ones
+	// (V9 to V11).
+	RequestsSelectResources Change = Revision10
 )

@@ -178,11 +178,8 @@ func (c *Claim) canKeepResources() bool {
 	if reused := c.reusedLease(); reused != nil {
 		replacedNumbers = reused.ResourceNumbers()
 	}
-	isUnavailable := func(n uint32) bool {
-		seat := c.pool.ResourceNumbered(n)
-		_, taken := c.tables.HolderOfResource(c.pool.ID, n)
-		return seat == nil || seat.OutOfService != nil || taken && !slices.Contains(replacedNumbers, n)
-	}
+	kept := c.tables.WantedResources(resourceRequest(c.pool, c.Ask, nil, c.reusedLeases()))
+	isUnavailable := func(n uint32) bool { return !slices.Contains(kept, n) }
 	isLeftOut := func(n uint32) bool { return !slices.Contains(numbers, n) }
 	return uint64(len(numbers)) == c.Ask.Count && !slices.ContainsFunc(numbers, isUnavailable) &&
 		!slices.ContainsFunc(replacedNumbers, isLeftOut)

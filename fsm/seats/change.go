@@ -211,7 +211,7 @@ func (s *State) recordRequest(ask *fsmpb.Checkout) {
 
 // recordLongRequest records a checkout whose body is too long for the audit entry, unless its lease says it all.
 func (s *State) recordLongRequest(ask *fsmpb.Checkout, granted bool) {
-	leaseShowsRequest := granted && !ask.GetQueue() && ask.GetBorrowDays() == 0
+	leaseShowsRequest := granted && !ask.GetQueue() && ask.GetBorrowDays() == 0 && ask.GetWhere() == ""
 	if s.Recorder.CommandTooLong && !leaseShowsRequest {
 		s.recordRequest(ask)
 	}

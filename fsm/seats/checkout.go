@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/selection"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -40,6 +41,9 @@ func (s *State) checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout, chosen bool) {
 		}
 	}
 	s.recordOrigin(d.pool, ask)
+	if ask.Where != "" && (d.Refusal() == nil || LacksSeats(d.Refusal())) {
+		s.queue().NoteSelection(d.pool, ask.Where)
+	}
 	switch {
 	case s.answerWithOwnTicket(o, d, ask):
 	case d.Refusal() == nil:
@@ -143,6 +147,8 @@ func (s *State) receive(cmd *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 	ask, err := normaliseCheckout(cmd)
 	if err == nil {
 		s.pools().AddObservedOrigin(ask)
+		err = plain.ErrorIf(ask.Where != "" && !s.HasRule(rules.RequestsSelectResources),
+			"where: the cluster can't select by values until its upgrade is finalised")
 	}
 	return ask, err
 }
@@ -157,8 +163,11 @@ func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 	normal.Replaces = ask.Replaces
 	normal.User = plain.Lower(ask.User)
 	normal.Count = max(ask.Count, 1)
+	where, whereErr := selection.Parse("where", selection.Selection(ask.Where).Conditions()...)
+	normal.Where = string(where)
 	return normal, cmp.Or(
 		checkPoolOrChoice(normal),
+		whereErr,
 		signed.CheckName("product", normal.Product),
 		plain.CheckLine("user", normal.User),
 		plain.CheckLine("client", normal.Client),

@@ -40,6 +40,6 @@
 //	restore, risk                 leases across a restore, and seats that an operator frees early
 //	pool, customer, group         changing pools and groups, and a pool's free seats
 //	limit, reservation            limits and reserved seats in a decision
-//	resource, monitored           shared resources, and pools that monitor another license server
+//	resource, monitored           choosing shared resources, and pools that monitor another license server
 //	change                        what the audit trail learns about seats
 package seats

@@ -155,7 +155,7 @@ func (s *State) DrainPool(p *pools.Pool, done *fsmpb.Expired, limit int) (withdr
 			}
 			s.contracts().NoteFormerPool(p.Name, p.Contracts())
 			s.pools().DeletePoolRow(p)
-			s.PaceTable.Delete(&s.Checksum, p.ID)
+			s.queue().ForgetPool(p.ID)
 		}
 	}
 	s.WakeContracts(p.Contracts()...) // other pools may be waiting for the freed seats

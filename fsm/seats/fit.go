@@ -30,9 +30,10 @@ type Decision struct {
 
 // placement says which seats a claim gets. It is empty for a claim that joins a holding or has an offer.
 type placement struct {
-	seats  pools.SeatCount
-	endsMs int64  // when a borrow of the seats would end
-	moves  []move // they must be made first, to free the seats
+	seats    pools.SeatCount
+	endsMs   int64             // when a borrow of the seats would end
+	moves    []move            // they must be made first, to free the seats
+	heldBack pools.ResourceSet // the shared resources that it must leave to earlier tickets
 }
 
 type obstacle struct {
@@ -237,8 +238,8 @@ func (c *Claim) checkCount() *fsmpb.Refusal {
 	if c.Ticket != nil && c.Ticket.Offered {
 		return nil // an offer already has its seats (rule Q2)
 	}
-	if c.Ask.Seat != "" && c.pool.FindResource(c.Ask.Seat) == nil {
-		return refusals.New(refusals.SeatNotFound, "pool", c.pool.Name, "seat", c.Ask.Seat)
+	if refusal := c.pool.MatchRefusal(c.Ask); refusal != nil {
+		return refusal
 	}
 	maximum := c.maxSeats(c.firstSources())
 	if c.joins != nil || c.Ask.Count <= maximum {
@@ -351,6 +352,9 @@ func (d *Decision) shortageRefusal() *fsmpb.Refusal {
 			"note", resource.GetOutOfService())
 	case resource != nil:
 		return refusals.New(shortage.Code, "pool", p.Name, "seat", pools.ResourceTitle(resource))
+	case shortage.Code == refusals.SeatInUse:
+		return refusals.New(shortage.Code, "pool", p.Name, "where", d.Ask.Where, "asked", d.Ask.Count,
+			"used", shortage.used, "limit", shortage.limit)
 	case shortage.Code == refusals.PoolStale:
 		return refusals.New(refusals.PoolStale,
 			"pool", p.Name, "server", p.Monitoring.Server, "seen", refusals.Time(t.LastObservation(p).GetSeenMs()))
@@ -398,6 +402,7 @@ func (d *Decision) yieldToQueue() *fsmpb.Refusal {
 			mustWait = mustWait || hadSeats || shortage.heldBack
 		}
 	}
+	d.heldBack = scan.scannedFor(d.Claim).heldBackFrom(d.Claim)
 	switch {
 	case mustWait:
 		d.wouldOvertake = true

@@ -140,7 +140,7 @@ func (c *Claim) usableAmong(t *Tables, all sources) sources {
 }
 
 func (t *Tables) fitPool(c *Claim, weight uint64) (pools.SeatCount, *Shortage) {
-	if shortage := t.awaitedResource(c, c.reusedLease()); shortage != nil {
+	if shortage := t.resourceShortage(c, c.reusedLeases()...); shortage != nil {
 		return pools.SeatCount{}, shortage
 	}
 	seats := t.SeatsFromPool(c.pool, c.Ask.Product, c.reservation, weight)

@@ -21,7 +21,7 @@ func (s *State) addLease(d *Decision, held pools.SeatCount) *leases.Lease {
 	case monitored && d.replaced != nil:
 		l.SetStatusLines(d.replaced[0].StatusLines())
 	case !monitored && d.contract.SharedResources != nil:
-		s.AssignResources(d.pool, l, d.Ask, d.reusedLeases())
+		l.SetResources(s.resourcesForLease(d))
 	}
 	s.storeLease(d.pool, l)
 	s.recordGrant(d.Claim, l)

@@ -183,7 +183,9 @@ func (t *Tables) ticketsBesideLingering(scanned *scannedQueue, login uint64) (li
 	var last *fsmpb.Checkout // a user's tickets are mostly alike
 	var lingers bool
 	suited := func(ticket *queue.Ticket) bool {
-		if ask := ticket.Ask; last == nil || ask.User != last.User || ask.Seat != last.Seat {
+		ask := ticket.Ask
+		if last == nil || ask.User != last.User || ask.Seat != last.Seat || ask.Where != last.Where ||
+			ask.Count != last.Count {
 			last, lingers = ask, t.lingeringLeaseFor(p, ask) != nil
 		}
 		return lingers && t.TicketAlive(ticket)
@@ -213,7 +215,7 @@ func (s *State) offerLingeringTo(p *pools.Pool, tickets []*queue.Ticket, scan *q
 		case d.reusedLease() == nil, d.joins != nil:
 		case d.Refusal() == nil:
 			s.endReusedLeases(d.Claim)
-			s.makeOffer(p, ticket, d.placement)
+			s.makeOffer(p, ticket, d.placement, d.reusedLeases()...)
 			return true
 		case !LacksSeats(d.Refusal()), !s.HasRule(rules.CommandsReachFewTickets):
 		case s.CostsMayDiffer(p):

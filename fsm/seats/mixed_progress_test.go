@@ -36,7 +36,7 @@ const maxOvertaken = 150
 // checkProgress checks that the tickets at the end of a history get their turn (Q1, Q9).
 func (m *mixedRun) checkProgress(t *rapid.T) {
 	start := &progressRun{t: t, s: m.State.View().Fork(), now: m.Now, asks: m.asks, served: map[uint64]bool{}}
-	start.fillQueues(m.own)
+	start.fillQueues(m)
 	waiting := start.s.TicketTable.Rows.Values()
 
 	idle := start.fork()
@@ -212,7 +212,7 @@ func (r *progressRun) String() (text string) {
 
 func briefAsk(x *fsmpb.Checkout) string {
 	return fmt.Sprintf("%s %s ×%d %s by %s on %s %v, release %d", x.GetPool(), x.GetProduct(), x.GetCount(),
-		x.GetSeat(), x.GetUser(), x.GetClient(), x.GetGroups(), time.UnixMilli(x.GetReleasedMs()).UTC().Year())
+		x.GetSeat()+x.GetWhere(), x.GetUser(), x.GetClient(), x.GetGroups(), time.UnixMilli(x.GetReleasedMs()).UTC().Year())
 }
 
 func (r *progressRun) fork() *progressRun {
@@ -240,12 +240,9 @@ func (r *progressRun) ask(like *fsmpb.Checkout) *fsmpb.Outcome {
 }
 
 // fillQueues adds jobs to each pool, and lets the time pass in which small requests may pass big ones.
-func (r *progressRun) fillQueues(own bool) {
+func (r *progressRun) fillQueues(m *mixedRun) {
 	for _, p := range r.s.PoolTable.Rows.Values() {
-		draw := WorldOf(r.t, r.now).Checkout
-		if own {
-			draw = WorldOf(r.t, r.now).ResourceCheckout
-		}
+		draw := m.requestsOf(WorldOf(r.t, r.now))
 		for range 6 {
 			r.ask(draw(p.Pool))
 		}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -26,9 +27,25 @@ type naiveSeat struct {
 	*fsmpb.OwnSeat
 	// holders counts the leases that have it, and the offers that named it.
 	holders int
+	// offers counts the other offers that have it. Those could move to other seats.
+	offers int
 }
 
 func (x naiveSeat) is(name string) bool { return name == x.Name || name == fmt.Sprint(x.Number) }
+
+// suits reports whether a request accepts the seat. Only the value bus is ever selected.
+func (x naiveSeat) suits(ask *fsmpb.Checkout) bool {
+	var buses []string
+	for _, v := range x.Values {
+		buses = strings.Split(v.Value, ",")
+	}
+	for bus := range strings.SplitSeq(strings.ReplaceAll(ask.Where, "bus=", ""), ", ") {
+		if bus != "" && !slices.Contains(buses, bus) {
+			return false
+		}
+	}
+	return ask.Seat == "" || x.is(ask.Seat)
+}
 
 func (x naiveSeat) free() bool { return x.holders == 0 && x.GetOutOfService() == "" }
 
@@ -44,8 +61,12 @@ func naiveSeats(v *fsm.View, p *pools.Pool) (list []naiveSeat) {
 			}
 		}
 		for _, t := range v.TicketTable.Rows.Values() {
-			if t.Ask.Pool == p.Name && t.ResourceNumber == x.Number {
+			switch {
+			case t.Ask.Pool != p.Name || !t.Resources.Has(x.Number):
+			case t.Ask.Seat != "":
 				x.holders++
+			default:
+				x.offers++
 			}
 		}
 		list = append(list, x)
@@ -66,7 +87,7 @@ func ownPools(v *fsm.View) []*pools.Pool {
 func (x *mixedStep) numbers() string {
 	for _, p := range ownPools(x.now) {
 		all := naiveSeats(x.now, p)
-		if countSeats(all, func(seat naiveSeat) bool { return seat.holders > 1 }) > 0 {
+		if countSeats(all, func(seat naiveSeat) bool { return seat.holders+seat.offers > 1 }) > 0 {
 			return "a seat of " + p.Name + " is out twice"
 		}
 		l := x.outcome.GetLease().GetLease()
@@ -74,8 +95,9 @@ func (x *mixedStep) numbers() string {
 			continue
 		}
 		x.reached("got the seat that it named", x.ask.Seat != "" && x.body.GetClaimOffer() != nil)
+		x.reached("got a seat that it selected", x.ask.Where != "" && x.body.GetClaimOffer() != nil)
 		if l.Count != countSeats(all, func(seat naiveSeat) bool {
-			return slices.Contains(l.SeatNumbers, seat.Number) && seat.GetOutOfService() == "" && (x.ask.Seat == "" || seat.is(x.ask.Seat))
+			return slices.Contains(l.SeatNumbers, seat.Number) && seat.GetOutOfService() == "" && seat.suits(x.ask)
 		}) {
 			return fmt.Sprint("the request can't use the seats ", l.SeatNumbers)
 		}
@@ -119,7 +141,8 @@ func (x *mixedStep) stopping() string {
 	return ""
 }
 
-// ownQueue tells rule Q1 for pools in which only the seats themselves decide.
+// ownQueue tells rule Q1 for pools in which only the seats themselves decide. While anybody selects by value,
+// TestOffersAgreeWithBruteForceMatching does that.
 func (x *mixedStep) ownQueue() string {
 	// wants reports whether any free seat would bring a request nearer to its seats, and gets whether there are enough.
 	judge := func(v *fsm.View, p *pools.Pool, ask *fsmpb.Checkout) (wants, gets bool) {
@@ -140,6 +163,10 @@ func (x *mixedStep) ownQueue() string {
 			}
 		}
 		return false, false
+	}
+	selects := func(t *queue.Ticket) bool { return t.Ask.Where != "" }
+	if x.ask.GetWhere() != "" || slices.ContainsFunc(x.was.TicketTable.Rows.Values(), selects) {
+		return ""
 	}
 	for _, p := range ownPools(x.now) {
 		only := p.Products[0]
@@ -198,6 +225,7 @@ func playOwn(t *rapid.T, met map[[2]string]bool) {
 
 func (m *mixedRun) playOwn(t *rapid.T) {
 	m.own = true
+	m.selects = m.State.HasRule(rules.RequestsSelectResources) && OneIn(t, 2, "jobs select by value")
 	m.step(ChangeGroupBody(&fsmpb.ChangeGroup{Group: "eng", Replace: true, Add: seatmix.Members[0]}))
 	actions := map[string]func(*rapid.T){"administer": m.administer, "wait": m.wait, "end": m.endOwnLease}
 	for i := range 4 {
@@ -216,6 +244,7 @@ func TestMixedOwnSeats(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) { playOwn(t, met) })
 	wanted := [][2]string{
 		{"got the seat that it named", ""},
+		{"got a seat that it selected", ""},
 		{"returned after a revocation", ""},
 		{"passed a ticket for another seat", ""},
 		{"kept its seats under a new lease", ""},

@@ -37,8 +37,8 @@ type mixedRun struct {
 	asks map[uint64]*fsmpb.Checkout
 	// met holds the pairs of settings that a pool had while it was in use. A milestone is paired with "".
 	met map[[2]string]bool
-	// own is true if the pools have the company's own seats.
-	own bool
+	// own is true if the pools have the company's own seats, and selects if requests select them by value.
+	own, selects bool
 	// plainFarm keeps reservations and lingering out of a farm's pools.
 	plainFarm bool
 	// lines holds what each server lists. It is nil unless the pools are watched.
@@ -223,16 +223,22 @@ func (m *mixedRun) checkout(t *rapid.T) {
 	if p == nil {
 		return
 	}
-	draw := WorldOf(t, m.Now).Checkout
-	if m.own {
-		draw = WorldOf(t, m.Now).ResourceCheckout
-	}
-	ask := draw(p.Pool)
+	ask := m.requestsOf(WorldOf(t, m.Now))(p.Pool)
 	ask.Holder = Holder(1)
 	if OneIn(t, 5, "any pool") {
 		ask.Pool, ask.Choice = "", new(fsmpb.Choice)
 	}
 	m.stepFrom(t, CheckoutBody(ask))
+}
+
+func (m *mixedRun) requestsOf(w seatmix.World) func(*fsmpb.Pool) *fsmpb.Checkout {
+	switch {
+	case m.selects:
+		return w.SelectingCheckout
+	case m.own:
+		return w.ResourceCheckout
+	}
+	return w.Checkout
 }
 
 // rush has people start the newest release until one has to wait, and then somebody start an old one. That seldom

@@ -70,7 +70,10 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	changed := new(fsmpb.PoolChanged)
 	s.applyExpiry(old, next, changed)
 	s.recordRisksOfExpiry(old, next.ValidUntilMs)
-	s.ReplacePool(old, next)
+	// Taking a rig out of service leaves all waiting tickets as they are, however many there are.
+	keepsQueue := exists && old.HasResources() && s.HasRule(rules.RequestsSelectResources) &&
+		old.KeepsAllButService(next.Pool)
+	s.replacePool(old, next, keepsQueue)
 	_ = s.leaveDroppedContracts(old, next) // checkAndAssignStock has tried it on a copy of the state
 	s.pools().NoteContractsHavePool(old, next)
 	if exists {
@@ -82,7 +85,11 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	}
 	return func() {
 		s.endLeasesOfNewlyBlocked(old, next, changed)
-		s.DropImpossibleTickets(next, changed)
+		if keepsQueue && s.postponed == nil {
+			s.WithdrawOffersWithoutSeat(next)
+		} else {
+			s.DropImpossibleTickets(next, changed)
+		}
 		for _, p := range s.competingPoolsWithQueue(next) {
 			s.DropImpossibleTickets(p, changed)
 		}
@@ -189,7 +196,9 @@ func countAndListID[T any](list *[]T, total *uint64, id T) {
 }
 
 // ReplacePool stores next in place of old, which may be nil, and updates what is derived from the definition.
-func (s *State) ReplacePool(old, next *pools.Pool) {
+func (s *State) ReplacePool(old, next *pools.Pool) { s.replacePool(old, next, false) }
+
+func (s *State) replacePool(old, next *pools.Pool, keepsLanes bool) {
 	next.CompanyDomain = s.LoginDomainOf(s.CustomerOf(next.Contract))
 	if old == nil {
 		s.addPool(next)
@@ -206,7 +215,7 @@ func (s *State) ReplacePool(old, next *pools.Pool) {
 	s.leases().StorePool(next)
 	s.IndexPool(store.Add, next)
 	s.UpdateEndingPools(next)
-	if old.Pool != next.Pool || old.Domain() != next.Domain() {
+	if old.Pool != next.Pool && !keepsLanes || old.Domain() != next.Domain() {
 		s.ReassignLanes(next)
 	}
 	if firstContractChanged && !hasStock {

@@ -22,10 +22,11 @@ type PoolStatus struct {
 	Expiry        time.Time // when the pool's last contract expires, not counting its grace period
 	Ends          time.Time // the latest time at which the pool's leases end
 	HasEnded      bool
-	Supplies      []Supply  // what each contract gives, if the pool has several (rules U1, U3)
-	SuppliedSeats uint64    // the seats that those supply now
-	ObservedAt    time.Time // when a monitored pool's server was last observed
-	Tables        *Tables   // the state that the status describes
+	Offered       pools.ResourceSet // the shared resources that are kept for offers
+	Supplies      []Supply          // what each contract gives, if the pool has several (rules U1, U3)
+	SuppliedSeats uint64            // the seats that those supply now
+	ObservedAt    time.Time         // when a monitored pool's server was last observed
+	Tables        *Tables           // the state that the status describes
 }
 
 // PoolStatus works out a pool's current use and free seats.
@@ -35,6 +36,7 @@ func (t *Tables) PoolStatus(p *pools.Pool) PoolStatus {
 		Pool: p, Tables: t, Use: t.CountsOf(p), Expiry: last.Expiry(), HasEnded: t.PoolHasEnded(p),
 		Ends: time.UnixMilli(min(cmp.Or(p.ValidUntilMs, last.UntilMs), last.UntilMs)).UTC(),
 	}
+	_, status.Offered = t.TakenResources(p)
 
 	shared := t.scanForAllProducts(p)
 	for _, product := range p.Products {

@@ -60,8 +60,7 @@ type blocks struct {
 	poolFull            bool
 	blockedLanes        []productLane
 	reservationsCompete bool // a ticket waits for a seat that several reservations compete for
-	// reservationsNeedingRoom has those of the tickets that wait for a named resource, and for room in the pool.
-	reservationsNeedingRoom []string
+	resourceWaits       []resourceWait
 }
 
 type productLane struct{ product, reservation string }
@@ -93,10 +92,11 @@ func (q *queueScan) walk() possibleOffer {
 		ticket, _ := t.TicketTable.Get(head.ID)
 		c := t.claimInQueue(scanned.pool, ticket.Ask, head.Reservation)
 		passable := t.MayBePassed(scanned.pool, ticket)
-		if short := t.awaitedResource(c, nil); short != nil {
-			// While Ann waits for rig 1, Bob may have rig 2, unless that leaves her no seat on which to take rig 1.
-			if short.Code == refusals.SeatInUse && !passable && t.needsRoomForResource(c) {
-				scanned.reservationsNeedingRoom = append(scanned.reservationsNeedingRoom, c.reservation)
+		short := t.resourceShortage(c)
+		if short != nil || pools.Selects(c.Ask) && scanned.withholdsResources(c) {
+			// While Ann waits for a rig with CAN, Bob may have a plain one. A wait for a repair holds nothing back.
+			if !passable && (short == nil || short.Code == refusals.SeatInUse) {
+				scanned.awaitResources(c)
 			}
 			continue
 		}
@@ -109,6 +109,7 @@ func (q *queueScan) walk() possibleOffer {
 		earlier := q.earmarks.without(ticket)
 		placed, shortage := t.findSeats(c, earlier, min(t.roomInLimits(c), scanned.limits.MaxWeight(c.Ask, head.Turn)))
 		if shortage == nil && !t.TicketExpired(ticket) {
+			placed.heldBack = scanned.heldBackFrom(c)
 			return possibleOffer{ticket, scanned.pool, placed}
 		}
 		if !passable {
@@ -137,7 +138,7 @@ func (q *queueScan) headsWithEffect(yield func(laneHead) bool) {
 // hasNoEffect reports whether a ticket can get nothing, and would hold back no more than the tickets before it.
 func (h laneHead) hasNoEffect() bool {
 	return h.queue.pool.Product(h.Product) == nil ||
-		h.queue.poolFull && h.Reservation == "" && h.Kind.ResourceName == ""
+		h.queue.poolFull && h.Reservation == "" && !h.Kind.Selects()
 }
 
 // isPassedOver reports whether a lane's tickets may be passed, and the pool lacks room even for their cheapest seats.
@@ -191,10 +192,7 @@ func (q *scannedQueue) block(c *Claim, wholePool bool) {
 
 // holdsBack reports whether a claim must wait behind the skipped tickets, whichever contract it would use.
 func (q *queueScan) holdsBack(c *Claim) bool {
-	scanned := new(scannedQueue)
-	if i, found := q.findPool(c.pool.ID); found {
-		scanned = q.queues[i]
-	}
+	scanned := q.scannedFor(c)
 	rivals := make([]string, 0, 8)
 	for _, lane := range scanned.blockedLanes {
 		if lane.product == c.Ask.Product {
@@ -209,7 +207,15 @@ func (q *queueScan) holdsBack(c *Claim) bool {
 	if c.fitsReservation(t) {
 		blocked = scanned.reservationsCompete || len(rivals) > 0 && !c.fitsReservation(t, rivals...)
 	}
-	return blocked || q.tables.takesRoomOf(scanned.reservationsNeedingRoom, c) || q.countAheadInOtherPools(c) > 0
+	return blocked || scanned.withholdsRoom(c) || scanned.withholdsResources(c) || q.countAheadInOtherPools(c) > 0
+}
+
+// scannedFor returns what the scan has found in a claim's pool.
+func (q *queueScan) scannedFor(c *Claim) *scannedQueue {
+	if i, found := q.findPool(c.pool.ID); found {
+		return q.queues[i]
+	}
+	return new(scannedQueue)
 }
 
 // scanTicketsAhead also reports whether the claim must wait because an earlier ticket is about to get seats.

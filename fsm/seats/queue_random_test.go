@@ -44,7 +44,7 @@ func (b *busyPools) open(name string) {
 func (b *busyPools) request(p *fsmpb.Pool) {
 	draw := b.world.Checkout
 	if b.resources {
-		draw = b.world.ResourceCheckout
+		draw = b.world.SelectingCheckout
 	}
 	x := draw(p)
 	x.Holder = Holder(1)

@@ -119,7 +119,9 @@ func (r *restore) clearBackup() (revived []uint64) {
 	for _, ticket := range r.TicketTable.Rows.Values() {
 		r.removeTicket(r.PoolByID(ticket.PoolID), ticket, leases.CauseReturned)
 	}
-	r.queue().ClearPaces()
+	for _, p := range r.PoolTable.Rows.Values() {
+		r.queue().ForgetPool(p.ID)
+	}
 	borrowers := map[uint64]bool{}
 	for _, l := range r.present.LeaseTable.Rows.Scan {
 		if l.Borrow && l.BorrowerHash() != 0 {
@@ -194,7 +196,7 @@ func (r *restore) copyLeases() {
 	for _, l := range r.present.LeaseTable.Rows.Scan {
 		old, p := r.present.PoolByID(l.PoolID), targets[l.PoolID]
 		renumbered := func(n uint32) bool {
-			same := p.Lookup.Resources[old.ResourceNumbered(n).GetName()]
+			same := p.FindResource(old.ResourceNumbered(n).GetName())
 			return same != nil && same.Number != n
 		}
 		if p == nil || slices.ContainsFunc(l.ResourceNumbers(), renumbered) {
@@ -244,11 +246,9 @@ func (r *restore) copyTickets() (lastLost uint64) {
 		})
 		_ = r.queue().LoadTicket(record)
 	}
-	for _, pace := range r.present.PaceTable.Rows.Scan {
-		if p := r.restoredPool(pace.Pool); p != nil {
-			record := store.Clone(pace.PaceRecord)
-			record.Pool = p.ID
-			r.queue().SetPace(record)
+	for _, old := range r.present.PoolTable.Rows.Values() {
+		if p := r.restoredPool(old.ID); p != nil {
+			r.queue().CopyPool(r.present.QueueTables(), old.ID, p.ID)
 		}
 	}
 	return lastLost

@@ -1,7 +1,6 @@
 package seats
 
 import (
-	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/contracts"
@@ -81,8 +80,11 @@ func (s *State) enqueue(c *Claim, expired *queue.Ticket) fsmpb.Result {
 	return s.queue().TicketResult(ticket)
 }
 
-// makeOffer keeps seats of a pool for a waiting ticket, or invites it. The ticket leaves all other queues.
-func (s *State) makeOffer(p *pools.Pool, ticket *queue.Ticket, placed placement) *queue.Ticket {
+// makeOffer keeps seats of a pool for a waiting ticket, or invites it. The ticket leaves all other queues. It gets
+// the resources of the lingering leases that have ended for it, if any.
+func (s *State) makeOffer(
+	p *pools.Pool, ticket *queue.Ticket, placed placement, reused ...*leases.Lease,
+) *queue.Ticket {
 	s.makeMoves(placed.moves)
 	if ticket.Choice != nil {
 		ticket = s.requeue(ticket, ticket.Choice.Scope, []uint64{p.ID}, 0)
@@ -90,7 +92,7 @@ func (s *State) makeOffer(p *pools.Pool, ticket *queue.Ticket, placed placement)
 	next := store.Edit(ticket)
 	next.Offered = true
 	next.Held = placed.seats
-	next.ResourceNumber = p.FindResource(ticket.Ask.Seat).GetNumber()
+	next.Resources = s.resourcesForOffer(resourceRequest(p, ticket.Ask, placed.heldBack, reused))
 	next.EndsMs = s.Now.LeaseMs() + int64(p.OfferTtl)*1000
 	s.setTicket(p, ticket, next)
 	if !next.IsInvited() {
@@ -196,13 +198,11 @@ func (s *State) removeTicket(p *pools.Pool, ticket *queue.Ticket, cause fsmpb.Se
 
 // withdrawOffers returns a pool's offers to their places in the queue, and deletes the expired ones (rule P6).
 func (s *State) withdrawOffers(p *pools.Pool, changed *fsmpb.PoolChanged) {
-	for _, ticket := range s.PoolTickets(p, math.MaxInt) {
-		switch {
-		case !ticket.Offered:
-		case s.TicketExpired(ticket):
+	for _, ticket := range s.Offers(p) {
+		if s.TicketExpired(ticket) {
 			s.removeTicket(p, ticket, leases.CauseRanOut)
 			countAndListID(&changed.Tickets, &changed.TicketsTotal, ticket.ID)
-		default:
+		} else {
 			s.returnToQueues(p, ticket)
 		}
 	}
@@ -213,7 +213,7 @@ func (s *State) withdrawDisallowedOffers(p *pools.Pool) {
 	if len(p.MoreContracts) == 0 || !s.HasRule(rules.SeatsMoveAsRequests) {
 		return
 	}
-	for _, ticket := range s.PoolTickets(p, math.MaxInt) {
+	for _, ticket := range s.Offers(p) {
 		if ticket.Held.Count > 0 && !s.TicketExpired(ticket) && !s.chargeAllows(p, ticket.Held, ticket.Ask) {
 			s.returnToQueues(p, ticket)
 		}
@@ -244,7 +244,7 @@ func (s *State) withdrawOffer(p *pools.Pool, ticket *queue.Ticket) *queue.Ticket
 	next := store.Edit(ticket)
 	next.Offered = false
 	next.Held = pools.SeatCount{}
-	next.ResourceNumber = 0
+	next.Resources = nil
 	next.EndsMs = s.queue().NewTicketEndMs(p)
 	s.setTicket(p, ticket, next)
 	return next

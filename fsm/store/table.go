@@ -228,6 +228,18 @@ func Edit[T any](row *T) *T {
 // Clone returns a deep copy of a message, so that later changes can't reach a stored one.
 func Clone[M proto.Message](m M) M { return proto.Clone(m).(M) }
 
+// ShallowCopy copies a message, but shares its lists and nested messages.
+func ShallowCopy[M proto.Message](m M) M { return shallowCopy(m.ProtoReflect()).Interface().(M) }
+
+func shallowCopy(m protoreflect.Message) protoreflect.Message {
+	copied := m.New()
+	m.Range(func(f protoreflect.FieldDescriptor, v protoreflect.Value) bool {
+		copied.Set(f, v)
+		return true
+	})
+	return copied
+}
+
 // RecordKind says which type of row a record of a snapshot holds. It is a field number of fsmpb.Record.
 type RecordKind = protowire.Number
 
@@ -260,6 +272,7 @@ const (
 	KindRename     RecordKind = 51
 
 	KindCancellation RecordKind = 55 // a ticket that has left the queue on request
+	KindDemand       RecordKind = 56 // the recent selections of a resource pool
 
 	KindToken RecordKind = 60
 
@@ -307,31 +320,57 @@ func RevisionOf(m Message) uint64 {
 }
 
 // Difference shows what a command has changed in an object. A Version holds the object's fields, and Difference
-// returns copies of both versions with only the fields that differ. Both are nil if after is nil or equals before.
+// returns both versions with only the fields that differ. They share their lists with the originals. Both are nil if
+// after is nil or equals before.
 func Difference(before, after *fsmpb.Version) (oldFields, newFields *fsmpb.Version) {
-	if after == nil || proto.Equal(before, after) {
+	if before == nil || after == nil {
+		return nil, Clone(after)
+	}
+	oldFields, newFields = ShallowCopy(before), ShallowCopy(after)
+	if clearEqual(oldFields.ProtoReflect(), newFields.ProtoReflect()) {
 		return nil, nil
 	}
-	before, after = Clone(before), Clone(after)
-	clearEqual(before.ProtoReflect(), after.ProtoReflect())
-	return before, after
+	return oldFields, newFields
 }
 
-// clearEqual clears the fields that are equal in a and b, including those of nested messages.
-func clearEqual(a, b protoreflect.Message) {
+// clearEqual clears the fields that are equal in a and b, and reports whether all were. It does the same in copies of
+// their nested messages.
+func clearEqual(a, b protoreflect.Message) (allEqual bool) {
+	allEqual = true
 	fields := a.Descriptor().Fields()
 	for i := range fields.Len() {
 		f := fields.Get(i)
+		var equal bool
 		switch {
 		case !a.Has(f) || !b.Has(f):
-			continue
-		case a.Get(f).Equal(b.Get(f)):
+			equal = a.Has(f) == b.Has(f)
+		case f.Message() == nil:
+			equal = a.Get(f).Equal(b.Get(f))
+		case f.IsList():
+			equal = sameMessages(a.Get(f).List(), b.Get(f).List())
+		default:
+			x, y := shallowCopy(a.Get(f).Message()), shallowCopy(b.Get(f).Message())
+			equal = clearEqual(x, y)
+			a.Set(f, protoreflect.ValueOfMessage(x))
+			b.Set(f, protoreflect.ValueOfMessage(y))
+		}
+		if equal {
 			a.Clear(f)
 			b.Clear(f)
-		case f.Message() != nil && !f.IsList():
-			clearEqual(a.Mutable(f).Message(), b.Mutable(f).Message())
+		}
+		allEqual = allEqual && equal
+	}
+	return allEqual
+}
+
+// sameMessages is quick for the elements that two lists share, because proto.Equal compares pointers first.
+func sameMessages(a, b protoreflect.List) bool {
+	for i := range min(a.Len(), b.Len()) {
+		if !proto.Equal(a.Get(i).Message().Interface(), b.Get(i).Message().Interface()) {
+			return false
 		}
 	}
+	return a.Len() == b.Len()
 }
 
 // ErrUnknown means that an entry uses a format, command kind or field that this build does not

@@ -118,15 +118,12 @@ func (r Request) acquireResources(ctx context.Context, c *client.Client, e Entry
 }
 
 func (r Request) resourcesFor(e Entry) []apiv1.LentSeat {
-	wanted := r.Checkout.Seat // a resource's name or number, or "" for any
-	isUnwanted := func(resource apiv1.LentSeat) bool {
-		return wanted != "" && wanted != resource.Name && wanted != fmt.Sprint(resource.Number)
-	}
+	isUnwanted := func(resource apiv1.LentSeat) bool { return !rig.Matches(r.Checkout, resource) }
 	return slices.DeleteFunc(slices.Clone(rig.ResourcesOf(e.Lease)), isUnwanted)
 }
 
 func (r Request) wantsOtherResource(e Entry) bool {
-	return r.Checkout.Seat != "" && len(r.resourcesFor(e)) == 0
+	return rig.Selects(r.Checkout) && uint64(len(r.resourcesFor(e))) < max(r.Checkout.Count, 1)
 }
 
 // lockResources locks count of the candidates, or none if too few are free. If the file system has no locks, all count

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/desktop/enclosing"
 	"github.com/licet/licet/internal/desktop/resume"
+	"github.com/licet/licet/internal/desktop/rig"
 	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/internal/system/roundtrip"
 	"github.com/licet/licet/internal/system/skew"
@@ -294,6 +295,8 @@ func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, 
 	case !r.IsForThisMachine() && !r.matchesOwner(e):
 		// A request can name another host as its client. The borrow must then be for that host and the same user.
 		return fmt.Errorf("%w (%s)", client.ErrOtherClient, e.Lease.Client)
+	case r.wantsOtherResource(e) && len(r.Checkout.Where) > 0:
+		return errors.New("it doesn't match " + string(rig.SelectionOf(r.Checkout)))
 	case r.wantsOtherResource(e):
 		return errors.New("it is not seat " + r.Checkout.Seat)
 	case e.Lease.SeatNumbers != nil:

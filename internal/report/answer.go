@@ -131,6 +131,9 @@ func (s Source) nameAt(what, name string, at time.Time) string {
 }
 
 func (r *reportRun) answerDenials() error {
+	if r.question.GroupBy == BySelection {
+		return r.answerSelections()
+	}
 	var sent sentNames
 	groupings := map[string]func(*events.Event) string{
 		"user":    func(e *events.Event) string { return r.source.personAt(e.User, sent.shown(e.User), e.At) },

@@ -84,7 +84,7 @@ func (r *dayReader) eachPool(visit func(pool string) error) error {
 	pools := map[string]bool{}
 	for _, record := range r.records {
 		for key, page := range record.Pages {
-			relevant := page.HasDenials || r.question.Kind != "denials" || r.question.Pool != ""
+			relevant := page.HasDenials || !r.question.readsOnlyDenied() || r.question.Pool != ""
 			if relevant && !pools[key.Pool] && r.wantsPage([]byte(key.Pool), []byte(page.Products), key.Kind) {
 				pools[key.Pool] = true
 			}
@@ -160,7 +160,7 @@ func (r *dayReader) readDemand(pool, product string) (*replay.Demand, error) {
 		AllowedWait: r.question.AllowedWait,
 		PauseOrStop: r.reportProgress,
 		StartMs:     r.readFrom.UnixMilli(),
-		OnlyDenied:  r.question.Kind == "denials",
+		OnlyDenied:  r.question.readsOnlyDenied(),
 		Gaps:        r.gaps,
 	}
 	err := r.visitEvents(pool, demand.Add)

@@ -58,7 +58,7 @@ func Choices(kind string) (by, per []string) {
 	case "usage":
 		return []string{"day", "hour", "month", "all"}, []string{"pool", "product", "pool-product", "site", "total"}
 	case "denials":
-		return []string{"reason", "user", "pool", "product", "site", "hour", "day"}, nil
+		return []string{"reason", "user", "pool", "product", "site", "hour", "day", BySelection}, nil
 	case "seat-hours":
 		return []string{"site", "group", "department", "user", "cost-centre", "reservation"}, nil
 	case "forecast":
@@ -72,6 +72,9 @@ func (q Question) NamesPeople() bool {
 	return q.Kind == "holders" || q.User != "" ||
 		slices.Contains([]string{"user", "group", "department", "cost-centre", "reservation"}, q.GroupBy)
 }
+
+// readsOnlyDenied reports whether the answer can do without the requests that got a seat at once.
+func (q Question) readsOnlyDenied() bool { return q.Kind == "denials" && q.GroupBy != BySelection }
 
 // IsPseudonym reports whether a name in an answer only stands for a person (rule R5).
 func IsPseudonym(name string) bool {
@@ -125,6 +128,7 @@ type Answer struct {
 	Rows            uint64                     `json:"rows"`
 	Points          []stats.Point              `json:"points,omitzero"`
 	Denials         []*replay.DenialCount      `json:"denials,omitzero"`
+	Selections      []*SelectionUse            `json:"selections,omitzero"`
 	Holders         []Holder                   `json:"holders,omitzero"`
 	Forecasts       []stats.Forecast           `json:"forecasts,omitzero"`
 	Scenarios       []replay.Scenario          `json:"scenarios,omitzero"`

@@ -49,6 +49,7 @@ func poolWithOutlook(status seats.PoolStatus, outlook pooling.Outlook) apiv1.Poo
 	if out.Watch != nil {
 		out.Watch.Seen = &status.ObservedAt
 	}
+	out.Use.OfferedSeats = slices.Collect(status.Offered.Numbers)
 	out.Ends = &status.Ends
 	out.Expiry = &status.Expiry
 	if reduction := outlook.NextShrinking(status.Pool); reduction != nil {
@@ -339,6 +340,7 @@ func Ticket(status *fsmpb.TicketStatus) apiv1.Ticket {
 		Ahead:        status.GetAhead(),
 		Position:     status.GetAhead() + 1,
 		Seat:         checkout.GetSeat(),
+		Where:        checkout.GetWhere(),
 		Job:          checkout.GetJob(),
 		OutOfService: status.GetOutOfService(),
 		HeadStart:    checkout.GetHeadStart(),

@@ -100,6 +100,8 @@ typedef struct licet_request {
     const char *job;
     /* The license key that the buyer has typed. It replaces the connection's token. */
     const char *license_key;
+    /* The values that the shared resources must have, each like "bus=can", terminated by NULL. */
+    const char *const *where;
 } licet_request;
 
 /* A seat that renews itself until it is closed. */

@@ -241,6 +241,7 @@ static void put_request(request_line *line, const call *c, const licet_request *
     put_field(line, "cost_centre", r->cost_centre);
     put_field(line, "released", r->released);
     for (const char *const *g = r->groups; g && *g; g++) put_field(line, "group", *g);
+    for (const char *const *w = r->where; w && *w; w++) put_field(line, "where", *w);
     put_number(line, "count", r->count);
     put_number(line, "ttl", r->ttl);
     put_number(line, "days", c->days);

@@ -67,6 +67,9 @@ namespace Licet
         /// </summary>
         public string Job { get; set; }
 
+        /// <summary>The values that the shared resources must have, each like "bus=can".</summary>
+        public ICollection<string> Where { get; } = new List<string>();
+
         /// <summary>The user. The default is the login name.</summary>
         public string User { get; set; }
 
@@ -124,6 +127,11 @@ namespace Licet
             foreach (string group in Groups)
             {
                 Put(line, "group", group);
+            }
+
+            foreach (string condition in Where)
+            {
+                Put(line, "where", condition ?? string.Empty);
             }
 
             byte[] bytes = Encoding.UTF8.GetBytes(line.Append('\n').ToString());

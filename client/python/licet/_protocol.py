@@ -86,6 +86,8 @@ class Request(TypedDict, total=False):
     pool: str | None
     #: The name or number of one particular shared resource. By default, any free one is used.
     seat: str | int | None
+    #: The values that the shared resources must have, such as {"bus": ["can", "wifi"]}.
+    where: Mapping[str, str | Iterable[str]] | None
     #: A label for the job that appears in lists, such as the URL of its CI page.
     job: str | None
     #: The user. The default is the login name.
@@ -106,15 +108,21 @@ class Request(TypedDict, total=False):
     ttl: int | None
 
 
+def _listed(given: object) -> list[object]:
+    if isinstance(given, Iterable) and not isinstance(given, (str, bytes, os.PathLike)):
+        return list(given)
+    return [given]
+
+
 def encode(verb: str, fields: Mapping[str, object]) -> bytes:
     """Write a request."""
     parts = [verb]
     for name, given in fields.items():
         if given is None or name in ("program", "sha256"):
             continue
-        values = [given]
-        if isinstance(given, Iterable) and not isinstance(given, (str, bytes, os.PathLike)):
-            values = list(given)
+        values = _listed(given)
+        if name == "where" and isinstance(given, Mapping):
+            values = [f"{key}={','.join(map(str, _listed(items)))}" for key, items in given.items()]
         if name == "vendor_key" and not values:
             # licet-seat refuses it, whereas an empty list would switch the proof off.
             values = [""]

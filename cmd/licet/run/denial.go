@@ -25,7 +25,7 @@ func explainDenial(s *command.Session, c *client.Client, checkout apiv1.Checkout
 	advice := denial.Next
 	_ = seatrequest.ForEndUser(denial) // replaces advice that names licet's commands, in place
 	if denial.Code == apiv1.CodeSeatNotFound || denial.Code == apiv1.CodeHeadStartTooLong {
-		denial.Next = advice // a user of --seat or --priority knows licet
+		denial.Next = advice // a user of --seat, --where or --priority knows licet
 	}
 	ctx, cancel := context.WithTimeout(s.Ctx(), queryTimeout)
 	defer cancel()

@@ -60,7 +60,8 @@ func Command() *cli.Command {
 			"CI job, --job defaults to the job's URL or id.\n" +
 			"With --also, the program starts when it has all its products. While the job waits for one, it\n" +
 			"keeps the others only for a limited time, so jobs don't deadlock. --count, --seat, --project\n" +
-			"and --vendor apply only to PRODUCT.\n" +
+			"and --vendor apply only to PRODUCT. So does --where, unless you put another product first, as\n" +
+			"in --where phones:os=android.\n" +
 			"A job that may wait also waits for a network partition to end.\n\n" +
 			"The program inherits your input, output and environment, including LICET_TOKEN. To keep the\n" +
 			"token out of its environment, use LICET_TOKEN_FILE. `licet help environment` lists the\n" +
@@ -262,7 +263,12 @@ func addAlsoCheckouts(s *command.Session, first apiv1.Checkout) ([]apiv1.Checkou
 		}
 		checkouts = append(checkouts, checkout)
 	}
-	return checkouts, nil
+
+	var requests []*apiv1.Checkout
+	for i := range checkouts {
+		requests = append(requests, &checkouts[i])
+	}
+	return checkouts, seatrequest.ReadWhere(s, requests...)
 }
 
 // parseAlso parses [POOL/]PRODUCT[=COUNT|@SEAT]. The user, the host and the other terms are copied from checkout.

@@ -343,6 +343,8 @@ func (r *requestRunner) describeWanted(seat string) string {
 	switch checkout := r.request.checkout; {
 	case seat != "":
 		return "seat " + seat + " of " + checkout.Product
+	case len(checkout.Where) > 0:
+		return "a seat of " + checkout.Product + " with " + string(rig.SelectionOf(checkout))
 	case len(r.set.requests) > 1:
 		return "a seat of " + checkout.Product
 	}
@@ -429,14 +431,28 @@ func (r *requestRunner) noteHolders(leases []apiv1.Lease) {
 // blockingLeases returns the leases that a request waits for, as far as the token may read them. Leases of the
 // requested product come first.
 func blockingLeases(ctx context.Context, c *client.Client, checkout apiv1.Checkout) []apiv1.Lease {
+	leases := readableLeases(ctx, c, checkout.Pool)
+	var defined []apiv1.OwnSeat // a list of leases doesn't have the values of their resources
+	if len(leases) > 0 && len(checkout.Where) > 0 {
+		if pool, err := c.Pool(ctx, checkout.Pool); err == nil {
+			defined = pool.Value.Definition.Seats
+		}
+	}
+	matches := func(x apiv1.LentSeat) bool {
+		if i := noun.FindResource(defined, fmt.Sprint(x.Number)); i >= 0 {
+			x.Values = defined[i].Values
+		}
+		return rig.Matches(checkout, x)
+	}
+
 	var sameProduct, otherProducts []apiv1.Lease
-	for _, l := range readableLeases(ctx, c, checkout.Pool) {
+	for _, l := range leases {
 		switch {
 		case l.Pool != checkout.Pool:
 			continue
 		case l.Product != checkout.Product:
 			otherProducts = append(otherProducts, l)
-		case checkout.Seat == "" || slices.Contains(rig.NumbersAndNames(l), checkout.Seat):
+		case !rig.Selects(checkout) || slices.ContainsFunc(rig.ResourcesOf(l), matches):
 			sameProduct = append(sameProduct, l)
 		}
 	}

@@ -485,18 +485,18 @@ var mutations = []mutation{
 	{name: "a ticket for a busy rig holds the others back", edits: []edit{
 		{
 			"fsm/seats/queue.go",
-			"short := t.awaitedResource(c, nil); short != nil {",
-			"short := new(Shortage); false {",
+			"short != nil || pools.Selects(c.Ask) && scanned.withholdsResources(c) {",
+			"false {",
 		},
 	}, test: "./fsm/seats TestMixedOwnSeats"},
 	{name: "a ticket for a reserved rig keeps no room", edits: []edit{
-		{"fsm/seats/resource.go", "if len(p.Products[0].Reservations) == 0 ||", "if true ||"},
+		{"fsm/seats/resource_queue.go", "if len(p.Products[0].Reservations) == 0 ||", "if true ||"},
 	}, test: "./fsm/seats TestMixedOwnSeats"},
 	{name: "a ticket keeps no room in its limits", edits: []edit{
 		{"fsm/queue/limit.go", "if !l.tables.HasRule(rules.TicketsKeepTheirRoom) ||", "if true ||"},
 	}, test: "./fsm/seats TestMixedOwnSeats"},
 	{name: "an offer outlives its rig", edits: []edit{
-		{"fsm/seats/pool.go", "\ts.WithdrawOffersWithoutSeat(p)\n", ""},
+		{"fsm/seats/resource_queue.go", "if isLost(ticket) ||", "if false && isLost(ticket) ||"},
 	}, test: "./fsm/seats TestMixedOwnSeats"},
 	{name: "free seats overlook the claims of tickets", edits: []edit{
 		{"fsm/seats/pool_status.go", "decide(count).Refusal() == nil }", "decide(count).shortage == nil }"},

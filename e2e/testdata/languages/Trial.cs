@@ -136,6 +136,10 @@ internal sealed class Trial : IProgress<Place>
                 request.Count = 2;
                 request.Ttl = TimeSpan.FromSeconds(77);
                 break;
+            case "where":
+                request.Where.Add("bus=can");
+                request.Where.Add("bus=wifi");
+                break;
             case "rig-b":
                 request.Seat = "rig-b";
                 request.Job = "nightly 7";

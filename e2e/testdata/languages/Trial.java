@@ -87,6 +87,8 @@ final class Trial {
           .released(LocalDate.of(2026, 9, 1)).groups("design", "lyon").ttl(Duration.ofSeconds(77));
     } else if (command.equals("rig-b")) {
       request.seat("rig-b").job("nightly 7");
+    } else if (command.equals("where")) {
+      request.where("bus=can", "bus=wifi");
     } else if (command.equals("typo")) {
       request.licenseKey("ABC");
     } else if (command.equals("three")) {

@@ -182,6 +182,9 @@ int main(void) {
             request.count = 2, request.ttl = 77;
         } else if (!strcmp(command, "rig-b")) {
             request.seat = "rig-b", request.job = "nightly 7";
+        } else if (!strcmp(command, "where")) {
+            static const char *const where[] = {"bus=can", "bus=wifi", NULL};
+            request.where = where;
         } else if (!strcmp(command, "typo")) {
             request.license_key = "ABC";
         } else if (!strcmp(command, "three")) {

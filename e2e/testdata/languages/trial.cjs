@@ -68,6 +68,7 @@ const commands = {
     groups: ["design", "lyon"], count: 2, ttl: 77,
   }),
   "rig-b": () => Object.assign(request, { seat: "rig-b", job: "nightly 7" }),
+  where: () => Object.assign(request, { where: { bus: ["can", "wifi"] } }),
   typo: () => Object.assign(request, { licenseKey: "ABC" }),
   three: () => Object.assign(request, { seat: undefined, count: 3 }),
   borrow: () => licet.borrow("cad", 2, request).then(borrowed),

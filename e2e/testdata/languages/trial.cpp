@@ -139,6 +139,9 @@ int main(int argc, char **) {
                 request.groups = groups, request.count = 2, request.ttl = 77;
             } else if (command == "rig-b") {
                 request.seat = "rig-b", request.job = "nightly 7";
+            } else if (command == "where") {
+                static const char *const where[] = {"bus=can", "bus=wifi", nullptr};
+                request.where = where;
             } else if (command == "typo") {
                 request.license_key = "ABC";
             } else if (command == "three") {

@@ -139,6 +139,8 @@ def main() -> None:
                 request["license_key"] = "ABC"
             elif command == "rig-b":
                 request.update({"seat": "rig-b", "job": "nightly 7"})
+            elif command == "where":
+                request["where"] = {"bus": ["can", "wifi"]}
             elif command == "three":
                 request.update({"seat": None, "count": 3})
             elif command == "borrow":

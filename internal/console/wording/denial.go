@@ -99,6 +99,9 @@ func PredictDenial(req *web.Request, denial Denial) string { return denial.expla
 
 func (d Denial) explain(req *web.Request, tense tense) string {
 	template := denialTemplates[d.Code]
+	if _, named := d.Facts["seat"]; d.Code == apiv1.CodeSeatInUse && !named {
+		template = "pool {pool} <has|had> {used} of {limit} {seats} with {where} in use{asked}"
+	}
 	if template == "" || len(d.Facts) == 0 {
 		return RewordDetail(req, d)
 	}

@@ -23,9 +23,11 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/selection"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/desktop"
 	"github.com/licet/licet/internal/desktop/resume"
+	"github.com/licet/licet/internal/desktop/rig"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -454,6 +456,10 @@ func (r *request) setField(name, value string) (err error) {
 		err = client.CheckLicenseKey(value) // a stored seat would hide the error until it expires
 	case "group":
 		checkout.Groups = append(checkout.Groups, value)
+	case "where":
+		var where selection.Selection
+		where, err = selection.Parse("condition", append(rig.SelectionOf(*checkout).Conditions(), value)...)
+		checkout.Where = where.Values()
 	case "count":
 		checkout.Count, err = humanize.ParseUint(value, 1, signed.MaxQuantity)
 	case "ttl":

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/selection"
 )
 
 // ResourcesOf returns the shared resources of a lease, which the API calls OwnSeats and LentSeat. If the pool doesn't
@@ -37,6 +38,22 @@ func NumbersAndNames(l apiv1.Lease) []string {
 		names = append(names, Name(seat))
 	}
 	return append(numbers, names...)
+}
+
+// Selects reports whether a request accepts only certain resources.
+func Selects(checkout apiv1.Checkout) bool { return checkout.Seat != "" || len(checkout.Where) > 0 }
+
+// SelectionOf returns the conditions of a request, or none if they are invalid.
+func SelectionOf(checkout apiv1.Checkout) selection.Selection {
+	where, _ := selection.Of("where", checkout.Where)
+	return where
+}
+
+// Matches reports whether a request accepts a resource. One with invalid conditions accepts none.
+func Matches(checkout apiv1.Checkout, x apiv1.LentSeat) bool {
+	where, err := selection.Of("where", checkout.Where)
+	return err == nil && where.Accepts(x.Name, x.Values) &&
+		slices.Contains([]string{"", x.Name, fmt.Sprint(x.Number)}, checkout.Seat)
 }
 
 // RequestSame returns the request for the seats of an earlier lease. A request can name only one resource, so for a

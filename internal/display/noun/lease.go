@@ -279,6 +279,7 @@ var TicketColumns = Table[ticket]{
 	{"ends|expires", inBoth | wideOnly, "", func(x ticket) any { return x.Ends }},
 	{"", inConsole, "Expected", expectedOffer},
 	{"seat", inBoth | ifUsed, "", func(x ticket) any { return x.Seat }},
+	{"where", inBoth | ifUsed, "", func(x ticket) any { return x.Where }},
 	{"out of service", inDetails, "", func(x ticket) any { return x.OutOfService }},
 	{"job", inBoth | ifUsed, "", func(x ticket) any { return x.Job }},
 	{"head start|priority", inList | ifUsed, "", ticketPriority},
@@ -294,7 +295,8 @@ func ticketPriority(x ticket) any {
 }
 
 func describeTicket(x ticket) any {
-	text := describeUse(DescribeSeats(x.Product, x.Project, x.Count), x.Units, x.Seat, x.Job)
+	seats := humanize.JoinNonEmpty(" with ", DescribeSeats(x.Product, x.Project, x.Count), x.Where)
+	text := describeUse(seats, x.Units, x.Seat, x.Job)
 	if x.MovedToFront {
 		text += ", moved to the front"
 	} else if x.HeadStart != 0 {
@@ -334,7 +336,7 @@ func DescribeOwnTicket(x ticket) string {
 			x.User, x.Client, humanize.Plural(x.Count, "seat"), x.Product, x.ID, x.Pool)
 	}
 	return fmt.Sprintf("%s on %s is already waiting for %s with ticket %d, at position %s.",
-		x.User, x.Client, x.Product, x.ID, QueuePosition(x).Words)
+		x.User, x.Client, humanize.JoinNonEmpty(" where ", x.Product, x.Where), x.ID, QueuePosition(x).Words)
 }
 
 // UnlessDenyingTokens returns a clause about the tokens with which a granted checkout would be denied, or "".

@@ -40,6 +40,8 @@ type Resource struct {
 	Lease apiv1.Lease `json:"lease,omitzero"`
 	// Removed says that the pool has shrunk, and the seat is there only until its lease ends.
 	Removed bool `json:"removed,omitempty"`
+	// Offered says that the seat is kept for a request in the queue.
+	Offered bool `json:"offered,omitempty"`
 }
 
 // HasNameOrNumber reports whether name is the seat's name or its number.
@@ -77,15 +79,16 @@ func FindResource(list []apiv1.OwnSeat, name string) int {
 }
 
 // ResourcesOf pairs the seats of a pool with its leases.
-func ResourcesOf(definition apiv1.PoolDefinition, leases []apiv1.Lease) (list []Resource) {
+func ResourcesOf(pool apiv1.Pool, leases []apiv1.Lease) (list []Resource) {
 	holders := map[uint32]apiv1.Lease{}
 	for _, l := range leases {
 		for _, n := range orZero(l.SeatNumbers) {
 			holders[n] = l
 		}
 	}
-	for _, x := range DefinedResources(definition) {
-		list = append(list, Resource{OwnSeat: x, Lease: holders[x.Number]})
+	for _, x := range DefinedResources(pool.Definition) {
+		_, offered := slices.BinarySearch(pool.Use.OfferedSeats, x.Number)
+		list = append(list, Resource{OwnSeat: x, Lease: holders[x.Number], Offered: offered})
 		delete(holders, x.Number)
 	}
 	// The remaining leases hold resources that the pool no longer defines.
@@ -129,6 +132,8 @@ func seatState(resource Resource) string {
 	switch {
 	case resource.Removed:
 		return LeaseState(resource.Lease) + ", then removed"
+	case resource.Lease.ID == 0 && resource.Offered:
+		return "offered"
 	case resource.Lease.ID == 0 && resource.Reason() == "":
 		return "free"
 	case resource.Lease.ID == 0:

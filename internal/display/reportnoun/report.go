@@ -18,11 +18,12 @@ import (
 )
 
 type (
-	point    = stats.Point
-	denial   = *replay.DenialCount
-	holder   = report.Holder
-	forecast = stats.Forecast
-	scenario = replay.Scenario
+	point     = stats.Point
+	denial    = *replay.DenialCount
+	holder    = report.Holder
+	forecast  = stats.Forecast
+	scenario  = replay.Scenario
+	selection = *report.SelectionUse
 )
 
 // Usage returns the columns of the usage report, whose rows are by "hour", "day" or "month". The console adds its own
@@ -121,6 +122,31 @@ func denialGroup(by, group string) any {
 	}
 	return group
 }
+
+func roundedWait(seconds float64) any {
+	return noun.Elapsed(uint32(min(math.Round(seconds), math.MaxUint32)))
+}
+
+// Selections are the columns of the denials report by selection.
+var Selections = newTable([]column[selection]{
+	{"pool", inList, "Pool", func(x selection) any { return x.Pool }},
+	{"selection!", inList, "Selection", func(x selection) any {
+		if x.Seat != "" {
+			return "seat " + x.Seat
+		}
+		return cmp.Or(x.Where, "any")
+	}},
+	{"jobs", inList, "Jobs", func(x selection) any { return x.Jobs }},
+	{"waited", inList, "Waited", func(x selection) any { return x.Waited }},
+	{"mean wait", inList, "Mean wait", func(x selection) any { return roundedWait(x.MeanWaitSeconds) }},
+	{"longest", inList, "Longest wait", func(x selection) any { return roundedWait(x.LongestWaitSeconds) }},
+	{"gave up?", inList, "Gave up", func(x selection) any { return x.GaveUp }},
+	{"denied?", inList, "Denied", func(x selection) any { return x.Denied }},
+	{"resources", inList, "Resources", func(x selection) any { return x.Resources }},
+	{"busy", inList, "Busy", func(x selection) any {
+		return codeWithText(fmt.Sprintf("%.3f", x.Busy), fmt.Sprintf("%.0f %%", 100*x.Busy))
+	}},
+})
 
 // Holders returns the columns of the holders report, given the time at which it was made.
 func Holders(at time.Time) noun.Table[holder] {

@@ -158,6 +158,7 @@ func EssentialFields(full *fsmpb.Checkout) *fsmpb.Checkout {
 		BorrowDays:    full.BorrowDays,
 		Queue:         full.Queue,
 		Seat:          full.Seat,
+		Where:         full.Where,
 		Job:           full.Job,
 		HeadStart:     full.HeadStart,
 		Ip:            full.Ip,

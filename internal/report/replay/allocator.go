@@ -17,6 +17,7 @@ import (
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/selection"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
@@ -146,6 +147,7 @@ func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (r
 	checkout.Pool = a.run.Pool
 	checkout.Holder = a.handle
 	checkout.Seat = a.distinct.seatOf(request)
+	checkout.Where, _ = splitOffName(checkout.Where)
 	checkout.Replaces = nil
 	checkout.User = cmp.Or(checkout.User, replayName)
 	checkout.Client = cmp.Or(checkout.Client, replayName)
@@ -317,7 +319,7 @@ func (d *Demand) replayContract(begin, end time.Time) *signed.Contract {
 }
 
 // distinctSeats adapts a pool of shared resources, such as test rigs, for a replay. Such seats are not interchangeable:
-// some are requested by name, or are out of service (rules V6, V7).
+// some are requested by name or by value, or are out of service (rules V6, V7).
 //
 // The replay uses the seats' numbers instead of their names. Otherwise repeating a recorded rename could fail, because
 // a seat can't be renamed while it is in use, and the replay uses the seats at other times than the real pool did.
@@ -333,6 +335,9 @@ func (d *Demand) distinctSeats() *distinctSeats {
 		return nil
 	}
 	distinct := &distinctSeats{requested: map[string]bool{}}
+	for n := range d.indispensableSeats() {
+		distinct.requested[fmt.Sprint(n)] = true
+	}
 	for _, request := range d.Requests {
 		if request.checkout.Seat != "" {
 			distinct.requested[request.checkout.Seat] = true
@@ -344,8 +349,8 @@ func (d *Demand) distinctSeats() *distinctSeats {
 	return distinct
 }
 
-// rewriteSeatList adapts the list of seats to a pool that was resized from realSize. New seats have no names, and a
-// smaller pool first keeps the seats that were requested by name. If s is nil, the pool gets no list.
+// rewriteSeatList adapts the list of seats to a pool that was resized from realSize. New seats have no names or
+// values, and a smaller pool first keeps the seats that were requested. If s is nil, the pool gets no list.
 func (s *distinctSeats) rewriteSeatList(pool *fsmpb.Pool, realSize uint64) {
 	realSeats := pool.Seats
 	pool.Seats = nil
@@ -366,7 +371,9 @@ func (s *distinctSeats) rewriteSeatList(pool *fsmpb.Pool, realSize uint64) {
 	var requested, others []*fsmpb.OwnSeat
 	for _, original := range realSeats {
 		number := fmt.Sprint(original.Number)
-		seat := &fsmpb.OwnSeat{Number: original.Number, OutOfService: new(original.GetOutOfService())}
+		seat := &fsmpb.OwnSeat{
+			Number: original.Number, Values: original.Values, OutOfService: new(original.GetOutOfService()),
+		}
 		s.numberByName[original.Name] = number
 		if s.requested[original.Name] || s.requested[number] {
 			requested = append(requested, seat)
@@ -386,13 +393,23 @@ func (s *distinctSeats) rewriteSeatList(pool *fsmpb.Pool, realSize uint64) {
 
 // seatOf returns the seat that a request asks for in the replay, or "". A lease from before the replay keeps its seat.
 func (s *distinctSeats) seatOf(request *Request) string {
-	switch {
+	_, name := splitOffName(request.checkout.Where)
+	switch name = cmp.Or(request.checkout.Seat, name); {
 	case s == nil:
 		return ""
 	case request.predatesStart && len(request.seatNumbers) == 1:
 		return fmt.Sprint(request.seatNumbers[0])
-	case request.checkout.Seat == "":
+	case name == "":
 		return ""
 	}
-	return cmp.Or(s.numberByName[request.checkout.Seat], request.checkout.Seat)
+	return cmp.Or(s.numberByName[name], name)
+}
+
+// splitOffName separates a condition on the name from the rest of a selection.
+func splitOffName(where string) (rest, name string) {
+	values := selection.Selection(where).Values()
+	name = values[selection.NameKey]
+	delete(values, selection.NameKey)
+	others, _ := selection.Of("where", values) // the cluster has validated it
+	return string(others), name
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/report/core"
@@ -364,7 +365,8 @@ func (d *Demand) appendRequest(request *Request) *Request {
 }
 
 func requesterKeyOf(event *events.Event) requesterKey {
-	key := requesterKey{event.Product, event.User, event.Checkout.Project, event.Checkout.Seat, event.Checkout.Job}
+	ask := event.Checkout
+	key := requesterKey{event.Product, event.User, ask.Project, ask.Seat, ask.Where, ask.Job}
 	if key.job == "" {
 		key.job = events.PersonOf(event.Checkout).Host // a classroom's PCs and a farm's hosts are not retries
 	}
@@ -386,7 +388,7 @@ func (d *Demand) learnFromCheckout(event *events.Event) *productTerms {
 		product = &productTerms{model: signed.Floating}
 		d.termsByProduct[event.Product] = product
 	}
-	if event.Checkout.Seat != "" || event.Checkout.HeadStart > 0 {
+	if pools.Selects(event.Checkout) || event.Checkout.HeadStart > 0 {
 		d.usesNamedSeatsOrPriority = true
 	}
 	if event.Reason == refusals.QuantityReached && d.includesProduct(event.Product) {

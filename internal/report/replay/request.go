@@ -74,7 +74,7 @@ type attempt struct {
 }
 
 // requesterKey distinguishes the requests that a user can have open at the same time.
-type requesterKey struct{ product, user, project, seat, job string }
+type requesterKey struct{ product, user, project, seat, where, job string }
 
 func (r *Request) attemptAt(i int) *attempt {
 	if i == 0 {

@@ -179,7 +179,7 @@ func (d *Demand) LinkRetriesAcrossHosts() (linked bool) {
 	candidatesByUser := map[requesterKey][]*Request{}
 	for _, request := range d.Requests {
 		ask := request.checkout
-		user := requesterKey{ask.Product, ask.User, ask.Project, ask.Seat, ask.Job} // without the host
+		user := requesterKey{ask.Product, ask.User, ask.Project, ask.Seat, ask.Where, ask.Job} // without the host
 		candidates := candidatesByUser[user]
 		for len(candidates) > 0 && request.AtMs-candidates[0].lastAttempt().AtMs > likelyRetryWindow.Milliseconds() {
 			candidates = candidates[1:]

@@ -2,6 +2,7 @@ package replay
 
 import (
 	"cmp"
+	"maps"
 	"math"
 	"slices"
 
@@ -78,20 +79,35 @@ func (d *Demand) ReservedSeats() (seats uint64) {
 	return seats
 }
 
-// MinimumSeats is how many seats a pool must keep in any case: enough for its reservations, for the seats that were
-// requested by name, and for the largest request that it served.
+// MinimumSeats is how many seats a pool must keep in any case: enough for its reservations, for its
+// indispensableSeats, and for the largest request that it served.
 func (d *Demand) MinimumSeats() (seats uint64) {
 	seats = d.ReservedSeats()
-	namedSeats := map[uint32]bool{} // by seat number
+	needed := uint64(len(d.indispensableSeats()))
 	for _, request := range d.Requests {
-		if request.checkout.Seat != "" && len(request.seatNumbers) > 0 {
-			namedSeats[request.seatNumbers[0]] = true
-		}
 		if request.grantedMs != 0 && request.CountsInResults {
-			seats = max(seats, request.lastAttempt().Quantity, uint64(len(namedSeats)))
+			seats = max(seats, request.lastAttempt().Quantity, needed)
 		}
 	}
 	return min(max(seats, 1)+d.Definition.Watch.GetReserved(), d.CurrentSeats())
+}
+
+// indispensableSeats returns the numbers of the resources that were requested by name, and for each selection those
+// of its largest lease.
+func (d *Demand) indispensableSeats() map[uint32]bool {
+	numbers, largest := map[uint32]bool{}, map[string][]uint32{}
+	for _, request := range d.Requests {
+		ask, got := request.checkout, request.seatNumbers
+		if ask.Seat != "" && len(got) > 0 {
+			numbers[got[0]] = true
+		} else if ask.Where != "" && len(got) > len(largest[ask.Where]) {
+			largest[ask.Where] = got
+		}
+	}
+	for _, n := range slices.Concat(slices.Collect(maps.Values(largest))...) {
+		numbers[n] = true
+	}
+	return numbers
 }
 
 // KeepLatestRequests drops old requests, and keeps the whole days that contain the latest limit requests.

@@ -16,7 +16,11 @@ var ResourceSettings = append(Without("standby", "follow", "purchases", "stricte
 			p.Seats = nil
 			lists := [][]string{{"a", "b", "c"}, nil, {"c", "a"}, {"d", "b", "a", "c"}, {"b"}}
 			for _, name := range Pick(w.Dice, "names", lists...) {
-				p.Seats = append(p.Seats, &fsmpb.OwnSeat{Name: name})
+				seat := &fsmpb.OwnSeat{Name: name}
+				if bus := Pick(w.Dice, "bus", "can", "can,wifi", "", "wifi", "can"); bus != "" {
+					seat.Values = []*fsmpb.SeatValue{{Name: "bus", Value: bus}}
+				}
+				p.Seats = append(p.Seats, seat)
 				p.Size = uint64(len(p.Seats))
 			}
 		},
@@ -64,5 +68,15 @@ func (w World) ResourceCheckout(p *fsmpb.Pool) *fsmpb.Checkout {
 			request.Seat = Pick(w.Dice, "seat", p.Seats...).Name
 		}
 	}
+	return request
+}
+
+// SelectingCheckout is like ResourceCheckout, but half of the requests select resources by their values.
+func (w World) SelectingCheckout(p *fsmpb.Pool) *fsmpb.Checkout {
+	if w.OneIn(2, "no selection") {
+		return w.ResourceCheckout(p)
+	}
+	request := w.Checkout(p)
+	request.Where = Pick(w.Dice, "where", "bus=can", "bus=wifi", "bus=can", "bus=can, bus=wifi")
 	return request
 }

@@ -104,6 +104,12 @@ public final class Request {
     return set("job", label);
   }
 
+  /** Selects shared resources by their values. Each condition has the form {@code bus=can}. */
+  public Request where(String... conditions) {
+    fields.put("where", conditions == null ? List.of() : List.of(conditions));
+    return this;
+  }
+
   /** Sets the user. The default is the login name. */
   public Request user(String name) {
     return set("user", name);

@@ -37,7 +37,7 @@ func Denials() *cli.Command {
 			command.BoolFlag("unserved", "list only the people who still need a seat"),
 			command.BoolFlag("summary", "count the denials of any period, instead of listing the latest"),
 			command.StringFlag("by",
-				"one row for each `UNIT`: reason, user, pool, product, site, hour or day (default: reason)"),
+				"one row for each `UNIT`: reason, user, pool, product, site, hour, day or selection (default: reason)"),
 			command.StringFlag("within", "not a true denial if the user gets a seat within `DURATION` (default: 10m)"),
 			namesFlag(), pictureFlag())...),
 		About: "The list covers the last 24 hours, and you can narrow it with --pool, --product, --user and --unserved.\n" +
@@ -51,7 +51,9 @@ func Denials() *cli.Command {
 			"  UNDECIDED (OPEN)        requests that are too recent to tell\n" +
 			"  SEAT SHORTAGE (SCARCE)  whether the cause was a lack of seats\n" +
 			"  JOBS                    requests of batch jobs, which are expected to wait\n" +
-			"  SETTING                 the pool's setting that caused the denials, if any",
+			"  SETTING                 the pool's setting that caused the denials, if any\n\n" +
+			"--by selection is for resource pools. For each selection that jobs have made with --where or --seat, it\n" +
+			"shows how long they waited, and how busy the matching resources were.",
 	}.Command()
 }
 
@@ -61,6 +63,11 @@ func denials(s *command.Session) error {
 		return listDenials(s)
 	case s.IsSet("unserved"):
 		return s.Usagef("--unserved is for the list of the last 24 hours; a summary counts them as TRUE DENIALS")
+	case s.String("by") == reports.BySelection:
+		if i := slices.IndexFunc(notBySelection, s.IsSet); i >= 0 {
+			return s.Usagef("--%s doesn't apply to --by selection", notBySelection[i])
+		}
+		return reportAction("denials", showSelections)(s)
 	}
 	return reportAction("denials", summariseDenials)(s)
 }
@@ -115,4 +122,11 @@ func summariseDenials(s *command.Session, query reports.Question, report *report
 		"until":          report.Until,
 		"denials":        report.Denials,
 	}, reportnoun.Denials(query.GroupBy), report.Denials)
+}
+
+var notBySelection = []string{"user", "within", "picture"}
+
+func showSelections(s *command.Session, query reports.Question, report *reports.Answer) error {
+	value := map[string]any{"by": query.GroupBy, "until": report.Until, "selections": report.Selections}
+	return printReport(s, report, value, reportnoun.Selections, report.Selections)
 }

@@ -365,6 +365,7 @@ func reportAction(
 
 func isEmpty(a *reports.Answer) bool {
 	return len(a.Points)+len(a.Denials)+len(a.Holders)+len(a.Recommendations)+len(a.Charges)+len(a.Costs) == 0 &&
+		len(a.Selections) == 0 &&
 		!slices.ContainsFunc(a.Week, func(x stats.WeekHour) bool { return x.Hours > 0 }) &&
 		!slices.ContainsFunc(a.Scenarios, func(x replay.Scenario) bool { return x.RequestCount > 0 })
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/selection"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/desktop"
 	"github.com/licet/licet/internal/display/noun"
@@ -50,6 +51,8 @@ func Flags() []cli.Flag {
 		command.TopicFlag(checkoutTopic, "released",
 			"release `DATE` of the program, for a contract that covers only releases up to a date"),
 		command.StringFlag("seat", "check out the shared resource `SEAT`, by name or number"),
+		command.RepeatedFlag("where",
+			"check out shared resources that have the value `KEY=TEXT`, such as bus=can; you can repeat the flag"),
 		command.TopicFlag(checkoutTopic, "priority",
 			"queue as if you had arrived `DURATION` earlier, such as 30m; the pool or your token must allow it"),
 		command.TopicFlag(checkoutTopic, "job", "`TEXT` that identifies the job in lists of leases and tickets"),
@@ -97,8 +100,35 @@ func FromFlags(s *command.Session) (request apiv1.Checkout, err error) {
 			return request, s.Usagef("--%s is missing", flag)
 		}
 	}
-	err = readLeaseFlags(s, &request)
+	if err = readLeaseFlags(s, &request); err == nil && !s.IsSet("also") {
+		err = ReadWhere(s, &request)
+	}
 	return request, err
+}
+
+// ReadWhere gives the requests of a job their conditions from --where [PRODUCT:]KEY=TEXT. PRODUCT defaults to the
+// first. FromFlags has done that, unless the job has further requests from --also.
+func ReadWhere(s *command.Session, requests ...*apiv1.Checkout) error {
+	pairs := make([][]string, len(requests))
+	for _, pair := range s.StringSlice("where") {
+		i := 0
+		if product, rest, found := strings.Cut(pair, ":"); found && !strings.Contains(product, "=") {
+			pair, i = rest, slices.IndexFunc(requests, func(x *apiv1.Checkout) bool { return x.Product == product })
+			if i < 0 {
+				return s.Usagef("--where: the job doesn't ask for %.64q", product)
+			}
+		}
+		pairs[i] = append(pairs[i], pair)
+	}
+
+	for i, request := range requests {
+		where, err := selection.Parse("--where", pairs[i]...)
+		if err != nil {
+			return s.Usagef("%v", err)
+		}
+		request.Where = where.Values()
+	}
+	return nil
 }
 
 // readLeaseFlags reads the optional flags that say how many seats are wanted, for how long and for what.
@@ -171,7 +201,7 @@ func ForEndUser(err error) error {
 }
 
 // newerFlags has the flags by their fields of a checkout, which the first releases lack.
-var newerFlags = map[string]string{"seat": "--seat", "head_start": "--priority", "job": "--job"}
+var newerFlags = map[string]string{"seat": "--seat", "head_start": "--priority", "job": "--job", "where": "--where"}
 
 // ExplainOlderNode names the flag that a node of an earlier release has rejected. The command has checked the values,
 // so the field itself must be unknown.

@@ -281,7 +281,7 @@ func showPool(p *command.Page, pool apiv1.Pool, uses apiv1.PoolLimitUse) {
 	command.PrintList(p, noun.PoolProductColumns, noun.ProductsOf(pool))
 	if len(pool.Definition.Seats) > 0 {
 		p.Line("")
-		command.PrintList(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(pool.Definition, nil))
+		command.PrintList(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(pool, nil))
 	}
 	if reserved := noun.ReservationsOf(pool); len(reserved) > 0 {
 		p.Line("")

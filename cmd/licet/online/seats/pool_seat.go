@@ -14,6 +14,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/selection"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
 )
@@ -23,7 +24,7 @@ import (
 func seatGroup() *cli.Command {
 	valueFlag := func(usageSuffix string) cli.Flag {
 		return command.RepeatedFlag("value",
-			"`KEY=TEXT` to pass to jobs that get the resource, such as address=192.0.2.5; "+
+			"`KEY=TEXT` that jobs get and can select by, such as address=192.0.2.5 or bus=can,wifi; "+
 				"you can repeat the flag"+usageSuffix)
 	}
 	poolAndSeat := []string{"POOL", "SEAT"}
@@ -35,9 +36,10 @@ func seatGroup() *cli.Command {
 				Items: "shared resources",
 				Next:  "Add one with `licet pool seat create POOL NAME`.",
 			},
-			Args:  []string{"POOL"},
-			Flags: command.ViewFlags(),
-			Run:   command.WithArg(poolName, listSeats),
+			Args: []string{"POOL"},
+			Flags: command.ViewFlags(command.RepeatedFlag("where",
+				"only the resources that have the value `KEY=TEXT`; you can repeat the flag")),
+			Run: command.WithArg(poolName, listSeats),
 		}.Command(),
 		command.Verb{
 			Name:         "create",
@@ -94,10 +96,17 @@ func seatGroup() *cli.Command {
 }
 
 func listSeats(s *command.Session, pool string) error {
+	where, err := selection.Parse("--where", s.StringSlice("where")...)
+	if err != nil {
+		return s.Usagef("%v", err)
+	}
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[seatList], error) {
-		return readSeats(s, c, pool, o...)
+		return readSeats(s, c, pool, where, o...)
 	}
 	return command.QueryFunc(s, read).Print(func(p *command.Page, x seatList) {
+		if len(x.Seats) == 0 && !p.Brief {
+			s.Note("no resource matches %s; without --where, the list shows all values", where)
+		}
 		command.PrintList(p, noun.ResourceColumns, x.Seats)
 	})
 }
@@ -106,9 +115,9 @@ type seatList struct {
 	Seats []noun.Resource `json:"seats"`
 }
 
-// readSeats returns a pool's resources, each with the lease that is using it.
+// readSeats returns a pool's matching resources, each with the lease that is using it.
 func readSeats(
-	s *command.Session, c *client.Client, pool string, o ...client.ReadOption,
+	s *command.Session, c *client.Client, pool string, where selection.Selection, o ...client.ReadOption,
 ) (*client.Answer[seatList], error) {
 	poolAnswer, err := c.Pool(s.Ctx(), pool, o...)
 	if err != nil {
@@ -123,7 +132,8 @@ func readSeats(
 	if err != nil {
 		return nil, err
 	}
-	list := seatList{noun.ResourcesOf(poolAnswer.Value.Definition, leases.Value.Leases)}
+	list := seatList{noun.ResourcesOf(poolAnswer.Value, leases.Value.Leases)}
+	list.Seats = slices.DeleteFunc(list.Seats, func(x noun.Resource) bool { return !where.Accepts(x.Name, x.Values) })
 	raw, err := json.Marshal(list)
 	return &client.Answer[seatList]{Meta: leases.Meta, Value: list, Raw: raw}, err
 }
@@ -151,7 +161,7 @@ func editSeats(s *command.Session, edit func([]apiv1.OwnSeat) ([]apiv1.OwnSeat, 
 		return d, err
 	}
 	return updatePool(s, s.Args[0], change, func(p *command.Page, change apiv1.PoolChange) {
-		command.PrintList(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(change.Pool.Definition, nil))
+		command.PrintList(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(change.Pool, nil))
 		showDroppedTickets(p, change)
 	})
 }
@@ -266,7 +276,7 @@ func noteOrRevokeLease(s *command.Session, reason string) error {
 	if err != nil {
 		return err
 	}
-	all, err := readSeats(s, c, s.Args[0])
+	all, err := readSeats(s, c, s.Args[0], "")
 	if err != nil {
 		return err
 	}

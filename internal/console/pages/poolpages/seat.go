@@ -337,16 +337,16 @@ func describeRevocation(req *web.Request, lease apiv1.Lease, ended apiv1.LeaseEn
 // Each seat of a resource pool is one shared resource, such as a test rig, so the two words mean the same here.
 
 // listResources returns the seats of a resource pool, with their leases.
-func listResources(req *web.Request, definition apiv1.PoolDefinition) ([]noun.Resource, error) {
+func listResources(req *web.Request, pool apiv1.Pool) ([]noun.Resource, error) {
 	var leases []apiv1.Lease
-	page := client.LeasePage{Pool: definition.Name, Limit: pools.MaxListedSeats}
+	page := client.LeasePage{Pool: pool.Definition.Name, Limit: pools.MaxListedSeats}
 	for lease, err := range req.Client.AllLeases(req.Ctx, page, web.LocalRead) {
 		if err != nil {
 			return nil, err
 		}
 		leases = append(leases, lease)
 	}
-	return noun.ResourcesOf(definition, leases), nil
+	return noun.ResourcesOf(pool, leases), nil
 }
 
 // addResourceTable shows which job has each of a pool's resources, and which are out of service (rules V6, V7).
@@ -358,7 +358,7 @@ func addResourceTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 
 	table := page.AddTable("Resources", "", noun.ResourceColumns.Titles("")...)
 	web.FillTable(req, table, "own", func(after uint64, limit int) (next uint64, err error) {
-		resources, err := listResources(req, definition)
+		resources, err := listResources(req, pool)
 		resources = slices.DeleteFunc(resources, func(x noun.Resource) bool { return uint64(x.Number) <= after })
 		if len(resources) > limit {
 			resources = resources[:limit]
@@ -392,7 +392,7 @@ func serviceForm(
 	req *web.Request, pool *apiv1.Pool, title, verb string, reason *string,
 ) (form *ui.Form, seat noun.Resource, err error) {
 	definition := &pool.Definition
-	resources, err := listResources(req, *definition)
+	resources, err := listResources(req, apiv1.Pool{Definition: *definition})
 	if err != nil {
 		return nil, seat, err
 	}

@@ -1,0 +1,150 @@
+package queue
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/store"
+)
+
+// An offer keeps particular resources, but can move to others until it is claimed (rule V10). Suppose that Ann accepts
+// any rig and is offered the only one with CAN. Then a plain rig becomes free, and Bob asks for CAN. Ann's offer moves
+// to the plain rig, and both can work. Such a chain of moves is an augmenting path of a bipartite matching.
+
+// MaxOffersMoved is how many offered resources one request examines for a move.
+const MaxOffersMoved = 64
+
+// ResourceRequest asks for particular resources of a pool.
+type ResourceRequest struct {
+	Pool     *pools.Pool
+	Ask      *fsmpb.Checkout
+	Own      []uint32          // the resources that the request gives back, and prefers
+	HeldBack pools.ResourceSet // those that earlier tickets wait for
+}
+
+// resourceSearch plans the moves that free enough resources for a request. It doesn't change the tables.
+type resourceSearch struct {
+	tables *Tables
+	pool   *pools.Pool
+	// free and movable have the resources that nobody has and those that are offered, unless they are held back.
+	free, movable pools.ResourceSet
+	tried         pools.ResourceSet // the offered resources that the search for the current chain has reached
+	steps         int
+	moves         []offerMove
+
+	chosen    []uint32          // the resources that the request gets in any case
+	available pools.ResourceSet // those from which it gets the rest
+}
+
+type offerMove struct {
+	ticket   *Ticket
+	from, to uint32
+}
+
+// CountAvailable returns how many matching resources a request could get now, up to the number that it asks for.
+func (t *Tables) CountAvailable(r ResourceRequest) uint64 {
+	search := t.searchResources(r)
+	return min(uint64(len(search.chosen))+search.available.Len(), r.Ask.Count)
+}
+
+// WantedResources returns the resources that a request would get in any case, above all those that it has had before.
+func (t *Tables) WantedResources(r ResourceRequest) []uint32 { return t.searchResources(r).chosen }
+
+// ChooseResources returns the resources for a lease or an offer in ascending order, and moves other offers off them.
+// The request's own resources must be free by now.
+func (s *State) ChooseResources(r ResourceRequest) []uint32 {
+	search := s.searchResources(r)
+	for _, move := range search.moves {
+		old, _ := s.TicketTable.Get(move.ticket.ID)
+		next := store.Edit(old)
+		next.Resources = old.Resources.Without(pools.SetOf(move.from)).Or(pools.SetOf(move.to))
+		s.StoreTicket(r.Pool, old, next)
+	}
+
+	missing := r.Ask.Count - uint64(len(search.chosen))
+	numbers := append(search.chosen, s.leastNeeded(r.Pool, search.available, missing)...)
+	// The first rules honour an offer although its pool has shrunk.
+	for n := uint32(1); uint64(len(numbers)) < r.Ask.Count; n++ {
+		if _, taken := s.HolderOfResource(r.Pool.ID, n); !taken && !slices.Contains(numbers, n) {
+			numbers = append(numbers, n)
+		}
+	}
+	slices.Sort(numbers)
+	return numbers
+}
+
+func (t *Tables) searchResources(r ResourceRequest) *resourceSearch {
+	p := r.Pool
+	wanted := slices.Concat(r.Ask.Replaces.GetSeatNumbers(), r.Own)
+	usable := p.InService().Without(r.HeldBack.Without(pools.SetOf(wanted...)))
+	taken, offered := t.TakenResources(p)
+	x := &resourceSearch{
+		tables: t, pool: p, free: usable.Without(taken.Without(pools.SetOf(r.Own...))), movable: usable.And(offered),
+	}
+
+	matching := p.Matching(r.Ask)
+	for _, n := range wanted {
+		if uint64(len(x.chosen)) < r.Ask.Count && matching.Has(n) && (x.free.Has(n) || x.vacate(n)) {
+			x.choose(n)
+		}
+	}
+	x.available = x.free.And(matching)
+	x.free = x.free.Without(x.available) // to move an offer to one of those would gain nothing
+	for n := range x.movable.And(matching).Numbers {
+		if uint64(len(x.chosen))+x.available.Len() >= r.Ask.Count || len(x.free) == 0 || x.steps == MaxOffersMoved {
+			break
+		}
+		if x.vacate(n) {
+			x.choose(n)
+		}
+	}
+	return x
+}
+
+func (x *resourceSearch) choose(n uint32) {
+	x.chosen = append(x.chosen, n)
+	x.free = x.free.Without(pools.SetOf(n))
+	x.tried = nil
+}
+
+// vacate tries to move the offer that has a resource to another, and reports whether it could.
+func (x *resourceSearch) vacate(n uint32) bool {
+	if !x.movable.Has(n) || x.tried.Has(n) || x.steps == MaxOffersMoved {
+		return false
+	}
+	x.steps++
+	x.tried = x.tried.Or(pools.SetOf(n))
+
+	ticket := x.offerOn(n)
+	matching := x.pool.Matching(ticket.Ask)
+	to := lists.First(slices.Values(x.tables.leastNeeded(x.pool, matching.And(x.free), 1)))
+	if to == 0 {
+		to = lists.First(lists.Where(matching.And(x.movable).Without(x.tried).Numbers, x.vacate))
+	}
+	if to == 0 {
+		return false
+	}
+
+	x.moves = append(x.moves, offerMove{ticket, n, to})
+	x.free = x.free.Without(pools.SetOf(to))
+	x.movable = x.movable.Without(pools.SetOf(n)).Or(pools.SetOf(to))
+	return true
+}
+
+// offerOn returns the ticket whose offer has a resource after the planned moves.
+func (x *resourceSearch) offerOn(n uint32) *Ticket {
+	for _, move := range slices.Backward(x.moves) {
+		if move.to == n {
+			return move.ticket
+		}
+	}
+	return x.tables.OfferOn(x.pool, n)
+}
+
+// OfferOn returns the ticket whose offer has a resource, or nil.
+func (t *Tables) OfferOn(p *pools.Pool, n uint32) *Ticket {
+	ticket, _ := t.TicketTable.Get(t.TicketOnResource(p.ID, n))
+	return ticket
+}

@@ -1,0 +1,99 @@
+package queue
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/store"
+)
+
+// A pool remembers what its requests have selected, so that a job which could use any rig leaves the scarce ones to
+// those who need them (rule V11).
+const (
+	MaxSelectionsRemembered = 64
+	// selectionHalfLife is the number of uses after which all counts are halved, so that recent requests weigh more.
+	selectionHalfLife = 1024
+	selectionMemoryMs = 30 * base.DayMs
+)
+
+type resourceDemand struct {
+	*fsmpb.DemandRecord
+	store.Hashed
+}
+
+func (x *resourceDemand) Message(*store.Encoder) (store.RecordKind, store.Message) {
+	return store.KindDemand, x.DemandRecord
+}
+
+// RecentSelections returns the selections that a pool remembers, the latest first, each with a count of its uses.
+func (t *Tables) RecentSelections(p *pools.Pool) []*fsmpb.Quantity {
+	if x, ok := t.DemandTable.Get(p.ID); ok && t.Now.WallMs-x.LastMs < selectionMemoryMs {
+		return x.Selections
+	}
+	return nil
+}
+
+// NoteSelection counts a use of a selection.
+func (s *State) NoteSelection(p *pools.Pool, where string) {
+	old := s.RecentSelections(p)
+	halves := lists.Sum(old, (*fsmpb.Quantity).GetN) >= 2*selectionHalfLife
+	list := []*fsmpb.Quantity{{Name: where, N: 1}}
+	for _, x := range old {
+		if halves {
+			x = &fsmpb.Quantity{Name: x.Name, N: x.N / 2}
+		}
+		if x.Name == where {
+			list[0].N += x.N
+		} else if x.N > 0 && len(list) < MaxSelectionsRemembered {
+			list = append(list, x)
+		}
+	}
+	s.setDemand(&fsmpb.DemandRecord{Pool: p.ID, LastMs: s.Now.WallMs, Selections: list})
+}
+
+// leastNeeded returns up to count of some resources: those that other requests are least likely to need, then those
+// with the fewest values, and then the lowest numbers. If nobody selects, only the numbers decide (rule V5).
+func (t *Tables) leastNeeded(p *pools.Pool, among pools.ResourceSet, count uint64) []uint32 {
+	selections := t.RecentSelections(p)
+	if len(selections) == 0 || among.Len() <= count || count == 0 {
+		return lists.UpTo(int(min(count, pools.MaxSharedResources)), among.Numbers) //nolint:gosec // G115: bounded
+	}
+
+	numbers, inService := slices.Collect(among.Numbers), p.InService()
+	need := make([]uint64, numbers[len(numbers)-1]+1)
+	const perUse = 1 << 40 // outweighs any number of values
+	for _, x := range selections {
+		// Each use spreads over the resources that could have served it.
+		matching := p.Selected(x.Name).And(inService)
+		share := x.N * perUse / max(matching.Len(), 1)
+		for n := range matching.And(among).Numbers {
+			need[n] += share
+		}
+	}
+	for _, n := range numbers {
+		for _, v := range p.ResourceNumbered(n).Values {
+			need[n] += 1 + uint64(strings.Count(v.Value, ",")) //nolint:gosec // G115: a count is not negative
+		}
+	}
+	slices.SortFunc(numbers, func(a, b uint32) int { return cmp.Or(cmp.Compare(need[a], need[b]), cmp.Compare(a, b)) })
+	return numbers[:count]
+}
+
+func (s *State) setDemand(r *fsmpb.DemandRecord) {
+	s.DemandTable.Set(&s.Checksum, r.Pool, &resourceDemand{DemandRecord: r})
+}
+
+// LoadDemand adds a pool's recent selections from a snapshot. The pool must be loaded already.
+func (s *State) LoadDemand(r *fsmpb.DemandRecord) error {
+	if _, ok := s.FindUse(r.Pool); !ok {
+		return store.Damaged(fmt.Errorf("the selections of an unknown pool %d", r.Pool))
+	}
+	s.setDemand(r)
+	return nil
+}

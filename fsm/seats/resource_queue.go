@@ -1,0 +1,186 @@
+package seats
+
+import (
+	"slices"
+
+	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+)
+
+// A pool counts its shared resources like any seats. A request that selects must also find matching ones. While it
+// waits for those, it doesn't block its lane's product, but holds back only what matches it (rule V10).
+
+// resourceShortage returns why a claim must wait for particular resources, which are in use or out of service (rules
+// V7, V9), or nil. The resources of the leases that it reuses count as free.
+func (t *Tables) resourceShortage(c *Claim, reused ...*leases.Lease) *Shortage {
+	if resource := t.ResourceToRepair(c.pool, c.Ask, c.reservation); resource != nil {
+		return &Shortage{Code: refusals.SeatOutOfService, awaitedResource: resource}
+	}
+	named := c.pool.FindResource(c.Ask.Seat)
+	if named == nil && c.Ask.Where == "" {
+		return nil
+	}
+	available := t.CountAvailable(resourceRequest(c.pool, c.Ask, nil, reused))
+	if available == c.Ask.Count {
+		return nil
+	}
+
+	matching := c.pool.Matching(c.Ask).And(c.pool.InService()).Len()
+	return &Shortage{Code: refusals.SeatInUse, awaitedResource: named, used: matching - available, limit: matching}
+}
+
+func resourceRequest(
+	p *pools.Pool, ask *fsmpb.Checkout, heldBack pools.ResourceSet, reused []*leases.Lease,
+) queue.ResourceRequest {
+	own := slices.Concat(lists.Map(reused, (*leases.Lease).ResourceNumbers)...)
+	return queue.ResourceRequest{Pool: p, Ask: ask, Own: own, HeldBack: heldBack}
+}
+
+// resourcesForLease chooses the resources of a new lease. The leases and the offer that it replaces have ended.
+func (s *State) resourcesForLease(d *Decision) []uint32 {
+	r := resourceRequest(d.pool, d.Ask, d.heldBack, d.reusedLeases())
+	switch {
+	case !s.HasRule(rules.ResourcesHaveNames):
+		r.Own = nil
+	case d.Ticket != nil && len(s.RecentSelections(d.pool)) > 0:
+		// Other free resources may be held back for a ticket. Where nobody selects, the lowest are taken (rule V5).
+		r.Own = slices.Collect(d.Ticket.Resources.Numbers)
+	}
+	return s.queue().ChooseResources(r)
+}
+
+// resourcesForOffer is resourcesForLease for an offer.
+func (s *State) resourcesForOffer(r queue.ResourceRequest) pools.ResourceSet {
+	if r.Pool.HasResources() && s.HasRule(rules.RequestsSelectResources) {
+		return pools.SetOf(s.queue().ChooseResources(r)...)
+	}
+	return namedResource(r.Pool, r.Ask)
+}
+
+// namedResource returns the resource that a request names, if any. Earlier rules keep no others for an offer.
+func namedResource(p *pools.Pool, ask *fsmpb.Checkout) pools.ResourceSet {
+	if resource := p.FindResource(ask.Seat); resource != nil {
+		return pools.SetOf(resource.Number)
+	}
+	return nil
+}
+
+// resourceWait is what later requests must leave to a ticket that waits for matching resources.
+type resourceWait struct {
+	reservation string
+	resources   pools.ResourceSet // the matching ones that no lease has
+	room        uint64            // the number of free seats, whichever resources they are
+	hasRoom     bool              // the pool has room for the whole ticket, so that only resources are missing
+}
+
+// awaitResources records a ticket that waits for matching resources.
+func (q *scannedQueue) awaitResources(c *Claim) {
+	t, p := c.tables, c.pool
+	taken, offered := t.TakenResources(p)
+	matching := p.Matching(c.Ask).And(p.InService())
+	w := resourceWait{c.reservation, matching.Without(taken.Without(offered)), t.roomToKeep(c, matching), false}
+	if len(w.resources) > 0 || w.room > 0 {
+		w.hasRoom = t.poolShortage(p, c.product, c.reservation, c.weight) == nil
+		q.resourceWaits = append(q.resourceWaits, w)
+	}
+}
+
+// roomToKeep returns how many free seats later requests must leave to a claim that waits for matching resources.
+//
+// Say all 3 rigs work, and Ann waits for rig 1. She needs both that rig and an unreserved seat:
+//
+//	rig 1 is held with   its check-in frees            so later requests
+//	an unreserved seat   the rig and a seat for Ann    may take all free seats
+//	QA's reserved seat   the rig and a seat for QA     must leave Ann one unreserved seat
+//
+// An offer counts like the second row, because it may be under any reservation.
+func (t *Tables) roomToKeep(c *Claim, matching pools.ResourceSet) uint64 {
+	p := c.pool
+	if len(p.Products[0].Reservations) == 0 || !t.HasRule(rules.TicketsKeepTheirRoom) {
+		return 0
+	}
+
+	room, others := c.Ask.Count, 0
+	for l := range t.LeasesOnResources(p, matching) {
+		reserved, name := t.ShownReservation(p, l.Product, l.Held, l.ReserverKey)
+		if reserved == l.Held.Count && pools.MaskOf(c.product, name)&pools.MaskOf(c.product, c.reservation) == 0 {
+			others++
+		} else {
+			room--
+		}
+		if room == 0 || others == queue.MaxPassing {
+			break
+		}
+	}
+	return room
+}
+
+// competesWith reports whether a ticket and a later claim have a reservation in common, or both need unreserved seats.
+func (w resourceWait) competesWith(c *Claim) bool {
+	t := c.tables
+	return w.reservation == c.reservation ||
+		pools.MaskOf(c.product, w.reservation)&pools.MaskOf(c.product, c.reservation) != 0 ||
+		t.FreeInReservation(c.pool, c.Ask.Product, w.reservation) == 0 && !c.fitsReservation(t)
+}
+
+// heldBackFrom returns the resources that a later claim may not take. A ticket that has no room in the pool holds none
+// back from other reservations, or their seats would lie idle.
+func (q *scannedQueue) heldBackFrom(c *Claim) (set pools.ResourceSet) {
+	for _, w := range q.resourceWaits {
+		if len(w.resources) > 0 && (w.hasRoom || w.competesWith(c)) {
+			set = set.Or(w.resources)
+		}
+	}
+	return set
+}
+
+// withholdsResources reports whether a claim can't be served without resources that are held back.
+func (q *scannedQueue) withholdsResources(c *Claim) bool {
+	heldBack := q.heldBackFrom(c)
+	return len(heldBack) > 0 &&
+		c.tables.CountAvailable(resourceRequest(c.pool, c.Ask, heldBack, c.reusedLeases())) < c.Ask.Count
+}
+
+// withholdsRoom reports whether a later claim would take the seats that are kept for a ticket like Ann's. While QA
+// holds rig 1, Bob may have one of the 2 unreserved seats, but not both. The room of several tickets doesn't add up.
+func (q *scannedQueue) withholdsRoom(c *Claim) bool {
+	t, room := c.tables, uint64(0)
+	for _, w := range q.resourceWaits {
+		if w.room > room && w.competesWith(c) {
+			room = w.room
+		}
+	}
+	return room > 0 &&
+		(t.resourceShortage(c) != nil || t.poolShortage(c.pool, c.product, c.reservation, c.weight+room) != nil)
+}
+
+// isOverbooked reports whether a pool has more reserved seats than seats in service (rule P7).
+func (t *Tables) isOverbooked(p *pools.Pool) bool {
+	return len(p.Lookup.OutOfService) > 0 && t.HasRule(rules.ReservationsGiveWay) &&
+		pools.ReservedSeats(p.Products[0], "")+p.Lookup.OutOfService.Len() > p.Size
+}
+
+// WithdrawOffersWithoutSeat puts tickets back into the queue if their offers can't be honoured any more, the latest
+// first. That happens when an offered rig breaks, is removed or gets other values, or when a pool that monitors another
+// license server shrinks.
+func (s *State) WithdrawOffersWithoutSeat(p *pools.Pool) {
+	// A pool that monitors another license server has a resource contract too.
+	if !contracts.IsResourceContract(p.Contract) || !s.HasRule(rules.ResourcesHaveNames) {
+		return
+	}
+	offers := slices.Backward(slices.DeleteFunc(s.Offers(p), s.TicketExpired))
+	isLost := func(ticket *queue.Ticket) bool {
+		return len(ticket.Resources.Without(p.Matching(ticket.Ask).And(p.InService()))) > 0
+	}
+	for _, ticket := range offers {
+		if isLost(ticket) || s.UseOf(p).Used+p.Monitoring.GetReserved() > s.SizeInService(p) {
+			s.returnToQueues(p, ticket)
+		}
+	}
+}

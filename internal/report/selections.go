@@ -1,0 +1,198 @@
+package report
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/dayrecord"
+	"github.com/licet/licet/internal/report/events"
+)
+
+// BySelection is the grouping of the report on denials whose answer has Selections.
+const BySelection = "selection"
+
+// SelectionUse says how the requests for one selection of a pool's shared resources have fared.
+type SelectionUse struct {
+	Pool string `json:"pool"`
+	// Where is the selection. Without one, Seat is the resource that the requests named, or empty for any.
+	Where string `json:"where,omitempty"`
+	Seat  string `json:"seat,omitempty"`
+	// Jobs counts the requests that were granted or queued, Waited those that were queued, and GaveUp those that left
+	// the queue without a lease. Denied counts all other checkouts.
+	Jobs   uint64 `json:"jobs"`
+	Waited uint64 `json:"waited"`
+	GaveUp uint64 `json:"gave_up"`
+	Denied uint64 `json:"denied"`
+	// The mean is over all jobs. A job that is still queued counts with its wait so far.
+	MeanWaitSeconds    float64 `json:"mean_wait_seconds"`
+	LongestWaitSeconds float64 `json:"longest_wait_seconds"`
+	// Resources counts the matching resources that are in service at the end.
+	Resources uint64 `json:"resources"`
+	// Busy is the share of their time in service for which the matching resources were checked out, by any job.
+	Busy float64 `json:"busy"`
+
+	waited, inUse, inService float64 // in seconds, because a large lab would overflow a Duration
+}
+
+type selectionKey struct{ where, seat string }
+
+func (r *reportRun) answerSelections() error {
+	r.Selections = []*SelectionUse{}
+	return r.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
+		return reader.eachPool(func(pool string) error {
+			// A selection's resources count from the start of the period, so all selections must be known first.
+			waits := &selectionWaits{pool: pool, from: r.From, until: r.Until, tickets: map[uint64]*waitingJob{}}
+			if err := reader.visitEvents(pool, waits.add); err != nil || len(waits.uses) == 0 {
+				return err
+			}
+			load := &resourceLoad{uses: waits.finish(), at: r.From, until: r.Until, leases: map[uint64]*heldResources{}}
+			err := reader.visitEvents(pool, load.add)
+			r.Selections = append(r.Selections, load.finish()...)
+			return err
+		})
+	})
+}
+
+// selectionWaits counts one pool's requests by selection.
+type selectionWaits struct {
+	pool         string
+	hasResources bool
+	from, until  time.Time
+	uses         map[selectionKey]*SelectionUse
+	tickets      map[uint64]*waitingJob
+}
+
+type waitingJob struct {
+	use         *SelectionUse
+	since, left time.Time
+}
+
+func (w *selectionWaits) add(event *events.Event) {
+	event = event.AsQueued()
+	job := w.tickets[event.TicketID]
+	switch {
+	case event.Kind == events.PoolDefined:
+		w.hasResources = pools.IsResourcePool(event.Definition.Pool, event.Definition.Watch)
+	case event.Kind == events.Dequeued && event.Reason == events.CodeMoved:
+		delete(w.tickets, event.TicketID) // it counts in the pool to which it moves
+	case event.Kind == events.Dequeued && job != nil:
+		job.left = event.At
+	case event.Kind == events.Granted && job != nil:
+		job.use.addWait(event.At.Sub(job.since))
+		delete(w.tickets, event.TicketID)
+	case job != nil, event.CarriedOver, !w.hasResources, event.At.Before(w.from), event.At.After(w.until):
+	case event.Kind == events.Queued:
+		w.tickets[event.TicketID] = &waitingJob{use: w.useOf(event.Checkout), since: event.At}
+	case event.Kind == events.Granted && event.TicketID == 0 && event.Checkout.Replaces == nil:
+		w.useOf(event.Checkout).Jobs++
+	case event.Kind == events.Denied:
+		w.useOf(event.Checkout).Denied += 1 + event.Repeats
+	}
+}
+
+func (w *selectionWaits) useOf(ask *fsmpb.Checkout) *SelectionUse {
+	key := selectionKey{where: ask.Where}
+	if key.where == "" {
+		key.seat = ask.Seat
+	}
+	use := core.Entry(&w.uses, key)
+	use.Pool, use.Where, use.Seat = w.pool, key.where, key.seat
+	return use
+}
+
+func (x *SelectionUse) addWait(wait time.Duration) {
+	x.Jobs++
+	x.Waited++
+	x.waited += wait.Seconds()
+	x.LongestWaitSeconds = max(x.LongestWaitSeconds, wait.Seconds())
+}
+
+// finish returns the selections, those with the longest total wait first.
+func (w *selectionWaits) finish() []*SelectionUse {
+	for _, job := range w.tickets {
+		job.use.addWait(cmp.Or(job.left, w.until).Sub(job.since))
+		job.use.GaveUp += core.OneIf(!job.left.IsZero())
+	}
+	for _, use := range w.uses {
+		use.MeanWaitSeconds = use.waited / float64(max(use.Jobs, 1))
+	}
+	return slices.SortedFunc(maps.Values(w.uses), func(a, b *SelectionUse) int {
+		return cmp.Or(cmp.Compare(b.waited, a.waited), cmp.Compare(a.Where, b.Where), cmp.Compare(a.Seat, b.Seat))
+	})
+}
+
+// resourceLoad sums up how long the resources of each selection were in use. Values and faults change, so it does that
+// for one definition of the pool at a time.
+type resourceLoad struct {
+	uses      []*SelectionUse
+	pool      *pools.Pool // nil while there is none
+	at, until time.Time   // at is when the definition took effect, or when the period begins
+	leases    map[uint64]*heldResources
+	inUse     map[uint32]time.Duration // since at, without the current leases
+}
+
+type heldResources struct {
+	numbers []uint32
+	since   time.Time
+}
+
+func (l *resourceLoad) add(event *events.Event) {
+	switch lease := l.leases[event.LeaseID]; {
+	case event.Kind == events.PoolDefined:
+		l.settle(event.At)
+		l.pool = nil
+		if !event.PoolDeleted {
+			l.pool = pools.WithResources(event.Definition.Pool)
+		}
+	case event.Kind == events.Granted && lease == nil:
+		l.leases[event.LeaseID] = &heldResources{event.LeaseRecord.GetSeatNumbers(), event.At}
+	case event.Kind == events.Released && lease != nil:
+		l.count(lease, event.At)
+		delete(l.leases, event.LeaseID)
+	}
+}
+
+func (l *resourceLoad) count(lease *heldResources, to time.Time) {
+	if l.inUse == nil {
+		l.inUse = map[uint32]time.Duration{}
+	}
+	for _, n := range lease.numbers {
+		l.inUse[n] += max(0, min(to.Sub(l.at), l.until.Sub(l.at))-max(0, lease.since.Sub(l.at)))
+	}
+}
+
+// settle adds the time under the current definition to each selection.
+func (l *resourceLoad) settle(to time.Time) {
+	elapsed := max(0, min(to.Sub(l.at), l.until.Sub(l.at)))
+	for _, lease := range l.leases {
+		l.count(lease, to)
+	}
+	for _, use := range l.uses {
+		use.Resources = 0
+		if l.pool == nil {
+			continue
+		}
+		matching := l.pool.Matching(&fsmpb.Checkout{Where: use.Where, Seat: use.Seat})
+		for n := range matching.And(l.pool.InService()).Numbers {
+			use.Resources++
+			use.inService += elapsed.Seconds()
+			use.inUse += l.inUse[n].Seconds()
+		}
+	}
+	l.at, l.inUse = l.at.Add(elapsed), nil
+}
+
+func (l *resourceLoad) finish() []*SelectionUse {
+	l.settle(l.until)
+	for _, use := range l.uses {
+		if use.inService > 0 {
+			use.Busy = use.inUse / use.inService
+		}
+	}
+	return l.uses
+}
