@@ -3,7 +3,6 @@ package api
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
 	"slices"
 	"strconv"
@@ -25,9 +24,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/fsm/selection"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -52,7 +49,7 @@ func readCheckout(f *request.Form) *fsmpb.Checkout {
 		CostCentre:  f.OptionalText("cost_centre", seats.CheckCostCentre),
 		Choice:      readPoolChoice(f),
 		Seat:        f.OptionalName("seat"),
-		Where:       readSelection(f),
+		Where:       string(f.Selection("where")),
 		Job:         f.OptionalText("job", plain.CheckLine),
 		HeadStart:   f.Uint32("head_start", base.MaxTTL),
 		Replaces:    readReplacedLease(f),
@@ -61,20 +58,6 @@ func readCheckout(f *request.Form) *fsmpb.Checkout {
 		Move:        f.Bool("move") || f.Has("move_from"),
 		MoveFrom:    names.Machine(f.OptionalText("move_from", request.CheckHost)),
 	}
-}
-
-func readSelection(f *request.Form) string {
-	values := map[string]string{}
-	f.Object("where", func(inner *request.Form) {
-		for _, key := range slices.Sorted(maps.Keys(inner.Fields)) {
-			values[key] = inner.Note(key, plain.CheckNote)
-		}
-	})
-	where, err := selection.Of("where", values)
-	if err != nil {
-		f.Rejectf("where", "%v", err)
-	}
-	return string(where)
 }
 
 func readReplacedLease(f *request.Form) (replaced *fsmpb.Replaced) {
@@ -259,8 +242,9 @@ func (s *service) describeOwnHosts(c *call, user string, code apiv1.Code, facts 
 // nothing, or "" (rule V9). Only a caller who may list the pool's resources gets it.
 func (s *service) describeKnownValues(c *call, code apiv1.Code, facts map[string]apiv1.Fact) string {
 	_, isCombined := facts["combined"]
+	_, isNamed := facts["seat"]
 	where, selects := facts["where"]
-	if code != apiv1.CodeSeatNotFound || !selects || isCombined || !hasRight(c.principal, roles.MayReadUse) {
+	if code != apiv1.CodeSeatNotFound || !selects || isCombined || isNamed || !hasRight(c.principal, roles.MayReadUse) {
 		return ""
 	}
 	v := s.Node.View()
@@ -268,23 +252,7 @@ func (s *service) describeKnownValues(c *call, code apiv1.Code, facts map[string
 	if p == nil || !s.visibilityOf(c, v).coversPool(p.Name) {
 		return ""
 	}
-
-	key, _, _ := strings.Cut(where.String(), "=")
-	var keys, conditions []string
-	for _, condition := range p.KnownConditions() {
-		known, _, _ := strings.Cut(condition, "=")
-		keys = append(keys, known)
-		if known == key {
-			conditions = append(conditions, condition)
-		}
-	}
-	switch {
-	case len(conditions) > 0:
-		return " Its seats have " + humanize.AbbreviateList(conditions) + "."
-	case len(keys) > 0 && key != selection.NameKey:
-		return " Its seats have values for " + humanize.AbbreviateList(slices.Compact(keys)) + "."
-	}
-	return ""
+	return problems.KnownValues(where.String(), p.KnownConditions())
 }
 
 // This part serves bulk requests, which save log entries for callers that manage many seats.

@@ -45,6 +45,9 @@ func (p *Pool) FindResource(name string) *fsmpb.OwnSeat {
 
 // ResourceNumbered returns a resource pool's seat, or nil.
 func (p *Pool) ResourceNumbered(n uint32) *fsmpb.OwnSeat {
+	if i := int(n) - 1; i >= 0 && i < len(p.Seats) && p.Seats[i].Number == n {
+		return p.Seats[i] // most lists have no gaps
+	}
 	byNumber := func(x *fsmpb.OwnSeat, n uint32) int { return cmp.Compare(x.Number, n) }
 	if i, found := slices.BinarySearchFunc(p.Seats, n, byNumber); found {
 		return p.Seats[i]

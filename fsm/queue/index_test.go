@@ -79,6 +79,7 @@ func newHistory(t *rapid.T) *history {
 				p.Limits = append(p.Limits, limit)
 			}
 		}
+		p.Monitoring = new(fsmpb.Watch) // its seats are interchangeable, unlike shared resources
 		contract := pools.BuiltInContractOf(p.Pool)
 		p.Contract = contract.Key()
 		h.PoolState(h.Current).SwapContract(nil, contract)

@@ -6,6 +6,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -52,4 +53,12 @@ func (t *Tables) WaitingClient(ask *fsmpb.Checkout) string {
 		return ticket.Ask.Client
 	}
 	return ""
+}
+
+// earlierOfferedResources returns the resource that a request names, if any. Earlier rules keep no others for an offer.
+func earlierOfferedResources(r ResourceRequest) pools.ResourceSet {
+	if resource := r.Pool.FindResource(r.Ask.Seat); resource != nil {
+		return pools.SetOf(resource.Number)
+	}
+	return nil
 }

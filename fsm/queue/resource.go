@@ -6,6 +6,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -73,6 +74,14 @@ func (s *State) ChooseResources(r ResourceRequest) []uint32 {
 	}
 	slices.Sort(numbers)
 	return numbers
+}
+
+// ResourcesToOffer is ChooseResources for an offer in any kind of pool.
+func (s *State) ResourcesToOffer(r ResourceRequest) pools.ResourceSet {
+	if r.Pool.HasResources() && s.HasRule(rules.RequestsSelectResources) {
+		return pools.SetOf(s.ChooseResources(r)...)
+	}
+	return earlierOfferedResources(r)
 }
 
 func (t *Tables) searchResources(r ResourceRequest) *resourceSearch {

@@ -296,10 +296,11 @@ var (
 	SeatNotFound = newDenial("seat_not_found", 404, 0,
 		"Pool {pool} has no seat [where?[seat?{seat} ]with {where}|{seat}]."+
 			"[combined? Each condition matches some seat, but no seat matches them all.]",
-		"`licet pool seat list {pool}` shows its seats. "+
-			"Only the seats of a resource pool have names, numbers and values.")
+		"[where?Change the conditions, or ask an operator, who sees all values with `licet pool seat list {pool}`.|"+
+			"`licet pool seat list {pool}` shows its seats. Only the seats of a resource pool have names and numbers.]")
 	SeatInUse = newDenial("seat_in_use", 409, NotNow|Queues|SeeHolders,
-		"[where?"+noSeatFree+" with {where} in pool {pool} ({used} of {limit} in use)."+youAsked+
+		"[where?[asked>1?Not enough seats with {where} are|No seat with {where} is] free in pool {pool} "+
+			"({used} of {limit} in use)."+youAsked+
 			"|Seat {seat} of pool {pool} is in use.]",
 		ifNoQueue+"Wait in the queue (`licet checkout` with --queue), or ask for any free seat].")
 	SeatOutOfService = newDenial("seat_out_of_service", 409, NotNow|Queues,

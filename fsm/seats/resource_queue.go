@@ -23,7 +23,7 @@ func (t *Tables) resourceShortage(c *Claim, reused ...*leases.Lease) *Shortage {
 		return &Shortage{Code: refusals.SeatOutOfService, awaitedResource: resource}
 	}
 	named := c.pool.FindResource(c.Ask.Seat)
-	if named == nil && c.Ask.Where == "" {
+	if named == nil && c.Ask.Where == "" || c.explains && c.pool.MatchRefusal(c.Ask) != nil {
 		return nil
 	}
 	available := t.CountAvailable(resourceRequest(c.pool, c.Ask, nil, reused))
@@ -53,22 +53,6 @@ func (s *State) resourcesForLease(d *Decision) []uint32 {
 		r.Own = slices.Collect(d.Ticket.Resources.Numbers)
 	}
 	return s.queue().ChooseResources(r)
-}
-
-// resourcesForOffer is resourcesForLease for an offer.
-func (s *State) resourcesForOffer(r queue.ResourceRequest) pools.ResourceSet {
-	if r.Pool.HasResources() && s.HasRule(rules.RequestsSelectResources) {
-		return pools.SetOf(s.queue().ChooseResources(r)...)
-	}
-	return namedResource(r.Pool, r.Ask)
-}
-
-// namedResource returns the resource that a request names, if any. Earlier rules keep no others for an offer.
-func namedResource(p *pools.Pool, ask *fsmpb.Checkout) pools.ResourceSet {
-	if resource := p.FindResource(ask.Seat); resource != nil {
-		return pools.SetOf(resource.Number)
-	}
-	return nil
 }
 
 // resourceWait is what later requests must leave to a ticket that waits for matching resources.
@@ -140,11 +124,13 @@ func (q *scannedQueue) heldBackFrom(c *Claim) (set pools.ResourceSet) {
 	return set
 }
 
-// withholdsResources reports whether a claim can't be served without resources that are held back.
+// withholdsResources reports whether a claim would get fewer resources than it could, because some are held back.
 func (q *scannedQueue) withholdsResources(c *Claim) bool {
+	available := func(heldBack pools.ResourceSet) uint64 {
+		return c.tables.CountAvailable(resourceRequest(c.pool, c.Ask, heldBack, c.reusedLeases()))
+	}
 	heldBack := q.heldBackFrom(c)
-	return len(heldBack) > 0 &&
-		c.tables.CountAvailable(resourceRequest(c.pool, c.Ask, heldBack, c.reusedLeases())) < c.Ask.Count
+	return len(heldBack) > 0 && available(heldBack) < available(nil)
 }
 
 // withholdsRoom reports whether a later claim would take the seats that are kept for a ticket like Ann's. While QA

@@ -100,7 +100,7 @@ func TestSelectionThatMatchesTooFew(t *testing.T) {
 	busy := selecting("bus=usb", 1)
 	busy.GetCheckout().Queue = false
 	Equal(t, "in use", refusals.Detail(l.MustFail(refusals.SeatInUse, busy)),
-		"No seat is free with bus=usb in pool lab (1 of 1 in use).")
+		"No seat with bus=usb is free in pool lab (1 of 1 in use).")
 }
 
 // D1: the rules of release 0.8.0 would offer any rig.

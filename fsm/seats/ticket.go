@@ -92,7 +92,7 @@ func (s *State) makeOffer(
 	next := store.Edit(ticket)
 	next.Offered = true
 	next.Held = placed.seats
-	next.Resources = s.resourcesForOffer(resourceRequest(p, ticket.Ask, placed.heldBack, reused))
+	next.Resources = s.queue().ResourcesToOffer(resourceRequest(p, ticket.Ask, placed.heldBack, reused))
 	next.EndsMs = s.Now.LeaseMs() + int64(p.OfferTtl)*1000
 	s.setTicket(p, ticket, next)
 	if !next.IsInvited() {

@@ -62,10 +62,26 @@ func Parse(field string, pairs ...string) (Selection, error) {
 	return Selection(text), plain.CheckNote(field, text)
 }
 
+// FromFlags is Parse for the values of --where, each of which can be a whole selection as licet prints it.
+func FromFlags(texts ...string) (Selection, error) {
+	var pairs []string
+	for _, text := range texts {
+		for i, part := range strings.Split(text, ",") {
+			if i == 0 || strings.Contains(part, "=") {
+				pairs = append(pairs, strings.TrimLeft(part, " "))
+			} else {
+				pairs[len(pairs)-1] += "," + part
+			}
+		}
+	}
+	return Parse("--where", pairs...)
+}
+
 // ConditionsMetBy returns the conditions that one value satisfies. The case of its key doesn't matter.
 func ConditionsMetBy(key, value string) (list []string) {
 	for item := range strings.SplitSeq(value, ",") {
-		if item = strings.Trim(item, " "); item != "" {
+		item = strings.Trim(item, " ")
+		if item != "" {
 			list = append(list, plain.Lower(key)+"="+item)
 		}
 	}

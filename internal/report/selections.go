@@ -19,7 +19,7 @@ const BySelection = "selection"
 // SelectionUse says how the requests for one selection of a pool's shared resources have fared.
 type SelectionUse struct {
 	Pool string `json:"pool"`
-	// Where is the selection. Without one, Seat is the resource that the requests named, or empty for any.
+	// Where has the conditions, and Seat the resource that the requests named. Both are empty if any would do.
 	Where string `json:"where,omitempty"`
 	Seat  string `json:"seat,omitempty"`
 	// Jobs counts the requests that were granted or queued, Waited those that were queued, and GaveUp those that left
@@ -65,6 +65,7 @@ type selectionWaits struct {
 	from, until  time.Time
 	uses         map[selectionKey]*SelectionUse
 	tickets      map[uint64]*waitingJob
+	lastLease    uint64
 }
 
 type waitingJob struct {
@@ -75,7 +76,17 @@ type waitingJob struct {
 func (w *selectionWaits) add(event *events.Event) {
 	event = event.AsQueued()
 	job := w.tickets[event.TicketID]
+	// A restore ends all leases and tickets, and begins those again that go on.
+	if event.Kind == events.Granted {
+		if event.LeaseID <= w.lastLease {
+			return
+		}
+		w.lastLease = event.LeaseID
+	}
+
 	switch {
+	case event.Kind == events.Queued && job != nil:
+		job.left = time.Time{}
 	case event.Kind == events.PoolDefined:
 		w.hasResources = pools.IsResourcePool(event.Definition.Pool, event.Definition.Watch)
 	case event.Kind == events.Dequeued && event.Reason == events.CodeMoved:
@@ -96,12 +107,8 @@ func (w *selectionWaits) add(event *events.Event) {
 }
 
 func (w *selectionWaits) useOf(ask *fsmpb.Checkout) *SelectionUse {
-	key := selectionKey{where: ask.Where}
-	if key.where == "" {
-		key.seat = ask.Seat
-	}
-	use := core.Entry(&w.uses, key)
-	use.Pool, use.Where, use.Seat = w.pool, key.where, key.seat
+	use := core.Entry(&w.uses, selectionKey{ask.Where, ask.Seat})
+	use.Pool, use.Where, use.Seat = w.pool, ask.Where, ask.Seat
 	return use
 }
 
@@ -133,6 +140,7 @@ type resourceLoad struct {
 	pool      *pools.Pool // nil while there is none
 	at, until time.Time   // at is when the definition took effect, or when the period begins
 	leases    map[uint64]*heldResources
+	lastEnd   time.Time                // of any lease
 	inUse     map[uint32]time.Duration // since at, without the current leases
 }
 
@@ -150,9 +158,11 @@ func (l *resourceLoad) add(event *events.Event) {
 			l.pool = pools.WithResources(event.Definition.Pool)
 		}
 	case event.Kind == events.Granted && lease == nil:
-		l.leases[event.LeaseID] = &heldResources{event.LeaseRecord.GetSeatNumbers(), event.At}
+		since := core.Later(event.At, l.lastEnd) // a lease that a restore begins again has its original start
+		l.leases[event.LeaseID] = &heldResources{event.LeaseRecord.GetSeatNumbers(), since}
 	case event.Kind == events.Released && lease != nil:
 		l.count(lease, event.At)
+		l.lastEnd = event.At
 		delete(l.leases, event.LeaseID)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/internal/reporttest"
+	"github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // The period has 50 hours. Rig a has CAN throughout, and rig b from hour 40, when rig c breaks.
@@ -40,6 +41,10 @@ func TestReportBySelection(t *testing.T) {
 	ed := ask("ed", "bus=can").GetTicket().GetTicket().GetId()
 	r.Wait(2 * time.Hour)
 	r.Do(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: ed, Holder: reporttest.Handle}}})
+	for _, body := range fsmtest.RestoreCommands(t, r.State) { // no job may count twice
+		r.Do(body)
+	}
+	r.Flush()
 	r.Wait(8 * time.Hour)
 	r.Do(reporttest.CheckIn(ann))
 	lease := r.Do(reporttest.Claim(bob)).GetLease().GetLease().GetId()

@@ -16,6 +16,8 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/groups"
+	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/selection"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/input/text"
@@ -221,6 +223,21 @@ func (f *Form) Quantities(name string, minAreas int) []*fsmpb.Quantity {
 		list = append(list, &fsmpb.Quantity{Name: area, N: n})
 	}
 	return list
+}
+
+// Selection reads an optional object with the values that shared resources must have, such as {"bus": "can"}.
+func (f *Form) Selection(name string) selection.Selection {
+	values := map[string]string{}
+	f.Object(name, func(inner *Form) {
+		for _, key := range slices.Sorted(maps.Keys(inner.Fields)) {
+			values[key] = inner.Note(key, plain.CheckNote)
+		}
+	})
+	where, err := selection.Of(name, values)
+	if err != nil && len(f.Faults) == 0 {
+		f.Rejectf(name, "%v", err)
+	}
+	return where
 }
 
 func (f *Form) requiredObject(name string) (Object, bool) {

@@ -122,7 +122,8 @@ def encode(verb: str, fields: Mapping[str, object]) -> bytes:
             continue
         values = _listed(given)
         if name == "where" and isinstance(given, Mapping):
-            values = [f"{key}={','.join(map(str, _listed(items)))}" for key, items in given.items()]
+            values = [f"{key}={','.join(map(str, _listed(() if items is None else items)))}"
+                      for key, items in given.items()]
         if name == "vendor_key" and not values:
             # licet-seat refuses it, whereas an empty list would switch the proof off.
             values = [""]

@@ -420,6 +420,9 @@ func (r *request) checkFields() error {
 		{name: "move_from", given: r.Checkout.MoveFrom != "", verbs: []string{"borrow", "move", "write_request"}},
 		{name: "wait", given: r.Checkout.Queue, verbs: []string{"take"}},
 	}
+	if r.verb == "write_request" && len(r.Checkout.Where) > 0 {
+		return errors.New("where: a request file can't select shared resources")
+	}
 	for _, field := range fields {
 		allowed := slices.Contains(field.verbs, r.verb)
 		switch {

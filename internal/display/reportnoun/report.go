@@ -132,16 +132,16 @@ var Selections = newTable([]column[selection]{
 	{"pool", inList, "Pool", func(x selection) any { return x.Pool }},
 	{"selection!", inList, "Selection", func(x selection) any {
 		if x.Seat != "" {
-			return "seat " + x.Seat
+			return humanize.JoinNonEmpty(" with ", "seat "+x.Seat, x.Where)
 		}
 		return cmp.Or(x.Where, "any")
 	}},
 	{"jobs", inList, "Jobs", func(x selection) any { return x.Jobs }},
-	{"waited", inList, "Waited", func(x selection) any { return x.Waited }},
+	{"waited?", inList, "Waited", func(x selection) any { return x.Waited }},
 	{"mean wait", inList, "Mean wait", func(x selection) any { return roundedWait(x.MeanWaitSeconds) }},
 	{"longest", inList, "Longest wait", func(x selection) any { return roundedWait(x.LongestWaitSeconds) }},
 	{"gave up?", inList, "Gave up", func(x selection) any { return x.GaveUp }},
-	{"denied?", inList, "Denied", func(x selection) any { return x.Denied }},
+	{"denied", inList, "Denied", func(x selection) any { return x.Denied }},
 	{"resources", inList, "Resources", func(x selection) any { return x.Resources }},
 	{"busy", inList, "Busy", func(x selection) any {
 		return codeWithText(fmt.Sprintf("%.3f", x.Busy), fmt.Sprintf("%.0f %%", 100*x.Busy))

@@ -394,7 +394,8 @@ func (s *distinctSeats) rewriteSeatList(pool *fsmpb.Pool, realSize uint64) {
 // seatOf returns the seat that a request asks for in the replay, or "". A lease from before the replay keeps its seat.
 func (s *distinctSeats) seatOf(request *Request) string {
 	_, name := splitOffName(request.checkout.Where)
-	switch name = cmp.Or(request.checkout.Seat, name); {
+	name = cmp.Or(request.checkout.Seat, name)
+	switch {
 	case s == nil:
 		return ""
 	case request.predatesStart && len(request.seatNumbers) == 1:

@@ -122,7 +122,7 @@ func ReadWhere(s *command.Session, requests ...*apiv1.Checkout) error {
 	}
 
 	for i, request := range requests {
-		where, err := selection.Parse("--where", pairs[i]...)
+		where, err := selection.FromFlags(pairs[i]...)
 		if err != nil {
 			return s.Usagef("%v", err)
 		}

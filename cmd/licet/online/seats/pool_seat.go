@@ -96,7 +96,7 @@ func seatGroup() *cli.Command {
 }
 
 func listSeats(s *command.Session, pool string) error {
-	where, err := selection.Parse("--where", s.StringSlice("where")...)
+	where, err := selection.FromFlags(s.StringSlice("where")...)
 	if err != nil {
 		return s.Usagef("%v", err)
 	}
