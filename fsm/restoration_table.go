@@ -59,7 +59,7 @@ func (r *restoration) tableRules() []tableRule {
 		// As on Friday, if the backup is the cluster's own.
 		{
 			tables: "leaseTable holdingTable endingTable ticketTable cancellationTable paceTable " +
-				"denialTable shortageTable",
+				"demandTable denialTable shortageTable",
 			adjust: r.leases().DropAllHomeNodes, repeat: r.forgetLaterSeats, carryOver: r.keepSeats,
 		},
 		{tables: "blockTable", repeat: r.carryOverBlocks, finish: r.enforceBlocks},

@@ -140,6 +140,7 @@ var elsewhere = map[string]string{
 	"O8": "TestLogFillsTheTimeBetweenObservations and TestYearOfLog", "log_cursor_moved": "TestLogEventsCountOnce",
 	"E5": "TestCallersLearnTheMembers and TestAllMachinesAreReplaced",
 	"E6": "TestChoresStrandNobodySilently", "E7": "TestBuyerBehindInspection",
+	"V9": "TestOffersAgreeWithBruteForceMatching and selections.txtar of e2e",
 	"U5": "TestOrderOfContractsChangesNothing",
 	// Nor for deliveries.
 	"webhook_not_found": "TestWebhooks", "webhook_limit_reached": "TestWebhooks", "delivery_not_found": "TestDeliveriesAreGivenUp",

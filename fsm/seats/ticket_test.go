@@ -19,7 +19,7 @@ func TestTicketIsShownWhole(t *testing.T) {
 		Proof: true, TrustedKeys: []string{"k"}, Apart: true,
 		HeadStart:   5,
 		Fingerprint: "f", Portable: true, Move: true, MayRevoke: true, Replaces: new(fsmpb.Replaced),
-		Seat: "rig", Job: "j", MoveFrom: "old", SignIn: "s", ForAnyLogin: true,
+		Seat: "rig", Where: "bus=can", Job: "j", MoveFrom: "old", SignIn: "s", ForAnyLogin: true,
 	}
 	fields, set := ask.ProtoReflect().Descriptor().Fields(), 0
 	for i := range fields.Len() {
