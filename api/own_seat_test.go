@@ -67,10 +67,12 @@ func TestSelectionByValues(t *testing.T) {
 	f := newSeatsFixture(t)
 	const rigs = `{"name":"a","values":{"bus":"usb"}},{"name":"b","values":{"bus":"can,wifi"}}`
 	f.do(request{method: "POST", path: "/v1/pools", body: fmt.Sprintf(labPool, 2, rigs)}).want(201)
-	if l := into[apiv1.CheckoutDone](f.askRig(`,"where":{"Bus":"wifi,can"}`).want(201)).Lease; (*l.OwnSeats)[0].Name != "b" {
+	l := into[apiv1.CheckoutDone](f.askRig(`,"where":{"Bus":"wifi,can"}`).want(201)).Lease
+	if (*l.OwnSeats)[0].Name != "b" {
 		t.Errorf("got %+v, want rig b", *l.OwnSeats)
 	}
-	if x := into[apiv1.CheckoutDone](f.askRig(`,"where":{"bus":"can"},"queue":true`).want(202)).Ticket; x.Where != "bus=can" {
+	x := into[apiv1.CheckoutDone](f.askRig(`,"where":{"bus":"can"},"queue":true`).want(202)).Ticket
+	if x.Where != "bus=can" {
 		t.Errorf("ticket = %+v, want one for bus=can", x)
 	}
 
@@ -78,13 +80,16 @@ func TestSelectionByValues(t *testing.T) {
 	const body = `{"pool":"lab","product":"rig","user":"ci","client":"runner","where":%s}`
 	for _, path := range []string{"/v1/checkouts", "/v1/checkouts/explain"} {
 		for token, want := range map[string]bool{"": true, ci: false} {
-			text := string(f.do(request{method: "POST", path: path, usual: token, body: fmt.Sprintf(body, `{"bus":"lin"}`)}).body)
+			asked := request{method: "POST", path: path, usual: token, body: fmt.Sprintf(body, `{"bus":"lin"}`)}
+			text := string(f.do(asked).body)
 			if !strings.Contains(text, "no seat with bus=lin") || strings.Contains(text, "bus=usb") != want {
 				t.Errorf("%s should name the values: %v, but says %s", path, want, text)
 			}
 		}
 	}
-	for _, where := range []string{`{"bus":""}`, `{"bus":null}`, `{"bus":1}`, `{"a=b":"c"}`, `{"bus":" , "}`, `"bus=can"`} {
+	for _, where := range []string{
+		`{"bus":""}`, `{"bus":null}`, `{"bus":1}`, `{"a=b":"c"}`, `{"bus":" , "}`, `"bus=can"`,
+	} {
 		f.do(request{method: "POST", path: "/v1/checkouts", faulty: true, body: fmt.Sprintf(body, where)}).want(400)
 	}
 }

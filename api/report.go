@@ -132,11 +132,9 @@ func (c *call) readReportQuestion() report.Question {
 	if kind == "verdict" && question.Pool != "" { // "verdict" is the report with recommendations
 		query.Reject("pool", "pool: a recommendation covers all pools of a product, so you can't choose one")
 	}
-	if question.User != "" && (kind != "denials" || !question.ShowRealNames) {
-		query.Reject("user", "user: only the denials report accepts a user, and only with names=true")
-	}
-	if question.User != "" && question.GroupBy == report.BySelection {
-		query.Reject("user", "user: the report by selection covers all users")
+	if question.User != "" && !question.AcceptsUser() {
+		query.Reject("user",
+			"user: only the denials report accepts a user, and only with names=true, not by selection")
 	}
 	if question.Zone != nil && kind != "week" {
 		query.Reject("zone", "zone: only the week report accepts a time zone")

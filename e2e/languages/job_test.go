@@ -40,7 +40,7 @@ func TestWindowsJob(t *testing.T) {
 		{"an empty argument, and spaces", run + `'.\R&D start.bat' '' 'my plan.dwg'`, `opens "" "my plan.dwg" 4`},
 		{"a line break", run + `'.\start.bat' $'a\necho b' 2>&1 | grep -o 'line break'`, "line break 0"},
 		{"a helper that breaks away", run + `'.\job.exe' breakaway`, "0"},
-		{"a rig is kept for a helper that has broken away", run + `'.\job.exe' escape 2>/dev/null; ls -d lingered`, "lingered 0"},
+		{"a helper that stays behind", run + `'.\job.exe' escape 2>/dev/null; ls -d lingered`, "lingered 0"},
 		{"a logoff", run + `'.\job.exe' logoff`, "0"},
 		{
 			"the observer", `printf 'Users of fem:  (Total of 4 licenses issued;  Total of 0 licenses in use)\r\n' | $WINE licet.exe observe cae`,

@@ -65,7 +65,7 @@ func (s *State) ChooseResources(r ResourceRequest) []uint32 {
 	}
 
 	missing := r.Ask.Count - uint64(len(search.chosen))
-	numbers := append(search.chosen, s.leastNeeded(r.Pool, search.available, missing)...)
+	numbers := slices.Concat(search.chosen, s.leastNeeded(r.Pool, search.available, missing))
 	// The first rules honour an offer although its pool has shrunk.
 	for n := uint32(1); uint64(len(numbers)) < r.Ask.Count; n++ {
 		if _, taken := s.HolderOfResource(r.Pool.ID, n); !taken && !slices.Contains(numbers, n) {

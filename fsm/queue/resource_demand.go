@@ -62,7 +62,7 @@ func (s *State) NoteSelection(p *pools.Pool, where string) {
 func (t *Tables) leastNeeded(p *pools.Pool, among pools.ResourceSet, count uint64) []uint32 {
 	selections := t.RecentSelections(p)
 	if len(selections) == 0 || among.Len() <= count || count == 0 {
-		return lists.UpTo(int(min(count, pools.MaxSharedResources)), among.Numbers) //nolint:gosec // G115: bounded
+		return lists.UpTo(int(min(count, pools.MaxSharedResources)), among.Numbers)
 	}
 
 	numbers, inService := slices.Collect(among.Numbers), p.InService()

@@ -212,7 +212,8 @@ func (r *progressRun) String() (text string) {
 
 func briefAsk(x *fsmpb.Checkout) string {
 	return fmt.Sprintf("%s %s ×%d %s by %s on %s %v, release %d", x.GetPool(), x.GetProduct(), x.GetCount(),
-		x.GetSeat()+x.GetWhere(), x.GetUser(), x.GetClient(), x.GetGroups(), time.UnixMilli(x.GetReleasedMs()).UTC().Year())
+		x.GetSeat()+x.GetWhere(), x.GetUser(), x.GetClient(), x.GetGroups(),
+		time.UnixMilli(x.GetReleasedMs()).UTC().Year())
 }
 
 func (r *progressRun) fork() *progressRun {

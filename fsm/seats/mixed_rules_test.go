@@ -200,7 +200,8 @@ func (x *mixedStep) hasRoom(out []seatsOfRow, p *pools.Pool, id string, ask *fsm
 		(line == ask.Product || x.contract(id).Doc.Products[ask.Product].Quantity == 0) &&
 		!slices.ContainsFunc(p.Products, func(y *fsmpb.PoolProduct) bool { return len(y.Reservations) > 0 })
 	// ownQueue knows the seats that differ.
-	return plain && !x.now.PoolIsStale(p) && p.Monitoring.GetReserved() == 0 && len(p.Seats) == 0 && !pools.Selects(ask) &&
+	return plain && !x.now.PoolIsStale(p) && p.Monitoring.GetReserved() == 0 && len(p.Seats) == 0 &&
+		!pools.Selects(ask) &&
 		taken+need <= grant.Quantity && sumOf(out, p.Name, "", "")+need <= p.Size
 }
 

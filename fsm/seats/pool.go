@@ -61,18 +61,14 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	if !exists {
 		s.Counters.LastPool++
 		next.ID = s.Counters.LastPool
-		former := s.pools().FreePoolName(next.Name)
-		sameOwner := former != nil && former.Customer == s.CustomerOf(next.Contract) && former.Site == next.Site
-		if !sameOwner && s.HasRule(rules.CustomersAreApart) {
+		if s.isOtherOwner(next, s.pools().FreePoolName(next.Name)) {
 			s.usage().DeletePoolUsage(next.Name) // another owner's pool may have left some
 		}
 	}
 	changed := new(fsmpb.PoolChanged)
 	s.applyExpiry(old, next, changed)
 	s.recordRisksOfExpiry(old, next.ValidUntilMs)
-	// Taking a rig out of service leaves all waiting tickets as they are, however many there are.
-	keepsQueue := exists && old.HasResources() && s.HasRule(rules.RequestsSelectResources) &&
-		old.KeepsAllButService(next.Pool)
+	keepsQueue := s.postponed == nil && s.keepsQueue(old, next)
 	s.replacePool(old, next, keepsQueue)
 	_ = s.leaveDroppedContracts(old, next) // checkAndAssignStock has tried it on a copy of the state
 	s.pools().NoteContractsHavePool(old, next)
@@ -85,7 +81,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	}
 	return func() {
 		s.endLeasesOfNewlyBlocked(old, next, changed)
-		if keepsQueue && s.postponed == nil {
+		if keepsQueue {
 			s.WithdrawOffersWithoutSeat(next)
 		} else {
 			s.DropImpossibleTickets(next, changed)
@@ -99,6 +95,19 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 		}
 		o.Result = s.pools().PoolResult(next, changed)
 	}
+}
+
+// isOtherOwner reports whether a new pool may not inherit from the former one with its name, which may be nil.
+func (t *Tables) isOtherOwner(p *pools.Pool, former *fsmpb.FormerPoolRecord) bool {
+	sameOwner := former != nil && former.Customer == t.CustomerOf(p.Contract) && former.Site == p.Site
+	return !sameOwner && t.HasRule(rules.CustomersAreApart)
+}
+
+// keepsQueue reports whether a change only takes rigs into or out of service, which leaves all waiting tickets as they
+// are, however many there are. old may be nil.
+func (t *Tables) keepsQueue(old, next *pools.Pool) bool {
+	return old != nil && old.HasResources() && t.HasRule(rules.RequestsSelectResources) &&
+		old.KeepsAllButService(next.Pool)
 }
 
 func (t *Tables) hasExpired(p *pools.Pool) bool {

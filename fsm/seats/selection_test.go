@@ -89,7 +89,9 @@ func TestSelectionThatMatchesTooFew(t *testing.T) {
 	}
 	Equal(t, "too many", refusals.Detail(l.MustFail(refusals.CountAboveLimit, selecting("bus=can", 3))),
 		"Pool lab can grant at most 2 seats of lab with bus=can, but you asked for 3.")
-	for _, where := range []string{"bus", "bus=", "=can", "bus=,", "a b=c", "bus=a\nb", "bus=" + strings.Repeat("x", 497)} {
+	for _, where := range []string{
+		"bus", "bus=", "=can", "bus=,", "a b=c", "bus=a\nb", "bus=" + strings.Repeat("x", 497),
+	} {
 		l.MustFail(refusals.Invalid, selecting(where, 1))
 	}
 	l.MustFail(refusals.SeatNotFound, selecting("bus=a,b,c,d,e,f,g,h,i,j,k,l,m,n,o,p", 1))
@@ -351,7 +353,7 @@ func (m *matchingRun) step(t *rapid.T, body *fsmpb.Body) *fsmpb.Outcome {
 	}
 
 	fair := m.checkQueue(t, was, now, leased, held)
-	if lease := o.GetLease().GetLease(); lease != nil && body.GetCheckout() != nil && body.GetCheckout().HeadStart == 0 {
+	if lease, ask := o.GetLease().GetLease(), body.GetCheckout(); lease != nil && ask != nil && ask.HeadStart == 0 {
 		Equal(t, "rigs that tickets wait for", rigsNumbered(lease.SeatNumbers)&fair, 0)
 		m.met["passed a ticket"] = m.met["passed a ticket"] || fair != 0
 	}

@@ -73,6 +73,9 @@ func (q Question) NamesPeople() bool {
 		slices.Contains([]string{"user", "group", "department", "cost-centre", "reservation"}, q.GroupBy)
 }
 
+// AcceptsUser reports whether the answer can be limited to one person.
+func (q Question) AcceptsUser() bool { return q.readsOnlyDenied() && q.ShowRealNames }
+
 // readsOnlyDenied reports whether the answer can do without the requests that got a seat at once.
 func (q Question) readsOnlyDenied() bool { return q.Kind == "denials" && q.GroupBy != BySelection }
 

@@ -85,18 +85,32 @@ func (w *selectionWaits) add(event *events.Event) {
 	}
 
 	switch {
-	case event.Kind == events.Queued && job != nil:
-		job.left = time.Time{}
 	case event.Kind == events.PoolDefined:
 		w.hasResources = pools.IsResourcePool(event.Definition.Pool, event.Definition.Watch)
+	case job != nil:
+		w.followTicket(job, event)
+	case !event.CarriedOver && w.hasResources:
+		w.addRequest(event)
+	}
+}
+
+func (w *selectionWaits) followTicket(job *waitingJob, event *events.Event) {
+	switch {
+	case event.Kind == events.Queued:
+		job.left = time.Time{}
 	case event.Kind == events.Dequeued && event.Reason == events.CodeMoved:
 		delete(w.tickets, event.TicketID) // it counts in the pool to which it moves
-	case event.Kind == events.Dequeued && job != nil:
+	case event.Kind == events.Dequeued:
 		job.left = event.At
-	case event.Kind == events.Granted && job != nil:
+	case event.Kind == events.Granted:
 		job.use.addWait(event.At.Sub(job.since))
 		delete(w.tickets, event.TicketID)
-	case job != nil, event.CarriedOver, !w.hasResources, event.At.Before(w.from), event.At.After(w.until):
+	}
+}
+
+func (w *selectionWaits) addRequest(event *events.Event) {
+	switch {
+	case event.At.Before(w.from), event.At.After(w.until):
 	case event.Kind == events.Queued:
 		w.tickets[event.TicketID] = &waitingJob{use: w.useOf(event.Checkout), since: event.At}
 	case event.Kind == events.Granted && event.TicketID == 0 && event.Checkout.Replaces == nil:

@@ -29,7 +29,9 @@ func TestReportBySelection(t *testing.T) {
 	pool.QueueLimit, pool.TtlMax, pool.TtlDefault, pool.TicketTtl = 5, 360_000, 360_000, 86_400
 	r.Do(create)
 	ask := func(user, where string) *fsmpb.Outcome {
-		return r.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lab", Product: "rig", User: user, Where: where, Queue: true}))
+		return r.Do(reporttest.Checkout(&fsmpb.Checkout{
+			Pool: "lab", Product: "rig", User: user, Where: where, Queue: true,
+		}))
 	}
 
 	from := r.Now
@@ -40,7 +42,8 @@ func TestReportBySelection(t *testing.T) {
 	bob := ask("bob", "bus=can").GetTicket().GetTicket().GetId()
 	ed := ask("ed", "bus=can").GetTicket().GetTicket().GetId()
 	r.Wait(2 * time.Hour)
-	r.Do(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{Ticket: ed, Holder: reporttest.Handle}}})
+	leave := &fsmpb.LeaveQueue{Ticket: ed, Holder: reporttest.Handle}
+	r.Do(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: leave}})
 	for _, body := range fsmtest.RestoreCommands(t, r.State) { // no job may count twice
 		r.Do(body)
 	}
@@ -66,7 +69,8 @@ func TestReportBySelection(t *testing.T) {
 	}
 	question := report.Question{Kind: "denials", GroupBy: report.BySelection, Span: core.Span{From: from}}
 	got := reporttest.MustAnswer(t, r.Source(), question).Selections
-	if diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(report.SelectionUse{}), cmpopts.EquateApprox(0, 1e-6)); diff != "" {
+	diff := cmp.Diff(want, got, cmpopts.IgnoreUnexported(report.SelectionUse{}), cmpopts.EquateApprox(0, 1e-6))
+	if diff != "" {
 		t.Error(diff)
 	}
 

@@ -23,7 +23,7 @@ var (
 func catchSessionEnd(signals chan<- os.Signal) {
 	// Windows ends the highest levels first. The job must have its turn before licet, whose end would kill it.
 	const lastApplication = 0x100
-	_ = windows.SetProcessShutdownParameters(lastApplication, 0)
+	_ = windows.SetProcessShutdownParameters(lastApplication, 0) // it fails only for an invalid level
 
 	handle := syscall.NewCallback(func(window, message, wParam, lParam uintptr) uintptr {
 		const wmEndSession = 0x0016

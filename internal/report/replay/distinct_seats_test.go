@@ -46,11 +46,14 @@ func TestWhatIfKnowsSelections(t *testing.T) {
 	create.GetPutPool().Pool.Seats[2].Values = []*fsmpb.SeatValue{{Name: "bus", Value: "can"}}
 	c.Do(create)
 	for i, where := range []string{"bus=can", "bus=can, name=c", ""} {
-		c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lab", Product: "rig", User: "ci", Where: where, Job: string(rune('a' + i))}))
+		c.Do(reporttest.Checkout(&fsmpb.Checkout{
+			Pool: "lab", Product: "rig", User: "ci", Where: where, Job: string(rune('a' + i)),
+		}))
 		c.Wait(time.Second)
 	}
 	for more, unmet := range map[int64]uint64{-2: 2, 0: 1, 2: 1} {
-		if got, err := d.WhatIf(more, c.Now); err != nil || got.RequestCount != 3 || got.Unserved+got.BlockedByRules != unmet {
+		got, err := d.WhatIf(more, c.Now)
+		if err != nil || got.RequestCount != 3 || got.Unserved+got.BlockedByRules != unmet {
 			t.Errorf("WhatIf(%+d) = %+v, %v; want 3 requests, %d unserved or blocked", more, got, err, unmet)
 		}
 	}

@@ -104,7 +104,7 @@ public final class Request {
     return set("job", label);
   }
 
-  /** Selects shared resources by their values. Each condition has the form {@code bus=can}. */
+  /** Selects shared resources by their values. Each condition has the form "bus=can". */
   public Request where(String... conditions) {
     fields.put("where", conditions == null ? List.of() : List.of(conditions));
     return this;
