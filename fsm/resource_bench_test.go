@@ -47,9 +47,16 @@ func newBusyLab(b *testing.B, rigs, waiting int) *busyLab {
 }
 
 func (l *busyLab) timed(what string, body *fsmpb.Body) *fsmpb.Outcome {
+	index, term := l.State.LastIndex+1, l.State.LastTerm
+	entry := MustEntry(l.T, term, l.Now, MustCommand(l.T, fmt.Sprint("job-", index), body))
 	start := time.Now()
-	o := l.Do(body)
+	outcomes, err := l.State.Apply(index, term, entry)
 	l.spent[what] += time.Since(start)
+	if err != nil {
+		l.T.Fatal(err)
+	}
+
+	o := outcomes[0]
 	if lease := o.GetLease().GetLease(); lease != nil {
 		l.running = append(l.running, lease.Id)
 	}

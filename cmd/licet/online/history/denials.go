@@ -52,8 +52,8 @@ func Denials() *cli.Command {
 			"  SEAT SHORTAGE (SCARCE)  whether the cause was a lack of seats\n" +
 			"  JOBS                    requests of batch jobs, which are expected to wait\n" +
 			"  SETTING                 the pool's setting that caused the denials, if any\n\n" +
-			"--by selection is for resource pools. For each selection that jobs have made with --where or --seat, it\n" +
-			"shows how long they waited, and how busy the matching resources were.",
+			"--by selection is for resource pools. For each selection that jobs have made with --where or --seat,\n" +
+			"it shows how long they waited, and how busy the matching resources were.",
 	}.Command()
 }
 
