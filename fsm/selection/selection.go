@@ -40,6 +40,10 @@ func Of(field string, values map[string]string) (Selection, error) {
 
 // Parse is Of for values of the form KEY=TEXT. A key may appear several times.
 func Parse(field string, pairs ...string) (Selection, error) {
+	if len(pairs) == 0 {
+		return "", nil
+	}
+
 	var conditions []string
 	for _, pair := range pairs {
 		key, value, _ := strings.Cut(pair, "=")

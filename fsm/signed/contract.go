@@ -178,6 +178,7 @@ func isEmail(address string) bool {
 // longer than limit characters.
 func CheckText(field, text string, limit int) error {
 	switch {
+	case isPlainASCII(text) && len(text) <= limit: // one pass is enough for the texts of most requests
 	case strings.TrimSpace(text) == "":
 		return fmt.Errorf("%s: the value is missing", field)
 	case !utf8.ValidString(text) || strings.ContainsFunc(text, unicode.IsControl):
@@ -186,6 +187,16 @@ func CheckText(field, text string, limit int) error {
 		return fmt.Errorf("%s: %d characters exceed the limit of %d", field, utf8.RuneCountInString(text), limit)
 	}
 	return nil
+}
+
+// isPlainASCII reports whether a text is printable ASCII that begins with a visible character.
+func isPlainASCII(text string) bool {
+	for _, c := range []byte(text) {
+		if c < ' ' || c > '~' {
+			return false
+		}
+	}
+	return text != "" && text[0] != ' '
 }
 
 // checkTime requires UTC, whole seconds and a year from 1970 to 9900. RFC 3339 allows only

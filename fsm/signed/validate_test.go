@@ -198,3 +198,14 @@ func TestCheckEmail(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckText(t *testing.T) {
+	for text, valid := range map[string]bool{
+		"a": true, " a": true, "a ~c": true, "éééé": true,
+		"": false, "  ": false, "a\x1f": false, "a\x7f": false, "a\u0085": false, "a\xff": false, "abcde": false,
+	} {
+		if err := CheckText("user", text, 4); (err == nil) != valid {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}

@@ -227,6 +227,10 @@ func (f *Form) Quantities(name string, minAreas int) []*fsmpb.Quantity {
 
 // Selection reads an optional object with the values that shared resources must have, such as {"bus": "can"}.
 func (f *Form) Selection(name string) selection.Selection {
+	if !f.Has(name) {
+		return ""
+	}
+
 	values := map[string]string{}
 	f.Object(name, func(inner *Form) {
 		for _, key := range slices.Sorted(maps.Keys(inner.Fields)) {
