@@ -23,6 +23,7 @@ func FuzzReadAccounts(f *testing.F) {
 	for _, seed := range []string{
 		"", "name,area\n", "name,area\nann,primary\n",
 		"\ufeffname,area,account state\r\nann@acme.example,primary,Yes\r\n\"Zoë, 2\",secondary,No\r\n",
+		"name,area,account9state\nann,primary,Yes\nbob,primary,N",
 		"area,name\nprimary,ann\n", "name,area\nann\n", "name,area\n\"ann,primary\n", "name,area\n=cmd(),primary\n",
 		"name,area\n\"a\nb\",primary\n", "name,name\na,b\n",
 		"name,area\n\xff,primary\n", "name;area\nann;primary\n", "name,area,account state\nann,primary,maybe\nbob,,No\n",
@@ -51,7 +52,11 @@ func FuzzReadAccounts(f *testing.F) {
 				t.Fatalf("%+v after line %d", a, line)
 			}
 			line = a.Line
-			_ = w.Write([]string{a.Name, a.Area, map[bool]string{false: "Yes", true: "No"}[a.Blocked]})
+			state := map[bool]string{false: "Yes", true: "No"}[a.Blocked]
+			if a.Inactive {
+				state = "inactive"
+			}
+			_ = w.Write([]string{a.Name, a.Area, state})
 		}
 		w.Flush()
 		second, _, err := readAccounts(again.Bytes(), accountlist.Options{})

@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/getkin/kin-openapi/openapi3"
+
+	"github.com/licet/licet/internal/testsupport/race"
 )
 
 // produced records which responses this test run has seen, by operation, status and code.
@@ -83,7 +85,7 @@ var neverProduced = map[string]string{
 // is either untested or wrongly documented.
 func TestMain(m *testing.M) {
 	status := m.Run()
-	partial := false
+	partial := race.Enabled // which skips the long tests
 	for _, name := range []string{"test.run", "test.skip", "test.list", "test.fuzz", "test.bench"} {
 		if x := flag.Lookup(name); x != nil && x.Value.String() != "" {
 			partial = true

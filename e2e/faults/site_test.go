@@ -241,8 +241,11 @@ func TestFaultSiteRollsBack(t *testing.T) {
 	}
 	s.lab.lose(s.links()[0]...)
 	s.lyon.Kill()
-	if err := os.RemoveAll(filepath.Join(s.lyon.DataDir(), "snapshots")); err != nil {
-		t.Fatal(err)
+	// The copy may be older than these files, which would give the rollback away.
+	for _, name := range []string{"snapshots", "progress"} {
+		if err := os.RemoveAll(filepath.Join(s.lyon.DataDir(), name)); err != nil {
+			t.Fatal(err)
+		}
 	}
 	runTool(s.lyon, "cp", "-a", older+"/.", s.lyon.DataDir())
 	s.lyon.Start()

@@ -22,6 +22,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/api/apiv1"
 	. "github.com/licet/licet/e2e/harness"
 	"github.com/licet/licet/e2e/seed"
 	"github.com/licet/licet/transport"
@@ -423,9 +424,22 @@ func (v *vendorYears) sellToNewBuyer() {
 
 func (v *vendorYears) sellByCommand(b *yearsBuyer, flags string) {
 	if b.revision > 0 {
+		v.awaitTodaysRevision(b)
 		b.revision++
 	}
 	v.sell(b, fmt.Sprintf("%s@example.com --product cad --order payment-%d %s", b.name, len(v.sales), flags))
+}
+
+// awaitTodaysRevision waits for what a real node does at midnight. Here, the day has begun only a moment ago.
+func (v *vendorYears) awaitTodaysRevision(b *yearsBuyer) {
+	Eventually(v.t, "the node has started today's revision", func() error {
+		var contract apiv1.Contract
+		err := json.Unmarshal([]byte(v.run("contract show north:shop-"+b.name+" -o json")), &contract)
+		if contract.Next != nil && !contract.Next.Start.After(v.midnight(v.today)) {
+			return fmt.Errorf("revision %d is pending", contract.Next.Revision)
+		}
+		return err
+	})
 }
 
 // sellInShop signs a contract for one period, as a shop does.
