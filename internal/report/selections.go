@@ -22,13 +22,14 @@ type SelectionUse struct {
 	// Where has the conditions, and Seat the resource that the requests named. Both are empty if any would do.
 	Where string `json:"where,omitempty"`
 	Seat  string `json:"seat,omitempty"`
-	// Jobs counts the requests that were granted or queued, Waited those that were queued, and GaveUp those that left
+	// Requests counts those that were granted or queued, Waited those that were queued, and GaveUp those that left
 	// the queue without a lease. Denied counts all other checkouts.
-	Jobs   uint64 `json:"jobs"`
-	Waited uint64 `json:"waited"`
-	GaveUp uint64 `json:"gave_up"`
-	Denied uint64 `json:"denied"`
-	// The mean is over all jobs. A job that is still queued counts with its wait so far.
+	Requests uint64 `json:"requests"`
+	Waited   uint64 `json:"waited"`
+	GaveUp   uint64 `json:"gave_up"`
+	Denied   uint64 `json:"denied"`
+	// The mean is over the requests that waited, because a job with several products releases resources while it
+	// waits, and checks them out again. A request that is still queued counts with its wait so far.
 	MeanWaitSeconds    float64 `json:"mean_wait_seconds"`
 	LongestWaitSeconds float64 `json:"longest_wait_seconds"`
 	// Resources counts the matching resources that are in service at the end.
@@ -114,7 +115,7 @@ func (w *selectionWaits) addRequest(event *events.Event) {
 	case event.Kind == events.Queued:
 		w.tickets[event.TicketID] = &waitingJob{use: w.useOf(event.Checkout), since: event.At}
 	case event.Kind == events.Granted && event.TicketID == 0 && event.Checkout.Replaces == nil:
-		w.useOf(event.Checkout).Jobs++
+		w.useOf(event.Checkout).Requests++
 	case event.Kind == events.Denied:
 		w.useOf(event.Checkout).Denied += 1 + event.Repeats
 	}
@@ -127,7 +128,7 @@ func (w *selectionWaits) useOf(ask *fsmpb.Checkout) *SelectionUse {
 }
 
 func (x *SelectionUse) addWait(wait time.Duration) {
-	x.Jobs++
+	x.Requests++
 	x.Waited++
 	x.waited += wait.Seconds()
 	x.LongestWaitSeconds = max(x.LongestWaitSeconds, wait.Seconds())
@@ -140,7 +141,7 @@ func (w *selectionWaits) finish() []*SelectionUse {
 		job.use.GaveUp += core.OneIf(!job.left.IsZero())
 	}
 	for _, use := range w.uses {
-		use.MeanWaitSeconds = use.waited / float64(max(use.Jobs, 1))
+		use.MeanWaitSeconds = use.waited / float64(max(use.Waited, 1))
 	}
 	return slices.SortedFunc(maps.Values(w.uses), func(a, b *SelectionUse) int {
 		return cmp.Or(cmp.Compare(b.waited, a.waited), cmp.Compare(a.Where, b.Where), cmp.Compare(a.Seat, b.Seat))

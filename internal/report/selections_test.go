@@ -61,10 +61,10 @@ func TestReportBySelection(t *testing.T) {
 
 	want := []*report.SelectionUse{
 		{
-			Pool: "lab", Where: "bus=can", Jobs: 3, Waited: 2, GaveUp: 1, MeanWaitSeconds: 4 * 3600,
+			Pool: "lab", Where: "bus=can", Requests: 3, Waited: 2, GaveUp: 1, MeanWaitSeconds: 6 * 3600,
 			LongestWaitSeconds: 10 * 3600, Resources: 2, Busy: (35.0 + 10) / (50 + 10),
 		},
-		{Pool: "lab", Jobs: 1, Resources: 2, Busy: (35.0 + 50) / (50 + 50 + 40)},
+		{Pool: "lab", Requests: 1, Resources: 2, Busy: (35.0 + 50) / (50 + 50 + 40)},
 		{Pool: "lab", Where: "bus=lin", Denied: 1},
 	}
 	question := report.Question{Kind: "denials", GroupBy: report.BySelection, Span: core.Span{From: from}}

@@ -136,7 +136,7 @@ var Selections = newTable([]column[selection]{
 		}
 		return cmp.Or(x.Where, "any")
 	}},
-	{"jobs", inList, "Jobs", func(x selection) any { return x.Jobs }},
+	{"requests", inList, "Requests", func(x selection) any { return x.Requests }},
 	{"waited?", inList, "Waited", func(x selection) any { return x.Waited }},
 	{"mean wait", inList, "Mean wait", func(x selection) any { return roundedWait(x.MeanWaitSeconds) }},
 	{"longest", inList, "Longest wait", func(x selection) any { return roundedWait(x.LongestWaitSeconds) }},
