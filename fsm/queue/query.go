@@ -107,8 +107,8 @@ func (t *Tables) viewTickets() (list []*Ticket) {
 	return list
 }
 
-// OwnTicket returns the first waiting ticket that a request's user has in a pool, for the same product and host. It
-// returns nil if there is none. The request's names must be normalised.
+// OwnTicket returns the first waiting ticket that a request's user has in a pool, for the same product and host, and
+// for the same resources if the request selects. It returns nil if there is none. The names must be normalised.
 func (t *Tables) OwnTicket(pool string, ask *fsmpb.Checkout) *Ticket {
 	p := t.PoolDefinition(pool)
 	if p == nil {
@@ -117,7 +117,7 @@ func (t *Tables) OwnTicket(pool string, ask *fsmpb.Checkout) *Ticket {
 
 	isOwn := func(x *Ticket) bool {
 		return t.TicketAlive(x) && x.Ask.Product == ask.Product && x.Ask.Project == ask.Project &&
-			(ask.Where == "" || x.Ask.Where == ask.Where) &&
+			(!pools.Selects(ask) || x.Ask.Where == ask.Where && x.Ask.Seat == ask.Seat) &&
 			pools.MachineOf(x.Ask) == pools.MachineOf(ask) && t.PersonIn(p, x.Ask.User) == t.PersonIn(p, ask.User)
 	}
 	// The index has the number of seats in its key. Without a match, also try the user's first tickets for any number.

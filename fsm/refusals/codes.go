@@ -277,8 +277,8 @@ var (
 			offeredInPool+waitingInQueue+youAsked,
 		queueOrRetry)
 	QueueAhead = newDenial("queue_ahead", 409, NotNow|Queues|CountsUnits|Scarce|Bursts|SeeHolders,
-		"Pool {pool} is holding its free seats of {product} for earlier requests "+seatsInUse+"."+
-			waitingInQueue+youAsked,
+		"Pool {pool} is holding its free seats [where?with {where} for earlier requests|"+
+			"of {product} for earlier requests "+seatsInUse+"]."+waitingInQueue+youAsked,
 		ifNoQueue+"Wait in the queue (`licet checkout` with --queue)]. Seats are granted in queue order.")
 	QueueFull = newDenial("queue_full", 409, Scarce|Bursts|SeeHolders,
 		"The queue of pool {pool} is full ({ahead} request{ahead:s} waiting, and the limit is {limit}).",
@@ -296,8 +296,8 @@ var (
 	SeatNotFound = newDenial("seat_not_found", 404, 0,
 		"Pool {pool} has no seat [where?[seat?{seat} ]with {where}|{seat}]."+
 			"[combined? Each condition matches some seat, but no seat matches them all.]",
-		"[where?Change the conditions, or ask an operator, who sees all values with `licet pool seat list {pool}`.|"+
-			"`licet pool seat list {pool}` shows its seats. Only the seats of a resource pool have names and numbers.]")
+		"[where?Change the conditions. ]Only the seats of a resource pool have [where?values|names and numbers], "+
+			"which `licet pool seat list {pool}` shows to operators.")
 	SeatInUse = newDenial("seat_in_use", 409, NotNow|Queues|SeeHolders,
 		"[where?[asked>1?Not enough seats with {where} are|No seat with {where} is] free in pool {pool} "+
 			"({used} of {limit} in use)."+youAsked+

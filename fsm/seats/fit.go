@@ -419,8 +419,14 @@ func (d *Decision) yieldToQueue() *fsmpb.Refusal {
 }
 
 func (c *Claim) queueAheadRefusal(counts *pools.Use, ahead uint64) *fsmpb.Refusal {
-	return c.inUnits(refusals.New(refusals.QueueAhead, "pool", c.pool.Name, "product", c.product.Name,
-		"asked", c.Ask.Count, "used", counts.Used, "limit", c.pool.Size, "offered", counts.Offered, "ahead", ahead), 0)
+	facts := []any{
+		"pool", c.pool.Name, "product", c.product.Name,
+		"asked", c.Ask.Count, "used", counts.Used, "limit", c.pool.Size, "offered", counts.Offered, "ahead", ahead,
+	}
+	if c.Ask.Where != "" {
+		facts = append(facts, "where", c.Ask.Where)
+	}
+	return c.inUnits(refusals.New(refusals.QueueAhead, facts...), 0)
 }
 
 // inUnits adapts a denial to a product that is priced in units (rule U2). It adds the cost of a seat, and converts the

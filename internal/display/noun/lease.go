@@ -336,7 +336,7 @@ func DescribeOwnTicket(x ticket) string {
 			x.User, x.Client, humanize.Plural(x.Count, "seat"), x.Product, x.ID, x.Pool)
 	}
 	return fmt.Sprintf("%s on %s is already waiting for %s with ticket %d, at position %s.",
-		x.User, x.Client, humanize.JoinNonEmpty(" where ", x.Product, x.Where), x.ID, QueuePosition(x).Words)
+		x.User, x.Client, humanize.JoinNonEmpty(" with ", x.Product, x.Where), x.ID, QueuePosition(x).Words)
 }
 
 // UnlessDenyingTokens returns a clause about the tokens with which a granted checkout would be denied, or "".

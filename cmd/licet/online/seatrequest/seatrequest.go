@@ -115,7 +115,8 @@ func ReadWhere(s *command.Session, requests ...*apiv1.Checkout) error {
 		if product, rest, found := strings.Cut(pair, ":"); found && !strings.Contains(product, "=") {
 			pair, i = rest, slices.IndexFunc(requests, func(x *apiv1.Checkout) bool { return x.Product == product })
 			if i < 0 {
-				return s.Usagef("--where: the job doesn't ask for %.64q", product)
+				return s.Usagef("--where: %.64q is none of the job's products, such as %s",
+					product, requests[len(requests)-1].Product)
 			}
 		}
 		pairs[i] = append(pairs[i], pair)

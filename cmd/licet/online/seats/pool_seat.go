@@ -194,11 +194,16 @@ func editSeat(s *command.Session, edit func(*apiv1.OwnSeat) error) error {
 func setValues(s *command.Session, seat *apiv1.OwnSeat) error {
 	values := map[string]string{}
 	maps.Copy(values, seat.Values)
+	given := map[string]string{}
 	for _, pair := range s.StringSlice("value") {
 		key, text, found := strings.Cut(pair, "=")
 		if !found {
 			return s.Usagef("--value: %.80q is not KEY=TEXT", pair)
 		}
+		if earlier := given[strings.ToUpper(key)]; earlier != "" && text != "" && earlier != text {
+			s.Note("--value %s replaces %s. To keep both, write --value %s=%s,%s", pair, earlier, key, earlier, text)
+		}
+		given[strings.ToUpper(key)] = text
 		// A job sees the keys in capitals, so keys that differ only in case are the same key.
 		maps.DeleteFunc(values, func(old, _ string) bool { return strings.EqualFold(old, key) })
 		if text != "" {
