@@ -104,6 +104,7 @@ type vendorYears struct {
 func TestVendorYears(t *testing.T) {
 	v := openVendorYears(t)
 	for v.today < *vendorDays {
+		yesterday := v.today
 		v.nextDay()
 		switch {
 		case v.oneIn(45):
@@ -116,6 +117,7 @@ func TestVendorYears(t *testing.T) {
 		if v.today >= v.sellerLeaves {
 			v.replaceSeller()
 		}
+		v.awaitRevisions(yesterday)
 
 		if v.oneIn(60) {
 			v.loseServerToday()
@@ -189,6 +191,25 @@ func (v *vendorYears) nextDay() {
 	v.today++
 	v.setClock()
 	v.try("cluster set-clock --forward") // it fails if the cluster has followed by itself
+}
+
+// awaitRevisions waits until the node has started the shop's revisions that have begun after a day. A real node does
+// that at midnight, but here its clock has jumped only a moment ago.
+func (v *vendorYears) awaitRevisions(after int) {
+	hasBegun := func(p paidDays) bool { return after < p.first && p.first <= v.today }
+	for _, b := range v.buyers {
+		if b.revision == 0 || !slices.ContainsFunc(b.paid, hasBegun) {
+			continue
+		}
+		Eventually(v.t, "the node has started today's revision", func() error {
+			var contract apiv1.Contract
+			err := json.Unmarshal([]byte(v.run("contract show north:shop-"+b.name+" -o json")), &contract)
+			if contract.Next != nil && !contract.Next.Start.After(v.midnight(v.today)) {
+				return fmt.Errorf("revision %d is pending", contract.Next.Revision)
+			}
+			return err
+		})
+	}
 }
 
 // try runs a command as the vendor.
@@ -424,22 +445,9 @@ func (v *vendorYears) sellToNewBuyer() {
 
 func (v *vendorYears) sellByCommand(b *yearsBuyer, flags string) {
 	if b.revision > 0 {
-		v.awaitTodaysRevision(b)
 		b.revision++
 	}
 	v.sell(b, fmt.Sprintf("%s@example.com --product cad --order payment-%d %s", b.name, len(v.sales), flags))
-}
-
-// awaitTodaysRevision waits for what a real node does at midnight. Here, the day has begun only a moment ago.
-func (v *vendorYears) awaitTodaysRevision(b *yearsBuyer) {
-	Eventually(v.t, "the node has started today's revision", func() error {
-		var contract apiv1.Contract
-		err := json.Unmarshal([]byte(v.run("contract show north:shop-"+b.name+" -o json")), &contract)
-		if contract.Next != nil && !contract.Next.Start.After(v.midnight(v.today)) {
-			return fmt.Errorf("revision %d is pending", contract.Next.Revision)
-		}
-		return err
-	})
 }
 
 // sellInShop signs a contract for one period, as a shop does.
