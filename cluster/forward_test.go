@@ -4,10 +4,12 @@ import (
 	"context"
 	"fmt"
 	"testing"
+	"time"
 
 	"github.com/oklog/ulid/v2"
 
 	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/cluster/internal/raftnet"
 	"github.com/licet/licet/e2e/sim/network"
 	"github.com/licet/licet/fsm"
 )
@@ -64,6 +66,23 @@ func TestForwardedWriteWithoutAResponseIsUnknown(t *testing.T) {
 		defer networkOf(t).SetBlocked(false, responses)
 		if _, err := proposeInstance(t.Context(), follower, "lyon"); codeOf(err) != cluster.OutcomeUnknown {
 			t.Errorf("the write ends with %s (%v), want outcome_unknown", codeOf(err), err)
+		}
+	})
+}
+
+// A follower needs its own write in its state to sign the response.
+func TestFollowerAppliesItsWriteWithoutWaitingForTheLeader(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		list := startAll(t, 3)
+		follower := followers(t, list)[0]
+		follower.propose(putContract(t, 30))
+		for i := range 10 {
+			index := follower.propose(createInstance(fmt.Sprint("app", i), 1)).Index
+			began := time.Now()
+			_, _, err := follower.node.Read(t.Context(), cluster.Consistency{Stale: true, MinIndex: index})
+			if waited := time.Since(began); err != nil || waited > raftnet.CommitTimeout/2 {
+				t.Fatalf("write %d is in the follower's state after %s of virtual time: %v", i, waited, err)
+			}
 		}
 	})
 }

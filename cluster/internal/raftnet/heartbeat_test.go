@@ -54,6 +54,12 @@ func loneVoter(t *testing.T, disk stalling, other raft.Server) (*raft.Raft, *raf
 
 func loneVoterWith(t *testing.T, o Options, disk stalling, other raft.Server) (*raft.Raft, *raft.NetworkTransport) {
 	t.Helper()
+	r, trans := startLoneVoter(t, o, disk, other)
+	return r, trans.NetworkTransport
+}
+
+func startLoneVoter(t *testing.T, o Options, disk stalling, other raft.Server) (*raft.Raft, Transport) {
+	t.Helper()
 	o.Logs, o.DialAddress = disk, plainAddress
 	wire := raft.NewNetworkTransportWithLogger(loop{make(chan net.Conn)}, 0, time.Minute, hclog.NewNullLogger())
 	trans := wrap(wire, o)
@@ -72,7 +78,7 @@ func loneVoterWith(t *testing.T, o Options, disk stalling, other raft.Server) (*
 			t.Error(err)
 		}
 	})
-	return r, wire
+	return r, trans
 }
 
 // A heartbeat for term 6 arrives while the vote for term 5 waits for the disk. If it overtook the

@@ -15,57 +15,68 @@ import (
 type AppendSummary struct {
 	Term, PreviousIndex, LastIndex, CommitIndex uint64
 	ReceivedAt                                  time.Time
+	leader                                      raft.RPCHeader
 }
 
 // LastAppend returns the latest append received, or nil.
 func (t Transport) LastAppend() *AppendSummary { return t.lastAppend.Load() }
 
-// receive adjusts incoming messages, and passes them on to Raft.
+// receive passes incoming messages on to Raft.
 func (t Transport) receive() {
+	var committed entryID // Raft has yet to learn that this entry is committed
 	for {
 		select {
 		case message := <-t.NetworkTransport.Consumer():
-			switch args := message.Command.(type) {
-			case *raft.AppendEntriesRequest:
-				if t.delaysElection(args) {
-					message.Respond(nil, errLeaderSilent)
-					continue
-				}
-				t.lastAppend.Store(&AppendSummary{
-					Term:          args.Term,
-					PreviousIndex: args.PrevLogEntry,
-					LastIndex:     args.PrevLogEntry + uint64(len(args.Entries)),
-					CommitIndex:   args.LeaderCommitIndex,
-					ReceivedAt:    time.Now(),
-				})
-				t.skipApplied(args)
-			case *raft.InstallSnapshotRequest:
-				go t.receiveSnapshot(message)
-				continue
-			case *raft.RequestVoteRequest:
-				args.ID = t.candidateID(args.ID)
-				args.LeadershipTransfer = args.LeadershipTransfer || t.silentLeader() != ""
-			case *raft.RequestPreVoteRequest:
-				// Term 0 is from OpenSpareConnection, and Raft would log a rejection.
-				if args.Term == 0 || t.isStoringOwnVote() {
-					message.Respond(new(raft.RequestPreVoteResponse), nil)
-					continue
-				}
-				t.lastRival.Store(&rival{*args, time.Now()})
-				args.ID = t.candidateID(args.ID)
-				args.Addr = []byte(cmp.Or(t.silentLeader(), string(args.Addr)))
-			}
-			t.deliver(message)
+			t.adjustAndDeliver(message)
 		case message := <-t.snapshots:
 			if !t.skipAppliedSnapshot(message, message.Command.(*raft.InstallSnapshotRequest)) {
 				t.deliver(message)
 			}
 		case message := <-t.heartbeats:
 			t.deliver(message)
+		case committed = <-t.commits:
 		case <-t.ctx.Done():
 			return
 		}
+		if committed.index != 0 && t.deliverCommit(committed) {
+			committed = entryID{}
+		}
 	}
+}
+
+func (t Transport) adjustAndDeliver(message raft.RPC) {
+	switch args := message.Command.(type) {
+	case *raft.AppendEntriesRequest:
+		if t.delaysElection(args) {
+			message.Respond(nil, errLeaderSilent)
+			return
+		}
+		t.lastAppend.Store(&AppendSummary{
+			Term:          args.Term,
+			PreviousIndex: args.PrevLogEntry,
+			LastIndex:     args.PrevLogEntry + uint64(len(args.Entries)),
+			CommitIndex:   args.LeaderCommitIndex,
+			ReceivedAt:    time.Now(),
+			leader:        args.RPCHeader,
+		})
+		t.skipApplied(args)
+	case *raft.InstallSnapshotRequest:
+		go t.receiveSnapshot(message)
+		return
+	case *raft.RequestVoteRequest:
+		args.ID = t.candidateID(args.ID)
+		args.LeadershipTransfer = args.LeadershipTransfer || t.silentLeader() != ""
+	case *raft.RequestPreVoteRequest:
+		// Term 0 is from OpenSpareConnection, and Raft would log a rejection.
+		if args.Term == 0 || t.isStoringOwnVote() {
+			message.Respond(new(raft.RequestPreVoteResponse), nil)
+			return
+		}
+		t.lastRival.Store(&rival{*args, time.Now()})
+		args.ID = t.candidateID(args.ID)
+		args.Addr = []byte(cmp.Or(t.silentLeader(), string(args.Addr)))
+	}
+	t.deliver(message)
 }
 
 // arrival is the term of a message, and when it arrived.

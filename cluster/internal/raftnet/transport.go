@@ -5,7 +5,8 @@
 // (heartbeat.go), and holds messages back for a follower that is away.
 //
 // When it receives (receive.go), it keeps heartbeats from overtaking votes, accepts entries and snapshots that the node
-// has already applied, and lets the node vote in cases that Raft needlessly refuses.
+// has already applied, and lets the node vote in cases that Raft needlessly refuses. commit.go lets a follower apply its
+// own writes without waiting for the leader's next message.
 //
 // election.go shortens elections on long lines, and patience.go lets them wait for slow disks.
 //
@@ -65,8 +66,10 @@ type Transport struct {
 	heartbeats chan raft.RPC
 	// snapshots gets each snapshot once all of it has arrived.
 	snapshots chan raft.RPC
-	ctx       context.Context // ends when the transport is closed
-	cancel    context.CancelFunc
+	// commits has the entries from NoteCommitted.
+	commits chan entryID
+	ctx     context.Context // ends when the transport is closed
+	cancel  context.CancelFunc
 }
 
 // Options configure a Transport.
@@ -113,6 +116,7 @@ func wrap(network *raft.NetworkTransport, o Options) Transport {
 		lastRival:        new(atomic.Pointer[rival]),
 		heartbeats:       make(chan raft.RPC, 1),
 		snapshots:        make(chan raft.RPC),
+		commits:          make(chan entryID, maxAppendsInFlight),
 		idle: &idleState{
 			heartbeatDeadline: o.HeartbeatTimeout / 4,
 			stopped:           o.Stopped,

@@ -209,10 +209,16 @@ func (w *Writer) forwardBatch(batch []*proposal) {
 		failAll(batch, err)
 		return
 	}
+	var latest *fsmpb.Outcome
 	for i, p := range batch {
 		r := reply.Results[i]
+		// A repeated outcome may come from a backup, and name an entry of another log.
+		if r.Outcome.GetIndex() > latest.GetIndex() && !r.Outcome.Repeated {
+			latest = r.Outcome
+		}
 		p.done <- answer{outcome: r.Outcome, err: failure.FromProto(r.Fault)}
 	}
+	w.core.Transport.NoteCommitted(latest.GetTerm(), latest.GetIndex())
 }
 
 // callForwardRPC makes the gRPC call to the leader. A reply has one result for each command, in the same order.

@@ -622,7 +622,7 @@ var mutations = []mutation{
 		},
 	}, test: "./cluster/internal/raftnet TestHeartbeatsOvertakeNoVote"},
 	{name: "a follower refuses what it has applied and not in its log", edits: []edit{
-		{"cluster/internal/raftnet/receive.go", "\t\t\t\tt.skipApplied(args)\n", ""},
+		{"cluster/internal/raftnet/receive.go", "\t\tt.skipApplied(args)\n", ""},
 	}, test: "./cluster/internal/raftnet TestAppendAfterASnapshotCanBeRepeated"},
 	{name: "a follower goes back to a late snapshot", edits: []edit{
 		{"cluster/internal/raftnet/receive.go", "if args.Term != t.currentTerm() ||", "if args.Term != 0 ||"},
