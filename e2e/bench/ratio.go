@@ -16,7 +16,7 @@ type series struct {
 }
 
 // ratio is a performance target. It divides two series round by round; without a denominator, it is the numerator's own
-// value. Either atLeast or atMost is set.
+// value. It has at most one bound, and is only reported if it has none.
 type ratio struct {
 	title                  string
 	numerator, denominator series
@@ -26,6 +26,8 @@ type ratio struct {
 func p50(s sample) time.Duration       { return s.P50 }
 func p99(s sample) time.Duration       { return s.P99 }
 func processor(s sample) time.Duration { return s.Processor }
+
+func resident(s sample) float64 { return float64(s.Resident) }
 
 // kibibytesPerLease divides the growth of the heap by the leases. Each operation checks out bulkItems leases.
 func kibibytesPerLease(s sample) float64 { return float64(s.Heap) / 1024 / float64(s.Done*bulkItems) }
@@ -45,11 +47,12 @@ func compareWith(other, title string, load loadSpec, metric func(sample) float64
 var ratios = []ratio{
 	compareWith(etcdName, "checkouts of 256 callers, against etcd", checkouts, sample.rate, 1.1, noMaximum),
 	compareWith(etcdName, "their p99, against etcd's", checkouts, micros(p99), noMinimum, 1),
+	compareWith(etcdName, "a node's memory under that load, against etcd's", checkouts, resident, noMinimum, noMaximum),
 	{
-		title:       "the company's checkouts, against the plain pool's",
+		title:       "the company's checkouts, against etcd's plain ones",
 		numerator:   series{licetName, companyCheckouts, sample.rate},
-		denominator: series{licetName, checkouts, sample.rate},
-		atLeast:     0.8,
+		denominator: series{etcdName, checkouts, sample.rate},
+		atLeast:     0.78,
 	},
 	compareWith(etcdName, "the company's handovers, against etcd's mutex", companyHandovers, sample.rate, 1, noMaximum),
 	compareWith(etcdName, "stale reads, against etcd", staleReads, sample.rate, 1.2, noMaximum),
@@ -63,8 +66,13 @@ var ratios = []ratio{
 		numerator: series{licetName, heapLoad, kibibytesPerLease},
 		atMost:    0.8,
 	},
+	compareWith(etcdName, "a desktop's first checkout, median, against etcd's",
+		desktopMorning, micros(p50), noMinimum, 1.25),
+	compareWith(etcdName, "processor time for that checkout, against etcd",
+		desktopMorning, perOperation(micros(processor)), noMinimum, 1),
 	compareWith(etcdName, "processor time for the desktops' day, against etcd",
 		desktopDay, sample.processorMillis, noMinimum, 1),
+	compareWith(etcdName, "a node's memory on that day, against etcd's", desktopDay, resident, noMinimum, noMaximum),
 }
 
 // isCompared reports whether any ratio needs the samples of a system under a load.
@@ -73,8 +81,8 @@ func isCompared(system string, spec loadSpec) bool {
 	return slices.ContainsFunc(ratios, func(r ratio) bool { return matches(r.numerator) || matches(r.denominator) })
 }
 
-// value returns the median over the rounds that have both series, and the number of those rounds.
-func (r ratio) value(all results) (float64, int) {
+// values returns the ratio of each round that has both series.
+func (r ratio) values(all results) []float64 {
 	values := r.numerator.values(all)
 	if r.denominator.system != "" {
 		divisors := r.denominator.values(all)
@@ -83,7 +91,7 @@ func (r ratio) value(all results) (float64, int) {
 			values[i] /= divisors[i]
 		}
 	}
-	return lowerMedian(values), len(values)
+	return values
 }
 
 func (s series) values(all results) (list []float64) {
@@ -98,25 +106,32 @@ func (r results) printRatios(w io.Writer) {
 	t := tabwriter.NewWriter(w, 0, 0, 2, ' ', 0)
 	headingPrinted := false
 	for _, goal := range slices.Concat(ratios, farRatios()) {
-		v, rounds := goal.value(r)
-		if rounds == 0 {
+		values := goal.values(r)
+		if len(values) == 0 {
 			continue
 		}
-		wanted := fmt.Sprintf("at least %g", goal.atLeast)
-		reached := v >= goal.atLeast
-		if goal.atMost != noMaximum {
-			wanted = fmt.Sprintf("at most %g", goal.atMost)
-			reached = v <= goal.atMost
-		}
-		remark := ""
-		if !reached {
-			remark = "not reached"
-		}
 		if !headingPrinted {
-			fmt.Fprint(t, "\nratio\twanted\tmedian\trounds\t\n")
+			fmt.Fprint(t, "\nratio\twanted\tmedian\trange\trounds\t\n")
 			headingPrinted = true
 		}
-		fmt.Fprintf(t, "%s\t%s\t%.2f\t%d\t%s\n", goal.title, wanted, v, rounds, remark)
+		v := lowerMedian(values)
+		wanted, remark := goal.judge(v)
+		fmt.Fprintf(t, "%s\t%s\t%.2f\t%.2f to %.2f\t%d\t%s\n",
+			goal.title, wanted, v, slices.Min(values), slices.Max(values), len(values), remark)
 	}
 	_ = t.Flush()
+}
+
+// judge describes the target, and says so if a value misses it.
+func (r ratio) judge(value float64) (wanted, remark string) {
+	if value < r.atLeast || r.atMost != noMaximum && value > r.atMost {
+		remark = "not reached"
+	}
+	switch {
+	case r.atMost != noMaximum:
+		return fmt.Sprintf("at most %g", r.atMost), remark
+	case r.atLeast != noMinimum:
+		return fmt.Sprintf("at least %g", r.atLeast), remark
+	}
+	return "-", remark
 }

@@ -9,7 +9,7 @@ import (
 
 // A ratio of loads that nobody runs would not be in the table, and nobody would miss it.
 func TestEveryRatioIsMeasured(t *testing.T) {
-	measured := append(slices.Concat(groups...), desktopDay)
+	measured := append(slices.Concat(groups...), desktopMorning, desktopDay)
 	for _, r := range ratios {
 		for _, s := range []series{r.numerator, r.denominator} {
 			if s.system != "" && !slices.Contains(measured, s.load) {
@@ -28,11 +28,16 @@ func TestRatioOfRounds(t *testing.T) {
 			result{etcdName, round, load, sample{Done: rates[1], Elapsed: time.Second}})
 	}
 	r := compareWith(etcdName, "x", load, sample.rate, 3.5, 0)
-	if v, rounds := r.value(all); v != 3 || rounds != 3 {
-		t.Errorf("%v over %d rounds, want 3 over 3", v, rounds)
+	if got := r.values(all); !slices.Equal(got, []float64{2, 3, 4}) {
+		t.Errorf("the rounds have the ratios %v, want 2, 3 and 4", got)
+	}
+	var text strings.Builder
+	all.printRatios(&text)
+	if !strings.Contains(text.String(), "3.00    2.00 to 4.00  3") {
+		t.Errorf("the table lacks the median, the range and the number of rounds:\n%s", &text)
 	}
 	alone := ratio{title: "x", numerator: r.numerator, atLeast: 1}
-	if v, _ := alone.value(all); v != 200 {
+	if v := lowerMedian(alone.values(all)); v != 200 {
 		t.Errorf("%v, want the median 200", v)
 	}
 }
