@@ -211,9 +211,6 @@ func (s Store) wasReturned(e Entry) bool {
 	if _, err := os.ReadDir(s.dir); err != nil {
 		return false // the file may still be there
 	}
-	if isFileLocked(filepath.Join(s.dir, "borrow.lock")) {
-		return false // another process is borrowing right now
-	}
 	if e.verifiedBorrow == nil {
 		return true // without a token there is no slot key, and so no replacement to look for
 	}

@@ -207,8 +207,10 @@ func (s Store) lockBorrowing(ctx context.Context) func() {
 	if s.dir == "" {
 		return func() {}
 	}
-	return awaitLock(ctx, filepath.Join(s.dir, "borrow.lock"), time.Minute)
+	return awaitLock(ctx, s.borrowingLockPath(), time.Minute)
 }
+
+func (s Store) borrowingLockPath() string { return filepath.Join(s.dir, "borrow.lock") }
 
 const lockRetryInterval = 50 * time.Millisecond
 

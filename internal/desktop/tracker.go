@@ -10,11 +10,17 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/desktop/resume"
 )
 
-// pollInterval is how often a program looks for new borrows in the store.
-const pollInterval = 500 * time.Millisecond
+const (
+	// pollInterval is how often a program looks for new borrows in the store.
+	pollInterval = 500 * time.Millisecond
+	// replacementTimeout is how long a program whose borrow has left the store waits for a process that is borrowing.
+	// That process may be suspended, or borrow something else, so the wait must end.
+	replacementTimeout = 2 * client.DefaultTimeout
+)
 
 // Tracker records a running program's seat in the store, and watches the store. When the user borrows the product or
 // extends a borrow, it switches the seat to the new borrow without interrupting the program.
@@ -29,12 +35,14 @@ type Tracker struct {
 	// entry is the lease or borrow that the seat uses.
 	entry         Entry
 	lastFileNames []string
-	stopped       bool
+	// lastStored is when the tracker last saw its entry in the store.
+	lastStored time.Time
+	stopped    bool
 }
 
 // Track starts tracking a seat. r is the request that got the seat.
 func (s Store) Track(seat *Seat, r Request) *Tracker {
-	t := &Tracker{store: s, request: r, seat: seat, returned: make(chan struct{})}
+	t := &Tracker{store: s, request: r, seat: seat, returned: make(chan struct{}), lastStored: time.Now()}
 	if lease := seat.Lease(); lease.Borrow {
 		t.entry.Lease = lease // in case the store doesn't have the borrow
 		for _, e := range s.borrows(r) {
@@ -149,17 +157,25 @@ func (t *Tracker) reactToBorrowChanges() {
 	// Check the entry before listing the files. An extended borrow is stored before the old one is removed, so if the
 	// entry is gone, the list includes any replacement.
 	borrowMissing := t.entry.Lease.Borrow && !t.entry.Exists()
+	if !borrowMissing {
+		t.lastStored = time.Now()
+	}
 	files := t.store.fileNames()
 	if !borrowMissing && slices.Equal(files, t.lastFileNames) {
 		return
 	}
 	t.lastFileNames = files
 	// A missing borrow may also have been replaced by a newer one, or the directory may be unreadable.
-	returned := borrowMissing && t.store.wasReturned(t.entry)
+	returned := borrowMissing && !t.awaitsReplacement() && t.store.wasReturned(t.entry)
 	switched := t.switchToBestBorrow(borrowMissing)
 	if returned && !switched {
 		close(t.returned)
 	}
+}
+
+// awaitsReplacement reports whether a process is borrowing, and may be about to replace the missing borrow.
+func (t *Tracker) awaitsReplacement() bool {
+	return time.Since(t.lastStored) < replacementTimeout && isFileLocked(t.store.borrowingLockPath())
 }
 
 // switchToBestBorrow switches the seat to the newest suitable borrow, unless its current borrow lasts as long.
