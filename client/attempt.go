@@ -11,6 +11,7 @@ import (
 	"mime"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"os"
 	"strconv"
@@ -67,7 +68,7 @@ func (c *Client) tryEndpoint(ctx context.Context, endpoint string, r *request) (
 	defer cancel()
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
-	c.cancelIfUnresponsive(ctx, endpoint, r, abort)
+	ctx = httptrace.WithClientTrace(ctx, c.cancelIfUnresponsive(ctx, endpoint, r, abort))
 	httpRequest, err := c.newHTTPRequest(ctx, endpoint, r)
 	if err != nil {
 		return nil, &attemptFailure{Error: invalidRequest(err)}

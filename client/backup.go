@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptrace"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -91,7 +92,7 @@ func (c *Client) tryStream(callCtx context.Context, endpoint string, r *request)
 	// Until the response begins, a health check in the background can abort the attempt if the node is dead.
 	watchCtx, stopWatching := context.WithCancel(ctx)
 	defer stopWatching()
-	c.cancelIfUnresponsive(watchCtx, endpoint, r, abort)
+	ctx = httptrace.WithClientTrace(ctx, c.cancelIfUnresponsive(watchCtx, endpoint, r, abort))
 	httpRequest, err := c.newHTTPRequest(ctx, endpoint, r)
 	if err != nil {
 		return nil, &attemptFailure{Error: invalidRequest(err)}

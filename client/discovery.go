@@ -6,6 +6,7 @@ import (
 	"errors"
 	"net"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"slices"
 	"strings"
@@ -221,24 +222,33 @@ func (unresponsiveError) Error() string { return "no response, although other se
 
 // cancelIfUnresponsive ends an attempt early if its node is dead. Otherwise a machine that is off or a hung
 // process would use up the whole attempt timeout. A node that is only slow still answers the health
-// check. The watch stops when ctx ends.
-func (c *Client) cancelIfUnresponsive(ctx context.Context, endpoint string, r *request, abort context.CancelCauseFunc) {
+// check. The watch stops when ctx ends. The attempt must report its handshakes to the result.
+func (c *Client) cancelIfUnresponsive(
+	ctx context.Context, endpoint string, r *request, abort context.CancelCauseFunc,
+) *httptrace.ClientTrace {
 	if len(c.endpoints) == 1 || r.noRetryInDoubt || r.nodeLocal {
-		return // no other node could take this request over
+		return new(httptrace.ClientTrace) // no other node could take this request over
 	}
 	delay := healthCheckDelay - ownCheckLead
 	if r.mayBatch {
 		delay += renewalBatchDelay + 2*roundtrip.Default // a healthy node may take this long, and nobody is waiting
 	}
 	declined := r.declinedBy
-	go func() {
-		if !sleep(ctx, delay) {
-			return
-		}
+	start := time.Now()
+	check := time.AfterFunc(delay, func() {
 		if other := c.findResponsiveEndpoint(ctx, endpoint, declined); other != "" {
 			abort(unresponsiveError{other})
 		}
-	}()
+	})
+	context.AfterFunc(ctx, func() { check.Stop() })
+
+	// A handshake shows that the node is alive, and how far away. So a distant desktop needs only one connection.
+	postpone := func() {
+		if check.Stop() {
+			check.Reset(delay + time.Since(start))
+		}
+	}
+	return &httptrace.ClientTrace{TLSHandshakeStart: postpone, GotConn: func(httptrace.GotConnInfo) { postpone() }}
 }
 
 // findResponsiveEndpoint sends a health check to all endpoints. If endpoint stays silent for clearly longer than

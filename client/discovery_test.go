@@ -3,11 +3,14 @@ package client_test
 import (
 	"cmp"
 	"net/http"
+	"net/http/httptest"
+	"net/http/httptrace"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -280,3 +283,34 @@ func TestSlowWriteStaysAtItsSite(t *testing.T) {
 		}
 	})
 }
+
+// A request that is slow only because of its handshakes needs no health checks.
+func TestDistantDesktopOpensOneConnection(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const roundTrip = 160 * time.Millisecond
+		var requests atomic.Int32
+		line := roundTripper(func(r *http.Request) (*http.Response, error) {
+			requests.Add(1)
+			trace, response := httptrace.ContextClientTrace(r.Context()), httptest.NewRecorder()
+			pass(roundTrip)
+			trace.TLSHandshakeStart()
+			pass(roundTrip)
+			trace.GotConn(httptrace.GotConnInfo{})
+			pass(roundTrip + 50*time.Millisecond)
+			fine(`{}`)(response, r)
+			return response.Result(), nil
+		})
+		endpoints := []string{"https://a:1", "https://b:1", "https://c:1"}
+		c := must(client.New(client.Options{Endpoints: endpoints, HTTPClient: &http.Client{Transport: line}}))
+
+		_, err := c.ActivatePool(t.Context(), "desk")
+		pass(time.Minute)
+		if err != nil || requests.Load() != 1 {
+			t.Errorf("the client has sent %d requests, and got the error %v", requests.Load(), err)
+		}
+	})
+}
+
+type roundTripper func(*http.Request) (*http.Response, error)
+
+func (f roundTripper) RoundTrip(r *http.Request) (*http.Response, error) { return f(r) }

@@ -46,7 +46,8 @@ type Session struct {
 	Spelling string
 	// LegacyOutput is true if the command was called by a name from before 0.5.0, whose output scripts may parse.
 	LegacyOutput bool
-	// SharedClient is the client that all refreshes of --watch share, or nil. ScreenRows is then the terminal's height.
+	// SharedClient, if set, is what Client returns. All refreshes of --watch share one, and ScreenRows is then the
+	// terminal's height.
 	SharedClient *client.Client
 	ScreenRows   int
 	// LicenseKey is used as the token if the user has given neither a token nor a client certificate.
