@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"crypto/ed25519"
 	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -67,7 +68,8 @@ func (s *State) AdoptRules(revision uint32)                             { s.adop
 func (s *State) DropRestoration()                                       { s.dropRestorationParts() }
 func (s *State) Execute(c *fsmpb.Command, b *fsmpb.Body) *fsmpb.Outcome { return s.execute(c, b) }
 func (s *State) KeepForgotten(next *trail.Forgotten)                    { s.storeForgottenPerson(next) }
-func (s *State) Load(r *fsmpb.Record) error                             { return s.load(r) }
 func (s *State) PostNotices(o *fsmpb.Outcome, cmd *fsmpb.PostNotices)   { s.postNotices(o, cmd) }
 func (s *State) RecountAll(o *fsmpb.Outcome)                            { s.recountAll(o) }
 func (s *State) Seats() *seats.State                                    { return s.seats() }
+
+func (s *State) Load(r *fsmpb.Record) error { return s.load(r, ed25519.Verify) }

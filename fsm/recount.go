@@ -1,6 +1,7 @@
 package fsm
 
 import (
+	"crypto/ed25519"
 	"fmt"
 
 	"github.com/licet/licet/fsm/contracts"
@@ -96,7 +97,7 @@ func (s *State) reload(r store.Row, encoder *store.Encoder) error {
 		if err := decodeStrictly(encoder.Record(r), record, recordShape()); err != nil {
 			return err
 		}
-		return s.load(record)
+		return s.load(record, ed25519.Verify)
 	}
 	return nil
 }

@@ -2,6 +2,7 @@ package fsm
 
 import (
 	"cmp"
+	"crypto/ed25519"
 	"errors"
 	"fmt"
 	"slices"
@@ -183,7 +184,7 @@ func (r *restoration) mergeShelf() {
 	store.DeleteRows(&r.Checksum, r.ShelfTable, func(shelved *contracts.ShelvedContract) bool {
 		// Rebuilding a contract from its snapshot record verifies the signature, and looks up the signer's vendor.
 		_, record := shelved.Contract.Message(nil)
-		rebuilt, err := r.contracts().ContractFromRecord(record.(*fsmpb.ContractRecord))
+		rebuilt, err := r.contracts().ContractFromRecord(record.(*fsmpb.ContractRecord), ed25519.Verify)
 		return err != nil || rebuilt.Key() != shelved.Contract.Key()
 	})
 	for _, c := range r.present.contractsIncludingShelved() {

@@ -3,6 +3,7 @@ package fsm
 import (
 	"bufio"
 	"bytes"
+	"crypto/ed25519"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/fsm/trail"
@@ -90,7 +92,10 @@ func writeFrame(w *bufio.Writer, payload []byte) bool {
 
 // Restore reads a snapshot into a new state. On an error it returns no state, so the caller keeps
 // its old one. Errors wrap store.ErrSnapshotVersion, store.ErrSnapshotDamaged or the reader's error.
-func Restore(r io.Reader) (*State, error) {
+func Restore(r io.Reader) (*State, error) { return RestoreWith(r, ed25519.Verify) }
+
+// RestoreWith is like Restore, but leaves the signatures of contracts to check.
+func RestoreWith(r io.Reader, check signed.SignatureCheck) (*State, error) {
 	in := frameReader{r: bufio.NewReaderSize(r, snapshotBufferSize)}
 	if err := in.readMagic(); err != nil {
 		return nil, err
@@ -104,7 +109,7 @@ func Restore(r io.Reader) (*State, error) {
 	s.RecountIndex = header.Index // loading rebuilds all counts and indexes
 	s.Now = base.Clock{WallMs: header.WallMs, PauseMs: header.PauseMs}
 	for n := range header.Records {
-		if err := s.loadNextRecord(&in); err != nil {
+		if err := s.loadNextRecord(&in, check); err != nil {
 			return nil, fmt.Errorf("record %d of %d: %w", n+1, header.Records, err)
 		}
 	}
@@ -123,7 +128,7 @@ func Restore(r io.Reader) (*State, error) {
 }
 
 // loadNextRecord reads one record and adds it to the state.
-func (s *State) loadNextRecord(in *frameReader) error {
+func (s *State) loadNextRecord(in *frameReader, check signed.SignatureCheck) error {
 	record := new(fsmpb.Record)
 	if err := in.readFrame(record, recordShape()); err != nil {
 		return err
@@ -131,7 +136,7 @@ func (s *State) loadNextRecord(in *frameReader) error {
 	// Storing a row adds the hash of its encoding to the state's checksum. Supply the bytes that were just read, so
 	// that the row needn't be encoded again.
 	s.Checksum.LoadedRecord = in.payload
-	return s.load(record)
+	return s.load(record, check)
 }
 
 // finishLoading computes the derived data that needs all rows, and checks that the rows have the given digest.
@@ -158,7 +163,7 @@ func (s *State) finishLoading(want []byte) error {
 // notification.
 //
 //nolint:cyclop,funlen // One line for each kind is the whole list of what a snapshot holds.
-func (s *State) load(r *fsmpb.Record) error {
+func (s *State) load(r *fsmpb.Record, check signed.SignatureCheck) error {
 	switch k := r.Kind.(type) {
 	case *fsmpb.Record_Meta:
 		m, err := base.MetaFromRecord(k.Meta)
@@ -171,11 +176,11 @@ func (s *State) load(r *fsmpb.Record) error {
 			return store.Damaged(err)
 		}
 	case *fsmpb.Record_Contract:
-		return s.contracts().LoadContract(k.Contract, s.contracts().SetContract)
+		return s.contracts().LoadContract(k.Contract, check, s.contracts().SetContract)
 	case *fsmpb.Record_Vendor:
 		return s.contracts().LoadVendor(k.Vendor)
 	case *fsmpb.Record_ShelvedContract:
-		return s.contracts().LoadContract(k.ShelvedContract, s.contracts().ShelveContract)
+		return s.contracts().LoadContract(k.ShelvedContract, check, s.contracts().ShelveContract)
 	case *fsmpb.Record_Instance:
 		return s.accounts().LoadInstance(k.Instance)
 	case *fsmpb.Record_Pool:

@@ -344,7 +344,11 @@ func RulesForContract(document string) uint32 {
 // VerifyContract verifies a contract document (rule C2) and its optional binding (rule C6), and returns the
 // contract without storing it. It accepts signatures by revoked keys, so callers must check for those.
 func (t *Tables) VerifyContract(document, binding string) (*Contract, error) {
-	verify := signed.VerifyContract
+	return t.verifyContract(ed25519.Verify, document, binding)
+}
+
+func (t *Tables) verifyContract(check signed.SignatureCheck, document, binding string) (*Contract, error) {
+	verify := check.VerifyContract
 	if t.Meta.Rules < RulesForContract(document) {
 		// The cluster's rules don't allow this format yet. Use the verifier that knows only the plain format, so that
 		// this node rejects the document with the same error as the earliest versions of licet.
@@ -380,7 +384,7 @@ func (t *Tables) VerifyContract(document, binding string) (*Contract, error) {
 	if c.Binding == "" {
 		return c, nil
 	}
-	bound, signer, err := signed.VerifyBinding(c.Binding, keys)
+	bound, signer, err := check.VerifyBinding(c.Binding, keys)
 	if err != nil {
 		return nil, fmt.Errorf("binding: %w", err)
 	}

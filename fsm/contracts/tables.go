@@ -5,6 +5,7 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/trail"
 )
@@ -115,8 +116,8 @@ func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 
 // LoadContract reads a contract from a snapshot, and passes it to put, which stores it in the right table: either
 // with the ordinary contracts, or with the "shelved" ones, whose vendors have been removed.
-func (s *State) LoadContract(r *fsmpb.ContractRecord, put func(*Contract)) error {
-	c, err := s.ContractFromRecord(r)
+func (s *State) LoadContract(r *fsmpb.ContractRecord, check signed.SignatureCheck, put func(*Contract)) error {
+	c, err := s.ContractFromRecord(r, check)
 	if err != nil {
 		return store.Damaged(err)
 	}
@@ -128,11 +129,11 @@ func (s *State) LoadContract(r *fsmpb.ContractRecord, put func(*Contract)) error
 }
 
 // ContractFromRecord rebuilds a contract with its pending revisions, and verifies their documents again.
-func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
+func (s *State) ContractFromRecord(r *fsmpb.ContractRecord, check signed.SignatureCheck) (*Contract, error) {
 	if r.Own != nil {
 		return NewResourceContract(r.Own), nil // the company's shared resources have no signed document
 	}
-	c, err := s.VerifyContract(r.Document, r.Binding)
+	c, err := s.verifyContract(check, r.Document, r.Binding)
 	if err != nil {
 		return nil, err
 	}
@@ -160,7 +161,7 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord) (*Contract, error) {
 	}
 	last := c
 	for _, w := range append([]*fsmpb.ContractRecord{{Document: r.NextDocument, Binding: r.NextBinding}}, r.Later...) {
-		if last.Next, err = s.VerifyContract(w.GetDocument(), w.GetBinding()); err != nil {
+		if last.Next, err = s.verifyContract(check, w.GetDocument(), w.GetBinding()); err != nil {
 			return nil, err
 		}
 		last = last.Next

@@ -284,12 +284,17 @@ func (c *Contract) Sign(vendor crypto.Signer) (string, error) {
 // VerifyContract verifies a contract document. It returns the contract and the id of the vendor key
 // that signed it. Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyContract(document string, vendors []ed25519.PublicKey) (*Contract, string, error) {
+	return SignatureCheck(ed25519.Verify).VerifyContract(document, vendors)
+}
+
+// VerifyContract is like the function of that name, but leaves the signature to check.
+func (check SignatureCheck) VerifyContract(document string, vendors []ed25519.PublicKey) (*Contract, string, error) {
 	c := new(Contract)
 	kind := Kind(document)
 	if !slices.Contains(ContractKinds(), kind) {
 		kind = ContractKind // verify then rejects the document for its prefix
 	}
-	keyID, err := verify(kind, document, vendors, c.payload(kind))
+	keyID, err := check.verify(kind, document, vendors, c.payload(kind))
 	if err != nil {
 		return nil, "", err
 	}

@@ -126,6 +126,17 @@ func sign(kind string, key crypto.Signer, content payload) (string, error) {
 // verify checks that a document has the given kind and is signed with one of keys, and decodes its payload. It checks
 // the signature first, so that only signed bytes reach the JSON decoder.
 func verify(kind, document string, keys []ed25519.PublicKey, into payload) (keyID string, err error) {
+	return SignatureCheck(ed25519.Verify).verify(kind, document, keys, into)
+}
+
+// SignatureCheck takes the place of ed25519.Verify. To verify many documents in parallel, it can
+// queue its arguments and return true. The caller must then trust no document until all queued
+// signatures have proved valid.
+type SignatureCheck func(key ed25519.PublicKey, message, signature []byte) bool
+
+func (check SignatureCheck) verify(
+	kind, document string, keys []ed25519.PublicKey, into payload,
+) (keyID string, err error) {
 	if len(document) > MaxLength(kind) {
 		return "", fmt.Errorf("%w: longer than %d bytes", ErrMalformed, MaxLength(kind))
 	}
@@ -152,7 +163,7 @@ func verify(kind, document string, keys []ed25519.PublicKey, into payload) (keyI
 		return "", err
 	}
 	signedPart := strings.Join(parts[:3], ".")
-	if !ed25519.Verify(key, []byte(signedPart), signature) {
+	if !check(key, []byte(signedPart), signature) {
 		return "", fmt.Errorf("%w (key %s)", ErrSignature, keyID)
 	}
 	text, err := encoding.DecodeString(encodedPayload)

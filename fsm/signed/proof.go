@@ -118,7 +118,17 @@ func publicKey(text string) ed25519.PublicKey {
 // VerifyBinding verifies a binding. It returns the content and the id of the vendor key that signed
 // it. The caller must check Expiry. Errors wrap ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyBinding(document string, vendors []ed25519.PublicKey) (*Binding, string, error) {
-	return verifyAs[Binding](BindingKind, document, vendors)
+	return SignatureCheck(ed25519.Verify).VerifyBinding(document, vendors)
+}
+
+// VerifyBinding is like the function of that name, but leaves the signature to check.
+func (check SignatureCheck) VerifyBinding(document string, vendors []ed25519.PublicKey) (*Binding, string, error) {
+	binding := new(Binding)
+	keyID, err := check.verify(BindingKind, document, vendors, binding)
+	if err != nil {
+		return nil, "", err
+	}
+	return binding, keyID, nil
 }
 
 // VerifySuccessor verifies a Successor document. It returns the content and the id of the previous

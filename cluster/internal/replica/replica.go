@@ -383,7 +383,7 @@ func (r *Replica) Snapshot() (raft.FSMSnapshot, error) {
 // Restore implements raft.FSM. It switches to the new state only when that is complete.
 func (r *Replica) Restore(source io.ReadCloser) error {
 	// gofail: var beforeRestore struct{}
-	state, err := fsm.Restore(source)
+	state, err := readSnapshot(source)
 	if err != nil {
 		return fmt.Errorf("rejected the snapshot and kept the current state: %w", err)
 	}
