@@ -219,13 +219,14 @@ func (b *dayBuilder) buildRecord(until time.Time, reader *dayReader) *dayrecord.
 		customerPools = reader.source.customerPools
 	}
 	for name, pool := range core.OnlyPools(customerPools, b.pools) {
-		if reader != nil && reader.question.Product != "" && !pool.products[reader.question.Product] {
-			continue
-		}
-		pages := pool.pages
-		pages[dayrecord.SeatTimePage] = b.encodeSeatTime(pool, until)
 		products := " " + strings.Join(slices.Sorted(maps.Keys(pool.products)), " ") + " "
-		for kind, encoded := range pages {
+		for kind, encoded := range pool.pages {
+			if reader != nil && !reader.wantsPage([]byte(name), []byte(products), kind) {
+				continue
+			}
+			if kind == dayrecord.SeatTimePage {
+				encoded = b.encodeSeatTime(pool, until)
+			}
 			record.Pages[dayrecord.PageKey{Pool: name, Kind: kind}] = dayrecord.Page{
 				Products:   products,
 				HasDenials: pool.hasDenials,

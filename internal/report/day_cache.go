@@ -24,7 +24,7 @@ const (
 	// maxCachedSpan is the longest period whose records are cached together.
 	maxCachedSpan    = 2 * core.Day
 	maxCachedPeriods = 16
-	// A hosted customer's report tries lockAttempts times to lock currentDays, and waits for lockWait each time.
+	// A report tries lockAttempts times to lock currentDays, and waits for lockWait each time.
 	lockAttempts, lockWait = 300, 100 * time.Millisecond
 )
 
@@ -39,7 +39,7 @@ func (h *HourlyStats) ClearCaches() {
 }
 
 // periodKey identifies a past period for which no stored record can be used: the first day of the audit trail, a day
-// with a gap, or a part of a day. Many hosted customers ask for the same periods.
+// with a gap, or a part of a day. Many reports ask for the same periods.
 type periodKey struct {
 	fromMs, toMs int64
 	// setbackCount is how often the cluster's clock has been set back, which changes the times of earlier entries.
@@ -52,9 +52,9 @@ type cachedPeriod struct {
 	until   time.Time
 }
 
-// canCacheForCustomers reports whether the records of a period should be built once for all hosted customers.
-func (r *dayReader) canCacheForCustomers(from, to time.Time) bool {
-	return r.askedByCustomer() && r.source.Stats != nil &&
+// canCache reports whether the records of a period should be built once for all reports.
+func (r *dayReader) canCache(from, to time.Time) bool {
+	return r.source.Stats != nil && r.source.State != nil &&
 		from.Before(to) && to.Sub(from) <= maxCachedSpan && to.Before(r.source.State.Clock().Wall())
 }
 
@@ -126,18 +126,12 @@ func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
 	if h == nil || !reader.canUseCurrentDays(from) {
 		return false
 	}
-	// If the cache is busy, a report normally reads the entries itself. A hosted customer's report waits instead,
-	// because it would have to read the entries of all customers.
-	waits := 0
-	if reader.askedByCustomer() {
-		waits = lockAttempts
-	}
 	current := h.currentDays.Load()
 	if current == nil || !current.from.Equal(from) || current.setbackCount != len(reader.source.ClockSetbacks) {
 		current = newCurrentDays(from, reader.source)
 		h.currentDays.Store(current)
 	}
-	if !current.tryLock(waits, reader.reportProgress) {
+	if !current.tryLock(lockAttempts, reader.reportProgress) {
 		return false
 	}
 	defer current.unlock()
@@ -156,10 +150,10 @@ func (h *HourlyStats) addCurrentDays(reader *dayReader, from time.Time) bool {
 }
 
 // canUseCurrentDays reports whether the records from a time until now can be cached. The time must be recent, and be
-// midnight. For a hosted customer, it can also be the time at which the cluster was created.
+// midnight or the time at which the cluster was created.
 func (r *dayReader) canUseCurrentDays(from time.Time) bool {
 	isRecent := !from.After(r.source.Now) && r.source.Now.Sub(from) <= maxCachedSpan
-	return isRecent && (from.Equal(from.Truncate(core.Day)) || r.askedByCustomer() && from.Equal(r.clusterCreated))
+	return isRecent && (from.Equal(from.Truncate(core.Day)) || from.Equal(r.clusterCreated))
 }
 
 // UpdateToday adds the new audit entries to today's record. Otherwise a hosted customer's report would first have to

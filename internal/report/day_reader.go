@@ -207,10 +207,10 @@ func (r *dayReader) openRecords() error {
 			return err
 		}
 	}
-	// The cache of the current days starts only at midnight, so a hosted customer's report takes the time before that
-	// from the cache of past periods.
+	// The cache of the current days starts only at midnight, so the time before that comes from the cache of past
+	// periods.
 	midnight := core.CeilDay(coveredUntil)
-	if !r.isPastEnd(midnight) && r.canCacheForCustomers(coveredUntil, midnight) {
+	if !r.isPastEnd(midnight) && r.canCache(coveredUntil, midnight) {
 		before, err := r.buildRecords(coveredUntil, midnight)
 		r.records = append(r.records, before...)
 		coveredUntil = midnight
@@ -236,7 +236,7 @@ func (r *dayReader) buildRecords(from, to time.Time) (list []*dayrecord.Record, 
 	donePercent := r.percentDone + max(buildPercent-r.percentDone, 0)/2
 	span := core.Span{Pool: r.question.Pool, From: from, To: to}
 	err = r.runSubreport(span, donePercent, func(part *reportRun) error {
-		if r.canCacheForCustomers(from, to) {
+		if r.canCache(from, to) {
 			list, err = r.source.Stats.sharedDayRecords(part)
 		} else {
 			list, err = part.buildDayRecords(r)

@@ -45,9 +45,10 @@ func (r *reportRun) answerRecommendations() error {
 	}
 
 	prices := r.loadPrices()
+	bought := recommend.Purchases{}
 	r.Recommendations = []recommend.Recommendation{}
 	for _, product := range products {
-		r.countOwnedSeats(product)
+		r.countOwnedSeats(product, bought)
 		product.PriceCents = float64(prices.Get(base.ProductKey(product.VendorID, product.Name)))
 		result := product.Recommend(recommend.Recommendation{Target: r.target(), Currency: r.Currency}, r.Until)
 		ofOtherVendor := func(p *recommend.ProductUsage) bool { return p.VendorID != product.VendorID }
@@ -100,7 +101,7 @@ func (r *reportRun) target() replay.Target {
 	}
 }
 
-func (r *reportRun) countOwnedSeats(product *recommend.ProductUsage) {
+func (r *reportRun) countOwnedSeats(product *recommend.ProductUsage, bought recommend.Purchases) {
 	if r.source.UnallocatedSeats == nil {
 		return
 	}
@@ -113,7 +114,7 @@ func (r *reportRun) countOwnedSeats(product *recommend.ProductUsage) {
 	}
 	// The state has only today's contracts, so don't use it for a period that ended a day or more ago.
 	if view := r.source.State; view != nil && !r.isPastEnd(r.source.Now.Add(-core.Day)) {
-		product.LoadBoughtSeats(view)
+		product.LoadBoughtSeats(view, bought)
 	}
 }
 

@@ -8,12 +8,12 @@ package recommend
 import (
 	"cmp"
 	"maps"
-	"math"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/replay"
@@ -151,9 +151,28 @@ func (p *PoolUsage) ContractIDs() []string {
 
 func (p *PoolUsage) isShared() bool { return p.Definition.GetPool().GetShared() }
 
+// Purchases has the contracts in force of each customer that has been asked about, by product.
+type Purchases map[string]map[ProductKey][]*contracts.Contract
+
+func (p Purchases) of(view *fsm.View, customer string) map[ProductKey][]*contracts.Contract {
+	if p[customer] != nil {
+		return p[customer]
+	}
+	p[customer] = map[ProductKey][]*contracts.Contract{}
+	for _, c := range view.CustomerContracts(customer) {
+		if c.SharedResources == nil && !c.HasEnded(view.Now) && !c.Doc.Start.After(view.Clock().Wall()) {
+			for name := range c.Doc.Products {
+				key := ProductKey{name, c.Vendor}
+				p[customer][key] = append(p[customer][key], c)
+			}
+		}
+	}
+	return p[customer]
+}
+
 // LoadBoughtSeats adds up the product's seats and overdraft in all of the customer's current contracts, including those
 // that no pool uses yet. If the pools belong to several hosted customers, both numbers stay 0.
-func (p *ProductUsage) LoadBoughtSeats(view *fsm.View) {
+func (p *ProductUsage) LoadBoughtSeats(view *fsm.View, purchases Purchases) {
 	customers := map[string]bool{}
 	for contract := range p.UnallocatedByContract {
 		if purchase, found := view.Contract(contract); found {
@@ -163,9 +182,8 @@ func (p *ProductUsage) LoadBoughtSeats(view *fsm.View) {
 	if len(customers) != 1 {
 		return
 	}
-	for _, purchase := range view.Contracts("", math.MaxInt) {
-		inForce := !purchase.Ended && !purchase.Doc.Start.After(view.Clock().Wall())
-		if inForce && purchase.Vendor == p.VendorID && customers[purchase.Customer()] {
+	for customer := range customers {
+		for _, purchase := range purchases.of(view, customer)[p.ProductKey] {
 			p.boughtSeats += purchase.Doc.Products[p.Name].Quantity
 			p.overdraftSeats += purchase.Doc.Products[p.Name].Overdraft
 		}
