@@ -18,16 +18,6 @@ func (s *State) RematchForNewCustomer(old, next *contracts.Contract) {
 	}
 }
 
-// productCapacity returns the most seats of a product that a pool's contracts give it, and how many it has left.
-func (t *Tables) productCapacity(p *pools.Pool, product string) (capacity, left uint64) {
-	for _, contract := range t.sourcesFor(p, &fsmpb.Checkout{Product: product}) {
-		used := t.UseOf(p).UsedOfLine(contract.Key(), product)
-		capacity += contract.capacity
-		left += contract.capacity - min(used, contract.capacity)
-	}
-	return capacity, left
-}
-
 // TakesProductFrom reports whether a pool takes seats of a product from contract c, while c is valid.
 func (t *Tables) TakesProductFrom(p *pools.Pool, c *contracts.Contract, product string) bool {
 	_, granted := c.Doc.Products[product]

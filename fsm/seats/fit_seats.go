@@ -2,6 +2,7 @@ package seats
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/base"
@@ -174,7 +175,8 @@ func (t *Tables) poolShortage(p *pools.Pool, product *fsmpb.PoolProduct, reserva
 	}
 	if t.reservesInContracts(p, product) && counts.FreeReserved > ownReserved {
 		// If the contracts lack the seats in any case, their shortage says more.
-		if _, left := t.productCapacity(p, product.Name); perProduct || weight <= left {
+		needed := counts.FreeReserved - ownReserved + weight
+		if _, left := t.productCapacity(p, product.Name, needed); perProduct || weight <= left {
 			productLimit = min(productLimit, counts.Used+left)
 		}
 	}
@@ -188,6 +190,20 @@ func (t *Tables) poolShortage(p *pools.Pool, product *fsmpb.PoolProduct, reserva
 func (t *Tables) takesServersSeats(p *pools.Pool, weight uint64) bool {
 	return p.Monitoring != nil && t.HasRule(rules.ReservationsAlwaysHold) &&
 		t.UseOf(p).Used+p.Monitoring.Reserved+weight > p.CapOf(p.Products[0])
+}
+
+// productCapacity returns the most seats of a product that a pool's contracts give it, and how many it has left. It may
+// stop counting at a contract that has enough left.
+func (t *Tables) productCapacity(p *pools.Pool, product string, enough uint64) (capacity, left uint64) {
+	ask, use := &fsmpb.Checkout{Product: product}, t.UseOf(p)
+	leftOf := func(src source) uint64 { return contracts.Excess(src.capacity, use.UsedOfLine(src.Key(), product)) }
+	hasEnough := func(src source) bool { return leftOf(src) >= enough }
+
+	for _, src := range t.sourcesUpTo(p, t.LeadContract(p, ask), ask, hasEnough) {
+		capacity += src.capacity
+		left += leftOf(src)
+	}
+	return capacity, left
 }
 
 // reservesInContracts reports whether a product's reservations also count against what the pool's contracts can give of
@@ -310,7 +326,7 @@ func (t *Tables) poolLimitFor(c *Claim) uint64 {
 		limit = room
 	}
 	if t.reservesInContracts(p, product) {
-		capacity, _ := t.productCapacity(p, product.Name)
+		capacity, _ := t.productCapacity(p, product.Name, math.MaxUint64)
 		if p.CountsProductsApart() {
 			limit, room = capacity, capacity
 		}
