@@ -252,7 +252,7 @@ func (f *personFile) trimOutcome(outcome *fsmpb.Outcome) {
 //	scan.userEntries   for a hosted customer, the recent entries that aren't listed for their Ann
 //	scan.indexSearch   the blocks of entries that lack the name in scan.subject
 //	isOutsideCustomer  an entry whose bytes name none of the customer's pools
-//	mentionFilter      an entry whose bytes lack "ann"
+//	userFilter         an entry whose bytes lack "ann", or have only "anna"
 //	concernsPerson     after decoding, the false matches such as "joanna", and what the caller may not see
 
 const (
@@ -268,7 +268,7 @@ const (
 // eventCollector turns a person's audit entries into events, the newest first.
 type eventCollector struct {
 	*summary
-	mentionFilter  traces.Search
+	userFilter     traces.UserFilter
 	decodedEntries int
 	// customerPools is nil unless the caller belongs to a hosted customer.
 	customerPools      []string
@@ -284,7 +284,7 @@ func (s *summary) addEvents(before uint64) error {
 	s.Events = []apiv1.PersonEvent{}
 	collector := &eventCollector{
 		summary:       s,
-		mentionFilter: traces.Search{Spellings: convert.List(s.spellings, person.Login)},
+		userFilter:    traces.UserFilter{Logins: convert.List(s.spellings, person.Login)},
 		customerPools: s.view.VisiblePoolNames(),
 	}
 	scan := &auditScan{collector: collector, subject: subjectFilter{user: s.Name}}
@@ -320,7 +320,7 @@ func (c *eventCollector) isFull() bool {
 func (c *eventCollector) examineEntry(entry *trail.Write) {
 	at := convert.Time(c.view.ClockSetbacks().CorrectedMs(entry.Seq, entry.WallMs))
 	c.reachedPeriodStart = at.Before(c.Since)
-	if c.reachedPeriodStart || c.isOutsideCustomer(entry) || !c.mentionFilter.MayMention(entry) {
+	if c.reachedPeriodStart || c.isOutsideCustomer(entry) || !c.userFilter.Passes(entry) {
 		return
 	}
 	c.decodedEntries++

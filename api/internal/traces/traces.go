@@ -155,12 +155,7 @@ func (s *Search) hasRoomFor(name string) bool {
 
 // MayMention looks for the person's names and hosts in an entry's bytes, which is much faster than decoding it.
 func (s *Search) MayMention(entry *trail.Write) bool {
-	s.scratch = append(append(s.scratch[:0], entry.Body()...), entry.Outcome()...)
-	for i, c := range s.scratch {
-		if 'A' <= c && c <= 'Z' {
-			s.scratch[i] = c + 'a' - 'A'
-		}
-	}
+	s.scratch = appendInLowerCase(s.scratch[:0], entry)
 	contains := func(text string) bool { return bytes.Contains(s.scratch, []byte(text)) }
 	for host := range s.hostBalances {
 		if contains(host) {
