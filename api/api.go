@@ -35,6 +35,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/customers"
 	"github.com/licet/licet/api/internal/limits"
 	"github.com/licet/licet/api/internal/waiters"
 	"github.com/licet/licet/api/internal/warnings"
@@ -113,8 +114,7 @@ type service struct {
 	rateLimiter     atomic.Pointer[limits.RateLimiter]
 	tokenUses       tokenUses
 	poolCache       poolCache
-	renewalsMu      sync.Mutex
-	renewals        fsm.RenewalList
+	customers       customers.List
 	customerIndexMu sync.Mutex
 	customerIndex   fsm.CustomerIndex
 	backupSlots     chan struct{}

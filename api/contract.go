@@ -2,12 +2,11 @@ package api
 
 import (
 	"fmt"
-	"math"
-	"slices"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/customers"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/warnings"
@@ -16,7 +15,6 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -29,26 +27,28 @@ import (
 func (s *service) listContracts(c *call) (any, error) {
 	after := c.query.Text("after", signed.CheckContractName)
 	limit := c.query.PageSize()
+	product := c.query.Name("product")
+	attention := c.query.Bool("attention")
 	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
-	readable := func(x accounts.ContractStatus) bool {
-		return v.MayRead(c.principal, fsm.ReadTarget{Right: roles.MayReadContracts, Contract: x.Key()})
-	}
-	keyOf := func(x accounts.ContractStatus) string { return x.Key() }
-	found := fetchMatching(c.ctx, after, limit, v.Contracts, keyOf, readable)
-	shortfalls := shortfallsOf(v, c.principal, found)
-	toAPI := func(x accounts.ContractStatus) apiv1.Contract {
-		out := convert.Contract(v, x)
-		out.Shortfalls = shortfalls[x.Key()]
-		if shortfalls != nil && x.UserGrant != nil && v.GroupOf(x.Key()).Leading(v.Now) == x.Contract {
-			out.UserWarnings = userWarnings(v, x.Contract, false)
-		}
-		return out
-	}
+
+	var found []accounts.ContractStatus
+	s.withRoutineCustomers(c, v, attention, func(known customers.Current) {
+		v.AscendContracts(after, func(x *contracts.Contract) bool {
+			_, hasProduct := x.Doc.Products[product]
+			if !known.IsRoutine(x.Key()) && x.SharedResources == nil && (hasProduct || product == "") &&
+				v.MayRead(c.principal, fsm.ReadTarget{Right: roles.MayReadContracts, Contract: x.Key()}) {
+				status, _ := v.Contract(x.Key())
+				found = append(found, status)
+			}
+			return len(found) <= limit && c.ctx.Err() == nil
+		})
+	})
+
 	var page apiv1.ContractList
-	page.Contracts, page.Next, err = buildPage(c.ctx, found, limit, toAPI,
+	page.Contracts, page.Next, err = buildPage(c.ctx, found, limit, convert.ContractsIn(v, c.principal, found),
 		func(x apiv1.Contract) string { return x.ID })
 	return page, err
 }
@@ -108,12 +108,12 @@ func (s *service) putContract(c *call) (any, error) {
 	out.Losses = s.previewLosses(c, command) // the seats that pools would lose
 	out.CustomerDiffersFrom = similarContractsOfOtherCustomers(v, c.principal, status.Contract)
 	if hasRight(c.principal, roles.MayList) {
-		out.UserWarnings = userWarnings(v, status.Contract, true)
+		out.UserWarnings = convert.UrgentUserWarnings(v, status.Contract, true)
 		if c.dryRun {
 			out.MustRemove = unlicensedUsers(v, status.Contract)
 		}
 	}
-	shortfalls := shortfallsOf(v, c.principal, []accounts.ContractStatus{status})[status.Key()]
+	shortfalls := convert.Shortfalls(v, c.principal, []accounts.ContractStatus{status})[status.Key()]
 	name := v.ContractNames(c.principal)(status.Key())
 	out.Warnings = warnings.Shortfalls(name, shortfalls)
 	if shortfalls != nil {
@@ -343,63 +343,6 @@ func editEach[T any](list []T, change func(*T)) {
 	for i := range list {
 		change(&list[i])
 	}
-}
-
-// shortfallsOf returns the purchased seats of the listed contracts' products that no pool can
-// grant. The result is keyed by contract, and leaves out pools that the caller may not see.
-func shortfallsOf(v *fsm.View, caller roles.Principal, list []accounts.ContractStatus) map[string][]apiv1.Shortfall {
-	// Report nothing until the upgrade is finalised. The usual fix is to let a pool grow with its contracts,
-	// and that setting would prevent a rollback.
-	if !v.HasRule(rules.PoolsFollowContracts) || !hasRight(caller, roles.MayList) || caller.Scope.Site != "" {
-		return nil
-	}
-	byContract := map[string][]apiv1.Shortfall{}
-	productsOf := map[string][]string{}
-	for _, contract := range list {
-		if c := v.ContractNamed(contract.Key()); c != nil {
-			productsOf[c.Customer()] = append(productsOf[c.Customer()], c.ProductNames()...)
-		}
-	}
-
-	for customer, products := range productsOf {
-		for _, shortfall := range pooling.ShortfallsAt(&v.Tables, customer, v.Now.WallMs, products) {
-			obstacle := pooling.ObstacleOf(&v.Tables, shortfall)
-			out := apiv1.Shortfall{
-				Product: shortfall.Product,
-				Bought:  shortfall.Bought,
-				Usable:  shortfall.Usable,
-				Cause:   obstacle.Cause,
-				Units:   v.ContractNamed(obstacle.Contract).Doc.Terms[shortfall.Product].Uses != "",
-			}
-			if obstacle.Pool != nil {
-				out.Pool = obstacle.Pool.Name
-			}
-			if obstacle.Alike > 1 {
-				out.Pools = obstacle.Alike
-			}
-			if out.Pool == "" || v.CoversPool(caller, out.Pool) {
-				byContract[obstacle.Contract] = append(byContract[obstacle.Contract], out)
-			}
-		}
-	}
-	return byContract
-}
-
-// userWarnings returns the problems of a contract's named users. A company may keep licenses in reserve, so those need
-// a warning only for a hosted customer, if an instance has run out, or if a new purchase has several to choose from.
-func userWarnings(v *fsm.View, c *contracts.Contract, justLoaded bool) []apiv1.UserWarning {
-	return slices.DeleteFunc(convert.UserWarnings(v, c), func(w apiv1.UserWarning) bool {
-		if w.Unallocated == 0 || v.IsHosted(c.Customer()) {
-			return false
-		}
-		instances := v.InstancesOf(v.GroupOf(c.Key()), math.MaxInt)
-		isFull := func(i *accounts.Instance) bool {
-			status, _ := v.Instance(i.Serial)
-			return status.Active.Get(w.Area) >= max(i.Allocation.Get(w.Area), 1)
-		}
-		needsChoice := justLoaded && len(instances) > 1
-		return !needsChoice && !slices.ContainsFunc(instances, isFull)
-	})
 }
 
 // unlicensedUsers returns how many of today's active users have no license once a loaded revision starts (rule C4).

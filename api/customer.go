@@ -4,25 +4,18 @@ import (
 	"cmp"
 	"crypto/ed25519"
 	"encoding/base64"
-	"encoding/json"
-	"fmt"
 	"math"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
-	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/groups"
-	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pooling"
@@ -30,10 +23,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/humanize"
-	"github.com/licet/licet/internal/report"
-	"github.com/licet/licet/internal/report/stats"
 )
 
 // A request about a hosted customer first selects it, which checks the caller's access and sets call.customer.
@@ -250,55 +240,6 @@ var customerStates = map[fsmpb.CustomerState]apiv1.CustomerState{
 	contracts.Removed:   apiv1.CustomerRemoved,
 }
 
-func (s *service) listCustomers(c *call) (any, error) {
-	after := c.query.Text("after", plain.CheckLine)
-	limit := c.query.PageSize()
-	matches := readSearchMatcher(c.query)
-	includeRemoved := c.query.Bool("removed")
-	only := c.query.Text("only", request.OneOf([]string{"renewals", "trials", "requests", "suspended"}))
-	_, err := s.readView(c)
-	if err != nil {
-		return nil, err
-	}
-
-	// Take the node's latest view under the lock, so that the list never has to go back to an earlier one.
-	s.renewalsMu.Lock()
-	defer s.renewalsMu.Unlock()
-	v := s.Node.View()
-	c.setViewHeaders(v)
-	s.renewals.Update(v)
-
-	customerOf := func(x fsm.Renewal) *contracts.Customer { return v.HostedCustomer(x.Contract.Customer()) }
-	wanted := func(x fsm.Renewal) bool {
-		customer := customerOf(x)
-		nameMatches := matches(customer.Name) || matches(customer.Customer)
-		stateMatches := includeRemoved || customer.State != contracts.Removed
-		return nameMatches && stateMatches && passesCustomerFilter(only, v, customer, x)
-	}
-	found := fetchMatching(c.ctx, after, limit, s.renewals.After, fsm.Renewal.Cursor, wanted)
-
-	var page apiv1.CustomerList
-	toAPI := func(x fsm.Renewal) apiv1.Customer { return s.convertCustomer(v, customerOf(x)) }
-	lastCursor := func(apiv1.Customer) string { return found[limit-1].Cursor() }
-	page.Customers, page.Next, err = buildPage(c.ctx, found, limit, toAPI, lastCursor)
-	return page, err
-}
-
-func passesCustomerFilter(only string, v *fsm.View, customer *contracts.Customer, renewal fsm.Renewal) bool {
-	trial := renewal.Contract.Doc.TrialDays > 0
-	switch only {
-	case "renewals":
-		return !renewal.Ended && !trial
-	case "trials":
-		return !renewal.Ended && trial
-	case "requests":
-		return countOpenRequests(v.ForCustomer(customer.Customer)) > 0
-	case "suspended":
-		return customer.State == contracts.Suspended
-	}
-	return true
-}
-
 func (s *service) convertCustomer(v *fsm.View, customer *contracts.Customer) apiv1.Customer {
 	out := apiv1.Customer{
 		ID:                  customer.Customer,
@@ -373,201 +314,4 @@ func countRecentDenials(v *fsm.View, hour int64) (count uint64) {
 		}
 	}
 	return count
-}
-
-// exportCustomer streams all that a customer has, with its usage by day (rule M9).
-func (s *service) exportCustomer(c *call) (any, error) {
-	v, customer, err := s.lookUpCustomer(c)
-	if err != nil {
-		return nil, err
-	}
-	return s.streamFromTrail(c, v, "application/json", func(stream *trailStream) {
-		s.recordAccess(c, trail.AccessCustomer, customer.Customer)
-		out := s.buildExport(v, customer)
-		err := s.addExportedUsage(stream, v, &out)
-		stream.err = cmp.Or(stream.err, err)
-		stream.writeLine(out)
-	})
-}
-
-func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.CustomerExport {
-	const noLimit = math.MaxInt
-	convertContract := func(c accounts.ContractStatus) apiv1.Contract { return convert.ContractWithDocument(v, c) }
-	convertGroup := func(g *groups.Group) apiv1.Group { return convert.GroupWithMembers(v, g) }
-	convertAccount := func(a *accounts.Account) apiv1.Account { return s.accountWithLogin(v, a) }
-	convertInstance := func(i accounts.InstanceStatus) apiv1.ExportedInstance {
-		accounts, _ := v.Accounts(i.Serial, "", noLimit) // the view has the instance
-		return apiv1.ExportedInstance{Instance: convert.Instance(i), Accounts: convert.List(accounts, convertAccount)}
-	}
-	return apiv1.CustomerExport{
-		Exported:  s.Node.Wall().UTC(),
-		Customer:  s.convertCustomer(v, customer),
-		Contracts: convert.List(v.Contracts("", noLimit), convertContract),
-		Pools:     convert.List(v.SeatTables().PoolDefinitions(), convert.PoolsIn(v.SeatTables())),
-		Groups:    convert.List(v.Groups("", noLimit), convertGroup),
-		Instances: convert.List(v.Instances("", 0, noLimit), convertInstance),
-		Tokens:    convert.List(v.Tokens(0, noLimit), s.convertToken),
-		Leases:    convert.List(v.Leases(leases.LeaseFilter{Limit: noLimit}), convert.Lease),
-		Requests:  convert.List(v.LicenseRequests("", 0, noLimit), convert.LicenseRequest),
-	}
-}
-
-// addExportedUsage adds the report that the customer's own administrator would get.
-func (s *service) addExportedUsage(stream *trailStream, v *fsm.View, out *apiv1.CustomerExport) error {
-	source := s.reportSource(v)
-	source.MaySeePool = poolHistoryFilter(v, roles.Principal{Scope: roles.Scope{Customer: v.Customer()}})
-	source.Path = stream.auditDir
-	source.LastSeq = stream.lastSeq
-	source.OnProgress = func(int) error { return stream.yieldWithSpaces() }
-	usage, err := source.Answer(report.Question{Kind: "usage", GroupBy: "day", SplitBy: stats.ByPool})
-	if err != nil {
-		return err
-	}
-	// Convert the report to the API's type by way of JSON.
-	text, err := json.Marshal(usage)
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(text, &out.Usage)
-}
-
-// removal plans the deletion of a hosted customer's tokens, pools, instances and groups (rule M9). A repeated request
-// deletes whatever is left.
-type removal struct {
-	*plan
-	// initialState has only the customer's objects, as they were before the first step.
-	initialState *fsm.View
-	result       apiv1.CustomerRemoval
-}
-
-func (s *service) removeCustomer(c *call) (any, error) {
-	if err := s.selectCustomerFromPath(c); err != nil {
-		return nil, err
-	}
-	p, err := s.newPlan(c, "The customer may be only partly removed; sending the request again completes the removal.")
-	if err != nil {
-		return nil, err
-	}
-	customer, refusal := p.plannedState.FindCustomer(c.customer)
-	if refusal != nil {
-		return nil, problems.FromRefusal(refusal)
-	}
-	r := &removal{plan: p, initialState: p.plannedState.ForCustomer(customer.Customer)}
-	r.result = apiv1.CustomerRemoval{Customer: customer.Customer, Name: customer.Name, Pools: []string{}}
-	stages := []func() error{r.markRemoved, r.revokeTokens, r.deletePools, r.deleteInstances, r.deleteGroups, r.commit}
-	for _, stage := range stages {
-		if err := stage(); err != nil {
-			return nil, err
-		}
-	}
-	r.reportBorrows()
-	r.reportKeptRecords()
-	return r.result, nil
-}
-
-// stepID derives the request id of a step from the request's own id, so that a retry applies no step twice.
-func (r *removal) stepID(step ...any) string {
-	return hashRequestID(fmt.Sprintln(r.call.requestID, step))
-}
-
-func (r *removal) addRemainder(kind, what, why string) {
-	r.result.Remains = append(r.result.Remains, apiv1.CustomerRemainder{Kind: kind, What: what, Why: why})
-}
-
-// markRemoved comes first, so that nobody gets a seat if the removal is interrupted.
-func (r *removal) markRemoved() error {
-	command := &fsmpb.ChangeCustomer{Customer: r.result.Customer, State: uint32(contracts.Removed)}
-	return r.addStep(r.call.requestID, command)
-}
-
-func (r *removal) revokeTokens() error {
-	for _, token := range r.plannedState.TokensForCustomer(r.result.Customer) {
-		if err := r.addStep(r.stepID("token", token.ID), &fsmpb.RevokeToken{Token: token.ID}); err != nil {
-			return err
-		}
-		r.result.Tokens++
-	}
-	return nil
-}
-
-func (r *removal) deletePools() error {
-	for _, p := range r.initialState.PoolDefinitions() {
-		if p.Deleting {
-			continue
-		}
-		err := r.addStep(r.stepID("pool", p.Name), &fsmpb.DeletePool{Pool: p.Name, Force: true})
-		switch {
-		case err == nil:
-			r.result.Pools = append(r.result.Pools, p.Name)
-		case problems.From(err).Code == apiv1.CodeBorrowNotReturnable:
-			r.addRemainder("pool", "Pool "+p.Name,
-				"It grants no seats, but has borrowed seats that its contract doesn't "+
-					"let anybody end early. Remove the customer again when they have expired.")
-		default:
-			return err
-		}
-	}
-	return nil
-}
-
-func (r *removal) deleteInstances() error {
-	for _, instance := range r.initialState.Instances("", 0, math.MaxInt) {
-		command := &fsmpb.RemoveInstance{Serial: instance.Serial}
-		if err := r.addStep(r.stepID("instance", instance.Serial), command); err != nil {
-			return err
-		}
-		r.result.Instances++
-	}
-	return nil
-}
-
-func (r *removal) deleteGroups() error {
-	for _, g := range r.initialState.Groups("", math.MaxInt) {
-		command := &fsmpb.ChangeGroup{Customer: g.Customer, Group: g.Name, Delete: true}
-		err := r.addStep(r.stepID("group", g.Name), command)
-		switch {
-		case err == nil:
-			r.result.Groups++
-		case problems.From(err).Code == apiv1.CodeGroupInUse:
-			r.addRemainder("group", "Group "+g.Name,
-				"A pool that still has seats in use refers to it. Remove the customer again when that pool is empty.")
-		default:
-			return err
-		}
-	}
-	return nil
-}
-
-func (r *removal) reportBorrows() {
-	var borrows uint64
-	var lastExpiry time.Time
-	for _, lease := range convert.List(r.initialState.Leases(leases.LeaseFilter{Limit: math.MaxInt}), convert.Lease) {
-		if !lease.Borrow {
-			continue
-		}
-		borrows += lease.Count
-		if lease.Ends.After(lastExpiry) {
-			lastExpiry = lease.Ends
-		}
-	}
-	if borrows > 0 {
-		r.addRemainder("borrowed_seats", humanize.Plural(borrows, "borrowed seat"),
-			"A borrowed seat works offline until it expires. The last one expires on "+humanize.LastDay(lastExpiry)+".")
-	}
-}
-
-func (r *removal) reportKeptRecords() {
-	nameForCaller := r.plannedState.ContractNames(r.call.principal)
-	allContracts := r.initialState.Contracts("", math.MaxInt)
-	names := convert.List(allContracts, func(c accounts.ContractStatus) string { return nameForCaller(c.Key()) })
-	if len(names) > 0 {
-		r.addRemainder("contracts", "The customer's name, and its contracts ("+strings.Join(names, ", ")+")",
-			"They keep a repeated order from bringing the customer back, and a new buyer from getting its history.")
-	}
-	retention := "It is kept for ever, unless you set a retention period."
-	if days := r.plannedState.Settings().RetentionDays; days != base.ForEver {
-		retention = "It is deleted after the retention period of " + humanize.Plural(days, "day") + "."
-	}
-	r.addRemainder("history", "The history in the audit trail and in backups, with the users' names",
-		retention+" To erase a user now, run `licet person forget` with --customer.")
 }

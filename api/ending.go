@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/customers"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -24,6 +25,7 @@ type endingSearch struct {
 
 func (s *service) listEndings(c *call) (any, error) {
 	days := int64(c.query.Number("days", 1, 3650, 90)) //nolint:gosec // G115: at most 3650
+	attention := c.query.Bool("attention")
 	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
@@ -31,15 +33,20 @@ func (s *service) listEndings(c *call) (any, error) {
 
 	search := &endingSearch{visibility: s.visibilityOf(c, v), fromMs: s.nowMs(), found: []apiv1.Ending{}}
 	search.untilMs = search.fromMs + days*base.DayMs
-	for _, x := range v.Contracts("", math.MaxInt) {
-		if v.MayRead(c.principal, fsm.ReadTarget{Right: roles.MayReadContracts, Contract: x.Key()}) {
-			search.addContract(x.Contract)
+	s.withRoutineCustomers(c, v, attention, func(known customers.Current) {
+		v.AscendContracts("", func(x *contracts.Contract) bool {
+			if !known.IsRoutine(x.Key()) && x.SharedResources == nil &&
+				v.MayRead(c.principal, fsm.ReadTarget{Right: roles.MayReadContracts, Contract: x.Key()}) {
+				search.addContract(x)
+			}
+			return true
+		})
+		isRoutine := func(p *pools.Pool) bool { return known.IsRoutine(p.Contract) }
+		for _, p := range search.listable(slices.DeleteFunc(v.PoolDefinitions(), isRoutine)) {
+			search.addPool(p)
 		}
-	}
-	for _, p := range search.listable(v.PoolDefinitions()) {
-		search.addPool(p)
-	}
-	search.addTokens()
+		search.addTokens(known.View != nil)
+	})
 
 	slices.SortStableFunc(search.found, func(a, b apiv1.Ending) int { return a.Expiry.Compare(b.Expiry) })
 	return apiv1.EndingList{Endings: search.found}, nil
@@ -166,12 +173,13 @@ func (s *endingSearch) addPool(p *pools.Pool) {
 }
 
 // addTokens adds the API tokens that expire, except those that were meant to last only for hours.
-func (s *endingSearch) addTokens() {
+func (s *endingSearch) addTokens(onlyAttention bool) {
 	if !s.hasRight(roles.MayReadTokens) {
 		return
 	}
 	for _, token := range s.view.Tokens(0, math.MaxInt) {
-		if _, warns := token.ExpiryWarningsFromMs(); warns && s.isDue(token.ExpiryMs) {
+		_, warns := token.ExpiryWarningsFromMs()
+		if warns && s.isDue(token.ExpiryMs) && (!onlyAttention || s.tokenNeedsAttention(token)) {
 			x := s.newEnding("token", token.Name, token.Scope.Customer, token.ExpiryMs)
 			x.Pools = s.view.TokenPoolsForDisplay(token.Scope.Pools)
 			if user := cmp.Or(token.Person, token.Scope.User); user != "" {

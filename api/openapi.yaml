@@ -2481,6 +2481,7 @@ paths:
           in: query
           description: How many days to look ahead.
           schema: {type: integer, minimum: 1, maximum: 3650, default: 90}
+        - {$ref: "#/components/parameters/Attention"}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
         - {$ref: "#/components/parameters/Timeout"}
@@ -2517,6 +2518,8 @@ paths:
         "504": [index_timeout, timeout]
       parameters:
         - {$ref: "#/components/parameters/CustomerFilter"}
+        - {$ref: "#/components/parameters/WithProduct"}
+        - {$ref: "#/components/parameters/Attention"}
         - {$ref: "#/components/parameters/AfterContract"}
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Consistency"}
@@ -6176,8 +6179,10 @@ paths:
       parameters:
         - {$ref: "#/components/parameters/PoolContractFilter"}
         - {$ref: "#/components/parameters/CustomerFilter"}
+        - {$ref: "#/components/parameters/WithProduct"}
         - {$ref: "#/components/parameters/Search"}
         - {$ref: "#/components/parameters/OnlyFull"}
+        - {$ref: "#/components/parameters/Attention"}
         - {$ref: "#/components/parameters/AfterPool"}
         - {$ref: "#/components/parameters/Limit"}
         - {$ref: "#/components/parameters/Consistency"}
@@ -6913,7 +6918,7 @@ paths:
       operationId: listTickets
       tags: [queue]
       summary: Lists the tickets of a pool in queue order, including tickets that have an offer.
-      description: Pages are split by ticket number, so that no ticket is missed while the queue moves. To get the order of the whole queue, sort the tickets of all pages by `position`.
+      description: Pages are split by ticket number, so that no ticket is missed while the queue moves. To get the order of the whole queue, sort the tickets of all pages by `position`, or use `in_order`.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6929,6 +6934,10 @@ paths:
         - name: front
           in: query
           description: Returns only the waiting tickets at the front of the queue, on one page, and ignores `after`.
+          schema: {type: boolean, default: false}
+        - name: in_order
+          in: query
+          description: Splits the pages by queue order, with the offers first, and also returns `waiting_users`. `after` is then the number of tickets to skip.
           schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
@@ -7832,6 +7841,10 @@ paths:
           in: query
           description: Lists the revoked tokens instead.
           schema: {type: boolean, default: false}
+        - name: attention
+          in: query
+          description: Leaves out the tokens of hosted customers, unless they expire soon.
+          schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
         - {$ref: "#/components/parameters/Timeout"}
@@ -8643,6 +8656,11 @@ components:
       in: query
       description: Lists only what belongs to the hosted customer with this name or id.
       schema: {$ref: "#/components/schemas/Line"}
+    Attention:
+      name: attention
+      in: query
+      description: Leaves out what belongs to hosted customers who need no attention, because no health check has a finding about them and none of their requests is waiting. It has no effect for a caller who may not read all customers.
+      schema: {type: boolean, default: false}
     OfCustomer:
       name: customer
       in: query
@@ -8814,6 +8832,11 @@ components:
       in: query
       description: The end of the period. Only hours that begin before this time are returned. Defaults to now.
       schema: {$ref: "#/components/schemas/Time"}
+    WithProduct:
+      name: product
+      in: query
+      description: Lists only what has this product, or counts its units.
+      schema: {$ref: "#/components/schemas/Name"}
     OnlyFull:
       name: full
       in: query
@@ -13217,7 +13240,23 @@ components:
           items: {type: string}
           description: Effects that may not be intended. Only returned by a move of seats.
           x-go-type-skip-optional-pointer: true
+        routine: {$ref: "#/components/schemas/RoutinePools"}
         next: {type: string, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
+    RoutinePools:
+      type: object
+      additionalProperties: false
+      description: The pools that `attention` has left out. Only the first page has this summary.
+      required: [pools, full, used, no_ride_out]
+      properties:
+        pools: {type: integer, format: uint64}
+        full: {type: integer, format: uint64, description: The active pools whose seats are all in use.}
+        used: {type: integer, format: uint64, description: The seats in use.}
+        no_ride_out: {type: integer, format: uint64, description: The pools without a partition grace period.}
+        no_ride_out_names:
+          type: array
+          items: {$ref: "#/components/schemas/Name"}
+          description: The first 100 of those.
+          x-go-type-skip-optional-pointer: true
     PoolChange:
       type: object
       additionalProperties: false
@@ -13540,6 +13579,13 @@ components:
         tickets:
           type: array
           items: {$ref: "#/components/schemas/Ticket"}
+        waiting_users:
+          type: object
+          additionalProperties:
+            type: array
+            items: {type: string}
+          description: The users who wait in the whole queue for each product. Only returned with `in_order`.
+          x-go-type-skip-optional-pointer: true
         next: {type: integer, format: uint64, minimum: 1, description: The value of `after` for the next page. Omitted on the last page., x-go-type-skip-optional-pointer: true}
     TicketLeft:
       type: object

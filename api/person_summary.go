@@ -66,7 +66,7 @@ func (s *service) getPerson(c *call) (any, error) {
 	person.addPredictions(product)
 	person.addCustomers()
 	if person.seesOtherPeople {
-		person.addProductNames()
+		person.Products = v.ProductsInPools(person.coversPool) // for which the caller can request a prediction
 	}
 	return person.PersonSummary, nil
 }
@@ -165,16 +165,6 @@ func (s *summary) addAccounts() {
 		s.Accounts = append(s.Accounts, apiv1.PersonAccount{Instance: instance.Name, Account: account})
 		s.DisplayName = cmp.Or(s.DisplayName, fullName(stored))
 	}
-}
-
-// addProductNames lists the products in the caller's pools, for which the caller can request a prediction.
-func (s *summary) addProductNames() {
-	for _, p := range s.view.PoolDefinitions() {
-		if s.coversPool(p.Name) {
-			s.Products = append(s.Products, convert.List(p.Products, (*fsmpb.PoolProduct).GetName)...)
-		}
-	}
-	s.Products = convert.SortedSet(s.Products)
 }
 
 // This part tells a help desk whether a person would get a seat now. It runs the checks of a checkout on the person's

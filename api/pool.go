@@ -10,6 +10,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
+	"github.com/licet/licet/api/internal/customers"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/internal/warnings"
@@ -30,7 +31,8 @@ func (s *service) listPools(c *call) (any, error) {
 	after := c.query.Name("after")
 	limit := c.query.PageSize()
 	matches := readSearchMatcher(c.query)
-	onlyFull := c.query.Bool("full")
+	product := c.query.Name("product")
+	onlyFull, attention := c.query.Bool("full"), c.query.Bool("attention")
 	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
@@ -40,12 +42,20 @@ func (s *service) listPools(c *call) (any, error) {
 	fetch := func(after string, n int) []*pools.Pool { return t.PoolDefinitionsAfter(contract, after, n) }
 	wanted := func(p *pools.Pool) bool {
 		ofCustomer := c.customer == "" || v.CustomerOf(p.Contract) == c.customer
-		return ofCustomer && v.Covers(c.principal, p.Site, p.Contract) && matches(p.Name) &&
+		hasProduct := product == "" || p.Product(product) != nil || p.Stock.GetUnits() == product
+		return ofCustomer && hasProduct && v.Covers(c.principal, p.Site, p.Contract) && matches(p.Name) &&
 			(!onlyFull || t.PoolStatus(p).UnderPressure())
 	}
-	found := fetchMatching(c.ctx, after, limit, fetch, (*pools.Pool).GetName, wanted)
 
 	var page apiv1.PoolList
+	var found []*pools.Pool
+	s.withRoutineCustomers(c, v, attention, func(known customers.Current) {
+		isListed := func(p *pools.Pool) bool { return !known.IsRoutine(p.Contract) && wanted(p) }
+		found = fetchMatching(c.ctx, after, limit, fetch, (*pools.Pool).GetName, isListed)
+		if known.View != nil && after == "" {
+			page.Routine = known.RoutinePools()
+		}
+	})
 	cursorOf := func(x apiv1.Pool) string { return x.Definition.Name }
 	page.Pools, page.Next, err = buildPage(c.ctx, found, limit, convert.PoolsIn(t), cursorOf)
 	return page, err

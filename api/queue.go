@@ -22,7 +22,7 @@ import (
 func (s *service) listTickets(c *call) (any, error) {
 	after := c.query.AfterID()
 	limit := c.query.PageSize()
-	onlyFront := c.query.Bool("front")
+	onlyFront, inOrder := c.query.Bool("front"), c.query.Bool("in_order")
 	v, pool, err := s.lookUpPool(c)
 	if err != nil {
 		return nil, err
@@ -32,6 +32,16 @@ func (s *service) listTickets(c *call) (any, error) {
 	}
 
 	var page apiv1.TicketList
+	if inOrder {
+		page.WaitingUsers = map[string][]string{}
+		for _, product := range v.WaitingProducts(pool) {
+			page.WaitingUsers[product] = v.WaitingUsers(pool, product)
+		}
+		skipped := func(apiv1.Ticket) uint64 { return after + uint64(limit) } //nolint:gosec // G115: it is positive
+		page.Tickets, page.Next, err = buildPage(c.ctx, v.InQueueOrder(pool, after, limit+1), limit, convert.Ticket, skipped)
+		return page, err
+	}
+
 	found := v.Tickets(pool.Name, after, limit+1)
 	page.Tickets, page.Next, err = buildPage(c.ctx, found, limit, convert.Ticket, ticketID)
 	noun.SortTickets(page.Tickets)

@@ -23,6 +23,7 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/internal/connection"
+	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -33,15 +34,22 @@ func (s *service) listTokens(c *call) (any, error) {
 	if c.query.Bool("revoked") {
 		fetch = (*fsm.View).RevokedTokens
 	}
+	attention := c.query.Bool("attention")
 	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
 	var page apiv1.TokenList
-	found := fetch(v, after, limit+1)
+	fetchPage := func(after uint64, n int) []*tokens.Token { return fetch(v, after, n) }
+	wanted := func(x *tokens.Token) bool { return !attention || c.customer != "" || s.tokenNeedsAttention(x) }
+	found := fetchMatching(c.ctx, after, limit, fetchPage, func(x *tokens.Token) uint64 { return x.ID }, wanted)
 	toAPI := func(x *tokens.Token) apiv1.Token { return s.tokenWithCounts(v, x) }
 	page.Tokens, page.Next, err = buildPage(c.ctx, found, limit, toAPI, func(x apiv1.Token) uint64 { return x.ID })
 	return page, err
+}
+
+func (s *service) tokenNeedsAttention(x *tokens.Token) bool {
+	return x.Scope.Customer == "" || health.ExpiresSoon(x, s.Node.Wall())
 }
 
 func (s *service) getToken(c *call, v *fsm.View) (any, error) {

@@ -204,6 +204,14 @@ func Search(text string) ReadOption {
 // requests.
 func OnlyFull() ReadOption { return func(q url.Values) { q.Set("full", "true") } }
 
+// WithProduct makes Pools and Contracts list only what has a product. Nodes of release 0.8.0 and
+// earlier reject it.
+func WithProduct(product string) ReadOption { return func(q url.Values) { q.Set("product", product) } }
+
+// NeedingAttention makes Pools, Contracts, Endings and Tokens leave out the hosted customers for whom
+// all is well. Nodes of release 0.8.0 and earlier reject it.
+func NeedingAttention() ReadOption { return func(q url.Values) { q.Set("attention", "true") } }
+
 // OfCustomer makes Contracts and Pools list only what belongs to a hosted customer.
 func OfCustomer(customer string) ReadOption {
 	return func(q url.Values) { q.Set("customer", customer) }

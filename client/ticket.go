@@ -271,6 +271,10 @@ func IsTicketLost(err error) bool {
 // FrontOfQueue makes Tickets return only the first waiting tickets, in queue order.
 func FrontOfQueue() ReadOption { return func(q url.Values) { q.Set("front", "true") } }
 
+// InQueueOrder makes Tickets split its pages by queue order, and also list the waiting users. The
+// cursor is then the number of tickets to skip.
+func InQueueOrder() ReadOption { return func(q url.Values) { q.Set("in_order", "true") } }
+
 // isTemporary reports whether the same request may succeed if it is simply retried later.
 func isTemporary(err error) bool {
 	var e *Error

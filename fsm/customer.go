@@ -193,13 +193,15 @@ type RenewalList struct {
 	nowMs    int64
 	rules    uint32
 	follower contractFollower
+	uses     store.Follower[uint64, *pools.PoolUse]
 	due      agenda[string]
 	byCursor store.Ordered[string, Renewal]
 	cursorOf map[string]string
 }
 
-// Update brings the list up to date with a view. It reads only the customers that have changed, or have reached a date.
-func (l *RenewalList) Update(v *View) {
+// Update brings the list up to date with a view. It reads only the customers whose contracts, pools or seats have
+// changed, or who have reached a date, and returns them. Those need not be hosted.
+func (l *RenewalList) Update(v *View) (ids []string) {
 	nowMs := v.Now.WallMs
 	if l.byCursor == nil || nowMs < l.nowMs || v.Meta.Rules != l.rules || !v.HasRule(rules.CustomersHaveRecords) {
 		*l = RenewalList{byCursor: store.NewOrdered[string, Renewal](), cursorOf: map[string]string{}}
@@ -207,7 +209,10 @@ func (l *RenewalList) Update(v *View) {
 	l.nowMs, l.rules = nowMs, v.Meta.Rules
 
 	changed := l.follower.changes(&v.tables)
-	ids := slices.Concat(changed.customers, lists.Map(changed.users, v.CustomerOf), l.due.takeDue(nowMs, math.MaxInt))
+	ids = slices.Concat(changed.customers, lists.Map(changed.users, v.CustomerOf), l.due.takeDue(nowMs, math.MaxInt))
+	for _, use := range v.ChangedUses(&l.uses) {
+		ids = append(ids, v.CustomerOf(use.Pool.Contract))
+	}
 	ids = lists.SortedSet(ids)
 	for _, id := range ids { // first, because a contract may have passed from one customer to another
 		l.byCursor.Delete(l.cursorOf[id])
@@ -219,6 +224,7 @@ func (l *RenewalList) Update(v *View) {
 			l.add(v, id)
 		}
 	}
+	return ids
 }
 
 func (l *RenewalList) add(v *View, customer string) {

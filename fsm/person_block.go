@@ -361,8 +361,12 @@ func (b *blockPass) covers(customer, user string) bool {
 
 // coversSeat reports whether one of the pass's blocks applies to a user of a pool, or to their sign-in, if any.
 func (b *blockPass) coversSeat(p *pools.Pool, user, signIn string) bool {
-	return (b.loginMatches(user) || b.loginMatches(signIn)) &&
-		slices.ContainsFunc(b.BlocksOnSeat(p.Pool, user, signIn), b.enforcesBlock)
+	return b.mayCover(user, signIn) && slices.ContainsFunc(b.BlocksOnSeat(p.Pool, user, signIn), b.enforcesBlock)
+}
+
+// mayCover is the quick filter for coversSeat, which needs no pool.
+func (b *blockPass) mayCover(user, signIn string) bool {
+	return b.loginMatches(user) || b.loginMatches(signIn)
 }
 
 // addIfRoom adds an item to a list of an outcome, unless the list has it or is full.
@@ -374,7 +378,7 @@ func addIfRoom[T comparable](list *[]T, x T) {
 
 // enforce ends tickets, leases and reservations, and disables named-user accounts.
 func (b *blockPass) enforce() {
-	for _, p := range b.View().ForCustomer(b.customer).PoolDefinitions() {
+	for _, p := range b.candidatePools() {
 		b.dropTicketsIn(p)
 		isBlocked := func(user string) bool { return b.coversSeat(p, user, "") }
 		if b.freeReservations(p, isBlocked) {
@@ -383,6 +387,21 @@ func (b *blockPass) enforce() {
 	}
 	b.endLeases()
 	b.blockAccounts()
+}
+
+// candidatePools returns the pools in which the blocked people may have tickets or reservations, sorted by name.
+func (b *blockPass) candidatePools() []*pools.Pool {
+	if b.customer != "" {
+		return b.CustomerPools(b.customer)
+	}
+
+	list := b.PoolsAboutPeople()
+	for _, ticket := range b.TicketTable.Rows.Scan {
+		if b.mayCover(ticket.Ask.User, ticket.Ask.SignIn) {
+			list = append(list, lists.Map(ticket.PoolIDs(), b.PoolByID)...)
+		}
+	}
+	return lists.Map(lists.SortedSet(pools.NamesOfPools(list)), b.PoolDefinition)
 }
 
 // dropTicketsIn removes the blocked users' tickets from a pool's queue.
@@ -400,7 +419,9 @@ func (b *blockPass) dropTicketsIn(p *pools.Pool) {
 // coveredLeases returns the blocked people's leases in all pools.
 func (b *blockPass) coveredLeases() []*leases.Lease {
 	// Scan all leases. The index by user is no help, because the login jdoe matches jdoe@ at any domain.
-	isCovered := func(l *leases.Lease) bool { return b.coversSeat(b.PoolByID(l.PoolID), l.User, l.SignIn()) }
+	isCovered := func(l *leases.Lease) bool {
+		return b.mayCover(l.User, l.SignIn()) && b.coversSeat(b.PoolByID(l.PoolID), l.User, l.SignIn())
+	}
 	filter := leases.LeaseFilter{Selects: isCovered, Limit: math.MaxInt}
 	return lists.Map(b.View().ForCustomer(b.customer).Leases(filter), func(status *fsmpb.LeaseStatus) *leases.Lease {
 		l, _ := b.LeaseTable.Get(status.Lease.Id)

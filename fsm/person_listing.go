@@ -36,9 +36,9 @@ type Listing struct {
 // String names the object, as in "pool design".
 func (l Listing) String() string { return l.Kind + " " + l.Name }
 
-// Listings returns the view's pools, groups and personal tokens.
+// Listings returns the view's pools, groups and personal tokens that may name people.
 func (v *View) Listings() (list []Listing) {
-	for _, p := range v.PoolDefinitions() {
+	for _, p := range v.PoolsAboutPeople() {
 		list = append(list, v.poolListing(InPool, p, lists.SortedSet(p.People())...))
 	}
 	for _, g := range v.Groups("", math.MaxInt) {

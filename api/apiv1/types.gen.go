@@ -4766,6 +4766,9 @@ type PoolList struct {
 	Next  string `json:"next,omitempty"`
 	Pools []Pool `json:"pools"`
 
+	// Routine The pools that `attention` has left out. Only the first page has this summary.
+	Routine *RoutinePools `json:"routine,omitempty"`
+
 	// Warnings Effects that may not be intended. Only returned by a move of seats.
 	Warnings []string `json:"warnings,omitempty"`
 }
@@ -5481,6 +5484,22 @@ type Rollback struct {
 
 	// Version The version before the upgrade.
 	Version string `json:"version"`
+}
+
+// RoutinePools The pools that `attention` has left out. Only the first page has this summary.
+type RoutinePools struct {
+	// Full The active pools whose seats are all in use.
+	Full uint64 `json:"full"`
+
+	// NoRideOut The pools without a partition grace period.
+	NoRideOut uint64 `json:"no_ride_out"`
+
+	// NoRideOutNames The first 100 of those.
+	NoRideOutNames []Name `json:"no_ride_out_names,omitempty"`
+	Pools          uint64 `json:"pools"`
+
+	// Used The seats in use.
+	Used uint64 `json:"used"`
 }
 
 // Safeguards The state of a member's backups and other disaster recovery measures.
@@ -6220,6 +6239,9 @@ type TicketList struct {
 	// Next The value of `after` for the next page. Omitted on the last page.
 	Next    uint64   `json:"next,omitempty"`
 	Tickets []Ticket `json:"tickets"`
+
+	// WaitingUsers The users who wait in the whole queue for each product. Only returned with `in_order`.
+	WaitingUsers map[string][]string `json:"waiting_users,omitempty"`
 }
 
 // TicketState defines model for TicketState.
@@ -6788,6 +6810,9 @@ type AfterTicket = uint64
 // AfterToken defines model for AfterToken.
 type AfterToken = uint64
 
+// Attention defines model for Attention.
+type Attention = bool
+
 // BeforeRow defines model for BeforeRow.
 type BeforeRow = uint64
 
@@ -7024,6 +7049,9 @@ type WebhookName = Name
 
 // WholeRow defines model for WholeRow.
 type WholeRow string
+
+// WithProduct The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+type WithProduct = Name
 
 // WithSigningKey defines model for WithSigningKey.
 type WithSigningKey string
@@ -7641,6 +7669,12 @@ type ListContractsParams struct {
 	// Customer Lists only what belongs to the hosted customer with this name or id.
 	Customer *CustomerFilter `form:"customer,omitempty" json:"customer,omitempty"`
 
+	// Product Lists only what has this product, or counts its units.
+	Product *WithProduct `form:"product,omitempty" json:"product,omitempty"`
+
+	// Attention Leaves out what belongs to hosted customers who need no attention, because no health check has a finding about them and none of their requests is waiting. It has no effect for a caller who may not read all customers.
+	Attention *Attention `form:"attention,omitempty" json:"attention,omitempty"`
+
 	// After Starts the page after the contract with this id. Use `next` from the previous page.
 	After *AfterContract `form:"after,omitempty" json:"after,omitempty"`
 
@@ -7988,6 +8022,9 @@ type ListDenialsParams struct {
 type ListEndingsParams struct {
 	// Days How many days to look ahead.
 	Days *int `form:"days,omitempty" json:"days,omitempty"`
+
+	// Attention Leaves out what belongs to hosted customers who need no attention, because no health check has a finding about them and none of their requests is waiting. It has no effect for a caller who may not read all customers.
+	Attention *Attention `form:"attention,omitempty" json:"attention,omitempty"`
 
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
@@ -8901,11 +8938,17 @@ type ListPoolsParams struct {
 	// Customer Lists only what belongs to the hosted customer with this name or id.
 	Customer *CustomerFilter `form:"customer,omitempty" json:"customer,omitempty"`
 
+	// Product Lists only what has this product, or counts its units.
+	Product *WithProduct `form:"product,omitempty" json:"product,omitempty"`
+
 	// Search Lists only items whose name contains this text, ignoring case. For leases, the search covers the user and the host.
 	Search *Search `form:"search,omitempty" json:"search,omitempty"`
 
 	// Full Lists only pools that are full, that have queued requests, or that are active but have no free seat of one of their products.
 	Full *OnlyFull `form:"full,omitempty" json:"full,omitempty"`
+
+	// Attention Leaves out what belongs to hosted customers who need no attention, because no health check has a finding about them and none of their requests is waiting. It has no effect for a caller who may not read all customers.
+	Attention *Attention `form:"attention,omitempty" json:"attention,omitempty"`
 
 	// After Starts the page after the pool with this name. Use `next` from the previous page.
 	After *AfterPool `form:"after,omitempty" json:"after,omitempty"`
@@ -9080,6 +9123,9 @@ type ListTicketsParams struct {
 
 	// Front Returns only the waiting tickets at the front of the queue, on one page, and ignores `after`.
 	Front *bool `form:"front,omitempty" json:"front,omitempty"`
+
+	// InOrder Splits the pages by queue order, with the offers first, and also returns `waiting_users`. `after` is then the number of tickets to skip.
+	InOrder *bool `form:"in_order,omitempty" json:"in_order,omitempty"`
 
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
@@ -9497,6 +9543,9 @@ type ListTokensParams struct {
 
 	// Revoked Lists the revoked tokens instead.
 	Revoked *bool `form:"revoked,omitempty" json:"revoked,omitempty"`
+
+	// Attention Leaves out the tokens of hosted customers, unless they expire soon.
+	Attention *bool `form:"attention,omitempty" json:"attention,omitempty"`
 
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`

@@ -4,7 +4,7 @@ routes:
     kinds: [read, MayReadContracts]
     summary: Lists contracts, sorted by id.
     description: The list doesn't include the signed documents.
-    parameters: [CustomerFilter, AfterContract, Limit]
+    parameters: [CustomerFilter, WithProduct, Attention, AfterContract, Limit]
     responses:
       200: {description: A page of contracts., schema: ContractList}
     client: |
@@ -26,6 +26,7 @@ routes:
         in: query
         description: How many days to look ahead.
         schema: {type: integer, minimum: 1, maximum: 3650, default: 90}
+      - Attention
     responses:
       200: {description: What expires., schema: EndingList}
     client: |

@@ -73,6 +73,13 @@ parameters:
     in: query
     description: Lists only what belongs to the hosted customer with this name or id.
     schema: Line
+  Attention:
+    name: attention
+    in: query
+    description: >-
+      Leaves out what belongs to hosted customers who need no attention, because no health check has a finding about
+      them and none of their requests is waiting. It has no effect for a caller who may not read all customers.
+    schema: {type: boolean, default: false}
   OfCustomer:
     name: customer
     in: query

@@ -3,7 +3,7 @@ routes:
     operationId: listPools
     kinds: [read, MayList]
     summary: Lists pools, sorted by name.
-    parameters: [PoolContractFilter, CustomerFilter, Search, OnlyFull, AfterPool, Limit]
+    parameters: [PoolContractFilter, CustomerFilter, WithProduct, Search, OnlyFull, Attention, AfterPool, Limit]
     responses:
       200: {description: A page of pools., schema: PoolList}
     problems: [contract_ambiguous]
@@ -235,6 +235,11 @@ parameters:
     in: query
     description: The end of the period. Only hours that begin before this time are returned. Defaults to now.
     schema: Time
+  WithProduct:
+    name: product
+    in: query
+    description: Lists only what has this product, or counts its units.
+    schema: Name
   OnlyFull:
     name: full
     in: query
@@ -1258,7 +1263,18 @@ schemas:
       pools: {type: array, items: Pool}
       warnings: {type: array, items: {type: string},
         description: Effects that may not be intended. Only returned by a move of seats.}
+      routine: RoutinePools
       next: {type: string, description: "The value of `after` for the next page. Omitted on the last page."}
+
+  RoutinePools:
+    description: The pools that `attention` has left out. Only the first page has this summary.
+    required: [pools, full, used, no_ride_out]
+    properties:
+      pools: {type: integer, format: uint64}
+      full: {type: integer, format: uint64, description: The active pools whose seats are all in use.}
+      used: {type: integer, format: uint64, description: The seats in use.}
+      no_ride_out: {type: integer, format: uint64, description: The pools without a partition grace period.}
+      no_ride_out_names: {type: array, items: Name, description: The first 100 of those.}
 
   PoolChange:
     description: >-

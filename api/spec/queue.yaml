@@ -15,7 +15,7 @@ routes:
     summary: Lists the tickets of a pool in queue order, including tickets that have an offer.
     description: >-
       Pages are split by ticket number, so that no ticket is missed while the queue moves. To get the order of the whole
-      queue, sort the tickets of all pages by `position`.
+      queue, sort the tickets of all pages by `position`, or use `in_order`.
     parameters:
       - PoolName
       - AfterTicket
@@ -23,6 +23,12 @@ routes:
       - name: front
         in: query
         description: Returns only the waiting tickets at the front of the queue, on one page, and ignores `after`.
+        schema: {type: boolean, default: false}
+      - name: in_order
+        in: query
+        description: >-
+          Splits the pages by queue order, with the offers first, and also returns `waiting_users`. `after` is then the
+          number of tickets to skip.
         schema: {type: boolean, default: false}
     responses:
       200: {description: A page of tickets., schema: TicketList}
@@ -262,6 +268,8 @@ schemas:
     required: [tickets]
     properties:
       tickets: {type: array, items: Ticket}
+      waiting_users: {type: object, additionalProperties: {type: array, items: {type: string}},
+        description: The users who wait in the whole queue for each product. Only returned with `in_order`.}
       next: {type: integer, format: uint64, minimum: 1,
         description: "The value of `after` for the next page. Omitted on the last page."}
 

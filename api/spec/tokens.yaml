@@ -11,6 +11,10 @@ routes:
         in: query
         description: Lists the revoked tokens instead.
         schema: {type: boolean, default: false}
+      - name: attention
+        in: query
+        description: Leaves out the tokens of hosted customers, unless they expire soon.
+        schema: {type: boolean, default: false}
     responses:
       200: {description: "A page of tokens, without their secrets.", schema: TokenList}
     client: |

@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"regexp"
 	"strings"
@@ -17,6 +19,9 @@ import (
 
 // background is the name for what a node does between requests.
 const background = "background"
+
+// page is the name for all pages of the console.
+const page = "page"
 
 // requestLine is [NAME = ][as TOKEN ]METHOD PATH[ BODY][ -> STATUS].
 var requestLine = regexp.MustCompile(`^(?:(\w+) = )?(?:as (\S+) )?([A-Z]+) (\S+)(?: (\{.*\}))?(?: -> (\d+))?$`)
@@ -37,6 +42,9 @@ func (c *company) measure(action string) (u usage) {
 		check(c.t, err)
 		c.wait(d)
 		u.names = []string{background}
+	} else if path, isPage := strings.CutPrefix(action, "open "); isPage {
+		c.open(os.Expand(path, c.lookUp))
+		u.names = []string{page}
 	} else {
 		u.names = []string{c.routeOf(c.do(action).request)}
 	}
@@ -57,6 +65,25 @@ func (c *company) measure(action string) (u usage) {
 func (c *company) wait(d time.Duration) {
 	pace.Sleep(c.t.Context(), d)
 	synctest.Wait()
+}
+
+// open requests a page as a browser does.
+func (c *company) open(path string) {
+	request := httptest.NewRequestWithContext(c.t.Context(), "GET", "http://127.0.0.1"+path, nil)
+	request.RemoteAddr = "127.0.0.1:1" // a link signs in only on the node's own machine
+	response := httptest.NewRecorder()
+	for _, cookie := range c.cookies {
+		request.AddCookie(cookie)
+	}
+	c.console.ServeHTTP(response, request)
+	synctest.Wait()
+
+	if response.Code >= http.StatusBadRequest || strings.HasPrefix(response.Header().Get("Location"), "/sign-in") {
+		c.t.Errorf("%s: status %d", path, response.Code)
+	}
+	if strings.HasPrefix(path, "/sign-in") {
+		c.cookies = response.Result().Cookies()
+	}
 }
 
 func (c *company) dof(format string, args ...any) { c.do(fmt.Sprintf(format, args...)) }

@@ -27,6 +27,8 @@ type company struct {
 	// entries are the log entries since the current action began.
 	entries [][]byte
 	routeOf func(*http.Request) string
+	// cookies have the session in the console, which is the operator's at first.
+	cookies []*http.Cookie
 }
 
 func newCompany(t *testing.T, scale int) *company {
@@ -54,6 +56,7 @@ func newCompany(t *testing.T, scale int) *company {
 	key, err := signed.EncodePublicKey(otherKey.Public().(ed25519.PublicKey))
 	check(t, err)
 	c.saved["other_key"] = fmt.Sprintf("%q", key)
+	c.open("/sign-in?token=" + operator)
 	c.wait(time.Minute)
 	return c
 }
@@ -99,7 +102,7 @@ func (c *company) addPeople() {
 	c.load(signed.Contract{ID: "branches", Users: map[string]uint64{"primary": 100_000}})
 	for i := range 20 * c.scale {
 		c.dof(`POST /v1/instances {"contract":"branches","name":"branch%d","allocation":{"primary":5}}`, i)
-		c.dof(`PUT /v1/groups/team%d {"users":["member%[1]d"]}`, i)
+		c.dof(`PUT /v1/groups/team%d {"users":["member%[1]d",%s]}`, i, numbered(fmt.Sprintf(`"viewer%d%%d"`, i), 5))
 		c.dof(`POST /v1/people/block {"name":"leaver%d"}`, i)
 	}
 	c.do(`jobs = POST /v1/tokens {"name":"jobs","role":"client","pools":["*"]}`)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/http"
+	"net/http/httptest"
 	"os"
 	"regexp"
 	"slices"
@@ -18,6 +19,7 @@ import (
 
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/internal/report"
 )
 
 var growing = flag.Bool("growth", false, "compare steps at two sizes; needs the build of `make growth`")
@@ -100,7 +102,7 @@ func routeNames(t *testing.T) map[string]string {
 }
 
 func TestEveryCostIsDeclared(t *testing.T) {
-	existing := slices.AppendSeq([]string{background}, maps.Values(routeNames(t)))
+	existing := slices.AppendSeq([]string{background, page}, maps.Values(routeNames(t)))
 	for i := range bodyKind.Fields().Len() {
 		existing = append(existing, string(bodyKind.Fields().Get(i).Message().Name()))
 	}
@@ -114,6 +116,37 @@ func TestEveryCostIsDeclared(t *testing.T) {
 	}
 	for _, name := range without(names, existing) {
 		t.Errorf("e2e/cost/%s declares %s, which is neither a route nor a kind of command", declared, name)
+	}
+}
+
+func TestEveryPageAndReportIsMeasured(t *testing.T) {
+	source, err := os.ReadFile("../../internal/console/console.go")
+	check(t, err)
+	var patterns []string
+	for _, route := range regexp.MustCompile(`\{path: "([^"]+)".* page: `).FindAllStringSubmatch(string(source), -1) {
+		if route[1] != "/live" && route[1] != "/secret" { // one waits for a change, and the other needs a form's result
+			patterns = append(patterns, route[1])
+		}
+	}
+	for _, kind := range report.Kinds {
+		patterns = append(patterns, "/v1/reports/"+kind)
+	}
+
+	mux := http.NewServeMux()
+	for _, pattern := range patterns {
+		mux.Handle(pattern, http.NotFoundHandler())
+	}
+	var measured []string
+	for _, d := range readDeclarations(t) {
+		for _, a := range d.actions {
+			if verb, path, _ := strings.Cut(a.text, " "); verb == "open" || verb == "GET" {
+				_, pattern := mux.Handler(httptest.NewRequestWithContext(t.Context(), "GET", path, nil))
+				measured = append(measured, pattern)
+			}
+		}
+	}
+	if missing := without(patterns, measured); len(missing) > 0 || len(patterns) < 40 {
+		t.Errorf("e2e/cost/%s must measure these of the %d pages and reports: %v", declared, len(patterns), missing)
 	}
 }
 

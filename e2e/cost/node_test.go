@@ -25,6 +25,7 @@ import (
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/e2e/sim/network"
 	"github.com/licet/licet/fsm/notices"
+	"github.com/licet/licet/internal/console"
 	"github.com/licet/licet/internal/metrics"
 	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/transport"
@@ -55,6 +56,8 @@ type courier = func(context.Context, *notices.Letter, ed25519.PrivateKey) notice
 type node struct {
 	t    *testing.T
 	stop func()
+	// console serves the pages. The API's requests don't pass through it.
+	console http.Handler
 	// next hands a request to a caller. underway counts those that have no answer yet.
 	next     chan exchange
 	underway sync.WaitGroup
@@ -114,6 +117,10 @@ func startNode(t *testing.T, onStore func([]*raft.Log), deliver courier) *node {
 		}
 	}
 	n := &node{t: t, stop: stop, next: make(chan exchange)}
+	n.console = console.New(console.Options{
+		API: handler, CookieKey: running.SessionKey, Log: hclog.NewNullLogger(),
+		InputsVersion: func(customer string) uint64 { return running.View().ForCustomer(customer).RecommendationInputsHash() },
+	})
 	t.Cleanup(func() { close(n.next) })
 	for range callers {
 		go n.call(handler)

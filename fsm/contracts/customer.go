@@ -310,6 +310,16 @@ func (t *Tables) LoginDomainOf(customer string) person.Domain {
 	return person.Domain(t.Meta.Settings.LoginDomain)
 }
 
+// SuspendedCustomers returns the ids of the customers who are suspended.
+func (t *Tables) SuspendedCustomers() (ids []string) {
+	for id, customer := range t.CustomerTable.Rows.Scan {
+		if customer.State == Suspended {
+			ids = append(ids, id)
+		}
+	}
+	return ids
+}
+
 // HostsCustomers reports whether any customer has a record.
 func (t *Tables) HostsCustomers() bool { return t.CustomerTable.Len() > 0 }
 

@@ -27,6 +27,11 @@ func (t *Tables) VendorKeysOf(vendor string) base.VendorKeys {
 // VendorKeys returns the first vendor's keys including revoked ones, most senior first.
 func (t *Tables) VendorKeys() []base.VendorKey { return slices.Clone(t.Meta.VendorKeys) }
 
+// TrustedKeys returns whatever decides if a contract is revoked or unproven. It is only for comparing two views.
+func (t *Tables) TrustedKeys() []any {
+	return []any{t.Meta.VendorKeys, t.Meta.SigningKeys, t.Meta.Successors, t.VendorTable.Rows.Values()}
+}
+
 // SetVendorKeys replaces the keys of the vendor with this id, which must exist.
 func (s *State) SetVendorKeys(vendor string, keys base.VendorKeys) {
 	if vendor == idOfFirstVendor {

@@ -213,6 +213,7 @@ func (s *State) StorePoolRow(p *Pool) {
 	p.Released = s.ReleasesSeats(p)
 	p.indexAllotments()
 	s.PoolTable.Set(&s.Checksum, p.Name, p)
+	store.SetOrDelete(p.isAboutPeople(), s.personalPools, p.Name, struct{}{})
 
 	use := new(PoolUse)
 	if old := s.UseOf(p); old != nil {
@@ -225,6 +226,7 @@ func (s *State) StorePoolRow(p *Pool) {
 // DeletePoolRow deletes an empty pool that is no longer indexed.
 func (s *State) DeletePoolRow(p *Pool) {
 	s.PoolTable.Delete(&s.Checksum, p.Name)
+	s.personalPools.Delete(p.Name)
 	s.poolUses.Delete(p.ID)
 	s.SetObservation(p, nil)
 }
@@ -269,6 +271,29 @@ func (t *Tables) DependentPools(contracts ...string) []*Pool {
 
 // PoolsWithProduct returns the pools that have a product, sorted by name.
 func (t *Tables) PoolsWithProduct(product string) []*Pool { return t.poolsIn(t.byProduct, product) }
+
+// ProductsInPools returns the products of the view's pools that pass a test, sorted.
+func (t *Tables) ProductsInPools(passes func(pool string) bool) (products []string) {
+	if t.OnlyCustomer != "" {
+		for _, p := range t.CustomerPools(t.OnlyCustomer) {
+			if passes(p.Name) {
+				products = append(products, lists.Map(p.Products, (*fsmpb.PoolProduct).GetName)...)
+			}
+		}
+		return lists.SortedSet(products)
+	}
+
+	key, ok := store.FirstFrom(t.byProduct, store.OwnedName{})
+	for ok {
+		next := store.OwnedName{Owner: key.Owner, Name: key.Name + "\x00"}
+		if passes(key.Name) {
+			products = append(products, key.Owner)
+			next = store.OwnedName{Owner: key.Owner + "\x00"}
+		}
+		key, ok = store.FirstFrom(t.byProduct, next)
+	}
+	return products
+}
 
 // PoolsWithStandbyAt returns the pools that want standby seats at a site, sorted by name.
 func (t *Tables) PoolsWithStandbyAt(site string) []*Pool { return t.poolsIn(t.standbyPools, site) }

@@ -25,6 +25,7 @@ type Tables struct {
 	standbyPools   store.Index[store.OwnedName]    // the pools that want standby seats at each site
 	groupPools     store.Index[store.OwnedID]      // the pools that name a group, by that name in lower case
 	guestPools     store.Ordered[string, struct{}] // the pools that have guests
+	personalPools  store.Ordered[string, struct{}] // the pools that PoolsAboutPeople returns
 	staleDue       store.Index[base.LeaseDeadline] // monitored pools, by the time at which they become stale
 	limitCount     int                             // the limits of all pools
 	// links counts the pools that join two contracts, under both orders of their keys.
@@ -52,6 +53,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("standbyPools", &t.standbyPools, store.OwnedName.Less))
 	visit(store.DerivedIndex("groupPools", &t.groupPools, store.OwnedID.Less))
 	visit(store.DerivedMap("guestPools", &t.guestPools))
+	visit(store.DerivedMap("personalPools", &t.personalPools))
 	visit(store.DerivedIndex("staleDue", &t.staleDue, base.LeaseDeadline.Less))
 	visit(store.DerivedValue("limitCount", &t.limitCount))
 	visit(store.DerivedMap("links", &t.links))

@@ -237,6 +237,20 @@ type SeatUser struct {
 	Waits              bool
 }
 
+// PoolsAboutPeople returns those of the view's pools that can matter to a person who has no seat or ticket in them,
+// sorted by name. They name people, reserve seats, or leave it to a monitored server who gets one.
+func (t *Tables) PoolsAboutPeople() []*Pool {
+	if t.OnlyCustomer != "" {
+		return slices.DeleteFunc(t.CustomerPools(t.OnlyCustomer), func(p *Pool) bool { return !p.isAboutPeople() })
+	}
+	return lists.Map(t.personalPools.Keys(), t.PoolDefinition)
+}
+
+func (p *Pool) isAboutPeople() bool {
+	reserves := func(x *fsmpb.PoolProduct) bool { return len(x.Reservations) > 0 }
+	return p.Monitoring != nil || slices.ContainsFunc(p.Products, reserves) || len(p.People()) > 0
+}
+
 // People returns the logins and addresses in a pool's restrictions, reservations, limits and guests.
 func (p *Pool) People() (list []string) {
 	for _, r := range RestrictionsOf(p.Pool) {

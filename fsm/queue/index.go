@@ -77,6 +77,7 @@ func (t *Tables) indexWaiting(d store.Direction, p *pools.Pool, ticket *Ticket) 
 	t.indexLane(d, p, ticket)
 	t.indexPlaces(d, p.ID, ticket)
 	store.UpdateCount(t.ticketSizes, d, ticketSizeKey(p, ticket.Ask.Count), 1)
+	store.UpdateCount(t.waitingUsers, d, waitingUserKey(p, ticket.Ask.Product, ticket.Ask.User), 1)
 	store.UpdateIndex(&t.waitingTickets, d, ticketKey{pool: p.ID, Turn: ticket.Turn()})
 	store.UpdateIndex(&t.ticketProducts, d, ticketKey{p.ID, ticket.productHash(), ticket.Turn()})
 }

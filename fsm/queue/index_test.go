@@ -240,6 +240,18 @@ func (h *history) checkOrder(t *rapid.T, p *pools.Pool) {
 	}
 	same(t, "the largest ticket", h.largestTicket(p), largest)
 	same(t, "the products", h.WaitingProducts(p), slices.Sorted(maps.Keys(ofProduct)))
+
+	inOrder := append(ids(h.Offers(p)), ids(waiting)...)
+	var page []uint64
+	for _, status := range h.InQueueOrder(p, 1, 3) {
+		page = append(page, status.Ticket.Id)
+	}
+	same(t, "a page in order", page, inOrder[min(1, len(inOrder)):min(4, len(inOrder))])
+
+	waitsForNoCAD := func(user string) bool {
+		return !slices.ContainsFunc(waiting, func(x *Ticket) bool { return x.Ask.User == user && x.Ask.Product == "cad" })
+	}
+	same(t, "the waiting users", h.WaitingUsers(p, "cad"), slices.DeleteFunc(slices.Clone(users), waitsForNoCAD))
 }
 
 func (h *history) checkPeople(t *rapid.T, p *pools.Pool) {

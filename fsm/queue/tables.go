@@ -32,6 +32,7 @@ type Tables struct {
 	ticketProducts    store.Index[ticketKey]        // by productHash
 	ticketPlaces      store.Index[ticketKey]        // by each of their places
 	ticketSizes       store.Ordered[uint64, uint64] // their number, by ticketSizeKey
+	waitingUsers      store.Ordered[string, uint64] // their number, by waitingUserKey
 	lanes             store.Index[LaneKey]          // in lanes
 	lanesBySize       store.Index[LaneKey]          // likewise, for the pools that let small requests overtake
 	limitLists        store.Index[listEntry]        // by their counters, as limit_index.go explains
@@ -64,6 +65,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedIndex("ticketProducts", &t.ticketProducts, ticketKey.less))
 	visit(store.DerivedIndex("ticketPlaces", &t.ticketPlaces, ticketKey.less))
 	visit(store.DerivedMap("ticketSizes", &t.ticketSizes))
+	visit(store.DerivedMap("waitingUsers", &t.waitingUsers))
 	visit(store.DerivedIndex("lanes", &t.lanes, LaneKey.less))
 	visit(store.DerivedIndex("lanesBySize", &t.lanesBySize, LaneKey.less))
 	visit(store.DerivedIndex("limitLists", &t.limitLists, listEntry.less))

@@ -2,7 +2,9 @@ package queue
 
 import (
 	"cmp"
+	"iter"
 	"math"
+	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
@@ -70,6 +72,33 @@ func (t *Ticket) WasMovedToFront() bool { return t.TurnMs < 0 }
 // FrontOfQueue returns the first waiting tickets of a pool in queue order, each as it stands in this pool.
 func (t *Tables) FrontOfQueue(p *pools.Pool, limit int) []*fsmpb.TicketStatus {
 	return t.statusesIn(p, lists.UpTo(limit, t.ticketsUnder(t.waitingTickets, p, 0)))
+}
+
+// InQueueOrder is like FrontOfQueue, but begins with the offers, and skips some tickets.
+func (t *Tables) InQueueOrder(p *pools.Pool, skip uint64, limit int) []*fsmpb.TicketStatus {
+	var list []*Ticket
+	for _, part := range []iter.Seq[*Ticket]{slices.Values(t.Offers(p)), t.ticketsUnder(t.waitingTickets, p, 0)} {
+		for ticket := range part {
+			if len(list) == limit {
+				break
+			}
+			if skip > 0 {
+				skip--
+			} else {
+				list = append(list, ticket)
+			}
+		}
+	}
+	return t.statusesIn(p, list)
+}
+
+// WaitingUsers returns the users who wait for a product in a pool, sorted.
+func (t *Tables) WaitingUsers(p *pools.Pool, product string) []string {
+	return store.KeysAfter(t.waitingUsers, waitingUserKey(p, product, ""))
+}
+
+func waitingUserKey(p *pools.Pool, product, user string) string {
+	return p.Name + "\x00" + product + "\x00" + user
 }
 
 // FirstWaiting returns the ticket at the front of a pool's queue, which must not be empty.

@@ -485,8 +485,8 @@ func IsRevocationMarker(token apiv1.Token) bool {
 
 // RevocationMarkers returns all markers, oldest first.
 func RevocationMarkers(ctx context.Context, c *client.Client) ([]apiv1.Token, error) {
-	active, activeErr := AllTokens(ctx, c.Tokens)
-	revoked, revokedErr := AllTokens(ctx, c.RevokedTokens)
+	active, activeErr := tokensNeedingAttention(ctx, c.Tokens)
+	revoked, revokedErr := tokensNeedingAttention(ctx, c.RevokedTokens)
 	all := slices.Concat(active, revoked)
 	markers := slices.DeleteFunc(all, func(token apiv1.Token) bool { return !IsRevocationMarker(token) })
 	slices.SortFunc(markers, func(a, b apiv1.Token) int { return cmp.Compare(a.ID, b.ID) })

@@ -15,16 +15,55 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+// NeedsAttention reports whether the checks or the overview must read a hosted customer's contracts and pools. They
+// skip the other customers, of whom a vendor may have 100,000. The result doesn't depend on the time of day.
+func NeedsAttention(contracts []apiv1.Contract, pools []apiv1.Pool) bool {
+	var r Report
+	r.checkContractList(contracts)
+	r.checkPoolList(pools, nil)
+
+	hasStandby := func(x noun.PoolProduct) bool { return len(x.Standby) > 0 }
+	isNotable := func(x apiv1.Pool) bool {
+		return x.Shrinks != nil || x.Use.Waiting > 0 || x.Units != "" || x.Watch != nil ||
+			slices.ContainsFunc(noun.ProductsOf(x), hasStandby)
+	}
+	hasUserWarnings := func(x apiv1.Contract) bool { return len(x.UserWarnings) > 0 }
+	return len(r.Findings) > 0 || slices.ContainsFunc(pools, isNotable) || slices.ContainsFunc(contracts, hasUserWarnings)
+}
+
+// needingAttention makes a request with client.NeedingAttention, or without it if the node's release is too old.
+func needingAttention[T any](send func(...client.ReadOption) (T, error)) (T, error) {
+	answer, err := send(client.NeedingAttention())
+	if client.CodeOf(err) == apiv1.CodeBadRequest {
+		return send()
+	}
+	return answer, err
+}
+
 // checkPools checks the settings and the supply of all pools. sites are the sites that have a node. It reports nothing
 // if the token may not read pools.
 func (r *Report) checkPools(ctx context.Context, c *client.Client, sites []string) {
 	fetch := func(after string) (*client.Answer[apiv1.PoolList], error) {
-		return c.Pools(ctx, client.PoolPage{After: after, Limit: pageSize})
+		return needingAttention(func(o ...client.ReadOption) (*client.Answer[apiv1.PoolList], error) {
+			return c.Pools(ctx, client.PoolPage{After: after, Limit: pageSize}, o...)
+		})
 	}
-	pools, err := readAll(fetch, func(page apiv1.PoolList) ([]apiv1.Pool, string) { return page.Pools, page.Next })
+	routine := new(apiv1.RoutinePools)
+	pools, err := readAll(fetch, func(page apiv1.PoolList) ([]apiv1.Pool, string) {
+		routine = cmp.Or(page.Routine, routine)
+		return page.Pools, page.Next
+	})
 	if err != nil {
 		return
 	}
+
+	r.checkPoolList(pools, sites)
+	if len(sites) > 1 {
+		r.checkGracePeriods(pools, routine)
+	}
+}
+
+func (r *Report) checkPoolList(pools []apiv1.Pool, sites []string) {
 	for _, pool := range pools {
 		r.checkRestrictions(pool.Definition)
 		r.checkStandby(pool.Definition, sites)
@@ -34,9 +73,6 @@ func (r *Report) checkPools(ctx context.Context, c *client.Client, sites []strin
 	r.addPoolWarnings(noun.StaleServerWarnings(pools))
 	r.addPoolWarnings(noun.LicenseExpiryWarnings(pools, time.Now()))
 	r.checkTrustedGroups(pools)
-	if len(sites) > 1 {
-		r.checkGracePeriods(pools)
-	}
 }
 
 func (r *Report) addPoolWarnings(warnings []noun.Warning) {
@@ -95,13 +131,17 @@ func (r *Report) checkTrustedGroups(pools []apiv1.Pool) {
 }
 
 // checkGracePeriods names the pools that have no partition grace period. Monitored pools need none.
-func (r *Report) checkGracePeriods(pools []apiv1.Pool) {
+func (r *Report) checkGracePeriods(pools []apiv1.Pool, routine *apiv1.RoutinePools) {
 	var exposed []string
 	for _, pool := range pools {
 		isCurrent := pool.State == apiv1.PoolStateActive || pool.State == apiv1.PoolStateInactive
 		if pool.Definition.RideOut == 0 && isCurrent && pool.Watch == nil {
 			exposed = append(exposed, pool.Definition.Name)
 		}
+	}
+	exposed = slices.Sorted(slices.Values(append(exposed, routine.NoRideOutNames...)))
+	if unnamed := routine.NoRideOut - uint64(len(routine.NoRideOutNames)); unnamed > 0 {
+		exposed = append(exposed, "and "+humanize.FormatUint(unnamed)+" more of hosted customers")
 	}
 	if len(exposed) > 0 {
 		r.Warn(partitionCheck, "`licet pool update "+exposed[0]+" --ride-out 4h`"+gracePeriodAdvice,
@@ -113,9 +153,15 @@ func (r *Report) checkGracePeriods(pools []apiv1.Pool) {
 // key. It reports nothing if the token may not read contracts.
 func (r *Report) checkContracts(ctx context.Context, c *client.Client) {
 	fetch := func(after string) (*client.Answer[apiv1.ContractList], error) {
-		return c.Contracts(ctx, client.ContractPage{After: after})
+		return needingAttention(func(o ...client.ReadOption) (*client.Answer[apiv1.ContractList], error) {
+			return c.Contracts(ctx, client.ContractPage{After: after}, o...)
+		})
 	}
 	contracts, _ := readAll(fetch, func(l apiv1.ContractList) ([]apiv1.Contract, string) { return l.Contracts, l.Next })
+	r.checkContractList(contracts)
+}
+
+func (r *Report) checkContractList(contracts []apiv1.Contract) {
 	for _, contract := range contracts {
 		if contract.VendorKeyRevoked && !contract.Ended {
 			const next = "Ask the vendor whether the contract is genuine, and for a copy signed with a valid key. " +
@@ -174,16 +220,22 @@ func (r *Report) checkShortfalls(contracts []apiv1.Contract) {
 // tokenWarningPeriod is how long before a token expires the doctor starts to warn, at the earliest.
 const tokenWarningPeriod = 30 * 24 * time.Hour
 
-// checkTokens warns of API tokens that expire soon, and are past half of their lifetime.
+// ExpiresSoon reports whether a token expires within tokenWarningPeriod, and is past half of its lifetime.
+func ExpiresSoon(token *tokens.Token, now time.Time) bool {
+	warnFromMs, warns := token.ExpiryWarningsFromMs()
+	leftMs := token.ExpiryMs - now.UnixMilli()
+	return warns && now.UnixMilli() >= warnFromMs && leftMs > 0 && leftMs < tokenWarningPeriod.Milliseconds()
+}
+
+// checkTokens warns of API tokens that expire soon.
 func (r *Report) checkTokens(ctx context.Context, c *client.Client) {
-	all, _ := AllTokens(ctx, c.Tokens) // without the right to read tokens, there is nothing to report
+	all, _ := tokensNeedingAttention(ctx, c.Tokens) // without the right to read tokens, there is nothing to report
 	for _, token := range all {
 		if token.Expires == nil || token.State != apiv1.TokenStateActive {
 			continue
 		}
 		lifetime := &tokens.Token{CreatedMs: token.Created.UnixMilli(), ExpiryMs: token.Expires.UnixMilli()}
-		warnFromMs, warns := lifetime.ExpiryWarningsFromMs()
-		if warns && time.Now().UnixMilli() >= warnFromMs && time.Until(*token.Expires) < tokenWarningPeriod {
+		if ExpiresSoon(lifetime, time.Now()) {
 			r.Warn("tokens", "Create a new token with `licet token create`, distribute it, and revoke this one.",
 				"token %d (%s) expires at %s", token.ID, token.Name, humanize.FormatTime(*token.Expires))
 		}

@@ -327,13 +327,17 @@ func readAll[Page, Item any, Cursor comparable](
 	}
 }
 
-// AllTokens reads all pages of a list of tokens. list is a client's method Tokens or RevokedTokens.
-func AllTokens(
-	ctx context.Context,
-	list func(context.Context, client.NumberPage, ...client.ReadOption) (*client.Answer[apiv1.TokenList], error),
-) ([]apiv1.Token, error) {
+// tokenList is a client's method Tokens or RevokedTokens.
+type tokenList = func(context.Context, client.NumberPage, ...client.ReadOption) (*client.Answer[apiv1.TokenList], error)
+
+// AllTokens reads all pages of a list of tokens.
+func AllTokens(ctx context.Context, list tokenList, options ...client.ReadOption) ([]apiv1.Token, error) {
 	fetch := func(after uint64) (*client.Answer[apiv1.TokenList], error) {
-		return list(ctx, client.NumberPage{After: after})
+		return list(ctx, client.NumberPage{After: after}, options...)
 	}
 	return readAll(fetch, func(page apiv1.TokenList) ([]apiv1.Token, uint64) { return page.Tokens, page.Next })
+}
+
+func tokensNeedingAttention(ctx context.Context, list tokenList) ([]apiv1.Token, error) {
+	return needingAttention(func(o ...client.ReadOption) ([]apiv1.Token, error) { return AllTokens(ctx, list, o...) })
 }

@@ -30,7 +30,8 @@ func AfterDomainChange(v *fsm.View, former person.Domain) (list Sentences) {
 		return l.Kind == fsm.InToken || l.Kind == fsm.InPool && !inherits(v.PoolDefinition(l.Name))
 	})
 	list = changedMeanings(rules, former, domain)
-	list.addIfAny(poolsWhere(v, func(p *pools.Pool) bool { return inherits(p) && p.TellsApart(former, domain) }),
+	isAffected := func(p *pools.Pool) bool { return inherits(p) && p.TellsApart(former, domain) }
+	list.addIfAny(poolsWhere(v.PoolDefinitions(), isAffected),
 		"The rules for domains in pool %s treat users who work under a login differently from now on.")
 
 	var wide []string

@@ -29,7 +29,8 @@ func guestWarnings(v *fsm.View, caller roles.Principal, before, after *fsmpb.Poo
 
 	added := groups.Who{Users: limitedUsers(after)}.Without(groups.Who{Users: limitedUsers(before)}).Users
 	for _, user := range added[:min(len(added), maxGuests)] {
-		others := poolsWhere(v, func(p *pools.Pool) bool { return p.Active && isOtherPool(p) && isOpenTo(v, p, user) })
+		admits := func(p *pools.Pool) bool { return p.Active && isOtherPool(p) && isOpenTo(v, p, user) }
+		others := poolsWhere(v.PoolDefinitions(), admits)
 		list.addIf(len(others) > 0, "%s can still use pool %s. Exclude them there if they shouldn't.",
 			user, humanize.AbbreviateList(others))
 	}

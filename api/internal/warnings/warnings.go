@@ -138,8 +138,8 @@ func ownRole(caller roles.Principal, token apiv1.Token) (list Sentences) {
 
 // This part has the warnings about blocking, unblocking and erasing a person, whose name may have several spellings.
 
-func poolsWhere(v *fsm.View, passes func(*pools.Pool) bool) (list []string) {
-	for _, p := range v.PoolDefinitions() {
+func poolsWhere(all []*pools.Pool, passes func(*pools.Pool) bool) (list []string) {
+	for _, p := range all {
 		if passes(p) {
 			list = append(list, p.Name)
 		}
@@ -215,7 +215,7 @@ func unnamedLeases(v *fsm.View) (ids []string) {
 
 // unmanagedSystems names the monitored servers and the instances that decide for themselves who may use them.
 func unmanagedSystems(v *fsm.View) (unmanaged []string) {
-	for _, p := range v.PoolDefinitions() {
+	for _, p := range v.PoolsAboutPeople() {
 		if p.Monitoring != nil {
 			unmanaged = append(unmanaged, "monitored server "+p.Monitoring.Server)
 		}
@@ -349,7 +349,7 @@ func groupsIncludePerson(v *fsm.View, p *pools.Pool, groups, spellings []string)
 // groupWarnings names the pools that reserve seats for a group of somebody who leaves.
 func groupWarnings(v *fsm.View, spellings []string) (list Sentences) {
 	reserves := func(p *pools.Pool) bool { return groupsIncludePerson(v, p, pools.Reserved(p.Pool).Groups, spellings) }
-	list.addIfAny(poolsWhere(v, reserves),
+	list.addIfAny(poolsWhere(v.PoolsAboutPeople(), reserves),
 		"Seats stay reserved for their group in pool %s. Check that it still needs them.")
 	return list
 }
@@ -380,7 +380,8 @@ func AfterErasure(v *fsm.View, search *traces.Search) (list Sentences) {
 		return !v.IsBlockedInPool(p.Pool, name) &&
 			(isGuest || slices.ContainsFunc(pools.RestrictionsOf(p.Pool), excludes))
 	}
-	list.addIfAny(poolsWhere(v, endsExclusion), "Erasing the name ends their exclusion from pool %s."+blockFirst)
+	list.addIfAny(poolsWhere(v.PoolDefinitions(), endsExclusion),
+		"Erasing the name ends their exclusion from pool %s."+blockFirst)
 	var instances []string
 	for _, user := range spellings {
 		instances = convert.SortedSet(append(instances, instancesUnblockedByErasure(v, user)...))
@@ -391,7 +392,7 @@ func AfterErasure(v *fsm.View, search *traces.Search) (list Sentences) {
 	if !v.HasRule(rules.LeaversLoseReservations) {
 		effect = "The upgrade is not finalised yet, so their seats stay reserved in pool %s. Remove the reservation there."
 	}
-	list.addIfAny(poolsWhere(v, reserves), effect)
+	list.addIfAny(poolsWhere(v.PoolsAboutPeople(), reserves), effect)
 	return append(list, groupWarnings(v, spellings)...)
 }
 

@@ -155,12 +155,13 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 
 	// Start the background work. Tokens and certificates reload when their files change, the configuration on SIGHUP.
 	go tuneGarbageCollector(ctx)
+	go handler.FollowCustomers(ctx)
 	go warnOfUnknownVendorKeys(ctx, apiNode, c.Cluster.VendorKeys, log)
 	stopBackups := backups.start(ctx, node, cmp.Or(p.FirstBackupDelay, firstBackupDelay))
 	defer stopBackups()
 	reloader.node, reloader.handler = node, handler
-	watched := append([]reloadable{{"tokens", secrets}, given}, allCertificates...)
-	stopReloads := startReloading(log, watchedFiles(c), watched, reloadable{"configuration", reloader})
+	stopReloads := startReloading(log, watchedFiles(c),
+		append([]reloadable{{"tokens", secrets}, given}, allCertificates...), reloadable{"configuration", reloader})
 	go watchExpiry(ctx, log, allCertificates...)
 	defer stopReloads()
 	p.logStart(log, c)

@@ -26,7 +26,7 @@ func TestDoctorOfTwoSpellings(t *testing.T) {
 		"/v1/instances/7/accounts?after=j%C3%B6rg&limit=1000": encoded(t, apiv1.AccountList{
 			Accounts: []apiv1.Account{account("chloé"), account("o'neil"), account("o’neil"), account("O’Neil")},
 		}),
-		"/v1/pools?limit=1000": encoded(t, apiv1.PoolList{Pools: []apiv1.Pool{{Definition: apiv1.PoolDefinition{
+		"/v1/pools?attention=true&limit=1000": encoded(t, apiv1.PoolList{Pools: []apiv1.Pool{{Definition: apiv1.PoolDefinition{
 			Limits: []apiv1.SeatLimit{{Groups: apiv1.Entries{"managers"}}},
 			Name:   "design", Restriction: &apiv1.Restriction{
 				IncludeEmails: apiv1.Entries{"ann@acme.example", "CHLOÉ@acme.example"},

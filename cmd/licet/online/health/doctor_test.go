@@ -108,7 +108,7 @@ func TestDoctorOfARevokedVendorKey(t *testing.T) {
 		return apiv1.Contract{ID: id, VendorKey: "9f86d081884c7d65", VendorKeyRevoked: revoked, Ended: ended}
 	}
 	f := commandtest.NewFake(t, 200, "")
-	f.Config.Handler = commandtest.JSONHandler(map[string]string{
+	pages := commandtest.JSONHandler(map[string]string{
 		"/v1/status": encoded(t, statusOf("lyon", "leader", "lyon", 5000, "a")), "/v1/cluster/members": `{"leader":"lyon","members":[]}`,
 		"/v1/contracts": encoded(t, apiv1.ContractList{
 			Contracts: []apiv1.Contract{
@@ -116,6 +116,16 @@ func TestDoctorOfARevokedVendorKey(t *testing.T) {
 			}, Next: "initech",
 		}),
 		"/v1/contracts?after=initech": encoded(t, apiv1.ContractList{Contracts: []apiv1.Contract{contract("umbrella", true, false)}}),
+	})
+	// The node has release 0.8.0, so the doctor must fall back to the whole list.
+	f.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !r.URL.Query().Has("attention") {
+			pages.ServeHTTP(w, r)
+			return
+		}
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.WriteHeader(http.StatusBadRequest)
+		_, _ = w.Write([]byte(`{"status":400,"code":"bad_request"}`))
 	})
 	got := run(t, commandtest.EnvironFor(f.Server), "doctor")
 	for _, id := range []string{"acme", "umbrella"} {

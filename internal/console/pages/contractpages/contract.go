@@ -43,9 +43,14 @@ func ContractsPage(req *web.Request) (*ui.Page, error) {
 		return list.Next, err
 	})
 
-	if list, err := web.Read(req, req.Client.Endings, 0); err != nil || len(list.Endings) > 0 {
-		table := page.AddTable(noun.EndingsTitle, "", noun.EndingColumns.Titles()...)
+	list, err := web.Value(req.Client.Endings(req.Ctx, 0, client.NeedingAttention(), web.LocalRead))
+	if hosts := req.HostsCustomers(); hosts || err != nil || len(list.Endings) > 0 {
+		table := page.AddTable(noun.EndingsTitle, "Nothing else ends soon.", noun.EndingColumns.Titles()...)
 		table.ShowError(err)
+		if hosts {
+			table.Lead = "The list of customers has their renewals."
+			table.Actions = ui.LinkTo("View customers", web.CustomersPath)
+		}
 		for _, ending := range list.Endings {
 			req.AddRow(table, noun.EndingColumns.Values(ending))
 		}

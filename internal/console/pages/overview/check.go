@@ -35,10 +35,12 @@ func (b *builder) collectContracts() error {
 	if !b.HasRight(roles.MayReadContracts) {
 		return nil
 	}
-	list, err := b.ContractsAfter("", web.MaxListLimit)
+	query := client.ContractPage{Limit: web.MaxListLimit}
+	list, err := web.Value(b.Client.Contracts(b.Ctx, query, client.NeedingAttention(), web.LocalRead))
 	if err != nil {
 		return err
 	}
+	b.isHostingVendor = b.HostsCustomers()
 	var current []apiv1.Contract
 	var currentNotes, endedNotes ui.Page
 	for _, contract := range list.Contracts {
@@ -46,7 +48,6 @@ func (b *builder) collectContracts() error {
 		// their own contract.
 		hosted := contract.CustomerID != "" && b.HasRight(roles.MayRead)
 		b.ownContracts[contract.ID] = !hosted
-		b.isHostingVendor = b.isHostingVendor || hosted
 		switch {
 		case hosted, contract.Ended && contract.Replaced, b.Now.Sub(contract.Ends) >= web.RecentExpiryPeriod:
 			// These contracts need no note.
@@ -69,7 +70,13 @@ func (b *builder) collectContracts() error {
 
 // collectPools loads the pools, and notes those that are stale, expired, full or about to expire.
 func (b *builder) collectPools() (err error) {
-	if b.pools, err = b.AllPools(); err != nil {
+	b.pools, err = web.ReadAll(func(after string, limit int) ([]apiv1.Pool, string, error) {
+		query := client.PoolPage{After: after, Limit: limit}
+		list, err := web.Value(b.Client.Pools(b.Ctx, query, client.NeedingAttention(), web.LocalRead))
+		b.routinePools = *cmp.Or(list.Routine, &b.routinePools)
+		return list.Pools, list.Next, err
+	})
+	if err != nil {
 		return err
 	}
 	b.ownPools = ui.Filter(b.pools, func(x apiv1.Pool) bool { return !b.isCustomerContract(x.Definition.Contract) })

@@ -39,8 +39,9 @@ type builder struct {
 	unusableSeats ui.Page
 	// hostedCustomers has the sections about hosted customers, whose licenses a vendor serves from its own cluster.
 	hostedCustomers ui.Page
-	// pools has all pools that the user may list. ownPools leaves out those of hosted customers.
+	// pools and routinePools together are the pools that the user may list. ownPools has none of hosted customers.
 	pools, ownPools []apiv1.Pool
+	routinePools    apiv1.RoutinePools
 	// isHostingVendor is true if the user is a vendor who hosts customers. ownContracts are then the contracts
 	// that belong to no hosted customer.
 	isHostingVendor bool
@@ -93,7 +94,9 @@ func (b *builder) assemblePage() *ui.Page {
 	}
 	b.addTiles(page)
 	page.AppendUnderHeading("Purchased seats that nobody can use", &b.unusableSeats)
-	addUsageCharts(b.Request, page, b.pools)
+	if b.poolCount() > 0 {
+		addUsageCharts(b.Request, page)
+	}
 	page.AppendUnderHeading("Due soon", &b.dueSoon)
 	if !b.isHostingVendor {
 		var recommendations ui.Page
@@ -102,6 +105,8 @@ func (b *builder) assemblePage() *ui.Page {
 	}
 	return page
 }
+
+func (b *builder) poolCount() uint64 { return uint64(len(b.pools)) + b.routinePools.Pools }
 
 // headline answers whether anybody is blocked right now.
 func (b *builder) headline() (title, level string) {
@@ -308,26 +313,29 @@ const (
 // below the headline, because a few denials fill the screen of a phone.
 func (b *builder) addTiles(page *ui.Page) {
 	used := map[string]uint64{}
+	if b.routinePools.Pools > 0 {
+		used["seat"] = b.routinePools.Used
+	}
 	for _, pool := range b.pools {
 		used[noun.UnitName(pool)] += pool.Use.Used
 	}
 	for _, unit := range ui.SortedKeys(used) {
 		page.Tiles = append(page.Tiles, ui.CountTile(used[unit], unit, "in use", "/seats"))
 	}
-	if len(b.pools) > 0 {
+	if b.poolCount() > 0 {
 		waiting := ui.CountTile(countWaiting(b.pools), "request", "waiting", "/pools?full=true")
-		full := fmt.Sprint(len(fullPools(b.pools)), " of ", len(b.pools))
+		full := fmt.Sprint(uint64(len(fullPools(b.pools)))+b.routinePools.Full, " of ", b.poolCount())
 		page.Tiles = append(page.Tiles, waiting, ui.Tile{Value: full, Label: "pools full", URL: "/pools"})
 	}
 	page.Tiles = append(page.Tiles, b.nodeTiles...)
 }
 
 // addUsageCharts adds the charts of the pools that are closest to their limits.
-func addUsageCharts(req *web.Request, page *ui.Page, pools []apiv1.Pool) {
-	if len(pools) == 0 || !req.HasRight(roles.MayReport) {
+func addUsageCharts(req *web.Request, page *ui.Page) {
+	if !req.HasRight(roles.MayReport) {
 		return
 	}
-	cached, ready := cachedCharts(req, pools)
+	cached, ready := cachedCharts(req)
 	if len(cached.Charts) == 0 {
 		placeholder := "licet is drawing the charts."
 		if ready {
@@ -357,7 +365,7 @@ func addUsageCharts(req *web.Request, page *ui.Page, pools []apiv1.Pool) {
 // cachedCharts returns the charts for users with this user's rights, and recomputes them when they have expired. A
 // slow computation continues in the background, and the previous charts are returned meanwhile. ready is false if
 // there are none yet.
-func cachedCharts(req *web.Request, pools []apiv1.Pool) (cached web.PoolCharts, ready bool) {
+func cachedCharts(req *web.Request) (cached web.PoolCharts, ready bool) {
 	key := fmt.Sprintf("%q", []string{req.User.Role, req.User.Site, req.User.Customer, req.User.Only})
 	cached, ready = req.ChartCache.Get(key)
 	if ready && req.Now.Before(cached.Expires) {
@@ -370,7 +378,7 @@ func cachedCharts(req *web.Request, pools []apiv1.Pool) (cached web.PoolCharts, 
 		}
 		ctx, cancel := req.WithTimeoutOrStop(context.WithoutCancel(req.Ctx), web.ReportTimeout)
 		defer cancel()
-		charts, err := tightestPools(ctx, req, pools)
+		charts, err := tightestPools(ctx, req)
 		cacheTime := minChartCacheTime
 		if err == nil { // the longer the charts took to compute, the longer they are cached
 			cacheTime = max(cacheTime, web.CacheTimeFactor*time.Since(req.Now))
@@ -388,11 +396,7 @@ func cachedCharts(req *web.Request, pools []apiv1.Pool) (cached web.PoolCharts, 
 }
 
 // tightestPools returns the hourly usage of the maxCharts pools that came closest to their limits.
-func tightestPools(ctx context.Context, req *web.Request, pools []apiv1.Pool) (charts []web.PoolChart, err error) {
-	uncharted := map[string]*apiv1.Pool{}
-	for i, pool := range pools {
-		uncharted[pool.Definition.Name] = &pools[i]
-	}
+func tightestPools(ctx context.Context, req *web.Request) (charts []web.PoolChart, err error) {
 	// Include each product of a pool, because one can reach its cap in a pool that is half empty.
 	var totals []stats.Point
 	for _, split := range []string{stats.ByPool, stats.ByPoolProduct} {
@@ -403,21 +407,25 @@ func tightestPools(ctx context.Context, req *web.Request, pools []apiv1.Pool) (c
 		totals = append(totals, points...)
 	}
 	slices.SortStableFunc(totals, func(a, b stats.Point) int { return slices.Compare(tightness(b), tightness(a)) })
+	seen := map[string]bool{}
 	for _, total := range totals {
 		if len(charts) == maxCharts {
 			break
 		}
-		pool := uncharted[total.Pool]
-		if pool == nil {
-			continue // the pool already has a chart, or is not among the current pools
+		if seen[total.Pool] {
+			continue
 		}
-		delete(uncharted, total.Pool)
+		seen[total.Pool] = true
+		pool, err := web.Value(req.Client.Pool(ctx, total.Pool, web.LocalRead))
+		if err != nil {
+			continue // the pool has been deleted, or is no longer the user's
+		}
 		span := core.Span{Pool: total.Pool, Product: total.Product}
 		hours, err := recentPoints(ctx, req, report.Question{GroupBy: "hour", SplitBy: stats.Total, Span: span})
 		if err != nil {
 			return nil, err
 		}
-		charts = append(charts, web.PoolChart{Total: total, Hours: hours, Unit: noun.UnitName(*pool)})
+		charts = append(charts, web.PoolChart{Total: total, Hours: hours, Unit: noun.UnitName(pool)})
 	}
 	return charts, nil
 }

@@ -154,10 +154,13 @@ func TestOverviewAndHealthPageShareTheirChecks(t *testing.T) {
 }
 
 func TestOverviewShowsShortfalls(t *testing.T) {
-	send := consoletest.SignIn(t, map[string]http.HandlerFunc{"/v1/contracts": consoletest.Respond(200, `{"contracts":[
-		{"id":"b","customer":"Bolt","customer_id":"Bolt","shortfalls":[
-			{"product":"cad","bought":8,"usable":5,"cause":"size","pool":"small"},
-			{"product":"cam","bought":9,"usable":1,"cause":"fixed","pool":"monthly"}]}]}`)})
+	send := consoletest.SignIn(t, map[string]http.HandlerFunc{
+		"/v1/customers": consoletest.Respond(200, `{"customers":[{"id":"Bolt"}]}`),
+		"/v1/contracts": consoletest.Respond(200, `{"contracts":[
+			{"id":"b","customer":"Bolt","customer_id":"Bolt","shortfalls":[
+				{"product":"cad","bought":8,"usable":5,"cause":"size","pool":"small"},
+				{"product":"cam","bought":9,"usable":1,"cause":"fixed","pool":"monthly"}]}]}`),
+	})
 	page := send("GET", "/", "")
 	consoletest.WantPage(t, page, 200, "Customer Bolt: pools can grant only 5 of 8 purchased seats of cad",
 		"/pools/small/change")

@@ -11,11 +11,15 @@ import (
 )
 
 func TestOverviewChartsTheTightestPools(t *testing.T) {
+	api := map[string]http.HandlerFunc{}
 	var pools []string
 	for _, name := range []string{"big", "single", "suite"} {
-		pools = append(pools, fmt.Sprintf(`{"state":"active","definition":{"name":%q,"size":9}}`, name))
+		pool := fmt.Sprintf(`{"state":"active","definition":{"name":%q,"size":9}}`, name)
+		pools, api["/v1/pools/"+name] = append(pools, pool), consoletest.Respond(200, pool)
 	}
-	usage := func(w http.ResponseWriter, r *http.Request) {
+	api["/v1/pools"] = consoletest.Respond(200, `{"pools":[`+strings.Join(pools, ",")+`]}`)
+	api["/v1/pools/deleted"] = consoletest.Respond(404, `{"code":"pool_not_found"}`)
+	api["/v1/reports/usage"] = func(w http.ResponseWriter, r *http.Request) {
 		points := fmt.Sprintf(`{"from":%q,"peak":1,"size":1}`, time.Now().UTC().Format(time.RFC3339))
 		switch q := r.URL.Query(); {
 		case q.Get("by") == "hour":
@@ -29,10 +33,7 @@ func TestOverviewChartsTheTightestPools(t *testing.T) {
 		}
 		consoletest.ReportOf(`"points":[`+strings.ReplaceAll(points, "\n", "")+`]`)(w, r)
 	}
-	w := whenDrawn(t, consoletest.SignIn(t, map[string]http.HandlerFunc{
-		"/v1/pools":         consoletest.Respond(200, `{"pools":[`+strings.Join(pools, ",")+`]}`),
-		"/v1/reports/usage": usage,
-	}))
+	w := whenDrawn(t, consoletest.SignIn(t, api))
 	consoletest.WantOrder(t, w, "Tightest pool: suite, product cad", "chart timeline",
 		"Next tightest: single", "chart timeline")
 	consoletest.WantWords(t, w, "not tightest: big", "not deleted")

@@ -71,48 +71,40 @@ func RevokeLink(req *web.Request, lease apiv1.Lease) []ui.Link {
 // addQueueTable lists the requests in a pool's queue. If the pool monitors another license server, the requests in that
 // server's own queue are only counted.
 func addQueueTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
-	definition := pool.Definition
 	empty := "Nobody is waiting."
-	if definition.QueueLimit == 0 {
+	if QueuedAtServer(pool) > 0 {
+		empty = "No job is waiting in licet's queue."
+	} else if pool.Definition.QueueLimit == 0 {
 		empty = "This pool has no queue."
 	}
 
 	table := page.AddTable("Queue", empty, noun.TicketColumns.Titles("")...)
-	inServerQueue := QueuedAtServer(pool)
-	tickets, err := readQueue(req, pool)
 	people := map[string]bool{}
-	addWaitingPeople(people, pool, tickets, "")
+	web.FillTable(req, table, "queue", func(skip uint64, limit int) (uint64, error) {
+		list, err := readQueue(req, pool, skip, limit)
+		addWaitingPeople(people, pool, list, "")
+		for _, ticket := range list.Tickets {
+			req.AddRow(table, noun.TicketColumns.Values(ticket, TicketLinks(req, ticket)))
+			req.LinkProduct(table, ticket.Product)
+		}
+		return list.Next, err
+	})
+
+	inServerQueue := QueuedAtServer(pool)
 	if people := len(people); people > 0 {
 		inLicetQueue := pool.Use.Waiting - inServerQueue
-		table.Lead = fmt.Sprintf("%d %s waiting, with %s.",
-			people, humanize.PluralWord(people, "person is", "people are"), humanize.Plural(inLicetQueue, "request"))
+		table.Lead = humanize.JoinNonEmpty(" ", fmt.Sprintf("%d %s waiting, with %s.", people,
+			humanize.PluralWord(people, "person is", "people are"), humanize.Plural(inLicetQueue, "request")), table.Lead)
 	}
 	if inServerQueue > 0 {
 		table.Lead = humanize.JoinNonEmpty(" ", table.Lead,
 			"The monitored server has "+humanize.Plural(inServerQueue, "request")+" in its own queue.")
-		table.Empty = "No job is waiting in licet's queue."
 	}
-	web.FillTable(req, table, "queue", func(skip uint64, limit int) (next uint64, _ error) {
-		rest := tickets[min(skip, uint64(len(tickets))):]
-		if len(rest) > limit {
-			rest, next = rest[:limit], skip+uint64(limit) //nolint:gosec // G115: a page size is positive
-		}
-		for _, ticket := range rest {
-			req.AddRow(table, noun.TicketColumns.Values(ticket, TicketLinks(req, ticket)))
-			req.LinkProduct(table, ticket.Product)
-		}
-		return next, err
-	})
 }
 
-// readQueue returns all tickets of a pool in queue order.
-func readQueue(req *web.Request, pool apiv1.Pool) ([]apiv1.Ticket, error) {
-	tickets, err := web.ReadAll(func(after uint64, limit int) ([]apiv1.Ticket, uint64, error) {
-		list, err := web.Value(req.Client.Tickets(req.Ctx, pool.Definition.Name, after, limit, web.LocalRead))
-		return list.Tickets, list.Next, err
-	})
-	noun.SortTickets(tickets)
-	return tickets, err
+func readQueue(req *web.Request, pool apiv1.Pool, skip uint64, limit int) (apiv1.TicketList, error) {
+	name := pool.Definition.Name
+	return web.Value(req.Client.Tickets(req.Ctx, name, skip, limit, client.InQueueOrder(), web.LocalRead))
 }
 
 // TicketLinks returns the buttons that move a waiting request to the front, and remove it from the queue.
@@ -206,20 +198,23 @@ func CountWaitingPeople(req *web.Request, product string, pools ...apiv1.Pool) (
 		if pool.Use.Waiting == 0 {
 			continue
 		}
-		tickets, err := readQueue(req, pool)
+		list, err := readQueue(req, pool, 0, 1)
 		if err != nil {
 			return 0, err
 		}
-		addWaitingPeople(people, pool, tickets, product)
+		addWaitingPeople(people, pool, list, product)
 	}
 	return len(people), nil
 }
 
-func addWaitingPeople(people map[string]bool, pool apiv1.Pool, tickets []apiv1.Ticket, product string) {
+func addWaitingPeople(people map[string]bool, pool apiv1.Pool, queue apiv1.TicketList, product string) {
 	domain := person.Domain(cmp.Or(pool.Definition.LoginDomain, pool.CompanyDomain))
-	for _, ticket := range tickets {
-		if ticket.State == apiv1.TicketStateWaiting && (product == "" || ticket.Product == product) {
-			people[domain.Address(names.Key(ticket.User))] = true
+	for awaited, users := range queue.WaitingUsers {
+		if product != "" && awaited != product {
+			continue
+		}
+		for _, user := range users {
+			people[domain.Address(names.Key(user))] = true
 		}
 	}
 }

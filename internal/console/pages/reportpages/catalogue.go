@@ -6,8 +6,10 @@ import (
 	"slices"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/report/recommend"
@@ -18,7 +20,8 @@ type catalogue struct {
 	// nameFilter limits the catalogue to one product name, if it is set.
 	nameFilter string
 	// products is keyed by name and vendor.
-	products map[[2]string]*productInfo
+	products       map[[2]string]*productInfo
+	productsByPool map[string][]*productInfo
 	// vendorByContract has the vendor of each contract that the user may read.
 	vendorByContract map[string]string
 }
@@ -66,6 +69,7 @@ func (c *catalogue) addPool(pool apiv1.Pool) {
 		vendor := cmp.Or(c.vendorByContract[contract], contracts.VendorOf(contract), contracts.FirstVendor)
 		product := c.findOrAdd(name, vendor)
 		product.pools = append(product.pools, pool)
+		c.productsByPool[pool.Definition.Name] = append(c.productsByPool[pool.Definition.Name], product)
 		product.unitProduct = cmp.Or(product.unitProduct, pool.Units)
 		product.unitsPerSeat = cmp.Or(product.unitsPerSeat, pool.Use.Products[name].Cost)
 	}
@@ -84,14 +88,11 @@ func (c *catalogue) addRecommendation(recommendation *recommend.Recommendation, 
 		}
 		return
 	}
-	isCovered := func(pool apiv1.Pool) bool {
-		return slices.ContainsFunc(recommendation.Pools, func(p recommend.PoolResult) bool {
-			return p.Pool == pool.Definition.Name
-		})
-	}
-	for _, product := range c.products {
-		if product.purchasedProduct() == recommendation.Product && slices.ContainsFunc(product.pools, isCovered) {
-			product.recommendation = recommendation
+	for _, pool := range recommendation.Pools {
+		for _, product := range c.productsByPool[pool.Pool] {
+			if product.purchasedProduct() == recommendation.Product {
+				product.recommendation = recommendation
+			}
 		}
 	}
 }
@@ -103,8 +104,13 @@ func listProducts(
 ) ([]*productInfo, error) {
 	collected := &catalogue{
 		nameFilter: name, products: map[[2]string]*productInfo{}, vendorByContract: map[string]string{},
+		productsByPool: map[string][]*productInfo{},
 	}
-	readableContracts, err := req.AllContracts()
+	var filters []client.ReadOption
+	if signed.CheckName("product", name) == nil { // with any other name, the catalogue has all products or none
+		filters = append(filters, client.WithProduct(name))
+	}
+	readableContracts, err := req.AllContracts(filters...)
 	if err != nil {
 		return nil, err
 	}
@@ -113,11 +119,17 @@ func listProducts(
 	}
 	// Read the pools before the recommendations. If a pool changes in between, the page has its old revision, so the
 	// API rejects a move of seats that is based on the outdated data.
-	pools, err := req.AllPools()
+	pools, err := req.AllPools(filters...)
 	if err != nil {
 		return nil, err
 	}
 	for _, pool := range pools {
+		// The pool's first contract names its vendor, but may lack the product.
+		if _, known := collected.vendorByContract[pool.Definition.Contract]; !known && filters != nil {
+			if contract, err := req.ReadContract(pool.Definition.Contract); err == nil && contract.Revision != 0 {
+				collected.addContract(*contract)
+			}
+		}
 		collected.addPool(pool)
 	}
 	// For a user who may not list pools, the recommendations can add products that aren't known yet.

@@ -94,7 +94,7 @@ func TestUnitsCountThoseWhoWait(t *testing.T) {
 	api["/v1/pools"] = consoletest.Respond(200, `{"pools":[{"state":"active","units":"credits","use":{"waiting":1},`+
 		`"definition":{"name":"a","contract":"acme","size":20,"products":{"cad":{}}}}]}`)
 	api["/v1/pools/a/tickets"] = consoletest.Respond(200,
-		`{"tickets":[{"id":1,"product":"cad","user":"ann","state":"waiting"}]}`)
+		`{"tickets":[{"id":1,"product":"cad","user":"ann","state":"waiting"}],"waiting_users":{"cad":["ann"]}}`)
 	for _, name := range []string{"verdict", "usage", "week", "denials", "seat-hours"} {
 		api["/v1/reports/"+name] = consoletest.ReportOf("")
 	}
