@@ -266,6 +266,7 @@ func (n *Node) run() {
 	n.writer.Start()
 	n.reader.Start()
 	n.startRPCServer()
+	n.core.Transport.ElectIfAlone(o.ID)
 	n.running.Go(func() { n.core.Leader.Run(n.core.Ctx) })
 	n.running.Go(func() { n.core.Transport.PrepareElections(o.ID) })
 	n.running.Go(n.term.Run)

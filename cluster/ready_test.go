@@ -9,6 +9,21 @@ import (
 	"github.com/licet/licet/e2e/sim/network"
 )
 
+func TestOnlyNodeWaitsForNoLeaderAfterRestart(t *testing.T) {
+	virtually(t, func(t *testing.T) {
+		only := startAll(t, 1)[0]
+		only.propose(putContract(t, 30))
+		only.stop()
+
+		began := time.Now()
+		only.start()
+		eventually(t, "the node serves", only.node.Ready)
+		if took := time.Since(began); took >= only.options.HeartbeatTimeout {
+			t.Errorf("the node is ready after %s of virtual time", took)
+		}
+	})
+}
+
 // After a restart of all nodes, the new leader's first appends have no commit index yet. A follower
 // that became ready then would reject the tokens that were created after its snapshot.
 func TestRestartedNodeIsReadyOnlyWithItsWholeLog(t *testing.T) {

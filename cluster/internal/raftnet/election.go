@@ -11,6 +11,16 @@ import (
 	"github.com/licet/licet/internal/system/roundtrip"
 )
 
+// ElectIfAlone begins an election at once if this node is the only member, because it has no leader to wait for.
+func (t Transport) ElectIfAlone(ownID string) {
+	t.patience.mu.Lock()
+	defer t.patience.mu.Unlock()
+	if servers := t.servers(); len(servers) == 1 && string(servers[0].ID) == ownID {
+		r := t.attachedRaft.Load()
+		restartTimers(r, r.ReloadableConfig())
+	}
+}
+
 // PrepareElections connects this voter to the others when its leader falls silent, until the transport is closed. The
 // handshakes then overlap the heartbeat timeout, instead of adding up to four round trips to a failover.
 func (t Transport) PrepareElections(ownID string) {

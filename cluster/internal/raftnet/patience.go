@@ -48,11 +48,16 @@ func (t Transport) changePatience(change func(*patience)) {
 		return
 	}
 
-	// A candidate restarts its timer only when it learns that the heartbeat timeout has fallen.
+	config.ElectionTimeout = timeout
+	restartTimers(r, config)
+}
+
+// restartTimers makes a candidate restart its timer, and a follower check its leader. Raft does so only when it learns
+// that the heartbeat timeout has fallen.
+func restartTimers(r *raft.Raft, config raft.ReloadableConfig) {
 	raised := config
 	raised.HeartbeatTimeout++
-	raised.ElectionTimeout = timeout + 1
-	config.ElectionTimeout = timeout
+	raised.ElectionTimeout++
 	_, _ = r.ReloadConfig(raised), r.ReloadConfig(config) // both are valid, because Raft has accepted the usual timeout
 }
 
