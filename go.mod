@@ -31,6 +31,7 @@ require (
 	github.com/hashicorp/memberlist v0.6.0 // gossip: how nodes find each other; pinned: v0.7.0 needs a go-metrics without a package that raft-boltdb v2.3.1 imports
 	github.com/hashicorp/raft v1.7.3 // consensus: log, elections, snapshots, members; pinned: v1.8.0 needs a go-metrics without a package that raft-boltdb v2.3.1 imports
 	github.com/hashicorp/raft-boltdb/v2 v2.3.1 // the log and raft's vote on disk; pinned with raft
+	github.com/hdevalence/ed25519consensus v0.2.0 // checks a snapshot's signatures in batches, which the standard library can't
 	github.com/klauspost/compress v1.20.1 // packed files of the audit trail, by its zstd alone, which reports read several times faster than gzip
 	github.com/mattn/go-ieproxy v0.0.12 // Windows' proxy settings, which it keeps in several places
 	github.com/oklog/ulid/v2 v2.1.2 // ids of requests
@@ -67,6 +68,7 @@ require (
 )
 
 require (
+	filippo.io/edwards25519 v1.2.0 // indirect
 	github.com/Azure/go-ntlmssp v0.1.1 // indirect
 	github.com/armon/go-metrics v0.4.1 // indirect
 	github.com/beorn7/perks v1.0.1 // indirect

@@ -5,6 +5,7 @@ import (
 	"io"
 	"runtime"
 
+	"github.com/hdevalence/ed25519consensus"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/licet/licet/fsm"
@@ -12,51 +13,46 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// signaturesPerBatch is how many signatures one goroutine checks.
+// signaturesPerBatch is how many signatures are checked together, which takes half the time of checking each.
 const signaturesPerBatch = 256
-
-type signature struct {
-	key            ed25519.PublicKey
-	message, value []byte
-}
 
 // readSnapshot is fsm.Restore on all processors. Checking the contracts' signatures is more than half of the work for a
 // vendor with many buyers, and the state machine itself has no goroutines.
+//
+// A batch also accepts a few unusual encodings that ed25519.Verify rejects. Only the key's owner can make those, so
+// they let nobody forge a contract.
 func readSnapshot(source io.Reader) (*fsm.State, error) {
 	processors := make(chan struct{}, runtime.GOMAXPROCS(0))
 	var checks errgroup.Group
-	startChecking := func(batch []signature) {
+	startChecking := func(batch ed25519consensus.BatchVerifier) {
 		checks.Go(func() error {
 			processors <- struct{}{}
 			defer func() { <-processors }()
-			return checkSignatures(batch)
+			if !batch.Verify() {
+				return store.Damaged(signed.ErrSignature)
+			}
+			return nil
 		})
 	}
 
-	var batch []signature
+	var batch ed25519consensus.BatchVerifier
+	count := 0
 	processors <- struct{}{} // one is for reading
-	state, err := fsm.RestoreWith(source, func(key ed25519.PublicKey, message, value []byte) bool {
-		batch = append(batch, signature{key, message, value})
-		if len(batch) == signaturesPerBatch {
+	state, err := fsm.RestoreWith(source, func(key ed25519.PublicKey, message, signature []byte) bool {
+		batch.Add(key, message, signature)
+		if count++; count%signaturesPerBatch == 0 {
 			startChecking(batch)
-			batch = nil
+			batch = ed25519consensus.NewPreallocatedBatchVerifier(signaturesPerBatch)
 		}
 		return true
 	})
 	<-processors
-	startChecking(batch)
+	if count%signaturesPerBatch != 0 { // an empty batch counts as invalid
+		startChecking(batch)
+	}
 
 	if err := checks.Wait(); err != nil {
 		return nil, err
 	}
 	return state, err
-}
-
-func checkSignatures(batch []signature) error {
-	for _, s := range batch {
-		if !ed25519.Verify(s.key, s.message, s.value) {
-			return store.Damaged(signed.ErrSignature)
-		}
-	}
-	return nil
 }
