@@ -88,8 +88,8 @@ const followInterval = 10 * time.Second
 // FollowCustomers keeps the list of hosted customers up to date until ctx ends, so that no page has to wait for that.
 func (h *Handler) FollowCustomers(ctx context.Context) {
 	s := h.service
-	for pace.SleepUntilBeat(ctx, followInterval) {
-		if s.Node.CanServe() == nil && s.Node.View().CustomerCount() > 0 {
+	for isRunning := true; isRunning; isRunning = pace.SleepUntilBeat(ctx, followInterval) {
+		if s.Node.View().CustomerCount() > 0 {
 			s.customers.Read(s.Node.View, func(customers.Current) {})
 		}
 	}

@@ -57,6 +57,11 @@ type checkResult struct {
 // Watch checks the state from time to time, until ctx ends. current returns nil while the node has
 // not caught up with the cluster.
 func (c *Checker) Watch(ctx context.Context, current func() *fsm.View) {
+	// A node has just computed its counts when it starts, and has more urgent work.
+	c.mu.Lock()
+	c.lastCheckAt = time.Now()
+	c.mu.Unlock()
+
 	for pace.SleepUntilBeat(ctx, time.Second) {
 		if v := current(); v != nil {
 			c.CheckIfDue(ctx, v)

@@ -54,6 +54,7 @@ func TestWatch(t *testing.T) {
 			want  string
 			told  int64
 		}{
+			{wrong, minPause - time.Second, "", 0},
 			{right, time.Second, "", 0},
 			{wrong, minPause - time.Second, "", 0},
 			{wrong, time.Second, "tallies", 1},
