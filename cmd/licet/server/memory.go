@@ -17,8 +17,9 @@ import (
 
 // A GC percent is what GOGC sets: how much the heap may grow between two collections, in percent of the live heap.
 const (
-	defaultGCPercent = 100 // Go's own default
-	bigHeapGCPercent = 50
+	defaultGCPercent  = 100 // Go's own default
+	bigHeapGCPercent  = 50
+	hugeHeapGCPercent = 30
 	// maxGCPercent limits the damage if the live heap jumps, because a setting stays in force until the next sample.
 	maxGCPercent = 400
 	// gcPercentStep keeps changes rare, because each one briefly stops the process.
@@ -26,8 +27,9 @@ const (
 )
 
 const (
-	// From a live heap of bigHeapBytes, bigHeapGCPercent applies.
-	bigHeapBytes = 256 << 20
+	// From these sizes of the live heap, bigHeapGCPercent and hugeHeapGCPercent apply.
+	bigHeapBytes  = 256 << 20
+	hugeHeapBytes = 2 << 30
 	// smallHeapTargetBytes is the size that a small heap may reach before it is collected.
 	smallHeapTargetBytes = 128 << 20
 	// A busy node's heap may grow by what it allocates in busySamples intervals, up to maxBusyHeadroom bytes.
@@ -85,7 +87,10 @@ func tuneGarbageCollector(ctx context.Context) {
 // gcPercentFor returns the GC percent for a live heap, given the bytes that the node allocates in one interval.
 func gcPercentFor(live, allocated uint64) int {
 	minPercent := uint64(defaultGCPercent)
-	if live >= bigHeapBytes {
+	switch {
+	case live >= hugeHeapBytes:
+		minPercent = hugeHeapGCPercent
+	case live >= bigHeapBytes:
 		minPercent = bigHeapGCPercent
 	}
 	smallHeadroom := smallHeapTargetBytes - min(live, smallHeapTargetBytes)

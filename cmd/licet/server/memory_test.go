@@ -7,7 +7,8 @@ func TestHeapGrowth(t *testing.T) {
 		0: maxGCPercent, 10 << 20: maxGCPercent, 32 << 20: 300, 40 << 20: 220,
 		smallHeapTargetBytes / 2: defaultGCPercent,
 		smallHeapTargetBytes:     defaultGCPercent, bigHeapBytes - 1: defaultGCPercent,
-		bigHeapBytes: bigHeapGCPercent, 1 << 40: bigHeapGCPercent,
+		bigHeapBytes: bigHeapGCPercent, hugeHeapBytes - 1: bigHeapGCPercent,
+		hugeHeapBytes: hugeHeapGCPercent, 1 << 40: hugeHeapGCPercent,
 	} {
 		if got := gcPercentFor(live, 1<<20); got != want {
 			t.Errorf("with %d bytes that live the heap grows by %d %%, not by %d %%", live, got, want)
