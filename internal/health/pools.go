@@ -3,7 +3,9 @@ package health
 import (
 	"cmp"
 	"context"
+	"errors"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -40,6 +42,15 @@ func needingAttention[T any](send func(...client.ReadOption) (T, error)) (T, err
 	return answer, err
 }
 
+// warnIfUnread says that a list went unchecked because no node could serve it. A list that the token may not read needs
+// no warning.
+func (r *Report) warnIfUnread(list string, err error) {
+	if e, ok := errors.AsType[*client.Error](err); ok && (e.Status == 0 || e.Status >= http.StatusInternalServerError) {
+		r.Warn(list, "Run `licet doctor` again in a minute. A large node is busy just after its start.",
+			"the %s were not checked, because no node could list them (%s)", list, e.Code)
+	}
+}
+
 // checkPools checks the settings and the supply of all pools. sites are the sites that have a node. It reports nothing
 // if the token may not read pools.
 func (r *Report) checkPools(ctx context.Context, c *client.Client, sites []string) {
@@ -53,9 +64,7 @@ func (r *Report) checkPools(ctx context.Context, c *client.Client, sites []strin
 		routine = cmp.Or(page.Routine, routine)
 		return page.Pools, page.Next
 	})
-	if err != nil {
-		return
-	}
+	r.warnIfUnread("pools", err)
 
 	r.checkPoolList(pools, sites)
 	if len(sites) > 1 {
@@ -157,7 +166,8 @@ func (r *Report) checkContracts(ctx context.Context, c *client.Client) {
 			return c.Contracts(ctx, client.ContractPage{After: after}, o...)
 		})
 	}
-	contracts, _ := readAll(fetch, func(l apiv1.ContractList) ([]apiv1.Contract, string) { return l.Contracts, l.Next })
+	contracts, err := readAll(fetch, func(l apiv1.ContractList) ([]apiv1.Contract, string) { return l.Contracts, l.Next })
+	r.warnIfUnread("contracts", err)
 	r.checkContractList(contracts)
 }
 
@@ -229,7 +239,8 @@ func ExpiresSoon(token *tokens.Token, now time.Time) bool {
 
 // checkTokens warns of API tokens that expire soon.
 func (r *Report) checkTokens(ctx context.Context, c *client.Client) {
-	all, _ := tokensNeedingAttention(ctx, c.Tokens) // without the right to read tokens, there is nothing to report
+	all, err := tokensNeedingAttention(ctx, c.Tokens)
+	r.warnIfUnread("tokens", err)
 	for _, token := range all {
 		if token.Expires == nil || token.State != apiv1.TokenStateActive {
 			continue

@@ -2,6 +2,7 @@ package health
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -99,6 +100,30 @@ func TestDoctorOfACluster(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// A list that timed out must not pass for one without findings.
+func TestDoctorSaysWhatItCouldNotRead(t *testing.T) {
+	f := commandtest.NewFake(t, 200, "")
+	pages := commandtest.JSONHandler(map[string]string{
+		"/v1/status":          encoded(t, statusOf("lyon", "leader", "lyon", 5000, "a")),
+		"/v1/cluster/members": `{"leader":"lyon","members":[]}`,
+	})
+	f.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		status := map[string]int{"/v1/contracts": 500, "/v1/pools": 403}[r.URL.Path]
+		if status == 0 {
+			pages.ServeHTTP(w, r)
+			return
+		}
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.WriteHeader(status)
+		_, _ = fmt.Fprintf(w, `{"status":%d,"code":%q}`, status, map[int]string{500: "internal", 403: "forbidden"}[status])
+	})
+
+	got := run(t, commandtest.EnvironFor(f.Server), "doctor")
+	if !strings.Contains(got.Out, "the contracts were not checked") || strings.Contains(got.Out, "pools were not") {
+		t.Errorf("the doctor must warn of the contracts, but not of the pools that it may not read:\n%s", got.Out)
 	}
 }
 
