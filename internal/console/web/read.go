@@ -2,7 +2,6 @@ package web
 
 import (
 	"context"
-	"slices"
 	"strings"
 
 	"github.com/licet/licet/api/apiv1"
@@ -92,7 +91,8 @@ func (req *Request) ContractOrShowChooser() (*apiv1.Contract, error) {
 	for _, contract := range list.Contracts {
 		table.AddRow(ui.Cell{Text: contract.ID, URL: req.URLWith("contract", contract.ID)}, contract.Customer)
 	}
-	table.Actions = slices.Concat(pagingLinks(req, "after", list.Next), req.LoadContractLink())
+	table.Actions = req.LoadContractLink()
+	addPaging(req, table, "after", list.Next)
 	req.Render(page)
 	return nil, nil
 }

@@ -65,7 +65,7 @@ func FillTable[K string | uint64](
 	if table.ShowError(err) {
 		return
 	}
-	table.Actions = append(pagingLinks(req, cursorParam, next), table.Actions...)
+	addPaging(req, table, cursorParam, next)
 	table.SortsAllPages = true // a click on a heading sorts the whole list, not just this page
 }
 
@@ -95,7 +95,7 @@ func (req *Request) PaginateBy(table *ui.Section, rows int) {
 	if to != len(table.Rows) {
 		next = to
 	}
-	table.Actions = append(pagingLinks(req, name, next), table.Actions...)
+	addPaging(req, table, name, next)
 	table.Rows = table.Rows[from:to]
 	table.SortsAllPages = true
 }
@@ -185,9 +185,11 @@ func (req *Request) sortRows(table *ui.Section) {
 	}
 }
 
-// pagingLinks returns links to the first and the next page of a list. name is the query parameter for its cursor.
-func pagingLinks[K comparable](req *Request, name string, next K) (links []ui.Link) {
+// addPaging adds links to the first and the next page of a list. name is the query parameter for its cursor.
+func addPaging[K comparable](req *Request, table *ui.Section, name string, next K) {
+	var links []ui.Link
 	if req.Query.Get(name) != "" {
+		table.Empty = "The list ends before this page."
 		req.pagingParams = append(req.pagingParams, name) // so that sortURL can drop the cursor
 		links = append(links, ui.Link{Text: "First page", URL: req.URLWith(name, ""), IsPagination: true})
 	}
@@ -195,7 +197,7 @@ func pagingLinks[K comparable](req *Request, name string, next K) (links []ui.Li
 	if next != none {
 		links = append(links, ui.Link{Text: "Next page", URL: req.URLWith(name, fmt.Sprint(next)), IsPagination: true})
 	}
-	return links
+	table.Actions = append(links, table.Actions...)
 }
 
 // AddRow adds a row, with times in the user's time zone and people as links. It returns the first cell, so that the

@@ -92,3 +92,13 @@ func TestAQueueCountsPeople(t *testing.T) {
 	})
 	consoletest.WantPage(t, send("GET", "/pools/a", ""), 200, "1 person is waiting, with 3 requests.")
 }
+
+// A queue can shrink while somebody looks at its last page.
+func TestPageAfterTheEndOfAQueue(t *testing.T) {
+	send := consoletest.SignIn(t, map[string]http.HandlerFunc{
+		"/v1/pools/a": consoletest.Respond(
+			200, `{"definition":{"name":"a","queue_limit":9},"use":{"waiting":3},"state":"active"}`),
+		"/v1/pools/a/tickets": consoletest.Respond(200, `{"tickets":[],"waiting_users":{"cad":["ann"]}}`),
+	})
+	consoletest.WantPage(t, send("GET", "/pools/a?queue=50", ""), 200, "The list ends before this page.")
+}
