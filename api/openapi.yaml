@@ -7843,7 +7843,7 @@ paths:
           schema: {type: boolean, default: false}
         - name: attention
           in: query
-          description: Leaves out the tokens of hosted customers, unless they expire soon.
+          description: Leaves out the tokens of hosted customers, unless `licet doctor` would warn of their expiry.
           schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
@@ -8659,7 +8659,7 @@ components:
     Attention:
       name: attention
       in: query
-      description: Leaves out what belongs to hosted customers who need no attention, because no health check has a finding about them and none of their requests is waiting. It has no effect for a caller who may not read all customers.
+      description: Leaves out what belongs to hosted customers about whom `licet doctor` has no finding, and whose queues are empty. To find renewals, suspensions and requests for seats, list the customers with `only`. It has no effect for a caller who may not read all customers.
       schema: {type: boolean, default: false}
     OfCustomer:
       name: customer
@@ -13245,7 +13245,7 @@ components:
     RoutinePools:
       type: object
       additionalProperties: false
-      description: The pools that `attention` has left out. Only the first page has this summary.
+      description: All pools that `attention` leaves out, whatever the other filters. Only the first page has this summary.
       required: [pools, full, used, no_ride_out]
       properties:
         pools: {type: integer, format: uint64}

@@ -4766,7 +4766,7 @@ type PoolList struct {
 	Next  string `json:"next,omitempty"`
 	Pools []Pool `json:"pools"`
 
-	// Routine The pools that `attention` has left out. Only the first page has this summary.
+	// Routine All pools that `attention` leaves out, whatever the other filters. Only the first page has this summary.
 	Routine *RoutinePools `json:"routine,omitempty"`
 
 	// Warnings Effects that may not be intended. Only returned by a move of seats.
@@ -5486,7 +5486,7 @@ type Rollback struct {
 	Version string `json:"version"`
 }
 
-// RoutinePools The pools that `attention` has left out. Only the first page has this summary.
+// RoutinePools All pools that `attention` leaves out, whatever the other filters. Only the first page has this summary.
 type RoutinePools struct {
 	// Full The active pools whose seats are all in use.
 	Full uint64 `json:"full"`
@@ -7672,7 +7672,7 @@ type ListContractsParams struct {
 	// Product Lists only what has this product, or counts its units.
 	Product *WithProduct `form:"product,omitempty" json:"product,omitempty"`
 
-	// Attention Leaves out what belongs to hosted customers who need no attention, because no health check has a finding about them and none of their requests is waiting. It has no effect for a caller who may not read all customers.
+	// Attention Leaves out what belongs to hosted customers about whom `licet doctor` has no finding, and whose queues are empty. To find renewals, suspensions and requests for seats, list the customers with `only`. It has no effect for a caller who may not read all customers.
 	Attention *Attention `form:"attention,omitempty" json:"attention,omitempty"`
 
 	// After Starts the page after the contract with this id. Use `next` from the previous page.
@@ -8023,7 +8023,7 @@ type ListEndingsParams struct {
 	// Days How many days to look ahead.
 	Days *int `form:"days,omitempty" json:"days,omitempty"`
 
-	// Attention Leaves out what belongs to hosted customers who need no attention, because no health check has a finding about them and none of their requests is waiting. It has no effect for a caller who may not read all customers.
+	// Attention Leaves out what belongs to hosted customers about whom `licet doctor` has no finding, and whose queues are empty. To find renewals, suspensions and requests for seats, list the customers with `only`. It has no effect for a caller who may not read all customers.
 	Attention *Attention `form:"attention,omitempty" json:"attention,omitempty"`
 
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
@@ -8947,7 +8947,7 @@ type ListPoolsParams struct {
 	// Full Lists only pools that are full, that have queued requests, or that are active but have no free seat of one of their products.
 	Full *OnlyFull `form:"full,omitempty" json:"full,omitempty"`
 
-	// Attention Leaves out what belongs to hosted customers who need no attention, because no health check has a finding about them and none of their requests is waiting. It has no effect for a caller who may not read all customers.
+	// Attention Leaves out what belongs to hosted customers about whom `licet doctor` has no finding, and whose queues are empty. To find renewals, suspensions and requests for seats, list the customers with `only`. It has no effect for a caller who may not read all customers.
 	Attention *Attention `form:"attention,omitempty" json:"attention,omitempty"`
 
 	// After Starts the page after the pool with this name. Use `next` from the previous page.
@@ -9544,7 +9544,7 @@ type ListTokensParams struct {
 	// Revoked Lists the revoked tokens instead.
 	Revoked *bool `form:"revoked,omitempty" json:"revoked,omitempty"`
 
-	// Attention Leaves out the tokens of hosted customers, unless they expire soon.
+	// Attention Leaves out the tokens of hosted customers, unless `licet doctor` would warn of their expiry.
 	Attention *bool `form:"attention,omitempty" json:"attention,omitempty"`
 
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.

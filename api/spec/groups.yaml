@@ -77,8 +77,9 @@ parameters:
     name: attention
     in: query
     description: >-
-      Leaves out what belongs to hosted customers who need no attention, because no health check has a finding about
-      them and none of their requests is waiting. It has no effect for a caller who may not read all customers.
+      Leaves out what belongs to hosted customers about whom `licet doctor` has no finding, and whose queues are empty.
+      To find renewals, suspensions and requests for seats, list the customers with `only`. It has no effect for a
+      caller who may not read all customers.
     schema: {type: boolean, default: false}
   OfCustomer:
     name: customer

@@ -1267,7 +1267,7 @@ schemas:
       next: {type: string, description: "The value of `after` for the next page. Omitted on the last page."}
 
   RoutinePools:
-    description: The pools that `attention` has left out. Only the first page has this summary.
+    description: All pools that `attention` leaves out, whatever the other filters. Only the first page has this summary.
     required: [pools, full, used, no_ride_out]
     properties:
       pools: {type: integer, format: uint64}
