@@ -13,12 +13,10 @@ import (
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -123,7 +121,7 @@ func (s *service) getCustomer(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	out := s.convertCustomer(v, customer)
+	out := convert.Customer(v, customer, s.nowMs())
 	out.Details = s.visibilityOf(c, v).customerDetails(customer)
 	return c.withETag(customer.Revision(), out), nil
 }
@@ -227,91 +225,9 @@ func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (any, e
 		// A dry run has changed nothing, so apply the command to a copy of the view to describe its result.
 		v = v.After(&fsmpb.Command{Actor: c.actor, RequestId: c.requestID}, body, s.nowMs())
 	}
-	out := s.convertCustomer(v, &contracts.Customer{CustomerRecord: outcome.GetCustomer()})
+	out := convert.Customer(v, &contracts.Customer{CustomerRecord: outcome.GetCustomer()}, s.nowMs())
 	if command.LoginDomain != nil {
 		out.Warnings = warnings.AfterDomainChange(v.ForCustomer(c.customer), former).OrNil()
 	}
 	return out, nil
-}
-
-var customerStates = map[fsmpb.CustomerState]apiv1.CustomerState{
-	contracts.Active:    apiv1.CustomerActive,
-	contracts.Suspended: apiv1.CustomerSuspended,
-	contracts.Removed:   apiv1.CustomerRemoved,
-}
-
-func (s *service) convertCustomer(v *fsm.View, customer *contracts.Customer) apiv1.Customer {
-	out := apiv1.Customer{
-		ID:                  customer.Customer,
-		Name:                customer.Name,
-		ContactAddress:      v.CustomerContact(customer),
-		RecommendFewerSeats: customer.RecommendFewerSeats,
-		LoginDomain:         customer.LoginDomain,
-		State:               customerStates[customer.State],
-		StateSince:          convert.OptionalTime(customer.ChangedMs),
-		Revision:            customer.Revision(),
-		EventTime:           convert.OptionalTime(customer.LastEventMs()),
-		EventIgnored:        customer.EventIgnored,
-	}
-	if customer.State == contracts.Suspended {
-		out.VendorContact = v.VendorContact(customer)
-	}
-	if renewal := v.RenewalOf(customer.Customer); renewal.Contract != nil {
-		out.Due = renewal.Due
-		out.Ended = renewal.Ended
-		out.Pool = renewal.Pool
-		out.Lapsed = renewal.Lapsed
-		out.Contract = renewal.Contract.Key()
-		out.Trial = renewal.Contract.Doc.TrialDays > 0
-	}
-	v = v.ForCustomer(customer.Customer)
-	addSeatTotals(v, &out)
-	out.Refusals = countRecentDenials(v, s.nowMs()/hourMs)
-	out.OpenRequests = countOpenRequests(v)
-	return out
-}
-
-func countOpenRequests(v *fsm.View) (n uint64) {
-	for _, r := range v.LicenseRequests("", 0, math.MaxInt) {
-		if r.State == accounts.RequestOpen {
-			n++
-		}
-	}
-	return n
-}
-
-// addSeatTotals adds up the purchased and used seats and named users of the contracts that are in force.
-func addSeatTotals(v *fsm.View, out *apiv1.Customer) {
-	out.Seats = pooling.SoldSeats(&v.Tables, out.ID)
-	for _, contract := range v.Contracts("", math.MaxInt) {
-		if !pooling.IsCounted(&v.Tables, contract.Contract) {
-			continue
-		}
-		for _, product := range v.Products(contract.Contract) {
-			// A product that uses the units of another product has no seats of its own.
-			if contract.Doc.Terms[product.Name].Uses == "" {
-				out.Used += product.Used
-			}
-		}
-		areas, _ := v.ContractTotals(contract.Key())
-		for _, totals := range areas {
-			out.Accounts += contract.Doc.Users[totals.Area]
-			out.Active += totals.Active
-		}
-	}
-}
-
-func countRecentDenials(v *fsm.View, hour int64) (count uint64) {
-	const recentHours = 30 * 24
-	for _, pool := range v.PoolDefinitions() {
-		for _, product := range v.ProductsWithUsage(pool.Name) {
-			from := max(hour+1-recentHours, pool.CreatedMs/hourMs)
-			for _, usage := range v.Usage(pool.Name, product, from, hour+1, recentHours) {
-				for _, denials := range usage.Denials {
-					count += denials.N
-				}
-			}
-		}
-	}
-	return count
 }

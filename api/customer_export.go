@@ -44,7 +44,7 @@ func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.C
 	}
 	return apiv1.CustomerExport{
 		Exported:  s.Node.Wall().UTC(),
-		Customer:  s.convertCustomer(v, customer),
+		Customer:  convert.Customer(v, customer, s.nowMs()),
 		Contracts: convert.List(v.Contracts("", noLimit), convertContract),
 		Pools:     convert.List(v.SeatTables().PoolDefinitions(), convert.PoolsIn(v.SeatTables())),
 		Groups:    convert.List(v.Groups("", noLimit), convertGroup),

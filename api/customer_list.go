@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/customers"
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm"
@@ -43,7 +44,7 @@ func (s *service) listCustomers(c *call) (any, error) {
 		}
 		found := fetchMatching(c.ctx, after, limit, list.After, fsm.Renewal.Cursor, wanted)
 
-		toAPI := func(x fsm.Renewal) apiv1.Customer { return s.convertCustomer(v, customerOf(x)) }
+		toAPI := func(x fsm.Renewal) apiv1.Customer { return convert.Customer(v, customerOf(x), s.nowMs()) }
 		lastCursor := func(apiv1.Customer) string { return found[limit-1].Cursor() }
 		page.Customers, page.Next, err = buildPage(c.ctx, found, limit, toAPI, lastCursor)
 	})

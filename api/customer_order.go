@@ -422,7 +422,7 @@ func (o *order) buildResponse() (_ any, err error) {
 	out := apiv1.CustomerSetup{
 		Customer: o.customer,
 		Name:     cmp.Or(record.GetName(), o.customer),
-		State:    customerStates[cmp.Or(record.GetState(), contracts.Active)],
+		State:    convert.CustomerStates[cmp.Or(record.GetState(), contracts.Active)],
 		Contract: o.contract.Key(),
 		Repeated: o.isRepeat(),
 		Pools:    []apiv1.Pool{},

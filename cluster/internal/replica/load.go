@@ -40,7 +40,8 @@ func readSnapshot(source io.Reader) (*fsm.State, error) {
 	processors <- struct{}{} // one is for reading
 	state, err := fsm.RestoreWith(source, func(key ed25519.PublicKey, message, signature []byte) bool {
 		batch.Add(key, message, signature)
-		if count++; count%signaturesPerBatch == 0 {
+		count++
+		if count%signaturesPerBatch == 0 {
 			startChecking(batch)
 			batch = ed25519consensus.NewPreallocatedBatchVerifier(signaturesPerBatch)
 		}
