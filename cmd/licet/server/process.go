@@ -83,8 +83,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	log, loggers := p.newLog(c)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	limitMemory(ctx, log)
-	relaxTimers()
+	tuneRuntime(ctx, log)
 	tokens, err := readTokens(c.Auth)
 	if err != nil {
 		return err
@@ -160,14 +159,20 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	stopBackups := backups.start(ctx, node, cmp.Or(p.FirstBackupDelay, firstBackupDelay))
 	defer stopBackups()
 	reloader.node, reloader.handler = node, handler
-	stopReloads := startReloading(log, watchedFiles(c),
-		append([]reloadable{{"tokens", secrets}, given}, allCertificates...), reloadable{"configuration", reloader})
+	watched := append([]reloadable{{"tokens", secrets}, given}, allCertificates...)
+	stopReloads := startReloading(log, watchedFiles(c), watched, reloadable{"configuration", reloader})
 	go watchExpiry(ctx, log, allCertificates...)
 	defer stopReloads()
 	p.logStart(log, c)
 	server := api.NewServer(withConsole(ctx, c, handler, node, issuer, log.Named("console")),
 		api.DefaultTimeouts(c.Limits.RequestTimeout), log.Named("http"))
 	return serveUntilStopped(ctx, node, listener, handler, server, log)
+}
+
+// tuneRuntime adapts Go's memory and timers to a node.
+func tuneRuntime(ctx context.Context, log hclog.Logger) {
+	limitMemory(ctx, log)
+	relaxTimers()
 }
 
 func (p Process) logStart(log hclog.Logger, c config.Config) {
