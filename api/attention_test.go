@@ -58,7 +58,8 @@ func TestAttentionHidesNothingFromTheCustomer(t *testing.T) {
 	if len(list.Pools) != 1 || list.Routine != nil {
 		t.Errorf("the customer's list is %+v, want their pool, and nothing about others", list)
 	}
-	if list := into[apiv1.TokenList](f.get("/v1/tokens?attention=true&customer=Alder").want(200)); len(list.Tokens) == 0 {
+	ofAlder := into[apiv1.TokenList](f.get("/v1/tokens?attention=true&customer=Alder").want(200))
+	if len(ofAlder.Tokens) == 0 {
 		t.Error("the customer's list has none of their tokens")
 	}
 	if list := into[apiv1.TokenList](f.get("/v1/tokens?attention=true").want(200)); len(list.Tokens) > 0 {

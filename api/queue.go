@@ -38,7 +38,8 @@ func (s *service) listTickets(c *call) (any, error) {
 			page.WaitingUsers[product] = v.WaitingUsers(pool, product)
 		}
 		skipped := func(apiv1.Ticket) uint64 { return after + uint64(limit) } //nolint:gosec // G115: it is positive
-		page.Tickets, page.Next, err = buildPage(c.ctx, v.InQueueOrder(pool, after, limit+1), limit, convert.Ticket, skipped)
+		ordered := v.InQueueOrder(pool, after, limit+1)
+		page.Tickets, page.Next, err = buildPage(c.ctx, ordered, limit, convert.Ticket, skipped)
 		return page, err
 	}
 

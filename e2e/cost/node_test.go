@@ -119,7 +119,9 @@ func startNode(t *testing.T, onStore func([]*raft.Log), deliver courier) *node {
 	n := &node{t: t, stop: stop, next: make(chan exchange)}
 	n.console = console.New(console.Options{
 		API: handler, CookieKey: running.SessionKey, Log: hclog.NewNullLogger(),
-		InputsVersion: func(customer string) uint64 { return running.View().ForCustomer(customer).RecommendationInputsHash() },
+		InputsVersion: func(customer string) uint64 {
+			return running.View().ForCustomer(customer).RecommendationInputsHash()
+		},
 	})
 	t.Cleanup(func() { close(n.next) })
 	for range callers {

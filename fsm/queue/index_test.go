@@ -249,7 +249,8 @@ func (h *history) checkOrder(t *rapid.T, p *pools.Pool) {
 	same(t, "a page in order", page, inOrder[min(1, len(inOrder)):min(4, len(inOrder))])
 
 	waitsForNoCAD := func(user string) bool {
-		return !slices.ContainsFunc(waiting, func(x *Ticket) bool { return x.Ask.User == user && x.Ask.Product == "cad" })
+		isTheirs := func(x *Ticket) bool { return x.Ask.User == user && x.Ask.Product == "cad" }
+		return !slices.ContainsFunc(waiting, isTheirs)
 	}
 	same(t, "the waiting users", h.WaitingUsers(p, "cad"), slices.DeleteFunc(slices.Clone(users), waitsForNoCAD))
 }

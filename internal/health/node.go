@@ -216,7 +216,8 @@ func (r *Report) checkInstances(ctx context.Context, c *client.Client) {
 	fetch := func(after uint64) (*client.Answer[apiv1.InstanceList], error) {
 		return c.Instances(ctx, client.InstancePage{After: after, Limit: pageSize})
 	}
-	instances, err := readAll(fetch, func(l apiv1.InstanceList) ([]apiv1.Instance, uint64) { return l.Instances, l.Next })
+	unpack := func(l apiv1.InstanceList) ([]apiv1.Instance, uint64) { return l.Instances, l.Next }
+	instances, err := readAll(fetch, unpack)
 	r.warnIfUnread("instances", err)
 	for _, instance := range instances {
 		r.checkDuplicateUsers(ctx, c, instance)

@@ -30,7 +30,8 @@ func NeedsAttention(contracts []apiv1.Contract, pools []apiv1.Pool) bool {
 			slices.ContainsFunc(noun.ProductsOf(x), hasStandby)
 	}
 	hasUserWarnings := func(x apiv1.Contract) bool { return len(x.UserWarnings) > 0 }
-	return len(r.Findings) > 0 || slices.ContainsFunc(pools, isNotable) || slices.ContainsFunc(contracts, hasUserWarnings)
+	return len(r.Findings) > 0 || slices.ContainsFunc(pools, isNotable) ||
+		slices.ContainsFunc(contracts, hasUserWarnings)
 }
 
 // needingAttention makes a request with client.NeedingAttention, or without it if the node's release is too old.
@@ -166,7 +167,8 @@ func (r *Report) checkContracts(ctx context.Context, c *client.Client) {
 			return c.Contracts(ctx, client.ContractPage{After: after}, o...)
 		})
 	}
-	contracts, err := readAll(fetch, func(l apiv1.ContractList) ([]apiv1.Contract, string) { return l.Contracts, l.Next })
+	unpack := func(l apiv1.ContractList) ([]apiv1.Contract, string) { return l.Contracts, l.Next }
+	contracts, err := readAll(fetch, unpack)
 	r.warnIfUnread("contracts", err)
 	r.checkContractList(contracts)
 }

@@ -58,7 +58,8 @@ func needsAttention(v *fsm.View) bool {
 	return health.NeedsAttention(contracts, convert.List(v.PoolDefinitions(), convert.PoolsIn(v.SeatTables())))
 }
 
-// IsRoutine reports whether a contract belongs to a hosted customer who needs no attention. The zero Current knows none.
+// IsRoutine reports whether a contract belongs to a hosted customer who needs no attention. The zero Current
+// knows none.
 func (c Current) IsRoutine(contract string) bool { return c.routine[contract] }
 
 // maxNamedPools is how many pools without a partition grace period a summary names.

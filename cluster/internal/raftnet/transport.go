@@ -5,8 +5,8 @@
 // (heartbeat.go), and holds messages back for a follower that is away.
 //
 // When it receives (receive.go), it keeps heartbeats from overtaking votes, accepts entries and snapshots that the node
-// has already applied, and lets the node vote in cases that Raft needlessly refuses. commit.go lets a follower apply its
-// own writes without waiting for the leader's next message.
+// has already applied, and lets the node vote in cases that Raft needlessly refuses. commit.go lets a follower apply
+// its own writes without waiting for the leader's next message.
 //
 // election.go shortens elections on long lines, and patience.go lets them wait for slow disks.
 //

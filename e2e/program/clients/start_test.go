@@ -55,7 +55,8 @@ func TestLaterStartIsOneRequest(t *testing.T) {
 		for _, isLater := range []bool{false, true} {
 			start()
 			mu.Lock()
-			if len(slices.Compact(connections)) != 1 || isLater && !slices.Equal(requests, []string{"POST /v1/checkouts"}) {
+			isOneRequest := slices.Equal(requests, []string{"POST /v1/checkouts"})
+			if len(slices.Compact(connections)) != 1 || isLater && !isOneRequest {
 				t.Errorf("%s (later start: %t) sends %v from %v", name, isLater, requests, connections)
 			}
 			requests, connections = nil, nil

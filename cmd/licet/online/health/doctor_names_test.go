@@ -10,6 +10,7 @@ import (
 
 // N1: who has two accounts, and who is both included and excluded, is named with the command that mends it.
 func TestDoctorOfTwoSpellings(t *testing.T) {
+	const poolsPage = "/v1/pools?attention=true&limit=1000"
 	account := func(name string) apiv1.Account {
 		return apiv1.Account{Serial: 7, Name: name, Area: "primary", State: apiv1.AccountStateActive}
 	}
@@ -26,7 +27,7 @@ func TestDoctorOfTwoSpellings(t *testing.T) {
 		"/v1/instances/7/accounts?after=j%C3%B6rg&limit=1000": encoded(t, apiv1.AccountList{
 			Accounts: []apiv1.Account{account("chloé"), account("o'neil"), account("o’neil"), account("O’Neil")},
 		}),
-		"/v1/pools?attention=true&limit=1000": encoded(t, apiv1.PoolList{Pools: []apiv1.Pool{{Definition: apiv1.PoolDefinition{
+		poolsPage: encoded(t, apiv1.PoolList{Pools: []apiv1.Pool{{Definition: apiv1.PoolDefinition{
 			Limits: []apiv1.SeatLimit{{Groups: apiv1.Entries{"managers"}}},
 			Name:   "design", Restriction: &apiv1.Restriction{
 				IncludeEmails: apiv1.Entries{"ann@acme.example", "CHLOÉ@acme.example"},

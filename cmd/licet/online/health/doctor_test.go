@@ -118,7 +118,8 @@ func TestDoctorSaysWhatItCouldNotRead(t *testing.T) {
 		}
 		w.Header().Set("Content-Type", "application/problem+json")
 		w.WriteHeader(status)
-		_, _ = fmt.Fprintf(w, `{"status":%d,"code":%q}`, status, map[int]string{500: "internal", 403: "forbidden"}[status])
+		code := map[int]string{500: "internal", 403: "forbidden"}[status]
+		_, _ = fmt.Fprintf(w, `{"status":%d,"code":%q}`, status, code)
 	})
 
 	got := run(t, commandtest.EnvironFor(f.Server), "doctor")

@@ -93,8 +93,9 @@ func addQueueTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 	inServerQueue := QueuedAtServer(pool)
 	if people := len(people); people > 0 {
 		inLicetQueue := pool.Use.Waiting - inServerQueue
-		table.Lead = humanize.JoinNonEmpty(" ", fmt.Sprintf("%d %s waiting, with %s.", people,
-			humanize.PluralWord(people, "person is", "people are"), humanize.Plural(inLicetQueue, "request")), table.Lead)
+		waiting := fmt.Sprintf("%d %s waiting, with %s.",
+			people, humanize.PluralWord(people, "person is", "people are"), humanize.Plural(inLicetQueue, "request"))
+		table.Lead = humanize.JoinNonEmpty(" ", waiting, table.Lead)
 	}
 	if inServerQueue > 0 {
 		table.Lead = humanize.JoinNonEmpty(" ", table.Lead,
