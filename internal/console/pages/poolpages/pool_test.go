@@ -87,7 +87,8 @@ func TestAQueueCountsPeople(t *testing.T) {
 		),
 		"/v1/pools/a/tickets": consoletest.Respond(
 			200,
-			`{"tickets":[{"user":"bob","state":"offered"}],"waiting_users":{"cad":["ann","Ann"],"sim":["ann@acme.example"]}}`,
+			`{"tickets":[{"user":"bob","state":"offered"}],`+
+				`"waiting_users":{"cad":["ann","Ann"],"sim":["ann@acme.example"]}}`,
 		),
 	})
 	consoletest.WantPage(t, send("GET", "/pools/a", ""), 200, "1 person is waiting, with 3 requests.")
