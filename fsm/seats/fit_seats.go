@@ -119,7 +119,7 @@ func (c *Claim) usableAmong(t *Tables, all sources) sources {
 	if len(lists.First(all.groups)) == len(all) || !t.HasRule(rules.AllCostsAreWeighed) || c.product == nil {
 		return all
 	}
-	poolLimit := t.poolLimitFor(c)
+	poolLimit := t.poolLimitFor(c, math.MaxInt64)
 	usable := all.groupsWhere(func(g sources) bool { return g.amountNeeded(c.Ask) <= min(poolLimit, g.capacity()) })
 	if usable == nil {
 		return all
@@ -176,7 +176,7 @@ func (t *Tables) poolShortage(p *pools.Pool, product *fsmpb.PoolProduct, reserva
 	if t.reservesInContracts(p, product) && counts.FreeReserved > ownReserved {
 		// If the contracts lack the seats in any case, their shortage says more.
 		needed := counts.FreeReserved - ownReserved + weight
-		if _, left := t.productCapacity(p, product.Name, needed); perProduct || weight <= left {
+		if left := t.productLeft(p, product.Name, needed); perProduct || weight <= left {
 			productLimit = min(productLimit, counts.Used+left)
 		}
 	}
@@ -192,18 +192,21 @@ func (t *Tables) takesServersSeats(p *pools.Pool, weight uint64) bool {
 		t.UseOf(p).Used+p.Monitoring.Reserved+weight > p.CapOf(p.Products[0])
 }
 
-// productCapacity returns the most seats of a product that a pool's contracts give it, and how many it has left. It may
-// stop counting at a contract that has enough left.
-func (t *Tables) productCapacity(p *pools.Pool, product string, enough uint64) (capacity, left uint64) {
+// productCapacity returns the most seats of a product that a pool's contracts give it. It may stop counting at enough.
+func (t *Tables) productCapacity(p *pools.Pool, product string, enough uint64) uint64 {
+	ask, soFar := &fsmpb.Checkout{Product: product}, uint64(0)
+	return t.sourcesUpTo(p, t.LeadContract(p, ask), ask, func(src source) bool {
+		soFar += src.capacity
+		return soFar >= enough
+	}).capacity()
+}
+
+// productLeft returns the part of productCapacity that the pool doesn't use. It may stop at a contract that has enough.
+func (t *Tables) productLeft(p *pools.Pool, product string, enough uint64) uint64 {
 	ask, use := &fsmpb.Checkout{Product: product}, t.UseOf(p)
 	leftOf := func(src source) uint64 { return contracts.Excess(src.capacity, use.UsedOfLine(src.Key(), product)) }
 	hasEnough := func(src source) bool { return leftOf(src) >= enough }
-
-	for _, src := range t.sourcesUpTo(p, t.LeadContract(p, ask), ask, hasEnough) {
-		capacity += src.capacity
-		left += leftOf(src)
-	}
-	return capacity, left
+	return lists.Sum(t.sourcesUpTo(p, t.LeadContract(p, ask), ask, hasEnough), leftOf)
 }
 
 // reservesInContracts reports whether a product's reservations also count against what the pool's contracts can give of
@@ -308,15 +311,15 @@ func (t *Tables) chargeFor(c *Claim, group sources) *fsmpb.Charge {
 // maxSeats returns the most seats that a claim could get if none were in use. If the pool has 100 credits, 20 of them
 // reserved for others, its contracts supply 60, and a seat costs 5, that is min(80, 60) / 5 = 12.
 func (c *Claim) maxSeats(from sources) (n uint64) {
-	limit := c.tables.poolLimitFor(c)
 	for group := range from.groups {
-		n = max(n, min(limit, group.capacity())/max(group[0].cost, 1))
+		n = max(n, c.tables.poolLimitFor(c, group.capacity())/max(group[0].cost, 1))
 	}
 	return n
 }
 
-// poolLimitFor returns the most weight that an empty pool allows a claim, less what is reserved for others.
-func (t *Tables) poolLimitFor(c *Claim) uint64 {
+// poolLimitFor returns the most weight, up to atMost, that an empty pool allows a claim, less what is reserved for
+// others.
+func (t *Tables) poolLimitFor(c *Claim, atMost uint64) uint64 {
 	p, product := c.pool, c.product
 	reservedByServer := p.Monitoring.GetReserved()
 	room := contracts.Excess(p.Size, reservedByServer)
@@ -326,7 +329,7 @@ func (t *Tables) poolLimitFor(c *Claim) uint64 {
 		limit = room
 	}
 	if t.reservesInContracts(p, product) {
-		capacity, _ := t.productCapacity(p, product.Name, math.MaxUint64)
+		capacity := t.productCapacity(p, product.Name, atMost+pools.ReservedSeats(product, ""))
 		if p.CountsProductsApart() {
 			limit, room = capacity, capacity
 		}
@@ -340,5 +343,5 @@ func (t *Tables) poolLimitFor(c *Claim) uint64 {
 	if t.HasRule(rules.ReservationsAlwaysHold) {
 		limit = max(limit, min(room, pools.SeatsReservedFor(product, c.reservation))) // other reservations give way
 	}
-	return limit
+	return min(limit, atMost)
 }
