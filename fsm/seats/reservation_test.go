@@ -242,3 +242,30 @@ func TestSharedSeatJoinsAReservation(t *testing.T) {
 	setGroup(r, "eng", &fsmpb.Members{Users: []string{"ann", "bob"}})
 	Expect(t, "afterwards", idle(), 1)
 }
+
+// P7: three contracts have 4 + 4 + 2 seats, and 3 are reserved for Ann. She can have 10, and anybody else 7.
+func TestReservationCountsAgainstAllContracts(t *testing.T) {
+	m := NewPurchases(t)
+	for _, id := range []string{"a", "b", "c"} {
+		m.Sell(id, Sale{Quantity: 4})
+	}
+	const create, active = true, true
+	m.Must(PoolBody(&fsmpb.Pool{
+		Name: "both", Contract: "a", MoreContracts: []string{"b", "c"}, Size: 12, Shared: true,
+		Products: []*fsmpb.PoolProduct{{
+			Name: "cad", Reservations: []*fsmpb.Reservation{reservationOf("leads", 3, "ann")},
+		}},
+	}, create))
+	m.Must(ActivatePoolBody("both", active))
+	m.Sell("c", Sale{Quantity: 2})
+
+	for user, most := range map[string]uint64{"ann": 10, "bob": 7} {
+		for count := uint64(1); count <= most; count++ {
+			granted := m.WantLease(user, &fsmpb.Checkout{Count: count})
+			m.Must(CheckInBody(granted.GetLease().Lease.Id, Holder(1)))
+		}
+		denial := m.Checkout(user, &fsmpb.Checkout{Count: most + 1}).Refusal
+		Equal(t, "the denial of "+user, denial.GetCode(), string(refusals.CountAboveLimit))
+		Equal(t, "its maximum", fmt.Sprint(refusals.Fact(denial, "max").GetNumber()), fmt.Sprint(most))
+	}
+}
