@@ -20,7 +20,7 @@ jobs:
     # .ci/run installs packages of Debian 12. The fault tests need network namespaces and mounts of
     # their own, and the tests of containers need a Docker engine that sees the same files.
     container:
-      image: golang:1.26-bookworm
+      image: golang:1.27-bookworm
       options: --init --privileged --shm-size 2g
       volumes:
         - /var/lib/docker

@@ -6,7 +6,7 @@ import (
 	"errors"
 	"time"
 
-	"github.com/stripe/stripe-go/v85"
+	"github.com/stripe/stripe-go/v87"
 )
 
 // payment is a buyer's checkout, or a later invoice of the subscription that the checkout has started.

@@ -18,7 +18,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/stripe/stripe-go/v85"
+	"github.com/stripe/stripe-go/v87"
 )
 
 var program = flag.String("program", "../../licet", "the licet program, from `make build`")

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/stripe/stripe-go/v85"
+	"github.com/stripe/stripe-go/v87"
 )
 
 // graceDays is how long a subscription outlasts its paid period, while Stripe retries a failed payment.

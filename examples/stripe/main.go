@@ -20,7 +20,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/stripe/stripe-go/v85"
+	"github.com/stripe/stripe-go/v87"
 )
 
 // shop handles Stripe's webhook. It is safe for concurrent use.

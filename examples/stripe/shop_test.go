@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stripe/stripe-go/v85"
-	"github.com/stripe/stripe-go/v85/webhook"
+	"github.com/stripe/stripe-go/v87"
+	"github.com/stripe/stripe-go/v87/webhook"
 )
 
 // These are prices as Stripe's API returns them.

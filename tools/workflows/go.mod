@@ -1,6 +1,6 @@
 module github.com/licet/licet/tools/workflows
 
-go 1.26
+go 1.27.0
 
 tool github.com/rhysd/actionlint/cmd/actionlint // checks the GitHub Actions workflow
 

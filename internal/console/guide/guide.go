@@ -7,15 +7,14 @@ import (
 	"encoding/base64"
 	"html/template"
 	"path"
-	"slices"
 	"strings"
 	"sync"
 
-	"github.com/yuin/goldmark"
-	"github.com/yuin/goldmark/ast"
-	"github.com/yuin/goldmark/extension"
-	"github.com/yuin/goldmark/renderer/html"
-	"github.com/yuin/goldmark/text"
+	"github.com/yuin/goldmark/v2/ast"
+	"github.com/yuin/goldmark/v2/extension"
+	"github.com/yuin/goldmark/v2/parser"
+	"github.com/yuin/goldmark/v2/renderer/html"
+	"github.com/yuin/goldmark/v2/text"
 
 	"github.com/licet/licet"
 	"github.com/licet/licet/internal/system/lazy"
@@ -40,12 +39,16 @@ var (
 	imageTypes     = map[string]string{".png": "image/png", ".svg": "image/svg+xml"}
 )
 
-// markdown returns the parser and renderer. It needs WithUnsafe to embed SVG images as data URLs. That option would
-// also let raw HTML through, so Read removes all raw HTML first.
-var markdown = sync.OnceValue(func() goldmark.Markdown {
+var markdownParser = sync.OnceValue(func() parser.Parser {
+	return parser.New(parser.WithExtensions(extension.TableParser))
+})
+
+// htmlRenderer needs WithUnsafe to embed SVG images as data URLs. That option would also let raw HTML through, so Read
+// removes all raw HTML first.
+var htmlRenderer = sync.OnceValue(func() html.Renderer {
 	// The console's policy forbids style attributes.
-	tables := extension.NewTable(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))
-	return goldmark.New(goldmark.WithExtensions(tables), goldmark.WithRendererOptions(html.WithUnsafe()))
+	tables := extension.NewTableHTMLRenderer(extension.WithTableCellAlignMethod(extension.TableCellAlignAttribute))
+	return html.New(html.WithExtensions(tables), html.WithUnsafe())
 })
 
 // Contents lists the pages in the order of the website.
@@ -78,59 +81,60 @@ func Read(name, base string) (Page, error) {
 	if err != nil {
 		return Page{}, err
 	}
-	tree := markdown().Parser().Parse(text.NewReader(source))
+	tree := markdownParser().Parse(source)
 	dir := path.Dir("docs/" + name)
 	ids := map[string]bool{}
 	for _, node := range descendants(tree) {
 		switch x := node.(type) {
 		case *ast.HTMLBlock, *ast.RawHTML:
-			x.Parent().RemoveChild(x.Parent(), x)
+			x.Parent().RemoveChild(x)
 		case *ast.Heading:
 			// Derive the heading's ID as GitHub does. If two headings have the same ID, the first keeps it.
-			id := invalidIDChars().ReplaceAllString(strings.ToLower(string(x.Lines().Value(source))), "")
-			id = strings.ReplaceAll(id, " ", "-")
+			heading := strings.ToLower(text.NewLines(x.Source()).Str(source))
+			id := strings.ReplaceAll(invalidIDChars().ReplaceAllString(heading, ""), " ", "-")
 			if !ids[id] {
-				x.SetAttributeString("id", id)
+				x.SetAttribute("id", text.NewMultiLineValue(id, text.IdentityDecoder))
 			}
 			ids[id] = true
 		case *ast.Link:
-			rewriteLink(x, dir, base)
+			rewriteLink(x, source, dir, base)
 		case *ast.Image:
-			file := path.Join(dir, string(x.Destination))
+			file := path.Join(dir, x.Destination.Value(source))
 			image, _ := licet.Manual.ReadFile(file) // TestLinks finds a missing one
-			kind := "data:" + imageTypes[path.Ext(file)] + ";base64,"
-			x.Destination = base64.StdEncoding.AppendEncode([]byte(kind), image)
+			url := "data:" + imageTypes[path.Ext(file)] + ";base64," + base64.StdEncoding.EncodeToString(image)
+			x.Destination = text.NewSingleLineValue(url, text.IdentityDecoder)
 		}
 	}
 	var out bytes.Buffer
-	err = markdown().Renderer().Render(&out, source, tree)
+	err = htmlRenderer().Render(&out, source, tree)
 	return Page{name, title, template.HTML(out.String())}, err //nolint:gosec // G203: the pages are our own
 }
 
 // descendants returns all nodes below parent, so that the caller can change the tree while it loops.
 func descendants(parent ast.Node) (all []ast.Node) {
-	for child := parent.FirstChild(); child != nil; child = child.NextSibling() {
+	for child := range parent.Children() {
 		all = append(append(all, child), descendants(child)...)
 	}
 	return all
 }
 
 // rewriteLink points a link at the served page. A link to another file of the repository leaves only its text.
-func rewriteLink(link *ast.Link, dir, base string) {
-	file, heading, hasHeading := strings.Cut(string(link.Destination), "#")
+func rewriteLink(link *ast.Link, source []byte, dir, base string) {
+	file, heading, hasHeading := strings.Cut(link.Destination.Value(source), "#")
 	if file == "" || strings.Contains(file, "://") {
 		return
 	}
 	name, inDocs := strings.CutPrefix(path.Join(dir, file), "docs/")
 	if name, isPage := strings.CutSuffix(name, ".md"); inDocs && isPage {
-		link.Destination = []byte(base + "/" + name)
+		url := base + "/" + name
 		if hasHeading {
-			link.Destination = slices.Concat(link.Destination, []byte("#"+heading))
+			url += "#" + heading
 		}
+		link.Destination = text.NewSingleLineValue(url, text.IdentityDecoder)
 		return
 	}
 	for link.HasChildren() {
-		link.Parent().InsertBefore(link.Parent(), link, link.FirstChild())
+		link.Parent().InsertBefore(link, link.FirstChild())
 	}
-	link.Parent().RemoveChild(link.Parent(), link)
+	link.Parent().RemoveChild(link)
 }
