@@ -248,6 +248,10 @@ func withDrainedBodies(next http.Handler) http.Handler {
 	const drainedByServer, maxDrained = 256 << 10, 256 << 20 // net/http reads a short rest itself
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		body := r.Body // handlers may replace it
+		if r.ContentLength < 0 {
+			// Otherwise net/http would close a chunked body when it sends the response.
+			_ = http.NewResponseController(w).EnableFullDuplex() // both versions of HTTP support it
+		}
 		next.ServeHTTP(w, r)
 
 		mayBeLong := r.ContentLength < 0 || r.ContentLength > drainedByServer

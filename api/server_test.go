@@ -73,20 +73,29 @@ func TestIdleConnectionsAreCut(t *testing.T) {
 	}
 }
 
-// exchangeText sends raw bytes, and returns everything received until the server hangs up.
-func exchangeText(t *testing.T, address, sent string) string {
+// sendText opens a connection, and sends raw bytes.
+func sendText(t *testing.T, address, sent string) net.Conn {
 	t.Helper()
 	conn, err := net.Dial("tcp", address)
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer conn.Close()
+	t.Cleanup(func() { _ = conn.Close() })
 	if err := conn.SetDeadline(time.Now().Add(10 * time.Second)); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := io.WriteString(conn, sent); err != nil {
 		t.Fatal(err)
 	}
+	return conn
+}
+
+// exchangeText sends raw bytes, and returns everything received until the server hangs up.
+func exchangeText(t *testing.T, address, sent string) string {
+	t.Helper()
+	conn := sendText(t, address, sent)
+	defer conn.Close()
+
 	text, err := io.ReadAll(conn)
 	var late net.Error
 	if errors.As(err, &late) && late.Timeout() {
@@ -165,10 +174,12 @@ func TestRefusalsOfLongBodiesArrive(t *testing.T) {
 	chunks := fmt.Sprintf("Transfer-Encoding: chunked\r\n\r\n%x\r\n", len(body))
 	for _, c := range []struct{ token, start, end, want string }{
 		{token, length, "", "413"}, {token, chunks, "\r\n0\r\n\r\n", "413"}, {"expired", length, "", "401"},
+		{"expired", chunks, "\r\n0\r\n\r\n", "401"},
 	} {
 		head := "POST /v1/instances HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nAuthorization: Bearer " + c.token + "\r\n"
-		if text := exchangeText(t, address, head+c.start+body+c.end); !strings.HasPrefix(text, "HTTP/1.1 "+c.want) {
-			t.Errorf("answer %q, want %s", text, c.want)
+		status, err := bufio.NewReader(sendText(t, address, head+c.start+body+c.end)).ReadString('\n')
+		if !strings.HasPrefix(status, "HTTP/1.1 "+c.want) {
+			t.Errorf("answer %q, %v, want %s", status, err, c.want)
 		}
 	}
 }
