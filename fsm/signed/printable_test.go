@@ -12,8 +12,8 @@ func TestPrintableIsUnicode15(t *testing.T) {
 		if printable(r) {
 			count++
 		}
-		if unicode.Version == "15.0.0" && printable(r) != unicode.IsPrint(r) {
-			t.Fatalf("%U: printable says %t", r, printable(r))
+		if printable(r) && !unicode.IsPrint(r) { // later versions of Unicode only add characters
+			t.Fatalf("%U counts as printable", r)
 		}
 	}
 	if count != 148_998 {

@@ -51,11 +51,9 @@ func TestRefusals(t *testing.T) {
 		"no text":              {"name,area\nann,primary\n\x00\xff", 3, "binary data"},
 		"a workbook":           {string(packed(t, map[string]string{"xl/workbook.xml": "<workbook/>"})), 0, "Excel workbook (.xlsx)"},
 		"an old workbook":      {"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", 0, "(.xls)"},
-		"a LibreOffice document": {
-			string(packed(t, map[string]string{
-				"mimetype": "", "content.xml": "application/vnd.oasis.opendocument.spreadsheet",
-			})), 0, "ZIP",
-		},
+		// These formats store their type at the start of the archive, without compression.
+		"a LibreOffice sheet":    {"PK\x03\x04mimetypeapplication/vnd.oasis.opendocument.spreadsheet", 0, "(.ods)"},
+		"a LibreOffice text":     {"PK\x03\x04mimetypeapplication/vnd.oasis.opendocument.text", 0, "ZIP"},
 		"a web page called .xls": {"\ufeff <html><table>", 0, "HTML"},
 		"more than a list may be": {
 			"name,area\n" + strings.Repeat("ann,primary\n", accounts.MaxListed+1), 0,

@@ -18,13 +18,14 @@ func TestBounds(t *testing.T) {
 		return packed(t, map[string]string{"xl/workbook.xml": "<workbook/>", "noise": string(noise), part: text})
 	}
 	sheet := func(padding int, rows string) []byte { return padded(padding, "xl/worksheets/sheet1.xml", head+rows) }
+	blank := "<a>" + strings.Repeat(" ", 200_000) + "</a>"
 	for name, test := range map[string]struct {
 		file []byte
 		says string
 		mib  uint64
 	}{
 		"wide rows":       {sheet(0, strings.Repeat(`<row><c r="ALL1"><v>1</v></c></row>`, 100_000)), "and at least 980 more", 10},
-		"packed tightly":  {sheet(0, strings.Repeat("<a>"+strings.Repeat(" ", 4000)+"</a>", 5000)), "unpacks to more than", 10},
+		"packed tightly":  {sheet(0, strings.Repeat(blank, 100)), "unpacks to more than", 10},
 		"one long text":   {sheet(0, "<row>"+textCell(strings.Repeat("a", 3<<20))+"</row>"), "an XML tag or text is larger than 1 MiB", 10},
 		"many attributes": {sheet(0, "<row "+strings.Repeat(`a="" `, 600_000)+"/>"), "an XML tag or text is larger than 1 MiB", 80},
 		"many runs": {
