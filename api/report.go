@@ -100,17 +100,15 @@ func (c *call) readReportQuestion() report.Question {
 	}
 	by, per := report.Choices(kind)
 	question := report.Question{
-		Kind:        kind,
-		GroupBy:     query.Text("by", request.OneOf(by)),
-		SplitBy:     query.Text("per", request.OneOf(per)),
-		AllowedWait: seconds("within"),
-		IdleAfter:   seconds("idle"),
-		Span: core.Span{
-			Pool:    query.Name("pool"),
-			Product: query.Name("product"),
-			From:    query.Time("from", time.Time{}),
-			To:      query.Time("to", time.Time{}),
-		},
+		Kind:          kind,
+		GroupBy:       query.Text("by", request.OneOf(by)),
+		SplitBy:       query.Text("per", request.OneOf(per)),
+		AllowedWait:   seconds("within"),
+		IdleAfter:     seconds("idle"),
+		Pool:          query.Name("pool"),
+		Product:       query.Name("product"),
+		From:          query.Time("from", time.Time{}),
+		To:            query.Time("to", time.Time{}),
 		ShowRealNames: query.Bool("names"),
 		User:          names.Key(query.Text("user", request.CheckPerson)),
 		Vendor:        query.Name("vendor"),

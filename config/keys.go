@@ -239,7 +239,7 @@ const commentWidth = 110
 
 func writeComment(b *strings.Builder, indent, text string) {
 	line := indent + "#"
-	for _, word := range strings.Fields(text) {
+	for word := range strings.FieldsSeq(text) {
 		if len(line)+1+len(word) > commentWidth {
 			b.WriteString(line + "\n")
 			line = indent + "#"

@@ -235,8 +235,8 @@ func (c *nodeConn) authInfo() credentials.TLSInfo {
 	state := c.ConnectionState()
 	state.VerifiedChains = [][]*x509.Certificate{c.peerChain}
 	return credentials.TLSInfo{
-		State:          state,
-		CommonAuthInfo: credentials.CommonAuthInfo{SecurityLevel: credentials.PrivacyAndIntegrity},
+		State:         state,
+		SecurityLevel: credentials.PrivacyAndIntegrity,
 	}
 }
 

@@ -248,7 +248,7 @@ func (h *HourlyStats) switchDay(hour time.Time) {
 	if !hour.Truncate(core.Day).Equal(h.today.From.Truncate(core.Day)) {
 		// The aggregator calls this function, so an error is stored there for readNewEntries to find.
 		h.aggregator.Err = cmp.Or(h.aggregator.Err, h.saveToday())
-		h.today = &stats.DayWriter{DayHeader: stats.DayHeader{From: core.Later(hour, h.run.From)}}
+		h.today = &stats.DayWriter{From: core.Later(hour, h.run.From)}
 	}
 }
 
@@ -357,7 +357,7 @@ func (h *HourlyStats) startRun(source Source) error {
 		}
 	}
 	h.aggregator = &stats.Aggregator{
-		Span:      core.Span{From: storedUntil},
+		From:      storedUntil,
 		Levels:    stats.AllLevels,
 		VisitHour: h.addHour,
 		AfterHour: h.finishHour,

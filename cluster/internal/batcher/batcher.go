@@ -126,11 +126,9 @@ func (b *Batcher[T]) run() {
 			batch = append(batch, first)
 		}
 		batch, leftover = b.fillBatch(batch)
-		b.running.Add(1)
-		go func() {
-			defer b.running.Done()
+		b.running.Go(func() {
 			b.flushBatch(batch)
-		}()
+		})
 	}
 }
 

@@ -242,7 +242,7 @@ func (s *Session) ListFlag(flag string) ([]string, error) {
 		return nil, nil
 	}
 	var items []string
-	for _, item := range strings.Split(s.String(flag), ",") {
+	for item := range strings.SplitSeq(s.String(flag), ",") {
 		item = strings.TrimSpace(item)
 		switch {
 		case item == "":

@@ -134,8 +134,8 @@ func (x *Index) trimToPlainFiles(dir string) (plain []auditdir.File, err error) 
 	if plain, _, err = auditdir.ListFiles(dir); err != nil {
 		return nil, err
 	}
-	for i := len(plain) - 1; i >= 0; i-- {
-		if plain[i].IsPacked() {
+	for i, p := range slices.Backward(plain) {
+		if p.IsPacked() {
 			plain = plain[i+1:]
 			break
 		}

@@ -26,7 +26,7 @@ func Check(dir string, keys []ed25519.PublicKey) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &verifier{Report: Report{Dir: dir}, keys: keys, deletion: auditdir.ReadDeletionCheckpoint(dir)}
+	v := &verifier{Dir: dir, keys: keys, deletion: auditdir.ReadDeletionCheckpoint(dir)}
 	for _, f := range damaged {
 		v.DamagedCopies = append(v.DamagedCopies, filepath.Base(f.Path))
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/report"
-	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/stats"
 )
@@ -123,7 +122,7 @@ func (e *cacheEntry) recompute(req *Request, product string, inputsVersion uint6
 	ctx, cancel := req.WithTimeoutOrStop(context.WithoutCancel(req.Ctx), computeTimeout)
 	defer cancel()
 	began := time.Now()
-	question := report.Question{Kind: "verdict", Span: core.Span{Product: product}}
+	question := report.Question{Kind: "verdict", Product: product}
 	result, err := req.Report(ctx, question)
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -93,7 +93,7 @@ func ResourcesOf(pool apiv1.Pool, leases []apiv1.Lease) (list []Resource) {
 	}
 	// The remaining leases hold resources that the pool no longer defines.
 	for n, l := range holders {
-		list = append(list, Resource{OwnSeat: apiv1.OwnSeat{Number: n}, Lease: l, Removed: true})
+		list = append(list, Resource{Number: n, Lease: l, Removed: true})
 	}
 	slices.SortStableFunc(list, func(a, b Resource) int { return cmp.Compare(a.Number, b.Number) })
 	return list

@@ -182,7 +182,7 @@ func joinWithAnd[T fmt.Stringer](items []T) string {
 // as one with a secret token, is then neither imported nor quoted in an error.
 func (t *table) readHeaderless() (*List, error) {
 	t.header = new(header)
-	builder := &headerlessBuilder{listBuilder: listBuilder{table: t}}
+	builder := &headerlessBuilder{table: t}
 	if err := t.eachNonEmptyRow(builder.addRow); err != nil {
 		return nil, err
 	}

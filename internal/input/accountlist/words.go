@@ -14,7 +14,7 @@ import (
 // wordSet splits a list at white space. An underscore stands for a space within a phrase.
 func wordSet(list string) map[string]bool {
 	words := map[string]bool{}
-	for _, word := range strings.Fields(list) {
+	for word := range strings.FieldsSeq(list) {
 		words[strings.ReplaceAll(word, "_", " ")] = true
 	}
 	return words

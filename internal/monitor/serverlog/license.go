@@ -420,7 +420,7 @@ func readLicenseLine(keyword string, fields []string) (license licenseLine, ok b
 	if len(fields) <= versionField || max(len(fields[nameField]), len(fields[daemonField])) > maxNameBytes {
 		return license, false
 	}
-	license = licenseLine{Feature: Feature{Name: fields[nameField], Daemon: fields[daemonField]}, keyword: keyword}
+	license = licenseLine{Name: fields[nameField], Daemon: fields[daemonField], keyword: keyword}
 	license.options = map[string]string{}
 	if keyword == "LICENSE" {
 		license.Name, license.Daemon = license.Daemon, license.Name // RLM has them in the opposite order

@@ -75,7 +75,7 @@ func (p *parser) parseFlexNetLine(line string, truncated bool) bool {
 // beginFeature starts a feature at its heading. rest is the text after the name, which normally has the totals.
 func (p *parser) beginFeature(name, rest string, truncated bool) {
 	p.endFeature()
-	parsed := &parsedFeature{Feature: Feature{Name: name, Daemons: p.daemons}, host: p.host}
+	parsed := &parsedFeature{Name: name, Daemons: p.daemons, host: p.host}
 	p.daemonList.followedByFeature = true // lmstat lists a server's vendor daemons before its features
 	p.parsedFeatures = append(p.parsedFeatures, parsed)
 	switch totals := flexTotals().FindStringSubmatch(rest); {

@@ -136,7 +136,7 @@ func (p *parser) parsePoolLine(v *isvServer, line string) bool {
 		if v.products[name] == nil {
 			// The vendor's name is empty if its heading was missing.
 			feature := Feature{Name: name, Daemons: strings.Fields(v.name)}
-			v.products[name] = &productTotals{parsedFeature: parsedFeature{Feature: feature, host: v.host}}
+			v.products[name] = &productTotals{Feature: feature, host: v.host}
 			p.parsedFeatures = append(p.parsedFeatures, &v.products[name].parsedFeature)
 		}
 		v.pendingProduct = v.products[name]

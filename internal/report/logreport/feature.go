@@ -198,7 +198,7 @@ func (f *loggedFeature) computeStatistics(from time.Time) error {
 	var denials replay.DenialCounter
 	var err error
 	emptyBatch := replay.Demand{
-		Span: core.Span{Pool: f.Feature, From: from}, AllowedWait: replay.DefaultAllowedWait, OnlyDenied: true,
+		Pool: f.Feature, From: from, AllowedWait: replay.DefaultAllowedWait, OnlyDenied: true,
 	}
 	batch := emptyBatch
 	player := &logPlayer{loggedFeature: f, poolSize: f.Seats}
@@ -239,7 +239,7 @@ func (f *loggedFeature) computeStatistics(from time.Time) error {
 }
 
 func newAggregator(from time.Time, visit func(*stats.Hour)) *stats.Aggregator {
-	return &stats.Aggregator{Span: core.Span{From: from}, Levels: stats.PerPoolProduct, VisitHour: visit}
+	return &stats.Aggregator{From: from, Levels: stats.PerPoolProduct, VisitHour: visit}
 }
 
 func (f *loggedFeature) history(from time.Time, zone *time.Location) ([]stats.Point, []stats.WeekHour, error) {

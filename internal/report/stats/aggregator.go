@@ -358,7 +358,7 @@ func (a *Aggregator) attachContribution(pool *trackedPool, product string) {
 		}
 		counter := a.counters[label]
 		if counter == nil {
-			counter = &hourCounter{Hour: Hour{Label: label, From: core.TimeFromMs(a.nowMs)}, countedUntilMs: a.nowMs}
+			counter = &hourCounter{Label: label, From: core.TimeFromMs(a.nowMs), countedUntilMs: a.nowMs}
 			a.counters[label] = counter
 			a.orderedCounters = append(a.orderedCounters, counter)
 		}

@@ -136,7 +136,7 @@ func (w *DayWriter) seriesFor(label Label, hourOfDay int64) *openSeries {
 	if w.newestSeries == nil {
 		w.newestSeries = map[Label]*openSeries{}
 	}
-	series = &openSeries{Series: Series{Label: label}}
+	series = &openSeries{Label: label}
 	w.newestSeries[key] = series
 	w.series = append(w.series, series)
 	return series
@@ -302,7 +302,7 @@ func (d *StoredDay) VisitHours(from, to time.Time, visit func(*Hour)) {
 	var visited Hour // a copy, because the next hour stores only what differs from this one
 	fields := hour.fields()
 	for _, series := range d.Series {
-		hour = storedHour{Hour: Hour{Label: series.Label}}
+		hour = storedHour{Label: series.Label}
 		in := varint.Reader{Data: series.encodedHours}
 		steps := varint.Reader{Data: series.encodedSteps}
 		for start := midnight; len(in.Data) > 0; start += core.HourMs {

@@ -110,7 +110,7 @@ func (s *Sums) Add(part *Hour) {
 	day := core.Entry(&s.open, label)
 	hour := part.From.Hour()
 	if day[hour] == nil {
-		day[hour] = &sum{Hour: Hour{Label: label, From: part.From, StaleMs: part.StaleMs, Deleted: true}}
+		day[hour] = &sum{Label: label, From: part.From, StaleMs: part.StaleMs, Deleted: true}
 	}
 	day[hour].add(part)
 	if s.SizeOf != nil && !part.Deleted {

@@ -271,7 +271,7 @@ func (b *builder) noteHealth(snapshot *health.Snapshot) {
 func (b *builder) noteFailedDelivery() error {
 	// licet has given up on a dead delivery, and will retry a waiting one. Reason is set once an attempt has failed.
 	for _, state := range []string{"dead", "waiting"} {
-		query := client.DeliveryPage{State: state, NumberPage: client.NumberPage{Limit: web.RowsPerPage}}
+		query := client.DeliveryPage{State: state, Limit: web.RowsPerPage}
 		list, err := web.Read(b.Request, b.Client.Deliveries, query)
 		if err != nil {
 			return err

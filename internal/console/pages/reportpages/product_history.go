@@ -77,7 +77,7 @@ type productHistory struct {
 // addProductHistory adds the charts and tables to a product's page. If the URL asks to download one of the tables, it
 // sends that table as a spreadsheet instead.
 func addProductHistory(req *web.Request, page *ui.Page, product *productInfo) (*ui.Page, error) {
-	history := &productHistory{reportQuery: reportQuery{Request: req}, productInfo: product, page: page}
+	history := &productHistory{Request: req, productInfo: product, page: page}
 	if !history.parseFilter() {
 		return page, nil
 	}

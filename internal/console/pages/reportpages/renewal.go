@@ -19,7 +19,6 @@ import (
 	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
-	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
 )
@@ -133,7 +132,7 @@ func addRenewalDetails(req *web.Request, page *ui.Page, products []*productInfo,
 // addProductRenewalDetails explains one recommendation. It charts the product's usage since from, and how its pools
 // would have fared with other sizes.
 func addProductRenewalDetails(req *web.Request, page *ui.Page, product *productInfo, from time.Time, server string) {
-	query := reportQuery{Request: req, Span: core.Span{Product: product.name, From: from}, serverFilter: server}
+	query := reportQuery{Request: req, Product: product.name, From: from, serverFilter: server}
 	if product.nameIsAmbiguous {
 		query.vendorFilter = product.vendor
 	}

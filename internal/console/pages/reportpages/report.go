@@ -212,7 +212,7 @@ func (r *reportQuery) setPeriod(form *ui.Form, kind reportKind, days uint32, end
 // pools that occur in the last week's reports. For other users, loadPoolNames also fills in r.poolCountsUnits.
 func (r *reportQuery) loadPoolNames() (names []string, err error) {
 	if !r.HasRight(roles.MayList) {
-		lastWeek := &reportQuery{Request: r.Request, Span: core.Span{From: r.Now.Add(-7 * web.Day).Truncate(web.Day)}}
+		lastWeek := &reportQuery{Request: r.Request, From: r.Now.Add(-7 * web.Day).Truncate(web.Day)}
 		result, err := lastWeek.run(report.Question{Kind: "usage", GroupBy: "all"})
 		if err != nil {
 			return nil, err
