@@ -26,7 +26,8 @@ info:
     rate limit.
 
     **Validation** is strict. The node rejects fields and parameters that are unknown, repeated, missing or of the wrong
-    type, and it rejects a body if the operation takes none. Numbers must be plain decimal integers.
+    type, and it rejects a body if the operation takes none. Numbers must be plain decimal integers. Later releases
+    add fields to responses, although the schemas forbid additional properties, so ignore those that you don't know.
 
     **Directories** provision named users with SCIM 2.0 (RFC 7643, RFC 7644) under `/scim/v2`. These routes ignore unknown
     fields and parameters. Their errors are in SCIM format, and embed the usual problem details.
