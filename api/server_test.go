@@ -173,7 +173,9 @@ func TestRefusalsOfLongBodiesArrive(t *testing.T) {
 	length := fmt.Sprintf("Content-Length: %d\r\n\r\n", len(body))
 	chunks := fmt.Sprintf("Transfer-Encoding: chunked\r\n\r\n%x\r\n", len(body))
 	for _, c := range []struct{ token, start, end, want string }{
-		{token, length, "", "413"}, {token, chunks, "\r\n0\r\n\r\n", "413"}, {"expired", length, "", "401"},
+		{token, length, "", "413"},
+		{token, chunks, "\r\n0\r\n\r\n", "413"},
+		{"expired", length, "", "401"},
 		{"expired", chunks, "\r\n0\r\n\r\n", "401"},
 	} {
 		head := "POST /v1/instances HTTP/1.1\r\nHost: x\r\nContent-Type: application/json\r\nAuthorization: Bearer " + c.token + "\r\n"

@@ -40,7 +40,7 @@ var (
 )
 
 var markdownParser = sync.OnceValue(func() parser.Parser {
-	return parser.New(parser.WithExtensions(extension.TableParser))
+	return parser.New(parser.WithExtensions(extension.NewTableParser()))
 })
 
 // htmlRenderer needs WithUnsafe to embed SVG images as data URLs. That option would also let raw HTML through, so Read

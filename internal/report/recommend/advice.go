@@ -277,7 +277,7 @@ func poolsWithVerb(pools []*PoolUsage, singular, plural string) string {
 		name := pools[0].displayName()
 		return strings.ToUpper(name[:1]) + name[1:] + " " + singular
 	case 2:
-		return "Pools " + pools[0].Pool + " and " + pools[1].Pool + " " + plural
+		return "Pools " + pools[0].Pool + " and " + pools[1].Pool + " " + plural //nolint:gosec // G602: there are two
 	}
 	return fmt.Sprintf("%d pools %s", len(pools), plural)
 }
