@@ -1,3 +1,13 @@
 module github.com/licet/licet/tools/generated
 
 go 1.27.0
+
+require (
+	github.com/oapi-codegen/runtime v1.11.1
+	go.yaml.in/yaml/v3 v3.0.6
+)
+
+require (
+	github.com/apapsch/go-jsonmerge/v2 v2.0.0 // indirect
+	github.com/google/uuid v1.6.0 // indirect
+)
