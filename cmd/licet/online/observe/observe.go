@@ -352,15 +352,7 @@ func (s *sender) sendPart(
 		ctx = client.WithRequestID(ctx, fmt.Sprintf("%x", sha256.Sum256([]byte(key))))
 	}
 	answer, err := c.Observe(ctx, part)
-	if client.CodeOf(err) == apiv1.CodeBadRequest && log == nil {
-		// A node of an earlier release rejects the fields that it doesn't know.
-		answer, err = c.Observe(ctx, serverstatus.LegacyObservation(part))
-	}
-	switch {
-	case client.CodeOf(err) == apiv1.CodeRouteNotFound:
-		return apiv1.Observed{}, command.Failf(command.ExitRefused, "Upgrade all nodes first.",
-			"this version of the cluster can't monitor license servers")
-	case err != nil:
+	if err != nil {
 		return apiv1.Observed{}, err
 	}
 	return answer.Value, nil
