@@ -15,7 +15,6 @@ markdown_extensions:
 nav:
   - Start:
       - Home: README.md
-      - docs/overview.md
       - docs/install.md
       - docs/quick-start.md
       - docs/concepts.md
@@ -64,7 +63,6 @@ nav:
       - docs/privacy.md
   - Help:
       - docs/troubleshooting.md
-      - docs/faq.md
       - CHANGELOG.md
       - SECURITY.md
   - Reference:
