@@ -93,7 +93,6 @@ nav:
       - docs/reference/errors.md
       - docs/reference/metrics.md
       - docs/reference/limits.md
-      - docs/reference/changed-behaviour.md
       - docs/reference/platforms.md
       - docs/reference/performance.md
   - Internals:
