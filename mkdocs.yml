@@ -102,5 +102,6 @@ nav:
       - docs/internals/rules.md
       - docs/internals/formats.md
       - docs/internals/pipe-protocol.md
+      - docs/internals/limits.md
       - docs/internals/decisions.md
       - docs/internals/testing.md
