@@ -101,18 +101,6 @@ licet_token() { json_field token <app.licet; }
 # order_json FILE prints the request with which a shop orders a signed contract.
 order_json() { printf '{"document": "%s"}' "$(sed 's/$/\\n/' "$1" | tr -d '\n')"; }
 
-two_purchases() {
-	licet vendor keygen --dir keys
-	licet contract vendor add north keys/vendor.pub
-	sign may 1 2 'overdraft: 1, borrow: {days: 0}'
-	sign october 1 1
-	licet contract apply may.contract
-	licet contract apply october.contract
-	licet pool apply -f - <<-END
-		{name: design, contract: may, more_contracts: [october], size: 4, shared: true, products: {cad: {max_checkout_days: 7}}}
-	END
-}
-
 # init_with_free_ports gives the next command, `licet init`, the ports of the test's stopped cluster.
 init_with_free_ports() {
 	# shellcheck disable=SC2317 # the page calls it
