@@ -143,7 +143,7 @@ type ReportQuestion struct {
 	Vendor string
 	// Server limits the report to the pools of that monitored server.
 	Server string
-	// User limits the "denials" report to one person, and requires Names. Nodes of release 0.7.0 and earlier reject it.
+	// User limits the "denials" report to one person, and requires Names.
 	User string
 }
 

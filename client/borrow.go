@@ -159,7 +159,7 @@ func (v *Verifier) leaseFor(checkout apiv1.Checkout, token string) (*apiv1.Lease
 func checkBorrowCoversRelease(b *signed.Borrow, proven bool, released time.Time) error {
 	if b.Grant == nil && proven {
 		return fmt.Errorf("%w: the borrowed seat does not say which versions it covers; "+
-			"borrow again once the license server is upgraded", signed.ErrUnproven)
+			"borrow it again", signed.ErrUnproven)
 	}
 	if b.Grant != nil && !b.Grant.Covers(released) {
 		return fmt.Errorf("%w: the borrowed seat covers versions released before %s",

@@ -102,24 +102,16 @@ func (c *Client) releaseCheckout(ctx context.Context, done apiv1.CheckoutDone) {
 }
 
 // sendWithVendorKeys sends a checkout with the ids of the client's vendor keys, so that the cluster picks seats
-// from that vendor's contracts (rule C6). Nodes of release b008f8e and earlier reject that field. Their pools
-// have only one contract, so a request that names its pool is repeated without the field.
+// from that vendor's contracts (rule C6).
 func sendWithVendorKeys[T any](
 	ctx context.Context, c *Client, checkout apiv1.Checkout, r *request,
 ) (*Answer[T], error) {
-	withKeys := checkout
 	if checkout.VendorKeys == nil {
 		for _, key := range c.vendorKeys {
-			withKeys.VendorKeys = append(withKeys.VendorKeys, signed.KeyID(key))
+			checkout.VendorKeys = append(checkout.VendorKeys, signed.KeyID(key))
 		}
 	}
-	answer, err := call[T](ctx, c, r.with(withKeys))
-	var e *Error
-	keysRejected := errors.As(err, &e) && e.Facts["field"] == apiv1.Text("vendor_keys")
-	if keysRejected && checkout.Pool != "" && checkout.VendorKeys == nil {
-		return call[T](ctx, c, r.with(checkout))
-	}
-	return answer, err
+	return call[T](ctx, c, r.with(checkout))
 }
 
 // checkOutOnce sends one checkout, without waiting for an outage to end or for a ticket's offer.
@@ -133,10 +125,6 @@ func (c *Client) checkOutOnce(ctx context.Context, checkout apiv1.Checkout) (*An
 	if e, ok := errors.AsType[*Error](err); ok && r.mayBorrow && e.advisesQueue() {
 		e.Next = "A request to borrow can't wait in the queue. Try again when a seat is free."
 		e.Raw = nil // the node's response still has the wrong advice
-	}
-	// An older node doesn't set Asked, and so doesn't prove its tickets.
-	if err == nil && r.mutates && answer.Value.Ticket != nil && answer.Value.Asked == "" {
-		storeMax(c.lastUnprovenTicket, answer.Value.Ticket.ID)
 	}
 	return answer, err
 }
@@ -215,7 +203,7 @@ func WithHandle(handle string) ReadOption { return func(q url.Values) { q.Set("h
 
 // ConvertProject switches an open project from a team product to a mono product, or the reverse. It
 // needs the handle of one of the project's connections (rule T5). A client with VendorKeys requires
-// a proof of the conversion, which nodes of release 0.2.0 and earlier don't supply.
+// a proof of the conversion.
 func (c *Client) ConvertProject(ctx context.Context, pool string, to apiv1.Conversion) (*Answer[apiv1.Project], error) {
 	r := routeConvertProject.write(ctx, pool).with(to)
 	r.checkResponse = requireProof
@@ -229,7 +217,7 @@ type DenialQuery struct {
 	Unserved bool
 	// Limit is at most 1,000.
 	Limit uint64
-	// User selects one person, by login or e-mail address. Nodes of release 0.7.0 and earlier reject it.
+	// User selects one person, by login or e-mail address.
 	User string
 }
 

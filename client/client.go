@@ -151,11 +151,8 @@ type Client struct {
 	// anyNodeResponded is true once any node has answered, which shows that the configured endpoints are correct.
 	anyNodeResponded *atomic.Bool
 	// anyNodeWasSlow is true once an endpoint has accepted a connection for TLS, but has not responded in time.
-	anyNodeWasSlow *atomic.Bool
-	vendorKeys     []ed25519.PublicKey
-	// lastUnprovenTicket is the highest id of a ticket that came without a proof. Ids only grow, so all later tickets
-	// were proven.
-	lastUnprovenTicket   *atomic.Uint64
+	anyNodeWasSlow       *atomic.Bool
+	vendorKeys           []ed25519.PublicKey
 	prefersProvableSeats bool
 	// resumeStore records on disk which leases a restarted program can resume during a network partition (rule S7).
 	resumeStore resume.Store
@@ -225,7 +222,6 @@ func New(options Options) (*Client, error) {
 		highestLogIndex:      new(atomic.Uint64),
 		onRollback:           options.SetBack,
 		onWarning:            options.Warned,
-		lastUnprovenTicket:   new(atomic.Uint64),
 		currentToken:         currentToken,
 		anyNodeWasSlow:       new(atomic.Bool),
 		anyNodeResponded:     new(atomic.Bool),

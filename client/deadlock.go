@@ -71,7 +71,6 @@ func (c *Client) findDeadlock(ctx context.Context, checkout apiv1.Checkout, ownL
 		return nil // nothing that is held could be in the way
 	}
 	// Ask the cluster which conditions the checkout fails, in each pool that could serve it.
-	checkout.Job = "" // older nodes reject it
 	explanation, err := c.Explain(ctx, checkout)
 	if err != nil {
 		return nil // the check runs again with the ticket's next update

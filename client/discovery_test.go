@@ -203,7 +203,7 @@ func TestDiscovery(t *testing.T) {
 			f.stop("a")
 			f.served(c, "b", "a b d")
 		},
-		"nodes of an earlier release": func(_ *testing.T, f *fleet) {
+		"responses that name no members": func(_ *testing.T, f *fleet) {
 			c := f.moved()
 			f.run("b c", "ours", "", ok)
 			f.served(c, "b", "b c")

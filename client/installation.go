@@ -460,7 +460,7 @@ func (inst *Installation) storePermit(p *permit) error {
 }
 
 // Purchase says whether the license is a trial, and has the vendor's custom values, such as the edition (rule I11).
-// It comes from the offline permit, and is empty while the nodes run licet 0.5.0 or earlier.
+// It comes from the offline permit.
 func (inst *Installation) Purchase() (purchase signed.Purchase) {
 	if terms := inst.permit.Load().Terms; terms != nil {
 		purchase = terms.Purchase

@@ -35,7 +35,6 @@ type office struct {
 	// it is gone.
 	ticket    uint64
 	ticketTTL uint32
-	shownTTL  uint32 // in the ticket itself
 	ahead     int
 	offer     bool
 	kept      []time.Time
@@ -117,8 +116,6 @@ func (o *office) answer(r *http.Request) step {
 		o.left++
 		o.ahead = -1
 		return created(apiv1.TicketLeft{Ticket: o.ticket})
-	case verb == "design":
-		return created(apiv1.Pool{Definition: apiv1.PoolDefinition{Name: "design", TicketTTL: o.ticketTTL}})
 	case parts[2] == "tickets" && o.ahead < 0:
 		return o.ticketGone()
 	case verb == "keep":
@@ -164,7 +161,7 @@ func (o *office) poll(r *http.Request) step {
 func (o *office) shown(handle string) *apiv1.Ticket {
 	t := &apiv1.Ticket{
 		ID: o.ticket, Pool: "design", Product: "cad", User: "ann", Client: "ws", Handle: handle,
-		State: apiv1.TicketStateWaiting, TicketTTL: o.shownTTL,
+		State: apiv1.TicketStateWaiting, TicketTTL: o.ticketTTL,
 	}
 	t.Ahead, t.Position, t.EstimatedWait = uint64(max(o.ahead, 0)), uint64(max(o.ahead, 0)+1), uint64(40*max(o.ahead, 0))
 	if o.offer {

@@ -75,13 +75,7 @@ func WithUsersToken() ReadOption { return func(q url.Values) { q.Set("users_toke
 // by a license key, which it keeps out of the URL. The results include only what the caller's role may read.
 func (c *Client) Find(ctx context.Context, part string, options ...ReadOption) (*Answer[apiv1.Found], error) {
 	if connection.MayBeSecret(part) {
-		found, err := call[apiv1.Found](ctx, c, routeFindPrivately.read(options).with(apiv1.SearchText{Q: part}))
-		if CodeOf(err) != apiv1.CodeMethodNotAllowed { // licet 0.8.0 lacks the route, and finds no keys
-			return found, err
-		}
-		if connection.FindKey(part) != "" {
-			return nil, err
-		}
+		return call[apiv1.Found](ctx, c, routeFindPrivately.read(options).with(apiv1.SearchText{Q: part}))
 	}
 	r := routeFind.read(options)
 	r.query.Set("q", part)

@@ -7,9 +7,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
 	"net/http"
-	"slices"
 	"time"
 
 	"github.com/oklog/ulid/v2"
@@ -24,9 +22,7 @@ import (
 // client with Options.VendorKeys accepts seats only with a valid proof (rule C6).
 //
 // A node also puts a hash of the request that it received into the signed response, so that nobody can alter the
-// request on its way. Nodes of release b008f8e and earlier ("older nodes") send no such hash, and sign neither tickets
-// nor project conversions, so the client accepts less from them. Newer nodes name the request in every signed response,
-// so nobody can pass such a response off as an older node's.
+// request on its way.
 
 // proofLifetime is the longest time that a seat is used on one proof. Without this limit, an operator could set
 // a long TTL, revoke the lease and grant the seat again unnoticed.
@@ -102,45 +98,43 @@ func (s seatSpec) String() string {
 	return text
 }
 
-// responseCheck validates an answer for a client with vendor keys. It reports whether the answer needs a
-// proof even from an older node. An answer that grants or renews seats does, and a ticket for the queue doesn't.
-type responseCheck func(body []byte) (needsProof bool, err error)
+// responseCheck checks that an answer is the one that a client with vendor keys has asked for.
+type responseCheck func(body []byte) error
 
 // checkResponse is the responseCheck for a checkout or a claim of these seats.
-func (s seatSpec) checkResponse(body []byte) (needsProof bool, err error) {
+func (s seatSpec) checkResponse(body []byte) error {
 	var done apiv1.CheckoutDone
 	if err := json.Unmarshal(body, &done); err != nil {
-		return false, err
+		return err
 	}
 	switch {
 	case done.Lease != nil:
-		return true, s.checkGranted(specOfLease(done.Lease))
+		return s.checkGranted(specOfLease(done.Lease))
 	case done.Ticket != nil && done.Ticket.Handle != "":
-		return false, s.checkGranted(specOfTicket(*done.Ticket))
+		return s.checkGranted(specOfTicket(*done.Ticket))
 	}
-	return false, nil // without a lease or a ticket's handle, the response gives this client nothing to use
+	return nil // without a lease or a ticket's handle, the response gives this client nothing to use
 }
 
 // requireProof is the check for an answer that needs a proof and nothing else.
-func requireProof([]byte) (bool, error) { return true, nil }
+func requireProof([]byte) error { return nil }
 
 // requireRenewalOf returns a check that the answer renews the given lease.
 func requireRenewalOf(id uint64) responseCheck {
-	return func(body []byte) (bool, error) {
+	return func(body []byte) error {
 		var done apiv1.Renewed
 		if err := json.Unmarshal(body, &done); err != nil {
-			return false, err
+			return err
 		}
 		if done.Lease != id {
-			return false, fmt.Errorf("%w: lease %d was renewed instead of %d", signed.ErrUnproven, done.Lease, id)
+			return fmt.Errorf("%w: lease %d was renewed instead of %d", signed.ErrUnproven, done.Lease, id)
 		}
-		return true, nil
+		return nil
 	}
 }
 
 // verifyResponse verifies a response's proof, and returns a failure if it is missing or invalid. The call then
-// tries another node with the same request id: an old version may send no proofs, and a new member may not have the
-// signing key yet.
+// tries another node with the same request id: a new member may not have the signing key yet.
 func (c *Client) verifyResponse(r *request, h http.Header, got *reply) *attemptFailure {
 	if len(c.vendorKeys) == 0 || r.checkResponse == nil || !r.mutates {
 		return nil
@@ -154,8 +148,7 @@ func (c *Client) verifyResponse(r *request, h http.Header, got *reply) *attemptF
 
 // checkProof verifies that the vendor's cluster gave this answer to exactly this request (rule C6).
 func (c *Client) checkProof(r *request, proof string, body []byte) error {
-	needsProof, err := r.checkResponse(body)
-	if err != nil {
+	if err := r.checkResponse(body); err != nil {
 		return err
 	}
 	var answer struct {
@@ -164,27 +157,20 @@ func (c *Client) checkProof(r *request, proof string, body []byte) error {
 	if err := json.Unmarshal(body, &answer); err != nil {
 		return err
 	}
-	if answer.Asked == "" { // an older node
-		if err := checkOlderNodeFields(r); err != nil {
-			return err
-		}
-		if !needsProof {
-			return nil
-		}
-		return verifyVendorProof(c.vendorKeys, proof, r.id, body, time.Now())
+	if answer.Asked == "" {
+		return fmt.Errorf("%w: %w", signed.ErrUnproven, errRequestUnconfirmed)
 	}
-	// An answer with Asked always needs a proof, because Asked could otherwise be forged.
 	if err := verifyVendorProof(c.vendorKeys, proof, r.id, body, time.Now()); err != nil {
 		return err
 	}
 	if answer.Asked != signed.Question(r.method, r.url(""), r.body) {
 		return fmt.Errorf("%w: %w", signed.ErrUnproven, errRequestModified)
 	}
-	if id := r.claimedTicketID; id != 0 && id <= c.lastUnprovenTicket.Load() {
-		return fmt.Errorf("%w: %w", signed.ErrUnproven, errUnprovenTicket)
-	}
 	return nil
 }
+
+// errRequestUnconfirmed is the error for an answer without the hash of its request.
+var errRequestUnconfirmed = errors.New("it doesn't confirm what was requested")
 
 // errRequestModified is the error for a genuine answer to another request than the one that was sent.
 var errRequestModified = errors.New("the request was modified in transit")
@@ -220,9 +206,10 @@ func unprovenError(requestID string, meta Meta, body []byte, err error) *Error {
 	switch {
 	case isDueToClock(err, meta):
 		detail, next = skew.Describe(meta.Date), skew.Advice
-	case errors.Is(err, errOlderNode):
-		next = "Ask the operator to upgrade the cluster, and to check that no proxy removes the Licet-Prove header."
-	case errors.Is(err, errRequestModified), errors.Is(err, errUnprovenTicket):
+	case errors.Is(err, errRequestUnconfirmed):
+		next = "Ask your license administrator to check the license server's address and version, " +
+			"and that no proxy removes the Licet-Prove header."
+	case errors.Is(err, errRequestModified):
 		next = "Ask your license administrator to check that no proxy modifies requests or responses."
 	}
 	return &Error{
@@ -246,33 +233,4 @@ func (c *Client) releaseUnproven(ctx context.Context, err error, replaced *apiv1
 		return
 	}
 	c.abandonCheckout(ctx, done)
-}
-
-// errOlderNode is the error for a request that only a newer node can prove.
-var errOlderNode = errors.New("the license server is too old to confirm what was requested")
-
-// errUnprovenTicket is the error for a claim that a newer node granted, although its ticket came without a proof. A
-// proxy may have changed the checkout, and then removed the ticket's proof.
-var errUnprovenTicket = errors.New("the request was queued without a proof")
-
-// fieldsSafeWithoutProof are the request fields that are safe without a proof. For each of them, either the signed
-// response repeats the value, or the customer may choose it freely, or the proof's key implies it.
-var fieldsSafeWithoutProof = []string{
-	"pool", "product", "user", "client", "count", "project", "borrow_days", "handle", "ttl", "queue", "groups",
-	"cost_centre", "vendor", "vendor_keys",
-}
-
-// checkOlderNodeFields rejects an older node's response if the request has a field that is not in
-// fieldsSafeWithoutProof, such as "released".
-func checkOlderNodeFields(r *request) error {
-	var fields map[string]json.RawMessage
-	if err := json.Unmarshal(r.body, &fields); err != nil {
-		return err
-	}
-	for _, name := range slices.Sorted(maps.Keys(fields)) {
-		if !slices.Contains(fieldsSafeWithoutProof, name) {
-			return fmt.Errorf("%w: %w, and this request has the field %s", signed.ErrUnproven, errOlderNode, name)
-		}
-	}
-	return nil
 }

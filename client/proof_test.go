@@ -4,6 +4,7 @@ import (
 	"crypto"
 	"crypto/ed25519"
 	"encoding/json"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -54,15 +55,25 @@ func (x chain) proof(t *testing.T, request, content string) string {
 	}, x.cluster)
 }
 
-// answers returns a step that sends body with its proof. The request must ask for a proof.
+// answers returns a step that sends body with the request's hash and a proof. The request must ask for a proof.
 func (x chain) answers(t *testing.T, body string) step {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if r.Header.Get("Licet-Prove") != "true" {
 			t.Errorf("%s %s asks for no proof", r.Method, r.URL)
 		}
+		request, _ := io.ReadAll(r.Body)
+		x.signs(t, withHash(body, signed.Question(r.Method, r.URL.RequestURI(), request)))(w, r)
+	}
+}
+
+// signs returns a step that sends exactly body, with its proof.
+func (x chain) signs(t *testing.T, body string) step {
+	return func(w http.ResponseWriter, r *http.Request) {
 		fine(body, "Licet-Proof", x.proof(t, r.Header.Get("Idempotency-Key"), body))(w, r)
 	}
 }
+
+func withHash(body, hash string) string { return `{"asked":"` + hash + `",` + body[1:] }
 
 func seatOf(product string) string {
 	return `{"lease":{"id":7,"pool":"desk","product":"` + product + `","user":"Ann","client":"ws-1","count":1,"ttl":3600,"handle":"h"}}`
@@ -86,8 +97,12 @@ func vendorPEM(t *testing.T) []byte {
 func TestSeatsComeFromTheVendor(t *testing.T) {
 	good := newChain(1)
 	replayed := func(t *testing.T) step {
-		return fine(seatOf("editor"), "Licet-Proof", good.proof(t, "01ARZ3NDEKTSV4RRFFQ69G5FAV", seatOf("editor")))
+		return func(w http.ResponseWriter, r *http.Request) {
+			r.Header.Set("Idempotency-Key", "01ARZ3NDEKTSV4RRFFQ69G5FAV")
+			good.answers(t, seatOf("editor"))(w, r)
+		}
 	}
+	misheard := withHash(seatOf("editor"), "x")
 	for name, tt := range map[string]struct {
 		first func(t *testing.T) step
 		taken bool
@@ -95,6 +110,8 @@ func TestSeatsComeFromTheVendor(t *testing.T) {
 		"the vendor's cluster":        {func(t *testing.T) step { return good.answers(t, seatOf("editor")) }, true},
 		"a server that says yes":      {func(*testing.T) step { return fine(seatOf("editor")) }, false},
 		"a contract signed by others": {func(t *testing.T) step { return newChain(9).answers(t, seatOf("editor")) }, false},
+		"no hash of the request":      {func(t *testing.T) step { return good.signs(t, seatOf("editor")) }, false},
+		"another request's hash":      {func(t *testing.T) step { return good.signs(t, misheard) }, false},
 		"an answer of before":         {replayed, false},
 		"another product's seat":      {func(t *testing.T) step { return good.answers(t, seatOf("viewer")) }, false},
 	} {
@@ -116,7 +133,7 @@ func TestSeatsComeFromTheVendor(t *testing.T) {
 // C6, C8: a wrong clock is named as the cause, and neither it nor a failed extension gives up the machine's seat.
 func TestUnprovenBorrowSpendsNoMove(t *testing.T) {
 	const borrow = `{"lease":{"id":7,"pool":"desk","product":"editor","user":"ann","client":"ws-1","count":1,` +
-		`"borrow":true,"locked":true,"token":"t"},"asked":"x"}`
+		`"borrow":true,"locked":true,"token":"t"}}`
 	const day = 24 * time.Hour
 	for name, tt := range map[string]struct {
 		serverBehind        time.Duration
@@ -152,8 +169,26 @@ func TestUnprovenBorrowSpendsNoMove(t *testing.T) {
 	}
 }
 
-// C6, E2: during an upgrade, an old node may send no proof. The client then repeats the same
-// request at another node.
+// C6: a ticket needs a proof too, because a proxy could otherwise change the request that waits in the queue.
+func TestTicketNeedsAProof(t *testing.T) {
+	const ticket = `{"ticket":{"id":3,"pool":"desk","product":"editor","user":"ann","client":"ws-1","count":1,` +
+		`"handle":"h"}}`
+	synctest.Test(t, func(t *testing.T) {
+		n := newNetwork(t, map[string][]step{"a:1": {newChain(1).answers(t, ticket), fine(ticket), fine(`{}`)}})
+		c := n.client(t, client.Options{VendorKeys: vendorPEM(t)}, "a:1")
+		if _, err := c.Checkout(t.Context(), deskAsk); err != nil {
+			t.Errorf("with a proof: %v", err)
+		}
+
+		_, err := c.Checkout(t.Context(), deskAsk)
+		left := slices.ContainsFunc(n.seen(), func(c seenCall) bool { return c.uri == "/v1/tickets/3/leave" })
+		if client.CodeOf(err) != client.CodeUnproven || !left {
+			t.Errorf("without a proof: %v, left the queue: %t", err, left)
+		}
+	})
+}
+
+// C6, E2: a new member may have no signing key yet. The client then repeats the same request at another node.
 func TestAnotherNodeMayProve(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(t, map[string][]step{"a:1": {fine(seatOf("editor"))}, "b:1": {newChain(1).answers(t, seatOf("editor"))}})

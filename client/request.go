@@ -47,8 +47,6 @@ type request struct {
 	longPollTime time.Duration
 	// checkResponse is nil unless the request acquires or renews seats.
 	checkResponse responseCheck
-	// claimedTicketID is the ticket whose offer the request claims, or 0.
-	claimedTicketID uint64
 	// product is the one that a checkout asks for, which not every denial names.
 	product string
 	// mayBorrow is true if the answer may have a borrow token.
@@ -204,12 +202,11 @@ func Search(text string) ReadOption {
 // requests.
 func OnlyFull() ReadOption { return func(q url.Values) { q.Set("full", "true") } }
 
-// WithProduct makes Pools and Contracts list only what has a product. Nodes of release 0.8.0 and
-// earlier reject it.
+// WithProduct makes Pools and Contracts list only what has a product.
 func WithProduct(product string) ReadOption { return func(q url.Values) { q.Set("product", product) } }
 
 // NeedingAttention makes Pools, Contracts, Endings and Tokens leave out the hosted customers for whom
-// all is well. Nodes of release 0.8.0 and earlier reject it.
+// all is well.
 func NeedingAttention() ReadOption { return func(q url.Values) { q.Set("attention", "true") } }
 
 // OfCustomer makes Contracts and Pools list only what belongs to a hosted customer.

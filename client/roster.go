@@ -58,8 +58,7 @@ func (r *Roster) MayLogIn(ctx context.Context, name string) error {
 	return err
 }
 
-// LogIn is like MayLogIn, and also returns the user's area (their class of license). The area is empty while the nodes
-// run licet 0.5.0 or earlier.
+// LogIn is like MayLogIn, and also returns the user's area (their class of license).
 func (r *Roster) LogIn(ctx context.Context, name string) (area string, err error) {
 	key := names.Key(name)
 	login := r.decideOffline(r.permit.Load(), key)
@@ -286,7 +285,7 @@ func verifyPermit(saved savedPermit, keys []ed25519.PublicKey, licenseKey *signe
 
 // indexAccounts fills p.areaByUser. The list is grouped by area, and the permit says how many accounts each area has.
 func (p *permit) indexAccounts(accounts []string) error {
-	// An older node's permit doesn't say who is in which area.
+	// A stored permit may have no terms, and then doesn't say who is in which area.
 	areas := []signed.PermitUsers{{Count: uint64(len(accounts)), Ends: p.Ends}}
 	if p.Terms != nil {
 		areas = p.Terms.Users

@@ -111,8 +111,7 @@ func (s *Seat) Values() map[string]string {
 }
 
 // Trial reports whether the seat belongs to a trial contract (rule C10). Each renewal updates the
-// result. For a borrowed seat, it is the state at the time of borrowing. It is false if the
-// cluster's version is too old to report trials.
+// result. For a borrowed seat, it is the state at the time of borrowing.
 func (s *Seat) Trial() bool {
 	v := s.lease.Load().Validity
 	return v != nil && v.Trial
@@ -120,7 +119,7 @@ func (s *Seat) Trial() bool {
 
 // ContractEnds returns when the seat's contract expires, including its grace period, or when its
 // pool expires if that is earlier. It is updated in the same way as Trial. It is the zero time if
-// neither expires, or if the cluster's version is too old to report it.
+// neither expires.
 func (s *Seat) ContractEnds() time.Time {
 	if v := s.lease.Load().Validity; v != nil && v.Ends != nil {
 		return *v.Ends
@@ -229,7 +228,6 @@ func (s *Seat) releaseLease(lease apiv1.Lease) {
 func (c *Client) obtainLease(
 	ctx context.Context, checkout apiv1.Checkout, onTicket []func(apiv1.Ticket),
 ) (*apiv1.Lease, time.Duration, error) {
-	requeuedForProof := false
 	if checkout.Queue {
 		ctx = withOutageLog(ctx)
 	}
@@ -248,10 +246,6 @@ func (c *Client) obtainLease(
 		case ctx.Err() != nil && !errors.Is(err, ctx.Err()):
 			// The caller has given up, but the error doesn't say so yet.
 			return nil, 0, errors.Join(context.Cause(ctx), err)
-		case errors.Is(err, errUnprovenTicket) && !requeuedForProof:
-			// The ticket came without a signed proof, perhaps because the cluster was upgraded during the wait. Queue
-			// once more, to get a ticket with a proof.
-			requeuedForProof = true
 		case checkout.Queue && (isLeaseGone(err) || IsTicketLost(err)):
 			// Queue again.
 		default:

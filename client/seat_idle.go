@@ -74,8 +74,7 @@ func (s *Seat) Held() bool {
 	return s.ctx.Err() == nil && !s.idle.released.Load() && !s.sleep.lapsed.Load()
 }
 
-// idleTime returns how long the program has been unused. It is 0 if the pool has no idle timeout, because nodes
-// of earlier versions reject a renewal that reports idle time.
+// idleTime returns how long the program has been unused. It is 0 if the pool has no idle timeout.
 func (s *Seat) idleTime() time.Duration {
 	used := s.idle.lastUsedAt.Load()
 	if used == nil || s.IdleAfter() == 0 {

@@ -110,7 +110,7 @@ func TestIdleSeatGoesAndComesBack(t *testing.T) {
 	})
 }
 
-// Nodes of earlier versions refuse a renewal with a field that they don't know.
+// L1: a pool without an idle timeout learns nothing about how a program is used.
 func TestIdlenessIsOnlyToldToPoolsThatAsk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := newOffice(30 * time.Second)

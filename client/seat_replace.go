@@ -28,7 +28,7 @@ import (
 // does that by itself.
 func IsForgotten(err error) bool {
 	code := CodeOf(err)
-	// A cluster that doesn't give this cause finds no lease with the id, or finds somebody else's (CodeNotHolder).
+	// A cluster that doesn't know of its loss finds no lease with the id, or finds somebody else's (CodeNotHolder).
 	return leaseEndCause(err) == "forgotten" || code == apiv1.CodeLeaseNotFound || code == apiv1.CodeNotHolder
 }
 
@@ -92,9 +92,8 @@ func (s *Seat) checkOutReplacement(ctx context.Context, old apiv1.Lease, renewal
 		state.requestID = newRequestID()
 		state.sentAt = s.client.clock()
 	}
-	// A cluster that gives this cause is new enough to select shared resources by number.
-	knownToAcceptNumbers := leaseEndCause(renewalErr) == "forgotten"
-	lease, _, err := s.checkOutAgain(WithRequestID(ctx, state.requestID), knownToAcceptNumbers, nil)
+	forgotten := leaseEndCause(renewalErr) == "forgotten"
+	lease, _, err := s.checkOutAgain(WithRequestID(ctx, state.requestID), forgotten, nil)
 	if !isTemporary(err) {
 		// The outcome is known, so a further attempt is a new request (rule E2).
 		state.oldLeaseID = 0
@@ -183,25 +182,18 @@ func (s *Seat) acquireNewLease(ctx context.Context, onTicket ...func(apiv1.Ticke
 // checkOutAgain repeats the Seat's original checkout, and adds a selection of the old lease's shared resources, if any.
 // It fails if it gets other resources. It queues only if the caller passes an onTicket function.
 func (s *Seat) checkOutAgain(
-	ctx context.Context, knownToAcceptNumbers bool, onTicket []func(apiv1.Ticket),
+	ctx context.Context, forgotten bool, onTicket []func(apiv1.Ticket),
 ) (*apiv1.Lease, time.Duration, error) {
 	checkout := s.checkout
 	old := s.Lease()
 	checkout.Queue = len(onTicket) > 0
 	request := rig.RequestSame(checkout, old) // if old has a single resource, this puts its name into request.Seat
-	withoutSelection := request               // the fallback for an old cluster
-	withoutSelection.Seat = checkout.Seat
-	selectsByName := request.Seat != checkout.Seat
-	// Older clusters reject numbers, so if in doubt, use them only for several resources, which one name can't select.
-	selectsByNumber := len(rig.ResourcesOf(old)) > 1 || knownToAcceptNumbers && old.SeatNumbers != nil
-	if selectsByNumber {
+	// Only numbers can select several resources. They also let a restored cluster end the outdated leases that its
+	// backup has on the resources of a forgotten lease.
+	if len(rig.ResourcesOf(old)) > 1 || forgotten && old.SeatNumbers != nil {
 		request.Replaces = &apiv1.Replaced{Lease: old.ID, Handle: old.Handle, SeatNumbers: old.SeatNumbers}
 	}
 	lease, sent, err := s.client.obtainLease(ctx, request, onTicket)
-	if (selectsByName || selectsByNumber) && rig.IsUnsupported(CodeOf(err)) {
-		// The cluster is too old to select resources. Take what it grants, which may happen to be the same ones.
-		lease, sent, err = s.client.obtainLease(withoutRequestID(ctx), withoutSelection, onTicket)
-	}
 	if err != nil {
 		return nil, 0, err
 	}

@@ -84,13 +84,11 @@ func TestSeatWaitsAfterSleep(t *testing.T) {
 // V5: a job gets its own rig again, or none.
 func TestOwnSeatKeepsItsNumber(t *testing.T) {
 	for name, x := range map[string]struct {
-		old, revoked, kept bool
-		lowest             uint32
+		revoked, kept bool
+		lowest        uint32
 	}{
-		"asked by number":             {lowest: 1, kept: true},
-		"an old cluster gives it":     {old: true, lowest: 2, kept: true},
-		"an old cluster gives others": {old: true, lowest: 1},
-		"revoked meanwhile":           {revoked: true, lowest: 2},
+		"asked by number":   {lowest: 1, kept: true},
+		"revoked meanwhile": {revoked: true, lowest: 2},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			o := newOffice(30 * time.Second)
@@ -107,9 +105,6 @@ func TestOwnSeatKeepsItsNumber(t *testing.T) {
 					return true
 				case ask.Product == "":
 					return false
-				case ask.Seat != "" && x.old:
-					problem(400, "bad_request")(w, r)
-					return true
 				case ask.Seat == "2":
 					number = 2
 				}

@@ -46,13 +46,11 @@ type ticketWaiter struct {
 	onTicket []func(apiv1.Ticket)
 	// checkout is the request, which Await doesn't know.
 	checkout apiv1.Checkout
-	// keepAliveInterval is 0 until the pool's ticket TTL is known.
+	// keepAliveInterval is 0 until the ticket's TTL is known. The caller of Await may have left it out.
 	keepAliveInterval time.Duration
 	keepAliveSentAt   time.Duration
 	// pollAt is the earliest time of the next poll, if the node has deferred the last one.
 	pollAt time.Duration
-	// readPoolAt is the earliest time at which readPoolTimes tries again.
-	readPoolAt time.Duration
 	// leaseTime is the pool's default lease time.
 	leaseTime time.Duration
 	// claimRequestID identifies the pending claim, and claimSentAt is when it was first sent.
@@ -121,9 +119,6 @@ func (w *ticketWaiter) step(ctx context.Context) error {
 	if w.ticket.State == apiv1.TicketStateOffered {
 		return w.claimOffer(ctx)
 	}
-	if w.keepAliveInterval == 0 {
-		w.readPoolTimes(ctx)
-	}
 
 	interval := cmp.Or(w.keepAliveInterval, shortestTicketTTL/keepAlivesPerTTL)
 	keepAliveAt := w.keepAliveSentAt + interval
@@ -166,23 +161,6 @@ func (w *ticketWaiter) sendKeepAlive(ctx context.Context) error {
 	return nil
 }
 
-// readPoolTimes gets the times that a ticket from release 0.7.0 or earlier lacks. The pool may be slow to read, or the
-// user's sign-in may have ended. Waiting needs only the handle (rule K6), so it continues after a failure.
-func (w *ticketWaiter) readPoolTimes(ctx context.Context) {
-	if w.client.clock() < w.readPoolAt {
-		return
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, shortestTicketTTL/keepAlivesPerTTL)
-	defer cancel()
-	pool, err := w.client.Pool(ctx, w.ticket.Pool)
-	if err != nil {
-		w.readPoolAt = w.client.clock() + time.Minute
-		return
-	}
-	w.setTimes(pool.Value.Definition.TicketTTL, pool.Value.Definition.TTLDefault)
-}
-
 func (w *ticketWaiter) setTimes(ticketTTL, leaseTTL uint32) {
 	w.keepAliveInterval = max(seconds(ticketTTL)/keepAlivesPerTTL, time.Second)
 	w.leaseTime = seconds(leaseTTL)
@@ -196,9 +174,6 @@ func (w *ticketWaiter) setTimes(ticketTTL, leaseTTL uint32) {
 func (w *ticketWaiter) updateTicket(latest apiv1.Ticket) {
 	if latest.TicketTTL != 0 {
 		w.setTimes(latest.TicketTTL, latest.TTLDefault)
-	} else if latest.Pool != w.ticket.Pool && latest.State == apiv1.TicketStateWaiting {
-		// The ticket has moved to a pool that may have another ticket TTL (rule Q7). Make the next step read it.
-		w.keepAliveInterval = 0
 	}
 	latest.Handle = w.ticket.Handle
 	w.ticket = latest
@@ -277,9 +252,9 @@ func InQueueOrder() ReadOption { return func(q url.Values) { q.Set("in_order", "
 
 // isTemporary reports whether the same request may succeed if it is simply retried later.
 func isTemporary(err error) bool {
-	var e *Error
+	e, ok := errors.AsType[*Error](err)
 	switch {
-	case !errors.As(err, &e), e.Code == apiv1.CodeUnsupported:
+	case !ok, e.Code == apiv1.CodeUnsupported:
 		return false
 	case e.Code == CodeUnreachable, e.Code == CodeUntrusted, e.Code == apiv1.CodeOutcomeUnknown:
 		return true
@@ -319,7 +294,6 @@ func (c *Client) claim(
 ) (*Answer[apiv1.CheckoutDone], error) {
 	r := routeClaimOffer.write(ctx, id).with(apiv1.Held{Handle: handle})
 	r.checkResponse = requireProof
-	r.claimedTicketID = id
 	if wanted != nil {
 		r.checkResponse = wanted.checkResponse
 	}

@@ -161,7 +161,7 @@ func TestHoldWaitsOutOutages(t *testing.T) {
 	}
 }
 
-// K6: a sign-in that ends before Hold has read the pool doesn't cost the ticket its place. A token that is rejected
+// K6: waiting needs only the ticket, so a sign-in that ends doesn't cost the ticket its place. A token that is rejected
 // for the ticket too ends the wait.
 func TestHoldWaitsWithoutSignIn(t *testing.T) {
 	rejecting := func(paths ...string) func(http.ResponseWriter, *http.Request) bool {
@@ -306,7 +306,7 @@ func TestAwaitNeedsTheHandle(t *testing.T) {
 func TestHoldPausesBetweenDeferredPolls(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := newOffice(30 * time.Second)
-		o.shownTTL = 45
+		o.ticketTTL = 45
 		polls := 0
 		o.weather = func(w http.ResponseWriter, r *http.Request) bool {
 			if strings.HasPrefix(r.URL.Path, "/v1/pools/") {
@@ -338,31 +338,15 @@ func TestHoldPausesBetweenDeferredPolls(t *testing.T) {
 func TestHoldOutlivesARaisedTicketTTL(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o := newOffice(30 * time.Second)
-		o.shownTTL = 30
 		c, _ := o.open(t)
 		o.queue(t, c)
 		pass(time.Second)
-		o.set(func() { o.shownTTL = 3600 })
+		o.set(func() { o.ticketTTL = 3600 })
 		pass(25 * time.Second)
 		o.set(func() {
 			if len(o.kept) != 1 {
 				t.Errorf("%d keep-alives, want 1", len(o.kept))
 			}
 		})
-	})
-}
-
-// The tickets of earlier releases have no TTL. Their offers are claimed even if the pool can't be read.
-func TestHoldClaimsWithoutThePool(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		o := newOffice(30 * time.Second)
-		o.weather = func(w http.ResponseWriter, r *http.Request) bool {
-			return strings.HasPrefix(r.URL.Path, "/v1/pools/") && hanging(w, r)
-		}
-		c, _ := o.open(t)
-		q := o.queue(t, c)
-		pass(time.Second)
-		o.set(func() { o.offer = true })
-		q.had(t)
 	})
 }
