@@ -237,19 +237,14 @@ func (x *extender) attempt(ctx context.Context) (err error) {
 // back.
 func (s Store) removeRevokedBorrows(ctx context.Context, c *client.Client, r Request) error {
 	for _, e := range s.borrowsHere(&r) {
-		state := e.ConfirmWithCluster(ctx, c)
-		if state != apiv1.BorrowStateEnded && state != stateMissing {
+		if e.ConfirmWithCluster(ctx, c) != apiv1.BorrowStateEnded {
 			continue
 		}
 		// The cluster may still have a seat for this machine, if a response was lost or the license was restored.
 		// recoverBorrow stores such a seat.
 		afterLease := e.Lease.ID - 1 // consider this borrow's own lease and all newer ones
-		recovered, err := s.recoverBorrow(ctx, c, r.forEntry(e), afterLease)
-		switch {
-		case err != nil:
+		if _, err := s.recoverBorrow(ctx, c, r.forEntry(e), afterLease); err != nil {
 			return err
-		case state == stateMissing && !recovered:
-			return errors.New("the cluster is too old to say why it lacks the borrow")
 		}
 		e.Remove()
 	}

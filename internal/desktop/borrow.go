@@ -11,9 +11,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/internal/atomicfile"
-	"github.com/licet/licet/internal/input/names"
 )
 
 // A new borrow can end an earlier entry in three ways:
@@ -201,9 +199,6 @@ func (r Request) borrowReplacing(ctx context.Context, c *client.Client, entries 
 		}
 		lease, err := requestBorrow(ctx, c, checkout)
 		switch code := client.CodeOf(err); {
-		case isClusterTooOld(err): // the cluster's version can't replace leases
-			lease, err = borrowSecondSeat(ctx, c, checkout, old)
-			return lease, Entry{}, err
 		case code == apiv1.CodeForbidden:
 			// The entry may be from another customer's license key, such as that of a trial.
 		case !old.Lease.Borrow && r.maySkipLease(code):
@@ -319,23 +314,7 @@ func withNamesOf(checkout apiv1.Checkout, old Entry) apiv1.Checkout {
 	return checkout
 }
 
-// requestBorrow retries without the fingerprint if the cluster is too old for it, which binds the borrow to the host
-// name instead.
 func requestBorrow(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (*apiv1.Lease, error) {
-	lease, err := requestBorrowOnce(ctx, c, checkout)
-	switch {
-	case !isClusterTooOld(err):
-		return lease, err
-	case asksToMove(checkout):
-		// A move from another computer has no such fallback.
-		return nil, explainTooOld(err, checkout.MoveFrom)
-	}
-	checkout.Fingerprint = ""
-	checkout.Portable = false
-	return requestBorrowOnce(ctx, c, checkout)
-}
-
-func requestBorrowOnce(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (*apiv1.Lease, error) {
 	response, err := c.Checkout(ctx, checkout)
 	switch {
 	case err != nil:
@@ -348,65 +327,7 @@ func requestBorrowOnce(ctx context.Context, c *client.Client, checkout apiv1.Che
 	return response.Value.Lease, nil
 }
 
-// isClusterTooOld reports whether a cluster may have refused a request because of a field that it doesn't take yet.
-func isClusterTooOld(err error) bool {
-	return hasCode(err, apiv1.CodeUnsupported, apiv1.CodeBadRequest)
-}
-
 func hasCode(err error, codes ...apiv1.Code) bool { return slices.Contains(codes, client.CodeOf(err)) }
-
-// explainTooOld rewords the error of a cluster that doesn't support fingerprints or moves yet. moveFrom is the host
-// that the request names, if any.
-func explainTooOld(err error, moveFrom string) error {
-	e, ok := errors.AsType[*client.Error](err)
-	if !ok || !isClusterTooOld(e) {
-		return err
-	}
-
-	// A node that rejects a valid value doesn't know its field.
-	field, isUnsupported := e.Facts["field"], e.Code == apiv1.CodeUnsupported
-	namesValidHost := cmp.Or(plain.CheckLine("host", moveFrom), plain.CheckLine("host", names.Machine(moveFrom))) == nil
-	if namesValidHost && (isUnsupported || field == apiv1.Text("move_from")) {
-		return &client.Error{
-			Code:   apiv1.CodeUnsupported,
-			Status: e.Status,
-			Detail: "The license server is too old to move a seat from a named computer. Nothing was borrowed.",
-			Next:   "Ask your license administrator to revoke that computer's seat, and then borrow without a move.",
-		}
-	}
-	if !isUnsupported && field != apiv1.Text("fingerprint") {
-		return err
-	}
-	return &client.Error{
-		Code: apiv1.CodeUnsupported, Status: e.Status,
-		Next: "Ask your license administrator to finish upgrading the license server.",
-		Detail: "The license server is too old to lock a borrowed seat to a computer, or to move one. " +
-			"Nothing was borrowed.",
-	}
-}
-
-// borrowSecondSeat borrows from a cluster that is too old to replace a lease. The user has two seats for a moment, so
-// the old one must be returnable.
-func borrowSecondSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout, old Entry) (*apiv1.Lease, error) {
-	if old.Lease.Borrow {
-		_, err := c.ReturnBorrow(client.WithDryRun(ctx), old.Lease.Token)
-		if client.CodeOf(err) == apiv1.CodeBorrowNotReturnable {
-			return nil, withNextStep(err, "Borrow again after the seat expires. "+
-				"The license server must be upgraded before it can extend a borrowed seat.")
-		}
-	}
-	checkout.Replaces = nil
-	lease, err := requestBorrow(ctx, c, checkout)
-	if IsSeatShortage(err) {
-		action := "Close the program"
-		if old.Lease.Borrow {
-			action = "Return your borrowed seat"
-		}
-		err = withNextStep(err, action+" and borrow again. "+
-			"The license server must be upgraded before it can swap one seat for another.")
-	}
-	return lease, err
-}
 
 // IsSeatShortage reports whether a request was denied because no seat is available to the user at the moment.
 func IsSeatShortage(err error) bool {
@@ -428,7 +349,7 @@ func asksToMove(checkout apiv1.Checkout) bool { return checkout.Move || checkout
 func (s Store) MoveChoices(ctx context.Context, c *client.Client, r Request) string {
 	borrows := s.borrowsHere(&r)
 	s.addFingerprint(&r)
-	lease, err := requestBorrowOnce(client.WithDryRun(ctx), c, r.plainCheckout(borrows))
+	lease, err := requestBorrow(client.WithDryRun(ctx), c, r.plainCheckout(borrows))
 	if err != nil || lease.OtherMachines == "" {
 		return "" // the move itself reports what is wrong
 	}

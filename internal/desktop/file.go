@@ -153,9 +153,9 @@ func RespondToRequestFile(
 		_, _ = c.ConfirmBorrow(ctx, *request.CurrentBorrow)
 	}
 	// Cancelling the checkout would release the new seats, and with them the replaced ones.
-	lease, err := requestBorrowOnce(context.WithoutCancel(ctx), c, request.Checkout)
+	lease, err := requestBorrow(context.WithoutCancel(ctx), c, request.Checkout)
 	if err != nil {
-		return apiv1.Lease{}, nil, explainTooOld(err, request.Checkout.MoveFrom)
+		return apiv1.Lease{}, nil, err
 	}
 	r := Request{Checkout: request.Checkout}
 	// Only the offline computer has the replaced entry.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 	"time"
@@ -135,19 +134,15 @@ func returnAndRemove(ctx context.Context, c *client.Client, e Entry) error {
 
 // Ann's laptop has a token for lease 7, valid until Friday, but the cluster has no lease 7. Perhaps Ann has moved the
 // seat to another machine, and the token must be deleted. Or the cluster was restored from an older backup, and Ann may
-// go on working. To find out, the laptop presents the token ("confirms" it), which leads to one of five states:
+// go on working. To find out, the laptop presents the token ("confirms" it), which leads to one of four states:
 //
 //	state      the cluster                                     the token
 //	counted    has the lease, or has just recreated it         is kept
 //	uncounted  has lost the lease, and can't recreate it       is kept, though it occupies no seat in the pool
 //	ended      knows that it was returned, moved or revoked    is deleted
-//	missing    lacks the lease, and is too old to say why      is deleted if there are other signs of its end
 //	unknown    didn't answer, or didn't grant this borrow      is kept
 
-const (
-	stateUnknown apiv1.BorrowState = ""
-	stateMissing apiv1.BorrowState = "missing"
-)
+const stateUnknown apiv1.BorrowState = ""
 
 // ConfirmWithCluster returns the state of the entry's borrow. As a side effect, a cluster that has lost the lease
 // recreates it if the seats are free.
@@ -170,11 +165,8 @@ func (e Entry) ConfirmWithCluster(ctx context.Context, c *client.Client) apiv1.B
 	// Without a confirmation, only the read can show that the lease is gone. It must come from the cluster that granted
 	// the borrow, because another cluster of the vendor may have had a lease of the same number.
 	leaseIsGone := client.CodeOf(readErr) == apiv1.CodeLeaseEnded && e.store().Cluster(c).Granted(e)
-	switch refusal, ok := errors.AsType[*client.Error](confirmErr); {
-	case !leaseIsGone:
+	if !leaseIsGone {
 		return stateUnknown
-	case ok && (refusal.Status == http.StatusNotFound || refusal.Code == apiv1.CodeUnsupported):
-		return stateMissing // the cluster is too old to confirm borrows
 	}
 	// The read shows that the borrow occupies no seat, but nothing shows that anybody has ended it.
 	return apiv1.BorrowStateUncounted
@@ -213,7 +205,7 @@ func (r Request) confirmBorrows(ctx context.Context, c *client.Client, borrows [
 	return nil
 }
 
-// isMissingInCluster reports whether confirmBorrows has found the borrow uncounted, ended or missing.
+// isMissingInCluster reports whether confirmBorrows has found the borrow uncounted or ended.
 func (e Entry) isMissingInCluster() bool {
 	return e.stateInCluster != apiv1.BorrowStateCounted && e.stateInCluster != stateUnknown
 }
@@ -225,14 +217,9 @@ func removeEndedAndExplain(err error, borrows []Entry) {
 	if !ok || isInconclusive(err) {
 		return // after a lost response, the earlier borrows may be the user's only working seats
 	}
-	// Presume that a borrow in stateMissing has ended if the denial shows that the seat has gone to others, or that the
-	// license has ended. CodeBorrowLowWater means that too few seats are left to allow borrowing.
-	seatIsGone := IsSeatShortage(err) ||
-		hasCode(err, apiv1.CodeBorrowLowWater, apiv1.CodeContractEnded, apiv1.CodePoolEnded)
 	for i, e := range borrows {
 		result := "still works until " + humanize.FormatTime(e.Lease.Ends)
-		presumedEnded := e.stateInCluster == stateMissing && seatIsGone
-		if e.stateInCluster == apiv1.BorrowStateEnded || presumedEnded {
+		if e.stateInCluster == apiv1.BorrowStateEnded {
 			e.Remove()
 			result = "was moved or ended, and no longer works"
 		}
@@ -270,7 +257,7 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 	s.addFingerprint(&r)
 	briefCtx, cancel := roundtrip.WithBriefTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
-	preview, err := requestBorrowOnce(client.WithDryRun(briefCtx), c, r.Checkout)
+	preview, err := requestBorrow(client.WithDryRun(briefCtx), c, r.Checkout)
 	if isInconclusive(err) {
 		return false, err
 	}

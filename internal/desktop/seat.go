@@ -214,7 +214,7 @@ func (e Entry) filterInService(
 	ctx, cancel := roundtrip.WithBriefTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
 	switch e.ConfirmWithCluster(ctx, c) {
-	case apiv1.BorrowStateEnded, stateMissing:
+	case apiv1.BorrowStateEnded:
 		e.Remove()
 		return nil, errors.New("it is no longer valid on the license server")
 	case apiv1.BorrowStateUncounted:

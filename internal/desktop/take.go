@@ -159,10 +159,10 @@ func (s Store) replaceAbandoned(ctx context.Context, c *client.Client, r Request
 			e.unlock()
 			continue // another program has resumed the lease
 		}
-		// If the cluster is too old to replace leases, or the quorum has denied the replacement, check the old lease in
-		// and try an ordinary checkout. A denial by the quorum has a log index, whereas an isolated node's has none.
+		// If the quorum has denied the replacement, check the old lease in and try an ordinary checkout. A denial by
+		// the quorum has a log index, whereas an isolated node's has none.
 		denial, denied := errors.AsType[*client.Error](err)
-		if denied && !isInconclusive(err) && (isClusterTooOld(err) || denial.Meta.Index != 0) {
+		if denied && !isInconclusive(err) && denial.Meta.Index != 0 {
 			if _, err = c.Return(ctx, e.Lease.ID, e.Lease.Handle); !isInconclusive(err) {
 				err = nil // any definite response will do, even a rejection
 			}
@@ -212,7 +212,7 @@ func (s Store) resetClockMarks(ctx context.Context, c *client.Client, r Request,
 	for _, e := range s.borrows(r) {
 		state := e.ConfirmWithCluster(ctx, c)
 		// Repair only a borrow that the cluster confirms.
-		if state == stateUnknown || state == stateMissing || state == apiv1.BorrowStateEnded {
+		if state == stateUnknown || state == apiv1.BorrowStateEnded {
 			continue
 		}
 		// The keys are not needed. The response's Date has the cluster's time, and Trust writes it to the mark.
@@ -431,7 +431,7 @@ func IsUnanswered(err error) bool {
 }
 
 // isInconclusive reports whether an error says nothing about the seat: there was no valid response, or the token was
-// rejected. A node of an earlier release rejects all tokens just after it starts.
+// rejected.
 func isInconclusive(err error) bool {
 	return IsUnanswered(err) || client.CodeOf(err) == apiv1.CodeUnauthorized
 }

@@ -76,16 +76,7 @@ func (k *keeper) checkout(ctx context.Context, c *client.Client, r desktop.Reque
 	}
 	report := &waitReporter{keeper: k}
 	ctx = client.WithOutageHandler(ctx, report.onOutage)
-	seat, err := k.store.Take(ctx, c, r, report.onTicket)
-	// k.Checkout is the application's original request. r differs from it if it asks for the same resources again.
-	askedForSame := r.Checkout.Seat != k.Checkout.Seat || r.Checkout.Replaces != nil
-	if askedForSame && rig.IsUnsupported(client.CodeOf(err)) {
-		// The cluster is too old to be asked for particular resources. Send the original request.
-		r.Checkout.Seat = k.Checkout.Seat
-		r.Checkout.Replaces = nil
-		seat, err = k.store.Take(ctx, c, r, report.onTicket)
-	}
-	return k.requireSameResources(seat, err)
+	return k.requireSameResources(k.store.Take(ctx, c, r, report.onTicket))
 }
 
 // requireSameResources passes on the result of getting a seat, unless the seat has other shared resources than

@@ -76,14 +76,10 @@ func TestOnlyTheSameResourcesAreRegained(t *testing.T) {
 		// lost is the code of the final loss, or empty if the seat comes back.
 		lost string
 	}{
-		"the same":                {had: []uint32{2}, gets: []uint32{2}},
-		"the same two":            {had: []uint32{2, 3}, gets: []uint32{2, 3}},
-		"two others":              {had: []uint32{2, 3}, gets: []uint32{1, 2}, lost: "lease_ended"},
-		"it was removed":          {had: []uint32{2}, denial: apiv1.CodeSeatNotFound, lost: "seat_not_found"},
-		"an old cluster gives it": {had: []uint32{2}, gets: []uint32{2}, denial: apiv1.CodeBadRequest},
-		"an old cluster gives another": {
-			had: []uint32{2}, gets: []uint32{1}, denial: apiv1.CodeBadRequest, lost: "lease_ended",
-		},
+		"the same":       {had: []uint32{2}, gets: []uint32{2}},
+		"the same two":   {had: []uint32{2, 3}, gets: []uint32{2, 3}},
+		"two others":     {had: []uint32{2, 3}, gets: []uint32{1, 2}, lost: "lease_ended"},
+		"it was removed": {had: []uint32{2}, denial: apiv1.CodeSeatNotFound, lost: "seat_not_found"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			n := startRigs(t, x.had...)

@@ -75,12 +75,6 @@ func RequestSame(checkout apiv1.Checkout, old apiv1.Lease) apiv1.Checkout {
 	return checkout
 }
 
-// IsUnsupported reports whether an error code may mean that the cluster is too old to be asked for a particular
-// resource.
-func IsUnsupported(code apiv1.Code) bool {
-	return code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest
-}
-
 // CheckSame returns an error unless the next lease has the same shared resources as the old one. It compares names as
 // well as numbers, because a new resource may have got the number of one that was removed (rule V6).
 func CheckSame(old, next apiv1.Lease) error {
