@@ -3,7 +3,6 @@ package transport
 import (
 	"bytes"
 	"context"
-	"crypto/hmac"
 	"crypto/rand"
 	"crypto/sha256"
 	"crypto/tls"
@@ -24,7 +23,7 @@ import (
 const ProtocolInvited = "licet-invited/1"
 
 // Errors about invitations. The texts of ErrInvitationForged and ErrInvitationExpired must begin with "the token",
-// because current and earlier releases of `licet join` recognise them by these words.
+// because `licet join` recognises them by these words.
 var (
 	ErrNoAuthorityKey      = errors.New("the node does not have the CA's private key")
 	ErrInvitationMalformed = errors.New(
@@ -36,9 +35,6 @@ var (
 // An invitation's secret has three parts: the start of the CA certificate's hash (the pin), the expiry in Unix
 // seconds, and 128 random bits. The pin lets the joining machine recognise the cluster. The node recognises the
 // invitation by looking up its ID in a list.
-//
-// Release 0.3.0 kept no such list. In its legacy invitations, which still work, a MAC of the first two parts takes the
-// place of the random bits.
 const (
 	pinBytes     = 16
 	expiryBytes  = 8
@@ -82,15 +78,6 @@ func pinOf(authority *x509.Certificate) []byte {
 	return sum[:pinBytes]
 }
 
-// legacyInvitationMAC returns the MAC that release 0.3.0 put at the end of an invitation's secret.
-func (a *Authority) legacyInvitationMAC(signed []byte) ([]byte, error) {
-	key, err := x509.MarshalPKCS8PrivateKey(a.key)
-	mac := hmac.New(sha256.New, key)
-	mac.Write([]byte(ProtocolInvited))
-	mac.Write(signed)
-	return mac.Sum(nil)[:randomBytes], err
-}
-
 // Token is the invitation as one word: SECRET@HOST:PORT.
 func (i Invitation) Token() string {
 	return invitationEncoding.EncodeToString(i.secret[:]) + "@" + i.Address
@@ -108,8 +95,7 @@ func ParseInvitation(token string) (Invitation, error) {
 }
 
 // Welcome handles the request of an invited machine that wants to join under name. It must check that invitation
-// is a known ID. The ID is empty for a legacy invitation with a valid MAC. An error is shown on the joining
-// machine.
+// is a known ID. An error is shown on the joining machine.
 type Welcome func(ctx context.Context, invitation, name string) (json.RawMessage, error)
 
 // Declined is the error with which a node has rejected an invited machine.
@@ -219,11 +205,6 @@ func (s *certState) checkInvitation(secret []byte) (id string, _ error) {
 	until := time.Unix(int64(expiry), 0) //nolint:gosec // G115: Invite wrote it from an int64
 	if !s.now().Before(until) {
 		return "", fmt.Errorf("%w: it was valid until %s", ErrInvitationExpired, until.UTC().Format(time.RFC3339))
-	}
-	mac, err := s.issuingCA.legacyInvitationMAC(secret[:randomOffset])
-	if err == nil && hmac.Equal(mac, secret[randomOffset:]) {
-		// This is a legacy invitation. The MAC proves that it is genuine, and it has no ID to look up.
-		return "", nil
 	}
 	// The secret may still be forged. Welcome finds that out when it looks up the ID.
 	return Invitation{secret: [secretBytes]byte(secret)}.ID(), nil

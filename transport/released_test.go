@@ -71,8 +71,8 @@ func TestInvitationOfReleases(t *testing.T) {
 	}
 }
 
-// Every release of `licet join` recognises a bad invitation by these words.
-func TestWordsThatReleasedMachinesLookFor(t *testing.T) {
+// `licet join` recognises a bad invitation by these words.
+func TestWordsThatJoinLooksFor(t *testing.T) {
 	for _, err := range []error{ErrInvitationForged, ErrInvitationExpired} {
 		if !strings.HasPrefix(err.Error(), "the token") {
 			t.Errorf("%q doesn't begin with \"the token\"", err)
