@@ -26,8 +26,8 @@ func (l *loader) checkContradictions() {
 	l.checkStorage()
 }
 
-// fitRaftDefaults makes the defaults of Raft's timeouts follow the timeouts that are set. That also keeps those
-// configurations valid that were written for the shorter defaults of releases before 0.7.0.
+// fitRaftDefaults makes the defaults of Raft's timeouts follow the timeouts that are set. That keeps a
+// configuration valid if it sets only some of them.
 func (l *loader) fitRaftDefaults() {
 	raft := &l.config.Raft
 	longest := l.config.Limits.RequestTimeout * 4 / 5

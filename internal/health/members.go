@@ -221,7 +221,7 @@ func (r *Report) checkGossip(members []apiv1.Member) {
 	var loopbackOnly []string
 	for _, m := range members {
 		switch {
-		case m.Gossip == nil: // it is down, or runs an older version
+		case m.Gossip == nil: // it is down
 		case onLoopback(m.Gossip.Address) && !onLoopback(m.Address):
 			loopbackOnly = append(loopbackOnly, m.ID)
 		default:
@@ -485,8 +485,8 @@ func IsRevocationMarker(token apiv1.Token) bool {
 
 // RevocationMarkers returns all markers, oldest first.
 func RevocationMarkers(ctx context.Context, c *client.Client) ([]apiv1.Token, error) {
-	active, activeErr := tokensNeedingAttention(ctx, c.Tokens)
-	revoked, revokedErr := tokensNeedingAttention(ctx, c.RevokedTokens)
+	active, activeErr := AllTokens(ctx, c.Tokens, client.NeedingAttention())
+	revoked, revokedErr := AllTokens(ctx, c.RevokedTokens, client.NeedingAttention())
 	all := slices.Concat(active, revoked)
 	markers := slices.DeleteFunc(all, func(token apiv1.Token) bool { return !IsRevocationMarker(token) })
 	slices.SortFunc(markers, func(a, b apiv1.Token) int { return cmp.Compare(a.ID, b.ID) })

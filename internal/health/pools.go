@@ -34,15 +34,6 @@ func NeedsAttention(contracts []apiv1.Contract, pools []apiv1.Pool) bool {
 		slices.ContainsFunc(contracts, hasUserWarnings)
 }
 
-// needingAttention makes a request with client.NeedingAttention, or without it if the node's release is too old.
-func needingAttention[T any](send func(...client.ReadOption) (T, error)) (T, error) {
-	answer, err := send(client.NeedingAttention())
-	if client.CodeOf(err) == apiv1.CodeBadRequest {
-		return send()
-	}
-	return answer, err
-}
-
 // warnIfUnread says that a list went unchecked because no node could serve it. A list that the token may not read needs
 // no warning.
 func (r *Report) warnIfUnread(list string, err error) {
@@ -56,9 +47,7 @@ func (r *Report) warnIfUnread(list string, err error) {
 // if the token may not read pools.
 func (r *Report) checkPools(ctx context.Context, c *client.Client, sites []string) {
 	fetch := func(after string) (*client.Answer[apiv1.PoolList], error) {
-		return needingAttention(func(o ...client.ReadOption) (*client.Answer[apiv1.PoolList], error) {
-			return c.Pools(ctx, client.PoolPage{After: after, Limit: pageSize}, o...)
-		})
+		return c.Pools(ctx, client.PoolPage{After: after, Limit: pageSize}, client.NeedingAttention())
 	}
 	routine := new(apiv1.RoutinePools)
 	pools, err := readAll(fetch, func(page apiv1.PoolList) ([]apiv1.Pool, string) {
@@ -163,9 +152,7 @@ func (r *Report) checkGracePeriods(pools []apiv1.Pool, routine *apiv1.RoutinePoo
 // key. It reports nothing if the token may not read contracts.
 func (r *Report) checkContracts(ctx context.Context, c *client.Client) {
 	fetch := func(after string) (*client.Answer[apiv1.ContractList], error) {
-		return needingAttention(func(o ...client.ReadOption) (*client.Answer[apiv1.ContractList], error) {
-			return c.Contracts(ctx, client.ContractPage{After: after}, o...)
-		})
+		return c.Contracts(ctx, client.ContractPage{After: after}, client.NeedingAttention())
 	}
 	unpack := func(l apiv1.ContractList) ([]apiv1.Contract, string) { return l.Contracts, l.Next }
 	contracts, err := readAll(fetch, unpack)
@@ -241,7 +228,7 @@ func ExpiresSoon(token *tokens.Token, now time.Time) bool {
 
 // checkTokens warns of API tokens that expire soon.
 func (r *Report) checkTokens(ctx context.Context, c *client.Client) {
-	all, err := tokensNeedingAttention(ctx, c.Tokens)
+	all, err := AllTokens(ctx, c.Tokens, client.NeedingAttention())
 	r.warnIfUnread("tokens", err)
 	for _, token := range all {
 		if token.Expires == nil || token.State != apiv1.TokenStateActive {
@@ -260,7 +247,7 @@ func (r *Report) checkLimits(ctx context.Context, c *client.Client) {
 	const warnPercent = 80
 	answer, err := c.ClusterLimits(ctx)
 	if err != nil {
-		return // the token may not read them, or the node runs an earlier release
+		return // the token may not read them
 	}
 
 	for _, x := range answer.Value.Limits {

@@ -337,7 +337,3 @@ func AllTokens(ctx context.Context, list tokenList, options ...client.ReadOption
 	}
 	return readAll(fetch, func(page apiv1.TokenList) ([]apiv1.Token, uint64) { return page.Tokens, page.Next })
 }
-
-func tokensNeedingAttention(ctx context.Context, list tokenList) ([]apiv1.Token, error) {
-	return needingAttention(func(o ...client.ReadOption) ([]apiv1.Token, error) { return AllTokens(ctx, list, o...) })
-}

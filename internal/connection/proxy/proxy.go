@@ -213,7 +213,7 @@ func (t *Transport) malformedVariable(target *url.URL) string {
 	if t.fixed != nil || strings.TrimSpace(setting) == "" {
 		return ""
 	}
-	// Unlike Parse, this accepts a path, because releases up to 0.6.0 did.
+	// Unlike Parse, this accepts a path, because package http ignores it.
 	u, err := parseURL(setting)
 	wellFormed := err == nil && u.Hostname() != "" && !strings.Contains(u.Path+u.RawQuery+u.Fragment, "@")
 	if wellFormed || isExempt(target) {

@@ -46,7 +46,7 @@ type session struct {
 	// Customer is whose quota the session's sign-out counts against.
 	Customer string `json:",omitempty"`
 	// Identity is set if Token came from the issuer. The API then authenticates the user by Identity, and Token is
-	// needed only for signing out, and by nodes of earlier releases.
+	// needed only for signing out.
 	Identity *oidc.Identity `json:",omitempty"`
 	// Until is the latest end of a session that began at the issuer. Due is when its Refresh token is next used.
 	// Both are Unix times in seconds.

@@ -186,7 +186,7 @@ func (req *Request) reconcileRevision(form *ui.Form, values url.Values) (saved b
 		return false, nil
 	}
 	// form.Revision is the object's current revision, and baseRevision is the one that the user has edited. A form
-	// that an older node rendered submits no revision, and counts as up to date.
+	// without a revision counts as up to date.
 	baseRevision, _ := strconv.ParseUint(values.Get(ui.RevisionField), 10, 64)
 	baseRevision = cmp.Or(baseRevision, form.Revision)
 	req.Ctx = client.WithRevision(req.Ctx, baseRevision)

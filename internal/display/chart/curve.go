@@ -78,13 +78,11 @@ func chooseCurveMetric(smallest replay.Scenario, target replay.Target) curveMetr
 			valueOf:     func(s replay.Scenario) float64 { return s.JobWaitSeconds / 60 },
 		}
 	}
-	// Nodes before 0.7.0 count no user-days, and apply the target to requests.
-	all := cmp.Or(smallest.UserDays, smallest.RequestCount-smallest.Jobs-smallest.BlockedByRules)
 	return curveMetric{
 		title:       "Unserved users, counted once a day",
 		suffix:      " unserved",
-		targetValue: float64(target.UnservedPerThousand*all) / 1000,
-		valueOf:     func(s replay.Scenario) float64 { return float64(cmp.Or(s.UnservedUserDays, s.Unserved)) },
+		targetValue: float64(target.UnservedPerThousand*smallest.UserDays) / 1000,
+		valueOf:     func(s replay.Scenario) float64 { return float64(s.UnservedUserDays) },
 	}
 }
 

@@ -244,10 +244,6 @@ func AuditCoverage(node string, coverage *apiv1.HistoryReach) (summary, next str
 		return summary, ""
 	}
 	next = "Raise audit.total_bytes and restart the node, or set retention_days to what you need."
-	if coverage.KeepsRenewals {
-		next = "Lease renewals use extra space until the upgrade is finalised, a day after the last node's upgrade. " +
-			"Check again then."
-	}
 	target := humanize.Plural(coverage.WantedDays, "day")
 	return fmt.Sprintf("%s, which is less than the target of %s", summary, target), next
 }

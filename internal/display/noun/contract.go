@@ -174,10 +174,7 @@ func FutureRevisions(c contract) []apiv1.NextRevision {
 
 // IsRenewed reports whether other contracts or a pending revision continue a contract without a gap (rule C11).
 func IsRenewed(c contract) bool {
-	if c.RenewalDue == nil { // the node runs an earlier release
-		return c.Replaced || c.Next != nil && !c.Next.Start.After(c.Ends)
-	}
-	return c.Replaced || c.RenewalDue.After(c.Expiry)
+	return c.Replaced || orZero(c.RenewalDue).After(c.Expiry)
 }
 
 // DescribeRenewalDue gives the last day before a contract needs a renewal.

@@ -122,8 +122,8 @@ var SeatLimitColumns = Table[SeatLimit]{
 	}},
 }
 
-// TrustsClientGroups reports whether a pool trusts the groups that clients send. Older nodes omit the setting,
-// and always trust them.
+// TrustsClientGroups reports whether a pool trusts the groups that clients send. A definition that omits the setting
+// trusts them.
 func TrustsClientGroups(d apiv1.PoolDefinition) bool {
 	return d.TrustCallerGroups == nil || *d.TrustCallerGroups
 }

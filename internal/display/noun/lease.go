@@ -439,10 +439,7 @@ var DenialColumns = Table[apiv1.Denial]{
 
 // MissingDenialsNote says what a list of denials leaves out, or returns "".
 func MissingDenialsNote(list apiv1.DenialList) string {
-	switch {
-	case list.Unavailable:
-		return "licet lists denials once the cluster's upgrade is finalised."
-	case list.Total > uint64(len(list.Denials)):
+	if list.Total > uint64(len(list.Denials)) {
 		return fmt.Sprintf("These are the newest %d of %d entries.", len(list.Denials), list.Total)
 	}
 	return ""

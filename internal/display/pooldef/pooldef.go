@@ -29,11 +29,8 @@ func Defaults(ctx context.Context, c *client.Client) (apiv1.PoolDefinition, erro
 	case err != nil || len(noun.Sites(members.Value.Members)) < 2:
 		return pool, err
 	}
-	status, err := c.Status(ctx)
-	if err == nil && noun.SupportsPartitionGrace(status.Value) {
-		pool.RideOut = noun.DefaultPartitionGrace
-	}
-	return pool, err
+	pool.RideOut = noun.DefaultPartitionGrace
+	return pool, nil
 }
 
 // Create creates a pool and activates it. That takes two requests, and both can be repeated.

@@ -55,7 +55,7 @@ var Order = newTable([]column[recommendation]{
 		return showIf(x.Cost != x.Saving, TotalOf(x).Effect())
 	}},
 	{"certainty", inList, "", func(x recommendation) any { return x.Certainty }},
-	{"reason", inList, "", func(x recommendation) any { return Reason(x) }},
+	{"reason", inList, "", func(x recommendation) any { return x.Reason }},
 })
 
 // Need returns the number of seats to order, or a range. It is "undecided" if the reader has to decide.
@@ -70,9 +70,6 @@ func Need(x recommendation) string {
 	}
 	return fmt.Sprint(x.SeatsNeeded())
 }
-
-// Reason returns a recommendation's one reason, or its sentence if it comes from an older node.
-func Reason(x recommendation) string { return cmp.Or(x.Reason, x.Sentence) }
 
 func twoDecimals(x float64) string { return strconv.FormatFloat(x, 'f', 2, 64) }
 

@@ -77,8 +77,7 @@ func StatementSheet(month time.Time, by string, answer *report.Answer, notes ...
 
 // AmountOf is the cell for what a charge costs. It is nil for a product without a price.
 func AmountOf(x report.Charge, currency string) any {
-	priced := x.Priced || x.Amount > 0 // an older node doesn't set Priced
-	return showIf(priced, noun.Money{Amount: x.Amount, Currency: currency})
+	return showIf(x.Priced, noun.Money{Amount: x.Amount, Currency: currency})
 }
 
 // RateOf is the cell for what a seat hour of a charge costs, or nil.

@@ -29,10 +29,10 @@ func TestSpeedFindings(t *testing.T) {
 		}
 		return c
 	}
-	chosen, strict, older := triangle(300, 160, 20), triangle(300, 300, 300), triangle(300, 300, 300)
+	chosen, strict, unknown := triangle(300, 160, 20), triangle(300, 300, 300), triangle(300, 300, 300)
 	chosen[0].PreferredSites = &[]string{"a"}
 	strict[2].HeartbeatTimeoutMs = 500
-	older[2].HeartbeatTimeoutMs = 0
+	unknown[2].HeartbeatTimeoutMs = 0
 	for name, test := range map[string]struct {
 		cluster Cluster
 		want    string
@@ -41,7 +41,7 @@ func TestSpeedFindings(t *testing.T) {
 		"close sites":      {triangle(20, 20, 1), "[]"},
 		"not measured yet": {triangle(300, 160, 0), "[]"},
 		"a chosen leader":  {chosen, "[]"},
-		"an older node":    {older, "[]"},
+		"no known timeout": {unknown, "[]"},
 		"a far leader":     {triangle(300, 160, 20), "at c instead of a, a write would take 80 ms instead of 313 ms"},
 		"near the limit":   {triangle(20, 540, 550), "between b and c is 550 ms"},
 		"beyond the limit": {triangle(20, 1100, 1100), "to 3s on all nodes"},

@@ -198,7 +198,7 @@ func (c Cluster) describeLinks() string {
 		return "nodes " + humanize.AbbreviateList(c.IDs()) + " all reach each other"
 	}
 	return "no link is known to be broken, but some links of " + humanize.AbbreviateList(unknown.IDs()) +
-		" are unknown (not measured yet, or a release before 0.6.0)"
+		" are unknown (not measured yet)"
 }
 
 // siteLossFindings describes what would happen if each site were lost. Sites with the same effect share one finding.

@@ -145,8 +145,8 @@ func TestAnalysisAgreesWithBruteForce(t *testing.T) {
 }
 
 func TestFindings(t *testing.T) {
-	older := world{sites: "abc"}.cluster()
-	older[2].Links = nil
+	unmeasured := world{sites: "abc"}.cluster()
+	unmeasured[2].Links = nil
 	const fine, fatal = " is lost, the other sites keep granting", " is lost, the cluster loses its quorum"
 	for name, tt := range map[string]struct {
 		cluster Cluster
@@ -161,7 +161,7 @@ func TestFindings(t *testing.T) {
 			world{sites: "abc", replicas: 0b110}.cluster(), []string{"all reach", "!three sites", "b or c" + fine},
 		},
 		"a node is down":   {world{sites: "abc", down: 0b100}.cluster(), []string{"0, 1 all", "!a or b" + fatal}},
-		"an older release": {older, []string{"links of 2 are unknown", "a or b or c" + fine}},
+		"not measured yet": {unmeasured, []string{"links of 2 are unknown", "a or b or c" + fine}},
 		"a star": {
 			world{sites: "abc", blocked: [7]uint{0, 0b100, 0b010}}.cluster(),
 			[]string{"!1 and 2 can't reach each other", "!site a" + fatal, "b or c" + fine},

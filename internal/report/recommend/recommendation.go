@@ -71,7 +71,7 @@ type Recommendation struct {
 
 // Caveats say what else to know about a recommended number. The recommendation's sentences say the same.
 type Caveats struct {
-	// Reason is the most important sentence, for a table. Nodes before 0.7.0 send none.
+	// Reason is the most important sentence, for a table.
 	Reason string `json:"reason,omitempty"`
 	// IdleSeats is how many of the needed seats are for sessions that stay open overnight.
 	IdleSeats uint64 `json:"idle_seats,omitempty"`

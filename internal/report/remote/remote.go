@@ -5,15 +5,11 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"slices"
 
-	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/recommend"
-	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
 )
 
@@ -46,8 +42,6 @@ func Ask(
 		User:    question.User,
 	}, stream, options...)
 	switch {
-	case question.User != "" && client.CodeOf(err) == apiv1.CodeBadRequest:
-		return askOlderNode(ctx, c, question, progress, options)
 	case err != nil:
 		return nil, err
 	case stream.merged.Fault != nil:
@@ -62,21 +56,6 @@ func Ask(
 	answer.Recommendations = append([]recommend.Recommendation{}, stream.merged.Recommendations...)
 	answer.Charges = append([]report.Charge{}, stream.merged.Charges...)
 	return answer, nil
-}
-
-// askOlderNode picks a user's rows from a report by user, because nodes of release 0.7.0 and earlier can't.
-func askOlderNode(
-	ctx context.Context, c *client.Client, question report.Question, progress func(int), options []client.ReadOption,
-) (*report.Answer, error) {
-	user := question.User
-	question.User = ""
-	answer, err := Ask(ctx, c, question, progress, options...)
-	if err == nil {
-		sought := person.NoDomain.Parse(user)
-		isOther := func(x *replay.DenialCount) bool { return !sought.Finds(person.NoDomain.Parse(x.Group)) }
-		answer.Denials = slices.DeleteFunc(answer.Denials, isOther)
-	}
-	return answer, err
 }
 
 // lineMerger is an io.Writer that merges the JSON lines of a streamed report as they arrive.

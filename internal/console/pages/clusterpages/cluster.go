@@ -182,7 +182,7 @@ func SettingsForm(req *web.Request) (*ui.Form, error) {
 
 	// The user confirms the dry run's warnings, which say what history the settings delete (rule R3).
 	form.PreviewAndApply("The settings were saved.", func(ctx context.Context) (_ []string, err error) {
-		// Send only the changed settings. Sending one that older nodes lack would make an upgrade irreversible.
+		// Send only the changed settings, so that a concurrent change of another one isn't overwritten.
 		var change apiv1.SettingsChange
 		for _, spec := range noun.SettingsChangeFields {
 			if spec.Get(settings) != spec.Get(&initial) {

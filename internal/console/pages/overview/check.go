@@ -187,7 +187,7 @@ func (b *builder) collectDenials() (err error) {
 	}
 	query := client.DenialQuery{Unserved: true, Limit: web.MaxNotes}
 	b.denials, err = web.Read(b.Request, b.Client.Denials, query)
-	if b.denials.Total > 0 || b.denials.Unavailable {
+	if b.denials.Total > 0 {
 		target := &b.blockedUsers
 		if b.isHostingVendor {
 			target = &b.hostedCustomers

@@ -147,9 +147,6 @@ func (b *builder) routineHeadline() (title, level string) {
 		return "Nobody is waiting, but " + countAre(uint64(len(full)), "pool") + " full", "warn"
 	case len(b.blockedUsers.Notes) > 0:
 		return "Some users may be blocked", "warn"
-	case b.denials.Unavailable:
-		// Denials aren't listed until an upgrade is finalised, so claim only what is known.
-		return "No pool is full", "ok"
 	}
 	return "Nobody is blocked right now", "ok"
 }

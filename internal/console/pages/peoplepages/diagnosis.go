@@ -201,10 +201,7 @@ func AddRecentDenials(req *web.Request, page *ui.Page, pool string) error {
 
 // AddDenialTable lists denied requests with their reasons.
 func AddDenialTable(req *web.Request, page *ui.Page, title string, list apiv1.DenialList) *ui.Section {
-	table := page.AddTable(title, "", noun.DenialColumns.Titles()...)
-	if !list.Unavailable {
-		table.Empty = "Nobody was denied a seat."
-	}
+	table := page.AddTable(title, "Nobody was denied a seat.", noun.DenialColumns.Titles()...)
 	table.Lead = noun.MissingDenialsNote(list)
 	for _, denial := range list.Denials {
 		const userColumn, poolColumn, reasonColumn = 0, 2, 3

@@ -512,10 +512,6 @@ func erasedPage(req *web.Request, erasure apiv1.PersonForgotten) *ui.Page {
 		page.AddNote("warn", eraseLink(name), "Their user records also contained the name %s. "+
 			"It was kept because it may belong to somebody else.", name)
 	}
-	for _, name := range erasure.NotErased {
-		page.AddNote("warn", eraseLink(name),
-			"%s was kept in notes and reasons because the upgrade hasn't been finalised yet.", name)
-	}
 	for _, kept := range erasure.KeptMachines {
 		target := ui.Path("pools", kept.Name, "access")
 		if kept.Kind == "group" {

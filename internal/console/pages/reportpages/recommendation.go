@@ -136,7 +136,7 @@ func (p *productInfo) addSimulationCharts(page *ui.Page, onlyPool string) (drawn
 
 // explanation gives the recommendation's one reason, what it costs or saves, and its certainty.
 func (p *productInfo) explanation() string {
-	text := ui.FormatDatesIn(reportnoun.Reason(*p.recommendation))
+	text := ui.FormatDatesIn(p.recommendation.Reason)
 	if effect := p.yearlyEffect(); effect != "" {
 		text += " The recommendation " + effect + " a year."
 	}

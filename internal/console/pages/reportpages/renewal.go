@@ -20,7 +20,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/recommend"
-	"github.com/licet/licet/internal/report/replay"
 )
 
 // ErrNoProducts says that a page for a renewal would be empty.
@@ -86,10 +85,7 @@ func fillRenewal(req *web.Request, page *ui.Page, selection RenewalSelection) er
 		addNamedUserTable(page, areas)
 		return nil
 	}
-	if slices.ContainsFunc(result.Recommendations, isFromEarlierVersion) {
-		page.Lead = "This report came from a node with an earlier version, which doesn't recommend seats to drop. " +
-			"Generate it again after the upgrade."
-	} else if len(result.Recommendations) > 0 {
+	if len(result.Recommendations) > 0 {
 		target := reportnoun.DescribeTarget(result.Recommendations[0].Target)
 		page.Lead = fmt.Sprintf("These recommendations are based on usage from %s to %s. %s",
 			humanize.FirstDay(result.From.Truncate(web.Day)),
@@ -148,16 +144,6 @@ func addProductRenewalDetails(req *web.Request, page *ui.Page, product *productI
 		table.Lead += " Move " + reportnoun.Moves(product.recommendation.Moves) + "."
 	}
 	product.addSimulationCharts(page, "")
-}
-
-// isFromEarlierVersion reports whether a recommendation comes from an older version of licet, which didn't simulate
-// other pool sizes. Such a recommendation has neither a service target nor results for its pools.
-func isFromEarlierVersion(recommendation recommend.Recommendation) bool {
-	if recommendation.Advice == recommend.TooEarly || recommendation.Advice == recommend.Check {
-		return false // the current version may have no simulation for these either
-	}
-	hasTarget := recommendation.Target != replay.Target{}
-	return !hasTarget && len(reportnoun.PoolSentences(recommendation)) == 0
 }
 
 // RenewalSelection chooses the products of a renewal. Any field may be empty.
@@ -270,7 +256,7 @@ func addOrderTable(req *web.Request, page *ui.Page, products []*productInfo, cur
 		needed := reportnoun.Need(*recommendation)
 		table.AddRow(name, expiries, owned, recommendation.Peak, ui.Cell{Text: needed, Number: true},
 			priceCell(recommendation.Price, currency), ui.Cell{Text: product.yearlyEffect(), Number: true},
-			recommendation.Certainty, ui.FormatDatesIn(reportnoun.Reason(*recommendation)))
+			recommendation.Certainty, ui.FormatDatesIn(recommendation.Reason))
 		currentCost += recommendation.Price * float64(owned)
 		recommendations = append(recommendations, *recommendation)
 		if recommendation.Price == 0 {

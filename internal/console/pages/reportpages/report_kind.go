@@ -171,7 +171,7 @@ func addForecasts(req *web.Request, table *ui.Section, days []stats.Point) {
 	list := stats.Forecasts(days)
 	isSpreadsheet := req.Query.Has("download")
 	if isSpreadsheet {
-		// Leave out the last column, so that the spreadsheet has the same columns as in earlier releases.
+		// Leave out the last column, because scripts rely on the spreadsheet's columns.
 		columns = columns[:len(columns)-1]
 	}
 	table.Head = columns.Titles()
