@@ -435,6 +435,9 @@ func (e *environment) readFile(name string) []byte {
 		return nil
 	}
 	saved, err := os.ReadFile(path) //nolint:gosec // G304: whoever starts the program names the file.
+	if err == nil {
+		err = text.Check(text.Decode(saved))
+	}
 	if err != nil {
 		e.errs = append(e.errs, fmt.Errorf("%s: %w", name, err))
 	}

@@ -106,7 +106,11 @@ func (inst *Installation) configure(options InstallationOptions) (err error) {
 	inst.hasOnlyToken = options.LicenseKey == nil
 	inst.onProblem = options.OnProblem
 	if !inst.hasOnlyToken {
-		if err := inst.setLicenseKey(string(text.Decode(options.LicenseKey))); err != nil {
+		key := text.Decode(options.LicenseKey)
+		if err := text.Check(key); err != nil {
+			return fmt.Errorf("license key: %w", err)
+		}
+		if err := inst.setLicenseKey(string(key)); err != nil {
 			return err
 		}
 	}

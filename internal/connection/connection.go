@@ -63,6 +63,9 @@ func readWith(path string, readFile func(path string) ([]byte, error)) (File, er
 		return f, fmt.Errorf("the connection file can't be read: %w", err)
 	}
 	saved = text.Decode(saved)
+	if err := text.Check(saved); err != nil {
+		return f, fmt.Errorf("the connection file %s can't be read: %w", path, err)
+	}
 	if IsConnectionString(string(saved)) {
 		if f, err = parseLine(string(saved)); err != nil {
 			err = fmt.Errorf("%s: %w", path, err)

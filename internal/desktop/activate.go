@@ -267,7 +267,7 @@ func (s Store) SaveRequest(ctx context.Context, r Request, path string) error {
 
 // LoadResponse reads a response file and stores its borrowed seat, unless the application could not use the seat.
 func (s Store) LoadResponse(ctx context.Context, r Request, path string, connect Connect) (apiv1.Lease, error) {
-	file, err := text.ReadFile(path)
+	file, err := text.ReadText(path)
 	if err != nil {
 		return apiv1.Lease{}, badFile("Choose the response file again.", "The response file can't be read: %v.", err)
 	}

@@ -175,7 +175,11 @@ func readFirstSeq(path string) (uint64, error) {
 		}
 	}
 	// The start of a damaged line may still have the number.
-	return auditfile.PeekSeq(scanner.Text), nil
+	seq := auditfile.PeekSeq(scanner.Text)
+	if err := text.Check(scanner.Text); err != nil && seq == 0 {
+		return 0, fmt.Errorf("%s: %w", path, err)
+	}
+	return seq, nil
 }
 
 // AllowsFolding reports whether the format version of a directory's newest file allows folding.

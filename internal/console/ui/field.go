@@ -327,7 +327,11 @@ func (f *Form) AddDocument(kinds []string, codes ...apiv1.Code) func() (string, 
 			fileField.Value = "" // drop the hidden copy of an earlier upload
 		}
 		source.ShowErrors(append(codes, apiv1.CodeDocumentInvalid)...)
-		return extractSubmittedDocument(string(text.Decode(file)), kinds, source)
+		decoded := text.Decode(file)
+		if err := text.Check(decoded); err != nil {
+			return "", InvalidInput(source.Name, err)
+		}
+		return extractSubmittedDocument(string(decoded), kinds, source)
 	}
 }
 

@@ -212,6 +212,9 @@ const resaveAdvice = `save the list as "CSV UTF-8"`
 // that is not Unicode is assumed to be Windows-1252, the code page of western Europe and America.
 func decodeText(file []byte) (decoded string, windows1252 bool, err error) {
 	file = text.Decode(file)
+	if line := text.LineWithNUL(file); line > 0 {
+		return "", false, faultf(line, "%v", text.ErrNUL)
+	}
 	if utf8.Valid(file) {
 		return string(file), false, nil
 	}
@@ -228,9 +231,6 @@ func decodeText(file []byte) (decoded string, windows1252 bool, err error) {
 	if firstUTF8Line != 0 {
 		return "", false, faultf(firstInvalidLine, "this line is not UTF-8, but line %d is: %s", firstUTF8Line,
 			resaveAdvice)
-	}
-	if at := bytes.IndexByte(file, 0); at >= 0 {
-		return "", false, faultf(1+bytes.Count(file[:at], []byte("\n")), "the file contains binary data")
 	}
 	file, err = charmap.Windows1252.NewDecoder().Bytes(file)
 	return string(file), true, err

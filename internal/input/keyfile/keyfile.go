@@ -17,6 +17,9 @@ import (
 func Parse(content []byte) ([]ed25519.PublicKey, error) {
 	var keys []ed25519.PublicKey
 	normalised := text.PEM(content)
+	if err := text.Check(normalised); err != nil {
+		return nil, fmt.Errorf("public key: %w in PEM format", err)
+	}
 	blocks := bytes.Count(normalised, []byte("-----BEGIN "))
 	for block, rest := pem.Decode(normalised); block != nil; block, rest = pem.Decode(rest) {
 		key, err := signed.ParsePublicKey(pem.EncodeToMemory(block))

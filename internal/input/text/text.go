@@ -1,9 +1,8 @@
-// Package text reads text files however they were saved: with a byte-order mark (BOM), in UTF-16, or with any line
-// endings. It returns UTF-8 without a BOM, and with LF line endings.
+// Package text reads text files as editors and shells save them: in UTF-8, in UTF-16 with a byte-order mark (BOM), and
+// with any line endings. It returns UTF-8 without a BOM, and with LF line endings.
 package text
 
 import (
-	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
@@ -14,7 +13,6 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding"
 	utf "golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
@@ -25,19 +23,38 @@ import (
 // bom is the byte-order mark in UTF-8.
 const bom = "\ufeff"
 
-// Decode converts a text to UTF-8 with LF line endings. Binary data, recognised by a NUL, is returned unchanged.
-// Encodings other than UTF-16 are not converted, so the caller must check that the result is valid UTF-8.
+// ErrNUL is the error for an input that Decode can't turn into text.
+var ErrNUL = errors.New("the input contains NUL bytes, so it is binary data, UTF-32, " +
+	"or UTF-16 without a byte-order mark; save it as UTF-8 text")
+
+// Check returns ErrNUL if a result of Decode is not text.
+func Check(decoded []byte) error {
+	if bytes.IndexByte(decoded, 0) >= 0 {
+		return ErrNUL
+	}
+	return nil
+}
+
+// LineWithNUL returns the number of the first line that fails Check, or 0 if there is none.
+func LineWithNUL(decoded []byte) int {
+	before, _, found := bytes.Cut(decoded, []byte{0})
+	if !found {
+		return 0
+	}
+	return 1 + bytes.Count(before, []byte("\n"))
+}
+
+// Decode converts a text to UTF-8 with LF line endings. An input with a NUL character, such as a workbook, is returned
+// unchanged, and fails Check. Code pages are not converted, so the caller must check that the result is valid UTF-8.
 func Decode(content []byte) []byte {
-	// Most texts need no change: they have no NUL, no CR, and no first byte of a BOM.
+	// Most texts need no change: they have no CR, and no first byte of a BOM.
 	occurs := func(b byte) bool { return bytes.IndexByte(content, b) >= 0 }
-	if !slices.ContainsFunc([]byte{0, '\r', bom[0], 0xfe, 0xff}, occurs) {
+	if !slices.ContainsFunc([]byte{'\r', bom[0], 0xfe, 0xff}, occurs) {
 		return content
 	}
-	decoded, _, err := transform.Bytes(detectEncoding(content), content)
-	if err != nil || bytes.IndexByte(decoded, 0) >= 0 {
-		return content
-	}
-	if decoded, _, err = transform.Bytes(&lineNormaliser{}, decoded); err != nil {
+
+	decoded, _, err := transform.Bytes(newDecoder(), content)
+	if err != nil || Check(decoded) != nil {
 		return content
 	}
 	return decoded
@@ -49,37 +66,11 @@ func Word(content []byte) string { return Trim(string(Decode(content))) }
 // Password decodes a file with a password. It removes final line endings, but keeps spaces.
 func Password(content []byte) string { return strings.TrimRight(string(Decode(content)), "\n") }
 
-// NewReader is like Decode, for a stream.
-func NewReader(r io.Reader) io.Reader {
-	buffered := bufio.NewReader(r)
-	start, _ := buffered.Peek(sniffBytes) // an error comes again when the text is read
-	return transform.NewReader(buffered, transform.Chain(detectEncoding(start), &lineNormaliser{}))
-}
+// NewReader is like Decode, for a stream. It passes NUL characters on, because a log may have holes.
+func NewReader(r io.Reader) io.Reader { return transform.NewReader(r, newDecoder()) }
 
-// sniffBytes is how much of a text is examined to detect its encoding.
-const sniffBytes = 512
-
-// detectEncoding returns a decoder for the text's BOM. Without a BOM, it assumes UTF-16 if most even or most odd bytes
-// are NUL, as they are for ASCII letters in UTF-16.
-func detectEncoding(start []byte) transform.Transformer {
-	start = start[:min(len(start), sniffBytes)]
-	var nuls [2]int
-	for i, b := range start {
-		if b == 0 {
-			nuls[i%2]++
-		}
-	}
-	fallback := transform.Transformer(encoding.Nop.NewDecoder())
-	evenNULs, oddNULs := nuls[0], nuls[1]
-	threshold := len(start) / 3 // two thirds of the even, or of the odd, bytes
-	const minRatio = 8          // binary data has NULs at both even and odd offsets
-	switch {
-	case evenNULs > threshold && evenNULs > minRatio*oddNULs:
-		fallback = utf.UTF16(utf.BigEndian, utf.IgnoreBOM).NewDecoder()
-	case oddNULs > threshold && oddNULs > minRatio*evenNULs:
-		fallback = utf.UTF16(utf.LittleEndian, utf.IgnoreBOM).NewDecoder()
-	}
-	return utf.BOMOverride(fallback)
+func newDecoder() transform.Transformer {
+	return transform.Chain(utf.BOMOverride(transform.Nop), &lineNormaliser{})
 }
 
 // lineNormaliser converts CR LF and CR to LF. It also removes a BOM at the start of a line, which occurs where files
@@ -147,6 +138,20 @@ func ReadFile(name string) ([]byte, error) {
 	return content, nil
 }
 
+// ReadText is ReadFile for a file that a person has saved. It decodes the file, and fails unless it is text.
+func ReadText(name string) ([]byte, error) {
+	content, err := ReadFile(name)
+	if err != nil {
+		return nil, err
+	}
+
+	content = Decode(content)
+	if err := Check(content); err != nil {
+		return nil, &fs.PathError{Op: "read", Path: name, Err: err}
+	}
+	return content, nil
+}
+
 // dashes matches hyphens, and the dashes that autocorrection turns them into.
 const dashes = `[-\x{2010}-\x{2015}\x{2212}]+`
 
@@ -165,8 +170,11 @@ var escapes = lazy.Regexp(`\\[nrt]|=3D|=20|=0A|=0D|=\n`)
 
 // ReadPEM reads a file, and normalises it with PEM.
 func ReadPEM(name string) ([]byte, error) {
-	content, err := ReadFile(name)
-	if err != nil {
+	content, err := ReadText(name)
+	switch {
+	case errors.Is(err, ErrNUL):
+		return nil, fmt.Errorf("%w in PEM format", err)
+	case err != nil:
 		return nil, err
 	}
 	return PEM(content), nil

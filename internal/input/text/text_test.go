@@ -3,7 +3,10 @@ package text_test
 import (
 	"bytes"
 	"encoding/pem"
+	"errors"
 	"io"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -11,6 +14,7 @@ import (
 
 	"golang.org/x/text/encoding"
 	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/encoding/unicode/utf32"
 
 	"github.com/licet/licet/internal/input/text"
 )
@@ -26,8 +30,6 @@ var savings = map[string]func(t *testing.T, clean string) []byte{
 	},
 	"UTF-16LE with a mark": saved(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM)),
 	"UTF-16BE with a mark": saved(unicode.UTF16(unicode.BigEndian, unicode.UseBOM)),
-	"UTF-16LE":             saved(unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)),
-	"UTF-16BE":             saved(unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)),
 }
 
 func saved(e encoding.Encoding) func(t *testing.T, clean string) []byte {
@@ -48,12 +50,38 @@ func TestTextsAreReadHoweverTheyAreSaved(t *testing.T) {
 	} {
 		for how, save := range savings {
 			b := save(t, clean)
-			if got := text.Decode(b); string(got) != clean {
+			if got := text.Decode(b); string(got) != clean || text.Check(got) != nil {
 				t.Errorf("%.20q saved %s: Decode returns %.60q", clean, how, got)
 			}
 			got, err := io.ReadAll(text.NewReader(iotest.OneByteReader(bytes.NewReader(b))))
 			if err != nil || string(got) != clean {
 				t.Errorf("%.20q saved %s: a reader returns %.60q, %v", clean, how, got, err)
+			}
+		}
+	}
+}
+
+func TestOtherEncodingsAreRejectedWithTheirCause(t *testing.T) {
+	t.Parallel()
+	for how, save := range map[string]func(*testing.T, string) []byte{
+		"UTF-16LE": saved(unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)),
+		"UTF-16BE": saved(unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)),
+		"UTF-32LE": saved(utf32.UTF32(utf32.LittleEndian, utf32.UseBOM)),
+		"UTF-32BE": saved(utf32.UTF32(utf32.BigEndian, utf32.UseBOM)),
+		"UTF-8, to which PowerShell has appended": func(t *testing.T, clean string) []byte {
+			t.Helper()
+			return append([]byte(clean), saved(unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM))(t, clean)...)
+		},
+	} {
+		for _, clean := range []string{"a", "東京\n", "name,area\nchloé,primary\n"} {
+			name := filepath.Join(t.TempDir(), "file")
+			if err := os.WriteFile(name, save(t, clean), 0o600); err != nil {
+				t.Fatal(err)
+			}
+			for _, read := range []func(string) ([]byte, error){text.ReadText, text.ReadPEM} {
+				if got, err := read(name); !errors.Is(err, text.ErrNUL) || !strings.Contains(err.Error(), name) {
+					t.Errorf("%q in %s: %q, %v", clean, how, got, err)
+				}
 			}
 		}
 	}

@@ -35,9 +35,12 @@ type Fault struct {
 func Parse(content []byte) (root *Node, fault *Fault) {
 	plainSpaces := func(spaces []byte) []byte { return []byte(text.NormaliseSpaces(string(spaces))) }
 	data := structuralSpaces().ReplaceAllFunc(text.Decode(content), plainSpaces)
+	if line := text.LineWithNUL(data); line > 0 {
+		return nil, &Fault{line, text.ErrNUL.Error()}
+	}
 	lines := bytes.Split(data, []byte("\n"))
 	for i, line := range lines {
-		if !utf8.Valid(line) || bytes.IndexByte(line, 0) >= 0 {
+		if !utf8.Valid(line) {
 			return nil, &Fault{i + 1, "the file is not UTF-8 text; save it as UTF-8"}
 		}
 	}

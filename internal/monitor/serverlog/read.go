@@ -374,6 +374,8 @@ func notALogError(name, firstLine string) error {
 		what = "is a report log of FlexNet, which is encrypted"
 	case strings.HasPrefix(firstLine, "lmutil"), strings.HasPrefix(firstLine, "rlmutil"):
 		return fmt.Errorf("%s is a server's status, and not its debug log; for a report, put --status before it", name)
+	case strings.Contains(firstLine, "\x00"):
+		return fmt.Errorf("%s %s: %w", name, what, text.ErrNUL)
 	}
 	return fmt.Errorf("%s %s: line 1 is %.60q, and no line looks like "+
 		`'9:05:01 (daemon) OUT: "solver" ann@ws-1'`, name, what, toPrintable(firstLine))

@@ -113,6 +113,16 @@ func TestLines(t *testing.T) {
 	}
 }
 
+func TestLogInUTF16WithoutAMarkIsRejected(t *testing.T) {
+	for _, order := range []utf.Endianness{utf.LittleEndian, utf.BigEndian} {
+		wide, _ := utf.UTF16(order, utf.IgnoreBOM).NewEncoder().String("9:05:01 (loom) OUT: \"a\" ann@ws-1\r\n")
+		err := new(Reader).Read("log", strings.NewReader(wide), time.Now())
+		if err == nil || !strings.Contains(err.Error(), "without a byte-order mark") {
+			t.Error(err)
+		}
+	}
+}
+
 func TestDates(t *testing.T) {
 	rlm := func(stamp, user string) string { return stamp + " (loom) OUT: a v1 by " + user + "@ws\n" }
 	for name, c := range map[string][2]string{

@@ -140,6 +140,9 @@ func Read(r io.Reader) (Status, error) {
 	}
 	status := p.status()
 	if len(status.Features) == 0 {
+		if err := text.Check(input); err != nil && !p.looksLikeStatus {
+			return Status{}, err
+		}
 		if err := p.noFeaturesError(); err != nil {
 			return Status{}, err
 		}

@@ -110,6 +110,14 @@ func forms(in string) map[string]string {
 	}
 }
 
+func TestStatusInUTF16WithoutAMarkIsRejected(t *testing.T) {
+	wide, _ := utf.UTF16(utf.LittleEndian, utf.IgnoreBOM).NewEncoder().String(flexText)
+	_, err := Read(strings.NewReader(wide))
+	if err == nil || !strings.Contains(err.Error(), "without a byte-order mark") {
+		t.Error(err)
+	}
+}
+
 func TestRead(t *testing.T) {
 	kim := HolderLine{"kim", "rack", "kim rack", "v8.0 14 Sat 8/8 7:03", 1}
 	loom, mill := []string{"loom"}, []string{"mill"}

@@ -179,7 +179,7 @@ func EditForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 			"You can change the other settings."
 	}
 	return saveOnSubmit(req, form, pool, func() error {
-		// Send Fixed only if it changed, because only an administrator may change it.
+		// Send Fixed only if it changed, because a definition without it keeps the stored value.
 		if fixed != noun.IsFixed(pool.Definition) {
 			pool.Definition.Fixed = &fixed
 		}
