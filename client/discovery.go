@@ -316,7 +316,8 @@ func (c *Client) probeHealth(ctx context.Context, endpoint string) (reachable, s
 
 // unresponsiveCause replaces err if cancelIfUnresponsive has cancelled the attempt.
 func unresponsiveCause(ctx context.Context, err error) error {
-	if cause := context.Cause(ctx); errors.As(cause, new(unresponsiveError)) {
+	cause := context.Cause(ctx)
+	if _, ok := errors.AsType[unresponsiveError](cause); ok {
 		return cause
 	}
 	return err

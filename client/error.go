@@ -116,7 +116,7 @@ func invalidRequest(cause error) *Error {
 
 // isUnknownCA reports whether a connection failed because no trusted CA issued the node's certificate.
 func isUnknownCA(err error) bool {
-	if errors.As(err, new(x509.UnknownAuthorityError)) {
+	if _, ok := errors.AsType[x509.UnknownAuthorityError](err); ok {
 		return true
 	}
 	// macOS has no error type for an unknown CA, so accept any failed verification that has no other known reason.
@@ -170,8 +170,8 @@ func proxyAdvice(err error) string {
 
 // connectionAdvice returns advice for a call that no node answered, based on the connection error.
 func (c *Client) connectionAdvice(err error) string {
-	var invalid x509.CertificateInvalidError
-	var alert *net.OpError
+	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
+	alert, isAlert := errors.AsType[*net.OpError](err)
 	switch {
 	case err == nil:
 	case errors.Is(err, errOtherCluster):
@@ -184,14 +184,14 @@ func (c *Client) connectionAdvice(err error) string {
 	case errors.As(err, new(x509.HostnameError)):
 		return "Use an address that is listed in the node's certificate, " +
 			"or give the node a certificate for this address."
-	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
+	case isInvalid && invalid.Reason == x509.Expired:
 		return "Check this machine's clock. If it is correct, renew the node's certificate and send the node SIGHUP."
-	case errors.As(err, &invalid):
+	case isInvalid:
 		return "Replace the node's certificate. `licet cluster tls check` shows what is wrong with it."
 	case errors.As(err, new(tls.RecordHeaderError)),
 		strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):
 		return "This port does not use TLS. Use http:// instead of https://, or correct the port."
-	case errors.As(err, &alert) && alert.Op == "remote error": // crypto/tls reports an alert from the node this way
+	case isAlert && alert.Op == "remote error": // crypto/tls reports an alert from the node this way
 		return "The node requires a valid client certificate. " +
 			"Set --client-cert and --client-key, or Options.Certificate and Options.Key."
 	}
@@ -288,7 +288,7 @@ func (e *Error) connectionProblemAdvice() string {
 		if invalid, ok := errors.AsType[x509.CertificateInvalidError](e.cause); ok && invalid.Reason == x509.Expired {
 			return checkDateFirst + escalationAdvice
 		}
-		if errors.As(e.cause, new(x509.HostnameError)) {
+		if _, ok := errors.AsType[x509.HostnameError](e.cause); ok {
 			return signInFirst + "Otherwise, ask your license administrator " +
 				"for a connection file with an address that is in the license server's certificate."
 		}

@@ -556,12 +556,12 @@ func (s *Seat) warnOfLicenseEndIfDue(now time.Time) {
 // reportSuspension tells the user when the vendor has suspended the license, and when it works again (rule M8). err is
 // the result of a renewal.
 func (s *Seat) reportSuspension(err error) {
-	var e *Error
+	e, ok := errors.AsType[*Error](err)
 	switch {
 	case err == nil && s.license.suspensionReported:
 		s.license.suspensionReported = false
 		s.emit(SeatEvent{Kind: SeatAllWell, Message: "The vendor has resumed your company's licenses."})
-	case errors.As(err, &e) && e.Code == apiv1.CodeCustomerSuspended && !s.license.suspensionReported:
+	case ok && e.Code == apiv1.CodeCustomerSuspended && !s.license.suspensionReported:
 		s.license.suspensionReported = true
 		left := s.Left()
 		message := e.Detail + " Your seat ends at " + timeOfDay(time.Now(), left) + ", so save your work. " + e.Next

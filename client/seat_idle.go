@@ -236,8 +236,8 @@ func (s *Seat) waitForSeat(wantsSeat func() bool) {
 // If the contract or pool has expired, the answer depends on why the seat is gone. A person who returns to an idle
 // program can wait until the license is renewed. But a process that has slept may be a batch job, which would hang.
 func (s *Seat) isWorthWaiting(err error) bool {
-	var e *Error
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*Error](err)
+	if !ok {
 		return false
 	}
 	if s.sleep.lapsed.Load() && (e.Code == apiv1.CodeContractEnded || e.Code == apiv1.CodePoolEnded) {

@@ -401,9 +401,9 @@ func (d dialer) handshake(ctx context.Context, raw net.Conn, address, protocol, 
 
 // reportRefusal passes certificate and protocol errors to onRefused. It ignores ordinary network errors.
 func (d dialer) reportRefusal(address string, err error) {
-	var certificate *CertificateError
-	var record tls.RecordHeaderError
-	isRefusal := errors.As(err, &certificate) || errors.As(err, &record) ||
+	_, badCertificate := errors.AsType[*CertificateError](err)
+	_, notTLS := errors.AsType[tls.RecordHeaderError](err)
+	isRefusal := badCertificate || notTLS ||
 		errors.Is(err, ErrRefusedByPeer) || errors.Is(err, ErrProtocol) || errors.Is(err, ErrNoCertificate)
 	if isRefusal && d.onRefused != nil {
 		d.onRefused(address, err)
@@ -413,8 +413,8 @@ func (d dialer) reportRefusal(address string, err error) {
 // explainAlert turns a TLS alert from the peer into ErrProtocol or ErrRefusedByPeer. If this node's own
 // certificate is no longer valid, the error includes that as the likely reason.
 func (s *certState) explainAlert(err error) error {
-	var alert *net.OpError
-	isAlert := errors.As(err, &alert) && alert.Op == "remote error" // this is how crypto/tls reports the peer's alerts
+	alert, ok := errors.AsType[*net.OpError](err)
+	isAlert := ok && alert.Op == "remote error" // this is how crypto/tls reports the peer's alerts
 	if !isAlert || errors.Is(err, ErrRefusedByPeer) {
 		return err
 	}

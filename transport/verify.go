@@ -182,7 +182,7 @@ func (s *certState) rejectionReason(leaf *x509.Certificate, now time.Time, cause
 	isInvalidIssuer := func(ca *x509.Certificate) bool {
 		return (now.Before(ca.NotBefore) || now.After(ca.NotAfter)) && leaf.CheckSignatureFrom(ca) == nil
 	}
-	var invalid x509.CertificateInvalidError
+	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](cause)
 	switch {
 	case now.Before(leaf.NotBefore):
 		return ErrNotYetValid
@@ -190,7 +190,7 @@ func (s *certState) rejectionReason(leaf *x509.Certificate, now time.Time, cause
 		return ErrExpired
 	case slices.ContainsFunc(s.trustedCAs, isInvalidIssuer):
 		return ErrAuthorityInvalid
-	case errors.As(cause, &invalid) && invalid.Reason == x509.IncompatibleUsage:
+	case isInvalid && invalid.Reason == x509.IncompatibleUsage:
 		return ErrUsage
 	default:
 		return ErrForeignAuthority

@@ -263,9 +263,9 @@ func (s Store) lookUpAndSaveVendor(ctx context.Context, c *client.Client, r Requ
 		return
 	}
 	// Ask without a vendor. If the product is ambiguous, the denial lists the vendors, and one of them has the pool.
-	var denial *client.Error
 	_, err := poolsFor(ctx, c, r.Checkout, "")
-	if !errors.As(err, &denial) || denial.Code != apiv1.CodeProductAmbiguous {
+	denial, ok := errors.AsType[*client.Error](err)
+	if !ok || denial.Code != apiv1.CodeProductAmbiguous {
 		return
 	}
 	for vendor := range strings.SplitSeq(denial.Facts["vendors"].String(), ", ") {

@@ -112,8 +112,8 @@ func (r Request) borrowMayBecomeFree(borrowErr error) bool {
 
 // isTemporary reports whether a checkout that has failed is worth repeating later.
 func isTemporary(err error) bool {
-	var e *client.Error
-	denied := errors.As(err, &e) && e.Status == http.StatusConflict
+	e, ok := errors.AsType[*client.Error](err)
+	denied := ok && e.Status == http.StatusConflict
 	return denied || IsUnanswered(err)
 }
 
@@ -316,8 +316,8 @@ func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, 
 // AddBorrowProblem adds to the cluster's error why a stored borrow was unusable. If the cluster was unreachable, it
 // reports only the borrow's problem, because a user who has borrowed expects to be offline.
 func (r Request) AddBorrowProblem(err, borrowErr error) error {
-	var e *client.Error
-	if borrowErr == nil || !errors.As(err, &e) {
+	e, ok := errors.AsType[*client.Error](err)
+	if borrowErr == nil || !ok {
 		return err
 	}
 	reason := strings.ReplaceAll(borrowErr.Error(), "\n", "; ") + "."
@@ -405,8 +405,8 @@ func LicenseAdvice(err error) string {
 	if errors.Is(err, client.ErrLicenseEnded) {
 		return "Have the license renewed, and then borrow or activate again."
 	}
-	var e *client.Error
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok {
 		return ""
 	}
 	if e.Facts["cause"] == apiv1.Text("license_ended") {
@@ -422,8 +422,8 @@ func LicenseAdvice(err error) string {
 // IsUnanswered reports whether a request got no valid response from the cluster. That includes a response from
 // something else, such as a hotel's login page.
 func IsUnanswered(err error) bool {
-	var e *client.Error
-	if !errors.As(err, &e) || hasCode(err, apiv1.CodeUnsupported, apiv1.CodeBadRequest, client.CodeUnproven) {
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok || hasCode(err, apiv1.CodeUnsupported, apiv1.CodeBadRequest, client.CodeUnproven) {
 		return false
 	}
 	unavailable := e.Status == 0 || e.Status >= 500 || e.Status == http.StatusTooManyRequests

@@ -149,8 +149,8 @@ var addressInReply = lazy.Regexp(`\S+@\S+`)
 func (m *Mail) classifyError(err error) notices.Attempt {
 	const firstPermanentSMTPCode = 500
 	overQuota := quotaReply().MatchString(addressInReply().ReplaceAllString(err.Error(), ""))
-	var sendErr *mail.SendError
-	if errors.As(err, &sendErr) && sendErr.ErrorCode() >= firstPermanentSMTPCode && !overQuota {
+	sendErr, ok := errors.AsType[*mail.SendError](err)
+	if ok && sendErr.ErrorCode() >= firstPermanentSMTPCode && !overQuota {
 		switch sendErr.Reason {
 		case mail.ErrSMTPRcptTo:
 			return permanentFailure("The mail server %s rejected the address: %v", m.Host, err)

@@ -180,13 +180,13 @@ func (i *Issuer) verifyToken(ctx context.Context, token string) (*gooidc.IDToken
 // invalidTokenError describes an invalid token in licet's own words. The errors of go-oidc quote the token's
 // content, even if it is unverified.
 func (i *Issuer) invalidTokenError(err error) *Error {
-	var expired *gooidc.TokenExpiredError
+	expired, isExpired := errors.AsType[*gooidc.TokenExpiredError](err)
 	switch {
 	case errors.Is(err, errUnknownKey):
 		return unauthorized(fmt.Sprintf("If the identity provider has just rotated its keys, try again in %s. "+
 			"Otherwise get a new token.", minFetchInterval),
 			"The token is signed with a key that %s does not list.", i.options.IssuerURL)
-	case errors.As(err, &expired):
+	case isExpired:
 		return expiredError(expired.Expiry)
 	}
 	e := unauthorized(newTokenHint, "The token is not a currently valid token issued by %s for %s.",

@@ -58,8 +58,8 @@ func (w *Warnings) add(warnings []string) {
 func DropCommandAdvice(warnings []string) (list []string) {
 	for _, text := range warnings {
 		before, _, hasCommand := strings.Cut(text, "`")
-		if end := strings.LastIndex(before, ". "); hasCommand && end >= 0 {
-			text = before[:end+1]
+		if sentences, _, found := strings.CutLast(before, ". "); hasCommand && found {
+			text = sentences + "."
 		}
 		list = append(list, text)
 	}

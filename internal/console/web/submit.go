@@ -159,9 +159,9 @@ func (req *Request) receiveForm(form *ui.Form) error {
 		req.ExtendDeadline(ui.UploadTimeout)
 		err = req.HTTP.ParseMultipartForm(bodyLimit)
 	}
-	var tooLarge *http.MaxBytesError
+	_, isTooLarge := errors.AsType[*http.MaxBytesError](err)
 	switch {
-	case errors.As(err, &tooLarge):
+	case isTooLarge:
 		return ui.Errorf(http.StatusRequestEntityTooLarge, "The input is too large: this form accepts up to %d KB. "+
 			"Check that you chose the right file or text.", fileLimit/1024)
 	case errors.Is(err, intake.ErrFull):

@@ -219,8 +219,10 @@ func leaseFields(l apiv1.Lease) []string {
 // errorLine returns a line with an error in words for the application's user. verb is "error" for a failed request, or
 // "lost" for a lost seat.
 func errorLine(verb string, err error) line {
-	e := &client.Error{Code: apiv1.CodeInternal, Detail: asSentence(err)}
-	errors.As(err, &e) // replaces the fallback if err is a client error
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok {
+		e = &client.Error{Code: apiv1.CodeInternal, Detail: asSentence(err)}
+	}
 	message := e.Detail
 	advice := e.Advice()
 	switch e.Code {

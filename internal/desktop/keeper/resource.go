@@ -105,6 +105,6 @@ func (k *keeper) resourcesGone(err error) bool {
 
 // resourcesRevoked reports whether an error means that an operator has taken the application's shared resources.
 func (k *keeper) resourcesRevoked(err error) bool {
-	var e *client.Error
-	return k.hasResources() && errors.As(err, &e) && e.Facts["cause"] == apiv1.Text("revoked")
+	e, ok := errors.AsType[*client.Error](err)
+	return k.hasResources() && ok && e.Facts["cause"] == apiv1.Text("revoked")
 }

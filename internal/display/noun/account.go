@@ -3,6 +3,7 @@ package noun
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -130,7 +131,7 @@ func (a InstanceArea) AllowedUsers() uint64 { return *cmp.Or(a.Limit, &a.Allocat
 
 // AreasOf lists the areas of an instance.
 func AreasOf(x instance) (list []InstanceArea) {
-	for _, name := range sortedKeys(x.Areas) {
+	for _, name := range slices.Sorted(maps.Keys(x.Areas)) {
 		list = append(list, InstanceArea{x.Areas[name], name})
 	}
 	return list

@@ -23,7 +23,7 @@ var ContractColumns = Table[contract]{
 	{"revision", inBoth | wideOnly, "", func(x contract) any { return x.Revision }},
 	{"customer", inBoth, "Customer", func(x contract) any { return x.Customer }},
 	{"", inConsole, "Areas and products", func(x contract) any {
-		return slices.Concat(sortedKeys(x.Areas), sortedKeys(x.Products))
+		return slices.Concat(slices.Sorted(maps.Keys(x.Areas)), slices.Sorted(maps.Keys(x.Products)))
 	}},
 	{"e-mail", inDetails, "", func(x contract) any { return x.Email }},
 	{"start", inDetails, "", func(x contract) any { return FirstDay(x.Start) }},
@@ -67,7 +67,7 @@ type ContractArea struct {
 
 // ContractAreasOf lists the areas of a contract. Totals may be nil.
 func ContractAreasOf(x apiv1.Contract, totals map[string]apiv1.AreaTotals) (list []ContractArea) {
-	for _, name := range sortedKeys(x.Areas) {
+	for _, name := range slices.Sorted(maps.Keys(x.Areas)) {
 		list = append(list, ContractArea{x.Areas[name], name, totals[name]})
 	}
 	return list
@@ -92,7 +92,7 @@ type ContractProduct struct {
 
 // ContractProductsOf lists the products of a contract.
 func ContractProductsOf(x apiv1.Contract) (list []ContractProduct) {
-	for _, name := range sortedKeys(x.Products) {
+	for _, name := range slices.Sorted(maps.Keys(x.Products)) {
 		list = append(list, ContractProduct{x.Products[name], name})
 	}
 	return list
@@ -247,7 +247,7 @@ func UsersToRemove(c contract) (lines []string) {
 	if c.Waits {
 		deadline = " by " + humanize.FirstDay(c.Start)
 	}
-	for _, area := range sortedKeys(c.MustRemove) {
+	for _, area := range slices.Sorted(maps.Keys(c.MustRemove)) {
 		lines = append(lines, fmt.Sprintf("You will have to block or delete %s in %s%s.",
 			humanize.Plural(c.MustRemove[area], "active user"), area, deadline))
 	}
@@ -321,7 +321,7 @@ func DescribeTerms(product string, terms *apiv1.Terms) (lines []string) {
 // FormatCustomValues formats a vendor's custom values as name="value" pairs, sorted by name.
 func FormatCustomValues(values map[string]string) string {
 	var pairs []string
-	for _, name := range sortedKeys(values) {
+	for _, name := range slices.Sorted(maps.Keys(values)) {
 		pairs = append(pairs, fmt.Sprintf("%s=%q", name, values[name]))
 	}
 	return strings.Join(pairs, ", ")

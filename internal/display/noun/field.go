@@ -382,8 +382,6 @@ func withRemark(text, remark string) string {
 	return text + " (" + remark + ")"
 }
 
-func sortedKeys[M ~map[string]V, V any](m M) []string { return slices.Sorted(maps.Keys(m)) }
-
 // Change is a field whose value differs between two versions of an object. Old or New is empty if
 // the field is missing there.
 type Change struct {
@@ -446,7 +444,7 @@ func compareTexts(path, before, after string) []Change {
 func compareFields(path string, before, after map[string]any) (changes []Change) {
 	both := maps.Clone(before)
 	maps.Copy(both, after)
-	for _, name := range sortedKeys(both) {
+	for _, name := range slices.Sorted(maps.Keys(both)) {
 		changes = append(changes, compareJSON(humanize.JoinNonEmpty(".", path, name), before[name], after[name])...)
 	}
 	return changes
@@ -517,7 +515,7 @@ func formatJSONValue(path string, value any) string {
 			return "(defaults)"
 		}
 		var fields []string
-		for _, name := range sortedKeys(x) {
+		for _, name := range slices.Sorted(maps.Keys(x)) {
 			fields = append(fields, name+": "+formatJSONValue(name, x[name]))
 		}
 		return "{" + strings.Join(fields, ", ") + "}"

@@ -3,6 +3,7 @@ package noun
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -134,7 +135,7 @@ func describeIdleRelease(definition apiv1.PoolDefinition) any {
 	if definition.IdleAfter != 0 {
 		times = append(times, Textf("after %s", Seconds(definition.IdleAfter)))
 	}
-	for _, name := range sortedKeys(definition.Products) {
+	for _, name := range slices.Sorted(maps.Keys(definition.Products)) {
 		if after := definition.Products[name].IdleAfter; after != 0 {
 			times = append(times, Textf("after %s for %s", Seconds(after), name))
 		}
@@ -149,7 +150,7 @@ func describeIdleRelease(definition apiv1.PoolDefinition) any {
 // stricterSeats lists the products for which the pool lets fewer sessions share a seat than the contract would.
 func stricterSeats(definition apiv1.PoolDefinition) string {
 	var list []string
-	for _, name := range sortedKeys(definition.Products) {
+	for _, name := range slices.Sorted(maps.Keys(definition.Products)) {
 		x := definition.Products[name]
 		sessions := labelled("up to", countIfAny(x.Sessions, "session"))
 		if text := humanize.JoinNonEmpty(", ", x.Seat, sessions); text != "" {
@@ -180,7 +181,7 @@ func (x PoolProduct) CurrentCapacity() uint64 {
 
 // ProductsOf lists the products of a pool.
 func ProductsOf(x pool) (list []PoolProduct) {
-	for _, name := range sortedKeys(x.Definition.Products) {
+	for _, name := range slices.Sorted(maps.Keys(x.Definition.Products)) {
 		list = append(list, PoolProduct{x.Definition.Products[name], x.Use.Products[name], name, x.Definition.Size})
 	}
 	return list
@@ -344,7 +345,7 @@ func StaleServerWarnings(pools []apiv1.Pool) (list []Warning) {
 			stale[x.Watch.Server] = append(stale[x.Watch.Server], x.Definition.Name)
 		}
 	}
-	for _, server := range sortedKeys(stale) {
+	for _, server := range slices.Sorted(maps.Keys(stale)) {
 		list = append(list, Warning{
 			fmt.Sprintf("monitored server %s has %s, where jobs get no seats: %s",
 				server, humanize.Plural(len(stale[server]), "stale pool"), humanize.AbbreviateList(stale[server])),
@@ -459,7 +460,7 @@ func ParseStandby(input string, product *apiv1.PoolProduct) error {
 // FormatStandby formats a product's standby seats, as in "lyon=3, paris=1".
 func FormatStandby(x apiv1.PoolProduct) string {
 	var items []string
-	for _, site := range sortedKeys(x.Standby) {
+	for _, site := range slices.Sorted(maps.Keys(x.Standby)) {
 		items = append(items, fmt.Sprintf("%s=%d", site, x.Standby[site]))
 	}
 	return strings.Join(items, ", ")

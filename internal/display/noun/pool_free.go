@@ -3,6 +3,7 @@ package noun
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -216,7 +217,7 @@ func NoneFreeReason(use apiv1.ProductUse) string {
 func PoolNoneFreeReason(pool apiv1.Pool) string {
 	commonReason := ""
 	hasProducts := len(CurrentProducts(pool)) > 0
-	for _, name := range sortedKeys(pool.Use.Products) {
+	for _, name := range slices.Sorted(maps.Keys(pool.Use.Products)) {
 		use := pool.Use.Products[name]
 		if use.Dropped && hasProducts {
 			continue // a dropped product matters only if the pool has no others

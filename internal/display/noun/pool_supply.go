@@ -48,7 +48,7 @@ func contractTerm(x apiv1.PoolContract) string {
 }
 
 func formatCounts(counts map[string]uint64) (list []string) {
-	for _, name := range sortedKeys(counts) {
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		list = append(list, humanize.FormatUint(counts[name])+" "+name)
 	}
 	return list

@@ -3,6 +3,7 @@ package noun
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -122,7 +123,7 @@ var ResourceDefinitionColumns = Table[Resource]{
 
 func seatValues(x Resource) any {
 	var pairs []string
-	for _, name := range sortedKeys(x.Values) {
+	for _, name := range slices.Sorted(maps.Keys(x.Values)) {
 		pairs = append(pairs, name+"="+x.Values[name])
 	}
 	return strings.Join(pairs, " ")

@@ -113,7 +113,10 @@ type emptyError struct{ error }
 func (e emptyError) Unwrap() error { return e.error }
 
 // IsEmpty reports whether reading has failed only because the file has nothing but a header, comments or blanks.
-func IsEmpty(err error) bool { return errors.As(err, new(emptyError)) }
+func IsEmpty(err error) bool {
+	_, ok := errors.AsType[emptyError](err)
+	return ok
+}
 
 // Faults is an error that lists the problems of a file, by line. Reading stops at maxFaults.
 type Faults []Fault

@@ -246,8 +246,8 @@ func (t *table) guestAddress(r row, name string) string {
 		return mail
 	}
 	encoded := name[:strings.Index(plain.Lower(name), guestMark)]
-	if at := strings.LastIndex(encoded, "_"); at > 0 {
-		return encoded[:at] + "@" + encoded[at+1:]
+	if user, domain, found := strings.CutLast(encoded, "_"); found && user != "" {
+		return user + "@" + domain
 	}
 	return name
 }

@@ -245,7 +245,8 @@ const unreadableMark = "\xff"
 func isUnreadable(cell string) bool { return strings.HasPrefix(cell, unreadableMark) }
 
 func unreadableReason(cell string) string {
-	return cell[strings.LastIndex(cell, unreadableMark)+len(unreadableMark):]
+	_, reason, _ := strings.CutLast(cell, unreadableMark)
+	return reason
 }
 
 // storedValue returns the raw value of an unreadable cell, and any other cell unchanged.
@@ -253,7 +254,8 @@ func storedValue(cell string) string {
 	if !isUnreadable(cell) {
 		return cell
 	}
-	return cell[len(unreadableMark):strings.LastIndex(cell, unreadableMark)]
+	value, _, _ := strings.CutLast(cell[len(unreadableMark):], unreadableMark)
+	return value
 }
 
 // numberFormat renders a cell as Excel displays it (ECMA-376, 18.8.31). It supports what logins need: whole numbers

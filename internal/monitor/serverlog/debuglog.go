@@ -366,9 +366,8 @@ func (l *line) readRequest(text string) (r request, ok bool) {
 	// Unlike a host name, a user name can contain spaces and an @, as in "Ann Adler@ws-1" and "ann@acme.example@ws-1".
 	restOfWord, tail, _ := strings.Cut(text[firstAtSign:], " ")
 	userAtHost := text[:firstAtSign+len(restOfWord)]
-	lastAtSign := strings.LastIndexByte(userAtHost, '@')
-	r.user = strings.TrimSpace(userAtHost[:lastAtSign])
-	r.host = userAtHost[lastAtSign+1:]
+	user, host, _ := strings.CutLast(userAtHost, "@")
+	r.user, r.host = strings.TrimSpace(user), host
 	r.seats = cmp.Or(seatsIn(tail), r.seats)
 	return r, r.feature != "" && max(len(r.feature), len(r.user), len(r.host)) <= maxNameBytes
 }

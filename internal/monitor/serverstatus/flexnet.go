@@ -161,9 +161,8 @@ func parseFlexNetHolder(line string) (HolderLine, bool) {
 		return HolderLine{}, false
 	}
 	version := ""
-	if i := strings.LastIndex(holder, " (v"); i >= 0 && strings.HasSuffix(holder, ")") {
-		version = holder[i+len(" (") : len(holder)-len(")")]
-		holder = holder[:i]
+	if before, after, found := strings.CutLast(holder, " (v"); found && strings.HasSuffix(after, ")") {
+		holder, version = before, "v"+strings.TrimSuffix(after, ")")
 	}
 	user, machine := userAndMachine(holder)
 	seats := int64(1)
