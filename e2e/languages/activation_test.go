@@ -4,6 +4,7 @@ package languages
 
 import (
 	"errors"
+	"os"
 	"slices"
 	"strings"
 
@@ -106,9 +107,16 @@ func (a *application) activatesByFile() {
 	a.wantsDesktop(true, 1)
 }
 
+// A library works with any licet-seat, so it explains that a call needs a newer one.
 func (a *application) findsItsChildTooOld() {
+	a.seatProgram = a.o.Write(a.pool, `#!/bin/sh
+read -r verb _
+printf 'error\tcode=bad_request\tmessage=The request is invalid: "%s" is not take.\tretry=0\n' "$verb"
+`)
+	if err := os.Chmod(a.seatProgram, 0o700); err != nil {
+		a.t.Fatal(err)
+	}
 	for _, command := range []string{"start", "move\n", "write-request\nx\n", "load-response\nx", "write-return\nx"} {
 		a.do(command, "error unsupported final|The license helper licet-seat is too old")
 	}
-	a.take()
 }

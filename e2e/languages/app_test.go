@@ -218,15 +218,6 @@ func (a *application) expect(begin string) (rest string) {
 	return rest
 }
 
-// expectNotice waits for a notice that begins with a text. The licet-seat of a release may use the earlier wording.
-func (a *application) expectNotice(begin, earlier string) {
-	a.t.Helper()
-	got := a.expect("notice ")
-	if !strings.HasPrefix(got, begin) && (a.olderChild == "" || !strings.HasPrefix(got, earlier)) {
-		a.t.Fatalf("the notice is %q, want %q", got, begin)
-	}
-}
-
 // forget drops lines that may come, but need not.
 func (a *application) forget(begins ...string) {
 	a.mu.Lock()

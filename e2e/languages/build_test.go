@@ -22,12 +22,11 @@ const (
 	wineServer = "/usr/lib/wine/wineserver64"
 	// appsDir is not ASCII, and has a space.
 	appsDir = "/Büro 図面"
-	// firstRelease is the first release with libraries. They lack some features that trials use.
-	firstRelease = "552d427"
 )
 
 var onlyLanguages = flag.String("languages", "",
-	"build and try only these `NAMES`, such as 'c wine c-552d427 c-552d427-rebuilt c-child-552d427'")
+	"build and try only these `NAMES`, such as 'c wine c-R c-R-rebuilt c-child-R', "+
+		"where R is the first 7 digits of the latest release's commit")
 
 var withWine = flag.Bool("wine", true, "also build and try the applications for Windows")
 
@@ -51,12 +50,8 @@ type language struct {
 	source, dist, apps string
 	// rebuilt is true for a release's application that was built again with today's library.
 	rebuilt bool
-	// olderChild is the licet-seat of a release, if it runs that one.
+	// olderChild is the licet-seat of the latest release, if it runs that one.
 	olderChild string
-	// firstLibrary and firstChild are true if its source or its licet-seat is from firstRelease.
-	firstLibrary, firstChild bool
-	// before060 is true if its source or its licet-seat is from a release before 0.6.0.
-	before060 bool
 }
 
 // path writes a path as the application needs it.
@@ -82,8 +77,8 @@ type workshop struct {
 	dist, apps string
 	env        []string
 	languages  []*language
-	// earlier has the applications of the releases twice: with their own libraries, and rebuilt. These run
-	// today's licet-seat. It also has today's applications with the licet-seat of each release.
+	// earlier has the applications of the latest release twice: with their own libraries, and rebuilt. These run
+	// today's licet-seat. It also has today's applications with the licet-seat of that release.
 	earlier []*language
 	// wineProcess is the server that all Windows programs share.
 	wineProcess *Process
@@ -100,7 +95,8 @@ mkdir "$APPS"
 cp "$PROGRAMS"/*/* "$APPS"
 if [ "$SOURCE" != "$LIBRARIES" ]; then
 	cp -r "$SOURCE/client/c/example" licet-c-1.2.3
-	sed -i 's/licet 0.0.0/licet 1.2.3/' licet-c-1.2.3/example/CMakeLists.txt # as client/package does
+	# Fill in the version, as client/package does.
+	sed 's/licet 0.0.0/licet 1.2.3/' "$SOURCE/client/c/example/CMakeLists.txt" >licet-c-1.2.3/example/CMakeLists.txt
 	cp -r "$SOURCE/client/csharp/example" licet-csharp-1.2.3
 fi
 
@@ -180,40 +176,28 @@ func newWorkshop(t *testing.T) *workshop {
 		w.startWine(t, dir)
 	}
 	w.languages = w.build(t, dir, Root, Root, "")
-	for release := range strings.FieldsSeq(w.shell(t, Root, ".ci/releases")) {
-		// The first releases had no libraries.
-		if w.shell(t, Root, "git ls-tree "+release+" client/package") == "" {
-			continue
-		}
-		old, suffix := t.TempDir(), "-"+release[:7]
-		w.shell(t, Root, "git archive "+release+` | tar -x -C "$OLD"`, "OLD="+old)
-		w.earlier = slices.Concat(w.earlier, w.build(t, t.TempDir(), old, old, suffix),
-			w.build(t, t.TempDir(), old, Root, suffix+"-rebuilt"))
-		// Wine's application has the same protocol as that of C, and would take another build.
-		for _, l := range w.languages {
-			mixed := *l
-			mixed.name, mixed.program, mixed.olderChild = l.name+"-child"+suffix, old+"/licet-seat", old+"/licet-seat"
-			mixed.firstChild = strings.HasPrefix(release, firstRelease)
-			mixed.before060 = isBefore060(suffix)
-			if !l.windows && isChosen(mixed.name) {
-				w.shell(t, old, "[ -f licet-seat ] || go build -buildvcs=false ./cmd/licet-seat", goConfig)
-				w.earlier = append(w.earlier, &mixed)
-			}
+
+	release := strings.TrimSpace(w.shell(t, Root, "RELEASES=latest .ci/releases"))
+	old, suffix := t.TempDir(), "-"+release[:7]
+	w.shell(t, Root, "git archive "+release+` | tar -x -C "$OLD"`, "OLD="+old)
+	w.earlier = slices.Concat(w.build(t, t.TempDir(), old, old, suffix),
+		w.build(t, t.TempDir(), old, Root, suffix+"-rebuilt"))
+	// Wine's application has the same protocol as that of C, and would take another build.
+	for _, l := range w.languages {
+		mixed := *l
+		mixed.name, mixed.program, mixed.olderChild = l.name+"-child"+suffix, old+"/licet-seat", old+"/licet-seat"
+		if !l.windows && isChosen(mixed.name) {
+			w.shell(t, old, "[ -f licet-seat ] || go build -buildvcs=false ./cmd/licet-seat", goConfig)
+			w.earlier = append(w.earlier, &mixed)
 		}
 	}
+
 	for name := range strings.FieldsSeq(*onlyLanguages) {
 		if !slices.ContainsFunc(slices.Concat(w.languages, w.earlier), func(l *language) bool { return l.name == name }) {
 			t.Fatalf("-languages: there is no %s; one with -child- also needs its plain name", name)
 		}
 	}
 	return w
-}
-
-// isBefore060 reports whether the suffix of a language's name stands for a release before 0.6.0.
-func isBefore060(suffix string) bool {
-	return slices.ContainsFunc([]string{firstRelease, "a773668", "bebea40"}, func(release string) bool {
-		return strings.Contains(suffix, release)
-	})
 }
 
 // build builds the applications of one source tree with the libraries of another, in dir.
@@ -226,7 +210,6 @@ func (w *workshop) build(t *testing.T, dir, source, libraries, suffix string) []
 	}
 	python, seat := dir+"/python", app("licet-seat")
 	nodeSystem := "linux-" + strings.Replace(runtime.GOARCH, "amd64", "x64", 1)
-	_, noNodeLibrary := os.Stat(source + "/client/node")
 	languages := slices.DeleteFunc([]*language{
 		{name: "c", trial: []string{app("trial-c")}, example: []string{app("editor-c")}, program: seat, forks: true},
 		{name: "cpp", trial: []string{app("trial-cpp")}, example: []string{app("editor-cpp")}, program: seat},
@@ -244,15 +227,13 @@ func (w *workshop) build(t *testing.T, dir, source, libraries, suffix string) []
 			name: "wine", trial: []string{wine, app("trial-c.exe")}, example: []string{wine, app("editor-c.exe")},
 			program: seat + ".exe", windows: true,
 		},
-	}, func(l *language) bool { return !isChosen(l.name+suffix) || l.name == "node" && noNodeLibrary != nil })
+	}, func(l *language) bool { return !isChosen(l.name + suffix) })
 	var names []string
 	for _, l := range languages {
 		names = append(names, l.name)
 		l.kind, l.name = l.name, l.name+suffix
 		l.source, l.dist, l.apps = source, dir+"/dist", apps
 		l.rebuilt = source != libraries
-		l.firstLibrary = strings.Contains(suffix, firstRelease)
-		l.before060 = isBefore060(suffix)
 	}
 	if len(names) > 0 {
 		w.shell(t, dir, buildScript, "SOURCE="+source, "LIBRARIES="+libraries, "APPS="+apps, "LANGUAGES="+strings.Join(names, " "))

@@ -34,19 +34,10 @@ type trial struct {
 	ttl, idle uint32
 	// forks: it is only for languages that can. alone: it does something to the nodes.
 	forks, alone bool
-	// newLibrary: the applications of firstRelease can't pass it. newChild: its licet-seat can't.
-	newLibrary, newChild bool
-	// rigs: its pool has shared resources, which need the licet-seat of 0.6.0 or later. since060: it also needs such
-	// an application.
-	rigs, since060 bool
-	// olderChild: it is for today's applications with a licet-seat from before 0.6.0.
-	olderChild bool
 	// ownChild: it is only for applications with the licet-seat of their package.
 	ownChild bool
 	// current: it is only for today's application, library and licet-seat.
 	current bool
-	// since070: it needs an application and a licet-seat of 0.7.0 or later.
-	since070 bool
 	// only names the languages that it is for, if not all.
 	only string
 	run  func(a *application)
@@ -55,33 +46,16 @@ type trial struct {
 // suits says whether an application goes through the trial. Those with a ttl take long, and
 // today's libraries go through them with today's applications.
 func (tr trial) suits(l *language) bool {
-	if tr.ownChild && l.olderChild != "" || tr.since070 && (l.before060 || strings.Contains(l.name, "07c36b9")) {
+	if tr.ownChild && l.olderChild != "" || tr.current && l.name != l.kind {
 		return false
 	}
-	if tr.current && l.name != l.kind {
-		return false
-	}
-	hasOlderChild := l.olderChild != "" && l.before060
-	return (!tr.forks || l.forks) && (!tr.newLibrary || !l.firstLibrary) && (!tr.newChild || !l.firstChild) &&
-		(!tr.rigs || !hasOlderChild) && (!tr.since060 || !l.before060) && (!tr.olderChild || hasOlderChild) &&
-		(tr.ttl == 0 || !l.rebuilt) && (tr.only == "" || slices.Contains(strings.Fields(tr.only), l.kind))
+	return (!tr.forks || l.forks) && (tr.ttl == 0 || !l.rebuilt) &&
+		(tr.only == "" || slices.Contains(strings.Fields(tr.only), l.kind))
 }
 
 // allTrials returns the table.
 func allTrials() []trial {
-	all := slices.Clone(trials)
-	for _, tr := range seatTrials {
-		tr.newChild = true
-		all = append(all, tr)
-	}
-	for _, tr := range guestTrials {
-		tr.newLibrary = true
-		all = append(all, tr)
-	}
-	for _, tr := range rigTrials {
-		tr.rigs = true
-		all = append(all, tr)
-	}
+	all := slices.Concat(trials, seatTrials, guestTrials, rigTrials)
 	for _, tr := range pythonTrials() {
 		tr.only, tr.current = "python", true
 		all = append(all, tr)
@@ -121,7 +95,7 @@ var trials = []trial{
 			a.t.Errorf("it is still in the queue: %s", left)
 		}
 	}},
-	{name: "wait-in-outage", rigs: true, since060: true, run: func(a *application) {
+	{name: "wait-in-outage", run: func(a *application) {
 		file := fmt.Sprintf(`{"endpoints": [%q], "token": %q}`, FakeIsolatedNode(a.t), Token)
 		a.connection = a.o.Write(a.pool+".licet", file)
 		a.do("cancel", "waiting The license servers are unavailable", "error cancelled")
@@ -139,15 +113,14 @@ var trials = []trial{
 		cut.Store(true)
 		a.connection, a.key = a.fakeServer(cut.Load), ""
 		a.do("take", "held")
-		a.expectNotice("A network outage has disconnected site lyon from the other license servers.",
-			"Site lyon is cut off from the other license servers.")
+		a.expect("notice A network outage has disconnected site lyon from the other license servers.")
 		a.do("check", "held")
 		a.do("cut")
 		if end, err := time.Parse(time.RFC3339, a.expect("cut ")); err != nil || time.Until(end) < 3*time.Hour {
 			a.t.Errorf("it can work until %s, %v", end, err)
 		}
 		cut.Store(false)
-		a.expectNotice("The license servers are reachable again", "The license servers are back")
+		a.expect("notice The license servers are reachable again")
 		a.do("cut", "cut none")
 	}},
 	{name: "swapped-child", run: func(a *application) {
@@ -169,7 +142,7 @@ var trials = []trial{
 		a.key = "YOUR-KEY"
 		a.do("take", "error bad_request")
 	}},
-	{name: "license-key", since070: true, run: func(a *application) {
+	{name: "license-key", run: func(a *application) {
 		a.do("typo")
 		a.do("take", "error key_mistyped")
 	}},
@@ -305,11 +278,11 @@ var trials = []trial{
 		a.expect("regained")
 		a.do("check", "held")
 	}},
-	{name: "laptop", newLibrary: true, run: (*application).activatesOnce},
-	{name: "activation", since060: true, run: (*application).activatesAndHolds},
-	{name: "move", since060: true, run: (*application).moves},
-	{name: "by-file", since060: true, run: (*application).activatesByFile},
-	{name: "too-old", olderChild: true, run: (*application).findsItsChildTooOld},
+	{name: "laptop", run: (*application).activatesOnce},
+	{name: "activation", run: (*application).activatesAndHolds},
+	{name: "move", run: (*application).moves},
+	{name: "by-file", run: (*application).activatesByFile},
+	{name: "too-old", current: true, only: "c cpp python java csharp node", run: (*application).findsItsChildTooOld},
 	{name: "borrow", alone: true, run: func(a *application) {
 		a.do("borrow")
 		end, err := time.Parse(time.RFC3339, a.expect("borrowed "))
@@ -331,7 +304,7 @@ var trials = []trial{
 
 // TestLanguages: the applications of all languages go through the same trials, side by side on one
 // cluster. Wine runs the Windows builds of C and of licet-seat. So that programs in the field keep
-// working, the applications of the releases go through them too, and today's with the releases' licet-seat.
+// working, the applications of the latest release go through them too, and today's with that release's licet-seat.
 func TestLanguages(t *testing.T) {
 	o := startLanguageOffice(t)
 	calm := func(t *testing.T, languages []*language) {

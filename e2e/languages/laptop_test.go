@@ -32,19 +32,12 @@ func (a *application) activatesOnce() {
 	isTrial := func() {
 		a.t.Helper()
 		a.do("take", "held")
-		if !a.firstChild {
-			says("contract", "trial ", ends)
-		} else {
-			a.do("contract", "bought none")
-		}
+		says("contract", "trial ", ends)
 		a.do("close", "closed")
 	}
 	isTrial()
 	says("activate", "borrowed ", ends)
 	a.offline(isTrial)
-	if a.firstChild {
-		return // it would need a second seat to prolong the borrow
-	}
 
 	a.sell(2, oneSeat, "")
 	a.do("activate", "borrowed ")

@@ -19,11 +19,10 @@ var trialRigs = []apiv1.OwnSeat{
 	{Number: 3},
 }
 
-// rigTrials are the rows of the table for shared resources. The applications of the releases pass those that need only
-// today's licet-seat.
+// rigTrials are the rows of the table for shared resources.
 var rigTrials = []trial{
 	// V6
-	{name: "rig-named", since060: true, run: func(a *application) {
+	{name: "rig-named", run: func(a *application) {
 		a.do("rig-b")
 		if lease := a.take(); lease.Job != "nightly 7" {
 			a.t.Errorf("the job is %q", lease.Job)
@@ -34,7 +33,7 @@ var rigTrials = []trial{
 		a.take()
 		a.checkResources("1/rig-a/192.0.2.5;2/rig-b/" + editionValue + ";3/3/;")
 	}},
-	{name: "rig-borrowed", since060: true, only: "python", run: func(a *application) {
+	{name: "rig-borrowed", only: "python", run: func(a *application) {
 		a.do("rig-b")
 		a.do("borrow", "borrowed ")
 		a.do("take", "held")
@@ -45,12 +44,12 @@ var rigTrials = []trial{
 		a.do("return", "returned")
 	}},
 	// V9
-	{name: "rig-selected", since060: true, current: true, run: func(a *application) {
+	{name: "rig-selected", current: true, run: func(a *application) {
 		a.do("where")
 		a.take()
 		a.checkResources("2/rig-b/" + editionValue + ";")
 	}},
-	{name: "rig-selected-borrow", since060: true, current: true, only: "python", run: func(a *application) {
+	{name: "rig-selected-borrow", current: true, only: "python", run: func(a *application) {
 		a.do("borrow", "borrowed ")
 		a.do("where")
 		a.do("take", "held")
@@ -90,7 +89,7 @@ var rigTrials = []trial{
 		a.checkFirstRig(apiv1.CodeSeatInUse)
 		a.leases(2, 0)
 	}},
-	{name: "rig-pytest", since060: true, only: "python", run: (*application).runFixture},
+	{name: "rig-pytest", only: "python", run: (*application).runFixture},
 }
 
 func (a *application) checkResources(want string) {

@@ -13,8 +13,7 @@ import (
 	. "github.com/licet/licet/e2e/harness"
 )
 
-// seatTrials are the rows of the table that licet-seat passes by itself. So the applications of the
-// releases pass them too, and need only today's licet-seat for it.
+// seatTrials are the rows of the table that licet-seat passes by itself.
 var seatTrials = []trial{
 	{name: "kept-through-an-outage", alone: true, ttl: 20, run: func(a *application) {
 		lease := a.take()
