@@ -394,6 +394,6 @@ func (s *service) runDormancyCommand(c *call, command proto.Message) (any, error
 	}
 	// A rule blocks nobody until the instance has recorded a login.
 	_, isRule := command.(*fsmpb.PutDormancyRule)
-	out.Waits = out.NoLogins && isRule && v.HasRule(rules.DormancyNeedsLogins)
+	out.Waits = out.NoLogins && isRule
 	return out, nil
 }

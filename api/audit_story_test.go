@@ -12,16 +12,15 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // newStoryFixture serves the pool "lab" of the site lyon, with two seats of cad.
-func newStoryFixture(t *testing.T, rules uint32) *fixture {
+func newStoryFixture(t *testing.T) *fixture {
 	t.Helper()
-	f := newFixtureWith(t, rules)
+	f := newFixture(t)
 	f.putContract("acme", 1, map[string]uint64{"primary": 30}, sampleProducts)
 	f.pool(`{"name":"lab","site":"lyon","contract":"acme","size":2,"queue_limit":5,"products":{"cad":{}}}`)
 	return f
@@ -52,7 +51,7 @@ func wantText(t *testing.T, got string, lines ...string) {
 
 // R2: the end of a seat is found by its person and by its pool.
 func TestEndsAreFoundByPersonAndPool(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	f.send("PATCH", "/v1/settings", map[string]int{"request_ttl_seconds": base.MaxRequestTTL}).want(200)
 	f.returned(f.take("lab", "cad", "ann", "").want(201)).want(200)
 	f.take("lab", "cad", "ann", "").want(201)
@@ -75,7 +74,7 @@ func TestEndsAreFoundByPersonAndPool(t *testing.T) {
 
 // R2: a bulk that is too long for its row keeps the users of its items, also of refused ones.
 func TestItemsOfABulkKeepTheirUsers(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	var items []string
 	for i := range 40 {
 		items = append(
@@ -97,7 +96,7 @@ func TestItemsOfABulkKeepTheirUsers(t *testing.T) {
 }
 
 func TestAChangeShowsBeforeAndAfter(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	f.create("acme", "hq", 5).want(201)
 	f.send("POST", "/v1/instances/1/accounts", apiv1.AccountCreation{Name: "ann", Area: "primary"}).want(201)
 	const pool = `{"name":"lab","site":"lyon","contract":"acme","queue_limit":5,`
@@ -153,43 +152,22 @@ func (f *fixture) trailText(t *testing.T) (text string) {
 
 // R4: somebody who signed in appears by name, and can be forgotten by it.
 func TestWhoSignedInAppearsByName(t *testing.T) {
-	for rules, name := range map[uint32]string{rules.Revision3: "", rules.Newest: "zoe@acme.example"} {
-		f := newStoryFixture(t, rules)
-		zoe := f.signIn("zoe@acme.example")
-		f.do(bearer(request{method: "POST", path: "/v1/tokens", body: `{"name":"ci","role":"auditor"}`}, zoe)).want(201)
-		if got := f.audit("?limit=1").Rows[0].ActorName; got != name {
-			t.Errorf("rules %d: the actor's name is %q", rules, got)
-		}
-		if name == "" {
-			continue
-		}
-		wantText(t, f.stories("?actor=Zoe@acme.example"), "create_token: ")
-		f.send("POST", "/v1/people/forget", apiv1.PersonName{Name: name}).want(200)
-		if text := f.trailText(
-			t,
-		) + string(
-			f.get("/v1/tokens").body,
-		); strings.Contains(text, "zoe") ||
-			strings.Contains(text, "142a2a1f") {
-			t.Errorf("audit trail and tokens = %q, want neither zoe nor 142a2a1f", text)
-		}
+	const name = "zoe@acme.example"
+	f := newStoryFixture(t)
+	zoe := f.signIn(name)
+	f.do(bearer(request{method: "POST", path: "/v1/tokens", body: `{"name":"ci","role":"auditor"}`}, zoe)).want(201)
+	wantText(t, f.audit("?limit=1").Rows[0].ActorName, name)
+	wantText(t, f.stories("?actor=Zoe@acme.example"), "create_token: ")
+
+	f.send("POST", "/v1/people/forget", apiv1.PersonName{Name: name}).want(200)
+	text := f.trailText(t) + string(f.get("/v1/tokens").body)
+	if strings.Contains(text, "zoe") || strings.Contains(text, "142a2a1f") {
+		t.Errorf("audit trail and tokens = %q, want neither zoe nor 142a2a1f", text)
 	}
 }
 
-// Nodes of earlier versions can't read a cost centre.
-func TestCostCentreWaitsForTheRules(t *testing.T) {
-	f := newStoryFixture(t, rules.Revision3)
-	last := f.audit("").Last
-	f.take("lab", "cad", "ann", `,"cost_centre":"4711"`).refused(apiv1.CodeUnsupported)
-	f.do(request{
-		method: "POST", path: "/v1/bulk",
-		body: `{"items":[{"checkout":{"pool":"lab","product":"cad","user":"a","client":"b","cost_centre":"c"}}]}`,
-	}).
-		refused(apiv1.CodeUnsupported)
-	if f.audit("").Last != last {
-		t.Error("a command was sent")
-	}
-	f = newStoryFixture(t, rules.Newest)
+func TestLongestCostCentre(t *testing.T) {
+	f := newStoryFixture(t)
 	longest := strings.Repeat("é", seats.MaxCostCentre)
 	f.take("lab", "cad", "ann", `,"cost_centre":"`+longest+`"`).want(201)
 	if got := into[apiv1.Lease](f.get("/v1/leases/1").want(200)).CostCentre; got != longest {
@@ -213,7 +191,7 @@ func TestTidyingUpAListLeavesNoRefusal(t *testing.T) {
 
 // R4: forgetting follows renames, and reaches machines, tokens, groups and cost centres.
 func TestForgettingLeavesNoTraces(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	f.create("acme", "hq", 5).want(201)
 	use := func(user, client, more string) {
 		t.Helper()
@@ -271,7 +249,7 @@ func TestForgettingLeavesNoTraces(t *testing.T) {
 
 // R4: a former name that somebody has today is listed, and not erased.
 func TestForgettingSparesAReusedName(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	f.create("acme", "hq", 5).want(201)
 	for _, list := range []string{
 		`"lee","external_id":"7"}`, `"quist","external_id":"7"},{"area":"primary","name":"lee","external_id":"8"}`,
@@ -287,7 +265,7 @@ func TestForgettingSparesAReusedName(t *testing.T) {
 
 // R5: whoever sees who holds a seat must not learn a pseudonym that opens other reports.
 func TestPseudonymsOfThePresentOpenNoHistory(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	f.take("lab", "cad", "ann", `,"count":2`).want(201)
 	f.take("lab", "cad", "ann", "").want(409)
 	site, reader := f.token(`"name":"s","role":"site-operator","site":"lyon"`).Token,
@@ -314,7 +292,7 @@ func TestPseudonymsOfThePresentOpenNoHistory(t *testing.T) {
 
 // R2: the entry names the members, and counts those that don't fit.
 func TestAChangeOfAGroupShowsItsMembers(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	put := func(members apiv1.GroupMembers) apiv1.AuditRow {
 		f.send("PUT", "/v1/groups/staff", members)
 		return f.audit("?kind=change_group&limit=1").Rows[0]
@@ -334,7 +312,7 @@ func TestAChangeOfAGroupShowsItsMembers(t *testing.T) {
 
 // R2: the history of a pool or a named user shows a restore, and begins its changes with those of that pool.
 func TestARestoreIsInTheHistory(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	f.create("acme", "hq", 5).want(201)
 	backup := f.node.view().Fork()
 	const pool = `{"name":"lab","site":"lyon","contract":"acme","queue_limit":5,"size":1,"products":{"cad":{}}}`

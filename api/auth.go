@@ -23,7 +23,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/fsm/trail"
@@ -192,7 +191,7 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 	}
 	token := v.PresentedToken(id, hash)
 	if token == nil || token.Expired(s.nowMs()) {
-		if key := v.KeyEvenIfRevoked(id, hash); key != nil && v.HasRule(rules.OldKeysAreRecognised) {
+		if key := v.KeyEvenIfRevoked(id, hash); key != nil {
 			s.tokenUses.recordUse(s, v, key) // so that the vendor learns of the attempt (rule M15)
 		}
 	}
@@ -422,32 +421,22 @@ func (s *service) completeLogin(c *call) (any, error) {
 	if err := s.finishSignInForm(c); err != nil {
 		return nil, err
 	}
-	v := s.Node.View()
 	// LoginToken returns the provider's ID token if that is sufficient. Otherwise licet signs a token of its own, which
 	// also has the claims from the provider's UserInfo endpoint.
-	token, hasAllClaims, err := s.SignIns.LoginToken(c.ctx, tokens, v.GroupIsNamed)
+	token, hasAllClaims, err := s.SignIns.LoginToken(c.ctx, tokens, s.Node.View().GroupIsNamed)
 	if err != nil {
 		return nil, problems.WithChallenge(err)
 	}
 	out := apiv1.CompletedLogin{Token: token}
-	switch {
-	case token != tokens.IDToken && !v.HasRule(rules.LoginsUseUserInfo):
-		// Nodes of earlier releases would reject licet's own token.
-		out.Token = tokens.IDToken
-		out.Warning = "Only the claims in the ID token count until the cluster's upgrade is finalised."
-	case !hasAllClaims:
+	if !hasAllClaims {
 		out.Warning = "Node " + s.Node.ID() + " can't use the identity provider's UserInfo endpoint. Its log says why."
 	}
 	return out, nil
 }
 
 // recordAccess writes an audit entry about a read (rule R2). If that fails, the read goes ahead anyway,
-// because a backup is needed most when nothing can be written. No entry is written until the upgrade
-// is finalised, so that an upgrade can still be rolled back.
+// because a backup is needed most when nothing can be written.
 func (s *service) recordAccess(c *call, kind, object string) {
-	if s.Node.View().Rules() < rules.Revision3 {
-		return
-	}
 	if err := s.proposeAccessEntry(c, kind, object); err != nil {
 		s.Log.Warn("failed to record a read in the audit trail",
 			"what", kind, "of", object, "actor", c.actor, "reason", err)
@@ -472,10 +461,8 @@ func (s *service) proposeAccessEntry(c *call, kind, object string) error {
 	if earlier != nil && bytes.Equal(earlier.Body(), command.Body) {
 		return nil
 	}
-	command.ActorName = s.actorName(c)
-	if s.Node.View().HasRule(rules.CustomersAreApart) {
-		command.Customer = c.principal.Scope.Customer
-	}
+	command.ActorName = c.actorName()
+	command.Customer = c.principal.Scope.Customer
 	ctx, cancel := context.WithTimeout(c.ctx, request.ShortenToDeadline(c.ctx, roundtrip.Commit))
 	defer cancel()
 	outcome, err := s.Node.ProposeFor(ctx, c.principal, command)

@@ -12,7 +12,6 @@ import (
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pools"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 )
@@ -21,10 +20,6 @@ import (
 func (s *service) confirmBorrow(c *call) (any, error) {
 	command := readBorrowConfirmation(c.form)
 	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	err := s.requireSupport(c, rules.BorrowsSurviveRestores, "confirming a borrowed seat", "read the lease instead")
-	if err != nil {
 		return nil, err
 	}
 	v := s.Node.View()

@@ -22,7 +22,6 @@ import (
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/names"
@@ -82,9 +81,6 @@ func (s *service) checkout(c *call) (any, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	if err := s.checkFieldsSupported(c, checkout); err != nil {
-		return nil, err
-	}
 	if err := s.preparePoolChoice(c, checkout); err != nil {
 		return nil, err
 	}
@@ -99,7 +95,7 @@ func (s *service) checkout(c *call) (any, error) {
 	// The state has normalised names, but the response must repeat the user and the host as the caller spelt them.
 	sentNames := spelling.SentNamesOf(checkout)
 	checkout.Holder = hashHandle(handle)
-	s.addMoveRights(c, checkout)
+	c.addMoveRights(checkout)
 	outcome, err := s.runCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
 	if err != nil {
 		// If a network partition caused the error, this node may still be able to grant the seat.
@@ -121,10 +117,10 @@ func (s *service) checkout(c *call) (any, error) {
 }
 
 // addMoveRights tells the state machine whose borrowed seats the caller may move to another host (rule K13).
-func (s *service) addMoveRights(c *call, checkout *fsmpb.Checkout) {
+func (c *call) addMoveRights(checkout *fsmpb.Checkout) {
 	checkout.MayRevoke = checkout.Move && c.principal.MayRevoke()
 	isOnePerson := c.principal.Scope.User != "" || c.principal.Person != ""
-	checkout.ForAnyLogin = checkout.MoveFrom != "" && !isOnePerson && s.Node.View().HasRule(rules.MovesCrossLogins)
+	checkout.ForAnyLogin = checkout.MoveFrom != "" && !isOnePerson
 }
 
 // addResourceValues adds the values of a lease's shared resources (OwnSeats), which the outcome lacks, from a view that
@@ -262,9 +258,6 @@ func (s *service) bulk(c *call) (any, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
-	if err := s.checkFieldsSupported(c, batch.checkouts...); err != nil {
-		return nil, err
-	}
 	if err := s.preparePoolChoice(c, batch.checkouts...); err != nil {
 		return nil, err
 	}
@@ -284,7 +277,7 @@ func (s *service) bulk(c *call) (any, error) {
 		batch.handles[i] = handle
 		checkout.Holder = hashHandle(handle)
 		batch.sentNames[i] = spelling.SentNamesOf(checkout)
-		s.addMoveRights(c, checkout)
+		c.addMoveRights(checkout)
 	}
 	clusterID, err := s.clusterIDForBorrows(c, batch.checkouts...)
 	if err != nil {
@@ -476,17 +469,14 @@ func (c *call) verifiedGroups(v *fsm.View, checkouts ...*fsmpb.Checkout) []strin
 // that a retry from another address is the same request (rule E1).
 func (s *service) addOrigin(c *call, command *fsmpb.Command, body *fsmpb.Body) {
 	checkouts := checkoutsInBody(body)
-	v := s.Node.View()
-	// Nodes of older versions can't read the fields below, so each is set only once the cluster follows its rule.
-	if len(checkouts) == 0 || !v.HasRule(rules.PoolsKnowWhoAsks) {
+	if len(checkouts) == 0 {
 		return
 	}
 	command.Ip = request.ClientAddress(c.Request, s.TrustedProxies)
-	command.Groups = c.verifiedGroups(v, checkouts...)
-	if v.HasRule(rules.ProofsGetBoundSeats) { // a proof limits the contracts that can serve the request
-		command.Proof = c.wantsProof
-		command.TrustedKeys = c.trustedVendorKeys
-	}
+	command.Groups = c.verifiedGroups(s.Node.View(), checkouts...)
+	// A proof limits the contracts that can serve the request.
+	command.Proof = c.wantsProof
+	command.TrustedKeys = c.trustedVendorKeys
 }
 
 // checkoutsInBody returns the requests for seats in a command's body, including the items of a bulk command.
@@ -505,7 +495,7 @@ func checkoutsInBody(body *fsmpb.Body) (checkouts []*fsmpb.Checkout) {
 func (s *service) addSimulatedOrigin(c *call, v *fsm.View, checkout *fsmpb.Checkout) {
 	checkout.Ip = request.ClientAddress(c.Request, s.TrustedProxies)
 	checkout.VouchedGroups = c.verifiedGroups(v, checkout)
-	checkout.SignIn = s.actorName(c)
+	checkout.SignIn = c.actorName()
 	checkout.Proof = c.wantsProof
 	checkout.TrustedKeys = c.trustedVendorKeys
 	if ip := request.ParseAddress(c.URL.Query().Get("address")); ip.IsValid() {

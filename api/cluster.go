@@ -24,7 +24,6 @@ import (
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit/auditindex"
 	"github.com/licet/licet/internal/connection"
-	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/system/pace"
@@ -150,7 +149,7 @@ func (c *call) ownURL() string {
 // nodeStatusForCustomer reduces a status to what a customer may see: whether the node is ready, and where the leader
 // is. The other details are for the vendor that hosts the cluster (rule M7).
 func nodeStatusForCustomer(status apiv1.NodeStatus) apiv1.NodeStatus {
-	brief := apiv1.NodeStatus{
+	return apiv1.NodeStatus{
 		ID:           status.ID,
 		Version:      status.Version,
 		Cluster:      status.Cluster,
@@ -169,12 +168,6 @@ func nodeStatusForCustomer(status apiv1.NodeStatus) apiv1.NodeStatus {
 		},
 		Brief: true,
 	}
-	if !noun.SupportsPartitionGrace(status) {
-		// The cluster is being upgraded from a version without partition grace periods. Clients recognise that by
-		// KeepsRenewals, which is true only until the upgrade is finalised, so customers need this field too.
-		brief.History = &apiv1.HistoryReach{KeepsRenewals: true}
-	}
-	return brief
 }
 
 // getHealth also says whether the node is at the caller's site, where clients prefer to renew their leases (rule S6).
@@ -359,54 +352,6 @@ func (s *service) setEndpointHeaders(c *call, clusterHeader string) {
 func (s *service) finaliseUpgrade(c *call) (any, error) {
 	_, err := s.submit(c, &fsmpb.AdoptRules{Rules: rules.Newest})
 	return nil, err
-}
-
-// newerCheckoutFields are the fields of a checkout that were added by a later revision of the rules. The leader holds
-// back any command for which fsm.RulesFor is too new (rule D7), but that function says nothing about checkouts.
-var newerCheckoutFields = []struct {
-	field, feature string // for error messages
-	since          rules.Change
-	isUsedBy       func(*fsmpb.Checkout) bool
-}{
-	{"a cost centre", "cost centres", rules.LeasesKeepTheirOrigin, isSet((*fsmpb.Checkout).GetCostCentre)},
-	{"a resource name", "requests for a specific resource", rules.ResourcesHaveNames, isSet((*fsmpb.Checkout).GetSeat)},
-	{"a selection", "selecting by values", rules.RequestsSelectResources, isSet((*fsmpb.Checkout).GetWhere)},
-	{"a job name", "job names", rules.ResourcesHaveNames, isSet((*fsmpb.Checkout).GetJob)},
-	{"a priority", "priorities", rules.TicketsHavePriorities, isSet((*fsmpb.Checkout).GetHeadStart)},
-	{
-		"a lease to replace", "checkouts that replace a lease",
-		rules.CheckoutsReplaceLeases, isSet((*fsmpb.Checkout).GetReplaces),
-	},
-	{"seat_numbers", "requests for several specific resources", rules.HoldersLearnOfRestores, hasSeatNumbers},
-	{"a fingerprint", "locking or moving borrowed seats", rules.BorrowsHaveLocks, hasLockOrMove},
-	{"a host to move from", "moves from a named host", rules.MovesNameMachines, isSet((*fsmpb.Checkout).GetMoveFrom)},
-}
-
-func hasSeatNumbers(checkout *fsmpb.Checkout) bool {
-	return len(checkout.GetReplaces().GetSeatNumbers()) > 0
-}
-
-func hasLockOrMove(checkout *fsmpb.Checkout) bool {
-	return checkout.GetFingerprint() != "" || checkout.GetPortable() || checkout.GetMove()
-}
-
-func isSet[T comparable](get func(*fsmpb.Checkout) T) func(*fsmpb.Checkout) bool {
-	var unset T
-	return func(checkout *fsmpb.Checkout) bool { return get(checkout) != unset }
-}
-
-// checkFieldsSupported rejects newerCheckoutFields until the upgrade that added them is finalised. Older versions
-// can't read such a field, so it would stop a non-voter and prevent a rollback.
-func (s *service) checkFieldsSupported(c *call, checkouts ...*fsmpb.Checkout) error {
-	for _, newer := range newerCheckoutFields {
-		if !slices.ContainsFunc(checkouts, newer.isUsedBy) {
-			continue
-		}
-		if err := s.requireSupport(c, newer.since, newer.feature, "send the request without "+newer.field); err != nil {
-			return err
-		}
-	}
-	return nil
 }
 
 // requireSupport rejects a feature until the upgrade is finalised, because using it would prevent a rollback.

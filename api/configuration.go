@@ -32,7 +32,7 @@ import (
 
 func (s *service) getConfiguration(c *call, v *fsm.View) (any, error) {
 	out := convert.Configuration(v, c.principal, s.nowMs())
-	if c.customer != "" || !v.HasRule(rules.FilesAreRemembered) {
+	if c.customer != "" {
 		return out, nil
 	}
 	return c.withETag(v.ConfigurationRevision(), out), nil
@@ -44,15 +44,15 @@ func (s *service) configure(c *call) (any, error) {
 	if err := r.read(); err != nil {
 		return nil, err
 	}
-	err := r.checkSupport()
-	if err != nil {
-		return nil, err
+	if c.customer != "" && c.expectedRevision != 0 {
+		return nil, problems.Forbidden(c.principal, "the configuration's revision is not a hosted customer's")
 	}
 
+	var err error
 	if c.pinnedView, err = s.leaderView(c); err != nil {
 		return nil, err
 	}
-	if c.pinnedView.HasRule(rules.FilesAreRemembered) && hasRight(c.principal, roles.MayAdminister) {
+	if hasRight(c.principal, roles.MayAdminister) {
 		r.command.CallerExpiryMs = c.principal.ExpiryMs
 	}
 	for _, resolve := range r.resolvers {
@@ -73,18 +73,6 @@ func (s *service) configure(c *call) (any, error) {
 		return nil, withFieldOfHint(problems.From(err))
 	}
 	return r.describe(outcome)
-}
-
-// checkSupport rejects what the cluster can't do yet, or doesn't do for the caller.
-func (r *changeReader) checkSupport() error {
-	c := r.call
-	switch {
-	case c.customer != "" && c.expectedRevision != 0:
-		return problems.Forbidden(c.principal, "the configuration's revision is not a hosted customer's")
-	case r.command.Sequence != 0 && !r.hasPath || r.command.ResetSource != "" || c.expectedRevision != 0:
-		return r.requireSupport(c, rules.FilesAreRemembered, "a sequence or If-Match here", "leave it out")
-	}
-	return r.requireSupport(c, rules.ConfigurationsApplyAtOnce, "applying a configuration", "use the single commands")
 }
 
 // checkAgainstState rejects a change that would lose what the request doesn't mention, or history.

@@ -13,7 +13,6 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 )
 
 func poolFile(name string, size int, more ...string) string {
@@ -245,24 +244,6 @@ func TestDefinitionsFindTheirTokens(t *testing.T) {
 	wantText(t, r.apply(), "? token farm (number 3) is only in the cluster", "~ token farm (number 4)",
 		"    max_leases: 3 → 9",
 		"1 object updated. With --prune, licet would delete 1 object that the files lack, unless in use.")
-}
-
-// G1: CI goes on working until the upgrade is finalised.
-func TestApplyUnderEarlierRules(t *testing.T) {
-	f := newFixtureWith(t, rules.Revision9)
-	f.putContract("acme", 1, nil, sampleProducts)
-	r := newRepository(f)
-	r.write("a.yaml", poolFile("a", 1))
-	for _, limit := range []string{"1", "2"} {
-		r.write("t.yaml", "tokens: [{name: farm, role: client, pools: [a], max_leases: "+limit+"}]")
-		r.apply("--prune")
-	}
-	r.token(`"name":"farm","role":"client","pools":["a"],"max_leases":2`)
-	wantText(t, r.apply("--prune"), equal)
-	wantParts(t, r.run(command.ExitRefused, "apply", "--sequence", "1"), "finalised")
-	if f.node.view().HasRule(rules.FilesAreRemembered) {
-		t.Error("applying files has finalised the upgrade")
-	}
 }
 
 func TestPricesAndMissingCommas(t *testing.T) {

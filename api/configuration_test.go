@@ -20,7 +20,6 @@ import (
 	"github.com/licet/licet/cmd/licet/online/configuration"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -482,9 +481,6 @@ func TestConfigureHasTheErrorsOfSingleRequests(t *testing.T) {
 		problem := operator.ask("POST", "configuration", "{"+body+"}").refused(code)
 		wantText(t, problem.Facts["position"].String(), "1")
 	}
-
-	earlier := visitor{newFixtureWith(t, rules.Revision8), token, "acme"}
-	earlier.ask("POST", "configuration", `{"define":{}}`).refused(apiv1.CodeUnsupported)
 }
 
 // BenchmarkDiff runs `licet diff` on 2,000 pools, of which none, one or all differ.

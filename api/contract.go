@@ -17,7 +17,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -177,14 +176,8 @@ func (s *service) contractKey(c *call, name string) (string, error) {
 		v = s.latestView(c)
 	}
 	key, refusal := v.ContractKey(c.principal, name)
-	isWrite := c.requestID != "" // only writes have a request id
-	switch {
-	case refusal != nil:
+	if refusal != nil {
 		return "", problems.FromRefusal(refusal)
-	case isWrite && strings.Contains(key, ":") && !v.HasRule(rules.VendorsAreMany):
-		// During an upgrade, older nodes would reject a write that has a vendor prefix with a different error, and
-		// the nodes' states would diverge.
-		return "", contractNotFound(name)
 	}
 	return key, nil
 }
@@ -230,9 +223,7 @@ func (s *service) resolvePoolContracts(c *call, command *fsmpb.PutPool) (err err
 	pool := command.Pool
 	v := s.Node.View()
 	if contracts.IsResourceContract(pool.Contract) {
-		// Shared resources have no vendor's contract to resolve, but need the rules that allow such pools.
-		command.Rules = rules.Revision4
-		return nil
+		return nil // shared resources have no vendor's contract
 	}
 	currentContract := ""
 	if current, refusal := v.FindPool(pool.Name); refusal == nil && !command.Create {
@@ -350,7 +341,7 @@ func unlicensedUsers(v *fsm.View, revision *contracts.Contract) map[string]uint6
 	group := v.GroupOf(revision.Key()) // the contracts whose named users add up
 	granted := group.UsersAt(max(revision.StartMs(), v.Now.WallMs))
 	// When the last contract ends, the instances stop, and removing users doesn't help.
-	if !v.HasRule(rules.InstancesFollowContracts) || len(granted) == 0 && revision.HasEnded(v.Now) {
+	if len(granted) == 0 && revision.HasEnded(v.Now) {
 		return nil
 	}
 	var active base.Quantities

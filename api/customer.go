@@ -17,7 +17,6 @@ import (
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -124,7 +123,7 @@ func (s *service) getCustomerContracts(c *call) (any, error) {
 	if customer := v.HostedCustomer(c.customer); customer != nil {
 		out.Customer, out.ContactAddress = c.customer, v.CustomerContact(customer)
 	}
-	out.Revision, out.KeepsPurchases = v.OrdersRevision(c.customer), v.HasRule(rules.OrdersAddUp)
+	out.Revision, out.KeepsPurchases = v.OrdersRevision(c.customer), true
 	for _, status := range v.ForCustomer(c.customer).Contracts("", math.MaxInt) {
 		contract := convert.ContractWithDocument(v, status)
 		if !hasRight(c.principal, roles.MayReadContracts) {
@@ -189,12 +188,6 @@ func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (any, e
 	}
 	if err := c.checkChangeOfState(s.latestView(c), command); err != nil {
 		return nil, err
-	}
-	if command.EventMs != 0 {
-		err := s.requireSupport(c, rules.SuspensionsHaveTimes, "event times", "send the request without an event time")
-		if err != nil {
-			return nil, err
-		}
 	}
 	command.Customer = c.customer
 	former := s.Node.View().LoginDomainOf(c.customer)

@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/connection"
 )
@@ -187,21 +186,6 @@ func TestReplacedKey(t *testing.T) {
 	f.revokeKey(&next)
 	ann.hears(worksOffline("old", epoch.Add(time.Minute)) +
 		"All their keys have been revoked or have expired, so they need a new one.")
-}
-
-// M15: until the upgrade is finalised, a revoked key leaves the state as licet 0.8.0 would.
-func TestRevokedKeyDuringUpgrade(t *testing.T) {
-	t.Parallel()
-	f := newFixtureWith(t, rules.Revision9)
-	ann := f.newBuyer("ann")
-	f.send("POST", "/v1/tokens", apiv1.TokenCreation{
-		Name: "key", Role: "client", Pools: []string{"*"}, Customer: ann.name, Replaces: ann.key.ID,
-	}).refused(apiv1.CodeUnsupported)
-
-	f.revokeKey(&ann.key)
-	if old := f.node.view().TokenEvenIfRevoked(ann.key.ID); old.Hash != [32]byte{} {
-		t.Error("the revoked key has kept its hash")
-	}
 }
 
 func (x visitor) finds(text string) apiv1.Found {

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/rules"
 )
 
 // M8
@@ -23,13 +22,5 @@ func TestAnOvertakenSuspensionIsIgnored(t *testing.T) {
 	wantText(t, event("resume", 3), "suspended since 4, ignored: true")
 	if x := into[apiv1.Customer](alder.f.get("/v1/customers/alder")); x.EventIgnored {
 		t.Errorf("customer = %+v, want EventIgnored unset in a read", x)
-	}
-}
-
-func TestEventTimesWaitForTheRules(t *testing.T) {
-	operator := visitor{f: newStoryFixture(t, rules.Revision6), token: token}
-	for _, verb := range []string{"suspend", "resume"} {
-		a := operator.ask("POST", "customers/alder/"+verb, `{"event_time":"2020-01-01T00:00:00Z"}`)
-		a.refused(apiv1.CodeUnsupported)
 	}
 }

@@ -93,18 +93,14 @@ func (s *service) addCustomer(c *call) (any, error) {
 		// A late repeat must not bring the customer back.
 		return o.buildResponse()
 	}
-	loadContractAndPools := o.loadContract
-	if o.loadCommand.Order == nil {
-		loadContractAndPools = o.loadInSteps // older nodes need separate steps for the pools
-	}
 	for _, stage := range []func() error{
 		o.checkSeller,
 		o.checkPoolOptions,
 		o.claimCustomerName, // rejects another buyer's name, or claims a free one with the extra first load
 		o.reactivateCustomer,
-		loadContractAndPools,
+		o.loadContract,
 		o.checkSellersPools,
-		o.activatePools, // only for pools that were created in separate steps
+		o.finishPoolSetup,
 		o.createTokens,
 		o.commitOrder, // the only stage that changes the cluster
 	} {
@@ -133,14 +129,12 @@ func (s *service) newCustomerOrder(c *call) (*order, error) {
 	}
 	if reference := form.OptionalText("reference", plain.CheckLine); reference != "" {
 		o.poolOptions.References = []string{reference}
-		o.loadCommand.Rules = uint32(rules.OrdersHaveReferences)
 	}
 	form.Object("purchase", func(inner *request.Form) {
 		o.poolOptions.Purchases = []*fsmpb.Purchase{readPurchase(inner)}
 	})
-	if o.poolOptions.PreparedFrom != 0 || o.poolOptions.Purchases != nil {
-		o.loadCommand.Rules = uint32(rules.OrdersAddUp)
-	}
+	o.loadCommand.Order = o.poolOptions
+	o.loadCommand.Rules = declaredRules(o.loadCommand)
 	err := form.Finish()
 	if err != nil {
 		return nil, err
@@ -154,15 +148,17 @@ func (s *service) newCustomerOrder(c *call) (*order, error) {
 	if shop := c.shop(o.initialState); shop != nil && o.initialState.HasRule(rules.ContractsKnowTheirShop) {
 		o.loadCommand.Shop = shop.Name
 	}
-	// Require now the rules that the later steps need, so that a cluster with older nodes refuses the first step
-	// instead of failing halfway.
-	o.loadCommand.Rules = max(o.loadCommand.Rules,
-		uint32(rules.CustomersAreApart), contracts.RulesForContract(o.loadCommand.Document))
-	if rules.PoolsFollowContracts.In(max(o.loadCommand.Rules, o.plannedState.Rules())) {
-		// The cluster is new enough to create the pools in the command that loads the contract.
-		o.loadCommand.Order = o.poolOptions
-	}
 	return o, nil
+}
+
+// declaredRules returns the field Rules of an order's command. The cluster has adopted that revision already, but a
+// retry through a node of 0.9.0 counts as the same request only if both nodes build the same command (rule E1).
+func declaredRules(command *fsmpb.PutContract) uint32 {
+	revision := uint32(rules.CustomersAreApart)
+	if order := command.Order; order.PreparedFrom != 0 || order.Purchases != nil || order.References != nil {
+		revision = fsm.RulesFor(fsm.BodyOf(&fsmpb.PutContract{Order: order}))
+	}
+	return max(revision, contracts.RulesForContract(command.Document))
 }
 
 func readPurchase(form *request.Form) *fsmpb.Purchase {
@@ -353,7 +349,7 @@ func (o *order) followsEarlyRefund() bool {
 // claimID is the request id that claims the customer's name. The cluster rejects a different command with the same id,
 // so if two buyers claim the name at the same time, only one succeeds.
 func (o *order) claimID() string {
-	if v := o.initialState; v.HasRule(rules.OrdersAddUp) && len(v.CustomerContracts(o.customer)) > 0 {
+	if v := o.initialState; len(v.CustomerContracts(o.customer)) > 0 {
 		// An early refund may have overtaken a claim, whose id has then been used up.
 		return hashRequestID(fmt.Sprintln(o.customer, v.OrdersRevision(o.customer)))
 	}
@@ -367,6 +363,28 @@ func (o *order) nameTakenProblem() error {
 }
 
 func (o *order) pools() []*pools.Pool { return o.plannedState.ContractPools(o.contract.Key()) }
+
+// poolSetupNote marks a stored pool that an interrupted order of 0.6.0 or earlier has left inactive.
+const poolSetupNote = "This pool is being set up. If this note stays, add the customer again."
+
+// finishPoolSetup does what poolSetupNote promises: it activates the pools that have the note, and removes it.
+func (o *order) finishPoolSetup() error {
+	for _, pool := range o.pools() {
+		if pool.Note != poolSetupNote {
+			continue
+		}
+		activate := &fsmpb.ActivatePool{Pool: pool.Name, Active: true}
+		if err := o.addStep(o.stepID("start", pool.Name), activate); err != nil {
+			return err
+		}
+		withoutNote := proto.CloneOf(pool.Pool)
+		withoutNote.Note = ""
+		if err := o.addStep(o.stepID("finish", pool.Name), &fsmpb.PutPool{Pool: withoutNote}); err != nil {
+			return err
+		}
+	}
+	return nil
+}
 
 func (o *order) checkPoolOptions() error {
 	const sizeAdvice = "Leave out the size. You can change a pool afterwards with `licet pool update`."

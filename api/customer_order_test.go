@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 type shopOrder = apiv1.CustomerOrder
@@ -66,8 +67,8 @@ func (f *fixture) wantSetUp(x apiv1.CustomerSetup) {
 	}
 }
 
-// orderSteps is how many commands a new customer takes, before and after an upgrade is finalised.
-var orderSteps = map[uint32]int{rules.Revision6: 7, rules.Newest: 4}
+// orderSteps is how many commands a new customer takes.
+const orderSteps = 4
 
 func (f *fixture) atStep(step int, do func()) {
 	f.node.before = func(*fsmpb.Body) {
@@ -78,21 +79,10 @@ func (f *fixture) atStep(step int, do func()) {
 	}
 }
 
-// eachOrderStep yields each step of a first order, with the revision of the rules under which it is taken.
-func eachOrderStep(yield func(revision uint32, step int) bool) {
-	for revision, steps := range orderSteps {
-		for step := range steps {
-			if !yield(revision, step) {
-				return
-			}
-		}
-	}
-}
-
 func TestOrderGoesOnAfterEachInterruption(t *testing.T) {
-	for revision, step := range eachOrderStep {
+	for step := range orderSteps {
 		for _, days := range []int{0, 9} {
-			f, x := newFixtureWith(t, revision), shopOrder{Document: purchase(t, "bolt", 1, "Bolt", 5)}
+			f, x := newFixture(t), shopOrder{Document: purchase(t, "bolt", 1, "Bolt", 5)}
 			x.LicenseKey = days == 0
 			f.atStep(step, func() { f.node.fail = codedError{"no_leader", "nobody leads", time.Second} })
 			f.send("POST", "/v1/customers", x).refused(apiv1.CodeOutcomeUnknown)
@@ -103,10 +93,44 @@ func TestOrderGoesOnAfterEachInterruption(t *testing.T) {
 	}
 }
 
+// M11: the note of a stored pool promises that a repeated order finishes its setup.
+func TestOrderFinishesAStoredPoolSetup(t *testing.T) {
+	f, document := newFixtureWith(t, rules.Revision6), purchase(t, "bolt", 1, "Bolt", 5)
+	pool := cadPool("bolt", "bolt", 5)
+	pool.Note = "This pool is being set up. If this note stays, add the customer again."
+	f.node.propose(t, fsmtest.ContractBody(document), fsmtest.PoolBody(pool, true))
+	f.node.adoptNewestRules(t)
+	f.wantSetUp(f.onboard(shopOrder{Document: document}))
+}
+
+func cadPool(name, contract string, size uint64) *fsmpb.Pool {
+	return &fsmpb.Pool{
+		Name: name, Contract: contract, Size: size, Products: []*fsmpb.PoolProduct{{Name: "cad"}},
+	}
+}
+
+// E1: a node of 0.9.0 takes a retry for the same request only if it builds the same command, with these revisions.
+func TestOrdersDeclareTheReleasedRules(t *testing.T) {
+	for want, x := range map[uint32]shopOrder{
+		rules.Revision5:  {},
+		rules.Revision9:  {Reference: "order-1"},
+		rules.Revision10: {Reference: "order-1", Purchase: &apiv1.Purchase{Reference: "order-1", Opens: true}},
+	} {
+		f := newFixtureWith(t, rules.Revision10)
+		f.node.before = func(body *fsmpb.Body) {
+			if put := body.GetPutContract(); put != nil && put.Rules != want {
+				t.Errorf("an order declares revision %d, want %d", put.Rules, want)
+			}
+		}
+		x.Document = purchase(t, "bolt", 1, "Bolt", 5)
+		f.onboard(x)
+	}
+}
+
 func TestOrdersAtTheSameTime(t *testing.T) {
 	x := shopOrder{Document: purchase(t, "bolt", 1, "Bolt", 5)}
-	for revision, step := range eachOrderStep {
-		f, other := newFixtureWith(t, revision), apiv1.CustomerSetup{}
+	for step := range orderSteps {
+		f, other := newFixture(t), apiv1.CustomerSetup{}
 		f.atStep(step, func() { other = f.onboard(x) })
 		f.wantSetUp(f.onboard(x))
 		f.wantSetUp(other)

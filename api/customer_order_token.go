@@ -12,7 +12,6 @@ import (
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/humanize"
@@ -68,7 +67,7 @@ func (o *order) createKey() error {
 	}
 	// Any operator can read a loaded contract, so sending one again must not get them around their expiry (rule R1).
 	mayOutlive := o.call.principal.ExpiryMs == 0 || placed.GetSeller() == person.Hash(o.call.actor)
-	if !mayOutlive || !o.plannedState.HasRule(rules.KeysBelongToSales) {
+	if !mayOutlive {
 		return o.addCallersToken(command)
 	}
 

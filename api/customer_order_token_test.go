@@ -1,16 +1,22 @@
 package api_test
 
 import (
+	"crypto/sha256"
 	"fmt"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/licet/licet/api"
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/tokens"
+	"github.com/licet/licet/internal/connection"
 )
 
 const (
@@ -29,6 +35,32 @@ func (f *fixture) colleague(role string, days int) visitor {
 func (x visitor) order(document string) apiv1.CustomerSetup {
 	x.f.t.Helper()
 	return into[apiv1.CustomerSetup](x.ask("POST", "customers", `{"document":"`+document+`"}`).want(200))
+}
+
+// orderWithSellersKey sells the contract "bolt", and returns a key as releases up to 0.7.0 have stored it. Such a key
+// has no origin, and its secret comes from the seller, the document and the hour.
+func (x visitor) orderWithSellersKey(document string, expiryMs int64) string {
+	f := x.f
+	f.t.Helper()
+	f.atStep(orderSteps-1, func() { f.node.refuse = refusals.New(refusals.NotInitialised) })
+	x.ask("POST", "customers", `{"document":"`+document+`"}`)
+	f.node.refuse = nil
+
+	seller := f.node.view().ForCustomer("Bolt").Tokens(0, 1)[0].CreatedBy
+	step := fmt.Sprintln("bolt", signed.Payload(document), []any{tokens.KeyName, f.node.Wall().Unix() / 3600})
+	secret, _ := f.node.TokenSecret(seller, "order "+api.HashRequestID(step))
+	hash := sha256.Sum256(secret)
+	command, err := fsm.NewCommand(seller, "key", fsm.BodyOf(&fsmpb.CreateToken{
+		Name: tokens.KeyName, Role: string(roles.Client), Hash: hash[:], ExpiryMs: expiryMs,
+		Scope: &fsmpb.TokenScope{Customer: "Bolt", Pools: []string{roles.AllPools}},
+	}))
+	if err != nil {
+		f.t.Fatal(err)
+	}
+	if outcome, err := f.node.apply(command); err != nil || outcome.Refusal != nil {
+		f.t.Fatalf("storing the key: %v, %v", err, outcome.GetRefusal())
+	}
+	return connection.TokenText(f.node.view().LastToken(), secret)
 }
 
 func keyIn(setup apiv1.CustomerSetup) string {
@@ -52,7 +84,7 @@ func (f *fixture) revokeKey(x *apiv1.Token) {
 func TestKeyOutlastsTheSeller(t *testing.T) {
 	document := purchase(t, "bolt", 1, "Bolt", 5)
 	for _, role := range []string{asShop, asOperator} {
-		for step := range orderSteps[rules.Newest] {
+		for step := range orderSteps {
 			f := newFixture(t)
 			seller := f.colleague(role, 10)
 			f.atStep(step, func() { f.node.fail = codedError{"no_leader", "nobody leads", time.Second} })
@@ -83,12 +115,13 @@ func TestLoadedContractGivesNoLastingKey(t *testing.T) {
 // M13.
 func TestWhoGetsTheKeyAgain(t *testing.T) {
 	document := purchase(t, "bolt", 1, "Bolt", 5)
-	finalise := &fsmpb.AdoptRules{Rules: rules.Newest}
-	for _, revision := range []uint32{rules.Revision8, rules.Newest} {
-		f := newFixtureWith(t, revision)
+	for kind, sell := range map[string]func(visitor) string{
+		"a buyer's key":  func(seller visitor) string { return keyIn(seller.order(document)) },
+		"a seller's key": func(seller visitor) string { return seller.orderWithSellersKey(document, 0) },
+	} {
+		f := newFixture(t)
 		seller := f.colleague(asShop, 0)
-		key := keyIn(seller.order(document))
-		f.node.mustApply(t, &fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: finalise}})
+		key := sell(seller)
 		f.daysPass(9)
 		for name, x := range map[string]struct {
 			caller visitor
@@ -101,7 +134,7 @@ func TestWhoGetsTheKeyAgain(t *testing.T) {
 		} {
 			got := x.caller.order(document)
 			if keyIn(got) != x.want || !got.Repeated || (got.Administrator != nil) != (x.caller == seller) {
-				t.Errorf("sold under revision %d, %s gets %+v", revision, name, got)
+				t.Errorf("for %s, %s gets %+v", kind, name, got)
 			}
 		}
 		f.wantKey(key, 200)
@@ -177,8 +210,10 @@ func TestRevocationOvertakesAnOrder(t *testing.T) {
 // R1.
 func TestLiftingTheExpiryOfAKey(t *testing.T) {
 	const lift = `{"never_expires":true}`
-	f := newFixtureWith(t, rules.Revision8)
-	sold := f.colleague(asShop, 10).order(purchase(t, "bolt", 1, "Bolt", 5))
+	f, document := newFixture(t), purchase(t, "bolt", 1, "Bolt", 5)
+	seller := f.colleague(asShop, 10)
+	seller.orderWithSellersKey(document, epoch.AddDate(0, 0, 10).UnixMilli())
+	sold := seller.order(document)
 	path := fmt.Sprint("tokens/", sold.Desktops.ID)
 	operator := f.colleague(asOperator, 0)
 	administrator := operator.makes(`"role":"site-operator","customer":"Bolt"`)

@@ -12,10 +12,12 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/notify"
+	"github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 func fortnightTrial(c *signed.Contract) { c.TrialDays, c.GraceDays = 14, 0 }
@@ -109,36 +111,44 @@ func TestApplicationOutlivesItsTrial(t *testing.T) {
 	})
 }
 
-// I8: what finalising an upgrade does to a hosted customer's named users.
+// storeUsers stores a contract as an order under revision 6 did.
+func (f *fixture) storeUsers(id string, revision, users uint64, edit ...func(*signed.Contract)) {
+	f.t.Helper()
+	document := contractDoc(f.t, id, revision, map[string]uint64{"primary": users}, edit...)
+	f.node.propose(f.t, fsmtest.ContractBody(document))
+}
+
+// I8: what adopting the newest rules does to a hosted customer's stored named users.
 func TestNamedUsersAcrossAnUpgrade(t *testing.T) {
 	for name, x := range map[string]struct {
 		before            func(*fixture)
 		upgraded, ordered string
 	}{
 		"a trial":     {func(*fixture) {}, "3/3", "3/13"},
-		"a reduction": {func(f *fixture) { f.orderUsers("first", 2, 2) }, "3/2", "3/12"},
+		"a reduction": {func(f *fixture) { f.storeUsers("first", 2, 2) }, "3/2", "3/12"},
 		"locked out after a purchase": {func(f *fixture) {
-			f.orderUsers("paid", 1, 2)
+			f.storeUsers("paid", 1, 2)
 			f.daysPass(20)
 		}, "2/2", "2/12"},
 		"installed again after a purchase": {func(f *fixture) {
-			f.orderUsers("paid", 1, 2)
-			f.create("paid", "again", 2).want(201)
+			f.storeUsers("paid", 1, 2)
+			f.node.propose(f.t, primaryInstance("paid", "again", 2))
 			f.daysPass(20)
 		}, "3/3 0/2", "3/3 0/12"},
 		"two purchases": {func(f *fixture) {
-			f.orderUsers("first", 2, 3)
-			f.orderUsers("paid", 1, 100)
+			f.storeUsers("first", 2, 3)
+			f.storeUsers("paid", 1, 100)
 		}, "3/3", "3/13"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			f := newFixtureWith(t, rules.Revision6)
-			f.orderUsers("first", 1, 3, fortnightTrial)
-			f.create("first", "portal", 3).want(201)
-			f.do(request{method: "POST", path: "/v1/instances/1/imports", body: threeUsers}).want(200)
+			f.storeUsers("first", 1, 3, fortnightTrial)
+			f.node.propose(t,
+				fsmtest.TokenBody("administrator", roles.SiteOperator, &fsmpb.TokenScope{Customer: "Acme SA"}),
+				primaryInstance("first", "portal", 3),
+				fsmtest.ImportBody(1, fsmtest.ListedIn("primary", "ann", "bob", "cid")))
 			x.before(f)
-			adopt := &fsmpb.AdoptRules{Rules: rules.Revision7}
-			f.node.mustApply(t, &fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: adopt}})
+			f.node.adoptNewestRules(t)
 			f.daysPass(0)
 			f.wantInstances(x.upgraded)
 			f.orderUsers("more", 1, 10)

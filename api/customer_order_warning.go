@@ -12,7 +12,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/pools"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
@@ -123,20 +122,14 @@ func (o *order) seatWarnings() (list []string) {
 	return list
 }
 
-// unpooledProducts returns the order's products that are in no pool. It normally checks only the revision in force,
+// unpooledProducts returns the order's products that are in no pool. It checks only the revision in force,
 // because the cluster puts the products of a pending revision into pools when that revision starts.
 func (o *order) unpooledProducts() []string {
 	current := o.currentRevision()
-	switch {
-	case current.HasEnded(o.plannedState.Now):
+	if current.HasEnded(o.plannedState.Now) {
 		return nil
-	case o.loadCommand.Order == nil:
-		// The command has no Order while the cluster follows the rules of an older release of licet, which creates no
-		// pools by itself. Even the products of a pending revision then need their pools now.
-		return pooling.UnpooledProducts(&o.plannedState.Tables, o.contract)
-	default:
-		return pooling.UnpooledProducts(&o.plannedState.Tables, current)
 	}
+	return pooling.UnpooledProducts(&o.plannedState.Tables, current)
 }
 
 // userWarnings warns if the order's named users may not be available to the instance that they were bought for
@@ -148,12 +141,9 @@ func (o *order) userWarnings() (warnings []string) {
 	}
 	warn := func(format string, args ...any) { warnings = append(warnings, fmt.Sprintf(format, args...)) }
 	if separate := o.plannedState.UnintentionallySeparateFrom(contract.Key()); len(separate) > 0 {
-		advice := "sign revisions of these contracts that name the same application"
-		if !o.plannedState.HasRule(rules.InstancesFollowContracts) {
-			advice = "finalise the cluster's upgrade. A purchase then takes over from a trial; otherwise " + advice
-		}
-		warn("The instances of %s can't use the named users of %s. If they should, %s.",
-			humanize.AbbreviateList(separate), contract.Key(), advice)
+		warn("The instances of %s can't use the named users of %s. "+
+			"If they should, sign revisions of these contracts that name the same application.",
+			humanize.AbbreviateList(separate), contract.Key())
 	}
 	group := o.plannedState.GroupOf(contract.Key())
 	others := slices.DeleteFunc(group.Keys(), func(key string) bool { return key == contract.Key() })

@@ -88,8 +88,8 @@ func (c *call) checkSellsTo(v *fsm.View, id string) error {
 // withoutSignature returns a document that can be read, but not sent back as an order. Whoever repeats an order gets
 // its secrets again, so the signature is what tells a shop from the thief of its token.
 func withoutSignature(document string) string {
-	zeros := base64.RawURLEncoding.EncodeToString(make([]byte, ed25519.SignatureSize))
-	return document[:strings.LastIndex(document, ".")+1] + zeros
+	unsigned, _, _ := strings.CutLast(document, ".")
+	return unsigned + "." + base64.RawURLEncoding.EncodeToString(make([]byte, ed25519.SignatureSize))
 }
 
 // checkSeller keeps a shop from changing what it hasn't sold.

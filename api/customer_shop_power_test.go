@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
@@ -103,13 +102,12 @@ func TestShopChangesNothingElseOfAnEarlierCustomer(t *testing.T) {
 
 // M10: a support desk's change doesn't end a subscription, but what an operator adds is not the shop's.
 func TestShopKeepsWhatItHasSold(t *testing.T) {
-	for _, revision := range []uint32{rules.Revision9, rules.Revision10, rules.Newest} {
+	for _, revision := range []uint32{rules.Revision10, rules.Newest} {
 		f, first := newFixtureWith(t, revision), purchase(t, "bolt", 1, "Bolt", 5)
 		shop, _ := f.shop("shop", "")
 		shop.order(first)
 		f.onboard(shopOrder{Document: purchase(t, "bolt", 2, "Bolt", 6)})
-		f.node.mustApply(t,
-			&fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.Newest}}})
+		f.node.adoptNewestRules(t)
 		shop.order(purchase(t, "bolt", 3, "Bolt", 6))
 		shop.wantPower(200)
 

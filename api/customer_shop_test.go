@@ -6,9 +6,13 @@ import (
 	"testing"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // M10: a sale needs the terms of the customer's contracts, and the sale of 0.8.0 reads them from the documents.
@@ -36,7 +40,7 @@ func TestShopReadsContractsWithoutSignatures(t *testing.T) {
 
 // M10: a shop that has got hold of the file of an operator's contract.
 func TestShopCantOrderALoadedContract(t *testing.T) {
-	for _, revision := range []uint32{rules.Revision9, rules.Newest} {
+	for _, revision := range []uint32{rules.Revision10, rules.Newest} {
 		f, document := newFixtureWith(t, revision), purchase(t, "bolt", 1, "Bolt", 5)
 		f.send("POST", "/v1/contracts", apiv1.ContractImport{Document: document})
 		shop := f.colleague(asShop, 0)
@@ -54,33 +58,30 @@ func TestShopCantOrderALoadedContract(t *testing.T) {
 
 // M13: neither a repeat nor a renewal undoes the revocation, even when the cluster has forgotten the token.
 func TestOrderKeepsAnAdministratorRevoked(t *testing.T) {
-	for _, revision := range []uint32{rules.Revision9, rules.Newest} {
-		f := newFixtureWith(t, revision)
-		f.onboard(shopOrder{Document: purchase(t, "core", 1, "Core", 5)}) // quotas need a second customer
-		shop := f.colleague(asShop, 0)
-		administrator := shop.order(purchase(t, "bolt", 1, "Bolt", 5)).Administrator
-		f.revokeKey(administrator)
-		for i := 0; revision == rules.Newest && i < contracts.MaxCustomerRevokedTokens; i++ {
-			f.revokeKey(new(f.token(`"name":"t","role":"client","pools":["*"],"customer":"Bolt"`)))
-		}
-		isKnown := f.node.view().TokenEvenIfRevoked(administrator.ID) != nil
-		if isKnown != (revision == rules.Revision9) {
-			t.Fatalf("under revision %d, the cluster remembers the token: %t", revision, isKnown)
-		}
+	f := newFixture(t)
+	f.onboard(shopOrder{Document: purchase(t, "core", 1, "Core", 5)}) // quotas need a second customer
+	shop := f.colleague(asShop, 0)
+	administrator := shop.order(purchase(t, "bolt", 1, "Bolt", 5)).Administrator
+	f.revokeKey(administrator)
+	for range contracts.MaxCustomerRevokedTokens {
+		f.revokeKey(new(f.token(`"name":"t","role":"client","pools":["*"],"customer":"Bolt"`)))
+	}
+	if f.node.view().TokenEvenIfRevoked(administrator.ID) != nil {
+		t.Fatal("the cluster remembers the token")
+	}
 
-		lastToken := f.node.view().LastToken()
-		shop.order(purchase(t, "bolt", 1, "Bolt", 5))
-		shop.order(purchase(t, "bolt", 2, "Bolt", 6))
-		if f.node.view().LastToken() != lastToken {
-			t.Errorf("under revision %d, an order has created a token", revision)
-		}
+	lastToken := f.node.view().LastToken()
+	shop.order(purchase(t, "bolt", 1, "Bolt", 5))
+	shop.order(purchase(t, "bolt", 2, "Bolt", 6))
+	if f.node.view().LastToken() != lastToken {
+		t.Error("an order has created a token")
+	}
 
-		// A customer who returns after a removal begins again.
-		shop.operator().ask("DELETE", "customers/Bolt", "").want(200)
-		f.daysPass(1)
-		if shop.order(purchase(t, "bolt", 3, "Bolt", 6)).Administrator == nil {
-			t.Errorf("under revision %d, a returning customer gets no administrator", revision)
-		}
+	// A customer who returns after a removal begins again.
+	shop.operator().ask("DELETE", "customers/Bolt", "").want(200)
+	f.daysPass(1)
+	if shop.order(purchase(t, "bolt", 3, "Bolt", 6)).Administrator == nil {
+		t.Error("a returning customer gets no administrator")
 	}
 }
 
@@ -112,5 +113,18 @@ func TestShopLimitedToCustomers(t *testing.T) {
 
 	for _, fields := range []string{asOperator + `,"sells_to":["Core"]`, asShop + `,"sells_to":[]`} {
 		f.do(request{method: "POST", path: "/v1/tokens", body: `{"name":"t",` + fields + `}`}.bad()).want(400)
+	}
+}
+
+// M13: a revocation that the customer's record doesn't mention is known from the revoked token.
+func TestOrderKeepsAStoredRevocation(t *testing.T) {
+	f, document := newFixtureWith(t, rules.Revision9), purchase(t, "bolt", 1, "Bolt", 5)
+	f.node.propose(t,
+		fsm.BodyOf(&fsmpb.PutContract{Document: document, Order: new(fsmpb.Order)}),
+		fsmtest.TokenBody("administrator", roles.SiteOperator, &fsmpb.TokenScope{Customer: "Bolt", Names: true}),
+		fsmtest.RevokeTokenBody(1))
+	f.node.adoptNewestRules(t)
+	if sold := f.onboard(shopOrder{Document: document}); sold.Administrator != nil || sold.Desktops == nil {
+		t.Errorf("a repeated order gives %+v, want only a key", sold)
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/usage"
 	"github.com/licet/licet/internal/input/names"
 )
@@ -29,7 +28,7 @@ func (s *service) listDenials(c *call) (any, error) {
 	}
 	viewer := s.visibilityOf(c, v)
 	nowMs := s.nowMs()
-	out := apiv1.DenialList{Denials: []apiv1.Denial{}, Unavailable: !v.HasRule(rules.DenialsAreListed)}
+	out := apiv1.DenialList{Denials: []apiv1.Denial{}}
 	type personKey struct{ customer, name, host string } // only a hosted customer's people have a customer
 	unservedPeople, lockedOutPeople := map[personKey]bool{}, map[personKey]bool{}
 	hasSeat := v.HolderFinder()

@@ -55,3 +55,31 @@ func TestSharedLoginCountsForEachHost(t *testing.T) {
 	}
 	wantText(t, f.denials(token, "?pool=far"), "2 2 2", "kim user_barred 1", "kim user_barred 1")
 }
+
+// P5, W3: clients find the cause of a denial in its facts.
+func TestCausesOfDenialsAreFacts(t *testing.T) {
+	f := newStoryFixture(t)
+	f.pool(`{"name":"staff","contract":"acme","size":1,"products":{"cad":{}},` +
+		`"restriction":{"include_domains":["acme.example"]}}`)
+	for user, isLogin := range map[string]bool{"bob": true, "bob@other.example": false} {
+		denial := f.send("POST", "/v1/checkouts",
+			apiv1.Checkout{Pool: "staff", Product: "cad", User: user, Client: "pc"})
+		if facts := denial.problem().Facts; (facts["lacks"] == apiv1.Text("email")) != isLogin {
+			t.Errorf("%s is denied with the facts %v", user, facts)
+		}
+	}
+
+	f = newSeatsFixture(t)
+	f.pool(`{"name":"p","contract":"acme","size":5,"queue_limit":5,"products":{"cad":{}},` +
+		`"limits":[{"name":"two","seats":2,"each":"person"}]}`)
+	f.take("p", "cad", "ann", "").want(201)
+	f.take("p", "cad", "ann", `,"count":2,"queue":true`).want(202)
+	small := apiv1.Checkout{Pool: "p", Product: "cad", User: "ann@acme.example", Client: "pc"}
+	var clauses string
+	for _, c := range into[apiv1.Explanation](f.send("POST", "/v1/checkouts/explain", small).want(200)).Conditions {
+		if clause, ok := c.Facts["kept_in_limit"]; ok {
+			clauses += clause.String()
+		}
+	}
+	wantText(t, clauses, "an earlier request waits for the room that is left in limit two")
+}

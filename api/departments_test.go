@@ -5,11 +5,10 @@ import (
 	"testing"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/rules"
 )
 
 func TestMistypedDepartmentsCauseWarning(t *testing.T) {
-	f := newFixtureWith(t, rules.Newest)
+	f := newFixture(t)
 	f.send("PUT", "/v1/groups/design", apiv1.GroupMembers{Users: []string{"ann"}}).want(200)
 	warnings := func(departments string) string {
 		reply := f.send("PATCH", "/v1/settings", map[string]string{"departments": departments}).want(200)

@@ -22,10 +22,8 @@ import (
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/api/scim"
 	"github.com/licet/licet/fsm/accounts"
-	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/system/lazy"
@@ -313,37 +311,6 @@ func readSearchMatcher(q *request.Query) func(text string) bool {
 }
 
 // A read returns the object's revision as its ETag, and a write can require that revision with If-Match.
-
-// applyIfMatch makes a command depend on the revision in If-Match (rule E4). Older nodes can't read that field. So
-// until the upgrade is finalised, this node compares the revisions itself, which misses only a concurrent change.
-func (s *service) applyIfMatch(c *call, command *fsmpb.Command, body *fsmpb.Body) (err error) {
-	// PutPool has its own field for the expected revision, which every release can read.
-	if c.expectedRevision == 0 || body.GetPutPool() != nil {
-		return nil
-	}
-	v := s.Node.View()
-	if !v.HasRule(rules.ReplacementsNameRevisions) { // this node may be behind
-		if v, err = s.leaderView(c); err != nil {
-			return err
-		}
-	}
-	if v.HasRule(rules.ReplacementsNameRevisions) {
-		command.Expected = c.expectedRevision
-		return nil
-	}
-	refusal := v.OutdatedRefusal(body, c.expectedRevision)
-	// A retry finds the revision changed by its own first attempt. Let the retry through, so that it gets the
-	// outcome of that attempt (rule E1).
-	if refusal == nil || v.WriteForRequest(c.actor, c.requestID) != nil {
-		return nil
-	}
-	// Only a caller who may send the command gets to know about the object's revision.
-	if err := c.authoriseCommand(v, body); err != nil {
-		return err
-	}
-	c.setViewHeaders(v)
-	return problems.FromRefusal(refusal)
-}
 
 func (c *call) withETag(revision uint64, body any) any {
 	c.responseHeader.Set("Etag", etag(revision))

@@ -47,7 +47,7 @@ func (s *service) explainCheckout(c *call) (any, error) {
 
 	spelling.NormaliseCheckout(v, checkout)
 	s.addSimulatedOrigin(c, v, checkout)
-	s.addMoveRights(c, checkout)
+	c.addMoveRights(checkout)
 	checkout.Holder = make([]byte, leases.HandleHashSize) // a dummy, which doesn't affect the decision
 	viewer := s.visibilityOf(c, v)
 	if withUsersToken && viewer.seesOtherPeople {

@@ -145,3 +145,6 @@ func (pipeListener) Accept() (net.Conn, error) {
 	conn, _ := net.Pipe()
 	return conn, nil
 }
+
+// HashRequestID derives the request id of a step of an order.
+var HashRequestID = hashRequestID

@@ -10,7 +10,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/input/names"
 )
@@ -48,7 +47,7 @@ func (s *service) putGroup(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if synced && s.Node.View().HasRule(rules.ConfigurationsApplyAtOnce) {
+	if synced {
 		command.Synced = new(true)
 	}
 	return s.changeGroup(c, command)

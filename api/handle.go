@@ -18,7 +18,6 @@ import (
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/system/lazy"
 )
@@ -39,12 +38,6 @@ func hashHandle(handle string) []byte {
 func (s *service) newHandle(c *call, item int) (string, error) {
 	handle, err := s.Node.Handle(c.actor, c.requestID, item)
 	if err != nil || !isCompanySignIn(c.principal) {
-		return handle, err
-	}
-	// A caller with a company sign-in gets a longer handle, but only once the upgrade is finalised. Until
-	// then, a retry through a node of an earlier release must get the same handle.
-	finalised, err := s.clusterSupports(c, rules.HandlesOutlastSignIns)
-	if !finalised {
 		return handle, err
 	}
 	return s.newSignInHandle(c, signInPrefix, handle)

@@ -121,7 +121,8 @@ func (f *fixture) verify(_ context.Context, token string) (roles.Principal, erro
 // newFixture serves an initialised, empty cluster.
 func newFixture(t testing.TB) *fixture { return newFixtureWith(t, rules.Newest) }
 
-// newFixtureWith serves a cluster that has adopted the given revision of the rules.
+// newFixtureWith returns a cluster that has adopted the given revision of the rules. Below revision 10 it serves
+// nothing: a test stores old data with node.propose, and then calls node.adoptNewestRules.
 func newFixtureWith(t testing.TB, rules uint32) *fixture {
 	t.Helper()
 	f := newBareFixture(t)

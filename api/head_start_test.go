@@ -6,7 +6,6 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/fsm/rules"
 )
 
 // Q8: a token can allow a longer head start than the pool does, and the list of tickets is in the order of the queue.
@@ -52,13 +51,4 @@ func TestReplacingALease(t *testing.T) {
 	ask.Replaces.Handle, ask.Client = old.Handle, "ws-1"
 	f.send("POST", "/v1/checkouts", ask).want(201)
 	f.get(fmt.Sprint("/v1/leases/", old.ID)).refused(apiv1.CodeLeaseEnded)
-}
-
-// A client must not be able to close the way back to the last release.
-func TestNewFieldsOfACheckoutAwaitTheRules(t *testing.T) {
-	f := newFixtureWith(t, rules.Revision4)
-	for _, ask := range []apiv1.Checkout{{HeadStart: 1}, {Replaces: &apiv1.Replaced{Lease: 1, Handle: "any"}}} {
-		ask.Pool, ask.Product, ask.User, ask.Client = "rigs", "rigs", "ann", "ws"
-		f.send("POST", "/v1/checkouts", ask).refused(apiv1.CodeUnsupported)
-	}
 }

@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -52,7 +51,7 @@ func TestMovedTicketLeadsEveryList(t *testing.T) {
 
 // Q11: a ticket has one turn in all its pools.
 func TestMovingNeedsAllPoolsOfATicket(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	f.pool(`{"name":"west","site":"paris","contract":"acme","size":1,"queue_limit":5,"products":{"cad":{}}}`)
 	f.take("lab", "cad", "ann", `,"count":2`).want(201)
 	f.take("west", "cad", "bob", "").want(201)
@@ -70,7 +69,7 @@ func TestMovingNeedsAllPoolsOfATicket(t *testing.T) {
 
 // Q13: whoever may revoke a lease may remove a ticket, if all of its pools are theirs.
 func TestWhoMayRemoveATicket(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	f.pool(`{"name":"west","site":"paris","contract":"acme","size":1,"queue_limit":5,"products":{"cad":{}}}`)
 	f.take("lab", "cad", "ann", `,"count":2`).want(201)
 	f.take("west", "cad", "bob", "").want(201)
@@ -125,7 +124,7 @@ func TestExplanationKnowsTheUsersOffer(t *testing.T) {
 
 // K8
 func TestPredictionKnowsProjectsInOtherPools(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	f.putContract("more", 1, nil, sampleProducts)
 	f.pool(`{"name":"m1","contract":"more","size":2,"products":{"mono":{}}}`)
 	f.pool(`{"name":"m2","contract":"more","size":2,"products":{"mono":{}}}`)
@@ -164,7 +163,7 @@ func TestConsoleMovesToTheFront(t *testing.T) {
 
 // K7
 func TestExplanationKnowsTheUsersToken(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	f.pool(`{"name":"fresh","contract":"acme","size":2,"products":{"cad":{}}}`)
 	f.token(`"name":"bobs","role":"client","pools":["lab"],"user":"bob@acme.example"`)
 	desktops := f.token(`"name":"desktops","role":"client","pools":["lab"],"max_leases":2`)

@@ -6,8 +6,6 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -47,27 +45,5 @@ func TestSeatOfAMachine(t *testing.T) {
 	}
 	if x := into[apiv1.Pool](f.do(request{method: "GET", path: "/v1/pools/farm"}).want(200)); x.Use.Used != 1 {
 		t.Errorf("%d seats are in use", x.Use.Used)
-	}
-}
-
-// During an upgrade, commands have no new fields until a pool takes idle seats back.
-func TestIdleSeatsDuringAnUpgrade(t *testing.T) {
-	f := newFixtureWith(t, rules.Revision3)
-	f.sell(t, signed.Terms{})
-	f.pool(`{"name":"desk","contract":"sold","size":2,"products":{"cad":{}}}`)
-	const ask = `{"pool":"desk","product":"cad","user":"ann","client":"WS.local"}`
-	x := into[apiv1.CheckoutDone](f.do(request{method: "POST", path: "/v1/checkouts", body: ask}).want(201)).Lease
-	f.do(request{method: "POST", path: fmt.Sprintf("/v1/leases/%d/renew", x.ID), body: `{"idle":60,"handle":"` + x.Handle + `"}`}).want(200)
-	for _, w := range f.node.View().WritesAfter(0, 100) {
-		if body, err := fsm.DecodeBody(w.Body()); err == nil && (body.GetRenew().GetIdle() != 0 || body.GetCheckout().GetMachine() != "") {
-			t.Errorf("an earlier version can't read %v", body)
-		}
-	}
-	f.do(request{
-		method: "PUT", path: "/v1/pools/desk",
-		body: `{"name":"desk","contract":"sold","size":2,"idle_after":60,"products":{"cad":{}}}`,
-	}).want(200)
-	if revision := f.node.View().Rules(); revision != rules.Revision4 {
-		t.Errorf("the cluster decides by rules %d", revision)
 	}
 }

@@ -19,7 +19,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
@@ -35,17 +34,14 @@ import (
 const homeNodeConfirmTimeout = roundtrip.Reply
 
 // setHomeNode makes this node the home node of a command's leases, if the caller can keep working through a
-// network partition (rules S1, S6). Older versions can't read these fields, so each is set only once the whole
-// cluster follows the rules that introduced it.
+// network partition (rules S1, S6).
 func (s *service) setHomeNode(c *call, command *fsmpb.Command) {
 	if !c.acceptsExtension {
 		return
 	}
-	if v := s.Node.View(); v.HasRule(rules.LeasesSurvivePartitions) {
-		atCallerSite, siteKnown := s.isAtCallerSite(c)
-		command.Anchor = s.Node.HomeNodeName()
-		command.Away = siteKnown && !atCallerSite && v.HasRule(rules.HomeNodesKnowSites)
-	}
+	atCallerSite, siteKnown := s.isAtCallerSite(c)
+	command.Anchor = s.Node.HomeNodeName()
+	command.Away = siteKnown && !atCallerSite
 }
 
 // isAtCallerSite reports whether this node is at the caller's site (rule S6). known is false if the caller's
@@ -219,7 +215,7 @@ func (s *service) checkoutWhileIsolated(
 // localStart builds the request with which this node decides a checkout by itself, without the leader. To resume a
 // lease, set Lease and Holder in the result.
 func (s *service) localStart(c *call, checkout *fsmpb.Checkout) seats.LocalStart {
-	origin := &fsmpb.Command{ActorName: s.actorName(c)}
+	origin := &fsmpb.Command{ActorName: c.actorName()}
 	s.addOrigin(c, origin, &fsmpb.Body{Kind: &fsmpb.Body_Checkout{Checkout: checkout}})
 	return seats.LocalStart{Ask: checkout, Origin: origin, Extend: s.Node.Extend}
 }

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -82,25 +81,6 @@ func TestRidingOutACut(t *testing.T) {
 	page := into[apiv1.ContractUsage](f.get("/v1/contracts/sold/usage?month=2026-06").want(200))
 	if page.Products["cad"].FreedDark != 1 {
 		t.Errorf("the vendor sees %+v", page.Products)
-	}
-}
-
-// S1: nodes of the last release would stop at a command with an anchor.
-func TestNoAnchorsDuringAnUpgrade(t *testing.T) {
-	f := newFixtureWith(t, rules.Revision3)
-	f.sell(t, signed.Terms{})
-	f.pool(`{"name":"far","contract":"sold","size":2,"products":{"cad":{}}}`)
-	f.takeAnchored("far", "cad", "ann", "")
-	if f.node.anchored {
-		t.Error("the command names an anchor")
-	}
-	f.do(request{
-		method: "PUT", path: "/v1/pools/far",
-		body: `{"name":"far","contract":"sold","size":2,"ride_out":60,"products":{"cad":{}}}`,
-	}).want(200)
-	f.takeAnchored("far", "cad", "bob", "")
-	if !f.node.anchored || f.node.View().Rules() != rules.Revision4 {
-		t.Error("ride_out has not adopted the rules")
 	}
 }
 

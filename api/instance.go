@@ -14,7 +14,6 @@ import (
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/display/noun"
@@ -156,20 +155,17 @@ func (s *service) activate(c *call) (any, error) {
 		// The application manages its own users, and reports how many are active in each area.
 		command.Reports = true
 		command.Active = c.form.Quantities("active", 0)
-		command.Sender = s.readReportSender(c)
+		command.Sender = readReportSender(c)
 	}
 	return s.runActivationCommand(c, &fsmpb.Body{Kind: &fsmpb.Body_ActivateInstance{ActivateInstance: command}})
 }
 
-// readReportSender reads the Licet-Sender header (rule I13). It returns "" until all nodes can store a sender.
-func (s *service) readReportSender(c *call) string {
+// readReportSender reads the Licet-Sender header (rule I13).
+func readReportSender(c *call) string {
 	const name = "Licet-Sender"
 	sender := strings.Join(c.Header[name], ", ")
 	if err := signed.CheckName(name, sender); err != nil && c.Header[name] != nil {
 		c.form.Rejectf(name, "%s", err)
-	}
-	if !s.Node.View().HasRule(rules.ReportsNameSenders) {
-		return ""
 	}
 	return sender
 }

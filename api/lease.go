@@ -16,7 +16,6 @@ import (
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
@@ -153,13 +152,8 @@ func (s *service) revokeLease(c *call) (any, error) {
 	if command.Lease, err = parsePathID(c, "lease"); err != nil {
 		return nil, err
 	}
-	if force {
-		// A revoked shared resource normally stays taken until its job has stopped, and Force skips that wait. A
-		// cluster without this rule never waits, and its older nodes can't read the field.
-		if command.Force, err = s.clusterSupports(c, rules.ResourcesAwaitHolders); err != nil {
-			return nil, err
-		}
-	}
+	// A revoked shared resource normally stays taken until its job has stopped, and Force skips that wait.
+	command.Force = force
 	ended, err := s.endLease(c, fsm.BodyOf(command))
 	if p, ok := errors.AsType[*problems.Problem](err); ok && p.Code == apiv1.CodeBorrowNotReturnable {
 		s.adviseVendorOnEarlyEnd(c, p)

@@ -11,7 +11,6 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -120,12 +119,6 @@ func TestVendorRevokesWithoutMoves(t *testing.T) {
 			}
 		}
 	}
-}
-
-// A node of the previous release couldn't read a fingerprint in the log.
-func TestFingerprintAwaitsTheRules(t *testing.T) {
-	f := newFixtureWith(t, rules.Revision5)
-	f.borrowOn("", "one", "").refused(apiv1.CodeUnsupported)
 }
 
 // K11: one machine borrows for two others, whose names differ only in their domains.

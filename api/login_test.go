@@ -10,7 +10,6 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -165,27 +164,16 @@ func TestRefusalsOfApplications(t *testing.T) {
 	}
 }
 
-// Until a cluster adopts the new rules, it handles instance reports and account lists as earlier
-// versions do.
-func TestApplicationsDuringAnUpgrade(t *testing.T) {
-	wanted := map[uint32]struct{ status, renamed int }{rules.Revision1: {409, 0}, rules.Newest: {200, 1}}
-	for rules, want := range wanted {
-		f := newFixtureWith(t, rules)
-		f.putContract("acme", 1, map[string]uint64{"primary": 30})
-		f.create("acme", "reports", 10).want(201)
-		f.activate(f.keyOf(1), 10).want(200)
-		f.activate(f.keyOf(1), 12).want(want.status)
-		f.create("acme", "portal", 10).want(201)
-		f.do(request{method: "POST", path: "/v1/instances/2/imports", body: "External ID,name,area\n7,ann,primary\n"}).
-			want(200)
-		list := apiv1.SyncList{Accounts: []apiv1.ListedAccount{{Name: "anna", Area: "primary", ExternalID: "7"}}}
-		if got := into[apiv1.Synced](
-			f.send("POST", "/v1/instances/2/syncs", list).want(200),
-		); len(
-			got.Renamed,
-		) != want.renamed {
-			t.Errorf("rules %d: %+v", rules, got)
-		}
-		f.get(scimBase + "/Users/" + scimID("ann")).want(200)
+// A3: a sync renames the account that an import has given a permanent id.
+func TestImportedIDsOutlastRenames(t *testing.T) {
+	f := newFixture(t)
+	f.putContract("acme", 1, map[string]uint64{"primary": 30})
+	f.create("acme", "reports", 10).want(201)
+	f.create("acme", "portal", 10).want(201)
+	f.csv(2, "External ID,name,area\n7,ann,primary\n").want(200)
+	list := apiv1.SyncList{Accounts: []apiv1.ListedAccount{{Name: "anna", Area: "primary", ExternalID: "7"}}}
+	if got := into[apiv1.Synced](f.send("POST", "/v1/instances/2/syncs", list).want(200)); len(got.Renamed) != 1 {
+		t.Errorf("the sync gives %+v, want one rename", got)
 	}
+	f.get(scimBase + "/Users/" + scimID("ann")).want(200)
 }

@@ -15,7 +15,6 @@ import (
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -155,12 +154,8 @@ func (s *service) returnMyLease(c *call) (any, error) {
 		return nil, err
 	}
 	// The caller has no handle, so use its stored hash. ByPerson says that the program may still be using the seat
-	// (rule S4), and older nodes don't know that field.
-	command := &fsmpb.CheckIn{
-		Lease:    id,
-		Holder:   v.HandleHash(id, noTicketID),
-		ByPerson: v.HasRule(rules.LeasesSurvivePartitions),
-	}
+	// (rule S4).
+	command := &fsmpb.CheckIn{Lease: id, Holder: v.HandleHash(id, noTicketID), ByPerson: true}
 	return s.endLease(c, &fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: command}})
 }
 

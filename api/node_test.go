@@ -22,6 +22,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit"
@@ -66,8 +67,6 @@ type fakeNode struct {
 	index     uint64
 	now       time.Time
 	proposals int
-	// anchored is set once a command has named an anchor.
-	anchored bool
 	// behind, if set, is an older view that makes the node lag.
 	behind *fsm.View
 	// noted counts the commands that recorded token uses.
@@ -159,6 +158,12 @@ func (n *fakeNode) propose(t testing.TB, bodies ...*fsmpb.Body) {
 	}
 }
 
+// adoptNewestRules finalises an upgrade, as a leader would.
+func (n *fakeNode) adoptNewestRules(t testing.TB) {
+	t.Helper()
+	n.mustApply(t, fsm.BodyOf(&fsmpb.AdoptRules{Rules: rules.Newest}))
+}
+
 // setNow sets the clock, which the API also reads when it notes uses of tokens in the background.
 func (n *fakeNode) setNow(now time.Time) {
 	n.mu.Lock()
@@ -196,6 +201,9 @@ func (n *fakeNode) fault(ctx context.Context, call string) error {
 	n.mu.Lock()
 	n.calls = append(n.calls, call)
 	fail := n.fail
+	if meta := n.state.Meta; meta.ClusterID != "" && meta.Rules < rules.Revision10 {
+		fail = codedError{code: "not_ready", text: "the cluster has yet to adopt the newest rules"}
+	}
 	n.mu.Unlock()
 	if n.panics {
 		panic("a bug in " + call + " (secret)")
@@ -225,7 +233,6 @@ func (n *fakeNode) ProposeFor(ctx context.Context, p roles.Principal, c *fsmpb.C
 	}
 	n.mu.Lock()
 	n.proposals++
-	n.anchored = n.anchored || c.Anchor != ""
 	n.mu.Unlock()
 	if n.refuse != nil {
 		return &fsmpb.Outcome{Index: n.index, Refusal: n.refuse}, nil

@@ -9,7 +9,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/monitoring"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/monitor/serverstatus"
 )
@@ -35,10 +34,6 @@ func (s *service) observeServer(c *call) (any, error) {
 		return nil, err
 	}
 	slices.SortFunc(observation.Features, func(a, b apiv1.ObservedFeature) int { return cmp.Compare(a.Name, b.Name) })
-	if observation.Log == nil && !s.Node.View().HasRule(rules.ObservationsSayMore) {
-		// Proposing details that older nodes can't read would finalise the upgrade, although nobody has asked for that.
-		observation = serverstatus.LegacyObservation(observation)
-	}
 	outcome, err := s.runCommand(c, serverstatus.Command(observation))
 	if err != nil {
 		return nil, err

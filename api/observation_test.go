@@ -10,7 +10,6 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/monitoring"
-	"github.com/licet/licet/fsm/rules"
 )
 
 func (f *fixture) observe(rest string) *reply {
@@ -98,7 +97,7 @@ func largeStatus(user string) request {
 
 // O11
 func TestObservationLogsOnlyItsChanges(t *testing.T) {
-	f := newFixtureWith(t, rules.Revision7)
+	f := newFixture(t)
 	observe := func(what string, r request, want string) {
 		t.Helper()
 		var got []string
@@ -117,10 +116,6 @@ func TestObservationLogsOnlyItsChanges(t *testing.T) {
 			t.Errorf("%s is in the state: %t, want %t", name, got, want)
 		}
 	}
-	observe("before the upgrade", largeStatus("quist"), "whole")
-	observe("again before the upgrade", largeStatus("quist"), "whole")
-	wantStored("quist", false)
-	f.node.mustApply(t, &fsmpb.Body{Kind: &fsmpb.Body_AdoptRules{AdoptRules: &fsmpb.AdoptRules{Rules: rules.Newest}}})
 
 	first := largeStatus("quist").with("Idempotency-Key", "first")
 	observe("the first", first, "whole")

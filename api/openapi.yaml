@@ -1117,13 +1117,13 @@ paths:
       operationId: activate
       tags: [activations]
       summary: Activates an instance with its license key.
-      description: An instance that manages its own users reports the number of active users per area in `active`. Areas that you omit keep their last count. The response says how many users must be removed or blocked in each area (rules I4, I5, I6). Counts above the allocation are accepted and recorded; only a cluster that was upgraded less than a day ago rejects them with `area_over_allocation`. You can use the license key itself as the bearer token.
+      description: An instance that manages its own users reports the number of active users per area in `active`. Areas that you omit keep their last count. The response says how many users must be removed or blocked in each area (rules I4, I5, I6). Counts above the allocation are accepted and recorded. You can use the license key itself as the bearer token.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
         "403": [forbidden]
         "404": [instance_not_found]
-        "409": [area_over_allocation, contract_ended, contract_not_started, instance_keeps_accounts, key_stale]
+        "409": [contract_ended, contract_not_started, instance_keeps_accounts, key_stale]
         "410": [instance_removed]
         "413": [body_too_large]
         "415": [unsupported_media_type]
@@ -1631,7 +1631,6 @@ paths:
         "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid]
         "500": [internal]
-        "501": [unsupported]
         "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
         "504": [outcome_unknown, timeout]
       parameters:
@@ -1704,7 +1703,6 @@ paths:
         "415": {$ref: "#/components/responses/MediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "500": {$ref: "#/components/responses/Internal"}
-        "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
   /v1/checkouts/explain:
@@ -1722,7 +1720,6 @@ paths:
         "413": [body_too_large]
         "415": [unsupported_media_type]
         "500": [internal]
-        "501": [unsupported]
         "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
         "504": [index_timeout, timeout]
       parameters:
@@ -1762,7 +1759,6 @@ paths:
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/MediaType"}
         "500": {$ref: "#/components/responses/Internal"}
-        "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
   /v1/bulk:
@@ -1779,7 +1775,6 @@ paths:
         "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid]
         "500": [internal]
-        "501": [unsupported]
         "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
         "504": [outcome_unknown, timeout]
       parameters:
@@ -1813,7 +1808,6 @@ paths:
         "415": {$ref: "#/components/responses/MediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "500": {$ref: "#/components/responses/Internal"}
-        "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
   /v1/cluster/members:
@@ -2437,7 +2431,7 @@ paths:
       operationId: getConfiguration
       tags: [configuration]
       summary: Returns what administrators have set, without any secret (rule G1).
-      description: A site operator gets only the pools and instances of their site. The response leaves out monitored pools, expired tokens and whatever belongs to hosted customers. It has an `ETag` once the upgrade to 0.9.0 is finalised.
+      description: A site operator gets only the pools and instances of their site. The response leaves out monitored pools, expired tokens and whatever belongs to hosted customers.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -6697,7 +6691,7 @@ paths:
       operationId: applyPools
       tags: [pools]
       summary: Creates or replaces several pools in one step.
-      description: Either all pools change or none does (rule P12). Their order doesn't matter, and one pool can take the seats that another gives up. New pools are active at once, and existing ones stay active or inactive. You need permission to change every pool. If a rule rejects a definition, the fact `definition` names its pool. The old and new definitions may have 512 KiB together; the error for a larger request has the fact `limit`. During an upgrade, the request fails with `unsupported` until the upgrade is finalised.
+      description: Either all pools change or none does (rule P12). Their order doesn't matter, and one pool can take the seats that another gives up. New pools are active at once, and existing ones stay active or inactive. You need permission to change every pool. If a rule rejects a definition, the fact `definition` names its pool. The old and new definitions may have 512 KiB together; the error for a larger request has the fact `limit`.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -7314,7 +7308,6 @@ paths:
         "410": [ticket_gone]
         "422": [idempotency_mismatch, invalid]
         "500": [internal]
-        "501": [unsupported]
         "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
         "504": [outcome_unknown, timeout]
       parameters:
@@ -7348,7 +7341,6 @@ paths:
         "410": {$ref: "#/components/responses/Gone"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "500": {$ref: "#/components/responses/Internal"}
-        "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
   /v1/tickets/{ticket}/front:
@@ -7365,7 +7357,6 @@ paths:
         "410": [ticket_gone]
         "422": [idempotency_mismatch, invalid]
         "500": [internal]
-        "501": [unsupported]
         "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
         "504": [outcome_unknown, timeout]
       parameters:
@@ -7395,7 +7386,6 @@ paths:
         "410": {$ref: "#/components/responses/Gone"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "500": {$ref: "#/components/responses/Internal"}
-        "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
   /v1/requests:
@@ -7770,7 +7760,6 @@ paths:
         "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid]
         "500": [internal]
-        "501": [unsupported]
         "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
         "504": [outcome_unknown, timeout]
       parameters:
@@ -7812,7 +7801,6 @@ paths:
         "415": {$ref: "#/components/responses/MediaType"}
         "422": {$ref: "#/components/responses/Unprocessable"}
         "500": {$ref: "#/components/responses/Internal"}
-        "501": {$ref: "#/components/responses/Unsupported"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
   /v1/sites/{site}/dark:
@@ -9729,7 +9717,7 @@ components:
         not_erased:
           type: array
           items: {type: string}
-          description: Machine and token names that remain in free text, because the upgrade isn't finalised yet.
+          description: Always omitted, because an erasure also covers the names of machines and tokens.
           x-go-type-skip-optional-pointer: true
         unsearched_from: {type: integer, format: uint64, minimum: 1, description: "If the search timed out, the first audit entry that wasn't searched for former names and machines. The name itself is still erased from all entries.", x-go-type-skip-optional-pointer: true}
       example:
@@ -9877,7 +9865,7 @@ components:
       description: A request for seats (rule K1).
       required: [product, user, client]
       properties:
-        pool: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The pool to check out from. If you omit it, licet chooses among the pools that the token and the user may use (rule K8). During an upgrade, omitting it fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
+        pool: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The pool to check out from. If you omit it, licet chooses among the pools that the token and the user may use (rule K8).", x-go-type-skip-optional-pointer: true}
         product: {$ref: "#/components/schemas/Name"}
         vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: The vendor of the product. You need it only if you omit `pool` and several vendors have a product with this name., x-go-type-skip-optional-pointer: true}
         vendor_keys:
@@ -9899,21 +9887,21 @@ components:
           items: {$ref: "#/components/schemas/NameOfGroup"}
           x-go-type: "[]string"
           x-go-type-skip-optional-pointer: true
-        cost_centre: {type: string, minLength: 1, maxLength: 64, description: "The cost centre that pays for the seats, for reports. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
-        seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The name or number of one specific resource to check out from a resource pool (rule V6). During an upgrade, this field fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
+        cost_centre: {type: string, minLength: 1, maxLength: 64, description: "The cost centre that pays for the seats, for reports.", x-go-type-skip-optional-pointer: true}
+        seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: The name or number of one specific resource to check out from a resource pool (rule V6)., x-go-type-skip-optional-pointer: true}
         where:
           type: object
           maxProperties: 16
           additionalProperties: {type: string, minLength: 1, maxLength: 500}
-          description: "The values that the resources from a resource pool must have, such as `{\"bus\": \"can\"}` (rule V9). Commas separate the items of a value, and a resource must have all that are listed here. During an upgrade, this field fails with `unsupported` until the upgrade is finalised."
+          description: "The values that the resources from a resource pool must have, such as `{\"bus\": \"can\"}` (rule V9). Commas separate the items of a value, and a resource must have all that are listed here."
           x-go-type-skip-optional-pointer: true
-        job: {type: string, minLength: 1, maxLength: 254, description: "A label for the job that appears in lists, such as the URL of its CI page. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
+        job: {type: string, minLength: 1, maxLength: 254, description: "A label for the job that appears in lists, such as the URL of its CI page.", x-go-type-skip-optional-pointer: true}
         borrow_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: Borrows the seats for offline use for this many days (rule K4). Use 3650 to borrow for as long as the pool and the contract allow., x-go-type-skip-optional-pointer: true}
         replaces: {$ref: "#/components/schemas/Replaced"}
-        fingerprint: {type: string, minLength: 64, maxLength: 64, pattern: "^[0-9a-f]{64}$", description: "A hash that identifies this machine. The borrowed seat is locked to the machine, and replaces a seat that the user has already borrowed on it (rules K11, K12). During an upgrade, this field fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
+        fingerprint: {type: string, minLength: 64, maxLength: 64, pattern: "^[0-9a-f]{64}$", description: "A hash that identifies this machine. The borrowed seat is locked to the machine, and replaces a seat that the user has already borrowed on it (rules K11, K12).", x-go-type-skip-optional-pointer: true}
         portable: {type: boolean, default: false, description: Set to true if the borrowed seat is for a different machine than the one in `fingerprint`. The seat is then locked only if the contract requires a lock., x-go-type-skip-optional-pointer: true}
         move: {type: boolean, default: false, description: "Moves the user's oldest borrowed seat from another machine to this one, which counts as an early return (rule K13). Requires `fingerprint`.", x-go-type-skip-optional-pointer: true}
-        move_from: {type: string, minLength: 1, maxLength: 254, description: "The host name of the machine that gives up its seat. Implies `move`. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.", x-go-type-skip-optional-pointer: true}
+        move_from: {type: string, minLength: 1, maxLength: 254, description: The host name of the machine that gives up its seat. Implies `move`., x-go-type-skip-optional-pointer: true}
         queue: {type: boolean, default: false, description: "Queues the request if no seats are free, instead of denying it (rule Q1).", x-go-type-skip-optional-pointer: true}
         head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "The request's priority, in seconds. The request is queued as if it had arrived this much earlier. The `max_head_start` of the pool or the token must allow it (rule Q8).", x-go-type-skip-optional-pointer: true}
         released: {type: string, format: date-time, description: The release date of the program. licet checks it if the contract covers only releases up to a certain date (rule C7)., minLength: 20, maxLength: 35}
@@ -10108,7 +10096,7 @@ components:
     MemberLinks:
       type: object
       additionalProperties: false
-      description: Which other members a member can connect to on the node port. The link to a member in neither list is unknown. Omitted if the member has not reported its links recently, or runs a release before 0.6.0.
+      description: Which other members a member can connect to on the node port. The link to a member in neither list is unknown. Omitted if the member has not reported its links recently.
       properties:
         reaches:
           type: array
@@ -10128,7 +10116,7 @@ components:
         failed_connections:
           type: object
           additionalProperties: {type: string}
-          description: "The voters that respond to this voter on an old connection while new connections fail, by id. The value is the cause: `dial_fails`, `handshake_stalls` (TCP connects, but TLS times out), `own_certificate` (the other voter rejects this one's certificate) or `peer_certificate` (the reverse). Omitted before 0.9.0."
+          description: "The voters that respond to this voter on an old connection while new connections fail, by id. The value is the cause: `dial_fails`, `handshake_stalls` (TCP connects, but TLS times out), `own_certificate` (the other voter rejects this one's certificate) or `peer_certificate` (the reverse)."
           x-go-type-skip-optional-pointer: true
         round_trips_ms:
           type: object
@@ -10900,7 +10888,7 @@ components:
         shortfalls:
           type: array
           items: {$ref: "#/components/schemas/Shortfall"}
-          description: The purchased seats that no pool can grant. Each product appears under only one of the customer's contracts. Only returned in the list of contracts, if you may list pools, and once an upgrade is finalised.
+          description: The purchased seats that no pool can grant. Each product appears under only one of the customer's contracts. Only returned in the list of contracts, if you may list pools.
           x-go-type-skip-optional-pointer: true
         over_allocated: {type: boolean, description: "True if more named users or seats are allocated than the contract grants, in any area or product (rule C4)."}
         areas:
@@ -11223,7 +11211,7 @@ components:
           items: {$ref: "#/components/schemas/Contract"}
           description: All contracts, with their documents.
         revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: Changes with each order of the customer. Send it in `prepared_from`., x-go-type-skip-optional-pointer: true}
-        keeps_purchases: {type: boolean, description: "Omitted until the upgrade to 0.9.0 is finalised, which an order with `prepared_from` or `purchase` does at once.", x-go-type-skip-optional-pointer: true}
+        keeps_purchases: {type: boolean, description: "Always true: the cluster records the `purchase` of each order.", x-go-type-skip-optional-pointer: true}
       example:
         customer: Acme SA
         contracts: []
@@ -11244,13 +11232,13 @@ components:
       additionalProperties: false
       properties:
         contact: {type: string, minLength: 1, maxLength: 254, description: "Whom the customer's users should contact, such as an e-mail address or a web page. Defaults to the setting `operator_address`.", x-go-type-skip-optional-pointer: true}
-        event_time: {type: string, format: date-time, maxLength: 40, description: "When the shop's event happened, such as a chargeback. It may be up to 5 minutes ahead of the cluster's time. If a suspension and a resumption have the same time, the resumption wins. A request without a time always takes effect. During an upgrade, this field fails with `unsupported` until the upgrade is finalised."}
+        event_time: {type: string, format: date-time, maxLength: 40, description: "When the shop's event happened, such as a chargeback. It may be up to 5 minutes ahead of the cluster's time. If a suspension and a resumption have the same time, the resumption wins. A request without a time always takes effect."}
       example: {contact: billing@north.example}
     CustomerResumption:
       type: object
       additionalProperties: false
       properties:
-        event_time: {type: string, format: date-time, maxLength: 40, description: "When the shop's event happened, such as a payment. It may be up to 5 minutes ahead of the cluster's time. If a suspension and a resumption have the same time, the resumption wins. A request without a time always takes effect. During an upgrade, this field fails with `unsupported` until the upgrade is finalised."}
+        event_time: {type: string, format: date-time, maxLength: 40, description: "When the shop's event happened, such as a payment. It may be up to 5 minutes ahead of the cluster's time. If a suspension and a resumption have the same time, the resumption wins. A request without a time always takes effect."}
       example: {event_time: "2026-01-01T08:00:00Z"}
     CustomerRemoval:
       type: object
@@ -11914,7 +11902,7 @@ components:
       properties:
         handle: {$ref: "#/components/schemas/Handle"}
         ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: The new lease time in seconds. Defaults to the current lease time., x-go-type-skip-optional-pointer: true}
-        idle: {type: integer, format: uint32, minimum: 0, maximum: 31622400, description: "How long the program has been idle, in seconds (rule L1). Send it only if the lease has `idle_after`, because earlier versions reject this field.", x-go-type-skip-optional-pointer: true}
+        idle: {type: integer, format: uint32, minimum: 0, maximum: 31622400, description: "How long the program has been idle, in seconds (rule L1). It is needed only if the lease has `idle_after`.", x-go-type-skip-optional-pointer: true}
       example: {handle: bm90LXNlY3JldC1qdXN0LWFuLWV4, ttl: 600}
     Renewed:
       type: object
@@ -12030,7 +12018,7 @@ components:
         lease: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
         handle: {$ref: "#/components/schemas/Handle"}
         ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: The new lease time in seconds. Defaults to the current lease time., x-go-type-skip-optional-pointer: true}
-        idle: {type: integer, format: uint32, minimum: 0, maximum: 31622400, description: "How long the program has been idle, in seconds (rule L1). Send it only if the lease has `idle_after`, because earlier versions reject this field.", x-go-type-skip-optional-pointer: true}
+        idle: {type: integer, format: uint32, minimum: 0, maximum: 31622400, description: "How long the program has been idle, in seconds (rule L1). It is needed only if the lease has `idle_after`.", x-go-type-skip-optional-pointer: true}
     LeaseReturn:
       type: object
       additionalProperties: false
@@ -12252,7 +12240,7 @@ components:
         since: {type: string, format: date-time, description: The time of the oldest audit entry.}
         reach_days: {type: integer, format: uint64, minimum: 0, description: "How many days of history will fit into `audit.total_bytes`, at the rate of the last week."}
         wanted_days: {type: integer, format: uint64, minimum: 1, description: "How many days of history should be kept: the `retention_days` setting, or 365 if that isn't set."}
-        keeps_renewals: {type: boolean, description: "True if renewals still take up space in the audit trail, because the upgrade isn't finalised yet.", x-go-type-skip-optional-pointer: true}
+        keeps_renewals: {type: boolean, description: "Always omitted, because renewals take up no space in the audit trail.", x-go-type-skip-optional-pointer: true}
     DiskSpace:
       type: object
       additionalProperties: false
@@ -12733,7 +12721,7 @@ components:
         total: {type: integer, format: uint64, minimum: 0, description: "The number of entries, whatever the `limit`."}
         people_unserved: {type: integer, format: uint64, minimum: 0, description: "The number of people who have neither got a seat nor joined a queue since their denial. It leaves out people whom an administrator has blocked. A mistake in a request, such as an unknown product, counts for an hour."}
         people_locked_out: {type: integer, format: uint64, minimum: 0, description: "How many of these people were denied in the last hour, and not for a mistake in their request."}
-        unavailable: {type: boolean, description: True if the list is empty because an upgrade is not finalised yet., x-go-type-skip-optional-pointer: true}
+        unavailable: {type: boolean, description: "Always omitted, because the list is always available.", x-go-type-skip-optional-pointer: true}
       example:
         denials: []
         total: 0
@@ -13675,9 +13663,9 @@ components:
           description: "`waiting`: the request is in the queue. `offered`: seats are held for it until `ends`."
         position: {type: integer, format: uint64, minimum: 0, description: "The position in the pool's queue, starting at 1. It is 0 once seats are offered."}
         ahead: {type: integer, format: uint64, minimum: 0, description: The number of tickets ahead of this one.}
-        product_position: {type: integer, format: uint64, minimum: 1, description: "The position among the pool's tickets for the same product, starting at 1. Omitted once seats are offered, and until an upgrade from 0.7.0 or earlier is finalised.", x-go-type-skip-optional-pointer: true}
-        ticket_ttl: {type: integer, format: uint32, minimum: 1, description: "The pool's `ticket_ttl`, in seconds. Keep the ticket alive after each third of this time. Omitted until an upgrade from 0.7.0 or earlier is finalised.", x-go-type-skip-optional-pointer: true}
-        ttl_default: {type: integer, format: uint32, minimum: 1, description: "The pool's default lease time, in seconds. Omitted whenever `ticket_ttl` is.", x-go-type-skip-optional-pointer: true}
+        product_position: {type: integer, format: uint64, minimum: 1, description: "The position among the pool's tickets for the same product, starting at 1. Omitted once seats are offered.", x-go-type-skip-optional-pointer: true}
+        ticket_ttl: {type: integer, format: uint32, minimum: 1, description: "The pool's `ticket_ttl`, in seconds. Keep the ticket alive after each third of this time.", x-go-type-skip-optional-pointer: true}
+        ttl_default: {type: integer, format: uint32, minimum: 1, description: "The pool's default lease time, in seconds.", x-go-type-skip-optional-pointer: true}
         poll_after_ms: {type: integer, format: uint32, minimum: 1, description: "Set if the node has deferred a poll with `Licet-May-Defer`. Poll again after this many milliseconds, which leaves enough time to claim an offer.", x-go-type-skip-optional-pointer: true}
         estimated_wait: {type: integer, format: uint64, minimum: 1, description: "The estimated wait in seconds. It is the position multiplied by the average time between the pool's recent offers, or by the time since the last offer if that is longer. Omitted if seats are offered, if the pool hasn't made an offer yet, or if `position` is more than ten times `product_position` (rule Q3).", x-go-type-skip-optional-pointer: true}
         since: {type: string, format: date-time, description: When the request was queued.}
@@ -13827,19 +13815,19 @@ components:
         operator_address: {type: string, description: "The e-mail address for notifications that aren't about a contract, such as an unreachable node. By default there is none, and these notifications aren't e-mailed.", x-go-type-skip-optional-pointer: true}
         warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The usage of an area or pool, in percent, at which the contract's contact address gets a first warning. Defaults to 80."}
         alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The usage of an area or pool, in percent, at which the contact address gets a second warning. Defaults to 95."}
-        offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, description: "How long an application with named users keeps working without reaching the cluster, in hours. Defaults to 168, which is 7 days (rule I7).", x-go-type-skip-optional-pointer: true}
+        offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, description: "How long an application with named users keeps working without reaching the cluster, in hours. Defaults to 168, which is 7 days.", x-go-type-skip-optional-pointer: true}
         usage_hours: {type: integer, format: uint64, minimum: 1, maximum: 87840, description: "How long hourly usage statistics are kept, in hours. Defaults to 744, which is 31 days."}
-        retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: "The age at which history is deleted, in days. The default, 36500, keeps it forever (rule R3).", x-go-type-skip-optional-pointer: true}
-        pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, x-omitempty: false, description: "The age at which reports replace names with pseudonyms, in days. 0 always uses pseudonyms. The default, 36500, turns this off (rule R5).", x-go-type-skip-optional-pointer: true}
+        retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: "The age at which history is deleted, in days. The default, 36500, keeps it forever.", x-go-type-skip-optional-pointer: true}
+        pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, x-omitempty: false, description: "The age at which reports replace names with pseudonyms, in days. 0 always uses pseudonyms. The default, 36500, turns this off.", x-go-type-skip-optional-pointer: true}
         missed_per_thousand: {type: integer, format: uint64, minimum: 0, maximum: 500, x-omitempty: false, description: "The target for recommendations: how many of a thousand users on a day may go unserved, which means that they get no seat within ten minutes. Defaults to 10.", x-go-type-skip-optional-pointer: true}
         job_wait_minutes: {type: integer, format: uint64, minimum: 0, maximum: 10080, x-omitempty: false, description: "The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.", x-go-type-skip-optional-pointer: true}
         currency: {type: string, description: The currency of the prices. Defaults to EUR., x-go-type-skip-optional-pointer: true}
         departments: {type: string, description: "The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names begin with `dept-`. By default, every group counts as a department.", x-go-type-skip-optional-pointer: true}
         usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of hourly usage records to keep. There is one record for each pool, product and hour in which usage changed. Defaults to 250,000."}
-        request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: "How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600 (rule E1)."}
-        request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000 (rule E1)."}
-        request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: "The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB (rule E1)."}
-        login_domain: {type: string, description: "Your company's e-mail domain. With `acme.example`, the login `ann` means `ann@acme.example` and no other address. A pool can override it, and hosted customers have their own. By default there is none (rule W1).", x-go-type-skip-optional-pointer: true}
+        request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: "How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600."}
+        request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000."}
+        request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: "The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB."}
+        login_domain: {type: string, description: "Your company's e-mail domain. With `acme.example`, the login `ann` means `ann@acme.example` and no other address. A pool can override it, and hosted customers have their own. By default there is none.", x-go-type-skip-optional-pointer: true}
         warnings:
           type: array
           items: {type: string}
@@ -13853,18 +13841,18 @@ components:
         operator_address: {type: string, maxLength: 254, pattern: "^([^@]+@[^@]+)?$", description: "The e-mail address for notifications that aren't about a contract. An empty string removes the address."}
         warn_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The usage of an area or pool, in percent, at which the contract's contact address gets a first warning. Defaults to 80."}
         alarm_percent: {type: integer, format: uint64, minimum: 20, maximum: 100, description: "The usage of an area or pool, in percent, at which the contact address gets a second warning. Defaults to 95."}
-        offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, description: "How long an application with named users keeps working without reaching the cluster, in hours. Defaults to 168, which is 7 days (rule I7)."}
+        offline_hours: {type: integer, format: uint64, minimum: 1, maximum: 8784, description: "How long an application with named users keeps working without reaching the cluster, in hours. Defaults to 168, which is 7 days."}
         usage_hours: {type: integer, format: uint64, minimum: 1, maximum: 87840, description: "How long hourly usage statistics are kept, in hours. Defaults to 744, which is 31 days."}
-        retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: "The age at which history is deleted, in days. The default, 36500, keeps it forever (rule R3)."}
-        pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, description: "The age at which reports replace names with pseudonyms, in days. 0 always uses pseudonyms. The default, 36500, turns this off (rule R5).", x-omitempty: true}
+        retention_days: {type: integer, format: uint64, minimum: 1, maximum: 36500, description: "The age at which history is deleted, in days. The default, 36500, keeps it forever."}
+        pseudonym_days: {type: integer, format: uint64, minimum: 0, maximum: 36500, description: "The age at which reports replace names with pseudonyms, in days. 0 always uses pseudonyms. The default, 36500, turns this off.", x-omitempty: true}
         missed_per_thousand: {type: integer, format: uint64, minimum: 0, maximum: 500, description: "The target for recommendations: how many of a thousand users on a day may go unserved, which means that they get no seat within ten minutes. Defaults to 10.", x-omitempty: true}
         job_wait_minutes: {type: integer, format: uint64, minimum: 0, maximum: 10080, description: "The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.", x-omitempty: true}
         currency: {type: string, description: The currency of the prices. Defaults to EUR., minLength: 1, maxLength: 8}
         usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of hourly usage records to keep. There is one record for each pool, product and hour in which usage changed. Defaults to 250,000."}
-        request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: "How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600 (rule E1)."}
-        request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000 (rule E1)."}
-        request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: "The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB (rule E1)."}
-        login_domain: {type: string, description: "Your company's e-mail domain. With `acme.example`, the login `ann` means `ann@acme.example` and no other address. A pool can override it, and hosted customers have their own. By default there is none (rule W1).", maxLength: 253}
+        request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: "How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600."}
+        request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000."}
+        request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: "The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB."}
+        login_domain: {type: string, description: "Your company's e-mail domain. With `acme.example`, the login `ann` means `ann@acme.example` and no other address. A pool can override it, and hosted customers have their own. By default there is none.", maxLength: 253}
         departments: {type: string, description: "The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names begin with `dept-`. By default, every group counts as a department.", maxLength: 4000}
       example: {request_ttl_seconds: 7200}
     Exposure:

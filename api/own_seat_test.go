@@ -8,8 +8,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm"
-	"github.com/licet/licet/fsm/rules"
 )
 
 const labPool = `{"name":"lab","contract":"own:lab","size":%d,"queue_limit":5,"products":{"rig":{}},"seats":[%s]}`
@@ -91,24 +89,5 @@ func TestSelectionByValues(t *testing.T) {
 		`{"bus":""}`, `{"bus":null}`, `{"bus":1}`, `{"a=b":"c"}`, `{"bus":" , "}`, `"bus=can"`,
 	} {
 		f.do(request{method: "POST", path: "/v1/checkouts", faulty: true, body: fmt.Sprintf(body, where)}).want(400)
-	}
-}
-
-// During an upgrade, no command has a field that the earlier version can't read.
-func TestNamedSeatsDuringAnUpgrade(t *testing.T) {
-	f := newFixtureWith(t, rules.Revision4)
-	f.do(request{method: "POST", path: "/v1/pools", body: fmt.Sprintf(labPool, 2, "")}).want(201)
-	f.askRig(`,"seat":"1"`).refused(apiv1.CodeUnsupported)
-	f.askRig(`,"job":"nightly"`).refused(apiv1.CodeUnsupported)
-	f.askRig(`,"where":{"bus":"can"}`).refused(apiv1.CodeUnsupported)
-	l := into[apiv1.CheckoutDone](f.askRig("").want(201)).Lease
-	f.do(request{method: "DELETE", path: fmt.Sprint("/v1/leases/", l.ID, "?force=true")}).want(200)
-	for _, w := range f.node.View().WritesAfter(0, 100) {
-		if body, err := fsm.DecodeBody(w.Body()); err == nil && body.GetRevoke().GetForce() {
-			t.Errorf("an earlier version can't read %v", body)
-		}
-	}
-	if revision := f.node.View().Rules(); revision != rules.Revision4 {
-		t.Errorf("the cluster decides by rules %d", revision)
 	}
 }

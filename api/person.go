@@ -175,15 +175,12 @@ func (s *service) buildErasure(
 	if len(companiesWithName) > 1 {
 		out.Customers = slices.Sorted(maps.Keys(companiesWithName))
 	}
-	cmd := &fsmpb.ForgetPerson{Marks: trail.NameMarks(search.Spellings), Within: search.Belongings}
-	if v.HasRule(rules.ErasedLoginsStayApart) {
-		cmd.Logins = loginsOfMarks(search.Spellings)
-	}
-	if canEraseTraces(v) {
-		cmd.Words = trail.WordMarks(search.TextsToErase())
-	}
-	if v.HasRule(rules.ForgettingRenamesRules) {
-		cmd.RuleNames = convert.List(search.RuleNames(), trail.RuleMark)
+	cmd := &fsmpb.ForgetPerson{
+		Marks:     trail.NameMarks(search.Spellings),
+		Within:    search.Belongings,
+		Logins:    loginsOfMarks(search.Spellings),
+		Words:     trail.WordMarks(search.TextsToErase()),
+		RuleNames: convert.List(search.RuleNames(), trail.RuleMark),
 	}
 	if !v.HasRule(rules.ErasuresRevokeTokens) {
 		if named := v.TokensNamedAfter(cmd); len(named) > 0 {
@@ -211,28 +208,16 @@ func loginsOfMarks(spellings []string) (numbers []uint32) {
 	return numbers
 }
 
-// canEraseTraces reports whether the cluster can also erase the names of hosts and tokens. Until its upgrade is
-// finalised, it can erase only the person's own names.
-func canEraseTraces(v *fsm.View) bool { return v.HasRule(rules.ForgettingErasesWords) }
-
 // describeErasedTraces says in the response what is erased besides the requested name, and what remains.
 func describeErasedTraces(v *fsm.View, search *traces.Search, spellings []string, out *apiv1.PersonForgotten) {
 	if search.LastSearchedSeq < newestAuditSeq(v) {
 		out.UnsearchedFrom = search.LastSearchedSeq + 1
 	}
-	hostsAndTokens := slices.Concat(search.Hosts(), search.TokenNames())
-	if canEraseTraces(v) {
-		out.AlsoErased = convert.SortedSet(slices.Concat(search.FormerNames, hostsAndTokens))
-	} else {
-		out.AlsoErased = convert.SortedSet(search.FormerNames)
-		out.NotErased = convert.SortedSet(hostsAndTokens)
-	}
-	if v.HasRule(rules.ForgettingRenamesRules) {
-		out.AlsoErased = convert.SortedSet(append(out.AlsoErased, search.RuleNames()...))
-	}
+	out.AlsoErased = convert.SortedSet(
+		slices.Concat(search.FormerNames, search.Hosts(), search.TokenNames(), search.RuleNames()))
 	out.AlsoErased = slices.DeleteFunc(out.AlsoErased, func(x string) bool { return slices.Contains(spellings, x) })
 	noteKeptHosts(v, search.Hosts(), out)
-	out.Warnings = warnings.AfterErasure(v, search)
+	out.Warnings = warnings.AfterErasure(v, search.Spellings)
 	// OtherNames may be the person's too, but are not erased. An example is a former name that is in use again.
 	otherNames := convert.SortedSet(slices.Concat(search.OtherNames, search.SkippedNames))
 	out.OtherNames = slices.DeleteFunc(otherNames, search.IsPerson)

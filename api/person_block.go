@@ -14,7 +14,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
 )
@@ -46,12 +45,6 @@ func (s *service) changeBlock(c *call, unblock bool) (any, error) {
 	}
 	if !unblock {
 		if err := s.checkBlockedName(c, name, exact, everywhere); err != nil {
-			return nil, err
-		}
-	}
-	if startsMs != 0 {
-		err := s.requireSupport(c, rules.BlocksHaveDates, "a date for a block", "block the person on the day itself")
-		if err != nil {
 			return nil, err
 		}
 	}

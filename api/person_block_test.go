@@ -13,7 +13,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -330,12 +329,6 @@ func TestCustomerCannotPostponeBlock(t *testing.T) {
 	f.node.expire(t)
 	desktops.renews(running).refused(apiv1.CodeLeaseEnded)
 	others.renews(namesake).want(200)
-}
-
-// R8.
-func TestScheduledBlockAwaitsUpgrade(t *testing.T) {
-	f := newFixtureWith(t, rules.Revision7)
-	visitor{f: f, token: token}.schedules("", "eve", f.node.now.Add(time.Hour)).refused(apiv1.CodeUnsupported)
 }
 
 // P5, R8.

@@ -11,11 +11,13 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 const jdoe = "jdoe@acme.example"
@@ -214,14 +216,22 @@ func checkErasedRows(t *testing.T, v *fsm.View, hers uint64) {
 func TestForgettingInAPoolThatWasAnothers(t *testing.T) {
 	for _, asker := range []string{"rose", "tulip"} {
 		f := newFixtureWith(t, rules.Revision4)
-		for _, customer := range []string{"rose", "tulip"} {
-			f.contractFor(customer)
-			f.pool(`{"name":"lab","contract":"` + customer + `","size":1,"products":{"cad":{}}}`)
-			f.returned(f.send("POST", "/v1/checkouts", apiv1.Checkout{
-				Pool: "lab", Product: "cad", User: jdoe, Client: customer + "-pc",
-			}).want(201))
-			f.do(request{method: "DELETE", path: "/v1/pools/lab"}).want(200)
+		for i, customer := range []string{"rose", "tulip"} {
+			holder := make([]byte, leases.HandleHashSize)
+			for _, body := range []*fsmpb.Body{
+				fsmtest.ContractBody(purchase(t, customer, 1, customer, 1)),
+				fsmtest.PoolBody(cadPool("lab", customer, 1), true),
+				fsmtest.ActivatePoolBody("lab", true),
+				fsmtest.CheckoutBody(&fsmpb.Checkout{
+					Pool: "lab", Product: "cad", User: jdoe, Client: customer + "-pc", Holder: holder,
+				}),
+				fsmtest.CheckInBody(uint64(i+1), holder),
+				fsm.BodyOf(&fsmpb.DeletePool{Pool: "lab"}),
+			} {
+				f.node.propose(t, body)
+			}
 		}
+		f.node.adoptNewestRules(t)
 		f.send("POST", "/v1/people/forget?customer=typo", apiv1.PersonName{Name: jdoe}).refused(apiv1.CodeInvalid)
 		f.send("POST", "/v1/people/forget?customer="+asker, apiv1.PersonName{Name: jdoe}).want(200)
 		if text := f.trailText(t); strings.Contains(text, asker+"-pc") || !strings.Contains(text, "-pc") {

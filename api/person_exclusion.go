@@ -57,7 +57,7 @@ func (s *service) tryErasure(c *call, body *fsmpb.Body) error {
 	if err != nil {
 		return err
 	}
-	s.addSender(c, command)
+	c.addSender(command)
 	if refusal := v.Fork().Step(command, body).Refusal; refusal != nil {
 		return problems.FromRefusal(refusal)
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/audit/auditdir"
@@ -17,7 +16,7 @@ import (
 
 // M1: another customer's namesake neither costs her rows nor crowds out her person's events.
 func TestHerPersonAmongNamesakes(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	f.putContract("other", 1, map[string]uint64{"primary": 1}, sampleProducts, func(c *signed.Contract) { c.Customer = "Other" })
 	f.pool(`{"name":"far","contract":"other","size":1,"products":{"cad":{}}}`)
 	her := f.token(`"name":"her","role":"site-operator","customer":"Acme SA"`).Token

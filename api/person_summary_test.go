@@ -10,7 +10,6 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -18,7 +17,7 @@ import (
 // times and holds nothing. ida has only an account, gus is only in a group, and kim on a pool's list.
 func newWeekFixture(t *testing.T) *fixture {
 	t.Helper()
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	f.send("PATCH", "/v1/settings", map[string]int{"request_ttl_seconds": base.MaxRequestTTL}).want(200)
 	f.pool(`{"name":"far","site":"paris","contract":"acme","size":1,"shared":true,"products":{"cad":{}},"restriction":{"exclude_emails":["kim@acme.example"]}}`)
 	f.take("lab", "cad", "ann", `,"count":2`).want(201)
@@ -88,7 +87,7 @@ func (f *fixture) issueRoleless(person string) string {
 }
 
 func TestSearchKeepsTheBestMatches(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	var users []string
 	for i := range 26 {
 		users = append(users, fmt.Sprintf(`"a%02d-zed"`, i))
@@ -171,7 +170,7 @@ func TestPeopleSeeTheirOwnHistoryAlone(t *testing.T) {
 }
 
 func TestAPersonsEventsComeInPages(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	for range 15 {
 		f.returned(f.take("lab", "cad", "ann", "").want(201)).want(200)
 	}

@@ -197,10 +197,6 @@ func (s *service) replacePool(c *call) (any, error) {
 	if len(c.form.Faults) == 0 && command.Pool.Name != name {
 		c.form.Rejectf("name", "name: %s doesn't match the pool %s in the path", command.Pool.Name, name)
 	}
-	if current, _ := s.Node.View().FindPool(name); current != nil && current.Contract != command.Pool.Contract {
-		// The state machine's first rules can't move a pool to another contract, so the command asks for later ones.
-		command.Rules = rules.Revision1
-	}
 	return s.changePool(c, command)
 }
 
@@ -273,13 +269,6 @@ func (s *service) reviewDefinition(
 
 func (s *service) applyPools(c *call) (any, error) {
 	puts := readPoolBatch(c.form)
-	if err := c.form.Finish(); err != nil {
-		return nil, err
-	}
-	err := s.requireSupport(c, rules.PoolsChangeTogether, "changing several pools at once", "change them one by one")
-	if err != nil {
-		return nil, err
-	}
 	command := &fsmpb.PutPools{Pools: puts}
 	outcome, err := s.submit(c, command)
 	if err != nil {
@@ -401,37 +390,30 @@ func (s *service) preparePoolChoice(c *call, checkouts ...*fsmpb.Checkout) error
 		if checkout.Pool != "" {
 			continue
 		}
-		v, err := s.viewForPoolChoice(c, requested.GetVendor())
-		if err != nil {
-			return err
-		}
 		checkout.Choice = seats.ChoiceOf(c.principal)
 		checkout.Choice.VendorKeys = slices.Sorted(slices.Values(requested.GetVendorKeys()))
 		if name := requested.GetVendor(); name != "" {
-			// An unknown name is the id of no vendor, so it finds no pool.
-			id, _ := v.VendorIDByName(name)
+			id, err := s.vendorIDForChoice(c, name)
+			if err != nil {
+				return err
+			}
 			checkout.Choice.Vendor = &id
 		}
 	}
 	return nil
 }
 
-// viewForPoolChoice returns a view that is recent enough to look up the vendor. It fails until the upgrade that added
-// pool selection is finalised.
-func (s *service) viewForPoolChoice(c *call, vendor string) (*fsm.View, error) {
-	v := s.Node.View()
-	if v.HasRule(rules.LicetChoosesPools) && vendor == "" {
-		return v, nil
+// vendorIDForChoice looks up a vendor in the latest state, because this node may not have heard of them yet. An unknown
+// name gives the id of no vendor, so it finds no pool.
+func (s *service) vendorIDForChoice(c *call, name string) (string, error) {
+	v, err := s.leaderView(c)
+	if problems.IsIsolated(err) {
+		v = s.Node.View() // the node may still serve the request by itself (rule S7)
+	} else if err != nil {
+		return "", err
 	}
-	// This node may not have heard of the vendor or the finalised upgrade yet, so read the latest state.
-	latest, err := s.leaderView(c)
-	if problems.IsIsolated(err) && v.HasRule(rules.LicetChoosesPools) {
-		return v, nil // the node may still serve the request by itself (rule S7)
-	}
-	if err != nil || latest.HasRule(rules.LicetChoosesPools) {
-		return latest, err
-	}
-	return nil, notFinalised("choosing a pool for you", "name the pool")
+	id, _ := v.VendorIDByName(name)
+	return id, nil
 }
 
 // previewLosses returns the seats that pools would lose through a new contract or pool definition. It includes only the

@@ -10,7 +10,6 @@ import (
 	"github.com/getkin/kin-openapi/routers"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/rules"
 )
 
 // checkBatchAgrees tries each definition that a rule rejects in any test as a batch, and expects the same error.
@@ -24,7 +23,7 @@ func (f *fixture) checkBatchAgrees(a *reply, route *routers.Route) {
 		apiv1.CodePoolChanged, apiv1.CodeIdempotencyMismatch, apiv1.CodeInvalid, apiv1.CodeForbidden,
 	}
 	byRule := slices.Contains([]int{403, 404, 409, 410, 422}, a.status) && !slices.Contains(others, a.code())
-	if !byRule || a.request.faulty || !f.node.view().HasRule(rules.PoolsChangeTogether) {
+	if !byRule || a.request.faulty {
 		return
 	}
 	batch := a.request
@@ -39,7 +38,7 @@ func (f *fixture) checkBatchAgrees(a *reply, route *routers.Route) {
 	// A configuration doesn't say whether a pool is new, and is not for hosted customers.
 	isAboutExistence := a.code() == apiv1.CodePoolExists || a.code() == apiv1.CodePoolNotFound
 	isOperator := a.request.usual == "" || a.request.usual == token
-	if isOperator && !isAboutExistence && f.node.view().HasRule(rules.ConfigurationsApplyAtOnce) {
+	if isOperator && !isAboutExistence {
 		batch.path = "/v1/configuration?dry_run=true"
 		batch.body = `{"define":{"pools":[{"definition":` + a.request.body + `}]}}`
 		f.do(batch).refused(a.code())
@@ -101,11 +100,6 @@ func TestApplyPools(t *testing.T) {
 			t.Errorf("no %v in %+v", want, rows)
 		}
 	}
-}
-
-func TestApplyPoolsWaitsForTheRules(t *testing.T) {
-	operator := visitor{newStoryFixture(t, rules.Revision6), token, "acme"}
-	operator.apply("", operator.item("new", 1, true)).refused(apiv1.CodeUnsupported)
 }
 
 // R4: one row can have the pools of two customers, whether it was applied or refused.

@@ -6,7 +6,6 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 )
 
 func anyPool(path, more string) request {
@@ -18,7 +17,7 @@ func anyPool(path, more string) request {
 
 // K8: licet chooses only within the caller's scope, and explain shows no other pool.
 func TestChoiceStaysInScope(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	f.pool(`{"name":"first","site":"paris","order":1,"contract":"acme","size":2,"products":{"cad":{}}}`)
 	for _, token := range []string{
 		f.issue("desk", roles.Client, roles.Scope{Pools: []string{"gone", "lab"}}),
@@ -40,7 +39,7 @@ func TestChoiceStaysInScope(t *testing.T) {
 
 // K8: a request finds only the pools of the vendor that it names, or whose key it trusts.
 func TestChoiceFindsNoPool(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	for _, path := range []string{"/v1/checkouts", "/v1/checkouts/explain"} {
 		for more, want := range map[string]string{
 			`,"vendor":"nobody"`:                  "from vendor nobody",
@@ -61,7 +60,7 @@ func TestChoiceFindsNoPool(t *testing.T) {
 
 // K8, Q7, R2: the trail has the chosen pool, for grants, refusals and tickets that move.
 func TestTrailKnowsTheChosenPool(t *testing.T) {
-	f := newStoryFixture(t, rules.Newest)
+	f := newStoryFixture(t)
 	f.pool(`{"name":"more","contract":"acme","size":1,"products":{"cad":{}}}`)
 	f.take("lab", "cad", "bob", `,"count":2`).want(201)
 	held := f.do(anyPool("/v1/checkouts", "")).want(201)
@@ -78,16 +77,4 @@ func TestTrailKnowsTheChosenPool(t *testing.T) {
 	}
 	wantText(t, strings.Join(got, "\n"), "lease_began more", "refused lab", "ticket_began lab", "lease_ended more",
 		"ticket_moved more", "offer_made more")
-}
-
-// Nodes of earlier versions can't read a choice.
-func TestChoiceWaitsForTheRules(t *testing.T) {
-	f := newStoryFixture(t, rules.Revision3)
-	last := f.audit("").Last
-	f.do(anyPool("/v1/checkouts", "")).refused(apiv1.CodeUnsupported)
-	f.do(anyPool("/v1/checkouts/explain", "")).refused(apiv1.CodeUnsupported)
-	if f.audit("").Last != last {
-		t.Error("a command was sent")
-	}
-	f.take("lab", "cad", "ann", `,"vendor_keys":["0123456789abcdef"]`).want(201)
 }

@@ -6,8 +6,11 @@ import (
 	"testing"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 func (f *fixture) wantPools(want string) {
@@ -188,28 +191,23 @@ func TestRefundOvertakesTheFirstOrder(t *testing.T) {
 	desktops.wantSeats(2)
 }
 
-// M11, P11: orders don't finalise an upgrade, and the pools follow afterwards.
-func TestOrdersAcrossAnUpgrade(t *testing.T) {
+// M11, P11: a stored pool that has all of a hosted customer's seats starts to follow, and a smaller one keeps its size.
+func TestStoredPoolsFollowAfterAnUpgrade(t *testing.T) {
 	f := newFixtureWith(t, rules.Revision6)
-	admin, desktops := f.hostBolt(1)
-	f.onboard(shopOrder{Document: purchase(t, "part", 1, "Part", 5), Size: 2})
-	revised := shopOrder{Document: purchase(t, "bolt", 2, "Bolt", 2)}
-	f.interrupt(2, "POST", "/v1/customers", revised)
-	f.onboard(revised)
-	f.boltBuys("bolt", 3, 5, fromDay(10))
-	f.boltBuys("more", 1, 3)
-	desktops.wantSeats(5)
-	f.daysPass(10)
-	desktops.wantSeats(8)
-
-	admin.define("POST", "bolt", 0, `,"follow":true`).refused(apiv1.CodePoolExists)
-	if v := f.node.view(); v.Rules() != rules.Revision6 || v.PoolDefinition("bolt").Follow != nil {
-		t.Fatalf("orders or a refused command have migrated the cluster, which has the rules %d", v.Rules())
+	for _, x := range []struct {
+		contract, customer string
+		size               uint64
+	}{{"bolt", "Bolt", 5}, {"part", "Part", 2}} {
+		pool := cadPool(x.contract, x.contract, x.size)
+		pool.Shared = true
+		f.node.propose(t,
+			fsmtest.ContractBody(purchase(t, x.contract, 1, x.customer, 5)),
+			fsmtest.PoolBody(pool, true), fsmtest.ActivatePoolBody(pool.Name, true),
+			fsmtest.TokenBody(x.contract, roles.SiteOperator, &fsmpb.TokenScope{Customer: x.customer}))
 	}
-	admin.define("POST", "lab", 1, `,"shared":true,"follow":false`).want(201)
-	admin.define("PUT", "lab", 0, `,"shared":true,"follow":true`).want(200)
-	admin.ask("DELETE", "pools/lab", "").want(200)
-	for _, document := range []string{purchase(t, "more", 2, "Bolt", 4), purchase(t, "part", 2, "Part", 6)} {
+	f.node.adoptNewestRules(t)
+
+	for _, document := range []string{purchase(t, "bolt", 2, "Bolt", 9), purchase(t, "part", 2, "Part", 6)} {
 		f.send("POST", "/v1/contracts", apiv1.ContractImport{Document: document}).want(200)
 	}
 	f.wantPools("bolt 9*, part 2*")

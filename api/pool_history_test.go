@@ -10,7 +10,6 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
 )
@@ -32,7 +31,7 @@ func seatsOfCAD(n uint64) func(*signed.Contract) {
 
 // newPast creates a pool of a contract with 100 seats of cad, or a resource pool.
 func newPast(t *testing.T, contract, fields string) pastOfPool {
-	f := newFixtureWith(t, rules.Newest)
+	f := newFixture(t)
 	f.putContract("big", 1, nil, seatsOfCAD(100))
 	p := pastOfPool{f, "one", `{"name":"one","contract":"` + contract + `",`}
 	f.pool(p.start + fields + "}")

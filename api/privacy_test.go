@@ -9,8 +9,8 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 func (f *fixture) getAs(token, path string) *reply {
@@ -72,17 +72,22 @@ func TestWhatADesktopSees(t *testing.T) {
 }
 
 func TestWebhookAddressesAreSecret(t *testing.T) {
-	for _, rules := range []uint32{0, rules.Newest} {
-		f := newFixtureWith(t, rules)
-		text := slices.Concat(f.send("PUT", "/v1/webhooks/chat",
-			apiv1.WebhookDefinition{URL: "https://chat.example/T0?a=1&key=hush"}).want(200).body,
-			f.get("/v1/webhooks").body, f.get("/v1/audit?renewals=false").body)
-		if rules > 0 {
-			text = append(text, f.audit("?row=true&kind=put_webhook").Rows[0].Row...)
-		}
-		if bytes.Contains(text, []byte("hush")) || bytes.Count(text, []byte("chat.example")) < 4 {
-			t.Errorf("responses = %q, want the webhook's host at least 4 times, and never its secret", text)
-		}
+	const address = "https://chat.example/T0?a=1&key=hush"
+	f := newFixture(t)
+	text := slices.Concat(f.send("PUT", "/v1/webhooks/chat", apiv1.WebhookDefinition{URL: address}).want(200).body,
+		f.get("/v1/webhooks").body, f.get("/v1/audit?renewals=false").body,
+		f.audit("?row=true&kind=put_webhook").Rows[0].Row)
+	if bytes.Contains(text, []byte("hush")) || bytes.Count(text, []byte("chat.example")) < 4 {
+		t.Errorf("responses = %q, want the webhook's host at least 4 times, and never its secret", text)
+	}
+
+	// The first rules have stored the whole address in the audit trail.
+	f = newFixtureWith(t, 0)
+	f.node.propose(t, fsmtest.WebhookBody("chat", address))
+	f.node.adoptNewestRules(t)
+	text = f.get("/v1/audit?renewals=false").body
+	if bytes.Contains(text, []byte("hush")) || !bytes.Contains(text, []byte("chat.example")) {
+		t.Errorf("audit trail = %q, want the webhook's host without its secret", text)
 	}
 }
 

@@ -129,7 +129,7 @@ func (s *service) getTicket(c *call) (any, error) {
 	ticket := convert.Ticket(status)
 	ticket.PollAfterMs = uint32(pause.Milliseconds()) //nolint:gosec // G115: it is less than a minute
 	if !c.maySeeOwner(v.HandleHash(noLeaseID, id)) {
-		// Older clients poll without the handle, so hide the owner but still return the position.
+		// A client may poll without the handle, so hide the owner but still return the position.
 		ticket.User = "withheld"
 		ticket.Client = "withheld"
 		ticket.Project = ""

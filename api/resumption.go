@@ -3,13 +3,11 @@ package api
 import (
 	"fmt"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/licet/licet/api/internal/request"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/internal/system/lazy"
 )
 
@@ -31,10 +29,9 @@ type Resumptions interface {
 
 const resumeHeader = "Licet-Resume"
 
-// resumeOffer names an earlier lease that the caller wants to use again if the node is isolated. It is sent in a header
-// for two reasons: earlier releases ignore the header, and a retry that adds it still counts as the same request (rule
-// E1). The checkout's field `replaces` can't be used instead, because that lease may have been checked in on the other
-// side of the partition.
+// resumeOffer names an earlier lease that the caller wants to use again if the node is isolated. It is sent in a
+// header, so that a retry that adds it still counts as the same request (rule E1). The checkout's field `replaces`
+// can't be used instead, because that lease may have been checked in on the other side of the partition.
 type resumeOffer struct {
 	lease  uint64
 	handle string
@@ -82,37 +79,19 @@ func (s *service) resumeLease(c *call, checkout *fsmpb.Checkout) (_ *fsmpb.Outco
 	if !s.Node.Resumptions().MayResume(c.resumes.lease) || c.Context().Err() != nil {
 		return nil, ""
 	}
-	v := s.Node.View()
 	handle, offered := splitHandle(c.resumes.handle)
 	start := s.localStart(c, checkout)
 	start.Lease = c.resumes.lease
 	start.Holder = hashHandle(handle)
-	if v.HasRule(rules.LeasesFollowResumptions) {
-		start.Extend = func(renewal *fsmpb.Renew) *fsmpb.Outcome {
-			renewal.Resumption = offered
-			renewal.Resumption = s.Node.Resumptions().NextResumption(renewal, c.actor+" "+c.requestID)
-			if renewal.Resumption > maxResumption {
-				return nil
-			}
-			handle = fmt.Sprintf("%s%d_%s", resumedPrefix, renewal.Resumption, handle)
-			return s.Node.Extend(renewal)
+	start.Extend = func(renewal *fsmpb.Renew) *fsmpb.Outcome {
+		renewal.Resumption = offered
+		renewal.Resumption = s.Node.Resumptions().NextResumption(renewal, c.actor+" "+c.requestID)
+		if renewal.Resumption > maxResumption {
+			return nil
 		}
+		handle = fmt.Sprintf("%s%d_%s", resumedPrefix, renewal.Resumption, handle)
+		return s.Node.Extend(renewal)
 	}
-	outcome := v.StartLocally(start)
+	outcome := s.Node.View().StartLocally(start)
 	return outcome, handle
-}
-
-// checkResumptionSupported keeps a made-up handle from putting a field into the log that older nodes can't read.
-func (s *service) checkResumptionSupported(c *call, body *fsmpb.Body) error {
-	if !namesResumption(body) {
-		return nil
-	}
-	const feature, workaround = "handles of resumed leases", "use the lease's first handle"
-	return s.requireSupport(c, rules.LeasesFollowResumptions, feature, workaround)
-}
-
-func namesResumption(body *fsmpb.Body) bool {
-	return body.GetRenew().GetResumption() != 0 || body.GetCheckIn().GetResumption() != 0 ||
-		body.GetCheckout().GetReplaces().GetResumption() != 0 ||
-		slices.ContainsFunc(body.GetBulk().GetItems(), namesResumption)
 }

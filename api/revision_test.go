@@ -6,7 +6,6 @@ import (
 	"testing"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -88,24 +87,22 @@ func TestEveryReplacementCanNameItsRevision(t *testing.T) {
 	}
 }
 
-// E4, E1: also before the cluster has adopted the rules, when older nodes must read every command.
-func TestRevisionOfAnInstanceDuringAnUpgrade(t *testing.T) {
-	for _, rules := range []uint32{rules.Revision3, rules.Newest} {
-		f := newFixtureWith(t, rules)
-		f.putContract("acme", 1, map[string]uint64{"primary": 30})
-		was := into[apiv1.Instance](f.create("acme", "portal", 5).want(201))
-		f.send("POST", "/v1/activations", apiv1.Activation{Key: was.Key}).want(200)
-		change := func(body string) request { return request{method: "PATCH", path: "/v1/instances/1", body: body} }
-		raise := basedOn(change(`{"allocation":{"primary":12}}`), was.Revision).with("Idempotency-Key", "raise")
-		raised := into[apiv1.Instance](f.do(raise).want(200))
-		if a := f.do(raise).want(200); a.header.Get("Licet-Repeated") != "true" {
-			t.Errorf("rules %d: the request was not repeated", rules)
-		}
-		f.do(basedOn(change(`{"allocation":{"primary":5},"note":"lab"}`), was.Revision)).want(412).refused(apiv1.CodeChangedMeanwhile)
-		noted := into[apiv1.Instance](f.do(basedOn(change(`{"note":"lab"}`), raised.Revision)).want(200))
-		if noted.Areas["primary"].Allocation != 12 || noted.KeyRevision != raised.KeyRevision || f.node.View().Rules() != rules {
-			t.Errorf("rules %d became %d: %+v", rules, f.node.View().Rules(), noted)
-		}
+// E4, E1.
+func TestRevisionOfAnInstance(t *testing.T) {
+	f := newFixture(t)
+	f.putContract("acme", 1, map[string]uint64{"primary": 30})
+	was := into[apiv1.Instance](f.create("acme", "portal", 5).want(201))
+	f.send("POST", "/v1/activations", apiv1.Activation{Key: was.Key}).want(200)
+	change := func(body string) request { return request{method: "PATCH", path: "/v1/instances/1", body: body} }
+	raise := basedOn(change(`{"allocation":{"primary":12}}`), was.Revision).with("Idempotency-Key", "raise")
+	raised := into[apiv1.Instance](f.do(raise).want(200))
+	if a := f.do(raise).want(200); a.header.Get("Licet-Repeated") != "true" {
+		t.Error("the request was not repeated")
+	}
+	f.do(basedOn(change(`{"allocation":{"primary":5},"note":"lab"}`), was.Revision)).want(412).refused(apiv1.CodeChangedMeanwhile)
+	noted := into[apiv1.Instance](f.do(basedOn(change(`{"note":"lab"}`), raised.Revision)).want(200))
+	if noted.Areas["primary"].Allocation != 12 || noted.KeyRevision != raised.KeyRevision {
+		t.Errorf("after a change of the note, the instance is %+v", noted)
 	}
 }
 

@@ -3,7 +3,6 @@ package api
 import (
 	"cmp"
 	"errors"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/problems"
@@ -99,5 +98,3 @@ func (s scimCluster) StoredName(v *fsm.View, instance uint64, typed string) stri
 func (s scimCluster) LoginStatus(v *fsm.View, a *accounts.Account) *apiv1.Login {
 	return s.loginStatusOf(v, a.Serial, a)
 }
-
-func (s scimCluster) Now() time.Time { return s.Node.Wall() }

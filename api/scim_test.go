@@ -11,7 +11,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // scimBase is the base URL of the area that the samples provision.
@@ -190,44 +190,34 @@ func TestScimSeatsWhoWaits(t *testing.T) {
 }
 
 // Another request may change the state between a node's read and its command.
-// Until the upgrade is finalised, creating a waiting user takes two commands.
 func TestScimRaces(t *testing.T) {
-	f := newFixtureWith(t, rules.Revision6)
+	f := newFixture(t)
 	f.putContract("acme", 1, map[string]uint64{"primary": 30}, sampleProducts)
 	f.create("acme", "bordeaux", 15).want(201)
 	f.create("acme", "lyon", 3).want(201)
 	f.scim("POST", "/Users", `{"userName":"ann@acme.example"}`).want(201)
 	f.scim("POST", "/Users", `{"userName":"bob"}`).want(201)
 	f.scim("POST", "/Users", `{"userName":"zoe"}`).want(201)
-	f.scim("POST", "/Users", `{"userName":"yan"}`).want(201)
-	once := func(do *fsmpb.Body) {
-		f.node.before = func(body *fsmpb.Body) {
-			if body.GetSyncAccounts() != nil {
-				f.node.before = nil
-				f.node.propose(t, do)
-			}
+	// yan came from a list and is waiting, and is deleted just as a license is assigned. The account must not come back.
+	f.node.propose(t, fsmtest.SyncBody(2, fsmtest.ListedIn("primary", "yan")))
+	f.node.before = func(body *fsmpb.Body) {
+		if body.GetSyncAccounts() != nil {
+			f.node.before = nil
+			f.node.propose(t, fsmtest.DeleteBody(2, "yan"))
 		}
 	}
-	once(&fsmpb.Body{
-		Kind: &fsmpb.Body_CreateAccount{
-			CreateAccount: &fsmpb.CreateAccount{Serial: 2, Name: "xia", Area: "primary", Blocked: true},
-		},
-	})
-	if got := f.scim("POST", "/Users", `{"userName":"xia"}`).outcome(); got != "409 uniqueness" {
-		t.Errorf("created twice at once: %s", got)
-	}
-	// yan is waiting, and is deleted just as a seat is assigned. The account must not come back.
-	once(&fsmpb.Body{Kind: &fsmpb.Body_DeleteAccount{DeleteAccount: &fsmpb.DeleteAccount{Serial: 2, Name: "yan"}}})
 	f.scim("DELETE", "/Users/"+scimID("zoe"), "").want(204)
-	if got, want := f.states(), "ann@acme.example, bob, xia admin"; got != want || f.node.before != nil {
+	if got, want := f.states(), "ann@acme.example, bob"; got != want || f.node.before != nil {
 		t.Errorf("%s\nwant %s", got, want)
 	}
-	// A retry arrives after its waiting user has been deleted.
-	f.scim("POST", "/Users", `{"userName":"vic"}`).want(201)
-	r := request{method: "POST", path: scimBase + "/Users", body: `{"userName":"wes"}`}.with("Idempotency-Key", "wes")
-	f.do(r).want(201)
-	f.scim("DELETE", "/Users/"+scimID("wes"), "").want(204)
-	f.do(r).want(404).refused(apiv1.CodeAccountNotFound)
+
+	// xia is created again under another name, and is deleted just before the rename.
+	f.provision("xia", "7")
+	f.node.before = func(*fsmpb.Body) {
+		f.node.before = nil
+		f.node.propose(t, fsmtest.DeleteBody(2, "xia"))
+	}
+	f.scim("POST", "/Users", `{"userName":"wes","externalId":"7"}`).want(404).refused(apiv1.CodeAccountNotFound)
 }
 
 // E1: a retry gets the recorded outcome, even for an account that got no seat.

@@ -97,8 +97,7 @@ func exchangeText(t *testing.T, address, sent string) string {
 	defer conn.Close()
 
 	text, err := io.ReadAll(conn)
-	var late net.Error
-	if errors.As(err, &late) && late.Timeout() {
+	if late, ok := errors.AsType[net.Error](err); ok && late.Timeout() {
 		t.Fatal("the server did not hang up")
 	}
 	return string(text)

@@ -7,7 +7,6 @@ import (
 
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/internal/oidc"
 )
 
@@ -22,15 +21,9 @@ func (x fakeSignIns) LoginToken(ctx context.Context, _ oidc.Tokens, _ func(strin
 	return "a.login.token", true, x.f.node.fault(ctx, "login token")
 }
 
-// Nodes of earlier releases accept only the ID token.
-func TestLoginTokenAwaitsUpgrade(t *testing.T) {
-	_, all := newSampleFixture(t)
-	for revision, want := range map[uint32]string{rules.Revision6: "an.id.token", rules.Newest: "a.login.token"} {
-		got := into[apiv1.CompletedLogin](newFixtureWith(t, revision).do(all["completeLogin"]).want(200))
-		if got.Token != want {
-			t.Errorf("revision %d: got %+v, want the token %s", revision, got, want)
-		}
-	}
+func TestLoginReturnsTheClustersToken(t *testing.T) {
+	f, all := newSampleFixture(t)
+	wantText(t, into[apiv1.CompletedLogin](f.do(all["completeLogin"]).want(200)).Token, "a.login.token")
 }
 
 func TestLoginWithoutProvider(t *testing.T) {

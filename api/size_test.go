@@ -14,37 +14,34 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/audit/auditindex"
 )
 
 func TestForgottenUsageIsNotInvented(t *testing.T) {
-	for _, rules := range []uint32{0, rules.Newest} {
-		f := newFixtureWith(t, rules)
-		f.putContract("acme", 1, map[string]uint64{"primary": 1}, sampleProducts)
-		f.send("PATCH", "/v1/settings", map[string]int{"usage_limit": base.MinUsageLimit}).want(200)
-		var denied []*fsmpb.Body
-		for i := range 100 {
-			f.pool(fmt.Sprintf(`{"name":"p%d","contract":"acme","size":1,"shared":true,"products":{"cad":{}}}`, i))
-			denied = append(denied, &fsmpb.Body{
-				Kind: &fsmpb.Body_Checkout{
-					Checkout: &fsmpb.Checkout{
-						Pool: fmt.Sprint("p", i), Product: "cad", User: "u", Client: "c", Count: 2,
-						Holder: make([]byte, leases.HandleHashSize),
-					},
+	f := newFixture(t)
+	f.putContract("acme", 1, map[string]uint64{"primary": 1}, sampleProducts)
+	f.send("PATCH", "/v1/settings", map[string]int{"usage_limit": base.MinUsageLimit}).want(200)
+	var denied []*fsmpb.Body
+	for i := range 100 {
+		f.pool(fmt.Sprintf(`{"name":"p%d","contract":"acme","size":1,"shared":true,"products":{"cad":{}}}`, i))
+		denied = append(denied, &fsmpb.Body{
+			Kind: &fsmpb.Body_Checkout{
+				Checkout: &fsmpb.Checkout{
+					Pool: fmt.Sprint("p", i), Product: "cad", User: "u", Client: "c", Count: 2,
+					Holder: make([]byte, leases.HandleHashSize),
 				},
-			})
-		}
-		for range 15 {
-			f.node.setNow(f.node.now.Add(time.Hour))
-			f.node.propose(t, denied...)
-		}
-		u := into[apiv1.Usage](f.get("/v1/pools/p0/usage").want(200))
-		if u.KeptFrom == nil || len(u.Hours) < 9 ||
-			slices.ContainsFunc(u.Hours, func(h apiv1.UsageHour) bool { return len(h.Denials) == 0 }) {
-			t.Errorf("rules %d: %+v", rules, u)
-		}
+			},
+		})
+	}
+	for range 15 {
+		f.node.setNow(f.node.now.Add(time.Hour))
+		f.node.propose(t, denied...)
+	}
+	u := into[apiv1.Usage](f.get("/v1/pools/p0/usage").want(200))
+	if u.KeptFrom == nil || len(u.Hours) < 9 ||
+		slices.ContainsFunc(u.Hours, func(h apiv1.UsageHour) bool { return len(h.Denials) == 0 }) {
+		t.Errorf("usage = %+v, want only the hours that were kept", u)
 	}
 }
 

@@ -17,7 +17,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/internal/input/names"
 )
 
@@ -109,7 +108,7 @@ func (s *service) bodyOfFirstAttempt(c *call, index uint64, body *fsmpb.Body) []
 	for _, command := range []*fsmpb.Body{recorded, current} {
 		spelling.Canonicalise(command)
 		for _, put := range request.PutPoolCommands(command) {
-			put.Rules = 0 // the revision of the rules comes from the API, not from the request
+			put.Rules = 0 // a node of 0.9.0 may have set it, and it says nothing about the request
 		}
 	}
 	matchRestagedList(recorded.GetSyncAccounts().GetStaged(), current.GetSyncAccounts().GetStaged())
@@ -152,13 +151,13 @@ func (s *service) prepareCommand(c *call, body *fsmpb.Body) (*fsmpb.Command, err
 	if err := s.authoriseLocally(c, body); err != nil {
 		return nil, err
 	}
-	if err := s.checkResumptionSupported(c, body); err != nil {
-		return nil, err
-	}
 	s.addOrigin(c, command, body)
 	s.setHomeNode(c, command)
 	c.responseHeader.Set("Idempotency-Key", c.requestID)
-	return command, s.applyIfMatch(c, command, body)
+	if body.GetPutPool() == nil { // PutPool has its own field for the revision in If-Match (rule E4)
+		command.Expected = c.expectedRevision
+	}
+	return command, nil
 }
 
 // normaliseCommand gives the contracts, people and areas in a body the names that the state uses.
@@ -202,39 +201,33 @@ func (s *service) runPrerequisite(c *call, requestID string, body *fsmpb.Body) e
 		}
 		c.dryRunState = v.Fork()
 	}
-	s.addSender(c, command)
+	c.addSender(command)
 	if refusal := c.dryRunState.Step(command, body).Refusal; refusal != nil {
 		return problems.FromRefusal(refusal)
 	}
 	return nil
 }
 
-// actorName returns the name of a caller with a company sign-in for the audit trail, once all nodes can read it.
-func (s *service) actorName(c *call) string {
-	if !isCompanySignIn(c.principal) || !s.Node.View().HasRule(rules.OutcomesTellMore) {
+// actorName returns the name of a caller with a company sign-in for the audit trail.
+func (c *call) actorName() string {
+	if !isCompanySignIn(c.principal) {
 		return ""
 	}
 	return names.Person(c.principal.Person)
 }
 
-// addSender adds the caller's name, customer and site to a command, if all nodes can read them.
-// Commands about seats don't need the customer or the site.
-func (s *service) addSender(c *call, command *fsmpb.Command) {
-	command.ActorName = s.actorName(c)
-	scope := c.principal.Scope
-	if scope.Customer == "" && scope.Site == "" || c.requiredRight == roles.MayHaveSeats {
-		return
-	}
-	// Without these fields, the state machine takes the caller for an operator. So if this node's own view says
-	// that they can't be used yet, check the latest view too: the node may merely be behind.
-	if s.Node.View().HasRule(rules.CustomersAreApart) || s.latestView(c).HasRule(rules.CustomersAreApart) {
-		command.Customer, command.Site = scope.Customer, scope.Site
+// addSender adds the caller's name, customer and site to a command. Commands about seats don't need the customer or
+// the site.
+func (c *call) addSender(command *fsmpb.Command) {
+	command.ActorName = c.actorName()
+	if c.requiredRight != roles.MayHaveSeats {
+		command.Customer, command.Site = c.principal.Scope.Customer, c.principal.Scope.Site
 	}
 }
 
 // proposeCommand sends a command to the leader, or only evaluates it in a dry run.
 func (s *service) proposeCommand(c *call, command *fsmpb.Command) (outcome *fsmpb.Outcome, err error) {
-	s.addSender(c, command)
+	c.addSender(command)
 	if c.dryRun {
 		c.responseHeader.Set("Licet-Dry-Run", "true")
 		if c.dryRunState != nil {
@@ -335,6 +328,6 @@ func (s *service) viewWithChange(c *call, change proto.Message, outcome *fsmpb.O
 	if err != nil {
 		return v
 	}
-	s.addSender(c, command)
+	c.addSender(command)
 	return v.After(command, body, s.nowMs())
 }

@@ -10,14 +10,12 @@ import (
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 )
 
-// C1, C7: a contract shows its extra seats, update limits and trial. Loading it makes the cluster
-// adopt the rules that it needs. A dry run gives the same response.
+// C1, C7: a contract shows its extra seats, update limits and trial. A dry run gives the same response.
 func TestContractsWithMoreTerms(t *testing.T) {
-	f := newFixtureWith(t, 0)
+	f := newFixture(t)
 	now := f.node.Wall().UTC().Truncate(time.Second)
 	c := &signed.Contract{
 		ID: "trial", Revision: 1, Customer: "Acme SA", Email: "it@acme.example", Start: now.AddDate(0, -1, 0),
@@ -32,9 +30,6 @@ func TestContractsWithMoreTerms(t *testing.T) {
 	}
 	body := `{"document":"` + document + `"}`
 	for _, path := range []string{"/v1/contracts?dry_run=true", "/v1/contracts"} {
-		if rules := f.node.View().Rules(); rules != 0 {
-			t.Errorf("a dry run has adopted rules %d", rules)
-		}
 		x := into[apiv1.Contract](f.do(request{method: "POST", path: path, body: body}).want(200))
 		line := x.Products["cad"]
 		if x.TrialDays != 30 || !x.Ends.Equal(now.AddDate(0, 0, 30)) || line.Quantity != 5 || line.Extra == nil ||
@@ -42,9 +37,6 @@ func TestContractsWithMoreTerms(t *testing.T) {
 			t.Errorf("contract from %s = %+v, want a 30-day trial of 5 seats, with 1 extra and an end of updates",
 				path, x)
 		}
-	}
-	if revision := f.node.View().Rules(); revision != rules.Revision1 {
-		t.Errorf("the cluster decides by rules %d", revision)
 	}
 	f.pool(`{"name":"desk","contract":"trial","size":2,"products":{"cad":{}}}`)
 	ask := func(released time.Time) *reply {
@@ -62,7 +54,7 @@ func TestContractsWithMoreTerms(t *testing.T) {
 
 // T5, C7: a conversion keeps to the end of updates, as a checkout does.
 func TestConversionOfALaterRelease(t *testing.T) {
-	f := newFixtureWith(t, 0)
+	f := newFixture(t)
 	now := f.node.Wall().UTC().Truncate(time.Second)
 	c := &signed.Contract{
 		ID: "maps", Revision: 1, Customer: "Acme SA", Email: "it@acme.example", Start: now.AddDate(0, -1, 0), Expiry: now.AddDate(1, 0, 0),

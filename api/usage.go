@@ -198,7 +198,7 @@ func (s *service) readMeteredMonth(c *call) (from, until time.Time) {
 		until = now
 	}
 	v := s.Node.View()
-	since, isMetered := v.MeteredSince()
+	since, _ := v.MeteredSince()
 	since = since.Truncate(time.Second)
 	if since.After(from) {
 		from = since
@@ -206,10 +206,6 @@ func (s *service) readMeteredMonth(c *call) (from, until time.Time) {
 	switch {
 	case v.ClusterID() == "" || !isValid:
 		// readView reports that the node has no cluster yet, or that the parameter was rejected.
-	case !isMetered:
-		c.query.Reject("month",
-			"month: the cluster doesn't record usage yet; "+
-				"it starts a day after all nodes have been upgraded to this version")
 	case !from.Before(until):
 		c.query.Reject("month", "month: no usage was recorded in "+usage.MonthBegins(month).Format(monthLayout)+
 			"; the cluster has recorded usage since "+since.Format(time.RFC3339)+", so choose a later month")

@@ -107,8 +107,8 @@ func (s *service) changeVendorKeys(c *call) (any, error) {
 	}
 	command := &fsmpb.ChangeVendorKeys{Statement: statement}
 	if strings.HasPrefix(statement, signed.LimitedKind+".") {
-		// The record limits what the new key may sign, which needs revision 1 of the cluster's rules. Nominal limits,
-		// which are placeholders that restrict nothing, need revision 4. An unreadable record is refused later.
+		// The cluster has adopted these revisions already, but a retry through a node of 0.9.0 counts as the same
+		// request only if both nodes build the same command (rule E1). An unreadable record is refused later.
 		command.Rules = rules.Revision1
 		if parsed, err := signed.ReadStatement(statement); err == nil && parsed.Limits.Nominal() {
 			command.Rules = rules.Revision4

@@ -9,10 +9,12 @@ import (
 
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
 // W1: X-Forwarded-For counts only as far as trusted proxies wrote it.
@@ -95,19 +97,22 @@ func TestGroupsOfALogin(t *testing.T) {
 	}
 }
 
-// W2: during an upgrade, a definition that was read goes back without adopting the new rules.
+// W2: a stored pool that trusts the groups that clients send goes on doing so when it is replaced.
 func TestPoolsGoOnBelieving(t *testing.T) {
 	f := newFixtureWith(t, rules.Revision3)
-	f.putContract("acme", 1, map[string]uint64{"primary": 30}, sampleProducts)
-	const old = `{"name":"p","contract":"acme","size":1,"products":{"cad":{"reservations":[{"name":"r","seats":1,"groups":["managers"]}]}}}`
-	f.pool(old)
+	pool := cadPool("p", "acme", 1)
+	pool.Products[0].Reservations = []*fsmpb.Reservation{{Name: "r", Seats: 1, Groups: []string{"managers"}}}
+	f.node.propose(t,
+		fsmtest.ContractBody(purchase(t, "acme", 1, "Acme SA", 1)),
+		fsmtest.PoolBody(pool, true), fsmtest.ActivatePoolBody("p", true))
+	f.node.adoptNewestRules(t)
+
 	d := into[apiv1.Pool](f.get("/v1/pools/p").want(200)).Definition
-	f.send("PUT", "/v1/pools/p", d).want(200)
-	if !*d.TrustCallerGroups || f.node.View().Rules() != rules.Revision3 {
-		t.Fatalf("%+v under rules %d", d, f.node.View().Rules())
+	if !*d.TrustCallerGroups {
+		t.Fatalf("the pool is %+v", d)
 	}
-	f.send("PUT", "/v1/groups/g", apiv1.GroupMembers{}).want(200)
-	f.do(request{method: "PUT", path: "/v1/pools/p", body: old}).want(200)
+	d.TrustCallerGroups = nil
+	f.send("PUT", "/v1/pools/p", d).want(200)
 	f.take("p", "cad", "ann", `,"groups":["managers"]`).want(201)
 }
 

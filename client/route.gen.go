@@ -293,7 +293,7 @@ func (c *Client) RemoveMember(ctx context.Context, id string) (*Answer[struct{}]
 }
 
 // RemoveMemberByForce is like RemoveMember, but the remaining voters need not be healthy, as long
-// as they can commit. Nodes before 0.9.0 reject the request.
+// as they can commit.
 func (c *Client) RemoveMemberByForce(ctx context.Context, id string) (*Answer[struct{}], error) {
 	return call[struct{}](ctx, c, routeRemoveMember.change(ctx, id).set("force", true))
 }

@@ -1688,13 +1688,13 @@ type Checkout struct {
 	// Client The host or device on which the seats are used.
 	Client ClientName `json:"client"`
 
-	// CostCentre The cost centre that pays for the seats, for reports. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
+	// CostCentre The cost centre that pays for the seats, for reports.
 	CostCentre string `json:"cost_centre,omitempty"`
 
 	// Count The number of seats. The request gets all of them or none (rule K5). Defaults to 1.
 	Count uint64 `json:"count,omitempty"`
 
-	// Fingerprint A hash that identifies this machine. The borrowed seat is locked to the machine, and replaces a seat that the user has already borrowed on it (rules K11, K12). During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
+	// Fingerprint A hash that identifies this machine. The borrowed seat is locked to the machine, and replaces a seat that the user has already borrowed on it (rules K11, K12).
 	Fingerprint string `json:"fingerprint,omitempty"`
 
 	// Groups The groups that the user belongs to. They are ignored unless the pool has `trust_caller_groups` (rule W2).
@@ -1703,16 +1703,16 @@ type Checkout struct {
 	// HeadStart The request's priority, in seconds. The request is queued as if it had arrived this much earlier. The `max_head_start` of the pool or the token must allow it (rule Q8).
 	HeadStart uint32 `json:"head_start,omitempty"`
 
-	// Job A label for the job that appears in lists, such as the URL of its CI page. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
+	// Job A label for the job that appears in lists, such as the URL of its CI page.
 	Job string `json:"job,omitempty"`
 
 	// Move Moves the user's oldest borrowed seat from another machine to this one, which counts as an early return (rule K13). Requires `fingerprint`.
 	Move bool `json:"move,omitempty"`
 
-	// MoveFrom The host name of the machine that gives up its seat. Implies `move`. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
+	// MoveFrom The host name of the machine that gives up its seat. Implies `move`.
 	MoveFrom string `json:"move_from,omitempty"`
 
-	// Pool The pool to check out from. If you omit it, licet chooses among the pools that the token and the user may use (rule K8). During an upgrade, omitting it fails with `unsupported` until the upgrade is finalised.
+	// Pool The pool to check out from. If you omit it, licet chooses among the pools that the token and the user may use (rule K8).
 	Pool string `json:"pool,omitempty"`
 
 	// Portable Set to true if the borrowed seat is for a different machine than the one in `fingerprint`. The seat is then locked only if the contract requires a lock.
@@ -1735,7 +1735,7 @@ type Checkout struct {
 	// Example: {"handle":"bm90LXNlY3JldC1qdXN0LWFuLWV4","lease":42}
 	Replaces *Replaced `json:"replaces,omitempty"`
 
-	// Seat The name or number of one specific resource to check out from a resource pool (rule V6). During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
+	// Seat The name or number of one specific resource to check out from a resource pool (rule V6).
 	Seat string `json:"seat,omitempty"`
 
 	// TTL The lease time in seconds. The lease expires unless you renew it within this time. Defaults to the pool's `ttl_default`.
@@ -1750,7 +1750,7 @@ type Checkout struct {
 	// VendorKeys The ids of the vendor keys that the program trusts. licet then considers only the pools of those vendors. If these keys can verify the proofs of some contracts, licet uses only those contracts.
 	VendorKeys []string `json:"vendor_keys,omitempty"`
 
-	// Where The values that the resources from a resource pool must have, such as `{"bus": "can"}` (rule V9). Commas separate the items of a value, and a resource must have all that are listed here. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
+	// Where The values that the resources from a resource pool must have, such as `{"bus": "can"}` (rule V9). Commas separate the items of a value, and a resource must have all that are listed here.
 	Where map[string]string `json:"where,omitempty"`
 }
 
@@ -2048,7 +2048,7 @@ type Contract struct {
 	// SeparateFrom If no instance can use this contract's named users yet, the contracts whose instances could if the vendor gave both the same `application`. Omitted in lists.
 	SeparateFrom []ContractName `json:"separate_from,omitempty"`
 
-	// Shortfalls The purchased seats that no pool can grant. Each product appears under only one of the customer's contracts. Only returned in the list of contracts, if you may list pools, and once an upgrade is finalised.
+	// Shortfalls The purchased seats that no pool can grant. Each product appears under only one of the customer's contracts. Only returned in the list of contracts, if you may list pools.
 	Shortfalls []Shortfall `json:"shortfalls,omitempty"`
 	Start      time.Time   `json:"start"`
 
@@ -2263,7 +2263,7 @@ type CustomerContracts struct {
 	// Customer The customer's id. Empty if there is no such customer.
 	Customer string `json:"customer"`
 
-	// KeepsPurchases Omitted until the upgrade to 0.9.0 is finalised, which an order with `prepared_from` or `purchase` does at once.
+	// KeepsPurchases Always true: the cluster records the `purchase` of each order.
 	KeepsPurchases bool `json:"keeps_purchases,omitempty"`
 
 	// Revision Changes with each order of the customer. Send it in `prepared_from`.
@@ -2402,7 +2402,7 @@ type CustomerRemoval struct {
 
 // CustomerResumption Example: {"event_time":"2026-01-01T08:00:00Z"}
 type CustomerResumption struct {
-	// EventTime When the shop's event happened, such as a payment. It may be up to 5 minutes ahead of the cluster's time. If a suspension and a resumption have the same time, the resumption wins. A request without a time always takes effect. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
+	// EventTime When the shop's event happened, such as a payment. It may be up to 5 minutes ahead of the cluster's time. If a suspension and a resumption have the same time, the resumption wins. A request without a time always takes effect.
 	EventTime *time.Time `json:"event_time,omitempty"`
 }
 
@@ -2464,7 +2464,7 @@ type CustomerSuspension struct {
 	// Contact Whom the customer's users should contact, such as an e-mail address or a web page. Defaults to the setting `operator_address`.
 	Contact string `json:"contact,omitempty"`
 
-	// EventTime When the shop's event happened, such as a chargeback. It may be up to 5 minutes ahead of the cluster's time. If a suspension and a resumption have the same time, the resumption wins. A request without a time always takes effect. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
+	// EventTime When the shop's event happened, such as a chargeback. It may be up to 5 minutes ahead of the cluster's time. If a suspension and a resumption have the same time, the resumption wins. A request without a time always takes effect.
 	EventTime *time.Time `json:"event_time,omitempty"`
 }
 
@@ -2600,7 +2600,7 @@ type DenialList struct {
 	// Total The number of entries, whatever the `limit`.
 	Total uint64 `json:"total"`
 
-	// Unavailable True if the list is empty because an upgrade is not finalised yet.
+	// Unavailable Always omitted, because the list is always available.
 	Unavailable bool `json:"unavailable,omitempty"`
 }
 
@@ -3020,7 +3020,7 @@ type Held struct {
 
 // HistoryReach How far back the node's audit trail goes. Omitted while the node is starting.
 type HistoryReach struct {
-	// KeepsRenewals True if renewals still take up space in the audit trail, because the upgrade isn't finalised yet.
+	// KeepsRenewals Always omitted, because renewals take up no space in the audit trail.
 	KeepsRenewals bool `json:"keeps_renewals,omitempty"`
 
 	// ReachDays How many days of history will fit into `audit.total_bytes`, at the rate of the last week.
@@ -3447,7 +3447,7 @@ type LeaseRenewal struct {
 	// Handle The secret that was returned with a lease or ticket, and proves that you hold it (rule K6).
 	Handle Handle `json:"handle"`
 
-	// Idle How long the program has been idle, in seconds (rule L1). Send it only if the lease has `idle_after`, because earlier versions reject this field.
+	// Idle How long the program has been idle, in seconds (rule L1). It is needed only if the lease has `idle_after`.
 	Idle  uint32 `json:"idle,omitempty"`
 	Lease uint64 `json:"lease"`
 
@@ -3687,7 +3687,7 @@ type Member struct {
 	LastContactMs *int64 `json:"last_contact_ms,omitempty"`
 	Leader        bool   `json:"leader"`
 
-	// Links Which other members a member can connect to on the node port. The link to a member in neither list is unknown. Omitted if the member has not reported its links recently, or runs a release before 0.6.0.
+	// Links Which other members a member can connect to on the node port. The link to a member in neither list is unknown. Omitted if the member has not reported its links recently.
 	Links *MemberLinks `json:"links,omitempty"`
 
 	// Miscounted The internal counters that the member has found to be wrong, separated by commas. Omitted once the cluster has rebuilt them.
@@ -3756,9 +3756,9 @@ type MemberGossipKey struct {
 	Other string `json:"other,omitempty"`
 }
 
-// MemberLinks Which other members a member can connect to on the node port. The link to a member in neither list is unknown. Omitted if the member has not reported its links recently, or runs a release before 0.6.0.
+// MemberLinks Which other members a member can connect to on the node port. The link to a member in neither list is unknown. Omitted if the member has not reported its links recently.
 type MemberLinks struct {
-	// FailedConnections The voters that respond to this voter on an old connection while new connections fail, by id. The value is the cause: `dial_fails`, `handshake_stalls` (TCP connects, but TLS times out), `own_certificate` (the other voter rejects this one's certificate) or `peer_certificate` (the reverse). Omitted before 0.9.0.
+	// FailedConnections The voters that respond to this voter on an old connection while new connections fail, by id. The value is the cause: `dial_fails`, `handshake_stalls` (TCP connects, but TLS times out), `own_certificate` (the other voter rejects this one's certificate) or `peer_certificate` (the reverse).
 	FailedConnections map[string]string `json:"failed_connections,omitempty"`
 
 	// Reaches The ids of the members that respond to it.
@@ -4396,7 +4396,7 @@ type PersonForgotten struct {
 	// KeptMachines The person's machines that stay listed in groups and pools, because removing them could change who gets a seat.
 	KeptMachines []KeptMachine `json:"kept_machines,omitempty"`
 
-	// NotErased Machine and token names that remain in free text, because the upgrade isn't finalised yet.
+	// NotErased Always omitted, because an erasure also covers the names of machines and tokens.
 	NotErased []string `json:"not_erased,omitempty"`
 
 	// OtherNames Names that were not erased: other logins and e-mail addresses in the person's named-user records, and former names that another named user may have today.
@@ -5312,7 +5312,7 @@ type Renewal struct {
 	// Handle The secret that was returned with a lease or ticket, and proves that you hold it (rule K6).
 	Handle Handle `json:"handle"`
 
-	// Idle How long the program has been idle, in seconds (rule L1). Send it only if the lease has `idle_after`, because earlier versions reject this field.
+	// Idle How long the program has been idle, in seconds (rule L1). It is needed only if the lease has `idle_after`.
 	Idle uint32 `json:"idle,omitempty"`
 
 	// TTL The new lease time in seconds. Defaults to the current lease time.
@@ -5796,31 +5796,31 @@ type Settings struct {
 	// JobWaitMinutes The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.
 	JobWaitMinutes uint64 `json:"job_wait_minutes"`
 
-	// LoginDomain Your company's e-mail domain. With `acme.example`, the login `ann` means `ann@acme.example` and no other address. A pool can override it, and hosted customers have their own. By default there is none (rule W1).
+	// LoginDomain Your company's e-mail domain. With `acme.example`, the login `ann` means `ann@acme.example` and no other address. A pool can override it, and hosted customers have their own. By default there is none.
 	LoginDomain string `json:"login_domain,omitempty"`
 
 	// MissedPerThousand The target for recommendations: how many of a thousand users on a day may go unserved, which means that they get no seat within ten minutes. Defaults to 10.
 	MissedPerThousand uint64 `json:"missed_per_thousand"`
 
-	// OfflineHours How long an application with named users keeps working without reaching the cluster, in hours. Defaults to 168, which is 7 days (rule I7).
+	// OfflineHours How long an application with named users keeps working without reaching the cluster, in hours. Defaults to 168, which is 7 days.
 	OfflineHours uint64 `json:"offline_hours,omitempty"`
 
 	// OperatorAddress The e-mail address for notifications that aren't about a contract, such as an unreachable node. By default there is none, and these notifications aren't e-mailed.
 	OperatorAddress string `json:"operator_address,omitempty"`
 
-	// PseudonymDays The age at which reports replace names with pseudonyms, in days. 0 always uses pseudonyms. The default, 36500, turns this off (rule R5).
+	// PseudonymDays The age at which reports replace names with pseudonyms, in days. 0 always uses pseudonyms. The default, 36500, turns this off.
 	PseudonymDays uint64 `json:"pseudonym_days"`
 
-	// RequestBytes The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB (rule E1).
+	// RequestBytes The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB.
 	RequestBytes uint64 `json:"request_bytes"`
 
-	// RequestLimit The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000 (rule E1).
+	// RequestLimit The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000.
 	RequestLimit uint64 `json:"request_limit"`
 
-	// RequestTTLSeconds How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600 (rule E1).
+	// RequestTTLSeconds How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600.
 	RequestTTLSeconds uint64 `json:"request_ttl_seconds"`
 
-	// RetentionDays The age at which history is deleted, in days. The default, 36500, keeps it forever (rule R3).
+	// RetentionDays The age at which history is deleted, in days. The default, 36500, keeps it forever.
 	RetentionDays uint64 `json:"retention_days,omitempty"`
 
 	// UsageHours How long hourly usage statistics are kept, in hours. Defaults to 744, which is 31 days.
@@ -5852,31 +5852,31 @@ type SettingsChange struct {
 	// JobWaitMinutes The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.
 	JobWaitMinutes *uint64 `json:"job_wait_minutes,omitempty"`
 
-	// LoginDomain Your company's e-mail domain. With `acme.example`, the login `ann` means `ann@acme.example` and no other address. A pool can override it, and hosted customers have their own. By default there is none (rule W1).
+	// LoginDomain Your company's e-mail domain. With `acme.example`, the login `ann` means `ann@acme.example` and no other address. A pool can override it, and hosted customers have their own. By default there is none.
 	LoginDomain *string `json:"login_domain,omitempty"`
 
 	// MissedPerThousand The target for recommendations: how many of a thousand users on a day may go unserved, which means that they get no seat within ten minutes. Defaults to 10.
 	MissedPerThousand *uint64 `json:"missed_per_thousand,omitempty"`
 
-	// OfflineHours How long an application with named users keeps working without reaching the cluster, in hours. Defaults to 168, which is 7 days (rule I7).
+	// OfflineHours How long an application with named users keeps working without reaching the cluster, in hours. Defaults to 168, which is 7 days.
 	OfflineHours *uint64 `json:"offline_hours,omitempty"`
 
 	// OperatorAddress The e-mail address for notifications that aren't about a contract. An empty string removes the address.
 	OperatorAddress *string `json:"operator_address,omitempty"`
 
-	// PseudonymDays The age at which reports replace names with pseudonyms, in days. 0 always uses pseudonyms. The default, 36500, turns this off (rule R5).
+	// PseudonymDays The age at which reports replace names with pseudonyms, in days. 0 always uses pseudonyms. The default, 36500, turns this off.
 	PseudonymDays *uint64 `json:"pseudonym_days,omitempty"`
 
-	// RequestBytes The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB (rule E1).
+	// RequestBytes The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB.
 	RequestBytes *uint64 `json:"request_bytes,omitempty"`
 
-	// RequestLimit The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000 (rule E1).
+	// RequestLimit The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000.
 	RequestLimit *uint64 `json:"request_limit,omitempty"`
 
-	// RequestTTLSeconds How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600 (rule E1).
+	// RequestTTLSeconds How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600.
 	RequestTTLSeconds *uint64 `json:"request_ttl_seconds,omitempty"`
 
-	// RetentionDays The age at which history is deleted, in days. The default, 36500, keeps it forever (rule R3).
+	// RetentionDays The age at which history is deleted, in days. The default, 36500, keeps it forever.
 	RetentionDays *uint64 `json:"retention_days,omitempty"`
 
 	// UsageHours How long hourly usage statistics are kept, in hours. Defaults to 744, which is 31 days.
@@ -6257,7 +6257,7 @@ type Ticket struct {
 	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Product Name `json:"product"`
 
-	// ProductPosition The position among the pool's tickets for the same product, starting at 1. Omitted once seats are offered, and until an upgrade from 0.7.0 or earlier is finalised.
+	// ProductPosition The position among the pool's tickets for the same product, starting at 1. Omitted once seats are offered.
 	ProductPosition uint64 `json:"product_position,omitempty"`
 	Project         string `json:"project,omitempty"`
 
@@ -6270,10 +6270,10 @@ type Ticket struct {
 	// State `waiting`: the request is in the queue. `offered`: seats are held for it until `ends`.
 	State TicketState `json:"state"`
 
-	// TicketTTL The pool's `ticket_ttl`, in seconds. Keep the ticket alive after each third of this time. Omitted until an upgrade from 0.7.0 or earlier is finalised.
+	// TicketTTL The pool's `ticket_ttl`, in seconds. Keep the ticket alive after each third of this time.
 	TicketTTL uint32 `json:"ticket_ttl,omitempty"`
 
-	// TTLDefault The pool's default lease time, in seconds. Omitted whenever `ticket_ttl` is.
+	// TTLDefault The pool's default lease time, in seconds.
 	TTLDefault uint32 `json:"ttl_default,omitempty"`
 
 	// Units The number of units that the seats cost, if the product costs units (rule U2).

@@ -6,7 +6,6 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/rules"
 )
 
 // directory is the set of named users (accounts) that a SCIM request is about: one area of an instance, in one view
@@ -44,15 +43,6 @@ func (r *Request) directoryIn(v *fsm.View, serial uint64, area string) (*directo
 		}
 	}
 	return nil, newRefusal(refusals.AreaNotFound, serial, "area", area)
-}
-
-// providerArea returns the value for a command's field ScimArea, which records the area whose identity provider sent
-// the command. It returns "" until all nodes can read the field (rule A10).
-func (d *directory) providerArea() string {
-	if !d.view.HasRule(rules.ProvidersAssignAreas) {
-		return ""
-	}
-	return d.area
 }
 
 // lookUpAccount looks up the account named in the path. It also finds an account that the area doesn't list, as long as

@@ -28,8 +28,8 @@ var sampleAccounts = []*accounts.Account{
 // wantMalformed asserts a short error with one of SCIM's keywords.
 func wantMalformed(t *testing.T, input string, err error, scimTypes ...string) {
 	t.Helper()
-	var own *Error
-	if !errors.As(err, &own) || own.Code != apiv1.CodeBadRequest || !slices.Contains(scimTypes, own.Type) || len(own.Detail) > 1000 {
+	own, ok := errors.AsType[*Error](err)
+	if !ok || own.Code != apiv1.CodeBadRequest || !slices.Contains(scimTypes, own.Type) || len(own.Detail) > 1000 {
 		t.Errorf("%.100s: got %#v, want %v", input, err, scimTypes)
 	}
 }

@@ -147,7 +147,7 @@ func DeleteUser(r *Request) (*Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	outcome, err := r.Cluster.RunCommand(d.deleteCommand(a.Name, d.providerArea()))
+	outcome, err := r.Cluster.RunCommand(d.deleteCommand(a.Name, d.area))
 	if err != nil {
 		return nil, err
 	}
@@ -167,8 +167,8 @@ func (d *directory) addOrReuseAccount(requested *userChange) (*accounts.Account,
 		return d.applyChange(existing, requested)
 	}
 	// The person changes both their name and their area. Rename the account first, so that addUser finds it under the
-	// new name and moves it here. That needs an active user, and a cluster whose nodes have all been upgraded.
-	if d.providerArea() == "" || !*requested.active {
+	// new name and moves it here. That needs an active user.
+	if !*requested.active {
 		return nil, duplicateIDError(existing)
 	}
 	renamed, err := d.renameAccount(existing, requested.name)

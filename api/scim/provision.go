@@ -3,7 +3,6 @@ package scim
 import (
 	"crypto/sha256"
 	"encoding/hex"
-	"fmt"
 
 	"github.com/oklog/ulid/v2"
 	"google.golang.org/protobuf/proto"
@@ -11,68 +10,16 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/rules"
 )
 
 // createAccount creates an account. If no license is free, the account is created blocked, and waits (rule A3).
 func (d *directory) createAccount(name string, active bool) (*accounts.Account, error) {
-	command := &fsmpb.CreateAccount{
-		Serial:   d.serial,
-		Name:     name,
-		Area:     d.area,
-		Blocked:  !active,
-		ScimArea: d.providerArea(),
-	}
-	body := &fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: command}}
-	outcome, err := d.Cluster.RunCommand(body)
-	if hasCode(err, apiv1.CodePersonBlocked) {
-		// An administrator has blocked the person, who can therefore only have a blocked account (rule R7).
-		command.Blocked = true
-		outcome, err = d.runStep("blocked", body)
-	}
-	if hasCode(err, apiv1.CodeSeatLimitReached) {
-		// This happens only during an upgrade. With ScimArea, the state machine itself would have let the account wait.
-		return d.createWaitingAccount(name)
-	}
+	command := &fsmpb.CreateAccount{Serial: d.serial, Name: name, Area: d.area, Blocked: !active, ScimArea: d.area}
+	outcome, err := d.Cluster.RunCommand(&fsmpb.Body{Kind: &fsmpb.Body_CreateAccount{CreateAccount: command}})
 	if err != nil {
 		return nil, err
 	}
 	return accounts.AccountFromProto(outcome.GetAccount().GetAccount()), nil
-}
-
-// createWaitingAccount creates an account in a full area. It uses SyncAccounts, the command that imports a list of
-// users, because that command makes an account wait instead of failing for lack of licenses.
-func (d *directory) createWaitingAccount(name string) (*accounts.Account, error) {
-	outcome, err := d.runStep("sync", d.syncCommand([]*fsmpb.ListedAccount{{Name: name, Area: d.area}}))
-	switch {
-	case err != nil:
-		return nil, err
-	case !wasCreated(outcome.GetSynced().GetResults()[0]):
-		// Somebody else created it in between.
-		return nil, newRefusal(refusals.AccountExists, d.serial, "account", name)
-	case d.DryRun:
-		// Nothing was stored, so describe the account that would have been created.
-		now := d.Cluster.Now().UnixMilli()
-		return &accounts.Account{
-			Serial:    d.serial,
-			Name:      name,
-			Area:      d.area,
-			Blocked:   fsmpb.BlockReason_BLOCK_REASON_LIMIT,
-			CreatedMs: now,
-			ChangedMs: now,
-		}, nil
-	}
-	v, err := d.Cluster.ViewAt(outcome.Index)
-	if err != nil {
-		return nil, &Error{Code: apiv1.CodeOutcomeUnknown, Detail: fmt.Sprintf(
-			"The user was created at index %d, but this node can't read the result yet.", outcome.Index), Cause: err}
-	}
-	a, refusal := v.Account(d.serial, name)
-	if refusal != nil {
-		return nil, &Error{Refusal: refusal}
-	}
-	return a, nil
 }
 
 // renameAccount gives an account a new name. After a refusal, and in a dry run, it returns the account unchanged.
@@ -119,10 +66,10 @@ func (d *directory) setActive(a *accounts.Account, active *bool) (*accounts.Acco
 		return a, nil
 	}
 	if *active {
-		return d.unblockAccount(a, d.providerArea())
+		return d.unblockAccount(a, d.area)
 	}
 	// An account that was waiting for a license stops waiting.
-	command := &fsmpb.BlockAccount{Serial: a.Serial, Name: a.Name, ScimArea: d.providerArea()}
+	command := &fsmpb.BlockAccount{Serial: a.Serial, Name: a.Name, ScimArea: d.area}
 	outcome, err := d.Cluster.RunCommand(&fsmpb.Body{Kind: &fsmpb.Body_BlockAccount{BlockAccount: command}})
 	if err != nil {
 		return nil, err
@@ -135,11 +82,9 @@ func (d *directory) setActive(a *accounts.Account, active *bool) (*accounts.Acco
 // the attribute records whether the identity provider has assigned the user to this area (rule A10).
 func (d *directory) activeIsUnchanged(a *accounts.Account, active bool) bool {
 	if active {
-		wouldAssignArea := !a.AssignedTo(d.area) && d.providerArea() != ""
-		return a.Enabled() && !wouldAssignArea
+		return a.Enabled() && a.AssignedTo(d.area)
 	}
-	isRecorded := a.Inactive() || !d.view.HasRule(rules.DirectoriesDecide)
-	return isRecorded && a.Blocked == accounts.BlockedByAdmin && !a.AssignedTo(d.area)
+	return a.Inactive() && a.Blocked == accounts.BlockedByAdmin && !a.AssignedTo(d.area)
 }
 
 // unblockAccount activates an account. If no license is free, the account waits for one and there is no error
@@ -148,16 +93,14 @@ func (d *directory) activeIsUnchanged(a *accounts.Account, active bool) bool {
 func (d *directory) unblockAccount(account *accounts.Account, scimArea string) (*accounts.Account, error) {
 	d.activateWaitingAfter(0) // those who already wait go first
 	body := &fsmpb.Body{Kind: &fsmpb.Body_UnblockAccount{UnblockAccount: &fsmpb.UnblockAccount{
-		Serial: account.Serial,
-		Name:   account.Name,
-		// Older nodes can't read Wait, so it is set only once the upgrade is finalised. Without Wait, an account
-		// that finds no free license stays blocked.
-		Wait:     d.view.HasRule(rules.ReturningPeopleWait),
+		Serial:   account.Serial,
+		Name:     account.Name,
+		Wait:     true,
 		ScimArea: scimArea,
 	}}}
 	outcome, err := d.Cluster.RunCommand(body)
 	switch {
-	case hasCode(err, apiv1.CodeSeatLimitReached), hasCode(err, apiv1.CodePersonBlocked):
+	case hasCode(err, apiv1.CodePersonBlocked):
 		return account, nil
 	case err != nil:
 		return nil, err
@@ -176,20 +119,9 @@ func (d *directory) stepID(step string) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-func (d *directory) syncCommand(list []*fsmpb.ListedAccount) *fsmpb.Body {
-	command := &fsmpb.SyncAccounts{Serial: d.serial, Accounts: list}
-	return &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: command}}
-}
-
 func (d *directory) deleteCommand(name, scimArea string) *fsmpb.Body {
 	command := &fsmpb.DeleteAccount{Serial: d.serial, Name: name, ScimArea: scimArea}
 	return &fsmpb.Body{Kind: &fsmpb.Body_DeleteAccount{DeleteAccount: command}}
-}
-
-// wasCreated reports whether a sync created the account.
-func wasCreated(result byte) bool {
-	r := fsmpb.SyncResult(result)
-	return r == fsmpb.SyncResult_SYNC_RESULT_CREATED_ACTIVE || r == fsmpb.SyncResult_SYNC_RESULT_CREATED_BLOCKED
 }
 
 // accountInOutcome returns the account in an outcome and attaches p, because outcomes carry no profile.
@@ -227,8 +159,7 @@ func (d *directory) reloadAndActivateWaiting(index uint64) error {
 const maxActivationsPerRequest = 1000
 
 // activateWaiting gives free licenses to the accounts that have waited longest. The state machine activates accounts
-// by itself only if it knows that they came from SCIM (rule A11). Others, such as those of createWaitingAccount, wait
-// until a sync lists them again.
+// by itself only if it knows that they came from SCIM (rule A11). Others wait until a sync lists them again.
 func (d *directory) activateWaiting() error {
 	free := d.totals.Maximum - min(d.totals.Active, d.totals.Maximum) // never below 0
 	if d.DryRun || free == 0 || d.totals.Blocked == 0 {
@@ -245,20 +176,8 @@ func (d *directory) activateWaiting() error {
 		return nil
 	}
 	// The provider may deactivate one of these users before the command is applied.
-	body := d.syncCommand(list)
-	body.GetSyncAccounts().OnlyWaiting = d.view.HasRule(rules.DirectoriesDecide)
-	outcome, err := d.Cluster.RunExtraCommand(ulid.Make().String(), body)
-	if err != nil {
-		return err
-	}
-	// Without OnlyWaiting, the sync has created any account again that somebody has just deleted.
-	for i, result := range outcome.GetSynced().GetResults() {
-		if !wasCreated(result) {
-			continue
-		}
-		if _, err := d.Cluster.RunExtraCommand(ulid.Make().String(), d.deleteCommand(list[i].Name, "")); err != nil {
-			return err
-		}
-	}
-	return nil
+	command := &fsmpb.SyncAccounts{Serial: d.serial, Accounts: list, OnlyWaiting: true}
+	body := &fsmpb.Body{Kind: &fsmpb.Body_SyncAccounts{SyncAccounts: command}}
+	_, err := d.Cluster.RunExtraCommand(ulid.Make().String(), body)
+	return err
 }

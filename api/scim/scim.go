@@ -25,7 +25,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/hashicorp/go-hclog"
 
@@ -76,8 +75,6 @@ type Cluster interface {
 	StoredName(v *fsm.View, serial uint64, typed string) string
 	// LoginStatus reports whether an account may log in now (rule A8).
 	LoginStatus(v *fsm.View, a *accounts.Account) *apiv1.Login
-	// Now returns the node's time.
-	Now() time.Time
 }
 
 // Request is an authenticated request of a directory.

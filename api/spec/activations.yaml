@@ -6,13 +6,13 @@ routes:
     description: >-
       An instance that manages its own users reports the number of active users per area in `active`. Areas that you
       omit keep their last count. The response says how many users must be removed or blocked in each area (rules I4,
-      I5, I6). Counts above the allocation are accepted and recorded; only a cluster that was upgraded less than a day
-      ago rejects them with `area_over_allocation`. You can use the license key itself as the bearer token.
+      I5, I6). Counts above the allocation are accepted and recorded. You can use the license key itself as the bearer
+      token.
     parameters: [Sender]
     body: {schema: Activation}
     responses:
       200: {description: The instance., schema: Instance}
-    problems: [instance_not_found, area_over_allocation, contract_ended, contract_not_started, instance_keeps_accounts, key_stale, instance_removed,
+    problems: [instance_not_found, contract_ended, contract_not_started, instance_keeps_accounts, key_stale, instance_removed,
       key_invalid]
 
   - route: POST /v1/instances/{serial}/additions

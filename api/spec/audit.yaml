@@ -349,7 +349,7 @@ schemas:
       warnings: {type: array, items: {type: string},
         description: Sentences about how the erasure changes who gets a seat or a named-user license.}
       not_erased: {type: array, items: {type: string},
-        description: "Machine and token names that remain in free text, because the upgrade isn't finalised yet."}
+        description: "Always omitted, because an erasure also covers the names of machines and tokens."}
       unsearched_from:
         type: integer
         format: uint64

@@ -21,7 +21,7 @@ routes:
       borrow_low_water, borrow_not_allowed, borrow_too_long, cap_reached, customer_limit_reached,
       client_limit_reached, contract_ended, contract_not_started, count_above_limit, pool_ended, pool_full, pool_inactive, pool_stale, product_not_granted,
       project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, quantity_reached, queue_ahead, queue_full,
-      release_not_covered, seat_in_use, seat_not_found, seat_out_of_service, seats_reserved, token_is_one, ttl_out_of_bounds, unsupported, user_queue_full]
+      release_not_covered, seat_in_use, seat_not_found, seat_out_of_service, seats_reserved, token_is_one, ttl_out_of_bounds, user_queue_full]
 
   - route: POST /v1/checkouts/explain
     operationId: explainCheckout
@@ -45,7 +45,7 @@ routes:
     body: {schema: Checkout}
     responses:
       200: {description: "The conditions, in the order in which they are checked.", schema: Explanation}
-    problems: [no_pool, product_ambiguous, unsupported]
+    problems: [no_pool, product_ambiguous]
 
   - route: POST /v1/bulk
     operationId: bulk
@@ -57,7 +57,6 @@ routes:
     body: {schema: Bulk}
     responses:
       200: {description: "A result for each item, in the same order.", schema: BulkDone}
-    problems: [unsupported]
 
 parameters:
   Resume:
@@ -121,7 +120,7 @@ schemas:
         pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$"
         description: >-
           The pool to check out from. If you omit it, licet chooses among the pools that the token and the user may use
-          (rule K8). During an upgrade, omitting it fails with `unsupported` until the upgrade is finalised.
+          (rule K8).
       product: Name
       vendor:
         type: string
@@ -169,31 +168,27 @@ schemas:
         minLength: 1
         maxLength: 64
         description: >-
-          The cost centre that pays for the seats, for reports. During an upgrade, this field fails with `unsupported`
-          until the upgrade is finalised.
+          The cost centre that pays for the seats, for reports.
       seat:
         type: string
         minLength: 1
         maxLength: 64
         pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$"
         description: >-
-          The name or number of one specific resource to check out from a resource pool (rule V6). During an upgrade,
-          this field fails with `unsupported` until the upgrade is finalised.
+          The name or number of one specific resource to check out from a resource pool (rule V6).
       where:
         type: object
         maxProperties: 16
         additionalProperties: {type: string, minLength: 1, maxLength: 500}
         description: >-
           The values that the resources from a resource pool must have, such as `{"bus": "can"}` (rule V9). Commas
-          separate the items of a value, and a resource must have all that are listed here. During an upgrade, this
-          field fails with `unsupported` until the upgrade is finalised.
+          separate the items of a value, and a resource must have all that are listed here.
       job:
         type: string
         minLength: 1
         maxLength: 254
         description: >-
-          A label for the job that appears in lists, such as the URL of its CI page. During an upgrade, this field fails
-          with `unsupported` until the upgrade is finalised.
+          A label for the job that appears in lists, such as the URL of its CI page.
       borrow_days:
         type: integer
         format: uint32
@@ -210,8 +205,7 @@ schemas:
         pattern: "^[0-9a-f]{64}$"
         description: >-
           A hash that identifies this machine. The borrowed seat is locked to the machine, and replaces a seat that the
-          user has already borrowed on it (rules K11, K12). During an upgrade, this field fails with `unsupported` until
-          the upgrade is finalised.
+          user has already borrowed on it (rules K11, K12).
       portable:
         type: boolean
         default: false
@@ -229,8 +223,7 @@ schemas:
         minLength: 1
         maxLength: 254
         description: >-
-          The host name of the machine that gives up its seat. Implies `move`. During an upgrade, this field fails with
-          `unsupported` until the upgrade is finalised.
+          The host name of the machine that gives up its seat. Implies `move`.
       queue: {type: boolean, default: false,
         description: "Queues the request if no seats are free, instead of denying it (rule Q1)."}
       head_start:

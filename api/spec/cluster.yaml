@@ -46,7 +46,7 @@ routes:
       RemoveMember(id string)
 
       // RemoveMemberByForce is like RemoveMember, but the remaining voters need not be healthy, as long
-      // as they can commit. Nodes before 0.9.0 reject the request.
+      // as they can commit.
       RemoveMemberByForce(id string)?force=true
 
   - route: POST /v1/cluster/members/{id}/replace
@@ -348,7 +348,7 @@ schemas:
   MemberLinks:
     description: >-
       Which other members a member can connect to on the node port. The link to a member in neither list is unknown.
-      Omitted if the member has not reported its links recently, or runs a release before 0.6.0.
+      Omitted if the member has not reported its links recently.
     properties:
       reaches: {type: array, items: {type: string}, description: The ids of the members that respond to it.}
       unreachable: {type: array, items: {type: string},
@@ -361,7 +361,7 @@ schemas:
         description: >-
           The voters that respond to this voter on an old connection while new connections fail, by id. The value is
           the cause: `dial_fails`, `handshake_stalls` (TCP connects, but TLS times out), `own_certificate` (the other
-          voter rejects this one's certificate) or `peer_certificate` (the reverse). Omitted before 0.9.0.
+          voter rejects this one's certificate) or `peer_certificate` (the reverse).
       round_trips_ms:
         type: object
         additionalProperties: {type: integer, format: int64, minimum: 1}

@@ -5,7 +5,7 @@ routes:
     summary: Returns what administrators have set, without any secret (rule G1).
     description: >-
       A site operator gets only the pools and instances of their site. The response leaves out monitored pools, expired
-      tokens and whatever belongs to hosted customers. It has an `ETag` once the upgrade to 0.9.0 is finalised.
+      tokens and whatever belongs to hosted customers.
     responses:
       200: {description: The configuration., schema: Configuration, headers: [ETag]}
     client: Configuration()

@@ -378,7 +378,7 @@ schemas:
         items: Shortfall
         description: >-
           The purchased seats that no pool can grant. Each product appears under only one of the customer's contracts.
-          Only returned in the list of contracts, if you may list pools, and once an upgrade is finalised.
+          Only returned in the list of contracts, if you may list pools.
       over_allocated:
         type: boolean
         description: >-

@@ -302,7 +302,7 @@ schemas:
       revision: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
         description: "Changes with each order of the customer. Send it in `prepared_from`."}
       keeps_purchases: {type: boolean,
-        description: "Omitted until the upgrade to 0.9.0 is finalised, which an order with `prepared_from` or `purchase` does at once."}
+        description: "Always true: the cluster records the `purchase` of each order."}
     example: {customer: Acme SA, contracts: []}
 
   CustomerState:
@@ -349,7 +349,7 @@ schemas:
         description: >-
           When the shop's event happened, such as a chargeback. It may be up to 5 minutes ahead of the cluster's time.
           If a suspension and a resumption have the same time, the resumption wins. A request without a time always
-          takes effect. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
+          takes effect.
     example: {contact: billing@north.example}
 
   CustomerResumption:
@@ -361,7 +361,7 @@ schemas:
         description: >-
           When the shop's event happened, such as a payment. It may be up to 5 minutes ahead of the cluster's time.
           If a suspension and a resumption have the same time, the resumption wins. A request without a time always
-          takes effect. During an upgrade, this field fails with `unsupported` until the upgrade is finalised.
+          takes effect.
     example: {event_time: "2026-01-01T08:00:00Z"}
 
   CustomerRemoval:

@@ -370,8 +370,7 @@ schemas:
         minimum: 0
         maximum: 31622400
         description: >-
-          How long the program has been idle, in seconds (rule L1). Send it only if the lease has `idle_after`, because
-          earlier versions reject this field.
+          How long the program has been idle, in seconds (rule L1). It is needed only if the lease has `idle_after`.
     example: {handle: bm90LXNlY3JldC1qdXN0LWFuLWV4, ttl: 600}
 
   Renewed:
@@ -519,8 +518,7 @@ schemas:
         minimum: 0
         maximum: 31622400
         description: >-
-          How long the program has been idle, in seconds (rule L1). Send it only if the lease has `idle_after`, because
-          earlier versions reject this field.
+          How long the program has been idle, in seconds (rule L1). It is needed only if the lease has `idle_after`.
 
   LeaseReturn:
     required: [lease, handle]

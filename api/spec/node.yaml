@@ -328,7 +328,7 @@ schemas:
       wanted_days: {type: integer, format: uint64, minimum: 1,
         description: "How many days of history should be kept: the `retention_days` setting, or 365 if that isn't set."}
       keeps_renewals: {type: boolean,
-        description: "True if renewals still take up space in the audit trail, because the upgrade isn't finalised yet."}
+        description: "Always omitted, because renewals take up no space in the audit trail."}
 
   DiskSpace:
     description: The space on the file system that holds the node's data. Omitted if it is unknown.

@@ -250,7 +250,7 @@ schemas:
         format: uint64
         minimum: 0
         description: How many of these people were denied in the last hour, and not for a mistake in their request.
-      unavailable: {type: boolean, description: True if the list is empty because an upgrade is not finalised yet.}
+      unavailable: {type: boolean, description: "Always omitted, because the list is always available."}
     example: {denials: [], total: 0, people_unserved: 0, people_locked_out: 0}
 
   Denial:

@@ -161,8 +161,7 @@ routes:
       Either all pools change or none does (rule P12). Their order doesn't matter, and one pool can take the seats that
       another gives up. New pools are active at once, and existing ones stay active or inactive. You need permission to
       change every pool. If a rule rejects a definition, the fact `definition` names its pool. The old and new
-      definitions may have 512 KiB together; the error for a larger request has the fact `limit`. During an upgrade,
-      the request fails with `unsupported` until the upgrade is finalised.
+      definitions may have 512 KiB together; the error for a larger request has the fact `limit`.
     body: {schema: PoolBatch}
     responses:
       200: {description: The pools and the effects of the changes., schema: PoolBatchResult}
@@ -580,9 +579,6 @@ schemas:
       name:
         is: Name
         description: The name of the pool, unique within the cluster.
-        flag: >-
-          `NAME` of the pool, for compatibility with earlier releases; pool create then creates an inactive pool without
-          a queue
       contract:
         is: ContractName
         description: >-

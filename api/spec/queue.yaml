@@ -144,7 +144,7 @@ routes:
       - {name: reason, in: query, description: The reason for the audit trail., schema: Line}
     responses:
       200: {description: The ticket has left the queue., schema: TicketLeft}
-    problems: [ticket_not_found, ticket_gone, unsupported]
+    problems: [ticket_not_found, ticket_gone]
     client: |
       // RevokeTicket removes a request from the queue without its handle (rule Q13). The reason may be empty.
       RevokeTicket(id uint64, reason string)?reason=reason
@@ -159,7 +159,7 @@ routes:
     parameters: [TicketID]
     responses:
       200: {description: The ticket., schema: Ticket}
-    problems: [ticket_not_found, ticket_gone, unsupported]
+    problems: [ticket_not_found, ticket_gone]
     client: |
       // MoveToFront puts a waiting ticket ahead of all others in its queues (rule Q11).
       MoveToFront(ticket uint64)
@@ -225,17 +225,15 @@ schemas:
         format: uint64
         minimum: 1
         description: >-
-          The position among the pool's tickets for the same product, starting at 1. Omitted once seats are offered, and
-          until an upgrade from 0.7.0 or earlier is finalised.
+          The position among the pool's tickets for the same product, starting at 1. Omitted once seats are offered.
       ticket_ttl:
         type: integer
         format: uint32
         minimum: 1
         description: >-
-          The pool's `ticket_ttl`, in seconds. Keep the ticket alive after each third of this time. Omitted until an
-          upgrade from 0.7.0 or earlier is finalised.
+          The pool's `ticket_ttl`, in seconds. Keep the ticket alive after each third of this time.
       ttl_default: {type: integer, format: uint32, minimum: 1,
-        description: "The pool's default lease time, in seconds. Omitted whenever `ticket_ttl` is."}
+        description: "The pool's default lease time, in seconds."}
       poll_after_ms:
         type: integer
         format: uint32

@@ -61,7 +61,7 @@ routes:
     body: {schema: PriceChange}
     responses:
       200: {description: The price., schema: Price}
-    problems: [no_pool, product_ambiguous, unsupported]
+    problems: [no_pool, product_ambiguous]
     client: PutPrice(product string, change apiv1.PriceChange)
 
 schemas:
@@ -142,7 +142,7 @@ schemas:
         maximum: 8784
         description: >-
           How long an application with named users keeps working without reaching the cluster, in hours. Defaults to
-          168, which is 7 days (rule I7).
+          168, which is 7 days.
         flag: how long an application with named users keeps working without reaching the cluster
         label: Applications work offline for
       usage_hours:
@@ -158,7 +158,7 @@ schemas:
         format: uint64
         minimum: 1
         maximum: 36500
-        description: The age at which history is deleted, in days. The default, 36500, keeps it forever (rule R3).
+        description: The age at which history is deleted, in days. The default, 36500, keeps it forever.
         flag: delete history on all nodes after this many days; 36500 keeps it forever
         label: History is deleted after
         hint: For example 90 days, 2 years or never. Older history is deleted immediately and permanently.
@@ -170,7 +170,7 @@ schemas:
         x-omitempty: false
         description: >-
           The age at which reports replace names with pseudonyms, in days. 0 always uses pseudonyms. The default, 36500,
-          turns this off (rule R5).
+          turns this off.
         flag: show pseudonyms in reports after this many days; 0 means always, 36500 means never
         label: Reports show pseudonyms after
         hint: For example 90 days or never. With 0 days, reports always show pseudonyms.
@@ -227,7 +227,7 @@ schemas:
         maximum: 604800
         description: >-
           How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults
-          to 3600 (rule E1).
+          to 3600.
         flag: how long the cluster remembers the outcome of a request, for safe retries
         label: Requests are remembered for
       request_limit:
@@ -236,7 +236,7 @@ schemas:
         minimum: 1000
         maximum: 10000000
         description: >-
-          The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000 (rule E1).
+          The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000.
         flag: maximum number of request outcomes that the cluster remembers
         label: Maximum remembered requests
       request_bytes:
@@ -244,14 +244,14 @@ schemas:
         format: uint64
         minimum: 1048576
         maximum: 17179869184
-        description: The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB (rule E1).
+        description: The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB.
         flag: maximum total size of the request outcomes that the cluster remembers
         label: Memory for remembered requests
       login_domain:
         type: string
         description: >-
           Your company's e-mail domain. With `acme.example`, the login `ann` means `ann@acme.example` and no other
-          address. A pool can override it, and hosted customers have their own. By default there is none (rule W1).
+          address. A pool can override it, and hosted customers have their own. By default there is none.
         flag: your company's e-mail domain, so that the login ann means ann@DOMAIN and nobody else; empty for none
         label: Login domain
       warnings: {type: array, items: {type: string}, pointer: true,

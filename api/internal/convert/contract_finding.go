@@ -10,7 +10,6 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 )
 
 // ContractsIn returns the function that converts each contract of a list, with the findings that the caller may see.
@@ -31,9 +30,7 @@ func ContractsIn(
 // Shortfalls returns the purchased seats of the listed contracts' products that no pool can
 // grant. The result is keyed by contract, and leaves out pools that the caller may not see.
 func Shortfalls(v *fsm.View, caller roles.Principal, list []accounts.ContractStatus) map[string][]apiv1.Shortfall {
-	// Report nothing until the upgrade is finalised. The usual fix is to let a pool grow with its contracts,
-	// and that setting would prevent a rollback.
-	if !v.HasRule(rules.PoolsFollowContracts) || caller.DenialReason(roles.MayList) != "" || caller.Scope.Site != "" {
+	if caller.DenialReason(roles.MayList) != "" || caller.Scope.Site != "" {
 		return nil
 	}
 	byContract := map[string][]apiv1.Shortfall{}

@@ -362,10 +362,11 @@ func IsIsolated(err error) bool {
 
 // isolationOf returns for how long the node has been isolated, or 0 if the error has another reason.
 func isolationOf(err error) (site string, duration time.Duration) {
-	var isolated interface {
+	type isolation interface {
+		error
 		Alone() (site string, duration time.Duration)
 	}
-	if errors.As(err, &isolated) {
+	if isolated, ok := errors.AsType[isolation](err); ok {
 		return isolated.Alone()
 	}
 	return "", 0

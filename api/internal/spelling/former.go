@@ -72,7 +72,7 @@ func IsLeftOut(cmd *fsmpb.Configure, x *fsmpb.ConfiguredObject) bool {
 	return x.List == fsm.ObjectToken && cmd.Tokens[x.Position-1].Token.Name == leftOutName
 }
 
-// updateMembers handles both forms of a group: all its members, and the differences that licet 0.8.0 sends.
+// updateMembers handles both forms of a group: all its members, and the members to add and to remove.
 func updateMembers(v *fsm.View, u *fsm.NameUpdater, x *fsmpb.ChangeGroup) {
 	var stored []string
 	if !x.Replace {

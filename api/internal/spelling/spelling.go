@@ -18,59 +18,19 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/names"
 )
 
-// NormaliseCommand rewrites the names in a command to the spelling that the state uses. During an upgrade, it also
-// drops optional fields that older nodes can't read.
+// NormaliseCommand rewrites the names in a command to the spelling that the state uses.
 func NormaliseCommand(v *fsm.View, body *fsmpb.Body) {
 	if cmd := body.GetRenameAccount(); cmd != nil && names.Key(cmd.Name) == names.Key(cmd.NewName) {
 		// The rename only changes the spelling, so the new name must not be rewritten to the stored one.
 		spellRename(v, cmd)
 		return
 	}
-	dropFieldsDuringUpgrade(v, body)
 	speller{v}.rewriteCommand(body)
-}
-
-// dropFieldsDuringUpgrade clears the optional fields that the cluster's current rules don't have yet.
-func dropFieldsDuringUpgrade(v *fsm.View, body *fsmpb.Body) {
-	if v.Rules() < rules.Revision2 {
-		// An older version may still take over, and can't read external ids. Nightly syncs must keep working.
-		accounts := slices.Concat(
-			body.GetImportAccounts().GetAccounts(),
-			body.GetSyncAccounts().GetAccounts(),
-			body.GetStageAccounts().GetAccounts(),
-		)
-		for _, a := range accounts {
-			a.ExternalId = ""
-		}
-	}
-	if !v.HasRule(rules.DirectoriesDecide) {
-		for _, a := range slices.Concat(body.GetImportAccounts().GetAccounts(), body.GetStageAccounts().GetAccounts()) {
-			a.Inactive = false // the user is blocked all the same
-		}
-	}
-	if !v.HasRule(rules.IdleSeatsGoBack) {
-		// No pool takes idle seats back yet, and an older version can't read the field.
-		for _, item := range append([]*fsmpb.Body{body}, body.GetBulk().GetItems()...) {
-			if renewal := item.GetRenew(); renewal != nil {
-				renewal.Idle = 0
-			}
-		}
-	}
-	if p := body.GetPutPool().GetPool(); p.GetTrustCallerGroups() && !v.HasRule(rules.PoolsKnowWhoAsks) {
-		// Until the upgrade is finalised, every pool trusts the caller's groups, and reads show the setting as
-		// true. A client may send that definition back. Storing the field would prevent a rollback, so drop it.
-		p.TrustCallerGroups = nil
-	}
-	if p := body.GetPutPool().GetPool(); p != nil && !p.GetFollow() && !v.HasRule(rules.PoolsFollowContracts) {
-		// No pool follows its contracts yet, and storing an explicit "follow: false" would prevent a rollback.
-		p.Follow = nil
-	}
 }
 
 // Canonicalise rewrites the names in a command so that two spellings of one request become equal.
@@ -147,39 +107,19 @@ func spellRename(v *fsm.View, cmd *fsmpb.RenameAccount) {
 }
 
 // NormaliseCheckout rewrites a checkout's user, groups and host (Client) in the spellings that the cluster has stored.
-// It also removes whatever older nodes would reject during an upgrade.
 func NormaliseCheckout(v *fsm.View, checkout *fsmpb.Checkout) {
-	if v.Rules() == 0 {
-		// These rules ignore the release date, and an older version, which may still become the leader, can't read it.
-		checkout.ReleasedMs = 0
-	}
 	user := names.Person(checkout.User)
 	if spellings := names.Spellings(checkout.User); len(spellings) > 1 {
 		user = listedSpelling(v, checkout, append([]string{user}, spellings...))
 	}
 	checkout.User = user
-	if len(checkout.Groups) > 0 {
-		spellGroups(checkout.Groups)
-		// During an upgrade, drop the group names that older nodes would reject. No pool can refer to such a group yet.
-		checkout.Groups = slices.DeleteFunc(checkout.Groups, func(name string) bool { return !v.AcceptsGroup(name) })
-	}
-	normaliseCheckoutHost(v, checkout)
-}
+	spellGroups(checkout.Groups)
 
-// normaliseCheckoutHost makes different spellings of a host's name count as one host (rule N1).
-func normaliseCheckoutHost(v *fsm.View, checkout *fsmpb.Checkout) {
+	// Machine makes different spellings of a host's name count as one host (rule N1). It stays empty if the normalised
+	// name is simply Client in lower case.
 	host := names.Machine(checkout.Client)
-	// Machine holds the normalised name. It stays empty if that is simply Client in lower case.
-	respelled := v.HasRule(rules.MachinesHaveOneSpelling) && host != plain.Lower(checkout.Client)
-	if respelled && plain.CheckLine("client", host) == nil {
+	if host != plain.Lower(checkout.Client) && plain.CheckLine("client", host) == nil {
 		checkout.Machine = host
-	}
-	if !checkout.Queue {
-		return
-	}
-	// If the user is already in the queue on this host, use the spelling of that ticket.
-	if client := v.WaitingClient(checkout); client != "" && names.Machine(client) == names.Machine(checkout.Client) {
-		checkout.Client = client
 	}
 }
 
@@ -354,7 +294,6 @@ func (s speller) rewriteCheckout(checkout *fsmpb.Checkout) {
 	}
 	checkout.User = names.Key(checkout.User)
 	checkout.Client = names.Machine(checkout.Client)
-	checkout.ReleasedMs = 0
 	checkout.Machine = ""
 }
 

@@ -20,7 +20,6 @@ import (
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
@@ -439,7 +438,7 @@ func (s *Search) RuleNames() []string {
 		others = append(others, s.examineRules(p.Pool)...)
 	}
 	for _, name := range s.Spellings {
-		if name == names.Key(name) && s.View.HasRule(rules.ForgettingRenamesRules) {
+		if name == names.Key(name) {
 			s.addRuleName(name) // reports can have a reservation whose definition has left the audit trail
 		}
 	}

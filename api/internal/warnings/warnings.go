@@ -27,7 +27,6 @@ import (
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
@@ -355,13 +354,8 @@ func groupWarnings(v *fsm.View, spellings []string) (list Sentences) {
 }
 
 // AfterErasure says how erasing a name changes who gets a seat or a license (rule R4).
-func AfterErasure(v *fsm.View, search *traces.Search) (list Sentences) {
-	spellings := search.Spellings
+func AfterErasure(v *fsm.View, spellings []string) (list Sentences) {
 	name := names.Key(spellings[0])
-	if !v.HasRule(rules.ForgettingRenamesRules) {
-		list.addIfAny(search.RuleNames(), "The upgrade is not finalised yet, so these reservations and limits keep "+
-			"their names: %s. Erase the person again afterwards.")
-	}
 	list.addIf(v.VisibleBlocks(name).InForce(v.Now.WallMs),
 		"The person stays blocked, because licet keeps a hash of the name.")
 	endsMs := v.VisibleBlocks(name).AccessEndsMs()
@@ -369,11 +363,7 @@ func AfterErasure(v *fsm.View, search *traces.Search) (list Sentences) {
 		"The person's access still ends at %s, because licet keeps a hash of the name.",
 		convert.Time(endsMs).Format(timeLayout))
 	reserves := func(p *pools.Pool) bool { return usersIncludePerson(pools.Reserved(p.Pool).Users, spellings) }
-	effect := "Erasing the name ends their reservation in pool %s."
-	if !v.HasRule(rules.LeaversLoseReservations) {
-		effect = "The upgrade is not finalised yet, so their seats stay reserved in pool %s. Remove the reservation there."
-	}
-	list.addIfAny(poolsWhere(v.PoolsAboutPeople(), reserves), effect)
+	list.addIfAny(poolsWhere(v.PoolsAboutPeople(), reserves), "Erasing the name ends their reservation in pool %s.")
 	return append(list, groupWarnings(v, spellings)...)
 }
 

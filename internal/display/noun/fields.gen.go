@@ -169,7 +169,7 @@ var OwnSeatFields = Fields{
 
 // PoolDefinitionFields are the fields of [apiv1.PoolDefinition].
 var PoolDefinitionFields = Fields{
-	{Name: "name", Kind: KindName, Min: 1, Max: 64, Required: true, Flag: "`NAME` of the pool, for compatibility with earlier releases; pool create then creates an inactive pool without a queue"},
+	{Name: "name", Kind: KindName, Min: 1, Max: 64, Required: true},
 	{Name: "contract", Kind: KindContract, Min: 1, Max: 64, Required: true, Flag: "`CONTRACT` that the seats are charged to"},
 	{Name: "more_contracts", Kind: KindList, Min: 0, Max: 255, Of: &Field{Required: true, Kind: KindContract, Min: 1, Max: 64}},
 	{Name: "size", Kind: KindNumber, Min: 1, Max: 1000000000, Required: true, Flag: "allow `N` seats to be in use at once", Label: "Seats", Hint: "How many seats can be in use at once, across all products. If the products cost units, enter units.", About: []apiv1.Code{"contract_exhausted", "quantity_reached"}},
