@@ -124,7 +124,7 @@ func TestRestoreWaitsForUpgrades(t *testing.T) {
 // B1: the earlier rules would let a blocked user back in, so such a restore waits for the end of the upgrade.
 func TestRestoreBeforeFinalisingReadmitsNobody(t *testing.T) {
 	virtually(t, func(t *testing.T) {
-		list, old := underRevisionFour(t)
+		list, old := besidePreviousRelease(t)
 		old.stop()
 		old.start()
 		old.ready()

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/ed25519"
+	"crypto/rand"
 	"io"
 	"slices"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/archive"
+	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/feature"
 	"github.com/licet/licet/cluster/internal/fitness"
@@ -20,6 +22,7 @@ import (
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/cluster/internal/timekeeper"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/fsmpb"
 )
 
 // Types below internal that the tests name.
@@ -122,23 +125,23 @@ func (n *Node) Handed(change raft.Future) error { return n.members.AwaitTransfer
 // Announce makes the node pose as an older version until it restarts. It claims not to know the
 // given command kinds and features, and to read snapshots only up to the given version.
 func (n *Node) Announce(without []int32, names []string, snapshot uint32) {
-	own := olderBuild(without, snapshot)
-	own.FeatureHashes = slices.DeleteFunc(feature.OwnAnnouncement("").FeatureHashes, func(hash uint32) bool {
-		return slices.ContainsFunc(names, func(name string) bool { return feature.Hash(name) == hash })
-	})
-	n.upgrade.Features.SetOwnAnnouncement(own)
+	n.upgrade.Features.SetOwnAnnouncement(olderBuild(without, names, snapshot))
 }
 
 // VersionOf returns the version that the feature gate assumes for another node.
 func (n *Node) VersionOf(id string) string { return n.upgrade.Features.Announcement(id).Version }
 
-// olderBuild returns an announcement of all command kinds except those in without.
-func olderBuild(without []int32, snapshot uint32) feature.Announcement {
-	kinds := slices.DeleteFunc(
-		slices.Clone(fsm.KnownCommandKinds()),
-		func(kind int32) bool { return slices.Contains(without, kind) },
-	)
-	return feature.Announcement{Version: "0.0.1-old", CommandKinds: kinds, MaxSnapshotVersion: snapshot}
+// olderBuild returns an announcement of everything but some command kinds and features.
+func olderBuild(without []int32, names []string, snapshot uint32) feature.Announcement {
+	a := feature.OwnAnnouncement("0.0.1-old")
+	a.MaxSnapshotVersion = snapshot
+	a.CommandKinds = slices.DeleteFunc(slices.Clone(a.CommandKinds), func(kind int32) bool {
+		return slices.Contains(without, kind)
+	})
+	a.FeatureHashes = slices.DeleteFunc(a.FeatureHashes, func(hash uint32) bool {
+		return slices.ContainsFunc(names, func(name string) bool { return feature.Hash(name) == hash })
+	})
+	return a
 }
 
 // AdoptRulesIfDue immediately runs the check that the leader does every second.
@@ -174,7 +177,7 @@ func SavedRulesWait(dir string) time.Duration {
 
 // Hear makes the node believe that a member knows all command kinds except these.
 func (n *Node) Hear(id string, without []int32) {
-	a := olderBuild(without, feature.BaselineSnapshotVersion)
+	a := olderBuild(without, nil, feature.BaselineSnapshotVersion)
 	if err := n.upgrade.Features.Record(id, a, func(string) bool { return true }); err != nil {
 		panic(err)
 	}
@@ -202,7 +205,7 @@ func (n *Node) Confirm(ctx context.Context, term uint64) error {
 
 // SentBy and PrincipalProto convert principals to and from their form between nodes.
 var (
-	SentBy         = rights.ForwardedPrincipal
+	SentBy         = rights.PrincipalFromProto
 	PrincipalProto = rights.PrincipalProto
 )
 
@@ -227,9 +230,6 @@ func (n *Node) Bars(node string) bool { return n.core.Identity.IsFormerMember(no
 // Diverge changes an idle node's state, as a bug or faulty memory would.
 func (n *Node) Diverge() { n.core.Replica.Diverge() }
 
-// AwaitsRules reports whether the node knows that all members support newer rules.
-func (n *Node) AwaitsRules() bool { return n.upgrade.IsReadyToFinalise(n.core.View()) }
-
 // StartFromOwnSnapshot replaces the state of a quiet node by one that is restored from it.
 func (n *Node) StartFromOwnSnapshot() error {
 	var snapshot bytes.Buffer
@@ -237,4 +237,53 @@ func (n *Node) StartFromOwnSnapshot() error {
 		return err
 	}
 	return n.core.Replica.Restore(io.NopCloser(&snapshot))
+}
+
+// StartOverWithRules makes a leader replace the cluster's state with an empty one that has an earlier revision of the
+// rules.
+func (n *Node) StartOverWithRules(revision uint32) error {
+	now := n.core.View()
+	body := &fsmpb.Initialise{ClusterId: now.ClusterID(), SigningKey: now.SigningKeys()[0], Rules: revision}
+	for _, key := range n.core.Options.VendorKeys {
+		body.VendorKeys = append(body.VendorKeys, key)
+	}
+	command, err := fsm.NewCommand("", "", fsm.BodyOf(body))
+	if err != nil {
+		return err
+	}
+	entry, err := fsm.EncodeEntry(&fsmpb.Entry{
+		Term: now.Term(), WallMs: now.Clock().WallMs, Commands: []*fsmpb.Command{command},
+	})
+	if err != nil {
+		return err
+	}
+
+	state := fsm.New()
+	if _, err := state.Apply(now.Index(), now.Term(), entry); err != nil {
+		return err
+	}
+	var snapshot bytes.Buffer
+	if err := state.View().Snapshot(&snapshot); err != nil {
+		return err
+	}
+	meta := &raft.SnapshotMeta{Version: raft.SnapshotVersionMax, Index: now.Index(), Size: int64(snapshot.Len())}
+	return n.core.Raft.Restore(meta, &snapshot, 0)
+}
+
+// CommitUnchecked makes a leader commit a command, whatever rules its state has.
+func (n *Node) CommitUnchecked(body *fsmpb.Body) (*fsmpb.Outcome, error) {
+	command, err := fsm.NewCommand("operator", rand.Text(), body)
+	if err != nil {
+		return nil, err
+	}
+	applied, fault := n.writer.Commit(n.core.LeaderTerm.Load(), []*fsmpb.Command{command}, nil)
+	if fault != nil {
+		return nil, fault
+	}
+	return applied.Outcomes[0], nil
+}
+
+// Server returns the id and the address by which Raft knows this node.
+func (n *Node) Server() (raft.ServerID, raft.ServerAddress) {
+	return core.RaftIDAndAddress(n.core.Options.ID, n.core.Options.Advertise, n.core.Identity.Admission())
 }

@@ -107,7 +107,7 @@ func newNode(o Options) *Node {
 	n.writer = writer.New(n.core, n.upgrade, n.timekeeper, n.guard, n.rights, n.grace)
 	n.standby = standby.New(n.core, n.timekeeper, n.grace, n.writer)
 	n.keys = keys.New(n.core, n.upgrade, n.guard, n.rights, n.writer)
-	n.members = members.New(n.core, n.upgrade, n.guard, n.rights, n.keys)
+	n.members = members.New(n.core, n.guard, n.rights, n.keys)
 	n.joining = joining.New(n.core, n.guard)
 	n.archive = archive.New(n.core, n.upgrade, n.timekeeper, n.writer, n.keys, n.grace)
 	n.term = term.New(n.core, n.upgrade, n.timekeeper, n.grace, n.writer, n.keys, n.members)
@@ -279,7 +279,7 @@ func (n *Node) run() {
 	n.running.Go(n.members.WatchDiskSpace)
 	n.running.Go(n.archive.MaintainTrail)
 	n.running.Go(n.keys.DeleteObsoleteKeysPeriodically)
-	n.running.Go(n.upgrade.WatchRollback)
+	n.running.Go(n.upgrade.Watch)
 	n.running.Go(n.watchCounts)
 	n.running.Go(n.watch.ExpireEndpoints)
 	n.running.Go(n.watch.WatchLinks)
@@ -480,8 +480,6 @@ func PutSecrets(
 	message := status.Convert(err).Message()
 	dialFailed := strings.Contains(message, "while dial") // part of the error text of gRPC
 	switch {
-	case status.Code(err) == codes.Unimplemented:
-		return nil, errors.New("it runs an older version")
 	case status.Code(err) == codes.DeadlineExceeded, dialFailed:
 		return nil, errors.New("it is unreachable")
 	case err != nil:

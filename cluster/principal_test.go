@@ -228,41 +228,27 @@ func TestLeaderJudgesWhoAdministers(t *testing.T) {
 			}
 		}
 	}
-	// Old versions without principals know only a single operator.
-	for actor, may := range map[string]bool{"operator": true, "token-1": false, "": false} {
-		transferred, err1 := rpc.Transfer(t.Context(), &clusterpb.TransferRequest{Node: leader.options.ID, Actor: actor})
-		removed, err2 := rpc.Remove(t.Context(), &clusterpb.RemoveRequest{Node: "nobody", Actor: actor})
-		if err := errors.Join(err1, err2); err != nil {
-			t.Fatal(err)
-		}
-		for what, fault := range map[string]*clusterpb.Fault{"transfer": transferred.Fault, "remove": removed.Fault} {
-			if refused := fault.GetCode() == string(cluster.Forbidden); refused == may {
-				t.Errorf("%s for %q without a principal: %v", what, actor, fault)
-			}
-		}
+	transferred, err1 := rpc.Transfer(t.Context(), &clusterpb.TransferRequest{Node: leader.options.ID})
+	removed, err2 := rpc.Remove(t.Context(), &clusterpb.RemoveRequest{Node: "nobody"})
+	rotated, err3 := rpc.RotateKeyring(t.Context(), &clusterpb.RotateKeyringRequest{})
+	if err := errors.Join(err1, err2, err3); err != nil {
+		t.Fatal(err)
 	}
-	rotated, err := rpc.RotateKeyring(t.Context(), &clusterpb.RotateKeyringRequest{})
-	if err != nil || rotated.GetFault().GetCode() != string(cluster.Forbidden) {
-		t.Errorf("rotate without a principal: %v, %v", rotated, err)
+	faults := map[string]*clusterpb.Fault{"transfer": transferred.Fault, "remove": removed.Fault, "rotate": rotated.Fault}
+	for what, fault := range faults {
+		if fault.GetCode() != string(cluster.Forbidden) {
+			t.Errorf("%s without a principal: %v", what, fault)
+		}
 	}
 	if leaderOf(t, list) != leader {
 		t.Error("leadership moved")
 	}
 }
 
-// Old versions without principals know only a single operator. Any other actor from them gets no
-// rights.
-func TestFramesWithoutAPrincipal(t *testing.T) {
-	for actor, want := range map[string]roles.Principal{
-		"operator": {Kind: roles.ByFile, ID: "operator", Role: roles.Root}, "token-1": {}, "cert-ops": {}, "metrics": {}, "": {},
-	} {
-		got := cluster.SentBy(actor, nil)
-		if got.Kind != want.Kind || got.ID != want.ID || got.Role != want.Role {
-			t.Errorf("principal of actor %q is %+v, want %+v", actor, got, want)
-		}
-	}
+// A principal reaches the leader unchanged.
+func TestForwardedPrincipal(t *testing.T) {
 	sent := roles.Principal{Kind: roles.ByToken, ID: "3", Role: roles.Client, Scope: roles.Scope{Pools: []string{"a"}, User: "ann"}}
-	got := cluster.SentBy("operator", cluster.PrincipalProto(sent))
+	got := cluster.SentBy(cluster.PrincipalProto(sent))
 	if got.Actor() != sent.Actor() || got.Role != sent.Role || got.Scope.User != "ann" || got.Scope.Pools[0] != "a" {
 		t.Errorf("forwarded principal is %+v, want %+v", got, sent)
 	}

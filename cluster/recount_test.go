@@ -2,7 +2,6 @@ package cluster_test
 
 import (
 	"errors"
-	"fmt"
 	"strings"
 	"testing"
 	"time"
@@ -17,24 +16,23 @@ import (
 	"github.com/licet/licet/internal/metrics"
 )
 
-// underRevisionFour starts three nodes that follow revision 4 of the rules, with a pool of two
-// purchases in which Ann has two seats. old poses as a version without revision 5 until it restarts.
-func underRevisionFour(t *testing.T) (list []*site, old *site) {
+// underRevisionFour starts three nodes, and gives them the data of a release with revision 4 of the rules: a pool of two
+// purchases, in which Ann has two seats. The leader's term stays open, but no node serves.
+func underRevisionFour(t *testing.T) []*site {
 	t.Helper()
-	list = sites(t, 3)
+	list := sites(t, 3)
 	for _, s := range list {
 		s.options.Metrics = metrics.New()
-	}
-	old = list[0]
-	old.start()
-	old.node.Announce([]int32{92}, []string{"rules 5"}, fsm.SnapshotVersion)
-	for _, s := range list[1:] {
 		s.start()
 	}
 	for _, s := range list {
 		s.ready()
 	}
-	bodies := []*fsmpb.Body{adoptRules(rules.Revision4)}
+	leader := leaderOf(t, list)
+	if err := leader.node.StartOverWithRules(rules.Revision4); err != nil {
+		t.Fatal(err)
+	}
+
 	for _, id := range []string{"may", "october"} {
 		document, err := (&signed.Contract{
 			ID: id, Revision: 1, Customer: "ACME", Email: "licenses@acme.example",
@@ -44,15 +42,21 @@ func underRevisionFour(t *testing.T) (list []*site, old *site) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		bodies = append(bodies, &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: &fsmpb.PutContract{Document: document}}})
+		leader.commit(fsm.BodyOf(&fsmpb.PutContract{Document: document}))
 	}
-	activate := &fsmpb.Body{Kind: &fsmpb.Body_ActivatePool{ActivatePool: &fsmpb.ActivatePool{Pool: "both", Active: true}}}
-	for _, body := range append(bodies, poolOfPurchases(), activate, seatForAnn(), seatForAnn()) {
-		if o := old.propose(body); o.Refusal != nil {
-			t.Fatalf("the command was rejected: %v", refusals.Detail(o.Refusal))
+	leader.commit(poolOfPurchases(), fsm.BodyOf(&fsmpb.ActivatePool{Pool: "both", Active: true}), seatForAnn(), seatForAnn())
+	sameDigests(t, list)
+	return list
+}
+
+// commit writes commands as the leader of an older release would.
+func (s *site) commit(bodies ...*fsmpb.Body) {
+	s.t.Helper()
+	for _, body := range bodies {
+		if o, err := s.node.CommitUnchecked(body); err != nil || o.Refusal != nil {
+			s.t.Fatalf("%v came to %v, %v", body, o, err)
 		}
 	}
-	return list, old
 }
 
 func adoptRules(revision uint32) *fsmpb.Body { return fsm.BodyOf(&fsmpb.AdoptRules{Rules: revision}) }
@@ -103,96 +107,28 @@ func awaitRecount(t *testing.T, list []*site) {
 	}
 }
 
-// D6: beside an older version, nodes keep its wrong counts, also across a restart, and tell of them.
-// The last node's upgrade mends them.
-func TestWrongCountsAreMendedByTheUpgrade(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		list, old := underRevisionFour(t)
-		restarted := list[1]
-		restarted.propose(limitOfTwo())
-		sameDigests(t, list)
-		if err := restarted.node.Raft().Snapshot().Error(); err == nil || !strings.Contains(err.Error(), "tallies") {
-			t.Fatalf("a snapshot of wrong counts came to %v", err)
-		}
-		eventually(t, "the metric counts the finding", func() error {
-			if n := value(t, restarted.options.Metrics, "licet_miscounts_total"); n != 1 {
-				return fmt.Errorf("it stands at %v", n)
-			}
-			return nil
-		})
-		restarted.stop()
-		restarted.options.Metrics = metrics.New()
-		restarted.start()
-		restarted.ready()
-		if o := restarted.propose(seatForAnn()); o.Refusal != nil {
-			t.Fatalf("the older version would have lent a third seat: %s", refusals.Detail(o.Refusal))
-		}
-		sameDigests(t, list)
-		eventually(t, "the node has found its wrong counts by itself", func() error {
-			members, err := old.node.Members(t.Context())
-			for _, m := range members {
-				if m.ID == restarted.options.ID && fmt.Sprint(m.WrongCounts) == "[tallies]" {
-					return nil
-				}
-			}
-			return fmt.Errorf("%+v: %w", members, err)
-		})
-
-		old.stop()
-		old.options.Metrics = metrics.New()
-		old.start()
-		old.ready()
-		awaitRecount(t, list)
-		wantAnnAtHerLimit(t, old)
-		sameDigests(t, list)
-		if err := restarted.node.Raft().Snapshot().Error(); err != nil {
-			t.Error(err)
-		}
-	})
-}
-
-// D6: the leader mends what only a follower has wrong.
+// D6: a node takes no snapshot of wrong counts, and the leader fixes what only a follower has wrong.
 func TestFollowerAloneHasWrongCounts(t *testing.T) {
 	virtually(t, func(t *testing.T) {
-		list, old := underRevisionFour(t)
-		old.propose(limitOfTwo())
-		sameDigests(t, list)
+		list := underRevisionFour(t)
 		leader := leaderOf(t, list)
+		follower := followersOf(list, leader)[0]
+		leader.commit(limitOfTwo()) // revision 4 doesn't count Ann's seats against it
+		sameDigests(t, list)
 		if err := leader.node.StartFromOwnSnapshot(); err != nil {
 			t.Fatal(err)
 		}
-		// A snapshot has it check now. On a busy machine, the pause until its next check can be long.
-		if err := followersOf(list, leader)[0].node.Raft().Snapshot().Error(); err == nil {
-			t.Fatal("the follower has written a snapshot of wrong counts")
-		}
-		old.node.Announce(nil, nil, fsm.SnapshotVersion)
-		awaitRecount(t, list)
-		wantAnnAtHerLimit(t, leader)
-		sameDigests(t, list)
-	})
-}
 
-// D7: once all nodes are upgraded, a limit that the old rules would miscount waits for the new ones.
-func TestLimitWaitsForTheRulesThatItNeeds(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		list, old := underRevisionFour(t)
-		old.node.Announce(nil, nil, fsm.SnapshotVersion)
-		eventually(t, "all know of the upgrade", func() error {
-			for _, s := range list {
-				if !s.node.AwaitsRules() {
-					return errors.New(s.options.ID + " does not")
-				}
-			}
-			return nil
-		})
-		if err := wantUnsupported(old, limitOfTwo(), "finalised"); err != nil {
+		if err := follower.node.Raft().Snapshot().Error(); err == nil || !strings.Contains(err.Error(), "tallies") {
+			t.Fatalf("a snapshot of wrong counts came to %v", err)
+		}
+		if n := value(t, follower.options.Metrics, "licet_miscounts_total"); n != 1 {
+			t.Errorf("the metric counts %v findings, want 1", n)
+		}
+		awaitRecount(t, list)
+		sameDigests(t, list)
+		if err := follower.node.Raft().Snapshot().Error(); err != nil {
 			t.Error(err)
 		}
-		old.propose(adoptRules(rules.Newest))
-		if o := old.propose(limitOfTwo()); o.Rules != rules.Newest {
-			t.Errorf("the limit was set under revision %d", o.Rules)
-		}
-		wantAnnAtHerLimit(t, old)
-		sameDigests(t, list)
 	})
 }

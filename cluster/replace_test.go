@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/licet/licet/cluster"
-	"github.com/licet/licet/fsm"
 )
 
 // wipe moves the data directory away, and returns its new path.
@@ -251,40 +250,6 @@ func TestNodeThatWasDownHearsWhoCameBack(t *testing.T) {
 		down.ready()
 		down.propose(createInstance("a", 1))
 		sameDigests(t, list)
-	})
-}
-
-// No node id can be reused while a voter runs a version that can't tell the new node from the old.
-func TestNobodyComesBackDuringAnUpgrade(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		list := startAll(t, 3)
-		order := followers(t, list)
-		lyon, old, leader := order[0], order[1], order[2]
-		leader.propose(putContract(t, 30))
-		old.node.Announce(nil, nil, fsm.SnapshotVersion)
-		lyon.stop()
-		lyon.wipe()
-		lyon.start()
-		eventually(t, "the leader says who is to be upgraded", func() error {
-			err := leader.node.ReplaceMember(t.Context(), lyon.options.ID, byOperator)
-			if codeOf(err) != cluster.MemberRefused ||
-				!strings.Contains(err.Error(), "Nodes to upgrade: "+old.options.ID+" (version 0.0.1-old)") {
-				return fmt.Errorf("it says %w", err)
-			}
-			return nil
-		})
-		old.stop()
-		old.start()
-		replace := func() error { return leader.node.ReplaceMember(t.Context(), lyon.options.ID, byOperator) }
-		eventually(t, "then it is taken in", replace)
-		leader.node.Hear(old.options.ID, nil)
-		if err := replace(); err != nil {
-			t.Errorf("the leader relied on an outdated version: %v", err)
-		}
-		eventually(t, "it votes again", lyon.voter)
-		if err := leader.node.ReplaceMember(t.Context(), "nobody", byOperator); codeOf(err) != cluster.MemberNotFound {
-			t.Errorf("a name that nobody had: %v", err)
-		}
 	})
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/cluster/internal/members"
 	"github.com/licet/licet/cluster/internal/partitiongrace"
 	"github.com/licet/licet/cluster/internal/rights"
+	"github.com/licet/licet/cluster/internal/upgrade"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/transport"
 )
@@ -54,7 +55,8 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	// A node leaves out its links if its data differs from the cluster's, which DescribeMembership has just checked.
 	if !reply.Differs {
 		reply.Links = n.core.Links.Rows()
-		reply.Links[reply.Node].Healthy = n.core.Leader.IsCaughtUp() && fitness.OfDelays(reply.Delays).Healthy
+		reply.Links[reply.Node].Healthy = n.core.Leader.IsCaughtUp() && fitness.OfDelays(reply.Delays).Healthy &&
+			!upgrade.HasOldRules(view)
 	}
 	if n.core.Gossip != nil {
 		reply.Gossip = n.core.Gossip.State()
@@ -79,25 +81,25 @@ func (s *server) Join(ctx context.Context, request *clusterpb.JoinRequest) (*clu
 }
 
 func (s *server) Remove(_ context.Context, request *clusterpb.RemoveRequest) (*clusterpb.RemoveReply, error) {
-	principal := rights.ForwardedPrincipal(request.GetActor(), request.GetPrincipal())
+	principal := rights.PrincipalFromProto(request.GetPrincipal())
 	removal := members.Removal{ID: request.Node, Force: request.Force}
 	return &clusterpb.RemoveReply{Fault: s.node.members.ServeRemove(principal, removal).Proto()}, nil
 }
 
 func (s *server) Transfer(_ context.Context, request *clusterpb.TransferRequest) (*clusterpb.TransferReply, error) {
-	principal := rights.ForwardedPrincipal(request.GetActor(), request.GetPrincipal())
+	principal := rights.PrincipalFromProto(request.GetPrincipal())
 	return &clusterpb.TransferReply{Fault: s.node.members.ServeTransfer(principal, request.Node).Proto()}, nil
 }
 
 func (s *server) Replace(_ context.Context, request *clusterpb.ReplaceRequest) (*clusterpb.ReplaceReply, error) {
-	principal := rights.ForwardedPrincipal("", request.GetPrincipal()) // only older kinds of request name an actor
+	principal := rights.PrincipalFromProto(request.GetPrincipal())
 	return &clusterpb.ReplaceReply{Fault: s.node.members.ServeReplace(principal, request.Node).Proto()}, nil
 }
 
 func (s *server) RotateKeyring(
 	ctx context.Context, request *clusterpb.RotateKeyringRequest,
 ) (*clusterpb.RotateKeyringReply, error) {
-	principal := rights.ForwardedPrincipal("", request.GetPrincipal())
+	principal := rights.PrincipalFromProto(request.GetPrincipal())
 	reply, fault := s.node.keys.RotateGossipKeyAsLeader(ctx, principal)
 	if fault != nil {
 		return &clusterpb.RotateKeyringReply{Fault: fault.Proto()}, nil

@@ -22,6 +22,25 @@ const (
 	newField = "licet.fsm.v1.Settings.usage_limit"
 )
 
+// newestRules is the feature that the latest release lacks.
+var newestRules = fmt.Sprint("rules ", rules.Newest)
+
+// besidePreviousRelease creates a cluster in which old poses as the latest release until it restarts.
+func besidePreviousRelease(t *testing.T) (list []*site, old *site) {
+	t.Helper()
+	list = sites(t, 3)
+	old = list[0]
+	old.start()
+	old.node.Announce(nil, []string{newField, newestRules}, fsm.SnapshotVersion)
+	for _, s := range list[1:] {
+		s.start()
+	}
+	for _, s := range list {
+		s.ready()
+	}
+	return list, old
+}
+
 // No node proposes a command that a voter can't read, and the refusal names that voter. This holds
 // even while the voter is down, and after the other nodes restart.
 func TestUpgradeGate(t *testing.T) {
@@ -129,7 +148,7 @@ func TestRulesAreAdoptedLater(t *testing.T) {
 		}
 		old := list[0]
 		old.start()
-		old.node.Announce([]int32{90}, nil, fsm.SnapshotVersion)
+		old.node.Announce(nil, []string{newestRules}, fsm.SnapshotVersion)
 		for _, s := range list[1:] {
 			s.start()
 		}
@@ -139,7 +158,7 @@ func TestRulesAreAdoptedLater(t *testing.T) {
 		notYet := func(why string) {
 			t.Helper()
 			eventually(t, "the leader asks the members", func() error { return leaderOf(t, list).node.AdoptRulesIfDue() })
-			if got := leaderOf(t, list).node.View().Rules(); got != 0 {
+			if got := leaderOf(t, list).node.View().Rules(); got != rules.OldestServed {
 				t.Fatalf("rules %d were adopted %s", got, why)
 			}
 		}
@@ -227,22 +246,11 @@ func command(t testing.TB, body *fsmpb.Body) *fsmpb.Command {
 	return c
 }
 
-// wantUnsupported proposes a command, and expects an Unsupported error that contains the given
-// words.
 // D7: after the last node's upgrade, neither a command for newer rules nor a field that the older version lacks ends
 // the way back. Only finalising does, and only once all nodes are upgraded.
 func TestOnlyFinalisingEndsTheWayBack(t *testing.T) {
 	virtually(t, func(t *testing.T) {
-		list := sites(t, 3)
-		old := list[0]
-		old.start()
-		old.node.Announce(nil, []string{newField, fmt.Sprint("rules ", rules.Newest)}, fsm.SnapshotVersion)
-		for _, s := range list[1:] {
-			s.start()
-		}
-		for _, s := range list {
-			s.ready()
-		}
+		list, old := besidePreviousRelease(t)
 		if err := wantUnsupported(old, adoptRules(rules.Newest), old.options.ID); err != nil {
 			t.Error(err)
 		}
@@ -250,7 +258,8 @@ func TestOnlyFinalisingEndsTheWayBack(t *testing.T) {
 		old.stop()
 		old.start()
 		old.ready()
-		newRules := fsm.BodyOf(&fsmpb.PutSettings{Settings: &fsmpb.Settings{Departments: new("sales")}})
+		newRules := putContract(t, 1000)
+		newRules.GetPutContract().Rules = rules.Newest
 		newFeatures := []*fsmpb.Body{newRules, putSettings(200_000)}
 		for _, s := range list[1:] { // old has only posed as an older version, and remembers nothing of that
 			for _, body := range newFeatures {
@@ -262,20 +271,37 @@ func TestOnlyFinalisingEndsTheWayBack(t *testing.T) {
 				}
 			}
 		}
-		if o := old.propose(putSettings(0)); o.Refusal != nil || old.node.View().Rules() != 0 {
+		if o := old.propose(putSettings(0)); o.Refusal != nil || old.node.View().Rules() != rules.OldestServed {
 			t.Errorf("an old command came to %v, under revision %d", o, old.node.View().Rules())
 		}
 
-		old.propose(adoptRules(rules.Newest))
+		if at := old.node.Status().SnapshotIndex; at != 0 {
+			t.Errorf("there is a snapshot at %d before finalising", at)
+		}
+		adoptedAt := old.propose(adoptRules(rules.Newest)).Index
 		for _, body := range newFeatures {
 			if o := old.propose(body); o.Refusal != nil || o.Rules != rules.Newest {
 				t.Errorf("after finalising, %v came to %v", body, o)
 			}
 		}
 		sameDigests(t, list)
+		awaitSnapshots(t, list, adoptedAt)
 	})
 }
 
+func awaitSnapshots(t *testing.T, list []*site, index uint64) {
+	t.Helper()
+	for _, s := range list {
+		eventually(t, s.options.ID+" takes a snapshot", func() error {
+			if at := s.node.Status().SnapshotIndex; at < index {
+				return fmt.Errorf("the last one is at %d, before %d", at, index)
+			}
+			return nil
+		})
+	}
+}
+
+// wantUnsupported proposes a command, and expects an Unsupported error that contains the given words.
 func wantUnsupported(s *site, body *fsmpb.Body, words ...string) error {
 	c, err := fsm.NewCommand("operator", fmt.Sprintf("%s-%x", s.options.ID, len(body.String())), body)
 	if err != nil {

@@ -9,7 +9,6 @@ import (
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/trail"
 )
@@ -114,29 +113,4 @@ func (s *State) recountAll(o *fsmpb.Outcome) {
 	s.RecountIndex = s.LastIndex
 	// Treat every pool as changed, so that its tickets are considered again.
 	s.seats().RematchGroups(s.PoolTable.Rows.Values(), new(fsmpb.PoolChanged))
-}
-
-// WouldMiscount reports whether a command would trigger a bug of the rules before rules.StockRecountsLimits, so that
-// the leader can hold it back. The bug affects a pool that has a Stock, such as one with several contracts:
-// if its limits for users and groups change, the seats in use are not counted against the new limits.
-func (v *View) WouldMiscount(c *fsmpb.Command) bool {
-	if v.HasRule(rules.StockRecountsLimits) || trail.CommandName(c) != "put_pool" {
-		return false
-	}
-	body, err := DecodeBody(c.Body)
-	if err != nil {
-		return false
-	}
-	spec, err := pools.NormalisePool(body.GetPutPool().GetPool())
-	if err != nil {
-		return false
-	}
-	old, exists := v.PoolTable.Get(spec.GetName())
-	if !exists || v.UseOf(old).Used == 0 {
-		return false
-	}
-	v.ResolveTrust(spec, old) // fills in the default of spec.TrustCallerGroups, as the command would
-	next := &pools.Pool{Pool: spec}
-	hasStock := old.Stock != nil || v.NeedsStock(old, next)
-	return hasStock && !pools.CountsAlike(old, next)
 }

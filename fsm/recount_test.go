@@ -161,20 +161,6 @@ func TestRecountServesTheQueue(t *testing.T) {
 	}, []any{1, uint32(rules.Revision5), o.Index})
 }
 
-func TestWouldMiscount(t *testing.T) {
-	m := TwoPurchases(t, Unchanged)
-	limit := func(p *fsmpb.Pool) { p.Limits = limitEach(2) }
-	would := func(body *fsmpb.Body) bool { return m.State.View().WouldMiscount(MustCommand(t, "x", body)) }
-	m.SetRules(rules.Revision4)
-	Equal(t, "a pool that nobody uses", would(m.Redefine(limit)), false)
-	m.Must(BriefCheckout("ann", 1))
-	Equal(t, "a limit", would(m.Redefine(limit)), true)
-	Equal(t, "another size", would(m.Redefine(func(p *fsmpb.Pool) { p.Size = 4 })), false)
-	Equal(t, "no pool at all", would(PoolBody(nil, false)), false)
-	m.SetRules(rules.Revision5)
-	Equal(t, "a limit under the newer rules", would(m.Redefine(limit)), false)
-}
-
 // S4, D6: a deleted pool goes once its last withdrawn lease has, whatever ends that lease.
 func TestDeletedPoolOutlivesNoLease(t *testing.T) {
 	m := TwoPurchases(t, Unchanged)

@@ -482,9 +482,6 @@ func (c *Certificates) AuthorityKey() []byte {
 	return nil
 }
 
-// HasFormerAuthority reports whether the node still serves clients that trust only a former CA.
-func (c *Certificates) HasFormerAuthority() bool { return len(c.current.Load().formerCAs) > 0 }
-
 // issueAPICertificate returns a certificate that chains to the current CA, and to each former CA that has not
 // expired.
 func (s *certState) issueAPICertificate() (tls.Certificate, error) {

@@ -21,12 +21,6 @@ func (r *ProbeReply) CallerIsOrWasMember() bool { return r.GetMember() || r.GetF
 // CallerWasRemoved reports whether the sender of the probe was removed normally, and not by a recovery.
 func (r *ProbeReply) CallerWasRemoved() bool { return r.GetRemoved() }
 
-// SupportsAdmissionNumbers reports whether the replying node can tell apart members that have had the same id.
-func (r *ProbeReply) SupportsAdmissionNumbers() bool { return r.GetAdmissions() }
-
-// SupportsAdmissionNumbers reports whether the joining node can tell apart members that have had the same id.
-func (r *JoinRequest) SupportsAdmissionNumbers() bool { return r.GetAdmissions() }
-
 // KnowsLeader reports whether the replying node knows a leader.
 func (r *CompareLogsReply) KnowsLeader() bool { return r.GetLed() }
 

@@ -5,6 +5,10 @@ package rules
 // reaches the same state on every node, and a rollback works until a newer revision is adopted.
 const Newest = Revision11
 
+// OldestServed is the revision of the latest release, and the oldest under which a node serves requests. The state
+// machine still knows all earlier revisions, but only in order to replay stored logs (rule D7).
+const OldestServed = Newest - 1
+
 // The revisions of the rules. The constants of type Change list the changes of Revision4 and later.
 const (
 	// Revision1 gives each request its own ticket (Q5) and lets a pool move to another contract (P1). It accepts

@@ -160,11 +160,6 @@ func (e *Error) SlowCause() string { return e.Slowness }
 // Error returns a sentence that explains the failure, with the relevant numbers.
 func (e *Error) Error() string { return e.Detail }
 
-// Is makes an error with the code Unsupported match errors.ErrUnsupported.
-func (e *Error) Is(target error) bool {
-	return target == errors.ErrUnsupported && e.Kind == Unsupported
-}
-
 // Code returns the kind of the error.
 func (e *Error) Code() string { return string(e.Kind) }
 

@@ -126,11 +126,16 @@ func findMissingField(m protoreflect.Message, lacks map[string]bool) string {
 // is nil if there are none.
 type Gate map[string]Announcement
 
-// Gate returns the gate for a list of voters.
-func (m *Members) Gate(voters []string) Gate {
+// Gate returns the gate for a list of voters, while the cluster follows a revision of the rules.
+func (m *Members) Gate(voters []string, revision uint32) Gate {
 	var g Gate
 	for _, id := range voters {
-		if a := m.Announcement(id); len(a.missingFeatures) > 0 {
+		a := m.Announcement(id)
+		if a.LacksRules(revision) {
+			// The node is unknown, or it can't follow the log until it is upgraded. So it holds back only newer rules.
+			a.missingFeatures = rulesAfter(revision)
+		}
+		if len(a.missingFeatures) > 0 {
 			if g == nil {
 				g = Gate{}
 			}
@@ -138,6 +143,14 @@ func (m *Members) Gate(voters []string) Gate {
 		}
 	}
 	return g
+}
+
+func rulesAfter(revision uint32) map[string]bool {
+	names := map[string]bool{}
+	for later := revision + 1; later <= rules.Newest; later++ {
+		names[rulesFeatureName(later)] = true
+	}
+	return names
 }
 
 // Check returns an error that names the voters to upgrade before the command can be proposed, or nil.
@@ -158,38 +171,6 @@ func (g Gate) Check(body *fsmpb.Body) *failure.Error {
 		missing, strings.Join(outdated, ", "))
 }
 
-// AdaptOrReject is like Check, for an encoded command that has already been validated. If the voters lack only
-// optional fields, it removes those from the command instead.
-func (g Gate) AdaptOrReject(c *fsmpb.Command) *failure.Error {
-	if g == nil {
-		return nil
-	}
-	body, err := fsm.DecodeBody(c.GetBody())
-	if err != nil {
-		return failure.Errorf(failure.Unsupported, "The command can't be read: %v.", err)
-	}
-	fault := g.Check(body)
-	if fault == nil {
-		return nil
-	}
-	// A contract can do without these fields, so that it can be loaded during an upgrade, too.
-	put := body.GetPutContract()
-	if !put.GetWaits() && !put.GetReplacesRevoked() {
-		return fault
-	}
-	put.Waits = false
-	put.ReplacesRevoked = false
-	if g.Check(body) != nil {
-		return fault
-	}
-	reduced, err := fsm.NewCommand(c.Actor, c.RequestId, body)
-	if err != nil {
-		return failure.Errorf(failure.Unsupported, "%v", err)
-	}
-	c.Body = reduced.Body
-	return nil
-}
-
 // CheckAllFeatures returns an error that names the voters that lack any feature of this build, or nil.
 func (g Gate) CheckAllFeatures() *failure.Error {
 	if g == nil {
@@ -206,26 +187,15 @@ func (g Gate) CheckAllFeatures() *failure.Error {
 
 const announcementsFile = "announced.json"
 
-// baselineKinds are the command kinds that every compatible version knows. A voter that has never
-// announced its features is assumed to know only these.
-var baselineKinds = []int32{
-	1, 2, 3, 4, 5, 6, 7, 8,
-	20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30,
-	40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, 52,
-}
-
 // BaselineSnapshotVersion is the snapshot version that every compatible version can read.
 const BaselineSnapshotVersion = 1
 
 // Announcement lists the commands and formats that a node can read.
 type Announcement struct {
-	Version      string  `json:"version"`
-	CommandKinds []int32 `json:"kinds"`
-	// FeatureHashes is empty for versions that announce only their command kinds.
+	Version            string   `json:"version"`
+	CommandKinds       []int32  `json:"kinds"`
 	FeatureHashes      []uint32 `json:"words"`
 	MaxSnapshotVersion uint32   `json:"snapshot_version"`
-	// SupportsAdmissionNumbers is set if the node can tell a member from an earlier one with the same id.
-	SupportsAdmissionNumbers bool `json:"admissions,omitempty"`
 	// missingFeatures holds the features of this build that the node doesn't support.
 	missingFeatures map[string]bool
 	// sum is a checksum of CommandKinds and FeatureHashes.
@@ -235,11 +205,10 @@ type Announcement struct {
 // AnnouncementOf extracts a member's announcement from its probe reply.
 func AnnouncementOf(r *clusterpb.ProbeReply) Announcement {
 	a := Announcement{
-		Version:                  r.Version,
-		CommandKinds:             r.Kinds,
-		FeatureHashes:            r.Words,
-		MaxSnapshotVersion:       r.SnapshotVersion,
-		SupportsAdmissionNumbers: r.SupportsAdmissionNumbers(),
+		Version:            r.Version,
+		CommandKinds:       r.Kinds,
+		FeatureHashes:      r.Words,
+		MaxSnapshotVersion: r.SnapshotVersion,
 	}
 	if r.SameFeatures {
 		a.CommandKinds = thisBuild().CommandKinds
@@ -253,7 +222,7 @@ func AnnouncementOf(r *clusterpb.ProbeReply) Announcement {
 func (a Announcement) AddTo(reply *clusterpb.ProbeReply, request *clusterpb.ProbeRequest) {
 	reply.Version = a.Version
 	reply.SnapshotVersion = a.MaxSnapshotVersion
-	reply.Admissions = a.SupportsAdmissionNumbers
+	reply.Admissions = true // 0.9.0 replaces no member unless all voters say so
 	reply.SameFeatures = request.FeaturesSum == a.sum
 	if !reply.SameFeatures {
 		reply.Kinds = a.CommandKinds
@@ -268,17 +237,15 @@ func OwnSum() uint64 { return thisBuild().sum }
 
 func (a Announcement) equal(b Announcement) bool {
 	return a.Version == b.Version && a.MaxSnapshotVersion == b.MaxSnapshotVersion &&
-		a.SupportsAdmissionNumbers == b.SupportsAdmissionNumbers &&
 		slices.Equal(a.CommandKinds, b.CommandKinds) && slices.Equal(a.FeatureHashes, b.FeatureHashes)
 }
 
 // OwnAnnouncement returns this build's announcement.
 func OwnAnnouncement(version string) Announcement {
 	own := Announcement{
-		Version:                  version,
-		CommandKinds:             fsm.KnownCommandKinds(),
-		MaxSnapshotVersion:       fsm.SnapshotVersion,
-		SupportsAdmissionNumbers: true,
+		Version:            version,
+		CommandKinds:       fsm.KnownCommandKinds(),
+		MaxSnapshotVersion: fsm.SnapshotVersion,
 	}
 	for _, f := range ownFeatures() {
 		own.FeatureHashes = append(own.FeatureHashes, f.hash)
@@ -286,10 +253,9 @@ func OwnAnnouncement(version string) Announcement {
 	return own
 }
 
-// baselineAnnouncement is the announcement assumed for a member that has never sent one.
-var baselineAnnouncement = sync.OnceValue(func() Announcement {
-	a := Announcement{Version: "unknown", CommandKinds: baselineKinds, MaxSnapshotVersion: BaselineSnapshotVersion}
-	return a.withDerivedFields()
+// unknownVersion stands for a member that has never sent an announcement. It supports no feature.
+var unknownVersion = sync.OnceValue(func() Announcement {
+	return Announcement{Version: "unknown", MaxSnapshotVersion: BaselineSnapshotVersion}.withDerivedFields()
 })
 
 func (a Announcement) withDerivedFields() Announcement {
@@ -309,8 +275,12 @@ func (a Announcement) supportsFeature(f feature) bool {
 	if f.commandKind != 0 {
 		return slices.Contains(a.CommandKinds, f.commandKind)
 	}
-	// A version that announces no features is judged by its command kinds alone.
-	return len(a.FeatureHashes) == 0 || slices.Contains(a.FeatureHashes, f.hash)
+	return slices.Contains(a.FeatureHashes, f.hash)
+}
+
+// LacksRules reports whether the node doesn't know a revision of the rules.
+func (a Announcement) LacksRules(revision uint32) bool {
+	return a.missingFeatures[rulesFeatureName(revision)]
 }
 
 // Members stores the other members' announcements on disk, so that they survive restarts and outages. During an
@@ -369,7 +339,7 @@ func (m *Members) Announcement(id string) Announcement {
 	if a, ok := (*m.announcements.Load())[id]; ok {
 		return a
 	}
-	return baselineAnnouncement()
+	return unknownVersion()
 }
 
 // Record records a member's announcement. If it has changed, Record forgets former members and saves the file
@@ -421,18 +391,8 @@ type PreviousVersion struct {
 func (m *Members) PreviousVersion() *PreviousVersion { return m.previous.Load() }
 
 // MissingFeature returns a feature that a command needs and the previous version lacks, or "".
-func (p *PreviousVersion) MissingFeature(c *fsmpb.Command, body *fsmpb.Body) string {
-	name := findMissingFeature(body, p.missingFeatures)
-	if name == "" && c.ActorName != "" && p.LacksRules(rules.Revision4) {
-		// ActorName is outside the command's body, so it is no feature itself. It needs this revision of the rules.
-		name = rulesFeatureName(rules.Revision4)
-	}
-	return strings.TrimPrefix(name, "licet.fsm.v1.")
-}
-
-// LacksRules reports whether the previous version doesn't know a revision of the rules.
-func (p *PreviousVersion) LacksRules(revision uint32) bool {
-	return p.missingFeatures[rulesFeatureName(revision)]
+func (p *PreviousVersion) MissingFeature(body *fsmpb.Body) string {
+	return strings.TrimPrefix(findMissingFeature(body, p.missingFeatures), "licet.fsm.v1.")
 }
 
 // BlockRollback records why the previous version can't run any more.

@@ -12,8 +12,7 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// A build has all of its own features, and no two features share a hash. A version that announces
-// only command kinds is judged by those.
+// A build has all of its own features, and no two features share a hash.
 func TestOwnFeatures(t *testing.T) {
 	v, err := Open(t.TempDir(), "lyon", "1.0.0")
 	if err != nil {
@@ -36,20 +35,6 @@ func TestOwnFeatures(t *testing.T) {
 	} {
 		if !slices.Contains(slices.Collect(maps.Values(hashes)), name) {
 			t.Errorf("%s is no feature of commands", name)
-		}
-	}
-	mute := Announcement{CommandKinds: []int32{2, 3, 4}}.withDerivedFields()
-	if !mute.missingFeatures["licet.fsm.v1.Body.initialise"] || mute.missingFeatures["licet.fsm.v1.Body.expire"] ||
-		mute.missingFeatures["licet.fsm.v1.Settings.usage_limit"] {
-		t.Errorf("of a build that knows kinds 2 to 4, and tells no fields: %v", mute.missingFeatures)
-	}
-}
-
-// This build knows every command kind that a silent voter is assumed to know.
-func TestFoundingKinds(t *testing.T) {
-	for _, kind := range baselineKinds {
-		if !slices.Contains(fsm.KnownCommandKinds(), kind) {
-			t.Errorf("this build does not know kind %d", kind)
 		}
 	}
 }
@@ -77,34 +62,6 @@ func TestFeaturesAreFields(t *testing.T) {
 	visit((&fsmpb.Body{}).ProtoReflect().Descriptor())
 }
 
-// During an upgrade, the gate drops optional fields that some voter doesn't know, and lets the
-// command through.
-func TestContractsAreLoadedDuringUpgrades(t *testing.T) {
-	old := baselineAnnouncement()
-	old.missingFeatures = map[string]bool{
-		"licet.fsm.v1.PutContract.waits": true, "licet.fsm.v1.PutContract.replaces_revoked": true,
-		"licet.fsm.v1.PutContract.binding": true,
-	}
-	g := Gate{"lyon": old}
-	command := func(put *fsmpb.PutContract) *fsmpb.Command {
-		c, err := fsm.NewCommand("operator", "r", &fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: put}})
-		if err != nil {
-			t.Fatal(err)
-		}
-		return c
-	}
-	c := command(&fsmpb.PutContract{Document: "doc", Waits: true, ReplacesRevoked: true})
-	if err := g.AdaptOrReject(
-		c,
-	); err != nil ||
-		!slices.Equal(c.Body, command(&fsmpb.PutContract{Document: "doc"}).Body) {
-		t.Errorf("CheckEncoded returned %v and body %x, want the command without its optional fields", err, c.Body)
-	}
-	if err := g.AdaptOrReject(command(&fsmpb.PutContract{Document: "doc", Binding: "b", Waits: true})); err == nil {
-		t.Error("a binding is left out, or sent to a voter that can't read it")
-	}
-}
-
 // A voter that knows the field `rules` still stops at a revision that it lacks.
 func TestGateChecksTheRevision(t *testing.T) {
 	older := Announcement{Version: "1.0.0", CommandKinds: fsm.KnownCommandKinds()}
@@ -123,6 +80,30 @@ func TestGateChecksTheRevision(t *testing.T) {
 			if fault := g.Check(body); (fault != nil) != refused {
 				t.Errorf("%v: the gate says %v", body, fault)
 			}
+		}
+	}
+}
+
+// A member that is unknown, or too old for the rules in force, holds back only newer rules.
+func TestGateAssumesTheRulesInForce(t *testing.T) {
+	m, err := Open(t.TempDir(), "bordeaux", "new")
+	if err != nil {
+		t.Fatal(err)
+	}
+	ancient := Announcement{Version: "0.1.0", CommandKinds: []int32{2, 3, 4}}
+	if err := m.Record("lyon", ancient, func(string) bool { return true }); err != nil {
+		t.Fatal(err)
+	}
+	for _, id := range []string{"lyon", "unknown"} {
+		g := m.Gate([]string{"bordeaux", id}, rules.OldestServed)
+		if fault := g.Check(fsm.BodyOf(&fsmpb.Checkout{User: "ann"})); fault != nil {
+			t.Errorf("%s holds back a checkout: %v", id, fault)
+		}
+		if g.Check(fsm.BodyOf(&fsmpb.AdoptRules{Rules: rules.Newest})) == nil {
+			t.Errorf("%s doesn't hold back newer rules", id)
+		}
+		if g := m.Gate([]string{"bordeaux", id}, rules.Newest); g != nil {
+			t.Errorf("under the newest rules, %s holds back %v", id, g)
 		}
 	}
 }

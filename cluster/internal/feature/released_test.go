@@ -20,7 +20,7 @@ func TestAnnouncementsOfReleases(t *testing.T) {
 		"552d427": {68, 407, &PreviousVersion{
 			Announcement: Announcement{
 				Version: "b008f8e", CommandKinds: []int32{2, 3, 4}, FeatureHashes: []uint32{2799311014, 3219990838},
-				MaxSnapshotVersion: 1, SupportsAdmissionNumbers: true,
+				MaxSnapshotVersion: 1,
 			},
 			UpgradedTo: "552d427", RollbackBlocker: "rules 4", RollbackBlockedAtMs: 1772359200000,
 		}},

@@ -121,7 +121,7 @@ func (g *Gossip) AddMember(id, address string) {
 	to, err := netip.ParseAddrPort(address)
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	// Older versions send no address, and a loopback address is only of use among nodes on one machine.
+	// A node without gossip sends no address, and a loopback address is only of use among nodes on one machine.
 	if err != nil || to == g.address || to.Addr().IsLoopback() != g.address.Addr().IsLoopback() {
 		delete(g.routes, id)
 		return

@@ -11,7 +11,6 @@ import (
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/identity"
-	"github.com/licet/licet/fsm/rules"
 )
 
 // Nodes that have applied the log up to the same index must have the same state, and so the same digest of it (rule
@@ -116,12 +115,6 @@ func (g *Guard) checkDivergence(servers []raft.Server, results map[string]compar
 	fault.Advice = "Compare the nodes with `licet status --all`. If " + id + " is the one that differs, stop it, " +
 		"copy its data directory for a bug report, wipe the directory, start the node and run " +
 		"`licet cluster replace " + id + "`."
-	if g.core.View().Rules() == rules.Revision4 {
-		// The cluster still runs under the rules of release 0.3.0. Wiping the node may not be enough then, because it
-		// would replay the same log and differ again.
-		fault.Advice = "If you are upgrading from 0.3.0, first force a recount, as docs/upgrade.md describes. " +
-			fault.Advice
-	}
 	return fault
 }
 

@@ -36,6 +36,7 @@ import (
 	"github.com/licet/licet/cluster/internal/identity"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/upgrade"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/transport"
 )
 
@@ -62,9 +63,13 @@ func New(core *core.Core, upgrade *upgrade.Upgrade) *Guard {
 	return &Guard{core: core, upgrade: upgrade}
 }
 
-// CheckCanServe returns an error if this node must not serve, because its data is lost or differs from the cluster's.
-func (g *Guard) CheckCanServe() *failure.Error {
-	return cmp.Or(g.DataLossError(), g.comparisons.fault.Load())
+// CheckCanServe returns an error if this node must not serve, because its data is lost, differs from the cluster's, or
+// has the rules of an older release.
+func (g *Guard) CheckCanServe() *failure.Error { return g.CheckCanServeView(g.core.View()) }
+
+// CheckCanServeView is CheckCanServe for a view that need not be the current one.
+func (g *Guard) CheckCanServeView(v *fsm.View) *failure.Error {
+	return cmp.Or(g.DataLossError(), g.comparisons.fault.Load(), g.upgrade.CheckServes(v))
 }
 
 // DataLossError returns an error if this node has a current or former member's id but no data.
@@ -219,7 +224,7 @@ const maxCallers = 32
 // Outsiders tracks the nodes from outside this node's cluster. It is safe for concurrent use.
 type Outsiders struct {
 	mu sync.Mutex
-	// callers maps the id of each node to call back to its address. Older versions send no address.
+	// callers maps the id of each node to call back to its address, which is empty if it is not known.
 	callers map[string]string
 	// foreign holds the ids of members whose address is now used by a node of another cluster.
 	foreign sync.Map
@@ -326,7 +331,7 @@ func (g *Guard) reconcileRecoveries(reply *clusterpb.ProbeReply) error {
 		// A removed member's certificate must not be enough to stop the cluster.
 		return nil
 	case reply.CallerIsMember() && reply.CallerAdmission == g.core.Identity.Admission():
-		// An older version added this node, and couldn't tell it about the recovery.
+		// This node is a member, but its data directory is from a release that didn't record a recovery at a join.
 		return g.core.Identity.AdoptRecovery(theirRecovery)
 	}
 	reason := fmt.Errorf("node %s was left behind: the cluster was recovered without it, "+

@@ -67,8 +67,7 @@ func (g *Guard) recordReply(reply *clusterpb.ProbeReply) {
 	}
 }
 
-// updateForeignMark keeps Raft away from a member's address while another cluster answers there. Raft connections
-// also carry the cluster id for this purpose (see AddressAndGreeting), but older versions neither send nor check it.
+// updateForeignMark keeps Raft away from a member's address while another cluster answers there.
 func (g *Guard) updateForeignMark(reply *clusterpb.ProbeReply, foreign bool) {
 	if !foreign {
 		g.Outsiders.foreign.Delete(reply.Node)

@@ -312,7 +312,7 @@ func (g *Guard) LastMembershipChangeIndex() uint64 {
 }
 
 // AddressAndGreeting converts an address from Raft's configuration to the address to dial and a greeting. The greeting
-// holds the expected admission number, this node's own, and its cluster id. Older versions read only the two numbers.
+// holds the expected admission number, this node's own, and its cluster id.
 func (g *Guard) AddressAndGreeting(address string) (dialled, greeting string) {
 	dialled, expectedAdmission := core.SplitAdmission(raft.ServerAddress(address))
 	greeting = fmt.Sprintf("%d.%d.%s", expectedAdmission, g.core.Identity.Admission(), g.core.Identity.ClusterID())
@@ -324,8 +324,7 @@ func (g *Guard) acceptsRaftFrom(conn net.Conn) bool {
 	node, greeting := identifyPeer(conn)
 	var expectedAdmission, senderAdmission uint64
 	var senderCluster string
-	// Versions without admission numbers send no greeting. Both numbers then stay 0, as for the nodes that created
-	// the cluster.
+	// Whatever the greeting lacks stays zero. The nodes that created the cluster have that admission number.
 	_, _ = fmt.Sscanf(greeting, "%d.%d.%s", &expectedAdmission, &senderAdmission, &senderCluster)
 	cluster := g.core.Identity.ClusterID()
 	awaitedLeader := g.awaitedLeader()

@@ -275,8 +275,8 @@ func (d dailyInputs) day() int64 { return d.hour / 24 }
 var errErasurePending = errors.New("an erasure waits")
 
 // saveDailyRecords stores a record of the seat hours of each day that has ended, so that reports needn't read that
-// day's audit entries. Earlier releases would not erase the names in the records, so it does nothing until the
-// upgrade is finalised.
+// day's audit entries. It does nothing with the data of an older release, whose nodes wouldn't erase the
+// names in the records if the operator went back to them.
 func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error) error {
 	lastEntry := lastAuditEntryOf(view)
 	now := time.UnixMilli(view.Clock().WallMs)
@@ -286,8 +286,8 @@ func (k *Keeper) saveDailyRecords(node Node, view *fsm.View, yield func() error)
 		clockSetbackCount: len(view.ClockSetbacks()),
 		hasCustomers:      view.HostsSeveralCustomers(),
 	}
-	if !view.HasRule(rules.HistoryIsPacked) {
-		return nil // the upgrade is not finalised
+	if view.Rules() < rules.OldestServed {
+		return nil
 	}
 	if k.LastWrittenEntry() < lastEntry || k.LastErasureIndex() != view.LastErasureIndex() {
 		return nil // the files are behind

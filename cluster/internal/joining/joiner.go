@@ -277,7 +277,7 @@ func (j *Joiner) askToJoin(ctx context.Context, leader clusterpb.NodeClient) (*c
 			Address:    j.core.Options.Advertise,
 			Token:      j.core.Options.JoinToken,
 			Admission:  j.core.Identity.OfferedAdmission(),
-			Admissions: true, // this version supports admission numbers
+			Admissions: true, // a leader of 0.9.0 offers an admission number only then
 		})
 	}
 	reply, err := sendRequest()

@@ -215,15 +215,10 @@ func (j *Joiner) requestOwnRemoval(
 	case leader.CallerAdmission != admission:
 		return fmt.Errorf("a node with another data directory has replaced this one, according to node %s: %w",
 			leader.Node, identity.ErrNotMember)
-	case !leader.SupportsAdmissionNumbers():
-		return fmt.Errorf(
-			"the leader %s runs version %s, which can't add a node again under the same id; upgrade the leader",
-			leader.Node, leader.Version)
 	}
 	remove := func(ctx context.Context, c clusterpb.NodeClient) (*clusterpb.Fault, error) {
 		reply, err := c.Remove(ctx, &clusterpb.RemoveRequest{
 			Node:      j.core.Options.ID,
-			Actor:     j.core.OwnPrincipal().Actor(),
 			Principal: rights.PrincipalProto(j.core.OwnPrincipal()),
 		})
 		return reply.GetFault(), err

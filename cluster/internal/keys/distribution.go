@@ -9,7 +9,6 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	"github.com/licet/licet/cluster/clusterpb"
@@ -98,10 +97,7 @@ const (
 // rotateKeyring completes the rotation in progress, or else carries out a whole new one, on all members that answer.
 // It logs who asked for it. See gossip.NextRotationStep for the steps.
 func (ks *Keys) rotateKeyring(ctx context.Context, actor string) (*clusterpb.RotateKeyringReply, *failure.Error) {
-	reached, missed, fault := ks.gatherKeyrings(ctx)
-	if fault != nil {
-		return nil, fault
-	}
+	reached, missed := ks.gatherKeyrings(ctx)
 	if fault := ks.checkQuorum("gossip", reached); fault != nil {
 		return nil, fault
 	}
@@ -129,20 +125,13 @@ func (ks *Keys) rotateKeyring(ctx context.Context, actor string) (*clusterpb.Rot
 	return reply, nil
 }
 
-// gatherKeyrings adopts the newest keys that any member has, and returns which members answered. It fails
-// if a member's version can't rotate keys, because a rotation would isolate that member.
-func (ks *Keys) gatherKeyrings(
-	ctx context.Context,
-) (reached []raft.Server, missed []*clusterpb.MissedNode, fault *failure.Error) {
+// gatherKeyrings adopts the newest keys that any member has, and returns which members answered.
+func (ks *Keys) gatherKeyrings(ctx context.Context) (reached []raft.Server, missed []*clusterpb.MissedNode) {
 	results := callMembers(ctx, ks, func(ctx context.Context, node clusterpb.NodeClient) (*clusterpb.Keyring, error) {
 		reply, err := node.GetKeyring(ctx, &clusterpb.GetKeyringRequest{})
 		return reply.GetKeyring(), callError(reply.GetFault(), err)
 	})
 	for _, result := range results {
-		if status.Code(result.err) == codes.Unimplemented {
-			return nil, nil, failure.Errorf(failure.Unsupported,
-				"Node %s runs a version that can't rotate gossip keys.", result.member.ID)
-		}
 		if result.err == nil {
 			// Replace ignores keys that are not newer. If it fails, the member counts as missed.
 			_, result.err = ks.Keyring.Replace(result.reply, fromMember)
@@ -153,7 +142,7 @@ func (ks *Keys) gatherKeyrings(
 		}
 		reached = append(reached, result.member)
 	}
-	return reached, missed, nil
+	return reached, missed
 }
 
 // applyStep installs one step's keyring on this node and then on the other members. It must succeed on
@@ -266,9 +255,6 @@ func (ks *Keys) ShareSigningKey(
 	for _, result := range results {
 		_, refused := result.err.(*failure.Error) //nolint:errorlint // It is not wrapped.
 		switch {
-		case status.Code(result.err) == codes.Unimplemented:
-			return nil, nil, failure.Errorf(failure.Unsupported,
-				"Node %s runs a version that can't rotate signing keys.", result.member.ID)
 		case refused:
 			failed = append(failed, fmt.Sprintf("%s (%s)", result.member.ID, result.reason()))
 		case result.err != nil:
@@ -306,8 +292,7 @@ func (ks *Keys) syncSigningKey(ctx context.Context, answers map[string]peers.Pro
 		reply := probe.Reply
 		leaderHasKey := ownKey != nil
 		memberHasKey := slices.Contains(reply.SigningKeys, id)
-		memberCanRotate := len(reply.SigningKeys) > 0 // older versions report no keys
-		if !memberCanRotate || memberHasKey == leaderHasKey {
+		if len(reply.SigningKeys) == 0 || memberHasKey == leaderHasKey { // a node without keys has yet to join
 			continue
 		}
 		client, err := ks.core.Peers.ClientAt(address)

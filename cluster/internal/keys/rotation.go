@@ -381,10 +381,6 @@ func (ks *Keys) addSigningKeyBody(key ed25519.PrivateKey) (*fsmpb.Body, *failure
 	if add.Successor, err = record.Sign(current); err != nil {
 		return nil, failure.Errorf(failure.StorageFailed, "%v.", err)
 	}
-	if ks.upgrade.Gate().Check(body) != nil {
-		// A voter can't read the record. Such versions have no contracts that are bound to a key.
-		add.Successor = ""
-	}
 	return body, nil
 }
 

@@ -7,7 +7,6 @@ package leadertask
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -28,7 +27,7 @@ type Leader struct {
 	View func() *fsm.View
 	// NowMs returns the time that the state would have after an entry proposed now.
 	NowMs func(*fsm.View) int64
-	// Propose commits a command in this term. It returns errors.ErrUnsupported if a voter doesn't know the command yet.
+	// Propose commits a command in this term.
 	Propose func(*fsmpb.Body) error
 
 	// LeaseClockMs returns the lease clock as it would be after an entry proposed now.
@@ -301,15 +300,7 @@ func (d *dispatcher) attemptDelivery(ctx context.Context, view *fsm.View, letter
 	if letter.IsTest && !result.Delivered {
 		result.FailedPermanently = true
 	}
-	err := d.Propose(result.Command(letter.ID))
-	if errors.Is(err, errors.ErrUnsupported) {
-		// A node with an older version can't record that a receiver wants a pause (PauseMs) or no more notifications
-		// (Gone). Record the attempt without these fields, so that it isn't repeated at once.
-		result.PauseMs = 0
-		result.UnsubscribedURL = ""
-		err = d.Propose(result.Command(letter.ID))
-	}
-	if err != nil {
+	if err := d.Propose(result.Command(letter.ID)); err != nil {
 		d.Log.Warn("failed to record a delivery; the notification will be sent again",
 			"delivery", letter.ID, "to", loggedReceiver(letter), "reason", err)
 	}

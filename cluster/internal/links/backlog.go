@@ -48,7 +48,7 @@ func (t *Table) CompareWithLeader(lastIndex uint64, reply *clusterpb.ProbeReply)
 		}
 	}
 	if reply.StoredBytes == 0 {
-		return // a leader before 0.7.0 doesn't say how fast its log grows
+		return // only a leader that has stored entries says how fast its log grows
 	}
 	t.comparisons = append(t.comparisons, now)
 	for now.at.Sub(t.comparisons[0].at) > backlogWindow {

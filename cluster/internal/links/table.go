@@ -90,7 +90,7 @@ func New(id, site, url string, steady func() time.Time) *Table {
 func (t *Table) Merge(reply *clusterpb.ProbeReply, sent time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	// Releases before 0.6.0 send no rows, so record at least the replying node's site and address.
+	// A node whose state has diverged sends no rows, so record at least the replying node's site and address.
 	t.rows[reply.Node] = datedRow{&clusterpb.LinkRow{Site: reply.Site, HttpAddress: reply.HttpAddress}, sent}
 	for id, row := range reply.Links {
 		written := sent.Add(-time.Duration(row.GetAgeMs()) * time.Millisecond)

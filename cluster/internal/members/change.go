@@ -22,17 +22,15 @@ import (
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/pilot"
 	"github.com/licet/licet/cluster/internal/rights"
-	"github.com/licet/licet/cluster/internal/upgrade"
 	"github.com/licet/licet/fsm/roles"
 )
 
 // Manager is the part of a node that changes Raft's configuration and leader. It is safe for concurrent use.
 type Manager struct {
-	core    *core.Core
-	upgrade *upgrade.Upgrade
-	guard   *guard.Guard
-	rights  *rights.Checker
-	keys    *keys.Keys
+	core   *core.Core
+	guard  *guard.Guard
+	rights *rights.Checker
+	keys   *keys.Keys
 
 	// Pilot promotes and removes members automatically while this node leads.
 	Pilot *pilot.Pilot
@@ -48,12 +46,9 @@ type Manager struct {
 }
 
 // New returns a Manager. Call CreatePilot once Raft runs.
-func New(
-	core *core.Core, upgrade *upgrade.Upgrade, guard *guard.Guard, rights *rights.Checker, keys *keys.Keys,
-) *Manager {
+func New(core *core.Core, guard *guard.Guard, rights *rights.Checker, keys *keys.Keys) *Manager {
 	return &Manager{
 		core:          core,
-		upgrade:       upgrade,
 		guard:         guard,
 		rights:        rights,
 		keys:          keys,
@@ -71,7 +66,7 @@ type Removal struct {
 // Remove asks the leader to remove a member. The leader refuses if the remaining voters would not be a fit quorum.
 func (mgr *Manager) Remove(ctx context.Context, r Removal, principal roles.Principal) error {
 	request := &clusterpb.RemoveRequest{
-		Node: r.ID, Force: r.Force, Actor: principal.Actor(), Principal: rights.PrincipalProto(principal),
+		Node: r.ID, Force: r.Force, Principal: rights.PrincipalProto(principal),
 	}
 	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeRemove(principal, r) },
 		func(ctx context.Context, leader clusterpb.NodeClient) (*clusterpb.Fault, error) {

@@ -24,7 +24,6 @@ import (
 func (mgr *Manager) TransferLeadership(ctx context.Context, id string, principal roles.Principal) error {
 	request := &clusterpb.TransferRequest{
 		Node:      id,
-		Actor:     principal.Actor(),
 		Principal: rights.PrincipalProto(principal),
 	}
 	return mgr.core.RunOnLeader(ctx, func() *failure.Error { return mgr.ServeTransfer(principal, id) },

@@ -3,7 +3,6 @@ package members
 import (
 	"cmp"
 	"context"
-	"strings"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -107,11 +106,8 @@ func (mgr *Manager) addOrReplaceMember(request *clusterpb.JoinRequest) (admissio
 }
 
 // acceptOrOfferAdmission accepts the admission number in the request if no earlier node can have used it, and otherwise
-// offers another. It returns 0 while the caller or a voter doesn't support admission numbers.
+// offers another.
 func (mgr *Manager) acceptOrOfferAdmission(request *clusterpb.JoinRequest) (uint64, *failure.Error) {
-	if !request.SupportsAdmissionNumbers() || len(mgr.upgrade.VotersWithoutAdmissions(request.Node)) > 0 {
-		return 0, nil
-	}
 	// The leader offers its last log index as the number. The entry that then adds the node has a higher index, so all
 	// numbers in use are below the index of the last membership change.
 	lastIndex := mgr.core.Raft.LastIndex()
@@ -164,12 +160,7 @@ func (mgr *Manager) checkJoin(
 		fault.DataLost = true
 		return "", fault
 	}
-	if !request.SupportsAdmissionNumbers() {
-		// Without an admission number, nothing would tell this node from the earlier one.
-		return "", failure.Errorf(failure.MemberRefused,
-			"Node %s can't rejoin under the same id with its version of licet; upgrade the node.", request.Node)
-	}
-	return actor, mgr.checkVotersSupportAdmissions(request.Node)
+	return actor, nil
 }
 
 // hasDuplicateAt reports whether a second process with the requester's id answers at the address.
@@ -268,9 +259,6 @@ func (mgr *Manager) ServeReplace(principal roles.Principal, id string) *failure.
 		return failure.Errorf(failure.MemberNotFound,
 			"No member has the id %q, and node %s knows of no former member with that id.", id, mgr.core.Options.ID)
 	}
-	if err := mgr.checkVotersSupportAdmissions(id); err != nil {
-		return err
-	}
 	if isMember && mgr.guard.MemberHasDiverged(mgr.core.ProbeAddress(string(m.Address))) {
 		return failure.Errorf(failure.MemberRefused,
 			"Node %s is running with data that differs from the cluster's. "+
@@ -280,19 +268,6 @@ func (mgr *Manager) ServeReplace(principal roles.Principal, id string) *failure.
 	mgr.permitsMu.Lock()
 	defer mgr.permitsMu.Unlock()
 	mgr.rejoinPermits[id] = permit
-	return nil
-}
-
-// checkVotersSupportAdmissions refuses to reuse a node id while some voter can't tell the new node from the old one.
-func (mgr *Manager) checkVotersSupportAdmissions(id string) *failure.Error {
-	if len(mgr.upgrade.VotersWithoutAdmissions(id)) > 0 {
-		mgr.core.ProbeMembers(mgr.core.Ctx) // one may have been upgraded since its last probe
-	}
-	if outdated := mgr.upgrade.VotersWithoutAdmissions(id); len(outdated) > 0 {
-		return failure.Errorf(failure.MemberRefused,
-			"Node %s can't rejoin under the same id until all voting nodes can distinguish it from the old node. "+
-				"Nodes to upgrade: %s.", id, strings.Join(outdated, ", "))
-	}
 	return nil
 }
 

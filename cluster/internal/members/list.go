@@ -40,7 +40,7 @@ type Member struct {
 	CertificateEnds time.Time
 	Safeguards      *core.Safeguards
 	Rollback        *Rollback
-	// HeartbeatTimeout and PreferredSites are the member's settings. The first is 0 before 0.7.0.
+	// HeartbeatTimeout and PreferredSites are the member's settings.
 	HeartbeatTimeout time.Duration
 	PreferredSites   []string
 	// Gossip is nil if the member doesn't report it.

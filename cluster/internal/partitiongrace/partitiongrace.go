@@ -356,7 +356,7 @@ func (e *Extender) isIsolated(name string, overdue bool) bool {
 	linkReports := e.core.Links.Rows()
 	observer := e.core.Leader.ID()
 	if !linkReports.HasReported(observer) {
-		// A leader that runs an older release doesn't report its links, so use this node's links instead.
+		// The leader is unknown, or its report hasn't arrived yet, so use this node's links instead.
 		observer = e.core.Options.ID
 	}
 	if linkReports.IsBroken(observer, id) || linkReports.IsBroken(id, observer) {

@@ -14,7 +14,6 @@ import (
 	"github.com/hashicorp/go-hclog"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/backoff"
-	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/connectivity"
 	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/metadata"
@@ -255,9 +254,6 @@ func CallLeader(ctx context.Context, p *Pool, leader Peer,
 		return failure.Errorf(failure.NotLeader, "The leader can't be reached: %v.", err)
 	}
 	fault, err := call(ctx, clusterpb.NewNodeClient(conn))
-	if status.Code(err) == codes.Unimplemented {
-		return failure.Errorf(failure.Unsupported, "The leader runs a version that can't do this yet.")
-	}
 	if err != nil {
 		return failure.Errorf(failure.OutcomeUnknown, "The leader did not respond: %s.", status.Convert(err).Message())
 	}

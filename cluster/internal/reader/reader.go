@@ -98,6 +98,9 @@ func (rd *Reader) Read(ctx context.Context, r Consistency) (*fsm.View, time.Dura
 	if err != nil {
 		return nil, 0, err
 	}
+	if err := rd.guard.CheckCanServeView(view); err != nil { // the node may have had no data at the first check
+		return nil, 0, err
+	}
 	if r.Stale {
 		return view, rd.TimeSinceLeaderContact(view), nil
 	}

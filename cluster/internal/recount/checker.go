@@ -105,8 +105,7 @@ func (c *Checker) checkAndRecord(ctx context.Context, v *fsm.View) ([]string, er
 	result := checkResult{index: v.Index(), countedAt: v.CountedAt(), wrongCounts: wrongCounts}
 	if c.recordResult(result, time.Since(began)) {
 		c.OnMiscount()
-		c.Log.Warn("this node's counts don't match its data; the cluster will recount as soon as no node runs an "+
-			"older version",
+		c.Log.Warn("this node's counts don't match its data; the cluster will recount",
 			"counts", strings.Join(wrongCounts, ", "), "index", v.Index())
 	}
 	return wrongCounts, err

@@ -43,6 +43,8 @@ type Replica struct {
 	// steady reads a clock that never jumps. appliedAt is its reading when the last entry was applied.
 	steady    func() time.Time
 	appliedAt atomic.Pointer[time.Time]
+	// rulesAdoptedAt is the last entry that has raised the revision of the rules in this process, or 0.
+	rulesAdoptedAt atomic.Uint64
 	// stopNode is called if an entry can't be applied, because the replica must not continue then.
 	stopNode func(error)
 	// fatalErr is the first such failure. All later entries are answered with it.
@@ -118,10 +120,14 @@ func (r *Replica) apply(l *raft.Log) any {
 		r.stopNode(err)
 		return err
 	}
+	before := r.view.Load()
 	if err := r.publish(outcomes); err != nil {
 		// The error comes from r.Trail, which stops the node itself.
 		r.fatalErr = err
 		return err
+	}
+	if r.view.Load().Rules() > before.Rules() && before.ClusterID() != "" {
+		r.rulesAdoptedAt.Store(l.Index)
 	}
 	// gofail: var afterApply struct{}
 	ended := time.Now()
@@ -144,6 +150,10 @@ func (r *Replica) StoreConfiguration(index uint64, configuration raft.Configurat
 
 // View returns the state after the last entry. It never blocks.
 func (r *Replica) View() *fsm.View { return r.view.Load() }
+
+// RulesAdoptedAt returns the index of the last entry that has finalised an upgrade, or 0 if this process has applied
+// none.
+func (r *Replica) RulesAdoptedAt() uint64 { return r.rulesAdoptedAt.Load() }
 
 // LastApplied returns the current view, and a steady time by which it had been applied here.
 func (r *Replica) LastApplied() (view *fsm.View, at time.Time) {

@@ -24,24 +24,9 @@ func New(core *core.Core, timekeeper *timekeeper.Timekeeper) *Checker {
 	return &Checker{core: core, timekeeper: timekeeper}
 }
 
-// LegacyOperator is the only actor in old versions, which forward commands without a principal.
-const LegacyOperator = "operator"
-
 // PrincipalProto converts a principal to its form between nodes.
 func PrincipalProto(p roles.Principal) *clusterpb.Principal {
 	return &clusterpb.Principal{Kind: string(p.Kind), Id: p.ID, Role: string(p.Role), Scope: p.Scope.Proto()}
-}
-
-// ForwardedPrincipal returns the principal that another node authenticated. Old versions send none, and only
-// know LegacyOperator. Any other actor without a principal gets no rights.
-func ForwardedPrincipal(actor string, p *clusterpb.Principal) roles.Principal {
-	if p == nil {
-		if actor != LegacyOperator {
-			return roles.Principal{}
-		}
-		return roles.Principal{Kind: roles.ByFile, ID: LegacyOperator, Role: roles.Root}
-	}
-	return PrincipalFromProto(p)
 }
 
 // PrincipalFromProto is the reverse of PrincipalProto. For nil it returns a principal without rights.

@@ -13,7 +13,7 @@ import (
 // Only the leader judges, and it refuses for good only once it has applied all earlier entries.
 func TestWhoMayAdminister(t *testing.T) {
 	leader, follower := coretest.New(t), coretest.New(t, coretest.Voter("lyon"))
-	operator := rights.ForwardedPrincipal(rights.LegacyOperator, nil)
+	operator := roles.Principal{Kind: roles.ByFile, ID: "operator", Role: roles.Root}
 	onFollower := rights.New(follower, nil)
 	if fault := onFollower.CheckMayAdminister(operator); fault == nil || fault.Kind != failure.NotLeader {
 		t.Errorf("a follower says: %v", fault)
@@ -25,7 +25,7 @@ func TestWhoMayAdminister(t *testing.T) {
 	for name, who := range map[string]roles.Principal{
 		"a token that the state lacks":    {Kind: roles.ByToken, ID: "1", Role: roles.Operator},
 		"a license key that claims a lot": {Kind: roles.ByLicenseKey, ID: "1", Role: roles.Root},
-		"another actor of an old version": rights.ForwardedPrincipal("ann", nil),
+		"a request without a principal":   rights.PrincipalFromProto(nil),
 	} {
 		leader.LeaderTerm.Store(0)
 		if fault := checker.CheckMayAdminister(who); fault == nil || fault.Kind != failure.NotLeader {

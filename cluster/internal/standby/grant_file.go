@@ -9,7 +9,6 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/internal/atomicfile"
 )
 
@@ -24,7 +23,7 @@ func (k *Keeper) saveGrants() {
 	var err error
 	if len(k.grants) == 0 {
 		err = atomicfile.Remove(k.grantFile())
-	} else if k.core.View().HasRule(rules.BlocksHoldAtRenewals) { // earlier rules can't recognise a repeated report
+	} else {
 		err = k.writeGrants()
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -27,7 +27,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/metrics"
 	"github.com/licet/licet/internal/system/pace"
@@ -110,7 +109,7 @@ func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 		ld.core.Log.Warn("elected leader, but can't start serving yet; will retry", "term", term, "reason", err)
 		return false
 	}
-	if !ld.members.VerifyClockOrStepDown(probeReplies) {
+	if !ld.members.VerifyClockOrStepDown(probeReplies) || !ld.verifyVersionsOrStepDown(ctx) {
 		return false
 	}
 	ld.core.Clock.ContinueFrom(ld.timekeeper.LastLeaderTimeMs(probeReplies))
@@ -119,15 +118,12 @@ func (ld *Leader) openTerm(ctx context.Context, term uint64) bool {
 	if fault == nil {
 		fault = ld.initialise(term)
 	}
+	if fault == nil {
+		fault = ld.replaceOldRules(term)
+	}
 	if fault != nil {
 		ld.core.Log.Warn("elected leader, but can't start serving yet; will retry", "term", term, "reason", fault)
 		return false
-	}
-	if v := ld.core.View(); v.Rules() < rules.Revision5 && ld.upgrade.IsReadyToFinalise(v) {
-		// The cluster is about to finish an upgrade from an old version, which may have left running counts that don't
-		// match the stored data. Fix them before the first request.
-		ld.core.Replica.CountChecker.CheckIfDue(ctx, v)
-		ld.fixCounts(term, probeReplies)
 	}
 	// From here on the node serves writes and linearizable reads. None can precede the term's first entry.
 	// gofail: var afterTermOpens struct{}
@@ -188,10 +184,10 @@ func (ld *Leader) initialise(term uint64) *failure.Error {
 		return failure.Errorf(failure.NotReady,
 			"This node is the leader, but doesn't have the cluster's id or signing key.")
 	}
-	body := &fsmpb.Initialise{ClusterId: cluster, SigningKey: signingkey.PublicOf(signing[0])}
-	if ld.upgrade.Gate() == nil { // all voters are up to date
-		// A new cluster has no older version to roll back to, so it starts with the newest rules of the state machine.
-		body.Rules = rules.Newest
+	body := &fsmpb.Initialise{
+		ClusterId:  cluster,
+		SigningKey: signingkey.PublicOf(signing[0]),
+		Rules:      ld.upgrade.RulesForNewCluster(),
 	}
 	for _, key := range ld.core.Options.VendorKeys {
 		body.VendorKeys = append(body.VendorKeys, key)
@@ -280,11 +276,6 @@ func (ld *Leader) memberChanges(view *fsm.View) (list []*fsmpb.NodeSubject) {
 
 // expiringCertificates lists the members whose certificates need a reminder, or no longer do.
 func (ld *Leader) expiringCertificates(view *fsm.View) (list []*fsmpb.CertificateSubject) {
-	if !view.HasRule(rules.NoticesSayMore) {
-		// Older versions can't read the reminder. It would hold up all other notifications during an upgrade, and
-		// prevent a rollback after it.
-		return nil
-	}
 	expiries := map[string]int64{}
 	for _, id := range view.NotifiedNodes(notices.CertificateExpires) {
 		expiries[id] = 0 // stays 0 for a former member
@@ -352,8 +343,7 @@ func (ld *Leader) logPeerChanges(before, now []metrics.Peer) {
 }
 
 // fixCounts proposes a Recount if this leader or a member has found counts in its state that don't match the stored
-// rows (rule D6). An older version would stop at that command, so fixCounts does nothing until all members are
-// upgraded.
+// rows (rule D6).
 func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
 	view := ld.core.View()
 	recount := &fsmpb.Recount{Node: ld.core.Options.ID, Wrong: ld.core.Replica.CountChecker.WrongCounts(view)}
@@ -365,10 +355,6 @@ func (ld *Leader) fixCounts(term uint64, answers map[string]peers.ProbeResult) {
 		}
 	}
 	if len(recount.Wrong) == 0 {
-		return
-	}
-	// Recount came with revision 5 of the state machine's rules.
-	if view.Rules() < rules.Revision5 && !ld.upgrade.IsReadyToFinalise(view) {
 		return
 	}
 	outcome, err := ld.writer.CommitLeaderCommand(term, &fsmpb.Body{Kind: &fsmpb.Body_Recount{Recount: recount}})

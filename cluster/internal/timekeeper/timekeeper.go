@@ -121,7 +121,7 @@ func (t *Timekeeper) LeaseNowMs() int64 {
 //
 //	field      kept in        meaning                                          example  used by
 //	LedMs      t.Stopwatches  how long a leader lasted after the last entry    2 min    LastLeaderTimeMs
-//	ContactMs  t.contact      how long ago the node heard from the old leader  3 min    leaders of older versions
+//	ContactMs  t.contact      how long ago the node heard from the old leader  3 min    package fitness
 
 // ContactInterval is how often leader contact is recorded. An outage can look this much longer than it was.
 const ContactInterval = 100 * time.Millisecond

@@ -1,10 +1,9 @@
 // Package upgrade knows which commands and formats the members can read. It holds newer ones back,
-// and says whether the last upgrade can be undone.
+// keeps a node from serving the rules of older releases (old_rules.go), and says whether the last upgrade can be undone.
 package upgrade
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -31,32 +30,48 @@ type Upgrade struct {
 	scanMu sync.Mutex
 	// scannedUpTo is how far the log was searched for an entry that the previous version can't read.
 	scannedUpTo uint64
+
+	// Only Watch uses these. snapshotIndex is an index that a snapshot is known to cover.
+	snapshotIndex    uint64
+	reportedOldRules bool
 }
 
 // New returns an Upgrade. Set Features before any other call.
 func New(core *core.Core) *Upgrade { return &Upgrade{core: core} }
 
 // Gate returns the gate for the current voters. It is nil if no voter lacks a feature.
-func (u *Upgrade) Gate() feature.Gate { return u.Features.Gate(core.IDs(u.core.Voters())) }
+func (u *Upgrade) Gate() feature.Gate { return u.gateOf(u.core.Voters()) }
+
+func (u *Upgrade) gateOf(members []raft.Server) feature.Gate {
+	revision := u.core.View().Rules()
+	if revision < rules.OldestServed {
+		revision = rules.Newest // the leader is about to adopt it, without waiting for all members
+	}
+	return u.Features.Gate(core.IDs(members), revision)
+}
+
+// RulesForNewCluster returns the revision that a new cluster starts with. It has no older version to roll back to, so
+// that is the newest one, unless some voter is not known to support it.
+func (u *Upgrade) RulesForNewCluster() uint32 {
+	if u.Features.Gate(core.IDs(u.core.Voters()), rules.OldestServed) != nil {
+		return rules.OldestServed
+	}
+	return rules.Newest
+}
 
 // Admit returns an error if a command must wait for an upgrade. It must while a voter can't read it, and while it would
-// end the possibility of a rollback, which only finalising does (rule D7). body is the decoded c.Body. For the sake of
-// older voters, Admit may remove optional fields from c.
-func (u *Upgrade) Admit(gate feature.Gate, v *fsm.View, c *fsmpb.Command, body *fsmpb.Body) *failure.Error {
+// end the possibility of a rollback, which only finalising does (rule D7).
+func (u *Upgrade) Admit(gate feature.Gate, v *fsm.View, body *fsmpb.Body) *failure.Error {
 	if body.GetAdoptRules() != nil {
-		return u.Features.Gate(core.IDs(u.core.Members())).Check(body) // a replica must know the rules too
+		return u.gateOf(u.core.Members()).Check(body) // a replica must know the rules too
 	}
-	if fault := gate.AdaptOrReject(c); fault != nil || v.Rules() == rules.Newest {
+	if fault := gate.Check(body); fault != nil || v.Rules() == rules.Newest {
 		return fault
 	}
 
-	waits := fsm.RulesFor(body) > v.Rules()
-	if gate == nil { // otherwise the gate has dealt with what the previous version lacks
-		previous := u.Features.PreviousVersion()
-		waits = waits || v.WouldMiscount(c) ||
-			previous != nil && previous.RollbackBlocker == "" && previous.MissingFeature(c, body) != ""
-	}
-	if waits {
+	previous := u.Features.PreviousVersion()
+	endsRollback := previous != nil && previous.RollbackBlocker == "" && previous.MissingFeature(body) != ""
+	if endsRollback || fsm.RulesFor(body) > v.Rules() {
 		return failure.Errorf(failure.Unsupported,
 			"This change uses a feature of the new release, so it must wait until the upgrade is finalised. "+
 				"Nothing was done.")
@@ -72,29 +87,19 @@ func (u *Upgrade) CheckSnapshotFormat() error {
 // IsReadyToFinalise reports whether all members support a newer revision of the state machine's rules than the cluster
 // uses, so that the upgrade can be finalised.
 func (u *Upgrade) IsReadyToFinalise(v *fsm.View) bool {
-	return v.Rules() != rules.Newest && u.Features.Gate(core.IDs(u.core.Members())) == nil
+	return v.Rules() != rules.Newest && u.gateOf(u.core.Members()) == nil
 }
 
-// VotersWithoutAdmissions lists the voters, other than except, whose version doesn't support admission numbers.
-func (u *Upgrade) VotersWithoutAdmissions(except string) (outdated []string) {
-	for _, id := range core.IDs(u.core.Voters()) {
-		if a := u.Features.Announcement(id); id != except && !a.SupportsAdmissionNumbers {
-			outdated = append(outdated, id+" (version "+a.Version+")")
-		}
-	}
-	return outdated
-}
+// watchInterval is short enough that the log still has all entries since the last search for one that prevents a
+// rollback.
+const watchInterval = 2 * time.Second
 
-// rollbackScanInterval is how often the log is searched for entries that prevent a rollback. It is short enough that
-// the log still has all entries since the last search.
-const rollbackScanInterval = 2 * time.Second
-
-// WatchRollback searches the log in the background, so that applying an entry costs no extra time.
-func (u *Upgrade) WatchRollback() {
-	for pace.SleepUntilBeat(u.core.Ctx, rollbackScanInterval) {
-		if u.UpdateRollbackStatus().GetClosedBy() != "" {
-			return // a rollback never becomes possible again
-		}
+// Watch does the background work of an upgrade until the node stops, so that applying an entry costs no extra time.
+func (u *Upgrade) Watch() {
+	for pace.SleepUntilBeat(u.core.Ctx, watchInterval) {
+		u.UpdateRollbackStatus()
+		u.reportOldRules()
+		u.snapshotNewRules()
 	}
 }
 
@@ -143,19 +148,9 @@ func (u *Upgrade) findRollbackBlocker(previous *feature.PreviousVersion) (reason
 	}
 	u.scannedUpTo = view.Index()
 
-	// The remaining changes show in no command of this node's log.
-	// A member that joined later has an admission number in its Raft address, which old versions can't parse.
-	hasAdmission := func(m raft.Server) bool { return u.core.AdmissionOf(string(m.ID)) != 0 }
-	switch {
-	case previous.LacksRules(view.Rules()):
+	if previous.LacksRules(view.Rules()) {
 		// The upgrade was finalised, but this node learnt that from a snapshot and not from the log.
 		return finalisedReason(view.Rules()), view.Clock().WallMs
-	case !previous.SupportsAdmissionNumbers && slices.ContainsFunc(u.core.Members(), hasAdmission):
-		return "a node joined or was replaced", u.core.Clock.Wall().UnixMilli()
-	case previous.LacksRules(rules.Revision5) && u.core.Options.Certificates.HasFormerAuthority():
-		// Only versions that know rules.Revision5 also support a replaced CA.
-		return "`licet cluster revoke-node` replaced the CA, and that version would lock out the clients that " +
-			"trust the old one", u.core.Clock.Wall().UnixMilli()
 	}
 	return "", 0
 }
@@ -166,7 +161,7 @@ func unreadableReason(previous *feature.PreviousVersion, c *fsmpb.Command) strin
 	if err != nil {
 		return ""
 	}
-	switch missingFeature := previous.MissingFeature(c, body); {
+	switch missingFeature := previous.MissingFeature(body); {
 	case missingFeature == "":
 		return ""
 	case body.GetAdoptRules() != nil:

@@ -282,7 +282,7 @@ func (w *Writer) ServeForward(ctx context.Context, request *clusterpb.ForwardReq
 }
 
 func proposalFromForwarded(w *Writer, f *clusterpb.Forwarded, now time.Time) *proposal {
-	principal := rights.ForwardedPrincipal(f.GetCommand().GetActor(), f.GetPrincipal())
+	principal := rights.PrincipalFromProto(f.GetPrincipal())
 	deadline := now.Add(time.Duration(f.GetTimeoutMs()) * time.Millisecond)
 	p := newProposal(principal, f.GetCommand(), deadline)
 	p.span = w.spanFromTraceparent(f.GetTraceparent())

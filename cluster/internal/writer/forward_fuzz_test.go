@@ -46,14 +46,14 @@ func tokenState(t testing.TB) *fsm.View {
 	}
 	for i, role := range []roles.Role{roles.Operator, roles.Auditor, roles.Operator, roles.Operator} {
 		commands = append(commands,
-			command(t, rights.LegacyOperator, "make-"+strconv.Itoa(i),
+			command(t, "operator", "make-"+strconv.Itoa(i),
 				&fsmpb.Body{Kind: &fsmpb.Body_CreateToken{CreateToken: &fsmpb.CreateToken{
 					Name: "t", Role: string(role), Hash: bytes.Repeat([]byte{byte(i + 1)}, 32),
 					ExpiryMs: map[int]int64{3: forwardMs - 1}[i],
 				}}}))
 	}
 	commands = append(commands,
-		command(t, rights.LegacyOperator, "revoke", &fsmpb.Body{
+		command(t, "operator", "revoke", &fsmpb.Body{
 			Kind: &fsmpb.Body_RevokeToken{RevokeToken: &fsmpb.RevokeToken{Token: 3}},
 		}))
 	data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: forwardMs - 1000, Commands: commands})
@@ -88,16 +88,16 @@ func forwardSeeds(t testing.TB) (seeds [][]byte) {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_RemoveInstance{RemoveInstance: &fsmpb.RemoveInstance{Serial: 1}}}
 	frames := [][]*clusterpb.Forwarded{
 		{nil, {}},
-		{{Command: command(t, rights.LegacyOperator, "a", body)}, {Command: command(t, "nobody", "b", body)}},
+		{{Command: command(t, "operator", "a", body)}, {Command: command(t, "nobody", "b", body)}},
 		{
 			{
-				Command:   &fsmpb.Command{Actor: rights.LegacyOperator, RequestId: "a", Body: []byte{0xff}},
+				Command:   &fsmpb.Command{Actor: "operator", RequestId: "a", Body: []byte{0xff}},
 				TimeoutMs: -1 << 63, Traceparent: "00-",
 			},
 		},
 	}
 	for _, p := range []roles.Principal{
-		{Kind: roles.ByFile, ID: rights.LegacyOperator, Role: roles.Root},
+		{Kind: roles.ByFile, ID: "operator", Role: roles.Root},
 		{Kind: roles.ByProcess, ID: "lyon", Role: roles.Root},
 		{Kind: "x", ID: "y", Role: roles.Root},
 		{Kind: roles.ByToken, ID: "1", Role: roles.Operator},

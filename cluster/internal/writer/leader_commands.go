@@ -82,7 +82,7 @@ func (w *Writer) DryRun(view *fsm.View, c *fsmpb.Command) (*fsmpb.Outcome, error
 	if fault != nil {
 		return nil, fault
 	}
-	if fault := w.upgrade.Admit(w.upgrade.Gate(), view, c, body); fault != nil {
+	if fault := w.upgrade.Admit(w.upgrade.Gate(), view, body); fault != nil {
 		return nil, fault
 	}
 	if !setsClock(c) {

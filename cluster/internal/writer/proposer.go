@@ -162,7 +162,7 @@ func (w *Writer) proposeBatch(batch []*proposal) {
 	w.traceWait(batch)
 	batch = w.startBatch(batch, w.core.Metrics.EntryCommands)
 	gate, view := w.upgrade.Gate(), w.core.View()
-	batch = rejectIf(batch, func(p *proposal) *failure.Error { return w.upgrade.Admit(gate, view, p.command, p.body) })
+	batch = rejectIf(batch, func(p *proposal) *failure.Error { return w.upgrade.Admit(gate, view, p.body) })
 	batch = w.commitClockCommands(batch)
 	if len(batch) == 0 {
 		return
