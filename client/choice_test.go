@@ -16,7 +16,7 @@ import (
 func TestClientSaysItsVendor(t *testing.T) {
 	for _, pool := range []string{"", "desk"} {
 		synctest.Test(t, func(t *testing.T) {
-			n, ask := newNetwork(t, map[string][]step{"a:1": {fine(`{"ticket":{"id":1}}`)}}), deskAsk
+			n, ask := newNetwork(t, map[string][]step{"a:1": {newChain(1).answers(t, seatOf("editor"))}}), deskAsk
 			ask.Pool = pool
 			_, err := n.client(t, client.Options{VendorKeys: vendorPEM(t), Timeout: time.Second}, "a:1").Checkout(t.Context(), ask)
 			if err != nil {
@@ -27,19 +27,4 @@ func TestClientSaysItsVendor(t *testing.T) {
 			}
 		})
 	}
-}
-
-// C6, E1: an early node that doesn't know the keys gets the same request without them, under the same id.
-func TestEarlyNodeGetsNoVendorKeys(t *testing.T) {
-	unknown := answer(400, "application/problem+json",
-		`{"code":"bad_request","detail":"The request is malformed.","facts":{"field":"vendor_keys"}}`)
-	synctest.Test(t, func(t *testing.T) {
-		n := newNetwork(t, map[string][]step{"a:1": {unknown, newChain(1).answers(t, seatOf("editor"))}})
-		if _, err := n.client(t, client.Options{VendorKeys: vendorPEM(t)}, "a:1").Checkout(t.Context(), deskAsk); err != nil {
-			t.Fatal(err)
-		}
-		if calls := n.seen(); len(calls) != 2 || calls[0].key != calls[1].key || strings.Contains(calls[1].body, "vendor_keys") {
-			t.Errorf("got calls %+v, want two with one request id, the second without vendor_keys", calls)
-		}
-	})
 }

@@ -217,7 +217,13 @@ func TestExtensionsAreProven(t *testing.T) {
 	for _, vendor := range []byte{1, 3} {
 		synctest.Test(t, func(t *testing.T) {
 			n := newNetwork(t, map[string][]step{
-				"a:1": {newChain(1).answers(t, seatOf("editor")), newChain(vendor).answers(t, extension)},
+				"a:1": {newChain(1).answers(t, seatOf("editor")), func(w http.ResponseWriter, r *http.Request) {
+					if strings.HasSuffix(r.URL.Path, "/return") {
+						fine(seatBack)(w, r)
+						return
+					}
+					newChain(vendor).answers(t, extension)(w, r)
+				}},
 			})
 			c, start := n.client(t, client.Options{VendorKeys: vendorPEM(t)}, "a:1"), time.Now()
 			c.SetClock(func() time.Duration { return time.Since(start) })

@@ -64,7 +64,7 @@ func TestFileErrors(t *testing.T) {
 			want: []string{"licet.yaml:11: invalid YAML: the line is indented with a tab; use spaces"},
 		},
 		{name: "not UTF-8", add: "raft: \xff\n", want: []string{"licet.yaml:10: the file is not UTF-8 text; save it as UTF-8"}},
-		{name: "NUL", add: "\n\x00", want: []string{"licet.yaml:11: the input contains NUL bytes"}},
+		{name: "NUL", add: "\n\x00", want: []string{"licet.yaml:11: the input contains NUL bytes, so it is binary data, UTF-32, or UTF-16 without a byte-order mark; save it as UTF-8 text"}},
 		{
 			name: "brackets", add: strings.Repeat("[", 257), want: []string{
 				"licet.yaml:10: lists and mappings are nested more than 32 deep; check for an unclosed bracket",

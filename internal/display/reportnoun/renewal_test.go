@@ -10,7 +10,8 @@ import (
 
 func TestOnlyAChargeWithoutAPriceHasNoAmount(t *testing.T) {
 	t.Parallel()
-	_, rows := reportnoun.Charges("user", "EUR").List([]report.Charge{{Priced: true}, {}, {Amount: 1.5}})
+	charges := []report.Charge{{Priced: true}, {}, {Priced: true, Amount: 1.5}}
+	_, rows := reportnoun.Charges("user", "EUR").List(charges)
 	amount := func(row int) string { return noun.FormatValue(rows[row][5]) }
 	if amount(0) != "0.00" || amount(1) != "" || amount(2) != "1.50" {
 		t.Errorf("the rows are %v, want the amounts 0.00, none and 1.50", rows)
