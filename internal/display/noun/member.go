@@ -62,13 +62,6 @@ func FormatLastContact(ms *int64) string {
 // an isolated site keep their seats (rule S1).
 const DefaultPartitionGrace = 4 * 3600
 
-// SupportsPartitionGrace reports whether a new pool can have a partition grace period. It is false during an upgrade
-// from a version without that setting, because using the setting would prevent a rollback.
-func SupportsPartitionGrace(status apiv1.NodeStatus) bool {
-	// A node keeps lease renewals in its audit trail only until that upgrade is finalised.
-	return status.History == nil || !status.History.KeepsRenewals
-}
-
 // Sites returns the sorted sites of a cluster's nodes. An unreachable node reports no site, so its id is
 // used instead.
 func Sites(members []apiv1.Member) (list []string) {

@@ -222,25 +222,6 @@ func parseSeats(digits string) int64 {
 
 func quote(line string) string { return fmt.Sprintf(`"%.160s"`, line) }
 
-// LegacyObservation reduces an observation to the fields that release 0.4.0 knows. It omits ignored features, so
-// their pools become stale.
-func LegacyObservation(observation apiv1.Observation) apiv1.Observation {
-	basic := apiv1.Observation{
-		Server:   observation.Server,
-		ValidFor: observation.ValidFor,
-		From:     observation.From,
-		Before:   observation.Before,
-	}
-	for _, f := range observation.Features {
-		if !f.Ignored {
-			basic.Features = append(basic.Features, apiv1.ObservedFeature{
-				Name: f.Name, Issued: f.Issued, InUse: f.InUse, Reserved: f.Reserved, Holders: f.Holders,
-			})
-		}
-	}
-	return basic
-}
-
 // Command converts an observation, which reports a monitored server's status through the API, to a command for the
 // state machine. The features must be sorted.
 func Command(observation apiv1.Observation) *fsmpb.Body {
