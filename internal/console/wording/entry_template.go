@@ -59,7 +59,7 @@ const (
 var entryTemplates = []entryTemplate{
 	{kind: "initialise", verb: "created/create", object: "the cluster"},
 	{kind: "adopt_rules", verb: "finalised/finalise", object: "the upgrade"},
-	{kind: "recount", verb: "corrected/correct", object: "counters that a node had found to be wrong"},
+	{kind: "recount", verb: "rebuilt/rebuild", object: "the counters from the stored data"},
 	{kind: "put_settings", verb: "changed/change", object: "the settings"},
 	{
 		kind:   "set_clock",
