@@ -1,5 +1,5 @@
 // Package sidecar offers a client.Roster or a client.Headcount over local HTTP, so that a web application in any
-// language can use named users. It decides nothing itself. docs/reference/license-service.md describes its requests.
+// language can use named users. It decides nothing itself. docs/applications.md describes its requests.
 //
 // With a roster, licet keeps the list of users. With a headcount, the application keeps the list, and reports only how
 // many users are active in each area (class of users).
