@@ -34,6 +34,8 @@ type trial struct {
 	ttl, idle uint32
 	// forks: it is only for languages that can. alone: it does something to the nodes.
 	forks, alone bool
+	// rigs: its pool has shared resources.
+	rigs bool
 	// ownChild: it is only for applications with the licet-seat of their package.
 	ownChild bool
 	// current: it is only for today's application, library and licet-seat.
@@ -55,7 +57,11 @@ func (tr trial) suits(l *language) bool {
 
 // allTrials returns the table.
 func allTrials() []trial {
-	all := slices.Concat(trials, seatTrials, guestTrials, rigTrials)
+	all := slices.Concat(trials, seatTrials, guestTrials)
+	for _, tr := range rigTrials {
+		tr.rigs = true
+		all = append(all, tr)
+	}
 	for _, tr := range pythonTrials() {
 		tr.only, tr.current = "python", true
 		all = append(all, tr)
@@ -95,7 +101,7 @@ var trials = []trial{
 			a.t.Errorf("it is still in the queue: %s", left)
 		}
 	}},
-	{name: "wait-in-outage", run: func(a *application) {
+	{name: "wait-in-outage", rigs: true, run: func(a *application) {
 		file := fmt.Sprintf(`{"endpoints": [%q], "token": %q}`, FakeIsolatedNode(a.t), Token)
 		a.connection = a.o.Write(a.pool+".licet", file)
 		a.do("cancel", "waiting The license servers are unavailable", "error cancelled")
