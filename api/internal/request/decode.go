@@ -91,6 +91,9 @@ func DecodeBody(body []byte) (Object, error) {
 	if len(bytes.TrimSpace(body)) == 0 {
 		return nil, errors.New("the body is empty; a JSON object is expected")
 	}
+	if err := text.Check(body); err != nil {
+		return nil, err
+	}
 	if !utf8.Valid(body) {
 		return nil, errors.New("the body is not UTF-8")
 	}
