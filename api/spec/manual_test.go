@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -45,17 +46,23 @@ func TestManualPoolFile(t *testing.T) {
 		"PoolProduct": "product", "Restriction": "restriction", "Reservation": "reservation",
 		"SeatLimit": "limit", "OwnSeat": "resource", "Guests": "guests",
 	}}
-	sections := map[string]string{"pool": page.fields("PoolDefinition")}
+	sections := map[string]string{"pool": withoutRules(page.fields("PoolDefinition"))}
 	for name, heading := range page.headings {
-		sections[heading] = page.schema(name)
+		sections[heading] = withoutRules(page.schema(name))
 	}
 	manual.CheckSections(t, "reference/pool-file.md", sections)
 }
 
 func TestManualSettings(t *testing.T) {
 	page := schemaPage{source: mustLoad(t), file: "http-schemas.md"}
-	manual.CheckSections(t, "reference/settings.md", map[string]string{"settings": page.fields("SettingsChange")})
+	fields := withoutRules(page.fields("SettingsChange"))
+	manual.CheckSections(t, "reference/settings.md", map[string]string{"settings": fields})
 }
+
+var ruleCitation = regexp.MustCompile(` \(rules? [A-Z]\d+[^)]*\)`)
+
+// withoutRules removes the numbers of rules, which mean nothing to the readers of a page for users.
+func withoutRules(section string) string { return ruleCitation.ReplaceAllString(section, "") }
 
 // The page describes the errors that don't come from package fsm by hand, because their messages are not in a table.
 func TestEveryErrorCodeIsDocumented(t *testing.T) {
