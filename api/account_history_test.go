@@ -49,6 +49,9 @@ type employer struct {
 
 // A1, A3, A10, A12, A13, R7, R8: over the years, no leaver gets in, and nobody else is locked out.
 func TestYearsOfStaffChanges(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: simulates years")
+	}
 	seen := map[string]int{}
 	for seed := range 30 {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

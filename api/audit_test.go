@@ -87,6 +87,9 @@ func TestAuditIsListed(t *testing.T) {
 // Raw rows are only included on request. They are enough to recompute the chain, and their pages
 // are limited in size.
 func TestAuditGivesWholeRows(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: writes 400,000 renewals")
+	}
 	race.SkipSequential(t)
 	f := newAuditFixture(t)
 	var chain [32]byte

@@ -17,6 +17,9 @@ import (
 
 // The largest allowed body takes little memory to decode, whatever it contains.
 func TestBodyTakesLittleMemory(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: decodes large bodies")
+	}
 	for _, item := range []string{`0`, `""`, `[]`, `{}`, `{"a":0}`, `[[[[[[0]]]]]]`} {
 		body := []byte(`{"a":[` + strings.Repeat(item+",", 4<<20/(len(item)+1)) + "0]}")
 		var before, after runtime.MemStats

@@ -126,6 +126,9 @@ var secrets = []string{"handle", "key", "document", "statement", "token"}
 // The server enforces the documented limits. It rejects any string that is too long or has a line
 // break, and proposes nothing.
 func TestLongTextsAreRefused(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: tries every field of every route")
+	}
 	race.SkipSequential(t)
 	f, all := newSampleFixture(t)
 	tried := 0
@@ -160,6 +163,9 @@ func TestLongTextsAreRefused(t *testing.T) {
 
 // A body with very many unknown fields is rejected with a short message.
 func TestManyFieldsAreRefused(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: decodes large bodies")
+	}
 	f, _ := newSampleFixture(t)
 	var body strings.Builder
 	body.WriteString(`{"x0":1`)

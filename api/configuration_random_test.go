@@ -166,6 +166,9 @@ func copyRandomCluster(t *testing.T, w seatmix.World) (production, staging *repo
 
 // G1: the files of a random cluster give an empty one the same files, and the same answers to checkouts.
 func TestExportedConfigurationsApplyElsewhere(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: needs many random clusters")
+	}
 	var compared, granted int
 	for history := range *configurations {
 		t.Run(fmt.Sprint(history), func(t *testing.T) {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"os"
+	"runtime/debug"
 	"slices"
 	"strconv"
 	"sync"
@@ -84,8 +85,9 @@ var neverProduced = map[string]string{
 // TestMain checks after a full run that the tests produced every documented response. A missing one
 // is either untested or wrongly documented.
 func TestMain(m *testing.M) {
+	debug.SetGCPercent(400) // the heaps are small, so the collector would run all the time
 	status := m.Run()
-	partial := race.Enabled // which skips the long tests
+	partial := race.Enabled || testing.Short() // both skip the long tests
 	for _, name := range []string{"test.run", "test.skip", "test.list", "test.fuzz", "test.bench"} {
 		if x := flag.Lookup(name); x != nil && x.Value.String() != "" {
 			partial = true

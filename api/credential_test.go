@@ -117,6 +117,9 @@ func (f *fixture) readEverything(x holder, token string, requests map[string]req
 // M10, R1: each role sends what it can read to each route that it may write to. Unless it may create tokens anyway,
 // that gets it no credential, and no new token.
 func TestWhatARoleReadsOpensNothing(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: tries every read with every role")
+	}
 	race.SkipSequential(t)
 	tried := map[string]bool{}
 	for _, x := range letters {

@@ -209,7 +209,11 @@ func (x visitor) findsCustomers(text, want string) {
 func TestSearchFindsBuyers(t *testing.T) {
 	t.Parallel()
 	mail := strings.Repeat("Hello,\nit doesn't start.\n", 20)
-	for _, others := range []int{0, 1000} {
+	sizes := []int{0, 1000}
+	if testing.Short() {
+		sizes = []int{0, 10}
+	}
+	for _, others := range sizes {
 		f := newFixture(t)
 		for i := range others {
 			f.sellQuickly(i)

@@ -116,6 +116,9 @@ func TestOrderKeepsCapsAndAddsProducts(t *testing.T) {
 
 // M11: a pool holds only so many contracts.
 func TestManyOrders(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: fills a pool with contracts")
+	}
 	f := newFixture(t)
 	admin, desktops := f.people(f.onboard(shopOrder{Document: purchase(t, "bolt", 1, "Bolt", 1, expiringIn(5))}))
 	admin.define("PUT", "bolt", 1, `,"shared":true,"restriction":{"exclude_users":["intern"]}`).want(200)

@@ -90,7 +90,7 @@ func TestPanics(t *testing.T) {
 
 // E2: a write that times out has an unknown outcome. A read that times out is a plain timeout.
 func TestDeadlines(t *testing.T) {
-	for _, op := range operations() {
+	for _, op := range operationsToTry(t) {
 		waits := problemsOf(op.Operation)["504"] != nil && op.OperationID != "getProfile"
 		if !waits {
 			continue
@@ -140,6 +140,9 @@ func TestDeadlineIsBounded(t *testing.T) {
 
 // A cluster that is not initialised says so, for both reads and writes.
 func TestNotInitialised(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: tries every route")
+	}
 	full, all := newSampleFixture(t)
 	for _, op := range operations() {
 		if !slices.Contains(problemsOf(op.Operation)["503"], "not_initialised") {

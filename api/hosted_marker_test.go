@@ -160,6 +160,9 @@ func variantsOf(op operation, sample request) (list []request) {
 
 // M1: no route of the API's own table lets any role of one customer read or change anything of another.
 func TestNoRouteCrossesCustomers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: tries every route with every role")
+	}
 	race.SkipSequential(t)
 	var seen, served int
 	for _, op := range slices.DeleteFunc(slices.Clone(operations()), operation.open) {
@@ -249,6 +252,9 @@ func (f *fixture) browser() func(method, path, body string, cookies []*http.Cook
 
 // M1: the same for every page and form of the console.
 func TestNoPageCrossesCustomers(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: tries every page with every role")
+	}
 	f, _ := newMarkedFixture(t)
 	send, pages := f.browser(), pagesOf(t)
 	walk := func(who, method string) (leaks []string, shown int) {

@@ -67,6 +67,8 @@ type fakeNode struct {
 	index     uint64
 	now       time.Time
 	proposals int
+	// published is the view of the last entry, once somebody has asked for it.
+	published *fsm.View
 	// behind, if set, is an older view that makes the node lag.
 	behind *fsm.View
 	// noted counts the commands that recorded token uses.
@@ -142,6 +144,7 @@ func (n *fakeNode) propose(t testing.TB, bodies ...*fsmpb.Body) {
 	defer n.mu.Unlock()
 	e := &fsmpb.Entry{Term: 1, WallMs: n.now.UnixMilli()}
 	n.index++
+	n.published = nil
 	for i, body := range bodies {
 		c, err := fsm.NewCommand("operator", fmt.Sprintf("%d-%d", n.index, i), body)
 		if err != nil {
@@ -179,6 +182,7 @@ func (n *fakeNode) apply(c *fsmpb.Command) (*fsmpb.Outcome, error) {
 		return nil, err
 	}
 	n.index++
+	n.published = nil
 	defer func() {
 		close(n.changed)
 		n.changed = make(chan struct{})
@@ -193,7 +197,10 @@ func (n *fakeNode) apply(c *fsmpb.Command) (*fsmpb.Outcome, error) {
 func (n *fakeNode) view() *fsm.View {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return n.state.View()
+	if n.published == nil {
+		n.published = n.state.View()
+	}
+	return n.published
 }
 
 // fault returns the injected error for a method, if there is one.
@@ -201,7 +208,7 @@ func (n *fakeNode) fault(ctx context.Context, call string) error {
 	n.mu.Lock()
 	n.calls = append(n.calls, call)
 	fail := n.fail
-	if meta := n.state.Meta; meta.ClusterID != "" && meta.Rules < rules.Revision10 {
+	if meta := n.state.Meta; meta.ClusterID != "" && meta.Rules < rules.OldestServed {
 		fail = codedError{code: "not_ready", text: "the cluster has yet to adopt the newest rules"}
 	}
 	n.mu.Unlock()

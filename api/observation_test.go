@@ -63,6 +63,9 @@ func TestLogEventsCountOnce(t *testing.T) {
 }
 
 func TestLimitOfWatchedPools(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: fills the cluster with monitored pools")
+	}
 	f, _ := newSampleFixture(t)
 	features := func(from, n int) string {
 		list := make([]string, n)

@@ -241,6 +241,9 @@ func TestRestoreKeepsRenamesAndNewcomers(t *testing.T) {
 
 // R9: the oldest renames of a customer are forgotten.
 func TestRenamesAreBounded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: fills the list of renames")
+	}
 	_, admin, _ := hostedWithUsers(t)
 	for i := range fsm.MaxCustomerBlocks + 1 {
 		admin.f.node.propose(t, fsmtest.RenamePersonBody(&fsmpb.RenamePerson{

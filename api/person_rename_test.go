@@ -29,7 +29,11 @@ func TestRenameKeepsEverybodysAccess(t *testing.T) {
 	old, renamed := []string{"lee", "lee@acme.example"}, []string{"roy", "roy@acme.example"}
 	others := []string{"lee@other.example", "roy@other.example", "bob"}
 	everybody := slices.Concat(old, others)
-	for seed := range uint64(40) {
+	seeds := uint64(40)
+	if testing.Short() {
+		seeds = 4
+	}
+	for seed := range seeds {
 		dice := rand.New(rand.NewPCG(seed, 0))
 		anybody := func() string { return everybody[dice.IntN(len(everybody))] }
 		root := ownCompany(t, "acme.example")

@@ -58,6 +58,9 @@ type firm struct {
 // R4, R9, R10: whatever old files and backups say, nobody gains or loses a right, and no department's hours change.
 // B2, B3, B6: no restore or sync lets a leaver back in, and a preview names everybody whose rights change.
 func TestYearsOfStaffChangesWithFilesAndBackups(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: simulates years")
+	}
 	seen := map[string]int{}
 	for seed := range 4 {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {

@@ -36,6 +36,9 @@ func TestProfilesAreOff(t *testing.T) {
 
 // Each profile is in pprof's format: compressed, and with function names.
 func TestProfiles(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: records a CPU profile in real time")
+	}
 	f := newFixture(t)
 	for _, path := range []string{"profile?seconds=1", "heap", "allocs", "goroutine"} {
 		a := f.get("/debug/pprof/" + path).want(200)

@@ -271,6 +271,9 @@ func TestCrowdBehindOneAddress(t *testing.T) {
 
 // The rate limiter tracks a limited number of callers.
 func TestBudgetsAreBounded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: fills the list of addresses")
+	}
 	f, one, _ := newRatedFixture(t)
 	f.setRates(api.Rates{Address: api.Rate{PerSecond: 1, Burst: 1}})
 	for i := range 2 * api.MaxRated {

@@ -36,6 +36,9 @@ func (f *fixture) revisionAt(path string) string {
 
 // E4: every replacement is refused if a colleague was faster, and passes with the new revision.
 func TestEveryReplacementCanNameItsRevision(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: tries every route that replaces something")
+	}
 	type rival struct{ read, method, path, body string }
 	share := rival{"/v1/contracts/acme/shares", "PUT", "/v1/contracts/acme/shares/lyon", `{"areas":{"primary":9},"products":{}}`}
 	group := rival{"/v1/groups/staff", "PATCH", "/v1/groups/staff", `{"add":{"users":["cid"]}}`}
@@ -99,7 +102,8 @@ func TestRevisionOfAnInstance(t *testing.T) {
 	if a := f.do(raise).want(200); a.header.Get("Licet-Repeated") != "true" {
 		t.Error("the request was not repeated")
 	}
-	f.do(basedOn(change(`{"allocation":{"primary":5},"note":"lab"}`), was.Revision)).want(412).refused(apiv1.CodeChangedMeanwhile)
+	f.do(basedOn(change(`{"allocation":{"primary":5},"note":"lab"}`), was.Revision)).
+		want(412).refused(apiv1.CodeChangedMeanwhile)
 	noted := into[apiv1.Instance](f.do(basedOn(change(`{"note":"lab"}`), raised.Revision)).want(200))
 	if noted.Areas["primary"].Allocation != 12 || noted.KeyRevision != raised.KeyRevision {
 		t.Errorf("after a change of the note, the instance is %+v", noted)

@@ -171,6 +171,9 @@ func TestPermitsCannotBeEdited(t *testing.T) {
 
 // A permit can cover more accounts than would fit into a signed document.
 func TestLongRoster(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: signs a permit for many users")
+	}
 	withPortal(t, func(t *testing.T, p *portal) {
 		for part := range 10 {
 			list := &fsmpb.ImportAccounts{Serial: 1}

@@ -3,6 +3,7 @@ package api_test
 import (
 	"encoding/hex"
 	"fmt"
+	"hash/crc32"
 	"net/http"
 	"slices"
 	"testing"
@@ -448,10 +449,22 @@ func (op operation) fixture(t testing.TB) (*fixture, map[string]request) {
 	return f, all
 }
 
-// eachSample runs a test for every operation, each on its own server.
+// operationsToTry returns all operations. With -short it returns every sixteenth, and the test's name decides which.
+func operationsToTry(t *testing.T) (list []operation) {
+	if !testing.Short() {
+		return operations()
+	}
+	const step = 16
+	for i := int(crc32.ChecksumIEEE([]byte(t.Name())) % step); i < len(operations()); i += step {
+		list = append(list, operations()[i])
+	}
+	return list
+}
+
+// eachSample runs a subtest for each of operationsToTry, with a new fixture and a request that succeeds there.
 func eachSample(t *testing.T, test func(t *testing.T, f *fixture, op operation, sample request)) {
 	t.Helper()
-	for _, op := range operations() {
+	for _, op := range operationsToTry(t) {
 		t.Run(op.OperationID, func(t *testing.T) {
 			f, all := op.fixture(t)
 			sample, ok := all[op.OperationID]

@@ -16,6 +16,9 @@ var documents = regexp.MustCompile(`licet-[a-z]+-v1\.[^"]+`)
 // A body is accepted in any encoding that an editor may save. A signed document in it may have been
 // reformatted by e-mail.
 func TestBodiesAreReadHoweverTheyAreSaved(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: tries every route in every encoding")
+	}
 	race.SkipSequential(t)
 	savings := map[string]func(body string) string{
 		"with a mark": func(body string) string { return "\ufeff" + body },

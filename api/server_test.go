@@ -166,6 +166,9 @@ func TestOptionsAreChecked(t *testing.T) {
 
 // A client that sends its whole body before it reads gets an early refusal, and no reset.
 func TestRefusalsOfLongBodiesArrive(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: sends many large bodies")
+	}
 	f := newFixture(t)
 	address := serve(t, f.handler, api.Timeouts{})
 	body := strings.Repeat(" ", 32<<20) // more than the sockets' buffers hold

@@ -75,6 +75,9 @@ func TestLeasesAreFoundWithoutAWalk(t *testing.T) {
 }
 
 func TestSearchGoesOnByItself(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: needs a long audit trail")
+	}
 	f := newFixture(t)
 	batch := slices.Repeat([]*fsmpb.Body{{Kind: &fsmpb.Body_Expire{Expire: new(fsmpb.Expire)}}}, 1000)
 	for _, id := range []string{"first", "second"} {
@@ -126,6 +129,9 @@ func TestUsageOutlastsAChangeOfProducts(t *testing.T) {
 
 // `licet audit export --from` starts with this request.
 func TestATimeIsFoundWithoutAWalk(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: needs a long audit trail")
+	}
 	f := newFixture(t)
 	for range 50 {
 		f.node.setNow(f.node.now.Add(time.Second))

@@ -1,4 +1,4 @@
-package warnings
+package api_test
 
 import (
 	"slices"
@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -27,11 +28,11 @@ func TestWarningsOfARestore(t *testing.T) {
 		"adds 2 tokens":                       {IsNews: true, AddedTokens: 2},
 		"after 1970-01-01T00:00:00Z":          {IsNews: true},
 	} {
-		if got := strings.Join(OfRestore(&effects, time.Unix(0, 0)), "\n"); !strings.Contains(got, want) {
+		if got := strings.Join(warnings.OfRestore(&effects, time.Unix(0, 0)), "\n"); !strings.Contains(got, want) {
 			t.Errorf("%.200q lacks %q", got, want)
 		}
 	}
-	if got := OfRestore(new(fsm.RestoreEffects), time.Unix(0, 0)); got != nil {
+	if got := warnings.OfRestore(new(fsm.RestoreEffects), time.Unix(0, 0)); got != nil {
 		t.Errorf("a restore without effects has the warnings %q", got)
 	}
 }

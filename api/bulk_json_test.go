@@ -1,4 +1,4 @@
-package convert_test
+package api_test
 
 import (
 	"bytes"

@@ -1,4 +1,4 @@
-package waiters_test
+package api_test
 
 import (
 	"testing"
