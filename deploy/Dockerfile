@@ -16,6 +16,6 @@ USER 65532:65532
 EXPOSE 7001 7101 7201 7201/udp
 STOPSIGNAL SIGTERM
 HEALTHCHECK --interval=5s --timeout=4s --start-period=30s --retries=3 \
-    CMD ["/licet", "alive", "--endpoints", "https://127.0.0.1:7001", "--ca", "/etc/licet/ca.pem", "--timeout", "3s"]
+    CMD ["/licet", "cluster", "alive", "--endpoints", "https://127.0.0.1:7001", "--ca", "/etc/licet/ca.pem", "--timeout", "3s"]
 ENTRYPOINT ["/licet"]
 CMD ["server", "--config", "/etc/licet/licet.yaml"]

@@ -18,7 +18,7 @@ spec:
           containers:
             - name: backup
               image: licet
-              args: [backup, /var/lib/licet]
+              args: [cluster, backup, /var/lib/licet]
               env:
                 - {name: LICET_ENDPOINTS, value: "https://licet:7001"}
                 - {name: LICET_CA, value: /run/licet/ca.pem}

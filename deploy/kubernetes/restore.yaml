@@ -20,7 +20,7 @@ spec:
       containers:
         - name: restore
           image: licet:dev
-          args: [restore, /var/lib/licet, --into, $(INTO), --recovery-file, /run/recovery/file]
+          args: [cluster, restore, /var/lib/licet, --into, $(INTO), --recovery-file, /run/recovery/file]
           env:
             - {name: INTO, valueFrom: {secretKeyRef: {name: licet-recovery, key: into}}}
             - {name: LICET_KEY_PASSWORD, valueFrom: {secretKeyRef: {name: licet-recovery, key: password}}}
