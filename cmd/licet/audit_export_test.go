@@ -115,9 +115,8 @@ func TestAuditExport(t *testing.T) {
 	}
 	got := run(t, commandtest.EnvironFor(exportFake(t, false).Server), "audit", "export", "--out", out)
 	text, err := os.ReadFile(out)
-	if got.Code != command.ExitInternal || !strings.Contains(got.Err, "too old to return complete entries") ||
-		err != nil || string(text) != "before" {
-		t.Errorf("export from an old node: got %+v and the file %q (%v), want a failure and an unchanged file",
+	if got.Code != command.ExitInternal || err != nil || string(text) != "before" {
+		t.Errorf("export without whole entries: got %+v and the file %q (%v), want a failure and an unchanged file",
 			got, text, err)
 	}
 }

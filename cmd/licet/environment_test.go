@@ -22,9 +22,9 @@ func TestNodesAcceptTheVariablesOfTheHelp(t *testing.T) {
 	t.Chdir(t.TempDir())
 	commandtest.WriteFile(t, "licet.yaml", config.Example())
 	for _, name := range append(named, "LICET_WEBHOOK_OPS", "LICET_NODE_IDS") {
-		got := run(t, []string{name + "="}, "config", "check", "licet.yaml")
+		got := run(t, []string{name + "="}, "cluster", "config", "check", "licet.yaml")
 		if refused := strings.Contains(got.Err, "environment "+name); refused != (name == "LICET_NODE_IDS") {
-			t.Errorf("config check with %s set: got %+v, want only LICET_NODE_IDS to be rejected", name, got)
+			t.Errorf("cluster config check with %s set: got %+v, want only LICET_NODE_IDS to be rejected", name, got)
 		}
 	}
 }

@@ -36,7 +36,7 @@ func TestExitCodes(t *testing.T) {
 			f := commandtest.NewFake(t, status, body)
 			f.Header = map[string]string{"Retry-After": "60"}
 			environ := append(commandtest.EnvironFor(f.Server), "LICET_TIMEOUT=300ms")
-			got := run(t, environ, "instance", "remove", "7", "--request-id", "one")
+			got := run(t, environ, "instance", "delete", "7", "--request-id", "one")
 			if got.Code != exit || got.Out != "" || !strings.HasPrefix(got.Err, "licet: ") ||
 				!strings.Contains(got.Err, "Because of it") {
 				t.Errorf("exit %d, %q, want %d", got.Code, got.Err, exit)
@@ -45,7 +45,7 @@ func TestExitCodes(t *testing.T) {
 			if strings.Contains(got.Err, hint) != (exit == command.ExitOutcomeUnknown) {
 				t.Errorf("E2: got %q, want a hint about --request-id if and only if the outcome is unknown", got.Err)
 			}
-			asJSON := run(t, environ, "instance", "remove", "7", "-o", "json")
+			asJSON := run(t, environ, "instance", "delete", "7", "-o", "json")
 			if exit != command.ExitOutcomeUnknown && asJSON.Err != body+"\n" || asJSON.Code != exit {
 				t.Errorf("as JSON: exit %d, %q", asJSON.Code, asJSON.Err)
 			}
@@ -89,7 +89,7 @@ func TestInterruptionEndsReadingOfInput(t *testing.T) {
 
 func TestUnreachable(t *testing.T) {
 	environ := []string{"LICET_ENDPOINTS=http://" + commandtest.UnreachableAddress, "LICET_TIMEOUT=2s"}
-	for _, args := range []string{"contract list", "instance remove 7", "cluster members", "status", "keys"} {
+	for _, args := range []string{"contract list", "instance delete 7", "cluster members", "status", "cluster keys"} {
 		t.Run(args, func(t *testing.T) {
 			t.Parallel()
 			got := run(t, environ, strings.Fields(args)...)
@@ -106,7 +106,7 @@ func TestOutcomeUnknown(t *testing.T) {
 	f := commandtest.NewFake(t, 200, "")
 	f.Config.Handler = http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) })
 	environ := append(commandtest.EnvironFor(f.Server), "LICET_TIMEOUT=300ms")
-	got := run(t, environ, "instance", "remove", "7")
+	got := run(t, environ, "instance", "delete", "7")
 	if got.Code != command.ExitOutcomeUnknown ||
 		!strings.Contains(got.Err, "The request may or may not have been applied") ||
 		!strings.Contains(got.Err, "with --request-id 01") {
@@ -121,7 +121,7 @@ func TestOutcomeUnknown(t *testing.T) {
 		strings.Contains(got.Err, "--request-id") {
 		t.Errorf("unanswered cluster leave: got %+v, want exit 5 without a request id", got)
 	}
-	if got := run(t, environ, "instance", "remove", "7", "--dry-run"); got.Code != command.ExitUnreachable {
+	if got := run(t, environ, "instance", "delete", "7", "--dry-run"); got.Code != command.ExitUnreachable {
 		t.Errorf("unanswered dry run: got %+v, want exit 6", got)
 	}
 }
@@ -130,7 +130,7 @@ func TestOutcomeUnknown(t *testing.T) {
 func TestControlCharacters(t *testing.T) {
 	const evil = "\\u001b[2Jx\\u202ey\\u0000"
 	f := commandtest.NewFake(t, 409, `{"detail":"a`+evil+`b","code":"key_stale","next":"`+evil+`"}`)
-	got := run(t, commandtest.EnvironFor(f.Server), "instance", "remove", "7")
+	got := run(t, commandtest.EnvironFor(f.Server), "instance", "delete", "7")
 	if got.Code != command.ExitRefused || got.Err != "licet: a?[2Jx?y?b\nnext: ?[2Jx?y?\n" {
 		t.Errorf("error with control characters: got %+v, want exit 3 and question marks in their place", got)
 	}

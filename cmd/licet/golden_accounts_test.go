@@ -38,20 +38,20 @@ var accountGoldens = []golden{
 		header: map[string]string{"Licet-Dry-Run": "true"},
 	},
 	{
-		name: "account-block", args: "account block 1 Bob",
+		name: "account-block", args: "account block 1 Bob -o wide",
 		answer:  `{"account":` + strings.Replace(bobAnswer, "limit", "admin", 1) + `,"totals":` + areaAnswer + `}`,
 		request: "PATCH /v1/instances/1/accounts/Bob",
 	},
 	{
-		name: "account-unblock", args: "account unblock 1 ann@acme.example", answer: changedAnswer,
+		name: "account-unblock", args: "account unblock 1 ann@acme.example -o wide", answer: changedAnswer,
 		request: "PATCH /v1/instances/1/accounts/ann@acme.example",
 	},
 	{
-		name: "account-move", args: "account move 1 ann@acme.example --area primary", answer: changedAnswer,
+		name: "account-update", args: "account update 1 ann@acme.example --area primary -o wide", answer: changedAnswer,
 		request: "PATCH /v1/instances/1/accounts/ann@acme.example",
 	},
 	{
-		name: "account-rename", args: "account rename 1 ann ann@acme.example --merge", answer: changedAnswer,
+		name: "account-rename", args: "account rename 1 ann ann@acme.example --merge -o wide", answer: changedAnswer,
 		request: "PATCH /v1/instances/1/accounts/ann",
 	},
 	{
@@ -78,7 +78,7 @@ var accountGoldens = []golden{
 		answer: `{"accounts":["Bob"],"total":1}`, request: "PUT /v1/instances/1/dormant/rule",
 	},
 	{
-		name: "account-dormant-exempt", args: "account dormant exempt 1 ann@acme.example --until 2027-03-31",
+		name: "account-dormant-exempt", args: "account dormant exempt 1 ann@acme.example --until 2027-03-31 -o wide",
 		request: "PATCH /v1/instances/1/accounts/ann@acme.example",
 		answer: strings.Replace(changedAnswer, `"state":"active"`,
 			`"state":"active","exempt":true,"exempt_until":"2027-04-01T00:00:00Z"`, 1),
@@ -107,57 +107,67 @@ var accountGoldens = []golden{
 		answer: syncedAnswer, request: "POST /v1/instances/1/syncs?block_missing=5&dry_run=true",
 		header: map[string]string{"Licet-Dry-Run": "true"},
 	},
-	{name: "contract-totals", args: "contract totals themis", answer: totalsAnswer, request: "GET /v1/contracts/themis/totals"},
 	{
-		name: "contract-usage", args: "contract usage themis --month 2026-06", answer: usageAnswer,
+		name: "account-totals-contract", args: "account totals --contract themis", answer: totalsAnswer,
+		request: "GET /v1/contracts/themis/totals",
+	},
+	{
+		name: "report-billing", args: "report billing themis --month 2026-06", answer: usageAnswer,
 		request: "GET /v1/contracts/themis/usage?month=2026-06",
 	},
 	{
-		name: "contract-responsible", args: "contract responsible themis",
+		name: "contract-contact", args: "contract contact themis",
 		answer: strings.Replace(responsibleAnswer, "true", "false", 1), request: "GET /v1/contracts/themis/responsible",
 	},
 	{
-		name: "contract-responsible-set", args: "contract responsible themis --set licenses@acme.example",
+		name: "contract-contact-set", args: "contract contact themis --set licenses@acme.example -o wide",
 		answer: responsibleAnswer, request: "PUT /v1/contracts/themis/responsible",
 	},
 	{
-		name: "contract-responsible-own", args: "contract responsible themis --own",
+		name: "contract-contact-own", args: "contract contact themis --own -o wide",
 		answer:  strings.Replace(responsibleAnswer, "true", "false", 1),
 		request: "DELETE /v1/contracts/themis/responsible",
 	},
-	{name: "notice-list", args: "notice list", answer: `{"notices":[` + noticeAnswer + `]}`, request: "GET /v1/notices"},
 	{
-		name: "notice-deliveries", args: "notice deliveries --state dead",
+		name: "notification-list", args: "settings notification list", answer: `{"notices":[` + noticeAnswer + `]}`,
+		request: "GET /v1/notices",
+	},
+	{
+		name: "notification-deliveries", args: "settings notification deliveries --state dead",
 		answer:  `{"deliveries":[` + deliveryAnswer + `,` + waitingAnswer + `]}`,
 		request: "GET /v1/deliveries?state=dead",
 	},
 	{
-		name:   "webhook-add",
-		args:   "webhook add ops https://hooks.acme.example/licet --kinds node_lost,contract_expires",
+		name:   "webhook-create",
+		args:   "settings webhook create ops https://hooks.acme.example/licet --kinds node_lost,contract_expires",
 		answer: webhookAnswer, request: "PUT /v1/webhooks/ops",
 	},
 	{
-		name: "webhook-list", args: "webhook list",
+		name: "webhook-list", args: "settings webhook list",
 		answer: `{"webhooks":[{"name":"all","url":"https://a.example/","changed":"2026-09-01T08:01:00Z","ended":"2026-09-03T08:01:00Z"},` +
 			webhookAnswer + `]}`, request: "GET /v1/webhooks",
 	},
-	{name: "webhook-remove", args: "webhook remove ops", answer: webhookAnswer, request: "DELETE /v1/webhooks/ops"},
 	{
-		name: "request-list", args: "request list --contract themis",
+		name: "webhook-delete", args: "settings webhook delete ops", answer: webhookAnswer,
+		request: "DELETE /v1/webhooks/ops",
+	},
+	{
+		name: "request-list", args: "contract request list --contract themis",
 		answer:  `{"requests":[` + closedAnswer + `,` + requestAnswer + `]}`,
 		request: "GET /v1/requests?contract=themis",
 	},
-	{name: "request-show", args: "request show 6", answer: closedAnswer, request: "GET /v1/requests/6"},
+	{name: "request-show", args: "contract request show 6", answer: closedAnswer, request: "GET /v1/requests/6"},
 	{
-		name: "request-open", args: "request open themis --area primary --seats 5", answer: requestAnswer, status: 201,
+		name: "request-create", args: "contract request create themis --area primary --seats 5", answer: requestAnswer,
+		status:  201,
 		request: "POST /v1/requests",
 	},
 	{
-		name: "request-reject", args: "request reject 7 --note later",
+		name: "request-reject", args: "contract request reject 7 --note later",
 		answer: strings.Replace(requestAnswer, "open", "rejected", 1), request: "POST /v1/requests/7/close",
 	},
 	{
-		name: "request-withdraw", args: "request withdraw 7",
+		name: "request-withdraw", args: "contract request withdraw 7",
 		answer: strings.Replace(requestAnswer, "open", "withdrawn", 1), request: "POST /v1/requests/7/close",
 	},
 }
@@ -165,67 +175,93 @@ var accountGoldens = []golden{
 const usageAnswer = `{"contract":"themis","from":"2026-06-01T00:00:00Z","until":"2026-07-01T00:00:00Z","products":{"cad":{"peak":12,"overdraft":2},"viewer":{"peak":3,"overdraft":0}},` +
 	`"set_back":"2026-06-03T08:00:00Z","document":"licet-usage-v1.a.b.c"}`
 
-// noTable are the verbs that have no golden file, and why, or what tests them.
-var noTable = map[string]string{
-	"help": "its text is the code's", "completion": "TestCompletion", "top": "TestTop",
-	"version": "it differs with each build", "status": "TestStatus", "doctor": "TestDoctorOfACluster",
-	"alive": "TestDocker of e2e", "ready": "TestReady", "run": "TestRun of e2e",
-	"audit verify": "TestAuditVerifyServer", "audit export": "TestAuditExport", "events": "TestEvents",
-	"pool add-contract": "it shows what pool change shows", "pool remove-contract": "it shows what pool change shows",
-	"pool seats": "rigs.txtar of e2e", "pool add-seat": "rigs.txtar of e2e", "pool change-seat": "rigs.txtar of e2e",
-	"pool remove-seat": "rigs.txtar of e2e", "pool disable-seat": "rigs.txtar of e2e",
-	"pool enable-seat": "rigs.txtar of e2e",
-	"customer add":     "TestNewCustomer in e2e", "customer list": "TestNewCustomer in e2e",
-	"customer update": "TestYearOfACustomer in e2e", "customer export": "TestYearOfACustomer in e2e",
-	"pool example": "TestPoolExample", "import flexnet-options": "TestMigrationPage",
-	"contract apply": "it shows what contract show shows", "pool deactivate": "it shows what pool activate shows",
-	"vendors admit": "three-vendors.txtar of e2e", "pool move-seats": "roles.txtar of e2e",
-	"pool own": "three-vendors.txtar of e2e",
-	"server":   "it runs a node", "dev": "it runs nodes", "verify": "TestVerify", "vendor keygen": "TestVendor",
-	"vendor sign": "TestVendor", "vendor endorse": "TestVendorEndorse", "vendor-key apply": "TestVendorEndorse",
-	"vendor verify": "TestVendor", "vendor list": "TestVendorRecord", "vendor renew": "TestVendorRecord",
-	"tls init": "TestTLS", "tls node": "TestTLS", "tls client": "TestTLS", "tls request": "TestTLSFromElsewhere",
-	"tls sign":  "TestTLSFromElsewhere",
-	"tls check": "TestTLSFromElsewhere", "gossip key make": "TestGossipKeyMake", "config check": "TestConfig",
-	"config example": "TestConfig",
-	"report usage":   "TestReportsPage", "report denials": "TestReportsPage", "report holders": "TestReportsPage",
-	"report forecast": "TestReportsPage", "report what-if": "TestReportsPage",
-	"report renewal": "TestFiguresAgree", "price list": "TestFiguresAgree", "price set": "TestFiguresAgree",
-	"report verdict": "TestReportsPage", "report week": "TestReportOfTheWeek", "report seat-hours": "TestReportsPage",
-	"notice test": "TestNoticesSurviveTheLeader of e2e", "notice resend": "TestNoticesSurviveTheLeader of e2e",
-	"webhook test":  "TestNoticesSurviveTheLeader of e2e",
-	"cluster leave": "it shows nothing", "cluster replace": "TestReplace", "mine": "TestConsoleWithIssuer of e2e",
-	"cluster recover": "TestDisaster of e2e", "backup": "TestDisaster of e2e", "restore": "TestDisaster of e2e",
-	"token limit": "scopes.txtar of e2e", "share list": "scopes.txtar of e2e", "share set": "scopes.txtar of e2e",
-	"share remove": "scopes.txtar of e2e",
-	"group import": "TestGroupImport", "observe": "watching.txtar of e2e", "slurm sync": "TestSync of slurm",
-	"person block": "TestLeaver of e2e", "person unblock": "TestLeaver of e2e", "person blocked": "TestLeaver of e2e",
-	"person rename": "TestLeaver of e2e",
-	"person show":   "TestForget of e2e", "person forget": "TestForget of e2e",
-	"convert": "TestConvert of install", "shut-out": "TestStolenNode of install",
-	"init": "TestThreeYears of install", "join": "TestThreeYears of install", "invite": "TestJoin of install",
-	"recovery-file": "TestAllMachinesAreLost of install",
-	"login":         "TestLogin of e2e", "logout": "TestLogin of e2e", "pool edit": "everyday.txtar of e2e",
-	"export": "TestExportedConfigurationsApplyElsewhere of api",
-	"diff":   "TestDriftAndRevert of api", "apply": "TestDriftAndRevert of api",
-	"pool apply":              "pool-files.txtar of e2e",
-	"settings webhook update": "everyday.txtar of e2e",
-	"token lift-expiry":       "TestLiftedExpiry of e2e",
-	"report logs":             "TestFigures of logs",
-	"debug backup":            "TestDisaster of e2e", "debug data": "TestDisaster of e2e",
+// noTable has the verbs without a golden file, by the reason or by what tests them.
+var noTable = map[string][]string{
+	"its text is the code's":          {"help"},
+	"TestCompletion":                  {"completion"},
+	"TestTop":                         {"top"},
+	"it differs with each build":      {"version"},
+	"TestStatus":                      {"status"},
+	"TestDoctorOfACluster":            {"doctor"},
+	"TestDocker of e2e":               {"cluster alive"},
+	"TestReady":                       {"cluster ready"},
+	"TestRun of e2e":                  {"run"},
+	"TestAuditVerifyServer":           {"audit verify"},
+	"TestAuditExport":                 {"audit export"},
+	"TestEvents":                      {"audit events"},
+	"it shows what pool update shows": {"pool add-contract", "pool remove-contract"},
+	"rigs.txtar of e2e": {
+		"pool seat list", "pool seat create", "pool seat update", "pool seat delete", "pool seat disable",
+		"pool seat enable",
+	},
+	"TestNewCustomer in e2e":            {"customer add", "customer list"},
+	"TestYearOfACustomer in e2e":        {"customer update", "customer export"},
+	"TestPoolExample":                   {"pool example"},
+	"TestMigrationPage":                 {"pool from-flexnet"},
+	"it shows what contract show shows": {"contract apply"},
+	"it shows what pool activate shows": {"pool deactivate"},
+	"three-vendors.txtar of e2e":        {"contract vendor add"},
+	"roles.txtar of e2e":                {"pool move-seats"},
+	"it runs a node":                    {"server"},
+	"it runs nodes":                     {"dev"},
+	"TestVerify":                        {"verify"},
+	"TestVendor":                        {"vendor keygen", "vendor sign", "vendor verify"},
+	"TestVendorEndorse":                 {"vendor endorse", "contract vendor key apply"},
+	"TestVendorRecord":                  {"vendor list", "vendor renew"},
+	"TestTLS":                           {"cluster tls init", "cluster tls node", "cluster tls client"},
+	"TestTLSFromElsewhere":              {"cluster tls request", "cluster tls sign", "cluster tls check"},
+	"TestGossipKeyMake":                 {"cluster gossip-key create"},
+	"TestConfig":                        {"cluster config check", "cluster config example"},
+	"TestReportsPage": {
+		"report usage", "report idle", "report forecast", "report what-if", "report recommend", "report seat-hours",
+	},
+	"TestFiguresAgree":    {"settings price list", "settings price set"},
+	"TestReportOfTheWeek": {"report week"},
+	"TestNoticesSurviveTheLeader of e2e": {
+		"settings notification test", "settings notification resend", "settings webhook test",
+	},
+	"it shows nothing":             {"cluster leave"},
+	"TestReplace":                  {"cluster replace"},
+	"TestConsoleWithIssuer of e2e": {"lease mine"},
+	"TestDisaster of e2e": {
+		"cluster recover", "cluster backup", "cluster restore", "cluster debug backup", "cluster debug data",
+	},
+	"scopes.txtar of e2e": {
+		"token update", "contract quota list", "contract quota set", "contract quota delete",
+	},
+	"TestGroupImport":       {"group import"},
+	"watching.txtar of e2e": {"observe"},
+	"TestSync of slurm":     {"slurm sync"},
+	"TestLeaver of e2e": {
+		"person block", "person unblock", "person blocked", "person rename",
+	},
+	"TestForget of e2e":                               {"person show", "person forget"},
+	"TestConvert of install":                          {"cluster convert"},
+	"TestStolenNode of install":                       {"cluster revoke-node"},
+	"TestThreeYears of install":                       {"init", "join"},
+	"TestJoin of install":                             {"cluster invite"},
+	"TestAllMachinesAreLost of install":               {"cluster recovery-file"},
+	"TestLogin of e2e":                                {"login", "logout"},
+	"everyday.txtar of e2e":                           {"pool edit", "settings webhook update"},
+	"TestExportedConfigurationsApplyElsewhere of api": {"export"},
+	"TestDriftAndRevert of api":                       {"diff", "apply"},
+	"pool-files.txtar of e2e":                         {"pool apply"},
+	"TestLiftedExpiry of e2e":                         {"token lift-expiry"},
+	"TestFigures of logs":                             {"report logs"},
 }
 
 // Every verb that shows what a node said has a golden file.
 func TestTablesAreComplete(t *testing.T) {
 	all := slices.Concat(goldens, accountGoldens)
 	app := program().App(command.Streams{})
-	// The golden files keep the released spellings, whose output must not change.
 	covered := map[*cli.Command]bool{}
 	for _, g := range all {
 		covered[calledBy(t, app, g.args)] = true
 	}
-	for name := range noTable {
-		covered[calledBy(t, app, name)] = true
+	for _, names := range noTable {
+		for _, name := range names {
+			covered[calledBy(t, app, name)] = true
+		}
 	}
 	command.Walk(app.Commands, func(name string, c *cli.Command) {
 		if len(c.Subcommands) == 0 && !covered[c] {

@@ -48,8 +48,8 @@ var goldens = []golden{
 		request: "GET /v1/groups/staff",
 	},
 	{
-		name:    "group-set",
-		args:    "group set staff --user ann --machine lab-*",
+		name:    "group-replace",
+		args:    "group create --replace staff --user ann --machine lab-*",
 		answer:  groupAnswer,
 		request: "PUT /v1/groups/staff",
 	},
@@ -96,12 +96,12 @@ var goldens = []golden{
 		header: map[string]string{"Licet-Dry-Run": "true"},
 	},
 	{
-		name: "instance-resize", args: "instance resize 1 --allocate primary=10 --request-id one",
+		name: "instance-update", args: "instance update 1 --allocate primary=10 --request-id one -o wide",
 		answer: commandtest.InstanceAnswer, request: "PATCH /v1/instances/1",
 		header: map[string]string{"Licet-Repeated": "true"},
 	},
 	{
-		name: "instance-remove", args: "instance remove 1",
+		name: "instance-delete", args: "instance delete 1",
 		answer:  strings.Replace(commandtest.InstanceAnswer, "over_allocation", "removed", 1),
 		request: "DELETE /v1/instances/1",
 	},
@@ -129,13 +129,13 @@ var goldens = []golden{
 	},
 	{
 		name:    "gossip-key-show",
-		args:    "gossip key show",
+		args:    "cluster gossip-key show",
 		answer:  `{"members":[{"id":"bordeaux","answers":true,"key":"5f70bf18a086","other":"9f86d081884c","generation":4},{"id":"lyon","answers":true,"key":"5f70bf18a086","generation":3},{"id":"paris","answers":false}]}`,
 		request: "GET /v1/cluster/gossip-key",
 	},
 	{
 		name:    "gossip-key-rotate",
-		args:    "gossip key rotate",
+		args:    "cluster gossip-key rotate",
 		answer:  `{"key":"9f86d081884c","generation":6,"reached":["bordeaux","lyon"],"missed":[{"id":"paris","reason":"connection refused"}]}`,
 		request: "POST /v1/cluster/gossip-key/rotate",
 	},
@@ -157,8 +157,8 @@ var goldens = []golden{
 		request: "DELETE /v1/cluster/signing-key/881c57196f63382c",
 	},
 	{
-		name:    "vendors-list",
-		args:    "vendors list",
+		name:    "vendor-list",
+		args:    "contract vendor list",
 		request: "GET /v1/vendors",
 		answer:  `{"vendors":[{"name":"first","keys":["9f86d081884c7d65"]},{"name":"north","keys":["6a3803d5f059902a"],"admitted":"2026-06-01T12:00:00Z","removed":"2026-07-01T12:00:00Z"}]}`,
 	},
@@ -186,23 +186,23 @@ var goldens = []golden{
 			`"remains":[{"kind":"history","what":"The history","why":"It is deleted after 90 days."}]}`,
 	},
 	{
-		name: "vendors-rename", args: "vendors rename first themis", request: "PATCH /v1/vendors/first",
+		name: "vendor-rename", args: "contract vendor rename first themis", request: "PATCH /v1/vendors/first",
 		answer: `{"name":"themis","keys":["9f86d081884c7d65"]}`,
 	},
 	{
-		name:    "vendors-remove",
-		args:    "vendors remove north",
+		name:    "vendor-remove",
+		args:    "contract vendor remove north",
 		request: "DELETE /v1/vendors/north",
 		answer:  `{"name":"north","keys":["6a3803d5f059902a"],"removed":"2026-07-01T12:00:00Z","contracts":2,"tokens":1}`,
 	},
 	{
 		name:    "vendor-key-list",
-		args:    "vendor-key list",
+		args:    "contract vendor key list",
 		answer:  `{"vendor_keys":[{"id":"9f86d081884c7d65","pem":"-----BEGIN PUBLIC KEY-----\nVVVV\n-----END PUBLIC KEY-----\n","state":"revoked","revoked":"2026-09-02T08:00:00Z","revoked_by":"token-7","revoked_with":"9f86d081884c7d65"},{"id":"881c57196f63382c","pem":"-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n","state":"in_force","name":"desk","added":"2026-09-01T08:00:00Z","added_by":"token-7","added_with":"9f86d081884c7d65"}]}`,
 		request: "GET /v1/vendor-keys",
 	},
 	{
-		name: "declare-dark", args: "cluster declare-dark lyon", answer: `{"site":"lyon","leases":12,"seats":14}`,
+		name: "mark-down", args: "cluster mark-down lyon", answer: `{"site":"lyon","leases":12,"seats":14}`,
 		request: "POST /v1/sites/lyon/dark",
 	},
 	{
@@ -269,13 +269,13 @@ var goldens = []golden{
 	{
 		name:    "settings-show",
 		args:    "settings show",
-		answer:  `{"request_ttl_seconds":3600,"request_limit":250000,"request_bytes":268435456,"usage_hours":744,"usage_limit":250000,"warn_percent":80,"alarm_percent":95,"offline_hours":168,"operator_address":"ops@acme.example"}`,
+		answer:  `{"request_ttl_seconds":3600,"request_limit":250000,"request_bytes":268435456,"usage_hours":744,"usage_limit":250000,"warn_percent":80,"alarm_percent":95,"offline_hours":168,"retention_days":400,"pseudonym_days":90,"missed_per_thousand":10,"job_wait_minutes":30,"currency":"EUR","operator_address":"ops@acme.example"}`,
 		request: "GET /v1/settings",
 	},
 	{
 		name:    "settings-set",
-		args:    "settings set request_limit=5000",
-		answer:  `{"request_ttl_seconds":3600,"request_limit":5000,"request_bytes":268435456,"usage_hours":744,"usage_limit":250000,"warn_percent":80,"alarm_percent":95,"offline_hours":168,"operator_address":"ops@acme.example"}`,
+		args:    "settings set request_limit=5000 -o wide",
+		answer:  `{"request_ttl_seconds":3600,"request_limit":5000,"request_bytes":268435456,"usage_hours":744,"usage_limit":250000,"warn_percent":80,"alarm_percent":95,"offline_hours":168,"retention_days":400,"pseudonym_days":90,"missed_per_thousand":10,"job_wait_minutes":30,"currency":"EUR","operator_address":"ops@acme.example"}`,
 		request: "PATCH /v1/settings",
 	},
 	{
@@ -285,13 +285,13 @@ var goldens = []golden{
 	{name: "pool-show", args: "pool show design", answer: commandtest.PoolAnswer, request: "GET /v1/pools/design"},
 	{
 		name: "pool-create",
-		args: "pool create --name design --contract themis --size 10 --product cad=3,viewer --ride-out 0",
+		args: "pool create design --contract themis --size 10 --product cad=3,viewer --ride-out 0 --inactive",
 		answer: `{"pool":` + commandtest.PoolAnswer +
 			`,"deleted":false,"tickets":[],"tickets_total":0,"leases":[],"leases_total":0,"users":[],"users_total":0}`,
-		status: 201, request: "POST /v1/pools",
+		status: 201, request: "POST /v1/pools?inactive=true",
 	},
 	{
-		name: "pool-change-dry-run", args: "pool change testdata/pool.yaml --dry-run", answer: poolAndChange,
+		name: "pool-update-dry-run", args: "pool update design --size 10 --dry-run", answer: poolAndChange,
 		request: "PUT /v1/pools/design?dry_run=true", header: map[string]string{"Licet-Dry-Run": "true"},
 	},
 	{
@@ -304,12 +304,6 @@ var goldens = []golden{
 		name: "pool-delete", args: "pool delete design --force",
 		answer:  strings.Replace(commandtest.ChangeAnswer, `"deleted":false`, `"deleted":true`, 1),
 		request: "DELETE /v1/pools/design?force=true",
-	},
-	{
-		name:    "pool-usage",
-		args:    "pool usage design --product cad --from 2026-09-01",
-		answer:  `{"pool":"design","product":"cad","hours":[{"hour":"2026-09-01T08:00:00Z","high_water":9,"denials":{}},{"hour":"2026-09-01T09:00:00Z","high_water":10,"denials":{"pool_full":4,"cap_reached":1}}]}`,
-		request: "GET /v1/pools/design/usage?from=2026-09-01T00%3A00%3A00Z&product=cad",
 	},
 	{
 		name: "checkout", args: "checkout design cad --user ann@acme.example --client ws-17",
@@ -332,8 +326,8 @@ var goldens = []golden{
 		request: "POST /v1/leases/42/renew",
 	},
 	{
-		name:    "lease-return",
-		args:    "lease return 42",
+		name:    "checkin",
+		args:    "checkin 42",
 		answer:  `{"lease":42,"already":false}`,
 		request: "POST /v1/leases/42/return",
 	},
@@ -342,15 +336,16 @@ var goldens = []golden{
 		request: "DELETE /v1/leases/42?reason=left",
 	},
 	{
-		name: "borrow-return", args: "borrow return licet-borrow-v1.a.b.c", answer: `{"lease":42,"already":false}`,
+		name: "checkin-borrow", args: "checkin licet-borrow-v1.a.b.c", answer: `{"lease":42,"already":false}`,
 		request: "POST /v1/borrows/return",
 	},
 	{
-		name: "project-list", args: "project list tokens", answer: `{"projects":[` + commandtest.ProjectAnswer + `]}`,
+		name: "project-list", args: "lease project list tokens",
+		answer:  `{"projects":[` + commandtest.ProjectAnswer + `]}`,
 		request: "GET /v1/pools/tokens/projects",
 	},
 	{
-		name: "project-convert", args: "project convert tokens bridge mono --lease 42",
+		name: "project-convert", args: "lease project convert tokens bridge mono --lease 42",
 		answer: commandtest.ProjectAnswer, request: "POST /v1/pools/tokens/projects/convert",
 	},
 	{
@@ -387,7 +382,7 @@ var goldens = []golden{
 		name: "queue-leave-dry-run", args: "queue leave 7 --dry-run", answer: `{"ticket":7,"already":false}`,
 		request: "POST /v1/tickets/7/leave?dry_run=true", header: map[string]string{"Licet-Dry-Run": "true"},
 	},
-	{name: "keys", args: "keys", answer: commandtest.KeysAnswer, request: "GET /v1/keys"},
+	{name: "keys", args: "cluster keys", answer: commandtest.KeysAnswer, request: "GET /v1/keys"},
 }
 
 func TestTables(t *testing.T) {
@@ -414,7 +409,7 @@ func TestTables(t *testing.T) {
 			asJSON := run(
 				t,
 				append(commandtest.EnvironFor(f.Server), handleVariable),
-				append(strings.Fields(tt.args), "-o", "json")...)
+				append(strings.Fields(strings.TrimSuffix(tt.args, " -o wide")), "-o", "json")...)
 			if _, columns, read := strings.Cut(got.Err, "note: testdata/accounts.csv: "); read {
 				columns, _, _ = strings.Cut(columns, "\n")
 				tt.answer = withField(t, tt.answer, "columns", columns)

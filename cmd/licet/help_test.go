@@ -31,20 +31,6 @@ func calledBy(t *testing.T, app *cli.App, line string) *cli.Command {
 	return nil
 }
 
-func TestAliasesLeadToCommands(t *testing.T) {
-	app := program().App(command.Streams{})
-	for _, x := range program().Aliases {
-		if command.Find(app, strings.Fields(x.Old)...) != nil || command.Find(app, strings.Fields(x.New)...) == nil {
-			t.Fatalf("%s hides a command, or %s is none", x.Old, x.New)
-		}
-		old := run(t, nil, strings.Fields(x.Old+" --help")...)
-		current := run(t, nil, strings.Fields(x.New+" --help")...)
-		if !strings.HasSuffix(old.Out, current.Out) || !strings.Contains(old.Out, "is now `licet "+x.New+"`") {
-			t.Errorf("the help of %s: %+v", x.Old, old)
-		}
-	}
-}
-
 func TestRareFlagsHaveTopics(t *testing.T) {
 	for _, c := range []struct{ command, flag, topic string }{
 		{"pool list", "--min-index", "flags"},
@@ -67,7 +53,7 @@ var (
 	fences  = regexp.MustCompile("(?ms)^```sh$.*?^```$|`licet [^`\n]*`")
 )
 
-// The manual, and the advice in messages, name only current commands with flags that they have.
+// The manual, and the advice in messages, name only commands that exist, with flags that they have.
 func TestMentionedCommandsExist(t *testing.T) {
 	app := program().App(command.Streams{})
 	root, checked := os.DirFS("../.."), 0
@@ -117,7 +103,8 @@ func TestBadAdviceIsFound(t *testing.T) {
 }
 
 func TestShorthandsAreTheFullNames(t *testing.T) {
-	pairs := map[string]string{"whoami": "token self", "webhook ls": "webhook list"}
+	// The Kubernetes jobs of 0.9.0 call backup and restore.
+	pairs := map[string]string{"whoami": "token self", "backup": "cluster backup", "restore": "cluster restore"}
 	command.Walk(program().App(command.Streams{}).Commands, func(path string, _ *cli.Command) {
 		if group, isList := strings.CutSuffix(path, " list"); isList {
 			pairs[group+" ls"] = path

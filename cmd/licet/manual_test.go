@@ -29,7 +29,7 @@ func commandTables(commands []*cli.Command) (tables string) {
 		command.Walk(commands[i:i+1], func(name string, c *cli.Command) {
 			if len(c.Subcommands) == 0 {
 				call := strings.TrimSpace("licet " + name + " " + c.ArgsUsage)
-				tables += manual.Row("`"+call+"`", c.Usage, ownFlags(c.VisibleFlags()))
+				tables += manual.Row("`"+call+"`", c.Usage, ownFlags(c.Flags))
 			}
 		})
 	}

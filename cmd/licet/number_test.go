@@ -49,20 +49,8 @@ func TestNumbersInLists(t *testing.T) {
 		"cad=5,office=1,365": "could mean a cap of 1365",
 	} {
 		f := commandtest.NewFake(t, 201, `{"name":"desk"}`)
-		got := run(
-			t,
-			commandtest.EnvironFor(f.Server),
-			"pool",
-			"create",
-			"--name",
-			"desk",
-			"--contract",
-			"themis",
-			"--size",
-			"2,000",
-			"--product",
-			value,
-		)
+		got := run(t, commandtest.EnvironFor(f.Server),
+			"pool", "create", "desk", "--contract", "themis", "--size", "2,000", "--product", value, "--inactive")
 		if text := strings.Join(f.Bodies, "") + got.Err; !strings.Contains(text, want) {
 			t.Errorf("--product %s: got the request or error %q, want it to contain %q", value, text, want)
 		}

@@ -12,9 +12,9 @@ import (
 
 func TestGossipKeyMake(t *testing.T) {
 	t.Chdir(t.TempDir())
-	run.Want(t, command.ExitOK, "secrets/gossip.key", "gossip", "key", "make", "secrets/gossip.key")
-	run.Want(t, command.ExitUsage, "already exists", "gossip", "key", "make", "secrets/gossip.key")
-	run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "a", "--dir", "tls")
+	run.Want(t, command.ExitOK, "secrets/gossip.key", "cluster", "gossip-key", "create", "secrets/gossip.key")
+	run.Want(t, command.ExitUsage, "already exists", "cluster", "gossip-key", "create", "secrets/gossip.key")
+	run.Want(t, command.ExitOK, "", "cluster", "tls", "init", "--nodes", "a", "--dir", "tls")
 	var keys []string
 	for _, file := range []string{"secrets/gossip.key", "tls/gossip.key"} {
 		text, err := os.ReadFile(file)
@@ -35,21 +35,9 @@ func TestGossipKeyMake(t *testing.T) {
 		t.Fatal(err)
 	}
 	commandtest.WriteFile(t, "own/gossip.key", keys[0])
-	if got := run.Want(
-		t,
-		command.ExitOK,
-		"",
-		"tls",
-		"init",
-		"--nodes",
-		"a",
-		"--dir",
-		"own",
-	); strings.Contains(
-		got.Out,
-		"gossip",
-	) {
-		t.Errorf("tls init with an existing gossip key: got %+v, want no new gossip key", got)
+	got := run.Want(t, command.ExitOK, "", "cluster", "tls", "init", "--nodes", "a", "--dir", "own")
+	if strings.Contains(got.Out, "gossip") {
+		t.Errorf("cluster tls init with an existing gossip key: got %+v, want no new gossip key", got)
 	}
 	if text, _ := os.ReadFile("own/gossip.key"); string(text) != keys[0] {
 		t.Error("the key was overwritten")
@@ -58,25 +46,26 @@ func TestGossipKeyMake(t *testing.T) {
 
 func TestConfig(t *testing.T) {
 	t.Chdir(t.TempDir())
-	example := run.Want(t, command.ExitOK, "vendor_keys", "config", "example")
+	example := run.Want(t, command.ExitOK, "vendor_keys", "cluster", "config", "example")
 	commandtest.WriteFile(t, "licet.yaml", example.Out)
-	run.Want(t, command.ExitUsage, "tls.ca", "config", "check", "licet.yaml")
+	run.Want(t, command.ExitUsage, "tls.ca", "cluster", "config", "check", "licet.yaml")
 	// A list's commas are the configuration's, not the flag's.
-	if got := run.Want(t, command.ExitUsage, "tls.ca", "config", "check", "licet.yaml", "--set",
+	if got := run.Want(t, command.ExitUsage, "tls.ca", "cluster", "config", "check", "licet.yaml", "--set",
 		"cluster.peers=127.0.0.1:1,127.0.0.1:2"); strings.Contains(got.Err, "--set") {
-		t.Errorf("config check with a list in --set: got %+v, want no error about --set", got)
+		t.Errorf("cluster config check with a list in --set: got %+v, want no error about --set", got)
 	}
 	commandtest.WriteFile(t, "bad.yaml", "node: {id: A_B, sight: x}\n")
-	got := run.Want(t, command.ExitUsage, "bad.yaml:1: node.id", "config", "check", "bad.yaml")
+	got := run.Want(t, command.ExitUsage, "bad.yaml:1: node.id", "cluster", "config", "check", "bad.yaml")
 	if !strings.Contains(got.Err, "\n       ") || !strings.Contains(got.Err, "next: ") {
-		t.Errorf("config check with two mistakes: got %+v, want an indented second line and a next step", got)
+		t.Errorf("cluster config check with two mistakes: got %+v, want an indented second line and a next step", got)
 	}
 }
 
 func TestKeysAreSaved(t *testing.T) {
 	t.Chdir(t.TempDir())
 	f := commandtest.NewFake(t, 200, commandtest.KeysAnswer)
-	if got := run(t, commandtest.EnvironFor(f.Server), "keys", "--out", "cluster.pub"); got.Code != command.ExitOK ||
+	if got := run(t, commandtest.EnvironFor(f.Server), "cluster", "keys", "--out",
+		"cluster.pub"); got.Code != command.ExitOK ||
 		!strings.Contains(got.Out, "in cluster.pub.") {
 		t.Errorf("keys --out: got %+v, want success and the file's name", got)
 	}
@@ -84,13 +73,13 @@ func TestKeysAreSaved(t *testing.T) {
 	if text, err := os.ReadFile("cluster.pub"); string(text) != pemText {
 		t.Errorf("cluster.pub contains %q (%v), want %q", text, err, pemText)
 	}
-	if got := run(t, commandtest.EnvironFor(f.Server), "keys", "--out=-"); got.Out != pemText {
+	if got := run(t, commandtest.EnvironFor(f.Server), "cluster", "keys", "--out=-"); got.Out != pemText {
 		t.Errorf("keys --out=-: got %+v, want the output %q", got, pemText)
 	}
 	i := commandtest.NewFake(t, 201, commandtest.InstanceAnswer)
 	for _, args := range []string{
 		"instance create themis b --allocate primary=1 --out l.key",
-		"instance resize 1 --allocate primary=1 --out l.key",
+		"instance update 1 --allocate primary=1 --out l.key",
 	} {
 		got := run(t, commandtest.EnvironFor(i.Server), strings.Fields(args)...)
 		if got.Code != command.ExitOK || strings.Contains(got.Out, "licet-key-v1") {

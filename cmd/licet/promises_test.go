@@ -6,5 +6,5 @@ import (
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
 
-// Scripts that were written for an earlier version find each command and flag.
+// Scripts that follow the manual of the latest release find each command and flag.
 func TestCommandsStay(t *testing.T) { commandtest.CheckReleasedCommands(t, program()) }

@@ -40,7 +40,7 @@ var notRead = map[string]bool{
 	"customer add CUSTOMER|FILE": true, "customer add --key": true, "customer add --connection": true,
 	// Package connection reads it, and has tests for how it is saved.
 	"login URL|FILE": true,
-	// All of them have config.Load read it, as has config check.
+	// All of them have config.Load read it, as has `licet cluster config check`.
 	"--config": true,
 }
 
@@ -92,8 +92,9 @@ func inputs(t *testing.T) map[string]input {
 	commandtest.WriteFile(t, "license", licenseText)
 	commandtest.WriteFile(t, "renewals", "themis,2026-06-30\n") // so that it is refused, and renews nothing
 	run.Want(t, command.ExitOK, "", "vendor", "sign", "contract.yaml", "--key", "vendor.key", "--out", "contract")
-	run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "paris", "--clients", "app", "--hosts", "localhost")
-	run.Want(t, command.ExitOK, "", "tls", "request", "lyon")
+	run.Want(t, command.ExitOK, "", "cluster", "tls", "init", "--nodes", "paris", "--clients", "app", "--hosts",
+		"localhost")
+	run.Want(t, command.ExitOK, "", "cluster", "tls", "request", "lyon")
 	got := run(
 		t,
 		commandtest.EnvironFor(exportFake(t, true).Server),
@@ -130,7 +131,7 @@ func inputs(t *testing.T) map[string]input {
 			args: "contract list --client-cert client-app.pem --client-key {}", clean: has("client-app-key.pem"),
 			mailed: true,
 		},
-		"--handle-file":       {args: "lease return 7 --handle-file {}", clean: "made-up-handle\n"},
+		"--handle-file":       {args: "checkin 7 --handle-file {}", clean: "made-up-handle\n"},
 		"contract apply FILE": {args: "contract apply {}", clean: has("contract"), mailed: true},
 		"vendor verify FILE": {
 			args:   "vendor verify {} --public-key vendor.pub",
@@ -160,13 +161,13 @@ func inputs(t *testing.T) map[string]input {
 			args:  "vendor endorse --key vendor.key --adds vendor.pub --name shop --limits {} --out endorsed",
 			clean: "customers: [Café SA]\nusers: {primary: 5}\nuntil: 2027-12-31\n",
 		},
-		"contract vendor key apply FILE": {args: "vendor-key apply {}", clean: statementText, mailed: true},
+		"contract vendor key apply FILE": {args: "contract vendor key apply {}", clean: statementText, mailed: true},
 		"instance activate --key": {
 			args:   "instance activate --key {} --active primary=1",
 			clean:  licenseText,
 			mailed: true,
 		},
-		"checkin LEASE|FILE": {args: "borrow return {}", clean: borrowText, mailed: true},
+		"checkin LEASE|FILE": {args: "checkin {}", clean: borrowText, mailed: true},
 		"verify KEY": {
 			args:   "verify {} --public-key vendor.pub --at 2026-01-01",
 			clean:  licenseText,
@@ -185,40 +186,38 @@ func inputs(t *testing.T) map[string]input {
 		"report --file":         {args: "report usage --file {} --by day", clean: has("trail")},
 		"account import FILE":   {args: "account import 1 {}", clean: "name,area\nchloé,primary\n"},
 		"account sync FILE":     {args: "account sync 1 {}", clean: "name,area\nchloé,primary\n"},
-		"pool create FILE":      {args: "pool create {}", clean: run(t, nil, "pool", "example").Out},
 		"pool apply --filename": {args: "pool apply -f {}", clean: run(t, nil, "pool", "example").Out},
 		"pool apply FILE...":    {args: "pool apply {}", clean: run(t, nil, "pool", "example").Out},
-		"pool change FILE":      {args: "pool change {}", clean: run(t, nil, "pool", "example").Out},
 		"pool from-flexnet FILE": {
-			args:  "import flexnet-options {} --name desk --contract themis --size 5",
+			args:  "pool from-flexnet {} --name desk --contract themis --size 5",
 			clean: "INCLUDE cad USER ann\nMAX 3 cad USER bob\n",
 		},
 		"observe FILE":                {args: "observe cae {}", clean: serverStatus},
 		"denials --file":              {args: "denials --file {}", clean: has("trail")},
 		"report logs FILE...":         {args: "report logs {}", clean: serverLog},
 		"report logs --status":        {args: "report logs lmgrd.log --status {}", clean: serverStatus},
-		"group --users-from":          {args: "group set staff --users-from {}", clean: "ann\nchloé\n"},
+		"group --users-from":          {args: "group create --replace staff --users-from {}", clean: "ann\nchloé\n"},
 		"group import FILE":           {args: "group import {}", clean: "groups:\n  staff: {users: [chloé]}\n"},
-		"contract vendor add FILE...": {args: "vendors admit north {}", clean: public, mailed: true},
+		"contract vendor add FILE...": {args: "contract vendor add north {}", clean: public, mailed: true},
 		"cluster tls sign FILE": {
-			args:   "tls sign lyon {}",
+			args:   "cluster tls sign lyon {}",
 			clean:  has("lyon.csr"),
 			mailed: true,
 			made:   "lyon.pem",
 		},
-		"cluster tls check FILE": {args: "tls check {}", clean: has("paris.pem"), mailed: true},
+		"cluster tls check FILE": {args: "cluster tls check {}", clean: has("paris.pem"), mailed: true},
 		"cluster tls check --authority": {
-			args:   "tls check paris.pem --authority {}",
+			args:   "cluster tls check paris.pem --authority {}",
 			clean:  has("ca.pem"),
 			mailed: true,
 		},
 		"cluster tls check --key": {
-			args:   "tls check paris.pem --key {}",
+			args:   "cluster tls check paris.pem --key {}",
 			clean:  has("paris-key.pem"),
 			mailed: true,
 		},
 		"cluster config check FILE": {
-			args:  "config check {}",
+			args:  "cluster config check {}",
 			clean: "node: {id: paris, data_dir: data, listen: \"127.0.0.1:1\"}\n# é\nnothing: here\n",
 		},
 	}

@@ -44,10 +44,10 @@ func TestVendorEndorse(t *testing.T) {
 	}
 	f := commandtest.NewFake(t, 200,
 		`{"added":{"id":"881c57196f63382c","pem":"p","state":"in_force","name":"desk"},"revoked":{"id":"9f86d081884c7d65","pem":"p","state":"revoked"}}`)
-	got := run(t, commandtest.EnvironFor(f.Server), "vendor-key", "apply", out)
+	got := run(t, commandtest.EnvironFor(f.Server), "contract", "vendor", "key", "apply", out)
 	if got.Code != command.ExitOK || !strings.Contains(got.Out, "accepts contracts from key 881c57196f63382c (desk)") ||
 		!strings.Contains(got.Out, "rejects new contracts signed with key 9f86d081884c7d65") {
-		t.Errorf("vendor-key apply: got %+v, want it to name the new key and the revoked one", got)
+		t.Errorf("contract vendor key apply: got %+v, want it to name the new key and the revoked one", got)
 	}
 	for _, wrong := range [][]string{
 		{"vendor", "endorse", "--adds", next, "--name", "n"},
@@ -56,7 +56,7 @@ func TestVendorEndorse(t *testing.T) {
 		{"vendor", "endorse", "--key", key, "--adds", next, "--name", "n", "--days", "367"},
 		{"vendor", "endorse", "--key", key, "--spare"},
 		{"vendor", "endorse", "--key", key, "--adds", next, "--spare", "--days", "7"},
-		{"vendor-key", "apply", next},
+		{"contract", "vendor", "key", "apply", next},
 	} {
 		if got := run(t, nil, wrong...); got.Code != command.ExitUsage {
 			t.Errorf("%q: exit %d, %s", wrong, got.Code, got.Err)

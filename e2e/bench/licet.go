@@ -69,7 +69,7 @@ func (s settings) startLicet(ctx context.Context, program, dir string, overTLS b
 	l.waitingJobs = s.jobs
 	hosts := []string{l.host(0), l.host(1), l.host(2)}
 	setupCommands := [][]string{
-		{"tls", "init", "--nodes", "node0,node1,node2", "--hosts", strings.Join(slices.Compact(hosts), ",")},
+		{"cluster", "tls", "init", "--nodes", "node0,node1,node2", "--hosts", strings.Join(slices.Compact(hosts), ",")},
 		{"vendor", "keygen"},
 	}
 	for _, args := range setupCommands {

@@ -152,9 +152,9 @@ func everyPage(t *testing.T, w *week) {
 	b.must(w.Client.TestNotice(ctx, apiv1.NoticeTest{Address: "it@acme.example"}))
 	b.must(w.Client.BlockPerson(client.WithExactName(ctx), "zoe@acme.example"))
 	b.must(w.Client.ChangeAccount(ctx, 2, engineer, apiv1.AccountChange{State: new(apiv1.AccountStateBlocked)}))
-	w.On(w.Nodes[0], "pool", "change", "--name", "plotter-paris", "--ride-out", "3600")
-	w.On(w.Nodes[0], "pool", "own", "benches", "2")
-	w.On(w.Nodes[0], "pool", "disable-seat", "benches", "2", "--reason", "Its fan is broken")
+	w.On(w.Nodes[0], "pool", "update", "plotter-paris", "--ride-out", "3600")
+	w.On(w.Nodes[0], "pool", "create", "benches", "--resources", "2")
+	w.On(w.Nodes[0], "pool", "seat", "disable", "benches", "2", "--reason", "Its fan is broken")
 	desktops := w.TokenFor(apiv1.TokenCreation{Name: "lab", Role: "client", Pools: []string{"own:*"}})
 	seat, err := w.Client.Hold(ctx,
 		apiv1.Checkout{Pool: "plotter-paris", Product: "plotter", User: engineer, Client: "ws-2"})

@@ -27,9 +27,8 @@ func refusedColleague(t *testing.T, w *week) {
 	w.On(w.Nodes[0], "contract", "apply",
 		w.Write("desk.contract",
 			w.Sign(ContractYAML("desk", 1, 1)+"products:\n  sketch: {model: floating, quantity: 2}\n")))
-	w.On(w.Nodes[0], "pool", "create", "--name", "sketch-lab", "--contract", "desk",
+	w.On(w.Nodes[0], "pool", "create", "sketch-lab", "--contract", "desk",
 		"--size", "1", "--product", "sketch")
-	w.On(w.Nodes[0], "pool", "activate", "sketch-lab")
 	w.Takes(apiv1.Checkout{Pool: "sketch-lab", Product: "sketch", User: engineer, Client: "bench-7"}, "")
 	for range 3 {
 		w.Takes(apiv1.Checkout{Pool: "sketch-lab", Product: "sketch", User: nina, Client: "=laptop"},
@@ -50,7 +49,7 @@ func refusedColleague(t *testing.T, w *week) {
 	own.searches("berg").sees("No results", "not nina")
 	own.open(w.url("/people/"+nina)).sees("You can look up only yourself", "not denied")
 
-	w.On(w.Nodes[0], "pool", "change", "--name", "sketch-lab", "--size", "2")
+	w.On(w.Nodes[0], "pool", "update", "sketch-lab", "--size", "2")
 	paris, err := time.LoadLocation("Europe/Paris")
 	if err != nil {
 		t.Fatal(err)

@@ -166,7 +166,7 @@ func TestDocker(t *testing.T) {
 	}
 	c.docker("start", containerProject+"-"+killed)
 	Eventually(t, killed+" serves again", func() error {
-		code, out := c.through(killed, "ready")
+		code, out := c.through(killed, "cluster", "ready")
 		if code != 0 {
 			return errors.New(out)
 		}
@@ -189,7 +189,8 @@ func (c *containers) inside(*testing.T) {
 	c.docker("exec", containerProject+"-lyon", "/licet", "doctor", "--config", "/etc/licet/licet.yaml")
 	c.docker("run", "--rm", "--network", containerProject+"_applications", "--volume",
 		filepath.Join(c.dir, "lyon/etc/ca.pem")+":/ca.pem:ro", "licet:dev",
-		"ready", "--ca", "/ca.pem", "--endpoints", "https://bordeaux:7001,https://lyon:7001,https://paris:7001")
+		"cluster", "ready", "--ca", "/ca.pem", "--endpoints",
+		"https://bordeaux:7001,https://lyon:7001,https://paris:7001")
 }
 
 // staysDown: Docker restarts neither a removed node nor one with a wrong configuration, and the last node is alive without them.
@@ -212,7 +213,7 @@ func (c *containers) staysDown(t *testing.T) {
 	}
 	restart("lyon", 2)
 	Eventually(t, "bordeaux is not ready", func() error {
-		if code, out := c.through("bordeaux", "ready"); code != 6 {
+		if code, out := c.through("bordeaux", "cluster", "ready"); code != 6 {
 			return errors.New(out)
 		}
 		return nil

@@ -158,7 +158,7 @@ func (p *pods) well(pods int, address string) {
 	for n := range pods {
 		endpoints = append(endpoints, fmt.Sprintf("https://licet-%d.licet-nodes:7001", n))
 	}
-	p.says(pods, "serves", "ready", "--endpoints", strings.Join(endpoints, ","))
+	p.says(pods, "serves", "cluster", "ready", "--endpoints", strings.Join(endpoints, ","))
 	p.says(pods, `"voter": ?true`, "cluster", "members", "-o", "json")
 	p.says(pods, address+":7101", "cluster", "members", "-o", "json")
 }
@@ -168,8 +168,7 @@ func (p *pods) sell() {
 	p.shell(fmt.Sprintf("cd %s; printf %q > acme.yaml; %s vendor sign acme.yaml --key secrets/vendor.key --out config/acme; chmod 644 config/acme",
 		p.dir, ContractYAML("acme", 1, 1)+"products:\n  cad: {model: floating, quantity: 100000}\n", Program))
 	for _, command := range []string{
-		"contract apply /etc/licet/acme", "pool create --name desk --contract acme --size 100000 --product cad",
-		"pool activate desk",
+		"contract apply /etc/licet/acme", "pool create desk --contract acme --size 100000 --product cad",
 	} {
 		p.docker(append([]string{"exec", p.pod(0), "/licet"}, strings.Fields(command)...)...)
 	}
@@ -227,7 +226,7 @@ func TestDockerPods(t *testing.T) {
 	t.Log("a renewed certificate with a wildcard name needs no signal")
 	p.shell("rm " + p.secrets + "/licet-0*")
 	p.makeSecrets("*.renewed.example,")
-	p.says(1, "serves", "ready", "--endpoints", "https://licet-0.renewed.example:7001")
+	p.says(1, "serves", "cluster", "ready", "--endpoints", "https://licet-0.renewed.example:7001")
 	p.says(1, " 0 failed", "doctor", "--config", "/etc/licet/licet.yaml")
 
 	t.Log("the backup job runs twice, and an application gets a seat")
@@ -241,9 +240,9 @@ func TestDockerPods(t *testing.T) {
 // losesAllVolumes: the hourly job of an empty cluster keeps the old backups, and the manual's two
 // ways restore them.
 func (p *pods) losesAllVolumes(jobFlags, backup []string) {
-	p.shell(fmt.Sprintf("cd %s; echo secret | docker exec -i %s /licet recovery-file - > file; install -D -g 65532 -m 440 file recovery/file",
+	p.shell(fmt.Sprintf("cd %s; echo secret | docker exec -i %s /licet cluster recovery-file - > file; install -D -g 65532 -m 440 file recovery/file",
 		p.dir, p.pod(0)))
-	key := p.docker("exec", p.pod(0), "/licet", "keys", "--out", "-")
+	key := p.docker("exec", p.pod(0), "/licet", "cluster", "keys", "--out", "-")
 	for n := range 5 {
 		p.delete(n)
 		p.docker("volume", "rm", p.pod(n))
@@ -253,15 +252,16 @@ func (p *pods) losesAllVolumes(jobFlags, backup []string) {
 	}
 	p.well(3, "nodes")
 	p.docker(slices.Concat(jobFlags, []string{"--rm", "licet:dev"}, backup)...)
-	id := regexp.MustCompile(`"cluster":"(\w+)"`).FindStringSubmatch(p.docker("exec", p.pod(0), "/licet", "keys", "-o", "json"))[1]
+	id := regexp.MustCompile(`"cluster":"(\w+)"`).FindStringSubmatch(p.docker("exec", p.pod(0), "/licet", "cluster",
+		"keys", "-o", "json"))[1]
 	flags, args := p.container("restore.yaml", "$.spec", "backup")
 	args[slices.Index(args, "$(INTO)")] = id
 	p.docker(slices.Concat(flags, []string{"--env", "LICET_KEY_PASSWORD=secret", "--rm", "licet:dev"}, args)...)
 	p.says(1, "desk", "pool", "list")
-	if now := p.docker("exec", p.pod(0), "/licet", "keys", "--out", "-"); !strings.HasPrefix(now, key) {
+	if now := p.docker("exec", p.pod(0), "/licet", "cluster", "keys", "--out", "-"); !strings.HasPrefix(now, key) {
 		p.t.Errorf("the cluster signed with\n%s\nand has now\n%s", key, now)
 	}
-	p.shell(fmt.Sprintf("cd %s; docker exec %[2]s /licet backup - > own; docker exec -i %[2]s /licet restore - --into %[3]s < own",
+	p.shell(fmt.Sprintf("cd %s; docker exec %[2]s /licet cluster backup - > own; docker exec -i %[2]s /licet cluster restore - --into %[3]s < own",
 		p.dir, p.pod(1), id))
 }
 

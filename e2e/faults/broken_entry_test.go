@@ -66,14 +66,14 @@ func TestFaultBrokenEntry(t *testing.T) {
 	bugs := buggy(t)
 	c := SeatsClusterOf(t, Setup{Edition: bugs})
 	c.Fails(0, "checkout", "desk", "cad", "--user", "ann", "--client", "ws-1")
-	pool := "name: busy\ncontract: seats\nsize: 5\nproducts: {cad: {}}\n"
-	c.Fails(5, "pool", "change", c.Write("busy.yaml", pool), "--timeout", "3s")
+	c.Fails(5, "pool", "update", "busy", "--size", "5", "--timeout", "3s")
 	recoverFromBug(c, bugs, "put_pool by operator")
 	if p, err := c.Client.Pool(t.Context(), "busy"); err != nil || p.Value.Definition.Size != 3 {
 		t.Errorf("the pool has a part of the change: %+v, %v", p, err)
 	}
 
-	c.Fails(0, "pool", "change", c.Write("busy.yaml", strings.Replace(pool, "5", "3", 1)+"ttl_min: 10\n"))
+	c.Fails(0, "pool", "apply", c.Write("busy.yaml",
+		"{name: busy, contract: seats, size: 3, products: {cad: {}}, ttl_min: 10}"))
 	// The leader tries only its first expiry on a copy, so another lease has to end before.
 	c.Fails(0, "checkout", "busy", "cad", "--user", "lucky", "--client", "ws-2", "--ttl", "10")
 	c.Fails(0, "checkout", "busy", "cad", "--user", "unlucky", "--client", "ws-2", "--ttl", "15")
@@ -109,8 +109,9 @@ func recoverFromBug(c *Cluster, bugs *Edition, command string) (survivor *Node) 
 		c.T.Fatal("no node says what to do")
 	}
 	c.Kill(c.Nodes...)
-	if out := MustRunBy(c.T, bugs.Path, "debug", "data", survivor.DataDir()); !strings.Contains(out, command) {
-		c.T.Errorf("licet debug data does not name %s:\n%s", command, out)
+	if out := MustRunBy(c.T, bugs.Path, "cluster", "debug", "data", survivor.DataDir()); !strings.Contains(out,
+		command) {
+		c.T.Errorf("licet cluster debug data does not name %s:\n%s", command, out)
 	}
 	out := MustRunBy(c.T, bugs.Path, "cluster", "recover", "--config", c.Path(survivor.ID+".yaml"), "--accept-loss")
 	if !strings.Contains(out, "("+command) {

@@ -75,7 +75,7 @@ func TestFaultCertificatesChange(t *testing.T) {
 	}
 	for _, n := range c.Nodes {
 		before := shows(n)
-		MustRun(t, "tls", "node", n.ID, "--dir", c.Path("next"))
+		MustRun(t, "cluster", "tls", "node", n.ID, "--dir", c.Path("next"))
 		// Key first: half of a pair is refused, and what was in use stays.
 		c.Replace(n.ID+"-key.pem", string(c.Read("next/"+n.ID+"-key.pem")))
 		n.Reload("reload failed; the previous version stays in use: node=" + n.ID)
@@ -109,7 +109,7 @@ func shows(n *Node) string {
 	// Any node's certificate opens the port; whose the other end's is, is what is asked.
 	own, err := tls.LoadX509KeyPair(n.Cluster.Path("visitor.pem"), n.Cluster.Path("visitor-key.pem"))
 	if errors.Is(err, os.ErrNotExist) {
-		MustRun(n.Cluster.T, "tls", "node", "visitor", "--dir", n.Cluster.Dir)
+		MustRun(n.Cluster.T, "cluster", "tls", "node", "visitor", "--dir", n.Cluster.Dir)
 		own, err = tls.LoadX509KeyPair(n.Cluster.Path("visitor.pem"), n.Cluster.Path("visitor-key.pem"))
 	}
 	if err != nil {
@@ -196,7 +196,8 @@ func TestFaultGossipKeyChanges(t *testing.T) {
 	before := u.c.SameGossipKey()
 	u.lose(u.isolated(cut, allTraffic)...)
 	u.refuses(cut)
-	if out := u.c.On(u.leaderBut(cut), "gossip", "key", "rotate"); !Contains(out, cut.ID+" could not be reached") {
+	if out := u.c.On(u.leaderBut(cut), "cluster", "gossip-key", "rotate"); !Contains(out,
+		cut.ID+" could not be reached") {
 		t.Errorf("the command does not say that %s is cut off: %s", cut.ID, out)
 	}
 	u.goesOn()

@@ -211,7 +211,13 @@ func (c *Cluster) writeSecrets() {
 	c.Write("token", Token+"\n")
 	c.Write("gossip.key", base64.StdEncoding.EncodeToString([]byte("0123456789abcdef0123456789abcdef"))+"\n")
 	by := c.setup.Edition.executable()
-	args := []string{"tls", "init", "--dir", c.Dir, "--nodes", strings.Join(c.setup.Nodes, ",")}
+	args := []string{"cluster", "tls", "init", "--dir", c.Dir, "--nodes", strings.Join(c.setup.Nodes, ",")}
+	if by != Program {
+		// The releases whose data the upgrade tests open have written it themselves, and the first lack this name.
+		if code, _, _ := RunBy(c.T, by, nil, "help", "cluster", "tls"); code != 0 {
+			args = args[1:]
+		}
+	}
 	MustRunBy(c.T, by, append(args, c.setup.TLSFlags...)...)
 	MustRunBy(c.T, by, "vendor", "keygen", "--dir", c.Dir)
 }

@@ -17,13 +17,13 @@ func InitTLS(t testing.TB, dir string, nodes ...string) {
 	InitTLSIn(t, dir, "--nodes", strings.Join(nodes, ","))
 }
 
-// InitTLSIn runs `licet tls init` for a directory, which it creates.
+// InitTLSIn runs `licet cluster tls init` for a directory, which it creates.
 func InitTLSIn(t testing.TB, dir string, flags ...string) {
 	t.Helper()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	MustRun(t, append([]string{"tls", "init", "--dir", dir}, flags...)...)
+	MustRun(t, append([]string{"cluster", "tls", "init", "--dir", dir}, flags...)...)
 }
 
 // MustRun runs a command that needs no environment, and returns its output.

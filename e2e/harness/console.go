@@ -102,9 +102,8 @@ func ConsoleCluster(t *testing.T, s Setup) *Cluster {
 			c.Sign(ContractYAML("acme", 1, 500)+"products:\n  cad: {model: floating, quantity: 9}\n")))
 	for i, site := range []string{"lyon", "paris"} {
 		c.On(n, "instance", "create", "acme", "of-"+site, "--allocate", "primary=200", "--site", site, "--note", markup)
-		c.On(n, "pool", "create", "--name", "of-"+site, "--contract", "acme", "--size", "2", "--product", "cad",
+		c.On(n, "pool", "create", "of-"+site, "--contract", "acme", "--size", "2", "--product", "cad",
 			"--site", site, "--queue-limit", "5")
-		c.On(n, "pool", "activate", "of-"+site)
 		for _, user := range []string{"ann@acme.example", markup, "ann@acme.example"} {
 			c.Takes(apiv1.Checkout{Pool: "of-" + site, Product: "cad", User: user, Client: markup, Queue: true}, "")
 		}

@@ -108,7 +108,7 @@ func (c *Cluster) Forgotten(text string) {
 		}
 		return nil
 	})
-	c.On(c.Leader(), "keys", "--out", c.Path("cluster.pem"))
+	c.On(c.Leader(), "cluster", "keys", "--out", c.Path("cluster.pem"))
 	c.Settled()
 	verify := []string{"audit", "verify", "--public-key", c.Path("cluster.pem")}
 	for _, n := range c.Nodes {

@@ -262,8 +262,8 @@ func (p *player) secret() string {
 
 // FactOf is a number behind a refusal.
 func FactOf(err error, name string) uint64 {
-	var e *client.Error
-	if !errors.As(err, &e) {
+	e, ok := errors.AsType[*client.Error](err)
+	if !ok {
 		return 0
 	}
 	n, _ := e.Facts[name].Int()

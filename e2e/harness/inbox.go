@@ -80,9 +80,9 @@ func (x *Inbox) receive(w http.ResponseWriter, r *http.Request) {
 	x.mu.Lock()
 	defer x.mu.Unlock()
 	n, err := client.VerifyWebhook(r, x.keys)
-	var broken net.Error
+	_, broken := errors.AsType[net.Error](err)
 	switch {
-	case errors.Is(err, io.ErrUnexpectedEOF), errors.As(err, &broken):
+	case errors.Is(err, io.ErrUnexpectedEOF), broken:
 		// The leader was killed while it sent the body. The next one sends the notice again.
 		w.WriteHeader(http.StatusBadRequest)
 	case err != nil:
@@ -167,12 +167,12 @@ func (x *Inbox) Arrived(t *testing.T) int {
 // the same one. Then one by mail.
 func (x *Inbox) Tested(t *testing.T, c *Cluster) {
 	t.Helper()
-	out := c.On(c.Follower(), "webhook", "test", "ops")
+	out := c.On(c.Follower(), "settings", "webhook", "test", "ops")
 	found := regexp.MustCompile(`(?m)^(\d+) .* delivered `).FindStringSubmatch(out)
 	if found == nil {
 		t.Fatalf("a test of the webhook says %s", out)
 	}
-	c.On(c.Follower(), "notice", "resend", found[1])
+	c.On(c.Follower(), "settings", "notification", "resend", found[1])
 	Eventually(t, "the delivery is repeated", func() error {
 		x.mu.Lock()
 		defer x.mu.Unlock()
@@ -181,11 +181,13 @@ func (x *Inbox) Tested(t *testing.T, c *Cluster) {
 		}
 		return nil
 	})
-	if out := c.On(c.Follower(), "notice", "test", "boss@acme.example"); !strings.Contains(out, " delivered ") {
+	if out := c.On(c.Follower(), "settings", "notification", "test", "boss@acme.example"); !strings.Contains(out,
+		" delivered ") {
 		t.Errorf("a test of the mail server says %s", out)
 	}
 	// This node's API doesn't speak TLS. A failed test is not retried, so the second needn't wait for the first.
-	c.On(c.Follower(), "webhook", "add", "wrong", strings.Replace(c.Follower().URL(), "http:", "https:", 1))
+	c.On(c.Follower(), "settings", "webhook", "create", "wrong",
+		strings.Replace(c.Follower().URL(), "http:", "https:", 1))
 	for range 2 {
 		sent, err := c.Client.TestNotice(t.Context(), apiv1.NoticeTest{Webhook: "wrong"})
 		if err != nil {
@@ -196,7 +198,7 @@ func (x *Inbox) Tested(t *testing.T, c *Cluster) {
 			t.Fatalf("a test of a wrong address gives %+v, %v", a, err)
 		}
 	}
-	c.On(c.Follower(), "webhook", "remove", "wrong")
+	c.On(c.Follower(), "settings", "webhook", "delete", "wrong")
 }
 
 // Trust has the webhook take what is signed with the keys that `licet cluster keys --out -` says.

@@ -20,7 +20,7 @@ func (c *Cluster) RotateUnderLoad(l *Load) {
 	t := c.T
 	t.Helper()
 	first := c.SameGossipKey()
-	out := c.On(c.Follower(), "gossip", "key", "rotate")
+	out := c.On(c.Follower(), "cluster", "gossip-key", "rotate")
 	second := c.SameGossipKey()
 	if second == first || !strings.Contains(out, second) || !strings.Contains(out, "bordeaux, lyon, paris") {
 		t.Errorf("the key was %s and is %s; the command says %s", first, second, out)
@@ -28,7 +28,7 @@ func (c *Cluster) RotateUnderLoad(l *Load) {
 	l.WaitAcknowledged(50)
 	down := c.Follower()
 	down.Stop()
-	out = c.On(c.Leader(), "gossip", "key", "rotate")
+	out = c.On(c.Leader(), "cluster", "gossip-key", "rotate")
 	if !strings.Contains(out, down.ID+" could not be reached") {
 		t.Errorf("the command does not say that %s is down: %s", down.ID, out)
 	}
@@ -51,7 +51,7 @@ func (c *Cluster) SameGossipKey() (key string) {
 	c.T.Helper()
 	Eventually(c.T, "one gossip key on all nodes", func() error {
 		var list apiv1.GossipKeyList
-		out := c.On(c.Leader(), "gossip", "key", "show", "-o", "json")
+		out := c.On(c.Leader(), "cluster", "gossip-key", "show", "-o", "json")
 		if err := json.Unmarshal([]byte(out), &list); err != nil {
 			return err
 		}

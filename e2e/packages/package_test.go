@@ -152,7 +152,7 @@ func (m *machines) serves(list ...machine) {
 	m.t.Helper()
 	for _, one := range list {
 		Eventually(m.t, one.ID+" serves", func() error {
-			if out, err := m.run(append(one.exec(), "licet", "ready")...); err != nil {
+			if out, err := m.run(append(one.exec(), "licet", "cluster", "ready")...); err != nil {
 				return errors.New(out)
 			}
 			return nil
@@ -223,7 +223,7 @@ func TestPackageInstalled(t *testing.T) {
 		t.Fatal(err)
 	}
 	MustRun(t, "vendor", "keygen", "--dir", filepath.Join(m.source, "vendor"))
-	m.on(first, "licet", "vendors", "admit", "maker", "/vagrant/vendor/vendor.pub")
+	m.on(first, "licet", "contract", "vendor", "add", "maker", "/vagrant/vendor/vendor.pub")
 	MustRun(t, "vendor", "sign", contract, "--key", filepath.Join(m.source, "vendor", "vendor.key"), "--out",
 		filepath.Join(m.source, "acme.contract"))
 	m.on(first, "licet", "contract", "apply", "/vagrant/acme.contract")

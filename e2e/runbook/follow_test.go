@@ -222,9 +222,9 @@ func (r *reader) newCluster() {
 		r.t.Fatalf("licet login: %d\n%s", code, errs)
 	}
 	code, keys, errs := RunLicet(r.t,
-		append(r.environment(), "LICET_TOKEN_FILE="+r.path("token")), "keys", "--out", "-")
+		append(r.environment(), "LICET_TOKEN_FILE="+r.path("token")), "cluster", "keys", "--out", "-")
 	if code != 0 {
-		r.t.Fatalf("licet keys: %d\n%s", code, errs)
+		r.t.Fatalf("licet cluster keys: %d\n%s", code, errs)
 	}
 	r.inbox.Trust(r.t, keys)
 }

@@ -103,12 +103,12 @@ func TestSizeYear(t *testing.T) {
 		"report recommend", "report recommend --product cad", "report week",
 		"report seat-hours --by site", "report seat-hours --by group",
 		"report seat-hours --by user", "report seat-hours --by cost-centre", "report usage", "report forecast",
-		"report denials", "report what-if --pool cad-lyon --seats 5",
+		"denials --summary", "report what-if --pool cad-lyon --seats 5",
 	} {
 		month, year := c.timed(line+" --from "+c.ago(31*24*time.Hour)), c.timed(line+" --from "+c.ago(365*24*time.Hour))
 		fmt.Printf("| `%s` | %s | %s | %d MiB |\n", line, month, year, c.peak())
 	}
-	fmt.Printf("| `contract usage alpha` | %s | | %d MiB |\n", c.timed("contract usage alpha"), c.peak())
+	fmt.Printf("| `report billing alpha` | %s | | %d MiB |\n", c.timed("report billing alpha"), c.peak())
 }
 
 // timed runs a command. It returns the wall time, and the processor time of node and command.

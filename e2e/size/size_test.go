@@ -49,8 +49,7 @@ func newSized(t *testing.T, times int) sized {
 			c.Sign(ContractYAML("many", 1, 1_000_000)+
 				"products:\n  cad: {model: floating, quantity: 100000}\n  team: {model: team, quantity: 100000}\n")))
 	for _, pool := range []string{"pool-3", "pool-4"} {
-		c.licet("pool create --contract many --size 20000 --product cad --product team --name " + pool)
-		c.licet("pool activate " + pool)
+		c.licet("pool create --contract many --size 20000 --product cad --product team " + pool)
 	}
 	for i := range 10 {
 		c.licet(fmt.Sprint("checkout pool-3 team --project atlas --ttl 3600 --client ws --user member-", i))
@@ -116,7 +115,7 @@ var questions = []struct {
 	{"an old request id", func(c sized) { c.request("GET", "/v1/audit?request_id=setup-20", "", 3000) }},
 	{"an unknown request id", func(c sized) { c.request("GET", "/v1/audit?request_id=unknown", "", 2000) }},
 	{"a FlexNet file with a group of everybody", func(c sized) {
-		_, _, errs := RunLicet(c.T, nil, "import", "flexnet-options", c.Path("all.opt"), "--name", "all", "--contract",
+		_, _, errs := RunLicet(c.T, nil, "pool", "from-flexnet", c.Path("all.opt"), "--name", "all", "--contract",
 			"many", "--size", "9", "--domain", "acme.example")
 		if !strings.Contains(errs, "1000") {
 			c.T.Fatalf("got the error %q, want it to mention 1000", errs)
@@ -172,7 +171,7 @@ func (c sized) besideLongWork() {
 	var over atomic.Bool
 	var work, asks sync.WaitGroup
 	for _, line := range []string{
-		"report usage", "audit export --from " + c.ago(48*time.Hour), "backup " + c.Path("size.backup"),
+		"report usage", "audit export --from " + c.ago(48*time.Hour), "cluster backup " + c.Path("size.backup"),
 	} {
 		work.Go(func() {
 			for !over.Load() {

@@ -38,8 +38,7 @@ func startCluster(t *testing.T) string {
 	file := filepath.Join(dir, "token")
 	for _, args := range [][]string{
 		{"contract", "apply", filepath.Join(dir, "themis.contract")},
-		{"pool", "create", "--name", "desk", "--contract", "themis", "--size", "1", "--product", "editor"},
-		{"pool", "activate", "desk"},
+		{"pool", "create", "desk", "--contract", "themis", "--size", "1", "--product", "editor"},
 	} {
 		if said, err := exec.CommandContext(t.Context(), program,
 			append(args, "--endpoints", node, "--token-file", file)...).CombinedOutput(); err != nil {

@@ -40,7 +40,7 @@ func Program(release string) command.Program {
 	}
 	return command.Program{
 		Version: command.FullVersion(release), Roles: roleNames, RunOrWatch: live.RunOrWatch, Login: login.LoadSaved,
-		Commands: commandsFor(runtime.GOOS), Aliases: aliases, Examples: examples,
+		Commands: commandsFor(runtime.GOOS), Examples: examples,
 	}
 }
 
@@ -71,65 +71,6 @@ func commands() []func() *cli.Command {
 	)
 }
 
-// aliases keep the command names of earlier releases working (.ci/promised lists the releases). Never remove an
-// entry.
-var aliases = []command.Alias{
-	{Old: "account move", New: "account update"},
-	{Old: "alive", New: "cluster alive"},
-	{Old: "backup", New: "cluster backup"},
-	{Old: "borrow return", New: "checkin"},
-	{Old: "cluster declare-dark", New: "cluster mark-down"},
-	{Old: "config", New: "cluster config"},
-	{Old: "contract responsible", New: "contract contact"},
-	{Old: "contract totals", New: "account totals", LastArg: "contract", Args: 1},
-	{Old: "contract usage", New: "report billing"},
-	{Old: "convert", New: "cluster convert"},
-	{Old: "debug", New: "cluster debug"},
-	{Old: "events", New: "audit events"},
-	{Old: "gossip key", New: "cluster gossip-key"},
-	{Old: "gossip key make", New: "cluster gossip-key create"},
-	{Old: "group set", New: "group create", Flag: "replace"},
-	{Old: "import flexnet-options", New: "pool from-flexnet"},
-	{Old: "instance remove", New: "instance delete"},
-	{Old: "instance resize", New: "instance update"},
-	{Old: "invite", New: "cluster invite"},
-	{Old: "keys", New: "cluster keys"},
-	{Old: "lease return", New: "checkin"},
-	{Old: "mine", New: "lease mine"},
-	{Old: "notice", New: "settings notification"},
-	{Old: "pool add-seat", New: "pool seat create"},
-	{Old: "pool change", New: "pool update", Flag: "replace-products"},
-	{Old: "pool change-seat", New: "pool seat update"},
-	{Old: "pool disable-seat", New: "pool seat disable"},
-	{Old: "pool enable-seat", New: "pool seat enable"},
-	{Old: "pool own", New: "pool create", LastArg: "resources", Args: 2},
-	{Old: "pool remove-seat", New: "pool seat delete"},
-	{Old: "pool seats", New: "pool seat list"},
-	{Old: "price", New: "settings price"},
-	{Old: "project", New: "lease project"},
-	{Old: "ready", New: "cluster ready"},
-	{Old: "recovery-file", New: "cluster recovery-file"},
-	{Old: "report denials", New: "denials", Flag: "summary"},
-	{Old: "report holders", New: "report idle", Flag: "all"},
-	{Old: "report renewal", New: "report recommend", LastArg: "html", Args: 1},
-	{Old: "report verdict", New: "report recommend"},
-	{Old: "request", New: "contract request"},
-	{Old: "request open", New: "contract request create"},
-	{Old: "restore", New: "cluster restore"},
-	{Old: "share", New: "contract quota"},
-	{Old: "share remove", New: "contract quota delete"},
-	{Old: "share set", New: "contract quota set", Flag: "replace"},
-	{Old: "shut-out", New: "cluster revoke-node"},
-	{Old: "tls", New: "cluster tls"},
-	{Old: "token limit", New: "token update"},
-	{Old: "vendor-key", New: "contract vendor key"},
-	{Old: "vendors", New: "contract vendor"},
-	{Old: "vendors admit", New: "contract vendor add"},
-	{Old: "webhook", New: "settings webhook"},
-	{Old: "webhook add", New: "settings webhook create", Flag: "replace"},
-	{Old: "webhook remove", New: "settings webhook delete"},
-}
-
 // examples are shown in the help of the command that each of them calls. A test parses them all.
 //
 //go:embed examples.txt
@@ -156,7 +97,7 @@ var nodeCommands = map[string]string{
 }
 
 // commandsFor returns the commands for an operating system. Windows has the same ones as the other systems, so that
-// help and aliases work alike, but its nodeCommands only explain why they can't run.
+// the help works alike, but its nodeCommands only explain why they can't run.
 func commandsFor(system string) []func() *cli.Command {
 	all := commands()
 	if system != "windows" {

@@ -2,7 +2,6 @@ package command
 
 import (
 	"errors"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -13,8 +12,7 @@ import (
 // adviseOnCommandLine replaces the advice of an API error that speaks of HTTP headers, or of a flag that the command
 // lacks, with advice for the command that has run.
 func adviseOnCommandLine(app *cli.App, err error) {
-	spelling, _ := app.Metadata[spellingKey].(string)
-	called, _ := ResolveCommand(app, strings.Fields(spelling)...) // Arrange has accepted these words
+	called, _ := app.Metadata[calledKey].(*cli.Command)
 	e, ok := errors.AsType[*client.Error](err)
 	if !ok || called == nil {
 		return

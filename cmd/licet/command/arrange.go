@@ -3,6 +3,8 @@ package command
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"os/exec"
 	"slices"
 	"strings"
 
@@ -15,20 +17,20 @@ import (
 // argument, so the result has this order: global flags, command names, the command's flags, "--", and positional
 // arguments. Unknown commands and flags are errors. --help becomes a call of the help command.
 func Arrange(app *cli.App, args []string) ([]string, error) {
-	parser := &argParser{app: app, remaining: args, seenFlags: map[string]bool{}}
+	parser := &argParser{app: app, line: args, remaining: args, seenFlags: map[string]bool{}}
 	for len(parser.remaining) > 0 {
 		err := parser.parseNext()
 		if errors.Is(err, errHelp) {
-			return append([]string{"help", "--"}, parser.typedPath...), nil
+			return append([]string{"help", "--"}, parser.path...), nil
 		}
 		if err != nil {
 			return nil, err
 		}
 	}
-	if err := cmp.Or(parser.applyAlias(), parser.checkRequiredFlags()); err != nil {
+	if err := cmp.Or(parser.checkDashes(), parser.checkRequiredFlags()); err != nil {
 		return nil, err
 	}
-	app.Metadata[spellingKey] = strings.Join(parser.typedPath, " ")
+	app.Metadata[calledKey] = parser.command
 	parser.markOmitted() // inserts a placeholder if the user has left out an optional first argument
 	arranged := slices.Concat(parser.globalFlags, parser.path, parser.commandFlags)
 	if parser.command != nil && len(parser.command.Subcommands) == 0 {
@@ -42,14 +44,14 @@ var errHelp = errors.New("help")
 
 // argParser reads a command line word by word, and sorts the words into command names, flags and arguments.
 type argParser struct {
-	app       *cli.App
-	remaining []string
-	command   *cli.Command
-	// path is the command's current name, and typedPath is its name as the user typed it.
-	path, typedPath []string
-	// alias is the old spelling that was typed, if any. aliasIncomplete is true until all its words have been read.
-	alias           *Alias
-	aliasIncomplete bool
+	app *cli.App
+	// line is the whole command line, and remaining is the part that has not been read yet.
+	line, remaining []string
+	// command is nil until the first command name has been read. path is its whole name.
+	command *cli.Command
+	path    []string
+	// positions has the index in line of each positional argument before "--".
+	positions []int
 	// Flags are stored as --name=value.
 	globalFlags, commandFlags, positional []string
 	seenFlags                             map[string]bool
@@ -110,28 +112,20 @@ func (a *argParser) nextCommands() []*cli.Command {
 	return a.app.Commands
 }
 
-func (a *argParser) commandIsComplete() bool {
-	return len(a.nextCommands()) == 0 && !a.aliasIncomplete
-}
+func (a *argParser) commandIsComplete() bool { return len(a.nextCommands()) == 0 }
 
 // parseWord handles a word that is not a flag: a command name or a positional argument.
 func (a *argParser) parseWord(word string) error {
 	if a.commandIsComplete() {
 		a.positional = append(a.positional, word)
+		a.positions = append(a.positions, len(a.line)-len(a.remaining)-1)
 		if a.runsProgram() && len(a.positional) == len(strings.Fields(a.command.ArgsUsage)) {
-			// The word is the name of the program, without a -- before it.
-			return a.checkFlagsAfterProgram()
+			return a.checkDashes() // the rest of the line is the program's
 		}
 		return nil
 	}
 	if words := a.expandShorthand(word); words != nil {
 		return a.parseWords(words)
-	}
-	if a.followAlias(word) {
-		return nil
-	}
-	if a.aliasIncomplete {
-		return a.incompleteAliasError()
 	}
 	c := commandNamed(a.nextCommands(), word)
 	if c == nil {
@@ -139,13 +133,17 @@ func (a *argParser) parseWord(word string) error {
 	}
 	a.command = c
 	a.path = append(a.path, c.Name)
-	a.typedPath = append(a.typedPath, word)
 	return nil
 }
 
-// shorthands are words that people know from other programs, with the commands that they stand for. Unlike an [Alias],
-// a shorthand is replaced before anything sees it, so the help and the output are those of the full name.
-var shorthands = map[string][]string{"ls": {"list"}, "whoami": {"token", "self"}}
+// shorthands are words that stand for a command. A shorthand is replaced before anything sees it, so the help and the
+// output are those of the full name.
+var shorthands = map[string][]string{
+	// People know these from other programs.
+	"ls": {"list"}, "whoami": {"token", "self"},
+	// The Kubernetes jobs that users have applied from the files of 0.9.0 call these, also with a newer image.
+	"backup": {"cluster", "backup"}, "restore": {"cluster", "restore"},
+}
 
 // expandShorthand returns the words that a shorthand stands for, or nil if they name no command at this place.
 func (a *argParser) expandShorthand(word string) []string {
@@ -165,7 +163,7 @@ func (a *argParser) parseWords(words []string) error {
 	return nil
 }
 
-// ResolveCommand finds the command that some words name, in its current or an old spelling.
+// ResolveCommand finds the command that some words name, which may be shorthands.
 func ResolveCommand(app *cli.App, words ...string) (*cli.Command, error) {
 	a, err := parseCommandPath(app, words)
 	return a.command, err
@@ -260,12 +258,12 @@ func flagNamed(flags []cli.Flag, name string) cli.Flag {
 	return nil
 }
 
-// visibleFlags returns the flags that the help of the command lists, followed by the global ones.
-func (a *argParser) visibleFlags() []cli.Flag {
+// allFlags returns the command's flags, followed by the global ones.
+func (a *argParser) allFlags() []cli.Flag {
 	if a.command == nil {
 		return a.app.Flags
 	}
-	return slices.Concat(a.command.VisibleFlags(), a.app.Flags)
+	return slices.Concat(a.command.Flags, a.app.Flags)
 }
 
 func flagArity(f cli.Flag) (takesValue, repeatable bool) {
@@ -281,7 +279,7 @@ func flagArity(f cli.Flag) (takesValue, repeatable bool) {
 // unknownFlagError suggests the flags that begin with the unknown name, or else the flag with the closest spelling.
 func (a *argParser) unknownFlagError(dashedName, name string) error {
 	var names, longerNames []string
-	for _, f := range a.visibleFlags() {
+	for _, f := range a.allFlags() {
 		full := f.Names()[0]
 		names = append(names, full)
 		if strings.HasPrefix(full, name+"-") {
@@ -289,7 +287,9 @@ func (a *argParser) unknownFlagError(dashedName, name string) error {
 		}
 	}
 	hint := a.helpHint()
-	if a.runsProgram() {
+	if a.lacksDashes() && !slices.Contains(a.remaining, "--") {
+		hint = a.adviceOnDashes()
+	} else if a.runsProgram() {
 		hint = "If the flag is meant for the program, put -- before the program. " + hint
 	}
 	if guess := cmp.Or(strings.Join(longerNames, " or --"), closestName(name, names)); guess != "" {
@@ -305,70 +305,38 @@ func (a *argParser) runsProgram() bool {
 	return a.command != nil && strings.HasSuffix(a.command.ArgsUsage, programArgs)
 }
 
-// checkFlagsAfterProgram rejects a line such as `licet run pool cad make --wait 1m`, where a flag could be meant for
-// licet or for the program. Earlier releases treated all such flags as licet's.
-func (a *argParser) checkFlagsAfterProgram() error {
-	tail := a.scanProgramTail()
-	// The first release required --user and --client, and its help put flags last. Such lines must keep working.
-	hasUser := slices.Contains(tail.licetFlags, "--user")
-	hasClient := slices.Contains(tail.licetFlags, "--client")
-	switch {
-	case tail.helpFlag != "":
-		return a.ambiguousFlagError(tail.helpFlag)
-	case hasUser && hasClient, (hasUser || hasClient) && tail.flagsComeLast:
+// lacksDashes reports whether the line may have named a program, although no -- has come yet.
+func (a *argParser) lacksDashes() bool {
+	return a.runsProgram() && !a.afterDashes && len(a.positional) > 1
+}
+
+// checkDashes rejects a program without a -- before it. In `licet run cad make all`, both make and all could be the
+// program, and a flag could be meant for licet or for the program.
+func (a *argParser) checkDashes() error {
+	if !a.lacksDashes() {
 		return nil
-	case tail.hasUnknownFlag:
-		return nil // parseFlag reports the unknown flag later
-	case len(tail.licetFlags) > 0:
-		return a.ambiguousFlagError(tail.licetFlags[0])
-	case tail.wordsBeforeDashes > 0:
-		return a.ambiguousFlagError("--")
 	}
-	return nil
+	return Usagef(a.adviceOnDashes(), "%s: the program needs a -- before it", a.commandName())
 }
 
-// programTail describes the words after the program's name, up to a -- or the end of the line.
-type programTail struct {
-	// licetFlags are the flags that licet knows, apart from helpFlag (--help or -h).
-	licetFlags     []string
-	helpFlag       string
-	hasUnknownFlag bool
-	// flagsComeLast is true if no argument follows one of licet's flags.
-	flagsComeLast bool
-	// wordsBeforeDashes is -1 if there is no --.
-	wordsBeforeDashes int
-}
-
-// scanProgramTail classifies the words after the program's name, without consuming them.
-func (a *argParser) scanProgramTail() programTail {
-	tail := programTail{flagsComeLast: true, wordsBeforeDashes: -1}
-	for i := 0; i < len(a.remaining) && tail.wordsBeforeDashes < 0; i++ {
-		word := a.remaining[i]
-		dashedName, _, hasValue := strings.Cut(word, "=")
-		flag, _ := a.findDashedFlag(dashedName)
-		switch {
-		case word == "--":
-			tail.wordsBeforeDashes = i
-		case !isFlag(word):
-			tail.flagsComeLast = len(tail.licetFlags) == 0
-		case dashedName == "--help", dashedName == "-h":
-			tail.helpFlag = dashedName
-		case flag == nil:
-			tail.hasUnknownFlag = true
-		default:
-			tail.licetFlags = append(tail.licetFlags, dashedName)
-			if takesValue, _ := flagArity(flag); takesValue && !hasValue {
-				i++ // skip the flag's value
-			}
-		}
+// adviceOnDashes shows the command line with -- before the argument that is most likely the program: the third if the
+// first two can be a pool and a product, and otherwise the second.
+func (a *argParser) adviceOnDashes() string {
+	isProgram := func(word string) bool {
+		_, err := exec.LookPath(word)
+		return err == nil || strings.ContainsAny(word, `/\`)
 	}
-	return tail
-}
+	at := a.positions[1]
+	if len(a.positional) > 2 && !isProgram(a.positional[1]) {
+		at = a.positions[2]
+	}
 
-func (a *argParser) ambiguousFlagError(word string) error {
-	return Usagef("Write licet's flags first, then --, and then the program with its arguments.",
-		"%s: %s could be meant for licet or for %.200s, so the program needs a -- before it",
-		a.commandName(), word, a.positional[len(a.positional)-1])
+	words := []string{cmp.Or(programOf(a.app).Name, "licet")}
+	for _, word := range slices.Concat(a.line[:at], []string{"--"}, a.line[at:]) {
+		words = append(words, humanize.ShellQuote(word))
+	}
+	return fmt.Sprintf("If %.200s is the program, run `%s`. Flags after -- go to the program.",
+		a.line[at], strings.Join(words, " "))
 }
 
 // OmittedArg is the value of an optional first argument that the user left out, such as the pool in `licet checkout

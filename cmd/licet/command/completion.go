@@ -95,7 +95,8 @@ type completer struct {
 // complete returns the suggestions for the last word. wantsFile is true if that word is a file name.
 func (c completer) complete(words []string) (found []suggestion, wantsFile bool) {
 	last := words[len(words)-1]
-	c.remaining = words[:len(words)-1]
+	c.line = words[:len(words)-1]
+	c.remaining = c.line
 	for len(c.remaining) > 0 {
 		// A flag that lacks its value is no error here, because the last word is that value.
 		if err := c.parseNext(); err != nil && c.flagWithoutValue == nil {
@@ -144,16 +145,14 @@ func filterByPrefix(prefix string, all []suggestion) []suggestion {
 
 func suggestCommands(commands []*cli.Command) (found []suggestion) {
 	for _, c := range commands {
-		if !c.Hidden {
-			found = append(found, suggestion{c.Name, c.Usage})
-		}
+		found = append(found, suggestion{c.Name, c.Usage})
 	}
 	return found
 }
 
 // suggestFlags returns the flags that are not used yet, or can be repeated.
 func (c completer) suggestFlags() (found []suggestion) {
-	for _, f := range c.visibleFlags() {
+	for _, f := range c.allFlags() {
 		if _, repeatable := flagArity(f); repeatable || !c.seenFlags[f.Names()[0]] {
 			_, meaning := DescribeFlag(f)
 			found = append(found, suggestion{"--" + f.Names()[0], meaning})

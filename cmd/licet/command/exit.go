@@ -153,16 +153,6 @@ func IsTokenRejected(err error) bool {
 	return ok && e.Code == apiv1.CodeUnauthorized && e.Facts["credential"] != apiv1.Text("license_key")
 }
 
-// RejectedField returns the first field of the request that a node has found unknown or invalid, or "".
-func RejectedField(err error) string {
-	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeBadRequest {
-		if field, named := e.Facts["field"]; named {
-			return field.String()
-		}
-	}
-	return ""
-}
-
 // RetryFlagsError wraps the error of a request whose outcome is unknown. Flags are the flags that the user must add,
 // besides --request-id, to retry the same request.
 type RetryFlagsError struct {

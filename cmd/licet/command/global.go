@@ -72,11 +72,8 @@ func (s *Session) Short() bool { return s.outputForm() == outputShort || s.AtTer
 // Wide reports whether tables show all columns.
 func (s *Session) Wide() bool { return s.outputForm() == outputWide }
 
-// Brief reports whether a change is confirmed in a sentence, instead of printing the whole object. Command names from
-// before 0.5.0 still print the whole object into a pipe, because scripts parse it.
-func (s *Session) Brief() bool {
-	return s.Short() || !s.LegacyOutput && s.OutputFormat() == OutputTable && !s.Wide()
-}
+// Brief reports whether a change is confirmed in a sentence, instead of printing the whole object.
+func (s *Session) Brief() bool { return s.OutputFormat() == OutputTable && !s.Wide() }
 
 // PrintsList reports whether a command prints a list or a report, which -o can turn into CSV or a workbook. The help
 // decides: a list is whatever its summary calls one. name is the command's whole name, such as "pool list".
@@ -87,12 +84,11 @@ func PrintsList(name string, c *cli.Command) bool {
 // Spreadsheet reports whether the output is CSV or a workbook.
 func (s *Session) Spreadsheet() bool { return s.OutputFormat() == outputCSV }
 
-// followsCSVVariable reports whether LICET_OUTPUT=csv applies to the command. Other lists ignored the variable in
-// earlier releases, and scripts parse their tables.
+// followsCSVVariable reports whether LICET_OUTPUT=csv applies to the command. Other lists need -o csv.
 func (s *Session) followsCSVVariable() bool {
-	name := s.Spelling
+	name := s.Name()
 	return strings.HasSuffix(name, " list") || strings.HasPrefix(name, "report ") ||
-		name == "cluster members" || name == "pool usage" || name == "denials"
+		name == "cluster members" || name == "denials"
 }
 
 // Timeout is the time for a request with all its attempts.

@@ -81,7 +81,7 @@ func writeRequestedHelp(s *Session, app *cli.App) error {
 func printMainHelp(p *Page, app *cli.App) {
 	p.Line("licet - %s\n\nUsage: licet COMMAND [ARGUMENTS] [FLAGS]\n", app.Usage)
 	width := 0
-	for _, name := range visibleNames(app.Commands) {
+	for _, name := range commandNames(app.Commands) {
 		width = max(width, len(name))
 	}
 	for i, c := range app.Commands {
@@ -127,13 +127,13 @@ func printTopicHelp(p *Page, app *cli.App, topic string, flags []cli.Flag) {
 		}
 		return
 	}
-	var commandNames []string
+	var users []string
 	Walk(app.Commands, func(path string, c *cli.Command) {
 		if slices.ContainsFunc(c.Flags, func(f cli.Flag) bool { return TopicOf(f) == topic }) {
-			commandNames = append(commandNames, "`licet "+path+"`")
+			users = append(users, "`licet "+path+"`")
 		}
 	})
-	p.Line("Less common flags of %s:", strings.Join(commandNames, ", "))
+	p.Line("Less common flags of %s:", strings.Join(users, ", "))
 	listFlags(p, flags)
 }
 
@@ -144,17 +144,12 @@ func printCommandHelp(p *Page, app *cli.App, words []string) error {
 	}
 	c := parser.command
 	name := "licet " + parser.commandName()
-	if typed := strings.Join(parser.typedPath, " "); typed != parser.commandName() {
-		p.Line("`licet %s` is now `%s`. The old spelling keeps working.\n", typed, name)
-	}
 	p.Line("%s - %s\n", name, c.Usage)
 	if len(c.Subcommands) > 0 {
 		p.Line("Usage: %s COMMAND [ARGUMENTS] [FLAGS]\n\nCommands:", name)
 		w := p.newColumnWriter()
 		for _, c := range c.Subcommands {
-			if !c.Hidden {
-				fmt.Fprintf(w, "  %s\t%s\n", c.Name, c.Usage)
-			}
+			fmt.Fprintf(w, "  %s\t%s\n", c.Name, c.Usage)
 		}
 		_ = w.Flush()
 		if c.Description != "" {
@@ -175,7 +170,7 @@ func printCommandHelp(p *Page, app *cli.App, words []string) error {
 	if PrintsList(parser.commandName(), c) {
 		p.Line("\nFor a spreadsheet, add -o FILE.xlsx or -o csv.")
 	}
-	listOwnFlags(p, c.VisibleFlags())
+	listOwnFlags(p, c.Flags)
 	return nil
 }
 
@@ -310,7 +305,7 @@ var synonyms = [][]string{
 var similarGroups = map[string]string{"vendor": "contract vendor", "contract vendor": "vendor"}
 
 func (a *argParser) unknownCommandError(word string) error {
-	names := visibleNames(a.nextCommands())
+	names := commandNames(a.nextCommands())
 	if guess := a.guessCommand(word, names); guess != "" {
 		return Usagef(a.helpHint(), "%s command %.40q; did you mean \"%s\"?", a.lacks(), word, guess)
 	}

@@ -231,8 +231,8 @@ func (s *Session) PrintFiles(key string, files []string) error {
 	})
 }
 
-// NoteChanges lists an update's changes on standard error, because scripts parse the detailed form on standard output.
-// It does nothing if the output is brief (a confirmation for people), which already lists the changes.
+// NoteChanges lists an update's changes on standard error, beside the whole object of -o wide. It does nothing if the
+// output is brief, because the confirmation lists the changes.
 func (s *Session) NoteChanges(changes []noun.Change) {
 	if s.Brief() {
 		return

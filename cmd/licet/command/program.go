@@ -50,8 +50,6 @@ type Program struct {
 	// Commands are the constructors of the top-level commands, in the order of the help. Each run builds its own
 	// commands, because urfave/cli stores state in them.
 	Commands []func() *cli.Command
-	// Aliases are the spellings of earlier releases.
-	Aliases []Alias
 	// Examples has command lines for the help, each with a comment above it.
 	Examples string
 	// Login returns what `licet login` has saved, or nil. Programs without that command leave it nil.
@@ -126,7 +124,7 @@ func (p Program) adaptText(app *cli.App, text string) string {
 		}
 	}
 	// Replace "licet" only before certain words, so that commands which only licet has keep their names.
-	nextWords := append(visibleNames(app.Commands),
+	nextWords := append(commandNames(app.Commands),
 		"COMMAND", // the usage line
 		"- ",      // the help's title
 	)
@@ -195,7 +193,7 @@ func onUsageError(c *cli.Context, err error, _ bool) error {
 func missingCommandError(name string, commands []*cli.Command) error {
 	helpCall := strings.TrimSpace("licet help " + name) // name is empty at the top level
 	return Usagef("`"+helpCall+"` shows what they do.",
-		"%s: %s", humanize.JoinNonEmpty(": ", name, "a command is missing"), strings.Join(visibleNames(commands), ", "))
+		"%s: %s", humanize.JoinNonEmpty(": ", name, "a command is missing"), strings.Join(commandNames(commands), ", "))
 }
 
 func programOf(app *cli.App) Program { return app.Metadata[sessionKey].(Session).Program }

@@ -32,16 +32,20 @@ func (r Request[T]) Print(render func(*Page, T)) error {
 }
 
 // BeforeUpdate reads an object before an update, so that brief output can show what changed. For other forms of
-// output it sends no request, and returns the zero value.
+// output it sends no request, and returns the zero value. It also returns that if the cluster rejects the read: the
+// update then reports its own error, or, as the retry of a rename, its recorded outcome (rule E1).
 func (r Request[T]) BeforeUpdate() (before T, err error) {
 	if !r.session.Brief() {
 		return before, nil
 	}
 	answer, err := r.Send()
-	if err != nil {
-		return before, err
+	if err == nil {
+		return answer.Value, nil
 	}
-	return answer.Value, nil
+	if failure, _ := AsFailure(err); failure.Exit == ExitRefused || failure.Exit == ExitNotFound {
+		return before, nil
+	}
+	return before, err
 }
 
 // QueryFunc returns the query that read makes, with the client and the options that the flags describe.

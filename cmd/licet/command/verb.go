@@ -12,7 +12,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/humanize"
 )
 
 // Verb defines a command that can be run, such as `licet pool create`, as opposed to a group of commands.
@@ -27,12 +26,6 @@ type Verb struct {
 	Run   func(*Session) error
 	// Empty is required if the command prints a list.
 	Empty Empty
-	// BriefInPipes is set for commands added in 0.5.0 or later. They confirm a change in one sentence even in a pipe,
-	// where older commands print the whole object for scripts.
-	BriefInPipes bool
-	// Hidden is for a released command that another has replaced, but that can't be an [Alias] because its output
-	// differs. It keeps working, but help and completion don't list it.
-	Hidden bool
 }
 
 // Session is one run of a command. It gives the command its flags, arguments, streams and API client.
@@ -42,10 +35,6 @@ type Session struct {
 	Program Program
 	// Args are the verb's arguments.
 	Args []string
-	// Spelling is the verb's name as it was typed, which may be an alias.
-	Spelling string
-	// LegacyOutput is true if the command was called by a name from before 0.5.0, whose output scripts may parse.
-	LegacyOutput bool
 	// SharedClient, if set, is what Client returns. All refreshes of --watch share one, and ScreenRows is then the
 	// terminal's height.
 	SharedClient *client.Client
@@ -78,21 +67,18 @@ type Session struct {
 // sessionKey is the key in cli.App.Metadata for the part of the Session that is known before parsing.
 const sessionKey = "session"
 
-// spellingKey is the key in cli.App.Metadata for the command's name as it was typed.
-const spellingKey = "spelling"
+// calledKey is the key in cli.App.Metadata for the command that the command line calls.
+const calledKey = "called"
 
 // Command converts the verb to a command of urfave/cli.
 func (v Verb) Command() *cli.Command {
 	return &cli.Command{
 		Name: v.Name, Usage: v.Usage, Description: v.About, ArgsUsage: strings.Join(v.Args, " "), Flags: v.Flags,
-		Hidden: v.Hidden,
 		Action: func(c *cli.Context) error {
 			s := c.App.Metadata[sessionKey].(Session)
 			s.Context = c
 			s.Args = c.Args().Slice()
 			s.empty = v.Empty
-			s.Spelling, _ = c.App.Metadata[spellingKey].(string)
-			s.LegacyOutput = !v.BriefInPipes || s.Spelling != s.Name()
 			s.started, s.relativeTimes = time.Now(), map[string]time.Time{}
 			if err := v.checkArgs(&s); err != nil {
 				return err
@@ -157,7 +143,7 @@ func (v Verb) checkArgs(s *Session) error {
 			break // this argument and all later ones are optional
 		}
 		if i >= len(s.Args) || s.Args[i] == "" {
-			return s.missingArgError(name, i)
+			return s.Usagef("%s is missing", strings.TrimSuffix(name, "..."))
 		}
 	}
 	if !variadic && len(s.Args) > len(v.Args) {
@@ -169,15 +155,6 @@ func (v Verb) checkArgs(s *Session) error {
 	}
 	_, timeoutErr := s.Timeout()
 	return cmp.Or(s.checkOutputForm(), timeoutErr)
-}
-
-func (s *Session) missingArgError(name string, index int) error {
-	// `licet run cad make` is read as the pool cad and the product make, without a program. The user has probably
-	// left out the optional pool, and means `licet run cad -- make`.
-	if name == programArgs && index == len(s.Args) && s.Args[0] != OmittedArg {
-		return s.Usagef("PROGRAM is missing. If %.200s is the program, write -- before it", s.Args[index-1])
-	}
-	return s.Usagef("%s is missing", strings.TrimSuffix(name, "..."))
 }
 
 // Usagef returns a usage error that names this command and points to its help.
@@ -245,7 +222,7 @@ func HelpSection(heading string, commands ...func() *cli.Command) (section []fun
 	return section
 }
 
-// Find returns the command that has these words as its current name, or nil.
+// Find returns the command that has these words as its name, or nil.
 func Find(app *cli.App, words ...string) (c *cli.Command) {
 	commands := app.Commands
 	for _, word := range words {
@@ -258,12 +235,9 @@ func Find(app *cli.App, words ...string) (c *cli.Command) {
 	return c
 }
 
-// Walk visits commands and all those below them, except hidden ones. path is relative to the given commands.
+// Walk visits commands and all those below them. path is relative to the given commands.
 func Walk(commands []*cli.Command, visit func(path string, c *cli.Command)) {
 	for _, c := range commands {
-		if c.Hidden {
-			continue
-		}
 		visit(c.Name, c)
 		Walk(c.Subcommands, func(path string, sub *cli.Command) { visit(c.Name+" "+path, sub) })
 	}
@@ -277,69 +251,9 @@ func commandNamed(commands []*cli.Command, name string) *cli.Command {
 	return commands[i]
 }
 
-func visibleNames(commands []*cli.Command) (names []string) {
+func commandNames(commands []*cli.Command) (names []string) {
 	for _, c := range commands {
-		if !c.Hidden {
-			names = append(names, c.Name)
-		}
+		names = append(names, c.Name)
 	}
 	return names
-}
-
-// Alias maps a command's name in an earlier release to its current name. The old spelling keeps working, but help and
-// completion don't list it.
-type Alias struct {
-	// Old and New are full command names, such as "cluster backup". The alias of a group covers its subcommands.
-	Old, New string
-	// Flag is a boolean flag of the new command that the old spelling implies.
-	Flag string
-	// LastArg is the flag of the new command that the old spelling took as the last of its Args arguments.
-	LastArg string
-	Args    int
-}
-
-// followAlias checks whether the words typed so far, including word, are an old spelling or the start of one. If so,
-// it points the parser at the new command and returns true.
-func (a *argParser) followAlias(word string) bool {
-	typed := strings.Join(append(slices.Clone(a.typedPath), word), " ")
-	aliases := programOf(a.app).Aliases
-	i := slices.IndexFunc(aliases, func(alias Alias) bool { return alias.Old == typed })
-	complete := i >= 0
-	if !complete && commandNamed(a.nextCommands(), word) == nil {
-		// The word names no current command, but may begin an old spelling, as "gossip" begins "gossip key".
-		i = slices.IndexFunc(aliases, func(alias Alias) bool { return strings.HasPrefix(alias.Old, typed+" ") })
-	}
-	if i < 0 {
-		return false
-	}
-	a.typedPath = append(a.typedPath, word)
-	a.alias = &aliases[i]
-	a.aliasIncomplete = !complete
-	a.path = strings.Fields(a.alias.New)
-	a.command = Find(a.app, a.path...)
-	return true
-}
-
-// incompleteAliasError is the error for a command line that has only the first words of an old spelling.
-func (a *argParser) incompleteAliasError() error {
-	return Usagef(a.helpHint(), "the command `licet %s` is now `licet %s`", a.alias.Old, a.alias.New)
-}
-
-// applyAlias adds the flags that an old spelling stands for.
-func (a *argParser) applyAlias() error {
-	switch {
-	case a.alias == nil:
-	case a.aliasIncomplete:
-		return a.incompleteAliasError()
-	case a.alias.Flag != "":
-		a.commandFlags = append(a.commandFlags, "--"+a.alias.Flag+"=true")
-	case a.alias.LastArg != "" && len(a.positional) != a.alias.Args:
-		return Usagef(a.helpHint(), "%s: it takes %s, not %d",
-			a.alias.Old, humanize.Plural(a.alias.Args, "argument"), len(a.positional))
-	case a.alias.LastArg != "":
-		last := a.alias.Args - 1
-		a.commandFlags = append(a.commandFlags, "--"+a.alias.LastArg+"="+a.positional[last])
-		a.positional = a.positional[:last]
-	}
-	return nil
 }

@@ -55,7 +55,7 @@ type Lines map[string]int
 // Of returns the line of a field, or else that of the nearest enclosing field, or 0.
 func (l Lines) Of(path string) int {
 	for l[path] == 0 && strings.Contains(path, ".") {
-		path = path[:strings.LastIndexByte(path, '.')]
+		path, _, _ = strings.CutLast(path, ".")
 	}
 	return l[path]
 }

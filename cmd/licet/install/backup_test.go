@@ -73,24 +73,25 @@ func TestSecondDisaster(t *testing.T) {
 		check(t, os.RemoveAll(s.dir))
 		s.clock.ahead.Add(int64(time.Minute))
 		s.found(more...)
-		id = regexp.MustCompile(`"cluster":"(\w+)"`).FindStringSubmatch(s.want(0, "", "keys", "-o", "json"))[1]
+		id = regexp.MustCompile(`"cluster":"(\w+)"`).FindStringSubmatch(s.want(0, "", "cluster", "keys", "-o",
+			"json"))[1]
 		copied("", 1)
 	}
 	create := func(pool string) {
-		s.want(0, "", "pool", "own", pool, "1")
+		s.want(0, "", "pool", "create", pool, "--resources", "1")
 		s.clock.ahead.Add(int64(day))
 		copied(pool, 1)
 	}
 	found("--set", "backup.copy_dir="+share)
-	s.want(0, "", "recovery-file", file, "--config", s.config())
+	s.want(0, "", "cluster", "recovery-file", file, "--config", s.config())
 	create("first")
 
 	found("--recovery-file", file)
-	s.want(0, "", "restore", share, "--into", id, "--recovery-file", file)
+	s.want(0, "", "cluster", "restore", share, "--into", id, "--recovery-file", file)
 	copied("first", 1)
 	create("second")
 	s.clock.ahead.Add(int64(time.Minute))
-	s.want(0, "", "pool", "own", "third", "1")
+	s.want(0, "", "pool", "create", "third", "--resources", "1")
 	s.want(0, "", "cluster", "signing-key", "rotate")
 	copied("third", 2)
 	s.clock.ahead.Add(int64(time.Minute))
@@ -100,7 +101,8 @@ func TestSecondDisaster(t *testing.T) {
 
 	found("--recovery-file", file) // an attempt that is given up leaves an empty backup
 	found("--recovery-file", file)
-	s.want(0, "is newer, but the recovery file does not have its signing key", "restore", share, "--into", id, "--recovery-file", file)
+	s.want(0, "is newer, but the recovery file does not have its signing key", "cluster", "restore", share, "--into",
+		id, "--recovery-file", file)
 	if pools := s.want(0, "second", "pool", "list"); strings.Contains(pools, "third") {
 		t.Errorf("pool third should be absent, but the list is:\n%s", pools)
 	}

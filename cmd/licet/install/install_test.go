@@ -97,10 +97,9 @@ func TestThreeYears(t *testing.T) {
 // sell makes a vendor in a directory, and the pool desk from a contract for this cluster.
 func (s *site) sell(dir string) {
 	s.want(0, "", "vendor", "keygen", "--dir", filepath.Join(dir, "vendor"))
-	s.want(0, "", "vendors", "admit", "maker", filepath.Join(dir, "vendor/vendor.pub"))
+	s.want(0, "", "contract", "vendor", "add", "maker", filepath.Join(dir, "vendor/vendor.pub"))
 	s.sign(dir, 1)
-	s.want(0, "", "pool", "create", "--name", "desk", "--contract", "acme", "--size", "9", "--product", "cad")
-	s.want(0, "", "pool", "activate", "desk")
+	s.want(0, "", "pool", "create", "desk", "--contract", "acme", "--size", "9", "--product", "cad")
 }
 
 // sign loads a revision of the contract for the cluster's present key.
@@ -109,7 +108,7 @@ func (s *site) sign(dir string, revision int) {
 	check(s.t, os.WriteFile(file+".yaml",
 		fmt.Appendf(nil, "id: acme\nrevision: %d\ncustomer: ACME\nemail: it@acme.example\nstart: 2026-01-01\nexpiry: never\n"+
 			"products: {cad: {model: floating, quantity: 9}}\n%s", revision,
-			regexp.MustCompile(`cluster_key: \S+`).FindString(s.want(0, "", "keys"))), 0o600))
+			regexp.MustCompile(`cluster_key: \S+`).FindString(s.want(0, "", "cluster", "keys"))), 0o600))
 	s.want(0, "", "vendor", "sign", file+".yaml", "--key", filepath.Join(dir, "vendor/vendor.key"), "--out", file)
 	s.want(0, "", "contract", "apply", file)
 }
@@ -140,12 +139,12 @@ func TestAllMachinesAreLost(t *testing.T) {
 	proven(first, ca)
 
 	sites[1].says("has a record of a recovery file", "doctor")
-	first.want(0, "", "recovery-file", at("recovery"), "--config", first.config())
+	first.want(0, "", "cluster", "recovery-file", at("recovery"), "--config", first.config())
 	sites[1].says("has the current keys", "doctor")
 	first.want(0, "", "cluster", "signing-key", "rotate")
 	sites[1].says("is outdated", "doctor")
 	eventually(t, "a new file is current", func() error {
-		sites[2].want(0, "", "recovery-file", at("recovery"), "--config", sites[2].config())
+		sites[2].want(0, "", "cluster", "recovery-file", at("recovery"), "--config", sites[2].config())
 		if got := first.try("doctor"); !strings.Contains(got.Out, "has the current keys") {
 			return errors.New(got.Out)
 		}
@@ -155,7 +154,7 @@ func TestAllMachinesAreLost(t *testing.T) {
 	first.clock.ahead.Add(int64(day + time.Minute))
 	first.backsUp()
 	check(t, os.CopyFS(at("backups"), os.DirFS(filepath.Join(first.dir, "data", "backups"))))
-	first.want(0, "", "backup", at("by-hand.backup"))
+	first.want(0, "", "cluster", "backup", at("by-hand.backup"))
 	for _, s := range sites {
 		s.stop()
 		check(t, os.RemoveAll(s.dir))
@@ -163,11 +162,12 @@ func TestAllMachinesAreLost(t *testing.T) {
 	first.clock.ahead.Store(0) // commands have the system's clock
 
 	restore := func(s *site) {
-		id := regexp.MustCompile(`"cluster":"(\w+)"`).FindStringSubmatch(s.want(0, "", "keys", "-o", "json"))[1]
-		s.want(command.ExitRefused, "The file was not replaced", "backup", at("by-hand.backup"))
-		s.want(0, "", "backup", at("backups")) // the empty cluster's, which must not be taken for the newest
+		id := regexp.MustCompile(`"cluster":"(\w+)"`).FindStringSubmatch(s.want(0, "", "cluster", "keys", "-o",
+			"json"))[1]
+		s.want(command.ExitRefused, "The file was not replaced", "cluster", "backup", at("by-hand.backup"))
+		s.want(0, "", "cluster", "backup", at("backups")) // the empty cluster's, which must not be taken for the newest
 		out := s.want(0, "work again",
-			"restore", at("backups"), "--into", id, "--recovery-file", at("recovery"))
+			"cluster", "restore", at("backups"), "--into", id, "--recovery-file", at("recovery"))
 		if !strings.Contains(out, "was restored from the backup") {
 			t.Errorf("got %q, want a confirmation of the restore", out)
 		}
@@ -193,7 +193,7 @@ func TestJoin(t *testing.T) {
 	t.Parallel()
 	sites := threeSites(t)
 	first, lyon, nantes := sites[0], sites[1], newSite(t, "nantes", sites[0].clock)
-	invite := func(s *site) string { return tokenIn(s.want(0, "", "invite", "--config", s.config())) }
+	invite := func(s *site) string { return tokenIn(s.want(0, "", "cluster", "invite", "--config", s.config())) }
 	refused := func(code int, part, token string, more ...string) {
 		t.Helper()
 		nantes.want(code, part, slices.Concat([]string{"join", token}, nantes.flags()[:2], []string{"--host", "127.0.0.1"}, more)...)
@@ -226,7 +226,7 @@ func TestJoin(t *testing.T) {
 	first.want(command.ExitRefused, "which has no data", append([]string{"init"}, first.flags()...)...)
 	first.start()
 	eventually(t, "bordeaux knows that it has lost its data", func() error {
-		if got := first.try("ready", "--timeout", "1s"); !strings.Contains(got.Err, "lost its data") {
+		if got := first.try("cluster", "ready", "--timeout", "1s"); !strings.Contains(got.Err, "lost its data") {
 			return fmt.Errorf("%+v", got)
 		}
 		return nil
@@ -265,7 +265,7 @@ func (s *site) followsLeader() {
 func TestNewAuthority(t *testing.T) {
 	t.Parallel()
 	sites, fresh := threeSites(t), &site{t: t, dir: t.TempDir()}
-	sites[0].want(0, "", "tls", "init", "--dir", fresh.dir, "--nodes", "unused")
+	sites[0].want(0, "", "cluster", "tls", "init", "--dir", fresh.dir, "--nodes", "unused")
 	old, token := sites[0].read("ca.pem"), strings.TrimSpace(string(sites[0].read("token")))
 	both := slices.Concat(old, fresh.read("ca.pem"))
 	for i, step := range []struct {
@@ -341,8 +341,8 @@ func TestInvitationsAreCountedAndWithdrawn(t *testing.T) {
 	first.start()
 	first.followsLeader()
 	paris.want(command.ExitRefused, "the maximum number of machines: lyon", append([]string{"join", token}, paris.flags()...)...)
-	token = tokenIn(first.want(0, "on up to 4 machines", "invite", "--config", first.config()))
-	first.want(0, "has withdrawn 2 join commands", "invite", "--withdraw", "--config", first.config())
+	token = tokenIn(first.want(0, "on up to 4 machines", "cluster", "invite", "--config", first.config()))
+	first.want(0, "has withdrawn 2 join commands", "cluster", "invite", "--withdraw", "--config", first.config())
 	paris.want(command.ExitRefused, "has been revoked", append([]string{"join", token}, paris.flags()...)...)
 }
 
@@ -350,8 +350,9 @@ func TestInvitationsAreCountedAndWithdrawn(t *testing.T) {
 func TestConsoleCertificate(t *testing.T) {
 	t.Parallel()
 	first, company := newSite(t, "bordeaux", new(clock)), &site{t: t, dir: t.TempDir()}
-	first.want(0, "", "tls", "init", "--dir", company.dir, "--nodes", "web", "--hosts", "licenses.example,localhost")
-	first.want(0, "", "tls", "node", "clash", "--dir", company.dir, "--hosts", "localhost")
+	first.want(0, "", "cluster", "tls", "init", "--dir", company.dir, "--nodes", "web", "--hosts",
+		"licenses.example,localhost")
+	first.want(0, "", "cluster", "tls", "node", "clash", "--dir", company.dir, "--hosts", "localhost")
 	with := func(name string) []string {
 		return []string{
 			"--set", "http.console_cert=" + filepath.Join(company.dir, name+".pem"), "--set",
@@ -382,7 +383,7 @@ func (s *site) handshake(name string, ca []byte) error {
 func TestConvert(t *testing.T) {
 	t.Parallel()
 	s, kept := newSite(t, "bordeaux", new(clock)), t.TempDir()
-	s.want(0, "", "tls", "init", "--dir", s.dir, "--nodes", s.name, "--hosts", "127.0.0.1,balancer.example")
+	s.want(0, "", "cluster", "tls", "init", "--dir", s.dir, "--nodes", s.name, "--hosts", "127.0.0.1,balancer.example")
 	key, ca := filepath.Join(kept, "ca-key.pem"), s.read("ca.pem")
 	check(t, os.Rename(filepath.Join(s.dir, "ca-key.pem"), key))
 	check(t, os.WriteFile(filepath.Join(s.dir, "token"), []byte("a-token-that-is-long-enough"), 0o600))
@@ -401,9 +402,11 @@ auth: {operator_token_file: token}
 	if !regexp.MustCompile(`(?s)warn +backups.*warn +recovery.*licet cluster convert`).MatchString(before) {
 		t.Errorf("doctor says\n%s", before)
 	}
-	s.want(command.ExitUsage, "is not the private key of the CA", "convert", filepath.Join(s.dir, "bordeaux-key.pem"), "--dir", s.dir)
+	s.want(command.ExitUsage, "is not the private key of the CA", "cluster", "convert",
+		filepath.Join(s.dir, "bordeaux-key.pem"), "--dir", s.dir)
 	for range 2 {
-		s.want(0, "is converted", "convert", key, "--dir", s.dir, "--recovery-file", filepath.Join(kept, "recovery"),
+		s.want(0, "is converted", "cluster", "convert", key, "--dir", s.dir, "--recovery-file",
+			filepath.Join(kept, "recovery"),
 			"--set", "backup.copy_dir="+kept)
 	}
 	s.stop()
@@ -413,8 +416,8 @@ auth: {operator_token_file: token}
 	s.says("aquitaine", "cluster", "members")
 	check(t, s.handshake("balancer.example", ca))
 	s.followsLeader()
-	newSite(t, "lyon", s.clock).join(tokenIn(s.want(0, "", "invite", "--config", s.config())))
-	s.want(0, "new CA", "shut-out", "--no-member", "--config", s.config())
+	newSite(t, "lyon", s.clock).join(tokenIn(s.want(0, "", "cluster", "invite", "--config", s.config())))
+	s.want(0, "new CA", "cluster", "revoke-node", "--no-member", "--config", s.config())
 	check(t, s.handshake("balancer.example", ca))
 }
 

@@ -270,7 +270,7 @@ func createJoinCommand(c config.Config, ttl time.Duration, machines uint64) (joi
 	if errors.Is(err, transport.ErrNoAuthorityKey) {
 		return joinCommand{}, command.Failf(command.ExitRefused,
 			"Run `licet cluster convert`, or issue the new node's certificate manually. "+
-				"See docs/reference/certificates.md.",
+				"See docs/tls.md.",
 			"node %s can't invite other machines, because it does not have the CA key", c.Node.ID)
 	}
 	if err != nil {

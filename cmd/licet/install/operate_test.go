@@ -129,7 +129,7 @@ func TestJoinGetsReloadedSettings(t *testing.T) {
 	check(t, self.Signal(syscall.SIGHUP))
 	eventually(t, "a new node gets the reloaded setting, and keeps its own peers", func() error {
 		nice := newSite(t, "nice", first.clock)
-		token := tokenIn(first.want(0, "", "invite", "--config", first.config()))
+		token := tokenIn(first.want(0, "", "cluster", "invite", "--config", first.config()))
 		join := []string{"join", token, "--set", "cluster.peers=127.0.0.1:1"}
 		nice.want(0, "is ready to join", append(join, nice.flags()...)...)
 		got := string(nice.read("licet.yaml"))

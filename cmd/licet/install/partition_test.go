@@ -14,9 +14,9 @@ func TestSeatComesHomeAndIsHandedOver(t *testing.T) {
 	t.Parallel()
 	sites := threeSites(t)
 	first, paris := sites[0], sites[2]
-	first.want(0, "14400 s", "pool", "own", "rig", "1")
-	first.want(0, "", "group", "set", "site-paris", "--network", "127.0.0.0/8")
-	first.want(0, "", "group", "set", "site-lion", "--network", "192.0.2.0/24")
+	first.want(0, `"ride_out":14400`, "pool", "create", "rig", "--resources", "1", "-o", "json")
+	first.want(0, "", "group", "create", "--replace", "site-paris", "--network", "127.0.0.0/8")
+	first.want(0, "", "group", "create", "--replace", "site-lion", "--network", "192.0.2.0/24")
 	first.says("no node responds at site lion", "doctor")
 	paris.stop()
 	c, err := client.New(client.Options{
@@ -43,13 +43,13 @@ func TestSeatComesHomeAndIsHandedOver(t *testing.T) {
 	paris.start()
 	await("it is at home", func(l apiv1.Lease) bool { return l.Anchor == "paris" })
 	paris.followsLeader()
-	paris.want(command.ExitRefused, "its node paris is reachable", "cluster", "declare-dark", "paris")
+	paris.want(command.ExitRefused, "its node paris is reachable", "cluster", "mark-down", "paris")
 
 	paris.removed = true
 	paris.want(0, "left the cluster", "cluster", "leave")
 	paris.stop()
-	first.want(command.ExitRefused, "nothing_anchored", "cluster", "declare-dark", "paris", "-o", "json")
+	first.want(command.ExitRefused, "nothing_anchored", "cluster", "mark-down", "paris", "-o", "json")
 	check(t, seat.Confirm(t.Context()))
-	first.want(0, "", "pool", "change", "--name", "rig", "--ride-out", "0")
+	first.want(0, "", "pool", "update", "rig", "--ride-out", "0")
 	first.says("these pools have no partition grace period: rig", "doctor")
 }

@@ -348,8 +348,7 @@ func (r *revocation) removeNode() error {
 		if err == nil {
 			_, err = r.api.RemoveMember(r.Ctx(), r.revokedNode)
 		}
-		// A stolen node must go even if the remaining voters are slow. Older nodes allow that without force, and reject
-		// the parameter.
+		// A stolen node must go even if the remaining voters are slow.
 		if client.CodeOf(err) == apiv1.CodeMemberRefused {
 			_, forced := r.api.RemoveMemberByForce(r.Ctx(), r.revokedNode)
 			if forced == nil {

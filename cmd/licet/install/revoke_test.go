@@ -187,13 +187,13 @@ func TestStolenNode(t *testing.T) {
 	first, paris := sites[0], sites[2]
 	shutOut := func(code int, part string, args ...string) {
 		t.Helper()
-		first.want(code, part, append([]string{"shut-out", "--config", first.config()}, args...)...)
+		first.want(code, part, append([]string{"cluster", "revoke-node", "--config", first.config()}, args...)...)
 	}
 	first.sell(dir)
 	first.want(0, "", "token", "create", "head", "--role", "operator", "--request-id", "head")
 	first.want(0, "", "token", "create", "desktops", "--role", "client", "--pools", "desk", "--request-id", "desktops",
 		"--connection", filepath.Join(dir, "old.licet"))
-	invitation := tokenIn(first.want(0, "", "invite", "--config", first.config()))
+	invitation := tokenIn(first.want(0, "", "cluster", "invite", "--config", first.config()))
 	first.says("was moved", "cluster", "transfer", "--to", "paris")
 	check(t, os.WriteFile(filepath.Join(paris.dir, "old.pem"), paris.read("ca.pem"), 0o600))
 	paris.removed = true
@@ -245,7 +245,7 @@ func TestStolenNode(t *testing.T) {
 
 	t.Log("a new machine takes the name, and is revoked only on purpose")
 	ca, successor := first.read("ca.pem"), newSite(t, "paris", first.clock)
-	successor.join(tokenIn(first.want(0, "", "invite", "--config", first.config())))
+	successor.join(tokenIn(first.want(0, "", "cluster", "invite", "--config", first.config())))
 	shutOut(command.ExitRefused, "The current member paris joined later", "paris")
 	if !bytes.Equal(ca, first.read("ca.pem")) {
 		t.Error("a repeated command has replaced the CA")
@@ -261,7 +261,7 @@ func TestShutOutIsInterrupted(t *testing.T) {
 	lyon := newSite(t, "lyon", first.clock)
 	lyon.join(first.found())
 	trusted := [][]byte{first.read("ca.pem")}
-	again := []string{"shut-out", "--no-member", "--config", lyon.config()}
+	again := []string{"cluster", "revoke-node", "--no-member", "--config", lyon.config()}
 	for stopsIn := range 4 {
 		next, err := first.as(first.name).
 			NewSuccessorCA(fmt.Sprint("run ", stopsIn), transport.Validity{For: 365 * day})

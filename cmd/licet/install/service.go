@@ -6,7 +6,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
@@ -82,14 +81,14 @@ func (inst *installer) result(c config.Config, cluster string, members []apiv1.M
 	return map[string]any{"cluster": cluster, "node": c.Node.ID, "config": inst.configPath(), "started": members != nil}
 }
 
-// awaitFullMember polls the node until checkFullMember succeeds, for up to startTimeout.
+// awaitFullMember polls the node until membersIfReady succeeds, for up to startTimeout.
 func (inst *installer) awaitFullMember(node *client.Client, c config.Config) ([]apiv1.Member, error) {
 	ctx, cancel := context.WithTimeout(inst.Ctx(), startTimeout)
 	defer cancel()
 	slowWarning := time.After(slowStartAfter)
 	reason := errors.New("it is not responding")
 	for {
-		members, err := checkFullMember(ctx, node, c)
+		members, err := membersIfReady(ctx, node)
 		if err == nil {
 			return members, nil
 		}
@@ -130,19 +129,14 @@ func newLocalClient(s *command.Session, local connection.File, timeout time.Dura
 	return client.New(options)
 }
 
-// checkFullMember returns the members if the node is ready and is a voter or a replica. Otherwise the error says what
-// is missing. A node that still runs a release before 0.9.0 is ready before it votes.
-func checkFullMember(ctx context.Context, node *client.Client, c config.Config) ([]apiv1.Member, error) {
+// membersIfReady returns the members if the node is ready, which it is only as a voter or a replica.
+func membersIfReady(ctx context.Context, node *client.Client) ([]apiv1.Member, error) {
 	if _, err := node.Ready(ctx); err != nil {
 		return nil, err
 	}
 	answer, err := node.Members(ctx)
 	if err != nil {
 		return nil, err
-	}
-	isFullMember := func(m apiv1.Member) bool { return m.ID == c.Node.ID && (m.Voter || m.Replica) }
-	if !slices.ContainsFunc(answer.Value.Members, isFullMember) {
-		return nil, errors.New("it is not a voter yet")
 	}
 	return answer.Value.Members, nil
 }

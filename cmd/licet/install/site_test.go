@@ -130,7 +130,7 @@ func (s *site) found(more ...string) string {
 	said := s.want(0, "created cluster",
 		append(append([]string{"init", "--set", "autopilot.stabilisation=100ms"}, s.flags()...), more...)...)
 	s.start()
-	s.says("serves", "ready")
+	s.says("serves", "cluster", "ready")
 	return tokenIn(said)
 }
 

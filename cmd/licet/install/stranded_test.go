@@ -15,8 +15,8 @@ import (
 func TestChoresStrandNobodySilently(t *testing.T) {
 	t.Parallel()
 	s, public := newSite(t, "north", new(clock)), &site{t: t, dir: t.TempDir()}
-	s.want(0, "", "tls", "init", "--dir", public.dir, "--nodes", "shop", "--hosts", "shop.example")
-	s.want(0, "", "tls", "node", "both", "--dir", public.dir, "--hosts", "shop.example,old.example")
+	s.want(0, "", "cluster", "tls", "init", "--dir", public.dir, "--nodes", "shop", "--hosts", "shop.example")
+	s.want(0, "", "cluster", "tls", "node", "both", "--dir", public.dir, "--hosts", "shop.example,old.example")
 	at := func(host string) string { return fmt.Sprintf("https://%s:%d", host, s.ports[1]) }
 	s.found("--set", "http.public_url="+at("old.example"))
 	clusterCA, publicCA, original := s.read("ca.pem"), public.read("ca.pem"), string(s.read("licet.yaml"))
@@ -33,7 +33,7 @@ func TestChoresStrandNobodySilently(t *testing.T) {
 		check(t, os.WriteFile(s.config(), []byte(settings), 0o600))
 		checked := s.try("cluster", "config", "check", s.config())
 		s.start()
-		s.says("serves", "ready")
+		s.says("serves", "cluster", "ready")
 		for _, said := range []string{checked.Err, s.try("doctor").Out} {
 			if strings.Contains(said, "shipped programs") != (warning != "") || !strings.Contains(said, warning) {
 				t.Fatalf("with %s and %q, want the warning %q in:\n%s", host, certificate, warning, said)

@@ -309,12 +309,7 @@ func (o *overview) fetchTickets(s *command.Session, c *client.Client, limit int)
 		if pool.Use.Waiting == 0 || room <= 0 {
 			continue
 		}
-		answer, err := c.Tickets(s.Ctx(), pool.Definition.Name, 0, room, client.Stale())
-		if err == nil && answer.Value.Next != 0 {
-			// The first page has the oldest tickets, which need not be at the front. Older nodes can't list the front.
-			front, _ := c.Tickets(s.Ctx(), pool.Definition.Name, 0, room, client.Stale(), client.FrontOfQueue())
-			answer = cmp.Or(front, answer)
-		}
+		answer, err := c.Tickets(s.Ctx(), pool.Definition.Name, 0, room, client.Stale(), client.FrontOfQueue())
 		if err != nil {
 			continue
 		}

@@ -14,11 +14,12 @@ func TestTop(t *testing.T) {
 	pages := map[string]string{
 		"/v1/pools?consistency=stale&limit=1000": `{"pools":[{"definition":{"name":"spare","size":2},"state":"inactive","use":{}},{"definition":{"name":"tokens","size":4},"state":"active","use":{"used":1}},` +
 			commandtest.PoolAnswer + `]}`,
-		"/v1/cluster/members":                                 commandtest.MembersAnswer,
-		"/v1/pools/design/usage?consistency=stale":            usage,
-		"/v1/pools/tokens/usage?consistency=stale":            `{"pool":"tokens"}`,
-		"/v1/pools/spare/usage?consistency=stale":             `{"pool":"spare"}`,
-		"/v1/pools/design/tickets?consistency=stale&limit=12": `{"tickets":[` + commandtest.TicketAnswer + `]}`,
+		"/v1/cluster/members":                      commandtest.MembersAnswer,
+		"/v1/pools/design/usage?consistency=stale": usage,
+		"/v1/pools/tokens/usage?consistency=stale": `{"pool":"tokens"}`,
+		"/v1/pools/spare/usage?consistency=stale":  `{"pool":"spare"}`,
+		"/v1/pools/design/tickets?consistency=stale&front=true&limit=12": `{"tickets":[` +
+			commandtest.TicketAnswer + `]}`,
 	}
 	f.Config.Handler = commandtest.JSONHandler(pages)
 	got := run(t, commandtest.EnvironFor(f.Server), "top")

@@ -289,8 +289,7 @@ func (login *savedLogin) exchangeToken(ctx context.Context, s *command.Session, 
 	defer cancel()
 	answer, err := c.CompleteLogin(ctx, apiv1.ProviderTokens{IDToken: tokens.IDToken, AccessToken: tokens.AccessToken})
 	switch code := client.CodeOf(err); {
-	case code == apiv1.CodeRouteNotFound, code == apiv1.CodeUnauthorized:
-		// Earlier releases don't have the route. If the token is invalid, the next request reports that.
+	case code == apiv1.CodeUnauthorized: // the next request reports the invalid token
 		return tokens.IDToken, nil
 	case code == apiv1.CodeNotReady:
 		return "", err

@@ -27,11 +27,10 @@ import (
 // Login is `licet login`.
 func Login() *cli.Command {
 	return command.Verb{
-		Name:         "login",
-		Usage:        "save the address of a cluster and your credentials",
-		Args:         []string{"[URL|FILE]"},
-		Run:          runLogin,
-		BriefInPipes: true,
+		Name:  "login",
+		Usage: "save the address of a cluster and your credentials",
+		Args:  []string{"[URL|FILE]"},
+		Run:   runLogin,
 		Flags: []cli.Flag{
 			command.BoolFlag("device", "sign in with a code on another device, instead of a browser on this one"),
 		},
@@ -47,7 +46,7 @@ func Login() *cli.Command {
 // Logout is `licet logout`.
 func Logout() *cli.Command {
 	return command.Verb{
-		Name: "logout", Usage: "delete the saved address and credentials", Run: runLogout, BriefInPipes: true,
+		Name: "logout", Usage: "delete the saved address and credentials", Run: runLogout,
 		About: "If you signed in with your company account, licet also revokes the refresh token at the identity\n" +
 			"provider. Running jobs keep their seats. An API token stays valid until `licet token revoke`.",
 	}.Command()
@@ -212,14 +211,10 @@ func (login *savedLogin) fetchProvider(s *command.Session) (config apiv1.LoginPr
 	}
 	defer c.Close()
 	a, err := c.LoginProvider(s.Ctx())
-	switch code := client.CodeOf(err); {
-	case err == nil:
-		return a.Value, nil
-	case code == apiv1.CodeRouteNotFound, code == apiv1.CodeUnauthorized:
-		// Earlier releases don't have the route.
-		return config, nil
+	if err != nil {
+		return config, err
 	}
-	return config, err
+	return a.Value, nil
 }
 
 // connect creates a client from the login alone, so that environment variables can't hide a mistake in the login.

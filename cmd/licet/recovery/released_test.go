@@ -25,7 +25,7 @@ func TestFileOfReleases(t *testing.T) {
 		settings config.Settings
 	}{
 		"552d427": {"01MAV0Q865HAY0270RKQMCAV27", time.Date(2026, 12, 27, 5, 49, 10, 0, time.UTC), config.Settings{}},
-		// It was written after `licet shut-out`, so its key file also has a former CA.
+		// It was written after `licet cluster revoke-node`, so its key file also has a former CA.
 		"a773668": {"01MB2GRG170RXFEAS9N82KT23M", time.Date(2026, 12, 30, 3, 45, 36, 0, time.UTC), config.Settings{
 			"backup.copy_command": {"true"}, "limits.writes_per_seat": {"2000"},
 		}},

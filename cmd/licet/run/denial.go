@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os/exec"
 	"slices"
 	"strings"
 	"time"
@@ -30,7 +31,7 @@ func explainDenial(s *command.Session, c *client.Client, checkout apiv1.Checkout
 	ctx, cancel := context.WithTimeout(s.Ctx(), queryTimeout)
 	defer cancel()
 	improveDenial(ctx, s, c, checkout, denial)
-	return seatrequest.ExplainOlderNode(err)
+	return err
 }
 
 // improveDenial adds the cause or a better next step to the denials that users misread.
@@ -122,3 +123,8 @@ func (set *seatSet) timeoutError(waitLimit time.Duration) error {
 }
 
 func trimFullStop(sentence string) string { return strings.TrimSuffix(sentence, ".") }
+
+func isExecutable(name string) bool {
+	_, err := exec.LookPath(name)
+	return err == nil
+}

@@ -10,7 +10,6 @@
 //	wait.go      the goroutine of one request, the notes about its wait, and when a job is paused
 //	job.go       supervising the program
 //	denial.go    why a job has no seat
-//	earlier.go   the arguments that an earlier release accepted
 package run
 
 import (
@@ -71,7 +70,7 @@ func Command() *cli.Command {
 
 // parseCheckouts reads which seats the job needs, and how long it may wait for them. A waitLimit of 0 means no limit.
 func parseCheckouts(s *command.Session) (checkouts []apiv1.Checkout, waitLimit time.Duration, err error) {
-	if err := cmp.Or(seatrequest.SetDefaultUserAndHost(s), rewriteLegacyArgs(s)); err != nil {
+	if err := seatrequest.SetDefaultUserAndHost(s); err != nil {
 		return nil, 0, err
 	}
 	checkout, err := seatrequest.FromFlags(s)
@@ -128,7 +127,6 @@ func runProgram(s *command.Session) error {
 	if err := seats.awaitSeats(signals, start, waitLimit); err != nil {
 		return err
 	}
-	rememberCurrentForm(s, c)
 	return j.run(seats)
 }
 
@@ -282,9 +280,7 @@ func resolveRequest(
 		return &productRequest{checkout: checkout, group: pool}, nil
 	}
 	// Let the cluster choose the pool in a dry run, and then name that pool in place of the vendor.
-	dryRun := checkout
-	dryRun.Job = "" // older nodes reject a job's name
-	answer, err := c.Checkout(client.WithDryRun(ctx), dryRun)
+	answer, err := c.Checkout(client.WithDryRun(ctx), checkout)
 	switch {
 	case err != nil:
 		return nil, err

@@ -2,7 +2,6 @@ package run
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -10,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
@@ -57,8 +55,7 @@ func TestSlowQueriesDontHoldUpTheWait(t *testing.T) {
 
 func TestRunNamesNoCommands(t *testing.T) {
 	err := seatrequest.ForEndUser(&client.Error{Detail: "There is no pool desk.", Next: "`licet pool list` shows the pools."})
-	var e *client.Error
-	if !errors.As(err, &e) || e.Next != "Tell your license administrator." {
+	if e, ok := errors.AsType[*client.Error](err); !ok || e.Next != "Tell your license administrator." {
 		t.Errorf("ForEndUser = %+v, want advice to tell the license administrator", e)
 	}
 }
@@ -85,27 +82,5 @@ func TestRunRefusesWrongRequests(t *testing.T) {
 		"--priority 721h":       "to 30 days",
 	} {
 		run.Want(t, command.ExitUsage, want, strings.Fields("run cad "+flags+" -- true")...)
-	}
-}
-
-// A node of an earlier release knows no jobs. That fails a job only if the user has named it.
-func TestGuessedJobIsDropped(t *testing.T) {
-	f := commandtest.NewFake(t, 200, "")
-	f.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Type", "application/problem+json")
-		var ask apiv1.Checkout
-		if json.NewDecoder(r.Body).Decode(&ask) == nil && ask.Job != "" {
-			w.WriteHeader(http.StatusBadRequest)
-			_, _ = io.WriteString(w, `{"status":400,"code":"bad_request","detail":"No.","facts":{"field":"job"}}`)
-			return
-		}
-		w.WriteHeader(http.StatusConflict)
-		_, _ = io.WriteString(w, `{"status":409,"code":"pool_inactive","detail":"Pool design is not active."}`)
-	})
-	environ := append(commandtest.EnvironFor(f.Server), "CI_JOB_URL=https://ci.example/7")
-	for flags, want := range map[string]string{"": "not active", "--job nightly": "Omit --job"} {
-		if got := run(t, environ, strings.Fields("run design cad "+flags+" -- true")...); !strings.Contains(got.Err, want) {
-			t.Errorf("run with the flags %q: got %+v, want an error with %q", flags, got, want)
-		}
 	}
 }

@@ -255,17 +255,6 @@ func (r *requestRunner) acquireSeat(ctx context.Context, checkout apiv1.Checkout
 		}
 	}
 	seat, err := r.holdSeat(ctx, checkout, onTicket)
-	// Older nodes reject the fields Job and Seat. Try again with only the values that the user has given explicitly.
-	if code := client.CodeOf(err); code == apiv1.CodeUnsupported || code == apiv1.CodeBadRequest {
-		compatible := checkout
-		compatible.Seat = r.request.checkout.Seat
-		if !r.set.session.IsSet("job") {
-			compatible.Job = ""
-		}
-		if compatible.Job != checkout.Job || compatible.Seat != checkout.Seat {
-			seat, err = r.holdSeat(ctx, compatible, onTicket)
-		}
-	}
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == client.CodeDeadlock {
 		return nil, command.Failf(command.ExitRefused, e.Next, "%s", e.Detail) // scripts know it as "refused"
 	}

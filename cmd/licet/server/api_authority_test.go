@@ -13,7 +13,7 @@ import (
 func TestAPIAuthority(t *testing.T) {
 	own, other := t.TempDir(), t.TempDir()
 	for _, dir := range []string{own, other} {
-		run.Want(t, command.ExitOK, "", "tls", "init", "--dir", dir, "--nodes", "lyon")
+		run.Want(t, command.ExitOK, "", "cluster", "tls", "init", "--dir", dir, "--nodes", "lyon")
 	}
 	ca := filepath.Join(own, "ca.pem")
 	want, err := text.ReadPEM(ca)

@@ -18,7 +18,8 @@ import (
 func privateCAConfig(t *testing.T) (c config.Config, ca string) {
 	t.Helper()
 	dir := t.TempDir()
-	run.Want(t, command.ExitOK, "", "tls", "init", "--dir", dir, "--nodes", "lyon", "--hosts", "lyon.example")
+	run.Want(t, command.ExitOK, "", "cluster", "tls", "init", "--dir", dir, "--nodes", "lyon", "--hosts",
+		"lyon.example")
 	c.Node.DataDir = t.TempDir()
 	c.HTTP = config.HTTP{
 		Listen: "0.0.0.0:7001", Advertise: "https://lyon.example:7001",

@@ -143,7 +143,7 @@ func TestCertificateOfTheAPIReloads(t *testing.T) {
 func TestAPIAsksClientsForCertificates(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for _, dir := range []string{"tls", "other"} {
-		run.Want(t, command.ExitOK, "", "tls", "init", "--dir", dir, "--nodes", "lyon", "--clients", "desk",
+		run.Want(t, command.ExitOK, "", "cluster", "tls", "init", "--dir", dir, "--nodes", "lyon", "--clients", "desk",
 			"--hosts", "127.0.0.1")
 	}
 	clients, err := os.ReadFile("tls/ca.pem")
@@ -179,7 +179,7 @@ func TestAPIAsksClientsForCertificates(t *testing.T) {
 			environ = append(environ, "LICET_CLIENT_CERT="+dir+"/client-desk.pem",
 				"LICET_CLIENT_KEY="+dir+"/client-desk-key.pem")
 		}
-		if got := run(t, environ, "keys"); got.Code != code {
+		if got := run(t, environ, "cluster", "keys"); got.Code != code {
 			t.Errorf("with the certificate of %q: exit %d instead of %d\n%s%s", dir, got.Code, code, got.Out, got.Err)
 		}
 	}

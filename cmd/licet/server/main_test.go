@@ -10,7 +10,9 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/signing"
 )
 
-var run = commandtest.CommandRunner(Config, certs.TLS, signing.Vendor, keys)
+var run = commandtest.CommandRunner(clusterGroup, signing.Vendor)
+
+func clusterGroup() *cli.Command { return command.Group("cluster", "", Config(), certs.TLS(), keys()) }
 
 // keys asks a node, as any command of package online does.
 func keys() *cli.Command {

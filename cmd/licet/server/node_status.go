@@ -89,10 +89,9 @@ func (n Node) addVitals(status *apiv1.NodeStatus) {
 	// ReachDays is how much history the node expects to have room for, and WantedDays how much it should keep.
 	if retention := vitals.TrailRetention; retention != nil {
 		status.History = &apiv1.HistoryReach{
-			ReachDays:     uint64(retention.ExpectedSpan.Hours() / 24),
-			WantedDays:    uint64(retention.Wanted.Hours() / 24),
-			KeepsRenewals: !retention.DropsHeartbeats, // renewals are heartbeats
-			Since:         timeOrNil(retention.OldestEntryTime),
+			ReachDays:  uint64(retention.ExpectedSpan.Hours() / 24),
+			WantedDays: uint64(retention.Wanted.Hours() / 24),
+			Since:      timeOrNil(retention.OldestEntryTime),
 		}
 	}
 	status.CertificateEnds = new(vitals.CertificateEnds.UTC())

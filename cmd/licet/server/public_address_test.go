@@ -17,7 +17,8 @@ func TestCertificatesNeedThePublicAddress(t *testing.T) {
 	}
 
 	dir := t.TempDir()
-	run.Want(t, command.ExitOK, "", "tls", "init", "--dir", dir, "--nodes", "lyon", "--hosts", "lyon.example")
+	run.Want(t, command.ExitOK, "", "cluster", "tls", "init", "--dir", dir, "--nodes", "lyon", "--hosts",
+		"lyon.example")
 	c.Cert = filepath.Join(dir, "lyon.pem")
 	c.Key = filepath.Join(dir, "lyon-key.pem")
 	const want = "not for public.example, the host in http.public_url"

@@ -73,7 +73,7 @@ func readNode(t *testing.T, c config.Config) string {
 func TestNodesReadFilesHoweverTheyAreSaved(t *testing.T) {
 	t.Chdir(t.TempDir())
 	key, public := run.KeyPair(t)
-	run.Want(t, command.ExitOK, "", "tls", "init", "--nodes", "paris", "--hosts", "localhost")
+	run.Want(t, command.ExitOK, "", "cluster", "tls", "init", "--nodes", "paris", "--hosts", "localhost")
 	join := &signed.JoinToken{Cluster: "c1", Node: "paris", Expiry: time.Now().UTC().Truncate(time.Second)}
 	joinText, err := join.Sign(key)
 	if err != nil {

@@ -243,10 +243,6 @@ func (dir InvitationDir) WithdrawOlderThan(minAge time.Duration) (n int, _ error
 // redeem calls welcome unless the invitation is used up, and then records the machine's name. A machine that retries
 // under the same name counts once. Calls must not overlap.
 func (dir InvitationDir) redeem(id, name string, welcome func() error) error {
-	if id == "" {
-		// An invitation from an older release has no id and no file. Package transport has verified its MAC instead.
-		return welcome()
-	}
 	path := filepath.Join(string(dir), id)
 	text, _ := os.ReadFile(path) // without its file, there is no such invitation
 	lines := strings.Fields(string(text))

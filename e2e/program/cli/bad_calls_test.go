@@ -26,12 +26,16 @@ type badCall struct {
 
 // badCalls are wrong uses of every verb, with the exit codes that are documented.
 var badCalls = map[string][]badCall{
-	"denials":           {{2, "x"}, {2, "--pool a/b"}, {2, "--colour"}},
-	"notice list":       {{2, "load"}, {2, "--min-index x"}, {2, "--colour"}},
-	"notice deliveries": {{2, "x"}, {2, "--state lost"}, {2, "--notice 0"}, {2, "--colour"}},
-	"notice resend":     {{2, ""}, {2, "x"}, {2, "0"}, {2, "1 dead"}, {2, "dead --request-id a"}, {2, "1 2 --request-id a"}, {4, "99"}},
-	"notice test":       {{2, ""}, {2, "nobody"}, {2, "a@b.example c@d.example"}, {2, "a@b.example --colour"}},
-	"webhook add": {
+	"denials":                          {{2, "x"}, {2, "--pool a/b"}, {2, "--colour"}},
+	"settings notification list":       {{2, "load"}, {2, "--min-index x"}, {2, "--colour"}},
+	"settings notification deliveries": {{2, "x"}, {2, "--state lost"}, {2, "--notice 0"}, {2, "--colour"}},
+	"settings notification resend": {
+		{2, ""}, {2, "x"}, {2, "0"}, {2, "1 dead"}, {2, "dead --request-id a"}, {2, "1 2 --request-id a"}, {4, "99"},
+	},
+	"settings notification test": {
+		{2, ""}, {2, "nobody"}, {2, "a@b.example c@d.example"}, {2, "a@b.example --colour"},
+	},
+	"settings webhook create": {
 		{2, ""},
 		{2, "ops"},
 		{2, "a/b https://a.example/"},
@@ -41,19 +45,23 @@ var badCalls = map[string][]badCall{
 		{2, "ops https://a.example/ --kinds x"},
 		{2, "ops https://a.example/ --colour"},
 	},
-	"webhook list":         {{2, "x"}, {2, "--colour"}, {2, "--min-index x"}},
-	"webhook remove":       {{2, ""}, {2, "a/b"}, {2, "@long"}, {4, "nobody"}},
-	"webhook test":         {{2, ""}, {2, "a/b"}, {2, "@long"}, {4, "nobody"}},
-	"status":               {{2, "bordeaux"}, {2, "--colour"}, {2, "--all=x"}, {2, "--every 1s"}, {2, "--watch --every 1ms"}},
-	"top":                  {{2, "design"}, {2, "--colour"}, {2, "-o csv"}},
-	"alive":                {{2, "bordeaux"}, {2, "--colour"}},
-	"ready":                {{2, "bordeaux"}, {2, "--colour"}, {6, "--endpoints http://127.0.0.1:1 --timeout 1s"}},
-	"cluster members":      {{2, "bordeaux"}, {2, "--colour"}},
-	"cluster declare-dark": {{2, ""}, {2, "a/b"}, {2, "lyon paris"}, {2, "lyon --colour"}, {3, "atlantis"}},
-	"cluster finalise":     {{2, "now"}, {2, "--dry-run=maybe"}, {2, "--colour"}},
-	"cluster set-clock":    {{2, "2026-01-01"}, {2, "--forward=maybe"}, {2, "--colour"}},
-	"cluster transfer":     {{2, "bordeaux"}, {2, "--to"}, {2, "--to @none"}, {2, "--to Bordeaux"}, {2, "--to @long"}, {4, "--to nobody"}},
-	"cluster remove":       {{2, ""}, {2, "Bordeaux"}, {2, "@long"}, {2, "nobody nowhere"}, {4, "nobody"}},
+	"settings webhook list":   {{2, "x"}, {2, "--colour"}, {2, "--min-index x"}},
+	"settings webhook delete": {{2, ""}, {2, "a/b"}, {2, "@long"}, {4, "nobody"}},
+	"settings webhook test":   {{2, ""}, {2, "a/b"}, {2, "@long"}, {4, "nobody"}},
+	"status": {
+		{2, "bordeaux"}, {2, "--colour"}, {2, "--all=x"}, {2, "--every 1s"}, {2, "--watch --every 1ms"},
+	},
+	"top":               {{2, "design"}, {2, "--colour"}, {2, "-o csv"}},
+	"cluster alive":     {{2, "bordeaux"}, {2, "--colour"}},
+	"cluster ready":     {{2, "bordeaux"}, {2, "--colour"}, {6, "--endpoints http://127.0.0.1:1 --timeout 1s"}},
+	"cluster members":   {{2, "bordeaux"}, {2, "--colour"}},
+	"cluster mark-down": {{2, ""}, {2, "a/b"}, {2, "lyon paris"}, {2, "lyon --colour"}, {3, "atlantis"}},
+	"cluster finalise":  {{2, "now"}, {2, "--dry-run=maybe"}, {2, "--colour"}},
+	"cluster set-clock": {{2, "2026-01-01"}, {2, "--forward=maybe"}, {2, "--colour"}},
+	"cluster transfer": {
+		{2, "bordeaux"}, {2, "--to"}, {2, "--to @none"}, {2, "--to Bordeaux"}, {2, "--to @long"}, {4, "--to nobody"},
+	},
+	"cluster remove": {{2, ""}, {2, "Bordeaux"}, {2, "@long"}, {2, "nobody nowhere"}, {4, "nobody"}},
 	"cluster replace": {
 		{2, ""},
 		{2, "A"},
@@ -96,7 +104,7 @@ var badCalls = map[string][]badCall{
 		{2, "--min-index x"},
 	},
 	"audit show": {{2, ""}, {2, "1 2"}, {2, "a/b"}, {2, "@long"}, {4, "99999999"}, {4, "no-such-request"}},
-	"events": {
+	"audit events": {
 		{2, "x"},
 		{2, "--since -1"},
 		{2, "--since x"},
@@ -120,8 +128,10 @@ var badCalls = map[string][]badCall{
 		{2, "--file @key --dir @dir"},
 		{2, "-o xml"},
 	},
-	"report denials":  {{2, "x"}, {2, "--by colour"}, {2, "--within soon"}, {2, "--within 0s"}, {4, "--to 1999-01-01"}},
-	"report holders":  {{2, "x"}, {2, "--idle -1h"}, {2, "--picture a.svg"}},
+	"denials --summary": {
+		{2, "x"}, {2, "--by colour"}, {2, "--within soon"}, {2, "--within 0s"}, {4, "--to 1999-01-01"},
+	},
+	"report idle":     {{2, "x"}, {2, "--idle -1h"}, {2, "--picture a.svg"}},
 	"report forecast": {{2, "x"}, {2, "--per site"}, {2, "--product a/b"}},
 	"report what-if": {
 		{2, ""},
@@ -130,8 +140,8 @@ var badCalls = map[string][]badCall{
 		{2, "--pool a --seats 1,2,3,4,5,6,7,8,9,10"},
 		{4, "--pool nobody"},
 	},
-	"report verdict": {{2, "x"}, {2, "--pool a"}, {2, "--product a/b"}},
-	"report week":    {{2, "x"}, {2, "--zone Paris"}, {2, "--zone Local"}},
+	"report recommend": {{2, "x"}, {2, "--pool a"}, {2, "--product a/b"}},
+	"report week":      {{2, "x"}, {2, "--zone Paris"}, {2, "--zone Local"}},
 	"report logs": {
 		{2, ""},
 		{2, "@nowhere"},
@@ -147,10 +157,10 @@ var badCalls = map[string][]badCall{
 		{2, "@empty --features ["},
 		{2, "@empty --from soon"},
 	},
-	"report renewal":    {{2, ""}, {2, "page.pdf"}},
-	"price list":        {{2, "x"}},
-	"price set":         {{2, "cad"}, {2, "cad 4,200"}, {2, "cad much"}},
-	"report seat-hours": {{2, "x"}, {2, "--by colour"}, {2, "--from soon"}},
+	"report recommend --html": {{2, "@none"}, {2, "page.pdf"}},
+	"settings price list":     {{2, "x"}},
+	"settings price set":      {{2, "cad"}, {2, "cad 4,200"}, {2, "cad much"}},
+	"report seat-hours":       {{2, "x"}, {2, "--by colour"}, {2, "--from soon"}},
 	"audit export": {
 		{2, "x"},
 		{2, "--after -1"},
@@ -202,22 +212,24 @@ var badCalls = map[string][]badCall{
 		{2, "a b --role auditor"},
 		{2, "a --role auditor --colour"},
 	},
-	"token list":    {{2, "x"}, {2, "--colour"}, {2, "--min-index x"}},
-	"token show":    {{2, ""}, {2, "x"}, {2, "0"}, {2, "@long"}, {4, "99"}, {2, "1 2"}},
-	"token self":    {{2, "x"}, {2, "--colour"}, {2, "--min-index x"}},
-	"token limit":   {{2, ""}, {2, "1"}, {2, "1 --max-leases x"}, {4, "99 --max-leases 1"}},
-	"group list":    {{2, "more"}},
-	"group show":    {{2, ""}, {2, "@long"}, {4, "nobody"}},
-	"group set":     {{2, ""}, {2, "nobody"}, {2, "@long --user ann"}},
-	"group add":     {{2, "nobody"}, {4, "nobody --user ann"}},
-	"group remove":  {{2, "nobody"}, {4, "nobody --user ann"}},
-	"group import":  {{2, ""}, {2, "no-such-file"}},
-	"group delete":  {{2, ""}, {2, "@long"}, {4, "nobody"}},
-	"share list":    {{2, ""}, {2, "@long"}, {4, "nobody"}},
-	"share set":     {{2, "nobody"}, {2, "nobody lyon"}, {2, "nobody lyon --product cad"}, {4, "nobody lyon --product cad=1"}},
-	"share remove":  {{2, ""}, {2, "nobody @long"}, {4, "nobody lyon"}},
-	"person show":   {{2, ""}, {2, "@long"}, {1, "ann --out @nowhere"}},
-	"person forget": {{2, ""}, {2, "@long"}, {2, "ann bob"}},
+	"token list":             {{2, "x"}, {2, "--colour"}, {2, "--min-index x"}},
+	"token show":             {{2, ""}, {2, "x"}, {2, "0"}, {2, "@long"}, {4, "99"}, {2, "1 2"}},
+	"token self":             {{2, "x"}, {2, "--colour"}, {2, "--min-index x"}},
+	"token update":           {{2, ""}, {2, "1"}, {2, "1 --max-leases x"}, {4, "99 --max-leases 1"}},
+	"group list":             {{2, "more"}},
+	"group show":             {{2, ""}, {2, "@long"}, {4, "nobody"}},
+	"group create --replace": {{2, ""}, {2, "nobody"}, {2, "@long --user ann"}},
+	"group add":              {{2, "nobody"}, {4, "nobody --user ann"}},
+	"group remove":           {{2, "nobody"}, {4, "nobody --user ann"}},
+	"group import":           {{2, ""}, {2, "no-such-file"}},
+	"group delete":           {{2, ""}, {2, "@long"}, {4, "nobody"}},
+	"contract quota list":    {{2, ""}, {2, "@long"}, {4, "nobody"}},
+	"contract quota set": {
+		{2, "nobody"}, {2, "nobody lyon"}, {2, "nobody lyon --product cad"}, {4, "nobody lyon --product cad=1"},
+	},
+	"contract quota delete": {{2, ""}, {2, "nobody @long"}, {4, "nobody lyon"}},
+	"person show":           {{2, ""}, {2, "@long"}, {1, "ann --out @nowhere"}},
+	"person forget":         {{2, ""}, {2, "@long"}, {2, "ann bob"}},
 
 	"token lift-expiry": {{2, "x"}, {2, "--colour"}},
 
@@ -236,7 +248,7 @@ var badCalls = map[string][]badCall{
 		{2, "request_limit=2000 request_limit=3000"},
 		{2, "request_limit=2000 colour=red"},
 	},
-	"keys": {{2, "all"}, {2, "--out"}, {2, "--colour"}, {1, "--out @dir/no/where"}},
+	"cluster keys": {{2, "all"}, {2, "--out"}, {2, "--colour"}, {1, "--out @dir/no/where"}},
 	"verify": {
 		{2, ""},
 		{2, "@key"},
@@ -292,7 +304,7 @@ var badCalls = map[string][]badCall{
 		{3, "@empty --public-key @foreignpub"},
 		{3, "@key --public-key @foreignpub"},
 	},
-	"tls init": {
+	"cluster tls init": {
 		{2, ""},
 		{2, "x --nodes a"},
 		{2, "--nodes"},
@@ -309,7 +321,7 @@ var badCalls = map[string][]badCall{
 		{2, "--nodes a --dir @dirwithkeys"},
 		{2, "--nodes a --dir @yaml"},
 	},
-	"tls node": {
+	"cluster tls node": {
 		{2, ""},
 		{2, "a b"},
 		{2, "a --dir @nowhere"},
@@ -318,8 +330,10 @@ var badCalls = map[string][]badCall{
 		{2, "bordeaux --dir @dirwithkeys"},
 		{2, "a --dir @dirwithkeys --days 1.5"},
 	},
-	"tls client": {{2, ""}, {2, "a b"}, {2, "a --dir @nowhere"}, {2, "A --dir @dirwithkeys"}, {2, "a --hosts b"}},
-	"tls request": {
+	"cluster tls client": {
+		{2, ""}, {2, "a b"}, {2, "a --dir @nowhere"}, {2, "A --dir @dirwithkeys"}, {2, "a --hosts b"},
+	},
+	"cluster tls request": {
 		{2, ""},
 		{2, "a b"},
 		{2, "A"},
@@ -329,7 +343,7 @@ var badCalls = map[string][]badCall{
 		{2, "a --hosts x:1"},
 		{2, "--client A"},
 	},
-	"tls sign": {
+	"cluster tls sign": {
 		{2, ""},
 		{2, "a"},
 		{2, "a @nowhere --dir @dirwithkeys"},
@@ -338,7 +352,7 @@ var badCalls = map[string][]badCall{
 		{2, "A @noise --dir @dirwithkeys"},
 		{2, "a @noise --dir @nowhere"},
 	},
-	"tls check": {
+	"cluster tls check": {
 		{2, ""},
 		{2, "a b"},
 		{2, "@nowhere"},
@@ -346,15 +360,15 @@ var badCalls = map[string][]badCall{
 		{2, "@dir --authority @dir"},
 		{2, "a --key"},
 	},
-	"gossip key make":            {{2, ""}, {2, "a b"}, {2, "@yaml"}, {2, "@dir"}, {2, "@yaml/x"}},
-	"gossip key show":            {{2, "x"}, {2, "--colour"}},
+	"cluster gossip-key create":  {{2, ""}, {2, "a b"}, {2, "@yaml"}, {2, "@dir"}, {2, "@yaml/x"}},
+	"cluster gossip-key show":    {{2, "x"}, {2, "--colour"}},
 	"cluster signing-key show":   {{2, "x"}, {2, "--colour"}},
 	"cluster signing-key rotate": {{2, "x"}, {2, "--dry-run"}, {2, "--colour"}},
 	"cluster signing-key retire": {
 		{2, ""}, {2, "a b"}, {2, "a/b"}, {2, "@long"}, {4, "0123456789abcdef"}, {4, "0123456789abcdef --dry-run"},
 	},
-	"vendors list": {{2, "x"}, {2, "--colour"}},
-	"vendors admit": {
+	"contract vendor list": {{2, "x"}, {2, "--colour"}},
+	"contract vendor add": {
 		{2, ""},
 		{2, "north"},
 		{2, "a:b @foreignpub"},
@@ -363,8 +377,8 @@ var badCalls = map[string][]badCall{
 		{2, "north @empty"},
 		{2, "north @foreignkey"},
 	},
-	"vendors rename": {{2, ""}, {2, "first"}, {2, "first a:b"}},
-	"vendors remove": {{2, ""}, {2, "a b"}, {2, "a:b"}},
+	"contract vendor rename": {{2, ""}, {2, "first"}, {2, "first a:b"}},
+	"contract vendor remove": {{2, ""}, {2, "a b"}, {2, "a:b"}},
 	"observe": {
 		{2, ""},
 		{2, "a:b @empty"},
@@ -375,10 +389,9 @@ var badCalls = map[string][]badCall{
 		{3, "cae @noise"},
 		{3, "cae @big"},
 	},
-	"pool own":        {{2, ""}, {2, "rigs"}, {2, "rigs 0"}, {2, "rigs 10001"}, {2, "a:b 3"}},
-	"slurm sync":      {{2, ""}, {2, "rigs --interval x"}, {2, "rigs --interval 2h"}, {2, "rigs --colour"}},
-	"vendor-key list": {{2, "x"}, {2, "--colour"}, {2, "--min-index x"}},
-	"vendor-key apply": {
+	"slurm sync":               {{2, ""}, {2, "rigs --interval x"}, {2, "rigs --interval 2h"}, {2, "rigs --colour"}},
+	"contract vendor key list": {{2, "x"}, {2, "--colour"}, {2, "--min-index x"}},
+	"contract vendor key apply": {
 		{2, ""},
 		{2, "@signed @signed"},
 		{2, "@nowhere"},
@@ -403,16 +416,20 @@ var badCalls = map[string][]badCall{
 		{2, "--key @foreignkey --revokes 0123456789abcdef --days 367"},
 		{2, "--colour"},
 	},
-	"gossip key rotate":       {{2, "x"}, {2, "--dry-run"}, {2, "--colour"}},
-	"login":                   {{2, "@yaml"}, {2, "nowhere.licet"}, {2, "a b"}},
-	"logout":                  {{2, "x"}},
-	"pool apply":              {{2, ""}, {2, "-f @nowhere"}, {2, "-f @noise"}, {2, "-f @big"}, {2, "-f @dir"}, {3, "-f @pool"}},
-	"export":                  {{2, ""}, {2, "@none"}, {2, "a b"}, {2, "@noise"}},
-	"diff":                    {{2, ""}, {2, "-f @nowhere"}, {2, "-f @noise"}, {2, "-f @big"}, {2, "-f @dir"}},
-	"apply":                   {{2, ""}, {2, "-f @noise"}, {2, "-f @dir --prune"}, {2, "-f @pool --recreate-token x"}},
+	"cluster gossip-key rotate": {{2, "x"}, {2, "--dry-run"}, {2, "--colour"}},
+	"login":                     {{2, "@yaml"}, {2, "nowhere.licet"}, {2, "a b"}},
+	"logout":                    {{2, "x"}},
+	"pool apply": {
+		{2, ""}, {2, "-f @nowhere"}, {2, "-f @noise"}, {2, "-f @big"}, {2, "-f @dir"}, {3, "-f @pool"},
+	},
+	"export": {{2, ""}, {2, "@none"}, {2, "a b"}, {2, "@noise"}},
+	"diff":   {{2, ""}, {2, "-f @nowhere"}, {2, "-f @noise"}, {2, "-f @big"}, {2, "-f @dir"}},
+	"apply": {
+		{2, ""}, {2, "-f @noise"}, {2, "-f @dir --prune"}, {2, "-f @pool --recreate-token x"},
+	},
 	"pool edit":               {{2, ""}, {2, "a/b"}, {4, "nobody"}},
 	"settings webhook update": {{2, "ops"}, {4, "nobody https://a.example/"}},
-	"config check": {
+	"cluster config check": {
 		{2, ""},
 		{2, "@nowhere"},
 		{2, "@dir"},
@@ -427,7 +444,7 @@ var badCalls = map[string][]badCall{
 		{2, "@config --set node.id=A"},
 		{2, "@config --set node.id=@long"},
 	},
-	"config example": {{2, "x"}, {2, "--colour"}},
+	"cluster config example": {{2, "x"}, {2, "--colour"}},
 	"server": {
 		{2, ""},
 		{2, "x"},
@@ -480,10 +497,10 @@ func TestBadCalls(t *testing.T) {
 	env := []string{"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN_FILE=" + c.Path("token")}
 
 	t.Run("every verb is tried", func(t *testing.T) {
-		// Many are tried under their released spellings, which must keep their exit codes.
 		app := catalog.Program("").App(command.Streams{})
 		tried := map[*cli.Command]bool{}
 		for verb := range badCalls {
+			verb, _, _ = strings.Cut(verb, " --")
 			c, err := command.ResolveCommand(app, strings.Fields(verb)...)
 			if err != nil {
 				t.Errorf("licet %s is tried and is not there: %v", verb, err)
@@ -561,7 +578,7 @@ func writeBadFiles(c *Cluster, key string) badFiles {
 	MustRun(c.T, "vendor", "keygen", "--dir", f["dirwithkeys"])
 	f["foreignkey"], f["foreignpub"] = filepath.Join(f["dirwithkeys"], "vendor.key"), filepath.Join(f["dirwithkeys"], "vendor.pub")
 	write("foreign", MustRun(c.T, "vendor", "sign", f["yaml"], "--key", f["foreignkey"]))
-	c.On(c.Nodes[0], "keys", "--out", f["public"])
+	c.On(c.Nodes[0], "cluster", "keys", "--out", f["public"])
 	return f
 }
 

@@ -105,7 +105,7 @@ var badContractCalls = map[string][]badCall{
 		{2, "1 2"},
 		{4, "99"},
 	},
-	"instance resize": {
+	"instance update": {
 		{2, ""},
 		{2, "1"},
 		{2, "x --allocate primary=1"},
@@ -115,7 +115,7 @@ var badContractCalls = map[string][]badCall{
 		{3, "1 --allocate primary=31"},
 		{3, "1 --allocate other=1"},
 	},
-	"instance remove": {{2, ""}, {2, "x"}, {2, "0"}, {2, "1 2"}, {2, "1 --colour"}, {4, "99"}, {4, "99 --dry-run"}},
+	"instance delete": {{2, ""}, {2, "x"}, {2, "0"}, {2, "1 2"}, {2, "1 --colour"}, {4, "99"}, {4, "99 --dry-run"}},
 	"instance key":    {{2, ""}, {2, "x"}, {2, "1 2"}, {4, "99"}},
 
 	"instance forget-report": {{2, ""}, {2, "x"}, {2, "1 2"}, {4, "99"}},
@@ -138,11 +138,11 @@ var badContractCalls = map[string][]badCall{
 		{3, "--key @signed"},
 		{3, "--key @alteredkey"},
 	},
-	"contract totals": {{2, ""}, {2, "../load"}, {2, "load load"}, {4, "nobody"}},
-	"contract usage": {
+	"account totals --contract": {{2, ""}, {2, "../load"}, {2, "load load"}, {4, "nobody"}},
+	"report billing": {
 		{2, ""}, {2, "../load"}, {2, "load --month 2026-13"}, {2, "load --month 1999-01"}, {4, "nobody --month @month"},
 	},
-	"contract responsible": {
+	"contract contact": {
 		{2, ""}, {2, "load --set nobody"}, {2, "load --set"}, {2, "a/b"}, {4, "nobody"}, {4, "nobody --own"},
 	},
 	"account create": {
@@ -207,7 +207,7 @@ var badContractCalls = map[string][]badCall{
 		{3, "1 ann"},
 		{4, "99 ann"},
 	},
-	"account move": {
+	"account update": {
 		{2, ""},
 		{2, "1 ann"},
 		{2, "1 ann --area a/b"},
@@ -252,7 +252,7 @@ var badContractCalls = map[string][]badCall{
 		{2, "1 @yaml"},
 		{2, "1 @yaml @yaml"},
 	},
-	"import flexnet-options": {
+	"pool from-flexnet": {
 		{2, ""},
 		{2, "@noise"},
 		{2, "@nowhere --name a --contract b --size 1"},
@@ -276,7 +276,7 @@ var badContractCalls = map[string][]badCall{
 		{2, "1 @noise"},
 		{2, "1 @yaml"},
 	},
-	"request open": {
+	"contract request create": {
 		{2, ""},
 		{2, "load"},
 		{2, "load --area primary"},
@@ -291,10 +291,10 @@ var badContractCalls = map[string][]badCall{
 		{3, "load --area primary --seats 5 --from extranet"},
 		{4, "nobody --area primary --seats 5"},
 	},
-	"request list":     {{2, "load"}, {2, "--contract"}, {2, "--contract a/b"}, {2, "--min-index x"}},
-	"request show":     {{2, ""}, {2, "x"}, {2, "0"}, {2, "1 2"}, {4, "99"}},
-	"request reject":   {{2, ""}, {2, "x"}, {2, "0"}, {2, "1 2"}, {4, "99"}},
-	"request withdraw": {{2, ""}, {2, "x"}, {2, "0"}, {2, "1 2"}, {4, "99 --note no"}},
+	"contract request list":     {{2, "load"}, {2, "--contract"}, {2, "--contract a/b"}, {2, "--min-index x"}},
+	"contract request show":     {{2, ""}, {2, "x"}, {2, "0"}, {2, "1 2"}, {4, "99"}},
+	"contract request reject":   {{2, ""}, {2, "x"}, {2, "0"}, {2, "1 2"}, {4, "99"}},
+	"contract request withdraw": {{2, ""}, {2, "x"}, {2, "0"}, {2, "1 2"}, {4, "99 --note no"}},
 }
 
 func init() { maps.Copy(badCalls, badContractCalls) }

@@ -3,8 +3,8 @@ package cli
 import "maps"
 
 var badDisasterCalls = map[string][]badCall{
-	"backup": {{2, ""}, {2, "a b"}, {1, "@nowhere"}, {2, "@nowhere --min-index x"}, {2, "@nowhere --colour"}},
-	"restore": {
+	"cluster backup": {{2, ""}, {2, "a b"}, {1, "@nowhere"}, {2, "@nowhere --min-index x"}, {2, "@nowhere --colour"}},
+	"cluster restore": {
 		{2, ""},
 		{2, "@signed"},
 		{2, "@nowhere --into x"},
@@ -25,7 +25,7 @@ var badDisasterCalls = map[string][]badCall{
 		{2, "--dir @dir --name a --host a --recovery-file @noise"},
 	},
 	"join": {{2, ""}, {2, "x"}, {2, "-"}, {2, "aaaa@127.0.0.1:1"}, {2, "a b"}},
-	"invite": {
+	"cluster invite": {
 		{2, "x"},
 		{2, "--config @nowhere"},
 		{2, "--config @config --ttl 25h"},
@@ -33,8 +33,8 @@ var badDisasterCalls = map[string][]badCall{
 		{2, "--config @config --withdraw --ttl 1h"},
 		{3, "--config @config"},
 	},
-	"convert": {{2, ""}, {2, "@noise --dir @nowhere"}, {2, "@noise --dir @dir --set x"}},
-	"shut-out": {
+	"cluster convert": {{2, ""}, {2, "@noise --dir @nowhere"}, {2, "@noise --dir @dir --set x"}},
+	"cluster revoke-node": {
 		{2, ""},
 		{2, "A_B"},
 		{2, "x --finish"},
@@ -42,8 +42,8 @@ var badDisasterCalls = map[string][]badCall{
 		{2, "--finish --no-member"},
 		{2, "x --config @nowhere"},
 	},
-	"recovery-file": {{2, ""}, {2, "@nowhere --config @nowhere"}, {2, "@nowhere --config @config"}},
-	"debug backup": {
+	"cluster recovery-file": {{2, ""}, {2, "@nowhere --config @nowhere"}, {2, "@nowhere --config @config"}},
+	"cluster debug backup": {
 		{2, ""},
 		{2, "@nowhere"},
 		{2, "@dir"},
@@ -53,7 +53,7 @@ var badDisasterCalls = map[string][]badCall{
 		{3, "@signed"},
 		{2, "@signed @signed"},
 	},
-	"debug data": {
+	"cluster debug data": {
 		{2, ""},
 		{2, "@nowhere"},
 		{2, "@noise"},

@@ -80,7 +80,7 @@ func TestLastKnownStateInATerminal(t *testing.T) {
 	for want, args := range map[string][]string{
 		`(?s)site lyon .* last known state, from 5 ?m.*design`: {"pool", "list"},
 		`"next":"Add --stale`: {"pool", "list", "-o", "json"},
-		`next: Add --stale`:   {"backup", t.TempDir()},
+		`next: Add --stale`:   {"cluster", "backup", t.TempDir()},
 		`next: Wait`:          {"pool", "update", "design", "--size", "3", "--timeout", "1s"},
 	} {
 		x := StartTerminal(t, 40, 200, env, append([]string{Program}, args...)...)

@@ -17,7 +17,7 @@ import (
 func TestProgramOutsideTheSource(t *testing.T) {
 	t.Parallel()
 	c := StartCluster(t, Setup{Nodes: []string{"lyon"}})
-	clusterKey := regexp.MustCompile(`cluster_key: \S+`).FindString(c.Fails(0, "keys"))
+	clusterKey := regexp.MustCompile(`cluster_key: \S+`).FindString(c.Fails(0, "cluster", "keys"))
 	contract := ContractYAML("themis", 1, 5) + clusterKey + "\nproducts:\n  cad: {model: floating, quantity: 1}\n"
 	if _, err := c.Client.PutContract(t.Context(), c.Sign(contract)); err != nil {
 		t.Fatal(err)

@@ -147,8 +147,7 @@ func (s *script) run(ts *testscript.TestScript, args []string) int {
 		ts.Fatalf("%s", strings.Join(faults, "\n"))
 	}
 
-	var exit *exec.ExitError
-	if errors.As(err, &exit) {
+	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		return exit.ExitCode()
 	}
 	ts.Check(err)

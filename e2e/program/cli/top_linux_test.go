@@ -15,9 +15,8 @@ func TestTopInATerminal(t *testing.T) {
 	signed := c.Sign(ContractYAML("load", 1, 30) + "products: {cad: {model: floating, quantity: 9}}\n")
 	c.On(c.Nodes[0], "contract", "apply", c.Write("load.contract", signed))
 	for _, name := range []string{"empty", "full"} {
-		c.On(c.Nodes[0], "pool", "create", "--name", name, "--contract", "load",
+		c.On(c.Nodes[0], "pool", "create", name, "--contract", "load",
 			"--size", "1", "--product", "cad", "--queue-limit", "9")
-		c.On(c.Nodes[0], "pool", "activate", name)
 	}
 	c.On(c.Nodes[0], "checkout", "full", "cad", "--user", "ann", "--client", "a")
 	env := []string{"LICET_ENDPOINTS=" + strings.Join(c.Endpoints(), ","), "LICET_TOKEN_FILE=" + c.Path("token")}

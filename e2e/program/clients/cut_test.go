@@ -24,12 +24,12 @@ func rideOutACut(t *testing.T) {
 	c := StartCluster(t, Setup{Prepare: func(n *Node) { setLine(n, line.Up) }})
 	lyon, paris := c.Node("lyon"), c.Node("paris")
 	c.Write("office.contract",
-		c.Sign(ContractYAML("office", 1, 1)+regexp.MustCompile(`cluster_key: \S+`).FindString(c.Fails(0, "keys"))+
+		c.Sign(ContractYAML("office", 1,
+			1)+regexp.MustCompile(`cluster_key: \S+`).FindString(c.Fails(0, "cluster", "keys"))+
 			"\nproducts:\n  cad: {model: floating, quantity: 2}\n"))
 	c.Write("office.yaml", "{name: office, contract: office, size: 2, products: {cad: {}}, queue_limit: 9, ttl_min: 10, ttl_default: 10, ride_out: 14400}")
 	c.Fails(0, "contract", "apply", c.Path("office.contract"))
-	c.Fails(0, "pool", "create", c.Path("office.yaml"))
-	c.Fails(0, "pool", "activate", "office")
+	c.Fails(0, "pool", "apply", c.Path("office.yaml"))
 	says := func(n *Node, want string, args ...string) {
 		t.Helper()
 		Eventually(t, fmt.Sprintf("%s says %q", n.ID, want), func() error {

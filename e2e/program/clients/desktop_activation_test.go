@@ -36,8 +36,7 @@ func newShop(t *testing.T, borrow string) *shop {
 	terms := "products:\n  cad: {model: floating, quantity: 1, borrow: " + borrow + "}\n"
 	s.Fails(0, "contract", "apply", s.Write("acme.contract", s.Sign(ContractYAML("acme", 1, 1)+terms)))
 	pool := "{name: desk, contract: acme, size: 1, queue_limit: 5, products: {cad: {max_checkout_days: 30}}}"
-	s.Fails(0, "pool", "create", s.Write("pool.yaml", pool))
-	s.Fails(0, "pool", "activate", "desk")
+	s.Fails(0, "pool", "apply", s.Write("pool.yaml", pool))
 	s.Fails(0, "token", "create", "desks", "--role", "client", "--pools", "*", "--connection", s.Path("desk.licet"))
 	return s
 }
@@ -142,7 +141,7 @@ func TestActivationRunsOneProgram(t *testing.T) {
 	s.wants(s.offline("ann"), 3, "allows no early return", "return cad --out @cad.return")
 
 	marks, _ := filepath.Glob(s.Path("ann/licet/seats/*.mark"))
-	keys, err := client.ParsePublicKeys([]byte(s.Fails(0, "keys", "--out", "-")))
+	keys, err := client.ParsePublicKeys([]byte(s.Fails(0, "cluster", "keys", "--out", "-")))
 	if err != nil || len(marks) != 1 {
 		t.Fatalf("found the files %q (%v), want exactly one", marks, err)
 	}

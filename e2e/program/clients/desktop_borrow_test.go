@@ -16,7 +16,7 @@ func TestDesktopBorrows(t *testing.T) {
 	seat := SeatProgram(t)
 	terms := "products:\n  cad: {model: floating, quantity: 3, borrow: {days: 7, early_return: false}}\n"
 	MustRun(t, "vendor", "keygen", "--dir", o.Path("north"))
-	o.Fails(0, "vendors", "admit", "north", o.Path("north/vendor.pub"))
+	o.Fails(0, "contract", "vendor", "add", "north", o.Path("north/vendor.pub"))
 	_, err := o.Client.PutContract(t.Context(),
 		MustRun(t, "vendor", "sign", o.Write("north.yaml", ContractYAML("n", 1, 1)+terms), "--key",
 			o.Path("north/vendor.key")))
@@ -89,10 +89,10 @@ func TestDesktopBorrows(t *testing.T) {
 	wants(0, "got seat b1 of bo after",
 		"run bo --seat b2 -- sh "+
 			o.Write("after.sh", "until grep 'on 1' "+o.Path("second")+"; do sleep 0.1; done; cat "+o.Path("second")))
-	o.Fails(0, "pool", "disable-seat", "bo", "b1", "--reason", "smoke")
+	o.Fails(0, "pool", "seat", "disable", "bo", "b1", "--reason", "smoke")
 	wants(0, "on 2 b2", "run bo"+show)
-	o.Fails(0, "pool", "disable-seat", "bo", "b1", "--reason", "smoke", "--now")
-	o.Fails(0, "pool", "enable-seat", "bo", "b1")
+	o.Fails(0, "pool", "seat", "disable", "bo", "b1", "--reason", "smoke", "--now")
+	o.Fails(0, "pool", "seat", "enable", "bo", "b1")
 	wants(0, "has borrowed", "run bo -- "+seat+" borrow bo --days 1")
 
 	o.Kill(o.Nodes...)

@@ -21,8 +21,8 @@ func TestSeatMovesToANewLaptop(t *testing.T) {
 		c.Fails(0, "contract", "apply", c.Write("acme.contract", c.Sign(ContractYAML("acme", revision, 1)+terms)))
 	}
 	sell(1, "false")
-	c.Fails(0, "pool", "create", c.Write("pool.yaml", "{name: desk, contract: acme, size: 1, products: {cad: {max_checkout_days: 365}}}"))
-	c.Fails(0, "pool", "activate", "desk")
+	c.Fails(0, "pool", "apply", c.Write("pool.yaml",
+		"{name: desk, contract: acme, size: 1, products: {cad: {max_checkout_days: 365}}}"))
 	c.Fails(0, "token", "create", "desks", "--role", "client", "--pools", "*", "--connection", c.Path("desk.licet"))
 	hers := c.TokenFor(apiv1.TokenCreation{Name: "admin", Role: "site-operator", Customer: "ACME SARL"}).Token
 	admin := []string{"LICET_ENDPOINTS=" + c.Endpoints()[0], "LICET_TOKEN=" + hers}
@@ -69,8 +69,8 @@ func TestSeatMovesToANewLaptop(t *testing.T) {
 	// A purchase in another pool takes the trial's place.
 	bought := "products:\n  cad: {model: floating, quantity: 1}\n"
 	c.Fails(0, "contract", "apply", c.Write("bought.contract", c.Sign(ContractYAML("bought", 1, 1)+bought)))
-	c.Fails(0, "pool", "create", c.Write("paid.yaml", "{name: paid, contract: bought, size: 1, products: {cad: {max_checkout_days: 365}}}"))
-	c.Fails(0, "pool", "activate", "paid")
+	c.Fails(0, "pool", "apply", c.Write("paid.yaml",
+		"{name: paid, contract: bought, size: 1, products: {cad: {max_checkout_days: 365}}}"))
 	wants(seat, laptop("third"), 0, "from pool paid", "borrow cad --days longest --user ann")
 	wants(seat, laptop("new"), 0, "from pool desk", activate+"new")
 }

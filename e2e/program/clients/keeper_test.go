@@ -222,7 +222,8 @@ func TestRunningProgramExtendsItsSeat(t *testing.T) {
 func TestBorrowMustCoverTheRelease(t *testing.T) {
 	s := openShop(t, "{days: 30}")
 	terms := "products:\n  cad: {model: floating, quantity: 1, borrow: {days: 30}}\nupdates: {cad: 2030-01-01}\n" +
-		regexp.MustCompile(`cluster_key: \S+`).FindString(s.Fails(0, "keys")) // only a proof names the releases
+		regexp.MustCompile(`cluster_key: \S+`).FindString(s.Fails(0, "cluster",
+			"keys")) // only a proof names the releases
 	s.Fails(0, "contract", "apply", s.Write("second.contract", s.Sign(ContractYAML("acme", 2, 1)+terms)))
 	s.pipe(s.online("ann"), "borrow days=9").hears("lease=1\t")
 	s.pipe(s.online("ann"), "borrow days=3 released=2029-01-01").hears("lease=1\t")

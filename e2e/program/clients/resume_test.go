@@ -20,7 +20,7 @@ import (
 // startBranch starts a cluster whose users reach only Lyon. It returns the options of a program that verifies proofs.
 func startBranch(t testing.TB) (*office, client.Options) {
 	c := StartCluster(t, Setup{Prepare: func(n *Node) { setLine(n, line.Up) }})
-	binding := regexp.MustCompile(`cluster_key: \S+`).FindString(c.Fails(0, "keys"))
+	binding := regexp.MustCompile(`cluster_key: \S+`).FindString(c.Fails(0, "cluster", "keys"))
 	const products = "\nproducts:\n  cad: {model: floating, quantity: 3}\n  fem: {model: floating, quantity: 100}\n"
 	c.Write("office.contract", c.Sign(ContractYAML("office", 1, 1)+binding+products))
 	c.Fails(0, "contract", "apply", c.Path("office.contract"))

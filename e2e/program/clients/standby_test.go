@@ -67,5 +67,5 @@ func standbyAtAnIsolatedSite(t *testing.T) {
 
 	setLine(o.Node("lyon"), line.Up)
 	o.awaitOutput(fmt.Sprint(`\n`, first.Lease().ID, ` +office +cad +ann +ws .* in use  `), "lease", "list")
-	o.awaitOutput(`SCARCE\nsite_isolated +1 .*\n$`, "report", "denials")
+	o.awaitOutput(`SCARCE\nsite_isolated +1 .*\n$`, "denials", "--summary")
 }

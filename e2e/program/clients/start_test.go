@@ -43,9 +43,8 @@ func TestLaterStartIsOneRequest(t *testing.T) {
 		}
 	}
 	for name, start := range map[string]func(){
-		"licet run":                       run("run cad -- true"),
-		"licet run, maybe in an old form": run("run cad -- env true"),
-		"licet-seat run":                  func() { s.wants(env, 0, "", "run cad -- true") },
+		"licet run":      run("run cad -- true"),
+		"licet-seat run": func() { s.wants(env, 0, "", "run cad -- true") },
 		"a library": func() {
 			program := s.pipe(env, "take")
 			program.hears("lease=")

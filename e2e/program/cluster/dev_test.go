@@ -23,12 +23,12 @@ func TestDevelopmentClusterIsSecured(t *testing.T) {
 		p, out, env := startDev(t, dir, base)
 		if rotate {
 			tryWhatDevSuggests(t, out.String())
-			if code, out, errs := RunLicet(t, env, "gossip", "key", "rotate"); code != 0 {
+			if code, out, errs := RunLicet(t, env, "cluster", "gossip-key", "rotate"); code != 0 {
 				t.Fatalf("exit code %d: %s%s", code, out, errs)
 			}
 		}
 		Eventually(t, "one rotated key", func() error {
-			code, out, errs := RunLicet(t, env, "gossip", "key", "show")
+			code, out, errs := RunLicet(t, env, "cluster", "gossip-key", "show")
 			if code != 0 || !strings.Contains(out, "All reachable members have the same key.") ||
 				strings.Count(out, " 3\n") != 3 {
 				return fmt.Errorf("exit code %d: %s%s", code, out, errs)

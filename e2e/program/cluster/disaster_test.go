@@ -62,9 +62,10 @@ func TestDisaster(t *testing.T) {
 	file, public := c.Path("cluster.backup"), c.Path("cluster.pub")
 	follower := c.Follower()
 	id := follower.MustStatus().Cluster
-	c.On(follower, "keys", "--out", public)
-	if out := c.On(follower, "backup", file); !strings.Contains(out, id) || !strings.Contains(out, state.Digest) {
-		t.Errorf("licet backup said %s", out)
+	c.On(follower, "cluster", "keys", "--out", public)
+	if out := c.On(follower, "cluster", "backup", file); !strings.Contains(out, id) || !strings.Contains(out,
+		state.Digest) {
+		t.Errorf("licet cluster backup said %s", out)
 	}
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("the backup: %v, %v", info, err)
@@ -72,10 +73,10 @@ func TestDisaster(t *testing.T) {
 	if left, _ := filepath.Glob(c.Path(".cluster.backup*")); len(left) > 0 {
 		t.Errorf("files are left: %q", left)
 	}
-	out := MustRun(t, "debug", "backup", file, "--public-key", public)
+	out := MustRun(t, "cluster", "debug", "cluster", "backup", file, "--public-key", public)
 	for _, want := range []string{id, state.Digest, "by one of the keys in --public-key", "instances         2"} {
 		if !strings.Contains(out, want) {
-			t.Errorf("licet debug backup does not say %q:\n%s", want, out)
+			t.Errorf("licet cluster debug backup does not say %q:\n%s", want, out)
 		}
 	}
 	if key, err := os.ReadFile(filepath.Join(follower.DataDir(), "signing.key")); err != nil {
@@ -91,18 +92,19 @@ func TestDisaster(t *testing.T) {
 	altered := c.Write("altered.backup", string(text))
 	change(t, altered, func(size int) int { return size / 2 })
 	for _, bad := range []string{short, altered} {
-		c.Fails(3, "debug", "backup", bad)
-		c.Fails(3, "restore", bad, "--into", id)
+		c.Fails(3, "cluster", "debug", "cluster", "backup", bad)
+		c.Fails(3, "cluster", "restore", bad, "--into", id)
 	}
-	c.Fails(3, "restore", file, "--into", "another")
-	c.Fails(3, "restore", file, "--into", id, "--from", "another")
-	c.Fails(3, "restore", file, "--into", id, "--public-key", c.Path("vendor.pub"))
+	c.Fails(3, "cluster", "restore", file, "--into", "another")
+	c.Fails(3, "cluster", "restore", file, "--into", id, "--from", "another")
+	c.Fails(3, "cluster", "restore", file, "--into", id, "--public-key", c.Path("vendor.pub"))
 	wantInstances(c, "first", "second")
 
 	c.CreateInstances("third")
 	wantInstances(c, "first", "second", "third")
 	before := c.Settled()
-	MustRun(t, "restore", file, "--into", id, "--public-key", public, "--endpoints", strings.Join(c.Endpoints(), ","),
+	MustRun(t, "cluster", "restore", file, "--into", id, "--public-key", public, "--endpoints",
+		strings.Join(c.Endpoints(), ","),
 		"--token-file", c.Path("token"), "--users-as-in-backup")
 	wantInstances(c, "first", "second")
 	if after := c.Settled(); after.Index <= before.Index || after.Clock.Before(before.Clock) {
@@ -115,7 +117,8 @@ func TestDisaster(t *testing.T) {
 	state = c.Settled()
 
 	bordeaux, lyon, paris := c.Node("bordeaux"), c.Node("lyon"), c.Node("paris")
-	if out := c.Fails(3, "debug", "data", bordeaux.DataDir()); !strings.Contains(out, "a running node is using it") {
+	if out := c.Fails(3, "cluster", "debug", "data", bordeaux.DataDir()); !strings.Contains(out,
+		"a running node is using it") {
 		t.Errorf("of a running node: %s", out)
 	}
 	c.Fails(3, "cluster", "recover", "--config", c.Path("bordeaux.yaml"), "--accept-loss")
@@ -129,7 +132,7 @@ func TestDisaster(t *testing.T) {
 	// A graceful stop would write: whoever leads next opens its term.
 	c.Kill(c.Founders()...)
 	for _, n := range c.Founders() {
-		out := MustRun(t, "debug", "data", n.DataDir(), "--last", "3")
+		out := MustRun(t, "cluster", "debug", "data", n.DataDir(), "--last", "3")
 		if !strings.Contains(out, state.Digest) || !strings.Contains(out, "instances         3") ||
 			!strings.Contains(out, "create_instance by operator") {
 			t.Errorf("of %s:\n%s", n.ID, out)

@@ -482,8 +482,7 @@ func hungUp(c net.Conn) error {
 		return err
 	}
 	_, err := io.Copy(io.Discard, c)
-	var timeout net.Error
-	if errors.As(err, &timeout) && timeout.Timeout() {
+	if timeout, ok := errors.AsType[net.Error](err); ok && timeout.Timeout() {
 		return fmt.Errorf("the connection is still open after %s", Patience)
 	}
 	return nil
@@ -495,8 +494,8 @@ func TestNodePort(t *testing.T) {
 	c := StartCluster(t, Setup{Nodes: []string{"bordeaux"}})
 	InitTLSIn(t, c.Path("foreign"), "--nodes", "bordeaux")
 	InitTLSIn(t, c.Path("clients"), "--nodes", "x", "--clients", "backup")
-	MustRun(t, "tls", "client", "desk", "--dir", c.Dir)
-	MustRun(t, "tls", "client", "ops", "--role", "operator", "--dir", c.Dir)
+	MustRun(t, "cluster", "tls", "client", "desk", "--dir", c.Dir)
+	MustRun(t, "cluster", "tls", "client", "ops", "--role", "operator", "--dir", c.Dir)
 	for name, certificate := range map[string]string{
 		"no certificate":              "",
 		"another authority's node":    "foreign/bordeaux",

@@ -25,10 +25,10 @@ func TestNoticesSurviveTheLeader(t *testing.T) {
 			"mail.user": "licet", "mail.password_file": "mail-password",
 		},
 	})
-	x.Trust(t, c.On(c.Follower(), "keys", "--out", "-"))
+	x.Trust(t, c.On(c.Follower(), "cluster", "keys", "--out", "-"))
 	const each = 20
 	c.PutContract("load", 1_000_000)
-	c.On(c.Follower(), "webhook", "add", "ops", x.Hook.URL, "--kinds", "seat_limit_reached")
+	c.On(c.Follower(), "settings", "webhook", "create", "ops", x.Hook.URL, "--kinds", "seat_limit_reached")
 	// stop has so many instances with one seat each refuse a second account.
 	made := 0
 	stop := func() {
@@ -70,7 +70,8 @@ func TestNoticesSurviveTheLeader(t *testing.T) {
 		return nil
 	})
 	Eventually(t, "nothing waits any more", func() error {
-		if out := c.On(c.Follower(), "notice", "deliveries", "--state", "waiting"); strings.Count(out, "\n") > 1 {
+		if out := c.On(c.Follower(), "settings", "notification", "deliveries", "--state", "waiting"); strings.Count(out,
+			"\n") > 1 {
 			return fmt.Errorf("%s", out)
 		}
 		return nil

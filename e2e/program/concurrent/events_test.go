@@ -117,9 +117,9 @@ func followByCommand(t *testing.T, c *Cluster) (file string, p *Process) {
 		t.Fatal(err)
 	}
 	defer out.Close()
-	cmd := exec.Command(Program, "events", "--since", "0", "-o", "json")
+	cmd := exec.Command(Program, "audit", "events", "--since", "0", "-o", "json")
 	cmd.Stdout, cmd.Stderr = out, out
-	p, err = StartProcess("licet events", cmd, "LICET_ENDPOINTS="+strings.Join(c.Endpoints(), ","),
+	p, err = StartProcess("licet audit events", cmd, "LICET_ENDPOINTS="+strings.Join(c.Endpoints(), ","),
 		"LICET_TOKEN_FILE="+c.Path("token"))
 	if err != nil {
 		t.Fatal(err)

@@ -40,7 +40,7 @@ func TestHostileClients(t *testing.T) {
 		"limits.rate_unknown_burst": "5",
 	}})
 	c.PutContract("load", 30)
-	MustRun(t, "tls", "client", "desk", "--dir", c.Dir)
+	MustRun(t, "cluster", "tls", "client", "desk", "--dir", c.Dir)
 	hostileToken := c.ClientToken("hostile", apiv1.TokenCreation{Pools: []string{"busy"}})
 	recorded := record(c)
 	// From the same address: whoever guesses there does not lock out who has an API token.

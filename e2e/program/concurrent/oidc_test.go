@@ -106,8 +106,9 @@ func TestOpenIDConnect(t *testing.T) {
 	run(0, p.Token(t, "val", "acme-vendor", nil), "contract", "apply", c.Path("acme.signed"))
 	run(0, ops, "instance", "create", "acme", "hq", "--allocate", "primary=1")
 	run(3, audit, "instance", "create", "acme", "two", "--allocate", "primary=1")
-	run(0, lyon, "pool", "create", "--name", "lab", "--contract", "acme", "--size", "2", "--product", "cad", "--site", "lyon")
-	run(3, lyon, "instance", "remove", "1")
+	run(0, lyon, "pool", "create", "lab", "--inactive", "--contract", "acme", "--size", "2", "--product", "cad",
+		"--site", "lyon")
+	run(3, lyon, "instance", "delete", "1")
 	run(0, ops, "pool", "activate", "lab")
 	run(0, designer, "checkout", "lab", "cad", "--user", "dan@acme.example", "--client", "ws-1", "-o", "json")
 	run(3, designer, "checkout", "lab", "cad", "--user", "ann@acme.example", "--client", "ws-1")
@@ -120,7 +121,7 @@ func TestOpenIDConnect(t *testing.T) {
 
 	// What is no command is judged too, and told with who asked for it.
 	run(3, audit, "cluster", "transfer")
-	run(3, designer, "gossip", "key", "rotate")
+	run(3, designer, "cluster", "gossip-key", "rotate")
 	run(0, ops, "cluster", "transfer", "--to", follower.ID)
 	leader.WaitLog(0, "leadership transferred")
 	if told := Grep(leader.Log(), "leadership transferred"); !strings.Contains(told, "by=oidc-ann-") {
@@ -153,7 +154,7 @@ func TestOpenIDConnectMisconfigured(t *testing.T) {
 	check := func(change map[string]string) (int, string) {
 		set := maps.Clone(good)
 		maps.Copy(set, change)
-		code, out, errs := RunLicet(t, nil, "config", "check", c.Write("try.yaml", n.Config(set)))
+		code, out, errs := RunLicet(t, nil, "cluster", "config", "check", c.Write("try.yaml", n.Config(set)))
 		return code, out + errs
 	}
 	if code, said := check(nil); code != 0 {

@@ -48,14 +48,14 @@ func TestConsoleWithIssuer(t *testing.T) {
 		code  int
 		words string
 	}{
-		{"mine", 0, `(?m)^3 .*of-paris`},
-		{"mine --free", 0, "of-lyon +cad +no +2 +1"},
-		{"mine --return 2", 3, "not yours"},
+		{"lease mine", 0, `(?m)^3 .*of-paris`},
+		{"lease mine --free", 0, "of-lyon +cad +no +2 +1"},
+		{"lease mine --return 2", 3, "not yours"},
 		{"lease list", 3, "no role"},
-		{"mine --leave 1", 0, "Ticket 1 has left the queue"},
-		{"mine --return 1", 0, "Lease 1 has ended"},
-		{"mine --return 1", 0, "had already ended"},
-		{"mine --free", 0, "of-lyon +cad +yes +1 +0"},
+		{"lease mine --leave 1", 0, "Ticket 1 has left the queue"},
+		{"lease mine --return 1", 0, "Lease 1 has ended"},
+		{"lease mine --return 1", 0, "had already ended"},
+		{"lease mine --free", 0, "of-lyon +cad +yes +1 +0"},
 	} {
 		code, out, errs := RunLicet(t, env, strings.Fields(x.args)...)
 		if code != x.code || !regexp.MustCompile(x.words).MatchString(out+errs) {

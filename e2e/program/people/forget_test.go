@@ -44,7 +44,7 @@ func TestForget(t *testing.T) {
 		"instance create many portal --allocate primary=2", "account create 1 ZOE --area primary", "account block 1 ZOE",
 		"token create desk --role client --pools design --user ZOE", "settings set operator_address=ZOE",
 		"checkout design cad --user ZOE --client quistgaard-laptop", "checkout design cad --user bob@acme.example --client ws",
-		"backup " + old, "lease revoke 1",
+		"cluster backup " + old, "lease revoke 1",
 	} {
 		do(line)
 	}
@@ -57,7 +57,7 @@ func TestForget(t *testing.T) {
 		t.Errorf("not to be handed over: %s", file)
 	}
 	Eventually(t, "the mail was tried", func() error {
-		if !strings.Contains(do("notice deliveries"), "dead") {
+		if !strings.Contains(do("settings notification deliveries"), "dead") {
 			return errors.New("it waits")
 		}
 		return nil
@@ -72,15 +72,15 @@ func TestForget(t *testing.T) {
 	do("person forget ZOE", "disks cleared", "TAKEN BY")
 	away.Start()
 	c.WaitReady(away)
-	do("backup " + c.Path("new.backup"))
+	do("cluster backup " + c.Path("new.backup"))
 	do("audit export --out " + c.Path("export.jsonl"))
 	c.Forgotten(part)
 	do("audit verify --file "+c.Path("export.jsonl")+" --public-key "+c.Path("cluster.pem"), "whole")
 
 	// An older backup does not bring the name back, and reports go on with its other seats.
-	do("restore " + old + " --into " + c.Leader().MustStatus().Cluster)
+	do("cluster restore " + old + " --into " + c.Leader().MustStatus().Cluster)
 	Eventually(t, "the report has the restored seat", func() error {
-		if out := do("report holders -o json", "a backup was restored"); !strings.Contains(out, "bob@") {
+		if out := do("report idle --all -o json", "a backup was restored"); !strings.Contains(out, "bob@") {
 			return errors.New(out)
 		}
 		return nil
@@ -118,7 +118,7 @@ func TestForgetForOneCustomer(t *testing.T) {
 		do(fmt.Sprintf("account create %d jdoe --area primary", i+1))
 	}
 	old := filepath.Join(t.TempDir(), "old.backup")
-	do("backup " + old)
+	do("cluster backup " + old)
 	do("lease revoke 1")
 	do("lease revoke 2")
 	if refused := c.Fails(3, "person", "forget", "jdoe"); !strings.Contains(refused, "rose, tulip") {
@@ -142,7 +142,7 @@ func TestForgetForOneCustomer(t *testing.T) {
 	away.Start()
 	c.WaitReady(away)
 	c.Forgotten("rose-laptop")
-	do("restore " + old + " --into " + c.Leader().MustStatus().Cluster)
+	do("cluster restore " + old + " --into " + c.Leader().MustStatus().Cluster)
 	c.Forgotten("rose-laptop")
 	if strings.Contains(do("account list 1"), "jdoe") || !strings.Contains(do("account list 2"), "jdoe") {
 		t.Error("the backup has brought back the wrong accounts")

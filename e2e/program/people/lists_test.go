@@ -180,7 +180,7 @@ func listTakers(t *testing.T, c *Cluster) []listTaker {
 		return func(file string) string { return submits(v, path, fields, field, file) }
 	}
 	takers := []listTaker{
-		{"group set", "", command("group", "set", "team", "--users-from"), inGroup},
+		{"group create --replace", "", command("group", "create", "--replace", "team", "--users-from"), inGroup},
 		{"group add", "", command("group", "add", "team", "--users-from"), inGroup},
 		{"group remove", "", func(file string) string {
 			must(c.Client.PutGroup(ctx, "team", apiv1.GroupMembers{Users: listedPeople}))
@@ -224,7 +224,7 @@ func listTakers(t *testing.T, c *Cluster) []listTaker {
 			entries(route("PUT", "/v1/groups/team", "application/json"), `{"users": [%s]}`), inGroup,
 		},
 		listTaker{"group import", "entries", entries(command("group", "import"), "groups: {team: {users: [%s]}}"), inGroup},
-		listTaker{"pool change", "entries", entries(command("pool", "change"),
+		listTaker{"pool apply", "entries", entries(command("pool", "apply"),
 			"{name: design, contract: acme, size: 5, products: {cad: {reservations: [{name: some, seats: 1, users: [%s]}]}}}"), inPool})
 }
 
@@ -237,8 +237,8 @@ func TestListsOfPeople(t *testing.T) {
 		c.Write("acme.contract",
 			c.Sign(ContractYAML("acme", 1, 500)+"products:\n  cad: {model: floating, quantity: 9}\n")))
 	c.On(n, "instance", "create", "acme", "wiki", "--allocate", "primary=200")
-	c.On(n, "pool", "create", "--name", "design", "--contract", "acme", "--size", "5", "--product", "cad")
-	c.On(n, "group", "set", "team", "--users-from", c.Write("empty", ""))
+	c.On(n, "pool", "create", "design", "--contract", "acme", "--size", "5", "--product", "cad")
+	c.On(n, "group", "create", "--replace", "team", "--users-from", c.Write("empty", ""))
 	takers := listTakers(t, c)
 	for _, file := range peopleFiles {
 		forms := savedForms(t, file.text, file.table)

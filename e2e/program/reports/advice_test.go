@@ -143,8 +143,8 @@ func TestFiguresAgree(t *testing.T) {
 	// The kept verdicts must not outlast the target and the price.
 	page.Reads("/products", "costs ")
 	c.On(n, "settings", "set", "missed_per_thousand=20", "currency=CHF")
-	c.On(n, "price", "set", "render", "1000,5")
-	says("render,first,1000.50,CHF", "price", "list", "-o", "csv")
+	c.On(n, "settings", "price", "set", "render", "1000,5")
+	says("render,first,1000.50,CHF", "settings", "price", "list", "-o", "csv")
 	a.Product = "render"
 	v := a.ask(report.Question{Kind: "verdict"}).Recommendations[0]
 	if v.SeatsToBuy == 0 || v.Cost != 1000.5*float64(v.SeatsToBuy) || v.Target.UnservedPerThousand != 20 {
@@ -159,12 +159,12 @@ func TestFiguresAgree(t *testing.T) {
 		"-o",
 		"csv",
 	)
-	says(v.Sentence, "report", "verdict")
+	says(v.Sentence, "report", "recommend")
 	for _, path := range []string{"/products", "/", "/reports/renewal"} {
 		page.Reads(path, "costs "+recommend.Money(v.Cost, "CHF"))
 	}
 	a.totalsAgree(page, says)
-	c.On(n, "report", "renewal", c.Path("renewal.html"), "--contract", "gamma")
+	c.On(n, "report", "recommend", "--html", c.Path("renewal.html"), "--contract", "gamma")
 	saved, err := os.ReadFile(c.Path("renewal.html"))
 	shown := page.Send("/reports/renewal?contract=gamma", "").Body
 	if err != nil || cellsOf(string(saved)) != cellsOf(shown) || !strings.Contains(string(saved), v.Sentence) {
@@ -218,7 +218,7 @@ func (a audited) poolAgrees(p recommend.PoolResult, page *Visitor, says func(str
 	for _, x := range []replay.Scenario{today, p.Simulation.ScenarioFor(p.SeatChange())} {
 		line := fmt.Sprintf("%+d,%d,%d,%d,%d,", x.SeatChange, x.Size, x.RequestCount, x.Unserved, x.Denials)
 		csv(line, "what-if", "--seats", fmt.Sprint(x.SeatChange))
-		says(line, "report", "verdict", "--curve", "-o", "csv")
+		says(line, "report", "recommend", "--curve", "-o", "csv")
 		shows(
 			fmt.Sprintf("/reports/what-if?seats=%d&", x.Size),
 			"%d|%d|%d|%d|%d|",

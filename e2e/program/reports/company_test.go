@@ -296,7 +296,7 @@ func TestReportsOfACompany(t *testing.T) {
 		}
 	}
 
-	c.On(c.Nodes[0], "keys", "--out", c.Path("cluster.pem"))
+	c.On(c.Nodes[0], "cluster", "keys", "--out", c.Path("cluster.pem"))
 	c.On(c.Nodes[0], "audit", "verify", "--dir", c.Nodes[0].DataDir(), "--public-key", c.Path("cluster.pem"))
 	whole.To = time.Date(2025, 4, 1, 0, 0, 0, 0, time.UTC)
 	whole.bill("alpha", "beta", "gamma")

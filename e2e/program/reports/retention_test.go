@@ -34,13 +34,13 @@ func TestRetention(t *testing.T) {
 	if files := oldest(); files != nil {
 		t.Errorf("the first rows are in %v", files)
 	}
-	do("keys", "--out", c.Path("cluster.pem"))
+	do("cluster", "keys", "--out", c.Path("cluster.pem"))
 	verified := do("audit", "verify", "--dir", c.Nodes[0].DataDir(), "--public-key", c.Path("cluster.pem"))
 	if !strings.Contains(verified, "were deleted at the end of their retention period") {
 		t.Errorf("audit verify printed %q, want a note about the retention period", verified)
 	}
 	Eventually(t, "reports begin later, with the seats that were taken before", func() error {
-		out := do("report", "denials", "-o", "csv") + do("report", "holders")
+		out := do("denials", "--summary", "-o", "csv") + do("report", "idle", "--all")
 		if !strings.Contains(out, "has no data before") || !strings.Contains(out, "display-wall") {
 			return errors.New(out)
 		}

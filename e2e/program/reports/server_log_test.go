@@ -229,7 +229,7 @@ func TestRenewalOfOneServer(t *testing.T) {
 		}
 		c.On(c.Nodes[0], "observe", server, c.Write(server+".txt", status))
 	}
-	c.On(c.Nodes[0], "report", "renewal", c.Path("cae.html"), "--server", "cae")
+	c.On(c.Nodes[0], "report", "recommend", "--html", c.Path("cae.html"), "--server", "cae")
 	page, err := os.ReadFile(c.Path("cae.html"))
 	if err != nil {
 		t.Fatal(err)

@@ -18,9 +18,8 @@ func TestConsoleHidesTheClusterFromCustomers(t *testing.T) {
 	contract := ContractYAML("acme", 1, 5) + "products:\n  cad: {model: floating, quantity: 9}\n"
 	c.On(n, "contract", "apply", c.Write("acme.contract", c.Sign(contract)))
 	c.On(n, "instance", "create", "acme", "wiki", "--allocate", "primary=2", "--site", "oslo")
-	c.On(n, "pool", "create", "--name", "design", "--contract", "acme", "--size", "1", "--product", "cad",
+	c.On(n, "pool", "create", "design", "--contract", "acme", "--size", "1", "--product", "cad",
 		"--site", "oslo", "--queue-limit", "5", "--ride-out", "3600")
-	c.On(n, "pool", "activate", "design")
 	for _, user := range []string{"ann", "bob"} {
 		c.Takes(apiv1.Checkout{Pool: "design", Product: "cad", User: user, Queue: true}, "")
 	}

@@ -69,12 +69,11 @@ func TestVendorsProgram(t *testing.T) {
 	}
 
 	put(c.Sign(editorYAML("acme", 1, 2, "")))
-	c.Fails(0, "pool", "create", "--name", "desk", "--contract", "acme", "--size", "1", "--product", "editor")
-	c.Fails(0, "pool", "activate", "desk")
+	c.Fails(0, "pool", "create", "desk", "--contract", "acme", "--size", "1", "--product", "editor")
 	refused("a contract for any cluster")
 
 	// The customer sends what `licet cluster keys` prints, and the vendor signs the contract for it.
-	key := regexp.MustCompile(`cluster_key: (\S+)`).FindStringSubmatch(c.Fails(0, "keys"))
+	key := regexp.MustCompile(`cluster_key: (\S+)`).FindStringSubmatch(c.Fails(0, "cluster", "keys"))
 	if key == nil {
 		t.Fatal("`licet cluster keys` prints no key for the vendor")
 	}
@@ -85,8 +84,7 @@ func TestVendorsProgram(t *testing.T) {
 	forged := MustRun(t, "vendor", "sign",
 		c.Write("forged.yaml", editorYAML("pirate", 1, 1000, strings.TrimSpace(key[1]))), "--key", own+"/vendor.key")
 	put(forged)
-	c.Fails(0, "pool", "create", "--name", "free", "--contract", "pirate", "--size", "1000", "--product", "editor")
-	c.Fails(0, "pool", "activate", "free")
+	c.Fails(0, "pool", "create", "free", "--contract", "pirate", "--size", "1000", "--product", "editor")
 	taken("the vendor's contract, beside the customer's")
 	ask.Pool = "free"
 	refused("the customer's contract")

@@ -28,7 +28,7 @@ printf '%s\r\n' 'id: acme' 'revision: 1' 'customer: Acme' 'email: it@acme.exampl
 	'expiry: 2099-12-31' 'users: {primary: 9}' 'products: {cad: {model: floating, quantity: 9}}' >acme.yaml
 check 0 vendor.pub vendor keygen --dir 'my keys'
 check 0 acme vendor sign acme.yaml --key 'my keys\vendor.key' --out acme.contract
-check 0 north vendors add north 'my keys\vendor.pub'
+check 0 north contract vendor add north 'my keys\vendor.pub'
 check 0 'Loaded contract' contract apply acme.contract
 
 # Pools and people.
@@ -51,7 +51,7 @@ check 0 'has ended' checkin --handle-file ann.handle
 check 0 'seat 1' run rigs -- cmd /c echo seat %LICET_SEAT%
 
 # Reports, the audit trail and a backup.
-check 0 eve report denials --user eve
+check 0 eve denials --summary --user eve
 check 0 exported audit export --out audit.jsonl
 check 0 '^intact' audit verify --file audit.jsonl
 check 0 today.backup cluster backup today.backup

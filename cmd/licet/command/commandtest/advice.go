@@ -87,7 +87,7 @@ func strayFlags(app *cli.App, printer *cli.Command, text string) (stray []string
 	return stray
 }
 
-// splitCall returns the command whose current name a line begins with, or nil, and the remaining words.
+// splitCall returns the command whose name a line begins with, or nil, and the remaining words.
 func splitCall(app *cli.App, line string) (c *cli.Command, rest []string) {
 	words := strings.Fields(line)
 	n := 0
@@ -101,7 +101,7 @@ func splitCall(app *cli.App, line string) (c *cli.Command, rest []string) {
 func offersFlag(app *cli.App, c *cli.Command, name string) bool {
 	named := func(f cli.Flag) bool { return slices.Contains(f.Names(), name) }
 	return name == "help" || slices.ContainsFunc(app.Flags, named) ||
-		c != nil && slices.ContainsFunc(c.VisibleFlags(), named)
+		c != nil && slices.ContainsFunc(c.Flags, named)
 }
 
 // CallFault says what is wrong with a command line, or returns "". The line lacks the program's name, and may be
@@ -109,7 +109,7 @@ func offersFlag(app *cli.App, c *cli.Command, name string) bool {
 func CallFault(app *cli.App, line string) string {
 	c, rest := splitCall(app, line)
 	switch {
-	case c == nil || c.Hidden || len(c.Subcommands) > 0 && len(rest) > 0 && isWord(rest[0]):
+	case c == nil || len(c.Subcommands) > 0 && len(rest) > 0 && isWord(rest[0]):
 		return noSuchCommand
 	case len(c.Subcommands) > 0 || c.Name == "help":
 		return ""

@@ -117,7 +117,7 @@ func CheckExamples(t *testing.T, program command.Program) {
 		}
 		path := slices.DeleteFunc(slices.Clone(arranged[:dashes]), func(word string) bool { return word[0] == '-' })
 		if !strings.HasPrefix(call, strings.Join(path, " ")) {
-			t.Errorf("%s is an old spelling", line)
+			t.Errorf("%s doesn't use the command's full name", line)
 		}
 		argumentCount := len(arranged) - dashes - 1
 		if usage := command.Find(app, path...).ArgsUsage; !matchesUsage(usage, argumentCount) {
@@ -276,13 +276,12 @@ func FileMode(t *testing.T, name string) os.FileMode {
 
 // FileEncodings convert a text to the encodings and line endings in which editors and shells save files.
 var FileEncodings = map[string]func(clean string) string{
-	"by Notepad":                 func(s string) string { return "\ufeff" + crlf(s) },
-	"with CR LF":                 crlf,
-	"with CR":                    func(s string) string { return strings.ReplaceAll(s, "\n", "\r") },
-	"without the last line end":  func(s string) string { return strings.TrimRight(s, "\n") },
-	"by PowerShell":              func(s string) string { return encodeUTF16(binary.LittleEndian, "\ufeff"+crlf(s)) },
-	"in UTF-16BE":                func(s string) string { return encodeUTF16(binary.BigEndian, "\ufeff"+s) },
-	"in UTF-16LE without a mark": func(s string) string { return encodeUTF16(binary.LittleEndian, s) },
+	"by Notepad":                func(s string) string { return "\ufeff" + crlf(s) },
+	"with CR LF":                crlf,
+	"with CR":                   func(s string) string { return strings.ReplaceAll(s, "\n", "\r") },
+	"without the last line end": func(s string) string { return strings.TrimRight(s, "\n") },
+	"by PowerShell":             func(s string) string { return encodeUTF16(binary.LittleEndian, "\ufeff"+crlf(s)) },
+	"in UTF-16BE":               func(s string) string { return encodeUTF16(binary.BigEndian, "\ufeff"+s) },
 }
 
 // MailFormats alter a text as mail programs do, to test that keys and documents survive being mailed.
@@ -344,8 +343,9 @@ func (run Run) KeyPair(t *testing.T) (key ed25519.PrivateKey, public string) {
 	return private, string(text)
 }
 
-// CheckReleasedCommands fails unless the program still has each released command and flag. testdata/commands.txt has
-// one line for each command: its name, a colon, and its flags. A flag that takes a value ends in "=".
+// CheckReleasedCommands fails unless the program has each command and flag that the manual of the latest release
+// shows. testdata/commands.txt has one line for each command: its name, a colon, and its flags. A flag that takes a
+// value ends in "=".
 func CheckReleasedCommands(t *testing.T, program command.Program) {
 	t.Helper()
 	text, err := os.ReadFile("testdata/commands.txt")

@@ -398,9 +398,9 @@ type certificateSummary struct {
 func runCheck(s *command.Session) error {
 	details, err := transport.Examine(
 		transport.Files{CA: s.String("authority"), Certificate: s.Args[0], Key: s.String("key")})
-	var certErr *transport.CertificateError
+	_, isInvalid := errors.AsType[*transport.CertificateError](err)
 	switch {
-	case errors.As(err, &certErr):
+	case isInvalid:
 		return command.Failf(command.ExitRefused,
 			"`licet help cluster tls check` lists what a certificate must contain. "+
 				"`licet cluster tls request` creates a CSR with those fields.",

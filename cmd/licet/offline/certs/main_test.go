@@ -1,5 +1,10 @@
 package certs
 
-import "github.com/licet/licet/cmd/licet/command/commandtest"
+import (
+	"github.com/urfave/cli/v2"
 
-var run = commandtest.CommandRunner(TLS)
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
+)
+
+var run = commandtest.CommandRunner(func() *cli.Command { return command.Group("cluster", "", TLS()) })

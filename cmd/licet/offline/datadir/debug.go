@@ -21,8 +21,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// Some labels in the output have two wordings, as in "seal|signature". Scripts get the first, which earlier releases
-// printed, and people get the second.
+// Some labels in the output have two wordings, as in "seal|signature". A pipe gets the first, and a terminal
+// the second.
 
 // Debug is `licet cluster debug`.
 func Debug() *cli.Command {

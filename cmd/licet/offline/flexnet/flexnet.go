@@ -48,8 +48,11 @@ func Import() *cli.Command {
 }
 
 func runImport(s *command.Session) error {
+	if err := s.CheckFlag("name", signed.CheckName); err != nil {
+		return err
+	}
 	// base has the settings from the flags. The options file adds its rules to them.
-	base := new(apiv1.PoolDefinition)
+	base := &apiv1.PoolDefinition{Name: s.String("name")}
 	if err := poolfile.FromFlags(s, base); err != nil {
 		return err
 	}
@@ -89,7 +92,7 @@ func runImport(s *command.Session) error {
 	}
 	return command.Failf(command.ExitIncomplete,
 		"Review these lines before you create the pool. "+
-			"See docs/reference/flexnet-options.md for what licet offers instead.",
+			"See docs/migration.md for what licet offers instead.",
 		"%s: licet has no exact equivalent for some lines:\n%v",
 		s.Args[0], c.joinWarnings())
 }

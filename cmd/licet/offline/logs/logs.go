@@ -32,7 +32,7 @@ import (
 func Command() *cli.Command {
 	return command.Verb{
 		Name: "logs", Usage: "show usage, denials and the seats to renew from a FlexNet or RLM log",
-		Args: []string{"FILE..."}, Run: run, BriefInPipes: true,
+		Args: []string{"FILE..."}, Run: run,
 		Flags: []cli.Flag{
 			command.StringFlag("html", "also save the report with its charts as `PAGE`, one HTML file"),
 			command.BoolFlag("details", "also show the checkouts, the denials and all reasons"),

@@ -35,17 +35,6 @@ var Format = command.YAMLFormat[apiv1.PoolDefinition]{
 	MayOmit: func(d *apiv1.PoolDefinition, field string) bool { return field == "size" && noun.FollowsContracts(*d) },
 }
 
-// Read reads a pool's file for a command that neither activates nor deactivates the pool. The fields that the file
-// leaves out get the values of defaults.
-func Read(s *command.Session, name string, defaults apiv1.PoolDefinition) (*apiv1.PoolDefinition, error) {
-	pool, _, err := ReadWithLines(s, name, defaults)
-	if err != nil {
-		return nil, err
-	}
-	NoteIgnoredState(s, name, pool)
-	return &pool.Definition, nil
-}
-
 // NoteIgnoredState says that the command doesn't follow a file's `inactive`, if it has that field.
 func NoteIgnoredState(s *command.Session, file string, pool apiv1.PoolConfiguration) {
 	if pool.Inactive || pool.Active {
@@ -53,7 +42,8 @@ func NoteIgnoredState(s *command.Session, file string, pool apiv1.PoolConfigurat
 	}
 }
 
-// ReadWithLines reads all of a pool's file, and also returns the lines of the fields.
+// ReadWithLines reads a pool's file, and also returns the lines of the fields. The fields that the file leaves out get
+// the values of defaults.
 func ReadWithLines(
 	s *command.Session, name string, defaults apiv1.PoolDefinition,
 ) (pool apiv1.PoolConfiguration, lines command.Lines, err error) {
@@ -64,9 +54,7 @@ func ReadWithLines(
 	if err != nil {
 		return pool, nil, err
 	}
-	// Don't validate the fields that a flag overrides.
-	overridden := func(f noun.Field) bool { return s.IsSet(command.FieldFlagName(&f)) }
-	pool, lines, err = parse(name, text, defaults, slices.DeleteFunc(slices.Clone(Format.Fields), overridden))
+	pool, lines, err = Parse(name, text, defaults)
 	if err != nil {
 		return pool, nil, command.Usagef("`licet pool example` prints a pool file with every field.", "%v", err)
 	}
@@ -76,18 +64,12 @@ func ReadWithLines(
 
 // Parse is ReadWithLines for a file's text.
 func Parse(name string, text []byte, defaults apiv1.PoolDefinition) (apiv1.PoolConfiguration, command.Lines, error) {
-	return parse(name, text, defaults, Format.Fields)
-}
-
-func parse(
-	name string, text []byte, defaults apiv1.PoolDefinition, fields noun.Fields,
-) (apiv1.PoolConfiguration, command.Lines, error) {
 	type file struct {
 		apiv1.PoolDefinition
 		Inactive bool `json:"inactive,omitempty"`
 	}
 	f, lines, err := command.YAMLFormat[file]{
-		Description: Format.Description, Fields: fields, Defaults: file{PoolDefinition: defaults},
+		Description: Format.Description, Fields: Format.Fields, Defaults: file{PoolDefinition: defaults},
 		MayOmit: func(f *file, field string) bool { return Format.MayOmit(&f.PoolDefinition, field) },
 	}.ReadWithLines(name, text)
 	if err != nil {
@@ -100,7 +82,7 @@ func parse(
 // Print returns the YAML file for a pool. The file omits which seats are out of service, so that applying an old file
 // can't put a broken resource back into service.
 func Print(d apiv1.PoolDefinition) []byte {
-	// Older nodes omit this setting and mean true, but a new pool would get false. So always write it.
+	// A stored pool without this setting means true, but a new pool would get false. So always write it.
 	d.TrustCallerGroups = new(noun.TrustsClientGroups(d))
 	d.Seats = WithoutFaults(d.Seats)
 	// `licet pool apply` has defaults for these two, so their 0 must be written.
@@ -192,8 +174,7 @@ func applyProductFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 	if err != nil {
 		return err
 	}
-	// --product normally adds to the pool's products. In `licet pool create`, it replaces those that came from a file
-	// or a default.
+	// --product normally adds to the pool's products. In `licet pool create`, it replaces the default ones.
 	mayReplace := s.Bool("replace-products") || s.Command.Name == "create"
 	if d.Products == nil || mayReplace && len(products) > 0 {
 		d.Products = products

@@ -115,27 +115,15 @@ func runSign(s *command.Session) error {
 	})
 }
 
-// noteTerms warns of effects of license terms that may surprise the vendor, especially with older clusters and
-// programs.
+// noteTerms warns of effects of license terms that may surprise the vendor.
 func noteTerms(s *command.Session, c *signed.Contract) {
-	if len(c.Products) > signed.MaxProducts {
-		s.Note("contract %s has more than %d products, so a cluster with nodes of release 0.7.0 or earlier rejects it",
-			c.ID, signed.MaxProducts)
-	}
 	for _, name := range slices.Sorted(maps.Keys(c.Terms)) {
-		if len(c.Terms[name].Values) > 0 {
-			s.Note("programs built with the 0.2.0 client library get seats of %s, but not its custom values", name)
-		}
-		if terms := c.Terms[name]; terms.Seat == signed.SeatPerson && terms.Sessions == 0 {
+		terms := c.Terms[name]
+		if terms.Seat == signed.SeatPerson && terms.Sessions == 0 {
 			s.Note("%s has `seat: person`, so everybody who shares a login, such as root in containers, shares one "+
 				"seat; set `sessions` to limit that, or use `seat: person_machine`", name)
 		}
-		switch borrow := c.Terms[name].Borrow; {
-		case borrow == nil:
-		case borrow.Moves != nil:
-			s.Note("%s has `moves`, so it can't be borrowed with a cluster or licet-seat of release 0.4.0 or earlier",
-				name)
-		case borrow.Days > 0 && !borrow.EarlyReturn:
+		if borrow := terms.Borrow; borrow != nil && borrow.Moves == nil && borrow.Days > 0 && !borrow.EarlyReturn {
 			s.Note("borrowed seats of %s can't be returned early or revoked; set `early_return: true` to allow that",
 				name)
 		}

@@ -109,7 +109,7 @@ func TestVendorRenewsUpdates(t *testing.T) {
 	}
 }
 
-// A vendor writes terms inside each product, hears what older programs make of them, and sees them again.
+// A vendor writes terms inside each product, hears of their effects, and sees them again.
 func TestVendorSignsTerms(t *testing.T) {
 	t.Chdir(t.TempDir())
 	run.Want(t, command.ExitOK, "key id", "vendor", "keygen")
@@ -123,8 +123,7 @@ func TestVendorSignsTerms(t *testing.T) {
 		"{uses: units, cost: 1, borrow: {early_return: true}}")
 	said := sign(command.ExitOK, "",
 		"{uses: units, cost: 42, seat: person, sessions: 4, idle_minutes: 30, borrow: {days: 14}, values: {order: 0042}}")
-	if !strings.Contains(said, "get seats of solver, but not its custom values") ||
-		!strings.Contains(said, "borrowed seats of solver can't be returned early") {
+	if !strings.Contains(said, "borrowed seats of solver can't be returned early") {
 		t.Errorf("it says: %s", said)
 	}
 	run.Want(t, command.ExitOK, `each user takes one seat of solver, with at most 4 sessions

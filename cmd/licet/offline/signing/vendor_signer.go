@@ -249,8 +249,6 @@ func endorseVerb() command.Verb {
 			command.StringFlag("name", "`NAME` of the added key"),
 			command.BoolFlag("spare", "the added key is your spare: it ranks before --key, and the record never expires"),
 			command.StringFlag("limits", "`FILE` that limits what the added key can sign"),
-			command.BoolFlag("older-programs",
-				"make programs built with the 0.2.0 client library accept the added key too"),
 			command.StringFlag("revokes", "`ID` of the key to revoke; with --adds, the new key replaces it"),
 			command.StringFlag("cluster", "`ID` of the only cluster that may accept the record (default: any)"),
 			command.StringFlag("days", "number of `DAYS` the record is valid, 1 to 366 (default 30)"),
@@ -259,9 +257,7 @@ func endorseVerb() command.Verb {
 		About: "A key can revoke itself and the keys listed after it in `licet contract vendor key list`. A new key\n" +
 			"goes to the end of that list, or takes the position of the key that it replaces.\n\n" +
 			"Apply the record to a cluster with `licet contract vendor key apply`. Programs that have your vendor\n" +
-			"key (--key) built in then accept the added key too. Programs built with the 0.2.0 client library\n" +
-			"need --older-programs, and accept the added key only if they have the key that signs this record\n" +
-			"built in. The cluster must run a release later than 0.2.0.\n\n" + limitsHelp + "\n\n" + signerHelp,
+			"key (--key) built in then accept the added key too.\n\n" + limitsHelp + "\n\n" + signerHelp,
 	}
 }
 
@@ -292,10 +288,6 @@ func runEndorse(s *command.Session) error {
 	document, err := record.Sign(key)
 	if err != nil {
 		return s.Usagef("%s", singleLine(err))
-	}
-	if record.Adds != "" && record.Limits == nil {
-		s.Note("programs built with the 0.2.0 client library accept the new key only from a key rotation record " +
-			"signed with --older-programs")
 	}
 	if s.IsSet("out") {
 		return s.Save(s.String("out"), []byte(document+"\n"), command.PublicMode)
@@ -336,26 +328,18 @@ func recordFromFlags(s *command.Session) (*signed.Statement, error) {
 
 // limitKey gives the added key the limits that the flags ask for.
 func limitKey(s *command.Session, record *signed.Statement) error {
-	if s.IsSet("limits") {
-		name := s.String("limits")
-		text, err := s.ReadFile("--limits", name, command.MaxYAMLSize)
-		if err != nil {
-			return err
-		}
-		// A forgotten value must not lift a limit.
-		format := command.YAMLFormat[signed.Limits]{Description: "a key", RejectBlanks: true}
-		if record.Limits, err = format.Read(name, text); err != nil {
-			return command.Usagef("Fix the limits file; `licet help vendor endorse` shows the format.", "%v", err)
-		}
-	}
-	if !s.Bool("older-programs") {
+	if !s.IsSet("limits") {
 		return nil
 	}
-	if record.Adds == "" || record.Revokes != "" || record.Limits != nil {
-		return s.Usagef("--older-programs needs --adds, and can't be combined with --revokes or --limits: " +
-			"add the key first, then revoke the old one with a second record")
+	name := s.String("limits")
+	text, err := s.ReadFile("--limits", name, command.MaxYAMLSize)
+	if err != nil {
+		return err
 	}
-	// The 0.2.0 client library accepts an added key only if the record has limits.
-	record.Limits = signed.NominalLimits()
+	// A forgotten value must not lift a limit.
+	format := command.YAMLFormat[signed.Limits]{Description: "a key", RejectBlanks: true}
+	if record.Limits, err = format.Read(name, text); err != nil {
+		return command.Usagef("Fix the limits file; `licet help vendor endorse` shows the format.", "%v", err)
+	}
 	return nil
 }

@@ -56,7 +56,8 @@ func TestSignWithACommand(t *testing.T) {
 	commandtest.WriteFile(t, "vendor.pub", public)
 	commandtest.WriteFile(t, "contract.yaml", commandtest.ContractYAML)
 	document := run.Want(t, command.ExitOK, "", "vendor", "sign", "contract.yaml", "--key", "pair/vendor.key").Out
-	signature, err := base64.RawURLEncoding.DecodeString(strings.TrimSpace(document[strings.LastIndex(document, ".")+1:]))
+	_, encoded, _ := strings.CutLast(strings.TrimSpace(document), ".")
+	signature, err := base64.RawURLEncoding.DecodeString(encoded)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,7 +17,7 @@ func TestBackupThatIsNone(t *testing.T) {
 	if err := os.WriteFile(name, []byte("an older one"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	got := run(t, commandtest.EnvironFor(f.Server), "backup", name)
+	got := run(t, commandtest.EnvironFor(f.Server), "cluster", "backup", name)
 	if got.Code != command.ExitInternal || got.Out != "" || !strings.Contains(got.Err, "incomplete backup") {
 		t.Errorf("incomplete backup: got %+v, want an internal error that says so, and no output", got)
 	}

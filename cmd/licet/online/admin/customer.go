@@ -39,17 +39,16 @@ func Customer() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "show", Usage: "show whether a customer can work, and their licenses, keys and computers",
-			Args: customerArg, Flags: command.ViewFlags(), Run: customerShow, BriefInPipes: true,
+			Args: customerArg, Flags: command.ViewFlags(), Run: customerShow,
 			About: "CUSTOMER is the customer's current name or its id, which is the name in its first contract.\n" +
 				"It can also be their e-mail address, a license key, an order's reference or a computer's host name.",
 		}.Command(),
 		customerUpdateVerb().Command(),
 		command.Verb{
-			Name:         "suspend",
-			Usage:        "stop a customer's licenses, such as after a missed payment",
-			Args:         customerArg,
-			Run:          customerSuspend,
-			BriefInPipes: true,
+			Name:  "suspend",
+			Usage: "stop a customer's licenses, such as after a missed payment",
+			Args:  customerArg,
+			Run:   customerSuspend,
 			Flags: command.WriteFlags(
 				command.StringFlag("contact",
 					"tell users to contact `WHOM`, such as an e-mail address (default: the setting operator_address)"),
@@ -59,25 +58,23 @@ func Customer() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "resume", Usage: "let a suspended customer use its licenses again", Args: customerArg,
-			Flags: command.WriteFlags(eventTimeFlag()), Run: customerResume, BriefInPipes: true,
+			Flags: command.WriteFlags(eventTimeFlag()), Run: customerResume,
 		}.Command(),
 		command.Verb{
-			Name:         "export",
-			Usage:        "export a customer's data, as JSON",
-			Args:         customerArg,
-			Run:          customerExport,
-			BriefInPipes: true,
-			Flags:        command.ReadFlags(command.StringFlag("out", "write to `FILE`, which only you can read")),
+			Name:  "export",
+			Usage: "export a customer's data, as JSON",
+			Args:  customerArg,
+			Run:   customerExport,
+			Flags: command.ReadFlags(command.StringFlag("out", "write to `FILE`, which only you can read")),
 			About: "The file has the customer's contracts, pools, groups, instances, named users, tokens, leases, requests\n" +
 				"and usage by day. It has no secrets and nothing of other customers, so you can hand it over.",
 		}.Command(),
 		command.Verb{
-			Name:         "remove",
-			Usage:        "remove a customer with its pools, tokens, groups and instances",
-			Args:         customerArg,
-			Flags:        command.WriteFlags(),
-			Run:          customerRemove,
-			BriefInPipes: true,
+			Name:  "remove",
+			Usage: "remove a customer with its pools, tokens, groups and instances",
+			Args:  customerArg,
+			Flags: command.WriteFlags(),
+			Run:   customerRemove,
 			About: "You can't undo this, so run `licet customer export` first. --dry-run says what would be deleted, and\n" +
 				"what would remain and why. It is safe to run the command again.",
 		}.Command(),
@@ -87,7 +84,7 @@ func Customer() *cli.Command {
 func customerUpdateVerb() command.Verb {
 	return command.Verb{
 		Name: "update", Usage: "rename a customer, or change its settings", Args: []string{"CUSTOMER"},
-		Run: customerUpdate, BriefInPipes: true,
+		Run: customerUpdate,
 		Flags: command.ReplaceFlags(
 			command.StringFlag("name", "rename the customer to `NAME`"),
 			command.StringFlag("contact-address",
@@ -335,7 +332,7 @@ func customerAdd(s *command.Session) error {
 	s.PrintWarnings(answer.Value.Warnings)
 	setup := answer.Value
 	summary := append(noun.DescribeSetup(setup, order, time.Now()), earlyEndNotes(setup.Pools)...)
-	if sold != nil && (setup.InForce != nil || setup.State == apiv1.CustomerRemoved) { // 0.7.0 omits InForce
+	if sold != nil && (setup.InForce != nil || setup.State == apiv1.CustomerRemoved) {
 		summary = sold.summary(setup)
 	}
 	if sold != nil && files.token == nil {

@@ -73,10 +73,9 @@ func noCustomerError(notFound error, isIntactKey bool) error {
 
 // showCustomer prints what the console's page about the customer shows. Scripts get their fields first.
 func showCustomer(p *command.Page, customer apiv1.Customer) {
-	// Only the scripts that read `licet customer list` rely on the older labels, such as "refusals" for "denials".
-	p.Wide = true
+	p.Wide = true // for the labels that people read, such as "denials" for "refusals"
 	details := customer.Details
-	if details == nil || !p.AtTerminal() { // licet 0.8.0 sends no details
+	if details == nil || !p.AtTerminal() {
 		p.Fields(noun.CustomerColumns().Details(customer)...)
 	}
 	if details == nil {

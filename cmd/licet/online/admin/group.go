@@ -28,11 +28,10 @@ func Group() *cli.Command {
 	withUsers := []string{"GROUP", "[USER...]"}
 	return command.Group("group", "manage groups of users and machines, for the access rules of pools",
 		command.Verb{
-			Name:         "create",
-			Usage:        "create a group",
-			Args:         withUsers,
-			Run:          groupCreate,
-			BriefInPipes: true,
+			Name:  "create",
+			Usage: "create a group",
+			Args:  withUsers,
+			Run:   groupCreate,
 			Flags: append(
 				memberFlags(),
 				command.BoolFlag("replace", "if the group exists, replace its members"),
@@ -278,7 +277,7 @@ func currentMembers(s *command.Session, name string) (*apiv1.GroupMembers, error
 }
 
 // checkCaseCollisions rejects group names that differ only in case, because one group would replace the other. Such
-// names are allowed if the cluster already has a group with each exact spelling, as earlier releases permitted.
+// names are allowed if the cluster already has a group with each exact spelling.
 func checkCaseCollisions(s *command.Session, groups []string) error {
 	spellings := map[string][]string{}
 	for _, name := range groups {

@@ -1,5 +1,8 @@
 package admin
 
-import "github.com/licet/licet/cmd/licet/command/commandtest"
+import (
+	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/cmd/licet/command/commandtest"
+)
 
-var run = commandtest.CommandRunner(Backup, Restore, Cluster, Group)
+var run = commandtest.CommandRunner(command.WithSubcommands(Cluster, Backup, Restore), Group)

@@ -142,22 +142,14 @@ func (s *sale) prepare(order *apiv1.CustomerOrder) (err error) {
 
 // writeOrder completes a new draft, and puts it into an order.
 func (s *sale) writeOrder(c *client.Client, order *apiv1.CustomerOrder) error {
-	if s.addsUp() && s.customer.Revision == 0 {
-		return command.Failf(command.ExitRefused,
-			"Upgrade all nodes, or give the new total with --seats and the new last day with --expires.",
-			"--add-seats, --add-days and --refund need licet 0.9.0 on the cluster")
-	}
 	if err := s.writeContract(); err != nil {
 		return err
 	}
 
 	order.Reference, order.Refund = s.reference(), s.Bool("refund")
-	order.PreparedFrom, order.Purchase = 0, nil
-	if s.addsUp() || s.customer.KeepsPurchases { // any other sale leaves a rollback possible
-		order.PreparedFrom = s.customer.Revision
-		if x := s.purchase; x != nil && (x.Reference != "" || x.Opens) {
-			order.Purchase = x
-		}
+	order.PreparedFrom, order.Purchase = s.customer.Revision, nil
+	if x := s.purchase; x != nil && (x.Reference != "" || x.Opens) {
+		order.Purchase = x
 	}
 	order.Existing = s.Bool("existing") || len(s.held) > 0 || s.isKnownCustomer && s.addsUp()
 	s.reshareKeyLimit(c, *order)

@@ -38,14 +38,10 @@ func (s *sale) newDraft(c *client.Client) (d draft, err error) {
 	}
 
 	answer, err := c.CustomerContracts(s.Ctx(), name)
-	if err == nil {
-		*found = answer.Value
-	} else if isNotFound(err) {
-		*found, err = s.findCustomerOnEarlierNode(c, cmp.Or(address, name))
-	}
 	if err != nil {
 		return d, err
 	}
+	*found = answer.Value
 
 	d.isKnownCustomer = found.ContactAddress != "" || len(found.Contracts) > 0
 	found.Customer = cmp.Or(found.Customer, address, name)

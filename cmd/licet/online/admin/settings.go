@@ -8,7 +8,6 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -96,18 +95,6 @@ func settingsSet(s *command.Session) error {
 }
 
 func showSettings(p *command.Page, settings apiv1.Settings) {
-	if settings.RetentionDays == 0 {
-		// An older node has neither setting, and keeps everything.
-		settings.RetentionDays = base.ForEver
-		settings.PseudonymDays = base.ForEver
-	}
-	if settings.Currency == "" {
-		// An older node lacks the settings for reports, so show their defaults.
-		defaults := base.DefaultSettings
-		settings.MissedPerThousand = defaults.MissedPerThousand
-		settings.JobWaitMinutes = defaults.JobWaitMinutes
-		settings.Currency = defaults.Currency
-	}
 	var rows [][]any
 	for _, field := range noun.SettingsChangeFields {
 		rows = append(rows, []any{field.Name, field.Cell(&settings)})

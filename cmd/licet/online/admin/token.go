@@ -39,7 +39,7 @@ func Token() *cli.Command {
 		tokenUpdateVerb().Command(),
 		command.Verb{
 			Name: "lift-expiry", Usage: "make all the keys that you have sold work without an expiry",
-			Flags: []cli.Flag{command.DryRunFlag()}, Run: tokenLiftExpiry, BriefInPipes: true,
+			Flags: []cli.Flag{command.DryRunFlag()}, Run: tokenLiftExpiry,
 			About: "Up to licet 0.7.0, a buyer's key expired with the seller's token. This command lifts that expiry,\n" +
 				"even if it has passed. Each license still ends with its contract, and a revoked key stays revoked.",
 		}.Command(),
@@ -200,18 +200,17 @@ func searchCreationsAndAccesses(s *command.Session, actor string) (entries apiv1
 	} {
 		page := client.AuditPage{Actor: actor, Kind: kind, Outcome: "ok"}
 		answer, err := command.Query1(s, (*client.Client).SearchAudit, page).Send()
-		if err == nil {
-			entries.Rows = append(entries.Rows, answer.Value.Rows...)
-		} else if client.CodeOf(err) != apiv1.CodeBadRequest { // an older node doesn't know every kind
+		if err != nil {
 			return entries, err
 		}
+		entries.Rows = append(entries.Rows, answer.Value.Rows...)
 	}
 	return entries, nil
 }
 
 func tokenUpdateVerb() command.Verb {
 	return command.Verb{
-		Name: "update", BriefInPipes: true,
+		Name:  "update",
 		Usage: "change the pools, limits or expiry of a client token, but not its secret", Args: []string{"TOKEN"},
 		Run: command.WithArg(readTokenID, tokenUpdate),
 		Flags: command.ReplaceFlags(

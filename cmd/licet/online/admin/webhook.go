@@ -33,11 +33,10 @@ func Webhook() *cli.Command {
 	args := []string{"NAME", "URL"}
 	return command.Group("webhook", "send notifications to a chat service or a program",
 		command.Verb{
-			Name:         "create",
-			Usage:        "create a webhook",
-			Args:         args,
-			Run:          command.WithArg(webhookName, webhookPut),
-			BriefInPipes: true,
+			Name:  "create",
+			Usage: "create a webhook",
+			Args:  args,
+			Run:   command.WithArg(webhookName, webhookPut),
 			Flags: command.ReplaceFlags(
 				kindsFlag("all"),
 				command.BoolFlag("replace", "if the webhook exists, replace it"),
@@ -47,7 +46,7 @@ func Webhook() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "update", Usage: "change a webhook's URL or its kinds of notifications", Args: args,
-			Run: command.WithArg(webhookName, webhookPut), BriefInPipes: true,
+			Run:   command.WithArg(webhookName, webhookPut),
 			Flags: command.ReplaceFlags(kindsFlag("as before")),
 			About: "The URL is a secret that the cluster never shows, so you must " +
 				"specify it even if it doesn't change.",
@@ -60,12 +59,11 @@ func Webhook() *cli.Command {
 			},
 		}.Command(),
 		command.Verb{
-			Name:         "delete",
-			BriefInPipes: true,
-			Usage:        "delete a webhook",
-			Args:         []string{"NAME"},
-			Flags:        command.ReplaceFlags(),
-			Run:          command.WithArg(webhookName, webhookDelete),
+			Name:  "delete",
+			Usage: "delete a webhook",
+			Args:  []string{"NAME"},
+			Flags: command.ReplaceFlags(),
+			Run:   command.WithArg(webhookName, webhookDelete),
 		}.Command(),
 		command.Verb{
 			Name: "test", Usage: "send a test notification to a webhook, and show its response",

@@ -33,7 +33,7 @@ func planFlags(more ...cli.Flag) []cli.Flag {
 func Diff() *cli.Command {
 	return command.Verb{
 		Name: "diff", Usage: "show how the cluster differs from its configuration files",
-		Args: []string{"[DIRECTORY...]"}, Flags: planFlags(), Run: diff, BriefInPipes: true,
+		Args: []string{"[DIRECTORY...]"}, Flags: planFlags(), Run: diff,
 		About: "Shows what `licet apply` would change, with its warnings, and what only the cluster has. An\n" +
 			"auditor's token is enough.\n\n" +
 			"The exit status is 0 if the files and the cluster are equal, and 11 if they differ. Any other\n" +
@@ -45,7 +45,7 @@ func Diff() *cli.Command {
 func Apply() *cli.Command {
 	return command.Verb{
 		Name: "apply", Usage: "change the cluster to match its configuration files", Args: []string{"[DIRECTORY...]"},
-		Run: apply, BriefInPipes: true,
+		Run: apply,
 		Flags: planFlags(
 			command.StringFlag("secrets", "`DIRECTORY` for new tokens and license keys, which are never printed"),
 			command.StringFlag("reset-sequence", "forget the number that `SOURCE` has applied; this needs no files"),
@@ -142,7 +142,7 @@ func withPreview(s *command.Session, finish func(*plan, apiv1.ConfigurationResul
 	attempt := func() error {
 		cluster, err := c.Configuration(s.Ctx())
 		if err != nil {
-			return explainOlderNode(err)
+			return err
 		}
 		p, err := newPlan(s, f, cluster)
 		if err != nil {
@@ -158,14 +158,6 @@ func withPreview(s *command.Session, finish func(*plan, apiv1.ConfigurationResul
 		if err = attempt(); client.CodeOf(err) != apiv1.CodeChangedMeanwhile {
 			break
 		}
-	}
-	return err
-}
-
-func explainOlderNode(err error) error {
-	if client.CodeOf(err) == apiv1.CodeRouteNotFound {
-		return command.Failf(command.ExitInternal, "Upgrade the cluster, or use the licet of its version.",
-			"the node runs an older version, which can't export or apply a whole configuration")
 	}
 	return err
 }
@@ -288,7 +280,7 @@ func (p *plan) showChange(page *command.Page, x savedChange) {
 	}
 	if x.LastUsed != nil {
 		page.Line("    # last used in the hour from %s", humanize.FormatTime(*x.LastUsed))
-	} else if x.Action == fsm.ActionDelete && x.Object.Kind == fsm.ObjectPool && p.revision != 0 {
+	} else if x.Action == fsm.ActionDelete && x.Object.Kind == fsm.ObjectPool {
 		page.Line("    # never used, as far as the usage history goes back")
 	}
 

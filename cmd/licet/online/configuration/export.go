@@ -27,7 +27,7 @@ import (
 func Export() *cli.Command {
 	return command.Verb{
 		Name: "export", Usage: "write the cluster's configuration to files", Args: []string{"DIRECTORY"},
-		Run: export, BriefInPipes: true,
+		Run: export,
 		Flags: []cli.Flag{
 			command.BoolFlag("replace", "overwrite the directory's configuration files, and delete the others"),
 		},
@@ -45,7 +45,7 @@ func export(s *command.Session) error {
 	}
 	answer, err := command.Query(s, (*client.Client).Configuration).Send()
 	if err != nil {
-		return explainOlderNode(err)
+		return err
 	}
 	texts := filesOf(answer.Value)
 	stale, err := checkExisting(s, dir, texts, isOfOneSite(&answer.Value))

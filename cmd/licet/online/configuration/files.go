@@ -179,7 +179,7 @@ func readFiles(s *command.Session, list poolfile.Listing, defaults apiv1.PoolDef
 		findRepeats(all.quotas, quotaName), findRepeats(all.pools, poolName), findRepeats(all.instances, instanceName),
 		findRepeats(all.webhooks, webhookName))
 	if err := errors.Join(errs...); err != nil {
-		return nil, command.Usagef("Nothing was changed. docs/reference/configuration-files.md describes the files.",
+		return nil, command.Usagef("Nothing was changed. docs/configuration-in-git.md describes the files.",
 			"%v", err)
 	}
 	return all, nil

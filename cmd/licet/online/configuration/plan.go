@@ -21,7 +21,7 @@ import (
 type plan struct {
 	*command.Session
 	change apiv1.ConfigurationChange
-	// revision is that of the configuration which the plan is based on. It is 0 until an upgrade to 0.9.0 is finalised.
+	// revision is that of the configuration which the plan is based on.
 	revision uint64
 	// places has the place of each object in change.Define, by kind and in the same order.
 	places map[string][]place
@@ -58,20 +58,13 @@ func newPlan(s *command.Session, f *files, current *client.Answer[apiv1.Configur
 	return p, p.guardPruning(f.gaps)
 }
 
-func (p *plan) addSequence() (err error) {
+func (p *plan) addSequence() error {
 	applied := inputs(p.Session)
 	if p.Command.Name == "diff" {
 		applied = nil // the check of a merge request is often older than the last apply, and undoes nothing
 	}
 	p.change.ResetSource = p.String("reset-sequence")
-	switch err = poolfile.ReadChangeFlags(p.Session, &p.change, applied); {
-	case err != nil:
-		return err
-	case p.revision == 0 && (p.IsSet("sequence") || p.change.ResetSource != ""):
-		return command.Failf(command.ExitRefused, "Leave the flag out, or run `licet cluster finalise` first.",
-			"the cluster can't check a --sequence until its upgrade to 0.9.0 is finalised")
-	}
-	return nil
+	return poolfile.ReadChangeFlags(p.Session, &p.change, applied)
 }
 
 // guardPruning refuses to delete an object that may only be missing because the input is incomplete, as after a failed
@@ -215,12 +208,9 @@ func (p *plan) guardEmpty(x defined[namedGroup], old namedGroup) error {
 func (p *plan) addTokens(wanted []defined[apiv1.TokenConfiguration], current []apiv1.TokenConfiguration) error {
 	tokens := define(p, wanted, nil, tokenName)
 	p.change.Define.Tokens = tokens
-	inFiles, inCluster := map[string][]*apiv1.TokenConfiguration{}, map[string]int{}
+	inFiles := map[string][]*apiv1.TokenConfiguration{}
 	for i, x := range tokens {
 		inFiles[x.Name] = append(inFiles[x.Name], &tokens[i])
-	}
-	for _, x := range current {
-		inCluster[x.Name]++
 	}
 
 	for _, name := range command.SplitItems(p.StringSlice("recreate-token")) {
@@ -233,16 +223,10 @@ func (p *plan) addTokens(wanted []defined[apiv1.TokenConfiguration], current []a
 	}
 
 	for _, x := range current {
-		switch namesakes := inFiles[x.Name]; {
-		case namesakes == nil:
+		if inFiles[x.Name] == nil {
 			p.lacking[fsm.ObjectToken] = append(p.lacking[fsm.ObjectToken], title(tokenName(x)))
-			p.addUnlisted(tokenName(x), x)
-		case p.revision != 0:
-			p.addUnlisted(tokenName(x), x)
-		case len(namesakes) == 1 && inCluster[x.Name] == 1:
-			// An older cluster must be told. Of several namesakes, it only creates the missing ones.
-			namesakes[0].ID = x.ID
 		}
+		p.addUnlisted(tokenName(x), x)
 	}
 	return nil
 }

@@ -47,7 +47,7 @@ func Account() *cli.Command {
 			Run: setAccountState(apiv1.AccountStateActive),
 		}.Command(),
 		command.Verb{
-			Name: "update", BriefInPipes: true, Usage: "move users to another area or another instance",
+			Name: "update", Usage: "move users to another area or another instance",
 			Args: severalUsers, Run: accountUpdate,
 			Flags: command.ReplaceFlags(area(),
 				command.StringFlag("to", "move the users to `INSTANCE`"),
@@ -273,6 +273,10 @@ func updateAccount(s *command.Session, serial uint64, name string, change apiv1.
 		}
 	}
 	return command.ChangeFunc(s, send).Print(command.BriefOrDetailed(func(p *command.Page, x apiv1.AccountChanged) {
+		if before.Name == "" { // the first attempt of this request has renamed the user
+			before = x.Account
+			before.Name = name
+		}
 		p.ConfirmUpdate("user "+before.Name, noun.Changes(comparedFields(before), comparedFields(x.Account)))
 	}, showAccountChange))
 }
@@ -446,26 +450,9 @@ func importAccounts(
 		apply := func(l apiv1.StagedList) (*client.Answer[apiv1.Imported], error) {
 			return c.ImportStaged(ctx, serial, l)
 		}
-		rows := accountlist.Staged(list)
-		answer, err := stageAndApply(ctx, s, c, serial, rows, apply)
-		if command.RejectedField(err) != "accounts" || !clearInactive(rows) {
-			return answer, err
-		}
-		if answer, err = stageAndApply(ctx, s, c, serial, rows, apply); err == nil {
-			s.Note("the node runs an earlier version of licet, so no sync will activate the inactive users")
-		}
-		return answer, err
+		return stageAndApply(ctx, s, c, serial, accountlist.Staged(list), apply)
 	}
 	return command.ChangeFunc(s, send).Send()
-}
-
-// clearInactive drops a mark that earlier versions reject, and reports whether any user had it.
-func clearInactive(rows []apiv1.StagedAccount) (cleared bool) {
-	for i := range rows {
-		cleared = cleared || rows[i].Inactive
-		rows[i].Inactive = false
-	}
-	return cleared
 }
 
 func showImported(p *command.Page, x apiv1.Imported) {

@@ -81,14 +81,7 @@ func accountSync(s *command.Session) error {
 	list := accountlist.Staged(users)
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.Synced], error) {
 		options := append([]client.SyncOption{client.EmptiedAreas(emptiedAreas...)}, limits...)
-		answer, err := sendSync(ctx, s, c, serial, list, options)
-		if command.RejectedField(err) != "accounts" || !clearExternalIDs(list) {
-			return answer, err
-		}
-		if answer, err = sendSync(ctx, s, c, serial, list, options); command.RejectedField(err) == "" {
-			s.Note("the node runs an earlier version of licet, which does not recognise renamed users")
-		}
-		return answer, err
+		return sendSync(ctx, s, c, serial, list, options)
 	}
 	answer, err := command.ChangeFunc(s, send).Send()
 	if err != nil {
@@ -118,15 +111,6 @@ func readBlockLimits(s *command.Session) ([]client.SyncOption, error) {
 		client.BlockMissing(uint32(maxMissing)),   //nolint:gosec // G115: Number has checked the range
 		client.BlockDisabled(uint32(maxDisabled)), //nolint:gosec // G115: Number has checked the range
 	}, nil
-}
-
-// clearExternalIDs drops the permanent ids, which earlier versions reject, and reports whether any user had one.
-func clearExternalIDs(list []apiv1.StagedAccount) (cleared bool) {
-	for i := range list {
-		cleared = cleared || list[i].ExternalID != ""
-		list[i].ExternalID = ""
-	}
-	return cleared
 }
 
 // sendSync sends a list at once, or in parts if it is long.

@@ -51,7 +51,7 @@ func Contract() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "contact", Usage: "show or change the contact address that receives a contract's notifications",
-			Args: []string{"CONTRACT"}, Run: command.WithArg(contractName, contractContact), BriefInPipes: true,
+			Args: []string{"CONTRACT"}, Run: command.WithArg(contractName, contractContact),
 			Flags: command.ReplaceFlags(command.StringFlag("set", "send notifications to `ADDRESS`"),
 				command.BoolFlag("own", "go back to the address in the signed contract")),
 			About: "Without --set or --own, the command shows the address.",
@@ -119,10 +119,7 @@ func confirmContract(p *command.Page, c apiv1.Contract) {
 
 func showContractNotes(p *command.Page, c apiv1.Contract) {
 	notes := slices.Concat(noun.ContractTerms(c), noun.ReplacedRevisionNotes(c), noun.DescribeLosses(c.Losses),
-		noun.UsersToRemove(c))
-	if p.Brief { // scripts parse the detailed form
-		notes = append(notes, noun.SharedUserNotes(c)...)
-	}
+		noun.UsersToRemove(c), noun.SharedUserNotes(c))
 	for _, line := range notes {
 		p.Line("%s", line)
 	}
@@ -256,7 +253,7 @@ func quotaGroup() *cli.Command {
 			Flags: command.ViewFlags(), Run: quotaList,
 		}.Command(),
 		command.Verb{
-			Name: "set", Usage: "create or update the quota of a site", Args: args, Run: quotaSet, BriefInPipes: true,
+			Name: "set", Usage: "create or update the quota of a site", Args: args, Run: quotaSet,
 			Flags: command.ReplaceFlags(
 				command.RepeatedFlag("area",
 					"`AREA=NUMBER` of named users for all of the site's instances; you can repeat the flag"),

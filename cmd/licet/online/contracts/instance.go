@@ -50,11 +50,10 @@ func Instance() *cli.Command {
 			Run:   command.WithArg(readSerial, instanceShow),
 		}.Command(),
 		command.Verb{
-			Name:         "update",
-			BriefInPipes: true,
-			Usage:        "change how many named users an instance may have, or its site or note",
-			Args:         []string{"INSTANCE"},
-			Run:          command.WithArg(readSerial, instanceUpdate),
+			Name:  "update",
+			Usage: "change how many named users an instance may have, or its site or note",
+			Args:  []string{"INSTANCE"},
+			Run:   command.WithArg(readSerial, instanceUpdate),
 			Flags: command.ReplaceFlags(
 				command.FieldFlags(noun.InstanceChangeFields, allocateFlag(), outFlag())...),
 			About: "Areas that you don't name keep their allocation. You can always reduce an allocation.\n" +
@@ -63,7 +62,7 @@ func Instance() *cli.Command {
 				"`licet account update --to INSTANCE --with-licenses` moves users together with their licenses.",
 		}.Command(),
 		command.Verb{
-			Name: "delete", BriefInPipes: true, Usage: "delete an instance permanently", Args: []string{"INSTANCE"},
+			Name: "delete", Usage: "delete an instance permanently", Args: []string{"INSTANCE"},
 			Flags: command.WriteFlags(),
 			Run:   instanceChangeAction("delete", "instance", (*client.Client).RemoveInstance),
 			About: "The license key stops working, and the instance's allocation is immediately available to other\n" +
@@ -77,7 +76,7 @@ func Instance() *cli.Command {
 			Run:   command.WithArg(readSerial, instanceKey),
 		}.Command(),
 		command.Verb{
-			Name: "replace-key", BriefInPipes: true, Usage: "replace a license key that has leaked",
+			Name: "replace-key", Usage: "replace a license key that has leaked",
 			Args:  []string{"INSTANCE"},
 			Flags: command.WriteFlags(outFlag()),
 			Run:   command.WithArg(readSerial, instanceReplaceKey),
@@ -175,7 +174,7 @@ func allocationOf(instance apiv1.Instance) apiv1.Quantities {
 }
 
 // changeAndPrintInstance sends a change that may issue a license key, and prints the result. With --out, it saves the
-// key to that file. confirm prints the brief output for people, whereas scripts get the whole instance.
+// key to that file. confirm prints the brief output, whereas -o wide gets the whole instance.
 func changeAndPrintInstance(
 	s *command.Session, request command.Request[apiv1.Instance], confirm func(*command.Page, apiv1.Instance),
 ) error {
@@ -270,13 +269,13 @@ func showInstance(p *command.Page, instance apiv1.Instance) {
 	p.Line("")
 	command.PrintList(p, noun.InstanceAreaColumns, noun.AreasOf(instance))
 	for _, area := range noun.AreasOf(instance) {
-		if p.Brief && area.Limit != nil {
+		if p.Short && area.Limit != nil {
 			p.Line("In area %s, the contracts leave this instance only %d of the %d licenses that are allocated to it.",
 				area.Name, *area.Limit, area.Allocation)
 		}
 	}
 	// Senders are the copies of the application that have reported user counts. Scripts see them only if they disagree.
-	if len(instance.Senders) > 0 && (p.Brief || instance.SendersDisagree) {
+	if len(instance.Senders) > 0 && (p.Short || instance.SendersDisagree) {
 		p.Line("")
 		command.PrintList(p, noun.SenderColumns, instance.Senders)
 	}

@@ -17,11 +17,10 @@ func requestGroup() *cli.Command {
 	note := func() cli.Flag { return command.StringFlag("note", "add a one-line note with `TEXT`") }
 	return command.Group("request", "ask a vendor for more seats, and track your requests",
 		command.Verb{
-			Name:         "create",
-			BriefInPipes: true,
-			Usage:        "ask the vendor for more seats, or to move seats between areas",
-			Args:         []string{"CONTRACT"},
-			Run:          command.WithArg(contractName, requestOpen),
+			Name:  "create",
+			Usage: "ask the vendor for more seats, or to move seats between areas",
+			Args:  []string{"CONTRACT"},
+			Run:   command.WithArg(contractName, requestOpen),
 			Flags: command.WriteFlags(
 				command.StringFlag("area", "`AREA` that needs the seats"),
 				command.StringFlag("product", "`PRODUCT` that needs the seats"),

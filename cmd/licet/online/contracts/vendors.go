@@ -160,10 +160,9 @@ func vendorKeyList(s *command.Session) error {
 	return command.Query(s, (*client.Client).VendorKeys).Print(func(p *command.Page, list apiv1.VendorKeyList) {
 		var rows [][]any
 		ranks := map[string]int{}
-		// Scripts parse the values that earlier releases printed into a pipe, so only the brief output, which is for
-		// people, has the current wording.
+		// A pipe gets codes, and people get words.
 		active, atStart := "in force", "founding"
-		if p.Brief {
+		if p.Short {
 			active, atStart = "active", "the start"
 		}
 		for _, key := range list.VendorKeys {

@@ -194,14 +194,14 @@ func exceedsLimit(err error) bool {
 func (d *Directory) explainError(ctx context.Context, action string, err error) error {
 	code := command.ExitUnreachable
 	next := "Nothing was changed. Check that the directory server is running, and that the address and port are correct."
-	var untrusted *tls.CertificateVerificationError
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	switch {
 	case ctx.Err() != nil:
 		err = fmt.Errorf("the command was stopped, or took more than %s", directoryTimeout)
 	case errors.Is(err, errTooMany):
 		return command.Failf(command.ExitRefused, "Narrow --base or the filters.",
 			"the directory %s returned more than %d entries, the maximum for one sync", d.host, accounts.MaxListed)
-	case errors.As(err, &untrusted), strings.Contains(err.Error(), "x509: "):
+	case untrusted, strings.Contains(err.Error(), "x509: "):
 		code = command.ExitUsage
 		next = "Pass the directory's CA certificate with --ldap-ca, " +
 			"and make sure that --ldap uses a host name from the server's certificate."

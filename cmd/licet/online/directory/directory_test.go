@@ -103,8 +103,8 @@ func TestDirectoryLimits(t *testing.T) {
 		ldap.LDAPResultAdminLimitExceeded: "Admin Limit",
 	} {
 		err := d.explainError(t.Context(), "search for area primary", ldap.NewError(code, errors.New("")))
-		var told *command.Failure
-		if !errors.As(err, &told) || told.Exit != command.ExitRefused || !strings.Contains(err.Error(), want) ||
+		told, ok := errors.AsType[*command.Failure](err)
+		if !ok || told.Exit != command.ExitRefused || !strings.Contains(err.Error(), want) ||
 			!strings.Contains(told.Next, "OpenLDAP: limits") {
 			t.Errorf("LDAP result %d: got %v, want a refusal with %q and a hint on OpenLDAP's limits", code, err, want)
 		}

@@ -21,7 +21,7 @@ func TestDoctorOfABadConfiguration(t *testing.T) {
 	got := run(t, []string{"LICET_ENDPOINTS=http://127.0.0.1:1"}, "doctor", "--config", file)
 	if got.Code != command.ExitInternal || !strings.HasPrefix(got.Out, "fail  config        ") ||
 		!strings.Contains(got.Out, "node.id") {
-		t.Errorf("got %+v, want exit code 1 and a failed config check that names node.id", got)
+		t.Errorf("got %+v, want exit code 1 and a failed cluster config check that names node.id", got)
 	}
 }
 

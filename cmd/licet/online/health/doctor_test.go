@@ -70,11 +70,6 @@ func TestDoctorOfACluster(t *testing.T) {
 		}, well, command.ExitOK, []string{
 			"warn  history ", "729 days, which is less than the target of 730 days\n      next: Raise audit.total_bytes",
 		}},
-		{"renewals still take room", func(s *apiv1.NodeStatus) {
-			s.History = &apiv1.HistoryReach{WantedDays: 365, KeepsRenewals: true}
-		}, well, command.ExitOK, []string{
-			"less than a day, which is less than the target of", "next: Lease renewals use extra space until",
-		}},
 		{"nobody leads", func(s *apiv1.NodeStatus) {
 			s.Role, s.Leader, s.Ready = "candidate", "", false
 		}, well, command.ExitInternal, []string{
@@ -143,15 +138,11 @@ func TestDoctorOfARevokedVendorKey(t *testing.T) {
 		}),
 		"/v1/contracts?after=initech": encoded(t, apiv1.ContractList{Contracts: []apiv1.Contract{contract("umbrella", true, false)}}),
 	})
-	// The node has release 0.8.0, so the doctor must fall back to the whole list.
 	f.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if !r.URL.Query().Has("attention") {
-			pages.ServeHTTP(w, r)
-			return
-		}
-		w.Header().Set("Content-Type", "application/problem+json")
-		w.WriteHeader(http.StatusBadRequest)
-		_, _ = w.Write([]byte(`{"status":400,"code":"bad_request"}`))
+		query := r.URL.Query()
+		query.Del("attention")
+		r.URL.RawQuery = query.Encode()
+		pages.ServeHTTP(w, r)
 	})
 	got := run(t, commandtest.EnvironFor(f.Server), "doctor")
 	for _, id := range []string{"acme", "umbrella"} {

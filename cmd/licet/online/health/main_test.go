@@ -7,6 +7,6 @@ import (
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
 
-var run = commandtest.CommandRunner(Status, Alive, Ready, Doctor, clusterGroup)
+var run = commandtest.CommandRunner(Status, Doctor, clusterGroup)
 
-func clusterGroup() *cli.Command { return command.Group("cluster", "", Members()) }
+func clusterGroup() *cli.Command { return command.Group("cluster", "", Members(), Alive(), Ready()) }

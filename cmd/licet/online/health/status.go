@@ -64,7 +64,7 @@ func showStatus(s *command.Session) error {
 	diagnosis := snapshot.Diagnose()
 	nodes := make([]nodeJSON, len(snapshot.Nodes))
 	for i, node := range snapshot.Nodes {
-		nodes[i] = nodeJSON{Endpoint: node.Endpoint, Status: node.RawStatus, Value: node.Status}
+		nodes[i] = nodeJSON{Endpoint: node.Endpoint, Status: node.RawStatus}
 		if node.Err != nil {
 			_, nodes[i].Problem = command.AsFailure(node.Err)
 		}
@@ -113,8 +113,6 @@ type nodeJSON struct {
 	Endpoint string          `json:"endpoint"`
 	Status   json.RawMessage `json:"status,omitempty"`
 	Problem  json.RawMessage `json:"problem,omitempty"`
-	// Value repeats Status. It stays because earlier releases printed it.
-	Value *apiv1.NodeStatus
 }
 
 func showCluster(p *command.Page, snapshot *health.Snapshot, diagnosis health.Diagnosis) {
@@ -244,7 +242,7 @@ func showResources(p *command.Page, statuses []*apiv1.NodeStatus) {
 	}, rows)
 }
 
-// describeClock returns the state of a clock in the released words, which scripts parse, and in clearer ones.
+// describeClock returns the state of a clock in the words for a pipe, and in clearer ones for a terminal.
 func describeClock(clock *apiv1.ClockStatus) (forPipe, forTerminal string) {
 	switch {
 	case clock == nil:

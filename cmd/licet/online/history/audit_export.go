@@ -293,9 +293,6 @@ func readChainHash(s *command.Session, c *client.Client, seq uint64, o []client.
 // entry's number. If entries before it were compacted ("folded" in the API), it also restores their count and the
 // chain hash that precedes the entry.
 func decodeFullEntry(row *apiv1.AuditRow) (*trail.Write, error) {
-	if len(row.Row) == 0 {
-		return nil, errors.New("the node's version is too old to return complete entries")
-	}
 	entry, err := auditfile.DecodeEntry(row.Row)
 	switch {
 	case err != nil:

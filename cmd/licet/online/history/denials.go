@@ -10,7 +10,6 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/internal/display/chart"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
@@ -31,7 +30,7 @@ func Denials() *cli.Command {
 			Items: "denials",
 			Next:  "The list covers the last 24 hours, and --summary counts older denials too.",
 		},
-		Run: denials, BriefInPipes: true,
+		Run: denials,
 		Flags: reportFlags(command.WatchFlags(
 			command.StringFlag("user", "only the denials of `USER`; in a summary, this implies --names"),
 			command.BoolFlag("unserved", "list only the people who still need a seat"),
@@ -76,20 +75,13 @@ func listDenials(s *command.Session) error {
 	user := names.Key(s.String("user"))
 	query := client.DenialQuery{Pool: s.String("pool"), User: user, Unserved: s.Bool("unserved"), Limit: maxDenials}
 	answer, err := command.Query1(s, (*client.Client).Denials, query).Send()
-	isOlderNode := user != "" && client.CodeOf(err) == apiv1.CodeBadRequest // it can't select a user
-	if isOlderNode {
-		query.User = ""
-		answer, err = command.Query1(s, (*client.Client).Denials, query).Send()
-	}
 	if err != nil {
 		return err
 	}
 	missing := noun.MissingDenialsNote(answer.Value)
-	if product := s.String("product"); product != "" || s.IsSet("user") {
-		answer.Value.Denials = slices.DeleteFunc(answer.Value.Denials, func(x apiv1.Denial) bool {
-			isOther := !person.NoDomain.Parse(user).Finds(person.NoDomain.Parse(x.User))
-			return isOlderNode && isOther || product != "" && x.Product != product
-		})
+	if product := s.String("product"); product != "" {
+		isOther := func(x apiv1.Denial) bool { return x.Product != product }
+		answer.Value.Denials = slices.DeleteFunc(answer.Value.Denials, isOther)
 		// The JSON output prints Raw. The API's totals are left out, because they would count the other denials too.
 		filtered := map[string]any{"denials": answer.Value.Denials}
 		if total := answer.Value.Total; total > maxDenials {

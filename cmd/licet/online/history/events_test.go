@@ -35,11 +35,11 @@ func TestEvents(t *testing.T) {
 8        2026-09-01T08:00:01Z  checkout_denied    token-3      Pool design is full.
 9        2026-09-01T08:00:02Z  expired                         {"leases":["42"]}
 `
-	got := run(t, commandtest.EnvironFor(f.Server), "events", "--pool", "design", "--since", "6")
+	got := run(t, commandtest.EnvironFor(f.Server), "audit", "events", "--pool", "design", "--since", "6")
 	if got.Out != want || got.Code != command.ExitRefused {
 		t.Errorf("%+v, want\n%s", got, want)
 	}
-	got = run(t, commandtest.EnvironFor(f.Server), "events", "--pool", "design", "--since", "6", "-o", "json")
+	got = run(t, commandtest.EnvironFor(f.Server), "audit", "events", "--pool", "design", "--since", "6", "-o", "json")
 	if strings.Count(got.Out, "\n") != 3 || !strings.Contains(got.Out, `"event":"checkout_granted"`) {
 		t.Errorf("events as JSON: got %+v, want 3 lines, including checkout_granted", got)
 	}

@@ -30,8 +30,7 @@ func Person() *cli.Command {
 				command.StringFlag("after", "let them work until `TIME`, "+command.ExpiryExamples+" in UTC"),
 				command.BoolFlag("exact", "block NAME although a similar or former name may be the same person's"),
 				everywhereFlag()),
-			Run:          personBlock,
-			BriefInPipes: true,
+			Run: personBlock,
 			About: "This ends the person's seats, queued requests and reservations, blocks them as a named user, revokes\n" +
 				"their personal tokens, and rejects their company sign-in. It says what keeps working offline.\n" +
 				"NAME is an e-mail address or a login. A login stands for its address at the setting login_domain.\n" +
@@ -42,7 +41,7 @@ func Person() *cli.Command {
 		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name: "unblock", Usage: "lift a person's block, or cancel its date", Args: []string{"NAME"},
-			Flags: command.WriteFlags(), Run: personUnblock, BriefInPipes: true,
+			Flags: command.WriteFlags(), Run: personUnblock,
 		}.WithCustomerFlag().Command(),
 		command.Verb{
 			Name: "blocked", Usage: "list the people who are blocked, or will be",
@@ -50,7 +49,7 @@ func Person() *cli.Command {
 				Items: "blocked people",
 				Next:  "When somebody leaves, run `licet person block NAME`.",
 			},
-			Flags: command.ViewFlags(), Run: personBlocked, BriefInPipes: true,
+			Flags: command.ViewFlags(), Run: personBlocked,
 		}.WithCustomerFlag().Command(),
 		personRenameVerb().WithCustomerFlag().Command(),
 		command.Verb{
@@ -152,10 +151,6 @@ func printRemainingNames(p *command.Page, name string, result apiv1.PersonForgot
 	if p.Brief && person.IsAddress(name) && !slices.Contains(listed, login) {
 		p.SafeLine("\nIf the person also used a login such as %s, run this command for it too.", login)
 	}
-	if len(result.NotErased) > 0 {
-		p.SafeLine("\nThe upgrade is not finalised yet, so these remain in free text. Run this command for each: %s",
-			strings.Join(result.NotErased, ", "))
-	}
 	for _, kept := range result.KeptMachines {
 		p.SafeLine("\n%s", noun.KeptHostNote(kept))
 	}
@@ -252,7 +247,7 @@ func personRenameVerb() command.Verb {
 		Name: "rename", Usage: "give somebody a new login or address everywhere", Args: []string{"NAME", "NEW-NAME"},
 		Flags: command.WriteFlags(
 			command.BoolFlag("same-person", "confirm that whatever has the new name already is this person's")),
-		Run: personRename, BriefInPipes: true,
+		Run: personRename,
 		About: "This changes access rules, reservations, limits, groups, tokens and named users in one step. Present\n" +
 			"blocks and exclusions then apply to both names. Running programs keep their seats.\n" +
 			"The rename outlasts a restore and old configuration files. `licet diff` names the lines to correct.",

@@ -12,7 +12,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
@@ -62,7 +61,6 @@ func Report() *cli.Command {
 				command.StringFlag("idle",
 					"a seat seems idle if somebody holds it for `DURATION` without a break (default: 12h)"),
 				command.BoolFlag("all", "also show the other seats, such as to see who had one at --to"),
-				&cli.BoolFlag{Name: "idle-only", Hidden: true}, // undoes the --all that the old name implies
 				namesFlag()),
 			About: "WHY IDLE (IDLE in CSV) shows why a seat seems idle:\n" +
 				"  unused     its program has reported being idle for longer than the pool's idle_after\n" +
@@ -159,7 +157,7 @@ func reportUsage(s *command.Session, query reports.Question, report *reports.Ans
 
 func reportIdle(s *command.Session, _ reports.Question, report *reports.Answer) error {
 	list := report.Holders
-	if !s.Bool("all") || s.Bool("idle-only") {
+	if !s.Bool("all") {
 		list = slices.DeleteFunc(list, func(x reports.Holder) bool { return x.Idle == "" })
 	}
 	if len(list) == 0 && !s.Bool("all") {
@@ -424,11 +422,6 @@ func adviseOnReportError(err error, query reports.Question) error {
 			advice.next = adviseSmallerReport(query)
 		}
 		return command.Failf(cmp.Or(advice.exit, command.ExitInternal), advice.next, "%v", fault)
-	}
-	if client.CodeOf(err) == apiv1.CodeRouteNotFound {
-		return command.Failf(command.ExitNotFound,
-			"Use an upgraded node, or run `licet audit export` and use --file.",
-			"this node's version does not support reports")
 	}
 	return err
 }

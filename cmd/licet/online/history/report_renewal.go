@@ -287,11 +287,10 @@ func Price() *cli.Command {
 			},
 		}.Command(),
 		command.Verb{
-			Name:         "set",
-			Usage:        "set the yearly price of a seat of a product",
-			Args:         []string{"PRODUCT", "PRICE"},
-			Run:          priceSet,
-			BriefInPipes: true,
+			Name:  "set",
+			Usage: "set the yearly price of a seat of a product",
+			Args:  []string{"PRODUCT", "PRICE"},
+			Run:   priceSet,
 			Flags: command.WriteFlags(
 				command.StringFlag("vendor", "the product of `VENDOR`, if several vendors use that name"),
 			),

@@ -81,18 +81,19 @@ func TestReportPictures(t *testing.T) {
 	race.SkipSequential(t)
 	trail := officeFile(t)
 	for _, report := range []string{
-		"usage", "usage --per product --by hour --from 2026-08-05", "usage --per site", "denials", "denials --by user", "denials --by day",
-		"forecast", "forecast --to 2026-07-05", "what-if --pool design --seats 1",
+		"report usage", "report usage --per product --by hour --from 2026-08-05", "report usage --per site",
+		"denials --summary", "denials --by user", "denials --by day",
+		"report forecast", "report forecast --to 2026-07-05", "report what-if --pool design --seats 1",
 	} {
 		for _, form := range []string{"svg", "png"} {
 			file := filepath.Join(t.TempDir(), "picture."+form)
-			got := run(t, nil, append([]string{"report"}, strings.Fields(report+" --picture "+file+" --file "+trail)...)...)
+			got := run(t, nil, strings.Fields(report+" --picture "+file+" --file "+trail)...)
 			if got.Code != command.ExitOK || got.Err != "" {
-				t.Errorf("report %s with a chart: got %+v, want success without notes", report, got)
+				t.Errorf("%s with a chart: got %+v, want success without notes", report, got)
 				continue
 			}
 			if err := readPicture(file); err != nil {
-				t.Errorf("the chart of report %s is not a valid %s file: %v", report, form, err)
+				t.Errorf("the chart of %s is not a valid %s file: %v", report, form, err)
 			}
 		}
 	}
@@ -141,17 +142,18 @@ func TestReportsRejectUnknownNames(t *testing.T) {
 	trail := officeFile(t)
 	const noProduct, noPool = "no product nosuch in this period", "no pool nosuch in this period"
 	for report, want := range map[string]string{
-		"usage --product nosuch": noProduct, "denials --product nosuch": noProduct, "week --product nosuch": noProduct,
-		"holders --product nosuch": noProduct, "recommend --product nosuch": noProduct,
-		"seat-hours --product nosuch": noProduct, "forecast --pool nosuch": noPool, "denials --pool nosuch": "design",
-		"what-if --pool design --product nosuch": "no product nosuch in pool design",
+		"report usage --product nosuch": noProduct, "report week --product nosuch": noProduct,
+		"report idle --product nosuch": noProduct, "report recommend --product nosuch": noProduct,
+		"report seat-hours --product nosuch": noProduct, "report forecast --pool nosuch": noPool,
+		"denials --summary --product nosuch": noProduct, "denials --summary --pool nosuch": "design",
+		"report what-if --pool design --product nosuch": "no product nosuch in pool design",
 	} {
-		got := run(t, nil, append(strings.Fields("report "+report), "--file", trail)...)
+		got := run(t, nil, append(strings.Fields(report), "--file", trail)...)
 		if got.Code != command.ExitNotFound || got.Out != "" || !strings.Contains(got.Err, want) {
 			t.Errorf("%s: got %+v, want %q", report, got, want)
 		}
 	}
-	got := run(t, nil, "report", "denials", "--pool", "design", "--file", trail, "-o", "json",
+	got := run(t, nil, "denials", "--summary", "--pool", "design", "--file", trail, "-o", "json",
 		"--from", "2026-08-02T02:00:00Z", "--to", "2026-08-02T03:00:00Z")
 	if got.Code != command.ExitOK || !strings.Contains(got.Out, `"denials":[]`) {
 		t.Errorf("a night without denials: got %+v, want an empty report", got)

@@ -188,8 +188,8 @@ func (s *sender) sendWithLog(ctx context.Context, c *client.Client) (sum summary
 	case apiv1.CodeLogCursorMoved:
 		s.logError = command.Failf(command.ExitRefused, "Use --log for this server on only one machine.",
 			"the status was sent without the log, because another observer keeps reading it")
-	case apiv1.CodeRouteNotFound, apiv1.CodeUnsupported, apiv1.CodeBadRequest:
-		s.logError = command.Failf(command.ExitRefused, "Upgrade all nodes, or leave out --log.",
+	case apiv1.CodeBadRequest:
+		s.logError = command.Failf(command.ExitRefused, "Give --log the server's debug log, or leave out --log.",
 			"the status was sent without the log, which the cluster can't take: %v", err)
 	}
 	return sum, err

@@ -18,7 +18,6 @@ type Obstacle struct {
 
 // WhyNoSeat asks the cluster what a request, or the ticket that it already has, is waiting for.
 func WhyNoSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (Obstacle, error) {
-	checkout.Job = "" // older nodes reject it
 	explanation, err := c.Explain(ctx, checkout)
 	if err != nil {
 		return Obstacle{}, err

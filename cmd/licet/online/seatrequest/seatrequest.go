@@ -201,19 +201,6 @@ func ForEndUser(err error) error {
 	return err
 }
 
-// newerFlags has the flags by their fields of a checkout, which the first releases lack.
-var newerFlags = map[string]string{"seat": "--seat", "head_start": "--priority", "job": "--job", "where": "--where"}
-
-// ExplainOlderNode names the flag that a node of an earlier release has rejected. The command has checked the values,
-// so the field itself must be unknown.
-func ExplainOlderNode(err error) error {
-	e, ok := errors.AsType[*client.Error](err)
-	if flag := newerFlags[command.RejectedField(err)]; ok && flag != "" {
-		e.Next = "The node runs an earlier version of licet. Omit " + flag + " until the cluster has been upgraded."
-	}
-	return err
-}
-
 // PoolExists reports whether the cluster confirms that a pool exists. It is false after any error.
 func PoolExists(s *command.Session, pool string) bool {
 	_, err := command.Query1(s, (*client.Client).Pool, pool).Send()

@@ -40,7 +40,6 @@ func Checkout() *cli.Command {
 				"write the secret handle to `FILE`, which is all that `licet checkin` needs"),
 			command.StringFlag("env-file",
 				"write the seat's variables, such as LICET_SEAT_NAME, to `FILE` as a script for sh"),
-			outFlag(),
 			command.ProofFlag(),
 		)...),
 		About: "Without POOL, licet chooses among the pools that you may use, and a queued request waits in all\n" +
@@ -79,7 +78,7 @@ func checkout(s *command.Session) error {
 	if err := prepareHandleFile(s, &request); err != nil {
 		return err
 	}
-	if err := s.CheckWritable("handle-file", "env-file", "out"); err != nil {
+	if err := s.CheckWritable("handle-file", "env-file"); err != nil {
 		return err
 	}
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CheckoutDone], error) {
@@ -96,7 +95,7 @@ func checkout(s *command.Session) error {
 		}
 	}
 	if err != nil {
-		return seatrequest.ExplainOlderNode(err)
+		return err
 	}
 	if err := savePipelineFiles(s, answer); err != nil {
 		return err
@@ -158,15 +157,9 @@ func explainInterruptedWait(s *command.Session, err error, ticketID uint64) erro
 	return failure
 }
 
-// printCheckout prints the lease or the ticket that a checkout got. With --out, it saves the secret to that file.
+// printCheckout prints the lease or the ticket that a checkout got.
 func printCheckout(s *command.Session, answer *client.Answer[apiv1.CheckoutDone]) error {
 	secret, _ := checkoutSecret(s, answer.Value)
-	file := s.String("out")
-	if file != "" && secret != "" {
-		if err := s.Save(file, []byte(secret+"\n"), command.SecretMode); err != nil {
-			return undoCheckout(s, answer, err)
-		}
-	}
 	err := command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.CheckoutDone) {
 		switch {
 		case result.Lease != nil && p.Brief:
@@ -185,7 +178,7 @@ func printCheckout(s *command.Session, answer *client.Answer[apiv1.CheckoutDone]
 	if err != nil {
 		return undoCheckout(s, answer, err)
 	}
-	return checkGranted(s, answer, cmp.Or(file, s.String("handle-file")))
+	return checkGranted(s, answer, s.String("handle-file"))
 }
 
 // undoCheckout releases the lease or the ticket of a checkout whose result couldn't be written, and returns the error
@@ -218,23 +211,22 @@ func checkoutSecret(s *command.Session, result apiv1.CheckoutDone) (secret, kind
 // command that checks it in instead.
 func showSecret(s *command.Session, p *command.Page, result apiv1.CheckoutDone) {
 	secret, kind := checkoutSecret(s, result)
-	outFile := command.Sanitise(s.String("out"))
 	handleFile := command.Sanitise(s.String("handle-file"))
 	fileHasID := peekHandleFile(s).kind != kindBare
 	if p.Brief && result.Lease != nil && (fileHasID || !result.Lease.Borrow) {
-		switch secretFile := cmp.Or(outFile, handleFile); {
+		switch {
 		case fileHasID:
 			p.Line("Check it in with: licet checkin --handle-file %s", handleFile)
-		case secretFile != "":
-			p.Line("Check it in with: licet checkin %d --handle-file %s", result.Lease.ID, secretFile)
+		case handleFile != "":
+			p.Line("Check it in with: licet checkin %d --handle-file %s", result.Lease.ID, handleFile)
 		default:
 			p.Line("Check it in with: LICET_HANDLE=%s licet checkin %d", secret, result.Lease.ID)
 		}
 		return
 	}
 	switch {
-	case outFile != "" || fileHasID:
-		p.Paragraph("The %s is in %s.", kind, cmp.Or(outFile, handleFile))
+	case fileHasID:
+		p.Paragraph("The %s is in %s.", kind, handleFile)
 	case handleFile != "":
 		// `licet queue claim` has read the ticket's handle from this file, and the lease has the same handle.
 		p.Paragraph("The %s is in %s, as before.", kind, handleFile)
@@ -294,7 +286,7 @@ func limitClause(s *command.Session, ticket apiv1.Ticket) string {
 func Checkin() *cli.Command {
 	return command.Verb{
 		Name: "checkin", Usage: "check in a seat that you checked out or borrowed", Args: []string{"[LEASE|FILE]"},
-		Flags: command.WriteFlags(handleFlag()), Run: checkin, BriefInPipes: true,
+		Flags: command.WriteFlags(handleFlag()), Run: checkin,
 		About: "Pass the --handle-file that you gave to `licet checkout`, with that flag or as FILE. licet ends the\n" +
 			"lease, returns the borrowed seat, or leaves the queue if the checkout was still waiting. It is not\n" +
 			"an error if there is nothing left to check in.\n" +
@@ -340,8 +332,7 @@ func checkinFileOrToken(s *command.Session) error {
 	if handle := parseHandle([]byte(text)); handle.kind != kindBare {
 		return checkinHandle(s, handle)
 	}
-	// Under its name from before 0.5.0 (LegacyOutput), the command keeps its old error messages.
-	if !s.LegacyOutput && !strings.Contains(text, "licet-") { // every token has this prefix
+	if !strings.Contains(text, "licet-") { // every token has this prefix
 		return command.Usagef("Pass the lease number from `licet lease list` and the handle: "+
 			"`licet checkin LEASE --handle-file FILE`.",
 			"%s: %.60q is neither the number of a lease nor a handle file", s.Name(), s.Args[0])

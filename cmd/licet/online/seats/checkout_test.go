@@ -21,14 +21,14 @@ func TestCheckoutQueues(t *testing.T) {
 	f := commandtest.NewFake(t, 200, "")
 	f.Config.Handler = commandtest.QueueHandler(0)
 	file := filepath.Join(t.TempDir(), "handle")
-	got := run(t, commandtest.EnvironFor(f.Server), append(bob, "--queue", "--out", file)...)
-	if got.Code != command.ExitQueued || !strings.Contains(got.Out, "position        2") ||
+	got := run(t, commandtest.EnvironFor(f.Server), append(bob, "--queue", "--handle-file", file)...)
+	if got.Code != command.ExitQueued || !strings.Contains(got.Out, "Created ticket 7") ||
 		!strings.Contains(got.Err, "ticket 7 is waiting in the queue with 1 ahead of it, about 1m20s") ||
 		strings.Contains(got.Out, "secret") {
-		t.Errorf("queued checkout: got %+v, want ticket 7 at position 2 with its estimated wait, and no secret",
+		t.Errorf("queued checkout: got %+v, want ticket 7 with its estimated wait, and no secret",
 			got)
 	}
-	if text, err := os.ReadFile(file); err != nil || string(text) != "secret\n" {
+	if text, err := os.ReadFile(file); err != nil || string(text) != "ticket:7:secret\n" {
 		t.Errorf("got saved handle %q and error %v, want the ticket's secret", text, err)
 	}
 }
@@ -38,7 +38,7 @@ func TestCheckoutWaits(t *testing.T) {
 	f := commandtest.NewFake(t, 200, "")
 	f.Config.Handler = commandtest.QueueHandler(2)
 	got := run(t, commandtest.EnvironFor(f.Server), append(bob, "--wait", "1m")...)
-	if got.Code != command.ExitOK || !strings.Contains(got.Out, "lease     42") {
+	if got.Code != command.ExitOK || !strings.Contains(got.Out, "as lease 42") {
 		t.Errorf("checkout --wait 1m: got %+v, want success with lease 42", got)
 	}
 	f.Config.Handler = commandtest.QueueHandler(1_000_000)

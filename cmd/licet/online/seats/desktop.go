@@ -171,7 +171,7 @@ func noteBorrowRestrictions(s *command.Session, request desktop.Request, lease a
 }
 
 // checkMoveUnambiguous makes a user at a terminal name the host if --move could take a seat from several. Scripts
-// get the oldest seat, as in earlier releases.
+// get the oldest seat.
 func checkMoveUnambiguous(s *command.Session, c *client.Client, r desktop.Request) error {
 	if !r.Checkout.Move || r.Checkout.MoveFrom != "" || !s.Interactive() {
 		return nil

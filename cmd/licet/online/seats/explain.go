@@ -10,7 +10,6 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/cmd/licet/online/seatrequest"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -47,21 +46,17 @@ func explain(s *command.Session) error {
 			o = append(o, client.FromAddress(s.String("address")))
 		}
 		if namesUser {
-			answer, err := c.Explain(s.Ctx(), request, append(o, client.WithUsersToken())...)
-			if client.CodeOf(err) != apiv1.CodeBadRequest { // older nodes reject the option
-				return answer, err
-			}
+			o = append(o, client.WithUsersToken())
 		}
 		return c.Explain(s.Ctx(), request, o...)
 	}
 	answer, err := command.QueryFunc(s, fetch).Send()
 	if err != nil {
-		return seatrequest.ExplainOlderNode(err)
+		return err
 	}
-	// LegacyOutput keeps the table that earlier releases printed, for scripts. Those releases rejected --user without
-	// --client, so no script depends on the table in that case.
-	s.LegacyOutput = s.LegacyOutput && !guessesHost
 	return command.PrintAnswer(s, answer, func(p *command.Page, explanation apiv1.Explanation) {
+		// A pipe gets the table, unless licet has guessed the host, which only the sentence names.
+		p.Brief = p.Short || p.Brief && guessesHost
 		switch {
 		case p.Brief && explanation.Ticket != nil:
 		case p.Brief:

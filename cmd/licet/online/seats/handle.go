@@ -31,8 +31,7 @@ const (
 )
 
 // savedHandle is the content of a handle file, or of LICET_HANDLE. `licet checkout --handle-file` writes
-// KIND:NUMBER:SECRET, so that later commands need no number. The hidden --out writes only the secret, because scripts
-// send that file's content to the API. A secret never contains a colon.
+// KIND:NUMBER:SECRET, so that later commands need no number. A secret never contains a colon.
 type savedHandle struct {
 	kind   string
 	id     uint64
@@ -70,9 +69,6 @@ func handleFlag() cli.Flag {
 	return command.StringFlag("handle-file",
 		"`FILE` with the secret handle; - reads standard input (or set LICET_HANDLE to the handle)")
 }
-
-// outFlag returns --out, which --handle-file has replaced. It writes only the secret.
-func outFlag() cli.Flag { return &cli.StringFlag{Name: "out", Hidden: true} }
 
 func hasHandle(s *command.Session) bool {
 	return s.IsSet("handle-file") || s.Getenv("LICET_HANDLE") != ""
@@ -152,8 +148,6 @@ func prepareHandleFile(s *command.Session, request *apiv1.Checkout) error {
 	switch {
 	case file == "" || file == "-":
 		return s.Usagef("--handle-file needs the name of a file")
-	case s.IsSet("out"):
-		return s.Usagef("pass either --handle-file or --out, not both")
 	case filepath.Clean(file) == filepath.Clean(s.String("env-file")):
 		return s.Usagef("--handle-file and --env-file must be different files")
 	}

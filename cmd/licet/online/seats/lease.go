@@ -300,9 +300,9 @@ func noteRevocation(s *command.Session, result apiv1.LeaseEnded) {
 	switch {
 	case result.Already: // --force makes no difference
 	case waitsForSite && force:
-		s.Note("--force can't free the seat of lease %d before %s is reachable: it frees only shared resources, and "+
-			"only once the cluster's upgrade is finalised. If no programs are running at that site, use "+
-			"`licet cluster mark-down %[2]s`", result.Lease, result.WaitsFor)
+		s.Note("--force can't free the seat of lease %d before %s is reachable: it frees only shared resources. "+
+			"If no programs are running at that site, use `licet cluster mark-down %[2]s`", result.Lease,
+			result.WaitsFor)
 	case waitsForSite:
 		s.Note("the seat of lease %d stays taken while %s is isolated. If it is a shared resource whose job has "+
 			"stopped and whose runner is paused, `licet lease revoke %[1]d --force` frees it now",

@@ -3,7 +3,6 @@
 package seats
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -54,20 +53,6 @@ func Pool(showHistory func(s *command.Session, pool string) error) *cli.Command 
 		poolVerb("activate", "let an inactive pool grant seats", (*client.Client).ActivatePool).Command(),
 		poolVerb("deactivate", "stop new checkouts and offers in a pool; existing leases continue",
 			(*client.Client).DeactivatePool).Command(),
-		command.Verb{
-			Name: "usage", Usage: "list peak usage and denials for each hour", Args: []string{"POOL"},
-			Empty:  command.Empty{Items: "usage"},
-			Run:    command.WithArg(poolName, poolUsage),
-			Hidden: true,
-			Flags: command.ViewFlags(
-				command.StringFlag("product", "show only `PRODUCT`"),
-				command.StringFlag("from",
-					"begin at `TIME`, "+command.FromExamples+" (default: 24 hours ago)"),
-				command.StringFlag("to", "end at `TIME`, or at the end of a day or month (default: now)"),
-			),
-			About: "This command is kept for scripts, and shows at most 1,000 hours at a time. Otherwise, use\n" +
-				"`licet report usage --pool POOL --by hour`, and `licet denials --by hour` for the reasons of denials.",
-		}.Command(),
 		seatGroup(), addContractVerb(), removeContractVerb(), moveSeatsVerb(),
 		command.Verb{
 			Name: "example", Usage: "print a pool file that explains every field",
@@ -106,7 +91,7 @@ func poolShow(s *command.Session, pool string) error {
 	var uses apiv1.PoolLimitUse
 	return command.PrintAnswer(s, answer, func(p *command.Page, x apiv1.Pool) {
 		if len(x.Definition.Limits) > 0 && (p.Short || p.Wide) {
-			// After an error, such as that of an older node, the column stays empty.
+			// After an error, the column stays empty.
 			if answer, err := command.Query1(s, (*client.Client).PoolLimitUse, pool).Send(); err == nil {
 				uses = answer.Value
 			}
@@ -126,32 +111,6 @@ func poolList(s *command.Session) error {
 		command.PrintList(p, noun.PoolColumns, list.Pools)
 		for _, note := range noun.StandbyNotes(list.Pools) {
 			s.Note("%s", note)
-		}
-	})
-}
-
-func poolUsage(s *command.Session, pool string) error {
-	from, fromErr := s.StartTime("from")
-	to, toErr := s.EndTime("to")
-	if err := cmp.Or(fromErr, toErr); err != nil {
-		return err
-	}
-	query := client.UsageOf{Pool: pool, Product: s.String("product"), From: from, To: to}
-	return command.Query1(s, (*client.Client).Usage, query).Print(func(p *command.Page, usage apiv1.Usage) {
-		var rows [][]any
-		for _, hour := range usage.Hours {
-			var codes, words []string
-			for _, code := range slices.Sorted(maps.Keys(hour.Denials)) {
-				count := humanize.FormatUint(hour.Denials[code])
-				codes, words = append(codes, code+" "+count), append(words, count+" ("+noun.Words(code).Words+")")
-			}
-			denials := noun.Code{Code: strings.Join(codes, ", "), Words: strings.Join(words, ", ")}
-			rows = append(rows, []any{noun.Hour(hour.Hour), hour.HighWater, denials})
-		}
-		p.Table([]string{"HOUR", "HIGH WATER|PEAK", "DENIALS"}, rows)
-		if usage.KeptFrom != nil {
-			s.PrintCaveats(p, "hours before "+humanize.FormatTime(*usage.KeptFrom)+" are no longer kept "+
-				"(settings usage_hours, usage_limit); `licet report usage` may still have them")
 		}
 	})
 }

@@ -21,7 +21,6 @@ import (
 func applyVerb() *cli.Command {
 	return command.Verb{
 		Name: "apply", Usage: "create or update pools from files", Args: []string{"[FILE...]"}, Run: poolApply,
-		BriefInPipes: true,
 		Flags: append([]cli.Flag{
 			&cli.StringSliceFlag{
 				Name: "filename", Aliases: []string{"f"},
@@ -111,9 +110,11 @@ func poolApply(s *command.Session) error {
 // readPool reads the pool that the file replaces, if any, and checks the file against it.
 func (step *applyStep) readPool(s *command.Session, c *client.Client) error {
 	existing, err := c.Pool(s.Ctx(), step.desired.Name)
-	if err == nil {
+	switch code := client.CodeOf(err); {
+	case err == nil:
 		step.current = &existing.Value
-	} else if client.CodeOf(err) != apiv1.CodePoolNotFound {
+	case code == apiv1.CodePoolNotFound:
+	default:
 		return step.annotateError(err)
 	}
 
@@ -180,11 +181,6 @@ func explainApplyError(steps []*applyStep, err error) error {
 	switch {
 	case e.Code == apiv1.CodeOutcomeUnknown:
 		e.RequestID, e.Next = "", "Apply the files again." // that is harmless, so no request id is needed
-	case e.Code == apiv1.CodeRouteNotFound:
-		e.Detail = "The cluster can't apply files until its upgrade to 0.8.0 or later is finalised."
-		e.Next = "Until then, use `licet pool create` and `licet pool edit`, or the licet of the cluster's version."
-	case e.Code == apiv1.CodeForbidden:
-		e.Next += " On a cluster of 0.8.0, a hosted customer needs `licet pool create` and `licet pool edit`."
 	case e.Code == apiv1.CodeBodyTooLarge, e.Code == apiv1.CodeInvalid && exceedsLimit:
 		e.Next = "Nothing was changed. Apply fewer files at a time."
 	case 0 < position && position <= int64(len(steps)):

@@ -65,13 +65,13 @@ func (p *poolFake) answer(w http.ResponseWriter, body any) {
 	}
 }
 
-var limitQueue = strings.Fields("pool change --name design --queue-limit 7")
+var limitQueue = strings.Fields("pool update design --queue-limit 7")
 
 // E4: what somebody else changes between reading and replacing stays.
 func TestPoolChangeKeepsOthersChanges(t *testing.T) {
 	f, p := newPoolFake(t, 2)
 	got := run(t, commandtest.EnvironFor(f.Server), limitQueue...)
-	if got.Code != command.ExitOK || !strings.Contains(got.Out, "revision     1745") {
+	if got.Code != command.ExitOK || p.pool.Revision != 1745 {
 		t.Errorf("update after two concurrent changes: got %+v, want success at revision 1745", got)
 	}
 	if d := p.pool.Definition; d.Size != 12 || d.QueueLimit != 7 {
@@ -101,8 +101,7 @@ func TestPoolChangeOnce(t *testing.T) {
 			t.Errorf("%s: %+v after %d attempts", more, got, len(p.matches))
 		}
 	}
-	f, p := newPoolFake(t, 0)
-	file := []string{"pool", "change", "../../testdata/pool.yaml"}
+	f, _ := newPoolFake(t, 0)
 	for _, c := range []struct {
 		flag string
 		exit int
@@ -112,14 +111,9 @@ func TestPoolChangeOnce(t *testing.T) {
 		{"--if-revision=x", command.ExitUsage},
 		{"--if-revision=1742", command.ExitOK},
 	} {
-		if got := run(t, commandtest.EnvironFor(f.Server), append(file, c.flag)...); got.Code != c.exit {
+		if got := run(t, commandtest.EnvironFor(f.Server), append(limitQueue, c.flag)...); got.Code != c.exit {
 			t.Errorf("update with %s: got %+v, want status %d", c.flag, got, c.exit)
 		}
-	}
-	// A file is all that the pool is to be, so that nothing is read before.
-	if got := run(t, commandtest.EnvironFor(f.Server), file...); got.Code != command.ExitOK ||
-		p.matches[len(p.matches)-1] != "" {
-		t.Errorf("%+v, If-Match %q", got, p.matches)
 	}
 }
 

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -19,7 +18,6 @@ import (
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/pooldef"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -33,12 +31,11 @@ func createVerb() *cli.Command {
 		return slices.Contains([]string{"clear-user", "clear-group", "clear-domain", "clear-guest"}, f.Names()[0])
 	})
 	return command.Verb{
-		Name:         "create",
-		Usage:        "create a pool of a vendor's seats, or of shared resources such as test rigs",
-		Args:         []string{"[NAME]"},
-		Flags:        command.WriteFlags(append([]cli.Flag{resources, inactive}, settings...)...),
-		Run:          poolCreate,
-		BriefInPipes: true,
+		Name:  "create",
+		Usage: "create a pool of a vendor's seats, or of shared resources such as test rigs",
+		Args:  []string{"NAME"},
+		Flags: command.WriteFlags(append([]cli.Flag{resources, inactive}, settings...)...),
+		Run:   poolCreate,
 		About: "For a vendor's seats, pass --product, or --contract for all products of a contract. The size\n" +
 			"and the caps default to the contract's seats that no other pool has. With --follow, the pool\n" +
 			"also gets all that you buy later.\n" +
@@ -51,18 +48,13 @@ func createVerb() *cli.Command {
 }
 
 func poolCreate(s *command.Session) error {
-	if len(s.Args) == 0 && !s.IsSet("name") {
-		return s.Usagef("NAME is missing")
+	if isPoolFile(s.Args[0]) && !s.IsSet("resources") {
+		return notAPoolError(s, "create")
 	}
-	if !s.IsSet("resources") && (s.IsSet("name") || isPoolFile(s.Args[0])) { // as in earlier releases
-		s.LegacyOutput = true
-		return createInactive(s)
-	}
-	name, err := poolToChange(s)
-	if err != nil {
+	if err := s.CheckArgs(signed.CheckName("NAME", s.Args[0])); err != nil {
 		return err
 	}
-	initial := apiv1.PoolDefinition{Name: name}
+	initial := apiv1.PoolDefinition{Name: s.Args[0]}
 	if s.IsSet("resources") {
 		if err := readResources(s, &initial); err != nil {
 			return err
@@ -78,7 +70,7 @@ func poolCreate(s *command.Session) error {
 		}
 		return pooldef.Create(ctx, c, d)
 	}
-	err = changePool(s, "create", command.ChangeFunc(s, send))
+	err := changePool(s, "create", command.ChangeFunc(s, send))
 	if s.IsSet("size") {
 		omitSize := func(_, _ string) string { return "Omit --size to get all unallocated seats." }
 		return adviseOnRemainingSeats(err, omitSize)
@@ -228,61 +220,12 @@ func readResources(s *command.Session, definition *apiv1.PoolDefinition) (err er
 	return nil
 }
 
-// createInactive keeps the behaviour of earlier releases for `licet pool create` with a file or with --name. The
-// pool is inactive and has no queue by default. A pool from a file has no default partition grace period either.
-func createInactive(s *command.Session) (err error) {
-	definition := new(apiv1.PoolDefinition)
-	fromFile := len(s.Args) > 0
-	if fromFile {
-		if definition, err = poolfile.Read(s, s.Args[0], *definition); err != nil {
-			return err
-		}
-	}
-	if err := poolfile.FromFlags(s, definition); err != nil {
-		return err
-	}
-	lacksSize := definition.Size == 0 && !noun.FollowsContracts(*definition)
-	if definition.Name == "" || definition.Contract == "" || lacksSize || len(definition.Products) == 0 {
-		return s.Usagef("--name needs --contract, --size and --product; `licet pool create NAME` can look some of them up")
-	}
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-		if !fromFile && !s.IsSet("ride-out") {
-			defaults, err := pooldef.Defaults(s.Ctx(), c)
-			if err != nil {
-				return nil, err
-			}
-			definition.RideOut = defaults.RideOut
-		}
-		create := c.CreatePool
-		if s.Bool("inactive") {
-			create = c.CreateInactivePool
-		}
-		answer, err := create(ctx, *definition)
-		if err == nil && fromFile {
-			noteGracePeriod(s, c, definition)
-		}
-		return answer, err
-	}
-	return changePool(s, "create", command.ChangeFunc(s, send))
-}
-
-// noteGracePeriod warns if a pool has no partition grace period (RideOut), although the cluster's default has one.
-func noteGracePeriod(s *command.Session, c *client.Client, d *apiv1.PoolDefinition) {
-	if d.RideOut != 0 || s.IsSet("ride-out") || s.JSON() {
-		return
-	}
-	// The pool has been created, so an error here only suppresses the note.
-	if defaults, _ := pooldef.Defaults(s.Ctx(), c); defaults.RideOut != 0 {
-		s.Note("during a network partition, users at an isolated site will lose their seats in this pool. " +
-			"To keep them working, add `ride_out: 4h` to the file, and run `licet pool apply -f FILE`")
-	}
-}
-
-// isPoolFile reports whether an argument is a file rather than a pool's name. Some commands took only a file in
-// earlier releases.
+// isPoolFile reports whether an argument is meant as a pool's file rather than as its name.
 func isPoolFile(word string) bool {
-	if info, err := os.Stat(word); err == nil && !info.IsDir() {
-		return true
-	}
 	return word == "-" || strings.ContainsAny(word, `/\`) || poolfile.HasExtension(word)
+}
+
+func notAPoolError(s *command.Session, verb string) error {
+	return command.Usagef("To "+verb+" a pool from a file, use `licet pool apply -f FILE`.",
+		"%s: %.80s is not the name of a pool", s.Name(), s.Args[0])
 }

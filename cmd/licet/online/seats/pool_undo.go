@@ -11,7 +11,7 @@ import (
 // poolUndo is `licet pool update --undo`.
 func poolUndo(s *command.Session, pool string) (err error) {
 	for _, flag := range append(poolChangeFlags(), command.StringFlag("if-revision", "")) {
-		if name := flag.Names()[0]; s.IsSet(name) && name != "name" {
+		if name := flag.Names()[0]; s.IsSet(name) {
 			return s.Usagef("--undo can't be combined with --%s", name)
 		}
 	}

@@ -24,11 +24,10 @@ import (
 
 func updateVerb() *cli.Command {
 	return command.Verb{
-		Name:         "update",
-		Usage:        "change a pool's size, products, reservations or access rules",
-		Args:         []string{"[POOL]"},
-		Run:          poolUpdate,
-		BriefInPipes: true,
+		Name:  "update",
+		Usage: "change a pool's size, products, reservations or access rules",
+		Args:  []string{"POOL"},
+		Run:   poolUpdate,
 		Flags: command.ReplaceFlags(append(poolChangeFlags(),
 			command.StringFlag("undo", "undo the change `ENTRY` of the pool's history, or the latest with --undo last"),
 			command.BoolFlag("allow-empty", "accept removing the last entry of an allow list, which admits everybody"),
@@ -50,38 +49,20 @@ func poolChangeFlags() []cli.Flag {
 		})
 }
 
-// poolToChange is the pool that the argument or --name names.
-func poolToChange(s *command.Session) (string, error) {
-	switch {
-	case len(s.Args) > 0 && s.IsSet("name"):
-		return "", s.Usagef("name the pool once, without --name; a pool can't be renamed")
-	case len(s.Args) > 0:
-		return poolName(s)
-	case signed.CheckName("--name", s.String("name")) != nil:
-		return "", s.Usagef("POOL is missing")
-	}
-	return s.String("name"), nil
-}
-
 func poolUpdate(s *command.Session) error {
-	// Under its old name, "pool change", the command also takes a file.
-	if s.LegacyOutput && len(s.Args) > 0 && isPoolFile(s.Args[0]) {
-		return replaceFromFile(s)
-	}
 	isChange := func(flag string) bool { return flag != "dry-run" }
 	hasChanges := slices.ContainsFunc(s.LocalFlagNames(), isChange)
-	if len(s.Args) > 0 && isPoolFile(s.Args[0]) && !hasChanges {
-		return command.Usagef("To update a pool from a file, use `licet pool apply -f FILE`.",
-			"%s: %.80s is not the name of a pool", s.Name(), s.Args[0])
+	if isPoolFile(s.Args[0]) && !hasChanges {
+		return notAPoolError(s, "update")
 	}
-	pool, err := poolToChange(s)
+	pool, err := poolName(s)
 	if err != nil {
 		return err
 	}
 	if s.IsSet("undo") {
 		return poolUndo(s, pool)
 	}
-	if !s.LegacyOutput && !hasChanges {
+	if !hasChanges {
 		return s.Usagef("nothing to change; pass a flag, or run `licet pool edit %s` to open the pool in an editor",
 			pool)
 	}
@@ -118,28 +99,6 @@ func zeroCapsWithoutEffect(s *command.Session, d apiv1.PoolDefinition) (products
 		}
 	}
 	return products
-}
-
-// replaceFromFile supports the command "pool change FILE" of earlier releases. Fields that the file omits get the
-// API's defaults.
-func replaceFromFile(s *command.Session) error {
-	definition, err := poolfile.Read(s, s.Args[0], apiv1.PoolDefinition{})
-	if err != nil {
-		return err
-	}
-	if err := poolfile.FromFlags(s, definition); err != nil {
-		return err
-	}
-	var update updateResult
-	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolChange], error) {
-		current, err := c.Pool(s.Ctx(), definition.Name)
-		if err != nil {
-			return nil, err
-		}
-		update.before = current.Value.Definition
-		return c.ReplacePool(ctx, *definition)
-	}
-	return update.sendAndPrint(s, send, showPoolChange)
 }
 
 // updateResult is the answer to an update of a pool, with the definition that it has replaced.
@@ -209,8 +168,8 @@ func deepCopy(d apiv1.PoolDefinition) (copied apiv1.PoolDefinition) {
 	return copied
 }
 
-// sendAndPrint calls send, which also sets u.before, and prints the old and the new values. details prints what scripts
-// get instead.
+// sendAndPrint calls send, which also sets u.before, and prints the old and the new values. details prints
+// -o wide instead.
 func (u *updateResult) sendAndPrint(
 	s *command.Session, send func(context.Context, *client.Client) (*client.Answer[apiv1.PoolChange], error),
 	details func(*command.Page, apiv1.PoolChange),
@@ -236,7 +195,7 @@ const editHeader = `# Save this file and close the editor to update the pool. De
 func editVerb() *cli.Command {
 	return command.Verb{
 		Name: "edit", Usage: "open a pool's file in your editor, and apply your changes", Args: []string{"POOL"},
-		Flags: []cli.Flag{command.DryRunFlag()}, Run: command.WithArg(poolName, poolEdit), BriefInPipes: true,
+		Flags: []cli.Flag{command.DryRunFlag()}, Run: command.WithArg(poolName, poolEdit),
 		About: "The editor is $VISUAL, $EDITOR or vi (on Windows, Notepad). If the changes can't be applied,\n" +
 			"licet keeps the file and tells you where.",
 	}.Command()

@@ -24,7 +24,7 @@ func Queue() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "top", Usage: "move a waiting ticket to the front of the queue", Args: []string{"TICKET"},
-			Flags: command.WriteFlags(), Run: command.WithArg(ticketID, queueTop), BriefInPipes: true,
+			Flags: command.WriteFlags(), Run: command.WithArg(ticketID, queueTop),
 			About: "The ticket gets the next seats that become free, and its job needs no restart. Nobody loses a seat\n" +
 				"that is in use or offered. Limits and reservations still apply.",
 		}.Command(),
@@ -49,7 +49,7 @@ func Queue() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name: "claim", Usage: "check out the seats that were offered to a ticket", Args: []string{"TICKET"},
-			Flags: command.WriteFlags(handleFlag(), outFlag()), Run: queueClaim,
+			Flags: command.WriteFlags(handleFlag()), Run: queueClaim,
 		}.Command(),
 		command.Verb{
 			Name:  "leave",
@@ -196,12 +196,10 @@ func queueClaim(s *command.Session) error {
 	// The claim turns the ticket into a lease. If --handle-file holds the ticket, rewrite that file, so that the next
 	// commands of a script find the lease there.
 	rewritesHandle := peekHandleFile(s).kind == kindTicket
-	outputs := []string{"out"}
 	if rewritesHandle {
-		outputs = append(outputs, "handle-file")
-	}
-	if err := s.CheckWritable(outputs...); err != nil {
-		return err
+		if err := s.CheckWritable("handle-file"); err != nil {
+			return err
+		}
 	}
 	ticket, err := readTicket(s)
 	if err != nil {

@@ -29,7 +29,7 @@ import (
 // Command is the group of commands for Slurm.
 func Command() *cli.Command {
 	return command.Group("slurm", "keep Slurm jobs pending until their licenses are free", command.Verb{
-		Name: "sync", Usage: "tell Slurm how many seats are free", BriefInPipes: true,
+		Name: "sync", Usage: "tell Slurm how many seats are free",
 		Args: []string{"LICENSE..."}, Run: run,
 		Flags: []cli.Flag{
 			command.StringFlag("interval", "keep running, and sync every `DURATION`, 1s to 1h"),
@@ -353,8 +353,7 @@ func (c *poolReader) readPool(name, product string) (usage, error) {
 			fmt.Sprintf("Check that the license server is up, and that `licet observe %s` runs.", pool.Watch.Server),
 			"pool %s is stale", name)
 	case use.Free == nil:
-		return usage{}, command.Failf(command.ExitRefused, "Upgrade all nodes first.",
-			"this version of the cluster doesn't report free seats")
+		return usage{}, command.Failf(command.ExitInternal, "", "the response lacks the free seats of pool %s", name)
 	}
 	return usage{pool: pool, product: product, free: *use.Free}, nil
 }

@@ -199,8 +199,8 @@ func TestSync(t *testing.T) {
 		"the token has the wrong role": {
 			handler: problem(403, "forbidden"), exit: 3, changes: resize(10), says: "--only slurm",
 		},
-		"the cluster is too old": {
-			pool: list{`{"use":{"products":{"cad":{}}}}`}, exit: 3, changes: resize(10), says: "Upgrade",
+		"the free seats are missing": {
+			pool: list{`{"use":{"products":{"cad":{}}}}`}, exit: 1, changes: resize(10), says: "lacks the free seats",
 		},
 		"the product is ambiguous": {
 			pool: list{pool(3, `,"use":{"products":{"cam":{}}}`)}, exit: 2, changes: resize(10), says: "cad/PRODUCT",
