@@ -114,6 +114,9 @@ func (step *applyStep) readPool(s *command.Session, c *client.Client) error {
 	case err == nil:
 		step.current = &existing.Value
 	case code == apiv1.CodePoolNotFound:
+	case code == apiv1.CodeForbidden:
+		// A hosted customer isn't told whether a pool is missing or belongs to somebody else. In the second case, the
+		// cluster rejects the file.
 	default:
 		return step.annotateError(err)
 	}
