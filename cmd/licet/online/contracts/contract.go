@@ -112,8 +112,11 @@ func contractApply(s *command.Session) error {
 
 func confirmContract(p *command.Page, c apiv1.Contract) {
 	grants := humanize.AbbreviateList(noun.DescribeGrants(c))
-	p.Confirm("load", "contract %s. Revision %d grants %s until %s", c.ID, c.Revision, grants,
-		humanize.LastDay(c.Expiry))
+	period := "until " + humanize.LastDay(c.Expiry)
+	if c.Waits {
+		period = "from " + humanize.FirstDay(c.Start) + " " + period
+	}
+	p.Confirm("load", "contract %s. Revision %d grants %s %s", c.ID, c.Revision, grants, period)
 	showContractNotes(p, c)
 }
 
