@@ -73,6 +73,15 @@ func (s *Session) OpenInput(label, name string) (io.ReadCloser, error) {
 
 // ReadFile reads a text file of at most limit bytes, or standard input, and converts it to UTF-8.
 func (s *Session) ReadFile(label, name string, limit int64) ([]byte, error) {
+	content, err := s.ReadList(label, name, limit)
+	if err == nil && text.Check(content) != nil {
+		return nil, s.Usagef("%s: %s: %v", label, name, text.ErrNUL)
+	}
+	return content, err
+}
+
+// ReadList is ReadFile for a list of users, which may be a workbook instead of text.
+func (s *Session) ReadList(label, name string, limit int64) ([]byte, error) {
 	source, err := s.OpenInput(label, name)
 	if err != nil {
 		return nil, err

@@ -341,7 +341,7 @@ func readTokens(a config.Auth) ([]api.Token, error) {
 
 // ReadSecret reads a file with a one-line secret. Errors name the setting, and never contain the secret.
 func ReadSecret(setting, file string, minBytes int) (string, error) {
-	saved, err := text.ReadFile(file)
+	saved, err := text.ReadText(file)
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", setting, err)
 	}

@@ -329,7 +329,7 @@ func readMailPassword(file string) (string, error) {
 	if file == "" {
 		return "", nil
 	}
-	saved, err := text.ReadFile(file)
+	saved, err := text.ReadText(file)
 	if err != nil {
 		return "", fmt.Errorf("mail.password_file: %w", err)
 	}

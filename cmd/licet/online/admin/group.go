@@ -458,7 +458,7 @@ func readFileUsers(s *command.Session) ([]string, []accountlist.Skipped, error) 
 		return nil, nil, nil
 	}
 	name := s.String("users-from")
-	file, err := s.ReadFile("--users-from", name, accountlist.MaxFile)
+	file, err := s.ReadList("--users-from", name, accountlist.MaxFile)
 	if err != nil {
 		return nil, nil, err
 	}

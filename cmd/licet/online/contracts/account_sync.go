@@ -349,7 +349,7 @@ func readAccounts(s *command.Session, serial uint64, area string) (*accountlist.
 		return nil, s.Usagef("%v", err)
 	}
 	fileName := s.Args[1]
-	content, err := s.ReadFile("FILE", fileName, accountlist.MaxFile)
+	content, err := s.ReadList("FILE", fileName, accountlist.MaxFile)
 	if err != nil {
 		return nil, err
 	}
