@@ -134,7 +134,7 @@ var badContractCalls = map[string][]badCall{
 		{2, "--key @key --active primary=x"},
 		{2, "--key @key --active primary=-1"},
 		{2, "--key @key --active"},
-		{3, "--key @noise"},
+		{2, "--key @noise"},
 		{3, "--key @signed"},
 		{3, "--key @alteredkey"},
 	},
@@ -259,7 +259,7 @@ var badContractCalls = map[string][]badCall{
 		{2, "@dir --name a --contract b --size 1"},
 		{2, "@noise --name a --contract b --size 0"},
 		{3, "@empty --name a --contract b --size 1"},
-		{3, "@noise --name a --contract b --size 1"},
+		{2, "@noise --name a --contract b --size 1"},
 		{3, "@yaml --name a --contract b --size 1 --domain acme.example"},
 	},
 	"account sync": {
