@@ -10,8 +10,9 @@ export GOFLAGS := $(strip $(GOFLAGS) -tags=$(TAGS) -trimpath -gcflags=all=-dwarf
 export CGO_ENABLED ?= 0
 # What runs for a moment is compiled without inlining, which is faster.
 BRIEF := -gcflags='all=-dwarf=false -l' -gcflags=std=-dwarf=false
-# The compiler is faster if it collects its garbage less often. Tests must not see this.
-ROOMY := GOGC=400 GOMEMLIMIT=2GiB
+# The compiler and the linker are faster if they collect their garbage less often. Tests must not see this.
+ROOMY   := GOGC=400 GOMEMLIMIT=2GiB
+UNROOMY := env -u GOGC -u GOMEMLIMIT
 # The linter's cache holds paths, which would be wrong in another clone.
 export GOLANGCI_LINT_CACHE := $(CURDIR)/.bin/lint-cache
 
@@ -45,11 +46,13 @@ SUBJECT   ?= ...
 
 PACKAGES = $(or $(shell go list ./...),$(error go list found no package))
 # These packages take longest, so they begin first.
-LONG     = $(addprefix github.com/licet/licet/,cmd/licet/install fsm/seats fsm api e2e/rules e2e/sim)
+SLOWEST  = $(addprefix github.com/licet/licet/,cmd/licet/install fsm/seats fsm api e2e/rules e2e/sim)
 # The subjects of `e2e`, and their harness.
 PROCESSES = $(addprefix github.com/licet/licet/e2e/,harness program/%)
 UNIT     = $(filter-out $(PROCESSES) %/e2e/rules %/e2e/sim,$(PACKAGES))
-TEST     = go test -parallel $(PARALLEL) -timeout $(TIMEOUT)
+IN_PROCESS = $(SLOWEST) $(filter-out $(PROCESSES) $(SLOWEST),$(PACKAGES))
+# Some packages mostly wait, so one more runs at a time than there are processors.
+TEST     = $(ROOMY) go test -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -parallel $(PARALLEL) -timeout $(TIMEOUT)
 
 BIN := $(CURDIR)/.bin
 
@@ -86,11 +89,16 @@ demo: build
 build:
 	@CGO_ENABLED=0 $(ROOMY) go build $(BUILDFLAGS) -o licet ./cmd/licet
 
-# Some packages mostly wait, so one more runs at a time than there are processors.
-## test all packages, with whole clusters in one process; ONLY=./fsm/seats chooses
+## test all packages, with whole clusters in one process, but skip or shorten the long tests;
+## ONLY=./fsm/seats tests a package in full, unless you add TESTFLAGS=-short
 test: $(if $(ONLY),,ahead-test)
-	@$(TEST) -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) $(TESTFLAGS) \
-		$(or $(ONLY),$(LONG) $(filter-out $(PROCESSES) $(LONG),$(PACKAGES)))
+	@$(TEST) -exec '$(UNROOMY)' $(if $(ONLY),,-short) $(TESTFLAGS) $(or $(ONLY),$(IN_PROCESS))
+
+## run in full the tests that `test` skips or shortens; ONLY=./fsm/seats chooses
+test-long:
+	@go build -o '$(BIN)/long' ./e2e/long
+	@'$(BIN)/long' list $(or $(ONLY),$(IN_PROCESS)) >'$(BIN)/long-tests'
+	@$(TEST) -exec '$(UNROOMY) "$(BIN)/long" exec' $(TESTFLAGS) $$(cut -d ' ' -f 1 '$(BIN)/long-tests' | uniq)
 
 # Two subjects run at a time, and share PARALLEL.
 ## test the built program in real processes, with signals, kills and terminals; SUBJECT=cli chooses
@@ -152,20 +160,24 @@ sim-mutations:
 	go test -run '^TestMutations$$' -count=1 -v -timeout 0 ./e2e/sim -mutations 100 $(SIMFLAGS)
 
 ## make small mistakes in the licensing rules, drawn by SEED (1), and list those that no test
-## notices; TESTFLAGS=-help lists flags
+## notices; TESTFLAGS=-short asks only the short tests, and -help lists flags
 mutations:
 	go run ./e2e/mutation -dir '$(BIN)/mutation' -seed $(or $(SEED),1) $(TESTFLAGS)
 
 # Nothing in these packages or their tests runs side by side.
 SERIAL := github.com/licet/licet $(addprefix github.com/licet/licet/,api/apiv1 api/scim api/spec config \
-          cmd/licet/offline/% e2e/cost e2e/history e2e/rules e2e/sim/overlay \
+          cmd/licet/offline/% e2e/cost e2e/history e2e/long e2e/mutation e2e/rules e2e/sim/overlay \
           $(addprefix internal/,backup display/% humanize input/% report report/%))
+# The long tests of these packages run nodes side by side. Elsewhere, long tests only add cases and sizes.
+CONCURRENT := $(addprefix github.com/licet/licet/,cmd/licet/install cmd/licet/server cluster cluster/%)
+RACING = $(filter-out %/fsm github.com/licet/licet/fsm/% $(SERIAL),$(UNIT))
 # Without GORACE, every process that ends well waits for a second.
 RACE = CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 go test -race -parallel $(PARALLEL) -timeout $(TIMEOUT)
 # The state machine has no goroutines, so only its tests that read a view meanwhile can race.
-## test with the race detector; needs a C compiler
-race:
-	$(RACE) $(TESTFLAGS) $(filter-out %/fsm github.com/licet/licet/fsm/% $(SERIAL),$(UNIT))
+## test with the race detector: the short tests, and the long ones of clusters; needs a C compiler
+race: ahead-race
+	$(RACE) -short $(TESTFLAGS) $(filter-out $(CONCURRENT),$(RACING))
+	$(RACE) $(TESTFLAGS) $(filter $(CONCURRENT),$(RACING))
 	$(RACE) -run '^TestView' $(TESTFLAGS) ./fsm
 	$(RACE) $(TESTFLAGS) ./e2e/program/concurrent
 	$(RACE) $(TESTFLAGS) ./e2e/sim
@@ -249,7 +261,7 @@ million:
 size: suite/size
 	cd e2e/size && $(SUITE) -test.run '^TestSize$(PART)' -test.timeout 60m $(SIZEFLAGS)
 
-## test with coverage, across packages, into cover.out
+## run the short and the long tests with coverage, across packages, into cover.out
 cover:
 	go test -timeout $(TIMEOUT) -coverpkg=./... -coverprofile=cover.out $(UNIT)
 	go tool cover -func=cover.out | tail -1
@@ -431,6 +443,9 @@ ci:
 # `test` and CI compile ahead of their tests. `go list -export` fills the cache and links nothing.
 ahead-test:
 	@$(ROOMY) go list -export -test ./... >/dev/null
+
+ahead-race:
+	@CGO_ENABLED=1 $(ROOMY) go list -race -export -test $(RACING) ./fsm ./e2e/program/concurrent ./e2e/sim >/dev/null
 
 ## remove what was built
 clean:

@@ -41,6 +41,7 @@ var (
 	only    = flag.String("only", "", "draw only mutants whose names match this `regexp`, such as fit.go:120:")
 	run     = flag.String("run", "", "run only the tests whose names match this `regexp`")
 	skip    = flag.String("skip", "^$", "leave out the tests whose names match this `regexp`")
+	short   = flag.Bool("short", false, "skip or shorten the long tests, as make test does")
 	suites  = flag.String("packages", tested, "whose tests to run")
 )
 

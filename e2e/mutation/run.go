@@ -75,7 +75,7 @@ func (t *test) command(ctx context.Context, limit time.Duration, setting string)
 	limits := fmt.Sprintf(`ulimit -t %.0f; ulimit -d 2000000; exec "$@"`, limit.Seconds())
 	pattern := "^" + strings.ReplaceAll(t.name, "/", "$/^") + "$"
 	cmd := exec.CommandContext(ctx, "sh", "-c", limits, "sh",
-		t.program, "-test.run", pattern, "-test.failfast", "-test.timeout", "20m")
+		t.program, "-test.run", pattern, "-test.failfast", "-test.timeout", "20m", fmt.Sprint("-test.short=", *short))
 	cmd.Dir = t.pkg
 	cmd.Env = append(os.Environ(), setting, "GOMAXPROCS=1", "RAPID_NOFAILFILE=true", "RAPID_SHRINKTIME=0s")
 	return cmd
