@@ -21,9 +21,10 @@ import (
 func TestRemovalOfManyAccounts(t *testing.T) {
 	t.Parallel()
 	r := ClaroReplica(t)
-	r.FillAccounts(2*accounts.SweepLimit + 1)
+	const batch = 1000
+	r.FillAccounts(2*batch + 1)
 	r.Must(RemoveInstanceBody(1))
-	for _, left := range []int{2*accounts.SweepLimit + 1, accounts.SweepLimit + 1, 1, 0} {
+	for _, left := range []int{2*batch + 1, batch + 1, 1, 0} {
 		if got := r.State.AccountTable.Len(); got != left {
 			t.Fatalf("%d rows are left instead of %d", got, left)
 		}
@@ -34,7 +35,7 @@ func TestRemovalOfManyAccounts(t *testing.T) {
 			t.Errorf("the contract has %+v", totals)
 		}
 		CheckRestored(t, r.State)
-		if done := r.Must(ExpireBody()).GetExpired(); done.More != (left > accounts.SweepLimit) {
+		if done := r.Must(ExpireBody()).GetExpired(); done.More != (left > batch) {
 			t.Errorf("with %d rows left: %v", left, done)
 		}
 	}
@@ -68,7 +69,7 @@ func TestStagingBounds(t *testing.T) {
 	r.MustFail(refusals.StagingLimitReached, StageBody(1, "one-more", 1, ListedIn("primary", "ann")))
 	r.Must(StageBody(1, "s1", 2, ListedIn("primary", "bob")))
 	// Expired lists are dropped to make room.
-	r.Now = r.Now.Add(accounts.StagingTTL * time.Second)
+	r.Now = r.Now.Add(time.Hour)
 	r.Must(StageBody(1, "one-more", 1, ListedIn("primary", "ann")))
 	if n := r.State.Stagings.Len(); n != 1 {
 		t.Errorf("%d lists are staged", n)
@@ -166,8 +167,7 @@ func TestNoticesAreBounded(t *testing.T) {
 	r := ClaroReplica(t)
 	i, _ := r.State.InstanceTable.Get(1)
 	for range notices.MaxNotices + 10 {
-		r.Accounts().BeginEpisode(i, "primary", refusals.SeatLimitReached)
-		r.State.EpisodeTable.Delete(&r.State.Checksum, accounts.InstanceKey(1, "primary"))
+		r.Notices().AddNotice(r.Accounts().AreaNotice(notices.NoticeKind(refusals.SeatLimitReached), i, "primary"))
 	}
 	v := r.State.View()
 	if list := v.Notices(0, notices.MaxNotices+100); len(list) != notices.MaxNotices || list[0].ID != 11 {

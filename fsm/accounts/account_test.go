@@ -1,10 +1,11 @@
-package accounts
+package accounts_test
 
 import (
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -14,15 +15,15 @@ import (
 )
 
 // newState returns a state whose instance 1 has an allocation of 2 in the area "staff", from a contract for 3.
-func newState(t *testing.T) *State {
+func newState(t *testing.T) *accounts.State {
 	t.Helper()
 	now := time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
-	tables := new(Tables)
+	tables := new(accounts.Tables)
 	tables.Init(tables.Each)
 	tables.Meta.Rules = rules.Newest
 	tables.Now.WallMs = now.UnixMilli()
 	s := tables.AccountState(new(base.Current))
-	s.contracts().SetContract(&contracts.Contract{
+	s.ContractState(s.Current).SetContract(&contracts.Contract{
 		Doc:   &signed.Contract{ID: "acme", Expiry: now.AddDate(1, 0, 0)},
 		Users: base.Quantities{{Name: "staff", N: 3}},
 	})
@@ -42,7 +43,7 @@ func expect(t *testing.T, want refusals.Code) func(fsmpb.Result, *fsmpb.Refusal)
 	}
 }
 
-func expectActive(t *testing.T, s *State, want string) {
+func expectActive(t *testing.T, s *accounts.State, want string) {
 	t.Helper()
 	if got := strings.Join(s.ActiveAccountNames(1), " "); got != want {
 		t.Fatalf("the active accounts are %q, want %q", got, want)
@@ -107,15 +108,15 @@ func TestAccountNames(t *testing.T) {
 	for name, good := range map[string]bool{
 		"ann": true, "ann@example.com": true, "Ann.Onym": true, `CORP\ann`: true, "0": true, "_svc": true, "Zoë": true,
 		"山田 太郎": true, "O'Neil, \"Bo\"": true,
-		strings.Repeat("x", MaxAccountName): true,
-		"":                                  false, " ann": false, "ann ": false, "a/b": false, "a\nb": false,
+		strings.Repeat("x", accounts.MaxAccountName): true,
+		"": false, " ann": false, "ann ": false, "a/b": false, "a\nb": false,
 		"a\tb": false, "a\x00b": false, "a\x7f": false, "\xff": false,
 		"=1": false, "+1": false, "-1": false, "@a": false, ".": false, "..": false, `"a"`: false,
 		"a\u200bb": false, "a\u202eb": false, "\ufeffann": false, "a\u00a0b": false, "a\ue000": false, "a\ufffd": false,
-		"a\U000e0001":                         false,
-		strings.Repeat("x", MaxAccountName+1): false,
+		"a\U000e0001": false,
+		strings.Repeat("x", accounts.MaxAccountName+1): false,
 	} {
-		if err := CheckAccountName("name", name); (err == nil) != good {
+		if err := accounts.CheckAccountName("name", name); (err == nil) != good {
 			t.Errorf("CheckAccountName(%q) = %v, want valid: %t", name, err, good)
 		}
 	}

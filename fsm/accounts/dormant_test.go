@@ -24,7 +24,7 @@ func TestManyDormantAccounts(t *testing.T) {
 	first := r.Must(DormantBody(1, 30)).GetDormant()
 	Equal(t, "accounts in all, and in the first step", []int{int(first.Total), len(first.Names)},
 		[]int{all, base.ExpireLimit})
-	r.Must(LoginBody(1, r.State.LongestIdleAccount(1).Name))
+	r.Must(LoginBody(1, r.State.ActiveAccountNames(1)[0]))
 	for _, want := range []int{base.ExpireLimit, 1} {
 		r.State = CheckRestored(t, r.State)
 		done := r.Must(ExpireBody()).GetExpired()

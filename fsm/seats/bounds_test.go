@@ -11,7 +11,6 @@ import (
 	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/usage"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -71,7 +70,7 @@ func TestBoundsOfAPool(t *testing.T) {
 
 // K1: a checkout's fields must suit each other.
 func TestFieldsOfACheckout(t *testing.T) {
-	fingerprint := signed.Sum(nil)
+	r, fingerprint := NewReplica(t), signed.Sum(nil)
 	for valid, requests := range map[bool][]*fsmpb.Checkout{
 		true: {
 			{ReleasedMs: base.MaxDateMs},
@@ -90,8 +89,9 @@ func TestFieldsOfACheckout(t *testing.T) {
 		},
 	} {
 		for _, x := range requests {
-			_, err := seats.NormaliseCheckout(ask("ann", x).GetCheckout())
-			Expect(t, fmt.Sprint(x, " is valid"), err == nil, valid)
+			x.Choice = new(fsmpb.Choice)
+			_, refusal := r.Seats().ExplainPoolChoice(ask("ann", x).GetCheckout(), "", r.Now.UnixMilli())
+			Expect(t, fmt.Sprint(x, " is valid"), refusal.GetCode() != string(refusals.Invalid), valid)
 		}
 	}
 }

@@ -1,4 +1,4 @@
-package seats
+package seats_test
 
 import (
 	"bytes"
@@ -12,13 +12,14 @@ import (
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
 )
 
 // stateWithOneRig returns a state with the pool "lab", which has one seat and a queue. A pool of shared resources
 // needs no signed contract.
-func stateWithOneRig(t *testing.T) *State {
+func stateWithOneRig(t *testing.T) *seats.State {
 	t.Helper()
-	s := NewState(new(Tables), new(base.Current))
+	s := seats.NewState(new(seats.Tables), new(base.Current))
 	s.Init(s.Each)
 	s.Meta.Rules = rules.Newest
 	s.Now.WallMs = time.Date(2026, 3, 2, 9, 0, 0, 0, time.UTC).UnixMilli()
@@ -37,7 +38,7 @@ func stateWithOneRig(t *testing.T) *State {
 func holderOfUser(user string) []byte { return bytes.Repeat([]byte(user[:1]), leases.HandleHashSize) }
 
 // checkOutRig asks for a rig in any pool, and then serves the queues, as package fsm does after each command.
-func checkOutRig(s *State, user string, queue bool) *fsmpb.Outcome {
+func checkOutRig(s *seats.State, user string, queue bool) *fsmpb.Outcome {
 	o := new(fsmpb.Outcome)
 	s.Checkout(o, &fsmpb.Checkout{
 		Choice: new(fsmpb.Choice), Product: "rig", User: user, Client: "host", Holder: holderOfUser(user), Queue: queue,
@@ -47,7 +48,9 @@ func checkOutRig(s *State, user string, queue bool) *fsmpb.Outcome {
 }
 
 // expectOutcome returns a function that completes a command, and checks its error code. "" stands for success.
-func expectOutcome(t *testing.T, s *State, want refusals.Code) func(fsmpb.Result, *fsmpb.Refusal) *fsmpb.Outcome {
+func expectOutcome(
+	t *testing.T, s *seats.State, want refusals.Code,
+) func(fsmpb.Result, *fsmpb.Refusal) *fsmpb.Outcome {
 	return func(result fsmpb.Result, refusal *fsmpb.Refusal) *fsmpb.Outcome {
 		t.Helper()
 		if refusal.GetCode() != string(want) {

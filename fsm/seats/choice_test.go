@@ -123,8 +123,14 @@ func TestChoiceIsJudged(t *testing.T) {
 func TestChoiceIgnoresOtherPools(t *testing.T) {
 	r := ChoiceReplica(t)
 	r.OpenPool(&fsmpb.Pool{Name: "own", Size: 1}, "a")
-	ask, _ := seats.NormaliseCheckout(ChoiceCheckout("", 1).GetCheckout())
-	cost := func() float64 { return testing.AllocsPerRun(5, func() { _, _, _ = r.Seats().ChoosePool(ask, "") }) }
+	ask := ChoiceCheckout("", 1).GetCheckout()
+	cost := func() float64 {
+		return testing.AllocsPerRun(5, func() {
+			if _, refusal := r.Seats().ExplainPoolChoice(ask, "", r.Now.UnixMilli()); refusal != nil {
+				t.Fatal(refusal)
+			}
+		})
+	}
 	before := cost()
 	for i := range 20 {
 		r.OpenPool(&fsmpb.Pool{Name: fmt.Sprint("other", i), Size: 1}, "b")

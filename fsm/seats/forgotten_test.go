@@ -8,7 +8,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -121,7 +120,8 @@ func TestForgottenLeaseGetsItsResourcesBack(t *testing.T) {
 func TestRecoveriesForgetLeases(t *testing.T) {
 	r := rigReplica(t, 1)
 	lost := takeRig(r, 1) + 1
-	for range seats.MaxForgottenRanges {
+	const remembered = 64
+	for range remembered {
 		r.State.PrepareRecovery(r.Now.UnixMilli())
 	}
 	wantCause(r, lost, 2, "forgotten")

@@ -1,4 +1,4 @@
-package seats
+package seats_test
 
 import (
 	"fmt"
@@ -11,14 +11,15 @@ import (
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/seats"
 )
 
 // stateForGroups returns an empty state that follows a revision of the rules.
-func stateForGroups(revision uint32) *State {
-	t := new(Tables)
+func stateForGroups(revision uint32) *seats.State {
+	t := new(seats.Tables)
 	t.Init(t.Each)
 	t.Meta = &base.Meta{Rules: revision, Settings: base.DefaultSettings}
-	return NewState(t, new(base.Current))
+	return seats.NewState(t, new(base.Current))
 }
 
 func manyNames(format string, n int) (list []string) {
@@ -73,7 +74,7 @@ func TestGroupsWithAnyNameAreListed(t *testing.T) {
 			t.Fatal(refusals.Detail(refusal))
 		}
 	}
-	s.groups().SetGroup(&fsmpb.GroupRecord{Name: "own", Customer: "acme"})
+	s.GroupState(s.Current).SetGroup(&fsmpb.GroupRecord{Name: "own", Customer: "acme"})
 	if got := len(s.CustomerGroups("", "", 9)); got != 3 {
 		t.Errorf("the cluster lists %d groups, want 3", got)
 	}
