@@ -53,6 +53,8 @@ UNIT     = $(filter-out $(PROCESSES) %/e2e/rules %/e2e/sim,$(PACKAGES))
 IN_PROCESS = $(SLOWEST) $(filter-out $(PROCESSES) $(SLOWEST),$(PACKAGES))
 # Some packages mostly wait, so one more runs at a time than there are processors.
 TEST     = $(ROOMY) go test -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -parallel $(PARALLEL) -timeout $(TIMEOUT)
+# Under -short, rapid tries a fifth of this number of cases. Without the variable, the number is 100.
+FEW_CASES = $(if $(filter -short,$(TESTFLAGS)),RAPID_CHECKS=25)
 
 BIN := $(CURDIR)/.bin
 
@@ -91,8 +93,9 @@ build:
 
 ## test all packages, with whole clusters in one process, but skip or shorten the long tests;
 ## ONLY=./fsm/seats tests a package in full, unless you add TESTFLAGS=-short
+test: override TESTFLAGS := $(if $(ONLY),,-short) $(TESTFLAGS)
 test: $(if $(ONLY),,ahead-test)
-	@$(TEST) -exec '$(UNROOMY)' $(if $(ONLY),,-short) $(TESTFLAGS) $(or $(ONLY),$(IN_PROCESS))
+	@$(FEW_CASES) $(TEST) -exec '$(UNROOMY)' $(TESTFLAGS) $(or $(ONLY),$(IN_PROCESS))
 
 ## run in full the tests that `test` skips or shortens; ONLY=./fsm/seats chooses
 test-long:
@@ -162,7 +165,7 @@ sim-mutations:
 ## make small mistakes in the licensing rules, drawn by SEED (1), and list those that no test
 ## notices; TESTFLAGS=-short asks only the short tests, and -help lists flags
 mutations:
-	go run ./e2e/mutation -dir '$(BIN)/mutation' -seed $(or $(SEED),1) $(TESTFLAGS)
+	$(FEW_CASES) go run ./e2e/mutation -dir '$(BIN)/mutation' -seed $(or $(SEED),1) $(TESTFLAGS)
 
 # Nothing in these packages or their tests runs side by side.
 SERIAL := github.com/licet/licet $(addprefix github.com/licet/licet/,api/apiv1 api/scim api/spec config \

@@ -61,6 +61,9 @@ func TestHoldBorrowed(t *testing.T) {
 // K4: a seat goes on with the borrow that has replaced its lease, also if a renewal is quicker than the
 // token, and then with a longer one.
 func TestSeatMovesToABorrow(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it keeps a seat for a long time")
+	}
 	synctest.Test(t, func(t *testing.T) {
 		o := newOffice(30 * time.Second)
 		c, _ := o.open(t)

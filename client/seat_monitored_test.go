@@ -14,6 +14,9 @@ import (
 
 // O4: the monitored server has granted the seat, so only a revocation ends it.
 func TestMonitoredSeatEndsOnlyWhenRevoked(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it keeps a seat for a long time")
+	}
 	ended := func(cause string) step {
 		return answer(410, "application/problem+json", `{"code":"lease_ended","facts":{"cause":"`+cause+`"}}`)
 	}

@@ -103,6 +103,9 @@ func TestForgottenLeaseIsReplacedOnce(t *testing.T) {
 
 // K14: a program that can pause waits if its seat has gone to somebody else, or its sign-in can't be checked in time.
 func TestSeatWaitsAfterARestore(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it keeps a seat for a long time")
+	}
 	for pausedBy, checkout := range map[time.Duration]step{
 		101 * time.Second: problem(409, "pool_full"),
 		271 * time.Second: problem(503, "not_ready"),

@@ -309,6 +309,9 @@ func TestRestoreIntoANewCluster(t *testing.T) {
 // Under load, every write falls either before or after the restore. Later writes are kept and
 // earlier ones are gone. No audit row is lost or duplicated.
 func TestRestoreUnderLoad(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list := startAll(t, 3)
 		list[0].propose(putContract(t, 1_000_000))

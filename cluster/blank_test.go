@@ -22,6 +22,9 @@ func debugLog(to io.Writer) hclog.Logger {
 // A voter that lost its disk neither votes nor confirms a leader, however it is configured. Its
 // vote could elect a node that lacks acknowledged writes (E3).
 func TestVoterWithoutItsDataDoesNotVote(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	t.Parallel()
 	for name, configure := range map[string]func(*site){
 		"as before":     func(*site) {},
@@ -122,6 +125,9 @@ func TestLostLogIsNoticed(t *testing.T) {
 
 // A member can't undo its removal by asking to join before the removal is committed.
 func TestRemovalIsNotOvertakenByAJoin(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	t.Parallel()
 	for range 4 {
 		list := startAll(t, 3)

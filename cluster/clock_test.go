@@ -186,6 +186,9 @@ func TestD5TimeIsSetBack(t *testing.T) {
 // D3: a jump that would end a contract is held back for a day, or until an operator confirms it.
 // The cluster keeps serving meanwhile.
 func TestD3JumpThatEndsAContractIsHeldBack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	t.Parallel()
 	const year = 365 * 24 * time.Hour
 	for name, believe := range map[string]func(*site, *wrongClock){
@@ -223,6 +226,9 @@ func TestD3JumpThatEndsAContractIsHeldBack(t *testing.T) {
 // D3: the cluster follows an outage of up to a week across a contract's end, but no longer one. Nor does it follow a
 // jump under running nodes, even if they restart afterwards.
 func TestD3OutageIsNoWrongClock(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	t.Parallel()
 	const week = 7 * 24 * time.Hour
 	for name, x := range map[string]struct{ jump, outage, held time.Duration }{

@@ -8,6 +8,9 @@ import (
 // A follower's read request counts as one confirmation of leadership, if the follower is in the
 // leader's term.
 func TestWhoHasToSpeakForALeader(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		for nodes, alone := range map[int]int{3: 1, 5: 2} {
 			list := startAll(t, nodes)

@@ -34,6 +34,9 @@ func oneCluster(t *testing.T, list []*site) {
 }
 
 func TestNodesThatStartAtOddTimesFormOneCluster(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list := sites(t, 3)
 		list[2].start()

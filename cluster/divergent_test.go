@@ -74,6 +74,9 @@ func cutOff(old *site, rest []*site) (common, tail uint64) {
 // stops, and works again after a restart. If it ends after them, the node drops them without
 // stopping. In neither case is the snapshot resent for ever.
 func TestDivergentLogMeetsASnapshot(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	t.Parallel()
 	for name, beyond := range map[string]bool{"tail reaches beyond the snapshot": true, "tail ends before the snapshot": false} {
 		t.Run(name, func(t *testing.T) {

@@ -275,6 +275,9 @@ func TestSilentPeerIsToldOnce(t *testing.T) {
 
 // A rolling restart logs no errors, because operators are advised to alert on them.
 func TestRestartsWriteNoErrors(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	t.Parallel()
 	list, log := gossiping(t, 3), new(lines)
 	for _, s := range list {

@@ -40,6 +40,9 @@ func isTooSlow(err error) bool { return err != nil && strings.Contains(err.Error
 func isLeader(m cluster.Member) bool { return m.Leader && m.Healthy }
 
 func TestSlowLeaderStepsAsideForAHealthyQuorum(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	for name, c := range map[string]struct {
 		slowWrites [3]int64
 		elections  uint64
@@ -162,6 +165,9 @@ func (s *site) slowDown(disk *slowStore, leader *site) {
 }
 
 func TestChangesOfMembersNeedHealthyVoters(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	for _, fate := range []string{"dead", "stolen"} {
 		t.Run(fate, func(t *testing.T) {
 			virtually(t, func(t *testing.T) { testChangesWithSlowVoter(t, fate) })

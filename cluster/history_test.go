@@ -112,6 +112,9 @@ func TestTrailIsTheSameOnAllNodesAfterFailover(t *testing.T) {
 // A node that catches up from a snapshot has a gap in its audit files. The other nodes still have
 // those rows.
 func TestTrailAfterASnapshotHasAGap(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list, log := sites(t, 3), new(lines)
 		for _, s := range list {

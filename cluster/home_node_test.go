@@ -225,6 +225,9 @@ func TestRestoreRespectsAnUnreachableHomeNode(t *testing.T) {
 // S3, S5: a home node with a slow disk is not isolated. It frees the seat of a crashed program, but not one that it is
 // extending.
 func TestSlowHomeNodeConfirms(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list, disks := startWithDisks(t)
 		leader, slow := list[0], list[1]

@@ -100,6 +100,9 @@ func otherThan(list []*site, not ...*site) *site {
 // down gets the key over the node port. The test also covers a node that can't store the key, and
 // one that joins later with only the initial key.
 func TestGossipKeyRotates(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	t.Parallel()
 	all := gossiping(t, 4)
 	list := all[:3]

@@ -115,6 +115,9 @@ func (s *site) derived() string {
 // across restarts. Old signatures still verify, and a retried request gets the same handle and
 // token (rule E1).
 func TestSigningKeyRotates(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		all := sites(t, 4)
 		list := all[:3]
@@ -200,6 +203,9 @@ func TestSigningKeyRotates(t *testing.T) {
 // A leader that dies in mid-rotation leaves an unused key on the members. That does no harm, and
 // the next rotation succeeds.
 func TestLeaderEndsWithinARotation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list := startAll(t, 3)
 		list[0].propose(putContract(t, 1000))
@@ -286,6 +292,9 @@ func TestLeaderEndsWithinARotation(t *testing.T) {
 // Rotation is refused for a caller without the right to administer, whatever the forwarding node
 // claims. It is also refused without a majority, and if a member's version doesn't support it.
 func TestRotationsThatAreRefused(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list := startAll(t, 3)
 		list[0].propose(putContract(t, 30))
@@ -334,6 +343,9 @@ func TestRotationsThatAreRefused(t *testing.T) {
 // A backup contains the private key only on request. With that key, another cluster can sign as the
 // first one did.
 func TestBackupWithTheSigningKey(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list := startAll(t, 3)
 		list[0].propose(putContract(t, 30))

@@ -56,6 +56,9 @@ func (s *site) putSeats() {
 // D4, K2: an idle cluster with leases writes nothing until one is due. A single entry then reclaims
 // that lease and offers the seat to a waiting ticket, within a second on the state's clock.
 func TestD4LeasesAreQuietUntilOneIsDue(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		// An election writes an entry of its own, which spoils the check. In that case, try again with
 		// a new cluster.

@@ -45,6 +45,9 @@ func (s *site) awaitMember(other *site, what string, condition func(cluster.Memb
 }
 
 func TestEveryNodeKnowsOfABrokenLink(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list := followers(t, startAll(t, 3))
 		a, b := list[0], list[1]
@@ -118,6 +121,9 @@ func TestSlowLinkIsNotBroken(t *testing.T) {
 
 // S3: a node that is back confirms the end of a lease only when its extension has expired.
 func TestHealedSiteIsNotIsolated(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list := followers(t, startAll(t, 3))
 		s := list[0]
@@ -207,6 +213,9 @@ func TestFirewallThatSparesOldConnectionsIsReported(t *testing.T) {
 }
 
 func TestRestartsAndLongLinksFailNoTrials(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list := startAll(t, 3)
 		a, b := followers(t, list)[0], followers(t, list)[1]

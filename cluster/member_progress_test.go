@@ -12,6 +12,9 @@ import (
 // A node refuses to start on an older copy of its directory, because it has forgotten acknowledged
 // entries (E3). With its current data it starts again.
 func TestDirectoryTurnedBackIsRefused(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	t.Parallel()
 	for _, role := range []string{"leader", "follower"} {
 		t.Run(role, func(t *testing.T) {

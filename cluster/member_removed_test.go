@@ -58,6 +58,9 @@ func (i impostor) append(to *site, term uint64) error {
 // rejoin. Its holder can only learn of the removal. Nodes that were down during the removal or have
 // restarted since enforce this too.
 func TestRemovedNodeIsNotHeard(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	t.Parallel()
 	list := sites(t, 5)
 	logs := map[*site]*lines{}

@@ -115,6 +115,9 @@ func endsAsNoMember(t *testing.T, s *site) {
 // A replica stays a non-voter while a later node is promoted. It serves linearizable reads,
 // forwards writes, and can move to another address.
 func TestReplicaNeverVotes(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list, later := joiners(t, 3, 5)
 		replica, ordinary := later[0], later[1]
@@ -338,6 +341,9 @@ func TestLeadershipIsHandedToWhoIsThere(t *testing.T) {
 // If configured to, the leader removes a member that has been silent for long. It stops when too
 // few voters would be left.
 func TestSilentMemberIsRemovedDownToAFloor(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list := sites(t, 4)
 		list[3].options.ExpectedNodes = 3

@@ -77,6 +77,9 @@ func grown(t *testing.T, founders, all int) []*site {
 // The founders lose their disks, and their configurations don't list the node that has the data.
 // They must not found a second cluster.
 func TestFoundersDoNotFoundAgain(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list := grown(t, 3, 4)
 		founders, survivor := list[:3], list[3]
@@ -107,6 +110,9 @@ func TestFoundersDoNotFoundAgain(t *testing.T) {
 
 // A cluster grew from one node, so that node expects no peers. It then loses its disk.
 func TestFirstNodeLosesItsDisk(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	t.Parallel()
 	t.Run("while the others run", func(t *testing.T) {
 		virtually(t, func(t *testing.T) {
@@ -210,6 +216,9 @@ func TestRaftOfAnotherClusterIsNotHeard(t *testing.T) {
 // D1: the one node of three whose state differs stops serving, whether it is follower or leader.
 // The others continue.
 func TestNodeThatDiffersDoesNotServe(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	t.Parallel()
 	for name, place := range map[string]int{"a follower": 0, "the leader": 2} {
 		t.Run(name, func(t *testing.T) {

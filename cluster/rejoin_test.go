@@ -31,6 +31,9 @@ func allVote(t *testing.T, list []*site) {
 
 // Recreated containers get new addresses, or each other's.
 func TestAllMembersMoveAtOnce(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list := startAll(t, 3)
 		move := func(addresses ...string) {
@@ -136,6 +139,9 @@ func startTogether(t *testing.T, list []*site) {
 
 // If most directories are moved, all nodes keep their data, and none needs to be readmitted.
 func TestMostDirectoriesAreMoved(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	t.Parallel()
 	for name, moved := range map[string]int{"all": 3, "two of three": 2} {
 		t.Run(name, func(t *testing.T) {
@@ -161,6 +167,9 @@ func TestMostDirectoriesAreMoved(t *testing.T) {
 // Two copies are older than their originals. Although they are a majority, they must not outvote
 // the longer log.
 func TestOlderCopiesDoNotCutTheLongestLog(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list := startAll(t, 3)
 		allVote(t, list)

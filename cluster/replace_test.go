@@ -212,6 +212,9 @@ func TestTokenBringsANodeBack(t *testing.T) {
 // A node that was down when a member rejoined still accepts that member, because the others report
 // it. The rejoined member may be the leader.
 func TestNodeThatWasDownHearsWhoCameBack(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list := startAll(t, 5)
 		order := followers(t, list)

@@ -76,6 +76,9 @@ func others(list []*site, except *site) (rest []*site) {
 }
 
 func TestStalledLeaderIsReplaced(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	test := func(block func(*site) func(), stopOne bool) func(*testing.T) {
 		return func(t *testing.T) {
 			list := startAll(t, 3)
@@ -110,6 +113,9 @@ func TestStalledLeaderIsReplaced(t *testing.T) {
 
 // A command that takes long on all nodes is not the leader's fault.
 func TestLongCommandMovesNoLeader(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	t.Parallel()
 	list := startAll(t, 3)
 	leader := leaderOf(t, list)
@@ -167,6 +173,9 @@ func startSlowVoters(t *testing.T) ([]*site, map[*site]*slowVoter) {
 
 // A follower that took each entry in a write of its own would be minutes behind when the cluster needs it.
 func TestSlowFollowerKeepsUp(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	virtually(t, func(t *testing.T) {
 		list, disks := startSlowVoters(t)
 		leader := leaderOf(t, list)
@@ -188,6 +197,9 @@ func TestSlowFollowerKeepsUp(t *testing.T) {
 }
 
 func TestSlowVotersElectALeader(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
 	for name, c := range map[string]struct {
 		slow, behind int
 		within       time.Duration

@@ -15,6 +15,9 @@ import (
 // TestModelReaches checks that TestModel's random histories have good coverage. Every kind of
 // command must be both accepted and refused, and the important queue events must occur.
 func TestModelReaches(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it needs hundreds of histories")
+	}
 	t.Parallel()
 	for _, w := range workloads {
 		t.Run(w.name, func(t *testing.T) {

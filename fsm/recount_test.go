@@ -55,6 +55,9 @@ func limitEach(count uint64) []*fsmpb.Limit {
 // D6: the golden log has right counts after every entry, except for those that revision 4 miscounted.
 // Whatever else goes missing from its counts and indexes is found, and a Recount brings it back.
 func TestEveryDifferenceIsFound(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it damages every count and index")
+	}
 	t.Parallel()
 	s, now, log := fsm.New(), Epoch, goldenLog(t)
 	recount := slices.IndexFunc(log, func(g goldenEntry) bool { return g.kind == "recount" })

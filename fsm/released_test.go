@@ -11,6 +11,9 @@ import (
 // The golden log leaves many fields of records empty. These snapshots, taken in each release's tests, have them.
 // A state that is written as it was read has lost nothing.
 func TestSnapshotsOfReleases(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it restores hundreds of snapshots")
+	}
 	for _, release := range Releases {
 		t.Run(release.Commit, func(t *testing.T) {
 			archive, err := zip.OpenReader("testdata/released/" + release.Commit + "/snapshots.zip")

@@ -261,6 +261,9 @@ func (y *year) removal(open installer, app installed) {
 
 // A year of the application whose accounts the cluster keeps. It trusts the cluster's key.
 func TestYearOfTheIntranet(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it plays a year")
+	}
 	t.Parallel()
 	virtually(t, yearOfTheIntranet)
 }
@@ -308,6 +311,9 @@ func yearOfTheIntranet(t *testing.T) {
 
 // A year of the application that keeps its own accounts. It has no token, and trusts its vendor's key.
 func TestYearOfTheDashboard(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it plays a year")
+	}
 	t.Parallel()
 	virtually(t, yearOfTheDashboard)
 }

@@ -36,6 +36,9 @@ const salesDates = 18
 // B2, B6: a restore lets no deleted user back in, locks nobody out, and its dry run names the pools that it deletes.
 // C5, C11: what licet announces, and how long it lets a laptop borrow, follow from the same documents.
 func TestYearsOfOrders(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it plays years")
+	}
 	for i := range *customers {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			t.Parallel()

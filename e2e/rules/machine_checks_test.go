@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
+	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -78,7 +79,10 @@ func (m *machine) snapshot(v *fsm.View) []byte {
 // verify feeds the log to a second replica, which must come to the same after each entry (D1). It keeps restarting from
 // its snapshot, so that its indexes are built anew where those of the first were kept up to date.
 func (m *machine) verify() {
-	const restarts = 100
+	restarts := 100
+	if testing.Short() {
+		restarts = 2
+	}
 	second := fsm.New()
 	for i, e := range m.log {
 		outcomes, err := second.Apply(uint64(i+1), e.term, e.data)

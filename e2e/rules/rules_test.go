@@ -22,7 +22,12 @@ var scripts = filepath.Join("..", "testdata", "rules")
 func TestRules(t *testing.T) { playAll(t, "state", newMachine) }
 
 // TestRulesOnClusters plays each rule script on three nodes of its own.
-func TestRulesOnClusters(t *testing.T) { playAll(t, "cluster", newNodes) }
+func TestRulesOnClusters(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it starts three nodes for each script")
+	}
+	playAll(t, "cluster", newNodes)
+}
 
 // playAll plays all scripts. A line that begins with [state] is played only where that is the kind of the target.
 func playAll(t *testing.T, kind string, start func(t testing.TB, script string) target) {

@@ -57,6 +57,9 @@ func (w *world) ready(t *testing.T, s *site, most time.Duration) {
 
 // TestWritesGoOnWhenNodesAreRestarted: a follower was away for a while. Once it says that it is ready, others can be stopped: writes go on.
 func TestWritesGoOnWhenNodesAreRestarted(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it restarts nodes in several ways")
+	}
 	for _, way := range []struct {
 		name     string
 		gone, is func(*world, *site)

@@ -65,6 +65,9 @@ func patiently(t *testing.T, s *site, who roles.Principal, most time.Duration, b
 
 // K2: fifty renewals a second through all nodes make about one entry a second, and a checkout among them does not wait.
 func TestRenewalsShareEntries(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it sends a thousand renewals")
+	}
 	const seconds, rate = 20, 50
 	inWorld(t, flawless, func(t *testing.T, w *world, c *client) {
 		renewal, sites := takeSeat(t, c), w.members()
@@ -99,6 +102,9 @@ func TestRenewalsShareEntries(t *testing.T) {
 
 // K2: a renewal does not wait if its request or its lease is short of time, even in the lease's last second.
 func TestLateRenewalsDoNotWait(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it waits out many leases")
+	}
 	inWorld(t, flawless, func(t *testing.T, w *world, c *client) {
 		renewal := takeSeat(t, c)
 		for _, s := range []*site{w.leader(), w.followers()[0]} {

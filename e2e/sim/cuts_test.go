@@ -40,6 +40,9 @@ type outage struct {
 
 // S1 to S5: some seeds of the load "cuts" are clean, and reach the situations that they are for.
 func TestSeatsRideOutCuts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it runs nine simulations")
+	}
 	race.SkipSequential(t)
 	s, l := &series{sums: map[string]int{}}, loads["cuts"]
 	for _, seed := range []uint64{2, 4, 14, 18, 20, 21, 22, 33, 34} {

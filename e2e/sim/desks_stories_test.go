@@ -14,6 +14,9 @@ import (
 // inCompany plays a story at a company, and then closes the company down. want has the exact counts of some events.
 func inCompany(t *testing.T, bought purchase, want map[string]int, story func(*company)) {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("long: a company works through a partition")
+	}
 	dir, journal := workDir(t), io.Discard
 	defer os.RemoveAll(dir)
 	if *verbose {

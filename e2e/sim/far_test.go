@@ -48,6 +48,9 @@ func (w *world) failOver(t *testing.T) time.Duration {
 }
 
 func TestFailoverTime(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it needs many elections")
+	}
 	for roundTrip, most := range map[time.Duration]time.Duration{
 		0: 2 * time.Second, 300 * time.Millisecond: 4 * time.Second, 600 * time.Millisecond: 7 * time.Second,
 	} {

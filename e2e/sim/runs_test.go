@@ -154,6 +154,9 @@ func workDir(t *testing.T) string {
 
 // TestSim runs a series of seeds, and with -failed those that once found a bug.
 func TestSim(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it runs whole simulations")
+	}
 	if *retryFlag != 0 {
 		retry(t, chosen(t, *retryFlag))
 		return

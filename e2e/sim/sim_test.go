@@ -138,6 +138,9 @@ func TestComebackUnseatsNobody(t *testing.T) {
 // TestElectionsExtendNoLease: leaders whose clocks are off, each by what is allowed, follow one another, and leases
 // last by no more than the outages longer (rule D2). One second in fifty is for those and for clocks that run slowly.
 func TestElectionsExtendNoLease(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it needs many elections")
+	}
 	skew := func(s *site, i int) {
 		s.clock.correct()
 		s.clock.jump(time.Duration(i-1) * maxSkew * 2 / 5)
@@ -168,6 +171,9 @@ func TestElectionsExtendNoLease(t *testing.T) {
 // TestLostNodeIsTold: operators are told of a member that was silent for five minutes, once, whoever leads meanwhile,
 // and again if it is lost after it was back.
 func TestLostNodeIsTold(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it runs a cluster for 17 minutes")
+	}
 	race.SkipSequential(t)
 	var mu sync.Mutex
 	var told []string

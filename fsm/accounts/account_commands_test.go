@@ -43,6 +43,9 @@ func TestRemovalOfManyAccounts(t *testing.T) {
 
 // A staged list can hold MaxListed accounts, and no more.
 func TestLargestSync(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it syncs the longest list")
+	}
 	t.Parallel()
 	r := ClaroReplica(t)
 	r.FillAccounts(accounts.MaxInline)

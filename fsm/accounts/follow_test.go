@@ -207,6 +207,9 @@ func TestPromisedLicenseCountsForAllInstances(t *testing.T) {
 
 // I10
 func TestUsersBeyondThePurchaseWaitAfterATrial(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it plays each way of buying")
+	}
 	for name, purchase := range map[string]func(wiki){
 		"during the trial": func(w wiki) { w.buy("paid", 1, 2) },
 		"by a revision":    func(w wiki) { w.buy("trial", 2, 2) },

@@ -170,6 +170,9 @@ func TestBlockOutlastsAPoolsDomain(t *testing.T) {
 
 // R7.
 func TestBlocksAreBounded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it fills the table of blocks")
+	}
 	pool := SeatPool("p0", 2, &fsmpb.PoolProduct{Name: "f"})
 	for _, limit := range []int{2000, 100_000} {
 		r := SmallReplica(t, pool)

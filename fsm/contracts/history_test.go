@@ -57,6 +57,9 @@ func TestSeatHistory(t *testing.T) {
 
 // C12
 func TestAContractForgetsItsOldestPast(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it fills a contract with revisions")
+	}
 	r := NewReplica(t)
 	r.SetRules(rules.Newest)
 	var products []string

@@ -33,6 +33,9 @@ func TestShareOfSessions(t *testing.T) {
 
 // M6, Q1
 func TestShareOfTickets(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it fills a quota of tickets")
+	}
 	r := CustomersReplica(t, "a", "b")
 	r.OpenPoolOfOne("a", "a2")
 	for n := range contracts.MaxCustomerTickets + 2 {

@@ -94,6 +94,10 @@ func TestNobodyIsDeniedBesideRoom(t *testing.T) {
 		return 0
 	}
 	rapid.Check(t, func(t *rapid.T) { play(t) })
+	if testing.Short() {
+		return // a few histories don't reach the rare events
+	}
+
 	for seed := 0; seed < 1000 && chains == 0; seed++ {
 		rapid.Custom(play).Example(seed)
 	}

@@ -31,6 +31,9 @@ func manyNames(format string, n int) (list []string) {
 
 // W2: each bound of groups is reached, and one more is refused.
 func TestGroupsAreBounded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it fills all groups")
+	}
 	t.Parallel()
 	checkGroupBounds(t, rules.Revision8, 10_000, 500_000)
 	checkGroupBounds(t, rules.Revision9, 100_000, 2_000_000)

@@ -99,6 +99,9 @@ func TestLimitsRiseWithTheRules(t *testing.T) {
 
 // U1: a pool can reach all its limits at once. Neither its definition nor a contract's revision takes it further.
 func TestLargestPool(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it fills a pool")
+	}
 	t.Parallel()
 	r := NewReplica(t)
 	r.Must(featureOrder(t, 0, 1, 0, 4000))
@@ -126,6 +129,9 @@ func TestLargestPool(t *testing.T) {
 
 // P11: the products that a revision adds join the customer's pool together.
 func TestThousandsOfProductsJoinAPool(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it needs thousands of products")
+	}
 	t.Parallel()
 	r := NewReplica(t)
 	order := featureOrder(t, 0, 1, 0, 300)
@@ -139,6 +145,9 @@ func TestThousandsOfProductsJoinAPool(t *testing.T) {
 
 // W2: a group with the most members and long names survives a snapshot.
 func TestLargestGroup(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it fills a group")
+	}
 	t.Parallel()
 	r := NewReplica(t)
 	cmd := &fsmpb.ChangeGroup{Group: "students", Replace: true, Add: new(fsmpb.Members)}

@@ -451,6 +451,10 @@ func TestMixedBorrows(t *testing.T) {
 	t.Parallel()
 	met := map[[2]string]bool{}
 	rapid.Check(t, func(t *rapid.T) { playBorrows(t, met, signed.Terms{}) })
+	if testing.Short() {
+		return // a few histories don't reach the rare events
+	}
+
 	for _, name := range []string{
 		"withdrawn borrow", "borrowed again without the handle", "borrow ends with extra seats",
 		"moved", "out of moves", "extended after a reduction",
@@ -470,6 +474,10 @@ func TestMixedSharedBorrows(t *testing.T) {
 	met := map[[2]string]bool{}
 	shared := slices.DeleteFunc(slices.Clone(seatmix.Seats), func(x signed.Terms) bool { return x.Seat == "" })
 	rapid.Check(t, func(t *rapid.T) { playBorrows(t, met, Pick(t, "one seat", shared...)) })
+	if testing.Short() {
+		return // a few histories don't reach the rare events
+	}
+
 	if !met[[2]string{"outlasted a borrow", ""}] {
 		t.Error("no session outlasted a borrow")
 	}

@@ -155,6 +155,10 @@ func TestMixedWatchedPools(t *testing.T) {
 	t.Parallel()
 	met := map[[2]string]bool{}
 	rapid.Check(t, func(t *rapid.T) { playWatched(t, met) })
+	if testing.Short() {
+		return // a few histories don't reach the rare events
+	}
+
 	wanted := [][2]string{{"filled a lease", ""}, {"regained", ""}, {"waited for an observation", ""}}
 	for _, setting := range watchedSettings {
 		wanted = append(wanted, [2]string{setting.Name, setting.Name})

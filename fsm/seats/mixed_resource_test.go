@@ -242,6 +242,10 @@ func TestMixedOwnSeats(t *testing.T) {
 	t.Parallel()
 	met := map[[2]string]bool{}
 	rapid.Check(t, func(t *rapid.T) { playOwn(t, met) })
+	if testing.Short() {
+		return // a few histories don't reach the rare events
+	}
+
 	wanted := [][2]string{
 		{"got the seat that it named", ""},
 		{"got a seat that it selected", ""},

@@ -513,6 +513,10 @@ func TestMixedSettings(t *testing.T) {
 	t.Parallel()
 	met := map[[2]string]bool{}
 	rapid.Check(t, func(t *rapid.T) { playMixed(t, met) })
+	if testing.Short() {
+		return // a few histories don't reach the rare events
+	}
+
 	var names []string
 	for name := range seatmix.Terms {
 		names = append(names, name)

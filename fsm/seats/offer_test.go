@@ -188,6 +188,9 @@ func TestSeatsOfASharedPoolAreOffered(t *testing.T) {
 
 // Q1: offers come on top of queue_limit, and a pool change must reach the tickets behind them too.
 func TestPoolChangeReachesTheWholeQueue(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it fills a queue")
+	}
 	for revision, left := range map[uint32]int{rules.Revision3: 1, rules.Newest: 0} {
 		r := NewReplica(t)
 		m := store.Edit(r.State.Meta)

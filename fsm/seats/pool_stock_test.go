@@ -162,6 +162,9 @@ func TestManySeatsMove(t *testing.T) {
 
 // U1: a pool has at most MaxMoreContracts further contracts, each once.
 func TestListOfContracts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it fills a pool with contracts")
+	}
 	m := TwoPurchases(t, Unchanged)
 	var more []string
 	for i := range pools.MaxMoreContracts + 1 {

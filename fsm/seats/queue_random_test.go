@@ -91,6 +91,9 @@ func (b *busyPools) step() {
 // Q2, Q10, D6: a command serves the queues by shortcuts, which must miss no ticket. The replica compares the queues
 // with fresh decisions after each command, and the indexes with the rows.
 func TestBusyQueuesMissNoTicket(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it needs 40 histories")
+	}
 	t.Parallel()
 	var leases, tickets uint64
 	for seed := range uint64(40) {

@@ -10,12 +10,18 @@ import (
 
 // D1: each released revision of the rules still decides as its release did.
 func TestHistoriesOfReleases(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it replays thousands of commands")
+	}
 	t.Parallel()
 	ReplayReleases(t, "seats")
 }
 
 // D1: the same holds for random histories, which a release has applied under each released revision.
 func TestRandomHistoriesOfReleases(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it replays thousands of commands")
+	}
 	t.Parallel()
 	for revision := range Releases[len(Releases)-1].Rules + 1 {
 		file := fmt.Sprintf("%s/random-%d.json.gz", recorderOf(revision), revision)

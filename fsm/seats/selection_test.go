@@ -418,6 +418,10 @@ func TestOffersAgreeWithBruteForceMatching(t *testing.T) {
 		}
 	}
 	rapid.Check(t, play)
+	if testing.Short() {
+		return // a few histories don't reach the rare events
+	}
+
 	for _, milestone := range []string{"moved for another", "passed a ticket", "limit", "partition"} {
 		for seed := 0; seed < 300 && !met[milestone]; seed++ {
 			rapid.Custom(func(t *rapid.T) int { play(t); return 0 }).Example(seed)

@@ -101,6 +101,9 @@ func TestBackupIsTheStateThatWasWritten(t *testing.T) {
 // Each bit of a backup counts, and so does each byte that is missing or too much: nothing of it is there to be
 // restored. 3 turns one version into the other.
 func TestDamagedBackupsAreRefused(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it damages every byte")
+	}
 	for _, withKey := range []bool{false, true} {
 		whole := written(t, view(t, 2), testKey(2), withKey)
 		if b, err := Read(bytes.NewReader(whole)); err != nil || (b.SigningKey != nil) != withKey {

@@ -214,6 +214,9 @@ func TestWaits(t *testing.T) {
 
 // Pools beyond the bound are told as one, and none of their seats is lost.
 func TestSeriesAreBounded(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it fills the limit of series")
+	}
 	m := newMachine(t)
 	for i := range maxContracts + 5 {
 		m.contract(fmt.Sprintf("c%04d", i), 10)

@@ -101,6 +101,9 @@ func differ(a, b *report.Answer) string {
 
 // M1. It counts allocations, so it must not run beside other tests.
 func TestCustomerReportsAreAsIfAlone(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it runs every report for several customers")
+	}
 	for _, days := range []int{1, 4} {
 		alone, among := hosting(t, 0, days).sourceOf("Acme"), hosting(t, 410, days).sourceOf("Acme")
 		unaided := alone
@@ -162,6 +165,9 @@ func TestTheNodeReadsTodaysEntriesForItsCustomers(t *testing.T) {
 
 // It counts allocations, so it must not run beside other tests.
 func TestTheFirstCustomerAfterAStartPaysNoMore(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it needs a large history")
+	}
 	n := hosting(t, 410, 4)
 	n.restart()
 	n.upkeep()

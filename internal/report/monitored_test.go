@@ -68,6 +68,9 @@ func TestStaleTimeIsUnknown(t *testing.T) {
 // O7: the recommendation on a monitored pool rests on its full hours, and neither claims that nobody was denied nor
 // drops seats.
 func TestRecommendationOnAMonitoredPool(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it replays weeks of demand")
+	}
 	t.Parallel()
 	for busy, want := range map[uint64]string{
 		4: "full on 30 days, for about 60 hours in total",

@@ -448,6 +448,9 @@ func TestLargeGroupKeepsAnErasedMember(t *testing.T) {
 
 // The search index finds a rename among many entries, and the next report continues the search.
 func TestRenamesAreFoundThroughTheIndex(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it needs a large history")
+	}
 	t.Parallel()
 	n := newOffice(t, rules.Newest)
 	n.RequestSeats("lyon", "ann", 1)

@@ -49,6 +49,9 @@ func (s *site) backsUp() {
 // It runs alone. After each step the nodes write the sheets of 122 days, which under the race detector
 // can starve this process for seconds, and would cost the other tests their leaders.
 func TestThreeYears(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it plays three years")
+	}
 	sites := threeSites(t)
 	ca, token := sites[0].read("ca.pem"), strings.TrimSpace(string(sites[0].read("token")))
 	serves := func(s *site, name string) {

@@ -203,6 +203,9 @@ func (s *site) client(ca []byte, o client.Options) *client.Client {
 // threeSites installs a cluster by the short way.
 func threeSites(t *testing.T, more ...string) []*site {
 	t.Helper()
+	if testing.Short() {
+		t.Skip("long: three nodes wait for real elections")
+	}
 	c := new(clock)
 	sites := []*site{newSite(t, "bordeaux", c), newSite(t, "lyon", c), newSite(t, "paris", c)}
 	token := sites[0].found(more...)

@@ -16,6 +16,9 @@ import (
 // Jobs with several products finish, although single jobs keep all queues busy, pools share contracts, released
 // seats linger, and some jobs wait for a broken phone.
 func TestRandomJobsAllFinish(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it runs many jobs")
+	}
 	inLab(t, func(l *lab) {
 		l.rigs("boards", "board-1", "board-2")
 		l.rigs("phones", "phone-a", "phone-b", "phone-c")
@@ -76,6 +79,9 @@ func TestRandomJobsAllFinish(t *testing.T) {
 
 // Each kind of lab keeps its seats busy when all jobs need two products and the queues are deep.
 func TestDeepQueuesKeepTheirThroughput(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it runs many jobs")
+	}
 	const jobs, lasts = 12, time.Minute
 	for name, x := range map[string]struct {
 		args     []string

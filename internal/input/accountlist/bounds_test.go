@@ -10,6 +10,9 @@ import (
 // TestBounds: no small file takes much memory or work. It counts all that is allocated, which is
 // more than the peak, and grows with the work too.
 func TestBounds(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it reads the largest lists")
+	}
 	head := textRow("name", "area")
 	// padding lets a workbook unpack to more, so that it meets the other bounds.
 	padded := func(padding int, part, text string) []byte {

@@ -247,6 +247,9 @@ var (
 )
 
 func TestKnownDemand(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it replays months of demand")
+	}
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		tasks     []task
@@ -385,6 +388,9 @@ func TestBusyDayWithinTheTarget(t *testing.T) {
 }
 
 func TestHighCertaintyTakes48Weeks(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it replays a year of demand")
+	}
 	t.Parallel()
 	r := reporttest.NewCompany(t)
 	r.AddSite("lyon", 1)
@@ -408,6 +414,9 @@ func TestUnknownReservation(t *testing.T) {
 
 // The target would allow for fewer seats, but not once somebody was denied on three days.
 func TestDenialsKeepSeats(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it replays months of demand")
+	}
 	t.Parallel()
 	for days, want := range map[int]int{2: 12, 3: 13} {
 		var tasks []task

@@ -13,6 +13,9 @@ import (
 
 // The company has bought ten seats. A recommendation buys none that it owns, and drops none that somebody wants.
 func TestRecommendationKnowsWhatIsOwned(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it replays months of demand")
+	}
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		history func(r reporttest.Recorder)

@@ -18,6 +18,9 @@ import (
 )
 
 func TestRecommendation(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it replays months of demand")
+	}
 	t.Parallel()
 	type moves = []recommend.Transfer
 	for name, tt := range map[string]struct {

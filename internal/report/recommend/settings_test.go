@@ -17,6 +17,9 @@ import (
 // Each day, user0 to user5 work in Lyon, which has 8 seats, and two others in Paris, which has 10. The settings change
 // only afterwards.
 func TestRecommendationUnderNewSettings(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it replays months of demand")
+	}
 	t.Parallel()
 	type reservations = []*fsmpb.Reservation
 	board := &fsmpb.Reservation{Name: "board", Seats: 3, Users: []string{"ceo"}}

@@ -10,6 +10,9 @@ import (
 
 // Scripts parse the inPipes headings in a pipe and in CSV, while a terminal shows the short ones.
 func TestReportHeadings(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it needs a company's history")
+	}
 	trail, gap := officeFile(t), regexp.MustCompile(`  +`)
 	for report, want := range map[string]struct{ inPipes, short string }{
 		"denials --summary": {

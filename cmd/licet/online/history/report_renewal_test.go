@@ -38,6 +38,9 @@ func TestReportOfTheWeek(t *testing.T) {
 }
 
 func TestRenewalReportsAsSpreadsheets(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it needs a company's history")
+	}
 	for args, want := range map[string]string{
 		"recommend --product cad": "cad,check,12,11,0,",
 		// Simulations were refused because cad filled their pool, and never reached their cap.

@@ -78,6 +78,9 @@ func TestReportsRefuseWhatWasAltered(t *testing.T) {
 
 // Each report that draws does so in both forms, for one pool and for several lines.
 func TestReportPictures(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it needs a company's history")
+	}
 	race.SkipSequential(t)
 	trail := officeFile(t)
 	for _, report := range []string{
@@ -139,6 +142,9 @@ func TestReportsOfAYoungTrail(t *testing.T) {
 
 // A mistyped name must not look like a pool or product that nobody uses.
 func TestReportsRejectUnknownNames(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it needs a company's history")
+	}
 	trail := officeFile(t)
 	const noProduct, noPool = "no product nosuch in this period", "no pool nosuch in this period"
 	for report, want := range map[string]string{
