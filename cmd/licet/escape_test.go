@@ -15,6 +15,9 @@ const steering = "\u009b2J\x7f\u202e" + `\u001b[2J`
 
 // Whatever texts a node sends, no command prints a control character, in any form of output.
 func TestNoCommandPrintsControlCharacters(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it runs every command")
+	}
 	t.Parallel()
 	texts := regexp.MustCompile(`":"[^"]*`)
 	isTime := regexp.MustCompile(`^":"\d{4}-\d\d-\d\dT`)

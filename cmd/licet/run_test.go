@@ -32,6 +32,9 @@ func verbs(commands []*cli.Command, path ...string) [][]string {
 }
 
 func TestEveryVerbRefusesWhatItDoesNotKnow(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it runs every command many times")
+	}
 	race.SkipSequential(t)
 	f := commandtest.NewFake(t, 200, "{}")
 	for _, words := range verbs(program().App(command.Streams{}).Commands) {

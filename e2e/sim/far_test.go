@@ -70,6 +70,9 @@ func TestFailoverTime(t *testing.T) {
 
 // At the longest round trip, with 1 % of all packets lost, a node joins, takes over, and keeps leading.
 func TestFarSitesWork(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it tries many distances")
+	}
 	far := apart(600 * time.Millisecond)
 	inWorld(t, far, func(t *testing.T, w *world, _ *client) {
 		added, err := w.add("satellite")
@@ -118,6 +121,9 @@ func TestIsolationIsNoticedAfterTenSeconds(t *testing.T) {
 
 // What a follower has missed arrives within twice the time that its bytes need, and the leader stays.
 func TestCatchesUpOverASlowLink(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it sends a large state")
+	}
 	for name, c := range map[string]struct {
 		entries, bytes int
 		trailingLogs   uint64
@@ -182,6 +188,9 @@ func stageAccounts(t *testing.T, n *cluster.Node, entries, bytes int) {
 
 // On a long line, a write takes one round trip at the leader and two elsewhere, also while others are in flight.
 func TestFarWritesDoNotWaitForEachOther(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it sends many writes")
+	}
 	const roundTrip = 300 * time.Millisecond
 	inWorld(t, apart(roundTrip), func(t *testing.T, w *world, _ *client) {
 		w.network.SetLossless()
@@ -204,6 +213,9 @@ func TestFarWritesDoNotWaitForEachOther(t *testing.T) {
 
 // Heartbeats get stuck behind a transfer. A leader that needs this follower keeps its term, unless the silence lasts.
 func TestTransferCostsNoLeader(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it needs many elections")
+	}
 	inWorld(t, apart(300*time.Millisecond), func(t *testing.T, w *world, _ *client) {
 		leader, followers := w.leader(), w.followers()
 		slow := followers[0]

@@ -225,7 +225,7 @@ func TestCommandsReachAllTicketsThatTheyAffect(t *testing.T) {
 		}
 		m.playFarm(t)
 	})
-	if longest < 50 {
+	if longest < 50 && !testing.Short() {
 		t.Errorf("at most %d tickets waited; want 50", longest)
 	}
 }

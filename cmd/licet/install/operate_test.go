@@ -39,6 +39,9 @@ func (s *site) get(path string, filesOf *site) (status int, body string) {
 
 // A new cluster can be scraped and gossips, and doctor names a node whose gossip port the others can't reach.
 func TestMonitoringNeedsNoSetup(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it waits for real gossip")
+	}
 	t.Parallel()
 	first := newSite(t, "bordeaux", new(clock))
 	lyon := newSite(t, "lyon", first.clock)

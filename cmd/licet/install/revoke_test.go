@@ -256,6 +256,9 @@ func TestStolenNode(t *testing.T) {
 
 // Wherever the change of the files stops, the nodes start again with them, and another run from the other node works.
 func TestShutOutIsInterrupted(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it restarts real nodes after each step")
+	}
 	t.Parallel()
 	first := newSite(t, "bordeaux", new(clock))
 	lyon := newSite(t, "lyon", first.clock)

@@ -180,7 +180,11 @@ func (c variedCompany) setAdmin(r *rand.Rand, admin bool) {
 
 // Whatever the provider leaves out, and whenever it fails, a session keeps to the times in docs/reference/roles.md.
 func TestRandomRenewals(t *testing.T) {
-	for n := range 24 {
+	companies := 24
+	if testing.Short() {
+		companies = 3
+	}
+	for n := range companies {
 		t.Run(fmt.Sprint(n), func(t *testing.T) {
 			t.Parallel()
 			r := seed.Rand(t.Name())
