@@ -6,7 +6,6 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
-	"testing"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/google/go-cmp/cmp/cmpopts"
@@ -79,10 +78,7 @@ func (m *machine) snapshot(v *fsm.View) []byte {
 // verify feeds the log to a second replica, which must come to the same after each entry (D1). It keeps restarting from
 // its snapshot, so that its indexes are built anew where those of the first were kept up to date.
 func (m *machine) verify() {
-	restarts := 100
-	if testing.Short() {
-		restarts = 2
-	}
+	const restarts = 100
 	second := fsm.New()
 	for i, e := range m.log {
 		outcomes, err := second.Apply(uint64(i+1), e.term, e.data)
