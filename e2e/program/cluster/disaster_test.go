@@ -73,7 +73,7 @@ func TestDisaster(t *testing.T) {
 	if left, _ := filepath.Glob(c.Path(".cluster.backup*")); len(left) > 0 {
 		t.Errorf("files are left: %q", left)
 	}
-	out := MustRun(t, "cluster", "debug", "cluster", "backup", file, "--public-key", public)
+	out := MustRun(t, "cluster", "debug", "backup", file, "--public-key", public)
 	for _, want := range []string{id, state.Digest, "by one of the keys in --public-key", "instances         2"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("licet cluster debug backup does not say %q:\n%s", want, out)
@@ -92,7 +92,7 @@ func TestDisaster(t *testing.T) {
 	altered := c.Write("altered.backup", string(text))
 	change(t, altered, func(size int) int { return size / 2 })
 	for _, bad := range []string{short, altered} {
-		c.Fails(3, "cluster", "debug", "cluster", "backup", bad)
+		c.Fails(3, "cluster", "debug", "backup", bad)
 		c.Fails(3, "cluster", "restore", bad, "--into", id)
 	}
 	c.Fails(3, "cluster", "restore", file, "--into", "another")

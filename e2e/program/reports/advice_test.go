@@ -150,15 +150,8 @@ func TestFiguresAgree(t *testing.T) {
 	if v.SeatsToBuy == 0 || v.Cost != 1000.5*float64(v.SeatsToBuy) || v.Target.UnservedPerThousand != 20 {
 		t.Fatalf("recommendation = %+v, want seats to buy at 1000.5 each, and a target of 20 per thousand", v)
 	}
-	says(
-		fmt.Sprintf("render,buy,%d,%d,%d,", v.Seats, v.Peak, v.SeatsToBuy),
-		"report",
-		"verdict",
-		"--vendor",
-		"first",
-		"-o",
-		"csv",
-	)
+	says(fmt.Sprintf("render,buy,%d,%d,%d,", v.Seats, v.Peak, v.SeatsToBuy),
+		"report", "recommend", "--vendor", "first", "-o", "csv")
 	says(v.Sentence, "report", "recommend")
 	for _, path := range []string{"/products", "/", "/reports/renewal"} {
 		page.Reads(path, "costs "+recommend.Money(v.Cost, "CHF"))
@@ -230,7 +223,8 @@ func (a audited) poolAgrees(p recommend.PoolResult, page *Visitor, says func(str
 		)
 		shows("/products/render?", "|%d|%d|%.1f|", x.Size, x.Unserved, x.PeopleWaitSeconds/3600)
 	}
-	csv(fmt.Sprintf("pool_full,%d,%d,", today.Denials, today.Unserved), "denials")
+	says(fmt.Sprintf("pool_full,%d,%d,", today.Denials, today.Unserved),
+		"denials", "--summary", "--pool", p.Pool, "-o", "csv")
 	shows("/reports/refusals?days=60&", "pool full|%d|%d|", today.Denials, today.Unserved)
 	page.Reads("/products/render?pool="+p.Pool, fmt.Sprint(today.Unserved, " requests unserved"), p.Why)
 
