@@ -3,7 +3,6 @@
 package upgrade
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
@@ -18,7 +17,7 @@ func forgiveWrongCounts(log string) string { return strings.ReplaceAll(log, Wron
 // has not counted the two seats that Ann had by then.
 func miscounting(t *testing.T, set map[string]string) *Cluster {
 	t.Helper()
-	c := StartCluster(t, Setup{Edition: editionAt(t, *older), Set: set, Forgiven: forgiveWrongCounts})
+	c := StartCluster(t, Setup{Edition: release(t, "552d427"), Set: set, Forgiven: forgiveWrongCounts})
 	busyPurchases(c)
 	limitPurchases(c)
 	return c
@@ -27,18 +26,18 @@ func miscounting(t *testing.T, set map[string]string) *Cluster {
 func busyPurchases(c *Cluster) {
 	c.T.Helper()
 	for _, id := range []string{"may", "october"} {
-		c.Fails(0, "contract", "apply",
+		runRelease(c, "contract", "apply",
 			c.Write(id, c.Sign(ContractYAML(id, 1, 1)+"products:\n  cad: {model: floating, quantity: 5}\n")))
 	}
-	c.Fails(0, "pool", "create",
+	runRelease(c, "pool", "create",
 		c.Write("both.yaml", "{name: both, contract: may, more_contracts: [october], size: 10, ttl_default: 3600, products: {cad: {}}}"))
-	c.Fails(0, "pool", "activate", "both")
+	runRelease(c, "pool", "activate", "both")
 	seatsForAnn(c, 2, "")
 }
 
 func limitPurchases(c *Cluster) {
 	c.T.Helper()
-	c.Fails(0, "pool", "change", "--name", "both", "--limit-each", "2")
+	runRelease(c, "pool", "change", "--name", "both", "--limit-each", "2")
 }
 
 func seatsForAnn(c *Cluster, count uint64, want apiv1.Code) {
@@ -51,48 +50,22 @@ func seatsForAnn(c *Cluster, count uint64, want apiv1.Code) {
 	c.Settled()
 }
 
-func upgradeNodes(t *testing.T, c *Cluster, nodes ...*Node) {
-	t.Helper()
-	now := editionAt(t, Program)
-	for _, n := range nodes {
-		n.Stop()
-		useEdition(n, now)
-		n.Start()
-		c.WaitReady(n)
-	}
-}
-
-// TestWrongCountsAcrossAnUpgrade: D6: upgraded nodes decide as the others do, and say that their counts are wrong. The
-// last node's upgrade mends them, and nobody loses a seat.
-func TestWrongCountsAcrossAnUpgrade(t *testing.T) {
+// TestOlderWrongCounts: D6: the upgrade fixes the counts before the first request, and nobody loses a seat.
+func TestOlderWrongCounts(t *testing.T) {
 	c := miscounting(t, nil)
 	seatsForAnn(c, 1, "")
-	upgradeNodes(t, c, c.Nodes[:2]...)
-	seatsForAnn(c, 1, "")
-	says := func(want string, args ...string) {
-		t.Helper()
-		Eventually(t, args[0]+" says "+want, func() error {
-			_, out, errs := RunLicet(t,
-				[]string{"LICET_ENDPOINTS=" + c.Nodes[0].URL(), "LICET_TOKEN_FILE=" + c.Path("token")}, args...)
-			if !strings.Contains(out, want) {
-				return errors.New(out + errs)
-			}
-			return nil
-		})
-	}
-	says("the counts on "+c.Nodes[1].ID+" don't match its data (tallies)", "doctor")
-	upgradeNodes(t, c, c.Nodes[2])
-	says("recount", "audit", "list", "--kind", "recount", "-o", "json")
+	upgradeAll(t, c)
 	seatsForAnn(c, 1, apiv1.CodeLimitReached)
-	for _, want := range []string{"allows at most 2 seats", "with 4 already in use"} {
-		says(want, "explain", "both", "cad", "--user", "ann", "--client", "ws-1")
+	said := c.Fails(3, "explain", "both", "cad", "--user", "ann", "--client", "ws-1")
+	if !strings.Contains(said, "allows at most 2 seats") || !strings.Contains(said, "with 3 already in use") {
+		t.Errorf("explain says %s", said)
 	}
 	trailWhole(c)
 }
 
-// TestWrongCountsBeforeAnUpgrade: a snapshot of 552d427 hides its wrong counts, so no version can replay what it
-// decided by them afterwards. The step in docs/upgrade.md has that release count anew and take a new snapshot.
-func TestWrongCountsBeforeAnUpgrade(t *testing.T) {
+// TestOlderSnapshotOfWrongCounts: a snapshot of 552d427 hides its wrong counts, so no version can replay what it
+// decided by them afterwards. The step in the changelog has that release count anew and take a new snapshot.
+func TestOlderSnapshotOfWrongCounts(t *testing.T) {
 	c := miscounting(t, Snapshots)
 	c.PutContract("load", 1_000_000)
 	writes := c.StartLoad("load", 1, true)
@@ -100,12 +73,11 @@ func TestWrongCountsBeforeAnUpgrade(t *testing.T) {
 	writes.Stop()
 	seatsForAnn(c, 1, "")
 
-	c.Fails(0, "group", "set", "recount", "--user", "nobody.recount")
-	c.Fails(0, "person", "forget", "nobody.recount")
-	c.Fails(0, "group", "delete", "recount")
-	for _, n := range c.Nodes {
-		upgradeNodes(t, c, n)
-		seatsForAnn(c, 1, apiv1.CodeLimitReached)
-	}
+	runRelease(c, "group", "set", "recount", "--user", "nobody.recount")
+	runRelease(c, "person", "forget", "nobody.recount")
+	runRelease(c, "group", "delete", "recount")
+	c.Settled()
+	upgradeAll(t, c)
+	seatsForAnn(c, 1, apiv1.CodeLimitReached)
 	trailWhole(c)
 }

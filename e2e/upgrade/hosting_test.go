@@ -35,9 +35,9 @@ func fillsUp(c *Cluster, pool string, want int) {
 	}
 }
 
-// M11, P11: a hosting cluster of bebea40 keeps selling during its upgrade, and keeps its pools and rules.
-func TestHostingAcrossAnUpgrade(t *testing.T) {
-	c := StartCluster(t, Setup{Edition: editionAt(t, *older)})
+// M11, P11: a hosting cluster of bebea40 keeps its pools and their rules, and they grow with later orders.
+func TestOlderHosting(t *testing.T) {
+	c := StartCluster(t, Setup{Edition: release(t, "bebea40")})
 	definition := func(pool string) apiv1.PoolDefinition {
 		a, err := c.Client.Pool(t.Context(), pool)
 		if err != nil {
@@ -47,27 +47,17 @@ func TestHostingAcrossAnUpgrade(t *testing.T) {
 	}
 	sellSeats(c, "bolt", "bolt", 1, 2)
 	sellSeats(c, "crane", "crane", 1, 5)
-	c.Fails(0, "pool", "update", "bolt", "--deny-user", "intern", "--limit-each", "50")
-	c.Fails(0, "pool", "update", "crane", "--size", "3")
+	runRelease(c, "pool", "update", "bolt", "--deny-user", "intern", "--limit-each", "50")
+	runRelease(c, "pool", "update", "crane", "--size", "3")
 	fillsUp(c, "bolt", 2)
 
-	upgradeNodes(t, c, c.Nodes[0])
-	c.Client = c.NewClient(client.Options{Endpoints: []string{c.Nodes[0].URL()}})
 	sellSeats(c, "bolt", "bolt", 2, 3)
 	sellSeats(c, "bolt", "more", 1, 2)
-	sellSeats(c, "dale", "dale", 1, 1)
 	fillsUp(c, "bolt", 3)
-	fillsUp(c, "dale", 1)
 	c.Settled()
 
 	bolt, crane := definition("bolt"), definition("crane")
-	upgradeNodes(t, c, c.Nodes[1:]...)
-	dale := definition("dale")
-	dale.Follow = new(true)
-	finalise(c)
-	if _, err := c.Client.ReplacePool(t.Context(), dale); err != nil {
-		t.Fatal(err)
-	}
+	upgradeAll(t, c)
 	bolt.Follow = new(true)
 	for _, want := range []apiv1.PoolDefinition{bolt, crane} {
 		if got := definition(want.Name); !reflect.DeepEqual(got, want) {

@@ -12,15 +12,10 @@ import (
 	. "github.com/licet/licet/e2e/harness"
 )
 
-// TestInvitationsAcrossAnUpgrade: a cluster that an earlier build has installed takes in a machine with
-// this build. That node then takes in a machine with the earlier build, by the earlier build's invitation.
+// TestInvitationsAcrossAnUpgrade: a cluster that the latest release has installed takes in a machine with
+// this build. That node then takes in a machine with the release, by the release's invitation.
 func TestInvitationsAcrossAnUpgrade(t *testing.T) {
-	if *older == "" {
-		t.Fatal("there is no earlier build: run `make upgrade`, or give -older")
-	}
-	if code, _, _ := RunBy(t, *older, nil, "help", "invite"); code != 0 {
-		t.Skip("the earlier build has no invitations")
-	}
+	older := latestRelease(t).Path
 	c := &Cluster{T: t, Dir: t.TempDir()}
 	config := func(name string) string { return filepath.Join(c.Dir, name, "licet.yaml") }
 	// install runs init or join, starts the node, and waits until it serves.
@@ -44,8 +39,8 @@ func TestInvitationsAcrossAnUpgrade(t *testing.T) {
 		}
 		t.Cleanup(p.KillAndWait)
 		Eventually(t, name+" serves", func() error {
-			code, out, errs := RunBy(t, build, []string{"LICET_CONNECTION=" + c.Path(name+"/default.licet")}, "ready",
-				"--endpoints", "https://"+Loopback(ports.Ports[1]))
+			code, out, errs := RunBy(t, build, []string{"LICET_CONNECTION=" + c.Path(name+"/default.licet")},
+				"cluster", "ready", "--endpoints", "https://"+Loopback(ports.Ports[1]))
 			if code != 0 {
 				log, _ := os.ReadFile(c.Path(name + ".log"))
 				return fmt.Errorf("%s%s%s", out, errs, log)
@@ -54,9 +49,9 @@ func TestInvitationsAcrossAnUpgrade(t *testing.T) {
 		})
 	}
 	invitation := func(name string) string {
-		return regexp.MustCompile(`\S+@\S+`).FindString(MustRunBy(t, *older, "invite", "--config", config(name)))
+		return regexp.MustCompile(`\S+@\S+`).FindString(MustRunBy(t, older, "cluster", "invite", "--config", config(name)))
 	}
-	install(*older, "bordeaux", "init")
+	install(older, "bordeaux", "init")
 	install(Program, "lyon", "join", invitation("bordeaux"))
-	install(*older, "paris", "join", invitation("lyon"))
+	install(older, "paris", "join", invitation("lyon"))
 }
