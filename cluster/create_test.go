@@ -181,8 +181,14 @@ func TestNodeJoinsAgainWhoseAdmissionWasNotAnswered(t *testing.T) {
 	t.Parallel()
 	list, later := joiners(t, 3, 4)
 	leader, fourth := leaderOf(t, list), later[0]
-	reply, err := impersonate(t, fourth, leader).rpc.Join(t.Context(),
-		&clusterpb.JoinRequest{Node: fourth.options.ID, Address: fourth.options.Advertise})
+	rpc := impersonate(t, fourth, leader).rpc
+	request := &clusterpb.JoinRequest{Node: fourth.options.ID, Address: fourth.options.Advertise}
+	offer, err := rpc.Join(t.Context(), request)
+	if err != nil {
+		t.Fatal(err)
+	}
+	request.Admission = offer.Admission
+	reply, err := rpc.Join(t.Context(), request)
 	if err != nil || reply.Fault != nil {
 		t.Fatalf("Join returned %v, %v; want success", reply, err)
 	}

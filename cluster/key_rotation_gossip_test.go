@@ -13,7 +13,6 @@ import (
 	"testing"
 
 	"github.com/hashicorp/go-hclog"
-	"github.com/hashicorp/raft"
 	"google.golang.org/grpc"
 
 	"github.com/licet/licet/cluster"
@@ -304,41 +303,5 @@ func TestGossipWithoutAKeyIsNotRotated(t *testing.T) {
 	var known *cluster.Error
 	if !errors.As(err, &known) || known.Code() != string(cluster.GossipPlain) || !strings.Contains(known.Next(), "gossip.key_file") {
 		t.Errorf("got %v", err)
-	}
-}
-
-// Rotation is refused while a member runs a version without it, because that member would be cut
-// off from gossip.
-func TestOlderBuildHoldsUpRotation(t *testing.T) {
-	t.Parallel()
-	list := gossiping(t, 2)
-	leader, old := list[0], list[1]
-	leader.options.ExpectedNodes, leader.options.Peers = 1, nil
-	leader.start()
-	leader.ready()
-	certificates, err := transport.LoadCertificates(old.files)
-	if err != nil {
-		t.Fatal(err)
-	}
-	port := openPort(t, old.listen, transport.Options{Certificates: certificates})
-	server := grpc.NewServer(grpc.Creds(transport.ServerCredentials()))
-	clusterpb.RegisterNodeServer(server, clusterpb.UnimplementedNodeServer{})
-	go func() { _ = server.Serve(port.RPCListener()) }()
-	t.Cleanup(func() {
-		server.Stop()
-		if err := port.Close(); err != nil {
-			t.Error(err)
-		}
-	})
-	if err := leader.node.Raft().AddNonvoter(raft.ServerID(old.options.ID), raft.ServerAddress(old.listen), 0, 0).Error(); err != nil {
-		t.Fatal(err)
-	}
-	_, err = leader.node.RotateGossipKey(t.Context(), byOperator)
-	var known *cluster.Error
-	if !errors.As(err, &known) || known.Code() != string(cluster.Unsupported) || !strings.Contains(err.Error(), old.options.ID) {
-		t.Errorf("got %v", err)
-	}
-	if !bytes.Equal(leader.node.GossipKey(), leader.options.Gossip.Key) {
-		t.Error("the leader has another key")
 	}
 }

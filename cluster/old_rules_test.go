@@ -3,6 +3,8 @@ package cluster_test
 import (
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -54,6 +56,10 @@ func TestOldDataNeedsOnlyAQuorum(t *testing.T) {
 		for _, s := range []*site{late, other, leader} {
 			s.stop()
 			s.options.Metrics = nil
+			// The files have the trail of the state that underRevisionFour has replaced.
+			if err := os.RemoveAll(filepath.Join(s.options.DataDir, "audit")); err != nil {
+				t.Fatal(err)
+			}
 		}
 		for _, s := range upgraded {
 			s.start()
