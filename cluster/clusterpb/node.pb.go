@@ -392,7 +392,7 @@ type ProbeRequest struct {
 	RecoveredMs int64  `protobuf:"varint,72,opt,name=recovered_ms,json=recoveredMs,proto3" json:"recovered_ms,omitempty"`
 	// Asks for the safeguards and the rollback, for which the node may read its disk.
 	Thorough bool `protobuf:"varint,73,opt,name=thorough,proto3" json:"thorough,omitempty"`
-	// A checksum of the caller's own kinds and words (see ProbeReply), or 0 before 0.7.0.
+	// A checksum of the caller's own kinds and words (see ProbeReply).
 	FeaturesSum   uint64 `protobuf:"fixed64,90,opt,name=features_sum,json=featuresSum,proto3" json:"features_sum,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -553,7 +553,7 @@ type ProbeReply struct {
 	// committed.
 	Members      []string `protobuf:"bytes,66,rep,name=members,proto3" json:"members,omitempty"`
 	MembersIndex uint64   `protobuf:"varint,67,opt,name=members_index,json=membersIndex,proto3" json:"members_index,omitempty"`
-	// True if the node supports admission numbers, which let a node id be reused.
+	// Always true. Nodes of 0.9.0 let a node id be reused only then.
 	Admissions bool `protobuf:"varint,68,opt,name=admissions,proto3" json:"admissions,omitempty"`
 	// The highest term that the node has seen from the caller, or 0.
 	SeenTerm uint64 `protobuf:"varint,69,opt,name=seen_term,json=seenTerm,proto3" json:"seen_term,omitempty"`
@@ -583,7 +583,7 @@ type ProbeReply struct {
 	QuorumLost string `protobuf:"bytes,106,opt,name=quorum_lost,json=quorumLost,proto3" json:"quorum_lost,omitempty"`
 	// Absent if the node doesn't gossip.
 	Gossip *GossipState `protobuf:"bytes,107,opt,name=gossip,proto3" json:"gossip,omitempty"`
-	// The node's table of links, by member id. Empty before 0.6.0.
+	// The node's table of links, by member id.
 	Links map[string]*LinkRow `protobuf:"bytes,108,rep,name=links,proto3" json:"links,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
 	// The bytes that the leader has added to its log since it started. Other nodes send 0.
 	StoredBytes int64 `protobuf:"varint,120,opt,name=stored_bytes,json=storedBytes,proto3" json:"stored_bytes,omitempty"`
@@ -1048,7 +1048,7 @@ type LinkRow struct {
 	// How long ago the member wrote the row.
 	AgeMs       int64  `protobuf:"varint,5,opt,name=age_ms,json=ageMs,proto3" json:"age_ms,omitempty"`
 	HttpAddress string `protobuf:"bytes,6,opt,name=http_address,json=httpAddress,proto3" json:"http_address,omitempty"`
-	// The round trip to each member in reaches, rounded up, or 0 if it is not known yet. Empty before 0.7.0.
+	// The round trip to each member in reaches, rounded up, or 0 if it is not known yet.
 	RoundTripsMs []int64 `protobuf:"varint,7,rep,packed,name=round_trips_ms,json=roundTripsMs,proto3" json:"round_trips_ms,omitempty"`
 	// Absent unless the member is behind.
 	Backlog *Backlog `protobuf:"bytes,8,opt,name=backlog,proto3" json:"backlog,omitempty"`
@@ -1860,7 +1860,7 @@ type JoinRequest struct {
 	// The admission number that the leader offered and the caller has saved. A member that has moved
 	// sends its existing number.
 	Admission uint64 `protobuf:"varint,64,opt,name=admission,proto3" json:"admission,omitempty"`
-	// True if the caller supports admission numbers.
+	// Always true. A leader of 0.9.0 offers an admission number only then.
 	Admissions    bool `protobuf:"varint,65,opt,name=admissions,proto3" json:"admissions,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2038,11 +2038,9 @@ func (x *JoinReply) GetRecovery() *Recovery {
 type RemoveRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Node  string                 `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	// The name of the original requester, for versions that don't know principal.
-	Actor string `protobuf:"bytes,2,opt,name=actor,proto3" json:"actor,omitempty"`
-	// The requester that the caller authenticated. Old versions with a single operator omit it.
+	// The requester that the caller authenticated.
 	Principal *Principal `protobuf:"bytes,3,opt,name=principal,proto3" json:"principal,omitempty"`
-	// The remaining voters need not be healthy, as long as they can commit. Older leaders never ask for more.
+	// The remaining voters need not be healthy, as long as they can commit.
 	Force         bool `protobuf:"varint,4,opt,name=force,proto3" json:"force,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2081,13 +2079,6 @@ func (*RemoveRequest) Descriptor() ([]byte, []int) {
 func (x *RemoveRequest) GetNode() string {
 	if x != nil {
 		return x.Node
-	}
-	return ""
-}
-
-func (x *RemoveRequest) GetActor() string {
-	if x != nil {
-		return x.Actor
 	}
 	return ""
 }
@@ -2154,9 +2145,7 @@ type TransferRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// If empty, the leader picks the best voter.
 	Node string `protobuf:"bytes,1,opt,name=node,proto3" json:"node,omitempty"`
-	// The name of the original requester, for versions that don't know principal.
-	Actor string `protobuf:"bytes,2,opt,name=actor,proto3" json:"actor,omitempty"`
-	// The requester that the caller authenticated. Old versions with a single operator omit it.
+	// The requester that the caller authenticated.
 	Principal     *Principal `protobuf:"bytes,3,opt,name=principal,proto3" json:"principal,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2195,13 +2184,6 @@ func (*TransferRequest) Descriptor() ([]byte, []int) {
 func (x *TransferRequest) GetNode() string {
 	if x != nil {
 		return x.Node
-	}
-	return ""
-}
-
-func (x *TransferRequest) GetActor() string {
-	if x != nil {
-		return x.Actor
 	}
 	return ""
 }
@@ -2307,11 +2289,11 @@ type Forwarded struct {
 	// How much longer the caller will wait.
 	TimeoutMs int64 `protobuf:"varint,2,opt,name=timeout_ms,json=timeoutMs,proto3" json:"timeout_ms,omitempty"`
 	// The parent of the leader's spans, in W3C Trace Context format. Empty if the command is not
-	// traced. It doesn't go into the log. Older versions omit and ignore it.
+	// traced. It doesn't go into the log.
 	Traceparent string `protobuf:"bytes,3,opt,name=traceparent,proto3" json:"traceparent,omitempty"`
-	// The requester that the sender authenticated. Old versions with a single operator omit it.
+	// The requester that the sender authenticated.
 	Principal *Principal `protobuf:"bytes,10,opt,name=principal,proto3" json:"principal,omitempty"`
-	// The command is a renewal that may wait for others. Older versions omit and ignore it.
+	// The command is a renewal that may wait for others.
 	MayWait       bool `protobuf:"varint,11,opt,name=may_wait,json=mayWait,proto3" json:"may_wait,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -2554,7 +2536,7 @@ func (x *ForwardResult) GetFault() *Fault {
 
 type ReadIndexRequest struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
-	// The caller's term, read after the reads began. Older versions send 0.
+	// The caller's term, read after the reads began.
 	Term uint64 `protobuf:"varint,1,opt,name=term,proto3" json:"term,omitempty"`
 	// The caller's admission number.
 	Admission     uint64 `protobuf:"varint,64,opt,name=admission,proto3" json:"admission,omitempty"`
@@ -3910,18 +3892,16 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"derivation\x12\x1c\n" +
 	"\tadmission\x18@ \x01(\x04R\tadmission\x12\x12\n" +
 	"\x04lost\x18A \x01(\bR\x04lost\x126\n" +
-	"\brecovery\x18F \x01(\v2\x1a.licet.cluster.v1.RecoveryR\brecovery\"\x8a\x01\n" +
+	"\brecovery\x18F \x01(\v2\x1a.licet.cluster.v1.RecoveryR\brecovery\"\x81\x01\n" +
 	"\rRemoveRequest\x12\x12\n" +
-	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
-	"\x05actor\x18\x02 \x01(\tR\x05actor\x129\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x129\n" +
 	"\tprincipal\x18\x03 \x01(\v2\x1b.licet.cluster.v1.PrincipalR\tprincipal\x12\x14\n" +
-	"\x05force\x18\x04 \x01(\bR\x05force\"<\n" +
+	"\x05force\x18\x04 \x01(\bR\x05forceJ\x04\b\x02\x10\x03R\x05actor\"<\n" +
 	"\vRemoveReply\x12-\n" +
-	"\x05fault\x18\x01 \x01(\v2\x17.licet.cluster.v1.FaultR\x05fault\"v\n" +
+	"\x05fault\x18\x01 \x01(\v2\x17.licet.cluster.v1.FaultR\x05fault\"m\n" +
 	"\x0fTransferRequest\x12\x12\n" +
-	"\x04node\x18\x01 \x01(\tR\x04node\x12\x14\n" +
-	"\x05actor\x18\x02 \x01(\tR\x05actor\x129\n" +
-	"\tprincipal\x18\x03 \x01(\v2\x1b.licet.cluster.v1.PrincipalR\tprincipal\">\n" +
+	"\x04node\x18\x01 \x01(\tR\x04node\x129\n" +
+	"\tprincipal\x18\x03 \x01(\v2\x1b.licet.cluster.v1.PrincipalR\tprincipalJ\x04\b\x02\x10\x03R\x05actor\">\n" +
 	"\rTransferReply\x12-\n" +
 	"\x05fault\x18\x01 \x01(\v2\x17.licet.cluster.v1.FaultR\x05fault\"I\n" +
 	"\x0eForwardRequest\x127\n" +
