@@ -118,7 +118,7 @@ var elsewhere = map[string]string{
 	"release_not_covered":  "TestReleasesAreCovered",
 	"vendor_key_limited":   "TestLimitedVendorKeys",
 	"I7":                   "TestYearOfTheIntranet and TestPermitsCannotBeEdited",
-	"area_over_allocation": "TestApplicationsDuringAnUpgrade: earlier rules alone refuse so",
+	"area_over_allocation": "TestReportsBeyondTheAllocation: earlier rules alone refuse so",
 	// Nor for vendors.
 	"V1": "three-vendors.txtar of e2e", "V2": "TestVendorsSeeOnlyTheirOwn", "V3": "TestRemovedVendor",
 	"V4": "TestOwnPool", "V5": "TestSeatNumbers",
