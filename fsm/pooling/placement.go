@@ -470,18 +470,3 @@ func Peak(doc *signed.Contract, products []string) (n uint64) {
 	}
 	return n
 }
-
-// PeakSize returns a pool size that is large enough for all that the pool's contracts grant, now or later. Each
-// contract counts with the highest Peak of its current and pending revisions.
-func PeakSize(t *seats.Tables, p *pools.Pool) (size uint64) {
-	for _, c := range t.ContractsOfPool(p) {
-		var peak uint64
-		for revision := c; revision != nil; revision = revision.Next {
-			if !revision.HasEnded(t.Now) {
-				peak = max(peak, Peak(revision.Doc, productNames(p)))
-			}
-		}
-		size += peak
-	}
-	return min(size, signed.MaxQuantity)
-}

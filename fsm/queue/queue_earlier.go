@@ -5,7 +5,6 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
-	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/store"
 )
@@ -44,15 +43,6 @@ func (t *Tables) FirstTicketFor(ask *fsmpb.Checkout) *Ticket {
 	}
 	sameProduct := func(x *Ticket) bool { return x.Ask.Product == ask.Product }
 	return lists.First(lists.Where(t.TicketsOfUser(p, ask.User), sameProduct))
-}
-
-// WaitingClient returns the host on which the user already waits for the pool's product, or "" (rule Q5).
-func (t *Tables) WaitingClient(ask *fsmpb.Checkout) string {
-	onAnyHost := &fsmpb.Checkout{Pool: ask.Pool, Product: ask.Product, User: plain.Lower(ask.User)}
-	if ticket := t.FirstTicketFor(onAnyHost); t.TicketAlive(ticket) {
-		return ticket.Ask.Client
-	}
-	return ""
 }
 
 // earlierOfferedResources returns the resource that a request names, if any. Earlier rules keep no others for an offer.

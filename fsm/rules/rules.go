@@ -5,7 +5,7 @@ package rules
 // reaches the same state on every node, and a rollback works until a newer revision is adopted.
 const Newest = Revision11
 
-// OldestServed is the revision of the latest release, and the oldest under which a node serves requests. The state
+// OldestServed is the revision of the previous release, and the oldest under which a node serves requests. The state
 // machine still knows all earlier revisions, but only in order to replay stored logs (rule D7).
 const OldestServed = Newest - 1
 

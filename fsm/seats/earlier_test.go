@@ -40,8 +40,7 @@ func TestOneTicketForEachUser(t *testing.T) {
 	expect(request("ws", 2, true), 1, 80, 2)
 	expect(request("laptop", 3, true), 1, 80, 2)
 	ExpectRefusal(t, "without queueing", request("ws", 4, false).Refusal, refusals.PoolFull)
-	waitsOn := func() string { return r.State.WaitingClient(ask("Ann", &fsmpb.Checkout{}).GetCheckout()) }
-	Expect(t, "the waiting host", waitsOn(), "ws")
+	Expect(t, "the waiting host", r.State.FirstTicketFor(ask("ann", &fsmpb.Checkout{}).GetCheckout()).Ask.Client, "ws")
 
 	r.Now = r.Now.Add(30 * time.Second)
 	expect(request("laptop", 5, true), 2, 140, 5)
