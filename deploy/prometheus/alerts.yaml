@@ -225,12 +225,10 @@ groups:
           description: "No node has written a backup for more than twice the backup interval (backup.every)."
           next: "Run `licet doctor` to see why. In the meantime, write a backup by hand with `licet cluster backup FILE`."
       - alert: LicetBackupCopyOld
-        # The time is 0 on a node that has never copied a backup. Versions before 0.5.0 lack licet_backup_copy_enabled.
+        # The time is 0 on a node that has never copied a backup.
         expr: |
-          time() - max by (job) (
-            (licet_backup_copy_timestamp_seconds and licet_backup_copy_enabled == 1)
-            or (licet_backup_copy_timestamp_seconds > 0 unless licet_backup_copy_enabled)
-          ) > 2 * max by (job) (licet_backup_every_seconds > 0)
+          time() - max by (job) (licet_backup_copy_timestamp_seconds and licet_backup_copy_enabled == 1)
+          > 2 * max by (job) (licet_backup_every_seconds > 0)
         for: 15m
         labels: {severity: ticket}
         annotations:

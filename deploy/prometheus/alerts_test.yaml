@@ -293,6 +293,7 @@ tests:
     input_series:
       - {series: 'licet_backup_copy_timestamp_seconds{job="licet",instance="a:1"}', values: '0x60'}
       - {series: 'licet_backup_copy_timestamp_seconds{job="licet",instance="b:1"}', values: '3600x60'}
+      - {series: 'licet_backup_copy_enabled{job="licet",instance="b:1"}', values: '1x60'}
       - {series: 'licet_backup_every_seconds{job="licet",instance="b:1"}', values: '3600x60'}
       # The copy has never worked.
       - {series: 'licet_backup_copy_timestamp_seconds{job="licet-never",instance="c:1"}', values: '0x60'}
