@@ -206,8 +206,6 @@ type Retention struct {
 	OldestEntryTime time.Time
 	// ExpectedSpan is how much history the directory will hold when it is full, at the growth rate of the last week.
 	ExpectedSpan time.Duration
-	// DropsHeartbeats is false while the cluster follows the rules of an earlier release.
-	DropsHeartbeats bool
 }
 
 // EstimateRetention estimates the retention of the indexed directory. Only the goroutine that updates the index may
@@ -215,13 +213,13 @@ type Retention struct {
 func (x *Index) EstimateRetention(options auditdir.Options, nowMs int64) (Retention, error) {
 	list, _, err := auditdir.ListFiles(options.Dir)
 	if err != nil || len(list) == 0 {
-		return Retention{ExpectedSpan: maxRetention, DropsHeartbeats: true}, err
+		return Retention{ExpectedSpan: maxRetention}, err
 	}
-	retention := Retention{DropsHeartbeats: auditdir.AllowsFolding(list)}
+	var retention Retention
 	if _, ms := list[0].ReadVersionAndStartTime(nil); ms != 0 {
 		retention.OldestEntryTime = time.UnixMilli(ms).UTC()
 	}
-	finalBytes, unpackedBytes, span := x.measureGrowth(list, retention.DropsHeartbeats, nowMs)
+	finalBytes, unpackedBytes, span := x.measureGrowth(list, auditdir.AllowsFolding(list), nowMs)
 	// Room is kept for the open file, and for the closed ones that wait to be packed.
 	capacity := options.MaxTotalBytes - options.MaxFileBytes - min(unpackedBytes, options.MaxUnpackedBytes())
 	if finalBytes < capacity/2 {
