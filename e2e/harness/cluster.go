@@ -68,6 +68,9 @@ type Edition struct {
 	Keys    map[string]bool
 }
 
+// isRelease is true for an earlier release's program, which lacks some keys.
+func (b *Edition) isRelease() bool { return b != nil && b.Keys != nil }
+
 // executable is the program's path.
 func (b *Edition) executable() string {
 	if b == nil {
@@ -212,11 +215,8 @@ func (c *Cluster) writeSecrets() {
 	c.Write("gossip.key", base64.StdEncoding.EncodeToString([]byte("0123456789abcdef0123456789abcdef"))+"\n")
 	by := c.setup.Edition.executable()
 	args := []string{"cluster", "tls", "init", "--dir", c.Dir, "--nodes", strings.Join(c.setup.Nodes, ",")}
-	if by != Program {
-		// The releases whose data the upgrade tests open have written it themselves, and the first lack this name.
-		if code, _, _ := RunBy(c.T, by, nil, "help", "cluster", "tls"); code != 0 {
-			args = args[1:]
-		}
+	if c.setup.Edition.isRelease() {
+		args = args[1:] // all releases know this name, and the first ones no other
 	}
 	MustRunBy(c.T, by, append(args, c.setup.TLSFlags...)...)
 	MustRunBy(c.T, by, "vendor", "keygen", "--dir", c.Dir)
@@ -303,7 +303,7 @@ func (n *Node) Config(set map[string]string) string {
 	}
 	maps.Copy(values, c.setup.Set)
 	maps.Copy(values, set)
-	if n.Edition != nil && n.Edition.Keys != nil {
+	if n.Edition.isRelease() {
 		maps.DeleteFunc(values, func(key, _ string) bool { return !n.Edition.Keys[key] })
 	}
 	sections := map[string][]string{}
@@ -529,8 +529,7 @@ func (c *Cluster) settledNow() (apiv1.StateSummary, error) {
 	return first.State, nil
 }
 
-// WrongCounts is part of what a node logs when its counts don't match its data or can't be checked (rule D6),
-// also in release 0.4.0.
+// WrongCounts is part of what a node logs when its counts don't match its data or can't be checked (rule D6).
 const WrongCounts = "this node's counts"
 
 // WipeAdvice is what a node says when it stops because its data can't be trusted.

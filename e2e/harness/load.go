@@ -245,7 +245,8 @@ func ContractYAML(id string, revision, users int) string {
 // Sign has the binary sign a contract with the vendor's key.
 func (c *Cluster) Sign(yaml string) string {
 	c.T.Helper()
-	return MustRun(c.T, "vendor", "sign", c.Write("contract.yaml", yaml), "--key", c.Path("vendor.key"))
+	return MustRunBy(c.T, c.setup.Edition.executable(),
+		"vendor", "sign", c.Write("contract.yaml", yaml), "--key", c.Path("vendor.key"))
 }
 
 // ServePool creates a pool of the contract and activates it.
