@@ -214,7 +214,7 @@ func ChargesWithUnused(answer *report.Answer) []report.Charge {
 	rows := slices.Clip(answer.Charges)
 	for _, cost := range answer.Costs {
 		if cost.Unused > 0 {
-			rows = append(rows, charge{Payer: UnusedPayer, Product: cost.Product, Amount: cost.Unused})
+			rows = append(rows, charge{Payer: UnusedPayer, Product: cost.Product, Amount: cost.Unused, Priced: true})
 		}
 	}
 	return rows
