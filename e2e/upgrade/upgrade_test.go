@@ -40,6 +40,9 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 			if got := n.MustStatus().Version; got != step.to.Version {
 				t.Fatalf("%s: %s runs version %s instead of %s", step.name, n.ID, got, step.to.Version)
 			}
+			if i == 0 && step.to == now {
+				wantNodesToUpgrade(t, n)
+			}
 			if i == 0 {
 				// Of two builds, and the leader dies.
 				writes.WaitAcknowledged(60)
@@ -82,6 +85,14 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 		}
 		return nil
 	})
+}
+
+// wantNodesToUpgrade tries to finalise through the first upgraded node.
+func wantNodesToUpgrade(t *testing.T, n *Node) {
+	t.Helper()
+	if _, err := n.Client.FinaliseUpgrade(t.Context()); err == nil || !strings.Contains(err.Error(), "Nodes to upgrade") {
+		t.Errorf("finalising too early came to %v", err)
+	}
 }
 
 // finalise finalises the upgrade as soon as the leader has heard that all nodes are upgraded.

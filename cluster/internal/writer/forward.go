@@ -61,6 +61,10 @@ func (w *Writer) propose(
 		sentWall, sentSteady = w.core.Clock.Now()
 	}
 	outcome, fault := w.sendWithRetries(ctx, p, c, body, mayWait)
+	if fault != nil && fault.Kind == failure.Unsupported {
+		// An older leader can only say that it can't read the command. The gate names the nodes to upgrade.
+		fault = cmp.Or(w.upgrade.Gate().Check(body), fault)
+	}
 	if isHomeNode {
 		w.grace.HomeNode.RecordOutcome(outcome, sentWall, sentSteady)
 	}
