@@ -56,7 +56,7 @@ func TestOlderWrongCounts(t *testing.T) {
 	seatsForAnn(c, 1, "")
 	upgradeAll(t, c)
 	seatsForAnn(c, 1, apiv1.CodeLimitReached)
-	said := c.Fails(3, "explain", "both", "cad", "--user", "ann", "--client", "ws-1")
+	said := c.Fails(0, "explain", "both", "cad", "--user", "ann", "--client", "ws-1")
 	if !strings.Contains(said, "allows at most 2 seats") || !strings.Contains(said, "with 3 already in use") {
 		t.Errorf("explain says %s", said)
 	}

@@ -5,6 +5,7 @@ package upgrade
 import (
 	"errors"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -42,7 +43,13 @@ func TestOlderReleases(t *testing.T) {
 			writes.Check(entries)
 
 			late.Start()
-			Eventually(t, "the node that wasn't upgraded stops", late.EndedOrNot)
+			Eventually(t, "the node that wasn't upgraded says so", func() error {
+				if !regexp.MustCompile(`(build|version of licet) does not know`).MatchString(late.Log()) {
+					return errors.New(LastLines(late.Log(), 5))
+				}
+				return nil
+			})
+			late.Kill() // it stops by itself at a log entry, but not at a snapshot
 			useEdition(late, now)
 			late.Start()
 			c.WaitReady(late)
@@ -65,11 +72,14 @@ func upgradeOneTooEarly(t *testing.T, c *Cluster, writes *Load) {
 	early.WaitLog(0, "can't serve until the other nodes are upgraded")
 	Eventually(t, "the node says what to do", func() error {
 		code, out, errs := RunLicet(t, nil, "cluster", "ready", "--endpoints", early.URL())
-		if code == 0 || !strings.Contains(out+errs, "Stop all nodes, upgrade them") {
+		if code == 0 || !strings.Contains(out+errs, "Stop all nodes, copy their data directories") {
 			return errors.New(out + errs)
 		}
 		return nil
 	})
+	if _, out, _ := RunLicet(t, c.OperatorEnv(), "status"); strings.Contains(out, "You can still roll back") {
+		t.Errorf("the status promises a rollback:\n%s", out)
+	}
 	writes.WaitAcknowledged(10)
 
 	dead := c.Leader()

@@ -19,6 +19,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
+const finishUpgrade = "Finish the upgrade, in the way that docs/upgrade.md describes for the older version."
+
 // MemberProblems returns the problems that the list of members shows by itself, for `licet cluster members`.
 func MemberProblems(members []apiv1.Member) (problems Problems) {
 	s := &Snapshot{Members: members}
@@ -26,7 +28,7 @@ func MemberProblems(members []apiv1.Member) (problems Problems) {
 	problems.checkQuorum(members)
 	problems.checkClocks(s)
 	if versions := versionsOf(members); len(versions) > 1 {
-		problems.add("Finish upgrading all nodes.", "the members run %d different versions", len(versions))
+		problems.add(finishUpgrade, "the members run %d different versions", len(versions))
 	}
 	return problems
 }
@@ -157,7 +159,7 @@ func (r *Report) checkVersions(members []apiv1.Member) {
 	versions := versionsOf(members)
 	list := strings.Join(versions, ", ")
 	if len(versions) > 1 {
-		r.Warn("versions", "Finish upgrading all nodes.", "the members run different versions: %s", list)
+		r.Warn("versions", finishUpgrade, "the members run different versions: %s", list)
 	} else {
 		r.OK("versions", "all members run %s", list)
 	}
@@ -306,7 +308,7 @@ func (p *Problems) compareReplicas(s *Snapshot) (inconsistent bool) {
 			continue
 		}
 		if node.Version != first.Version {
-			p.add("Finish upgrading all nodes.",
+			p.add(finishUpgrade,
 				"%s runs version %s, but %s runs %s", node.ID, node.Version, first.ID, first.Version)
 		}
 		if other := byIndex[node.State.Index]; other != nil && other.State.Digest != node.State.Digest {

@@ -21,12 +21,14 @@ func (u *Upgrade) CheckServes(v *fsm.View) *failure.Error {
 	if !HasOldRules(v) {
 		return nil
 	}
+	// The status and the console show only this text, and not the advice.
 	fault := failure.Errorf(failure.NotReady,
-		"Node %s serves no requests yet, because the cluster's data is from an older release: "+
-			"it has revision %d of the rules, and this version needs at least %d.",
+		"Node %s serves no requests, because the cluster's data is from a release that can't be upgraded one node at "+
+			"a time (revision %d of the rules, not %d). Stop all nodes, copy their data directories, upgrade them, "+
+			"and start them again.",
 		u.core.Options.ID, v.Rules(), rules.OldestServed)
-	fault.Advice = "Stop all nodes, upgrade them, and start them again, as docs/upgrade.md describes. " +
-		"The cluster serves as soon as a quorum of upgraded nodes is running."
+	fault.Advice = "docs/upgrade.md has the steps. The copies are the only way back. If you have taken the steps, " +
+		"the cluster serves as soon as a quorum of the nodes has started."
 
 	var outdated []string
 	for _, m := range u.core.OtherMembers() {

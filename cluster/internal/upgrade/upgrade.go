@@ -105,12 +105,12 @@ func (u *Upgrade) Watch() {
 
 // UpdateRollbackStatus searches the new log entries for anything that the previous version can't read, saves what it
 // finds, and returns whether the last upgrade can still be rolled back. If it can't, ClosedBy gives the reason. The
-// result is nil if the node knows of no upgrade.
+// result is nil if the node knows of no upgrade, or has old rules, which the next election may replace.
 func (u *Upgrade) UpdateRollbackStatus() *clusterpb.Rollback {
 	u.scanMu.Lock()
 	defer u.scanMu.Unlock()
 	previous := u.Features.PreviousVersion()
-	if previous == nil {
+	if previous == nil || HasOldRules(u.core.View()) {
 		return nil
 	}
 	if previous.RollbackBlocker == "" {
