@@ -365,8 +365,8 @@ console-picture: suite/browser
 	cd e2e/browser && $(SUITE) -test.run '^TestBrowserWeek$$/^first_look$$' -readme ../../docs/console.png
 	cd e2e/browser && $(SUITE) -test.run '^TestBrowserLogReport$$' -readme ../../docs/server-logs.png
 
-## upgrade nodes of each release to this build and back, under load; RELEASES=latest takes only the
-## last; needs the git history
+## upgrade nodes of the latest release and roll them back, under load, and upgrade stopped clusters
+## of the older ones; RELEASES=latest leaves those out; needs the git history
 upgrade: suite/upgrade
 	.ci/upgrade $(SUITE) $(TESTFLAGS)
 

@@ -78,7 +78,7 @@ func TestStatus(t *testing.T) {
 		},
 		{
 			"another version", func(s *apiv1.NodeStatus) { s.Version = "0.2.0" }, command.ExitOK,
-			[]string{"paris runs version 0.2.0, but lyon runs 0.1.0", "Finish upgrading"},
+			[]string{"paris runs version 0.2.0, but lyon runs 0.1.0", "Finish the upgrade"},
 		},
 		{
 			"another digest", func(s *apiv1.NodeStatus) { s.State.Digest = strings.Repeat("b", 64) }, command.ExitInternal,
