@@ -84,31 +84,30 @@ func TestOldDataNeedsOnlyAQuorum(t *testing.T) {
 
 // D7: without a quorum of upgraded nodes, a leader writes nothing, and gives way to a node that can serve the old data.
 func TestUpgradedMinorityStepsAside(t *testing.T) {
-	virtually(t, func(t *testing.T) {
-		list := underRevisionFour(t)
-		leader := leaderOf(t, list)
-		upgraded, other := followersOf(list, leader)[0], followersOf(list, leader)[1]
-		poseAsOlderRelease(leader)
-		poseAsOlderRelease(other)
-		// The others only pose, and would adopt the rules if they led. So they apply nothing more.
-		defer leader.node.Hold()()
-		defer other.node.Hold()()
-		before := upgraded.node.Status()
+	t.Parallel() // in real time, because virtual time stands still while Hold blocks a node
+	list := underRevisionFour(t)
+	leader := leaderOf(t, list)
+	upgraded, other := followersOf(list, leader)[0], followersOf(list, leader)[1]
+	poseAsOlderRelease(leader)
+	poseAsOlderRelease(other)
+	// The others only pose, and would adopt the rules if they led. So they apply nothing more.
+	defer leader.node.Hold()()
+	defer other.node.Hold()()
+	before := upgraded.node.Status()
 
-		if err := leader.node.Raft().LeadershipTransferToServer(upgraded.node.Server()).Error(); err != nil {
-			t.Fatal(err)
+	if err := leader.node.Raft().LeadershipTransferToServer(upgraded.node.Server()).Error(); err != nil {
+		t.Fatal(err)
+	}
+	eventually(t, "an older node leads again", func() error {
+		if s := upgraded.node.Status(); s.Term < before.Term+2 || s.Leader == "" || s.Leader == s.ID {
+			return fmt.Errorf("%q leads term %d", s.Leader, s.Term)
 		}
-		eventually(t, "an older node leads again", func() error {
-			if s := upgraded.node.Status(); s.Term < before.Term+2 || s.Leader == "" || s.Leader == s.ID {
-				return fmt.Errorf("%q leads term %d", s.Leader, s.Term)
-			}
-			return nil
-		})
-		if err := wantUpgradeAdvice(upgraded, other); err != nil {
-			t.Error(err)
-		}
-		if v := upgraded.node.View(); v.Term() == before.Term+1 {
-			t.Errorf("the upgraded node has written entry %d", v.Index())
-		}
+		return nil
 	})
+	if err := wantUpgradeAdvice(upgraded, other); err != nil {
+		t.Error(err)
+	}
+	if v := upgraded.node.View(); v.Term() == before.Term+1 {
+		t.Errorf("the upgraded node has written entry %d", v.Index())
+	}
 }
