@@ -19,6 +19,9 @@ echo "$1 $TEST_SEED" >>.bin/ran
 `
 
 func TestFullRunContinuesOnTheSameCommit(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it runs CI several times")
+	}
 	dir := t.TempDir()
 	run := func(script string) (string, error) {
 		cmd := exec.CommandContext(t.Context(), "bash", "-ec", script)

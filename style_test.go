@@ -51,6 +51,9 @@ func preparesCondition(statement ast.Stmt) bool {
 
 // No linter that we use has this check.
 func TestOneStepPerLine(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it parses all sources")
+	}
 	const sample = `package p
 func f() {
 	if err = g(); err != nil {}

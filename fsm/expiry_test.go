@@ -11,6 +11,9 @@ import (
 
 // D4: one Expire command does a limited amount of work, and reports that more is due.
 func TestExpireInParts(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it ends more leases than one command may")
+	}
 	t.Parallel()
 	r := NewReplica(t)
 	var batch []*fsmpb.Command

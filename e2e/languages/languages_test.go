@@ -365,7 +365,8 @@ func startLanguageOffice(t *testing.T) *languageOffice {
 	t.Helper()
 	w := newWorkshop(t)
 	c := StartCluster(t, busyMachine)
-	contract := ContractYAML("acme", 1, 1) + regexp.MustCompile(`cluster_key: \S+`).FindString(c.Fails(0, "cluster", "keys")) +
+	clusterKey := regexp.MustCompile(`cluster_key: \S+`).FindString(c.Fails(0, "cluster", "keys"))
+	contract := ContractYAML("acme", 1, 1) + clusterKey +
 		fmt.Sprintf(`
 products:
   editor: {model: floating, quantity: 1}

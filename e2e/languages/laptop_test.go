@@ -53,7 +53,8 @@ func (a *application) sell(revision int, terms, more string) apiv1.Contract {
 	a.t.Helper()
 	yaml := fmt.Sprintf("id: %s\nrevision: %d\ncustomer: ACME SARL\nemail: it@acme.example\nstart: 2026-01-01\nexpiry: never\n"+
 		"products: {cad: {model: floating, %s}}\n%s\n%s\n",
-		a.pool, revision, terms, regexp.MustCompile(`cluster_key: \S+`).FindString(a.o.Fails(0, "cluster", "keys")), more)
+		a.pool, revision, terms,
+		regexp.MustCompile(`cluster_key: \S+`).FindString(a.o.Fails(0, "cluster", "keys")), more)
 	document := MustRun(a.t, "vendor", "sign", a.o.Write(a.pool+".yaml", yaml), "--key", a.o.Path("vendor.key"))
 	x, err := a.o.Client.PutContract(a.t.Context(), document)
 	if err != nil {

@@ -75,6 +75,9 @@ func TestSilentSeedsHoldUpNothing(t *testing.T) {
 
 // A node crashes and comes back at another address. The others accept it as the same node.
 func TestNodeReturnsWithAnotherGossipAddress(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it waits for real timeouts")
+	}
 	t.Parallel()
 	lyon := gossipAt(t, "lyon")
 	before := gossipAt(t, "paris", lyon.own())

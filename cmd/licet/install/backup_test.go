@@ -46,6 +46,9 @@ func TestBackupsLeaveTheMachine(t *testing.T) {
 
 // One recovery file serves for two disasters, and the share has the backups of all three clusters.
 func TestSecondDisaster(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it rebuilds a cluster twice")
+	}
 	t.Parallel()
 	s, share, file := newSite(t, "bordeaux", new(clock)), t.TempDir(), filepath.Join(t.TempDir(), "recovery")
 	var id string

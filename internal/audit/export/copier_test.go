@@ -303,6 +303,9 @@ func syslogTo(address net.Addr) *export.Syslog {
 // Rows come to a receiver of syslog in their order and without a gap, also after it was down and after a restart. Some
 // come twice.
 func TestCopyToSyslog(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it waits for real retries")
+	}
 	t.Parallel()
 	h, o := audittest.NewHistory(t), audittest.SmallFileOptions(t.TempDir())
 	r := startReceiver(t, "127.0.0.1:0", true)
@@ -342,6 +345,9 @@ func TestCopyToSyslog(t *testing.T) {
 
 // A receiver that takes nothing holds up nobody: rows go on into the files, and a stop ends.
 func TestHungSyslogHoldsUpNobody(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: it waits for real timeouts")
+	}
 	t.Parallel()
 	h, o := audittest.NewHistory(t), audittest.SmallFileOptions(t.TempDir())
 	o.MaxFileBytes, o.MaxTotalBytes = 1<<20, 64<<20
