@@ -208,7 +208,7 @@ func (n *fakeNode) fault(ctx context.Context, call string) error {
 	n.mu.Lock()
 	n.calls = append(n.calls, call)
 	fail := n.fail
-	if meta := n.state.Meta; meta.ClusterID != "" && meta.Rules < rules.OldestServed {
+	if n.state.ClusterID() != "" && n.state.Rules() < rules.OldestServed {
 		fail = codedError{code: "not_ready", text: "the cluster has yet to adopt the newest rules"}
 	}
 	n.mu.Unlock()

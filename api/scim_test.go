@@ -198,7 +198,8 @@ func TestScimRaces(t *testing.T) {
 	f.scim("POST", "/Users", `{"userName":"ann@acme.example"}`).want(201)
 	f.scim("POST", "/Users", `{"userName":"bob"}`).want(201)
 	f.scim("POST", "/Users", `{"userName":"zoe"}`).want(201)
-	// yan came from a list and is waiting, and is deleted just as a license is assigned. The account must not come back.
+	// yan came from a list and is waiting, and is deleted just as a license is assigned.
+	// The account must not come back.
 	f.node.propose(t, fsmtest.SyncBody(2, fsmtest.ListedIn("primary", "yan")))
 	f.node.before = func(body *fsmpb.Body) {
 		if body.GetSyncAccounts() != nil {

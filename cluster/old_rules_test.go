@@ -32,7 +32,7 @@ func wantUpgradeAdvice(s, outdated *site) error {
 		fault, ok := errors.AsType[*cluster.Error](err)
 		if !ok || fault.Kind != cluster.NotReady || !strings.Contains(fault.Detail, "revision 4 of the rules") ||
 			!strings.Contains(fault.Next(), outdated.options.ID+" (version 0.0.1-old)") {
-			return fmt.Errorf("a request came to %#v", err)
+			return fmt.Errorf("a request came to: %w", err)
 		}
 	}
 	return nil

@@ -234,7 +234,9 @@ func TestLeaderJudgesWhoAdministers(t *testing.T) {
 	if err := errors.Join(err1, err2, err3); err != nil {
 		t.Fatal(err)
 	}
-	faults := map[string]*clusterpb.Fault{"transfer": transferred.Fault, "remove": removed.Fault, "rotate": rotated.Fault}
+	faults := map[string]*clusterpb.Fault{
+		"transfer": transferred.Fault, "remove": removed.Fault, "rotate": rotated.Fault,
+	}
 	for what, fault := range faults {
 		if fault.GetCode() != string(cluster.Forbidden) {
 			t.Errorf("%s without a principal: %v", what, fault)

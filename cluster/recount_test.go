@@ -16,8 +16,8 @@ import (
 	"github.com/licet/licet/internal/metrics"
 )
 
-// underRevisionFour starts three nodes, and gives them the data of a release with revision 4 of the rules: a pool of two
-// purchases, in which Ann has two seats. The leader's term stays open, but no node serves.
+// underRevisionFour starts three nodes, and gives them the data of a release with revision 4 of the rules: a pool of
+// two purchases, in which Ann has two seats. The leader's term stays open, but no node serves.
 func underRevisionFour(t *testing.T) []*site {
 	t.Helper()
 	list := sites(t, 3)
@@ -44,7 +44,8 @@ func underRevisionFour(t *testing.T) []*site {
 		}
 		leader.commit(fsm.BodyOf(&fsmpb.PutContract{Document: document}))
 	}
-	leader.commit(poolOfPurchases(), fsm.BodyOf(&fsmpb.ActivatePool{Pool: "both", Active: true}), seatForAnn(), seatForAnn())
+	leader.commit(poolOfPurchases(), fsm.BodyOf(&fsmpb.ActivatePool{Pool: "both", Active: true}))
+	leader.commit(seatForAnn(), seatForAnn())
 	sameDigests(t, list)
 	return list
 }

@@ -384,7 +384,10 @@ func (closedPipe) Write([]byte) (int, error) { return 0, syscall.EPIPE }
 func TestClosedOutput(t *testing.T) {
 	f := commandtest.NewFake(t, 200, `{"contracts":[]}`)
 	for _, args := range [][]string{
-		{"contract", "list"}, {"contract", "list", "-o", "json"}, {"help"}, {"version"},
+		{"contract", "list"},
+		{"contract", "list", "-o", "json"},
+		{"help"},
+		{"version"},
 		{"cluster", "config", "example"},
 	} {
 		var err bytes.Buffer

@@ -240,7 +240,8 @@ func TestDockerPods(t *testing.T) {
 // losesAllVolumes: the hourly job of an empty cluster keeps the old backups, and the manual's two
 // ways restore them.
 func (p *pods) losesAllVolumes(jobFlags, backup []string) {
-	p.shell(fmt.Sprintf("cd %s; echo secret | docker exec -i %s /licet cluster recovery-file - > file; install -D -g 65532 -m 440 file recovery/file",
+	p.shell(fmt.Sprintf("cd %s; echo secret | docker exec -i %s /licet cluster recovery-file - > file; "+
+		"install -D -g 65532 -m 440 file recovery/file",
 		p.dir, p.pod(0)))
 	key := p.docker("exec", p.pod(0), "/licet", "cluster", "keys", "--out", "-")
 	for n := range 5 {
@@ -261,7 +262,8 @@ func (p *pods) losesAllVolumes(jobFlags, backup []string) {
 	if now := p.docker("exec", p.pod(0), "/licet", "cluster", "keys", "--out", "-"); !strings.HasPrefix(now, key) {
 		p.t.Errorf("the cluster signed with\n%s\nand has now\n%s", key, now)
 	}
-	p.shell(fmt.Sprintf("cd %s; docker exec %[2]s /licet cluster backup - > own; docker exec -i %[2]s /licet cluster restore - --into %[3]s < own",
+	p.shell(fmt.Sprintf("cd %s; docker exec %[2]s /licet cluster backup - > own; "+
+		"docker exec -i %[2]s /licet cluster restore - --into %[3]s < own",
 		p.dir, p.pod(1), id))
 }
 

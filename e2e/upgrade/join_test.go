@@ -49,7 +49,8 @@ func TestInvitationsAcrossAnUpgrade(t *testing.T) {
 		})
 	}
 	invitation := func(name string) string {
-		return regexp.MustCompile(`\S+@\S+`).FindString(MustRunBy(t, older, "cluster", "invite", "--config", config(name)))
+		said := MustRunBy(t, older, "cluster", "invite", "--config", config(name))
+		return regexp.MustCompile(`\S+@\S+`).FindString(said)
 	}
 	install(older, "bordeaux", "init")
 	install(Program, "lyon", "join", invitation("bordeaux"))

@@ -75,7 +75,8 @@ func recordDataDirectory(t *testing.T, by *Edition, archive string) {
 func checkRecordedData(t *testing.T, c *Cluster) {
 	t.Helper()
 	instances := c.Instances("load")
-	if len(instances) != 51 || !slices.ContainsFunc(instances, func(x apiv1.Instance) bool { return x.Name == "late" }) {
+	isLate := func(x apiv1.Instance) bool { return x.Name == "late" }
+	if len(instances) != 51 || !slices.ContainsFunc(instances, isLate) {
 		t.Errorf("there are %d instances, want 50 early ones and a late one", len(instances))
 	}
 	// The time without a leader doesn't count against leases, so the three are still there.

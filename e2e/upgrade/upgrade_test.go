@@ -10,9 +10,10 @@ import (
 	. "github.com/licet/licet/e2e/harness"
 )
 
-// TestRollingUpgradeAndRollback: three nodes of the latest release are upgraded one by one, and rolled back one by one, while
-// applications write through all of them and seats, a borrow, a project, an offer and a queue are open. Every acknowledged write
-// is there, each was done once, and the nodes have the same digest at each index, whichever build computed it.
+// TestRollingUpgradeAndRollback: three nodes of the latest release are upgraded one by one, and rolled back one by one,
+// while applications write through all of them and seats, a borrow, a project, an offer and a queue are open. Every
+// acknowledged write is there, each was done once, and the nodes have the same digest at each index, whichever build
+// computed it.
 func TestRollingUpgradeAndRollback(t *testing.T) {
 	before, now := latestRelease(t), thisBuild(t)
 	if before.Version == now.Version {
@@ -80,7 +81,8 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 		t.Errorf("after finalising, status says\n%s", said)
 	}
 	Eventually(t, "the reminder of the certificates comes", func() error {
-		if said := c.On(c.Leader(), "settings", "notification", "list", "-o", "json"); !strings.Contains(said, "certificate_expires") {
+		said := c.On(c.Leader(), "settings", "notification", "list", "-o", "json")
+		if !strings.Contains(said, "certificate_expires") {
 			return errors.New(said)
 		}
 		return nil
@@ -90,7 +92,8 @@ func TestRollingUpgradeAndRollback(t *testing.T) {
 // wantNodesToUpgrade tries to finalise through the first upgraded node.
 func wantNodesToUpgrade(t *testing.T, n *Node) {
 	t.Helper()
-	if _, err := n.Client.FinaliseUpgrade(t.Context()); err == nil || !strings.Contains(err.Error(), "Nodes to upgrade") {
+	_, err := n.Client.FinaliseUpgrade(t.Context())
+	if err == nil || !strings.Contains(err.Error(), "Nodes to upgrade") {
 		t.Errorf("finalising too early came to %v", err)
 	}
 }

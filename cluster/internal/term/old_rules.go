@@ -45,7 +45,8 @@ func (ld *Leader) replaceOldRules(term uint64) *failure.Error {
 			return fault
 		}
 		if outcome.Refusal != nil {
-			return failure.Errorf(failure.NotReady, "The data could not be upgraded: %s", refusals.Detail(outcome.Refusal))
+			return failure.Errorf(failure.NotReady, "The data could not be upgraded: %s",
+				refusals.Detail(outcome.Refusal))
 		}
 	}
 	ld.core.Log.Info("upgraded the data of an older release", "from_rules", view.Rules(), "rules", rules.Newest)

@@ -58,7 +58,8 @@ func TestWhoHoldsBackWhat(t *testing.T) {
 func initialise(t *testing.T, c *core.Core, revision uint32) {
 	t.Helper()
 	key := make([]byte, ed25519.PublicKeySize)
-	command, err := fsm.NewCommand("", "", fsm.BodyOf(&fsmpb.Initialise{ClusterId: "c", SigningKey: key, Rules: revision}))
+	body := fsm.BodyOf(&fsmpb.Initialise{ClusterId: "c", SigningKey: key, Rules: revision})
+	command, err := fsm.NewCommand("", "", body)
 	if err != nil {
 		t.Fatal(err)
 	}

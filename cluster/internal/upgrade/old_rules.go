@@ -74,7 +74,8 @@ func (u *Upgrade) reportOldRules() {
 	}
 	if fault := u.CheckServes(u.core.View()); fault != nil {
 		u.reportedOldRules = true
-		u.core.Log.Warn("this node can't serve until the other nodes are upgraded", "reason", fault, "next", fault.Next())
+		u.core.Log.Warn("this node can't serve until the other nodes are upgraded",
+			"reason", fault, "next", fault.Next())
 	}
 }
 

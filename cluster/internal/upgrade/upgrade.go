@@ -1,5 +1,6 @@
 // Package upgrade knows which commands and formats the members can read. It holds newer ones back,
-// keeps a node from serving the rules of older releases (old_rules.go), and says whether the last upgrade can be undone.
+// keeps a node from serving the rules of older releases (old_rules.go), and says whether the last upgrade can be
+// undone.
 package upgrade
 
 import (

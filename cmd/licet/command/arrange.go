@@ -335,8 +335,8 @@ func (a *argParser) adviceOnDashes() string {
 	for _, word := range slices.Concat(a.line[:at], []string{"--"}, a.line[at:]) {
 		words = append(words, humanize.ShellQuote(word))
 	}
-	return fmt.Sprintf("If %.200s is the program, run `%s`. Flags after -- go to the program.",
-		a.line[at], strings.Join(words, " "))
+	corrected := "`" + strings.Join(words, " ") + "`"
+	return fmt.Sprintf("If %.200s is the program, run %s. Flags after -- go to the program.", a.line[at], corrected)
 }
 
 // OmittedArg is the value of an optional first argument that the user left out, such as the pool in `licet checkout

@@ -105,8 +105,16 @@ var badSeatCalls = map[string][]badCall{
 		{4, "99 --handle-file @handle"},
 	},
 	"checkin": {
-		{2, ""}, {2, "x"}, {2, "1"}, {2, "1 2 --handle-file @handle"}, {4, "99 --handle-file @handle"},
-		{2, "@nowhere"}, {2, "@empty"}, {2, "@big"}, {2, "@noise"}, {3, "@key"},
+		{2, ""},
+		{2, "x"},
+		{2, "1"},
+		{2, "1 2 --handle-file @handle"},
+		{4, "99 --handle-file @handle"},
+		{2, "@nowhere"},
+		{2, "@empty"},
+		{2, "@big"},
+		{2, "@noise"},
+		{3, "@key"},
 	},
 	"lease mine": {
 		{2, "ann"},
