@@ -91,8 +91,8 @@ func TestUpgradedMinorityStepsAside(t *testing.T) {
 	poseAsOlderRelease(leader)
 	poseAsOlderRelease(other)
 	// The others only pose, and would adopt the rules if they led. So they apply nothing more.
-	defer leader.node.Hold()()
-	defer other.node.Hold()()
+	t.Cleanup(leader.node.Hold())
+	t.Cleanup(other.node.Hold())
 	before := upgraded.node.Status()
 
 	if err := leader.node.Raft().LeadershipTransferToServer(upgraded.node.Server()).Error(); err != nil {
