@@ -12,7 +12,7 @@ export CGO_ENABLED ?= 0
 BRIEF := -gcflags='all=-dwarf=false -l' -gcflags=std=-dwarf=false
 # The compiler and the linker are faster if they collect their garbage less often. Tests must not see this.
 ROOMY   := GOGC=400 GOMEMLIMIT=2GiB
-UNROOMY := env -u GOGC -u GOMEMLIMIT -u GOMAXPROCS
+UNROOMY := env -u GOGC -u GOMEMLIMIT
 # The linter's cache holds paths, which would be wrong in another clone.
 export GOLANGCI_LINT_CACHE := $(CURDIR)/.bin/lint-cache
 
@@ -53,8 +53,7 @@ PROCESSES = $(addprefix github.com/licet/licet/e2e/,harness program/%)
 UNIT     = $(filter-out $(PROCESSES) %/e2e/rules %/e2e/sim,$(PACKAGES))
 IN_PROCESS = $(SLOWEST) $(filter-out $(PROCESSES) $(SLOWEST),$(PACKAGES))
 # Some packages mostly wait, so one more runs at a time than there are processors.
-# Linking the test programs takes as long as the short tests. It is a third faster on one thread, without collections.
-TEST     = GOGC=off GOMEMLIMIT=2GiB GOMAXPROCS=1 go test -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -parallel $(PARALLEL) -timeout $(TIMEOUT)
+TEST     = $(ROOMY) go test -p $$(($$(getconf _NPROCESSORS_ONLN) + 1)) -parallel $(PARALLEL) -timeout $(TIMEOUT)
 # Under -short, rapid tries a fifth of this number of cases. Without the variable, the number is 100.
 FEW_CASES = $(if $(filter -short,$(TESTFLAGS)),RAPID_CHECKS=25)
 
