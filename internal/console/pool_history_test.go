@@ -1,4 +1,4 @@
-package poolpages_test
+package console_test
 
 import (
 	"net/http"

@@ -1,4 +1,4 @@
-package peoplepages_test
+package console_test
 
 import (
 	"net/http"

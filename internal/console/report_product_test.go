@@ -1,4 +1,4 @@
-package reportpages_test
+package console_test
 
 import (
 	"fmt"

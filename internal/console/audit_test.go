@@ -1,4 +1,4 @@
-package auditpages_test
+package console_test
 
 import (
 	"archive/zip"

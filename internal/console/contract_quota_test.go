@@ -1,4 +1,4 @@
-package contractpages_test
+package console_test
 
 import (
 	"net/http"

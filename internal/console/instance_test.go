@@ -1,4 +1,4 @@
-package instancepages_test
+package console_test
 
 import (
 	"encoding/json"

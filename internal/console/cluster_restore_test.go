@@ -1,4 +1,4 @@
-package clusterpages_test
+package console_test
 
 import (
 	"bytes"
