@@ -75,7 +75,7 @@ func (p *Problems) checkReadiness(s *Snapshot, status *apiv1.NodeStatus) {
 		p.add("Stop no other node until the leader has promoted it, after autopilot.stabilisation.",
 			"%s is not ready: %s", status.ID, status.NotReady)
 	case !status.Ready:
-		p.add("Check again in ten seconds, to see whether it is behind and gaining. Otherwise check its log.",
+		p.add("Unless the reason says what to do, check again in ten seconds, and then read its log.",
 			"%s is not ready: %s", status.ID, cmp.Or(status.NotReady, "no reason given"))
 	}
 }

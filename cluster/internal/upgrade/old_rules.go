@@ -24,8 +24,8 @@ func (u *Upgrade) CheckServes(v *fsm.View) *failure.Error {
 	// The status and the console show only this text, and not the advice.
 	fault := failure.Errorf(failure.NotReady,
 		"Node %s serves no requests, because the cluster's data is from a release that can't be upgraded one node at "+
-			"a time (revision %d of the rules, not %d). Stop all nodes, copy their data directories, upgrade them, "+
-			"and start them again.",
+			"a time (revision %d of the rules, not %d). Don't upgrade another node by itself. "+
+			"Stop all nodes, copy their data directories, upgrade them, and start them again.",
 		u.core.Options.ID, v.Rules(), rules.OldestServed)
 	fault.Advice = "docs/upgrade.md has the steps. The copies are the only way back. If you have taken the steps, " +
 		"the cluster serves as soon as a quorum of the nodes has started."
@@ -37,7 +37,7 @@ func (u *Upgrade) CheckServes(v *fsm.View) *failure.Error {
 		}
 	}
 	if outdated != nil {
-		fault.Advice += " Nodes to upgrade: " + strings.Join(outdated, ", ") + "."
+		fault.Advice += " Nodes with an older version: " + strings.Join(outdated, ", ") + "."
 	}
 	return fault
 }
