@@ -2,7 +2,6 @@ package keeper
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -101,10 +100,4 @@ func (k *keeper) requireSameResources(seat *desktop.Seat, err error) (*desktop.S
 func (k *keeper) resourcesGone(err error) bool {
 	gone := []apiv1.Code{apiv1.CodeSeatNotFound, apiv1.CodePoolEnded}
 	return k.hasResources() && (endedOnPurpose(err) || slices.Contains(gone, client.CodeOf(err)))
-}
-
-// resourcesRevoked reports whether an error means that an operator has taken the application's shared resources.
-func (k *keeper) resourcesRevoked(err error) bool {
-	e, ok := errors.AsType[*client.Error](err)
-	return k.hasResources() && ok && e.Facts["cause"] == apiv1.Text("revoked")
 }

@@ -44,3 +44,19 @@ func TestClosedBeforeTheNodeKnowsOfThePartition(t *testing.T) {
 		t.Errorf("the next application offers to resume %q, want lease 1", offer)
 	}
 }
+
+// A checkout would undo the revocation.
+func TestSeatThatWasRevokedInAnOutageStaysLost(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: a lease runs out")
+	}
+	n := startNode(t)
+	a := startApplication(t, Protocol, "take\tproduct=cad")
+	a.hears("held")
+	n.refusal.Store(new("no_leader"))
+	a.hears("lost", "retry", "1")
+	n.refusal.Store(new("revoked"))
+	a.hears("lost", "code", "lease_ended", "retry", "0")
+	a.say("again")
+	a.hears("held", "lease", "2")
+}

@@ -162,6 +162,12 @@ func endedOnPurpose(cause error) bool {
 	return client.CodeOf(cause) == apiv1.CodeLeaseEnded && !client.IsForgotten(cause)
 }
 
+// isRevoked reports whether an error means that an operator has taken the application's seat.
+func isRevoked(err error) bool {
+	e, ok := errors.AsType[*client.Error](err)
+	return ok && e.Facts["cause"] == apiv1.Text("revoked")
+}
+
 // acquireSeat tries three sources in turn: a seat that is borrowed on this computer, the lease of the lost seat old,
 // and a new checkout. In the first attempt, old is empty.
 func (k *keeper) acquireSeat(ctx context.Context, r desktop.Request, old *heldSeat) (*heldSeat, error) {
@@ -208,7 +214,7 @@ func (k *keeper) resumeLease(ctx context.Context, c *client.Client, old *heldSea
 	switch {
 	case err == nil:
 		return &desktop.Seat{Seat: resumed, CheckoutClient: c}, nil
-	case desktop.IsUnanswered(err) || k.resourcesRevoked(err):
+	case desktop.IsUnanswered(err) || isRevoked(err):
 		return nil, err
 	}
 	return nil, nil
@@ -246,7 +252,7 @@ func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*h
 			return h, nil
 		}
 		cause = err
-		if k.resourcesGone(cause) {
+		if k.resourcesGone(cause) || isRevoked(cause) {
 			retry = false
 			reportedCode = "" // the application must learn that the retries have stopped
 		}
