@@ -96,7 +96,7 @@ type Seat struct {
 
 // Lease returns the lease as it was checked out, with its handle. The lease's ID is its fencing
 // number: a later lease always has a higher one (rule K6). The lease changes when the Seat checks
-// out again after sleep, idleness or a restore of the cluster, and after UseBorrow.
+// out again after sleep, idleness, an outage or a restore of the cluster, and after UseBorrow.
 func (s *Seat) Lease() apiv1.Lease { return *s.lease.Load() }
 
 // Values returns the custom values that the contract sets for the product, such as its edition, or
@@ -138,7 +138,7 @@ func (s *Seat) Context() context.Context { return s.ctx }
 // else. That time is measured from when the last successful renewal was sent, on a clock that keeps
 // running during sleep. If an operator revokes the lease or its pool expires, the next renewal
 // detects that within a third of the TTL. When the contract expires, the seat is lost within two
-// seconds.
+// seconds. A program that can pause calls PauseInOutage, so that an outage doesn't cost its seat.
 //
 // If the pool has a partition grace period (ride_out), the node at an isolated site keeps extending
 // the lease for up to that period. Events and CutUntil report this.
@@ -156,8 +156,8 @@ func (s *Seat) Context() context.Context { return s.ctx }
 func (s *Seat) Lost() <-chan struct{} { return s.ctx.Done() }
 
 // Left returns how long the seat may still be used if no further renewal succeeds. It is 0 once the
-// seat is lost, closed or released as idle, and while the Seat is checking out again after the
-// machine has slept.
+// seat is lost, closed or released as idle, and while the Seat is getting a lease again after
+// sleep or an outage.
 func (s *Seat) Left() time.Duration {
 	switch lease := s.lease.Load(); {
 	case s.ctx.Err() != nil:

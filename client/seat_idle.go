@@ -112,8 +112,8 @@ const (
 	// SeatReleased means that the idle seat was released. The program must pause until
 	// SeatRegained.
 	SeatReleased
-	// SeatWaiting means that the user is back or the process has woken, but the program has no seat
-	// yet.
+	// SeatWaiting follows SeatReleased or SeatLapsed if the program needs its seat again, and has to
+	// wait for it.
 	SeatWaiting
 	// SeatRegained means that the program has a seat again.
 	SeatRegained
@@ -125,8 +125,8 @@ const (
 	SeatEnding
 	// SeatAllWell follows SeatCutOff, SeatEnding or a suspension once the cluster has renewed the lease again.
 	SeatAllWell
-	// SeatLapsed means that the lease expired while the process was asleep; see WaitAfterSleep. The
-	// program must pause until SeatRegained.
+	// SeatLapsed means that the lease could not be renewed in time; see WaitAfterSleep and
+	// PauseInOutage. The program must pause until SeatRegained.
 	SeatLapsed
 	// SeatLicenseEnding warns that the seat's contract or pool expires after Left. It is sent three
 	// days before the expiry, and again 15 minutes before. It is also sent when the vendor suspends
@@ -254,6 +254,7 @@ func (s *Seat) reportRegained() {
 	if s.Left() == 0 {
 		return // the machine has slept again, and the new lease has expired too
 	}
+	s.sleep.inOutage.Store(false)
 	released := s.idle.released.Swap(false)
 	lapsed := s.sleep.lapsed.Swap(false)
 	if released || lapsed {

@@ -14,8 +14,8 @@ import (
 )
 
 // This part keeps a Seat's lease alive. Each renewal moves the deadline, at which the program must stop using the seat.
-// If the deadline passes, the seat is normally lost for good. But if the machine was asleep, or the pool has reclaimed
-// the seat because the program was idle, the Seat regains it with another checkout.
+// If the deadline passes, the seat is normally lost for good. But if the machine was asleep, the program can pause, or
+// the pool has reclaimed the seat because the program was idle, the Seat regains it with a renewal or another checkout.
 //
 // A program can also keep its seat without renewals:
 //
@@ -62,7 +62,7 @@ func (s *Seat) keepRenewingLease() {
 		now, slept := s.readClockAndWakeState()
 		s.extendIfMonitored(now)
 		if now >= s.deadline && s.recoversAfterDeadline(slept) {
-			s.regainExpiredSeat(results, renewalInFlight)
+			s.regainExpiredSeat(results, renewalInFlight, slept)
 			renewalInFlight = false
 			continue
 		}
@@ -98,19 +98,22 @@ func (s *Seat) extendIfMonitored(now time.Duration) {
 	}
 }
 
-// regainExpiredSeat gets a seat again after the deadline has passed, usually because the program was idle or the
-// machine slept. If a renewal is still in flight, it first waits for the result and discards it.
-func (s *Seat) regainExpiredSeat(results <-chan renewalResult, renewalInFlight bool) {
-	regain := s.regainAfterSleep
-	if s.idle.warned {
+// regainExpiredSeat gets a seat again after the deadline has passed. If a renewal is still in flight, it first waits
+// for the result and discards it.
+func (s *Seat) regainExpiredSeat(results <-chan renewalResult, renewalInFlight, slept bool) {
+	regain := s.regainLapsedSeat
+	switch {
+	case s.idle.warned:
 		regain = s.regainAfterIdle
 		s.idle.warned = false
 		s.sharedDeadline.Store(0)
 		s.idle.released.Store(true)
 		idle := s.idle.reportedIdleTime.Truncate(time.Second)
 		s.emit(SeatEvent{Kind: SeatReleased, Err: fmt.Errorf("%w because the program was idle for %s", ErrIdle, idle)})
-	} else {
+	case slept:
 		s.reportLapsed()
+	default:
+		s.pauseForOutage(s.notRenewedError())
 	}
 	if renewalInFlight {
 		s.runWatchingClock(func() { s.discardResult(<-results) })
@@ -329,10 +332,13 @@ const (
 	reconnectTimeout = time.Minute
 )
 
-// sleepState is the part of a Seat that notices that its machine slept or its process was stopped.
+// sleepState is the part of a Seat that notices that its machine slept or its process was stopped, and pauses the
+// program.
 type sleepState struct {
 	// programCanPause is set by WaitAfterSleep. lapsed is true from SeatLapsed until SeatRegained.
 	programCanPause, lapsed atomic.Bool
+	// pausesInOutage is set by PauseInOutage. inOutage is true from pauseForOutage until SeatRegained.
+	pausesInOutage, inOutage atomic.Bool
 
 	mu sync.Mutex
 	// lastReading is the latest reading of the clock. wokeAt is the first reading after the last sleep.
@@ -371,6 +377,31 @@ func (s *Seat) reportLapsed() {
 	}
 }
 
+// PauseInOutage keeps the Seat open if the cluster has made no decision about it by the time that it
+// would be lost, whatever the reason. The program must read Events or check Held. It receives
+// SeatLapsed and SeatWaiting, and must pause until SeatRegained. The Seat gets its old lease back if
+// the cluster has kept it, and otherwise checks out again, through the queue if no seat is free.
+//
+// The seat is still lost if it was revoked meanwhile, or if the cluster rejects the program.
+// PauseInOutage has no effect on a Seat for a shared resource.
+func (s *Seat) PauseInOutage() { s.sleep.pausesInOutage.Store(true) }
+
+// pausesAfter reports whether the program pauses, instead of losing its seat, when its time is up and the last request
+// has ended with err. err is nil if that request is still unanswered.
+func (s *Seat) pausesAfter(err error) bool {
+	return s.sleep.pausesInOutage.Load() && s.Lease().SeatNumbers == nil && (err == nil || isTemporary(err))
+}
+
+// pauseForOutage tells the program once to pause, and why.
+func (s *Seat) pauseForOutage(cause error) {
+	if !s.sleep.lapsed.Swap(true) {
+		s.emit(SeatEvent{Kind: SeatLapsed})
+	}
+	if !s.sleep.inOutage.Swap(true) {
+		s.emit(SeatEvent{Kind: SeatWaiting, Err: cause})
+	}
+}
+
 // runWatchingClock runs f and keeps reading the clock, so that a slow f is not mistaken for sleep.
 func (s *Seat) runWatchingClock(f func()) { s.sleep.runWatching(s.client.clock, f) }
 
@@ -391,36 +422,54 @@ func (state *sleepState) runWatching(c clock, f func()) {
 	f()
 }
 
-// regainAfterSleep recovers a seat after the machine has slept past its end. It renews the lease if that
+// regainLapsedSeat recovers a seat whose deadline has passed during sleep or an outage. It renews the lease if that
 // still exists, and otherwise checks out a new one.
-func (s *Seat) regainAfterSleep() {
+func (s *Seat) regainLapsedSeat() {
 	lease := s.Lease()
+	undecidedAt := s.client.clock()
 	for failures := 0; s.leaseCtx.Err() == nil; failures++ {
 		err := s.renewLease(lease)
 		if isLeaseGone(err) {
 			s.runBeforeLoss(cleanupTimeout)
 			switch {
-			case isResumedByAnother(err), lease.SeatNumbers != nil && leaseEndCause(err) == "revoked":
-			// Don't check out again what somebody has taken on purpose. The seat is marked as lost below.
+			case s.isTakenAway(err):
+				s.endAsLost(err)
+				return
 			case s.sleep.lapsed.Load():
 				// The program was told to pause, so it can wait in the queue.
 				s.waitForSeat(s.needsLease)
 				return
-			default:
-				err = s.acquireNewLease(s.leaseCtx)
 			}
+			err = s.acquireNewLease(s.leaseCtx)
 		}
 		if err == nil {
 			s.reportRegained()
 			return
 		}
-		// The timeout counts from the latest wake-up, because a laptop may wake briefly and sleep again.
 		now, woke := s.sleep.readClock(s.client.clock)
-		if !isTemporary(err) || now-woke >= reconnectTimeout {
+		switch inOutage := s.sleep.inOutage.Load(); {
+		case s.leaseCtx.Err() != nil:
+		case !inOutage && isTemporary(err) && now-woke < reconnectTimeout:
+			// The timeout counts from the latest wake-up, because a laptop may wake briefly and sleep again.
+		case s.pausesAfter(err):
+			undecidedAt = now
+			s.pauseForOutage(err)
+		case !inOutage:
 			// This cancels leaseCtx, which ends the loop.
 			s.endAsLost(fmt.Errorf("lease %d ended while the program was suspended or the computer was asleep: %w",
 				lease.ID, err))
+		case now-undecidedAt >= seconds(lease.TTL):
+			// As for a program that runs, a rejection is final only after a lease time. A node that has just come back
+			// may not know the token yet.
+			s.endAsLost(fmt.Errorf("lease %d was not renewed in time: %w", lease.ID, err))
 		}
 		sleep(s.leaseCtx, backOff(failures))
 	}
+}
+
+// isTakenAway reports whether somebody has ended a lapsed lease on purpose, so that the Seat must not check out again.
+// A vendor's seat that was revoked during sleep doesn't count, because that is how an operator frees an unused seat.
+func (s *Seat) isTakenAway(err error) bool {
+	revoked := leaseEndCause(err) == "revoked"
+	return isResumedByAnother(err) || revoked && (s.Lease().SeatNumbers != nil || s.sleep.inOutage.Load())
 }

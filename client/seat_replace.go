@@ -152,12 +152,14 @@ func (s *Seat) pauseOrLose(denial error) {
 func (s *Seat) mayPause() bool { return s.sleep.programCanPause.Load() && s.Lease().SeatNumbers == nil }
 
 // recoversAfterDeadline reports whether the Seat asks for another lease when its own has run out, instead of being
-// lost. It does so in three cases:
+// lost. It does so in four cases:
 //   - The machine has slept.
 //   - The pool has warned that the seat is idle. The user will need a seat again when they come back.
 //   - A forgotten lease has not been replaced yet, and the program can pause.
+//   - The cluster has made no decision, and the program pauses in an outage.
 func (s *Seat) recoversAfterDeadline(slept bool) bool {
-	return slept || s.idle.warned || s.mayPause() && errors.Is(s.lastRenewalErr, errNotRegranted)
+	return slept || s.idle.warned || s.mayPause() && errors.Is(s.lastRenewalErr, errNotRegranted) ||
+		s.pausesAfter(s.lastRenewalErr)
 }
 
 // needsLease reports whether the Seat is still open, and has not switched to a borrowed lease.

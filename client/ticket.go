@@ -250,16 +250,20 @@ func FrontOfQueue() ReadOption { return func(q url.Values) { q.Set("front", "tru
 // cursor is then the number of tickets to skip.
 func InQueueOrder() ReadOption { return func(q url.Values) { q.Set("in_order", "true") } }
 
-// isTemporary reports whether the same request may succeed if it is simply retried later.
+// isTemporary reports whether a request got no decision, so that it may succeed if it is simply retried later. Every
+// failure counts, unless a node has rejected the request or the client itself has found it hopeless.
 func isTemporary(err error) bool {
 	e, ok := errors.AsType[*Error](err)
-	switch {
-	case !ok, e.Code == apiv1.CodeUnsupported:
+	if !ok {
 		return false
-	case e.Code == CodeUnreachable, e.Code == CodeUntrusted, e.Code == apiv1.CodeOutcomeUnknown:
-		return true
 	}
-	return e.Status >= 500 || e.Status == http.StatusTooManyRequests
+	switch e.Code {
+	case apiv1.CodeUnsupported, apiv1.CodeBadRequest, apiv1.CodeForbidden, CodeUnproven, CodeKeyMistyped:
+		return false
+	case CodeBadAnswer, apiv1.CodeOutcomeUnknown:
+		return true // the status may be that of a proxy or a login page
+	}
+	return e.Status/100 != 4 || e.Status == http.StatusTooManyRequests || e.Status == http.StatusRequestTimeout
 }
 
 // MaxWait is the longest time that WaitTicket can wait.

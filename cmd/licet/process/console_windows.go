@@ -4,8 +4,8 @@ import (
 	"io"
 	"os"
 	"slices"
+	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"unsafe"
 
@@ -30,13 +30,14 @@ var (
 type console struct {
 	// window is 0 if licet has no console.
 	window windows.HWND
-	// showingMessage is true while a message box is open.
-	showingMessage atomic.Bool
 
 	mu       sync.Mutex
 	detached bool
 	// otherPIDs are the processes that were attached when licet detached. AttachConsole needs one of them.
 	otherPIDs []uint32
+	// messages has the texts for the next message box. showingMessage is true while one is open.
+	messages       []string
+	showingMessage bool
 }
 
 func findConsole() *console {
@@ -141,17 +142,35 @@ func (n noteWriter) Write(text []byte) (int, error) {
 	return len(text), nil
 }
 
-// showMessageBox opens a message box, without waiting for the user to close it.
+// showMessageBox opens a message box, without waiting for the user to close it. Only one box is open at a time, and the
+// next one has the latest messages that came meanwhile. The caller holds c.mu.
 func (c *console) showMessageBox(text string) {
-	message, err := windows.UTF16PtrFromString(text)
-	// Only one box is open at a time. Further messages are dropped meanwhile.
-	if err == nil && c.showingMessage.CompareAndSwap(false, true) {
-		go func() {
-			defer c.showingMessage.Store(false)
-			// If this fails, there is nowhere left to report it.
-			_, _ = windows.MessageBox(0, message, windows.StringToUTF16Ptr("licet"), windows.MB_ICONINFORMATION)
-		}()
+	const maxMessages = 5
+	c.messages = append(c.messages[max(len(c.messages)+1-maxMessages, 0):], text)
+	if c.showingMessage {
+		return
 	}
+	c.showingMessage = true
+	go func() {
+		for text := c.takeMessages(); text != ""; text = c.takeMessages() {
+			if message, err := windows.UTF16PtrFromString(text); err == nil {
+				// The box must not hide behind the window of a paused program, which can't be moved.
+				const style = windows.MB_ICONINFORMATION | windows.MB_TOPMOST
+				// If this fails, there is nowhere left to report it.
+				_, _ = windows.MessageBox(0, message, windows.StringToUTF16Ptr("licet"), style)
+			}
+		}
+	}()
+}
+
+// takeMessages returns the text for the next message box, or "" if none is needed.
+func (c *console) takeMessages() string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	text := strings.Join(c.messages, "")
+	c.messages = nil
+	c.showingMessage = text != ""
+	return text
 }
 
 // collectWindow adds a visible window to a list. There is one callback for all calls, because Go never frees any.

@@ -98,7 +98,7 @@ func (g *guard) serve(socket *json.Decoder) {
 func (g *guard) awaitFutureDeadline(control <-chan controlMessage) bool {
 	for g.isPastDeadline(time.Now()) {
 		message, open := <-control
-		if !open || message.End {
+		if !open || message.End || message.Kill {
 			return false
 		}
 		g.handleMessage(message)
@@ -194,6 +194,8 @@ func (g *guard) handleMessage(message controlMessage) {
 	switch {
 	case message.Deadlines != nil:
 		g.Deadlines = *message.Deadlines
+	case message.Kill:
+		g.kill(time.Now())
 	case message.End:
 		g.terminate(time.Now())
 	default:
@@ -247,11 +249,11 @@ type startMessage struct {
 	Args [][]byte
 }
 
-// controlMessage is any later message from licet: a new deadline, a signal to forward, or a request to terminate.
+// controlMessage is any later message from licet: a new deadline, a signal to forward, or a request to end the job.
 type controlMessage struct {
 	Deadlines *Deadlines
 	Signal    syscall.Signal
-	End       bool
+	End, Kill bool
 }
 
 // guardReport is a message from the guard to licet. The guard sends one when the program starts, and one when it exits.

@@ -150,6 +150,9 @@ func (j *Job) SetDeadlines(d Deadlines) { j.sendToGuard(controlMessage{Deadlines
 // Terminate asks all of the job to end, and kills it at its KillTime.
 func (j *Job) Terminate() { j.sendToGuard(controlMessage{End: true}) }
 
+// Kill kills all of the job at once.
+func (j *Job) Kill() { j.sendToGuard(controlMessage{Kill: true}) }
+
 func (j *Job) members() map[int]processInfo {
 	return descendants(j.guard.Process.Pid, map[int]processInfo{int(j.witnessPID.Load()): {}})
 }

@@ -190,6 +190,17 @@ func (j *Job) Terminate() {
 	j.enforce(time.Now())
 }
 
+// Kill kills all of the job at once.
+func (j *Job) Kill() {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.kill(time.Now())
+	j.enforce(time.Now())
+}
+
+// Alert does nothing, because NoteWriter opens a message box for a user who has no console.
+func (*Job) Alert(_, _ string) {}
+
 // callJobInformation sets or queries a class of the job's information. Package windows has these calls too, but
 // they take the address as a number, and Go may move what it points to.
 func callJobInformation[T any](object windows.Handle, call *windows.LazyProc, class uintptr, info *T) error {

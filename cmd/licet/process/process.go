@@ -177,6 +177,9 @@ func (e *enforcer) terminate(now time.Time) {
 	}
 }
 
+// kill makes the next call of enforce kill the job.
+func (e *enforcer) kill(now time.Time) { e.askedAt = now.Add(-TerminationGrace) }
+
 // enforce kills, pauses or resumes the job as needed, and returns the time until it should be called again.
 func (e *enforcer) enforce(now time.Time) time.Duration {
 	var retry bool

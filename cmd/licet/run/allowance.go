@@ -23,8 +23,8 @@ const (
 func wallClock() time.Time { return time.Now().Round(0) }
 
 // allowance computes the deadline at which a job is paused. A job with a shared resource may run only while no other
-// job can have that resource. A job with an ordinary license is paused only once it is known that no seat is free, so
-// that people can work while their laptop reconnects.
+// job can have that resource. A job with an ordinary license is paused only once it has to wait for a seat, so that
+// people can work while their laptop reconnects after sleep.
 type allowance struct {
 	// enforced is false if the job may keep running without a seat (--on-loss warn).
 	enforced          bool
@@ -32,7 +32,9 @@ type allowance struct {
 	releasedAsIdle    bool
 	waitingForSeat    bool
 	// cleanupUntil is the end of the time in which a job with an ordinary license may handle a signal without a seat.
+	// hadCleanup is true if a signal has started that time during the current wait.
 	cleanupUntil time.Time
+	hadCleanup   bool
 	// seatEnd is when the seat ends, as last seen.
 	seatEnd time.Time
 	process.Deadlines
@@ -63,10 +65,10 @@ func (a *allowance) update(now time.Time, left time.Duration) bool {
 		// The job has its shared resource. Each renewal of the lease moves the deadline.
 		a.Until = a.GoneBy
 	case left == 0 && a.waitingForSeat && now.Before(a.cleanupUntil):
-		// No seat is free, but the job may still handle a signal.
+		// The job has no seat, but it may still handle a signal.
 		a.Until = a.cleanupUntil
 	case left == 0 && a.waitingForSeat:
-		// No seat is free: pause the job.
+		// No seat is free, or the cluster is unavailable: pause the job.
 		a.Until = longAgo
 	case !a.hasSharedResource || a.releasedAsIdle:
 		// An ordinary license or an idle program needs no deadline.

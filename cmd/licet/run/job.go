@@ -9,6 +9,7 @@ import (
 	"maps"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"slices"
 	"strings"
 	"syscall"
@@ -19,6 +20,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/process"
 	"github.com/licet/licet/internal/desktop"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // What to do with the program when its seat is lost.
@@ -46,8 +48,9 @@ const aboutJob = "Signals reach the program as they would without licet. While l
 	"and SIGKILL after 10 seconds. With a short lease time, SIGKILL comes sooner if the seat\n" +
 	"could go to somebody else before then. On Windows, licet closes their windows instead of sending\n" +
 	"SIGTERM, and they are all terminated immediately if licet is killed.\n" +
-	"A program that was suspended for longer than its lease time is paused until it has a seat\n" +
-	"again. The same happens when you go back to an idle program whose seat was released. With\n" +
+	"If no license server renews the seat in time, the program is paused until it has a seat again,\n" +
+	"but a job on a shared resource is terminated. A program is also paused if no seat is free after\n" +
+	"a long suspension, or when you go back to an idle program whose seat was released. With\n" +
 	"--on-loss warn, licet neither terminates nor pauses the program.\n\n" +
 	"licet exits with the program's status. If a signal terminated the program, licet exits by the\n" +
 	"same signal, which shells report as 128 plus the signal number. See `licet help exit-codes` for\n" +
@@ -68,6 +71,8 @@ type job struct {
 	// allowance has the deadline at which the job is paused. Each renewal of the seat moves the deadline forward.
 	allowance allowance
 	lastUsage usageSample
+	// waitReason says why the job has no seat, if that is known. pauseNote is what the user was told about the pause.
+	waitReason, pauseNote string
 	// terminatedForLoss is true if the job was told to end because the seat was lost.
 	terminatedForLoss bool
 	// cancelSignal is a signal that told the job to end while it was paused, and so couldn't handle it. killTimer then
@@ -219,7 +224,7 @@ func (j *job) watch() {
 			j.forwardSignal(sig)
 		case <-j.killTimer:
 			j.killTimer = nil
-			j.processes.Terminate()
+			j.processes.Kill()
 			j.session.Note("licet is killing the program, because it can't be allowed to clean up without its seat")
 		case <-lost:
 			lost = nil
@@ -249,11 +254,10 @@ func (j *job) updateDeadline() {
 	if j.allowance.update(now, j.seats.left()) {
 		j.processes.SetDeadlines(j.allowance.Deadlines)
 	}
-	wasPaused := j.allowance.paused
 	j.allowance.paused = j.allowance.isPastDeadline(now)
 	switch {
-	case j.allowance.paused && !wasPaused && j.seats.Err() == nil: // handleLoss reports a seat that is lost for good
-		j.session.Note("the program is paused until it has a seat")
+	case j.allowance.paused && j.seats.Err() == nil: // handleLoss reports a seat that is lost for good
+		j.notePause()
 	case !j.allowance.paused && j.killTimer != nil:
 		// The seat is back in time, so the program can handle the signal itself.
 		j.cancelSignal = nil
@@ -261,15 +265,37 @@ func (j *job) updateDeadline() {
 	}
 }
 
-// forwardSignal passes a signal to the job. A paused program may run for a while to handle it, unless it uses a
-// shared resource, which another job may have by now.
+// notePause tells the user that the program is paused, and again whenever the reason changes.
+func (j *job) notePause() {
+	note := humanize.JoinNonEmpty(": ", "the program is paused until it has a seat", j.waitReason)
+	if note == j.pauseNote || j.cancelSignal != nil {
+		return
+	}
+	j.pauseNote = note
+	next := "Leave it open: it continues by itself"
+	if j.allowance.hadCleanup {
+		next += ". Another Ctrl-C or TERM kills it"
+	}
+	j.alert("%s. %s.", note, next)
+}
+
+// alert prints a note that must also reach a user who has started the program from a desktop icon.
+func (j *job) alert(format string, args ...any) {
+	j.processes.Alert(filepath.Base(j.args[0]), command.Sanitise(fmt.Sprintf(format, args...)))
+	j.session.Note(format, args...)
+}
+
+// forwardSignal passes a signal to the job. A paused program may run for a while to handle it, but only once in each
+// pause, and not if it uses a shared resource, which another job may have by now.
 func (j *job) forwardSignal(sig os.Signal) {
 	j.processes.Forward(sig)
 	switch now := wallClock(); {
 	case !process.IsCancelSignal(sig):
 		// The signal doesn't ask the job to end, so the job needs no time to clean up.
-	case !j.allowance.hasSharedResource:
+	case !j.allowance.hasSharedResource && !j.allowance.hadCleanup:
 		j.allowance.cleanupUntil = now.Add(process.TerminationGrace)
+		j.allowance.hadCleanup = j.allowance.waitingForSeat
+		j.pauseNote = "" // if the program stays open, say that it is paused again
 	case j.allowance.isPastDeadline(now) && j.cancelSignal == nil:
 		// The job is paused and must stay so. Wait a while for its seat to come back, and otherwise kill it.
 		j.cancelSignal = sig
@@ -297,7 +323,7 @@ func (j *job) handleLoss() {
 		j.session.Note("%s; licet is killing the program, because another job may have the seat", j.lossReason())
 		return
 	}
-	j.session.Note("%s; licet is asking the program to exit, and will kill it after %s", j.lossReason(), grace)
+	j.alert("%s; licet is asking the program to exit, and will kill it after %s", j.lossReason(), grace)
 }
 
 // noteLeftovers names the processes that are still running after the program has exited.
@@ -373,12 +399,22 @@ func (j *job) handleEvent(e client.SeatEvent) {
 		j.session.Note("%v. The program stays open, and gets a seat again when you next use it", e.Err)
 	case client.SeatWaiting:
 		j.allowance.waitingForSeat = true
+		j.waitReason = "none is free"
+		if e.Err != nil {
+			j.waitReason = trimFullStop(e.Err.Error())
+		}
 	case client.SeatCutOff, client.SeatEnding, client.SeatAllWell, client.SeatLicenseEnding:
-		j.session.Note("%s", e.Message)
+		j.alert("%s", e.Message)
 	case client.SeatRegained:
 		j.allowance.releasedAsIdle = false
 		j.allowance.waitingForSeat = false
 		j.allowance.cleanupUntil = time.Time{}
-		j.session.Note("the program has a seat again")
+		j.allowance.hadCleanup = false
+		tell := j.session.Note
+		if j.pauseNote != "" {
+			tell = j.alert
+		}
+		j.waitReason, j.pauseNote = "", ""
+		tell("the program has a seat again")
 	}
 }

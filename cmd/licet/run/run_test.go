@@ -44,7 +44,9 @@ func TestSlowQueriesDontHoldUpTheWait(t *testing.T) {
 		case path == "/v1/tickets/7" && (<-asked).Err() != nil:
 			t.Error("the job polled only after it had given up its query")
 		}
+		w.Header().Set("Content-Type", "application/problem+json")
 		w.WriteHeader(http.StatusForbidden)
+		_, _ = io.WriteString(w, `{"code":"forbidden"}`)
 	})
 
 	got := run(t, commandtest.EnvironFor(f.Server), strings.Fields("run design cad -- true")...)

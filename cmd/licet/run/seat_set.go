@@ -27,8 +27,8 @@ import (
 // If yieldTimer fires first, the job yields: it releases cad for other jobs, and requests it again later. turn.go
 // decides what to request and release.
 //
-// A started job waits again if a lease ends while the job is suspended or idle. Its program is then paused until the
-// job has all its seats back.
+// A started job waits again if a lease ends while the job is suspended or idle, or can't be renewed in an outage. Its
+// program is then paused until the job has all its seats back.
 type seatSet struct {
 	session *command.Session
 	client  *client.Client
@@ -54,6 +54,8 @@ type seatSet struct {
 
 	// jobStarted is true once ready is closed.
 	jobStarted bool
+	// pausesInOutage is true once a job has started that an outage pauses instead of ending it.
+	pausesInOutage bool
 	// awaitedRequest is the request that the job is waiting for, or nil while the job has all its seats. requestNext
 	// sets it. After a denial, it is the denied request, for the error message.
 	awaitedRequest *productRequest
@@ -168,11 +170,22 @@ func (set *seatSet) advance(ctx context.Context) {
 			set.noteGranted(req.initialLease)
 		}
 		set.jobStarted = true
+		set.pausesInOutage = !set.hasSharedResource() && set.session.String("on-loss") != lossWarn
+		for _, req := range set.requests {
+			set.protectFromOutage(req)
+		}
 		set.endWait()
 		close(set.ready)
 	case wasWaiting:
 		set.endWait()
 		set.forwardEvent(ctx, client.SeatEvent{Kind: client.SeatRegained})
+	}
+}
+
+// protectFromOutage makes a request's seat outlast an outage, if the job can be paused meanwhile.
+func (set *seatSet) protectFromOutage(req *productRequest) {
+	if set.pausesInOutage {
+		req.seat.Load().PauseInOutage()
 	}
 }
 
@@ -202,7 +215,11 @@ func (set *seatSet) confirmSeats(ctx context.Context) bool {
 		if err == nil {
 			continue
 		}
-		if ctx.Err() == nil {
+		switch {
+		case ctx.Err() != nil:
+		case set.pausesInOutage && desktop.IsUnanswered(err):
+			set.release(req) // the job stays paused, and checks out again
+		default:
 			set.handleUpdate(ctx, seatUpdate{request: req, err: err}) // as if its goroutine had reported the loss
 		}
 		if !set.jobStarted {
@@ -224,6 +241,7 @@ func (set *seatSet) handleUpdate(ctx context.Context, update seatUpdate) {
 			return
 		}
 		req.seat.Store(update.seat)
+		set.protectFromOutage(req)
 		set.markGranted(req)
 	case update.ticket != nil:
 		set.beginWaiting(req, update.ticket.OutOfService != "")
@@ -263,7 +281,7 @@ func (set *seatSet) fail(cause error) {
 
 // handleSeatEvent follows a seat that loses its lease for a while, and gets a new one by itself:
 //
-//	SeatLapsed    the lease expired while the job was suspended
+//	SeatLapsed    the lease ran out while the job was suspended, or in an outage
 //	SeatReleased  the lease was released because the job was idle
 //	SeatWaiting   the job needs the seat again, but has to wait
 //	SeatRegained  the seat has a lease again

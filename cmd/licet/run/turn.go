@@ -195,6 +195,11 @@ func (set *seatSet) markGranted(req *productRequest) {
 	}
 }
 
+// mayQueue reports whether a request may wait. A paused program does so even with --wait 0, or its work would be lost.
+func (set *seatSet) mayQueue(req *productRequest) bool {
+	return req.checkout.Queue || set.pausesInOutage
+}
+
 // mayRetry reports whether a denial for a full queue or a host's limit should be retried instead of failing the job.
 // That is so if the job may have caused the denial itself, by yielding the seat or by queuing for other products.
 func (set *seatSet) mayRetry(req *productRequest, err error) bool {
@@ -203,7 +208,7 @@ func (set *seatSet) mayRetry(req *productRequest, err error) bool {
 	})
 	switch client.CodeOf(err) {
 	case apiv1.CodeQueueFull, apiv1.CodeUserQueueFull:
-		return req.checkout.Queue && (req.hadSeat || hasOtherTickets)
+		return set.mayQueue(req) && (req.hadSeat || hasOtherTickets)
 	case apiv1.CodeClientLimitReached:
 		return hasOtherTickets
 	}

@@ -77,6 +77,7 @@ type requestRunner struct {
 func (set *seatSet) startRequest(ctx context.Context, req *productRequest) {
 	// If the job has had a shared resource before, ask for the same one again.
 	checkout := rig.RequestSame(req.checkout, req.initialLease)
+	checkout.Queue = set.mayQueue(req)
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan struct{})
 	req.stopGoroutine = func() {
@@ -504,7 +505,7 @@ func (r *requestRunner) handleEvent(ctx context.Context, e client.SeatEvent) {
 		r.noteTicket(ctx, *e.Ticket)
 	case client.CodeOf(e.Err) == apiv1.CodeUnauthorized:
 		r.set.session.Note("waiting until you run `licet login` in another terminal: %v", e.Err)
-	default:
+	case r.set.session.String("on-loss") == lossWarn: // otherwise, the note about the pause has the reason
 		r.set.session.Note("waiting for %s: %v", r.describeWanted(r.request.checkout.Seat), e.Err)
 	}
 }

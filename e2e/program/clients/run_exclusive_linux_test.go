@@ -256,13 +256,8 @@ func TestRunWaitsAfterASuspension(t *testing.T) {
 			if err = errors.Join(err, h.Signal(syscall.SIGCONT)); err != nil {
 				t.Fatal(err)
 			}
-			Eventually(t, "it is paused", func() error {
-				stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", h.pid()))
-				if !strings.Contains(strings.ToLower(string(stat)), ") t ") || !strings.Contains(h.stderr(), "paused until it has a seat") {
-					return fmt.Errorf("%s%s", stat, h.stderr())
-				}
-				return nil
-			})
+			h.awaitPaused(true)
+			h.notes("paused until it has a seat")
 			if err := h.Signal(syscall.SIGTERM); err != nil {
 				t.Fatal(err)
 			}

@@ -67,6 +67,12 @@ func (o *office) run(user, script string, flags ...string) *holder {
 // runWith is run for another pool and product.
 func (o *office) runWith(seat [2]string, user, script string, flags ...string) *holder {
 	o.T.Helper()
+	return o.runIn(nil, seat, user, script, flags...)
+}
+
+// runIn is runWith with further environment variables.
+func (o *office) runIn(environ []string, seat [2]string, user, script string, flags ...string) *holder {
+	o.T.Helper()
 	dir, err := os.MkdirTemp(o.Dir, user+"-")
 	if err != nil {
 		o.T.Fatal(err)
@@ -81,8 +87,8 @@ func (o *office) runWith(seat [2]string, user, script string, flags ...string) *
 	cmd := exec.CommandContext(context.Background(), Program,
 		append(args, "--", "sh", "-c", "echo $$ > started.new; mv started.new started; "+script)...)
 	cmd.Dir, cmd.Stderr = dir, errs
-	h.Process, err = StartProcess("licet run for "+user, cmd, "LICET_ENDPOINTS="+strings.Join(o.endpoints, ","),
-		"LICET_TOKEN_FILE="+o.Path("token"))
+	environ = append(environ, "LICET_ENDPOINTS="+strings.Join(o.endpoints, ","), "LICET_TOKEN_FILE="+o.Path("token"))
+	h.Process, err = StartProcess("licet run for "+user, cmd, environ...)
 	if err != nil {
 		o.T.Fatal(err)
 	}
@@ -409,63 +415,61 @@ func TestRunOutlivesNodes(t *testing.T) {
 	o.mustRunOut(time.Now(), "KILL with a node gone")
 }
 
-// TestRunLosesTheNetwork: the program is told before the seat is anybody else's, and ended; with --on-loss warn it goes on.
-func TestRunLosesTheNetwork(t *testing.T) {
-	t.Parallel()
-	o := startOffice(t)
+// reachThroughProxies puts a proxy before each node, for the programs that start later. It returns the switch of that
+// network.
+func (o *office) reachThroughProxies() (setNetwork func(up bool)) {
 	server := toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.New(io.Discard))
 	var proxies []*toxiproxy.Proxy
-	direct := o.endpoints
-	o.endpoints = nil
-	for _, endpoint := range direct {
-		proxy := toxiproxy.NewProxy(server, endpoint, "127.0.0.1:0", strings.TrimPrefix(endpoint, "http://"))
-		if err := proxy.Start(); err != nil {
-			t.Fatal(err)
+	setNetwork = func(up bool) {
+		for _, p := range proxies {
+			if !up {
+				p.Stop()
+			} else if err := p.Start(); err != nil {
+				o.T.Fatal(err)
+			}
 		}
-		t.Cleanup(proxy.Stop)
-		proxies = append(proxies, proxy)
-		o.endpoints = append(o.endpoints, "http://"+proxy.Listen)
 	}
-	for _, tt := range []struct {
-		name, script string
-		flags        []string
-		want         int
-		says         string
-	}{
-		{"terminate", "trap 'echo > told; exit 5' TERM; while :; do sleep 0.05; done", nil, 9, "the program was terminated"},
-		{"warn", "until test -e told; do sleep 0.05; done; exit 5", []string{"--on-loss", "warn"}, 5, "the program keeps running"},
-	} {
-		h := o.run("ann", tt.script, tt.flags...)
-		h.pid()
-		o.mustHold(tt.name)
-		for _, p := range proxies {
-			p.Stop()
+	for _, endpoint := range o.endpoints {
+		node := strings.TrimPrefix(endpoint, "http://")
+		proxies = append(proxies, toxiproxy.NewProxy(server, endpoint, "127.0.0.1:0", node))
+	}
+	setNetwork(true)
+	o.T.Cleanup(func() { setNetwork(false) })
+	o.endpoints = nil
+	for _, p := range proxies {
+		o.endpoints = append(o.endpoints, "http://"+p.Listen)
+	}
+	return setNetwork
+}
+
+// notes waits until licet run has printed a text.
+func (h *holder) notes(text string) {
+	h.o.T.Helper()
+	Eventually(h.o.T, "licet run says "+text, func() error {
+		if !strings.Contains(h.stderr(), text) {
+			return errors.New(h.stderr())
 		}
-		cut := time.Now()
-		if tt.name == "warn" {
-			Eventually(t, "it warns", func() error {
-				if !strings.Contains(h.stderr(), tt.says) {
-					return errors.New(h.stderr())
-				}
-				return nil
-			})
-			if err := os.WriteFile(filepath.Join(h.dir, "told"), nil, 0o600); err != nil {
-				t.Fatal(err)
-			}
-		} else {
-			h.said("told")
-		}
-		// In time: it is still this one's.
-		o.mustHold(tt.name + ", when the program was told")
-		o.mustRunOut(cut, tt.name)
-		if got := h.ends(); got != tt.want || !strings.Contains(h.stderr(), tt.says) {
-			t.Errorf("%s: exit code %d, want %d: %s", tt.name, got, tt.want, h.stderr())
-		}
-		for _, p := range proxies {
-			if err := p.Start(); err != nil {
-				t.Fatal(err)
-			}
-		}
+		return nil
+	})
+}
+
+// With --on-loss warn, a program that has lost the network is told before the seat is anybody else's, and goes on.
+func TestRunOnlyWarns(t *testing.T) {
+	t.Parallel()
+	o := startOffice(t)
+	setNetwork := o.reachThroughProxies()
+	h := o.run("ann", "until test -e told; do sleep 0.05; done; exit 5", "--on-loss", "warn")
+	h.pid()
+	setNetwork(false)
+	cut := time.Now()
+	h.notes("the program keeps running")
+	o.mustHold("when the program was told")
+	if err := os.WriteFile(filepath.Join(h.dir, "told"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	o.mustRunOut(cut, "without a network")
+	if got := h.ends(); got != 5 {
+		t.Errorf("exit code %d, want 5: %s", got, h.stderr())
 	}
 }
 
