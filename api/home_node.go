@@ -56,26 +56,44 @@ func (s *service) isAtCallerSite(c *call) (sameSite, known bool) {
 	return strings.EqualFold(site, nodeSite), true
 }
 
-// renewOrExtend commits a renewal. If the cluster is out of reach, the node may extend the lease by itself (rule S2).
+// renewOrExtend commits a renewal. If the cluster gives no decision, for whatever reason, the node may extend the lease
+// by itself (rule S2).
 func (s *service) renewOrExtend(c *call, renewal *fsmpb.Renew) (*fsmpb.Outcome, error) {
 	body := &fsmpb.Body{Kind: &fsmpb.Body_Renew{Renew: renewal}}
 	if !c.acceptsExtension || c.dryRun || !s.Node.View().MayExtendInPartition(renewal.Lease) {
 		return s.runCommand(c, body)
 	}
-	// Wait for the cluster for only four fifths of the remaining time, so that an extension can still reach the caller.
-	deadline, _ := c.ctx.Deadline()
-	ctx, cancel := context.WithTimeout(c.ctx, time.Until(deadline)*4/5)
+	ctx, cancel := context.WithTimeout(c.ctx, s.timeToCommit(c, renewal))
 	defer cancel()
 	shortened := *c
 	shortened.ctx = ctx
 	outcome, err := s.runCommand(&shortened, body)
-	if err == nil || c.ctx.Err() != nil || !problems.IsUnreachable(err) {
+	if err == nil || c.ctx.Err() != nil || problems.IsDecision(err) {
 		return outcome, err
 	}
 	if c.hasLapsed && !s.Node.Resumptions().MayResume(renewal.Lease) {
 		return nil, err
 	}
 	return c.localOutcome(s.Node.Extend(renewal), err)
+}
+
+// timeToCommit returns how long a renewal waits for the cluster, so that the node's own answer still reaches the caller.
+// A home node keeps half of the time, because it may have to save its extension on a slow disk. Any other node can at
+// most report that the lease has ended.
+func (s *service) timeToCommit(c *call, renewal *fsmpb.Renew) time.Duration {
+	deadline, _ := c.ctx.Deadline()
+	left := time.Until(deadline)
+	longest := left * 4 / 5
+	name := s.Node.HomeNodeName()
+	isThisNode := func(home *fsmpb.Anchor) bool { return home.Node == name }
+	l := s.Node.View().StoredLease(renewal.Lease, renewal.Holder)
+	switch {
+	case l == nil || !slices.ContainsFunc(l.HomeNodes.GetAnchors(), isThisNode):
+		return longest
+	case c.allowsBatchDelay:
+		return min(left/2+time.Second, longest) // the renewal may wait that second for others (rule K2)
+	}
+	return left / 2
 }
 
 // localOutcome turns a decision that an isolated node made by itself into the results of runCommand. If the node

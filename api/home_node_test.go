@@ -1,11 +1,14 @@
 package api_test
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"testing"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -82,6 +85,36 @@ func TestRidingOutACut(t *testing.T) {
 	if page.Products["cad"].FreedDark != 1 {
 		t.Errorf("the vendor sees %+v", page.Products)
 	}
+}
+
+// S2: a home node extends a lease unless the cluster has decided, also after a failure that it has never heard of.
+func TestExtendsWithoutADecision(t *testing.T) {
+	f := newFixture(t)
+	f.sell(t, signed.Terms{})
+	f.pool(`{"name":"far","contract":"sold","size":2,"ride_out":3600,"products":{"cad":{}}}`)
+	lease := into[apiv1.CheckoutDone](f.takeAnchored("far", "cad", "ann", "")).Lease
+	renewal := request{method: "POST", path: "/v1/leases/1/renew", body: `{"handle":"` + lease.Handle + `"}`}.
+		with(rideOut, "true")
+
+	troubles := []error{errors.New("a bug"), context.DeadlineExceeded}
+	for _, code := range []string{
+		"no_leader", "clock_skew", "overloaded", "not_ready", "shutting_down", "storage_failed", "outcome_unknown",
+		"unsupported", "trouble_of_a_later_release",
+	} {
+		troubles = append(troubles, codedError{code: code, text: "Trouble."})
+	}
+	for _, trouble := range troubles {
+		f.node.fail = trouble
+		if x := into[apiv1.Renewed](f.do(renewal).want(200)); x.CutOff != "lyon" {
+			t.Errorf("after %#v, the response is %+v; want an extension", trouble, x)
+		}
+	}
+
+	f.node.fail = codedError{code: "forbidden", text: "The token was revoked."}
+	f.do(renewal).want(403)
+	f.node.fail = nil
+	f.node.refuse = refusals.New(refusals.LeaseEnded, "lease", uint64(1), "cause", "revoked")
+	f.do(renewal).want(410)
 }
 
 // S6: a node knows the callers of its site by the narrowest network, and the cluster counts the seats of the others.

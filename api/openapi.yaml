@@ -4847,7 +4847,7 @@ paths:
       operationId: renewLease
       tags: [leases]
       summary: Renews a lease, so that it doesn't expire (rule K2).
-      description: You can't renew a lease that has ended. Renewing with a shorter TTL never moves the expiry earlier. If a node that is isolated by a network partition extends the lease on its own, the response contains `cut_off`, and its index and term are 0 (rule S2). If `lease_ended` has the fact `cause` with the value `forgotten`, a restore or a recovery has lost the lease, and you should check out again (rule K14). With the value `resumed`, a later program has taken the lease over (rule S7).
+      description: You can't renew a lease that has ended. Renewing with a shorter TTL never moves the expiry earlier. If the cluster gives no decision and the home node extends the lease on its own, the response contains `cut_off`, and its index and term are 0 (rule S2). If `lease_ended` has the fact `cause` with the value `forgotten`, a restore or a recovery has lost the lease, and you should check out again (rule K14). With the value `resumed`, a later program has taken the lease over (rule S7).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -11922,8 +11922,8 @@ components:
           description: The custom values of the new contract, if the seats have moved to another contract (rule U1). They replace the values from the checkout.
         validity: {$ref: "#/components/schemas/Validity"}
         anchor: {type: string, description: "The site of the lease's home node, which can extend the lease during a network partition (rule S1).", x-go-type-skip-optional-pointer: true}
-        cut_off: {type: string, description: The site that is isolated by a network partition. Only set if its node extended the lease on its own (rule S2)., x-go-type-skip-optional-pointer: true}
-        slow: {type: boolean, description: "If `cut_off` is set, true if the node reaches its leader, so that slow nodes are the cause.", x-go-type-skip-optional-pointer: true}
+        cut_off: {type: string, description: The site of the node, if it extended the lease on its own because the cluster gave no decision (rule S2)., x-go-type-skip-optional-pointer: true}
+        slow: {type: boolean, description: "If `cut_off` is set, true if the servers are in trouble, and not the network between them.", x-go-type-skip-optional-pointer: true}
         ride_for: {type: integer, format: uint32, minimum: 1, description: "If `cut_off` is set, the number of seconds for which the node can keep extending the lease.", x-go-type-skip-optional-pointer: true}
         ride_until: {type: string, format: date-time, description: "If `cut_off` is set, the time until which the node can keep extending the lease."}
         asked: {type: string, description: The hash of the request as the node received it. Only set if you sent `Licet-Prove` (rule C6). docs/internals/formats.md describes how it is computed., x-go-type-skip-optional-pointer: true}

@@ -5329,7 +5329,7 @@ type Renewed struct {
 	// Asked The hash of the request as the node received it. Only set if you sent `Licet-Prove` (rule C6). docs/internals/formats.md describes how it is computed.
 	Asked string `json:"asked,omitempty"`
 
-	// CutOff The site that is isolated by a network partition. Only set if its node extended the lease on its own (rule S2).
+	// CutOff The site of the node, if it extended the lease on its own because the cluster gave no decision (rule S2).
 	CutOff string `json:"cut_off,omitempty"`
 
 	// Ends When the lease expires unless it is renewed again.
@@ -5348,7 +5348,7 @@ type Renewed struct {
 	// RideUntil If `cut_off` is set, the time until which the node can keep extending the lease.
 	RideUntil *time.Time `json:"ride_until,omitempty"`
 
-	// Slow If `cut_off` is set, true if the node reaches its leader, so that slow nodes are the cause.
+	// Slow If `cut_off` is set, true if the servers are in trouble, and not the network between them.
 	Slow bool `json:"slow,omitempty"`
 
 	// TTL The number of seconds from now until the lease expires. If `warned` is set, the value is still 1 during the last second.

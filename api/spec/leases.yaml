@@ -103,8 +103,8 @@ routes:
     kinds: [write, MayHaveSeats, scoped, held]
     summary: Renews a lease, so that it doesn't expire (rule K2).
     description: >-
-      You can't renew a lease that has ended. Renewing with a shorter TTL never moves the expiry earlier. If a node that
-      is isolated by a network partition extends the lease on its own, the response contains `cut_off`, and its index
+      You can't renew a lease that has ended. Renewing with a shorter TTL never moves the expiry earlier. If the cluster
+      gives no decision and the home node extends the lease on its own, the response contains `cut_off`, and its index
       and term are 0 (rule S2). If `lease_ended` has the fact `cause` with the value `forgotten`, a restore or a
       recovery has lost the lease, and you should check out again (rule K14). With the value `resumed`, a later program
       has taken the lease over (rule S7).
@@ -411,10 +411,9 @@ schemas:
       cut_off:
         type: string
         description: >-
-          The site that is isolated by a network partition. Only set if its node extended the lease on its own
-          (rule S2).
+          The site of the node, if it extended the lease on its own because the cluster gave no decision (rule S2).
       slow: {type: boolean,
-        description: "If `cut_off` is set, true if the node reaches its leader, so that slow nodes are the cause."}
+        description: "If `cut_off` is set, true if the servers are in trouble, and not the network between them."}
       ride_for: {type: integer, format: uint32, minimum: 1,
         description: "If `cut_off` is set, the number of seconds for which the node can keep extending the lease."}
       ride_until: {type: string, format: date-time,

@@ -348,10 +348,12 @@ func NotInitialised() *Problem {
 	return Newf(apiv1.CodeNotInitialised, "This node has not loaded the cluster's data yet, which needs a quorum.")
 }
 
-// IsUnreachable reports whether an error means that the leader did not answer.
-func IsUnreachable(err error) bool {
-	code := From(err).Code
-	return code == apiv1.CodeNoLeader || code == apiv1.CodeOutcomeUnknown || code == apiv1.CodeTimeout
+// IsDecision reports whether an error refuses the caller or their request, as a rule, a missing right or a quota does.
+// Everything else is trouble of the servers, including a failure of a newer node that this version has no code for.
+func IsDecision(err error) bool {
+	p := From(err)
+	isUnknownFailure := p.refusal == nil && StatusOf(p.Code) == 0
+	return p.Status() < http.StatusInternalServerError && !isUnknownFailure
 }
 
 // IsIsolated reports whether a request was not sent to any leader, because the node knows that it is isolated.

@@ -170,7 +170,7 @@ func (e *Extender) RequestConfirmation(ctx context.Context, request *fsmpb.Confi
 func (e *Extender) reaches(id string) bool { return e.core.Links.Rows().Reaches(e.core.Options.ID, id) }
 
 // ReachesLeader reports whether the node has a leader, and a working link to it. If the node extends leases
-// nevertheless, slow nodes are to blame, and not a network partition.
+// nevertheless, the nodes are to blame, and not a network partition.
 func (e *Extender) ReachesLeader() bool { return e.reaches(e.core.Leader.ID()) }
 
 func (e *Extender) ask(ctx context.Context, id string, request *fsmpb.Confirmation) (*fsmpb.Confirmation, error) {
