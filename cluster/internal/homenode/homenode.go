@@ -65,6 +65,8 @@ type record struct {
 	EndedMs int64 `json:"ended_ms"`
 	// LongestExtension is the longest extension that may still be running.
 	LongestExtension time.Duration `json:"owed_ns"`
+	// InAdvance is set if LongestExtension was saved before the node granted any extension.
+	InAdvance bool `json:"in_advance,omitempty"`
 	// LastCommit is the log entry of the last checkout or renewal that the cluster committed with this node as the home
 	// node. A new value proves that the node has reached a quorum.
 	LastCommit Entry `json:"answered"`
@@ -102,6 +104,8 @@ type HomeNode struct {
 	writeMu      sync.Mutex
 	savedVersion atomic.Uint64
 	writeFile    func(path string, text []byte) error
+	// diskIsSlow is set if the last write took slowWrite or longer.
+	diskIsSlow atomic.Bool
 
 	// mu guards the fields below, and is never held while the file is written. The node obeys a change of the record
 	// at once, but sends no reply that depends on the change until it is on disk.
@@ -156,7 +160,7 @@ func Open(dir string, options Options) (*HomeNode, error) {
 func WasExtending(dir string) bool {
 	var saved record
 	text, err := os.ReadFile(filepath.Join(dir, File))
-	return err == nil && json.Unmarshal(text, &saved) == nil && saved.LongestExtension > 0
+	return err == nil && json.Unmarshal(text, &saved) == nil && saved.LongestExtension > 0 && !saved.InAdvance
 }
 
 // CommittedEntries returns two entries that are known to be committed: the Applied of the previous process, and the
@@ -248,7 +252,7 @@ func (h *HomeNode) trackExtension(lease uint64, granted extension, ttl time.Dura
 	// The file doesn't list the extensions, but only has the length of the longest. So most of them need no write.
 	backupWasRestored := next.EndedMs != h.current.EndedMs // viewAndDraftRecord has then reset EndedMs
 	if ttl > next.LongestExtension || backupWasRestored {
-		next.LongestExtension = max(next.LongestExtension, ttl)
+		next.LongestExtension, next.InAdvance = max(next.LongestExtension, ttl), false
 		h.extensionVersion = h.setRecord(next)
 	}
 	if earlier := h.extensions[lease]; earlier.expiresAt.After(granted.expiresAt) {
@@ -355,6 +359,8 @@ type leaseClock struct {
 	lapsedMs int64
 	// extendedUntil is when the extensions since the last committed renewal run out.
 	extendedUntil time.Time
+	// longestTTL is the longest lease time that was committed through this process, up to MaxExtensionSeconds.
+	longestTTL time.Duration
 }
 
 // restore continues from a saved record, and adds the time for which the node was down.
@@ -403,6 +409,8 @@ func (h *HomeNode) RecordOutcome(outcome *fsmpb.Outcome, wall, steady time.Time)
 	c := &h.clock
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	ttl := min(outcome.GetLease().GetLease().GetTtl(), leases.MaxExtensionSeconds)
+	c.longestTTL = max(c.longestTTL, time.Duration(ttl)*time.Second)
 	if outcome.Index < c.lastCommit.Index {
 		return // a later outcome has already been recorded
 	}
@@ -438,6 +446,16 @@ func (c *leaseClock) recordExtension(until time.Time) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.extendedUntil = until
+}
+
+// likelyExtension returns the longest extension that the leases which were lately renewed here can need, or 0.
+func (c *leaseClock) likelyExtension(steady time.Time) time.Duration {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if steady.Sub(c.steadyAtReading) >= c.longestTTL {
+		return 0
+	}
+	return c.longestTTL
 }
 
 // lapsedUntilMs returns the time on the lease clock up to which ended leases must not be extended, or 0.
@@ -499,15 +517,20 @@ func (c *leaseClock) saveTo(saved *record) {
 // crash may not survive a network partition.
 const saveEvery = time.Second
 
-// Save writes the record if it has changed. Unless force is set, it writes at most once per saveEvery.
-func (h *HomeNode) Save(force bool) error { return h.ensureSaved(h.recordProgress(force)) }
+// slowWrite is the time for a write from which a first extension might reach its caller too late. Such a node saves
+// the length of its extensions in advance. Other nodes don't, because after a crash they would have to confirm nothing
+// for that long.
+const slowWrite = 500 * time.Millisecond
+
+// Save writes the record if it has changed. Unless the node is stopping, it writes at most once per saveEvery.
+func (h *HomeNode) Save(stopping bool) error { return h.ensureSaved(h.recordProgress(stopping)) }
 
 // recordProgress updates the record in memory, and returns the version to write, or 0 if no write is needed.
-func (h *HomeNode) recordProgress(force bool) (version uint64) {
+func (h *HomeNode) recordProgress(stopping bool) (version uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	_, steady := h.options.Now()
-	if !force && steady.Sub(h.updatedAt) < saveEvery {
+	if !stopping && steady.Sub(h.updatedAt) < saveEvery {
 		return 0
 	}
 	// While extensions may be running, keep saving, so that the file has a recent reading of the lease clock.
@@ -518,10 +541,20 @@ func (h *HomeNode) recordProgress(force bool) (version uint64) {
 	view, next := h.viewAndDraftRecord()
 	h.dropExpiredExtensions(view)
 	h.dropKnownResumptions(view, &next)
-	if len(h.extensions) == 0 && !steady.Before(h.oldExtensionsEnd) {
-		next.LongestExtension = 0 // all extensions have run out, including those of the previous process
+	isExtending := len(h.extensions) > 0 || steady.Before(h.oldExtensionsEnd)
+	if !isExtending {
+		next.LongestExtension = 0
 	}
-	return h.setRecord(next)
+	if h.diskIsSlow.Load() && !stopping {
+		next.LongestExtension = max(next.LongestExtension, h.clock.likelyExtension(steady))
+	}
+	next.InAdvance = !isExtending && next.LongestExtension > 0
+	allowsMore := next.LongestExtension > h.current.LongestExtension
+	version = h.setRecord(next)
+	if allowsMore {
+		h.extensionVersion = version
+	}
+	return version
 }
 
 // setRecord replaces the record in memory, and returns its version. The caller holds h.mu.
@@ -551,9 +584,12 @@ func (h *HomeNode) ensureSaved(version uint64) error {
 	if err != nil {
 		return err
 	}
+	_, began := h.options.Now()
 	if err := h.writeFile(h.path, append(text, '\n')); err != nil {
 		return err
 	}
+	_, ended := h.options.Now()
+	h.diskIsSlow.Store(ended.Sub(began) >= slowWrite)
 	h.savedVersion.Store(newestVersion)
 	return nil
 }

@@ -265,6 +265,84 @@ func TestExtendsWhileItSaves(t *testing.T) {
 	}
 }
 
+// slowDisk makes each write take some time, and returns the count of writes.
+func (w *world) slowDisk(delay time.Duration) *int {
+	writes := new(int)
+	w.writeFile = func(path string, text []byte) error {
+		*writes++
+		w.now = w.now.Add(delay)
+		return atomicfile.WriteDurably(path, text)
+	}
+	return writes
+}
+
+// renewTwice lets the node time one write, and then save what follows from that.
+func (w *world) renewTwice() {
+	for range 2 {
+		w.RecordOutcome(w.commitVia(name, fsm.BodyOf(renewal)), w.now, w.now)
+		w.pass(time.Second)
+	}
+}
+
+// S2, S3: a node with a slow disk needs no write for its first extension, and honours it after a crash.
+func TestSlowDiskSavesInAdvance(t *testing.T) {
+	for delay, wantWrites := range map[time.Duration]int{499 * time.Millisecond: 1, 500 * time.Millisecond: 0} {
+		w := newWorld(t)
+		writes := w.slowDisk(delay)
+		w.renewTwice()
+		if WasExtending(w.dir) {
+			t.Errorf("with writes of %s, the node counts as extending before it has extended", delay)
+		}
+
+		*writes = 0
+		w.extends(true)
+		if *writes != wantWrites {
+			t.Errorf("with writes of %s, the first extension needs %d of them, want %d", delay, *writes, wantWrites)
+		}
+		w.commitVia(name, fsm.BodyOf(&fsmpb.Revoke{Lease: 1}))
+		w.restart()
+		w.pass(time.Minute)
+		w.confirms(false)
+		w.pass(time.Second)
+		w.confirms(true)
+	}
+}
+
+// S3: what a slow node has saved in advance holds back no seat after an orderly stop, or once its disk is fast again.
+func TestSavingInAdvanceEnds(t *testing.T) {
+	for what, end := range map[string]func(*world){
+		"stop":      func(w *world) { w.check(w.Save(true)) },
+		"fast disk": func(w *world) { w.slowDisk(0); w.renewTwice() },
+		"no leases": func(w *world) { w.pass(time.Minute) },
+	} {
+		t.Run(what, func(t *testing.T) {
+			w := newWorld(t)
+			w.slowDisk(time.Second)
+			w.renewTwice()
+			end(w)
+			w.commitVia(name, fsm.BodyOf(&fsmpb.Revoke{Lease: 1}))
+			w.restart()
+			w.confirms(true)
+		})
+	}
+}
+
+// S2: what a node saves in advance counts only once it is on disk.
+func TestNoExtensionAheadOfTheDisk(t *testing.T) {
+	w := newWorld(t)
+	w.slowDisk(time.Second)
+	w.commit(fsm.BodyOf(renewal))
+	w.RecordOutcome(w.commitVia(name, fsm.BodyOf(renewal)), w.now, w.now)
+	w.now = w.now.Add(time.Second)
+	w.writeFile = func(string, []byte) error { return os.ErrPermission }
+	if err := w.Save(false); err == nil {
+		t.Fatal("the node has saved nothing in advance")
+	}
+	if o, err := w.Extend(renewal, name); o != nil || err == nil {
+		t.Errorf("Extend with an unwritable disk returned %v, %v; want only an error", o, err)
+	}
+}
+
 // S2: an extension that is not on disk is never given, not even to the next who asks.
 func TestNoExtensionWithoutTheDisk(t *testing.T) {
 	w := newWorld(t)
