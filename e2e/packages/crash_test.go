@@ -40,6 +40,10 @@ func TestPackageAfterACrash(t *testing.T) {
 	m.block(one, "systemctl kill -s KILL licet")
 	m.awaitService(one, "NRestarts=2", "SubState=running")
 
+	t.Log("earlyoom sends SIGTERM instead, after which the node exits with status 0")
+	m.block(one, "systemctl kill -s TERM licet")
+	m.awaitService(one, "NRestarts=3", "SubState=running")
+
 	t.Log("an invalid configuration fails the start, and isn't tried again")
 	for _, file := range []string{"licet.yaml", "token", "ca.pem"} {
 		m.block(one, "cd /etc/licet; cp "+file+" /root/saved; echo bad >"+file+"; ! systemctl restart licet")

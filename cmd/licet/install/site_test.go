@@ -9,11 +9,13 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"os/signal"
 	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -155,9 +157,12 @@ func (s *site) start() {
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error)
+	hangups := make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
 	go func() {
+		defer signal.Stop(hangups)
 		ended <- server.Process{
-			ReadConfig: read, Logs: s.t.Output(), Version: "test", Clock: s.clock,
+			Hangups: hangups, ReadConfig: read, Logs: s.t.Output(), Version: "test", Clock: s.clock,
 			FirstBackupDelay: 100 * time.Millisecond,
 		}.Run(ctx, c)
 	}()

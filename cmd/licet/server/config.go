@@ -108,8 +108,7 @@ func checkFileContents(c config.Config) error {
 	_, syslogErr := readCertPool("audit.copy_syslog_ca", c.Audit.CopySyslogCA)
 	_, consoleErr := ConsoleURL(c)
 	if err := errors.Join(keysErr, tokensErr, mailErr, certErr, consoleErr, syslogErr); err != nil {
-		return command.Usagef("Correct the contents of these files, or point the configuration to other files.",
-			"%v", err)
+		return invalidConfig(err, "Correct the contents of these files, or point the configuration to other files.")
 	}
 	return nil
 }
@@ -199,29 +198,31 @@ func LoadCertificates(c config.Config, now func() time.Time) (*transport.Certifi
 		settings = "tls.ca, tls.ca_key"
 		next = "Check this machine's clock, and that both files are the same as on the other nodes."
 	}
-	return nil, &command.Failure{
-		Exit: command.ExitUsage, Code: "usage", Detail: settings + ": " + err.Error(), Next: next, Cause: err,
-	}
+	return nil, invalidConfig(fmt.Errorf("%s: %w", settings, err), next)
+}
+
+// invalidConfig returns a usage error that keeps its cause.
+func invalidConfig(cause error, next string) error {
+	return &command.Failure{Exit: command.ExitUsage, Code: "usage", Detail: cause.Error(), Next: next, Cause: cause}
 }
 
 // LoadConfig reads a configuration file, applies the environment and --set, and checks the files that it refers to.
 func LoadConfig(s *command.Session, file string) (config.Config, error) {
 	c, err := config.Load(file, s.Environ, s.StringSlice("set"))
 	if _, ok := errors.AsType[*config.Error](err); ok {
-		return c, command.Usagef("Correct the configuration; `licet cluster config example` shows every key.",
-			"%v", err)
+		return c, invalidConfig(err, "Correct the configuration; `licet cluster config example` shows every key.")
 	}
 	if err != nil {
-		return c, command.Usagef("Specify a configuration file that licet can read. "+
-			"`licet cluster config example` prints an example.", "configuration: %v", command.ShortenPathError(err))
+		return c, invalidConfig(fmt.Errorf("configuration: %w", command.ShortenPathError(err)),
+			"Specify a configuration file that licet can read. `licet cluster config example` prints an example.")
 	}
 	if err := c.CheckFiles(); err != nil {
-		return c, command.Usagef("Put the files where the configuration expects them, or correct the configuration. "+
-			"`licet cluster tls init` creates certificates.", "%v", err)
+		return c, invalidConfig(err, "Put the files where the configuration expects them, "+
+			"or correct the configuration. `licet cluster tls init` creates certificates.")
 	}
 	if _, err := issuerOptions(c.OIDC); err != nil {
-		return c, command.Usagef("Correct the configuration; "+
-			"docs/sign-in.md has an example, and `licet cluster config example` shows every key.", "%v", err)
+		return c, invalidConfig(err, "Correct the configuration; "+
+			"docs/sign-in.md has an example, and `licet cluster config example` shows every key.")
 	}
 	return c, nil
 }

@@ -82,7 +82,10 @@ func TestFinalErrorWaitsOnlyBrieflyForTheLog(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			reader := &logReader{open: make(chan struct{})}
 			time.AfterFunc(blockedFor, func() { close(reader.open) })
-			program := command.Program{Commands: []func() *cli.Command{Command}}
+			// Signals can't be caught in a bubble.
+			run := func(s *command.Session) error { return runWithLog(s, nil) }
+			server := command.Verb{Name: "server", Flags: Command().Flags, Run: run}
+			program := command.Program{Commands: []func() *cli.Command{server.Command}}
 
 			began := time.Now()
 			args := []string{"licet", "server", "--config", "missing.yaml"}

@@ -16,7 +16,9 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -47,7 +49,8 @@ import (
 // Process starts and stops the parts of one node: the cluster member, the API, the console, backups and audit
 // exports. Its fields come from the calling command.
 type Process struct {
-	// ReadConfig reads the configuration again, for a reload.
+	// Hangups asks for a reload, for which ReadConfig reads the configuration again.
+	Hangups    <-chan os.Signal
 	ReadConfig func() (config.Config, error)
 	Logs       io.Writer
 	Version    string
@@ -160,7 +163,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	defer stopBackups()
 	reloader.node, reloader.handler = node, handler
 	watched := append([]reloadable{{"tokens", secrets}, given}, allCertificates...)
-	stopReloads := startReloading(log, watchedFiles(c), watched, reloadable{"configuration", reloader})
+	stopReloads := p.startReloading(log, watchedFiles(c), watched, reloadable{"configuration", reloader})
 	go watchExpiry(ctx, log, allCertificates...)
 	defer stopReloads()
 	p.logStart(log, c)
@@ -485,7 +488,7 @@ func Command() *cli.Command {
 		About: "The node runs until it receives SIGINT or SIGTERM. On SIGHUP it reloads its certificates and\n" +
 			"configuration, and logs any changes that need a restart. The log goes to standard error.\n" +
 			"Exit codes:\n" +
-			"  0  the node was stopped, or left its cluster\n" +
+			"  0  the node was stopped, or left its cluster (8 if LICET_SUPERVISED is 1)\n" +
 			"  1  the node failed\n" +
 			"  2  the configuration is invalid\n" +
 			"  8  the node is not a member of its cluster. Do not start it again with this data",
@@ -504,14 +507,24 @@ func Command() *cli.Command {
 	}.Command()
 }
 
-// runServer prints its own error, through the log's buffer, so that a blocked log can't keep the process from exiting.
+// runServer catches the signals that must not end a node. A SIGHUP during the start waits until the node can reload.
 func runServer(s *command.Session) error {
+	hangups, brokenPipes := make(chan os.Signal, 1), make(chan os.Signal, 1)
+	signal.Notify(hangups, syscall.SIGHUP)
+	defer signal.Stop(hangups)
+	signal.Notify(brokenPipes, syscall.SIGPIPE) // child processes would inherit an ignored signal
+	defer signal.Stop(brokenPipes)
+	return runWithLog(s, hangups)
+}
+
+// runWithLog prints its own error, through the log's buffer, so that a blocked log can't keep the process from exiting.
+func runWithLog(s *command.Session, hangups <-chan os.Signal) error {
 	logs := newLogBuffer(s.Err)
 	defer logs.flush(logFlushTimeout) // also after a panic
 	s.Err = logs
 
 	code := command.ExitOK
-	if err := loadConfigAndRun(s); err != nil {
+	if err := loadConfigAndRun(s, hangups); err != nil {
 		var message strings.Builder
 		code = s.PrintError(err, &message)
 		fmt.Fprint(logs, logs.withPriority(hclog.Error, message.String()))
@@ -525,17 +538,21 @@ func runServer(s *command.Session) error {
 	return command.ProgramExit{Code: s.ExitStatus(code)}
 }
 
-func loadConfigAndRun(s *command.Session) error {
+func loadConfigAndRun(s *command.Session, hangups <-chan os.Signal) error {
 	readConfig := func() (config.Config, error) { return LoadConfig(s, s.String("config")) }
 	c, err := readConfig()
 	if err == nil && s.Supervised() {
 		err = confirmStart(s, c)
 	}
 	if err != nil {
-		return err
+		return explainFailedRead(err)
 	}
-	process := Process{ReadConfig: readConfig, Logs: s.Err, Version: s.Program.Version}
-	err = ExplainPortInUse(process.Run(s.Ctx(), c))
+	process := Process{Hangups: hangups, ReadConfig: readConfig, Logs: s.Err, Version: s.Program.Version}
+	err = ExplainPortInUse(explainFailedRead(process.Run(s.Ctx(), c)))
+	// A node that has left ends without an error or a signal. Its unit would restart it after status 0.
+	if err == nil && s.Ctx().Err() == nil && s.Supervised() {
+		err = fmt.Errorf("node %s has left its cluster: %w", c.Node.ID, cluster.ErrNotMember)
+	}
 	if !errors.Is(err, cluster.ErrNotMember) {
 		return err
 	}
@@ -544,6 +561,22 @@ func loadConfigAndRun(s *command.Session) error {
 		Next: "Don't restart the node with this data. To bring the machine back, empty the data directory, " +
 			"start the node and run `licet cluster replace` with its id.",
 	}
+}
+
+// explainFailedRead turns a configuration error into an ordinary failure, after which the node is restarted, if the
+// system has failed to read a file. A share whose server is still booting is no mistake in the configuration.
+func explainFailedRead(err error) error {
+	mistakes := []syscall.Errno{
+		syscall.ENOENT, syscall.EACCES, syscall.EPERM, syscall.ENOTDIR, syscall.EISDIR, syscall.ELOOP,
+		syscall.ENAMETOOLONG, syscall.EINVAL,
+	}
+	failure, isFailure := errors.AsType[*command.Failure](err)
+	errno, isFromSystem := errors.AsType[syscall.Errno](err)
+	if !isFailure || failure.Exit != command.ExitUsage || !isFromSystem || slices.Contains(mistakes, errno) {
+		return err
+	}
+	return command.Failf(command.ExitInternal, "Check the disk or the network share, then start the node again.",
+		"%v", err)
 }
 
 // ExplainPortInUse adds a next step to an "address already in use" error, and returns other errors unchanged.

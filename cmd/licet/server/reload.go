@@ -3,13 +3,10 @@ package server
 import (
 	"context"
 	"crypto/sha256"
-	"os"
-	"os/signal"
 	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -45,9 +42,9 @@ func watchedFiles(c config.Config) []string {
 
 // startReloading reloads certificates and tokens when their files change. On SIGHUP, it reloads the configuration too.
 // It runs until stop is called.
-func startReloading(log hclog.Logger, files []string, credentials []reloadable, settings reloadable) (stop func()) {
-	hangups := make(chan os.Signal, 1)
-	signal.Notify(hangups, syscall.SIGHUP)
+func (p Process) startReloading(
+	log hclog.Logger, files []string, credentials []reloadable, settings reloadable,
+) (stop func()) {
 	done := make(chan struct{})
 	loadedHash := hashFiles(files)
 	load := func(sources []reloadable) {
@@ -60,7 +57,7 @@ func startReloading(log hclog.Logger, files []string, credentials []reloadable, 
 		currentHash := loadedHash
 		for {
 			select {
-			case <-hangups:
+			case <-p.Hangups:
 				load(append(slices.Clone(credentials), settings))
 			case <-time.After(filePollInterval):
 				// A certificate and its key are replaced one after the other, so wait until two polls agree.
@@ -74,10 +71,7 @@ func startReloading(log hclog.Logger, files []string, credentials []reloadable, 
 			}
 		}
 	}()
-	return func() {
-		signal.Stop(hangups)
-		close(done)
-	}
+	return func() { close(done) }
 }
 
 // hashFiles hashes the contents of files. Modification times are unreliable for mounted secrets.

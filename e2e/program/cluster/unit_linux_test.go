@@ -39,7 +39,8 @@ func (u unitFile) words(setting string) (words []string) {
 }
 
 func (u unitFile) restartsAfter(status int) bool {
-	return len(u.words("Restart")) > 0 && !slices.Contains(u.words("RestartPreventExitStatus"), strconv.Itoa(status))
+	return slices.Contains(u.words("Restart"), "always") &&
+		!slices.Contains(u.words("RestartPreventExitStatus"), strconv.Itoa(status))
 }
 
 func TestUnitsRestartCrashesButNotUsageErrors(t *testing.T) {
@@ -64,8 +65,9 @@ func TestUnitsRestartCrashesButNotUsageErrors(t *testing.T) {
 			_, err := os.Stat(base + ".timer")
 			hasTimer = err == nil
 		}
-		if !hasTimer && !unit.restartsAfter(2) {
-			t.Errorf("%s stays down after a crash", name)
+		// systemd counts a death by SIGHUP, SIGINT, SIGTERM or SIGPIPE as status 0.
+		if !hasTimer && (!unit.restartsAfter(2) || !unit.restartsAfter(0)) {
+			t.Errorf("%s stays down after a crash or a signal", name)
 		}
 	}
 }
@@ -92,6 +94,13 @@ func TestNodeWithTheEnvironmentOfItsUnit(t *testing.T) {
 	node.Start()
 	if status := exitStatus(); unit.restartsAfter(status) {
 		t.Errorf("the unit restarts the node after status %d", status)
+	}
+
+	t.Log("a file that the system fails to read is no configuration error")
+	c.Write("lyon.yaml", node.Config(map[string]string{"webhooks.ca": "/proc/self/mem"})) // reading it fails with EIO
+	node.Start()
+	if status := exitStatus(); !unit.restartsAfter(status) {
+		t.Errorf("the node stays down after status %d", status)
 	}
 
 	t.Log("the node reports its start, and is restarted after a crash")
@@ -123,4 +132,48 @@ func TestNodeWithTheEnvironmentOfItsUnit(t *testing.T) {
 	if status, _ := node.Cmd.ProcessState.Sys().(syscall.WaitStatus); !status.Signaled() || status.CoreDump() {
 		t.Errorf("the node ended with %v", node.Cmd.ProcessState)
 	}
+}
+
+func TestUnitLeavesDownANodeThatHasLeft(t *testing.T) {
+	t.Parallel()
+	unit := readUnit(t, Source("deploy/systemd/licet.service"))
+	c := StartCluster(t, Setup{Nodes: []string{"bordeaux", "lyon", "paris"}, Expect: 3, Env: unit.words("Environment")})
+	node := c.Node("paris")
+
+	c.On(node, "cluster", "leave")
+	Eventually(t, "the node exits", node.EndedOrNot)
+	if status := node.ExitCode(); unit.restartsAfter(status) {
+		t.Errorf("the unit restarts the node after status %d", status)
+	}
+}
+
+func TestNodeOutlivesItsLogReaderAndAnEarlyReload(t *testing.T) {
+	t.Parallel()
+	c := StartCluster(t, Setup{Nodes: []string{"lyon"}, Expect: 1})
+	node := c.Node("lyon")
+	node.Stop()
+	systemd, err := net.ListenPacket("unixgram", "@"+c.Dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer systemd.Close()
+	reader, log, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer log.Close()
+	_ = reader.Close() // so each line of the log raises SIGPIPE
+
+	server := exec.Command(Program, "server", "--config", c.Path("lyon.yaml"))
+	server.Dir, server.Stderr = c.Dir, log
+	if node.Process, err = StartProcess(node.ID, server, "LICET_SUPERVISED=1", "NOTIFY_SOCKET=@"+c.Dir); err != nil {
+		t.Fatal(err)
+	}
+	// `systemctl reload` is possible from this message on, which comes before the node opens its data.
+	_ = systemd.SetReadDeadline(time.Now().Add(Patience)) // the socket is open
+	if _, _, err := systemd.ReadFrom(make([]byte, 100)); err != nil {
+		t.Fatal(err)
+	}
+	node.MustSignal(syscall.SIGHUP)
+	c.WaitReady(node)
 }

@@ -12,8 +12,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
+	"os/signal"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -114,6 +117,11 @@ func parseLicense(arg string) (license, error) {
 
 // syncRepeatedly syncs until the program is stopped. It prints only what differs from the previous sync.
 func syncRepeatedly(s *command.Session, pools *poolReader, licenses []license, interval time.Duration) error {
+	// Slurm needs the syncs even if nobody reads their output. Its commands would inherit an ignored SIGPIPE.
+	brokenPipes := make(chan os.Signal, 1)
+	signal.Notify(brokenPipes, syscall.SIGPIPE)
+	defer signal.Stop(brokenPipes)
+
 	var lastSynced []license
 	var lastFailure string
 	for {
@@ -123,7 +131,7 @@ func syncRepeatedly(s *command.Session, pools *poolReader, licenses []license, i
 		}
 		if !slices.Equal(synced, lastSynced) {
 			if err := printLicenses(s, synced); err != nil {
-				return err
+				s.PrintError(err, s.Err)
 			}
 		}
 		if failure != nil && failure.Error() != lastFailure {

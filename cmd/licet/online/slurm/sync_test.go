@@ -3,6 +3,7 @@ package slurm
 import (
 	"context"
 	"fmt"
+	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -300,6 +301,29 @@ func TestIntervalOutlastsFailures(t *testing.T) {
 	code := program.Run(ctx, []string{"licet", "slurm", "sync", "cad", "--interval", "1s"}, streams)
 	if code != 0 || strings.Count(errs.String(), "is stale") != 1 || changes() != resize(10)+resize(10)+resize(7) {
 		t.Errorf("status %d, errors %q, changes %q", code, errs.String(), changes())
+	}
+}
+
+func TestIntervalOutlastsTheReaderOfItsOutput(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: waits for a second sync")
+	}
+	ctx, stop := context.WithTimeout(t.Context(), time.Minute)
+	defer stop()
+	environ, changes := fakes(t, node([]string{pool(0, ""), pool(3, "")}, nil))
+	reader, out := io.Pipe()
+	_ = reader.Close() // this can't fail
+	errs := writerFunc(func([]byte) {
+		if strings.Contains(changes(), resize(7)) {
+			stop()
+		}
+	})
+
+	program := command.Program{Commands: []func() *cli.Command{Command}}
+	streams := command.Streams{In: strings.NewReader(""), Out: out, Err: errs, Environ: environ}
+	code := program.Run(ctx, []string{"licet", "slurm", "sync", "cad", "--interval", "1s"}, streams)
+	if code != 0 || changes() != resize(10)+resize(7) {
+		t.Errorf("status %d, changes %q", code, changes())
 	}
 }
 
