@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/internal/connection/proxy"
 	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/trust"
 )
 
 // A buyer is the user of a license key. They can't change the connection that is built into their program, and know
@@ -17,10 +18,7 @@ func (o Options) trustsSystemCAs() bool { return o.LicenseKey != "" && o.VendorK
 
 // buyerRoots returns the system's CAs, together with those of the connection and of LICET_CA.
 func buyerRoots(o Options) *x509.CertPool {
-	roots, err := x509.SystemCertPool()
-	if err != nil {
-		roots = x509.NewCertPool()
-	}
+	roots := trust.System()
 	// An outdated LICET_CA must not lock out a buyer who doesn't need it.
 	for _, ca := range [][]byte{o.CA, o.fileCA, new(environment).readFile("LICET_CA")} {
 		roots.AppendCertsFromPEM(text.PEM(ca))

@@ -21,6 +21,7 @@ import (
 	"github.com/licet/licet/internal/connection/proxy"
 	"github.com/licet/licet/internal/desktop/resume"
 	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/trust"
 )
 
 // Default values for Options.
@@ -344,16 +345,17 @@ func (c *Client) ProxyUsed(endpoint string) string {
 }
 
 func newTLSConfig(options Options) (*tls.Config, error) {
-	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	var roots *x509.CertPool
 	if options.CA != nil {
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(text.PEM(options.CA)) {
+		roots = x509.NewCertPool()
+		if !roots.AppendCertsFromPEM(text.PEM(options.CA)) {
 			return nil, errors.New("ca: no certificate found")
 		}
 	}
 	if options.trustsSystemCAs() {
-		config.RootCAs = buyerRoots(options)
+		roots = buyerRoots(options)
 	}
+	config := trust.Config(roots)
 	if options.Certificate != nil || options.Key != nil {
 		pair, err := tls.X509KeyPair(text.PEM(options.Certificate), text.PEM(options.Key))
 		if err != nil {

@@ -26,6 +26,7 @@ import (
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/system/lazy"
+	"github.com/licet/licet/internal/system/trust"
 )
 
 // Mail configures the SMTP server through which this node sends notifications.
@@ -56,7 +57,9 @@ func (m *Mail) Check() error {
 }
 
 func (m *Mail) tlsConfig() *tls.Config {
-	return &tls.Config{ServerName: m.Host, RootCAs: m.RootCAs, MinVersion: tls.VersionTLS12}
+	config := trust.Config(m.RootCAs)
+	config.ServerName = m.Host
+	return config
 }
 
 // newSMTPClient returns a client for one delivery attempt on an open connection. conn may be nil if the client is

@@ -7,7 +7,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/ed25519"
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
@@ -25,6 +24,7 @@ import (
 
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/internal/system/lazy"
+	"github.com/licet/licet/internal/system/trust"
 )
 
 // maxResponseBytes is how much of a webhook's response is read and discarded.
@@ -39,7 +39,7 @@ func newRestrictedHTTPClient(authorities *x509.CertPool) *http.Client {
 		Transport: &http.Transport{
 			Proxy:           http.ProxyFromEnvironment,
 			DialContext:     dialer.DialContext,
-			TLSClientConfig: &tls.Config{RootCAs: authorities, MinVersion: tls.VersionTLS12},
+			TLSClientConfig: trust.Config(authorities),
 			// Notifications are rare, so an idle connection would be closed before its next use.
 			DisableKeepAlives:      true,
 			MaxResponseHeaderBytes: maxResponseBytes,

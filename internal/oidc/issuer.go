@@ -13,7 +13,6 @@ import (
 	"crypto/ecdsa"
 	"crypto/ed25519"
 	"crypto/rsa"
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
 	"errors"
@@ -31,6 +30,7 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/system/trust"
 )
 
 // MaxTokenBytes limits a bearer token that a caller sends, but not the tokens that the provider returns in a sign-in.
@@ -223,7 +223,7 @@ type Discovery struct {
 func HTTPClient(authorities *x509.CertPool) *http.Client {
 	transport := &http.Transport{
 		Proxy:           http.ProxyFromEnvironment,
-		TLSClientConfig: &tls.Config{RootCAs: authorities, MinVersion: tls.VersionTLS12},
+		TLSClientConfig: trust.Config(authorities),
 		// Requests are rare, and an idle connection would hide that the provider has moved.
 		DisableKeepAlives: true,
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"crypto/x509"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -24,6 +23,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/oidc"
+	"github.com/licet/licet/internal/system/trust"
 )
 
 // callbackAddress is tried first, for providers that want the port of a redirect URI registered.
@@ -242,10 +242,7 @@ type provider struct {
 
 // providerClient returns a client that trusts the system's CAs and the cluster's. It knows only the token endpoint.
 func (login *savedLogin) providerClient(s *command.Session) *oidc.Client {
-	roots, err := x509.SystemCertPool()
-	if err != nil {
-		roots = x509.NewCertPool()
-	}
+	roots := trust.System()
 	roots.AppendCertsFromPEM(login.CACertificates())
 	c := &oidc.Client{
 		ID:                 login.Provider.ClientID,

@@ -15,6 +15,7 @@ import (
 
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/internal/input/text"
+	"github.com/licet/licet/internal/system/trust"
 )
 
 // APICertificateExpiry returns the earliest expiry of the certificates in http.cert. It returns zero if the setting is
@@ -113,6 +114,7 @@ func verifyChain(certificate *tls.Certificate, ca []byte) error {
 		options.Roots = x509.NewCertPool()
 		options.Roots.AppendCertsFromPEM(ca)
 	}
+	options.Roots = trust.Roots(options.Roots)
 	_, err := certificate.Leaf.Verify(options)
 	return err
 }

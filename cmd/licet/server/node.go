@@ -2,7 +2,6 @@ package server
 
 import (
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -35,6 +34,7 @@ import (
 	"github.com/licet/licet/internal/notify"
 	"github.com/licet/licet/internal/oidc"
 	"github.com/licet/licet/internal/system/pace"
+	"github.com/licet/licet/internal/system/trust"
 )
 
 // Node adapts a cluster.Node to the api.Node interface, so that neither package imports the other. Its methods
@@ -426,12 +426,8 @@ func newSyslog(c config.Config) (*export.Syslog, error) {
 	if err != nil {
 		return nil, fmt.Errorf("audit.copy_syslog: %w", err)
 	}
-	s := &export.Syslog{URL: address, Node: c.Node.ID}
 	authorities, err := readCertPool("audit.copy_syslog_ca", c.Audit.CopySyslogCA)
-	if authorities != nil {
-		s.TLS = &tls.Config{RootCAs: authorities, MinVersion: tls.VersionTLS12}
-	}
-	return s, err
+	return &export.Syslog{URL: address, Node: c.Node.ID, TLS: trust.Config(authorities)}, err
 }
 
 // newIssuer creates the verifier for tokens from the configured OpenID Connect provider, without contacting the

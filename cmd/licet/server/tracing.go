@@ -3,6 +3,7 @@ package server
 import (
 	"context"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"github.com/licet/licet/config"
+	"github.com/licet/licet/internal/system/trust"
 )
 
 // Limits for exporting spans. Spans are dropped if the queue is full or an export fails, so requests never wait.
@@ -37,13 +39,17 @@ func startTracing(
 	}
 	// Without a handler, the library prints its errors to standard error.
 	otel.SetErrorHandler(otel.ErrorHandlerFunc(func(err error) { log.Warn("tracing", "reason", err) }))
-	sender, err := otlptracehttp.New(
-		ctx,
+	options := []otlptracehttp.Option{
 		otlptracehttp.WithEndpointURL(c.Tracing.Endpoint),
 		otlptracehttp.WithTimeout(traceTimeout),
 		otlptracehttp.WithCompression(otlptracehttp.GzipCompression),
 		otlptracehttp.WithRetry(otlptracehttp.RetryConfig{Enabled: false}),
-	)
+	}
+	// If Go's default CAs are the right ones, leave the choice to the library, which has variables for it.
+	if tls := trust.Config(nil); tls.RootCAs != nil && strings.HasPrefix(c.Tracing.Endpoint, "https:") {
+		options = append(options, otlptracehttp.WithTLSClientConfig(tls))
+	}
+	sender, err := otlptracehttp.New(ctx, options...)
 	if err != nil {
 		return nil, nil, fmt.Errorf("tracing.endpoint: %w", err)
 	}

@@ -23,6 +23,7 @@ import (
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/system/lazy"
+	"github.com/licet/licet/internal/system/trust"
 )
 
 const (
@@ -441,7 +442,8 @@ func parseAddress(s *command.Session, d *Directory) error {
 		port = "389"
 	}
 	d.host = net.JoinHostPort(u.Hostname(), port)
-	d.tls = &tls.Config{ServerName: u.Hostname(), MinVersion: tls.VersionTLS12}
+	d.tls = trust.Config(nil)
+	d.tls.ServerName = u.Hostname()
 	return readCA(s, d)
 }
 
