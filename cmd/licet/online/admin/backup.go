@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/ed25519"
-	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -218,7 +217,7 @@ func restoreBackup(s *command.Session) error {
 	request := client.RestoreOf{Into: into, From: from, Bytes: int64(len(content))}
 	request.AcceptOverlap = s.Bool("accept-overlap")
 	request.UsersAsInBackup = s.Bool("users-as-in-backup")
-	answer, err := restoreThroughLeader(s, request, bytes.NewReader(content))
+	answer, err := restoreThroughLeader(s, request, content)
 	if err != nil {
 		return err
 	}
@@ -293,62 +292,6 @@ func withKeys(s *command.Session, b *backup.Backup, content []byte, file *recove
 	buffer := bytes.NewBuffer(content[:0])
 	err = b.WriteForRebuild(buffer, key, tokenKey)
 	return buffer.Bytes(), err
-}
-
-func restoreThroughLeader(
-	s *command.Session, request client.RestoreOf, file io.Reader,
-) (*client.Answer[apiv1.Restored], error) {
-	ctx, err := s.WriteContext()
-	if err != nil {
-		return nil, err
-	}
-	c, err := s.Client()
-	if err != nil {
-		return nil, err
-	}
-	leader, leaderID, err := findLeader(s, c)
-	if err != nil {
-		return nil, err
-	}
-	progress := s.NewByteProgress("restore", request.Bytes)
-	request.Backup = io.TeeReader(file, progress)
-	answer, err := leader.Restore(ctx, request)
-	progress.Done()
-	hintIfLeaderNotReached(err, leaderID)
-	return answer, err
-}
-
-// hintIfLeaderNotReached changes the advice in err if the upload did not reach the leader. A proxy may pass the upload
-// to another node, and the leader's own address may be unreachable or have a certificate from another CA.
-func hintIfLeaderNotReached(err error, leaderID string) {
-	notReached := []apiv1.Code{apiv1.CodeLeaderOnly, client.CodeUntrusted, client.CodeUnreachable}
-	if e, ok := errors.AsType[*client.Error](err); ok && slices.Contains(notReached, e.Code) {
-		e.Next = "A restore must reach the leader directly, not through a proxy. Copy the backup to node " +
-			command.Sanitise(leaderID) + ", and run the command there as root, without --endpoints and --ca."
-	}
-}
-
-// findLeader asks the nodes for the leader, and returns a client for it and its id.
-func findLeader(s *command.Session, c *client.Client) (*client.Client, string, error) {
-	var lastErr error
-	for _, endpoint := range s.NodeEndpoints(c) {
-		node, err := c.At(endpoint)
-		if err != nil {
-			return nil, "", s.Usagef("%v", err)
-		}
-		answer, err := node.Status(s.Ctx())
-		switch {
-		case err != nil:
-			lastErr = err
-		case answer.Value.Role == apiv1.RoleLeader:
-			return node, answer.Value.ID, nil
-		case answer.Value.LeaderHTTP != "":
-			leader, err := node.At(answer.Value.LeaderHTTP)
-			return leader, answer.Value.Leader, err
-		}
-	}
-	const next = "`licet status` shows which nodes reach each other."
-	return nil, "", cmp.Or(lastErr, command.Failf(command.ExitUnreachable, next, "no node knows of a leader"))
 }
 
 // backupFilter selects the backup that `licet cluster restore` takes from a directory.

@@ -5,28 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
 )
-
-func TestRestoreNamesTheLeaderThatItMissed(t *testing.T) {
-	for code, want := range map[apiv1.Code]string{
-		apiv1.CodeLeaderOnly:     "to node lyon",
-		client.CodeUntrusted:     "to node lyon",
-		client.CodeUnreachable:   "to node lyon",
-		apiv1.CodeOutcomeUnknown: "unchanged",
-	} {
-		err := &client.Error{}
-		err.Code = code
-		err.Next = "unchanged"
-		hintIfLeaderNotReached(err, "lyon")
-		if !strings.Contains(err.Next, want) {
-			t.Errorf("next step after %s: got %q, want %q in it", code, err.Next, want)
-		}
-	}
-}
 
 func TestConnectionFileNotesTheProxysCA(t *testing.T) {
 	for address, want := range map[string]bool{"https://lb": true, "http://lb": false} {
