@@ -9,11 +9,14 @@ import (
 	"log"
 	"net/http"
 	"net/http/httptest"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/transport"
 )
 
 // Each kind of TLS failure gets its own advice.
@@ -65,7 +68,57 @@ func TestAdviceOnTLS(t *testing.T) {
 			_, err = c.Members(t.Context())
 			var problem *client.Error
 			if !errors.As(err, &problem) || !strings.Contains(problem.Next, tt.want) {
-				t.Errorf("%v, and the advice is not with %q: %+v", err, tt.want, problem)
+				t.Fatalf("%v, and the advice is not with %q: %+v", err, tt.want, problem)
+			}
+			isSilent := tt.name == "nobody there" || problem.Code == client.CodeBadAnswer
+			if blamesNetwork := strings.Contains(problem.Advice(), "VPN"); blamesNetwork != isSilent {
+				t.Errorf("a user gets the advice %q", problem.Advice())
+			}
+		})
+	}
+}
+
+// The first node of a rebuilt cluster has a new CA, while the others are still down.
+func TestAdviceAfterARebuild(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: waits for the timeout")
+	}
+	authority, err := transport.NewAuthority("licet", transport.Validity{For: time.Hour})
+	if err != nil {
+		t.Fatal(err)
+	}
+	pair, err := authority.IssueNode("lyon", transport.Validity{For: time.Minute}, "127.0.0.1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	certificate, err := tls.X509KeyPair(pair.Certificate, pair.Key)
+	if err != nil {
+		t.Fatal(err)
+	}
+	rebuilt := httptest.NewUnstartedServer(http.NotFoundHandler())
+	rebuilt.Config.ErrorLog = log.New(io.Discard, "", 0)
+	rebuilt.TLS = &tls.Config{Certificates: []tls.Certificate{certificate}}
+	rebuilt.StartTLS()
+	t.Cleanup(rebuilt.Close)
+
+	var down []string
+	for range 2 {
+		node := httptest.NewTLSServer(http.NotFoundHandler())
+		node.Close()
+		down = append(down, node.URL)
+	}
+	for position := range 3 {
+		t.Run(strconv.Itoa(position), func(t *testing.T) {
+			t.Parallel()
+			endpoints := slices.Insert(slices.Clone(down), position, rebuilt.URL)
+			c, err := client.New(client.Options{Endpoints: endpoints, Timeout: 2 * time.Second})
+			if err != nil {
+				t.Fatal(err)
+			}
+			t.Cleanup(c.Close)
+			advice := asError(t, second(c.Members(t.Context()))).Advice()
+			if !strings.Contains(advice, "doesn't trust") || !strings.Contains(advice, "new connection file") {
+				t.Errorf("a user gets the advice %q", advice)
 			}
 		})
 	}

@@ -1,11 +1,8 @@
 package client
 
 import (
-	"crypto/tls"
 	"crypto/x509"
-	"errors"
 
-	"github.com/licet/licet/internal/connection/proxy"
 	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/system/trust"
 )
@@ -26,31 +23,7 @@ func buyerRoots(o Options) *x509.CertPool {
 	return roots
 }
 
-const (
-	orAskVendor    = " If that doesn't help, contact the application's vendor."
-	signInFirst    = "If you are on a guest network, sign in to it first. "
-	exemptFromTLS  = "your network administrator to exempt the license server from TLS inspection"
-	checkDateFirst = "Check this computer's date and time."
-)
+const orAskVendor = " If that doesn't help, contact the application's vendor."
 
 // buyerConnectionAdvice returns what a buyer can do about the error of a connection.
-func (c *Client) buyerConnectionAdvice(err error) string {
-	if viaProxy, ok := errors.AsType[*proxy.Error](err); ok && viaProxy.Advice() != "" {
-		return viaProxy.Advice()
-	}
-	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
-		return checkDateFirst + orAskVendor
-	}
-
-	switch {
-	case !errors.As(err, new(*tls.CertificateVerificationError)):
-		return "Check your internet connection, and try again." + orAskVendor
-	case isClusterCA(issuerOf(err)):
-		return "Update the application." + orAskVendor
-	}
-	advice := signInFirst + "If a firewall or a security program inspects your connections, ask " + exemptFromTLS
-	if c.trustsSystemCAs && isUnknownCA(err) {
-		advice += ", or set LICET_CA to a readable PEM file with its CA certificate"
-	}
-	return advice + "." + orAskVendor
-}
+func (c *Client) buyerConnectionAdvice(err error) string { return c.adviseOn(err).buyer }

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
 	"encoding/json"
@@ -181,8 +180,7 @@ type callState struct {
 	lastIsolated *attemptFailure
 	// unreachableReasons maps each endpoint that did not answer to the reason.
 	unreachableReasons map[string]string
-	// connectionErr is the latest connection error. A timeout, or the error of an endpoint that the call gives up on,
-	// never replaces an earlier error.
+	// connectionErr is the connection error that says most; see keepTellingError.
 	connectionErr error
 	// unknownCAEndpoints have a certificate from an unknown CA, and unknownCAErr is the latest such error.
 	unknownCAEndpoints map[string]bool
@@ -214,9 +212,7 @@ func (s *callState) recordFailure(node *endpointState, failure *attemptFailure) 
 	}
 	s.sawOtherCluster = s.sawOtherCluster || errors.Is(failure.cause, errOtherCluster)
 	timedOut := errors.Is(failure.cause, context.DeadlineExceeded)
-	if s.connectionErr == nil || !failure.excludeEndpoint && !timedOut {
-		s.connectionErr = failure.cause
-	}
+	s.keepTellingError(failure.cause, timedOut || failure.excludeEndpoint)
 	if s.unreachableReasons == nil {
 		s.unreachableReasons = make(map[string]string)
 		s.unknownCAEndpoints = make(map[string]bool)
@@ -228,6 +224,17 @@ func (s *callState) recordFailure(node *endpointState, failure *attemptFailure) 
 	// An earlier error says more than a timeout.
 	if _, known := s.unreachableReasons[node.endpoint]; !known || !timedOut {
 		s.unreachableReasons[node.endpoint] = failure.Detail
+	}
+}
+
+// keepTellingError chooses the error that decides the advice. One with advice of its own, such as a rejected
+// certificate, shows that the network works, so it counts for more than the silence of other endpoints. Among equals,
+// the later error wins unless it is minor.
+func (s *callState) keepTellingError(err error, isMinor bool) {
+	isTelling := s.client.adviseOn(err) != adviceOnSilence
+	wasTelling := s.client.adviseOn(s.connectionErr) != adviceOnSilence
+	if s.connectionErr == nil || isTelling && !wasTelling || isTelling == wasTelling && !isMinor {
+		s.connectionErr = err
 	}
 }
 
@@ -301,12 +308,10 @@ func (s *callState) giveUpError(ctx context.Context) *Error {
 		e.Detail = fmt.Sprintf("The license server's certificate is from an unknown certificate authority (CA), "+
 			"%.100q. %s", issuerOf(reason), e.Detail)
 	}
-	e.Next, e.userAdvice = s.client.connectionAdvice(reason), proxyAdvice(reason)
+	advice := s.client.adviseOn(reason)
+	e.Next, e.userAdvice = advice.operator, advice.user
 	if s.client.hasLicenseKey {
-		e.userAdvice = s.client.buyerConnectionAdvice(reason)
-	}
-	if s.client.hasLicenseKey || errors.As(reason, new(*proxy.Error)) {
-		e.Next = cmp.Or(e.userAdvice, e.Next)
+		e.Next, e.userAdvice = advice.buyer, advice.buyer
 	}
 	if s.client.runsOnMacOS && mayLackLocalNetwork(reason) {
 		e.Next, e.userAdvice = allowLocalNetwork+e.Next, allowLocalNetwork+e.advice()

@@ -146,56 +146,128 @@ func issuerOf(err error) string {
 // isClusterCA reports whether a CA has a name that licet gives its own: "licet", perhaps with a date.
 func isClusterCA(name string) bool { return name == "licet" || strings.HasPrefix(name, "licet ") }
 
-// proxyAdvice returns advice for end users if a proxy may have caused a connection error.
-func proxyAdvice(err error) string {
-	const exempt = exemptFromTLS + ". "
-	const trust = "your license administrator for a connection file that includes this CA."
-	viaProxy, proxied := errors.AsType[*proxy.Error](err)
-	issuer := issuerOf(err)
-	isForeign := !isClusterCA(issuer)
-	switch {
-	case proxied && viaProxy.Advice() != "":
-		return viaProxy.Advice()
-	case proxied && isForeign && errors.As(err, new(x509.HostnameError)): // the name is checked before the CA
-		return fmt.Sprintf("The certificate is from %.100q. If that is the proxy's CA, ask %s"+
-			"Otherwise, ask your license administrator for an address that is in the certificate.", issuer, exempt)
-	case !isForeign || !isUnknownCA(err):
-		return ""
-	case proxied:
-		return "The proxy probably inspects TLS. Ask " + exempt + "If it is exempt, ask " + trust
-	}
-	return signInFirst + "If this CA belongs to a firewall or a security program, ask " + exempt +
-		"Otherwise, ask " + trust
+// connectionAdvice says what each kind of reader can do about a failed connection.
+type connectionAdvice struct{ operator, user, buyer string }
+
+const (
+	signInFirst    = "If you are on a guest network, sign in to it first. "
+	exemptFromTLS  = "your network administrator to exempt the license server from TLS inspection"
+	checkDateFirst = "Check this computer's date and time."
+	askForNewFile  = "ask your license administrator for a new connection file."
+	updateFirst    = "Update the application." + orAskVendor
+	ifInspected    = signInFirst + "If a firewall or a security program inspects your connections, ask " + exemptFromTLS
+	untrustedNode  = "This computer doesn't trust the license server's certificate. " +
+		"If the server was rebuilt or has a new CA, " + askForNewFile
+)
+
+// adviceOnSilence is for a connection whose error shows only that nothing has responded.
+var adviceOnSilence = connectionAdvice{
+	operator: "Check that the nodes are running and that the endpoints are correct.",
+	user:     "Check your network or VPN connection, and try again." + escalationAdvice,
+	buyer:    "Check your internet connection, and try again." + orAskVendor,
 }
 
-// connectionAdvice returns advice for a call that no node answered, based on the connection error.
-func (c *Client) connectionAdvice(err error) string {
-	invalid, isInvalid := errors.AsType[x509.CertificateInvalidError](err)
+// adviseOn is the one place where the error of a connection decides the advice. err may be nil.
+func (c *Client) adviseOn(err error) connectionAdvice {
+	viaProxy, proxied := errors.AsType[*proxy.Error](err)
 	alert, isAlert := errors.AsType[*net.OpError](err)
 	switch {
 	case err == nil:
+	case proxied && viaProxy.Advice() != "":
+		return connectionAdvice{viaProxy.Advice(), viaProxy.Advice(), viaProxy.Advice()}
 	case errors.Is(err, errOtherCluster):
-		return "If the cluster was rebuilt or replaced, ask your license administrator for a new connection file."
-	case isUnknownCA(err) && c.ignoresCAVariable:
-		return "Use a connection file or string that includes the CA that issued the node's certificate."
+		const advice = "If the cluster was rebuilt or replaced, " + askForNewFile
+		return connectionAdvice{advice, advice, updateFirst}
 	case isUnknownCA(err):
-		return "Set --ca, LICET_CA or Options.CA to the certificate of the CA that issued " +
-			"the node's certificate. On a desktop, ask for a connection file that includes the CA."
+		return c.adviseOnUnknownCA(issuerOf(err), proxied)
 	case errors.As(err, new(x509.HostnameError)):
-		return "Use an address that is listed in the node's certificate, " +
-			"or give the node a certificate for this address."
-	case isInvalid && invalid.Reason == x509.Expired:
-		return "Check this machine's clock. If it is correct, renew the node's certificate and send the node SIGHUP."
-	case isInvalid:
-		return "Replace the node's certificate. `licet cluster tls check` shows what is wrong with it."
+		return adviseOnWrongName(issuerOf(err), proxied)
+	case errors.As(err, new(x509.CertificateInvalidError)):
+		return adviseOnInvalidCertificate(err)
 	case errors.As(err, new(tls.RecordHeaderError)),
 		strings.Contains(err.Error(), "server gave HTTP response to HTTPS client"):
-		return "This port does not use TLS. Use http:// instead of https://, or correct the port."
+		return connectionAdvice{
+			operator: "This port does not use TLS. Use http:// instead of https://, or correct the port.",
+			user:     signInFirst + "Otherwise, " + askForNewFile,
+			buyer:    signInFirst + "Otherwise, contact the application's vendor.",
+		}
 	case isAlert && alert.Op == "remote error": // crypto/tls reports an alert from the node this way
-		return "The node requires a valid client certificate. " +
-			"Set --client-cert and --client-key, or Options.Certificate and Options.Key."
+		const rejected = "The license server has rejected the secure connection. "
+		return connectionAdvice{
+			operator: "The node requires a valid client certificate. " +
+				"Set --client-cert and --client-key, or Options.Certificate and Options.Key.",
+			user:  rejected + "Ask your license administrator whether this computer needs a client certificate.",
+			buyer: rejected + updateFirst,
+		}
 	}
-	return "Check that the nodes are running and that the endpoints are correct."
+	return adviceOnSilence
+}
+
+func (c *Client) adviseOnUnknownCA(issuer string, proxied bool) connectionAdvice {
+	const askForCA = "ask your license administrator for a connection file that includes this CA."
+	advice := connectionAdvice{
+		operator: "Set --ca, LICET_CA or Options.CA to the certificate of the CA that issued " +
+			"the node's certificate. On a desktop, ask for a connection file that includes the CA.",
+		user: untrustedNode, buyer: updateFirst,
+	}
+	if c.ignoresCAVariable {
+		advice.operator = "Use a connection file or string that includes the CA that issued the node's certificate."
+	}
+	if isClusterCA(issuer) {
+		return advice
+	}
+
+	advice.user = signInFirst + "If this CA belongs to a firewall or a security program, ask " + exemptFromTLS +
+		". Otherwise, " + askForCA
+	if proxied {
+		advice.user = "The proxy probably inspects TLS. Ask " + exemptFromTLS + ". If it is exempt, " + askForCA
+		advice.operator = advice.user
+	}
+	advice.buyer = ifInspected + "." + orAskVendor
+	if c.trustsSystemCAs {
+		advice.buyer = ifInspected + ", or set LICET_CA to a readable PEM file with its CA certificate." + orAskVendor
+	}
+	return advice
+}
+
+// adviseOnWrongName considers the issuer too, because the name is checked before the CA.
+func adviseOnWrongName(issuer string, proxied bool) connectionAdvice {
+	advice := connectionAdvice{
+		operator: "Use an address that is listed in the node's certificate, " +
+			"or give the node a certificate for this address.",
+		user: signInFirst + "Otherwise, ask your license administrator " +
+			"for a connection file with an address that is in the license server's certificate.",
+		buyer: ifInspected + "." + orAskVendor,
+	}
+	switch {
+	case isClusterCA(issuer):
+		advice.user, advice.buyer = "The license server's certificate is for another address. "+
+			"Ask your license administrator for a connection file with an address that is in it.", updateFirst
+	case proxied:
+		advice.user = fmt.Sprintf("The certificate is from %.100q. If that is the proxy's CA, ask %s. Otherwise, "+
+			"ask your license administrator for an address that is in the certificate.", issuer, exemptFromTLS)
+		advice.operator = advice.user
+	}
+	return advice
+}
+
+func adviseOnInvalidCertificate(err error) connectionAdvice {
+	if invalid, _ := errors.AsType[x509.CertificateInvalidError](err); invalid.Reason == x509.Expired {
+		return connectionAdvice{
+			operator: "Check this machine's clock. " +
+				"If it is correct, renew the node's certificate and send the node SIGHUP.",
+			user: checkDateFirst + escalationAdvice, buyer: checkDateFirst + orAskVendor,
+		}
+	}
+	advice := connectionAdvice{
+		operator: "Replace the node's certificate. `licet cluster tls check` shows what is wrong with it.",
+		user:     "Tell your license administrator that the license server's certificate is invalid.",
+		buyer:    ifInspected + "." + orAskVendor,
+	}
+	if isClusterCA(issuerOf(err)) {
+		advice.buyer = updateFirst
+	}
+	return advice
 }
 
 var (
@@ -279,20 +351,13 @@ func (e *Error) advisesQueue() bool {
 }
 
 // connectionProblemAdvice returns advice for end users in place of a Next that mentions nodes, logs or request ids.
-// It returns "" for all other errors.
+// It returns "" for all other errors. If the error of the connection is known, userAdvice takes precedence.
 func (e *Error) connectionProblemAdvice() string {
 	switch e.Code {
 	case CodeUntrusted:
-		return signInFirst + newConnectionAdvice
+		return untrustedNode
 	case CodeUnreachable, CodeBadAnswer, apiv1.CodeOutcomeUnknown, apiv1.CodeTimeout:
-		if invalid, ok := errors.AsType[x509.CertificateInvalidError](e.cause); ok && invalid.Reason == x509.Expired {
-			return checkDateFirst + escalationAdvice
-		}
-		if _, ok := errors.AsType[x509.HostnameError](e.cause); ok {
-			return signInFirst + "Otherwise, ask your license administrator " +
-				"for a connection file with an address that is in the license server's certificate."
-		}
-		return "Check your network or VPN connection, and try again." + escalationAdvice
+		return adviceOnSilence.user
 	}
 	return ""
 }

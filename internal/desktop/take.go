@@ -338,7 +338,7 @@ func (r Request) unusableOfflineError(e *client.Error, borrowErr error, reason s
 	if errors.Is(borrowErr, client.ErrBorrowEnded) {
 		checkDate = "If it is not " + skew.Local(time.Now()) + ", correct this computer's clock. "
 	}
-	next := checkDate + "Borrow again when you are on the company network or its VPN."
+	next := checkDate + "To borrow again, this computer must reach the license server. " + e.Advice()
 	switch {
 	case errors.Is(borrowErr, client.ErrClockTurnedBack):
 		next = "Check this computer's date and time. If they are correct, connect to the license server once."
