@@ -204,7 +204,8 @@ func (n *Node) openRaft() error {
 	storage.Logs = n.core.Meter.TimeWrites(n.core.Transport.Logs())
 	storage.Votes = n.core.Meter.TimeVotes(storage.Votes, n.core.Transport.RecordOwnVote)
 	config := newRaftConfig(o, log)
-	if n.core.Raft, err = storage.NewRaft(config, n.core.Replica, n.core.Transport); err != nil {
+	r, err := storage.NewRaft(config, n.core.Replica, n.core.Transport)
+	if err != nil {
 		select {
 		case reason := <-n.core.FatalError:
 			// The store has reported a cause, such as an unwritable disk. Return that cause, because Raft's own error
@@ -214,7 +215,8 @@ func (n *Node) openRaft() error {
 		}
 		return fmt.Errorf("raft in %s: %w; %s", o.DataDir, err, raftstore.AdviceFor(err))
 	}
-	n.core.Transport.Attach(n.core.Raft)
+	n.core.Raft = r.Raft
+	n.core.Transport.Attach(r)
 	n.core.RunningRaft.Store(n.core.Raft)
 	return nil
 }

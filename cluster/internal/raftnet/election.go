@@ -13,11 +13,8 @@ import (
 
 // ElectIfAlone begins an election at once if this node is the only member, because it has no leader to wait for.
 func (t Transport) ElectIfAlone(ownID string) {
-	t.patience.mu.Lock()
-	defer t.patience.mu.Unlock()
 	if servers := t.servers(); len(servers) == 1 && string(servers[0].ID) == ownID {
-		r := t.attachedRaft.Load()
-		restartTimers(r, r.ReloadableConfig())
+		t.attachedRaft.Load().CheckLeaderNow()
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/internal/raftconfig"
 )
 
 // loop is an in-memory network on which every address leads back to the caller.
@@ -72,7 +74,7 @@ func startLoneVoter(t *testing.T, o Options, disk stalling, other raft.Server) (
 	if err := errors.Join(founded, err); err != nil {
 		t.Fatal(err)
 	}
-	trans.Attach(r)
+	trans.Attach(&raftconfig.Raft{Raft: r})
 	t.Cleanup(func() {
 		if err := r.Shutdown().Error(); err != nil {
 			t.Error(err)

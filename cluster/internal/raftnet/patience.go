@@ -39,26 +39,11 @@ func (t Transport) changePatience(change func(*patience)) {
 		return
 	}
 
-	config := r.ReloadableConfig()
 	timeout := max(p.usual, min(p.ownVote, maxVoteTimeouts*p.usual))
 	if p.overdue > 0 {
 		timeout = maxVoteTimeouts * p.usual
 	}
-	if timeout == config.ElectionTimeout {
-		return
-	}
-
-	config.ElectionTimeout = timeout
-	restartTimers(r, config)
-}
-
-// restartTimers makes a candidate restart its timer, and a follower check its leader. Raft does so only when it learns
-// that the heartbeat timeout has fallen.
-func restartTimers(r *raft.Raft, config raft.ReloadableConfig) {
-	raised := config
-	raised.HeartbeatTimeout++
-	raised.ElectionTimeout++
-	_, _ = r.ReloadConfig(raised), r.ReloadConfig(config) // both are valid, because Raft has accepted the usual timeout
+	r.SetElectionTimeout(timeout)
 }
 
 // RecordOwnVote notes that this node has stored its vote, and can now count the others.

@@ -28,6 +28,7 @@ import (
 	"github.com/hashicorp/raft"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/licet/licet/cluster/internal/raftconfig"
 	"github.com/licet/licet/internal/system/roundtrip"
 )
 
@@ -47,7 +48,7 @@ type Transport struct {
 	*raft.NetworkTransport
 	options Options
 	// attachedRaft is the Raft that uses this transport. It holds nil until Attach.
-	attachedRaft *atomic.Pointer[raft.Raft]
+	attachedRaft *atomic.Pointer[raftconfig.Raft]
 	absences     *absences
 	idle         *idleState
 	// lines maps each follower's id to its *line.
@@ -104,7 +105,7 @@ func wrap(network *raft.NetworkTransport, o Options) Transport {
 	t := Transport{
 		NetworkTransport: network,
 		options:          o,
-		attachedRaft:     new(atomic.Pointer[raft.Raft]),
+		attachedRaft:     new(atomic.Pointer[raftconfig.Raft]),
 		absences:         new(absences),
 		lines:            new(sync.Map),
 		preparations:     new(sync.Map),
@@ -130,7 +131,7 @@ func wrap(network *raft.NetworkTransport, o Options) Transport {
 
 // Attach tells the transport which Raft uses it. The transport must also work before that, because Raft starts to
 // send and receive before NewRaft returns.
-func (t Transport) Attach(r *raft.Raft) { t.attachedRaft.Store(r) }
+func (t Transport) Attach(r *raftconfig.Raft) { t.attachedRaft.Store(r) }
 
 // servers returns Raft's latest configuration, or nil before Attach.
 func (t Transport) servers() []raft.Server {

@@ -11,6 +11,8 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/internal/raftconfig"
 )
 
 // refusing is a log store that rejects writes while broken is set.
@@ -53,7 +55,7 @@ func plainRaft(t *testing.T, id string) (*raft.Raft, *refusing, raft.Server) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	trans.Attach(r)
+	trans.Attach(&raftconfig.Raft{Raft: r})
 	t.Cleanup(func() {
 		if t.Failed() {
 			// Don't wait for the shutdown, because stuck replication never ends.

@@ -6,6 +6,8 @@ import (
 	"sync"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/cluster/internal/raftconfig"
 )
 
 const (
@@ -30,7 +32,7 @@ type compactor struct {
 
 	mu sync.Mutex
 	// raft is nil until it has started. configured has its original limits.
-	raft       *raft.Raft
+	raft       *raftconfig.Raft
 	configured raft.ReloadableConfig
 	snapshot   raft.SnapshotMeta
 	lastIndex  uint64
@@ -39,7 +41,7 @@ type compactor struct {
 	marks []uint64
 }
 
-func (c *compactor) attach(r *raft.Raft) error {
+func (c *compactor) attach(r *raftconfig.Raft) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.raft, c.configured = r, r.ReloadableConfig()
@@ -91,7 +93,7 @@ func (c *compactor) adjust() error {
 	if c.anyoneBehind() {
 		limits.TrailingLogs = c.entriesWithin(2 * budget)
 	}
-	return c.raft.ReloadConfig(limits)
+	return c.raft.SetCompaction(limits.SnapshotThreshold, limits.TrailingLogs)
 }
 
 // entriesWithin returns how many of the newest entries fit into a budget.

@@ -12,6 +12,7 @@ import (
 	"github.com/hashicorp/raft"
 	"go.etcd.io/bbolt"
 
+	"github.com/licet/licet/cluster/internal/raftconfig"
 	"github.com/licet/licet/internal/system/pace"
 )
 
@@ -48,7 +49,7 @@ func TestLogIsCompactedByItsBytes(t *testing.T) {
 		members := raft.Configuration{Servers: []raft.Server{{ID: "a", Address: address}}}
 		check(raft.BootstrapCluster(config, db, db, raft.NewInmemSnapshotStore(), transport, members))
 		var behind atomic.Bool
-		start := func() *raft.Raft {
+		start := func() *raftconfig.Raft {
 			snapshots, err := OpenSnapshots(dir, config.Logger, check)
 			check(err)
 			storage, err := Prepare(New(db, check), snapshots, behind.Load)
@@ -77,7 +78,11 @@ func TestLogIsCompactedByItsBytes(t *testing.T) {
 		write("within the budget", 60, 62) // Raft has added two
 		check(r.Shutdown().Error())
 		r = start()
+		r.SetElectionTimeout(time.Minute)
 		write("a restart forgets nothing", 10, 65)
+		if got := r.ReloadableConfig().ElectionTimeout; got != time.Minute {
+			t.Errorf("a compaction has changed the election timeout to %s", got)
+		}
 		write("the next snapshot is not due", 63, 128)
 		behind.Store(true)
 		write("a member is behind", 70, 128)

@@ -30,6 +30,8 @@ import (
 	"github.com/hashicorp/raft"
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
+
+	"github.com/licet/licet/cluster/internal/raftconfig"
 )
 
 // Raft's files in a data directory.
@@ -481,18 +483,19 @@ func Prepare(store Store, snapshots *Snapshots, anyoneBehind func() bool) (*Stor
 
 // NewRaft calls raft.NewRaft and turns a panic into an error. Raft panics on a gap in the log,
 // which appears if the newest snapshot is damaged and it falls back to an older one.
-func (s *Storage) NewRaft(c *raft.Config, machine raft.FSM, trans raft.Transport) (r *raft.Raft, err error) {
+func (s *Storage) NewRaft(c *raft.Config, machine raft.FSM, trans raft.Transport) (r *raftconfig.Raft, err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			r = nil
 			err = fmt.Errorf("%w: %v", errDamaged, p)
 		}
 	}()
-	r, err = raft.NewRaft(c, machine, s.Logs, s.Votes, s.snapshots, trans)
+	plain, err := raft.NewRaft(c, machine, s.Logs, s.Votes, s.snapshots, trans)
 	if err != nil {
 		return nil, err
 	}
 	s.disk.running.Store(true)
+	r = &raftconfig.Raft{Raft: plain}
 	return r, s.disk.compactor.attach(r)
 }
 
