@@ -77,9 +77,9 @@ func (r *faultRun) starve(n *Node) func() {
 	throttle.Go(func() {
 		for ctx.Err() == nil {
 			suspend(n, true)
-			pause(ctx, 600*time.Millisecond)
+			pause(ctx, 390*time.Millisecond)
 			suspend(n, false)
-			pause(ctx, 50*time.Millisecond)
+			pause(ctx, 10*time.Millisecond)
 		}
 	})
 	return func() { cancel(); throttle.Wait() }

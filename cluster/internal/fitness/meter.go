@@ -17,9 +17,12 @@ const (
 	// A node is slow once long waits have cost it tolerance. One wait counts for at most maxCharge, so a single hiccup
 	// or a suspended machine is not enough.
 	tolerance, maxCharge = threshold.Tolerance, 4 * time.Second
+	// wakeUpInterval is well below slowWakeUp, because a wait that falls within a sleep would go unnoticed. The process
+	// wakes this often anyway.
+	wakeUpInterval = 100 * time.Millisecond
 )
 
-// gauge adds up long waits. Each short wait halves the sum.
+// gauge adds up the time that a node has lost in long waits.
 type gauge struct {
 	lost time.Duration
 	// lastWasLong is set until the next short wait.
@@ -28,29 +31,39 @@ type gauge struct {
 	delay time.Duration
 }
 
-func (g *gauge) record(wait, limit time.Duration) {
-	g.lastWasLong = wait >= limit
-	if wait < limit {
-		g.lost /= 2
-	} else {
-		g.lost = min(g.lost+min(wait, maxCharge), 2*tolerance)
+// recordWrite adds a long write to the sum. A short one halves it.
+func (g *gauge) recordWrite(wait time.Duration) {
+	if wait >= stuckWrite {
+		g.lost = tolerance
 	}
+	g.lastWasLong = wait >= slowWrite
+	if g.lastWasLong {
+		g.lost = min(g.lost+min(wait, maxCharge), 2*tolerance)
+	} else {
+		g.lost /= 2
+	}
+	g.judge(wait)
+}
 
+// recordWakeUp adds a long gap between two wake-ups to the sum, and subtracts a short one. So the sum grows whenever
+// the node waits for more than half of the time, however its waits and its turns alternate.
+func (g *gauge) recordWakeUp(gap time.Duration) {
+	g.lastWasLong = gap >= slowWakeUp
+	if g.lastWasLong {
+		g.lost = min(g.lost+min(gap, maxCharge), tolerance)
+	} else {
+		g.lost = max(g.lost-gap, 0)
+	}
+	g.judge(gap)
+}
+
+func (g *gauge) judge(wait time.Duration) {
 	if g.lost < tolerance/3 {
 		g.delay = 0
 	} else if g.lost >= tolerance && g.lastWasLong {
 		g.delay = wait
 	}
 }
-
-func (g *gauge) recordWrite(wait time.Duration) {
-	if wait >= stuckWrite {
-		g.lost = tolerance
-	}
-	g.record(wait, slowWrite)
-}
-
-func (g *gauge) isCalm() bool { return g.delay == 0 && !g.lastWasLong }
 
 // Meter measures how long this node waits for its disk and for a processor, and whether its work goes on. It is safe
 // for concurrent use.
@@ -72,7 +85,7 @@ func (m *Meter) Delays() *clusterpb.Delays {
 		disk.delay = max(disk.delay, m.disk.delay)
 	}
 
-	if disk.isCalm() && m.processor.isCalm() && m.stalledFor < suspectAfter {
+	if disk.delay == 0 && !disk.lastWasLong && m.processor.lost == 0 && m.stalledFor < suspectAfter {
 		return nil
 	}
 	delays := &clusterpb.Delays{DiskMs: disk.delay.Milliseconds(), ProcessorMs: m.processor.delay.Milliseconds()}
@@ -82,16 +95,17 @@ func (m *Meter) Delays() *clusterpb.Delays {
 	return delays
 }
 
-// WatchProcessor measures how late timers fire, until ctx ends. It looks more closely after a late one.
+// WatchProcessor measures the gaps between this node's wake-ups, until ctx ends.
 func (m *Meter) WatchProcessor(ctx context.Context) {
-	interval := time.Second
-	for began := time.Now(); pace.Sleep(ctx, interval); began = time.Now() {
+	m.watchProcessor(func(d time.Duration) bool { return pace.Sleep(ctx, d) })
+}
+
+func (m *Meter) watchProcessor(sleep func(time.Duration) bool) {
+	for last := time.Now(); sleep(pace.UntilBeat(wakeUpInterval)); {
+		gap := time.Since(last)
+		last = last.Add(gap)
 		m.mu.Lock()
-		m.processor.record(time.Since(began)-interval, slowWakeUp)
-		interval = pace.UntilBeat(time.Second)
-		if m.processor.lost >= slowWakeUp {
-			interval = slowWakeUp
-		}
+		m.processor.recordWakeUp(gap)
 		m.mu.Unlock()
 	}
 }
