@@ -92,6 +92,49 @@ func testSlowDisks(t *testing.T, slowWrites [3]int64, elections uint64) {
 	witness.awaitMember(preferred, "a recovery without any request", isLeader)
 }
 
+func TestSlowLeaderBehindABrokenLink(t *testing.T) {
+	if testing.Short() {
+		t.Skip("long: its cluster runs for a while")
+	}
+	const leader, near, far = 0, 1, 2
+	for name, c := range map[string]struct {
+		broken    [2]int
+		slow      []int
+		elections uint64
+	}{
+		"it reaches one of a healthy quorum": {[2]int{leader, far}, nil, 1},
+		"the node that it reaches is slow":   {[2]int{leader, far}, []int{near}, 0},
+		"the other node is slow":             {[2]int{leader, far}, []int{far}, 0},
+		"the others don't reach each other":  {[2]int{near, far}, nil, 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			virtually(t, func(t *testing.T) {
+				list, disks := startWithDisks(t)
+				list[near].propose(putContract(t, 1))
+				sameDigests(t, list)
+				term := list[near].node.Status().Term
+
+				for _, i := range c.slow {
+					list[i].slowDown(&disks[i], list[leader])
+				}
+				list[c.broken[0]].setCut(t, true, list[c.broken[1]])
+				pace.Sleep(t.Context(), 10*time.Second)
+				list[leader].slowDown(&disks[leader], list[leader])
+
+				for _, wait := range []time.Duration{5 * time.Second, 2 * time.Minute} {
+					pace.Sleep(t.Context(), wait)
+					if got := list[near].node.Status().Term - term; got != c.elections {
+						t.Fatalf("%d elections after %s, want %d", got, wait, c.elections)
+					}
+				}
+				if c.elections > 0 {
+					list[far].propose(putContract(t, 2))
+				}
+			})
+		})
+	}
+}
+
 func TestOnlyUnbrokenHealthEarnsPromotion(t *testing.T) {
 	virtually(t, func(t *testing.T) {
 		list, spare := joiners(t, 1, 2)

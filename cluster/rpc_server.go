@@ -57,6 +57,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 		reply.Links = n.core.Links.Rows()
 		reply.Links[reply.Node].Healthy = n.core.Leader.IsCaughtUp() && fitness.OfDelays(reply.Delays).Healthy &&
 			!upgrade.HasOldRules(view)
+		reply.Links[reply.Node].Quick = reply.Delays == nil
 	}
 	if n.core.Gossip != nil {
 		reply.Gossip = n.core.Gossip.State()

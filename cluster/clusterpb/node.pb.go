@@ -1058,7 +1058,9 @@ type LinkRow struct {
 	Unresolved []string `protobuf:"bytes,10,rep,name=unresolved,proto3" json:"unresolved,omitempty"`
 	// The voters that respond on an old connection while new ones fail, with the cause as the API names it. Empty before
 	// 0.9.0.
-	FailedTrials  map[string]string `protobuf:"bytes,11,rep,name=failed_trials,json=failedTrials,proto3" json:"failed_trials,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	FailedTrials map[string]string `protobuf:"bytes,11,rep,name=failed_trials,json=failedTrials,proto3" json:"failed_trials,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// True if the member reports no delays, whether or not it has a leader. False before 0.10.0.
+	Quick         bool `protobuf:"varint,12,opt,name=quick,proto3" json:"quick,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1168,6 +1170,13 @@ func (x *LinkRow) GetFailedTrials() map[string]string {
 		return x.FailedTrials
 	}
 	return nil
+}
+
+func (x *LinkRow) GetQuick() bool {
+	if x != nil {
+		return x.Quick
+	}
+	return false
 }
 
 // Backlog says how far a member's log is behind the leader's.
@@ -3795,7 +3804,7 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\adisk_ms\x18\x01 \x01(\x03R\x06diskMs\x12!\n" +
 	"\fprocessor_ms\x18\x02 \x01(\x03R\vprocessorMs\x12\x1d\n" +
 	"\n" +
-	"stalled_ms\x18\x03 \x01(\x03R\tstalledMs\"\xca\x04\n" +
+	"stalled_ms\x18\x03 \x01(\x03R\tstalledMs\"\xe0\x04\n" +
 	"\aLinkRow\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x18\n" +
 	"\areaches\x18\x02 \x03(\tR\areaches\x12 \n" +
@@ -3810,7 +3819,8 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"unresolved\x18\n" +
 	" \x03(\tR\n" +
 	"unresolved\x12P\n" +
-	"\rfailed_trials\x18\v \x03(\v2+.licet.cluster.v1.LinkRow.FailedTrialsEntryR\ffailedTrials\x1a>\n" +
+	"\rfailed_trials\x18\v \x03(\v2+.licet.cluster.v1.LinkRow.FailedTrialsEntryR\ffailedTrials\x12\x14\n" +
+	"\x05quick\x18\f \x01(\bR\x05quick\x1a>\n" +
 	"\x10FailedDialsEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\bR\x05value:\x028\x01\x1a?\n" +

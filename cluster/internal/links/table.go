@@ -170,6 +170,7 @@ func (t *Table) Rows() Rows {
 			row.Reaches = stored.GetReaches()
 			row.Unreachable = stored.GetUnreachable()
 			row.Healthy = stored.GetHealthy()
+			row.Quick = stored.GetQuick()
 			row.RoundTripsMs = stored.GetRoundTripsMs()
 			row.Backlog = stored.GetBacklog()
 			row.FailedDials = stored.GetFailedDials()
@@ -205,6 +206,11 @@ type Rows map[string]*clusterpb.LinkRow
 // Reaches reports whether one member is known to reach another.
 func (r Rows) Reaches(from, to string) bool {
 	return from == to || slices.Contains(r[from].GetReaches(), to)
+}
+
+// CanConnect is like Reaches, but new connections must not be known to fail either. An election needs them.
+func (r Rows) CanConnect(from, to string) bool {
+	return r.Reaches(from, to) && r[from].GetFailedTrials()[to] == ""
 }
 
 // IsBroken reports whether one member is known not to reach another.

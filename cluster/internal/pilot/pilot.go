@@ -25,6 +25,8 @@ import (
 const (
 	// settleTime spaces out a slow leader's attempts to step aside, and the writes that test a slow disk.
 	settleTime = 3 * time.Second
+	// overloadTime is how long a starved leader stays after another member has recovered from the same.
+	overloadTime = time.Minute
 	// Actor is the name logged for automatic changes of members or leadership.
 	Actor = "autopilot"
 )
@@ -50,7 +52,13 @@ type member struct {
 	fitSince time.Time
 	// owes is the end of the leader's log two rounds ago, and one round ago.
 	owes [2]uint64
+	// starvedAt is when the member last said that it is starved.
+	starvedAt time.Time
+	// backing is about the last round too.
+	backing backing
 }
+
+func (m member) isStarved() bool { return m.reply.GetDelays().GetProcessorMs() > 0 }
 
 // Pilot is safe for concurrent use.
 type Pilot struct {
@@ -133,6 +141,9 @@ func (p *Pilot) record(answers map[string]peers.ProbeResult) {
 		if m.responds {
 			m.reply, m.heardAt = reply, now
 		}
+		if m.isStarved() {
+			m.starvedAt = now
+		}
 		if m.responds && reply.LastIndex < m.owes[0] {
 			p.core.Transport.SendBatchesTo(server.ID)
 		}
@@ -143,6 +154,7 @@ func (p *Pilot) record(answers map[string]peers.ProbeResult) {
 		}
 		members = append(members, m)
 	}
+	findBacking(members, p.core.Options.ID, observer.Links)
 	p.setMembers(members)
 }
 
@@ -160,11 +172,11 @@ func (p *Pilot) isFitFor(m member, d time.Duration) bool {
 // act makes at most one change, because the probes are out of date after it.
 func (p *Pilot) act() error {
 	if own := fitness.OfDelays(p.core.Meter.Delays()); !own.Healthy {
-		if to, found := p.relief(); found {
+		if to, found := p.relief(own.Cause); found {
 			p.steppedAsideAt = p.core.Clock.Steady()
 			p.core.Log.Warn("this node is too slow to lead, and steps aside",
 				"to", to.ID, "cause", own.Cause, "delay", own.Delay)
-			return p.core.Transport.StartElectionAt(p.core.Options.ID, to)
+			return p.core.Transport.StartElectionAt(p.core.Options.ID, to.Server)
 		}
 	}
 	p.retestDisks()
@@ -190,16 +202,24 @@ func (p *Pilot) act() error {
 	return nil
 }
 
-// relief returns the voter that should take over from this slow leader. A quorum must be doing well without this node,
-// whose vote would come too late. So leadership stays where it is if all nodes are slow.
-func (p *Pilot) relief() (raft.Server, bool) {
-	well := p.where(p.canLeadWell)
+// relief returns the voter that should take over from this slow leader. That voter must reach a healthy quorum without
+// this node, whose vote would come too late. So leadership stays where it is if all nodes are slow.
+func (p *Pilot) relief(cause fitness.Cause) (member, bool) {
 	// A slow node is also slow to end its term.
 	isReplaced := len(p.where(func(m member) bool { return m.responds && m.reply.GetLeads() })) > 0
-	if isReplaced || len(well) <= len(p.core.Voters())/2 || p.core.Clock.Since(p.steppedAsideAt) < settleTime {
-		return raft.Server{}, false
+	isOverload := cause == fitness.Starved && p.loadFollowsLeader()
+	if isReplaced || isOverload || p.core.Clock.Since(p.steppedAsideAt) < settleTime {
+		return member{}, false
 	}
-	return p.best(well)
+	return p.best(p.where(func(m member) bool { return p.canLeadWell(m) && m.backing == quorumWithoutLeader }))
+}
+
+// loadFollowsLeader reports whether another member was starved until a moment ago. The work of leading may then be too
+// much for any node, as with equal processor limits, and leadership would go round every few seconds.
+func (p *Pilot) loadFollowsLeader() bool {
+	return len(p.where(func(m member) bool {
+		return !m.isStarved() && !m.starvedAt.IsZero() && p.core.Clock.Since(m.starvedAt) < overloadTime
+	})) > 0
 }
 
 // retestDisks appends an empty entry to an idle log while a disk is slow. Otherwise nobody would see it recover.
@@ -258,13 +278,13 @@ func (p *Pilot) canLeadWell(m member) bool {
 }
 
 // preferredLeader returns the voter at a better site that should lead instead of this node, or "". The voter must have
-// been healthy for PreferredAfter during this term, and prefer the same sites. This keeps leadership from bouncing,
-// even between nodes with different configurations.
+// been healthy for PreferredAfter during this term, reach a quorum, and prefer the same sites. This keeps leadership
+// from bouncing, even between nodes with different configurations.
 func (p *Pilot) preferredLeader() raft.ServerID {
 	policy := p.core.Policy.Load()
 	order := policy.PreferredSites
 	best, _ := p.best(p.where(func(m member) bool {
-		return p.canLead(m) && p.isFitFor(m, policy.PreferredAfter) &&
+		return p.canLead(m) && p.isFitFor(m, policy.PreferredAfter) && m.backing != noQuorum &&
 			slices.Equal(m.reply.PreferredSites, order) &&
 			siteRank(order, m.reply.Site) < siteRank(order, p.core.Options.Site)
 	}))
@@ -273,22 +293,23 @@ func (p *Pilot) preferredLeader() raft.ServerID {
 
 // Successor picks the next leader, from the healthy voters if there are any.
 func (p *Pilot) Successor() (raft.Server, bool) {
-	if best, found := p.best(p.where(p.canLeadWell)); found {
-		return best, true
+	best, found := p.best(p.where(p.canLeadWell))
+	if !found {
+		best, found = p.best(p.where(p.canLead))
 	}
-	return p.best(p.where(p.canLead))
+	return best.Server, found
 }
 
-// best prefers the best site, and then the longest log.
-func (p *Pilot) best(candidates []member) (raft.Server, bool) {
+// best prefers the best backing, then the best site, and then the longest log.
+func (p *Pilot) best(candidates []member) (member, bool) {
 	if len(candidates) == 0 {
-		return raft.Server{}, false
+		return member{}, false
 	}
 	order := p.core.Policy.Load().PreferredSites
 	return slices.MinFunc(candidates, func(a, b member) int {
 		bySite := siteRank(order, a.reply.Site) - siteRank(order, b.reply.Site)
-		return cmp.Or(bySite, cmp.Compare(b.reply.LastIndex, a.reply.LastIndex))
-	}).Server, true
+		return cmp.Or(cmp.Compare(b.backing, a.backing), bySite, cmp.Compare(b.reply.LastIndex, a.reply.LastIndex))
+	}), true
 }
 
 // siteRank returns a site's rank in order. Lower is better, and unlisted sites come last.

@@ -36,7 +36,7 @@ func (p *Pilot) WatchProgress(ctx context.Context) {
 // giveWay starts an election at another voter, unless the other nodes or the links to them explain the stall.
 func (p *Pilot) giveWay(ctx context.Context, stalledFor time.Duration) bool {
 	answers, observer := p.core.ProbeMembers(ctx), p.core.Observer()
-	var well []member
+	var members []member
 	for _, server := range p.core.RaftServers() {
 		address, _ := core.SplitAdmission(server.Address)
 		reply := answers[address].Reply
@@ -45,31 +45,34 @@ func (p *Pilot) giveWay(ctx context.Context, stalledFor time.Duration) bool {
 			p.core.Meter.Blame()
 			return false
 		}
-
-		m := member{Server: server, reply: reply, responds: reply != nil}
-		if !p.canLead(m) || reply.Delays != nil || !observer.Judge(string(server.ID), reply).Healthy {
-			continue
-		}
-		if reply.LastIndex >= p.core.Raft.LastIndex() || !p.core.Transport.IsTransferringTo(server.ID) {
-			well = append(well, m)
+		if string(server.ID) != p.core.Options.ID {
+			members = append(members, member{Server: server, reply: reply, responds: reply != nil})
 		}
 	}
+	findBacking(members, p.core.Options.ID, observer.Links)
 
-	// With this node, these voters are a quorum that should have committed. A node that is itself slow votes too late.
-	quorum := len(p.core.Voters())/2 + 1
-	own := fitness.OfDelays(p.core.Meter.Delays())
-	if !slices.Contains([]fitness.Cause{fitness.SlowDisk, fitness.Starved}, own.Cause) {
-		quorum--
-	}
+	// With this node, these voters must be a quorum that should have committed.
+	well := slices.DeleteFunc(members, func(m member) bool { return !p.keepsUp(m, observer) })
 	to, found := p.best(well)
-	if !found || len(well) < quorum {
+	if !found || len(well) < len(p.core.Voters())/2 {
+		return false
+	}
+	own := fitness.OfDelays(p.core.Meter.Delays())
+	votesTooLate := own.Cause == fitness.SlowDisk || own.Cause == fitness.Starved
+	if votesTooLate && to.backing != quorumWithoutLeader {
 		return false
 	}
 
 	p.core.Meter.Blame()
 	p.core.Transport.Abstain(true)
-	err := p.core.Transport.StartElectionAt(p.core.Options.ID, to)
+	err := p.core.Transport.StartElectionAt(p.core.Options.ID, to.Server)
 	go p.core.Log.Error("this node has committed nothing for too long, and steps aside; restart it if this lasts",
 		"to", to.ID, "stalled", stalledFor, "failure", err)
 	return err == nil
+}
+
+// keepsUp reports whether a member could lead, and neither it nor the link to it holds up this leader's entries.
+func (p *Pilot) keepsUp(m member, observer fitness.Observer) bool {
+	return p.canLead(m) && m.reply.Delays == nil && observer.Judge(string(m.ID), m.reply).Healthy &&
+		(m.reply.LastIndex >= p.core.Raft.LastIndex() || !p.core.Transport.IsTransferringTo(m.ID))
 }

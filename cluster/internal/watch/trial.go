@@ -19,7 +19,8 @@ import (
 const trialRoundTrips = 4
 
 // TryConnections regularly opens a new connection from this voter to each other voter, as an election would, until
-// the node stops. The results are only reported to operators: requests keep using the connections that work.
+// the node stops. The results go to operators, and into the choice of the next leader. Requests keep using the
+// connections that work.
 func (w *Watcher) TryConnections() {
 	for pace.SleepUntilBeat(w.core.Ctx, time.Second) {
 		own, leader := w.core.Options.ID, w.core.Leader.ID()
