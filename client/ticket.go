@@ -29,13 +29,22 @@ const keepAlivesPerTTL = 3
 
 // Await waits until a ticket gets an offer, and claims it (rules Q2, Q3). While it waits, it keeps
 // the ticket alive, passes the ticket's current state to each onTicket function, and retries through
-// outages. If ctx is done first, the ticket stays in the queue until it expires. Most programs
-// should use Hold, which also leaves the queue when cancelled and renews the lease.
+// outages. If ctx is done first, the ticket stays in the queue until it expires. If ctx ends during
+// the claim, Await spends up to three more seconds on it, so that the caller learns of the lease.
+// Most programs should use Hold, which also leaves the queue when cancelled and renews the lease.
 func (c *Client) Await(
 	ctx context.Context, ticket apiv1.Ticket, onTicket ...func(apiv1.Ticket),
 ) (*Answer[apiv1.CheckoutDone], error) {
 	w := ticketWaiter{client: c, ticket: ticket, spec: specOfTicket(ticket), onTicket: onTicket}
-	return w.wait(ctx)
+	answer, err := w.wait(ctx)
+	if err != nil && ctx.Err() != nil {
+		ctx, cancel := cleanupContext(ctx)
+		defer cancel()
+		if claimed := w.finishPendingClaim(ctx); claimed != nil {
+			return claimed, nil
+		}
+	}
+	return answer, err
 }
 
 // ticketWaiter keeps a ticket alive until it gets an offer, and claims the offer.
@@ -198,18 +207,23 @@ func (w *ticketWaiter) claimOffer(ctx context.Context) error {
 	return err
 }
 
+// finishPendingClaim repeats a claim whose outcome is unknown, with the same request id. It returns nil unless there is
+// such a claim and it has succeeded.
+func (w *ticketWaiter) finishPendingClaim(ctx context.Context) *Answer[apiv1.CheckoutDone] {
+	if w.claimRequestID != "" {
+		_ = w.claimOffer(ctx) // the caller already has an error to report
+	}
+	return w.claimAnswer
+}
+
 // leaveQueue tries to give up the ticket or decline its offer. If a pending claim has succeeded, it
 // checks the seats in instead.
 func (w *ticketWaiter) leaveQueue(ctx context.Context) {
 	ctx, cancel := cleanupContext(ctx)
 	defer cancel()
-	if w.claimRequestID != "" {
-		// The outcome of the claim is unknown. Repeat it with the same request id to find out.
-		answer, err := w.client.claim(WithRequestID(ctx, w.claimRequestID), w.ticket.ID, w.ticket.Handle, &w.spec)
-		if err == nil {
-			w.client.releaseCheckout(ctx, answer.Value)
-			return
-		}
+	if claimed := w.finishPendingClaim(ctx); claimed != nil {
+		w.client.releaseCheckout(ctx, claimed.Value)
+		return
 	}
 	if w.ticket.Handle != "" {
 		_, _ = w.client.LeaveQueue(ctx, w.ticket.ID, w.ticket.Handle)

@@ -77,12 +77,10 @@ func parseCheckouts(s *command.Session) (checkouts []apiv1.Checkout, waitLimit t
 	if err != nil {
 		return nil, 0, err
 	}
-	checkout.Queue = s.String("wait") != "0"
-	if checkout.Queue && s.IsSet("wait") {
-		if waitLimit, err = seatrequest.WaitLimit(s); err != nil {
-			return nil, 0, err
-		}
+	if waitLimit, err = seatrequest.WaitLimit(s); err != nil {
+		return nil, 0, err
 	}
+	checkout.Queue = waitLimit > 0 || !s.IsSet("wait")
 	if checkout.Job == "" {
 		checkout.Job = seatrequest.CIJob(s.Getenv)
 	}

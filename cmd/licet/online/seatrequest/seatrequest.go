@@ -172,10 +172,10 @@ func ParseBorrowDays(text string) (uint32, error) {
 	return uint32(days), err //nolint:gosec // G115: Parse has checked the range
 }
 
-// WaitLimit returns how long to wait for a seat. It is 0 without --wait.
+// WaitLimit returns how long to wait for a seat. It is 0 without --wait, and for --wait 0.
 func WaitLimit(s *command.Session) (time.Duration, error) {
 	const maxWait = 7 * 24 * time.Hour
-	return s.Duration("wait", 0, time.Nanosecond, maxWait)
+	return s.Duration("wait", 0, 0, maxWait)
 }
 
 // ChooseVendor applies --vendor, which selects either a cluster or a vendor within a cluster. With --vendor acme, the

@@ -6,7 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/signal"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -35,7 +37,7 @@ func Checkout() *cli.Command {
 			checkoutFlags(),
 			command.BoolFlag("queue", "join the queue if no seats are free"),
 			command.StringFlag("wait",
-				"join the queue, wait up to `DURATION` (such as 10m) for seats, and check them out"),
+				"join the queue, wait up to `DURATION` (such as 10m) for seats, and check them out; 0 does not wait"),
 			command.StringFlag("handle-file",
 				"write the secret handle to `FILE`, which is all that `licet checkin` needs"),
 			command.StringFlag("env-file",
@@ -48,7 +50,8 @@ func Checkout() *cli.Command {
 			"it with --handle-file and pass the same flag later, or set LICET_HANDLE to the handle.\n" +
 			"Without the handle, only an operator can end the lease. The handle of a borrowed seat is signed,\n" +
 			"so that `licet verify` can check it offline.\n" +
-			"Exits with status 7 if no seats are free and your request is waiting in the queue.",
+			"Exits with status 7 if no seats are free and your request is waiting in the queue.\n" +
+			"If you interrupt --wait, licet leaves the queue.",
 	}.Command()
 }
 
@@ -81,7 +84,12 @@ func checkout(s *command.Session) error {
 	if err := s.CheckWritable("handle-file", "env-file"); err != nil {
 		return err
 	}
+	hangUp, stop := outliveTerminal()
+	defer stop()
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CheckoutDone], error) {
+		ctx, cancel := context.WithCancel(ctx)
+		defer cancel()
+		defer context.AfterFunc(hangUp, cancel)()
 		if waitLimit == 0 || s.Bool("dry-run") {
 			return c.Checkout(ctx, request)
 		}
@@ -103,8 +111,23 @@ func checkout(s *command.Session) error {
 	return printCheckout(s, answer)
 }
 
+// outliveTerminal keeps a closed terminal or pipe from killing licet while it has a ticket or a lease that nobody else
+// knows of. SIGHUP ends the context instead, and a write to a closed pipe fails.
+func outliveTerminal() (hangUp context.Context, stop func()) {
+	pipe := make(chan os.Signal, 1)
+	signal.Notify(pipe, syscall.SIGPIPE)
+	hangUp, stopListening := context.Background(), func() {}
+	if !signal.Ignored(syscall.SIGHUP) { // as under nohup
+		hangUp, stopListening = signal.NotifyContext(hangUp, syscall.SIGHUP)
+	}
+	return hangUp, func() {
+		stopListening()
+		signal.Stop(pipe)
+	}
+}
+
 // waitAndClaim checks out seats, and waits for them in the queue and through outages. If waitLimit passes first,
-// it returns the response with the queue ticket.
+// it returns the response with the queue ticket. If ctx ends first, it gives up whatever it has got.
 func waitAndClaim(
 	ctx context.Context, s *command.Session, c *client.Client, request apiv1.Checkout, waitLimit time.Duration,
 ) (*client.Answer[apiv1.CheckoutDone], error) {
@@ -112,49 +135,69 @@ func waitAndClaim(
 	retryUntilLimit := seatrequest.GiveUpAfter(waitLimit, keepRetrying)
 	// ctx carries the user's request id, which only the first checkout may use: a second one with the same id would
 	// get the same ticket again. The other contexts therefore derive from the session's.
+	plainCtx, interrupt := context.WithCancel(s.Ctx())
+	defer interrupt()
+	defer context.AfterFunc(ctx, interrupt)()
 	checkoutCtx := client.WithOutageHandler(ctx, retryUntilLimit)
-	requeueCtx := client.WithOutageHandler(s.Ctx(), retryUntilLimit)
-	waitCtx, cancel := context.WithTimeout(client.WithOutageHandler(s.Ctx(), keepRetrying), waitLimit)
+	waitCtx, cancel := context.WithTimeout(client.WithOutageHandler(plainCtx, keepRetrying), waitLimit)
 	defer cancel()
 	for {
 		answer, err := c.Checkout(checkoutCtx, request)
 		if err != nil || answer.Value.Ticket == nil {
 			return answer, err
 		}
-		// Save the ticket's handle now, so that a CI pipeline that is cancelled during the wait can leave the queue.
-		if err := savePipelineFiles(s, answer); err != nil {
-			return nil, err
+		checkoutCtx = client.WithOutageHandler(plainCtx, retryUntilLimit)
+		if s.IsSet("request-id") && answer.Repeated && isTicketGone(waitCtx, c, *answer.Value.Ticket) {
+			continue // an earlier command with this request id was interrupted
 		}
-		if limit := limitClause(s, *answer.Value.Ticket); limit != "" && !s.JSON() {
-			s.Note("waiting for a seat%s", limit)
-		}
-		claimed, err := c.Await(waitCtx, *answer.Value.Ticket)
-		limitPassed := err != nil && waitCtx.Err() != nil && s.Ctx().Err() == nil
+		claimed, err := awaitTicket(waitCtx, s, c, answer)
 		switch {
+		case plainCtx.Err() != nil:
+			return nil, abandonWait(s, cmp.Or(claimed, answer).Value)
 		case client.IsTicketLost(err):
 			// The ticket expired during an outage, so queue again.
-			checkoutCtx = requeueCtx
-		case limitPassed:
+		case err != nil && waitCtx.Err() != nil:
 			return answer, nil // the wait has timed out, but the ticket is still in the queue
 		default:
-			return claimed, explainInterruptedWait(s, err, answer.Value.Ticket.ID)
+			return claimed, err
 		}
 	}
 }
 
-// explainInterruptedWait rewords the error of a wait that a signal has ended, and keeps its code and exit status. It
-// returns other errors unchanged, including that of a claim which may have succeeded.
-func explainInterruptedWait(s *command.Session, err error, ticketID uint64) error {
-	if err == nil || s.Ctx().Err() == nil || client.CodeOf(err) == apiv1.CodeOutcomeUnknown {
-		return err
+func isTicketGone(ctx context.Context, c *client.Client, ticket apiv1.Ticket) bool {
+	_, err := c.KeepTicket(ctx, ticket.ID, ticket.Handle)
+	return client.CodeOf(err) == apiv1.CodeTicketGone
+}
+
+// awaitTicket waits for the seats of a checkout that was queued.
+func awaitTicket(
+	ctx context.Context, s *command.Session, c *client.Client, queued *client.Answer[apiv1.CheckoutDone],
+) (*client.Answer[apiv1.CheckoutDone], error) {
+	// Save the ticket's handle now, so that a CI pipeline that is killed during the wait can leave the queue.
+	if err := savePipelineFiles(s, queued); err != nil {
+		return nil, err
 	}
-	failure, _ := command.AsFailure(err)
-	failure.Detail = fmt.Sprintf("The wait was interrupted, and ticket %d is still in the queue.", ticketID)
-	failure.Next = "The ticket expires by itself."
-	if file := s.String("handle-file"); file != "" {
-		failure.Next = "Leave the queue with `licet checkin --handle-file " + command.Sanitise(file) + "`."
+	if limit := limitClause(s, *queued.Value.Ticket); limit != "" && !s.JSON() {
+		s.Note("waiting for a seat%s", limit)
 	}
-	return failure
+	return c.Await(ctx, *queued.Value.Ticket)
+}
+
+// abandonWait gives up the ticket of a wait that a signal has ended, or the lease that it got at the last moment. It
+// returns the error to report.
+func abandonWait(s *command.Session, got apiv1.CheckoutDone) error {
+	handle := handleOf(s, got)
+	err := release(s, handle)
+	if err == nil {
+		return command.Failf(command.ExitUnreachable, "Run the command again to wait for a seat.",
+			"the wait was interrupted, and licet has given up %s %d", handle.kind, handle.id)
+	}
+	next := "The " + handle.kind + " expires by itself."
+	if s.IsSet("handle-file") && handle.save(s) == nil {
+		next = "Give it up with `licet checkin --handle-file " + command.Sanitise(s.String("handle-file")) + "`."
+	}
+	return command.Failf(command.ExitUnreachable, next,
+		"the wait was interrupted, but licet could not give up %s %d: %v", handle.kind, handle.id, err)
 }
 
 // printCheckout prints the lease or the ticket that a checkout got.
