@@ -134,7 +134,8 @@ func (s *service) restoreBackup(c *call) (any, error) {
 			WithFact("limit", apiv1.Number(s.MaxBackup))
 	case err != nil && body.readFailed:
 		return nil, problems.Newf(apiv1.CodeBadRequest,
-			"The upload of the backup was interrupted after %d bytes.", body.bytesRead).WithCause(err)
+			"The upload of the backup was interrupted after %d bytes.", body.bytesRead).
+			WithNext("Nothing was restored. Check the network connection, and send the backup again.").WithCause(err)
 	case err != nil:
 		return nil, problems.AsUnknownOutcome(err,
 			"Send the same request again with the same Idempotency-Key, or run "+
