@@ -4,6 +4,7 @@ package faults
 
 import (
 	"bufio"
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -11,6 +12,7 @@ import (
 	"os"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -73,7 +75,8 @@ func TestFaultPairs(t *testing.T) {
 	}
 }
 
-// withSecondFault adds the plan's second fault to a first one, and requires progress while both last.
+// withSecondFault adds the plan's second fault to a first one. While both last, the jobs that reach their home nodes
+// must keep running, and the cluster must make progress if it can.
 func withSecondFault(first func(*faultRun, *Node) func()) func(*faultRun, *plannedFault) func() {
 	return func(r *faultRun, f *plannedFault) func() {
 		n := r.target(f.kind.disk)
@@ -87,6 +90,7 @@ func withSecondFault(first func(*faultRun, *Node) func()) func(*faultRun, *plann
 		}
 		r.makeLeader(leader)
 		r.programs.refill(n.Host, victim.Host)
+		atHome := r.startJobsAtHome()
 
 		r.say("%s: %s", f.kind.name, n.ID)
 		healFirst := first(r, n)
@@ -94,11 +98,14 @@ func withSecondFault(first func(*faultRun, *Node) func()) func(*faultRun, *plann
 		healSecond := f.second.do(r, victim)
 
 		r.lasts(pairLasts)
-		r.quorumCommits(progressWithin - pairLasts)
+		if !f.kind.stallsWrites {
+			r.quorumCommits(progressWithin - pairLasts)
+		}
 
 		return func() {
 			healSecond()
 			healFirst()
+			r.finishJobsAtHome(atHome)
 		}
 	}
 }
@@ -153,6 +160,52 @@ func (r *faultRun) quorumCommits(within time.Duration) {
 func (r *faultRun) slowFlushes(n *Node) func() {
 	r.fuse[n].set(func(d *fuseDisk) { d.slowFlush = time.Second })
 	return r.fuse[n].asUsual
+}
+
+// shiftClock makes a node's clock a minute fast or slow. Once a second node is gone, neither of the others trusts its
+// own clock.
+func (r *faultRun) shiftClock(n *Node) func() { return r.setClock(n, 60_000) }
+
+// shortQueue is the limits.queue of a cluster that is to be overloaded.
+const shortQueue = 16
+
+// overload sends each node more writes than its queue holds, and slows all disks so that the queues stay full.
+func (r *faultRun) overload(*Node) func() {
+	ctx, cancel := context.WithCancel(r.t.Context())
+	var writers sync.WaitGroup
+	var rejected atomic.Int64
+	for _, n := range r.in {
+		if disk := r.fuse[n]; disk != nil {
+			disk.set(func(d *fuseDisk) { d.slowFlush = 150 * time.Millisecond })
+		}
+		// A second is too short for a retry.
+		hasty := r.c.NewClient(client.Options{Endpoints: []string{n.URL()}, Timeout: time.Second})
+		for range 5 * shortQueue {
+			writers.Go(func() {
+				for ctx.Err() == nil {
+					_, err := hasty.Renew(ctx, 1, "nobody's", 0)
+					if client.CodeOf(err) == apiv1.CodeOverloaded {
+						rejected.Add(1)
+					}
+					pause(ctx, 100*time.Millisecond+rand.N(200*time.Millisecond))
+				}
+			})
+		}
+	}
+	Eventually(r.t, "the nodes are overloaded", func() error {
+		if count := rejected.Load(); count < 100 {
+			return fmt.Errorf("they have rejected only %d writes", count)
+		}
+		return nil
+	})
+
+	return func() {
+		cancel()
+		writers.Wait()
+		for _, disk := range r.fuse {
+			disk.asUsual()
+		}
+	}
 }
 
 // blockNewConnections puts a firewall that spares open connections between a node and a follower. If the next election

@@ -15,16 +15,24 @@ import (
 )
 
 // jobScript locks a file for its seat, so that the kernel and not licet says whether a seat is in use twice. A
-// vendor's seats have no numbers, so any of the files in SEATS will do. It runs until its file NAME.quit exists.
-const jobScript = `for seat in ${LICET_SEAT:-${SEATS:-a b}}; do
-	exec 9>"seat.$seat"
-	flock -n 9 || continue
-	touch "$0.started"
-	until [ -e "$0.quit" ]; do sleep 0.2 9>&-; done
-	exit 0
-done
-echo "the seat is in use twice" >&2
-exit 1`
+// vendor's seats have no numbers, so any of the files in SEATS will do. A paused job uses no seat: another job may
+// replace its file, and it then has to lock one again. A job runs until its file NAME.quit exists.
+const jobScript = `lock() {
+	for seat in ${LICET_SEAT:-${SEATS:-a b}}; do
+		file=seat.${0%-*}.$seat
+		if grep -qs '^State:.[TtD]' "/proc/$(cat "$file" 2>/dev/null)/status"; then rm -f "$file"; fi
+		exec 9>>"$file"
+		flock -n 9 && echo $$ >"$file" && return
+	done
+	echo "the seat is in use twice" >&2
+	exit 1
+}
+lock
+touch "$0.started"
+until [ -e "$0.quit" ]; do
+	sleep 0.2 9>&-
+	[ "$file" -ef /proc/$$/fd/9 ] || lock
+done`
 
 // programs are jobs under licet run, in the pools desks and rigs, which have two seats each. A job may be stopped
 // only for a reason that the manual lists, and that the test has given it.

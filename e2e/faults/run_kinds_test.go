@@ -40,6 +40,10 @@ type faultKind struct {
 	alone, replaces bool
 	// paired: the plan adds one of secondFaults.
 	paired bool
+	// stallsWrites: with its second fault, even a connected quorum may commit nothing.
+	stallsWrites bool
+	// settings are those that all nodes need for it.
+	settings map[string]string
 	// do makes it happen, and returns what ends it; nil if there is nothing that it could happen to.
 	do func(*faultRun, *plannedFault) (heal func())
 }
@@ -136,6 +140,11 @@ var faultTable = []faultKind{
 	{name: "slow-voter", disk: orderedDisk, alone: true, paired: true, do: withSecondFault((*faultRun).slowFlushes)},
 	{name: "blocked-log", alone: true, paired: true, do: withSecondFault((*faultRun).blockLog)},
 	{name: "firewall", alone: true, paired: true, do: withSecondFault((*faultRun).blockNewConnections)},
+	{name: "shifted-clock", alone: true, paired: true, stallsWrites: true, do: withSecondFault((*faultRun).shiftClock)},
+	{
+		name: "overload", disk: orderedDisk, everywhere: true, alone: true, paired: true, stallsWrites: true,
+		settings: map[string]string{"limits.queue": fmt.Sprint(shortQueue)}, do: withSecondFault((*faultRun).overload),
+	},
 	// Files of a node that is stopped.
 	{name: "damaged-log", alone: true, replaces: true, do: onNode("", func(r *faultRun, n *Node) func() { return r.damage(n, damageLog) })},
 	{

@@ -157,6 +157,9 @@ func startFaultRun(t *testing.T, with *Edition, plan *faultPlan, all *faultTally
 	if plan.often {
 		maps.Copy(s.Set, Snapshots)
 	}
+	for _, f := range plan.faults {
+		maps.Copy(s.Set, f.kind.settings)
+	}
 	made := 0
 	s.Prepare = func(n *Node) {
 		if made == 0 {
