@@ -21,7 +21,7 @@ func (o *office) everywhere(response step) {
 	})
 }
 
-// pausedSeat returns a seat whose program an outage has paused for an hour.
+// pausedSeat returns a seat whose program an outage has paused for some minutes.
 func pausedSeat(t *testing.T, outage step) (*office, *client.Seat) {
 	t.Helper()
 	o := newOffice(30 * time.Second)
@@ -34,7 +34,7 @@ func pausedSeat(t *testing.T, outage step) (*office, *client.Seat) {
 	if e := mustHear(t, s, client.SeatWaiting, time.Millisecond); e.Err == nil {
 		t.Error("the program is paused without a reason")
 	}
-	pass(time.Hour)
+	pass(3 * time.Minute)
 	if s.Held() || s.Left() != 0 || s.Err() != nil {
 		t.Fatalf("held %t for %s, %v; want a pause", s.Held(), s.Left(), s.Err())
 	}
@@ -135,5 +135,15 @@ func TestSeatPausesWithoutANetworkAfterSleep(t *testing.T) {
 		mustHear(t, s, client.SeatWaiting, time.Second)
 		o.set(func() { o.weather = nil })
 		mustHear(t, s, client.SeatRegained, 20*time.Second)
+	})
+}
+
+func TestPausedSeatClosesQuickly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, s := pausedSeat(t, hang)
+		start := time.Now()
+		if err := s.Close(); err == nil || time.Since(start) > 5*time.Second {
+			t.Errorf("got %v after %s, want an error within 5 s", err, time.Since(start))
+		}
 	})
 }

@@ -245,7 +245,11 @@ func (s *Seat) checkIn(lease apiv1.Lease) error {
 	// If a request to another site got lost, nobody would know whether the lease has ended, so it couldn't be resumed.
 	s.preferHomeNode()
 	s.resume.mark.RecordClosing()
-	ctx, cancel := resume.CheckInContext(s.ctx)
+	newContext := resume.CheckInContext
+	if s.sleep.inOutage.Load() {
+		newContext = cleanupContext // no node has responded for a lease time, so don't keep the user waiting
+	}
+	ctx, cancel := newContext(s.ctx)
 	defer cancel()
 	_, err := s.client.Return(ctx, lease.ID, lease.Handle)
 	if err != nil {
