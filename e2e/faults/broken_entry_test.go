@@ -43,12 +43,12 @@ func buggy(t *testing.T) *Edition {
 	// The state machine and all that imports it are compiled anew, which is much faster without optimising.
 	const fsm = "github.com/licet/licet/fsm/seats"
 	const format = `{{$p := .ImportPath}}{{range .Deps}}{{if eq . "` + fsm + `"}} {{$p}}{{end}}{{end}}`
-	importers, err := exec.CommandContext(t.Context(), "go", "list", "-tags", "hashicorpmetrics", "-deps", "-f", format,
+	importers, err := exec.CommandContext(t.Context(), "go", "list", "-tags", BuildTags, "-deps", "-f", format,
 		Source("cmd/licet")).Output()
 	if err != nil {
 		t.Fatal(err)
 	}
-	args := []string{"build", "-tags", "hashicorpmetrics", "-overlay", overlay, "-o", out}
+	args := []string{"build", "-tags", BuildTags, "-overlay", overlay, "-o", out}
 	for name := range strings.FieldsSeq(fsm + string(importers)) {
 		args = append(args, "-gcflags="+name+"=-N -l -dwarf=false")
 	}

@@ -64,7 +64,7 @@ func buildFailpoints(dir string) (*Edition, error) {
 	if err := os.WriteFile(overlay, text, 0o600); err != nil {
 		return nil, err
 	}
-	said, err := exec.Command("go", "build", "-tags", "hashicorpmetrics", "-overlay", overlay, "-o", out,
+	said, err := exec.Command("go", "build", "-tags", BuildTags, "-overlay", overlay, "-o", out,
 		"github.com/licet/licet/cmd/licet").CombinedOutput()
 	if err != nil {
 		return nil, fmt.Errorf("go build with failpoints: %w\n%s", err, said)

@@ -19,6 +19,9 @@ import (
 	"github.com/licet/licet/internal/testsupport/race"
 )
 
+// BuildTags are the tags of the Makefile. With other tags, a build couldn't use the packages that make has compiled.
+const BuildTags = "hashicorpmetrics,urfave_cli_no_docs"
+
 // Program is the binary under test.
 var Program string
 
@@ -81,7 +84,7 @@ func provide(out string) error {
 
 func build(out string) error {
 	// As the Makefile builds it, whatever tags these tests were built with: without it Raft's metrics stand still.
-	args := []string{"build", "-tags", "hashicorpmetrics", "-o", out}
+	args := []string{"build", "-tags", BuildTags, "-o", out}
 	if race.Enabled {
 		args = append(args, "-race")
 	}
