@@ -94,8 +94,8 @@ func (s *Seat) applyExtension(sent time.Duration, extension apiv1.Renewed) {
 // describeOutage records the cause of an extension for later messages, and returns the sentence that announces it.
 func (p *partitionState) describeOutage(extension apiv1.Renewed) string {
 	if extension.Slow {
-		p.outage, p.outageAdvice = "The slowdown of the license servers", "Tell your license administrator."
-		return "The license servers are too slow to renew your seat as usual."
+		p.outage, p.outageAdvice = "The problem with the license servers", "Tell your license administrator."
+		return "The license servers have a problem, and can't renew your seat as usual."
 	}
 	p.outage, p.outageAdvice = "The network outage at site "+extension.CutOff, waitForNetwork
 	return "A network outage has disconnected site " + extension.CutOff + " from the other license servers."
