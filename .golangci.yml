@@ -168,6 +168,8 @@ linters:
           msg: "a failure could not be repeated: draw from seed.Rand of e2e/seed"
         - pattern: ^(fsm\.(View|State)\.(\w+(Table|State)|Init|Detach|Each|SetMetaAndRules|Meta|Counters|Checksum)|store\.(Table|Index|Ordered)\b.*)$
           msg: "only the packages of fsm may use its tables: call a query of the view"
+        - pattern: ^raft\.Raft\.ReloadConfig$
+          msg: "two callers would undo each other's changes: use package raftconfig"
         # Everywhere.
         - pattern: ^time\.Sleep$
           msg: "a sleep hopes that something has happened: wait for the condition itself, or for a context"
@@ -207,6 +209,9 @@ linters:
       - linters: [forbidigo]
         text: may use its tables
         path: ^(fsm|internal/testsupport/fsmtest)/
+      - linters: [forbidigo]
+        text: use package raftconfig
+        path: ^cluster/internal/raftconfig/
       # The harness of the state machine is test code.
       - linters: [gocognit, gocritic, gosec]
         path: ^internal/testsupport/fsmtest/
