@@ -101,13 +101,18 @@ func collectAdvice(results []checkResult, decisive checkResult) (advice []string
 	return append([]string{clientErr.Advice()}, advice...)
 }
 
-// checkCluster checks each node and the token. decisive is the token's result, or the first node's if no node is
-// ready.
+// checkCluster checks each node and the token. decisive is the token's result, or that of a node if none is ready.
 func checkCluster(ctx context.Context, c *client.Client) (results []checkResult, decisive checkResult) {
 	knownNodes := c.Nodes()
 	results = checkNodes(ctx, c, knownNodes)
 	if !slices.ContainsFunc(results, func(f checkResult) bool { return f.OK }) {
-		return results, results[0]
+		// An error with advice of its own, such as a rejected certificate, says more than the silence of other nodes.
+		silence := (&client.Error{Code: client.CodeUnreachable}).Advice()
+		telling := slices.IndexFunc(results, func(f checkResult) bool {
+			e, ok := errors.AsType[*client.Error](f.err)
+			return ok && e.Advice() != silence
+		})
+		return results, results[max(telling, 0)]
 	}
 	decisive = checkToken(ctx, c)
 	// The response to the token check may have updated the client's list of nodes. Drop the results of nodes that are
