@@ -181,7 +181,7 @@ func (p *programs) awaitStart(j *runningJob) {
 	Eventually(p.c.T, j.name+" starts", func() error { return p.hasStarted(j) })
 }
 
-// judge waits until a job has ended, and fails if it was stopped without an excuse.
+// judge waits until a job has ended, and fails if it was stopped, or paused for an outage, without an excuse.
 func (p *programs) judge(j *runningJob) {
 	t := p.c.T
 	t.Helper()
@@ -191,14 +191,12 @@ func (p *programs) judge(j *runningJob) {
 		}
 		return nil
 	})
-	if j.ExitCode() == 0 {
-		return
-	}
 	said := p.said(j)
 	at := slices.IndexFunc(p.reasons, func(r lossReason) bool {
 		return slices.ContainsFunc(r.phrases, func(phrase string) bool { return strings.Contains(said, phrase) })
 	})
 	switch {
+	case j.ExitCode() == 0 && (at < 0 || p.reasons[at].name != "Not renewed"):
 	case at < 0:
 		t.Fatalf("%s was stopped for a reason that the manual doesn't list:\n%s", j.name, said)
 	case !slices.Contains(j.excuses, p.reasons[at].name):

@@ -265,6 +265,23 @@ func TestFaultSiteRollsBack(t *testing.T) {
 	s.awaitIdlePool()
 }
 
+// finishOrKillPaused is like finish, for a job that an outage may have paused, so that it can't come to its end.
+func (s *twoSites) finishOrKillPaused(j *runningJob) {
+	s.t.Helper()
+	s.c.Write(j.name+".quit", "")
+	Eventually(s.t, j.name+" ends or is paused", func() error {
+		if said := s.said(j); j.Alive() && !strings.Contains(said, "is paused") {
+			return errors.New(said)
+		}
+		return nil
+	})
+	if j.Alive() {
+		j.KillAndWait()
+		return
+	}
+	s.judge(j)
+}
+
 // Six users compete for four seats while the link comes and goes. The seed decides whose job is closed or killed.
 func TestFaultSiteFlaps(t *testing.T) {
 	s := startTwoSites(t)
@@ -277,7 +294,7 @@ func TestFaultSiteFlaps(t *testing.T) {
 		case j.Alive() && (kill || s.hasStarted(j) != nil):
 			j.KillAndWait()
 		default:
-			s.finish(j)
+			s.finishOrKillPaused(j)
 		}
 		jobs[i] = s.submit([]*Node{s.lyon, s.paris}[i%2], "desks", fmt.Sprint("user", i))
 		// A job that starts while the link is briefly up may get a home node at another site.
