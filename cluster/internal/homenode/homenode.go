@@ -104,8 +104,6 @@ type HomeNode struct {
 	writeMu      sync.Mutex
 	savedVersion atomic.Uint64
 	writeFile    func(path string, text []byte) error
-	// diskIsSlow is set if the last write took slowWrite or longer.
-	diskIsSlow atomic.Bool
 
 	// mu guards the fields below, and is never held while the file is written. The node obeys a change of the record
 	// at once, but sends no reply that depends on the change until it is on disk.
@@ -359,8 +357,10 @@ type leaseClock struct {
 	lapsedMs int64
 	// extendedUntil is when the extensions since the last committed renewal run out.
 	extendedUntil time.Time
-	// longestTTL is the longest lease time that was committed through this process, up to MaxExtensionSeconds.
-	longestTTL time.Duration
+	// shortTTL is the longest lease time of up to maxShortTTL that was committed through this process. All such leases
+	// end by shortLeasesEnd, unless they are renewed.
+	shortTTL       time.Duration
+	shortLeasesEnd time.Time
 }
 
 // restore continues from a saved record, and adds the time for which the node was down.
@@ -387,7 +387,7 @@ func (c *leaseClock) restore(options Options, saved record) {
 	// The node may also have kept running for up to saveEvery after it last saved the record.
 	minDowntime := measuredDowntime - options.MaxSkew() - saveEvery
 	switch {
-	case saved.LongestExtension == 0:
+	case saved.LongestExtension == 0 || saved.InAdvance:
 		// Without an extension, a program stops before its lease ends, so no margin is needed to spare it.
 		c.lapsedMs = max(c.lapsedMs, saved.LeaseMs+measuredDowntime.Milliseconds())
 	case minDowntime > saved.LongestExtension:
@@ -409,8 +409,10 @@ func (h *HomeNode) RecordOutcome(outcome *fsmpb.Outcome, wall, steady time.Time)
 	c := &h.clock
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	ttl := min(outcome.GetLease().GetLease().GetTtl(), leases.MaxExtensionSeconds)
-	c.longestTTL = max(c.longestTTL, time.Duration(ttl)*time.Second)
+	if ttl := time.Duration(outcome.GetLease().GetLease().GetTtl()) * time.Second; ttl > 0 && ttl <= maxShortTTL {
+		c.shortTTL = max(c.shortTTL, ttl)
+		c.shortLeasesEnd = steady.Add(c.shortTTL)
+	}
 	if outcome.Index < c.lastCommit.Index {
 		return // a later outcome has already been recorded
 	}
@@ -448,14 +450,14 @@ func (c *leaseClock) recordExtension(until time.Time) {
 	c.extendedUntil = until
 }
 
-// likelyExtension returns the longest extension that the leases which were lately renewed here can need, or 0.
-func (c *leaseClock) likelyExtension(steady time.Time) time.Duration {
+// shortExtension returns the longest extension that a short lease can need now, or 0 if there is no such lease.
+func (c *leaseClock) shortExtension(steady time.Time) time.Duration {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if steady.Sub(c.steadyAtReading) >= c.longestTTL {
+	if !steady.Before(c.shortLeasesEnd) {
 		return 0
 	}
-	return c.longestTTL
+	return c.shortTTL
 }
 
 // lapsedUntilMs returns the time on the lease clock up to which ended leases must not be extended, or 0.
@@ -517,10 +519,9 @@ func (c *leaseClock) saveTo(saved *record) {
 // crash may not survive a network partition.
 const saveEvery = time.Second
 
-// slowWrite is the time for a write from which a first extension might reach its caller too late. Such a node saves
-// the length of its extensions in advance. Other nodes don't, because after a crash they would have to confirm nothing
-// for that long.
-const slowWrite = 500 * time.Millisecond
+// maxShortTTL is the longest lease time that leaves too little time for a write to a slow disk. The node saves the
+// length of such extensions in advance. After a crash, it can then confirm nothing for that long.
+const maxShortTTL = 30 * time.Second
 
 // Save writes the record if it has changed. Unless the node is stopping, it writes at most once per saveEvery.
 func (h *HomeNode) Save(stopping bool) error { return h.ensureSaved(h.recordProgress(stopping)) }
@@ -533,22 +534,24 @@ func (h *HomeNode) recordProgress(stopping bool) (version uint64) {
 	if !stopping && steady.Sub(h.updatedAt) < saveEvery {
 		return 0
 	}
-	// While extensions may be running, keep saving, so that the file has a recent reading of the lease clock.
-	mayBeExtending := h.current.LongestExtension != 0
-	if !mayBeExtending && h.clock.lastCommitEntry() == h.current.LastCommit {
-		return 0
-	}
 	view, next := h.viewAndDraftRecord()
 	h.dropExpiredExtensions(view)
-	h.dropKnownResumptions(view, &next)
 	isExtending := len(h.extensions) > 0 || steady.Before(h.oldExtensionsEnd)
 	if !isExtending {
 		next.LongestExtension = 0
 	}
-	if h.diskIsSlow.Load() && !stopping {
-		next.LongestExtension = max(next.LongestExtension, h.clock.likelyExtension(steady))
+	if !stopping {
+		next.LongestExtension = max(next.LongestExtension, h.clock.shortExtension(steady))
 	}
 	next.InAdvance = !isExtending && next.LongestExtension > 0
+	hasChanged := next.LongestExtension != h.current.LongestExtension || next.InAdvance != h.current.InAdvance ||
+		h.clock.lastCommitEntry() != h.current.LastCommit
+	// While extensions may be running, keep saving, so that the file has a recent reading of the lease clock.
+	if !isExtending && !hasChanged {
+		return 0
+	}
+
+	h.dropKnownResumptions(view, &next)
 	allowsMore := next.LongestExtension > h.current.LongestExtension
 	version = h.setRecord(next)
 	if allowsMore {
@@ -584,12 +587,9 @@ func (h *HomeNode) ensureSaved(version uint64) error {
 	if err != nil {
 		return err
 	}
-	_, began := h.options.Now()
 	if err := h.writeFile(h.path, append(text, '\n')); err != nil {
 		return err
 	}
-	_, ended := h.options.Now()
-	h.diskIsSlow.Store(ended.Sub(began) >= slowWrite)
 	h.savedVersion.Store(newestVersion)
 	return nil
 }

@@ -36,7 +36,7 @@ func newWorld(t *testing.T) *world {
 	w := &world{t: t, dir: t.TempDir(), state: fsm.New(), now: time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)}
 	w.restart()
 	pool := &fsmpb.Pool{
-		Name: "p", Contract: contracts.ResourceContractKey("p"), Size: 2, TtlDefault: 60, RideOut: 3600,
+		Name: "p", Contract: contracts.ResourceContractKey("p"), Size: 2, TtlMin: 10, TtlDefault: 60, RideOut: 3600,
 		Products: []*fsmpb.PoolProduct{{Name: "f"}},
 	}
 	w.commit(&fsmpb.Body{
@@ -265,60 +265,51 @@ func TestExtendsWhileItSaves(t *testing.T) {
 	}
 }
 
-// slowDisk makes each write take some time, and returns the count of writes.
-func (w *world) slowDisk(delay time.Duration) *int {
-	writes := new(int)
-	w.writeFile = func(path string, text []byte) error {
-		*writes++
-		w.now = w.now.Add(delay)
-		return atomicfile.WriteDurably(path, text)
-	}
-	return writes
+// renewFor commits a renewal with another lease time, and leaves it to the caller to save.
+func (w *world) renewFor(seconds uint32) *fsmpb.Renew {
+	short := &fsmpb.Renew{Lease: 1, Holder: renewal.Holder, Ttl: seconds}
+	w.RecordOutcome(w.commitVia(name, fsm.BodyOf(short)), w.now, w.now)
+	return short
 }
 
-// renewTwice lets the node time one write, and then save what follows from that.
-func (w *world) renewTwice() {
-	for range 2 {
-		w.RecordOutcome(w.commitVia(name, fsm.BodyOf(renewal)), w.now, w.now)
-		w.pass(time.Second)
-	}
-}
+func breakDisk(string, []byte) error { return os.ErrPermission }
 
-// S2, S3: a node with a slow disk needs no write for its first extension, and honours it after a crash.
-func TestSlowDiskSavesInAdvance(t *testing.T) {
-	for delay, wantWrites := range map[time.Duration]int{499 * time.Millisecond: 1, 500 * time.Millisecond: 0} {
+// S2, S3: the first extension of a short lease doesn't wait for the disk, and yet holds after a crash.
+func TestShortLeasesAreSavedInAdvance(t *testing.T) {
+	for seconds, inAdvance := range map[uint32]bool{30: true, 31: false} {
 		w := newWorld(t)
-		writes := w.slowDisk(delay)
-		w.renewTwice()
+		w.pass(time.Minute)
+		short := w.renewFor(seconds)
+		w.pass(10 * time.Second)
 		if WasExtending(w.dir) {
-			t.Errorf("with writes of %s, the node counts as extending before it has extended", delay)
+			t.Errorf("with leases of %d s, the node counts as extending before it has extended", seconds)
+		}
+		w.writeFile = breakDisk
+		if o, err := w.Extend(short, name); (o.GetLease() != nil) != inAdvance {
+			t.Errorf("with leases of %d s, Extend without a disk returned %v, %v", seconds, o, err)
 		}
 
-		*writes = 0
-		w.extends(true)
-		if *writes != wantWrites {
-			t.Errorf("with writes of %s, the first extension needs %d of them, want %d", delay, *writes, wantWrites)
-		}
 		w.commitVia(name, fsm.BodyOf(&fsmpb.Revoke{Lease: 1}))
 		w.restart()
-		w.pass(time.Minute)
-		w.confirms(false)
-		w.pass(time.Second)
+		if inAdvance {
+			w.pass(30 * time.Second)
+			w.confirms(false)
+			w.pass(time.Second)
+		}
 		w.confirms(true)
 	}
 }
 
-// S3: what a slow node has saved in advance holds back no seat after an orderly stop, or once its disk is fast again.
+// S3: what was saved in advance holds back no seat after an orderly stop, or once the short leases are gone.
 func TestSavingInAdvanceEnds(t *testing.T) {
 	for what, end := range map[string]func(*world){
 		"stop":      func(w *world) { w.check(w.Save(true)) },
-		"fast disk": func(w *world) { w.slowDisk(0); w.renewTwice() },
-		"no leases": func(w *world) { w.pass(time.Minute) },
+		"no leases": func(w *world) { w.pass(29 * time.Second) },
 	} {
 		t.Run(what, func(t *testing.T) {
 			w := newWorld(t)
-			w.slowDisk(time.Second)
-			w.renewTwice()
+			w.renewFor(30)
+			w.pass(time.Second)
 			end(w)
 			w.commitVia(name, fsm.BodyOf(&fsmpb.Revoke{Lease: 1}))
 			w.restart()
@@ -330,15 +321,14 @@ func TestSavingInAdvanceEnds(t *testing.T) {
 // S2: what a node saves in advance counts only once it is on disk.
 func TestNoExtensionAheadOfTheDisk(t *testing.T) {
 	w := newWorld(t)
-	w.slowDisk(time.Second)
-	w.commit(fsm.BodyOf(renewal))
-	w.RecordOutcome(w.commitVia(name, fsm.BodyOf(renewal)), w.now, w.now)
-	w.now = w.now.Add(time.Second)
-	w.writeFile = func(string, []byte) error { return os.ErrPermission }
+	w.pass(time.Minute)
+	short := w.renewFor(30)
+	w.now = w.now.Add(10 * time.Second)
+	w.writeFile = breakDisk
 	if err := w.Save(false); err == nil {
 		t.Fatal("the node has saved nothing in advance")
 	}
-	if o, err := w.Extend(renewal, name); o != nil || err == nil {
+	if o, err := w.Extend(short, name); o != nil || err == nil {
 		t.Errorf("Extend with an unwritable disk returned %v, %v; want only an error", o, err)
 	}
 }
@@ -347,7 +337,7 @@ func TestNoExtensionAheadOfTheDisk(t *testing.T) {
 func TestNoExtensionWithoutTheDisk(t *testing.T) {
 	w := newWorld(t)
 	w.pass(10 * time.Minute)
-	w.writeFile = func(string, []byte) error { return os.ErrPermission }
+	w.writeFile = breakDisk
 	for range 2 {
 		if o, err := w.Extend(renewal, name); o != nil || err == nil {
 			t.Errorf("Extend with an unwritable disk returned %v, %v; want only an error", o, err)
