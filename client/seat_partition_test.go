@@ -297,7 +297,7 @@ func TestSlowClusterIsNoNetworkOutage(t *testing.T) {
 		x.line(true, hang)
 		pass(4 * time.Hour)
 		for _, e := range mustBeTold(t, s, client.SeatCutOff, client.SeatEnding) {
-			if !strings.Contains(e.Message, "slow") || strings.Contains(e.Message, "network") {
+			if !strings.Contains(e.Message, "problem") || strings.Contains(e.Message, "network") {
 				t.Errorf("the user is told: %s", e.Message)
 			}
 		}

@@ -39,6 +39,6 @@ func (j *Job) Alert(program, text string) {
 	_ = notifier.Start()                                       // the note on standard error remains
 	go func() {
 		defer cancel()
-		_ = notifier.Wait()
+		_ = notifier.Wait() // only to reap the process
 	}()
 }
