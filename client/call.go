@@ -92,6 +92,9 @@ func (c *Client) sendWithRetries(parent context.Context, r *request) (*reply, *E
 		now := time.Now()
 		node, wait := s.order.next(now)
 		if !s.mayTry(node) || !now.Add(wait+s.minAttemptTime()).Before(deadline) || !sleep(ctx, wait) {
+			if end, ok := parent.Deadline(); ok && !now.Before(end) {
+				<-parent.Done() // otherwise the caller could take the end of its own time for an outage
+			}
 			return nil, s.giveUpError(parent)
 		}
 		s.attempts++
@@ -310,6 +313,7 @@ func (s *callState) giveUpError(ctx context.Context) *Error {
 	}
 	advice := s.client.adviseOn(reason)
 	e.Next, e.userAdvice = advice.operator, advice.user
+	e.hasKnownCause = advice != adviceOnSilence
 	if s.client.hasLicenseKey {
 		e.Next, e.userAdvice = advice.buyer, advice.buyer
 	}

@@ -64,6 +64,8 @@ type Error struct {
 	userAdvice string
 	// isForBuyer is true if the user has a license key, and so a vendor instead of a license administrator.
 	isForBuyer bool
+	// hasKnownCause is true if a connection has failed in a way that has advice of its own, and not just in silence.
+	hasKnownCause bool
 }
 
 // Error returns Detail.

@@ -141,7 +141,7 @@ type SeatEvent struct {
 	// Left is the time until the seat ends, for SeatWarned, SeatCutOff, SeatEnding and SeatLicenseEnding.
 	Left time.Duration
 	// Message is a text to show to the user, for SeatCutOff, SeatEnding, SeatAllWell and
-	// SeatLicenseEnding. It is empty for the other kinds.
+	// SeatLicenseEnding. For SeatWaiting, it says what to do if waiting alone may not help.
 	Message string
 	// Ticket has the position in the queue, for SeatWaiting. It is nil if the request could not be
 	// queued; Err then says why.
@@ -189,13 +189,14 @@ func (s *Seat) regainAfterIdle() {
 			return
 		}
 	}
-	s.waitForSeat(s.awaitUse)
+	s.waitForSeat(s.awaitUse, false)
 }
 
 // waitForSeat checks out a new lease, through the queue if necessary. Before each attempt it calls wantsSeat, which
 // may block until the seat is needed, and must return false once s.leaseCtx has ended. The program gets a SeatWaiting
-// event whenever its position in the queue or the reason for the delay changes.
-func (s *Seat) waitForSeat(wantsSeat func() bool) {
+// event whenever its position in the queue or the reason for the delay changes. If the cluster has forgotten the old
+// lease, the program also waits for an operator to restore or recreate what it needs.
+func (s *Seat) waitForSeat(wantsSeat func() bool, forgotten bool) {
 	var last apiv1.Ticket
 	reportPosition := func(t apiv1.Ticket) {
 		changed := t.Position != last.Position || t.ProductPosition != last.ProductPosition ||
@@ -222,7 +223,7 @@ func (s *Seat) waitForSeat(wantsSeat func() bool) {
 			return
 		case s.leaseCtx.Err() != nil:
 			// The Seat no longer needs a lease, so wantsSeat ends the loop.
-		case !s.isWorthWaiting(err):
+		case !s.isWorthWaiting(err) && (!forgotten || !mayBeRepaired(err)):
 			s.endAsLost(err) // this ends the Seat, and so the loop
 		default:
 			reportDelay(err)

@@ -82,13 +82,14 @@ func TestPausedSeatQueuesIfItsSeatWasTaken(t *testing.T) {
 }
 
 func TestPausedSeatEndsWithADecision(t *testing.T) {
-	for code, decision := range map[apiv1.Code]step{
-		apiv1.CodeLeaseEnded:   goneBecause("lease_ended", "revoked"),
-		apiv1.CodeUnauthorized: problem(401, "unauthorized"),
+	for code, decision := range map[apiv1.Code][2]step{
+		apiv1.CodeLeaseEnded:    {goneBecause("lease_ended", "revoked"), nil},
+		apiv1.CodePoolNotFound:  {goneBecause("lease_ended", "expired"), problem(404, "pool_not_found")},
+		apiv1.CodeContractEnded: {leaseForgotten, problem(409, "contract_ended")},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			o, s := pausedSeat(t, broken)
-			o.respond(decision, nil)
+			o.respond(decision[0], decision[1])
 			mustLose(t, s, time.Minute)
 			if !errors.Is(s.Err(), client.ErrLost) || client.CodeOf(s.Err()) != code {
 				t.Errorf("lost with %v, want %s", s.Err(), code)
@@ -97,12 +98,18 @@ func TestPausedSeatEndsWithADecision(t *testing.T) {
 	}
 }
 
-// A node that has just started may not know the token yet.
-func TestPausedSeatOutlastsABriefRejection(t *testing.T) {
+// A rebuilt cluster knows neither the token nor the pool until its backup is restored.
+func TestPausedSeatOutlastsARebuild(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		o, s := pausedSeat(t, problem(503, "no_leader"))
 		o.everywhere(problem(401, "unauthorized"))
-		pass(10 * time.Second)
+		if e := mustHear(t, s, client.SeatWaiting, 20*time.Second); e.Message != "Do." {
+			t.Errorf("the user gets the advice %q", e.Message)
+		}
+		pass(time.Hour)
+		o.respond(leaseForgotten, problem(404, "pool_not_found"))
+		mustHear(t, s, client.SeatWaiting, 20*time.Second)
+		pass(time.Hour)
 		o.set(func() { o.weather = nil })
 		mustHear(t, s, client.SeatRegained, 20*time.Second)
 	})

@@ -339,6 +339,8 @@ type sleepState struct {
 	programCanPause, lapsed atomic.Bool
 	// pausesInOutage is set by PauseInOutage. inOutage is true from pauseForOutage until SeatRegained.
 	pausesInOutage, inOutage atomic.Bool
+	// remedy is the advice that the program has last got about this outage. Only the goroutine of Seat.run uses it.
+	remedy string
 
 	mu sync.Mutex
 	// lastReading is the latest reading of the clock. wokeAt is the first reading after the last sleep.
@@ -382,7 +384,7 @@ func (s *Seat) reportLapsed() {
 // SeatLapsed and SeatWaiting, and must pause until SeatRegained. The Seat gets its old lease back if
 // the cluster has kept it, and otherwise checks out again, through the queue if no seat is free.
 //
-// The seat is still lost if it was revoked meanwhile, or if the cluster rejects the program.
+// The seat is still lost if it was revoked meanwhile, or if its license has ended.
 // PauseInOutage has no effect on a Seat for a shared resource.
 func (s *Seat) PauseInOutage() { s.sleep.pausesInOutage.Store(true) }
 
@@ -392,13 +394,18 @@ func (s *Seat) pausesAfter(err error) bool {
 	return s.sleep.pausesInOutage.Load() && s.Lease().SeatNumbers == nil && (err == nil || isTemporary(err))
 }
 
-// pauseForOutage tells the program once to pause, and why.
+// pauseForOutage tells the program once to pause, and why. It tells the reason again if somebody has to act.
 func (s *Seat) pauseForOutage(cause error) {
 	if !s.sleep.lapsed.Swap(true) {
 		s.emit(SeatEvent{Kind: SeatLapsed})
 	}
-	if !s.sleep.inOutage.Swap(true) {
-		s.emit(SeatEvent{Kind: SeatWaiting, Err: cause})
+	remedy := ""
+	if e, ok := errors.AsType[*Error](cause); ok && (e.hasKnownCause || !isTemporary(e)) {
+		remedy = e.Advice()
+	}
+	if wasInOutage := s.sleep.inOutage.Swap(true); !wasInOutage || remedy != "" && remedy != s.sleep.remedy {
+		s.sleep.remedy = remedy
+		s.emit(SeatEvent{Kind: SeatWaiting, Err: cause, Message: remedy})
 	}
 }
 
@@ -426,7 +433,6 @@ func (state *sleepState) runWatching(c clock, f func()) {
 // still exists, and otherwise checks out a new one.
 func (s *Seat) regainLapsedSeat() {
 	lease := s.Lease()
-	undecidedAt := s.client.clock()
 	for failures := 0; s.leaseCtx.Err() == nil; failures++ {
 		err := s.renewLease(lease)
 		if isLeaseGone(err) {
@@ -437,7 +443,7 @@ func (s *Seat) regainLapsedSeat() {
 				return
 			case s.sleep.lapsed.Load():
 				// The program was told to pause, so it can wait in the queue.
-				s.waitForSeat(s.needsLease)
+				s.waitForSeat(s.needsLease, IsForgotten(err))
 				return
 			}
 			err = s.acquireNewLease(s.leaseCtx)
@@ -451,17 +457,14 @@ func (s *Seat) regainLapsedSeat() {
 		case s.leaseCtx.Err() != nil:
 		case !inOutage && isTemporary(err) && now-woke < reconnectTimeout:
 			// The timeout counts from the latest wake-up, because a laptop may wake briefly and sleep again.
-		case s.pausesAfter(err):
-			undecidedAt = now
+		case inOutage || s.pausesAfter(err):
+			// A paused program uses no seat, so it also outlasts a rejection. A rebuilt cluster knows no token until
+			// its backup is restored.
 			s.pauseForOutage(err)
-		case !inOutage:
+		default:
 			// This cancels leaseCtx, which ends the loop.
 			s.endAsLost(fmt.Errorf("lease %d ended while the program was suspended or the computer was asleep: %w",
 				lease.ID, err))
-		case now-undecidedAt >= seconds(lease.TTL):
-			// As for a program that runs, a rejection is final only after a lease time. A node that has just come back
-			// may not know the token yet.
-			s.endAsLost(fmt.Errorf("lease %d was not renewed in time: %w", lease.ID, err))
 		}
 		sleep(s.leaseCtx, backOff(failures))
 	}

@@ -144,7 +144,7 @@ func (s *Seat) pauseOrLose(denial error) {
 	}
 	s.sharedDeadline.Store(0)
 	s.reportLapsed()
-	s.runWatchingClock(func() { s.waitForSeat(s.needsLease) })
+	s.runWatchingClock(func() { s.waitForSeat(s.needsLease, true) })
 }
 
 // mayPause reports whether the program can pause until it has a seat again. A program declares that by calling

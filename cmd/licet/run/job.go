@@ -73,6 +73,8 @@ type job struct {
 	lastUsage usageSample
 	// waitReason says why the job has no seat, if that is known. pauseNote is what the user was told about the pause.
 	waitReason, pauseNote string
+	// usedWhileReleased is true if the last sample showed use of a program whose seat was released as idle.
+	usedWhileReleased bool
 	// terminatedForLoss is true if the job was told to end because the seat was lost.
 	terminatedForLoss bool
 	// cancelSignal is a signal that told the job to end while it was paused, and so couldn't handle it. killTimer then
@@ -296,6 +298,9 @@ func (j *job) forwardSignal(sig os.Signal) {
 		j.allowance.cleanupUntil = now.Add(process.TerminationGrace)
 		j.allowance.hadCleanup = j.allowance.waitingForSeat
 		j.pauseNote = "" // if the program stays open, say that it is paused again
+		if j.allowance.paused {
+			j.session.Note("the program may run for %s to save its work and exit", process.TerminationGrace)
+		}
 	case j.allowance.isPastDeadline(now) && j.cancelSignal == nil:
 		// The job is paused and must stay so. Wait a while for its seat to come back, and otherwise kill it.
 		j.cancelSignal = sig
@@ -377,11 +382,16 @@ func (j *job) reportUse() {
 		sample.Activity, measured = j.processes.Activity()
 	}
 	canCompare := measured && !j.lastUsage.at.IsZero()
+	if j.usedWhileReleased && j.allowance.releasedAsIdle {
+		j.allowance.waitingForSeat = true // the checkout has had since the last sample, and may take much longer
+	}
 	// A job that waits for a seat, or that licet has paused, doesn't count as idle.
 	blocked := j.allowance.waitingForSeat || j.allowance.paused
-	if seat != nil && (!canCompare || blocked || sample.usedSince(j.lastUsage)) {
+	isUsed := seat != nil && (!canCompare || blocked || sample.usedSince(j.lastUsage))
+	if isUsed {
 		seat.Active()
 	}
+	j.usedWhileReleased = isUsed && j.allowance.releasedAsIdle
 	j.lastUsage = sample
 }
 
@@ -401,7 +411,7 @@ func (j *job) handleEvent(e client.SeatEvent) {
 		j.allowance.waitingForSeat = true
 		j.waitReason = "none is free"
 		if e.Err != nil {
-			j.waitReason = trimFullStop(e.Err.Error())
+			j.waitReason = humanize.JoinNonEmpty(". ", trimFullStop(e.Err.Error()), trimFullStop(e.Message))
 		}
 	case client.SeatCutOff, client.SeatEnding, client.SeatAllWell, client.SeatLicenseEnding:
 		j.alert("%s", e.Message)
@@ -414,7 +424,7 @@ func (j *job) handleEvent(e client.SeatEvent) {
 		if j.pauseNote != "" {
 			tell = j.alert
 		}
-		j.waitReason, j.pauseNote = "", ""
+		j.waitReason, j.pauseNote, j.usedWhileReleased = "", "", false
 		tell("the program has a seat again")
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"reflect"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/desktop"
 	"github.com/licet/licet/internal/desktop/rig"
 )
@@ -36,6 +38,8 @@ type seatSet struct {
 	// requests are in checkout order. mainProduct is the PRODUCT argument, as opposed to those of --also.
 	requests    []*productRequest
 	mainProduct string
+	// connection is the connection file from which client was made.
+	connection connection.File
 	// onOutage is called with the reason why the cluster is unavailable, and reports whether to keep waiting.
 	onOutage func(error) bool
 	// requestedAt is when the job first asked for a seat.
@@ -54,7 +58,7 @@ type seatSet struct {
 
 	// jobStarted is true once ready is closed.
 	jobStarted bool
-	// pausesInOutage is true once a job has started that an outage pauses instead of ending it.
+	// pausesInOutage is true once a job has started that waits for the end of an outage instead of losing its seats.
 	pausesInOutage bool
 	// awaitedRequest is the request that the job is waiting for, or nil while the job has all its seats. requestNext
 	// sets it. After a denial, it is the denied request, for the error message.
@@ -113,6 +117,7 @@ func startSeatSet(
 		updates:     make(chan seatUpdate),
 		events:      make(chan client.SeatEvent),
 	}
+	set.connection, _ = s.ConnectionFile() // a desktop with an offline seat has none
 	// A signal must not release the seats: they are held until the job has ended.
 	ctx := context.WithoutCancel(s.Ctx())
 	set.lostCtx, set.markLost = context.WithCancelCause(ctx)
@@ -143,6 +148,8 @@ func (set *seatSet) eventLoop(ctx context.Context) {
 			set.yieldSeats()
 		case <-set.requestDelayTimer:
 			set.requestDelayTimer = nil // advance may send requests again
+		case <-set.reconnectTicks:
+			set.followConnectionFile()
 		}
 	}
 	set.release(set.requests...)
@@ -170,7 +177,7 @@ func (set *seatSet) advance(ctx context.Context) {
 			set.noteGranted(req.initialLease)
 		}
 		set.jobStarted = true
-		set.pausesInOutage = !set.hasSharedResource() && set.session.String("on-loss") != lossWarn
+		set.pausesInOutage = !set.hasSharedResource()
 		for _, req := range set.requests {
 			set.protectFromOutage(req)
 		}
@@ -245,6 +252,10 @@ func (set *seatSet) handleUpdate(ctx context.Context, update seatUpdate) {
 		set.markGranted(req)
 	case update.ticket != nil:
 		set.beginWaiting(req, update.ticket.OutOfService != "")
+	case update.err != nil && set.hasReconnected && req.seat.Load() == nil:
+		// The operator may still be setting up the new cluster.
+		set.forwardEvent(ctx, client.SeatEvent{Kind: client.SeatWaiting, Err: update.err})
+		set.retryLater(req)
 	case update.err != nil:
 		set.handleRequestError(req, update.err)
 	default:
@@ -276,7 +287,7 @@ func (set *seatSet) handleRequestError(req *productRequest, err error) {
 // fail stops all further checkouts. The job keeps the seats that it has until it ends.
 func (set *seatSet) fail(cause error) {
 	set.markLost(cause)
-	set.yieldTimer, set.requestDelayTimer = nil, nil
+	set.yieldTimer, set.requestDelayTimer, set.reconnectTicks = nil, nil, nil
 }
 
 // handleSeatEvent follows a seat that loses its lease for a while, and gets a new one by itself:
@@ -298,11 +309,35 @@ func (set *seatSet) handleSeatEvent(ctx context.Context, req *productRequest, e 
 	}
 	// The job gets the event first, so that it is paused before its other seats are released.
 	set.forwardEvent(ctx, e)
+	if e.Kind == client.SeatWaiting && e.Err != nil && set.pausesInOutage {
+		set.reconnectTicks = time.Tick(reconnectInterval)
+	}
 	// beginWaiting can make the job release its other seats. That is pointless during an outage, because no other job
 	// could check them out.
 	if e.Kind == client.SeatWaiting && !desktop.IsUnanswered(e.Err) {
 		set.beginWaiting(req, e.Ticket != nil && e.Ticket.OutOfService != "")
 	}
+}
+
+// reconnectInterval is how often a job that can't get its seats back reads the connection file.
+const reconnectInterval = 2 * time.Second
+
+// followConnectionFile checks out again if the connection file has changed. A rebuilt cluster can have another CA and
+// other tokens, so that the old client would wait for ever.
+func (set *seatSet) followConnectionFile() {
+	file, err := set.session.ConnectionFile()
+	if err != nil || reflect.DeepEqual(file, set.connection) {
+		return
+	}
+	c, err := set.session.Client()
+	if err != nil {
+		return // the file may be only half written
+	}
+
+	set.session.Note("the connection file has changed, so licet checks out again")
+	set.release(set.requests...)
+	set.connection, set.client, set.cluster = file, c, clusterOf(set.session, c)
+	set.hasReconnected, set.yielded, set.requestDelayTimer = true, false, nil
 }
 
 func (set *seatSet) forwardEvent(ctx context.Context, e client.SeatEvent) {

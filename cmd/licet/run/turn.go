@@ -59,6 +59,10 @@ type waitState struct {
 	// yielded stops the job from asking at once for the seats that it has just released. It lasts until the job gets a
 	// seat or gives up a ticket. yieldNoted is true once the user was told.
 	yielded, yieldNoted bool
+	// reconnectTicks is nil until an error has kept a started job from its seats. hasReconnected is true once the job
+	// has switched to a new connection file.
+	reconnectTicks <-chan time.Time
+	hasReconnected bool
 }
 
 // hasSeat is false for a seat that is getting a new lease, for example because the job was suspended for too long.

@@ -503,9 +503,10 @@ func (r *requestRunner) handleEvent(ctx context.Context, e client.SeatEvent) {
 	case e.Ticket != nil:
 		r.request.queuedPool.Store(&e.Ticket.Pool)
 		r.noteTicket(ctx, *e.Ticket)
-	case client.CodeOf(e.Err) == apiv1.CodeUnauthorized:
+	case client.CodeOf(e.Err) == apiv1.CodeUnauthorized && e.Message == "":
 		r.set.session.Note("waiting until you run `licet login` in another terminal: %v", e.Err)
 	case r.set.session.String("on-loss") == lossWarn: // otherwise, the note about the pause has the reason
-		r.set.session.Note("waiting for %s: %v", r.describeWanted(r.request.checkout.Seat), e.Err)
+		r.set.session.Note("the program keeps running, and licet is waiting for %s: %v",
+			r.describeWanted(r.request.checkout.Seat), e.Err)
 	}
 }

@@ -1,6 +1,7 @@
 package clients
 
 import (
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -113,4 +114,48 @@ func TestRunEndsInAnOutage(t *testing.T) {
 			}
 		})
 	}
+}
+
+// Ann's cluster is gone for good. She gets the connection file of a new one, whose pool is inactive at first.
+func TestRunFollowsANewConnectionFile(t *testing.T) {
+	t.Parallel()
+	old, rebuilt := startOffice(t), startOffice(t)
+	install := func(o *office) {
+		text, err := json.Marshal(map[string]any{"endpoints": o.endpoints, "token": Token})
+		if err != nil {
+			t.Fatal(err)
+		}
+		old.Write("desk.licet", string(text))
+	}
+	install(old)
+	desktop := *old
+	desktop.endpoints = nil
+	ann := desktop.runIn([]string{"LICET_CONNECTION=" + old.Path("desk.licet")},
+		[2]string{"office", "cad"}, "ann", "exec sleep 600")
+	ann.pid()
+	old.Kill(old.Nodes...)
+	ann.awaitPaused(true)
+
+	rebuilt.Fails(0, "pool", "deactivate", "office")
+	install(rebuilt)
+	ann.notes("not active")
+	ann.awaitPaused(true)
+	rebuilt.Fails(0, "pool", "activate", "office")
+	ann.awaitPaused(false)
+	rebuilt.mustHold("after the rebuild")
+}
+
+// L2: Bob may have the seat of Ann's idle program, so it must not run on while its checkout hangs.
+func TestRunPausesAnIdleProgramInAnOutage(t *testing.T) {
+	t.Parallel()
+	o := startOffice(t)
+	o.Fails(0, "pool", "update", "office", "--idle-after", "10s", "--idle-always")
+	script := "mkfifo go; read line <go; while :; do :; done"
+	ann := o.run("ann", script, "--timeout", "10m")
+	ann.notes("gets a seat again when you next use it")
+	o.Kill(o.Nodes...)
+	if err := os.WriteFile(filepath.Join(ann.dir, "go"), []byte("\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	ann.awaitPaused(true)
 }

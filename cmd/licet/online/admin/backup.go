@@ -242,7 +242,8 @@ func noteRestoreEffects(s *command.Session, restored apiv1.Restored) {
 	if risks := restored.AtRisk; risks != nil {
 		s.NoteRisks(risks)
 		s.Note("the programs that lose their seats check out again. " +
-			"If they use pools that the backup lacks, create those right after the restore")
+			"If they use pools that the backup lacks, create those soon: until then, programs are paused, " +
+			"and jobs on shared resources end")
 	}
 	if restored.Warnings != nil {
 		s.PrintWarnings(*restored.Warnings)
