@@ -274,7 +274,7 @@ func (j *job) notePause() {
 		return
 	}
 	j.pauseNote = note
-	next := "Leave it open: it continues by itself"
+	next := "Leave the program open: it continues by itself"
 	if j.allowance.hadCleanup {
 		next += ". Another Ctrl-C or TERM kills it"
 	}
@@ -382,8 +382,9 @@ func (j *job) reportUse() {
 		sample.Activity, measured = j.processes.Activity()
 	}
 	canCompare := measured && !j.lastUsage.at.IsZero()
-	if j.usedWhileReleased && j.allowance.releasedAsIdle {
-		j.allowance.waitingForSeat = true // the checkout has had since the last sample, and may take much longer
+	if j.usedWhileReleased && !j.allowance.waitingForSeat {
+		// The checkout began at the last sample, and may take much longer.
+		j.allowance.waitingForSeat, j.waitReason = true, "the license servers have not responded yet"
 	}
 	// A job that waits for a seat, or that licet has paused, doesn't count as idle.
 	blocked := j.allowance.waitingForSeat || j.allowance.paused

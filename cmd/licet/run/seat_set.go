@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"math"
-	"reflect"
 	"slices"
 	"sync/atomic"
 	"time"
@@ -38,8 +37,10 @@ type seatSet struct {
 	// requests are in checkout order. mainProduct is the PRODUCT argument, as opposed to those of --also.
 	requests    []*productRequest
 	mainProduct string
-	// connection is the connection file from which client was made.
-	connection connection.File
+	// connection is the connection file from which client was made. dropsOldClient is true while the job switches to
+	// another file, when a check-in is expected to fail.
+	connection     connection.File
+	dropsOldClient atomic.Bool
 	// onOutage is called with the reason why the cluster is unavailable, and reports whether to keep waiting.
 	onOutage func(error) bool
 	// requestedAt is when the job first asked for a seat.
@@ -149,7 +150,7 @@ func (set *seatSet) eventLoop(ctx context.Context) {
 		case <-set.requestDelayTimer:
 			set.requestDelayTimer = nil // advance may send requests again
 		case <-set.reconnectTicks:
-			set.followConnectionFile()
+			set.followConnectionFile(ctx)
 		}
 	}
 	set.release(set.requests...)
@@ -252,12 +253,10 @@ func (set *seatSet) handleUpdate(ctx context.Context, update seatUpdate) {
 		set.markGranted(req)
 	case update.ticket != nil:
 		set.beginWaiting(req, update.ticket.OutOfService != "")
-	case update.err != nil && set.hasReconnected && req.seat.Load() == nil:
-		// The operator may still be setting up the new cluster.
-		set.forwardEvent(ctx, client.SeatEvent{Kind: client.SeatWaiting, Err: update.err})
-		set.retryLater(req)
 	case update.err != nil:
-		set.handleRequestError(req, update.err)
+		if !set.survivesByReconnecting(ctx, req, update.err) {
+			set.handleRequestError(req, update.err)
+		}
 	default:
 		set.handleSeatEvent(ctx, req, update.event)
 	}
@@ -309,35 +308,14 @@ func (set *seatSet) handleSeatEvent(ctx context.Context, req *productRequest, e 
 	}
 	// The job gets the event first, so that it is paused before its other seats are released.
 	set.forwardEvent(ctx, e)
-	if e.Kind == client.SeatWaiting && e.Err != nil && set.pausesInOutage {
-		set.reconnectTicks = time.Tick(reconnectInterval)
+	if e.Kind == client.SeatWaiting && e.Err != nil {
+		set.watchConnectionFile()
 	}
 	// beginWaiting can make the job release its other seats. That is pointless during an outage, because no other job
 	// could check them out.
 	if e.Kind == client.SeatWaiting && !desktop.IsUnanswered(e.Err) {
 		set.beginWaiting(req, e.Ticket != nil && e.Ticket.OutOfService != "")
 	}
-}
-
-// reconnectInterval is how often a job that can't get its seats back reads the connection file.
-const reconnectInterval = 2 * time.Second
-
-// followConnectionFile checks out again if the connection file has changed. A rebuilt cluster can have another CA and
-// other tokens, so that the old client would wait for ever.
-func (set *seatSet) followConnectionFile() {
-	file, err := set.session.ConnectionFile()
-	if err != nil || reflect.DeepEqual(file, set.connection) {
-		return
-	}
-	c, err := set.session.Client()
-	if err != nil {
-		return // the file may be only half written
-	}
-
-	set.session.Note("the connection file has changed, so licet checks out again")
-	set.release(set.requests...)
-	set.connection, set.client, set.cluster = file, c, clusterOf(set.session, c)
-	set.hasReconnected, set.yielded, set.requestDelayTimer = true, false, nil
 }
 
 func (set *seatSet) forwardEvent(ctx context.Context, e client.SeatEvent) {

@@ -213,8 +213,8 @@ func isSharedResourceLease(lease apiv1.Lease) bool { return lease.SeatNumbers !=
 // checkIn releases a seat. If that fails, it tells the user when the seat becomes free, and returns the error.
 func (set *seatSet) checkIn(seat *desktop.Seat) error {
 	err := seat.Close()
-	if err == nil {
-		return nil
+	if err == nil || set.dropsOldClient.Load() {
+		return err
 	}
 	outlook := "it stays taken until its lease has expired and its home node can reach the cluster, " +
 		"or until the partition grace period is over"

@@ -159,3 +159,23 @@ func TestRunPausesAnIdleProgramInAnOutage(t *testing.T) {
 	}
 	ann.awaitPaused(true)
 }
+
+// An operator replaces the token in Ann's connection file, and then revokes the old one.
+func TestRunOutlivesItsToken(t *testing.T) {
+	t.Parallel()
+	o := startOffice(t)
+	install := func(name string) {
+		o.Fails(0, "token", "create", name, "--role", "client", "--pools", "office", "--connection", o.Path(name))
+		if err := os.Rename(o.Path(name), o.Path("desk.licet")); err != nil {
+			t.Fatal(err)
+		}
+	}
+	install("old")
+	environ := []string{"LICET_CONNECTION=" + o.Path("desk.licet"), "LICET_TOKEN_FILE="}
+	ann := o.runIn(environ, [2]string{"office", "cad"}, "ann", "exec sleep 600")
+	ann.pid()
+	install("new")
+	o.Fails(0, "token", "revoke", "old")
+	ann.notes("has a seat again")
+	ann.awaitPaused(false)
+}

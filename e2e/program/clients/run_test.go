@@ -87,8 +87,8 @@ func (o *office) runIn(environ []string, seat [2]string, user, script string, fl
 	cmd := exec.CommandContext(context.Background(), Program,
 		append(args, "--", "sh", "-c", "echo $$ > started.new; mv started.new started; "+script)...)
 	cmd.Dir, cmd.Stderr = dir, errs
-	environ = append(environ, "LICET_ENDPOINTS="+strings.Join(o.endpoints, ","), "LICET_TOKEN_FILE="+o.Path("token"))
-	h.Process, err = StartProcess("licet run for "+user, cmd, environ...)
+	usual := []string{"LICET_ENDPOINTS=" + strings.Join(o.endpoints, ","), "LICET_TOKEN_FILE=" + o.Path("token")}
+	h.Process, err = StartProcess("licet run for "+user, cmd, append(usual, environ...)...)
 	if err != nil {
 		o.T.Fatal(err)
 	}
