@@ -181,13 +181,14 @@ func (r *faultRun) overload(*Node) func() {
 		// A second is too short for a retry.
 		hasty := r.c.NewClient(client.Options{Endpoints: []string{n.URL()}, Timeout: time.Second})
 		for range 5 * shortQueue {
+			rest := time.Duration(100+r.draw.IntN(200)) * time.Millisecond
 			writers.Go(func() {
 				for ctx.Err() == nil {
 					_, err := hasty.Renew(ctx, 1, "nobody's", 0)
 					if client.CodeOf(err) == apiv1.CodeOverloaded {
 						rejected.Add(1)
 					}
-					pause(ctx, 100*time.Millisecond+rand.N(200*time.Millisecond))
+					pause(ctx, rest)
 				}
 			})
 		}

@@ -32,8 +32,8 @@ func TestConcurrentChangesAreAllKept(t *testing.T) {
 		}
 	})
 	changes.Go(func() {
-		for n := range time.Duration(rounds) {
-			timeout := time.Minute + n*time.Second
+		for n := range rounds {
+			timeout := time.Minute + time.Duration(n)*time.Second
 			r.SetElectionTimeout(timeout)
 			r.CheckLeaderNow()
 			got := r.ReloadableConfig()

@@ -252,7 +252,7 @@ func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*h
 			return h, nil
 		}
 		cause = err
-		if k.resourcesGone(cause) || isRevoked(cause) {
+		if k.isTakenAway(cause) {
 			retry = false
 			reportedCode = "" // the application must learn that the retries have stopped
 		}
@@ -264,6 +264,9 @@ func (k *keeper) regainSeat(ctx context.Context, old *heldSeat, cause error) (*h
 		}
 	}
 }
+
+// isTakenAway reports whether an attempt to get the seat back has shown that further attempts are unwanted or hopeless.
+func (k *keeper) isTakenAway(err error) bool { return k.resourcesGone(err) || isRevoked(err) }
 
 // limitRetryPause shortens the pause between attempts while the lost lease may still exist. After an outage, the
 // cluster keeps the lease for only part of a TTL, and an attempt must fall within that time.

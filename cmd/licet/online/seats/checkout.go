@@ -89,7 +89,8 @@ func checkout(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.CheckoutDone], error) {
 		ctx, cancel := context.WithCancel(ctx)
 		defer cancel()
-		defer context.AfterFunc(hangUp, cancel)()
+		ignoreHangUp := context.AfterFunc(hangUp, cancel)
+		defer ignoreHangUp()
 		if waitLimit == 0 || s.Bool("dry-run") {
 			return c.Checkout(ctx, request)
 		}
@@ -137,7 +138,8 @@ func waitAndClaim(
 	// get the same ticket again. The other contexts therefore derive from the session's.
 	plainCtx, interrupt := context.WithCancel(s.Ctx())
 	defer interrupt()
-	defer context.AfterFunc(ctx, interrupt)()
+	unlink := context.AfterFunc(ctx, interrupt)
+	defer unlink()
 	checkoutCtx := client.WithOutageHandler(ctx, retryUntilLimit)
 	waitCtx, cancel := context.WithTimeout(client.WithOutageHandler(plainCtx, keepRetrying), waitLimit)
 	defer cancel()

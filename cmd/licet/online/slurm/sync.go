@@ -127,7 +127,7 @@ func syncRepeatedly(s *command.Session, pools *poolReader, licenses []license, i
 	for {
 		synced, failure := syncAll(s, pools, licenses)
 		if s.Ctx().Err() != nil {
-			return nil //nolint:nilerr // a signal is the normal way to end the loop
+			return nil // a signal is the normal way to end the loop
 		}
 		if !slices.Equal(synced, lastSynced) {
 			if err := printLicenses(s, synced); err != nil {
