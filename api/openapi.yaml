@@ -11922,7 +11922,7 @@ components:
           description: The custom values of the new contract, if the seats have moved to another contract (rule U1). They replace the values from the checkout.
         validity: {$ref: "#/components/schemas/Validity"}
         anchor: {type: string, description: "The site of the lease's home node, which can extend the lease during a network partition (rule S1).", x-go-type-skip-optional-pointer: true}
-        cut_off: {type: string, description: The site of the node, if it extended the lease on its own because the cluster gave no decision (rule S2)., x-go-type-skip-optional-pointer: true}
+        cut_off: {type: string, description: "The site of the node, if it extended the lease on its own because the cluster gave no decision (rule S2).", x-go-type-skip-optional-pointer: true}
         slow: {type: boolean, description: "If `cut_off` is set, true if the servers are in trouble, and not the network between them.", x-go-type-skip-optional-pointer: true}
         ride_for: {type: integer, format: uint32, minimum: 1, description: "If `cut_off` is set, the number of seconds for which the node can keep extending the lease.", x-go-type-skip-optional-pointer: true}
         ride_until: {type: string, format: date-time, description: "If `cut_off` is set, the time until which the node can keep extending the lease."}
