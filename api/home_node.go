@@ -77,7 +77,7 @@ func (s *service) renewOrExtend(c *call, renewal *fsmpb.Renew) (*fsmpb.Outcome, 
 	return c.localOutcome(s.Node.Extend(renewal), err)
 }
 
-// timeToCommit returns how long a renewal waits for the cluster, so that the node's own answer still reaches the caller.
+// timeToCommit returns how long a renewal waits for the cluster, so that the node's own answer arrives in time.
 // A home node keeps half of the time, because it may have to save its extension on a slow disk. Any other node can at
 // most report that the lease has ended.
 func (s *service) timeToCommit(c *call, renewal *fsmpb.Renew) time.Duration {
