@@ -65,8 +65,10 @@ func (r *faultRun) survives(n *Node, diagnosis string) {
 	r.say("the healthy quorum serves")
 }
 
+// overloadDisk delays only the flushes. With a delay for each page, a large batch would take so long that the node
+// stops.
 func (r *faultRun) overloadDisk(n *Node) func() {
-	r.fuse[n].set(func(d *fuseDisk) { d.slow = 200 * time.Millisecond }) // for each page and each flush
+	r.fuse[n].set(func(d *fuseDisk) { d.slowFlush = 600 * time.Millisecond })
 	return r.fuse[n].asUsual
 }
 
