@@ -162,7 +162,8 @@ func watchNode(ctx context.Context, c *client.Client, endpoint string, sightings
 		seen.client, seen.err = c.At(endpoint)
 		if seen.err == nil {
 			var answer *client.Answer[apiv1.NodeStatus]
-			if answer, seen.err = seen.client.Status(ctx); seen.err == nil {
+			answer, seen.err = seen.client.Status(ctx)
+			if seen.err == nil {
 				seen.status = answer.Value
 			}
 		}
