@@ -174,8 +174,8 @@ func (o *order) userWarnings() (warnings []string) {
 // bindingEnd returns until when a contract's binding is valid. A trial's binding has the signed expiry, which can be
 // after the trial's last day.
 func bindingEnd(c *contracts.Contract) time.Time {
-	if doc, err := signed.ReadContract(c.Document); err == nil && doc.Ends().After(c.Term().Ends()) {
-		return doc.Ends()
+	if doc, err := signed.ReadContract(c.Document); err == nil && doc.LastEnd().After(c.Term().Ends()) {
+		return doc.LastEnd()
 	}
 	return c.Term().Ends()
 }

@@ -10909,10 +10909,15 @@ components:
           items: {type: string}
           description: The references of the contract's last 250 orders that had one. Only returned with a customer's contracts.
           x-go-type-skip-optional-pointer: true
+        orders:
+          type: array
+          items: {$ref: "#/components/schemas/SignedOrder"}
+          description: The orders of a contract that a sale has written, in the sequence of their arrival. Omitted in lists.
+          x-go-type-skip-optional-pointer: true
         purchases:
           type: array
           items: {$ref: "#/components/schemas/Purchase"}
-          description: What the contract's last 250 orders have added, the oldest first. Only returned with a customer's contracts.
+          description: The `purchase` of each order, until a sale signs the contract's `orders`. Only returned with a customer's contracts.
           x-go-type-skip-optional-pointer: true
         highest_revision: {type: integer, format: uint64, minimum: 1, description: "The number that the next revision must exceed. Only returned with a customer's contracts.", x-go-type-skip-optional-pointer: true}
         read_only: {type: boolean, description: "True if you are a shop that hasn't sold this contract, and can't revise it. Only returned with a customer's contracts.", x-go-type-skip-optional-pointer: true}
@@ -11078,10 +11083,34 @@ components:
         fixed: {type: boolean, description: "If true, only operators may change the pool's size and expiry (rule M5).", x-go-type-skip-optional-pointer: true}
         person: {type: string, minLength: 1, maxLength: 254, description: "The company account of the customer's first administrator. They then sign in with that account instead of a secret token.", x-go-type-skip-optional-pointer: true}
       example: {document: licet-contract-v1.9f86d081884c7d65.eyJpZCI6ImFjbWUtMjAyNiJ9.c2lnbmF0dXJl, fixed: true}
+    SignedOrder:
+      type: object
+      additionalProperties: false
+      description: What one payment, or one change by hand, has bought (rule M14).
+      required: [product, placed, start, state]
+      properties:
+        reference: {type: string, minLength: 1, maxLength: 254, description: "Your reference for this order. The contract lists it under `references`, so that you can recognise a repeat before you sign another revision.", x-go-type-skip-optional-pointer: true}
+        product: {$ref: "#/components/schemas/Name"}
+        placed: {type: string, format: date-time, description: When the order arrived.}
+        start: {type: string, format: date-time, description: When its period starts.}
+        end: {type: string, format: date-time, description: When its period ends. Omitted if it lasts as long as the license.}
+        seats: {type: integer, format: uint64, minimum: 0, description: "The total of seats for its period, if it states one.", x-go-type-skip-optional-pointer: true}
+        added_seats: {type: integer, format: uint64, minimum: 0, description: The seats that it adds to the total., x-go-type-skip-optional-pointer: true}
+        values:
+          type: object
+          additionalProperties: {type: string}
+          description: The custom values that it sets. An empty one is removed.
+          x-go-type-skip-optional-pointer: true
+        trial: {type: boolean, description: "If true, the order began or extended a trial.", x-go-type-skip-optional-pointer: true}
+        state:
+          type: string
+          enum: [paid, withheld, refunded]
+          description: Only a `paid` order counts.
+      example: {reference: pay-2, product: cad, placed: "2027-01-31T09:00:00Z", start: "2027-02-01T00:00:00Z", end: "2027-03-01T00:00:00Z", seats: 2, state: paid}
     Purchase:
       type: object
       additionalProperties: false
-      description: What an order has added to its contract (rule M14). The cluster keeps it for `licet customer add --refund`, and grants nothing by it. In an order, it has the order's `reference`.
+      description: What an order has added to a contract without signed orders (rule M14). It is unsigned, so it only limits what `licet customer add --refund` takes away. In an order, it has the order's `reference`.
       properties:
         reference: {type: string, minLength: 1, maxLength: 254, description: "Your reference for this order. The contract lists it under `references`, so that you can recognise a repeat before you sign another revision.", x-go-type-skip-optional-pointer: true}
         opens: {type: boolean, description: "If true, the order began the license, or began it afresh after a trial or a refund.", x-go-type-skip-optional-pointer: true}

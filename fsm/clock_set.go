@@ -315,7 +315,7 @@ func (s *State) undoEarlyRevision(early, former *contracts.Contract) {
 // resetTrialExpiry parses the signed document again, because BeginTrial has overwritten the expiry in c.Doc with the
 // end of the trial. It changes c, which must not be stored yet.
 func (s *State) resetTrialExpiry(c *contracts.Contract) {
-	if verified, err := s.VerifyContract(c.Document, c.Binding); err == nil {
+	if verified, err := s.VerifyContract(c.Document, c.Binding); err == nil && c.Period == 0 {
 		c.Doc = verified.Doc
 	}
 }
@@ -326,6 +326,9 @@ func (s *State) formerRevision(c *contracts.Contract) *contracts.Contract {
 		return nil
 	}
 	former, err := s.VerifyContract(c.Former.Document, c.Former.Binding)
+	if err == nil {
+		former, err = former.OnlyPeriod(c.Former.Period)
+	}
 	if err != nil || s.SignerRevoked(former) {
 		return nil
 	}
@@ -354,7 +357,9 @@ func (s *State) rememberFormerRevision(old, next *contracts.Contract) {
 	}
 	switch {
 	case old.StartMs() < next.StartMs() && next.StartMs() <= s.Now.WallMs:
-		next.Former = &fsmpb.ContractRecord{Document: old.Document, Binding: old.Binding, TrialMs: old.TrialStartMs}
+		next.Former = &fsmpb.ContractRecord{
+			Document: old.Document, Binding: old.Binding, TrialMs: old.TrialStartMs, Period: old.Period,
+		}
 	case old.StartMs() == next.StartMs():
 		next.Former = old.Former // with the same start, both have the same predecessor
 	}

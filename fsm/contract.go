@@ -282,13 +282,16 @@ func (s *State) scheduleRevision(
 		}
 		presentStays = head.Document == present.Document
 	}
-	if len(head.PendingRevisions()) > contracts.MaxWaiting {
+	if len(head.PendingDocuments()) > contracts.MaxWaiting {
 		return nil, refusals.BadInput(fmt.Errorf("contract %s has reached its limit of %d pending revisions; "+
 			"apply this one after the first of them has started", arrived.Key(), contracts.MaxWaiting))
 	}
 	// head may cancel the pending renewals, and also a renewal that has started, if head is for the term before it.
 	renewals := present.PendingRevisions()
-	if s.HasRule(rules.RevisionsMayArriveLate) && head.ExpiresBeforeRenewal(present, s.Now) {
+	if arrived.Doc.Sale != nil {
+		renewals = present.PendingDocuments() // a sale has all the periods that are still paid for
+	}
+	if s.HasRule(rules.RevisionsMayArriveLate) && arrived.Doc.Sale == nil && head.ExpiresBeforeRenewal(present, s.Now) {
 		renewals = slices.Insert(renewals, 0, present)
 	}
 	if presentStays {
@@ -313,7 +316,7 @@ func cancelledRenewals(renewals []*contracts.Contract, kept, arrived *contracts.
 			numbers = append(numbers, renewal.Doc.Revision)
 		}
 	}
-	return numbers
+	return slices.Compact(numbers) // the periods of a sale have one number
 }
 
 // endContractNow ends a contract that is about to be replaced, and returns the ended contract. Its leases move to other

@@ -866,6 +866,27 @@ func (e Role) Valid() bool {
 	}
 }
 
+// Defines values for SignedOrderState.
+const (
+	SignedOrderStatePaid     SignedOrderState = "paid"
+	SignedOrderStateRefunded SignedOrderState = "refunded"
+	SignedOrderStateWithheld SignedOrderState = "withheld"
+)
+
+// Valid indicates whether the value is a known member of the SignedOrderState enum.
+func (e SignedOrderState) Valid() bool {
+	switch e {
+	case SignedOrderStatePaid:
+		return true
+	case SignedOrderStateRefunded:
+		return true
+	case SignedOrderStateWithheld:
+		return true
+	default:
+		return false
+	}
+}
+
 // Defines values for SigningKeyState.
 const (
 	SigningKeyStateCurrent SigningKeyState = "current"
@@ -2023,13 +2044,16 @@ type Contract struct {
 	// Next A pending contract revision, which becomes active on its start date (rule C3).
 	Next *NextRevision `json:"next,omitempty"`
 
+	// Orders The orders of a contract that a sale has written, in the sequence of their arrival. Omitted in lists.
+	Orders []SignedOrder `json:"orders,omitempty"`
+
 	// OverAllocated True if more named users or seats are allocated than the contract grants, in any area or product (rule C4).
 	OverAllocated bool `json:"over_allocated"`
 
 	// Products The contract's products, by product name.
 	Products map[string]Product `json:"products"`
 
-	// Purchases What the contract's last 250 orders have added, the oldest first. Only returned with a customer's contracts.
+	// Purchases The `purchase` of each order, until a sale signs the contract's `orders`. Only returned with a customer's contracts.
 	Purchases []Purchase `json:"purchases,omitempty"`
 
 	// ReadOnly True if you are a shop that hasn't sold this contract, and can't revise it. Only returned with a customer's contracts.
@@ -2350,7 +2374,7 @@ type CustomerOrder struct {
 	// PreparedFrom The `revision` of the customer's contracts that you have read. If they have changed since, the order fails with `order_overtaken`.
 	PreparedFrom uint64 `json:"prepared_from,omitempty"`
 
-	// Purchase What an order has added to its contract (rule M14). The cluster keeps it for `licet customer add --refund`, and grants nothing by it. In an order, it has the order's `reference`.
+	// Purchase What an order has added to a contract without signed orders (rule M14). It is unsigned, so it only limits what `licet customer add --refund` takes away. In an order, it has the order's `reference`.
 	//
 	// Example: {"reference":"pay-2","seconds":31536000}
 	Purchase *Purchase `json:"purchase,omitempty"`
@@ -5249,7 +5273,7 @@ type PublicKey struct {
 	Vendor string `json:"vendor,omitempty"`
 }
 
-// Purchase What an order has added to its contract (rule M14). The cluster keeps it for `licet customer add --refund`, and grants nothing by it. In an order, it has the order's `reference`.
+// Purchase What an order has added to a contract without signed orders (rule M14). It is unsigned, so it only limits what `licet customer add --refund` takes away. In an order, it has the order's `reference`.
 //
 // Example: {"reference":"pay-2","seconds":31536000}
 type Purchase struct {
@@ -5964,6 +5988,44 @@ type Shortfall struct {
 	// Usable How many of them the pools can grant.
 	Usable uint64 `json:"usable"`
 }
+
+// SignedOrder What one payment, or one change by hand, has bought (rule M14).
+//
+// Example: {"end":"2027-03-01T00:00:00Z","placed":"2027-01-31T09:00:00Z","product":"cad","reference":"pay-2","seats":2,"start":"2027-02-01T00:00:00Z","state":"paid"}
+type SignedOrder struct {
+	// AddedSeats The seats that it adds to the total.
+	AddedSeats uint64 `json:"added_seats,omitempty"`
+
+	// End When its period ends. Omitted if it lasts as long as the license.
+	End *time.Time `json:"end,omitempty"`
+
+	// Placed When the order arrived.
+	Placed time.Time `json:"placed"`
+
+	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Product Name `json:"product"`
+
+	// Reference Your reference for this order. The contract lists it under `references`, so that you can recognise a repeat before you sign another revision.
+	Reference string `json:"reference,omitempty"`
+
+	// Seats The total of seats for its period, if it states one.
+	Seats uint64 `json:"seats,omitempty"`
+
+	// Start When its period starts.
+	Start time.Time `json:"start"`
+
+	// State Only a `paid` order counts.
+	State SignedOrderState `json:"state"`
+
+	// Trial If true, the order began or extended a trial.
+	Trial bool `json:"trial,omitempty"`
+
+	// Values The custom values that it sets. An empty one is removed.
+	Values map[string]string `json:"values,omitempty"`
+}
+
+// SignedOrderState Only a `paid` order counts.
+type SignedOrderState string
 
 // SignedPermit A signed offline permit, with the documents that are needed to verify it. docs/internals/formats.md describes the documents.
 type SignedPermit struct {

@@ -401,8 +401,10 @@ schemas:
       document: {type: string, description: The signed contract. Omitted in lists.}
       references: {type: array, items: {type: string},
         description: "The references of the contract's last 250 orders that had one. Only returned with a customer's contracts."}
+      orders: {type: array, items: SignedOrder,
+        description: "The orders of a contract that a sale has written, in the sequence of their arrival. Omitted in lists."}
       purchases: {type: array, items: Purchase,
-        description: "What the contract's last 250 orders have added, the oldest first. Only returned with a customer's contracts."}
+        description: "The `purchase` of each order, until a sale signs the contract's `orders`. Only returned with a customer's contracts."}
       highest_revision: {type: integer, format: uint64, minimum: 1,
         description: "The number that the next revision must exceed. Only returned with a customer's contracts."}
       read_only: {type: boolean,

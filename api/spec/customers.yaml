@@ -182,10 +182,27 @@ schemas:
           secret token.
     example: {document: "licet-contract-v1.9f86d081884c7d65.eyJpZCI6ImFjbWUtMjAyNiJ9.c2lnbmF0dXJl", fixed: true}
 
+  SignedOrder:
+    description: What one payment, or one change by hand, has bought (rule M14).
+    required: [product, placed, start, state]
+    properties:
+      reference: {like: CustomerOrder}
+      product: Name
+      placed: {type: string, format: date-time, description: When the order arrived.}
+      start: {type: string, format: date-time, description: When its period starts.}
+      end: {type: string, format: date-time, description: "When its period ends. Omitted if it lasts as long as the license."}
+      seats: {type: integer, format: uint64, minimum: 0, description: "The total of seats for its period, if it states one."}
+      added_seats: {type: integer, format: uint64, minimum: 0, description: The seats that it adds to the total.}
+      values: {type: object, additionalProperties: {type: string}, description: "The custom values that it sets. An empty one is removed."}
+      trial: {type: boolean, description: "If true, the order began or extended a trial."}
+      state: {type: string, enum: [paid, withheld, refunded], description: "Only a `paid` order counts."}
+    example: {reference: pay-2, product: cad, placed: "2027-01-31T09:00:00Z", start: "2027-02-01T00:00:00Z",
+      end: "2027-03-01T00:00:00Z", seats: 2, state: paid}
+
   Purchase:
     description: >-
-      What an order has added to its contract (rule M14). The cluster keeps it for `licet customer add --refund`, and
-      grants nothing by it. In an order, it has the order's `reference`.
+      What an order has added to a contract without signed orders (rule M14). It is unsigned, so it only limits what
+      `licet customer add --refund` takes away. In an order, it has the order's `reference`.
     properties:
       reference: {like: CustomerOrder}
       opens: {type: boolean, description: "If true, the order began the license, or began it afresh after a trial or a refund."}

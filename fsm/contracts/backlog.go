@@ -2,6 +2,7 @@ package contracts
 
 import (
 	"cmp"
+	"crypto/ed25519"
 	"slices"
 
 	"github.com/licet/licet/fsm/base"
@@ -131,8 +132,13 @@ func (t *Tables) CopyOrStartBacklog(c *Contract) *fsmpb.Backlog {
 		Abandoned: highestMissingRevision(c.Backlog),
 		TrialMs:   c.TrialStartMs,
 	}
-	for x := c; x != nil; x = x.Next {
-		b.Base = append(b.Base, x.asBacklogEntry())
+	b.Base = append(b.Base, c.asBacklogEntry())
+	for before, w := c, c.Next; w != nil; before, w = w, w.Next {
+		entry := w.asBacklogEntry()
+		if w.Period > 0 && w.Document == before.Document {
+			entry.Document, entry.Binding = "", ""
+		}
+		b.Base = append(b.Base, entry)
 	}
 	return b
 }
@@ -153,7 +159,7 @@ func (c *Contract) hasChangedAfter(ms int64) bool {
 }
 
 func (c *Contract) asBacklogEntry() *fsmpb.LoadedRevision {
-	return &fsmpb.LoadedRevision{Revision: c.Doc.Revision, Document: c.Document, Binding: c.Binding}
+	return &fsmpb.LoadedRevision{Revision: c.Doc.Revision, Document: c.Document, Binding: c.Binding, Period: c.Period}
 }
 
 // highestMissingRevision returns the highest revision number that was skipped and has not arrived since, or 0.
@@ -319,20 +325,27 @@ func (c *Contract) restates(before *Contract) bool {
 	return followsDirectly && sameDates && before.Doc.TrialDays == 0
 }
 
-// verifyBacklog verifies and parses the backlogRevisions.
-func (t *Tables) verifyBacklog(present *Contract, b *fsmpb.Backlog) (list []*Contract, err error) {
-	for _, loaded := range backlogRevisions(b) {
-		if stored := present.RevisionWithDocument(loaded.Document); stored != nil {
-			loaded = stored.asBacklogEntry() // its binding may be newer
+// verifyBacklog verifies and parses the backlogRevisions. Those of Loaded come with all their periods.
+func (t *Tables) verifyBacklog(present *Contract, b *fsmpb.Backlog) ([]*Contract, error) {
+	b = store.Clone(b)
+	for _, x := range backlogRevisions(b) {
+		if stored := present.RevisionWithDocument(x.Document); stored != nil {
+			x.Binding = stored.Binding // it may be newer
 		}
-		c, err := t.VerifyContract(loaded.Document, loaded.Binding)
+	}
+	list, err := t.verifyRevisions(ed25519.Verify, b.Base)
+	if err != nil {
+		return nil, err
+	}
+	for _, x := range b.Loaded {
+		c, err := t.VerifyContract(x.Document, x.Binding)
 		if err != nil {
 			return nil, err
 		}
-		if c.Key() != present.Key() {
-			return nil, signed.ErrMalformed
-		}
 		list = append(list, c)
+	}
+	if slices.ContainsFunc(list, func(c *Contract) bool { return c.Key() != present.Key() }) {
+		return nil, signed.ErrMalformed
 	}
 	return list, nil
 }

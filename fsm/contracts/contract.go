@@ -26,6 +26,8 @@ type Contract struct {
 	// Doc is the parsed contract and Document is its signed text. For a trial, Doc.Expiry is the end of the trial.
 	Doc      *signed.Contract
 	Document string
+	// Period says which of a sale's periods Doc has, from 0 (rule M14).
+	Period uint32
 	// Vendor is the id of the contract's vendor. It is empty for the cluster's first vendor.
 	Vendor string
 	// CachedKey caches the result of Key, to save a concatenation in each checkout. It is empty for the first vendor.
@@ -332,6 +334,8 @@ func CheckVendorContract(key string) error {
 // original, plain format (rule C1).
 func RulesForContract(document string) uint32 {
 	switch signed.Kind(document) {
+	case signed.SaleContractKind:
+		return rules.Revision11
 	case signed.ApplicationContractKind:
 		return rules.Revision7
 	case signed.MovesContractKind:
@@ -344,8 +348,8 @@ func RulesForContract(document string) uint32 {
 	return 0
 }
 
-// VerifyContract verifies a contract document (rule C2) and its optional binding (rule C6), and returns the
-// contract without storing it. It accepts signatures by revoked keys, so callers must check for those.
+// VerifyContract verifies a contract document (rule C2) and its optional binding (rule C6), and returns the contract
+// and its later periods without storing them. It accepts signatures by revoked keys, so callers must check for those.
 func (t *Tables) VerifyContract(document, binding string) (*Contract, error) {
 	return t.verifyContract(ed25519.Verify, document, binding)
 }
@@ -384,27 +388,36 @@ func (t *Tables) verifyContract(check signed.SignatureCheck, document, binding s
 	if vendor != "" { // the cluster's first vendor has no id
 		c.CachedKey = base.ContractKey(vendor, doc.ID)
 	}
-	if c.Binding == "" {
-		return c, nil
+	if err := c.verifyBinding(check, keys); err != nil {
+		return nil, err
 	}
-	bound, signer, err := check.VerifyBinding(c.Binding, keys)
-	if err != nil {
-		return nil, fmt.Errorf("binding: %w", err)
-	}
-	// Without this check, anybody with a vendor key could reuse a binding that was signed for another contract.
-	if signer != c.Signer || bound.Contract != doc.ID {
-		return nil, fmt.Errorf("%w: the binding is for contract %s, signed by %s, and not for %s, signed by %s",
-			signed.ErrMalformed, bound.Contract, signer, doc.ID, c.Signer)
-	}
-	c.BoundKey = bound.PublicKey()
+	c.linkPeriods()
 	return c, nil
 }
 
-// AsSigned returns a copy of a revision with only the fields that VerifyContract sets.
+// verifyBinding sets BoundKey, if the contract has a binding.
+func (c *Contract) verifyBinding(check signed.SignatureCheck, keys []ed25519.PublicKey) error {
+	if c.Binding == "" {
+		return nil
+	}
+	bound, signer, err := check.VerifyBinding(c.Binding, keys)
+	if err != nil {
+		return fmt.Errorf("binding: %w", err)
+	}
+	// Without this check, anybody with a vendor key could reuse a binding that was signed for another contract.
+	if signer != c.Signer || bound.Contract != c.Doc.ID {
+		return fmt.Errorf("%w: the binding is for contract %s, signed by %s, and not for %s, signed by %s",
+			signed.ErrMalformed, bound.Contract, signer, c.Doc.ID, c.Signer)
+	}
+	c.BoundKey = bound.PublicKey()
+	return nil
+}
+
+// AsSigned returns a copy of a revision with only the fields that VerifyContract sets, except Next.
 func (c *Contract) AsSigned() *Contract {
 	return &Contract{
 		Doc: c.Doc, Document: c.Document, Vendor: c.Vendor, CachedKey: c.CachedKey, Users: c.Users,
-		productNames: c.productNames, Signer: c.Signer, Binding: c.Binding, BoundKey: c.BoundKey,
+		productNames: c.productNames, Signer: c.Signer, Binding: c.Binding, BoundKey: c.BoundKey, Period: c.Period,
 	}
 }
 

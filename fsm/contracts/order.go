@@ -14,8 +14,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// A license is the sum of its orders, but only a seller has the key to sign that sum. So a contract keeps the
-// references of its orders, and what each has bought, for whoever signs the next revision (rules M11, M14).
+// A contract keeps the references of its orders, for whoever signs the next revision (rules M11, M14).
 
 // MaxOrderReferences is how many orders a contract remembers: twenty years of monthly payments.
 const MaxOrderReferences = 250
@@ -70,6 +69,9 @@ func (s *State) RecordOrder(key string, order *fsmpb.Order) {
 	c.Order = store.Clone(cmp.Or(c.Order, new(fsmpb.Order)))
 	c.Order.References = latestOrders(c.Order.References, references)
 	c.Order.Purchases = latestOrders(c.Order.Purchases, order.Purchases)
+	if c.Doc.Sale != nil {
+		c.Order.Purchases = nil // the signed orders have taken their place
+	}
 	s.SetContract(c)
 }
 

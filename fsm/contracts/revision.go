@@ -198,6 +198,9 @@ func (t *Tables) Schedule(present, next *Contract, now base.Clock) (inForce *Con
 	if present == nil {
 		return store.Edit(next), false
 	}
+	if next.Doc.Sale != nil {
+		return scheduleSale(present, next, now.WallMs)
+	}
 	if renewal := present.AtStart(); t.precedesRenewal(present, next, now) {
 		renewals := append([]*Contract{next, renewal.AsSigned()}, renewal.PendingRevisions()...)
 		return linkRevisions(renewals), false
@@ -259,9 +262,11 @@ func (s *State) SetNextRevision(old, next *Contract) {
 	s.SetContract(c)
 }
 
-// FilterPending drops the pending revisions of c for which keep returns false. It returns the stored contract.
+// FilterPending drops the pending revisions of c for which keep returns false, but not the later periods of c itself.
+// It returns the stored contract.
 func (s *State) FilterPending(c *Contract, keep func(*Contract) bool) *Contract {
-	kept := slices.DeleteFunc(c.PendingRevisions(), func(w *Contract) bool { return !keep(w) })
+	isDropped := func(w *Contract) bool { return (w.Period == 0 || w.Document != c.Document) && !keep(w) }
+	kept := slices.DeleteFunc(c.PendingRevisions(), isDropped)
 	if len(kept) == len(c.PendingRevisions()) {
 		return c
 	}

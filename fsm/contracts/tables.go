@@ -82,6 +82,7 @@ func (t *Tables) ContractState(current *base.Current) *State { return &State{t, 
 func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	r := &fsmpb.ContractRecord{
 		Document:       c.Document,
+		Period:         c.Period,
 		Terms:          c.DateChanges,
 		Ended:          c.Ended,
 		Binding:        c.Binding,
@@ -105,11 +106,14 @@ func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 		HighestSigner:  c.HighestReplaced.signer,
 		HighestContent: c.HighestReplaced.contentHash,
 	}
-	if c.Next != nil {
-		r.NextDocument = c.Next.Document
-		r.NextBinding = c.Next.Binding
-		for _, w := range c.Next.PendingRevisions() {
-			r.Later = append(r.Later, &fsmpb.ContractRecord{Document: w.Document, Binding: w.Binding})
+	for before, w := c, c.Next; w != nil; before, w = w, w.Next {
+		switch {
+		case w.Period > 0 && w.Document == before.Document:
+			r.Later = append(r.Later, &fsmpb.ContractRecord{Period: w.Period})
+		case w.Period > 0 || before != c:
+			r.Later = append(r.Later, &fsmpb.ContractRecord{Document: w.Document, Binding: w.Binding, Period: w.Period})
+		default:
+			r.NextDocument, r.NextBinding = w.Document, w.Binding
 		}
 	}
 	return store.KindContract, r
@@ -134,10 +138,19 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord, check signed.Signatu
 	if r.Own != nil {
 		return NewResourceContract(r.Own), nil // the company's shared resources have no signed document
 	}
-	c, err := s.verifyContract(check, r.Document, r.Binding)
+	stored := []*fsmpb.LoadedRevision{{Document: r.Document, Binding: r.Binding, Period: r.Period}}
+	if r.NextDocument != "" {
+		stored = append(stored, &fsmpb.LoadedRevision{Document: r.NextDocument, Binding: r.NextBinding})
+	}
+	for _, w := range r.Later {
+		stored = append(stored,
+			&fsmpb.LoadedRevision{Document: w.GetDocument(), Binding: w.GetBinding(), Period: w.GetPeriod()})
+	}
+	revisions, err := s.verifyRevisions(check, stored)
 	if err != nil {
 		return nil, err
 	}
+	c := linkRevisions(revisions)
 	c.ChosenGroup = r.Joined
 	c.UserGrant = r.UserGrant
 	c.DateChanges = r.Terms
@@ -158,15 +171,24 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord, check signed.Signatu
 		c.BeginTrial(r.TrialMs)
 	}
 	c.HighestReplaced = signedRevision{Number: r.Highest, signer: r.HighestSigner, contentHash: r.HighestContent}
-	if r.NextDocument == "" {
-		return c, nil
-	}
-	last := c
-	for _, w := range append([]*fsmpb.ContractRecord{{Document: r.NextDocument, Binding: r.NextBinding}}, r.Later...) {
-		if last.Next, err = s.verifyContract(check, w.GetDocument(), w.GetBinding()); err != nil {
+	return c, nil
+}
+
+// verifyRevisions verifies stored revisions. One without a document is a further period of the one before it.
+func (t *Tables) verifyRevisions(check signed.SignatureCheck, stored []*fsmpb.LoadedRevision) ([]*Contract, error) {
+	var verified *Contract
+	list := make([]*Contract, len(stored))
+	for i, x := range stored {
+		var err error
+		if x.Document != "" || i == 0 {
+			verified, err = t.verifyContract(check, x.Document, x.Binding)
+		}
+		if err == nil {
+			list[i], err = verified.OnlyPeriod(x.Period)
+		}
+		if err != nil {
 			return nil, err
 		}
-		last = last.Next
 	}
-	return c, nil
+	return list, nil
 }

@@ -5971,8 +5971,8 @@ type ContractRecord struct {
 	// Shared by a hosted customer's contracts whose named users add up although they name no application (rule I8).
 	Joined    string     `protobuf:"bytes,170,opt,name=joined,proto3" json:"joined,omitempty"`
 	UserGrant *UserGrant `protobuf:"bytes,171,opt,name=user_grant,json=userGrant,proto3" json:"user_grant,omitempty"`
-	// The revisions that wait behind next_document, by their start. Each has only a document and its
-	// binding.
+	// The revisions that wait behind next_document, by their start. Each has only a document, its binding and a
+	// period. Without a document, it is a further period of the revision before it.
 	Later []*ContractRecord `protobuf:"bytes,30,rep,name=later,proto3" json:"later,omitempty"`
 	// The highest revision that was in force, if a lower one has taken over from it, and the id of the
 	// key that signed it.
@@ -5999,7 +5999,9 @@ type ContractRecord struct {
 	// When pools stopped drawing on the contract, in Unix milliseconds (rule C12).
 	FormerPools []*Quantity `protobuf:"bytes,211,rep,name=former_pools,json=formerPools,proto3" json:"former_pools,omitempty"`
 	// The name of the shop that has sold the contract, or empty if none has (rule M10). Absent before revision 11.
-	Shop          *string `protobuf:"bytes,212,opt,name=shop,proto3,oneof" json:"shop,omitempty"`
+	Shop *string `protobuf:"bytes,212,opt,name=shop,proto3,oneof" json:"shop,omitempty"`
+	// Which period of the document's sale this is, from 0 (rule M14).
+	Period        uint32 `protobuf:"varint,213,opt,name=period,proto3" json:"period,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6216,6 +6218,13 @@ func (x *ContractRecord) GetShop() string {
 	return ""
 }
 
+func (x *ContractRecord) GetPeriod() uint32 {
+	if x != nil {
+		return x.Period
+	}
+	return 0
+}
+
 // PastSeats is what a contract granted before its present revision took over at until_ms.
 type PastSeats struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -6429,7 +6438,9 @@ type LoadedRevision struct {
 	Document string                 `protobuf:"bytes,2,opt,name=document,proto3" json:"document,omitempty"`
 	Binding  string                 `protobuf:"bytes,3,opt,name=binding,proto3" json:"binding,omitempty"`
 	// When this revision or a higher one first arrived. It is 0 in a backlog's base.
-	LoadedMs      int64 `protobuf:"varint,4,opt,name=loaded_ms,json=loadedMs,proto3" json:"loaded_ms,omitempty"`
+	LoadedMs int64 `protobuf:"varint,4,opt,name=loaded_ms,json=loadedMs,proto3" json:"loaded_ms,omitempty"`
+	// In a backlog's base, as in ContractRecord.later.
+	Period        uint32 `protobuf:"varint,5,opt,name=period,proto3" json:"period,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6488,6 +6499,13 @@ func (x *LoadedRevision) GetBinding() string {
 func (x *LoadedRevision) GetLoadedMs() int64 {
 	if x != nil {
 		return x.LoadedMs
+	}
+	return 0
+}
+
+func (x *LoadedRevision) GetPeriod() uint32 {
+	if x != nil {
+		return x.Period
 	}
 	return 0
 }
@@ -7801,7 +7819,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"lastPosted\x12\x1d\n" +
 	"\n" +
 	"usage_from\x18\x0e \x01(\x03R\tusageFrom\x12*\n" +
-	"\x11remember_until_ms\x18d \x01(\x03R\x0frememberUntilMs\"\x85\b\n" +
+	"\x11remember_until_ms\x18d \x01(\x03R\x0frememberUntilMs\"\x9e\b\n" +
 	"\x0eContractRecord\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x12\x14\n" +
 	"\x05terms\x18\x02 \x01(\x04R\x05terms\x12\x14\n" +
@@ -7829,7 +7847,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\fvalues_since\x18\xc2\x01 \x03(\v2\x16.licet.fsm.v1.QuantityR\vvaluesSince\x12,\n" +
 	"\x04past\x18\xd2\x01 \x01(\v2\x17.licet.fsm.v1.PastSeatsR\x04past\x12:\n" +
 	"\fformer_pools\x18\xd3\x01 \x03(\v2\x16.licet.fsm.v1.QuantityR\vformerPools\x12\x18\n" +
-	"\x04shop\x18\xd4\x01 \x01(\tH\x00R\x04shop\x88\x01\x01B\a\n" +
+	"\x04shop\x18\xd4\x01 \x01(\tH\x00R\x04shop\x88\x01\x01\x12\x17\n" +
+	"\x06period\x18\xd5\x01 \x01(\rR\x06periodB\a\n" +
 	"\x05_shop\"T\n" +
 	"\tPastSeats\x12\x19\n" +
 	"\buntil_ms\x18\x01 \x01(\x03R\auntilMs\x12,\n" +
@@ -7844,12 +7863,13 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04base\x18\x02 \x03(\v2\x1c.licet.fsm.v1.LoadedRevisionR\x04base\x12\x19\n" +
 	"\btrial_ms\x18\x03 \x01(\x03R\atrialMs\x124\n" +
 	"\x06loaded\x18\x04 \x03(\v2\x1c.licet.fsm.v1.LoadedRevisionR\x06loaded\x12\x1c\n" +
-	"\tabandoned\x18\x05 \x01(\x04R\tabandoned\"\x7f\n" +
+	"\tabandoned\x18\x05 \x01(\x04R\tabandoned\"\x97\x01\n" +
 	"\x0eLoadedRevision\x12\x1a\n" +
 	"\brevision\x18\x01 \x01(\x04R\brevision\x12\x1a\n" +
 	"\bdocument\x18\x02 \x01(\tR\bdocument\x12\x18\n" +
 	"\abinding\x18\x03 \x01(\tR\abinding\x12\x1b\n" +
-	"\tloaded_ms\x18\x04 \x01(\x03R\bloadedMs\"\xaa\x02\n" +
+	"\tloaded_ms\x18\x04 \x01(\x03R\bloadedMs\x12\x16\n" +
+	"\x06period\x18\x05 \x01(\rR\x06period\"\xaa\x02\n" +
 	"\tUserGrant\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12(\n" +
 	"\x03own\x18\x02 \x03(\v2\x16.licet.fsm.v1.QuantityR\x03own\x12,\n" +

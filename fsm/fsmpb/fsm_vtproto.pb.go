@@ -8674,6 +8674,13 @@ func (m *ContractRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) 
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
+	if m.Period != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Period))
+		i--
+		dAtA[i] = 0xd
+		i--
+		dAtA[i] = 0xa8
+	}
 	if m.Shop != nil {
 		i -= len(*m.Shop)
 		copy(dAtA[i:], *m.Shop)
@@ -9141,6 +9148,11 @@ func (m *LoadedRevision) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) 
 	if m.unknownFields != nil {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
+	}
+	if m.Period != 0 {
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.Period))
+		i--
+		dAtA[i] = 0x28
 	}
 	if m.LoadedMs != 0 {
 		i = protohelpers.EncodeVarint(dAtA, i, uint64(m.LoadedMs))
@@ -13588,6 +13600,9 @@ func (m *ContractRecord) SizeVT() (n int) {
 		l = len(*m.Shop)
 		n += 2 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
+	if m.Period != 0 {
+		n += 2 + protohelpers.SizeOfVarint(uint64(m.Period))
+	}
 	n += len(m.unknownFields)
 	return n
 }
@@ -13684,6 +13699,9 @@ func (m *LoadedRevision) SizeVT() (n int) {
 	}
 	if m.LoadedMs != 0 {
 		n += 1 + protohelpers.SizeOfVarint(uint64(m.LoadedMs))
+	}
+	if m.Period != 0 {
+		n += 1 + protohelpers.SizeOfVarint(uint64(m.Period))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -29551,6 +29569,25 @@ func (m *ContractRecord) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 			s := string(dAtA[iNdEx:postIndex])
 			m.Shop = &s
 			iNdEx = postIndex
+		case 213:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Period", wireType)
+			}
+			m.Period = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Period |= uint32(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
 		default:
 			iNdEx = preIndex
 			skippy, err := protohelpers.Skip(dAtA[iNdEx:])
@@ -30152,6 +30189,25 @@ func (m *LoadedRevision) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 				b := dAtA[iNdEx]
 				iNdEx++
 				m.LoadedMs |= int64(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+		case 5:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field Period", wireType)
+			}
+			m.Period = 0
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				m.Period |= uint32(b&0x7F) << shift
 				if b < 0x80 {
 					break
 				}

@@ -90,7 +90,7 @@ func (t *Tables) overuseAllowance(p *pools.Pool, products []Capacity) uint64 {
 
 // PendingRevisionStart returns when a contract's revision will take effect, or 0 if it is not pending.
 func (t *Tables) PendingRevisionStart(x *fsmpb.ContractStatus) int64 {
-	for _, w := range t.ContractNamed(x.Id).PendingRevisions() {
+	for _, w := range t.ContractNamed(x.Id).PendingDocuments() {
 		if w.Doc.Revision == x.Revision {
 			return w.StartMs()
 		}

@@ -76,6 +76,9 @@ type Contract struct {
 	Values map[string]string `json:"-" yaml:"values,omitempty"`
 	// UserOverdraft maps an area to the number of named users by which use may exceed Users.
 	UserOverdraft map[string]uint64 `json:"-" yaml:"user_overdraft,omitempty"`
+
+	// Sale is nil unless package sale has written the contract.
+	Sale *Sale `json:"-" yaml:"-"`
 }
 
 // Extra grants additional seats of a product for a limited period.
@@ -322,6 +325,8 @@ func ReadContract(document string) (*Contract, error) {
 // versions of licet as possible can read it.
 func (c *Contract) Kind() string {
 	switch {
+	case c.Sale != nil:
+		return SaleContractKind
 	case c.Application != "" || len(c.Values)+len(c.UserOverdraft) > 0:
 		return ApplicationContractKind
 	case c.hasMoves():
@@ -336,7 +341,9 @@ func (c *Contract) Kind() string {
 
 // ContractKinds returns the prefixes of all contract formats, oldest first.
 func ContractKinds() []string {
-	return []string{ContractKind, FullContractKind, TermsContractKind, MovesContractKind, ApplicationContractKind}
+	return []string{
+		ContractKind, FullContractKind, TermsContractKind, MovesContractKind, ApplicationContractKind, SaleContractKind,
+	}
 }
 
 // Kind returns the prefix of a document, without verifying anything.
@@ -366,7 +373,9 @@ func (c *Contract) payload(kind string) payload {
 	case TermsContractKind, MovesContractKind:
 		return &termsContract{*c.fullForm(), c.Terms, kind}
 	case ApplicationContractKind:
-		return &applicationContract{*c.fullForm(), c.Terms, c.Application, c.Values, c.UserOverdraft}
+		return c.applicationForm()
+	case SaleContractKind:
+		return &saleContract{*c.applicationForm(), c.Sale}
 	}
 	return c
 }
@@ -432,13 +441,21 @@ type applicationContract struct {
 	UserOverdraft map[string]uint64 `json:"user_overdraft,omitempty"`
 }
 
-// Validate copies the decoded fields into the embedded Contract, and checks its format and content.
-func (a *applicationContract) Validate() error {
-	a.unpack()
+func (c *Contract) applicationForm() *applicationContract {
+	return &applicationContract{*c.fullForm(), c.Terms, c.Application, c.Values, c.UserOverdraft}
+}
+
+func (a *applicationContract) unpack() {
+	a.fullContract.unpack()
 	a.Contract.Terms = a.Terms
 	a.Contract.Application = a.Application
 	a.Contract.Values = a.Values
 	a.Contract.UserOverdraft = a.UserOverdraft
+}
+
+// Validate copies the decoded fields into the embedded Contract, and checks its format and content.
+func (a *applicationContract) Validate() error {
+	a.unpack()
 	if a.Kind() != ApplicationContractKind {
 		return fmt.Errorf("application, values, user_overdraft: none is set, so use %s", a.Kind())
 	}

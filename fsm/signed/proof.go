@@ -65,7 +65,17 @@ func Sum(text []byte) string {
 
 // Bind returns the binding that ties the contract to the cluster with this public key.
 func (c *Contract) Bind(cluster ed25519.PublicKey) *Binding {
-	return &Binding{Contract: c.ID, Key: hex.EncodeToString(cluster), Expiry: c.Ends()}
+	return &Binding{Contract: c.ID, Key: hex.EncodeToString(cluster), Expiry: c.LastEnd()}
+}
+
+// SignAndBind signs a contract. If a cluster's key is given, a second line has the signed binding to that cluster.
+func (c *Contract) SignAndBind(cluster ed25519.PublicKey, vendor crypto.Signer) (string, error) {
+	document, err := c.Sign(vendor)
+	if err != nil || cluster == nil {
+		return document, err
+	}
+	binding, err := c.Bind(cluster).Sign(vendor)
+	return document + "\n" + binding, err
 }
 
 // Sign validates the binding and returns it as a signed document.

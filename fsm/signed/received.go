@@ -182,7 +182,8 @@ func cutDocument(kind, text string) (document, description string, err error) {
 // its kind. It returns an error if content is not a valid payload of that kind.
 func describeDocument(kind string, content []byte) (string, error) {
 	switch kind {
-	case ContractKind, FullContractKind, TermsContractKind, MovesContractKind, ApplicationContractKind:
+	case ContractKind, FullContractKind, TermsContractKind, MovesContractKind, ApplicationContractKind,
+		SaleContractKind:
 		c := new(Contract)
 		err := decode(content, c.payload(kind))
 		return fmt.Sprintf("revision %d of contract %s", c.Revision, c.ID), err

@@ -1,6 +1,7 @@
 package signed
 
 import (
+	"cmp"
 	"crypto"
 	"crypto/ed25519"
 	"encoding/hex"
@@ -211,18 +212,35 @@ type Excess struct {
 // Exceeded returns the first limit that the contract exceeds, or nil. Custom values always exceed the limits, because
 // only the vendor knows what they grant.
 func (l *Limits) Exceeded(c *Contract) *Excess {
+	excess := l.periodExceeded(c)
+	if c.Sale == nil {
+		return excess
+	}
+	for _, period := range c.LaterPeriods() {
+		excess = cmp.Or(excess, l.periodExceeded(period))
+	}
+	return cmp.Or(excess, l.ordersExceeded(c.Sale))
+}
+
+func (l *Limits) endExceeded(end time.Time) *Excess {
+	switch {
+	case !l.Until.Before(end):
+		return nil
+	case end.Before(Never):
+		return &Excess{"end", end.Format(time.RFC3339), l.Until.Format(time.RFC3339)}
+	}
+	return &Excess{"end", "never", l.Until.Format(time.RFC3339)}
+}
+
+func (l *Limits) periodExceeded(c *Contract) *Excess {
 	if len(l.Customers) > 0 && !slices.Contains(l.Customers, c.Customer) {
 		return &Excess{"customer", c.Customer, strings.Join(l.Customers, ", ")}
 	}
 	if len(c.Values) > 0 {
 		return &Excess{"values", strings.Join(slices.Sorted(maps.Keys(c.Values)), ", "), "none"}
 	}
-	if l.Until.Before(c.Ends()) {
-		end := c.Ends().Format(time.RFC3339)
-		if !c.Ends().Before(Never) {
-			end = "never"
-		}
-		return &Excess{"end", end, l.Until.Format(time.RFC3339)}
+	if x := l.endExceeded(c.Ends()); x != nil {
+		return x
 	}
 	for _, area := range slices.Sorted(maps.Keys(c.Users)) {
 		if n := c.Users[area] + c.UserOverdraft[area]; n > l.Users[area] {

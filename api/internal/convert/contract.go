@@ -69,7 +69,26 @@ func ContractWithDocument(v *fsm.View, contract accounts.ContractStatus) apiv1.C
 	out := Contract(v, contract)
 	out.Document = contract.Document
 	out.SeparateFrom = v.UnintentionallySeparateFrom(out.ID)
+	out.Orders = SignedOrders(contract.Doc)
 	return out
+}
+
+// SignedOrders returns the orders of a contract's sale, if it has one.
+func SignedOrders(doc *signed.Contract) []apiv1.SignedOrder {
+	if doc.Sale == nil {
+		return nil
+	}
+	return List(doc.Sale.Orders, func(o signed.Order) apiv1.SignedOrder {
+		out := apiv1.SignedOrder{
+			Reference: o.Reference, Product: doc.Sale.Product, Placed: o.Placed, Start: o.Start, Trial: o.Trial,
+			Seats: o.Seats, AddedSeats: o.AddedSeats, Values: o.Values,
+			State: apiv1.SignedOrderState(cmp.Or(o.State, "paid")),
+		}
+		if !o.End.IsZero() {
+			out.End = &o.End
+		}
+		return out
+	})
 }
 
 // addFutureRevisions puts the first of the future revisions into Next, and the others into Later.
