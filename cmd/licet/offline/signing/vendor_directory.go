@@ -121,7 +121,7 @@ func (src *contractSource) sign(s *command.Session, last *signed.Contract, key c
 		s.Note("found no signed revision of contract %s, so a product without a `borrow` term can be borrowed "+
 			"for %d days", c.ID, defaultBorrowDays)
 	}
-	src.document, err = SignAndBind(c, src.cluster, key)
+	src.document, err = c.SignAndBind(src.cluster, key)
 	return err
 }
 
@@ -228,16 +228,6 @@ func readSource(s *command.Session, argument, name string) (source contractSourc
 		err = command.Usagef("Fix the contract file; `licet help vendor sign` shows the format.", "%v", err)
 	}
 	return source, err
-}
-
-// SignAndBind signs a contract. If a cluster's key is given, a second line has the signed binding to that cluster.
-func SignAndBind(c *signed.Contract, cluster ed25519.PublicKey, key crypto.Signer) (string, error) {
-	document, err := c.Sign(key)
-	if err != nil || cluster == nil {
-		return document, err
-	}
-	binding, err := c.Bind(cluster).Sign(key)
-	return document + "\n" + binding, err
 }
 
 // listEntry is a row of `licet vendor list`.

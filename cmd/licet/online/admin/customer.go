@@ -3,6 +3,7 @@ package admin
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"fmt"
 	"os"
 	"strings"
@@ -237,7 +238,7 @@ func customerAddVerb() command.Verb {
 		About: "With --product, licet writes a contract for CUSTOMER, an e-mail address or a name, signs it with\n" +
 			"vendor.key or --key, and prints a license key. If the customer already has the product, even\n" +
 			"from your shop, the command changes that contract, so give only the flags that change.\n" +
-			"For a payment, give its id in --order, and what it buys in --add-seats and --add-days.\n" +
+			"For a payment, give its id in --order, and its period in --from and --expires, or in --add-days.\n" +
 			"Without --product, FILE is a contract from `licet vendor sign` (- reads standard input). A new\n" +
 			"customer gets a pool, a sign-in and a connection file, and a further order adds to that pool.\n" +
 			"It is safe to run the command again: it completes the setup, and returns the same secrets.",
@@ -305,43 +306,68 @@ func customerAdd(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	var sold *sale // it stays nil for a contract file
-	send := func(order apiv1.CustomerOrder) (*client.Answer[apiv1.CustomerSetup], error) {
-		return command.Change1(s, (*client.Client).AddCustomer, order).Send()
-	}
+	sender := &orderSender{Session: s}
+	defer sender.files.discard()
+	place := sender.addFile
 	if s.IsSet("product") {
-		sold = &sale{Session: s, product: s.String("product")}
-		send, err = sold.send, sold.prepare(&order)
-	} else if name := s.FirstSet(saleFlags()); name != "" {
-		err = s.Usagef("--%s needs --product", name)
-	} else {
-		order.Document, err = contracts.ReadSigned(s)
+		place = sender.sell
 	}
+	summary, err := place(order)
 	if err != nil {
 		return err
 	}
-	var files customerFiles
-	defer files.discard()
-	if err := files.prepare(s, &order); err != nil {
-		return err
-	}
-	answer, err := send(order)
-	if err != nil {
-		return err
-	}
+
+	answer := sender.answer
 	s.PrintWarnings(answer.Value.Warnings)
 	setup := answer.Value
-	summary := append(noun.DescribeSetup(setup, order, time.Now()), earlyEndNotes(setup.Pools)...)
-	if sold != nil && (setup.InForce != nil || setup.State == apiv1.CustomerRemoved) {
-		summary = sold.summary(setup)
-	}
-	if sold != nil && files.token == nil {
+	if s.IsSet("product") && sender.files.token == nil {
 		setup.Administrator = nil // most buyers of a desktop program need no console
 	}
 	if answer.DryRun {
 		return command.PrintAnswer(s, answer, func(p *command.Page, _ apiv1.CustomerSetup) { showSetup(p, summary) })
 	}
-	return files.saveAndPrint(s, setup, summary)
+	return sender.files.saveAndPrint(s, setup, summary)
+}
+
+// orderSender sends the attempts of one `licet customer add`, and keeps the last answer.
+type orderSender struct {
+	*command.Session
+	files     customerFiles
+	hasOpened bool
+	answer    *client.Answer[apiv1.CustomerSetup]
+	// wantsKey is the field LicenseKey of each attempt.
+	wantsKey bool
+}
+
+func (s *orderSender) send(_ context.Context, order apiv1.CustomerOrder) (_ *client.Answer[apiv1.CustomerSetup], err error) {
+	if !s.hasOpened {
+		if err := s.files.prepare(s.Session, &order); err != nil {
+			return nil, err
+		}
+		s.hasOpened, s.wantsKey = true, order.LicenseKey
+	}
+	order.LicenseKey = s.wantsKey
+	s.answer, err = command.Change1(s.Session, (*client.Client).AddCustomer, order).Send()
+	return s.answer, err
+}
+
+// addFile sends a contract file, and returns the summary.
+func (s *orderSender) addFile(order apiv1.CustomerOrder) (_ []string, err error) {
+	if name := s.FirstSet(saleFlags()); name != "" {
+		return nil, s.Usagef("--%s needs --product", name)
+	}
+	if order.Document, err = contracts.ReadSigned(s.Session); err != nil {
+		return nil, err
+	}
+	answer, err := s.send(s.Ctx(), order)
+	if err != nil {
+		return nil, err
+	}
+	return describeSetup(answer.Value, order), nil
+}
+
+func describeSetup(setup apiv1.CustomerSetup, order apiv1.CustomerOrder) []string {
+	return append(noun.DescribeSetup(setup, order, time.Now()), earlyEndNotes(setup.Pools)...)
 }
 
 // earlyEndNotes names the contracts that end before their pool does, such as a trial beside a purchase.
