@@ -3,6 +3,7 @@ package sales
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"testing"
 
 	. "github.com/licet/licet/e2e/harness"
@@ -53,13 +54,13 @@ func TestSaleAddsAndRefunds(t *testing.T) {
 	v.run(0, "", cy+"--expires 2090-12-31")
 	v.run(0, "has 1 seat of cad until 31 Dec 2090.", cy+"--refund --order 2")
 
-	// A renewal keeps seats that were added later, and a purchase replaces a trial.
+	// A purchase replaces a trial, and a renewal has its own seats.
 	const dee = "customer add dee@example.com --product cad "
 	v.run(0, "", dee+"--trial-days 14 --seats 9")
 	v.run(3, "no purchase of cad", dee+"--add-seats 1 --order 1")
 	v.run(0, "has 2 seats of cad until 31 Dec 2090.\nBefore", dee+"--add-seats 2 --expires 2090-12-31 --order 1")
-	v.run(0, "renews all 2 seats", dee+"--add-days 365 --seats 1 --order 2")
-	v.run(0, "has 2 seats of cad until 31 Dec 2091.", dee)
+	v.run(0, "Then they have 1 seat of cad from 1 Jan 2091 until 31 Dec 2091.", dee+"--add-days 365 --seats 1 --order 2")
+	v.run(0, "has 2 seats of cad until 31 Dec 2090.", dee)
 
 	const subscription = "customer add eve@example.com --seats 1 --add-days 30 --contract sub-1 --order 1 --product "
 	v.run(0, "", subscription+"cad")
@@ -69,9 +70,40 @@ func TestSaleAddsAndRefunds(t *testing.T) {
 	const eve = "customer add eve@example.com --product cad "
 	v.run(0, "has 3 seats", eve+"--add-seats 2 --order 2")
 	v.run(0, "has 4 seats", eve+"--seats 4")
-	v.run(0, "has 4 seats", eve+"--seats 1 --add-days 30 --order 3")
+	v.run(0, "renews all 4 seats", eve+"--seats 1 --add-days 30 --order 3")
 	v.run(0, "has 4 seats", eve+"--refund --order 1")
 	v.run(0, "has 2 seats", eve+"--refund --order 2")
+}
+
+// M14: periods with dates, a change of plan, a gap and a chargeback, as the buyer's computers see them.
+func TestSaleOfPeriods(t *testing.T) {
+	t.Setenv("XDG_CONFIG_HOME", t.TempDir())
+	v := newSmallVendor(t)
+	const ann = "customer add ann@example.com --product cad "
+	period := func(order string, first, last, seats int) string {
+		return fmt.Sprintf("%s--contract sub --order %s --from %s --expires %s --seats %d",
+			ann, order, daysFromToday(first), daysFromToday(last), seats)
+	}
+	v.run(2, "before --from", period("0", 5, 3, 1))
+	v.run(3, "still on its way", ann+"--withhold --order now")
+	v.run(0, "has ended", period("past", -60, -31, 5))
+	key := v.key(period("next", 30, 59, 3))
+	v.onHost(key, "cad", "a", "", "start")
+	v.run(0, "Then they have 3 seats", period("now", -5, 29, 1))
+	v.onHost(key, "cad", "a", "", "granted")
+	v.onHost(key, "cad", "b", "", "no seat of cad left")
+
+	v.run(0, "has 2 seats", period("upgrade", -1, 29, 2))
+	v.run(0, "has 1 seat", ann+"--withhold --order upgrade --event-time 2020-01-01T10:00:00Z")
+	v.onHost(key, "cad", "b", "", "no seat of cad left")
+	v.run(0, "has 2 seats", ann+"--resume --order upgrade --event-time 2020-01-01T12:00:00Z")
+	v.run(0, "has 2 seats", ann+"--withhold --order upgrade --event-time 2020-01-01T11:00:00Z")
+	v.stop()
+	v.start()
+	v.run(0, "has 2 seats", ann+"--refund --order now")
+	v.onHost(key, "cad", "b", "", "granted")
+	v.run(0, "has 3 seats of cad from", ann+"--refund --order upgrade")
+	v.onHost(key, "cad", "c", "", "start")
 }
 
 // M14: an edition reaches the program, and a refund brings back the terms that are still paid for.

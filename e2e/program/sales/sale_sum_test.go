@@ -24,41 +24,31 @@ type payment struct {
 
 // license is a buyer's first payment and those that build on it. Without a contract, it is the buyer's only one.
 type license struct {
-	contract                    string
-	isPerpetual, isSubscription bool
-	payments                    []*payment
+	contract    string
+	isPerpetual bool
+	payments    []*payment
 }
 
-// sum is the license that the accepted messages add up to. It has no seats once it has ended.
+// sum is what the accepted messages add up to: today's seats, and the days that are paid for.
 func (l *license) sum() (seats, days int) {
-	for i, p := range l.payments {
-		isPaid := p.isAdded && !p.isRefunded
-		if isPaid {
+	for _, p := range l.payments {
+		if p.isAdded && !p.isRefunded {
+			seats += p.seats
 			days += p.days
 		}
-		switch {
-		case l.isSubscription && isPaid:
-			seats = max(seats, p.seats)
-		case l.isSubscription:
-		case isPaid || i == 0 && !l.isPerpetual: // renewals are for the seats of the first payment
-			seats += p.seats
-		}
 	}
-	if days == 0 && !l.isPerpetual {
-		return 0, 0
+	if first := l.payments[0]; first.isRefunded && days > 0 {
+		seats += first.seats // renewals are for the seats of the first payment
 	}
 	return seats, days
 }
 
 func randomLicense(random *rand.Rand, name string, isNamed bool) *license {
-	kind := []string{"perpetual", "yearly", "subscription"}[random.IntN(3)]
-	l := &license{isPerpetual: kind == "perpetual", isSubscription: kind == "subscription"}
+	l := &license{isPerpetual: random.IntN(2) == 0}
 	for i := range 2 + random.IntN(3) {
 		p := &payment{reference: fmt.Sprint(name, "-pay-", i)}
 		seats, days := 1+random.IntN(3), 1+random.IntN(400)
 		switch {
-		case l.isSubscription: // any payment can be the first to arrive
-			p.seats, p.days, p.flags = seats, days, fmt.Sprint("--seats ", seats, " --add-days ", days)
 		case i == 0 && l.isPerpetual:
 			p.seats, p.flags = seats, fmt.Sprint("--expires never --add-seats ", seats)
 		case i == 0:
@@ -139,15 +129,17 @@ func (b *buyer) check(c *client.Client) (total int) {
 			b.t.Fatalf("%s lacks the %d seats of %s", b.address, seats, l.payments[0].reference)
 		}
 
-		earliest, latest := b.since.AddDate(0, 0, days), time.Now().UTC().AddDate(0, 0, days)
+		earliest := b.since.AddDate(0, 0, days)
 		if l.isPerpetual {
 			earliest = time.Date(9900, 1, 1, 0, 0, 0, 0, time.UTC)
-			latest = earliest
 		}
+		// Added seats can outlast a refunded period. The calendar test of package sale checks each day.
 		got := running[i]
-		if got.Products["cad"].Quantity != uint64(seats) || got.Ends.Before(earliest) || got.Ends.After(latest) {
+		isExact := !slices.ContainsFunc(l.payments, func(p *payment) bool { return p.isRefunded && p.days > 0 })
+		isLate := isExact && got.RenewalDue.After(earliest.Add(time.Since(b.since)))
+		if got.Products["cad"].Quantity != uint64(seats) || got.RenewalDue.Before(earliest) || isLate {
 			b.t.Fatalf("%s has %d seats until %v, want %d until %v, after %q",
-				got.ID, got.Products["cad"].Quantity, got.Ends, seats, latest, got.References)
+				got.ID, got.Products["cad"].Quantity, got.RenewalDue, seats, earliest, got.References)
 		}
 		running = slices.Delete(running, i, i+1)
 	}
