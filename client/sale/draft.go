@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"maps"
 	"reflect"
 	"slices"
 	"strings"
@@ -172,6 +173,7 @@ func (d *Draft) writePurchase(old *signed.Contract, before ledger) (*signed.Cont
 	hasStarted := func(x signed.Order) bool { return hasPeriod(x) && !x.Start.After(d.now) }
 	if old.TrialDays > 0 && !d.Stored.Ended && !d.Ends && !slices.ContainsFunc(orders, hasStarted) {
 		next.Sale.Later = d.after // the trial goes on until the purchase starts
+		d.shareSessions(next)
 		return next, nil
 	}
 	return d.withPeriods(next, orders), nil
@@ -230,12 +232,13 @@ func (d *Draft) withPeriods(c *signed.Contract, orders ledger) *signed.Contract 
 
 // shareSessions divides a reseller's limit, which counts running programs, among the seats (rule C2).
 func (d *Draft) shareSessions(c *signed.Contract) {
-	line, seats := c.Terms[d.order.Product], uint64(1)
+	line, seats := c.Terms[d.order.Product], max(c.Products[d.order.Product].Quantity, 1)
 	for _, p := range d.after {
 		seats = max(seats, p.Seats)
 	}
 	if limit := c.Sale.SessionLimit; limit > 0 && line.Seat != signed.SeatSession {
 		line.Sessions = uint32(min(max(limit/seats, 1), signed.MaxSessions))
+		c.Terms = maps.Clone(c.Terms)
 		c.Terms[d.order.Product] = line
 	}
 }

@@ -123,6 +123,19 @@ func TestOrdersWithoutSignature(t *testing.T) {
 	}
 }
 
+func TestRefundOfUnsignedUpdates(t *testing.T) {
+	c := &cluster{t: t}
+	earlierSale(c, apiv1.Purchase{Reference: "1", FormerTerms: []string{fmt.Sprint("updates-until=", day(5).Unix())}})
+	c.sell(day(9), sale.Order{Reference: "2", AddDays: 1})
+	if got := c.at(day(10)).updates; !got.IsZero() {
+		t.Errorf("the updates end on %v before the refund", got)
+	}
+	c.sell(day(10), refund("1"))
+	if got := c.at(day(10)).updates; !got.Equal(day(5)) {
+		t.Errorf("the updates end on %v after the refund", got)
+	}
+}
+
 // M14: a shop's token alone gets nothing signed.
 func TestMadeUpPurchasesGrantNothing(t *testing.T) {
 	c := &cluster{t: t}

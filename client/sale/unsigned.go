@@ -3,6 +3,8 @@ package sale
 import (
 	"cmp"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -23,51 +25,74 @@ func (l *License) ordersFromContract(now time.Time) (orders ledger) {
 		}
 	}
 	p := doc.FirstPeriod(l.Product)
-	base := signed.Order{Placed: earliest(p.Start, now), Start: p.Start, End: p.Expiry, Seats: p.Seats, OrderTerms: termsOf(p)}
+	rest := signed.Order{Placed: earliest(p.Start, now), Start: p.Start, End: p.Expiry, Seats: p.Seats}
+	rest.OrderTerms = termsOf(p)
 
-	var changes ledger
-	changed := earliest(now, p.Expiry.Add(-time.Second))
+	// Take each purchase off the license, the latest first.
+	var periods, changes ledger
 	var highestTotal uint64
+	blank := signed.Order{Placed: rest.Placed, Start: earliest(now, p.Expiry.Add(-time.Second))}
 	for _, x := range slices.Backward(l.paidPurchases()) {
 		highestTotal = max(highestTotal, x.TotalSeats)
-		change := signed.Order{Reference: x.Reference, Placed: base.Placed, Start: changed}
-		if !x.Opens && x.TotalSeats == 0 {
-			change.AddedSeats = min(x.Seats, base.Seats)
-			base.Seats -= change.AddedSeats
+		if x.Seconds > 0 {
+			periods = append(periods, takePeriod(&rest, x, now))
 		}
-		if seconds := min(x.Seconds, secondsBetween(base.Start, base.End)); seconds > 0 {
-			start := time.Unix(base.End.Unix()-int64(seconds), 0).UTC() //nolint:gosec // G115: it lies between two times
-			renewal := signed.Order{Reference: x.Reference, Placed: earliest(start, now), Start: start, End: base.End}
-			if renewal.Follows = start.After(base.Start); renewal.Follows && base.End.Before(Never) {
-				renewal.Seconds = seconds
-			}
-			orders, base.End = append(orders, renewal), start
-		} else if x.Opens {
-			base.Reference = x.Reference
-		}
-		if change.AddedSeats > 0 || x.Seconds == 0 && !x.Opens {
+		if x.Opens && x.Seconds == 0 {
+			rest.Reference = x.Reference
+		} else if change := takeChange(&rest, x, blank); x.Seconds == 0 || change.AddedSeats > 0 || !change.UpdatesUntil.IsZero() {
 			changes = append(changes, change)
 		}
 	}
-	if byHand := base.Seats - min(base.Seats, cmp.Or(highestTotal, base.Seats)); byHand > 0 {
-		changes = append(changes, signed.Order{Placed: base.Placed, Start: changed, AddedSeats: byHand, Raises: true})
-		base.Seats -= byHand
+	if highestTotal > 0 && highestTotal < rest.Seats { // the others were added by hand
+		blank.AddedSeats, rest.Seats = rest.Seats-highestTotal, highestTotal
+		changes = append(changes, blank)
 	}
-	return slices.Concat(statingPlan(append(orders, base), base, doc.Terms[l.Product].Uses != ""), changes)
-}
 
-// statingPlan gives periods, of which the latest comes first, the plan of base, and returns them by their start.
-func statingPlan(periods ledger, base signed.Order, usesUnits bool) (orders ledger) {
-	for _, o := range slices.Backward(periods) {
-		o.Seats, o.OrderTerms = base.Seats, base.OrderTerms
-		if base.Seats == 0 && !usesUnits {
+	isPaid := rest.Seats > 0 || doc.Terms[l.Product].Uses != ""
+	for _, o := range slices.Backward(append(periods, rest)) {
+		o.Seats, o.OrderTerms = rest.Seats, rest.OrderTerms
+		if !isPaid {
 			o.State, o.Decided = signed.Refunded, o.Placed
 		}
 		if o.Start.Before(o.End) {
 			orders = append(orders, o)
 		}
 	}
+	for _, o := range slices.Backward(changes) {
+		o.Raises = isPaid && p.Expiry.Before(Never) // nothing says for which period they were bought
+		orders = append(orders, o)
+	}
 	return orders
+}
+
+// takePeriod returns the end of rest's period, which a purchase has bought.
+func takePeriod(rest *signed.Order, x apiv1.Purchase, now time.Time) signed.Order {
+	whole := secondsBetween(rest.Start, rest.End)
+	start := signed.AddSeconds(rest.Start, whole-min(whole, x.Seconds))
+	o := signed.Order{Reference: x.Reference, Placed: earliest(start, now), Start: start, End: rest.End}
+	o.Follows = start.After(rest.Start)
+	if o.Follows && o.End.Before(Never) {
+		o.Seconds = secondsBetween(o.Start, o.End)
+	}
+	rest.End = start
+	return o
+}
+
+// takeChange moves the seats and the updates that a purchase has added from rest into a change.
+func takeChange(rest *signed.Order, x apiv1.Purchase, change signed.Order) signed.Order {
+	change.Reference = x.Reference
+	if !x.Opens && x.TotalSeats == 0 {
+		change.AddedSeats = min(x.Seats, rest.Seats)
+		rest.Seats -= change.AddedSeats
+	}
+	for _, term := range x.FormerTerms {
+		seconds, err := strconv.ParseUint(strings.TrimPrefix(term, "updates-until="), 10, 40)
+		former, present := signed.AddSeconds(time.Unix(0, 0), seconds), cmp.Or(rest.UpdatesUntil, Never)
+		if err == nil && former.Before(present) {
+			change.UpdatesUntil, rest.UpdatesUntil = cmp.Or(change.UpdatesUntil, present), former
+		}
+	}
+	return change
 }
 
 func secondsBetween(start, end time.Time) uint64 {
@@ -86,6 +111,14 @@ func (l *License) paidPurchases() (list []apiv1.Purchase) {
 		}
 	}
 	return list[max(len(list)-signed.MaxOrders/3, 0):] // each can become two orders
+}
+
+// keepsUnsignedValues reports whether a refunded purchase names former values, which nobody can vouch for.
+func (d *Draft) keepsUnsignedValues() bool {
+	return len(d.after) > 0 && slices.ContainsFunc(d.Stored.Purchases, func(x apiv1.Purchase) bool {
+		isValue := func(term string) bool { return strings.HasPrefix(term, "value.") }
+		return x.Reference == d.order.Reference && x.TotalSeats == 0 && slices.ContainsFunc(x.FormerTerms, isValue)
+	})
 }
 
 // dropOrders rewrites the draft for a cluster whose upgrade isn't finalised, and reports whether that is possible.

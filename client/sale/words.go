@@ -90,6 +90,8 @@ func (d *Draft) orderWarning() string {
 	case d.IsEarlyRefund():
 		return order + " for " + o.Product + " hasn't arrived. If it does, it will add nothing. " +
 			"If you meant another order, check the customer, the product and the reference."
+	case o.Action == Refund && d.keepsUnsignedValues():
+		return order + " has set custom values, which stay. Set the earlier ones with --value."
 	case d.changesLicense():
 		return ""
 	case o.Action != Sell:
