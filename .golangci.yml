@@ -154,6 +154,8 @@ linters:
 
     gomoddirectives:
       replace-local: false
+      # The example shop is a module of its own, and builds with the licet beside it.
+      replace-allow-list: [github.com/licet/licet]
       tool-forbidden: true
 
     forbidigo:

@@ -4,177 +4,156 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/stripe/stripe-go/v87"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client"
+	"github.com/licet/licet/client/sale"
 )
 
-// payment is a buyer's checkout, or a later invoice of the subscription that the checkout has started.
-type payment struct {
-	checkout *stripe.CheckoutSession
-	// invoice is nil for a checkout without one. Only its id is certain to be set.
-	invoice *stripe.Invoice
-}
-
-func (p *payment) isRenewal() bool {
-	return p.invoice != nil && (p.checkout.Invoice == nil || p.checkout.Invoice.ID != p.invoice.ID)
-}
-
 // handle ignores other events, and payments that didn't begin with a checkout.
-func (s *shop) handle(ctx context.Context, event stripe.Event) error {
+func (c *clerk) handle(ctx context.Context, event stripe.Event) error {
 	switch event.Type {
 	case "checkout.session.completed", "checkout.session.async_payment_succeeded":
-		return s.checkedOut(ctx, event)
+		return dispatch(ctx, event, c.checkedOut)
 	case "invoice.paid":
-		return s.invoicePaid(ctx, event)
+		return dispatch(ctx, event, c.invoicePaid)
+	case "customer.subscription.updated":
+		return dispatch(ctx, event, c.subscriptionUpdated)
 	case "charge.refunded":
-		return s.refunded(ctx, event)
-	case "charge.dispute.funds_withdrawn", "charge.dispute.closed":
-		return s.disputed(ctx, event)
+		return dispatch(ctx, event, c.refunded)
+	case "charge.dispute.funds_withdrawn", "charge.dispute.funds_reinstated", "charge.dispute.closed":
+		return dispatch(ctx, event, func(ctx context.Context, dispute *stripe.Dispute) error {
+			return c.disputed(ctx, dispute, time.Unix(event.Created, 0))
+		})
 	}
 	return nil
 }
 
-func (s *shop) checkedOut(ctx context.Context, event stripe.Event) error {
-	var checkout stripe.CheckoutSession
-	if err := json.Unmarshal(event.Data.Raw, &checkout); err != nil {
+// dispatch passes an event's object to its handler.
+func dispatch[T any](ctx context.Context, event stripe.Event, handler func(context.Context, *T) error) error {
+	if event.Data == nil {
+		return errors.New("the event has no data")
+	}
+	var object T
+	if err := json.Unmarshal(event.Data.Raw, &object); err != nil {
 		return err
 	}
-	if checkout.PaymentStatus == stripe.CheckoutSessionPaymentStatusUnpaid {
-		return nil // a bank debit takes days, and then has an event of its own
-	}
-	return s.sell(ctx, &payment{checkout: &checkout, invoice: checkout.Invoice})
+	return handler(ctx, &object)
 }
 
-func (s *shop) invoicePaid(ctx context.Context, event stripe.Event) error {
-	var invoice stripe.Invoice
-	if err := json.Unmarshal(event.Data.Raw, &invoice); err != nil {
-		return err
+// unknown makes an event fail, so that the vendor sees a value that Stripe has introduced, and can resend the event.
+func unknown[T ~string](field string, value T) error {
+	return fmt.Errorf("the shop doesn't know the %s %q", field, value)
+}
+
+func (c *clerk) checkedOut(ctx context.Context, checkout *stripe.CheckoutSession) error {
+	switch checkout.PaymentStatus {
+	case "paid", "no_payment_required":
+	case "unpaid":
+		return nil // a bank debit takes days, and then has an event of its own
+	default:
+		return unknown("payment status", checkout.PaymentStatus)
 	}
-	if invoice.BillingReason != stripe.InvoiceBillingReasonSubscriptionCycle {
-		return nil // the checkout's event sells the first period
+	if checkout.Mode == "setup" {
+		return nil // it only saves a payment method
 	}
 
-	p, err := s.paymentOfInvoice(ctx, &invoice)
+	p, err := c.newPayment(ctx, checkout, checkout.Invoice)
+	if err != nil {
+		return err
+	}
+	return c.apply(ctx, p, sale.Sell, time.Time{})
+}
+
+func (c *clerk) invoicePaid(ctx context.Context, invoice *stripe.Invoice) error {
+	p, err := c.paymentOfInvoice(ctx, invoice)
 	if p == nil {
 		return err
 	}
-	return s.sell(ctx, p)
+	switch invoice.BillingReason {
+	case "subscription_create", "subscription_cycle", "subscription_update", "subscription_threshold", "subscription",
+		"automatic_pending_invoice_item_invoice", "manual", "quote_accept", "":
+		// Whatever has caused an invoice, its lines say what it pays for.
+	case "upcoming":
+		return nil // a preview
+	default:
+		return unknown("billing reason", invoice.BillingReason)
+	}
+
+	if p.isFirst() && p.checkout.PaymentStatus != "unpaid" {
+		return nil // the checkout's event sells the same, and one mail is enough
+	}
+	return c.apply(ctx, p, sale.Sell, time.Time{})
 }
 
-func (s *shop) refunded(ctx context.Context, event stripe.Event) error {
-	var charge stripe.Charge
-	if err := json.Unmarshal(event.Data.Raw, &charge); err != nil {
+func (c *clerk) subscriptionUpdated(ctx context.Context, subscription *stripe.Subscription) error {
+	p, err := c.paymentOfSubscription(ctx, subscription, nil)
+	if p == nil {
 		return err
 	}
+	return c.follow(ctx, p)
+}
+
+func (c *clerk) refunded(ctx context.Context, charge *stripe.Charge) error {
 	if !charge.Refunded {
 		return nil // a partial refund doesn't say what the buyer gives up
 	}
-
-	p, err := s.findPayment(ctx, charge.PaymentIntent)
+	p, err := c.findPayment(ctx, charge.PaymentIntent)
 	if p == nil {
 		return err
 	}
-	return s.refund(ctx, p)
+	return c.apply(ctx, p, sale.Refund, time.Time{})
 }
 
-// disputed suspends a buyer while their bank decides on a chargeback. The event's time lets licet ignore a suspension
-// that arrives after the decision (rule M8).
-func (s *shop) disputed(ctx context.Context, event stripe.Event) error {
-	var dispute stripe.Dispute
-	if err := json.Unmarshal(event.Data.Raw, &dispute); err != nil {
-		return err
-	}
-	if dispute.Status == stripe.DisputeStatusWarningClosed {
-		return nil // an inquiry withdraws no funds, so it has suspended nobody
-	}
-	p, err := s.findPayment(ctx, dispute.PaymentIntent)
+// disputed withholds what a payment has bought, for as long as the buyer's bank has the money. With the event's time,
+// licet ignores an event that a later one has overtaken.
+func (c *clerk) disputed(ctx context.Context, dispute *stripe.Dispute, at time.Time) error {
+	p, err := c.findPayment(ctx, dispute.PaymentIntent)
 	if p == nil {
 		return err
 	}
-	items, err := s.licensedItems(ctx, p)
-	if len(items) == 0 {
-		return err
-	}
-
-	at := "--event-time=" + time.Unix(event.Created, 0).UTC().Format(time.RFC3339)
 	switch dispute.Status {
-	case stripe.DisputeStatusNeedsResponse, stripe.DisputeStatusUnderReview:
-		return s.customer(ctx, p, "suspend", at, "--contact="+s.sender.Address)
-	case stripe.DisputeStatusLost:
-		if err := s.refund(ctx, p); err != nil {
-			return err
+	case "warning_needs_response", "warning_under_review", "warning_closed":
+		return nil // an inquiry withdraws no funds
+	case "needs_response", "under_review", "appeal_needs_response", "appeal_under_review":
+		return c.apply(ctx, p, sale.Withhold, at)
+	case "lost":
+		err = c.apply(ctx, p, sale.Withhold, at) // a refund would be final, but an appeal can still succeed
+	case "won":
+		err = c.apply(ctx, p, sale.Resume, at)
+	case "prevented": // the buyer has either withdrawn the complaint, or got their money back without a chargeback
+		if withdrawn(dispute) > 0 {
+			err = c.apply(ctx, p, sale.Refund, time.Time{})
+		} else {
+			err = c.apply(ctx, p, sale.Resume, at)
 		}
+	default:
+		return unknown("dispute status", dispute.Status)
 	}
-	return s.customer(ctx, p, "resume", at)
+	if err != nil {
+		return err
+	}
+	return c.endSuspension(ctx, p, at)
 }
 
-// findPayment returns nil if no checkout has led to the payment.
-func (s *shop) findPayment(ctx context.Context, intent *stripe.PaymentIntent) (*payment, error) {
-	if intent == nil {
-		return nil, nil
+// withdrawn returns the amount that a dispute has taken from the vendor, without fees.
+func withdrawn(dispute *stripe.Dispute) (amount int64) {
+	for _, transaction := range dispute.BalanceTransactions {
+		amount -= transaction.Amount
 	}
-	checkouts := s.stripe.V1CheckoutSessions.List(ctx, &stripe.CheckoutSessionListParams{PaymentIntent: &intent.ID})
-	if found := checkouts.Data(); len(found) > 0 {
-		return &payment{checkout: found[0]}, nil
-	}
-
-	// A subscription's payments belong to its invoices, even the first.
-	paid := s.stripe.V1InvoicePayments.List(ctx, &stripe.InvoicePaymentListParams{
-		Payment: &stripe.InvoicePaymentListPaymentParams{Type: new("payment_intent"), PaymentIntent: &intent.ID},
-		Expand:  []*string{new("data.invoice")},
-	})
-	if err := errors.Join(checkouts.Err(), paid.Err()); err != nil || len(paid.Data()) == 0 {
-		return nil, err
-	}
-	return s.paymentOfInvoice(ctx, paid.Data()[0].Invoice)
+	return amount
 }
 
-// paymentOfInvoice returns nil unless a checkout has started the invoice's subscription. The checkout still has the
-// address under which licet knows the buyer, even if they have since changed it at Stripe.
-func (s *shop) paymentOfInvoice(ctx context.Context, invoice *stripe.Invoice) (*payment, error) {
-	if invoice.Parent == nil || invoice.Parent.SubscriptionDetails == nil {
-		return nil, nil
+// endSuspension resumes a buyer whom the shop of licet 0.9.0 has suspended for a dispute. A new shop doesn't need it.
+func (c *clerk) endSuspension(ctx context.Context, p *payment, at time.Time) error {
+	_, err := c.seller.Client.ResumeCustomerAt(ctx, p.buyer, at)
+	switch client.CodeOf(err) {
+	case apiv1.CodeCustomerNotFound, apiv1.CodeCustomerRemoved, apiv1.CodeForbidden:
+		return nil // the shop hasn't suspended them
 	}
-	query := &stripe.CheckoutSessionListParams{Subscription: &invoice.Parent.SubscriptionDetails.Subscription.ID}
-	checkouts := s.stripe.V1CheckoutSessions.List(ctx, query)
-	if len(checkouts.Data()) == 0 {
-		return nil, checkouts.Err()
-	}
-	return &payment{checkout: checkouts.Data()[0], invoice: invoice}, nil
-}
-
-// licensedItems returns what a payment has bought, without the goods that need no license.
-func (s *shop) licensedItems(ctx context.Context, p *payment) (items []*stripe.LineItem, err error) {
-	query := &stripe.CheckoutSessionListLineItemsParams{Session: &p.checkout.ID}
-	for item, err := range s.stripe.V1CheckoutSessions.ListLineItems(ctx, query).All(ctx) {
-		if err != nil {
-			return nil, err
-		}
-		if item.Price.Metadata["licet_product"] != "" && (item.Price.Recurring != nil || !p.isRenewal()) {
-			items = append(items, item)
-		}
-	}
-	return items, nil
-}
-
-// paidDays returns the length of the period that a subscription's invoice pays for. Only the lines have that period,
-// because the invoice's own is the one before.
-func (s *shop) paidDays(ctx context.Context, invoice *stripe.Invoice) (int64, error) {
-	if invoice == nil {
-		return 0, errors.New("the subscription has no invoice")
-	}
-	var latest stripe.Period
-	lines := s.stripe.V1Invoices.ListLines(ctx, &stripe.InvoiceListLinesParams{Invoice: &invoice.ID})
-	for line, err := range lines.All(ctx) {
-		if err != nil {
-			return 0, err
-		}
-		if line.Period.End > latest.End {
-			latest = *line.Period
-		}
-	}
-
-	const day = 24 * 60 * 60
-	return (latest.End - latest.Start + day - 1) / day, nil
+	return err
 }

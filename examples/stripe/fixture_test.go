@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"flag"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stripe/stripe-go/v87"
 )
@@ -26,29 +28,25 @@ var program = flag.String("program", "../../licet", "the licet program, from `ma
 // fixture is a shop with a real licet node, and mocks of Stripe and of a mail server.
 type fixture struct {
 	shop
+	program string
 
 	mu sync.Mutex
-	// lists has the JSON elements of each list in Stripe's API, by path and query.
-	lists                    map[string]string
+	// lists has the JSON elements of each list in Stripe's API, and objects has the other answers, by path and query.
+	lists, objects           map[string]string
 	mails                    []*mail.Message
 	stripeIsDown, mailIsDown bool
 }
 
 // newFixture sets the shop up as docs/stripe.md does. It changes the working directory and the environment.
 func newFixture(t *testing.T) *fixture {
-	f := &fixture{lists: map[string]string{}}
-	f.webhookSecret, f.signingKey = "the secret", "shop/vendor.key"
-	f.sender = &mail.Address{Address: "sales@north.example"}
+	f := &fixture{lists: map[string]string{}, objects: map[string]string{}}
+	f.webhookSecret, f.keyFile = "the secret", "shop/vendor.key"
 	f.program, _ = filepath.Abs(*program)
 	f.stripe = stripe.NewClient("the key", stripe.WithBackends(stripe.NewBackendsWithConfig(&stripe.BackendConfig{
 		HTTPClient:        &http.Client{Transport: f},
 		MaxNetworkRetries: new(int64(0)),
 		LeveledLogger:     &stripe.LeveledLogger{Level: stripe.LevelNull},
 	})))
-
-	mailServer := listen(t)
-	f.smtpServer = mailServer.Addr().String()
-	go f.receiveMails(mailServer)
 
 	t.Chdir(t.TempDir())
 	t.Setenv("HOME", t.TempDir())
@@ -58,12 +56,19 @@ func newFixture(t *testing.T) *fixture {
 			t.Setenv(name, "") // the developer's settings could name a real cluster
 		}
 	}
+	t.Setenv("SMTP_USER", "")
 	f.startNode(t)
 	f.licet(t, "vendor keygen --name north")
 	check(t, os.WriteFile("limits.yaml", []byte("{products: {cad: 1000, cam: 1000}, until: 9999-12-31}"), 0o600))
 	f.addKey(t, "shop", "--limits limits.yaml")
 	f.licet(t, "token create shop --role operator --only shop --connection shop/shop.licet")
 	t.Setenv("LICET_CONNECTION", "shop/shop.licet")
+
+	mailServer := listen(t)
+	go f.receiveMails(mailServer)
+	var err error
+	f.mailer, err = newMailer(mailServer.Addr().String(), "sales@north.example", time.Minute)
+	check(t, err)
 	return f
 }
 
@@ -150,7 +155,8 @@ func (f *fixture) RoundTrip(r *http.Request) (*http.Response, error) {
 		}
 	}
 	w := httptest.NewRecorder()
-	fmt.Fprintf(w, `{"object": "list", "has_more": false, "data": [%s]}`, f.lists[name])
+	list := fmt.Sprintf(`{"object": "list", "has_more": false, "data": [%s]}`, f.lists[name])
+	fmt.Fprint(w, cmp.Or(f.objects[name], list))
 	return w.Result(), nil
 }
 

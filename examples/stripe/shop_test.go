@@ -1,14 +1,16 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"mime/quotedprintable"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -16,11 +18,12 @@ import (
 	"github.com/stripe/stripe-go/v87/webhook"
 )
 
+const ok, rejected, failed = http.StatusOK, http.StatusBadRequest, http.StatusInternalServerError
+
 // These are prices as Stripe's API returns them.
 const (
 	yearOfCad   = `{"metadata": {"licet_product": "cad", "licet_days": "365"}}`
 	camForEver  = `{"metadata": {"licet_product": "cam", "licet_days": "unlimited"}}`
-	monthlyCad  = `{"metadata": {"licet_product": "cad"}, "recurring": {"interval": "month"}}`
 	proEdition  = `{"metadata": {"licet_product": "cad", "licet_days": "365", "licet_edition": "pro"}}`
 	withoutDays = `{"metadata": {"licet_product": "cad"}}`
 	printedBook = `{"metadata": {}}`
@@ -39,25 +42,9 @@ func (f *fixture) checkout(id, buyer string, quantity int, prices ...string) str
 	}
 	f.lists["/v1/checkout/sessions/cs_"+id+"/line_items"] = strings.Join(items, ",")
 
-	filter, invoice := "payment_intent=pi_", "null"
-	if slices.Contains(prices, monthlyCad) {
-		filter, invoice = "subscription=sub_", `"in_`+id+`"`
-	}
-	session := fmt.Sprintf(`{"id": "cs_%s", "payment_status": "paid", "invoice": %s, "customer_details": {"email": %q}}`,
-		id, invoice, buyer)
-	f.lists["/v1/checkout/sessions?"+filter+id] = session
+	session := fmt.Sprintf(`{"id": "cs_%s", "payment_status": "paid", "customer_details": {"email": %q}}`, id, buyer)
+	f.lists["/v1/checkout/sessions?payment_intent=pi_"+id] = session
 	return event("checkout.session.completed", 0, session)
-}
-
-// invoice registers a paid invoice of a checkout's subscription, and returns its event. Its payment is pi_ID.
-func (f *fixture) invoice(id, checkout, reason string, days int64) string {
-	invoice := fmt.Sprintf(`{"id": "in_%s", "billing_reason": %q, "customer_email": "changed@example.com",
-		"parent": {"subscription_details": {"subscription": "sub_%s"}}}`, id, reason, checkout)
-	payments := "/v1/invoice_payments?payment[payment_intent]=pi_" + id + "?expand[0]=data.invoice"
-	f.lists[payments] = `{"invoice": ` + invoice + `}`
-	f.lists["/v1/invoices/in_"+id+"/lines"] = fmt.Sprintf(
-		`{"period": {"start": 5, "end": 5}}, {"period": {"start": 9, "end": %d}}`, 9+days*24*60*60)
-	return event("invoice.paid", 0, invoice)
 }
 
 func refund(id string, inFull bool) string {
@@ -86,13 +73,26 @@ func (f *fixture) deliver(t *testing.T, want int, events ...string) {
 	}
 }
 
-// wantLicenses compares a buyer's running contracts with a sorted list.
+// wantLicenses compares a buyer's running contracts with a sorted list. It waits for them, because a change starts a
+// second after the one before at the earliest.
 func (f *fixture) wantLicenses(t *testing.T, buyer string, want ...string) {
+	t.Helper()
+	deadline := time.Now().Add(5 * time.Second)
+	for got := f.licenses(t, buyer); !slices.Equal(got, want); got = f.licenses(t, buyer) {
+		if time.Now().After(deadline) {
+			t.Errorf("%s has %q, want %q", buyer, got, want)
+			return
+		}
+	}
+}
+
+func (f *fixture) licenses(t *testing.T, buyer string) []string {
 	t.Helper()
 	type contract struct {
 		Customer string
 		Ended    bool
 		Expiry   time.Time
+		Trial    int `json:"trial_days"`
 		Products map[string]struct {
 			Quantity int
 			Terms    struct{ Values map[string]string }
@@ -104,16 +104,18 @@ func (f *fixture) wantLicenses(t *testing.T, buyer string, want ...string) {
 		if c.Expiry.Year() > 9000 {
 			period = "ever"
 		}
+		if c.Trial > 0 {
+			period += " on trial"
+		}
 		for name, p := range c.Products {
-			if c.Customer == buyer && !c.Ended {
-				got = append(got, fmt.Sprintf("%d %s%s for %s", p.Quantity, name, p.Terms.Values["edition"], period))
+			if c.Customer == buyer && !c.Ended && p.Quantity > 0 {
+				edition := p.Terms.Values["edition"] + p.Terms.Values["rank"]
+				got = append(got, fmt.Sprintf("%d %s%s for %s", p.Quantity, name, edition, period))
 			}
 		}
 	}
 	slices.Sort(got)
-	if !slices.Equal(got, want) {
-		t.Errorf("%s has %q, want %q", buyer, got, want)
-	}
+	return got
 }
 
 // wantKey checks that a buyer's mails all have the same key, and that it gets seats of cad for so many computers.
@@ -123,7 +125,10 @@ func (f *fixture) wantKey(t *testing.T, buyer string, computers int) {
 	f.change(func() {
 		for _, m := range f.mails {
 			if m.Header.Get("To") == "<"+buyer+">" {
-				body, _ := io.ReadAll(m.Body)
+				if m.Header.Get("Message-ID") == "" {
+					t.Errorf("a mail has only the headers %v", m.Header)
+				}
+				body, _ := io.ReadAll(quotedprintable.NewReader(m.Body))
 				keys = append(keys, regexp.MustCompile(`\w+(-\w+){3,}`).FindString(string(body)))
 			}
 		}
@@ -147,7 +152,9 @@ func (f *fixture) wantState(t *testing.T, buyer, want string) {
 // The subtests share a node, and each has its own buyers.
 func TestShop(t *testing.T) {
 	f := newFixture(t)
-	const ok, rejected, failed = http.StatusOK, http.StatusBadRequest, http.StatusInternalServerError
+	t.Run("disputes", f.testDisputes)
+	t.Run("subscriptions", f.testSubscriptions)
+	t.Run("trials", f.testTrials)
 
 	t.Run("purchases add up, and a refund takes back one", func(t *testing.T) {
 		first := f.checkout("a1", "Ann@example.com", 2, yearOfCad, printedBook)
@@ -163,60 +170,11 @@ func TestShop(t *testing.T) {
 	t.Run("a bank debit counts when it succeeds", func(t *testing.T) {
 		paid := f.checkout("b", "bob@example.com", 1, yearOfCad)
 		f.deliver(t, ok, strings.Replace(paid, `"paid"`, `"unpaid"`, 1))
+		f.deliver(t, failed, strings.Replace(paid, `"paid"`, `"novel"`, 1))
 		f.wantLicenses(t, "bob@example.com")
 
 		f.deliver(t, ok, strings.Replace(paid, "completed", "async_payment_succeeded", 1))
 		f.wantLicenses(t, "bob@example.com", "1 cad for 365 days")
-	})
-
-	t.Run("a subscription is the sum of its payments, in any order", func(t *testing.T) {
-		for _, order := range []string{"01234", "43210", "24031", "together"} {
-			buyer := order + "@example.com"
-			events := []string{
-				f.checkout(order, buyer, 3, monthlyCad, camForEver),
-				f.invoice(order, order, "subscription_create", 31),
-				f.invoice(order+"b", order, "subscription_cycle", 28),
-				f.invoice(order+"c", order, "subscription_cycle", 30),
-				refund(order+"c", true),
-			}
-			var deliveries sync.WaitGroup
-			for i, e := range events {
-				if order == "together" {
-					deliveries.Go(func() { f.deliver(t, ok, e) })
-				} else {
-					f.deliver(t, ok, events[order[i]-'0'])
-				}
-			}
-			deliveries.Wait()
-			f.deliver(t, ok, events...)
-			f.wantLicenses(t, buyer, "3 cad for 59 days", "3 cam for ever")
-			f.wantKey(t, buyer, 3)
-		}
-	})
-
-	t.Run("a subscription outlives the refund of its first period", func(t *testing.T) {
-		first := f.checkout("c", "cho@example.com", 3, monthlyCad)
-		f.deliver(t, ok, f.invoice("c", "c", "subscription_create", 31), first, refund("c", true))
-		f.wantLicenses(t, "cho@example.com")
-
-		f.deliver(t, ok, f.invoice("c2", "c", "subscription_cycle", 28))
-		f.wantLicenses(t, "cho@example.com", "3 cad for 28 days")
-	})
-
-	t.Run("a chargeback suspends the buyer until it is decided", func(t *testing.T) { // M8
-		const buyer = "dan@example.com"
-		first, second := f.checkout("d1", buyer, 1, yearOfCad), f.checkout("d2", buyer, 2, yearOfCad)
-		opened := dispute("d1", "funds_withdrawn", "needs_response", 50)
-		f.deliver(t, failed, opened)
-		f.deliver(t, ok, first, second, opened, dispute("d2", "closed", "warning_closed", 45))
-		f.wantState(t, buyer, "suspended")
-
-		f.deliver(t, ok, dispute("d1", "closed", "won", 40), opened)
-		f.wantState(t, buyer, "active")
-
-		f.deliver(t, ok, dispute("d2", "funds_withdrawn", "needs_response", 30), dispute("d2", "closed", "lost", 20))
-		f.wantState(t, buyer, "active")
-		f.wantLicenses(t, buyer, "1 cad for 365 days")
 	})
 
 	t.Run("a retry makes up for an outage", func(t *testing.T) {
@@ -264,7 +222,7 @@ func TestShop(t *testing.T) {
 		f.wantLicenses(t, buyer)
 
 		id := f.addKey(t, "editions", "")
-		f.signingKey = "editions/vendor.key"
+		f.keyFile = "editions/vendor.key"
 		f.deliver(t, ok, edition)
 
 		f.licet(t, "vendor endorse --key vendor.key --out record --revokes "+id)
@@ -272,4 +230,63 @@ func TestShop(t *testing.T) {
 		f.deliver(t, failed, f.checkout("i4", buyer, 1, yearOfCad))
 		f.wantLicenses(t, buyer, "1 cadpro for 365 days")
 	})
+
+	f.addKey(t, "plans", "")
+	f.keyFile = "plans/vendor.key"
+	t.Run("changes of plan", f.testChanges)
+}
+
+func (f *fixture) testDisputes(t *testing.T) {
+	t.Run("a chargeback withholds its own order until it is won", func(t *testing.T) {
+		const buyer = "dan@example.com"
+		first, second := f.checkout("d1", buyer, 1, yearOfCad), f.checkout("d2", buyer, 2, yearOfCad)
+		opened := dispute("d1", "funds_withdrawn", "needs_response", 50)
+		f.deliver(t, failed, opened)
+		f.deliver(t, ok, first, second, opened, dispute("d1", "closed", "lost", 45))
+		f.wantLicenses(t, buyer, "2 cad for 365 days")
+		f.wantKey(t, buyer, 2)
+
+		f.deliver(t, ok, dispute("d1", "funds_reinstated", "won", 40), opened)
+		f.wantLicenses(t, buyer, "1 cad for 365 days", "2 cad for 365 days")
+	})
+
+	t.Run("each status", func(t *testing.T) {
+		for status, want := range map[string][]string{
+			"needs_response": nil, "under_review": nil, "appeal_needs_response": nil, "appeal_under_review": nil,
+			"lost": nil, "won": {"1 cad for 365 days"}, "prevented": {"1 cad for 365 days"},
+			"warning_needs_response": {"1 cad for 365 days"}, "warning_under_review": {"1 cad for 365 days"},
+			"warning_closed": {"1 cad for 365 days"},
+		} {
+			buyer := status + "@example.com"
+			f.deliver(t, ok, f.checkout(status, buyer, 1, yearOfCad), dispute(status, "closed", status, 0))
+			f.wantLicenses(t, buyer, want...)
+		}
+		f.deliver(t, failed, dispute("won", "closed", "novel", 0))
+
+		f.deliver(t, ok, event("charge.dispute.closed", 0,
+			`{"payment_intent": "pi_prevented", "status": "prevented", "balance_transactions": [{"amount": -900}]}`))
+		f.wantLicenses(t, "prevented@example.com")
+	})
+
+	t.Run("its end resumes a buyer whom 0.9.0 has suspended, but not one whom the vendor has", func(t *testing.T) {
+		const buyer = "sue@example.com"
+		f.deliver(t, ok, f.checkout("s", buyer, 1, yearOfCad))
+		f.run(t, "customer suspend --event-time="+time.Now().Add(-time.Hour).UTC().Format(time.RFC3339)+" "+buyer)
+		f.deliver(t, ok, dispute("s", "closed", "won", 0))
+		f.wantState(t, buyer, "active")
+
+		f.licet(t, "customer suspend "+buyer)
+		f.deliver(t, ok, dispute("s", "closed", "won", 0))
+		f.wantState(t, buyer, "suspended")
+	})
+}
+
+func TestMailTimesOut(t *testing.T) {
+	t.Setenv("SMTP_USER", "")
+	silent := listen(t)
+	m, err := newMailer(silent.Addr().String(), "sales@north.example", 50*time.Millisecond)
+	check(t, err)
+	if err := m.sendKey(t.Context(), "ann@example.com", "KEY"); !errors.Is(err, os.ErrDeadlineExceeded) {
+		t.Errorf("a server that never answers gives %v", err)
+	}
 }
