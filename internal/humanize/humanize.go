@@ -8,6 +8,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 	"unicode/utf8"
 
 	"github.com/licet/licet/fsm/signed"
@@ -287,10 +288,14 @@ func FormatElapsed(d time.Duration) string {
 	return fmt.Sprintf("%d s", max(0, d/time.Second))
 }
 
-// ShellQuote quotes a text for a suggested command, if a shell would interpret it.
+// ShellQuote quotes a text for a suggested command, if a shell might interpret it. The result has no backtick, because
+// messages use those to mark where a command ends.
 func ShellQuote(text string) string {
-	if strings.ContainsAny(text, " '\"\\$`!*?&|;<>()[]{}~#") {
-		return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	isSpecial := func(r rune) bool {
+		return !unicode.IsLetter(r) && !unicode.IsDigit(r) && !strings.ContainsRune("@%+=:,./_-", r)
 	}
-	return text
+	if !strings.ContainsFunc(text, isSpecial) && !strings.HasPrefix(text, "=") { // zsh expands =ls
+		return text
+	}
+	return "'" + strings.NewReplacer("'", `'\''`, "`", `'$'\x60''`).Replace(text) + "'"
 }
