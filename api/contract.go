@@ -58,6 +58,7 @@ func (s *service) getContract(c *call, v *fsm.View) (any, error) {
 		return nil, contractNotFound(c.PathValue("id"))
 	}
 	out := convert.ContractWithDocument(v, contract)
+	out.SoldTo = convert.SoldTo(v, c.principal, contract.Key())
 	out.CustomerDiffersFrom = similarContractsOfOtherCustomers(v, c.principal, contract.Contract)
 	return out, nil
 }
@@ -103,6 +104,7 @@ func (s *service) putContract(c *call) (any, error) {
 	}
 	status := s.importedContractStatus(v, accepted, result)
 	out := convert.ContractWithDocument(v, status)
+	out.SoldTo = convert.SoldTo(v, c.principal, status.Key())
 	out.Dropped = result.Dropped             // the revisions that this one has cancelled
 	out.Losses = s.previewLosses(c, command) // the seats that pools would lose
 	out.CustomerDiffersFrom = similarContractsOfOtherCustomers(v, c.principal, status.Contract)
@@ -120,7 +122,7 @@ func (s *service) putContract(c *call) (any, error) {
 	}
 	out.Warnings = append(out.Warnings, warnings.GapsInContract(v, c.principal, status.Contract)...)
 	out.Warnings = append(out.Warnings, warnings.Unbound(status.Contract)...)
-	out.Warnings = append(out.Warnings, warnings.OtherSigner(before, status.Contract)...)
+	out.Warnings = append(out.Warnings, warnings.OtherSigner(before, status.Contract, out.SoldTo != "")...)
 	return out, nil
 }
 

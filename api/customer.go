@@ -105,7 +105,7 @@ func (s *service) getCustomer(c *call) (any, error) {
 		return nil, err
 	}
 	out := convert.Customer(v, customer, s.nowMs())
-	out.Details = s.visibilityOf(c, v).customerDetails(customer)
+	out.Details, out.Condition = s.visibilityOf(c, v).customerDetails(customer)
 	return c.withETag(customer.Revision(), out), nil
 }
 

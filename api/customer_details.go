@@ -20,7 +20,7 @@ import (
 const maxDetailRows = 50
 
 // customerDetails returns what the caller may see of the view's customer, and whether they can work (rule M15).
-func (v *visibility) customerDetails(customer *contracts.Customer) *apiv1.CustomerDetails {
+func (v *visibility) customerDetails(customer *contracts.Customer) (_ *apiv1.CustomerDetails, condition string) {
 	keys := slices.Concat(v.view.Tokens(0, math.MaxInt), v.view.RevokedTokens(0, math.MaxInt))
 	keys = slices.DeleteFunc(keys, func(x *tokens.Token) bool {
 		return !x.IsCustomersClient() || !v.hasRight(roles.MayReadTokens)
@@ -41,7 +41,7 @@ func (v *visibility) customerDetails(customer *contracts.Customer) *apiv1.Custom
 		Actor: v.call.actor, CoversPool: v.coversPool, NowMs: v.nowMs(),
 	}
 	diagnosis.Run(keys)
-	return details
+	return details, diagnosis.Condition()
 }
 
 func (v *visibility) contractWithOrders(status accounts.ContractStatus) apiv1.Contract {

@@ -28,12 +28,13 @@ func (s *service) listCustomers(c *call) (any, error) {
 		return nil, err
 	}
 
-	var page apiv1.CustomerList
+	var v *fsm.View
+	var found []fsm.Renewal
+	customerOf := func(x fsm.Renewal) *contracts.Customer { return v.HostedCustomer(x.Contract.Customer()) }
 	s.customers.Read(s.Node.View, func(list customers.Current) {
-		v := list.View
+		v = list.View
 		c.setViewHeaders(v)
 		passes := customerFilter(only, v)
-		customerOf := func(x fsm.Renewal) *contracts.Customer { return v.HostedCustomer(x.Contract.Customer()) }
 		wanted := func(x fsm.Renewal) bool {
 			if !passes(x) {
 				return false
@@ -42,12 +43,18 @@ func (s *service) listCustomers(c *call) (any, error) {
 			nameMatches := matches(customer.Name) || matches(customer.Customer)
 			return nameMatches && (includeRemoved || customer.State != contracts.Removed)
 		}
-		found := fetchMatching(c.ctx, after, limit, list.After, fsm.Renewal.Cursor, wanted)
-
-		toAPI := func(x fsm.Renewal) apiv1.Customer { return convert.Customer(v, customerOf(x), s.nowMs()) }
-		lastCursor := func(apiv1.Customer) string { return found[limit-1].Cursor() }
-		page.Customers, page.Next, err = buildPage(c.ctx, found, limit, toAPI, lastCursor)
+		found = fetchMatching(c.ctx, after, limit, list.After, fsm.Renewal.Cursor, wanted)
 	})
+
+	toAPI := func(x fsm.Renewal) apiv1.Customer {
+		customer := customerOf(x)
+		out := convert.Customer(v, customer, s.nowMs())
+		_, out.Condition = s.visibilityOf(c, v.ForCustomer(out.ID)).customerDetails(customer)
+		return out
+	}
+	lastCursor := func(apiv1.Customer) string { return found[limit-1].Cursor() }
+	var page apiv1.CustomerList
+	page.Customers, page.Next, err = buildPage(c.ctx, found, limit, toAPI, lastCursor)
 	return page, err
 }
 

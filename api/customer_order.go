@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 
 	"google.golang.org/protobuf/proto"
 
@@ -87,7 +88,7 @@ func (s *service) addCustomer(c *call) (any, error) {
 		return nil, err
 	}
 	if err := o.readContract(); err != nil {
-		return nil, err
+		return nil, adviseSeller(err)
 	}
 	if o.alreadyLoaded && o.customerRecord().GetState() == contracts.Removed && !o.refundsPart {
 		// A late repeat must not bring the customer back.
@@ -105,10 +106,24 @@ func (s *service) addCustomer(c *call) (any, error) {
 		o.commitOrder, // the only stage that changes the cluster
 	} {
 		if err := stage(); err != nil {
-			return nil, err
+			return nil, adviseSeller(err)
 		}
 	}
 	return o.buildResponse()
+}
+
+// adviseSeller rewords an error that sends its reader to the vendor, because an order comes from the vendor.
+func adviseSeller(err error) error {
+	p := problems.From(err)
+	next := strings.NewReplacer(
+		"Ask the vendor to sign the", "Sign the", "ask the vendor to sign the", "sign the",
+		"Ask the vendor to issue", "Sign",
+		"Ask the vendor for a document signed", "Sign the contract", "ask the vendor for a document signed", "sign it",
+	).Replace(p.Next)
+	if next == p.Next {
+		return err
+	}
+	return p.WithNext(next)
 }
 
 func (s *service) newCustomerOrder(c *call) (*order, error) {

@@ -39,7 +39,7 @@ func (o *order) warnings() []string {
 	}
 	return slices.Concat(
 		o.revisionWarnings(), o.poolWarnings(), o.seatWarnings(), o.userWarnings(), o.waitingUserWarnings(),
-		noun.Sentences(noun.UserWarnings(convert.UserWarnings(o.plannedState, o.contract), o.Node.Wall())),
+		noun.Sentences(noun.UserWarnings(convert.UserWarnings(o.plannedState, o.contract), o.Node.Wall(), true)),
 	)
 }
 

@@ -155,3 +155,12 @@ func TestLapsedPoolStaysDue(t *testing.T) {
 	wantText(t, dueAfter(28), "monthly true")
 	wantText(t, dueAfter(2), "yearly false")
 }
+
+func TestSellerIsNotSentToTheVendor(t *testing.T) {
+	f := newFixture(t)
+	f.onboard(shopOrder{Document: purchase(t, "bolt", 1, "Bolt", 9)})
+	conflict := f.send("POST", "/v1/customers", shopOrder{Document: purchase(t, "bolt", 1, "Bolt", 6)}).want(409)
+	if next := into[struct{ Next string }](conflict).Next; next != "Sign the change as revision 2." {
+		t.Errorf("the seller is told: %s", next)
+	}
+}

@@ -132,7 +132,7 @@ func (s *service) getPermit(c *call, v *fsm.View) (any, error) {
 	}
 	permit, orderedNames := s.buildPermit(c, v, instance, names)
 	out.Accounts = orderedNames
-	out.Warnings = noun.ShrinkingAreas(convert.InstanceWithShortages(v, instance), permit.Issued)
+	out.Warnings = noun.ShrinkingAreas(convert.InstanceWithShortages(v, instance), permit.Issued, false)
 	out.Messages = slices.Concat(out.Warnings, permit.Messages(permit.Issued))
 	document, err := s.signPermit(c, v, permit)
 	if err != nil {

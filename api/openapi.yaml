@@ -10828,6 +10828,7 @@ components:
         revision: {type: integer, format: uint64, minimum: 1}
         customer: {type: string}
         customer_id: {type: string, description: "The id of the contract's customer, if the cluster hosts it.", x-go-type-skip-optional-pointer: true}
+        sold_to: {type: string, description: "The current name of that customer. Only the vendor's staff and shops get it.", x-go-type-skip-optional-pointer: true}
         email: {type: string, description: "The contract's contact address."}
         start: {type: string, format: date-time}
         expiry: {type: string, format: date-time}
@@ -11173,6 +11174,7 @@ components:
         name: {type: string}
         contact_address: {type: string, description: "The e-mail address that receives the customer's notifications.", x-go-type-skip-optional-pointer: true}
         state: {$ref: "#/components/schemas/CustomerState"}
+        condition: {type: string, description: "The result of the checks in `details`: `ok`, `problem` if the customer can work in spite of one, `unlicensed` if no license is in force, or else `blocked`. Later versions may add other values. Omitted in responses to writes.", x-go-type-skip-optional-pointer: true}
         state_since: {type: string, format: date-time, description: "When the customer was last suspended, resumed or removed."}
         event_time: {type: string, format: date-time, description: The time of the latest event that set the state. licet ignores older events (rule M8).}
         event_ignored: {type: boolean, description: "True if this suspension or resumption changed nothing, because a later event had overtaken it.", x-go-type-skip-optional-pointer: true}
@@ -11190,6 +11192,10 @@ components:
         due: {type: string, format: date-time, description: "The next time that a contract expires, taking imported renewals into account, or that a pool reaches its `valid_until`. If `ended` is true, the last such time."}
         ended: {type: boolean, description: "True if everything has expired, including grace periods."}
         contract: {$ref: "#/components/schemas/ContractName"}
+        products:
+          type: array
+          items: {type: string}
+          description: The products of `contract`.
         pool: {type: string, description: "The pool that expires at `due`, if it expires before its contract.", x-go-type-skip-optional-pointer: true}
         lapsed: {type: boolean, description: "True if `pool` was sold for a limited time and has expired in the last 30 days, while the customer has other licenses. `due` is then in the past.", x-go-type-skip-optional-pointer: true}
         trial: {type: boolean, description: True if the contract that expires at `due` is a trial.}
@@ -13287,6 +13293,7 @@ components:
         definition: {$ref: "#/components/schemas/PoolDefinition"}
         revision: {description: "The pool's revision, for `If-Match` (rule E4). It is the number of the audit entry that last changed the definition, or 0 if that change was made by a version of licet without revisions.", type: integer, format: uint64, minimum: 0}
         company_domain: {type: string, description: "The login domain of the cluster or the hosted customer, which `login_domain` overrides.", x-go-type-skip-optional-pointer: true}
+        sold_to: {type: string, description: "The name of the pool's hosted customer. Only the vendor's staff get it. Omitted in responses to writes.", x-go-type-skip-optional-pointer: true}
         state: {$ref: "#/components/schemas/PoolState"}
         created: {type: string, format: date-time}
         ends: {type: string, format: date-time, description: "The latest time at which the pool's leases expire (rules C5, P3). Omitted in responses to writes."}

@@ -44,7 +44,8 @@ func (s *service) listPools(c *call) (any, error) {
 	wanted := func(p *pools.Pool) bool {
 		ofCustomer := c.customer == "" || v.CustomerOf(p.Contract) == c.customer
 		hasProduct := product == "" || p.Product(product) != nil || p.Stock.GetUnits() == product
-		return ofCustomer && hasProduct && v.Covers(c.principal, p.Site, p.Contract) && matches(p.Name) &&
+		return ofCustomer && hasProduct && v.Covers(c.principal, p.Site, p.Contract) &&
+			(matches(p.Name) || matches(convert.SoldTo(v, c.principal, p.Contract))) &&
 			(!onlyFull || t.PoolStatus(p).UnderPressure())
 	}
 
@@ -58,7 +59,7 @@ func (s *service) listPools(c *call) (any, error) {
 		}
 	})
 	cursorOf := func(x apiv1.Pool) string { return x.Definition.Name }
-	page.Pools, page.Next, err = buildPage(c.ctx, found, limit, convert.PoolsIn(t), cursorOf)
+	page.Pools, page.Next, err = buildPage(c.ctx, found, limit, convert.PoolsFor(v, c.principal), cursorOf)
 	return page, err
 }
 
@@ -99,6 +100,7 @@ func (s *service) encodePool(c *call, v *fsm.View, name string, spent []uint64) 
 		return nil, problems.FromRefusal(refusal)
 	}
 	pool := convert.PoolStatus(status)
+	pool.SoldTo = convert.SoldTo(v, c.principal, status.Contract)
 	if c.customer == "" { // a hosted customer sees nothing about the cluster's nodes
 		pool.Use.Standby = convert.StandbySeats(v, status.Pool, spent)
 	}

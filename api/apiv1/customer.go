@@ -6,3 +6,11 @@ const (
 	CustomerSuspended CustomerState = "suspended"
 	CustomerRemoved   CustomerState = "removed"
 )
+
+// The conditions of a hosted customer, which say whether they can work.
+const (
+	CustomerOK         = "ok"
+	CustomerHasProblem = "problem"
+	CustomerUnlicensed = "unlicensed"
+	CustomerBlocked    = "blocked"
+)

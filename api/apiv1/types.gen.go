@@ -2074,7 +2074,10 @@ type Contract struct {
 
 	// Shortfalls The purchased seats that no pool can grant. Each product appears under only one of the customer's contracts. Only returned in the list of contracts, if you may list pools.
 	Shortfalls []Shortfall `json:"shortfalls,omitempty"`
-	Start      time.Time   `json:"start"`
+
+	// SoldTo The current name of that customer. Only the vendor's staff and shops get it.
+	SoldTo string    `json:"sold_to,omitempty"`
+	Start  time.Time `json:"start"`
 
 	// TrialDays For a trial, the number of days that it lasts from when the cluster first imported it.
 	TrialDays uint32 `json:"trial_days,omitempty"`
@@ -2205,6 +2208,9 @@ type Customer struct {
 	// Active The number of active named users.
 	Active uint64 `json:"active"`
 
+	// Condition The result of the checks in `details`: `ok`, `problem` if the customer can work in spite of one, `unlicensed` if no license is in force, or else `blocked`. Later versions may add other values. Omitted in responses to writes.
+	Condition string `json:"condition,omitempty"`
+
 	// ContactAddress The e-mail address that receives the customer's notifications.
 	ContactAddress string `json:"contact_address,omitempty"`
 
@@ -2241,6 +2247,9 @@ type Customer struct {
 
 	// Pool The pool that expires at `due`, if it expires before its contract.
 	Pool string `json:"pool,omitempty"`
+
+	// Products The products of `contract`.
+	Products *[]string `json:"products,omitempty"`
 
 	// RecommendFewerSeats True if recommendations may suggest giving up the customer's seats.
 	RecommendFewerSeats bool `json:"recommend_fewer_seats,omitempty"`
@@ -4570,6 +4579,9 @@ type Pool struct {
 
 	// Shrinks The next time that a pool loses seats or units, because one of its contracts expires without a renewal, or because its contracts then grant less than is in use now (rule C11).
 	Shrinks *PoolShrinking `json:"shrinks,omitempty"`
+
+	// SoldTo The name of the pool's hosted customer. Only the vendor's staff get it. Omitted in responses to writes.
+	SoldTo string `json:"sold_to,omitempty"`
 
 	// State The state of a pool. An `active` pool grants seats. An `inactive` pool grants none until you activate it (rule P6). An `ended` pool has expired, and grants none until you extend `valid_until` or the contract. A `deleting` pool disappears once its leases and tickets have ended.
 	State PoolState `json:"state"`

@@ -307,6 +307,7 @@ schemas:
       revision: {type: integer, format: uint64, minimum: 1}
       customer: {type: string}
       customer_id: {type: string, description: "The id of the contract's customer, if the cluster hosts it."}
+      sold_to: {type: string, description: "The current name of that customer. Only the vendor's staff and shops get it."}
       email: {type: string, description: "The contract's contact address."}
       start: {type: string, format: date-time}
       expiry: {type: string, format: date-time}

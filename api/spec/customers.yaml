@@ -255,6 +255,11 @@ schemas:
       name: {type: string}
       contact_address: {type: string, description: The e-mail address that receives the customer's notifications.}
       state: CustomerState
+      condition:
+        type: string
+        description: >-
+          The result of the checks in `details`: `ok`, `problem` if the customer can work in spite of one, `unlicensed`
+          if no license is in force, or else `blocked`. Later versions may add other values. Omitted in responses to writes.
       state_since: {type: string, format: date-time, description: "When the customer was last suspended, resumed or removed."}
       event_time: {type: string, format: date-time,
         description: "The time of the latest event that set the state. licet ignores older events (rule M8)."}
@@ -276,6 +281,7 @@ schemas:
           `valid_until`. If `ended` is true, the last such time.
       ended: {type: boolean, description: "True if everything has expired, including grace periods."}
       contract: ContractName
+      products: {type: array, items: {type: string}, pointer: true, description: The products of `contract`.}
       pool: {type: string, description: "The pool that expires at `due`, if it expires before its contract."}
       lapsed:
         type: boolean

@@ -1187,6 +1187,8 @@ schemas:
         minimum: 0
       company_domain: {type: string,
         description: "The login domain of the cluster or the hosted customer, which `login_domain` overrides."}
+      sold_to: {type: string,
+        description: "The name of the pool's hosted customer. Only the vendor's staff get it. Omitted in responses to writes."}
       state: PoolState
       created: {type: string, format: date-time}
       ends: {type: string, format: date-time,

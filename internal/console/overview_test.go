@@ -57,10 +57,13 @@ func troubledCompany(hosted ...string) map[string]http.HandlerFunc {
 		if slices.Contains(hosted, id) {
 			customer = id
 		}
-		contracts = append(contracts, fmt.Sprintf(`{"id":%q,"customer_id":%q,"expiry":%q,"ends":%[3]q}`,
+		contracts = append(contracts, fmt.Sprintf(`{"id":%q,"sold_to":%q,"expiry":%q,"ends":%[3]q}`,
 			id, customer, soon))
 	}
 	queued := strings.Replace(consoletest.SharedPool, `"use":{`, `"use":{"waiting":2,`, 1)
+	if slices.Contains(hosted, "acme") {
+		queued = strings.Replace(queued, `"use":{`, `"sold_to":"acme","use":{`, 1)
+	}
 	return map[string]http.HandlerFunc{
 		"/v1/contracts":           consoletest.Respond(200, `{"contracts":[`+strings.Join(contracts, ",")+`]}`),
 		"/v1/pools":               consoletest.Respond(200, `{"pools":[`+queued+`]}`),
@@ -157,7 +160,7 @@ func TestOverviewShowsShortfalls(t *testing.T) {
 	send := consoletest.SignIn(t, map[string]http.HandlerFunc{
 		"/v1/customers": consoletest.Respond(200, `{"customers":[{"id":"Bolt"}]}`),
 		"/v1/contracts": consoletest.Respond(200, `{"contracts":[
-			{"id":"b","customer":"Bolt","customer_id":"Bolt","shortfalls":[
+			{"id":"b","customer":"Bolt","sold_to":"Bolt","shortfalls":[
 				{"product":"cad","bought":8,"usable":5,"cause":"size","pool":"small"},
 				{"product":"cam","bought":9,"usable":1,"cause":"fixed","pool":"monthly"}]}]}`),
 	})

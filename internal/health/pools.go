@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"net/http"
 	"slices"
@@ -66,17 +67,19 @@ func (r *Report) checkPoolList(pools []apiv1.Pool, sites []string) {
 	for _, pool := range pools {
 		r.checkRestrictions(pool.Definition)
 		r.checkStandby(pool.Definition, sites)
-		r.addPoolWarnings(noun.PoolWarnings(pool, time.Now()))
-		r.addPoolWarnings(noun.StoppedPoolWarnings(pool))
+		r.warnAbout("pools", pool.SoldTo, noun.PoolWarnings(pool, time.Now())...)
+		r.warnAbout("pools", pool.SoldTo, noun.StoppedPoolWarnings(pool)...)
+		r.warnAbout("pools", pool.SoldTo, noun.OversizedPoolWarnings(pool)...)
 	}
-	r.addPoolWarnings(noun.StaleServerWarnings(pools))
-	r.addPoolWarnings(noun.LicenseExpiryWarnings(pools, time.Now()))
+	r.warnAbout("pools", "", noun.StaleServerWarnings(pools)...)
+	r.warnAbout("pools", "", noun.LicenseExpiryWarnings(pools, time.Now())...)
 	r.checkTrustedGroups(pools)
 }
 
-func (r *Report) addPoolWarnings(warnings []noun.Warning) {
+// warnAbout adds warnings about something that may have been sold to a hosted customer.
+func (r *Report) warnAbout(check, soldTo string, warnings ...noun.Warning) {
 	for _, warning := range warnings {
-		r.Warn("pools", warning.Next, "%s", warning.What)
+		r.Warn(check, warning.Next, "%s", warning.About(soldTo).What)
 	}
 }
 
@@ -148,8 +151,8 @@ func (r *Report) checkGracePeriods(pools []apiv1.Pool, routine *apiv1.RoutinePoo
 	}
 }
 
-// checkContracts warns of contracts whose vendor key was revoked, and of contracts that are bound to another cluster's
-// key. It reports nothing if the token may not read contracts.
+// checkContracts warns of contracts whose vendor key was revoked, that are bound to another cluster's key, or that are
+// over-allocated. It reports nothing if the token may not read contracts.
 func (r *Report) checkContracts(ctx context.Context, c *client.Client) {
 	fetch := func(after string) (*client.Answer[apiv1.ContractList], error) {
 		return c.Contracts(ctx, client.ContractPage{After: after}, client.NeedingAttention())
@@ -162,24 +165,57 @@ func (r *Report) checkContracts(ctx context.Context, c *client.Client) {
 
 func (r *Report) checkContractList(contracts []apiv1.Contract) {
 	for _, contract := range contracts {
-		if contract.VendorKeyRevoked && !contract.Ended {
-			const next = "Ask the vendor whether the contract is genuine, and for a copy signed with a valid key. " +
-				"The revision can stay the same."
-			r.Warn("contracts", next,
-				"contract %s is signed by vendor key %s, which was revoked", contract.ID, contract.VendorKey)
+		if !contract.Ended {
+			r.warnAbout("contracts", contract.SoldTo, signatureWarnings(contract)...)
+			r.warnAbout("contracts", contract.SoldTo, allocationWarnings(contract)...)
 		}
-		for _, warning := range noun.UserWarnings(contract.UserWarnings, time.Now()) {
-			r.Warn("contracts", warning.Next, "contract %s of %s: %s", contract.ID, contract.Customer, warning.What)
-		}
-		if contract.Unproven && !contract.Ended {
-			r.Warn("contracts",
-				"Send the vendor this cluster's key (`licet cluster keys` shows it), and ask them to sign the "+
-					"contract for that key.",
-				"contract %s is bound to cluster key %s, which is not this cluster's key or a proven predecessor of "+
-					"it, so the vendor's programs reject its seats", contract.ID, contract.ClusterKey)
+		for _, warning := range noun.UserWarnings(contract.UserWarnings, time.Now(), contract.SoldTo != "") {
+			r.Warn("contracts", warning.Next, "contract %s of %s: %s",
+				contract.ID, strings.ReplaceAll(noun.CustomerOf(contract), "`", "'"), warning.What)
 		}
 	}
 	r.checkShortfalls(contracts)
+}
+
+// signatureWarnings says why the vendor has to sign a contract again.
+func signatureWarnings(c apiv1.Contract) (list []noun.Warning) {
+	replaceKey := "Ask the vendor whether the contract is genuine, and for a copy signed with a valid key. " +
+		"The revision can stay the same."
+	bind := "Send the vendor this cluster's key (`licet cluster keys` shows it), and ask them to sign the " +
+		"contract for that key."
+	if c.SoldTo != "" {
+		replaceKey = "If you have sold this license, sign it again with an active key."
+		bind = "Sign the contract again for this cluster's key, which `licet cluster keys` shows."
+	}
+
+	if c.VendorKeyRevoked {
+		what := fmt.Sprintf("contract %s is signed by vendor key %s, which was revoked", c.ID, c.VendorKey)
+		list = append(list, noun.Warning{What: what, Next: replaceKey})
+	}
+	if c.Unproven {
+		what := fmt.Sprintf("contract %s is bound to cluster key %s, which is not this cluster's key or a proven "+
+			"predecessor of it, so the vendor's programs reject its seats", c.ID, c.ClusterKey)
+		list = append(list, noun.Warning{What: what, Next: bind})
+	}
+	return list
+}
+
+// allocationWarnings names the products of which a contract grants less than its pools have, as after a reduction.
+func allocationWarnings(c apiv1.Contract) []noun.Warning {
+	var excess []string
+	for _, x := range noun.ContractProductsOf(c) {
+		if x.Over > 0 {
+			excess = append(excess, fmt.Sprintf("%d of %s instead of %d", x.Promised, x.Name, x.Quantity))
+		}
+	}
+	if excess == nil {
+		return nil
+	}
+	return []noun.Warning{{
+		What: "the pools of contract " + c.ID + " have more seats than it grants: " + humanize.AbbreviateList(excess),
+		Next: "Make them smaller with `licet pool update POOL --size N`. " +
+			"`licet pool list --contract " + c.ID + "` lists them.",
+	}}
 }
 
 // checkShortfalls reports purchased seats that no pool can grant. That is at most a warning, because an operator may
@@ -195,12 +231,8 @@ func (r *Report) checkShortfalls(contracts []apiv1.Contract) {
 				continue
 			}
 			products = append(products, shortfall.Product)
-			switch warning := noun.ShortfallWarning(contract, shortfall); {
-			case len(products) > maxWarnings:
-			case contract.CustomerID != "":
-				r.Warn("seats", warning.Next, "customer %s: %s", contract.Customer, warning.What)
-			default:
-				r.Warn("seats", warning.Next, "%s", warning.What)
+			if len(products) <= maxWarnings {
+				r.warnAbout("seats", contract.SoldTo, noun.ShortfallWarning(contract, shortfall))
 			}
 		}
 		if len(products) > maxWarnings {

@@ -58,7 +58,9 @@ func (r *reportRun) answerRecommendations() error {
 		result.CountsUnits = product.SeatOrUnit == "unit"
 		r.Recommendations = append(r.Recommendations, result)
 	}
-	if len(products) == 0 && r.question.Product != "" {
+	if view := r.source.State; view != nil && view.CustomerCount() > 0 && !r.askedByCustomer() {
+		r.notef("the recommendations leave out the seats of hosted customers")
+	} else if len(products) == 0 && r.question.Product != "" {
 		r.notef("no pool had the product %s at the end of this period", r.question.Product)
 	}
 	return nil
@@ -188,14 +190,13 @@ func (r *reportRun) readProductUsage() ([]*recommend.ProductUsage, error) {
 func (r *reportRun) readUsageOf(seatOrUnit, only string, levels stats.Level) ([]*recommend.ProductUsage, error) {
 	pools := map[poolProduct]*recommend.PoolUsage{}
 	products := map[recommend.ProductKey]*recommend.ProductUsage{}
-	isSold := r.soldBesideOwnUse()
 	addPool := func(hour *stats.Hour) stats.Label {
 		stock := r.unitPools[hour.Pool]
 		if (stock != nil) != (seatOrUnit == "unit") || (stock != nil && !r.asksAboutUnitsOf(stock)) {
 			return stats.Label{}
 		}
 		key := poolProduct{hour.Pool, cmp.Or(stock.GetUnits(), hour.Product)}
-		if isSold(hour.Contract, key.Product) {
+		if r.isSold(hour.Contract) {
 			return stats.Label{}
 		}
 		if pools[key] == nil {
@@ -239,26 +240,11 @@ func (r *reportRun) readUsageOf(seatOrUnit, only string, levels stats.Level) ([]
 	return slices.Collect(maps.Values(products)), nil
 }
 
-// soldBesideOwnUse returns a test for the seats that a hosted customer has of a product that the cluster's owner uses
-// too. The owner can't move or drop those, and doesn't buy them, so the recommendation leaves them out.
-func (r *reportRun) soldBesideOwnUse() func(contract, product string) bool {
+// isSold reports whether a contract is a hosted customer's, and somebody else has asked. The cluster's owner can't move
+// or drop those seats, and doesn't buy them, so the recommendation leaves them out.
+func (r *reportRun) isSold(contract string) bool {
 	view := r.source.State
-	if view == nil || r.askedByCustomer() {
-		return func(string, string) bool { return false }
-	}
-
-	own := map[string]bool{}
-	for _, pool := range view.PoolDefinitions() {
-		if view.IsHosted(view.CustomerOf(pool.Contract)) || !r.source.maySee(pool.Pool, r.source.Now) {
-			continue
-		}
-		for _, product := range pool.Products {
-			own[base.ProductKey(contracts.VendorOf(pool.Contract), cmp.Or(pool.Stock.GetUnits(), product.Name))] = true
-		}
-	}
-	return func(contract, product string) bool {
-		return own[base.ProductKey(contracts.VendorOf(contract), product)] && view.IsHosted(view.CustomerOf(contract))
-	}
+	return view != nil && !r.askedByCustomer() && view.IsHosted(view.CustomerOf(contract))
 }
 
 // asksAboutUnitsOf reports whether the question names no product, a pool's units, or a product that costs some.

@@ -19,6 +19,7 @@ func ContractsIn(
 	shortfalls := Shortfalls(v, caller, list)
 	return func(x accounts.ContractStatus) apiv1.Contract {
 		out := Contract(v, x)
+		out.SoldTo = SoldTo(v, caller, x.Key())
 		out.Shortfalls = shortfalls[x.Key()]
 		if shortfalls != nil && x.UserGrant != nil && v.GroupOf(x.Key()).Leading(v.Now) == x.Contract {
 			out.UserWarnings = UrgentUserWarnings(v, x.Contract, false)

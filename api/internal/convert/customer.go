@@ -10,6 +10,8 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/pooling"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/roles"
 )
 
 // CustomerStates has the API's name of each state.
@@ -43,6 +45,7 @@ func Customer(v *fsm.View, customer *contracts.Customer, nowMs int64) apiv1.Cust
 		out.Pool = renewal.Pool
 		out.Lapsed = renewal.Lapsed
 		out.Contract = renewal.Contract.Key()
+		out.Products = OptionalList(renewal.Contract.ProductNames())
 		out.Trial = renewal.Contract.Doc.TrialDays > 0
 	}
 	v = v.ForCustomer(customer.Customer)
@@ -50,6 +53,30 @@ func Customer(v *fsm.View, customer *contracts.Customer, nowMs int64) apiv1.Cust
 	out.Refusals = countRecentDenials(v, nowMs)
 	out.OpenRequests = countOpenRequests(v)
 	return out
+}
+
+// SoldTo returns the name of a contract's hosted customer, if the caller is on the vendor's side. To everybody else,
+// the contract is one that they have bought, and the result is "".
+func SoldTo(v *fsm.View, caller roles.Principal, contract string) string {
+	customer := v.HostedCustomer(v.CustomerOf(contract))
+	if customer == nil || caller.Scope.Customer != "" {
+		return ""
+	}
+	if caller.Role == roles.Vendor || caller.DenialReason(roles.MayRead) == "" ||
+		caller.DenialReason(roles.MaySell) == "" {
+		return customer.Name
+	}
+	return ""
+}
+
+// PoolsFor is PoolsIn for a caller, who may be the vendor of the pools.
+func PoolsFor(v *fsm.View, caller roles.Principal) func(*pools.Pool) apiv1.Pool {
+	toAPI := PoolsIn(v.SeatTables())
+	return func(p *pools.Pool) apiv1.Pool {
+		out := toAPI(p)
+		out.SoldTo = SoldTo(v, caller, p.Contract)
+		return out
+	}
 }
 
 func countOpenRequests(v *fsm.View) (n uint64) {

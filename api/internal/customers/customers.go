@@ -54,8 +54,9 @@ func (l *List) Read(latest func() *fsm.View, use func(Current)) {
 // needsAttention runs the doctor's own checks on one customer's view.
 func needsAttention(v *fsm.View) bool {
 	all := v.Contracts("", math.MaxInt)
-	contracts := convert.List(all, convert.ContractsIn(v, roles.Principal{Role: roles.Root}, all))
-	return health.NeedsAttention(contracts, convert.List(v.PoolDefinitions(), convert.PoolsIn(v.SeatTables())))
+	vendor := roles.Principal{Role: roles.Root}
+	contracts := convert.List(all, convert.ContractsIn(v, vendor, all))
+	return health.NeedsAttention(contracts, convert.List(v.PoolDefinitions(), convert.PoolsFor(v, vendor)))
 }
 
 // IsRoutine reports whether a contract belongs to a hosted customer who needs no attention. The zero Current

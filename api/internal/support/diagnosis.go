@@ -36,6 +36,22 @@ type Diagnosis struct {
 	Actor      string
 	CoversPool func(pool string) bool
 	NowMs      int64
+
+	// hasLicense is true once Run has found a license in force.
+	hasLicense bool
+}
+
+// Condition sums up what Run has found, for a list of customers.
+func (d *Diagnosis) Condition() string {
+	switch {
+	case d.CanWork && len(d.Problems) == 0:
+		return apiv1.CustomerOK
+	case d.CanWork:
+		return apiv1.CustomerHasProblem
+	case !d.hasLicense && d.Customer.State == contracts.Active:
+		return apiv1.CustomerUnlicensed
+	}
+	return apiv1.CustomerBlocked
 }
 
 func (d *Diagnosis) addProblem(format string, args ...any) {
@@ -71,6 +87,7 @@ func (d *Diagnosis) Run(keys []*tokens.Token) {
 	}
 	hasUsers := func(c *contracts.Contract) bool { return len(c.Users) > 0 && c.InForce(d.View.Now) }
 	if slices.ContainsFunc(d.View.CustomerContracts(d.Customer.Customer), hasUsers) {
+		d.hasLicense = true
 		usable = append(usable, "their named-user licenses")
 	} else if len(products) == 0 {
 		d.addProblem("The customer has no license in force.")
@@ -158,6 +175,7 @@ func (d *Diagnosis) checkProduct(product string) (works bool, stuckHost string) 
 	if !d.checkLicense(product) {
 		return false, ""
 	}
+	d.hasLicense = true
 
 	holders := slices.DeleteFunc(slices.Clone(d.Leases), func(l apiv1.Lease) bool { return l.Product != product })
 	last := d.lastUnserved(product)

@@ -22,7 +22,7 @@ import (
 var capacityAdvice = map[refusals.NoneFree]string{
 	refusals.NonePromised:   "Make another pool of the contract smaller, with `licet pool update POOL --size N`.",
 	refusals.NoneShare:      "Ask an operator to raise the quota.",
-	refusals.NoneNotGranted: "Ask the vendor if you need more seats.",
+	refusals.NoneNotGranted: "More seats need a larger contract.",
 }
 
 func isExtended(before, after *fsmpb.Pool) bool {

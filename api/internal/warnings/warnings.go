@@ -64,11 +64,15 @@ func Unbound(c *contracts.Contract) (list Sentences) {
 
 // OtherSigner warns if programs that work today may reject a contract because of the key that has signed it (rule C9).
 // before is the view from before the contract was loaded.
-func OtherSigner(before *fsm.View, c *contracts.Contract) (list Sentences) {
+func OtherSigner(before *fsm.View, c *contracts.Contract, forVendor bool) (list Sentences) {
 	key := before.KeyLeftBehind(c)
+	get := "Ask the vendor for"
+	if forVendor {
+		get = "Find"
+	}
 	list.addIf(key != "", "Key %s has signed this contract, so applications that have only the vendor's key %s "+
-		"will reject its seats. Ask the vendor for the key rotation record that links the two keys, such as "+
-		"vendor-spare.record. Load it with `licet contract vendor key apply FILE`.", c.Signer, key)
+		"will reject its seats. %s the key rotation record that links the two keys, such as "+
+		"vendor-spare.record. Load it with `licet contract vendor key apply FILE`.", c.Signer, key, get)
 	return list
 }
 

@@ -52,7 +52,7 @@ func TestNewCustomer(t *testing.T) {
 		t.Errorf("the overview doesn't begin with Crane's renewal: %s", overview)
 	}
 	for _, list := range []string{v.Send("/customers", "").Body, c.Fails(0, "customer", "list")} {
-		if !regexp.MustCompile(`(?s)Crane.*pool crane.*Bolt.*contract bolt`).MatchString(list) {
+		if !regexp.MustCompile(`(?s)Crane.*pool crane.*Bolt.*(contract bolt|>cad<)`).MatchString(list) {
 			t.Errorf("Crane is not listed before Bolt: %s", list)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // IsHostedCustomer reports whether the user is a hosted customer. How the vendor runs the cluster is not their
@@ -88,13 +89,45 @@ func (req *Request) HostsCustomers() bool {
 	return err == nil && len(resp.Value.Customers) > 0
 }
 
+// SoldTo returns the name of a contract's hosted customer if the user is their vendor, and otherwise "".
+func (req *Request) SoldTo(contract string) string {
+	x, err := req.ReadContract(contract)
+	if err != nil {
+		return ""
+	}
+	return x.SoldTo
+}
+
+// NameCustomers adds the customer to each sold pool or contract in a table's column "Pool" or "Contract". It reads
+// each of them, so the table must have only the rows of one page.
+func (req *Request) NameCustomers(table *ui.Section) {
+	column := slices.IndexFunc(table.Head, func(x string) bool { return x == "Pool" || x == "Contract" })
+	if column < 0 || !req.HostsCustomers() {
+		return
+	}
+	soldTo := req.SoldTo
+	if table.Head[column] == "Pool" {
+		soldTo = func(name string) string {
+			pool, _ := Read(req, req.Client.Pool, name) // a deleted pool has only its name
+			return pool.SoldTo
+		}
+	}
+
+	titles := map[string]string{"": ""}
+	for _, row := range table.Rows {
+		name := row[column].Text
+		if _, known := titles[name]; !known {
+			titles[name] = noun.WithCustomer(name, soldTo(name))
+		}
+		row[column].Text = titles[name]
+	}
+}
+
 // RequestMoreLink returns the button that asks a contract's vendor for more, with further parameters for its form. A
 // user who hosts the contract's customer is that vendor, and gets none.
 func (req *Request) RequestMoreLink(contract string, parameters ...string) []ui.Link {
-	if req.HasRight(roles.MayRead) {
-		if x, err := req.ReadContract(contract); err == nil && x.CustomerID != "" {
-			return nil
-		}
+	if req.SoldTo(contract) != "" {
+		return nil
 	}
 	query := ui.QueryString(append([]string{"contract", contract}, parameters...)...)
 	return req.LinkIf(roles.MayOpenRequests, "Request more", "/new/request"+query)

@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/console/ui"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/remote"
 )
@@ -89,7 +90,7 @@ func (req *Request) ContractOrShowChooser() (*apiv1.Contract, error) {
 
 	table := page.AddTable("Contracts", "No contract is loaded yet.", "Contract", "Customer")
 	for _, contract := range list.Contracts {
-		table.AddRow(ui.Cell{Text: contract.ID, URL: req.URLWith("contract", contract.ID)}, contract.Customer)
+		table.AddRow(ui.Cell{Text: contract.ID, URL: req.URLWith("contract", contract.ID)}, noun.CustomerOf(contract))
 	}
 	table.Actions = req.LoadContractLink()
 	addPaging(req, table, "after", list.Next)

@@ -177,7 +177,7 @@ func InstanceWarnings(x instance) (lines []string) {
 }
 
 // UserWarnings describes the problems with named users that are due within WarnAhead (rules C11, I9).
-func UserWarnings(problems []apiv1.UserWarning, now time.Time) (list []Warning) {
+func UserWarnings(problems []apiv1.UserWarning, now time.Time, forVendor bool) (list []Warning) {
 	for _, x := range problems {
 		if x.Unallocated > 0 {
 			list = append(list, Warning{
@@ -189,6 +189,9 @@ func UserWarnings(problems []apiv1.UserWarning, now time.Time) (list []Warning) 
 		}
 		if drop := x.Shrinks; drop != nil && drop.At.Sub(now) <= WarnAhead {
 			when, next := "on ", "Ask the vendor for more, or block or delete %s by then."
+			if forVendor {
+				next = "The customer has to buy more, or block or delete %s by then."
+			}
 			if drop.Trial {
 				when = "when the trial ends on "
 				next += " Otherwise the newest users lose their licenses."
@@ -204,12 +207,12 @@ func UserWarnings(problems []apiv1.UserWarning, now time.Time) (list []Warning) 
 }
 
 // ShrinkingAreas says which areas of an instance will soon have too few licenses.
-func ShrinkingAreas(x instance, now time.Time) []string {
+func ShrinkingAreas(x instance, now time.Time, forVendor bool) []string {
 	var problems []apiv1.UserWarning
 	for _, area := range AreasOf(x) {
 		problems = append(problems, apiv1.UserWarning{Area: area.Name, Shrinks: area.Shrinks})
 	}
-	return Sentences(UserWarnings(problems, now))
+	return Sentences(UserWarnings(problems, now, forVendor))
 }
 
 // Sentences joins each warning with its next step.

@@ -21,7 +21,7 @@ var ContractColumns = Table[contract]{
 	{"contract", inDetails, "", func(x contract) any { return x.ID }},
 	{"vendor", inDetails, "", func(x contract) any { return x.Vendor }},
 	{"revision", inBoth | wideOnly, "", func(x contract) any { return x.Revision }},
-	{"customer", inBoth, "Customer", func(x contract) any { return x.Customer }},
+	{"customer", inBoth, "Customer", func(x contract) any { return Code{x.Customer, CustomerOf(x)} }},
 	{"", inConsole, "Areas and products", func(x contract) any {
 		return slices.Concat(slices.Sorted(maps.Keys(x.Areas)), slices.Sorted(maps.Keys(x.Products)))
 	}},
@@ -57,6 +57,9 @@ var ContractColumns = Table[contract]{
 	{"cluster|valid on cluster", inDetails, "", describeBoundCluster},
 }
 
+// CustomerOf returns the name of a contract's customer. Their vendor gets the current one.
+func CustomerOf(x contract) string { return cmp.Or(x.SoldTo, x.Customer) }
+
 // ContractArea is a part of an application for which a contract grants named users. Accounts is zero
 // unless the caller has fetched the totals.
 type ContractArea struct {
@@ -87,13 +90,14 @@ var ContractAreaColumns = Table[ContractArea]{
 // ContractProduct is a product of a contract with its name.
 type ContractProduct struct {
 	apiv1.Product
-	Name string
+	Name     string
+	contract *contract
 }
 
 // ContractProductsOf lists the products of a contract.
 func ContractProductsOf(x apiv1.Contract) (list []ContractProduct) {
 	for _, name := range slices.Sorted(maps.Keys(x.Products)) {
-		list = append(list, ContractProduct{x.Products[name], name})
+		list = append(list, ContractProduct{x.Products[name], name, &x})
 	}
 	return list
 }
@@ -104,13 +108,18 @@ var ContractProductColumns = Table[ContractProduct]{
 	{"model", inList, "License model", func(x ContractProduct) any { return Words(x.Model) }},
 	{"quantity", inList, "", func(x ContractProduct) any { return x.Quantity }},
 	{"overdraft", inList, "", func(x ContractProduct) any { return x.Overdraft }},
-	{"promised|allocated", inList, "Allocated to pools", func(x ContractProduct) any { return x.Promised }},
+	{"promised|allocated", inList, "Allocated to pools", func(x ContractProduct) any {
+		if x.Promised == 0 && x.contract.CustomerID != "" {
+			return Code{Code: "0"} // a sale puts the seats into a shared pool, which needs no allocation
+		}
+		return x.Promised
+	}},
 	{"used|in use", inList, "In use", func(x ContractProduct) any {
 		// A product that is paid for in units of another product may have no quantity to compare its use with.
 		if x.Quantity == 0 && x.Terms != nil && x.Terms.Uses != "" {
 			return x.Used
 		}
-		return Usage{x.Used, x.Quantity}
+		return UsageOf(x.Used, x.Quantity, x.contract.SoldTo)
 	}},
 	{"over|over-allocated?", inList, "", func(x ContractProduct) any { return x.Over }},
 	{"overdrawn?", inList, "", func(x ContractProduct) any { return x.Overdrawn }},
@@ -158,13 +167,20 @@ func contractState(c contract, activeWord, startsWord string) Text {
 	case c.VendorKeyRevoked:
 		state = Textf("%s, its vendor key revoked", state)
 	}
+	revision := c.Revision
 	for _, x := range FutureRevisions(c) {
-		state = Textf("%s; revision %s from %s", state, x.Revision, FirstDay(x.Start))
+		if x.Revision == revision {
+			state = Textf("%s; changes on %s", state, FirstDay(x.Start))
+		} else {
+			state = Textf("%s; revision %s from %s", state, x.Revision, FirstDay(x.Start))
+		}
+		revision = x.Revision
 	}
 	return state
 }
 
-// FutureRevisions lists the revisions of a contract that haven't started yet, earliest first.
+// FutureRevisions lists the revisions of a contract that haven't started yet, earliest first. An entry with the number
+// of the one before is a later period of the same revision.
 func FutureRevisions(c contract) []apiv1.NextRevision {
 	if c.Next == nil {
 		return nil
@@ -228,17 +244,21 @@ func SharedUserNotes(c contract) (lines []string) {
 		lines = append(lines, fmt.Sprintf("Its named users add up with those of %s, for the same instances.",
 			humanize.AbbreviateList(c.AddsUpWith)))
 	}
+	get := "ask the vendor for"
+	if c.SoldTo != "" {
+		get = "sign"
+	}
 	if len(c.SeparateFrom) > 0 {
 		lines = append(lines, fmt.Sprintf("The instances of %s can't use the named users of %s. If they should, "+
-			"ask the vendor for revisions of these contracts that name the same application.",
-			humanize.AbbreviateList(c.SeparateFrom), c.ID))
+			"%s revisions of these contracts that name the same application.",
+			humanize.AbbreviateList(c.SeparateFrom), c.ID, get))
 	}
 	if len(c.CustomerDiffersFrom) > 0 {
 		lines = append(lines, fmt.Sprintf("Its named users don't add up with those of %s, because the customer there "+
-			"isn't spelt %q. If they should, ask the vendor for revisions that name the same customer.",
-			humanize.AbbreviateList(c.CustomerDiffersFrom), c.Customer))
+			"isn't spelt %q. If they should, %s revisions that name the same customer.",
+			humanize.AbbreviateList(c.CustomerDiffersFrom), c.Customer, get))
 	}
-	return append(lines, Sentences(UserWarnings(c.UserWarnings, time.Now()))...)
+	return append(lines, Sentences(UserWarnings(c.UserWarnings, time.Now(), c.SoldTo != ""))...)
 }
 
 // UsersToRemove says how many active users a revision leaves without a license (rule C4).
@@ -347,10 +367,13 @@ func ReplacedRevisionNotes(c contract) (lines []string) {
 	if c.Ended {
 		reason = "was for a later period"
 	}
+	next := "If you bought both, ask the vendor to sign"
+	if c.SoldTo != "" {
+		next = "If the customer has paid for both, sign"
+	}
 	for _, revision := range c.Dropped {
 		lines = append(lines, fmt.Sprintf("Revision %d replaces revision %d, which %s. "+
-			"If you bought both, ask the vendor to sign the replaced one again with a higher revision number.",
-			c.Revision, revision, reason))
+			"%s the replaced one again with a higher revision number.", c.Revision, revision, reason, next))
 	}
 	return lines
 }
@@ -359,7 +382,7 @@ func ReplacedRevisionNotes(c contract) (lines []string) {
 func RevokedRevisionNotes(x apiv1.VendorKeyChange) (lines []string) {
 	for _, d := range orZero(x.Dropped) {
 		lines = append(lines, fmt.Sprintf("Contract %s loses revision %d, which was signed with that key and "+
-			"had not started yet. If the revision is genuine, ask the vendor to sign it again with a higher number.",
+			"had not started yet. If the revision is genuine, its author has to sign it again with a higher number.",
 			d.Contract, d.Revision))
 	}
 	return lines
@@ -416,7 +439,7 @@ func ShortfallWarning(c contract, shortfall apiv1.Shortfall) Warning {
 		next = "Extend it with `" + update + " --valid-until DATE`."
 	case "cap":
 		why = "pool " + shortfall.Pool + " has a cap for " + shortfall.Product
-		next = fmt.Sprintf("Unless that is deliberate, raise the cap by %d, or give the pool all that you buy with "+
+		next = fmt.Sprintf("Unless that is deliberate, raise the cap by %d, or let the pool follow its contracts with "+
 			"`%s --follow --product %s=0`.", shortfall.Bought-shortfall.Usable, update, shortfall.Product)
 	case "size":
 		why = "pool " + shortfall.Pool + " is too small"

@@ -20,7 +20,7 @@ func CustomerColumns() Table[customer] {
 	return Table[customer]{
 		{"customer", inBoth, "Customer", func(x customer) any { return x.Name }},
 		{"id", inDetails, "", func(x customer) any { return x.ID }},
-		{"state", inDetails | notInPlainList, "State", func(x customer) any { return x.State }},
+		{"state", inDetails | notInPlainList, "State", func(x customer) any { return CustomerState(x) }},
 		{"since", inDetails, "", func(x customer) any { return ValueOr(x.StateSince, nil) }},
 		{"users are told to contact", inDetails, "", func(x customer) any { return x.VendorContact }},
 		{"contact address", inDetails, "", func(x customer) any { return x.ContactAddress }},
@@ -30,11 +30,11 @@ func CustomerColumns() Table[customer] {
 		{"to renew?", inBoth, "To renew", func(x customer) any { return showIf(x.Contract != "", renewalSubject(x)) }},
 		{"seats|seats|", inBoth, "", func(x customer) any { return x.Seats }},
 		{"used|in use|seats in use", inBoth, "Seats in use", func(x customer) any {
-			return showIf(x.Seats+x.Used > 0, Usage{x.Used, x.Seats})
+			return showIf(x.Seats+x.Used > 0, Usage{x.Used, x.Seats}.WithoutBar())
 		}},
 		{"accounts|named users", inBoth | ifUsed, "", func(x customer) any { return unlessZero(x.Accounts) }},
 		{"active", inBoth | ifUsed, "Active users", func(x customer) any {
-			return showIf(x.Accounts > 0, Usage{x.Active, x.Accounts})
+			return showIf(x.Accounts > 0, Usage{x.Active, x.Accounts}.WithoutBar())
 		}},
 		{"refusals|denials", inBoth, "Denials in 30 days", func(x customer) any { return x.Refusals }},
 		{"requests", inDetails | notInPlainList, "Open requests", func(x customer) any {
@@ -46,17 +46,39 @@ func CustomerColumns() Table[customer] {
 	}
 }
 
-// renewalSubject names the pool, trial or contract that the customer has to renew next.
-func renewalSubject(x customer) string {
-	subject := "contract " + x.Contract
+// CustomerState is a customer's state, in every list and on their page. People also learn whether an active customer
+// can work.
+func CustomerState(x customer) Code {
+	state := Words(x.State)
+	if x.State != apiv1.CustomerActive {
+		return state
+	}
+	switch x.Condition {
+	case apiv1.CustomerHasProblem:
+		state.Words = "has a problem"
+	case apiv1.CustomerUnlicensed:
+		state.Words = "no license"
+	case apiv1.CustomerBlocked:
+		state.Words = "can't work"
+	}
+	return state
+}
+
+// renewalSubject names the pool, trial or contract that the customer has to renew next. People get its products
+// instead of a contract's id.
+func renewalSubject(x customer) Code {
+	products := humanize.AbbreviateList(orZero(x.Products))
+	subject := Code{"contract " + x.Contract, cmp.Or(products, "contract "+x.Contract)}
 	switch {
 	case x.Pool != "":
-		subject = "pool " + x.Pool
+		subject = Code{"pool " + x.Pool, "pool " + x.Pool}
 	case x.Trial:
-		subject = "trial " + x.Contract
+		subject = Code{"trial " + x.Contract, "trial of " + subject.Words}
+	case !x.Due.Before(signed.Never):
+		subject.Words = "nothing"
 	}
 	if x.Ended || x.Lapsed {
-		subject += " (ended)"
+		subject = Code{subject.Code + " (ended)", subject.Words + " (ended)"}
 	}
 	return subject
 }

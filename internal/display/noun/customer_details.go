@@ -40,15 +40,16 @@ func (x License) CountsMoves() bool {
 func LicenseColumns() Table[License] {
 	return Table[License]{
 		{"product", inList, "Product", func(x License) any { return withRemark(x.Name, trialRemark(x.Contract)) }},
-		{"seats in use", inList, "Seats in use", func(x License) any {
-			return Code{FormatValue(x.Used), Reader{}.Format(Usage{x.Used, x.Quantity})} // no bar, since full is normal
-		}},
+		{"seats in use", inList, "Seats in use", func(x License) any { return Usage{x.Used, x.Quantity}.WithoutBar() }},
 		{"valid from?", inList, "Valid from", func(x License) any { return FirstDay(x.Contract.Start) }},
 		{"valid until!", inList, "Valid until", func(x License) any {
 			c := x.Contract
 			until := Code{humanize.FormatTime(c.Expiry), humanize.LastDayWithGrace(c.Expiry, c.Ends)}
-			if c.Next != nil {
+			if orZero(c.RenewalDue).After(c.Expiry) {
 				return Textf("%s, renewed until %s", until, LastDay(*c.RenewalDue))
+			}
+			if c.Next != nil && c.Next.Start.After(c.Expiry) {
+				return Textf("%s, and again from %s", until, FirstDay(c.Next.Start))
 			}
 			return until
 		}},
@@ -66,7 +67,25 @@ func LicenseColumns() Table[License] {
 			return fmt.Sprintf("%d of %d", allowed-min(x.MovesUsed, allowed), allowed)
 		}},
 		{"contract?", inList, "Contract", func(x License) any { return x.Contract.ID }},
+		{"values!", inList, "Values", func(x License) any { return formatValues(x.values()) }},
 	}
+}
+
+// values returns the custom values that the customer's programs get, such as the edition.
+func (x License) values() map[string]string {
+	values := map[string]string{}
+	maps.Copy(values, x.Contract.Values)
+	maps.Copy(values, orZero(x.Terms).Values)
+	return values
+}
+
+// formatValues formats custom values as they are typed in --value.
+func formatValues(values map[string]string) string {
+	var pairs []string
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		pairs = append(pairs, name+"="+values[name])
+	}
+	return strings.Join(pairs, ", ")
 }
 
 func trialRemark(c *apiv1.Contract) string {

@@ -22,6 +22,7 @@ var PoolColumns = withSettingColumns(basePoolColumns)
 var basePoolColumns = Table[pool]{
 	{"name", inList, "Pool", func(x pool) any { return x.Definition.Name }},
 	{"pool", inDetails, "", func(x pool) any { return x.Definition.Name }},
+	{"||customer", inDetails | notInPlainList, "Customer", func(x pool) any { return x.SoldTo }},
 	{"contract", inBoth | wideOnly, "", func(x pool) any { return ContractsOf(x.Definition) }},
 	{"site", inDetails, "", func(x pool) any { return x.Definition.Site }},
 	{"revision", inDetails, "", func(x pool) any { return x.Revision }},
@@ -41,7 +42,7 @@ var basePoolColumns = Table[pool]{
 		capacity := humanize.JoinNonEmpty(": ", FormatAmount(x, PoolCapacity(x)), CapacityReason(x.Use.LimitedBy))
 		return showIf(PoolCapacity(x) < x.Definition.Size, capacity)
 	}},
-	{"used|in use", inList, "In use", func(x pool) any { return Usage{x.Use.Used, PoolCapacity(x)} }},
+	{"used|in use", inList, "In use", func(x pool) any { return UsageOf(x.Use.Used, PoolCapacity(x), x.SoldTo) }},
 	{"", inConsole, "Free", func(x pool) any { return DescribeFreeSeats(x) }},
 	{"offered", inList | wideOnly, "", func(x pool) any { return x.Use.Offered }},
 	{"waiting", inList, "Waiting", func(x pool) any { return x.Use.Waiting }},
@@ -166,6 +167,7 @@ type PoolProduct struct {
 	apiv1.ProductUse
 	Name     string
 	PoolSize uint64
+	soldTo   string
 }
 
 // Title is the product's name, with the units that a seat takes.
@@ -182,7 +184,8 @@ func (x PoolProduct) CurrentCapacity() uint64 {
 // ProductsOf lists the products of a pool.
 func ProductsOf(x pool) (list []PoolProduct) {
 	for _, name := range slices.Sorted(maps.Keys(x.Definition.Products)) {
-		list = append(list, PoolProduct{x.Definition.Products[name], x.Use.Products[name], name, x.Definition.Size})
+		d := x.Definition
+		list = append(list, PoolProduct{d.Products[name], x.Use.Products[name], name, d.Size, x.SoldTo})
 	}
 	return list
 }
@@ -191,7 +194,9 @@ func ProductsOf(x pool) (list []PoolProduct) {
 var PoolProductColumns = Table[PoolProduct]{
 	{"product", inList, "Product", func(x PoolProduct) any { return x.Title() }},
 	{"cap", inList, "", func(x PoolProduct) any { return unlessZero(x.Cap) }},
-	{"used|in use", inList, "In use", func(x PoolProduct) any { return Usage{x.Used, x.CurrentCapacity()} }},
+	{"used|in use", inList, "In use", func(x PoolProduct) any {
+		return UsageOf(x.Used, x.CurrentCapacity(), x.soldTo)
+	}},
 	{"", inConsole, "Free", func(x PoolProduct) any {
 		if reason := NoneFreeReason(x.ProductUse); reason != "" {
 			return "none: " + reason

@@ -143,16 +143,38 @@ func (c denialCause) describe(products []string, wholePool bool) string {
 // acts, or until other pools have released seats.
 func StoppedPoolWarnings(pool apiv1.Pool) []Warning {
 	lastingCauses := []string{"promised", "not_granted", "share", "overdrawn"}
+	next := "Make the contract's other pools smaller, or ask the vendor for more seats."
+	if pool.SoldTo != "" {
+		// A customer who has no seats at present is ordinary business.
+		lastingCauses = []string{"promised", "share", "overdrawn"}
+		next = "Free some of the customer's seats, make their other pools smaller, or sell them more seats."
+	}
 	for _, p := range CurrentProducts(pool) {
 		if pool.State == apiv1.PoolStateActive && slices.Contains(lastingCauses, p.NoneFree) {
 			return []Warning{{
 				fmt.Sprintf("pool %s can't grant seats of %s: %s",
 					pool.Definition.Name, p.Name, NoneFreeReason(p.ProductUse)),
-				"Make the contract's other pools smaller, or ask the vendor for more seats.",
+				next,
 			}}
 		}
 	}
 	return nil
+}
+
+// OversizedPoolWarnings warns of a shared pool whose size is above what its contract grants, as after a reduction. A
+// pool that isn't shared makes its contract over-allocated instead.
+func OversizedPoolWarnings(pool apiv1.Pool) []Warning {
+	d, capacity := pool.Definition, PoolCapacity(pool)
+	isOversized := pool.Use.LimitedBy == "not_granted" && capacity > 0 && capacity < d.Size
+	// The size of a pool with several contracts may be meant for a time when all of them are in force.
+	if !isOversized || !d.Shared || FollowsContracts(d) || len(d.MoreContracts) > 0 {
+		return nil
+	}
+	return []Warning{{
+		fmt.Sprintf("pool %s has a size of %d, but contract %s grants only %s",
+			d.Name, d.Size, d.Contract, humanize.Plural(capacity, UnitName(pool))),
+		"Unless the contract will grow again, run `licet pool update " + d.Name + " --follow`.",
+	}}
 }
 
 // IsFull reports whether all of a product's seats in the pool are in use, or offered to queued requests.

@@ -248,10 +248,11 @@ func unitWarnings(x pool) []Warning {
 	return nil
 }
 
-// poolShrinkWarnings has a warning if the pool will soon lose seats, because a contract ends or grants fewer.
+// poolShrinkWarnings has a warning if the pool will soon lose seats, because a contract ends or grants fewer. That
+// is no problem for a vendor, whose list of customers has the renewals.
 func poolShrinkWarnings(x pool, now time.Time) []Warning {
 	shrink := x.Supply.Shrinks
-	if shrink == nil || shrink.At.Sub(now) > WarnAhead {
+	if shrink == nil || x.SoldTo != "" || shrink.At.Sub(now) > WarnAhead {
 		return nil
 	}
 	when := humanize.LastDay(shrink.At) + ", because contract " + shrink.Contract + " then grants fewer"
@@ -287,7 +288,7 @@ func contractMismatchWarnings(x pool, now time.Time) (list []Warning) {
 			list = append(list, Warning{
 				fmt.Sprintf("pool %s has no proof for the seats of contract %s, unlike its other seats, "+
 					"so the vendor's programs may reject them", name, c.Contract),
-				"Ask the vendor to sign that contract for this cluster.",
+				VendorStep(x.SoldTo, "sign that contract for this cluster."),
 			})
 		}
 	}

@@ -240,9 +240,11 @@ var stateLevels = map[string]string{
 
 	"expires soon": "warn", "idle": "warn", "open": "warn", "out of service": "warn", "stopped": "warn",
 	"blocked": "warn", "suspended": "warn", "inactive": "warn", "deleting": "warn", "stale": "warn",
+	"has a problem": "warn",
 
 	"ended": "fail", "expired": "fail", "grace period": "fail", "over its limit": "fail", "over-allocated": "fail",
 	"revoked": "fail", "unhealthy": "fail", "no seat": "fail", "not ready": "fail", "no response": "fail",
+	"no license": "fail", "can't work": "fail",
 }
 
 // SplitState splits a text such as "blocked as dormant" or "out of service: no fan" into the state and the rest. level

@@ -279,7 +279,7 @@ func showInstance(p *command.Page, instance apiv1.Instance) {
 		p.Line("")
 		command.PrintList(p, noun.SenderColumns, instance.Senders)
 	}
-	for _, line := range append(noun.InstanceWarnings(instance), noun.ShrinkingAreas(instance, time.Now())...) {
+	for _, line := range append(noun.InstanceWarnings(instance), noun.ShrinkingAreas(instance, time.Now(), false)...) {
 		p.Line("%s", line)
 	}
 }

@@ -52,6 +52,7 @@ func ListPage(req *web.Request) (*ui.Page, error) {
 		form.ShowError(err)
 		return page, nil
 	}
+	req.NameCustomers(table)
 	page.Sections = append(page.Sections, table)
 	if progress.incomplete {
 		page.AddNote("warn", nil, incompleteNote)

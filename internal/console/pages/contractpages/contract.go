@@ -26,7 +26,7 @@ import (
 func ContractsPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{
 		Title: "Contracts",
-		Lead:  "A contract specifies how many users and seats you have bought, and when they expire.",
+		Lead:  "A contract specifies how many users and seats were bought, and when they expire.",
 	}
 	page.Actions = slices.Concat(req.LoadContractLink(),
 		req.LinkIf(roles.MayReadVendorKeys, "Vendor keys", "/cluster/keys"),
@@ -74,6 +74,7 @@ func contractState(req *web.Request, contract apiv1.Contract) ui.Cell {
 	state := "active"
 	timeLeft := contract.Expiry.Sub(req.Now)
 	renewed := noun.IsRenewed(contract)
+	expiresSoon := timeLeft < web.ExpiryWarningPeriod && contract.SoldTo == "" // as a monthly subscription always does
 	switch {
 	case contract.Ended:
 		state = "expired"
@@ -85,7 +86,7 @@ func contractState(req *web.Request, contract apiv1.Contract) ui.Cell {
 		state = "not started"
 	case timeLeft < 0 && !renewed:
 		state = "grace period"
-	case timeLeft < web.ExpiryWarningPeriod && !renewed:
+	case expiresSoon && !renewed:
 		state = "expires soon"
 	}
 	return ui.Cell{Text: state}.AsBadge()
@@ -98,13 +99,14 @@ func ContractPage(req *web.Request) (*ui.Page, error) {
 		return nil, err
 	}
 	query := ui.QueryString("contract", contract.ID)
-	page := &ui.Page{Title: "Contract " + contract.ID, Badges: contractState(req, contract).Badges, Live: true}
+	title := noun.WithCustomer("Contract "+contract.ID, contract.SoldTo)
+	page := &ui.Page{Title: title, Badges: contractState(req, contract).Badges, Live: true}
 	page.Lead = strings.Join(append([]string{describeTerm(contract)}, noun.SharedUserNotes(contract)...), " ")
 	NoteContracts(req, page, contract)
 	noteWaitingUsers(req, page, &contract)
 	page.Actions = slices.Concat(req.LoadContractLink(), req.RequestMoreLink(contract.ID),
 		contractLinks(req, contract.ID))
-	if contract.CustomerID != "" && req.HasRight(roles.MayRead) {
+	if contract.SoldTo != "" && req.HasRight(roles.MayRead) {
 		customer := ui.Link{Text: "View the customer", URL: ui.Path("customers", contract.CustomerID)}
 		page.Actions = slices.Insert(page.Actions, 0, customer)
 	}
@@ -158,11 +160,17 @@ func addContractUserTable(req *web.Request, page *ui.Page, contract apiv1.Contra
 // zone.
 func describeTerm(contract apiv1.Contract) string {
 	text := fmt.Sprintf("Revision %d for %s runs from %s until %s.",
-		contract.Revision, contract.Customer, humanize.FirstDay(contract.Start),
+		contract.Revision, noun.CustomerOf(contract), humanize.FirstDay(contract.Start),
 		humanize.LastDayWithGrace(contract.Expiry, contract.Ends))
-	for _, revision := range noun.FutureRevisions(contract) {
-		text += fmt.Sprintf(" Revision %d follows from %s until %s.", revision.Revision,
-			humanize.FirstDay(revision.Start), humanize.LastDayWithGrace(revision.Expiry, revision.Ends))
+	revision := contract.Revision
+	for _, next := range noun.FutureRevisions(contract) {
+		first, last := humanize.FirstDay(next.Start), humanize.LastDayWithGrace(next.Expiry, next.Ends)
+		if next.Revision == revision {
+			text += fmt.Sprintf(" The license changes on %s, and then runs until %s.", first, last)
+		} else {
+			text += fmt.Sprintf(" Revision %d follows from %s until %s.", next.Revision, first, last)
+		}
+		revision = next.Revision
 	}
 	return text
 }
@@ -271,13 +279,12 @@ func ContactAddressForm(req *web.Request) (*ui.Form, error) {
 func NoteContracts(req *web.Request, page *ui.Page, contracts ...apiv1.Contract) {
 	var expiring []apiv1.Contract
 	for _, contract := range contracts {
-		timeLeft := contract.Expiry.Sub(req.Now)
-		hasSuccessor := noun.IsRenewed(contract) || renewsAfterGap(contract)
-		expiresSoon := timeLeft >= 0 && timeLeft < web.ExpiryWarningPeriod
-		if !contract.Ended && !hasSuccessor && expiresSoon {
-			expiring = append(expiring, contract)
+		if contract.SoldTo == "" { // renewing is the buyer's task
+			if needsRenewalSoon(req, contract) {
+				expiring = append(expiring, contract)
+			}
+			noteLapsedTerm(req, page, contract)
 		}
-		noteLapsedTerm(req, page, contract)
 		if contract.OverAllocated {
 			totalsLink := ui.Link{Text: "View totals", URL: ui.Path("contracts", contract.ID), Subject: contract.ID}
 			page.AddNote("fail", []ui.Link{totalsLink}, "More is allocated than contract %s allows. "+
@@ -288,8 +295,8 @@ func NoteContracts(req *web.Request, page *ui.Page, contracts ...apiv1.Contract)
 			if contract.Unproven {
 				fault = "was issued for another license server"
 			}
-			page.AddNote("warn", req.LoadContractLink(), "Contract %s %s. Ask the vendor for a new copy.",
-				contract.ID, fault)
+			page.AddNote("warn", req.LoadContractLink(), "Contract %s %s. %s",
+				contract.ID, fault, noun.VendorStep(contract.SoldTo, "sign it again."))
 		}
 	}
 	slices.SortStableFunc(expiring, func(a, b apiv1.Contract) int { return a.Expiry.Compare(b.Expiry) })
@@ -297,6 +304,12 @@ func NoteContracts(req *web.Request, page *ui.Page, contracts ...apiv1.Contract)
 	for _, group := range ui.GroupBy(expiring, lastDay) {
 		noteExpiring(req, page, group)
 	}
+}
+
+func needsRenewalSoon(req *web.Request, contract apiv1.Contract) bool {
+	timeLeft := contract.Expiry.Sub(req.Now)
+	hasSuccessor := noun.IsRenewed(contract) || renewsAfterGap(contract)
+	return !contract.Ended && !hasSuccessor && timeLeft >= 0 && timeLeft < web.ExpiryWarningPeriod
 }
 
 func gracePeriodClause(contract apiv1.Contract) string {

@@ -100,14 +100,17 @@ func AddDueCustomers(req *web.Request, page *ui.Page) error {
 			continue
 		}
 		table := page.AddTable(section.title, "No customer has a paid contract to renew.",
-			"Customer", section.valueHeading, "Seats in use")
+			"Customer", ui.StateHeading, section.valueHeading, "Seats in use")
 		table.FixedOrder = true
 		table.HalfWidth = true
 		for _, customer := range resp.Value.Customers {
+			if isFirstSection && !customer.Due.Before(signed.Never) {
+				continue // a perpetual license needs no renewal
+			}
 			name := ui.Cell{Text: customer.Name, URL: ui.Path("customers", customer.ID)}
 			// Add up concurrent seats (Used of Seats) and named users (Active of Accounts).
 			usage := noun.Usage{Used: customer.Used + customer.Active, Size: customer.Seats + customer.Accounts}
-			table.AddRow(name, section.value(req, customer), usage)
+			table.AddRow(name, noun.CustomerState(customer), section.value(req, customer), usage.WithoutBar())
 		}
 		if isFirstSection || resp.Value.Next != "" {
 			table.Actions = []ui.Link{{Text: "All customers", URL: web.CustomersPath, Subject: section.title}}

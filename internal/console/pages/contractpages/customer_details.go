@@ -29,7 +29,7 @@ func CustomerPage(req *web.Request, customer apiv1.Customer) (*ui.Page, error) {
 	details := customer.Details
 	page := &ui.Page{
 		Title:   customer.Name,
-		Badges:  ui.Cell{Text: customer.State}.AsBadge().Badges,
+		Badges:  ui.Cell{Text: noun.CustomerState(customer).Words}.AsBadge().Badges,
 		Callout: &ui.Callout{Level: "ok", Title: details.Summary},
 		Actions: customerActions(req, customer),
 		Live:    true,
@@ -39,9 +39,6 @@ func CustomerPage(req *web.Request, customer apiv1.Customer) (*ui.Page, error) {
 		page.Callout.Level = "fail"
 	} else if len(details.Problems) > 0 {
 		page.Callout.Level = "warn"
-	}
-	if customer.State == apiv1.CustomerActive && !details.CanWork {
-		page.Badges = nil // "Active" would contradict the summary
 	}
 	if customer.State == apiv1.CustomerSuspended {
 		page.AddNote("warn", nil, "Suspended since %s. %s", req.FormatTimeOr(customer.StateSince, ""),
@@ -76,7 +73,7 @@ func (v *customerView) addLicenses() {
 	table := v.page.AddTable("Licenses", "The customer has no seats.", columns.Titles()...)
 	for _, license := range noun.LicensesOf(v.Details) {
 		values := columns.Values(license)
-		values[len(values)-1] = ui.NameCell("contracts", license.Contract.ID)
+		values[slices.Index(table.Head, "Contract")] = ui.NameCell("contracts", license.Contract.ID)
 		v.AddRow(table, values)
 	}
 	v.Paginate(table)
@@ -187,7 +184,7 @@ func (v *customerView) addFacts() error {
 	facts.AddRow("Contracts", contractLinks)
 	facts.AddRow("Pools", poolLinks)
 	if v.Accounts > 0 {
-		facts.AddRow("Named users active", noun.Usage{Used: v.Active, Size: v.Accounts})
+		facts.AddRow("Named users active", noun.Usage{Used: v.Active, Size: v.Accounts}.WithoutBar())
 	}
 	facts.AddFact("Denials in 30 days", noun.FormatValue(v.Refusals))
 	facts.AddFact("Recommendations to give up seats", fewerSeats)

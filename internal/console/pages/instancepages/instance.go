@@ -52,7 +52,7 @@ func InstancePage(req *web.Request, instance apiv1.Instance) (*ui.Page, error) {
 		instance.Serial, describeContracts(req, instance), noun.InstanceState(instance).Words,
 		humanize.LastDayWithGrace(instance.Expiry, instance.Ends)), instance.Note)
 	page.Badges = ui.Cell{Text: noun.InstanceState(instance).Words}.AsBadge().Badges
-	page.AddNotes("warn", noun.ShrinkingAreas(instance, req.Now)...)
+	page.AddNotes("warn", noun.ShrinkingAreas(instance, req.Now, req.SoldTo(instance.Contract) != "")...)
 	page.AddNotes("fail", noun.ExcessUsers(instance)...)
 	page.Actions = slices.Concat(req.LinkIf(roles.MayReadKey, "License key", base+"/key"),
 		req.LinksIf(roles.MayManageInstances, ui.Link{Text: "Edit", URL: base + "/change"},

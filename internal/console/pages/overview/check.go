@@ -44,9 +44,7 @@ func (b *builder) collectContracts() error {
 	var current []apiv1.Contract
 	var currentNotes, endedNotes ui.Page
 	for _, contract := range list.Contracts {
-		// A contract counts as hosted only for the vendor's staff, who may read everything. To the customer, it is
-		// their own contract.
-		hosted := contract.CustomerID != "" && b.HasRight(roles.MayRead)
+		hosted := contract.SoldTo != ""
 		b.ownContracts[contract.ID] = !hosted
 		switch {
 		case hosted, contract.Ended && contract.Replaced, b.Now.Sub(contract.Ends) >= web.RecentExpiryPeriod:
@@ -79,7 +77,7 @@ func (b *builder) collectPools() (err error) {
 	if err != nil {
 		return err
 	}
-	b.ownPools = ui.Filter(b.pools, func(x apiv1.Pool) bool { return !b.isCustomerContract(x.Definition.Contract) })
+	b.ownPools = ui.Filter(b.pools, func(x apiv1.Pool) bool { return x.SoldTo == "" })
 	b.blockedUsers.AddWarnings("fail", ui.LinkTo("View pools", "/pools"), noun.StaleServerWarnings(b.ownPools))
 	var ended []string
 	for _, pool := range b.ownPools {
@@ -291,20 +289,17 @@ func (b *builder) noteFailedDelivery() error {
 func (b *builder) noteShortfalls(list apiv1.ContractList) {
 	var notes ui.Page
 	for _, contract := range list.Contracts {
-		for _, warning := range noun.UserWarnings(contract.UserWarnings, b.Now) {
+		for _, warning := range noun.UserWarnings(contract.UserWarnings, b.Now, contract.SoldTo != "") {
 			link := ui.Link{Text: "View instances", URL: "/instances", Subject: contract.ID}
-			notes.AddNote("warn", []ui.Link{link}, "Contract %s: %s.", contract.ID, warning.What)
+			notes.AddNote("warn", []ui.Link{link}, "Contract %s: %s.",
+				noun.WithCustomer(contract.ID, contract.SoldTo), warning.What)
 		}
 		for _, shortfall := range contract.Shortfalls {
 			if noun.IsDeliberateShortfall(shortfall) {
 				continue
 			}
-			customer := ""
-			if b.isCustomerContract(contract.ID) {
-				customer = "Customer " + contract.Customer + ": "
-			}
 			notes.AddNote("warn", shortfallLinks(b.Request, contract, shortfall), "%s",
-				ui.Sentence(customer+noun.ShortfallWarning(contract, shortfall).What))
+				ui.Sentence(noun.ShortfallWarning(contract, shortfall).About(contract.SoldTo).What))
 		}
 	}
 	// Show the first few notes. For the rest, link to the health checks if the user may read them.

@@ -94,8 +94,8 @@ func (b *builder) assemblePage() *ui.Page {
 	}
 	b.addTiles(page)
 	page.AppendUnderHeading("Purchased seats that nobody can use", &b.unusableSeats)
-	if b.poolCount() > 0 {
-		addUsageCharts(b.Request, page)
+	if len(b.ownPools) > 0 {
+		addUsageCharts(b.Request, page, b.ownPoolTest())
 	}
 	page.AppendUnderHeading("Due soon", &b.dueSoon)
 	if !b.isHostingVendor {
@@ -326,19 +326,30 @@ func (b *builder) addTiles(page *ui.Page) {
 		page.Tiles = append(page.Tiles, ui.CountTile(used[unit], unit, "in use", "/seats"))
 	}
 	if b.poolCount() > 0 {
-		waiting := ui.CountTile(countWaiting(b.pools), "request", "waiting", "/pools?full=true")
-		full := fmt.Sprint(uint64(len(fullPools(b.pools)))+b.routinePools.Full, " of ", b.poolCount())
-		page.Tiles = append(page.Tiles, waiting, ui.Tile{Value: full, Label: "pools full", URL: "/pools"})
+		page.Tiles = append(page.Tiles, ui.CountTile(countWaiting(b.pools), "request", "waiting", "/pools?full=true"))
+	}
+	if len(b.ownPools) > 0 {
+		full := fmt.Sprint(len(fullPools(b.ownPools)), " of ", len(b.ownPools))
+		page.Tiles = append(page.Tiles, ui.Tile{Value: full, Label: "pools full", URL: "/pools"})
 	}
 	page.Tiles = append(page.Tiles, b.nodeTiles...)
 }
 
+// ownPoolTest returns a test that rejects the pools of hosted customers, who are meant to fill them.
+func (b *builder) ownPoolTest() func(pool string) bool {
+	own := map[string]bool{}
+	for _, pool := range b.ownPools {
+		own[pool.Definition.Name] = true
+	}
+	return func(pool string) bool { return !b.isHostingVendor || own[pool] }
+}
+
 // addUsageCharts adds the charts of the pools that are closest to their limits.
-func addUsageCharts(req *web.Request, page *ui.Page) {
+func addUsageCharts(req *web.Request, page *ui.Page, isOwn func(pool string) bool) {
 	if !req.HasRight(roles.MayReport) {
 		return
 	}
-	cached, ready := cachedCharts(req)
+	cached, ready := cachedCharts(req, isOwn)
 	if len(cached.Charts) == 0 {
 		placeholder := "licet is drawing the charts."
 		if ready {
@@ -368,7 +379,7 @@ func addUsageCharts(req *web.Request, page *ui.Page) {
 // cachedCharts returns the charts for users with this user's rights, and recomputes them when they have expired. A
 // slow computation continues in the background, and the previous charts are returned meanwhile. ready is false if
 // there are none yet.
-func cachedCharts(req *web.Request) (cached web.PoolCharts, ready bool) {
+func cachedCharts(req *web.Request, isOwn func(pool string) bool) (cached web.PoolCharts, ready bool) {
 	key := fmt.Sprintf("%q", []string{req.User.Role, req.User.Site, req.User.Customer, req.User.Only})
 	cached, ready = req.ChartCache.Get(key)
 	if ready && req.Now.Before(cached.Expires) {
@@ -381,7 +392,7 @@ func cachedCharts(req *web.Request) (cached web.PoolCharts, ready bool) {
 		}
 		ctx, cancel := req.WithTimeoutOrStop(context.WithoutCancel(req.Ctx), web.ReportTimeout)
 		defer cancel()
-		charts, err := tightestPools(ctx, req)
+		charts, err := tightestPools(ctx, req, isOwn)
 		cacheTime := minChartCacheTime
 		if err == nil { // the longer the charts took to compute, the longer they are cached
 			cacheTime = max(cacheTime, web.CacheTimeFactor*time.Since(req.Now))
@@ -399,7 +410,9 @@ func cachedCharts(req *web.Request) (cached web.PoolCharts, ready bool) {
 }
 
 // tightestPools returns the hourly usage of the maxCharts pools that came closest to their limits.
-func tightestPools(ctx context.Context, req *web.Request) (charts []web.PoolChart, err error) {
+func tightestPools(
+	ctx context.Context, req *web.Request, isOwn func(pool string) bool,
+) (charts []web.PoolChart, err error) {
 	// Include each product of a pool, because one can reach its cap in a pool that is half empty.
 	var totals []stats.Point
 	for _, split := range []string{stats.ByPool, stats.ByPoolProduct} {
@@ -415,7 +428,7 @@ func tightestPools(ctx context.Context, req *web.Request) (charts []web.PoolChar
 		if len(charts) == maxCharts {
 			break
 		}
-		if seen[total.Pool] {
+		if seen[total.Pool] || !isOwn(total.Pool) {
 			continue
 		}
 		seen[total.Pool] = true

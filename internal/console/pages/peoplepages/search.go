@@ -45,6 +45,9 @@ func SearchPage(reports func(*web.Request) (*ui.Page, error)) func(*web.Request)
 		addNameResults(page, "Product", found.Products, func(name string) string { return req.ProductLink(name).URL })
 		addNameResults(page, "Pool", found.Pools, req.PoolPath)
 		addNameResults(page, "Contract", found.Contracts, func(id string) string { return ui.Path("contracts", id) })
+		for _, table := range page.Sections {
+			req.NameCustomers(table)
+		}
 		if req.CanOpen("/reports") {
 			index, err := reports(req)
 			if err != nil {

@@ -205,6 +205,7 @@ func ChoicePage(req *web.Request) (*ui.Page, error) {
 		}
 		req.AddRow(table, []any{candidate.Pool, answer}).URL = req.PoolPath(candidate.Pool)
 	}
+	req.NameCustomers(table)
 	return page, nil
 }
 

@@ -298,9 +298,9 @@ func (in *poolInputs) addFollowField() {
 	in.initiallyFollowed = noun.FollowsContracts(*in.definition)
 	in.followsContracts = in.initiallyFollowed
 	in.sizeField.Required = false // validateSize requires a size if the box is not ticked
-	hint := "The pool then grows and shrinks with what you buy, and licet ignores the size above."
+	hint := "The pool then grows and shrinks with its contracts, and licet ignores the size above."
 	if in.initiallyFollowed {
-		hint = "The pool grows and shrinks with what you buy. Changing its size or its products ends this."
+		hint = "The pool grows and shrinks with its contracts. Changing its size or its products ends this."
 	}
 	in.form.AddCheckbox("follow", noun.PoolDefinitionFields.Named("follow").Label, &in.followsContracts).SetHint(hint)
 }

@@ -15,7 +15,7 @@ import (
 func GuestForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	definition := &pool.Definition
 	form := ui.NewForm("Add a guest to pool "+definition.Name, "Save", ui.Path("pools", definition.Name, "access"))
-	form.Lead = "A guest, such as a contractor, may use only one product of the pool, whatever you buy later. " +
+	form.Lead = "A guest, such as a contractor, may use only one product of the pool, whatever the pool gets later. " +
 		"Nobody else's access changes."
 	setsDate := req.HasRight(roles.MayBlockPeople)
 	if setsDate {

@@ -119,7 +119,11 @@ func noteDenialCauses(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	if noun.PoolCapacity(*pool) > 0 && len(pool.Definition.Products) == 1 {
 		repeatedReason = ": " + noun.CapacityReason(pool.Use.LimitedBy)
 	}
-	for _, text := range noun.DenialReasons(*pool) {
+	reasons := noun.DenialReasons(*pool)
+	if isUsedAsSold(*pool) {
+		reasons = nil
+	}
+	for _, text := range reasons {
 		text = strings.TrimSuffix(text, repeatedReason)
 		page.AddNote(cmp.Or(AlertLevel(*pool), "warn"), actions, "This pool %s.", text)
 		actions = nil // only the first note gets the link
@@ -164,7 +168,14 @@ func DescribeMonitoring(req *web.Request, monitor *apiv1.Watch) string {
 func TabPage(fill func(*web.Request, *ui.Page, *apiv1.Pool) error) func(*web.Request, *apiv1.Pool) (*ui.Page, error) {
 	return func(req *web.Request, pool *apiv1.Pool) (*ui.Page, error) {
 		name := pool.Definition.Name
-		page := &ui.Page{Title: "Pool " + name, Badges: StateCell(*pool).Badges, Lead: describePool(req, pool)}
+		page := &ui.Page{
+			Title:  noun.WithCustomer("Pool "+name, pool.SoldTo),
+			Badges: StateCell(*pool).Badges,
+			Lead:   describePool(req, pool),
+		}
+		if pool.SoldTo != "" {
+			page.Actions = ui.LinkTo("View the customer", ui.Path("customers", pool.SoldTo))
+		}
 		addTab := func(title, suffix string) {
 			if route := "/pools/{pool}" + suffix; req.CanOpen(route) {
 				tab := ui.Link{Text: title, URL: ui.Path("pools", name) + suffix, Current: req.Route == route}
@@ -248,7 +259,7 @@ func SettingsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	base := ui.Path("pools", pool.Definition.Name)
 	addPoolFields(req, form, contract, &pool.Definition)
 	editLink := ui.Link{Text: "Edit the settings", URL: base + "/change", Primary: true}
-	page.Actions = req.LinksIf(roles.MayManagePools, editLink)
+	page.Actions = append(req.LinksIf(roles.MayManagePools, editLink), page.Actions...)
 	for _, set := range form.FieldSets() {
 		if len(set.Fields) == 0 {
 			continue
@@ -293,7 +304,7 @@ func addClosingTable(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 }
 
 // AlertLevel is "fail" for an active pool that denies requests although some of its seats are free. It is "warn" for a
-// pool that is merely full, or has a queue.
+// pool that is merely full, or has a queue. To a vendor, a customer's full pool is normal.
 func AlertLevel(pool apiv1.Pool) (level string) {
 	if pool.State != apiv1.PoolStateActive || pool.Watch != nil && pool.Watch.Ignored {
 		return ""
@@ -304,6 +315,7 @@ func AlertLevel(pool apiv1.Pool) (level string) {
 		case product.NoneFree == "", product.NoneFree == "not_started",
 			product.NoneFree == "reserved" && allReserved(pool, product):
 			// A seat is free, or none is meant to be.
+		case pool.SoldTo != "" && noun.IsFull(product.ProductUse):
 		case isBusy(product):
 			level = "warn"
 		default:
@@ -315,6 +327,9 @@ func AlertLevel(pool apiv1.Pool) (level string) {
 	}
 	return level
 }
+
+// isUsedAsSold reports whether a customer's pool has no other trouble than that its seats may all be in use.
+func isUsedAsSold(pool apiv1.Pool) bool { return pool.SoldTo != "" && AlertLevel(pool) == "" }
 
 // isBusy reports whether a product has no free seat only because of other users, so that waiting helps.
 func isBusy(product noun.PoolProduct) bool {
@@ -376,7 +391,7 @@ func availabilityBadge(pool apiv1.Pool) (state ui.Badge, reason string) {
 			reason += ": check its limits"
 		}
 		return ui.Badge{Text: "Queue", Level: level}, reason
-	case len(unavailable) == 0:
+	case len(unavailable) == 0, isUsedAsSold(pool) && noun.IsFull(unavailable[0].ProductUse):
 		return ui.Badge{Text: "Active", Level: "ok"}, ""
 	case unavailable[0].NoneFree == "suspended":
 		return ui.Badge{Text: "Suspended", Level: "warn"}, ""

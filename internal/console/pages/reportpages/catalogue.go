@@ -45,7 +45,11 @@ func (c *catalogue) addContract(contract apiv1.Contract) {
 	}
 	for name, line := range contract.Products {
 		product := c.findOrAdd(name, vendor)
-		product.contracts = append(product.contracts, contract)
+		if contract.SoldTo == "" {
+			product.contracts = append(product.contracts, contract)
+		} else {
+			product.sales = append(product.sales, contract)
+		}
 		// Terms.Uses names another product, whose units pay for this product's seats.
 		if line.Terms != nil && line.Terms.Uses != "" {
 			product.unitProduct = line.Terms.Uses

@@ -32,8 +32,8 @@ type productInfo struct {
 	// of which each seat of cad takes 5. The unitProduct of cad is then "credits".
 	unitProduct  string
 	unitsPerSeat uint64
-	// contracts are those that have not ended.
-	contracts        []apiv1.Contract
+	// contracts are those that the user has bought, and sales those of their hosted customers. None has ended.
+	contracts, sales []apiv1.Contract
 	pools            []apiv1.Pool
 	recommendation   *recommend.Recommendation
 	poolTableActions []ui.Link
@@ -93,7 +93,32 @@ func (p *productInfo) purchasedSeats(req *web.Request) (total, unpooled uint64) 
 		total += line.Quantity
 		unpooled += line.Quantity - min(line.Quantity, line.Promised)
 	}
+	for _, pool := range p.pools {
+		// A shared pool has seats without an allocation.
+		if pool.Definition.Shared && pool.SoldTo == "" && pool.State != apiv1.PoolStateEnded {
+			_, size := noun.ProductUsage(pool, p.purchasedProduct())
+			unpooled -= min(unpooled, size)
+		}
+	}
 	return total, unpooled
+}
+
+// soldSeats returns the seats that hosted customers have now, and the number of those customers.
+func (p *productInfo) soldSeats(req *web.Request) (total uint64, customers int) {
+	names := map[string]bool{}
+	for _, contract := range p.sales {
+		if seats := contract.Products[p.purchasedProduct()].Quantity; seats > 0 && !contract.Start.After(req.Now) {
+			total += seats
+			names[contract.SoldTo] = true
+		}
+	}
+	return total, len(names)
+}
+
+// isOnlySold reports whether the user is the product's vendor, and doesn't use it themselves.
+func (p *productInfo) isOnlySold() bool {
+	isOwn := func(x apiv1.Pool) bool { return x.SoldTo == "" }
+	return len(p.sales)+len(p.pools) > 0 && len(p.contracts) == 0 && !slices.ContainsFunc(p.pools, isOwn)
 }
 
 // totalUsage adds up the product's pools. The size is capped at the purchased seats, because several pools can
@@ -105,8 +130,9 @@ func (p *productInfo) totalUsage(req *web.Request) (use noun.Usage, waiting uint
 		use.Size += inPool.Size
 		waiting += inPool.waiting
 	}
-	if purchased, _ := p.purchasedSeats(req); purchased > 0 {
-		use.Size = min(use.Size, purchased)
+	purchased, _ := p.purchasedSeats(req)
+	if sold, _ := p.soldSeats(req); purchased > 0 {
+		use.Size = min(use.Size, purchased+sold)
 	}
 	return use, waiting
 }
@@ -173,9 +199,17 @@ func ProductsPage(req *web.Request) (*ui.Page, error) {
 	}
 	sortByUrgency(products)
 	table := addProductTable(req, page, products)
-	if len(products) == 0 {
-		table.Actions = req.LoadContractLink()
-	} else {
+	switch sold := ui.Filter(products, (*productInfo).isOnlySold); len(sold) {
+	case len(products):
+		if len(sold) > 0 {
+			page.Lead = "The seats that your customers have, and how many are in use."
+		} else {
+			table.Actions = req.LoadContractLink()
+		}
+	case 0:
+		page.Actions = []ui.Link{web.RenewalLink}
+	default:
+		page.Lead = "The seats that you own or have sold, how many are in use, and whether your own were enough."
 		page.Actions = []ui.Link{web.RenewalLink}
 	}
 	req.Paginate(page.Sections[0])
@@ -222,6 +256,9 @@ func addProductTable(req *web.Request, page *ui.Page, products []*productInfo) *
 		if showPools {
 			use, waiting := product.totalUsage(req)
 			inUse := ui.Cell{Text: fmt.Sprintf("%d of %d", use.Used, use.Size), Used: use.Used, Size: use.Size}
+			if product.isOnlySold() {
+				inUse = ui.Cell{Text: inUse.Text}
+			}
 			if product.unitProduct != "" {
 				inUse.Text += " units"
 			}
@@ -341,6 +378,10 @@ func describePurchase(req *web.Request, product *productInfo) string {
 		lines = append(lines,
 			humanize.JoinNonEmpty(" from ", "You have "+humanize.Plural(purchased, product.unitName()), vendor)+".")
 	}
+	if sold, customers := product.soldSeats(req); sold > 0 {
+		lines = append(lines, fmt.Sprintf("%s %s %s.", humanize.Plural(customers, "customer"),
+			humanize.PluralWord(customers, "has", "have"), humanize.Plural(sold, product.unitName())))
+	}
 	if len(product.contracts) > 0 {
 		first := slices.MinFunc(product.contracts, func(a, b apiv1.Contract) int { return a.Expiry.Compare(b.Expiry) })
 		lines = append(lines,
@@ -358,7 +399,7 @@ func describePurchase(req *web.Request, product *productInfo) string {
 func addProductPoolTable(req *web.Request, page *ui.Page, product *productInfo, fullDays map[string]int) {
 	table := page.AddTable("Pools", "", "Pool")
 	if len(product.pools) > 0 {
-		table.Head = append(table.Head, "In use now", "Free")
+		table.Head = append(table.Head, "Customer", "In use now", "Free")
 	}
 	if len(fullDays) > 0 {
 		table.Head = append(table.Head, "Days full")
@@ -373,7 +414,11 @@ func addProductPoolTable(req *web.Request, page *ui.Page, product *productInfo, 
 		if usage.waiting > 0 {
 			free = humanize.JoinNonEmpty("; ", free, humanize.Plural(usage.waiting, "request")+" waiting")
 		}
-		row := []any{ui.NameCell("pools", name), usage.Usage, free}
+		customer := ui.Cell{}
+		if pool.SoldTo != "" {
+			customer = ui.NameCell("customers", pool.SoldTo)
+		}
+		row := []any{ui.NameCell("pools", name), customer, noun.UsageOf(usage.Used, usage.Size, pool.SoldTo), free}
 		if len(fullDays) > 0 {
 			row = append(row, fullDays[name])
 		}

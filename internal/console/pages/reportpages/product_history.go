@@ -134,6 +134,7 @@ func (h *productHistory) parseFilter() bool {
 			pools = append(pools, pool.Pool)
 		}
 	}
+	h.labelPools(h.pools)
 	h.addPoolSelect(form, pools, "All pools")
 	h.chargeBy = "cost-centre"
 	chargeBy := form.AddSelect("by", h.hoursLabel()+" by", &h.chargeBy, ui.SortedKeys(chargeLabels)...)

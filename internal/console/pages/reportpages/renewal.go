@@ -52,6 +52,10 @@ func RenewalPage(req *web.Request) (*ui.Page, error) {
 	err = fillRenewal(req, page, selection)
 	if errors.Is(err, ErrNoProducts) {
 		page.Lead = ui.Sentence(err.Error())
+		if req.HostsCustomers() {
+			page.Lead = "This page is for licenses that you buy. The list of customers has their renewals."
+			page.Actions = ui.LinkTo("View customers", web.CustomersPath)
+		}
 		return page, nil
 	}
 	return page, err
@@ -160,7 +164,7 @@ func addRenewalFilters(req *web.Request, page *ui.Page) (RenewalSelection, error
 	vendors := map[string]bool{"": true}
 	seenContracts := map[string]bool{"": true}
 	servers := map[string]bool{"": true}
-	for _, product := range products {
+	for _, product := range slices.DeleteFunc(products, (*productInfo).isOnlySold) {
 		vendors[product.vendor] = true
 		for _, contract := range product.contracts {
 			seenContracts[contract.ID] = true
@@ -200,7 +204,7 @@ func (r RenewalSelection) vendorFilter() string {
 // isSelectedBy reports whether a renewal covers the product.
 func (p *productInfo) isSelectedBy(selection RenewalSelection) bool {
 	// Some products aren't ordered themselves, because their seats are paid for with units of another product.
-	if p.purchasedProduct() != p.name {
+	if p.purchasedProduct() != p.name || p.isOnlySold() {
 		return false
 	}
 	// The report with the recommendations is already filtered by server and by vendor.
@@ -290,11 +294,11 @@ func priceCell(price float64, currency string) ui.Cell {
 
 type contractAreaKey struct{ contract, area string }
 
-// namedUserContracts returns the contracts that grant named users, in the order of their ends.
+// namedUserContracts returns the purchases of named users, in the order of their ends.
 func namedUserContracts(req *web.Request) ([]apiv1.Contract, error) {
 	all, err := req.AllContracts()
 	slices.SortStableFunc(all, func(a, b apiv1.Contract) int { return a.Ends.Compare(b.Ends) })
-	return slices.DeleteFunc(all, func(c apiv1.Contract) bool { return len(c.Areas) == 0 }), err
+	return slices.DeleteFunc(all, func(c apiv1.Contract) bool { return len(c.Areas) == 0 || c.SoldTo != "" }), err
 }
 
 // namedUserRows returns a table row for each area of each selected contract, with the users that are charged to it

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"net/http"
 	"slices"
 	"strings"
@@ -23,16 +24,20 @@ import (
 )
 
 // IndexPage lists the reports.
-func IndexPage(*web.Request) (*ui.Page, error) {
+func IndexPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{Title: "Reports", Lead: "The more days a report covers, the longer it takes."}
 	table := page.AddTable("Choose a report", "", "Report", "Question")
 	table.FixedOrder = true
-	table.AddRow(ui.Cell{Text: "Products", URL: "/products"},
-		"Do we need to buy more, and when is it busy?")
+	products := "Do we need to buy more, and when is it busy?"
+	renewal := "What should we buy, move or drop? A summary and a section for each product, laid out for printing."
+	if req.HostsCustomers() {
+		products = "How many seats are in use, and when is it busy?"
+		renewal = "Which licenses of other vendors should we renew? The list of customers has their own renewals."
+	}
+	table.AddRow(ui.Cell{Text: "Products", URL: "/products"}, products)
 	table.AddRow(ui.Cell{Text: "Monthly charges", URL: "/reports/charges"},
 		"Which department pays for what? All products in one spreadsheet, with rates and totals.")
-	table.AddRow(ui.Cell{Text: "Renewal", URL: "/reports/renewal"},
-		"What should we buy, move or drop? A summary and a section for each product, laid out for printing.")
+	table.AddRow(ui.Cell{Text: "Renewal", URL: "/reports/renewal"}, renewal)
 	for _, kind := range reportKinds {
 		table.AddRow(ui.Cell{Text: kind.title, URL: ui.Path("reports", kind.path)}, kind.question)
 	}
@@ -52,6 +57,8 @@ type reportQuery struct {
 	serverFilter string
 	// poolCountsUnits has the pools that count units, of which a seat may take several, instead of seats.
 	poolCountsUnits map[string]bool
+	// poolLabels has the titles of the pools that were sold to hosted customers.
+	poolLabels map[string]string
 	// notes are the caveats of the last report that was run.
 	notes []string
 }
@@ -91,6 +98,7 @@ func ReportPage(req *web.Request) (*ui.Page, error) {
 	}
 	table.Actions = ui.LinkTo("Download as a spreadsheet", req.URLWith("download", "true"))
 	req.Paginate(table)
+	req.NameCustomers(table)
 	page.Sections = []*ui.Section{table}
 	if kind.path == "refusals" {
 		return page, peoplepages.AddRecentDenials(req, page, query.Pool)
@@ -220,6 +228,7 @@ func (r *reportQuery) loadPoolNames() (names []string, err error) {
 		return ui.Map(result.Points, func(point stats.Point) string { return point.Pool }), nil
 	}
 	pools, err := r.AllPools()
+	r.labelPools(pools)
 	r.poolCountsUnits = map[string]bool{}
 	for _, pool := range pools {
 		names = append(names, pool.Definition.Name)
@@ -232,7 +241,19 @@ func (r *reportQuery) loadPoolNames() (names []string, err error) {
 func (r *reportQuery) addPoolSelect(form *ui.Form, names []string, emptyLabel string) {
 	names = append(names, "", r.Query.Get("pool"))
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	form.AddSelect("pool", "Pool", &r.Pool, names...).Labels = map[string]string{"": emptyLabel}
+	labels := map[string]string{"": emptyLabel}
+	maps.Copy(labels, r.poolLabels)
+	form.AddSelect("pool", "Pool", &r.Pool, names...).Labels = labels
+}
+
+// labelPools makes addPoolSelect offer each sold pool under its customer's name.
+func (r *reportQuery) labelPools(pools []apiv1.Pool) {
+	r.poolLabels = map[string]string{}
+	for _, pool := range pools {
+		if pool.SoldTo != "" {
+			r.poolLabels[pool.Definition.Name] = pool.SoldTo + " (" + pool.Definition.Name + ")"
+		}
+	}
 }
 
 // spreadsheetOf returns the section as the spreadsheet of the named report.
