@@ -47,6 +47,7 @@ func (v *visibility) customerDetails(customer *contracts.Customer) (_ *apiv1.Cus
 func (v *visibility) contractWithOrders(status accounts.ContractStatus) apiv1.Contract {
 	contract := convert.Contract(v.view, status)
 	contract.References = status.Order.GetReferences()
+	contract.Orders = convert.SignedOrders(status.Doc)
 	contract.Purchases = convert.List(status.Order.GetPurchases(), convert.Purchase)
 	for name, product := range contract.Products {
 		product.MovesUsed = v.view.MovesUsed(status.Contract, name)

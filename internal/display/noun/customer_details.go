@@ -40,6 +40,7 @@ func (x License) CountsMoves() bool {
 func LicenseColumns() Table[License] {
 	return Table[License]{
 		{"product", inList, "Product", func(x License) any { return withRemark(x.Name, trialRemark(x.Contract)) }},
+		{"", inConsole, "Values", func(x License) any { return formatValues(x.values()) }},
 		{"seats in use", inList, "Seats in use", func(x License) any { return Usage{x.Used, x.Quantity}.WithoutBar() }},
 		{"valid from?", inList, "Valid from", func(x License) any { return FirstDay(x.Contract.Start) }},
 		{"valid until!", inList, "Valid until", func(x License) any {
@@ -67,7 +68,7 @@ func LicenseColumns() Table[License] {
 			return fmt.Sprintf("%d of %d", allowed-min(x.MovesUsed, allowed), allowed)
 		}},
 		{"contract?", inList, "Contract", func(x License) any { return x.Contract.ID }},
-		{"values!", inList, "Values", func(x License) any { return formatValues(x.values()) }},
+		{"values!", inList, "", func(x License) any { return formatValues(x.values()) }},
 	}
 }
 
@@ -95,23 +96,45 @@ func trialRemark(c *apiv1.Contract) string {
 	return ""
 }
 
-// Order is what an order has added to a contract. Some orders have only their reference.
+// Order is an order of a contract. One that came with a contract file has only its reference, and one from before
+// licet 0.10.0 has no dates and no state.
 type Order struct {
-	apiv1.Purchase
+	apiv1.SignedOrder
+	// Days is the length of an order without dates.
+	Days     uint64
 	Contract string
+	// refundable is true if `licet customer add --refund` can take the order back.
+	refundable bool
 }
 
 // OrdersOf lists the orders of each of a customer's contracts, the newest first.
 func OrdersOf(x *apiv1.CustomerDetails) (list []Order) {
 	for _, c := range x.Contracts {
-		for _, reference := range slices.Backward(c.References) {
-			order := Order{apiv1.Purchase{Reference: reference}, c.ID}
-			hasReference := func(p apiv1.Purchase) bool { return p.Reference == reference }
-			if i := slices.IndexFunc(c.Purchases, hasReference); i >= 0 {
-				order.Purchase = c.Purchases[i]
-			}
-			list = append(list, order)
+		list = append(list, ordersOf(&c)...)
+	}
+	slices.SortStableFunc(list, func(a, b Order) int { return b.Placed.Compare(a.Placed) })
+	return list
+}
+
+func ordersOf(c *apiv1.Contract) (list []Order) {
+	const reduced, secondsPerDay = " (reduced)", 24 * 3600
+	isSigned := map[string]bool{}
+	for _, x := range slices.Backward(c.Orders) {
+		isSigned[x.Reference] = true
+		refundable := x.Reference != "" && !x.Trial && x.State != "refunded"
+		list = append(list, Order{SignedOrder: x, Contract: c.ID, refundable: refundable})
+	}
+
+	for _, reference := range slices.Backward(c.References) {
+		if isSigned[strings.TrimSuffix(reference, reduced)] {
+			continue
 		}
+		order := Order{Reference: reference, Contract: c.ID}
+		if i := slices.IndexFunc(c.Purchases, func(p apiv1.Purchase) bool { return p.Reference == reference }); i >= 0 {
+			order.AddedSeats, order.Days = c.Purchases[i].Seats, c.Purchases[i].Seconds/secondsPerDay
+			order.refundable = !slices.Contains(c.References, reference+reduced)
+		}
+		list = append(list, order)
 	}
 	return list
 }
@@ -119,12 +142,30 @@ func OrdersOf(x *apiv1.CustomerDetails) (list []Order) {
 // OrderColumns returns the columns of an Order.
 func OrderColumns() Table[Order] {
 	return Table[Order]{
-		{"order", inList, "Order", func(x Order) any { return x.Reference }},
-		{"added", inList, "Added", func(x Order) any {
-			const secondsPerDay = 24 * 3600
-			return humanize.JoinNonEmpty(", ", countIfAny(x.Seats, "seat"), countIfAny(x.Seconds/secondsPerDay, "day"))
+		{"order!", inList, "Order", func(x Order) any { return x.Reference }},
+		{"added|added|for", inList, "For", func(x Order) any {
+			seats := countIfAny(x.AddedSeats, "seat")
+			if x.Seats > 0 {
+				seats = humanize.Plural(x.Seats, "seat") + " in all"
+			}
+			return humanize.JoinNonEmpty(", ", seats, countIfAny(x.Days, "day"), formatValues(x.Values))
 		}},
-		{"contract?", inList, "Contract", func(x Order) any { return x.Contract }},
+		{"contract?", inList, "", func(x Order) any { return x.Contract }},
+		{"date", inList, "Date", func(x Order) any { return showIf(!x.Placed.IsZero(), Day(x.Placed)) }},
+		{"from", inList, "From", func(x Order) any { return showIf(!x.Start.IsZero(), FirstDay(x.Start)) }},
+		{"until", inList, "Until", func(x Order) any {
+			if x.End == nil {
+				return showIf(!x.Start.IsZero(), Code{Words: "the license ends"})
+			}
+			return LastDay(*x.End)
+		}},
+		{"state", inList, "State", func(x Order) any {
+			if x.Trial && x.State == "paid" {
+				return "trial"
+			}
+			return string(x.State)
+		}},
+		{"", inConsole, "Contract", func(x Order) any { return x.Contract }},
 	}
 }
 
@@ -193,37 +234,119 @@ func AttemptColumns() Table[apiv1.Denial] {
 type SigningTask struct{ Task, Command string }
 
 // SigningTasksOf returns the usual changes to each of a customer's licenses, with their commands.
-func SigningTasksOf(x apiv1.Customer, now time.Time) (list []SigningTask) {
-	licenses := LicensesOf(x.Details)
-	for _, l := range licenses {
+func SigningTasksOf(x apiv1.Customer, now time.Time) []SigningTask {
+	if x.State == apiv1.CustomerRemoved {
+		return nil
+	}
+
+	tasks := signingTasks{customer: x.ID, licenses: LicensesOf(x.Details), now: now}
+	for _, l := range tasks.licenses {
 		c := l.Contract
-		if x.State == apiv1.CustomerRemoved || c.Replaced || c.Next != nil || l.Terms != nil && l.Terms.Uses != "" {
+		hasPendingFile := c.Next != nil && c.Next.Revision != c.Revision
+		if hasPendingFile || orZero(l.Terms).Uses != "" {
 			continue // `licet customer add --product` can't change these
 		}
-		add := func(task, flag string, value any) {
-			words := []string{"licet customer add", humanize.ShellQuote(x.ID), "--product", l.Name}
-			if len(licenses) > 1 {
-				words = append(words, "--contract", c.ID)
-			}
-			list = append(list, SigningTask{task, strings.Join(append(words, flag, fmt.Sprint(value)), " ")})
+		if !c.Replaced && !tasks.isSuperseded(l) {
+			tasks.addChanges(l)
 		}
+		tasks.addRefunds(l)
+	}
+	return tasks.list
+}
 
-		isOver := c.Ended || l.Quantity == 0
-		switch {
-		case isOver || c.TrialDays > 0:
-			add("Sell "+l.Name+" for a year", "--expires", dayInAYear(now))
+type signingTasks struct {
+	customer string
+	licenses []License
+	now      time.Time
+	list     []SigningTask
+}
+
+// add adds a task, unless an order with the same reference has already added it for another contract.
+func (t *signingTasks) add(task string, l License, flags ...string) {
+	words := slices.Concat([]string{t.customer, "--product", l.Name}, flags)
+	if strings.HasPrefix(t.customer, "-") {
+		words = append(words[1:], "--", t.customer)
+	}
+	command := "licet customer add"
+	for _, word := range words {
+		command += " " + humanize.ShellQuote(word)
+	}
+	if x := (SigningTask{task, command}); !slices.Contains(t.list, x) {
+		t.list = append(t.list, x)
+	}
+}
+
+// change adds a task that sets one number or date of a license.
+func (t *signingTasks) change(task string, l License, flag string, value any) {
+	if len(t.licenses) > 1 {
+		t.add(task, l, "--contract", l.Contract.ID, flag, fmt.Sprint(value))
+	} else {
+		t.add(task, l, flag, fmt.Sprint(value))
+	}
+}
+
+// isSuperseded reports whether a license has ended, and the customer has a later one for the product.
+func (t *signingTasks) isSuperseded(l License) bool {
+	return l.Contract.Ended && slices.ContainsFunc(t.licenses, func(other License) bool {
+		return other.Name == l.Name && other.Contract.Ends.After(l.Contract.Ends)
+	})
+}
+
+func (t *signingTasks) addChanges(l License) {
+	c := l.Contract
+	paidUntil := c.Expiry
+	for _, next := range FutureRevisions(*c) {
+		paidUntil = next.Expiry
+	}
+
+	switch {
+	case c.Next == nil && (c.Ended || l.Quantity == 0 || c.TrialDays > 0):
+		t.change("Sell "+l.Name+" for a year", l, "--expires", dayInAYear(t.now))
+		t.addTrial(l)
+		return
+	case paidUntil.Before(signed.Never):
+		t.change("Renew "+l.Name+" for a year", l, "--expires", dayInAYear(paidUntil))
+	case l.UpdatesUntil != nil:
+		t.change("Add a year of updates to "+l.Name, l, "--updates-until", dayInAYear(*l.UpdatesUntil))
+	}
+	if c.Next != nil {
+		return // the license differs from period to period, so no single total fits
+	}
+	t.change("Add a seat of "+l.Name, l, "--seats", l.Quantity+1)
+	if l.CountsMoves() {
+		t.change("Allow another move of "+l.Name, l, "--moves", max(uint64(*l.Terms.Moves), l.MovesUsed)+1)
+	}
+}
+
+// addTrial offers more time to a customer who has only tried a product. --trial-days is a running trial's total.
+func (t *signingTasks) addTrial(l License) {
+	const extraDays = 14
+	isPurchase := func(other License) bool { return other.Name == l.Name && other.Contract.TrialDays == 0 }
+	switch days := l.Contract.TrialDays; {
+	case slices.ContainsFunc(t.licenses, isPurchase):
+	case l.Contract.Ended:
+		t.add("Start another trial of "+l.Name, l, "--trial-days", fmt.Sprint(days))
+	case days+extraDays <= signed.MaxTrialDays:
+		t.change(fmt.Sprintf("Extend the trial of %s by %d days", l.Name, extraDays), l, "--trial-days", days+extraDays)
+	}
+}
+
+// addRefunds offers to refund a license's latest orders, and to resume those that are withheld.
+func (t *signingTasks) addRefunds(l License) {
+	const maxRefunds = 3
+	refunds := 0
+	for _, order := range ordersOf(l.Contract) {
+		if !order.refundable || order.Product != "" && order.Product != l.Name {
 			continue
-		case c.Expiry.Before(signed.Never):
-			add("Renew "+l.Name+" for a year", "--expires", dayInAYear(c.Expiry))
-		case l.UpdatesUntil != nil:
-			add("Add a year of updates to "+l.Name, "--updates-until", dayInAYear(*l.UpdatesUntil))
 		}
-		add("Add a seat of "+l.Name, "--seats", l.Quantity+1)
-		if l.CountsMoves() {
-			add("Allow another move of "+l.Name, "--moves", max(uint64(*l.Terms.Moves), l.MovesUsed)+1)
+		if order.State == "withheld" {
+			t.add("Let order "+order.Reference+" count again", l, "--order", order.Reference, "--resume")
+		}
+		if refunds < maxRefunds {
+			t.add("Refund order "+order.Reference, l, "--order", order.Reference, "--refund")
+			refunds++
 		}
 	}
-	return list
 }
 
 // dayInAYear returns the last day of the year that follows a time.

@@ -240,7 +240,7 @@ var stateLevels = map[string]string{
 
 	"expires soon": "warn", "idle": "warn", "open": "warn", "out of service": "warn", "stopped": "warn",
 	"blocked": "warn", "suspended": "warn", "inactive": "warn", "deleting": "warn", "stale": "warn",
-	"has a problem": "warn",
+	"has a problem": "warn", "withheld": "warn",
 
 	"ended": "fail", "expired": "fail", "grace period": "fail", "over its limit": "fail", "over-allocated": "fail",
 	"revoked": "fail", "unhealthy": "fail", "no seat": "fail", "not ready": "fail", "no response": "fail",
