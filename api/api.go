@@ -112,6 +112,7 @@ type service struct {
 	tokenUses       tokenUses
 	poolCache       poolCache
 	customers       customers.List
+	customerLookup  customers.Lookup
 	customerIndexMu sync.Mutex
 	customerIndex   fsm.CustomerIndex
 	backupSlots     chan struct{}

@@ -82,6 +82,9 @@ func (s *service) putContract(c *call) (any, error) {
 		return nil, err
 	}
 	command.Rules = contracts.RulesForContract(command.Document)
+	if err := s.meanCustomerOfDocument(c, before, command); err != nil {
+		return nil, err
+	}
 	outcome, err := s.submit(c, command)
 	if err != nil {
 		return nil, withUnknownKeyAdvice(err)
@@ -124,6 +127,23 @@ func (s *service) putContract(c *call) (any, error) {
 	out.Warnings = append(out.Warnings, warnings.Unbound(status.Contract)...)
 	out.Warnings = append(out.Warnings, warnings.OtherSigner(before, status.Contract, out.SoldTo != "")...)
 	return out, nil
+}
+
+// meanCustomerOfDocument is meanCustomer for a document that has yet to be verified, and may have been erased.
+func (s *service) meanCustomerOfDocument(c *call, v *fsm.View, command *fsmpb.PutContract) error {
+	if !v.HostsCustomers() {
+		return nil
+	}
+	v = s.latestView(c) // the customer may just have been added through another node
+	contract, err := v.PreviewContract(command.Document, command.Binding, s.nowMs())
+	if err != nil {
+		return nil //nolint:nilerr // the state machine says what is wrong with the document
+	}
+	if isErasedOrder(v, contract, new(fsmpb.Order)) {
+		return invalidFieldProblem("document", "Have it signed with a higher revision, or with another id.",
+			"This revision of contract %s was erased with its customer.", contract.Doc.ID)
+	}
+	return s.meanCustomer(c, v, contract, command)
 }
 
 func (s *service) importedContractStatus(

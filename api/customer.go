@@ -13,12 +13,14 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // A request about a hosted customer first selects it, which checks the caller's access and sets call.customer.
@@ -29,15 +31,17 @@ func (s *service) customerID(c *call, name string) (string, error) {
 		return name, nil // it is already an id
 	}
 	// The customer may just have been renamed through another node.
-	return c.customerIn(s.latestView(c), name)
+	return s.customerIn(c, s.latestView(c), name)
 }
 
-// customerIn is customerID for a given view. It doesn't guess among addresses that differ only in case (rule M1).
-func (c *call) customerIn(v *fsm.View, name string) (string, error) {
-	ids := v.CustomersCalled(name)
-	if len(ids) == 0 && person.IsAddress(name) {
-		ids = v.CustomersCalled(strings.ToLower(name)) // the state machine knows the case of A to Z only
-	}
+// customersCalled returns the ids of the customers whom a name may mean, however it is spelt (rule M1).
+func (s *service) customersCalled(v *fsm.View, name string) []string {
+	return s.customerLookup.Called(s.Node.View, v, name)
+}
+
+// customerIn is customerID for a given view. It doesn't guess among names that differ only in their spelling.
+func (s *service) customerIn(c *call, v *fsm.View, name string) (string, error) {
+	ids := s.customersCalled(v, name)
 	switch own := c.principal.Scope.Customer; {
 	case slices.Contains(ids, own):
 		return own, nil
@@ -51,12 +55,30 @@ func (c *call) customerIn(v *fsm.View, name string) (string, error) {
 	return ids[0], nil
 }
 
+// meanCustomer gives a contract to the hosted customer whose name it spells in another way, and tells the command.
+func (s *service) meanCustomer(c *call, v *fsm.View, contract *contracts.Contract, command *fsmpb.PutContract) error {
+	name := contract.Doc.Customer
+	if !v.HasRule(rules.BuyersAreOneCustomer) {
+		return nil
+	}
+	id, err := s.customerIn(c, v, name)
+	if err != nil && !v.IsHosted(v.CustomerFor(contract)) { // or else an earlier revision says who is meant
+		p := problems.From(err)
+		return invalidFieldProblem("document", p.Next, "%s", p.Detail)
+	}
+	if err == nil && id != v.CustomerID(name) {
+		command.Customer = id
+		v.MeanCustomer(contract, id)
+	}
+	return nil
+}
+
 // selectCustomerFromQuery selects the customer in the parameter `customer`. Unlike customerID, it uses only this node's
 // state, so that a request that has yet to be validated causes no call to another node.
 func (s *service) selectCustomerFromQuery(c *call) (err error) {
 	id := ""
 	if name := c.query.Text("customer", plain.CheckLine); name != "" {
-		id, err = c.customerIn(s.Node.View(), name)
+		id, err = s.customerIn(c, s.Node.View(), name)
 	}
 	return cmp.Or(err, c.selectCustomer(id), c.query.Err())
 }
@@ -81,7 +103,7 @@ func (s *service) selectCustomerFromPath(c *call) error {
 		return problems.Forbidden(c.principal, "a customer may also have the contracts of other vendors")
 	}
 	id, err := s.customerID(c, c.PathValue("customer"))
-	return cmp.Or(err, c.selectCustomer(id), c.checkSellsTo(s.Node.View(), id))
+	return cmp.Or(err, c.selectCustomer(id), s.checkSellsTo(c, s.Node.View(), id))
 }
 
 func (s *service) lookUpCustomer(c *call) (*fsm.View, *contracts.Customer, error) {
@@ -157,12 +179,13 @@ func (s *service) updateCustomer(c *call) (any, error) {
 	command.Address = removable("contact_address", signed.CheckEmail)
 	command.LoginDomain = removable("login_domain", pools.CheckLoginDomain)
 	command.Shop = removable("shop", signed.CheckName)
+	command.Merge = form.OptionalText("merge", plain.CheckLine)
 	if form.Has("recommend_fewer_seats") {
 		command.RecommendFewerSeats = new(form.Bool("recommend_fewer_seats"))
 	}
 	if len(form.Fields) == 0 {
 		form.Rejectf("body",
-			"at least one of name, contact_address, login_domain, shop and recommend_fewer_seats is required")
+			"at least one of name, contact_address, login_domain, shop, merge and recommend_fewer_seats is required")
 	}
 	return s.changeCustomer(c, command)
 }
@@ -182,11 +205,37 @@ func (s *service) resumeCustomer(c *call) (any, error) {
 	return s.changeCustomer(c, command)
 }
 
+// resolveOtherNames refuses a new name that is a spelling of another customer's, and spells the customer to merge as
+// the state does.
+func (s *service) resolveOtherNames(c *call, v *fsm.View, command *fsmpb.ChangeCustomer) error {
+	if name := command.GetName(); name != "" {
+		if ids := s.customersCalled(v, name); len(ids) > 0 && !slices.Contains(ids, c.customer) {
+			return problems.FromRefusal(refusals.New(refusals.CustomerNameTaken, "wanted", name))
+		}
+	}
+	if command.Merge == "" || v.IsHosted(v.CustomerID(command.Merge)) {
+		return nil
+	}
+
+	id, err := s.customerIn(c, v, command.Merge)
+	if x := v.HostedCustomer(id); x != nil {
+		// Unlike the id, this name is the same for a retry, which comes after the merge.
+		for _, name := range x.Names() {
+			if names.Customer(name) == names.Customer(command.Merge) {
+				command.Merge = name
+				break
+			}
+		}
+	}
+	return err
+}
+
 func (s *service) changeCustomer(c *call, command *fsmpb.ChangeCustomer) (any, error) {
 	if err := s.selectCustomerFromPath(c); err != nil {
 		return nil, err
 	}
-	if err := c.checkChangeOfState(s.latestView(c), command); err != nil {
+	latest := s.latestView(c)
+	if err := cmp.Or(c.checkChangeOfState(latest, command), s.resolveOtherNames(c, latest, command)); err != nil {
 		return nil, err
 	}
 	command.Customer = c.customer

@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
 )
 
 func (f *fixture) contractsOf(customer string) apiv1.CustomerContracts {
@@ -16,20 +17,21 @@ func (f *fixture) contractsOf(customer string) apiv1.CustomerContracts {
 	return into[apiv1.CustomerContracts](f.do(request{method: "GET", path: path}).want(200))
 }
 
-// M1: an address is found in any case, but licet neither merges customers nor picks one.
+// M1: a name is found in any case, but licet neither merges customers nor picks one.
 func TestCustomerAddressInAnyCase(t *testing.T) {
 	t.Parallel()
-	f := newFixture(t)
+	f := newFixtureWith(t, rules.Revision10)
 	names := []string{"Ann@Example.com", "Bob@example.com", "bob@example.com", "Bolt", "jörg@example.com"}
 	for i, name := range names {
 		f.onboard(shopOrder{Document: purchase(t, fmt.Sprint("order-", i), 1, name, 1)})
 	}
+	f.node.adoptNewestRules(t)
 	f.do(request{method: "PATCH", path: "/v1/customers/ann@example.com", body: `{"name":"Lee@Example.com"}`}).want(200)
 
 	for typed, want := range map[string]string{
 		"ANN@EXAMPLE.COM": "Ann@Example.com", "lee@example.com": "Ann@Example.com",
 		"Bob@example.com": "Bob@example.com", "bob@example.com": "bob@example.com",
-		"J%C3%96RG@example.com": "jörg@example.com", "bolt": "", "cy@example.com": "",
+		"J%C3%96RG@example.com": "jörg@example.com", "bolt": "Bolt", "cy@example.com": "",
 	} {
 		if got := f.contractsOf(typed); got.Customer != want || len(got.Contracts) != min(len(want), 1) {
 			t.Errorf("%s finds %q with %d contracts, want %q", typed, got.Customer, len(got.Contracts), want)

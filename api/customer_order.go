@@ -80,6 +80,7 @@ type order struct {
 	// managesCustomer is false for a shop if the customer has anything that it hasn't sold. It then gets no tokens.
 	managesCustomer bool
 	initialState    *fsm.View
+	refundWarnings  []string
 }
 
 func (s *service) addCustomer(c *call) (any, error) {
@@ -94,8 +95,16 @@ func (s *service) addCustomer(c *call) (any, error) {
 		// A late repeat must not bring the customer back.
 		return o.buildResponse()
 	}
+	if isErasedOrder(o.initialState, o.contract, o.poolOptions) {
+		// Nor must it store the name of an erased customer again, or join their later purchases.
+		return apiv1.CustomerSetup{
+			Customer: o.customer, Name: o.customer, State: apiv1.CustomerRemoved,
+			Contract: o.contract.Key(), Repeated: true, Pools: []apiv1.Pool{},
+		}, nil
+	}
 	for _, stage := range []func() error{
 		o.checkSeller,
+		o.checkRefundedCustomer,
 		o.checkPoolOptions,
 		o.claimCustomerName, // rejects another buyer's name, or claims a free one with the extra first load
 		o.reactivateCustomer,
@@ -194,11 +203,14 @@ func (o *order) readContract() (err error) {
 		// Try to load the invalid document into the copy of the state, only to get the state machine's own error.
 		return cmp.Or(o.loadContract(), err)
 	}
+	if err := o.meanCustomer(o.call, o.plannedState, o.contract, o.loadCommand); err != nil {
+		return err
+	}
 	o.customer = o.plannedState.CustomerFor(o.contract)
 	o.previousRevision = o.currentRevision()
 	// The errors below would name the contract's present customer.
 	for _, id := range []string{o.customer, cmp.Or(o.plannedState.CustomerOf(o.contract.Key()), o.customer)} {
-		if err := o.call.checkSellsTo(o.plannedState, id); err != nil {
+		if err := o.checkSellsTo(o.call, o.plannedState, id); err != nil {
 			return err
 		}
 	}
@@ -249,7 +261,15 @@ func (o *order) reactivateCustomer() error {
 // stepID is the request id of a step. It comes from the document, so that two copies of a request that arrive at the
 // same time take each step once (rule E1).
 func (o *order) stepID(step ...any) string {
-	return hashRequestID(fmt.Sprintln(o.contract.Key(), signed.Payload(o.loadCommand.Document), step))
+	return hashRequestID(fmt.Sprintln(o.contract.Key(), signed.Payload(o.loadCommand.Document), step) + o.erasure())
+}
+
+// erasure identifies the customer's last erasure, or is empty. A buyer who returns needs new request ids.
+func (o *order) erasure() string {
+	if x := o.initialState.ErasedCustomer(o.customer); x != nil {
+		return fmt.Sprint(" erased ", x.RevokedKeys)
+	}
+	return ""
 }
 
 // loadContract adds the step that loads the contract. A repeated request has this step too, so that the audit
@@ -368,7 +388,7 @@ func (o *order) claimID() string {
 		// An early refund may have overtaken a claim, whose id has then been used up.
 		return hashRequestID(fmt.Sprintln(o.customer, v.OrdersRevision(o.customer)))
 	}
-	return hashRequestID(o.customer)
+	return hashRequestID(o.customer + o.erasure())
 }
 
 func (o *order) nameTakenProblem() error {
@@ -470,8 +490,7 @@ func (o *order) buildResponse() (_ any, err error) {
 			out.NewProducts = append(out.NewProducts, product)
 		}
 	}
-	out.Warnings = append(o.warnings(), warnings.Unbound(o.contract)...)
-	out.Warnings = append(out.Warnings, o.keyWarnings()...)
+	out.Warnings = slices.Concat(o.refundWarnings, o.warnings(), warnings.Unbound(o.contract), o.keyWarnings())
 	if out.Administrator, err = o.findAdministrator(); err != nil {
 		return nil, err
 	}

@@ -72,7 +72,7 @@ func (o *order) createKey() error {
 	}
 
 	command.Origin = &fsmpb.KeyOrigin{Order: o.keyOrder(), RevokedKeys: revokedKeys}
-	secret, err := o.deriveKey(command.Origin)
+	secret, err := o.deriveKey(o.customer, command.Origin)
 	if err != nil {
 		return err
 	}
@@ -119,8 +119,8 @@ func (o *order) hasRevokedToken(role roles.Role) bool {
 
 // deriveKey computes the secret of a buyer's key. After a rebuild, any of the customer's orders may come first, so the
 // secret depends on none of them, and always fits into a license key. The address keeps a namesake from getting it.
-func (o *order) deriveKey(origin *fsmpb.KeyOrigin) ([]byte, error) {
-	buyer := fmt.Sprintf("key %q %q %d", o.customer, plain.Lower(o.contract.Doc.Email), origin.RevokedKeys)
+func (o *order) deriveKey(customer string, origin *fsmpb.KeyOrigin) ([]byte, error) {
+	buyer := fmt.Sprintf("key %q %q %d", customer, plain.Lower(o.contract.Doc.Email), origin.RevokedKeys)
 	secret, err := o.Node.TokenSecret("", buyer) // no caller's name is empty
 	if err != nil {
 		return nil, err
@@ -173,12 +173,7 @@ func (o *order) findCreatedToken(name string) (out *apiv1.Token, err error) {
 // textOf derives a token's text again. It returns "" if the token doesn't come from this document.
 func (o *order) textOf(token *tokens.Token) (string, error) {
 	if token.Origin != nil {
-		secret, err := o.deriveKey(token.Origin)
-		isFromOrder := token.Origin.Order == o.stepID() || token.Origin.Order == o.keyOrder()
-		if err != nil || !isFromOrder || sha256.Sum256(secret) != token.Hash {
-			return "", err
-		}
-		return connection.TokenText(tokens.KeyID, secret), nil
+		return o.textOfKey(token)
 	}
 
 	// The secret depends on the hour on the node that derived it, but CreatedMs is the leader's time.
@@ -192,6 +187,23 @@ func (o *order) textOf(token *tokens.Token) (string, error) {
 			if sha256.Sum256(secret) == token.Hash {
 				return connection.TokenText(token.ID, secret), nil
 			}
+		}
+	}
+	return "", nil
+}
+
+// textOfKey is textOf for a buyer's key, which may have been sold to a customer that was merged into this one.
+func (o *order) textOfKey(key *tokens.Token) (string, error) {
+	if key.Origin.Order != o.stepID() && key.Origin.Order != o.keyOrder() {
+		return "", nil
+	}
+	for _, customer := range append([]string{o.customer}, o.customerRecord().GetMerged()...) {
+		secret, err := o.deriveKey(customer, key.Origin)
+		if err != nil {
+			return "", err
+		}
+		if sha256.Sum256(secret) == key.Hash {
+			return connection.TokenText(tokens.KeyID, secret), nil
 		}
 	}
 	return "", nil

@@ -149,7 +149,8 @@ func (r *removal) reportKeptRecords() {
 	names := convert.List(allContracts, func(c accounts.ContractStatus) string { return nameForCaller(c.Key()) })
 	if len(names) > 0 {
 		r.addRemainder("contracts", "The customer's name, and its contracts ("+strings.Join(names, ", ")+")",
-			"They keep a repeated order from bringing the customer back, and a new buyer from getting its history.")
+			"They keep a repeated order from bringing the customer back, and a new buyer from getting its history. "+
+				"To erase them, run `licet person forget CUSTOMER --customer CUSTOMER`.")
 	}
 	retention := "It is kept for ever, unless you set a retention period."
 	if days := r.plannedState.Settings().RetentionDays; days != base.ForEver {

@@ -13,9 +13,9 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/input/names"
 )
 
 // A shop can sell to anybody, but has power only over what it has sold (rule M10). It can revise those contracts.
@@ -72,12 +72,11 @@ func (c *call) checkChangeOfState(v *fsm.View, command *fsmpb.ChangeCustomer) er
 }
 
 // checkSellsTo keeps a shop to the customers that its token names, if it names any.
-func (c *call) checkSellsTo(v *fsm.View, id string) error {
+func (s *service) checkSellsTo(c *call, v *fsm.View, id string) error {
 	allowed := c.principal.Scope.SellsTo
-	isNewAddress := len(v.CustomersCalled(id)) == 0 && signed.CheckEmail("", id) == nil
 	meansCustomer := func(name string) bool {
-		return name == id || slices.Equal(v.CustomersCalled(name), []string{id}) ||
-			isNewAddress && strings.EqualFold(name, id)
+		return name == id || slices.Equal(s.customersCalled(v, name), []string{id}) ||
+			names.Customer(name) == names.Customer(id) && len(s.customersCalled(v, id)) == 0
 	}
 	if len(allowed) == 0 || slices.ContainsFunc(allowed, meansCustomer) {
 		return nil

@@ -9684,6 +9684,7 @@ components:
           description: The backups that were downloaded earlier and may contain the name. The nodes' scheduled backups and their copies may contain it too, but are not listed.
         backups_withheld: {type: boolean, description: "True if the caller is a customer's administrator. `backups` is then always empty.", x-go-type-skip-optional-pointer: true}
         customer: {type: string, description: "The customer, if the erasure was limited to one customer's data.", x-go-type-skip-optional-pointer: true}
+        erased_customer: {type: string, description: "Set if the person was a removed customer, whose contracts were erased too: the id that replaces theirs in the audit trail (rule M17).", x-go-type-skip-optional-pointer: true}
         customers:
           type: array
           items: {type: string}
@@ -11182,6 +11183,10 @@ components:
         recommend_fewer_seats: {type: boolean, description: "True if recommendations may suggest giving up the customer's seats.", x-go-type-skip-optional-pointer: true}
         login_domain: {type: string, description: "The e-mail domain of the customer's logins (rule W1).", x-go-type-skip-optional-pointer: true}
         shop: {type: string, description: "The name of the shop that has all of the customer's contracts, if one does (rule M10).", x-go-type-skip-optional-pointer: true}
+        merged:
+          type: array
+          items: {type: string}
+          description: The ids and names of the customers that were merged into this one (rule M16).
         warnings:
           type: array
           items: {type: string}
@@ -11256,11 +11261,12 @@ components:
       additionalProperties: false
       description: The fields to change. Omitted fields stay as they are.
       properties:
-        name: {type: string, minLength: 1, maxLength: 200, description: "The new name. Further contracts can have either this name or the customer's id as their customer."}
+        name: {type: string, minLength: 1, maxLength: 200, description: "The new name. Further contracts can have either this name or the customer's id as their customer. An e-mail address also becomes the contact address, unless you have set a different one."}
         contact_address: {type: string, maxLength: 254, pattern: "^([^@]+@[^@]+)?$", description: "The e-mail address for the customer's notifications. An empty string restores the addresses in its contracts."}
         recommend_fewer_seats: {type: boolean, description: "Whether recommendations may suggest giving up the customer's seats."}
         login_domain: {type: string, maxLength: 253, description: "The e-mail domain of the customer's logins (rule W1). An empty string removes it."}
         shop: {type: string, maxLength: 64, description: "The name of a shop's token. That shop gets all of the customer's present contracts, as if it had sold them. An empty string takes them from all shops."}
+        merge: {type: string, minLength: 1, maxLength: 254, description: "Another private buyer, who is the same person. This customer gets their contracts, keys and names. You can't undo this (rule M16)."}
       example: {name: Acme Group}
     CustomerSuspension:
       type: object

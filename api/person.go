@@ -62,11 +62,23 @@ func (s *service) forgetPerson(c *call) (any, error) {
 		OtherNames: v.OtherNames(spellings),
 		Customer:   c.customer,
 	}
+	out.ErasedCustomer = erasedCustomer(v, c.customer)
+	if out.ErasedCustomer != "" {
+		// Nothing is left, and a command would put the name into the audit trail again. The caller may wait for the
+		// erasure with this index, which has either finished or is still running.
+		c.setLogPosition(cmp.Or(v.LastErasureIndex(), v.Index()), v.Term())
+		c.setWriteHeaders()
+		noteBackups(c, v, newestAuditSeq(v)+1, &out)
+		return out, nil
+	}
 	// If this request is a retry, reuse the command of the first attempt. A new search would build a different command,
 	// because the first attempt has already erased the traces. The response then doesn't list them.
 	cmd := v.EarlierForgetCommand(c.actor, c.requestID)
 	if !erasesSamePerson(cmd, c.customer, spellings) {
 		if cmd, err = s.buildErasure(c, v, spellings, everywhere, &out); err != nil {
+			return nil, err
+		}
+		if err := s.addBuyer(c, v, name, cmd, &out); err != nil {
 			return nil, err
 		}
 	}
@@ -75,17 +87,22 @@ func (s *service) forgetPerson(c *call) (any, error) {
 		return nil, err
 	}
 	out.Records = outcome.GetForgotten().GetRecords()
+	out.ErasedCustomer = cmd.Buyer.GetCustomer()
 	out.Tokens = convert.TokenNames(v, outcome.GetForgotten().GetTokens())
-	// Earlier backups still have the name. List them, unless the caller lacks the right to read.
+	noteBackups(c, s.viewAfter(c, outcome), outcome.GetForgotten().GetRow(), &out)
+	return out, nil
+}
+
+// noteBackups lists the backups from before an audit entry, which may still have the name, if the caller may read.
+func noteBackups(c *call, v *fsm.View, before uint64, out *apiv1.PersonForgotten) {
 	out.BackupsWithheld = !hasRight(c.principal, roles.MayRead)
 	if out.BackupsWithheld {
-		return out, nil
+		return
 	}
-	for _, backup := range s.viewAfter(c, outcome).BackupsBefore(outcome.GetForgotten().GetRow()) {
+	for _, backup := range v.BackupsBefore(before) {
 		taken := apiv1.TakenBackup{Time: convert.Time(backup.WallMs), Actor: backup.Actor, Node: backup.Node}
 		out.Backups = append(out.Backups, taken)
 	}
-	return out, nil
 }
 
 // erasesSamePerson reports whether an earlier command, which may be nil, is about the same customer and person.

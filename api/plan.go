@@ -38,11 +38,16 @@ func (s *service) newPlan(c *call, ifInterrupted string) (*plan, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.setWriteHeaders()
+	return &plan{service: s, call: c, plannedState: v.ForCustomer(""), interruptedMessage: ifInterrupted}, nil
+}
+
+// setWriteHeaders sets the headers that a command would set, for a write that may need none.
+func (c *call) setWriteHeaders() {
 	c.responseHeader.Set("Idempotency-Key", c.requestID)
 	if c.dryRun {
 		c.responseHeader.Set("Licet-Dry-Run", "true")
 	}
-	return &plan{service: s, call: c, plannedState: v.ForCustomer(""), interruptedMessage: ifInterrupted}, nil
 }
 
 // addStep tries a command on the plan's copy of the state, and adds it to the plan unless it is refused.

@@ -383,6 +383,9 @@ func (s *State) putSiteQuota(cmd *fsmpb.PutShare) (fsmpb.Result, *fsmpb.Refusal)
 // contracts and pools that it affects, in FollowMarks. pooling.Settle then updates the pools, and clears the marks.
 
 func rulesForPutContract(cmd *fsmpb.PutContract) uint32 {
+	if cmd.GetCustomer() != "" {
+		return max(cmd.Rules, uint32(rules.BuyersAreOneCustomer))
+	}
 	if cmd.GetShop() != "" {
 		return max(cmd.Rules, uint32(rules.ContractsKnowTheirShop))
 	}
@@ -412,6 +415,7 @@ func (s *State) putContractOrOrder(o *fsmpb.Outcome, cmd *fsmpb.PutContract) {
 		o.Refusal = contracts.RefuseDocument(refusals.DocumentInvalid, err)
 		return
 	}
+	s.MeanCustomer(next, cmd.Customer)
 	if cmd.Order == nil {
 		s.putContract(o, cmd, next)
 		return

@@ -21,6 +21,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -62,7 +63,7 @@ func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.
 	}
 	next := store.Clone(old.CustomerRecord)
 	next.Name = lists.ValueOr(cmd.Name, old.Name)
-	next.Address = lists.ValueOr(cmd.Address, old.Address)
+	next.Address = lists.ValueOr(cmd.Address, s.addressAfterRename(old, next.Name))
 	next.RecommendFewerSeats = lists.ValueOr(cmd.RecommendFewerSeats, old.RecommendFewerSeats)
 	next.LoginDomain = plain.Lower(lists.ValueOr(cmd.LoginDomain, old.LoginDomain))
 	next.State = cmp.Or(contracts.RequestedState(cmd), old.State)
@@ -87,9 +88,23 @@ func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.
 		}
 	}
 	before := s.View()
+	if other := s.customerToMerge(cmd, next.Customer); other != nil {
+		next.Address = cmp.Or(next.Address, s.CustomerContact(old)) // also for the contracts that have another address
+		s.absorbCustomer(next, other)
+	}
 	s.storeCustomer(old, next, cmd.Contact)
 	s.leaveLoginDomain(next.Customer, before)
 	return &fsmpb.Outcome_Customer{Customer: next}, nil
+}
+
+// addressAfterRename returns a customer's own contact address once they have a name. A new name that is an e-mail
+// address gets their mail, unless somebody has directed it elsewhere.
+func (t *tables) addressAfterRename(old *contracts.Customer, name string) string {
+	isDirected := old.Address != "" && plain.Lower(old.Address) != plain.Lower(old.Name)
+	if name == old.Name || isDirected || signed.CheckEmail("", name) != nil || !t.HasRule(rules.BuyersAreOneCustomer) {
+		return old.Address
+	}
+	return name
 }
 
 func (s *State) checkCustomerChange(old, next *fsmpb.CustomerRecord, cmd *fsmpb.ChangeCustomer) *fsmpb.Refusal {
@@ -101,6 +116,8 @@ func (s *State) checkCustomerChange(old, next *fsmpb.CustomerRecord, cmd *fsmpb.
 		return refusals.New(refusals.CustomerNameTaken, "wanted", next.Name)
 	case cmd.GetShop() != "" && !s.HasShop(cmd.GetShop()):
 		return refusals.BadInput(fmt.Errorf("shop: no shop has a valid token named %.64q", cmd.GetShop()))
+	case cmd.Merge != "":
+		return s.mergeRefusal(next, cmd.Merge)
 	}
 	return nil
 }

@@ -31,6 +31,7 @@ import (
 //   - Words: hashes of the names of the person's machines and tokens, which are erased from free text.
 //   - RuleNames: hashes of the names of the reservations and limits that are named after the person.
 //   - Within: if set, it limits the erasure to one hosted customer.
+//   - Buyer: if set, the person is a removed customer, who is erased as a whole.
 //
 // ForgottenTable keeps a record of each such command, under the number of the command's row in the audit trail.
 
@@ -53,7 +54,8 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 		// AskedMs marks the record as requested by the customer, so that it counts against their quota.
 		person.AskedMs = s.Now.WallMs
 	}
-	if refusal := s.forgetRefusal(person); refusal != nil {
+	buyer, buyerRefusal := s.buyerToErase(cmd.Buyer)
+	if refusal := cmp.Or(buyerRefusal, s.forgetRefusal(person)); refusal != nil {
 		return nil, refusal
 	}
 	pass := &erasurePass{State: s, eraser: trail.NewEraser(person), onlyCustomer: cmd.Within.GetCustomer()}
@@ -71,11 +73,16 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 		return nil, pass.refusal
 	}
 	s.pools().ClearStoredStatuses()
+	person.Buyer = cmd.Buyer // only now, because it is for the audit trail
 	s.storeForgottenPerson(person)
 	s.base().RunErasureAfterRow(0)
 	records := uint64(len(pass.matchedRecords))
 	result := &fsmpb.PersonForgotten{
 		Records: records, Row: person.Row, Customer: pass.onlyCustomer, Tokens: pass.revoked,
+	}
+	if buyer != nil {
+		s.eraseCustomer(buyer)
+		result.Customer = cmd.Buyer.Customer
 	}
 	return &fsmpb.Outcome_Forgotten{Forgotten: result}, nil
 }
@@ -197,7 +204,7 @@ func (v *View) EarlierForgetCommand(actor, requestID string) *fsmpb.ForgetPerson
 	row, _ := v.RequestIndex.Get(trail.RequestKey(actor, requestID))
 	if x, ok := v.ForgottenTable.Get(row); ok {
 		return &fsmpb.ForgetPerson{
-			Marks: x.Marks, Logins: x.Logins, Words: x.Words, Within: x.Within, RuleNames: x.RuleNames,
+			Marks: x.Marks, Logins: x.Logins, Words: x.Words, Within: x.Within, RuleNames: x.RuleNames, Buyer: x.Buyer,
 		}
 	}
 	return nil

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
@@ -137,6 +138,9 @@ func (x *Owners) Belongings(customer string) *fsmpb.Belongings {
 		return nil
 	}
 	belongings := &fsmpb.Belongings{Customer: customer}
+	if record := x.tables.HostedCustomer(customer); record != nil {
+		belongings.Placeholders = lists.Map(record.Merged, trail.CustomerPlaceholder)
+	}
 	// ShelfTable holds the contracts of removed vendors, for all customers.
 	keys := slices.Concat(store.NamesOwnedBy(x.tables.ContractsByCustomer, customer), x.tables.ShelfTable.Rows.Keys())
 	belongings.Contracts = slices.DeleteFunc(keys, func(key string) bool { return x.contractOwner(key) != customer })

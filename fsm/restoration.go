@@ -115,6 +115,7 @@ func (s *State) TakeOverFrom(present *View, params Restoration) error {
 }
 
 func (s *State) takeOverFrom(present *View, params Restoration) (*fsmpb.Outcome, error) {
+	s.dropErasedCustomers(present)
 	r := &restoration{State: s, params: params, present: present, backup: s.View()}
 	setback := s.continueClock(present, params.NowMs)
 	s.Actor = params.Actor

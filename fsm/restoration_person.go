@@ -162,6 +162,7 @@ func (r *restoration) repeatErasures() {
 	}
 	withoutTaken := func(x *trail.Forgotten) *trail.Forgotten {
 		record := store.Clone(x.ForgottenRecord)
+		record.Buyer = nil // dropErasedCustomers has done that, and the buyer may have returned since
 		for i, mark := range record.Marks {
 			if taken[string(mark)] {
 				record.Marks[i] = nil // the others keep their positions

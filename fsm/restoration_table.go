@@ -19,7 +19,7 @@ import (
 type restoration struct {
 	*State
 	params Restoration
-	// present is Friday's state, and backup is Monday's as it was written.
+	// present is Friday's state, and backup is Monday's as it was written, but for the customers erased since.
 	present, backup *View
 }
 
@@ -188,6 +188,7 @@ func (r *restoration) skipForeignIDs() error {
 
 func (r *restoration) keepCustomers() error {
 	r.contracts().CarryOverCustomers(r.present.CustomerTable.Rows.Values(), r.withdrawalsLast() && !r.isAncestor())
+	r.repeatMerges()
 	return nil
 }
 

@@ -82,6 +82,9 @@ func rulesForPutPools(cmd *fsmpb.PutPools) uint32 {
 }
 
 func rulesForCustomer(cmd *fsmpb.ChangeCustomer) uint32 {
+	if cmd.GetMerge() != "" {
+		return uint32(rules.BuyersAreOneCustomer)
+	}
 	if cmd != nil && (cmd.Shop != nil || cmd.ByOperator) {
 		return uint32(rules.ContractsKnowTheirShop)
 	}
@@ -151,6 +154,9 @@ func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
 }
 
 func rulesForForgetting(cmd *fsmpb.ForgetPerson) uint32 {
+	if cmd.GetBuyer() != nil || len(cmd.GetWithin().GetPlaceholders()) > 0 {
+		return uint32(rules.BuyersAreOneCustomer)
+	}
 	if len(cmd.GetLogins()) > 0 {
 		return uint32(rules.ErasedLoginsStayApart)
 	}

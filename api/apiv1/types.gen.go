@@ -2240,7 +2240,10 @@ type Customer struct {
 
 	// LoginDomain The e-mail domain of the customer's logins (rule W1).
 	LoginDomain string `json:"login_domain,omitempty"`
-	Name        string `json:"name"`
+
+	// Merged The ids and names of the customers that were merged into this one (rule M16).
+	Merged *[]string `json:"merged,omitempty"`
+	Name   string    `json:"name"`
 
 	// OpenRequests The number of the customer's open license requests.
 	OpenRequests uint64 `json:"open_requests,omitempty"`
@@ -2511,7 +2514,10 @@ type CustomerUpdate struct {
 	// LoginDomain The e-mail domain of the customer's logins (rule W1). An empty string removes it.
 	LoginDomain *string `json:"login_domain,omitempty"`
 
-	// Name The new name. Further contracts can have either this name or the customer's id as their customer.
+	// Merge Another private buyer, who is the same person. This customer gets their contracts, keys and names. You can't undo this (rule M16).
+	Merge *string `json:"merge,omitempty"`
+
+	// Name The new name. Further contracts can have either this name or the customer's id as their customer. An e-mail address also becomes the contact address, unless you have set a different one.
 	Name *string `json:"name,omitempty"`
 
 	// RecommendFewerSeats Whether recommendations may suggest giving up the customer's seats.
@@ -4425,6 +4431,9 @@ type PersonForgotten struct {
 
 	// Customers The hosted customers that had a person with this name, if there are several.
 	Customers []string `json:"customers,omitempty"`
+
+	// ErasedCustomer Set if the person was a removed customer, whose contracts were erased too: the id that replaces theirs in the audit trail (rule M17).
+	ErasedCustomer string `json:"erased_customer,omitempty"`
 
 	// KeptMachines The person's machines that stay listed in groups and pools, because removing them could change who gets a seat.
 	KeptMachines []KeptMachine `json:"kept_machines,omitempty"`

@@ -329,6 +329,9 @@ schemas:
       backups_withheld: {type: boolean,
         description: "True if the caller is a customer's administrator. `backups` is then always empty."}
       customer: {type: string, description: "The customer, if the erasure was limited to one customer's data."}
+      erased_customer: {type: string,
+        description: "Set if the person was a removed customer, whose contracts were erased too: the id that replaces theirs
+          in the audit trail (rule M17)."}
       customers: {type: array, items: {type: string},
         description: "The hosted customers that had a person with this name, if there are several."}
       other_names:

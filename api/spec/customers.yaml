@@ -269,6 +269,8 @@ schemas:
       recommend_fewer_seats: {type: boolean, description: "True if recommendations may suggest giving up the customer's seats."}
       login_domain: {type: string, description: "The e-mail domain of the customer's logins (rule W1)."}
       shop: {type: string, description: "The name of the shop that has all of the customer's contracts, if one does (rule M10)."}
+      merged: {type: array, items: {type: string}, pointer: true,
+        description: "The ids and names of the customers that were merged into this one (rule M16)."}
       warnings: {like: Settings, pointer: true}
       details: CustomerDetails
       open_requests: {type: integer, format: uint64, minimum: 0, description: The number of the customer's open license requests.}
@@ -339,7 +341,8 @@ schemas:
     description: The fields to change. Omitted fields stay as they are.
     properties:
       name: {type: string, minLength: 1, maxLength: 200, pointer: true,
-        description: "The new name. Further contracts can have either this name or the customer's id as their customer."}
+        description: "The new name. Further contracts can have either this name or the customer's id as their customer.
+          An e-mail address also becomes the contact address, unless you have set a different one."}
       contact_address:
         type: string
         maxLength: 254
@@ -354,6 +357,9 @@ schemas:
       shop: {type: string, maxLength: 64, pointer: true,
         description: "The name of a shop's token. That shop gets all of the customer's present contracts, as if it had sold them.
           An empty string takes them from all shops."}
+      merge: {type: string, minLength: 1, maxLength: 254, pointer: true,
+        description: "Another private buyer, who is the same person. This customer gets their contracts, keys and names.
+          You can't undo this (rule M16)."}
     example: {name: Acme Group}
 
   CustomerSuspension:

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm/fsmpb"
@@ -16,6 +17,7 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/trail"
 )
 
 // A vendor can host many customers in one cluster. A customer's id is the customer name in their first contract
@@ -351,14 +353,35 @@ func (t *Tables) CustomerID(name string) string {
 	return name
 }
 
-// CustomersCalled returns the ids of the customers whom a person may mean by a name (rule M1). An exact spelling wins.
-// Otherwise, an e-mail address matches in any case. Contracts are assigned by CustomerID, so no customers are merged.
-func (t *Tables) CustomersCalled(name string) []string {
-	id := t.CustomerID(name)
-	if t.IsHosted(id) || len(store.NamesOwnedBy(t.ContractsByCustomer, id)) > 0 {
-		return []string{id}
+// Names returns the customer's id and name, and those of the customers that were merged into it.
+func (x *Customer) Names() []string {
+	return lists.Distinct(append([]string{x.Customer, x.Name}, x.Merged...))
+}
+
+// ErasedCustomer returns the record that stands for an erased customer who had this id or name, or nil (rule M17).
+func (t *Tables) ErasedCustomer(name string) *fsmpb.CustomerRecord {
+	if x, ok := t.CustomerTable.Get(trail.CustomerPlaceholder(name)); ok {
+		return x.CustomerRecord
 	}
-	return store.NamesOwnedBy(t.customerAddresses, plain.Lower(name))
+	return nil
+}
+
+// MeanCustomer notes which hosted customer a document means that has yet to be stored. id may be empty. The node that
+// takes the request compares the spellings, because Unicode's tables differ between builds (rule D1).
+func (t *Tables) MeanCustomer(next *Contract, id string) {
+	if meant := t.CustomerID(id); t.IsHosted(meant) {
+		next.customerID = meant
+	}
+}
+
+// MoveContract gives a contract to another hosted customer.
+func (s *State) MoveContract(c *Contract, id string) {
+	next := store.Edit(c)
+	next.customerID = ""
+	if id != c.Doc.Customer {
+		next.customerID = id
+	}
+	s.SetContract(next)
 }
 
 // CustomerFor returns the id of the customer whom the document next names, so that an import can refuse a revision for
@@ -376,7 +399,7 @@ func (t *Tables) CustomerFor(next *Contract) string {
 			}
 		}
 	}
-	return t.CustomerID(next.Doc.Customer)
+	return t.CustomerID(next.Customer())
 }
 
 // AssignCustomer stores the customer's id in an accepted revision, next, so that next.Customer() returns it. Unlike
@@ -447,11 +470,8 @@ func (t *Tables) indexCustomer(d store.Direction, x *Customer) {
 	if x == nil {
 		return
 	}
-	store.UpdateIndex(&t.customerNames, d, store.OwnedName{Owner: x.Name, Name: x.Customer})
-	for _, name := range []string{x.Customer, x.Name} {
-		if person.IsAddress(name) {
-			store.UpdateIndex(&t.customerAddresses, d, store.OwnedName{Owner: plain.Lower(name), Name: x.Customer})
-		}
+	for _, name := range append([]string{x.Name}, x.Merged...) {
+		store.UpdateIndex(&t.customerNames, d, store.OwnedName{Owner: name, Name: x.Customer})
 	}
 	if x.State != Active {
 		t.stoppedCustomers += int(d) // d is 1 or -1
@@ -469,6 +489,7 @@ func (s *State) CarryOverCustomers(present []*Customer, backupMayBeNewer bool) {
 			}
 			record.RevokedKeys = max(x.RevokedKeys, restored.RevokedKeys) // rule M13
 			record.AdministratorRevokedMs = max(x.AdministratorRevokedMs, restored.AdministratorRevokedMs)
+			record.Merged = lists.SortedSet(slices.Concat(x.Merged, restored.Merged))
 		}
 		s.SetCustomer(record)
 	}
@@ -495,6 +516,7 @@ func CheckCustomerChange(cmd *fsmpb.ChangeCustomer) error {
 		nameErr,
 		plain.CheckOptional(signed.CheckEmail, "contact_address", cmd.GetAddress()),
 		plain.CheckOptional(plain.CheckLine, "contact", cmd.Contact),
+		plain.CheckOptional(plain.CheckLine, "merge", cmd.Merge),
 		plain.ErrorIf(cmd.State > uint32(Removed), "state: %d is unknown", cmd.State),
 	)
 }

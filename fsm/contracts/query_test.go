@@ -22,10 +22,8 @@ func TestNamesOfCustomers(t *testing.T) {
 	}
 	v := r.State.View()
 
-	for name, want := range map[string][]string{
-		"acme": {"acme"}, "Ann@x.org": {"acme"}, "ann@x.org": {"acme", "bolt"}, "plain": {"plain"}, "ACME": nil,
-	} {
-		Expect(t, "called "+name, v.CustomersCalled(name), want)
+	for name, want := range map[string]string{"acme": "acme", "Ann@x.org": "acme", "ann@x.org": "ann@x.org"} {
+		Expect(t, "called "+name, v.CustomerID(name), want)
 	}
 	for name, want := range map[string]bool{
 		"acme": false, "Ann@x.org": false, "new": false, "bolt": true, "ann@X.org": true, "plain": true,

@@ -39,8 +39,6 @@ type Tables struct {
 	Trials store.Ordered[string, struct{}]
 	// customerNames finds a hosted customer by name. In each entry, Owner is the customer's name and Name is their id.
 	customerNames store.Index[store.OwnedName]
-	// customerAddresses is like customerNames, for the ids and names that are e-mail addresses, in lower case.
-	customerAddresses store.Index[store.OwnedName]
 	// CustomerRefs counts each customer's API tokens and user groups, by customer id. A customer becomes hosted with
 	// the first of these (rule M1).
 	CustomerRefs store.Ordered[string, uint64]
@@ -63,7 +61,6 @@ func (t *Tables) Each(visit func(store.Named)) {
 	visit(store.DerivedMap("seatDefinitions", &t.seatDefinitions))
 	visit(store.DerivedMap("trials", &t.Trials))
 	visit(store.DerivedIndex("customerNames", &t.customerNames, store.OwnedName.Less))
-	visit(store.DerivedIndex("customerAddresses", &t.customerAddresses, store.OwnedName.Less))
 	visit(store.DerivedMap("customerRefs", &t.CustomerRefs))
 	visit(store.DerivedValue("stoppedCustomers", &t.stoppedCustomers))
 }

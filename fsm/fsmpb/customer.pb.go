@@ -95,7 +95,9 @@ type ChangeCustomer struct {
 	// Gives all of the customer's contracts to the shop of this name, or to none (rule M10). It needs revision 11.
 	Shop *string `protobuf:"bytes,10,opt,name=shop,proto3,oneof" json:"shop,omitempty"`
 	// Set if an operator suspends the customer (rule M8). It needs revision 11.
-	ByOperator    bool `protobuf:"varint,11,opt,name=by_operator,json=byOperator,proto3" json:"by_operator,omitempty"`
+	ByOperator bool `protobuf:"varint,11,opt,name=by_operator,json=byOperator,proto3" json:"by_operator,omitempty"`
+	// The id or name of a private buyer who becomes part of this customer (rule M16). It needs revision 11.
+	Merge         string `protobuf:"bytes,12,opt,name=merge,proto3" json:"merge,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -207,6 +209,13 @@ func (x *ChangeCustomer) GetByOperator() bool {
 	return false
 }
 
+func (x *ChangeCustomer) GetMerge() string {
+	if x != nil {
+		return x.Merge
+	}
+	return ""
+}
+
 // CustomerRecord is a hosted customer.
 type CustomerRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -233,8 +242,12 @@ type CustomerRecord struct {
 	AdministratorRevokedMs int64 `protobuf:"varint,16,opt,name=administrator_revoked_ms,json=administratorRevokedMs,proto3" json:"administrator_revoked_ms,omitempty"`
 	// Set during a suspension that no shop may end, and after a removal that has followed it (rule M8).
 	SuspendedByOperator bool `protobuf:"varint,17,opt,name=suspended_by_operator,json=suspendedByOperator,proto3" json:"suspended_by_operator,omitempty"`
-	unknownFields       protoimpl.UnknownFields
-	sizeCache           protoimpl.SizeCache
+	// The ids and names of the customers that were merged into this one, sorted (rule M16).
+	Merged []string `protobuf:"bytes,18,rep,name=merged,proto3" json:"merged,omitempty"`
+	// Only in the record that stands for an erased customer: a hash of each order that they had placed (rule M17).
+	ErasedOrders  []uint64 `protobuf:"fixed64,19,rep,packed,name=erased_orders,json=erasedOrders,proto3" json:"erased_orders,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *CustomerRecord) Reset() {
@@ -363,6 +376,20 @@ func (x *CustomerRecord) GetSuspendedByOperator() bool {
 		return x.SuspendedByOperator
 	}
 	return false
+}
+
+func (x *CustomerRecord) GetMerged() []string {
+	if x != nil {
+		return x.Merged
+	}
+	return nil
+}
+
+func (x *CustomerRecord) GetErasedOrders() []uint64 {
+	if x != nil {
+		return x.ErasedOrders
+	}
+	return nil
 }
 
 // Order is what a hosted customer's order asks of the pool for its seats. All fields are optional.
@@ -651,7 +678,7 @@ var File_fsm_fsmpb_customer_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"\n" +
-	"\x18fsm/fsmpb/customer.proto\x12\flicet.fsm.v1\"\xad\x03\n" +
+	"\x18fsm/fsmpb/customer.proto\x12\flicet.fsm.v1\"\xc3\x03\n" +
 	"\x0eChangeCustomer\x12\x1a\n" +
 	"\bcustomer\x18\x01 \x01(\tR\bcustomer\x12\x17\n" +
 	"\x04name\x18\x02 \x01(\tH\x00R\x04name\x88\x01\x01\x12\x1d\n" +
@@ -665,13 +692,14 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"\x04shop\x18\n" +
 	" \x01(\tH\x04R\x04shop\x88\x01\x01\x12\x1f\n" +
 	"\vby_operator\x18\v \x01(\bR\n" +
-	"byOperatorB\a\n" +
+	"byOperator\x12\x14\n" +
+	"\x05merge\x18\f \x01(\tR\x05mergeB\a\n" +
 	"\x05_nameB\n" +
 	"\n" +
 	"\b_addressB\x18\n" +
 	"\x16_recommend_fewer_seatsB\x0f\n" +
 	"\r_login_domainB\a\n" +
-	"\x05_shop\"\x8f\x04\n" +
+	"\x05_shop\"\xcc\x04\n" +
 	"\x0eCustomerRecord\x12\x1a\n" +
 	"\bcustomer\x18\x01 \x01(\tR\bcustomer\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x18\n" +
@@ -689,7 +717,9 @@ const file_fsm_fsmpb_customer_proto_rawDesc = "" +
 	"\flogin_domain\x18\v \x01(\tR\vloginDomain\x12!\n" +
 	"\frevoked_keys\x18\x0f \x01(\x04R\vrevokedKeys\x128\n" +
 	"\x18administrator_revoked_ms\x18\x10 \x01(\x03R\x16administratorRevokedMs\x122\n" +
-	"\x15suspended_by_operator\x18\x11 \x01(\bR\x13suspendedByOperator\"\xbd\x02\n" +
+	"\x15suspended_by_operator\x18\x11 \x01(\bR\x13suspendedByOperator\x12\x16\n" +
+	"\x06merged\x18\x12 \x03(\tR\x06merged\x12#\n" +
+	"\rerased_orders\x18\x13 \x03(\x06R\ferasedOrders\"\xbd\x02\n" +
 	"\x05Order\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12$\n" +

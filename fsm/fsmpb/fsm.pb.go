@@ -2234,7 +2234,9 @@ type PutContract struct {
 	// Set if the contract is a hosted customer's order, whose seats must get pools (rule M11).
 	Order *Order `protobuf:"bytes,6,opt,name=order,proto3" json:"order,omitempty"`
 	// The name of the shop that sends the order, or empty for anybody else (rule M10).
-	Shop          string `protobuf:"bytes,7,opt,name=shop,proto3" json:"shop,omitempty"`
+	Shop string `protobuf:"bytes,7,opt,name=shop,proto3" json:"shop,omitempty"`
+	// The id of the hosted customer whose name the document spells in another way (rule M1). It needs revision 11.
+	Customer      string `protobuf:"bytes,8,opt,name=customer,proto3" json:"customer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2314,6 +2316,13 @@ func (x *PutContract) GetOrder() *Order {
 func (x *PutContract) GetShop() string {
 	if x != nil {
 		return x.Shop
+	}
+	return ""
+}
+
+func (x *PutContract) GetCustomer() string {
+	if x != nil {
+		return x.Customer
 	}
 	return ""
 }
@@ -7501,7 +7510,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\tconfirmed\x18\x01 \x01(\v2\x1a.licet.fsm.v1.ConfirmationR\tconfirmed\"[\n" +
 	"\vPutSettings\x122\n" +
 	"\bsettings\x18\x01 \x01(\v2\x16.licet.fsm.v1.SettingsR\bsettings\x12\x18\n" +
-	"\areplace\x18\x02 \x01(\bR\areplace\"\xd9\x01\n" +
+	"\areplace\x18\x02 \x01(\bR\areplace\"\xf5\x01\n" +
 	"\vPutContract\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x12\x18\n" +
 	"\abinding\x18\x02 \x01(\tR\abinding\x12\x14\n" +
@@ -7509,7 +7518,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x10replaces_revoked\x18\x04 \x01(\bR\x0freplacesRevoked\x12\x14\n" +
 	"\x05rules\x18\x05 \x01(\rR\x05rules\x12)\n" +
 	"\x05order\x18\x06 \x01(\v2\x13.licet.fsm.v1.OrderR\x05order\x12\x12\n" +
-	"\x04shop\x18\a \x01(\tR\x04shop\"\xa0\x01\n" +
+	"\x04shop\x18\a \x01(\tR\x04shop\x12\x1a\n" +
+	"\bcustomer\x18\b \x01(\tR\bcustomer\"\xa0\x01\n" +
 	"\x0eCreateInstance\x12\x1a\n" +
 	"\bcontract\x18\x01 \x01(\tR\bcontract\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x126\n" +

@@ -729,7 +729,10 @@ type ForgetPerson struct {
 	RuleNames [][]byte `protobuf:"bytes,4,rep,name=rule_names,json=ruleNames,proto3" json:"rule_names,omitempty"`
 	// For each of marks, which of the person's logins it is about, from 0. Each login gets its own placeholder, because
 	// somebody else may have had it at another time. It needs revision 10 of the rules.
-	Logins        []uint32 `protobuf:"varint,5,rep,packed,name=logins,proto3" json:"logins,omitempty"`
+	Logins []uint32 `protobuf:"varint,5,rep,packed,name=logins,proto3" json:"logins,omitempty"`
+	// If present, the person is a removed customer, who is erased as a whole (rule M17). It names the customer only by
+	// placeholders, and needs revision 11 of the rules.
+	Buyer         *Belongings `protobuf:"bytes,6,opt,name=buyer,proto3" json:"buyer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -799,6 +802,13 @@ func (x *ForgetPerson) GetLogins() []uint32 {
 	return nil
 }
 
+func (x *ForgetPerson) GetBuyer() *Belongings {
+	if x != nil {
+		return x.Buyer
+	}
+	return nil
+}
+
 // Belongings says which parts of the audit trail are a customer's. The node that takes the request works that out
 // once, so that all nodes erase alike, whatever history they have and however late they do it.
 type Belongings struct {
@@ -811,7 +821,9 @@ type Belongings struct {
 	Leases     []uint64 `protobuf:"varint,5,rep,packed,name=leases,proto3" json:"leases,omitempty"`
 	Deliveries []uint64 `protobuf:"varint,6,rep,packed,name=deliveries,proto3" json:"deliveries,omitempty"`
 	// Marks of the sign-ins and certificates with which the person has acted for the customer.
-	Actors        [][]byte `protobuf:"bytes,7,rep,name=actors,proto3" json:"actors,omitempty"`
+	Actors [][]byte `protobuf:"bytes,7,rep,name=actors,proto3" json:"actors,omitempty"`
+	// The placeholders of the other ids that the customer has in audit rows, after a merge or an erasure.
+	Placeholders  []string `protobuf:"bytes,8,rep,name=placeholders,proto3" json:"placeholders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -891,6 +903,13 @@ func (x *Belongings) GetDeliveries() []uint64 {
 func (x *Belongings) GetActors() [][]byte {
 	if x != nil {
 		return x.Actors
+	}
+	return nil
+}
+
+func (x *Belongings) GetPlaceholders() []string {
+	if x != nil {
+		return x.Placeholders
 	}
 	return nil
 }
@@ -1043,6 +1062,7 @@ type ForgottenRecord struct {
 	Logins    []uint32 `protobuf:"varint,7,rep,packed,name=logins,proto3" json:"logins,omitempty"`
 	// Only in row 1: the erasures that a lost cluster has limited to one customer, the latest first (rule B5).
 	ForCustomers  []*CustomerErasure `protobuf:"bytes,8,rep,name=for_customers,json=forCustomers,proto3" json:"for_customers,omitempty"`
+	Buyer         *Belongings        `protobuf:"bytes,9,opt,name=buyer,proto3" json:"buyer,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1129,6 +1149,13 @@ func (x *ForgottenRecord) GetLogins() []uint32 {
 func (x *ForgottenRecord) GetForCustomers() []*CustomerErasure {
 	if x != nil {
 		return x.ForCustomers
+	}
+	return nil
+}
+
+func (x *ForgottenRecord) GetBuyer() *Belongings {
+	if x != nil {
+		return x.Buyer
 	}
 	return nil
 }
@@ -1398,14 +1425,15 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\bcustomer\x18\x02 \x01(\tR\bcustomer\x12\x12\n" +
 	"\x04hash\x18\x03 \x01(\tR\x04hash\x12\x19\n" +
 	"\bnew_name\x18\x04 \x01(\tR\anewName\x12!\n" +
-	"\flogin_domain\x18\x05 \x01(\tR\vloginDomain\"\xa3\x01\n" +
+	"\flogin_domain\x18\x05 \x01(\tR\vloginDomain\"\xd3\x01\n" +
 	"\fForgetPerson\x12\x14\n" +
 	"\x05marks\x18\x01 \x03(\fR\x05marks\x12\x14\n" +
 	"\x05words\x18\x02 \x03(\fR\x05words\x120\n" +
 	"\x06within\x18\x03 \x01(\v2\x18.licet.fsm.v1.BelongingsR\x06within\x12\x1d\n" +
 	"\n" +
 	"rule_names\x18\x04 \x03(\fR\truleNames\x12\x16\n" +
-	"\x06logins\x18\x05 \x03(\rR\x06logins\"\xe0\x01\n" +
+	"\x06logins\x18\x05 \x03(\rR\x06logins\x12.\n" +
+	"\x05buyer\x18\x06 \x01(\v2\x18.licet.fsm.v1.BelongingsR\x05buyer\"\x84\x02\n" +
 	"\n" +
 	"Belongings\x12\x1a\n" +
 	"\bcustomer\x18\x01 \x01(\tR\bcustomer\x12\x1c\n" +
@@ -1416,7 +1444,8 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\n" +
 	"deliveries\x18\x06 \x03(\x04R\n" +
 	"deliveries\x12\x16\n" +
-	"\x06actors\x18\a \x03(\fR\x06actors\"H\n" +
+	"\x06actors\x18\a \x03(\fR\x06actors\x12\"\n" +
+	"\fplaceholders\x18\b \x03(\tR\fplaceholders\"H\n" +
 	"\x06Tenure\x12\x12\n" +
 	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\x04R\x04from\x12\x16\n" +
@@ -1425,7 +1454,7 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\arecords\x18\x01 \x01(\x04R\arecords\x12\x10\n" +
 	"\x03row\x18\x02 \x01(\x04R\x03row\x12\x1a\n" +
 	"\bcustomer\x18\x03 \x01(\tR\bcustomer\x12\x16\n" +
-	"\x06tokens\x18\x04 \x03(\x04R\x06tokens\"\x97\x02\n" +
+	"\x06tokens\x18\x04 \x03(\x04R\x06tokens\"\xc7\x02\n" +
 	"\x0fForgottenRecord\x12\x10\n" +
 	"\x03row\x18\x01 \x01(\x04R\x03row\x12\x14\n" +
 	"\x05marks\x18\x02 \x03(\fR\x05marks\x12\x14\n" +
@@ -1435,7 +1464,8 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\n" +
 	"rule_names\x18\x06 \x03(\fR\truleNames\x12\x16\n" +
 	"\x06logins\x18\a \x03(\rR\x06logins\x12B\n" +
-	"\rfor_customers\x18\b \x03(\v2\x1d.licet.fsm.v1.CustomerErasureR\fforCustomers\"Y\n" +
+	"\rfor_customers\x18\b \x03(\v2\x1d.licet.fsm.v1.CustomerErasureR\fforCustomers\x12.\n" +
+	"\x05buyer\x18\t \x01(\v2\x18.licet.fsm.v1.BelongingsR\x05buyer\"Y\n" +
 	"\x0fCustomerErasure\x12\x14\n" +
 	"\x05marks\x18\x01 \x03(\fR\x05marks\x120\n" +
 	"\x06within\x18\x02 \x01(\v2\x18.licet.fsm.v1.BelongingsR\x06within\"c\n" +
@@ -1482,15 +1512,17 @@ var file_fsm_fsmpb_person_proto_goTypes = []any{
 }
 var file_fsm_fsmpb_person_proto_depIdxs = []int32{
 	8,  // 0: licet.fsm.v1.ForgetPerson.within:type_name -> licet.fsm.v1.Belongings
-	9,  // 1: licet.fsm.v1.Belongings.pools:type_name -> licet.fsm.v1.Tenure
-	8,  // 2: licet.fsm.v1.ForgottenRecord.within:type_name -> licet.fsm.v1.Belongings
-	12, // 3: licet.fsm.v1.ForgottenRecord.for_customers:type_name -> licet.fsm.v1.CustomerErasure
-	8,  // 4: licet.fsm.v1.CustomerErasure.within:type_name -> licet.fsm.v1.Belongings
-	5,  // [5:5] is the sub-list for method output_type
-	5,  // [5:5] is the sub-list for method input_type
-	5,  // [5:5] is the sub-list for extension type_name
-	5,  // [5:5] is the sub-list for extension extendee
-	0,  // [0:5] is the sub-list for field type_name
+	8,  // 1: licet.fsm.v1.ForgetPerson.buyer:type_name -> licet.fsm.v1.Belongings
+	9,  // 2: licet.fsm.v1.Belongings.pools:type_name -> licet.fsm.v1.Tenure
+	8,  // 3: licet.fsm.v1.ForgottenRecord.within:type_name -> licet.fsm.v1.Belongings
+	12, // 4: licet.fsm.v1.ForgottenRecord.for_customers:type_name -> licet.fsm.v1.CustomerErasure
+	8,  // 5: licet.fsm.v1.ForgottenRecord.buyer:type_name -> licet.fsm.v1.Belongings
+	8,  // 6: licet.fsm.v1.CustomerErasure.within:type_name -> licet.fsm.v1.Belongings
+	7,  // [7:7] is the sub-list for method output_type
+	7,  // [7:7] is the sub-list for method input_type
+	7,  // [7:7] is the sub-list for extension type_name
+	7,  // [7:7] is the sub-list for extension extendee
+	0,  // [0:7] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_person_proto_init() }

@@ -518,6 +518,9 @@ const (
 	// ContractsKnowTheirShop records which shop has sold a contract, and lets an operator change that. It also records
 	// whether an operator has suspended a customer (M8, M10).
 	ContractsKnowTheirShop Change = Revision11
+	// BuyersAreOneCustomer gives a customer the contracts that spell their name in another way, and the mail at an
+	// address to which they are renamed. It also lets an operator merge and erase customers (M1, M16, M17).
+	BuyersAreOneCustomer Change = Revision11
 	// OverdraftsStayWithinTerms records how much of a month's overdraft the contract allowed at the time (C13).
 	OverdraftsStayWithinTerms Change = Revision11
 	// WithdrawalsOutlastRestores keeps blocks, exclusions and removals in a restore, and adds the tokens that the

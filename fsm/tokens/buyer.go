@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"errors"
+	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/contracts"
@@ -81,12 +82,29 @@ func (t *Tables) CheckReplacement(cmd *fsmpb.CreateToken) error {
 		"replaces: token %d is revoked, or the two aren't client tokens of the same customer", cmd.Replaces)
 }
 
-// RevokedKeys returns how many of a customer's keys have been revoked, however long ago.
+// RevokedKeys returns how many of a customer's keys have been revoked, however long ago, even before an erasure.
 func (t *Tables) RevokedKeys(customer string) uint64 {
+	count := t.ErasedCustomer(customer).GetRevokedKeys()
 	if x := t.HostedCustomer(customer); x != nil {
-		return x.RevokedKeys
+		return max(count, x.RevokedKeys)
 	}
-	return 0
+	return count
+}
+
+// MoveTokens gives all of a customer's tokens, including the revoked ones, to another customer.
+func (s *State) MoveTokens(from, to string) {
+	moved := func(x *Token) *Token {
+		next := store.Edit(x)
+		next.Scope.Customer = to
+		return next
+	}
+	for _, x := range store.RowsOwned(s.TokenTable, s.tokensOf, []string{from}, 0, math.MaxInt) {
+		s.SetToken(moved(x))
+	}
+	for _, x := range store.RowsOwned(s.RevokedTokenTable, s.revokedOf, []string{from}, 0, math.MaxInt) {
+		s.ForgetRevokedToken(x.ID)
+		s.SetRevokedToken(moved(x))
+	}
 }
 
 // HasWholeRole reports whether the token has a role, and is limited neither to a site nor to a task.
@@ -104,7 +122,7 @@ func (s *State) noteRevocation(token *Token) {
 	record := store.Clone(x.CustomerRecord)
 	switch {
 	case token.IsKey() && s.HasRule(rules.KeysBelongToSales):
-		record.RevokedKeys++
+		record.RevokedKeys = s.RevokedKeys(x.Customer) + 1
 	case token.HasWholeRole(roles.SiteOperator) && s.HasRule(rules.ShopsOnlySell):
 		record.AdministratorRevokedMs = s.Now.WallMs
 	default:

@@ -34,6 +34,10 @@ type Eraser struct {
 	ruleMarksByRow map[uint64][][]byte
 	// logins holds the ForgottenRecord.Logins.
 	logins map[rowMark]uint32
+	// buyers holds the records that erased a whole customer, oldest first. customers maps the placeholder of each of
+	// their names to the latest such row.
+	buyers    []*Forgotten
+	customers map[string]uint64
 	// LastForgettingRow is the latest audit row that forgot somebody, or 0.
 	LastForgettingRow uint64
 	// markedLengths says which lengths the marked texts have, modulo 256. Texts of other lengths needn't be hashed.
@@ -67,6 +71,7 @@ func NewEraser(people ...*Forgotten) *Eraser {
 	e := &Eraser{
 		names: newMarkSet(), words: newMarkSet(), ruleNames: newMarkSet(),
 		ruleMarksByRow: map[uint64][][]byte{}, poolTransfers: map[string]uint64{}, logins: map[rowMark]uint32{},
+		customers: map[string]uint64{},
 	}
 	for _, person := range people {
 		e.add(e.names, person, person.Marks)
@@ -78,7 +83,13 @@ func NewEraser(people ...*Forgotten) *Eraser {
 				e.logins[rowMark{person.Row, Mark(mark)}] = person.Logins[i]
 			}
 		}
-		for _, tenure := range person.Within.GetPools() {
+		if person.Buyer != nil {
+			e.buyers = append(e.buyers, person)
+		}
+		for _, placeholder := range person.Buyer.GetPlaceholders() {
+			e.customers[placeholder] = person.Row
+		}
+		for _, tenure := range slices.Concat(person.Within.GetPools(), person.Buyer.GetPools()) {
 			e.poolTransfers[tenure.Pool] = max(e.poolTransfers[tenure.Pool], tenure.From, tenure.Before)
 		}
 	}
@@ -203,8 +214,10 @@ func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string 
 		at.requiredActor = text
 	}
 	switch {
-	case kind == personField && e.RowThatForgot(text, at) != 0:
-		return e.Placeholder(text, e.RowThatForgot(text, at))
+	case kind == personField:
+		return e.erasePerson(text, at)
+	case kind == customerField:
+		return e.eraseCustomer(text, at)
 	case kind == groupNameField && e.IsForgottenWord(text, at),
 		kind == labelField && e.isForgottenText(text, at),
 		kind == actorField && e.isForgottenActor(text, at),
@@ -217,6 +230,37 @@ func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string 
 	}
 	return text
 }
+
+// erasePerson replaces a forgotten name. In the rows of an erased customer, all names are forgotten: a buyer's logins
+// and hosts identify them as well as their address does.
+func (e *Eraser) erasePerson(name string, at *Location) string {
+	if row := e.RowThatForgot(name, at); row != 0 {
+		return e.Placeholder(name, row)
+	}
+	for _, x := range e.buyers {
+		if x.Row > at.Row && name != "" && !base.IsErased(name) && at.belongsTo(x.Buyer) {
+			return e.Placeholder(name, x.Row)
+		}
+	}
+	return name
+}
+
+// eraseCustomer replaces the id or name of an erased customer.
+func (e *Eraser) eraseCustomer(name string, at *Location) string {
+	if len(e.customers) == 0 || e.customers[CustomerPlaceholder(name)] <= at.Row {
+		return name
+	}
+	return CustomerPlaceholder(name)
+}
+
+// CustomerPlaceholder returns what an erasure makes of a customer's id or name (rule M17). It is a hash, so that licet
+// recognises the id if the buyer returns.
+func CustomerPlaceholder(name string) string {
+	return fmt.Sprintf("%s-%.10x", base.ErasedName, sha256.Sum256([]byte("licet customer\x00"+name)))
+}
+
+// dependsOnCustomer reports whether somebody was forgotten for one customer only.
+func (e *Eraser) dependsOnCustomer() bool { return len(e.names.byCustomer)+len(e.buyers) > 0 }
 
 // Placeholder returns what an audit row's erasure makes of a name. It is a distinct address for each person and login,
 // so that reports still tell people apart, and address lists stay valid.
@@ -248,7 +292,7 @@ func (e *Eraser) EraseOutcome(o *fsmpb.Outcome, row uint64) bool {
 // name also finds the row's owner, which matters only if somebody was forgotten for one customer, or if the callback
 // OnMatch is to be told where each name was found.
 func (e *Eraser) locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) *Location {
-	if len(e.names.byCustomer) == 0 && e.OnMatch == nil {
+	if !e.dependsOnCustomer() && e.OnMatch == nil {
 		return &Location{Row: row}
 	}
 	return new(locationOf(row, body, o))
@@ -261,7 +305,7 @@ func (e *Eraser) locationOf(row uint64, body *fsmpb.Body, o *fsmpb.Outcome) *Loc
 // one customer only. The function then erases the forgotten people of every customer. That may be too many, so if it
 // changes a summary, the caller must rebuild that summary from the audit rows.
 func (e *Eraser) ForPool(pool string, after uint64) (erase func(proto.Message) bool, exact bool) {
-	ownerUnknown := e.poolTransfers[pool] > after || pool == "" && len(e.names.byCustomer) > 0
+	ownerUnknown := e.poolTransfers[pool] > after || pool == "" && e.dependsOnCustomer()
 	at := &Location{Row: after, Pools: []string{pool}, matchesAnyCustomer: ownerUnknown}
 	return func(m proto.Message) bool { return e.EraseMessage(m, at) }, !ownerUnknown
 }

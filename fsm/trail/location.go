@@ -57,7 +57,7 @@ func (loc *Location) belongsTo(owned *fsmpb.Belongings) bool {
 	case loc.matchesAnyCustomer:
 		return true
 	case loc.Customer != "":
-		return loc.Customer == owned.Customer
+		return loc.Customer == owned.Customer || hasPlaceholderOf(owned, loc.Customer)
 	case loc.Contract != "":
 		return slices.Contains(owned.Contracts, loc.Contract)
 	case loc.Serial != 0:
@@ -67,6 +67,12 @@ func (loc *Location) belongsTo(owned *fsmpb.Belongings) bool {
 		return !slices.ContainsFunc(loc.Pools, isForeign)
 	}
 	return slices.Contains(owned.Leases, loc.Lease) || slices.Contains(owned.Deliveries, loc.delivery)
+}
+
+// hasPlaceholderOf reports whether id is one of the customer's former ids, or has already replaced one.
+func hasPlaceholderOf(owned *fsmpb.Belongings, id string) bool {
+	return len(owned.Placeholders) > 0 &&
+		(slices.Contains(owned.Placeholders, id) || slices.Contains(owned.Placeholders, CustomerPlaceholder(id)))
 }
 
 // hadPool reports whether a pool belonged to the customer at an audit row.

@@ -31,6 +31,8 @@ const (
 	groupNameField
 	// ruleNameField marks the name of a reservation or a limit. It is erased only if ForgetPerson.RuleNames lists it.
 	ruleNameField
+	// customerField marks a customer's id or name. It is erased only with the whole customer (ForgetPerson.Buyer).
+	customerField
 )
 
 // personalFields lists every field that can name a person, as FIELD (in any message) or MESSAGE.FIELD. A Fact is a
@@ -98,6 +100,13 @@ var personalFields = map[string]personalKind{
 	"reservation":      ruleNameField,
 	"Reservation.name": ruleNameField,
 	"Limit.name":       ruleNameField,
+
+	"customer":             customerField,
+	"actor_customer":       customerField,
+	"ChangeCustomer.merge": customerField,
+	"NoteAccess.of":        customerField,
+	"Fact.customer":        customerField,
+	"Fact.wanted":          customerField,
 }
 
 // companionFields lists the fields that could still identify a person after the name in the same message is erased.
@@ -123,7 +132,7 @@ func personalKindOf(m protoreflect.Message, f protoreflect.FieldDescriptor) pers
 func rewriteFields(
 	m protoreflect.Message, location *Location, change func(personalKind, string, *Location) string,
 ) (changed bool) {
-	nameChanged := false
+	changedKinds := uint(0) // a bit for each personalKind
 	// Range visits fields in no fixed order, but the result does not depend on it.
 	m.Range(func(f protoreflect.FieldDescriptor, field protoreflect.Value) bool {
 		eachValue(m, f, field, func(v protoreflect.Value, set func(protoreflect.Value)) {
@@ -139,12 +148,15 @@ func rewriteFields(
 			if next := change(kind, v.String(), location); next != v.String() {
 				set(protoreflect.ValueOfString(next))
 				changed = true
-				nameChanged = nameChanged || kind == personField
+				changedKinds |= 1 << kind
 			}
 		})
 		return true
 	})
-	if !nameChanged {
+	if changedKinds&(1<<customerField) != 0 {
+		eraseCustomerNames(m)
+	}
+	if changedKinds&(1<<personField) == 0 {
 		return changed
 	}
 	for _, name := range companionFields {
@@ -153,6 +165,18 @@ func rewriteFields(
 		}
 	}
 	return true
+}
+
+// eraseCustomerNames erases the names that a customer had at the time, from a message whose customer was erased.
+func eraseCustomerNames(m protoreflect.Message) {
+	switch x := m.Interface().(type) {
+	case *fsmpb.CustomerRecord:
+		x.Name, x.Merged, x.LoginDomain = x.Customer, nil, ""
+	case *fsmpb.ChangeCustomer:
+		x.Name, x.LoginDomain = nil, nil
+	case *fsmpb.ObjectChange:
+		x.Name = base.ErasedName // it can begin with the customer's id
+	}
 }
 
 // eachValue visits the values of a string or message field, which may be repeated. visit can replace a value by

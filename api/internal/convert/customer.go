@@ -36,6 +36,9 @@ func Customer(v *fsm.View, customer *contracts.Customer, nowMs int64) apiv1.Cust
 		EventTime:           OptionalTime(customer.LastEventMs()),
 		EventIgnored:        customer.EventIgnored,
 	}
+	if len(customer.Merged) > 0 {
+		out.Merged = new(customer.Merged)
+	}
 	if customer.State == contracts.Suspended {
 		out.VendorContact = v.VendorContact(customer)
 	}

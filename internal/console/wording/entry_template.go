@@ -98,6 +98,7 @@ var entryTemplates = []entryTemplate{
 	{kind: "change_customer", condition: "state=2", verb: "suspended/suspend", object: "the customer {customer}"},
 	{kind: "change_customer", condition: "state=1", verb: "resumed/resume", object: "the customer {customer}"},
 	{kind: "change_customer", condition: "state=3", verb: "removed/remove", object: "the customer {customer}"},
+	{kind: "change_customer", condition: "merge", verb: "merged/merge", object: "{merge} into the customer {customer}"},
 	{kind: "change_customer", verb: "changed/change", object: "the customer {customer}[, now called {name}]"},
 	{
 		kind:   "change_vendor_keys",

@@ -86,7 +86,12 @@ func renewalSubject(x customer) Code {
 // CustomerChanges lists what an update has changed.
 func CustomerChanges(before, after customer) []Change {
 	fields := func(x customer) apiv1.CustomerUpdate {
+		var merged string
+		if x.Merged != nil {
+			merged = strings.Join(*x.Merged, ", ")
+		}
 		return apiv1.CustomerUpdate{
+			Merge:               &merged,
 			Name:                &x.Name,
 			ContactAddress:      &x.ContactAddress,
 			RecommendFewerSeats: &x.RecommendFewerSeats,

@@ -40,6 +40,10 @@ func Person(typed string) string {
 // Key returns Person in lower case. Two names belong to the same person exactly if their keys are equal.
 func Key(typed string) string { return plain.Lower(Person(typed)) }
 
+// Customer returns one form for all the ways to type a customer's name. Besides what Key ignores, it ignores repeated
+// spaces. Accents count, because Muller and Müller are two customers.
+func Customer(typed string) string { return strings.Join(strings.Fields(Key(typed)), " ") }
+
 // IsKey is a quick test of whether a name already equals its Key. It may return false for a name that does.
 func IsKey(name []byte) bool {
 	for _, c := range name {

@@ -84,7 +84,7 @@ func Customer() *cli.Command {
 
 func customerUpdateVerb() command.Verb {
 	return command.Verb{
-		Name: "update", Usage: "rename a customer, or change its settings", Args: []string{"CUSTOMER"},
+		Name: "update", Usage: "rename or merge a customer, or change its settings", Args: []string{"CUSTOMER"},
 		Run: customerUpdate,
 		Flags: command.ReplaceFlags(
 			command.StringFlag("name", "rename the customer to `NAME`"),
@@ -94,10 +94,14 @@ func customerUpdateVerb() command.Verb {
 				"let the customer's login ann mean ann@`DOMAIN`; '' removes the setting"),
 			command.StringFlag("shop",
 				"hand the customer's contracts over to the shop whose token is called `NAME`; '' takes them back"),
+			command.StringFlag("merge",
+				"give the customer the licenses and keys of the private buyer `OTHER`, who is the same person"),
 			command.BoolFlag("recommend-fewer-seats",
 				"let recommendations suggest giving up seats; turn it off with --recommend-fewer-seats=false")),
 		About: "After a rename, the customer's tokens and connections keep working. Further contracts can have\n" +
-			"either the new name or the customer's id, which is the name in its first contract.",
+			"either the new name or the customer's id, which is the name in its first contract.\n" +
+			"A new name that is an e-mail address also gets the notifications, unless you have set another address.\n" +
+			"After a merge, both names find the customer, and both keys work for all licenses. You can't undo it.",
 	}
 }
 
@@ -119,11 +123,12 @@ func customerUpdate(s *command.Session) error {
 		ContactAddress:      command.IfSet(s, "contact-address", s.String),
 		LoginDomain:         command.IfSet(s, "login-domain", s.String),
 		Shop:                command.IfSet(s, "shop", s.String),
+		Merge:               command.IfSet(s, "merge", s.String),
 		RecommendFewerSeats: command.IfSet(s, "recommend-fewer-seats", s.Bool),
 	}
 	if change == (apiv1.CustomerUpdate{}) {
-		return s.Usagef(
-			"give at least one of --name, --contact-address, --login-domain, --shop and --recommend-fewer-seats")
+		return s.Usagef("give at least one of --name, --contact-address, --login-domain, --shop, --merge " +
+			"and --recommend-fewer-seats")
 	}
 	before, err := command.Query1(s, (*client.Client).Customer, s.Args[0]).BeforeUpdate()
 	if err != nil {

@@ -71,7 +71,8 @@ func Person() *cli.Command {
 				"If the command lists other names of the person, run it again for each.\n" +
 				"The command waits for the nodes in --endpoints, and lists the backups that may still contain the name.\n" +
 				"The person's hosts stay in groups and pools, and the command says where.\n" +
-				"With --customer, or with a customer's own token, only that customer's data about the person is erased.",
+				"With --customer, or with a customer's own token, only that customer's data is erased.\n" +
+				"If NAME is a removed customer, the command also erases their contracts, users and hosts.",
 		}.WithCustomerFlag().Command(),
 	)
 }
@@ -124,7 +125,9 @@ func printErasedData(p *command.Page, name string, result apiv1.PersonForgotten,
 		"disks cleared|erased from nodes", strings.Join(clearedNodes, ", "),
 	)
 	p.Line("")
-	if result.Records == 0 {
+	if result.ErasedCustomer != "" {
+		p.Confirm("erase", "the customer with their contracts, and their users and hosts in the audit trail")
+	} else if result.Records == 0 {
 		p.Line("No named user, list or token has this name. If you expected one, check the spelling.")
 		p.Confirm("erase", "the name from the audit trail and the reports, if it appears there")
 	} else {
@@ -148,7 +151,7 @@ func printRemainingNames(p *command.Page, name string, result apiv1.PersonForgot
 	// Without a login domain, erasing an address doesn't erase the matching login.
 	login := person.Login(names.Key(name))
 	listed := slices.Concat(result.AlsoErased, result.OtherNames)
-	if p.Brief && person.IsAddress(name) && !slices.Contains(listed, login) {
+	if p.Brief && result.ErasedCustomer == "" && person.IsAddress(name) && !slices.Contains(listed, login) {
 		p.SafeLine("\nIf the person also used a login such as %s, run this command for it too.", login)
 	}
 	for _, kept := range result.KeptMachines {
