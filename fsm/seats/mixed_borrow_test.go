@@ -368,11 +368,29 @@ func (m *mixedRun) giveBack(t *rapid.T) {
 func (m *mixedRun) amend(t *rapid.T) {
 	id := Pick(t, "contract", "a", "a", "b")
 	m.docs[id] = WorldOf(t, m.Now).Amend(m.docs[id])
-	waits := &fsmpb.PutContract{Document: MustSign(t, m.docs[id], VendorKey), Waits: true}
+	doc := *m.docs[id]
+	if m.State.HasRule(rules.Revision11) && OneIn(t, 3, "with later periods") {
+		doc.Sale = m.randomSale(t, &doc)
+	}
+	waits := &fsmpb.PutContract{Document: MustSign(t, &doc, VendorKey), Waits: true}
 	m.step(&fsmpb.Body{Kind: &fsmpb.Body_PutContract{PutContract: waits}})
 	if !OneIn(t, 4, "the leader is late") {
 		m.step(ExpireBody())
 	}
+}
+
+// randomSale returns periods of cad with other seats and values, which follow the contract's first, or leave a gap.
+func (m *mixedRun) randomSale(t *rapid.T, doc *signed.Contract) *signed.Sale {
+	sale, p := &signed.Sale{Product: "cad"}, doc.FirstPeriod("cad")
+	end := slices.MaxFunc([]time.Time{doc.Start, m.Now.Truncate(time.Second)}, time.Time.Compare)
+	for range Pick(t, "periods", 1, 3) {
+		p.Start = end.Add(Pick(t, "starts in", 10*time.Second, 8*time.Hour))
+		p.Expiry = p.Start.Add(Pick(t, "lasts", 9000*time.Hour, 20*time.Second, 30*time.Hour))
+		p.Seats = Pick[uint64](t, "seats", 1, 4)
+		p.Values = Pick(t, "values", nil, map[string]string{"edition": "pro"})
+		sale.Later, end = append(sale.Later, p), p.Start.Add(Pick(t, "next", 10*time.Second, 30*time.Hour))
+	}
+	return sale
 }
 
 // changeExpiry ends a contract soon, or prolongs it.
