@@ -65,7 +65,8 @@ func (b *books) add(p *payment, due int) {
 }
 
 func (b *books) plan() sale.Order {
-	return sale.Order{Seats: uint32(b.draw("seats", 1, 5)), Values: edition([]string{"", "basic", "pro"}[b.draw("edition", 0, 2)])}
+	name := []string{"", "basic", "pro"}[b.draw("edition", 0, 2)]
+	return sale.Order{Seats: uint32(b.draw("seats", 1, 5)), Values: edition(name)}
 }
 
 func (b *books) addDated(order sale.Order, first, last int) {

@@ -88,7 +88,7 @@ func (d *Draft) begin(l ledger, o Order) ledger {
 	if slices.ContainsFunc(l, isPaidBase) { // the order's totals apply, however short the break was
 		l = d.withoutExcess(append(l, e), e.Seats)
 		if len(flatten(e.OrderTerms)) > 0 {
-			l = append(l, signed.Order{Reference: e.Reference, Placed: e.Placed, Start: e.Start, OrderTerms: e.OrderTerms})
+			l = append(l, signed.Order{Reference: e.Reference, Placed: d.now, Start: d.now, OrderTerms: e.OrderTerms})
 		}
 		return l
 	}
@@ -146,7 +146,8 @@ func (d *Draft) enterTotals(l ledger, o Order) (ledger, error) {
 	_, end := l.placed()
 	isExtended := o.Expires.After(end)
 	if isExtended {
-		l, _ = append(l, signed.Order{Reference: change.Reference, Placed: d.now, End: o.Expires, Follows: true}).placed()
+		l = append(l, signed.Order{Reference: change.Reference, Placed: d.now, End: o.Expires, Follows: true})
+		l, _ = l.placed()
 	}
 
 	if seats := d.seatsNow(l); uint64(o.Seats) > seats {
@@ -225,9 +226,12 @@ func (d *Draft) reducesUpdates(l ledger) bool {
 }
 
 func (d *Draft) reductionError(flag string) error {
-	return refusedf("Give --"+flag+" what they should have in all, or leave it out. If you mean to sell less, add --reduce.",
+	return refusedf("Give --"+flag+" what they should have in all, or leave it out. "+
+		"If you mean to sell less, add --reduce.",
 		"%s has %s, and --%s would leave them with less", d.order.Customer, d.Stored, flag)
 }
+
+func (d *Draft) isOwn(x signed.Order) bool { return x.Reference == d.order.Reference }
 
 // changeState enters a refund, or withholds or resumes an order.
 func (d *Draft) changeState(l ledger) (ledger, error) {
@@ -246,7 +250,7 @@ func (d *Draft) changeState(l ledger) (ledger, error) {
 				"or it is too old", d.Stored.ID, o.Reference)
 	}
 
-	state := map[Action]signed.OrderState{Refund: signed.Refunded, Withhold: signed.Withheld, Resume: signed.Paid}[o.Action]
+	state := []signed.OrderState{Refund: signed.Refunded, Withhold: signed.Withheld, Resume: signed.Paid}[o.Action]
 	decided := earliest(o.EventTime, d.now)
 	if decided.IsZero() {
 		if own[0].State == state {
@@ -254,5 +258,5 @@ func (d *Draft) changeState(l ledger) (ledger, error) {
 		}
 		decided = latest(d.now, own[0].Decided.Add(time.Second))
 	}
-	return l.withState(state, decided, func(x signed.Order) bool { return x.Reference == o.Reference }), nil
+	return l.withState(state, decided, d.isOwn), nil
 }

@@ -73,7 +73,8 @@ func (c *cluster) held(now time.Time) (out apiv1.CustomerContracts) {
 		doc := periods[0]
 		contract := apiv1.Contract{
 			ID: doc.ID, Revision: doc.Revision, HighestRevision: doc.Revision, Document: x.document,
-			Start: doc.Start, Expiry: doc.Expiry, Ends: doc.Ends(), Ended: !doc.Ends().After(now), TrialDays: doc.TrialDays,
+			Start: doc.Start, Expiry: doc.Expiry, Ends: doc.Ends(),
+			Ended: !doc.Ends().After(now), TrialDays: doc.TrialDays,
 			Products:   map[string]apiv1.Product{"cad": {Quantity: doc.Products["cad"].Quantity}},
 			References: x.references, Purchases: x.purchases,
 		}

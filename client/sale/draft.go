@@ -160,7 +160,7 @@ func (d *Draft) writePurchase(old *signed.Contract, before ledger) (*signed.Cont
 		return nil, err
 	}
 	if d.WasRefunded() && o.Action == Sell { // the result doesn't depend on which came first
-		orders = orders.withState(signed.Refunded, d.now, func(x signed.Order) bool { return x.Reference == o.Reference })
+		orders = orders.withState(signed.Refunded, d.now, d.isOwn)
 	}
 	d.Opens = o.hasPeriod() && !d.Ends && !slices.ContainsFunc(before, isPaidBase)
 	d.after = remaining(orders.periods(d.line), d.now)

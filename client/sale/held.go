@@ -73,7 +73,8 @@ func (l *License) hasOrder(reference string) bool {
 // boughtNothing reports whether an order is known to have bought neither seats nor time.
 func (l *License) boughtNothing(reference string) bool {
 	own := l.orders.withReference(reference)
-	return len(own) > 0 && !slices.ContainsFunc(own, func(o signed.Order) bool { return o.AddedSeats > 0 || !o.End.IsZero() })
+	buys := func(o signed.Order) bool { return o.AddedSeats > 0 || !o.End.IsZero() }
+	return len(own) > 0 && !slices.ContainsFunc(own, buys)
 }
 
 // PaidOrders returns the references of the orders that weren't refunded, the latest first.

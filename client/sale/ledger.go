@@ -15,8 +15,8 @@ import (
 //	a base      has a period. Of those that cover a moment, the one that starts last has the plan: seats and terms.
 //	            What it doesn't state, it inherits from the time before its start.
 //	an add-on   has a period, for which it adds seats and can set terms.
-//	a change    has no period. It adds seats or sets terms on top of the plan, and so outlasts renewals that repeat the
-//	            plan. A term ends when the plan gets another, and seats end as far as the plan grows.
+//	a change    has no period. It adds seats or sets terms on top of the plan, and so outlasts renewals that repeat
+//	            the plan. A term ends when the plan gets another, and seats end as far as the plan grows.
 //
 // After a lapse, what the next order states replaces all earlier changes.
 

@@ -139,7 +139,8 @@ func (o Order) checkCombination() error {
 		"moves": o.Moves != nil, "reduce": o.Action == Reduce, "refund": o.Action == Refund,
 		"withhold": o.Action == Withhold, "resume": o.Action == Resume,
 	}
-	const purchase = "seats add-seats add-days trial-days from expires updates-until value grace-days offline-days moves"
+	const purchase = "seats add-seats add-days trial-days from expires updates-until value " +
+		"grace-days offline-days moves"
 	for _, rule := range []struct {
 		flag, excluded string
 		needsReference bool
@@ -158,7 +159,8 @@ func (o Order) checkCombination() error {
 			}
 		}
 		if has[rule.flag] && rule.needsReference && o.Reference == "" {
-			return invalidf("--%s needs the payment's reference in --order, so that a repeat changes nothing", rule.flag)
+			return invalidf("--%s needs the payment's reference in --order, so that a repeat changes nothing",
+				rule.flag)
 		}
 	}
 	return nil

@@ -106,8 +106,8 @@ func (s *Seller) findKeys(ctx context.Context) (Vendor, ed25519.PublicKey, error
 // place signs the draft for the cluster, and sends it.
 func (s *Seller) place(ctx context.Context, r *Result, cluster ed25519.PublicKey) (err error) {
 	d, request := r.Draft, s.Options
-	request.Reference, request.Refund, request.PreparedFrom = d.Request.Reference, d.Request.Refund, d.Request.PreparedFrom
-	request.Purchase = d.Request.Purchase
+	request.Reference, request.Refund = d.Request.Reference, d.Request.Refund
+	request.PreparedFrom, request.Purchase = d.Request.PreparedFrom, d.Request.Purchase
 	request.Existing = request.Existing || d.Request.Existing
 	if request.Document, err = d.Contract.SignAndBind(cluster, s.Key); err != nil {
 		return invalidf("%v", err)

@@ -40,7 +40,9 @@ func flatten(t signed.OrderTerms) terms {
 }
 
 func (t terms) unflatten() signed.OrderTerms {
-	out := signed.OrderTerms{GraceDays: t.number(graceKey), OfflineDays: t.number(offlineKey), Moves: t.number(movesKey)}
+	out := signed.OrderTerms{
+		GraceDays: t.number(graceKey), OfflineDays: t.number(offlineKey), Moves: t.number(movesKey),
+	}
 	out.UpdatesUntil, _ = time.Parse(time.RFC3339, t[updatesKey]) // zero if it isn't stated
 	for key, value := range t {
 		if name, isValue := strings.CutPrefix(key, "value."); isValue {

@@ -19,10 +19,7 @@ func (d *Draft) writeTrial(old *signed.Contract, orders ledger) (next *signed.Co
 	if d.Stored != nil && d.Stored.wasBought() {
 		return nil, d.boughtError()
 	}
-	var trial ledger
-	if d.Stored != nil && (!d.Stored.Ended || o.TrialDays > 0 && !d.needsFurtherTrial()) {
-		trial = d.Stored.ordersFromContract(d.now)
-	}
+	trial := d.continuedTrial()
 	d.before = remaining(trial.periods(d.line), d.now)
 	d.Opens = len(d.before) == 0 && o.TrialDays > 0
 
@@ -48,12 +45,20 @@ func (d *Draft) writeTrial(old *signed.Contract, orders ledger) (next *signed.Co
 	return next, nil
 }
 
-// changeTrial applies the order to a ledger that stands for the trial's terms, and records it in the sale.
+// continuedTrial returns a ledger that stands for the terms of the trial on which the order builds, if any.
+func (d *Draft) continuedTrial() ledger {
+	if d.Stored == nil || d.Stored.Ended && (d.order.TrialDays == 0 || d.needsFurtherTrial()) {
+		return nil
+	}
+	return d.Stored.ordersFromContract(d.now)
+}
+
+// changeTrial applies the order to such a ledger, and records it in the sale.
 func (d *Draft) changeTrial(trial ledger, sale *signed.Sale) (_ ledger, err error) {
 	o := d.order
 	if o.changesState() {
 		if o.Action != Refund {
-			return nil, refusedf("To end it, use --refund.", "%s has a trial of %s, and no payment", o.Customer, o.Product)
+			return nil, refusedf("To end it, use --refund.", "%s has only a trial of %s", o.Customer, o.Product)
 		}
 		if d.withOrder(o.Reference) == nil {
 			return trial, nil
@@ -62,23 +67,24 @@ func (d *Draft) changeTrial(trial ledger, sale *signed.Sale) (_ ledger, err erro
 		return nil, nil
 	}
 
-	if o.TrialDays > 0 {
-		end := d.now.AddDate(0, 0, int(o.TrialDays))
-		if d.Opens || !d.before[0].Expiry.After(end) || !d.vendor.Until.IsZero() {
-			o.Expires = d.trialExpiry(end)
-		}
-		if o.Reference != "" && o.Action == Sell {
-			start := d.now
-			if !d.Opens {
-				start = d.Stored.Expiry.AddDate(0, 0, -int(d.Stored.TrialDays))
-			}
-			sale.Orders = append(slices.Clone(sale.Orders), signed.Order{
-				Reference: o.Reference, Placed: d.now, Start: start, End: start.AddDate(0, 0, int(o.TrialDays)), Trial: true,
-			})
-		}
+	end := d.now.AddDate(0, 0, int(o.TrialDays))
+	if o.TrialDays > 0 && (d.Opens || !d.before[0].Expiry.After(end) || !d.vendor.Until.IsZero()) {
+		o.Expires = d.trialExpiry(end)
+	}
+	if o.TrialDays > 0 && o.Reference != "" && o.Action == Sell {
+		sale.Orders = append(slices.Clone(sale.Orders), d.trialEntry())
 	}
 	o.Action = Reduce // a trial may shrink
 	return d.apply(trial, o)
+}
+
+func (d *Draft) trialEntry() signed.Order {
+	start := d.now
+	if !d.Opens {
+		start = d.Stored.Expiry.AddDate(0, 0, -int(d.Stored.TrialDays))
+	}
+	end := start.AddDate(0, 0, int(d.order.TrialDays))
+	return signed.Order{Reference: d.order.Reference, Placed: d.now, Start: start, End: end, Trial: true}
 }
 
 // trialExpiry is the date by which a trial ends at the latest. It matters only to a reseller's key.
@@ -99,7 +105,8 @@ func (d *Draft) needsFurtherTrial() bool {
 	if d.order.TrialDays == 0 || stored == nil || !stored.Ended {
 		return false
 	}
-	return stored.TrialDays == 0 || stored.Expiry.AddDate(0, 0, int(d.order.TrialDays)-int(stored.TrialDays)).Before(d.now)
+	added := int(d.order.TrialDays) - int(stored.TrialDays)
+	return stored.TrialDays == 0 || stored.Expiry.AddDate(0, 0, added).Before(d.now)
 }
 
 func (d *Draft) boughtError() error {

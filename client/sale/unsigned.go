@@ -18,13 +18,7 @@ import (
 // The contract's purchases say which payment has brought which part, so that it can still be refunded. Whoever has a
 // shop's token can make them up, so they only divide the signed seats and dates, and never add to them.
 func (l *License) ordersFromContract(now time.Time) (orders ledger) {
-	doc := l.doc
-	for _, period := range doc.LaterPeriods() {
-		if !period.Start.After(l.Start) {
-			doc = period
-		}
-	}
-	p := doc.FirstPeriod(l.Product)
+	p := l.periodInForce()
 	rest := signed.Order{Placed: earliest(p.Start, now), Start: p.Start, End: p.Expiry, Seats: p.Seats}
 	rest.OrderTerms = termsOf(p)
 
@@ -39,7 +33,10 @@ func (l *License) ordersFromContract(now time.Time) (orders ledger) {
 		}
 		if x.Opens && x.Seconds == 0 {
 			rest.Reference = x.Reference
-		} else if change := takeChange(&rest, x, blank); x.Seconds == 0 || change.AddedSeats > 0 || !change.UpdatesUntil.IsZero() {
+			continue
+		}
+		change := takeChange(&rest, x, blank)
+		if x.Seconds == 0 || change.AddedSeats > 0 || !change.UpdatesUntil.IsZero() {
 			changes = append(changes, change)
 		}
 	}
@@ -48,8 +45,28 @@ func (l *License) ordersFromContract(now time.Time) (orders ledger) {
 		changes = append(changes, blank)
 	}
 
-	isPaid := rest.Seats > 0 || doc.Terms[l.Product].Uses != ""
-	for _, o := range slices.Backward(append(periods, rest)) {
+	isPaid := rest.Seats > 0 || l.doc.Terms[l.Product].Uses != ""
+	orders = withPlan(append(periods, rest), rest, isPaid)
+	for _, o := range slices.Backward(changes) {
+		o.Raises = isPaid && p.Expiry.Before(Never) // nothing says for which period they were bought
+		orders = append(orders, o)
+	}
+	return orders
+}
+
+func (l *License) periodInForce() signed.Period {
+	doc := l.doc
+	for _, period := range doc.LaterPeriods() {
+		if !period.Start.After(l.Start) {
+			doc = period
+		}
+	}
+	return doc.FirstPeriod(l.Product)
+}
+
+// withPlan reverses some periods, and gives them the seats and terms of rest.
+func withPlan(periods ledger, rest signed.Order, isPaid bool) (orders ledger) {
+	for _, o := range slices.Backward(periods) {
 		o.Seats, o.OrderTerms = rest.Seats, rest.OrderTerms
 		if !isPaid {
 			o.State, o.Decided = signed.Refunded, o.Placed
@@ -57,10 +74,6 @@ func (l *License) ordersFromContract(now time.Time) (orders ledger) {
 		if o.Start.Before(o.End) {
 			orders = append(orders, o)
 		}
-	}
-	for _, o := range slices.Backward(changes) {
-		o.Raises = isPaid && p.Expiry.Before(Never) // nothing says for which period they were bought
-		orders = append(orders, o)
 	}
 	return orders
 }

@@ -112,7 +112,8 @@ func (d *Draft) keptSeatsWarning() string {
 		return ""
 	}
 	if seats := d.after[len(d.after)-1].Seats; o.Seats > 0 && uint64(o.Seats) < seats {
-		return fmt.Sprintf("This sale renews all %d seats. If they should have fewer, use --seats with --reduce.", seats)
+		return fmt.Sprintf("This sale renews all %d seats. If they should have fewer, use --seats with --reduce.",
+			seats)
 	}
 	return ""
 }

@@ -83,18 +83,19 @@ func TestLimitsOfASale(t *testing.T) {
 	}
 	const tenDays = 10 * 24 * 60 * 60
 	limits := signed.Limits{Products: map[string]uint64{"cad": 5}, Until: Epoch.AddDate(0, 0, 20)}
+	withheld := signed.Order{Seconds: tenDays, State: signed.Withheld}
 	pro := signed.OrderTerms{Values: map[string]string{"edition": "pro"}}
 	for name, x := range map[string]struct {
 		later  [3]int
 		orders []signed.Order
 		want   string
 	}{
-		"at the limits": {[3]int{10, 20, 5}, []signed.Order{day(10), {Seconds: tenDays, Seats: 5}, {AddedSeats: 5}}, ""},
+		"at the limits": {[3]int{10, 20, 5}, []signed.Order{day(10), withheld, {Seats: 5}, {AddedSeats: 5}}, ""},
 		"later seats":   {[3]int{10, 20, 6}, nil, "products.cad"},
 		"later end":     {[3]int{10, 21, 5}, nil, "end"},
 		"hidden total":  {[3]int{10, 20, 1}, []signed.Order{{Seats: 6, State: signed.Refunded}}, "products.cad"},
 		"hidden seats":  {[3]int{10, 20, 1}, []signed.Order{{AddedSeats: 3}, {AddedSeats: 3}}, "products.cad"},
-		"hidden days":   {[3]int{10, 20, 1}, []signed.Order{day(11), {Seconds: tenDays, State: signed.Withheld}}, "end"},
+		"hidden days":   {[3]int{10, 20, 1}, []signed.Order{day(11), withheld}, "end"},
 		"hidden value":  {[3]int{10, 20, 1}, []signed.Order{{OrderTerms: pro}}, "products.cad.values"},
 	} {
 		doc := saleOf(1, [3]int{0, 10, 1}, x.later)

@@ -207,7 +207,8 @@ func (o Order) validate() error {
 		checkMax("order.added_seats", o.AddedSeats, MaxQuantity),
 		checkMax("grace_days", uint64(*cmp.Or(o.GraceDays, new(uint32))), MaxGraceDays),
 		checkValues("values", o.setValues()),
-		errorIf(o.State != Paid && o.State != Withheld && o.State != Refunded, "order.state: %.40q is unknown", o.State),
+		errorIf(o.State != Paid && o.State != Withheld && o.State != Refunded,
+			"order.state: %.40q is unknown", o.State),
 	)
 }
 

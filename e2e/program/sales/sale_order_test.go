@@ -59,7 +59,7 @@ func TestSaleAddsAndRefunds(t *testing.T) {
 	v.run(0, "", dee+"--trial-days 14 --seats 9")
 	v.run(3, "no purchase of cad", dee+"--add-seats 1 --order 1")
 	v.run(0, "has 2 seats of cad until 31 Dec 2090.\nBefore", dee+"--add-seats 2 --expires 2090-12-31 --order 1")
-	v.run(0, "Then they have 1 seat of cad from 1 Jan 2091 until 31 Dec 2091.", dee+"--add-days 365 --seats 1 --order 2")
+	v.run(0, "have 1 seat of cad from 1 Jan 2091 until 31 Dec 2091.", dee+"--add-days 365 --seats 1 --order 2")
 	v.run(0, "has 2 seats of cad until 31 Dec 2090.", dee)
 
 	const subscription = "customer add eve@example.com --seats 1 --add-days 30 --contract sub-1 --order 1 --product "

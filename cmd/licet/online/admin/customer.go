@@ -344,7 +344,9 @@ type orderSender struct {
 	wantsKey bool
 }
 
-func (s *orderSender) send(_ context.Context, order apiv1.CustomerOrder) (_ *client.Answer[apiv1.CustomerSetup], err error) {
+func (s *orderSender) send(
+	_ context.Context, order apiv1.CustomerOrder,
+) (_ *client.Answer[apiv1.CustomerSetup], err error) {
 	if !s.hasOpened {
 		if err := s.files.prepare(s.Session, &order); err != nil {
 			return nil, err

@@ -89,7 +89,7 @@ func (s *saleSummary) lines() []string {
 		}
 	}
 	if l.IsOver() {
-		return append(lines, "An activated computer stops within a day, or after its offline days if it has no network.")
+		return append(lines, "An activated computer stops within a day, or offline when its offline days are over.")
 	}
 
 	lines = append(lines, s.termsNote(l.Contract)...)
@@ -110,7 +110,8 @@ func (s *saleSummary) changeNote(l *sale.License) []string {
 	switch {
 	case s.Draft.IsRepeat:
 		lines[0] += " " + s.repeatNote()
-		if expires := s.order.Expires; l.IsOver() && s.order.Action != sale.Refund && (expires.IsZero() || expires.After(time.Now())) {
+		meansToEnd := s.order.Action == sale.Refund || !s.order.Expires.IsZero() && s.order.Expires.Before(time.Now())
+		if l.IsOver() && !meansToEnd {
 			lines = append(lines, "To bring the license back, use another reference in --order.")
 		}
 	case s.wasOvertaken():
@@ -213,7 +214,7 @@ func (s *saleSummary) excessNote(seats uint64) []string {
 		return nil
 	}
 	return []string{
-		fmt.Sprintf("%d computers are activated, and can keep working until their offline days are over.", used),
+		fmt.Sprintf("%d computers are activated. Offline, they work until their offline days are over.", used),
 		"The first ones that reach the server keep the seats, and the customer can move a seat to another for free.",
 	}
 }
