@@ -9,8 +9,6 @@ import (
 
 	"github.com/stripe/stripe-go/v87"
 
-	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/client"
 	"github.com/licet/licet/client/sale"
 )
 
@@ -119,25 +117,17 @@ func (c *clerk) disputed(ctx context.Context, dispute *stripe.Dispute, at time.T
 	switch dispute.Status {
 	case "warning_needs_response", "warning_under_review", "warning_closed":
 		return nil // an inquiry withdraws no funds
-	case "needs_response", "under_review", "appeal_needs_response", "appeal_under_review":
-		return c.apply(ctx, p, sale.Withhold, at)
-	case "lost":
-		err = c.apply(ctx, p, sale.Withhold, at) // a refund would be final, but an appeal can still succeed
+	case "needs_response", "under_review", "appeal_needs_response", "appeal_under_review", "lost":
+		return c.apply(ctx, p, sale.Withhold, at) // a refund would be final, but an appeal can still succeed
 	case "won":
-		err = c.apply(ctx, p, sale.Resume, at)
+		return c.apply(ctx, p, sale.Resume, at)
 	case "prevented": // the buyer has either withdrawn the complaint, or got their money back without a chargeback
 		if withdrawn(dispute) > 0 {
-			err = c.apply(ctx, p, sale.Refund, time.Time{})
-		} else {
-			err = c.apply(ctx, p, sale.Resume, at)
+			return c.apply(ctx, p, sale.Refund, time.Time{})
 		}
-	default:
-		return unknown("dispute status", dispute.Status)
+		return c.apply(ctx, p, sale.Resume, at)
 	}
-	if err != nil {
-		return err
-	}
-	return c.endSuspension(ctx, p, at)
+	return unknown("dispute status", dispute.Status)
 }
 
 // withdrawn returns the amount that a dispute has taken from the vendor, without fees.
@@ -146,14 +136,4 @@ func withdrawn(dispute *stripe.Dispute) (amount int64) {
 		amount -= transaction.Amount
 	}
 	return amount
-}
-
-// endSuspension resumes a buyer whom the shop of licet 0.9.0 has suspended for a dispute. A new shop doesn't need it.
-func (c *clerk) endSuspension(ctx context.Context, p *payment, at time.Time) error {
-	_, err := c.seller.Client.ResumeCustomerAt(ctx, p.buyer, at)
-	switch client.CodeOf(err) {
-	case apiv1.CodeCustomerNotFound, apiv1.CodeCustomerRemoved, apiv1.CodeForbidden:
-		return nil // the shop hasn't suspended them
-	}
-	return err
 }

@@ -142,13 +142,6 @@ func (f *fixture) wantKey(t *testing.T, buyer string, computers int) {
 	}
 }
 
-func (f *fixture) wantState(t *testing.T, buyer, want string) {
-	t.Helper()
-	if got := decode[struct{ State string }](t, f.licet(t, "customer show -o json "+buyer)).State; got != want {
-		t.Errorf("%s is %s, want %s", buyer, got, want)
-	}
-}
-
 // The subtests share a node, and each has its own buyers.
 func TestShop(t *testing.T) {
 	f := newFixture(t)
@@ -266,18 +259,6 @@ func (f *fixture) testDisputes(t *testing.T) {
 		f.deliver(t, ok, event("charge.dispute.closed", 0,
 			`{"payment_intent": "pi_prevented", "status": "prevented", "balance_transactions": [{"amount": -900}]}`))
 		f.wantLicenses(t, "prevented@example.com")
-	})
-
-	t.Run("its end resumes a buyer whom 0.9.0 has suspended, but not one whom the vendor has", func(t *testing.T) {
-		const buyer = "sue@example.com"
-		f.deliver(t, ok, f.checkout("s", buyer, 1, yearOfCad))
-		f.run(t, "customer suspend --event-time="+time.Now().Add(-time.Hour).UTC().Format(time.RFC3339)+" "+buyer)
-		f.deliver(t, ok, dispute("s", "closed", "won", 0))
-		f.wantState(t, buyer, "active")
-
-		f.licet(t, "customer suspend "+buyer)
-		f.deliver(t, ok, dispute("s", "closed", "won", 0))
-		f.wantState(t, buyer, "suspended")
 	})
 }
 
