@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -29,7 +30,7 @@ const (
 // checkRefundedCustomer rejects a refund that is meant for another customer, or prepares a warning if it may be.
 func (o *order) checkRefundedCustomer() error {
 	refund := cmp.Or(o.poolOptions.References...)
-	payment, isReduction := strings.CutSuffix(refund, fsm.RefundSuffix)
+	payment, isReduction := strings.CutSuffix(refund, signed.RefundSuffix)
 	isOwn := func(c *contracts.Contract) bool {
 		return o.sharesProductWith(c) && (hasReference(c, payment) || hasReference(c, refund))
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/trail"
 )
@@ -19,11 +20,8 @@ import (
 // and replaces the customer with a removed one whose id is a hash (rule M17). That record keeps the number of revoked
 // keys, so that a buyer who returns gets a new key, and hashes of the orders, so that no late repeat brings them back.
 
-// RefundSuffix follows the reference of a payment in that of its refund (rule M14).
-const RefundSuffix = " (reduced)"
-
 func hashOfReference(reference string) uint64 {
-	return store.Hash64(strings.TrimSuffix(reference, RefundSuffix))
+	return store.Hash64(strings.TrimSuffix(reference, signed.RefundSuffix))
 }
 
 func hashOfRevision(key string, revision uint64) uint64 {

@@ -69,7 +69,7 @@ func Next(order Order, customer apiv1.CustomerContracts, vendor Vendor, now time
 	if order.Action >= Withhold {
 		d.Request.Reference = ""
 	} else if order.Action != Sell && order.Reference != "" {
-		d.Request.Reference += refundSuffix
+		d.Request.Reference += signed.RefundSuffix
 	}
 	for _, step := range []func() error{d.readCustomer, d.chooseLicense, d.writeContract} {
 		if err := step(); err != nil {
@@ -93,7 +93,9 @@ func (d *Draft) readCustomer() error {
 	}
 	found.Customer = cmp.Or(found.Customer, address, name)
 	found.ContactAddress = cmp.Or(found.ContactAddress, address, given)
-	if given != "" && !strings.EqualFold(given, found.ContactAddress) {
+	hasAddress := func(c apiv1.Contract) bool { return strings.EqualFold(given, c.Email) } // from before a rename
+	isOther := !strings.EqualFold(given, found.ContactAddress) && !slices.ContainsFunc(found.Contracts, hasAddress)
+	if given != "" && isOther {
 		return refusedf("If this is another buyer, choose another name. Otherwise, leave out --email.",
 			"customer %q has the address %s", found.Customer, found.ContactAddress)
 	}

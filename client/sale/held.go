@@ -11,9 +11,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// refundSuffix marks the reference of a refund or a reduction, which is no repeat of the purchase.
-const refundSuffix = " (reduced)"
-
 // License is a contract that a customer has for a product.
 type License struct {
 	apiv1.Contract
@@ -52,7 +49,7 @@ func (l *License) isTrial() bool { return l.TrialDays > 0 && !slices.ContainsFun
 
 // HoldsOnlyRefunds reports whether a contract was written just to record the refunds of orders that hadn't arrived.
 func HoldsOnlyRefunds(c apiv1.Contract) bool {
-	isPayment := func(reference string) bool { return !strings.HasSuffix(reference, refundSuffix) }
+	isPayment := func(reference string) bool { return !strings.HasSuffix(reference, signed.RefundSuffix) }
 	return c.Ended && c.Revision == firstEndedRevision && len(c.Purchases)+len(c.Orders) == 0 &&
 		len(c.References) > 0 && !slices.ContainsFunc(c.References, isPayment)
 }
@@ -80,7 +77,8 @@ func (l *License) boughtNothing(reference string) bool {
 // PaidOrders returns the references of the orders that weren't refunded, the latest first.
 func (l *License) PaidOrders() []string {
 	paid := slices.DeleteFunc(slices.Clone(l.References), func(reference string) bool {
-		return strings.HasSuffix(reference, refundSuffix) || slices.Contains(l.References, reference+refundSuffix)
+		return strings.HasSuffix(reference, signed.RefundSuffix) ||
+			slices.Contains(l.References, reference+signed.RefundSuffix)
 	})
 	slices.Reverse(paid)
 	return paid
@@ -98,7 +96,7 @@ func (d *Draft) withOrder(reference string) (found *License) {
 
 // WasRefunded reports whether the cluster had a refund for the order's reference.
 func (d *Draft) WasRefunded() bool {
-	return d.order.Reference != "" && d.withOrder(d.order.Reference+refundSuffix) != nil
+	return d.order.Reference != "" && d.withOrder(d.order.Reference+signed.RefundSuffix) != nil
 }
 
 // chooseLicense finds the contract that the order changes, whoever has signed it.

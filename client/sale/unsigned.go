@@ -119,7 +119,7 @@ func (l *License) paidPurchases() (list []apiv1.Purchase) {
 			list = nil
 		}
 		isUsable := signed.CheckText("", x.Reference, signed.MaxReference) == nil
-		if isUsable && !slices.Contains(l.References, x.Reference+refundSuffix) {
+		if isUsable && !slices.Contains(l.References, x.Reference+signed.RefundSuffix) {
 			list = append(list, x)
 		}
 	}

@@ -21,6 +21,9 @@ const (
 	MaxReference   = 200
 )
 
+// RefundSuffix follows the reference of a payment in that of its refund or reduction, which is no repeat of it.
+const RefundSuffix = " (reduced)"
+
 // Sale has the orders for one product of a contract, and the license that the seller has derived from them (rule M14).
 // The contract's own fields are the license's first period. A cluster grants by the periods alone.
 type Sale struct {

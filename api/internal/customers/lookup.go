@@ -16,6 +16,8 @@ type Lookup struct {
 	mu         sync.Mutex
 	spellings  index[*contracts.Customer]
 	references index[*contracts.Contract]
+	// early has the spellings in the contracts that have set no customer up, as when a refund comes first.
+	early index[*contracts.Contract]
 }
 
 // Called returns the ids of the customers whom a name may mean in the view v (rule M1). An exact spelling wins, so
@@ -34,7 +36,23 @@ func (l *Lookup) Called(latest func() *fsm.View, v *fsm.View, name string) []str
 		return keys
 	})
 	ids := store.NamesOwnedBy(l.spellings.byTerm, names.Customer(name))
-	return slices.DeleteFunc(ids, func(id string) bool { return !v.IsHosted(id) })
+	ids = slices.DeleteFunc(ids, func(id string) bool { return !v.IsHosted(id) })
+	if len(ids) > 0 {
+		return ids
+	}
+
+	l.early.update(latest().ContractTable.Rows, func(c *contracts.Contract) []string {
+		if c.Order == nil || !c.Ended || c.UsedByPool {
+			return nil
+		}
+		return []string{names.Customer(c.Customer())}
+	})
+	for _, key := range store.NamesOwnedBy(l.early.byTerm, names.Customer(name)) {
+		if c := v.ContractNamed(key); c != nil {
+			return []string{c.Customer()}
+		}
+	}
+	return nil
 }
 
 // WithOrder returns up to limit of the contracts that have an order with a reference.

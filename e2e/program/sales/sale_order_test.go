@@ -186,6 +186,10 @@ func TestSaleAfterRemovalOrMistake(t *testing.T) {
 	v.run(0, "", ann+"--moves 4")
 	v.run(0, "use --moves 6", ann+"--add-seats 1 --order 5")
 
+	const acme = " --email buyer@acme.example --product cad --order 8 "
+	v.run(0, "waits for order 8", "customer add ACME"+acme+"--refund")
+	v.run(0, "it adds nothing", "customer add Acme"+acme+"--add-seats 1 --add-days 30")
+
 	const bob = "customer add bob@example.com --product cad "
 	v.run(0, "waits for order 9", bob+"--refund --order 9")
 	v.onHost(v.key(bob+"--trial-days 14"), "cad", "a", "", "granted")

@@ -117,7 +117,7 @@ func OrdersOf(x *apiv1.CustomerDetails) (list []Order) {
 }
 
 func ordersOf(c *apiv1.Contract) (list []Order) {
-	const reduced, secondsPerDay = " (reduced)", 24 * 3600
+	const reduced, secondsPerDay = signed.RefundSuffix, 24 * 3600
 	isSigned := map[string]bool{}
 	for _, x := range slices.Backward(c.Orders) {
 		isSigned[x.Reference] = true
