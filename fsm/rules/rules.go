@@ -521,6 +521,11 @@ const (
 	// BuyersAreOneCustomer gives a customer the contracts that spell their name in another way, and the mail at an
 	// address to which they are renamed. It also lets an operator merge and erase customers (M1, M16, M17).
 	BuyersAreOneCustomer Change = Revision11
+	// PaidBorrowsAreExtended extends a locked borrow that a reduced contract has room for, even if the contract has
+	// ended in between, or now ends before the borrow (C4).
+	PaidBorrowsAreExtended Change = Revision11
+	// BorrowsGetTheBestEdition gives a machine the best of a pool's node-locked licenses that has a free seat (U6).
+	BorrowsGetTheBestEdition Change = Revision11
 	// OverdraftsStayWithinTerms records how much of a month's overdraft the contract allowed at the time (C13).
 	OverdraftsStayWithinTerms Change = Revision11
 	// WithdrawalsOutlastRestores keeps blocks, exclusions and removals in a restore, and adds the tokens that the

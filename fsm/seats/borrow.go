@@ -192,7 +192,9 @@ func (t *Tables) withBestBorrowDays(r Request) *fsmpb.Checkout {
 			return ask
 		}
 		d := t.Decide(Request{Ask: ask, token: r.token, mustMove: r.mustMove})
-		if rating := d.rating(); rating.isBetterThan(best) {
+		rating := d.rating()
+		rating.edition = d.editionMerit()
+		if rating.isBetterThan(best) {
 			best = rating
 			chosen = ask
 		}
@@ -222,14 +224,29 @@ func (c *Claim) extensionAfterReduction() (_ placement, ok bool) {
 			endsMs = c.extensionEndsMs(old, contract, line, endsMs)
 		}
 	}
+	if overdrawn && endsMs < old.EndsMs && c.keepsPaidSeat(old) {
+		endsMs = old.EndsMs
+	}
 	return placement{seats: held, endsMs: endsMs}, overdrawn && endsMs >= old.EndsMs
 }
 
-func (c *Claim) onlyExtends(old *leases.Lease) bool { return !c.movesBorrow && c.asksForSeatsOf(old) }
+// keepsPaidSeat reports whether a borrow that can't get more time is still replaced, for the time that it has. Its
+// machine thereby claims one of the remaining seats, and gets the contract's present terms.
+func (c *Claim) keepsPaidSeat(old *leases.Lease) bool {
+	return c.followsPayments(old) && !c.movesBorrow && c.accessEndsMs() >= old.EndsMs && c.tables.isPaidFor(old)
+}
+
+func (c *Claim) followsPayments(old *leases.Lease) bool {
+	return old.LockedFingerprint() != "" && c.tables.HasRule(rules.PaidBorrowsAreExtended)
+}
+
+func (c *Claim) onlyExtends(old *leases.Lease) bool {
+	return !c.movesBorrow && c.asksForSeatsOf(old) && !old.Withdrawn()
+}
 
 // asksForSeatsOf reports whether a claim asks for the very seats of a borrow, which may be nil, on the same terms.
 func (c *Claim) asksForSeatsOf(old *leases.Lease) bool {
-	if old == nil || !old.Borrow || old.Withdrawn() || c.purpose != forCheckout ||
+	if old == nil || !old.Borrow || old.Withdrawn() && !c.followsPayments(old) || c.purpose != forCheckout ||
 		c.Ask.Count != old.Count() || c.pool.Monitoring != nil {
 		return false
 	}

@@ -49,7 +49,7 @@ func (s *State) ConfirmBorrow(cmd *fsmpb.ConfirmBorrow) (fsmpb.Result, *fsmpb.Re
 	if err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	state := s.borrowState(token, ask)
+	state, _ := s.borrowState(token, ask)
 	if state == borrowUncounted {
 		if d := s.decideLostBorrow(Request{Ask: ask, token: s.TokenWithLimits(s.Actor)}, token, nil); d != nil {
 			s.recordRequest(ask)
@@ -125,12 +125,13 @@ func (t *Tables) daysUntil(wallMs int64) int64 {
 	return (wallMs - t.Now.WallMs + base.DayMs - 1) / base.DayMs
 }
 
-func (t *Tables) borrowState(token *signed.Borrow, ask *fsmpb.Checkout) string {
-	unlessEnded := func(l *leases.Lease, state string) string {
+// borrowState returns the state of a token's borrow, and its lease or that of its extension if there still is one.
+func (t *Tables) borrowState(token *signed.Borrow, ask *fsmpb.Checkout) (string, *leases.Lease) {
+	unlessEnded := func(l *leases.Lease, state string) (string, *leases.Lease) {
 		if t.LeaseHasEnded(l) {
-			return borrowEnded
+			return borrowEnded, l
 		}
-		return state
+		return state, l
 	}
 	if l, ok := t.LeaseTable.Get(token.Lease); ok && t.isLeaseOf(token, l) {
 		return unlessEnded(l, borrowCounted)
@@ -140,7 +141,7 @@ func (t *Tables) borrowState(token *signed.Borrow, ask *fsmpb.Checkout) string {
 		Details: &leases.LeaseDetails{Machine: ask.Machine, Fingerprint: ask.Fingerprint, Locked: token.Lock != nil},
 	}
 	if t.EndIsRecorded(presented) || t.Now.WallMs >= token.Expiry.UnixMilli() {
-		return borrowEnded
+		return borrowEnded, nil
 	}
 	if c := t.resolvePool(Request{Ask: ask}); c.pool != nil {
 		if own := c.ownBorrow(); own != nil && own.ID > token.Lease {
@@ -150,9 +151,9 @@ func (t *Tables) borrowState(token *signed.Borrow, ask *fsmpb.Checkout) string {
 	// A missing lease has ended, unless this state can't have seen its end: the id is in a lost range, is higher than
 	// any that the state has issued, or comes from another cluster.
 	if t.IsForgotten(token.Lease) || token.Lease > t.Counters.LastLease || !t.issuedHere(token) {
-		return borrowUncounted
+		return borrowUncounted, nil
 	}
-	return borrowEnded
+	return borrowEnded, nil
 }
 
 // decideLostBorrow looks for seats for a forgotten borrow until its token expires. It returns nil if there are none.

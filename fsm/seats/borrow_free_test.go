@@ -103,6 +103,8 @@ func (b *buyer) play(steps string) {
 			refusal = b.giveUp(x, verb == "revoke")
 		case "sell":
 			b.sell(x, uint64(y[0]-'0'), false)
+		case "shorten":
+			b.shorten(x, uint64(y[0]-'0'))
 		case "wait":
 			b.Advance(31 * 24 * time.Hour)
 		}

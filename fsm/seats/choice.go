@@ -178,11 +178,13 @@ const (
 type poolRating struct {
 	pool       *pools.Pool
 	merit      merit
+	edition    int   // set only to compare requests in the same pool
 	tieBreaker int64 // a granted borrow's end, or the maximum that a denial names
 }
 
 func (a poolRating) isBetterThan(b poolRating) bool {
-	return cmp.Or(cmp.Compare(a.merit, b.merit), cmp.Compare(a.tieBreaker, b.tieBreaker)) > 0
+	return cmp.Or(cmp.Compare(a.merit, b.merit), cmp.Compare(a.edition, b.edition),
+		cmp.Compare(a.tieBreaker, b.tieBreaker)) > 0
 }
 
 func (d *Decision) meritOfGrant() merit {

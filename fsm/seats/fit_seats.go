@@ -98,7 +98,7 @@ func (t *Tables) findFreeSeats(
 		}
 	}
 	if best != nil {
-		seats.Charge = t.chargeFor(c, best)
+		seats.Charge = t.chargeFor(c, c.bestEditionOf(best))
 		return seats, best.tierFor(seats.Count), nil
 	}
 	// If no group was short of seats, there is none, or each costs too much.

@@ -159,7 +159,8 @@ func (d *Decision) keepsContracts(l *leases.Lease) bool {
 
 // coverReplacedBorrow makes sure that a new borrow accounts for all that the replaced borrow's token still allows, so
 // that replacing is no way around the limits on early returns. It must last as long, have as many seats, and be no
-// easier to return. A move is exempt, because it counts as an early return.
+// easier to return. A move is exempt, because it counts as an early return. Another edition has its own terms, and is
+// shorter only if the borrow takes its seat for all the time that is paid for.
 func (d *Decision) coverReplacedBorrow() *fsmpb.Refusal {
 	old := d.replacedBorrow()
 	if old == nil || d.movesBorrow {
@@ -169,16 +170,25 @@ func (d *Decision) coverReplacedBorrow() *fsmpb.Refusal {
 		// These contracts had already given the seats for that long, even if the pool now ends earlier.
 		d.endsMs = max(d.endsMs, old.EndsMs)
 	}
-	oldPolicy := d.tables.ReturnPolicyOf(old)
-	newPolicy := d.tables.ReturnPolicyOf(&leases.Lease{PoolID: d.pool.ID, Product: old.Product, Held: d.seats})
+	changesEdition := d.changesEdition(old)
 	switch {
-	case d.endsMs < old.EndsMs:
+	case d.endsMs < old.EndsMs && !changesEdition:
 		return notReplacedRefusal(old.ID, "it lasts until "+refusals.Time(old.EndsMs)+", which is longer")
 	case d.endsMs > d.accessEndsMs() && (d.Ask.Count > old.Count() || d.Ask.User != old.User):
 		// The old token outlasts the user's access, so the new one may allow no more than that does (rule R8).
 		return notReplacedRefusal(old.ID, "it lasts beyond the end of your access")
 	case d.Ask.Count < old.Count():
 		return notReplacedRefusal(old.ID, "it has more seats")
+	case changesEdition:
+		return nil
+	}
+	return d.keepReturnPolicy(old)
+}
+
+func (d *Decision) keepReturnPolicy(old *leases.Lease) *fsmpb.Refusal {
+	oldPolicy := d.tables.ReturnPolicyOf(old)
+	newPolicy := d.tables.ReturnPolicyOf(&leases.Lease{PoolID: d.pool.ID, Product: old.Product, Held: d.seats})
+	switch {
 	case oldPolicy == contracts.ReturnsNever && newPolicy != contracts.ReturnsNever:
 		return notReplacedRefusal(old.ID, "its contract allows no early return, and the new one's does")
 	case oldPolicy > newPolicy:
