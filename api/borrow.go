@@ -37,7 +37,8 @@ func (s *service) confirmBorrow(c *call) (any, error) {
 		return nil, err
 	}
 	if status := outcome.GetBorrow(); status != nil {
-		return apiv1.BorrowStatus{Lease: status.Lease, State: apiv1.BorrowState(status.State)}, nil
+		unpaid := s.Node.View().TokenIsUnpaid(command)
+		return apiv1.BorrowStatus{Lease: status.Lease, State: apiv1.BorrowState(status.State), Unpaid: unpaid}, nil
 	}
 	// A restore had lost the seat, and the command has created a lease for it again.
 	lease := outcome.GetLease().GetLease().GetId()

@@ -3025,7 +3025,7 @@ paths:
       operationId: suspendCustomer
       tags: [customers]
       summary: Suspends a hosted customer (rule M8).
-      description: The customer's checkouts, renewals and logins are denied until it is resumed. Borrowed seats keep working, and keep counting. Suspending a suspended customer changes only the contact. If a later event has overtaken `event_time`, nothing changes, and the response has `event_ignored`. A shop must have sold all of the customer's contracts.
+      description: The customer's checkouts, renewals and logins are denied until it is resumed. Borrowed seats work while offline, and keep counting. Suspending a suspended customer changes only the contact. If a later event has overtaken `event_time`, nothing changes, and the response has `event_ignored`. A shop must have sold all of the customer's contracts.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -12043,6 +12043,7 @@ components:
       properties:
         lease: {type: integer, format: uint64, minimum: 1, description: The lease of the token.}
         state: {$ref: "#/components/schemas/BorrowState"}
+        unpaid: {type: boolean, description: "True if the cluster knows that the seat is no longer paid for (rule K18). If it also denies an extension, stop using the token until it grants one.", x-go-type-skip-optional-pointer: true}
       example: {lease: 42, state: counted}
     BorrowReturn:
       type: object

@@ -1648,6 +1648,9 @@ type BorrowStatus struct {
 
 	// State `counted`: the cluster has the lease. `extended`: the machine has a later lease instead. `uncounted`: the cluster has lost the lease and can't count it again, but the token is still valid. `ended`: delete the token.
 	State BorrowState `json:"state"`
+
+	// Unpaid True if the cluster knows that the seat is no longer paid for (rule K18). If it also denies an extension, stop using the token until it grants one.
+	Unpaid bool `json:"unpaid,omitempty"`
 }
 
 // Bulk Example: {"items":[{"check_in":{"handle":"bm90LXNlY3JldC1qdXN0LWFuLWV4","lease":41}},{"checkout":{"client":"ws-17","pool":"design","product":"cad","user":"ann@acme.example"}}]}

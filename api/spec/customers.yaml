@@ -86,7 +86,7 @@ routes:
     kinds: [write, MaySell]
     summary: Suspends a hosted customer (rule M8).
     description: >-
-      The customer's checkouts, renewals and logins are denied until it is resumed. Borrowed seats keep working, and
+      The customer's checkouts, renewals and logins are denied until it is resumed. Borrowed seats work while offline, and
       keep counting. Suspending a suspended customer changes only the contact. If a later event has overtaken
       `event_time`, nothing changes, and the response has `event_ignored`. A shop must have sold all of the customer's
       contracts.

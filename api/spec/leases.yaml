@@ -496,6 +496,11 @@ schemas:
     properties:
       lease: {type: integer, format: uint64, minimum: 1, description: The lease of the token.}
       state: BorrowState
+      unpaid:
+        type: boolean
+        description: >-
+          True if the cluster knows that the seat is no longer paid for (rule K18). If it also denies an extension, stop
+          using the token until it grants one.
     example: {lease: 42, state: counted}
 
   BorrowReturn:

@@ -30,8 +30,8 @@ type Request struct {
 	Checkout apiv1.Checkout
 }
 
-// Seat is an activated seat. It is lost if its period ends before it can be extended, or if it is returned, moved
-// or revoked.
+// Seat is an activated seat. It is lost if its period ends before it can be extended, if it is returned, moved
+// or revoked, or if the cluster says that it is no longer paid for.
 type Seat struct {
 	*client.Seat
 	// released is closed when the seat has been released. err then holds the result.
@@ -76,7 +76,7 @@ func Activate(ctx context.Context, r Request) (*Seat, error) {
 func releaseWhenEnded(held *desktop.Seat, tracker *desktop.Tracker, cancel context.CancelCauseFunc) error {
 	select {
 	case <-tracker.Returned():
-		cancel(fmt.Errorf("%w: %w", client.ErrLost, desktop.BorrowEndedError(desktop.ErrReturned)))
+		cancel(fmt.Errorf("%w: %w", client.ErrLost, desktop.BorrowEndedError(tracker.Cause())))
 	case <-held.Lost(): // closing the seat signals this too
 		cancel(held.Err())
 	}

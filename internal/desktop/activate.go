@@ -98,9 +98,10 @@ func (s Store) Move(ctx context.Context, c *client.Client, r Request) (apiv1.Lea
 }
 
 const (
-	// extendInterval is how often a running program extends its borrow. A trial is extended more often, so that the
+	// extendInterval is how often a running program extends its borrow. It leaves time for retries within the day in
+	// which the program must learn of a change of its license (rule K18). A trial is extended more often, so that the
 	// program soon notices a purchase.
-	extendInterval      = day
+	extendInterval      = 23 * time.Hour
 	trialExtendInterval = time.Hour
 	// extendRetryInterval is the pause after an attempt that has failed.
 	extendRetryInterval = 10 * time.Minute
@@ -239,6 +240,9 @@ func (s Store) removeRevokedBorrows(ctx context.Context, c *client.Client, r Req
 	for _, e := range s.borrowsHere(&r) {
 		if e.ConfirmWithCluster(ctx, c) != apiv1.BorrowStateEnded {
 			continue
+		}
+		if unpaid, _ := e.askIfUnpaid(ctx, c); unpaid {
+			continue // only its license has ended, and the extension may find another
 		}
 		// The cluster may still have a seat for this machine, if a response was lost or the license was restored.
 		// recoverBorrow stores such a seat.

@@ -73,7 +73,7 @@ func (s Store) Borrow(ctx context.Context, c *client.Client, r Request) (apiv1.L
 	// Cancelling the checkout would release the new seats, and with them the replaced ones.
 	lease, old, err := r.borrowReplacing(context.WithoutCancel(ctx), c, replaceable)
 	if err != nil {
-		removeEndedAndExplain(err, localBorrows)
+		r.settleDenial(ctx, c, err, localBorrows)
 		return apiv1.Lease{}, err
 	}
 

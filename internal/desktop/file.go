@@ -130,6 +130,8 @@ func (s Store) WriteRequest(ctx context.Context, r Request) ([]byte, error) {
 
 func (e Entry) hasExpired() bool { return time.Now().After(e.Lease.Ends) }
 
+func (e Entry) isOver() bool { return e.hasExpired() || e.IsUnpaid() }
+
 // RespondToRequestFile borrows what a request file asks for, and returns the response file. Repeating it takes no
 // second seat. pool, unless it is empty, replaces the request's own.
 func RespondToRequestFile(
@@ -296,7 +298,8 @@ func (s Store) WriteReturn(ctx context.Context, r Request, write func([]byte) er
 				Next:   "Don't send the file. Check that your home directory is writable, and try again.",
 			}
 		}
-		_ = os.Remove(e.clockMarkPath()) // a leftover clock mark is harmless
+		_ = os.Remove(e.clockMarkPath()) // leftover marks are harmless
+		_ = os.Remove(e.unpaidMarkPath())
 	}
 	return content.Leases, nil
 }

@@ -210,14 +210,19 @@ func (e Entry) isMissingInCluster() bool {
 	return e.stateInCluster != apiv1.BorrowStateCounted && e.stateInCluster != stateUnknown
 }
 
-// removeEndedAndExplain deletes the entries that confirmBorrows found to have ended, after a request to borrow has
-// failed. If the cluster lacks the newest borrow, borrows[0], it adds to err whether that borrow still works.
-func removeEndedAndExplain(err error, borrows []Entry) {
+// settleDenial runs after a request to borrow has failed. It marks the unpaid entries, and deletes the others that
+// confirmBorrows found to have ended. If the cluster lacks the newest borrow, borrows[0], it adds to err whether that
+// borrow still works.
+func (r Request) settleDenial(ctx context.Context, c *client.Client, err error, borrows []Entry) {
 	denial, ok := errors.AsType[*client.Error](err)
 	if !ok || isInconclusive(err) {
 		return // after a lost response, the earlier borrows may be the user's only working seats
 	}
+	r.updateUnpaidMarks(ctx, c, denial, borrows)
 	for i, e := range borrows {
+		if e.IsUnpaid() {
+			continue
+		}
 		result := "still works until " + humanize.FormatTime(e.Lease.Ends)
 		if e.stateInCluster == apiv1.BorrowStateEnded {
 			e.Remove()
@@ -231,9 +236,10 @@ func removeEndedAndExplain(err error, borrows []Entry) {
 
 // supersedes reports whether the new borrow e makes an old entry obsolete. That is normally so if the cluster doesn't
 // have the old lease. But an uncounted borrow still works offline, so e must have at least as many seats and last at
-// least as long.
+// least as long. The same goes for a borrow that a rebuilt cluster has extended, which may have forgotten a renewal.
 func (e Entry) supersedes(old Entry) bool {
-	if old.stateInCluster != apiv1.BorrowStateUncounted {
+	beforeRebuild := old.stateInCluster == apiv1.BorrowStateExtended && old.clusterID() != e.ClusterID
+	if old.IsUnpaid() || old.stateInCluster != apiv1.BorrowStateUncounted && !beforeRebuild {
 		return old.isMissingInCluster()
 	}
 	return e.hasSameClusterAs(old) && e.Lease.Count >= old.Lease.Count && !e.Lease.Ends.Before(old.Lease.Ends)

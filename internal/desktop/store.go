@@ -12,6 +12,7 @@
 //	seat.go, slot.go          the locks by which programs share a borrow
 //	borrow.go, return.go      borrowing, confirming, recovering and returning
 //	activate.go, file.go      activation, and the files for a computer without a network
+//	unpaid.go                 activations that are no longer paid for
 package desktop
 
 import (
@@ -49,7 +50,7 @@ func Open(getenv func(string) string) Store {
 }
 
 // Entry is a seat in the store. It is saved as NAME.json. Beside it may be NAME.lock, which the holder keeps locked
-// while it is alive, and the clock mark NAME.mark.
+// while it is alive, the clock mark NAME.mark, and NAME.unpaid.
 type Entry struct {
 	// Endpoints and ClusterID are those of the cluster that granted the seat. Releases up to 0.6.0 stored no id.
 	Endpoints []string `json:"endpoints"`
@@ -104,6 +105,7 @@ func (e Entry) Remove() {
 		_ = atomicfile.Remove(e.path)
 		e.unlock()
 		_ = atomicfile.Remove(e.clockMarkPath())
+		_ = os.Remove(e.unpaidMarkPath())
 		_ = os.Remove(e.siblingPath(".lock"))
 	}
 }

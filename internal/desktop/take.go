@@ -33,8 +33,9 @@ const checkoutRetryInterval = 30 * time.Second
 // ordinary checkout. The caller passes the seat to Track at once.
 func (s Store) Take(ctx context.Context, c *client.Client, r Request, onTicket ...func(apiv1.Ticket)) (*Seat, error) {
 	r.onTicket = onTicket
-	if valid := slices.DeleteFunc(s.borrows(r), Entry.hasExpired); len(valid) == 0 {
-		// The cluster may still have a borrow whose file was lost. takeOrRecover fetches it if no seat is free.
+	if valid := slices.DeleteFunc(s.borrows(r), Entry.isOver); len(valid) == 0 {
+		// The cluster may still have a borrow whose file was lost, or that is paid for again. takeOrRecover fetches it
+		// if no seat is free.
 		return s.takeOrRecover(ctx, c, r)
 	}
 	return s.acquireSeat(ctx, c, r)
@@ -258,11 +259,18 @@ func (s Store) BorrowedPool(ctx context.Context, r Request) string {
 
 // isCoveredBy reports whether a stored borrow is valid for the request. It finds out by holding it for a moment.
 func (r Request) isCoveredBy(ctx context.Context, e Entry) bool {
-	seat, err := r.verifier(e).Hold(ctx, r.Checkout, e.borrowText())
+	seat, err := r.hold(ctx, e)
 	if err == nil {
 		_ = seat.Close() // the borrow stays
 	}
 	return err == nil
+}
+
+func (r Request) hold(ctx context.Context, e Entry) (*client.Seat, error) {
+	if e.IsUnpaid() {
+		return nil, errUnpaid
+	}
+	return r.verifier(e).Hold(ctx, r.Checkout, e.borrowText())
 }
 
 // holdFirstUsable returns a seat from the first usable borrow, and locks its shared resources. If c is nil, it
@@ -272,7 +280,7 @@ func (r Request) holdFirstUsable(ctx context.Context, c *client.Client, entries 
 		if !e.Lease.Borrow {
 			continue
 		}
-		held, err := r.verifier(e).Hold(ctx, r.Checkout, e.borrowText())
+		held, err := r.hold(ctx, e)
 		if err == nil {
 			seat := &Seat{Seat: held, borrowFile: e.path}
 			if err = r.attachToBorrow(ctx, c, e, seat); err == nil {
@@ -324,7 +332,7 @@ func (r Request) AddBorrowProblem(err, borrowErr error) error {
 	if !IsUnanswered(err) || hasCode(err, CodeStorage, client.CodeKeyMistyped) ||
 		errors.Is(borrowErr, client.ErrOtherUser) {
 		// To a buyer, the end of an earlier activation explains nothing that the error doesn't.
-		if !r.HasLicenseKey || !errors.Is(borrowErr, client.ErrBorrowEnded) {
+		if !r.HasLicenseKey || !errors.Is(borrowErr, client.ErrBorrowEnded) && !errors.Is(borrowErr, errUnpaid) {
 			e.Detail += " Also, the " + reason
 		}
 		return err
@@ -372,6 +380,9 @@ func (r Request) unusableOfflineError(e *client.Error, borrowErr error, reason s
 
 // BorrowEndedError explains to a user why their program can't go on with its borrow.
 func BorrowEndedError(cause error) error {
+	if hasCode(cause, apiv1.CodeLeaseEnded) {
+		return cause // the seat is unpaid, and the cluster has said why
+	}
 	return &client.Error{
 		Code: apiv1.CodeLeaseEnded, Detail: "The borrowed seat can't be used any more: " + cause.Error() + ".",
 		Next: cmp.Or(LicenseAdvice(cause), "Borrow or activate again while you are connected to the license server."),

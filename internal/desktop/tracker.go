@@ -28,8 +28,9 @@ type Tracker struct {
 	store   Store
 	request Request
 	seat    *Seat
-	// returned is closed when the borrow that the seat uses was returned.
+	// returned is closed when the borrow that the seat uses was returned or is unpaid. cause then says which.
 	returned chan struct{}
+	cause    error
 
 	mu sync.Mutex
 	// entry is the lease or borrow that the seat uses.
@@ -70,8 +71,12 @@ func (s Store) Track(seat *Seat, r Request) *Tracker {
 // ErrReturned is why a program must stop using a borrow that has left the store.
 var ErrReturned = errors.New("the seat was returned, moved or ended")
 
-// Returned returns a channel that is closed when the seat's borrow was returned, and no other has taken its place.
+// Returned returns a channel that is closed when the seat's borrow was returned or is no longer paid for, and no other
+// has taken its place.
 func (t *Tracker) Returned() <-chan struct{} { return t.returned }
+
+// Cause returns ErrReturned, or else why the borrow is unpaid. Call it only after Returned is closed.
+func (t *Tracker) Cause() error { return t.cause }
 
 // WasReturned reports whether Returned is closed.
 func (t *Tracker) WasReturned() bool {
@@ -152,7 +157,7 @@ func (t *Tracker) storeNewLease(lease apiv1.Lease) {
 }
 
 // reactToBorrowChanges switches to a better borrow if the store has changed. It closes t.returned if the current borrow
-// was returned, and no other can take its place. The caller holds t.mu.
+// was returned or is unpaid, and no other can take its place. The caller holds t.mu.
 func (t *Tracker) reactToBorrowChanges() {
 	// Check the entry before listing the files. An extended borrow is stored before the old one is removed, so if the
 	// entry is gone, the list includes any replacement.
@@ -167,10 +172,15 @@ func (t *Tracker) reactToBorrowChanges() {
 	t.lastFileNames = files
 	// A missing borrow may also have been replaced by a newer one, or the directory may be unreadable.
 	returned := borrowMissing && !t.awaitsReplacement() && t.store.wasReturned(t.entry)
-	switched := t.switchToBestBorrow(borrowMissing)
-	if returned && !switched {
-		close(t.returned)
+	unpaid := t.entry.IsUnpaid()
+	if t.switchToBestBorrow(borrowMissing || unpaid) || !returned && !unpaid {
+		return
 	}
+	t.cause = ErrReturned
+	if unpaid {
+		t.cause = t.entry.unpaidError()
+	}
+	close(t.returned)
 }
 
 // awaitsReplacement reports whether a process is borrowing, and may be about to replace the missing borrow.
@@ -179,15 +189,15 @@ func (t *Tracker) awaitsReplacement() bool {
 }
 
 // switchToBestBorrow switches the seat to the newest suitable borrow, unless its current borrow lasts as long.
-// borrowMissing means that the current borrow has left the store. It reports whether it has switched.
-func (t *Tracker) switchToBestBorrow(borrowMissing bool) bool {
+// mustSwitch means that the current borrow has left the store, or is unpaid. It reports whether it has switched.
+func (t *Tracker) switchToBestBorrow(mustSwitch bool) bool {
 	current := t.entry.Lease
 	if !current.Borrow && !t.entry.CanSwitchToBorrow {
 		return false
 	}
 	for _, e := range t.store.borrows(t.request) { // the newest first
-		isBetter := !current.Borrow || borrowMissing || e.Lease.Ends.After(current.Ends)
-		if !isBetter || !t.isCompatible(e) || !t.switchToBorrow(e) {
+		isBetter := !current.Borrow || mustSwitch || e.Lease.Ends.After(current.Ends)
+		if !isBetter || e.IsUnpaid() || !t.isCompatible(e) || !t.switchToBorrow(e) {
 			continue
 		}
 		if !current.Borrow {
@@ -261,7 +271,7 @@ func (t *Tracker) switchToBorrowBeforeLoss(ctx context.Context) {
 	t.syncWithStore()
 	// Recovery is only for a borrow that never reached the store. If one is stored, syncWithStore has just considered
 	// it.
-	stored := slices.DeleteFunc(t.store.borrows(t.request), Entry.hasExpired)
+	stored := slices.DeleteFunc(t.store.borrows(t.request), Entry.isOver)
 	if !canSwitch || t.seat.CheckoutClient == nil || len(stored) > 0 {
 		return
 	}

@@ -72,6 +72,8 @@ func (k *keeper) checkout(ctx context.Context, c *client.Client, r desktop.Reque
 		if err == nil || !k.hadSeat.Load() || desktop.IsUnanswered(err) {
 			return k.requireSameResources(seat, err)
 		}
+		// After a payment, the seat that it would wait for is its own borrow, which no queue ever offers.
+		r.Checkout.Queue = r.Checkout.Queue && !k.store.HasUnpaidBorrow(r)
 	}
 	report := &waitReporter{keeper: k}
 	ctx = client.WithOutageHandler(ctx, report.onOutage)

@@ -135,7 +135,7 @@ func (k *keeper) watchSeat(ctx context.Context, held *heldSeat) error {
 				k.recordActivity() // activity makes the client regain a seat that was released as idle
 			}
 		case <-held.tracker.Returned():
-			return desktop.ErrReturned
+			return held.tracker.Cause()
 		case <-tick.C:
 		}
 	}

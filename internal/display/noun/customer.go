@@ -103,7 +103,8 @@ func CustomerChanges(before, after customer) []Change {
 }
 
 // SuspensionNote says what a suspension does to the seats in use.
-const SuspensionNote = "Running programs lose their seats when their leases expire. Borrowed seats keep working."
+const SuspensionNote = "Running programs lose their seats when their leases expire. " +
+	"Activated computers stop within a day if they are online."
 
 // ContactNote says what the users of a suspended customer are told.
 func ContactNote(x customer) string {

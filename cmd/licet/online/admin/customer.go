@@ -55,7 +55,7 @@ func Customer() *cli.Command {
 					"tell users to contact `WHOM`, such as an e-mail address (default: the setting operator_address)"),
 				eventTimeFlag()),
 			About: "licet denies the customer's checkouts and logins at once. Running programs lose their seats when\n" +
-				"their leases expire. Borrowed seats keep working, and keep counting.",
+				"their leases expire. Activated computers stop within a day if they are online.",
 		}.Command(),
 		command.Verb{
 			Name: "resume", Usage: "let a suspended customer use its licenses again", Args: customerArg,

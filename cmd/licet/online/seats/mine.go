@@ -195,6 +195,11 @@ func desktopMineOffline(s *command.Session, connectErr error) error {
 func confirmBorrows(ctx context.Context, s *command.Session, c *client.Client, entries []desktop.Entry) {
 	for _, entry := range entries {
 		lease := entry.Lease
+		if entry.IsUnpaid() {
+			s.Note("your borrowed seat of %s (lease %d) is no longer paid for. After a payment, borrow it again",
+				lease.Product, lease.ID)
+			continue
+		}
 		switch entry.ConfirmWithCluster(ctx, c) {
 		case apiv1.BorrowStateEnded:
 			s.Note("your borrowed seat of %s (lease %d) was moved or ended. Borrow it again", lease.Product, lease.ID)
