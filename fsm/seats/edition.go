@@ -39,8 +39,20 @@ func rankOf(c *contracts.Contract, product string) int64 {
 
 // comparePurchases sorts the earlier purchase first. Those of the same moment have the ids NAME, NAME-2 and so on.
 func comparePurchases(a, b *contracts.Contract) int {
-	return cmp.Or(cmp.Compare(a.StartMs(), b.StartMs()), cmp.Compare(len(a.Key()), len(b.Key())),
+	return cmp.Or(cmp.Compare(purchasedMs(a), purchasedMs(b)), cmp.Compare(len(a.Key()), len(b.Key())),
 		cmp.Compare(a.Key(), b.Key()))
+}
+
+// purchasedMs is the time of a sale's first order after any trial, which no renewal changes, or a contract's start.
+func purchasedMs(c *contracts.Contract) int64 {
+	if sale := c.Doc.Sale; sale != nil {
+		for _, order := range sale.Orders {
+			if !order.Trial {
+				return order.Placed.UnixMilli()
+			}
+		}
+	}
+	return c.StartMs()
 }
 
 // editions returns a purchase of each edition that a claim chooses among, the best first. It is nil if there is no
