@@ -211,12 +211,12 @@ func (s Store) wasReturned(e Entry) bool {
 	if _, err := os.ReadDir(s.dir); err != nil {
 		return false // the file may still be there
 	}
-	if e.verifiedBorrow == nil {
-		return true // without a token there is no slot key, and so no replacement to look for
-	}
 	// If a newer borrow has replaced this one, its programs may continue, even if they can't switch to the new one.
-	isReplacement := func(x Entry) bool { return slices.Contains(x.InheritedSlotKeys, e.slotKey()) }
-	return !slices.ContainsFunc(s.All(), isReplacement)
+	return !slices.ContainsFunc(s.All(), e.isReplacedBy)
+}
+
+func (e Entry) isReplacedBy(x Entry) bool {
+	return e.verifiedBorrow != nil && slices.Contains(x.InheritedSlotKeys, e.slotKey()) // the key needs the token
 }
 
 // machineDirectory returns a directory in which all logins can create files. TMPDIR may be different for each.

@@ -172,15 +172,27 @@ func (t *Tracker) reactToBorrowChanges() {
 	t.lastFileNames = files
 	// A missing borrow may also have been replaced by a newer one, or the directory may be unreadable.
 	returned := borrowMissing && !t.awaitsReplacement() && t.store.wasReturned(t.entry)
-	unpaid := t.entry.IsUnpaid()
-	if t.switchToBestBorrow(borrowMissing || unpaid) || !returned && !unpaid {
-		return
+	cause := t.whyUnpaid(borrowMissing)
+	if returned {
+		cause = ErrReturned
 	}
-	t.cause = ErrReturned
-	if unpaid {
-		t.cause = t.entry.unpaidError()
+	if switched := t.switchToBestBorrow(borrowMissing || cause != nil); cause != nil && !switched {
+		t.cause = cause
+		close(t.returned)
 	}
-	close(t.returned)
+}
+
+// whyUnpaid returns nil unless the seat's borrow is unpaid, or has been replaced by one that is.
+func (t *Tracker) whyUnpaid(borrowMissing bool) error {
+	if !borrowMissing {
+		return t.entry.unpaidError()
+	}
+	for _, e := range slices.Backward(t.store.All()) {
+		if t.entry.isReplacedBy(e) {
+			return e.unpaidError()
+		}
+	}
+	return nil
 }
 
 // awaitsReplacement reports whether a process is borrowing, and may be about to replace the missing borrow.

@@ -36,8 +36,11 @@ func (s Store) HasUnpaidBorrow(r Request) bool {
 	return slices.ContainsFunc(s.borrowsHere(&r), Entry.IsUnpaid)
 }
 
-// unpaidError explains why a program can't go on with an unpaid borrow.
+// unpaidError explains why a program can't go on with an unpaid borrow. It is nil for any other entry.
 func (e Entry) unpaidError() error {
+	if !e.IsUnpaid() {
+		return nil
+	}
 	mark := unpaidMark{Detail: "The seat is no longer paid for."}
 	if saved, err := text.ReadFile(e.unpaidMarkPath()); err == nil {
 		_ = json.Unmarshal(saved, &mark) // a damaged file leaves the general reason

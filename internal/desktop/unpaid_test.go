@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/client"
 )
 
-// denyingNode denies every checkout, and answers the confirmation of a borrow with confirmation.
-func denyingNode(t *testing.T, confirmation string) Connect {
+// nodeWithoutSeats denies every checkout. confirmation has the fields of its answer about a borrow.
+func nodeWithoutSeats(t *testing.T, confirmation string) Connect {
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		switch r.URL.Path {
@@ -50,7 +50,7 @@ func TestOnlyAnUnpaidSeatStopsARunningProgram(t *testing.T) {
 			tracker := s.Track(seat, r)
 			running := &extender{
 				store: s, request: r.forActivation(), seat: seat, activationDecided: true,
-				connect: denyingNode(t, x.confirmation),
+				connect: nodeWithoutSeats(t, x.confirmation),
 			}
 			running.request.onlyExtend = true
 			if err := running.attempt(t.Context()); err == nil {
@@ -68,6 +68,33 @@ func TestOnlyAnUnpaidSeatStopsARunningProgram(t *testing.T) {
 				t.Errorf("the next start has the seat %v", next)
 			}
 		})
+	}
+}
+
+// K18: a program that has not yet switched to its extended borrow stops too.
+func TestUnpaidReplacementStopsAProgram(t *testing.T) {
+	r := beOn(t, "one", "laptop")
+	s, _ := activated(t, r)
+	tracker := s.Track(holds(t, s, r, nil), r)
+	tracker.mu.Lock()
+	if _, err := s.Load(t.Context(), responseFor(t, s, r), nil); err != nil {
+		t.Error(err)
+	}
+	old, next := tracker.entry, s.All()[0]
+	if next.path == old.path {
+		next = s.All()[1]
+	}
+	next.inheritSlots([]Entry{old})
+	if err := s.save(&next); err != nil {
+		t.Error(err)
+	}
+	old.Remove()
+	next.markUnpaid(&client.Error{Detail: "It is suspended."})
+	tracker.mu.Unlock()
+
+	tracker.syncWithStore()
+	if !tracker.WasReturned() || tracker.Cause().Error() != "It is suspended." {
+		t.Errorf("the program stops: %t, because of %v", tracker.WasReturned(), tracker.Cause())
 	}
 }
 
