@@ -150,7 +150,7 @@ var elsewhere = map[string]string{
 	"E5": "TestCallersLearnTheMembers and TestAllMachinesAreReplaced",
 	"E6": "TestChoresStrandNobodySilently", "E7": "TestBuyerBehindInspection",
 	"V9": "TestOffersAgreeWithBruteForceMatching and selections.txtar of e2e",
-	"U5": "TestOrderOfContractsChangesNothing",
+	"U5": "TestOrderOfContractsChangesNothing", "U6": "TestBestEdition",
 	"B1": "TestRemovalsOutlastARestore", "B2": "TestNamedUsersAfterARestore", "B3": "TestUsersAsInTheBackup",
 	"B4": "TestTokensOfARebuiltCluster", "B5": "TestRestoreAfterARecovery",
 	"B6": "TestYearsOfStaffChangesWithFilesAndBackups",
