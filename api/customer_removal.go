@@ -88,8 +88,8 @@ func (r *removal) deletePools() error {
 			r.result.Pools = append(r.result.Pools, p.Name)
 		case problems.From(err).Code == apiv1.CodeBorrowNotReturnable:
 			r.addRemainder("pool", "Pool "+p.Name,
-				"It grants no seats, but has borrowed seats that its contract doesn't "+
-					"let anybody end early. Remove the customer again when they have expired.")
+				"It grants no seats, but has borrowed seats that can't all be ended at once. "+
+					"Remove the customer again when they have expired, or after `licet lease revoke` for each.")
 		default:
 			return err
 		}

@@ -11186,7 +11186,7 @@ components:
         merged:
           type: array
           items: {type: string}
-          description: The ids and names of the customers that were merged into this one (rule M16).
+          description: "Further names: former e-mail addresses, and those of merged customers (rule M16)."
         warnings:
           type: array
           items: {type: string}

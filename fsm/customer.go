@@ -88,6 +88,7 @@ func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.
 		}
 	}
 	before := s.View()
+	s.keepFormerAddress(old, next)
 	if other := s.customerToMerge(cmd, next.Customer); other != nil {
 		next.Address = cmp.Or(next.Address, s.CustomerContact(old)) // also for the contracts that have another address
 		s.absorbCustomer(next, other)
@@ -95,6 +96,18 @@ func (s *State) changeCustomer(cmd *fsmpb.ChangeCustomer) (fsmpb.Result, *fsmpb.
 	s.storeCustomer(old, next, cmd.Contact)
 	s.leaveLoginDomain(next.Customer, before)
 	return &fsmpb.Outcome_Customer{Customer: next}, nil
+}
+
+// maxFormerNames bounds the further names to which a rename adds.
+const maxFormerNames = 100
+
+// keepFormerAddress lets a renamed customer's last e-mail address still find them, because a shop goes on using it.
+func (t *tables) keepFormerAddress(old *contracts.Customer, next *fsmpb.CustomerRecord) {
+	isFormer := old.Name != next.Name && old.Name != old.Customer && signed.CheckEmail("", old.Name) == nil
+	if isFormer && len(next.Merged) < maxFormerNames && t.HasRule(rules.BuyersAreOneCustomer) {
+		names := lists.SortedSet(append(slices.Clone(next.Merged), old.Name))
+		next.Merged = lists.Difference(names, []string{next.Name})
+	}
 }
 
 // addressAfterRename returns a customer's own contact address once they have a name. A new name that is an e-mail

@@ -2244,7 +2244,7 @@ type Customer struct {
 	// LoginDomain The e-mail domain of the customer's logins (rule W1).
 	LoginDomain string `json:"login_domain,omitempty"`
 
-	// Merged The ids and names of the customers that were merged into this one (rule M16).
+	// Merged Further names: former e-mail addresses, and those of merged customers (rule M16).
 	Merged *[]string `json:"merged,omitempty"`
 	Name   string    `json:"name"`
 

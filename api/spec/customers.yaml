@@ -270,7 +270,7 @@ schemas:
       login_domain: {type: string, description: "The e-mail domain of the customer's logins (rule W1)."}
       shop: {type: string, description: "The name of the shop that has all of the customer's contracts, if one does (rule M10)."}
       merged: {type: array, items: {type: string}, pointer: true,
-        description: "The ids and names of the customers that were merged into this one (rule M16)."}
+        description: "Further names: former e-mail addresses, and those of merged customers (rule M16)."}
       warnings: {like: Settings, pointer: true}
       details: CustomerDetails
       open_requests: {type: integer, format: uint64, minimum: 0, description: The number of the customer's open license requests.}

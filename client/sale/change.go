@@ -146,17 +146,41 @@ func (d *Draft) enterTotals(l ledger, o Order) (ledger, error) {
 	_, end := l.placed()
 	isExtended := o.Expires.After(end)
 	if isExtended {
-		l = append(l, signed.Order{Reference: change.Reference, Placed: d.now, End: o.Expires, Follows: true})
-		l, _ = l.placed()
+		extension := signed.Order{Reference: change.Reference, Placed: d.now, End: o.Expires, Follows: true}
+		if o.Expires.Before(Never) { // only the further days, so that an earlier payment can still be refunded
+			extension.Seconds = secondsBetween(latest(end, d.now), o.Expires)
+		}
+		l, _ = append(l, extension).placed()
 	}
 
 	if seats := d.seatsNow(l); uint64(o.Seats) > seats {
 		change.AddedSeats, change.Raises = uint64(o.Seats)-seats, true
 	}
+	if change.Reference == "" {
+		l = l.withoutValues(change.Values)
+	}
 	if change.AddedSeats > 0 || len(flatten(change.OrderTerms)) > 0 || !isExtended && change.Reference != "" {
 		l = append(l, change)
 	}
 	return l, nil
+}
+
+// withoutValues returns a copy in which no change has the values that are being removed for good. A key with limits can
+// then sign the license again.
+func (l ledger) withoutValues(next map[string]string) ledger {
+	l = slices.Clone(l)
+	for i, o := range l {
+		if o.End.IsZero() {
+			kept := flatten(o.OrderTerms)
+			for name, value := range next {
+				if value == "" {
+					delete(kept, valuePrefix+name)
+				}
+			}
+			l[i].OrderTerms = kept.unflatten()
+		}
+	}
+	return l
 }
 
 // seatsNow returns the seats of the period that is running, or else of the next.
@@ -175,7 +199,8 @@ func (d *Draft) withoutExcess(l ledger, total uint64) ledger {
 		}
 		seats := d.seatsNow(l)
 		l[i].AddedSeats -= min(o.AddedSeats, seats-min(seats, total))
-		if l[i].AddedSeats == 0 && hasPeriod(o) { // it would become a base
+		l[i].Raises = o.Raises || l[i].AddedSeats == 0 // or else a repeat would sell the seats again
+		if l[i].AddedSeats == 0 && hasPeriod(o) {      // it would become a base
 			l[i].AddedSeats, l[i].State, l[i].Decided = o.AddedSeats, signed.Refunded, d.now
 		}
 	}

@@ -70,8 +70,16 @@ func (l *License) hasOrder(reference string) bool {
 // boughtNothing reports whether an order is known to have bought neither seats nor time.
 func (l *License) boughtNothing(reference string) bool {
 	own := l.orders.withReference(reference)
-	buys := func(o signed.Order) bool { return o.AddedSeats > 0 || !o.End.IsZero() }
+	buys := func(o signed.Order) bool {
+		return o.AddedSeats > 0 || o.Raises || !o.End.IsZero() && o.Start.Before(Never)
+	}
 	return len(own) > 0 && !slices.ContainsFunc(own, buys)
+}
+
+// isCorrectedBy reports whether the seller sends an order again that has bought nothing, as its warning advises.
+func (l *License) isCorrectedBy(o Order) bool {
+	hadDays := slices.ContainsFunc(l.orders.withReference(o.Reference), hasPeriod)
+	return l.boughtNothing(o.Reference) && (o.AddSeats > 0 || o.isPayment() && !hadDays)
 }
 
 // PaidOrders returns the references of the orders that weren't refunded, the latest first.
@@ -103,8 +111,7 @@ func (d *Draft) WasRefunded() bool {
 func (d *Draft) chooseLicense() error {
 	o := d.order
 	known := d.withOrder(d.Request.Reference)
-	correctsMistake := known != nil && o.isPayment() && known.boughtNothing(o.Reference) // as its warning advises
-	if known != nil && !correctsMistake {
+	if known != nil && !known.isCorrectedBy(o) {
 		d.Stored, d.IsRepeat = known, true
 		return nil
 	}

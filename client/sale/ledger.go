@@ -16,7 +16,7 @@ import (
 //	            What it doesn't state, it inherits from the time before its start.
 //	an add-on   has a period, for which it adds seats and can set terms.
 //	a change    has no period. It adds seats or sets terms on top of the plan, and so outlasts renewals that repeat
-//	            the plan. A term ends when the plan gets another, and seats end as far as the plan grows.
+//	            the plan. A term ends when the plan gets another, and seats end when the plan includes them.
 //
 // After a lapse, what the next order states replaces all earlier changes.
 
@@ -84,6 +84,8 @@ type span struct {
 	// added and changed are the seats and the terms of the changes.
 	added   uint64
 	changed terms
+	// addedTo is the plan's total when seats were last added.
+	addedTo uint64
 	// seats is the sum.
 	seats uint64
 }
@@ -129,8 +131,9 @@ func (l ledger) spans() (list []span) {
 }
 
 // next returns the span that follows s, which is the last one that was paid for, or else the zero value.
-func (s span) next(entries []*entry, start, end time.Time) span {
-	n := span{start: start, end: end, plan: s.plan, hasPlan: s.hasPlan, added: s.added, changed: maps.Clone(s.changed)}
+func (s *span) next(entries []*entry, start, end time.Time) span {
+	n := *s
+	n.start, n.end, n.covering, n.changed = start, end, nil, maps.Clone(s.changed)
 	if !s.hasPlan {
 		n.plan = unpaidPlan(entries, start)
 	}
@@ -149,8 +152,7 @@ func (s span) next(entries []*entry, start, end time.Time) span {
 			continue
 		}
 		if !e.Start.Before(s.end) { // a change may have waited for the license to start
-			n.added += e.AddedSeats
-			n.changed = n.changed.with(flatten(e.OrderTerms))
+			n.change(e.Order)
 		}
 		if start.Before(e.paidUntil) {
 			paidSeats += e.AddedSeats
@@ -158,7 +160,7 @@ func (s span) next(entries []*entry, start, end time.Time) span {
 	}
 	n.seats = min(paidSeats, n.added)
 	if n.hasBase() {
-		n.seats = n.plan.seats + n.added
+		n.seats = n.plan.seats + n.onTop()
 	}
 	for _, e := range n.covering {
 		n.seats += e.AddedSeats
@@ -166,8 +168,20 @@ func (s span) next(entries []*entry, start, end time.Time) span {
 	return n
 }
 
+func (s *span) change(o signed.Order) {
+	s.changed = s.changed.with(flatten(o.OrderTerms))
+	if o.AddedSeats > 0 {
+		s.added, s.addedTo = s.onTop()+o.AddedSeats, s.plan.seats
+	}
+}
+
+// onTop returns the added seats that the plan hasn't grown into.
+func (s *span) onTop() uint64 {
+	return s.added - min(s.added, s.plan.seats-min(s.plan.seats, s.addedTo))
+}
+
 // lapsesBefore reports whether the customer has stopped ordering between s and a time. A refund is no lapse.
-func (s span) lapsesBefore(t time.Time, entries []*entry) bool {
+func (s *span) lapsesBefore(t time.Time, entries []*entry) bool {
 	ordered := signed.Period{Expiry: s.end, GraceDays: s.terms().graceDays() + lateDays}
 	for _, e := range entries {
 		if isBase(e.Order) && e.Start.Before(t) && !e.Start.After(ordered.Ends()) {
@@ -177,11 +191,11 @@ func (s span) lapsesBefore(t time.Time, entries []*entry) bool {
 	return t.After(ordered.Ends())
 }
 
-func (s span) hasBase() bool {
+func (s *span) hasBase() bool {
 	return slices.ContainsFunc(s.covering, func(e *entry) bool { return isBase(e.Order) })
 }
 
-func (s span) terms() terms { return s.plan.terms.with(s.changed) }
+func (s *span) terms() terms { return s.plan.terms.with(s.changed) }
 
 // unpaidPlan is what an order inherits if no paid one has come before it: the plan of the last order with a total, or
 // of the first if all come later.
@@ -218,10 +232,9 @@ func (s *span) adoptPlan(hasLapsed bool) {
 		_, isStated := stated[key]
 		return s.plan.terms[key] != old.terms[key] || hasLapsed && isStated
 	})
-	if hasLapsed && leader.Seats > 0 {
+	if hasLapsed && leader.Seats > 0 || s.onTop() == 0 {
 		s.added = 0
 	}
-	s.added -= min(s.added, s.plan.seats-min(s.plan.seats, old.seats))
 }
 
 // periods returns the license. line has the contract's terms for the product.
@@ -298,7 +311,7 @@ func (l ledger) shortened() ledger {
 		at := cut.Add(-time.Second)
 		kept = ledger{
 			{Placed: at, Start: at, End: cut, Seats: last.plan.seats, OrderTerms: last.plan.terms.unflatten()},
-			{Placed: at, Start: at, AddedSeats: last.added, Raises: true, OrderTerms: last.changed.unflatten()},
+			{Placed: at, Start: at, AddedSeats: last.onTop(), Raises: true, OrderTerms: last.changed.unflatten()},
 		}
 		l = slices.Clone(l)
 		for _, e := range last.covering {

@@ -52,6 +52,46 @@ func TestRefundOfTheFirstOrder(t *testing.T) {
 	c.expect(map[int]string{10: "9pro", 39: "9pro", 40: "0"})
 }
 
+// M14: days by hand come on top of a payment, which can still be refunded.
+func TestDaysByHand(t *testing.T) {
+	c := &cluster{t: t}
+	c.sell(day(0), month("1", 1, ""))
+	c.sell(day(1), sale.Order{Expires: day(37)})
+	c.expect(map[int]string{36: "1", 37: "0"})
+	c.sell(day(2), refund("1"))
+	c.expect(map[int]string{7: "1", 8: "0"})
+}
+
+// M14: added seats end only with a plan that includes all of them, or by a reduction that no repeat undoes.
+func TestAddedSeatsBesidePlans(t *testing.T) {
+	c := &cluster{t: t}
+	c.sell(day(0), month("1", 1, ""))
+	added := sale.Order{Reference: "added", AddSeats: 2}
+	c.sell(day(1), added)
+	for i, seats := range []uint32{2, 1, 3, 1} {
+		c.sell(day(1), month(fmt.Sprint("plan-", i), seats, ""))
+	}
+	c.expect(map[int]string{29: "3", 30: "3", 60: "3", 90: "3", 120: "1"})
+	c.sell(day(2), sale.Order{Seats: 1, Action: sale.Reduce})
+	c.sell(day(3), added)
+	c.expect(map[int]string{3: "1"})
+}
+
+// C2: an edition that was given and taken by hand doesn't keep a key with limits from signing.
+func TestRemovedValueLeavesNoTrace(t *testing.T) {
+	c := &cluster{t: t}
+	c.sell(day(0), month("1", 1, ""))
+	limits := signed.Limits{Products: map[string]uint64{"cad": 1}, Until: sale.Never}
+	for _, name := range []string{"pro", ""} {
+		c.sell(day(1), sale.Order{Values: edition(name)})
+		doc := c.contracts[0].periods[0]
+		doc.Terms["cad"] = signed.Terms{Values: doc.Terms["cad"].Values} // so that sessions don't count
+		if excess := limits.Exceeded(doc); (excess != nil) != (name != "") {
+			t.Errorf("with the edition %q, the excess is %v", name, excess)
+		}
+	}
+}
+
 func TestReduce(t *testing.T) {
 	c := &cluster{t: t}
 	c.sell(day(0), month("1", 3, ""))

@@ -20,13 +20,14 @@ const (
 // terms has the custom values and the other terms of an order under one kind of key, because all are inherited alike.
 type terms map[string]string
 
-// The keys of custom values begin with "value.".
+const valuePrefix = "value."
+
 const graceKey, offlineKey, movesKey, updatesKey = "grace-days", "offline-days", "moves", "updates-until"
 
 func flatten(t signed.OrderTerms) terms {
 	flat := terms{}
 	for name, value := range t.Values {
-		flat["value."+name] = value
+		flat[valuePrefix+name] = value
 	}
 	for key, n := range map[string]*uint32{graceKey: t.GraceDays, offlineKey: t.OfflineDays, movesKey: t.Moves} {
 		if n != nil {
@@ -45,7 +46,7 @@ func (t terms) unflatten() signed.OrderTerms {
 	}
 	out.UpdatesUntil, _ = time.Parse(time.RFC3339, t[updatesKey]) // zero if it isn't stated
 	for key, value := range t {
-		if name, isValue := strings.CutPrefix(key, "value."); isValue {
+		if name, isValue := strings.CutPrefix(key, valuePrefix); isValue {
 			out.Values = terms(out.Values).with(terms{name: value})
 		}
 	}

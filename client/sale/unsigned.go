@@ -48,7 +48,7 @@ func (l *License) ordersFromContract(now time.Time) (orders ledger) {
 	isPaid := rest.Seats > 0 || l.doc.Terms[l.Product].Uses != ""
 	orders = withPlan(append(periods, rest), rest, isPaid)
 	for _, o := range slices.Backward(changes) {
-		o.Raises = isPaid && p.Expiry.Before(Never) // nothing says for which period they were bought
+		o.Raises = o.Raises || isPaid && p.Expiry.Before(Never) // nothing says for which period they are
 		orders = append(orders, o)
 	}
 	return orders
@@ -97,6 +97,7 @@ func takeChange(rest *signed.Order, x apiv1.Purchase, change signed.Order) signe
 	if !x.Opens && x.TotalSeats == 0 {
 		change.AddedSeats = min(x.Seats, rest.Seats)
 		rest.Seats -= change.AddedSeats
+		change.Raises = change.AddedSeats < x.Seats
 	}
 	for _, term := range x.FormerTerms {
 		seconds, err := strconv.ParseUint(strings.TrimPrefix(term, "updates-until="), 10, 40)

@@ -62,6 +62,17 @@ func describeValues(values map[string]string) string {
 	return strings.Join(pairs, ", ")
 }
 
+// OrderState returns the state that the contract has for the order's reference.
+func (d *Draft) OrderState() (state signed.OrderState) {
+	if d.Contract.Sale == nil {
+		return signed.Paid
+	}
+	for _, o := range ledger(d.Contract.Sale.Orders).withReference(d.order.Reference) {
+		state = o.State
+	}
+	return state
+}
+
 // IsEarlyRefund reports whether the order takes back one that the cluster doesn't have.
 func (d *Draft) IsEarlyRefund() bool {
 	takesBack := d.order.Action == Refund || d.order.Action == Reduce && !d.changesLicense()
@@ -99,7 +110,7 @@ func (d *Draft) orderWarning() string {
 	case o.isLicense() && !o.From.IsZero():
 		return "" // its period may be over, or an invoice may confirm a change of plan
 	case o.AddSeats > 0:
-		return order + " adds seats to a license that has ended. They work once it is renewed."
+		return order + " adds seats after the license's end. They work once it is renewed."
 	}
 	return order + " has bought nothing, because the customer had this already. " +
 		"For a further copy, run the command again with --add-seats 1."

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -245,6 +246,8 @@ func (d *Diagnosis) checkLicense(product string) bool {
 
 		latest = c.Doc.Ends()
 		switch {
+		case hasWithheldOrder(c.Doc):
+			problem = "A payment for " + product + " is withheld."
 		case c.IsRefunded():
 			problem = "The license for " + product + " was refunded or cancelled."
 		case !c.HasEnded(d.View.Now):
@@ -284,4 +287,9 @@ func (d *Diagnosis) tryCheckout(product, user, host string) apiv1.Condition {
 		}
 	}
 	return convert.FirstFailure(conditions)
+}
+
+func hasWithheldOrder(doc *signed.Contract) bool {
+	isWithheld := func(o signed.Order) bool { return o.State == signed.Withheld && o.End.After(doc.Expiry) }
+	return doc.Sale != nil && slices.ContainsFunc(doc.Sale.Orders, isWithheld)
 }

@@ -97,7 +97,7 @@ func TestSaleOfPeriods(t *testing.T) {
 	v.run(0, "has 1 seat", ann+"--withhold --order upgrade --event-time 2020-01-01T10:00:00Z")
 	v.onHost(key, "cad", "b", "", "no seat of cad left")
 	v.run(0, "has 2 seats", ann+"--resume --order upgrade --event-time 2020-01-01T12:00:00Z")
-	v.run(0, "has 2 seats", ann+"--withhold --order upgrade --event-time 2020-01-01T11:00:00Z")
+	v.run(0, "still counts", ann+"--withhold --order upgrade --event-time 2020-01-01T11:00:00Z")
 	v.stop()
 	v.start()
 	v.run(0, "has 2 seats", ann+"--refund --order now")
@@ -185,6 +185,10 @@ func TestSaleAfterRemovalOrMistake(t *testing.T) {
 
 	v.run(0, "", ann+"--moves 4")
 	v.run(0, "use --moves 6", ann+"--add-seats 1 --order 5")
+
+	v.run(0, "", "customer update ann@example.com --name ann@second.example")
+	v.run(0, "", "customer update ann@second.example --name ann@third.example")
+	v.run(0, "already added", "customer add ann@second.example --product cad --add-seats 1 --order 5")
 
 	const acme = " --email buyer@acme.example --product cad --order 8 "
 	v.run(0, "waits for order 8", "customer add ACME"+acme+"--refund")

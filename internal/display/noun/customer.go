@@ -88,7 +88,8 @@ func CustomerChanges(before, after customer) []Change {
 	fields := func(x customer) apiv1.CustomerUpdate {
 		var merged string
 		if x.Merged != nil {
-			merged = strings.Join(*x.Merged, ", ")
+			isRenamed := func(name string) bool { return name == before.Name || name == after.Name }
+			merged = strings.Join(slices.DeleteFunc(slices.Clone(*x.Merged), isRenamed), ", ")
 		}
 		return apiv1.CustomerUpdate{
 			Merge:               &merged,

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/client/sale"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -63,6 +64,8 @@ func (s *saleSummary) noLicenseNote() string {
 		return "Order " + order + " was already refunded, so it adds nothing."
 	case s.Setup.State != apiv1.CustomerRemoved:
 		return ""
+	case order != "" && s.Setup.Repeated && !s.Draft.IsRepeat && s.order.Action < sale.Withhold:
+		return "Order " + order + " was erased with its customer, so nothing changes."
 	case isRefund:
 		return "Order " + order + " is refunded. " + s.Setup.Name + " stays removed."
 	}
@@ -119,6 +122,8 @@ func (s *saleSummary) changeNote(l *sale.License) []string {
 		if stored.TrialDays > 0 {
 			lines = append(lines, "Like any purchase, it has ended their trial.")
 		}
+	case s.order.Action >= sale.Withhold:
+		lines = append(lines, s.stateOfOrder())
 	case s.Setup.Repeated:
 		lines[0] += " They had this already, so nothing changes."
 	case stored != nil && !stored.IsOver() && stored.String() != l.String():
@@ -159,6 +164,22 @@ func (s *saleSummary) laterNotes(l *sale.License) (lines []string) {
 		}
 	}
 	return lines
+}
+
+// stateOfOrder says what --withhold or --resume has done.
+func (s *saleSummary) stateOfOrder() string {
+	order, state := "Order "+s.order.Reference, s.Draft.OrderState()
+	switch wantsWithheld := s.order.Action == sale.Withhold; {
+	case state == signed.Refunded:
+		return order + " was refunded, which is final."
+	case state == signed.Withheld && wantsWithheld:
+		return order + " is withheld."
+	case state == signed.Withheld:
+		return order + " stays withheld, because a later event has overtaken this one."
+	case wantsWithheld:
+		return order + " still counts, because a later event has overtaken this one."
+	}
+	return order + " counts."
 }
 
 func (s *saleSummary) repeatNote() string {
