@@ -5,10 +5,12 @@ package peers
 import (
 	"context"
 	"errors"
+	"io"
 	"iter"
 	"maps"
 	"net"
 	"sync"
+	"syscall"
 	"time"
 
 	"github.com/hashicorp/go-hclog"
@@ -281,8 +283,9 @@ func (r *Refusals) LogIncoming(remote net.Addr, err error) {
 		host = address.IP.String()
 	}
 	level := r.Filter.RecordAndChooseLevel(host, err.Error())
-	if remote != nil && errors.Is(err, net.ErrClosed) {
-		// The node is stopping, so this is not a real refusal.
+	hasHungUp := errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE)
+	if remote != nil && (hasHungUp || errors.Is(err, net.ErrClosed)) {
+		// One of the two nodes is stopping, so this is not a real refusal.
 		level = hclog.Debug
 	}
 	r.log.Log(level, "rejected an incoming connection", "remote", remote, "reason", err)

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"strings"
 	"testing"
@@ -43,6 +44,7 @@ func TestRefusals(t *testing.T) {
 		{"after a pause", 2 * time.Minute, at(2, 2), foreign, true},
 		{"accepting itself", 0, nil, errors.New("too many open files"), true},
 		{"the node stops", 0, at(3, 1), fmt.Errorf("hand on: %w", net.ErrClosed), false},
+		{"the other node stops", 0, at(4, 1), fmt.Errorf("TLS handshake: %w", io.EOF), false},
 		{"accepting itself, again", 0, nil, errors.New("too many open files"), false},
 	} {
 		now = now.Add(c.after)
