@@ -67,7 +67,7 @@ func (s *State) absorbCustomer(kept *fsmpb.CustomerRecord, other *contracts.Cust
 }
 
 // replaceCustomer deletes the record of a customer who has no contracts left. What else has their id gets the id to,
-// or is dropped if it only tells of recent events.
+// or is dropped if it only describes recent events.
 func (s *State) replaceCustomer(from, to string) {
 	s.tokens().MoveTokens(from, to)
 	for _, name := range s.FormerPoolNames(from) {
