@@ -153,7 +153,7 @@ func TestIndexesOfSeatsArePrivate(t *testing.T) {
 
 func TestUnpromisedPackagesSaySo(t *testing.T) {
 	const sentence = "It is not a stable API."
-	promised := []string{"api/apiv1", "client", "client/activation", "fsm/signed"}
+	promised := []string{"api/apiv1", "client", "client/activation", "client/sale", "fsm/signed"}
 	for _, root := range []string{"api", "client", "cluster", "cmd", "config", "e2e", "examples", "fsm", "transport"} {
 		for pkg, files := range sourceFiles(t, root) {
 			if files[0].Name.Name == "main" || strings.Contains(pkg, "/internal/") {

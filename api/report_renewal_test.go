@@ -43,9 +43,10 @@ func TestPrices(t *testing.T) {
 	put("cad", `{"cents":1,"vendor":"nobody"}`).refused(apiv1.CodeNoPool)
 	put("cad", `{"cents":420050}`).want(200)
 	customer := into[apiv1.ContractList](f.get("/v1/contracts")).Contracts[0].Customer
-	for who, sees := range map[string]bool{
-		`"role":"auditor","only":"reports"`: true, `"role":"site-operator","customer":"` + customer + `"`: false,
-	} {
+	// The second token makes the customer a hosted one, whose seats the company no longer buys.
+	customers := `"role":"site-operator","customer":"` + customer + `"`
+	for _, who := range []string{`"role":"auditor","only":"reports"`, customers} {
+		sees := who != customers
 		text := string(f.getAs(f.token(`"name":"r",`+who).Token, "/v1/reports/verdict").want(200).body)
 		if strings.Contains(text, `"price":4200.5`) != sees || !strings.Contains(text, `"product":"cad"`) {
 			t.Errorf("recommendation for %s = %s, want product cad, with price shown=%t", who, text, sees)

@@ -581,7 +581,10 @@ func TestGoldenDocuments(t *testing.T) {
 	if got, want := fmt.Sprintf("%s %+v", keyID, *c),
 		"34750f98bd59fcfc {ID:themis Revision:1 Customer:ProMyze customer Email:it@example.com "+
 			"Start:2026-01-01 00:00:00 +0000 UTC Expiry:2027-01-01 00:00:00 +0000 UTC GraceDays:10 Users:map[extranet:5 primary:30] "+
-			"Products:map[reven:{Model:mono Quantity:3 Overdraft:0} reven-team:{Model:team Quantity:1 Overdraft:0} viewer:{Model:floating Quantity:10 Overdraft:2}] Answers:[] TrialDays:0 Extra:[] Updates:map[] Terms:map[] Application: Values:map[] UserOverdraft:map[]}"; got != want {
+			"Products:map[reven:{Model:mono Quantity:3 Overdraft:0} reven-team:{Model:team Quantity:1 Overdraft:0} "+
+			"viewer:{Model:floating Quantity:10 Overdraft:2}] "+
+			"Answers:[] TrialDays:0 Extra:[] Updates:map[] Terms:map[] Application: Values:map[] UserOverdraft:map[] "+
+			"Sale:<nil>}"; got != want {
 		t.Errorf("the contract says\n%s instead of\n%s", got, want)
 	}
 	license := golden(t, "license-key-v1.txt", []byte(log[5].body.GetActivateInstance().Key+"\n"))

@@ -172,13 +172,18 @@ func (d *Draft) writePurchase(old *signed.Contract, before ledger) (*signed.Cont
 	}
 
 	next := d.withOrders(old, orders.shortened())
-	hasStarted := func(x signed.Order) bool { return hasPeriod(x) && !x.Start.After(d.now) }
-	if old.TrialDays > 0 && !d.Stored.Ended && !d.Ends && !slices.ContainsFunc(orders, hasStarted) {
-		next.Sale.Later = d.after // the trial goes on until the purchase starts
+	if d.trialGoesOn(old, orders) {
+		next.Sale.Later = d.after
 		d.shareSessions(next)
 		return next, nil
 	}
 	return d.withPeriods(next, orders), nil
+}
+
+// trialGoesOn reports whether a contract is a running trial whose purchase has yet to start.
+func (d *Draft) trialGoesOn(old *signed.Contract, orders ledger) bool {
+	hasStarted := func(x signed.Order) bool { return hasPeriod(x) && !x.Start.After(d.now) }
+	return old.TrialDays > 0 && !d.Stored.Ended && !d.Ends && !slices.ContainsFunc(orders, hasStarted)
 }
 
 func (d *Draft) changesLicense() bool { return !reflect.DeepEqual(d.before, d.after) }
