@@ -40,6 +40,7 @@ import (
 	"github.com/licet/licet/api/internal/waiters"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/lookup"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/system/intake"
@@ -112,7 +113,7 @@ type service struct {
 	tokenUses       tokenUses
 	poolCache       poolCache
 	customers       customers.List
-	customerLookup  customers.Lookup
+	customerLookup  lookup.Customers
 	customerIndexMu sync.Mutex
 	customerIndex   fsm.CustomerIndex
 	backupSlots     chan struct{}

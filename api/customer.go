@@ -36,7 +36,7 @@ func (s *service) customerID(c *call, name string) (string, error) {
 
 // customersCalled returns the ids of the customers whom a name may mean, however it is spelt (rule M1).
 func (s *service) customersCalled(v *fsm.View, name string) []string {
-	return s.customerLookup.Called(s.Node.View, v, name)
+	return s.customerLookup.Called(s.Node.View, v, name, names.Customer)
 }
 
 // customerIn is customerID for a given view. It doesn't guess among names that differ only in their spelling.

@@ -196,7 +196,7 @@ func TestMergeLosesNothing(t *testing.T) {
 // wantNoQuist checks that neither the state nor its audit rows have the buyer's addresses, login or contracts.
 func (f *fixture) wantNoQuist(when string) {
 	f.t.Helper()
-	for f.node.view().Meta.Erasure.GetRunning() {
+	for f.node.view().LastErasureIndex() == 0 {
 		f.node.expire(f.t)
 	}
 	snapshot := fsmtest.SnapshotBytes(f.t, fsmtest.CheckRestored(f.t, f.node.view().Fork()).View())

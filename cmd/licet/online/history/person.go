@@ -125,12 +125,13 @@ func printErasedData(p *command.Page, name string, result apiv1.PersonForgotten,
 		"disks cleared|erased from nodes", strings.Join(clearedNodes, ", "),
 	)
 	p.Line("")
-	if result.ErasedCustomer != "" {
+	switch {
+	case result.ErasedCustomer != "":
 		p.Confirm("erase", "the customer with their contracts, and their users and hosts in the audit trail")
-	} else if result.Records == 0 {
+	case result.Records == 0:
 		p.Line("No named user, list or token has this name. If you expected one, check the spelling.")
 		p.Confirm("erase", "the name from the audit trail and the reports, if it appears there")
-	} else {
+	default:
 		p.Confirm("erase", "the name wherever it appears in the audit trail and the reports")
 	}
 	if len(result.Tokens) > 0 {

@@ -1,4 +1,5 @@
-package customers
+// Package lookup has a node's indexes of customers, which are no part of the replicated state. It is not a stable API.
+package lookup
 
 import (
 	"slices"
@@ -7,12 +8,11 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/store"
-	"github.com/licet/licet/internal/input/names"
 )
 
-// Lookup finds customers by any spelling of their names, and contracts by the references of their orders. It is ready
-// to use as the zero value, and safe for concurrent use. Like List, it takes the node's view itself.
-type Lookup struct {
+// Customers finds customers by any spelling of their names, and contracts by the references of their orders. It is
+// ready to use as the zero value, and safe for concurrent use. It takes the node's view itself, so it never goes back.
+type Customers struct {
 	mu         sync.Mutex
 	spellings  index[*contracts.Customer]
 	references index[*contracts.Contract]
@@ -21,8 +21,8 @@ type Lookup struct {
 }
 
 // Called returns the ids of the customers whom a name may mean in the view v (rule M1). An exact spelling wins, so
-// customers whose names differ only in their spelling stay apart.
-func (l *Lookup) Called(latest func() *fsm.View, v *fsm.View, name string) []string {
+// customers whose names differ only in their spelling stay apart. fold must be the same in each call.
+func (l *Customers) Called(latest func() *fsm.View, v *fsm.View, name string, fold func(string) string) []string {
 	if id := v.CustomerID(name); v.IsHosted(id) || len(v.CustomerContracts(id)) > 0 {
 		return []string{id}
 	}
@@ -31,11 +31,11 @@ func (l *Lookup) Called(latest func() *fsm.View, v *fsm.View, name string) []str
 	defer l.mu.Unlock()
 	l.spellings.update(latest().CustomerTable.Rows, func(x *contracts.Customer) (keys []string) {
 		for _, name := range x.Names() {
-			keys = append(keys, names.Customer(name))
+			keys = append(keys, fold(name))
 		}
 		return keys
 	})
-	ids := store.NamesOwnedBy(l.spellings.byTerm, names.Customer(name))
+	ids := store.NamesOwnedBy(l.spellings.byTerm, fold(name))
 	ids = slices.DeleteFunc(ids, func(id string) bool { return !v.IsHosted(id) })
 	if len(ids) > 0 {
 		return ids
@@ -45,9 +45,9 @@ func (l *Lookup) Called(latest func() *fsm.View, v *fsm.View, name string) []str
 		if c.Order == nil || !c.Ended || c.UsedByPool {
 			return nil
 		}
-		return []string{names.Customer(c.Customer())}
+		return []string{fold(c.Customer())}
 	})
-	for _, key := range store.NamesOwnedBy(l.early.byTerm, names.Customer(name)) {
+	for _, key := range store.NamesOwnedBy(l.early.byTerm, fold(name)) {
 		if c := v.ContractNamed(key); c != nil {
 			return []string{c.Customer()}
 		}
@@ -56,7 +56,7 @@ func (l *Lookup) Called(latest func() *fsm.View, v *fsm.View, name string) []str
 }
 
 // WithOrder returns up to limit of the contracts that have an order with a reference.
-func (l *Lookup) WithOrder(latest func() *fsm.View, reference string, limit int) (list []*contracts.Contract) {
+func (l *Customers) WithOrder(latest func() *fsm.View, reference string, limit int) (list []*contracts.Contract) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
