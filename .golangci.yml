@@ -154,8 +154,6 @@ linters:
 
     gomoddirectives:
       replace-local: false
-      # The example shop is a module of its own, and builds with the licet beside it.
-      replace-allow-list: [github.com/licet/licet]
       tool-forbidden: true
 
     forbidigo:
@@ -214,6 +212,14 @@ linters:
       - linters: [forbidigo]
         text: use package raftconfig
         path: ^cluster/internal/raftconfig/
+      # The example shop is a module of its own, and builds with the licet beside it.
+      - linters: [gomoddirectives]
+        path: ^examples/stripe/go\.mod$
+        text: "replacement are not allowed: github.com/licet/licet$"
+      # It is Stripe's spelling.
+      - linters: [misspell]
+        path: ^examples/stripe/
+        text: trialing
       # The harness of the state machine is test code.
       - linters: [gocognit, gocritic, gosec]
         path: ^internal/testsupport/fsmtest/

@@ -7,9 +7,8 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/stripe/stripe-go/v87"
-
 	"github.com/licet/licet/client/sale"
+	"github.com/stripe/stripe-go/v87"
 )
 
 // handle ignores other events, and payments that didn't begin with a checkout.

@@ -19,12 +19,11 @@ import (
 	"sync"
 	"time"
 
-	"github.com/stripe/stripe-go/v87"
-
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/client/sale"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/stripe/stripe-go/v87"
 )
 
 // shop handles Stripe's webhook. It is safe for concurrent use.
@@ -115,5 +114,6 @@ func (s *shop) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if err != nil {
 		slog.Error("an event failed", "event", event.ID, "type", event.Type, "error", err)
 		http.Error(w, "The event failed. The shop's log says why.", http.StatusInternalServerError)
+		return
 	}
 }

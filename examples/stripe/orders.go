@@ -10,9 +10,8 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/stripe/stripe-go/v87"
-
 	"github.com/licet/licet/client/sale"
+	"github.com/stripe/stripe-go/v87"
 )
 
 const (
