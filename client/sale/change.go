@@ -143,14 +143,11 @@ func (d *Draft) enterTotals(l ledger, o Order) (ledger, error) {
 	if o.Action == Reduce {
 		l = d.withoutExcess(l.reducedTo(o), uint64(o.Seats))
 	}
+	// A second payment for the same days counts if the first is refunded.
 	_, end := l.placed()
-	isExtended := o.Expires.After(end)
+	isExtended := o.Expires.After(end) || !o.Expires.IsZero() && change.Reference != ""
 	if isExtended {
-		extension := signed.Order{Reference: change.Reference, Placed: d.now, End: o.Expires, Follows: true}
-		if o.Expires.Before(Never) { // only the further days, so that an earlier payment can still be refunded
-			extension.Seconds = secondsBetween(latest(end, d.now), o.Expires)
-		}
-		l, _ = append(l, extension).placed()
+		l, _ = append(l, d.extension(l, o.Expires, change.Reference)).placed()
 	}
 
 	if seats := d.seatsNow(l); uint64(o.Seats) > seats {
@@ -163,6 +160,19 @@ func (d *Draft) enterTotals(l ledger, o Order) (ledger, error) {
 		l = append(l, change)
 	}
 	return l, nil
+}
+
+// extension returns an order for only the further days until an expiry, so that earlier ones can still be refunded. A
+// refund never moves them before the license's start.
+func (d *Draft) extension(l ledger, expiry time.Time, reference string) signed.Order {
+	o := signed.Order{Reference: reference, Placed: d.now, End: expiry, Follows: true}
+	if periods := remaining(l.periods(d.line), d.now); len(periods) > 0 {
+		o.Placed = latest(d.now, periods[0].Start)
+	}
+	if _, end := l.placed(); expiry.Before(Never) {
+		o.Seconds = secondsBetween(latest(end, d.now), expiry)
+	}
+	return o
 }
 
 // withoutValues returns a copy in which no change has the values that are being removed for good. A key with limits can
@@ -194,7 +204,7 @@ func (d *Draft) seatsNow(l ledger) uint64 {
 // withoutExcess takes added seats away, the latest first, until the license has no more than a total that isn't 0.
 func (d *Draft) withoutExcess(l ledger, total uint64) ledger {
 	for i, o := range slices.Backward(l) {
-		if total == 0 || o.AddedSeats == 0 || o.State == signed.Refunded || hasPeriod(o) && !o.End.After(d.now) {
+		if total == 0 || o.AddedSeats == 0 || o.State != signed.Paid || hasPeriod(o) && !o.End.After(d.now) {
 			continue
 		}
 		seats := d.seatsNow(l)
@@ -212,6 +222,9 @@ func (l ledger) reducedTo(o Order) ledger {
 	l = slices.Clone(l)
 	for i := range l {
 		x := &l[i]
+		if x.State == signed.Withheld {
+			continue // it is no part of the license that is being reduced
+		}
 		if !o.Expires.IsZero() && x.End.After(o.Expires) && !x.Trial {
 			x.Start, x.End, x.Follows, x.Seconds = earliest(x.Start, o.Expires), o.Expires, false, 0
 		}
@@ -253,7 +266,7 @@ func (d *Draft) reducesUpdates(l ledger) bool {
 func (d *Draft) reductionError(flag string) error {
 	return refusedf("Give --"+flag+" what they should have in all, or leave it out. "+
 		"If you mean to sell less, add --reduce.",
-		"%s has %s, and --%s would leave them with less", d.order.Customer, d.Stored, flag)
+		"%s has %s, and --%s would leave them with less", d.order.Customer, d.Stored.Outlook(), flag)
 }
 
 func (d *Draft) isOwn(x signed.Order) bool { return x.Reference == d.order.Reference }

@@ -151,7 +151,14 @@ func (d *Draft) startingPoint() (*signed.Contract, ledger) {
 			d.now = latest(d.now, o.Placed)
 		}
 	}
-	return d.Stored.doc, slices.Clone(d.Stored.orders)
+	// An order that had bought nothing may have been sent again, for this license or for another.
+	isCorrected := func(o signed.Order) bool {
+		return d.Stored.boughtNothing(o.Reference) &&
+			(o.Reference == d.order.Reference && d.order.isPayment() || d.withOrder(o.Reference) != d.Stored)
+	}
+	return d.Stored.doc, slices.DeleteFunc(slices.Clone(d.Stored.orders), func(o signed.Order) bool {
+		return o.Reference != "" && hasPeriod(o) && isCorrected(o)
+	})
 }
 
 // writePurchase returns the contract with the order, or nil if it stays as it is.
@@ -171,7 +178,7 @@ func (d *Draft) writePurchase(old *signed.Contract, before ledger) (*signed.Cont
 		return nil, nil
 	}
 
-	next := d.withOrders(old, orders.shortened())
+	next := d.withOrders(old, orders.shortened(d.now))
 	if d.trialGoesOn(old, orders) {
 		next.Sale.Later = d.after
 		d.shareSessions(next)

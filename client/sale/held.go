@@ -71,14 +71,15 @@ func (l *License) hasOrder(reference string) bool {
 func (l *License) boughtNothing(reference string) bool {
 	own := l.orders.withReference(reference)
 	buys := func(o signed.Order) bool {
-		return o.AddedSeats > 0 || o.Raises || !o.End.IsZero() && o.Start.Before(Never)
+		return o.AddedSeats > 0 || o.Raises || !o.End.IsZero() && (!o.Follows || o.Start.Before(o.End))
 	}
 	return len(own) > 0 && !slices.ContainsFunc(own, buys)
 }
 
 // isCorrectedBy reports whether the seller sends an order again that has bought nothing, as its warning advises.
 func (l *License) isCorrectedBy(o Order) bool {
-	hadDays := slices.ContainsFunc(l.orders.withReference(o.Reference), hasPeriod)
+	addsDays := func(x signed.Order) bool { return x.Seconds > 0 }
+	hadDays := slices.ContainsFunc(l.orders.withReference(o.Reference), addsDays)
 	return l.boughtNothing(o.Reference) && (o.AddSeats > 0 || o.isPayment() && !hadDays)
 }
 

@@ -298,11 +298,11 @@ func remaining(periods []signed.Period, now time.Time) []signed.Period {
 
 // shortened keeps a ledger within its limit. The older half of the orders, as far as they are over, become one base and
 // one change that leave the same license behind.
-func (l ledger) shortened() ledger {
+func (l ledger) shortened(now time.Time) ledger {
 	if len(l) <= signed.MaxOrders {
 		return l
 	}
-	cut := l[len(l)/2].Placed
+	cut := earliest(l[len(l)/2].Placed, now)
 	spans := slices.DeleteFunc(l.spans(), func(s span) bool { return !s.start.Before(cut) })
 	var kept ledger
 	if len(spans) > 0 {

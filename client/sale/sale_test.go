@@ -92,6 +92,42 @@ func TestRemovedValueLeavesNoTrace(t *testing.T) {
 	}
 }
 
+// M14: a second payment for the same days counts after a refund of the first, unless it has become a further copy.
+func TestSameDaysPaidTwice(t *testing.T) {
+	for copies, want := range []string{"1", "1", "0"} {
+		c := &cluster{t: t}
+		c.sell(day(0), sale.Order{Reference: "1", Expires: day(30)})
+		c.sell(day(1), sale.Order{Reference: "2", Expires: day(30)})
+		if copies > 0 {
+			c.sell(day(1), sale.Order{Reference: "2", Expires: day(30), AddSeats: 1})
+		}
+		if copies > 1 {
+			c.sell(day(2), refund("2"))
+		}
+		c.sell(day(2), refund("1"))
+		c.expect(map[int]string{2: want, 29: want, 30: "0"})
+	}
+}
+
+func TestReduceSparesAWithheldOrder(t *testing.T) {
+	c := &cluster{t: t}
+	c.sell(day(0), month("1", 1, ""))
+	c.sell(day(0), month("2", 1, ""))
+	c.sell(day(1), sale.Order{Reference: "2", Action: sale.Withhold})
+	c.sell(day(2), sale.Order{Expires: day(20), Action: sale.Reduce})
+	c.sell(day(3), sale.Order{Reference: "2", Action: sale.Resume})
+	c.expect(map[int]string{49: "1", 50: "0"})
+}
+
+func TestDaysByHandSpareATrial(t *testing.T) {
+	c := &cluster{t: t}
+	c.sell(day(0), sale.Order{TrialDays: 14})
+	c.sell(day(0), sale.Order{Reference: "1", Seats: 2, From: day(50), AddDays: 30})
+	c.sell(day(0), sale.Order{Expires: day(85)})
+	c.sell(day(0), refund("1"))
+	c.expect(map[int]string{13: "1", 50: "2", 54: "2", 55: "0"})
+}
+
 func TestReduce(t *testing.T) {
 	c := &cluster{t: t}
 	c.sell(day(0), month("1", 3, ""))

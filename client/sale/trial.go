@@ -111,7 +111,8 @@ func (d *Draft) needsFurtherTrial() bool {
 
 func (d *Draft) boughtError() error {
 	return &Error{
-		Kind: ErrBought, Next: "To give them more time, use --expires.",
+		Kind:   ErrBought,
+		Next:   "To give them more time, use --expires. For days before a purchase starts, add --from.",
 		Detail: fmt.Sprintf("%s has already bought %s, and gets no further trial", d.order.Customer, d.order.Product),
 	}
 }

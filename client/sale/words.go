@@ -29,6 +29,21 @@ func (l *License) String() string {
 	return describe(p, l.Product, l.TrialDays)
 }
 
+// Outlook is like String, but also says how long the later periods last.
+func (l *License) Outlook() string {
+	if l.Next == nil {
+		return l.String()
+	}
+	last := *l.Next
+	if n := len(l.Later); n > 0 {
+		last = l.Later[n-1]
+	}
+	if last.Expiry.Equal(Never) {
+		return l.String() + ", and a later period without an expiry"
+	}
+	return l.String() + ", and later periods until " + humanize.LastDay(last.Expiry)
+}
+
 // Describe says what a period grants of a product. It leaves out a zero start.
 func Describe(p signed.Period, product string) string { return describe(p, product, 0) }
 

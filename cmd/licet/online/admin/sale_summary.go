@@ -126,8 +126,8 @@ func (s *saleSummary) changeNote(l *sale.License) []string {
 		lines = append(lines, s.stateOfOrder())
 	case s.Setup.Repeated:
 		lines[0] += " They had this already, so nothing changes."
-	case stored != nil && !stored.IsOver() && stored.String() != l.String():
-		lines = append(lines, "Before, they had "+stored.String()+".")
+	case stored != nil && !stored.IsOver() && stored.Outlook() != l.Outlook():
+		lines = append(lines, "Before, they had "+stored.Outlook()+".")
 		if s.Draft.Ends && l.TrialDays == 0 {
 			lines = append(lines, s.endNote()...)
 		}
