@@ -76,7 +76,8 @@ func (s *Seller) Sell(ctx context.Context, order Order) (*Result, error) {
 		if vendor.learnLimit(e, order.Product) {
 			continue
 		}
-		if held = s.readIfOvertaken(ctx, e, order, r.Customer); held == nil {
+		held = s.readIfOvertaken(ctx, e, order, r.Customer)
+		if held == nil {
 			return nil, explain(e, order)
 		}
 	}
