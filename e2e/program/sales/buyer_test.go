@@ -30,7 +30,7 @@ func TestBuyerIsMergedAndErased(t *testing.T) {
 	v.run(0, "", "lease revoke 3")
 	v.run(0, "", "customer remove "+home)
 	v.run(0, "the customer with their contracts", "person forget "+home+" --customer "+home)
-	v.run(0, "removed", "customer add "+home+copyOfCad+"pay-1")
+	v.run(0, "erased", "customer add "+home+copyOfCad+"pay-1")
 	err := filepath.WalkDir("server", func(path string, entry fs.DirEntry, err error) error {
 		if err != nil || !entry.Type().IsRegular() {
 			return err
