@@ -261,7 +261,7 @@ million:
 		-leases $(LEASES) -quiet 60s
 
 ## measure a week and thirteen months of a company's history, and a company ten times as big;
-## PART=Week, Year, Tenfold, Console or Hosted chooses
+## PART=Week, Year, Fetch, Tenfold, Console or Hosted chooses
 size: suite/size
 	cd e2e/size && $(SUITE) -test.run '^TestSize$(PART)' -test.timeout 60m $(SIZEFLAGS)
 

@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"errors"
 	"io"
 	"net/http"
@@ -15,6 +16,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/internal/backup"
 )
 
 // This file downloads and restores backups. Both are streamed, because a backup can have gigabytes.
@@ -28,7 +30,7 @@ const (
 )
 
 func (s *service) getBackup(c *call) (any, error) {
-	withKey := c.query.Bool("signing_key")
+	withKey, withHistory := c.query.Bool("signing_key"), c.query.Bool("history")
 	if err := c.query.Err(); err != nil {
 		return nil, err
 	}
@@ -49,6 +51,13 @@ func (s *service) getBackup(c *call) (any, error) {
 	if !hasRight(c.principal, roles.MayAdminister) {
 		v = v.WithoutCredentials()
 	}
+	var history backup.History
+	if withHistory {
+		// The download outlasts the request's timeout, and ends with its connection.
+		if history, err = s.Node.BackupHistory(context.WithoutCancel(c.ctx), v, false); err != nil {
+			return nil, err
+		}
+	}
 	select {
 	case s.backupSlots <- struct{}{}:
 	default:
@@ -61,7 +70,11 @@ func (s *service) getBackup(c *call) (any, error) {
 	s.recordAccess(c, trail.AccessBackup, s.Node.ID())
 	return streamedBody{backupMediaType, func(w io.Writer) error {
 		defer func() { <-s.backupSlots }()
-		return s.Node.Backup(&deadlineStream{writer: w, connection: http.NewResponseController(c.exchange)}, v, withKey)
+		w = &deadlineStream{writer: w, connection: http.NewResponseController(c.exchange)}
+		if err := s.Node.Backup(w, v, withKey); err != nil || history == nil {
+			return err
+		}
+		return backup.WriteHistory(w, history)
 	}}, nil
 }
 
@@ -75,7 +88,10 @@ type RestoreRequest struct {
 	AcceptOverlap bool
 	// UsersAsInBackup undoes the changes to named users.
 	UsersAsInBackup bool
-	DryRun          bool
+	// History has what follows the backup's seal. HistoryOnly takes nothing else from the backup.
+	History     io.Reader
+	HistoryOnly bool
+	DryRun      bool
 }
 
 // RestoreChanges converts what a restore changes, for Node.Restore. It returns nil if there is nothing.
@@ -109,6 +125,7 @@ func (s *service) restoreBackup(c *call) (any, error) {
 		DryRun:        c.query.Bool("dry_run"),
 
 		UsersAsInBackup: c.query.Bool("users_as_in_backup"),
+		HistoryOnly:     c.query.Bool("history_only"),
 	}
 	if !c.query.Values.Has("into") {
 		c.query.Reject("into", "into: the value is missing")
@@ -122,11 +139,9 @@ func (s *service) restoreBackup(c *call) (any, error) {
 			return nil, err
 		}
 	}
-	body := &deadlineStream{
-		reader:     http.MaxBytesReader(c.exchange, c.Body, s.MaxBackup),
-		connection: http.NewResponseController(c.exchange),
-	}
-	restored, err := s.Node.Restore(c.ctx, body, restore)
+	body := &deadlineStream{reader: c.Body, connection: http.NewResponseController(c.exchange)}
+	restore.History = body // it goes to the disk, whose space limits it
+	restored, err := s.Node.Restore(c.ctx, http.MaxBytesReader(c.exchange, io.NopCloser(body), s.MaxBackup), restore)
 	switch _, tooLarge := errors.AsType[*http.MaxBytesError](err); {
 	case tooLarge:
 		return nil, problems.Newf(apiv1.CodeBodyTooLarge,

@@ -23,6 +23,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit/auditindex"
+	"github.com/licet/licet/internal/backup"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
@@ -288,8 +289,10 @@ type Node interface {
 	Leave(ctx context.Context, who roles.Principal) error
 	// Backup writes a backup of a view. If withKey is set, it includes the private signing key.
 	Backup(w io.Writer, v *fsm.View, withKey bool) error
+	// BackupHistory returns the history that belongs into a backup of a view, or nil if the backup must have none.
+	BackupHistory(ctx context.Context, v *fsm.View, closedOnly bool) (backup.History, error)
 	// Restore replaces the cluster's contents with a backup.
-	Restore(ctx context.Context, backup io.Reader, request RestoreRequest) (apiv1.Restored, error)
+	Restore(ctx context.Context, source io.Reader, request RestoreRequest) (apiv1.Restored, error)
 	// ID returns the node's id.
 	ID() string
 }

@@ -2327,7 +2327,7 @@ paths:
     get:
       operationId: getBackup
       tags: [cluster]
-      summary: Downloads a backup of the cluster's state.
+      summary: Downloads a backup of the cluster.
       description: "The backup is a consistent snapshot, however long the download takes, and is signed with the cluster's signing key. It contains the private key only if an operator requests it. The audit trail records such a request, so it can fail like a write. Make sure that the download completes: a restore detects a backup that was truncated or altered. A backup downloaded by an auditor doesn't contain webhook URLs."
       x-problems:
         "400": [bad_request]
@@ -2339,6 +2339,10 @@ paths:
         "504": [index_timeout, outcome_unknown, timeout]
       parameters:
         - {$ref: "#/components/parameters/WithSigningKey"}
+        - name: history
+          in: query
+          description: Includes the audit trail and the statistics, which a rebuilt cluster needs for its reports. They are left out until an upgrade from 0.9.0 is finalised.
+          schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
         - {$ref: "#/components/parameters/Timeout"}
@@ -2366,7 +2370,7 @@ paths:
       operationId: restoreBackup
       tags: [cluster]
       summary: Restores a backup, replacing the cluster's data.
-      description: Only the leader accepts this request. Pools, groups, settings and the allocations of instances come from the backup. Blocks, removals and revocations last, and named users who were deleted since return blocked (rule B1). The cluster keeps its id, keys, clock, numbering and audit trail, and forgets all request ids except this one. If the backup is its own, it also keeps the leases and tickets that fit into the backup's pools (rule K14). The leader responds once a quorum (a majority of the voting nodes) has the data.
+      description: Only the leader accepts this request. Pools, groups, settings and the allocations of instances come from the backup. Blocks, removals and revocations last, and named users who were deleted since return blocked (rule B1). The cluster keeps its id, keys, clock, numbering and audit trail, and forgets all request ids except this one. If the backup is its own, it also keeps the leases and tickets that fit into the backup's pools (rule K14). The leader responds once a quorum (a majority of the voting nodes) has the data. The cluster also takes the history that it lacks from the backup, and a new cluster continues the backup's audit trail (rule B7).
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -2396,6 +2400,10 @@ paths:
         - name: users_as_in_backup
           in: query
           description: Makes the named users as in the backup, to undo a mass deletion. Removed instances return too, with new license keys. Erasures, revocations and blocks of people still last (rule B3).
+          schema: {type: boolean, default: false}
+        - name: history_only
+          in: query
+          description: Takes only the history that the cluster lacks from the backup, and changes nothing else.
           schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/DryRun"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
@@ -10084,6 +10092,7 @@ components:
         clock_offset_ms: {type: integer, format: int64, description: "How far the member's clock is ahead of the responding node's, in milliseconds. Omitted if the member is unreachable."}
         certificate_ends: {type: string, format: date-time, description: "When the first of the member's certificates expires."}
         safeguards: {$ref: "#/components/schemas/Safeguards"}
+        history: {$ref: "#/components/schemas/MemberHistory"}
         rollback: {$ref: "#/components/schemas/Rollback"}
         gossip: {$ref: "#/components/schemas/MemberGossip"}
         links: {$ref: "#/components/schemas/MemberLinks"}
@@ -10166,6 +10175,21 @@ components:
         copies: {type: boolean, description: True if the member is configured to copy its backups off the machine., x-go-type-skip-optional-pointer: true}
         copy: {type: string, format: date-time, description: When the member last copied a backup.}
         copy_fault: {type: string, description: "Why the last copy failed, if it did.", x-go-type-skip-optional-pointer: true}
+    MemberHistory:
+      type: object
+      additionalProperties: false
+      description: How a member's history differs from that of the other members. Omitted if it doesn't. For an unreachable member, it rests on what that member last reported.
+      properties:
+        only_here: {$ref: "#/components/schemas/HistoryAmount"}
+        fetching: {$ref: "#/components/schemas/HistoryAmount"}
+    HistoryAmount:
+      type: object
+      additionalProperties: false
+      description: "Some history: in `only_here`, what no other member has yet, and in `fetching`, what the member still has to get from the others."
+      required: [entries, hours]
+      properties:
+        entries: {type: integer, format: uint64, minimum: 0, description: The number of audit entries.}
+        hours: {type: integer, format: uint64, minimum: 0, description: "The hours of statistics, rounded up."}
     Rollback:
       type: object
       additionalProperties: false

@@ -40,7 +40,7 @@ type RestoreOf struct {
 	Into string
 	// From is the id of the cluster that wrote the backup. Empty means the same as Into.
 	From string
-	// Backup supplies the backup, and Bytes is its length.
+	// Backup supplies the backup, and Bytes is its length, or 0 if that is unknown.
 	Backup io.Reader
 	Bytes  int64
 	// AcceptOverlap allows the restore to free seats that an unreachable site may still be using. Otherwise such a
@@ -49,6 +49,8 @@ type RestoreOf struct {
 	// UsersAsInBackup makes the named users as in the backup, to undo a mass deletion. Otherwise they stay as they are,
 	// and those who were deleted since return blocked.
 	UsersAsInBackup bool
+	// HistoryOnly takes only the history that the cluster lacks from the backup, and changes nothing else.
+	HistoryOnly bool
 }
 
 // Restore replaces a cluster's contents with a backup. The client must have only the leader's
@@ -68,6 +70,7 @@ func (c *Client) Restore(ctx context.Context, options RestoreOf) (*Answer[apiv1.
 	r.set("from", options.From)
 	r.set("accept_overlap", options.AcceptOverlap)
 	r.set("users_as_in_backup", options.UsersAsInBackup)
+	r.set("history_only", options.HistoryOnly)
 	r.contentType = backupType
 	r.uploadFrom = options.Backup
 	r.uploadBytes = options.Bytes

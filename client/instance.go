@@ -73,6 +73,9 @@ func (c *Client) RotateSigningKey(ctx context.Context) (*Answer[apiv1.SigningKey
 // WithSigningKey includes the current private signing key in a backup. Only an operator may use it.
 func WithSigningKey() ReadOption { return func(q url.Values) { q.Set("signing_key", "true") } }
 
+// WithHistory includes the audit trail and the statistics in a backup.
+func WithHistory() ReadOption { return func(q url.Values) { q.Set("history", "true") } }
+
 // ErrCountUnknown is what a Headcount's count function returns to renew the permit without a new report.
 var ErrCountUnknown = errors.New("the number of users is unknown")
 

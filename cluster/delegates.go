@@ -27,6 +27,7 @@ import (
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/audit/auditindex"
+	"github.com/licet/licet/internal/backup"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/system/pace"
 )
@@ -188,6 +189,14 @@ func (n *Node) Leave(ctx context.Context, principal roles.Principal) error {
 func (n *Node) Backup(w io.Writer, v *fsm.View, withKey bool) error {
 	return n.archive.Backup(w, v, withKey)
 }
+
+// BackupHistory returns the history that belongs into a backup of a view, or nil if the backup must have none.
+func (n *Node) BackupHistory(ctx context.Context, v *fsm.View, closedOnly bool) (backup.History, error) {
+	return n.archive.History(ctx, v, closedOnly)
+}
+
+// HistoryArrivals counts how often the node has got history from other nodes or a backup, since it started.
+func (n *Node) HistoryArrivals() uint64 { return n.archive.Trail.Arrivals() }
 
 // Restore replaces the cluster's contents with a backup.
 func (n *Node) Restore(ctx context.Context, source io.Reader, r RestoreRequest) (*archive.RestoreResult, error) {

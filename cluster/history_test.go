@@ -109,9 +109,8 @@ func TestTrailIsTheSameOnAllNodesAfterFailover(t *testing.T) {
 	})
 }
 
-// A node that catches up from a snapshot has a gap in its audit files. The other nodes still have
-// those rows.
-func TestTrailAfterASnapshotHasAGap(t *testing.T) {
+// R11: a node that catches up from a snapshot has a gap in its audit files, and fills it from the other nodes.
+func TestGapAfterASnapshotIsFilled(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long: its cluster runs for a while")
 	}
@@ -119,7 +118,7 @@ func TestTrailAfterASnapshotHasAGap(t *testing.T) {
 		list, log := sites(t, 3), new(lines)
 		for _, s := range list {
 			s.options.SnapshotThreshold, s.options.TrailingLogs, s.options.SnapshotInterval = 5, 2, 50*time.Millisecond
-			s.options.Log = hclog.New(&hclog.LoggerOptions{Name: s.options.ID, Level: hclog.Warn, Output: log, IndependentLevels: true})
+			s.options.Log = hclog.New(&hclog.LoggerOptions{Name: s.options.ID, Level: hclog.Info, Output: log, IndependentLevels: true})
 			s.start()
 		}
 		oneCluster(t, list)
@@ -131,7 +130,6 @@ func TestTrailAfterASnapshotHasAGap(t *testing.T) {
 			}
 		}
 		sameDigests(t, list)
-		had, _, _ := lagging.node.Status().View.Chain()
 		missed := lagging.node.Status().LastIndex + 1
 		lagging.stop()
 		list[0].propose(&fsmpb.Body{
@@ -162,13 +160,14 @@ func TestTrailAfterASnapshotHasAGap(t *testing.T) {
 			return nil
 		})
 		lagging.start()
-		sum := sameFiles(t, list)
-		if sum.Incomplete() {
-			t.Errorf("the others do not fill the gap: %+v", sum)
-		}
-		r := sum.Reports[2]
-		if len(r.Gaps) != 1 || r.Gaps[0].From != had+1 || r.StoredEntries != r.LastSeq-(r.Gaps[0].To-had) {
-			t.Errorf("%+v, and it had %d rows", r, had)
+		eventually(t, "it has fetched the entries", func() error {
+			if len(log.with("fetched history")) == 0 {
+				return fmt.Errorf("the log has %q", log.with("history"))
+			}
+			return nil
+		})
+		if r := sameFiles(t, list).Reports[2]; len(r.Gaps) > 0 || r.SplicedFiles == 0 || r.StoredEntries < 1500 {
+			t.Errorf("the node's trail is %+v, want all entries", r)
 		}
 		if told := log.with("audit trail has a gap"); len(told) != 1 {
 			t.Errorf("told %d times: %v", len(told), told)

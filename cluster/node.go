@@ -264,6 +264,7 @@ func (n *Node) run() {
 	n.core.Leader.Site = cmp.Or(o.Site, o.ID)
 	n.core.Leader.Links = n.core.Links
 	n.members.CreatePilot()
+	n.members.InventoryOf = n.archive.InventoryOf
 	n.members.ProbeSelf = (&server{node: n}).Probe
 	n.writer.Start()
 	n.reader.Start()
@@ -280,6 +281,7 @@ func (n *Node) run() {
 	n.running.Go(n.reader.TrackCatchUp)
 	n.running.Go(n.members.WatchDiskSpace)
 	n.running.Go(n.archive.MaintainTrail)
+	n.running.Go(n.archive.FetchHistory)
 	n.running.Go(n.keys.DeleteObsoleteKeysPeriodically)
 	n.running.Go(n.upgrade.Watch)
 	n.running.Go(n.watchCounts)

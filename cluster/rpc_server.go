@@ -3,6 +3,8 @@ package cluster
 import (
 	"context"
 
+	"google.golang.org/grpc"
+
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/fitness"
@@ -68,6 +70,7 @@ func (s *server) Probe(ctx context.Context, request *clusterpb.ProbeRequest) (*c
 	if request.Thorough { // these are sent only on request, because they may read the disk
 		reply.HeartbeatTimeoutMs = n.core.Options.HeartbeatTimeout.Milliseconds()
 		reply.Safeguards = n.core.Safeguards()
+		reply.History = n.archive.Trail.Inventory().Proto()
 		reply.Rollback = n.upgrade.UpdateRollbackStatus()
 	}
 	return reply, nil
@@ -132,6 +135,18 @@ func (s *server) HandOverSeats(
 	}
 	err := partitiongrace.TakeOverSeats(ctx, request.GetConfirmed(), readCurrentView, s.node.ProposeBody)
 	return &clusterpb.HandOverSeatsReply{}, err
+}
+
+func (s *server) FetchHistory(stream clusterpb.Node_FetchHistoryServer) error {
+	serve := func(ctx context.Context, _ any) (any, error) {
+		if fault := s.node.guard.CheckCallerIsMember(ctx); fault != nil {
+			return nil, fault
+		}
+		return nil, s.node.archive.ServeFetchHistory(stream)
+	}
+	call := &grpc.UnaryServerInfo{FullMethod: clusterpb.Node_FetchHistory_FullMethodName}
+	_, err := s.node.guard.AuthoriseCall(stream.Context(), nil, call, serve) // the interceptor sees no streams
+	return err
 }
 
 func (s *server) Vouch(ctx context.Context, request *clusterpb.VouchRequest) (*clusterpb.VouchReply, error) {

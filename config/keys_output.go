@@ -68,7 +68,7 @@ func (c *Config) outputKeys() keyTable { //nolint:funlen // it is a table
 		{
 			name: "backup.copy_command", reloadable: true,
 			doc: "Shell command that copies a backup off the machine. /bin/sh runs it as the node's user, with the " +
-				"backup's file name in $1. It must exit with status 0 within an hour.",
+				"file's name in $1, also for each new file of the history. It must exit with status 0 within an hour.",
 			kind: shortText(&c.Backup.CopyCommand),
 		},
 

@@ -100,6 +100,50 @@ func (r *restoration) lackedImports() []*trail.Forgotten {
 	})
 }
 
+// Past is what a state knows about its own audit trail.
+type Past struct {
+	// Clock is the state's time.
+	Clock                 base.Clock
+	cluster               string
+	lastRow, inheritedRow uint64
+	forgotten             []*trail.Forgotten
+}
+
+// Past is small, so the view can be freed while its audit rows are still being read.
+func (v *View) Past() *Past {
+	return &Past{
+		Clock: v.Now, cluster: v.ClusterID(), lastRow: v.Counters.LastAuditRow,
+		inheritedRow: v.InheritedTrail().GetLastRow(), forgotten: v.ForgottenTable.Rows.Values(),
+	}
+}
+
+// EraserForHistoryOf returns an Eraser for the audit rows that come with a backup, and the last row that belongs to the
+// view's trail. It returns nil if none does, or if the rows may have names whose erasure the view can't repeat.
+func (v *View) EraserForHistoryOf(backup *Past) (eraser *trail.Eraser, upTo uint64) {
+	inherited := v.InheritedTrail()
+	if backup.cluster == v.ClusterID() && backup.inheritedRow == inherited.GetLastRow() {
+		return v.Eraser(0), v.Counters.LastAuditRow
+	}
+	if backup.cluster != inherited.GetCluster() || backup.lastRow < inherited.LastRow {
+		return nil, 0
+	}
+	people := slices.Clone(backup.forgotten)
+	for _, x := range store.RowsAfter(v.ForgottenTable, importedRow, v.ForgottenTable.Len()) {
+		record := store.Clone(x.ForgottenRecord)
+		if record.Row <= inherited.FormerLastRow { // the new cluster erased them before the restore
+			record.Row += inherited.LastRow
+		}
+		people = append(people, &trail.Forgotten{ForgottenRecord: record})
+	}
+	slices.SortStableFunc(people, func(a, b *trail.Forgotten) int { return cmp.Compare(a.Row, b.Row) })
+	return trail.NewEraser(people...), inherited.LastRow
+}
+
+// HasErasuresAfter reports whether a row after the given one has erased somebody from the audit trail.
+func (v *View) HasErasuresAfter(row uint64) bool {
+	return len(store.RowsAfter(v.ForgottenTable, max(row, importedRow), 1)) > 0
+}
+
 // repeatRenames gives the people in the backup's pools, groups and instances their present names. It removes those who
 // were erased too, because a name can belong to an erased person first, and to a renamed one later.
 func (r *restoration) repeatRenames() {

@@ -5,6 +5,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
@@ -241,9 +243,10 @@ func (r *restoration) finishInstances() {
 	r.accounts().ScheduleReviews()
 }
 
-// continueTrail drops the backup's audit rows, and continues the numbers and the hash chain of the present audit trail.
-// Retries are recognised by their rows, so all request ids are forgotten: their effects are either undone or part of
-// the backup. Each id counter gets the higher of its two values, so that no id is issued twice.
+// continueTrail drops the backup's audit rows, and continues the numbers and the hash chain of the present audit trail,
+// or in a rebuild of the backup's. Retries are recognised by their rows, so all request ids are forgotten: their
+// effects are either undone or part of the backup. Each id counter gets the higher of its two values, so that no id is
+// issued twice.
 func (r *restoration) continueTrail() {
 	for _, w := range r.WriteTable.Rows.Values() {
 		r.trail().DropWrite(w)
@@ -253,9 +256,32 @@ func (r *restoration) continueTrail() {
 	for i, n := range r.Counters.IDCounters() {
 		*n = max(*n, *friday.IDCounters()[i])
 	}
-	r.Counters.LastAuditRow = friday.LastAuditRow
-	r.Counters.ChainHead = friday.ChainHead
-	r.Counters.ChainBase = friday.ChainHead // the hash before the state's oldest row, which is yet to come
+	continued := friday
+	if r.inheritsTrail() {
+		continued = r.backup.Counters
+		m := store.Edit(r.Meta)
+		m.ClockSetbacks = r.backup.Meta.ClockSetbacks // they correct the times of its rows
+		m.Lineage = store.Clone(m.Lineage)
+		m.Lineage.Inherited = &fsmpb.InheritedTrail{
+			Cluster: r.backup.Meta.ClusterID, LastRow: continued.LastAuditRow, FormerLastRow: friday.LastAuditRow,
+		}
+		r.base().SetMeta(m)
+	}
+	r.Counters.LastAuditRow = continued.LastAuditRow
+	r.Counters.ChainHead = continued.ChainHead
+	r.Counters.ChainBase = continued.ChainHead // the hash before the state's oldest row, which is yet to come
+}
+
+// MaxRebuildMs is for how long after its creation a cluster can continue another cluster's audit trail.
+const MaxRebuildMs = 7 * base.DayMs
+
+// inheritsTrail reports whether the restore is a rebuild, which continues the backup's audit trail (rule B7). Row
+// numbers never go back, and no restore takes an established cluster's trail away.
+func (r *restoration) inheritsTrail() bool {
+	present := r.present
+	isNew := r.Now.WallMs-present.Meta.PeaksRecordedSinceMs <= MaxRebuildMs && present.InheritedTrail() == nil
+	return present.HasRule(rules.RebuildsContinueTheTrail) && isNew && !r.isOwn() && !r.isAncestor() &&
+		present.Counters.LastAuditRow < r.backup.Counters.LastAuditRow
 }
 
 // updatePools grows the following pools by Wednesday's purchase, and keeps what hosted customers have paid (rule M5).

@@ -1,6 +1,7 @@
 package fsm_test
 
 import (
+	"bytes"
 	"crypto/ed25519"
 	"encoding/json"
 	"slices"
@@ -128,6 +129,40 @@ func TestRestoringAnotherClustersBackup(t *testing.T) {
 	if serial := o.GetInstance().GetInstance().GetSerial(); o.Refusal != nil ||
 		serial < serials+3_600_000*fsm.MaxIDsPerMs {
 		t.Errorf("the next serial number is %d, after %d an hour before; %v", serial, serials, o.Refusal)
+	}
+}
+
+// B7: only a new cluster with a shorter audit trail continues that of another cluster's backup.
+func TestOnlyARebuildContinuesTheBackupsTrail(t *testing.T) {
+	lost := staffedReplica(t, "ann", "bob")
+	backup := SnapshotBytes(t, lost.State.View())
+	lastLost, lostChain, _ := lost.State.View().Chain()
+	const week = 7 * 24 * time.Hour
+	for _, x := range []struct {
+		age       time.Duration
+		rows      uint64
+		continues bool
+	}{{week, lastLost - 1, true}, {week + time.Millisecond, 1, false}, {0, lastLost, false}} {
+		r := rebuiltReplica(lost, "new-cluster")
+		created := r.State.View().Clock().Wall()
+		for r.State.Counters.LastAuditRow < x.rows {
+			r.Do(ResizeBody(3, Primary(1)))
+		}
+		wantLast, wantChain, _ := r.State.View().Chain()
+		if x.continues {
+			wantLast, wantChain = lastLost, lostChain
+		}
+		restored, err := fsm.Restore(bytes.NewReader(backup))
+		if err == nil {
+			err = restored.TakeOverFrom(r.State.View(), fsm.Restoration{Index: 99, NowMs: created.Add(x.age).UnixMilli()})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		row := restored.View().WritesAfter(0, 1)[0]
+		if row.Seq != wantLast+1 || trail.NextChain(wantChain, row.Proto()) != row.Chain {
+			t.Errorf("%+v: the restore is row %d, want it to follow row %d", x, row.Seq, wantLast)
+		}
 	}
 }
 

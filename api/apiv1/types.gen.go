@@ -3060,6 +3060,15 @@ type Held struct {
 	Handle Handle `json:"handle"`
 }
 
+// HistoryAmount Some history: in `only_here`, what no other member has yet, and in `fetching`, what the member still has to get from the others.
+type HistoryAmount struct {
+	// Entries The number of audit entries.
+	Entries uint64 `json:"entries"`
+
+	// Hours The hours of statistics, rounded up.
+	Hours uint64 `json:"hours"`
+}
+
 // HistoryReach How far back the node's audit trail goes. Omitted while the node is starting.
 type HistoryReach struct {
 	// KeepsRenewals Always omitted, because renewals take up no space in the audit trail.
@@ -3716,6 +3725,9 @@ type Member struct {
 	// HeartbeatTimeoutMs The member's `raft.heartbeat_timeout`, in milliseconds.
 	HeartbeatTimeoutMs int64 `json:"heartbeat_timeout_ms,omitempty"`
 
+	// History How a member's history differs from that of the other members. Omitted if it doesn't. For an unreachable member, it rests on what that member last reported.
+	History *MemberHistory `json:"history,omitempty"`
+
 	// HTTP The URL at which the member serves the API.
 	HTTP string `json:"http,omitempty"`
 
@@ -3796,6 +3808,15 @@ type MemberGossipKey struct {
 
 	// Other A second key that the member accepts during a rotation.
 	Other string `json:"other,omitempty"`
+}
+
+// MemberHistory How a member's history differs from that of the other members. Omitted if it doesn't. For an unreachable member, it rests on what that member last reported.
+type MemberHistory struct {
+	// Fetching Some history: in `only_here`, what no other member has yet, and in `fetching`, what the member still has to get from the others.
+	Fetching *HistoryAmount `json:"fetching,omitempty"`
+
+	// OnlyHere Some history: in `only_here`, what no other member has yet, and in `fetching`, what the member still has to get from the others.
+	OnlyHere *HistoryAmount `json:"only_here,omitempty"`
 }
 
 // MemberLinks Which other members a member can connect to on the node port. The link to a member in neither list is unknown. Omitted if the member has not reported its links recently.
@@ -7578,6 +7599,9 @@ type GetBackupParams struct {
 	// SigningKey Includes the private key of the current signing key, so that another cluster can sign with it.
 	SigningKey *GetBackupParamsSigningKey `form:"signing_key,omitempty" json:"signing_key,omitempty"`
 
+	// History Includes the audit trail and the statistics, which a rebuilt cluster needs for its reports. They are left out until an upgrade from 0.9.0 is finalised.
+	History *bool `form:"history,omitempty" json:"history,omitempty"`
+
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
 
@@ -9515,6 +9539,9 @@ type RestoreBackupParams struct {
 
 	// UsersAsInBackup Makes the named users as in the backup, to undo a mass deletion. Removed instances return too, with new license keys. Erasures, revocations and blocks of people still last (rule B3).
 	UsersAsInBackup *bool `form:"users_as_in_backup,omitempty" json:"users_as_in_backup,omitempty"`
+
+	// HistoryOnly Takes only the history that the cluster lacks from the backup, and changes nothing else.
+	HistoryOnly *bool `form:"history_only,omitempty" json:"history_only,omitempty"`
 
 	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`

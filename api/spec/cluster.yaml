@@ -215,13 +215,20 @@ routes:
   - route: GET /v1/backup
     operationId: getBackup
     kinds: [read, MayRead]
-    summary: Downloads a backup of the cluster's state.
+    summary: Downloads a backup of the cluster.
     description: >-
       The backup is a consistent snapshot, however long the download takes, and is signed with the cluster's signing
       key. It contains the private key only if an operator requests it. The audit trail records such a request, so it
       can fail like a write. Make sure that the download completes: a restore detects a backup that was truncated or
       altered. A backup downloaded by an auditor doesn't contain webhook URLs.
-    parameters: [WithSigningKey]
+    parameters:
+      - WithSigningKey
+      - name: history
+        in: query
+        description: >-
+          Includes the audit trail and the statistics, which a rebuilt cluster needs for its reports. They are left out
+          until an upgrade from 0.9.0 is finalised.
+        schema: {type: boolean, default: false}
     responses:
       200: {description: The backup., mediaType: application/vnd.licet.backup, schema: {type: string, format: binary}}
     problems: [unsupported, clock_skew, superseded, outcome_unknown]
@@ -235,7 +242,8 @@ routes:
       backup. Blocks, removals and revocations last, and named users who were deleted since return blocked (rule B1).
       The cluster keeps its id, keys, clock, numbering and audit trail, and forgets all request ids except this one. If
       the backup is its own, it also keeps the leases and tickets that fit into the backup's pools (rule K14). The
-      leader responds once a quorum (a majority of the voting nodes) has the data.
+      leader responds once a quorum (a majority of the voting nodes) has the data. The cluster also takes the history
+      that it lacks from the backup, and a new cluster continues the backup's audit trail (rule B7).
     parameters:
       - name: into
         in: query
@@ -258,6 +266,10 @@ routes:
         description: >-
           Makes the named users as in the backup, to undo a mass deletion. Removed instances return too, with new
           license keys. Erasures, revocations and blocks of people still last (rule B3).
+        schema: {type: boolean, default: false}
+      - name: history_only
+        in: query
+        description: Takes only the history that the cluster lacks from the backup, and changes nothing else.
         schema: {type: boolean, default: false}
       - DryRun
       - IdempotencyKey
@@ -331,6 +343,7 @@ schemas:
       certificate_ends: {type: string, format: date-time, pointer: true,
         description: "When the first of the member's certificates expires."}
       safeguards: Safeguards
+      history: MemberHistory
       rollback: Rollback
       gossip: MemberGossip
       links: MemberLinks
@@ -408,6 +421,23 @@ schemas:
       copies: {type: boolean, description: True if the member is configured to copy its backups off the machine.}
       copy: {type: string, format: date-time, description: When the member last copied a backup., pointer: true}
       copy_fault: {type: string, description: "Why the last copy failed, if it did."}
+
+  MemberHistory:
+    description: >-
+      How a member's history differs from that of the other members. Omitted if it doesn't. For an unreachable member,
+      it rests on what that member last reported.
+    properties:
+      only_here: HistoryAmount
+      fetching: HistoryAmount
+
+  HistoryAmount:
+    description: >-
+      Some history: in `only_here`, what no other member has yet, and in `fetching`, what the member still has to get
+      from the others.
+    required: [entries, hours]
+    properties:
+      entries: {type: integer, format: uint64, minimum: 0, description: The number of audit entries.}
+      hours: {type: integer, format: uint64, minimum: 0, description: "The hours of statistics, rounded up."}
 
   Rollback:
     description: Whether the cluster can be rolled back to the version that it ran before its last upgrade.

@@ -78,6 +78,256 @@ func (KeyringStep) EnumDescriptor() ([]byte, []int) {
 	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{0}
 }
 
+// Only the first request of a call chooses the files.
+type FetchHistoryRequest struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The largest piece to send.
+	MaxBytes uint32 `protobuf:"varint,1,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	// The audit entry whose file is wanted, or 0. Later entries of that file may be left out.
+	Entry uint64 `protobuf:"varint,2,opt,name=entry,proto3" json:"entry,omitempty"`
+	// The days whose statistics are wanted, by their midnight in UTC.
+	DaysMs        []int64 `protobuf:"varint,3,rep,packed,name=days_ms,json=daysMs,proto3" json:"days_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FetchHistoryRequest) Reset() {
+	*x = FetchHistoryRequest{}
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[0]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FetchHistoryRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FetchHistoryRequest) ProtoMessage() {}
+
+func (x *FetchHistoryRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[0]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FetchHistoryRequest.ProtoReflect.Descriptor instead.
+func (*FetchHistoryRequest) Descriptor() ([]byte, []int) {
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{0}
+}
+
+func (x *FetchHistoryRequest) GetMaxBytes() uint32 {
+	if x != nil {
+		return x.MaxBytes
+	}
+	return 0
+}
+
+func (x *FetchHistoryRequest) GetEntry() uint64 {
+	if x != nil {
+		return x.Entry
+	}
+	return 0
+}
+
+func (x *FetchHistoryRequest) GetDaysMs() []int64 {
+	if x != nil {
+		return x.DaysMs
+	}
+	return nil
+}
+
+type FetchHistoryReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Data          []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FetchHistoryReply) Reset() {
+	*x = FetchHistoryReply{}
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FetchHistoryReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FetchHistoryReply) ProtoMessage() {}
+
+func (x *FetchHistoryReply) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FetchHistoryReply.ProtoReflect.Descriptor instead.
+func (*FetchHistoryReply) Descriptor() ([]byte, []int) {
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *FetchHistoryReply) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+// History says which history a node has.
+type History struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The audit entries that it has, and those that it lacks in between.
+	Entries []*Range `protobuf:"bytes,1,rep,name=entries,proto3" json:"entries,omitempty"`
+	Gaps    []*Range `protobuf:"bytes,2,rep,name=gaps,proto3" json:"gaps,omitempty"`
+	// The Unix milliseconds that its files of statistics cover. From counts_from_ms on, it counts them itself.
+	Statistics   []*Range `protobuf:"bytes,3,rep,name=statistics,proto3" json:"statistics,omitempty"`
+	CountsFromMs uint64   `protobuf:"varint,4,opt,name=counts_from_ms,json=countsFromMs,proto3" json:"counts_from_ms,omitempty"`
+	// The last entry that the cluster has inherited in a rebuild. Nodes that disagree have different trails.
+	InheritedEntry uint64 `protobuf:"varint,5,opt,name=inherited_entry,json=inheritedEntry,proto3" json:"inherited_entry,omitempty"`
+	// The last entry whose erasure of a person the node has carried out in its files.
+	ErasedEntry   uint64 `protobuf:"varint,6,opt,name=erased_entry,json=erasedEntry,proto3" json:"erased_entry,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *History) Reset() {
+	*x = History{}
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *History) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*History) ProtoMessage() {}
+
+func (x *History) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use History.ProtoReflect.Descriptor instead.
+func (*History) Descriptor() ([]byte, []int) {
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *History) GetEntries() []*Range {
+	if x != nil {
+		return x.Entries
+	}
+	return nil
+}
+
+func (x *History) GetGaps() []*Range {
+	if x != nil {
+		return x.Gaps
+	}
+	return nil
+}
+
+func (x *History) GetStatistics() []*Range {
+	if x != nil {
+		return x.Statistics
+	}
+	return nil
+}
+
+func (x *History) GetCountsFromMs() uint64 {
+	if x != nil {
+		return x.CountsFromMs
+	}
+	return 0
+}
+
+func (x *History) GetInheritedEntry() uint64 {
+	if x != nil {
+		return x.InheritedEntry
+	}
+	return 0
+}
+
+func (x *History) GetErasedEntry() uint64 {
+	if x != nil {
+		return x.ErasedEntry
+	}
+	return 0
+}
+
+// Range includes both ends.
+type Range struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	From          uint64                 `protobuf:"varint,1,opt,name=from,proto3" json:"from,omitempty"`
+	To            uint64                 `protobuf:"varint,2,opt,name=to,proto3" json:"to,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Range) Reset() {
+	*x = Range{}
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Range) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Range) ProtoMessage() {}
+
+func (x *Range) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Range.ProtoReflect.Descriptor instead.
+func (*Range) Descriptor() ([]byte, []int) {
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Range) GetFrom() uint64 {
+	if x != nil {
+		return x.From
+	}
+	return 0
+}
+
+func (x *Range) GetTo() uint64 {
+	if x != nil {
+		return x.To
+	}
+	return 0
+}
+
 type HandOverSeatsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Confirmed     *fsmpb.Confirmation    `protobuf:"bytes,1,opt,name=confirmed,proto3" json:"confirmed,omitempty"`
@@ -87,7 +337,7 @@ type HandOverSeatsRequest struct {
 
 func (x *HandOverSeatsRequest) Reset() {
 	*x = HandOverSeatsRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[0]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -99,7 +349,7 @@ func (x *HandOverSeatsRequest) String() string {
 func (*HandOverSeatsRequest) ProtoMessage() {}
 
 func (x *HandOverSeatsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[0]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -112,7 +362,7 @@ func (x *HandOverSeatsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HandOverSeatsRequest.ProtoReflect.Descriptor instead.
 func (*HandOverSeatsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{0}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *HandOverSeatsRequest) GetConfirmed() *fsmpb.Confirmation {
@@ -130,7 +380,7 @@ type HandOverSeatsReply struct {
 
 func (x *HandOverSeatsReply) Reset() {
 	*x = HandOverSeatsReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[1]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -142,7 +392,7 @@ func (x *HandOverSeatsReply) String() string {
 func (*HandOverSeatsReply) ProtoMessage() {}
 
 func (x *HandOverSeatsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[1]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -155,7 +405,7 @@ func (x *HandOverSeatsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use HandOverSeatsReply.ProtoReflect.Descriptor instead.
 func (*HandOverSeatsReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{1}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{5}
 }
 
 // An empty request changes nothing.
@@ -172,7 +422,7 @@ type PutSecretsRequest struct {
 
 func (x *PutSecretsRequest) Reset() {
 	*x = PutSecretsRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[2]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -184,7 +434,7 @@ func (x *PutSecretsRequest) String() string {
 func (*PutSecretsRequest) ProtoMessage() {}
 
 func (x *PutSecretsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[2]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -197,7 +447,7 @@ func (x *PutSecretsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSecretsRequest.ProtoReflect.Descriptor instead.
 func (*PutSecretsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{2}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *PutSecretsRequest) GetFiles() map[string][]byte {
@@ -234,7 +484,7 @@ type PutSecretsReply struct {
 
 func (x *PutSecretsReply) Reset() {
 	*x = PutSecretsReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[3]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -246,7 +496,7 @@ func (x *PutSecretsReply) String() string {
 func (*PutSecretsReply) ProtoMessage() {}
 
 func (x *PutSecretsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[3]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -259,7 +509,7 @@ func (x *PutSecretsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSecretsReply.ProtoReflect.Descriptor instead.
 func (*PutSecretsReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{3}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *PutSecretsReply) GetAuthorities() []byte {
@@ -293,7 +543,7 @@ type ConfirmRequest struct {
 
 func (x *ConfirmRequest) Reset() {
 	*x = ConfirmRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[4]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -305,7 +555,7 @@ func (x *ConfirmRequest) String() string {
 func (*ConfirmRequest) ProtoMessage() {}
 
 func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[4]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -318,7 +568,7 @@ func (x *ConfirmRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmRequest.ProtoReflect.Descriptor instead.
 func (*ConfirmRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{4}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ConfirmRequest) GetAsked() *fsmpb.Confirmation {
@@ -338,7 +588,7 @@ type ConfirmReply struct {
 
 func (x *ConfirmReply) Reset() {
 	*x = ConfirmReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[5]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -350,7 +600,7 @@ func (x *ConfirmReply) String() string {
 func (*ConfirmReply) ProtoMessage() {}
 
 func (x *ConfirmReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[5]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -363,7 +613,7 @@ func (x *ConfirmReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ConfirmReply.ProtoReflect.Descriptor instead.
 func (*ConfirmReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{5}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *ConfirmReply) GetConfirmed() *fsmpb.Confirmation {
@@ -400,7 +650,7 @@ type ProbeRequest struct {
 
 func (x *ProbeRequest) Reset() {
 	*x = ProbeRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[6]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -412,7 +662,7 @@ func (x *ProbeRequest) String() string {
 func (*ProbeRequest) ProtoMessage() {}
 
 func (x *ProbeRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[6]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -425,7 +675,7 @@ func (x *ProbeRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeRequest.ProtoReflect.Descriptor instead.
 func (*ProbeRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{6}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *ProbeRequest) GetNode() string {
@@ -590,14 +840,16 @@ type ProbeReply struct {
 	// The node's raft.heartbeat_timeout, if the probe is thorough.
 	HeartbeatTimeoutMs int64 `protobuf:"varint,121,opt,name=heartbeat_timeout_ms,json=heartbeatTimeoutMs,proto3" json:"heartbeat_timeout_ms,omitempty"`
 	// Present if the node is slow, or its latest wait was long.
-	Delays        *Delays `protobuf:"bytes,130,opt,name=delays,proto3" json:"delays,omitempty"`
+	Delays *Delays `protobuf:"bytes,130,opt,name=delays,proto3" json:"delays,omitempty"`
+	// Present if the probe is thorough, and the node can send its history.
+	History       *History `protobuf:"bytes,140,opt,name=history,proto3" json:"history,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *ProbeReply) Reset() {
 	*x = ProbeReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[7]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -609,7 +861,7 @@ func (x *ProbeReply) String() string {
 func (*ProbeReply) ProtoMessage() {}
 
 func (x *ProbeReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[7]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -622,7 +874,7 @@ func (x *ProbeReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProbeReply.ProtoReflect.Descriptor instead.
 func (*ProbeReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{7}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *ProbeReply) GetNode() string {
@@ -975,6 +1227,13 @@ func (x *ProbeReply) GetDelays() *Delays {
 	return nil
 }
 
+func (x *ProbeReply) GetHistory() *History {
+	if x != nil {
+		return x.History
+	}
+	return nil
+}
+
 // Delays has a node's last long waits. Each is 0 unless such waits persist.
 type Delays struct {
 	state       protoimpl.MessageState `protogen:"open.v1"`
@@ -988,7 +1247,7 @@ type Delays struct {
 
 func (x *Delays) Reset() {
 	*x = Delays{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[8]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1000,7 +1259,7 @@ func (x *Delays) String() string {
 func (*Delays) ProtoMessage() {}
 
 func (x *Delays) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[8]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1013,7 +1272,7 @@ func (x *Delays) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Delays.ProtoReflect.Descriptor instead.
 func (*Delays) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{8}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Delays) GetDiskMs() int64 {
@@ -1067,7 +1326,7 @@ type LinkRow struct {
 
 func (x *LinkRow) Reset() {
 	*x = LinkRow{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1079,7 +1338,7 @@ func (x *LinkRow) String() string {
 func (*LinkRow) ProtoMessage() {}
 
 func (x *LinkRow) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[9]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1092,7 +1351,7 @@ func (x *LinkRow) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LinkRow.ProtoReflect.Descriptor instead.
 func (*LinkRow) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{9}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *LinkRow) GetSite() string {
@@ -1193,7 +1452,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1205,7 +1464,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[10]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1218,7 +1477,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{10}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Backlog) GetEntries() uint64 {
@@ -1263,7 +1522,7 @@ type GossipState struct {
 
 func (x *GossipState) Reset() {
 	*x = GossipState{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1275,7 +1534,7 @@ func (x *GossipState) String() string {
 func (*GossipState) ProtoMessage() {}
 
 func (x *GossipState) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[11]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1288,7 +1547,7 @@ func (x *GossipState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GossipState.ProtoReflect.Descriptor instead.
 func (*GossipState) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{11}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GossipState) GetAddress() string {
@@ -1330,7 +1589,7 @@ type Safeguards struct {
 
 func (x *Safeguards) Reset() {
 	*x = Safeguards{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1342,7 +1601,7 @@ func (x *Safeguards) String() string {
 func (*Safeguards) ProtoMessage() {}
 
 func (x *Safeguards) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[12]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1355,7 +1614,7 @@ func (x *Safeguards) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Safeguards.ProtoReflect.Descriptor instead.
 func (*Safeguards) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{12}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Safeguards) GetBackupMs() int64 {
@@ -1434,7 +1693,7 @@ type Rollback struct {
 
 func (x *Rollback) Reset() {
 	*x = Rollback{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1446,7 +1705,7 @@ func (x *Rollback) String() string {
 func (*Rollback) ProtoMessage() {}
 
 func (x *Rollback) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[13]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1459,7 +1718,7 @@ func (x *Rollback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Rollback.ProtoReflect.Descriptor instead.
 func (*Rollback) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{13}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Rollback) GetVersion() string {
@@ -1498,7 +1757,7 @@ type Recovery struct {
 
 func (x *Recovery) Reset() {
 	*x = Recovery{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1510,7 +1769,7 @@ func (x *Recovery) String() string {
 func (*Recovery) ProtoMessage() {}
 
 func (x *Recovery) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[14]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1523,7 +1782,7 @@ func (x *Recovery) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Recovery.ProtoReflect.Descriptor instead.
 func (*Recovery) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{14}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Recovery) GetAtMs() int64 {
@@ -1565,7 +1824,7 @@ type CompareLogsRequest struct {
 
 func (x *CompareLogsRequest) Reset() {
 	*x = CompareLogsRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1577,7 +1836,7 @@ func (x *CompareLogsRequest) String() string {
 func (*CompareLogsRequest) ProtoMessage() {}
 
 func (x *CompareLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[15]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1590,7 +1849,7 @@ func (x *CompareLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareLogsRequest.ProtoReflect.Descriptor instead.
 func (*CompareLogsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{15}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *CompareLogsRequest) GetAdmission() uint64 {
@@ -1631,7 +1890,7 @@ type CompareLogsReply struct {
 
 func (x *CompareLogsReply) Reset() {
 	*x = CompareLogsReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1643,7 +1902,7 @@ func (x *CompareLogsReply) String() string {
 func (*CompareLogsReply) ProtoMessage() {}
 
 func (x *CompareLogsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[16]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1656,7 +1915,7 @@ func (x *CompareLogsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CompareLogsReply.ProtoReflect.Descriptor instead.
 func (*CompareLogsReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{16}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *CompareLogsReply) GetNode() string {
@@ -1750,7 +2009,7 @@ type PromiseRequest struct {
 
 func (x *PromiseRequest) Reset() {
 	*x = PromiseRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1762,7 +2021,7 @@ func (x *PromiseRequest) String() string {
 func (*PromiseRequest) ProtoMessage() {}
 
 func (x *PromiseRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[17]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1775,7 +2034,7 @@ func (x *PromiseRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromiseRequest.ProtoReflect.Descriptor instead.
 func (*PromiseRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{17}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *PromiseRequest) GetCluster() string {
@@ -1816,7 +2075,7 @@ type PromiseReply struct {
 
 func (x *PromiseReply) Reset() {
 	*x = PromiseReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1828,7 +2087,7 @@ func (x *PromiseReply) String() string {
 func (*PromiseReply) ProtoMessage() {}
 
 func (x *PromiseReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[18]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1841,7 +2100,7 @@ func (x *PromiseReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PromiseReply.ProtoReflect.Descriptor instead.
 func (*PromiseReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{18}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *PromiseReply) GetPromised() bool {
@@ -1877,7 +2136,7 @@ type JoinRequest struct {
 
 func (x *JoinRequest) Reset() {
 	*x = JoinRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1889,7 +2148,7 @@ func (x *JoinRequest) String() string {
 func (*JoinRequest) ProtoMessage() {}
 
 func (x *JoinRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[19]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1902,7 +2161,7 @@ func (x *JoinRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinRequest.ProtoReflect.Descriptor instead.
 func (*JoinRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{19}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *JoinRequest) GetNode() string {
@@ -1967,7 +2226,7 @@ type JoinReply struct {
 
 func (x *JoinReply) Reset() {
 	*x = JoinReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1979,7 +2238,7 @@ func (x *JoinReply) String() string {
 func (*JoinReply) ProtoMessage() {}
 
 func (x *JoinReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[20]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1992,7 +2251,7 @@ func (x *JoinReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JoinReply.ProtoReflect.Descriptor instead.
 func (*JoinReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{20}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JoinReply) GetFault() *Fault {
@@ -2057,7 +2316,7 @@ type RemoveRequest struct {
 
 func (x *RemoveRequest) Reset() {
 	*x = RemoveRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2069,7 +2328,7 @@ func (x *RemoveRequest) String() string {
 func (*RemoveRequest) ProtoMessage() {}
 
 func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[21]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2082,7 +2341,7 @@ func (x *RemoveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveRequest.ProtoReflect.Descriptor instead.
 func (*RemoveRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{21}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *RemoveRequest) GetNode() string {
@@ -2115,7 +2374,7 @@ type RemoveReply struct {
 
 func (x *RemoveReply) Reset() {
 	*x = RemoveReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2127,7 +2386,7 @@ func (x *RemoveReply) String() string {
 func (*RemoveReply) ProtoMessage() {}
 
 func (x *RemoveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[22]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2140,7 +2399,7 @@ func (x *RemoveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveReply.ProtoReflect.Descriptor instead.
 func (*RemoveReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{22}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *RemoveReply) GetFault() *Fault {
@@ -2162,7 +2421,7 @@ type TransferRequest struct {
 
 func (x *TransferRequest) Reset() {
 	*x = TransferRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2174,7 +2433,7 @@ func (x *TransferRequest) String() string {
 func (*TransferRequest) ProtoMessage() {}
 
 func (x *TransferRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[23]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2187,7 +2446,7 @@ func (x *TransferRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferRequest.ProtoReflect.Descriptor instead.
 func (*TransferRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{23}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *TransferRequest) GetNode() string {
@@ -2213,7 +2472,7 @@ type TransferReply struct {
 
 func (x *TransferReply) Reset() {
 	*x = TransferReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2225,7 +2484,7 @@ func (x *TransferReply) String() string {
 func (*TransferReply) ProtoMessage() {}
 
 func (x *TransferReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[24]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2238,7 +2497,7 @@ func (x *TransferReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TransferReply.ProtoReflect.Descriptor instead.
 func (*TransferReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{24}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *TransferReply) GetFault() *Fault {
@@ -2257,7 +2516,7 @@ type ForwardRequest struct {
 
 func (x *ForwardRequest) Reset() {
 	*x = ForwardRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2269,7 +2528,7 @@ func (x *ForwardRequest) String() string {
 func (*ForwardRequest) ProtoMessage() {}
 
 func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[25]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2282,7 +2541,7 @@ func (x *ForwardRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardRequest.ProtoReflect.Descriptor instead.
 func (*ForwardRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{25}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ForwardRequest) GetCommands() []*Forwarded {
@@ -2310,7 +2569,7 @@ type Forwarded struct {
 
 func (x *Forwarded) Reset() {
 	*x = Forwarded{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2322,7 +2581,7 @@ func (x *Forwarded) String() string {
 func (*Forwarded) ProtoMessage() {}
 
 func (x *Forwarded) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[26]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2335,7 +2594,7 @@ func (x *Forwarded) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forwarded.ProtoReflect.Descriptor instead.
 func (*Forwarded) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{26}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Forwarded) GetCommand() *fsmpb.Command {
@@ -2389,7 +2648,7 @@ type Principal struct {
 
 func (x *Principal) Reset() {
 	*x = Principal{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2401,7 +2660,7 @@ func (x *Principal) String() string {
 func (*Principal) ProtoMessage() {}
 
 func (x *Principal) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[27]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2414,7 +2673,7 @@ func (x *Principal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Principal.ProtoReflect.Descriptor instead.
 func (*Principal) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{27}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Principal) GetKind() string {
@@ -2455,7 +2714,7 @@ type ForwardReply struct {
 
 func (x *ForwardReply) Reset() {
 	*x = ForwardReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2467,7 +2726,7 @@ func (x *ForwardReply) String() string {
 func (*ForwardReply) ProtoMessage() {}
 
 func (x *ForwardReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[28]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2480,7 +2739,7 @@ func (x *ForwardReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardReply.ProtoReflect.Descriptor instead.
 func (*ForwardReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{28}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *ForwardReply) GetResults() []*ForwardResult {
@@ -2501,7 +2760,7 @@ type ForwardResult struct {
 
 func (x *ForwardResult) Reset() {
 	*x = ForwardResult{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2513,7 +2772,7 @@ func (x *ForwardResult) String() string {
 func (*ForwardResult) ProtoMessage() {}
 
 func (x *ForwardResult) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[29]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2526,7 +2785,7 @@ func (x *ForwardResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ForwardResult.ProtoReflect.Descriptor instead.
 func (*ForwardResult) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{29}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *ForwardResult) GetOutcome() *fsmpb.Outcome {
@@ -2555,7 +2814,7 @@ type ReadIndexRequest struct {
 
 func (x *ReadIndexRequest) Reset() {
 	*x = ReadIndexRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2567,7 +2826,7 @@ func (x *ReadIndexRequest) String() string {
 func (*ReadIndexRequest) ProtoMessage() {}
 
 func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[30]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2580,7 +2839,7 @@ func (x *ReadIndexRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexRequest.ProtoReflect.Descriptor instead.
 func (*ReadIndexRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{30}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *ReadIndexRequest) GetTerm() uint64 {
@@ -2607,7 +2866,7 @@ type ReadIndexReply struct {
 
 func (x *ReadIndexReply) Reset() {
 	*x = ReadIndexReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2619,7 +2878,7 @@ func (x *ReadIndexReply) String() string {
 func (*ReadIndexReply) ProtoMessage() {}
 
 func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[31]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2632,7 +2891,7 @@ func (x *ReadIndexReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReadIndexReply.ProtoReflect.Descriptor instead.
 func (*ReadIndexReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{31}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *ReadIndexReply) GetIndex() uint64 {
@@ -2659,7 +2918,7 @@ type VouchRequest struct {
 
 func (x *VouchRequest) Reset() {
 	*x = VouchRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2671,7 +2930,7 @@ func (x *VouchRequest) String() string {
 func (*VouchRequest) ProtoMessage() {}
 
 func (x *VouchRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[32]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2684,7 +2943,7 @@ func (x *VouchRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchRequest.ProtoReflect.Descriptor instead.
 func (*VouchRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{32}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *VouchRequest) GetAdmission() uint64 {
@@ -2704,7 +2963,7 @@ type VouchReply struct {
 
 func (x *VouchReply) Reset() {
 	*x = VouchReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2716,7 +2975,7 @@ func (x *VouchReply) String() string {
 func (*VouchReply) ProtoMessage() {}
 
 func (x *VouchReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[33]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2729,7 +2988,7 @@ func (x *VouchReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VouchReply.ProtoReflect.Descriptor instead.
 func (*VouchReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{33}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *VouchReply) GetTerm() uint64 {
@@ -2755,7 +3014,7 @@ type Keyring struct {
 
 func (x *Keyring) Reset() {
 	*x = Keyring{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2767,7 +3026,7 @@ func (x *Keyring) String() string {
 func (*Keyring) ProtoMessage() {}
 
 func (x *Keyring) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[34]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2780,7 +3039,7 @@ func (x *Keyring) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Keyring.ProtoReflect.Descriptor instead.
 func (*Keyring) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{34}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *Keyring) GetGeneration() uint64 {
@@ -2825,7 +3084,7 @@ type KeyringState struct {
 
 func (x *KeyringState) Reset() {
 	*x = KeyringState{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2837,7 +3096,7 @@ func (x *KeyringState) String() string {
 func (*KeyringState) ProtoMessage() {}
 
 func (x *KeyringState) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[35]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2850,7 +3109,7 @@ func (x *KeyringState) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyringState.ProtoReflect.Descriptor instead.
 func (*KeyringState) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{35}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *KeyringState) GetGeneration() uint64 {
@@ -2889,7 +3148,7 @@ type GetKeyringRequest struct {
 
 func (x *GetKeyringRequest) Reset() {
 	*x = GetKeyringRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2901,7 +3160,7 @@ func (x *GetKeyringRequest) String() string {
 func (*GetKeyringRequest) ProtoMessage() {}
 
 func (x *GetKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[36]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2914,7 +3173,7 @@ func (x *GetKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetKeyringRequest.ProtoReflect.Descriptor instead.
 func (*GetKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{36}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{40}
 }
 
 type GetKeyringReply struct {
@@ -2927,7 +3186,7 @@ type GetKeyringReply struct {
 
 func (x *GetKeyringReply) Reset() {
 	*x = GetKeyringReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2939,7 +3198,7 @@ func (x *GetKeyringReply) String() string {
 func (*GetKeyringReply) ProtoMessage() {}
 
 func (x *GetKeyringReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[37]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2952,7 +3211,7 @@ func (x *GetKeyringReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetKeyringReply.ProtoReflect.Descriptor instead.
 func (*GetKeyringReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{37}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *GetKeyringReply) GetFault() *Fault {
@@ -2978,7 +3237,7 @@ type PutKeyringRequest struct {
 
 func (x *PutKeyringRequest) Reset() {
 	*x = PutKeyringRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2990,7 +3249,7 @@ func (x *PutKeyringRequest) String() string {
 func (*PutKeyringRequest) ProtoMessage() {}
 
 func (x *PutKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[38]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3003,7 +3262,7 @@ func (x *PutKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutKeyringRequest.ProtoReflect.Descriptor instead.
 func (*PutKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{38}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *PutKeyringRequest) GetKeyring() *Keyring {
@@ -3022,7 +3281,7 @@ type PutKeyringReply struct {
 
 func (x *PutKeyringReply) Reset() {
 	*x = PutKeyringReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3034,7 +3293,7 @@ func (x *PutKeyringReply) String() string {
 func (*PutKeyringReply) ProtoMessage() {}
 
 func (x *PutKeyringReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[39]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3047,7 +3306,7 @@ func (x *PutKeyringReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutKeyringReply.ProtoReflect.Descriptor instead.
 func (*PutKeyringReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{39}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *PutKeyringReply) GetFault() *Fault {
@@ -3067,7 +3326,7 @@ type RotateKeyringRequest struct {
 
 func (x *RotateKeyringRequest) Reset() {
 	*x = RotateKeyringRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3079,7 +3338,7 @@ func (x *RotateKeyringRequest) String() string {
 func (*RotateKeyringRequest) ProtoMessage() {}
 
 func (x *RotateKeyringRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[40]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3092,7 +3351,7 @@ func (x *RotateKeyringRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeyringRequest.ProtoReflect.Descriptor instead.
 func (*RotateKeyringRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{40}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RotateKeyringRequest) GetPrincipal() *Principal {
@@ -3116,7 +3375,7 @@ type RotateKeyringReply struct {
 
 func (x *RotateKeyringReply) Reset() {
 	*x = RotateKeyringReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3128,7 +3387,7 @@ func (x *RotateKeyringReply) String() string {
 func (*RotateKeyringReply) ProtoMessage() {}
 
 func (x *RotateKeyringReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[41]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3141,7 +3400,7 @@ func (x *RotateKeyringReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateKeyringReply.ProtoReflect.Descriptor instead.
 func (*RotateKeyringReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{41}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RotateKeyringReply) GetFault() *Fault {
@@ -3182,7 +3441,7 @@ type MissedNode struct {
 
 func (x *MissedNode) Reset() {
 	*x = MissedNode{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3194,7 +3453,7 @@ func (x *MissedNode) String() string {
 func (*MissedNode) ProtoMessage() {}
 
 func (x *MissedNode) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[42]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3207,7 +3466,7 @@ func (x *MissedNode) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MissedNode.ProtoReflect.Descriptor instead.
 func (*MissedNode) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{42}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *MissedNode) GetNode() string {
@@ -3234,7 +3493,7 @@ type GetSigningKeyRequest struct {
 
 func (x *GetSigningKeyRequest) Reset() {
 	*x = GetSigningKeyRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3246,7 +3505,7 @@ func (x *GetSigningKeyRequest) String() string {
 func (*GetSigningKeyRequest) ProtoMessage() {}
 
 func (x *GetSigningKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[43]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3259,7 +3518,7 @@ func (x *GetSigningKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSigningKeyRequest.ProtoReflect.Descriptor instead.
 func (*GetSigningKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{43}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *GetSigningKeyRequest) GetKey() string {
@@ -3280,7 +3539,7 @@ type GetSigningKeyReply struct {
 
 func (x *GetSigningKeyReply) Reset() {
 	*x = GetSigningKeyReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3292,7 +3551,7 @@ func (x *GetSigningKeyReply) String() string {
 func (*GetSigningKeyReply) ProtoMessage() {}
 
 func (x *GetSigningKeyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[44]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3305,7 +3564,7 @@ func (x *GetSigningKeyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetSigningKeyReply.ProtoReflect.Descriptor instead.
 func (*GetSigningKeyReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{44}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *GetSigningKeyReply) GetFault() *Fault {
@@ -3334,7 +3593,7 @@ type PutSigningKeyRequest struct {
 
 func (x *PutSigningKeyRequest) Reset() {
 	*x = PutSigningKeyRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3346,7 +3605,7 @@ func (x *PutSigningKeyRequest) String() string {
 func (*PutSigningKeyRequest) ProtoMessage() {}
 
 func (x *PutSigningKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[45]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3359,7 +3618,7 @@ func (x *PutSigningKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSigningKeyRequest.ProtoReflect.Descriptor instead.
 func (*PutSigningKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{45}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *PutSigningKeyRequest) GetSigningKey() []byte {
@@ -3385,7 +3644,7 @@ type PutSigningKeyReply struct {
 
 func (x *PutSigningKeyReply) Reset() {
 	*x = PutSigningKeyReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[50]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3397,7 +3656,7 @@ func (x *PutSigningKeyReply) String() string {
 func (*PutSigningKeyReply) ProtoMessage() {}
 
 func (x *PutSigningKeyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[46]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[50]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3410,7 +3669,7 @@ func (x *PutSigningKeyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutSigningKeyReply.ProtoReflect.Descriptor instead.
 func (*PutSigningKeyReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{46}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{50}
 }
 
 func (x *PutSigningKeyReply) GetFault() *Fault {
@@ -3432,7 +3691,7 @@ type RotateSigningKeyRequest struct {
 
 func (x *RotateSigningKeyRequest) Reset() {
 	*x = RotateSigningKeyRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[51]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3444,7 +3703,7 @@ func (x *RotateSigningKeyRequest) String() string {
 func (*RotateSigningKeyRequest) ProtoMessage() {}
 
 func (x *RotateSigningKeyRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[47]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[51]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3457,7 +3716,7 @@ func (x *RotateSigningKeyRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateSigningKeyRequest.ProtoReflect.Descriptor instead.
 func (*RotateSigningKeyRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{47}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{51}
 }
 
 func (x *RotateSigningKeyRequest) GetPrincipal() *Principal {
@@ -3489,7 +3748,7 @@ type RotateSigningKeyReply struct {
 
 func (x *RotateSigningKeyReply) Reset() {
 	*x = RotateSigningKeyReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[52]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3501,7 +3760,7 @@ func (x *RotateSigningKeyReply) String() string {
 func (*RotateSigningKeyReply) ProtoMessage() {}
 
 func (x *RotateSigningKeyReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[48]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[52]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3514,7 +3773,7 @@ func (x *RotateSigningKeyReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RotateSigningKeyReply.ProtoReflect.Descriptor instead.
 func (*RotateSigningKeyReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{48}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{52}
 }
 
 func (x *RotateSigningKeyReply) GetFault() *Fault {
@@ -3556,7 +3815,7 @@ type ReplaceRequest struct {
 
 func (x *ReplaceRequest) Reset() {
 	*x = ReplaceRequest{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[49]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[53]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3568,7 +3827,7 @@ func (x *ReplaceRequest) String() string {
 func (*ReplaceRequest) ProtoMessage() {}
 
 func (x *ReplaceRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[49]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[53]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3581,7 +3840,7 @@ func (x *ReplaceRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceRequest.ProtoReflect.Descriptor instead.
 func (*ReplaceRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{49}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{53}
 }
 
 func (x *ReplaceRequest) GetNode() string {
@@ -3607,7 +3866,7 @@ type ReplaceReply struct {
 
 func (x *ReplaceReply) Reset() {
 	*x = ReplaceReply{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[50]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[54]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3619,7 +3878,7 @@ func (x *ReplaceReply) String() string {
 func (*ReplaceReply) ProtoMessage() {}
 
 func (x *ReplaceReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[50]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[54]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3632,7 +3891,7 @@ func (x *ReplaceReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReplaceReply.ProtoReflect.Descriptor instead.
 func (*ReplaceReply) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{50}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{54}
 }
 
 func (x *ReplaceReply) GetFault() *Fault {
@@ -3653,7 +3912,7 @@ type Fault struct {
 
 func (x *Fault) Reset() {
 	*x = Fault{}
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[51]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[55]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3665,7 +3924,7 @@ func (x *Fault) String() string {
 func (*Fault) ProtoMessage() {}
 
 func (x *Fault) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_clusterpb_node_proto_msgTypes[51]
+	mi := &file_cluster_clusterpb_node_proto_msgTypes[55]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3678,7 +3937,7 @@ func (x *Fault) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fault.ProtoReflect.Descriptor instead.
 func (*Fault) Descriptor() ([]byte, []int) {
-	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{51}
+	return file_cluster_clusterpb_node_proto_rawDescGZIP(), []int{55}
 }
 
 func (x *Fault) GetCode() string {
@@ -3699,7 +3958,25 @@ var File_cluster_clusterpb_node_proto protoreflect.FileDescriptor
 
 const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\n" +
-	"\x1ccluster/clusterpb/node.proto\x12\x10licet.cluster.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x13fsm/fsmpb/fsm.proto\x1a\x15fsm/fsmpb/token.proto\"P\n" +
+	"\x1ccluster/clusterpb/node.proto\x12\x10licet.cluster.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x13fsm/fsmpb/fsm.proto\x1a\x15fsm/fsmpb/token.proto\"a\n" +
+	"\x13FetchHistoryRequest\x12\x1b\n" +
+	"\tmax_bytes\x18\x01 \x01(\rR\bmaxBytes\x12\x14\n" +
+	"\x05entry\x18\x02 \x01(\x04R\x05entry\x12\x17\n" +
+	"\adays_ms\x18\x03 \x03(\x03R\x06daysMs\"'\n" +
+	"\x11FetchHistoryReply\x12\x12\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\"\x94\x02\n" +
+	"\aHistory\x121\n" +
+	"\aentries\x18\x01 \x03(\v2\x17.licet.cluster.v1.RangeR\aentries\x12+\n" +
+	"\x04gaps\x18\x02 \x03(\v2\x17.licet.cluster.v1.RangeR\x04gaps\x127\n" +
+	"\n" +
+	"statistics\x18\x03 \x03(\v2\x17.licet.cluster.v1.RangeR\n" +
+	"statistics\x12$\n" +
+	"\x0ecounts_from_ms\x18\x04 \x01(\x04R\fcountsFromMs\x12'\n" +
+	"\x0finherited_entry\x18\x05 \x01(\x04R\x0einheritedEntry\x12!\n" +
+	"\ferased_entry\x18\x06 \x01(\x04R\verasedEntry\"+\n" +
+	"\x05Range\x12\x12\n" +
+	"\x04from\x18\x01 \x01(\x04R\x04from\x12\x0e\n" +
+	"\x02to\x18\x02 \x01(\x04R\x02to\"P\n" +
 	"\x14HandOverSeatsRequest\x128\n" +
 	"\tconfirmed\x18\x01 \x01(\v2\x1a.licet.fsm.v1.ConfirmationR\tconfirmed\"\x14\n" +
 	"\x12HandOverSeatsReply\"\xcf\x01\n" +
@@ -3731,7 +4008,7 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\aaddress\x18G \x01(\tR\aaddress\x12!\n" +
 	"\frecovered_ms\x18H \x01(\x03R\vrecoveredMs\x12\x1a\n" +
 	"\bthorough\x18I \x01(\bR\bthorough\x12!\n" +
-	"\ffeatures_sum\x18Z \x01(\x06R\vfeaturesSum\"\xbc\x0e\n" +
+	"\ffeatures_sum\x18Z \x01(\x06R\vfeaturesSum\"\xf2\x0e\n" +
 	"\n" +
 	"ProbeReply\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x12\x12\n" +
@@ -3794,7 +4071,8 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\x05links\x18l \x03(\v2'.licet.cluster.v1.ProbeReply.LinksEntryR\x05links\x12!\n" +
 	"\fstored_bytes\x18x \x01(\x03R\vstoredBytes\x120\n" +
 	"\x14heartbeat_timeout_ms\x18y \x01(\x03R\x12heartbeatTimeoutMs\x121\n" +
-	"\x06delays\x18\x82\x01 \x01(\v2\x18.licet.cluster.v1.DelaysR\x06delays\x1aS\n" +
+	"\x06delays\x18\x82\x01 \x01(\v2\x18.licet.cluster.v1.DelaysR\x06delays\x124\n" +
+	"\ahistory\x18\x8c\x01 \x01(\v2\x19.licet.cluster.v1.HistoryR\ahistory\x1aS\n" +
 	"\n" +
 	"LinksEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12/\n" +
@@ -4010,7 +4288,7 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\vKeyringStep\x12\x1c\n" +
 	"\x18KEYRING_STEP_UNSPECIFIED\x10\x00\x12\x1a\n" +
 	"\x16KEYRING_STEP_INSTALLED\x10\x01\x12\x15\n" +
-	"\x11KEYRING_STEP_USED\x10\x022\xb8\f\n" +
+	"\x11KEYRING_STEP_USED\x10\x022\x98\r\n" +
 	"\x04Node\x12E\n" +
 	"\x05Probe\x12\x1e.licet.cluster.v1.ProbeRequest\x1a\x1c.licet.cluster.v1.ProbeReply\x12K\n" +
 	"\aPromise\x12 .licet.cluster.v1.PromiseRequest\x1a\x1e.licet.cluster.v1.PromiseReply\x12B\n" +
@@ -4033,7 +4311,8 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\aConfirm\x12 .licet.cluster.v1.ConfirmRequest\x1a\x1e.licet.cluster.v1.ConfirmReply\x12]\n" +
 	"\rHandOverSeats\x12&.licet.cluster.v1.HandOverSeatsRequest\x1a$.licet.cluster.v1.HandOverSeatsReply\x12T\n" +
 	"\n" +
-	"PutSecrets\x12#.licet.cluster.v1.PutSecretsRequest\x1a!.licet.cluster.v1.PutSecretsReplyB*Z(github.com/licet/licet/cluster/clusterpbb\x06proto3"
+	"PutSecrets\x12#.licet.cluster.v1.PutSecretsRequest\x1a!.licet.cluster.v1.PutSecretsReply\x12^\n" +
+	"\fFetchHistory\x12%.licet.cluster.v1.FetchHistoryRequest\x1a#.licet.cluster.v1.FetchHistoryReply(\x010\x01B*Z(github.com/licet/licet/cluster/clusterpbb\x06proto3"
 
 var (
 	file_cluster_clusterpb_node_proto_rawDescOnce sync.Once
@@ -4048,160 +4327,170 @@ func file_cluster_clusterpb_node_proto_rawDescGZIP() []byte {
 }
 
 var file_cluster_clusterpb_node_proto_enumTypes = make([]protoimpl.EnumInfo, 1)
-var file_cluster_clusterpb_node_proto_msgTypes = make([]protoimpl.MessageInfo, 56)
+var file_cluster_clusterpb_node_proto_msgTypes = make([]protoimpl.MessageInfo, 60)
 var file_cluster_clusterpb_node_proto_goTypes = []any{
 	(KeyringStep)(0),                // 0: licet.cluster.v1.KeyringStep
-	(*HandOverSeatsRequest)(nil),    // 1: licet.cluster.v1.HandOverSeatsRequest
-	(*HandOverSeatsReply)(nil),      // 2: licet.cluster.v1.HandOverSeatsReply
-	(*PutSecretsRequest)(nil),       // 3: licet.cluster.v1.PutSecretsRequest
-	(*PutSecretsReply)(nil),         // 4: licet.cluster.v1.PutSecretsReply
-	(*ConfirmRequest)(nil),          // 5: licet.cluster.v1.ConfirmRequest
-	(*ConfirmReply)(nil),            // 6: licet.cluster.v1.ConfirmReply
-	(*ProbeRequest)(nil),            // 7: licet.cluster.v1.ProbeRequest
-	(*ProbeReply)(nil),              // 8: licet.cluster.v1.ProbeReply
-	(*Delays)(nil),                  // 9: licet.cluster.v1.Delays
-	(*LinkRow)(nil),                 // 10: licet.cluster.v1.LinkRow
-	(*Backlog)(nil),                 // 11: licet.cluster.v1.Backlog
-	(*GossipState)(nil),             // 12: licet.cluster.v1.GossipState
-	(*Safeguards)(nil),              // 13: licet.cluster.v1.Safeguards
-	(*Rollback)(nil),                // 14: licet.cluster.v1.Rollback
-	(*Recovery)(nil),                // 15: licet.cluster.v1.Recovery
-	(*CompareLogsRequest)(nil),      // 16: licet.cluster.v1.CompareLogsRequest
-	(*CompareLogsReply)(nil),        // 17: licet.cluster.v1.CompareLogsReply
-	(*PromiseRequest)(nil),          // 18: licet.cluster.v1.PromiseRequest
-	(*PromiseReply)(nil),            // 19: licet.cluster.v1.PromiseReply
-	(*JoinRequest)(nil),             // 20: licet.cluster.v1.JoinRequest
-	(*JoinReply)(nil),               // 21: licet.cluster.v1.JoinReply
-	(*RemoveRequest)(nil),           // 22: licet.cluster.v1.RemoveRequest
-	(*RemoveReply)(nil),             // 23: licet.cluster.v1.RemoveReply
-	(*TransferRequest)(nil),         // 24: licet.cluster.v1.TransferRequest
-	(*TransferReply)(nil),           // 25: licet.cluster.v1.TransferReply
-	(*ForwardRequest)(nil),          // 26: licet.cluster.v1.ForwardRequest
-	(*Forwarded)(nil),               // 27: licet.cluster.v1.Forwarded
-	(*Principal)(nil),               // 28: licet.cluster.v1.Principal
-	(*ForwardReply)(nil),            // 29: licet.cluster.v1.ForwardReply
-	(*ForwardResult)(nil),           // 30: licet.cluster.v1.ForwardResult
-	(*ReadIndexRequest)(nil),        // 31: licet.cluster.v1.ReadIndexRequest
-	(*ReadIndexReply)(nil),          // 32: licet.cluster.v1.ReadIndexReply
-	(*VouchRequest)(nil),            // 33: licet.cluster.v1.VouchRequest
-	(*VouchReply)(nil),              // 34: licet.cluster.v1.VouchReply
-	(*Keyring)(nil),                 // 35: licet.cluster.v1.Keyring
-	(*KeyringState)(nil),            // 36: licet.cluster.v1.KeyringState
-	(*GetKeyringRequest)(nil),       // 37: licet.cluster.v1.GetKeyringRequest
-	(*GetKeyringReply)(nil),         // 38: licet.cluster.v1.GetKeyringReply
-	(*PutKeyringRequest)(nil),       // 39: licet.cluster.v1.PutKeyringRequest
-	(*PutKeyringReply)(nil),         // 40: licet.cluster.v1.PutKeyringReply
-	(*RotateKeyringRequest)(nil),    // 41: licet.cluster.v1.RotateKeyringRequest
-	(*RotateKeyringReply)(nil),      // 42: licet.cluster.v1.RotateKeyringReply
-	(*MissedNode)(nil),              // 43: licet.cluster.v1.MissedNode
-	(*GetSigningKeyRequest)(nil),    // 44: licet.cluster.v1.GetSigningKeyRequest
-	(*GetSigningKeyReply)(nil),      // 45: licet.cluster.v1.GetSigningKeyReply
-	(*PutSigningKeyRequest)(nil),    // 46: licet.cluster.v1.PutSigningKeyRequest
-	(*PutSigningKeyReply)(nil),      // 47: licet.cluster.v1.PutSigningKeyReply
-	(*RotateSigningKeyRequest)(nil), // 48: licet.cluster.v1.RotateSigningKeyRequest
-	(*RotateSigningKeyReply)(nil),   // 49: licet.cluster.v1.RotateSigningKeyReply
-	(*ReplaceRequest)(nil),          // 50: licet.cluster.v1.ReplaceRequest
-	(*ReplaceReply)(nil),            // 51: licet.cluster.v1.ReplaceReply
-	(*Fault)(nil),                   // 52: licet.cluster.v1.Fault
-	nil,                             // 53: licet.cluster.v1.PutSecretsRequest.FilesEntry
-	nil,                             // 54: licet.cluster.v1.ProbeReply.LinksEntry
-	nil,                             // 55: licet.cluster.v1.LinkRow.FailedDialsEntry
-	nil,                             // 56: licet.cluster.v1.LinkRow.FailedTrialsEntry
-	(*fsmpb.Confirmation)(nil),      // 57: licet.fsm.v1.Confirmation
-	(*fsmpb.Command)(nil),           // 58: licet.fsm.v1.Command
-	(*fsmpb.TokenScope)(nil),        // 59: licet.fsm.v1.TokenScope
-	(*fsmpb.Outcome)(nil),           // 60: licet.fsm.v1.Outcome
+	(*FetchHistoryRequest)(nil),     // 1: licet.cluster.v1.FetchHistoryRequest
+	(*FetchHistoryReply)(nil),       // 2: licet.cluster.v1.FetchHistoryReply
+	(*History)(nil),                 // 3: licet.cluster.v1.History
+	(*Range)(nil),                   // 4: licet.cluster.v1.Range
+	(*HandOverSeatsRequest)(nil),    // 5: licet.cluster.v1.HandOverSeatsRequest
+	(*HandOverSeatsReply)(nil),      // 6: licet.cluster.v1.HandOverSeatsReply
+	(*PutSecretsRequest)(nil),       // 7: licet.cluster.v1.PutSecretsRequest
+	(*PutSecretsReply)(nil),         // 8: licet.cluster.v1.PutSecretsReply
+	(*ConfirmRequest)(nil),          // 9: licet.cluster.v1.ConfirmRequest
+	(*ConfirmReply)(nil),            // 10: licet.cluster.v1.ConfirmReply
+	(*ProbeRequest)(nil),            // 11: licet.cluster.v1.ProbeRequest
+	(*ProbeReply)(nil),              // 12: licet.cluster.v1.ProbeReply
+	(*Delays)(nil),                  // 13: licet.cluster.v1.Delays
+	(*LinkRow)(nil),                 // 14: licet.cluster.v1.LinkRow
+	(*Backlog)(nil),                 // 15: licet.cluster.v1.Backlog
+	(*GossipState)(nil),             // 16: licet.cluster.v1.GossipState
+	(*Safeguards)(nil),              // 17: licet.cluster.v1.Safeguards
+	(*Rollback)(nil),                // 18: licet.cluster.v1.Rollback
+	(*Recovery)(nil),                // 19: licet.cluster.v1.Recovery
+	(*CompareLogsRequest)(nil),      // 20: licet.cluster.v1.CompareLogsRequest
+	(*CompareLogsReply)(nil),        // 21: licet.cluster.v1.CompareLogsReply
+	(*PromiseRequest)(nil),          // 22: licet.cluster.v1.PromiseRequest
+	(*PromiseReply)(nil),            // 23: licet.cluster.v1.PromiseReply
+	(*JoinRequest)(nil),             // 24: licet.cluster.v1.JoinRequest
+	(*JoinReply)(nil),               // 25: licet.cluster.v1.JoinReply
+	(*RemoveRequest)(nil),           // 26: licet.cluster.v1.RemoveRequest
+	(*RemoveReply)(nil),             // 27: licet.cluster.v1.RemoveReply
+	(*TransferRequest)(nil),         // 28: licet.cluster.v1.TransferRequest
+	(*TransferReply)(nil),           // 29: licet.cluster.v1.TransferReply
+	(*ForwardRequest)(nil),          // 30: licet.cluster.v1.ForwardRequest
+	(*Forwarded)(nil),               // 31: licet.cluster.v1.Forwarded
+	(*Principal)(nil),               // 32: licet.cluster.v1.Principal
+	(*ForwardReply)(nil),            // 33: licet.cluster.v1.ForwardReply
+	(*ForwardResult)(nil),           // 34: licet.cluster.v1.ForwardResult
+	(*ReadIndexRequest)(nil),        // 35: licet.cluster.v1.ReadIndexRequest
+	(*ReadIndexReply)(nil),          // 36: licet.cluster.v1.ReadIndexReply
+	(*VouchRequest)(nil),            // 37: licet.cluster.v1.VouchRequest
+	(*VouchReply)(nil),              // 38: licet.cluster.v1.VouchReply
+	(*Keyring)(nil),                 // 39: licet.cluster.v1.Keyring
+	(*KeyringState)(nil),            // 40: licet.cluster.v1.KeyringState
+	(*GetKeyringRequest)(nil),       // 41: licet.cluster.v1.GetKeyringRequest
+	(*GetKeyringReply)(nil),         // 42: licet.cluster.v1.GetKeyringReply
+	(*PutKeyringRequest)(nil),       // 43: licet.cluster.v1.PutKeyringRequest
+	(*PutKeyringReply)(nil),         // 44: licet.cluster.v1.PutKeyringReply
+	(*RotateKeyringRequest)(nil),    // 45: licet.cluster.v1.RotateKeyringRequest
+	(*RotateKeyringReply)(nil),      // 46: licet.cluster.v1.RotateKeyringReply
+	(*MissedNode)(nil),              // 47: licet.cluster.v1.MissedNode
+	(*GetSigningKeyRequest)(nil),    // 48: licet.cluster.v1.GetSigningKeyRequest
+	(*GetSigningKeyReply)(nil),      // 49: licet.cluster.v1.GetSigningKeyReply
+	(*PutSigningKeyRequest)(nil),    // 50: licet.cluster.v1.PutSigningKeyRequest
+	(*PutSigningKeyReply)(nil),      // 51: licet.cluster.v1.PutSigningKeyReply
+	(*RotateSigningKeyRequest)(nil), // 52: licet.cluster.v1.RotateSigningKeyRequest
+	(*RotateSigningKeyReply)(nil),   // 53: licet.cluster.v1.RotateSigningKeyReply
+	(*ReplaceRequest)(nil),          // 54: licet.cluster.v1.ReplaceRequest
+	(*ReplaceReply)(nil),            // 55: licet.cluster.v1.ReplaceReply
+	(*Fault)(nil),                   // 56: licet.cluster.v1.Fault
+	nil,                             // 57: licet.cluster.v1.PutSecretsRequest.FilesEntry
+	nil,                             // 58: licet.cluster.v1.ProbeReply.LinksEntry
+	nil,                             // 59: licet.cluster.v1.LinkRow.FailedDialsEntry
+	nil,                             // 60: licet.cluster.v1.LinkRow.FailedTrialsEntry
+	(*fsmpb.Confirmation)(nil),      // 61: licet.fsm.v1.Confirmation
+	(*fsmpb.Command)(nil),           // 62: licet.fsm.v1.Command
+	(*fsmpb.TokenScope)(nil),        // 63: licet.fsm.v1.TokenScope
+	(*fsmpb.Outcome)(nil),           // 64: licet.fsm.v1.Outcome
 }
 var file_cluster_clusterpb_node_proto_depIdxs = []int32{
-	57, // 0: licet.cluster.v1.HandOverSeatsRequest.confirmed:type_name -> licet.fsm.v1.Confirmation
-	53, // 1: licet.cluster.v1.PutSecretsRequest.files:type_name -> licet.cluster.v1.PutSecretsRequest.FilesEntry
-	57, // 2: licet.cluster.v1.ConfirmRequest.asked:type_name -> licet.fsm.v1.Confirmation
-	57, // 3: licet.cluster.v1.ConfirmReply.confirmed:type_name -> licet.fsm.v1.Confirmation
-	36, // 4: licet.cluster.v1.ProbeReply.keyring:type_name -> licet.cluster.v1.KeyringState
-	15, // 5: licet.cluster.v1.ProbeReply.recovery:type_name -> licet.cluster.v1.Recovery
-	13, // 6: licet.cluster.v1.ProbeReply.safeguards:type_name -> licet.cluster.v1.Safeguards
-	14, // 7: licet.cluster.v1.ProbeReply.rollback:type_name -> licet.cluster.v1.Rollback
-	12, // 8: licet.cluster.v1.ProbeReply.gossip:type_name -> licet.cluster.v1.GossipState
-	54, // 9: licet.cluster.v1.ProbeReply.links:type_name -> licet.cluster.v1.ProbeReply.LinksEntry
-	9,  // 10: licet.cluster.v1.ProbeReply.delays:type_name -> licet.cluster.v1.Delays
-	11, // 11: licet.cluster.v1.LinkRow.backlog:type_name -> licet.cluster.v1.Backlog
-	55, // 12: licet.cluster.v1.LinkRow.failed_dials:type_name -> licet.cluster.v1.LinkRow.FailedDialsEntry
-	56, // 13: licet.cluster.v1.LinkRow.failed_trials:type_name -> licet.cluster.v1.LinkRow.FailedTrialsEntry
-	52, // 14: licet.cluster.v1.JoinReply.fault:type_name -> licet.cluster.v1.Fault
-	15, // 15: licet.cluster.v1.JoinReply.recovery:type_name -> licet.cluster.v1.Recovery
-	28, // 16: licet.cluster.v1.RemoveRequest.principal:type_name -> licet.cluster.v1.Principal
-	52, // 17: licet.cluster.v1.RemoveReply.fault:type_name -> licet.cluster.v1.Fault
-	28, // 18: licet.cluster.v1.TransferRequest.principal:type_name -> licet.cluster.v1.Principal
-	52, // 19: licet.cluster.v1.TransferReply.fault:type_name -> licet.cluster.v1.Fault
-	27, // 20: licet.cluster.v1.ForwardRequest.commands:type_name -> licet.cluster.v1.Forwarded
-	58, // 21: licet.cluster.v1.Forwarded.command:type_name -> licet.fsm.v1.Command
-	28, // 22: licet.cluster.v1.Forwarded.principal:type_name -> licet.cluster.v1.Principal
-	59, // 23: licet.cluster.v1.Principal.scope:type_name -> licet.fsm.v1.TokenScope
-	30, // 24: licet.cluster.v1.ForwardReply.results:type_name -> licet.cluster.v1.ForwardResult
-	60, // 25: licet.cluster.v1.ForwardResult.outcome:type_name -> licet.fsm.v1.Outcome
-	52, // 26: licet.cluster.v1.ForwardResult.fault:type_name -> licet.cluster.v1.Fault
-	52, // 27: licet.cluster.v1.ReadIndexReply.fault:type_name -> licet.cluster.v1.Fault
-	0,  // 28: licet.cluster.v1.Keyring.step:type_name -> licet.cluster.v1.KeyringStep
-	0,  // 29: licet.cluster.v1.KeyringState.step:type_name -> licet.cluster.v1.KeyringStep
-	52, // 30: licet.cluster.v1.GetKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	35, // 31: licet.cluster.v1.GetKeyringReply.keyring:type_name -> licet.cluster.v1.Keyring
-	35, // 32: licet.cluster.v1.PutKeyringRequest.keyring:type_name -> licet.cluster.v1.Keyring
-	52, // 33: licet.cluster.v1.PutKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	28, // 34: licet.cluster.v1.RotateKeyringRequest.principal:type_name -> licet.cluster.v1.Principal
-	52, // 35: licet.cluster.v1.RotateKeyringReply.fault:type_name -> licet.cluster.v1.Fault
-	36, // 36: licet.cluster.v1.RotateKeyringReply.keyring:type_name -> licet.cluster.v1.KeyringState
-	43, // 37: licet.cluster.v1.RotateKeyringReply.missed:type_name -> licet.cluster.v1.MissedNode
-	52, // 38: licet.cluster.v1.GetSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	52, // 39: licet.cluster.v1.PutSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	28, // 40: licet.cluster.v1.RotateSigningKeyRequest.principal:type_name -> licet.cluster.v1.Principal
-	52, // 41: licet.cluster.v1.RotateSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
-	43, // 42: licet.cluster.v1.RotateSigningKeyReply.missed:type_name -> licet.cluster.v1.MissedNode
-	28, // 43: licet.cluster.v1.ReplaceRequest.principal:type_name -> licet.cluster.v1.Principal
-	52, // 44: licet.cluster.v1.ReplaceReply.fault:type_name -> licet.cluster.v1.Fault
-	10, // 45: licet.cluster.v1.ProbeReply.LinksEntry.value:type_name -> licet.cluster.v1.LinkRow
-	7,  // 46: licet.cluster.v1.Node.Probe:input_type -> licet.cluster.v1.ProbeRequest
-	18, // 47: licet.cluster.v1.Node.Promise:input_type -> licet.cluster.v1.PromiseRequest
-	20, // 48: licet.cluster.v1.Node.Join:input_type -> licet.cluster.v1.JoinRequest
-	22, // 49: licet.cluster.v1.Node.Remove:input_type -> licet.cluster.v1.RemoveRequest
-	24, // 50: licet.cluster.v1.Node.Transfer:input_type -> licet.cluster.v1.TransferRequest
-	26, // 51: licet.cluster.v1.Node.Forward:input_type -> licet.cluster.v1.ForwardRequest
-	31, // 52: licet.cluster.v1.Node.ReadIndex:input_type -> licet.cluster.v1.ReadIndexRequest
-	33, // 53: licet.cluster.v1.Node.Vouch:input_type -> licet.cluster.v1.VouchRequest
-	37, // 54: licet.cluster.v1.Node.GetKeyring:input_type -> licet.cluster.v1.GetKeyringRequest
-	39, // 55: licet.cluster.v1.Node.PutKeyring:input_type -> licet.cluster.v1.PutKeyringRequest
-	41, // 56: licet.cluster.v1.Node.RotateKeyring:input_type -> licet.cluster.v1.RotateKeyringRequest
-	44, // 57: licet.cluster.v1.Node.GetSigningKey:input_type -> licet.cluster.v1.GetSigningKeyRequest
-	46, // 58: licet.cluster.v1.Node.PutSigningKey:input_type -> licet.cluster.v1.PutSigningKeyRequest
-	48, // 59: licet.cluster.v1.Node.RotateSigningKey:input_type -> licet.cluster.v1.RotateSigningKeyRequest
-	50, // 60: licet.cluster.v1.Node.Replace:input_type -> licet.cluster.v1.ReplaceRequest
-	16, // 61: licet.cluster.v1.Node.CompareLogs:input_type -> licet.cluster.v1.CompareLogsRequest
-	5,  // 62: licet.cluster.v1.Node.Confirm:input_type -> licet.cluster.v1.ConfirmRequest
-	1,  // 63: licet.cluster.v1.Node.HandOverSeats:input_type -> licet.cluster.v1.HandOverSeatsRequest
-	3,  // 64: licet.cluster.v1.Node.PutSecrets:input_type -> licet.cluster.v1.PutSecretsRequest
-	8,  // 65: licet.cluster.v1.Node.Probe:output_type -> licet.cluster.v1.ProbeReply
-	19, // 66: licet.cluster.v1.Node.Promise:output_type -> licet.cluster.v1.PromiseReply
-	21, // 67: licet.cluster.v1.Node.Join:output_type -> licet.cluster.v1.JoinReply
-	23, // 68: licet.cluster.v1.Node.Remove:output_type -> licet.cluster.v1.RemoveReply
-	25, // 69: licet.cluster.v1.Node.Transfer:output_type -> licet.cluster.v1.TransferReply
-	29, // 70: licet.cluster.v1.Node.Forward:output_type -> licet.cluster.v1.ForwardReply
-	32, // 71: licet.cluster.v1.Node.ReadIndex:output_type -> licet.cluster.v1.ReadIndexReply
-	34, // 72: licet.cluster.v1.Node.Vouch:output_type -> licet.cluster.v1.VouchReply
-	38, // 73: licet.cluster.v1.Node.GetKeyring:output_type -> licet.cluster.v1.GetKeyringReply
-	40, // 74: licet.cluster.v1.Node.PutKeyring:output_type -> licet.cluster.v1.PutKeyringReply
-	42, // 75: licet.cluster.v1.Node.RotateKeyring:output_type -> licet.cluster.v1.RotateKeyringReply
-	45, // 76: licet.cluster.v1.Node.GetSigningKey:output_type -> licet.cluster.v1.GetSigningKeyReply
-	47, // 77: licet.cluster.v1.Node.PutSigningKey:output_type -> licet.cluster.v1.PutSigningKeyReply
-	49, // 78: licet.cluster.v1.Node.RotateSigningKey:output_type -> licet.cluster.v1.RotateSigningKeyReply
-	51, // 79: licet.cluster.v1.Node.Replace:output_type -> licet.cluster.v1.ReplaceReply
-	17, // 80: licet.cluster.v1.Node.CompareLogs:output_type -> licet.cluster.v1.CompareLogsReply
-	6,  // 81: licet.cluster.v1.Node.Confirm:output_type -> licet.cluster.v1.ConfirmReply
-	2,  // 82: licet.cluster.v1.Node.HandOverSeats:output_type -> licet.cluster.v1.HandOverSeatsReply
-	4,  // 83: licet.cluster.v1.Node.PutSecrets:output_type -> licet.cluster.v1.PutSecretsReply
-	65, // [65:84] is the sub-list for method output_type
-	46, // [46:65] is the sub-list for method input_type
-	46, // [46:46] is the sub-list for extension type_name
-	46, // [46:46] is the sub-list for extension extendee
-	0,  // [0:46] is the sub-list for field type_name
+	4,  // 0: licet.cluster.v1.History.entries:type_name -> licet.cluster.v1.Range
+	4,  // 1: licet.cluster.v1.History.gaps:type_name -> licet.cluster.v1.Range
+	4,  // 2: licet.cluster.v1.History.statistics:type_name -> licet.cluster.v1.Range
+	61, // 3: licet.cluster.v1.HandOverSeatsRequest.confirmed:type_name -> licet.fsm.v1.Confirmation
+	57, // 4: licet.cluster.v1.PutSecretsRequest.files:type_name -> licet.cluster.v1.PutSecretsRequest.FilesEntry
+	61, // 5: licet.cluster.v1.ConfirmRequest.asked:type_name -> licet.fsm.v1.Confirmation
+	61, // 6: licet.cluster.v1.ConfirmReply.confirmed:type_name -> licet.fsm.v1.Confirmation
+	40, // 7: licet.cluster.v1.ProbeReply.keyring:type_name -> licet.cluster.v1.KeyringState
+	19, // 8: licet.cluster.v1.ProbeReply.recovery:type_name -> licet.cluster.v1.Recovery
+	17, // 9: licet.cluster.v1.ProbeReply.safeguards:type_name -> licet.cluster.v1.Safeguards
+	18, // 10: licet.cluster.v1.ProbeReply.rollback:type_name -> licet.cluster.v1.Rollback
+	16, // 11: licet.cluster.v1.ProbeReply.gossip:type_name -> licet.cluster.v1.GossipState
+	58, // 12: licet.cluster.v1.ProbeReply.links:type_name -> licet.cluster.v1.ProbeReply.LinksEntry
+	13, // 13: licet.cluster.v1.ProbeReply.delays:type_name -> licet.cluster.v1.Delays
+	3,  // 14: licet.cluster.v1.ProbeReply.history:type_name -> licet.cluster.v1.History
+	15, // 15: licet.cluster.v1.LinkRow.backlog:type_name -> licet.cluster.v1.Backlog
+	59, // 16: licet.cluster.v1.LinkRow.failed_dials:type_name -> licet.cluster.v1.LinkRow.FailedDialsEntry
+	60, // 17: licet.cluster.v1.LinkRow.failed_trials:type_name -> licet.cluster.v1.LinkRow.FailedTrialsEntry
+	56, // 18: licet.cluster.v1.JoinReply.fault:type_name -> licet.cluster.v1.Fault
+	19, // 19: licet.cluster.v1.JoinReply.recovery:type_name -> licet.cluster.v1.Recovery
+	32, // 20: licet.cluster.v1.RemoveRequest.principal:type_name -> licet.cluster.v1.Principal
+	56, // 21: licet.cluster.v1.RemoveReply.fault:type_name -> licet.cluster.v1.Fault
+	32, // 22: licet.cluster.v1.TransferRequest.principal:type_name -> licet.cluster.v1.Principal
+	56, // 23: licet.cluster.v1.TransferReply.fault:type_name -> licet.cluster.v1.Fault
+	31, // 24: licet.cluster.v1.ForwardRequest.commands:type_name -> licet.cluster.v1.Forwarded
+	62, // 25: licet.cluster.v1.Forwarded.command:type_name -> licet.fsm.v1.Command
+	32, // 26: licet.cluster.v1.Forwarded.principal:type_name -> licet.cluster.v1.Principal
+	63, // 27: licet.cluster.v1.Principal.scope:type_name -> licet.fsm.v1.TokenScope
+	34, // 28: licet.cluster.v1.ForwardReply.results:type_name -> licet.cluster.v1.ForwardResult
+	64, // 29: licet.cluster.v1.ForwardResult.outcome:type_name -> licet.fsm.v1.Outcome
+	56, // 30: licet.cluster.v1.ForwardResult.fault:type_name -> licet.cluster.v1.Fault
+	56, // 31: licet.cluster.v1.ReadIndexReply.fault:type_name -> licet.cluster.v1.Fault
+	0,  // 32: licet.cluster.v1.Keyring.step:type_name -> licet.cluster.v1.KeyringStep
+	0,  // 33: licet.cluster.v1.KeyringState.step:type_name -> licet.cluster.v1.KeyringStep
+	56, // 34: licet.cluster.v1.GetKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	39, // 35: licet.cluster.v1.GetKeyringReply.keyring:type_name -> licet.cluster.v1.Keyring
+	39, // 36: licet.cluster.v1.PutKeyringRequest.keyring:type_name -> licet.cluster.v1.Keyring
+	56, // 37: licet.cluster.v1.PutKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	32, // 38: licet.cluster.v1.RotateKeyringRequest.principal:type_name -> licet.cluster.v1.Principal
+	56, // 39: licet.cluster.v1.RotateKeyringReply.fault:type_name -> licet.cluster.v1.Fault
+	40, // 40: licet.cluster.v1.RotateKeyringReply.keyring:type_name -> licet.cluster.v1.KeyringState
+	47, // 41: licet.cluster.v1.RotateKeyringReply.missed:type_name -> licet.cluster.v1.MissedNode
+	56, // 42: licet.cluster.v1.GetSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	56, // 43: licet.cluster.v1.PutSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	32, // 44: licet.cluster.v1.RotateSigningKeyRequest.principal:type_name -> licet.cluster.v1.Principal
+	56, // 45: licet.cluster.v1.RotateSigningKeyReply.fault:type_name -> licet.cluster.v1.Fault
+	47, // 46: licet.cluster.v1.RotateSigningKeyReply.missed:type_name -> licet.cluster.v1.MissedNode
+	32, // 47: licet.cluster.v1.ReplaceRequest.principal:type_name -> licet.cluster.v1.Principal
+	56, // 48: licet.cluster.v1.ReplaceReply.fault:type_name -> licet.cluster.v1.Fault
+	14, // 49: licet.cluster.v1.ProbeReply.LinksEntry.value:type_name -> licet.cluster.v1.LinkRow
+	11, // 50: licet.cluster.v1.Node.Probe:input_type -> licet.cluster.v1.ProbeRequest
+	22, // 51: licet.cluster.v1.Node.Promise:input_type -> licet.cluster.v1.PromiseRequest
+	24, // 52: licet.cluster.v1.Node.Join:input_type -> licet.cluster.v1.JoinRequest
+	26, // 53: licet.cluster.v1.Node.Remove:input_type -> licet.cluster.v1.RemoveRequest
+	28, // 54: licet.cluster.v1.Node.Transfer:input_type -> licet.cluster.v1.TransferRequest
+	30, // 55: licet.cluster.v1.Node.Forward:input_type -> licet.cluster.v1.ForwardRequest
+	35, // 56: licet.cluster.v1.Node.ReadIndex:input_type -> licet.cluster.v1.ReadIndexRequest
+	37, // 57: licet.cluster.v1.Node.Vouch:input_type -> licet.cluster.v1.VouchRequest
+	41, // 58: licet.cluster.v1.Node.GetKeyring:input_type -> licet.cluster.v1.GetKeyringRequest
+	43, // 59: licet.cluster.v1.Node.PutKeyring:input_type -> licet.cluster.v1.PutKeyringRequest
+	45, // 60: licet.cluster.v1.Node.RotateKeyring:input_type -> licet.cluster.v1.RotateKeyringRequest
+	48, // 61: licet.cluster.v1.Node.GetSigningKey:input_type -> licet.cluster.v1.GetSigningKeyRequest
+	50, // 62: licet.cluster.v1.Node.PutSigningKey:input_type -> licet.cluster.v1.PutSigningKeyRequest
+	52, // 63: licet.cluster.v1.Node.RotateSigningKey:input_type -> licet.cluster.v1.RotateSigningKeyRequest
+	54, // 64: licet.cluster.v1.Node.Replace:input_type -> licet.cluster.v1.ReplaceRequest
+	20, // 65: licet.cluster.v1.Node.CompareLogs:input_type -> licet.cluster.v1.CompareLogsRequest
+	9,  // 66: licet.cluster.v1.Node.Confirm:input_type -> licet.cluster.v1.ConfirmRequest
+	5,  // 67: licet.cluster.v1.Node.HandOverSeats:input_type -> licet.cluster.v1.HandOverSeatsRequest
+	7,  // 68: licet.cluster.v1.Node.PutSecrets:input_type -> licet.cluster.v1.PutSecretsRequest
+	1,  // 69: licet.cluster.v1.Node.FetchHistory:input_type -> licet.cluster.v1.FetchHistoryRequest
+	12, // 70: licet.cluster.v1.Node.Probe:output_type -> licet.cluster.v1.ProbeReply
+	23, // 71: licet.cluster.v1.Node.Promise:output_type -> licet.cluster.v1.PromiseReply
+	25, // 72: licet.cluster.v1.Node.Join:output_type -> licet.cluster.v1.JoinReply
+	27, // 73: licet.cluster.v1.Node.Remove:output_type -> licet.cluster.v1.RemoveReply
+	29, // 74: licet.cluster.v1.Node.Transfer:output_type -> licet.cluster.v1.TransferReply
+	33, // 75: licet.cluster.v1.Node.Forward:output_type -> licet.cluster.v1.ForwardReply
+	36, // 76: licet.cluster.v1.Node.ReadIndex:output_type -> licet.cluster.v1.ReadIndexReply
+	38, // 77: licet.cluster.v1.Node.Vouch:output_type -> licet.cluster.v1.VouchReply
+	42, // 78: licet.cluster.v1.Node.GetKeyring:output_type -> licet.cluster.v1.GetKeyringReply
+	44, // 79: licet.cluster.v1.Node.PutKeyring:output_type -> licet.cluster.v1.PutKeyringReply
+	46, // 80: licet.cluster.v1.Node.RotateKeyring:output_type -> licet.cluster.v1.RotateKeyringReply
+	49, // 81: licet.cluster.v1.Node.GetSigningKey:output_type -> licet.cluster.v1.GetSigningKeyReply
+	51, // 82: licet.cluster.v1.Node.PutSigningKey:output_type -> licet.cluster.v1.PutSigningKeyReply
+	53, // 83: licet.cluster.v1.Node.RotateSigningKey:output_type -> licet.cluster.v1.RotateSigningKeyReply
+	55, // 84: licet.cluster.v1.Node.Replace:output_type -> licet.cluster.v1.ReplaceReply
+	21, // 85: licet.cluster.v1.Node.CompareLogs:output_type -> licet.cluster.v1.CompareLogsReply
+	10, // 86: licet.cluster.v1.Node.Confirm:output_type -> licet.cluster.v1.ConfirmReply
+	6,  // 87: licet.cluster.v1.Node.HandOverSeats:output_type -> licet.cluster.v1.HandOverSeatsReply
+	8,  // 88: licet.cluster.v1.Node.PutSecrets:output_type -> licet.cluster.v1.PutSecretsReply
+	2,  // 89: licet.cluster.v1.Node.FetchHistory:output_type -> licet.cluster.v1.FetchHistoryReply
+	70, // [70:90] is the sub-list for method output_type
+	50, // [50:70] is the sub-list for method input_type
+	50, // [50:50] is the sub-list for extension type_name
+	50, // [50:50] is the sub-list for extension extendee
+	0,  // [0:50] is the sub-list for field type_name
 }
 
 func init() { file_cluster_clusterpb_node_proto_init() }
@@ -4209,14 +4498,14 @@ func file_cluster_clusterpb_node_proto_init() {
 	if File_cluster_clusterpb_node_proto != nil {
 		return
 	}
-	file_cluster_clusterpb_node_proto_msgTypes[7].OneofWrappers = []any{}
+	file_cluster_clusterpb_node_proto_msgTypes[11].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_clusterpb_node_proto_rawDesc), len(file_cluster_clusterpb_node_proto_rawDesc)),
 			NumEnums:      1,
-			NumMessages:   56,
+			NumMessages:   60,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -41,6 +41,7 @@ const (
 	Node_Confirm_FullMethodName          = "/licet.cluster.v1.Node/Confirm"
 	Node_HandOverSeats_FullMethodName    = "/licet.cluster.v1.Node/HandOverSeats"
 	Node_PutSecrets_FullMethodName       = "/licet.cluster.v1.Node/PutSecrets"
+	Node_FetchHistory_FullMethodName     = "/licet.cluster.v1.Node/FetchHistory"
 )
 
 // NodeClient is the client API for Node service.
@@ -90,6 +91,9 @@ type NodeClient interface {
 	// PutSecrets replaces secrets that all nodes share. Only members may call it. No call reads them,
 	// because a stolen machine can pose as a member until the authority is replaced.
 	PutSecrets(ctx context.Context, in *PutSecretsRequest, opts ...grpc.CallOption) (*PutSecretsReply, error)
+	// FetchHistory sends files of the node's history, in the form that they have in a backup. Each
+	// request gets one piece, so that the transfer never holds up other calls. Only members may call it.
+	FetchHistory(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[FetchHistoryRequest, FetchHistoryReply], error)
 }
 
 type nodeClient struct {
@@ -290,6 +294,19 @@ func (c *nodeClient) PutSecrets(ctx context.Context, in *PutSecretsRequest, opts
 	return out, nil
 }
 
+func (c *nodeClient) FetchHistory(ctx context.Context, opts ...grpc.CallOption) (grpc.BidiStreamingClient[FetchHistoryRequest, FetchHistoryReply], error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	stream, err := c.cc.NewStream(ctx, &Node_ServiceDesc.Streams[0], Node_FetchHistory_FullMethodName, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	x := &grpc.GenericClientStream[FetchHistoryRequest, FetchHistoryReply]{ClientStream: stream}
+	return x, nil
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Node_FetchHistoryClient = grpc.BidiStreamingClient[FetchHistoryRequest, FetchHistoryReply]
+
 // NodeServer is the server API for Node service.
 // All implementations must embed UnimplementedNodeServer
 // for forward compatibility.
@@ -337,6 +354,9 @@ type NodeServer interface {
 	// PutSecrets replaces secrets that all nodes share. Only members may call it. No call reads them,
 	// because a stolen machine can pose as a member until the authority is replaced.
 	PutSecrets(context.Context, *PutSecretsRequest) (*PutSecretsReply, error)
+	// FetchHistory sends files of the node's history, in the form that they have in a backup. Each
+	// request gets one piece, so that the transfer never holds up other calls. Only members may call it.
+	FetchHistory(grpc.BidiStreamingServer[FetchHistoryRequest, FetchHistoryReply]) error
 	mustEmbedUnimplementedNodeServer()
 }
 
@@ -403,6 +423,9 @@ func (UnimplementedNodeServer) HandOverSeats(context.Context, *HandOverSeatsRequ
 }
 func (UnimplementedNodeServer) PutSecrets(context.Context, *PutSecretsRequest) (*PutSecretsReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method PutSecrets not implemented")
+}
+func (UnimplementedNodeServer) FetchHistory(grpc.BidiStreamingServer[FetchHistoryRequest, FetchHistoryReply]) error {
+	return status.Error(codes.Unimplemented, "method FetchHistory not implemented")
 }
 func (UnimplementedNodeServer) mustEmbedUnimplementedNodeServer() {}
 func (UnimplementedNodeServer) testEmbeddedByValue()              {}
@@ -767,6 +790,13 @@ func _Node_PutSecrets_Handler(srv interface{}, ctx context.Context, dec func(int
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Node_FetchHistory_Handler(srv interface{}, stream grpc.ServerStream) error {
+	return srv.(NodeServer).FetchHistory(&grpc.GenericServerStream[FetchHistoryRequest, FetchHistoryReply]{ServerStream: stream})
+}
+
+// This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
+type Node_FetchHistoryServer = grpc.BidiStreamingServer[FetchHistoryRequest, FetchHistoryReply]
+
 // Node_ServiceDesc is the grpc.ServiceDesc for Node service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -851,6 +881,13 @@ var Node_ServiceDesc = grpc.ServiceDesc{
 			Handler:    _Node_PutSecrets_Handler,
 		},
 	},
-	Streams:  []grpc.StreamDesc{},
+	Streams: []grpc.StreamDesc{
+		{
+			StreamName:    "FetchHistory",
+			Handler:       _Node_FetchHistory_Handler,
+			ServerStreams: true,
+			ClientStreams: true,
+		},
+	},
 	Metadata: "cluster/clusterpb/node.proto",
 }

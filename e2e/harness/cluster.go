@@ -420,6 +420,17 @@ func (c *Cluster) Compare(s apiv1.NodeStatus) error {
 	return nil
 }
 
+// LoseAll kills and wipes all nodes. They then create a new cluster, whose states have other digests.
+func (c *Cluster) LoseAll() {
+	c.Kill(c.Nodes...)
+	for _, n := range c.Nodes {
+		n.Wipe()
+	}
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	clear(c.seen)
+}
+
 // MustStatus is the node's status.
 func (n *Node) MustStatus() apiv1.NodeStatus {
 	n.Cluster.T.Helper()

@@ -8,12 +8,14 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/e2e/company"
 	. "github.com/licet/licet/e2e/harness"
@@ -109,6 +111,51 @@ func TestSizeYear(t *testing.T) {
 		fmt.Printf("| `%s` | %s | %s | %d MiB |\n", line, month, year, c.peak())
 	}
 	fmt.Printf("| `report billing alpha` | %s | | %d MiB |\n", c.timed("report billing alpha"), c.peak())
+}
+
+// TestSizeFetch times checkouts while a new node fetches thirteen months, and prints that node's memory as it goes.
+func TestSizeFetch(t *testing.T) {
+	c, size := sized{Cluster: StartCluster(t, Setup{Nodes: Sites[:2], Expect: 1}), filled: time.Now()}, company.Large
+	if *smaller {
+		size = company.Small
+	}
+	all := c.Nodes
+	c.Nodes = all[:1]
+	timedFill(c.Cluster, company.Options{Size: size, From: c.filled.AddDate(0, -13, 0), Until: c.filled, Busy: true})
+	c.StartAll()
+	c.awaitIndex()
+	c.licet("pool create rigs --resources 100")
+	total, _ := historyBytes(t, c.Nodes[0])
+
+	c.Nodes = all
+	began, newcomer := time.Now(), all[1]
+	newcomer.Start()
+	c.WaitReady()
+	// A checkout counts from when it was due, so that a stall delays all later ones.
+	var took []time.Duration
+	var memory []int
+	for due := time.Now(); !strings.Contains(newcomer.Log(), "fetched history"); {
+		for range 200 {
+			due = due.Add(50 * time.Millisecond)
+			<-time.After(time.Until(due))
+			lease, err := c.Client.Checkout(t.Context(), apiv1.Checkout{Pool: "rigs", User: "ann", Client: "ws"})
+			took = append(took, time.Since(due))
+			if err == nil {
+				_, err = c.Client.Return(t.Context(), lease.Value.Lease.ID, lease.Value.Lease.Handle)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+		memory = append(memory, peakOf(newcomer))
+	}
+	slices.Sort(took)
+	fmt.Printf("a new node has fetched %.0f MiB in %.0f s; %d checkouts meanwhile: median %s, p99 %s\n",
+		total/(1<<20), time.Since(began).Seconds(), len(took), took[len(took)/2], took[len(took)*99/100])
+	fmt.Printf("its peak memory in each ten seconds, in MiB: %v\n", memory)
+	if gaps, err := auditdir.FindGaps(auditdir.Directory(newcomer.DataDir())); err != nil || len(gaps) > 0 {
+		t.Errorf("it still lacks %v: %v", gaps, err)
+	}
 }
 
 // timed runs a command. It returns the wall time, and the processor time of node and command.

@@ -156,11 +156,13 @@ func TestSizeTenfold(t *testing.T) {
 }
 
 // peak is the most memory that the node has had since the last call, in MiB.
-func (c sized) peak() int {
-	dir := fmt.Sprint("/proc/", c.Nodes[0].Cmd.Process.Pid)
+func (c sized) peak() int { return peakOf(c.Nodes[0]) }
+
+func peakOf(n *Node) int {
+	dir := fmt.Sprint("/proc/", n.Cmd.Process.Pid)
 	status, err := os.ReadFile(dir + "/status")
 	if err = errors.Join(err, os.WriteFile(dir+"/clear_refs", []byte("5"), 0o600)); err != nil {
-		c.T.Fatal(err)
+		n.Cluster.T.Fatal(err)
 	}
 	kib, _ := strconv.Atoi(string(regexp.MustCompile(`VmHWM:\s*(\d+)`).FindSubmatch(status)[1]))
 	return kib >> 10

@@ -75,7 +75,7 @@ func (t *Tables) HasKnownToken(cluster string, id uint64) bool {
 
 // LineageAfterRecovery returns the lineage of a recovered state, whose token ids continue above afterToken.
 func (t *Tables) LineageAfterRecovery(afterToken uint64) *fsmpb.Lineage {
-	return &fsmpb.Lineage{Ancestors: newestBranches(t.branches()), AfterToken: afterToken}
+	return &fsmpb.Lineage{Ancestors: newestBranches(t.branches()), AfterToken: afterToken, Inherited: t.InheritedTrail()}
 }
 
 // LineageAfterRestoring returns the state's lineage once it has restored a backup that it doesn't descend from. Its
@@ -95,8 +95,15 @@ func (t *Tables) LineageAfterRestoring(backup *Tables) *fsmpb.Lineage {
 			list = append(list, next)
 		}
 	}
-	return &fsmpb.Lineage{Ancestors: newestBranches(list), AfterToken: own.AfterToken, ReplacedAtRow: own.LastRow + 1}
+	return &fsmpb.Lineage{
+		Ancestors: newestBranches(list), AfterToken: own.AfterToken, ReplacedAtRow: own.LastRow + 1,
+		Inherited: t.InheritedTrail(),
+	}
 }
+
+// InheritedTrail says whose audit trail the cluster has continued in a rebuild (rule B7). It is nil if the trail is all
+// its own.
+func (t *Tables) InheritedTrail() *fsmpb.InheritedTrail { return t.Meta.Lineage.GetInherited() }
 
 func newestBranches(list []*fsmpb.Branch) []*fsmpb.Branch {
 	return list[max(0, len(list)-MaxAncestors):]

@@ -254,7 +254,8 @@ type Lineage struct {
 	// The after_token of the state's own branch.
 	AfterToken uint64 `protobuf:"varint,2,opt,name=after_token,json=afterToken,proto3" json:"after_token,omitempty"`
 	// The audit row of the last restore of a backup that the state didn't descend from, or 0.
-	ReplacedAtRow uint64 `protobuf:"varint,3,opt,name=replaced_at_row,json=replacedAtRow,proto3" json:"replaced_at_row,omitempty"`
+	ReplacedAtRow uint64          `protobuf:"varint,3,opt,name=replaced_at_row,json=replacedAtRow,proto3" json:"replaced_at_row,omitempty"`
+	Inherited     *InheritedTrail `protobuf:"bytes,4,opt,name=inherited,proto3" json:"inherited,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -310,6 +311,76 @@ func (x *Lineage) GetReplacedAtRow() uint64 {
 	return 0
 }
 
+func (x *Lineage) GetInherited() *InheritedTrail {
+	if x != nil {
+		return x.Inherited
+	}
+	return nil
+}
+
+// InheritedTrail says that a rebuilt cluster continues the audit trail of its backup (rule B7).
+type InheritedTrail struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The cluster that wrote the backup, and the backup's last audit row.
+	Cluster string `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	LastRow uint64 `protobuf:"varint,2,opt,name=last_row,json=lastRow,proto3" json:"last_row,omitempty"`
+	// The last row of the short trail that the new cluster had before.
+	FormerLastRow uint64 `protobuf:"varint,3,opt,name=former_last_row,json=formerLastRow,proto3" json:"former_last_row,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *InheritedTrail) Reset() {
+	*x = InheritedTrail{}
+	mi := &file_fsm_fsmpb_restoration_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *InheritedTrail) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*InheritedTrail) ProtoMessage() {}
+
+func (x *InheritedTrail) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_restoration_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use InheritedTrail.ProtoReflect.Descriptor instead.
+func (*InheritedTrail) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_restoration_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *InheritedTrail) GetCluster() string {
+	if x != nil {
+		return x.Cluster
+	}
+	return ""
+}
+
+func (x *InheritedTrail) GetLastRow() uint64 {
+	if x != nil {
+		return x.LastRow
+	}
+	return 0
+}
+
+func (x *InheritedTrail) GetFormerLastRow() uint64 {
+	if x != nil {
+		return x.FormerLastRow
+	}
+	return 0
+}
+
 // Branch is the history of a cluster from its creation or from a recovery, as far as a state knows it.
 type Branch struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -326,7 +397,7 @@ type Branch struct {
 
 func (x *Branch) Reset() {
 	*x = Branch{}
-	mi := &file_fsm_fsmpb_restoration_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_restoration_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -338,7 +409,7 @@ func (x *Branch) String() string {
 func (*Branch) ProtoMessage() {}
 
 func (x *Branch) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_restoration_proto_msgTypes[4]
+	mi := &file_fsm_fsmpb_restoration_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -351,7 +422,7 @@ func (x *Branch) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Branch.ProtoReflect.Descriptor instead.
 func (*Branch) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_restoration_proto_rawDescGZIP(), []int{4}
+	return file_fsm_fsmpb_restoration_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Branch) GetCluster() string {
@@ -410,12 +481,17 @@ const file_fsm_fsmpb_restoration_proto_rawDesc = "" +
 	"\x15RestorationPartRecord\x12\x12\n" +
 	"\x04part\x18\x01 \x01(\rR\x04part\x12\x1b\n" +
 	"\tstaged_ms\x18\x02 \x01(\x03R\bstagedMs\x12\x12\n" +
-	"\x04data\x18\x03 \x01(\fR\x04data\"\x86\x01\n" +
+	"\x04data\x18\x03 \x01(\fR\x04data\"\xc2\x01\n" +
 	"\aLineage\x122\n" +
 	"\tancestors\x18\x01 \x03(\v2\x14.licet.fsm.v1.BranchR\tancestors\x12\x1f\n" +
 	"\vafter_token\x18\x02 \x01(\x04R\n" +
 	"afterToken\x12&\n" +
-	"\x0freplaced_at_row\x18\x03 \x01(\x04R\rreplacedAtRow\"\x96\x01\n" +
+	"\x0freplaced_at_row\x18\x03 \x01(\x04R\rreplacedAtRow\x12:\n" +
+	"\tinherited\x18\x04 \x01(\v2\x1c.licet.fsm.v1.InheritedTrailR\tinherited\"m\n" +
+	"\x0eInheritedTrail\x12\x18\n" +
+	"\acluster\x18\x01 \x01(\tR\acluster\x12\x19\n" +
+	"\blast_row\x18\x02 \x01(\x04R\alastRow\x12&\n" +
+	"\x0fformer_last_row\x18\x03 \x01(\x04R\rformerLastRow\"\x96\x01\n" +
 	"\x06Branch\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x1f\n" +
 	"\vafter_token\x18\x02 \x01(\x04R\n" +
@@ -437,21 +513,23 @@ func file_fsm_fsmpb_restoration_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_restoration_proto_rawDescData
 }
 
-var file_fsm_fsmpb_restoration_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_fsm_fsmpb_restoration_proto_msgTypes = make([]protoimpl.MessageInfo, 6)
 var file_fsm_fsmpb_restoration_proto_goTypes = []any{
 	(*StageRestoration)(nil),      // 0: licet.fsm.v1.StageRestoration
 	(*CompleteRestoration)(nil),   // 1: licet.fsm.v1.CompleteRestoration
 	(*RestorationPartRecord)(nil), // 2: licet.fsm.v1.RestorationPartRecord
 	(*Lineage)(nil),               // 3: licet.fsm.v1.Lineage
-	(*Branch)(nil),                // 4: licet.fsm.v1.Branch
+	(*InheritedTrail)(nil),        // 4: licet.fsm.v1.InheritedTrail
+	(*Branch)(nil),                // 5: licet.fsm.v1.Branch
 }
 var file_fsm_fsmpb_restoration_proto_depIdxs = []int32{
-	4, // 0: licet.fsm.v1.Lineage.ancestors:type_name -> licet.fsm.v1.Branch
-	1, // [1:1] is the sub-list for method output_type
-	1, // [1:1] is the sub-list for method input_type
-	1, // [1:1] is the sub-list for extension type_name
-	1, // [1:1] is the sub-list for extension extendee
-	0, // [0:1] is the sub-list for field type_name
+	5, // 0: licet.fsm.v1.Lineage.ancestors:type_name -> licet.fsm.v1.Branch
+	4, // 1: licet.fsm.v1.Lineage.inherited:type_name -> licet.fsm.v1.InheritedTrail
+	2, // [2:2] is the sub-list for method output_type
+	2, // [2:2] is the sub-list for method input_type
+	2, // [2:2] is the sub-list for extension type_name
+	2, // [2:2] is the sub-list for extension extendee
+	0, // [0:2] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_restoration_proto_init() }
@@ -465,7 +543,7 @@ func file_fsm_fsmpb_restoration_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_restoration_proto_rawDesc), len(file_fsm_fsmpb_restoration_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   6,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

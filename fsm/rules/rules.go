@@ -531,6 +531,8 @@ const (
 	// WithdrawalsOutlastRestores keeps blocks, exclusions and removals in a restore, and adds the tokens that the
 	// cluster has never known (B1 to B5).
 	WithdrawalsOutlastRestores Change = Revision11
+	// RebuildsContinueTheTrail lets a new cluster continue the audit trail of the backup that it restores (B7).
+	RebuildsContinueTheTrail Change = Revision11
 	// OperatorsFinalise records who has finalised an upgrade, as for any other request (D7).
 	OperatorsFinalise Change = Revision11
 	// PermanentLicensesAreKnown remembers that a monitored server has said that a feature never expires (O9).

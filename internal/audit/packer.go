@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"time"
@@ -101,8 +102,7 @@ func (p *Packer) packFile(f auditdir.File, previous auditfile.Contents, yield fu
 	if err != nil {
 		return err
 	}
-	job := &packJob{checker: auditfile.ChainChecker{NextSeq: f.FirstSeq}, checkpointed: map[uint64]bool{}, yield: yield}
-	job.folder = fold.Folder{Emit: job.writeRecord, NextSeq: f.FirstSeq}
+	job := newPackJob(f, auditfile.Gap{From: f.FirstSeq, To: math.MaxUint64}, yield)
 	for _, document := range documents {
 		if c, err := signed.ReadCheckpoint(document); err == nil {
 			job.checkpointed[c.Row] = true
@@ -149,11 +149,17 @@ type packJob struct {
 	out          *auditfile.PackWriter
 	checkpointed map[uint64]bool // the entries that checkpoints refer to, which are never folded
 	yield        func() error
+	// part has the entries to pack. known has chain hashes around it that the source may lack, by entry.
+	part  auditfile.Gap
+	known map[uint64]auditfile.Hash
+	// eraseNames, if set, is applied to the entries of a packed source.
+	eraseNames func(*trail.Write) *trail.Write
 	// pendingEntry is the last entry that was read. An entry can be folded only if another entry follows, which records
 	// what was folded before it. So each entry waits here for the next line.
 	pendingEntry      *trail.Write
 	hashBeforePending auditfile.Hash
 	lastRaftIndex     uint64
+	lastEntryMs       int64
 	encoder           auditfile.LineEncoder
 	lineBuffer        []byte
 }
@@ -161,33 +167,41 @@ type packJob struct {
 // readPlainFile verifies each line of a plain file, and passes its entries and gaps to the folder.
 func (j *packJob) readPlainFile(source io.Reader) error {
 	scanner := auditfile.NewLineScanner(source)
-	for scanner.Scan() {
+	for j.checker.NextSeq <= j.part.To && scanner.Scan() {
 		hashBefore := j.checker.LastHash
 		record, decodeErr := j.decodeLine(scanner.Text)
 		if err := j.checker.AdvanceLine(scanner, record, decodeErr); err != nil {
 			return fmt.Errorf("%w on line %d: %w", auditfile.ErrDamaged, scanner.LineNumber, err)
 		}
-		if err := cmp.Or(j.passPendingToFolder(record.Entry), j.yield()); err != nil {
+		if err := cmp.Or(j.addLine(record, hashBefore), j.yield()); err != nil {
 			return err
-		}
-		switch {
-		case record.Header != nil:
-			j.out.Header = *record.Header
-		case record.Gap != nil:
-			if err := j.folder.AddGap(record.Gap); err != nil {
-				return err
-			}
-		default:
-			j.pendingEntry = record.Entry
-			j.hashBeforePending = hashBefore
-			j.lastRaftIndex = record.Entry.Index
-			j.out.FirstEntryMs = cmp.Or(j.out.FirstEntryMs, record.Entry.WallMs)
 		}
 	}
 	if scanner.Err != nil {
 		return scanner.Err
 	}
 	return cmp.Or(j.passPendingToFolder(nil), j.folder.Flush())
+}
+
+func (j *packJob) addLine(record auditfile.Record, hashBefore auditfile.Hash) error {
+	if record.Header != nil {
+		j.setHeader(*record.Header)
+		return nil
+	}
+	record, isInPart := j.clip(record)
+	if !isInPart {
+		return nil
+	}
+	if err := j.passPendingToFolder(record.Entry); err != nil {
+		return err
+	}
+	if record.Gap != nil {
+		return j.folder.AddGap(record.Gap)
+	}
+	j.pendingEntry = record.Entry
+	j.hashBeforePending = hashBefore
+	j.out.FirstEntryMs = cmp.Or(j.out.FirstEntryMs, record.Entry.WallMs)
+	return nil
 }
 
 // decodeLine is like auditfile.DecodeLine, but much faster for an entry in the form that this build writes. SkimLine
@@ -219,18 +233,31 @@ func (j *packJob) writeRecord(record auditfile.Record) error {
 	if record.Gap != nil || record.Entry.RestoredJSON() != nil {
 		j.out.LastDiscontinuitySeq = record.LastSeq()
 	}
+	if record.Entry != nil {
+		j.lastRaftIndex = record.Entry.Index
+		j.out.FirstEntryMs = cmp.Or(j.out.FirstEntryMs, record.Entry.WallMs)
+		j.lastEntryMs = record.Entry.WallMs
+	}
+	// After a gap whose hash is unknown, the file signs the last hash that is known.
+	j.out.LastHash = *cmp.Or(record.HashAfter(), j.lastKnownHash())
+	j.out.LastSeq = record.LastSeq()
 	j.out.KeptHash = auditfile.NextKeptHash(j.out.KeptHash, record)
 	return j.out.Add(record)
 }
 
+func (j *packJob) lastKnownHash() *auditfile.Hash {
+	if j.out.LastSeq == 0 {
+		return (*auditfile.Hash)(&j.out.HashBefore)
+	}
+	return (*auditfile.Hash)(&j.out.LastHash)
+}
+
 func (j *packJob) signAndClose(sign auditdir.SignPackFunc) (err error) {
-	if j.out.FirstSeq == 0 || j.checker.NextSeq <= j.out.FirstSeq {
+	if j.out.FirstSeq == 0 || j.out.LastSeq < j.out.FirstSeq {
 		return fmt.Errorf("%w: it has no entries", auditfile.ErrDamaged)
 	}
-	j.out.LastSeq = j.checker.NextSeq - 1
-	j.out.LastHash = j.checker.LastHash
 	raftIndex := max(j.lastRaftIndex, 1) // a file that holds only a gap has no index, but a checkpoint needs one
-	if j.out.SignedCheckpoint, err = sign(j.out.LastSeq, raftIndex, j.checker.LastHash, j.out.KeptHash); err != nil {
+	if j.out.SignedCheckpoint, err = sign(j.out.LastSeq, raftIndex, j.out.LastHash, j.out.KeptHash); err != nil {
 		return err
 	}
 	if j.out.SignedCheckpoint == "" {

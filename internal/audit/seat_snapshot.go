@@ -48,7 +48,8 @@ func (s SeatSnapshot) WithCorrectedTime(setbacks base.ClockSetbacks) SeatSnapsho
 	return s
 }
 
-func (s SeatSnapshot) path() string {
+// Path returns the snapshot's file.
+func (s SeatSnapshot) Path() string {
 	return filepath.Join(s.dir, fmt.Sprintf(snapshotNameFormat, s.Seq, s.WallMs+s.correctionMs))
 }
 
@@ -63,7 +64,7 @@ func ListSeatSnapshots(dir string) (list []SeatSnapshot) {
 		}
 		_, err := fmt.Sscanf(e.Name(), snapshotNameFormat, &snapshot.Seq, &snapshot.WallMs)
 		// Sscanf ignores trailing text, so check that the numbers give exactly this name.
-		if err == nil && filepath.Base(snapshot.path()) == e.Name() {
+		if err == nil && filepath.Base(snapshot.Path()) == e.Name() {
 			list = append(list, snapshot)
 		}
 	}
@@ -102,7 +103,7 @@ func SaveSeatSnapshot(dir string, view *fsm.View, yield func() error) (SeatSnaps
 
 // write replaces the snapshot's file with the outcomes that produce passes to put.
 func (s SeatSnapshot) write(produce func(put func(*fsmpb.Outcome) error) error) error {
-	return auditdir.Replace(s.path(), func(w io.Writer) error {
+	return auditdir.Replace(s.Path(), func(w io.Writer) error {
 		compressor, err := gzip.NewWriterLevel(w, gzip.BestSpeed)
 		if err != nil {
 			return err
@@ -126,14 +127,14 @@ func (s SeatSnapshot) write(produce func(put func(*fsmpb.Outcome) error) error) 
 
 // Read visits the snapshot's groups, and then its pools, leases and tickets, in the form that fsm.View.Seats yields.
 func (s SeatSnapshot) Read(visit func(*fsmpb.Outcome) error) error {
-	source, err := os.Open(s.path())
+	source, err := os.Open(s.Path())
 	if err != nil {
 		return err
 	}
 	defer func() { _ = source.Close() }() // it was only read
 	decompressor, err := gzip.NewReader(source)
 	if err != nil {
-		return fmt.Errorf("%s: %w; delete the file", s.path(), err)
+		return fmt.Errorf("%s: %w; delete the file", s.Path(), err)
 	}
 	in := bufio.NewReader(decompressor)
 	for {
@@ -143,7 +144,7 @@ func (s SeatSnapshot) Read(visit func(*fsmpb.Outcome) error) error {
 			return nil
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w; delete the file", s.path(), err)
+			return fmt.Errorf("%s: %w; delete the file", s.Path(), err)
 		}
 		if err := visit(outcome); err != nil {
 			return err
@@ -173,7 +174,7 @@ func thinSnapshots(dir string, packed *auditfile.Contents) (err error) {
 		if outsideFile || firstOfDay || lastKept.Seq < packed.LastDiscontinuitySeq {
 			lastKept = snapshot
 		} else {
-			err = errors.Join(err, auditdir.RemoveIfExists(snapshot.path()))
+			err = errors.Join(err, auditdir.RemoveIfExists(snapshot.Path()))
 		}
 	}
 	return err
@@ -184,7 +185,7 @@ func dropSnapshots(dir string, drop func(SeatSnapshot) bool) error {
 	err := auditdir.RemoveIfExists(filepath.Join(dir, auditdir.TempName))
 	for _, snapshot := range ListSeatSnapshots(dir) {
 		if drop(snapshot) {
-			err = errors.Join(err, auditdir.RemoveIfExists(snapshot.path()))
+			err = errors.Join(err, auditdir.RemoveIfExists(snapshot.Path()))
 		}
 	}
 	return err
@@ -196,15 +197,21 @@ func (e Erasure) eraseNamesInSnapshots(dir string) error {
 		if snapshot.Seq >= e.NameEraser.Last() {
 			break
 		}
-		copyWithoutNames := func(put func(*fsmpb.Outcome) error) error {
-			return snapshot.Read(func(outcome *fsmpb.Outcome) error {
-				e.NameEraser.EraseOutcome(outcome, snapshot.Seq)
-				return cmp.Or(put(outcome), e.Yield())
-			})
-		}
-		if err := snapshot.write(copyWithoutNames); err != nil {
+		if err := e.copySnapshot(snapshot, dir); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// copySnapshot copies a snapshot into a directory, which may be its own, without the erased names.
+func (e Erasure) copySnapshot(snapshot SeatSnapshot, dir string) error {
+	target := snapshot
+	target.dir = dir
+	return target.write(func(put func(*fsmpb.Outcome) error) error {
+		return snapshot.Read(func(outcome *fsmpb.Outcome) error {
+			e.NameEraser.EraseOutcome(outcome, snapshot.Seq)
+			return cmp.Or(put(outcome), e.Yield())
+		})
+	})
 }

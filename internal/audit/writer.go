@@ -1,6 +1,7 @@
 // Package audit maintains the audit trail in a node's files. The state machine holds only the newest entries. A Writer
 // (writer.go) appends them to files, a Packer (packer.go) compacts closed files, and Erase (erase.go) removes expired
-// entries and forgotten names. seat_snapshot.go saves the starting points of reports.
+// entries and forgotten names. seat_snapshot.go saves the starting points of reports, and a Splicer (splice.go) fills
+// gaps with the entries of other nodes.
 //
 // Package auditfile has the file formats and defines the terms, auditdir lists and reads the files, and fold decides
 // what packing drops. Packages auditindex, verify and export build on those to search, verify and forward the trail.
@@ -66,6 +67,10 @@ func (w *Writer) Append(view *fsm.View) (gap *auditfile.Gap, err error) {
 			_, _, chainAfterGap := view.Chain() // the hash chain before the view's oldest entry
 			gap = &auditfile.Gap{From: w.lastSeq + 1, To: entries[0].Seq - 1, HashAfter: &chainAfterGap}
 			w.reportDiscontinuity(gap.To)
+			// The earlier entries end their file, because those of a rebuilt cluster make way for its backup's.
+			if err := w.Rotate(); err != nil {
+				return gap, err
+			}
 			if err := w.appendLine(auditfile.AppendGap(nil, *gap), gap.To, chainAfterGap); err != nil {
 				return gap, err
 			}

@@ -10,6 +10,7 @@
 //	end      frame of length 0
 //	key      frame, in version 2 alone: the private half of the current signing key, PKCS #8 PEM
 //	seal     frame: a signed document (signed.BackupSeal) with the SHA-256 of all before
+//	history  optional: the audit trail and the statistics (history.go), or those files that are in no Store
 //
 // A frame is a uint32 length and a payload. Numbers are big-endian. The cluster signs the seal with the key that also
 // signs license keys. A backup includes that private key only on request. All functions are safe for concurrent use.
@@ -29,6 +30,7 @@ import (
 	"hash"
 	"io"
 	"io/fs"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -73,6 +75,11 @@ type Stored struct {
 	signed.BackupHeader
 	Path  string
 	Bytes int64
+}
+
+// Store returns the store that a node keeps beside its backup.
+func (s Stored) Store() Store {
+	return Store{Dir: filepath.Dir(s.Path), Cluster: s.Cluster, Node: s.Node}
 }
 
 // SameWriter reports whether one node of one cluster has written both backups.
@@ -167,12 +174,14 @@ type Backup struct {
 	SigningKey ed25519.PrivateKey
 	// TokenKey is the key from which the cluster derived its tokens' secrets. Only WriteForRebuild includes it.
 	TokenKey []byte
-	// Bytes is the length of the file.
-	Bytes uint64
+	// Bytes is the length of the file, and StateBytes its length without the history.
+	Bytes, StateBytes uint64
 	// SHA256 is the checksum of everything before the seal. The seal signs it.
 	SHA256 string
 	// FileSHA256 is the checksum of the whole file, as sha256sum prints it.
 	FileSHA256 string
+	// NeedsStore means that the closed files of the history are in a Store, and not in the backup.
+	NeedsStore bool
 
 	seal string
 }
@@ -181,6 +190,34 @@ type Backup struct {
 // newer build, it wraps ErrNewer or store.ErrSnapshotVersion. Use Verify to check who signed the backup.
 func Read(r io.Reader) (*Backup, error) {
 	in := &frameReader{r: r, checksum: sha256.New()}
+	b, err := in.readState()
+	if err != nil {
+		return nil, err
+	}
+	if err := in.checkHistory(b); err != nil {
+		return nil, err
+	}
+	return b, nil
+}
+
+// ReadState is like Read, but stops before the history. Bytes and FileSHA256 stay unset.
+func ReadState(r io.Reader) (*Backup, error) {
+	return (&frameReader{r: r, checksum: sha256.New()}).readState()
+}
+
+// checkHistory reads the rest of a backup.
+func (in *frameReader) checkHistory(b *Backup) error {
+	rest := &io.LimitedReader{R: io.TeeReader(in.r, in.checksum), N: math.MaxInt64} // it only counts
+	err := ReadHistory(rest)(func(f HistoryFile) error {
+		b.NeedsStore = b.NeedsStore || f.Name == storeMark
+		return nil
+	})
+	b.Bytes = b.StateBytes + uint64(max(math.MaxInt64-rest.N, 0))
+	b.FileSHA256 = hex.EncodeToString(in.checksum.Sum(nil))
+	return err
+}
+
+func (in *frameReader) readState() (*Backup, error) {
 	b := new(Backup)
 	version, err := in.readHeader(&b.BackupHeader)
 	if err != nil {
@@ -310,12 +347,8 @@ func (in *frameReader) readTrailer(b *Backup, version uint32) (bytesBeforeSeal u
 	if err != nil {
 		return 0, err
 	}
-	if n, err := io.ReadFull(in.r, make([]byte, 1)); n > 0 || !errors.Is(err, io.EOF) {
-		return 0, fmt.Errorf("%w: it has extra data after its signature", ErrDamaged)
-	}
 	b.seal = string(seal)
-	b.Bytes = in.bytesRead
-	b.FileSHA256 = hex.EncodeToString(in.checksum.Sum(nil))
+	b.StateBytes = in.bytesRead
 	return bytesBeforeSeal, nil
 }
 
@@ -349,8 +382,8 @@ func (in *frameReader) readFull(b []byte) error {
 // could take a running node's memory.
 const maxLoadedBytes = 32 << 20
 
-// Check verifies that a backup of the given size is complete and signed by one of the keys. It also loads the state,
-// unless the backup is large.
+// Check verifies that a backup is complete and signed by one of the keys. It also loads the state, unless its size is
+// large.
 func Check(r io.Reader, size int64, keys []ed25519.PublicKey) error {
 	r = bufio.NewReader(r)
 	if size <= maxLoadedBytes {
@@ -371,6 +404,9 @@ func Check(r io.Reader, size int64, keys []ed25519.PublicKey) error {
 		return err
 	}
 	if _, err := in.readTrailer(b, version); err != nil {
+		return err
+	}
+	if err := in.checkHistory(b); err != nil {
 		return err
 	}
 	seal, err := signed.VerifyBackupSeal(b.seal, keys)

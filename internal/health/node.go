@@ -131,7 +131,8 @@ func IsSpaceLow(free, size uint64) bool {
 	return size > 0 && (float64(free) < threshold.WarnFreeShare*float64(size) || free < threshold.WarnFreeBytes)
 }
 
-// checkAuditCoverage reports how many days the audit trail will cover, on the node where it covers the fewest.
+// checkAuditCoverage reports how many days the audit trail will cover, on the node where it covers the fewest, and
+// the history that some nodes lack.
 func (r *Report) checkAuditCoverage(s *Snapshot) {
 	var shortest *apiv1.NodeStatus
 	for _, status := range s.Statuses() {
@@ -143,6 +144,7 @@ func (r *Report) checkAuditCoverage(s *Snapshot) {
 		detail, next := noun.AuditCoverage(shortest.ID, shortest.History)
 		r.addFindings([]noun.Finding{{Check: "history", What: detail, Next: next}})
 	}
+	r.addFindings(noun.CheckHistory(s.Members))
 }
 
 // QueryExposure asks for the cluster's exposure: how many of the seats in use would be lost in a network partition

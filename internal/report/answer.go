@@ -89,6 +89,7 @@ func (s Source) Answer(question Question) (*Answer, error) {
 		"week":       run.answerWeek,
 		"seat-hours": run.answerSeatHours,
 	}
+	run.noteFetching(question.From)
 	err := methods[question.Kind]()
 	run.noteRemarks()
 	run.noteUnits()

@@ -121,6 +121,8 @@ type HourlyStats struct {
 	renames     atomic.Pointer[renameLog]
 
 	firstEntryCache auditdir.FirstEntryCache
+	coverageByDay   map[levelKey]dayCoverage
+	fetchingBefore  atomic.Pointer[time.Time]
 
 	mu sync.Mutex
 	// run reads the audit trail. It is nil before the first update and after an error.
@@ -168,8 +170,7 @@ func (h *HourlyStats) Update(view *fsm.View, last uint64, setbacks base.ClockSet
 		err = h.readNewEntries(source, view)
 	}
 	if err != nil {
-		h.run = nil
-		h.lastCountedSeq.Store(0)
+		h.stopRun()
 		return fmt.Errorf("hourly statistics: %w", err)
 	}
 	return nil
@@ -321,10 +322,8 @@ func (h *HourlyStats) loadNewestDay(setbacks base.ClockSetbacks) error {
 // startRun starts a run that continues where the stored statistics end. It begins at a seat snapshot or at the
 // cluster's first entry. If it has neither, it asks for a snapshot, and leaves h.run nil.
 func (h *HourlyStats) startRun(source Source) error {
-	h.run = nil
-	h.todayUnsaved = false
+	h.stopRun()
 	h.setbackSeq = newestSetbackSeq(source.ClockSetbacks)
-	h.lastCountedSeq.Store(0)
 	if err := h.loadNewestDay(source.ClockSetbacks); err != nil {
 		return err
 	}

@@ -47,7 +47,10 @@ type Archive struct {
 	grace      *partitiongrace.Extender
 
 	Trail     *history.Keeper
+	others    otherMembers
 	restoreMu sync.Mutex
+	// imports are the imports of history that go on after their restore has returned.
+	imports sync.WaitGroup
 }
 
 // New returns an Archive. Call OpenTrail before anything else.
@@ -59,7 +62,10 @@ func New(
 	keys *keys.Keys,
 	grace *partitiongrace.Extender,
 ) *Archive {
-	return &Archive{core: core, upgrade: upgrade, timekeeper: timekeeper, writer: writer, keys: keys, grace: grace}
+	return &Archive{
+		core: core, upgrade: upgrade, timekeeper: timekeeper, writer: writer, keys: keys, grace: grace,
+		others: otherMembers{core: core},
+	}
 }
 
 // OpenTrail opens the audit trail, and starts to write it.
@@ -81,13 +87,20 @@ func (a *Archive) OpenTrail() (err error) {
 
 // MaintainTrail runs the maintenance of the audit trail until the node stops.
 func (a *Archive) MaintainTrail() {
-	a.Trail.Maintain(a.core.Ctx, history.Node{
+	a.Trail.Maintain(a.core.Ctx, a.historyNode())
+	a.restoreMu.Lock() // a restore that is under way may still start an import
+	defer a.restoreMu.Unlock()
+	a.imports.Wait()
+}
+
+func (a *Archive) historyNode() history.Node {
+	return history.Node{
 		Log:                 a.core.Log,
 		View:                a.core.View,
 		Pacer:               a.core.Pacer(),
 		EraseRaftDataBefore: a.eraseRaftDataBefore,
 		Stopping:            a.core.Stopping.Load,
-	})
+	}
 }
 
 const daysPerYear = 365
@@ -190,6 +203,10 @@ type RestoreRequest struct {
 	AcceptOverlap bool
 	// UsersAsInBackup undoes the changes to named users (rule B3).
 	UsersAsInBackup bool
+	// History has what follows the backup's seal. If it is nil, that is read from the backup's source.
+	History io.Reader
+	// HistoryOnly takes only the history that the node lacks.
+	HistoryOnly bool
 	// DryRun only checks the backup, and finds the seats at risk.
 	DryRun bool
 }
@@ -205,6 +222,8 @@ type RestoreResult struct {
 	Changes *fsmpb.RestoreChanges
 	// Effects says who gets access back and who doesn't. It is nil for a repeated request.
 	Effects *fsm.RestoreEffects
+	// HistoryWarning says why the cluster doesn't have all of the backup's history, or not yet.
+	HistoryWarning string
 }
 
 // Restore replaces the cluster's contents with a backup. fsm.State.TakeOverFrom says which data is kept. This node
@@ -241,12 +260,26 @@ func (a *Archive) Restore(ctx context.Context, source io.Reader, request Restore
 	if err != nil {
 		return nil, err
 	}
-	return a.replaceState(ctx, b, request)
+	incoming, err := a.receiveHistory(cmp.Or(request.History, source))
+	if err != nil {
+		return nil, err
+	}
+	past := b.State.View().Past()
+	result := &RestoreResult{BackupHeader: b.BackupHeader, View: a.core.View()}
+	if !request.HistoryOnly {
+		result, err = a.replaceState(ctx, b, request)
+	}
+	if err != nil || request.DryRun || incoming.IsEmpty {
+		incoming.Discard()
+		return result, err
+	}
+	result.HistoryWarning = a.importHistory(ctx, incoming, past)
+	return result, nil
 }
 
 // readBackupToRestore reads a backup, and checks that it is intact and comes from the cluster that the request names.
 func readBackupToRestore(source io.Reader, request RestoreRequest, currentView *fsm.View) (*backup.Backup, error) {
-	b, err := backup.Read(source)
+	b, err := backup.ReadState(source)
 	switch {
 	case errors.Is(err, backup.ErrDamaged), errors.Is(err, backup.ErrNewer), errors.Is(err, store.ErrSnapshotVersion):
 		return nil, invalidBackup(err)

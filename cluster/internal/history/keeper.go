@@ -5,7 +5,8 @@
 // snapshot replaces the Raft log entries that made them; AwaitSync waits for that.
 //
 // Maintain does the slow work in the background. It compacts and indexes files, saves the seats from time to time
-// so that reports need not read from the beginning, and erases from disk what the state has erased.
+// so that reports need not read from the beginning, and erases from disk what the state has erased. FetchMissing gets
+// the entries and statistics that the node lacks from the other members, and Import from a backup.
 package history
 
 import (
@@ -14,6 +15,8 @@ import (
 	"crypto/ed25519"
 	"errors"
 	"fmt"
+	"os"
+	"path/filepath"
 	"sync"
 	"time"
 
@@ -51,6 +54,9 @@ type Keeper struct {
 	// signingKey returns the signing key of a view, or nil if the node lacks it.
 	signingKey  func(*fsm.View) ed25519.PrivateKey
 	maintenance *maintenanceState
+	intake      intakeState
+	// wasRebuilt is true if the files had made room for a backup's entries before the node started.
+	wasRebuilt bool
 
 	mu sync.Mutex
 	// changed is signalled whenever a field below changes.
@@ -122,6 +128,9 @@ func openKeeper(o auditdir.Options, log hclog.Logger, fail func(error)) (*Keeper
 	// OnDiscontinuity gets the number of an entry that ends a gap or restores a backup. Earlier entries then no longer
 	// show who holds seats, so maintenance must save a new snapshot of the seats.
 	o.OnDiscontinuity = state.seatSnapshotNeededAt.Store
+	if err := removeIncoming(o.Dir); err != nil {
+		return nil, fmt.Errorf("can't open the audit trail: %w", err)
+	}
 	files, repairs, err := audit.Open(o)
 	if err != nil {
 		return nil, fmt.Errorf("can't open the audit trail: %w", err)
@@ -150,12 +159,16 @@ func openKeeper(o auditdir.Options, log hclog.Logger, fail func(error)) (*Keeper
 		done:           make(chan struct{}),
 	}
 	k.changed = sync.NewCond(&k.mu)
+	_, err = os.Stat(filepath.Join(o.Dir, audit.FormerDir))
+	k.wasRebuilt = err == nil
+	state.lastPersonEntry.Store(k.readErasureProgress().LastPersonEntry)
 	return k, nil
 }
 
 // Submit hands a view to the keeper, with the outcomes of its last log entry if the caller has them. The view replaces
 // the pending one. If that would lose unwritten entries, Submit waits until the keeper has taken the pending view.
 func (k *Keeper) Submit(v *fsm.View, outcomes ...*fsmpb.Outcome) error {
+	k.maintenance.outcomes.InheritedUpTo.Store(v.InheritedTrail().GetLastRow())
 	k.maintenance.outcomes.Add(v.Index(), outcomes)
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -214,8 +227,11 @@ func (k *Keeper) writePending() {
 	}
 	gap, err := k.files.Append(v)
 	if gap != nil {
-		k.log.Warn("this node's audit trail has a gap because the node caught up from a snapshot; "+
-			"other nodes have the missing entries", "from", gap.From, "to", gap.To)
+		k.log.Info("this node's audit trail has a gap, which it fills from other nodes or a backup",
+			"from", gap.From, "to", gap.To)
+		k.maintenance.stats.SetFetching(v.Clock().Wall())
+		k.intake.needsScan.Store(true)
+		k.wakeFetcher()
 	}
 	if err != nil {
 		k.failOnError(err)
@@ -233,6 +249,10 @@ func lastAuditEntryOf(v *fsm.View) uint64 {
 	last, _, _ := v.Chain()
 	return last
 }
+
+// isOfFormerTrail reports whether the node is replaying its log from before a rebuild. The files have other entries
+// under the view's numbers.
+func (k *Keeper) isOfFormerTrail(v *fsm.View) bool { return k.wasRebuilt && v.InheritedTrail() == nil }
 
 func (k *Keeper) takePending() *fsm.View {
 	k.mu.Lock()

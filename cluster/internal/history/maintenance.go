@@ -7,6 +7,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -42,6 +43,8 @@ const (
 // let a query avoid reading the whole trail. A seat snapshot is a file that lists the seats in use at one audit entry,
 // from which a report can start.
 type maintenanceState struct {
+	// mu is held during a round of maintenance, and while history from elsewhere is put in place.
+	mu sync.Mutex
 	// outcomes caches the newest commands' outcomes, so that the index and the statistics needn't decode them again.
 	outcomes        fold.OutcomeCache
 	index           auditindex.Index
@@ -58,8 +61,9 @@ type maintenanceState struct {
 	// of a gap. seatSnapshotEntry is the entry of the newest seat snapshot.
 	seatSnapshotNeededAt, seatSnapshotEntry atomic.Uint64
 	// seatSnapshotMs is the time of the newest seat snapshot, or of the first entry if there is none.
-	seatSnapshotMs   int64
-	lastErasureIndex atomic.Uint64
+	seatSnapshotMs int64
+	// lastErasureIndex and lastPersonEntry are those of the erasureProgress.
+	lastErasureIndex, lastPersonEntry atomic.Uint64
 }
 
 // Node gives Maintain access to its node.
@@ -91,11 +95,15 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 	pause := maintenanceInterval
 	for pace.SleepUntilBeat(ctx, pause) {
 		view := node.View()
+		if k.isOfFormerTrail(view) {
+			continue
+		}
 		yield := node.Pacer.Job(ctx)
 		lastEntry := lastAuditEntryOf(view)
 		if err := k.awaitWritten(ctx, lastEntry); err != nil {
 			return // the node stops
 		}
+		state.mu.Lock()
 		// Update the statistics first, because the later steps may delete entries.
 		err := state.stats.Update(view, lastEntry, view.ClockSetbacks(), yield)
 		// A busy node adds short rounds between the full ones. They update only the statistics and the index.
@@ -111,6 +119,7 @@ func (k *Keeper) Maintain(ctx context.Context, node Node) {
 				state.index.BackfillRequesters(k.dir, view.Clock().WallMs, yield), // the users that Update skipped
 				k.saveDailyRecords(node, view, yield))
 		}
+		state.mu.Unlock()
 		// Drop the cached outcomes that this round has handled. Their number shows how busy the node is.
 		if state.outcomes.DropUpTo(view.Index()) >= busyOutcomes {
 			lastBusyRound = time.Now()
@@ -221,8 +230,8 @@ func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, y
 	k.maintenance.index.ForgetRequesters()
 	progress := k.readErasureProgress()
 	nameEraser := view.Eraser(progress.LastPersonEntry)
-	// Each of the next four steps runs, even if an earlier one has failed.
-	lastDeleted, auditErr := audit.Erase(k.dir, audit.Erasure{
+	// Each of the next steps runs, even if an earlier one has failed.
+	erasure := audit.Erasure{
 		DeleteBeforeMs: view.RetainedFromMs(),
 		Setbacks:       view.ClockSetbacks(),
 		NameEraser:     nameEraser,
@@ -232,7 +241,11 @@ func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, y
 		SignDeletion: func(w *trail.Write) (string, error) {
 			return k.sign(Checkpoint{Entry: w.Seq, Index: w.Index, Chain: w.Chain, DeletedUpToHere: true})
 		},
-	})
+	}
+	lastDeleted, auditErr := audit.Erase(k.dir, erasure)
+	if _, err := audit.Erase(filepath.Join(k.dir, audit.FormerDir), erasure); !errors.Is(err, os.ErrNotExist) {
+		auditErr = errors.Join(auditErr, err)
+	}
 	dayRecordsErr := report.EraseDayRecords(k.dir, nameEraser, view.RetainedFromMs(), yield)
 	indexErr := k.maintenance.index.Trim(k.dir)
 	logErr := node.EraseRaftDataBefore(index)
@@ -253,6 +266,7 @@ func (k *Keeper) eraseFromDisk(ctx context.Context, node Node, view *fsm.View, y
 	if err := atomicfile.Write(filepath.Join(k.dir, erasedFile), text); err != nil {
 		return err
 	}
+	k.maintenance.lastPersonEntry.Store(done.LastPersonEntry)
 	k.maintenance.lastErasureIndex.Store(index)
 	node.Log.Info("erased expired history and the data of erased people from this node",
 		"index", index, "deleted_up_to_row", lastDeleted)

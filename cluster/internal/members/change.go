@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/guard"
+	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/keys"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/pilot"
@@ -36,6 +37,8 @@ type Manager struct {
 	Pilot *pilot.Pilot
 	// ProbeSelf answers a probe without the network. Behind NAT, a node may not reach its own advertised address.
 	ProbeSelf func(context.Context, *clusterpb.ProbeRequest) (*clusterpb.ProbeReply, error)
+	// InventoryOf returns which history a member has, by its reply to a probe or else by its last one.
+	InventoryOf func(id string, reply *clusterpb.ProbeReply) *history.Inventory
 	// changing is held while the leader changes Raft's configuration.
 	changing core.ChanMutex
 

@@ -3,6 +3,7 @@ package members
 import (
 	"context"
 	"maps"
+	"slices"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -10,6 +11,7 @@ import (
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/fitness"
+	"github.com/licet/licet/cluster/internal/history"
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/upgrade"
 	"github.com/licet/licet/internal/system/roundtrip"
@@ -48,6 +50,8 @@ type Member struct {
 	// Links says which other members this member can reach. It is nil if the member has not reported that recently.
 	// Like Site, it may be known although the member is not Reachable.
 	Links *clusterpb.LinkRow
+	// HistoryOnlyHere is the history that no other member has, and HistoryToFetch what the member lacks of theirs.
+	HistoryOnlyHere, HistoryToFetch history.Amount
 	fitness.Health
 }
 
@@ -76,6 +80,7 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 	observer := mgr.core.Observer()
 	links := observer.Links
 	list := make([]Member, len(servers))
+	inventories := make([]*history.Inventory, len(servers))
 	for i, m := range servers {
 		id := string(m.ID)
 		list[i] = Member{ID: id, Address: string(m.Address), Voter: m.Suffrage == raft.Voter, Leader: id == leader}
@@ -84,9 +89,13 @@ func (mgr *Manager) Members(ctx context.Context) ([]Member, error) {
 		if links.HasReported(id) {
 			list[i].Links = links[id]
 		}
+		inventories[i] = mgr.InventoryOf(id, answers[string(m.Address)].Reply)
 		if probe, ok := answers[string(m.Address)]; ok {
 			mgr.fillMemberFromProbe(&list[i], probe)
 		}
+	}
+	for i, own := range inventories {
+		list[i].HistoryOnlyHere, list[i].HistoryToFetch = own.Compare(slices.Concat(inventories[:i], inventories[i+1:]))
 	}
 	return list, nil
 }

@@ -1,20 +1,16 @@
 package server
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto"
-	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"math"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -35,8 +31,6 @@ const (
 	firstBackupDelay   = time.Minute
 	backupPollInterval = time.Second
 	backupRetryDelay   = time.Hour
-	// minFreeBytes is the space that a backup must leave free, because the Raft log may be on the same disk.
-	minFreeBytes = 256 << 20
 )
 
 // backupScheduler writes a node's backups: at the configured interval, and after each restore or change of the
@@ -46,13 +40,17 @@ type backupScheduler struct {
 	log    hclog.Logger
 	last   atomic.Pointer[lastBackup]
 	copier *backupCopier
+	// storedErasure is the index of the last erasure that the store has followed.
+	storedErasure uint64
 }
 
 // lastBackup is the newest backup of this node, and the last failure if none has succeeded since.
 type lastBackup struct {
 	backup.Stored
-	failure  error
-	failedAt time.Time
+	// closedFiles has the version of each file in the backup's store, by path.
+	closedFiles map[string]string
+	failure     error
+	failedAt    time.Time
 }
 
 // newBackupScheduler returns a scheduler that continues from this node's newest backup on disk, if there is one.
@@ -66,11 +64,36 @@ func newBackupScheduler(c config.Config, log hclog.Logger) *backupScheduler {
 	newestFirst, _ := backup.List(c.BackupDir()) // the next backup reports what is wrong with the directory
 	for _, stored := range newestFirst {
 		if stored.Cluster == identity.Cluster && stored.Node == c.Node.ID {
-			b.last.Store(&lastBackup{Stored: stored})
+			b.last.Store(&lastBackup{Stored: stored, closedFiles: closedFilesOf(stored)})
 			break
 		}
 	}
 	return b
+}
+
+func closedFilesOf(stored backup.Stored) map[string]string {
+	versions := map[string]string{}
+	paths, _ := stored.Store().Paths() // the next backup reports what is wrong with the directory
+	for _, path := range paths {
+		if info, err := os.Stat(path); err == nil {
+			versions[path] = fmt.Sprint(info.Size(), "-", info.ModTime().UnixNano())
+		}
+	}
+	return versions
+}
+
+// updateStore makes a store mirror the node's closed files.
+func updateStore(ctx context.Context, node *cluster.Node, store backup.Store) error {
+	history, err := node.BackupHistory(ctx, node.View(), true)
+	if history == nil {
+		return err
+	}
+	return store.Update(history.WhileRoomIn(store.Dir, freeSpace))
+}
+
+func freeSpace(dir string) (uint64, error) {
+	disk, err := cluster.DiskOf(dir)
+	return disk.Free, err
 }
 
 // start writes backups in the background. stop waits for one that is under way. Tests set a short initial delay, which
@@ -78,11 +101,12 @@ func newBackupScheduler(c config.Config, log hclog.Logger) *backupScheduler {
 func (b *backupScheduler) start(ctx context.Context, node *cluster.Node, initialDelay time.Duration) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var running, copying sync.WaitGroup
+	b.copier.updateStore = func(store backup.Store) error { return updateStore(ctx, node, store) }
 	running.Go(func() { b.run(ctx, node, initialDelay) })
 	// Copying has its own goroutine, so that a hanging network share doesn't block the backups.
 	copying.Go(func() {
 		for pace.SleepUntilBeat(ctx, min(initialDelay, backupPollInterval)) {
-			b.copier.copyIfDue(ctx, b.last.Load().Stored, node.Wall)
+			b.copier.copyIfDue(ctx, b.last.Load(), node.Wall)
 		}
 	})
 	return func() {
@@ -101,6 +125,8 @@ type stateGeneration struct {
 	rebuiltAtIndex uint64
 	// signingKeys has the public signing keys, concatenated.
 	signingKeys string
+	// historyArrivals rises when the node has got history that its backups lack.
+	historyArrivals uint64
 }
 
 func (b *backupScheduler) run(ctx context.Context, node *cluster.Node, initialDelay time.Duration) {
@@ -114,7 +140,7 @@ func (b *backupScheduler) run(ctx context.Context, node *cluster.Node, initialDe
 		now := node.Wall()
 		last := *b.last.Load()
 		keys := string(slices.Concat(view.SigningKeys()...))
-		current := stateGeneration{rebuiltAtIndex: view.CountedAt(), signingKeys: keys}
+		current := stateGeneration{view.CountedAt(), keys, node.HistoryArrivals()}
 		// A restart needs no backup, although the node then sees its keys for the first time, and replays a part of its
 		// log that the last backup already includes.
 		backedUp.signingKeys = cmp.Or(backedUp.signingKeys, keys)
@@ -122,21 +148,43 @@ func (b *backupScheduler) run(ctx context.Context, node *cluster.Node, initialDe
 			backedUp.rebuiltAtIndex = current.rebuiltAtIndex
 		}
 		needed := b.isBackupDue(last, now, time.Since(started) >= initialDelay) || current != backedUp
-		if !needed || !canSign(node, view) {
-			continue
+		if needed && canSign(node, view) {
+			backedUp = current
+			b.backUp(ctx, node, view, now)
 		}
-		backedUp = current
-		stored, err := b.writeBackup(node, view, last.Bytes)
-		if err != nil {
-			b.log.Error("no backup was written", "dir", b.config.BackupDir(), "reason", err)
-			last.failure = err
-			last.failedAt = now
-		} else {
-			b.log.Info("backup written and checked", "file", stored.Path, "bytes", stored.Bytes)
-			last = lastBackup{Stored: stored}
-		}
-		b.last.Store(&last)
+		b.followErasure(ctx, node)
 	}
+}
+
+func (b *backupScheduler) backUp(ctx context.Context, node *cluster.Node, view *fsm.View, now time.Time) {
+	last := *b.last.Load()
+	stored, err := b.writeBackup(ctx, node, view, last.Bytes)
+	if stored.Path != "" {
+		b.log.Info("backup written and checked", "file", stored.Path, "bytes", stored.Bytes)
+		last = lastBackup{Stored: stored, closedFiles: closedFilesOf(stored)}
+	}
+	if err != nil && ctx.Err() == nil {
+		b.log.Error("no complete backup was written", "dir", b.config.BackupDir(), "reason", err)
+		last.failure = err
+		last.failedAt = now
+	}
+	b.last.Store(&last)
+}
+
+// followErasure takes from the store what the node has erased from its own files.
+func (b *backupScheduler) followErasure(ctx context.Context, node *cluster.Node) {
+	erased, last := node.Erased(), *b.last.Load()
+	if erased == b.storedErasure || last.Path == "" {
+		return
+	}
+	b.storedErasure = erased
+	if err := updateStore(ctx, node, last.Store()); err != nil && ctx.Err() == nil {
+		b.log.Error("the history in the backups was not updated after an erasure", "reason", err)
+		last.failure = err
+		last.failedAt = node.Wall()
+	}
+	last.closedFiles = closedFilesOf(last.Stored)
+	b.last.Store(&last)
 }
 
 // isBackupDue reports whether it is time to retry a failed backup, or to write the next scheduled one. It compares
@@ -155,51 +203,69 @@ func canSign(node *cluster.Node, v *fsm.View) bool {
 	return err == nil
 }
 
-// writeBackup writes and verifies a backup under a temporary name, then renames it and prunes older backups.
+// writeBackup writes and verifies a backup under a temporary name, then renames it and prunes older backups. If only
+// the history has failed, it returns both a backup without it and the error.
 func (b *backupScheduler) writeBackup(
-	node *cluster.Node, v *fsm.View, expectedBytes int64,
-) (stored backup.Stored, err error) {
+	ctx context.Context, node *cluster.Node, v *fsm.View, expectedBytes int64,
+) (backup.Stored, error) {
 	dir := b.config.BackupDir()
 	if err := os.MkdirAll(dir, 0o700); err != nil {
-		return stored, err
+		return backup.Stored{}, err
 	}
-	neededBytes := uint64(max(0, expectedBytes)) + minFreeBytes
-	if disk, err := cluster.DiskOf(dir); err == nil && disk.Free < neededBytes {
-		return stored, fmt.Errorf("the disk has only %d MiB free", disk.Free>>20)
+	if free, err := freeSpace(dir); err == nil && free < uint64(max(0, expectedBytes))+backup.MinFreeBytes {
+		return backup.Stored{}, fmt.Errorf("the disk has only %d MiB free", free>>20)
 	}
 	// The name is fixed, so that crashes can't pile up half-written files.
 	temporary := filepath.Join(dir, "."+v.ClusterID()+"-"+node.ID())
 	defer func() { _ = os.Remove(temporary) }() // after the rename there is nothing to remove
-	if err := writeAndVerify(temporary, node, v); err != nil {
-		return stored, err
+	var historyErr error
+	err := writeAndVerify(temporary, node, v, func(w io.Writer) error {
+		var history backup.History
+		if history, historyErr = node.BackupHistory(ctx, v, false); history != nil {
+			store := backup.Store{Dir: dir, Cluster: v.ClusterID(), Node: node.ID()}
+			historyErr = backup.WriteHistory(w, store.Absorb(history.WhileRoomIn(dir, freeSpace)))
+		}
+		return historyErr
+	})
+	if err := cmp.Or(err, ctx.Err()); err != nil {
+		return backup.Stored{}, err
 	}
-	if stored, err = backup.Describe(temporary); err != nil {
-		return stored, err
-	}
+	stored, err := backup.Describe(temporary)
 	stored.Path = filepath.Join(dir, backup.FileName(stored.BackupHeader))
-	if err := atomicfile.Rename(temporary, stored.Path); err != nil {
-		return stored, err
+	if err == nil {
+		err = atomicfile.Rename(temporary, stored.Path)
+	}
+	if err != nil {
+		return backup.Stored{}, err
 	}
 	if err := backup.Prune(dir, stored.SameWriter); err != nil {
 		b.log.Warn("old backups were not deleted", "reason", err)
 	}
+	if historyErr != nil {
+		return stored, fmt.Errorf("it lacks the history: %w", historyErr)
+	}
 	return stored, nil
 }
 
-func writeAndVerify(path string, node *cluster.Node, v *fsm.View) (err error) {
+// writeAndVerify leaves the history out if writeHistory fails, because the state matters more.
+func writeAndVerify(path string, node *cluster.Node, v *fsm.View, writeHistory func(io.Writer) error) (err error) {
 	file, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, file.Close()) }()
-	if err := errors.Join(node.Backup(file, v, false), file.Sync()); err != nil { // without the private key
+	backupErr := node.Backup(file, v, false) // without the private key
+	stateBytes, err := file.Seek(0, io.SeekCurrent)
+	if err := cmp.Or(backupErr, err); err != nil {
 		return err
 	}
-	size, err := file.Seek(0, io.SeekCurrent)
-	if err != nil {
+	if writeHistory(file) != nil {
+		err = file.Truncate(stateBytes)
+	}
+	if err := errors.Join(err, file.Sync()); err != nil {
 		return err
 	}
-	return backup.Check(io.NewSectionReader(file, 0, size), size, v.SigningKeys())
+	return backup.Check(io.NewSectionReader(file, 0, math.MaxInt64), stateBytes, v.SigningKeys())
 }
 
 // safeguards reports the state of this node's backups and recovery file, for the cluster's health checks.
@@ -220,160 +286,4 @@ func (b *backupScheduler) safeguards() cluster.Safeguards {
 	}
 	s.RecoveryFileWrittenAt, s.RecoveryFileOutdated = recovery.LastWritten(b.config)
 	return s
-}
-
-const (
-	copyRetryDelay = time.Minute
-	copyTimeout    = time.Hour
-	// maxCommandOutput is how many bytes from the end of a failed command's output are reported.
-	maxCommandOutput = 300
-)
-
-// backupCopier copies a node's newest backup off the machine, using backup.copy_dir and backup.copy_command. It is
-// safe for concurrent use, but calls of copyIfDue must not overlap.
-type backupCopier struct {
-	// stateFile records the last successful copy across restarts.
-	stateFile string
-	log       hclog.Logger
-	settings  atomic.Pointer[config.Backup]
-	last      atomic.Pointer[lastCopy]
-}
-
-// lastCopy is the last copy that succeeded, and the failure since, if any.
-type lastCopy struct {
-	CopiedAt time.Time `json:"at"`
-	// JobHash is a hash of the backup's identity and its destinations.
-	JobHash string `json:"job"`
-	// failure is the error of the last attempt, or "". failedJobHash is that attempt's hash.
-	failure, failedJobHash string
-	failedAt               time.Time
-}
-
-func newBackupCopier(c config.Config, log hclog.Logger) *backupCopier {
-	copier := &backupCopier{stateFile: filepath.Join(c.Node.DataDir, "backup-copy.json"), log: log}
-	last := new(lastCopy)
-	if text, err := os.ReadFile(copier.stateFile); err == nil {
-		_ = json.Unmarshal(text, last) // without it, the backup is copied once more
-	}
-	copier.settings.Store(&c.Backup)
-	copier.last.Store(last)
-	return copier
-}
-
-// copyIfDue copies a backup unless it is already at the current destinations. A failed copy is retried after
-// copyRetryDelay.
-func (c *backupCopier) copyIfDue(ctx context.Context, stored backup.Stored, now func() time.Time) {
-	settings := c.settings.Load()
-	last := *c.last.Load()
-	if stored.Path == "" || !settings.IsCopied() {
-		return
-	}
-	// A job is one backup with its destinations, so a new backup or a changed setting calls for a new copy.
-	identity := fmt.Appendln(nil, stored.Path, stored.Index, settings.CopyDir, settings.CopyCommand)
-	job := fmt.Sprintf("%x", sha256.Sum256(identity))
-	alreadyCopied := job == last.JobHash && last.failure == ""
-	failedRecently := job == last.failedJobHash && now().Sub(last.failedAt).Abs() < copyRetryDelay
-	if alreadyCopied || failedRecently {
-		return
-	}
-	err := errors.Join(copyToDirectory(settings.CopyDir, stored), runCopyCommand(ctx, settings.CopyCommand, stored))
-	switch {
-	case ctx.Err() != nil:
-	// An interrupted copy counts neither as a failure nor as a success.
-	case err != nil:
-		// The error may include a command's output, so make it one line of valid text.
-		reason := strings.Join(strings.Fields(strings.ToValidUTF8(err.Error(), "")), " ")
-		if reason != last.failure {
-			c.log.Error("the backup was not copied off this machine", "reason", reason)
-		}
-		last.failure = reason
-		last.failedJobHash = job
-		last.failedAt = now()
-	default:
-		last = lastCopy{CopiedAt: now().UTC(), JobHash: job}
-		c.log.Info("backup copied", "file", stored.Path)
-		text, _ := json.Marshal(last) // encoding a time and a string can't fail
-		if err := atomicfile.WriteDurably(c.stateFile, text); err != nil {
-			c.log.Warn("the time of the copy was not saved", "reason", err)
-		}
-	}
-	c.last.Store(&last)
-}
-
-// copyToDirectory copies a backup into dir, unless dir is empty. It verifies the copy under a temporary name before
-// it renames the copy and prunes older ones.
-func copyToDirectory(dir string, stored backup.Stored) error {
-	if dir == "" {
-		return nil
-	}
-	temporary := filepath.Join(dir, "."+stored.Cluster+"-"+stored.Node+".copy")
-	defer func() { _ = os.Remove(temporary) }() // after the rename there is nothing to remove
-	_, err := os.Stat(dir)
-	if err == nil {
-		err = copyAndVerify(temporary, stored.Path)
-	}
-	if err == nil {
-		err = atomicfile.Rename(temporary, filepath.Join(dir, filepath.Base(stored.Path)))
-	}
-	if err == nil {
-		err = backup.Prune(dir, stored.SameWriter) // leaves the backups of other nodes alone
-	}
-	if err != nil {
-		return fmt.Errorf("backup.copy_dir: %w", err)
-	}
-	return nil
-}
-
-func copyAndVerify(targetPath, sourcePath string) (err error) {
-	source, err := os.Open(sourcePath)
-	if err != nil {
-		return err
-	}
-	defer func() { _ = source.Close() }() // it was only read
-	target, err := os.OpenFile(targetPath, os.O_RDWR|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	defer func() { err = errors.Join(err, target.Close()) }()
-	sourceHash, targetHash := sha256.New(), sha256.New()
-	size, err := io.Copy(io.MultiWriter(target, sourceHash), source)
-	if err := errors.Join(err, target.Sync()); err != nil {
-		return err
-	}
-	_, err = io.Copy(targetHash, io.NewSectionReader(target, 0, size))
-	if err == nil && !bytes.Equal(sourceHash.Sum(nil), targetHash.Sum(nil)) {
-		return errors.New("the copy differs from the backup")
-	}
-	return err
-}
-
-// runCopyCommand runs backup.copy_command, if that is set. The shell gets the file's name as $1, so it never
-// interprets the name as code.
-func runCopyCommand(ctx context.Context, command string, s backup.Stored) error {
-	if command == "" {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
-	defer cancel()
-	var output tailBuffer
-	//nolint:gosec // G204: the operator has configured it
-	cmd := exec.CommandContext(ctx, "/bin/sh", "-c", command, "sh", s.Path)
-	cmd.Stdout = &output
-	cmd.Stderr = &output
-	cmd.WaitDelay = time.Second
-	killGroupOnCancel(cmd)
-	// ErrWaitDelay means that the command succeeded, but left a process behind that keeps its output open.
-	if err := cmd.Run(); err != nil && !errors.Is(err, exec.ErrWaitDelay) {
-		return fmt.Errorf("backup.copy_command: %w: %s", errors.Join(ctx.Err(), err), output)
-	}
-	return nil
-}
-
-// tailBuffer keeps the last maxCommandOutput bytes that are written to it.
-type tailBuffer []byte
-
-func (t *tailBuffer) Write(p []byte) (int, error) {
-	*t = append(*t, p...)
-	*t = (*t)[max(0, len(*t)-maxCommandOutput):]
-	return len(p), nil
 }

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"crypto/x509"
 	"errors"
@@ -169,12 +170,16 @@ func (n Node) Restore(ctx context.Context, backup io.Reader, request api.Restore
 		return apiv1.Restored{}, err
 	}
 
-	return apiv1.Restored{
+	restored := apiv1.Restored{
 		Cluster: r.Cluster, Node: r.Node, Created: r.Created, Index: r.Index, Digest: r.Digest,
 		NowIndex: r.View.Index(), NowDigest: r.View.Digest().String(), AtRisk: api.SeatsAtRisk(r.Risks),
 		Changes: api.RestoreChanges(r.Changes), ChangesOmitted: r.Changes.GetOmitted(),
 		Warnings: api.RestoreWarnings(r.Effects, r.Created),
-	}, nil
+	}
+	if r.HistoryWarning != "" {
+		restored.Warnings = new(append(*cmp.Or(restored.Warnings, new([]string)), r.HistoryWarning))
+	}
+	return restored, nil
 }
 
 const (
@@ -362,7 +367,7 @@ const copyStopTimeout = 5 * time.Second
 // startAuditExports starts copying the audit trail to the configured file and syslog server, and returns the copiers
 // by target name. stop lets them send the remaining entries, and waits up to copyStopTimeout.
 func startAuditExports(
-	ctx context.Context, c config.Config, log hclog.Logger,
+	ctx context.Context, c config.Config, view func() *fsm.View, log hclog.Logger,
 ) (copiers map[string]*export.Copier, stop func(), err error) {
 	copiers = make(map[string]*export.Copier)
 	if c.Audit.CopyFile != "" {
@@ -381,6 +386,7 @@ func startAuditExports(
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	var running sync.WaitGroup
 	for _, copier := range copiers {
+		copier.InheritedUpTo = func() uint64 { return view().InheritedTrail().GetLastRow() }
 		running.Go(func() { copier.Run(ctx) })
 	}
 	return copiers, func() {

@@ -251,6 +251,19 @@ func addMaintenanceStatus(member *apiv1.Member, m cluster.Member) {
 			HasAuthority:         s.HasCAKey,
 		}
 	}
+	amountOf := func(entries, hours uint64) *apiv1.HistoryAmount {
+		if entries+hours == 0 {
+			return nil
+		}
+		return &apiv1.HistoryAmount{Entries: entries, Hours: hours}
+	}
+	history := apiv1.MemberHistory{
+		OnlyHere: amountOf(m.HistoryOnlyHere.Entries, m.HistoryOnlyHere.Hours),
+		Fetching: amountOf(m.HistoryToFetch.Entries, m.HistoryToFetch.Hours),
+	}
+	if history != (apiv1.MemberHistory{}) {
+		member.History = &history
+	}
 	if g := m.Gossip; g != nil {
 		member.Gossip = &apiv1.MemberGossip{Address: g.Address, NoTCP: g.NoTcp, NoUDP: g.NoUdp}
 	}

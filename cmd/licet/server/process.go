@@ -133,7 +133,7 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 	if err != nil {
 		return errors.Join(err, listener.Close())
 	}
-	auditExports, stopAuditExports, err := startAuditExports(ctx, c, log.Named("audit"))
+	auditExports, stopAuditExports, err := startAuditExports(ctx, c, node.View, log.Named("audit"))
 	if err != nil {
 		return errors.Join(err, listener.Close(), node.Stop(ctx))
 	}

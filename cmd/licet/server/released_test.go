@@ -45,7 +45,7 @@ func TestBackupCopyOfReleases(t *testing.T) {
 	copied := time.Date(2026, 12, 30, 3, 0, 0, 0, time.UTC)
 	stored := backup.Stored{Path: "/var/lib/licet/backups/lyon.backup"}
 	stored.Index = 42
-	copier.copyIfDue(t.Context(), stored, func() time.Time { return copied.Add(time.Hour) })
+	copier.copyIfDue(t.Context(), &lastBackup{Stored: stored}, func() time.Time { return copied.Add(time.Hour) })
 	if last := copier.last.Load(); !last.CopiedAt.Equal(copied) || last.failure != "" {
 		t.Errorf("the last copy is %+v", last)
 	}

@@ -373,6 +373,18 @@ func ReadCheckpoints(dir string) (list []string, err error) {
 	return list, nil
 }
 
+// MoveCheckpoints moves a directory's checkpoints to another one.
+func MoveCheckpoints(dir, to string) (err error) {
+	replaceMu.Lock()
+	defer replaceMu.Unlock()
+	for _, name := range []string{DeletionCheckpointFile, olderCheckpointFile, checkpointFile} {
+		if moveErr := os.Rename(filepath.Join(dir, name), filepath.Join(to, name)); !os.IsNotExist(moveErr) {
+			err = errors.Join(err, moveErr)
+		}
+	}
+	return err
+}
+
 // SplitCheckpoints splits the text of a checkpoint file into its documents, one for each line.
 func SplitCheckpoints(text string) []string {
 	return strings.FieldsFunc(text, func(r rune) bool { return r == '\n' || r == '\r' })

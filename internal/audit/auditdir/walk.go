@@ -41,6 +41,7 @@ func Walk(dir string, after uint64, visit func(w *trail.Write, hashBefore *audit
 		if w.done {
 			break
 		}
+		w.afterSeq = max(w.afterSeq, w.lastVisitedSeq) // files overlap while a gap is being filled
 	}
 	return nil
 }
@@ -83,6 +84,8 @@ type walker struct {
 	afterSeq uint64
 	visit    func(*trail.Write, *auditfile.Hash) bool
 	done     bool
+	// lastVisitedSeq is 0 before the first entry.
+	lastVisitedSeq uint64
 	// previousLine is the line before the current one. previousEntry is its entry, if that was visited.
 	previousLine  []byte
 	previousEntry *trail.Write
@@ -144,6 +147,7 @@ func (w *walker) visitEntry(entry *trail.Write, hashBefore *auditfile.Hash) {
 			hashBefore = &entry.Fold.PreviousChain
 		}
 	}
+	w.lastVisitedSeq = entry.Seq
 	w.done = !w.visit(entry, hashBefore)
 }
 

@@ -56,6 +56,8 @@ type Contents struct {
 	// SignedCheckpoint is the node's signature of LastSeq, LastHash and KeptHash.
 	SignedCheckpoint string `json:"seal"`
 	FirstEntryMs     int64  `json:"from_ms"`
+	// Spliced marks a file that a node has cut from another file, to fill a gap. Its hash of kept entries starts anew.
+	Spliced bool `json:"spliced,omitempty"`
 	// LastDiscontinuitySeq is the entry number of the last gap or restored backup, in this file or an earlier one.
 	LastDiscontinuitySeq uint64      `json:"broken,omitempty"`
 	FiltersCRC           uint32      `json:"filters_crc"`

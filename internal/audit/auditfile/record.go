@@ -142,6 +142,14 @@ func (r Record) LastSeq() uint64 {
 	return r.Entry.Seq
 }
 
+// HashAfter returns the chain hash after an entry or a gap, or nil if it is unknown.
+func (r Record) HashAfter() *Hash {
+	if r.Gap != nil {
+		return r.Gap.HashAfter
+	}
+	return &r.Entry.Chain
+}
+
 // ErrNewerVersion means that a newer version of licet wrote the data.
 var ErrNewerVersion = errors.New("it was written by a newer version of licet; use that version")
 
@@ -355,6 +363,15 @@ func PeekSeq(text []byte) uint64 {
 		}
 	}
 	return 0
+}
+
+// PeekGap returns the gap that a line records, or nil if it is any other line.
+func PeekGap(text []byte) *Gap {
+	if !bytes.HasPrefix(text, []byte(`{"gap":`)) {
+		return nil
+	}
+	gap, _ := decodeGap(text) // verification reports a damaged line
+	return gap
 }
 
 // AppendHeader appends the first line of a file to b.

@@ -71,6 +71,9 @@ type Copier struct {
 	OnFailure  func(error)
 	OnRecovery func()
 	OnLoss     func(from, to uint64)
+	// InheritedUpTo returns the last entry that a rebuilt cluster has from its backup. Those were the lost cluster's to
+	// copy. It may be nil.
+	InheritedUpTo func() uint64
 
 	mu       sync.Mutex
 	progress Progress
@@ -229,6 +232,10 @@ func (c *Copier) readBatch() (entries []Outgoing, more bool, err error) {
 	if c.SkipRoutineEntries {
 		list, _, _ := auditdir.ListFiles(c.Dir) // Walk reports what is wrong with the directory
 		folding = auditdir.AllowsFolding(list)
+	}
+	if c.InheritedUpTo != nil && c.InheritedUpTo() > c.lastRead {
+		c.lastRead, c.firstSkipped = c.InheritedUpTo(), 0
+		c.lossCountedUpTo = max(c.lossCountedUpTo, c.lastRead)
 	}
 	size := 0
 	err = auditdir.Walk(c.Dir, c.lastRead, func(entry *trail.Write, hashBefore *auditfile.Hash) bool {

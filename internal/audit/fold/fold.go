@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/protobuf/encoding/protowire"
@@ -129,6 +130,9 @@ const maxOutcomes = 50_000
 // OutcomeCache holds the state machine's decoded outcomes until the index and the hourly statistics have processed
 // them, which saves decoding them from the audit entries. The zero value is ready. It is safe for concurrent use.
 type OutcomeCache struct {
+	// InheritedUpTo is the last entry that a rebuilt cluster has from its backup. Those have another log's indexes.
+	InheritedUpTo atomic.Uint64
+
 	mu      sync.Mutex
 	entries []logEntryOutcomes
 	size    int
@@ -173,7 +177,7 @@ func (c *OutcomeCache) DropUpTo(index uint64) (dropped int) {
 // must not change the result.
 func (c *OutcomeCache) OutcomeOf(entry *trail.Write) (*fsmpb.Outcome, error) {
 	// A cached outcome still has the names that were erased from its entry, and is that of a whole request.
-	if c != nil && !entry.Erased() && !entry.IgnoredByRetries {
+	if c != nil && !entry.Erased() && !entry.IgnoredByRetries && entry.Seq > c.InheritedUpTo.Load() {
 		if o := c.lookUp(entry); o != nil {
 			return o, nil
 		}

@@ -268,27 +268,10 @@ func checkWithCheckpoints(dir string, anchors *TrustAnchors) (*Report, error) {
 // directories, and subtracts what any of them has.
 func (s *Summary) collectGaps(between []auditfile.Gap) {
 	missing := between
+	var verified []auditfile.Gap
 	for _, r := range s.Reports {
-		for _, g := range r.Gaps {
-			missing = append(missing, auditfile.Gap{From: g.From, To: g.To})
-		}
+		missing = append(missing, r.Gaps...)
+		verified = append(verified, r.verifiedRanges...)
 	}
-	for _, r := range s.Reports {
-		for _, verified := range r.verifiedRanges {
-			var rest []auditfile.Gap
-			for _, g := range missing {
-				rest = append(rest, subtractRange(g, verified)...)
-			}
-			missing = rest
-		}
-	}
-	// Merge the gaps that overlap or touch. For example, 3-5 and 6-9 become 3-9.
-	slices.SortFunc(missing, func(a, b auditfile.Gap) int { return cmp.Compare(a.From, b.From) })
-	for _, gap := range missing {
-		if last := len(s.Gaps) - 1; last >= 0 && s.Gaps[last].To >= gap.From-1 {
-			s.Gaps[last].To = max(s.Gaps[last].To, gap.To)
-		} else {
-			s.Gaps = append(s.Gaps, gap)
-		}
-	}
+	s.Gaps = auditfile.Union(missing...).Without(auditfile.Union(verified...))
 }

@@ -26,7 +26,7 @@ func Check(dir string, keys []ed25519.PublicKey) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &verifier{Dir: dir, keys: keys, deletion: auditdir.ReadDeletionCheckpoint(dir)}
+	v := &verifier{Dir: dir, keys: keys, deletion: auditdir.ReadDeletionCheckpoint(dir), yield: func() error { return nil }}
 	for _, f := range damaged {
 		v.DamagedCopies = append(v.DamagedCopies, filepath.Base(f.Path))
 	}
@@ -45,6 +45,20 @@ func Check(dir string, keys []ed25519.PublicKey) (*Report, error) {
 	return &v.Report, nil
 }
 
+// CheckPacked verifies one packed file by itself, and returns its first fault. yield is called between blocks.
+func CheckPacked(f auditdir.File, keys []ed25519.PublicKey, yield func() error) error {
+	v := &verifier{keys: keys, yield: yield}
+	if err := v.checkFile(f, false); err != nil {
+		return err
+	}
+	v.expectedStartSeq = 0 // the files before it are not part of the check
+	v.finish()
+	if len(v.Faults) > 0 {
+		return fmt.Errorf("%w: %s", auditfile.ErrDamaged, v.Faults[0].Text)
+	}
+	return nil
+}
+
 // verifier fills in a Report while it reads a directory. It records each fault and continues.
 type verifier struct {
 	Report
@@ -54,6 +68,7 @@ type verifier struct {
 	// oldestFileDeleted is true if the node deleted its oldest file during the check, which is not a fault.
 	oldestFileDeleted bool
 	keys              []ed25519.PublicKey
+	yield             func() error
 	// deletion certifies the deletion of entries at the end of their retention period. Its Cut is false if there
 	// was none, and its Row is the last deleted entry.
 	deletion signed.Checkpoint
@@ -230,25 +245,13 @@ func (v *verifier) checkEntry(entry *trail.Write) {
 func (v *verifier) reportOutOfOrder(seq uint64) {
 	for i, gap := range v.missing {
 		if gap.From <= seq && seq <= gap.To {
-			stillMissing := subtractRange(gap, auditfile.Gap{From: seq, To: seq})
+			stillMissing := auditfile.Ranges{gap}.Without(auditfile.Ranges{{From: seq, To: seq}})
 			v.missing = slices.Replace(v.missing, i, i+1, stillMissing...)
 			v.addFaultf(seq, "entry %d is out of order: it appears after entry %d", seq, v.NextSeq-1)
 			return
 		}
 	}
 	v.addFaultf(seq, "entry %d appears twice", seq)
-}
-
-// subtractRange returns the parts of base that are outside removed.
-func subtractRange(base, removed auditfile.Gap) []auditfile.Gap {
-	var rest []auditfile.Gap
-	if base.From < removed.From {
-		rest = append(rest, auditfile.Gap{From: base.From, To: min(base.To, removed.From-1)})
-	}
-	if base.To > removed.To {
-		rest = append(rest, auditfile.Gap{From: max(base.From, removed.To+1), To: base.To})
-	}
-	return rest
 }
 
 // finish reports the missing entries, and sorts the faults.
@@ -390,8 +393,12 @@ func (v *verifier) checkPacked(source *os.File, f auditdir.File) error {
 	} else if err != nil {
 		return err
 	}
-	if complete {
+	if reader.Spliced {
+		v.SplicedFiles++
+	} else if complete {
 		v.packs = append(v.packs, packSummary{reader.FirstSeq, v.NextSeq - 1, kept})
+	}
+	if complete {
 		v.checkPackCheckpoint(reader, kept)
 	}
 	return nil
@@ -403,6 +410,7 @@ func (v *verifier) checkBlocks(reader *auditfile.PackReader) (kept auditfile.Hex
 	complete = true
 	for i := range reader.Blocks {
 		records, err := reader.ReadBlock(i)
+		err = cmp.Or(err, v.yield())
 		if errors.Is(err, auditfile.ErrDamaged) {
 			v.addFaultf(reader.BlockRange(i).From, "%s altered or damaged", rangeWithVerb(reader.BlockRange(i)))
 			v.NextSeq = max(v.NextSeq, reader.BlockRange(i).To+1)
@@ -494,6 +502,9 @@ type Report struct {
 	FoldedEntries uint64 `json:"folded,omitempty"`
 	// ErasedEntries is how many entries had names taken out. Only the cluster's keys prove what these entries say.
 	ErasedEntries uint64 `json:"erased,omitempty"`
+	// SplicedFiles counts the files that the node has put together to fill a gap. Each is signed by itself, so its
+	// earlier checkpoints don't cover what was folded in them.
+	SplicedFiles uint64 `json:"spliced,omitempty"`
 	// LastExpiredSeq is the last entry that was deleted at the end of its retention period, according to a checkpoint.
 	LastExpiredSeq uint64 `json:"cut,omitempty"`
 	// Faults is empty if the hash chain, the headers and the checkpoints all agree.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -45,6 +46,37 @@ func CheckSafeguards(members []member, now time.Time) (findings []Finding) {
 	}
 	candidates := []Finding{checkLastBackup(members, now), checkLastCopy(members, now), checkRecoveryFile(members)}
 	return append(findings, slices.DeleteFunc(candidates, func(f Finding) bool { return f.What == "" })...)
+}
+
+// CheckHistory warns of history that only one member has, and says who is still fetching some.
+func CheckHistory(members []member) (findings []Finding) {
+	for _, m := range members {
+		history := orZero(m.History)
+		if history.OnlyHere != nil {
+			findings = append(findings, Finding{
+				"history",
+				fmt.Sprintf("only %s has %s", m.ID, DescribeHistory(history.OnlyHere)),
+				"Keep " + m.ID + " running until the other nodes have fetched that history. If they don't, see their logs.",
+			})
+		}
+		if history.Fetching != nil {
+			what := fmt.Sprintf("%s is still fetching %s", m.ID, DescribeHistory(history.Fetching))
+			findings = append(findings, Finding{Check: "history", What: what})
+		}
+	}
+	return findings
+}
+
+// DescribeHistory returns, for example, "12 audit entries and 3 hours of statistics".
+func DescribeHistory(amount *apiv1.HistoryAmount) string {
+	var parts []string
+	if amount.Entries > 0 {
+		parts = append(parts, fmt.Sprint(amount.Entries, " audit ", humanize.PluralWord(amount.Entries, "entry", "entries")))
+	}
+	if amount.Hours > 0 {
+		parts = append(parts, humanize.Plural(amount.Hours, "hour")+" of statistics")
+	}
+	return strings.Join(parts, " and ")
 }
 
 // memberWithLatest returns the member for which timeOf returns the latest time, or nil if none has a time.

@@ -117,7 +117,28 @@ func clusterRemove(s *command.Session, id string) error {
 	confirmation := "Member " + id + " was removed. Its disk still holds the operator token, the signing key and, " +
 		"if the cluster was created with `licet init`, the key of the certificate authority.\n" +
 		"next: Wipe that disk. If you can't, run `licet cluster revoke-node " + id + "` as root on a node."
+	warnOfLostHistory(s, id)
 	return command.Change1(s, (*client.Client).RemoveMember, id).Print(confirmWith(confirmation))
+}
+
+// warnOfLostHistory warns if a member that is about to go has history that no other member has. An empty id means the
+// node that responds.
+func warnOfLostHistory(s *command.Session, id string) {
+	c, err := s.Client()
+	if err != nil {
+		return // the removal reports that
+	}
+	answer, err := c.Members(s.Ctx())
+	if err != nil {
+		return
+	}
+	for _, m := range answer.Value.Members {
+		if m.ID == cmp.Or(id, answer.Node) && m.History != nil && m.History.OnlyHere != nil {
+			s.PrintWarnings([]string{fmt.Sprintf("Only %s has %s. To keep that history, take a backup that %[1]s has "+
+				"written, and run `licet cluster restore --history-only` with it.",
+				m.ID, noun.DescribeHistory(m.History.OnlyHere))})
+		}
+	}
 }
 
 func clusterJoinToken(s *command.Session, id string) error {
@@ -153,5 +174,6 @@ func clusterLeave(s *command.Session) error {
 			"%s: there are %d endpoints, so it is unclear which node should leave", s.Name(), n)
 	}
 	confirmation := "The node at " + options.Endpoints[0] + " left the cluster and is stopping."
+	warnOfLostHistory(s, "")
 	return command.Change(s, (*client.Client).Leave).Print(confirmWith(confirmation))
 }

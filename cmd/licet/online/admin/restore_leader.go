@@ -1,7 +1,6 @@
 package admin
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/rand"
@@ -24,7 +23,7 @@ const leaderPollInterval = 500 * time.Millisecond
 // restoreThroughLeader uploads a backup to the leader. Nodes don't forward a restore, so after a failure that another
 // leader may not have, it looks for the leader again, for as long as the timeout. All uploads have the same request id.
 func restoreThroughLeader(
-	s *command.Session, request client.RestoreOf, content []byte,
+	s *command.Session, request client.RestoreOf, content upload,
 ) (*client.Answer[apiv1.Restored], error) {
 	ctx, err := s.WriteContext()
 	if err != nil {
@@ -62,7 +61,7 @@ type restoration struct {
 	session *command.Session
 	client  *client.Client
 	request client.RestoreOf
-	content []byte
+	content upload
 	// mayRetry is true if the last upload has failed without a decision about the backup.
 	mayRetry bool
 	// inDoubt is the error of an upload that may have been restored.
@@ -88,8 +87,10 @@ func (r *restoration) attempt(ctx context.Context, deadline time.Time) (*client.
 			abandon()
 		}
 	}()
-	progress := r.session.NewByteProgress("restore", r.request.Bytes)
-	r.request.Backup = io.TeeReader(bytes.NewReader(r.content), progress)
+	source, size := r.content.open()
+	defer source.Close()
+	progress := r.session.NewByteProgress("restore", size)
+	r.request.Backup, r.request.Bytes = io.TeeReader(source, progress), size
 	answer, err := leader.client.Restore(ctx, r.request)
 	progress.Done()
 

@@ -453,6 +453,10 @@ func showReport(p *command.Page, report *verify.Report) {
 		p.SafeLine("note: %s: entries up to %d were deleted at the end of their retention period",
 			report.Dir, report.LastExpiredSeq)
 	}
+	if report.SplicedFiles > 0 {
+		p.SafeLine("note: %s: the node has filled a gap, and signed %s for that", report.Dir,
+			humanize.Plural(report.SplicedFiles, "file"))
+	}
 	if report.ErasedEntries > 0 {
 		p.SafeLine("note: %s: names were erased from %s", report.Dir, formatEntryCount(report.ErasedEntries))
 	}

@@ -279,7 +279,7 @@ const maxBackupSize = 64 << 20
 func DownloadBackup(req *web.Request) (*ui.Page, error) {
 	name := req.Now.In(req.Zone).Format("licet-2006-01-02-1504.backup")
 	return req.StreamFile(name, func(w io.Writer) (*client.Answer[struct{}], error) {
-		return req.Client.Backup(req.Ctx, w)
+		return req.Client.Backup(req.Ctx, w, client.WithHistory())
 	})
 }
 

@@ -1,0 +1,91 @@
+package archive
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"time"
+
+	"github.com/licet/licet/cluster/internal/failure"
+	"github.com/licet/licet/cluster/internal/history"
+	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/internal/backup"
+	"github.com/licet/licet/internal/system/pace"
+)
+
+const (
+	// importWait is how long a restore waits for its history to be checked and put in place.
+	importWait = 30 * time.Second
+	// exportWait is how long a backup waits for an erasure to reach the node's files.
+	exportWait, exportPoll = 5 * time.Second, 100 * time.Millisecond
+)
+
+// History returns the history that belongs into a backup of a view. With closedOnly, it leaves out the files that still
+// grow. It returns nil while nodes of 0.9.0 may have to read the backup. Errors are *failure.Error.
+func (a *Archive) History(ctx context.Context, v *fsm.View, closedOnly bool) (backup.History, error) {
+	if !v.HasRule(rules.RebuildsContinueTheTrail) {
+		return nil, nil
+	}
+	for deadline := time.Now().Add(exportWait); !a.Trail.IsExportable(v); {
+		if time.Now().After(deadline) || !pace.Sleep(ctx, exportPoll) {
+			fault := failure.Errorf(failure.NotReady, "No backup was written, because %v.", history.ErrNotReady)
+			fault.Advice = "Try again in a few minutes, or leave out the history."
+			return nil, fault
+		}
+	}
+	return a.Trail.Export(ctx, v, closedOnly, a.core.Pacer().Job(ctx)), nil
+}
+
+// receiveHistory stores the history of a backup. Errors are *failure.Error or come from source.
+func (a *Archive) receiveHistory(source io.Reader) (*history.Incoming, error) {
+	o := a.core.Options
+	incoming, err := a.Trail.Receive(backup.ReadHistory(source).WhileRoomIn(o.DataDir, o.FreeSpace))
+	_, isLocal := errors.AsType[*fs.PathError](err)
+	switch {
+	case errors.Is(err, backup.ErrDamaged):
+		return nil, invalidBackup(err)
+	case isLocal:
+		fault := failure.Errorf(failure.StorageFailed, "Nothing was changed: the history was not stored: %v.", err)
+		fault.Advice = "Free some space on the leader's disk, or restore with --without-history."
+		return nil, fault
+	}
+	return incoming, err
+}
+
+// importHistory takes the history of a restored backup, and returns a warning for the operator or "".
+func (a *Archive) importHistory(ctx context.Context, incoming *history.Incoming, past *fsm.Past) string {
+	view := a.core.View()
+	if !view.HasRule(rules.RebuildsContinueTheTrail) {
+		incoming.Discard()
+		return "The backup's history was left out. Run `licet cluster finalise`, and restore it with --history-only."
+	}
+	done := make(chan error, 1)
+	a.imports.Go(func() {
+		err := a.Trail.Import(a.core.Ctx, a.historyNode(), incoming, past)
+		if err != nil {
+			a.core.Log.Error("some of the backup's history was not restored", "reason", err)
+		} else {
+			a.core.Log.Info("the backup's history was restored")
+		}
+		done <- err
+	})
+	select {
+	case err := <-done:
+		if err != nil {
+			return fmt.Sprintf("Some of the backup's history was not restored: %.1000v. "+
+				"Restore another copy of the backup with --history-only.", err)
+		}
+	case <-ctx.Done():
+	case <-time.After(importWait):
+		return fmt.Sprintf("Node %s is still checking the backup's history, and logs when it has finished. "+
+			"If the node stops before that, restore the backup again with --history-only.", a.core.Options.ID)
+	}
+	if eraser, _ := view.EraserForHistoryOf(past); eraser == nil {
+		return "The cluster keeps its own audit trail, and has taken only the statistics from the backup. " +
+			"Only a new cluster continues another cluster's audit trail."
+	}
+	return ""
+}
