@@ -35,7 +35,7 @@ func TestExitCodes(t *testing.T) {
 			body := `{"type":"t","title":"T","status":1,"detail":"Because of it.","code":"` + code + `","request_id":"X","next":"Do."}`
 			f := commandtest.NewFake(t, status, body)
 			f.Header = map[string]string{"Retry-After": "60"}
-			environ := append(commandtest.EnvironFor(f.Server), "LICET_TIMEOUT=300ms")
+			environ := append(commandtest.EnvironFor(f.Server), "LICET_TIMEOUT=50s") // too short for that retry
 			got := run(t, environ, "instance", "delete", "7", "--request-id", "one")
 			if got.Code != exit || got.Out != "" || !strings.HasPrefix(got.Err, "licet: ") ||
 				!strings.Contains(got.Err, "Because of it") {

@@ -73,6 +73,7 @@ func simulate(o Options, template *fsm.View, publish func(*fsm.View) error) (*Hi
 	}
 	c.runScheduledEvents(publish)
 	if c.err == nil {
+		c.fail(publish(c.state.View())) // a state drops its audit entries after some hours
 		c.now = c.Until
 		if isCompany := c.Customers == 0 && c.People > 0; isCompany {
 			c.setPrices()

@@ -49,8 +49,6 @@ type Archive struct {
 	Trail     *history.Keeper
 	others    otherMembers
 	restoreMu sync.Mutex
-	// imports are the imports of history that go on after their restore has returned.
-	imports sync.WaitGroup
 }
 
 // New returns an Archive. Call OpenTrail before anything else.
@@ -86,12 +84,7 @@ func (a *Archive) OpenTrail() (err error) {
 }
 
 // MaintainTrail runs the maintenance of the audit trail until the node stops.
-func (a *Archive) MaintainTrail() {
-	a.Trail.Maintain(a.core.Ctx, a.historyNode())
-	a.restoreMu.Lock() // a restore that is under way may still start an import
-	defer a.restoreMu.Unlock()
-	a.imports.Wait()
-}
+func (a *Archive) MaintainTrail() { a.Trail.Maintain(a.core.Ctx, a.historyNode()) }
 
 func (a *Archive) historyNode() history.Node {
 	return history.Node{

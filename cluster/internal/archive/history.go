@@ -62,23 +62,15 @@ func (a *Archive) importHistory(ctx context.Context, incoming *history.Incoming,
 		incoming.Discard()
 		return "The backup's history was left out. Run `licet cluster finalise`, and restore it with --history-only."
 	}
-	done := make(chan error, 1)
-	a.imports.Go(func() {
-		err := a.Trail.Import(a.core.Ctx, a.historyNode(), incoming, past)
-		if err != nil {
-			a.core.Log.Error("some of the backup's history was not restored", "reason", err)
-		} else {
-			a.core.Log.Info("the backup's history was restored")
-		}
-		done <- err
-	})
 	select {
-	case err := <-done:
+	case err := <-a.Trail.Import(incoming, past):
 		if err != nil {
 			return fmt.Sprintf("Some of the backup's history was not restored: %.1000v. "+
 				"Restore another copy of the backup with --history-only.", err)
 		}
 	case <-ctx.Done():
+	case <-a.core.Ctx.Done():
+		return "The node has stopped before it had the history. Restore the backup again with --history-only."
 	case <-time.After(importWait):
 		return fmt.Sprintf("Node %s is still checking the backup's history, and logs when it has finished. "+
 			"If the node stops before that, restore the backup again with --history-only.", a.core.Options.ID)

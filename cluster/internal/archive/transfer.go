@@ -60,7 +60,7 @@ func (m *otherMembers) inventoryOf(id string, reply *clusterpb.ProbeReply) *hist
 func (m *otherMembers) Inventories(ctx context.Context) map[string]*history.Inventory {
 	inventories := map[string]*history.Inventory{}
 	for _, id := range core.IDs(m.core.OtherMembers()) {
-		inventories[id] = nil
+		inventories[id] = m.inventoryOf(id, nil)
 	}
 	request := m.core.NewProbeRequest()
 	request.Thorough = true

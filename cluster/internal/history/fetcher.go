@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -26,11 +25,13 @@ const (
 	minFetchDelay, maxFetchDelay = time.Second, time.Minute
 	// daysPerFetch is how many days of statistics a node asks for at once.
 	daysPerFetch = 100
+	// maxWaitingImports bounds the backups whose history waits on the disk.
+	maxWaitingImports = 2
 )
 
 // Members gives the fetcher access to the other nodes.
 type Members interface {
-	// Inventories returns each other member's inventory by id. It is nil if the member has not sent one.
+	// Inventories returns each other member's latest inventory by id. It is nil if the member has sent none.
 	Inventories(ctx context.Context) map[string]*Inventory
 	// Fetch returns the result of a member's ExportPart.
 	Fetch(ctx context.Context, id string, entry uint64, days []time.Time) backup.History
@@ -42,9 +43,9 @@ type intakeState struct {
 	// needsScan is set when gaps may be out of date. isWoken ends the fetcher's pause.
 	needsScan, isWoken atomic.Bool
 	arrivals           atomic.Uint64
+	imports            chan *Incoming
 
-	// mu is held during a round of fetching or an import, and guards the fields below.
-	mu   sync.Mutex
+	// The fields below belong to FetchMissing.
 	gaps auditfile.Ranges
 	// unwantedUpTo is the last entry that has expired, or for which there is no room.
 	unwantedUpTo uint64
@@ -85,12 +86,12 @@ func (k *Keeper) lastEntryWithoutNewGap() uint64 {
 
 func (k *Keeper) wakeFetcher() { k.intake.isWoken.Store(true) }
 
-// FetchMissing gets the history that the node lacks from the other members, until the node stops.
+// FetchMissing gets the history that the node lacks from the other members, and runs imports, until the node stops.
 func (k *Keeper) FetchMissing(ctx context.Context, node Node, members Members) {
 	var due time.Time
 	delay := minFetchDelay
 	reported := ""
-	for pace.SleepUntilBeat(ctx, minFetchDelay) {
+	for k.awaitBeat(ctx, node) {
 		if !k.canFetch(node.View()) {
 			continue
 		}
@@ -109,6 +110,17 @@ func (k *Keeper) FetchMissing(ctx context.Context, node Node, members Members) {
 	}
 }
 
+// awaitBeat waits for a moment, or runs an import instead. It returns false if the node stops.
+func (k *Keeper) awaitBeat(ctx context.Context, node Node) bool {
+	select {
+	case in := <-k.intake.imports:
+		k.runImport(ctx, node, in)
+	case <-time.After(pace.UntilBeat(minFetchDelay)):
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
 func (k *Keeper) canFetch(v *fsm.View) bool {
 	// The nodes of 0.9.0 can neither send history nor verify a spliced file.
 	return v.HasRule(rules.RebuildsContinueTheTrail) && k.signingKey(v) != nil && !k.isOfFormerTrail(v)
@@ -118,8 +130,6 @@ func (k *Keeper) canFetch(v *fsm.View) bool {
 func (k *Keeper) Arrivals() uint64 { return k.intake.arrivals.Load() }
 
 func (k *Keeper) fetchRound(ctx context.Context, node Node, members Members) error {
-	k.intake.mu.Lock()
-	defer k.intake.mu.Unlock()
 	err := k.takeStock(ctx, node)
 	if err != nil || k.Inventory() == nil {
 		return err
@@ -140,8 +150,9 @@ func (k *Keeper) fetchRound(ctx context.Context, node Node, members Members) err
 		node.Log.Info("fetched history from other nodes", "entries", fetched.Entries, "hours", fetched.Hours)
 		k.wakeFetcher()
 	}
-	defer k.announceLack(others)
-	return errors.Join(err, k.recount(ctx, node))
+	err = errors.Join(err, k.recount(ctx, node))
+	k.announceLack(others)
+	return err
 }
 
 // fetchFrom gets all that the node lacks and one member has: the statistics, and then the entries, the newest first.
@@ -184,7 +195,7 @@ func (k *Keeper) announceLack(others map[string]*Inventory) {
 		if own.hasSameTrail(other) {
 			wanted = wanted.Within(other.entries)
 			if days := own.wantedDays(other.statistics); len(days) > 0 {
-				postpone(slices.MinFunc([]time.Time{days[len(days)-1].Add(day), own.countsFrom}, time.Time.Compare))
+				postpone(slices.MinFunc([]time.Time{days[0].Add(day), own.countsFrom}, time.Time.Compare))
 			}
 		}
 		if len(wanted) > 0 {
@@ -202,7 +213,7 @@ func (k *Keeper) timeOfEntryAfter(seq uint64) time.Time {
 	return time.Time{}
 }
 
-// takeStock brings the inventory up to date. It reads the audit files only after a start, a gap or an erasure.
+// takeStock brings the inventory up to date. It reads the audit files only after a start or a new gap.
 func (k *Keeper) takeStock(ctx context.Context, node Node) (err error) {
 	view := node.View()
 	if err := k.awaitWritten(ctx, lastAuditEntryOf(view)); err != nil {
@@ -245,7 +256,7 @@ func (k *Keeper) publishInventory(view *fsm.View) {
 	all := auditfile.Union(auditfile.Gap{From: list[0].FirstSeq, To: lastAuditEntryOf(view)})
 	k.intake.gaps = k.intake.gaps.Within(auditfile.Union(auditfile.Gap{From: list[0].FirstSeq, To: k.LastWrittenEntry()}))
 	x := &Inventory{
-		entries: all.Without(k.intake.gaps), gaps: k.intake.gaps, inheritedEntry: view.InheritedTrail().GetLastRow(),
+		entries: all.Without(k.intake.gaps), gaps: k.wantedEntries(), inheritedEntry: view.InheritedTrail().GetLastRow(),
 	}
 	if len(x.entries) == 0 {
 		return

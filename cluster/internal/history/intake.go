@@ -42,6 +42,9 @@ type Incoming struct {
 	// eraser returns an Eraser for the names that the files may still have, and the last entry that may be used. It
 	// returns nil if no entry may.
 	eraser func(*fsm.View) (*trail.Eraser, uint64)
+	// until is when a backup was written, and imported gets the result of its import.
+	until    time.Time
+	imported chan error
 	// IsEmpty is true if no file has arrived.
 	IsEmpty bool
 }
@@ -81,20 +84,35 @@ func (in *Incoming) save(f backup.HistoryFile) error {
 // Discard deletes the files.
 func (in *Incoming) Discard() { _ = os.RemoveAll(in.dir) } // the next start tries again
 
-// Import takes the history that the node lacks from a backup's files, and discards them. A file that can't be
-// used doesn't stop the others.
-func (k *Keeper) Import(ctx context.Context, node Node, in *Incoming, past *fsm.Past) error {
-	defer in.Discard()
+// Import has the node take the history that it lacks from a backup's files, and discard them. past is that of the
+// backup. A file that can't be used doesn't stop the others. The channel gets the result, unless the node stops first.
+func (k *Keeper) Import(in *Incoming, past *fsm.Past) <-chan error {
 	in.eraser = func(v *fsm.View) (*trail.Eraser, uint64) { return v.EraserForHistoryOf(past) }
-	k.intake.mu.Lock()
-	defer k.intake.mu.Unlock()
-	defer k.wakeFetcher()
-	k.maintenance.stats.SetFetching(past.Clock.Wall())
-	defer k.maintenance.stats.SetFetching(time.Time{})
-	if err := k.takeStock(ctx, node); err != nil {
-		return err
+	in.until, in.imported = past.Clock.Wall(), make(chan error, 1)
+	select {
+	case k.intake.imports <- in:
+	default:
+		in.Discard()
+		in.imported <- errors.New("the node is still busy with the history of earlier restores")
 	}
-	return errors.Join(k.absorb(ctx, node, in), k.recount(ctx, node))
+	return in.imported
+}
+
+func (k *Keeper) runImport(ctx context.Context, node Node, in *Incoming) {
+	defer in.Discard()
+	k.maintenance.stats.SetFetching(in.until)
+	err := k.takeStock(ctx, node)
+	if err == nil {
+		err = errors.Join(k.absorb(ctx, node, in), k.recount(ctx, node))
+	}
+	if err != nil {
+		node.Log.Error("some of the backup's history was not restored", "reason", err)
+	} else {
+		node.Log.Info("the backup's history was restored")
+	}
+	k.maintenance.stats.SetFetching(time.Time{})
+	k.wakeFetcher()
+	in.imported <- err
 }
 
 // absorb takes the statistics first, so that it knows which of the entries are counted already.

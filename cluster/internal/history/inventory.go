@@ -76,7 +76,8 @@ func (x *Inventory) gain(date time.Time, other auditfile.Ranges) uint64 {
 	return theirs - own
 }
 
-// wantedDays lists the days for which another node has better statistics, the oldest first.
+// wantedDays lists the days for which another node has better statistics. The newest comes first, because the node
+// counts on from the newest day that it has.
 func (x *Inventory) wantedDays(other auditfile.Ranges) (days []time.Time) {
 	oldest := x.countsFrom.Add(-time.Duration(report.MaxDays-1) * day)
 	for _, r := range other.Within(report.Millis(oldest, x.countsFrom)).Without(x.statistics) {
@@ -86,6 +87,7 @@ func (x *Inventory) wantedDays(other auditfile.Ranges) (days []time.Time) {
 			}
 		}
 	}
+	slices.Reverse(days)
 	return slices.CompactFunc(days, time.Time.Equal)
 }
 

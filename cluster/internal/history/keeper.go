@@ -151,6 +151,7 @@ func openKeeper(o auditdir.Options, log hclog.Logger, fail func(error)) (*Keeper
 		log:            log,
 		signingKey:     o.ErasureKey,
 		maintenance:    state,
+		intake:         intakeState{imports: make(chan *Incoming, maxWaitingImports)},
 		takenUpTo:      files.LastSeq(),
 		writtenUpTo:    files.LastSeq(),
 		rotateRequests: make(chan chan error),

@@ -58,8 +58,9 @@ func (p *pastYears) wantThePast(after string, nodes ...*Node) {
 func (p *pastYears) replace(n *Node) {
 	n.Stop()
 	n.Wipe()
+	leader := p.Leader()
 	n.Start()
-	p.licet(p.Leader(), "cluster replace "+n.ID)
+	p.licet(leader, "cluster replace "+n.ID)
 	p.WaitReady(n)
 }
 
@@ -77,7 +78,7 @@ func TestThePastSurvives(t *testing.T) {
 	p := &pastYears{Cluster: StartCluster(t, Setup{})}
 	thisMonth := time.Now().UTC().AddDate(0, 0, 1-time.Now().UTC().Day()).Truncate(24 * time.Hour)
 	history := p.Fill(company.Options{
-		Size: company.Size{People: 12, Vendors: 1, Products: 2, Pools: 3},
+		Size: company.Size{People: 12, Vendors: 3, Products: 6, Pools: 12},
 		From: thisMonth.AddDate(-2, 0, 0), Until: time.Now(), Model: true, Record: true,
 	})
 	p.StartAll()
