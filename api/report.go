@@ -134,8 +134,8 @@ func (c *call) readReportQuestion() report.Question {
 		query.Reject("user",
 			"user: only the denials report accepts a user, and only with names=true, not by selection")
 	}
-	if question.Zone != nil && kind != "week" {
-		query.Reject("zone", "zone: only the week report accepts a time zone")
+	if question.Zone != nil && !question.TakesZone() {
+		query.Reject("zone", "zone: only the reports usage, denials and week accept a time zone")
 	}
 	if !question.To.IsZero() && !question.From.Before(question.To) {
 		query.Reject("from", "from: it must be earlier than to")

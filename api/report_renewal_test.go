@@ -28,7 +28,7 @@ func TestReportsOfARenewal(t *testing.T) {
 	if text := string(f.get("/v1/reports/seat-hours?by=user&names=true").want(200).body); !strings.Contains(text, `"of":"ann`) {
 		t.Errorf("report = %v, want ann's real name", text)
 	}
-	for _, path := range []string{"verdict?pool=design", "week?zone=Paris", "usage?zone=UTC", "seat-hours?by=day"} {
+	for _, path := range []string{"verdict?pool=design", "week?zone=Paris", "verdict?zone=UTC", "seat-hours?by=day"} {
 		f.get("/v1/reports/" + path).want(400)
 	}
 }

@@ -137,7 +137,7 @@ type ReportQuestion struct {
 	Seats []int64
 	// Names shows real names instead of pseudonyms (rule R5).
 	Names bool
-	// Zone is the time zone for the "week" report, such as Europe/Paris.
+	// Zone is the time zone of the days in the reports "usage", "denials" and "week", such as Europe/Paris.
 	Zone string
 	// Vendor limits the report to that vendor's pools.
 	Vendor string

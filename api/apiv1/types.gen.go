@@ -9420,7 +9420,7 @@ type GetReportParams struct {
 	// Seats For `what-if`, up to nine changes in the number of seats to simulate, separated by commas.
 	Seats *string `form:"seats,omitempty" json:"seats,omitempty"`
 
-	// Zone For `week`, the time zone, such as Europe/Paris. Defaults to UTC.
+	// Zone For `usage`, `denials` and `week`, the time zone of days, months and weekdays, such as Europe/Paris. Defaults to UTC. For a zone without a name, give the seconds by which it is ahead of UTC, and the Unix time and new offset of up to 99 changes, as in `3600,1774746000:7200`.
 	Zone *string `form:"zone,omitempty" json:"zone,omitempty"`
 
 	// Names Shows real names instead of pseudonyms (rule R5).

@@ -151,7 +151,7 @@ routes:
         schema: {type: string, minLength: 1, maxLength: 120, pattern: "^[0-9,-]+$"}
       - name: zone
         in: query
-        description: For `week`, the time zone, such as Europe/Paris. Defaults to UTC.
+        description: For `usage`, `denials` and `week`, the time zone of days, months and weekdays, such as Europe/Paris. Defaults to UTC. For a zone without a name, give the seconds by which it is ahead of UTC, and the Unix time and new offset of up to 99 changes, as in `3600,1774746000:7200`.
         schema: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9/_+-]+$"}
       - name: names
         in: query

@@ -61,10 +61,7 @@ const (
 )
 
 // IsMidnight reports whether a day begins at t, in t's zone.
-func IsMidnight(t time.Time) bool {
-	hour, minute, second := t.Clock()
-	return hour+minute+second+t.Nanosecond() == 0
-}
+func IsMidnight(t time.Time) bool { return t.Equal(AddDays(t, 0)) }
 
 // FirstDay formats the start of a contract as a date. It adds the time of day, unless that is midnight UTC.
 func FirstDay(start time.Time) string {

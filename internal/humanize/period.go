@@ -1,6 +1,7 @@
 package humanize
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
@@ -16,9 +17,10 @@ type Reading struct {
 	End bool
 	// Ahead counts a duration forwards, unless it says otherwise, as "7 days ago" does.
 	Ahead bool
-	// Dates is for the dates of contracts. A day such as "tomorrow" or "30d" then means the same as its date, which is
-	// a whole day in UTC.
+	// Dates is for the dates of contracts. A duration such as "30d" then means a whole day, as its date does.
 	Dates bool
+	// Zone is where days and months begin, whether they are written as dates or as words. nil means UTC.
+	Zone *time.Location
 }
 
 // period is the time from start until just before end. Both are the same for a moment.
@@ -59,10 +61,11 @@ var (
 )
 
 // Parse is [ParseTime] for the command line. It also takes a month, words such as "yesterday" and "last-month", and a
-// duration such as "7d". Named days and weeks are in now's zone, and longer periods are in UTC, as bills are.
+// duration such as "7d". now is in the user's zone, which only decides which month is the current one for history.
 // isRelative says that the result depends on now, which is why files must use ParseTime instead.
 func (r Reading) Parse(input string, now time.Time) (at time.Time, isRelative bool, err error) {
-	if month, ok := parseMonth(input); ok {
+	r.Zone = cmp.Or(r.Zone, time.UTC)
+	if month, ok := r.parseMonth(input); ok {
 		return r.pick(month), false, nil
 	}
 
@@ -75,17 +78,21 @@ func (r Reading) Parse(input string, now time.Time) (at time.Time, isRelative bo
 	}
 
 	at, err = ParseTime(input, r.End)
+	if isDate := !strings.Contains(input, ":"); err == nil && isDate && at.Before(signed.Never) {
+		at = StartOfDay(at.Year(), at.Month(), at.Day(), r.Zone).UTC()
+	}
 	if err != nil && strings.HasSuffix(err.Error(), notATime) {
 		err = fmt.Errorf("%w; you can also write %s", err, r.examples())
 	}
 	return at, false, err
 }
 
-// ParseMonth parses a month such as 2026-12 or last-month, and returns its start in UTC.
+// ParseMonth parses a month such as 2026-12 or last-month, and returns its start in UTC. now is in the user's zone.
 func ParseMonth(input string, now time.Time) (time.Time, error) {
-	month, ok := parseMonth(input)
+	r := Reading{Zone: time.UTC}
+	month, ok := r.parseMonth(input)
 	if text := strings.ToLower(input); strings.HasSuffix(text, "month") {
-		month, ok = Reading{}.parseWords(text, now)
+		month, ok = r.parseWords(text, now)
 	}
 	if !ok {
 		return time.Time{}, fmt.Errorf("%.40q is not a month such as 2026-12, last-month or this-month", input)
@@ -114,10 +121,10 @@ func (r Reading) pick(p period) time.Time {
 	return p.end.UTC()
 }
 
-func parseMonth(input string) (period, bool) {
+func (r Reading) parseMonth(input string) (period, bool) {
 	for _, layout := range monthLayouts {
 		if start, err := time.Parse(layout, input); err == nil {
-			return period{start, start.AddDate(0, 1, 0)}, true
+			return r.months(start.Year(), start.Month(), 1), true
 		}
 	}
 	return period{}, false
@@ -125,17 +132,24 @@ func parseMonth(input string) (period, bool) {
 
 // days returns count days, of which the first is offset days after now.
 func (r Reading) days(now time.Time, offset, count int) period {
-	zone := now.Location()
-	if r.Dates {
-		zone = time.UTC
-	}
+	now = now.In(r.Zone)
+	return period{AddDays(now, offset), AddDays(now, offset+count)}
+}
 
-	midnight := func(n int) time.Time { return time.Date(now.Year(), now.Month(), now.Day()+n, 0, 0, 0, 0, zone) }
-	return period{midnight(offset), midnight(offset + count)}
+func (r Reading) months(year int, first time.Month, count int) period {
+	return period{StartOfDay(year, first, 1, r.Zone), StartOfDay(year, first+time.Month(count), 1, r.Zone)}
 }
 
 // parseWords reads a period that has a name. A week begins on Monday.
 func (r Reading) parseWords(text string, now time.Time) (period, bool) {
+	// A job on the first of the month must get the month that has just ended for its owner, even if UTC is hours
+	// behind. But a change must not take effect later than its words say.
+	year, month, _ := now.Date()
+	now = now.In(r.Zone)
+	if r.Ahead || r.Dates {
+		year, month, _ = now.Date()
+	}
+
 	match := namedPeriod().FindStringSubmatch(text)
 	switch {
 	case text == "now" && r.Ahead:
@@ -151,11 +165,9 @@ func (r Reading) parseWords(text string, now time.Time) (period, bool) {
 		return r.days(now, stepsAway[match[1]]*daysPerWeek-sinceMonday, daysPerWeek), true
 	}
 
-	year, month, _ := now.UTC().Date()
 	length := monthsIn[match[2]]
 	sinceJanuary := (int(month-time.January)/length + stepsAway[match[1]]) * length
-	start := time.Date(year, time.January+time.Month(sinceJanuary), 1, 0, 0, 0, 0, time.UTC)
-	return period{start, start.AddDate(0, length, 0)}, true
+	return r.months(year, time.January+time.Month(sinceJanuary), length), true
 }
 
 // parseDuration reads a moment that is some time before or after now.

@@ -29,17 +29,17 @@ func TestPeriods(t *testing.T) {
 		"tomorrow":     {"2027-03-29T15:00:00", "2027-03-30T15:00:00"},
 		"this-week":    {"2027-03-28T15:00:00", "2027-04-04T15:00:00"},
 		"last week":    {"2027-03-21T15:00:00", "2027-03-28T15:00:00"},
-		"last-month":   {"2027-02-01T00:00:00", "2027-03-01T00:00:00"},
-		"next-month":   {"2027-04-01T00:00:00", "2027-05-01T00:00:00"},
-		"this-quarter": {"2027-01-01T00:00:00", "2027-04-01T00:00:00"},
-		"last-quarter": {"2026-10-01T00:00:00", "2027-01-01T00:00:00"},
-		"last-year":    {"2026-01-01T00:00:00", "2027-01-01T00:00:00"},
-		"2026-12":      {"2026-12-01T00:00:00", "2027-01-01T00:00:00"},
-		"Feb 2028":     {"2028-02-01T00:00:00", "2028-03-01T00:00:00"},
-		"2026-12-31":   {"2026-12-31T00:00:00", "2027-01-01T00:00:00"},
-		"2 Jan 2027":   {"2027-01-02T00:00:00", "2027-01-03T00:00:00"},
+		"last-month":   {"2027-01-31T15:00:00", "2027-02-28T15:00:00"},
+		"next-month":   {"2027-03-31T15:00:00", "2027-04-30T15:00:00"},
+		"this-quarter": {"2026-12-31T15:00:00", "2027-03-31T15:00:00"},
+		"last-quarter": {"2026-09-30T15:00:00", "2026-12-31T15:00:00"},
+		"last-year":    {"2025-12-31T15:00:00", "2026-12-31T15:00:00"},
+		"2026-12":      {"2026-11-30T15:00:00", "2026-12-31T15:00:00"},
+		"Feb 2028":     {"2028-01-31T15:00:00", "2028-02-29T15:00:00"},
+		"2026-12-31":   {"2026-12-30T15:00:00", "2026-12-31T15:00:00"},
+		"2 Jan 2027":   {"2027-01-01T15:00:00", "2027-01-02T15:00:00"},
 	} {
-		wantPeriod(t, Reading{}, inTokyo, input, want[0], want[1])
+		wantPeriod(t, Reading{Zone: inTokyo.Location()}, inTokyo, input, want[0], want[1])
 	}
 
 	// Summer time begins on this Sunday, which has 23 hours.
@@ -47,8 +47,20 @@ func TestPeriods(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantPeriod(t, Reading{}, inTokyo.In(paris), "today", "2027-03-27T23:00:00", "2027-03-28T22:00:00")
-	wantPeriod(t, Reading{}, inTokyo.In(paris), "this-week", "2027-03-21T23:00:00", "2027-03-28T22:00:00")
+	wantPeriod(t, Reading{Zone: paris}, inTokyo, "today", "2027-03-27T23:00:00", "2027-03-28T22:00:00")
+	wantPeriod(t, Reading{Zone: paris}, inTokyo, "this-week", "2027-03-21T23:00:00", "2027-03-28T22:00:00")
+}
+
+func TestDaysWhoseMidnightIsSkippedOrRepeated(t *testing.T) {
+	t.Parallel()
+	for name, want := range map[string][3]string{
+		"America/Santiago": {"2026-09-06", "2026-09-06T04:00:00", "2026-09-07T03:00:00"},
+		"Africa/Cairo":     {"2026-04-24", "2026-04-23T22:00:00", "2026-04-24T21:00:00"},
+		"America/Havana":   {"2026-11-01", "2026-11-01T04:00:00", "2026-11-02T05:00:00"},
+		"Asia/Amman":       {"2021-10-29", "2021-10-28T21:00:00", "2021-10-29T22:00:00"},
+	} {
+		wantPeriod(t, Reading{Zone: UserZone(name)}, inTokyo, want[0], want[1], want[2])
+	}
 }
 
 func TestDurationsPointTheFlagsWay(t *testing.T) {
@@ -76,8 +88,9 @@ func TestDurationsPointTheFlagsWay(t *testing.T) {
 func TestDaysOfContractsAreDates(t *testing.T) {
 	t.Parallel()
 	r := Reading{Ahead: true, Dates: true}
-	wantPeriod(t, r, inTokyo, "today", "2027-03-29T00:00:00", "2027-03-30T00:00:00")
-	wantPeriod(t, r, inTokyo, "30d", "2027-04-28T00:00:00", "2027-04-29T00:00:00")
+	wantPeriod(t, r, inTokyo, "yesterday", "2027-03-27T00:00:00", "2027-03-28T00:00:00")
+	wantPeriod(t, r, inTokyo, "30d", "2027-04-27T00:00:00", "2027-04-28T00:00:00")
+	wantPeriod(t, r, inTokyo.AddDate(0, 0, 3), "last-month", "2027-02-01T00:00:00", "2027-03-01T00:00:00")
 	if _, _, err := r.Parse("12m", inTokyo); err == nil || !strings.Contains(err.Error(), "whole days") {
 		t.Errorf("12m, which are minutes, gave %v", err)
 	}
@@ -110,7 +123,7 @@ func TestParseMonth(t *testing.T) {
 	t.Parallel()
 	newYear := time.Date(2027, 1, 1, 1, 0, 0, 0, inTokyo.Location()) // still December in UTC
 	for input, want := range map[string]string{
-		"2026-06": "2026-06", "this-month": "2026-12", "last-month": "2026-11",
+		"2026-06": "2026-06", "this-month": "2027-01", "last-month": "2026-12",
 		"1 month": "", "today": "", "last-year": "", "2026-06-01": "",
 	} {
 		month, err := ParseMonth(input, newYear)

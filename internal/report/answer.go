@@ -141,7 +141,7 @@ func (r *reportRun) answerDenials() error {
 		"product": func(e *events.Event) string { return e.Product },
 		"site":    func(e *events.Event) string { return e.Site },
 		"hour":    func(e *events.Event) string { return humanize.FormatTime(e.At.Truncate(time.Hour)) },
-		"day":     func(e *events.Event) string { return e.At.Format(time.DateOnly) },
+		"day":     func(e *events.Event) string { return e.At.In(r.question.Calendar()).Format(time.DateOnly) },
 	}
 	counts := &replay.DenialCounter{GroupOf: groupings[r.question.GroupBy], User: r.question.User}
 	err := r.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {

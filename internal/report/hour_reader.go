@@ -251,7 +251,7 @@ func (r *hourReader) computeFromEntries(part *reportRun, aggregator *stats.Aggre
 		poolsChanged = poolsChanged || event.Kind == events.PoolDefined
 	})
 	// Reading starts at an earlier snapshot, and may yield remarks about hours that r already has.
-	stepStart, _ := stats.StepAround(r.visitedUntil, r.question.Step())
+	stepStart, _ := stats.StepAround(r.visitedUntil.In(r.question.Calendar()), r.question.Step())
 	r.addRemarks(part.remarks, stepStart, time.Time{})
 	r.Rows += part.Rows
 	r.Until = part.Until

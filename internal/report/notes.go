@@ -50,7 +50,7 @@ func (r *reportRun) addRemark(added core.Remark) {
 // noteRemarks puts the remarks about the report's time before its other notes.
 func (r *reportRun) noteRemarks() {
 	var notes []string
-	from, _ := stats.StepAround(r.From, r.question.Step())
+	from, _ := stats.StepAround(r.From.In(r.question.Calendar()), r.question.Step())
 	for _, remark := range r.remarks {
 		if remark.Overlaps(from, time.Time{}) {
 			notes = append(notes, r.remarkText(remark))

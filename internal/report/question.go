@@ -7,7 +7,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-	_ "time/tzdata" // a container has no time zones of its own
 
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
@@ -46,7 +45,7 @@ type Question struct {
 	AllowedWait, IdleAfter time.Duration
 	// SeatChanges are the changes to the number of seats that the what-if report tries, in addition to 0.
 	SeatChanges []int64
-	// Zone is the time zone of the "week" report; nil means UTC.
+	// Zone has the days and months of the rows, if the report TakesZone. nil means UTC.
 	Zone *time.Location
 	// ShowRealNames asks a cluster for names where it would show pseudonyms.
 	ShowRealNames bool
@@ -155,16 +154,6 @@ type Line struct {
 	Charges         []Charge                   `json:"charges,omitempty"`
 	Answer          *Answer                    `json:"answer,omitempty"`
 	Fault           *core.Fault                `json:"fault,omitempty"`
-}
-
-// Zone finds a time zone by its IANA name.
-func Zone(name string) (*time.Location, error) {
-	zone, err := time.LoadLocation(name)
-	// "Local" would mean different zones to the node and to the client.
-	if err != nil || name == "" || name == "Local" {
-		return nil, fmt.Errorf("%.40q is not a time zone such as Europe/Paris or UTC", name)
-	}
-	return zone, nil
 }
 
 // applyFilters hides the pools that don't match the question's vendor, server or product of units, in the same way as

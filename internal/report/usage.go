@@ -24,8 +24,12 @@ func (r *reportRun) answerUsage() error {
 	}
 	points, err := usage.Points(r.Until)
 	r.Points = slices.DeleteFunc(points, func(p stats.Point) bool {
-		return !usage.SpansGaps() && r.gaps.Overlap(core.Later(p.From, r.question.From), p.From.Add(usage.Step))
+		_, end := stats.StepAround(p.From.In(usage.Zone), usage.Step)
+		return !usage.SpansGaps() && r.gaps.Overlap(core.Later(p.From, r.question.From), end)
 	})
+	if _, end := stats.StepAround(r.From.In(usage.Zone), usage.Step); usage.Step > time.Hour && end.Before(r.Until) {
+		r.noteShiftedHours("day")
+	}
 	for i, point := range r.Points {
 		r.Points[i].Pool = cmp.Or(point.Pool, subjects[point.Product].Pool)
 		r.Points[i].Units = subjects[point.Product].Units
@@ -60,6 +64,8 @@ func (r *reportRun) newUsage() *stats.Usage {
 	usage := &stats.Usage{
 		Step:        r.question.Step(),
 		SinglePoint: r.question.GroupBy == "all",
+		Zone:        r.question.Calendar(),
+		From:        r.question.From,
 		Until:       r.endTime(r.source.Now),
 	}
 	onProgress := r.source.OnProgress
@@ -68,19 +74,25 @@ func (r *reportRun) newUsage() *stats.Usage {
 }
 
 func (r *reportRun) answerWeek() error {
-	zone := cmp.Or(r.question.Zone, time.UTC)
+	zone := r.question.Calendar()
 	var hours stats.WeekSums
 	if err := r.visitSplit(stats.Total, func(hour *stats.Hour) { hours.Add(hour, zone) }); err != nil {
 		return err
 	}
 	r.Week = hours.List()
-	if minute := r.Until.Truncate(time.Hour).In(zone).Minute(); minute != 0 {
-		r.notef("licet counts in whole UTC hours, so in %s each hour begins %d minutes later than shown", zone, minute)
-	}
+	r.noteShiftedHours("hour")
 	if hours == (stats.WeekSums{}) && r.question.Product != "" {
 		r.notef("there was no product %s in this period", r.question.Product)
 	}
 	return nil
+}
+
+// noteShiftedHours explains the rows of a zone such as India's. row is "hour" or "day".
+func (r *reportRun) noteShiftedHours(row string) {
+	if minute := r.Until.Truncate(time.Hour).In(r.question.Calendar()).Minute(); minute != 0 {
+		r.notef("licet counts in whole UTC hours, so in this time zone each %s begins %d minutes later than shown",
+			row, minute)
+	}
 }
 
 // visitSplit visits the hours of each pool, of each product in a pool, of each site, or of all pools together.

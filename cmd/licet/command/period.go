@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -18,13 +19,15 @@ const FromExamples = "such as 2026-12-31, 2026-12, yesterday, last-month or 7d"
 // ExpiryExamples ends the help of a flag that [Session.Expiry] reads.
 const ExpiryExamples = "such as 30d, 2026-12-31T18:00:00Z, or 2026-12-31 for the end of that day"
 
-// TimeFlag parses a flag as a time, a period or a duration. It returns zero if the flag is not set.
+// TimeFlag parses a flag as a time, a period or a duration, in the command's [Session.Calendar]. It returns zero if
+// the flag is not set.
 func (s *Session) TimeFlag(flag string, reading humanize.Reading) (time.Time, error) {
 	if !s.IsSet(flag) {
 		return time.Time{}, nil
 	}
 	text := s.String(flag)
-	at, isRelative, err := reading.Parse(text, s.started)
+	reading.Zone = s.Calendar()
+	at, isRelative, err := reading.Parse(text, s.Now())
 	if !isRelative || !reading.Ahead { // a time ahead is for a change, which may have to be retried
 		return at, s.labelError("--"+flag, err)
 	}
@@ -66,6 +69,7 @@ func (s *Session) Period() (from, to time.Time, err error) {
 	if err == nil && s.IsSet("to") && !from.Before(to) {
 		err = s.Usagef("--from must be before --to")
 	}
+	s.noteIfUnfinished("to", to)
 	return from, to, err
 }
 
@@ -74,8 +78,17 @@ func (s *Session) Month(flag string) (time.Time, error) {
 	if !s.IsSet(flag) {
 		return time.Time{}, nil
 	}
-	month, err := humanize.ParseMonth(s.String(flag), s.started)
+	month, err := humanize.ParseMonth(s.String(flag), s.Now())
+	s.noteIfUnfinished(flag, month.AddDate(0, 1, 0))
 	return month, s.labelError("--"+flag, err)
+}
+
+// noteIfUnfinished says so if a period such as last-month is over for the user, but not yet in UTC.
+func (s *Session) noteIfUnfinished(flag string, end time.Time) {
+	if text := s.String(flag); strings.HasPrefix(strings.ToLower(text), "last") && end.After(s.started) {
+		s.Note("%s is not over in UTC for another %s, so the numbers can still change",
+			text, humanize.FormatElapsed(end.Sub(s.started)))
+	}
 }
 
 // withRetryTimes adds to the error of a change whose outcome is unknown what its relative times have meant, because a

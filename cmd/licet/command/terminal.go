@@ -46,33 +46,12 @@ func (s Streams) screenFor(w io.Writer) *screen {
 		return nil
 	}
 
-	x := &screen{zone: s.localZone(), coloured: s.usesColour(w)}
+	x := &screen{zone: humanize.UserZone(s.Getenv("TZ")), coloured: s.usesColour(w)}
 	x.file, _ = w.(*os.File)
 	x.forcedWidth, _ = strconv.Atoi(forced) // any other value leaves the width to the terminal
 	locale := strings.ToUpper(cmp.Or(s.Getenv("LC_ALL"), s.Getenv("LC_CTYPE"), s.Getenv("LANG")))
 	x.utf8 = runtime.GOOS == "windows" || strings.Contains(strings.ReplaceAll(locale, "-", ""), "UTF8")
 	return x
-}
-
-// localZone returns the user's time zone. It is time.Local only if its name is unknown.
-func (s Streams) localZone() *time.Location {
-	name := s.Getenv("TZ")
-	if name == "" {
-		link, _ := os.Readlink("/etc/localtime")
-		_, name, _ = strings.Cut(link, "zoneinfo/")
-	}
-	if zone, err := time.LoadLocation(name); err == nil && name != "" {
-		return zone
-	}
-	return time.Local
-}
-
-// LocalZone returns the user's time zone if the output is for a terminal and the zone has a name. Otherwise it is nil.
-func (s *Session) LocalZone() *time.Location {
-	if !s.AtTerminal() || s.outScreen.zone == time.Local {
-		return nil
-	}
-	return s.outScreen.zone
 }
 
 func (x *screen) width() int {
@@ -124,13 +103,7 @@ func (t *typesetter) clockInSentence(at time.Time) string {
 	return text + " " + zone
 }
 
-func (t *typesetter) zoneAt(at time.Time) string {
-	zone, _ := at.In(t.zone).Zone()
-	if strings.IndexAny(zone, "+-") == 0 { // many zones have no abbreviation
-		return "UTC" + zone
-	}
-	return zone
-}
+func (t *typesetter) zoneAt(at time.Time) string { return humanize.ZoneAbbreviation(at.In(t.zone)) }
 
 // zoneNote names the zones that no sentence has named, or returns "".
 func (t *typesetter) zoneNote() string {

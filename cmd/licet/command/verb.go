@@ -60,6 +60,8 @@ type Session struct {
 	// started is the time from which a flag such as --expires 7d counts. relativeTimes has the results, by flag.
 	started       time.Time
 	relativeTimes map[string]time.Time
+	// namedZone is the zone that --zone names, or nil.
+	namedZone *time.Location
 	// traffic is what a suggestion for a mistyped name needs.
 	traffic *traffic
 }
@@ -81,6 +83,9 @@ func (v Verb) Command() *cli.Command {
 			s.empty = v.Empty
 			s.started, s.relativeTimes = time.Now(), map[string]time.Time{}
 			if err := v.checkArgs(&s); err != nil {
+				return err
+			}
+			if err := s.applyZoneFlag(); err != nil {
 				return err
 			}
 			lifetime, end := context.WithCancel(context.Background())

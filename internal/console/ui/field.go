@@ -19,6 +19,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/accountlist"
 	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/system/lazy"
@@ -207,7 +208,7 @@ func AddNumber[N uint32 | uint64](form *Form, name, label string, into *N) *Fiel
 }
 
 // AddLastDay adds a date input, which stores the end of that day in a time zone. An unchanged date keeps its time of
-// day.
+// day. A day that the cluster stores is in UTC, as in files and on the command line.
 func (f *Form) AddLastDay(name, label string, zone *time.Location, into **time.Time) *Field {
 	const minYear, maxYear = 1970, 9998 // the day after must still have a four-digit year
 	shown := ""
@@ -216,7 +217,7 @@ func (f *Form) AddLastDay(name, label string, zone *time.Location, into **time.T
 		shown = (*into).Add(-time.Millisecond).In(zone).Format(time.DateOnly)
 	}
 	return f.AddField("date", name, label, shown, func(input string) string {
-		begin, err := time.ParseInLocation(time.DateOnly, input, zone)
+		begin, err := time.Parse(time.DateOnly, input)
 		switch {
 		case input == shown:
 			// Keep the stored time.
@@ -225,7 +226,7 @@ func (f *Form) AddLastDay(name, label string, zone *time.Location, into **time.T
 		case err != nil || begin.Year() < minYear || begin.Year() > maxYear:
 			return "Enter a date such as 2027-03-31."
 		default:
-			*into = new(begin.AddDate(0, 0, 1).UTC())
+			*into = new(humanize.StartOfDay(begin.Year(), begin.Month(), begin.Day()+1, zone).UTC())
 		}
 		return ""
 	})

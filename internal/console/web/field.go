@@ -51,12 +51,15 @@ func (req *Request) AddInput(form *ui.Form, spec *noun.Field, into any) (field *
 	case *uint64:
 		field = ui.AddAmount(form, spec, value)
 	case **time.Time:
-		field = form.AddLastDay(spec.Name, spec.Label, req.Zone, value)
+		field = form.AddLastDay(spec.Name, spec.Label, time.UTC, value)
 	default:
 		return nil
 	}
 	field.Required = spec.Required
 	field.Hint = spec.Hint
+	if spec.Kind == noun.KindTime {
+		field.Hint += " The day ends at midnight UTC."
+	}
 	field.ErrorCodes = spec.About
 	return field
 }

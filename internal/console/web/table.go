@@ -250,7 +250,7 @@ const (
 
 func readTimeZone(r *http.Request) *time.Location {
 	if cookie, err := r.Cookie(zoneCookie); err == nil {
-		if zone, err := time.LoadLocation(cookie.Value); err == nil {
+		if zone, err := humanize.LoadZone(cookie.Value); err == nil {
 			return zone
 		}
 	}
@@ -263,7 +263,7 @@ func TimeZoneForm(req *Request) (*ui.Form, error) {
 	form := ui.NewForm("Choose your time zone", "Use this time zone", "/")
 	form.AddText("zone", "Time zone", &name).Require().SetHint("For example Europe/Paris, America/New_York or UTC.")
 	form.Apply = func(context.Context) (string, error) {
-		if _, err := time.LoadLocation(name); err != nil {
+		if _, err := humanize.LoadZone(name); err != nil {
 			return "", ui.FieldError("zone", "There is no such time zone. "+
 				"Enter a continent and a major city, such as Europe/Paris.")
 		}

@@ -188,22 +188,27 @@ func formatTick(n uint64) string {
 // timeAxis returns a chart's horizontal axis, with up to a dozen ticks at whole hours, days or weeks.
 func timeAxis(points []stats.Point, step time.Duration) chartdraw.XAxis {
 	begin := slices.MinFunc(points, byTime).From
-	end := slices.MaxFunc(points, byTime).From.Add(step)
+	_, end := stats.StepAround(slices.MaxFunc(points, byTime).From, step)
 	interval := timeTickInterval(end.Sub(begin))
 	// A tick without a label at each end makes the axis span the whole period.
 	ticks := []chartdraw.Tick{{Value: float64(begin.Unix())}}
 	// Truncating to weeks gives Mondays, because Go's zero time is a Monday.
-	for at := begin.Truncate(interval); !at.After(end); at = at.Add(interval) {
+	_, offset := begin.Zone()
+	for clock := begin.UTC().Add(time.Duration(offset) * time.Second).Truncate(interval); ; clock = clock.Add(interval) {
+		at := time.Date(clock.Year(), clock.Month(), clock.Day(), clock.Hour(), 0, 0, 0, begin.Location())
+		if at.After(end) {
+			break
+		}
 		if at.Before(begin) {
 			continue
 		}
-		label := at.Format("Jan 2")
+		label := clock.Format("Jan 2")
 		if interval < day {
-			label = at.Format("Jan 2, 15:04")
+			label = clock.Format("Jan 2, 15:04")
 		}
 		ticks = append(ticks, chartdraw.Tick{Value: float64(at.Unix()), Label: label})
 	}
-	return chartdraw.XAxis{Name: "UTC", Ticks: append(ticks, chartdraw.Tick{Value: float64(end.Unix())})}
+	return chartdraw.XAxis{Name: humanize.ZoneName(begin), Ticks: append(ticks, chartdraw.Tick{Value: float64(end.Unix())})}
 }
 
 // timeTickInterval returns the shortest round interval that divides a period into a dozen parts or fewer. The longest

@@ -232,12 +232,7 @@ func (s Step) start(t time.Time) time.Time {
 	case Monthly:
 		day = 1
 	}
-	// Where summer time begins at midnight, 0:00 doesn't exist, and time.Date may return 23:00 of the day before.
-	at := time.Date(year, month, day, 0, 0, 0, 0, t.Location())
-	if isEveningBefore := at.Hour() > 12; isEveningBefore {
-		at = at.Add(time.Hour)
-	}
-	return at
+	return humanize.StartOfDay(year, month, day, t.Location())
 }
 
 // next returns the start of the following step. It jumps well into that step and rounds down, because days and months
@@ -325,13 +320,14 @@ func stepLine(
 	name string, style chartdraw.Style, line []stats.Point, step time.Duration, value func(stats.Point) uint64,
 ) (parts []chartdraw.Series) {
 	series := chartdraw.ContinuousSeries{Name: name, Style: style}
+	var end time.Time
 	for i, point := range line {
-		if i > 0 && point.From.Sub(line[i-1].From) > step {
+		if i > 0 && point.From.After(end) {
 			parts = append(parts, series)
 			series = chartdraw.ContinuousSeries{Style: style} // no name, so that the legend has the line once
 		}
 		// Each point is a horizontal segment from the start to the end of its step.
-		_, end := stats.StepAround(point.From, step)
+		_, end = stats.StepAround(point.From, step)
 		series.XValues = append(series.XValues, float64(point.From.Unix()), float64(end.Unix()))
 		series.YValues = append(series.YValues, float64(value(point)), float64(value(point)))
 	}

@@ -102,8 +102,8 @@ func FirstDay(start time.Time) Code {
 // LastDay is the end of a contract or of a period, which people see as its last day in UTC.
 func LastDay(end time.Time) Code { return Code{humanize.FormatTime(end), humanize.LastDay(end)} }
 
-// Date is a day in UTC, which is the same for every reader.
-func Date(t time.Time) Code { return Code{t.Format(time.DateOnly), t.UTC().Format(humanize.DayLayout)} }
+// Date is the day of t in its own zone, whatever the reader's.
+func Date(t time.Time) Code { return Code{t.Format(time.DateOnly), t.Format(humanize.DayLayout)} }
 
 // FormatValue formats a cell for a pipe or a file. Scripts parse this notation, so it must not change.
 func FormatValue(value any) string { //nolint:cyclop // one case for each kind of value

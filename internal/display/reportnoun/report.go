@@ -30,7 +30,7 @@ type (
 // column for the pool or the time.
 func Usage(split string, by string) noun.Table[point] {
 	return slices.Concat(subjectColumns(split, samePoint), newTable([]column[point]{
-		{inUTC(by), inList, "", func(x point) any {
+		{by, inList, "", func(x point) any {
 			switch by {
 			case "day":
 				return noun.Date(x.From)
@@ -46,14 +46,6 @@ func Usage(split string, by string) noun.Table[point] {
 		{"denials", inList, "Denials", func(x point) any { return x.Denials }},
 		{"counted in", inList | ifUsed, "", func(x point) any { return showIf(x.Units != "", "units") }},
 	}))
-}
-
-// inUTC names the column for the unit of a report's rows. A terminal has local times, so it is told that days are not.
-func inUTC(by string) string {
-	if by == "day" {
-		return "day|day|day (UTC)"
-	}
-	return by
 }
 
 // UsageTotals returns the columns of the usage report for points that cover its whole period.
@@ -97,7 +89,7 @@ func Denials(by string) noun.Table[denial] {
 		groupShown = inConsole // hides a column without a title; the next one already has the reason
 	}
 	return newTable([]column[denial]{
-		{inUTC(by), groupShown, "", func(x denial) any { return denialGroup(by, x.Group) }},
+		{by, groupShown, "", func(x denial) any { return denialGroup(by, x.Group) }},
 		{"reason", inList, "Reason", func(x denial) any { return noun.Words(x.Reason) }},
 		{"requests|denials", inList, "Denials", func(x denial) any { return x.Attempts }},
 		{"true|true denials", inList, "True denials", func(x denial) any { return x.TrueDenials }},

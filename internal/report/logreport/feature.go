@@ -78,6 +78,9 @@ func (f *loggedFeature) analyse(ctx context.Context, report *Report, zone *time.
 	if err := cmp.Or(ctx.Err(), f.computeStatistics(from)); err != nil {
 		return err
 	}
+	if !f.FirstLineAt.IsZero() {
+		f.FirstLineAt, f.LastLineAt = f.FirstLineAt.In(zone), f.LastLineAt.In(zone)
+	}
 	// The report states its own period, but a daemon's log may be much shorter.
 	if f.usage.CoveredTime < min(report.Until.Sub(report.From)-core.Week, recommend.HighCertaintyDays*core.Day) {
 		f.usage.AddReasonf(recommend.MediumCertainty, "Its log covers only %d days.", f.usage.CoveredTime/core.Day)
@@ -243,7 +246,7 @@ func newAggregator(from time.Time, visit func(*stats.Hour)) *stats.Aggregator {
 }
 
 func (f *loggedFeature) history(from time.Time, zone *time.Location) ([]stats.Point, []stats.WeekHour, error) {
-	timeline := &stats.Usage{Step: core.Day}
+	timeline := &stats.Usage{Step: core.Day, Zone: zone}
 	if f.until.Sub(from) <= 3*core.Day {
 		timeline.Step = time.Hour
 	}

@@ -120,7 +120,7 @@ func Analyse(ctx context.Context, log *serverlog.Log, options Options) (*Report,
 	}
 	if report.Until.Before(report.From) {
 		return nil, core.Faultf(core.NoEntries, "the log has no lines in this period; it covers %s to %s",
-			from.Format(time.DateOnly), until.Format(time.DateOnly))
+			from.In(zone).Format(time.DateOnly), until.In(zone).Format(time.DateOnly))
 	}
 	report.From = report.From.In(zone)
 	report.Until = report.Until.In(zone)
@@ -155,7 +155,7 @@ func Analyse(ctx context.Context, log *serverlog.Log, options Options) (*Report,
 	}
 	report.addAnalysedFeatures(features)
 	absent = slices.DeleteFunc(absent, func(name string) bool { return !options.Wanted(name) })
-	report.Notes = logNotes(log, features, absent)
+	report.Notes = logNotes(log, features, absent, zone)
 	return report, nil
 }
 
@@ -201,7 +201,7 @@ func (f *FeatureUsage) recommendationForSorting() *recommend.Recommendation {
 }
 
 // logNotes says what the report had to leave out, and what it can't know. absent comes from mergeOwnedFeatures.
-func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (notes []string) {
+func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string, zone *time.Location) (notes []string) {
 	noteAbout := func(names []string, format string) {
 		if len(names) > 0 {
 			notes = append(notes, fmt.Sprintf(format, humanize.AbbreviateList(names)))
@@ -227,7 +227,8 @@ func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (n
 			for i := 1; i < min(len(daemon.loggedPeriods), core.MaxNotes); i++ {
 				notes = append(notes, fmt.Sprintf(
 					"the log of %s has a gap from %s to %s, and the report leaves that time out",
-					daemon.name, dateOf(daemon.loggedPeriods[i-1].Until), dateOf(daemon.loggedPeriods[i].From)))
+					daemon.name,
+					dateOf(daemon.loggedPeriods[i-1].Until, zone), dateOf(daemon.loggedPeriods[i].From, zone)))
 			}
 		}
 	}
@@ -241,7 +242,9 @@ func logNotes(log *serverlog.Log, features []*loggedFeature, absent []string) (n
 	return notes
 }
 
-func dateOf(seconds int64) string { return time.Unix(seconds, 0).UTC().Format(time.DateOnly) }
+func dateOf(seconds int64, zone *time.Location) string {
+	return time.Unix(seconds, 0).In(zone).Format(time.DateOnly)
+}
 
 // loggedDaemon summarises the lines of one vendor daemon, the process that serves a vendor's features.
 type loggedDaemon struct {

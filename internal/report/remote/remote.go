@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"time"
 
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/internal/report"
@@ -21,8 +22,8 @@ func Ask(
 ) (*report.Answer, error) {
 	stream := &lineMerger{progress: progress}
 	zone := ""
-	if question.Zone != nil {
-		zone = question.Zone.String()
+	if question.Calendar() != time.UTC {
+		zone = report.FormatZone(question.Zone, time.Now())
 	}
 	_, err := c.Report(ctx, client.ReportQuestion{
 		Kind:    question.Kind,

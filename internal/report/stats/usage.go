@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
 )
 
@@ -21,14 +22,18 @@ const (
 	Total         = "total"
 )
 
-// Month stands for a calendar month of UTC as the length of a step.
+// Month stands for a calendar month as the length of a step.
 const Month = 31 * core.Day
 
-// StepAround returns the start and the end of the hour, day or Month that contains a time.
+// StepAround returns the start and the end of the hour, day or Month that contains a time. Days and months are those of
+// the time's zone. Hours are those of UTC, like the statistics.
 func StepAround(at time.Time, step time.Duration) (start, end time.Time) {
-	if step == Month {
-		start = at.UTC().Truncate(core.Day).AddDate(0, 0, 1-at.UTC().Day())
-		return start, start.AddDate(0, 1, 0)
+	year, month, _ := at.Date()
+	switch step {
+	case Month:
+		return humanize.StartOfDay(year, month, 1, at.Location()), humanize.StartOfDay(year, month+1, 1, at.Location())
+	case core.Day:
+		return humanize.AddDays(at, 0), humanize.AddDays(at, 1)
 	}
 	return at.Truncate(step), at.Truncate(step).Add(step)
 }
@@ -49,7 +54,7 @@ type Point struct {
 	Denials uint64 `json:"denials"`
 	// SizeNow is set on the last day of a forecast, if the size has changed since.
 	SizeNow uint64 `json:"size_now,omitempty"`
-	// FullDays counts the days of UTC on which all seats were in use at some moment of the point's time.
+	// FullDays counts the days on which all seats were in use at some moment of the point's time.
 	FullDays int `json:"full_days,omitempty"`
 }
 
@@ -59,6 +64,10 @@ type Usage struct {
 	Step time.Duration
 	// SinglePoint asks for one point over the whole period for each pool, product or site.
 	SinglePoint bool
+	// Zone has the days and months, and nil means UTC. An hour belongs to the day on which it begins, or to that of
+	// From, the start of the report, if that is later.
+	Zone *time.Location
+	From time.Time
 	// Until is where the report will end, if that is known. It lets CheckSize detect an oversized report early.
 	Until time.Time
 
@@ -79,9 +88,9 @@ type pointSeries struct {
 	deleted                  bool
 	// The rest is about the last point. coveredTime is the time for which it has statistics, and staleTime the part of
 	// that without current data from a monitored server.
-	pointStart, pointEnd, lastFullDay time.Time
-	seatMs                            uint64
-	coveredTime, staleTime            time.Duration
+	pointStart, pointEnd, fullDayEnd time.Time
+	seatMs                           uint64
+	coveredTime, staleTime           time.Duration
 }
 
 // Add adds an hour to its series, and starts a new point if necessary. The hours of a series must come in order.
@@ -96,7 +105,7 @@ func (u *Usage) Add(hour *Hour) {
 			return // CheckSize reports this
 		}
 		u.finishPoint(series, series.pointEnd)
-		from, to := StepAround(hour.From, u.Step)
+		from, to := u.stepOf(hour, u.Step)
 		point := Point{Pool: series.pool, Product: series.product, Site: series.site, From: from}
 		series.points = append(series.points, point)
 		series.pointStart = hour.From
@@ -111,15 +120,21 @@ func (u *Usage) Add(hour *Hour) {
 	if hour.Level&(PerSite|PerSiteProduct) == 0 {
 		point.Size = hour.Size
 	}
-	if hour.WasFull() && (point.FullDays == 0 || hour.From.Sub(series.lastFullDay) >= core.Day) {
+	if hour.WasFull() && (point.FullDays == 0 || !hour.From.Before(series.fullDayEnd)) {
 		point.FullDays++
-		series.lastFullDay = hour.From.Truncate(core.Day)
+		_, series.fullDayEnd = u.stepOf(hour, core.Day)
 	}
 	series.coveredTime += hour.To.Sub(core.Later(hour.From, series.lastHourEnd)) // the two hours may overlap
 	series.seatMs += hour.SeatMs
 	series.lastHourEnd = hour.To
 	series.deleted = hour.Deleted
 	series.staleTime += hour.StaleTime()
+}
+
+// stepOf returns the start of the step that an hour belongs to, and the end of the step's last hour.
+func (u *Usage) stepOf(hour *Hour, step time.Duration) (start, end time.Time) {
+	start, end = StepAround(core.Later(hour.From, u.From).In(cmp.Or(u.Zone, time.UTC)), step)
+	return start.UTC(), core.CeilHour(end).UTC()
 }
 
 func (u *Usage) findOrAddSeries(hour *Hour) *pointSeries {

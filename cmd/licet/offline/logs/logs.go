@@ -23,7 +23,6 @@ import (
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/monitor/serverlog"
 	"github.com/licet/licet/internal/monitor/serverstatus"
-	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/logreport"
 )
@@ -102,17 +101,6 @@ func noteUnusedPatterns(s *command.Session, result *logreport.Report) {
 	}
 }
 
-// moveDateToZone moves the bound of a date or a month from UTC to the server's zone. at has been parsed from text.
-func moveDateToZone(text string, at time.Time, zone *time.Location) time.Time {
-	_, err := humanize.ParseTime(text, false)
-	isDate := err == nil && len(text) == len(time.DateOnly)
-	isPeriod := err != nil && !at.IsZero() && humanize.IsMidnight(at) // such as 2026-12 or last-month
-	if zone == nil || !isDate && !isPeriod {
-		return at
-	}
-	return time.Date(at.Year(), at.Month(), at.Day(), 0, 0, 0, 0, zone)
-}
-
 func parseOptions(s *command.Session) (options logreport.Options, err error) {
 	page := s.String("html")
 	if s.IsSet("html") && !slices.Contains([]string{".html", ".htm"}, strings.ToLower(filepath.Ext(page))) {
@@ -124,15 +112,13 @@ func parseOptions(s *command.Session) (options logreport.Options, err error) {
 	}
 	options.Wanted = func(name string) bool { return serverstatus.Matches(patterns, name) }
 	if s.IsSet("zone") {
-		if options.Zone, err = report.Zone(s.String("zone")); err != nil {
-			return options, s.Usagef("--zone: %v", err)
-		}
+		options.Zone = s.Calendar()
+	} else {
+		s.UseWallClock() // as the log's times do
 	}
 	if options.From, options.To, err = s.Period(); err != nil {
 		return options, err
 	}
-	options.From = moveDateToZone(s.String("from"), options.From, options.Zone)
-	options.To = moveDateToZone(s.String("to"), options.To, options.Zone)
 	options.Owned, err = readOwnedSeats(s)
 	return options, err
 }

@@ -79,6 +79,7 @@ func (s *orderSender) sell(options apiv1.CustomerOrder) ([]string, error) {
 	}
 	sold := &saleSummary{s.Session, result, order}
 	s.answer.Value.Warnings = append(s.answer.Value.Warnings, sold.poolWarnings()...)
+	s.answer.Value.Warnings = append(s.answer.Value.Warnings, sold.calendarWarnings()...)
 	return sold.lines(), nil
 }
 

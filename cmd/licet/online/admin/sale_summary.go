@@ -31,6 +31,17 @@ func (s *saleSummary) license() *sale.License {
 	return &sale.License{Contract: *s.Setup.InForce, Product: s.order.Product}
 }
 
+// calendarWarnings is for a vendor east of Greenwich, who has typed yesterday's date to end a license.
+func (s *saleSummary) calendarWarnings() []string {
+	now, end := s.Now(), s.order.Expires
+	today := humanize.StartOfDay(now.Year(), now.Month(), now.Day(), time.UTC)
+	if s.order.Action != sale.Reduce || !end.After(now) || !end.Equal(today) {
+		return nil
+	}
+	return []string{"The days of a license are in UTC, where " + humanize.LastDay(end) + " is not over yet. " +
+		"To end the license now, use --expires yesterday."}
+}
+
 // poolWarnings reports the limits from --size and --valid-until. The cluster takes them as intended, but the summary
 // describes the contract alone.
 func (s *saleSummary) poolWarnings() (list []string) {

@@ -33,6 +33,7 @@ func Audit() *cli.Command {
 				command.StringFlag("before", "only entries before entry `N`"),
 				command.StringFlag("from", "begin at `TIME`, "+command.FromExamples),
 				command.StringFlag("to", "only entries before `TIME`, or up to the end of a day or month"),
+				command.ZoneFlag(),
 				command.StringFlag("user", "only entries about the seats and named-user licenses of `USER`"),
 				command.StringFlag("pool", "only entries about `POOL` and its seats"),
 				command.StringFlag("lease", "only entries about lease `N`"),

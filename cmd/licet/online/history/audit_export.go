@@ -35,6 +35,7 @@ func auditExportVerb() command.Verb {
 			command.StringFlag("after", "only entries after entry `N`"),
 			command.StringFlag("from", "only entries from `TIME` on, "+command.FromExamples),
 			command.StringFlag("to", "only entries before `TIME`, or up to the end of a day or month"),
+			command.ZoneFlag(),
 			command.StringFlag("out", "write to `FILE`, which only you can read"),
 		),
 		About: "Each line is one audit entry: seq, time, index, actor, request_id, kind, outcome, the numbers behind a denial\n" +

@@ -44,7 +44,7 @@ func Report() *cli.Command {
 			Empty: noUsage,
 			Run:   reportAction("usage", reportUsage),
 			Flags: reportFlags(command.WatchFlags(
-				command.StringFlag("by", "one row for each `UNIT`: hour, day or month, in UTC (default: day)"),
+				command.StringFlag("by", "one row for each `UNIT`: hour, day or month (default: day)"),
 				command.StringFlag("per",
 					"one row for each `UNIT`: pool, product, pool-product, site or total (default: pool)"),
 				pictureFlag())...),
@@ -74,10 +74,10 @@ func Report() *cli.Command {
 			Usage: "predict when pools run out of seats",
 			Empty: noUsage,
 			Run:   reportAction("forecast", reportForecast),
-			Flags: reportFlags(
+			Flags: withoutFlags(reportFlags(
 				command.StringFlag("per", "one row for each `UNIT`: pool or product (default: pool)"),
 				pictureFlag(),
-			),
+			), "zone"), // every reader gets the same forecast
 			About: "The forecast follows the trend of daily peaks, and needs three weeks of data. RECENT PEAK and\n" +
 				"DAYS AT CAPACITY cover the last 28 days. EARLIEST and LATEST show how uncertain the date is.",
 		}.Command(),
@@ -127,10 +127,15 @@ func reportFlags(extra ...cli.Flag) []cli.Flag {
 		command.StringFlag("from", "begin at `TIME`, "+command.FromExamples+
 			" (default: the oldest data; for recommend, what-if and forecast, a year before the end)"),
 		command.StringFlag("to", "end at `TIME`, or at the end of a day or month (default: the newest data)"),
+		command.ZoneFlag(),
 		command.TopicFlag("report-flags", "dir",
 			"read a node's data `DIRECTORY`, or a copy of its audit directory, instead of the cluster"),
 		command.TopicFlag("report-flags", "file", "read `FILE` from `licet audit export`, instead of the cluster"),
 	}, extra...)...)
+}
+
+func withoutFlags(flags []cli.Flag, names ...string) []cli.Flag {
+	return slices.DeleteFunc(flags, func(f cli.Flag) bool { return slices.Contains(names, f.Names()[0]) })
 }
 
 func reportUsage(s *command.Session, query reports.Question, report *reports.Answer) error {
@@ -238,8 +243,9 @@ func readQuery(s *command.Session, kind string) (query reports.Question, err err
 		ShowRealNames: s.Bool("names"),
 		Vendor:        s.String("vendor"),
 		Server:        s.String("server"),
+		Zone:          s.Calendar(),
 	}
-	var spanErr, byErr, perErr, withinErr, idleErr, chartErr, zoneErr error
+	var spanErr, byErr, perErr, withinErr, idleErr, chartErr error
 	query.Span, spanErr = readSpan(s)
 	byChoices, perChoices := reports.Choices(kind)
 	// The console uses "all" to get one value for the whole period. The command line doesn't offer it.
@@ -249,9 +255,8 @@ func readQuery(s *command.Session, kind string) (query reports.Question, err err
 	query.AllowedWait, withinErr = s.Duration("within", replay.DefaultAllowedWait, minFlagDuration, maxFlagDuration)
 	query.IdleAfter, idleErr = s.Duration("idle", reports.DefaultIdle, minFlagDuration, maxFlagDuration)
 	_, chartErr = readChartFormat(s) // so that a bad name fails before the report is computed
-	query.Zone, zoneErr = readZone(s, kind)
 	userErr := applyReportUserFlag(s, &query)
-	if err := cmp.Or(userErr, spanErr, byErr, perErr, withinErr, idleErr, chartErr, zoneErr); err != nil {
+	if err := cmp.Or(userErr, spanErr, byErr, perErr, withinErr, idleErr, chartErr); err != nil {
 		return query, err
 	}
 	if kind == "usage" && s.AtTerminal() && !s.IsSet("by") && isBrief(query.Span) {
@@ -299,19 +304,6 @@ func applyWhatIfFlags(s *command.Session, query *reports.Question) (err error) {
 	return nil
 }
 
-// readZone returns the time zone of --zone. Without that flag it is nil, except for the week on a terminal.
-func readZone(s *command.Session, kind string) (zone *time.Location, err error) {
-	if kind == "week" {
-		zone = s.LocalZone()
-	}
-	if s.IsSet("zone") {
-		if zone, err = reports.Zone(s.String("zone")); err != nil {
-			err = s.Usagef("--zone: %v", err)
-		}
-	}
-	return zone, err
-}
-
 // readSpan reads the period, the pool and the product that a report covers. It also checks the names in --vendor and
 // --server.
 func readSpan(s *command.Session) (span core.Span, err error) {
@@ -347,7 +339,7 @@ func reportAction(
 		if err != nil {
 			return err
 		}
-		answer, err := runQuery(s, query)
+		answer, err := runInCalendar(s, &query)
 		if err == nil && isEmpty(answer) {
 			err = checkSelection(s, query)
 		}
@@ -359,6 +351,26 @@ func reportAction(
 		}
 		return show(s, query, answer)
 	}
+}
+
+// runInCalendar runs a query, and puts the times from which days are shown into the query's zone.
+func runInCalendar(s *command.Session, query *reports.Question) (*reports.Answer, error) {
+	answer, err := runQuery(s, *query)
+	if e, ok := errors.AsType[*client.Error](err); ok && !s.IsSet("zone") && strings.Contains(e.Error(), "zone: ") {
+		s.Note("the node doesn't accept your time zone, so it counts days in UTC")
+		query.Zone = time.UTC
+		answer, err = runQuery(s, *query)
+	}
+	if err != nil {
+		return nil, err
+	}
+	for i, point := range answer.Points {
+		answer.Points[i].From = point.From.In(query.Zone)
+	}
+	if s.AtTerminal() {
+		answer.From, answer.Until = answer.From.In(query.Zone), answer.Until.In(query.Zone)
+	}
+	return answer, nil
 }
 
 func isEmpty(a *reports.Answer) bool {
@@ -506,6 +518,10 @@ func printPage(s *command.Session, report *reports.Answer, value map[string]any,
 	}
 	return s.PrintValue(value, func(p *command.Page) {
 		fill(p)
+		by := value["by"]
+		if len(report.Points)+len(report.Charges) > 0 && by != "hour" || len(report.Denials) > 0 && by == "day" {
+			p.NameCalendar(report.Until)
+		}
 		s.PrintCaveats(p, report.Notes...)
 	})
 }

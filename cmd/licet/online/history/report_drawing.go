@@ -38,10 +38,10 @@ func (s scale) draw(value, top float64) rune {
 }
 
 // describePeriod returns a text such as "from 1 Dec 2026 to 31 Dec 2026". A short period has the times of day too,
-// unless it consists of whole days in UTC.
+// unless it consists of whole days.
 func describePeriod(report *reports.Answer) string {
 	const short = 14 * 24 * time.Hour
-	from, until := report.From.UTC(), report.Until.UTC()
+	from, until := report.From, report.Until
 	if until.Sub(from) < short && (!humanize.IsMidnight(from) || !humanize.IsMidnight(until)) {
 		return "from " + humanize.FormatTime(from) + " to " + humanize.FormatTime(until)
 	}
@@ -87,7 +87,7 @@ func showSparklines(p *command.Page, query reports.Question, report *reports.Ans
 }
 
 // showHeatMap has a row for each weekday, and a column for each hour.
-func showHeatMap(p *command.Page, report *reports.Answer, zone *time.Location) {
+func showHeatMap(p *command.Page, report *reports.Answer, zone string) {
 	const hoursPerDay, labelWidth, hoursPerLabel = 24, 4, 3
 	byAverage := func(a, b stats.WeekHour) int { return cmp.Compare(a.Average, b.Average) }
 	busiest := slices.MaxFunc(report.Week, byAverage)

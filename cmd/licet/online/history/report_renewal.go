@@ -1,13 +1,11 @@
 package history
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -31,13 +29,12 @@ func recommendCommand() *cli.Command {
 		command.StringFlag("html",
 			"save the console's renewal page to `FILE` instead, with charts and named users, ready to print"),
 		command.StringFlag("contract", "with --html: only the products and named users of `CONTRACT`"))
-	isPoolFlag := func(f cli.Flag) bool { return f.Names()[0] == "pool" }
 	return command.Verb{
 		Name:  "recommend",
 		Usage: "recommend for a renewal whether to buy seats, move them or give them up",
 		Empty: noUsage,
 		Run:   recommendSeats,
-		Flags: slices.DeleteFunc(flags, isPoolFlag), // a recommendation always covers all pools of a product
+		Flags: withoutFlags(flags, "pool", "zone"), // it covers all pools of a product, and is the same for everybody
 		About: "The recommendation covers all pools of a product over the last 12 months, and needs three weeks of data.\n" +
 			"licet simulates each pool as `licet report what-if` does, and recommends the fewest seats that meet the\n" +
 			"target in the settings missed_per_thousand and job_wait_minutes, both overall and in the last 13 weeks.\n" +
@@ -100,13 +97,10 @@ func weekCommand() *cli.Command {
 		Usage: "show seat usage by weekday and hour",
 		Empty: noUsage,
 		Run:   reportAction("week", reportWeek),
-		Flags: reportFlags(
-			command.StringFlag("zone", "weekdays and hours are in `ZONE`, such as Europe/Paris "+
-				"(default: yours on a terminal, and otherwise UTC)"),
-		),
+		Flags: reportFlags(),
 		About: "A terminal gets a heat map of the average number of seats in use, and -o wide or a pipe gets the\n" +
 			"numbers. A star marks hours in which checkouts were denied. JSON, CSV and\n" +
-			"workbooks also have the peak and the number of denials. Dates in --from and --to are in UTC.",
+			"workbooks also have the peak and the number of denials.",
 	}.Command()
 }
 
@@ -217,9 +211,9 @@ func selectRecommendations(all []recommend.Recommendation) (shown []recommend.Re
 }
 
 func reportWeek(s *command.Session, query reports.Question, report *reports.Answer) error {
-	zone := cmp.Or(query.Zone, time.UTC)
+	zone := humanize.ZoneName(report.Until.In(query.Zone))
 	return printPage(s, report, map[string]any{
-		"zone":  zone.String(),
+		"zone":  zone,
 		"until": report.Until,
 		"week":  report.Week,
 	}, func(p *command.Page) {
@@ -241,8 +235,8 @@ func reportWeek(s *command.Session, query reports.Question, report *reports.Answ
 
 // applyMonthFlag makes the report cover the month in --month, by department unless --by is set.
 func applyMonthFlag(s *command.Session, query *reports.Question) (err error) {
-	if s.IsSet("from") || s.IsSet("to") || query.GroupBy == "reservation" {
-		return s.Usagef("--month can't be combined with --from, --to or --by reservation")
+	if s.IsSet("from") || s.IsSet("to") || s.IsSet("zone") || query.GroupBy == "reservation" {
+		return s.Usagef("--month can't be combined with --from, --to, --zone or --by reservation")
 	}
 	if !s.IsSet("by") {
 		query.GroupBy = "department"

@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/console/wording"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
 )
 
 const (
@@ -213,7 +214,7 @@ func firstEntrySince(req *web.Request, t time.Time) (uint64, error) {
 // user has paged back to older entries, s.query.Before limits the range too.
 func (s *search) entryRange(req *web.Request) (first, before uint64, err error) {
 	if s.firstDayEnd != nil {
-		first, err = firstEntrySince(req, s.firstDayEnd.In(req.Zone).AddDate(0, 0, -1))
+		first, err = firstEntrySince(req, humanize.AddDays(s.firstDayEnd.In(req.Zone), -1))
 	}
 	if err != nil || s.lastDayEnd == nil {
 		return first, s.query.Before, err

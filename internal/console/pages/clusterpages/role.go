@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -128,8 +129,8 @@ func AssignRoleForm(req *web.Request) (*ui.Form, error) {
 	}
 	form.AddText("site", "Only at this site", &creation.Site).SuggestNames().
 		SetHint("Required for a site operator. Optional for the help desk and for a report reader.")
-	form.AddLastDay("expires", "Until", req.Zone, &creation.Expires).ShowErrors(apiv1.CodeTokenExpired).
-		SetHint("If you leave this empty, the role doesn't expire.")
+	form.AddLastDay("expires", "Until", time.UTC, &creation.Expires).ShowErrors(apiv1.CodeTokenExpired).
+		SetHint("The day ends at midnight UTC. If you leave this empty, the role doesn't expire.")
 
 	form.Validate = func() error { return resolveRole(&creation) }
 
@@ -236,8 +237,8 @@ func CreateTokenForm(req *web.Request) (*ui.Form, error) {
 			"You can download the connection file for your desktops on the next page."
 	}
 	addTokenRoleField(req, form, &creation.Role)
-	form.AddLastDay("expires", "Valid until", req.Zone, &creation.Expires).
-		SetHint("If you leave this empty, the token doesn't expire.")
+	form.AddLastDay("expires", "Valid until", time.UTC, &creation.Expires).
+		SetHint("The day ends at midnight UTC. If you leave this empty, the token doesn't expire.")
 	addTokenScopeFields(req, form, &creation)
 
 	create := func(ctx context.Context) (*client.Answer[apiv1.Token], error) {

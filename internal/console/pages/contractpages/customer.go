@@ -3,6 +3,7 @@ package contractpages
 import (
 	"context"
 	"io"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -199,8 +200,8 @@ func AddCustomerForm(req *web.Request) (*ui.Form, error) {
 		SetHint("Leave empty to use the customer's pool, or to name a new one after the contract.")
 	ui.AddNumber(form, "size", "Seats", &order.Size).LimitRange(1, signed.MaxQuantity).
 		SetHint("Leave empty to use all of the contract's seats.")
-	form.AddLastDay("valid_until", "Valid until", req.Zone, &order.ValidUntil).
-		SetHint("If you leave this empty, a new pool expires with the contract.")
+	form.AddLastDay("valid_until", "Valid until", time.UTC, &order.ValidUntil).
+		SetHint("The day ends at midnight UTC. If you leave this empty, a new pool expires with the contract.")
 	form.AddCheckbox("fixed", "The customer can't change the pool's size or expiry date", &order.Fixed)
 	add := func(ctx context.Context) (setup apiv1.CustomerSetup, err error) {
 		if order.Document, err = readDocument(); err != nil {

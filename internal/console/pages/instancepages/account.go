@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -307,8 +308,8 @@ func ExemptAccountForm(req *web.Request) (*ui.Form, error) {
 	form.AddText("account", "User", &name).Require().ShowErrors(apiv1.CodeAccountNotFound)
 	form.AddCheckbox("exempt", "Don't block this user as dormant", &exempt).
 		SetHint("Clear this box to end an exemption now.")
-	form.AddLastDay("exempt_until", "Last day", req.Zone, &change.ExemptUntil).
-		SetHint("Leave empty for a permanent exemption.")
+	form.AddLastDay("exempt_until", "Last day", time.UTC, &change.ExemptUntil).
+		SetHint("The day ends at midnight UTC. Leave empty for a permanent exemption.")
 
 	form.Apply = func(ctx context.Context) (string, error) {
 		change.Exempt = &exempt

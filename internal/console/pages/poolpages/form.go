@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -308,14 +307,6 @@ func (in *poolInputs) addFollowField() {
 // addField adds the input for one setting. into points to the pool's definition, or to one of its products. The result
 // is nil if this user can't fill in the setting.
 func (in *poolInputs) addField(spec *noun.Field, into any) *ui.Field {
-	end := in.definition.ValidUntil
-	if spec.Name == "valid_until" && end != nil && humanize.IsMidnight(end.UTC()) {
-		// The date was set on the command line, where days end at midnight UTC. In the user's time zone, it could
-		// appear as another day.
-		field := in.form.AddLastDay(spec.Name, spec.Label, time.UTC, &in.definition.ValidUntil)
-		field.Hint = spec.Hint
-		return field
-	}
 	if product, ok := into.(*apiv1.PoolProduct); ok && spec.Name == "standby" {
 		return in.addStandbyField(spec, product)
 	}

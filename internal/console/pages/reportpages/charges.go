@@ -37,6 +37,9 @@ func ChargesPage(req *web.Request) (*ui.Page, error) {
 	}
 
 	page.Lead = "What the seats of all products cost in " + month.Format("January 2006") + " (UTC), and who pays."
+	if query.To.After(req.Now) {
+		page.Lead += " The month is not over in UTC, so the amounts can still change."
+	}
 	for _, note := range query.notes {
 		page.AddNotes("warn", formatNotes([]string{note}))
 	}
@@ -52,7 +55,7 @@ func ChargesPage(req *web.Request) (*ui.Page, error) {
 }
 
 func parseChargesFilter(req *web.Request, form *ui.Form) (month time.Time, by string, ok bool) {
-	year, thisMonth, _ := req.Now.UTC().Date()
+	year, thisMonth, _ := req.Now.In(req.Zone).Date()
 	monthsAgo := func(n time.Month) time.Time { return time.Date(year, thisMonth-n, 1, 0, 0, 0, 0, time.UTC) }
 	chosen := monthsAgo(1).Format(reportnoun.MonthLayout)
 	months := form.AddSelect("month", "Month", &chosen)
@@ -65,7 +68,7 @@ func parseChargesFilter(req *web.Request, form *ui.Form) (month time.Time, by st
 		return month, by, false
 	}
 
-	month, err := humanize.ParseMonth(chosen, req.Now)
+	month, err := humanize.ParseMonth(chosen, req.Now.In(req.Zone))
 	if err != nil {
 		form.ShowError(ui.FieldError("month", "Choose a month from the list."))
 	}

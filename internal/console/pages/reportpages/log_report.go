@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
@@ -81,7 +80,7 @@ func logCharts(feature *logreport.FeatureUsage, target replay.Target) ([]*ui.Sec
 	if err != nil {
 		return nil, err
 	}
-	timeline := chart.Timeline(points, time.UTC, "seat")
+	timeline := chart.Timeline(points, feature.LastLineAt.Location(), "seat")
 	if timeline != nil && feature.Seats == 0 {
 		// The capacity is unknown, and must not look like zero.
 		timeline.Lines = nil

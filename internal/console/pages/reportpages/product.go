@@ -402,7 +402,7 @@ func addProductPoolTable(req *web.Request, page *ui.Page, product *productInfo, 
 		table.Head = append(table.Head, "Customer", "In use now", "Free")
 	}
 	if len(fullDays) > 0 {
-		table.Head = append(table.Head, "Days full")
+		table.Head = append(table.Head, "Days full (UTC)")
 	}
 	for _, pool := range product.pools {
 		name := pool.Definition.Name
@@ -479,6 +479,5 @@ func PoolUsageTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 
 // ChartStart returns midnight on the first day of a chart, in the user's time zone.
 func ChartStart(req *web.Request) time.Time {
-	year, month, today := req.Now.In(req.Zone).Date()
-	return time.Date(year, month, today-ChartDays+1, 0, 0, 0, 0, req.Zone).UTC()
+	return humanize.AddDays(req.Now.In(req.Zone), 1-ChartDays).UTC()
 }

@@ -35,7 +35,7 @@ type period struct {
 func listPeriods(req *web.Request) []period {
 	year, month, today := req.Now.In(req.Zone).Date()
 	date := func(year int, month time.Month, day int) time.Time {
-		return time.Date(year, month, day, 0, 0, 0, 0, req.Zone)
+		return humanize.StartOfDay(year, month, day, req.Zone)
 	}
 	thisMonth, lastMonth := date(year, month, 1), date(year, month-1, 1)
 	thisYear, previousYear := date(year, time.January, 1), date(year-1, time.January, 1)
@@ -55,7 +55,7 @@ const chosenDays = "days"
 
 // periodOfDays returns the period between two days, each given by the midnight at its end.
 func periodOfDays(firstDayEnd, lastDayEnd time.Time) period {
-	first, last := firstDayEnd.AddDate(0, 0, -1), lastDayEnd.AddDate(0, 0, -1)
+	first, last := humanize.AddDays(firstDayEnd, -1), humanize.AddDays(lastDayEnd, -1)
 	suffix := "from " + first.Format(recommend.DateLayout) + " to " + last.Format(recommend.DateLayout)
 	return period{key: chosenDays, titleSuffix: suffix, from: first, to: lastDayEnd}
 }
@@ -125,7 +125,7 @@ func (h *productHistory) parseFilter() bool {
 	}
 	periodField.AddOption(chosenDays, "Other dates")
 	start := ChartStart(h.Request).In(h.Zone)
-	firstDayEnd, lastDayEnd := new(start.AddDate(0, 0, 1)), new(start.AddDate(0, 0, ChartDays))
+	firstDayEnd, lastDayEnd := new(humanize.AddDays(start, 1)), new(humanize.AddDays(start, ChartDays))
 	form.AddLastDay("from", "First day", h.Zone, &firstDayEnd).Require()
 	lastDay := form.AddLastDay("to", "Last day", h.Zone, &lastDayEnd).Require()
 	pools := ui.Map(h.pools, func(pool apiv1.Pool) string { return pool.Definition.Name })

@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/internal/console/pages/peoplepages"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
+	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/stats"
@@ -143,6 +144,12 @@ func (r *reportQuery) run(question report.Question) (*report.Answer, error) {
 	result, err := r.Report(ctx, question)
 	if err == nil {
 		r.notes = result.Notes
+		// In a zone such as India's, a period begins within an hour, and that hour must not add the day before.
+		for i, point := range result.Points {
+			if question.GroupBy == "hour" {
+				result.Points[i].From = core.Later(point.From, r.From)
+			}
+		}
 		return result, nil
 	}
 	if ctx.Err() != nil {
@@ -169,8 +176,11 @@ func (r *reportQuery) run(question report.Question) (*report.Answer, error) {
 // parseFilter adds the report's fields to the form, each bound to a variable, and then fills the variables from the
 // URL's query. It reports whether the report can be run.
 func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {
-	year, month, today := r.Now.In(r.Zone).Date()
-	endOfToday := time.Date(year, month, today+1, 0, 0, 0, 0, r.Zone)
+	zone := r.Zone
+	if kind.path == "forecast" { // every reader gets the same forecast
+		zone = time.UTC
+	}
+	endOfToday := humanize.AddDays(r.Now.In(zone), 1)
 	end := &endOfToday // the default; parsing replaces the pointer if the user has chosen a day
 	var days uint32
 	if kind.defaultDays != presentOnly {
@@ -180,7 +190,7 @@ func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {
 			days = kind.defaultDays
 		}
 		ui.AddNumber(form, "days", label, &days).Required = kind.defaultDays != lastYear
-		form.AddLastDay("to", "Up to", r.Zone, &end).Require()
+		form.AddLastDay("to", "Up to", zone, &end).Require()
 	}
 	if kind.path == "what-if" {
 		ui.AddNumber(form, "seats", "Also try this many seats", &r.whatIfSize)
@@ -191,7 +201,7 @@ func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {
 	if !form.ParseQuery(r.Query) {
 		return false
 	}
-	return r.setPeriod(form, kind, days, *end, endOfToday) && (kind.path != "what-if" || r.Pool != "")
+	return r.setPeriod(form, kind, days, end.In(zone), endOfToday) && (kind.path != "what-if" || r.Pool != "")
 }
 
 // setPeriod makes the report cover the days before end. It returns false if their number is invalid.
@@ -210,7 +220,7 @@ func (r *reportQuery) setPeriod(form *ui.Form, kind reportKind, days uint32, end
 		form.ShowError(ui.FieldError("days", "Choose 1 to %d days.", maxDays))
 		return false
 	default:
-		r.From = end.In(r.Zone).AddDate(0, 0, -int(days)).UTC()
+		r.From = humanize.AddDays(end, -int(days)).UTC()
 		r.To = end.UTC()
 	}
 	return true

@@ -95,7 +95,7 @@ func fillUsageOverTime(query *reportQuery, table *ui.Section) error {
 	}
 	columns := reportnoun.Usage(stats.ByPool, "hour")
 	table.Head = append([]string{"Time (" + query.Zone.String() + ")"}, columns.Titles()...)
-	// Package report counts days in UTC, so days in the user's time zone are added up from hours.
+	// The chart needs the hours, so the days are added up from them.
 	step := chart.Daily
 	const maxHourlyPeriod = 2*web.Day + time.Hour // a day has 25 hours when summer time ends
 	if query.To.Sub(query.From) <= maxHourlyPeriod {
