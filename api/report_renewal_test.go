@@ -15,6 +15,7 @@ func TestReportsOfARenewal(t *testing.T) {
 	f.node.setNow(f.node.now.Add(time.Minute))
 	for path, want := range map[string]string{
 		"verdict":                   `"advice":"too_little_history"`,
+		"usage?zone=-19800":         `T05:30:00Z","peak"`,
 		"week?zone=Europe/Paris":    `"weekday":"Sun","hour":23`,
 		"seat-hours?by=user":        `"of":"person-`,
 		"seat-hours?by=cost-centre": `"charges":[{"of":"","product":"cad"`,

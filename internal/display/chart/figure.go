@@ -194,7 +194,8 @@ func timeAxis(points []stats.Point, step time.Duration) chartdraw.XAxis {
 	ticks := []chartdraw.Tick{{Value: float64(begin.Unix())}}
 	// Truncating to weeks gives Mondays, because Go's zero time is a Monday.
 	_, offset := begin.Zone()
-	for clock := begin.UTC().Add(time.Duration(offset) * time.Second).Truncate(interval); ; clock = clock.Add(interval) {
+	clockAtBegin := begin.UTC().Add(time.Duration(offset) * time.Second)
+	for clock := clockAtBegin.Truncate(interval); ; clock = clock.Add(interval) {
 		at := time.Date(clock.Year(), clock.Month(), clock.Day(), clock.Hour(), 0, 0, 0, begin.Location())
 		if at.After(end) {
 			break
@@ -208,7 +209,8 @@ func timeAxis(points []stats.Point, step time.Duration) chartdraw.XAxis {
 		}
 		ticks = append(ticks, chartdraw.Tick{Value: float64(at.Unix()), Label: label})
 	}
-	return chartdraw.XAxis{Name: humanize.ZoneName(begin), Ticks: append(ticks, chartdraw.Tick{Value: float64(end.Unix())})}
+	ticks = append(ticks, chartdraw.Tick{Value: float64(end.Unix())})
+	return chartdraw.XAxis{Name: humanize.ZoneName(begin), Ticks: ticks}
 }
 
 // timeTickInterval returns the shortest round interval that divides a period into a dozen parts or fewer. The longest

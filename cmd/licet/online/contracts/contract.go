@@ -68,7 +68,7 @@ func Billing() *cli.Command {
 		Name: "billing", Usage: "show a contract's peaks and overdraft in one month, signed for the vendor",
 		Args: []string{"CONTRACT"}, Run: contractUsage,
 		Flags: command.ViewFlags(
-			command.StringFlag("month", "`MONTH`, such as 2026-12 or this-month (default: the last that is over in UTC)"),
+			command.StringFlag("month", "`MONTH`, such as 2026-12 or this-month (default: the last whole one in UTC)"),
 			command.StringFlag("out", "also write a signed usage report to `FILE`")),
 		About: "PEAK is the highest number of seats in use at the same time, across all pools. OVERDRAFT is how\n" +
 			"much of the contract's overdraft was used. The report contains no user names. The vendor verifies\n" +

@@ -12,6 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
@@ -356,10 +357,13 @@ func reportAction(
 // runInCalendar runs a query, and puts the times from which days are shown into the query's zone.
 func runInCalendar(s *command.Session, query *reports.Question) (*reports.Answer, error) {
 	answer, err := runQuery(s, *query)
-	if e, ok := errors.AsType[*client.Error](err); ok && !s.IsSet("zone") && strings.Contains(e.Error(), "zone: ") {
-		s.Note("the node doesn't accept your time zone, so it counts days in UTC")
+	// A node may not know the user's zone, and the default output must still work.
+	if client.CodeOf(err) == apiv1.CodeBadRequest && query.Calendar() != time.UTC && !s.IsSet("zone") {
 		query.Zone = time.UTC
 		answer, err = runQuery(s, *query)
+		if err == nil {
+			s.Note("the node doesn't accept your time zone, so it counts days in UTC")
+		}
 	}
 	if err != nil {
 		return nil, err
