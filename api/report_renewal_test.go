@@ -15,6 +15,7 @@ func TestReportsOfARenewal(t *testing.T) {
 	f.node.setNow(f.node.now.Add(time.Minute))
 	for path, want := range map[string]string{
 		"verdict":                   `"advice":"too_little_history"`,
+		"usage?zone=-19800":         `T05:30:00Z","peak"`,
 		"week?zone=Europe/Paris":    `"weekday":"Sun","hour":23`,
 		"seat-hours?by=user":        `"of":"person-`,
 		"seat-hours?by=cost-centre": `"charges":[{"of":"","product":"cad"`,
@@ -28,7 +29,7 @@ func TestReportsOfARenewal(t *testing.T) {
 	if text := string(f.get("/v1/reports/seat-hours?by=user&names=true").want(200).body); !strings.Contains(text, `"of":"ann`) {
 		t.Errorf("report = %v, want ann's real name", text)
 	}
-	for _, path := range []string{"verdict?pool=design", "week?zone=Paris", "usage?zone=UTC", "seat-hours?by=day"} {
+	for _, path := range []string{"verdict?pool=design", "week?zone=Paris", "verdict?zone=UTC", "seat-hours?by=day"} {
 		f.get("/v1/reports/" + path).want(400)
 	}
 }
