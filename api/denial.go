@@ -21,7 +21,8 @@ func (s *service) listDenials(c *call) (any, error) {
 	pool := c.query.Name("pool")
 	user := names.Key(c.query.Text("user", request.CheckPerson))
 	onlyUnserved := c.query.Bool("unserved")
-	limit := c.query.PageSize()
+	const maxLimit, defaultLimit = 10_000, 100 // the list has no pages, so one response can have all entries
+	limit := c.query.Number("limit", 1, maxLimit, defaultLimit)
 	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
@@ -49,7 +50,7 @@ func (s *service) listDenials(c *call) (any, error) {
 			continue
 		}
 		out.Total++
-		if len(out.Denials) < limit {
+		if out.Total <= limit {
 			out.Denials = append(out.Denials, viewer.convertDenial(denial, isHolder))
 		}
 	}

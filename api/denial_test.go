@@ -28,7 +28,8 @@ func TestEachRoleSeesItsDenials(t *testing.T) {
 	paris := f.token(`"name":"p","role":"site-operator","site":"paris"`).Token
 	wantText(t, f.denials(token, ""), "3 3 2", "tom pool_not_found 1", "kim user_barred 1", "eve pool_full 3")
 	wantText(t, f.denials(token, "?limit=1"), "3 3 2", "tom pool_not_found 1")
-	wantText(t, f.denials(paris, ""), "1 1 1", "kim user_barred 1")
+	wantText(t, f.denials(paris, "?limit=10000"), "1 1 1", "kim user_barred 1")
+	f.do(request{method: "GET", path: "/v1/denials?limit=10001"}.bad()).refused(apiv1.CodeBadRequest)
 	wantText(t, f.denials(paris, "?pool=lab"), "0 0 0")
 	f.getAs(f.token(`"name":"r","role":"auditor","only":"reports"`).Token, "/v1/denials").want(403)
 

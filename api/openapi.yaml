@@ -1517,7 +1517,7 @@ paths:
       operationId: getReport
       tags: [audit]
       summary: Generates a report from this node's audit trail.
-      description: The response is newline-delimited JSON, and each line has the progress in `percent`. Some lines carry a part of `points`, `holders`, `verdicts` or `charges`. The last line has either `answer`, or a `fault` with `code` and `detail`. For `seat-hours`, each priced charge has its `rate` per hour, and the answer has each product's `costs` and, by department, each department's `totals`. docs/reports.md explains the statistics.
+      description: The response is newline-delimited JSON, and each line has the progress in `percent`. Some lines carry a part of `points`, `holders`, `verdicts`, `charges` or `sessions`. The last line has either `answer`, or a `fault` with `code` and `detail`. `sessions` has the monthly peaks in `points`, and the answer of `named-users` has `named_users`. For `seat-hours`, each priced charge has its `rate` per hour, and the answer has each product's `costs` and, by department, each department's `totals`. docs/reports.md explains the statistics.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1532,7 +1532,7 @@ paths:
           description: The report to generate. `verdict` is the recommendation of how many seats you need.
           schema:
             type: string
-            enum: [usage, denials, holders, forecast, what-if, verdict, week, seat-hours]
+            enum: [usage, denials, holders, forecast, what-if, verdict, week, seat-hours, sessions, named-users]
         - name: pool
           in: query
           description: Limits the report to this pool. Required for `what-if`, and not allowed for `verdict`.
@@ -1549,6 +1549,10 @@ paths:
           in: query
           description: Limits the report to this vendor's pools.
           schema: {$ref: "#/components/schemas/Name"}
+        - name: contract
+          in: query
+          description: Limits `named-users` to this contract.
+          schema: {$ref: "#/components/schemas/ContractName"}
         - name: server
           in: query
           description: Limits the report to the pools of this monitored server.
@@ -5945,7 +5949,10 @@ paths:
           in: query
           description: Lists only the entries that `people_unserved` counts.
           schema: {type: boolean}
-        - {$ref: "#/components/parameters/Limit"}
+        - name: limit
+          in: query
+          description: The maximum number of entries. The cluster keeps at most 10,000.
+          schema: {type: integer, minimum: 1, maximum: 10000, default: 100}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
         - {$ref: "#/components/parameters/Timeout"}

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/report"
@@ -37,6 +38,10 @@ func (s *service) getReport(c *call) (any, error) {
 			return nil, c.outOfScope()
 		}
 		source.MaySeePool = poolHistoryFilter(v, c.principal)
+		source.MaySeeContract = func(contract string) bool {
+			return v.Covers(c.principal, "", contract) || // a contract belongs to no site
+				v.MayRead(c.principal, fsm.ReadTarget{Right: roles.MayReadContracts, Contract: contract})
+		}
 	}
 	// A caller who is limited to a site doesn't see the seats outside pools. Customers and vendors don't see prices.
 	if c.principal.Scope.Site == "" {
@@ -77,6 +82,11 @@ func streamReportAnswer(stream *trailStream, result *report.Answer) {
 	for part := range slices.Chunk(result.Charges, reportChunkSize) {
 		stream.writeLine(report.Line{Percent: 100, Charges: part})
 	}
+	for part := range slices.Chunk(result.Sessions, reportChunkSize) {
+		stream.writeLine(report.Line{Percent: 100, Sessions: part})
+		clear(part) // the console, in the same process, builds a copy meanwhile
+	}
+	result.Sessions = nil
 	result.Points = nil
 	result.Holders = nil
 	result.Recommendations = nil
@@ -113,7 +123,9 @@ func (c *call) readReportQuestion() report.Question {
 		User:          names.Key(query.Text("user", request.CheckPerson)),
 		Vendor:        query.Name("vendor"),
 		Server:        query.Name("server"),
+		Contract:      query.Text("contract", signed.CheckContractName),
 	}
+	checkNamedUsersQuestion(query, question)
 	// These two validators also store the values that they parse.
 	query.Text("seats", func(field, text string) (err error) {
 		if question.SeatChanges, err = report.ParseChanges(text); err != nil {
@@ -144,6 +156,15 @@ func (c *call) readReportQuestion() report.Question {
 		query.Reject("pool", "pool: the value is missing")
 	}
 	return question
+}
+
+func checkNamedUsersQuestion(query *request.Query, question report.Question) {
+	switch isNamedUsers := question.Kind == "named-users"; {
+	case !isNamedUsers && question.Contract != "":
+		query.Reject("contract", "contract: only the named-users report accepts a contract")
+	case isNamedUsers && question.Span != core.Span{}:
+		query.Reject("report", "report: named-users is about today's contracts, so omit pool, product, from and to")
+	}
 }
 
 // poolHistoryFilter returns a function that reports whether a principal may see a pool's history at a given time. The
@@ -211,11 +232,16 @@ func (s *service) newReportNamer(
 	}
 	salt := pseudonymSalt(c.principal, question, s.Node.Wall())
 	realNamesSince := s.Node.Wall().AddDate(0, 0, -int(min(days, base.ForEver)))
+	// A session's times show whose it is, so such a caller could otherwise follow a person through the whole period.
+	changesDaily := question.Kind == "sessions" && seesOnlyCurrentNames(c.principal)
 	return func(what, name string, at time.Time) string {
 		if question.ShowRealNames || seesRecentNames && at.After(realNamesSince) {
 			return name
 		}
 		mac := hmac.New(sha256.New, key)
+		if changesDaily {
+			mac.Write([]byte(at.UTC().Format(time.DateOnly)))
+		}
 		mac.Write([]byte(salt + what + " " + names.Key(name)))
 		return fmt.Sprintf("%s-%.6x", what, mac.Sum(nil))
 	}, nil
@@ -226,12 +252,15 @@ func (s *service) newReportNamer(
 //
 // But a caller could compare a report with the list of current seats, which has real names, and so learn who is behind
 // a pseudonym. To keep that knowledge from unmasking other reports, the text describes the report in two cases: for the
-// report on the current holders, and for a caller who may list the current seats but may not see names in reports.
+// reports that have current leases, and for a caller who may list the current seats but may not see names in reports.
 func pseudonymSalt(p roles.Principal, q report.Question, now time.Time) string {
-	seesOnlyCurrentNames := !hasRight(p, roles.MaySeeNames) && hasRight(p, roles.MayReadSeats)
-	if q.Kind != "holders" && !seesOnlyCurrentNames {
+	if !q.ListsLeases() && !seesOnlyCurrentNames(p) {
 		return ""
 	}
 	day := func(t time.Time) string { return t.UTC().Format(time.DateOnly) }
 	return fmt.Sprintln(q.Kind, q.Pool, "/", q.Product, day(q.From), day(cmp.Or(q.To, now)))
+}
+
+func seesOnlyCurrentNames(p roles.Principal) bool {
+	return !hasRight(p, roles.MaySeeNames) && hasRight(p, roles.MayReadSeats)
 }

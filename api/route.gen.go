@@ -36,7 +36,7 @@ var routes = []route{
 	{method: "GET", path: "/v1/events", right: roles.MayRead, streams: true, params: []string{"after", "pool", "user", "ticket", "actor", "kind", "outcome"}, handle: (*service).followEvents},
 	{method: "POST", path: "/v1/people/search", kind: read, right: roles.MayReadPeople, streams: true, body: requiredBody, params: []string{"customer", "consistency", "min_index"}, handle: (*service).showPerson},
 	{method: "POST", path: "/v1/people/forget", kind: write, right: roles.MayForget, waits: true, body: requiredBody, params: []string{"customer", "everywhere", "dry_run"}, handle: (*service).forgetPerson},
-	{method: "GET", path: "/v1/reports/{report}", kind: read, right: roles.MayReport, streams: true, params: []string{"pool", "product", "user", "vendor", "server", "from", "to", "by", "per", "within", "idle", "seats", "zone", "names", "consistency", "min_index"}, handle: (*service).getReport},
+	{method: "GET", path: "/v1/reports/{report}", kind: read, right: roles.MayReport, streams: true, params: []string{"pool", "product", "user", "vendor", "contract", "server", "from", "to", "by", "per", "within", "idle", "seats", "zone", "names", "consistency", "min_index"}, handle: (*service).getReport},
 	{method: "POST", path: "/v1/checkouts", kind: write, right: roles.MayHaveSeats, body: requiredBody, proves: true, params: []string{"dry_run"}, handle: (*service).checkout},
 	{method: "POST", path: "/v1/checkouts/explain", kind: read, right: roles.MayReadSeats, body: requiredBody, params: []string{"address", "users_token", "consistency", "min_index"}, handle: (*service).explainCheckout},
 	{method: "POST", path: "/v1/bulk", kind: write, right: roles.MayHaveSeats, body: requiredBody, params: []string{"dry_run"}, handle: (*service).bulk},

@@ -123,7 +123,7 @@ func (p *AuditPage) start() uint64 {
 // ReportQuestion holds the parameters of GET /v1/reports/{report}. Empty fields take their
 // defaults.
 type ReportQuestion struct {
-	// Kind is usage, denials, holders, forecast, what-if, verdict, week or seat-hours.
+	// Kind is usage, denials, holders, forecast, what-if, verdict, week, seat-hours, sessions or named-users.
 	Kind          string
 	Pool, Product string
 	From, To      time.Time
@@ -141,6 +141,8 @@ type ReportQuestion struct {
 	Zone string
 	// Vendor limits the report to that vendor's pools.
 	Vendor string
+	// Contract limits the "named-users" report to that contract.
+	Contract string
 	// Server limits the report to the pools of that monitored server.
 	Server string
 	// User limits the "denials" report to one person, and requires Names.
@@ -164,6 +166,7 @@ func (c *Client) Report(
 	r.set("seats", seats)
 	r.set("zone", question.Zone)
 	r.set("vendor", question.Vendor)
+	r.set("contract", question.Contract)
 	r.set("user", question.User)
 	r.set("server", question.Server)
 	for name, d := range map[string]time.Duration{"within": question.Within, "idle": question.Idle} {

@@ -1165,14 +1165,16 @@ func (e GetReportParamsPer) Valid() bool {
 
 // Defines values for GetReportParamsReport.
 const (
-	GetReportParamsReportDenials   GetReportParamsReport = "denials"
-	GetReportParamsReportForecast  GetReportParamsReport = "forecast"
-	GetReportParamsReportHolders   GetReportParamsReport = "holders"
-	GetReportParamsReportSeatHours GetReportParamsReport = "seat-hours"
-	GetReportParamsReportUsage     GetReportParamsReport = "usage"
-	GetReportParamsReportVerdict   GetReportParamsReport = "verdict"
-	GetReportParamsReportWeek      GetReportParamsReport = "week"
-	GetReportParamsReportWhatIf    GetReportParamsReport = "what-if"
+	GetReportParamsReportDenials    GetReportParamsReport = "denials"
+	GetReportParamsReportForecast   GetReportParamsReport = "forecast"
+	GetReportParamsReportHolders    GetReportParamsReport = "holders"
+	GetReportParamsReportNamedUsers GetReportParamsReport = "named-users"
+	GetReportParamsReportSeatHours  GetReportParamsReport = "seat-hours"
+	GetReportParamsReportSessions   GetReportParamsReport = "sessions"
+	GetReportParamsReportUsage      GetReportParamsReport = "usage"
+	GetReportParamsReportVerdict    GetReportParamsReport = "verdict"
+	GetReportParamsReportWeek       GetReportParamsReport = "week"
+	GetReportParamsReportWhatIf     GetReportParamsReport = "what-if"
 )
 
 // Valid indicates whether the value is a known member of the GetReportParamsReport enum.
@@ -1184,7 +1186,11 @@ func (e GetReportParamsReport) Valid() bool {
 		return true
 	case GetReportParamsReportHolders:
 		return true
+	case GetReportParamsReportNamedUsers:
+		return true
 	case GetReportParamsReportSeatHours:
+		return true
+	case GetReportParamsReportSessions:
 		return true
 	case GetReportParamsReportUsage:
 		return true
@@ -8172,8 +8178,8 @@ type ListDenialsParams struct {
 	// Unserved Lists only the entries that `people_unserved` counts.
 	Unserved *bool `form:"unserved,omitempty" json:"unserved,omitempty"`
 
-	// Limit The maximum number of items on a page.
-	Limit *Limit `form:"limit,omitempty" json:"limit,omitempty"`
+	// Limit The maximum number of entries. The cluster keeps at most 10,000.
+	Limit *int `form:"limit,omitempty" json:"limit,omitempty"`
 
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
@@ -9395,6 +9401,9 @@ type GetReportParams struct {
 
 	// Vendor Limits the report to this vendor's pools.
 	Vendor *Name `form:"vendor,omitempty" json:"vendor,omitempty"`
+
+	// Contract Limits `named-users` to this contract.
+	Contract *ContractName `form:"contract,omitempty" json:"contract,omitempty"`
 
 	// Server Limits the report to the pools of this monitored server.
 	Server *Name `form:"server,omitempty" json:"server,omitempty"`

@@ -103,15 +103,18 @@ routes:
     summary: Generates a report from this node's audit trail.
     description: >-
       The response is newline-delimited JSON, and each line has the progress in `percent`. Some lines carry a part of
-      `points`, `holders`, `verdicts` or `charges`. The last line has either `answer`, or a `fault` with `code` and
-      `detail`. For `seat-hours`, each priced charge has its `rate` per hour, and the answer has each product's `costs`
+      `points`, `holders`, `verdicts`, `charges` or `sessions`. The last line has either `answer`, or a `fault` with
+      `code` and `detail`. `sessions` has the monthly peaks in `points`, and the answer of `named-users` has
+      `named_users`. For `seat-hours`, each priced charge has its `rate` per hour, and the answer has each product's `costs`
       and, by department, each department's `totals`. docs/reports.md explains the statistics.
     parameters:
       - name: report
         in: path
         required: true
         description: The report to generate. `verdict` is the recommendation of how many seats you need.
-        schema: {type: string, enum: [usage, denials, holders, forecast, what-if, verdict, week, seat-hours]}
+        schema:
+          type: string
+          enum: [usage, denials, holders, forecast, what-if, verdict, week, seat-hours, sessions, named-users]
       - name: pool
         in: query
         description: Limits the report to this pool. Required for `what-if`, and not allowed for `verdict`.
@@ -119,6 +122,7 @@ routes:
       - {name: product, in: query, description: Limits the report to this product., schema: Name}
       - {name: user, in: query, description: "Limits `denials` to this person. It requires `names`.", schema: Line}
       - {name: vendor, in: query, description: "Limits the report to this vendor's pools.", schema: Name}
+      - {name: contract, in: query, description: "Limits `named-users` to this contract.", schema: ContractName}
       - {name: server, in: query, description: Limits the report to the pools of this monitored server., schema: Name}
       - {name: from, in: query, description: "The start of the period, inclusive.", schema: Time}
       - {name: to, in: query, description: "The end of the period, exclusive.", schema: Time}

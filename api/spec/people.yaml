@@ -44,7 +44,10 @@ routes:
         in: query
         description: Lists only the entries that `people_unserved` counts.
         schema: {type: boolean}
-      - Limit
+      - name: limit
+        in: query
+        description: The maximum number of entries. The cluster keeps at most 10,000.
+        schema: {type: integer, minimum: 1, maximum: 10000, default: 100}
     responses:
       200: {description: The newest denials., schema: DenialList}
 

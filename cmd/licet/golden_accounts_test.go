@@ -247,6 +247,7 @@ var noTable = map[string][]string{
 	"TestDriftAndRevert of api":                       {"diff", "apply"},
 	"pool-files.txtar of e2e":                         {"pool apply"},
 	"TestLiftedExpiry of e2e":                         {"token lift-expiry"},
+	"TestReportsForAVendor of history":                {"report sessions", "report named-users"},
 	"TestFigures of logs":                             {"report logs"},
 }
 

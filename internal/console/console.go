@@ -198,6 +198,8 @@ var routes = []route{
 	{path: "/products/{product}/price", right: roles.MayAdminister, form: reportpages.PriceForm},
 	{path: "/reports/charges", right: roles.MayReport, page: reportpages.ChargesPage},
 	{path: "/reports/renewal", right: roles.MayReport, page: reportpages.RenewalPage},
+	{path: "/reports/named-users", right: roles.MayReport, page: reportpages.NamedUsersPage},
+	{path: "/reports/sessions", right: roles.MayReport, page: reportpages.VendorAuditPage},
 	{path: "/reports", right: roles.MayReport, page: reportpages.IndexPage},
 	{path: "/reports/{report}", right: roles.MayReport, page: reportpages.ReportPage},
 	{path: "/audit", right: roles.MayRead, page: auditpages.ListPage},

@@ -51,6 +51,9 @@ func reportsOfCad(t *testing.T, role string) map[string]http.HandlerFunc {
 		),
 		"/v1/reports/usage": report(`"points":[{"pool":"a","from":"2026-03-02T09:00:00Z","peak":9,"size":20}]`, ""),
 		"/v1/reports/week":  report("", ""),
+
+		"/v1/reports/named-users": report("", ""),
+
 		"/v1/reports/denials": report(
 			"",
 			`"denials":[{"of":"<ann>","reason":"pool_full","requests":3,"true":1},`+

@@ -33,7 +33,7 @@ func headingsOf(t *testing.T, workbook []byte) string {
 // Formulas and scripts find a column by its heading, so these must not change when a page is reworded.
 func TestSpreadsheetsKeepTheirHeadings(t *testing.T) {
 	paths := reportsOfCad(t, `{"role":"operator"}`)
-	for _, kind := range []string{"holders", "forecast", "what-if"} {
+	for _, kind := range []string{"holders", "forecast", "what-if", "sessions"} {
 		paths["/v1/reports/"+kind] = paths["/v1/reports/week"] // an empty report
 	}
 	send := consoletest.SignIn(t, paths)
@@ -52,6 +52,9 @@ func TestSpreadsheetsKeepTheirHeadings(t *testing.T) {
 		"/products/cad?vendor=first&download=seat-hours":         "Cost centre|Seat hours|Share",
 		"/products/cad?vendor=first&download=seat-hours&by=user": "Person|Seat hours|Share",
 		"/audit.xlsx": "Time (UTC)|Asked by|What happened|Person|Pool|Product|Refused|Decision",
+
+		"/reports/sessions?download=true":    "PRODUCT|USER|HOST|START|END|HOURS|SEATS|BORROWED|POOL|LEASE",
+		"/reports/named-users?download=true": "CONTRACT|AREA|EXPIRY|RENEWED|OWNED|PEAK|ACTIVE|WAITING|NEEDED",
 	} {
 		if got := headingsOf(t, send("GET", path, "").Body.Bytes()); got != want {
 			t.Errorf("%s has the headings\n%s\ninstead of\n%s", path, got, want)

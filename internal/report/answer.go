@@ -42,6 +42,8 @@ type Source struct {
 	// MaySeePool reports whether the user may see a pool, as it was defined at a time. If the audit trail lacks the
 	// definition, the pool has only a name.
 	MaySeePool func(pool *fsmpb.Pool, at time.Time) bool
+	// MaySeeContract reports whether the user may see the named users of a contract.
+	MaySeeContract func(contract string) bool
 	// UnallocatedSeats returns how many of a contract's seats of a product are in no pool. Only a node knows.
 	UnallocatedSeats func(contract, product string) uint64
 	// Prices are the prices that the user may see.
@@ -79,6 +81,9 @@ func (s Source) Answer(question Question) (*Answer, error) {
 	}
 	run.loadPools()
 	run.applyFilters()
+	if question.Kind == "named-users" { // it reads no history, so the notes on that don't apply
+		return &run.Answer, run.answerNamedUsers()
+	}
 	methods := map[string]func() error{
 		"usage":      run.answerUsage,
 		"forecast":   run.answerUsageForecast,
@@ -88,6 +93,7 @@ func (s Source) Answer(question Question) (*Answer, error) {
 		"verdict":    run.answerRecommendations,
 		"week":       run.answerWeek,
 		"seat-hours": run.answerSeatHours,
+		"sessions":   run.answerSessions,
 	}
 	err := methods[question.Kind]()
 	run.noteRemarks()

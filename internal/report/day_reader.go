@@ -23,6 +23,8 @@ type dayReader struct {
 	// readFrom is when reading begins, which may be before the report's period.
 	readFrom time.Time
 	records  []*dayrecord.Record
+	// day is the date of the record whose events visitEvents is visiting.
+	day time.Time
 	// clusterCreated is the time of audit entry 1, if the audit trail still has it.
 	clusterCreated time.Time
 	// productPattern is the question's product with spaces around it, as a page lists its products.
@@ -113,6 +115,7 @@ func (r *dayReader) visitEvents(pool string, visit func(*events.Event)) error {
 		if err := r.loadPage(i, key); err != nil {
 			return err
 		}
+		r.day = r.records[i].Date
 		decodeErr := pageDecoder.Decode(r.buffer, r.records[i].Date, func(event *events.Event) {
 			if event.Kind == events.PoolDefined {
 				definition = event.Definition

@@ -75,10 +75,10 @@ func TestStatementByDepartment(t *testing.T) {
 	}
 }
 
-func TestStatementSheet(t *testing.T) {
+func TestStatementCSV(t *testing.T) {
 	t.Parallel()
 	answer := &report.Answer{Charges: []report.Charge{{SeatHours: 2886.444, Amount: 8587.14, Rate: 2.974989}}}
-	header, rows := reportnoun.StatementSheet(reporttest.Epoch, "cost-centre", answer, "a pool was stale")
+	header, rows := reportnoun.StatementCSV(reporttest.Epoch, "cost-centre", answer)
 	// 2,886.44 times this rate is 8,587.14.
 	if got := noun.FormatValue(rows[0][4]); got != "2.974993417" {
 		t.Errorf("the rate is %s", got)
@@ -91,7 +91,7 @@ func TestStatementSheet(t *testing.T) {
 		}
 		notes += fmt.Sprint(row[len(row)-1])
 	}
-	if !strings.Contains(notes, "belong to no cost centre") || !strings.HasSuffix(notes, "a pool was stale") {
+	if !strings.Contains(notes, "belong to no cost centre") {
 		t.Errorf("the notes are %s", notes)
 	}
 }

@@ -2,6 +2,7 @@ package report
 
 import (
 	"fmt"
+	"testing"
 	"time"
 
 	"github.com/licet/licet/e2e/seed"
@@ -45,3 +46,11 @@ func WriteBusyYear(trail string, from time.Time, pools int) error {
 
 // Leases is how many single leases the statistics keep.
 func (h *HourlyStats) Leases() int { return len(h.run.ledger.Leases) }
+
+// LimitSessions changes how many sessions a report may have, until the test ends.
+func LimitSessions(t *testing.T, limit int) {
+	t.Helper()
+	before := maxSessions
+	maxSessions = limit
+	t.Cleanup(func() { maxSessions = before })
+}

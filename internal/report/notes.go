@@ -180,7 +180,7 @@ func (r *reportRun) monitoredServers() map[string]time.Time {
 
 // countsUnits reports whether the report counts a pool's units where a seat costs some.
 func (r *reportRun) countsUnits() bool {
-	return r.question.Kind != "denials" && r.question.Kind != "holders"
+	return r.question.Kind != "denials" && !r.question.ListsLeases()
 }
 
 // InUnits is part of each note that says that a report counts units.

@@ -27,7 +27,9 @@ const (
 )
 
 // Kinds are the names of the reports.
-var Kinds = []string{"usage", "denials", "holders", "forecast", "what-if", "verdict", "week", "seat-hours"}
+var Kinds = []string{
+	"usage", "denials", "holders", "forecast", "what-if", "verdict", "week", "seat-hours", "sessions", "named-users",
+}
 
 // Question selects a report and its parameters.
 type Question struct {
@@ -37,6 +39,8 @@ type Question struct {
 	Vendor string
 	// Server chooses the pools of one monitored server.
 	Server string
+	// Contract limits the report on named users to one contract.
+	Contract string
 	// User limits the report on denials to one person. It is in lower case.
 	User string
 	// GroupBy and SplitBy say how to group the results. Choices lists their values, of which the first is the default.
@@ -69,9 +73,12 @@ func Choices(kind string) (by, per []string) {
 
 // NamesPeople reports whether the answer can have people in it.
 func (q Question) NamesPeople() bool {
-	return q.Kind == "holders" || q.User != "" ||
+	return q.ListsLeases() || q.User != "" ||
 		slices.Contains([]string{"user", "group", "department", "cost-centre", "reservation"}, q.GroupBy)
 }
+
+// ListsLeases reports whether the answer has single leases, with their users and hosts.
+func (q Question) ListsLeases() bool { return q.Kind == "holders" || q.Kind == "sessions" }
 
 // AcceptsUser reports whether the answer can be limited to one person.
 func (q Question) AcceptsUser() bool { return q.readsOnlyDenied() && q.ShowRealNames }
@@ -136,6 +143,8 @@ type Answer struct {
 	Forecasts       []stats.Forecast           `json:"forecasts,omitzero"`
 	Scenarios       []replay.Scenario          `json:"scenarios,omitzero"`
 	Recommendations []recommend.Recommendation `json:"verdicts,omitzero"`
+	Sessions        []*Session                 `json:"sessions,omitzero"`
+	NamedUsers      []NamedUsers               `json:"named_users,omitzero"`
 	Week            []stats.WeekHour           `json:"week,omitzero"`
 	Charges         []Charge                   `json:"charges,omitzero"`
 	// Costs come with Charges, for the products that have a price.
@@ -148,11 +157,12 @@ type Answer struct {
 type Line struct {
 	// Percent is how much of the audit trail is read.
 	Percent int `json:"percent"`
-	// Points, Holders, Recommendations and Charges are parts of the answer's lists, which can be long.
+	// These are parts of the answer's lists, which can be long.
 	Points          []stats.Point              `json:"points,omitempty"`
 	Holders         []Holder                   `json:"holders,omitempty"`
 	Recommendations []recommend.Recommendation `json:"verdicts,omitempty"`
 	Charges         []Charge                   `json:"charges,omitempty"`
+	Sessions        []*Session                 `json:"sessions,omitempty"`
 	Answer          *Answer                    `json:"answer,omitempty"`
 	Fault           *core.Fault                `json:"fault,omitempty"`
 }

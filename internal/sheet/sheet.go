@@ -3,13 +3,8 @@
 package sheet
 
 import (
-	"archive/zip"
 	"bytes"
 	"encoding/csv"
-	"encoding/xml"
-	"errors"
-	"fmt"
-	"slices"
 	"strings"
 
 	"github.com/licet/licet/internal/system/lazy"
@@ -73,84 +68,12 @@ func ReadCSV(text []byte) ([][]string, error) {
 	return rows, err
 }
 
-func escapeCodes(codes string) string { return strings.ReplaceAll(codes, "_x", "_x005F_x") }
-
-// workbookParts are the fixed files of an .xlsx archive with one worksheet.
-var workbookParts = []struct{ name, text string }{
-	{"[Content_Types].xml", `<Types xmlns="http://schemas.openxmlformats.org/package/2006/content-types">` +
-		`<Default Extension="rels" ContentType="application/vnd.openxmlformats-package.relationships+xml"/>` +
-		`<Override PartName="/xl/workbook.xml" ContentType="application/vnd.openxmlformats-officedocument.spreadsheetml.sheet.main+xml"/>` +
-		`<Override PartName="/xl/worksheets/sheet1.xml" ` +
-		`ContentType="application/vnd.openxmlformats-officedocument.spreadsheetml.worksheet+xml"/></Types>`},
-	{"_rels/.rels", `<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships">` +
-		`<Relationship Id="rId1" ` +
-		`Type="http://schemas.openxmlformats.org/officeDocument/2006/relationships/officeDocument" ` +
-		`Target="xl/workbook.xml"/></Relationships>`},
-	{"xl/workbook.xml", `<workbook xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main" ` +
-		`xmlns:r="http://schemas.openxmlformats.org/officeDocument/2006/relationships">` +
-		`<sheets><sheet name="licet" sheetId="1" r:id="rId1"/></sheets></workbook>`},
-	{
-		"xl/_rels/workbook.xml.rels",
-		`<Relationships xmlns="http://schemas.openxmlformats.org/package/2006/relationships">` +
-			`<Relationship Id="rId1" ` +
-			`Type="http://schemas.openxmlformats.org/officeDocument/2006/relationships/worksheet" ` +
-			`Target="worksheets/sheet1.xml"/></Relationships>`,
-	},
-}
-
 // textColumns are the lower-case headers of the columns that hold names or free text. Their cells stay text even if
 // they look like numbers, because 4100.1 and 4100.10 are different cost centres.
 var textColumns = []string{
 	"account", "actor", "address", "area", "asked by", "by", "client", "contract", "cost centre", "customer", "daemon",
 	"department", "feature", "for", "from node", "group", "host", "id", "instance", "job", "leader", "limit", "machine",
 	"maker", "member", "name", "node", "note", "of", "person", "pool", "pools", "product", "products", "program",
-	"project", "reason", "reservation", "scope", "seat", "sender", "server", "site", "subject", "taken by", "to",
-	"user", "values", "vendor", "version", "webhook", "who waits",
-}
-
-// writeTable writes rows as worksheet XML. The first row has the headers.
-func writeTable(sheet *bytes.Buffer, rows [][]string) {
-	isText := map[int]bool{}
-	for n, row := range rows {
-		sheet.WriteString("<row>")
-		for i, cell := range row {
-			if n == 0 {
-				isText[i] = slices.Contains(textColumns, strings.ToLower(cell))
-			} else if !isText[i] && numberPattern().MatchString(cell) {
-				fmt.Fprintf(sheet, "<c><v>%s</v></c>", cell)
-				continue
-			}
-			cell = codePattern().ReplaceAllStringFunc(cell, escapeCodes)
-			sheet.WriteString(`<c t="inlineStr"><is><t xml:space="preserve">`)
-			_ = xml.EscapeText(sheet, []byte(cell)) // writing to a Buffer can't fail
-			sheet.WriteString("</t></is></c>")
-		}
-		sheet.WriteString("</row>")
-	}
-}
-
-// Workbook returns an Excel file with one worksheet, which has the tables below each other. Each table starts with
-// its headers. Cells are text or numbers, and never formulas.
-func Workbook(tables ...[][]string) ([]byte, error) {
-	var sheet, file bytes.Buffer
-	sheet.WriteString(`<worksheet xmlns="http://schemas.openxmlformats.org/spreadsheetml/2006/main"><sheetData>`)
-	for _, rows := range tables {
-		writeTable(&sheet, rows)
-	}
-	sheet.WriteString("</sheetData></worksheet>")
-	archive := zip.NewWriter(&file)
-	add := func(name, text string) error {
-		w, err := archive.Create(name)
-		if err != nil {
-			return err
-		}
-		_, err = w.Write([]byte(xml.Header + text))
-		return err
-	}
-	err := add("xl/worksheets/sheet1.xml", sheet.String())
-	for _, part := range workbookParts {
-		err = errors.Join(err, add(part.name, part.text))
-	}
-	err = errors.Join(err, archive.Close())
-	return file.Bytes(), err
+	"project", "reason", "reservation", "scope", "seat", "sender", "server", "site", "subject", "taken by", "text",
+	"to", "user", "values", "vendor", "version", "webhook", "who waits",
 }

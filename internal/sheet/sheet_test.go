@@ -1,9 +1,8 @@
 package sheet
 
 import (
-	"archive/zip"
 	"bytes"
-	"io/fs"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -58,19 +57,15 @@ func TestNamesStayTextInEachTable(t *testing.T) {
 	}
 }
 
-func worksheetOf(t *testing.T, tables ...[][]string) []byte {
+func worksheetOf(t *testing.T, tables ...[][]string) (cells []byte) {
 	t.Helper()
-	book, err := Workbook(tables...)
-	if err != nil {
-		t.Fatal(err)
+	var sheets []Table
+	for _, rows := range tables {
+		sheets = append(sheets, TextTable("Users", rows))
 	}
-	archive, err := zip.NewReader(bytes.NewReader(book), int64(len(book)))
-	if err != nil {
-		t.Fatal(err)
-	}
-	cells, err := fs.ReadFile(archive, "xl/worksheets/sheet1.xml")
-	if err != nil {
-		t.Fatal(err)
+	workbook := mustWrite(t, nil, sheets...)
+	for i := range tables {
+		cells = append(cells, partOf(t, workbook, fmt.Sprint("worksheets/sheet", i+1))...)
 	}
 	return cells
 }

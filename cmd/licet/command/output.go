@@ -45,16 +45,32 @@ func (s *Session) printPage(fill func(*Page)) error {
 	return s.Write(p.Bytes())
 }
 
-// printSpreadsheet saves a page's tables in the workbook that --output names, or else prints them as CSV.
+// printSpreadsheet saves a page's tables in the workbook that --output names, or else prints them as CSV, whose last
+// rows have the notes.
 func (s *Session) printSpreadsheet(p *Page) error {
-	if file := s.String("output"); IsWorkbook(file) {
-		packed, err := sheet.Workbook(p.tables...)
+	if p.Workbook {
+		packed, err := sheet.Workbook(p.notes, p.tables...)
 		if err != nil {
 			return err
 		}
-		return s.Save(file, packed, PublicMode)
+		return s.Save(s.String("output"), packed, PublicMode)
 	}
-	for _, row := range slices.Concat(p.tables...) {
+
+	var header []string
+	for _, table := range p.tables {
+		header = table.Header
+		fmt.Fprintln(p, sheet.CSVRow(header))
+		texts := make([]string, len(header))
+		for row := range table.Rows {
+			for i, cell := range row {
+				texts[i] = cell.Text
+			}
+			fmt.Fprintln(p, sheet.CSVRow(texts))
+		}
+	}
+	for _, note := range p.notes {
+		row := make([]string, max(len(header), 1))
+		row[max(0, slices.Index(header, "NOTES"))] = "note: " + note
 		fmt.Fprintln(p, sheet.CSVRow(row))
 	}
 	return s.Write(p.Bytes())
@@ -198,18 +214,13 @@ func wantsJSON(args []string, streams Streams) bool {
 	return streams.Getenv("LICET_OUTPUT") == OutputJSON
 }
 
-// PrintCaveats prints notes about gaps in a page's data. A spreadsheet also gets them as its last rows, because people
-// forward the file without the terminal's output.
+// PrintCaveats prints notes about gaps in a page's data. A spreadsheet gets them too, because people forward the file
+// without the terminal's output.
 func (s *Session) PrintCaveats(p *Page, notes ...string) {
 	for _, note := range notes {
 		s.Note("%s", note)
-		if p.Spreadsheet && len(p.tables) > 0 {
-			header := p.tables[0][0]
-			row := make([]string, len(header))
-			row[max(0, slices.Index(header, "NOTES"))] = "note: " + Sanitise(note)
-			p.tables = append(p.tables, [][]string{row})
-		}
 	}
+	p.AddSheets(notes)
 }
 
 // PEMBody returns the base64 body of a PEM block as a single line.

@@ -8,13 +8,14 @@ import (
 	"time"
 
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/sheet"
 )
 
 // Page buffers a command's output, so that it is written completely or not at all.
 type Page struct {
 	bytes.Buffer
-	// Spreadsheet is true if the output is CSV or a workbook. The page then keeps only its tables.
-	Spreadsheet bool
+	// Spreadsheet is true if the output is CSV or a Workbook. The page then keeps only its tables.
+	Spreadsheet, Workbook bool
 	// Short tables have only the columns that most people need, and Wide tables have all. With neither, tables have the
 	// columns that scripts expect.
 	Short, Wide bool
@@ -22,8 +23,10 @@ type Page struct {
 	Brief bool
 	// DryRun is true if the page shows what would happen.
 	DryRun bool
-	// tables collects the tables of a spreadsheet. Each is a list of rows, beginning with the header.
-	tables [][][]string
+	// tables and notes are the content of a spreadsheet. sheetName is for the tables that have no name of their own.
+	tables    []sheet.Table
+	notes     []string
+	sheetName string
 	// NoFooter is for a page that must not grow, because it fills the screen.
 	NoFooter bool
 	// typesetter is nil unless the page is for a terminal. empty then stands for its first table if that has no rows,
@@ -36,6 +39,10 @@ type Page struct {
 
 func (s *Session) newPage() *Page {
 	p := &Page{Spreadsheet: s.Spreadsheet(), Short: s.Short(), Brief: s.Brief(), Wide: s.Wide()}
+	if p.Spreadsheet {
+		p.Workbook = IsWorkbook(s.String("output"))
+		p.sheetName = strings.ToUpper(s.Name()[:1]) + s.Name()[1:]
+	}
 	if s.AtTerminal() {
 		p.typesetter = s.outScreen.newTypesetter()
 		p.empty = s.describeEmpty()

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command/layout"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/sheet"
 )
 
 // PrintList adds a table with one row per item. A short page leaves out the wide columns, and those that are empty.
@@ -46,6 +47,10 @@ func (p *Page) Table(header []string, rows [][]any) {
 		p.fitTable(header, rows)
 		return
 	}
+	if p.Spreadsheet {
+		p.AddSheets(nil, noun.Sheet(p.sheetName, header, slices.Values(rows)))
+		return
+	}
 
 	table := make([][]string, 1+len(rows))
 	for column, declared := range header {
@@ -58,10 +63,6 @@ func (p *Page) Table(header []string, rows [][]any) {
 			table[1+i] = append(table[1+i], Sanitise(noun.FormatValue(row[column])))
 		}
 	}
-	if p.Spreadsheet {
-		p.tables = append(p.tables, table)
-		return
-	}
 
 	w := p.newColumnWriter()
 	for _, row := range table {
@@ -71,6 +72,27 @@ func (p *Page) Table(header []string, rows [][]any) {
 		fmt.Fprintln(w, strings.Join(row, "\t"))
 	}
 	_ = w.Flush() // writing to a Buffer can't fail
+}
+
+// AddSheets adds notes and tables to a spreadsheet.
+func (p *Page) AddSheets(notes []string, tables ...sheet.Table) {
+	for _, note := range notes {
+		p.notes = append(p.notes, Sanitise(note))
+	}
+	for _, table := range tables {
+		rows := table.Rows
+		table.Rows = func(yield func([]sheet.Cell) bool) {
+			for row := range rows {
+				for i := range row {
+					row[i].Text = Sanitise(row[i].Text)
+				}
+				if !yield(row) {
+					return
+				}
+			}
+		}
+		p.tables = append(p.tables, table)
+	}
 }
 
 // newColumnWriter returns a writer that aligns tab-separated cells, and adds them to the page when it is flushed.

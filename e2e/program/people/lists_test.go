@@ -74,7 +74,7 @@ func savedForms(t *testing.T, text string, table bool) map[string]string {
 		must("", w.WriteAll(rows))
 		forms[name] = must(file.String(), err)
 	}
-	book, err := sheet.Workbook(rows)
+	book, err := sheet.Workbook(nil, sheet.TextTable("Users", rows))
 	forms["workbook"] = must(string(book), err)
 	return forms
 }

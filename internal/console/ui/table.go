@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/internal/display/chart"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/sheet"
 	"github.com/licet/licet/internal/system/lazy"
 )
 
@@ -66,6 +67,8 @@ type Cell struct {
 	Level string
 	// Number is true if Text is a number.
 	Number bool
+	// Currency is set if Text is a plain number that a spreadsheet formats as money.
+	Currency string
 	// Used and Size are rendered as a bar that is filled to Used/Size.
 	Used, Size uint64
 	Actions    []Link
@@ -206,20 +209,15 @@ func (s *Section) IsBlankColumn(i int) bool {
 	})
 }
 
-// SpreadsheetRows returns the section as plain text, with its notes below the table.
-func (s *Section) SpreadsheetRows() [][]string {
-	rows := [][]string{s.Head}
-	for _, cells := range s.Rows {
-		rows = append(rows, Map(cells, func(cell Cell) string { return cell.Text }))
-	}
-	footnote := ""
-	if s.Footnote != "" {
-		footnote = "Note: " + s.Footnote
-	}
-	if note := humanize.JoinNonEmpty(" ", s.Lead, footnote); note != "" {
-		rows = append(rows, nil, []string{note}) // after an empty row
-	}
-	return rows
+// Sheet returns the section for a workbook, with its notes.
+func (s *Section) Sheet(name string) (notes []string, table sheet.Table) {
+	rows := Map(s.Rows, func(cells []Cell) []sheet.Cell {
+		return Map(cells[:min(len(cells), len(s.Head))], func(cell Cell) sheet.Cell {
+			return sheet.Cell{Text: cell.Text, Currency: cell.Currency}
+		})
+	})
+	notes = Filter([]string{s.Lead, s.Footnote}, func(note string) bool { return note != "" })
+	return notes, sheet.Table{Name: name, Header: slices.Clone(s.Head), Rows: slices.Values(rows)}
 }
 
 var (

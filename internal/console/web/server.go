@@ -426,9 +426,9 @@ func (req *Request) SendFile(name string, content []byte) (*ui.Page, error) {
 	return nil, nil
 }
 
-// SendSpreadsheet responds with an Excel workbook of the rows.
-func (req *Request) SendSpreadsheet(name string, rows [][]string) (*ui.Page, error) {
-	content, err := sheet.Workbook(rows)
+// SendSpreadsheet responds with an Excel workbook.
+func (req *Request) SendSpreadsheet(name string, notes []string, tables ...sheet.Table) (*ui.Page, error) {
+	content, err := sheet.Workbook(notes, tables...)
 	if err != nil {
 		return nil, err
 	}

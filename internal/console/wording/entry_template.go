@@ -375,9 +375,8 @@ func (e *Entry) addRequestField(table *ui.Section, path string, value any) {
 // SpreadsheetRows describes the whole entry, as rows for a spreadsheet.
 func (e *Entry) SpreadsheetRows() (lines [][]string) {
 	add := func(text ui.Phrase, seat apiv1.AuditSeat, refused bool) {
-		// Truncate the text, because a cell in Excel holds at most 32,767 UTF-16 units.
 		lines = append(lines, []string{
-			e.row.Time.In(e.Zone).Format(time.DateTime), e.Actor().String(), fmt.Sprintf("%.16000s", text), seat.User,
+			e.row.Time.In(e.Zone).Format(time.DateTime), e.Actor().String(), text.String(), seat.User,
 			seat.Pool, seat.Product, humanize.YesNo(refused), humanize.FormatUint(e.row.Seq),
 		})
 	}

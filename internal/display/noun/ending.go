@@ -46,22 +46,28 @@ func describeEnding(x ending) any {
 	if x.Kind == "updates" {
 		subject = "updates of contract " + x.Name
 	}
-	return humanize.JoinNonEmpty(": ", subject, humanize.AbbreviateList(losses))
+	return Code{
+		humanize.JoinNonEmpty(": ", subject, FormatValue(losses)),
+		humanize.JoinNonEmpty(": ", subject, humanize.AbbreviateList(losses)),
+	}
 }
 
 func describeAffected(x ending) any {
 	sorted := x
 	sorted.Users = humanize.SortedNames(x.Users)
-	return Code{listAffected(x), listAffected(sorted)}
+	return Code{
+		listAffected(x, func(names []string) string { return FormatValue(names) }), // a file has all the names
+		listAffected(sorted, humanize.AbbreviateList),
+	}
 }
 
-func listAffected(x ending) string {
+func listAffected(x ending, list func([]string) string) string {
 	if x.Replaced {
 		return "nobody (already renewed)"
 	}
 
 	named := func(singular string, names []string) string {
-		return labelled(humanize.PluralWord(len(names), singular, singular+"s"), humanize.AbbreviateList(names))
+		return labelled(humanize.PluralWord(len(names), singular, singular+"s"), list(names))
 	}
 	return humanize.JoinNonEmpty("; ", labelled("customer", x.Customer), named("pool", x.Pools),
 		named("user", x.Users), named("instance", x.Instances), countIfAny(x.NamedUsers, "named user"))

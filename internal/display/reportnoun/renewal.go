@@ -36,13 +36,15 @@ var Recommendations = newTable([]column[recommendation]{
 	{"why", inList, "", func(x recommendation) any { return strings.Join(append(PoolSentences(x), x.Why), " ") }},
 	{"drop", inList, "", func(x recommendation) any { return x.SeatsToDrop }},
 	{"unused", inList, "", func(x recommendation) any { return x.UnusedSeats }},
-	{"price", inList | ifUsed, "", func(x recommendation) any { return showIf(x.Price > 0, twoDecimals(x.Price)) }},
-	{"cost", inList | ifUsed, "", func(x recommendation) any { return showIf(x.Price > 0, twoDecimals(x.Cost)) }},
-	{"saving", inList | ifUsed, "", func(x recommendation) any { return showIf(x.Price > 0, twoDecimals(x.Saving)) }},
-	{"unused cost", inList | ifUsed, "", func(x recommendation) any {
-		return showIf(x.Price > 0, twoDecimals(x.UnusedCost))
-	}},
+	{"price", inList | ifUsed, "", func(x recommendation) any { return ifPriced(x, x.Price) }},
+	{"cost", inList | ifUsed, "", func(x recommendation) any { return ifPriced(x, x.Cost) }},
+	{"saving", inList | ifUsed, "", func(x recommendation) any { return ifPriced(x, x.Saving) }},
+	{"unused cost", inList | ifUsed, "", func(x recommendation) any { return ifPriced(x, x.UnusedCost) }},
 })
+
+func ifPriced(x recommendation, amount float64) any {
+	return showIf(x.Price > 0, noun.Money{Amount: amount, Currency: x.Currency})
+}
 
 // Order is the short form of Recommendations, for people.
 var Order = newTable([]column[recommendation]{
@@ -265,3 +267,25 @@ func scenarioLabel(pool recommend.PoolResult, candidate replay.Scenario, recomme
 	}
 	return strings.Join(labels, ", ")
 }
+
+type namedUsers = report.NamedUsers
+
+// NamedUsers are the columns of the named users to renew.
+var NamedUsers = newTable([]column[namedUsers]{
+	{"contract", inList, "Contract", func(x namedUsers) any { return x.Contract }},
+	{"area", inList, "Area", func(x namedUsers) any { return x.Area }},
+	{"expiry", inList, "Expiry", func(x namedUsers) any {
+		due := noun.DescribeRenewalDue(apiv1.Contract{Expiry: x.RenewalDue, Replaced: x.Replaced})
+		return codeWithText(humanize.FormatTime(x.RenewalDue), due)
+	}},
+	{"renewed||", inList, "", func(x namedUsers) any { return x.Replaced }},
+	{"owned", inList, "You have", func(x namedUsers) any { return x.Owned }},
+	{"peak", inList, "Peak", func(x namedUsers) any { return x.Peak }},
+	{"active", inList, "Active", func(x namedUsers) any { return x.Active }},
+	{"waiting", inList, "Waiting", func(x namedUsers) any { return x.Waiting }},
+	{"needed!", inList, "You need", func(x namedUsers) any { return x.Needed }},
+})
+
+// ExplainNamedUsers says how to read the named users to renew.
+const ExplainNamedUsers = "You need a license for each user who is active or waiting today. Add any growth that " +
+	"you expect, and block dormant users first to need fewer. The peak covers the last 12 months."

@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/report"
+	"github.com/licet/licet/internal/sheet"
 )
 
 // MonthLayout is how a month appears in a statement, and in the name of its file.
@@ -30,7 +31,7 @@ func Statement(month time.Time, by string, answer *report.Answer) (header []stri
 
 	charges := ChargesWithUnused(answer)
 	for _, x := range charges {
-		add(x.Payer, x.Product, noun.Decimal(x.SeatHours), exactRate(x), AmountOf(x, ""), nil)
+		add(x.Payer, x.Product, noun.Decimal(x.SeatHours), exactRate(x), AmountOf(x, answer.Currency), nil)
 	}
 	if len(answer.Costs) == 0 {
 		return header, rows
@@ -38,7 +39,7 @@ func Statement(month time.Time, by string, answer *report.Answer) (header []stri
 
 	payers, all := report.Totals(charges)
 	for _, x := range append(payers, report.PayerTotal{Payer: "(total)", Amount: all}) {
-		add(x.Payer, "(all)", nil, nil, nil, noun.Decimal(x.Amount))
+		add(x.Payer, "(all)", nil, nil, nil, noun.Money{Amount: x.Amount, Currency: answer.Currency})
 	}
 	return header, rows
 }
@@ -63,13 +64,19 @@ func ExplainCharges(by string) []string {
 	}
 }
 
-// StatementSheet is Statement with a last column for notes, which has a row for each explanation and each given note.
-func StatementSheet(month time.Time, by string, answer *report.Answer, notes ...string) ([]string, [][]any) {
+// StatementSheet is Statement for a workbook, whose notes are those of ExplainCharges.
+func StatementSheet(month time.Time, by string, answer *report.Answer) sheet.Table {
+	header, rows := Statement(month, by, answer)
+	return noun.Sheet("Charges "+month.Format(MonthLayout), header, slices.Values(rows))
+}
+
+// StatementCSV is Statement with a last column for notes, which has a row for each explanation.
+func StatementCSV(month time.Time, by string, answer *report.Answer) ([]string, [][]any) {
 	header, rows := Statement(month, by, answer)
 	for i := range rows {
 		rows[i] = append(rows[i], nil)
 	}
-	for _, note := range append(ExplainCharges(by), notes...) {
+	for _, note := range ExplainCharges(by) {
 		rows = append(rows, append(make([]any, len(header)), "note: "+note))
 	}
 	return append(header, "NOTES"), rows

@@ -40,6 +40,8 @@ func Ask(
 		Vendor:  question.Vendor,
 		Server:  question.Server,
 		User:    question.User,
+
+		Contract: question.Contract,
 	}, stream, options...)
 	switch {
 	case err != nil:
@@ -55,6 +57,7 @@ func Ask(
 	answer.Holders = append([]report.Holder{}, stream.merged.Holders...)
 	answer.Recommendations = append([]recommend.Recommendation{}, stream.merged.Recommendations...)
 	answer.Charges = append([]report.Charge{}, stream.merged.Charges...)
+	answer.Sessions = append([]*report.Session{}, stream.merged.Sessions...)
 	return answer, nil
 }
 
@@ -81,6 +84,7 @@ func (l *lineMerger) Write(b []byte) (int, error) {
 		line.Holders = append(l.merged.Holders, line.Holders...)
 		line.Recommendations = append(l.merged.Recommendations, line.Recommendations...)
 		line.Charges = append(l.merged.Charges, line.Charges...)
+		line.Sessions = append(l.merged.Sessions, line.Sessions...)
 		l.merged = line
 		l.partial = l.partial[:0]
 		l.progress(line.Percent)

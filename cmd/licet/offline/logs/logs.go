@@ -291,6 +291,9 @@ func printReport(s *command.Session, result *logreport.Report) error {
 		if p.Spreadsheet {
 			columns := slices.Concat(reportnoun.LoggedFeatures, reportnoun.LoggedDetails, reportnoun.LoggedReasons)
 			p.Table(columns.List(result.Features))
+			if p.Workbook {
+				p.AddSheets(result.Notes)
+			}
 			return
 		}
 		p.Line("License usage from %s, in %s of log.\n",

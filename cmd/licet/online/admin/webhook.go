@@ -156,7 +156,7 @@ func webhookList(s *command.Session) error {
 		var rows [][]any
 		for _, w := range list.Webhooks {
 			// A webhook ends when its receiver responds with HTTP 410 (Gone).
-			ended := noun.ValueOr(w.Ended, noun.Code{Code: "-"})
+			ended := noun.ValueOr(w.Ended, nil)
 			rows = append(rows, []any{w.Name, w.URL, formatKinds(w.Kinds), ended})
 		}
 		p.Table([]string{"WEBHOOK", "URL", "KINDS", "ENDED"}, rows)

@@ -481,7 +481,7 @@ func formatExport(file string, text []byte) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
-		return sheet.Workbook(rows)
+		return sheet.Workbook(nil, sheet.TextTable("Named users", rows))
 	}
 	if bytes.ContainsFunc(text, func(r rune) bool { return r > unicode.MaxASCII }) {
 		return append([]byte("\ufeff"), text...), nil

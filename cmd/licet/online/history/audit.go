@@ -7,14 +7,17 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"math"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -28,7 +31,7 @@ func Audit() *cli.Command {
 			Empty: command.Empty{Items: "audit entries"},
 			Run:   auditList,
 			Flags: command.ViewFlags(
-				command.StringFlag("limit", "show at most `N` entries, 1 to 1000"),
+				command.StringFlag("limit", "show at most `N` entries, 1 to 1000 (default: all for a spreadsheet)"),
 				command.StringFlag("after", "only entries after entry `N`"),
 				command.StringFlag("before", "only entries before entry `N`"),
 				command.StringFlag("from", "begin at `TIME`, "+command.FromExamples),
@@ -110,25 +113,67 @@ func searchAudit(s *command.Session, page client.AuditPage) (*client.Answer[apiv
 	if end > 0 && !forward {
 		page.Before = min(end, cmp.Or(page.Before, end))
 	}
+	wantsAll := s.Spreadsheet() && page.Limit == 0
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.AuditList], error) {
 		if s.AtTerminal() {
 			return readForTerminal(s, c, page, o)
 		}
+		if wantsAll {
+			return readForSpreadsheet(s, c, page, end, o)
+		}
 		return c.SearchAudit(s.Ctx(), page, o...)
 	}
 	answer, err := command.QueryFunc(s, read).Send()
-	if err != nil || end == 0 {
+	if err != nil || end == 0 || wantsAll {
 		return answer, err
 	}
 
-	list := &answer.Value
+	dropEntriesFrom(&answer.Value, end)
+	answer.Raw, err = json.Marshal(answer.Value) // the JSON output prints Raw
+	return answer, err
+}
+
+// maxSpreadsheetEntries bounds the memory that a spreadsheet of audit entries takes.
+var maxSpreadsheetEntries = 1_000_000
+
+// readForSpreadsheet reads all matching entries before the entry end, unless that is 0, and none that come meanwhile.
+func readForSpreadsheet(
+	s *command.Session, c *client.Client, page client.AuditPage, end uint64, options []client.ReadOption,
+) (*client.Answer[apiv1.AuditList], error) {
+	end = min(cmp.Or(end, math.MaxUint64), cmp.Or(page.Before, math.MaxUint64))
+	page.After, page.Before, page.Limit = cmp.Or(page.After, new(uint64)), 0, web.MaxListLimit
+	var all apiv1.AuditList
+	for {
+		answer, err := c.Audit(s.Ctx(), page, options...)
+		if err != nil {
+			return nil, err
+		}
+
+		list := &answer.Value
+		end = min(end, list.Last+1)
+		dropEntriesFrom(list, end)
+		all.Rows = append(all.Rows, list.Rows...)
+		all.Missing = append(all.Missing, list.Missing...)
+		if len(all.Rows) > maxSpreadsheetEntries {
+			return nil, command.Failf(command.ExitUsage,
+				"Choose a shorter period with --from and --to, or use `licet audit export`.",
+				"more than %d entries match, which is the limit for a spreadsheet", maxSpreadsheetEntries)
+		}
+		if list.Next <= *page.After {
+			list.Rows, list.Missing, list.Previous = all.Rows, all.Missing, 0
+			return answer, nil
+		}
+		page.After, page.From = &list.Next, time.Time{}
+	}
+}
+
+// dropEntriesFrom makes a list end before the entry end.
+func dropEntriesFrom(list *apiv1.AuditList, end uint64) {
 	list.Rows = slices.DeleteFunc(list.Rows, func(row apiv1.AuditRow) bool { return row.Seq >= end })
 	list.Missing = slices.DeleteFunc(list.Missing, func(gap apiv1.AuditRange) bool { return gap.From >= end })
 	if list.Next+1 >= end {
 		list.Next = 0
 	}
-	answer.Raw, err = json.Marshal(list) // the JSON output prints Raw
-	return answer, err
 }
 
 // firstEntryAfterPeriod returns the number of the first entry that --to leaves out, or 0 if there is none.

@@ -17,7 +17,8 @@ import (
 	reports "github.com/licet/licet/internal/report"
 )
 
-const maxDenials = 1000
+// A screen gets the newest denials, and a spreadsheet all that the cluster keeps.
+const screenDenials, allDenials = 1000, 10_000
 
 // summaryFlags are the flags of `licet denials` that only the summary can follow.
 var summaryFlags = []string{"by", "within", "names", "picture", "from", "to", "vendor", "server", "dir", "file"}
@@ -73,8 +74,12 @@ func denials(s *command.Session) error {
 
 func listDenials(s *command.Session) error {
 	user := names.Key(s.String("user"))
-	query := client.DenialQuery{Pool: s.String("pool"), User: user, Unserved: s.Bool("unserved"), Limit: maxDenials}
+	query := client.DenialQuery{Pool: s.String("pool"), User: user, Unserved: s.Bool("unserved"), Limit: screenDenials}
 	answer, err := command.Query1(s, (*client.Client).Denials, query).Send()
+	if err == nil && s.Spreadsheet() && answer.Value.Total > screenDenials {
+		query.Limit = allDenials
+		answer, err = command.Query1(s, (*client.Client).Denials, query).Send()
+	}
 	if err != nil {
 		return err
 	}
@@ -84,9 +89,9 @@ func listDenials(s *command.Session) error {
 		answer.Value.Denials = slices.DeleteFunc(answer.Value.Denials, isOther)
 		// The JSON output prints Raw. The API's totals are left out, because they would count the other denials too.
 		filtered := map[string]any{"denials": answer.Value.Denials}
-		if total := answer.Value.Total; total > maxDenials {
+		if missing != "" {
 			missing = fmt.Sprintf("Only the newest %d of %d entries were searched. --summary counts them all.",
-				maxDenials, total)
+				query.Limit, answer.Value.Total)
 			filtered["note"] = missing
 		}
 		if answer.Raw, err = json.Marshal(filtered); err != nil {
@@ -96,7 +101,7 @@ func listDenials(s *command.Session) error {
 	return command.PrintAnswer(s, answer, func(p *command.Page, list apiv1.DenialList) {
 		command.PrintList(p, noun.DenialColumns, list.Denials)
 		if missing != "" {
-			s.Note("%s", missing)
+			s.PrintCaveats(p, missing)
 		}
 	})
 }

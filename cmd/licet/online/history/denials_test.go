@@ -16,3 +16,11 @@ func TestDenialsSayWhatWasSearched(t *testing.T) {
 		}
 	}
 }
+
+func TestSpreadsheetAsksForAllDenials(t *testing.T) {
+	f := commandtest.NewFake(t, 200, `{"denials":[],"total":1001}`)
+	got := run(t, commandtest.EnvironFor(f.Server), "denials", "-o", "csv")
+	if !strings.HasSuffix(f.Requests[len(f.Requests)-1], "limit=10000") || !strings.Contains(got.Out, "0 of 1001") {
+		t.Errorf("sent %q and got %+v, want a request for all, and a note in the file", f.Requests, got)
+	}
+}

@@ -81,7 +81,7 @@ func Report() *cli.Command {
 			About: "The forecast follows the trend of daily peaks, and needs three weeks of data. RECENT PEAK and\n" +
 				"DAYS AT CAPACITY cover the last 28 days. EARLIEST and LATEST show how uncertain the date is.",
 		}.Command(),
-		whatIfCommand(), recommendCommand(),
+		whatIfCommand(), recommendCommand(), namedUsersCommand(), sessionsCommand(),
 	)
 	group.Description = "To see who was denied a seat and why, or to count denials, use `licet denials`."
 	return group
@@ -238,6 +238,7 @@ func readQuery(s *command.Session, kind string) (query reports.Question, err err
 		ShowRealNames: s.Bool("names"),
 		Vendor:        s.String("vendor"),
 		Server:        s.String("server"),
+		Contract:      s.String("contract"),
 	}
 	var spanErr, byErr, perErr, withinErr, idleErr, chartErr, zoneErr error
 	query.Span, spanErr = readSpan(s)
@@ -363,7 +364,7 @@ func reportAction(
 
 func isEmpty(a *reports.Answer) bool {
 	return len(a.Points)+len(a.Denials)+len(a.Holders)+len(a.Recommendations)+len(a.Charges)+len(a.Costs) == 0 &&
-		len(a.Selections) == 0 &&
+		len(a.Selections)+len(a.Sessions) == 0 &&
 		!slices.ContainsFunc(a.Week, func(x stats.WeekHour) bool { return x.Hours > 0 }) &&
 		!slices.ContainsFunc(a.Scenarios, func(x replay.Scenario) bool { return x.RequestCount > 0 })
 }

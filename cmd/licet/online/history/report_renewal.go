@@ -265,9 +265,13 @@ func reportSeatHours(s *command.Session, query reports.Question, report *reports
 	}
 	if s.IsSet("month") {
 		return printPage(s, report, value, func(p *command.Page) {
-			if p.Spreadsheet {
-				p.Table(reportnoun.StatementSheet(query.From, query.GroupBy, report))
-			} else {
+			switch {
+			case p.Workbook:
+				notes := reportnoun.ExplainCharges(query.GroupBy)
+				p.AddSheets(notes, reportnoun.StatementSheet(query.From, query.GroupBy, report))
+			case p.Spreadsheet:
+				p.Table(reportnoun.StatementCSV(query.From, query.GroupBy, report))
+			default:
 				p.Table(reportnoun.Statement(query.From, query.GroupBy, report))
 			}
 		})

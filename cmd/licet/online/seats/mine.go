@@ -70,7 +70,7 @@ func changeOwn[T any](
 func mineList(s *command.Session) error {
 	return command.Query(s, (*client.Client).MySeats).Print(func(p *command.Page, own apiv1.MySeats) {
 		if own.More {
-			s.Note("the list is truncated; you have more leases or tickets than are shown")
+			s.PrintCaveats(p, "the list is truncated; you have more leases or tickets than are shown")
 		}
 		var rows [][]any
 		for _, x := range own.Leases {

@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/console/wording"
 	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/sheet"
 )
 
 const (
@@ -96,14 +97,18 @@ func Download(req *web.Request) (*ui.Page, error) {
 	if err != nil {
 		return nil, err
 	}
+	table := sheet.TextTable("Audit trail", lines)
+	var notes []string
 	if progress.resumeBefore > 0 {
-		lines = append(lines, []string{"", "", "There are too many entries for one download. " +
-			"Choose an earlier last day to get the rest."})
+		table.Name += " (incomplete)"
+		notes = append(notes, fmt.Sprintf("There are too many entries for one download, so those before entry %d are "+
+			"missing. Choose an earlier last day, or run: licet audit list --before %[1]d -o FILE.xlsx",
+			progress.resumeBefore))
 	}
 	if progress.incomplete {
-		lines = append(lines, []string{"", "", incompleteNote})
+		notes = append(notes, incompleteNote)
 	}
-	return req.SendSpreadsheet("audit", lines)
+	return req.SendSpreadsheet("audit", notes, table)
 }
 
 // EntryPage shows one audit entry in full.

@@ -78,7 +78,7 @@ func DownloadAccounts(req *web.Request) (*ui.Page, error) {
 	if err != nil {
 		return nil, err
 	}
-	return req.SendSpreadsheet(fmt.Sprint("accounts-", req.PathID()), rows)
+	return req.SendSpreadsheet(fmt.Sprint("accounts-", req.PathID()), nil, sheet.TextTable("Named users", rows))
 }
 
 // AddAccountForm adds a named user to an instance.

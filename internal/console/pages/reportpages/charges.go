@@ -33,7 +33,8 @@ func ChargesPage(req *web.Request) (*ui.Page, error) {
 	}
 	if req.Query.Has("download") {
 		name := "charges-" + month.Format(reportnoun.MonthLayout)
-		return req.SendSpreadsheet(name, statementSheet(month, by, answer))
+		notes := append(reportnoun.ExplainCharges(by), query.notes...)
+		return req.SendSpreadsheet(name, notes, reportnoun.StatementSheet(month, by, answer))
 	}
 
 	page.Lead = "What the seats of all products cost in " + month.Format("January 2006") + " (UTC), and who pays."
@@ -103,14 +104,4 @@ func addChargeTables(req *web.Request, page *ui.Page, by string, answer *report.
 			" The rates are rounded here, and exact in the spreadsheet."
 	}
 	req.Paginate(table)
-}
-
-// statementSheet returns the rows that `licet report seat-hours --month` writes into a workbook.
-func statementSheet(month time.Time, by string, answer *report.Answer) [][]string {
-	header, rows := reportnoun.StatementSheet(month, by, answer, answer.Notes...)
-	sheet := [][]string{header}
-	for _, row := range rows {
-		sheet = append(sheet, ui.Map(row, noun.FormatValue))
-	}
-	return sheet
 }

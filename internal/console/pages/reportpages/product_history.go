@@ -89,12 +89,13 @@ func addProductHistory(req *web.Request, page *ui.Page, product *productInfo) (*
 		"refusals":   history.addDenialTable,
 		"seat-hours": history.addSeatHoursTable,
 	}
+	titles := map[string]string{"refusals": "Denials", "seat-hours": history.hoursLabel()}
 	if name := req.Query.Get("download"); tables[name] != nil {
 		table, err := tables[name]()
 		if err != nil {
 			return nil, err
 		}
-		return req.SendSpreadsheet(product.name+"-"+name, spreadsheetOf(table, name))
+		return sendTable(req, product.name+"-"+name, name, titles[name], table)
 	}
 	// The report on denials takes as long as all the others together, so start it now.
 	go history.denialReportOnce() //nolint:errcheck // addDenialTable gets the same result
@@ -251,7 +252,7 @@ func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
 		share := ui.Cell{Text: fmt.Sprintf("%.1f %%", 100*hours[name]/cmp.Or(total, 1)), Used: bar, Size: 100}
 		row := []any{payerCell, ui.Cell{Text: h.formatHours(hours[name]), Number: true}, share}
 		if len(costs) > 0 {
-			row = append(row, ui.Cell{Text: formatCost(costs[name]), Number: true})
+			row = append(row, ui.Cell{Text: formatCost(costs[name]), Number: true, Currency: result.Currency})
 		}
 		table.AddRow(row...)
 	}

@@ -12,7 +12,6 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/fsm/contracts"
-	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/console/ui"
 	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/display/noun"
@@ -70,7 +69,7 @@ func fillRenewal(req *web.Request, page *ui.Page, selection RenewalSelection) er
 	}
 	products, err := listProducts(req, "", func() []recommend.Recommendation { return result.Recommendations })
 	products = slices.DeleteFunc(products, func(x *productInfo) bool { return !x.isSelectedBy(selection) })
-	areas, areasErr := namedUserRows(req, selection)
+	areas, areasErr := listNamedUsers(req, selection)
 	if err := cmp.Or(err, areasErr); err != nil {
 		return err
 	}
@@ -292,125 +291,52 @@ func priceCell(price float64, currency string) ui.Cell {
 	return ui.Cell{Number: true}
 }
 
-type contractAreaKey struct{ contract, area string }
-
-// namedUserContracts returns the purchases of named users, in the order of their ends.
+// namedUserContracts returns the purchases of named users.
 func namedUserContracts(req *web.Request) ([]apiv1.Contract, error) {
 	all, err := req.AllContracts()
-	slices.SortStableFunc(all, func(a, b apiv1.Contract) int { return a.Ends.Compare(b.Ends) })
 	return slices.DeleteFunc(all, func(c apiv1.Contract) bool { return len(c.Areas) == 0 || c.SoldTo != "" }), err
 }
 
-// namedUserRows returns a table row for each area of each selected contract, with the users that are charged to it
-// (rule I8). A contract that isn't in force appears only if it was selected by ID or has users.
-func namedUserRows(req *web.Request, selection RenewalSelection) (rows [][]any, err error) {
-	userContracts, err := namedUserContracts(req)
-	if err != nil || len(userContracts) == 0 {
-		return nil, err
-	}
-	waitingIn, err := countWaitingUsers(req, userContracts)
+// NamedUsersPage shows or downloads the named users to renew.
+func NamedUsersPage(req *web.Request) (*ui.Page, error) {
+	areas, err := listNamedUsers(req, RenewalSelection{})
 	if err != nil {
 		return nil, err
 	}
-	userContracts = slices.DeleteFunc(userContracts, selection.excludesUsersOf)
-	// Peaks take one API call for each month of each contract, so a long list goes without them.
-	peakMonths := 0
-	if len(userContracts) <= web.RowsPerPage {
-		peakMonths = 12
+	if req.Query.Has("download") {
+		header, rows := reportnoun.NamedUsers.List(areas)
+		table := noun.Sheet("Named users", header, slices.Values(rows))
+		return req.SendSpreadsheet("named-users", []string{reportnoun.ExplainNamedUsers}, table)
 	}
-	for _, contract := range userContracts {
-		totals, totalsErr := web.Read(req, req.Client.ContractTotals, contract.ID)
-		peaks, peaksErr := userPeaks(req, contract.ID, peakMonths)
-		if err := cmp.Or(totalsErr, peaksErr); err != nil {
-			return nil, err
-		}
-		expiry := noun.DescribeRenewalDue(contract)
-		for _, area := range ui.SortedKeys(contract.Areas) {
-			owned := contract.Areas[area].Max
-			active := totals.Areas[area].Active
-			waiting := waitingIn[contractAreaKey{contract.ID, area}]
-			var peak any = ""
-			if len(peaks) > 0 {
-				peak = peaks[area]
-			}
-			inForce := !contract.Waits && !contract.Ended
-			if inForce || selection.Contract != "" || active > 0 {
-				rows = append(rows, []any{contract.ID, area, expiry, owned, peak, active, waiting, active + waiting})
-			}
-		}
+
+	page := &ui.Page{Title: "Named users", Lead: "You have no contract with named users, or no access to one."}
+	addNamedUserTable(page, areas)
+	if len(areas) > 0 {
+		page.Lead = ""
+		page.Actions = ui.LinkTo("Download as a spreadsheet", req.URLWith("download", "true"))
+		req.Paginate(page.Sections[0])
 	}
-	return rows, nil
+	return page, nil
 }
 
-// excludesUsersOf reports whether the selection leaves out the named users of a contract.
-func (r RenewalSelection) excludesUsersOf(contract apiv1.Contract) bool {
-	otherVendor := r.Vendor != "" && r.Vendor != cmp.Or(contract.Vendor, contracts.FirstVendor)
-	otherContract := r.Contract != "" && r.Contract != contract.ID
-	return otherVendor || otherContract || r.Server != ""
+func listNamedUsers(req *web.Request, selection RenewalSelection) ([]report.NamedUsers, error) {
+	query := &reportQuery{Request: req, serverFilter: selection.Server, vendorFilter: selection.Vendor}
+	answer, err := query.run(report.Question{Kind: "named-users", Contract: selection.Contract})
+	if err != nil {
+		return nil, err
+	}
+	return answer.NamedUsers, nil
 }
 
-// countWaitingUsers counts the users who wait for a license, by contract and area.
-func countWaitingUsers(req *web.Request, userContracts []apiv1.Contract) (map[contractAreaKey]uint64, error) {
-	waiting := map[contractAreaKey]uint64{}
-	if !req.HasRight(roles.MayList) {
-		return waiting, nil
-	}
-	instances, err := web.ReadAll(func(after uint64, limit int) ([]apiv1.Instance, uint64, error) {
-		query := client.InstancePage{After: after, Limit: limit}
-		list, err := web.Read(req, req.Client.Instances, query)
-		return list.Instances, list.Next, err
-	})
-	for _, instance := range instances {
-		for name, area := range instance.Areas {
-			waiting[contractAreaKey{contractToCharge(userContracts, instance, name), name}] += area.Waiting
-		}
-	}
-	return waiting, err
-}
-
-// contractToCharge picks the one contract to which an area's waiting users are charged: the started one that ends last.
-func contractToCharge(sortedByEnd []apiv1.Contract, instance apiv1.Instance, area string) string {
-	for _, contract := range slices.Backward(sortedByEnd) {
-		suppliesInstance := contract.ID == instance.Contract || slices.Contains(contract.AddsUpWith, instance.Contract)
-		if suppliesInstance && !contract.Waits && contract.Areas[area].Max > 0 {
-			return contract.ID
-		}
-	}
-	return instance.Contract
-}
-
-// userPeaks returns the highest number of active users in each area, over the given number of months up to and
-// including the present one.
-func userPeaks(req *web.Request, contract string, months int) (map[string]uint64, error) {
-	peaks := map[string]uint64{}
-	year, month, _ := req.Now.UTC().Date()
-	for monthsAgo := range months {
-		resp, err := req.Client.ContractUsage(req.Ctx, contract,
-			time.Date(year, month-time.Month(monthsAgo), 1, 0, 0, 0, 0, time.UTC), web.LocalRead)
-		if client.CodeOf(err) == apiv1.CodeBadRequest {
-			continue // The cluster recorded no usage in that month.
-		}
-		if err != nil {
-			return nil, err
-		}
-		for name, used := range resp.Value.Areas {
-			peaks[name] = max(peaks[name], used.Peak)
-		}
-	}
-	return peaks, nil
-}
-
-func addNamedUserTable(page *ui.Page, areas [][]any) {
+func addNamedUserTable(page *ui.Page, areas []report.NamedUsers) {
 	if len(areas) == 0 {
 		return
 	}
-	table := page.AddTable("Named users to order", "",
-		"Contract", "Area", "Expiry", "You have", "Peak", "Active", "Waiting", "You need")
+	table := page.AddTable("Named users to order", "", reportnoun.NamedUsers.Titles()...)
 	table.FixedOrder = true
-	table.Lead = "You need a license for each user who is active or waiting today. Add any growth that you expect, " +
-		"and block dormant users first to need fewer. The peak covers the last 12 months."
-	for _, row := range areas {
-		table.AddRow(row...)
+	table.Lead = reportnoun.ExplainNamedUsers
+	for _, area := range areas {
+		table.AddRow(reportnoun.NamedUsers.Values(area)...)
 	}
 }
 

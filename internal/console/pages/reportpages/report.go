@@ -38,6 +38,9 @@ func IndexPage(req *web.Request) (*ui.Page, error) {
 	table.AddRow(ui.Cell{Text: "Monthly charges", URL: "/reports/charges"},
 		"Which department pays for what? All products in one spreadsheet, with rates and totals.")
 	table.AddRow(ui.Cell{Text: "Renewal", URL: "/reports/renewal"}, renewal)
+	table.AddRow(ui.Cell{Text: "Named users", URL: "/reports/named-users"}, "How many named users should we renew?")
+	table.AddRow(ui.Cell{Text: "Vendor audit", URL: "/reports/sessions"},
+		"Who used a product, where and when? Each session and the monthly peaks in one spreadsheet.")
 	for _, kind := range reportKinds {
 		table.AddRow(ui.Cell{Text: kind.title, URL: ui.Path("reports", kind.path)}, kind.question)
 	}
@@ -94,7 +97,7 @@ func ReportPage(req *web.Request) (*ui.Page, error) {
 	}
 	table.Footnote = formatNotes(query.notes)
 	if req.Query.Has("download") {
-		return req.SendSpreadsheet(kind.path, spreadsheetOf(table, kind.path))
+		return sendTable(req, kind.path, kind.path, kind.title, table)
 	}
 	table.Actions = ui.LinkTo("Download as a spreadsheet", req.URLWith("download", "true"))
 	req.Paginate(table)
@@ -256,14 +259,13 @@ func (r *reportQuery) labelPools(pools []apiv1.Pool) {
 	}
 }
 
-// spreadsheetOf returns the section as the spreadsheet of the named report.
-func spreadsheetOf(table *ui.Section, name string) [][]string {
-	rows := table.SpreadsheetRows()
-	rows[0] = slices.Clone(table.Head)
-	for i, heading := range table.Head {
-		rows[0][i] = cmp.Or(releasedHeadings[name][heading], heading)
+// sendTable responds with a report's table as a workbook. kind is the report's key in releasedHeadings.
+func sendTable(req *web.Request, file, kind, title string, section *ui.Section) (*ui.Page, error) {
+	notes, table := section.Sheet(title)
+	for i, heading := range table.Header {
+		table.Header[i] = cmp.Or(releasedHeadings[kind][heading], heading)
 	}
-	return rows
+	return req.SendSpreadsheet(file, notes, table)
 }
 
 // releasedHeadings maps the headings on a report's page to those in its spreadsheet, where the two differ.

@@ -25,7 +25,7 @@ func TestForecastNamesTheDay(t *testing.T) {
 	}
 	var s ui.Section
 	addForecasts(new(web.Request), &s, days)
-	got := strings.Join(s.SpreadsheetRows()[1], "|")
+	got := strings.Join(ui.Map(s.Rows[0], ui.Cell.PlainText), "|")
 	if !strings.HasPrefix(got, "cad|will run out of seats|50|37|0|7.0|13 Mar 2026") {
 		t.Errorf("the forecast row is %q, want cad to run out on 13 Mar 2026", got)
 	}
