@@ -7676,6 +7676,10 @@ paths:
           in: query
           description: Confirms a `retention_days` or `usage_hours` that deletes history at once. Otherwise the request fails with `history_at_risk`. A dry run needs no confirmation, and has a warning instead (rule R3).
           schema: {type: boolean, default: false}
+        - name: from
+          in: query
+          description: The time from which `currency` and `departments` apply, in place of all their later values. The body must have no other setting. By default, a change applies from now, but the first departments also cover the past.
+          schema: {$ref: "#/components/schemas/Time"}
         - {$ref: "#/components/parameters/IfMatch"}
         - {$ref: "#/components/parameters/DryRun"}
         - {$ref: "#/components/parameters/IdempotencyKey"}
@@ -7715,7 +7719,7 @@ paths:
     get:
       operationId: listPrices
       tags: [settings]
-      summary: Lists the annual price per seat of each product.
+      summary: Lists the annual price per seat of each product, and the history of the prices and departments.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -13827,6 +13831,11 @@ components:
         product: {type: string, description: The product.}
         vendor: {type: string, description: "The product's vendor."}
         cents: {type: integer, format: uint64, minimum: 0, maximum: 100000000000, description: "The annual price of one seat or unit, in hundredths of the currency. 0 means that no price is set."}
+        from: {type: string, format: date-time, description: "The time from which the price applies, which may be in the future. Absent if it covers all the past."}
+        warnings:
+          type: array
+          items: {type: string}
+          description: After a change, sentences about the later prices that it replaces.
         currency: {type: string, description: "The currency, from the `currency` setting."}
       example: {product: cad, vendor: first, cents: 420000, currency: EUR}
     PriceChange:
@@ -13836,7 +13845,22 @@ components:
       properties:
         vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The product's vendor. Required if several vendors have a product with this name.", x-go-type-skip-optional-pointer: true}
         cents: {type: integer, format: uint64, minimum: 0, maximum: 100000000000, description: "The annual price of one seat or unit, in hundredths of the currency. 0 means that no price is set."}
+        from: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "The time from which the price applies, in place of all later prices. By default it applies from now, but a product's first price also covers the past."}
       example: {cents: 420000}
+    BillingTerm:
+      type: object
+      additionalProperties: false
+      description: A price, a currency or a list of departments, with the time in which it applies.
+      required: [setting]
+      properties:
+        setting: {type: string, description: "`price`, `currency` or `departments`."}
+        product: {type: string, description: The product., x-go-type-skip-optional-pointer: true}
+        vendor: {type: string, description: "The product's vendor.", x-go-type-skip-optional-pointer: true}
+        cents: {type: integer, format: uint64, minimum: 0, maximum: 100000000000, description: "The annual price of one seat or unit, in hundredths of the currency. 0 means that no price is set.", x-go-type-skip-optional-pointer: true}
+        value: {type: string, description: The currency or the departments., x-go-type-skip-optional-pointer: true}
+        from: {type: string, format: date-time, description: Absent for the first value.}
+        until: {type: string, format: date-time, description: Absent for the latest value.}
+      example: {setting: price, product: cad, vendor: first, cents: 420000, until: "2027-01-01T00:00:00Z"}
     PriceList:
       type: object
       additionalProperties: false
@@ -13845,7 +13869,12 @@ components:
         prices:
           type: array
           items: {$ref: "#/components/schemas/Price"}
-          description: The prices, up to 1,000.
+          description: The latest prices, up to 1,000.
+        history:
+          type: array
+          items: {$ref: "#/components/schemas/BillingTerm"}
+          description: All values of the currency, the departments and each price, oldest first.
+          x-go-type-skip-optional-pointer: true
       example:
         prices:
           - {product: cad, vendor: first, cents: 420000, currency: EUR}
@@ -13865,7 +13894,7 @@ components:
         missed_per_thousand: {type: integer, format: uint64, minimum: 0, maximum: 500, x-omitempty: false, description: "The target for recommendations: how many of a thousand users on a day may go unserved, which means that they get no seat within ten minutes. Defaults to 10.", x-go-type-skip-optional-pointer: true}
         job_wait_minutes: {type: integer, format: uint64, minimum: 0, maximum: 10080, x-omitempty: false, description: "The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.", x-go-type-skip-optional-pointer: true}
         currency: {type: string, description: The currency of the prices. Defaults to EUR., x-go-type-skip-optional-pointer: true}
-        departments: {type: string, description: "The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names begin with `dept-`. By default, every group counts as a department.", x-go-type-skip-optional-pointer: true}
+        departments: {type: string, description: "The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names begin with `dept-`. By default there are none. The first list also covers the past, but a change doesn't.", x-go-type-skip-optional-pointer: true}
         usage_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of hourly usage records to keep. There is one record for each pool, product and hour in which usage changed. Defaults to 250,000."}
         request_ttl_seconds: {type: integer, format: uint64, minimum: 60, maximum: 604800, description: "How long the cluster remembers the outcome of a write so that it can be retried safely, in seconds. Defaults to 3600."}
         request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000."}
@@ -13896,7 +13925,7 @@ components:
         request_limit: {type: integer, format: uint64, minimum: 1000, maximum: 10000000, description: "The maximum number of write outcomes that the cluster remembers for retries. Defaults to 250,000."}
         request_bytes: {type: integer, format: uint64, minimum: 1048576, maximum: 17179869184, description: "The maximum total size of the remembered write outcomes, in bytes. Defaults to 256 MiB."}
         login_domain: {type: string, description: "Your company's e-mail domain. With `acme.example`, the login `ann` means `ann@acme.example` and no other address. A pool can override it, and hosted customers have their own. By default there is none.", maxLength: 253}
-        departments: {type: string, description: "The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names begin with `dept-`. By default, every group counts as a department.", maxLength: 4000}
+        departments: {type: string, description: "The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names begin with `dept-`. By default there are none. The first list also covers the past, but a change doesn't.", maxLength: 4000}
       example: {request_ttl_seconds: 7200}
     Exposure:
       type: object

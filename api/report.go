@@ -43,7 +43,7 @@ func (s *service) getReport(c *call) (any, error) {
 		source.UnallocatedSeats = unpooledSeatCounter(v)
 	}
 	if c.principal.Scope.Customer == "" && c.principal.Scope.Vendor == "" {
-		source.Prices = v.Prices()
+		source.Prices = v.PriceTerms()
 	}
 	if source.DisplayName, err = s.newReportNamer(c, v, question); err != nil {
 		return nil, err

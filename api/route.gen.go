@@ -171,7 +171,7 @@ var routes = []route{
 	{method: "POST", path: "/v1/requests/{request}/close", kind: write, right: roles.MayCloseRequests, body: requiredBody, params: []string{"dry_run"}, handle: (*service).closeRequest},
 	{method: "GET", path: "/v1/settings", kind: read, right: roles.MayRead, params: []string{"consistency", "min_index"}, handle: (*service).getSettings},
 	{method: "GET", path: "/v1/cluster/limits", kind: read, right: roles.MayRead, params: []string{"consistency", "min_index"}, handle: (*service).getClusterLimits},
-	{method: "PATCH", path: "/v1/settings", kind: write, right: roles.MayAdminister, body: requiredBody, takesIfMatch: true, params: []string{"delete_history", "dry_run"}, handle: (*service).updateSettings},
+	{method: "PATCH", path: "/v1/settings", kind: write, right: roles.MayAdminister, body: requiredBody, takesIfMatch: true, params: []string{"delete_history", "from", "dry_run"}, handle: (*service).updateSettings},
 	{method: "GET", path: "/v1/prices", kind: read, right: roles.MayRead, params: []string{"consistency", "min_index"}, handle: (*service).listPrices},
 	{method: "PUT", path: "/v1/prices/{product}", kind: write, right: roles.MayAdminister, body: requiredBody, params: []string{"dry_run"}, handle: (*service).putPrice},
 	{method: "POST", path: "/v1/sites/{site}/dark", kind: write, right: roles.MayAdminister, params: []string{"dry_run"}, handle: (*service).declareDark},

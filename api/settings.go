@@ -28,6 +28,7 @@ func (s *service) updateSettings(c *call) (any, error) {
 	if len(c.form.Fields) == 0 {
 		c.form.Rejectf("body", "at least one setting is required")
 	}
+	command := &fsmpb.PutSettings{Settings: changes, FromMs: c.readSettingsDate()}
 	confirmed := c.query.Bool("delete_history")
 	if err := cmp.Or(c.query.Err(), c.form.Finish()); err != nil {
 		return nil, err
@@ -41,20 +42,31 @@ func (s *service) updateSettings(c *call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	command := &fsmpb.PutSettings{Settings: changes}
 	outcome, err := s.runCommand(c, fsm.BodyOf(command))
 	if err != nil {
 		return nil, err
 	}
 
 	list := warnings.Sentences(deletions)
-	if changes.LoginDomain != nil || changes.Departments != nil {
+	if changes.LoginDomain != nil || changes.Departments != nil || changes.Currency != nil {
 		after := s.viewWithChange(c, command, outcome)
-		list = append(list, warnings.AfterPutSettings(after, changes, before.LoginDomainOf(""))...)
+		list = append(list, warnings.AfterPutSettings(before, after, command)...)
 	}
 	out := convert.Settings(base.SettingsFromProto(outcome.GetSettings()))
 	out.Warnings = list.OrNil()
 	return out, nil
+}
+
+// readSettingsDate returns the time from which the settings in the body apply, or 0.
+func (c *call) readSettingsDate() int64 {
+	from := c.query.Time("from", time.UnixMilli(0)).UnixMilli()
+	for _, field := range noun.SettingsChangeFields {
+		if from != 0 && c.form.Has(field.Name) && field.Name != "currency" && field.Name != "departments" {
+			c.form.Rejectf(field.Name, "%s: only the currency and the departments apply from a date; "+
+				"change this setting separately", field.Name)
+		}
+	}
+	return from
 }
 
 // guardHistory says what the next settings delete. It refuses them if they delete history at once, unless the caller

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
 	"github.com/licet/licet/api/internal/request"
+	"github.com/licet/licet/api/internal/warnings"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -287,7 +288,7 @@ func (s *service) getMetrics(c *call) (any, error) {
 
 func (s *service) listPrices(_ *call, v *fsm.View) (any, error) {
 	toAPI := func(x base.Quantity) apiv1.Price { return convert.Price(v, x.Name, x.N) }
-	return apiv1.PriceList{Prices: convert.List(v.Prices(), toAPI)}, nil
+	return apiv1.PriceList{Prices: convert.List(v.Prices(), toAPI), History: convert.BillingTerms(v)}, nil
 }
 
 func (s *service) putPrice(c *call) (any, error) {
@@ -295,6 +296,7 @@ func (s *service) putPrice(c *call) (any, error) {
 	product := c.PathValue("product")
 	cents := c.form.Number("cents", 0, base.MaxPrice)
 	vendor := c.form.OptionalName("vendor")
+	fromMs := c.form.OptionalMillis("from")
 	if err := signed.CheckName("product", product); err != nil {
 		c.form.Rejectf("product", "%v", err)
 	}
@@ -314,8 +316,16 @@ func (s *service) putPrice(c *call) (any, error) {
 		return nil, err
 	}
 	change := &fsmpb.Settings{Prices: []*fsmpb.Quantity{{Name: key, N: cents}}}
-	_, err = s.submit(c, &fsmpb.PutSettings{Settings: change})
-	return convert.Price(v, key, cents), err
+	command := &fsmpb.PutSettings{Settings: change, FromMs: fromMs}
+	outcome, err := s.submit(c, command)
+	if err != nil {
+		return nil, err
+	}
+
+	after := s.viewWithChange(c, command, outcome)
+	out := convert.Price(after, key, cents)
+	out.Warnings = warnings.ReplacedTerms("price", v.PriceTermsOf(key), after.PriceTermsOf(key)).OrNil()
+	return out, nil
 }
 
 // resolveProductKey returns the key of a vendor's product. vendor may be empty if only one vendor has such a product.

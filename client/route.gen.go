@@ -866,7 +866,7 @@ func (c *Client) UpdateSettingsAndDeleteHistory(ctx context.Context, change apiv
 	return call[apiv1.Settings](ctx, c, routeUpdateSettings.write(ctx).with(change).set("delete_history", true))
 }
 
-// Prices lists the annual price per seat of each product.
+// Prices lists the annual price per seat of each product, and the history of the prices and departments.
 func (c *Client) Prices(ctx context.Context, options ...ReadOption) (*Answer[apiv1.PriceList], error) {
 	return call[apiv1.PriceList](ctx, c, routeListPrices.read(options))
 }

@@ -172,6 +172,7 @@ func TestEveryRoute(t *testing.T) {
 		second(c.Exposure(ctx)),
 		second(c.ClusterLimits(ctx)),
 		second(c.Prices(ctx)),
+		second(c.UpdateSettingsFrom(ctx, apiv1.SettingsChange{Currency: new("CHF")}, time.Unix(1e9, 0))),
 		second(c.PutPrice(ctx, "cad", apiv1.PriceChange{Cents: 100})),
 		second(c.DeclareDark(ctx, "lyon")),
 		second(c.FinaliseUpgrade(ctx)), second(c.FinaliseUpgrade(dry)),

@@ -322,6 +322,13 @@ func settingsVersion(t *tables, cmd *fsmpb.PutSettings) *fsmpb.Version {
 	return &fsmpb.Version{Kind: &fsmpb.Version_Settings{Settings: record}}
 }
 
+// datedSettingsVersion adds the date that a command has given its values.
+func datedSettingsVersion(t *tables, cmd *fsmpb.PutSettings) *fsmpb.Version {
+	version := settingsVersion(t, cmd)
+	version.GetSettings().AppliesFromMs = cmd.GetFromMs()
+	return version
+}
+
 // contactVersion returns a contract's contact address, which the protocol calls Responsible.
 func contactVersion(t *tables, cmd *fsmpb.SetResponsible) *fsmpb.Version {
 	r := &fsmpb.ResponsibleStatus{Address: t.ContractContact(cmd.GetContract())}

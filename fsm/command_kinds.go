@@ -167,7 +167,8 @@ func init() {
 
 	// The cluster.
 	register((*body).GetPutSettings, (*State).putSettings).requires(roles.MayAdminister, nil).
-		minRulesFunc(rulesForSettings).checksRevision(replacedSettings).recordsDiff(settingsVersion)
+		minRulesFunc(rulesForSettings).checksRevision(replacedSettings).
+		recordsDiffBetween(settingsVersion, datedSettingsVersion)
 	// View.Authorise authorises each object of a Configure.
 	register((*body).GetConfigure, (*State).configure).
 		minRulesFunc(rulesForConfigure).checksRevision(replacedConfiguration)

@@ -146,7 +146,7 @@ func (r *restoration) mergeMeta() (err error) {
 	monday, friday := r.Meta, r.present.Meta
 	merged := store.Edit(friday)
 	merged.Settings = monday.Settings
-	merged.Prices = monday.Prices
+	merged.Prices, merged.FormerValues = monday.Prices, monday.FormerValues
 	merged.LostLeases = monday.LostLeases // the lease ids that earlier restores have lost
 	if r.isOwn() || r.isAncestor() {
 		// The present audit trail continues, so its privacy settings stay too.
@@ -161,6 +161,9 @@ func (r *restoration) mergeMeta() (err error) {
 	}
 
 	merged.Rules = max(friday.Rules, monday.Rules)
+	if r.isAncestor() && rules.BillsKeepTheirTerms.In(merged.Rules) {
+		merged.KeepTermsUntil(r.Now.WallMs, friday) // the week's charges stay as they were
+	}
 	if rules.MetersHaveDetails.In(merged.Rules) {
 		// The usage statistics of both states are kept, so metering began at the earlier of their two times.
 		earlier := func(a, b int64) int64 { return min(cmp.Or(a, r.Now.WallMs), cmp.Or(b, r.Now.WallMs)) }

@@ -27,6 +27,8 @@ func RulesFor(body *fsmpb.Body) uint32 {
 
 func rulesForSettings(cmd *fsmpb.PutSettings) uint32 {
 	switch settings := cmd.GetSettings(); {
+	case cmd.GetFromMs() != 0:
+		return uint32(rules.BillsKeepTheirTerms)
 	case settings != nil && settings.Departments != nil:
 		return uint32(rules.GroupsCanBeDepartments)
 	case cmd.GetReplace():

@@ -1538,6 +1538,32 @@ type AuditSeat struct {
 // AuditSource Where an audit entry was read from: the replicated `state`, or a `file` on the responding node.
 type AuditSource string
 
+// BillingTerm A price, a currency or a list of departments, with the time in which it applies.
+//
+// Example: {"cents":420000,"product":"cad","setting":"price","until":"2027-01-01T00:00:00Z","vendor":"first"}
+type BillingTerm struct {
+	// Cents The annual price of one seat or unit, in hundredths of the currency. 0 means that no price is set.
+	Cents uint64 `json:"cents,omitempty"`
+
+	// From Absent for the first value.
+	From *time.Time `json:"from,omitempty"`
+
+	// Product The product.
+	Product string `json:"product,omitempty"`
+
+	// Setting `price`, `currency` or `departments`.
+	Setting string `json:"setting"`
+
+	// Until Absent for the latest value.
+	Until *time.Time `json:"until,omitempty"`
+
+	// Value The currency or the departments.
+	Value string `json:"value,omitempty"`
+
+	// Vendor The product's vendor.
+	Vendor string `json:"vendor,omitempty"`
+}
+
 // Block A person who is blocked, or will be.
 type Block struct {
 	// ByOperator True if only an operator can lift the block.
@@ -5030,17 +5056,26 @@ type Price struct {
 	// Currency The currency, from the `currency` setting.
 	Currency string `json:"currency"`
 
+	// From The time from which the price applies, which may be in the future. Absent if it covers all the past.
+	From *time.Time `json:"from,omitempty"`
+
 	// Product The product.
 	Product string `json:"product"`
 
 	// Vendor The product's vendor.
 	Vendor string `json:"vendor"`
+
+	// Warnings After a change, sentences about the later prices that it replaces.
+	Warnings *[]string `json:"warnings,omitempty"`
 }
 
 // PriceChange Example: {"cents":420000}
 type PriceChange struct {
 	// Cents The annual price of one seat or unit, in hundredths of the currency. 0 means that no price is set.
 	Cents uint64 `json:"cents"`
+
+	// From The time from which the price applies, in place of all later prices. By default it applies from now, but a product's first price also covers the past.
+	From *time.Time `json:"from,omitempty"`
 
 	// Vendor The product's vendor. Required if several vendors have a product with this name.
 	Vendor string `json:"vendor,omitempty"`
@@ -5060,7 +5095,10 @@ type PriceConfiguration struct {
 
 // PriceList Example: {"prices":[{"cents":420000,"currency":"EUR","product":"cad","vendor":"first"}]}
 type PriceList struct {
-	// Prices The prices, up to 1,000.
+	// History All values of the currency, the departments and each price, oldest first.
+	History []BillingTerm `json:"history,omitempty"`
+
+	// Prices The latest prices, up to 1,000.
 	Prices []Price `json:"prices"`
 }
 
@@ -5838,7 +5876,7 @@ type Settings struct {
 	// Currency The currency of the prices. Defaults to EUR.
 	Currency string `json:"currency,omitempty"`
 
-	// Departments The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names begin with `dept-`. By default, every group counts as a department.
+	// Departments The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names begin with `dept-`. By default there are none. The first list also covers the past, but a change doesn't.
 	Departments string `json:"departments,omitempty"`
 
 	// JobWaitMinutes The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.
@@ -5894,7 +5932,7 @@ type SettingsChange struct {
 	// Currency The currency of the prices. Defaults to EUR.
 	Currency *string `json:"currency,omitempty"`
 
-	// Departments The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names begin with `dept-`. By default, every group counts as a department.
+	// Departments The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names begin with `dept-`. By default there are none. The first list also covers the past, but a change doesn't.
 	Departments *string `json:"departments,omitempty"`
 
 	// JobWaitMinutes The target for recommendations: how long jobs may wait on average, in minutes. Defaults to 60.
@@ -9581,6 +9619,9 @@ type GetSettingsParams struct {
 type UpdateSettingsParams struct {
 	// DeleteHistory Confirms a `retention_days` or `usage_hours` that deletes history at once. Otherwise the request fails with `history_at_risk`. A dry run needs no confirmation, and has a warning instead (rule R3).
 	DeleteHistory *bool `form:"delete_history,omitempty" json:"delete_history,omitempty"`
+
+	// From The time from which `currency` and `departments` apply, in place of all their later values. The body must have no other setting. By default, a change applies from now, but the first departments also cover the past.
+	From *Time `form:"from,omitempty" json:"from,omitempty"`
 
 	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
 	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`

@@ -28,6 +28,12 @@ routes:
           Confirms a `retention_days` or `usage_hours` that deletes history at once. Otherwise the request fails with
           `history_at_risk`. A dry run needs no confirmation, and has a warning instead (rule R3).
         schema: {type: boolean, default: false}
+      - name: from
+        in: query
+        description: >-
+          The time from which `currency` and `departments` apply, in place of all their later values. The body must
+          have no other setting. By default, a change applies from now, but the first departments also cover the past.
+        schema: Time
     body: {schema: SettingsChange}
     responses:
       200: {description: The settings., schema: Settings}
@@ -42,7 +48,7 @@ routes:
   - route: GET /v1/prices
     operationId: listPrices
     kinds: [read, MayRead]
-    summary: Lists the annual price per seat of each product.
+    summary: Lists the annual price per seat of each product, and the history of the prices and departments.
     responses:
       200: {description: The prices that have been set., schema: PriceList}
     client: Prices()
@@ -88,6 +94,10 @@ schemas:
       vendor: {type: string, description: "The product's vendor."}
       cents: {type: integer, format: uint64, minimum: 0, maximum: 100000000000,
         description: "The annual price of one seat or unit, in hundredths of the currency. 0 means that no price is set."}
+      from: {type: string, format: date-time,
+        description: "The time from which the price applies, which may be in the future. Absent if it covers all the past."}
+      warnings: {type: array, items: {type: string}, pointer: true,
+        description: "After a change, sentences about the later prices that it replaces."}
       currency: {type: string, description: "The currency, from the `currency` setting."}
     example: {product: cad, vendor: first, cents: 420000, currency: EUR}
 
@@ -97,12 +107,28 @@ schemas:
       vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
         description: "The product's vendor. Required if several vendors have a product with this name."}
       cents: {like: Price}
+      from: {type: string, format: date-time, minLength: 20, maxLength: 35,
+        description: "The time from which the price applies, in place of all later prices. By default it applies from now, but a product's first price also covers the past."}
     example: {cents: 420000}
+
+  BillingTerm:
+    description: A price, a currency or a list of departments, with the time in which it applies.
+    required: [setting]
+    properties:
+      setting: {type: string, description: "`price`, `currency` or `departments`."}
+      product: {like: Price}
+      vendor: {like: Price}
+      cents: {like: Price}
+      value: {type: string, description: The currency or the departments.}
+      from: {type: string, format: date-time, description: Absent for the first value.}
+      until: {type: string, format: date-time, description: Absent for the latest value.}
+    example: {setting: price, product: cad, vendor: first, cents: 420000, until: "2027-01-01T00:00:00Z"}
 
   PriceList:
     required: [prices]
     properties:
-      prices: {type: array, items: Price, description: "The prices, up to 1,000."}
+      prices: {type: array, items: Price, description: "The latest prices, up to 1,000."}
+      history: {type: array, items: BillingTerm, description: "All values of the currency, the departments and each price, oldest first."}
     example: {prices: [{product: cad, vendor: first, cents: 420000, currency: EUR}]}
 
   Settings:
@@ -206,10 +232,10 @@ schemas:
         type: string
         description: >-
           The groups that reports charge as departments, separated by commas. `dept-*` stands for all groups whose names
-          begin with `dept-`. By default, every group counts as a department.
-        flag: the groups that reports charge as departments, such as "Design, Testing, dept-*"; empty for all groups
+          begin with `dept-`. By default there are none. The first list also covers the past, but a change doesn't.
+        flag: the groups that reports charge as departments, such as "Design, Testing, dept-*"; empty for none
         label: Groups that are departments
-        hint: Separate the names with commas, as in Design, Testing, dept-*. If this is empty, every group is charged.
+        hint: Separate the names with commas, as in Design, Testing, dept-*.
       usage_limit:
         type: integer
         format: uint64

@@ -30,12 +30,13 @@ func TestBrowserMonthlyCharges(t *testing.T) {
 
 	b := newBrowser(t).signIn(node, c.TokenFor(apiv1.TokenCreation{Name: "dana", Role: "operator"}).Token)
 	b.click("Reports", "Monthly charges").
-		sees("cost in "+month.Format("January 2006"), "Every group counts as a department", "sales")
+		sees("cost in "+month.Format("January 2006"), "No department is charged", "not sales")
 	const field = "Groups that are departments"
 	b.click("Choose the departments").fill(field, "design; testing").click("Save").sees("semicolon").
 		fill(field, "Design, test*").click("Save").sees("match no stored group").
 		click("Confirm: Save").sees("The settings were saved")
-	b.sees("All products together cost", "design", "testing", "(none)", "Rate per hour", "not sales", "not Every group")
+	b.sees("All products together cost", "design", "testing", "(none)", "Rate per hour", "not sales",
+		"not No department")
 
 	const download = "Download as a spreadsheet"
 	total := b.eval(`document.body.innerText.match(/together cost ([\d,.]+) EUR/)[1]`)

@@ -27,6 +27,8 @@ type Meta struct {
 	Successors []successor
 	Settings   Settings
 	Prices     Quantities
+	// FormerValues has the earlier prices, currencies and departments; see billing.go.
+	FormerValues []*fsmpb.FormerValue
 	// Rules is the revision of the state machine's behaviour (see package rules) that the cluster has adopted.
 	Rules uint32
 	// DataRollback is the last report that the cluster went back to an older copy of its data, or nil.
@@ -63,6 +65,7 @@ func (m *Meta) Message(*store.Encoder) (store.RecordKind, store.Message) {
 		ClockSetbacks:      m.ClockSetbacks,
 		Forgotten:          m.LostLeases,
 		Lineage:            m.Lineage,
+		FormerValues:       m.FormerValues,
 	}
 	r.Settings.Prices = m.Prices.Proto()
 	if slices.ContainsFunc(m.VendorKeys, VendorKey.hasHistory) {
@@ -91,6 +94,7 @@ func MetaFromRecord(r *fsmpb.MetaRecord) (*Meta, error) {
 		ClockSetbacks:            r.ClockSetbacks,
 		LostLeases:               r.Forgotten,
 		Lineage:                  r.Lineage,
+		FormerValues:             r.FormerValues,
 	}
 	var err error
 	if m.VendorKeys, err = VendorKeysFromRecord(r); err != nil {

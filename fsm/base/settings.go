@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -97,13 +98,13 @@ func (x Settings) Validate() error {
 			"currency: it must have 1 to %d bytes, such as EUR", maxCurrencyBytes),
 		plain.CheckNote("currency", x.Currency),
 		plain.CheckText("departments", x.Departments, maxDepartmentsBytes),
-		plain.CheckEach("departments", x.DepartmentNames(), plain.CheckGroup),
+		plain.CheckEach("departments", DepartmentNames(x.Departments), plain.CheckGroup),
 	)
 }
 
-// DepartmentNames returns the entries of Departments.
-func (x Settings) DepartmentNames() (names []string) {
-	for entry := range strings.SplitSeq(x.Departments, ",") {
+// DepartmentNames returns the entries of a value of Settings.Departments.
+func DepartmentNames(list string) (names []string) {
+	for entry := range strings.SplitSeq(list, ",") {
 		if name := strings.Trim(entry, " "); name != "" {
 			names = append(names, name)
 		}
@@ -199,6 +200,7 @@ func (s *State) PutSettings(cmd *fsmpb.PutSettings) (fsmpb.Result, *fsmpb.Refusa
 	prices, pricesErr := s.pricesWith(given.Prices)
 	err := cmp.Or(
 		plain.CheckOptional(signed.CheckEmail, "operator_address", given.GetOperatorAddress()),
+		plain.ErrorIf(cmd.GetFromMs() < 0 || cmd.GetFromMs() > MaxDateMs, "from: it is not between 1970 and 9900"),
 		pricesErr,
 		next.Validate(),
 	)
@@ -208,6 +210,9 @@ func (s *State) PutSettings(cmd *fsmpb.PutSettings) (fsmpb.Result, *fsmpb.Refusa
 	m := store.Edit(s.Meta)
 	m.Settings = next
 	m.Prices = prices
+	if s.HasRule(rules.BillsKeepTheirTerms) {
+		m.dateChanges(s.Meta, cmd, s.Now.WallMs)
+	}
 	s.SetMeta(m)
 	if given.RetentionDays != nil {
 		// An erasure deletes the history that is older than the new period. It also searches the audit trail for the
@@ -226,7 +231,7 @@ const MaxPrices = 1000
 // MaxPrice is the highest price, in cents.
 const MaxPrice = 100_000_000_000
 
-// Prices returns the yearly price of a seat in cents, by ProductKey. Only reports use prices.
+// Prices returns the latest yearly price of a seat in cents, by ProductKey. Only reports use prices.
 func (t *Tables) Prices() Quantities { return t.Meta.Prices }
 
 // pricesWith validates changes, and returns the prices that would result. A price of 0 removes the entry.

@@ -2169,7 +2169,9 @@ type PutSettings struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
 	Settings *Settings              `protobuf:"bytes,1,opt,name=settings,proto3" json:"settings,omitempty"`
 	// The settings that are absent get their defaults, instead of keeping their values. Prices stay.
-	Replace       bool `protobuf:"varint,2,opt,name=replace,proto3" json:"replace,omitempty"`
+	Replace bool `protobuf:"varint,2,opt,name=replace,proto3" json:"replace,omitempty"`
+	// From when the prices, the currency and the departments in settings apply, or 0 for now (rule C14).
+	FromMs        int64 `protobuf:"varint,3,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2216,6 +2218,13 @@ func (x *PutSettings) GetReplace() bool {
 		return x.Replace
 	}
 	return false
+}
+
+func (x *PutSettings) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
 }
 
 type PutContract struct {
@@ -2769,7 +2778,9 @@ type Settings struct {
 	// It needs revision 9 of the rules.
 	LoginDomain *string `protobuf:"bytes,16,opt,name=login_domain,json=loginDomain,proto3,oneof" json:"login_domain,omitempty"`
 	// The groups that are departments, separated by commas. It needs revision 10 of the rules.
-	Departments   *string `protobuf:"bytes,17,opt,name=departments,proto3,oneof" json:"departments,omitempty"`
+	Departments *string `protobuf:"bytes,17,opt,name=departments,proto3,oneof" json:"departments,omitempty"`
+	// Only in the Version after a command: its from_ms.
+	AppliesFromMs int64 `protobuf:"varint,18,opt,name=applies_from_ms,json=appliesFromMs,proto3" json:"applies_from_ms,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2923,6 +2934,83 @@ func (x *Settings) GetDepartments() string {
 	return ""
 }
 
+func (x *Settings) GetAppliesFromMs() int64 {
+	if x != nil {
+		return x.AppliesFromMs
+	}
+	return 0
+}
+
+// FormerValue is a price, a currency or a list of departments that applies up to a time (rule C14).
+type FormerValue struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// "currency", "departments", or "price " and a product's key.
+	Key           string `protobuf:"bytes,1,opt,name=key,proto3" json:"key,omitempty"`
+	UntilMs       int64  `protobuf:"varint,2,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	Cents         uint64 `protobuf:"varint,3,opt,name=cents,proto3" json:"cents,omitempty"`
+	Text          string `protobuf:"bytes,4,opt,name=text,proto3" json:"text,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *FormerValue) Reset() {
+	*x = FormerValue{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *FormerValue) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*FormerValue) ProtoMessage() {}
+
+func (x *FormerValue) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use FormerValue.ProtoReflect.Descriptor instead.
+func (*FormerValue) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
+}
+
+func (x *FormerValue) GetKey() string {
+	if x != nil {
+		return x.Key
+	}
+	return ""
+}
+
+func (x *FormerValue) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
+func (x *FormerValue) GetCents() uint64 {
+	if x != nil {
+		return x.Cents
+	}
+	return 0
+}
+
+func (x *FormerValue) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 // Outcome is the result of a command. Recorded outcomes hold codes and numbers but no sentences,
 // because wording may differ between builds and the state must not.
 type Outcome struct {
@@ -2968,6 +3056,8 @@ type Outcome struct {
 	Risks []*RiskRecord `protobuf:"bytes,212,rep,name=risks,proto3" json:"risks,omitempty"`
 	// If the command has changed an object that was set from files, the kind of that object (rule G4).
 	Overridden string `protobuf:"bytes,215,opt,name=overridden,proto3" json:"overridden,omitempty"`
+	// For new leases and tickets, and for those whose groups the command has changed. It needs revision 11 of the rules.
+	HostGroups []*HostGroups `protobuf:"bytes,216,rep,name=host_groups,json=hostGroups,proto3" json:"host_groups,omitempty"`
 	// Types that are valid to be assigned to Result:
 	//
 	//	*Outcome_Contract
@@ -3015,7 +3105,7 @@ type Outcome struct {
 
 func (x *Outcome) Reset() {
 	*x = Outcome{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3027,7 +3117,7 @@ func (x *Outcome) String() string {
 func (*Outcome) ProtoMessage() {}
 
 func (x *Outcome) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3040,7 +3130,7 @@ func (x *Outcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Outcome.ProtoReflect.Descriptor instead.
 func (*Outcome) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{20}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Outcome) GetRefusal() *Refusal {
@@ -3153,6 +3243,13 @@ func (x *Outcome) GetOverridden() string {
 		return x.Overridden
 	}
 	return ""
+}
+
+func (x *Outcome) GetHostGroups() []*HostGroups {
+	if x != nil {
+		return x.HostGroups
+	}
+	return nil
 }
 
 func (x *Outcome) GetResult() isOutcome_Result {
@@ -3758,7 +3855,7 @@ type Version struct {
 
 func (x *Version) Reset() {
 	*x = Version{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3770,7 +3867,7 @@ func (x *Version) String() string {
 func (*Version) ProtoMessage() {}
 
 func (x *Version) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3783,7 +3880,7 @@ func (x *Version) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Version.ProtoReflect.Descriptor instead.
 func (*Version) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{21}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Version) GetKind() isVersion_Kind {
@@ -3960,7 +4057,7 @@ type RestoreChanges struct {
 
 func (x *RestoreChanges) Reset() {
 	*x = RestoreChanges{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3972,7 +4069,7 @@ func (x *RestoreChanges) String() string {
 func (*RestoreChanges) ProtoMessage() {}
 
 func (x *RestoreChanges) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3985,7 +4082,7 @@ func (x *RestoreChanges) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreChanges.ProtoReflect.Descriptor instead.
 func (*RestoreChanges) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{22}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *RestoreChanges) GetObjects() []*ObjectChange {
@@ -4023,7 +4120,7 @@ type ObjectChange struct {
 
 func (x *ObjectChange) Reset() {
 	*x = ObjectChange{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4035,7 +4132,7 @@ func (x *ObjectChange) String() string {
 func (*ObjectChange) ProtoMessage() {}
 
 func (x *ObjectChange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4048,7 +4145,7 @@ func (x *ObjectChange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ObjectChange.ProtoReflect.Descriptor instead.
 func (*ObjectChange) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{23}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ObjectChange) GetList() string {
@@ -4122,7 +4219,7 @@ type ContractTerms struct {
 
 func (x *ContractTerms) Reset() {
 	*x = ContractTerms{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4134,7 +4231,7 @@ func (x *ContractTerms) String() string {
 func (*ContractTerms) ProtoMessage() {}
 
 func (x *ContractTerms) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[24]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4147,7 +4244,7 @@ func (x *ContractTerms) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractTerms.ProtoReflect.Descriptor instead.
 func (*ContractTerms) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{24}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *ContractTerms) GetRevision() uint64 {
@@ -4202,7 +4299,7 @@ type BulkDone struct {
 
 func (x *BulkDone) Reset() {
 	*x = BulkDone{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4214,7 +4311,7 @@ func (x *BulkDone) String() string {
 func (*BulkDone) ProtoMessage() {}
 
 func (x *BulkDone) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[25]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4227,7 +4324,7 @@ func (x *BulkDone) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BulkDone.ProtoReflect.Descriptor instead.
 func (*BulkDone) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{25}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *BulkDone) GetOutcomes() []*Outcome {
@@ -4249,7 +4346,7 @@ type Refusal struct {
 
 func (x *Refusal) Reset() {
 	*x = Refusal{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4261,7 +4358,7 @@ func (x *Refusal) String() string {
 func (*Refusal) ProtoMessage() {}
 
 func (x *Refusal) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[26]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4274,7 +4371,7 @@ func (x *Refusal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Refusal.ProtoReflect.Descriptor instead.
 func (*Refusal) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{26}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Refusal) GetCode() string {
@@ -4312,7 +4409,7 @@ type Fact struct {
 
 func (x *Fact) Reset() {
 	*x = Fact{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4324,7 +4421,7 @@ func (x *Fact) String() string {
 func (*Fact) ProtoMessage() {}
 
 func (x *Fact) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[27]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4337,7 +4434,7 @@ func (x *Fact) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Fact.ProtoReflect.Descriptor instead.
 func (*Fact) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{27}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Fact) GetName() string {
@@ -4404,7 +4501,7 @@ type ContractStatus struct {
 
 func (x *ContractStatus) Reset() {
 	*x = ContractStatus{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4416,7 +4513,7 @@ func (x *ContractStatus) String() string {
 func (*ContractStatus) ProtoMessage() {}
 
 func (x *ContractStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[28]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4429,7 +4526,7 @@ func (x *ContractStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractStatus.ProtoReflect.Descriptor instead.
 func (*ContractStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{28}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ContractStatus) GetId() string {
@@ -4487,7 +4584,7 @@ type InstanceStatus struct {
 
 func (x *InstanceStatus) Reset() {
 	*x = InstanceStatus{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4499,7 +4596,7 @@ func (x *InstanceStatus) String() string {
 func (*InstanceStatus) ProtoMessage() {}
 
 func (x *InstanceStatus) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[29]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4512,7 +4609,7 @@ func (x *InstanceStatus) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceStatus.ProtoReflect.Descriptor instead.
 func (*InstanceStatus) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{29}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *InstanceStatus) GetInstance() *InstanceRecord {
@@ -4601,7 +4698,7 @@ type Expired struct {
 
 func (x *Expired) Reset() {
 	*x = Expired{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4613,7 +4710,7 @@ func (x *Expired) String() string {
 func (*Expired) ProtoMessage() {}
 
 func (x *Expired) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[30]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4626,7 +4723,7 @@ func (x *Expired) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Expired.ProtoReflect.Descriptor instead.
 func (*Expired) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{30}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Expired) GetContracts() uint64 {
@@ -4774,7 +4871,7 @@ type Record struct {
 
 func (x *Record) Reset() {
 	*x = Record{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -4786,7 +4883,7 @@ func (x *Record) String() string {
 func (*Record) ProtoMessage() {}
 
 func (x *Record) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[31]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -4799,7 +4896,7 @@ func (x *Record) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Record.ProtoReflect.Descriptor instead.
 func (*Record) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{31}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Record) GetKind() isRecord_Kind {
@@ -5475,14 +5572,16 @@ type MetaRecord struct {
 	// Absent until the cluster is restored or recovered under revision 7.
 	Forgotten *Forgotten `protobuf:"bytes,102,opt,name=forgotten,proto3" json:"forgotten,omitempty"`
 	// Absent until the cluster is recovered or rebuilt under revision 11.
-	Lineage       *Lineage `protobuf:"bytes,103,opt,name=lineage,proto3" json:"lineage,omitempty"`
+	Lineage *Lineage `protobuf:"bytes,103,opt,name=lineage,proto3" json:"lineage,omitempty"`
+	// Sorted by key, and then by time.
+	FormerValues  []*FormerValue `protobuf:"bytes,104,rep,name=former_values,json=formerValues,proto3" json:"former_values,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *MetaRecord) Reset() {
 	*x = MetaRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5494,7 +5593,7 @@ func (x *MetaRecord) String() string {
 func (*MetaRecord) ProtoMessage() {}
 
 func (x *MetaRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[32]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5507,7 +5606,7 @@ func (x *MetaRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MetaRecord.ProtoReflect.Descriptor instead.
 func (*MetaRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{32}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *MetaRecord) GetClusterId() string {
@@ -5615,6 +5714,13 @@ func (x *MetaRecord) GetLineage() *Lineage {
 	return nil
 }
 
+func (x *MetaRecord) GetFormerValues() []*FormerValue {
+	if x != nil {
+		return x.FormerValues
+	}
+	return nil
+}
+
 // Forgotten says what restores and recoveries have lost (rule K14).
 type Forgotten struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -5630,7 +5736,7 @@ type Forgotten struct {
 
 func (x *Forgotten) Reset() {
 	*x = Forgotten{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5642,7 +5748,7 @@ func (x *Forgotten) String() string {
 func (*Forgotten) ProtoMessage() {}
 
 func (x *Forgotten) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[33]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5655,7 +5761,7 @@ func (x *Forgotten) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Forgotten.ProtoReflect.Descriptor instead.
 func (*Forgotten) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{33}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Forgotten) GetLeases() []*LeaseRange {
@@ -5690,7 +5796,7 @@ type LeaseRange struct {
 
 func (x *LeaseRange) Reset() {
 	*x = LeaseRange{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5702,7 +5808,7 @@ func (x *LeaseRange) String() string {
 func (*LeaseRange) ProtoMessage() {}
 
 func (x *LeaseRange) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[34]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5715,7 +5821,7 @@ func (x *LeaseRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LeaseRange.ProtoReflect.Descriptor instead.
 func (*LeaseRange) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{34}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *LeaseRange) GetAfter() uint64 {
@@ -5745,7 +5851,7 @@ type Setback struct {
 
 func (x *Setback) Reset() {
 	*x = Setback{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5757,7 +5863,7 @@ func (x *Setback) String() string {
 func (*Setback) ProtoMessage() {}
 
 func (x *Setback) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[35]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5770,7 +5876,7 @@ func (x *Setback) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Setback.ProtoReflect.Descriptor instead.
 func (*Setback) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{35}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Setback) GetSeen() uint64 {
@@ -5824,7 +5930,7 @@ type CountersRecord struct {
 
 func (x *CountersRecord) Reset() {
 	*x = CountersRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -5836,7 +5942,7 @@ func (x *CountersRecord) String() string {
 func (*CountersRecord) ProtoMessage() {}
 
 func (x *CountersRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[36]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -5849,7 +5955,7 @@ func (x *CountersRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CountersRecord.ProtoReflect.Descriptor instead.
 func (*CountersRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{36}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *CountersRecord) GetLastSerial() uint64 {
@@ -6017,7 +6123,7 @@ type ContractRecord struct {
 
 func (x *ContractRecord) Reset() {
 	*x = ContractRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6029,7 +6135,7 @@ func (x *ContractRecord) String() string {
 func (*ContractRecord) ProtoMessage() {}
 
 func (x *ContractRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[37]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6042,7 +6148,7 @@ func (x *ContractRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ContractRecord.ProtoReflect.Descriptor instead.
 func (*ContractRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{37}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *ContractRecord) GetDocument() string {
@@ -6246,7 +6352,7 @@ type PastSeats struct {
 
 func (x *PastSeats) Reset() {
 	*x = PastSeats{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6258,7 +6364,7 @@ func (x *PastSeats) String() string {
 func (*PastSeats) ProtoMessage() {}
 
 func (x *PastSeats) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[38]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6271,7 +6377,7 @@ func (x *PastSeats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PastSeats.ProtoReflect.Descriptor instead.
 func (*PastSeats) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{38}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *PastSeats) GetUntilMs() int64 {
@@ -6303,7 +6409,7 @@ type SeatStep struct {
 
 func (x *SeatStep) Reset() {
 	*x = SeatStep{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6315,7 +6421,7 @@ func (x *SeatStep) String() string {
 func (*SeatStep) ProtoMessage() {}
 
 func (x *SeatStep) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6328,7 +6434,7 @@ func (x *SeatStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeatStep.ProtoReflect.Descriptor instead.
 func (*SeatStep) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *SeatStep) GetProduct() string {
@@ -6378,7 +6484,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6390,7 +6496,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6403,7 +6509,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *Backlog) GetFloor() uint64 {
@@ -6456,7 +6562,7 @@ type LoadedRevision struct {
 
 func (x *LoadedRevision) Reset() {
 	*x = LoadedRevision{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6468,7 +6574,7 @@ func (x *LoadedRevision) String() string {
 func (*LoadedRevision) ProtoMessage() {}
 
 func (x *LoadedRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6481,7 +6587,7 @@ func (x *LoadedRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadedRevision.ProtoReflect.Descriptor instead.
 func (*LoadedRevision) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *LoadedRevision) GetRevision() uint64 {
@@ -6544,7 +6650,7 @@ type UserGrant struct {
 
 func (x *UserGrant) Reset() {
 	*x = UserGrant{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6556,7 +6662,7 @@ func (x *UserGrant) String() string {
 func (*UserGrant) ProtoMessage() {}
 
 func (x *UserGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6569,7 +6675,7 @@ func (x *UserGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserGrant.ProtoReflect.Descriptor instead.
 func (*UserGrant) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *UserGrant) GetGroup() string {
@@ -6676,7 +6782,7 @@ type InstanceRecord struct {
 
 func (x *InstanceRecord) Reset() {
 	*x = InstanceRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6688,7 +6794,7 @@ func (x *InstanceRecord) String() string {
 func (*InstanceRecord) ProtoMessage() {}
 
 func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6701,7 +6807,7 @@ func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceRecord.ProtoReflect.Descriptor instead.
 func (*InstanceRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *InstanceRecord) GetSerial() uint64 {
@@ -6867,7 +6973,7 @@ type SenderReport struct {
 
 func (x *SenderReport) Reset() {
 	*x = SenderReport{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6879,7 +6985,7 @@ func (x *SenderReport) String() string {
 func (*SenderReport) ProtoMessage() {}
 
 func (x *SenderReport) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6892,7 +6998,7 @@ func (x *SenderReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SenderReport.ProtoReflect.Descriptor instead.
 func (*SenderReport) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *SenderReport) GetSender() string {
@@ -6967,7 +7073,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6979,7 +7085,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6992,7 +7098,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *WriteRecord) GetSeq() uint64 {
@@ -7108,7 +7214,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[46]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7120,7 +7226,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[46]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7133,7 +7239,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *SnapshotHeader) GetIndex() uint64 {
@@ -7210,7 +7316,7 @@ type DenialRecord struct {
 
 func (x *DenialRecord) Reset() {
 	*x = DenialRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[47]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7222,7 +7328,7 @@ func (x *DenialRecord) String() string {
 func (*DenialRecord) ProtoMessage() {}
 
 func (x *DenialRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[47]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7235,7 +7341,7 @@ func (x *DenialRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DenialRecord.ProtoReflect.Descriptor instead.
 func (*DenialRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{47}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *DenialRecord) GetPool() string {
@@ -7507,10 +7613,11 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04seen\x18\x01 \x01(\x04R\x04seen\x12\x10\n" +
 	"\x03met\x18\x02 \x01(\x04R\x03met\"B\n" +
 	"\x06Expire\x128\n" +
-	"\tconfirmed\x18\x01 \x01(\v2\x1a.licet.fsm.v1.ConfirmationR\tconfirmed\"[\n" +
+	"\tconfirmed\x18\x01 \x01(\v2\x1a.licet.fsm.v1.ConfirmationR\tconfirmed\"t\n" +
 	"\vPutSettings\x122\n" +
 	"\bsettings\x18\x01 \x01(\v2\x16.licet.fsm.v1.SettingsR\bsettings\x12\x18\n" +
-	"\areplace\x18\x02 \x01(\bR\areplace\"\xf5\x01\n" +
+	"\areplace\x18\x02 \x01(\bR\areplace\x12\x17\n" +
+	"\afrom_ms\x18\x03 \x01(\x03R\x06fromMs\"\xf5\x01\n" +
 	"\vPutContract\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x12\x18\n" +
 	"\abinding\x18\x02 \x01(\tR\abinding\x12\x14\n" +
@@ -7550,7 +7657,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06serial\x18\x01 \x01(\x04R\x06serial\x12\x12\n" +
 	"\x04area\x18\x02 \x01(\tR\x04area\"&\n" +
 	"\fForgetReport\x12\x16\n" +
-	"\x06serial\x18\x01 \x01(\x04R\x06serial\"\xd5\x06\n" +
+	"\x06serial\x18\x01 \x01(\x04R\x06serial\"\xfd\x06\n" +
 	"\bSettings\x12.\n" +
 	"\x13request_ttl_seconds\x18\x01 \x01(\x04R\x11requestTtlSeconds\x12#\n" +
 	"\rrequest_limit\x18\x02 \x01(\x04R\frequestLimit\x12#\n" +
@@ -7571,7 +7678,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\bcurrency\x18\x0e \x01(\tH\x05R\bcurrency\x88\x01\x01\x12.\n" +
 	"\x06prices\x18\x0f \x03(\v2\x16.licet.fsm.v1.QuantityR\x06prices\x12&\n" +
 	"\flogin_domain\x18\x10 \x01(\tH\x06R\vloginDomain\x88\x01\x01\x12%\n" +
-	"\vdepartments\x18\x11 \x01(\tH\aR\vdepartments\x88\x01\x01B\x13\n" +
+	"\vdepartments\x18\x11 \x01(\tH\aR\vdepartments\x88\x01\x01\x12&\n" +
+	"\x0fapplies_from_ms\x18\x12 \x01(\x03R\rappliesFromMsB\x13\n" +
 	"\x11_operator_addressB\x11\n" +
 	"\x0f_retention_daysB\x11\n" +
 	"\x0f_pseudonym_daysB\x16\n" +
@@ -7579,7 +7687,12 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x11_job_wait_minutesB\v\n" +
 	"\t_currencyB\x0f\n" +
 	"\r_login_domainB\x0e\n" +
-	"\f_departments\"\xa6\x16\n" +
+	"\f_departments\"d\n" +
+	"\vFormerValue\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x19\n" +
+	"\buntil_ms\x18\x02 \x01(\x03R\auntilMs\x12\x14\n" +
+	"\x05cents\x18\x03 \x01(\x04R\x05cents\x12\x12\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\"\xe2\x16\n" +
 	"\aOutcome\x12/\n" +
 	"\arefusal\x18\x01 \x01(\v2\x15.licet.fsm.v1.RefusalR\arefusal\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -7600,6 +7713,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
 	"overridden\x18\xd7\x01 \x01(\tR\n" +
 	"overridden\x12:\n" +
+	"\vhost_groups\x18\xd8\x01 \x03(\v2\x18.licet.fsm.v1.HostGroupsR\n" +
+	"hostGroups\x12:\n" +
 	"\bcontract\x18\n" +
 	" \x01(\v2\x1c.licet.fsm.v1.ContractStatusH\x00R\bcontract\x12:\n" +
 	"\binstance\x18\v \x01(\v2\x1c.licet.fsm.v1.InstanceStatusH\x00R\binstance\x124\n" +
@@ -7765,7 +7880,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x06vendor\x18\xb4\x01 \x01(\v2\x1a.licet.fsm.v1.VendorRecordH\x00R\x06vendor\x12J\n" +
 	"\x10shelved_contract\x18\xb5\x01 \x01(\v2\x1c.licet.fsm.v1.ContractRecordH\x00R\x0fshelvedContract\x12;\n" +
 	"\bcustomer\x18\xbe\x01 \x01(\v2\x1c.licet.fsm.v1.CustomerRecordH\x00R\bcustomerB\x06\n" +
-	"\x04kind\"\xa7\x05\n" +
+	"\x04kind\"\xe7\x05\n" +
 	"\n" +
 	"MetaRecord\x12\x1d\n" +
 	"\n" +
@@ -7789,7 +7904,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\aerasure\x18\v \x01(\v2\x15.licet.fsm.v1.ErasureR\aerasure\x12A\n" +
 	"\x0eclock_setbacks\x18d \x03(\v2\x1a.licet.fsm.v1.ClockSetbackR\rclockSetbacks\x125\n" +
 	"\tforgotten\x18f \x01(\v2\x17.licet.fsm.v1.ForgottenR\tforgotten\x12/\n" +
-	"\alineage\x18g \x01(\v2\x15.licet.fsm.v1.LineageR\alineage\"w\n" +
+	"\alineage\x18g \x01(\v2\x15.licet.fsm.v1.LineageR\alineage\x12>\n" +
+	"\rformer_values\x18h \x03(\v2\x19.licet.fsm.v1.FormerValueR\fformerValues\"w\n" +
 	"\tForgotten\x120\n" +
 	"\x06leases\x18\x01 \x03(\v2\x18.licet.fsm.v1.LeaseRangeR\x06leases\x12\x1f\n" +
 	"\vlast_ticket\x18\x02 \x01(\x04R\n" +
@@ -7984,7 +8100,7 @@ func file_fsm_fsmpb_fsm_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_fsm_proto_rawDescData
 }
 
-var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 48)
+var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
 var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Entry)(nil),                 // 0: licet.fsm.v1.Entry
 	(*Command)(nil),               // 1: licet.fsm.v1.Command
@@ -8006,177 +8122,179 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*AddReported)(nil),           // 17: licet.fsm.v1.AddReported
 	(*ForgetReport)(nil),          // 18: licet.fsm.v1.ForgetReport
 	(*Settings)(nil),              // 19: licet.fsm.v1.Settings
-	(*Outcome)(nil),               // 20: licet.fsm.v1.Outcome
-	(*Version)(nil),               // 21: licet.fsm.v1.Version
-	(*RestoreChanges)(nil),        // 22: licet.fsm.v1.RestoreChanges
-	(*ObjectChange)(nil),          // 23: licet.fsm.v1.ObjectChange
-	(*ContractTerms)(nil),         // 24: licet.fsm.v1.ContractTerms
-	(*BulkDone)(nil),              // 25: licet.fsm.v1.BulkDone
-	(*Refusal)(nil),               // 26: licet.fsm.v1.Refusal
-	(*Fact)(nil),                  // 27: licet.fsm.v1.Fact
-	(*ContractStatus)(nil),        // 28: licet.fsm.v1.ContractStatus
-	(*InstanceStatus)(nil),        // 29: licet.fsm.v1.InstanceStatus
-	(*Expired)(nil),               // 30: licet.fsm.v1.Expired
-	(*Record)(nil),                // 31: licet.fsm.v1.Record
-	(*MetaRecord)(nil),            // 32: licet.fsm.v1.MetaRecord
-	(*Forgotten)(nil),             // 33: licet.fsm.v1.Forgotten
-	(*LeaseRange)(nil),            // 34: licet.fsm.v1.LeaseRange
-	(*Setback)(nil),               // 35: licet.fsm.v1.Setback
-	(*CountersRecord)(nil),        // 36: licet.fsm.v1.CountersRecord
-	(*ContractRecord)(nil),        // 37: licet.fsm.v1.ContractRecord
-	(*PastSeats)(nil),             // 38: licet.fsm.v1.PastSeats
-	(*SeatStep)(nil),              // 39: licet.fsm.v1.SeatStep
-	(*Backlog)(nil),               // 40: licet.fsm.v1.Backlog
-	(*LoadedRevision)(nil),        // 41: licet.fsm.v1.LoadedRevision
-	(*UserGrant)(nil),             // 42: licet.fsm.v1.UserGrant
-	(*InstanceRecord)(nil),        // 43: licet.fsm.v1.InstanceRecord
-	(*SenderReport)(nil),          // 44: licet.fsm.v1.SenderReport
-	(*WriteRecord)(nil),           // 45: licet.fsm.v1.WriteRecord
-	(*SnapshotHeader)(nil),        // 46: licet.fsm.v1.SnapshotHeader
-	(*DenialRecord)(nil),          // 47: licet.fsm.v1.DenialRecord
-	(*CreateAccount)(nil),         // 48: licet.fsm.v1.CreateAccount
-	(*BlockAccount)(nil),          // 49: licet.fsm.v1.BlockAccount
-	(*UnblockAccount)(nil),        // 50: licet.fsm.v1.UnblockAccount
-	(*MoveAccount)(nil),           // 51: licet.fsm.v1.MoveAccount
-	(*DeleteAccount)(nil),         // 52: licet.fsm.v1.DeleteAccount
-	(*ImportAccounts)(nil),        // 53: licet.fsm.v1.ImportAccounts
-	(*StageAccounts)(nil),         // 54: licet.fsm.v1.StageAccounts
-	(*SyncAccounts)(nil),          // 55: licet.fsm.v1.SyncAccounts
-	(*OpenLicenseRequest)(nil),    // 56: licet.fsm.v1.OpenLicenseRequest
-	(*CloseLicenseRequest)(nil),   // 57: licet.fsm.v1.CloseLicenseRequest
-	(*SetResponsible)(nil),        // 58: licet.fsm.v1.SetResponsible
-	(*PutProfile)(nil),            // 59: licet.fsm.v1.PutProfile
-	(*RenameAccount)(nil),         // 60: licet.fsm.v1.RenameAccount
-	(*NoteLogin)(nil),             // 61: licet.fsm.v1.NoteLogin
-	(*DropStaged)(nil),            // 62: licet.fsm.v1.DropStaged
-	(*PutPool)(nil),               // 63: licet.fsm.v1.PutPool
-	(*ActivatePool)(nil),          // 64: licet.fsm.v1.ActivatePool
-	(*DeletePool)(nil),            // 65: licet.fsm.v1.DeletePool
-	(*Checkout)(nil),              // 66: licet.fsm.v1.Checkout
-	(*Renew)(nil),                 // 67: licet.fsm.v1.Renew
-	(*CheckIn)(nil),               // 68: licet.fsm.v1.CheckIn
-	(*ReturnBorrow)(nil),          // 69: licet.fsm.v1.ReturnBorrow
-	(*Revoke)(nil),                // 70: licet.fsm.v1.Revoke
-	(*ConvertProject)(nil),        // 71: licet.fsm.v1.ConvertProject
-	(*KeepTicket)(nil),            // 72: licet.fsm.v1.KeepTicket
-	(*ClaimOffer)(nil),            // 73: licet.fsm.v1.ClaimOffer
-	(*LeaveQueue)(nil),            // 74: licet.fsm.v1.LeaveQueue
-	(*MoveToFront)(nil),           // 75: licet.fsm.v1.MoveToFront
-	(*RevokeTicket)(nil),          // 76: licet.fsm.v1.RevokeTicket
-	(*MoveSeats)(nil),             // 77: licet.fsm.v1.MoveSeats
-	(*Observe)(nil),               // 78: licet.fsm.v1.Observe
-	(*PutPools)(nil),              // 79: licet.fsm.v1.PutPools
-	(*ConfirmBorrow)(nil),         // 80: licet.fsm.v1.ConfirmBorrow
-	(*BlockPerson)(nil),           // 81: licet.fsm.v1.BlockPerson
-	(*KeepStandby)(nil),           // 82: licet.fsm.v1.KeepStandby
-	(*ReportOutage)(nil),          // 83: licet.fsm.v1.ReportOutage
-	(*ChangeGroup)(nil),           // 84: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 85: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 86: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 87: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 88: licet.fsm.v1.NoteTokenUses
-	(*SignOut)(nil),               // 89: licet.fsm.v1.SignOut
-	(*ChangeVendorKeys)(nil),      // 90: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 91: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 92: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 93: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 94: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 95: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 96: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 97: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 98: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 99: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 100: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 101: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 102: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 103: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 104: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 105: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 106: licet.fsm.v1.SetClock
-	(*RenamePerson)(nil),          // 107: licet.fsm.v1.RenamePerson
-	(*BlockDormant)(nil),          // 108: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 109: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 110: licet.fsm.v1.ExemptAccount
-	(*TransferAccounts)(nil),      // 111: licet.fsm.v1.TransferAccounts
-	(*AdmitVendor)(nil),           // 112: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 113: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 114: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 115: licet.fsm.v1.ChangeCustomer
-	(*Quantity)(nil),              // 116: licet.fsm.v1.Quantity
-	(*ShareRecord)(nil),           // 117: licet.fsm.v1.ShareRecord
-	(*PoolConfiguration)(nil),     // 118: licet.fsm.v1.PoolConfiguration
-	(*InstanceConfiguration)(nil), // 119: licet.fsm.v1.InstanceConfiguration
-	(*TokenConfiguration)(nil),    // 120: licet.fsm.v1.TokenConfiguration
-	(*ObjectName)(nil),            // 121: licet.fsm.v1.ObjectName
-	(*Confirmation)(nil),          // 122: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 123: licet.fsm.v1.Order
-	(*SeatChange)(nil),            // 124: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 125: licet.fsm.v1.PoolRecord
-	(*RiskRecord)(nil),            // 126: licet.fsm.v1.RiskRecord
-	(*AccountStatus)(nil),         // 127: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 128: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 129: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 130: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 131: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 132: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 133: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 134: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 135: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 136: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 137: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 138: licet.fsm.v1.Observed
-	(*BorrowStatus)(nil),          // 139: licet.fsm.v1.BorrowStatus
-	(*BlockChanged)(nil),          // 140: licet.fsm.v1.BlockChanged
-	(*PersonRenamed)(nil),         // 141: licet.fsm.v1.PersonRenamed
-	(*GroupChanged)(nil),          // 142: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 143: licet.fsm.v1.DarkSite
-	(*AnchorStatus)(nil),          // 144: licet.fsm.v1.AnchorStatus
-	(*StandbyRecalled)(nil),       // 145: licet.fsm.v1.StandbyRecalled
-	(*TokenRecord)(nil),           // 146: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 147: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 148: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 149: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 150: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 151: licet.fsm.v1.NoticeRecord
-	(*PersonForgotten)(nil),       // 152: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 153: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 154: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 155: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 156: licet.fsm.v1.CustomerRecord
-	(*Configured)(nil),            // 157: licet.fsm.v1.Configured
-	(*AccountRecord)(nil),         // 158: licet.fsm.v1.AccountRecord
-	(*Members)(nil),               // 159: licet.fsm.v1.Members
-	(*StageRecord)(nil),           // 160: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 161: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 162: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 163: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 164: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 165: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 166: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 167: licet.fsm.v1.PaceRecord
-	(*CancellationRecord)(nil),    // 168: licet.fsm.v1.CancellationRecord
-	(*DemandRecord)(nil),          // 169: licet.fsm.v1.DemandRecord
-	(*MeterRecord)(nil),           // 170: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 171: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 172: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 173: licet.fsm.v1.FormerPoolRecord
-	(*BlockRecord)(nil),           // 174: licet.fsm.v1.BlockRecord
-	(*RenameRecord)(nil),          // 175: licet.fsm.v1.RenameRecord
-	(*SignOutRecord)(nil),         // 176: licet.fsm.v1.SignOutRecord
-	(*ToldRecord)(nil),            // 177: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 178: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 179: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 180: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 181: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 182: licet.fsm.v1.ForgottenRecord
-	(*AppliedRecord)(nil),         // 183: licet.fsm.v1.AppliedRecord
-	(*VendorRecord)(nil),          // 184: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 185: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 186: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 187: licet.fsm.v1.ClockSetback
-	(*Lineage)(nil),               // 188: licet.fsm.v1.Lineage
-	(*OwnSeats)(nil),              // 189: licet.fsm.v1.OwnSeats
-	(*Sale)(nil),                  // 190: licet.fsm.v1.Sale
+	(*FormerValue)(nil),           // 20: licet.fsm.v1.FormerValue
+	(*Outcome)(nil),               // 21: licet.fsm.v1.Outcome
+	(*Version)(nil),               // 22: licet.fsm.v1.Version
+	(*RestoreChanges)(nil),        // 23: licet.fsm.v1.RestoreChanges
+	(*ObjectChange)(nil),          // 24: licet.fsm.v1.ObjectChange
+	(*ContractTerms)(nil),         // 25: licet.fsm.v1.ContractTerms
+	(*BulkDone)(nil),              // 26: licet.fsm.v1.BulkDone
+	(*Refusal)(nil),               // 27: licet.fsm.v1.Refusal
+	(*Fact)(nil),                  // 28: licet.fsm.v1.Fact
+	(*ContractStatus)(nil),        // 29: licet.fsm.v1.ContractStatus
+	(*InstanceStatus)(nil),        // 30: licet.fsm.v1.InstanceStatus
+	(*Expired)(nil),               // 31: licet.fsm.v1.Expired
+	(*Record)(nil),                // 32: licet.fsm.v1.Record
+	(*MetaRecord)(nil),            // 33: licet.fsm.v1.MetaRecord
+	(*Forgotten)(nil),             // 34: licet.fsm.v1.Forgotten
+	(*LeaseRange)(nil),            // 35: licet.fsm.v1.LeaseRange
+	(*Setback)(nil),               // 36: licet.fsm.v1.Setback
+	(*CountersRecord)(nil),        // 37: licet.fsm.v1.CountersRecord
+	(*ContractRecord)(nil),        // 38: licet.fsm.v1.ContractRecord
+	(*PastSeats)(nil),             // 39: licet.fsm.v1.PastSeats
+	(*SeatStep)(nil),              // 40: licet.fsm.v1.SeatStep
+	(*Backlog)(nil),               // 41: licet.fsm.v1.Backlog
+	(*LoadedRevision)(nil),        // 42: licet.fsm.v1.LoadedRevision
+	(*UserGrant)(nil),             // 43: licet.fsm.v1.UserGrant
+	(*InstanceRecord)(nil),        // 44: licet.fsm.v1.InstanceRecord
+	(*SenderReport)(nil),          // 45: licet.fsm.v1.SenderReport
+	(*WriteRecord)(nil),           // 46: licet.fsm.v1.WriteRecord
+	(*SnapshotHeader)(nil),        // 47: licet.fsm.v1.SnapshotHeader
+	(*DenialRecord)(nil),          // 48: licet.fsm.v1.DenialRecord
+	(*CreateAccount)(nil),         // 49: licet.fsm.v1.CreateAccount
+	(*BlockAccount)(nil),          // 50: licet.fsm.v1.BlockAccount
+	(*UnblockAccount)(nil),        // 51: licet.fsm.v1.UnblockAccount
+	(*MoveAccount)(nil),           // 52: licet.fsm.v1.MoveAccount
+	(*DeleteAccount)(nil),         // 53: licet.fsm.v1.DeleteAccount
+	(*ImportAccounts)(nil),        // 54: licet.fsm.v1.ImportAccounts
+	(*StageAccounts)(nil),         // 55: licet.fsm.v1.StageAccounts
+	(*SyncAccounts)(nil),          // 56: licet.fsm.v1.SyncAccounts
+	(*OpenLicenseRequest)(nil),    // 57: licet.fsm.v1.OpenLicenseRequest
+	(*CloseLicenseRequest)(nil),   // 58: licet.fsm.v1.CloseLicenseRequest
+	(*SetResponsible)(nil),        // 59: licet.fsm.v1.SetResponsible
+	(*PutProfile)(nil),            // 60: licet.fsm.v1.PutProfile
+	(*RenameAccount)(nil),         // 61: licet.fsm.v1.RenameAccount
+	(*NoteLogin)(nil),             // 62: licet.fsm.v1.NoteLogin
+	(*DropStaged)(nil),            // 63: licet.fsm.v1.DropStaged
+	(*PutPool)(nil),               // 64: licet.fsm.v1.PutPool
+	(*ActivatePool)(nil),          // 65: licet.fsm.v1.ActivatePool
+	(*DeletePool)(nil),            // 66: licet.fsm.v1.DeletePool
+	(*Checkout)(nil),              // 67: licet.fsm.v1.Checkout
+	(*Renew)(nil),                 // 68: licet.fsm.v1.Renew
+	(*CheckIn)(nil),               // 69: licet.fsm.v1.CheckIn
+	(*ReturnBorrow)(nil),          // 70: licet.fsm.v1.ReturnBorrow
+	(*Revoke)(nil),                // 71: licet.fsm.v1.Revoke
+	(*ConvertProject)(nil),        // 72: licet.fsm.v1.ConvertProject
+	(*KeepTicket)(nil),            // 73: licet.fsm.v1.KeepTicket
+	(*ClaimOffer)(nil),            // 74: licet.fsm.v1.ClaimOffer
+	(*LeaveQueue)(nil),            // 75: licet.fsm.v1.LeaveQueue
+	(*MoveToFront)(nil),           // 76: licet.fsm.v1.MoveToFront
+	(*RevokeTicket)(nil),          // 77: licet.fsm.v1.RevokeTicket
+	(*MoveSeats)(nil),             // 78: licet.fsm.v1.MoveSeats
+	(*Observe)(nil),               // 79: licet.fsm.v1.Observe
+	(*PutPools)(nil),              // 80: licet.fsm.v1.PutPools
+	(*ConfirmBorrow)(nil),         // 81: licet.fsm.v1.ConfirmBorrow
+	(*BlockPerson)(nil),           // 82: licet.fsm.v1.BlockPerson
+	(*KeepStandby)(nil),           // 83: licet.fsm.v1.KeepStandby
+	(*ReportOutage)(nil),          // 84: licet.fsm.v1.ReportOutage
+	(*ChangeGroup)(nil),           // 85: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 86: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 87: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 88: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 89: licet.fsm.v1.NoteTokenUses
+	(*SignOut)(nil),               // 90: licet.fsm.v1.SignOut
+	(*ChangeVendorKeys)(nil),      // 91: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 92: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 93: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 94: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 95: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 96: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 97: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 98: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 99: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 100: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 101: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 102: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 103: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 104: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 105: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 106: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 107: licet.fsm.v1.SetClock
+	(*RenamePerson)(nil),          // 108: licet.fsm.v1.RenamePerson
+	(*BlockDormant)(nil),          // 109: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 110: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 111: licet.fsm.v1.ExemptAccount
+	(*TransferAccounts)(nil),      // 112: licet.fsm.v1.TransferAccounts
+	(*AdmitVendor)(nil),           // 113: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 114: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 115: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 116: licet.fsm.v1.ChangeCustomer
+	(*Quantity)(nil),              // 117: licet.fsm.v1.Quantity
+	(*ShareRecord)(nil),           // 118: licet.fsm.v1.ShareRecord
+	(*PoolConfiguration)(nil),     // 119: licet.fsm.v1.PoolConfiguration
+	(*InstanceConfiguration)(nil), // 120: licet.fsm.v1.InstanceConfiguration
+	(*TokenConfiguration)(nil),    // 121: licet.fsm.v1.TokenConfiguration
+	(*ObjectName)(nil),            // 122: licet.fsm.v1.ObjectName
+	(*Confirmation)(nil),          // 123: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 124: licet.fsm.v1.Order
+	(*SeatChange)(nil),            // 125: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 126: licet.fsm.v1.PoolRecord
+	(*RiskRecord)(nil),            // 127: licet.fsm.v1.RiskRecord
+	(*HostGroups)(nil),            // 128: licet.fsm.v1.HostGroups
+	(*AccountStatus)(nil),         // 129: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 130: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 131: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 132: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 133: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 134: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 135: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 136: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 137: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 138: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 139: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 140: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 141: licet.fsm.v1.BorrowStatus
+	(*BlockChanged)(nil),          // 142: licet.fsm.v1.BlockChanged
+	(*PersonRenamed)(nil),         // 143: licet.fsm.v1.PersonRenamed
+	(*GroupChanged)(nil),          // 144: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 145: licet.fsm.v1.DarkSite
+	(*AnchorStatus)(nil),          // 146: licet.fsm.v1.AnchorStatus
+	(*StandbyRecalled)(nil),       // 147: licet.fsm.v1.StandbyRecalled
+	(*TokenRecord)(nil),           // 148: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 149: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 150: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 151: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 152: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 153: licet.fsm.v1.NoticeRecord
+	(*PersonForgotten)(nil),       // 154: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 155: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 156: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 157: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 158: licet.fsm.v1.CustomerRecord
+	(*Configured)(nil),            // 159: licet.fsm.v1.Configured
+	(*AccountRecord)(nil),         // 160: licet.fsm.v1.AccountRecord
+	(*Members)(nil),               // 161: licet.fsm.v1.Members
+	(*StageRecord)(nil),           // 162: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 163: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 164: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 165: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 166: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 167: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 168: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 169: licet.fsm.v1.PaceRecord
+	(*CancellationRecord)(nil),    // 170: licet.fsm.v1.CancellationRecord
+	(*DemandRecord)(nil),          // 171: licet.fsm.v1.DemandRecord
+	(*MeterRecord)(nil),           // 172: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 173: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 174: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 175: licet.fsm.v1.FormerPoolRecord
+	(*BlockRecord)(nil),           // 176: licet.fsm.v1.BlockRecord
+	(*RenameRecord)(nil),          // 177: licet.fsm.v1.RenameRecord
+	(*SignOutRecord)(nil),         // 178: licet.fsm.v1.SignOutRecord
+	(*ToldRecord)(nil),            // 179: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 180: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 181: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 182: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 183: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 184: licet.fsm.v1.ForgottenRecord
+	(*AppliedRecord)(nil),         // 185: licet.fsm.v1.AppliedRecord
+	(*VendorRecord)(nil),          // 186: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 187: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 188: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 189: licet.fsm.v1.ClockSetback
+	(*Lineage)(nil),               // 190: licet.fsm.v1.Lineage
+	(*OwnSeats)(nil),              // 191: licet.fsm.v1.OwnSeats
+	(*Sale)(nil),                  // 192: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -8191,245 +8309,247 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	17,  // 9: licet.fsm.v1.Body.add_reported:type_name -> licet.fsm.v1.AddReported
 	18,  // 10: licet.fsm.v1.Body.forget_report:type_name -> licet.fsm.v1.ForgetReport
 	16,  // 11: licet.fsm.v1.Body.replace_license_key:type_name -> licet.fsm.v1.ReplaceLicenseKey
-	48,  // 12: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
-	49,  // 13: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
-	50,  // 14: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
-	51,  // 15: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
-	52,  // 16: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
-	53,  // 17: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
-	54,  // 18: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
-	55,  // 19: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
-	56,  // 20: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
-	57,  // 21: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
-	58,  // 22: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
-	59,  // 23: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
-	60,  // 24: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
-	61,  // 25: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
-	62,  // 26: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
-	63,  // 27: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
-	64,  // 28: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
-	65,  // 29: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
-	66,  // 30: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
-	67,  // 31: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
-	68,  // 32: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
-	69,  // 33: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
-	70,  // 34: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
-	71,  // 35: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
-	72,  // 36: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
-	73,  // 37: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
-	74,  // 38: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
-	75,  // 39: licet.fsm.v1.Body.move_to_front:type_name -> licet.fsm.v1.MoveToFront
-	76,  // 40: licet.fsm.v1.Body.revoke_ticket:type_name -> licet.fsm.v1.RevokeTicket
+	49,  // 12: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
+	50,  // 13: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
+	51,  // 14: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
+	52,  // 15: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
+	53,  // 16: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
+	54,  // 17: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
+	55,  // 18: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
+	56,  // 19: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
+	57,  // 20: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
+	58,  // 21: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
+	59,  // 22: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
+	60,  // 23: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
+	61,  // 24: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
+	62,  // 25: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
+	63,  // 26: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
+	64,  // 27: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
+	65,  // 28: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
+	66,  // 29: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
+	67,  // 30: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
+	68,  // 31: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
+	69,  // 32: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
+	70,  // 33: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
+	71,  // 34: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
+	72,  // 35: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
+	73,  // 36: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
+	74,  // 37: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
+	75,  // 38: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
+	76,  // 39: licet.fsm.v1.Body.move_to_front:type_name -> licet.fsm.v1.MoveToFront
+	77,  // 40: licet.fsm.v1.Body.revoke_ticket:type_name -> licet.fsm.v1.RevokeTicket
 	4,   // 41: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
-	77,  // 42: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
-	78,  // 43: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
-	79,  // 44: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
-	80,  // 45: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
-	81,  // 46: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
-	82,  // 47: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
-	83,  // 48: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
-	84,  // 49: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	85,  // 50: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	86,  // 51: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	87,  // 52: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	88,  // 53: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	89,  // 54: licet.fsm.v1.Body.sign_out:type_name -> licet.fsm.v1.SignOut
-	90,  // 55: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	91,  // 56: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	92,  // 57: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	93,  // 58: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	94,  // 59: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	95,  // 60: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	96,  // 61: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	97,  // 62: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	98,  // 63: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	99,  // 64: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	100, // 65: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	101, // 66: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	78,  // 42: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
+	79,  // 43: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
+	80,  // 44: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
+	81,  // 45: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
+	82,  // 46: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
+	83,  // 47: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
+	84,  // 48: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
+	85,  // 49: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	86,  // 50: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	87,  // 51: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	88,  // 52: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	89,  // 53: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	90,  // 54: licet.fsm.v1.Body.sign_out:type_name -> licet.fsm.v1.SignOut
+	91,  // 55: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	92,  // 56: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	93,  // 57: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	94,  // 58: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	95,  // 59: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	96,  // 60: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	97,  // 61: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	98,  // 62: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	99,  // 63: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	100, // 64: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	101, // 65: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	102, // 66: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
 	6,   // 67: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
 	8,   // 68: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
 	7,   // 69: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
-	102, // 70: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	103, // 71: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	104, // 72: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	105, // 73: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	106, // 74: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	107, // 75: licet.fsm.v1.Body.rename_person:type_name -> licet.fsm.v1.RenamePerson
-	108, // 76: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	109, // 77: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	110, // 78: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	111, // 79: licet.fsm.v1.Body.transfer_accounts:type_name -> licet.fsm.v1.TransferAccounts
-	112, // 80: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	113, // 81: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	114, // 82: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	115, // 83: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	103, // 70: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	104, // 71: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	105, // 72: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	106, // 73: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	107, // 74: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	108, // 75: licet.fsm.v1.Body.rename_person:type_name -> licet.fsm.v1.RenamePerson
+	109, // 76: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	110, // 77: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	111, // 78: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	112, // 79: licet.fsm.v1.Body.transfer_accounts:type_name -> licet.fsm.v1.TransferAccounts
+	113, // 80: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	114, // 81: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	115, // 82: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	116, // 83: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
 	3,   // 84: licet.fsm.v1.Body.configure:type_name -> licet.fsm.v1.Configure
 	19,  // 85: licet.fsm.v1.Configure.settings:type_name -> licet.fsm.v1.Settings
-	116, // 86: licet.fsm.v1.Configure.prices:type_name -> licet.fsm.v1.Quantity
-	84,  // 87: licet.fsm.v1.Configure.groups:type_name -> licet.fsm.v1.ChangeGroup
-	117, // 88: licet.fsm.v1.Configure.quotas:type_name -> licet.fsm.v1.ShareRecord
-	118, // 89: licet.fsm.v1.Configure.pools:type_name -> licet.fsm.v1.PoolConfiguration
-	119, // 90: licet.fsm.v1.Configure.instances:type_name -> licet.fsm.v1.InstanceConfiguration
-	120, // 91: licet.fsm.v1.Configure.tokens:type_name -> licet.fsm.v1.TokenConfiguration
-	97,  // 92: licet.fsm.v1.Configure.webhooks:type_name -> licet.fsm.v1.PutWebhook
-	121, // 93: licet.fsm.v1.Configure.unlisted:type_name -> licet.fsm.v1.ObjectName
+	117, // 86: licet.fsm.v1.Configure.prices:type_name -> licet.fsm.v1.Quantity
+	85,  // 87: licet.fsm.v1.Configure.groups:type_name -> licet.fsm.v1.ChangeGroup
+	118, // 88: licet.fsm.v1.Configure.quotas:type_name -> licet.fsm.v1.ShareRecord
+	119, // 89: licet.fsm.v1.Configure.pools:type_name -> licet.fsm.v1.PoolConfiguration
+	120, // 90: licet.fsm.v1.Configure.instances:type_name -> licet.fsm.v1.InstanceConfiguration
+	121, // 91: licet.fsm.v1.Configure.tokens:type_name -> licet.fsm.v1.TokenConfiguration
+	98,  // 92: licet.fsm.v1.Configure.webhooks:type_name -> licet.fsm.v1.PutWebhook
+	122, // 93: licet.fsm.v1.Configure.unlisted:type_name -> licet.fsm.v1.ObjectName
 	2,   // 94: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	122, // 95: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	123, // 95: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
 	19,  // 96: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	123, // 97: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	116, // 98: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	116, // 99: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	116, // 100: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	116, // 101: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
-	26,  // 102: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	124, // 103: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	66,  // 104: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
-	21,  // 105: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
-	21,  // 106: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	125, // 107: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	125, // 108: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	126, // 109: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
-	28,  // 110: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	29,  // 111: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	19,  // 112: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	30,  // 113: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	25,  // 114: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	22,  // 115: licet.fsm.v1.Outcome.restored:type_name -> licet.fsm.v1.RestoreChanges
-	127, // 116: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	128, // 117: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	129, // 118: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	130, // 119: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	131, // 120: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	132, // 121: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	133, // 122: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	134, // 123: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	135, // 124: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	136, // 125: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	137, // 126: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	138, // 127: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	139, // 128: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
-	140, // 129: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
-	141, // 130: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
-	142, // 131: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	143, // 132: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	144, // 133: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
-	145, // 134: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
-	146, // 135: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	147, // 136: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	148, // 137: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	149, // 138: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	150, // 139: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	151, // 140: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	117, // 141: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	152, // 142: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	153, // 143: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	154, // 144: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	155, // 145: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	156, // 146: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	157, // 147: licet.fsm.v1.Outcome.configured:type_name -> licet.fsm.v1.Configured
-	125, // 148: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	43,  // 149: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	158, // 150: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	19,  // 151: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	24,  // 152: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	132, // 153: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	117, // 154: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	146, // 155: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	150, // 156: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	159, // 157: licet.fsm.v1.Version.group:type_name -> licet.fsm.v1.Members
-	23,  // 158: licet.fsm.v1.RestoreChanges.objects:type_name -> licet.fsm.v1.ObjectChange
-	21,  // 159: licet.fsm.v1.ObjectChange.before:type_name -> licet.fsm.v1.Version
-	21,  // 160: licet.fsm.v1.ObjectChange.after:type_name -> licet.fsm.v1.Version
-	116, // 161: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	116, // 162: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	20,  // 163: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	27,  // 164: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	116, // 165: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	43,  // 166: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	116, // 167: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	116, // 168: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	116, // 169: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	154, // 170: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	154, // 171: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
-	154, // 172: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
-	140, // 173: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
-	32,  // 174: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	37,  // 175: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	43,  // 176: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	45,  // 177: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	36,  // 178: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	158, // 179: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	160, // 180: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	131, // 181: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	161, // 182: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	162, // 183: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	151, // 184: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	125, // 185: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	163, // 186: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	164, // 187: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	165, // 188: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	166, // 189: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	167, // 190: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	168, // 191: licet.fsm.v1.Record.cancellation:type_name -> licet.fsm.v1.CancellationRecord
-	169, // 192: licet.fsm.v1.Record.demand:type_name -> licet.fsm.v1.DemandRecord
-	170, // 193: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	171, // 194: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	172, // 195: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	173, // 196: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	174, // 197: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
-	175, // 198: licet.fsm.v1.Record.rename:type_name -> licet.fsm.v1.RenameRecord
-	146, // 199: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	176, // 200: licet.fsm.v1.Record.sign_out:type_name -> licet.fsm.v1.SignOutRecord
-	149, // 201: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	150, // 202: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	177, // 203: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	47,  // 204: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	178, // 205: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	179, // 206: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	117, // 207: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	146, // 208: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	180, // 209: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	181, // 210: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	182, // 211: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	183, // 212: licet.fsm.v1.Record.applied:type_name -> licet.fsm.v1.AppliedRecord
-	184, // 213: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	37,  // 214: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	156, // 215: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	19,  // 216: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	185, // 217: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	35,  // 218: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	186, // 219: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	187, // 220: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	33,  // 221: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	188, // 222: licet.fsm.v1.MetaRecord.lineage:type_name -> licet.fsm.v1.Lineage
-	34,  // 223: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	37,  // 224: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	189, // 225: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	42,  // 226: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	37,  // 227: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	40,  // 228: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	116, // 229: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	123, // 230: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	190, // 231: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
-	116, // 232: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
-	38,  // 233: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
-	116, // 234: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
-	39,  // 235: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
-	41,  // 236: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	41,  // 237: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	116, // 238: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	116, // 239: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	116, // 240: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	116, // 241: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	116, // 242: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	44,  // 243: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
-	116, // 244: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
-	26,  // 245: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	246, // [246:246] is the sub-list for method output_type
-	246, // [246:246] is the sub-list for method input_type
-	246, // [246:246] is the sub-list for extension type_name
-	246, // [246:246] is the sub-list for extension extendee
-	0,   // [0:246] is the sub-list for field type_name
+	124, // 97: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	117, // 98: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	117, // 99: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	117, // 100: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	117, // 101: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	27,  // 102: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	125, // 103: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	67,  // 104: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	22,  // 105: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
+	22,  // 106: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
+	126, // 107: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	126, // 108: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	127, // 109: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
+	128, // 110: licet.fsm.v1.Outcome.host_groups:type_name -> licet.fsm.v1.HostGroups
+	29,  // 111: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	30,  // 112: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	19,  // 113: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	31,  // 114: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	26,  // 115: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	23,  // 116: licet.fsm.v1.Outcome.restored:type_name -> licet.fsm.v1.RestoreChanges
+	129, // 117: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	130, // 118: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	131, // 119: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	132, // 120: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	133, // 121: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	134, // 122: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	135, // 123: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	136, // 124: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	137, // 125: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	138, // 126: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	139, // 127: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	140, // 128: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	141, // 129: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	142, // 130: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
+	143, // 131: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
+	144, // 132: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	145, // 133: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	146, // 134: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
+	147, // 135: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
+	148, // 136: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	149, // 137: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	150, // 138: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	151, // 139: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	152, // 140: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	153, // 141: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	118, // 142: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	154, // 143: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	155, // 144: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	156, // 145: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	157, // 146: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	158, // 147: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	159, // 148: licet.fsm.v1.Outcome.configured:type_name -> licet.fsm.v1.Configured
+	126, // 149: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	44,  // 150: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	160, // 151: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	19,  // 152: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	25,  // 153: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	134, // 154: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	118, // 155: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	148, // 156: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	152, // 157: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	161, // 158: licet.fsm.v1.Version.group:type_name -> licet.fsm.v1.Members
+	24,  // 159: licet.fsm.v1.RestoreChanges.objects:type_name -> licet.fsm.v1.ObjectChange
+	22,  // 160: licet.fsm.v1.ObjectChange.before:type_name -> licet.fsm.v1.Version
+	22,  // 161: licet.fsm.v1.ObjectChange.after:type_name -> licet.fsm.v1.Version
+	117, // 162: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	117, // 163: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	21,  // 164: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	28,  // 165: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	117, // 166: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	44,  // 167: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	117, // 168: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	117, // 169: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	117, // 170: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	156, // 171: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	156, // 172: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	156, // 173: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
+	142, // 174: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
+	33,  // 175: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	38,  // 176: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	44,  // 177: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	46,  // 178: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	37,  // 179: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	160, // 180: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	162, // 181: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	133, // 182: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	163, // 183: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	164, // 184: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	153, // 185: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	126, // 186: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	165, // 187: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	166, // 188: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	167, // 189: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	168, // 190: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	169, // 191: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	170, // 192: licet.fsm.v1.Record.cancellation:type_name -> licet.fsm.v1.CancellationRecord
+	171, // 193: licet.fsm.v1.Record.demand:type_name -> licet.fsm.v1.DemandRecord
+	172, // 194: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	173, // 195: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	174, // 196: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	175, // 197: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	176, // 198: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
+	177, // 199: licet.fsm.v1.Record.rename:type_name -> licet.fsm.v1.RenameRecord
+	148, // 200: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	178, // 201: licet.fsm.v1.Record.sign_out:type_name -> licet.fsm.v1.SignOutRecord
+	151, // 202: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	152, // 203: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	179, // 204: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	48,  // 205: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	180, // 206: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	181, // 207: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	118, // 208: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	148, // 209: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	182, // 210: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	183, // 211: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	184, // 212: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	185, // 213: licet.fsm.v1.Record.applied:type_name -> licet.fsm.v1.AppliedRecord
+	186, // 214: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	38,  // 215: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	158, // 216: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	19,  // 217: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	187, // 218: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	36,  // 219: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	188, // 220: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	189, // 221: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	34,  // 222: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	190, // 223: licet.fsm.v1.MetaRecord.lineage:type_name -> licet.fsm.v1.Lineage
+	20,  // 224: licet.fsm.v1.MetaRecord.former_values:type_name -> licet.fsm.v1.FormerValue
+	35,  // 225: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	38,  // 226: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	191, // 227: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	43,  // 228: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	38,  // 229: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	41,  // 230: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	117, // 231: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	124, // 232: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	192, // 233: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
+	117, // 234: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
+	39,  // 235: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
+	117, // 236: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
+	40,  // 237: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
+	42,  // 238: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	42,  // 239: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	117, // 240: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	117, // 241: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	117, // 242: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	117, // 243: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	117, // 244: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	45,  // 245: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	117, // 246: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	27,  // 247: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	248, // [248:248] is the sub-list for method output_type
+	248, // [248:248] is the sub-list for method input_type
+	248, // [248:248] is the sub-list for extension type_name
+	248, // [248:248] is the sub-list for extension extendee
+	0,   // [0:248] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -8544,7 +8664,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 	}
 	file_fsm_fsmpb_fsm_proto_msgTypes[13].OneofWrappers = []any{}
 	file_fsm_fsmpb_fsm_proto_msgTypes[19].OneofWrappers = []any{}
-	file_fsm_fsmpb_fsm_proto_msgTypes[20].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[21].OneofWrappers = []any{
 		(*Outcome_Contract)(nil),
 		(*Outcome_Instance)(nil),
 		(*Outcome_Settings)(nil),
@@ -8584,7 +8704,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Outcome_Customer)(nil),
 		(*Outcome_Configured)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[21].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[22].OneofWrappers = []any{
 		(*Version_Pool)(nil),
 		(*Version_Instance)(nil),
 		(*Version_Account)(nil),
@@ -8596,11 +8716,11 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Version_Webhook)(nil),
 		(*Version_Group)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[27].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[28].OneofWrappers = []any{
 		(*Fact_Number)(nil),
 		(*Fact_Text)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[31].OneofWrappers = []any{
+	file_fsm_fsmpb_fsm_proto_msgTypes[32].OneofWrappers = []any{
 		(*Record_Meta)(nil),
 		(*Record_Contract)(nil),
 		(*Record_Instance)(nil),
@@ -8644,14 +8764,14 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Record_ShelvedContract)(nil),
 		(*Record_Customer)(nil),
 	}
-	file_fsm_fsmpb_fsm_proto_msgTypes[37].OneofWrappers = []any{}
+	file_fsm_fsmpb_fsm_proto_msgTypes[38].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_fsm_proto_rawDesc), len(file_fsm_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   48,
+			NumMessages:   49,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

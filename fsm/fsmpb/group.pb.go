@@ -264,6 +264,68 @@ func (x *GroupRecord) GetWideNames() []uint64 {
 	return nil
 }
 
+// HostGroups names the stored groups that list the host or the network of a lease or a ticket. An erasure removes the
+// host and its address, but not these names (rule R4).
+type HostGroups struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Lease         uint64                 `protobuf:"varint,1,opt,name=lease,proto3" json:"lease,omitempty"`
+	Ticket        uint64                 `protobuf:"varint,2,opt,name=ticket,proto3" json:"ticket,omitempty"`
+	Groups        []string               `protobuf:"bytes,3,rep,name=groups,proto3" json:"groups,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *HostGroups) Reset() {
+	*x = HostGroups{}
+	mi := &file_fsm_fsmpb_group_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *HostGroups) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*HostGroups) ProtoMessage() {}
+
+func (x *HostGroups) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_group_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use HostGroups.ProtoReflect.Descriptor instead.
+func (*HostGroups) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_group_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *HostGroups) GetLease() uint64 {
+	if x != nil {
+		return x.Lease
+	}
+	return 0
+}
+
+func (x *HostGroups) GetTicket() uint64 {
+	if x != nil {
+		return x.Ticket
+	}
+	return 0
+}
+
+func (x *HostGroups) GetGroups() []string {
+	if x != nil {
+		return x.Groups
+	}
+	return nil
+}
+
 // GroupChanged is the result of a change to a group. Each list holds at most 1,000 entries.
 type GroupChanged struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -287,7 +349,7 @@ type GroupChanged struct {
 
 func (x *GroupChanged) Reset() {
 	*x = GroupChanged{}
-	mi := &file_fsm_fsmpb_group_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_group_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -299,7 +361,7 @@ func (x *GroupChanged) String() string {
 func (*GroupChanged) ProtoMessage() {}
 
 func (x *GroupChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_group_proto_msgTypes[3]
+	mi := &file_fsm_fsmpb_group_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -312,7 +374,7 @@ func (x *GroupChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GroupChanged.ProtoReflect.Descriptor instead.
 func (*GroupChanged) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_group_proto_rawDescGZIP(), []int{3}
+	return file_fsm_fsmpb_group_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *GroupChanged) GetGroup() string {
@@ -412,7 +474,12 @@ const file_fsm_fsmpb_group_proto_rawDesc = "" +
 	" \x01(\bR\n" +
 	"exactNames\x12\x1d\n" +
 	"\n" +
-	"wide_names\x18\v \x03(\x06R\twideNames\"\xdf\x02\n" +
+	"wide_names\x18\v \x03(\x06R\twideNames\"R\n" +
+	"\n" +
+	"HostGroups\x12\x14\n" +
+	"\x05lease\x18\x01 \x01(\x04R\x05lease\x12\x16\n" +
+	"\x06ticket\x18\x02 \x01(\x04R\x06ticket\x12\x16\n" +
+	"\x06groups\x18\x03 \x03(\tR\x06groups\"\xdf\x02\n" +
 	"\fGroupChanged\x12\x14\n" +
 	"\x05group\x18\x01 \x01(\tR\x05group\x12\x12\n" +
 	"\x04size\x18\x02 \x01(\x04R\x04size\x12+\n" +
@@ -440,12 +507,13 @@ func file_fsm_fsmpb_group_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_group_proto_rawDescData
 }
 
-var file_fsm_fsmpb_group_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_fsm_fsmpb_group_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
 var file_fsm_fsmpb_group_proto_goTypes = []any{
 	(*Members)(nil),      // 0: licet.fsm.v1.Members
 	(*ChangeGroup)(nil),  // 1: licet.fsm.v1.ChangeGroup
 	(*GroupRecord)(nil),  // 2: licet.fsm.v1.GroupRecord
-	(*GroupChanged)(nil), // 3: licet.fsm.v1.GroupChanged
+	(*HostGroups)(nil),   // 3: licet.fsm.v1.HostGroups
+	(*GroupChanged)(nil), // 4: licet.fsm.v1.GroupChanged
 }
 var file_fsm_fsmpb_group_proto_depIdxs = []int32{
 	0, // 0: licet.fsm.v1.ChangeGroup.add:type_name -> licet.fsm.v1.Members
@@ -466,14 +534,14 @@ func file_fsm_fsmpb_group_proto_init() {
 		return
 	}
 	file_fsm_fsmpb_group_proto_msgTypes[1].OneofWrappers = []any{}
-	file_fsm_fsmpb_group_proto_msgTypes[3].OneofWrappers = []any{}
+	file_fsm_fsmpb_group_proto_msgTypes[4].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_group_proto_rawDesc), len(file_fsm_fsmpb_group_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   5,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

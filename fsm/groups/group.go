@@ -249,12 +249,15 @@ func (s *State) SetGroup(r *fsmpb.GroupRecord) {
 	}
 	count.add(store.Add, g)
 	store.UpdateIndex(&s.groupSpellings, store.Add, g.spellingKey())
+	s.indexHosts(store.Remove, old)
+	s.indexHosts(store.Add, g)
 }
 
 // DeleteGroup undoes SetGroup.
 func (s *State) DeleteGroup(g *Group) {
 	s.GroupTable.Delete(&s.Checksum, groupKey(g.Customer, g.Name))
 	store.UpdateIndex(&s.groupSpellings, store.Remove, g.spellingKey())
+	s.indexHosts(store.Remove, g)
 	count, _ := s.groupTotals(g.Customer != "")
 	count.add(store.Remove, g)
 	s.CountCustomerRef(store.Remove, roles.Scope{Customer: g.Customer})

@@ -16,6 +16,7 @@ type Tables struct {
 	// The remaining fields are derived from the rows.
 
 	groupSpellings store.Index[store.OwnedName] // the names of the stored groups, by groupKey in lower case
+	groupHosts     store.Index[store.OwnedName] // their names again, by groupKey of the entries of indexHosts
 	// clusterGroups counts the cluster's own groups, and customerGroups those of all customers.
 	clusterGroups, customerGroups groupCount
 }
@@ -25,6 +26,7 @@ func (t *Tables) Each(visit func(store.Named)) {
 	t.Tables.Each(visit)
 	visit(store.PrimaryTable("groupTable", &t.GroupTable))
 	visit(store.DerivedIndex("groupSpellings", &t.groupSpellings, store.OwnedName.Less))
+	visit(store.DerivedIndex("groupHosts", &t.groupHosts, store.OwnedName.Less))
 	visit(store.DerivedValue("clusterGroups", &t.clusterGroups))
 	visit(store.DerivedValue("customerGroups", &t.customerGroups))
 }

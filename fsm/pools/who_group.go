@@ -18,8 +18,35 @@ func (r *Requester) isMemberOf(g *groups.Group, wide person.Wide) bool {
 	if r.filterHash == 0 {
 		r.filterHash = store.QuickHash(person.Login(r.User))
 	}
-	return g.MayList(r.filterHash) && r.isAdmittedAs(g.Members.GetUsers(), wide) ||
-		r.onMachine(g.Members.GetMachines()) || r.inNetwork(g.Members.GetNetworks())
+	return g.MayList(r.filterHash) && r.isAdmittedAs(g.Members.GetUsers(), wide) || r.IsAt(g.Who())
+}
+
+// IsAt reports whether w lists the requester's host or network.
+func (r *Requester) IsAt(w groups.Who) bool {
+	return r.onMachine(w.Machines) || r.inNetwork(w.Networks)
+}
+
+// HostGroups returns the stored groups that list the requester's host or network, sorted. In a hosted customer's pool,
+// the cluster's groups count only if the pool's rules name them (rule M3).
+func (r *Requester) HostGroups() (names []string) {
+	t := r.Tables
+	if !t.GroupsListHosts() {
+		return nil
+	}
+
+	company := t.CompanyOf(t.CustomerOf(r.Pool.Contract))
+	candidates := t.GroupsNearHost(company, r.Machine, r.IP)
+	if company != "" {
+		for _, name := range r.Pool.Lookup.Groups {
+			candidates = append(candidates, t.GroupIn(r.Pool, name))
+		}
+	}
+	for _, g := range candidates {
+		if r.IsAt(g.Who()) {
+			names = append(names, g.Name)
+		}
+	}
+	return lists.SortedSet(names)
 }
 
 // GroupIn returns the group that a pool means by a name, or nil: its customer's, or else the cluster's (rule M3).

@@ -33,15 +33,30 @@ func (t *Tables) Seats(yield func(*fsmpb.Outcome) bool) {
 		return more
 	})
 	for l := range t.MatchingLeases(new(leases.LeaseFilter)) {
-		if !more || !yield(&fsmpb.Outcome{Result: &fsmpb.Outcome_Lease{Lease: t.StatusOfLease(l)}}) {
+		item := &fsmpb.Outcome{Result: &fsmpb.Outcome_Lease{Lease: t.StatusOfLease(l)}}
+		if names := t.HolderOf(t.PoolByID(l.PoolID), l).HostGroups(); len(names) > 0 {
+			item.HostGroups = []*fsmpb.HostGroups{{Lease: l.ID, Groups: names}}
+		}
+		if !more || !yield(item) {
 			return
 		}
 	}
 	for _, ticket := range t.viewTickets() {
-		if !more || !yield(&fsmpb.Outcome{Result: &fsmpb.Outcome_Ticket{Ticket: t.statusWithoutPosition(ticket)}}) {
+		item := &fsmpb.Outcome{Result: &fsmpb.Outcome_Ticket{Ticket: t.statusWithoutPosition(ticket)}}
+		if names := t.RecordedRequester(ticket).HostGroups(); len(names) > 0 {
+			item.HostGroups = []*fsmpb.HostGroups{{Ticket: ticket.ID, Groups: names}}
+		}
+		if !more || !yield(item) {
 			return
 		}
 	}
+}
+
+// RecordedRequester returns who has a ticket, as far as the audit trail says: it lacks their address.
+func (t *Tables) RecordedRequester(ticket *Ticket) *pools.Requester {
+	r := t.RequesterOf(t.PoolByID(ticket.PoolID), ticket.Ask)
+	r.IP = ""
+	return r
 }
 
 // SeatsOf returns up to limit leases and up to limit tickets of one person, in the pools that pass the filter. users

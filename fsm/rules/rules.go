@@ -535,4 +535,7 @@ const (
 	OperatorsFinalise Change = Revision11
 	// PermanentLicensesAreKnown remembers that a monitored server has said that a feature never expires (O9).
 	PermanentLicensesAreKnown Change = Revision11
+	// BillsKeepTheirTerms applies prices, the currency and the departments from a time (C14), and records the groups
+	// that list a seat's host or network, so that an erasure moves no seat hours (R4).
+	BillsKeepTheirTerms Change = Revision11
 )

@@ -5,8 +5,11 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/queue"
+	"github.com/licet/licet/fsm/rules"
 )
 
 // A command's outcome lists what happened to leases and tickets, for the audit trail and for reports. To save space,
@@ -23,6 +26,7 @@ func (s *State) recordGrant(claim *Claim, l *leases.Lease) {
 	if claim.holdingRef.Key != "" && claim.joins == nil { // a holding's seats are recorded with its first session
 		c.Seats = s.occupantOf(l).useDelta().Used
 	}
+	s.recordHostOfLease(l)
 }
 
 // recordLease records what happens to a lease after its grant. taken is the change in the seats in use.
@@ -41,6 +45,9 @@ func (s *State) recordLease(event fsmpb.SeatEvent, cause fsmpb.SeatCause, l *lea
 	} else {
 		c.HeardMs = s.LastHeardMs(l)
 	}
+	if event == leases.LeaseSeen || event == leases.StandbyGranted {
+		s.recordHostOfLease(l)
+	}
 	s.Recorder.addSize(c)
 }
 
@@ -50,6 +57,47 @@ func (s *State) recordTicket(event fsmpb.SeatEvent, cause fsmpb.SeatCause, ticke
 		*c = fsmpb.SeatChange{Event: event, Cause: cause, Seats: taken}
 		describeTicket(c, ticket.ID, ticket.Ask, ticket.SinceMs)
 		s.Recorder.addSize(c)
+	}
+}
+
+// An erasure removes a person's hosts and addresses from the audit trail. Their seat hours must stay with the groups
+// that list those, so outcomes name these groups (rule R4).
+
+func (s *State) recordHostOfLease(l *leases.Lease) {
+	if !s.GroupsListHosts() {
+		return
+	}
+	if p := s.PoolDefinition(l.Pool); p != nil {
+		s.recordHostGroups(l.ID, 0, s.HolderOf(p, l), false)
+	}
+}
+
+// recordChangedHosts records the groups of the leases and tickets whose hosts a group has gained or lost.
+func (s *State) recordChangedHosts(changed groups.Who) {
+	if changed.Len() == len(changed.Users) {
+		return
+	}
+	for id, l := range s.LeaseTable.Rows.Scan {
+		if holder := s.HolderOf(s.PoolByID(l.PoolID), l); holder.IsAt(changed) {
+			s.recordHostGroups(id, 0, holder, true)
+		}
+	}
+	for id, ticket := range s.TicketTable.Rows.Scan {
+		if requester := s.RecordedRequester(ticket); requester.IsAt(changed) {
+			s.recordHostGroups(0, id, requester, true)
+		}
+	}
+}
+
+func (s *State) recordHostGroups(lease, ticket uint64, who *pools.Requester, evenIfNone bool) {
+	x := &s.Recorder
+	if x.Outcome == nil || x.hostGroupBytes >= maxHostGroupBytes || !s.HasRule(rules.BillsKeepTheirTerms) {
+		return
+	}
+	if names := who.HostGroups(); len(names) > 0 || evenIfNone {
+		record := &fsmpb.HostGroups{Lease: lease, Ticket: ticket, Groups: names}
+		x.Outcome.HostGroups = append(x.Outcome.HostGroups, record)
+		x.hostGroupBytes += record.SizeVT()
 	}
 }
 
@@ -118,6 +166,8 @@ const (
 	// nearlyFullBytes is the size at which an Expire command leaves the rest to the next one. That leaves room
 	// to end another base.ExpireLimit leases, even if they have the longest possible names.
 	nearlyFullBytes = maxChangeBytes / 4
+	// maxHostGroupBytes limits the HostGroups in one audit entry, which is enough for about 20,000 leases.
+	maxHostGroupBytes = maxChangeBytes / 8
 )
 
 // ChangeRecorder adds what a command does to seats to its outcome. The zero value records nothing.
@@ -125,6 +175,7 @@ type ChangeRecorder struct {
 	// Outcome is the outcome of the command, or of the current item of a bulk command. It is nil if recording is off.
 	Outcome        *fsmpb.Outcome
 	Bytes          int    // an estimate of the size of the changes so far
+	hostGroupBytes int    // the size of the HostGroups so far
 	CommandTooLong bool   // the command is too long for its audit entry
 	queueReason    string // the code of the denial for which a request is about to get a ticket
 	checkedInMs    int64  // while a monitored server's lease ends, the time of the check-in in its log

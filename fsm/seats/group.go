@@ -61,6 +61,8 @@ func (s *State) ChangeGroupWidely(cmd *fsmpb.ChangeGroup, wideUsers []string) (f
 		s.contracts().EnsureCustomerRecord(cmd.Customer)
 	}
 
+	s.recordChangedHosts(added.With(removed))
+
 	// A customer's new group affects pools even if it is empty, because it hides the cluster's group of that name.
 	affectsPools := added.Len()+removed.Len() > 0 || old == nil && cmd.Customer != ""
 	if g := s.GroupNamedExactly(cmd.Customer, name); g != nil && affectsPools {

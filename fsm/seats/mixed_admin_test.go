@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/rules"
@@ -43,7 +44,11 @@ func (m *mixedRun) administer(t *rapid.T) {
 	case "resume":
 		m.step(CustomerBody(&fsmpb.ChangeCustomer{Customer: "ACME", State: uint32(contracts.Active)}))
 	case "price":
-		m.step(PriceBody(Pick(t, "product", "cad", "solver"), Pick[uint64](t, "cents", 0, 420001)))
+		price := PriceBody(Pick(t, "product", "cad", "solver"), Pick[uint64](t, "cents", 0, 420001))
+		if m.State.HasRule(rules.BillsKeepTheirTerms) {
+			price.GetPutSettings().FromMs = Pick[int64](t, "from", 0, 1, base.MaxDateMs)
+		}
+		m.step(price)
 		if m.State.HasRule(rules.GroupsCanBeDepartments) {
 			m.step(DepartmentsBody(Pick(t, "departments", "", "design, dept-*", "a;b")))
 		}

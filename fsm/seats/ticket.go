@@ -175,6 +175,7 @@ func (s *State) setTicket(p *pools.Pool, old, next *queue.Ticket) {
 	case s.Recorder.Outcome == nil:
 	case old == nil:
 		*s.Recorder.add() = fsmpb.SeatChange{Event: leases.TicketBegan, Lacks: s.Recorder.queueReason}
+		s.recordHostGroups(0, next.ID, s.RecordedRequester(next), false)
 	case next.Offered && !old.Offered:
 		s.recordTicket(leases.OfferMade, leases.NoCause, next, delta.Used)
 	case old.Offered && !next.Offered:

@@ -44,8 +44,8 @@ type Source struct {
 	MaySeePool func(pool *fsmpb.Pool, at time.Time) bool
 	// UnallocatedSeats returns how many of a contract's seats of a product are in no pool. Only a node knows.
 	UnallocatedSeats func(contract, product string) uint64
-	// Prices are the prices that the user may see.
-	Prices base.Quantities
+	// Prices are the prices that the user may see, by base.ProductKey.
+	Prices map[string]base.Terms
 	// DisplayName returns the name or the pseudonym to show for an event at a given time. what is "person" or
 	// "machine".
 	DisplayName func(what, name string, at time.Time) string
@@ -236,6 +236,8 @@ type reportRun struct {
 	// unitPools has the pools that count units, according to the state, the audit entries or the statistics.
 	unitPools map[string]*fsmpb.Stock
 	monitored *monitoredSummary
+	// tariffs has the prices of the period by base.ProductKey, once the costs are being divided.
+	tariffs map[string]tariff
 	// pendingSnapshot is the snapshot that the ledger loads when it reaches the snapshot's audit entry, or nil.
 	pendingSnapshot *audit.SeatSnapshot
 	startAfterSeq   uint64

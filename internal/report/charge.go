@@ -7,7 +7,6 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/pools"
@@ -58,17 +57,20 @@ type chargeKey struct {
 
 func (r *reportRun) answerSeatHours() error {
 	b := &bill{reportRun: r, seatMs: map[chargeKey]float64{}, spellings: map[string]string{}}
-	b.departments = r.loadDepartments()
+	b.departments = departments{"*"}
 	asked := r.question.Span // reading may move its start
 	var err error
-	if b.isBySite() {
+	switch {
+	case b.isBySite():
 		// The hourly statistics know each pool's site, and are kept longer than the audit entries.
 		err = b.visitHours(stats.PerPoolProduct, func(hour *stats.Hour) {
 			if hour.SeatMs > 0 {
 				b.seatMs[chargeKey{payer: hour.Site, pool: hour.Pool, product: hour.Product}] += float64(hour.SeatMs)
 			}
 		})
-	} else {
+	case r.question.GroupBy == "department" && !r.askedByCustomer(): // the setting isn't about a customer's groups
+		err = b.addByDepartment()
+	default:
 		err = r.withDayReader(dayrecord.SeatTimePage, b.addFromDayRecords)
 	}
 	if err != nil {
@@ -96,7 +98,6 @@ func (r *reportRun) answerSeatHours() error {
 	if r.question.GroupBy == "department" && len(r.Costs) > 0 {
 		r.Totals, _ = Totals(r.Charges)
 	}
-	b.noteUnknownDepartments()
 	r.noteShorterPeriod(asked)
 	if len(r.Charges) == 0 && r.question.GroupBy == "reservation" {
 		r.notef("no reservation was recorded in this period")
@@ -146,7 +147,9 @@ func (b *bill) addFromDayRecords(reader *dayReader) error {
 			for _, payer := range payers {
 				key := chargeKey{pool: name, product: used.checkout.Product, isReserved: used.isReserved}
 				key.payer, key.needsPseudonym = b.nameOf(payer, used.checkout.User, used.namesHidden)
-				b.seatMs[key] += float64(ms) / float64(len(payers))
+				// Such fractions add up exactly, so the order of the map can't move a cent.
+				const partsPerMs = 1024
+				b.seatMs[key] += math.Round(partsPerMs*float64(ms)/float64(len(payers))) / partsPerMs
 			}
 		}
 		return err
@@ -235,7 +238,7 @@ func (b *bill) amounts(shares []costShare) map[chargeKey]float64 {
 // charges adds up the pools of each payer and product, except for reservations.
 func (b *bill) charges(cents map[chargeKey]float64) []Charge {
 	merged := map[Charge]Charge{}
-	hoursByProduct := map[string]float64{}
+	msByProduct := map[string]float64{}
 	for key, ms := range b.seatMs {
 		row := Charge{Payer: cmp.Or(b.spellings[key.payer], key.payer), Product: key.product}
 		if key.needsPseudonym {
@@ -247,20 +250,23 @@ func (b *bill) charges(cents map[chargeKey]float64) []Charge {
 			row.Pool = key.pool
 		}
 		charge := cmp.Or(merged[row], row)
-		if hours := ms / float64(core.HourMs); key.isReserved {
-			charge.ReservedHours += hours
+		if key.isReserved {
+			charge.ReservedHours += ms
 		} else {
-			charge.SeatHours += hours
+			charge.SeatHours += ms
 			amount, priced := cents[key]
 			charge.Amount += amount
 			charge.Priced = charge.Priced || priced
-			hoursByProduct[key.product] += hours
+			msByProduct[key.product] += ms
 		}
 		merged[row] = charge
 	}
 	list := []Charge{}
 	for _, charge := range merged {
-		charge.Percent = 100 * charge.SeatHours / cmp.Or(charge.ReservedHours, hoursByProduct[charge.Product])
+		charge.Percent = 100 * charge.SeatHours / cmp.Or(charge.ReservedHours, msByProduct[charge.Product])
+		// Only the sums in milliseconds are exact.
+		charge.SeatHours /= float64(core.HourMs)
+		charge.ReservedHours /= float64(core.HourMs)
 		charge.Amount /= 100 // from cents to the currency
 		if charge.SeatHours > 0 {
 			charge.Rate = charge.Amount / charge.SeatHours
@@ -271,12 +277,4 @@ func (b *bill) charges(cents map[chargeKey]float64) []Charge {
 		return cmp.Or(cmp.Compare(a.Payer, b.Payer), cmp.Compare(a.Pool, b.Pool), cmp.Compare(a.Product, b.Product))
 	})
 	return list
-}
-
-// loadPrices returns the prices that the user may see, and sets the answer's currency.
-func (r *reportRun) loadPrices() base.Quantities {
-	if len(r.source.Prices) > 0 {
-		r.Currency = r.settings().Currency
-	}
-	return r.source.Prices
 }

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/core"
@@ -43,7 +42,9 @@ type pricedProduct struct{ product, vendor string }
 type poolSeries struct {
 	stats.Label
 	sizes []*sizeSpan
-	// usedMs and paidMs are the seat time that was used, and that the series pays for.
+	// kind is that of the last hour.
+	kind stats.PoolKind
+	// usedMs and paidMs are the seat time that was used, and that the series pays for at the highest price.
 	usedMs, paidMs float64
 	// firstUseMs is the end of the first hour with any use, or 0. It ignores the hours after the pool's expiry, because
 	// the last leases end a moment later than the pool.
@@ -55,6 +56,8 @@ type poolSeries struct {
 type sizeSpan struct {
 	fromMs, untilMs int64
 	seats           uint64
+	// recorded is true if the statistics say which seats were allotted to the pool, and seats has only those.
+	recorded bool
 }
 
 // costShare is the part of a product's cost that a series has. cost is shared by all parts of the product.
@@ -66,7 +69,8 @@ type costShare struct {
 
 // divideCosts returns the costs in cents, with nothing charged yet, and the shares of the report's pools.
 func (r *reportRun) divideCosts() (costs []*Cost, shares []costShare, err error) {
-	if len(r.loadPrices()) == 0 || r.source.purchases == nil || !r.From.Before(r.Until) {
+	r.loadTariffs()
+	if len(r.tariffs) == 0 {
 		return nil, nil, nil
 	}
 	pools, err := r.readPoolSeries()
@@ -112,15 +116,11 @@ func (r *reportRun) coversSeries(label stats.Label) bool {
 	return r.question.Matches(label.Pool, label.Product) && r.source.maySeeSeries(&label)
 }
 
-func (r *reportRun) priceOf(key pricedProduct) float64 {
-	return float64(r.source.Prices.Get(base.ProductKey(key.vendor, key.product)))
-}
-
 func (r *reportRun) contractsByPricedProduct() map[pricedProduct]drawings {
 	found := map[pricedProduct]drawings{}
 	r.source.State.AscendContracts("", func(c *contracts.Contract) bool {
 		for product := range r.source.purchases.historyOf(c.Key()) {
-			if key := (pricedProduct{product, c.Vendor}); r.priceOf(key) > 0 {
+			if key := (pricedProduct{product, c.Vendor}); r.tariffOf(key).highest > 0 {
 				if found[key] == nil {
 					found[key] = drawings{}
 				}
@@ -165,7 +165,7 @@ func (r *reportRun) readPoolSeries() (map[pricedProduct][]*poolSeries, error) {
 			pool.users = append(slices.DeleteFunc(pool.users, func(x *poolSeries) bool { return x == pool }), series)
 		}
 		key := pricedProduct{cmp.Or(units, series.Product), contracts.VendorOf(series.Contract)}
-		if payer == series.Label && r.priceOf(key) > 0 {
+		if payer == series.Label && r.tariffOf(key).highest > 0 {
 			series.users = []*poolSeries{series}
 			payers[key] = append(payers[key], series)
 		}
@@ -174,22 +174,27 @@ func (r *reportRun) readPoolSeries() (map[pricedProduct][]*poolSeries, error) {
 }
 
 func (s *poolSeries) add(hour *stats.Hour, from, until time.Time) {
-	s.Label = hour.Label
+	s.Label, s.kind = hour.Label, hour.Kind
 	s.usedMs += float64(hour.SeatMs)
 	if s.firstUseMs == 0 && hour.SeatMs > 0 && hour.ExpiredTime() < hour.To.Sub(hour.From) {
 		s.firstUseMs = hour.To.UnixMilli()
 	}
 
 	span := sizeSpan{
-		fromMs:  max(hour.From.UnixMilli(), from.UnixMilli()),
-		untilMs: min(hour.To.Add(-hour.StaleTime()-hour.ExpiredTime()).UnixMilli(), until.UnixMilli()),
-		seats:   hour.Size,
+		fromMs:   max(hour.From.UnixMilli(), from.UnixMilli()),
+		untilMs:  min(hour.To.Add(-hour.StaleTime()-hour.ExpiredTime()).UnixMilli(), until.UnixMilli()),
+		seats:    core.SubOrZero(hour.Size, hour.Withheld),
+		recorded: hour.Kind != 0,
 	}
-	if n := len(s.sizes); n > 0 && s.sizes[n-1].untilMs == span.fromMs && s.sizes[n-1].seats == span.seats {
+	if n := len(s.sizes); n > 0 && s.sizes[n-1].isContinuedBy(span) {
 		s.sizes[n-1].untilMs = span.untilMs
 	} else if span.fromMs < span.untilMs {
 		s.sizes = append(s.sizes, new(span))
 	}
+}
+
+func (s *sizeSpan) isContinuedBy(next sizeSpan) bool {
+	return s.untilMs == next.fromMs && s.seats == next.seats && s.recorded == next.recorded
 }
 
 func (s *poolSeries) wasUsed() bool { return s.firstUseMs != 0 }
@@ -214,23 +219,24 @@ func trimOverlaps(list []*poolSeries) {
 // divideCost returns the cents of each pool, followed by those that are left over.
 func (r *reportRun) divideCost(key pricedProduct, bought drawings, pools []*poolSeries) []float64 {
 	var totalMs, paidMs float64
+	price := r.tariffOf(key)
 	r.source.purchases.sum(key.product, bought).eachBought(r.From.UnixMilli(), r.Until.UnixMilli(),
-		func(fromMs, untilMs, seats int64) { totalMs += float64(seats) * float64(untilMs-fromMs) })
+		func(fromMs, untilMs, seats int64) { totalMs += float64(seats) * price.weighedMs(fromMs, untilMs) })
 	for _, group := range r.groupByContracts(key.product, pools) {
-		r.divideSeatTime(key.product, group)
+		r.divideSeatTime(key.product, price, group)
 	}
 
 	for _, pool := range pools {
 		if contracts.IsResourceContract(pool.Contract) { // shared resources and monitored pools cost what they have
 			for _, size := range pool.sizes {
-				pool.paidMs += float64(size.seats) * float64(size.untilMs-size.fromMs)
+				pool.paidMs += float64(size.seats) * price.weighedMs(size.fromMs, size.untilMs)
 			}
 			totalMs += pool.paidMs
 		}
 		paidMs += pool.paidMs
 	}
 	rest := &poolSeries{paidMs: max(totalMs-paidMs, 0)}
-	cents := math.Round(r.priceOf(key) * totalMs / msPerYear)
+	cents := math.Round(price.highest * totalMs / msPerYear)
 	return apportion(cents, append(slices.Clip(pools), rest), func(x *poolSeries) float64 { return x.paidMs })
 }
 
@@ -265,38 +271,29 @@ func (r *reportRun) groupByContracts(product string, pools []*poolSeries) map[st
 	return groups
 }
 
-// The kinds of pools, in the order in which they get a contract's seats (rules P1, P11).
-const (
-	fixedPool = iota
-	followingPool
-	sharedPool
-	poolKinds
-)
-
-// kindOf counts a deleted pool as shared. It may have been, and so must not displace the others.
-func (r *reportRun) kindOf(pool *poolSeries) int {
-	switch definition := r.source.pools[pool.Pool].GetPool(); {
-	case definition == nil || definition.Shared:
-		return sharedPool
-	case definition.GetFollow():
-		return followingPool
+// kindOf returns what kind a pool was in the period. Releases up to 0.9.0 didn't record that, so for their hours it is
+// today's kind. A deleted pool then counts as shared: it may have been, and so must not displace the others.
+func (r *reportRun) kindOf(pool *poolSeries) stats.PoolKind {
+	if definition := r.source.pools[pool.Pool].GetPool(); definition != nil {
+		return cmp.Or(pool.kind, stats.KindOf(definition))
 	}
-	return fixedPool
+	return cmp.Or(pool.kind, stats.SharedPool)
 }
 
 // divideSeatTime sets the paidMs of pools that have contracts in common. At each moment, a pool claims its size, as far
 // as its own contracts have bought it. Each kind of pool gets what the earlier kinds leave, in proportion if that is
 // too little. The shared pools that were used then split their total by their use.
-func (r *reportRun) divideSeatTime(product string, pools []*poolSeries) {
-	const bought = poolKinds // the index after the claims
-	var changes map[int64]*[poolKinds + 1]int64
-	adder := func(kind int) func(fromMs, untilMs, seats int64) {
+func (r *reportRun) divideSeatTime(product string, price tariff, pools []*poolSeries) {
+	const bought, poolKinds = 0, stats.SharedPool + 1 // no kind has the index 0
+	var changes map[int64]*[poolKinds]int64
+	adder := func(kind stats.PoolKind) func(fromMs, untilMs, seats int64) {
 		return func(fromMs, untilMs, seats int64) {
 			core.Entry(&changes, fromMs)[kind] += seats
 			core.Entry(&changes, untilMs)[kind] -= seats
 		}
 	}
-	pools = slices.DeleteFunc(pools, func(x *poolSeries) bool { return r.kindOf(x) == sharedPool && !x.wasUsed() })
+	isIdle := func(x *poolSeries) bool { return r.kindOf(x) == stats.SharedPool && !x.wasUsed() }
+	pools = slices.DeleteFunc(pools, isIdle)
 	all := drawings{}
 	for _, pool := range pools {
 		for key := range r.supplyOf(product, pool).contracts {
@@ -309,13 +306,13 @@ func (r *reportRun) divideSeatTime(product string, pools []*poolSeries) {
 
 	// paidBy has the time for which a claimed seat of each kind has paid up to each change.
 	paidBy := map[int64][poolKinds]float64{}
-	var seats [poolKinds + 1]int64
+	var seats [poolKinds]int64
 	var lastMs int64
 	for _, ms := range slices.Sorted(maps.Keys(changes)) {
 		paid, left := paidBy[lastMs], seats[bought]
-		for kind := range paid {
+		for kind := stats.FixedPool; kind < poolKinds; kind++ {
 			given := min(left, seats[kind])
-			paid[kind] += float64(ms-lastMs) * float64(given) / float64(max(seats[kind], 1))
+			paid[kind] += price.weighedMs(lastMs, ms) * float64(given) / float64(max(seats[kind], 1))
 			left -= given
 		}
 		for kind, change := range changes[ms] {
@@ -327,7 +324,7 @@ func (r *reportRun) divideSeatTime(product string, pools []*poolSeries) {
 	var shared poolSeries
 	for _, pool := range pools {
 		kind, payer := r.kindOf(pool), pool
-		if kind == sharedPool {
+		if kind == stats.SharedPool {
 			payer = &shared
 			shared.usedMs += pool.usedMs
 		}
@@ -336,7 +333,7 @@ func (r *reportRun) divideSeatTime(product string, pools []*poolSeries) {
 		})
 	}
 	for _, pool := range pools {
-		if r.kindOf(pool) == sharedPool {
+		if r.kindOf(pool) == stats.SharedPool {
 			pool.paidMs = shared.paidMs * pool.usedMs / shared.usedMs
 		}
 	}
@@ -344,7 +341,11 @@ func (r *reportRun) divideSeatTime(product string, pools []*poolSeries) {
 
 func (r *reportRun) eachClaim(product string, pool *poolSeries, visit func(fromMs, untilMs, seats int64)) {
 	for _, size := range pool.sizes {
-		seats := int64(r.allottedSeats(pool.Pool, product, size.seats) & core.Mask48)
+		allotted := size.seats
+		if !size.recorded {
+			allotted = r.allottedSeats(pool.Pool, product, size.seats)
+		}
+		seats := int64(allotted & core.Mask48)
 		r.supplyOf(product, pool).steps.eachBought(size.fromMs, size.untilMs, func(fromMs, untilMs, bought int64) {
 			visit(fromMs, untilMs, min(seats, bought))
 		})

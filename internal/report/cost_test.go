@@ -20,12 +20,12 @@ import (
 	"github.com/licet/licet/internal/report/internal/reporttest"
 )
 
-func eurosAnHour(prices figures) base.Quantities {
-	cents := map[string]uint64{}
+func eurosAnHour(prices figures) map[string]base.Terms {
+	terms := map[string]base.Terms{}
 	for product, euros := range prices {
-		cents[product] = uint64(euros * 100 * 24 * 365)
+		terms[product] = base.Always(uint64(euros*100*24*365), "")
 	}
-	return base.QuantitiesOf(cents)
+	return terms
 }
 
 func centsOf(amount float64) int64 { return int64(math.Round(100 * amount)) }
@@ -233,7 +233,7 @@ func TestCostsAreDivided(t *testing.T) {
 			f.work("all", 15)
 			f.buy(signed.Contract{ID: "a", Start: hourAt(10)}, signed.Product{Quantity: 3})
 			f.work("all", 5)
-		}, "all=50 unused=0", "[2 3]"},
+		}, "all=45 unused=5", "[2 3]"}, // the third seat was in no pool for five hours
 		"the only purchase ends": {func(f *firm) {
 			f.buy(signed.Contract{ID: "a", Expiry: hourAt(10)}, signed.Product{Quantity: 2, Overdraft: 1})
 			f.PutPool(solverPool(&fsmpb.Pool{Name: "open", Size: 3, Shared: true}))

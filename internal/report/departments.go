@@ -1,31 +1,64 @@
 package report
 
 import (
+	"cmp"
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/dayrecord"
 )
 
-// departments has the groups that a report by department charges, in lower case. A name may end in *. If the list is
-// empty, every group is charged.
+// departments has the names that a report charges, in lower case. A name may end in *.
 type departments []string
 
-// loadDepartments reads today's setting, which also applies to the past. It isn't about a hosted customer's groups.
-func (r *reportRun) loadDepartments() (list departments) {
-	if r.question.GroupBy != "department" || r.askedByCustomer() {
-		return nil
+// addByDepartment charges each part of the period to the groups that were departments then (rule C14).
+func (b *bill) addByDepartment() error {
+	all := base.Always(0, "")
+	if b.source.State != nil {
+		all = b.source.State.DepartmentTerms()
 	}
-	for _, name := range r.settings().DepartmentNames() {
-		list = append(list, strings.ToLower(name))
+	if err := b.seek(b.question.From); err != nil {
+		return err
 	}
-	if list == nil {
-		r.notef("every group counts as a department, because no departments have been chosen in the settings")
+
+	end := cmp.Or(b.question.To, core.TimeFromMs(core.EndOfTimeMs))
+	if !b.source.Now.IsZero() {
+		end = b.endTime(b.source.Now)
 	}
-	return list
+	terms := all.Within(b.From.UnixMilli(), max(end.UnixMilli(), b.From.UnixMilli()+1))
+	for i, term := range terms {
+		span := b.question.Span
+		if i > 0 {
+			span.From = core.TimeFromMs(term.FromMs)
+		}
+		if i < len(terms)-1 {
+			span.To = core.TimeFromMs(term.UntilMs)
+		}
+		b.departments = base.DepartmentNames(strings.ToLower(term.Text))
+		err := b.runSubreport(span, 100*(i+1)/len(terms), func(part *reportRun) error {
+			err := part.withDayReader(dayrecord.SeatTimePage, b.addFromDayRecords)
+			b.Until, b.poolFound = core.Later(b.Until, part.Until), b.poolFound || part.poolFound
+			return err
+		})
+		if err != nil {
+			return err
+		}
+	}
+
+	if !slices.ContainsFunc(terms, func(x base.Term) bool { return x.Text != "" }) {
+		b.notef("no department is charged, because none is known for this period; " +
+			"list them in the setting departments, or report by group")
+	} else if terms.Latest().Text == all.Latest().Text {
+		b.noteUnknownDepartments()
+	}
+	return nil
 }
 
 func (d departments) has(group string) bool {
-	return len(d) == 0 || slices.ContainsFunc(d, func(name string) bool {
+	return slices.ContainsFunc(d, func(name string) bool {
 		prefix, isPattern := strings.CutSuffix(name, "*")
 		return name == group || isPattern && strings.HasPrefix(group, prefix)
 	})

@@ -34,10 +34,10 @@ func TestStatementByDepartment(t *testing.T) {
 	f.work("nice", 4)
 
 	question := report.Question{Kind: "seat-hours", GroupBy: "department"}
-	if notes := fmt.Sprint(f.ask(question).Notes); !strings.Contains(notes, "every group counts") {
+	if notes := fmt.Sprint(f.ask(question).Notes); !strings.Contains(notes, "no department is charged") {
 		t.Errorf("without departments, the notes are %s", notes)
 	}
-	if got := f.bill("department", core.Span{}); got != "CAD Users=46.25 Design=3.75 dept-7=30 unused=20" {
+	if got := f.bill("department", core.Span{}); got != "=80 unused=20" {
 		t.Errorf("without departments, the bill is %s", got)
 	}
 

@@ -117,6 +117,9 @@ func (b *dayBuilder) storedGroupsOf(pool *poolDay, payer events.Payer) (list []s
 	for _, member := range b.groups.byLogin[person.Login(payer.User)] {
 		try(member.group, groups.Who{Users: []string{member.user}})
 	}
+	if payer.HostIsErased() {
+		return append(list, splitGroups(payer.HostGroups)...)
+	}
 	for group, hosts := range b.groups.hosts {
 		try(group, hosts)
 	}

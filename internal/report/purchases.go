@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/report/core"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // purchases says what the contracts granted at any time, and to which pools (rule C12). Both sizes and costs come from
@@ -181,23 +182,11 @@ func (r *reportRun) usableSeats(key supplyKey, size uint64, at time.Time) uint64
 	return size
 }
 
-// allottedSeats returns a product's part of a following pool (rule P11), which lacks the seats that other pools have.
-// Only the latest definition says that, so it applies only to a time at which the pool had the same size.
+// allottedSeats is stats.AllottedSeats for the latest definition of a pool.
 func (r *reportRun) allottedSeats(pool, product string, size uint64) uint64 {
 	record := r.source.pools[pool]
-	if !record.GetPool().GetFollow() || record.Pool.Size != size {
+	if record == nil {
 		return size
 	}
-	var sum uint64
-	listed := false
-	for _, allotment := range record.Stock.GetAllotments() {
-		if allotment.Line == product {
-			sum += allotment.N
-			listed = true
-		}
-	}
-	if !listed {
-		return size
-	}
-	return min(sum, size)
+	return stats.AllottedSeats(record, product, size)
 }

@@ -44,12 +44,12 @@ func (r *reportRun) answerRecommendations() error {
 		byName[product.Name] = append(byName[product.Name], product)
 	}
 
-	prices := r.loadPrices()
+	r.loadLatestCurrency()
 	bought := recommend.Purchases{}
 	r.Recommendations = []recommend.Recommendation{}
 	for _, product := range products {
 		r.countOwnedSeats(product, bought)
-		product.PriceCents = float64(prices.Get(base.ProductKey(product.VendorID, product.Name)))
+		product.PriceCents = float64(r.source.Prices[base.ProductKey(product.VendorID, product.Name)].Latest().Cents)
 		result := product.Recommend(recommend.Recommendation{Target: r.target(), Currency: r.Currency}, r.Until)
 		ofOtherVendor := func(p *recommend.ProductUsage) bool { return p.VendorID != product.VendorID }
 		if slices.ContainsFunc(byName[product.Name], ofOtherVendor) {

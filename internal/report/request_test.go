@@ -96,7 +96,7 @@ func TestCostCentresShareTheCost(t *testing.T) {
 	r.Wait(10 * time.Hour)
 	s := r.Source()
 	s.State = r.State.View()
-	s.Prices = base.Quantities{{Name: "cad", N: 87600}}
+	s.Prices = map[string]base.Terms{"cad": base.Always(87600, "")}
 	got, a := charged(t, s, "cost-centre", core.Span{})
 	if got != "R&D=20 Sales=10" || a.Charges[0].Amount != 2.67 || a.Charges[1].Amount != 1.33 || a.Currency != "EUR" {
 		t.Errorf("charges are %+v, want 20 hours and 2.67 EUR for R&D, and 10 hours and 1.33 EUR for Sales", a)

@@ -202,7 +202,7 @@ func TestDeletedPoolOfUnits(t *testing.T) {
 		}
 	}
 	// A unit costs 0.10 an hour, and ann alone pays for 80 units, for 22 days and the hour of the deletion.
-	live.Prices = base.Quantities{{Name: "tokens", N: 87600}}
+	live.Prices = map[string]base.Terms{"tokens": base.Always(87600, "")}
 	a := answer(t, live, report.Question{Kind: "seat-hours", GroupBy: "user", Span: span})
 	if len(a.Charges) != 2 || a.Charges[0].Amount != 8*(22*24+1) {
 		t.Errorf("want ann to pay 4232: %+v", a.Charges)

@@ -182,6 +182,7 @@ func Price(v *fsm.View, key string, cents uint64) apiv1.Price {
 		Vendor:   cmp.Or(v.VendorName(contracts.VendorOf(key)), contracts.FirstVendor),
 		Cents:    cents,
 		Currency: v.Settings().Currency,
+		From:     termBound(v.PriceTermsOf(key).Latest().FromMs),
 	}
 }
 

@@ -3,10 +3,11 @@ package warnings
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -25,19 +26,39 @@ func AfterSettings(before, after *fsm.View, step *fsmpb.Outcome) (list Sentences
 }
 
 // AfterPutSettings returns the warnings about a request that has changed some settings.
-func AfterPutSettings(after *fsm.View, changes *fsmpb.Settings, formerDomain person.Domain) (list Sentences) {
-	if changes.LoginDomain != nil {
-		list = AfterDomainChange(after, formerDomain)
+func AfterPutSettings(before, after *fsm.View, command *fsmpb.PutSettings) (list Sentences) {
+	if command.Settings.LoginDomain != nil {
+		list = AfterDomainChange(after, before.LoginDomainOf(""))
 	}
-	if changes.Departments != nil {
+	if command.Settings.Departments != nil {
 		list = append(list, unknownDepartments(after)...)
 	}
+
+	old, next := before.Settings().Currency, after.CurrencyTerms().Latest()
+	list.addIf(next.Text != old && next.FromMs != 0 && command.FromMs == 0,
+		"The prices keep their numbers, and earlier charges stay in %s. "+
+			"If that was a mistake, set the currency again with an earlier date.", old)
+	return slices.Concat(list, ReplacedTerms("currency", before.CurrencyTerms(), after.CurrencyTerms()),
+		ReplacedTerms("list of departments", before.DepartmentTerms(), after.DepartmentTerms()))
+}
+
+// ReplacedTerms warns if a value has replaced others that began after it.
+func ReplacedTerms(what string, before, after base.Terms) (list Sentences) {
+	next := after.Latest()
+	var dates []string
+	for _, x := range before {
+		if x.FromMs > next.FromMs && (x.Cents != next.Cents || x.Text != next.Text) {
+			dates = append(dates, humanize.FormatTime(time.UnixMilli(x.FromMs).UTC()))
+		}
+	}
+	list.addIf(dates != nil, "This also replaces the %s from %s. If that was right, enter it again with its date.",
+		what, humanize.AbbreviateList(dates))
 	return list
 }
 
 // unknownDepartments warns of the names that are probably mistyped. A pattern may be meant for future groups.
 func unknownDepartments(v *fsm.View) (list Sentences) {
-	unknown := slices.DeleteFunc(v.Settings().DepartmentNames(), func(name string) bool {
+	unknown := slices.DeleteFunc(base.DepartmentNames(v.Settings().Departments), func(name string) bool {
 		return strings.HasSuffix(name, "*") || v.FindGroup("", name) != nil
 	})
 	list.addIf(len(unknown) > 0, "These departments match no stored group: %s. "+

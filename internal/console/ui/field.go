@@ -231,6 +231,21 @@ func (f *Form) AddLastDay(name, label string, zone *time.Location, into **time.T
 	})
 }
 
+// AddFirstDay adds an optional date input, which stores the start of that day in UTC.
+func (f *Form) AddFirstDay(name, label string, into **time.Time) *Field {
+	return f.AddField("date", name, label, "", func(input string) string {
+		if input == "" {
+			return ""
+		}
+		begin, err := time.Parse(time.DateOnly, input)
+		if err != nil {
+			return "Enter a date such as 2027-03-31."
+		}
+		*into = &begin
+		return ""
+	})
+}
+
 // ValidateAs makes a text field reject the values that the API would reject.
 func (f *Field) ValidateAs(spec *noun.Field) *Field {
 	parse := f.Parse

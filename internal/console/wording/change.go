@@ -127,7 +127,7 @@ func (e *Entry) formatValue(field, value string) string {
 			return "none"
 		}
 		return scale.Format(n, base.ForEver)
-	case slices.Contains([]string{"time", "start", "expiry", "valid_until", "ended"}, field):
+	case slices.Contains([]string{"time", "start", "expiry", "valid_until", "ended", "applies_from"}, field):
 		return e.formatDate(field, value)
 	case slices.Contains([]string{"note", "reason", "out_of_service"}, field):
 		return "“" + value + "”"
@@ -337,6 +337,7 @@ var otherFieldLabels = map[string]string{
 	"missed_per_thousand": "target for unserved users per thousand",
 	"job_wait_minutes":    "target for job wait in minutes",
 	"prices":              "price",
+	"applies_from":        "start",
 	"client":              "host",
 	"count":               "seats",
 	"borrow_days":         "borrow period",

@@ -220,7 +220,7 @@ var SettingsChangeFields = Fields{
 	{Name: "request_limit", Kind: KindNumber, Min: 1000, Max: 10000000, Flag: "maximum number of request outcomes that the cluster remembers", Label: "Maximum remembered requests"},
 	{Name: "request_bytes", Kind: KindNumber, Min: 1048576, Max: 17179869184, Flag: "maximum total size of the request outcomes that the cluster remembers", Label: "Memory for remembered requests"},
 	{Name: "login_domain", Kind: KindNote, Min: 0, Max: 253, Flag: "your company's e-mail domain, so that the login ann means ann@DOMAIN and nobody else; empty for none", Label: "Login domain"},
-	{Name: "departments", Kind: KindNote, Min: 0, Max: 4000, Flag: "the groups that reports charge as departments, such as \"Design, Testing, dept-*\"; empty for all groups", Label: "Groups that are departments", Hint: "Separate the names with commas, as in Design, Testing, dept-*. If this is empty, every group is charged."},
+	{Name: "departments", Kind: KindNote, Min: 0, Max: 4000, Flag: "the groups that reports charge as departments, such as \"Design, Testing, dept-*\"; empty for none", Label: "Groups that are departments", Hint: "Separate the names with commas, as in Design, Testing, dept-*."},
 }
 
 // FieldWords has what the audit trail calls a field, by the field's name.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/display/noun"
@@ -121,6 +122,29 @@ var Prices = newTable([]column[apiv1.Price]{
 		return noun.Money{Amount: float64(x.Cents) / 100, Currency: x.Currency}
 	}},
 	{"currency|currency|", inList, "", func(x apiv1.Price) any { return x.Currency }},
+	{"from", inList, "", func(x apiv1.Price) any { return timeOrNil(x.From) }},
+})
+
+func timeOrNil(t *time.Time) any {
+	if t == nil {
+		return nil
+	}
+	return *t
+}
+
+// BillingTerms are the columns of the history of the prices, the currency and the departments.
+var BillingTerms = newTable([]column[apiv1.BillingTerm]{
+	{"setting", inList, "", func(x apiv1.BillingTerm) any { return x.Setting }},
+	{"product", inList, "", func(x apiv1.BillingTerm) any { return x.Product }},
+	{"vendor", inList, "", func(x apiv1.BillingTerm) any { return x.Vendor }},
+	{"from", inList, "", func(x apiv1.BillingTerm) any { return timeOrNil(x.From) }},
+	{"until", inList, "", func(x apiv1.BillingTerm) any { return timeOrNil(x.Until) }},
+	{"value", inList, "", func(x apiv1.BillingTerm) any {
+		if x.Cents > 0 {
+			return noun.Money{Amount: float64(x.Cents) / 100}
+		}
+		return x.Value
+	}},
 })
 
 // ProductName names a recommendation's product, with its vendor if other vendors use the same name.

@@ -129,13 +129,15 @@ type Payer struct {
 	IP, CostCentre string
 	// ClaimedGroups come from the request, and VerifiedGroups from the caller's token or sign-in (rule W2).
 	ClaimedGroups, VerifiedGroups string
+	// HostGroups are the stored groups that list the host or its network. They are set only if HostIsErased.
+	HostGroups string
 }
 
 func payerOf(checkout *fsmpb.Checkout) Payer {
 	return Payer{
 		Person{plain.Lower(checkout.User), hostOf(checkout)}, // a group may list a host with its domain
 		checkout.Ip, checkout.CostCentre,
-		JoinGroups(checkout.Groups), JoinGroups(checkout.VouchedGroups),
+		JoinGroups(checkout.Groups), JoinGroups(checkout.VouchedGroups), "",
 	}
 }
 

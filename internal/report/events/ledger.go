@@ -131,6 +131,7 @@ func (l *Ledger) applyOutcome(kind uint32, body *fsmpb.Body, outcome *fsmpb.Outc
 	} else {
 		l.inferChanges(kind, body, outcome)
 	}
+	l.applyHostGroups(outcome)
 }
 
 // checkoutOf returns the checkout that a command decided, or nil. Claiming an offer decides the ticket's checkout.
@@ -177,7 +178,7 @@ func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 		}
 		if change.EarlierSeatMs > 0 {
 			// An isolated node granted the seat during a network partition, so its usage is known only now.
-			payer := payerOf(&fsmpb.Checkout{User: change.User, Client: change.Client, CostCentre: change.CostCentre})
+			payer := standbyPayer(change, outcome)
 			held := &holding{pool: change.Pool, product: change.Product, payers: []Payer{payer}}
 			l.emitUsage(held, 0, change.EarlierSeatMs)
 		}
@@ -350,6 +351,7 @@ func (l *Ledger) AddSnapshotItem(outcome *fsmpb.Outcome) {
 	case status.GetLease().GetPool() != "" && l.Leases[status.Lease.Id] == nil:
 		l.restoreLease(status, seats.AskOf(nil, outcome)) // without a command, AskOf rebuilds the checkout
 	}
+	l.applyHostGroups(outcome)
 }
 
 // restoreLease adds a lease of a seat snapshot. In a pool of units, 2 seats at a cost of 5 count as 10.

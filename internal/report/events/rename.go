@@ -21,9 +21,7 @@ func (l *Ledger) applyRename(renamed *fsmpb.PersonRenamed) {
 	l.emit(&Event{Kind: PersonRenamed, At: l.Now, Renamed: renamed})
 
 	for _, lease := range l.Leases {
-		if payer := l.payerNow(lease, lease.ownHolding.payers[0]); payer != lease.ownHolding.payers[0] {
-			l.changePayer(lease, payer)
-		}
+		l.changePayer(lease, l.payerNow(lease, lease.ownHolding.payers[0]))
 	}
 
 	// The audit entry lists the changed pools, but not their new definitions.
@@ -45,15 +43,23 @@ func (l *Ledger) payerNow(lease *Lease, payer Payer) Payer {
 }
 
 func (l *Ledger) changePayer(lease *Lease, payer Payer) {
+	if payer == lease.ownHolding.payers[0] {
+		return
+	}
 	former := *lease
-	l.setSeats(&lease.ownHolding, 0)
-	lease.ownHolding.payers = []Payer{payer}
-	l.setSeats(&lease.ownHolding, former.ownHolding.seats)
+	l.reassign(&lease.ownHolding, payer)
 
 	if lease.sharesSeats() {
 		l.countSharer(lease, 1) // first, because shared seats end with their last lease
 		l.countSharer(&former, -1)
 	}
+}
+
+func (l *Ledger) reassign(held *holding, payer Payer) {
+	seats := held.seats
+	l.setSeats(held, 0)
+	held.payers = []Payer{payer}
+	l.setSeats(held, seats)
 }
 
 // WithUsers returns a pool's definition with the names that rename returns, and doesn't change record. It also sorts

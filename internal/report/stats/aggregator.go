@@ -1,6 +1,7 @@
 package stats
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -201,7 +202,7 @@ func (a *Aggregator) openHour(at int64) {
 			Label: counter.Label,
 			From:  core.TimeFromMs(at),
 			Peak:  uint64(max(counter.seatsInUse, 0)),
-			Size:  counter.Size,
+			Size:  counter.Size, Kind: counter.Kind, Withheld: counter.Withheld,
 		}
 		counter.countedUntilMs = at
 		counter.changedThisHour = false
@@ -369,7 +370,9 @@ func (a *Aggregator) attachContribution(pool *trackedPool, product string) {
 			counter.Size += part.size
 		case !counter.isSum() && poolHasProduct:
 			// Unlike a sum, a pool's own counter shows its size even after the pool was deleted.
-			counter.Size = part.size
+			counter.Size, counter.Kind = part.size, KindOf(pool.definition.Pool)
+			line := cmp.Or(product, pool.definition.Stock.GetUnits())
+			counter.Withheld = part.size - AllottedSeats(pool.definition, line, part.size)
 			counter.expiryMs = pool.definition.Pool.ValidUntilMs
 		}
 		if part.isLive {

@@ -73,7 +73,7 @@ func StoredDays(dir string) (list []time.Time) {
 }
 
 // storedHour is an Hour with the numbers that a file has in place of its Deleted, From and To. skippedHours counts the
-// hours that are missing before it.
+// hours that are missing before it. Released versions read only its lowest bits, so the others have Kind and Withheld.
 type storedHour struct {
 	Hour
 	deleted, skippedHours, lateStartMs, earlyEndMs uint64
@@ -81,6 +81,9 @@ type storedHour struct {
 	// file with another number, whereas they ignore this one unless the pool is monitored.
 	loggedOrExpiredMs uint64
 }
+
+// The lowest bits of Kind and Withheld in skippedHours.
+const kindShift, withheldShift = 5, 7
 
 // fields lists the numbers in the order of the file.
 func (h *storedHour) fields() [15]*uint64 {
@@ -155,6 +158,7 @@ func (w *DayWriter) Add(hour *Hour) {
 		earlyEndMs:   uint64(max(core.HourMs-hour.To.Sub(start).Milliseconds(), 0)),
 	}
 	stored.loggedOrExpiredMs = *hour.loggedOrExpired()
+	stored.skippedHours |= uint64(hour.Kind)<<kindShift | hour.Withheld<<withheldShift
 	var mask uint64
 	var changed []byte
 	previous := series.previousHour.fields()
@@ -319,6 +323,7 @@ func (d *StoredDay) VisitHours(from, to time.Time, visit func(*Hour)) {
 				hour.From = core.TimeFromMs(fromMs)
 				hour.To = core.TimeFromMs(start + core.HourMs - int64(hour.earlyEndMs&core.Mask48))
 				hour.Deleted = hour.deleted != 0
+				hour.Kind, hour.Withheld = PoolKind(hour.skippedHours>>kindShift&3), hour.skippedHours>>withheldShift
 				visited = hour.Hour
 				*visited.loggedOrExpired() = hour.loggedOrExpiredMs
 				visit(&visited)

@@ -64,6 +64,10 @@ type Hour struct {
 	Steps []byte
 	// Size is the pool's size or the product's cap at the end. For several pools it is their sum.
 	Size uint64
+	// Kind is the pool's kind at the end, and Withheld the part of Size that is beyond its AllottedSeats. Both are 0
+	// for sums.
+	Kind     PoolKind
+	Withheld uint64
 	// SeatMs is the time for which seats were in use, and WaitMs the time that tickets spent in the queue.
 	SeatMs, WaitMs uint64
 	// Denials counts the denied checkouts, and ShortageDenials those that more seats would have prevented.

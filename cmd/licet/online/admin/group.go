@@ -35,6 +35,7 @@ func Group() *cli.Command {
 			Flags: append(
 				memberFlags(),
 				command.BoolFlag("replace", "if the group exists, replace its members"),
+				command.StringFlag("like", "also add the members of `GROUP`, for example to rename it"),
 				command.AllowEmptyFlag(),
 			),
 			About: "With --replace, removed members keep their current seats. " +
@@ -132,10 +133,13 @@ func showGroupChange(p *command.Page, change apiv1.GroupChange) {
 func groupCreate(s *command.Session) (err error) {
 	members := new(apiv1.GroupMembers)
 	// A new group may have no members. --replace requires them, so that a forgotten flag doesn't empty a group.
-	if s.Bool("replace") || hasMemberArguments(s) {
+	if s.Bool("replace") && !s.IsSet("like") || hasMemberArguments(s) {
 		if members, err = readMembers(s); err != nil {
 			return err
 		}
+	}
+	if err := addMembersOfModel(s, members); err != nil {
+		return err
 	}
 	return changeGroup(s, command.ChangeFunc(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
 		// A script that keeps a group equal to a directory replaces its members. Importing a file once doesn't.
@@ -149,6 +153,22 @@ func groupCreate(s *command.Session) (err error) {
 		return createIfAbsent(ctx, s, put, "Group "+s.Args[0],
 			"`licet group add` adds members, and --replace replaces them.")
 	}))
+}
+
+// addMembersOfModel adds the members of the group in --like, if that flag is set.
+func addMembersOfModel(s *command.Session, members *apiv1.GroupMembers) error {
+	if !s.IsSet("like") {
+		return nil
+	}
+	model, err := command.Query1(s, (*client.Client).Group, s.String("like")).Send()
+	if err != nil {
+		return err
+	}
+	more := cmp.Or(model.Value.Members, new(apiv1.GroupMembers))
+	members.Users = append(members.Users, more.Users...)
+	members.Machines = append(members.Machines, more.Machines...)
+	members.Networks = append(members.Networks, more.Networks...)
+	return nil
 }
 
 // createIfAbsent calls put so that it fails if the object exists. what names the object in that error.

@@ -2,6 +2,7 @@ package admin
 
 import (
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -29,7 +30,8 @@ func Settings() *cli.Command {
 			Name:  "set",
 			Usage: "change settings of the cluster",
 			Args:  []string{"NAME=VALUE..."},
-			Flags: command.ReplaceFlags(command.DeleteHistoryFlag()),
+			Flags: command.ReplaceFlags(command.DeleteHistoryFlag(),
+				command.AppliesFromFlag("the departments or the currency")),
 			Run:   settingsSet,
 			About: about,
 		}.Command(),
@@ -73,18 +75,31 @@ func settingsSet(s *command.Session) error {
 		}
 		field.Set(&change, parsed)
 	}
+	from, err := s.AppliesFrom()
+	if err != nil {
+		return err
+	}
+	return updateSettings(s, change, from)
+}
+
+func updateSettings(s *command.Session, change apiv1.SettingsChange, from *time.Time) error {
 	before, err := command.Query(s, (*client.Client).Settings).BeforeUpdate()
 	if err != nil {
 		return err
 	}
-	update := (*client.Client).UpdateSettings
-	if s.Bool("delete-history") {
-		update = (*client.Client).UpdateSettingsAndDeleteHistory
+	request := command.Change1(s, (*client.Client).UpdateSettings, change)
+	if from != nil {
+		request = command.Change2(s, (*client.Client).UpdateSettingsFrom, change, *from)
+	} else if s.Bool("delete-history") {
+		request = command.Change1(s, (*client.Client).UpdateSettingsAndDeleteHistory, change)
 	}
-	request := command.Change1(s, update, change)
 	show := command.BriefOrDetailed(func(p *command.Page, settings apiv1.Settings) {
 		settings.Warnings = nil
-		p.ConfirmUpdate("the cluster", noun.Changes(before, settings))
+		changes := noun.Changes(before, settings)
+		if from != nil {
+			changes = append(changes, noun.Changes(map[string]any{}, map[string]any{"applies_from": from})...)
+		}
+		p.ConfirmUpdate("the cluster", changes)
 	}, showSettings)
 	return request.Print(func(p *command.Page, settings apiv1.Settings) {
 		show(p, settings)

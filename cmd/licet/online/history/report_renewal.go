@@ -280,7 +280,9 @@ func reportSeatHours(s *command.Session, query reports.Question, report *reports
 func Price() *cli.Command {
 	return command.Group("price", "record seat prices, so that reports can show costs",
 		command.Verb{
-			Name: "list", Usage: "list the prices", Flags: command.ReadFlags(), Run: priceList,
+			Name: "list", Usage: "list the prices", Run: priceList,
+			Flags: command.ReadFlags(
+				command.BoolFlag("history", "list the prices, currencies and departments of all times")),
 			Empty: command.Empty{
 				Items: "prices",
 				Next:  "Record one with `licet settings price set PRODUCT PRICE`.",
@@ -293,8 +295,10 @@ func Price() *cli.Command {
 			Run:   priceSet,
 			Flags: command.WriteFlags(
 				command.StringFlag("vendor", "the product of `VENDOR`, if several vendors use that name"),
+				command.AppliesFromFlag("the price"),
 			),
 			About: "PRICE is a number such as 4200 or 4200.50, in the currency of the setting `currency`. 0 removes the price.\n" +
+				"Earlier charges stay as they are, but a product's first price also covers the past.\n" +
 				"If products cost units, set the price of one unit on the product that provides the units.",
 		}.Command(),
 	)
@@ -302,6 +306,10 @@ func Price() *cli.Command {
 
 func priceList(s *command.Session) error {
 	return command.Query(s, (*client.Client).Prices).Print(func(p *command.Page, x apiv1.PriceList) {
+		if s.Bool("history") {
+			p.Table(reportnoun.BillingTerms.List(x.History))
+			return
+		}
 		p.Table(reportnoun.Prices.List(x.Prices))
 	})
 }
@@ -314,13 +322,20 @@ func priceSet(s *command.Session) error {
 	if err != nil {
 		return s.Usagef("PRICE: %v", err)
 	}
+	from, err := s.AppliesFrom()
+	if err != nil {
+		return err
+	}
 	before, err := command.Query(s, (*client.Client).Prices).BeforeUpdate()
 	if err != nil {
 		return err
 	}
-	change := apiv1.PriceChange{Vendor: s.String("vendor"), Cents: cents}
+	change := apiv1.PriceChange{Vendor: s.String("vendor"), Cents: cents, From: from}
 	request := command.Change2(s, (*client.Client).PutPrice, s.Args[0], change)
 	return request.Print(func(p *command.Page, price apiv1.Price) {
+		if price.Warnings != nil {
+			defer s.PrintWarnings(*price.Warnings)
+		}
 		if !p.Brief {
 			p.Table(reportnoun.Prices.List([]apiv1.Price{price}))
 			return
@@ -335,9 +350,13 @@ func priceSet(s *command.Session) error {
 	})
 }
 
-func priceFields(price apiv1.Price) map[string]string {
-	if price.Cents == 0 {
-		return map[string]string{}
+func priceFields(price apiv1.Price) map[string]any {
+	fields := map[string]any{}
+	if price.Cents != 0 {
+		fields["price"] = fmt.Sprintf("%d.%02d %s", price.Cents/100, price.Cents%100, price.Currency)
 	}
-	return map[string]string{"price": fmt.Sprintf("%d.%02d %s", price.Cents/100, price.Cents%100, price.Currency)}
+	if price.From != nil {
+		fields["applies_from"] = price.From
+	}
+	return fields
 }

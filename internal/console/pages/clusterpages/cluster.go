@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -166,6 +167,7 @@ func SettingsForm(req *web.Request) (*ui.Form, error) {
 		form.Back = "/reports/charges" + ui.QueryString("month", month)
 	}
 
+	var from *time.Time
 	addInputs := func(memoryLimits bool) {
 		for _, spec := range noun.SettingsChangeFields {
 			if memoryLimits != (spec.Name == "usage_limit" || strings.HasPrefix(spec.Name, "request_")) {
@@ -173,6 +175,10 @@ func SettingsForm(req *web.Request) (*ui.Form, error) {
 			}
 			if input := req.AddInput(form, &spec, settings); input != nil {
 				input.Required = spec.Min > 0 // an empty field would mean 0
+			}
+			if spec.Name == "departments" {
+				form.AddFirstDay("from", "The departments apply from (UTC)", &from).SetHint("Leave empty for now. " +
+					"The first list also covers the past. An earlier day corrects past charges, also for a new currency.")
 			}
 		}
 	}
@@ -189,7 +195,12 @@ func SettingsForm(req *web.Request) (*ui.Form, error) {
 				spec.Set(&change, spec.Get(settings))
 			}
 		}
-		if *settings != initial {
+		if from != nil {
+			if change.Currency == nil { // the date may be all that was wrong
+				change.Departments = new(settings.Departments)
+			}
+			_, err = req.Client.UpdateSettingsFrom(ctx, change, *from)
+		} else if *settings != initial {
 			_, err = req.Client.UpdateSettingsAndDeleteHistory(ctx, change)
 		}
 		return nil, err

@@ -431,14 +431,16 @@ func PriceForm(req *web.Request) (*ui.Form, error) {
 	form.Lead = "licet uses the price to show costs in recommendations and for seat hours."
 	form.AddText("price", "Price per seat or unit per year, in "+settings.Value.Currency, &input).
 		SetHint("Leave empty for no price. You can change the currency in the cluster's settings.")
+	form.AddFirstDay("from", "Applies from (UTC)", &change.From).
+		SetHint("Leave empty for now. The first price also covers the past. An earlier day corrects past charges.")
 
-	form.Apply = func(ctx context.Context) (_ string, err error) {
+	form.PreviewAndApply("The price was saved.", func(ctx context.Context) (_ []string, err error) {
 		if change.Cents, err = reportnoun.ParseCents(cmp.Or(input, "0")); err != nil {
-			return "", ui.FieldError("price", "%s.", err)
+			return nil, ui.FieldError("price", "%s.", err)
 		}
 		_, err = req.Client.PutPrice(ctx, name, change)
-		return "The price was saved.", err
-	}
+		return nil, err
+	})
 	return form, nil
 }
 

@@ -42,6 +42,8 @@ type Cluster struct {
 	State *fsm.State
 	index uint64
 	Now   time.Time
+	// IP is the address from which the commands come, or "".
+	IP string
 	// LastSeq is the last audit entry that was passed on.
 	LastSeq uint64
 	// OnEntry is called with each new audit entry.
@@ -98,6 +100,7 @@ func (c *Cluster) Do(body *fsmpb.Body) *fsmpb.Outcome {
 	if err != nil {
 		c.T.Fatal(err)
 	}
+	command.Ip = c.IP
 	data, err := fsm.EncodeEntry(&fsmpb.Entry{Term: 1, WallMs: c.Now.UnixMilli(), Commands: []*fsmpb.Command{command}})
 	if err != nil {
 		c.T.Fatal(err)
