@@ -177,8 +177,8 @@ func SettingsForm(req *web.Request) (*ui.Form, error) {
 				input.Required = spec.Min > 0 // an empty field would mean 0
 			}
 			if spec.Name == "departments" {
-				form.AddFirstDay("from", "The departments apply from (UTC)", &from).SetHint("Leave empty for now. " +
-					"The first list also covers the past. An earlier day corrects past charges, also for a new currency.")
+				form.AddFirstDay("from", "New departments or currency apply from (UTC)", &from).
+					SetHint("Leave empty for now. The first list also covers the past. An earlier day corrects charges.")
 			}
 		}
 	}
