@@ -46,7 +46,7 @@ func TestPricesAndDepartmentsHaveDates(t *testing.T) {
 	wantText(t, history(), want)
 
 	files := newRepository(f)
-	files.write("all.yaml", "settings: {departments: b}", "prices: [{product: cad, cents: 2}]")
+	files.write("all.yaml", "settings: {departments: b}", "prices: [{product: cad, vendor: first, cents: 2}]")
 	files.apply()
 	wantText(t, history(), want)
 
