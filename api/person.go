@@ -199,6 +199,9 @@ func (s *service) buildErasure(
 		Words:     trail.WordMarks(search.TextsToErase()),
 		RuleNames: convert.List(search.RuleNames(), trail.RuleMark),
 	}
+	if hosts := search.UsedHosts(); len(hosts) > 1 && v.HasRule(rules.ErasedHostsStayApart) {
+		cmd.Hosts = trail.WordMarks(hosts)
+	}
 	if !v.HasRule(rules.ErasuresRevokeTokens) {
 		if named := v.TokensNamedAfter(cmd); len(named) > 0 {
 			return nil, notFinalised("erasing a person whose name an administrator's or auditor's token has",

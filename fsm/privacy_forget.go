@@ -30,6 +30,7 @@ import (
 //   - Logins: which of the marks belong to the same login, if the person has had several.
 //   - Words: hashes of the names of the person's machines and tokens, which are erased from free text.
 //   - RuleNames: hashes of the names of the reservations and limits that are named after the person.
+//   - Hosts: hashes of the hosts that the person has used, which reports count as several people.
 //   - Within: if set, it limits the erasure to one hosted customer.
 //   - Buyer: if set, the person is a removed customer, who is erased as a whole.
 //
@@ -96,6 +97,7 @@ func (t *tables) forgottenBy(cmd *fsmpb.ForgetPerson) *trail.Forgotten {
 		Within:    cmd.Within,
 		RuleNames: cmd.RuleNames,
 		Logins:    cmd.Logins,
+		Hosts:     cmd.Hosts,
 	}}
 }
 
@@ -140,8 +142,8 @@ func (f *erasurePass) keepExclusions() {
 func checkMarks(cmd *fsmpb.ForgetPerson, limit int) error {
 	const size = len(trail.Mark{})
 	wrongSize := func(mark []byte) bool { return len(mark) != size }
-	wrongCount := len(cmd.Marks) == 0 || max(len(cmd.Marks), len(cmd.Words), len(cmd.RuleNames)) > limit
-	if wrongCount || slices.ContainsFunc(slices.Concat(cmd.Marks, cmd.Words, cmd.RuleNames), wrongSize) {
+	wrongCount := len(cmd.Marks) == 0 || max(len(cmd.Marks), len(cmd.Words), len(cmd.RuleNames), len(cmd.Hosts)) > limit
+	if wrongCount || slices.ContainsFunc(slices.Concat(cmd.Marks, cmd.Words, cmd.RuleNames, cmd.Hosts), wrongSize) {
 		return fmt.Errorf("marks: the list must have 1 to %d entries of %d bytes each", limit, size)
 	}
 	return plain.ErrorIf(len(cmd.Logins) != 0 && len(cmd.Logins) != len(cmd.Marks), "logins: each mark needs one")
@@ -205,6 +207,7 @@ func (v *View) EarlierForgetCommand(actor, requestID string) *fsmpb.ForgetPerson
 	if x, ok := v.ForgottenTable.Get(row); ok {
 		return &fsmpb.ForgetPerson{
 			Marks: x.Marks, Logins: x.Logins, Words: x.Words, Within: x.Within, RuleNames: x.RuleNames, Buyer: x.Buyer,
+			Hosts: x.Hosts,
 		}
 	}
 	return nil

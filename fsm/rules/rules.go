@@ -533,6 +533,8 @@ const (
 	WithdrawalsOutlastRestores Change = Revision11
 	// RebuildsContinueTheTrail lets a new cluster continue the audit trail of the backup that it restores (B7).
 	RebuildsContinueTheTrail Change = Revision11
+	// ErasedHostsStayApart gives each host of an erased person its own placeholder (R4).
+	ErasedHostsStayApart Change = Revision11
 	// OperatorsFinalise records who has finalised an upgrade, as for any other request (D7).
 	OperatorsFinalise Change = Revision11
 	// PermanentLicensesAreKnown remembers that a monitored server has said that a feature never expires (O9).

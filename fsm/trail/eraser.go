@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode/utf8"
 
@@ -32,8 +33,9 @@ type Eraser struct {
 	// ruleNames holds the marks of reservations and limits, and ruleMarksByRow has them in each command's order.
 	ruleNames      markSet
 	ruleMarksByRow map[uint64][][]byte
-	// logins holds the ForgottenRecord.Logins.
+	// logins holds the ForgottenRecord.Logins, and hosts the positions in ForgottenRecord.Hosts.
 	logins map[rowMark]uint32
+	hosts  map[rowMark]int
 	// buyers holds the records that erased a whole customer, oldest first. customers maps the placeholder of each of
 	// their names to the latest such row.
 	buyers    []*Forgotten
@@ -71,7 +73,7 @@ func NewEraser(people ...*Forgotten) *Eraser {
 	e := &Eraser{
 		names: newMarkSet(), words: newMarkSet(), ruleNames: newMarkSet(),
 		ruleMarksByRow: map[uint64][][]byte{}, poolTransfers: map[string]uint64{}, logins: map[rowMark]uint32{},
-		customers: map[string]uint64{},
+		customers: map[string]uint64{}, hosts: map[rowMark]int{},
 	}
 	for _, person := range people {
 		e.add(e.names, person, person.Marks)
@@ -82,6 +84,9 @@ func NewEraser(people ...*Forgotten) *Eraser {
 			if len(mark) == len(Mark{}) {
 				e.logins[rowMark{person.Row, Mark(mark)}] = person.Logins[i]
 			}
+		}
+		for i, mark := range person.Hosts {
+			e.hosts[rowMark{person.Row, Mark(mark)}] = i // the command has checked the size
 		}
 		if person.Buyer != nil {
 			e.buyers = append(e.buyers, person)
@@ -216,6 +221,8 @@ func (e *Eraser) eraseText(kind personalKind, text string, at *Location) string 
 	switch {
 	case kind == personField:
 		return e.erasePerson(text, at)
+	case kind == hostField:
+		return e.eraseHost(text, at)
 	case kind == customerField:
 		return e.eraseCustomer(text, at)
 	case kind == groupNameField && e.IsForgottenWord(text, at),
@@ -243,6 +250,17 @@ func (e *Eraser) erasePerson(name string, at *Location) string {
 		}
 	}
 	return name
+}
+
+// eraseHost numbers an erased person's hosts, except for the first. It returns any other host unchanged.
+func (e *Eraser) eraseHost(host string, at *Location) string {
+	digits := strings.TrimPrefix(at.erasedUser, base.ErasedName+"-")
+	row, _ := strconv.ParseUint(digits[:max(strings.IndexAny(digits, ".@"), 0)], 10, 64) // no record has row 0
+	shortName, _, _ := strings.Cut(host, ".")
+	if i := max(e.hosts[rowMark{row, markOf(host)}], e.hosts[rowMark{row, markOf(shortName)}]); i > 0 {
+		return fmt.Sprint(base.ErasedName, "-", i+1)
+	}
+	return host
 }
 
 // eraseCustomer replaces the id or name of an erased customer.

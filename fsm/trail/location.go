@@ -32,6 +32,8 @@ type Location struct {
 	// change Acme's pool, and must stay in that row when Acme erases its own Ann. So the location then belongs to Acme
 	// only if Acme's Belongings also list this actor.
 	requiredActor string
+	// erasedUser is the placeholder that stands beside a hostField.
+	erasedUser string
 	// matchesAnyCustomer is set by callers who can't tell the owner, for example because a pool has changed hands, and
 	// must not miss a name. Only requiredActor is then checked.
 	matchesAnyCustomer bool

@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/store"
 )
 
 // personalKind says how a field can name a person. Erasing a person's data treats each kind differently.
@@ -33,6 +34,8 @@ const (
 	ruleNameField
 	// customerField marks a customer's id or name. It is erased only with the whole customer (ForgetPerson.Buyer).
 	customerField
+	// hostField marks the host in a message whose user has been replaced.
+	hostField
 )
 
 // personalFields lists every field that can name a person, as FIELD (in any message) or MESSAGE.FIELD. A Fact is a
@@ -159,12 +162,33 @@ func rewriteFields(
 	if changedKinds&(1<<personField) == 0 {
 		return changed
 	}
-	for _, name := range companionFields {
-		if f := m.Descriptor().Fields().ByName(name); f != nil && f.Kind() == protoreflect.StringKind && m.Has(f) {
-			m.Set(f, protoreflect.ValueOfString(base.ErasedName))
-		}
-	}
+	eraseCompanions(m, func(host, user string) string {
+		at := store.Edit(location)
+		at.erasedUser = user
+		return change(hostField, host, at)
+	})
 	return true
+}
+
+// eraseCompanions erases the companionFields. A host gets what placeholderOf returns for it and the message's user,
+// unless that is the host itself.
+func eraseCompanions(m protoreflect.Message, placeholderOf func(host, user string) string) {
+	fields := m.Descriptor().Fields()
+	user := fields.ByName("user")
+	for _, name := range companionFields {
+		f := fields.ByName(name)
+		if f == nil || f.Kind() != protoreflect.StringKind || !m.Has(f) {
+			continue
+		}
+		old, next := m.Get(f).String(), base.ErasedName
+		if user != nil && (name == "client" || name == "machine") {
+			next = placeholderOf(old, m.Get(user).String())
+		}
+		if next == old {
+			next = base.ErasedName
+		}
+		m.Set(f, protoreflect.ValueOfString(next))
+	}
 }
 
 // eraseCustomerNames erases the names that a customer had at the time, from a message whose customer was erased.

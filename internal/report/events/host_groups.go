@@ -2,6 +2,7 @@ package events
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -11,7 +12,10 @@ import (
 // groups that the audit entries name for those hosts take their place (rule R4).
 
 // HostIsErased reports whether the payer has HostGroups in place of a host and an address.
-func (p Payer) HostIsErased() bool { return p.Host == base.ErasedName || p.IP == base.ErasedName }
+func (p Payer) HostIsErased() bool {
+	isNumbered := base.IsErased(p.User) && strings.HasPrefix(p.Host, base.ErasedName+"-")
+	return isNumbered || p.Host == base.ErasedName || p.IP == base.ErasedName
+}
 
 func (p Payer) withHostGroups(x *fsmpb.HostGroups) Payer {
 	if p.HostIsErased() {
