@@ -41,6 +41,7 @@ func plainOutcome(o *fsmpb.Outcome) *fsmpb.Outcome {
 	o.Index, o.Term = 0, 0
 	// The invariants check the seat changes against the states.
 	o.Rules, o.SeatChanges, o.Risks, o.Ask, o.Before, o.After = 0, nil, nil, nil, nil, nil
+	o.HostGroups = nil
 	if o.Refusal != nil {
 		o.Refusal.Hint = ""
 		slices.SortFunc(o.Refusal.Facts, func(a, b *fsmpb.Fact) int { return strings.Compare(a.Name, b.Name) })
