@@ -72,5 +72,5 @@ func (q Question) Calendar() *time.Location {
 
 // TakesZone reports whether the report has rows for days, months or weekdays, which then follow Question.Zone.
 func (q Question) TakesZone() bool {
-	return q.Kind == "week" || q.Kind == "usage" || q.Kind == "denials"
+	return q.Kind == "week" || q.Kind == "usage" || q.Kind == "denials" || q.Kind == "sessions"
 }
