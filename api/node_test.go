@@ -28,6 +28,7 @@ import (
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/audit/auditdir"
 	"github.com/licet/licet/internal/audit/auditindex"
+	"github.com/licet/licet/internal/backup"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/system/pace"
 )
@@ -473,6 +474,10 @@ func (n *fakeNode) SignJoinToken(ctx context.Context, id string, lasts time.Dura
 
 func (n *fakeNode) Leave(ctx context.Context, who roles.Principal) error {
 	return n.fault(ctx, "leave for "+who.Actor())
+}
+
+func (n *fakeNode) BackupHistory(context.Context, *fsm.View, bool) (backup.History, error) {
+	return nil, nil
 }
 
 func (n *fakeNode) Backup(w io.Writer, v *fsm.View, withKey bool) error {

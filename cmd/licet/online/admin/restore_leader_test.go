@@ -72,7 +72,7 @@ func (e *election) restore(t *testing.T, timeout string) commandtest.Result {
 	t.Helper()
 	upload := func() *cli.Command {
 		return command.Verb{Name: "restore", Run: func(s *command.Session) error {
-			_, err := restoreThroughLeader(s, client.RestoreOf{Into: "c", Bytes: 6}, []byte("backup"))
+			_, err := restoreThroughLeader(s, client.RestoreOf{Into: "c", Bytes: 6}, upload{state: []byte("backup")})
 			return err
 		}}.Command()
 	}
