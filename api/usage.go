@@ -324,7 +324,7 @@ func (s *service) putPrice(c *call) (any, error) {
 
 	after := s.viewWithChange(c, command, outcome)
 	out := convert.Price(after, key, cents)
-	out.Warnings = warnings.ReplacedTerms("price", v.PriceTermsOf(key), after.PriceTermsOf(key)).OrNil()
+	out.Warnings = warnings.NewTerm("price", command, after, v.PriceTermsOf(key), after.PriceTermsOf(key)).OrNil()
 	return out, nil
 }
 

@@ -118,7 +118,9 @@ func TestGapAfterASnapshotIsFilled(t *testing.T) {
 		list, log := sites(t, 3), new(lines)
 		for _, s := range list {
 			s.options.SnapshotThreshold, s.options.TrailingLogs, s.options.SnapshotInterval = 5, 2, 50*time.Millisecond
-			s.options.Log = hclog.New(&hclog.LoggerOptions{Name: s.options.ID, Level: hclog.Info, Output: log, IndependentLevels: true})
+			s.options.Log = hclog.New(&hclog.LoggerOptions{
+				Name: s.options.ID, Level: hclog.Info, Output: log, IndependentLevels: true,
+			})
 			s.start()
 		}
 		oneCluster(t, list)

@@ -154,7 +154,7 @@ func TestOnlyARebuildContinuesTheBackupsTrail(t *testing.T) {
 		}
 		restored, err := fsm.Restore(bytes.NewReader(backup))
 		if err == nil {
-			err = restored.TakeOverFrom(r.State.View(), fsm.Restoration{Index: 99, NowMs: created.Add(x.age).UnixMilli()})
+			err = restored.TakeOverFrom(r.State.View(), fsm.Restoration{NowMs: created.Add(x.age).UnixMilli()})
 		}
 		if err != nil {
 			t.Fatal(err)

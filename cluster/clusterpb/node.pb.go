@@ -86,7 +86,9 @@ type FetchHistoryRequest struct {
 	// The audit entry whose file is wanted, or 0. Later entries of that file may be left out.
 	Entry uint64 `protobuf:"varint,2,opt,name=entry,proto3" json:"entry,omitempty"`
 	// The days whose statistics are wanted, by their midnight in UTC.
-	DaysMs        []int64 `protobuf:"varint,3,rep,packed,name=days_ms,json=daysMs,proto3" json:"days_ms,omitempty"`
+	DaysMs []int64 `protobuf:"varint,3,rep,packed,name=days_ms,json=daysMs,proto3" json:"days_ms,omitempty"`
+	// If set, the first seat snapshot at or after this audit entry is wanted.
+	SnapshotFrom  uint64 `protobuf:"varint,4,opt,name=snapshot_from,json=snapshotFrom,proto3" json:"snapshot_from,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -140,6 +142,13 @@ func (x *FetchHistoryRequest) GetDaysMs() []int64 {
 		return x.DaysMs
 	}
 	return nil
+}
+
+func (x *FetchHistoryRequest) GetSnapshotFrom() uint64 {
+	if x != nil {
+		return x.SnapshotFrom
+	}
+	return 0
 }
 
 type FetchHistoryReply struct {
@@ -3958,11 +3967,12 @@ var File_cluster_clusterpb_node_proto protoreflect.FileDescriptor
 
 const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\n" +
-	"\x1ccluster/clusterpb/node.proto\x12\x10licet.cluster.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x13fsm/fsmpb/fsm.proto\x1a\x15fsm/fsmpb/token.proto\"a\n" +
+	"\x1ccluster/clusterpb/node.proto\x12\x10licet.cluster.v1\x1a\x16fsm/fsmpb/anchor.proto\x1a\x13fsm/fsmpb/fsm.proto\x1a\x15fsm/fsmpb/token.proto\"\x86\x01\n" +
 	"\x13FetchHistoryRequest\x12\x1b\n" +
 	"\tmax_bytes\x18\x01 \x01(\rR\bmaxBytes\x12\x14\n" +
 	"\x05entry\x18\x02 \x01(\x04R\x05entry\x12\x17\n" +
-	"\adays_ms\x18\x03 \x03(\x03R\x06daysMs\"'\n" +
+	"\adays_ms\x18\x03 \x03(\x03R\x06daysMs\x12#\n" +
+	"\rsnapshot_from\x18\x04 \x01(\x04R\fsnapshotFrom\"'\n" +
 	"\x11FetchHistoryReply\x12\x12\n" +
 	"\x04data\x18\x01 \x01(\fR\x04data\"\x94\x02\n" +
 	"\aHistory\x121\n" +

@@ -153,7 +153,7 @@ var elsewhere = map[string]string{
 	"U5": "TestOrderOfContractsChangesNothing", "U6": "TestBestEdition",
 	"B1": "TestRemovalsOutlastARestore", "B2": "TestNamedUsersAfterARestore", "B3": "TestUsersAsInTheBackup",
 	"B4": "TestTokensOfARebuiltCluster", "B5": "TestRestoreAfterARecovery",
-	"B6": "TestYearsOfStaffChangesWithFilesAndBackups",
+	"B6": "TestYearsOfStaffChangesWithFilesAndBackups", "B7": "TestOnlyARebuildContinuesTheBackupsTrail",
 	// Nor for deliveries.
 	"webhook_not_found": "TestWebhooks", "webhook_limit_reached": "TestWebhooks", "delivery_not_found": "TestDeliveriesAreGivenUp",
 }

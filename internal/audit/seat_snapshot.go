@@ -197,15 +197,15 @@ func (e Erasure) eraseNamesInSnapshots(dir string) error {
 		if snapshot.Seq >= e.NameEraser.Last() {
 			break
 		}
-		if err := e.copySnapshot(snapshot, dir); err != nil {
+		if err := e.CopySnapshot(snapshot, dir); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// copySnapshot copies a snapshot into a directory, which may be its own, without the erased names.
-func (e Erasure) copySnapshot(snapshot SeatSnapshot, dir string) error {
+// CopySnapshot copies a snapshot into a directory, which may be its own, without the erased names.
+func (e Erasure) CopySnapshot(snapshot SeatSnapshot, dir string) error {
 	target := snapshot
 	target.dir = dir
 	return target.write(func(put func(*fsmpb.Outcome) error) error {

@@ -116,7 +116,7 @@ func chainAt(dir string, entries ...uint64) map[uint64]auditfile.Hash {
 func (s Splicer) Insert(splice *Splice, snapshots []SeatSnapshot) error {
 	for _, snapshot := range snapshots {
 		if splice.FirstSeq <= snapshot.Seq+1 && snapshot.Seq <= splice.LastSeq {
-			if err := s.Erasure.copySnapshot(snapshot, s.Dir); err != nil {
+			if err := s.Erasure.CopySnapshot(snapshot, s.Dir); err != nil {
 				return err
 			}
 		}

@@ -121,7 +121,8 @@ func TestGapsAreFilledFromAnotherNode(t *testing.T) {
 				isLater := func(edge uint64) bool { return edge > seq }
 				return seq < last && len(slices.DeleteFunc(slices.Clone(edges), isLater))%2 == 1
 			}
-			node := writeTrail(t, o.Entries, lacks, rapid.SliceOfN(rapid.Uint64Range(1, last), 0, 5).Draw(r, "files")...)
+			starts := rapid.SliceOfN(rapid.Uint64Range(1, last), 0, 5).Draw(r, "files")
+			node := writeTrail(t, o.Entries, lacks, starts...)
 			if rapid.Bool().Draw(r, "packed") {
 				packAll(t, node)
 			}

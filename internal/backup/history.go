@@ -126,7 +126,9 @@ func readArchive(in *bufio.Reader, visit func(HistoryFile) error) (damage, err e
 			return fmt.Errorf("%.80q is not a file's name", header.Name), nil
 		}
 		content := &recordingReader{Reader: archive}
-		err = visit(HistoryFile{Name: name, Size: header.Size, ModTime: header.ModTime, Closed: isClosed, Content: content})
+		err = visit(HistoryFile{
+			Name: name, Size: header.Size, ModTime: header.ModTime, Closed: isClosed, Content: content,
+		})
 		if err != nil {
 			return content.err, err
 		}

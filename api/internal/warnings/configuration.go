@@ -38,13 +38,22 @@ func AfterPutSettings(before, after *fsm.View, command *fsmpb.PutSettings) (list
 	list.addIf(next.Text != old && next.FromMs != 0 && command.FromMs == 0,
 		"The prices keep their numbers, and earlier charges stay in %s. "+
 			"If that was a mistake, set the currency again with an earlier date.", old)
-	return slices.Concat(list, ReplacedTerms("currency", before.CurrencyTerms(), after.CurrencyTerms()),
-		ReplacedTerms("list of departments", before.DepartmentTerms(), after.DepartmentTerms()))
+	if command.Settings.Currency != nil {
+		list = append(list, NewTerm("currency", command, after, before.CurrencyTerms(), after.CurrencyTerms())...)
+	}
+	if command.Settings.Departments != nil {
+		list = append(list,
+			NewTerm("list of departments", command, after, before.DepartmentTerms(), after.DepartmentTerms())...)
+	}
+	return list
 }
 
-// ReplacedTerms warns if a value has replaced others that began after it.
-func ReplacedTerms(what string, before, after base.Terms) (list Sentences) {
+// NewTerm warns if a command's value has replaced others that began after it, or keeps a date that has yet to come.
+func NewTerm(what string, command *fsmpb.PutSettings, v *fsm.View, before, after base.Terms) (list Sentences) {
 	next := after.Latest()
+	list.addIf(command.FromMs == 0 && next.FromMs > v.Clock().WallMs,
+		"This %s is already set to apply from %s, and not before. To apply it earlier, enter it with a date.",
+		what, humanize.FormatTime(time.UnixMilli(next.FromMs).UTC()))
 	var dates []string
 	for _, x := range before {
 		if x.FromMs > next.FromMs && (x.Cents != next.Cents || x.Text != next.Text) {

@@ -21,6 +21,8 @@ const (
 	importWait = 30 * time.Second
 	// exportWait is how long a backup waits for an erasure to reach the node's files.
 	exportWait, exportPoll = 5 * time.Second, 100 * time.Millisecond
+
+	howToImport = "`licet cluster restore --history-only` takes what is missing later, also from another copy."
 )
 
 // History returns the history that belongs into a backup of a view. With closedOnly, it leaves out the files that still
@@ -49,7 +51,7 @@ func (a *Archive) receiveHistory(source io.Reader) (*history.Incoming, error) {
 		return nil, invalidBackup(err)
 	case isLocal:
 		fault := failure.Errorf(failure.StorageFailed, "Nothing was changed: the history was not stored: %v.", err)
-		fault.Advice = "Free some space on the leader's disk, or restore with --without-history."
+		fault.Advice = "Free some space on the leader's disk, or use `licet cluster restore --without-history`."
 		return nil, fault
 	}
 	return incoming, err
@@ -60,20 +62,19 @@ func (a *Archive) importHistory(ctx context.Context, incoming *history.Incoming,
 	view := a.core.View()
 	if !view.HasRule(rules.RebuildsContinueTheTrail) {
 		incoming.Discard()
-		return "The backup's history was left out. Run `licet cluster finalise`, and restore it with --history-only."
+		return "The backup's history was left out, because the upgrade is not finalised. " + howToImport
 	}
 	select {
 	case err := <-a.Trail.Import(incoming, past):
 		if err != nil {
-			return fmt.Sprintf("Some of the backup's history was not restored: %.1000v. "+
-				"Restore another copy of the backup with --history-only.", err)
+			return fmt.Sprintf("Some of the backup's history was not restored: %.1000v. %s", err, howToImport)
 		}
 	case <-ctx.Done():
 	case <-a.core.Ctx.Done():
-		return "The node has stopped before it had the history. Restore the backup again with --history-only."
+		return "The node has stopped before it had the history. " + howToImport
 	case <-time.After(importWait):
 		return fmt.Sprintf("Node %s is still checking the backup's history, and logs when it has finished. "+
-			"If the node stops before that, restore the backup again with --history-only.", a.core.Options.ID)
+			"A restart interrupts that. %s", a.core.Options.ID, howToImport)
 	}
 	if eraser, _ := view.EraserForHistoryOf(past); eraser == nil {
 		return "The cluster keeps its own audit trail, and has taken only the statistics from the backup. " +

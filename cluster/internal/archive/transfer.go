@@ -70,7 +70,7 @@ func (m *otherMembers) Inventories(ctx context.Context) map[string]*history.Inve
 	return inventories
 }
 
-func (m *otherMembers) Fetch(ctx context.Context, id string, entry uint64, days []time.Time) backup.History {
+func (m *otherMembers) Fetch(ctx context.Context, id string, wish history.Wish) backup.History {
 	return func(visit func(backup.HistoryFile) error) error {
 		member, _ := m.core.FindMember(id)
 		node, err := m.core.Peers.ClientAt(string(member.Address))
@@ -81,11 +81,13 @@ func (m *otherMembers) Fetch(ctx context.Context, id string, entry uint64, days 
 			peers.ClusterHeader, m.core.Identity.ClusterID()))
 		defer cancel()
 		in := &pieceReader{
-			request: &clusterpb.FetchHistoryRequest{Entry: entry, MaxBytes: minPieceBytes},
+			request: &clusterpb.FetchHistoryRequest{
+				Entry: wish.Entry, SnapshotFrom: wish.SnapshotFrom, MaxBytes: minPieceBytes,
+			},
 			fastest: math.MaxInt64, timeout: time.AfterFunc(pieceTimeout, cancel),
 		}
 		defer in.timeout.Stop()
-		for _, date := range days {
+		for _, date := range wish.Days {
 			in.request.DaysMs = append(in.request.DaysMs, date.UnixMilli())
 		}
 		if in.stream, err = node.FetchHistory(ctx); err != nil {
@@ -132,14 +134,14 @@ func (a *Archive) ServeFetchHistory(stream historyServer) error {
 	if err != nil {
 		return err
 	}
-	var days []time.Time
+	wish := history.Wish{Entry: request.Entry, SnapshotFrom: request.SnapshotFrom}
 	for _, ms := range request.DaysMs {
-		days = append(days, time.UnixMilli(ms))
+		wish.Days = append(wish.Days, time.UnixMilli(ms))
 	}
 	source, sink := io.Pipe()
 	var writing sync.WaitGroup
 	writing.Go(func() {
-		files := a.Trail.ExportPart(request.Entry, days, a.core.Pacer().Job(stream.Context()))
+		files := a.Trail.ExportPart(wish, a.core.Pacer().Job(stream.Context()))
 		sink.CloseWithError(backup.WriteHistory(sink, files))
 	})
 	defer writing.Wait()

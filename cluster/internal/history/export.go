@@ -49,12 +49,35 @@ func (k *Keeper) Export(ctx context.Context, v *fsm.View, closedOnly bool, yield
 	}
 }
 
-// ExportPart returns the statistics of some days and, unless entry is 0, the file with an entry, for another node.
-func (k *Keeper) ExportPart(entry uint64, days []time.Time, yield func() error) backup.History {
+// Wish is what a node asks another one for. Each field is optional.
+type Wish struct {
+	// Entry asks for the file with an audit entry, and SnapshotFrom for the first seat snapshot at or after one.
+	Entry, SnapshotFrom uint64
+	// Days asks for statistics.
+	Days []time.Time
+}
+
+// ExportPart returns the files that another node wishes for, as far as this one has them.
+func (k *Keeper) ExportPart(wish Wish, yield func() error) backup.History {
 	return func(visit func(backup.HistoryFile) error) error {
-		e := exporter{Keeper: k, visit: visit, yield: yield, upTo: min(entry, k.LastWrittenEntry())}
-		return e.export(auditfile.Gap{From: entry, To: e.upTo}, days)
+		e := exporter{Keeper: k, visit: visit, yield: yield, upTo: min(wish.Entry, k.LastWrittenEntry())}
+		if wish.SnapshotFrom == 0 {
+			return e.export(auditfile.Gap{From: wish.Entry, To: e.upTo}, wish.Days)
+		}
+		if snapshot, exists := firstSnapshotFrom(k.dir, wish.SnapshotFrom); exists {
+			return e.exportFile(snapshot.Path(), true)
+		}
+		return nil
 	}
+}
+
+func firstSnapshotFrom(dir string, seq uint64) (first audit.SeatSnapshot, exists bool) {
+	for _, snapshot := range audit.ListSeatSnapshots(dir) {
+		if snapshot.Seq >= seq {
+			return snapshot, true
+		}
+	}
+	return first, false
 }
 
 func inMemory(name string, content []byte) backup.HistoryFile {
@@ -85,11 +108,12 @@ func (e exporter) export(entries auditfile.Gap, days []time.Time) error {
 		if last < entries.From || f.FirstSeq > entries.To {
 			continue
 		}
-		// A snapshot belongs to the file with the entry after it.
-		belongsElsewhere := func(s audit.SeatSnapshot) bool { return s.Seq+1 < f.FirstSeq || s.Seq >= last }
-		if err := e.exportEntries(f, slices.DeleteFunc(slices.Clone(snapshots), belongsElsewhere)); err != nil {
+		own := func(s audit.SeatSnapshot) bool { return f.FirstSeq <= s.Seq+1 && s.Seq <= last }
+		others := func(s audit.SeatSnapshot) bool { return !own(s) }
+		if err := e.exportEntries(f, slices.DeleteFunc(slices.Clone(snapshots), others)); err != nil {
 			return err
 		}
+		snapshots = slices.DeleteFunc(snapshots, own) // one between two files goes with the first
 	}
 	for i, date := range days {
 		if err := e.exportFile(stats.DayPath(e.dir, date), i+1 < len(days)); err != nil {

@@ -27,6 +27,7 @@ const (
 	daysPerFetch = 100
 	// maxWaitingImports bounds the backups whose history waits on the disk.
 	maxWaitingImports = 2
+	maxBreaks         = 100
 )
 
 // Members gives the fetcher access to the other nodes.
@@ -34,7 +35,7 @@ type Members interface {
 	// Inventories returns each other member's latest inventory by id. It is nil if the member has sent none.
 	Inventories(ctx context.Context) map[string]*Inventory
 	// Fetch returns the result of a member's ExportPart.
-	Fetch(ctx context.Context, id string, entry uint64, days []time.Time) backup.History
+	Fetch(ctx context.Context, id string, wish Wish) backup.History
 }
 
 // intakeState is the state of the work that fills the gaps of the history.
@@ -44,14 +45,25 @@ type intakeState struct {
 	needsScan, isWoken atomic.Bool
 	arrivals           atomic.Uint64
 	imports            chan *Incoming
+	// breaks has the latest entries after which only a seat snapshot shows who has seats, such as those of restores.
+	breaks atomic.Pointer[[]uint64]
 
 	// The fields below belong to FetchMissing.
 	gaps auditfile.Ranges
+	// comparedUpTo has, for each member, the last of the breaks for which the node has seen its snapshot.
+	comparedUpTo map[string]uint64
 	// unwantedUpTo is the last entry that has expired, or for which there is no room.
 	unwantedUpTo uint64
 	// hasChanged is true if history has arrived since the last recount. earliestEntry is the time of its first entry.
 	hasChanged    bool
 	earliestEntry time.Time
+}
+
+// addBreak is called by the writer.
+func (s *intakeState) addBreak(seq uint64) {
+	list := *s.breaks.Load()
+	s.breaks.Store(new(append(slices.Clone(list[max(0, len(list)+1-maxBreaks):]), seq)))
+	s.isWoken.Store(true)
 }
 
 func (s *intakeState) note(entry time.Time) {
@@ -155,20 +167,34 @@ func (k *Keeper) fetchRound(ctx context.Context, node Node, members Members) err
 	return err
 }
 
-// fetchFrom gets all that the node lacks and one member has: the statistics, and then the entries, the newest first.
+// fetchFrom gets all that the node lacks and one member has, the newest first.
 func (k *Keeper) fetchFrom(ctx context.Context, node Node, members Members, id string, other *Inventory) error {
-	fetch := func(entry uint64, days []time.Time) error {
-		in, err := k.Receive(members.Fetch(ctx, id, entry, days))
+	fetch := func(wish Wish) error {
+		in, err := k.Receive(members.Fetch(ctx, id, wish))
 		if err != nil {
 			return err
 		}
 		defer in.Discard()
-		in.eraser = func(v *fsm.View) (*trail.Eraser, uint64) { return v.Eraser(other.erasedEntry), lastAuditEntryOf(v) }
-		return k.absorb(ctx, node, in)
+		in.eraser = func(v *fsm.View) (*trail.Eraser, uint64) {
+			return v.Eraser(other.erasedEntry), lastAuditEntryOf(v)
+		}
+		if wish.SnapshotFrom == 0 {
+			return k.absorb(ctx, node, in)
+		}
+		isCompared, err := k.absorbSnapshot(ctx, node, in, wish.SnapshotFrom)
+		if isCompared {
+			k.intake.comparedUpTo[id] = wish.SnapshotFrom
+		}
+		return err
 	}
 	var err error
+	for _, seq := range *k.intake.breaks.Load() {
+		if seq > k.intake.comparedUpTo[id] && err == nil {
+			err = fetch(Wish{SnapshotFrom: seq})
+		}
+	}
 	for days := range slices.Chunk(k.Inventory().wantedDays(other.statistics), daysPerFetch) {
-		err = cmp.Or(err, fetch(0, days))
+		err = cmp.Or(err, fetch(Wish{Days: days}))
 	}
 	// A file that is damaged on that member, or gone by now, ends its turn.
 	for tried := uint64(0); ; {
@@ -177,7 +203,7 @@ func (k *Keeper) fetchFrom(ctx context.Context, node Node, members Members, id s
 			return err
 		}
 		tried = wanted[len(wanted)-1].To
-		err = cmp.Or(err, fetch(tried, nil))
+		err = cmp.Or(err, fetch(Wish{Entry: tried}))
 	}
 }
 
@@ -254,9 +280,10 @@ func (k *Keeper) publishInventory(view *fsm.View) {
 		return
 	}
 	all := auditfile.Union(auditfile.Gap{From: list[0].FirstSeq, To: lastAuditEntryOf(view)})
-	k.intake.gaps = k.intake.gaps.Within(auditfile.Union(auditfile.Gap{From: list[0].FirstSeq, To: k.LastWrittenEntry()}))
+	k.intake.gaps = k.intake.gaps.Without(auditfile.Union(auditfile.Gap{To: list[0].FirstSeq - 1}))
 	x := &Inventory{
-		entries: all.Without(k.intake.gaps), gaps: k.wantedEntries(), inheritedEntry: view.InheritedTrail().GetLastRow(),
+		entries: all.Without(k.intake.gaps), gaps: k.wantedEntries(),
+		inheritedEntry: view.InheritedTrail().GetLastRow(),
 	}
 	if len(x.entries) == 0 {
 		return

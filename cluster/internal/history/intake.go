@@ -165,6 +165,28 @@ func (k *Keeper) absorbPack(ctx context.Context, node Node, in *Incoming, f audi
 	return nil
 }
 
+// absorbSnapshot takes another node's first seat snapshot after a break, if that is earlier than the node's own. A node
+// that learns of a restore late can't take one in time. It reports whether it could compare the two.
+func (k *Keeper) absorbSnapshot(ctx context.Context, node Node, in *Incoming, breakSeq uint64) (bool, error) {
+	theirs, exists := firstSnapshotFrom(in.dir, breakSeq)
+	if !exists || theirs.Seq > k.LastWrittenEntry() {
+		return false, nil
+	}
+	k.maintenance.mu.Lock()
+	defer k.maintenance.mu.Unlock()
+	if own, exists := firstSnapshotFrom(k.dir, breakSeq); exists && own.Seq <= theirs.Seq {
+		return true, nil
+	}
+	view, from := node.View(), k.timeOfEntryAfter(breakSeq-1)
+	eraser, _ := in.eraser(view)
+	k.intake.note(from)
+	err := k.recountFrom(from)
+	if err == nil {
+		err = k.newSplicer(view, in.dir, eraser, node.Pacer.Job(ctx)).Erasure.CopySnapshot(theirs, k.dir)
+	}
+	return err == nil, err
+}
+
 func (k *Keeper) newSplicer(view *fsm.View, workDir string, eraser *trail.Eraser, yield func() error) audit.Splicer {
 	// A key that is retired now has signed the older files. Only members and operators can send files.
 	keys := slices.Concat(view.SigningKeys(), view.RetiredKeys())
@@ -204,8 +226,7 @@ func (k *Keeper) insert(ctx context.Context, node Node, view *fsm.View, s audit.
 	return err
 }
 
-// noteUncounted records that the statistics must be counted again, unless they cover the time of a splice. A file has
-// the record, so that a crash can't leave them wrong.
+// noteUncounted records that the statistics must be counted again, unless they cover the time of a splice.
 func (k *Keeper) noteUncounted(splice *audit.Splice) error {
 	from, to := time.UnixMilli(splice.FirstEntryMs), time.UnixMilli(splice.LastEntryMs+1)
 	k.intake.note(from)
@@ -215,6 +236,11 @@ func (k *Keeper) noteUncounted(splice *audit.Splice) error {
 		len(report.Millis(from, to).Within(own.statistics)) > 0 {
 		return nil
 	}
+	return k.recountFrom(from)
+}
+
+// recountFrom has the statistics counted again from a time. It writes a file, so that a crash can't leave them wrong.
+func (k *Keeper) recountFrom(from time.Time) error {
 	if earlier, isSet := k.readRecountFile(); isSet && earlier.Before(from) {
 		return nil
 	}

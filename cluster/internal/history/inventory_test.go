@@ -39,7 +39,8 @@ func TestHistoryOnOneNodeOnly(t *testing.T) {
 		"nothing is known":       {replaced, []*Inventory{nil, ofAnotherTrail}, Amount{}, Amount{}},
 	} {
 		if onlyHere, fetching := x.own.Compare(x.others); onlyHere != x.onlyHere || fetching != x.fetching {
-			t.Errorf("%s: it alone has %v and lacks %v, want %v and %v", name, onlyHere, fetching, x.onlyHere, x.fetching)
+			t.Errorf("%s: it alone has %v and lacks %v, want %v and %v",
+				name, onlyHere, fetching, x.onlyHere, x.fetching)
 		}
 	}
 }

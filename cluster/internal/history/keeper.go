@@ -54,7 +54,7 @@ type Keeper struct {
 	// signingKey returns the signing key of a view, or nil if the node lacks it.
 	signingKey  func(*fsm.View) ed25519.PrivateKey
 	maintenance *maintenanceState
-	intake      intakeState
+	intake      *intakeState
 	// wasRebuilt is true if the files had made room for a backup's entries before the node started.
 	wasRebuilt bool
 
@@ -127,7 +127,12 @@ func openKeeper(o auditdir.Options, log hclog.Logger, fail func(error)) (*Keeper
 	state.stats.Index = &state.index
 	// OnDiscontinuity gets the number of an entry that ends a gap or restores a backup. Earlier entries then no longer
 	// show who holds seats, so maintenance must save a new snapshot of the seats.
-	o.OnDiscontinuity = state.seatSnapshotNeededAt.Store
+	intake := &intakeState{imports: make(chan *Incoming, maxWaitingImports), comparedUpTo: map[string]uint64{}}
+	intake.breaks.Store(new([]uint64))
+	o.OnDiscontinuity = func(seq uint64) {
+		state.seatSnapshotNeededAt.Store(seq)
+		intake.addBreak(seq)
+	}
 	if err := removeIncoming(o.Dir); err != nil {
 		return nil, fmt.Errorf("can't open the audit trail: %w", err)
 	}
@@ -151,7 +156,7 @@ func openKeeper(o auditdir.Options, log hclog.Logger, fail func(error)) (*Keeper
 		log:            log,
 		signingKey:     o.ErasureKey,
 		maintenance:    state,
-		intake:         intakeState{imports: make(chan *Incoming, maxWaitingImports)},
+		intake:         intake,
 		takenUpTo:      files.LastSeq(),
 		writtenUpTo:    files.LastSeq(),
 		rotateRequests: make(chan chan error),

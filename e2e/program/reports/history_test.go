@@ -14,6 +14,7 @@ import (
 
 	"github.com/licet/licet/e2e/company"
 	. "github.com/licet/licet/e2e/harness"
+	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/audit/auditdir"
 )
 
@@ -69,7 +70,8 @@ func (p *pastYears) rebuild(backups string) {
 	lost := p.Leader().MustStatus().Cluster
 	p.LoseAll()
 	p.StartAll()
-	p.licet(p.Leader(), fmt.Sprint("cluster restore ", backups, " --from ", lost, " --into ", p.Leader().MustStatus().Cluster))
+	leader := p.Leader()
+	p.licet(leader, fmt.Sprint("cluster restore ", backups, " --from ", lost, " --into ", leader.MustStatus().Cluster))
 }
 
 // R11, B7: whatever happens to the nodes, the prices and the people, a closed month's reports stay as they were.
@@ -84,10 +86,13 @@ func TestThePastSurvives(t *testing.T) {
 	p.StartAll()
 	leaver, product := history.Seats[0].User, history.Pools[0].Product
 	p.licet(p.Leader(), "settings price set "+product+" 4200")
-	period := fmt.Sprint(" --from ", thisMonth.AddDate(-2, 1, 0).Format(time.RFC3339), " --to ", thisMonth.Format(time.RFC3339))
+	p.licet(p.Leader(), "settings set departments=design,sales")
+	period := fmt.Sprint(" --from ", thisMonth.AddDate(-2, 1, 0).Format(time.RFC3339),
+		" --to ", thisMonth.Format(time.RFC3339))
 	p.questions = []string{"report usage --by month" + period, "report week" + period, "denials --summary" + period}
 	for _, months := range []int{1, 7, 23} {
-		p.questions = append(p.questions, "report seat-hours --month "+thisMonth.AddDate(0, -months, 0).Format("2006-01"))
+		month := thisMonth.AddDate(0, -months, 0).Format("2006-01")
+		p.questions = append(p.questions, "report seat-hours --month "+month)
 	}
 	p.answers = p.ask(p.Leader())
 	for line, answer := range p.answers {
@@ -101,7 +106,7 @@ func TestThePastSurvives(t *testing.T) {
 		p.wantThePast("replacing it", n)
 	}
 	p.licet(p.Leader(), "settings price set "+product+" 9000")
-	p.licet(p.Leader(), "settings set departments="+history.Seats[0].Group)
+	p.licet(p.Leader(), "settings set departments=design")
 	p.erase(leaver)
 	p.wantThePast("a new price, a reorganisation and an erasure", p.Follower())
 
@@ -147,6 +152,35 @@ func (p *pastYears) wantClosedFilesWrittenOnce(backups string) {
 	p.licet(p.Leader(), "cluster backup "+backups)
 	if len(before) < 365 || !slices.EqualFunc(before, files()[:len(before)], os.SameFile) {
 		p.T.Errorf("the second backup has written some of the %d closed files again", len(before))
+	}
+}
+
+// R11: a node that learns of a restore late counts the seats that were in use then as the others do.
+func TestLateNodeKnowsTheSeatsAfterARestore(t *testing.T) {
+	t.Parallel()
+	p := &pastYears{Cluster: StartCluster(t, Setup{})}
+	leader, late := p.Leader(), p.Follower()
+	p.licet(leader, "pool create rigs --resources 5")
+	p.licet(leader, "checkout rigs --user ci --client runner --count 3 --handle-file "+p.Path("job"))
+	restore := p.BackUp()
+	late.Stop()
+	restore()
+	snapshots := func(n *Node) []audit.SeatSnapshot { return audit.ListSeatSnapshots(auditdir.Directory(n.DataDir())) }
+	hasSnapshotOf := func(n *Node) func() error {
+		return func() error {
+			if own, first := snapshots(n), snapshots(leader); len(own) == 0 || own[0].Seq != first[0].Seq {
+				return fmt.Errorf("it has %v, and the leader %v", own, first)
+			}
+			return nil
+		}
+	}
+	Eventually(t, "the leader has saved the seats", hasSnapshotOf(leader))
+	p.licet(leader, "checkin --handle-file "+p.Path("job"))
+	late.Start()
+	Eventually(t, "the late node has the seats as they were at the restore", hasSnapshotOf(late))
+	sessions := func(n *Node) string { return strings.SplitN(p.licet(n, "report sessions -o csv"), "\n", 3)[1] }
+	if got, want := sessions(late), sessions(leader); got != want {
+		t.Errorf("the late node has the session %s, want %s", got, want)
 	}
 }
 

@@ -13,7 +13,7 @@ func TestOutcomes(t *testing.T) {
 	kept := func(index uint64, position uint32, original []byte) string {
 		t.Helper()
 		w, err := trail.WriteFromProto(&fsmpb.WriteRecord{
-			Index: index, Position: position, Fingerprint: hash, Chain: hash, Original: original,
+			Seq: 1, Index: index, Position: position, Fingerprint: hash, Chain: hash, Original: original,
 		})
 		if err != nil {
 			t.Fatal(err)

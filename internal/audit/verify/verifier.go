@@ -26,7 +26,8 @@ func Check(dir string, keys []ed25519.PublicKey) (*Report, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &verifier{Dir: dir, keys: keys, deletion: auditdir.ReadDeletionCheckpoint(dir), yield: func() error { return nil }}
+	v := &verifier{Dir: dir, keys: keys, deletion: auditdir.ReadDeletionCheckpoint(dir)}
+	v.yield = func() error { return nil }
 	for _, f := range damaged {
 		v.DamagedCopies = append(v.DamagedCopies, filepath.Base(f.Path))
 	}

@@ -56,7 +56,7 @@ func CheckHistory(members []member) (findings []Finding) {
 			findings = append(findings, Finding{
 				"history",
 				fmt.Sprintf("only %s has %s", m.ID, DescribeHistory(history.OnlyHere)),
-				"Keep " + m.ID + " running until the other nodes have fetched that history. If they don't, see their logs.",
+				"Keep " + m.ID + " running until the others have fetched it. If they don't, see their logs.",
 			})
 		}
 		if history.Fetching != nil {
@@ -71,7 +71,8 @@ func CheckHistory(members []member) (findings []Finding) {
 func DescribeHistory(amount *apiv1.HistoryAmount) string {
 	var parts []string
 	if amount.Entries > 0 {
-		parts = append(parts, fmt.Sprint(amount.Entries, " audit ", humanize.PluralWord(amount.Entries, "entry", "entries")))
+		noun := humanize.PluralWord(amount.Entries, "entry", "entries")
+		parts = append(parts, fmt.Sprint(amount.Entries, " audit ", noun))
 	}
 	if amount.Hours > 0 {
 		parts = append(parts, humanize.Plural(amount.Hours, "hour")+" of statistics")

@@ -27,7 +27,8 @@ func Backup() *cli.Command {
 		Flags: command.ReadFlags(
 			command.BoolFlag("with-signing-key",
 				"include the cluster's private signing key; only operators may do this, and the audit trail records it"),
-			command.BoolFlag("without-history", "leave out the audit trail and the statistics, which may take gigabytes")),
+			command.BoolFlag("without-history",
+				"leave out the audit trail and the statistics, which may take gigabytes")),
 		About: "The cluster keeps running during the backup. licet verifies the backup before it replaces an\n" +
 			"older FILE, and never replaces a backup of another cluster. Only you can read the file.\n" +
 			"If FILE is a directory, licet keeps several generations of backups there, as nodes do. They\n" +

@@ -6,11 +6,14 @@ import (
 	"cmp"
 	"crypto/ed25519"
 	"errors"
+	"fmt"
 	"io"
 	"math"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -127,7 +130,7 @@ func restoreBackup(s *command.Session) error {
 
 // noteRestoreEffects says what a restore changes and loses.
 func noteRestoreEffects(s *command.Session, restored apiv1.Restored) {
-	for _, line := range noun.DescribeRestore(restored, noun.DescribeChange) {
+	for _, line := range noun.DescribeRestore(restored, describeRestoredChange) {
 		s.Note("%s", line)
 	}
 	if risks := restored.AtRisk; risks != nil {
@@ -139,6 +142,16 @@ func noteRestoreEffects(s *command.Session, restored apiv1.Restored) {
 	if restored.Warnings != nil {
 		s.PrintWarnings(*restored.Warnings)
 	}
+}
+
+// describeRestoredChange shows a price as the user would enter it, and not in cents.
+func describeRestoredChange(c apiv1.AuditChange) string {
+	for _, value := range []*string{&c.Before, &c.After} {
+		if cents, err := strconv.ParseUint(*value, 10, 64); err == nil && strings.HasPrefix(c.Field, "prices.") {
+			*value = fmt.Sprintf("%d.%02d", cents/100, cents%100)
+		}
+	}
+	return noun.DescribeChange(c)
 }
 
 // expectedOrigin returns the id of the cluster that the user expects a backup to be from, or "" if they have named
