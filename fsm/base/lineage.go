@@ -75,7 +75,9 @@ func (t *Tables) HasKnownToken(cluster string, id uint64) bool {
 
 // LineageAfterRecovery returns the lineage of a recovered state, whose token ids continue above afterToken.
 func (t *Tables) LineageAfterRecovery(afterToken uint64) *fsmpb.Lineage {
-	return &fsmpb.Lineage{Ancestors: newestBranches(t.branches()), AfterToken: afterToken, Inherited: t.InheritedTrail()}
+	return &fsmpb.Lineage{
+		Ancestors: newestBranches(t.branches()), AfterToken: afterToken, Inherited: t.InheritedTrail(),
+	}
 }
 
 // LineageAfterRestoring returns the state's lineage once it has restored a backup that it doesn't descend from. Its
