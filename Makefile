@@ -357,9 +357,12 @@ browser: suite/browser
 languages: suite/languages
 	cd e2e/languages && $(SUITE) $(TESTFLAGS)
 
-## play two years of a vendor's sales and chores against a program of the first day; needs Linux
+## play two years of a vendor's sales and chores against a program of the first day, and replace and
+## rebuild a cluster with two years of history; needs Linux
 years: suite/years
 	cd e2e/years && $(SUITE) -test.timeout 45m $(TESTFLAGS)
+	go test -count 1 -timeout $(TIMEOUT) -run '^TestThePastSurvives$$' ./e2e/program/reports \
+		-program '$(CURDIR)/licet' -months 24
 
 ## retake the screenshots in docs; needs chromium
 console-picture: suite/browser

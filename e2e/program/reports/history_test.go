@@ -2,6 +2,7 @@ package reports
 
 import (
 	"errors"
+	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -18,7 +19,9 @@ import (
 	"github.com/licet/licet/internal/audit/auditdir"
 )
 
-// pastYears is a company of three nodes with two years of history.
+var pastMonths = flag.Int("months", 2, "TestThePastSurvives plays this many months; `make years` plays 24")
+
+// pastYears is a company of three nodes with a history.
 type pastYears struct {
 	*Cluster
 	// questions are the reports of the closed months, and answers what they said at first.
@@ -43,7 +46,7 @@ func (p *pastYears) ask(n *Node) map[string]string {
 func (p *pastYears) wantThePast(after string, nodes ...*Node) {
 	p.T.Helper()
 	for _, n := range nodes {
-		err := PollEach(time.Second, 3*time.Minute, func() error {
+		err := PollEach(time.Second, 5*time.Minute, func() error {
 			gaps, err := auditdir.FindGaps(auditdir.Directory(n.DataDir()))
 			if len(gaps) > 0 || strings.Contains(p.licet(n, "report usage --by month -o json"), "fetching") {
 				return fmt.Errorf("it lacks %v", gaps)
@@ -81,16 +84,16 @@ func TestThePastSurvives(t *testing.T) {
 	thisMonth := time.Now().UTC().AddDate(0, 0, 1-time.Now().UTC().Day()).Truncate(24 * time.Hour)
 	history := p.Fill(company.Options{
 		Size: company.Size{People: 12, Vendors: 3, Products: 6, Pools: 12},
-		From: thisMonth.AddDate(-2, 0, 0), Until: time.Now(), Model: true, Record: true,
+		From: thisMonth.AddDate(0, -*pastMonths, 0), Until: time.Now(), Model: true, Record: true,
 	})
 	p.StartAll()
 	leaver, product := history.Seats[0].User, history.Pools[0].Product
 	p.licet(p.Leader(), "settings price set "+product+" 4200")
 	p.licet(p.Leader(), "settings set departments=design,sales")
-	period := fmt.Sprint(" --from ", thisMonth.AddDate(-2, 1, 0).Format(time.RFC3339),
+	period := fmt.Sprint(" --from ", thisMonth.AddDate(0, 1-*pastMonths, 0).Format(time.RFC3339),
 		" --to ", thisMonth.Format(time.RFC3339))
 	p.questions = []string{"report usage --by month" + period, "report week" + period, "denials --summary" + period}
-	for _, months := range []int{1, 7, 23} {
+	for _, months := range []int{1, *pastMonths / 2, *pastMonths - 1} {
 		month := thisMonth.AddDate(0, -months, 0).Format("2006-01")
 		p.questions = append(p.questions, "report seat-hours --month "+month)
 	}
@@ -150,7 +153,7 @@ func (p *pastYears) wantClosedFilesWrittenOnce(backups string) {
 	}
 	before := files()
 	p.licet(p.Leader(), "cluster backup "+backups)
-	if len(before) < 365 || !slices.EqualFunc(before, files()[:len(before)], os.SameFile) {
+	if len(before) < 20**pastMonths || !slices.EqualFunc(before, files()[:len(before)], os.SameFile) {
 		p.T.Errorf("the second backup has written some of the %d closed files again", len(before))
 	}
 }
