@@ -54,7 +54,7 @@ func TestEarlierPriceCoversThePast(t *testing.T) {
 func TestPricesOutlastRestores(t *testing.T) {
 	r := NewReplica(t)
 	r.Must(fsm.BodyOf(&fsmpb.AdoptRules{Rules: rules.Newest}))
-	hour := func(n time.Duration) int64 { return Epoch.Add(n * time.Hour).UnixMilli() }
+	hour := func(n int) int64 { return Epoch.Add(time.Duration(n) * time.Hour).UnixMilli() }
 	r.Must(PriceBody("cad", 1))
 	older := SnapshotBytes(t, r.State.View())
 	r.Now = time.UnixMilli(hour(1))

@@ -59,21 +59,7 @@ func (r *reportRun) answerSeatHours() error {
 	b := &bill{reportRun: r, seatMs: map[chargeKey]float64{}, spellings: map[string]string{}}
 	b.departments = departments{"*"}
 	asked := r.question.Span // reading may move its start
-	var err error
-	switch {
-	case b.isBySite():
-		// The hourly statistics know each pool's site, and are kept longer than the audit entries.
-		err = b.visitHours(stats.PerPoolProduct, func(hour *stats.Hour) {
-			if hour.SeatMs > 0 {
-				b.seatMs[chargeKey{payer: hour.Site, pool: hour.Pool, product: hour.Product}] += float64(hour.SeatMs)
-			}
-		})
-	case r.question.GroupBy == "department" && !r.askedByCustomer(): // the setting isn't about a customer's groups
-		err = b.addByDepartment()
-	default:
-		err = r.withDayReader(dayrecord.SeatTimePage, b.addFromDayRecords)
-	}
-	if err != nil {
+	if err := b.addSeatTime(); err != nil {
 		return err
 	}
 	if len(b.seatMs) > stats.MaxPoints {
@@ -105,6 +91,21 @@ func (r *reportRun) answerSeatHours() error {
 		r.notef("nobody used the product %s in this period", r.question.Product)
 	}
 	return err
+}
+
+func (b *bill) addSeatTime() error {
+	switch {
+	case b.isBySite():
+		// The hourly statistics know each pool's site, and are kept longer than the audit entries.
+		return b.visitHours(stats.PerPoolProduct, func(hour *stats.Hour) {
+			if hour.SeatMs > 0 {
+				b.seatMs[chargeKey{payer: hour.Site, pool: hour.Pool, product: hour.Product}] += float64(hour.SeatMs)
+			}
+		})
+	case b.question.GroupBy == "department" && !b.askedByCustomer(): // the setting isn't about a customer's groups
+		return b.addByDepartment()
+	}
+	return b.withDayReader(dayrecord.SeatTimePage, b.addFromDayRecords)
 }
 
 // noteShorterPeriod keeps a reader from booking the costs of a part of their period as those of the whole.

@@ -1,7 +1,6 @@
 package archive
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -154,9 +153,11 @@ func (a *Archive) ServeFetchHistory(stream historyServer) error {
 		} else if err != nil && !errors.Is(err, io.ErrUnexpectedEOF) {
 			return err
 		}
-		sendErr := stream.Send(&clusterpb.FetchHistoryReply{Data: piece[:n]})
-		if request, err = stream.Recv(); cmp.Or(sendErr, err) != nil {
-			return cmp.Or(sendErr, err)
+		if err := stream.Send(&clusterpb.FetchHistoryReply{Data: piece[:n]}); err != nil {
+			return err
+		}
+		if request, err = stream.Recv(); err != nil {
+			return err
 		}
 	}
 }

@@ -232,7 +232,7 @@ func (k *Keeper) noteUncounted(splice *audit.Splice) error {
 	k.intake.note(from)
 	own := k.Inventory()
 	uncounted := report.Millis(from, to).Without(own.statistics)
-	if to.Before(own.countsFrom) && uncounted.Count() <= uint64(tolerance.Milliseconds()) &&
+	if to.Before(own.countsFrom) && uncounted.Count() <= toleranceMs &&
 		len(report.Millis(from, to).Within(own.statistics)) > 0 {
 		return nil
 	}

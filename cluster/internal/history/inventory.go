@@ -11,10 +11,11 @@ import (
 )
 
 const (
-	day = 24 * time.Hour
-	// tolerance is the difference between two nodes' statistics that doesn't count. After a restore, each node takes
-	// its seat snapshot at a slightly different time.
-	tolerance = time.Minute
+	day    = 24 * time.Hour
+	hourMs = 3_600_000
+	// toleranceMs is the difference between two nodes' statistics that doesn't count. After a restore, each node
+	// takes its seat snapshot at a slightly different time.
+	toleranceMs = 60_000
 )
 
 // Inventory says which history a node has. It is immutable.
@@ -70,7 +71,7 @@ func timeOf(ms uint64) time.Time { return time.UnixMilli(int64(min(ms, math.MaxI
 func (x *Inventory) gain(date time.Time, other auditfile.Ranges) uint64 {
 	counted := report.Millis(date, date.Add(day)).Within(report.Millis(date, x.countsFrom))
 	own, theirs := counted.Within(x.statistics).Count(), counted.Within(other).Count()
-	if theirs <= own+uint64(tolerance.Milliseconds()) {
+	if theirs <= own+toleranceMs {
 		return 0
 	}
 	return theirs - own
@@ -93,11 +94,6 @@ func (x *Inventory) wantedDays(other auditfile.Ranges) (days []time.Time) {
 
 // Amount is some history.
 type Amount struct{ Entries, Hours uint64 }
-
-func hoursOf(ms uint64) uint64 {
-	hourMs := uint64(time.Hour.Milliseconds())
-	return (ms + hourMs - 1) / hourMs
-}
 
 // Compare returns what none of the other nodes has of this node's history, and what it can still get from them. An
 // inventory that is nil, or of another trail, says nothing.
@@ -130,5 +126,5 @@ func (x *Inventory) canGetFrom(other *Inventory) Amount {
 	for _, date := range x.wantedDays(other.statistics) {
 		ms += x.gain(date, other.statistics)
 	}
-	return Amount{Entries: x.gaps.Without(x.entries).Within(other.entries).Count(), Hours: hoursOf(ms)}
+	return Amount{Entries: x.gaps.Without(x.entries).Within(other.entries).Count(), Hours: (ms + hourMs - 1) / hourMs}
 }

@@ -3,14 +3,10 @@ package server
 import (
 	"os"
 	"path/filepath"
-	"runtime"
 	"testing"
 )
 
 func TestCopyCommandGetsEachClosedFileOnce(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("nodes don't run on Windows")
-	}
 	log := filepath.Join(t.TempDir(), "log")
 	command := `[ "$1" != c ] && printf %s "$1" >>` + log
 	sent, err := sendClosedFiles(t.Context(), command, map[string]string{"a": "1", "b": "1", "c": "1", "d": "1"}, nil)

@@ -105,7 +105,7 @@ func downloadAndVerifyBackup(
 	var verifying sync.WaitGroup
 	verifying.Go(func() {
 		verified, verifyErr = copyBackup(sink, source, dir)
-		source.CloseWithError(verifyErr) // ends the download
+		_ = source.CloseWithError(verifyErr) // it ends the download, and never fails
 	})
 	progress := s.NewByteProgress("backup", 0)
 	download := func(c *client.Client, o []client.ReadOption) (*client.Answer[struct{}], error) {
