@@ -82,7 +82,8 @@ func Workbook(notes []string, tables ...Table) ([]byte, error) {
 		b.addTable(table)
 	}
 
-	if notes = slices.Concat(notes, b.notes); len(notes) > 0 {
+	notes = slices.Concat(notes, b.notes)
+	if len(notes) > 0 {
 		b.addTable(TextTable(notesSheet, slices.Collect(slices.Chunk(slices.Insert(notes, 0, "NOTE"), 1))))
 	}
 	if len(b.longCells) > 0 {

@@ -221,7 +221,8 @@ func (b *backupScheduler) writeBackup(
 	var historyErr error
 	err := writeAndVerify(temporary, node, v, func(w io.Writer) error {
 		var history backup.History
-		if history, historyErr = node.BackupHistory(ctx, v, false); history != nil {
+		history, historyErr = node.BackupHistory(ctx, v, false)
+		if history != nil {
 			store := backup.Store{Dir: dir, Cluster: v.ClusterID(), Node: node.ID()}
 			historyErr = backup.WriteHistory(w, store.Absorb(history.WhileRoomIn(dir, freeSpace)))
 		}
