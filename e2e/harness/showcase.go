@@ -91,6 +91,8 @@ var ReadingCommands = lines(`
 	report idle
 	report idle --all
 	report forecast
+	report sessions --product cad
+	report named-users
 	report what-if --pool cad-lyon
 	report recommend
 	report recommend --details

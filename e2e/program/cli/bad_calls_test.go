@@ -140,8 +140,10 @@ var badCalls = map[string][]badCall{
 		{2, "--pool a --seats 1,2,3,4,5,6,7,8,9,10"},
 		{4, "--pool nobody"},
 	},
-	"report recommend": {{2, "x"}, {2, "--pool a"}, {2, "--product a/b"}},
-	"report week":      {{2, "x"}, {2, "--zone Paris"}, {2, "--zone Local"}},
+	"report recommend":   {{2, "x"}, {2, "--pool a"}, {2, "--product a/b"}},
+	"report week":        {{2, "x"}, {2, "--zone Paris"}, {2, "--zone Local"}},
+	"report sessions":    {{2, "x"}, {2, "--product a/b"}, {2, "--from never"}},
+	"report named-users": {{2, "x"}, {2, "--colour"}},
 	"report logs": {
 		{2, ""},
 		{2, "@nowhere"},
