@@ -8,6 +8,9 @@ import (
 	reports "github.com/licet/licet/internal/report"
 )
 
+// screenSessions is how many sessions a terminal shows.
+const screenSessions = 20
+
 func sessionsCommand() *cli.Command {
 	return command.Verb{
 		Name:  "sessions",
@@ -29,6 +32,11 @@ func reportSessions(s *command.Session, _ reports.Question, report *reports.Answ
 			p.AddSheets(notes, tables...)
 		case p.Spreadsheet:
 			p.AddSheets(nil, tables[0])
+		case p.AtTerminal() && len(report.Sessions) > screenSessions:
+			p.Table(reportnoun.Sessions(report).List(report.Sessions[len(report.Sessions)-screenSessions:]))
+			p.Gap()
+			p.Line("These are the last %d of %d sessions. A file has them all: add -o sessions.xlsx.",
+				screenSessions, len(report.Sessions))
 		default:
 			p.Table(reportnoun.Sessions(report).List(report.Sessions))
 		}
