@@ -142,7 +142,8 @@ func TestFiguresAgree(t *testing.T) {
 	}
 	// The kept verdicts must not outlast the target and the price.
 	page.Reads("/products", "costs ")
-	c.On(n, "settings", "set", "missed_per_thousand=20", "currency=CHF")
+	c.On(n, "settings", "set", "missed_per_thousand=20")
+	c.On(n, "settings", "set", "currency=CHF", "--from", "2020-01-01") // also for last month
 	c.On(n, "settings", "price", "set", "render", "1000,5")
 	says("render,first,1000.50,CHF", "settings", "price", "list", "-o", "csv")
 	a.Product = "render"
