@@ -37,8 +37,9 @@ func VendorAuditPage(req *web.Request) (*ui.Page, error) {
 	table.Footnote = formatNotes(query.notes)
 	for _, point := range answer.Points {
 		table.AddRow(point.Product, point.From.Format("Jan 2006"), point.Peak)
-		product.Options = slices.Compact(append(product.Options, point.Product))
+		product.Options = append(product.Options, point.Product)
 	}
+	product.Options = slices.Compact(product.Options)
 	if len(answer.Points) > 0 {
 		page.Actions = ui.LinkTo("Download as a spreadsheet", req.URLWith("download", "true"))
 	}
