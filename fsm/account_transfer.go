@@ -10,7 +10,7 @@ func (s *State) transferAccounts(cmd *fsmpb.TransferAccounts) (fsmpb.Result, *fs
 	before := s.View()
 	result, refusal := s.accounts().TransferAccounts(cmd)
 	if refusal != nil {
-		s.tables = before.tables
+		s.copyFrom(&before.tables)
 	}
 	return result, refusal
 }

@@ -15,18 +15,18 @@ import (
 // maintain them. Instead a reader follows the changes from view to view, and keeps an agenda of what to work out again.
 
 // trackChanges prepares the tables that readers follow.
-func (t *tables) trackChanges() {
-	store.Track(&t.ContractTable.Rows)
-	store.Track(&t.CustomerTable.Rows)
-	store.Track(&t.SiteQuotaTable.Rows)
-	store.Track(&t.PoolTable.Rows)
-	t.TrackUses()
-	store.Track(&t.TicketTable.Rows)
-	store.Track(&t.ShortageTable.Rows)
-	store.Track(&t.InstanceTable.Rows)
-	store.Track(&t.AccountCounts)
-	store.Track(&t.TokenTable.Rows)
-	store.Track(&t.sentNotices.Rows)
+func (s *State) trackChanges() {
+	store.Track(&s.ContractTable.Rows)
+	store.Track(&s.CustomerTable.Rows)
+	store.Track(&s.SiteQuotaTable.Rows)
+	store.Track(&s.PoolTable.Rows)
+	s.pools().TrackUses()
+	store.Track(&s.TicketTable.Rows)
+	store.Track(&s.ShortageTable.Rows)
+	store.Track(&s.InstanceTable.Rows)
+	store.Track(&s.AccountCounts)
+	store.Track(&s.TokenTable.Rows)
+	store.Track(&s.sentNotices.Rows)
 }
 
 // contractFollower finds the contracts that changes have touched. Checkouts, renewals and check-ins touch none.
@@ -122,8 +122,9 @@ func firstAfter(nowMs int64, times ...int64) int64 {
 
 // agenda holds keys, each with the wall time at which it is due. The zero value is empty.
 type agenda[K cmp.Ordered] struct {
-	dueMs map[K]int64
-	order store.Index[agendaEntry[K]]
+	dueMs  map[K]int64
+	order  store.Index[agendaEntry[K]]
+	writer store.Writer
 }
 
 type agendaEntry[K cmp.Ordered] struct {
@@ -143,11 +144,11 @@ func (a *agenda[K]) add(key K, ms int64) {
 	}
 	if a.dueMs == nil {
 		a.dueMs = map[K]int64{}
-		store.DerivedIndex("agenda", &a.order, agendaEntry[K].less).Clear()
+		a.order = store.NewIndex(agendaEntry[K].less)
 	}
 
-	a.order.Keys.Delete(agendaEntry[K]{oldMs, key})
-	a.order.Keys.Set(agendaEntry[K]{ms, key})
+	a.writer.UpdateIndex(&a.order, store.Remove, agendaEntry[K]{oldMs, key})
+	a.writer.UpdateIndex(&a.order, store.Add, agendaEntry[K]{ms, key})
 	a.dueMs[key] = ms
 }
 
@@ -158,7 +159,7 @@ func (a *agenda[K]) takeDue(nowMs int64, limit int) (keys []K) {
 		if first.ms > nowMs {
 			break
 		}
-		a.order.Keys.PopMin()
+		a.writer.UpdateIndex(&a.order, store.Remove, first)
 		delete(a.dueMs, first.key)
 		keys = append(keys, first.key)
 	}

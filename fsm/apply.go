@@ -200,7 +200,7 @@ func (s *State) execute(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 	}
 	// A refused command must not raise the rules revision, so undo adoptRules.
 	if beforeMigration != nil {
-		s.tables = beforeMigration.tables
+		s.copyFrom(&beforeMigration.tables)
 		// The migration's changes to seats and pools are undone too, so the outcome must not report them.
 		o.SeatChanges = nil
 		o.Followed = nil

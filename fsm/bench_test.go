@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/store"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -45,8 +46,8 @@ func benchView(b *testing.B, n int) *fsm.View {
 		if err != nil {
 			b.Fatal(err)
 		}
-		s.ContractTable.Set(&s.Checksum, contract.Doc.ID, contract)
-		s.IndexContract(store.Add, contract)
+		s.SetRow(&s.ContractTable, contract.Doc.ID, contract)
+		contracts.NewState(s.ContractTables(), &s.Current).IndexContract(store.Add, contract)
 	}
 	for i := range n {
 		x := &accounts.Instance{
@@ -54,8 +55,8 @@ func benchView(b *testing.B, n int) *fsm.View {
 			Allocation: base.Quantities{{Name: "primary", N: 15}}, KeyRevisionOffset: 1, CreatedMs: Epoch.UnixMilli(),
 			KeepsOwnAccounts: true, Active: base.Quantities{{Name: "primary", N: 12}},
 		}
-		s.InstanceTable.Set(&s.Checksum, x.Serial, x)
-		s.IndexInstance(x)
+		s.SetRow(&s.InstanceTable, x.Serial, x)
+		accounts.NewState(s.AccountTables(), &s.Current).IndexInstance(x)
 	}
 	s.Counters.LastSerial = uint64(n)
 	benchViews[n] = s.View()

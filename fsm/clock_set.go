@@ -41,10 +41,10 @@ func (s *State) redateRows() {
 	}
 
 	// Forget the expiry notifications that the wrong clock has triggered, so that they go out again when due.
-	store.DeleteRows(&s.Checksum, s.sentNotices, func(x *sentNotice) bool { return x.SentMs > now && x.EndMs != 0 })
+	s.DeleteRows(&s.sentNotices, func(x *sentNotice) bool { return x.SentMs > now && x.EndMs != 0 })
 	redate(s, s.sentNotices, nil, func(x *sentNotice) []*int64 { return []*int64{&x.SentMs} })
 	s.usage().DropDenials(func(d *usage.Denial) bool { return max(d.LastMs, d.ServedMs) > now })
-	store.DeleteRows(&s.Checksum, s.ShortageTable, func(x *usage.ProductShortage) bool {
+	s.DeleteRows(&s.ShortageTable, func(x *usage.ProductShortage) bool {
 		return max(x.LastMs, x.NotifiedMs) > now
 	})
 	// Discard unfinished uploads: lists of accounts with a future date, and the parts of a backup.
@@ -125,7 +125,7 @@ func redate[K cmp.Ordered, T any, R interface {
 		if put != nil {
 			put(next)
 		} else {
-			t.Set(&s.Checksum, keys[i], next)
+			s.SetRow(&t, keys[i], next)
 		}
 	}
 }
@@ -145,8 +145,8 @@ func (s *State) mergeFutureUsage() {
 		}
 		merged.HighWater = max(merged.HighWater, row.HighWater)
 		merged.Denials = merged.Denials.Plus(row.Denials)
-		s.UsageTable.Set(&s.Checksum, merged.Key(), merged)
-		s.IndexUsage(store.Add, merged)
+		s.SetRow(&s.UsageTable, merged.Key(), merged)
+		s.usage().IndexUsage(store.Add, merged)
 	}
 	s.Counters.UsageFromHour = min(s.Counters.UsageFromHour, hour)
 }
@@ -162,7 +162,7 @@ func (s *State) mergeFutureMeters() (months []int64) {
 			s.mergeMeterIntoMonth(meter, month)
 		case meter.Month == month && meter.CountedMs > s.Now.WallMs:
 			// The month is right, but the meter has counted seat hours beyond the present.
-			s.MeterTable.Set(&s.Checksum, meter.Key(), s.usage().RewindMeter(meter))
+			s.SetRow(&s.MeterTable, meter.Key(), s.usage().RewindMeter(meter))
 		}
 	}
 	return lists.SortedSet(months)
@@ -170,7 +170,7 @@ func (s *State) mergeFutureMeters() (months []int64) {
 
 // mergeMeterIntoMonth deletes the meter of a future month, and carries its peaks over to the current month's meter.
 func (s *State) mergeMeterIntoMonth(future *usage.Meter, month int64) {
-	s.MeterTable.Delete(&s.Checksum, future.Key())
+	s.DeleteRow(&s.MeterTable, future.Key())
 	merged := &usage.Meter{
 		Contract: future.Contract,
 		Product:  future.Product,
@@ -186,7 +186,7 @@ func (s *State) mergeMeterIntoMonth(future *usage.Meter, month int64) {
 	// The time of a future month never passed, so its seat hours are dropped. Instead, count up to the present the
 	// seats that were in use when that month began (Open).
 	s.CountSeatTime(merged, future.Open, s.Now.WallMs)
-	s.MeterTable.Set(&s.Checksum, merged.Key(), merged)
+	s.SetRow(&s.MeterTable, merged.Key(), merged)
 }
 
 // SetClock lets an operator correct the cluster's time. Suppose that in June 2026 the leader's clock jumps to June
@@ -241,7 +241,7 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 	s.Now = base.Clock{WallMs: toMs, PauseMs: toMs - wrongClock.LeaseMs()}
 	setback := &fsmpb.ClockSetback{FromMs: wrongClock.WallMs, ToMs: toMs, Months: s.mergeFutureMeters()}
 	s.mergeFutureUsage()
-	s.ClearCachedPeaks()
+	s.pools().ClearCachedPeaks()
 	s.redateRows()
 	s.reopenPools()
 	result := &fsmpb.ClockSet{FromMs: wrongClock.WallMs, ToMs: toMs}
@@ -372,8 +372,8 @@ func (s *State) reopenPools() {
 			continue
 		}
 		p := s.seats().SetEnded(old, false)
-		s.Deadlines.Keys.Set(pools.PoolDeadline(p))
-		s.UpdateEndingPools(p)
+		s.UpdateIndex(&s.Deadlines, store.Add, pools.PoolDeadline(p))
+		s.seats().UpdateEndingPools(p)
 		// Add the waiting requests that accept any pool to this pool's queue, and then offer them its free seats.
 		s.seats().WidenQueues(p.Contract, map[uint64]bool{})
 		s.seats().WakePool(p)

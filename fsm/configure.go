@@ -134,7 +134,7 @@ func (c *configurer) attempt(newQuotasLast bool) *fsmpb.Refusal {
 		func() *fsmpb.Refusal { return c.prune(defined, pruneLast) },
 	} {
 		if refusal := stage(); refusal != nil {
-			c.tables = before.tables
+			c.copyFrom(&before.tables)
 			where := refusals.New("", "object", c.current.list, "position", uint64(c.current.index+1))
 			refusal.Facts = append(refusal.Facts, where.Facts...)
 			return refusal
@@ -155,9 +155,9 @@ func forEach[T any](c *configurer, list string, objects []T, steps func(T) *fsmp
 
 // step applies a single command to the current object. An update that changes nothing leaves no trace.
 func (c *configurer) step(action string, command store.Message) *fsmpb.Refusal {
-	before := c.Checksum.Lanes
+	before := c.Checksum
 	o := c.try(command)
-	if o.Refusal != nil || action == ActionUpdate && c.Checksum.Lanes == before {
+	if o.Refusal != nil || action == ActionUpdate && c.Checksum == before {
 		return o.Refusal
 	}
 

@@ -36,9 +36,7 @@ type appliedObject struct {
 }
 
 // Message implements store.Row.
-func (x *appliedObject) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindApplied, x.AppliedRecord
-}
+func (x *appliedObject) Message(*store.Encoder) store.Message { return x.AppliedRecord }
 
 // String returns the key of the object's row. A deleted group may be created again in another case.
 func (k objectKey) String() string {
@@ -49,7 +47,7 @@ func (k objectKey) String() string {
 }
 
 func (s *State) setApplied(r *fsmpb.AppliedRecord) {
-	s.applied.Set(&s.Checksum, keyOf(r.Object).String(), &appliedObject{AppliedRecord: r})
+	s.SetRow(&s.applied, keyOf(r.Object).String(), &appliedObject{AppliedRecord: r})
 }
 
 // objectRevision returns a checksum of what files can say about an object, or 0 if it is not in the configuration.
@@ -165,7 +163,7 @@ func (c *configurer) rememberObjects() {
 
 	// Only an operator's pruning shows that no file has a deleted object any more.
 	if c.cmd.Prune && c.request.Site == "" || c.applied.Len() > maxApplied {
-		store.DeleteRows(&c.Checksum, c.applied, func(x *appliedObject) bool {
+		c.DeleteRows(&c.applied, func(x *appliedObject) bool {
 			return x.Object.GetKind() != objectSource && c.objectRevision(keyOf(x.Object)) == 0
 		})
 	}

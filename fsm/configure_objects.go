@@ -77,7 +77,7 @@ func (c *configurer) putPools() *fsmpb.Refusal {
 			return !put.Create && proto.Equal(before.PoolDefinition(name).Pool, c.PoolDefinition(name).Pool)
 		})
 		if len(puts) < tried {
-			c.tables = before.tables
+			c.copyFrom(&before.tables)
 			continue
 		}
 

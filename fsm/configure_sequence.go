@@ -159,7 +159,7 @@ func (c *configurer) rememberSequence() {
 
 func (s *State) forgetRows(rows []*appliedObject) {
 	for _, x := range rows {
-		s.applied.Delete(&s.Checksum, keyOf(x.Object).String())
+		s.DeleteRow(&s.applied, keyOf(x.Object).String())
 	}
 }
 

@@ -217,7 +217,7 @@ func (s *State) replaceContract(old, next *contracts.Contract) {
 	contracts.InheritGroup(old, next) // its named users still add up with those of the same contracts
 	if old != nil {
 		s.carryOverContractHistory(old, next)
-		s.IndexContract(store.Remove, old) // drops old's index entries and deadlines
+		s.contracts().IndexContract(store.Remove, old) // drops old's index entries and deadlines
 	}
 	next.Ended = s.Now.WallMs >= next.EndsMs()
 	if old != nil && old.HasEnded(s.Now) && !next.Ended {
@@ -364,14 +364,14 @@ func (s *State) putSiteQuota(cmd *fsmpb.PutShare) (fsmpb.Result, *fsmpb.Refusal)
 	}
 	if cmd.Remove {
 		s.accounts().MarkGroupForReview(quota.Contract)
-		s.SiteQuotaTable.Delete(&s.Checksum, store.NameKey(quota.Contract, quota.Site))
+		s.DeleteRow(&s.SiteQuotaTable, store.NameKey(quota.Contract, quota.Site))
 		s.seats().RestockSite(quota)
 		return nil, nil
 	}
 	if err := s.contracts().CheckSiteQuota(c, quota); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	s.SiteQuotaTable.Set(&s.Checksum, store.NameKey(quota.Contract, quota.Site), quota)
+	s.SetRow(&s.SiteQuotaTable, store.NameKey(quota.Contract, quota.Site), quota)
 	s.seats().RestockSite(quota)
 	return &fsmpb.Outcome_Share{Share: quota.Proto()}, nil
 }
@@ -519,14 +519,14 @@ func (t *tables) vendorInUseRefusal(vendor *contracts.VendorRow, vendorContracts
 // quotas, contact address and the records of its notifications.
 func (s *State) dropContract(c *contracts.Contract) {
 	s.dropRequestsAndContact(c.Key())
-	store.DeleteWithPrefix(&s.Checksum, s.SiteQuotaTable, store.NameKey(c.Key(), ""))
+	s.DeleteWithPrefix(&s.SiteQuotaTable, store.NameKey(c.Key(), ""))
 	for _, kind := range []notices.NoticeKind{notices.ContractExpires, notices.GraceBegun, notices.ContractOver} {
 		sent := &sentNotice{Kind: kind, Name: c.Key()}
-		s.sentNotices.Delete(&s.Checksum, sent.key())
+		s.DeleteRow(&s.sentNotices, sent.key())
 	}
-	s.IndexContract(store.Remove, c)
-	s.CountSeatDefinitions(store.Remove, c)
-	s.ContractTable.Delete(&s.Checksum, c.Key())
+	s.contracts().IndexContract(store.Remove, c)
+	s.contracts().CountSeatDefinitions(store.Remove, c)
+	s.DeleteRow(&s.ContractTable, c.Key())
 }
 
 func (s *State) dropRequestsAndContact(contract string) {
@@ -534,5 +534,5 @@ func (s *State) dropRequestsAndContact(contract string) {
 	for _, r := range slices.Concat(open, closed) {
 		s.accounts().DropLicenseRequest(r)
 	}
-	s.ContactTable.Delete(&s.Checksum, contract)
+	s.DeleteRow(&s.ContactTable, contract)
 }

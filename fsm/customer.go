@@ -240,7 +240,7 @@ type RenewalList struct {
 	follower contractFollower
 	uses     store.Follower[uint64, *pools.PoolUse]
 	due      agenda[string]
-	byCursor store.Ordered[string, Renewal]
+	byCursor store.Map[string, Renewal]
 	cursorOf map[string]string
 }
 
@@ -249,7 +249,7 @@ type RenewalList struct {
 func (l *RenewalList) Update(v *View) (ids []string) {
 	nowMs := v.Now.WallMs
 	if l.byCursor == nil || nowMs < l.nowMs || v.Meta.Rules != l.rules || !v.HasRule(rules.CustomersHaveRecords) {
-		*l = RenewalList{byCursor: store.NewOrdered[string, Renewal](), cursorOf: map[string]string{}}
+		*l = RenewalList{byCursor: store.NewMap[string, Renewal](), cursorOf: map[string]string{}}
 	}
 	l.nowMs, l.rules = nowMs, v.Meta.Rules
 

@@ -93,9 +93,9 @@ func (s *State) dropCustomer(x *contracts.Customer) {
 	}
 	for _, c := range s.CustomerContracts(id) {
 		s.dropContract(c)
-		store.DeleteWithPrefix(&s.Checksum, s.MeterTable, store.NameKey(c.Key(), ""))
+		s.DeleteWithPrefix(&s.MeterTable, store.NameKey(c.Key(), ""))
 	}
-	store.DeleteRows(&s.Checksum, s.ShelfTable, func(shelved *contracts.ShelvedContract) bool {
+	s.DeleteRows(&s.ShelfTable, func(shelved *contracts.ShelvedContract) bool {
 		return shelved.Contract.Customer() == id || slices.Contains(x.Merged, shelved.Contract.Customer())
 	})
 	s.replaceCustomer(id, trail.CustomerPlaceholder(id))

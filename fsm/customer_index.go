@@ -24,6 +24,7 @@ type CustomerIndex struct {
 	uses      store.Follower[uint64, *pools.PoolUse] // they change with a pool, and with its leases
 	// byTerm has each term as an Owner, with the id of its customer as the Name.
 	byTerm  store.Index[store.OwnedName]
+	writer  store.Writer
 	termsOf map[string][]string
 }
 
@@ -63,10 +64,10 @@ func (x *CustomerIndex) update(v *View) {
 		}
 		old, terms := x.termsOf[id], x.readTerms(v.ForCustomer(id))
 		for _, term := range lists.Difference(old, terms) {
-			store.UpdateIndex(&x.byTerm, store.Remove, store.OwnedName{Owner: term, Name: id})
+			x.writer.UpdateIndex(&x.byTerm, store.Remove, store.OwnedName{Owner: term, Name: id})
 		}
 		for _, term := range lists.Difference(terms, old) {
-			store.UpdateIndex(&x.byTerm, store.Add, store.OwnedName{Owner: term, Name: id})
+			x.writer.UpdateIndex(&x.byTerm, store.Add, store.OwnedName{Owner: term, Name: id})
 		}
 		x.termsOf[id] = terms
 	}

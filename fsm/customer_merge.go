@@ -116,7 +116,7 @@ func (s *State) moveErasures(from, to string) {
 				within.Placeholders = append(within.Placeholders, trail.CustomerPlaceholder(from))
 			}
 		}
-		s.ForgottenTable.Set(&s.Checksum, x.Row, &trail.Forgotten{ForgottenRecord: record})
+		s.SetRow(&s.ForgottenTable, x.Row, &trail.Forgotten{ForgottenRecord: record})
 	}
 }
 

@@ -61,7 +61,7 @@ func (s *State) applyDueDeadlines(result *fsmpb.Expired) {
 		if !ok || next.Ms > s.Now.WallMs {
 			break
 		}
-		s.Deadlines.Keys.PopMin()
+		s.UpdateIndex(&s.Deadlines, store.Remove, next)
 		after, more := s.Deadlines.Keys.Min()
 		s.postponesRestocks = s.HasRule(rules.PoolsChangeOnce)
 		s.applyDeadline(next, result)
@@ -80,7 +80,7 @@ func (s *State) restock(p *pools.Pool, revised bool) {
 	}
 
 	p = s.seats().Restock(p)
-	s.UpdateEndingPools(p) // if no contract remains, drainEndedPools will empty the pool
+	s.seats().UpdateEndingPools(p) // if no contract remains, drainEndedPools will empty the pool
 	if revised && s.HasTickets(p) {
 		s.seats().DropImpossibleTickets(p, new(fsmpb.PoolChanged))
 	}
@@ -154,7 +154,7 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 		s.seats().SettleStock(p, result)
 		s.seats().SchedulePoolUpdate(seats.FollowMark{Contract: p.Contract})
 	case base.PoolEnds:
-		s.UpdateEndingPools(s.seats().SetEnded(s.PoolDefinition(deadline.Name), true))
+		s.seats().UpdateEndingPools(s.seats().SetEnded(s.PoolDefinition(deadline.Name), true))
 		result.Pools++
 	case base.NamedUsersChange: // a contract's named users start, or those of an ended trial are blocked
 		// This only marks the contract as changed. UpdateChangedGroups does the work after all deadlines.
@@ -316,7 +316,7 @@ func (s *State) fastForward(ms int64) {
 		if !ok || next.Ms > ms {
 			break
 		}
-		s.Deadlines.Keys.PopMin()
+		s.UpdateIndex(&s.Deadlines, store.Remove, next)
 		if next.Kind != base.BorrowEnds && next.Kind != base.TicketWakes {
 			s.applyDeadline(next, new(fsmpb.Expired))
 		}

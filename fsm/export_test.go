@@ -47,10 +47,8 @@ var (
 
 func (s *shape) Fits(data []byte, nesting int) bool { return s.fits(data, nesting) }
 
-func (t *tables) EachDerived(visit func(string, store.Derived)) { t.eachDerived(visit) }
-func (t *tables) RestorationParts() int                         { return t.restoration.Len() }
-func (t *tables) SentNoticeCount() int                          { return t.sentNotices.Len() }
-func (t *tables) Stored() []store.Stored                        { return t.primaryTables() }
+func (t *tables) RestorationParts() int { return t.restoration.Len() }
+func (t *tables) SentNoticeCount() int  { return t.sentNotices.Len() }
 
 // TablesWithRestoreRules returns the names of the tables in the rules of a restore, and of those that have no steps.
 func TablesWithRestoreRules() (all, asInBackup []string) {
@@ -72,4 +70,14 @@ func (s *State) PostNotices(o *fsmpb.Outcome, cmd *fsmpb.PostNotices)   { s.post
 func (s *State) RecountAll(o *fsmpb.Outcome)                            { s.recountAll(o) }
 func (s *State) Seats() *seats.State                                    { return s.seats() }
 
-func (s *State) Load(r *fsmpb.Record) error { return s.load(r, ed25519.Verify) }
+func (s *State) Load(r *fsmpb.Record) error { return loaderOf(s, ed25519.Verify).load(r) }
+
+func (s *State) Stored() []store.Stored { return s.storedTables() }
+
+func (s *State) EachDerived(visit func(string, store.Derived)) {
+	s.Declare(func(x store.Named) {
+		if data, ok := x.Collection.(store.Derived); ok {
+			visit(x.Name, data)
+		}
+	})
+}

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/trail"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -108,7 +109,7 @@ func FuzzRecord(f *testing.F) {
 		if err := proto.Unmarshal(data, record); err != nil {
 			t.Fatal(err)
 		}
-		if s.TrailState(&s.Current).CheckTrail() == nil {
+		if trail.NewState(s.TrailTables(), &s.Current).CheckTrail() == nil {
 			CheckState(t, s)
 		}
 	})

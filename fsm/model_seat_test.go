@@ -114,12 +114,12 @@ func (m *modelRun) limitTokens() {
 	for _, s := range []*fsm.State{m.s, m.twin} {
 		s.Counters.LastToken = 4
 		for _, x := range m.n.limits {
-			s.TokenState(&s.Current).SetToken(&tokens.Token{
+			tokens.NewState(s.TokenTables(), &s.Current).SetToken(&tokens.Token{
 				ID: x.token, Name: fmt.Sprint("limited", x.token), Role: roles.Client,
 				Scope: roles.Scope{Pools: []string{"p0"}}, MaxLeases: x.leases, MaxTickets: x.tickets,
 			})
 		}
-		s.TokenState(&s.Current).SetToken(&tokens.Token{
+		tokens.NewState(s.TokenTables(), &s.Current).SetToken(&tokens.Token{
 			ID: 4, Name: "free", Role: roles.Client, Scope: roles.Scope{Pools: []string{"p0"}},
 		})
 	}

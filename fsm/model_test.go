@@ -243,9 +243,9 @@ func (m *modelRun) apply(e *fsmpb.Entry) []*fsmpb.Outcome {
 func (m *modelRun) staleEntry(t *rapid.T) {
 	m.term++
 	o := m.op(t)
-	before := m.s.Checksum.Lanes
+	before := m.s.Checksum
 	e := &fsmpb.Entry{Term: m.term - 1, WallMs: m.now.Add(1000 * time.Hour).UnixMilli(), Commands: []*fsmpb.Command{m.command(&o)}}
-	if code := m.apply(e)[0].Refusal.GetCode(); code != string(refusals.Superseded) || m.s.Checksum.Lanes != before {
+	if code := m.apply(e)[0].Refusal.GetCode(); code != string(refusals.Superseded) || m.s.Checksum != before {
 		m.tb.Fatalf("D2: a stale leader's entry came to %s", code)
 	}
 }

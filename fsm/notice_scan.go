@@ -61,7 +61,7 @@ func (scan *NoticeScan) Next(v *View, nowMs int64) *fsmpb.PostNotices {
 		t.Meta.Settings != last.Meta.Settings {
 		*scan = NoticeScan{sizes: map[string]cachedSize{}} // any check may have another result
 	}
-	scan.t = &t
+	scan.t = t
 	scan.followContracts()
 	scan.followUse()
 	scan.followSentNotices()
@@ -186,8 +186,8 @@ func (scan *NoticeScan) followSentNotices() {
 }
 
 // tablesAtTime returns a shallow, read-only copy of the view's tables, with the clock advanced to wall time nowMs.
-func (v *View) tablesAtTime(nowMs int64) tables {
-	t := v.tables
+func (v *View) tablesAtTime(nowMs int64) *tables {
+	t := &viewOf(&v.tables).tables
 	t.Now = t.Now.Tick(nowMs, 0)
 	return t
 }
@@ -416,11 +416,11 @@ func (s *State) createDueNotices(cmd *fsmpb.PostNotices) {
 // applyNoticeCheck deletes an obsolete record, and creates and records a notification that is due.
 func (s *State) applyNoticeCheck(check noticeCheck) {
 	if check.previousObsolete {
-		s.sentNotices.Delete(&s.Checksum, check.previous.key())
+		s.DeleteRow(&s.sentNotices, check.previous.key())
 	}
 	if check.notice != nil {
 		check.newRecord.SentMs = s.Now.WallMs
-		s.sentNotices.Set(&s.Checksum, check.newRecord.key(), check.newRecord)
+		s.SetRow(&s.sentNotices, check.newRecord.key(), check.newRecord)
 		if !s.IsNoticeIrrelevant(check.notice) {
 			s.accounts().Notify(check.notice)
 		}
@@ -474,8 +474,8 @@ type sentNotice struct {
 }
 
 // Message returns the row's snapshot record, whose protobuf name is ToldRecord.
-func (x *sentNotice) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindSentNotice, &fsmpb.ToldRecord{
+func (x *sentNotice) Message(*store.Encoder) store.Message {
+	return &fsmpb.ToldRecord{
 		Kind:   string(x.Kind),
 		Name:   x.Name,
 		Serial: x.Serial,
@@ -502,7 +502,7 @@ func (s *State) loadSentNotice(r *fsmpb.ToldRecord) {
 		EndMs:  r.EndMs,
 		Step:   r.Step,
 	}
-	s.sentNotices.Set(&s.Checksum, x.key(), x)
+	s.SetRow(&s.sentNotices, x.key(), x)
 }
 
 // previousNotice returns the record of the previous notification about a subject. The argument needs only the fields

@@ -83,7 +83,7 @@ func (s *State) blockPerson(cmd *fsmpb.BlockPerson) (fsmpb.Result, *fsmpb.Refusa
 		refusal = pass.scheduleBlock(user, old, cmd.StartsMs)
 	}
 	if refusal != nil {
-		s.tables = before.tables
+		s.copyFrom(&before.tables)
 		return nil, refusal
 	}
 	return &fsmpb.Outcome_Block{Block: pass.result}, nil

@@ -70,7 +70,7 @@ func (s *State) forgetPerson(cmd *fsmpb.ForgetPerson) (fsmpb.Result, *fsmpb.Refu
 	}
 	pass.run()
 	if pass.refusal != nil { // the person has the last operator token
-		s.tables = before.tables
+		s.copyFrom(&before.tables)
 		return nil, pass.refusal
 	}
 	s.pools().ClearStoredStatuses()
@@ -172,7 +172,7 @@ func (s *State) forgetRefusal(person *trail.Forgotten) *fsmpb.Refusal {
 // storeForgottenPerson stores the record of a forgotten person. Each customer has a limit on such records, and the
 // operators share another. Above the limit, the requester's oldest records are deleted.
 func (s *State) storeForgottenPerson(person *trail.Forgotten) {
-	s.ForgottenTable.Set(&s.Checksum, person.Row, person)
+	s.SetRow(&s.ForgottenTable, person.Row, person)
 	room := maxForgotten
 	if person.RequestedBy() != "" {
 		room = trail.MaxCustomerRecords
@@ -186,7 +186,7 @@ func (s *State) storeForgottenPerson(person *trail.Forgotten) {
 		}
 		room -= record.QuotaWeight()
 		if room < 0 {
-			s.ForgottenTable.Delete(&s.Checksum, record.Row)
+			s.DeleteRow(&s.ForgottenTable, record.Row)
 		}
 	}
 }
@@ -298,11 +298,11 @@ func (s *State) replaceAuditRow(old, next *trail.Write) {
 	if old == next {
 		return // the row has no name to erase
 	}
-	s.WriteTable.Rows.Set(next.Seq, next)
+	s.SetHashedRow(&s.WriteTable, next.Seq, next)
 	s.WriteBytes += next.MemoryBytes() - old.MemoryBytes()
 	// RequestIndex finds the row that answers a retried request. The erased copy may no longer be able to answer.
 	if seq, ok := s.RequestIndex.Get(old.Key); ok && seq == old.Seq && !next.CanAnswerRetry() {
-		s.RequestIndex.Delete(old.Key)
+		s.DeleteEntry(&s.RequestIndex, old.Key)
 	}
 }
 
@@ -330,7 +330,7 @@ func (s *State) dropOldRecords() {
 		// The backup may still exist, so keep the record and erase only the actor.
 		if x.WallMs < cutoffMs && x.Actor != base.ErasedName {
 			r := &fsmpb.BackupRecord{Row: x.Row, WallMs: x.WallMs, Actor: base.ErasedName, Node: x.Node}
-			s.BackupTable.Set(&s.Checksum, x.Row, &trail.TakenBackup{BackupRecord: r})
+			s.SetRow(&s.BackupTable, x.Row, &trail.TakenBackup{BackupRecord: r})
 		}
 	}
 }

@@ -104,7 +104,7 @@ func (f *erasurePass) eraseInBackups() {
 	f.location = new(trail.Location)
 	for _, x := range f.BackupTable.Rows.Values() {
 		erase(f, x.BackupRecord, func(r *fsmpb.BackupRecord) {
-			f.BackupTable.Set(&f.Checksum, r.Row, &trail.TakenBackup{BackupRecord: r})
+			f.SetRow(&f.BackupTable, r.Row, &trail.TakenBackup{BackupRecord: r})
 		})
 	}
 }
@@ -114,7 +114,7 @@ func (f *erasurePass) eraseInTokens() {
 	for _, token := range f.RevokedTokenTable.Rows.Values() {
 		f.location = f.locationOfToken(token)
 		erase(f, token.Proto(), func(r *fsmpb.TokenRecord) {
-			f.RevokedTokenTable.Set(&f.Checksum, token.ID, tokens.TokenFromProto(r))
+			f.SetRow(&f.RevokedTokenTable, token.ID, tokens.TokenFromProto(r))
 		})
 	}
 	for _, token := range f.TokenTable.Rows.Values() {
@@ -154,7 +154,7 @@ func (f *erasurePass) eraseInNotices() {
 			if f.isForgotten(x.Address) {
 				r.Address = ""
 			}
-			f.NoticeTable.Set(&f.Checksum, x.ID, notices.NoticeFromProto(r))
+			f.SetRow(&f.NoticeTable, x.ID, notices.NoticeFromProto(r))
 		})
 	}
 }
@@ -168,7 +168,7 @@ func (f *erasurePass) eraseInTokenReminders() {
 			erase(f, &fsmpb.NoticeRecord{Id: x.ID, TokenName: x.TokenName}, func(r *fsmpb.NoticeRecord) {
 				next := store.Edit(x)
 				next.TokenName = r.TokenName
-				f.NoticeTable.Set(&f.Checksum, x.ID, next)
+				f.SetRow(&f.NoticeTable, x.ID, next)
 			})
 		}
 	}
@@ -189,8 +189,8 @@ func (f *erasurePass) eraseInDeliveries() {
 func (f *erasurePass) eraseInAddresses() {
 	for _, x := range f.ContactTable.Rows.Values() {
 		f.location = f.resolveLocation(trail.Location{Contract: x.Contract})
-		_, record := x.Message(nil)
-		erase(f, record, func(store.Message) { f.ContactTable.Delete(&f.Checksum, x.Contract) })
+		record := x.Message(nil)
+		erase(f, record, func(store.Message) { f.DeleteRow(&f.ContactTable, x.Contract) })
 	}
 	f.location = new(trail.Location)
 	m := store.Edit(f.Meta)
@@ -301,7 +301,7 @@ func (f *erasurePass) eraseInInstances() {
 		erase(f, &fsmpb.InstanceRecord{Serial: x.Serial, Name: x.Name, Note: x.Note}, func(r *fsmpb.InstanceRecord) {
 			next := store.Edit(x)
 			next.Note = r.Note
-			f.InstanceTable.Set(&f.Checksum, x.Serial, next)
+			f.SetRow(&f.InstanceTable, x.Serial, next)
 		})
 	}
 }
@@ -451,7 +451,7 @@ func (f *erasurePass) eraseInLeaseDetails(hasName func(string) bool) {
 				x.Job = r.Job
 				x.Groups = r.Groups
 			})
-			f.LeaseTable.Set(&f.Checksum, l.ID, next)
+			f.SetRow(&f.LeaseTable, l.ID, next)
 		})
 	}
 }
@@ -469,7 +469,7 @@ func (f *erasurePass) eraseInTicketDetails(eraseText func(string) string) {
 			next.Ask = store.Clone(t.Ask)
 			next.Ask.CostCentre = eraseText(centre)
 			next.Ask.Job = eraseText(job)
-			f.TicketTable.Set(&f.Checksum, t.ID, next)
+			f.SetRow(&f.TicketTable, t.ID, next)
 		}
 	}
 }
@@ -553,7 +553,7 @@ func (f *erasurePass) eraseInSignIns() {
 		erase(f, record, func(*fsmpb.LeaseRecord) {
 			next := store.Edit(l)
 			next.SetSignIn("")
-			f.LeaseTable.Set(&f.Checksum, l.ID, next)
+			f.SetRow(&f.LeaseTable, l.ID, next)
 		})
 	}
 	for _, t := range f.TicketTable.Rows.Values() {
@@ -566,7 +566,7 @@ func (f *erasurePass) eraseInSignIns() {
 			next := store.Edit(t)
 			next.Ask = store.Clone(t.Ask)
 			next.Ask.SignIn = ""
-			f.TicketTable.Set(&f.Checksum, t.ID, next)
+			f.SetRow(&f.TicketTable, t.ID, next)
 		})
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"crypto/ed25519"
 	"fmt"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
@@ -21,49 +22,45 @@ import (
 // Miscounted returns the names of the counts and indexes that don't match the rows. It reads the whole state. It calls
 // yield between rows, and stops if yield returns an error; yield may be nil.
 func (v *View) Miscounted(yield func() error) ([]string, error) {
-	rebuilt, err := v.rebuild(yield)
+	s := v.Fork()
+	rebuilt, err := s.rebuild(yield)
 	if err != nil {
 		return nil, err
 	}
-	var wanted []store.Derived
-	rebuilt.eachDerived(func(_ string, data store.Derived) { wanted = append(wanted, data) })
 	var names []string
-	// Compare on a fork, because eachDerived writes to the tables' fields, and other goroutines may be reading v.
-	v.Fork().eachDerived(func(name string, data store.Derived) {
-		if !data.Equal(wanted[0]) {
-			names = append(names, name)
+	for i, x := range s.collections() {
+		if data, ok := x.Collection.(store.Derived); ok && !data.Equal(rebuilt.collections()[i].Collection.(store.Derived)) {
+			names = append(names, x.Name)
 		}
-		wanted = wanted[1:] // both states are visited in the same order
-	})
+	}
 	return names, nil
 }
 
-// rebuild returns the state that Restore would build from a snapshot of t.
-func (t *tables) rebuild(yield func() error) (*State, error) {
-	s := New()
-	s.LastIndex, s.LastTerm = t.LastIndex, t.LastTerm
-	s.Now = t.Now
-	s.Counters = t.Counters
-	if err := s.reloadAllRows(t, yield); err != nil {
+// rebuild returns the state that Restore would build from a snapshot of s.
+func (s *State) rebuild(yield func() error) (*State, error) {
+	next := loaderOf(New(), ed25519.Verify)
+	next.LastIndex, next.LastTerm = s.LastIndex, s.LastTerm
+	next.Now = s.Now
+	next.Counters = s.Counters
+	if err := next.reloadAllRows(s, yield); err != nil {
 		return nil, fmt.Errorf("rebuild the state from its rows: %w", err)
 	}
-	return s, nil
+	return next.State, nil
 }
 
 // reloadAllRows loads all rows of another state into s, and checks that both then have the same digest.
-func (s *State) reloadAllRows(from *tables, yield func() error) error {
-	var encoder store.Encoder
-	if err := s.reload(from.Meta, &encoder); err != nil {
+func (s loader) reloadAllRows(from *State, yield func() error) error {
+	if err := s.reload(base.MetaKind, from.Meta); err != nil {
 		return err
 	}
-	for _, table := range from.primaryTables() {
+	for _, table := range from.storedTables() {
 		for r := range table.Scan {
 			if yield != nil {
 				if err := yield(); err != nil {
 					return err
 				}
 			}
-			if err := s.reload(r, &encoder); err != nil {
+			if err := s.reload(table.Kind(), r); err != nil {
 				return err
 			}
 		}
@@ -75,7 +72,7 @@ func (s *State) reloadAllRows(from *tables, yield func() error) error {
 // reload loads a row of another state, normally by encoding and decoding it as a snapshot would. There are three
 // shortcuts. Leases and audit rows can run into millions, so both states share them. A contract is copied, so that its
 // signatures needn't be verified again. A pool shares its definition and its stock, which can be large.
-func (s *State) reload(r store.Row, encoder *store.Encoder) error {
+func (s loader) reload(kind store.RecordKind, r store.Row) error {
 	switch row := r.(type) {
 	case *trail.Write:
 		s.trail().AddWrite(row)
@@ -88,15 +85,14 @@ func (s *State) reload(r store.Row, encoder *store.Encoder) error {
 		if err != nil {
 			return err
 		}
-		s.LeaseTable.Rows.Set(row.ID, row)
-		s.Checksum.AddHashed(row)
-		s.CountLease(p, row)
+		s.SetHashedRow(&s.LeaseTable, row.ID, row)
+		s.seats().CountLease(p, row)
 	default:
 		record := new(fsmpb.Record)
-		if err := decodeStrictly(encoder.Record(r), record, recordShape()); err != nil {
+		if err := decodeStrictly(s.encoder.Record(kind, r), record, recordShape()); err != nil {
 			return err
 		}
-		return s.load(record, ed25519.Verify)
+		return s.load(record)
 	}
 	return nil
 }
@@ -109,7 +105,7 @@ func (s *State) recountAll(o *fsmpb.Outcome) {
 		o.Refusal = refusals.BadInput(err)
 		return
 	}
-	s.tables = rebuilt.tables
+	s.copyFrom(&rebuilt.tables)
 	s.RecountIndex = s.LastIndex
 	// Treat every pool as changed, so that its tickets are considered again.
 	s.seats().RematchGroups(s.PoolTable.Rows.Values(), new(fsmpb.PoolChanged))

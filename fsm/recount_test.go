@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/pools"
@@ -106,24 +107,36 @@ func loseDerived(s *fsm.State, name string) (had bool) {
 func TestEveryFieldIsStoredOrChecked(t *testing.T) {
 	t.Parallel()
 	known := strings.Fields("lastIndex lastTerm now meta counters checksum recountIndex onlyCustomer")
-	empty := new(fsm.Tables)
-	empty.Each(func(x store.Named) {
-		known = append(known, x.Name)
-		if rows, ok := x.Collection.(store.Stored); ok && !slices.Contains(empty.Stored(), rows) {
-			t.Errorf("snapshots lack %s: list it in stored", x.Name)
-		}
-	})
+	fsm.New().Declare(func(x store.Named) { known = append(known, x.Name) })
 	var visit func(reflect.Type)
 	visit = func(of reflect.Type) {
 		for field := range of.Fields() {
-			if field.Anonymous {
+			switch {
+			case field.Type.Kind() == reflect.Pointer && field.Type.Elem().Name() == "Tables", field.Name == "_":
+			case field.Anonymous:
 				visit(field.Type)
-			} else if !slices.Contains(known, strings.ToLower(field.Name[:1])+field.Name[1:]) {
-				t.Errorf("%s.%s is never created, copied or checked: list it in Each", of, field.Name)
+			case !slices.Contains(known, strings.ToLower(field.Name[:1])+field.Name[1:]):
+				t.Errorf("%s.%s is never created, copied or checked: list it in Declare", of, field.Name)
 			}
 		}
 	}
 	visit(reflect.TypeFor[fsm.Tables]())
+}
+
+// A snapshot with a kind of record that no table takes would stop the node that loads it.
+func TestEveryKindOfRecordHasOneTable(t *testing.T) {
+	t.Parallel()
+	got := []store.RecordKind{base.MetaKind, base.CountersKind}
+	for _, table := range fsm.New().Stored() {
+		got = append(got, table.Kind())
+	}
+
+	var want []store.RecordKind
+	fields := new(fsmpb.Record).ProtoReflect().Descriptor().Fields()
+	for i := range fields.Len() {
+		want = append(want, fields.Get(i).Number())
+	}
+	Equal(t, "the kinds", slices.Sorted(slices.Values(got)), slices.Sorted(slices.Values(want)))
 }
 
 // W3: a limit counts the seats that are out already, whichever way the pool counts its own.
@@ -151,7 +164,7 @@ func TestRecountServesTheQueue(t *testing.T) {
 	m.Must(m.Redefine(func(p *fsmpb.Pool) { p.Limits = limitEach(2) }))
 	m.SetRules(rules.Revision4)
 	ghost := &leases.Lease{PoolID: m.State.PoolDefinition("both").ID, User: "ann", Held: pools.SeatCount{Count: 2}}
-	m.State.TallyLease(store.Add, ghost)
+	m.Queue().TallyLease(store.Add, ghost)
 	ask := BriefCheckout("ann", 1)
 	ask.GetCheckout().Queue = true
 	if o := m.State.Step(MustCommand(t, "waits", ask), ask); o.GetTicket() == nil {

@@ -89,7 +89,7 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 		s.unreadableBackupErr = err
 		return s.base().RefusedOutcome(refusal)
 	}
-	outcome, err := restored.takeOverFrom(&View{tables: s.tables}, Restoration{
+	outcome, err := restored.takeOverFrom(s.View(), Restoration{
 		Index:      s.LastIndex,
 		Term:       s.LastTerm,
 		NowMs:      s.Now.WallMs,
@@ -103,7 +103,7 @@ func (s *State) completeRestoration(c *fsmpb.Command, cmd *fsmpb.CompleteRestora
 	if err != nil {
 		return s.base().RefusedOutcome(refusals.BadInput(err))
 	}
-	s.tables = restored.tables
+	s.copyFrom(&restored.tables)
 	return outcome
 }
 
@@ -131,7 +131,7 @@ func (s *State) takeOverFrom(present *View, params Restoration) (*fsmpb.Outcome,
 	s.RecountIndex = params.Index // loading the backup has rebuilt all counts and indexes
 	outcome := &fsmpb.Outcome{Index: params.Index, Term: params.Term}
 	if s.HasRule(rules.RestoresRecordChanges) {
-		outcome.Result = &fsmpb.Outcome_Restored{Restored: present.ChangesOfRestoring(&View{tables: s.tables})}
+		outcome.Result = &fsmpb.Outcome_Restored{Restored: present.ChangesOfRestoring(s.View())}
 	}
 	if s.HasRule(rules.RestoresRecordSeats) {
 		outcome.Rules = s.Meta.Rules
@@ -211,12 +211,10 @@ type restorationPart struct {
 }
 
 // Message returns the row's snapshot record.
-func (x *restorationPart) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindRestorationPart, x.RestorationPartRecord
-}
+func (x *restorationPart) Message(*store.Encoder) store.Message { return x.RestorationPartRecord }
 
 func (s *State) setRestorationPart(r *fsmpb.RestorationPartRecord) {
-	s.restoration.Set(&s.Checksum, r.Part, &restorationPart{RestorationPartRecord: r})
+	s.SetRow(&s.restoration, r.Part, &restorationPart{RestorationPartRecord: r})
 }
 
 // stageRestoration stores one part. Parts must arrive in order. Part 1 discards any earlier parts.
@@ -250,7 +248,7 @@ func (s *State) requireStagedParts(needed, total uint32) *fsmpb.Refusal {
 }
 
 func (s *State) dropRestorationParts() {
-	store.DeleteRows(&s.Checksum, s.restoration, func(*restorationPart) bool { return true })
+	s.DeleteRows(&s.restoration, func(*restorationPart) bool { return true })
 }
 
 // restorationExpiryMs returns the wall time at which the staged parts expire.

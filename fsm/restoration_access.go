@@ -59,7 +59,7 @@ func (r *restoration) followNewTokenIDs(newIDs map[uint64]uint64) {
 	for _, id := range slices.Concat(r.backup.TokenTable.Rows.Keys(), r.backup.RevokedTokenTable.Rows.Keys()) {
 		if newID, changed := newIDs[id]; changed {
 			sellers[sellerHash(id)] = sellerHash(newID)
-			r.applied.Delete(&r.Checksum, objectKey{kind: ObjectToken, id: id}.String())
+			r.DeleteRow(&r.applied, objectKey{kind: ObjectToken, id: id}.String())
 		}
 	}
 	for _, old := range r.backup.ContractTable.Rows.Scan {
@@ -178,8 +178,8 @@ func (r *restoration) keepExclusions() {
 // keepContacts keeps Friday's contact addresses, so that no notification goes to somebody who has left.
 func (r *restoration) keepContacts() {
 	if r.withdrawalsLast() && r.isAncestor() {
-		store.ReplaceRows(&r.Checksum, r.ContactTable, r.present.ContactTable)
-		store.DeleteRows(&r.Checksum, r.ContactTable, func(x *notices.Contact) bool {
+		r.ReplaceRows(&r.ContactTable, r.present.ContactTable)
+		r.DeleteRows(&r.ContactTable, func(x *notices.Contact) bool {
 			return r.ContractNamed(x.Contract) == nil
 		})
 	}

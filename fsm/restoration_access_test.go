@@ -327,7 +327,7 @@ func TestTokensOfARebuiltCluster(t *testing.T) {
 	// The cluster knows a token even after it has forgotten its revocation.
 	leaver := k.present(r, "leaver").ID
 	k.revoke(r, "leaver")
-	r.State.TokenState(&r.State.Current).ForgetRevokedToken(leaver)
+	tokens.NewState(r.State.TokenTables(), &r.State.Current).ForgetRevokedToken(leaver)
 	Equal(t, "effects of a second restore", effectsOf(r, r.RestoreBackup, monday), new(fsm.RestoreEffects))
 	k.wantWorking(r, "rescuer", "boss", "leaked")
 	for _, backup := range [][]byte{tuesday, monday} {

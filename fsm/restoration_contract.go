@@ -159,7 +159,7 @@ func (r *restoration) mergeVendors() error {
 
 // reindexVendors rebuilds the index of keys, and checks that no two of the merged vendors share a name or a key.
 func (r *restoration) reindexVendors() error {
-	r.KeyOwners = store.NewOrdered[string, string]()
+	r.KeyOwners = store.NewMap[string, string]()
 	vendors := r.AllVendors()
 	if len(vendors) > contracts.MaxVendors+1 { // the first vendor doesn't count
 		return fmt.Errorf("the cluster and the backup have %d vendors in total, but the limit is %d",
@@ -175,7 +175,7 @@ func (r *restoration) reindexVendors() error {
 				return fmt.Errorf("the key %s belongs to different vendors in the cluster and in the backup; "+
 					"restore the backup into a cluster without vendors", key.ID())
 			}
-			r.KeyOwners.Set(key.ID(), vendor.ID)
+			r.SetEntry(&r.KeyOwners, key.ID(), vendor.ID)
 		}
 	}
 	return nil
@@ -184,9 +184,9 @@ func (r *restoration) reindexVendors() error {
 // mergeShelf drops the backup's shelved contracts (those of removed vendors) that no key of their own vendor verifies.
 // It then shelves the cluster's present contracts of each vendor that is removed after the merge.
 func (r *restoration) mergeShelf() {
-	store.DeleteRows(&r.Checksum, r.ShelfTable, func(shelved *contracts.ShelvedContract) bool {
+	r.DeleteRows(&r.ShelfTable, func(shelved *contracts.ShelvedContract) bool {
 		// Rebuilding a contract from its snapshot record verifies the signature, and looks up the signer's vendor.
-		_, record := shelved.Contract.Message(nil)
+		record := shelved.Contract.Message(nil)
 		rebuilt, err := r.contracts().ContractFromRecord(record.(*fsmpb.ContractRecord), ed25519.Verify)
 		return err != nil || rebuilt.Key() != shelved.Contract.Key()
 	})

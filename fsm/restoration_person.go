@@ -193,8 +193,8 @@ func (r *restoration) renameAccountsOf(u *NameUpdater, i *accounts.Instance) {
 
 // repeatErasures erases from a restored backup the people who were forgotten since, or ever if it is another cluster's.
 func (r *restoration) repeatErasures() {
-	store.ReplaceRows(&r.Checksum, r.ForgottenTable, r.present.ForgottenTable)
-	store.ReplaceRows(&r.Checksum, r.BackupTable, r.present.BackupTable)
+	r.ReplaceRows(&r.ForgottenTable, r.present.ForgottenTable)
+	r.ReplaceRows(&r.BackupTable, r.present.BackupTable)
 
 	// A renamed person may have an erased name by now.
 	taken := map[string]bool{}
@@ -237,7 +237,7 @@ func (r *restoration) keepNewcomersTokens() {
 // one, it adds Monday's renames and erasures.
 func (r *restoration) keepFormerNames() {
 	mondays := r.RenameTable.Rows.Values()
-	store.DeleteRows(&r.Checksum, r.RenameTable, func(*accounts.Rename) bool { return true })
+	r.DeleteRows(&r.RenameTable, func(*accounts.Rename) bool { return true })
 	if !r.isAncestor() && r.HasRule(rules.RenamesLast) {
 		r.importErasures()
 		// Of several people who have given up one name, files mean the first.
@@ -279,5 +279,5 @@ func (r *restoration) importErasures() {
 
 	slices.SortFunc(record.Marks, bytes.Compare)
 	record.Marks = slices.CompactFunc(record.Marks, bytes.Equal)
-	r.ForgottenTable.Set(&r.Checksum, importedRow, &trail.Forgotten{ForgottenRecord: record})
+	r.SetRow(&r.ForgottenTable, importedRow, &trail.Forgotten{ForgottenRecord: record})
 }

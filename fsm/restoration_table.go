@@ -235,7 +235,7 @@ func (r *restoration) regroupInstances() {
 func (r *restoration) keepWithheldURLs() {
 	for _, w := range r.WebhookTable.Rows.Values() {
 		if current, exists := r.present.WebhookTable.Get(w.Name); exists && w.HasWithheldURL() && r.withdrawalsLast() {
-			r.WebhookTable.Set(&r.Checksum, w.Name, store.Edit(current))
+			r.SetRow(&r.WebhookTable, w.Name, store.Edit(current))
 		}
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 func TestEveryTableHasOneRestoreRule(t *testing.T) {
 	want := []string{"meta", "counters"}
-	fsm.New().Each(func(x store.Named) {
+	fsm.New().Declare(func(x store.Named) {
 		if _, isTable := x.Collection.(store.Stored); isTable {
 			want = append(want, x.Name)
 		}
@@ -30,7 +30,7 @@ func TestEveryTableHasOneRestoreRule(t *testing.T) {
 func TestTablesWithoutRestoreStepsAreAsInTheBackup(t *testing.T) {
 	_, asInBackup := fsm.TablesWithRestoreRules()
 	rowsOf := func(s *fsm.State) (hashes []store.Lanes) {
-		s.Each(func(x store.Named) {
+		s.Declare(func(x store.Named) {
 			if slices.Contains(asInBackup, x.Name) {
 				for row := range x.Collection.(store.Stored).Scan {
 					hashes = append(hashes, row.RowHash())

@@ -212,7 +212,7 @@ func (s *State) adoptRules(revision uint32) {
 	s.SetMetaAndRules(meta)
 	// Work out under the new rules when each instance next has a dormant user to block.
 	for _, serial := range s.Dormancies.Keys() {
-		s.ScheduleDormancy(serial)
+		s.accounts().ScheduleDormancy(serial)
 	}
 }
 
@@ -226,10 +226,10 @@ func (s *State) SetMetaAndRules(m *base.Meta) {
 	toggled := func(change rules.Change) bool { return s.HasRule(change) != change.In(oldRevision) }
 	if toggled(rules.GroupsHaveDirectoryNames) || toggled(rules.AllReservationsCount) ||
 		toggled(rules.NamesSplitAtTheFirstAtSign) || toggled(rules.RequestsSelectResources) {
-		s.ReindexAccessRules()
+		s.queue().ReindexAccessRules()
 	}
 	if toggled(rules.CommandsReachFewTickets) {
-		s.ReindexEarlierClasses()
+		s.leases().ReindexEarlierClasses()
 	}
 	if toggled(rules.ExpiredPoolsFreeSeats) {
 		s.seats().ReleaseEndedPools()

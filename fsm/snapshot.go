@@ -12,15 +12,10 @@ import (
 	"slices"
 
 	"github.com/licet/licet/fsm/base"
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
-	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
-	"github.com/licet/licet/fsm/tokens"
-	"github.com/licet/licet/fsm/trail"
-	"github.com/licet/licet/fsm/usage"
 )
 
 // A snapshot is a stream in this format:
@@ -49,22 +44,21 @@ func (v *View) Snapshot(w io.Writer) error {
 	// The writer keeps its first error, and Flush returns it.
 	out := bufio.NewWriterSize(w, snapshotBufferSize)
 	_, _ = out.Write(binary.BigEndian.AppendUint32([]byte(snapshotMagic), SnapshotVersion))
-	digest := v.Digest()
+	digest, stored := v.Digest(), v.Fork().storedTables()
 	header := &fsmpb.SnapshotHeader{
 		Index:   v.LastIndex,
 		Term:    v.LastTerm,
 		WallMs:  v.Now.WallMs,
 		PauseMs: v.Now.PauseMs,
 		Digest:  digest[:],
-		Records: v.recordCount(),
+		Records: recordCount(stored),
 	}
 	var encoder store.Encoder
-	kind, counters := v.Counters.Message()
 	writeFrame(out, store.AppendSized(nil, header, header.SizeVT()))
-	writeFrame(out, encoder.Record(v.Meta))
-	writeFrame(out, store.AppendRecord(nil, kind, counters))
-	for _, table := range v.primaryTables() {
-		table.Scan(func(r store.Row) bool { return writeFrame(out, encoder.Record(r)) })
+	writeFrame(out, encoder.Record(base.MetaKind, v.Meta))
+	writeFrame(out, store.AppendRecord(nil, base.CountersKind, v.Counters.Message()))
+	for _, table := range stored {
+		table.Scan(func(r store.Row) bool { return writeFrame(out, encoder.Record(table.Kind(), r)) })
 	}
 	if err := out.Flush(); err != nil {
 		return fmt.Errorf("write snapshot: %w", err)
@@ -73,8 +67,8 @@ func (v *View) Snapshot(w io.Writer) error {
 }
 
 // recordCount counts the records of a snapshot: one for the meta row, one for the counters, and one for each other row.
-func (t *tables) recordCount() uint64 {
-	rows := lists.Sum(t.primaryTables(), func(table store.Stored) uint64 {
+func recordCount(stored []store.Stored) uint64 {
+	rows := lists.Sum(stored, func(table store.Stored) uint64 {
 		return uint64(table.Len()) //nolint:gosec // G115: a count is not negative
 	})
 	return 2 + rows
@@ -104,49 +98,65 @@ func RestoreWith(r io.Reader, check signed.SignatureCheck) (*State, error) {
 	if err := in.readFrame(header, headerShape()); err != nil {
 		return nil, fmt.Errorf("header: %w", err)
 	}
-	s := New()
+	s := loaderOf(New(), check)
 	s.LastIndex, s.LastTerm = header.Index, header.Term
 	s.RecountIndex = header.Index // loading rebuilds all counts and indexes
 	s.Now = base.Clock{WallMs: header.WallMs, PauseMs: header.PauseMs}
 	for n := range header.Records {
-		if err := s.loadNextRecord(&in, check); err != nil {
+		if err := s.loadNextRecord(&in); err != nil {
 			return nil, fmt.Errorf("record %d of %d: %w", n+1, header.Records, err)
 		}
 	}
-	s.Checksum.LoadedRecord = nil // was set by loadNextRecord
+	s.LoadedRecord = nil // was set by loadNextRecord
 	if _, err := in.r.ReadByte(); err != io.EOF {
 		return nil, fmt.Errorf("%w: it has extra data after its %d records", store.ErrSnapshotDamaged, header.Records)
 	}
 	// A second record with the same key overwrites the first, which leaves fewer rows than records.
-	if header.Records > s.recordCount() {
+	if header.Records > recordCount(s.storedTables()) {
 		return nil, fmt.Errorf("%w: a record appears twice among its %d", store.ErrSnapshotDamaged, header.Records)
 	}
 	if err := s.finishLoading(header.Digest); err != nil {
 		return nil, err
 	}
-	return s, nil
+	return s.State, nil
+}
+
+// loader fills a new state with the records of a snapshot.
+type loader struct {
+	*State
+	byKind  map[store.RecordKind]store.Stored
+	encoder *store.Encoder // for reload, whose decoded records may refer to its buffer
+}
+
+func loaderOf(empty *State, check signed.SignatureCheck) loader {
+	s := loader{empty, map[store.RecordKind]store.Stored{}, new(store.Encoder)}
+	s.CheckLoadedSignature = check
+	for _, table := range s.storedTables() {
+		s.byKind[table.Kind()] = table
+	}
+	return s
 }
 
 // loadNextRecord reads one record and adds it to the state.
-func (s *State) loadNextRecord(in *frameReader, check signed.SignatureCheck) error {
+func (s loader) loadNextRecord(in *frameReader) error {
 	record := new(fsmpb.Record)
 	if err := in.readFrame(record, recordShape()); err != nil {
 		return err
 	}
 	// Storing a row adds the hash of its encoding to the state's checksum. Supply the bytes that were just read, so
 	// that the row needn't be encoded again.
-	s.Checksum.LoadedRecord = in.payload
-	return s.load(record, check)
+	s.LoadedRecord = in.payload
+	return s.load(record)
 }
 
 // finishLoading computes the derived data that needs all rows, and checks that the rows have the given digest.
-func (s *State) finishLoading(want []byte) error {
+func (s loader) finishLoading(want []byte) error {
 	for _, p := range s.PoolTable.Rows.Values() {
-		s.UpdateEndingPools(p)
+		s.seats().UpdateEndingPools(p)
 		if err := s.UseOf(p).CheckCharges(); err != nil {
 			return err
 		}
-		s.RecountLimits(p)
+		s.queue().RecountLimits(p)
 	}
 	if err := s.trail().CheckTrail(); err != nil {
 		return err
@@ -158,13 +168,11 @@ func (s *State) finishLoading(want []byte) error {
 	return nil
 }
 
-// load adds one snapshot record to the state. The rows that it refers to must already be loaded. Some kinds of
-// record keep an older name than their rows: Project for a holding, Responsible for a contact, and Told for a sent
-// notification.
-//
-//nolint:cyclop,funlen // One line for each kind is the whole list of what a snapshot holds.
-func (s *State) load(r *fsmpb.Record, check signed.SignatureCheck) error {
+// load adds one record to the state. The rows that it refers to must already be loaded.
+func (s loader) load(r *fsmpb.Record) error {
 	switch k := r.Kind.(type) {
+	case nil:
+		return fmt.Errorf("a record without a kind: %w", store.ErrSnapshotVersion)
 	case *fsmpb.Record_Meta:
 		m, err := base.MetaFromRecord(k.Meta)
 		if err != nil {
@@ -175,92 +183,10 @@ func (s *State) load(r *fsmpb.Record, check signed.SignatureCheck) error {
 		if err := s.Counters.Load(k.Counters); err != nil {
 			return store.Damaged(err)
 		}
-	case *fsmpb.Record_Contract:
-		return s.contracts().LoadContract(k.Contract, check, s.contracts().SetContract)
-	case *fsmpb.Record_Vendor:
-		return s.contracts().LoadVendor(k.Vendor)
-	case *fsmpb.Record_ShelvedContract:
-		return s.contracts().LoadContract(k.ShelvedContract, check, s.contracts().ShelveContract)
-	case *fsmpb.Record_Instance:
-		return s.accounts().LoadInstance(k.Instance)
-	case *fsmpb.Record_Pool:
-		return s.seats().LoadPool(k.Pool)
-	case *fsmpb.Record_Lease:
-		return s.seats().LoadLease(k.Lease)
-	case *fsmpb.Record_Project:
-		return s.seats().LoadHolding(k.Project)
-	case *fsmpb.Record_Ending:
-		s.leases().SetEnding(k.Ending)
-	case *fsmpb.Record_Cancellation:
-		s.queue().SetCancellation(k.Cancellation)
-	case *fsmpb.Record_Ticket:
-		return s.queue().LoadTicket(k.Ticket)
-	case *fsmpb.Record_Usage:
-		row := usage.UsageFromProto(k.Usage)
-		s.UsageTable.Set(&s.Checksum, row.Key(), row)
-		s.IndexUsage(store.Add, row)
-	case *fsmpb.Record_Meter:
-		row := usage.MeterFromProto(k.Meter)
-		s.MeterTable.Set(&s.Checksum, row.Key(), row)
-	case *fsmpb.Record_Pace:
-		return s.queue().LoadPace(k.Pace)
-	case *fsmpb.Record_Demand:
-		return s.queue().LoadDemand(k.Demand)
-	case *fsmpb.Record_Write:
-		return s.trail().LoadWrite(k.Write)
-	case *fsmpb.Record_Account:
-		return s.accounts().LoadAccount(k.Account)
-	case *fsmpb.Record_Stage:
-		return s.accounts().LoadStagedPart(k.Stage)
-	case *fsmpb.Record_LicenseRequest:
-		return s.accounts().LoadLicenseRequest(k.LicenseRequest)
-	case *fsmpb.Record_Responsible:
-		return s.notices().LoadContact(k.Responsible)
-	case *fsmpb.Record_Episode:
-		return s.accounts().LoadEpisode(k.Episode)
-	case *fsmpb.Record_Notice:
-		s.notices().SetNotice(notices.NoticeFromProto(k.Notice))
-	case *fsmpb.Record_Token:
-		return s.tokens().LoadToken(k.Token)
-	case *fsmpb.Record_Webhook:
-		return s.notices().LoadWebhook(k.Webhook)
-	case *fsmpb.Record_Delivery:
-		return s.notices().LoadDelivery(k.Delivery)
-	case *fsmpb.Record_Told:
-		s.loadSentNotice(k.Told)
-	case *fsmpb.Record_Denial:
-		s.usage().SetDenial(k.Denial)
-	case *fsmpb.Record_Shortage:
-		s.usage().SetShortage(k.Shortage)
-	case *fsmpb.Record_RestorationPart:
-		s.setRestorationPart(k.RestorationPart)
-	case *fsmpb.Record_Sighting:
-		return s.pools().LoadObservation(k.Sighting)
-	case *fsmpb.Record_FormerPool:
-		s.pools().SetFormerPool(k.FormerPool)
-	case *fsmpb.Record_Customer:
-		s.contracts().SetCustomer(k.Customer)
-	case *fsmpb.Record_Block:
-		return s.accounts().LoadBlock(k.Block)
-	case *fsmpb.Record_Applied:
-		s.setApplied(k.Applied)
-	case *fsmpb.Record_Rename:
-		s.accounts().SetRename(k.Rename)
-	case *fsmpb.Record_SignOut:
-		s.tokens().SetSignOut(k.SignOut)
-	case *fsmpb.Record_Group:
-		s.groups().SetGroup(k.Group)
-	case *fsmpb.Record_Share:
-		key := store.NameKey(k.Share.Contract, k.Share.Site)
-		s.SiteQuotaTable.Set(&s.Checksum, key, contracts.SiteQuotaFromProto(k.Share))
-	case *fsmpb.Record_RevokedToken:
-		s.tokens().SetRevokedToken(tokens.TokenFromProto(k.RevokedToken))
-	case *fsmpb.Record_Backup:
-		s.BackupTable.Set(&s.Checksum, k.Backup.Row, &trail.TakenBackup{BackupRecord: k.Backup})
-	case *fsmpb.Record_Forgotten:
-		s.ForgottenTable.Set(&s.Checksum, k.Forgotten.Row, &trail.Forgotten{ForgottenRecord: k.Forgotten})
 	default:
-		return fmt.Errorf("a record without a kind: %w", store.ErrSnapshotVersion)
+		m := r.ProtoReflect()
+		field := m.WhichOneof(m.Descriptor().Oneofs().Get(0))
+		return s.byKind[field.Number()].Load(m.Get(field).Message().Interface())
 	}
 	return nil
 }

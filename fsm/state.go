@@ -32,6 +32,8 @@ type State struct {
 	// seatState applies the commands of package seats, and points to the two fields above. The other packages' States
 	// are built for each call, but seatState is kept because it collects data during a command.
 	seatState seats.State
+	// declared caches the result of collections.
+	declared []store.Named
 	// unreadableBackupErr is set by a command that this build can't apply but a newer build may.
 	unreadableBackupErr error
 	// While postponesRestocks is set, restock collects its pools in postponedRestocks.
@@ -41,46 +43,71 @@ type State struct {
 
 // New returns the empty state that every log starts from.
 func New() *State {
-	s := new(State)
-	s.Init(s.Each) // creates each table
-	s.linkSeats()
+	s := stateWith(new(tables))
+	s.Declare(store.Named.Clear)
+	s.base().Init()
 	return s
 }
 
-// linkSeats points seatState to the tables and the current command of s.
-func (s *State) linkSeats() { s.seatState = *seats.NewState(&s.Tables, &s.Current) }
+// stateWith returns a State that shares its trees with t.
+func stateWith(t *tables) *State {
+	s := new(State)
+	s.copyFrom(t)
+	s.Writer = store.NewWriter(&s.Checksum)
+	s.seatState = *seats.NewState(&s.Tables, &s.Current)
+	s.seatState.Fork = func() *seats.State { return forkOf(&s.tables).seats() }
+	return s
+}
+
+// forkOf returns a State that begins with the data of t, and changes independently of it.
+func forkOf(t *tables) *State {
+	s := stateWith(t)
+	s.Declare(store.Named.Detach)
+	return s
+}
 
 // These methods return the parts of the state machine that apply the commands of each package.
 
-func (s *State) base() *base.State { return s.BaseState(&s.Current) }
+func (s *State) base() *base.State { return base.NewState(s.BaseTables(), &s.Current) }
 
-func (s *State) trail() *trail.State { return s.TrailState(&s.Current) }
+func (s *State) trail() *trail.State { return trail.NewState(s.TrailTables(), &s.Current) }
 
-func (s *State) contracts() *contracts.State { return s.ContractState(&s.Current) }
+func (s *State) contracts() *contracts.State {
+	return contracts.NewState(s.ContractTables(), &s.Current)
+}
 
-func (s *State) tokens() *tokens.State { return s.TokenState(&s.Current) }
+func (s *State) tokens() *tokens.State { return tokens.NewState(s.TokenTables(), &s.Current) }
 
-func (s *State) notices() *notices.State { return s.NoticeState(&s.Current) }
+func (s *State) notices() *notices.State { return notices.NewState(s.NoticeTables(), &s.Current) }
 
-func (s *State) accounts() *accounts.State { return s.AccountState(&s.Current) }
+func (s *State) accounts() *accounts.State { return accounts.NewState(s.AccountTables(), &s.Current) }
 
-func (s *State) groups() *groups.State { return s.GroupState(&s.Current) }
+func (s *State) groups() *groups.State { return groups.NewState(s.GroupTables(), &s.Current) }
 
-func (s *State) pools() *pools.State { return s.PoolState(&s.Current) }
+func (s *State) pools() *pools.State { return pools.NewState(s.PoolTables(), &s.Current) }
 
-func (s *State) usage() *usage.State { return s.UsageState(&s.Current) }
+func (s *State) usage() *usage.State { return usage.NewState(s.UsageTables(), &s.Current) }
 
-func (s *State) leases() *leases.State { return s.LeaseState(&s.Current) }
+func (s *State) leases() *leases.State { return leases.NewState(s.LeaseTables(), &s.Current) }
 
-func (s *State) queue() *queue.State { return s.QueueState(&s.Current) }
+func (s *State) queue() *queue.State { return queue.NewState(s.QueueTables(), &s.Current) }
 
 func (s *State) seats() *seats.State { return &s.seatState }
 
 // View returns an immutable view of the current state, in constant time.
 func (s *State) View() *View {
 	s.trackChanges()
-	v := &View{tables: s.tables}
-	v.Detach(v.Each) // makes each table independent of later changes to s
+	v := viewOf(&s.tables)
+	// The view keeps the present trees, and the state continues with copies.
+	for _, x := range s.collections() {
+		x.Detach()
+	}
+	return v
+}
+
+func viewOf(t *tables) *View {
+	v := new(View)
+	v.copyFrom(t)
 	return v
 }
 
@@ -93,84 +120,8 @@ func (s *State) OfferWaitsMs() []int64 {
 	return s.seatState.OfferWaits
 }
 
-// tables holds all data of a state. seats.Tables embeds the tables of the other packages, such as contracts and
-// accounts. Primary tables hold the rows that snapshots store. Indexes and counts are derived from those rows.
-type tables struct {
-	seats.Tables
-
-	// sentNotices records which notifications have been created, so that none is repeated.
-	sentNotices store.Table[string, *sentNotice]
-	// applied records which objects were set from files, by objectKey.String.
-	applied store.Table[string, *appliedObject]
-	// restoration holds the parts of a backup that have been uploaded for a restore.
-	restoration store.Table[uint32, *restorationPart]
-}
-
-// Each visits all tables and indexes.
-func (t *tables) Each(visit func(store.Named)) {
-	t.Tables.Each(visit)
-	visit(store.PrimaryTable("sentNotices", &t.sentNotices))
-	visit(store.PrimaryTable("applied", &t.applied))
-	visit(store.PrimaryTable("restoration", &t.restoration))
-}
-
-// eachDerived visits the data that snapshots don't hold. Restore rebuilds it, and View.Miscounted checks it.
-func (t *tables) eachDerived(visit func(name string, data store.Derived)) {
-	t.Each(func(x store.Named) {
-		if data, ok := x.Collection.(store.Derived); ok {
-			visit(x.Name, data)
-		}
-	})
-}
-
-// primaryTables returns the primary tables in snapshot order. Each table comes after the tables that it refers to.
-func (t *tables) primaryTables() []store.Stored {
-	return []store.Stored{
-		store.Rows(&t.VendorTable),
-		store.Rows(&t.ShelfTable),
-		store.Rows(&t.ContractTable),
-		store.Rows(&t.InstanceTable),
-		store.Rows(&t.GroupTable),
-		store.Rows(&t.PoolTable),
-		store.Rows(&t.LeaseTable),
-		store.Rows(&t.HoldingTable),
-		store.Rows(&t.TicketTable),
-		store.Rows(&t.UsageTable),
-		store.Rows(&t.MeterTable),
-		store.Rows(&t.PaceTable),
-		store.Rows(&t.DemandTable),
-		store.Rows(&t.AccountTable),
-		store.Rows(&t.StageTable),
-		store.Rows(&t.RequestTable),
-		store.Rows(&t.ContactTable),
-		store.Rows(&t.EpisodeTable),
-		store.Rows(&t.NoticeTable),
-		store.Rows(&t.TokenTable),
-		store.Rows(&t.WebhookTable),
-		store.Rows(&t.DeliveryTable),
-		store.Rows(&t.sentNotices),
-		store.Rows(&t.DenialTable),
-		store.Rows(&t.ShortageTable),
-		store.Rows(&t.SiteQuotaTable),
-		store.Rows(&t.RevokedTokenTable),
-		store.Rows(&t.BackupTable),
-		store.Rows(&t.ForgottenTable),
-		store.Rows(&t.EndingTable),
-		store.Rows(&t.CancellationTable),
-		store.Rows(&t.ObservationTable),
-		store.Rows(&t.FormerPoolTable),
-		store.Rows(&t.CustomerTable),
-		store.Rows(&t.BlockTable),
-		store.Rows(&t.applied),
-		store.Rows(&t.RenameTable),
-		store.Rows(&t.SignOutTable),
-		store.Rows(&t.restoration),
-		store.Rows(&t.WriteTable),
-	}
-}
-
-// View is the state at one log index. It is immutable and safe for concurrent use, so readers and
-// snapshots can use it while the state applies further entries. Its tables are copy-on-write trees.
+// View is the state at one log index. It is safe for concurrent use, so readers and snapshots can use it while the
+// state applies further entries. Its tables are copy-on-write trees, and it has no store.Writer to change them.
 type View struct {
 	tables
 	// forkMu serialises Fork, which marks the trees as shared.
@@ -228,10 +179,7 @@ func (v *View) Fork() *State {
 	// Copying a tree marks it as shared, which is a write and needs the lock.
 	v.forkMu.Lock()
 	defer v.forkMu.Unlock()
-	s := &State{tables: v.tables}
-	s.Detach(s.Each) // give s its own copy-on-write tree of each table
-	s.linkSeats()
-	return s
+	return forkOf(&v.tables)
 }
 
 // StartLocally answers a checkout at an isolated node by extending an existing lease (rule S7). The outcome has that
@@ -262,7 +210,7 @@ func (v *View) ExplainTicket(pool string, ticket *queue.Ticket, nowMs int64) []s
 func (v *View) At(nowMs int64) *View {
 	s := v.Fork()
 	s.base().Tick(nowMs, 0)
-	return &View{tables: s.tables}
+	return viewOf(&s.tables)
 }
 
 // ForCustomer returns a view whose lists have only what belongs to a customer, without a scan of the other customers'
@@ -275,8 +223,8 @@ func (v *View) ForCustomer(customer string) *View {
 	case "":
 		return v.unfiltered
 	}
-	filtered := &View{tables: v.tables, unfiltered: cmp.Or(v.unfiltered, v)}
-	filtered.OnlyCustomer = customer
+	filtered := viewOf(&v.tables)
+	filtered.unfiltered, filtered.OnlyCustomer = cmp.Or(v.unfiltered, v), customer
 	return filtered
 }
 
@@ -290,7 +238,7 @@ func (v *View) WithoutCredentials() *View {
 		maxHostLength := notices.MaxWebhookURL - len(notices.WithheldPath)
 		webhook.URL = host[:min(len(host), maxHostLength)] + notices.WithheldPath
 		webhook.DisabledMs = max(old.DisabledMs, v.Now.WallMs)
-		s.WebhookTable.Set(&s.Checksum, webhook.Name, webhook)
+		s.SetRow(&s.WebhookTable, webhook.Name, webhook)
 	}
 	return s.View()
 }

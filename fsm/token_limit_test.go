@@ -61,12 +61,12 @@ func TestLimitsOfARestoredBackup(t *testing.T) {
 			other.ClusterID = "another"
 			s := present.Fork()
 			s.SetMetaAndRules(other)
-			s.TokenState(&s.Current).SetToken(&tokens.Token{ID: 2, Name: "other", Role: roles.Auditor, CreatedMs: 1})
+			tokens.NewState(s.TokenTables(), &s.Current).SetToken(&tokens.Token{ID: 2, Name: "other", Role: roles.Auditor, CreatedMs: 1})
 			present = s.View()
 		}
 		s := present.Fork()
 		s.Counters.LastToken = 5
-		s.TokenState(&s.Current).SetToken(&tokens.Token{ID: 5, Name: "op", Role: roles.Operator})
+		tokens.NewState(s.TokenTables(), &s.Current).SetToken(&tokens.Token{ID: 5, Name: "op", Role: roles.Operator})
 		if err := r.s.TakeOverFrom(s.View(), fsm.Restoration{
 			Index: 100, Term: 1, NowMs: Epoch.UnixMilli(), Actor: "ann", RequestID: "r",
 		}); err != nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/trail"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -51,18 +52,21 @@ func TestDigestDiffers(t *testing.T) {
 		"wall clock": func(s *fsm.State) { s.Now.WallMs++ },
 		"pause":      func(s *fsm.State) { s.Now.PauseMs++ },
 		"serial":     func(s *fsm.State) { s.Counters.LastSerial++ },
-		"write":      func(s *fsm.State) { _, w, _ := s.WriteTable.Rows.Min(); s.TrailState(&s.Current).DropWrite(w) },
+		"write": func(s *fsm.State) {
+			_, w, _ := s.WriteTable.Rows.Min()
+			trail.NewState(s.TrailTables(), &s.Current).DropWrite(w)
+		},
 		"contract": func(s *fsm.State) {
 			c, _ := s.ContractTable.Get("themis")
 			c = store.Edit(c)
 			c.DateChanges++
-			s.ContractTable.Set(&s.Checksum, "themis", c)
+			s.SetRow(&s.ContractTable, "themis", c)
 		},
 		"instance": func(s *fsm.State) {
 			i, _ := s.InstanceTable.Get(1)
 			i = store.Edit(i)
 			i.Active = base.Quantities{{Name: "primary", N: 1}}
-			s.InstanceTable.Set(&s.Checksum, 1, i)
+			s.SetRow(&s.InstanceTable, 1, i)
 		},
 	} {
 		s := original.State.View().Fork()

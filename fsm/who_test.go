@@ -28,7 +28,7 @@ func TestWhoUnderEarlierRules(t *testing.T) {
 	old := &pools.Pool{Pool: spec}
 	barred := func() string {
 		ask := &fsmpb.Checkout{User: "ann"}
-		s.PoolState(&s.Current).AddObservedOrigin(ask)
+		pools.NewState(s.PoolTables(), &s.Current).AddObservedOrigin(ask)
 		return s.RequesterOf(old, ask).ExcludedBy(spec.Restriction)
 	}
 	if spec.TrustCallerGroups != nil || barred() != "" || fsm.RulesFor(PoolBody(spec, true)) != 0 {

@@ -91,9 +91,7 @@ var blockReasons = map[fsmpb.BlockReason]string{
 }
 
 // Message implements store.Row.
-func (a *Account) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindAccount, a.Proto()
-}
+func (a *Account) Message(*store.Encoder) store.Message { return a.Proto() }
 
 // Proto converts the account for an outcome or snapshot.
 func (a *Account) Proto() *fsmpb.AccountRecord {
@@ -542,19 +540,19 @@ func (s *State) SetAccount(a *Account) {
 		a.RemovedMs = 0 // whatever brings the user back undoes their removal
 	}
 	key := a.key()
-	old := s.AccountTable.Set(&s.Checksum, key, a)
+	old := s.SetRow(&s.AccountTable, key, a)
 	s.indexAccount(key, old, a)
 	if a.FixedDirectoryID != "" {
-		s.fixedIDs.Set(InstanceKey(a.Serial, a.FixedDirectoryID), key)
+		s.SetEntry(&s.fixedIDs, InstanceKey(a.Serial, a.FixedDirectoryID), key)
 	}
 }
 
 // DropAccount deletes an account and updates the indexes, but not the totals.
 func (s *State) DropAccount(a *Account) {
 	key := a.key()
-	s.AccountTable.Delete(&s.Checksum, key)
+	s.DeleteRow(&s.AccountTable, key)
 	s.indexAccount(key, a, nil)
 	if a.FixedDirectoryID != "" {
-		s.fixedIDs.Delete(InstanceKey(a.Serial, a.FixedDirectoryID))
+		s.DeleteEntry(&s.fixedIDs, InstanceKey(a.Serial, a.FixedDirectoryID))
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -17,13 +18,16 @@ import (
 // newState returns a state whose instance 1 has an allocation of 2 in the area "staff", from a contract for 3.
 func newState(t *testing.T) *accounts.State {
 	t.Helper()
+	return stateIn(t, fsm.New())
+}
+
+func stateIn(t *testing.T, tables *fsm.State) *accounts.State {
+	t.Helper()
 	now := time.Date(2030, 1, 1, 12, 0, 0, 0, time.UTC)
-	tables := new(accounts.Tables)
-	tables.Init(tables.Each)
 	tables.Meta.Rules = rules.Newest
 	tables.Now.WallMs = now.UnixMilli()
-	s := tables.AccountState(new(base.Current))
-	s.ContractState(s.Current).SetContract(&contracts.Contract{
+	s := accounts.NewState(tables.AccountTables(), &tables.Current)
+	contracts.NewState(s.ContractTables(), s.Current).SetContract(&contracts.Contract{
 		Doc:   &signed.Contract{ID: "acme", Expiry: now.AddDate(1, 0, 0)},
 		Users: base.Quantities{{Name: "staff", N: 3}},
 	})
@@ -60,7 +64,8 @@ func syncOf(names ...string) *fsmpb.SyncAccounts {
 
 // A2, A4, A6: a full area denies new accounts, with one notification, until a license is free again.
 func TestFullArea(t *testing.T) {
-	s := newState(t)
+	whole := fsm.New()
+	s := stateIn(t, whole)
 	create := func(name string) (fsmpb.Result, *fsmpb.Refusal) {
 		return s.CreateAccount(&fsmpb.CreateAccount{Serial: 1, Name: name, Area: "staff"})
 	}
@@ -69,7 +74,7 @@ func TestFullArea(t *testing.T) {
 	expect(t, refusals.AccountExists)(create("ANN"))
 	expect(t, refusals.SeatLimitReached)(create("cy"))
 	expect(t, refusals.SeatLimitReached)(create("di"))
-	if n := len(s.Notices(0, 10)); n != 1 {
+	if n := len(whole.Notices(0, 10)); n != 1 {
 		t.Errorf("two denials created %d notifications, want 1", n)
 	}
 	expect(t, "")(s.BlockAccount(&fsmpb.BlockAccount{Serial: 1, Name: "ann"}))

@@ -47,10 +47,12 @@ func combine(q, other base.Quantities, op func(a, b base.Quantities) base.Quanti
 }
 
 // changeCounts applies op to the entry with the given key, and deletes the entry once it is empty.
-func changeCounts[K cmp.Ordered](table store.Ordered[K, Counts], key K, op func(Counts, Counts) Counts, delta Counts) {
-	counts, _ := table.Get(key)
+func (s *State) changeCounts[K cmp.Ordered](
+	table *store.Ordered[K, Counts], key K, op func(Counts, Counts) Counts, delta Counts,
+) {
+	counts, _ := (*table).Get(key)
 	counts = op(counts, delta)
-	store.SetOrDelete(!counts.empty(), table, key, counts)
+	s.SetOrDelete(!counts.empty(), table, key, counts)
 }
 
 // CountsOf returns what one account adds to the totals.
@@ -71,16 +73,16 @@ func (c Counts) sum() uint64 { return c.Active.Sum() + c.Blocked.Sum() }
 
 // addAccountCounts updates the running totals of an instance and its contract, so that readers never have
 // to scan the accounts.
-func (t *Tables) addAccountCounts(i *Instance, more Counts) {
-	changeCounts(t.AccountCounts, i.Serial, Counts.plus, more)
-	changeCounts(t.ContractCounts, i.Contract, Counts.plus, more)
+func (s *State) addAccountCounts(i *Instance, more Counts) {
+	s.changeCounts(&s.AccountCounts, i.Serial, Counts.plus, more)
+	s.changeCounts(&s.ContractCounts, i.Contract, Counts.plus, more)
 }
 
 // SubtractAccountCounts lowers the running totals of an instance and its contract.
 func (s *State) SubtractAccountCounts(i *Instance, less Counts) {
 	s.rememberActiveAccounts(i.Contract)
-	changeCounts(s.AccountCounts, i.Serial, Counts.minus, less)
-	changeCounts(s.ContractCounts, i.Contract, Counts.minus, less)
+	s.changeCounts(&s.AccountCounts, i.Serial, Counts.minus, less)
+	s.changeCounts(&s.ContractCounts, i.Contract, Counts.minus, less)
 }
 
 // rememberActiveAccounts saves how many active accounts were charged to each contract of a group before the current

@@ -228,18 +228,18 @@ func (s *State) SetInstanceAndDormancy(next *Instance) {
 
 // ScheduleDormancy works out when an instance next has an account to block. It runs after each
 // change to the instance's rule or accounts, so that the leader writes nothing until an account is due (rule D4).
-func (t *Tables) ScheduleDormancy(serial uint64) {
+func (s *State) ScheduleDormancy(serial uint64) {
 	// The schedule is kept twice: by instance in Dormancies, and in order of time in dormancyDue.
-	if ms, ok := t.Dormancies.Delete(serial); ok {
-		t.dormancyDue.Keys.Delete(base.Deadline{Ms: ms, ID: serial})
+	if ms, ok := s.DeleteEntry(&s.Dormancies, serial); ok {
+		s.UpdateIndex(&s.dormancyDue, store.Remove, base.Deadline{Ms: ms, ID: serial})
 	}
-	i, ok := t.InstanceTable.Get(serial)
+	i, ok := s.InstanceTable.Get(serial)
 	if !ok {
 		return
 	}
-	if dueMs, ok := t.nextDormantBatchMs(i); ok {
-		t.Dormancies.Set(serial, dueMs)
-		t.dormancyDue.Keys.Set(base.Deadline{Ms: dueMs, ID: serial})
+	if dueMs, ok := s.nextDormantBatchMs(i); ok {
+		s.SetEntry(&s.Dormancies, serial, dueMs)
+		s.UpdateIndex(&s.dormancyDue, store.Add, base.Deadline{Ms: dueMs, ID: serial})
 	}
 }
 

@@ -97,8 +97,8 @@ func (t *Tables) isNameOfBlockedPerson(i *Instance, name string) bool {
 
 // A snapshot has the contracts first, then the instances, and then the rows that refer to them.
 
-// LoadInstance validates and stores an instance from a snapshot.
-func (s *State) LoadInstance(r *fsmpb.InstanceRecord) error {
+// loadInstance validates and stores an instance from a snapshot.
+func (s *State) loadInstance(r *fsmpb.InstanceRecord) error {
 	i := instanceFromProto(r)
 	c, ok := s.ContractTable.Get(i.Contract)
 	if !ok {
@@ -110,9 +110,9 @@ func (s *State) LoadInstance(r *fsmpb.InstanceRecord) error {
 	return nil
 }
 
-// LoadAccount validates and stores an account from a snapshot. If its instance has been removed, the instance is
+// loadAccount validates and stores an account from a snapshot. If its instance has been removed, the instance is
 // listed in Orphans, so that its accounts are deleted later.
-func (s *State) LoadAccount(r *fsmpb.AccountRecord) error {
+func (s *State) loadAccount(r *fsmpb.AccountRecord) error {
 	a := AccountFromProto(r)
 	if err := CheckAccountName("name", a.Name); err != nil {
 		return store.Damaged(fmt.Errorf("user of instance %d: %w", a.Serial, err))
@@ -128,7 +128,7 @@ func (s *State) LoadAccount(r *fsmpb.AccountRecord) error {
 	i, refusal := s.FindInstance(a.Serial)
 	switch {
 	case refusals.Code(refusal.GetCode()) == refusals.InstanceRemoved:
-		s.Orphans.Set(a.Serial, true)
+		s.SetEntry(&s.Orphans, a.Serial, true)
 	case refusal != nil || i.KeepsOwnAccounts || !i.Allocation.Has(a.Area):
 		return store.Damaged(fmt.Errorf("user %s is not valid for instance %d", a.Name, a.Serial))
 	default:
@@ -138,8 +138,8 @@ func (s *State) LoadAccount(r *fsmpb.AccountRecord) error {
 	return nil
 }
 
-// LoadStagedPart validates and stores a part of a staged list from a snapshot.
-func (s *State) LoadStagedPart(r *fsmpb.StageRecord) error {
+// loadStagedPart validates and stores a part of a staged list from a snapshot.
+func (s *State) loadStagedPart(r *fsmpb.StageRecord) error {
 	part := newStagedPart(r)
 	err := errors.Join(signed.CheckName("staging", part.Staging), checkPart(part.Part), checkAccountList(part.Accounts))
 	if err != nil {
@@ -149,8 +149,8 @@ func (s *State) LoadStagedPart(r *fsmpb.StageRecord) error {
 	return nil
 }
 
-// LoadLicenseRequest validates and stores a license request from a snapshot.
-func (s *State) LoadLicenseRequest(p *fsmpb.LicenseRequestRecord) error {
+// loadLicenseRequest validates and stores a license request from a snapshot.
+func (s *State) loadLicenseRequest(p *fsmpb.LicenseRequestRecord) error {
 	r := LicenseRequestFromProto(p)
 	if _, ok := s.ContractTable.Get(r.Contract); !ok {
 		return store.Damaged(fmt.Errorf("license request %d of an unknown contract %q", r.ID, r.Contract))
@@ -159,12 +159,12 @@ func (s *State) LoadLicenseRequest(p *fsmpb.LicenseRequestRecord) error {
 	return nil
 }
 
-// LoadEpisode validates and stores an episode from a snapshot.
-func (s *State) LoadEpisode(p *fsmpb.EpisodeRecord) error {
+// loadEpisode validates and stores an episode from a snapshot.
+func (s *State) loadEpisode(p *fsmpb.EpisodeRecord) error {
 	if i, refusal := s.FindInstance(p.Serial); refusal != nil || !i.Allocation.Has(p.Area) {
 		return store.Damaged(fmt.Errorf("limit episode in area %q is not valid for instance %d", p.Area, p.Serial))
 	}
 	e := &Episode{Serial: p.Serial, Area: p.Area, SinceMs: p.SinceMs, Notice: p.Notice}
-	s.EpisodeTable.Set(&s.Checksum, InstanceKey(p.Serial, p.Area), e)
+	s.SetRow(&s.EpisodeTable, InstanceKey(p.Serial, p.Area), e)
 	return nil
 }

@@ -63,8 +63,8 @@ type Instance struct {
 }
 
 // Message implements store.Row.
-func (i *Instance) Message(e *store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindInstance, i.fillRecord(&e.InstanceRecord, i.Allocation.ProtoIn(e), i.Active.ProtoIn(e))
+func (i *Instance) Message(e *store.Encoder) store.Message {
+	return i.fillRecord(&e.InstanceRecord, i.Allocation.ProtoIn(e), i.Active.ProtoIn(e))
 }
 
 // fillRecord writes the instance to dst, and returns dst. The caller supplies the memory, to save allocations.
@@ -150,26 +150,26 @@ func InstanceKey(serial uint64, name string) string {
 func (i *Instance) ownedID() store.OwnedID { return store.OwnedID{Owner: i.Contract, ID: i.Serial} }
 
 // setInstance stores an instance without updating any index.
-func (s *State) setInstance(i *Instance) { s.InstanceTable.Set(&s.Checksum, i.Serial, i) }
+func (s *State) setInstance(i *Instance) { s.SetRow(&s.InstanceTable, i.Serial, i) }
 
 // IndexInstance adds a new instance to the indexes and to its contract's totals.
-func (t *Tables) IndexInstance(i *Instance) {
-	t.updateAllocatedTotals(i.Contract, nil, i.Allocation)
-	t.InstancesByContract.Keys.Set(i.ownedID())
-	t.InstancesByName.Set(store.NameKey(i.Contract, i.Name), i.Serial)
-	t.indexPromises(i)
-	t.indexReview(i)
+func (s *State) IndexInstance(i *Instance) {
+	s.updateAllocatedTotals(i.Contract, nil, i.Allocation)
+	s.UpdateIndex(&s.InstancesByContract, store.Add, i.ownedID())
+	s.SetEntry(&s.InstancesByName, store.NameKey(i.Contract, i.Name), i.Serial)
+	s.indexPromises(i)
+	s.indexReview(i)
 	if len(i.Active) > 0 {
-		t.addAccountCounts(i, Counts{Active: i.Active})
+		s.addAccountCounts(i, Counts{Active: i.Active})
 	}
-	t.ScheduleDormancy(i.Serial)
+	s.ScheduleDormancy(i.Serial)
 }
 
-func (t *Tables) updateAllocatedTotals(contract string, from, to base.Quantities) {
-	allocated, _ := t.Allocated.Get(contract)
+func (s *State) updateAllocatedTotals(contract string, from, to base.Quantities) {
+	allocated, _ := s.Allocated.Get(contract)
 	allocated = combine(allocated, from, base.Quantities.Minus)
 	allocated = combine(allocated, to, base.Quantities.Plus)
-	store.SetOrDelete(len(allocated) > 0, t.Allocated, contract, allocated)
+	s.SetOrDelete(len(allocated) > 0, &s.Allocated, contract, allocated)
 }
 
 // FindInstance returns an instance, or a refusal if there is none. Serial numbers are never reused, so a
@@ -318,17 +318,17 @@ func (s *State) RemoveInstance(cmd *fsmpb.RemoveInstance) (fsmpb.Result, *fsmpb.
 		return nil, refusal
 	}
 	result := s.instanceResult(i)
-	s.InstanceTable.Delete(&s.Checksum, i.Serial)
+	s.DeleteRow(&s.InstanceTable, i.Serial)
 	s.updateAllocatedTotals(i.Contract, i.Allocation, nil)
-	s.InstancesByContract.Keys.Delete(i.ownedID())
-	s.InstancesByName.Delete(store.NameKey(i.Contract, i.Name))
-	s.withPromises.Keys.Delete(i.ownedID())
-	s.reviewCandidates.Keys.Delete(i.ownedID())
-	s.reviewsDue.Keys.Delete(i.reviewDeadline())
+	s.UpdateIndex(&s.InstancesByContract, store.Remove, i.ownedID())
+	s.DeleteEntry(&s.InstancesByName, store.NameKey(i.Contract, i.Name))
+	s.UpdateIndex(&s.withPromises, store.Remove, i.ownedID())
+	s.UpdateIndex(&s.reviewCandidates, store.Remove, i.ownedID())
+	s.UpdateIndex(&s.reviewsDue, store.Remove, i.reviewDeadline())
 	s.ScheduleDormancy(i.Serial) // for a removed instance, this only cancels the deadline
 	s.orphanAccounts(i)
 	for _, area := range i.Allocation {
-		s.EpisodeTable.Delete(&s.Checksum, InstanceKey(i.Serial, area.Name))
+		s.DeleteRow(&s.EpisodeTable, InstanceKey(i.Serial, area.Name))
 	}
 	// A staged list counts towards a quota only through its instance, so removing instances could evade the quota.
 	s.DropStagingsWhere(func(key string, _ StagingTotals) bool {

@@ -69,9 +69,9 @@ func (s *State) updateReportedCounts(i *Instance, before base.Quantities) {
 
 // indexPromises updates the index of the instances whose promises take licenses beyond Active, as after the outdated
 // report in the example. A promise that Active includes is counted already.
-func (t *Tables) indexPromises(i *Instance) {
+func (s *State) indexPromises(i *Instance) {
 	unconfirmed := len(i.promisedTotals.ExcessOver(i.Active)) > 0
-	store.UpdateIndex(&t.withPromises, store.AddIf(unconfirmed), i.ownedID())
+	s.UpdateIndex(&s.withPromises, store.AddIf(unconfirmed), i.ownedID())
 }
 
 // unexpiredPromises returns the totals that were promised to an instance, or nil if the promises have expired.

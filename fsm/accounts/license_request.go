@@ -58,9 +58,7 @@ type LicenseRequest struct {
 }
 
 // Message implements store.Row.
-func (r *LicenseRequest) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindLicenseRequest, r.Proto()
-}
+func (r *LicenseRequest) Message(*store.Encoder) store.Message { return r.Proto() }
 
 // Proto converts the request for an outcome or snapshot.
 func (r *LicenseRequest) Proto() *fsmpb.LicenseRequestRecord {
@@ -196,9 +194,9 @@ func (t *Tables) LicenseRequestsOf(contract string) (open, closed []*LicenseRequ
 
 // SetLicenseRequest stores a request and updates the indexes.
 func (s *State) SetLicenseRequest(r *LicenseRequest) {
-	s.RequestTable.Set(&s.Checksum, r.ID, r)
-	s.RequestsByContract.Keys.Set(store.OwnedID{Owner: r.Contract, ID: r.ID})
-	store.SetOrDelete(r.NeedsNotice(), s.Unnotified, r.ID, struct{}{})
+	s.SetRow(&s.RequestTable, r.ID, r)
+	s.UpdateIndex(&s.RequestsByContract, store.Add, store.OwnedID{Owner: r.Contract, ID: r.ID})
+	s.SetOrDelete(r.NeedsNotice(), &s.Unnotified, r.ID, struct{}{})
 }
 
 // NeedsNotice reports whether the vendor has answered or rejected the request and no notification has gone
@@ -241,9 +239,9 @@ func (s *State) closeRequest(r *LicenseRequest) {
 
 // DropLicenseRequest deletes a request and updates the indexes.
 func (s *State) DropLicenseRequest(r *LicenseRequest) {
-	s.RequestTable.Delete(&s.Checksum, r.ID)
-	s.RequestsByContract.Keys.Delete(store.OwnedID{Owner: r.Contract, ID: r.ID})
-	s.Unnotified.Delete(r.ID)
+	s.DeleteRow(&s.RequestTable, r.ID)
+	s.UpdateIndex(&s.RequestsByContract, store.Remove, store.OwnedID{Owner: r.Contract, ID: r.ID})
+	s.DeleteEntry(&s.Unnotified, r.ID)
 }
 
 // AnswerLicenseRequests closes the requests that a contract revision says it answers (rule A7). It skips requests that

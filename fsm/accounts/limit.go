@@ -199,8 +199,8 @@ type Episode struct {
 }
 
 // Message implements store.Row.
-func (e *Episode) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindEpisode, &fsmpb.EpisodeRecord{Serial: e.Serial, Area: e.Area, SinceMs: e.SinceMs, Notice: e.Notice}
+func (e *Episode) Message(*store.Encoder) store.Message {
+	return &fsmpb.EpisodeRecord{Serial: e.Serial, Area: e.Area, SinceMs: e.SinceMs, Notice: e.Notice}
 }
 
 // beginEpisodeOnce records that somebody was denied because of a limit. The first denial opens an episode and
@@ -218,7 +218,7 @@ func (s *State) beginEpisodeOnce(i *Instance, area string, code refusals.Code) {
 func (s *State) notifyAndStoreEpisode(n *notices.Notice) {
 	s.notices().AddNotice(n)
 	e := &Episode{Serial: n.Serial, Area: n.Area, SinceMs: n.WallMs, Notice: n.ID}
-	s.EpisodeTable.Set(&s.Checksum, InstanceKey(n.Serial, n.Area), e)
+	s.SetRow(&s.EpisodeTable, InstanceKey(n.Serial, n.Area), e)
 }
 
 // EndEpisodeIfLicenseFree ends an area's episode if a license is free. Call it after an account has left the area or
@@ -226,7 +226,7 @@ func (s *State) notifyAndStoreEpisode(n *notices.Notice) {
 func (s *State) EndEpisodeIfLicenseFree(i *Instance, area string) {
 	key := InstanceKey(i.Serial, area)
 	if _, open := s.EpisodeTable.Get(key); open && s.freeLicenses(i, area) > 0 {
-		s.EpisodeTable.Delete(&s.Checksum, key)
+		s.DeleteRow(&s.EpisodeTable, key)
 	}
 }
 
@@ -278,11 +278,11 @@ func (t *Tables) AreaNotice(kind notices.NoticeKind, i *Instance, area string) *
 // address of the contract that keeps the instance working, unless an administrator has set an address for the ended
 // contract.
 func (t *Tables) instanceContact(i *Instance) string {
-	_, setByAdministrator := t.ContactTable.Get(i.Contract)
+	_, setByAdministrator := t.notices.ContactTable.Get(i.Contract)
 	if setByAdministrator || !t.ContractNamed(i.Contract).HasEnded(t.Now) {
-		return t.ContractContact(i.Contract)
+		return t.notices.ContractContact(i.Contract)
 	}
-	return t.ContractContact(t.leadingContractKey(i.Contract))
+	return t.notices.ContractContact(t.leadingContractKey(i.Contract))
 }
 
 // Shortage describes the lack of licenses in an area of an instance (rules A3, A6).

@@ -28,9 +28,7 @@ type Block struct {
 }
 
 // Message implements store.Row.
-func (b *Block) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindBlock, b.BlockRecord
-}
+func (b *Block) Message(*store.Encoder) store.Message { return b.BlockRecord }
 
 // Key returns the block's key in BlockTable.
 func (b *Block) Key() string { return BlockKey(b.Customer, b.Hash) }
@@ -79,14 +77,14 @@ func BlockKey(customer, hash string) string {
 func (s *State) SetBlock(r *fsmpb.BlockRecord) {
 	b := &Block{BlockRecord: r}
 	s.DeleteBlock(b.Key())
-	s.BlockTable.Set(&s.Checksum, b.Key(), b)
+	s.SetRow(&s.BlockTable, b.Key(), b)
 	s.indexBlock(store.Add, b)
 }
 
 // DeleteBlock deletes the block with a key, if there is one.
 func (s *State) DeleteBlock(key string) {
 	if old, ok := s.BlockTable.Get(key); ok {
-		s.BlockTable.Delete(&s.Checksum, key)
+		s.DeleteRow(&s.BlockTable, key)
 		s.indexBlock(store.Remove, old)
 	}
 }
@@ -98,9 +96,9 @@ func (s *State) DeleteBlocks(prefix string) {
 	}
 }
 
-func (t *Tables) indexBlock(d store.Direction, b *Block) {
+func (s *State) indexBlock(d store.Direction, b *Block) {
 	if b.Scheduled() {
-		store.UpdateIndex(&t.BlocksDue, d, base.Deadline{Ms: b.StartsMs, Name: b.Key()})
+		s.UpdateIndex(&s.BlocksDue, d, base.Deadline{Ms: b.StartsMs, Name: b.Key()})
 	}
 }
 
@@ -110,8 +108,8 @@ func (t *Tables) NextBlockMs() (ms int64, ok bool) {
 	return next.Ms, ok
 }
 
-// LoadBlock validates and stores a block from a snapshot.
-func (s *State) LoadBlock(r *fsmpb.BlockRecord) error {
+// loadBlock validates and stores a block from a snapshot.
+func (s *State) loadBlock(r *fsmpb.BlockRecord) error {
 	if len(r.Hash) < person.HashLen {
 		return store.Damaged(fmt.Errorf("a block has a hash of %d bytes", len(r.Hash)))
 	}

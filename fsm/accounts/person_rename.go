@@ -19,9 +19,7 @@ type Rename struct {
 }
 
 // Message implements store.Row.
-func (x *Rename) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindRename, x.RenameRecord
-}
+func (x *Rename) Message(*store.Encoder) store.Message { return x.RenameRecord }
 
 // Key returns the rename's key in RenameTable. Several people can give up the same name, one after the other.
 func (x *Rename) Key() string { return fmt.Sprintf("%s/%d", BlockKey(x.Customer, x.Hash), x.Row) }
@@ -29,7 +27,7 @@ func (x *Rename) Key() string { return fmt.Sprintf("%s/%d", BlockKey(x.Customer,
 // SetRename stores a rename.
 func (s *State) SetRename(r *fsmpb.RenameRecord) {
 	x := &Rename{RenameRecord: r}
-	s.RenameTable.Set(&s.Checksum, x.Key(), x)
+	s.SetRow(&s.RenameTable, x.Key(), x)
 }
 
 // RenamesOf returns the renames that were made for a customer, or for the cluster's own people, oldest first.
@@ -56,7 +54,7 @@ func (t *Tables) renamesWithPrefix(hash string, customers ...string) (list []*Re
 func (s *State) KeepLatestRenames(customer string, n int) {
 	list := s.RenamesOf(customer)
 	for _, x := range list[:max(0, len(list)-n)] {
-		s.RenameTable.Delete(&s.Checksum, x.Key())
+		s.DeleteRow(&s.RenameTable, x.Key())
 	}
 }
 

@@ -108,9 +108,9 @@ func (s *State) createAgain(i *Instance, a *Account, cmd *fsmpb.CreateAccount) (
 }
 
 // indexRemoval updates the index of removed accounts. a may be nil.
-func (t *Tables) indexRemoval(d store.Direction, key string, a *Account) {
+func (s *State) indexRemoval(d store.Direction, key string, a *Account) {
 	if a.isDisposable() {
-		store.UpdateIndex(&t.deletionsDue, d, base.Deadline{Ms: a.DeletionMs(), Name: key})
+		s.UpdateIndex(&s.deletionsDue, d, base.Deadline{Ms: a.DeletionMs(), Name: key})
 	}
 }
 

@@ -148,7 +148,7 @@ func (s *State) DropInstance(i *Instance) {
 	for _, a := range slices.Collect(s.InstanceAccounts(i.Serial)) {
 		s.DropAccount(a)
 	}
-	s.Orphans.Delete(i.Serial)
+	s.DeleteEntry(&s.Orphans, i.Serial)
 }
 
 // RevokeEarlierKeys gives a removed instance that returns a new license key. Nothing says which revision its key had
@@ -206,7 +206,7 @@ func (s *State) makeRoomFor(later *Instance, present *Tables) {
 			for n := old.Serial; s.checkInstanceName(next.Contract, next.Name) != nil; n++ {
 				next.Name = fmt.Sprintf("%.40s.%d", old.Name, n)
 			}
-			s.InstancesByName.Set(store.NameKey(next.Contract, next.Name), next.Serial)
+			s.SetEntry(&s.InstancesByName, store.NameKey(next.Contract, next.Name), next.Serial)
 		}
 		s.setInstance(next)
 	}

@@ -30,17 +30,17 @@ func (i *Instance) reviewDeadline() base.Deadline {
 }
 
 // indexReview updates the indexes for an instance's next review.
-func (t *Tables) indexReview(i *Instance) {
-	store.UpdateIndex(&t.reviewsDue, store.AddIf(i.nextReviewMs != 0), i.reviewDeadline())
-	t.indexReviewCandidate(i)
+func (s *State) indexReview(i *Instance) {
+	s.UpdateIndex(&s.reviewsDue, store.AddIf(i.nextReviewMs != 0), i.reviewDeadline())
+	s.indexReviewCandidate(i)
 }
 
 // indexReviewCandidate updates the index of the instances that may need a review: those with a scheduled review, with
 // senders that disagree, or with waiting users.
-func (t *Tables) indexReviewCandidate(i *Instance) {
+func (s *State) indexReviewCandidate(i *Instance) {
 	pending := i.nextReviewMs != 0 || i.sendersDiffer() ||
-		len(t.instanceCounts(i).Blocked) > 0 && t.hasAccountsWith(i.Serial, QueuedIn) // the counts save a search
-	store.UpdateIndex(&t.reviewCandidates, store.AddIf(pending), i.ownedID())
+		len(s.instanceCounts(i).Blocked) > 0 && s.hasAccountsWith(i.Serial, QueuedIn) // the counts save a search
+	s.UpdateIndex(&s.reviewCandidates, store.AddIf(pending), i.ownedID())
 }
 
 // instancesInIndex returns all instances that an index lists for some contracts.
@@ -88,7 +88,7 @@ func (s *State) scheduleReview(i *Instance) {
 	next := store.Edit(i)
 	next.nextReviewMs = ms
 	s.setInstance(next)
-	s.reviewsDue.Keys.Delete(i.reviewDeadline())
+	s.UpdateIndex(&s.reviewsDue, store.Remove, i.reviewDeadline())
 	s.indexReview(next)
 }
 
@@ -167,7 +167,7 @@ const sweepLimit = 1000
 func (s *State) orphanAccounts(i *Instance) {
 	counts := s.instanceCounts(i)
 	if !i.KeepsOwnAccounts && !counts.empty() {
-		s.Orphans.Set(i.Serial, true)
+		s.SetEntry(&s.Orphans, i.Serial, true)
 	}
 	s.SubtractAccountCounts(i, counts)
 }
@@ -183,7 +183,7 @@ func (s *State) DeleteOrphanedAccounts() {
 			s.DropAccount(a)
 		}
 		if lists.First(s.InstanceAccounts(serial)) == nil {
-			s.Orphans.Delete(serial)
+			s.DeleteEntry(&s.Orphans, serial)
 		}
 	}
 }

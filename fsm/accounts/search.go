@@ -133,29 +133,29 @@ func (a *Account) appendSearchEntries(entries []searchEntry, key string) []searc
 }
 
 // indexAccount updates the search index when next replaces old. Either may be nil.
-func (t *Tables) indexAccount(key string, old, next *Account) {
+func (s *State) indexAccount(key string, old, next *Account) {
 	const usualEntries = 4
 	before := old.appendSearchEntries(make([]searchEntry, 0, usualEntries), key)
 	after := next.appendSearchEntries(make([]searchEntry, 0, usualEntries), key)
 	for _, entry := range before {
 		if !slices.Contains(after, entry) {
-			t.accountTerms.Keys.Delete(entry)
+			s.UpdateIndex(&s.accountTerms, store.Remove, entry)
 		}
 	}
 	for _, entry := range after {
 		if !slices.Contains(before, entry) {
-			t.accountTerms.Keys.Set(entry)
+			s.UpdateIndex(&s.accountTerms, store.Add, entry)
 		}
 	}
-	t.indexRemoval(store.Remove, key, old)
-	t.indexRemoval(store.Add, key, next)
+	s.indexRemoval(store.Remove, key, old)
+	s.indexRemoval(store.Add, key, next)
 	// Update what is derived from the index: when the instance next blocks an account for being idle too long, and
 	// whether it has queued accounts that could get a free license.
 	serial := cmp.Or(next, old).Serial
-	t.ScheduleDormancy(serial)
+	s.ScheduleDormancy(serial)
 	if old.isQueued() != next.isQueued() {
-		if i, ok := t.InstanceTable.Get(serial); ok {
-			t.indexReviewCandidate(i)
+		if i, ok := s.InstanceTable.Get(serial); ok {
+			s.indexReviewCandidate(i)
 		}
 	}
 }

@@ -45,9 +45,7 @@ type StagedPart struct {
 }
 
 // Message implements store.Row.
-func (x *StagedPart) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindStage, x.StageRecord
-}
+func (x *StagedPart) Message(*store.Encoder) store.Message { return x.StageRecord }
 
 func newStagedPart(r *fsmpb.StageRecord) *StagedPart {
 	return &StagedPart{StageRecord: r, size: r.SizeVT()}
@@ -111,8 +109,8 @@ func (s *State) StageAccounts(cmd *fsmpb.StageAccounts) (fsmpb.Result, *fsmpb.Re
 
 // putStagedPart stores a part, replacing any part with the same number, and updates the totals of its list.
 func (s *State) putStagedPart(part *StagedPart) {
-	s.Stagings.Set(part.StagingKey(), s.totalsWith(part))
-	s.StageTable.Set(&s.Checksum, part.key(), part)
+	s.SetEntry(&s.Stagings, part.StagingKey(), s.totalsWith(part))
+	s.SetRow(&s.StageTable, part.key(), part)
 }
 
 // totalsWith returns the totals that a part's list will have once the part is stored.
@@ -133,9 +131,9 @@ func (t *Tables) totalsWith(part *StagedPart) StagingTotals {
 // DropStaging deletes all parts of the staged list with the given key.
 func (s *State) DropStaging(key string) {
 	for _, part := range s.stagedParts(key) {
-		s.StageTable.Delete(&s.Checksum, part.key())
+		s.DeleteRow(&s.StageTable, part.key())
 	}
-	s.Stagings.Delete(key)
+	s.DeleteEntry(&s.Stagings, key)
 }
 
 func (t *Tables) stagedParts(key string) []*StagedPart {

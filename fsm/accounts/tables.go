@@ -9,7 +9,8 @@ import (
 
 // Tables holds instances and their named users, on top of the tables of package notices. Its methods answer queries.
 type Tables struct {
-	notices.Tables
+	*contracts.Tables
+	notices *notices.Tables
 
 	InstanceTable store.Table[uint64, *Instance]
 	AccountTable  store.Table[string, *Account]
@@ -61,34 +62,36 @@ type Tables struct {
 	Unnotified store.Ordered[uint64, struct{}]
 }
 
-// Each visits all tables and indexes, beginning with the embedded ones.
-func (t *Tables) Each(visit func(store.Named)) {
-	t.Tables.Each(visit)
-	visit(store.PrimaryTable("blockTable", &t.BlockTable))
-	visit(store.PrimaryTable("renameTable", &t.RenameTable))
-	visit(store.PrimaryTable("instanceTable", &t.InstanceTable))
-	visit(store.PrimaryTable("accountTable", &t.AccountTable))
-	visit(store.PrimaryTable("stageTable", &t.StageTable))
-	visit(store.PrimaryTable("requestTable", &t.RequestTable))
-	visit(store.PrimaryTable("episodeTable", &t.EpisodeTable))
-	visit(store.DerivedIndex("blocksDue", &t.BlocksDue, base.Deadline.Less))
-	visit(store.DerivedMap("allocated", &t.Allocated))
-	visit(store.DerivedIndex("instancesByContract", &t.InstancesByContract, store.OwnedID.Less))
-	visit(store.DerivedMap("instancesByName", &t.InstancesByName))
-	visit(store.DerivedIndex("withPromises", &t.withPromises, store.OwnedID.Less))
-	visit(store.DerivedIndex("reviewCandidates", &t.reviewCandidates, store.OwnedID.Less))
-	visit(store.DerivedIndex("reviewsDue", &t.reviewsDue, base.Deadline.Less))
-	visit(store.DerivedIndex("accountTerms", &t.accountTerms, searchEntry.less))
-	visit(store.DerivedMap("dormancies", &t.Dormancies))
-	visit(store.DerivedIndex("dormancyDue", &t.dormancyDue, base.Deadline.Less))
-	visit(store.DerivedIndex("deletionsDue", &t.deletionsDue, base.Deadline.Less))
-	visit(store.DerivedMap("accountCounts", &t.AccountCounts))
-	visit(store.DerivedMap("contractCounts", &t.ContractCounts))
-	visit(store.DerivedMap("orphans", &t.Orphans))
-	visit(store.DerivedMap("fixedIDs", &t.fixedIDs))
-	visit(store.DerivedMap("stagings", &t.Stagings))
-	visit(store.DerivedIndex("requestsByContract", &t.RequestsByContract, store.OwnedID.Less))
-	visit(store.DerivedMap("unnotified", &t.Unnotified))
+// Link points t to the other tables that this package uses.
+func Link(t *Tables, notices *notices.Tables) { t.Tables, t.notices = notices.Tables, notices }
+
+// Declare lists the tables and indexes of this package.
+func (s *State) Declare(v store.Visitor) {
+	v.Table("blockTable", 50, &s.BlockTable, s.loadBlock)
+	v.Table("renameTable", 51, &s.RenameTable, store.Unchecked(s.SetRename))
+	v.Table("instanceTable", 3, &s.InstanceTable, s.loadInstance)
+	v.Table("accountTable", 20, &s.AccountTable, s.loadAccount)
+	v.Table("stageTable", 21, &s.StageTable, s.loadStagedPart)
+	v.Table("requestTable", 22, &s.RequestTable, s.loadLicenseRequest)
+	v.Table("episodeTable", 24, &s.EpisodeTable, s.loadEpisode)
+	v.Index("blocksDue", &s.BlocksDue, base.Deadline.Less)
+	v.Map("allocated", &s.Allocated)
+	v.Index("instancesByContract", &s.InstancesByContract, store.OwnedID.Less)
+	v.Map("instancesByName", &s.InstancesByName)
+	v.Index("withPromises", &s.withPromises, store.OwnedID.Less)
+	v.Index("reviewCandidates", &s.reviewCandidates, store.OwnedID.Less)
+	v.Index("reviewsDue", &s.reviewsDue, base.Deadline.Less)
+	v.Index("accountTerms", &s.accountTerms, searchEntry.less)
+	v.Map("dormancies", &s.Dormancies)
+	v.Index("dormancyDue", &s.dormancyDue, base.Deadline.Less)
+	v.Index("deletionsDue", &s.deletionsDue, base.Deadline.Less)
+	v.Map("accountCounts", &s.AccountCounts)
+	v.Map("contractCounts", &s.ContractCounts)
+	v.Map("orphans", &s.Orphans)
+	v.Map("fixedIDs", &s.fixedIDs)
+	v.Map("stagings", &s.Stagings)
+	v.Index("requestsByContract", &s.RequestsByContract, store.OwnedID.Less)
+	v.Map("unnotified", &s.Unnotified)
 }
 
 // State applies commands to the tables. It is not safe for concurrent use.
@@ -97,14 +100,16 @@ type State struct {
 	*base.Current
 }
 
-// AccountState returns the State through which the current command changes t.
-func (t *Tables) AccountState(current *base.Current) *State { return &State{t, current} }
+// NewState returns the State through which the current command changes t.
+func NewState(t *Tables, current *base.Current) *State { return &State{t, current} }
 
 // contracts returns the same state as package contracts sees it, so that a command can call that package's methods.
-func (s *State) contracts() *contracts.State { return s.ContractState(s.Current) }
+func (s *State) contracts() *contracts.State {
+	return contracts.NewState(s.ContractTables(), s.Current)
+}
 
 // notices does the same for package notices.
-func (s *State) notices() *notices.State { return s.NoticeState(s.Current) }
+func (s *State) notices() *notices.State { return notices.NewState(s.Tables.notices, s.Current) }
 
 // AccountTables returns the part of larger tables that this package has.
 func (t *Tables) AccountTables() *Tables { return t }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
@@ -13,9 +14,8 @@ import (
 )
 
 func newState() *base.State {
-	t := new(base.Tables)
-	t.Init(t.Each)
-	return t.BaseState(new(base.Current))
+	t := fsm.New()
+	return base.NewState(t.BaseTables(), &t.Current)
 }
 
 // D2: the wall clock never goes back, and the lease clock stands still while there is no leader.

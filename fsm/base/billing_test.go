@@ -20,7 +20,7 @@ func TestFormerValuesAreBounded(t *testing.T) {
 	s.Meta.Rules = rules.Newest
 	set := func(n int) {
 		list := strings.Repeat("abc,", 999) + fmt.Sprintf("%04d", n)
-		s.BaseState(&s.Current).PutSettings(
+		base.NewState(s.BaseTables(), &s.Current).PutSettings(
 			&fsmpb.PutSettings{Settings: &fsmpb.Settings{Departments: &list}, FromMs: int64(n)})
 	}
 	first := func() string { return s.DepartmentTerms()[0].Text[3996:] }
@@ -38,7 +38,7 @@ func TestEarlierPriceCoversThePast(t *testing.T) {
 	s := fsm.New()
 	set := func(nowMs int64, cents uint64) {
 		s.Now.WallMs = nowMs
-		s.BaseState(&s.Current).PutSettings(PriceBody("cad", cents).GetPutSettings())
+		base.NewState(s.BaseTables(), &s.Current).PutSettings(PriceBody("cad", cents).GetPutSettings())
 	}
 	s.Meta.Rules = rules.Revision10
 	set(100, 1)

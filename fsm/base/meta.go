@@ -49,7 +49,7 @@ type Meta struct {
 }
 
 // Message implements store.Row.
-func (m *Meta) Message(*store.Encoder) (store.RecordKind, store.Message) {
+func (m *Meta) Message(*store.Encoder) store.Message {
 	keyBytes := func(key ed25519.PublicKey) []byte { return key }
 	r := &fsmpb.MetaRecord{
 		ClusterId:          m.ClusterID,
@@ -73,7 +73,7 @@ func (m *Meta) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	} else {
 		r.VendorKeys = lists.Map(m.VendorKeys.PublicKeys(), keyBytes) // the bare form, which older builds can read
 	}
-	return store.KindMeta, r
+	return r
 }
 
 // MetaFromRecord converts the meta record of a snapshot, and checks its keys. The error wraps store.ErrUnknown if
@@ -118,8 +118,8 @@ func MetaFromRecord(r *fsmpb.MetaRecord) (*Meta, error) {
 
 // SetMeta replaces the meta row. The new row must have the same rules revision.
 func (s *State) SetMeta(m *Meta) {
-	s.Checksum.Remove(s.Meta)
-	s.Checksum.Add(m)
+	s.SubtractFromChecksum(s.Meta)
+	s.AddToChecksum(MetaKind, m)
 	s.Meta = m
 }
 
@@ -210,8 +210,8 @@ type Counters struct {
 }
 
 // Message returns the counters' snapshot record and its field number in fsmpb.Record.
-func (c *Counters) Message() (store.RecordKind, store.Message) {
-	return store.KindCounters, &fsmpb.CountersRecord{
+func (c *Counters) Message() store.Message {
+	return &fsmpb.CountersRecord{
 		LastSerial:         c.LastSerial,
 		LastWrite:          c.LastAuditRow,
 		LastLease:          c.LastLease,

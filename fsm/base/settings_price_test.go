@@ -12,7 +12,7 @@ import (
 func TestPricesAreBounded(t *testing.T) {
 	s := fsm.New()
 	refused := func(product string, cents uint64) bool {
-		_, refusal := s.BaseState(&s.Current).PutSettings(PriceBody(product, cents).GetPutSettings())
+		_, refusal := base.NewState(s.BaseTables(), &s.Current).PutSettings(PriceBody(product, cents).GetPutSettings())
 		return refusal != nil
 	}
 	const maxPrices = 1000

@@ -5,7 +5,14 @@ import (
 	"encoding/binary"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
+)
+
+// The kinds of the two records that belong to no table.
+const (
+	MetaKind     store.RecordKind = 1
+	CountersKind store.RecordKind = 5
 )
 
 // Tables holds the data that every part of the state machine needs. The Tables of the other packages embed it.
@@ -19,7 +26,7 @@ type Tables struct {
 	Meta     *Meta
 	Counters Counters
 	// Checksum covers the rows of all tables.
-	Checksum store.Checksum
+	Checksum store.Lanes
 	// RecountIndex is the log index at which the derived data was last rebuilt. It is not replicated.
 	RecountIndex uint64
 	// OnlyCustomer makes a view's queries list only this customer's objects. It is empty while commands are applied.
@@ -28,26 +35,15 @@ type Tables struct {
 	Deadlines store.Index[Deadline]
 }
 
-// Each visits all tables and indexes.
-func (t *Tables) Each(visit func(store.Named)) {
-	visit(store.DerivedIndex("deadlines", &t.Deadlines, Deadline.Less))
+// Declare lists the tables and indexes of this package.
+func (s *State) Declare(v store.Visitor) {
+	v.Index("deadlines", &s.Deadlines, Deadline.Less)
 }
 
-// EachCollection is a function that visits the tables and indexes of all packages. This package can't know them, so
-// callers pass the Each method of the outermost struct that embeds Tables.
-type EachCollection = func(visit func(store.Named))
-
-// Init creates empty tables.
-func (t *Tables) Init(each EachCollection) {
-	t.Meta = &Meta{Settings: DefaultSettings}
-	t.Checksum.Add(t.Meta)
-	each(store.Named.Clear)
-}
-
-// Detach turns t, a shallow copy, into a copy that is independent of its original.
-func (t *Tables) Detach(each EachCollection) {
-	t.Checksum.Scratch = nil // don't share the original's encoding buffer
-	each(store.Named.Detach)
+// Init gives new tables their first meta row.
+func (s *State) Init() {
+	s.Meta = &Meta{Settings: DefaultSettings}
+	s.AddToChecksum(MetaKind, s.Meta)
 }
 
 // Index returns the Raft index of the last entry in the view.
@@ -69,15 +65,18 @@ func (t *Tables) Digest() store.Digest {
 	buf = binary.LittleEndian.AppendUint64(buf, t.LastIndex)
 	buf = binary.LittleEndian.AppendUint64(buf, uint64(t.Now.WallMs))  //nolint:gosec // G115: only the bits matter
 	buf = binary.LittleEndian.AppendUint64(buf, uint64(t.Now.PauseMs)) //nolint:gosec // G115: only the bits matter
-	for _, word := range t.Checksum.Lanes {
+	for _, word := range t.Checksum {
 		buf = binary.LittleEndian.AppendUint64(buf, word)
 	}
-	kind, counters := t.Counters.Message()
-	return sha256.Sum256(store.AppendRecord(buf, kind, counters))
+	return sha256.Sum256(store.AppendRecord(buf, CountersKind, t.Counters.Message()))
 }
 
-// Current describes the command that is being applied. It is not replicated.
+// Current describes the command that is being applied, and lets it change the tables. It is not replicated.
 type Current struct {
+	store.Writer
+	// CheckLoadedSignature verifies the contracts of the snapshot that is being loaded.
+	CheckLoadedSignature signed.SignatureCheck
+
 	PositionInEntry uint32
 	// Stamp is the timestamp of the entry.
 	Stamp Stamp
@@ -110,8 +109,8 @@ type State struct {
 	*Current
 }
 
-// BaseState returns the State through which the current command changes t.
-func (t *Tables) BaseState(current *Current) *State { return &State{t, current} }
+// NewState returns the State through which the current command changes t.
+func NewState(t *Tables, current *Current) *State { return &State{t, current} }
 
 // RefusedOutcome returns the outcome of a command in the current log entry that was refused with r.
 func (s *State) RefusedOutcome(r *fsmpb.Refusal) *fsmpb.Outcome {

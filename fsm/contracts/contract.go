@@ -235,7 +235,7 @@ func (c *Contract) EndedRefusal() *fsmpb.Refusal {
 // SetContract stores a contract and updates the indexes. It also lists the contract in ChangedContracts, so that the
 // current command goes on to update the contract's instances.
 func (s *State) SetContract(c *Contract) {
-	old := s.ContractTable.Set(&s.Checksum, c.Key(), c)
+	old := s.SetRow(&s.ContractTable, c.Key(), c)
 	if old != nil {
 		s.IndexContract(store.Remove, old)
 	}
@@ -248,13 +248,13 @@ func (s *State) SetContract(c *Contract) {
 }
 
 // IndexContract adds a contract to the indexes and deadlines, or removes it from them.
-func (t *Tables) IndexContract(direction store.Direction, c *Contract) {
-	store.UpdateIndex(&t.ContractsByCustomer, direction, store.OwnedName{Owner: c.Customer(), Name: c.Key()})
-	store.SetOrDelete(direction == store.Add && c.Doc.TrialDays > 0, t.Trials, c.Key(), struct{}{})
+func (s *State) IndexContract(direction store.Direction, c *Contract) {
+	s.UpdateIndex(&s.ContractsByCustomer, direction, store.OwnedName{Owner: c.Customer(), Name: c.Key()})
+	s.SetOrDelete(direction == store.Add && c.Doc.TrialDays > 0, &s.Trials, c.Key(), struct{}{})
 	if c.UserGrant != nil {
-		t.indexGroup(direction, c)
+		s.indexGroup(direction, c)
 	}
-	index := func(deadline base.Deadline) { store.UpdateIndex(&t.Deadlines, direction, deadline) }
+	index := func(deadline base.Deadline) { s.UpdateIndex(&s.Deadlines, direction, deadline) }
 	if c.Next != nil {
 		index(base.Deadline{Ms: c.Next.StartMs(), Kind: base.ContractRenews, Name: c.Key()})
 	}

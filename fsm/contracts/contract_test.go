@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
@@ -30,11 +30,10 @@ func admit(s *contracts.State, name string) *fsmpb.Refusal {
 // newState returns a state on day 0 that has the vendor acme.
 func newState(t *testing.T) *contracts.State {
 	t.Helper()
-	tables := new(contracts.Tables)
-	tables.Init(tables.Each)
+	tables := fsm.New()
 	tables.Meta.Rules = rules.Newest
 	tables.Now.WallMs = epoch.UnixMilli()
-	s := tables.ContractState(new(base.Current))
+	s := contracts.NewState(tables.ContractTables(), &tables.Current)
 	wantCode(t, admit(s, "acme"), "")
 	return s
 }

@@ -267,9 +267,7 @@ type Customer struct {
 }
 
 // Message implements store.Row.
-func (x *Customer) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindCustomer, x.CustomerRecord
-}
+func (x *Customer) Message(*store.Encoder) store.Message { return x.CustomerRecord }
 
 // Revision returns a number that changes with the customer's name and settings.
 func (x *Customer) Revision() uint64 {
@@ -453,7 +451,7 @@ func (s *State) DropUnusedCustomer(id string) {
 // SetCustomer stores a customer's record and updates the indexes.
 func (s *State) SetCustomer(r *fsmpb.CustomerRecord) {
 	x := &Customer{CustomerRecord: r}
-	old := s.CustomerTable.Set(&s.Checksum, r.Customer, x)
+	old := s.SetRow(&s.CustomerTable, r.Customer, x)
 	s.indexCustomer(store.Remove, old)
 	s.indexCustomer(store.Add, x)
 }
@@ -462,19 +460,19 @@ func (s *State) SetCustomer(r *fsmpb.CustomerRecord) {
 func (s *State) DeleteCustomer(id string) {
 	x, _ := s.CustomerTable.Get(id)
 	s.indexCustomer(store.Remove, x)
-	s.CustomerTable.Delete(&s.Checksum, id)
+	s.DeleteRow(&s.CustomerTable, id)
 }
 
 // indexCustomer adds a customer, which may be nil, to the indexes or removes it.
-func (t *Tables) indexCustomer(d store.Direction, x *Customer) {
+func (s *State) indexCustomer(d store.Direction, x *Customer) {
 	if x == nil {
 		return
 	}
 	for _, name := range append([]string{x.Name}, x.Merged...) {
-		store.UpdateIndex(&t.customerNames, d, store.OwnedName{Owner: name, Name: x.Customer})
+		s.UpdateIndex(&s.customerNames, d, store.OwnedName{Owner: name, Name: x.Customer})
 	}
 	if x.State != Active {
-		t.stoppedCustomers += int(d) // d is 1 or -1
+		s.stoppedCustomers += int(d) // d is 1 or -1
 	}
 }
 
@@ -559,9 +557,9 @@ func (t *Tables) hasTokenOrGroup(customer string) bool {
 
 // CountCustomerRef updates CustomerRefs, the number of each customer's tokens and groups, when one with the given scope
 // is added or removed.
-func (t *Tables) CountCustomerRef(d store.Direction, scope roles.Scope) {
+func (s *State) CountCustomerRef(d store.Direction, scope roles.Scope) {
 	if scope.Customer != "" && scope.Site == "" {
-		store.UpdateCount(t.CustomerRefs, d, scope.Customer, 1)
+		s.UpdateCount(&s.CustomerRefs, d, scope.Customer, 1)
 	}
 }
 

@@ -46,10 +46,9 @@ func TestShareIsOfHostedCustomers(t *testing.T) {
 
 // M6
 func TestOldestOfAQuota(t *testing.T) {
-	var index store.Index[int]
-	store.DerivedIndex("keys", &index, cmp.Less[int]).Collection.Clear()
+	index := store.NewIndex(cmp.Less[int])
 	for _, key := range []int{5, 10, 11, 12, 20} {
-		index.Keys.Set(key)
+		new(store.Writer).UpdateIndex(&index, store.Add, key)
 	}
 	for quota, want := range map[int]string{2: "10 true", 3: "10 true", 4: "10 false"} {
 		Expect(t, fmt.Sprint("a quota of ", quota), fmt.Sprint(contracts.OldestBetween(index, 10, 20, quota)), want)

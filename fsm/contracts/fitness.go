@@ -106,12 +106,12 @@ func (c *Contract) seatDefinition(product string) seatDefinition {
 }
 
 // CountSeatDefinitions adds a contract to the counts that AllDefineAlike reads, or removes it. c may be nil.
-func (t *Tables) CountSeatDefinitions(d store.Direction, c *Contract) {
+func (s *State) CountSeatDefinitions(d store.Direction, c *Contract) {
 	if c == nil || c.SharedResources != nil {
 		return
 	}
 	for _, product := range c.productNames {
-		store.UpdateCount(t.seatDefinitions, d, store.NameKey(product, fmt.Sprint(c.seatDefinition(product))), 1)
+		s.UpdateCount(&s.seatDefinitions, d, store.NameKey(product, fmt.Sprint(c.seatDefinition(product))), 1)
 	}
 }
 

@@ -23,9 +23,7 @@ type SiteQuota struct {
 }
 
 // Message implements store.Row.
-func (x *SiteQuota) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindSiteQuota, x.Proto()
-}
+func (x *SiteQuota) Message(*store.Encoder) store.Message { return x.Proto() }
 
 // Proto converts the quota to its record.
 func (x *SiteQuota) Proto() *fsmpb.ShareRecord {
@@ -102,5 +100,10 @@ func (x *SiteQuota) ExceededRefusal(limits, used, increase base.Quantities) *fsm
 				"asked", requested, "max", limit)
 		}
 	}
+	return nil
+}
+
+func (s *State) loadSiteQuota(r *fsmpb.ShareRecord) error {
+	s.SetRow(&s.SiteQuotaTable, store.NameKey(r.Contract, r.Site), SiteQuotaFromProto(r))
 	return nil
 }

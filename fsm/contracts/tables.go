@@ -7,13 +7,12 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
-	"github.com/licet/licet/fsm/trail"
 )
 
 // Tables holds vendors, contracts and hosted customers, on top of the tables of package trail. Its methods
 // answer queries.
 type Tables struct {
-	trail.Tables
+	base.Tables
 
 	// VendorTable is keyed by vendor id. ShelfTable holds the contracts of removed vendors.
 	VendorTable store.Table[string, *VendorRow]
@@ -47,22 +46,21 @@ type Tables struct {
 	stoppedCustomers int
 }
 
-// Each visits all tables and indexes, beginning with those of the embedded Tables.
-func (t *Tables) Each(visit func(store.Named)) {
-	t.Tables.Each(visit)
-	visit(store.PrimaryTable("vendorTable", &t.VendorTable))
-	visit(store.PrimaryTable("shelfTable", &t.ShelfTable))
-	visit(store.PrimaryTable("contractTable", &t.ContractTable))
-	visit(store.PrimaryTable("siteQuotaTable", &t.SiteQuotaTable))
-	visit(store.PrimaryTable("customerTable", &t.CustomerTable))
-	visit(store.DerivedMap("keyOwners", &t.KeyOwners))
-	visit(store.DerivedIndex("contractsByCustomer", &t.ContractsByCustomer, store.OwnedName.Less))
-	visit(store.DerivedMap("contractsByGroup", &t.contractsByGroup))
-	visit(store.DerivedMap("seatDefinitions", &t.seatDefinitions))
-	visit(store.DerivedMap("trials", &t.Trials))
-	visit(store.DerivedIndex("customerNames", &t.customerNames, store.OwnedName.Less))
-	visit(store.DerivedMap("customerRefs", &t.CustomerRefs))
-	visit(store.DerivedValue("stoppedCustomers", &t.stoppedCustomers))
+// Declare lists the tables and indexes of this package.
+func (s *State) Declare(v store.Visitor) {
+	v.Table("vendorTable", 180, &s.VendorTable, s.loadVendor)
+	v.Table("shelfTable", 181, &s.ShelfTable, s.contractLoader(s.ShelveContract))
+	v.Table("contractTable", 2, &s.ContractTable, s.contractLoader(s.SetContract))
+	v.Table("siteQuotaTable", 100, &s.SiteQuotaTable, s.loadSiteQuota)
+	v.Table("customerTable", 190, &s.CustomerTable, store.Unchecked(s.SetCustomer))
+	v.Map("keyOwners", &s.KeyOwners)
+	v.Index("contractsByCustomer", &s.ContractsByCustomer, store.OwnedName.Less)
+	v.Map("contractsByGroup", &s.contractsByGroup)
+	v.Map("seatDefinitions", &s.seatDefinitions)
+	v.Map("trials", &s.Trials)
+	v.Index("customerNames", &s.customerNames, store.OwnedName.Less)
+	v.Map("customerRefs", &s.CustomerRefs)
+	v.Value("stoppedCustomers", &s.stoppedCustomers)
 }
 
 // State applies commands to the tables. It is not safe for concurrent use.
@@ -71,12 +69,15 @@ type State struct {
 	*base.Current
 }
 
-// ContractState returns the State that changes t during the current command.
-func (t *Tables) ContractState(current *base.Current) *State { return &State{t, current} }
+// NewState returns the State through which the current command changes t.
+func NewState(t *Tables, current *base.Current) *State { return &State{t, current} }
+
+// ContractTables returns the part of larger tables that this package has.
+func (t *Tables) ContractTables() *Tables { return t }
 
 // Message returns the record that stands for the contract in a snapshot. It implements store.Row. Two fields have
 // other names in the record: DateChanges is stored as Terms, and ExtrasAppliedMs as LinesMs.
-func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
+func (c *Contract) Message(*store.Encoder) store.Message {
 	r := &fsmpb.ContractRecord{
 		Document:       c.Document,
 		Period:         c.Period,
@@ -113,21 +114,23 @@ func (c *Contract) Message(*store.Encoder) (store.RecordKind, store.Message) {
 			r.NextDocument, r.NextBinding = w.Document, w.Binding
 		}
 	}
-	return store.KindContract, r
+	return r
 }
 
-// LoadContract reads a contract from a snapshot, and passes it to put, which stores it in the right table: either
+// contractLoader reads contracts from a snapshot, and passes them to put, which stores them in the right table: either
 // with the ordinary contracts, or with the "shelved" ones, whose vendors have been removed.
-func (s *State) LoadContract(r *fsmpb.ContractRecord, check signed.SignatureCheck, put func(*Contract)) error {
-	c, err := s.ContractFromRecord(r, check)
-	if err != nil {
-		return store.Damaged(err)
+func (s *State) contractLoader(put func(*Contract)) func(*fsmpb.ContractRecord) error {
+	return func(r *fsmpb.ContractRecord) error {
+		c, err := s.ContractFromRecord(r, s.CheckLoadedSignature)
+		if err != nil {
+			return store.Damaged(err)
+		}
+		if _, ok := s.ContractOrShelved(c.Key()); ok {
+			return store.Damaged(fmt.Errorf("contract %s appears twice", c.Key()))
+		}
+		put(c)
+		return nil
 	}
-	if _, ok := s.ContractOrShelved(c.Key()); ok {
-		return store.Damaged(fmt.Errorf("contract %s appears twice", c.Key()))
-	}
-	put(c)
-	return nil
 }
 
 // ContractFromRecord rebuilds a contract with its pending revisions, and verifies their documents again.

@@ -232,13 +232,13 @@ type groupKeys []string
 func (k groupKeys) Equal(other groupKeys) bool { return slices.Equal(k, other) }
 
 // indexGroup adds a contract to the index of groups, or removes it.
-func (t *Tables) indexGroup(d store.Direction, c *Contract) {
-	keys, _ := t.contractsByGroup.Get(c.UserGrant.Group)
+func (s *State) indexGroup(d store.Direction, c *Contract) {
+	keys, _ := s.contractsByGroup.Get(c.UserGrant.Group)
 	keys = slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return key == c.Key() })
 	if d == store.Add {
 		keys = lists.SortedSet(append(keys, c.Key()))
 	}
-	store.SetOrDelete(len(keys) > 0, t.contractsByGroup, c.UserGrant.Group, keys)
+	s.SetOrDelete(len(keys) > 0, &s.contractsByGroup, c.UserGrant.Group, keys)
 }
 
 // InheritGroup keeps a contract in its group when the revision next replaces old. For a new contract, old is nil, and

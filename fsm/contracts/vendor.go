@@ -46,8 +46,8 @@ type VendorRow struct {
 }
 
 // Message implements store.Row.
-func (x *VendorRow) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindVendor, &fsmpb.VendorRecord{
+func (x *VendorRow) Message(*store.Encoder) store.Message {
+	return &fsmpb.VendorRecord{
 		Id:         x.ID,
 		Name:       x.Name,
 		Keys:       lists.Map(x.Keys, base.VendorKey.Proto),
@@ -56,8 +56,8 @@ func (x *VendorRow) Message(*store.Encoder) (store.RecordKind, store.Message) {
 	}
 }
 
-// LoadVendor loads a vendor from a snapshot.
-func (s *State) LoadVendor(r *fsmpb.VendorRecord) error {
+// loadVendor loads a vendor from a snapshot.
+func (s *State) loadVendor(r *fsmpb.VendorRecord) error {
 	// The keys have the same format as the first vendor's, so wrap them in a MetaRecord to use the same decoder.
 	keys, err := base.VendorKeysFromRecord(&fsmpb.MetaRecord{ChangedVendorKeys: r.Keys})
 	if err != nil {
@@ -69,9 +69,9 @@ func (s *State) LoadVendor(r *fsmpb.VendorRecord) error {
 
 // SetVendor stores a vendor and indexes its keys.
 func (s *State) SetVendor(vendor *VendorRow) {
-	s.VendorTable.Set(&s.Checksum, vendor.ID, vendor)
+	s.SetRow(&s.VendorTable, vendor.ID, vendor)
 	for _, k := range vendor.Keys {
-		s.KeyOwners.Set(k.ID(), vendor.ID)
+		s.SetEntry(&s.KeyOwners, k.ID(), vendor.ID)
 	}
 }
 
@@ -269,7 +269,7 @@ func (s *State) addVendorAgain(old *VendorRow, keys base.VendorKeys) (fsmpb.Resu
 	status := s.VendorStatus(vendor)
 	for _, x := range s.ShelfTable.Rows.Values() {
 		if x.Contract.Vendor == vendor.ID {
-			s.ShelfTable.Delete(&s.Checksum, x.Contract.Key())
+			s.DeleteRow(&s.ShelfTable, x.Contract.Key())
 			s.SetContract(store.Edit(x.Contract)) // the next Expire command applies the dates that have passed
 			status.Contracts++
 		}
@@ -307,14 +307,11 @@ type ShelvedContract struct {
 }
 
 // Message implements store.Row.
-func (x *ShelvedContract) Message(e *store.Encoder) (store.RecordKind, store.Message) {
-	_, r := x.Contract.Message(e)
-	return store.KindShelvedContract, r
-}
+func (x *ShelvedContract) Message(e *store.Encoder) store.Message { return x.Contract.Message(e) }
 
 // ShelveContract stores a contract of a removed vendor in ShelfTable.
 func (s *State) ShelveContract(c *Contract) {
-	s.ShelfTable.Set(&s.Checksum, c.Key(), &ShelvedContract{Contract: c})
+	s.SetRow(&s.ShelfTable, c.Key(), &ShelvedContract{Contract: c})
 }
 
 // ContractOrShelved finds a contract, even one of a removed vendor, whose last months must still be billed.

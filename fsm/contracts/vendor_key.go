@@ -37,7 +37,7 @@ func (s *State) SetVendorKeys(vendor string, keys base.VendorKeys) {
 	if vendor == idOfFirstVendor {
 		m := store.Edit(s.Meta)
 		m.VendorKeys = keys
-		s.BaseState(s.Current).SetMeta(m)
+		base.NewState(s.BaseTables(), s.Current).SetMeta(m)
 		return
 	}
 	old, _ := s.VendorTable.Get(vendor)

@@ -65,9 +65,7 @@ func (g *Group) MayList(loginHash uint64) bool {
 }
 
 // Message returns the group's record for snapshots and checksums.
-func (g *Group) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindGroup, g.GroupRecord
-}
+func (g *Group) Message(*store.Encoder) store.Message { return g.GroupRecord }
 
 // groupKey returns a group's key in GroupTable. The cluster's groups sort first, because 0xff never occurs in UTF-8.
 func groupKey(customer, name string) string {
@@ -158,7 +156,7 @@ func (g *Group) Revision() uint64 {
 // hashOfEditable returns the first part of the hash that a group's row would have without its wide names.
 func hashOfEditable(r *fsmpb.GroupRecord) uint64 {
 	editable := &fsmpb.GroupRecord{Name: r.Name, Members: r.Members, Customer: r.Customer, Synced: r.Synced}
-	hash := sha256.Sum256(store.AppendRecord(nil, store.KindGroup, editable))
+	hash := sha256.Sum256(store.AppendRecord(nil, recordKind, editable))
 	return store.LanesOf(&hash)[0]
 }
 
@@ -242,25 +240,25 @@ func (s *State) SetGroup(r *fsmpb.GroupRecord) {
 		g.editableHash = hashOfEditable(r)
 	}
 	count, _ := s.groupTotals(r.Customer != "")
-	old := s.GroupTable.Set(&s.Checksum, groupKey(r.Customer, r.Name), g)
+	old := s.SetRow(&s.GroupTable, groupKey(r.Customer, r.Name), g)
 	count.add(store.Remove, old)
 	if old == nil {
-		s.CountCustomerRef(store.Add, roles.Scope{Customer: r.Customer})
+		s.contracts().CountCustomerRef(store.Add, roles.Scope{Customer: r.Customer})
 	}
 	count.add(store.Add, g)
-	store.UpdateIndex(&s.groupSpellings, store.Add, g.spellingKey())
+	s.UpdateIndex(&s.groupSpellings, store.Add, g.spellingKey())
 	s.indexHosts(store.Remove, old)
 	s.indexHosts(store.Add, g)
 }
 
 // DeleteGroup undoes SetGroup.
 func (s *State) DeleteGroup(g *Group) {
-	s.GroupTable.Delete(&s.Checksum, groupKey(g.Customer, g.Name))
-	store.UpdateIndex(&s.groupSpellings, store.Remove, g.spellingKey())
+	s.DeleteRow(&s.GroupTable, groupKey(g.Customer, g.Name))
+	s.UpdateIndex(&s.groupSpellings, store.Remove, g.spellingKey())
 	s.indexHosts(store.Remove, g)
 	count, _ := s.groupTotals(g.Customer != "")
 	count.add(store.Remove, g)
-	s.CountCustomerRef(store.Remove, roles.Scope{Customer: g.Customer})
+	s.contracts().CountCustomerRef(store.Remove, roles.Scope{Customer: g.Customer})
 }
 
 // RulesForGroupNames returns the revision that a command with these group names needs, or 0 if any will do.

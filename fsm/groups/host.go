@@ -12,7 +12,7 @@ import (
 // indexHosts indexes a group, which may be nil, under its networks and the first labels of its hosts.
 func (s *State) indexHosts(d store.Direction, g *Group) {
 	for _, entry := range slices.Concat(lists.Map(g.Who().Machines, firstLabel), g.Who().Networks) {
-		store.UpdateIndex(&s.groupHosts, d, store.OwnedName{Owner: groupKey(g.Customer, entry), Name: g.Name})
+		s.UpdateIndex(&s.groupHosts, d, store.OwnedName{Owner: groupKey(g.Customer, entry), Name: g.Name})
 	}
 }
 

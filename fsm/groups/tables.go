@@ -1,15 +1,16 @@
 package groups
 
 import (
-	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/store"
 )
 
+const recordKind store.RecordKind = 160
+
 // Tables holds the groups, on top of the tables of package accounts. Its methods answer queries.
 type Tables struct {
-	accounts.Tables
+	contracts.Tables
 
 	GroupTable store.Table[string, *Group]
 
@@ -21,14 +22,13 @@ type Tables struct {
 	clusterGroups, customerGroups groupCount
 }
 
-// Each visits all tables and indexes, beginning with the embedded ones.
-func (t *Tables) Each(visit func(store.Named)) {
-	t.Tables.Each(visit)
-	visit(store.PrimaryTable("groupTable", &t.GroupTable))
-	visit(store.DerivedIndex("groupSpellings", &t.groupSpellings, store.OwnedName.Less))
-	visit(store.DerivedIndex("groupHosts", &t.groupHosts, store.OwnedName.Less))
-	visit(store.DerivedValue("clusterGroups", &t.clusterGroups))
-	visit(store.DerivedValue("customerGroups", &t.customerGroups))
+// Declare lists the tables and indexes of this package.
+func (s *State) Declare(v store.Visitor) {
+	v.Table("groupTable", recordKind, &s.GroupTable, store.Unchecked(s.SetGroup))
+	v.Index("groupSpellings", &s.groupSpellings, store.OwnedName.Less)
+	v.Index("groupHosts", &s.groupHosts, store.OwnedName.Less)
+	v.Value("clusterGroups", &s.clusterGroups)
+	v.Value("customerGroups", &s.customerGroups)
 }
 
 // State applies commands to the tables.
@@ -37,7 +37,12 @@ type State struct {
 	*base.Current
 }
 
-// GroupState returns the State through which the current command changes t.
-func (t *Tables) GroupState(current *base.Current) *State { return &State{t, current} }
+// NewState returns the State through which the current command changes t.
+func NewState(t *Tables, current *base.Current) *State { return &State{t, current} }
 
-func (s *State) contracts() *contracts.State { return s.ContractState(s.Current) }
+// GroupTables returns the part of larger tables that this package has.
+func (t *Tables) GroupTables() *Tables { return t }
+
+func (s *State) contracts() *contracts.State {
+	return contracts.NewState(s.ContractTables(), s.Current)
+}

@@ -39,7 +39,7 @@ func (t *Tables) BlocksOnLease(p *pools.Pool, l *Lease) accounts.Blocks {
 	if l.Standby() != nil {
 		return nil
 	}
-	return t.BlocksOnSeat(p.Pool, l.User, l.SignIn())
+	return t.accounts.BlocksOnSeat(p.Pool, l.User, l.SignIn())
 }
 
 // MustEndForBlock reports whether a lease has escaped the command that blocked its person, or that command is due.
@@ -54,7 +54,7 @@ func (t *Tables) usableUntilMs(p *pools.Pool, l *Lease) int64 {
 	if l.OutlastsBlock() || l.Standby() != nil {
 		return ms
 	}
-	return min(ms, t.AccessEndsMs(p.Pool, l.User, l.SignIn()))
+	return min(ms, t.accounts.AccessEndsMs(p.Pool, l.User, l.SignIn()))
 }
 
 // OutlastsBlock reports whether a block leaves a lease alone, because its program would keep working anyway.

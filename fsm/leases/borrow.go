@@ -66,10 +66,10 @@ func (l *Lease) MachineKey() string {
 	return PortableKey(l.Client, l.Details.Fingerprint)
 }
 
-func (t *Tables) indexBorrow(d store.Direction, l *Lease) {
-	store.UpdateIndex(&t.borrows, d, borrowKey(l.PoolID, l.EndsMs, l.ID))
+func (s *State) indexBorrow(d store.Direction, l *Lease) {
+	s.UpdateIndex(&s.borrows, d, borrowKey(l.PoolID, l.EndsMs, l.ID))
 	indexUnder := func(user, machine string) {
-		store.UpdateIndex(&t.borrowers, d, borrowerKey(l.PoolID, user, l.Product, machine, l.ID))
+		s.UpdateIndex(&s.borrowers, d, borrowerKey(l.PoolID, user, l.Product, machine, l.ID))
 	}
 	for _, user := range l.Logins() {
 		indexUnder(user, AnyMachine)
@@ -172,8 +172,8 @@ func (t *Tables) BorrowsAfter(p *pools.Pool, ms int64) iter.Seq[*Lease] {
 }
 
 // HideBorrow leaves a borrow out of BorrowsAfter, in a shallow copy of the tables.
-func (t *Tables) HideBorrow(l *Lease) {
-	t.borrows = store.Without(t.borrows, borrowKey(l.PoolID, l.EndsMs, l.ID))
+func (s *State) HideBorrow(l *Lease) {
+	s.borrows = store.Without(s.borrows, borrowKey(l.PoolID, l.EndsMs, l.ID))
 }
 
 // A token must not bring back a borrow that was returned or revoked, so the state keeps an ending for each of those.

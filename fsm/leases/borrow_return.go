@@ -94,7 +94,7 @@ func (t *Tables) movesRefusal(l *Lease, c *contracts.Contract, seats uint64) *fs
 
 // MovesUsed returns how many moves of a product count against a contract's limit now (rule C8).
 func (t *Tables) MovesUsed(c *contracts.Contract, product string) (used uint64) {
-	for _, row := range t.MetersBefore(&usage.Meter{Contract: c.Key(), Product: product}, usage.AfterAllMonths) {
+	for _, row := range t.usage.MetersBefore(&usage.Meter{Contract: c.Key(), Product: product}, usage.AfterAllMonths) {
 		if row.Month > base.MonthOf(t.Now.Wall())-earlyReturnMonths {
 			used += contracts.Excess(row.EarlyReturns, row.FreeReturns)
 		}
@@ -120,11 +120,11 @@ func (s *State) ForgetTrialMoves(old, next *contracts.Contract) {
 	if old.Doc.TrialDays == 0 || next.Doc.TrialDays > 0 || !s.HasRule(rules.TrialMovesAreForgotten) {
 		return
 	}
-	for _, line := range s.MeteredLines(old) {
-		for _, row := range s.MetersBefore(line, usage.AfterAllMonths) {
+	for _, line := range s.usage().MeteredLines(old) {
+		for _, row := range s.usage().MetersBefore(line, usage.AfterAllMonths) {
 			row = store.Edit(row)
 			row.FreeReturns, row.LastReturn = row.EarlyReturns, nil
-			s.MeterTable.Set(&s.Checksum, row.Key(), row)
+			s.SetRow(&s.usage().MeterTable, row.Key(), row)
 		}
 	}
 }
@@ -134,7 +134,7 @@ func (s *State) RememberReturn(l *Lease) {
 	s.MeterSeats(l, l.Held, func(row *usage.Meter, seats uint64) {
 		row.LastReturn = &fsmpb.EarlyReturn{
 			FingerprintHash: store.Hash64(l.LockedFingerprint()), Seats: seats, EndsMs: l.EndsMs,
-			Month: row.Month, Used: s.MeteredUse(row),
+			Month: row.Month, Used: s.usage().MeteredUse(row),
 		}
 	})
 }

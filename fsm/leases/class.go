@@ -45,14 +45,14 @@ func (t *Tables) LeasesOfClass(class LeaseClass, fromID uint64) iter.Seq[*Lease]
 }
 
 // indexClass adds a lease to its class, or removes it. Only pools with several contracts have classes.
-func (t *Tables) indexClass(d store.Direction, l *Lease) {
-	u, ok := t.FindUse(l.PoolID)
+func (s *State) indexClass(d store.Direction, l *Lease) {
+	u, ok := s.FindUse(l.PoolID)
 	if !ok || len(u.Pool.MoreContracts) == 0 || l.Borrow || l.Standby() != nil {
 		return // a borrow's token names its contracts, and a standby seat is recalled instead
 	}
 	product, held := l.Product, l.Held
 	if l.HoldingKey() != "" {
-		if first := t.FirstHoldingOf(l); first != nil {
+		if first := s.FirstHoldingOf(l); first != nil {
 			product, held = first.Product, first.Held
 		}
 	}
@@ -67,10 +67,10 @@ func (t *Tables) indexClass(d store.Direction, l *Lease) {
 		strconv.FormatUint(held.Charge.GetCost(), 10) + " " + strconv.FormatInt(needs.ReleasedMs, 10) + " " +
 		strconv.FormatBool(needs.NeedsProof) + " [" + strings.Join(needs.TrustedKeys, " ") + "]\n")
 
-	t.indexEarlierClass(d, l, class)
+	s.indexEarlierClass(d, l, class)
 	for _, part := range u.Pool.ChargedTo(held.Charge, 0) {
 		line := store.Hash64(pools.LineKey(part.Name, cmp.Or(held.Charge.GetUnits(), product)))
-		store.UpdateIndex(&t.lineClasses, d, PoolKey{line, class + l.PoolID, l.ID}) // each pool has its own classes
+		s.UpdateIndex(&s.lineClasses, d, PoolKey{line, class + l.PoolID, l.ID}) // each pool has its own classes
 	}
 }
 
@@ -84,13 +84,13 @@ func (s *State) StorePool(p *pools.Pool) {
 }
 
 // reclassify moves leases to the classes that they have after a change.
-func (t *Tables) reclassify(list []*Lease, change func()) {
+func (s *State) reclassify(list []*Lease, change func()) {
 	for _, l := range list {
-		t.indexClass(store.Remove, l)
+		s.indexClass(store.Remove, l)
 	}
 	change()
 	for _, l := range list {
-		t.indexClass(store.Add, l)
+		s.indexClass(store.Add, l)
 	}
 }
 

@@ -145,9 +145,7 @@ type ending struct {
 	store.Hashed
 }
 
-func (x *ending) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindEnding, x.EndingRecord
-}
+func (x *ending) Message(*store.Encoder) store.Message { return x.EndingRecord }
 
 // ageKey orders endings by time. It uses LeaseDeadline only as a pair, so TaggedID is the plain lease id.
 func (x *ending) ageKey() base.LeaseDeadline {
@@ -169,23 +167,23 @@ func (a customerEnding) less(b customerEnding) bool {
 // SetEnding stores and indexes the reason why a lease has ended.
 func (s *State) SetEnding(r *fsmpb.EndingRecord) {
 	x := &ending{EndingRecord: r}
-	s.EndingTable.Set(&s.Checksum, r.Lease, x)
-	s.endingAge.Keys.Set(x.ageKey())
+	s.SetRow(&s.EndingTable, r.Lease, x)
+	s.UpdateIndex(&s.endingAge, store.Add, x.ageKey())
 	if r.Borrower != 0 {
-		s.endedBorrows.Keys.Set(x.borrowerKey())
+		s.UpdateIndex(&s.endedBorrows, store.Add, x.borrowerKey())
 	}
 	if r.Customer != "" {
-		s.endingsOf.Keys.Set(customerEnding{r.Customer, x.ageKey()})
+		s.UpdateIndex(&s.endingsOf, store.Add, customerEnding{r.Customer, x.ageKey()})
 	}
 }
 
 // DropEnding undoes SetEnding.
 func (s *State) DropEnding(lease uint64) {
 	x, _ := s.EndingTable.Get(lease)
-	s.EndingTable.Delete(&s.Checksum, lease)
-	s.endingAge.Keys.Delete(x.ageKey())
-	s.endedBorrows.Keys.Delete(x.borrowerKey())
-	s.endingsOf.Keys.Delete(customerEnding{x.Customer, x.ageKey()})
+	s.DeleteRow(&s.EndingTable, lease)
+	s.UpdateIndex(&s.endingAge, store.Remove, x.ageKey())
+	s.UpdateIndex(&s.endedBorrows, store.Remove, x.borrowerKey())
+	s.UpdateIndex(&s.endingsOf, store.Remove, customerEnding{x.Customer, x.ageKey()})
 }
 
 // AddEnding stores a lease's first ending. At the customer's quota or the cluster's limit, it forgets their oldest.

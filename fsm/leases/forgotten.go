@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/store"
 )
@@ -45,7 +46,7 @@ func (s *State) SetForgotten(next *fsmpb.Forgotten, leases []uint64) {
 	}
 	m := store.Edit(s.Meta)
 	m.LostLeases = &fsmpb.Forgotten{Leases: joined, LastTicket: next.LastTicket, WallMs: next.WallMs}
-	s.BaseState(s.Current).SetMeta(m)
+	base.NewState(s.BaseTables(), s.Current).SetMeta(m)
 }
 
 // ForgetLeasesOf follows NoteForgotten, and adds the leases of the state that another cluster's backup replaces.

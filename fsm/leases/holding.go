@@ -43,9 +43,7 @@ type Holding struct {
 }
 
 // Message implements store.Row.
-func (x *Holding) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindProject, x.Proto()
-}
+func (x *Holding) Message(*store.Encoder) store.Message { return x.Proto() }
 
 // Proto converts the holding for an outcome or snapshot. Despite its name, a ProjectRecord stores any kind of holding.
 func (x *Holding) Proto() *fsmpb.ProjectRecord {
@@ -124,7 +122,7 @@ func (s *State) SetHolding(holding *Holding) {
 	if holding.Number == 0 && (old == nil || old.Held != holding.Held || old.Product != holding.Product) {
 		reclassified = s.SessionsOf(holding.Key(), math.MaxInt)
 	}
-	s.reclassify(reclassified, func() { s.HoldingTable.Set(&s.Checksum, rowKey, holding) })
+	s.reclassify(reclassified, func() { s.SetRow(&s.HoldingTable, rowKey, holding) })
 
 	if old == nil {
 		s.indexProject(store.Add, holding)
@@ -133,27 +131,27 @@ func (s *State) SetHolding(holding *Holding) {
 	}
 	s.indexReserver(store.Add, holding.Held, holding.reserverKey)
 	if old != nil && old.Borrow != 0 {
-		s.sharedBorrows.Delete(old.Borrow)
+		s.DeleteEntry(&s.sharedBorrows, old.Borrow)
 	}
 	if holding.Borrow != 0 {
-		s.sharedBorrows.Set(holding.Borrow, holding.Key())
+		s.SetEntry(&s.sharedBorrows, holding.Borrow, holding.Key())
 	}
 }
 
 // DeleteHolding undoes SetHolding.
 func (s *State) DeleteHolding(holding *Holding) {
-	s.HoldingTable.Delete(&s.Checksum, holding.RowKey())
+	s.DeleteRow(&s.HoldingTable, holding.RowKey())
 	s.indexProject(store.Remove, holding)
 	s.indexReserver(store.Remove, holding.Held, holding.reserverKey)
 	if holding.Borrow != 0 {
-		s.sharedBorrows.Delete(holding.Borrow)
+		s.DeleteEntry(&s.sharedBorrows, holding.Borrow)
 	}
 }
 
-func (t *Tables) indexProject(d store.Direction, x *Holding) {
+func (s *State) indexProject(d store.Direction, x *Holding) {
 	if x.Project != "" {
-		t.openProjects += int(d)
-		store.UpdateIndex(&t.projectPools, d, store.OwnedName{Owner: x.Project, Name: x.Pool})
+		s.openProjects += int(d)
+		s.UpdateIndex(&s.projectPools, d, store.OwnedName{Owner: x.Project, Name: x.Pool})
 	}
 }
 

@@ -30,16 +30,16 @@ func (l *Lease) SetIdleness(to Idleness) {
 	}
 }
 
-func (t *Tables) indexSession(d store.Direction, l *Lease) {
+func (s *State) indexSession(d store.Direction, l *Lease) {
 	idleness := l.Idleness()
 	if key := l.HoldingKey(); key != "" {
-		store.UpdateIndex(&t.members, d, sessionKey{key, idleness.Overdue, l.ID})
+		s.UpdateIndex(&s.members, d, sessionKey{key, idleness.Overdue, l.ID})
 	}
 	const warnedGroup, overdueGroup = 0, 1 // Warned leases sort first.
 	if idleness.Warned {
-		store.UpdateIndex(&t.idlers, d, PoolKey{l.PoolID, warnedGroup, l.ID})
+		s.UpdateIndex(&s.idlers, d, PoolKey{l.PoolID, warnedGroup, l.ID})
 	} else if idleness.Overdue {
-		store.UpdateIndex(&t.idlers, d, PoolKey{l.PoolID, overdueGroup, l.ID})
+		s.UpdateIndex(&s.idlers, d, PoolKey{l.PoolID, overdueGroup, l.ID})
 	}
 }
 

@@ -13,39 +13,39 @@ import (
 // Loading, copying and checking then need no further code.
 
 // IndexLease adds a lease to all indexes of this package, or removes it.
-func (t *Tables) IndexLease(d store.Direction, l *Lease) {
-	store.UpdateIndex(&t.leasesByPool, d, l.poolKey())
-	store.UpdateIndex(&t.leaseNames, d, newLeaseNameKey(l.User, l.ID))
+func (s *State) IndexLease(d store.Direction, l *Lease) {
+	s.UpdateIndex(&s.leasesByPool, d, l.poolKey())
+	s.UpdateIndex(&s.leaseNames, d, newLeaseNameKey(l.User, l.ID))
 	if l.Project() != "" {
-		store.UpdateIndex(&t.leaseNames, d, newLeaseNameKey(l.Project(), l.ID))
+		s.UpdateIndex(&s.leaseNames, d, newLeaseNameKey(l.Project(), l.ID))
 	}
 	if l.Project() != "" || l.Session != nil {
-		t.indexSession(d, l)
+		s.indexSession(d, l)
 	}
-	t.indexClass(d, l)
-	t.indexReserver(d, l.Held, l.ReserverKey)
+	s.indexClass(d, l)
+	s.indexReserver(d, l.Held, l.ReserverKey)
 	if l.APIToken != 0 {
-		store.UpdateCount(t.tokenLeases, d, l.APIToken, 1)
+		s.UpdateCount(&s.tokenLeases, d, l.APIToken, 1)
 	}
 	if numbers := l.ResourceNumbers(); len(numbers) > 0 {
-		t.indexResources(d, resourceKey{pool: l.PoolID, leaseID: l.ID}, pools.SetOf(numbers...))
+		s.indexResources(d, resourceKey{pool: l.PoolID, leaseID: l.ID}, pools.SetOf(numbers...))
 	}
-	t.indexLeaseEnd(d, l)
+	s.indexLeaseEnd(d, l)
 }
 
 // indexLeaseEnd is the part of IndexLease for all the fields that can change during a lease.
-func (t *Tables) indexLeaseEnd(d store.Direction, l *Lease) {
+func (s *State) indexLeaseEnd(d store.Direction, l *Lease) {
 	// The wall clock and the lease clock can't be compared, so each has its own index.
 	if l.Borrow {
-		store.UpdateIndex(&t.Deadlines, d, base.Deadline{Ms: l.EndsMs, Kind: base.BorrowEnds, ID: l.ID})
-		t.indexBorrow(d, l)
+		s.UpdateIndex(&s.Deadlines, d, base.Deadline{Ms: l.EndsMs, Kind: base.BorrowEnds, ID: l.ID})
+		s.indexBorrow(d, l)
 	} else {
-		store.UpdateIndex(&t.leaseDue, d, l.Deadline())
+		s.UpdateIndex(&s.leaseDue, d, l.Deadline())
 	}
 	if l.Lingering {
-		store.UpdateIndex(&t.lingeringLeases, d, lingerKey{l.PoolID, pools.LoginHash(l.User), l.Product, l.ID})
-		store.UpdateCount(t.lingeringSeats, d, store.NameKey(l.Pool, l.Product), l.Count())
-		store.UpdateCount(t.lingeringSeats, d, store.NameKey(l.Pool, ""), l.Count())
+		s.UpdateIndex(&s.lingeringLeases, d, lingerKey{l.PoolID, pools.LoginHash(l.User), l.Product, l.ID})
+		s.UpdateCount(&s.lingeringSeats, d, store.NameKey(l.Pool, l.Product), l.Count())
+		s.UpdateCount(&s.lingeringSeats, d, store.NameKey(l.Pool, ""), l.Count())
 	}
 	for _, anchor := range l.HomeNodes.GetAnchors() {
 		k := runningHomeNodeKey(anchor.Node, anchor.EndsMs)
@@ -53,12 +53,12 @@ func (t *Tables) indexLeaseEnd(d store.Direction, l *Lease) {
 			k = withdrawnHomeNodeKey(anchor.Node, l.HomeNodes.Withdrawn)
 		}
 		k.id = l.ID
-		store.UpdateIndex(&t.leasesByHomeNode, d, k)
+		s.UpdateIndex(&s.leasesByHomeNode, d, k)
 	}
 	if standby := l.Standby(); standby != nil {
-		store.UpdateIndex(&t.standby, d, PoolKey{Pool: l.PoolID, ID: l.ID})
+		s.UpdateIndex(&s.standby, d, PoolKey{Pool: l.PoolID, ID: l.ID})
 		if !standby.Abandoned {
-			store.UpdateCount(t.standbyCounts, d, standbyKey(l.Pool, l.Product, l.Client), 1) // Client is its site
+			s.UpdateCount(&s.standbyCounts, d, standbyKey(l.Pool, l.Product, l.Client), 1) // Client is its site
 		}
 	}
 }

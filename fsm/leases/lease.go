@@ -22,11 +22,11 @@ func RenewalTTL(p *pools.Pool, l *Lease, asked uint32) (uint32, *fsmpb.Refusal) 
 // ReplaceLease stores a changed lease. The change must not affect its seats.
 func (s *State) ReplaceLease(old, next *Lease) {
 	s.indexLeaseEnd(store.Remove, old)
-	s.LeaseTable.Set(&s.Checksum, next.ID, next)
+	s.SetRow(&s.LeaseTable, next.ID, next)
 	s.indexLeaseEnd(store.Add, next)
 	if old.Withdrawn() != next.Withdrawn() {
-		store.UpdateIndex(&s.leasesByPool, store.Remove, old.poolKey())
-		store.UpdateIndex(&s.leasesByPool, store.Add, next.poolKey())
+		s.UpdateIndex(&s.leasesByPool, store.Remove, old.poolKey())
+		s.UpdateIndex(&s.leasesByPool, store.Add, next.poolKey())
 	}
 	if old.Session != next.Session {
 		s.indexSession(store.Remove, old)
@@ -36,13 +36,13 @@ func (s *State) ReplaceLease(old, next *Lease) {
 
 // InsertLease stores and indexes a new lease. It doesn't count its seats.
 func (s *State) InsertLease(l *Lease) {
-	s.LeaseTable.Set(&s.Checksum, l.ID, l)
+	s.SetRow(&s.LeaseTable, l.ID, l)
 	s.IndexLease(store.Add, l)
 }
 
 // DeleteLease undoes InsertLease.
 func (s *State) DeleteLease(l *Lease) {
-	s.LeaseTable.Delete(&s.Checksum, l.ID)
+	s.DeleteRow(&s.LeaseTable, l.ID)
 	s.IndexLease(store.Remove, l)
 }
 
@@ -53,7 +53,7 @@ func (s *State) SetLeaseSeats(old *Lease, held pools.SeatCount) *Lease {
 
 	next := store.Edit(old)
 	next.Held = held
-	s.LeaseTable.Set(&s.Checksum, next.ID, next)
+	s.SetRow(&s.LeaseTable, next.ID, next)
 	s.indexClass(store.Add, next)
 	s.indexReserver(store.Add, held, next.ReserverKey)
 	return next
@@ -184,9 +184,7 @@ func NewLeaseDetails(x LeaseDetails) *LeaseDetails {
 }
 
 // Message implements store.Row.
-func (l *Lease) Message(e *store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindLease, l.Record(&e.LeaseRecord)
-}
+func (l *Lease) Message(e *store.Encoder) store.Message { return l.Record(&e.LeaseRecord) }
 
 // Record overwrites into with the lease's record for an outcome or snapshot, and returns it.
 func (l *Lease) Record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {

@@ -26,18 +26,18 @@ func (t *Tables) earlierClassesOn(contract string) (classes []LeaseClass) {
 
 // ReindexEarlierClasses empties the index behind earlierClassesOn when the cluster adopts
 // rules.CommandsReachFewTickets, and fills it again after a rollback.
-func (t *Tables) ReindexEarlierClasses() {
-	store.DerivedIndex("", &t.leaseClasses, PoolKey.Less).Clear()
-	if !t.HasRule(rules.CommandsReachFewTickets) {
-		for _, l := range t.LeaseTable.Rows.Scan {
-			t.indexClass(store.Add, l)
+func (s *State) ReindexEarlierClasses() {
+	s.leaseClasses = store.NewIndex(PoolKey.Less)
+	if !s.HasRule(rules.CommandsReachFewTickets) {
+		for _, l := range s.LeaseTable.Rows.Scan {
+			s.indexClass(store.Add, l)
 		}
 	}
 }
 
-func (t *Tables) indexEarlierClass(d store.Direction, l *Lease, class uint64) {
-	if !t.HasRule(rules.CommandsReachFewTickets) {
-		store.UpdateIndex(&t.leaseClasses, d, PoolKey{l.PoolID, class, l.ID})
+func (s *State) indexEarlierClass(d store.Direction, l *Lease, class uint64) {
+	if !s.HasRule(rules.CommandsReachFewTickets) {
+		s.UpdateIndex(&s.leaseClasses, d, PoolKey{l.PoolID, class, l.ID})
 	}
 }
 

@@ -322,7 +322,7 @@ func (t *Tables) HolderFinder() func(*usage.Denial) bool {
 		return slices.ContainsFunc(leases[place{login, d.Product, d.Machine}], func(l *Lease) bool {
 			p := t.PoolByID(l.PoolID)
 			return !l.Lingering && !t.LeaseHasEnded(l) && t.PersonIn(p, l.User) == t.PersonIn(p, d.User) &&
-				!t.IsOfOtherCompany(d, p)
+				!t.usage.IsOfOtherCompany(d, p)
 		})
 	}
 }
@@ -363,8 +363,8 @@ func (s *State) ClearLeaseTokens() {
 		if l.APIToken != 0 {
 			next := store.Edit(l)
 			next.APIToken = 0
-			s.LeaseTable.Set(&s.Checksum, l.ID, next)
-			store.UpdateCount(s.tokenLeases, store.Remove, l.APIToken, 1)
+			s.SetRow(&s.LeaseTable, l.ID, next)
+			s.UpdateCount(&s.tokenLeases, store.Remove, l.APIToken, 1)
 		}
 	}
 }

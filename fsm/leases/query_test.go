@@ -6,6 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/store"
 )
@@ -13,16 +14,16 @@ import (
 // A search finds what a scan finds, however the leases fall into the runs of the index.
 func TestLeasesWithCrossesRuns(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		s := new(Tables)
-		s.Init(s.Each)
+		s := NewState(new(Tables), &base.Current{Writer: store.NewWriter(new(store.Lanes))})
+		s.pools().Declare(store.Named.Clear, nil)
+		s.Declare(store.Named.Clear, nil, nil)
 		step := rapid.SampledFrom([]uint64{1, 1, idsPerRun - 2, idsPerRun - 1, idsPerRun, 3 * idsPerRun})
 		user := rapid.SampledFrom([]string{"ann", "ann@a.example", "ann@b.example", "anne", "bob", "eve@a.example"})
 		var id uint64
 		for range rapid.IntRange(0, 30).Draw(t, "leases") {
 			id += step.Draw(t, "step")
 			l := &Lease{ID: id, User: user.Draw(t, "user")}
-			s.LeaseTable.Rows.Set(id, l)
-			s.IndexLease(store.Add, l)
+			s.InsertLease(l)
 		}
 		who := user.Draw(t, "who")
 		after := rapid.SampledFrom(append(s.LeaseTable.Rows.Keys(), 0, idsPerRun-1, idsPerRun)).Draw(t, "after")

@@ -22,9 +22,9 @@ func (x *Holding) reserverKey() PoolKey {
 	return reserverKey(x.Pool, x.Product, x.Held, age)
 }
 
-func (t *Tables) indexReserver(d store.Direction, held pools.SeatCount, key func() PoolKey) {
+func (s *State) indexReserver(d store.Direction, held pools.SeatCount, key func() PoolKey) {
 	if pools.IsSet(held.Reservation) {
-		store.UpdateIndex(&t.reservers, d, key())
+		s.UpdateIndex(&s.reservers, d, key())
 	}
 }
 

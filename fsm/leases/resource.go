@@ -101,19 +101,19 @@ func (t *Tables) TicketOnResource(pool uint64, n uint32) uint64 {
 }
 
 // IndexOfferedResources marks resources as taken by a ticket's offer, or as free again.
-func (t *Tables) IndexOfferedResources(d store.Direction, pool, ticket uint64, set pools.ResourceSet) {
-	t.indexResources(d, resourceKey{pool: pool, ticketID: ticket}, set)
+func (s *State) IndexOfferedResources(d store.Direction, pool, ticket uint64, set pools.ResourceSet) {
+	s.indexResources(d, resourceKey{pool: pool, ticketID: ticket}, set)
 }
 
-func (t *Tables) indexResources(d store.Direction, holder resourceKey, set pools.ResourceSet) {
+func (s *State) indexResources(d store.Direction, holder resourceKey, set pools.ResourceSet) {
 	if len(set) == 0 {
 		return
 	}
 	for holder.number = range set.Numbers {
-		store.UpdateIndex(&t.takenResources, d, holder)
+		s.UpdateIndex(&s.takenResources, d, holder)
 	}
 
-	use, _ := t.resourceUses.Get(holder.pool)
+	use, _ := s.resourceUses.Get(holder.pool)
 	switch {
 	case d == store.Remove:
 		use = resourceUse{use.taken.Without(set), use.offered.Without(set)}
@@ -122,5 +122,5 @@ func (t *Tables) indexResources(d store.Direction, holder resourceKey, set pools
 	default:
 		use = resourceUse{use.taken.Or(set), use.offered.Or(set)}
 	}
-	store.SetOrDelete(len(use.taken) > 0, t.resourceUses, holder.pool, use)
+	s.SetOrDelete(len(use.taken) > 0, &s.resourceUses, holder.pool, use)
 }

@@ -1,7 +1,9 @@
 package leases
 
 import (
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/usage"
@@ -9,7 +11,9 @@ import (
 
 // Tables holds the leases and holdings, on top of the tables of package usage. Its methods answer queries.
 type Tables struct {
-	usage.Tables
+	pools.Tables
+	accounts *accounts.Tables
+	usage    *usage.Tables
 
 	LeaseTable   store.Table[uint64, *Lease]
 	HoldingTable store.Table[string, *Holding]
@@ -47,36 +51,42 @@ type Tables struct {
 	resourceUses   store.Ordered[uint64, resourceUse] // the same as sets, by pool id
 }
 
-// Each visits all tables and indexes, beginning with the embedded ones.
-func (t *Tables) Each(visit func(store.Named)) {
-	t.Tables.Each(visit)
-	visit(store.PrimaryTable("leaseTable", &t.LeaseTable))
-	visit(store.PrimaryTable("holdingTable", &t.HoldingTable))
-	visit(store.PrimaryTable("endingTable", &t.EndingTable))
-	visit(store.DerivedIndex("leaseDue", &t.leaseDue, base.LeaseDeadline.Less))
-	visit(store.DerivedIndex("leasesByPool", &t.leasesByPool, PoolKey.Less))
-	visit(store.DerivedIndex("leaseNames", &t.leaseNames, leaseNameKey.less))
-	visit(store.DerivedIndex("leasesByHomeNode", &t.leasesByHomeNode, homeNodeKey.less))
-	visit(store.DerivedIndex("lingeringLeases", &t.lingeringLeases, lingerKey.less))
-	visit(store.DerivedMap("lingeringSeats", &t.lingeringSeats))
-	visit(store.DerivedIndex("reservers", &t.reservers, PoolKey.Less))
-	visit(store.DerivedIndex("idlers", &t.idlers, PoolKey.Less))
-	visit(store.DerivedIndex("lineClasses", &t.lineClasses, PoolKey.Less))
-	visit(store.DerivedIndex("leaseClasses", &t.leaseClasses, PoolKey.Less))
-	visit(store.DerivedMap("tokenLeases", &t.tokenLeases))
-	visit(store.DerivedIndex("members", &t.members, sessionKey.less))
-	visit(store.DerivedValue("openProjects", &t.openProjects))
-	visit(store.DerivedIndex("projectPools", &t.projectPools, store.OwnedName.Less))
-	visit(store.DerivedIndex("borrows", &t.borrows, PoolKey.Less))
-	visit(store.DerivedIndex("borrowers", &t.borrowers, PoolKey.Less))
-	visit(store.DerivedMap("sharedBorrows", &t.sharedBorrows))
-	visit(store.DerivedIndex("standby", &t.standby, PoolKey.Less))
-	visit(store.DerivedMap("standbyCounts", &t.standbyCounts))
-	visit(store.DerivedIndex("endingAge", &t.endingAge, base.LeaseDeadline.Less))
-	visit(store.DerivedIndex("endingsOf", &t.endingsOf, customerEnding.less))
-	visit(store.DerivedIndex("endedBorrows", &t.endedBorrows, PoolKey.Less))
-	visit(store.DerivedIndex("takenResources", &t.takenResources, resourceKey.less))
-	visit(store.DerivedMap("resourceUses", &t.resourceUses))
+// Link points t to the other tables that this package uses.
+func Link(t *Tables, accounts *accounts.Tables, usage *usage.Tables) {
+	t.accounts, t.usage = accounts, usage
+}
+
+// Declare lists the tables and indexes of this package.
+func (s *State) Declare(
+	v store.Visitor, loadLease func(*fsmpb.LeaseRecord) error, loadHolding func(*fsmpb.ProjectRecord) error,
+) {
+	v.Table("leaseTable", 41, &s.LeaseTable, loadLease)
+	v.Table("holdingTable", 42, &s.HoldingTable, loadHolding)
+	v.Table("endingTable", 47, &s.EndingTable, store.Unchecked(s.SetEnding))
+	v.Index("leaseDue", &s.leaseDue, base.LeaseDeadline.Less)
+	v.Index("leasesByPool", &s.leasesByPool, PoolKey.Less)
+	v.Index("leaseNames", &s.leaseNames, leaseNameKey.less)
+	v.Index("leasesByHomeNode", &s.leasesByHomeNode, homeNodeKey.less)
+	v.Index("lingeringLeases", &s.lingeringLeases, lingerKey.less)
+	v.Map("lingeringSeats", &s.lingeringSeats)
+	v.Index("reservers", &s.reservers, PoolKey.Less)
+	v.Index("idlers", &s.idlers, PoolKey.Less)
+	v.Index("lineClasses", &s.lineClasses, PoolKey.Less)
+	v.Index("leaseClasses", &s.leaseClasses, PoolKey.Less)
+	v.Map("tokenLeases", &s.tokenLeases)
+	v.Index("members", &s.members, sessionKey.less)
+	v.Value("openProjects", &s.openProjects)
+	v.Index("projectPools", &s.projectPools, store.OwnedName.Less)
+	v.Index("borrows", &s.borrows, PoolKey.Less)
+	v.Index("borrowers", &s.borrowers, PoolKey.Less)
+	v.Map("sharedBorrows", &s.sharedBorrows)
+	v.Index("standby", &s.standby, PoolKey.Less)
+	v.Map("standbyCounts", &s.standbyCounts)
+	v.Index("endingAge", &s.endingAge, base.LeaseDeadline.Less)
+	v.Index("endingsOf", &s.endingsOf, customerEnding.less)
+	v.Index("endedBorrows", &s.endedBorrows, PoolKey.Less)
+	v.Index("takenResources", &s.takenResources, resourceKey.less)
+	v.Map("resourceUses", &s.resourceUses)
 }
 
 // State applies commands to the tables.
@@ -85,12 +95,12 @@ type State struct {
 	*base.Current
 }
 
-// LeaseState returns the State through which the current command changes t.
-func (t *Tables) LeaseState(current *base.Current) *State { return &State{t, current} }
+// NewState returns the State through which the current command changes t.
+func NewState(t *Tables, current *base.Current) *State { return &State{t, current} }
 
-func (s *State) pools() *pools.State { return s.PoolState(s.Current) }
+func (s *State) pools() *pools.State { return pools.NewState(s.PoolTables(), s.Current) }
 
-func (s *State) usage() *usage.State { return s.UsageState(s.Current) }
+func (s *State) usage() *usage.State { return usage.NewState(s.Tables.usage, s.Current) }
 
 // LeaseTables returns the part of larger tables that this package has.
 func (t *Tables) LeaseTables() *Tables { return t }

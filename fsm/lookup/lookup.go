@@ -73,6 +73,7 @@ func (l *Customers) WithOrder(latest func() *fsm.View, reference string, limit i
 type index[R comparable] struct {
 	follower store.Follower[string, R]
 	byTerm   store.Index[store.OwnedName]
+	writer   store.Writer
 }
 
 // update reads the rows that have changed since the last call.
@@ -83,7 +84,7 @@ func (x *index[R]) update(rows store.Ordered[string, R], termsOf func(R) []strin
 	for key, row := range x.follower.Changes(rows) {
 		current, _ := rows.Get(key)
 		for _, term := range termsOf(row) {
-			store.UpdateIndex(&x.byTerm, store.AddIf(row == current), store.OwnedName{Owner: term, Name: key})
+			x.writer.UpdateIndex(&x.byTerm, store.AddIf(row == current), store.OwnedName{Owner: term, Name: key})
 		}
 	}
 }

@@ -26,4 +26,4 @@ import (
 // State applies observations to the seats. It is not safe for concurrent use.
 type State struct{ *seats.State }
 
-func (s *State) pools() *pools.State { return s.PoolState(s.Current) }
+func (s *State) pools() *pools.State { return pools.NewState(s.PoolTables(), s.Current) }

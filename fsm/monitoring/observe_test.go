@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/monitoring"
@@ -19,11 +19,10 @@ import (
 const startMs = 1_800_000_000_000
 
 func newState() *monitoring.State {
-	t := new(seats.Tables)
-	t.Init(t.Each)
+	t := fsm.New()
 	t.Now.WallMs = startMs
 	t.Meta.Rules = rules.Newest
-	return &monitoring.State{State: seats.NewState(t, new(base.Current))}
+	return &monitoring.State{State: seats.NewState(&t.Tables, &t.Current)}
 }
 
 // status returns an observation of the pool flex.cad, which has five seats. Each user has a status line for one.

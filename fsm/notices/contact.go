@@ -25,8 +25,8 @@ type Contact struct {
 }
 
 // Message implements store.Row.
-func (r *Contact) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindContact, &fsmpb.ResponsibleRecord{Contract: r.Contract, Address: r.Address, SinceMs: r.SinceMs}
+func (r *Contact) Message(*store.Encoder) store.Message {
+	return &fsmpb.ResponsibleRecord{Contract: r.Contract, Address: r.Address, SinceMs: r.SinceMs}
 }
 
 // SetContact changes a contract's contact address. An empty address restores the default (rule A6).
@@ -42,10 +42,10 @@ func (s *State) SetContact(cmd *fsmpb.SetResponsible) (fsmpb.Result, *fsmpb.Refu
 		return nil, refusals.New(refusals.ContractNotFound, "contract", cmd.Contract)
 	}
 	if cmd.Address == "" {
-		s.ContactTable.Delete(&s.Checksum, cmd.Contract)
+		s.DeleteRow(&s.ContactTable, cmd.Contract)
 	} else {
 		contact := &Contact{Contract: cmd.Contract, Address: cmd.Address, SinceMs: s.Now.WallMs}
-		s.ContactTable.Set(&s.Checksum, cmd.Contract, contact)
+		s.SetRow(&s.ContactTable, cmd.Contract, contact)
 	}
 	address, overridden := s.contactOf(cmd.Contract)
 	status := &fsmpb.ResponsibleStatus{Contract: cmd.Contract, Address: address, Overridden: overridden}
@@ -103,13 +103,13 @@ func (t *Tables) CustomerContact(customer *contracts.Customer) string {
 	return t.ContractContact(last.Key())
 }
 
-// LoadContact validates and stores a contract's contact address from a snapshot.
-func (s *State) LoadContact(p *fsmpb.ResponsibleRecord) error {
+// loadContact validates and stores a contract's contact address from a snapshot.
+func (s *State) loadContact(p *fsmpb.ResponsibleRecord) error {
 	if _, ok := s.ContractTable.Get(p.Contract); !ok {
 		return store.Damaged(fmt.Errorf("contact address of an unknown contract %q", p.Contract))
 	}
 	contact := &Contact{Contract: p.Contract, Address: p.Address, SinceMs: p.SinceMs}
-	s.ContactTable.Set(&s.Checksum, p.Contract, contact)
+	s.SetRow(&s.ContactTable, p.Contract, contact)
 	return nil
 }
 
@@ -160,7 +160,7 @@ func (t *Tables) DueLetters(nowMs int64, limit int, inFlight ...*Letter) []*Lett
 // boughtPrivately returns the products of a contract if address is that of its private buyer.
 func (t *Tables) boughtPrivately(contract, address string) []string {
 	c := t.ContractNamed(contract)
-	if c == nil || len(c.Users) > 0 || address != t.ContractContact(contract) || !t.IsPrivateBuyer(c.Customer()) {
+	if c == nil || len(c.Users) > 0 || address != t.ContractContact(contract) || !t.tokens.IsPrivateBuyer(c.Customer()) {
 		return nil
 	}
 	return c.ProductNames()

@@ -60,9 +60,7 @@ type Delivery struct {
 }
 
 // Message implements store.Row.
-func (d *Delivery) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindDelivery, d.Proto()
-}
+func (d *Delivery) Message(*store.Encoder) store.Message { return d.Proto() }
 
 // Proto converts the delivery for an outcome or snapshot.
 func (d *Delivery) Proto() *fsmpb.DeliveryRecord {
@@ -254,20 +252,20 @@ func (s *State) GiveUpOldDeliveries() {
 // SetDelivery stores a delivery, and updates the indexes and DeadDeliveries.
 func (s *State) SetDelivery(d *Delivery) {
 	s.indexNextAttempt(store.Remove, d.Receiver())
-	if old := s.DeliveryTable.Set(&s.Checksum, d.ID, d); old != nil && old.countsAsDead() {
+	if old := s.SetRow(&s.DeliveryTable, d.ID, d); old != nil && old.countsAsDead() {
 		s.DeadDeliveries--
 	}
 	if d.countsAsDead() {
 		s.DeadDeliveries++
 	}
-	store.UpdateIndex(&s.Outbox, store.AddIf(d.State == DeliveryWaiting), store.OwnedID{Owner: d.Receiver(), ID: d.ID})
+	s.UpdateIndex(&s.Outbox, store.AddIf(d.State == DeliveryWaiting), store.OwnedID{Owner: d.Receiver(), ID: d.ID})
 	s.indexNextAttempt(store.Add, d.Receiver())
 }
 
-func (t *Tables) indexNextAttempt(direction store.Direction, receiver string) {
-	if row, ok := store.FirstFrom(t.Outbox, store.OwnedID{Owner: receiver}); ok && row.Owner == receiver {
-		d, _ := t.DeliveryTable.Get(row.ID)
-		store.UpdateIndex(&t.nextAttempts, direction, base.Deadline{Ms: d.NextAttemptMs, Name: receiver, ID: d.ID})
+func (s *State) indexNextAttempt(direction store.Direction, receiver string) {
+	if row, ok := store.FirstFrom(s.Outbox, store.OwnedID{Owner: receiver}); ok && row.Owner == receiver {
+		d, _ := s.DeliveryTable.Get(row.ID)
+		s.UpdateIndex(&s.nextAttempts, direction, base.Deadline{Ms: d.NextAttemptMs, Name: receiver, ID: d.ID})
 	}
 }
 
@@ -278,8 +276,8 @@ func (d *Delivery) countsAsDead() bool { return d.State == DeliveryDead && !d.Is
 // DropDelivery deletes a delivery, and updates the indexes and DeadDeliveries.
 func (s *State) DropDelivery(d *Delivery) {
 	s.indexNextAttempt(store.Remove, d.Receiver())
-	s.DeliveryTable.Delete(&s.Checksum, d.ID)
-	s.Outbox.Keys.Delete(store.OwnedID{Owner: d.Receiver(), ID: d.ID})
+	s.DeleteRow(&s.DeliveryTable, d.ID)
+	s.UpdateIndex(&s.Outbox, store.Remove, store.OwnedID{Owner: d.Receiver(), ID: d.ID})
 	s.indexNextAttempt(store.Add, d.Receiver())
 	if d.countsAsDead() {
 		s.DeadDeliveries--
@@ -318,8 +316,8 @@ func (t *Tables) searchDeliveries(notice uint64) uint64 {
 	return low
 }
 
-// LoadDelivery validates and stores a delivery from a snapshot. Its notification must have been loaded.
-func (s *State) LoadDelivery(r *fsmpb.DeliveryRecord) error {
+// loadDelivery validates and stores a delivery from a snapshot. Its notification must have been loaded.
+func (s *State) loadDelivery(r *fsmpb.DeliveryRecord) error {
 	d := DeliveryFromProto(r)
 	n, known := s.NoticeTable.Get(d.Notice)
 	err := checkReceiver(d.Address, d.Webhook)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
@@ -15,11 +16,10 @@ const firstPause = 1000
 
 // stateWith returns a state with one posted notification for each address. Ids count from 1.
 func stateWith(addresses ...string) *notices.State {
-	tables := new(notices.Tables)
-	tables.Init(tables.Each)
+	tables := fsm.New()
 	tables.Meta.Rules = rules.Newest
 	tables.Now.WallMs = base.DayMs
-	s := tables.NoticeState(new(base.Current))
+	s := notices.NewState(tables.NoticeTables(), &tables.Current)
 	for _, address := range addresses {
 		s.PostNotice(s.AddNotice(&notices.Notice{Kind: notices.NodeLost, Address: address}))
 	}

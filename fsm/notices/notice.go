@@ -5,12 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/store"
-	"github.com/licet/licet/fsm/tokens"
 )
 
 // MaxNotices is the maximum number of notifications in the state. Beyond it, the oldest notification is
@@ -65,9 +63,7 @@ type Notice struct {
 }
 
 // Message implements store.Row.
-func (n *Notice) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindNotice, n.Proto()
-}
+func (n *Notice) Message(*store.Encoder) store.Message { return n.Proto() }
 
 // Proto converts the notification for an outcome or snapshot.
 func (n *Notice) Proto() *fsmpb.NoticeRecord {
@@ -162,7 +158,7 @@ func (s *State) AddNotice(n *Notice) *Notice {
 	s.Counters.LastNotice++
 	n.ID = s.Counters.LastNotice
 	n.WallMs = s.Now.WallMs
-	n.Customer = cmp.Or(n.Customer, s.ContractState(s.Current).QuotaCustomer(n.Contract))
+	n.Customer = cmp.Or(n.Customer, contracts.NewState(s.ContractTables(), s.Current).QuotaCustomer(n.Contract))
 	oldestOfCustomer, quotaFull := contracts.OldestOwned(s.noticesOf, n.Customer, contracts.MaxCustomerNotices)
 	switch {
 	case quotaFull:
@@ -177,17 +173,17 @@ func (s *State) AddNotice(n *Notice) *Notice {
 
 // SetNotice stores a notification that already has an id, and updates the index.
 func (s *State) SetNotice(n *Notice) {
-	s.NoticeTable.Set(&s.Checksum, n.ID, n)
+	s.SetRow(&s.NoticeTable, n.ID, n)
 	if n.Customer != "" {
-		s.noticesOf.Keys.Set(store.OwnedID{Owner: n.Customer, ID: n.ID})
+		s.UpdateIndex(&s.noticesOf, store.Add, store.OwnedID{Owner: n.Customer, ID: n.ID})
 	}
 }
 
 // DropNotice deletes a notification and its deliveries. The notification must exist.
 func (s *State) DropNotice(id uint64) {
 	n, _ := s.NoticeTable.Get(id)
-	s.NoticeTable.Delete(&s.Checksum, id)
-	s.noticesOf.Keys.Delete(store.OwnedID{Owner: n.Customer, ID: id})
+	s.DeleteRow(&s.NoticeTable, id)
+	s.UpdateIndex(&s.noticesOf, store.Remove, store.OwnedID{Owner: n.Customer, ID: id})
 	s.dropDeliveries(id)
 }
 
@@ -325,45 +321,7 @@ var occasions = map[NoticeKind]string{
 // Occasion says when a notification of this kind is sent. It is empty for an unknown kind.
 func (k NoticeKind) Occasion() string { return occasions[k] }
 
-// Tables holds notifications, their receivers and their deliveries, on top of the tables of package tokens.
-type Tables struct {
-	tokens.Tables
-
-	NoticeTable   store.Table[uint64, *Notice]
-	ContactTable  store.Table[string, *Contact]
-	WebhookTable  store.Table[string, *Webhook]
-	DeliveryTable store.Table[uint64, *Delivery]
-
-	// The remaining fields are derived from the rows.
-
-	// noticesOf lists the notifications of each customer.
-	noticesOf store.Index[store.OwnedID]
-	// Outbox lists the waiting deliveries by receiver.
-	Outbox store.Index[store.OwnedID]
-	// nextAttempts has each receiver's oldest waiting delivery, by the time of its next attempt.
-	nextAttempts store.Index[base.Deadline]
-	// DeadDeliveries counts the deliveries that have failed and are no longer retried. Test notifications don't count.
-	DeadDeliveries int
+func (s *State) loadNotice(r *fsmpb.NoticeRecord) error {
+	s.SetNotice(NoticeFromProto(r))
+	return nil
 }
-
-// Each visits all tables and indexes, beginning with the embedded ones.
-func (t *Tables) Each(visit func(store.Named)) {
-	t.Tables.Each(visit)
-	visit(store.PrimaryTable("noticeTable", &t.NoticeTable))
-	visit(store.PrimaryTable("contactTable", &t.ContactTable))
-	visit(store.PrimaryTable("webhookTable", &t.WebhookTable))
-	visit(store.PrimaryTable("deliveryTable", &t.DeliveryTable))
-	visit(store.DerivedIndex("noticesOf", &t.noticesOf, store.OwnedID.Less))
-	visit(store.DerivedIndex("nextAttempts", &t.nextAttempts, base.Deadline.Less))
-	visit(store.DerivedIndex("outbox", &t.Outbox, store.OwnedID.Less))
-	visit(store.DerivedValue("deadDeliveries", &t.DeadDeliveries))
-}
-
-// State applies commands to the tables. It is not safe for concurrent use.
-type State struct {
-	*Tables
-	*base.Current // the command that is being applied
-}
-
-// NoticeState returns the State through which the current command changes t.
-func (t *Tables) NoticeState(current *base.Current) *State { return &State{t, current} }

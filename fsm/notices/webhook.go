@@ -37,9 +37,7 @@ type Webhook struct {
 }
 
 // Message implements store.Row.
-func (w *Webhook) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindWebhook, w.Proto()
-}
+func (w *Webhook) Message(*store.Encoder) store.Message { return w.Proto() }
 
 // Proto converts the webhook for an outcome or snapshot.
 func (w *Webhook) Proto() *fsmpb.WebhookRecord {
@@ -139,7 +137,7 @@ func (s *State) PutWebhook(cmd *fsmpb.PutWebhook) (fsmpb.Result, *fsmpb.Refusal)
 	if _, ok := s.WebhookTable.Get(w.Name); !ok && s.WebhookTable.Len() >= MaxWebhooks {
 		return nil, refusals.New(refusals.WebhookLimitReached, "max", uint64(MaxWebhooks))
 	}
-	s.WebhookTable.Set(&s.Checksum, w.Name, w)
+	s.SetRow(&s.WebhookTable, w.Name, w)
 	return s.webhookResult(w), nil
 }
 
@@ -149,7 +147,7 @@ func (s *State) DeleteWebhook(cmd *fsmpb.DeleteWebhook) (fsmpb.Result, *fsmpb.Re
 	if !ok {
 		return nil, refusals.New(refusals.WebhookNotFound, "webhook", cmd.Name)
 	}
-	s.WebhookTable.Delete(&s.Checksum, w.Name)
+	s.DeleteRow(&s.WebhookTable, w.Name)
 	return s.webhookResult(w), nil
 }
 
@@ -169,16 +167,16 @@ func (s *State) updateWebhookAfterAttempt(name string, cmd *fsmpb.NoteDelivery) 
 	default:
 		return
 	}
-	s.WebhookTable.Set(&s.Checksum, w.Name, w)
+	s.SetRow(&s.WebhookTable, w.Name, w)
 }
 
-// LoadWebhook validates and stores a webhook from a snapshot.
-func (s *State) LoadWebhook(r *fsmpb.WebhookRecord) error {
+// loadWebhook validates and stores a webhook from a snapshot.
+func (s *State) loadWebhook(r *fsmpb.WebhookRecord) error {
 	w := WebhookFromProto(r)
 	if err := errors.Join(signed.CheckName("name", w.Name), checkURL(w.URL)); err != nil {
 		return store.Damaged(fmt.Errorf("webhook %.80q: %w", w.Name, err))
 	}
-	s.WebhookTable.Set(&s.Checksum, w.Name, w)
+	s.SetRow(&s.WebhookTable, w.Name, w)
 	return nil
 }
 

@@ -248,7 +248,7 @@ func MarkOrder(s *seats.State, old, loaded *contracts.Contract, given *fsmpb.Ord
 	lastNamedPool := cmp.Or(order.Pool, current.Order.GetPool())
 	current.Order = store.Clone(order)
 	current.Order.Pool = lastNamedPool
-	s.ContractState(s.Current).SetContract(current)
+	contracts.NewState(s.ContractTables(), s.Current).SetContract(current)
 	endsTrial := old != nil && isTrial(old) && !isTrial(current)
 	s.SchedulePoolUpdate(seats.FollowMark{Contract: current.Key(), Order: order, EndsTrial: endsTrial})
 }

@@ -22,7 +22,7 @@ func IsReplaced(t *seats.Tables, c *contracts.Contract) bool {
 	if c.SharedResources != nil || t.ContractNamed(c.Key()) == nil {
 		return false
 	}
-	if _, replaced := t.UsersAfterEndOf(c.Key()); replaced {
+	if _, replaced := t.NamedUserTables().UsersAfterEndOf(c.Key()); replaced {
 		return true
 	}
 	term := c.Term()

@@ -60,7 +60,7 @@ func SoldSeats(t *seats.Tables, customer string) (sum uint64) {
 // of the customer's sales that are still paid for get their pools back.
 func ResumeSales(s *seats.State, ordered string) {
 	lapsed := func(x *fsmpb.Sale) bool { return hasLapsed(x, s.Now.WallMs) }
-	s.ContractState(s.Current).ReplaceSales(ordered, lapsed)
+	contracts.NewState(s.ContractTables(), s.Current).ReplaceSales(ordered, lapsed)
 	update := newUpdate(s)
 	for _, c := range s.CustomerContracts(s.CustomerOf(ordered)) {
 		update.reopen(c, slices.DeleteFunc(slices.Clone(c.Sales), lapsed))
@@ -111,7 +111,7 @@ func KeepSales(s *seats.State, present *seats.Tables) {
 				}})
 			}
 		}
-		s.ContractState(s.Current).ReplaceSales(c.Key(), func(*fsmpb.Sale) bool { return true }, missing...)
+		contracts.NewState(s.ContractTables(), s.Current).ReplaceSales(c.Key(), func(*fsmpb.Sale) bool { return true }, missing...)
 		needsNoPool := func(x *fsmpb.Sale) bool {
 			inOtherPool := len(poolsWithProduct(s.ContractPools(c.Key()), x.Lines[0])) > 0
 			return inOtherPool || isDeleted(x)

@@ -264,7 +264,7 @@ func (t *Tables) UsedOfQuota(quota *contracts.SiteQuota) (areas, products base.Q
 	for _, p := range t.ContractPools(quota.Contract) {
 		products = products.Plus(t.usedOfQuotaByPool(quota, p))
 	}
-	return t.QuotaUsedByInstances(quota), products
+	return t.accounts.QuotaUsedByInstances(quota), products
 }
 
 // usedOfQuotaByPool returns the most seats that a pool could grant, or its current use if that is higher.

@@ -196,7 +196,7 @@ func (t *Tables) UseOf(p *Pool) *PoolUse {
 func (t *Tables) FindUse(id uint64) (_ *PoolUse, exists bool) { return t.poolUses.Get(id) }
 
 // TrackUses makes ChangedUses cheap. Call it before each copy of the tables.
-func (t *Tables) TrackUses() { store.Track(&t.poolUses) }
+func (s *State) TrackUses() { store.Track(&s.poolUses) }
 
 // ChangedUses yields the seat counts that differ from those that a follower has last seen.
 func (t *Tables) ChangedUses(f *store.Follower[uint64, *PoolUse]) iter.Seq2[uint64, *PoolUse] {
@@ -204,23 +204,23 @@ func (t *Tables) ChangedUses(f *store.Follower[uint64, *PoolUse]) iter.Seq2[uint
 }
 
 // DetachCounts lets AddUse change a shallow copy of the tables without any effect on the original.
-func (t *Tables) DetachCounts() {
-	t.poolUses, t.lineUses = store.Overlay(t.poolUses), store.Overlay(t.lineUses)
+func (s *State) DetachCounts() {
+	s.poolUses, s.lineUses = store.Overlay(s.poolUses), store.Overlay(s.lineUses)
 }
 
 // ClearCachedPeaks makes the counts forget their hourly and monthly peaks, after the clock was set back.
-func (t *Tables) ClearCachedPeaks() {
-	for _, poolUse := range t.poolUses.Values() {
-		t.CacheHighWater(poolUse.Pool, "", 0, 0)
+func (s *State) ClearCachedPeaks() {
+	for _, poolUse := range s.poolUses.Values() {
+		s.CacheHighWater(poolUse.Pool, "", 0, 0)
 		for _, counts := range poolUse.Products() {
-			t.CacheHighWater(poolUse.Pool, counts.Product, 0, 0)
+			s.CacheHighWater(poolUse.Pool, counts.Product, 0, 0)
 		}
 	}
-	for _, key := range t.lineUses.Keys() {
-		lineUse, _ := t.lineUses.Get(key)
+	for _, key := range s.lineUses.Keys() {
+		lineUse, _ := s.lineUses.Get(key)
 		lineUse = store.Edit(lineUse)
 		lineUse.CachedMonthEndMs, lineUse.CachedPeak = 0, 0
-		t.lineUses.Set(key, lineUse)
+		s.SetEntry(&s.lineUses, key, lineUse)
 	}
 }
 
@@ -239,9 +239,9 @@ func (t *Tables) PoolByID(id uint64) *Pool {
 	return u.Pool
 }
 
-func (t *Tables) setUse(poolUse *PoolUse, counts *ProductUse) {
+func (s *State) setUse(poolUse *PoolUse, counts *ProductUse) {
 	poolUse.setProduct(counts)
-	t.poolUses.Set(poolUse.Pool.ID, poolUse)
+	s.SetEntry(&s.poolUses, poolUse.Pool.ID, poolUse)
 }
 
 // TakenDelta returns the change of counts when the seats are taken.
@@ -364,15 +364,15 @@ func (t *Tables) UseOfLine(contract, product string) *LineUse {
 }
 
 // SetLineUse stores an edited copy of a line's counts.
-func (t *Tables) SetLineUse(contract, product string, u *LineUse) {
-	store.SetOrDelete(!u.IsZero(), t.lineUses, store.NameKey(contract, product), u)
+func (s *State) SetLineUse(contract, product string, u *LineUse) {
+	s.SetOrDelete(!u.IsZero(), &s.lineUses, store.NameKey(contract, product), u)
 }
 
-func (t *Tables) countSharedQueue(p *Pool, product string, delta int64) {
+func (s *State) countSharedQueue(p *Pool, product string, delta int64) {
 	if p.Shared && p.Stock == nil {
-		lineUse := store.Edit(t.UseOfLine(p.Contract, product))
+		lineUse := store.Edit(s.UseOfLine(p.Contract, product))
 		store.AddSigned(&lineUse.sharedPoolTickets, delta)
-		t.SetLineUse(p.Contract, product, lineUse)
+		s.SetLineUse(p.Contract, product, lineUse)
 	}
 }
 
@@ -402,10 +402,10 @@ func (t *Tables) ContractQuantity(contract, product string) uint64 {
 //	line cad, Used           +2                 +2
 //	line cad, UnitsInUse                        +10
 //	line credits, Used                          +10
-func (t *Tables) AddUse(p *Pool, product string, delta UseDelta) {
-	poolUse, counts := t.UseOf(p).edit(product)
+func (s *State) AddUse(p *Pool, product string, delta UseDelta) {
+	poolUse, counts := s.UseOf(p).edit(product)
 	if delta.Used != 0 {
-		t.addContractUse(p, poolUse, counts, delta)
+		s.addContractUse(p, poolUse, counts, delta)
 	}
 	if delta.Charge != nil {
 		store.AddSigned(&counts.usedWithCharge, delta.Used)
@@ -419,21 +419,21 @@ func (t *Tables) AddUse(p *Pool, product string, delta UseDelta) {
 	}
 	counts.add(delta)
 	poolUse.add(delta)
-	t.setUse(poolUse, counts)
+	s.setUse(poolUse, counts)
 	if delta.Waiting != 0 {
-		t.countSharedQueue(p, product, delta.Waiting)
+		s.countSharedQueue(p, product, delta.Waiting)
 		if counts.Waiting <= 1 { // tickets come and go one at a time
-			store.UpdateIndex(&t.productQueues, store.AddIf(counts.Waiting > 0), productQueueKey(poolUse.Pool, product))
+			s.UpdateIndex(&s.productQueues, store.AddIf(counts.Waiting > 0), productQueueKey(poolUse.Pool, product))
 		}
 		if poolUse.Waiting <= 1 {
-			t.indexQueue(store.AddIf(poolUse.Waiting > 0), poolUse.Pool)
+			s.indexQueue(store.AddIf(poolUse.Waiting > 0), poolUse.Pool)
 		}
 	}
 }
 
 // addContractUse counts delta.used seats or units in the contracts to which they are charged, and in the pool's
 // charges. Call it before changing the product's other counts, from which it reads the earlier use.
-func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, counts *ProductUse, delta UseDelta) {
+func (s *State) addContractUse(p *Pool, poolUse *PoolUse, counts *ProductUse, delta UseDelta) {
 	product := counts.Product
 	sign := int64(cmp.Compare(delta.Used, 0)) // 1 if seats are taken, and -1 if they are freed
 	line := cmp.Or(delta.Charge.GetUnits(), product)
@@ -456,12 +456,12 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, counts *ProductUse, d
 		before := counts.usedOf(contract, poolUse.Pool)
 		difference := uint64(change) //nolint:gosec // G115: a negative one is added modulo 2^64
 
-		lineUse := store.Edit(t.UseOfLine(contract, line))
+		lineUse := store.Edit(s.UseOfLine(contract, line))
 		lineUse.add(change, isUnused)
 		beyondPromise := lineUse.beyondPromiseCounter(p)
 		*beyondPromise -= contracts.Excess(before, promised)
 		*beyondPromise += contracts.Excess(before+difference, promised)
-		t.SetLineUse(contract, line, lineUse)
+		s.SetLineUse(contract, line, lineUse)
 		if delta.Charge != nil {
 			counts.charged = counts.charged.Raised(contract, difference)
 		}
@@ -469,28 +469,28 @@ func (t *Tables) addContractUse(p *Pool, poolUse *PoolUse, counts *ProductUse, d
 			poolUse.InSuccessors = poolUse.InSuccessors.Raised(LineKey(contract, line), difference)
 		}
 		if line != product {
-			productLineUse := store.Edit(t.UseOfLine(contract, product))
+			productLineUse := store.Edit(s.UseOfLine(contract, product))
 			if !isUnused {
 				store.AddSigned(&productLineUse.UnitsInUse, change)
 			}
 			seatChange := sign * int64(SeatsIn(delta.Charge, part.N)) //nolint:gosec // G115: as above
 			productLineUse.add(seatChange, isUnused)
-			t.SetLineUse(contract, product, productLineUse)
+			s.SetLineUse(contract, product, productLineUse)
 		}
 	}
 }
 
 // CacheHighWater copies the hour's high-water mark into the seat counts, to save the next change a lookup.
-func (t *Tables) CacheHighWater(p *Pool, product string, hour int64, highWater uint64) {
+func (s *State) CacheHighWater(p *Pool, product string, hour int64, highWater uint64) {
 	if product == "" {
-		u := store.Edit(t.UseOf(p))
+		u := store.Edit(s.UseOf(p))
 		u.CachedHour = hour
 		u.CachedHighWater = highWater
-		t.poolUses.Set(p.ID, u)
+		s.SetEntry(&s.poolUses, p.ID, u)
 		return
 	}
-	poolUse, productUse := t.UseOf(p).edit(product)
+	poolUse, productUse := s.UseOf(p).edit(product)
 	productUse.CachedHour = hour
 	productUse.CachedHighWater = highWater
-	t.setUse(poolUse, productUse)
+	s.setUse(poolUse, productUse)
 }

@@ -136,9 +136,7 @@ type formerPool struct {
 	store.Hashed
 }
 
-func (x *formerPool) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindFormerPool, x.FormerPoolRecord
-}
+func (x *formerPool) Message(*store.Encoder) store.Message { return x.FormerPoolRecord }
 
 // RetirePool keeps a deleted pool's name and sale for its customer. At MaxFormerPools, it frees their oldest name.
 func (s *State) RetirePool(p *Pool) (freedName string) {
@@ -170,8 +168,8 @@ func (s *State) RetirePool(p *Pool) (freedName string) {
 
 // SetFormerPool stores and indexes the name of a deleted pool.
 func (s *State) SetFormerPool(r *fsmpb.FormerPoolRecord) {
-	s.FormerPoolTable.Set(&s.Checksum, r.Name, &formerPool{FormerPoolRecord: r})
-	s.formerPoolsOf.Keys.Set(store.OwnedName{Owner: r.Customer, Name: r.Name})
+	s.SetRow(&s.FormerPoolTable, r.Name, &formerPool{FormerPoolRecord: r})
+	s.UpdateIndex(&s.formerPoolsOf, store.Add, store.OwnedName{Owner: r.Customer, Name: r.Name})
 }
 
 // FormerPoolNames returns the names that a customer keeps of deleted pools, sorted.
@@ -185,8 +183,8 @@ func (s *State) FreePoolName(name string) *fsmpb.FormerPoolRecord {
 	if !ok {
 		return nil
 	}
-	s.FormerPoolTable.Delete(&s.Checksum, name)
-	s.formerPoolsOf.Keys.Delete(store.OwnedName{Owner: former.Customer, Name: name})
+	s.DeleteRow(&s.FormerPoolTable, name)
+	s.UpdateIndex(&s.formerPoolsOf, store.Remove, store.OwnedName{Owner: former.Customer, Name: name})
 	return former.FormerPoolRecord
 }
 
@@ -226,7 +224,7 @@ func (s *State) nameIsTaken(p *Pool) bool {
 
 // tokenListsPool reports whether a valid token gives access to a pool of this name, whoever owns the pool.
 func (t *Tables) tokenListsPool(pool string) bool {
-	listing := store.RowsOwned(t.TokenTable, t.ListedPools, []string{pool}, 0, tokens.MaxTokens)
+	listing := store.RowsOwned(t.tokens.TokenTable, t.tokens.ListedPools, []string{pool}, 0, tokens.MaxTokens)
 	return slices.ContainsFunc(listing, func(x *tokens.Token) bool { return !x.Expired(t.Now.WallMs) })
 }
 
@@ -265,14 +263,14 @@ func (t *Tables) CallerQuotaCustomer(scope roles.Scope) string {
 
 // TokensForCustomer returns a customer's tokens, and those that give access only to what is theirs.
 func (t *Tables) TokensForCustomer(customer string) []*tokens.Token {
-	return slices.DeleteFunc(t.TokensOpenTo(customer), func(x *tokens.Token) bool {
+	return slices.DeleteFunc(t.tokens.TokensOpenTo(customer), func(x *tokens.Token) bool {
 		return cmp.Or(x.Scope.Customer, t.CustomerOfScope(x.Scope)) != customer
 	})
 }
 
 // CustomerOfScope returns the single owner of a scope's instance or of all its existing pools, or "".
 func (t *Tables) CustomerOfScope(scope roles.Scope) (customer string) {
-	if i, ok := t.InstanceTable.Get(scope.Instance); ok {
+	if i, ok := t.accounts.InstanceTable.Get(scope.Instance); ok {
 		return t.CustomerOf(i.Contract)
 	}
 	for _, name := range scope.Pools {

@@ -110,9 +110,7 @@ type observation struct {
 	store.Hashed
 }
 
-func (x *observation) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindSighting, x.SightingRecord
-}
+func (x *observation) Message(*store.Encoder) store.Message { return x.SightingRecord }
 
 // LastObservation returns the last observation of a pool, or nil if the pool is not monitored.
 func (t *Tables) LastObservation(p *Pool) *fsmpb.SightingRecord {
@@ -124,19 +122,19 @@ func (t *Tables) LastObservation(p *Pool) *fsmpb.SightingRecord {
 
 // SetObservation replaces a pool's observation, or removes it if next is nil.
 func (s *State) SetObservation(p *Pool, next *fsmpb.SightingRecord) {
-	s.staleDue.Keys.Delete(base.LeaseDeadline{Ms: s.LastObservation(p).GetUntilMs(), TaggedID: p.ID})
+	s.UpdateIndex(&s.staleDue, store.Remove, base.LeaseDeadline{Ms: s.LastObservation(p).GetUntilMs(), TaggedID: p.ID})
 	if next == nil {
-		s.ObservationTable.Delete(&s.Checksum, p.ID)
+		s.DeleteRow(&s.ObservationTable, p.ID)
 		return
 	}
-	s.ObservationTable.Set(&s.Checksum, p.ID, &observation{SightingRecord: next})
+	s.SetRow(&s.ObservationTable, p.ID, &observation{SightingRecord: next})
 	if next.UntilMs != 0 {
-		s.staleDue.Keys.Set(base.LeaseDeadline{Ms: next.UntilMs, TaggedID: p.ID})
+		s.UpdateIndex(&s.staleDue, store.Add, base.LeaseDeadline{Ms: next.UntilMs, TaggedID: p.ID})
 	}
 }
 
-// LoadObservation stores an observation from a snapshot. It fails unless the pool is loaded already, and is monitored.
-func (s *State) LoadObservation(r *fsmpb.SightingRecord) error {
+// loadObservation stores an observation from a snapshot. It fails unless the pool is loaded already, and is monitored.
+func (s *State) loadObservation(r *fsmpb.SightingRecord) error {
 	u, ok := s.FindUse(r.Pool)
 	if !ok || u.Pool.Monitoring == nil {
 		return store.Damaged(fmt.Errorf("an observation of pool %d, which is not monitored", r.Pool))

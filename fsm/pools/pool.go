@@ -101,9 +101,7 @@ type Pool struct {
 }
 
 // Message returns the pool's record for snapshots and checksums.
-func (p *Pool) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindPool, p.Proto()
-}
+func (p *Pool) Message(*store.Encoder) store.Message { return p.Proto() }
 
 // Proto returns the pool as a protobuf record, which shares its memory.
 func (p *Pool) Proto() *fsmpb.PoolRecord {
@@ -216,54 +214,54 @@ func (s *State) StorePoolRow(p *Pool) {
 	p.Lookup.resourceLookup = resources
 	p.Released = s.ReleasesSeats(p)
 	p.indexAllotments()
-	s.PoolTable.Set(&s.Checksum, p.Name, p)
-	store.SetOrDelete(p.isAboutPeople(), s.personalPools, p.Name, struct{}{})
+	s.SetRow(&s.PoolTable, p.Name, p)
+	s.SetOrDelete(p.isAboutPeople(), &s.personalPools, p.Name, struct{}{})
 
 	use := new(PoolUse)
 	if old := s.UseOf(p); old != nil {
 		use = store.Edit(old)
 	}
 	use.Pool = p
-	s.poolUses.Set(p.ID, use)
+	s.SetEntry(&s.poolUses, p.ID, use)
 }
 
 // DeletePoolRow deletes an empty pool that is no longer indexed.
 func (s *State) DeletePoolRow(p *Pool) {
-	s.PoolTable.Delete(&s.Checksum, p.Name)
-	s.personalPools.Delete(p.Name)
-	s.poolUses.Delete(p.ID)
+	s.DeleteRow(&s.PoolTable, p.Name)
+	s.DeleteEntry(&s.personalPools, p.Name)
+	s.DeleteEntry(&s.poolUses, p.ID)
 	s.SetObservation(p, nil)
 }
 
 // IndexPool adds a stored pool to the indexes and counts, or removes it.
-func (t *Tables) IndexPool(d store.Direction, p *Pool) {
+func (s *State) IndexPool(d store.Direction, p *Pool) {
 	for _, key := range p.Contracts() {
-		store.UpdateIndex(&t.poolsOf, d, store.OwnedName{Owner: key, Name: p.Name})
+		s.UpdateIndex(&s.poolsOf, d, store.OwnedName{Owner: key, Name: p.Name})
 		if p.GetFollow() || len(p.MoreContracts) > 0 {
-			store.UpdateIndex(&t.dependentPools, d, store.OwnedName{Owner: key, Name: p.Name})
+			s.UpdateIndex(&s.dependentPools, d, store.OwnedName{Owner: key, Name: p.Name})
 		}
 		if reservesSharedSeats(p.Pool) {
-			store.UpdateIndex(&t.reservingPools, d, store.OwnedName{Owner: key, Name: p.Name})
+			s.UpdateIndex(&s.reservingPools, d, store.OwnedName{Owner: key, Name: p.Name})
 		}
 	}
 	for _, key := range p.MoreContracts {
-		store.UpdateCount(t.links, d, store.NameKey(p.Contract, key), 1)
-		store.UpdateCount(t.links, d, store.NameKey(key, p.Contract), 1)
+		s.UpdateCount(&s.links, d, store.NameKey(p.Contract, key), 1)
+		s.UpdateCount(&s.links, d, store.NameKey(key, p.Contract), 1)
 	}
 	if d == store.Remove || (p.ValidUntilMs != 0 && !p.Ended) {
-		store.UpdateIndex(&t.Deadlines, d, PoolDeadline(p))
+		s.UpdateIndex(&s.Deadlines, d, PoolDeadline(p))
 	}
 	for _, product := range p.Products {
-		store.UpdateIndex(&t.byProduct, d, store.OwnedName{Owner: product.Name, Name: p.Name})
+		s.UpdateIndex(&s.byProduct, d, store.OwnedName{Owner: product.Name, Name: p.Name})
 		for _, site := range product.Standby {
-			store.UpdateIndex(&t.standbyPools, d, store.OwnedName{Owner: site.Name, Name: p.Name})
+			s.UpdateIndex(&s.standbyPools, d, store.OwnedName{Owner: site.Name, Name: p.Name})
 		}
 	}
-	store.SetOrDelete(d == store.Add && len(p.Guests) > 0, t.guestPools, p.Name, struct{}{})
-	t.CountPool(d, p)
-	t.limitCount += int(d) * len(p.Limits)
+	s.SetOrDelete(d == store.Add && len(p.Guests) > 0, &s.guestPools, p.Name, struct{}{})
+	s.CountPool(d, p)
+	s.limitCount += int(d) * len(p.Limits)
 	for _, name := range p.Lookup.Groups {
-		store.UpdateIndex(&t.groupPools, d, store.OwnedID{Owner: plain.Lower(name), ID: p.ID})
+		s.UpdateIndex(&s.groupPools, d, store.OwnedID{Owner: plain.Lower(name), ID: p.ID})
 	}
 }
 
@@ -340,50 +338,50 @@ func NamesOfPools(list []*Pool) []string {
 //	shared, of size 10    10        0         4
 //
 //nolint:gosec // G115: a quantity, a number of tickets, or a sum of them, is far below 2^63
-func (t *Tables) CountPool(d store.Direction, p *Pool) {
+func (s *State) CountPool(d store.Direction, p *Pool) {
 	sign := int64(d)
 	for _, product := range p.Products {
 		if len(product.Reservations) == 0 && p.Monitoring == nil {
 			continue
 		}
-		poolUse, productUse := t.UseOf(p).edit(product.Name)
+		poolUse, productUse := s.UseOf(p).edit(product.Name)
 		unused := p.freeReservedSeats(product, productUse.ReservedInUse)
 		productUse.FreeReserved = 0
 		if d == store.Add {
 			productUse.FreeReserved = unused
 		}
 		store.AddSigned(&poolUse.FreeReserved, sign*int64(unused))
-		t.setUse(poolUse, productUse)
+		s.setUse(poolUse, productUse)
 	}
 	for key, allotted := range p.allotments {
-		store.UpdateCount(t.linePools, d, store.NameKey(key.contract, key.line), 1)
-		lineUse := store.Edit(t.UseOfLine(key.contract, key.line))
+		s.UpdateCount(&s.linePools, d, store.NameKey(key.contract, key.line), 1)
+		lineUse := store.Edit(s.UseOfLine(key.contract, key.line))
 		if p.Stock != nil {
 			store.AddSigned(&lineUse.poolsWithStock, sign) // the line's pools are then assumed to compete
 		}
 		if !p.Shared {
 			store.AddSigned(&lineUse.Promised, sign*int64(allotted))
 		}
-		t.SetLineUse(key.contract, key.line, lineUse)
+		s.SetLineUse(key.contract, key.line, lineUse)
 	}
-	t.UseOf(p).EachUsedLine(func(contract, line string, used uint64) {
-		lineUse := store.Edit(t.UseOfLine(contract, line))
+	s.UseOf(p).EachUsedLine(func(contract, line string, used uint64) {
+		lineUse := store.Edit(s.UseOfLine(contract, line))
 		unpromised := contracts.Excess(used, p.PromiseIn(contract, line))
 		store.AddSigned(lineUse.beyondPromiseCounter(p), sign*int64(unpromised))
-		t.SetLineUse(contract, line, lineUse)
+		s.SetLineUse(contract, line, lineUse)
 	})
 	// The contracts know of the pool's tickets, so that a seat that another pool frees can be offered to them.
-	for _, productUse := range t.UseOf(p).Products() {
-		t.countSharedQueue(p, productUse.Product, sign*int64(productUse.Waiting))
+	for _, productUse := range s.UseOf(p).Products() {
+		s.countSharedQueue(p, productUse.Product, sign*int64(productUse.Waiting))
 		if productUse.Waiting > 0 {
-			store.UpdateIndex(&t.productQueues, d, productQueueKey(p, productUse.Product))
+			s.UpdateIndex(&s.productQueues, d, productQueueKey(p, productUse.Product))
 		}
 	}
-	if t.UseOf(p).Waiting > 0 {
-		t.indexQueue(d, p)
+	if s.UseOf(p).Waiting > 0 {
+		s.indexQueue(d, p)
 	}
 	if dueMs := p.Stock.GetDueMs(); dueMs != 0 {
-		store.UpdateIndex(&t.Deadlines, d, base.Deadline{Ms: dueMs, Kind: base.StockChanges, Name: p.Name})
+		s.UpdateIndex(&s.Deadlines, d, base.Deadline{Ms: dueMs, Kind: base.StockChanges, Name: p.Name})
 	}
 }
 

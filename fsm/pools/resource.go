@@ -213,14 +213,14 @@ func CheckResourcePool(p *fsmpb.Pool, monitored *Pool) error {
 // SwapContract replaces a contract's row without any effect on its pools. Either old or next may be nil.
 func (s *State) SwapContract(old, next *contracts.Contract) {
 	if old != nil {
-		s.IndexContract(store.Remove, old)
+		s.contracts().IndexContract(store.Remove, old)
 	}
 	if next == nil {
-		s.ContractTable.Delete(&s.Checksum, old.Key())
+		s.DeleteRow(&s.ContractTable, old.Key())
 		return
 	}
-	s.ContractTable.Set(&s.Checksum, next.Key(), next)
-	s.IndexContract(store.Add, next)
+	s.SetRow(&s.ContractTable, next.Key(), next)
+	s.contracts().IndexContract(store.Add, next)
 }
 
 // normaliseResource validates a resource, and sorts its values. If those equal the stored ones, it shares them.

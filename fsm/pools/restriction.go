@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/groups"
@@ -295,6 +296,6 @@ func (s *State) SignInBeside(user string) string {
 // KeepLoginsBlocked lets no blocked login in when a pool's login domain changes (rule R7).
 func (s *State) KeepLoginsBlocked(old, next *Pool) {
 	if old.LoginDomain != next.LoginDomain && s.HasRule(rules.CompaniesHaveLoginDomains) {
-		s.AccountState(s.Current).KeepLoginsBlocked(s.AccountTables(), old.Pool, next.Pool)
+		accounts.NewState(s.accounts, s.Current).KeepLoginsBlocked(s.accounts, old.Pool, next.Pool)
 	}
 }

@@ -20,12 +20,12 @@ func productQueueKey(p *Pool, product string) store.OwnedID {
 }
 
 // indexQueue records that a pool has got its first waiting ticket, or has lost its last.
-func (t *Tables) indexQueue(d store.Direction, p *Pool) {
+func (s *State) indexQueue(d store.Direction, p *Pool) {
 	for _, key := range p.Contracts() {
-		store.UpdateIndex(&t.queues, d, store.OwnedName{Owner: key, Name: p.Name})
+		s.UpdateIndex(&s.queues, d, store.OwnedName{Owner: key, Name: p.Name})
 	}
 	if p.Stock.GetUnits() != "" {
-		store.UpdateIndex(&t.productQueues, d, productQueueKey(p, ""))
+		s.UpdateIndex(&s.productQueues, d, productQueueKey(p, ""))
 	}
 }
 

@@ -456,13 +456,13 @@ func (s *State) DemandRefusal(old, next *Pool, d, oldDemand *Demand) *fsmpb.Refu
 }
 
 // CountAllAsCharged updates a pool's counts once all its seats in use have a charge.
-func (t *Tables) CountAllAsCharged(p *Pool) {
-	u := store.Edit(t.UseOf(p))
+func (s *State) CountAllAsCharged(p *Pool) {
+	u := store.Edit(s.UseOf(p))
 	for _, counts := range u.Products() {
 		counts = store.Edit(counts)
 		counts.charged = counts.usedByContract(u.Pool)
 		counts.usedWithCharge = counts.Used
 		u.setProduct(counts)
 	}
-	t.poolUses.Set(p.ID, u)
+	s.SetEntry(&s.poolUses, p.ID, u)
 }

@@ -1,8 +1,10 @@
 package pools
 
 import (
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
@@ -11,6 +13,8 @@ import (
 // Tables holds the pools and their seat counts, on top of the tables of package groups. Its methods answer queries.
 type Tables struct {
 	groups.Tables
+	tokens   *tokens.Tables
+	accounts *accounts.Tables
 
 	PoolTable        store.Table[string, *Pool]
 	FormerPoolTable  store.Table[string, *formerPool]  // the names of deleted pools
@@ -41,29 +45,33 @@ type Tables struct {
 	productQueues store.Index[store.OwnedID]      // the same pools, by productQueueKey
 }
 
-// Each visits all tables and indexes, beginning with the embedded ones.
-func (t *Tables) Each(visit func(store.Named)) {
-	t.Tables.Each(visit)
-	visit(store.PrimaryTable("poolTable", &t.PoolTable))
-	visit(store.PrimaryTable("formerPoolTable", &t.FormerPoolTable))
-	visit(store.PrimaryTable("observationTable", &t.ObservationTable))
-	visit(store.DerivedIndex("poolsOf", &t.poolsOf, store.OwnedName.Less))
-	visit(store.DerivedIndex("dependentPools", &t.dependentPools, store.OwnedName.Less))
-	visit(store.DerivedIndex("reservingPools", &t.reservingPools, store.OwnedName.Less))
-	visit(store.DerivedIndex("formerPoolsOf", &t.formerPoolsOf, store.OwnedName.Less))
-	visit(store.DerivedIndex("byProduct", &t.byProduct, store.OwnedName.Less))
-	visit(store.DerivedIndex("standbyPools", &t.standbyPools, store.OwnedName.Less))
-	visit(store.DerivedIndex("groupPools", &t.groupPools, store.OwnedID.Less))
-	visit(store.DerivedMap("guestPools", &t.guestPools))
-	visit(store.DerivedMap("personalPools", &t.personalPools))
-	visit(store.DerivedIndex("staleDue", &t.staleDue, base.LeaseDeadline.Less))
-	visit(store.DerivedValue("limitCount", &t.limitCount))
-	visit(store.DerivedMap("links", &t.links))
-	visit(store.DerivedMap("linePools", &t.linePools))
-	visit(store.DerivedMap("poolUses", &t.poolUses))
-	visit(store.DerivedMap("lineUses", &t.lineUses))
-	visit(store.DerivedIndex("queues", &t.queues, store.OwnedName.Less))
-	visit(store.DerivedIndex("productQueues", &t.productQueues, store.OwnedID.Less))
+// Link points t to the other tables that this package uses.
+func Link(t *Tables, tokens *tokens.Tables, accounts *accounts.Tables) {
+	t.tokens, t.accounts = tokens, accounts
+}
+
+// Declare lists the tables and indexes of this package.
+func (s *State) Declare(v store.Visitor, loadPool func(*fsmpb.PoolRecord) error) {
+	v.Table("poolTable", 40, &s.PoolTable, loadPool)
+	v.Table("formerPoolTable", 49, &s.FormerPoolTable, store.Unchecked(s.SetFormerPool))
+	v.Table("observationTable", 48, &s.ObservationTable, s.loadObservation)
+	v.Index("poolsOf", &s.poolsOf, store.OwnedName.Less)
+	v.Index("dependentPools", &s.dependentPools, store.OwnedName.Less)
+	v.Index("reservingPools", &s.reservingPools, store.OwnedName.Less)
+	v.Index("formerPoolsOf", &s.formerPoolsOf, store.OwnedName.Less)
+	v.Index("byProduct", &s.byProduct, store.OwnedName.Less)
+	v.Index("standbyPools", &s.standbyPools, store.OwnedName.Less)
+	v.Index("groupPools", &s.groupPools, store.OwnedID.Less)
+	v.Map("guestPools", &s.guestPools)
+	v.Map("personalPools", &s.personalPools)
+	v.Index("staleDue", &s.staleDue, base.LeaseDeadline.Less)
+	v.Value("limitCount", &s.limitCount)
+	v.Map("links", &s.links)
+	v.Map("linePools", &s.linePools)
+	v.Map("poolUses", &s.poolUses)
+	v.Map("lineUses", &s.lineUses)
+	v.Index("queues", &s.queues, store.OwnedName.Less)
+	v.Index("productQueues", &s.productQueues, store.OwnedID.Less)
 }
 
 // State applies commands to the tables.
@@ -72,14 +80,16 @@ type State struct {
 	*base.Current
 }
 
-// PoolState returns the State through which the current command changes t.
-func (t *Tables) PoolState(current *base.Current) *State { return &State{t, current} }
+// NewState returns the State through which the current command changes t.
+func NewState(t *Tables, current *base.Current) *State { return &State{t, current} }
 
-func (s *State) contracts() *contracts.State { return s.ContractState(s.Current) }
+func (s *State) contracts() *contracts.State {
+	return contracts.NewState(s.ContractTables(), s.Current)
+}
 
-func (s *State) tokens() *tokens.State { return s.TokenState(s.Current) }
+func (s *State) tokens() *tokens.State { return tokens.NewState(s.Tables.tokens, s.Current) }
 
-func (s *State) groups() *groups.State { return s.GroupState(s.Current) }
+func (s *State) groups() *groups.State { return groups.NewState(s.GroupTables(), s.Current) }
 
 // PoolTables returns the part of larger tables that this package has.
 func (t *Tables) PoolTables() *Tables { return t }

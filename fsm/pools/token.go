@@ -60,7 +60,7 @@ func (t *Tables) ExpandTokenPools(pools []string) []string {
 
 // HasClientToken reports whether any unexpired client token may use a pool. The pool need not exist yet.
 func (t *Tables) HasClientToken(p *fsmpb.Pool) bool {
-	return slices.ContainsFunc(t.TokensOpenTo(t.CustomerOf(p.GetContract())), func(token *tokens.Token) bool {
+	return slices.ContainsFunc(t.tokens.TokensOpenTo(t.CustomerOf(p.GetContract())), func(token *tokens.Token) bool {
 		return !token.Expired(t.Now.WallMs) && t.coversPool(token.Scope.Pools, p)
 	})
 }

@@ -14,11 +14,11 @@ import (
 
 // ReindexAccessRules works out again which reservations, limits and lanes apply to whom, when the cluster adopts a rule
 // that changes this. It changes only derived data, so a second call undoes it after a rollback.
-func (t *Tables) ReindexAccessRules() {
-	for _, p := range t.PoolTable.Rows.Values() {
+func (s *State) ReindexAccessRules() {
+	for _, p := range s.PoolTable.Rows.Values() {
 		if len(p.Lookup.Groups)+len(p.Limits) > 0 || p.Lookup.Reserved > 0 || p.HasResources() {
-			t.ReassignLanes(p)
-			t.RecountLimits(p)
+			s.ReassignLanes(p)
+			s.RecountLimits(p)
 		}
 	}
 }

@@ -19,19 +19,17 @@ type cancellation struct {
 	store.Hashed
 }
 
-func (x *cancellation) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindCancellation, x.CancellationRecord
-}
+func (x *cancellation) Message(*store.Encoder) store.Message { return x.CancellationRecord }
 
 // SetCancellation stores and indexes a cancellation.
 func (s *State) SetCancellation(r *fsmpb.CancellationRecord) {
-	s.CancellationTable.Set(&s.Checksum, r.Ticket, &cancellation{CancellationRecord: r})
-	s.cancellationAge.Keys.Set(leases.PoolKey{Group: r.Sequence, ID: r.Ticket})
+	s.SetRow(&s.CancellationTable, r.Ticket, &cancellation{CancellationRecord: r})
+	s.UpdateIndex(&s.cancellationAge, store.Add, leases.PoolKey{Group: r.Sequence, ID: r.Ticket})
 }
 
 func (s *State) dropCancellation(key leases.PoolKey) {
-	s.CancellationTable.Delete(&s.Checksum, key.ID)
-	s.cancellationAge.Keys.Delete(key)
+	s.DeleteRow(&s.CancellationTable, key.ID)
+	s.UpdateIndex(&s.cancellationAge, store.Remove, key)
 }
 
 // RememberCancellation records that a ticket has left the queue on request.

@@ -45,22 +45,22 @@ func (t *Ticket) AskIn(p *pools.Pool) *fsmpb.Checkout {
 	return ask
 }
 
-func (t *Tables) indexChoice(d store.Direction, ticket *Ticket) {
+func (s *State) indexChoice(d store.Direction, ticket *Ticket) {
 	c := ticket.Choice
 	if c == nil {
 		return
 	}
 	owner := store.NameKey(c.Scope.GetVendor(), ticket.Ask.Product)
-	store.UpdateIndex(&t.choosers, d, store.OwnedID{Owner: owner, ID: ticket.ID})
+	s.UpdateIndex(&s.choosers, d, store.OwnedID{Owner: owner, ID: ticket.ID})
 	if ms := c.NextContractStartMs; ms != 0 {
-		store.UpdateIndex(&t.Deadlines, d, base.Deadline{Ms: ms, Kind: base.TicketWakes, ID: ticket.ID})
+		s.UpdateIndex(&s.Deadlines, d, base.Deadline{Ms: ms, Kind: base.TicketWakes, ID: ticket.ID})
 	}
-	t.extraQueueEntries += int(d) * len(c.OtherPoolIDs)
+	s.extraQueueEntries += int(d) * len(c.OtherPoolIDs)
 	for _, id := range c.OtherPoolIDs {
-		p := t.PoolByID(id)
-		t.indexTicketInPool(d, id, ticket)
-		t.indexWaiting(d, p, ticket)
-		t.AddUse(p, ticket.Ask.Product, pools.UseDelta{Waiting: int64(d)})
+		p := s.PoolByID(id)
+		s.indexTicketInPool(d, id, ticket)
+		s.indexWaiting(d, p, ticket)
+		s.pools().AddUse(p, ticket.Ask.Product, pools.UseDelta{Waiting: int64(d)})
 	}
 }
 

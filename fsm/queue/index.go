@@ -21,65 +21,65 @@ import (
 //	indexOffer         while it has one
 
 // indexTicket adds or removes the index entries that an offer doesn't change.
-func (t *Tables) indexTicket(d store.Direction, ticket *Ticket) {
-	t.indexTicketInPool(d, ticket.PoolID, ticket)
+func (s *State) indexTicket(d store.Direction, ticket *Ticket) {
+	s.indexTicketInPool(d, ticket.PoolID, ticket)
 	if ticket.APIToken != 0 {
-		store.UpdateCount(t.tokenTickets, d, ticket.APIToken, 1)
+		s.UpdateCount(&s.tokenTickets, d, ticket.APIToken, 1)
 	}
-	t.indexChoice(d, ticket)
+	s.indexChoice(d, ticket)
 }
 
-func (t *Tables) indexTicketInPool(d store.Direction, pool uint64, ticket *Ticket) {
+func (s *State) indexTicketInPool(d store.Direction, pool uint64, ticket *Ticket) {
 	user := pools.LoginHash(ticket.Ask.User)
-	store.UpdateIndex(&t.ticketsByPool, d, leases.PoolKey{Pool: pool, ID: ticket.ID})
-	store.UpdateIndex(&t.ticketUsers, d, userTicketKey{user, pool, ticket.Turn()})
-	t.updateLingerWaits(pool, user)
+	s.UpdateIndex(&s.ticketsByPool, d, leases.PoolKey{Pool: pool, ID: ticket.ID})
+	s.UpdateIndex(&s.ticketUsers, d, userTicketKey{user, pool, ticket.Turn()})
+	s.updateLingerWaits(pool, user)
 }
 
 // reindexTicket updates the indexes, but not the home pool's counts, when next replaces old. Either may be nil;
 // otherwise both have the same id, pool and user. It touches only the entries that differ.
-func (t *Tables) reindexTicket(p *pools.Pool, old, next *Ticket) {
-	t.indexOffer(store.Remove, old)
-	t.indexOffer(store.Add, next)
+func (s *State) reindexTicket(p *pools.Pool, old, next *Ticket) {
+	s.indexOffer(store.Remove, old)
+	s.indexOffer(store.Add, next)
 
 	switch {
 	case old == nil:
-		t.indexTicket(store.Add, next)
-		store.UpdateIndex(&t.ticketDue, store.Add, next.deadline())
+		s.indexTicket(store.Add, next)
+		s.UpdateIndex(&s.ticketDue, store.Add, next.deadline())
 	case next == nil:
-		t.indexTicket(store.Remove, old)
-		store.UpdateIndex(&t.ticketDue, store.Remove, old.deadline())
+		s.indexTicket(store.Remove, old)
+		s.UpdateIndex(&s.ticketDue, store.Remove, old.deadline())
 	case old.EndsMs != next.EndsMs:
-		store.UpdateIndex(&t.ticketDue, store.Remove, old.deadline())
-		store.UpdateIndex(&t.ticketDue, store.Add, next.deadline())
+		s.UpdateIndex(&s.ticketDue, store.Remove, old.deadline())
+		s.UpdateIndex(&s.ticketDue, store.Add, next.deadline())
 	}
 	if old.IsWaiting() != next.IsWaiting() { // both have the same request and turn, and so the same keys
-		t.indexWaiting(store.AddIf(next.IsWaiting()), p, cmp.Or(next, old))
+		s.indexWaiting(store.AddIf(next.IsWaiting()), p, cmp.Or(next, old))
 	}
 	if old.IsInvited() != next.IsInvited() {
-		t.indexInvitation(store.AddIf(next.IsInvited()), cmp.Or(next, old))
+		s.indexInvitation(store.AddIf(next.IsInvited()), cmp.Or(next, old))
 	}
 }
 
 // indexOffer counts what is offered to a ticket against limits and resources, or undoes that. ticket may be nil.
-func (t *Tables) indexOffer(d store.Direction, ticket *Ticket) {
+func (s *State) indexOffer(d store.Direction, ticket *Ticket) {
 	if ticket == nil || !ticket.Offered {
 		return
 	}
-	store.UpdateIndex(&t.offers, d, leases.PoolKey{Pool: ticket.PoolID, ID: ticket.ID})
-	t.IndexOfferedResources(d, ticket.PoolID, ticket.ID, ticket.Resources)
-	if t.AnyPoolHasLimits() {
-		t.TallyOffer(d, ticket)
+	s.UpdateIndex(&s.offers, d, leases.PoolKey{Pool: ticket.PoolID, ID: ticket.ID})
+	s.leases().IndexOfferedResources(d, ticket.PoolID, ticket.ID, ticket.Resources)
+	if s.AnyPoolHasLimits() {
+		s.TallyOffer(d, ticket)
 	}
 }
 
-func (t *Tables) indexWaiting(d store.Direction, p *pools.Pool, ticket *Ticket) {
-	t.indexLane(d, p, ticket)
-	t.indexPlaces(d, p.ID, ticket)
-	store.UpdateCount(t.ticketSizes, d, ticketSizeKey(p, ticket.Ask.Count), 1)
-	store.UpdateCount(t.waitingUsers, d, waitingUserKey(p, ticket.Ask.Product, ticket.Ask.User), 1)
-	store.UpdateIndex(&t.waitingTickets, d, ticketKey{pool: p.ID, Turn: ticket.Turn()})
-	store.UpdateIndex(&t.ticketProducts, d, ticketKey{p.ID, ticket.productHash(), ticket.Turn()})
+func (s *State) indexWaiting(d store.Direction, p *pools.Pool, ticket *Ticket) {
+	s.indexLane(d, p, ticket)
+	s.indexPlaces(d, p.ID, ticket)
+	s.UpdateCount(&s.ticketSizes, d, ticketSizeKey(p, ticket.Ask.Count), 1)
+	s.UpdateCount(&s.waitingUsers, d, waitingUserKey(p, ticket.Ask.Product, ticket.Ask.User), 1)
+	s.UpdateIndex(&s.waitingTickets, d, ticketKey{pool: p.ID, Turn: ticket.Turn()})
+	s.UpdateIndex(&s.ticketProducts, d, ticketKey{p.ID, ticket.productHash(), ticket.Turn()})
 }
 
 // ticketKey orders a pool's tickets by their turns. nameHash can keep those of a user, project or machine together.
@@ -110,18 +110,18 @@ func (a userTicketKey) less(b userTicketKey) bool {
 	return ticketKey{a.loginHash, a.pool, a.Turn}.less(ticketKey{b.loginHash, b.pool, b.Turn})
 }
 
-func (t *Tables) indexLane(d store.Direction, p *pools.Pool, ticket *Ticket) {
-	w := t.laneKeyOf(p, ticket)
-	store.UpdateIndex(&t.lanes, d, w)
+func (s *State) indexLane(d store.Direction, p *pools.Pool, ticket *Ticket) {
+	w := s.laneKeyOf(p, ticket)
+	s.UpdateIndex(&s.lanes, d, w)
 	if d == store.Add {
-		t.setWaiter(w, t.newWaiter(p, ticket, w))
+		s.setWaiter(w, s.newWaiter(p, ticket, w))
 	} else {
-		t.setWaiter(w, nil)
+		s.setWaiter(w, nil)
 	}
 	if p.PassFor > 0 {
 		// If the first ticket wants 8 seats and 2 are free, this pool lets smaller requests pass it (rule Q6).
 		w.count = ticket.Ask.Count
-		store.UpdateIndex(&t.lanesBySize, d, w)
+		s.UpdateIndex(&s.lanesBySize, d, w)
 	}
 }
 
@@ -222,29 +222,29 @@ func (t *Tables) laneKeyOf(p *pools.Pool, ticket *Ticket) LaneKey {
 }
 
 // ReassignLanes reassigns a pool's waiting tickets to lanes and counters after its access rules have changed.
-func (t *Tables) ReassignLanes(p *pools.Pool) {
+func (s *State) ReassignLanes(p *pools.Pool) {
 	inPool := func(w LaneKey) bool { return w.Pool == p.ID }
-	for _, w := range slices.Collect(store.KeysWhile(t.lanes, LaneKey{Pool: p.ID}, inPool)) {
+	for _, w := range slices.Collect(store.KeysWhile(s.lanes, LaneKey{Pool: p.ID}, inPool)) {
 		// indexLane can't remove the old entries, because it would compute their keys from the new reservations.
-		t.lanes.Keys.Delete(w)
-		ticket, _ := t.TicketTable.Get(w.ID)
+		s.UpdateIndex(&s.lanes, store.Remove, w)
+		ticket, _ := s.TicketTable.Get(w.ID)
 		w.count = ticket.Ask.Count
-		t.lanesBySize.Keys.Delete(w)
-		t.indexLane(store.Add, p, ticket)
+		s.UpdateIndex(&s.lanesBySize, store.Remove, w)
+		s.indexLane(store.Add, p, ticket)
 	}
 }
 
 // FollowLease updates the limits and the queue's indexes after a lease was added or removed.
-func (t *Tables) FollowLease(d store.Direction, l *leases.Lease) {
-	if t.AnyPoolHasLimits() {
-		t.TallyLease(d, l)
+func (s *State) FollowLease(d store.Direction, l *leases.Lease) {
+	if s.AnyPoolHasLimits() {
+		s.TallyLease(d, l)
 	}
 	if l.Lingering {
-		t.FollowLingering(l)
+		s.FollowLingering(l)
 	}
 }
 
 // FollowLingering updates the queue's indexes after a lease has begun or ceased to linger.
-func (t *Tables) FollowLingering(l *leases.Lease) {
-	t.updateLingerWaits(l.PoolID, pools.LoginHash(l.User))
+func (s *State) FollowLingering(l *leases.Lease) {
+	s.updateLingerWaits(l.PoolID, pools.LoginHash(l.User))
 }

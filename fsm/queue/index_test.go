@@ -12,7 +12,9 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
@@ -58,8 +60,13 @@ func TestIndexesAgreeWithScans(t *testing.T) {
 }
 
 func newHistory(t *rapid.T) *history {
-	h := &history{State: new(Tables).QueueState(new(base.Current))}
-	h.Init(h.Each)
+	h := &history{State: NewState(new(Tables), &base.Current{Writer: store.NewWriter(new(store.Lanes))})}
+	base.NewState(h.BaseTables(), h.Current).Declare(store.Named.Clear)
+	contracts.NewState(h.ContractTables(), h.Current).Declare(store.Named.Clear)
+	groups.NewState(h.GroupTables(), h.Current).Declare(store.Named.Clear)
+	h.State.pools().Declare(store.Named.Clear, nil)
+	h.leases().Declare(store.Named.Clear, nil, nil)
+	h.Declare(store.Named.Clear, nil)
 	h.Meta = &base.Meta{Rules: rules.Newest}
 	h.Now.WallMs = nowMs
 
@@ -82,9 +89,9 @@ func newHistory(t *rapid.T) *history {
 		p.Monitoring = new(fsmpb.Watch) // its seats are interchangeable, unlike shared resources
 		contract := pools.BuiltInContractOf(p.Pool)
 		p.Contract = contract.Key()
-		h.PoolState(h.Current).SwapContract(nil, contract)
-		h.PoolState(h.Current).StorePoolRow(p)
-		h.IndexPool(store.Add, p)
+		h.State.pools().SwapContract(nil, contract)
+		h.State.pools().StorePoolRow(p)
+		h.State.pools().IndexPool(store.Add, p)
 		h.pools = append(h.pools, p)
 	}
 	return h
@@ -108,7 +115,7 @@ func (h *history) addTicket(t *rapid.T) {
 	}
 	x.TurnMs = x.SinceMs - int64(x.Ask.HeadStart)*1000 - pick[int64](t, 0, 0, 25_000) // the lease clock has paused
 	h.StoreTicket(p, nil, x)
-	h.AddUse(p, x.Ask.Product, x.UseDelta())
+	h.State.pools().AddUse(p, x.Ask.Product, x.UseDelta())
 }
 
 func (h *history) changeTicket(t *rapid.T) {
@@ -121,7 +128,7 @@ func (h *history) changeTicket(t *rapid.T) {
 	switch action := pick(t, "remove", "keep", "offer", "choose", "front"); {
 	case action == "remove":
 		h.StoreTicket(p, old, nil)
-		h.AddUse(p, old.Ask.Product, old.UseDelta().Negative())
+		h.State.pools().AddUse(p, old.Ask.Product, old.UseDelta().Negative())
 		return
 	case action == "keep":
 		next.EndsMs += 7
@@ -145,7 +152,7 @@ func (h *history) changeTicket(t *rapid.T) {
 		}
 	}
 	h.StoreTicket(p, old, next)
-	h.AddUse(p, old.Ask.Product, next.UseDelta().Plus(old.UseDelta().Negative()))
+	h.State.pools().AddUse(p, old.Ask.Product, next.UseDelta().Plus(old.UseDelta().Negative()))
 }
 
 func (h *history) addLease(t *rapid.T) {
@@ -156,14 +163,14 @@ func (h *history) addLease(t *rapid.T) {
 		Client: pick(t, hosts...), Held: pools.SeatCount{Count: pick[uint64](t, 1, 2)}, Lingering: pick(t, false, true),
 		EndsMs: nowMs + rapid.Int64Range(1, 50).Draw(t, "end"),
 	}
-	h.LeaseState(h.Current).InsertLease(l)
+	h.leases().InsertLease(l)
 	h.FollowLease(store.Add, l)
 }
 
 func (h *history) endLease(t *rapid.T) {
 	if h.LeaseTable.Len() > 0 {
 		l := pick(t, h.LeaseTable.Rows.Values()...)
-		h.LeaseState(h.Current).DeleteLease(l)
+		h.leases().DeleteLease(l)
 		h.FollowLease(store.Remove, l)
 	}
 }
@@ -171,11 +178,11 @@ func (h *history) endLease(t *rapid.T) {
 func (h *history) toggleProject(t *rapid.T) {
 	x := &leases.Holding{Pool: pick(t, h.pools...).Name, Project: pick(t, projects...), Product: "cad"}
 	if open := h.Holding(x.Key()); open != nil {
-		h.LeaseState(h.Current).DeleteHolding(open)
+		h.leases().DeleteHolding(open)
 		h.FollowHolding(store.Remove, open)
 		return
 	}
-	h.LeaseState(h.Current).SetHolding(x)
+	h.leases().SetHolding(x)
 	h.FollowHolding(store.Add, x)
 }
 

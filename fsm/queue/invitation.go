@@ -37,18 +37,18 @@ func placesOf(ask *fsmpb.Checkout) []uint64 {
 	}
 }
 
-func (t *Tables) indexPlaces(d store.Direction, pool uint64, ticket *Ticket) {
+func (s *State) indexPlaces(d store.Direction, pool uint64, ticket *Ticket) {
 	for _, place := range append(placesOf(ticket.Ask), lingerPlace(ticket.Ask.Product, ticket.Ask.User)) {
-		store.UpdateIndex(&t.ticketPlaces, d, ticketKey{pool, place, ticket.Turn()})
-		if t.holdingPlaces.Keys.Len() > 0 {
-			t.updateAwaitedPlace(leases.PoolKey{Pool: pool, Group: place})
+		s.UpdateIndex(&s.ticketPlaces, d, ticketKey{pool, place, ticket.Turn()})
+		if s.holdingPlaces.Keys.Len() > 0 {
+			s.updateAwaitedPlace(leases.PoolKey{Pool: pool, Group: place})
 		}
 	}
 }
 
-func (t *Tables) indexInvitation(d store.Direction, ticket *Ticket) {
+func (s *State) indexInvitation(d store.Direction, ticket *Ticket) {
 	for _, place := range placesOf(ticket.Ask) {
-		store.UpdateIndex(&t.invitations, d, ticketKey{ticket.PoolID, place, ticket.Turn()})
+		s.UpdateIndex(&s.invitations, d, ticketKey{ticket.PoolID, place, ticket.Turn()})
 	}
 }
 
@@ -63,19 +63,19 @@ func (a holdingPlace) less(b holdingPlace) bool {
 }
 
 // FollowHolding updates the queue's indexes after a holding has opened or closed.
-func (t *Tables) FollowHolding(d store.Direction, x *leases.Holding) {
+func (s *State) FollowHolding(d store.Direction, x *leases.Holding) {
 	if x.Number == 0 {
-		place := leases.PoolKey{Pool: t.PoolDefinition(x.Pool).ID, Group: x.Place()}
-		store.UpdateIndex(&t.holdingPlaces, d, holdingPlace{place, x.Key()})
-		t.updateAwaitedPlace(place)
+		place := leases.PoolKey{Pool: s.PoolDefinition(x.Pool).ID, Group: x.Place()}
+		s.UpdateIndex(&s.holdingPlaces, d, holdingPlace{place, x.Key()})
+		s.updateAwaitedPlace(place)
 	}
 }
 
-func (t *Tables) updateAwaitedPlace(place leases.PoolKey) {
-	holding, _ := store.FirstFrom(t.holdingPlaces, holdingPlace{PoolKey: place})
-	ticket, _ := store.FirstFrom(t.ticketPlaces, ticketKey{pool: place.Pool, nameHash: place.Group})
+func (s *State) updateAwaitedPlace(place leases.PoolKey) {
+	holding, _ := store.FirstFrom(s.holdingPlaces, holdingPlace{PoolKey: place})
+	ticket, _ := store.FirstFrom(s.ticketPlaces, ticketKey{pool: place.Pool, nameHash: place.Group})
 	awaited := holding.PoolKey == place && ticket.pool == place.Pool && ticket.nameHash == place.Group
-	store.UpdateIndex(&t.awaitedPlaces, store.AddIf(awaited), place)
+	s.UpdateIndex(&s.awaitedPlaces, store.AddIf(awaited), place)
 }
 
 // InvitedTo yields in queue order the tickets that are invited to a holding. Like any offer, an expired invitation

@@ -237,31 +237,31 @@ func (t *Tables) waitersFrom(pool uint64, list waitList, first Turn) iter.Seq[*w
 	}
 }
 
-func (t *Tables) updateList(d store.Direction, list waitList, w *waiter) {
-	store.UpdateIndex(&t.limitLists, d, listEntry{w.Pool, list, w.Turn, w})
+func (s *State) updateList(d store.Direction, list waitList, w *waiter) {
+	s.UpdateIndex(&s.limitLists, d, listEntry{w.Pool, list, w.Turn, w})
 }
 
 // setWaiter replaces the waiter of a ticket. Either may be nil.
-func (t *Tables) setWaiter(key LaneKey, next *waiter) {
-	old := t.waiterAt(key.Pool, key.Turn)
+func (s *State) setWaiter(key LaneKey, next *waiter) {
+	old := s.waiterAt(key.Pool, key.Turn)
 	if old.equal(next) {
 		return
 	}
 	if old != nil {
-		t.updateList(store.Remove, waitList{kind: waitersOfPool}, old)
-		t.updateSet(store.Remove, cohortLevel, old)
+		s.updateList(store.Remove, waitList{kind: waitersOfPool}, old)
+		s.updateSet(store.Remove, cohortLevel, old)
 	}
 	if next != nil {
-		t.updateList(store.Add, waitList{kind: waitersOfPool}, next)
-		t.updateSet(store.Add, cohortLevel, next)
+		s.updateList(store.Add, waitList{kind: waitersOfPool}, next)
+		s.updateSet(store.Add, cohortLevel, next)
 	}
 }
 
 // updateSet puts a waiter on the list of its set, or takes it off. The lists above follow if the set's first changes.
-func (t *Tables) updateSet(d store.Direction, at level, w *waiter) {
-	t.updateList(d, w.list(at), w)
+func (s *State) updateSet(d store.Direction, at level, w *waiter) {
+	s.updateList(d, w.list(at), w)
 	var other *waiter
-	for x := range t.waitersOn(w.Pool, w.list(at)) {
+	for x := range s.waitersOn(w.Pool, w.list(at)) {
 		if x != w {
 			other = x
 			break
@@ -270,32 +270,32 @@ func (t *Tables) updateSet(d store.Direction, at level, w *waiter) {
 
 	switch {
 	case other == nil:
-		t.updateFirst(d, at, w)
+		s.updateFirst(d, at, w)
 	case other.Compare(w.Turn) < 0:
 	case d == store.Add:
-		t.updateFirst(store.Add, at, w)
-		t.updateFirst(store.Remove, at, other)
+		s.updateFirst(store.Add, at, w)
+		s.updateFirst(store.Remove, at, other)
 	default:
-		t.updateFirst(store.Add, at, other)
-		t.updateFirst(store.Remove, at, w)
+		s.updateFirst(store.Add, at, other)
+		s.updateFirst(store.Remove, at, w)
 	}
 }
 
 // updateFirst puts the first waiter of a set on the lists above that set, or takes it off.
-func (t *Tables) updateFirst(d store.Direction, at level, w *waiter) {
+func (s *State) updateFirst(d store.Direction, at level, w *waiter) {
 	if at == cohortLevel {
 		for _, above := range append(w.branches(), classLevel) {
-			t.updateSet(d, above, w)
+			s.updateSet(d, above, w)
 		}
 		return
 	}
 
 	for _, c := range w.counters {
 		if c.level == at {
-			t.updateList(d, c.list(), w)
+			s.updateList(d, c.list(), w)
 		}
 	}
-	t.updateList(store.AddIf(d == store.Add && t.isListed(at, w)), w.siblings(at), w)
+	s.updateList(store.AddIf(d == store.Add && s.isListed(at, w)), w.siblings(at), w)
 }
 
 func (t *Tables) isListed(at level, w *waiter) bool {
@@ -304,14 +304,14 @@ func (t *Tables) isListed(at level, w *waiter) bool {
 }
 
 // relist updates the lists of users and hosts after the tally of a counter has changed.
-func (t *Tables) relist(p *pools.Pool, counterKey string) {
-	if t.limitLists.Keys == nil || t.limitLists.Keys.Len() == 0 { // scratch counts have no lists
+func (s *State) relist(p *pools.Pool, counterKey string) {
+	if s.limitLists.Keys == nil || s.limitLists.Keys.Len() == 0 { // scratch counts have no lists
 		return
 	}
-	for _, w := range slices.Collect(t.waitersOn(p.ID, waitCounter{hash: store.Hash64(counterKey)}.list())) {
+	for _, w := range slices.Collect(s.waitersOn(p.ID, waitCounter{hash: store.Hash64(counterKey)}.list())) {
 		for _, c := range w.counters {
 			if c.key == counterKey {
-				t.updateList(store.AddIf(t.isListed(c.level, w)), w.siblings(c.level), w)
+				s.updateList(store.AddIf(s.isListed(c.level, w)), w.siblings(c.level), w)
 			}
 		}
 	}

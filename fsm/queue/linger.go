@@ -30,14 +30,14 @@ func (t *Tables) MayLinger(p *pools.Pool, l *leases.Lease) bool {
 // lingerPlace is the place of a user's tickets for any number of seats of a product.
 func lingerPlace(product, user string) uint64 { return leases.PlaceOf(product, user, "", 0) }
 
-func (t *Tables) updateLingerWaits(pool, user uint64) {
-	if !t.AnyLeaseLingers() && t.lingerWaits.Keys.Len() == 0 {
+func (s *State) updateLingerWaits(pool, user uint64) {
+	if !s.AnyLeaseLingers() && s.lingerWaits.Keys.Len() == 0 {
 		return // there is nobody to add or remove
 	}
 
-	ticket, _ := store.FirstFrom(t.ticketUsers, userTicketKey{loginHash: user, pool: pool})
-	hasBoth := ticket.pool == pool && ticket.loginHash == user && lists.First(t.LingeringByProduct(pool, user)) != nil
-	store.UpdateIndex(&t.lingerWaits, store.AddIf(hasBoth), leases.PoolKey{Pool: pool, Group: user})
+	ticket, _ := store.FirstFrom(s.ticketUsers, userTicketKey{loginHash: user, pool: pool})
+	hasBoth := ticket.pool == pool && ticket.loginHash == user && lists.First(s.LingeringByProduct(pool, user)) != nil
+	s.UpdateIndex(&s.lingerWaits, store.AddIf(hasBoth), leases.PoolKey{Pool: pool, Group: user})
 }
 
 // LoginsBesideLingering yields, as groups, the hashes of the logins that have a ticket and a lingering lease in a pool.

@@ -17,9 +17,7 @@ type queuePace struct {
 	store.Hashed
 }
 
-func (x *queuePace) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindPace, x.PaceRecord
-}
+func (x *queuePace) Message(*store.Encoder) store.Message { return x.PaceRecord }
 
 // StartTimingQueue starts an interval when a ticket enters an empty queue, so that idle time does not count.
 func (s *State) StartTimingQueue(p *pools.Pool) {
@@ -38,7 +36,7 @@ func (s *State) TimeOffer(p *pools.Pool) {
 }
 
 func (s *State) setPace(r *fsmpb.PaceRecord) {
-	s.PaceTable.Set(&s.Checksum, r.Pool, &queuePace{PaceRecord: r})
+	s.SetRow(&s.PaceTable, r.Pool, &queuePace{PaceRecord: r})
 }
 
 func (t *Tables) paceOf(pool uint64) *fsmpb.PaceRecord {
@@ -48,8 +46,8 @@ func (t *Tables) paceOf(pool uint64) *fsmpb.PaceRecord {
 	return &fsmpb.PaceRecord{SinceMs: t.Now.LeaseMs()}
 }
 
-// LoadPace adds the speed of a queue from a snapshot. Its pool must be loaded already.
-func (s *State) LoadPace(r *fsmpb.PaceRecord) error {
+// loadPace adds the speed of a queue from a snapshot. Its pool must be loaded already.
+func (s *State) loadPace(r *fsmpb.PaceRecord) error {
 	if _, ok := s.FindUse(r.Pool); !ok {
 		return store.Damaged(fmt.Errorf("the pace of an unknown pool %d", r.Pool))
 	}

@@ -27,9 +27,7 @@ type resourceDemand struct {
 	store.Hashed
 }
 
-func (x *resourceDemand) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindDemand, x.DemandRecord
-}
+func (x *resourceDemand) Message(*store.Encoder) store.Message { return x.DemandRecord }
 
 // RecentSelections returns the selections that a pool remembers, the latest first, each with a count of its uses.
 func (t *Tables) RecentSelections(p *pools.Pool) []*fsmpb.Quantity {
@@ -86,11 +84,11 @@ func (t *Tables) leastNeeded(p *pools.Pool, among pools.ResourceSet, count uint6
 }
 
 func (s *State) setDemand(r *fsmpb.DemandRecord) {
-	s.DemandTable.Set(&s.Checksum, r.Pool, &resourceDemand{DemandRecord: r})
+	s.SetRow(&s.DemandTable, r.Pool, &resourceDemand{DemandRecord: r})
 }
 
-// LoadDemand adds a pool's recent selections from a snapshot. The pool must be loaded already.
-func (s *State) LoadDemand(r *fsmpb.DemandRecord) error {
+// loadDemand adds a pool's recent selections from a snapshot. The pool must be loaded already.
+func (s *State) loadDemand(r *fsmpb.DemandRecord) error {
 	if _, ok := s.FindUse(r.Pool); !ok {
 		return store.Damaged(fmt.Errorf("the selections of an unknown pool %d", r.Pool))
 	}

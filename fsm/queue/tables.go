@@ -2,7 +2,9 @@ package queue
 
 import (
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -46,34 +48,33 @@ type Tables struct {
 	cancellationAge store.Index[leases.PoolKey] // each cancellation, with its sequence number as the group
 }
 
-// Each visits all tables and indexes, beginning with the embedded ones.
-func (t *Tables) Each(visit func(store.Named)) {
-	t.Tables.Each(visit)
-	visit(store.PrimaryTable("ticketTable", &t.TicketTable))
-	visit(store.PrimaryTable("cancellationTable", &t.CancellationTable))
-	visit(store.PrimaryTable("paceTable", &t.PaceTable))
-	visit(store.PrimaryTable("demandTable", &t.DemandTable))
-	visit(store.DerivedIndex("ticketDue", &t.ticketDue, base.LeaseDeadline.Less))
-	visit(store.DerivedIndex("ticketsByPool", &t.ticketsByPool, leases.PoolKey.Less))
-	visit(store.DerivedIndex("ticketUsers", &t.ticketUsers, userTicketKey.less))
-	visit(store.DerivedIndex("choosers", &t.choosers, store.OwnedID.Less))
-	visit(store.DerivedIndex("offers", &t.offers, leases.PoolKey.Less))
-	visit(store.DerivedIndex("invitations", &t.invitations, ticketKey.less))
-	visit(store.DerivedMap("tokenTickets", &t.tokenTickets))
-	visit(store.DerivedIndex("waitingTickets", &t.waitingTickets, ticketKey.less))
-	visit(store.DerivedValue("extraQueueEntries", &t.extraQueueEntries))
-	visit(store.DerivedIndex("ticketProducts", &t.ticketProducts, ticketKey.less))
-	visit(store.DerivedIndex("ticketPlaces", &t.ticketPlaces, ticketKey.less))
-	visit(store.DerivedMap("ticketSizes", &t.ticketSizes))
-	visit(store.DerivedMap("waitingUsers", &t.waitingUsers))
-	visit(store.DerivedIndex("lanes", &t.lanes, LaneKey.less))
-	visit(store.DerivedIndex("lanesBySize", &t.lanesBySize, LaneKey.less))
-	visit(store.DerivedIndex("limitLists", &t.limitLists, listEntry.less))
-	visit(store.DerivedMap("tallies", &t.tallies))
-	visit(store.DerivedIndex("holdingPlaces", &t.holdingPlaces, holdingPlace.less))
-	visit(store.DerivedIndex("awaitedPlaces", &t.awaitedPlaces, leases.PoolKey.Less))
-	visit(store.DerivedIndex("lingerWaits", &t.lingerWaits, leases.PoolKey.Less))
-	visit(store.DerivedIndex("cancellationAge", &t.cancellationAge, leases.PoolKey.Less))
+// Declare lists the tables and indexes of this package.
+func (s *State) Declare(v store.Visitor, loadTicket func(*fsmpb.TicketRecord) error) {
+	v.Table("ticketTable", 43, &s.TicketTable, loadTicket)
+	v.Table("cancellationTable", 55, &s.CancellationTable, store.Unchecked(s.SetCancellation))
+	v.Table("paceTable", 45, &s.PaceTable, s.loadPace)
+	v.Table("demandTable", 56, &s.DemandTable, s.loadDemand)
+	v.Index("ticketDue", &s.ticketDue, base.LeaseDeadline.Less)
+	v.Index("ticketsByPool", &s.ticketsByPool, leases.PoolKey.Less)
+	v.Index("ticketUsers", &s.ticketUsers, userTicketKey.less)
+	v.Index("choosers", &s.choosers, store.OwnedID.Less)
+	v.Index("offers", &s.offers, leases.PoolKey.Less)
+	v.Index("invitations", &s.invitations, ticketKey.less)
+	v.Map("tokenTickets", &s.tokenTickets)
+	v.Index("waitingTickets", &s.waitingTickets, ticketKey.less)
+	v.Value("extraQueueEntries", &s.extraQueueEntries)
+	v.Index("ticketProducts", &s.ticketProducts, ticketKey.less)
+	v.Index("ticketPlaces", &s.ticketPlaces, ticketKey.less)
+	v.Map("ticketSizes", &s.ticketSizes)
+	v.Map("waitingUsers", &s.waitingUsers)
+	v.Index("lanes", &s.lanes, LaneKey.less)
+	v.Index("lanesBySize", &s.lanesBySize, LaneKey.less)
+	v.Index("limitLists", &s.limitLists, listEntry.less)
+	v.Map("tallies", &s.tallies)
+	v.Index("holdingPlaces", &s.holdingPlaces, holdingPlace.less)
+	v.Index("awaitedPlaces", &s.awaitedPlaces, leases.PoolKey.Less)
+	v.Index("lingerWaits", &s.lingerWaits, leases.PoolKey.Less)
+	v.Index("cancellationAge", &s.cancellationAge, leases.PoolKey.Less)
 }
 
 // State applies commands to the tables.
@@ -82,16 +83,20 @@ type State struct {
 	*base.Current
 }
 
-// QueueState returns the State through which the current command changes t.
-func (t *Tables) QueueState(current *base.Current) *State { return &State{t, current} }
+// NewState returns the State through which the current command changes t.
+func NewState(t *Tables, current *base.Current) *State { return &State{t, current} }
+
+func (s *State) pools() *pools.State { return pools.NewState(s.PoolTables(), s.Current) }
+
+func (s *State) leases() *leases.State { return leases.NewState(s.LeaseTables(), s.Current) }
 
 // QueueTables returns the part of larger tables that this package has.
 func (t *Tables) QueueTables() *Tables { return t }
 
 // ForgetPool deletes what the queue has learnt about a pool: its pace and its recent selections.
 func (s *State) ForgetPool(id uint64) {
-	s.PaceTable.Delete(&s.Checksum, id)
-	s.DemandTable.Delete(&s.Checksum, id)
+	s.DeleteRow(&s.PaceTable, id)
+	s.DeleteRow(&s.DemandTable, id)
 }
 
 // CopyPool gives a pool what other tables have learnt about the pool with the id from.

@@ -30,9 +30,9 @@ func (t *Tables) RoomFor(r *pools.Requester, product string) uint64 {
 }
 
 // DetachTallies lets the tallies change in a shallow copy of the tables without any effect on the original.
-func (t *Tables) DetachTallies() {
-	t.tallies = store.Overlay(t.tallies)
-	t.limitLists.Keys = nil // they must not follow these tallies
+func (s *State) DetachTallies() {
+	s.tallies = store.Overlay(s.tallies)
+	s.limitLists.Keys = nil // they must not follow these tallies
 }
 
 // FullCounter returns the first counter that lacks room for a weight, or for a session that joins toJoin.
@@ -56,8 +56,8 @@ func (t *Tables) FullCounter(
 }
 
 // TallyLease adds a lease to the limits of its pool, or removes it. A standby lease doesn't count.
-func (t *Tables) TallyLease(d store.Direction, l *leases.Lease) {
-	p := t.PoolByID(l.PoolID)
+func (s *State) TallyLease(d store.Direction, l *leases.Lease) {
+	p := s.PoolByID(l.PoolID)
 	if len(p.Limits) == 0 || l.Standby() != nil {
 		return
 	}
@@ -66,28 +66,28 @@ func (t *Tables) TallyLease(d store.Direction, l *leases.Lease) {
 	if ref.Key != "" {
 		// All holdings of a key weigh the same. While a snapshot is being loaded, they are still missing, and
 		// RecountLimits follows.
-		if holding := t.FirstHoldingOf(l); holding != nil {
+		if holding := s.FirstHoldingOf(l); holding != nil {
 			weight = holding.Held.Count
 		}
 	}
-	t.tally(t.HolderOf(p, l), d, l.Product, weight, ref)
+	s.tally(s.HolderOf(p, l), d, l.Product, weight, ref)
 }
 
 // TallyOffer is TallyLease for a ticket's offer. The ticket may be nil.
-func (t *Tables) TallyOffer(d store.Direction, ticket *Ticket) {
+func (s *State) TallyOffer(d store.Direction, ticket *Ticket) {
 	if ticket == nil || !ticket.Offered {
 		return
 	}
-	if p := t.PoolByID(ticket.PoolID); len(p.Limits) > 0 {
-		t.tally(t.RequesterOf(p, ticket.Ask), d, ticket.Ask.Product, ticket.Held.Count, leases.HoldingRef{})
+	if p := s.PoolByID(ticket.PoolID); len(p.Limits) > 0 {
+		s.tally(s.RequesterOf(p, ticket.Ask), d, ticket.Ask.Product, ticket.Held.Count, leases.HoldingRef{})
 	}
 }
 
 // tally adds a weight to the requester's counters, or removes it. A session counts only if it needs a new seat.
-func (t *Tables) tally(r *pools.Requester, d store.Direction, product string, weight uint64, ref leases.HoldingRef) {
+func (s *State) tally(r *pools.Requester, d store.Direction, product string, weight uint64, ref leases.HoldingRef) {
 	for _, counter := range r.LimitCounters(product) {
 		if ref.Key != "" {
-			otherSessions := store.UpdateCount(t.tallies, d, sessionCountKey(counter.Key(r.Pool), ref), 1)
+			otherSessions := s.UpdateCount(&s.tallies, d, sessionCountKey(counter.Key(r.Pool), ref), 1)
 			if d == store.Add {
 				otherSessions--
 			}
@@ -96,10 +96,10 @@ func (t *Tables) tally(r *pools.Requester, d store.Direction, product string, we
 			}
 		}
 		key := counter.Key(r.Pool)
-		used := store.UpdateCount(t.tallies, d, key, weight)
+		used := s.UpdateCount(&s.tallies, d, key, weight)
 		isListed := counter.Each == pools.EachPerson || counter.Each == pools.EachMachine
-		if isListed && used+weight+t.largestTicket(r.Pool) > counter.Seats {
-			t.relist(r.Pool, key)
+		if isListed && used+weight+s.largestTicket(r.Pool) > counter.Seats {
+			s.relist(r.Pool, key)
 		}
 	}
 }
@@ -111,20 +111,20 @@ func sessionCountKey(counterKey string, ref leases.HoldingRef) string {
 }
 
 // RecountLimits counts a pool's leases and offers afresh, after its limits or their groups have changed.
-func (t *Tables) RecountLimits(p *pools.Pool) {
+func (s *State) RecountLimits(p *pools.Pool) {
 	prefix := p.Name + "\x00"
-	for _, rest := range store.KeysAfter(t.tallies, prefix) {
-		t.tallies.Delete(prefix + rest)
-		t.relist(p, prefix+rest)
+	for _, rest := range store.KeysAfter(s.tallies, prefix) {
+		s.DeleteEntry(&s.tallies, prefix+rest)
+		s.relist(p, prefix+rest)
 	}
 	if len(p.Limits) == 0 {
 		return
 	}
-	for _, l := range t.PoolLeases(p, math.MaxInt) {
-		t.TallyLease(store.Add, l)
+	for _, l := range s.PoolLeases(p, math.MaxInt) {
+		s.TallyLease(store.Add, l)
 	}
-	for _, ticket := range t.Offers(p) {
-		t.TallyOffer(store.Add, ticket)
+	for _, ticket := range s.Offers(p) {
+		s.TallyOffer(store.Add, ticket)
 	}
 }
 

@@ -100,9 +100,7 @@ func (t *Tables) NextEnd() (_ base.LeaseDeadline, found bool) {
 }
 
 // Message returns the ticket's record for snapshots and the checksum. The record is stored in e.
-func (t *Ticket) Message(e *store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindTicket, t.record(&e.TicketRecord)
-}
+func (t *Ticket) Message(e *store.Encoder) store.Message { return t.record(&e.TicketRecord) }
 
 // Proto returns the ticket as a new record, which shares the ticket's request.
 func (t *Ticket) Proto() *fsmpb.TicketRecord { return t.record(new(fsmpb.TicketRecord)) }
@@ -397,9 +395,9 @@ func (t *Tables) QueueEntryCount() int { return t.waitingTickets.Keys.Len() }
 // turn. It updates the indexes, but not the seat counts of the home pool p.
 func (s *State) StoreTicket(p *pools.Pool, old, next *Ticket) {
 	if next == nil {
-		s.TicketTable.Delete(&s.Checksum, old.ID)
+		s.DeleteRow(&s.TicketTable, old.ID)
 	} else {
-		s.TicketTable.Set(&s.Checksum, next.ID, next)
+		s.SetRow(&s.TicketTable, next.ID, next)
 	}
 	s.reindexTicket(p, old, next)
 }
@@ -413,9 +411,9 @@ func (s *State) ChangeTicketPools(old, next *Ticket) {
 
 	oldHome, newHome := s.PoolByID(old.PoolID), s.PoolByID(next.PoolID)
 	s.reindexTicket(oldHome, old, nil)
-	s.AddUse(oldHome, old.Ask.Product, pools.UseDelta{Waiting: -1})
+	s.pools().AddUse(oldHome, old.Ask.Product, pools.UseDelta{Waiting: -1})
 	s.StoreTicket(newHome, nil, next)
-	s.AddUse(newHome, next.Ask.Product, pools.UseDelta{Waiting: 1})
+	s.pools().AddUse(newHome, next.Ask.Product, pools.UseDelta{Waiting: 1})
 }
 
 // PublicAsk copies the fields of a request that results may show, without the handle's hash and internal ones.
@@ -454,6 +452,6 @@ func (s *State) LoadTicket(r *fsmpb.TicketRecord) error {
 	}
 	t := ticketFromProto(r, p)
 	s.StoreTicket(p, nil, t)
-	s.AddUse(p, t.Ask.Product, t.UseDelta())
+	s.pools().AddUse(p, t.Ask.Product, t.UseDelta())
 	return nil
 }

@@ -10,8 +10,8 @@ import (
 
 // checkRestriction denies a user who is blocked, or whom the pool or the product excludes (rules P5, R7).
 func (c *Claim) checkRestriction() *fsmpb.Refusal {
-	if c.tables.BlocksOnSeat(c.pool.Pool, c.Ask.User, c.Ask.SignIn).InForce(c.tables.Now.WallMs) {
-		if c.tables.IsBlockedInPool(c.pool.Pool, c.Ask.User) {
+	if c.tables.accounts.BlocksOnSeat(c.pool.Pool, c.Ask.User, c.Ask.SignIn).InForce(c.tables.Now.WallMs) {
+		if c.tables.accounts.IsBlockedInPool(c.pool.Pool, c.Ask.User) {
 			return refusals.New(refusals.PersonBlocked, "user", c.Ask.User)
 		}
 		return refusals.New(refusals.PersonBlocked, "user", c.Ask.SignIn)
@@ -37,7 +37,7 @@ func (c *Claim) checkRestriction() *fsmpb.Refusal {
 
 // accessEndsMs returns when the requester's access ends (rule R8).
 func (c *Claim) accessEndsMs() int64 {
-	return c.tables.AccessEndsMs(c.pool.Pool, c.Ask.User, c.Ask.SignIn)
+	return c.tables.accounts.AccessEndsMs(c.pool.Pool, c.Ask.User, c.Ask.SignIn)
 }
 
 // EndBlockedLease revokes a lease for a block, unless it is withdrawn already (rule S4), and tells its holder why.
@@ -56,7 +56,7 @@ func (s *State) EndBlockedLease(l *leases.Lease) {
 
 // endLeasesOfNewlyBlocked ends the leases that a block covers only under a pool's new definition. old may be nil.
 func (s *State) endLeasesOfNewlyBlocked(old, next *pools.Pool, changed *fsmpb.PoolChanged) {
-	if old == nil || s.BlockTable.Len() == 0 {
+	if old == nil || s.accounts.BlockTable.Len() == 0 {
 		return
 	}
 	if old.LoginDomain == next.LoginDomain && s.CustomerOf(old.Contract) == s.CustomerOf(next.Contract) {

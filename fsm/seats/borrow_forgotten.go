@@ -51,7 +51,7 @@ func (s *State) ConfirmBorrow(cmd *fsmpb.ConfirmBorrow) (fsmpb.Result, *fsmpb.Re
 	}
 	state, _ := s.borrowState(token, ask)
 	if state == borrowUncounted {
-		if d := s.decideLostBorrow(Request{Ask: ask, token: s.TokenWithLimits(s.Actor)}, token, nil); d != nil {
+		if d := s.decideLostBorrow(Request{Ask: ask, token: s.tokens.TokenWithLimits(s.Actor)}, token, nil); d != nil {
 			s.recordRequest(ask)
 			return d.grantResult(s.grant(d)), nil
 		}

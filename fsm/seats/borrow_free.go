@@ -131,7 +131,7 @@ func (s *State) undoReturn(d *Decision) {
 	}
 	for _, part := range d.pool.CountedIn(d.seats.Charge, d.seats.Count) {
 		line := &usage.Meter{Contract: part.Name, Product: d.Ask.Product}
-		last := s.LastReturn(line)
+		last := s.usage().LastReturn(line)
 		if last == nil || part.N < last.Seats {
 			continue
 		}
@@ -143,10 +143,10 @@ func (s *State) undoReturn(d *Decision) {
 		}
 
 		s.usage().EditMeter(line.Contract, line.Product, func(row *usage.Meter) { row.LastReturn = nil })
-		if row, ok := s.MeterTable.Get(line.KeyOf(last.Month)); ok {
+		if row, ok := s.usage().MeterTable.Get(line.KeyOf(last.Month)); ok {
 			row = store.Edit(row)
 			row.FreeReturns += last.Seats
-			s.MeterTable.Set(&s.Checksum, row.Key(), row)
+			s.SetRow(&s.usage().MeterTable, row.Key(), row)
 		}
 	}
 }

@@ -241,15 +241,15 @@ func (s *State) setHeld(occ occupant, held pools.SeatCount) occupant {
 	default:
 		occ.offer = store.Edit(occ.offer)
 		occ.offer.Held = held
-		s.TicketTable.Set(&s.Checksum, occ.offer.ID, occ.offer)
+		s.SetRow(&s.TicketTable, occ.offer.ID, occ.offer)
 	}
 	return occ
 }
 
-func (t *Tables) tallyOccupant(d store.Direction, occ occupant) {
-	t.TallyOffer(d, occ.offer)
-	for _, l := range t.leasesOf(occ) {
-		t.TallyLease(d, l)
+func (s *State) tallyOccupant(d store.Direction, occ occupant) {
+	s.queue().TallyOffer(d, occ.offer)
+	for _, l := range s.leasesOf(occ) {
+		s.queue().TallyLease(d, l)
 	}
 }
 

@@ -31,7 +31,7 @@ func (s *State) checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout, chosen bool) {
 		s.checkoutInAnyPool(o, ask)
 		return
 	}
-	d := s.decideCheckout(Request{Ask: ask, token: s.TokenWithLimits(s.Actor), chosen: chosen})
+	d := s.decideCheckout(Request{Ask: ask, token: s.tokens.TokenWithLimits(s.Actor), chosen: chosen})
 	// Reports would count a denial of "as long as possible" as ten years of demand. But they find a replaced lease only
 	// in the original command.
 	if s.wantsLongestBorrow(ask) && d.pool != nil {

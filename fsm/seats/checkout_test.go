@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
@@ -19,8 +19,8 @@ import (
 // needs no signed contract.
 func stateWithOneRig(t *testing.T) *seats.State {
 	t.Helper()
-	s := seats.NewState(new(seats.Tables), new(base.Current))
-	s.Init(s.Each)
+	whole := fsm.New()
+	s := seats.NewState(&whole.Tables, &whole.Current)
 	s.Meta.Rules = rules.Newest
 	s.Now.WallMs = time.Date(2026, 3, 2, 9, 0, 0, 0, time.UTC).UnixMilli()
 	o := new(fsmpb.Outcome)

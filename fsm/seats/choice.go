@@ -69,7 +69,7 @@ func (s *State) choosePool(original *fsmpb.Checkout, actor string) (*fsmpb.Check
 	ask := store.Clone(original)
 	ask.Choice = nil
 	best := poolRating{merit: unrated}
-	token := s.TokenWithLimits(actor)
+	token := s.tokens.TokenWithLimits(actor)
 	var vendors []string   // the vendors of the pools that the person can use
 	var customers []string // the hosted customers to whom the person may belong, even if their license has ended
 	for _, p := range poolList {

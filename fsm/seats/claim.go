@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
@@ -236,24 +237,24 @@ func (c *Claim) withoutOwnSeats() *Tables {
 	}
 	t := c.tables.withScratchCounts()
 	if hasOffer {
-		t.TallyOffer(store.Remove, c.Ticket)
-		return t
+		t.queue().TallyOffer(store.Remove, c.Ticket)
+		return t.Tables
 	}
 	if borrowStaysInUse {
 		// The sessions that share the borrow keep its seats, which are then no longer borrowed (rule H4).
-		t.AddUse(c.pool, old.Product, pools.UseDelta{Borrowed: old.UseDelta().Borrowed}.Negative())
-		return t
+		t.pools().AddUse(c.pool, old.Product, pools.UseDelta{Borrowed: old.UseDelta().Borrowed}.Negative())
+		return t.Tables
 	}
 	c.freeGivenBack(t)
-	return t
+	return t.Tables
 }
 
 // freeGivenBack subtracts the leases that the claim gives back from the scratch counts in t.
-func (c *Claim) freeGivenBack(t *Tables) {
+func (c *Claim) freeGivenBack(t *State) {
 	free := func(l *leases.Lease) {
-		t.AddUse(t.PoolByID(l.PoolID), l.Product, t.occupantOf(l).useDelta().Negative())
+		t.pools().AddUse(t.PoolByID(l.PoolID), l.Product, t.occupantOf(l).useDelta().Negative())
 		if l.Borrow {
-			t.HideBorrow(l)
+			t.leases().HideBorrow(l)
 		}
 	}
 	l := c.givesBack
@@ -265,23 +266,23 @@ func (c *Claim) freeGivenBack(t *Tables) {
 	if c.sharers != nil && len(c.pool.Limits) > 0 {
 		sessions = t.leasesOf(holdingOccupant(c.sharers))
 	}
-	t.TallyLease(store.Remove, l)
+	t.queue().TallyLease(store.Remove, l)
 	for _, other := range sessions {
 		if other != l {
-			t.TallyLease(store.Remove, other)
+			t.queue().TallyLease(store.Remove, other)
 		}
 	}
 	for _, other := range c.moreLingering {
 		free(other)
-		t.TallyLease(store.Remove, other)
+		t.queue().TallyLease(store.Remove, other)
 	}
 }
 
 // withScratchCounts returns a copy of the tables in which AddUse and the tallies can be changed for the length of a
 // decision. Unlike a fork, it is cheap and doesn't write to t, which may belong to a view.
-func (t *Tables) withScratchCounts() *Tables {
-	scratch := *t
-	scratch.DetachCounts()
-	scratch.DetachTallies()
-	return &scratch
+func (t *Tables) withScratchCounts() *State {
+	scratch := NewState(new(*t), new(base.Current))
+	scratch.pools().DetachCounts()
+	scratch.queue().DetachTallies()
+	return scratch
 }

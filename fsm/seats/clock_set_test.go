@@ -8,6 +8,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/fsm/usage"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
 )
 
@@ -77,7 +78,7 @@ func TestSetbackKeepsLeasesAndPeaks(t *testing.T) {
 	Equal(t, "the peak of the month", MeterOf(v, c.Contract, "cad", Epoch).Peak, 3)
 	hours := v.Usage("desk", "cad", 0, 1<<40, 10)
 	Equal(t, "hours with use, the hour, its peak", []int64{int64(len(hours)), hours[0].Hour, int64(hours[0].HighWater)},
-		[]int64{1, r.State.UsageState(nil).CurrentHour(), 3})
+		[]int64{1, usage.NewState(r.State.UsageTables(), nil).CurrentHour(), 3})
 	for months, want := range []int{1, 0, 0, 1, 0} {
 		Equal(t, "setbacks on a month's page", len(v.ClockSetbacks().InMonth(base.MonthOf(Epoch)+int64(months))), want)
 	}

@@ -51,10 +51,10 @@ func listEndedTicket(done *fsmpb.Expired, ticket *queue.Ticket) {
 
 // UpdateEndingPools keeps a pool in endingPools while the Expire command has to delete it, or to end its leases and
 // tickets (rules C5, P3). A pool that has only withdrawn leases must simply wait.
-func (t *Tables) UpdateEndingPools(p *pools.Pool) {
-	ended := p.Ended || t.LastContract(p).Ended || p.Deleting
-	needsExpire := ended && (p.Deleting && !t.HasLeases(p) || t.needsDraining(p))
-	store.SetOrDelete(needsExpire, t.endingPools, p.Name, struct{}{})
+func (s *State) UpdateEndingPools(p *pools.Pool) {
+	ended := p.Ended || s.LastContract(p).Ended || p.Deleting
+	needsExpire := ended && (p.Deleting && !s.HasLeases(p) || s.needsDraining(p))
+	s.SetOrDelete(needsExpire, &s.endingPools, p.Name, struct{}{})
 }
 
 // NextPoolToDrain returns an ended pool that the Expire command still has work on, or nil.
@@ -65,11 +65,11 @@ func (t *Tables) NextPoolToDrain() *pools.Pool {
 	return nil
 }
 
-func (t *Tables) recheckEndingPool(p *pools.Pool) {
+func (s *State) recheckEndingPool(p *pools.Pool) {
 	// Normally the pool can only leave the set, so an empty set needs no update. The exception is a pool that is being
 	// deleted: it comes back into the set when its last withdrawn lease is gone.
-	if t.endingPools.Len() > 0 || p.Deleting && t.HasRule(rules.EndingFollowsWithdrawals) {
-		t.UpdateEndingPools(p)
+	if s.endingPools.Len() > 0 || p.Deleting && s.HasRule(rules.EndingFollowsWithdrawals) {
+		s.UpdateEndingPools(p)
 	}
 }
 
@@ -143,12 +143,12 @@ func (s *State) DrainPool(p *pools.Pool, done *fsmpb.Expired, limit int) (withdr
 		}
 	}
 	if !s.needsDraining(p) {
-		s.endingPools.Delete(p.Name)
+		s.DeleteEntry(&s.endingPools, p.Name)
 		if p.Deleting && !s.HasLeases(p) {
 			if !p.Shared || !s.CountsSeats(p) { // a shared pool has no promise to give back
 				s.MarkContractsChanged(p.Contracts()...)
 			}
-			s.IndexPool(store.Remove, p)
+			s.pools().IndexPool(store.Remove, p)
 			s.markPoolsForResize(p)
 			if freedName := s.pools().RetirePool(p); freedName != "" {
 				s.usage().DeletePoolUsage(freedName)
@@ -162,7 +162,7 @@ func (s *State) DrainPool(p *pools.Pool, done *fsmpb.Expired, limit int) (withdr
 	if s.PoolDefinition(p.Name) == nil && contracts.IsResourceContract(p.Contract) {
 		// The built-in contract goes with its pool, and so do its meters, since no vendor bills for them.
 		s.pools().SwapContract(s.ContractNamed(p.Contract), nil)
-		store.DeleteWithPrefix(&s.Checksum, s.MeterTable, store.NameKey(p.Contract, ""))
+		s.DeleteWithPrefix(&s.usage().MeterTable, store.NameKey(p.Contract, ""))
 	}
 	return withdrawn
 }

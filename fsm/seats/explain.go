@@ -27,7 +27,7 @@ func (s *State) ExplainCheckout(cmd *fsmpb.Checkout, actor string, nowMs int64) 
 }
 
 func (t *Tables) explain(ask *fsmpb.Checkout, actor string, chosen bool) (list []Condition) {
-	d := t.decideCheckout(Request{Ask: ask, token: t.TokenWithLimits(actor), explains: true, chosen: chosen})
+	d := t.decideCheckout(Request{Ask: ask, token: t.tokens.TokenWithLimits(actor), explains: true, chosen: chosen})
 	checked := true
 	for _, c := range conditions {
 		result := Condition{Name: c.name, Checked: checked}

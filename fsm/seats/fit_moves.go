@@ -232,9 +232,9 @@ func (m *roomSearch) plannedSeats(now *plan, l *leases.Lease) occupant {
 
 func (m *roomSearch) extend(now *plan, next move) *plan {
 	p, occ := now.PoolByID(next.lease.PoolID), m.plannedSeats(now, next.lease)
-	after := &plan{now.withoutOccupant(p, occ), append(slices.Clip(now.moves), next)}
-	after.AddUse(p, occ.product, next.seats.TakenDelta())
-	return after
+	after := now.withoutOccupant(p, occ)
+	after.pools().AddUse(p, occ.product, next.seats.TakenDelta())
+	return &plan{after.Tables, append(slices.Clip(now.moves), next)}
 }
 
 // movers are the leases of a class that have yet to move. The search looks at one lease of each class, so its cost

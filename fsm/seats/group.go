@@ -86,8 +86,8 @@ func (s *State) ChangeGroupWidely(cmd *fsmpb.ChangeGroup, wideUsers []string) (f
 func (s *State) RematchGroups(list []*pools.Pool, result *fsmpb.PoolChanged) {
 	// Pools can compete for seats, so all indexes must be right before any ticket is served.
 	for _, p := range list {
-		s.ReassignLanes(p) // indexes each ticket under the reservations that it matches now
-		s.RecountLimits(p)
+		s.queue().ReassignLanes(p) // indexes each ticket under the reservations that it matches now
+		s.queue().RecountLimits(p)
 		if p.Lookup.Reserved > 0 {
 			s.rematchReservations(p)
 		}

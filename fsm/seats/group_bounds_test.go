@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/groups"
@@ -16,10 +17,9 @@ import (
 
 // stateForGroups returns an empty state that follows a revision of the rules.
 func stateForGroups(revision uint32) *seats.State {
-	t := new(seats.Tables)
-	t.Init(t.Each)
+	t := fsm.New()
 	t.Meta = &base.Meta{Rules: revision, Settings: base.DefaultSettings}
-	return seats.NewState(t, new(base.Current))
+	return seats.NewState(&t.Tables, &t.Current)
 }
 
 func manyNames(format string, n int) (list []string) {
@@ -77,7 +77,7 @@ func TestGroupsWithAnyNameAreListed(t *testing.T) {
 			t.Fatal(refusals.Detail(refusal))
 		}
 	}
-	s.GroupState(s.Current).SetGroup(&fsmpb.GroupRecord{Name: "own", Customer: "acme"})
+	groups.NewState(s.GroupTables(), s.Current).SetGroup(&fsmpb.GroupRecord{Name: "own", Customer: "acme"})
 	if got := len(s.CustomerGroups("", "", 9)); got != 3 {
 		t.Errorf("the cluster lists %d groups, want 3", got)
 	}

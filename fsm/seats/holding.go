@@ -32,7 +32,7 @@ func (s *State) addSession(d *Decision) *leases.Lease {
 	next.Connections++
 	s.leases().SetHolding(next)
 	if d.joins == nil {
-		s.FollowHolding(store.Add, next)
+		s.queue().FollowHolding(store.Add, next)
 	}
 	lingering := s.LingeringInHolding(ref.Key)
 	l := s.addLease(d, pools.SeatCount{})
@@ -60,7 +60,7 @@ func (s *State) leaveHolding(p *pools.Pool, key string) (freed uint64) {
 		return 0
 	}
 	s.leases().DeleteHolding(holding)
-	s.FollowHolding(store.Remove, holding)
+	s.queue().FollowHolding(store.Remove, holding)
 	if holding.Borrow != 0 {
 		return 0
 	}

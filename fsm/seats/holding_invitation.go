@@ -53,8 +53,8 @@ func (t *Tables) withoutLingeringSession(p *pools.Pool, ref leases.HoldingRef) *
 		return t
 	}
 	scratch := t.withScratchCounts()
-	scratch.TallyLease(store.Remove, l)
-	return scratch
+	scratch.queue().TallyLease(store.Remove, l)
+	return scratch.Tables
 }
 
 // contendersFor returns in queue order the tickets that may gain or lose a holding's room, and the next that waits.

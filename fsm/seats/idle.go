@@ -66,13 +66,13 @@ func (s *State) queueNeedsSeats(p *pools.Pool, l *leases.Lease) bool {
 	if len(warned) >= maxIdleExamined {
 		return false // there are too many to simulate, so l keeps its seat for now
 	}
-	withLease := &idleSimulation{State: s.fork(), leaseBudget: maxIdleExamined}
+	withLease := &idleSimulation{State: s.Fork(), leaseBudget: maxIdleExamined}
 	for _, other := range warned { // these will end in any case
 		withLease.endSessions(other)
 	}
 	// The comparison starts here, so both copies begin with no tickets served and a full budget.
 	withLease = &idleSimulation{State: withLease.State, leaseBudget: maxIdleExamined}
-	withoutLease := &idleSimulation{State: withLease.fork(), leaseBudget: maxIdleExamined}
+	withoutLease := &idleSimulation{State: withLease.Fork(), leaseBudget: maxIdleExamined}
 	withoutLease.endSessions(l)
 	for _, other := range unwarned {
 		if withoutLease.served > withLease.served || !withLease.ticketsAwaitSeatsOf(p, l.Product) {

@@ -164,7 +164,7 @@ func TestLargestGroup(t *testing.T) {
 func TestTokensOfManyBuyers(t *testing.T) {
 	t.Parallel()
 	r := NewReplica(t)
-	s := r.State.TokenState(&r.State.Current)
+	s := tokens.NewState(r.State.TokenTables(), &r.State.Current)
 	for id := range uint64(100_000) {
 		s.SetToken(&tokens.Token{ID: id + 1, Role: roles.Client, Scope: roles.Scope{Customer: "acme"}})
 	}

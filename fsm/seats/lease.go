@@ -89,7 +89,7 @@ func (d *Decision) copyRequestTo(l *leases.Lease) {
 func (s *State) storeLease(p *pools.Pool, l *leases.Lease) {
 	s.usage().MarkDenialsServed(p, l.Product, l.User, l.HostName(), l.SinceMs)
 	s.leases().InsertLease(l)
-	s.FollowLease(store.Add, l)
+	s.queue().FollowLease(store.Add, l)
 	s.markLease(p, l)
 	if l.Held.Count > 0 {
 		s.changeUse(p, l.Product, l.UseDelta())

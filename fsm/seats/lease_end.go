@@ -52,7 +52,7 @@ func (s *State) removeLease(l *leases.Lease, cause fsmpb.SeatCause) {
 	p := s.PoolByID(l.PoolID)
 	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), true) // a seat of an ended contract is freed first
 	s.leases().DeleteLease(l)
-	s.FollowLease(store.Remove, l)
+	s.queue().FollowLease(store.Remove, l)
 	s.markLease(p, l)
 	if l.Held.Count == 0 {
 		freed := s.leaveHolding(p, l.HoldingKey())

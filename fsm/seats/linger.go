@@ -30,7 +30,7 @@ func (s *State) linger(p *pools.Pool, l *leases.Lease) {
 	next.EndsMs = s.Now.LeaseMs() + int64(p.Linger)*1000
 	s.leases().SetLastHeard(next)
 	s.leases().ReplaceLease(l, next)
-	s.FollowLingering(next)
+	s.queue().FollowLingering(next)
 	s.markLease(p, l)
 	s.recordLease(leases.LeaseLingers, leases.CauseReturned, next, 0)
 	if l.Held.Count == 0 { // it was the last session of a holding

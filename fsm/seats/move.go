@@ -70,9 +70,9 @@ func (s *State) makeRoomForOccupant(p *pools.Pool, occ occupant) bool {
 	return false
 }
 
-func (t *Tables) withoutOccupant(p *pools.Pool, occ occupant) *Tables {
+func (t *Tables) withoutOccupant(p *pools.Pool, occ occupant) *State {
 	scratch := t.withScratchCounts()
-	scratch.AddUse(p, occ.product, occ.useDelta().Negative())
+	scratch.pools().AddUse(p, occ.product, occ.useDelta().Negative())
 	return scratch
 }
 
@@ -159,7 +159,7 @@ func (s *State) swapSeats(p *pools.Pool, a, b *leases.Holding) {
 	s.setHeld(occupant{holding: a}, b.Held)
 	s.setHeld(occupant{holding: b}, a.Held)
 	if a.Held.Count != b.Held.Count {
-		s.RecountLimits(p) // limits count a key's sessions with the cost of its oldest holding
+		s.queue().RecountLimits(p) // limits count a key's sessions with the cost of its oldest holding
 	}
 }
 

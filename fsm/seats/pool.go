@@ -23,8 +23,7 @@ import (
 // PutPool is PutAnyPool for an administrator's command, which must leave shared pools their reserved seats (rule P7).
 func (s *State) PutPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	if s.MayExposeReservations(cmd.Pool) && !contracts.IsResourceContract(cmd.Pool.Contract) {
-		trial, tried := s.fork(), new(fsmpb.Outcome)
-		*trial.Current = *s.Current // the copy runs the same command
+		trial, tried := s.trial(), new(fsmpb.Outcome)
 		trial.Recorder.SwitchTo(tried)
 		if trial.definePool(tried, cmd) != nil {
 			o.Refusal = trial.ExposedReservationRefusal(s.pools().Tables, cmd.Pool)
@@ -49,7 +48,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 		o.Refusal = refusals.BadInput(err)
 		return nil
 	}
-	pools.Unreserve(spec, func(user string) bool { return s.IsBlockedInPool(spec, user) })
+	pools.Unreserve(spec, func(user string) bool { return s.accounts.IsBlockedInPool(spec, user) })
 	old, exists := s.PoolTable.Get(spec.Name)
 	next := s.pools().NextPool(cmd, old, spec)
 	// This check comes first, because the others rely on the contracts' existence.
@@ -233,21 +232,21 @@ func (s *State) replacePool(old, next *pools.Pool, keepsLanes bool) {
 	s.markRedefined(old, next)
 	firstContractChanged := old.Contract != next.Contract
 	hasStock := old.Stock != nil || next.Stock != nil
-	s.IndexPool(store.Remove, old)
+	s.pools().IndexPool(store.Remove, old)
 	if firstContractChanged && hasStock {
 		s.chargeAllToFirstContract(old)
 	}
 	s.leases().StorePool(next)
-	s.IndexPool(store.Add, next)
+	s.pools().IndexPool(store.Add, next)
 	s.UpdateEndingPools(next)
 	if old.Pool != next.Pool && !keepsLanes || old.Domain() != next.Domain() {
-		s.ReassignLanes(next)
+		s.queue().ReassignLanes(next)
 	}
 	if firstContractChanged && !hasStock {
 		s.usage().MoveUseToNewContract(old.Contract, next)
 	}
 	if !pools.CountsAlike(old, next) && !s.skipsRecount(old, next) {
-		s.RecountLimits(next)
+		s.queue().RecountLimits(next)
 	}
 	if !reservesAlike(old, next) {
 		s.rematchReservations(next)
@@ -256,7 +255,7 @@ func (s *State) replacePool(old, next *pools.Pool, keepsLanes bool) {
 
 func (s *State) addPool(p *pools.Pool) {
 	s.leases().StorePool(p)
-	s.IndexPool(store.Add, p)
+	s.pools().IndexPool(store.Add, p)
 	s.UpdateEndingPools(p)
 	s.markRedefined(p, p) // it frees nothing for other pools
 }

@@ -20,9 +20,9 @@ func (s *State) SetEnded(old *pools.Pool, ended bool) *pools.Pool {
 		return next
 	}
 
-	s.CountPool(store.Remove, old)
+	s.pools().CountPool(store.Remove, old)
 	s.SetPool(next)
-	s.CountPool(store.Add, next)
+	s.pools().CountPool(store.Add, next)
 	s.markPoolsForResize(next)
 	return next
 }
@@ -44,8 +44,7 @@ func (s *State) withRoomFor(old, next *pools.Pool) (_ *State, shifted []*pools.P
 		return s, nil
 	}
 
-	trial := s.fork()
-	*trial.Current = *s.Current // the copy runs the same command
+	trial := s.trial()
 	for _, p := range s.DependentPools(next.Contracts()...) {
 		if p.Name == next.Name || len(p.MoreContracts) == 0 || p.Shared || p.Released {
 			continue

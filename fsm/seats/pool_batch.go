@@ -58,8 +58,7 @@ func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
 // defineAllOrNone defines several pools, or changes nothing. Whether a pool may grow depends on the changes before it,
 // so storeAll first runs on a copy of the state.
 func (s *State) defineAllOrNone(storeAll func(*State, *poolBatch) *fsmpb.Refusal) (fsmpb.Result, *fsmpb.Refusal) {
-	trial := s.fork()
-	*trial.Current = *s.Current // the copy runs the same command
+	trial := s.trial()
 	tried := new(poolBatch)
 	if refusal := storeAll(trial, tried); refusal != nil {
 		return nil, refusal
@@ -138,9 +137,9 @@ func (s *State) swapPool(p *pools.Pool) *pools.Pool {
 		return nil
 	}
 	stored, _ := s.PoolTable.Get(p.Name)
-	s.CountPool(store.Remove, stored)
+	s.pools().CountPool(store.Remove, stored)
 	s.SetPool(store.Edit(p)) // SetPool modifies its argument, and a view may still be reading p
-	s.CountPool(store.Add, p)
+	s.pools().CountPool(store.Add, p)
 	return stored
 }
 

@@ -42,10 +42,10 @@ func (s *State) setStockDue(old *pools.Pool, ms int64) *pools.Pool {
 	next := store.Edit(old)
 	next.Stock = store.Clone(old.Stock)
 	next.Stock.DueMs = ms
-	s.Deadlines.Keys.Delete(base.Deadline{Ms: old.Stock.DueMs, Kind: base.StockChanges, Name: old.Name})
+	s.UpdateIndex(&s.Deadlines, store.Remove, base.Deadline{Ms: old.Stock.DueMs, Kind: base.StockChanges, Name: old.Name})
 	s.SetPool(next)
 	if ms != 0 {
-		s.Deadlines.Keys.Set(base.Deadline{Ms: ms, Kind: base.StockChanges, Name: old.Name})
+		s.UpdateIndex(&s.Deadlines, store.Add, base.Deadline{Ms: ms, Kind: base.StockChanges, Name: old.Name})
 	}
 	return next
 }
@@ -100,7 +100,7 @@ func (s *State) checkAndAssignStock(old, next *pools.Pool) *fsmpb.Refusal {
 	if old == nil || len(slices.DeleteFunc(old.Contracts(), next.DrawsOn)) == 0 {
 		return nil
 	}
-	stateCopy, poolCopy := s.fork(), store.Edit(next)
+	stateCopy, poolCopy := s.Fork(), store.Edit(next)
 	stateCopy.ReplacePool(old, poolCopy)
 	return stateCopy.leaveDroppedContracts(old, poolCopy)
 }
@@ -140,5 +140,5 @@ func (s *State) chargeAllToFirstContract(p *pools.Pool) {
 			s.setHeld(occ, held)
 		}
 	}
-	s.CountAllAsCharged(p)
+	s.pools().CountAllAsCharged(p)
 }

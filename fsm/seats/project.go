@@ -156,7 +156,7 @@ func (s *State) convertToken(d *Decision, project *leases.Holding) *leases.Holdi
 		record(d.product.Name, s.recordedWeight(d.seats))
 	}
 
-	s.TallyLease(store.Remove, d.converts)
+	s.queue().TallyLease(store.Remove, d.converts)
 	next := store.Edit(project)
 	next.Product = d.product.Name
 	next.Held = d.seats
@@ -164,8 +164,8 @@ func (s *State) convertToken(d *Decision, project *leases.Holding) *leases.Holdi
 	for _, old := range s.SessionsOf(project.Key(), math.MaxInt) {
 		moved := store.Edit(old)
 		moved.Product = d.product.Name
-		s.LeaseTable.Set(&s.Checksum, old.ID, moved)
-		s.TallyLease(store.Add, moved)
+		s.SetRow(&s.LeaseTable, old.ID, moved)
+		s.queue().TallyLease(store.Add, moved)
 	}
 	s.MarkPoolChanged(d.pool) // the token counts towards other limits now
 	s.markInvitationsStale(d.pool, d.Ask)

@@ -50,8 +50,8 @@ func (s *State) rematchReservations(p *pools.Pool) {
 			held.Reservation = s.HolderOf(p, occ.lease).ReservationFor(product)
 		}
 		if held != occ.held {
-			s.AddUse(p, occ.product, occ.held.ReservedDelta().Negative())
-			s.AddUse(p, occ.product, held.ReservedDelta())
+			s.pools().AddUse(p, occ.product, occ.held.ReservedDelta().Negative())
+			s.pools().AddUse(p, occ.product, held.ReservedDelta())
 			s.setHeld(occ, held)
 		}
 	}

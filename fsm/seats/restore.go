@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
@@ -34,7 +35,7 @@ func (s *State) KeepSeatsOf(present *State, backup *Tables) {
 	revived := r.clearBackup()
 	r.switchLeaseClock(revived)
 
-	before := s.fork().Tables
+	before := s.Fork().Tables
 	r.copyLeases()
 	lastLostTicket := r.copyTickets()
 	r.recordUsage(before)
@@ -266,11 +267,11 @@ func (r *restore) recordUsage(before *Tables) {
 			r.usage().UpdateHourlyUsage(p, "", was)
 		}
 	}
-	r.usage().MeterSwitchToBackup(before.UsageTables())
+	r.usage().MeterSwitchToBackup(before.usage)
 }
 
 func (r *restore) settlePool(p *pools.Pool) {
-	r.RecountLimits(p) // the sessions were loaded before their holdings
+	r.queue().RecountLimits(p) // the sessions were loaded before their holdings
 	if old := r.present.PoolDefinition(p.Name); old != nil && p.Lookup.Reserved+old.Lookup.Reserved > 0 {
 		r.rematchReservations(p)
 	}
@@ -387,7 +388,7 @@ func (s *State) NoteForgotten(lastKnown uint64, nowMs int64) {
 	ranges = append(standby, ranges...)
 	m := store.Edit(s.Meta)
 	m.LostLeases = &fsmpb.Forgotten{Leases: ranges, LastTicket: s.Counters.LastTicket, WallMs: nowMs}
-	s.BaseState(s.Current).SetMeta(m)
+	base.NewState(s.BaseTables(), s.Current).SetMeta(m)
 }
 
 // supersededLease returns a restored lease that must in fact have ended, or nil. It is for a request that replaces a

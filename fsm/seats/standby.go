@@ -139,7 +139,7 @@ func (s *State) LacksPurchasedSeats(cmd *fsmpb.Checkout) bool {
 			return false
 		}
 	}
-	d := s.Decide(Request{Ask: s.withBestBorrowDays(Request{Ask: ask, token: s.TokenWithLimits(s.Actor)})})
+	d := s.Decide(Request{Ask: s.withBestBorrowDays(Request{Ask: ask, token: s.tokens.TokenWithLimits(s.Actor)})})
 	return LacksSeats(d.Refusal()) || d.Refusal() == nil && !s.fitsWithoutOverdraft(d.pool, ask.Product, d.seats)
 }
 
@@ -257,7 +257,7 @@ func (s *State) AssignStandby(request *fsmpb.OutageRequest) {
 		next.SetSignIn(old.SignIn()) // a renewal has brought it
 	}
 	next.TTL = cmp.Or(ask.Ttl, next.TTL)
-	next.APIToken = s.TokenWithLimits(request.Actor).IDOrZero()
+	next.APIToken = s.tokens.TokenWithLimits(request.Actor).IDOrZero()
 	s.beginStandbyUse(p, old, next)
 	unmeteredUntilMs := s.Now.WallMs
 	if old.Standby() == nil {
@@ -309,7 +309,7 @@ func (s *State) StandbyRequests(cmd *fsmpb.Checkout, site string) (asks []*fsmpb
 		}
 		ask := store.Clone(original)
 		ask.Pool, ask.Choice = p.Name, nil
-		d := s.Decide(Request{Ask: ask, purpose: forOffer, token: s.TokenWithLimits(s.Actor)})
+		d := s.Decide(Request{Ask: ask, purpose: forOffer, token: s.tokens.TokenWithLimits(s.Actor)})
 		if d.Refusal() == nil {
 			asks = append(asks, ask)
 		} else if len(list) == 1 && !d.mayWait() {

@@ -3,6 +3,7 @@ package seats
 import (
 	"fmt"
 
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -11,6 +12,7 @@ import (
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/store"
+	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/fsm/usage"
 )
 
@@ -18,14 +20,29 @@ import (
 // that depend on such decisions.
 type Tables struct {
 	queue.Tables
+	tokens   *tokens.Tables
+	accounts *accounts.Tables
+	usage    *usage.Tables
 
 	endingPools store.Ordered[string, struct{}] // the pools that have ended but still have leases or tickets
 }
 
-// Each visits all tables and indexes, beginning with the embedded ones.
-func (t *Tables) Each(visit func(store.Named)) {
-	t.Tables.Each(visit)
-	visit(store.DerivedMap("endingPools", &t.endingPools))
+// Link points t, and the tables that it embeds, to the other tables that they use.
+func Link(t *Tables, tokens *tokens.Tables, accounts *accounts.Tables, usage *usage.Tables) {
+	t.tokens, t.accounts, t.usage = tokens, accounts, usage
+	leases.Link(t.LeaseTables(), accounts, usage)
+	pools.Link(t.PoolTables(), tokens, accounts)
+}
+
+// NamedUserTables returns the tables of package accounts.
+func (t *Tables) NamedUserTables() *accounts.Tables { return t.accounts }
+
+// Declare lists the tables and indexes of this package, and of those whose rows it writes.
+func (s *State) Declare(v store.Visitor) {
+	s.pools().Declare(v, s.LoadPool)
+	s.leases().Declare(v, s.LoadLease, s.LoadHolding)
+	s.queue().Declare(v, s.queue().LoadTicket)
+	v.Map("endingPools", &s.endingPools)
 }
 
 // State applies commands to the tables. It is not safe for concurrent use.
@@ -33,6 +50,8 @@ type State struct {
 	*Tables
 	*base.Current
 	marks
+	// Fork returns a copy of the whole state on which to try something out. It has no current command.
+	Fork        func() *State
 	FollowMarks []FollowMark   // empty between commands
 	Recorder    ChangeRecorder // what the current command does to seats; not replicated
 	OfferWaits  []int64        // the milliseconds waited for each offer of the log entry; not replicated
@@ -44,24 +63,28 @@ func NewState(t *Tables, current *base.Current) *State {
 	return &State{Tables: t, Current: current, marks: marks{tables: t}}
 }
 
-// fork returns a copy of the state on which to try something out. It has no current command.
-func (s *State) fork() *State {
-	t := *s.Tables
-	t.Detach(t.Each)
-	return NewState(&t, new(base.Current))
+// trial returns a copy of the state on which to try out a part of the current command.
+func (s *State) trial() *State {
+	trial := s.Fork()
+	current := *s.Current
+	current.Writer = trial.Writer
+	*trial.Current = current
+	return trial
 }
 
-func (s *State) contracts() *contracts.State { return s.ContractState(s.Current) }
+func (s *State) contracts() *contracts.State {
+	return contracts.NewState(s.ContractTables(), s.Current)
+}
 
-func (s *State) groups() *groups.State { return s.GroupState(s.Current) }
+func (s *State) groups() *groups.State { return groups.NewState(s.GroupTables(), s.Current) }
 
-func (s *State) pools() *pools.State { return s.PoolState(s.Current) }
+func (s *State) pools() *pools.State { return pools.NewState(s.PoolTables(), s.Current) }
 
-func (s *State) usage() *usage.State { return s.UsageState(s.Current) }
+func (s *State) usage() *usage.State { return usage.NewState(s.Tables.usage, s.Current) }
 
-func (s *State) leases() *leases.State { return s.LeaseState(s.Current) }
+func (s *State) leases() *leases.State { return leases.NewState(s.LeaseTables(), s.Current) }
 
-func (s *State) queue() *queue.State { return s.QueueState(s.Current) }
+func (s *State) queue() *queue.State { return queue.NewState(s.QueueTables(), s.Current) }
 
 // LoadPool adds a pool from a snapshot. Its contracts must be loaded already.
 func (s *State) LoadPool(r *fsmpb.PoolRecord) error {
@@ -85,17 +108,17 @@ func (s *State) LoadLease(r *fsmpb.LeaseRecord) error {
 		return store.Damaged(fmt.Errorf("lease %d has neither seats nor a project", r.Id))
 	}
 	l := leases.LeaseFromProto(r, p)
-	s.LeaseTable.Set(&s.Checksum, l.ID, l)
+	s.SetRow(&s.LeaseTable, l.ID, l)
 	s.CountLease(p, l)
 	return nil
 }
 
 // CountLease adds a loaded lease to the indexes and seat counts.
-func (t *Tables) CountLease(p *pools.Pool, l *leases.Lease) {
-	t.IndexLease(store.Add, l)
-	t.FollowLease(store.Add, l)
+func (s *State) CountLease(p *pools.Pool, l *leases.Lease) {
+	s.leases().IndexLease(store.Add, l)
+	s.queue().FollowLease(store.Add, l)
 	if l.Held.Count > 0 { // LoadHolding counts a shared seat
-		t.AddUse(p, l.Product, l.UseDelta())
+		s.pools().AddUse(p, l.Product, l.UseDelta())
 	}
 }
 
@@ -115,7 +138,7 @@ func (s *State) LoadHolding(r *fsmpb.ProjectRecord) error {
 		return store.Damaged(fmt.Errorf("a seat of pool %s shares an unknown lease %d", p.Name, holding.Borrow))
 	}
 	s.leases().SetHolding(holding)
-	s.FollowHolding(store.Add, holding)
-	s.AddUse(p, holding.Product, holding.Held.TakenDelta())
+	s.queue().FollowHolding(store.Add, holding)
+	s.pools().AddUse(p, holding.Product, holding.Held.TakenDelta())
 	return nil
 }

@@ -133,7 +133,7 @@ func (s *State) ClaimOffer(cmd *fsmpb.ClaimOffer) (fsmpb.Result, *fsmpb.Refusal)
 }
 
 func (s *State) decideOffer(p *pools.Pool, ticket *queue.Ticket) *Decision {
-	return s.Decide(Request{Ask: ticket.AskIn(p), Ticket: ticket, purpose: forOffer, token: s.TokenWithLimits(s.Actor)})
+	return s.Decide(Request{Ask: ticket.AskIn(p), Ticket: ticket, purpose: forOffer, token: s.tokens.TokenWithLimits(s.Actor)})
 }
 
 // LeaveQueue gives up a ticket or declines its offer (rule Q2). It also succeeds if the ticket is already gone.

@@ -8,7 +8,6 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/usage"
 	. "github.com/licet/licet/internal/testsupport/fsmtest"
@@ -180,15 +179,16 @@ func TestMergeOfEveryFigure(t *testing.T) {
 			FreedSiteDown: n,
 		}
 	}
-	stateWith := func(row *usage.Meter) *seats.State {
-		s := SmallReplica(t).Seats()
-		s.MeterTable.Set(&s.Checksum, row.Key(), row)
+	stateWith := func(row *usage.Meter) *usage.State {
+		whole := SmallReplica(t).State
+		s := usage.NewState(whole.UsageTables(), &whole.Current)
+		s.SetRow(&s.MeterTable, row.Key(), row)
 		return s
 	}
 
 	for _, x := range [][2]uint64{{1, 2}, {2, 1}} {
 		backup, want := stateWith(figures(x[0])), stateWith(figures(2))
-		backup.UsageState(backup.Current).MergeMeters(stateWith(figures(x[1])).UsageTables(), Epoch.UnixMilli())
+		backup.MergeMeters(stateWith(figures(x[1])).UsageTables(), Epoch.UnixMilli())
 		Expect(t, fmt.Sprint("the row of ", x), backup.MeterTable.Rows.Values(), want.MeterTable.Rows.Values())
 	}
 }

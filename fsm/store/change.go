@@ -10,7 +10,7 @@ import (
 // tracked is a map that remembers which keys have changed lately, so that a Follower needn't compare all entries.
 // That memory is not replicated, and no command reads it.
 type tracked[K cmp.Ordered, V any] struct {
-	Ordered[K, V]
+	Map[K, V]
 	latest *changedKey[K]
 	length int // of the list that begins at latest
 }
@@ -27,18 +27,18 @@ const minTracked = 32
 // Track makes a map and its later copies cheap to follow. It leaves a small map alone, so call it before each copy.
 func Track[K cmp.Ordered, V any](x *Ordered[K, V]) {
 	if _, done := (*x).(*tracked[K, V]); !done && (*x).Len() >= minTracked {
-		*x = &tracked[K, V]{Ordered: *x, latest: new(changedKey[K])}
+		*x = &tracked[K, V]{Map: (*x).(Map[K, V]), latest: new(changedKey[K])}
 	}
 }
 
 func (x *tracked[K, V]) Set(k K, v V) (V, bool) {
 	x.record(k)
-	return x.Ordered.Set(k, v)
+	return x.Map.Set(k, v)
 }
 
 func (x *tracked[K, V]) Delete(k K) (V, bool) {
 	x.record(k)
-	return x.Ordered.Delete(k)
+	return x.Map.Delete(k)
 }
 
 // record starts a new list once it is half as long as the map. Followers then compare all entries, which on average
@@ -64,7 +64,7 @@ type Follower[K cmp.Ordered, V any] struct {
 func (f *Follower[K, V]) Changes(current Ordered[K, V]) iter.Seq2[K, V] {
 	before := f.seen
 	if before == nil {
-		before = NewOrdered[K, V]()
+		before = NewMap[K, V]()
 	}
 	f.seen = current
 

@@ -7,7 +7,8 @@ import (
 
 // A follower finds every change, in small and large maps, and however many changes lie between two views.
 func TestFollower(t *testing.T) {
-	rows := NewOrdered[int, int]()
+	var w Writer
+	var rows Ordered[int, int] = NewMap[int, int]()
 	var follower Follower[int, int]
 	mirror := map[int]int{}
 	follow := func(view Ordered[int, int]) {
@@ -30,7 +31,7 @@ func TestFollower(t *testing.T) {
 		earlier := copyOrdered(rows)
 		for range changes {
 			n++
-			SetOrDelete(n%5 != 0, rows, n*7%151, n)
+			w.SetOrDelete(n%5 != 0, &rows, n*7%151, n)
 		}
 		follow(copyOrdered(rows))
 		if changes%10 == 0 {
@@ -41,9 +42,10 @@ func TestFollower(t *testing.T) {
 
 func TestFollowerComparesFewEntries(t *testing.T) {
 	const size = 1000
-	rows := NewOrdered[int, int]()
+	var w Writer
+	var rows Ordered[int, int] = NewMap[int, int]()
 	for k := range size {
-		rows.Set(k, 0)
+		w.SetEntry(&rows, k, 0)
 	}
 	Track(&rows)
 
@@ -53,7 +55,7 @@ func TestFollowerComparesFewEntries(t *testing.T) {
 		return a == b
 	}}
 	for k := range size {
-		rows.Set(k, 1)
+		w.SetEntry(&rows, k, 1)
 		if got := maps.Collect(follower.Changes(copyOrdered(rows))); len(got) != 1 || got[k] != 1 {
 			t.Fatalf("the changes are %v, want only key %d", got, k)
 		}

@@ -2,7 +2,7 @@
 // It is not a stable API.
 //
 // A [Table] holds rows by key, and is written to snapshots. A stored [Row] never changes. To change one, copy it
-// with [Edit] and store the copy with [Table.Set]. Each change updates a [Checksum] of all rows, from which the
+// with [Edit] and store the copy with [Writer.SetRow]. Each change updates a checksum of all rows, from which the
 // state's [Digest] is computed. Replicas compare their digests to detect that they have diverged.
 //
 // An [Index] is a sorted set of keys, and an [Ordered] is a sorted map. Both hold data that is derived from the
@@ -10,8 +10,6 @@
 // [Direction], so that one function handles both adding and removing a row.
 //
 // All three are copy-on-write B-trees. A copy takes constant time, which gives readers an unchanging view while
-// further commands are applied. Nothing here has a lock, so only one goroutine may change a given copy. Each
-// package of the state machine lists its collections as [Named] values, to create, copy and check them together.
-//
-// Start with table.go and index.go.
+// further commands are applied. Only a [Writer] can change them, and it has no lock. Each package of the state machine
+// declares its collections to a [Visitor].
 package store

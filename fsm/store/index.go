@@ -23,7 +23,7 @@ type Index[T any] struct {
 	Less func(a, b T) bool
 	// hint speeds up changes by remembering where in the tree the last key was added or removed. The next key is
 	// usually nearby, because ids and deadlines ascend.
-	hint pathHint
+	hint btree.PathHint
 }
 
 // Direction says whether a row is being added or removed, so that one function can handle both.
@@ -41,24 +41,6 @@ func AddIf(wanted bool) Direction {
 		return Add
 	}
 	return Remove
-}
-
-// UpdateIndex adds a key to an index or removes it.
-func UpdateIndex[T any](x *Index[T], d Direction, key T) {
-	if d == Add {
-		x.Keys.SetHint(key, &x.hint)
-	} else {
-		x.Keys.DeleteHint(key, &x.hint)
-	}
-}
-
-// SetOrDelete stores an entry if it is wanted, and otherwise deletes it.
-func SetOrDelete[K cmp.Ordered, V any](wanted bool, entries Ordered[K, V], key K, value V) {
-	if wanted {
-		entries.Set(key, value)
-	} else {
-		entries.Delete(key)
-	}
 }
 
 // Ascend is x.Keys.Ascend without allocations, because it calls the tree directly, as LookUp does.
@@ -94,14 +76,6 @@ func CountBetween[T any](x Index[T], from, to T) uint64 {
 
 	end := rank(to, x.Keys.Len())
 	return uint64(end - rank(from, end)) //nolint:gosec // G115: a count is not negative
-}
-
-// UpdateCount raises or lowers the count of a key, and returns the new count. It deletes the entry at zero.
-func UpdateCount[K cmp.Ordered](counts Ordered[K, uint64], d Direction, key K, by uint64) uint64 {
-	n, _ := counts.Get(key)
-	AddSigned(&n, int64(d)*int64(by)) //nolint:gosec // G115: a quantity is far below 2^63
-	SetOrDelete(n != 0, counts, key, n)
-	return n
 }
 
 // AddSigned adds a difference, which may be negative, to an unsigned count.
@@ -176,14 +150,12 @@ func QuickHash(text string) uint64 {
 	return hash.Sum64() * goldenRatio
 }
 
-// Ordered is a map that is sorted by key. A state has a *btree.Map, which Track may have wrapped.
+// Ordered is a map that is sorted by key, for reading. A state has a *btree.Map, which Track may have wrapped.
 //
 // The interface exists to keep builds fast. With the concrete type, each importing package would compile the generic
 // tree again for every key and value type. A wrapper struct would make the compiler generate thousands of methods.
 type Ordered[K cmp.Ordered, V any] interface {
 	Get(k K) (V, bool)
-	Set(k K, v V) (V, bool)
-	Delete(k K) (V, bool)
 	Len() int
 	Min() (K, V, bool)
 	Max() (K, V, bool)
@@ -193,37 +165,36 @@ type Ordered[K cmp.Ordered, V any] interface {
 	Values() []V
 }
 
-// sortedSet is the interface of a btree.BTreeG. It exists for the same reason as Ordered.
+// Map is an Ordered that can be changed.
+type Map[K cmp.Ordered, V any] interface {
+	Ordered[K, V]
+	Set(k K, v V) (V, bool)
+	Delete(k K) (V, bool)
+}
+
+// sortedSet has the queries of a btree.BTreeG. It exists for the same reason as Ordered.
 type sortedSet[T any] interface {
 	Get(k T) (T, bool)
-	Set(k T) (T, bool)
-	SetHint(k T, hint *pathHint) (T, bool)
-	Delete(k T) (T, bool)
-	DeleteHint(k T, hint *pathHint) (T, bool)
 	Len() int
 	Min() (T, bool)
-	PopMin() (T, bool)
 	GetAt(i int) (T, bool)
 	Scan(f func(T) bool)
 	Ascend(k T, f func(T) bool)
 	Items() []T
 }
 
-// pathHint tells a tree where to begin its search. It has no effect on what the tree holds.
-type pathHint = btree.PathHint
-
 // degree is half the number of items that fit into a tree node. Readers hold copy-on-write copies of the trees, so
 // each log entry has to copy the nodes that it changes. With larger nodes, that copying would cost more than the
 // shallower tree saves.
 const degree = 16
 
-// NewOrdered returns an empty map.
-func NewOrdered[K cmp.Ordered, V any]() Ordered[K, V] { return btree.NewMap[K, V](degree) }
+// NewMap returns an empty map.
+func NewMap[K cmp.Ordered, V any]() Map[K, V] { return btree.NewMap[K, V](degree) }
 
 // copyOrdered returns a copy-on-write copy of x, in constant time.
-func copyOrdered[K cmp.Ordered, V any](x Ordered[K, V]) Ordered[K, V] {
+func copyOrdered[K cmp.Ordered, V any](x Ordered[K, V]) Map[K, V] {
 	if t, ok := x.(*tracked[K, V]); ok {
-		return &tracked[K, V]{copyOrdered(t.Ordered), t.latest, t.length}
+		return &tracked[K, V]{copyOrdered[K, V](t.Map), t.latest, t.length}
 	}
 	return x.(*btree.Map[K, V]).Copy()
 }

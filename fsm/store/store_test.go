@@ -12,55 +12,58 @@ type testRow struct {
 	Hashed
 }
 
-func (r *testRow) Message(*Encoder) (RecordKind, Message) { return 1, &fsmpb.Quantity{Name: r.name} }
+func (r *testRow) Message(*Encoder) Message { return &fsmpb.Quantity{Name: r.name} }
+
+func declare(t *Table[uint64, *testRow], v Visitor) {
+	v.Table[uint64, *testRow, *fsmpb.Quantity]("", 1, t, nil)
+}
 
 func newTable() (t Table[uint64, *testRow]) {
-	Rows(&t).Clear()
+	declare(&t, Named.Clear)
 	return t
 }
 
 func TestChecksumDependsOnlyOnTheRows(t *testing.T) {
-	var direct, indirect Checksum
+	direct, indirect := NewWriter(new(Lanes)), NewWriter(new(Lanes))
 	a := newTable()
-	a.Set(&direct, 1, &testRow{name: "one"})
-	a.Set(&direct, 2, &testRow{name: "two"})
+	direct.SetRow(&a, 1, &testRow{name: "one"})
+	direct.SetRow(&a, 2, &testRow{name: "two"})
 
 	b := newTable()
-	b.Set(&indirect, 3, &testRow{name: "three"})
-	b.Set(&indirect, 2, &testRow{name: "replaced"})
-	b.Set(&indirect, 2, &testRow{name: "two"})
-	b.Set(&indirect, 1, &testRow{name: "one"})
-	if direct.Lanes == indirect.Lanes {
+	indirect.SetRow(&b, 3, &testRow{name: "three"})
+	indirect.SetRow(&b, 2, &testRow{name: "replaced"})
+	indirect.SetRow(&b, 2, &testRow{name: "two"})
+	indirect.SetRow(&b, 1, &testRow{name: "one"})
+	if *direct.checksum == *indirect.checksum {
 		t.Error("different rows have the same checksum")
 	}
-	b.Delete(&indirect, 3)
-	if direct.Lanes != indirect.Lanes {
+	indirect.DeleteRow(&b, 3)
+	if *direct.checksum != *indirect.checksum {
 		t.Error("the same rows have different checksums")
 	}
 }
 
 func TestDetachedCopyDoesNotChange(t *testing.T) {
-	var sum Checksum
+	w := NewWriter(new(Lanes))
 	table := newTable()
-	table.Set(&sum, 1, &testRow{name: "one"})
+	w.SetRow(&table, 1, &testRow{name: "one"})
 	view := table
-	Rows(&view).Detach()
+	declare(&view, Named.Detach)
 
-	table.Delete(&sum, 1)
-	table.Set(&sum, 2, &testRow{name: "two"})
+	w.DeleteRow(&table, 1)
+	w.SetRow(&table, 2, &testRow{name: "two"})
 	if got := view.Rows.Keys(); !slices.Equal(got, []uint64{1}) {
 		t.Errorf("the copy has the keys %v", got)
 	}
 }
 
 func TestRowsOwnedReturnsOnePageInIDOrder(t *testing.T) {
-	var sum Checksum
-	var index Index[OwnedID]
-	DerivedIndex("index", &index, OwnedID.Less).Clear()
+	w := NewWriter(new(Lanes))
+	index := NewIndex(OwnedID.Less)
 	table := newTable()
 	for id, owner := range map[uint64]string{1: "ann", 2: "cy", 3: "bob", 4: "ann", 5: "cy", 6: "ann"} {
-		table.Set(&sum, id, &testRow{name: owner})
-		UpdateIndex(&index, Add, OwnedID{owner, id})
+		w.SetRow(&table, id, &testRow{name: owner})
+		w.UpdateIndex(&index, Add, OwnedID{owner, id})
 	}
 	var got []string
 	for _, row := range RowsOwned(table, index, []string{"ann", "cy"}, 1, 3) {
@@ -72,12 +75,13 @@ func TestRowsOwnedReturnsOnePageInIDOrder(t *testing.T) {
 }
 
 func TestCountIsDeletedAtZero(t *testing.T) {
-	counts := NewOrdered[string, uint64]()
-	UpdateCount(counts, Add, "cad", 3)
-	if n := UpdateCount(counts, Remove, "cad", 1); n != 2 {
+	var w Writer
+	var counts Ordered[string, uint64] = NewMap[string, uint64]()
+	w.UpdateCount(&counts, Add, "cad", 3)
+	if n := w.UpdateCount(&counts, Remove, "cad", 1); n != 2 {
 		t.Errorf("3 - 1 is %d", n)
 	}
-	UpdateCount(counts, Remove, "cad", 2)
+	w.UpdateCount(&counts, Remove, "cad", 2)
 	if counts.Len() != 0 {
 		t.Errorf("%v are left", counts.Keys())
 	}

@@ -6,9 +6,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"slices"
 
-	"github.com/tidwall/btree"
 	"google.golang.org/protobuf/encoding/protowire"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
@@ -16,10 +14,10 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 )
 
-// Table holds rows of the replicated state by key. The functions that change it also update sum, the checksum of
-// all rows in the state.
+// Table holds rows of the replicated state by key. Only a Writer can change it.
 type Table[K cmp.Ordered, R Row] struct {
 	Rows Ordered[K, R]
+	kind RecordKind
 }
 
 // Len returns the number of rows.
@@ -28,177 +26,10 @@ func (t Table[K, R]) Len() int { return t.Rows.Len() }
 // Get returns the row with the given key, and whether it exists.
 func (t Table[K, R]) Get(k K) (R, bool) { return t.Rows.Get(k) }
 
-// Set stores a row, which must not change afterwards. It returns the row that it replaced, or the zero value.
-func (t Table[K, R]) Set(sum *Checksum, k K, r R) (old R) {
-	old, ok := t.Rows.Set(k, r)
-	if ok {
-		sum.Remove(old)
-	}
-	sum.Add(r)
-	return old
-}
-
-// Delete removes the row with the given key, if there is one.
-func (t Table[K, R]) Delete(sum *Checksum, k K) {
-	if old, ok := t.Rows.Delete(k); ok {
-		sum.Remove(old)
-	}
-}
-
-// DeleteRows deletes the rows for which matches is true. It reads the whole table.
-func DeleteRows[K cmp.Ordered, R Row](sum *Checksum, t Table[K, R], matches func(R) bool) {
-	for _, k := range t.Rows.Keys() {
-		if r, _ := t.Get(k); matches(r) {
-			t.Delete(sum, k)
-		}
-	}
-}
-
-// DeleteWithPrefix deletes the rows whose keys begin with a prefix.
-func DeleteWithPrefix[R Row](sum *Checksum, t Table[string, R], prefix string) {
-	for _, rest := range KeysAfter(t.Rows, prefix) {
-		t.Delete(sum, prefix+rest)
-	}
-}
-
-// ReplaceRows replaces all rows of t with the rows of from.
-func ReplaceRows[K cmp.Ordered, R Row](sum *Checksum, t, from Table[K, R]) {
-	DeleteRows(sum, t, func(R) bool { return true })
-	for k, r := range from.Rows.Scan {
-		t.Rows.Set(k, r)
-		sum.AddHashed(r) // unlike t.Set, this reuses the hash that the row already has
-	}
-}
-
-// Collection lets the state create, copy and check all of its tables and indexes in one loop, whatever their types.
-//
-// The adapter types in this file implement it. If Table and Index had these generic methods themselves, every
-// importing package would compile the methods and the underlying B-trees again.
-type Collection interface {
-	// Clear makes the collection empty. A new collection must be cleared before its first use.
-	Clear()
-	// Detach is called on a collection that was copied by assignment, and so still shares its data with the original.
-	// Afterwards, changes to one don't affect the other.
-	Detach()
-}
-
-// Stored is a collection that is written to snapshots.
-type Stored interface {
-	Collection
-	Len() int
-	// Scan visits the rows in order, until visit returns false.
-	Scan(visit func(Row) bool)
-}
-
-// Derived is a collection that can be rebuilt from the primary tables. Snapshots don't hold it.
-type Derived interface {
-	Collection
-	// Entries returns all entries, for showing a difference.
-	Entries() any
-	// Equal reports whether the same collection of another state has the same entries.
-	Equal(other Derived) bool
-}
-
-// Named is a collection with the name of its field. Each package lists its collections once, in a method Each,
-// which is used to create, copy and check them. The functions below build the entries of that list.
-type Named struct {
-	Name string
-	Collection
-}
-
-// PrimaryTable returns the Named entry for a table of rows. Its collection implements Stored.
-func PrimaryTable[K cmp.Ordered, R Row](name string, t *Table[K, R]) Named {
-	return Named{name, Rows(t)}
-}
-
-// sameEntries compares entries with their method Equal, or else with ==.
-func sameEntries[T any](a, b []T) bool {
-	return slices.EqualFunc(a, b, func(x, y T) bool {
-		if own, ok := any(x).(interface{ Equal(other T) bool }); ok {
-			return own.Equal(y)
-		}
-		return any(x) == any(y)
-	})
-}
-
-// tableCollection adapts a Table to Stored.
-type tableCollection[K cmp.Ordered, R Row] Table[K, R]
-
-// Rows returns a table as a collection.
-func Rows[K cmp.Ordered, R Row](t *Table[K, R]) Stored { return (*tableCollection[K, R])(t) }
-
-func (x *tableCollection[K, R]) Clear() { x.Rows = NewOrdered[K, R]() }
-
-func (x *tableCollection[K, R]) Detach() { x.Rows = copyOrdered(x.Rows) }
-
-func (x *tableCollection[K, R]) Len() int { return x.Rows.Len() }
-
-func (x *tableCollection[K, R]) Scan(visit func(Row) bool) {
-	x.Rows.Scan(func(_ K, r R) bool { return visit(r) })
-}
-
-// indexCollection adapts an Index to Derived.
-type indexCollection[T any] Index[T]
-
-// DerivedIndex sets the order of an index, and returns the Named entry for it. Its collection implements Derived.
-func DerivedIndex[T any](name string, x *Index[T], less func(a, b T) bool) Named {
-	x.Less = less
-	return Named{name, (*indexCollection[T])(x)}
-}
-
-func (x *indexCollection[T]) Clear() {
-	x.Keys = btree.NewBTreeGOptions(x.Less, btree.Options{NoLocks: true, Degree: degree})
-}
-
-func (x *indexCollection[T]) Detach() { x.Keys = x.Keys.(*btree.BTreeG[T]).Copy() }
-
-func (x *indexCollection[T]) Equal(other Derived) bool {
-	return sameEntries(x.Keys.Items(), other.(*indexCollection[T]).Keys.Items())
-}
-
-func (x *indexCollection[T]) Entries() any { return x.Keys.Items() }
-
-// mapCollection adapts an Ordered map to Derived.
-type mapCollection[K cmp.Ordered, V any] struct{ target *Ordered[K, V] }
-
-// DerivedMap returns the Named entry for a map of derived data. Its collection implements Derived.
-func DerivedMap[K cmp.Ordered, V any](name string, target *Ordered[K, V]) Named {
-	return Named{name, mapCollection[K, V]{target}}
-}
-
-func (x mapCollection[K, V]) Clear() { *x.target = NewOrdered[K, V]() }
-
-func (x mapCollection[K, V]) Detach() { *x.target = copyOrdered(*x.target) }
-
-func (x mapCollection[K, V]) Equal(other Derived) bool {
-	a, b := *x.target, *other.(mapCollection[K, V]).target
-	return slices.Equal(a.Keys(), b.Keys()) && sameEntries(a.Values(), b.Values())
-}
-
-func (x mapCollection[K, V]) Entries() any { return []any{(*x.target).Keys(), (*x.target).Values()} }
-
-// totalCollection adapts a plain value to Derived.
-type totalCollection[T comparable] struct{ target *T }
-
-// DerivedValue returns the Named entry for derived data that is a plain value, such as a count.
-func DerivedValue[T comparable](name string, target *T) Named {
-	return Named{name, totalCollection[T]{target}}
-}
-
-func (x totalCollection[T]) Clear() { *x.target = *new(T) }
-
-func (x totalCollection[T]) Detach() {}
-
-func (x totalCollection[T]) Equal(other Derived) bool {
-	return *x.target == *other.(totalCollection[T]).target
-}
-
-func (x totalCollection[T]) Entries() any { return *x.target }
-
 // Row is an entry of a primary table. A stored row is immutable, so a change replaces it.
 type Row interface {
-	// Message returns the row's protobuf message and its field number in Record.
-	Message(e *Encoder) (RecordKind, Message)
+	// Message returns the row's protobuf message.
+	Message(e *Encoder) Message
 	// RowHash returns the row's hash, as SetRowHash has stored it.
 	RowHash() Lanes
 	// SetRowHash stores the row's hash. Embed Hashed to get both methods.
@@ -241,63 +72,8 @@ func shallowCopy(m protoreflect.Message) protoreflect.Message {
 }
 
 // RecordKind says which type of row a record of a snapshot holds. It is a field number of fsmpb.Record.
+// Snapshots and digests contain the numbers, so they never change.
 type RecordKind = protowire.Number
-
-// The kinds of record. Snapshots and digests contain the numbers, so they never change.
-const (
-	KindMeta     RecordKind = 1
-	KindContract RecordKind = 2
-	KindInstance RecordKind = 3
-	KindWrite    RecordKind = 4 // an entry of the audit trail
-	KindCounters RecordKind = 5
-
-	KindAccount        RecordKind = 20
-	KindStage          RecordKind = 21
-	KindLicenseRequest RecordKind = 22
-	KindContact        RecordKind = 23
-	KindEpisode        RecordKind = 24
-	KindNotice         RecordKind = 25
-
-	KindPool       RecordKind = 40
-	KindLease      RecordKind = 41
-	KindProject    RecordKind = 42 // a seat that several leases share
-	KindTicket     RecordKind = 43
-	KindUsage      RecordKind = 44
-	KindPace       RecordKind = 45
-	KindMeter      RecordKind = 46
-	KindEnding     RecordKind = 47 // the reason why a lease has ended
-	KindSighting   RecordKind = 48
-	KindFormerPool RecordKind = 49
-	KindBlock      RecordKind = 50
-	KindRename     RecordKind = 51
-
-	KindCancellation RecordKind = 55 // a ticket that has left the queue on request
-	KindDemand       RecordKind = 56 // the recent selections of a resource pool
-
-	KindToken   RecordKind = 60
-	KindSignOut RecordKind = 67
-
-	KindDelivery        RecordKind = 70
-	KindWebhook         RecordKind = 71
-	KindSentNotice      RecordKind = 72
-	KindDenial          RecordKind = 74
-	KindShortage        RecordKind = 75
-	KindRestorationPart RecordKind = 80
-
-	KindSiteQuota    RecordKind = 100
-	KindRevokedToken RecordKind = 101
-	KindBackup       RecordKind = 102
-	KindForgotten    RecordKind = 103 // a person whose name was erased
-
-	KindApplied RecordKind = 110 // an object that was set from files
-
-	KindGroup RecordKind = 160
-
-	KindVendor          RecordKind = 180
-	KindShelvedContract RecordKind = 181 // a contract of a removed vendor
-
-	KindCustomer RecordKind = 190
-)
 
 // An object's revision works like an HTTP ETag: a command that replaces the object can name the revision that it
 // expects, and is refused if the object has changed since (rule E4). A pool stores its revision. For all other

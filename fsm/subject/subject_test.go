@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/trail"
@@ -12,10 +12,10 @@ import (
 
 // rowOf returns the audit row of a command and its outcome.
 func rowOf(body *fsmpb.Body, o *fsmpb.Outcome) *trail.Write {
-	tables := new(trail.Tables)
-	tables.Init(tables.Each)
+	tables := fsm.New()
 	encoded := store.AppendSized(nil, body, body.SizeVT())
-	tables.TrailState(new(base.Current)).RecordWrite(trail.RequestKey("admin", "1"), "admin", encoded, o, false)
+	s := trail.NewState(tables.TrailTables(), &tables.Current)
+	s.RecordWrite(trail.RequestKey("admin", "1"), "admin", encoded, o, false)
 	return tables.WritesAfter(0, 1)[0]
 }
 

@@ -8,7 +8,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
@@ -64,19 +63,19 @@ func (s *State) rememberRevoked(token *Token) {
 
 // SetRevokedToken stores a revoked token and updates the indexes.
 func (s *State) SetRevokedToken(x *Token) {
-	s.RevokedTokenTable.Set(&s.Checksum, x.ID, x)
+	s.SetRow(&s.RevokedTokenTable, x.ID, x)
 	if x.Scope.Customer != "" {
-		s.revokedOf.Keys.Set(store.OwnedID{Owner: x.Scope.Customer, ID: x.ID})
-		s.revokedByHash.Keys.Set(store.OwnedID{Owner: string(x.Hash[:]), ID: x.ID})
+		s.UpdateIndex(&s.revokedOf, store.Add, store.OwnedID{Owner: x.Scope.Customer, ID: x.ID})
+		s.UpdateIndex(&s.revokedByHash, store.Add, store.OwnedID{Owner: string(x.Hash[:]), ID: x.ID})
 	}
 }
 
 // ForgetRevokedToken deletes a revoked token, which must exist.
 func (s *State) ForgetRevokedToken(id uint64) {
 	x, _ := s.RevokedTokenTable.Get(id)
-	s.RevokedTokenTable.Delete(&s.Checksum, id)
-	s.revokedOf.Keys.Delete(store.OwnedID{Owner: x.Scope.Customer, ID: id})
-	s.revokedByHash.Keys.Delete(store.OwnedID{Owner: string(x.Hash[:]), ID: id})
+	s.DeleteRow(&s.RevokedTokenTable, id)
+	s.UpdateIndex(&s.revokedOf, store.Remove, store.OwnedID{Owner: x.Scope.Customer, ID: id})
+	s.UpdateIndex(&s.revokedByHash, store.Remove, store.OwnedID{Owner: string(x.Hash[:]), ID: id})
 }
 
 // RevokedTokens returns up to limit revoked tokens in id order, starting after the given id. If the tables are a view
@@ -121,62 +120,7 @@ func (t *Tables) TokensCreatedBy(maker *Token) (created []*Token) {
 	return created
 }
 
-// Tables holds API tokens, on top of the tables of package contracts. Its methods answer queries.
-type Tables struct {
-	contracts.Tables
-
-	TokenTable        store.Table[uint64, *Token]
-	RevokedTokenTable store.Table[uint64, *Token]
-	// SignOutTable holds the sessions of the console that were signed out, by SignOutKey.
-	SignOutTable store.Table[string, *SignOut]
-
-	// The remaining fields are derived from the tables above.
-
-	// signOutsDue holds the keys of SignOutTable in the order in which the sessions expire.
-	signOutsDue store.Index[base.Deadline]
-	// tokensOf and revokedOf list each customer's rows in TokenTable and in RevokedTokenTable.
-	tokensOf, revokedOf store.Index[store.OwnedID]
-	// clusterTokens lists the rows in TokenTable that have no customer, under the owner "".
-	clusterTokens store.Index[store.OwnedID]
-	// ListedPools finds, by a pool's name, the tokens whose scope lists that pool. It omits the tokens of customers.
-	ListedPools store.Index[store.OwnedID]
-	// operators holds the ids of the operator tokens that never expire.
-	operators store.Ordered[uint64, struct{}]
-	// PersonTokens maps a person's sign-in name, in lower case, to the id of the token that holds their role.
-	PersonTokens store.Ordered[string, uint64]
-	// keysByHash maps a Hash to the id for the tokens whose text lacks it: those with an Origin, and renumbered ones.
-	keysByHash store.Ordered[string, uint64]
-	// revokedByHash lists the customers' rows in RevokedTokenTable by their Hash.
-	revokedByHash store.Index[store.OwnedID]
+func (s *State) loadRevokedToken(r *fsmpb.TokenRecord) error {
+	s.SetRevokedToken(TokenFromProto(r))
+	return nil
 }
-
-// Each visits all tables and indexes, beginning with the embedded ones.
-func (t *Tables) Each(visit func(store.Named)) {
-	t.Tables.Each(visit)
-	visit(store.PrimaryTable("tokenTable", &t.TokenTable))
-	visit(store.PrimaryTable("revokedTokenTable", &t.RevokedTokenTable))
-	visit(store.PrimaryTable("signOutTable", &t.SignOutTable))
-	visit(store.DerivedIndex("signOutsDue", &t.signOutsDue, base.Deadline.Less))
-	visit(store.DerivedIndex("tokensOf", &t.tokensOf, store.OwnedID.Less))
-	visit(store.DerivedIndex("revokedOf", &t.revokedOf, store.OwnedID.Less))
-	visit(store.DerivedIndex("clusterTokens", &t.clusterTokens, store.OwnedID.Less))
-	visit(store.DerivedIndex("listedPools", &t.ListedPools, store.OwnedID.Less))
-	visit(store.DerivedMap("operators", &t.operators))
-	visit(store.DerivedMap("personTokens", &t.PersonTokens))
-	visit(store.DerivedMap("keysByHash", &t.keysByHash))
-	visit(store.DerivedIndex("revokedByHash", &t.revokedByHash, store.OwnedID.Less))
-}
-
-// State applies commands to the tables. It is not safe for concurrent use.
-type State struct {
-	*Tables
-	*base.Current // the command that is being applied
-}
-
-// TokenState returns the State through which the current command changes t.
-func (t *Tables) TokenState(current *base.Current) *State { return &State{t, current} }
-
-func (s *State) contracts() *contracts.State { return s.ContractState(s.Current) }
-
-// TokenTables returns the part of larger tables that this package has.
-func (t *Tables) TokenTables() *Tables { return t }

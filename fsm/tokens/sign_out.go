@@ -33,9 +33,7 @@ type SignOut struct {
 }
 
 // Message implements store.Row.
-func (x *SignOut) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindSignOut, x.SignOutRecord
-}
+func (x *SignOut) Message(*store.Encoder) store.Message { return x.SignOutRecord }
 
 // SignOutKey returns a session's key in SignOutTable. customer is "" unless a hosted customer has signed in.
 func SignOutKey(customer, session string) string {
@@ -83,14 +81,14 @@ func (s *State) SignOut(o *fsmpb.Outcome, cmd *fsmpb.SignOut) {
 // SetSignOut stores a sign-out.
 func (s *State) SetSignOut(r *fsmpb.SignOutRecord) {
 	s.deleteSignOut(r.Key)
-	s.SignOutTable.Set(&s.Checksum, r.Key, &SignOut{SignOutRecord: r})
-	store.UpdateIndex(&s.signOutsDue, store.Add, base.Deadline{Ms: r.EndsMs, Name: r.Key})
+	s.SetRow(&s.SignOutTable, r.Key, &SignOut{SignOutRecord: r})
+	s.UpdateIndex(&s.signOutsDue, store.Add, base.Deadline{Ms: r.EndsMs, Name: r.Key})
 }
 
 func (s *State) deleteSignOut(key string) {
 	if old, ok := s.SignOutTable.Get(key); ok {
-		s.SignOutTable.Delete(&s.Checksum, key)
-		store.UpdateIndex(&s.signOutsDue, store.Remove, base.Deadline{Ms: old.EndsMs, Name: key})
+		s.DeleteRow(&s.SignOutTable, key)
+		s.UpdateIndex(&s.signOutsDue, store.Remove, base.Deadline{Ms: old.EndsMs, Name: key})
 	}
 }
 

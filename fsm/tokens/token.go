@@ -68,13 +68,8 @@ type Token struct {
 	store.Hashed
 }
 
-// Message implements store.Row. Revoked tokens have their own kind of record.
-func (t *Token) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	if t.RevokedMs != 0 {
-		return store.KindRevokedToken, t.Proto()
-	}
-	return store.KindToken, t.Proto()
-}
+// Message implements store.Row.
+func (t *Token) Message(*store.Encoder) store.Message { return t.Proto() }
 
 // Proto converts the token for a snapshot. The record includes the hash, so use TokenResult for an outcome.
 func (t *Token) Proto() *fsmpb.TokenRecord {
@@ -206,14 +201,14 @@ func TokenResult(x *Token) *fsmpb.Outcome_Token {
 
 // SetToken stores a new or changed token, and updates the indexes.
 func (s *State) SetToken(x *Token) {
-	old := s.TokenTable.Set(&s.Checksum, x.ID, x)
+	old := s.SetRow(&s.TokenTable, x.ID, x)
 	s.indexToken(store.Remove, old)
 	s.indexToken(store.Add, x)
 }
 
 func (s *State) removeToken(id uint64) {
 	s.indexToken(store.Remove, s.Token(id))
-	s.TokenTable.Delete(&s.Checksum, id)
+	s.DeleteRow(&s.TokenTable, id)
 }
 
 // TokensOpenTo returns a customer's tokens, and then those that are not limited to any customer.
@@ -223,24 +218,24 @@ func (t *Tables) TokensOpenTo(customer string) []*Token {
 }
 
 // indexToken adds a token, which may be nil, to the indexes or removes it.
-func (t *Tables) indexToken(d store.Direction, token *Token) {
+func (s *State) indexToken(d store.Direction, token *Token) {
 	if token == nil {
 		return
 	}
 	if token.Scope.Customer != "" {
-		store.UpdateIndex(&t.tokensOf, d, store.OwnedID{Owner: token.Scope.Customer, ID: token.ID})
-		t.CountCustomerRef(d, token.Scope)
+		s.UpdateIndex(&s.tokensOf, d, store.OwnedID{Owner: token.Scope.Customer, ID: token.ID})
+		s.contracts().CountCustomerRef(d, token.Scope)
 	} else {
-		store.UpdateIndex(&t.clusterTokens, d, store.OwnedID{ID: token.ID})
+		s.UpdateIndex(&s.clusterTokens, d, store.OwnedID{ID: token.ID})
 		for _, pool := range token.Scope.Pools {
-			store.UpdateIndex(&t.ListedPools, d, store.OwnedID{Owner: pool, ID: token.ID})
+			s.UpdateIndex(&s.ListedPools, d, store.OwnedID{Owner: pool, ID: token.ID})
 		}
 	}
-	store.SetOrDelete(d == store.Add && token.isPermanentOperator(), t.operators, token.ID, struct{}{})
+	s.SetOrDelete(d == store.Add && token.isPermanentOperator(), &s.operators, token.ID, struct{}{})
 	if token.Origin != nil || token.isRenumbered() {
-		store.SetOrDelete(d == store.Add, t.keysByHash, string(token.Hash[:]), token.ID)
+		s.SetOrDelete(d == store.Add, &s.keysByHash, string(token.Hash[:]), token.ID)
 	}
-	store.SetOrDelete(d == store.Add && token.Person != "", t.PersonTokens, plain.Lower(token.Person), token.ID)
+	s.SetOrDelete(d == store.Add && token.Person != "", &s.PersonTokens, plain.Lower(token.Person), token.ID)
 }
 
 // NeedsUseNoted reports whether to record a use of a token at wall time nowMs: once every TokenUseIntervalMs, and at
@@ -276,8 +271,8 @@ func (s *State) NoteTokenUses(o *fsmpb.Outcome, cmd *fsmpb.NoteTokenUses) {
 	}
 }
 
-// LoadToken validates and stores an unrevoked token from a snapshot.
-func (s *State) LoadToken(r *fsmpb.TokenRecord) error {
+// loadToken validates and stores an unrevoked token from a snapshot.
+func (s *State) loadToken(r *fsmpb.TokenRecord) error {
 	token := TokenFromProto(r)
 	if token.ID == 0 || token.ID > s.Counters.LastToken || len(r.Hash) != sha256.Size {
 		return store.Damaged(fmt.Errorf("token %d was never issued, or has a hash of %d bytes", token.ID, len(r.Hash)))

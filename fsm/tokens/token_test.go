@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"testing"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
@@ -14,11 +15,10 @@ import (
 
 // stateWith returns a state with the given tokens, and numbers them from 1.
 func stateWith(list ...*tokens.Token) *tokens.State {
-	tables := new(tokens.Tables)
-	tables.Init(tables.Each)
+	tables := fsm.New()
 	tables.Meta.Rules = rules.Newest
 	tables.Now.WallMs = base.DayMs
-	s := tables.TokenState(new(base.Current))
+	s := tokens.NewState(tables.TokenTables(), &tables.Current)
 	for _, x := range list {
 		s.Counters.LastToken++
 		x.ID = s.Counters.LastToken

@@ -474,9 +474,7 @@ type Forgotten struct {
 }
 
 // Message implements store.Row.
-func (x *Forgotten) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindForgotten, x.ForgottenRecord
-}
+func (x *Forgotten) Message(*store.Encoder) store.Message { return x.ForgottenRecord }
 
 // Each forgotten name makes all nodes search their history, and its marks take up space. So the requests of a
 // customer's own administrators have a quota (rules M6, R4).

@@ -46,7 +46,7 @@ func (s *State) RecordWrite(key, actor string, body []byte, o *fsmpb.Outcome, re
 	text := append(make([]byte, 0, len(body)+outcomeSize), body...)
 	w.BodyAndOutcome = store.AppendSized(text, o, outcomeSize)
 	w.bodyLen = uint32(len(body)) //nolint:gosec // G115: it is at most MaxKeptBody
-	w.Chain = chainOverHash(s.Counters.ChainHead, sha256.Sum256(w.encodeForChain(s.Checksum.Encoder())))
+	w.Chain = chainOverHash(s.Counters.ChainHead, sha256.Sum256(w.encodeForChain(s.Encoder())))
 	s.Counters.ChainHead = w.Chain
 	s.AddWrite(w)
 }
@@ -73,11 +73,10 @@ func (s *State) holdsSecretURL(kind protowire.Number, body []byte) bool {
 
 // AddWrite stores a row whose Chain is already set. The state's checksum uses Chain as the row's hash.
 func (s *State) AddWrite(w *Write) {
-	s.WriteTable.Rows.Set(w.Seq, w)
-	s.Checksum.AddHashed(w)
+	s.SetHashedRow(&s.WriteTable, w.Seq, w)
 	s.WriteBytes += w.MemoryBytes()
 	if w.CanAnswerRetry() {
-		s.RequestIndex.Set(w.Key, w.Seq)
+		s.SetEntry(&s.RequestIndex, w.Key, w.Seq)
 	}
 }
 
@@ -101,14 +100,14 @@ func (s *State) DropOldWrites() {
 
 // DropWrite removes w, which must be the oldest row, from the state.
 func (s *State) DropWrite(w *Write) {
-	s.WriteTable.Delete(&s.Checksum, w.Seq)
+	s.DeleteRow(&s.WriteTable, w.Seq)
 	s.WriteBytes -= w.MemoryBytes()
 	s.Counters.ChainBase = w.Chain
 	if !w.CanAnswerRetry() {
 		return
 	}
 	if seq, ok := s.RequestIndex.Get(w.Key); ok && seq == w.Seq {
-		s.RequestIndex.Delete(w.Key)
+		s.DeleteEntry(&s.RequestIndex, w.Key)
 	}
 }
 
@@ -216,7 +215,7 @@ func (t *Tables) RequestCount() int { return t.RequestIndex.Len() }
 
 // Tables holds the audit trail, on top of the tables of package base. Its methods answer queries.
 type Tables struct {
-	base.Tables
+	*base.Tables
 
 	// WriteTable holds the most recent audit rows, keyed by their number.
 	WriteTable store.Table[uint64, *Write]
@@ -234,14 +233,13 @@ type Tables struct {
 	WriteBytes uint64
 }
 
-// Each visits all tables and indexes, beginning with those of the embedded Tables.
-func (t *Tables) Each(visit func(store.Named)) {
-	t.Tables.Each(visit)
-	visit(store.PrimaryTable("writeTable", &t.WriteTable))
-	visit(store.PrimaryTable("backupTable", &t.BackupTable))
-	visit(store.PrimaryTable("forgottenTable", &t.ForgottenTable))
-	visit(store.DerivedMap("requestIndex", &t.RequestIndex))
-	visit(store.DerivedValue("writeBytes", &t.WriteBytes))
+// Declare lists the tables and indexes of this package.
+func (s *State) Declare(v store.Visitor) {
+	v.Table("writeTable", 4, &s.WriteTable, s.loadWrite)
+	v.Table("backupTable", 102, &s.BackupTable, s.loadBackup)
+	v.Table("forgottenTable", 103, &s.ForgottenTable, s.loadForgotten)
+	v.Map("requestIndex", &s.RequestIndex)
+	v.Value("writeBytes", &s.WriteBytes)
 }
 
 // State applies commands to the tables. It is not safe for concurrent use.
@@ -250,10 +248,13 @@ type State struct {
 	*base.Current
 }
 
-// TrailState returns the State that changes t during the current command.
-func (t *Tables) TrailState(current *base.Current) *State { return &State{t, current} }
+// NewState returns the State through which the current command changes t.
+func NewState(t *Tables, current *base.Current) *State { return &State{t, current} }
 
-func (s *State) base() *base.State { return s.BaseState(s.Current) }
+// TrailTables returns the part of larger tables that this package has.
+func (t *Tables) TrailTables() *Tables { return t }
+
+func (s *State) base() *base.State { return base.NewState(s.BaseTables(), s.Current) }
 
 // The kinds of read that leave a row in the audit trail (rule R2).
 const (
@@ -278,9 +279,7 @@ type TakenBackup struct {
 }
 
 // Message implements store.Row.
-func (x *TakenBackup) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindBackup, x.BackupRecord
-}
+func (x *TakenBackup) Message(*store.Encoder) store.Message { return x.BackupRecord }
 
 // NoteAccess validates a command that records a read of sensitive data in its audit row (rule R2). cmd.What is one of
 // the kinds above, and cmd.Of names the object that was read.
@@ -295,10 +294,10 @@ func (s *State) NoteAccess(o *fsmpb.Outcome, cmd *fsmpb.NoteAccess) {
 	// Backups have a table of their own, because a backup can outlive its audit row.
 	if s.BackupTable.Len() >= MaxBackups {
 		oldest, _, _ := s.BackupTable.Rows.Min()
-		s.BackupTable.Delete(&s.Checksum, oldest)
+		s.DeleteRow(&s.BackupTable, oldest)
 	}
 	record := &fsmpb.BackupRecord{Row: s.Counters.LastAuditRow + 1, WallMs: s.Now.WallMs, Actor: s.Actor, Node: cmd.Of}
-	s.BackupTable.Set(&s.Checksum, record.Row, &TakenBackup{BackupRecord: record})
+	s.SetRow(&s.BackupTable, record.Row, &TakenBackup{BackupRecord: record})
 }
 
 // BackupsBefore returns the backups that were taken before an audit row, oldest first. The caller must not change them.
@@ -387,4 +386,14 @@ func kindsNamed(names ...protoreflect.Name) func() []protowire.Number {
 		}
 		return kinds
 	})
+}
+
+func (s *State) loadBackup(r *fsmpb.BackupRecord) error {
+	s.SetRow(&s.BackupTable, r.Row, &TakenBackup{BackupRecord: r})
+	return nil
+}
+
+func (s *State) loadForgotten(r *fsmpb.ForgottenRecord) error {
+	s.SetRow(&s.ForgottenTable, r.Row, &Forgotten{ForgottenRecord: r})
+	return nil
 }

@@ -12,9 +12,11 @@ import (
 )
 
 func newState() *State {
-	tables := new(Tables)
-	tables.Init(tables.Each)
-	return tables.TrailState(new(base.Current))
+	t := &Tables{Tables: new(base.Tables)}
+	s := NewState(t, &base.Current{Writer: store.NewWriter(&t.Checksum)})
+	s.Declare(store.Named.Clear)
+	base.NewState(t.Tables, s.Current).Init()
+	return s
 }
 
 func createAccount(name string) *fsmpb.Command {

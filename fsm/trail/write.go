@@ -162,10 +162,10 @@ func WriteFromProto(p *fsmpb.WriteRecord) (*Write, error) {
 }
 
 // Message implements store.Row. The result is valid until e encodes the next row.
-func (w *Write) Message(e *store.Encoder) (store.RecordKind, store.Message) {
+func (w *Write) Message(e *store.Encoder) store.Message {
 	m := w.fillRecord(&e.WriteRecord)
 	m.Chain = w.Chain[:]
-	return store.KindWrite, m
+	return m
 }
 
 // RowHash implements store.Row. The chain value covers the row, so it also serves as the row's hash.
@@ -180,7 +180,7 @@ type RowEncoder struct{ store.Encoder }
 
 // Encode returns the encoding of w.Proto(). The result is valid until the next call.
 func (e *RowEncoder) Encode(w *Write) []byte {
-	_, m := w.Message(&e.Encoder)
+	m := w.Message(&e.Encoder)
 	return e.Marshal(m)
 }
 
@@ -226,8 +226,8 @@ func (w *Write) encodeForChain(e *store.Encoder) []byte {
 	return e.Marshal(w.fillRecord(&e.WriteRecord))
 }
 
-// LoadWrite loads an audit row from a snapshot and verifies its chain value. Rows must arrive in order.
-func (s *State) LoadWrite(p *fsmpb.WriteRecord) error {
+// loadWrite loads an audit row from a snapshot and verifies its chain value. Rows must arrive in order.
+func (s *State) loadWrite(p *fsmpb.WriteRecord) error {
 	w, err := WriteFromProto(p)
 	if err != nil {
 		return store.Damaged(err)
@@ -239,7 +239,7 @@ func (s *State) LoadWrite(p *fsmpb.WriteRecord) error {
 			return store.Damaged(fmt.Errorf("audit entry %d follows entry %d", w.Seq, last.Seq))
 		}
 	}
-	if chainOverHash(previous, w.originalHash(s.Checksum.Encoder())) != w.Chain {
+	if chainOverHash(previous, w.originalHash(s.Encoder())) != w.Chain {
 		return store.Damaged(fmt.Errorf("audit entry %d does not match the hash chain", w.Seq))
 	}
 	s.AddWrite(w)

@@ -32,9 +32,7 @@ type Denial struct {
 }
 
 // Message implements store.Row.
-func (d *Denial) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindDenial, d.DenialRecord
-}
+func (d *Denial) Message(*store.Encoder) store.Message { return d.DenialRecord }
 
 // Person returns the name under which the denial is listed: without the pool's login domain (rule W1).
 func (d *Denial) Person() string {
@@ -70,11 +68,11 @@ func (a denialAge) less(b denialAge) bool {
 	return cmp.Or(cmp.Compare(a.customer, b.customer), cmp.Compare(a.ms, b.ms), cmp.Compare(a.key, b.key)) < 0
 }
 
-func (t *Tables) indexDenial(direction store.Direction, d *Denial) {
+func (s *State) indexDenial(direction store.Direction, d *Denial) {
 	key := d.key()
-	store.UpdateIndex(&t.denialAge, direction, denialAge{"", d.LastMs, key})
+	s.UpdateIndex(&s.denialAge, direction, denialAge{"", d.LastMs, key})
 	if d.Customer != "" {
-		store.UpdateIndex(&t.denialAge, direction, denialAge{d.Customer, d.LastMs, key})
+		s.UpdateIndex(&s.denialAge, direction, denialAge{d.Customer, d.LastMs, key})
 	}
 }
 
@@ -85,13 +83,13 @@ func (s *State) SetDenial(r *fsmpb.DenialRecord) {
 	if old, ok := s.DenialTable.Get(key); ok {
 		s.indexDenial(store.Remove, old)
 	}
-	s.DenialTable.Set(&s.Checksum, key, d)
+	s.SetRow(&s.DenialTable, key, d)
 	s.indexDenial(store.Add, d)
 }
 
 func (s *State) dropDenial(key string) {
 	d, _ := s.DenialTable.Get(key)
-	s.DenialTable.Delete(&s.Checksum, key)
+	s.DeleteRow(&s.DenialTable, key)
 	s.indexDenial(store.Remove, d)
 }
 
@@ -182,7 +180,7 @@ func (s *State) KeepDenialsOf(present *Tables) {
 	for _, d := range present.DenialTable.Rows.Values() {
 		s.SetDenial(d.DenialRecord)
 	}
-	store.DeleteRows(&s.Checksum, s.ShortageTable, func(*ProductShortage) bool { return true })
+	s.DeleteRows(&s.ShortageTable, func(*ProductShortage) bool { return true })
 	for _, shortage := range present.ShortageTable.Rows.Values() {
 		s.SetShortage(shortage.ShortageRecord)
 	}
@@ -258,9 +256,7 @@ type ProductShortage struct {
 }
 
 // Message implements store.Row.
-func (x *ProductShortage) Message(*store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindShortage, x.ShortageRecord
-}
+func (x *ProductShortage) Message(*store.Encoder) store.Message { return x.ShortageRecord }
 
 // DueMs returns the wall time at which the shortage needs a notification, or is over.
 func (x *ProductShortage) DueMs() int64 {
@@ -281,7 +277,7 @@ func (x *ProductShortage) IsOver(nowMs int64) bool { return nowMs-x.LastMs >= sh
 
 // SetShortage stores a shortage.
 func (s *State) SetShortage(r *fsmpb.ShortageRecord) {
-	s.ShortageTable.Set(&s.Checksum, store.NameKey(r.Pool, r.Product), &ProductShortage{ShortageRecord: r})
+	s.SetRow(&s.ShortageTable, store.NameKey(r.Pool, r.Product), &ProductShortage{ShortageRecord: r})
 }
 
 // countInShortage counts a denied person for the next notification, and sets denial.EpisodeMs to count them only once.
@@ -323,15 +319,15 @@ func (s *State) ReportShortages(pool string) {
 	for _, shortage := range slices.Collect(store.RowsWithPrefix(s.ShortageTable, store.NameKey(pool, ""))) {
 		if exists && shortage.IsDue(s.Now.WallMs) {
 			n := &notices.Notice{
-				Kind: notices.SeatsDenied, Contract: p.Contract, Address: s.ContractContact(p.Contract),
+				Kind: notices.SeatsDenied, Contract: p.Contract, Address: s.notices.ContractContact(p.Contract),
 				Pool: p.Name, Product: shortage.Product, Code: shortage.Code,
 				People: shortage.People, SinceMs: shortage.SinceMs,
 			}
 			if customer := s.CustomerOf(p.Contract); s.IsHosted(customer) {
 				n.Customer = customer
 			}
-			if !s.IsNoticeIrrelevant(n) {
-				s.NoticeState(s.Current).AddNotice(n)
+			if !s.notices.IsNoticeIrrelevant(n) {
+				notices.NewState(s.notices, s.Current).AddNotice(n)
 			}
 			next := store.Clone(shortage.ShortageRecord)
 			next.People = 0
@@ -341,7 +337,7 @@ func (s *State) ReportShortages(pool string) {
 			s.SetShortage(next)
 		}
 		if !exists || shortage.IsOver(s.Now.WallMs) {
-			s.ShortageTable.Delete(&s.Checksum, store.NameKey(pool, shortage.Product))
+			s.DeleteRow(&s.ShortageTable, store.NameKey(pool, shortage.Product))
 		}
 	}
 }

@@ -30,9 +30,7 @@ type Usage struct {
 }
 
 // Message returns the row's record for snapshots and checksums. It uses the encoder's memory.
-func (u *Usage) Message(e *store.Encoder) (store.RecordKind, store.Message) {
-	return store.KindUsage, u.Record(&e.UsageRecord)
-}
+func (u *Usage) Message(e *store.Encoder) store.Message { return u.Record(&e.UsageRecord) }
 
 // Record writes the row into a protobuf record, and returns that record.
 func (u *Usage) Record(into *fsmpb.UsageRecord) *fsmpb.UsageRecord {
@@ -86,7 +84,7 @@ func (s *State) UpdateHourlyUsage(p *pools.Pool, product string, before uint64) 
 	row, exists := s.UsageTable.Get(key)
 	if exists && counts.InUse() <= row.HighWater {
 		// Cache the mark only once it has stopped rising. A mark that has just risen is likely to rise again.
-		s.CacheHighWater(p, product, row.Hour, row.HighWater)
+		s.pools().CacheHighWater(p, product, row.Hour, row.HighWater)
 		return
 	}
 	if !exists {
@@ -94,7 +92,7 @@ func (s *State) UpdateHourlyUsage(p *pools.Pool, product string, before uint64) 
 	}
 	row = store.Edit(row)
 	row.HighWater = max(row.HighWater, counts.InUse())
-	s.UsageTable.Set(&s.Checksum, key, row)
+	s.SetRow(&s.UsageTable, key, row)
 }
 
 // newUsage makes room for this hour's row, and indexes it. The caller stores it in UsageTable.
@@ -120,15 +118,15 @@ func (s *State) newUsage(p *pools.Pool, product string, used uint64) *Usage {
 }
 
 // IndexUsage adds a usage row to the indexes, or removes it.
-func (t *Tables) IndexUsage(d store.Direction, row *Usage) {
-	store.UpdateIndex(&t.usageAge, d, usageAge{row.Hour, row.Key()})
-	store.UpdateCount(t.usageRows, d, row.Pool, 1)
+func (s *State) IndexUsage(d store.Direction, row *Usage) {
+	s.UpdateIndex(&s.usageAge, d, usageAge{row.Hour, row.Key()})
+	s.UpdateCount(&s.usageRows, d, row.Pool, 1)
 }
 
 // DeleteUsage deletes usage rows from the table and its indexes.
 func (s *State) DeleteUsage(rows ...*Usage) {
 	for _, row := range rows {
-		s.UsageTable.Delete(&s.Checksum, row.Key())
+		s.DeleteRow(&s.UsageTable, row.Key())
 		s.IndexUsage(store.Remove, row)
 	}
 }
@@ -144,7 +142,7 @@ func (s *State) countDenial(p *pools.Pool, product, code string) {
 	}
 	row = store.Edit(row)
 	row.Denials = row.Denials.Raised(code, 1)
-	s.UsageTable.Set(&s.Checksum, key, row)
+	s.SetRow(&s.UsageTable, key, row)
 }
 
 // Usage returns up to limit rows of a pool's product, or of the whole pool for "", for the hours in [from, to).
@@ -189,7 +187,7 @@ func (t *Tables) usageIsFull() bool {
 func (s *State) evictUsageRow(row *Usage) {
 	s.DeleteUsage(row)
 	if p, ok := s.PoolTable.Get(row.Pool); ok && row.Hour == s.CurrentHour() {
-		s.CacheHighWater(p, row.Product, 0, 0) // hour 0 is never the current one, so this clears the cache
+		s.pools().CacheHighWater(p, row.Product, 0, 0) // hour 0 is never the current one, so this clears the cache
 	}
 }
 
@@ -215,7 +213,7 @@ func (s *State) evictCustomerUsage(customer string) {
 	s.evictUsageRow(oldest)
 	s.DeleteUsage(s.evictionMarker(largestPool)...)
 	marker := &Usage{Product: largestPool, Hour: oldest.Hour}
-	s.UsageTable.Set(&s.Checksum, marker.Key(), marker)
+	s.SetRow(&s.UsageTable, marker.Key(), marker)
 	s.IndexUsage(store.Add, marker)
 }
 
@@ -239,4 +237,11 @@ func (t *Tables) UsageFrom(pool string) int64 {
 		from = max(from, marker.Hour+1)
 	}
 	return from
+}
+
+func (s *State) loadUsage(r *fsmpb.UsageRecord) error {
+	row := UsageFromProto(r)
+	s.SetRow(&s.UsageTable, row.Key(), row)
+	s.IndexUsage(store.Add, row)
+	return nil
 }

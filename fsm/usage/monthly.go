@@ -49,14 +49,14 @@ type Meter struct {
 }
 
 // Message returns the row's record for snapshots and checksums. It uses the encoder's memory.
-func (m *Meter) Message(e *store.Encoder) (store.RecordKind, store.Message) {
+func (m *Meter) Message(e *store.Encoder) store.Message {
 	e.MeterRecord = fsmpb.MeterRecord{
 		Contract: m.Contract, Product: m.Product, Area: m.Area, Month: m.Month,
 		Peak: m.Peak, Open: m.Open, Overdraft: m.Overdraft, SeatMs: m.SeatMs, CountedMs: m.CountedMs,
 		EarlyReturns: m.EarlyReturns, ReturnedSeconds: m.ReturnedSeconds, FreedDark: m.FreedSiteDown,
 		ExcessRevoked: m.FreeReturns, LastReturn: m.LastReturn, Billable: m.billable,
 	}
-	return store.KindMeter, &e.MeterRecord
+	return &e.MeterRecord
 }
 
 // MeterFromProto returns the row that a record describes.
@@ -155,7 +155,7 @@ func grantedLines(c *contracts.Contract) (lines []*Meter) {
 // MeteredUse returns a line's present use.
 func (t *Tables) MeteredUse(line *Meter) uint64 {
 	if line.Area {
-		return t.ActiveAccounts(line.Contract).Get(line.Product)
+		return t.accounts.ActiveAccounts(line.Contract).Get(line.Product)
 	}
 	if product, ok := line.UnitsOf(); ok {
 		return t.UseOfLine(line.Contract, product).UnitsInUse
@@ -170,7 +170,7 @@ func (s *State) MergeMeters(replaced *Tables, backupMs int64) {
 		// An earlier step of the restore has applied May's contract revisions to s, which may have added rows for April
 		// and May. Those rows wrongly assume that the use of 10 March went on.
 		backupMonth := base.MonthOf(time.UnixMilli(backupMs))
-		store.DeleteRows(&s.Checksum, s.MeterTable, func(row *Meter) bool { return row.Month > backupMonth })
+		s.DeleteRows(&s.MeterTable, func(row *Meter) bool { return row.Month > backupMonth })
 	}
 	for _, replacedRow := range replaced.MeterTable.Rows.Values() {
 		next := store.Edit(replacedRow)
@@ -188,7 +188,7 @@ func (s *State) MergeMeters(replaced *Tables, backupMs int64) {
 			next.FreeReturns = max(next.FreeReturns, backupRow.FreeReturns)
 			next.FreedSiteDown = max(next.FreedSiteDown, backupRow.FreedSiteDown)
 		}
-		s.MeterTable.Set(&s.Checksum, next.Key(), next)
+		s.SetRow(&s.MeterTable, next.Key(), next)
 	}
 	if s.HasRule(rules.MetersHaveDetails) {
 		s.MeterSwitchToBackup(replaced)
@@ -272,7 +272,7 @@ func (s *State) updateMeter(line *Meter, before, after uint64) *Meter {
 		row.Overdraft = max(row.Overdraft, overdraft)
 	}
 	s.CountSeatTime(row, before, s.Now.WallMs)
-	s.MeterTable.Set(&s.Checksum, key, row)
+	s.SetRow(&s.MeterTable, key, row)
 	return row
 }
 
@@ -295,7 +295,7 @@ func (s *State) EditMeter(contract, product string, change func(*Meter)) {
 	line := &Meter{Contract: contract, Product: product}
 	row := store.Edit(s.updateMeter(line, s.MeteredUse(line), s.MeteredUse(line)))
 	change(row)
-	s.MeterTable.Set(&s.Checksum, row.Key(), row)
+	s.SetRow(&s.MeterTable, row.Key(), row)
 }
 
 func (m *Meter) overdraftOf(c *contracts.Contract, used uint64) uint64 {
@@ -347,7 +347,7 @@ func (t *Tables) seatTimeStartMs(month int64) int64 {
 func (s *State) MeterAccounts() {
 	for _, before := range s.AccountCountsBefore {
 		c := s.ContractNamed(before.Contract)
-		now := s.ActiveAccounts(before.Contract)
+		now := s.accounts.ActiveAccounts(before.Contract)
 		// An area that is in both lists is measured twice, and the second time changes nothing.
 		for _, areas := range [...]base.Quantities{before.Active, now} {
 			for _, area := range areas {
@@ -366,7 +366,7 @@ func (s *State) MeterAccounts() {
 
 func (s *State) pruneMeters(newest *Meter) {
 	for _, row := range s.MetersBefore(newest, newest.Month-base.MeteredMonths+1) {
-		s.MeterTable.Delete(&s.Checksum, row.Key())
+		s.DeleteRow(&s.MeterTable, row.Key())
 	}
 }
 
@@ -446,7 +446,7 @@ func (s *State) FreezePastOverdrafts(outgoing, incoming *contracts.Contract) {
 			}
 			if droppedInUse || changes {
 				s.pruneMeters(row)
-				s.MeterTable.Set(&s.Checksum, row.Key(), row)
+				s.SetRow(&s.MeterTable, row.Key(), row)
 			}
 		}
 	}
@@ -460,7 +460,7 @@ func (s *State) openNewAreas(outgoing, incoming *contracts.Contract, thisMonth i
 		row := &Meter{Contract: incoming.Key(), Product: area.Name, Area: true, Month: thisMonth}
 		row.Peak = s.MeteredUse(row)
 		if row.Peak > 0 && !row.grantedBy(outgoing) && s.MetersBefore(row, AfterAllMonths) == nil {
-			s.MeterTable.Set(&s.Checksum, row.Key(), row)
+			s.SetRow(&s.MeterTable, row.Key(), row)
 		}
 	}
 }
@@ -496,5 +496,11 @@ func (t *Tables) LastReturn(line *Meter) *fsmpb.EarlyReturn {
 			return row.LastReturn
 		}
 	}
+	return nil
+}
+
+func (s *State) loadMeter(r *fsmpb.MeterRecord) error {
+	row := MeterFromProto(r)
+	s.SetRow(&s.MeterTable, row.Key(), row)
 	return nil
 }

@@ -20,7 +20,7 @@ func (s *State) meterPeakOnly(contract, product string, before uint64) {
 	counts = store.Edit(counts)
 	counts.CachedMonthEndMs = MonthBegins(row.Month + 1).UnixMilli()
 	counts.CachedPeak = row.Peak
-	s.SetLineUse(contract, product, counts)
+	s.pools().SetLineUse(contract, product, counts)
 }
 
 // overdraftAtPeak measures the overdraft only at a new peak, as before rules.MetersFollowContracts.

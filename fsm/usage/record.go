@@ -10,7 +10,7 @@ import (
 // RecordUse is AddUse for a command. It also records the change in the statistics.
 func (s *State) RecordUse(p *pools.Pool, product string, delta pools.UseDelta) {
 	if delta.Used == 0 || delta.IsStandby {
-		s.AddUse(p, product, delta)
+		s.pools().AddUse(p, product, delta)
 		return
 	}
 	s.endShortageEpisode(p, product) // a seat is or was free, so the next denial begins a new shortage
@@ -30,7 +30,7 @@ func (s *State) RecordUse(p *pools.Pool, product string, delta pools.UseDelta) {
 		contractsBefore = append(contractsBefore, before)
 	}
 
-	s.AddUse(p, product, delta)
+	s.pools().AddUse(p, product, delta)
 
 	s.UpdateHourlyUsage(p, product, poolBefore.OfProduct(product).InUse())
 	if len(p.Products) > 1 {
@@ -56,8 +56,8 @@ func (s *State) MoveUseToNewContract(from string, p *pools.Pool) {
 		target.Used += counts.Used
 		source.Standby -= counts.Standby
 		target.Standby += counts.Standby
-		s.SetLineUse(from, counts.Product, source)
-		s.SetLineUse(p.Contract, counts.Product, target)
+		s.pools().SetLineUse(from, counts.Product, source)
+		s.pools().SetLineUse(p.Contract, counts.Product, target)
 		// meterUse reads the new use itself, and must be told the earlier one.
 		s.meterUse(p.Contract, counts.Product, target.InUse()-counts.InUse())
 		if s.HasRule(rules.MetersHaveDetails) {

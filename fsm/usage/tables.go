@@ -1,8 +1,10 @@
 package usage
 
 import (
+	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
+	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/store"
 )
@@ -10,7 +12,9 @@ import (
 // Tables holds the statistics of use and the denials, on top of the tables of package pools. Its methods answer
 // queries.
 type Tables struct {
-	pools.Tables
+	*pools.Tables
+	notices  *notices.Tables
+	accounts *accounts.Tables
 
 	UsageTable    store.Table[string, *Usage] // the hourly usage of pools
 	MeterTable    store.Table[string, *Meter] // the monthly usage of contracts
@@ -24,16 +28,20 @@ type Tables struct {
 	denialAge store.Index[denialAge]
 }
 
-// Each visits all tables and indexes, beginning with the embedded ones.
-func (t *Tables) Each(visit func(store.Named)) {
-	t.Tables.Each(visit)
-	visit(store.PrimaryTable("usageTable", &t.UsageTable))
-	visit(store.PrimaryTable("meterTable", &t.MeterTable))
-	visit(store.PrimaryTable("denialTable", &t.DenialTable))
-	visit(store.PrimaryTable("shortageTable", &t.ShortageTable))
-	visit(store.DerivedMap("usageRows", &t.usageRows))
-	visit(store.DerivedIndex("usageAge", &t.usageAge, usageAge.less))
-	visit(store.DerivedIndex("denialAge", &t.denialAge, denialAge.less))
+// Link points t to the other tables that this package uses.
+func Link(t *Tables, pools *pools.Tables, notices *notices.Tables, accounts *accounts.Tables) {
+	t.Tables, t.notices, t.accounts = pools, notices, accounts
+}
+
+// Declare lists the tables and indexes of this package.
+func (s *State) Declare(v store.Visitor) {
+	v.Table("usageTable", 44, &s.UsageTable, s.loadUsage)
+	v.Table("meterTable", 46, &s.MeterTable, s.loadMeter)
+	v.Table("denialTable", 74, &s.DenialTable, store.Unchecked(s.SetDenial))
+	v.Table("shortageTable", 75, &s.ShortageTable, store.Unchecked(s.SetShortage))
+	v.Map("usageRows", &s.usageRows)
+	v.Index("usageAge", &s.usageAge, usageAge.less)
+	v.Index("denialAge", &s.denialAge, denialAge.less)
 }
 
 // State applies commands to the tables.
@@ -42,10 +50,14 @@ type State struct {
 	*base.Current
 }
 
-// UsageState returns the State through which the current command changes t.
-func (t *Tables) UsageState(current *base.Current) *State { return &State{t, current} }
+// NewState returns the State through which the current command changes t.
+func NewState(t *Tables, current *base.Current) *State { return &State{t, current} }
 
-func (s *State) contracts() *contracts.State { return s.ContractState(s.Current) }
+func (s *State) contracts() *contracts.State {
+	return contracts.NewState(s.ContractTables(), s.Current)
+}
+
+func (s *State) pools() *pools.State { return pools.NewState(s.PoolTables(), s.Current) }
 
 // UsageTables returns the part of larger tables that this package has.
 func (t *Tables) UsageTables() *Tables { return t }

@@ -55,7 +55,7 @@ func SameMessage(t TB, what string, got, want proto.Message) {
 func CheckState(t TB, s *fsm.State) {
 	t.Helper()
 	allRows := func(store.Row) bool { return true }
-	if got, want := s.Checksum.Lanes, recomputedDigest(s, allRows); got != want {
+	if got, want := s.Checksum, recomputedDigest(s, allRows); got != want {
 		t.Fatalf("the running digest %x is not that of the rows, %x", got, want)
 	}
 	want := recomputedIndexes(s)
@@ -77,26 +77,29 @@ func CheckState(t TB, s *fsm.State) {
 // recomputedDigest adds up the hashes of all rows that pass the filter. A hash is added as four 64-bit numbers, its
 // lanes. Each row is hashed again, except for a write, whose hash is a link of the chain that checkChain verifies.
 func recomputedDigest(s *fsm.State, include func(store.Row) bool) (sum store.Lanes) {
-	list := []store.Row{s.Meta}
-	s.Each(func(x store.Named) {
-		if table, ok := x.Collection.(store.Stored); ok {
-			list = slices.AppendSeq(list, table.Scan)
-		}
-	})
 	var e store.Encoder
-	for _, r := range list {
+	add := func(kind store.RecordKind, r store.Row) {
 		if !include(r) {
-			continue
+			return
 		}
 		hashed := r.RowHash()
 		if _, isWrite := r.(*trail.Write); !isWrite {
-			hash := sha256.Sum256(e.Record(r))
+			hash := sha256.Sum256(e.Record(kind, r))
 			hashed = store.LanesOf(&hash)
 		}
 		for i, lane := range hashed {
 			sum[i] += lane
 		}
 	}
+
+	add(base.MetaKind, s.Meta)
+	s.Declare(func(x store.Named) {
+		if table, ok := x.Collection.(store.Stored); ok {
+			for r := range table.Scan {
+				add(table.Kind(), r)
+			}
+		}
+	})
 	return sum
 }
 
@@ -104,23 +107,23 @@ func recomputedDigest(s *fsm.State, include func(store.Row) bool) (sum store.Lan
 func recomputedIndexes(s *fsm.State) *fsm.State {
 	want := fsm.New()
 	for _, instance := range s.InstanceTable.Rows.Values() {
-		want.InstancesByContract.Keys.Set(store.OwnedID{Owner: instance.Contract, ID: instance.Serial})
-		want.InstancesByName.Set(instance.Contract+"\x00"+instance.Name, instance.Serial)
+		want.UpdateIndex(&want.InstancesByContract, store.Add, store.OwnedID{Owner: instance.Contract, ID: instance.Serial})
+		want.SetEntry(&want.InstancesByName, instance.Contract+"\x00"+instance.Name, instance.Serial)
 	}
 	for _, c := range s.ContractTable.Rows.Values() {
 		if !c.Ended {
-			want.Deadlines.Keys.Set(base.Deadline{Ms: c.Doc.Ends().UnixMilli(), Name: c.Key()})
+			want.UpdateIndex(&want.Deadlines, store.Add, base.Deadline{Ms: c.Doc.Ends().UnixMilli(), Name: c.Key()})
 		}
 		totals := recomputedAllocations(s, c.Key())
 		if len(totals) > 0 {
-			want.Allocated.Set(c.Key(), totals)
+			want.SetEntry(&want.Allocated, c.Key(), totals)
 		}
 	}
 	for _, w := range s.WriteTable.Rows.Values() {
 		want.WriteBytes += trail.WriteOverhead + uint64(len(w.Body())+len(w.Outcome()))
 		// The index finds the answer to a retry. A stray write, such as one that reused a request id, answers none.
 		if w.RequestID() != "" && !w.IgnoredByRetries {
-			want.RequestIndex.Set(w.Actor()+"\x00"+w.RequestID(), w.Seq)
+			want.SetEntry(&want.RequestIndex, w.Actor()+"\x00"+w.RequestID(), w.Seq)
 		}
 	}
 	return want
@@ -236,8 +239,8 @@ func CheckDerived(t TB, s *fsm.State) {
 func SameDerived(t TB, got, want *fsm.State) {
 	t.Helper()
 	wanted := map[string]store.Derived{}
-	want.Each(func(x store.Named) { wanted[x.Name], _ = x.Collection.(store.Derived) })
-	got.Each(func(x store.Named) {
+	want.Declare(func(x store.Named) { wanted[x.Name], _ = x.Collection.(store.Derived) })
+	got.Declare(func(x store.Named) {
 		if data, ok := x.Collection.(store.Derived); ok && !data.Equal(wanted[x.Name]) {
 			allFields := cmp.Exporter(func(reflect.Type) bool { return true })
 			diff := cmp.Diff(wanted[x.Name].Entries(), data.Entries(), allFields, cmpopts.IgnoreTypes(&pools.Pool{}))

@@ -194,25 +194,39 @@ func (r *Replica) SetClockBack(to time.Time) *fsmpb.ClockSet {
 }
 
 // Accounts gives direct access to the tables of package accounts, without a command.
-func (r *Replica) Accounts() *accounts.State { return r.State.AccountState(&r.State.Current) }
+func (r *Replica) Accounts() *accounts.State {
+	return accounts.NewState(r.State.AccountTables(), &r.State.Current)
+}
 
 // Notices gives direct access to the tables of package notices, without a command.
-func (r *Replica) Notices() *notices.State { return r.State.NoticeState(&r.State.Current) }
+func (r *Replica) Notices() *notices.State {
+	return notices.NewState(r.State.NoticeTables(), &r.State.Current)
+}
 
 // Contracts gives direct access to the tables of package contracts, without a command.
-func (r *Replica) Contracts() *contracts.State { return r.State.ContractState(&r.State.Current) }
+func (r *Replica) Contracts() *contracts.State {
+	return contracts.NewState(r.State.ContractTables(), &r.State.Current)
+}
 
 // Leases gives direct access to the tables of package leases, without a command.
-func (r *Replica) Leases() *leases.State { return r.State.LeaseState(&r.State.Current) }
+func (r *Replica) Leases() *leases.State {
+	return leases.NewState(r.State.LeaseTables(), &r.State.Current)
+}
 
 // Queue gives direct access to the tables of package queue, without a command.
-func (r *Replica) Queue() *queue.State { return r.State.QueueState(&r.State.Current) }
+func (r *Replica) Queue() *queue.State {
+	return queue.NewState(r.State.QueueTables(), &r.State.Current)
+}
 
 // Seats gives direct access to the tables of package seats, without a command.
 func (r *Replica) Seats() *seats.State { return SeatsOf(r.State) }
 
 // SeatsOf is Replica.Seats for any state. Each result has its own marks of the queues to serve.
-func SeatsOf(s *fsm.State) *seats.State { return seats.NewState(&s.Tables, &s.Current) }
+func SeatsOf(s *fsm.State) *seats.State {
+	state := seats.NewState(&s.Tables, &s.Current)
+	state.Fork = func() *seats.State { return SeatsOf(s.View().Fork()) }
+	return state
+}
 
 // MustCommand wraps a body in a command of Actor, with the given request id.
 func MustCommand(t TB, id string, body *fsmpb.Body) *fsmpb.Command {
