@@ -19,9 +19,8 @@ func (s *State) trackChanges() {
 	store.Track(&s.ContractTable.Rows)
 	store.Track(&s.CustomerTable.Rows)
 	store.Track(&s.SiteQuotaTable.Rows)
-	store.Track(&s.PoolTable.Rows)
-	s.pools().TrackUses()
-	store.Track(&s.TicketTable.Rows)
+	s.pools().TrackPools()
+	s.queue().TrackTickets()
 	store.Track(&s.ShortageTable.Rows)
 	store.Track(&s.InstanceTable.Rows)
 	store.Track(&s.AccountCounts)
@@ -63,7 +62,7 @@ func (f *contractFollower) changes(t *tables) (x contractChanges) {
 	for _, quota := range f.quotas.Changes(t.SiteQuotaTable.Rows) {
 		x.terms = append(x.terms, quota.Contract)
 	}
-	for _, p := range f.pools.Changes(t.PoolTable.Rows) {
+	for _, p := range f.pools.Changes(t.PoolTable().Rows) {
 		x.pools = append(x.pools, p)
 		x.terms = append(x.terms, p.Contracts()...)
 	}

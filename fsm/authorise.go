@@ -117,7 +117,7 @@ func (v *View) authoriseMoves(p roles.Principal, cmd *fsmpb.MoveSeats) (AuthResu
 // authoriseQueues checks the scope for all pools in which a ticket waits, because it has the same turn in each.
 func (v *View) authoriseQueues(p roles.Principal, id uint64) (AuthResult, string) {
 	isOutside := func(pool uint64) bool { return !v.CoversPool(p, v.PoolByID(pool).Name) }
-	if ticket, ok := v.TicketTable.Get(id); ok && p.Scoped() && slices.ContainsFunc(ticket.PoolIDs(), isOutside) {
+	if ticket, ok := v.TicketTable().Get(id); ok && p.Scoped() && slices.ContainsFunc(ticket.PoolIDs(), isOutside) {
 		return Denied, "the ticket also waits in a pool of a different site or customer"
 	}
 	return Granted, ""
@@ -324,7 +324,7 @@ func (v *View) authoriseSite(p roles.Principal, t target) (AuthResult, string) {
 // target may name through a lease or a ticket.
 func (v *View) authorisePoolOrNewObject(p roles.Principal, t target) (AuthResult, string) {
 	pool, _, hasPool := v.poolOfTarget(t)
-	_, exists := v.PoolTable.Get(pool)
+	_, exists := v.PoolTable().Get(pool)
 	// A new pool or instance replaces nothing, and authoriseSite has already checked its site and contracts.
 	if t.mayCreate && !exists {
 		return Granted, ""
@@ -340,7 +340,7 @@ func (v *View) coversContracts(p roles.Principal, t target) bool {
 
 // hasOtherSite reports whether a pool exists, and belongs to a site other than the given one.
 func (v *View) hasOtherSite(pool, site string) bool {
-	x, ok := v.PoolTable.Get(pool)
+	x, ok := v.PoolTable().Get(pool)
 	return ok && x.Site != site
 }
 
@@ -370,7 +370,7 @@ func (v *View) Covers(p roles.Principal, site, contract string) bool {
 
 // CoversPool applies Covers to a pool's site and contract. It returns false if the pool does not exist.
 func (v *View) CoversPool(p roles.Principal, name string) bool {
-	x, ok := v.PoolTable.Get(name)
+	x, ok := v.PoolTable().Get(name)
 	return ok && v.Covers(p, x.Site, x.Contract)
 }
 

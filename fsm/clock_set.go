@@ -58,10 +58,13 @@ func (s *State) redateTables() {
 	redate(s, s.InstanceTable, s.accounts().SetInstanceAndDormancy, func(x *accounts.Instance) []*int64 {
 		return []*int64{&x.CreatedMs, &x.ActivatedMs, &x.PromisedMs, &x.FirstLoginMs}
 	})
-	redate(s, s.PoolTable, s.seats().SetPool, func(x *pools.Pool) []*int64 { return []*int64{&x.CreatedMs} })
-	redate(s, s.HoldingTable, s.leases().SetHolding, func(x *leases.Holding) []*int64 { return []*int64{&x.SinceMs} })
-	redate(s, s.TicketTable, s.queue().RedateTicket, func(x *queue.Ticket) []*int64 { return []*int64{&x.SinceMs} })
-	redate(s, s.LeaseTable, nil, func(x *leases.Lease) []*int64 {
+	redate(s, s.PoolTable(), s.seats().SetPool, func(x *pools.Pool) []*int64 { return []*int64{&x.CreatedMs} })
+	putHolding := func(x *leases.Holding) { s.seats().PutHolding(stored(s.HoldingTable(), x.RowKey()), x) }
+	putTicket := func(x *queue.Ticket) { s.seats().PutTicket(stored(s.TicketTable(), x.ID), x) }
+	putLease := func(x *leases.Lease) { s.seats().PutLease(stored(s.LeaseTable(), x.ID), x) }
+	redate(s, s.HoldingTable(), putHolding, func(x *leases.Holding) []*int64 { return []*int64{&x.SinceMs} })
+	redate(s, s.TicketTable(), putTicket, func(x *queue.Ticket) []*int64 { return []*int64{&x.SinceMs} })
+	redate(s, s.LeaseTable(), putLease, func(x *leases.Lease) []*int64 {
 		if x.Borrow {
 			return nil // a borrow's start is part of its signed token
 		}
@@ -88,6 +91,11 @@ func (s *State) redateTables() {
 	tokenDates := func(x *tokens.Token) []*int64 { return []*int64{&x.CreatedMs, &x.LastUsedMs, &x.RevokedMs} }
 	redate(s, s.TokenTable, nil, tokenDates)
 	redate(s, s.RevokedTokenTable, nil, tokenDates)
+}
+
+func stored[K cmp.Ordered, R store.Row](t store.Table[K, R], key K) R {
+	row, _ := t.Get(key)
+	return row
 }
 
 func (s *State) redateMeta() {
@@ -258,7 +266,7 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 	s.seats().MarkContractsChanged(s.ContractTable.Rows.Keys()...)
 	// A pool may let later requests overtake a queued one during its first seconds, which may now apply again.
 	s.seats().WakePassing()
-	for _, l := range s.LeaseTable.Rows.Scan {
+	for _, l := range s.LeaseTable().Rows.Scan {
 		// Borrows that now begin in the future are only counted. They keep their dates and their seats, because their
 		// signed tokens will be valid on those dates.
 		if l.Borrow && l.SinceMs > toMs {
@@ -367,13 +375,11 @@ func (s *State) rememberFormerRevision(old, next *contracts.Contract) {
 
 // reopenPools reopens the pools that have ended only because the clock was wrong.
 func (s *State) reopenPools() {
-	for _, old := range s.PoolTable.Rows.Values() {
+	for _, old := range s.PoolTable().Rows.Values() {
 		if !old.Ended || old.ValidUntilMs <= s.Now.WallMs {
 			continue
 		}
 		p := s.seats().SetEnded(old, false)
-		s.UpdateIndex(&s.Deadlines, store.Add, pools.PoolDeadline(p))
-		s.seats().UpdateEndingPools(p)
 		// Add the waiting requests that accept any pool to this pool's queue, and then offer them its free seats.
 		s.seats().WidenQueues(p.Contract, map[uint64]bool{})
 		s.seats().WakePool(p)

@@ -9,7 +9,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/monitoring"
 	"github.com/licet/licet/fsm/notices"
-	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/rules"
@@ -35,7 +34,7 @@ func init() {
 	register((*body).GetCheckIn, (*seats.State).CheckIn).requires(roles.MayHaveSeats, heldLeaseTarget).allowInBulk()
 	// A Bulk needs no right of its own, because View.Authorise authorises each of its items.
 	register((*body).GetBulk, (*State).applyBulk)
-	register((*body).GetKeepTicket, (*queue.State).KeepTicket).requires(roles.MayHaveSeats, heldTicketTarget)
+	register((*body).GetKeepTicket, (*seats.State).KeepTicket).requires(roles.MayHaveSeats, heldTicketTarget)
 	register((*body).GetClaimOffer, (*seats.State).ClaimOffer).requires(roles.MayHaveSeats, heldTicketTarget)
 	register((*body).GetLeaveQueue, (*seats.State).LeaveQueue).requires(roles.MayHaveSeats, heldTicketTarget)
 	// View.Authorise authorises each pool in which the ticket of a RevokeTicket or a MoveToFront waits.
@@ -282,8 +281,6 @@ func handlerState[S any](s *State) *S {
 		subject = s.seats()
 	case *monitoring.State:
 		subject = &monitoring.State{State: s.seats()}
-	case *queue.State:
-		subject = s.queue()
 	case *accounts.State:
 		subject = s.accounts()
 	case *notices.State:

@@ -194,7 +194,7 @@ func (v *View) SuspensionMessage(scope roles.Scope) string {
 
 // OwnerOfPoolName returns the customer who has a pool of this name, or had it last (rule M2). It is "" for a free name.
 func (v *View) OwnerOfPoolName(pool string) string {
-	if p, ok := v.PoolTable.Get(pool); ok {
+	if p, ok := v.PoolTable().Get(pool); ok {
 		return v.CustomerOf(p.Contract)
 	}
 	if former, ok := v.FormerPoolTable.Get(pool); ok {
@@ -400,7 +400,7 @@ func (t *tables) foreignObject(scope roles.Scope) (object string, exists bool) {
 	}
 	for _, name := range scope.Pools {
 		if !roles.IsWildcard(name) && !t.ScopeCoversPool(scope, name) {
-			_, exists = t.PoolTable.Get(name)
+			_, exists = t.PoolTable().Get(name)
 			return fmt.Sprintf("pool %.64s", name), exists
 		}
 	}
@@ -432,7 +432,7 @@ func (v *View) IsOnePerson(name string) bool {
 // spellings of their name. Normally everybody may. But if the cluster hosts several customers, or the pool is a hosted
 // customer's, then the pool must name the person, or they must have a seat or ticket there (rule M7).
 func (v *View) MayKnowOfPool(users []string, pool string) bool {
-	p, exists := v.PoolTable.Get(pool)
+	p, exists := v.PoolTable().Get(pool)
 	isPrivate := v.HostsSeveralCustomers() || (exists && v.IsHosted(v.CustomerOf(p.Contract)))
 	if !isPrivate {
 		return true

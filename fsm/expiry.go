@@ -25,7 +25,7 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 	result := new(fsmpb.Expired)
 	if c := cmd.GetConfirmed(); c != nil {
 		// A node that may extend leases during a network partition confirms that it has stopped doing so (rule S3).
-		s.leases().ApplyConfirmation(c)
+		s.seats().ApplyConfirmation(c)
 	}
 	s.accounts().DeleteOrphanedAccounts()
 	s.accounts().DeleteRemovedAccounts()
@@ -94,7 +94,7 @@ type postponedRestock struct {
 func (s *State) restockPostponed() {
 	s.postponesRestocks = false
 	for _, x := range s.postponedRestocks {
-		if p, ok := s.PoolTable.Get(x.pool); ok {
+		if p, ok := s.PoolTable().Get(x.pool); ok {
 			s.restock(p, x.revised)
 		}
 	}
@@ -149,22 +149,22 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 		s.applyContractToPools(c)
 		result.Lines = append(result.Lines, deadline.Name) // Lines lists the contracts whose extra seats changed
 	case base.StockChanges: // one of a pool's contracts starts or ends
-		p, _ := s.PoolTable.Get(deadline.Name)
+		p, _ := s.PoolTable().Get(deadline.Name)
 		// Divide the pool's size among its contracts again, and move or end the leases of an ended contract.
 		s.seats().SettleStock(p, result)
 		s.seats().SchedulePoolUpdate(seats.FollowMark{Contract: p.Contract})
 	case base.PoolEnds:
-		s.seats().UpdateEndingPools(s.seats().SetEnded(s.PoolDefinition(deadline.Name), true))
+		s.seats().SetEnded(s.PoolDefinition(deadline.Name), true)
 		result.Pools++
 	case base.NamedUsersChange: // a contract's named users start, or those of an ended trial are blocked
 		// This only marks the contract as changed. UpdateChangedGroups does the work after all deadlines.
 		s.accounts().ClearGrantDeadline(deadline.Name)
 	case base.TicketWakes: // a queued request that names no pool searches for one again
-		t, _ := s.TicketTable.Get(deadline.ID)
+		t, _ := s.TicketTable().Get(deadline.ID)
 		s.seats().UpdateTicketQueues(t)
 		s.seats().WakeChangedPools()
 	case base.BorrowEnds:
-		l, _ := s.LeaseTable.Get(deadline.ID)
+		l, _ := s.LeaseTable().Get(deadline.ID)
 		s.seats().EndAndWake(l, leases.CauseRanOut)
 		result.Leases = append(result.Leases, deadline.ID)
 	}

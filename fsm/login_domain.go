@@ -63,7 +63,7 @@ func (s *State) addFormerDomain(b *accounts.Block, former person.Domain) {
 func (s *State) applyLoginDomain(customer string) {
 	list := s.CustomerPools(customer)
 	if customer == "" {
-		list = s.PoolTable.Rows.Values()
+		list = s.PoolTable().Rows.Values()
 	}
 
 	var changed []*pools.Pool

@@ -161,18 +161,18 @@ func (m *boundsRun) mirror(v *fsm.View) {
 			n.contracts = append(n.contracts, &naiveContract{doc: c.Doc, ended: c.Ended, lines: n.wall})
 		}
 	}
-	for _, p := range v.PoolTable.Rows.Values() {
+	for _, p := range v.PoolTable().Rows.Values() {
 		if !p.Deleting {
 			n.pools = append(n.pools, &naivePool{Pool: p.Pool, active: p.Active, ended: p.Ended, revision: p.Revision})
 		}
 	}
-	for _, l := range v.LeaseTable.Rows.Values() {
+	for _, l := range v.LeaseTable().Rows.Values() {
 		n.leases = append(n.leases, l.Record(new(fsmpb.LeaseRecord)))
 	}
-	for _, t := range v.TicketTable.Rows.Values() {
+	for _, t := range v.TicketTable().Rows.Values() {
 		n.tickets = append(n.tickets, t.Proto())
 	}
-	for _, p := range v.HoldingTable.Rows.Values() {
+	for _, p := range v.HoldingTable().Rows.Values() {
 		n.projects = append(n.projects, p.Proto())
 	}
 	m.n = n
@@ -412,7 +412,7 @@ func replaced(added bool, before, limit int) bool { return added && before >= li
 
 var bounds = []bound{
 	{"MaxQueue", (*boundsRun).upset, func(x crossing) bool {
-		p, ok := x.was.PoolTable.Get(x.body.GetPutPool().GetPool().GetName())
+		p, ok := x.was.PoolTable().Get(x.body.GetPutPool().GetPool().GetName())
 		return ok && x.did("put_pool") && len(x.was.PoolTickets(p, pools.MaxQueue+1)) > pools.MaxQueue
 	}},
 	{"MaxChoices", one(func(*boundsRun, int) *fsmpb.Body {
@@ -422,10 +422,10 @@ var bounds = []bound{
 	}), func(x crossing) bool {
 		ask := x.body.GetCheckout()
 		lacks := func(p *pools.Pool) bool { return p.Product(ask.Product) == nil }
-		return ask.GetChoice() != nil && len(slices.DeleteFunc(x.was.PoolTable.Rows.Values(), lacks)) > pools.MaxChoices
+		return ask.GetChoice() != nil && len(slices.DeleteFunc(x.was.PoolTable().Rows.Values(), lacks)) > pools.MaxChoices
 	}},
 	{"MaxPassing", (*boundsRun).crowd, func(x crossing) bool {
-		return slices.ContainsFunc(x.now.PoolTable.Rows.Values(), func(p *pools.Pool) bool {
+		return slices.ContainsFunc(x.now.PoolTable().Rows.Values(), func(p *pools.Pool) bool {
 			return p.PassFor > 0 && x.now.UseOf(p).Waiting >= queue.MaxPassing
 		})
 	}},
@@ -467,7 +467,7 @@ var bounds = []bound{
 	}},
 	{"PostedAtOnce", (*boundsRun).notify, func(x crossing) bool { return x.did("post_notices") && x.now.NextUnpostedNotice() != nil }},
 	{"scanBatch", (*boundsRun).notify, func(x crossing) bool {
-		return x.did("post_notices") && x.now.PoolTable.Len() > fsm.ScanBatch
+		return x.did("post_notices") && x.now.PoolTable().Len() > fsm.ScanBatch
 	}},
 	{"MaxClosedRequests", (*boundsRun).notify, func(x crossing) bool {
 		_, closed := x.was.LicenseRequestsOf("claro")

@@ -184,7 +184,7 @@ func (m *modelRun) compareSeats(v *fsm.View) {
 	}
 	sameList(m.tb, "leases", listed, list)
 	for _, l := range m.n.leases {
-		if got, _ := v.LeaseTable.Get(l.Id); !bytes.Equal(got.HandleHash[:], l.Holder) {
+		if got, _ := v.LeaseTable().Get(l.Id); !bytes.Equal(got.HandleHash[:], l.Holder) {
 			m.tb.Fatalf("K6: lease %d has handle %x instead of %x", l.Id, got.HandleHash, l.Holder)
 		}
 	}

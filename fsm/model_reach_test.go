@@ -76,7 +76,7 @@ func (m *modelRun) count(was *fsm.View, ops []op, outcomes []*fsmpb.Outcome) {
 		}
 	}
 	for _, now := range m.n.tickets {
-		if before, ok := was.TicketTable.Get(now.Id); ok {
+		if before, ok := was.TicketTable().Get(now.Id); ok {
 			m.reached("offer passed on", !before.Offered && now.Offered)
 			m.reached("offer of many seats", !before.Offered && now.Offered && now.Ask.Count > 1)
 			m.reached("offer withdrawn", before.Offered && !now.Offered)
@@ -100,7 +100,7 @@ func (m *modelRun) count(was *fsm.View, ops []op, outcomes []*fsmpb.Outcome) {
 
 func (m *modelRun) countAccepted(was *fsm.View, body *fsmpb.Body, out *fsmpb.Outcome) {
 	if put := body.GetPutPool(); put != nil {
-		before, ok := was.PoolTable.Get(put.Pool.Name)
+		before, ok := was.PoolTable().Get(put.Pool.Name)
 		m.reached("pool moved", ok && before.Contract != put.Pool.Contract)
 		m.reached("pool replaced at its revision", put.Expected != 0)
 	}
@@ -120,7 +120,7 @@ func (m *modelRun) countAccepted(was *fsm.View, body *fsmpb.Body, out *fsmpb.Out
 	m.reached("line began or ended", len(done.GetLines()) > 0)
 	m.reached("pool ended", done.GetPools() > 0)
 	m.reached("contract ended", done.GetContracts() > 0)
-	for _, l := range was.LeaseTable.Rows.Values() {
+	for _, l := range was.LeaseTable().Rows.Values() {
 		m.reached("lingering seat offered", l.Lingering && ask == nil && done == nil && body.GetRevoke() == nil && body.GetBulk() == nil &&
 			body.GetClaimOffer() == nil && out.GetPool() == nil && m.n.leaseWith(l.ID) == nil)
 		m.reached("borrow timed out", l.Borrow && slices.Contains(done.GetLeases(), l.ID))

@@ -118,7 +118,7 @@ func (t *tables) checkNodeLost(node string, sinceMs int64) noticeCheck {
 func (t *tables) checkOffer(id uint64) noticeCheck {
 	subject := &sentNotice{Kind: notices.SeatsOffered, Serial: id}
 	sent, wasSent := t.previousNotice(subject)
-	ticket, exists := t.TicketTable.Get(id)
+	ticket, exists := t.TicketTable().Get(id)
 	check := noticeCheck{previous: sent, previousObsolete: wasSent && !exists}
 	if !exists || wasSent || !ticket.Offered || signed.CheckEmail("user", ticket.Ask.User) != nil {
 		return check
@@ -196,7 +196,7 @@ func (t *tables) needsNoReminder(c *contracts.Contract) bool {
 // checkPoolExpiry checks for a reminder about an active pool that ends before its contract (rule P3).
 func (t *tables) checkPoolExpiry(name string) noticeCheck {
 	subject := &sentNotice{Kind: notices.PoolExpires, Name: name}
-	p, ok := t.PoolTable.Get(name)
+	p, ok := t.PoolTable().Get(name)
 	// The contract's own reminder covers a pool that lasts as long.
 	if !ok || !p.Active || p.ValidUntilMs >= t.PoolTerm(p).Expiry().UnixMilli() {
 		return t.nothingDue(subject)
@@ -208,7 +208,7 @@ func (t *tables) checkPoolExpiry(name string) noticeCheck {
 // checkPoolShrinking checks for a reminder that an active pool loses seats.
 func (t *tables) checkPoolShrinking(name string, outlook pooling.Outlook) noticeCheck {
 	subject := &sentNotice{Kind: notices.PoolShrinks, Name: name}
-	p, ok := t.PoolTable.Get(name)
+	p, ok := t.PoolTable().Get(name)
 	if !ok || !p.Active {
 		return t.nothingDue(subject)
 	}
@@ -324,7 +324,7 @@ func (t *tables) checkUsage(subject *sentNotice, used, size uint64, notice notic
 // sizeOf is usableSize, or a cache of it.
 func (t *tables) checkPoolUsage(name string, sizeOf func(*pools.Pool) uint64) noticeCheck {
 	subject := &sentNotice{Kind: notices.PoolFilling, Name: name}
-	p, ok := t.PoolTable.Get(name)
+	p, ok := t.PoolTable().Get(name)
 	if !ok || t.PoolHasEnded(p) {
 		return t.nothingDue(subject)
 	}

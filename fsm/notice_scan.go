@@ -144,7 +144,7 @@ func (scan *NoticeScan) followUse() {
 		seconds := min(len(p.Products)*(1+len(p.MoreContracts))/linesPerSecond, 60)
 		scan.poolDates.add(p.Name, nowMs+1000*int64(seconds))
 	}
-	for _, ticket := range scan.ticketChanges.Changes(t.TicketTable.Rows) {
+	for _, ticket := range scan.ticketChanges.Changes(t.TicketTable().Rows) {
 		scan.addOffer(ticket)
 	}
 	for _, shortage := range scan.shortageChanges.Changes(t.ShortageTable.Rows) {

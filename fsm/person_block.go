@@ -397,7 +397,7 @@ func (b *blockPass) candidatePools() []*pools.Pool {
 	}
 
 	list := b.PoolsAboutPeople()
-	for _, ticket := range b.TicketTable.Rows.Scan {
+	for _, ticket := range b.TicketTable().Rows.Scan {
 		if b.mayCover(ticket.Ask.User, ticket.Ask.SignIn) {
 			list = append(list, lists.Map(ticket.PoolIDs(), b.PoolByID)...)
 		}
@@ -425,7 +425,7 @@ func (b *blockPass) coveredLeases() []*leases.Lease {
 	}
 	filter := leases.LeaseFilter{Selects: isCovered, Limit: math.MaxInt}
 	return lists.Map(b.View().ForCustomer(b.customer).Leases(filter), func(status *fsmpb.LeaseStatus) *leases.Lease {
-		l, _ := b.LeaseTable.Get(status.Lease.Id)
+		l, _ := b.LeaseTable().Get(status.Lease.Id)
 		return l
 	})
 }
@@ -437,7 +437,7 @@ func (b *blockPass) endLeases() {
 	b.seats().RecordRisks(revoked, leases.CauseRevoked, leases.ByOthers)
 	for _, before := range list {
 		// Look the lease up again, because ending one session can change the others on its seat.
-		l, ok := b.LeaseTable.Get(before.ID)
+		l, ok := b.LeaseTable().Get(before.ID)
 		if !ok {
 			continue
 		}
@@ -449,7 +449,7 @@ func (b *blockPass) endLeases() {
 			b.result.Leases++
 		}
 		b.seats().EndBlockedLease(l)
-		if _, stays := b.LeaseTable.Get(l.ID); stays {
+		if _, stays := b.LeaseTable().Get(l.ID); stays {
 			b.result.Withdrawn++
 		}
 	}

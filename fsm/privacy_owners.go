@@ -114,7 +114,7 @@ func (x *Owners) noteOwner(pool, customer string, row uint64) {
 
 // Finish adds the present owners from the view, because the rows may not mention every pool and instance.
 func (x *Owners) Finish() {
-	for _, name := range slices.Concat(x.tables.PoolTable.Rows.Keys(), x.tables.FormerPoolTable.Rows.Keys()) {
+	for _, name := range slices.Concat(x.tables.PoolTable().Rows.Keys(), x.tables.FormerPoolTable.Rows.Keys()) {
 		customer := x.tables.CustomerOfPool(name)
 		x.noteEarlierOwner(name, customer)
 		// If no row explains how the present owner got the pool, they own it from after the last row about it.

@@ -84,7 +84,7 @@ func (f *erasurePass) affectedPools() []*pools.Pool {
 	if f.onlyCustomer != "" {
 		return f.CustomerPools(f.onlyCustomer)
 	}
-	return f.PoolTable.Rows.Values()
+	return f.PoolTable().Rows.Values()
 }
 
 // erase searches a record for the names. If it finds one, it adds the record to f.matchedRecords, and calls onFound
@@ -318,14 +318,14 @@ func (f *erasurePass) eraseInRequests() {
 // countSeats counts the leases and tickets that prevent an erasure. Besides the people's own, these are the running
 // ones that only their sign-in ties to them, because a later block could no longer find those.
 func (f *erasurePass) countSeats() (leases, tickets uint64) {
-	for _, l := range f.LeaseTable.Rows.Values() {
+	for _, l := range f.LeaseTable().Rows.Values() {
 		f.setLocationToPool(l.PoolID)
 		mayRenew := !l.Borrow && !l.Lingering && !f.LeaseHasEnded(l)
 		if f.isForgotten(l.User) || (mayRenew && l.SignIn() != "" && f.isForgotten(l.SignIn())) {
 			leases++
 		}
 	}
-	for _, t := range f.TicketTable.Rows.Values() {
+	for _, t := range f.TicketTable().Rows.Values() {
 		f.setLocationToPool(t.PoolID)
 		if f.isForgotten(t.Ask.User) || (t.Ask.SignIn != "" && f.isForgotten(t.Ask.SignIn)) {
 			tickets++
@@ -336,17 +336,17 @@ func (f *erasurePass) countSeats() (leases, tickets uint64) {
 
 // endSeats ends the leases and tickets of the people to forget.
 func (f *erasurePass) endSeats() {
-	list := slices.DeleteFunc(f.LeaseTable.Rows.Values(), func(l *leases.Lease) bool {
+	list := slices.DeleteFunc(f.LeaseTable().Rows.Values(), func(l *leases.Lease) bool {
 		f.setLocationToPool(l.PoolID)
 		return !f.isForgotten(l.User)
 	})
-	tickets := slices.DeleteFunc(f.TicketTable.Rows.Values(), func(t *queue.Ticket) bool {
+	tickets := slices.DeleteFunc(f.TicketTable().Rows.Values(), func(t *queue.Ticket) bool {
 		f.setLocationToPool(t.PoolID)
 		return !f.isForgotten(t.Ask.User)
 	})
 	for _, old := range tickets {
 		// Look the ticket up again: dropping an earlier ticket may have given it an offer.
-		if t, ok := f.TicketTable.Get(old.ID); ok {
+		if t, ok := f.TicketTable().Get(old.ID); ok {
 			f.matchedRecords = append(f.matchedRecords, store.Clone(f.TicketStatus(t).Ticket))
 			f.seats().DropTicket(f.PoolByID(t.PoolID), t, leases.CauseRevoked)
 		}
@@ -367,7 +367,7 @@ func (f *erasurePass) endSeats() {
 // eraseInPools replaces names in pool definitions with placeholders. Deleting them could empty an
 // include list, which would admit everybody. Reservations for the people end.
 func (f *erasurePass) eraseInPools() {
-	for _, p := range f.PoolTable.Rows.Values() {
+	for _, p := range f.PoolTable().Rows.Values() {
 		f.location = f.resolveLocation(trail.Location{Contract: p.Contract})
 		erase(f, p.Pool, func(spec *fsmpb.Pool) {
 			normaliseErasedUserLists(spec)
@@ -377,7 +377,8 @@ func (f *erasurePass) eraseInPools() {
 			if f.HasRule(rules.ForgettingRenamesRules) {
 				f.seats().ReplacePool(p, next) // seats are counted under the names of reservations and limits
 			} else {
-				f.seats().SetPool(next)
+				f.seats().MarkContractsChanged(p.Contracts()...)
+				f.pools().StoreErasedPool(next)
 			}
 			if f.HasRule(rules.LeaversLoseReservations) {
 				f.freeReservations(next, base.IsErased)
@@ -431,7 +432,7 @@ func (f *erasurePass) eraseInSeatDetails() {
 // eraseInLeaseDetails erases the names from the cost centres, jobs and groups of leases.
 func (f *erasurePass) eraseInLeaseDetails(hasName func(string) bool) {
 	isForgottenGroup := func(g string) bool { return f.eraser.IsForgottenWord(g, f.location) }
-	for _, l := range f.LeaseTable.Rows.Values() {
+	for _, l := range f.LeaseTable().Rows.Values() {
 		old := l.Details
 		if old == nil {
 			continue
@@ -451,7 +452,7 @@ func (f *erasurePass) eraseInLeaseDetails(hasName func(string) bool) {
 				x.Job = r.Job
 				x.Groups = r.Groups
 			})
-			f.SetRow(&f.LeaseTable, l.ID, next)
+			f.seats().PutLease(l, next)
 		})
 	}
 }
@@ -459,7 +460,7 @@ func (f *erasurePass) eraseInLeaseDetails(hasName func(string) bool) {
 // eraseInTicketDetails erases the names from the cost centres and jobs of tickets. A ticket keeps its groups, because
 // they decide which seats it waits for.
 func (f *erasurePass) eraseInTicketDetails(eraseText func(string) string) {
-	for _, t := range f.TicketTable.Rows.Values() {
+	for _, t := range f.TicketTable().Rows.Values() {
 		f.setLocationToPool(t.PoolID)
 		centre, job := t.Ask.CostCentre, t.Ask.Job
 		if eraseText(centre) != centre || eraseText(job) != job {
@@ -469,7 +470,7 @@ func (f *erasurePass) eraseInTicketDetails(eraseText func(string) string) {
 			next.Ask = store.Clone(t.Ask)
 			next.Ask.CostCentre = eraseText(centre)
 			next.Ask.Job = eraseText(job)
-			f.SetRow(&f.TicketTable, t.ID, next)
+			f.seats().PutTicket(t, next)
 		}
 	}
 }
@@ -530,13 +531,13 @@ func (f *erasurePass) eraseInEndings() {
 
 // eraseInOtherLogins erases the names from other people's borrows, which list the further logins on their machine.
 func (f *erasurePass) eraseInOtherLogins() {
-	for _, l := range f.LeaseTable.Rows.Values() {
+	for _, l := range f.LeaseTable().Rows.Values() {
 		// Search each login in a record of its own. The record is shown as the person's data, so it must not contain
 		// the other logins.
 		for _, name := range l.OtherLogins() {
 			f.setLocationToPool(l.PoolID)
 			erase(f, &fsmpb.LeaseRecord{Id: l.ID, User: name}, func(*fsmpb.LeaseRecord) {
-				f.leases().DropLogin(l.ID, name)
+				l = f.seats().PutLease(l, l.WithoutLogin(name))
 			})
 		}
 	}
@@ -544,7 +545,7 @@ func (f *erasurePass) eraseInOtherLogins() {
 
 // eraseInSignIns erases the names from the leases and tickets that the people obtained under another user name.
 func (f *erasurePass) eraseInSignIns() {
-	for _, l := range f.LeaseTable.Rows.Values() {
+	for _, l := range f.LeaseTable().Rows.Values() {
 		if l.SignIn() == "" {
 			continue
 		}
@@ -553,10 +554,10 @@ func (f *erasurePass) eraseInSignIns() {
 		erase(f, record, func(*fsmpb.LeaseRecord) {
 			next := store.Edit(l)
 			next.SetSignIn("")
-			f.SetRow(&f.LeaseTable, l.ID, next)
+			f.seats().PutLease(l, next)
 		})
 	}
-	for _, t := range f.TicketTable.Rows.Values() {
+	for _, t := range f.TicketTable().Rows.Values() {
 		if t.Ask.SignIn == "" {
 			continue
 		}
@@ -566,7 +567,7 @@ func (f *erasurePass) eraseInSignIns() {
 			next := store.Edit(t)
 			next.Ask = store.Clone(t.Ask)
 			next.Ask.SignIn = ""
-			f.SetRow(&f.TicketTable, t.ID, next)
+			f.seats().PutTicket(t, next)
 		})
 	}
 }

@@ -105,7 +105,7 @@ func newBenchQueue(b *testing.B, shape queueShape, tickets int) *benchQueue {
 		q.must(ActivatePoolBody(p.Name, true))
 	}
 
-	for q.state.TicketTable.Len() < tickets {
+	for q.state.TicketTable().Len() < tickets {
 		q.submit()
 	}
 	return q
@@ -140,7 +140,7 @@ func (q *benchQueue) must(body *fsmpb.Body) *fsmpb.Outcome {
 		q.b.Fatal(o.Refusal)
 	}
 	for _, change := range seats.SeatChanges(o) {
-		if ticket, _ := q.state.TicketTable.Get(change.Ticket); ticket != nil && ticket.Offered {
+		if ticket, _ := q.state.TicketTable().Get(change.Ticket); ticket != nil && ticket.Offered {
 			q.running = append(q.running, q.must(ClaimBody(ticket.ID, Holder(1))).GetLease().GetLease().GetId())
 		}
 	}

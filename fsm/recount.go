@@ -81,12 +81,9 @@ func (s loader) reload(kind store.RecordKind, r store.Row) error {
 	case *pools.Pool:
 		return s.seats().LoadPool(row.Proto())
 	case *leases.Lease:
-		p, err := s.PoolOfRecord("lease", row.ID, row.Pool)
-		if err != nil {
-			return err
-		}
-		s.SetHashedRow(&s.LeaseTable, row.ID, row)
-		s.seats().CountLease(p, row)
+		s.RowsAreHashed = true
+		s.seats().ReloadLease(row)
+		s.RowsAreHashed = false
 	default:
 		record := new(fsmpb.Record)
 		if err := decodeStrictly(s.encoder.Record(kind, r), record, recordShape()); err != nil {
@@ -108,5 +105,5 @@ func (s *State) recountAll(o *fsmpb.Outcome) {
 	s.copyFrom(&rebuilt.tables)
 	s.RecountIndex = s.LastIndex
 	// Treat every pool as changed, so that its tickets are considered again.
-	s.seats().RematchGroups(s.PoolTable.Rows.Values(), new(fsmpb.PoolChanged))
+	s.seats().RematchGroups(s.PoolTable().Rows.Values(), new(fsmpb.PoolChanged))
 }

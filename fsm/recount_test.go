@@ -183,10 +183,10 @@ func TestDeletedPoolOutlivesNoLease(t *testing.T) {
 	m.Must(m.Redefine(func(p *fsmpb.Pool) { p.RideOut = 3600 }))
 	lease := m.MustVia(AtLyon, BriefCheckout("ann", 1)).GetLease().Lease.Id
 	m.Must(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: "both", Force: true}}})
-	m.Leases().DropAllHomeNodes() // as a restored backup does
+	m.Seats().DropAllHomeNodes() // as a restored backup does
 	m.Must(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: lease}}})
 	m.Expire()
-	Equal(t, "the pools", m.State.PoolTable.Len(), 0)
+	Equal(t, "the pools", m.State.PoolTable().Len(), 0)
 }
 
 // S4, D6: an ended pool has no work left once its last lease is withdrawn.

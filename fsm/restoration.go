@@ -158,7 +158,7 @@ func (s *State) PrepareRecovery(nowMs int64) {
 	}
 	if s.HasRule(rules.HoldersLearnOfRestores) {
 		// A lease's home node has to confirm that the lease has ended, and the lost nodes never will (rule S5).
-		s.leases().DropAllHomeNodes()
+		s.seats().DropAllHomeNodes()
 	}
 }
 

@@ -39,8 +39,7 @@ func (r *restoration) keepTokens() error {
 	case present.EarlierKeepsTokens(r.TokenTables(), !r.isOwn()):
 		r.tokens().CopyTokensOf(present)
 		if !r.isOwn() {
-			r.leases().ClearLeaseTokens()
-			r.queue().ClearTicketTokens()
+			r.seats().ClearTokens()
 		}
 	}
 	return nil
@@ -51,8 +50,7 @@ func (r *restoration) followNewTokenIDs(newIDs map[uint64]uint64) {
 	if len(newIDs) == 0 {
 		return
 	}
-	r.leases().ClearLeaseTokens()
-	r.queue().ClearTicketTokens()
+	r.seats().ClearTokens()
 
 	sellerHash := func(id uint64) string { return person.Hash((&tokens.Token{ID: id}).Principal().Actor()) }
 	sellers := map[string]string{}
@@ -160,7 +158,7 @@ func (r *restoration) keepExclusions() {
 		return
 	}
 	var changed []*pools.Pool
-	for _, p := range r.PoolTable.Rows.Values() {
+	for _, p := range r.PoolTable().Rows.Values() {
 		later := r.present.PoolDefinition(p.Name)
 		if later == nil || r.present.CustomerOf(later.Contract) != r.CustomerOf(p.Contract) {
 			continue
@@ -216,8 +214,8 @@ func (r *restoration) repeatRemovals() {
 }
 
 func (r *restoration) deletePoolsOfRemovedOwners() {
-	for _, p := range r.PoolTable.Rows.Values() {
-		current, exists := r.present.PoolTable.Get(p.Name)
+	for _, p := range r.PoolTable().Rows.Values() {
+		current, exists := r.present.PoolTable().Get(p.Name)
 		remains := exists && !current.Deleting && current.Contract == p.Contract // for its borrowed seats
 		if r.hasRemovedOwner(p.Contract) && !remains {
 			next := store.Edit(r.PoolDefinition(p.Name))

@@ -176,10 +176,10 @@ func TestRemovalsOutlastARestore(t *testing.T) {
 		restore := map[bool]func([]byte){false: r.RestoreBackup, true: r.RestoreWithUsers}[withUsers]
 		Equal(t, "effects", effectsOf(r, restore, backup),
 			&fsm.RestoreEffects{RemovedOwners: []string{"customer rose", "vendor north"}})
-		Equal(t, "pools", r.State.PoolTable.Rows.Keys(), []string{"tulip"})
+		Equal(t, "pools", r.State.PoolTable().Rows.Keys(), []string{"tulip"})
 		Equal(t, "instances", r.State.InstanceTable.Rows.Keys(), []uint64{2})
 		Equal(t, "groups, contacts and leases",
-			r.State.GroupTable.Len()+r.State.ContactTable.Len()+r.State.LeaseTable.Len(), 0)
+			r.State.GroupTable.Len()+r.State.ContactTable.Len()+r.State.LeaseTable().Len(), 0)
 		Equal(t, "contracts on the shelf", r.Must(AddVendorBody("north", NorthKey)).GetVendor().Contracts, 1)
 	}
 }

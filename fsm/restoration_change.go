@@ -31,7 +31,7 @@ const (
 // ChangesOfRestoring returns what a restore that turns v into restored does to the objects that administrators edit.
 func (v *View) ChangesOfRestoring(restored *View) *fsmpb.RestoreChanges {
 	c := &stateComparison{before: &v.tables, after: &restored.tables, changes: new(fsmpb.RestoreChanges)}
-	compareTable(c, v.PoolTable, restored.PoolTable, poolObject)
+	compareTable(c, v.PoolTable(), restored.PoolTable(), poolObject)
 	compareTable(c, v.InstanceTable, restored.InstanceTable, instanceObject)
 	compareTable(c, v.GroupTable, restored.GroupTable, groupObject)
 	compareTable(c, v.SiteQuotaTable, restored.SiteQuotaTable, siteQuotaObject)

@@ -41,8 +41,8 @@ func (v *View) EffectsOfRestoring(backup, restored *View) *RestoreEffects {
 			e.AddedTokens++
 		}
 	}
-	for id, ticket := range v.TicketTable.Rows.Scan {
-		if kept, ok := restored.TicketTable.Get(id); !ok || kept.SinceMs != ticket.SinceMs {
+	for id, ticket := range v.TicketTable().Rows.Scan {
+		if kept, ok := restored.TicketTable().Get(id); !ok || kept.SinceMs != ticket.SinceMs {
 			e.DroppedTickets = append(e.DroppedTickets, ticket)
 		}
 	}

@@ -161,7 +161,7 @@ func (r *restoration) repeatRenames() {
 		}
 	}
 
-	for _, p := range r.PoolTable.Rows.Values() {
+	for _, p := range r.PoolTable().Rows.Values() {
 		if definition := u.UpdatePool(r.CustomerOf(p.Contract), p.Pool); definition != p.Pool {
 			next := store.Edit(p)
 			next.Pool = definition
@@ -170,7 +170,7 @@ func (r *restoration) repeatRenames() {
 			r.seats().SchedulePoolUpdate(seats.FollowMark{Pool: p.Name}) // it may have lost a reservation
 		}
 	}
-	r.seats().RematchGroups(r.PoolTable.Rows.Values(), new(fsmpb.PoolChanged))
+	r.seats().RematchGroups(r.PoolTable().Rows.Values(), new(fsmpb.PoolChanged))
 
 	for _, i := range r.InstanceTable.Rows.Values() {
 		r.renameAccountsOf(u, i)

@@ -70,7 +70,7 @@ func (r *restoration) tableRules() []tableRule {
 		{
 			tables: "leaseTable holdingTable endingTable ticketTable cancellationTable paceTable " +
 				"demandTable denialTable shortageTable",
-			adjust: r.leases().DropAllHomeNodes, repeat: r.forgetLaterSeats, carryOver: r.keepSeats,
+			adjust: r.seats().DropAllHomeNodes, repeat: r.forgetLaterSeats, carryOver: r.keepSeats,
 		},
 		{tables: "contactTable", carryOver: r.keepContacts},
 		{tables: "blockTable", repeat: r.carryOverBlocks, finish: r.enforceBlocks},

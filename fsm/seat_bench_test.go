@@ -201,10 +201,10 @@ func BenchmarkSeatsExpire(b *testing.B) {
 // nthDue returns the n-th next deadline on the lease clock.
 func nthDue(s *fsm.State, n int) int64 {
 	var ends []int64
-	for _, l := range s.LeaseTable.Rows.Scan {
+	for _, l := range s.LeaseTable().Rows.Scan {
 		ends = append(ends, l.EndsMs)
 	}
-	for _, ticket := range s.TicketTable.Rows.Scan {
+	for _, ticket := range s.TicketTable().Rows.Scan {
 		ends = append(ends, ticket.EndsMs)
 	}
 	slices.Sort(ends)
@@ -215,7 +215,7 @@ func nthDue(s *fsm.State, n int) int64 {
 func claimOffers(b *testing.B, s *fsm.State) {
 	b.Helper()
 	isOffered := func(t *queue.Ticket) bool { return t.Offered }
-	for _, t := range slices.Collect(store.RowsWhere(s.TicketTable, isOffered)) {
+	for _, t := range slices.Collect(store.RowsWhere(s.TicketTable(), isOffered)) {
 		again := store.Clone(t.Ask)
 		for _, body := range []*fsmpb.Body{
 			{

@@ -151,8 +151,7 @@ func (s loader) loadNextRecord(in *frameReader) error {
 
 // finishLoading computes the derived data that needs all rows, and checks that the rows have the given digest.
 func (s loader) finishLoading(want []byte) error {
-	for _, p := range s.PoolTable.Rows.Values() {
-		s.seats().UpdateEndingPools(p)
+	for _, p := range s.PoolTable().Rows.Values() {
 		if err := s.UseOf(p).CheckCharges(); err != nil {
 			return err
 		}

@@ -47,7 +47,7 @@ func (s *State) recallStandby(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome
 	}
 	recalled := new(fsmpb.StandbyRecalled)
 	for _, l := range leases[:needed] {
-		s.leases().RecallStandby(l)
+		s.seats().PutLease(l, s.Recalled(l))
 		recalled.Leases = append(recalled.Leases, l.ID)
 	}
 	result := &fsmpb.Outcome_StandbyRecalled{StandbyRecalled: recalled}

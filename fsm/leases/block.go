@@ -18,9 +18,9 @@ func (l *Lease) SignIn() string { return l.DetailsOrNone().SignIn }
 // SetSignIn replaces a lease's sign-in. The lease must be new, or a copy.
 func (l *Lease) SetSignIn(name string) { l.EditDetails(func(x *LeaseDetails) { x.SignIn = name }) }
 
-// AdoptSignIn gives a lease without a sign-in that of its renewal, and returns the lease as stored. Such a lease may be
+// WithRenewalsSignIn returns a lease with the sign-in of its renewal, if it has none of its own. Such a lease may be
 // older than the upgrade, or a standby seat whose node has lost its disk.
-func (s *State) AdoptSignIn(l *Lease) *Lease {
+func (s *State) WithRenewalsSignIn(l *Lease) *Lease {
 	if l.SignIn() != "" || l.Standby() != nil {
 		return l
 	}
@@ -30,7 +30,6 @@ func (s *State) AdoptSignIn(l *Lease) *Lease {
 	}
 	next := store.Edit(l)
 	next.SetSignIn(name)
-	s.ReplaceLease(l, next)
 	return next
 }
 

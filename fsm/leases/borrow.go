@@ -119,7 +119,7 @@ func (t *Tables) BorrowLock(l *fsmpb.LeaseRecord) *signed.Lock {
 			lock.Sessions = seatSharing.SessionsPerSeat
 		}
 	}
-	if stored, ok := t.LeaseTable.Get(l.Id); ok {
+	if stored, ok := t.leaseTable.Get(l.Id); ok {
 		lock.Final = t.ReturnPolicyOf(stored) == contracts.ReturnsNever
 	}
 	return lock
@@ -137,13 +137,12 @@ func (l *Lease) OtherLogins() []string { return l.DetailsOrNone().OtherLogins }
 // Logins returns a new list of all users of a borrow, the earliest first.
 func (l *Lease) Logins() []string { return append(slices.Clone(l.OtherLogins()), l.User) }
 
-// DropLogin takes a name off the other logins of a stored borrow.
-func (s *State) DropLogin(lease uint64, name string) {
-	l, _ := s.LeaseTable.Get(lease)
+// WithoutLogin returns a copy of a borrow that lacks one of its other logins.
+func (l *Lease) WithoutLogin(name string) *Lease {
 	next := store.Edit(l)
 	isName := func(x string) bool { return x == name }
 	next.EditDetails(func(x *LeaseDetails) { x.OtherLogins = slices.DeleteFunc(slices.Clone(x.OtherLogins), isName) })
-	s.ReplaceLease(l, next)
+	return next
 }
 
 // IsLiveBorrow reports whether a lease is a borrow whose token has not expired (rule K10).
@@ -168,7 +167,7 @@ func borrowKey(pool uint64, endsMs int64, id uint64) PoolKey {
 
 // BorrowsAfter yields a pool's borrows that end after a wall time, in that order.
 func (t *Tables) BorrowsAfter(p *pools.Pool, ms int64) iter.Seq[*Lease] {
-	return RowsIn(t.LeaseTable, t.borrows, borrowKey(p.ID, ms+1, 0))
+	return RowsIn(t.leaseTable, t.borrows, borrowKey(p.ID, ms+1, 0))
 }
 
 // HideBorrow leaves a borrow out of BorrowsAfter, in a shallow copy of the tables.

@@ -30,8 +30,8 @@ func (t *Tables) ClassesOfLines(contract string, lines ...string) []LeaseClass {
 		keys = slices.AppendSeq(keys, FirstOfEachGroup(t.lineClasses, store.Hash64(pools.LineKey(contract, line))))
 	}
 	slices.SortStableFunc(keys, func(a, b PoolKey) int {
-		x, _ := t.LeaseTable.Get(a.ID)
-		y, _ := t.LeaseTable.Get(b.ID)
+		x, _ := t.leaseTable.Get(a.ID)
+		y, _ := t.leaseTable.Get(b.ID)
 		return cmp.Compare(x.Pool, y.Pool)
 	})
 	return lists.Map(keys, func(k PoolKey) LeaseClass { return LeaseClass{k} })
@@ -74,13 +74,13 @@ func (s *State) indexClass(d store.Direction, l *Lease) {
 	}
 }
 
-// StorePool stores a pool, on whose contracts the classes of its leases depend.
-func (s *State) StorePool(p *pools.Pool) {
+// StorePool is this package's part of seats.State.putPool. The classes of a pool's leases depend on its contracts.
+func (s *State) StorePool(old, next *pools.Pool) {
 	var reclassified []*Lease
-	if old := s.UseOf(p); old != nil && firstOfSeveral(old.Pool) != firstOfSeveral(p) {
-		reclassified = s.PoolLeases(p, math.MaxInt)
+	if old != nil && next != nil && firstOfSeveral(old) != firstOfSeveral(next) {
+		reclassified = s.PoolLeases(next, math.MaxInt)
 	}
-	s.reclassify(reclassified, func() { s.pools().StorePoolRow(p) })
+	s.reclassify(reclassified, func() { s.pools().StorePool(old, next) })
 }
 
 // reclassify moves leases to the classes that they have after a change.

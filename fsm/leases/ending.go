@@ -64,7 +64,7 @@ func (t *Tables) AwaitedUntilMs(l *Lease) int64 {
 
 // AwaitedHomeNode describes the home node that a withdrawn lease is waiting for. It returns nil for any other lease.
 func (t *Tables) AwaitedHomeNode(id uint64) *fsmpb.AnchorStatus {
-	if l, ok := t.LeaseTable.Get(id); ok && l.Withdrawn() {
+	if l, ok := t.leaseTable.Get(id); ok && l.Withdrawn() {
 		return t.HomeNodeStatus(t.PoolByID(l.PoolID), l)
 	}
 	return nil
@@ -105,7 +105,7 @@ func (s *State) RememberEnding(l *Lease, cause fsmpb.SeatCause, reason string) {
 // WhyEnded returns the refusal for a request about a lease that has ended. Only the lease's holder learns the reason.
 func (t *Tables) WhyEnded(id uint64, holder []byte) *fsmpb.Refusal {
 	var why *fsmpb.EndingRecord
-	l, stored := t.LeaseTable.Get(id) // until a command removes the lease, it shows the reason itself
+	l, stored := t.leaseTable.Get(id) // until a command removes the lease, it shows the reason itself
 	switch x, recorded := t.EndingTable.Get(id); {
 	case recorded:
 		why = x.EndingRecord

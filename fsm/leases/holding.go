@@ -64,6 +64,23 @@ func (x *Holding) Proto() *fsmpb.ProjectRecord {
 	}
 }
 
+// HoldingFromRecord reads a holding from a snapshot. Its pool and any borrow that it shares must be loaded already.
+func (t *Tables) HoldingFromRecord(r *fsmpb.ProjectRecord) (*Holding, error) {
+	if _, err := t.PoolOfRecord("project", r.Project, r.Pool); err != nil {
+		return nil, err
+	}
+	x := &Holding{
+		Pool: r.Pool, Project: r.Project, Product: r.Product, Connections: r.Connections, SinceMs: r.SinceMs,
+		User: r.User, Machine: r.Machine, SeatsPerSession: r.Count, Number: r.Number, Borrow: r.Borrow,
+	}
+	if x.Borrow == 0 {
+		x.Held = pools.NewSeatCount(max(r.Count, 1), r.Reserved, r.Reservation, r.Charge)
+	} else if t.BorrowUnder(x) == nil {
+		return nil, store.Damaged(fmt.Errorf("a seat of pool %s shares an unknown lease %d", x.Pool, x.Borrow))
+	}
+	return x, nil
+}
+
 // ProjectKey is the key of a project's holding.
 func ProjectKey(pool, project string) string { return pool + "\x00" + project }
 
@@ -80,7 +97,7 @@ func (x *Holding) Key() string {
 	return seatKey(x.Pool, x.Product, x.User, x.Machine, x.SeatsPerSession)
 }
 
-// RowKey returns the holding's key in HoldingTable.
+// RowKey returns the holding's key in holdingTable.
 func (x *Holding) RowKey() string {
 	if x.Project != "" {
 		return x.Key()
@@ -95,7 +112,7 @@ func holdingRowKey(key string, number uint64) string {
 
 // Holding returns the last holding of a key, or nil if none is open.
 func (t *Tables) Holding(key string) (last *Holding) {
-	t.HoldingTable.Rows.Ascend(key, func(row string, holding *Holding) bool { // the last holding sorts first
+	t.holdingTable.Rows.Ascend(key, func(row string, holding *Holding) bool { // the last holding sorts first
 		if row == key || holding.Project == "" && strings.HasPrefix(row, key) {
 			last = holding
 		}
@@ -110,48 +127,42 @@ func (t *Tables) FirstHoldingOf(l *Lease) *Holding {
 	if l.Project() == "" {
 		rowKey = holdingRowKey(rowKey, 0)
 	}
-	first, _ := t.HoldingTable.Get(rowKey)
+	first, _ := t.holdingTable.Get(rowKey)
 	return first
 }
 
-// SetHolding stores and indexes a holding. It doesn't count its seats.
-func (s *State) SetHolding(holding *Holding) {
-	rowKey := holding.RowKey()
-	old, _ := s.HoldingTable.Get(rowKey)
-	var reclassified []*Lease
-	if holding.Number == 0 && (old == nil || old.Held != holding.Held || old.Product != holding.Product) {
-		reclassified = s.SessionsOf(holding.Key(), math.MaxInt)
-	}
-	s.reclassify(reclassified, func() { s.SetRow(&s.HoldingTable, rowKey, holding) })
-
-	if old == nil {
-		s.indexProject(store.Add, holding)
-	} else {
-		s.indexReserver(store.Remove, old.Held, old.reserverKey)
-	}
-	s.indexReserver(store.Add, holding.Held, holding.reserverKey)
-	if old != nil && old.Borrow != 0 {
-		s.DeleteEntry(&s.sharedBorrows, old.Borrow)
-	}
-	if holding.Borrow != 0 {
-		s.SetEntry(&s.sharedBorrows, holding.Borrow, holding.Key())
-	}
+// StoreHolding is this package's part of seats.State.PutHolding.
+func (s *State) StoreHolding(old, next *Holding) {
+	s.reclassify(s.SessionsAffected(old, next), func() {
+		if old != nil {
+			s.indexHolding(store.Remove, old)
+		}
+		if next == nil {
+			s.DeleteRow(&s.holdingTable, old.RowKey())
+		} else {
+			s.SetRow(&s.holdingTable, next.RowKey(), next)
+			s.indexHolding(store.Add, next)
+		}
+	})
 }
 
-// DeleteHolding undoes SetHolding.
-func (s *State) DeleteHolding(holding *Holding) {
-	s.DeleteRow(&s.HoldingTable, holding.RowKey())
-	s.indexProject(store.Remove, holding)
-	s.indexReserver(store.Remove, holding.Held, holding.reserverKey)
-	if holding.Borrow != 0 {
-		s.DeleteEntry(&s.sharedBorrows, holding.Borrow)
+// SessionsAffected returns the sessions that count with other seats once next has replaced old. All sessions of a key
+// count with the seats of its first holding.
+func (t *Tables) SessionsAffected(old, next *Holding) []*Lease {
+	if next == nil || next.Number > 0 || old != nil && old.Held == next.Held && old.Product == next.Product {
+		return nil
 	}
+	return t.SessionsOf(next.Key(), math.MaxInt)
 }
 
-func (s *State) indexProject(d store.Direction, x *Holding) {
+func (s *State) indexHolding(d store.Direction, x *Holding) {
 	if x.Project != "" {
 		s.openProjects += int(d)
 		s.UpdateIndex(&s.projectPools, d, store.OwnedName{Owner: x.Project, Name: x.Pool})
+	}
+	s.indexReserver(d, x.Held, x.reserverKey)
+	if x.Borrow != 0 {
+		s.SetOrDelete(d == store.Add, &s.sharedBorrows, x.Borrow, x.Key())
 	}
 }
 
@@ -165,7 +176,7 @@ func (t *Tables) PoolsWithProject(name string) []*pools.Pool {
 
 // HoldingsOf returns the holdings of a key, the last one first.
 func (t *Tables) HoldingsOf(key string) []*Holding {
-	return slices.Collect(store.RowsWhile(t.HoldingTable, key, func(x *Holding) bool { return x.Key() == key }))
+	return slices.Collect(store.RowsWhile(t.holdingTable, key, func(x *Holding) bool { return x.Key() == key }))
 }
 
 // sessionKey is an entry in Tables.members. Sessions in use sort before the overdue ones.
@@ -182,7 +193,7 @@ func (a sessionKey) less(b sessionKey) bool {
 // SessionsOf returns up to limit sessions of a key, those in use first.
 func (t *Tables) SessionsOf(key string, limit int) []*Lease {
 	inHolding := func(k sessionKey) (uint64, bool) { return k.id, k.key == key }
-	return lists.UpTo(limit, store.RowsBy(t.LeaseTable, t.members, sessionKey{key: key}, inHolding))
+	return lists.UpTo(limit, store.RowsBy(t.leaseTable, t.members, sessionKey{key: key}, inHolding))
 }
 
 // LingeringInHolding returns a holding's lingering lease, or nil. Only a holding's only session can linger.
@@ -268,7 +279,7 @@ func (t *Tables) BorrowUnder(holding *Holding) *Lease {
 	if holding == nil || holding.Borrow == 0 {
 		return nil
 	}
-	borrow, _ := t.LeaseTable.Get(holding.Borrow)
+	borrow, _ := t.leaseTable.Get(holding.Borrow)
 	return borrow
 }
 
@@ -376,7 +387,7 @@ func (t *Tables) ShownProject(x *Holding) *fsmpb.ProjectRecord {
 func (t *Tables) Projects(pool, after string, limit int) []*Holding {
 	ofPool := func(x *Holding) bool { return x.Pool == pool && x.Project != "" }
 	from := ProjectKey(pool, after) + "\x00" // the smallest key after that project's
-	return lists.UpTo(limit, store.RowsWhile(t.HoldingTable, from, ofPool))
+	return lists.UpTo(limit, store.RowsWhile(t.holdingTable, from, ofPool))
 }
 
 // HoldingLapsed reports whether a holding has seats of a contract that has ended.

@@ -84,26 +84,16 @@ func (s *State) AddHomeNode(p *pools.Pool, l *Lease) bool {
 	return true
 }
 
-// DropHomeNodes removes some home nodes from a lease, and returns it as stored.
-func (s *State) DropHomeNodes(l *Lease, drops func(*fsmpb.Anchor) bool) *Lease {
+// WithoutHomeNode returns a copy of a lease that lacks one of its home nodes, or all of them for "".
+func (l *Lease) WithoutHomeNode(node string) *Lease {
+	drops := func(a *fsmpb.Anchor) bool { return node == "" || a.Node == node }
 	next := store.Edit(l)
 	next.HomeNodes = store.Clone(l.HomeNodes)
 	next.HomeNodes.Anchors = slices.DeleteFunc(next.HomeNodes.Anchors, drops)
 	if len(next.HomeNodes.Anchors) == 0 && !l.Withdrawn() {
 		next.HomeNodes = nil // a withdrawn lease keeps the field, because it also records the withdrawal
 	}
-	s.ReplaceLease(l, next)
 	return next
-}
-
-// DropAllHomeNodes removes all home nodes from the leases of a backup or a recovered state. The nodes may be lost or
-// belong to another cluster, and what they have confirmed since is unknown.
-func (s *State) DropAllHomeNodes() {
-	for _, k := range s.leasesByHomeNode.Keys.Items() {
-		if l, _ := s.LeaseTable.Get(k.id); l.HomeNodes != nil {
-			s.DropHomeNodes(l, func(*fsmpb.Anchor) bool { return true })
-		}
-	}
 }
 
 // HomeNodeStatus describes the current home node of a lease with HomeNodes, or returns nil if none is left.
@@ -121,18 +111,15 @@ func (t *Tables) HomeNodeStatus(p *pools.Pool, l *Lease) *fsmpb.AnchorStatus {
 	}
 }
 
-// ApplyConfirmation removes a home node from up to base.ExpireLimit leases that it has stopped extending (rule S3).
-func (s *State) ApplyConfirmation(c *fsmpb.Confirmation) {
+// ConfirmedLeases returns the ids of up to base.ExpireLimit leases that a home node has stopped extending (rule S3).
+func (t *Tables) ConfirmedLeases(c *fsmpb.Confirmation) []uint64 {
 	lastEndMs := c.EndedMs
 	if !c.Left { // only a node that has left the cluster can confirm leases that end in the future
-		lastEndMs = min(lastEndMs, s.Now.LeaseMs())
+		lastEndMs = min(lastEndMs, t.Now.LeaseMs())
 	}
-	keys := s.homeNodeKeysUpTo(withdrawnHomeNodeKey(c.Node, min(c.Index, s.LastIndex)), base.ExpireLimit)
-	keys = append(keys, s.homeNodeKeysUpTo(runningHomeNodeKey(c.Node, lastEndMs), base.ExpireLimit-len(keys))...)
-	for _, k := range keys {
-		l, _ := s.LeaseTable.Get(k.id)
-		s.DropHomeNodes(l, func(a *fsmpb.Anchor) bool { return a.Node == c.Node })
-	}
+	keys := t.homeNodeKeysUpTo(withdrawnHomeNodeKey(c.Node, min(c.Index, t.LastIndex)), base.ExpireLimit)
+	keys = append(keys, t.homeNodeKeysUpTo(runningHomeNodeKey(c.Node, lastEndMs), base.ExpireLimit-len(keys))...)
+	return lists.Map(keys, func(k homeNodeKey) uint64 { return k.id })
 }
 
 // homeNodeKey orders each home node's leases as the node confirms them: the withdrawn ones first.
@@ -290,7 +277,7 @@ func secondsLessDrift(ms int64) int64 { return ms * DriftParts / (DriftParts + 1
 
 // MayExtendInPartition reports whether a lease has a home node, or is newer than the view and so may have one.
 func (t *Tables) MayExtendInPartition(id uint64) bool {
-	l, ok := t.LeaseTable.Get(id)
+	l, ok := t.leaseTable.Get(id)
 	return ok && l.HomeNodes != nil || id > t.Counters.LastLease
 }
 
@@ -298,7 +285,7 @@ func (t *Tables) MayExtendInPartition(id uint64) bool {
 // While the node is a home node, only a renewal through it counts. Otherwise it would stop being one just after a
 // partition, although the client still relies on it (rule S3).
 func (t *Tables) LeaseOutlasts(id uint64, node string, extensionEndMs int64) bool {
-	l, ok := t.LeaseTable.Get(id)
+	l, ok := t.leaseTable.Get(id)
 	if !ok {
 		return id <= t.Counters.LastLease // a higher id is not gone, but newer than the view
 	}
@@ -332,7 +319,7 @@ func Resumed(lease uint64) *fsmpb.Refusal {
 
 // StoredLease returns the lease with this id and handle hash, even if it is withdrawn or overdue, or nil.
 func (t *Tables) StoredLease(id uint64, holder []byte) *Lease {
-	if l, ok := t.LeaseTable.Get(id); ok && bytes.Equal(l.HandleHash[:], holder) {
+	if l, ok := t.leaseTable.Get(id); ok && bytes.Equal(l.HandleHash[:], holder) {
 		return l
 	}
 	return nil

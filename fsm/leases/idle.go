@@ -45,5 +45,5 @@ func (s *State) indexSession(d store.Direction, l *Lease) {
 
 // IdleLeases yields the overdue leases of a pool, the warned ones first.
 func (t *Tables) IdleLeases(p *pools.Pool) iter.Seq[*Lease] {
-	return RowsIn(t.LeaseTable, t.idlers, PoolKey{Pool: p.ID})
+	return RowsIn(t.leaseTable, t.idlers, PoolKey{Pool: p.ID})
 }

@@ -9,11 +9,45 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// To add an index over leases, add a field to Tables, list it in Tables.Each, and fill it in IndexLease.
-// Loading, copying and checking then need no further code.
+// StoreLease is this package's part of seats.State.PutLease.
+func (s *State) StoreLease(old, next *Lease) {
+	onlyRenewed := old != nil && next != nil && old.DiffersOnlyInTime(next)
+	switch {
+	case onlyRenewed:
+		s.indexLeaseEnd(store.Remove, old)
+	case old != nil:
+		s.indexLease(store.Remove, old)
+	}
 
-// IndexLease adds a lease to all indexes of this package, or removes it.
-func (s *State) IndexLease(d store.Direction, l *Lease) {
+	switch {
+	case next == nil:
+		s.DeleteRow(&s.leaseTable, old.ID)
+	case onlyRenewed:
+		s.SetRow(&s.leaseTable, next.ID, next)
+		s.indexLeaseEnd(store.Add, next)
+	default:
+		s.SetRow(&s.leaseTable, next.ID, next)
+		s.indexLease(store.Add, next)
+	}
+}
+
+// DiffersOnlyInTime reports whether next differs from l only as a renewal would, which few indexes notice.
+func (l *Lease) DiffersOnlyInTime(next *Lease) bool {
+	x := *l
+	x.EndsMs, x.TTL, x.Renewals, x.HeardMs = next.EndsMs, next.TTL, next.Renewals, next.HeardMs
+	x.HomeNodes, x.Hashed = next.HomeNodes, next.Hashed
+	if l.Session != nil && next.Session != nil {
+		session := *l.Session
+		session.Seconds = next.Session.Seconds
+		if session == *next.Session {
+			x.Session = next.Session
+		}
+	}
+	return x == *next && l.Withdrawn() == next.Withdrawn()
+}
+
+// indexLease adds a lease to all indexes of this package, or removes it.
+func (s *State) indexLease(d store.Direction, l *Lease) {
 	s.UpdateIndex(&s.leasesByPool, d, l.poolKey())
 	s.UpdateIndex(&s.leaseNames, d, newLeaseNameKey(l.User, l.ID))
 	if l.Project() != "" {
@@ -33,7 +67,7 @@ func (s *State) IndexLease(d store.Direction, l *Lease) {
 	s.indexLeaseEnd(d, l)
 }
 
-// indexLeaseEnd is the part of IndexLease for all the fields that can change during a lease.
+// indexLeaseEnd is the part of indexLease for the fields that a renewal changes.
 func (s *State) indexLeaseEnd(d store.Direction, l *Lease) {
 	// The wall clock and the lease clock can't be compared, so each has its own index.
 	if l.Borrow {
@@ -83,7 +117,7 @@ func RowsIn[R store.Row](table store.Table[uint64, R], index store.Index[PoolKey
 }
 
 func (t *Tables) leasesInGroup(index store.Index[PoolKey], from PoolKey) iter.Seq[*Lease] {
-	return store.RowsBy(t.LeaseTable, index, from, func(k PoolKey) (uint64, bool) {
+	return store.RowsBy(t.leaseTable, index, from, func(k PoolKey) (uint64, bool) {
 		return k.ID, k.Pool == from.Pool && k.Group == from.Group
 	})
 }

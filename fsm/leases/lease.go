@@ -19,46 +19,6 @@ func RenewalTTL(p *pools.Pool, l *Lease, asked uint32) (uint32, *fsmpb.Refusal) 
 	return cmp.Or(asked, current), p.TTLRefusal(asked)
 }
 
-// ReplaceLease stores a changed lease. The change must not affect its seats.
-func (s *State) ReplaceLease(old, next *Lease) {
-	s.indexLeaseEnd(store.Remove, old)
-	s.SetRow(&s.LeaseTable, next.ID, next)
-	s.indexLeaseEnd(store.Add, next)
-	if old.Withdrawn() != next.Withdrawn() {
-		s.UpdateIndex(&s.leasesByPool, store.Remove, old.poolKey())
-		s.UpdateIndex(&s.leasesByPool, store.Add, next.poolKey())
-	}
-	if old.Session != next.Session {
-		s.indexSession(store.Remove, old)
-		s.indexSession(store.Add, next)
-	}
-}
-
-// InsertLease stores and indexes a new lease. It doesn't count its seats.
-func (s *State) InsertLease(l *Lease) {
-	s.SetRow(&s.LeaseTable, l.ID, l)
-	s.IndexLease(store.Add, l)
-}
-
-// DeleteLease undoes InsertLease.
-func (s *State) DeleteLease(l *Lease) {
-	s.DeleteRow(&s.LeaseTable, l.ID)
-	s.IndexLease(store.Remove, l)
-}
-
-// SetLeaseSeats stores a lease with other seats, and returns it. It doesn't count them.
-func (s *State) SetLeaseSeats(old *Lease, held pools.SeatCount) *Lease {
-	s.indexClass(store.Remove, old)
-	s.indexReserver(store.Remove, old.Held, old.ReserverKey)
-
-	next := store.Edit(old)
-	next.Held = held
-	s.SetRow(&s.LeaseTable, next.ID, next)
-	s.indexClass(store.Add, next)
-	s.indexReserver(store.Add, held, next.ReserverKey)
-	return next
-}
-
 // NextLeaseEnd returns the first end of a lease on the lease clock. Borrows are in Deadlines instead.
 func (t *Tables) NextLeaseEnd() (_ base.LeaseDeadline, found bool) { return t.leaseDue.Keys.Min() }
 
@@ -243,6 +203,20 @@ func (l *Lease) Record(into *fsmpb.LeaseRecord) *fsmpb.LeaseRecord {
 		into.Warned = x.Warned
 	}
 	return into
+}
+
+// LeaseFromRecord reads a lease from a snapshot. Its pool must be loaded already.
+func (t *Tables) LeaseFromRecord(r *fsmpb.LeaseRecord) (*Lease, error) {
+	switch p, err := t.PoolOfRecord("lease", r.Id, r.Pool); {
+	case err != nil:
+		return nil, err
+	case len(r.Holder) != HandleHashSize:
+		return nil, store.Damaged(fmt.Errorf("the holder of lease %d has %d bytes", r.Id, len(r.Holder)))
+	case r.Count == 0 && r.Project == "":
+		return nil, store.Damaged(fmt.Errorf("lease %d has neither seats nor a project", r.Id))
+	default:
+		return LeaseFromProto(r, p), nil
+	}
 }
 
 // LeaseFromProto reuses the pool's strings to save memory, because a million leases may share a few names.

@@ -29,7 +29,7 @@ func (t *Tables) LingeringLeasesFor(p *pools.Pool, ask *fsmpb.Checkout) iter.Seq
 	matchingID := func(k lingerKey) (id uint64, matches bool) {
 		return k.id, k.pool == from.pool && k.loginHash == from.loginHash && k.product == from.product
 	}
-	return lists.Where(store.RowsBy(t.LeaseTable, t.lingeringLeases, from, matchingID), func(l *Lease) bool {
+	return lists.Where(store.RowsBy(t.leaseTable, t.lingeringLeases, from, matchingID), func(l *Lease) bool {
 		// Different people can have the same hash, so compare the users too.
 		return t.Now.LeaseMs() < l.EndsMs && t.PersonIn(p, l.User) == t.PersonIn(p, ask.User) && l.Suits(p, ask)
 	})
@@ -40,7 +40,7 @@ func (t *Tables) LingeringByProduct(pool, login uint64) iter.Seq[*Lease] {
 	return func(yield func(*Lease) bool) {
 		key, _ := store.FirstFrom(t.lingeringLeases, lingerKey{pool: pool, loginHash: login})
 		for key.pool == pool && key.loginHash == login {
-			if l, _ := t.LeaseTable.Get(key.id); !yield(l) {
+			if l, _ := t.leaseTable.Get(key.id); !yield(l) {
 				return
 			}
 			key.id = math.MaxUint64

@@ -30,13 +30,13 @@ func (t *Tables) Lease(id uint64) (*fsmpb.LeaseStatus, *fsmpb.Refusal) {
 
 // LeaseLastsUntil reports whether a lease exists, and does not end before a time on the lease clock.
 func (t *Tables) LeaseLastsUntil(id uint64, leaseClockMs int64) bool {
-	l, ok := t.LeaseTable.Get(id)
+	l, ok := t.leaseTable.Get(id)
 	return ok && l.EndsMs >= leaseClockMs
 }
 
 // PoolLeases returns up to limit leases of a pool, the withdrawn ones last.
 func (t *Tables) PoolLeases(p *pools.Pool, limit int) []*Lease {
-	return lists.UpTo(limit, RowsIn(t.LeaseTable, t.leasesByPool, PoolKey{Pool: p.ID}))
+	return lists.UpTo(limit, RowsIn(t.leaseTable, t.leasesByPool, PoolKey{Pool: p.ID}))
 }
 
 // LeasesByUser returns all leases of a pool with those of each user together, and the withdrawn ones last.
@@ -52,7 +52,7 @@ func (t *Tables) LeasesByUser(p *pools.Pool) []*Lease {
 
 // LeasesByAge returns all leases of a pool, the oldest first.
 func (t *Tables) LeasesByAge(p *pools.Pool) []*Lease {
-	return slices.SortedFunc(RowsIn(t.LeaseTable, t.leasesByPool, PoolKey{Pool: p.ID}), byAge)
+	return slices.SortedFunc(RowsIn(t.leaseTable, t.leasesByPool, PoolKey{Pool: p.ID}), byAge)
 }
 
 func byAge(a, b *Lease) int { return cmp.Compare(a.ID, b.ID) }
@@ -99,7 +99,7 @@ func (t *Tables) LeasesByLogin(name string, after uint64) iter.Seq[*Lease] {
 			runStart := k.id - k.id%idsPerRun
 			switch {
 			case k.hash == want.hash:
-				if l, _ := t.LeaseTable.Get(k.id); !yield(l) {
+				if l, _ := t.leaseTable.Get(k.id); !yield(l) {
 					return
 				}
 				want.id = k.id + 1
@@ -171,7 +171,7 @@ func (t *Tables) WallEndMs(l *Lease) int64 {
 
 // FindLease finds a lease that is in force. Otherwise it says whether the lease has ended, or never existed.
 func (t *Tables) FindLease(id uint64) (*Lease, *fsmpb.Refusal) {
-	l, ok := t.LeaseTable.Get(id)
+	l, ok := t.leaseTable.Get(id)
 	switch {
 	case ok && !l.Lingering && !t.LeaseHasEnded(l):
 		return l, nil
@@ -262,12 +262,12 @@ func (t *Tables) MatchingLeases(f *LeaseFilter) iter.Seq[*Lease] {
 	return func(yield func(*Lease) bool) {
 		ids, indexed := t.indexedLeaseIDs(f.Pool)
 		if !indexed {
-			t.LeaseTable.Rows.Ascend(f.After+1, func(_ uint64, l *Lease) bool { return !f.matches(l) || yield(l) })
+			t.leaseTable.Rows.Ascend(f.After+1, func(_ uint64, l *Lease) bool { return !f.matches(l) || yield(l) })
 			return
 		}
 		slices.Sort(ids)
 		for _, id := range ids {
-			if l, ok := t.LeaseTable.Get(id); ok && f.matches(l) && !yield(l) {
+			if l, ok := t.leaseTable.Get(id); ok && f.matches(l) && !yield(l) {
 				return
 			}
 		}
@@ -285,7 +285,7 @@ func (t *Tables) indexedLeaseIDs(pool string) (ids []uint64, ok bool) {
 			ids = append(ids, k.ID)
 		}
 	}
-	if p, found := t.PoolTable.Get(pool); found {
+	if p, found := t.PoolTable().Get(pool); found {
 		addUpTo(MaxSortedLeases+1, p) // one more shows that there are too many
 		return ids, len(ids) <= MaxSortedLeases
 	}
@@ -302,7 +302,7 @@ func (t *Tables) indexedLeaseIDs(pool string) (ids []uint64, ok bool) {
 // LeaseCount returns the number of leases, without lingering and standby ones. An expired lease counts until an
 // Expire command removes it. It takes constant time.
 func (t *Tables) LeaseCount() int {
-	return t.LeaseTable.Len() - t.lingeringLeases.Keys.Len() - t.StandbyCount()
+	return t.leaseTable.Len() - t.lingeringLeases.Keys.Len() - t.StandbyCount()
 }
 
 // HolderFinder returns a function that reports whether a denied person has a seat of the product on that host, and so
@@ -355,18 +355,6 @@ func (t *Tables) HostsInLimit(pool, limit, user string) (hosts []string) {
 		}
 	}
 	return hosts
-}
-
-// ClearLeaseTokens clears the leases' token ids. In another cluster's backup, they name the wrong API tokens.
-func (s *State) ClearLeaseTokens() {
-	for _, l := range s.LeaseTable.Rows.Values() {
-		if l.APIToken != 0 {
-			next := store.Edit(l)
-			next.APIToken = 0
-			s.SetRow(&s.LeaseTable, l.ID, next)
-			s.UpdateCount(&s.tokenLeases, store.Remove, l.APIToken, 1)
-		}
-	}
 }
 
 // LeasesOfToken returns the number of leases that an API token with limits holds, including lingering ones.

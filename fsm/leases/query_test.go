@@ -23,12 +23,12 @@ func TestLeasesWithCrossesRuns(t *testing.T) {
 		for range rapid.IntRange(0, 30).Draw(t, "leases") {
 			id += step.Draw(t, "step")
 			l := &Lease{ID: id, User: user.Draw(t, "user")}
-			s.InsertLease(l)
+			s.StoreLease(nil, l)
 		}
 		who := user.Draw(t, "who")
-		after := rapid.SampledFrom(append(s.LeaseTable.Rows.Keys(), 0, idsPerRun-1, idsPerRun)).Draw(t, "after")
+		after := rapid.SampledFrom(append(s.leaseTable.Rows.Keys(), 0, idsPerRun-1, idsPerRun)).Draw(t, "after")
 		unwanted := func(l *Lease) bool { return person.Login(l.User) != person.Login(who) || l.ID <= after }
-		want := slices.DeleteFunc(s.LeaseTable.Rows.Values(), unwanted)
+		want := slices.DeleteFunc(s.leaseTable.Rows.Values(), unwanted)
 		if got := slices.Collect(s.LeasesByLogin(who, after)); !slices.Equal(got, want) {
 			t.Fatalf("it found %d leases of the login instead of %d, or others", len(got), len(want))
 		}

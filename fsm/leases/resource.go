@@ -29,7 +29,7 @@ func (t *Tables) LeasesOnResources(p *pools.Pool, set pools.ResourceSet) iter.Se
 		taken, offered := t.TakenResources(p)
 		for n := range set.And(taken).Without(offered).Numbers {
 			id, _ := t.HolderOfResource(p.ID, n)
-			if l, ok := t.LeaseTable.Get(id); ok && !yield(l) {
+			if l, ok := t.leaseTable.Get(id); ok && !yield(l) {
 				return
 			}
 		}

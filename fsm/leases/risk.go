@@ -111,7 +111,7 @@ func (t *Tables) risksOfLosing(leases []*Lease, isolated Isolated) (records []*f
 // RisksOfRestoring returns the seats that the restored state doesn't keep for their programs (rule K14).
 func (t *Tables) RisksOfRestoring(restored *Tables, isolated Isolated) []Risk {
 	isKept := func(l *Lease) bool {
-		same, ok := restored.LeaseTable.Get(l.ID)
+		same, ok := restored.leaseTable.Get(l.ID)
 		if !ok || same.HandleHash != l.HandleHash {
 			return false
 		}
@@ -123,5 +123,5 @@ func (t *Tables) RisksOfRestoring(restored *Tables, isolated Isolated) []Risk {
 		ends := restored.LeaseHasEnded(same) && !t.LeaseHasEnded(l)
 		return !ends || l.Borrow || len(Risks(t.RisksOfEnding([]*Lease{l}, CauseRevoked, ByOthers), isolated)) == 0
 	}
-	return Risks(t.risksOfLosing(slices.DeleteFunc(t.LeaseTable.Rows.Values(), isKept), isolated), isolated)
+	return Risks(t.risksOfLosing(slices.DeleteFunc(t.leaseTable.Rows.Values(), isKept), isolated), isolated)
 }

@@ -74,7 +74,7 @@ func (t *Tables) confirmationOverdue(node string, leaseNowMs int64) bool {
 // LeasesOfHomeNode returns the leases that a node may extend.
 func (t *Tables) LeasesOfHomeNode(node string) []*Lease {
 	leaseID := func(k homeNodeKey) (uint64, bool) { return k.id, k.node == node }
-	return slices.Collect(store.RowsBy(t.LeaseTable, t.leasesByHomeNode, homeNodeKey{node: node}, leaseID))
+	return slices.Collect(store.RowsBy(t.leaseTable, t.leasesByHomeNode, homeNodeKey{node: node}, leaseID))
 }
 
 // Exposure counts the seats in use by what would happen to them if their holder's site were isolated.
@@ -92,7 +92,7 @@ func (t *Tables) Exposure() (exposure Exposure) {
 		exposure.Sites = append(exposure.Sites, site)
 	}
 	counter := SeatCounter{}
-	for _, l := range t.LeaseTable.Rows.Scan {
+	for _, l := range t.leaseTable.Rows.Scan {
 		if l.Borrow || l.Lingering || l.Withdrawn() || l.IsExternal() || l.Standby() != nil {
 			continue
 		}

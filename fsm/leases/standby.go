@@ -26,7 +26,7 @@ func (l *Lease) Standby() *fsmpb.Standby { return l.DetailsOrNone().Standby }
 
 // StandbyLeases yields all standby leases, by pool and then by age.
 func (t *Tables) StandbyLeases() iter.Seq[*Lease] {
-	return store.RowsBy(t.LeaseTable, t.standby, PoolKey{}, func(k PoolKey) (uint64, bool) { return k.ID, true })
+	return store.RowsBy(t.leaseTable, t.standby, PoolKey{}, func(k PoolKey) (uint64, bool) { return k.ID, true })
 }
 
 // StandbyAt returns the standby leases of a node, by pool and then by age.
@@ -41,7 +41,7 @@ func (t *Tables) StandbyCount() int { return t.standby.Keys.Len() }
 // release it on request. The others are unconfirmed: they may have a user whom the node has not reported yet. So are
 // those in spent, which the caller knows that it can't grant.
 func (t *Tables) StandbySeats(p *pools.Pool, product, site string, spent []uint64) (ready, unconfirmed uint64) {
-	for l := range RowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
+	for l := range RowsIn(t.leaseTable, t.standby, PoolKey{Pool: p.ID}) {
 		if l.Product != product || l.Client != site {
 			continue
 		}
@@ -56,7 +56,7 @@ func (t *Tables) StandbySeats(p *pools.Pool, product, site string, spent []uint6
 
 // StandbyChargedTo returns how much of a contract's line a pool's standby seats take.
 func (t *Tables) StandbyChargedTo(p *pools.Pool, contract, line string) (n uint64) {
-	for l := range RowsIn(t.LeaseTable, t.standby, PoolKey{Pool: p.ID}) {
+	for l := range RowsIn(t.leaseTable, t.standby, PoolKey{Pool: p.ID}) {
 		if cmp.Or(l.Held.Charge.GetUnits(), l.Product) == line {
 			n += base.QuantitiesFromProto(p.ChargedTo(l.Held.Charge, l.Held.Count)).Get(contract)
 		}
@@ -110,11 +110,11 @@ func (t *Tables) StandbyToRecallFor(pool, product string) []*Lease {
 	return list
 }
 
-// RecallStandby asks a standby lease's node to release it. A repeated recall keeps the time of the first.
-func (s *State) RecallStandby(l *Lease) {
+// Recalled returns a copy of a standby lease that its node must release. A repeated recall keeps the time of the first.
+func (t *Tables) Recalled(l *Lease) *Lease {
 	next := l.EditStandby()
-	next.Standby().RecalledMs = cmp.Or(l.Standby().RecalledMs, s.Now.LeaseMs())
-	s.ReplaceLease(l, next)
+	next.Standby().RecalledMs = cmp.Or(l.Standby().RecalledMs, t.Now.LeaseMs())
+	return next
 }
 
 // IsOverdrawn reports whether a lease is charged to a contract whose overdraft is in use. l may be nil.

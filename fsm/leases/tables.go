@@ -15,8 +15,8 @@ type Tables struct {
 	accounts *accounts.Tables
 	usage    *usage.Tables
 
-	LeaseTable   store.Table[uint64, *Lease]
-	HoldingTable store.Table[string, *Holding]
+	leaseTable   store.Table[uint64, *Lease]
+	holdingTable store.Table[string, *Holding]
 	EndingTable  store.Table[uint64, *ending] // why leases have ended
 
 	// The remaining fields are derived from the rows.
@@ -60,8 +60,8 @@ func Link(t *Tables, accounts *accounts.Tables, usage *usage.Tables) {
 func (s *State) Declare(
 	v store.Visitor, loadLease func(*fsmpb.LeaseRecord) error, loadHolding func(*fsmpb.ProjectRecord) error,
 ) {
-	v.Table("leaseTable", 41, &s.LeaseTable, loadLease)
-	v.Table("holdingTable", 42, &s.HoldingTable, loadHolding)
+	v.Table("leaseTable", 41, &s.leaseTable, loadLease)
+	v.Table("holdingTable", 42, &s.holdingTable, loadHolding)
 	v.Table("endingTable", 47, &s.EndingTable, store.Unchecked(s.SetEnding))
 	v.Index("leaseDue", &s.leaseDue, base.LeaseDeadline.Less)
 	v.Index("leasesByPool", &s.leasesByPool, PoolKey.Less)
@@ -88,6 +88,12 @@ func (s *State) Declare(
 	v.Index("takenResources", &s.takenResources, resourceKey.less)
 	v.Map("resourceUses", &s.resourceUses)
 }
+
+// LeaseTable returns the leases, for reading.
+func (t *Tables) LeaseTable() store.Table[uint64, *Lease] { return t.leaseTable }
+
+// HoldingTable returns the holdings, for reading.
+func (t *Tables) HoldingTable() store.Table[string, *Holding] { return t.holdingTable }
 
 // State applies commands to the tables.
 type State struct {

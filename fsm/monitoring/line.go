@@ -128,7 +128,7 @@ func (s *State) storeLines(j *job) {
 	}
 	next := store.Edit(j.Lease)
 	next.SetStatusLines(lines)
-	leases.NewState(s.LeaseTables(), s.Current).ReplaceLease(j.Lease, next)
+	s.PutLease(j.Lease, next)
 }
 
 // externalHolder identifies an external lease. If any field changes, the lease ends and a new one begins.

@@ -73,7 +73,7 @@ func (s *State) poolLimitRefusal(cmd *fsmpb.Observe) *fsmpb.Refusal {
 	// ObservationTable has one row for each monitored pool.
 	total := uint64(s.ObservationTable.Len()) //nolint:gosec // G115: a count is not negative
 	for _, f := range cmd.Features {
-		if _, exists := s.PoolTable.Get(pools.MonitoredPoolName(cmd.Server, f.Name)); !exists && !f.Ignored {
+		if _, exists := s.PoolTable().Get(pools.MonitoredPoolName(cmd.Server, f.Name)); !exists && !f.Ignored {
 			total++
 		}
 	}
@@ -85,7 +85,7 @@ func (s *State) poolLimitRefusal(cmd *fsmpb.Observe) *fsmpb.Refusal {
 
 // poolOfFeature returns the pool that mirrors a server's feature, or nil.
 func (s *State) poolOfFeature(server, feature string) *pools.Pool {
-	if p, ok := s.PoolTable.Get(pools.MonitoredPoolName(server, feature)); ok && p.Monitoring.GetServer() == server {
+	if p, ok := s.PoolTable().Get(pools.MonitoredPoolName(server, feature)); ok && p.Monitoring.GetServer() == server {
 		return p
 	}
 	return nil
@@ -95,7 +95,7 @@ func (s *State) poolOfFeature(server, feature string) *pools.Pool {
 func (s *State) observeFeature(
 	cmd *fsmpb.Observe, f *fsmpb.ObservedFeature, logs featureLogs, result *fsmpb.Observed,
 ) {
-	p, exists := s.PoolTable.Get(pools.MonitoredPoolName(cmd.Server, f.Name))
+	p, exists := s.PoolTable().Get(pools.MonitoredPoolName(cmd.Server, f.Name))
 	switch {
 	case f.Ignored:
 		if exists && p.Monitoring.GetServer() == cmd.Server && !s.PoolHasEnded(p) {
@@ -125,7 +125,7 @@ func (s *State) observeFeature(
 func (s *State) poolsMissingFromStatus(cmd *fsmpb.Observe) (list []*pools.Pool) {
 	prefix := pools.MonitoredPoolName(cmd.Server, "")
 	byName := func(f *fsmpb.ObservedFeature, name string) int { return strings.Compare(f.Name, name) }
-	s.PoolTable.Rows.Ascend(prefix+cmd.From, func(name string, p *pools.Pool) bool {
+	s.PoolTable().Rows.Ascend(prefix+cmd.From, func(name string, p *pools.Pool) bool {
 		feature, ok := strings.CutPrefix(name, prefix)
 		if !ok || !coversFeature(cmd, feature) {
 			return false

@@ -61,7 +61,7 @@ func Settle(s *seats.State) (refusal *fsmpb.Refusal) {
 		}
 	}
 	for _, name := range lists.SortedSet(pools) {
-		if p, ok := s.PoolTable.Get(name); ok && isFollowing(p) {
+		if p, ok := s.PoolTable().Get(name); ok && isFollowing(p) {
 			update.resize(p)
 		}
 	}
@@ -76,7 +76,7 @@ func newUpdate(s *seats.State) *poolUpdate {
 
 func (u *poolUpdate) finish() {
 	for _, name := range u.changedPools {
-		p, _ := u.PoolTable.Get(name)
+		p, _ := u.PoolTable().Get(name)
 		u.DropImpossibleTicketsAround(p)
 		u.recordChange(p)
 	}

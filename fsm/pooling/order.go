@@ -167,7 +167,7 @@ func (pl *placement) joinNamedPool(products []string) *fsmpb.Refusal {
 	if len(products) == 0 {
 		return nil
 	}
-	p, exists := pl.PoolTable.Get(pl.order.Pool)
+	p, exists := pl.PoolTable().Get(pl.order.Pool)
 	if !exists || p.Deleting || pl.CustomerOf(p.Contract) != pl.contract.Customer() {
 		// Each group has products that can share a pool. The first group gets the named pool, and the caller creates
 		// pools for the others. If the name is taken, createPool returns the refusal for that.

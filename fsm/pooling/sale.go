@@ -125,8 +125,8 @@ func KeepSales(s *seats.State, present *seats.Tables) {
 func CarryOverSales(s *seats.State, present *seats.Tables) {
 	update := newUpdate(s)
 	var shrinking, others []*pools.Pool
-	for _, sold := range present.PoolTable.Rows.Values() {
-		restored, exists := s.PoolTable.Get(sold.Name)
+	for _, sold := range present.PoolTable().Rows.Values() {
+		restored, exists := s.PoolTable().Get(sold.Name)
 		if !exists || !update.missesSale(restored, sold) {
 			continue
 		}
@@ -161,7 +161,7 @@ func (u *poolUpdate) missesSale(restored, sold *pools.Pool) bool {
 
 // applySale copies the vendor's terms to the restored pool. The customer's own settings stay as in the backup.
 func (u *poolUpdate) applySale(sold *pools.Pool) {
-	restored, _ := u.PoolTable.Get(sold.Name)
+	restored, _ := u.PoolTable().Get(sold.Name)
 	// Set the expiry first. If the backup's has passed, replacePool would end the leases of running programs.
 	extended := editableCopy(restored)
 	extended.ValidUntilMs = sold.ValidUntilMs

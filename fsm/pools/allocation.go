@@ -149,7 +149,7 @@ func (t *Tables) matches(old *Pool, given *fsmpb.Pool) bool {
 // pool. It must not release more, because a pool may always keep what it has, even if the contract is overbooked (rule
 // C4). If B's stand-in had only 3 seats, A could take 17, and B would still keep 5: 22 seats out of 20.
 func (t *Tables) StandIn(put *fsmpb.PutPool) *Pool {
-	old, exists := t.PoolTable.Get(put.Pool.Name)
+	old, exists := t.poolTable.Get(put.Pool.Name)
 	definition, err := t.ValidPool(t.WithFollowedSize(put.Pool))
 	if !exists || err != nil || contracts.IsResourceContract(old.Contract) {
 		return old // the pool has no seats to exchange, or the definition will be refused
@@ -220,7 +220,7 @@ func (t *Tables) maxDemands(p *Pool) func(contractLine) uint64 {
 
 // PoolVersion returns a pool as the audit trail records it before and after a change, or nil if there is none.
 func (t *Tables) PoolVersion(name string) *fsmpb.Version {
-	p, ok := t.PoolTable.Get(name)
+	p, ok := t.poolTable.Get(name)
 	if !ok {
 		return nil
 	}

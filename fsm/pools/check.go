@@ -274,7 +274,7 @@ func (t *Tables) usedOfQuotaByPool(quota *contracts.SiteQuota, p *Pool) (total b
 		return nil
 	}
 	total = p.AllottedByLine(quota.Contract)
-	stored, exists := t.PoolTable.Get(p.Name)
+	stored, exists := t.poolTable.Get(p.Name)
 	if !exists {
 		return total // a new pool has no seats in use
 	}

@@ -195,8 +195,11 @@ func (t *Tables) UseOf(p *Pool) *PoolUse {
 // FindUse returns the seat counts of the pool with an id, if that exists.
 func (t *Tables) FindUse(id uint64) (_ *PoolUse, exists bool) { return t.poolUses.Get(id) }
 
-// TrackUses makes ChangedUses cheap. Call it before each copy of the tables.
-func (s *State) TrackUses() { store.Track(&s.poolUses) }
+// TrackPools makes it cheap to follow the pools and their counts. Call it before each copy of the tables.
+func (s *State) TrackPools() {
+	store.Track(&s.poolTable.Rows)
+	store.Track(&s.poolUses)
+}
 
 // ChangedUses yields the seat counts that differ from those that a follower has last seen.
 func (t *Tables) ChangedUses(f *store.Follower[uint64, *PoolUse]) iter.Seq2[uint64, *PoolUse] {

@@ -239,7 +239,7 @@ func (t *Tables) CustomerPools(customer string) (list []*Pool) {
 
 // CustomerOfPool returns the customer who has or last had a pool's name, or "".
 func (t *Tables) CustomerOfPool(name string) string {
-	if p, exists := t.PoolTable.Get(name); exists {
+	if p, exists := t.poolTable.Get(name); exists {
 		if c, ok := t.ContractOrShelved(p.Contract); ok {
 			return c.Customer()
 		}
@@ -277,7 +277,7 @@ func (t *Tables) CustomerOfScope(scope roles.Scope) (customer string) {
 		if roles.IsWildcard(name) {
 			return "" // it could match anybody's pools
 		}
-		p, exists := t.PoolTable.Get(name)
+		p, exists := t.poolTable.Get(name)
 		if !exists {
 			continue
 		}
@@ -350,7 +350,7 @@ func (t *Tables) WithFollowedSize(given *fsmpb.Pool) *fsmpb.Pool {
 	}
 	next := &Pool{Pool: store.Clone(given)}
 	sortProducts(next.Pool)
-	old, exists := t.PoolTable.Get(given.Name)
+	old, exists := t.poolTable.Get(given.Name)
 	next.Size = 1 // the smallest valid size
 	if slices.Contains(t.ContractsOfPool(next), nil) {
 		return next.Pool // CheckAndCompletePool rejects the definition later, and names the contract

@@ -76,7 +76,7 @@ func (s *State) ClearStoredStatuses() {
 
 // PoolsOfServer yields the monitored pools of a server, by name.
 func (t *Tables) PoolsOfServer(server string) iter.Seq[*Pool] {
-	withPrefix := store.RowsWithPrefix(t.PoolTable, MonitoredPoolName(server, ""))
+	withPrefix := store.RowsWithPrefix(t.poolTable, MonitoredPoolName(server, ""))
 	return lists.Where(withPrefix, func(p *Pool) bool { return p.Monitoring.GetServer() == server })
 }
 

@@ -175,7 +175,7 @@ func (t *Tables) PoolHasEnded(p *Pool) bool {
 
 // FindPool looks up a pool by name. A pool that is being deleted is not found.
 func (t *Tables) FindPool(name string) (*Pool, *fsmpb.Refusal) {
-	if p, ok := t.PoolTable.Get(name); ok && !p.Deleting {
+	if p, ok := t.poolTable.Get(name); ok && !p.Deleting {
 		return p, nil
 	}
 	// Validate the name first, because the refusal would record it.
@@ -206,15 +206,31 @@ func (t *Tables) CountsOf(p *Pool) *fsmpb.PoolUse {
 	return out
 }
 
-// StorePoolRow stores a pool without indexing it.
-func (s *State) StorePoolRow(p *Pool) {
-	previous, _ := s.PoolTable.Get(p.Name)
+// StorePool is this package's part of seats.State.putPool. It completes next, which no view may be reading.
+func (s *State) StorePool(old, next *Pool) {
+	if old != nil {
+		s.indexPool(store.Remove, old)
+	}
+	if next != nil {
+		s.storeRow(next)
+		s.indexPool(store.Add, next)
+		return
+	}
+
+	s.DeleteRow(&s.poolTable, old.Name)
+	s.DeleteEntry(&s.personalPools, old.Name)
+	s.DeleteEntry(&s.poolUses, old.ID)
+	s.SetObservation(old, nil)
+}
+
+func (s *State) storeRow(p *Pool) {
+	previous, _ := s.poolTable.Get(p.Name)
 	resources := newResourceLookup(p, previous)
 	p.Lookup = newPoolLookup(p.Pool)
 	p.Lookup.resourceLookup = resources
 	p.Released = s.ReleasesSeats(p)
 	p.indexAllotments()
-	s.SetRow(&s.PoolTable, p.Name, p)
+	s.SetRow(&s.poolTable, p.Name, p)
 	s.SetOrDelete(p.isAboutPeople(), &s.personalPools, p.Name, struct{}{})
 
 	use := new(PoolUse)
@@ -225,16 +241,8 @@ func (s *State) StorePoolRow(p *Pool) {
 	s.SetEntry(&s.poolUses, p.ID, use)
 }
 
-// DeletePoolRow deletes an empty pool that is no longer indexed.
-func (s *State) DeletePoolRow(p *Pool) {
-	s.DeleteRow(&s.PoolTable, p.Name)
-	s.DeleteEntry(&s.personalPools, p.Name)
-	s.DeleteEntry(&s.poolUses, p.ID)
-	s.SetObservation(p, nil)
-}
-
-// IndexPool adds a stored pool to the indexes and counts, or removes it.
-func (s *State) IndexPool(d store.Direction, p *Pool) {
+// indexPool adds a stored pool to the indexes and counts, or removes it.
+func (s *State) indexPool(d store.Direction, p *Pool) {
 	for _, key := range p.Contracts() {
 		s.UpdateIndex(&s.poolsOf, d, store.OwnedName{Owner: key, Name: p.Name})
 		if p.GetFollow() || len(p.MoreContracts) > 0 {
@@ -258,7 +266,7 @@ func (s *State) IndexPool(d store.Direction, p *Pool) {
 		}
 	}
 	s.SetOrDelete(d == store.Add && len(p.Guests) > 0, &s.guestPools, p.Name, struct{}{})
-	s.CountPool(d, p)
+	s.countPool(d, p)
 	s.limitCount += int(d) * len(p.Limits)
 	for _, name := range p.Lookup.Groups {
 		s.UpdateIndex(&s.groupPools, d, store.OwnedID{Owner: plain.Lower(name), ID: p.ID})
@@ -329,7 +337,7 @@ func NamesOfPools(list []*Pool) []string {
 	return lists.Map(list, func(p *Pool) string { return p.Name })
 }
 
-// CountPool adds a pool to the counts that depend on its definition, or takes it out. For example, with 4 seats in use
+// countPool adds a pool to the counts that depend on its definition, or takes it out. For example, with 4 seats in use
 // in each pool, a contract's line counts:
 //
 //	pool                  allotted  promised  in use beyond the promise
@@ -338,7 +346,7 @@ func NamesOfPools(list []*Pool) []string {
 //	shared, of size 10    10        0         4
 //
 //nolint:gosec // G115: a quantity, a number of tickets, or a sum of them, is far below 2^63
-func (s *State) CountPool(d store.Direction, p *Pool) {
+func (s *State) countPool(d store.Direction, p *Pool) {
 	sign := int64(d)
 	for _, product := range p.Products {
 		if len(product.Reservations) == 0 && p.Monitoring == nil {
@@ -392,7 +400,7 @@ func PoolDeadline(p *Pool) base.Deadline {
 
 // PoolIsDeleting reports whether a pool was deleted but still has leases or tickets.
 func (t *Tables) PoolIsDeleting(pool string) bool {
-	p, ok := t.PoolTable.Get(pool)
+	p, ok := t.poolTable.Get(pool)
 	return ok && p.Deleting
 }
 
@@ -431,7 +439,7 @@ func (t *Tables) PoolFromProto(r *fsmpb.PoolRecord) (*Pool, error) {
 				fmt.Errorf("pool %q of an unknown contract %q, or without a stock", p.Name, key))
 		}
 	}
-	if _, ok := t.PoolTable.Get(p.Name); ok {
+	if _, ok := t.poolTable.Get(p.Name); ok {
 		return nil, store.Damaged(fmt.Errorf("pool %s appears twice", p.Name))
 	}
 	if t.UseOf(p) != nil || p.ID == 0 || p.ID > t.Counters.LastPool { // every stored pool has seat counts under its id
@@ -442,7 +450,7 @@ func (t *Tables) PoolFromProto(r *fsmpb.PoolRecord) (*Pool, error) {
 
 // PoolOfRecord returns the pool that a snapshot's record names. what and id identify the record in the error.
 func (t *Tables) PoolOfRecord(what string, id any, pool string) (*Pool, error) {
-	p, ok := t.PoolTable.Get(pool)
+	p, ok := t.poolTable.Get(pool)
 	if !ok {
 		return nil, store.Damaged(fmt.Errorf("%s %v of an unknown pool %q", what, id, pool))
 	}

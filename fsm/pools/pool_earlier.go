@@ -29,3 +29,6 @@ func hasRevision4AccessRules(p *fsmpb.Pool) bool {
 	return p.TrustCallerGroups != nil || p.LoginDomain != "" || len(p.Limits) > 0 ||
 		isNewerRestriction(p.Restriction) || slices.ContainsFunc(p.Products, hasNewerRules)
 }
+
+// StoreErasedPool is StorePool for an erasure before rules.ForgettingRenamesRules, which left the counts as they were.
+func (s *State) StoreErasedPool(p *Pool) { s.storeRow(p) }

@@ -77,14 +77,14 @@ func (t *Tables) PoolDefinitionsAfter(contract, after string, limit int) []*Pool
 	if contract != "" {
 		start := store.OwnedName{Owner: contract, Name: after + "\x00"} // the lowest name greater than after
 		poolName := func(k store.OwnedName) (name string, ofContract bool) { return k.Name, k.Owner == contract }
-		all = store.RowsBy(t.PoolTable, t.poolsOf, start, poolName)
+		all = store.RowsBy(t.poolTable, t.poolsOf, start, poolName)
 	}
 	return lists.UpTo(limit, all)
 }
 
 // PoolDefinition returns a pool without working out its use, or nil.
 func (t *Tables) PoolDefinition(name string) *Pool {
-	p, _ := t.PoolTable.Get(name)
+	p, _ := t.poolTable.Get(name)
 	return p
 }
 
@@ -93,7 +93,7 @@ func (t *Tables) PoolDefinitions() []*Pool {
 	if t.OnlyCustomer != "" {
 		return t.CustomerPools(t.OnlyCustomer)
 	}
-	return t.PoolTable.Rows.Values()
+	return t.poolTable.Rows.Values()
 }
 
 // VisiblePoolNames returns the sorted names of a customer's pools, if the tables are filtered for one (OnlyCustomer).
@@ -108,7 +108,7 @@ func (t *Tables) VisiblePoolNames() []string {
 // AscendPools visits the view's pools after a name, in order.
 func (t *Tables) AscendPools(after string, visit func(*Pool) bool) {
 	visitLater := func(p *Pool) bool { return p.Name <= after || visit(p) }
-	contracts.AscendForCustomer(t.PoolTable, t.OnlyCustomer, t.CustomerPools, after, visitLater)
+	contracts.AscendForCustomer(t.poolTable, t.OnlyCustomer, t.CustomerPools, after, visitLater)
 }
 
 // PoolsOfContracts returns the names of the pools that draw on any of the contracts, sorted.
@@ -132,7 +132,7 @@ func (p *Pool) AllottedByLine(contract string) (allotted base.Quantities) {
 
 // DomainIn returns a pool's login domain, or that of the view's company if there is no such pool (rule W1).
 func (t *Tables) DomainIn(pool string) person.Domain {
-	if p, ok := t.PoolTable.Get(pool); ok {
+	if p, ok := t.poolTable.Get(pool); ok {
 		return p.Domain()
 	}
 	return t.LoginDomainOf(t.OnlyCustomer)
@@ -149,7 +149,7 @@ func (t *Tables) IsPersonIn(pool, user string, names ...string) bool {
 		if person.Login(name) != person.Login(user) {
 			return false
 		}
-		p, ok := t.PoolTable.Get(pool)
+		p, ok := t.poolTable.Get(pool)
 		domain := t.DomainIn(pool)
 		return domain.Parse(name).Is(domain.Parse(user)) || ok && p.CompanyDomain.Address(name) == user
 	})

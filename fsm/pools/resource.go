@@ -60,7 +60,7 @@ func (p *Pool) ResourceNumbered(n uint32) *fsmpb.OwnSeat {
 
 // SeatValues returns the values of a seat in a resource pool, or nil if it has none (rule V6).
 func (t *Tables) SeatValues(pool string, number uint32) []*fsmpb.SeatValue {
-	if p, ok := t.PoolTable.Get(pool); ok {
+	if p, ok := t.poolTable.Get(pool); ok {
 		return p.ResourceNumbered(number).GetValues()
 	}
 	return nil

@@ -454,15 +454,3 @@ func (s *State) DemandRefusal(old, next *Pool, d, oldDemand *Demand) *fsmpb.Refu
 	}
 	return ExhaustedRefusal(strings.Join(next.Contracts(), " + "), d.Line, d.Wanted, d.covered, promised, quantity)
 }
-
-// CountAllAsCharged updates a pool's counts once all its seats in use have a charge.
-func (s *State) CountAllAsCharged(p *Pool) {
-	u := store.Edit(s.UseOf(p))
-	for _, counts := range u.Products() {
-		counts = store.Edit(counts)
-		counts.charged = counts.usedByContract(u.Pool)
-		counts.usedWithCharge = counts.Used
-		u.setProduct(counts)
-	}
-	s.SetEntry(&s.poolUses, p.ID, u)
-}

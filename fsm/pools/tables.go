@@ -16,7 +16,7 @@ type Tables struct {
 	tokens   *tokens.Tables
 	accounts *accounts.Tables
 
-	PoolTable        store.Table[string, *Pool]
+	poolTable        store.Table[string, *Pool]
 	FormerPoolTable  store.Table[string, *formerPool]  // the names of deleted pools
 	ObservationTable store.Table[uint64, *observation] // the last observation of each monitored pool, by its id
 
@@ -52,7 +52,7 @@ func Link(t *Tables, tokens *tokens.Tables, accounts *accounts.Tables) {
 
 // Declare lists the tables and indexes of this package.
 func (s *State) Declare(v store.Visitor, loadPool func(*fsmpb.PoolRecord) error) {
-	v.Table("poolTable", 40, &s.PoolTable, loadPool)
+	v.Table("poolTable", 40, &s.poolTable, loadPool)
 	v.Table("formerPoolTable", 49, &s.FormerPoolTable, store.Unchecked(s.SetFormerPool))
 	v.Table("observationTable", 48, &s.ObservationTable, s.loadObservation)
 	v.Index("poolsOf", &s.poolsOf, store.OwnedName.Less)
@@ -73,6 +73,9 @@ func (s *State) Declare(v store.Visitor, loadPool func(*fsmpb.PoolRecord) error)
 	v.Index("queues", &s.queues, store.OwnedName.Less)
 	v.Index("productQueues", &s.productQueues, store.OwnedID.Less)
 }
+
+// PoolTable returns the pools, for reading.
+func (t *Tables) PoolTable() store.Table[string, *Pool] { return t.poolTable }
 
 // State applies commands to the tables.
 type State struct {

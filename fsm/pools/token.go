@@ -23,14 +23,14 @@ import (
 // doesn't exist, rather than that access is denied.
 func (t *Tables) ScopeCoversPool(scope roles.Scope, name string) bool {
 	if scope.Customer != "" {
-		if p, ok := t.PoolTable.Get(name); !ok || t.CustomerOf(p.Contract) != scope.Customer {
+		if p, ok := t.poolTable.Get(name); !ok || t.CustomerOf(p.Contract) != scope.Customer {
 			return false
 		}
 	}
 	if slices.Contains(scope.Pools, name) || slices.Contains(scope.Pools, roles.AllPools) {
 		return true
 	}
-	p, exists := t.PoolTable.Get(name)
+	p, exists := t.poolTable.Get(name)
 	return exists && t.coversPool(scope.Pools, p.Pool)
 }
 

@@ -342,7 +342,7 @@ func (t *Tables) GroupsOf(spellings []string) (list []string) {
 // as they were typed. It prefers an excluded spelling, then an allowed one with a reservation, then any allowed one,
 // and then the first. The node computes the spellings, because that needs Unicode tables (rules D1, N1).
 func (t *Tables) ListedSpelling(pool, product string, spellings []string) string {
-	p, _ := t.PoolTable.Get(pool)
+	p, _ := t.poolTable.Get(pool)
 	if p == nil || len(spellings) < 2 {
 		return spellings[0]
 	}

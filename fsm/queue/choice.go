@@ -69,5 +69,5 @@ func (t *Tables) AnyTicketHasChoice() bool { return t.choosers.Keys.Len() > 0 }
 
 // TicketsWithChoice returns in id order the tickets for a vendor's product whose requests named no pool.
 func (t *Tables) TicketsWithChoice(vendor, product string) []*Ticket {
-	return store.RowsOwned(t.TicketTable, t.choosers, []string{store.NameKey(vendor, product)}, 0, math.MaxInt)
+	return store.RowsOwned(t.ticketTable, t.choosers, []string{store.NameKey(vendor, product)}, 0, math.MaxInt)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// To add an index over tickets, add a field to Tables, list it in Tables.Each, and compare it with a plain scan in
+// To add an index over tickets, add a field to Tables, declare it, and compare it with a plain scan in
 // TestIndexesAgreeWithScans. Fill it in one of these:
 //
 //	indexTicket        once for each ticket
@@ -36,9 +36,28 @@ func (s *State) indexTicketInPool(d store.Direction, pool uint64, ticket *Ticket
 	s.updateLingerWaits(pool, user)
 }
 
-// reindexTicket updates the indexes, but not the home pool's counts, when next replaces old. Either may be nil;
-// otherwise both have the same id, pool and user. It touches only the entries that differ.
-func (s *State) reindexTicket(p *pools.Pool, old, next *Ticket) {
+// StoreTicket is this package's part of seats.State.PutTicket. It doesn't count the ticket in its home pool.
+func (s *State) StoreTicket(old, next *Ticket) {
+	if next == nil {
+		s.DeleteRow(&s.ticketTable, old.ID)
+	} else {
+		s.SetRow(&s.ticketTable, next.ID, next)
+	}
+	if old != nil && next != nil && !old.hasPlaceOf(next) {
+		s.reindexTicket(old, nil)
+		old = nil
+	}
+	s.reindexTicket(old, next)
+}
+
+// hasPlaceOf reports whether two tickets differ only in their offers and their ends.
+func (t *Ticket) hasPlaceOf(other *Ticket) bool {
+	return t.Ask == other.Ask && t.PoolID == other.PoolID && t.Choice == other.Choice && t.TurnMs == other.TurnMs &&
+		t.SinceMs == other.SinceMs && t.APIToken == other.APIToken
+}
+
+// reindexTicket touches only the entries that differ. Either ticket may be nil, or else both have the same place.
+func (s *State) reindexTicket(old, next *Ticket) {
 	s.indexOffer(store.Remove, old)
 	s.indexOffer(store.Add, next)
 
@@ -54,7 +73,8 @@ func (s *State) reindexTicket(p *pools.Pool, old, next *Ticket) {
 		s.UpdateIndex(&s.ticketDue, store.Add, next.deadline())
 	}
 	if old.IsWaiting() != next.IsWaiting() { // both have the same request and turn, and so the same keys
-		s.indexWaiting(store.AddIf(next.IsWaiting()), p, cmp.Or(next, old))
+		ticket := cmp.Or(next, old)
+		s.indexWaiting(store.AddIf(next.IsWaiting()), s.PoolByID(ticket.PoolID), ticket)
 	}
 	if old.IsInvited() != next.IsInvited() {
 		s.indexInvitation(store.AddIf(next.IsInvited()), cmp.Or(next, old))
@@ -227,24 +247,30 @@ func (s *State) ReassignLanes(p *pools.Pool) {
 	for _, w := range slices.Collect(store.KeysWhile(s.lanes, LaneKey{Pool: p.ID}, inPool)) {
 		// indexLane can't remove the old entries, because it would compute their keys from the new reservations.
 		s.UpdateIndex(&s.lanes, store.Remove, w)
-		ticket, _ := s.TicketTable.Get(w.ID)
+		ticket, _ := s.ticketTable.Get(w.ID)
 		w.count = ticket.Ask.Count
 		s.UpdateIndex(&s.lanesBySize, store.Remove, w)
 		s.indexLane(store.Add, p, ticket)
 	}
 }
 
-// FollowLease updates the limits and the queue's indexes after a lease was added or removed.
-func (s *State) FollowLease(d store.Direction, l *leases.Lease) {
+// StoreLease is this package's part of seats.State.PutLease.
+func (s *State) StoreLease(old, next *leases.Lease) {
+	s.leases().StoreLease(old, next)
+	if old == nil || next == nil || !old.DiffersOnlyInTime(next) {
+		s.followLease(store.Remove, old)
+		s.followLease(store.Add, next)
+	}
+}
+
+func (s *State) followLease(d store.Direction, l *leases.Lease) {
+	if l == nil {
+		return
+	}
 	if s.AnyPoolHasLimits() {
 		s.TallyLease(d, l)
 	}
 	if l.Lingering {
-		s.FollowLingering(l)
+		s.updateLingerWaits(l.PoolID, pools.LoginHash(l.User))
 	}
-}
-
-// FollowLingering updates the queue's indexes after a lease has begun or ceased to linger.
-func (s *State) FollowLingering(l *leases.Lease) {
-	s.updateLingerWaits(l.PoolID, pools.LoginHash(l.User))
 }

@@ -90,8 +90,7 @@ func newHistory(t *rapid.T) *history {
 		contract := pools.BuiltInContractOf(p.Pool)
 		p.Contract = contract.Key()
 		h.State.pools().SwapContract(nil, contract)
-		h.State.pools().StorePoolRow(p)
-		h.State.pools().IndexPool(store.Add, p)
+		h.leases().StorePool(nil, p)
 		h.pools = append(h.pools, p)
 	}
 	return h
@@ -114,20 +113,20 @@ func (h *history) addTicket(t *rapid.T) {
 		},
 	}
 	x.TurnMs = x.SinceMs - int64(x.Ask.HeadStart)*1000 - pick[int64](t, 0, 0, 25_000) // the lease clock has paused
-	h.StoreTicket(p, nil, x)
+	h.StoreTicket(nil, x)
 	h.State.pools().AddUse(p, x.Ask.Product, x.UseDelta())
 }
 
 func (h *history) changeTicket(t *rapid.T) {
-	if h.TicketTable.Len() == 0 {
+	if h.ticketTable.Len() == 0 {
 		return
 	}
-	old := pick(t, h.TicketTable.Rows.Values()...)
+	old := pick(t, h.ticketTable.Rows.Values()...)
 	p, next := h.PoolByID(old.PoolID), store.Edit(old)
 
 	switch action := pick(t, "remove", "keep", "offer", "choose", "front"); {
 	case action == "remove":
-		h.StoreTicket(p, old, nil)
+		h.StoreTicket(old, nil)
 		h.State.pools().AddUse(p, old.Ask.Product, old.UseDelta().Negative())
 		return
 	case action == "keep":
@@ -136,14 +135,14 @@ func (h *history) changeTicket(t *rapid.T) {
 		next.Offered, next.Held = false, pools.SeatCount{}
 	case action == "front":
 		next.TurnMs = -int64(old.ID)
-		h.ReplaceTicket(old, next)
+		h.StoreTicket(old, next)
 		return
 	case action == "choose", len(old.PoolIDs()) > 1:
 		next.Choice = &Choice{Scope: new(fsmpb.Choice)}
 		if len(old.PoolIDs()) == 1 {
 			next.Choice.OtherPoolIDs = []uint64{3 - p.ID}
 		}
-		h.ChangeTicketPools(old, next)
+		h.StoreTicket(old, next)
 		return
 	default:
 		next.Offered = true
@@ -151,7 +150,7 @@ func (h *history) changeTicket(t *rapid.T) {
 			next.Held.Count = old.Ask.Count
 		}
 	}
-	h.StoreTicket(p, old, next)
+	h.StoreTicket(old, next)
 	h.State.pools().AddUse(p, old.Ask.Product, next.UseDelta().Plus(old.UseDelta().Negative()))
 }
 
@@ -163,27 +162,23 @@ func (h *history) addLease(t *rapid.T) {
 		Client: pick(t, hosts...), Held: pools.SeatCount{Count: pick[uint64](t, 1, 2)}, Lingering: pick(t, false, true),
 		EndsMs: nowMs + rapid.Int64Range(1, 50).Draw(t, "end"),
 	}
-	h.leases().InsertLease(l)
-	h.FollowLease(store.Add, l)
+	h.StoreLease(nil, l)
 }
 
 func (h *history) endLease(t *rapid.T) {
-	if h.LeaseTable.Len() > 0 {
-		l := pick(t, h.LeaseTable.Rows.Values()...)
-		h.leases().DeleteLease(l)
-		h.FollowLease(store.Remove, l)
+	if h.LeaseTable().Len() > 0 {
+		l := pick(t, h.LeaseTable().Rows.Values()...)
+		h.StoreLease(l, nil)
 	}
 }
 
 func (h *history) toggleProject(t *rapid.T) {
 	x := &leases.Holding{Pool: pick(t, h.pools...).Name, Project: pick(t, projects...), Product: "cad"}
 	if open := h.Holding(x.Key()); open != nil {
-		h.leases().DeleteHolding(open)
-		h.FollowHolding(store.Remove, open)
+		h.StoreHolding(open, nil)
 		return
 	}
-	h.leases().SetHolding(x)
-	h.FollowHolding(store.Add, x)
+	h.StoreHolding(nil, x)
 }
 
 func same(t *rapid.T, what string, got, want any) {
@@ -206,7 +201,7 @@ func where(list []*Ticket, passes func(*Ticket) bool) []*Ticket {
 
 // scan returns a pool's tickets in queue order, and those of them that wait.
 func (h *history) scan(p *pools.Pool) (all, waiting []*Ticket) {
-	all = where(h.TicketTable.Rows.Values(), func(x *Ticket) bool {
+	all = where(h.ticketTable.Rows.Values(), func(x *Ticket) bool {
 		return x.PoolID == p.ID || x.Choice != nil && slices.Contains(x.Choice.OtherPoolIDs, p.ID)
 	})
 	slices.SortStableFunc(all, func(a, b *Ticket) int { return cmp.Compare(a.TurnMs, b.TurnMs) })
@@ -214,7 +209,7 @@ func (h *history) scan(p *pools.Pool) (all, waiting []*Ticket) {
 }
 
 func (h *history) checkTotals(t *rapid.T) {
-	all := h.TicketTable.Rows.Values()
+	all := h.ticketTable.Rows.Values()
 	same(t, "waiting tickets", h.WaitingTicketCount(), len(where(all, func(x *Ticket) bool { return !x.Offered })))
 	same(t, "the token's", int(h.TicketsOfToken(1)), len(where(all, func(x *Ticket) bool { return x.APIToken == 1 })))
 	same(t, "choices", ids(h.TicketsWithChoice("", "cad")),
@@ -224,7 +219,7 @@ func (h *history) checkTotals(t *rapid.T) {
 	for _, x := range all {
 		firstEndMs = min(cmp.Or(firstEndMs, x.EndsMs), x.EndsMs)
 	}
-	for _, l := range h.LeaseTable.Rows.Scan {
+	for _, l := range h.LeaseTable().Rows.Scan {
 		firstEndMs = min(cmp.Or(firstEndMs, l.EndsMs), l.EndsMs)
 	}
 	next, _ := h.NextEnd()
@@ -272,7 +267,7 @@ func (h *history) checkPeople(t *rapid.T, p *pools.Pool) {
 			ids(where(waiting, func(x *Ticket) bool { return x.Ask.User == user && x.Ask.Product == "cad" })))
 
 		lingers := func(l *leases.Lease) bool { return l.Lingering && l.PoolID == p.ID && l.User == user }
-		if len(own) > 0 && slices.ContainsFunc(h.LeaseTable.Rows.Values(), lingers) {
+		if len(own) > 0 && slices.ContainsFunc(h.LeaseTable().Rows.Values(), lingers) {
 			wantBeside = append(wantBeside, pools.LoginHash(user))
 		}
 	}
@@ -319,7 +314,7 @@ func countersOf(p *pools.Pool, user, host, product string) (list []counter) {
 func (h *history) withinLimits(p *pools.Pool) (list []*Ticket) {
 	all, waiting := h.scan(p)
 	used, kept := map[counter]uint64{}, map[counter]uint64{}
-	for _, l := range h.LeaseTable.Rows.Scan {
+	for _, l := range h.LeaseTable().Rows.Scan {
 		for _, c := range countersOf(h.PoolByID(l.PoolID), l.User, l.Client, l.Product) {
 			used[c] += l.Held.Count
 		}

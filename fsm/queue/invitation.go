@@ -62,11 +62,23 @@ func (a holdingPlace) less(b holdingPlace) bool {
 	return a.PoolKey.Less(b.PoolKey) || a.PoolKey == b.PoolKey && a.key < b.key
 }
 
-// FollowHolding updates the queue's indexes after a holding has opened or closed.
-func (s *State) FollowHolding(d store.Direction, x *leases.Holding) {
-	if x.Number == 0 {
+// StoreHolding is this package's part of seats.State.PutHolding.
+func (s *State) StoreHolding(old, next *leases.Holding) {
+	var sessions []*leases.Lease
+	if s.AnyPoolHasLimits() {
+		sessions = s.SessionsAffected(old, next)
+	}
+	for _, l := range sessions {
+		s.TallyLease(store.Remove, l)
+	}
+	s.leases().StoreHolding(old, next)
+	for _, l := range sessions {
+		s.TallyLease(store.Add, l)
+	}
+
+	if x := cmp.Or(old, next); x.Number == 0 && (old == nil || next == nil) {
 		place := leases.PoolKey{Pool: s.PoolDefinition(x.Pool).ID, Group: x.Place()}
-		s.UpdateIndex(&s.holdingPlaces, d, holdingPlace{place, x.Key()})
+		s.UpdateIndex(&s.holdingPlaces, store.AddIf(next != nil), holdingPlace{place, x.Key()})
 		s.updateAwaitedPlace(place)
 	}
 }
@@ -114,7 +126,7 @@ func (t *Tables) TicketsAtHoldings(p *pools.Pool, onlyWaiting bool) (list []*Tic
 	}
 	if !onlyWaiting {
 		inPool := func(k ticketKey) (uint64, bool) { return k.ID, k.pool == p.ID }
-		list = slices.AppendSeq(list, store.RowsBy(t.TicketTable, t.invitations, ticketKey{pool: p.ID}, inPool))
+		list = slices.AppendSeq(list, store.RowsBy(t.ticketTable, t.invitations, ticketKey{pool: p.ID}, inPool))
 	}
 	slices.SortFunc(list, func(a, b *Ticket) int { return cmp.Compare(a.ID, b.ID) })
 	return slices.Compact(list)

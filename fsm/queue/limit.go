@@ -162,7 +162,7 @@ func (l *LimitQueue) waitsForOtherCause(w *waiter, c waitCounter) bool {
 	if p.PassFor == 0 && len(p.Seats) == 0 {
 		return false
 	}
-	ticket, _ := t.TicketTable.Get(w.ID)
+	ticket, _ := t.ticketTable.Get(w.ID)
 	if t.MayBePassed(p, ticket) || t.AwaitedRepair(p, ticket) != nil {
 		return true
 	}
@@ -210,7 +210,7 @@ func (l *LimitQueue) weightOf(w *waiter, room uint64) uint64 {
 	}
 	weigh := l.weights[w.weighing]
 	if weigh == nil {
-		ticket, _ := t.TicketTable.Get(w.ID)
+		ticket, _ := t.ticketTable.Get(w.ID)
 		weigh = l.scale.Weigher(l.pool, ticket.Ask, w.Reservation)
 		l.weights[w.weighing] = weigh
 	}
@@ -282,7 +282,7 @@ func (l *LimitQueue) FrontOfLane(first LaneKey) []LaneKey {
 // ticket for 1 seat and the earliest for 2.
 func (l *LimitQueue) ticketsPassing(head LaneKey) (list []LaneKey) {
 	t := l.tables
-	first, _ := t.TicketTable.Get(head.ID)
+	first, _ := t.ticketTable.Get(head.ID)
 	if !t.MayBePassed(l.pool, first) {
 		return nil
 	}
@@ -293,7 +293,7 @@ func (l *LimitQueue) ticketsPassing(head LaneKey) (list []LaneKey) {
 		if cursor.Pool == 0 {
 			return list
 		}
-		switch ticket, _ := t.TicketTable.Get(cursor.ID); {
+		switch ticket, _ := t.ticketTable.Get(cursor.ID); {
 		case t.TicketExpired(ticket):
 			cursor.ID++
 		case ticket == first:

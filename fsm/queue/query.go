@@ -15,10 +15,10 @@ import (
 
 // LeaseOrTicketOwner returns the pool and user of a stored lease or ticket, even an expired one. The other id is 0.
 func (t *Tables) LeaseOrTicketOwner(leaseID, ticketID uint64) (pool, user string, ok bool) {
-	if l, ok := t.LeaseTable.Get(leaseID); ok {
+	if l, ok := t.LeaseTable().Get(leaseID); ok {
 		return l.Pool, l.User, true
 	}
-	if ticket, ok := t.TicketTable.Get(ticketID); ok {
+	if ticket, ok := t.ticketTable.Get(ticketID); ok {
 		return ticket.Ask.Pool, ticket.Ask.User, true
 	}
 	return "", "", false
@@ -93,10 +93,10 @@ func (t *Tables) UserTicketStatuses(p *pools.Pool, user string, limit int) []*fs
 
 // HandleHash returns the hash of a lease's or ticket's handle, or nil, for callers who may act without the handle.
 func (t *Tables) HandleHash(leaseID, ticketID uint64) []byte {
-	if l, ok := t.LeaseTable.Get(leaseID); ok {
+	if l, ok := t.LeaseTable().Get(leaseID); ok {
 		return l.HandleHash[:]
 	}
-	if ticket, ok := t.TicketTable.Get(ticketID); ok {
+	if ticket, ok := t.ticketTable.Get(ticketID); ok {
 		return ticket.Ask.Holder
 	}
 	return nil
@@ -105,14 +105,14 @@ func (t *Tables) HandleHash(leaseID, ticketID uint64) []byte {
 // TicketsAfter returns up to limit tickets after an id, in id order. A customer's view has only their own.
 func (t *Tables) TicketsAfter(after uint64, limit int) []*Ticket {
 	if t.OnlyCustomer == "" {
-		return store.RowsAfter(t.TicketTable, after, limit)
+		return store.RowsAfter(t.ticketTable, after, limit)
 	}
 	return lists.UpTo(limit, lists.Where(slices.Values(t.viewTickets()), func(x *Ticket) bool { return x.ID > after }))
 }
 
 func (t *Tables) viewTickets() (list []*Ticket) {
 	if t.OnlyCustomer == "" {
-		return t.TicketTable.Rows.Values()
+		return t.ticketTable.Rows.Values()
 	}
 	for _, p := range t.PoolDefinitions() {
 		ofOtherPool := func(ticket *Ticket) bool { return ticket.PoolID != p.ID } // a ticket can wait in several
@@ -147,17 +147,6 @@ func (t *Tables) OwnTicket(pool string, ask *fsmpb.Checkout) *Ticket {
 		}
 	}
 	return nil
-}
-
-// ClearTicketTokens is ClearLeaseTokens for tickets.
-func (s *State) ClearTicketTokens() {
-	for _, ticket := range s.TicketTable.Rows.Values() {
-		if ticket.APIToken != 0 {
-			next := store.Edit(ticket)
-			next.APIToken = 0
-			s.ReplaceTicket(ticket, next)
-		}
-	}
 }
 
 // TicketsOfToken returns the number of tickets that an API token with limits holds, including offers.

@@ -54,14 +54,14 @@ func (t *Tables) CountAvailable(r ResourceRequest) uint64 {
 func (t *Tables) WantedResources(r ResourceRequest) []uint32 { return t.searchResources(r).chosen }
 
 // ChooseResources returns the resources for a lease or an offer in ascending order, and moves other offers off them.
-// The request's own resources must be free by now.
-func (s *State) ChooseResources(r ResourceRequest) []uint32 {
+// The request's own resources must be free by now. put stores a changed offer.
+func (s *State) ChooseResources(r ResourceRequest, put func(old, next *Ticket)) []uint32 {
 	search := s.searchResources(r)
 	for _, move := range search.moves {
-		old, _ := s.TicketTable.Get(move.ticket.ID)
+		old, _ := s.ticketTable.Get(move.ticket.ID)
 		next := store.Edit(old)
 		next.Resources = old.Resources.Without(pools.SetOf(move.from)).Or(pools.SetOf(move.to))
-		s.StoreTicket(r.Pool, old, next)
+		put(old, next)
 	}
 
 	missing := r.Ask.Count - uint64(len(search.chosen))
@@ -77,9 +77,9 @@ func (s *State) ChooseResources(r ResourceRequest) []uint32 {
 }
 
 // ResourcesToOffer is ChooseResources for an offer in any kind of pool.
-func (s *State) ResourcesToOffer(r ResourceRequest) pools.ResourceSet {
+func (s *State) ResourcesToOffer(r ResourceRequest, put func(old, next *Ticket)) pools.ResourceSet {
 	if r.Pool.HasResources() && s.HasRule(rules.RequestsSelectResources) {
-		return pools.SetOf(s.ChooseResources(r)...)
+		return pools.SetOf(s.ChooseResources(r, put)...)
 	}
 	return earlierOfferedResources(r)
 }
@@ -154,6 +154,6 @@ func (x *resourceSearch) offerOn(n uint32) *Ticket {
 
 // OfferOn returns the ticket whose offer has a resource, or nil.
 func (t *Tables) OfferOn(p *pools.Pool, n uint32) *Ticket {
-	ticket, _ := t.TicketTable.Get(t.TicketOnResource(p.ID, n))
+	ticket, _ := t.ticketTable.Get(t.TicketOnResource(p.ID, n))
 	return ticket
 }

@@ -12,7 +12,7 @@ import (
 type Tables struct {
 	leases.Tables
 
-	TicketTable       store.Table[uint64, *Ticket]
+	ticketTable       store.Table[uint64, *Ticket]
 	CancellationTable store.Table[uint64, *cancellation]   // the last tickets that have left the queue on request
 	PaceTable         store.Table[uint64, *queuePace]      // the speed of each queue, by pool id
 	DemandTable       store.Table[uint64, *resourceDemand] // the recent selections, by pool id
@@ -50,7 +50,7 @@ type Tables struct {
 
 // Declare lists the tables and indexes of this package.
 func (s *State) Declare(v store.Visitor, loadTicket func(*fsmpb.TicketRecord) error) {
-	v.Table("ticketTable", 43, &s.TicketTable, loadTicket)
+	v.Table("ticketTable", 43, &s.ticketTable, loadTicket)
 	v.Table("cancellationTable", 55, &s.CancellationTable, store.Unchecked(s.SetCancellation))
 	v.Table("paceTable", 45, &s.PaceTable, s.loadPace)
 	v.Table("demandTable", 56, &s.DemandTable, s.loadDemand)
@@ -76,6 +76,9 @@ func (s *State) Declare(v store.Visitor, loadTicket func(*fsmpb.TicketRecord) er
 	v.Index("lingerWaits", &s.lingerWaits, leases.PoolKey.Less)
 	v.Index("cancellationAge", &s.cancellationAge, leases.PoolKey.Less)
 }
+
+// TicketTable returns the tickets, for reading.
+func (t *Tables) TicketTable() store.Table[uint64, *Ticket] { return t.ticketTable }
 
 // State applies commands to the tables.
 type State struct {
@@ -112,3 +115,6 @@ func (s *State) CopyPool(other *Tables, from, to uint64) {
 		s.setDemand(record)
 	}
 }
+
+// TrackTickets makes it cheap to follow the tickets. Call it before each copy of the tables.
+func (s *State) TrackTickets() { store.Track(&s.ticketTable.Rows) }

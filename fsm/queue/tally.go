@@ -64,8 +64,7 @@ func (s *State) TallyLease(d store.Direction, l *leases.Lease) {
 	weight := l.Held.Count
 	ref := l.HoldingRef()
 	if ref.Key != "" {
-		// All holdings of a key weigh the same. While a snapshot is being loaded, they are still missing, and
-		// RecountLimits follows.
+		// All holdings of a key weigh the same. While a snapshot is being loaded, they are still missing.
 		if holding := s.FirstHoldingOf(l); holding != nil {
 			weight = holding.Held.Count
 		}

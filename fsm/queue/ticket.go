@@ -35,42 +35,22 @@ type Ticket struct {
 }
 
 // NewTicketEndMs returns when a ticket expires if it begins or is kept alive now.
-func (s *State) NewTicketEndMs(p *pools.Pool) int64 { return s.Now.LeaseMs() + int64(p.TicketTtl)*1000 }
-
-// KeepTicket extends a waiting ticket (rule Q3). It does not extend an offer.
-func (s *State) KeepTicket(cmd *fsmpb.KeepTicket) (fsmpb.Result, *fsmpb.Refusal) {
-	ticket, p, refusal := s.TicketOfHolder(cmd.Ticket, cmd.Holder)
-	if refusal != nil {
-		return nil, refusal
-	}
-	if !ticket.Offered {
-		// Only the expiry changes, so there is nothing to count or record.
-		next := store.Edit(ticket)
-		next.EndsMs = s.NewTicketEndMs(p)
-		s.StoreTicket(p, ticket, next)
-	}
-	return s.TicketResult(ticket), nil
+func (t *Tables) NewTicketEndMs(p *pools.Pool) int64 {
+	return t.Now.LeaseMs() + int64(p.TicketTtl)*1000
 }
 
 // IsWaiting reports whether the ticket is still waiting for an offer. It returns false for nil.
 func (t *Ticket) IsWaiting() bool { return t != nil && !t.Offered }
 
-// UseDelta returns what the ticket adds to its pool's counts.
+// UseDelta returns what the ticket adds to its pool's counts. The ticket may be nil.
 func (t *Ticket) UseDelta() pools.UseDelta {
-	if !t.Offered {
+	switch {
+	case t == nil:
+		return pools.UseDelta{}
+	case !t.Offered:
 		return pools.UseDelta{Waiting: 1}
 	}
 	return t.Held.OfferedDelta()
-}
-
-// RedateTicket stores a ticket with another SinceMs, on which its class may depend.
-func (s *State) RedateTicket(next *Ticket) { s.ReplaceTicket(next, next) }
-
-// ReplaceTicket stores a ticket whose index entries may all differ, but which has the same home pool and seats.
-func (s *State) ReplaceTicket(old, next *Ticket) {
-	p := s.PoolByID(next.PoolID)
-	s.reindexTicket(p, old, nil)
-	s.StoreTicket(p, nil, next)
 }
 
 // TicketExpired reports whether a ticket has expired, even if no Expire command has removed it yet (rule Q3). It then
@@ -81,9 +61,9 @@ func (t *Tables) TicketExpired(x *Ticket) bool { return t.Now.LeaseMs() >= x.End
 func (t *Tables) TicketAlive(x *Ticket) bool { return x != nil && !t.TicketExpired(x) }
 
 // TicketResult returns a ticket's present status as a command's result.
-func (s *State) TicketResult(t *Ticket) fsmpb.Result {
-	stored, _ := s.TicketTable.Get(t.ID) // it may have received an offer in the meantime
-	return &fsmpb.Outcome_Ticket{Ticket: s.TicketStatus(cmp.Or(stored, t))}
+func (t *Tables) TicketResult(x *Ticket) fsmpb.Result {
+	stored, _ := t.ticketTable.Get(x.ID) // it may have received an offer in the meantime
+	return &fsmpb.Outcome_Ticket{Ticket: t.TicketStatus(cmp.Or(stored, x))}
 }
 
 func (t *Ticket) deadline() base.LeaseDeadline {
@@ -196,7 +176,7 @@ func (t *Tables) TicketStatusAt(queuePool *pools.Pool, ticket *Ticket, ahead uin
 
 // FindTicket finds a ticket that has not expired. A missing ticket with an issued id is reported as gone.
 func (t *Tables) FindTicket(id uint64) (*Ticket, *fsmpb.Refusal) {
-	ticket, ok := t.TicketTable.Get(id)
+	ticket, ok := t.ticketTable.Get(id)
 	if ok && !t.TicketExpired(ticket) {
 		return ticket, nil
 	}
@@ -234,7 +214,7 @@ func (t *Tables) TicketsOfUser(p *pools.Pool, user string) iter.Seq[*Ticket] {
 	idWhileInRange := func(k userTicketKey) (uint64, bool) {
 		return k.ID, k.loginHash == from.loginHash && k.pool == p.ID
 	}
-	return lists.Where(store.RowsBy(t.TicketTable, t.ticketUsers, from, idWhileInRange), samePerson)
+	return lists.Where(store.RowsBy(t.ticketTable, t.ticketUsers, from, idWhileInRange), samePerson)
 }
 
 // poolsWithTicketsOf returns the names of the pools in which a user's login has tickets.
@@ -251,17 +231,17 @@ func (t *Tables) poolsWithTicketsOf(user string) (names []string) {
 // ticketsUnder yields in queue order a pool's tickets under the hash of a name. The caller must compare the name.
 func (t *Tables) ticketsUnder(index store.Index[ticketKey], p *pools.Pool, nameHash uint64) iter.Seq[*Ticket] {
 	idWhileInRange := func(k ticketKey) (uint64, bool) { return k.ID, k.pool == p.ID && k.nameHash == nameHash }
-	return store.RowsBy(t.TicketTable, index, ticketKey{pool: p.ID, nameHash: nameHash}, idWhileInRange)
+	return store.RowsBy(t.ticketTable, index, ticketKey{pool: p.ID, nameHash: nameHash}, idWhileInRange)
 }
 
 // PoolTickets returns up to limit tickets of a pool in id order, including offers and expired tickets.
 func (t *Tables) PoolTickets(p *pools.Pool, limit int) []*Ticket {
-	return lists.UpTo(limit, leases.RowsIn(t.TicketTable, t.ticketsByPool, leases.PoolKey{Pool: p.ID}))
+	return lists.UpTo(limit, leases.RowsIn(t.ticketTable, t.ticketsByPool, leases.PoolKey{Pool: p.ID}))
 }
 
 // Offers returns in id order a pool's tickets that have an offer or an invitation, even an expired one.
 func (t *Tables) Offers(p *pools.Pool) []*Ticket {
-	return slices.Collect(leases.RowsIn(t.TicketTable, t.offers, leases.PoolKey{Pool: p.ID}))
+	return slices.Collect(leases.RowsIn(t.ticketTable, t.offers, leases.PoolKey{Pool: p.ID}))
 }
 
 // HasTickets reports whether a pool has any ticket, including offers and expired tickets.
@@ -278,11 +258,11 @@ func (t *Tables) Ticket(id uint64) (*fsmpb.TicketStatus, *fsmpb.Refusal) {
 
 // Tickets returns up to limit tickets after an id, in id order, each as it stands in this pool.
 func (t *Tables) Tickets(pool string, after uint64, limit int) []*fsmpb.TicketStatus {
-	p, ok := t.PoolTable.Get(pool)
+	p, ok := t.PoolTable().Get(pool)
 	if !ok {
 		return nil
 	}
-	tickets := leases.RowsIn(t.TicketTable, t.ticketsByPool, leases.PoolKey{Pool: p.ID, ID: after + 1})
+	tickets := leases.RowsIn(t.ticketTable, t.ticketsByPool, leases.PoolKey{Pool: p.ID, ID: after + 1})
 	return t.statusesIn(p, lists.UpTo(limit, tickets))
 }
 
@@ -391,31 +371,6 @@ func (t *Tables) WaitingTicketCount() int { return t.waitingTickets.Keys.Len() -
 // QueueEntryCount returns the length of all queues together.
 func (t *Tables) QueueEntryCount() int { return t.waitingTickets.Keys.Len() }
 
-// StoreTicket stores next in place of old, either of which may be nil. Otherwise both have the same pools, request and
-// turn. It updates the indexes, but not the seat counts of the home pool p.
-func (s *State) StoreTicket(p *pools.Pool, old, next *Ticket) {
-	if next == nil {
-		s.DeleteRow(&s.TicketTable, old.ID)
-	} else {
-		s.SetRow(&s.TicketTable, next.ID, next)
-	}
-	s.reindexTicket(p, old, next)
-}
-
-// ChangeTicketPools stores a waiting ticket that has another Choice, and counts it in the pools in which it now waits.
-func (s *State) ChangeTicketPools(old, next *Ticket) {
-	if old.PoolID == next.PoolID {
-		s.ReplaceTicket(old, next)
-		return
-	}
-
-	oldHome, newHome := s.PoolByID(old.PoolID), s.PoolByID(next.PoolID)
-	s.reindexTicket(oldHome, old, nil)
-	s.pools().AddUse(oldHome, old.Ask.Product, pools.UseDelta{Waiting: -1})
-	s.StoreTicket(newHome, nil, next)
-	s.pools().AddUse(newHome, next.Ask.Product, pools.UseDelta{Waiting: 1})
-}
-
 // PublicAsk copies the fields of a request that results may show, without the handle's hash and internal ones.
 func PublicAsk(ask *fsmpb.Checkout) *fsmpb.Checkout {
 	return &fsmpb.Checkout{
@@ -437,21 +392,18 @@ func (t *Tables) AwaitedRepair(p *pools.Pool, ticket *Ticket) *fsmpb.OwnSeat {
 	return t.ResourceToRepair(p, ticket.Ask, t.laneKeyOf(p, ticket).Reservation)
 }
 
-// LoadTicket adds a ticket from a snapshot. All its pools must be loaded already.
-func (s *State) LoadTicket(r *fsmpb.TicketRecord) error {
-	p, err := s.PoolOfRecord("ticket", r.Id, r.GetAsk().GetPool())
+// TicketFromRecord reads a ticket from a snapshot. All its pools must be loaded already.
+func (t *Tables) TicketFromRecord(r *fsmpb.TicketRecord) (*Ticket, error) {
+	p, err := t.PoolOfRecord("ticket", r.Id, r.GetAsk().GetPool())
 	if err != nil {
-		return err
+		return nil, err
 	}
 	// Until it is offered a seat, a ticket can also wait in the queues of other pools, whose ids it lists in order.
 	for i, id := range r.OtherPools {
-		_, exists := s.FindUse(id)
+		_, exists := t.FindUse(id)
 		if !exists || r.Offered || id == p.ID || i > 0 && id <= r.OtherPools[i-1] {
-			return store.Damaged(fmt.Errorf("ticket %d can't wait in pool %d", r.Id, id))
+			return nil, store.Damaged(fmt.Errorf("ticket %d can't wait in pool %d", r.Id, id))
 		}
 	}
-	t := ticketFromProto(r, p)
-	s.StoreTicket(p, nil, t)
-	s.pools().AddUse(p, t.Ask.Product, t.UseDelta())
-	return nil
+	return ticketFromProto(r, p), nil
 }

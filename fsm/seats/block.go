@@ -64,7 +64,7 @@ func (s *State) endLeasesOfNewlyBlocked(old, next *pools.Pool, changed *fsmpb.Po
 	}
 	for _, before := range s.LeasesByAge(next) {
 		// Look the lease up again, because ending one session can change the others on its seat.
-		if l, ok := s.LeaseTable.Get(before.ID); ok && !l.Withdrawn() && s.MustEndForBlock(next, l, s.Now.WallMs) {
+		if l, ok := s.LeaseTable().Get(before.ID); ok && !l.Withdrawn() && s.MustEndForBlock(next, l, s.Now.WallMs) {
 			s.EndBlockedLease(l)
 			countAndListID(&changed.Leases, &changed.LeasesTotal, l.ID)
 		}

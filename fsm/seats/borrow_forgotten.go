@@ -133,7 +133,7 @@ func (t *Tables) borrowState(token *signed.Borrow, ask *fsmpb.Checkout) (string,
 		}
 		return state, l
 	}
-	if l, ok := t.LeaseTable.Get(token.Lease); ok && t.isLeaseOf(token, l) {
+	if l, ok := t.LeaseTable().Get(token.Lease); ok && t.isLeaseOf(token, l) {
 		return unlessEnded(l, borrowCounted)
 	}
 	presented := &leases.Lease{
@@ -159,7 +159,7 @@ func (t *Tables) borrowState(token *signed.Borrow, ask *fsmpb.Checkout) (string,
 // decideLostBorrow looks for seats for a forgotten borrow until its token expires. It returns nil if there are none.
 func (t *Tables) decideLostBorrow(r Request, token *signed.Borrow, logins []string) *Decision {
 	// The lease gets its old id back, so that id must be one that a restore has set aside.
-	if _, idInUse := t.LeaseTable.Get(token.Lease); idInUse || !t.IsForgotten(token.Lease) {
+	if _, idInUse := t.LeaseTable().Get(token.Lease); idInUse || !t.IsForgotten(token.Lease) {
 		return nil
 	}
 	r.purpose = forLostBorrow

@@ -73,8 +73,8 @@ func TestForgottenBorrowCountsOnce(t *testing.T) {
 	}
 	wants := func(token *fsmpb.Body, state string, leases int) {
 		t.Helper()
-		if got := r.Must(token).GetBorrow().GetState(); got != state || r.State.LeaseTable.Len() != leases {
-			t.Errorf("%q with %d leases, want %q with %d", got, r.State.LeaseTable.Len(), state, leases)
+		if got := r.Must(token).GetBorrow().GetState(); got != state || r.State.LeaseTable().Len() != leases {
+			t.Errorf("%q with %d leases, want %q with %d", got, r.State.LeaseTable().Len(), state, leases)
 		}
 		CheckState(t, r.State)
 	}
@@ -114,7 +114,7 @@ func TestReturnOfForgottenExtension(t *testing.T) {
 			giveBack := &fsmpb.ReturnBorrow{Token: newest.GetConfirmBorrow().Token}
 			for range 2 { // a repeated return frees nothing more
 				r.Must(&fsmpb.Body{Kind: &fsmpb.Body_ReturnBorrow{ReturnBorrow: giveBack}})
-				if got := r.State.LeaseTable.Len(); got != x.left {
+				if got := r.State.LeaseTable().Len(); got != x.left {
 					t.Errorf("%d leases are left, want %d", got, x.left)
 				}
 			}
@@ -135,8 +135,8 @@ func TestErasureOfAnotherLogin(t *testing.T) {
 	r.FinishErasure()
 	CheckState(t, r.State)
 	if named := bytes.Contains(SnapshotBytes(t, r.State.View()), []byte("annabel")); named ||
-		r.State.LeaseTable.Len() != 1 {
-		t.Errorf("the name is stored: %t; %d leases, want 1", named, r.State.LeaseTable.Len())
+		r.State.LeaseTable().Len() != 1 {
+		t.Errorf("the name is stored: %t; %d leases, want 1", named, r.State.LeaseTable().Len())
 	}
 }
 
@@ -214,7 +214,7 @@ func TestForgottenReturnSparesALongerBorrow(t *testing.T) {
 
 	recoverFrom(r, survivor)
 	giveBack(short)
-	Equal(t, "the leases", r.State.LeaseTable.Rows.Keys(), []uint64{long.Lease.Id})
+	Equal(t, "the leases", r.State.LeaseTable().Rows.Keys(), []uint64{long.Lease.Id})
 }
 
 // K15: a rebuilt cluster may have given another lease the id in its predecessor's token.
@@ -277,6 +277,6 @@ func TestReturnOfAForgottenBorrow(t *testing.T) {
 		recoverFrom(r, survivor)
 		r.Now = r.Now.Add(x.after)
 		ExpectRefusal(t, what, r.Do(fsm.BodyOf(&fsmpb.ReturnBorrow{Token: token})).Refusal, x.code)
-		Expect(t, "the leases after "+what, r.State.LeaseTable.Len(), x.leases)
+		Expect(t, "the leases after "+what, r.State.LeaseTable().Len(), x.leases)
 	}
 }

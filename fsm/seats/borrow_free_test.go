@@ -208,7 +208,7 @@ func TestDenialSaysThatMovesAreSpent(t *testing.T) {
 func (b *buyer) strays(worksUntil map[string]int64) (n uint64) {
 	for host, ms := range worksUntil {
 		covers := func(l *leases.Lease) bool { return l.Client == host && l.EndsMs >= ms }
-		if ms > b.Now.UnixMilli() && !slices.ContainsFunc(b.State.LeaseTable.Rows.Values(), covers) {
+		if ms > b.Now.UnixMilli() && !slices.ContainsFunc(b.State.LeaseTable().Rows.Values(), covers) {
 			n++
 		}
 	}

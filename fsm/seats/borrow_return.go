@@ -24,7 +24,7 @@ func (s *State) ReturnBorrow(cmd *fsmpb.ReturnBorrow) (fsmpb.Result, *fsmpb.Refu
 	if err != nil {
 		return nil, contracts.RefuseDocument(refusals.TokenInvalid, err)
 	}
-	l, stored := s.LeaseTable.Get(token.Lease)
+	l, stored := s.LeaseTable().Get(token.Lease)
 	if !stored && s.IsForgotten(token.Lease) {
 		return s.returnForgotten(token)
 	}

@@ -85,11 +85,25 @@ func (t *Tables) occupantOf(l *leases.Lease) occupant {
 			return holdingOccupant(holding)
 		}
 	}
+	return leaseOccupant(l)
+}
+
+func leaseOccupant(l *leases.Lease) occupant {
+	if l == nil {
+		return occupant{}
+	}
 	return occupant{product: l.Product, held: l.Held, lease: l}
 }
 
 func holdingOccupant(x *leases.Holding) occupant {
+	if x == nil {
+		return occupant{}
+	}
 	return occupant{product: x.Product, held: x.Held, holding: x}
+}
+
+func offerOccupant(x *queue.Ticket) occupant {
+	return occupant{product: x.Ask.Product, held: x.Held, offer: x}
 }
 
 func (t *Tables) leasesOf(occ occupant) []*leases.Lease {
@@ -132,7 +146,7 @@ func (t *Tables) occupants(p *pools.Pool, matches func(*contracts.Contract) bool
 		}
 	}
 	for _, x := range t.PoolTickets(p, math.MaxInt) {
-		add(occupant{product: x.Ask.Product, held: x.Held, offer: x})
+		add(offerOccupant(x))
 	}
 	return list
 }
@@ -176,21 +190,16 @@ func (s *State) tryRecharge(p *pools.Pool, occ occupant, newSeats pools.SeatCoun
 		newSeats.Charge.ReleasedMs = occ.held.Charge.GetReleasedMs()
 		newSeats.Charge.Moved = true // renewals then send the program the new contract's values
 	}
-	next := occ
-	next.held = newSeats
 	costChange := newSeats.TakenDelta().Used - occ.held.TakenDelta().Used
 	if costChange != 0 && !s.canChangeCost(p, occ, newSeats.Count) {
 		return false
 	}
-	s.changeUse(p, occ.product, occ.useDelta().Negative())
-	s.changeUse(p, occ.product, next.useDelta())
+	s.setHeld(occ, newSeats)
 	if occ.holding != nil && s.needsMarks() {
 		lists.AddOnce(&s.joinable, holdingMark{pool: p.ID}) // the new contract may let a ticket join the holding
 	}
-	if costChange == 0 {
-		s.setHeld(occ, newSeats)
-	} else {
-		s.setHeldAtNewCost(occ, newSeats, costChange)
+	if costChange != 0 {
+		s.recordNewCost(occ, newSeats, costChange)
 		s.MarkPoolChanged(p)
 	}
 	return true
@@ -212,9 +221,7 @@ func (t *Tables) canChangeCost(p *pools.Pool, occ occupant, weight uint64) bool 
 		!slices.ContainsFunc(t.leasesOf(occ), atLimit)
 }
 
-func (s *State) setHeldAtNewCost(occ occupant, newSeats pools.SeatCount, costChange int64) {
-	s.tallyOccupant(store.Remove, occ)
-	s.tallyOccupant(store.Add, s.setHeld(occ, newSeats))
+func (s *State) recordNewCost(occ occupant, newSeats pools.SeatCount, costChange int64) {
 	switch {
 	case occ.offer != nil:
 		s.recordTicket(leases.CostChanged, leases.NoCause, occ.offer, costChange)
@@ -227,42 +234,25 @@ func (s *State) setHeldAtNewCost(occ occupant, newSeats pools.SeatCount, costCha
 	}
 }
 
-// setHeld stores an occupant with other seats, and returns it. It does not change any count.
-func (s *State) setHeld(occ occupant, held pools.SeatCount) occupant {
-	occ.held = held
+// setHeld stores an occupant with other seats.
+func (s *State) setHeld(occ occupant, held pools.SeatCount) {
 	switch {
 	case occ.lease != nil:
-		occ.lease = s.leases().SetLeaseSeats(occ.lease, held)
+		next := store.Edit(occ.lease)
+		next.Held = held
+		s.PutLease(occ.lease, next)
 	case occ.holding != nil:
-		occ.holding = store.Edit(occ.holding)
-		occ.holding.Held = held
-		occ.holding.Borrow = 0
-		s.leases().SetHolding(occ.holding)
+		next := store.Edit(occ.holding)
+		next.Held, next.Borrow = held, 0
+		s.PutHolding(occ.holding, next)
 	default:
-		occ.offer = store.Edit(occ.offer)
-		occ.offer.Held = held
-		s.SetRow(&s.TicketTable, occ.offer.ID, occ.offer)
-	}
-	return occ
-}
-
-func (s *State) tallyOccupant(d store.Direction, occ occupant) {
-	s.queue().TallyOffer(d, occ.offer)
-	for _, l := range s.leasesOf(occ) {
-		s.queue().TallyLease(d, l)
+		next := store.Edit(occ.offer)
+		next.Held = held
+		s.PutTicket(occ.offer, next)
 	}
 }
 
 // endsBy reports whether an occupant can be made to stop by a wall time. A borrow works offline until its own end.
 func (occ occupant) endsBy(ms int64) bool {
 	return occ.lease == nil || !occ.lease.Borrow || occ.lease.EndsMs <= ms
-}
-
-// changeUse is RecordUse, and also marks the affected queues.
-func (s *State) changeUse(p *pools.Pool, product string, delta pools.UseDelta) {
-	s.markUse(p, product, delta)
-	if delta.Used < 0 && p.Oversized {
-		s.SchedulePoolUpdate(FollowMark{Pool: p.Name}) // its size includes seats that are no longer granted
-	}
-	s.usage().RecordUse(p, product, delta)
 }

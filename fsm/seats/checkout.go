@@ -107,9 +107,10 @@ func (s *State) grant(d *Decision) (l *leases.Lease) {
 		s.endReplacedLeases(d.Claim) // if that ends a borrow, the holding gets seats again
 		s.setSeatsOfHolding(d.pool, s.Holding(key), pools.SeatCount{})
 		l = s.createLease(d)
-		next := store.Edit(s.Holding(key))
+		old := s.Holding(key)
+		next := store.Edit(old)
 		next.Borrow = l.ID
-		s.leases().SetHolding(next)
+		s.PutHolding(old, next)
 	case d.replaced != nil && d.givesBack != nil:
 		s.endReplacedLeases(d.Claim)
 		l = s.createLease(d)

@@ -35,11 +35,11 @@ func (s *State) answerWithOwnTicket(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Ch
 			next.Ask = store.Clone(own.Ask)
 			next.Ask.Holder = ask.Holder
 			if !own.Offered {
-				next.EndsMs = s.queue().NewTicketEndMs(p)
+				next.EndsMs = s.NewTicketEndMs(p)
 			}
-			s.setTicket(p, own, next)
+			s.setTicket(own, next)
 		}
-		o.Result = s.queue().TicketResult(own)
+		o.Result = s.TicketResult(own)
 	case d.mayWait():
 		s.answerWithTicket(o, d, ask, own)
 	default:
@@ -130,7 +130,10 @@ func (s *State) wakeAtNextExpire(p *pools.Pool) {
 func (s *State) closeHolding(p *pools.Pool, occ occupant, done *fsmpb.Expired) {
 	newest := s.Holding(occ.holding.Key())
 	sessions := s.leasesOf(occ)
-	s.swapSeats(p, occ.holding, newest)
+	s.swapSeats(occ.holding, newest)
+	if occ.held.Count != newest.Held.Count {
+		s.queue().RecountLimits(p) // which also corrects what skipsRecount has left wrong
+	}
 	kept := uint64(len(sessions)) - newest.Connections
 	for _, l := range sessions[kept:] {
 		s.EndLease(l, leases.CausePoolEnded, leases.ByHolder)

@@ -49,8 +49,8 @@ func (s *State) checkoutInAnyPool(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 		refusals.AddFacts(o.Refusal, "pools", uint64(len(tried)))
 	}
 	if status := o.GetTicket(); status != nil {
-		ticket, _ := s.TicketTable.Get(status.Ticket.Id)
-		o.Result = s.queue().TicketResult(s.waitInAllPools(ticket, original.Choice))
+		ticket, _ := s.TicketTable().Get(status.Ticket.Id)
+		o.Result = s.TicketResult(s.waitInAllPools(ticket, original.Choice))
 	}
 }
 
@@ -236,7 +236,7 @@ func (s *State) inviteArrivedTickets() {
 	for len(s.arrivedTickets) > 0 {
 		k := s.arrivedTickets[0]
 		s.arrivedTickets = s.arrivedTickets[1:]
-		if ticket, _ := s.TicketTable.Get(k.ID); ticket.IsWaiting() && ticket.IsQueuedIn(k.Pool) {
+		if ticket, _ := s.TicketTable().Get(k.ID); ticket.IsWaiting() && ticket.IsQueuedIn(k.Pool) {
 			p := s.PoolByID(k.Pool)
 			s.updateInvitations(p, holdingMark{ask: ticket.AskIn(p)})
 		}
@@ -250,7 +250,7 @@ func (s *State) switchToOpenHolding(ticket *queue.Ticket, from *pools.Pool) (*qu
 		d := s.decideOffer(p, ticket)
 		return d.Refusal() == nil && d.joins != nil
 	}
-	if s.HoldingTable.Len() == 0 || joinsHolding(from) {
+	if s.HoldingTable().Len() == 0 || joinsHolding(from) {
 		return ticket, from
 	}
 	list := s.CandidatePools(ticket.Choice.Scope, ticket.Ask)
@@ -309,7 +309,6 @@ func (s *State) requeue(old *queue.Ticket, scope *fsmpb.Choice, pools []uint64, 
 	if len(pools) == 0 {
 		pools = old.PoolIDs()
 	}
-	oldQueues := old.PoolIDs()
 	next := store.Edit(old)
 	oldHome := s.PoolByID(old.PoolID)
 	newHome := oldHome
@@ -320,25 +319,8 @@ func (s *State) requeue(old *queue.Ticket, scope *fsmpb.Choice, pools []uint64, 
 	}
 	others := slices.DeleteFunc(slices.Sorted(slices.Values(pools)), func(id uint64) bool { return id == newHome.ID })
 	next.Choice = &queue.Choice{Scope: scope, OtherPoolIDs: others, NextContractStartMs: nextStartMs}
-	for _, id := range pools {
-		if !slices.Contains(oldQueues, id) {
-			s.arrivedTickets = append(s.arrivedTickets, leases.PoolKey{Pool: id, ID: old.ID})
-			p := s.PoolByID(id)
-			s.markQueue(p, old.Ask.Product)
-			if s.UseOf(p).Waiting == 0 {
-				s.queue().StartTimingQueue(p)
-			}
-		}
-	}
-	if slices.Equal(oldQueues, next.PoolIDs()) {
-		s.queue().ChangeTicketPools(old, next)
-		return next
-	}
-
-	s.markTicket(old)
-	s.markTicket(next)
-	s.queue().ChangeTicketPools(old, next)
-	s.markLeftQueues(old, slices.DeleteFunc(oldQueues, next.IsQueuedIn))
+	s.markEnteredQueues(old, pools)
+	s.PutTicket(old, next)
 	if newHome != oldHome {
 		if o := s.Recorder.Outcome; o.GetTicket() != nil && s.HasRule(rules.QueuesAreServedLast) {
 			// If the ticket began in this command, its abbreviated change must still name the old pool.
@@ -349,10 +331,25 @@ func (s *State) requeue(old *queue.Ticket, scope *fsmpb.Choice, pools []uint64, 
 	return next
 }
 
+// markEnteredQueues marks the pools in which a ticket is about to wait too, in the order in which they are preferred.
+func (s *State) markEnteredQueues(ticket *queue.Ticket, pools []uint64) {
+	oldQueues := ticket.PoolIDs()
+	for _, id := range pools {
+		if !slices.Contains(oldQueues, id) {
+			s.arrivedTickets = append(s.arrivedTickets, leases.PoolKey{Pool: id, ID: ticket.ID})
+			p := s.PoolByID(id)
+			s.markQueue(p, ticket.Ask.Product)
+			if s.UseOf(p).Waiting == 0 {
+				s.queue().StartTimingQueue(p)
+			}
+		}
+	}
+}
+
 func (s *State) markLeftQueues(ticket *queue.Ticket, pools []uint64) {
 	for _, id := range pools {
 		s.markQueue(s.PoolByID(id), ticket.Ask.Product) // the ticket may have held others back there
-		s.recheckEndingPool(s.PoolByID(id))
+		s.recheckEndingPool(s.PoolByID(id), false)
 	}
 }
 
@@ -371,7 +368,7 @@ func (s *State) rejectTicket(p *pools.Pool, ticket *queue.Ticket, cause fsmpb.Se
 			return false
 		}
 	}
-	s.removeTicket(p, ticket, cause)
+	s.removeTicket(ticket, cause)
 	return true
 }
 

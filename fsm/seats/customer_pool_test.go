@@ -309,8 +309,7 @@ func TestTokensOfAForeignBackupHoldNothing(t *testing.T) {
 	r.Take("p", 1, 1)
 	Expect(t, "held", fmt.Sprint(r.State.LeasesOfToken(1), r.State.TicketsOfToken(1)), "2 1")
 
-	r.Leases().ClearLeaseTokens()
-	r.Queue().ClearTicketTokens()
+	r.Seats().ClearTokens()
 	Expect(t, "held afterwards", fmt.Sprint(r.State.LeasesOfToken(1), r.State.TicketsOfToken(1)), "0 0")
 	CheckRestored(t, r.State)
 }

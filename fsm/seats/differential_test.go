@@ -100,20 +100,20 @@ func TestSameAsLatestReleaseInLongQueues(t *testing.T) {
 
 func allocateAlike(a, b *fsm.State) bool {
 	sameStock := func(x, y *pools.Pool) bool { return proto.Equal(x.Stock, y.Stock) }
-	return slices.EqualFunc(a.PoolTable.Rows.Values(), b.PoolTable.Rows.Values(), sameStock)
+	return slices.EqualFunc(a.PoolTable().Rows.Values(), b.PoolTable().Rows.Values(), sameStock)
 }
 
 // movedOtherwise reports whether a command has moved a lease to other contracts than the release leaves it in. That may
 // be the lease that the command has just granted: once an offer is claimed, its seats can make room for a ticket (U4).
 func movedOtherwise(before *fsm.View, o *fsmpb.Outcome, after, released *fsm.State) bool {
 	chargeIn := func(v *fsm.View, id uint64, otherwise *fsmpb.Charge) *fsmpb.Charge {
-		if l, ok := v.LeaseTable.Get(id); ok { // Lease would omit those that linger
+		if l, ok := v.LeaseTable().Get(id); ok { // Lease would omit those that linger
 			return v.StatusOfLease(l).Lease.Charge
 		}
 		return otherwise
 	}
 	now, then := after.View(), released.View()
-	return slices.ContainsFunc(after.LeaseTable.Rows.Keys(), func(id uint64) bool {
+	return slices.ContainsFunc(after.LeaseTable().Rows.Keys(), func(id uint64) bool {
 		first, last := chargeIn(before, id, o.GetLease().GetLease().GetCharge()), chargeIn(now, id, nil)
 		return !proto.Equal(first, last) && !proto.Equal(last, chargeIn(then, id, nil))
 	})
@@ -201,7 +201,7 @@ func (h *recordedHistory) apply(c *fsmpb.Command) *fsmpb.Outcome {
 	h.offers += len(m.State.OfferWaitsMs())
 	now := m.State.View()
 	(&mixedStep{mixedRun: m, now: now, body: body, outcome: outcomes[0], after: rowsOut(now)}).followTokens()
-	if h.backup == nil && now.LeaseTable.Len() > 0 {
+	if h.backup == nil && now.LeaseTable().Len() > 0 {
 		h.backup = now.Fork()
 	}
 	return outcomes[0]

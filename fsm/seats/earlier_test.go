@@ -33,7 +33,7 @@ func TestOneTicketForEachUser(t *testing.T) {
 		Expect(t, "the ticket", fmt.Sprint(x.GetTicket().GetId(), x.GetEndsMs()-Epoch.UnixMilli()),
 			fmt.Sprint(id, endSeconds*1000))
 		Expect(t, "its holder", string(r.State.HandleHash(0, id)), string(Holder(holder)))
-		Expect(t, "tickets", r.State.TicketTable.Len(), 1)
+		Expect(t, "tickets", r.State.TicketTable().Len(), 1)
 	}
 
 	expect(request("ws", 1, true), 1, 70, 1)
@@ -61,7 +61,7 @@ func TestJoiningEndsTheUsersTicket(t *testing.T) {
 		r.Must(ClaimBody(1, Holder(1)))
 
 		Expect(t, "Ann has joined", connect("ann", "mine").GetLease() != nil, true)
-		Expect(t, "tickets", r.State.TicketTable.Len(), tickets)
+		Expect(t, "tickets", r.State.TicketTable().Len(), tickets)
 	}
 }
 
@@ -108,7 +108,7 @@ func TestEarlierRestoreCatchesUp(t *testing.T) {
 	r.Revoke(4, "lost")
 	r.RestoreBackup(backup)
 
-	Expect(t, "the leases", r.State.LeaseTable.Rows.Keys(), []uint64{1, 2, 5})
-	l, _ := r.State.LeaseTable.Get(1)
+	Expect(t, "the leases", r.State.LeaseTable().Rows.Keys(), []uint64{1, 2, 5})
+	l, _ := r.State.LeaseTable().Get(1)
 	Expect(t, "the time left", l.EndsMs-r.State.Now.LeaseMs(), 600_000)
 }

@@ -104,7 +104,7 @@ func TestBestEdition(t *testing.T) {
 			for start := range strings.SplitSeq(x.starts, ", ") {
 				host, want, _ := strings.Cut(start, " ")
 				Equal(t, "the edition of "+host, b.editionOf(host), want)
-				Equal(t, "the leases", b.State.LeaseTable.Len(), len(b.borrows))
+				Equal(t, "the leases", b.State.LeaseTable().Len(), len(b.borrows))
 				b.Restart()
 			}
 			Equal(t, "the moves spent", b.spent(), 0)

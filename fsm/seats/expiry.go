@@ -19,12 +19,12 @@ import (
 func (s *State) ExpireLeaseOrTicket(deadline base.LeaseDeadline, done *fsmpb.Expired) {
 	id := deadline.ID()
 	if deadline.IsTicket() {
-		ticket, _ := s.TicketTable.Get(id)
+		ticket, _ := s.TicketTable().Get(id)
 		s.DropTicket(s.PoolByID(ticket.PoolID), ticket, leases.CauseRanOut)
 		listEndedTicket(done, ticket)
 		return
 	}
-	l, _ := s.LeaseTable.Get(id)
+	l, _ := s.LeaseTable().Get(id)
 	switch {
 	case l.Withdrawn():
 		s.endWithdrawn(l)
@@ -52,8 +52,7 @@ func listEndedTicket(done *fsmpb.Expired, ticket *queue.Ticket) {
 // UpdateEndingPools keeps a pool in endingPools while the Expire command has to delete it, or to end its leases and
 // tickets (rules C5, P3). A pool that has only withdrawn leases must simply wait.
 func (s *State) UpdateEndingPools(p *pools.Pool) {
-	ended := p.Ended || s.LastContract(p).Ended || p.Deleting
-	needsExpire := ended && (p.Deleting && !s.HasLeases(p) || s.needsDraining(p))
+	needsExpire := s.hasToDrain(p) && (p.Deleting && !s.HasLeases(p) || s.needsDraining(p))
 	s.SetOrDelete(needsExpire, &s.endingPools, p.Name, struct{}{})
 }
 
@@ -65,12 +64,17 @@ func (t *Tables) NextPoolToDrain() *pools.Pool {
 	return nil
 }
 
-func (s *State) recheckEndingPool(p *pools.Pool) {
-	// Normally the pool can only leave the set, so an empty set needs no update. The exception is a pool that is being
-	// deleted: it comes back into the set when its last withdrawn lease is gone.
-	if s.endingPools.Len() > 0 || p.Deleting && s.HasRule(rules.EndingFollowsWithdrawals) {
+// recheckEndingPool is UpdateEndingPools after a pool has gained a lease or ticket, or has one less to end.
+func (s *State) recheckEndingPool(p *pools.Pool, gained bool) {
+	// With less to end, the pool can normally only leave the set, so an empty set needs no update. The exception is a
+	// pool that is being deleted: it comes back into the set when its last withdrawn lease is gone.
+	if gained && s.hasToDrain(p) || s.endingPools.Len() > 0 || p.Deleting && s.HasRule(rules.EndingFollowsWithdrawals) {
 		s.UpdateEndingPools(p)
 	}
+}
+
+func (t *Tables) hasToDrain(p *pools.Pool) bool {
+	return p.Ended || p.Deleting || t.LastContract(p).Ended
 }
 
 // A pool that has ended or is being deleted is drained: its leases and tickets are ended. One command handles only a
@@ -145,17 +149,12 @@ func (s *State) DrainPool(p *pools.Pool, done *fsmpb.Expired, limit int) (withdr
 	if !s.needsDraining(p) {
 		s.DeleteEntry(&s.endingPools, p.Name)
 		if p.Deleting && !s.HasLeases(p) {
-			if !p.Shared || !s.CountsSeats(p) { // a shared pool has no promise to give back
-				s.MarkContractsChanged(p.Contracts()...)
-			}
-			s.pools().IndexPool(store.Remove, p)
+			s.putPool(p, nil)
 			s.markPoolsForResize(p)
 			if freedName := s.pools().RetirePool(p); freedName != "" {
 				s.usage().DeletePoolUsage(freedName)
 			}
 			s.contracts().NoteFormerPool(p.Name, p.Contracts())
-			s.pools().DeletePoolRow(p)
-			s.queue().ForgetPool(p.ID)
 		}
 	}
 	s.WakeContracts(p.Contracts()...) // other pools may be waiting for the freed seats

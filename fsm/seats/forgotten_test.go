@@ -185,10 +185,10 @@ func TestRestoreKeepsLaterBorrows(t *testing.T) {
 		r.RestoreBackup(backup)
 		status, _ := r.State.View().Lease(was.Id)
 		got := status.GetLease()
-		if got.GetEndsMs() != was.EndsMs || !got.Locked || r.State.LeaseTable.Len() != 1 {
-			t.Fatalf("%d leases with %v; want only %v", r.State.LeaseTable.Len(), got, was)
+		if got.GetEndsMs() != was.EndsMs || !got.Locked || r.State.LeaseTable().Len() != 1 {
+			t.Fatalf("%d leases with %v; want only %v", r.State.LeaseTable().Len(), got, was)
 		}
-		if l, _ := r.State.LeaseTable.Get(was.Id); !slices.Equal(l.OtherLogins(), []string{"ann"}) {
+		if l, _ := r.State.LeaseTable().Get(was.Id); !slices.Equal(l.OtherLogins(), []string{"ann"}) {
 			t.Errorf("the other logins are %q; want ann", l.OtherLogins())
 		}
 	}

@@ -12,9 +12,9 @@ import (
 // addSession creates a lease that shares seats. If it joins no holding, it opens one with the decision's seats.
 func (s *State) addSession(d *Decision) *leases.Lease {
 	ref := d.holdingRef
-	var next *leases.Holding
+	var old, next *leases.Holding
 	if d.joins != nil {
-		next = store.Edit(d.joins)
+		old, next = d.joins, store.Edit(d.joins)
 		next.Held.Charge = s.withEarlierRelease(next.Held.Charge, d.Ask)
 	} else {
 		next = &leases.Holding{
@@ -27,12 +27,12 @@ func (s *State) addSession(d *Decision) *leases.Lease {
 		if last := s.Holding(ref.Key); last != nil {
 			next.Number = last.Number + 1
 		}
-		s.changeUse(d.pool, next.Product, d.seats.TakenDelta())
 	}
 	next.Connections++
-	s.leases().SetHolding(next)
-	if d.joins == nil {
-		s.queue().FollowHolding(store.Add, next)
+	if old == nil {
+		s.PutHolding(nil, next)
+	} else {
+		s.quietly(func() { s.PutHolding(old, next) }) // it keeps its seats, even if their charge notes another release
 	}
 	lingering := s.LingeringInHolding(ref.Key)
 	l := s.addLease(d, pools.SeatCount{})
@@ -51,20 +51,15 @@ func (s *State) addSession(d *Decision) *leases.Lease {
 }
 
 // leaveHolding subtracts a session from a key's newest holding, which may close, and returns the seats that this frees.
-func (s *State) leaveHolding(p *pools.Pool, key string) (freed uint64) {
+func (s *State) leaveHolding(key string) (freed uint64) {
 	holding := s.Holding(key)
 	if holding.Connections > 1 {
 		next := store.Edit(holding)
 		next.Connections--
-		s.leases().SetHolding(next)
+		s.PutHolding(holding, next)
 		return 0
 	}
-	s.leases().DeleteHolding(holding)
-	s.queue().FollowHolding(store.Remove, holding)
-	if holding.Borrow != 0 {
-		return 0
-	}
-	s.changeUse(p, holding.Product, holding.Held.FreedDelta())
+	s.PutHolding(holding, nil)
 	return holding.Held.Count
 }
 
@@ -86,11 +81,11 @@ func (c *Claim) mayShareWith(l *leases.Lease, holding *leases.Holding) bool {
 	return len(sessions) <= leases.MaxBorrowSharers && !slices.ContainsFunc(sessions, c.isForOtherHolder)
 }
 
-// setSeatsOfHolding gives a holding seats in place of a borrow's, or takes its seats away, and updates all counts.
+// setSeatsOfHolding gives a holding seats in place of a borrow's, or takes its seats away.
 func (s *State) setSeatsOfHolding(p *pools.Pool, holding *leases.Holding, held pools.SeatCount) {
-	change := held.TakenDelta().Plus(holding.Held.FreedDelta()) // one of the two is empty
-	s.changeUse(p, holding.Product, change)
-	s.setHeldAtNewCost(holdingOccupant(holding), held, change.Used)
+	occ := holdingOccupant(holding)
+	s.setHeld(occ, held)
+	s.recordNewCost(occ, held, held.TakenDelta().Used-holding.Held.TakenDelta().Used)
 	s.MarkPoolChanged(p)
 	s.markInvitationsStale(p, nil)
 }

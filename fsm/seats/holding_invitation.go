@@ -122,7 +122,7 @@ func (s *State) markInvitationsOfLease(p *pools.Pool, l *leases.Lease, freed uin
 }
 
 func (s *State) updatePoolInvitations(p *pools.Pool, onlyAdds bool) {
-	if !s.HasRule(rules.TicketsJoinSharedSeats) || s.HoldingTable.Len() == 0 {
+	if !s.HasRule(rules.TicketsJoinSharedSeats) || s.HoldingTable().Len() == 0 {
 		return
 	}
 	// If the terms have changed who shares a seat, an invited ticket can be anywhere in the queue.

@@ -86,7 +86,7 @@ func (s *State) MarkSiteDown(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refus
 	var expired []uint64 // as many as one command may end; a later Expire command ends the others
 	for _, node := range nodes {
 		for _, l := range s.LeasesOfHomeNode(node) {
-			l = s.leases().DropHomeNodes(l, func(a *fsmpb.Anchor) bool { return a.Node == node })
+			l = s.PutLease(l, l.WithoutHomeNode(node))
 			if len(l.HomeNodes.GetAnchors()) > 0 {
 				continue // another home node may still extend the lease
 			}
@@ -102,9 +102,27 @@ func (s *State) MarkSiteDown(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refus
 		}
 	}
 	for _, id := range expired {
-		if l, ok := s.LeaseTable.Get(id); ok && !s.Recorder.NearlyFull() { // the audit entry must have room for it
+		if l, ok := s.LeaseTable().Get(id); ok && !s.Recorder.NearlyFull() { // the audit entry must have room for it
 			s.ExpireLeaseOrTicket(l.Deadline(), new(fsmpb.Expired))
 		}
 	}
 	return &fsmpb.Outcome_Dark{Dark: done}, nil
+}
+
+// ApplyConfirmation removes a home node from the leases that it has stopped extending.
+func (s *State) ApplyConfirmation(c *fsmpb.Confirmation) {
+	for _, id := range s.ConfirmedLeases(c) {
+		l, _ := s.LeaseTable().Get(id)
+		s.PutLease(l, l.WithoutHomeNode(c.Node))
+	}
+}
+
+// DropAllHomeNodes removes all home nodes from the leases of a backup or a recovered state. The nodes may be lost or
+// belong to another cluster, and what they have confirmed since is unknown.
+func (s *State) DropAllHomeNodes() {
+	for _, l := range s.LeaseTable().Rows.Values() {
+		if len(l.HomeNodes.GetAnchors()) > 0 {
+			s.PutLease(l, l.WithoutHomeNode(""))
+		}
+	}
 }

@@ -106,7 +106,7 @@ func TestAnchorsAreBounded(t *testing.T) {
 			t.Errorf("node %d is an anchor: %t", i+2, got)
 		}
 	}
-	l, _ := r.State.LeaseTable.Get(id)
+	l, _ := r.State.LeaseTable().Get(id)
 	isLyon := func(a *fsmpb.Anchor) bool { return a.Node == AtLyon }
 	if anchors := l.HomeNodes.Anchors; len(anchors) != leases.MaxHomeNodes || !slices.ContainsFunc(anchors, isLyon) {
 		t.Errorf("the anchors are %v", l.HomeNodes)
@@ -161,7 +161,7 @@ func TestWithdrawnLeasesKeepTheirSeats(t *testing.T) {
 					r.WantOffered(ticket, true)
 				}
 				advance(r, 0)
-				if _, kept := r.State.LeaseTable.Get(id); kept || r.State.View().PoolIsDeleting("p") {
+				if _, kept := r.State.LeaseTable().Get(id); kept || r.State.View().PoolIsDeleting("p") {
 					t.Errorf("the lease is kept: %t", kept)
 				}
 			})

@@ -144,7 +144,7 @@ func (sim *idleSimulation) endSessions(l *leases.Lease) {
 	outcome := new(fsmpb.Outcome)
 	sim.Recorder = ChangeRecorder{Outcome: outcome}
 	for _, lease := range list {
-		if _, ok := sim.LeaseTable.Get(lease.ID); ok && sim.leaseBudget > 0 {
+		if _, ok := sim.LeaseTable().Get(lease.ID); ok && sim.leaseBudget > 0 {
 			sim.leaseBudget--
 			sim.EndAndWake(lease, leases.CauseIdle)
 			sim.ServeQueues()
@@ -153,7 +153,7 @@ func (sim *idleSimulation) endSessions(l *leases.Lease) {
 	// The outcome grows meanwhile, because a claim can open a holding, which other tickets are then offered to join.
 	seen := map[uint64]bool{}
 	for i := 0; i < len(outcome.SeatChanges); i++ {
-		ticket, ok := sim.TicketTable.Get(outcome.SeatChanges[i].Ticket)
+		ticket, ok := sim.TicketTable().Get(outcome.SeatChanges[i].Ticket)
 		if ok && ticket.Offered && !seen[ticket.ID] {
 			seen[ticket.ID] = true
 			sim.served++

@@ -88,12 +88,7 @@ func (d *Decision) copyRequestTo(l *leases.Lease) {
 
 func (s *State) storeLease(p *pools.Pool, l *leases.Lease) {
 	s.usage().MarkDenialsServed(p, l.Product, l.User, l.HostName(), l.SinceMs)
-	s.leases().InsertLease(l)
-	s.queue().FollowLease(store.Add, l)
-	s.markLease(p, l)
-	if l.Held.Count > 0 {
-		s.changeUse(p, l.Product, l.UseDelta())
-	}
+	s.PutLease(nil, l)
 }
 
 // Renew extends a lease (rule K2), or ends it if its person is blocked (rule R7).
@@ -115,7 +110,7 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 	}
 	// A renewal shows that a program has got a standby seat, even if the node hasn't reported that yet.
 	l = s.beginUnreportedStandbyUse(p, l)
-	l = s.leases().AdoptSignIn(l)
+	l = s.PutLease(l, s.leases().WithRenewalsSignIn(l))
 	if s.MustEndForBlock(p, l, s.Now.WallMs) {
 		s.EndBlockedLease(l)
 		return nil, leases.BlockedLeaseRefusal(l.ID)
@@ -133,7 +128,7 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 		s.updateIdleness(p, l, next, cmd.Idle, idleAfter)
 	}
 	gotHomeNode := p.RideOut != 0 && s.leases().AddHomeNode(p, next)
-	s.leases().ReplaceLease(l, next)
+	s.PutLease(l, next)
 	if len(p.MoreContracts) > 0 {
 		next = s.moveOnRenewal(p, next)
 	}

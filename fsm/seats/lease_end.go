@@ -21,7 +21,7 @@ import (
 // A lease may be ended again while it is withdrawn, as when an operator revokes a hung job's rig by force.
 func (s *State) EndLease(l *leases.Lease, cause fsmpb.SeatCause, by leases.Ender) (gone bool) {
 	if s.OverridesHomeNodes(l, by) {
-		l = s.leases().DropHomeNodes(l, func(*fsmpb.Anchor) bool { return true })
+		l = s.PutLease(l, l.WithoutHomeNode(""))
 	}
 	awaitsHomeNodes, awaitsHolder := s.AwaitedAtEnd(l, cause, by)
 	switch {
@@ -33,16 +33,13 @@ func (s *State) EndLease(l *leases.Lease, cause fsmpb.SeatCause, by leases.Ender
 		next.HomeNodes = &fsmpb.Anchorage{
 			Anchors: l.HomeNodes.GetAnchors(), Withdrawn: s.LastIndex, Cause: int32(cause), AwaitsHolder: awaitsHolder,
 		}
-		s.leases().ReplaceLease(l, next)
+		s.PutLease(l, next)
 		s.recordLease(leases.LeaseWithdrawn, cause, next, 0)
-		if s.HasRule(rules.EndingFollowsWithdrawals) {
-			s.recheckEndingPool(s.PoolByID(l.PoolID)) // this may have been the last lease that an ended pool had to end
-		}
 	case l.HomeNodes.AwaitsHolder && !awaitsHolder:
 		next := store.Edit(l)
 		next.HomeNodes = store.Clone(l.HomeNodes)
 		next.HomeNodes.AwaitsHolder = false
-		s.leases().ReplaceLease(l, next)
+		s.PutLease(l, next)
 	}
 	return false
 }
@@ -51,20 +48,17 @@ func (s *State) EndLease(l *leases.Lease, cause fsmpb.SeatCause, by leases.Ender
 func (s *State) removeLease(l *leases.Lease, cause fsmpb.SeatCause) {
 	p := s.PoolByID(l.PoolID)
 	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), true) // a seat of an ended contract is freed first
-	s.leases().DeleteLease(l)
-	s.queue().FollowLease(store.Remove, l)
-	s.markLease(p, l)
+	var unpaid map[string]uint64
+	if cause == leases.CauseRevoked { // a return and a move have the same cause, so they settle their own moves
+		unpaid = s.unpaidSeats(l)
+	}
+	s.PutLease(l, nil)
 	if l.Held.Count == 0 {
-		freed := s.leaveHolding(p, l.HoldingKey())
+		freed := s.leaveHolding(l.HoldingKey())
 		s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), false)    // it may have stayed open with that seat
 		s.recordLease(leases.LeaseEnded, cause, l, -int64(freed)) //nolint:gosec // G115: a quantity is far below 2^63
 		s.markInvitationsOfLease(p, l, freed)
 	} else {
-		var unpaid map[string]uint64
-		if cause == leases.CauseRevoked { // a return and a move have the same cause, so they settle their own moves
-			unpaid = s.unpaidSeats(l)
-		}
-		s.changeUse(p, l.Product, l.UseDelta().Negative())
 		if l.Borrow && cause != leases.CauseReplaced && s.HasRule(rules.MetersHaveDetails) && l.EndsMs > s.Now.WallMs {
 			// The borrow ends before its token. The meters need its seats to be free already.
 			s.leases().MeterSeats(l, l.Held, func(row *usage.Meter, seats uint64) {
@@ -81,7 +75,6 @@ func (s *State) removeLease(l *leases.Lease, cause fsmpb.SeatCause) {
 	if p.Monitoring != nil {
 		s.keepLinesAsExternal(p, l, cause) // the program may still have its seats on the monitored server
 	}
-	s.recheckEndingPool(p)
 }
 
 // endWithdrawn ends a withdrawn lease whose program can't be running any more.
@@ -108,7 +101,7 @@ func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 		return alreadyEndedResult(cmd.Lease), nil
 	case refusal != nil:
 		// If only a monitored server can end the lease, report that instead of a wrong handle.
-		stored, _ := s.LeaseTable.Get(cmd.Lease)
+		stored, _ := s.LeaseTable().Get(cmd.Lease)
 		return nil, cmp.Or(s.externalLeaseRefusal(stored), refusal)
 	case l.Borrow:
 		return nil, refusals.New(refusals.BorrowTokenNeeded, "lease", l.ID)
@@ -132,7 +125,7 @@ func (s *State) Revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
 	if err := plain.CheckOptional(plain.CheckLine, "reason", cmd.Reason); err != nil {
 		return nil, refusals.BadInput(err)
 	}
-	l, ok := s.LeaseTable.Get(cmd.Lease)
+	l, ok := s.LeaseTable().Get(cmd.Lease)
 	if !ok {
 		_, refusal := s.FindLease(cmd.Lease)
 		return nil, refusal
@@ -164,7 +157,7 @@ func (s *State) endForCaller(l *leases.Lease, cause fsmpb.SeatCause, by leases.E
 	if s.EndLease(l, cause, by) {
 		s.WakePool(p)
 	} else {
-		withdrawn, _ := s.LeaseTable.Get(l.ID)
+		withdrawn, _ := s.LeaseTable().Get(l.ID)
 		ended.Anchor = s.HomeNodeStatus(p, withdrawn)
 		ended.HeldUntilMs = s.AwaitedUntilMs(withdrawn)
 	}

@@ -29,9 +29,7 @@ func (s *State) linger(p *pools.Pool, l *leases.Lease) {
 	next.SetStatusLines(nil)
 	next.EndsMs = s.Now.LeaseMs() + int64(p.Linger)*1000
 	s.leases().SetLastHeard(next)
-	s.leases().ReplaceLease(l, next)
-	s.queue().FollowLingering(next)
-	s.markLease(p, l)
+	s.PutLease(l, next)
 	s.recordLease(leases.LeaseLingers, leases.CauseReturned, next, 0)
 	if l.Held.Count == 0 { // it was the last session of a holding
 		s.markInvitationsOfLease(p, l, 0) // a ticket may now be able to join the seat
@@ -162,7 +160,7 @@ func (s *State) offerLingering(scan *queueScan, scanned *scannedQueue) bool {
 	if len(users) == limit {
 		users = append(users, s.changedUsers...)
 		for _, head := range scan.allHeads() {
-			ticket, _ := s.TicketTable.Get(head.ID)
+			ticket, _ := s.TicketTable().Get(head.ID)
 			users = append(users, leases.PoolKey{Pool: head.Pool, Group: pools.LoginHash(ticket.Ask.User)})
 		}
 		users = slices.DeleteFunc(users, func(k leases.PoolKey) bool { return k.Pool != p.ID })

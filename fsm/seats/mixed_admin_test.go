@@ -91,8 +91,8 @@ func (m *mixedRun) tryRestore(t *rapid.T) {
 		t.Fatalf("want the cluster's own backup to be restored: %v", err)
 	}
 	CheckRestored(t, s)
-	for _, l := range s.LeaseTable.Rows.Values() {
-		_, stored := present.LeaseTable.Get(l.ID)
+	for _, l := range s.LeaseTable().Rows.Values() {
+		_, stored := present.LeaseTable().Get(l.ID)
 		use, exists := present.FindUse(l.PoolID)
 		if !stored && !l.Borrow && !l.IsExternal() && exists && !present.PoolHasEnded(use.Pool) {
 			t.Fatalf("the restore has brought lease %d back; want it to stay ended", l.ID)
@@ -106,7 +106,7 @@ func (m *mixedRun) tryRestore(t *rapid.T) {
 // checkKeptSeats checks that a restore keeps each lease that has home nodes, unless the lease's pool or its contracts
 // differ in the backup (K14, S3).
 func checkKeptSeats(t *rapid.T, present, restored *fsm.View) {
-	for _, l := range present.LeaseTable.Rows.Values() {
+	for _, l := range present.LeaseTable().Rows.Values() {
 		old := present.PoolByID(l.PoolID)
 		p := restored.PoolDefinition(l.Pool)
 		samePool := p != nil && p.ID == old.ID && slices.Equal(p.Contracts(), old.Contracts()) &&
@@ -114,7 +114,7 @@ func checkKeptSeats(t *rapid.T, present, restored *fsm.View) {
 		if len(l.HomeNodes.GetAnchors()) == 0 || !samePool {
 			continue
 		}
-		kept, ok := restored.LeaseTable.Get(l.ID)
+		kept, ok := restored.LeaseTable().Get(l.ID)
 		if !ok || len(kept.HomeNodes.GetAnchors()) != len(l.HomeNodes.Anchors) {
 			t.Fatalf("the restore has freed lease %d, which %v may be extending", l.ID, l.HomeNodes.Anchors)
 		}

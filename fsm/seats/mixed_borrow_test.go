@@ -223,7 +223,7 @@ func withoutBorrows(rows []seatsOfRow) []seatsOfRow {
 
 // breaksLowWater reports whether a request to borrow would leave too little for online use at a weight (K4).
 func (x *mixedStep) breaksLowWater(p *pools.Pool, weight uint64) bool {
-	for _, l := range x.was.LeaseTable.Rows.Values() {
+	for _, l := range x.was.LeaseTable().Rows.Values() {
 		if l.Borrow && l.Pool == p.Name && l.Product == x.ask.Product {
 			weight += l.Held.Count
 		}

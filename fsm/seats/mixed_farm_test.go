@@ -145,20 +145,20 @@ func (f *farmRun) submit() {
 }
 
 func (f *farmRun) finish() {
-	if leases := f.State.LeaseTable.Rows.Keys(); len(leases) > 0 {
+	if leases := f.State.LeaseTable().Rows.Keys(); len(leases) > 0 {
 		f.step(CheckInBody(roll(f, leases...), Holder(1)))
 	}
 }
 
 func (f *farmRun) answerOffer() {
-	for _, ticket := range f.State.TicketTable.Rows.Values() {
+	for _, ticket := range f.State.TicketTable().Rows.Values() {
 		switch {
 		case f.chance(100):
 			leave := &fsmpb.LeaveQueue{Ticket: ticket.ID, Holder: Holder(1)}
 			f.step(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: leave}})
 			return
 		case f.chance(100):
-			f.step(FrontBody(roll(f, f.State.TicketTable.Rows.Keys()...)))
+			f.step(FrontBody(roll(f, f.State.TicketTable().Rows.Keys()...)))
 			return
 		case ticket.Offered:
 			f.step(ClaimBody(ticket.ID, Holder(1)))
@@ -169,10 +169,10 @@ func (f *farmRun) answerOffer() {
 
 // whoHasSeats lists the leases, the offers and the queues of each ticket.
 func whoHasSeats(s *fsm.State) (list []string) {
-	for _, l := range s.LeaseTable.Rows.Values() {
+	for _, l := range s.LeaseTable().Rows.Values() {
 		list = append(list, fmt.Sprintln("lease", l.ID, l.Pool, l.User, l.Held.Count, l.Lingering))
 	}
-	for _, x := range s.TicketTable.Rows.Values() {
+	for _, x := range s.TicketTable().Rows.Values() {
 		list = append(list, fmt.Sprintln("ticket", x.ID, x.PoolIDs(), x.Offered, x.Held.Count))
 	}
 	return list
@@ -220,7 +220,7 @@ func TestCommandsReachAllTicketsThatTheyAffect(t *testing.T) {
 			if m.State.LastIndex%50 == 0 {
 				CheckDerived(t, m.State)
 			}
-			longest = max(longest, m.State.TicketTable.Len())
+			longest = max(longest, m.State.TicketTable().Len())
 			return o
 		}
 		m.playFarm(t)

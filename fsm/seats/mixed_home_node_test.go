@@ -21,9 +21,9 @@ func (x *mixedStep) anchors() string {
 		return ""
 	}
 	c, now := x.body.GetExpire().GetConfirmed(), x.now.Now.LeaseMs()
-	for _, l := range x.was.LeaseTable.Rows.Values() {
+	for _, l := range x.was.LeaseTable().Rows.Values() {
 		presented := x.body.GetCheckIn().GetLease() == l.ID || x.body.GetCheckout().GetReplaces().GetLease() == l.ID
-		if _, kept := x.now.LeaseTable.Get(l.ID); kept || presented {
+		if _, kept := x.now.LeaseTable().Get(l.ID); kept || presented {
 			continue
 		}
 		isHolder := func(h []byte) bool { return string(h) == string(l.HandleHash[:]) }
@@ -44,7 +44,7 @@ func (x *mixedStep) anchors() string {
 }
 
 func (x *mixedStep) lapses() string {
-	for _, l := range x.now.LeaseTable.Rows.Values() {
+	for _, l := range x.now.LeaseTable().Rows.Values() {
 		p, key := x.now.PoolByID(l.PoolID), l.HoldingKey()
 		if key == "" || !x.settled || l.Withdrawn() || x.now.PoolHasEnded(p) {
 			continue

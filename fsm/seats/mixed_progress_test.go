@@ -37,12 +37,12 @@ const maxOvertaken = 150
 func (m *mixedRun) checkProgress(t *rapid.T) {
 	start := &progressRun{t: t, s: m.State.View().Fork(), now: m.Now, asks: m.asks, served: map[uint64]bool{}}
 	start.fillQueues(m)
-	waiting := start.s.TicketTable.Rows.Values()
+	waiting := start.s.TicketTable().Rows.Values()
 
 	idle := start.fork()
 	for idle.finishOldest(false) {
 	}
-	for _, x := range idle.s.TicketTable.Rows.Values() {
+	for _, x := range idle.s.TicketTable().Rows.Values() {
 		if idle.fork().grantsAlone(x) {
 			t.Fatalf("Q9: all jobs have finished, and ticket %d still waits for %v", x.ID, x.Ask)
 		}
@@ -62,7 +62,7 @@ func (m *mixedRun) checkProgress(t *rapid.T) {
 	for finished := 0; ; finished++ {
 		now := busy.count()
 		waiting = slices.DeleteFunc(waiting, func(x *queue.Ticket) bool {
-			current, waits := busy.s.TicketTable.Get(x.ID)
+			current, waits := busy.s.TicketTable().Get(x.ID)
 			if !waits || !idle.served[x.ID] {
 				return true
 			}
@@ -151,7 +151,7 @@ func (c seatCount) leftOf(p *pools.Pool, id string, ask *fsmpb.Checkout) (left, 
 	grant := c.grant(id, line)
 	left = int64(grant.Quantity+grant.Overdraft) - c.used(p.Name, id, line)
 	ifAlone = left
-	for _, other := range c.now.PoolTable.Rows.Values() {
+	for _, other := range c.now.PoolTable().Rows.Values() {
 		if allocated := int64(other.PromiseIn(id, line)); other.ID != p.ID {
 			left -= max(c.used(other.Name, id, line), allocated)
 			ifAlone -= allocated
@@ -198,13 +198,13 @@ func (r *progressRun) String() (text string) {
 	for _, c := range r.s.ContractTable.Rows.Values() {
 		text += fmt.Sprintln("contract", c.Key(), c.HasEnded(r.s.Now), c.Doc.Products, c.Doc.Terms, c.Doc.Updates)
 	}
-	for _, p := range r.s.PoolTable.Rows.Values() {
+	for _, p := range r.s.PoolTable().Rows.Values() {
 		text += fmt.Sprintln("pool", p.Pool)
 	}
-	for _, l := range r.s.LeaseTable.Rows.Values() {
+	for _, l := range r.s.LeaseTable().Rows.Values() {
 		text += fmt.Sprintln("lease", l.ID, l.ResourceNumbers(), l.Held.Charge, briefAsk(r.asks[l.ID]))
 	}
-	for _, x := range r.s.TicketTable.Rows.Values() {
+	for _, x := range r.s.TicketTable().Rows.Values() {
 		text += fmt.Sprintln("ticket", x.ID, x.Offered, briefAsk(x.Ask))
 	}
 	return text
@@ -242,7 +242,7 @@ func (r *progressRun) ask(like *fsmpb.Checkout) *fsmpb.Outcome {
 
 // fillQueues adds jobs to each pool, and lets the time pass in which small requests may pass big ones.
 func (r *progressRun) fillQueues(m *mixedRun) {
-	for _, p := range r.s.PoolTable.Rows.Values() {
+	for _, p := range r.s.PoolTable().Rows.Values() {
 		draw := m.requestsOf(WorldOf(r.t, r.now))
 		for range 6 {
 			r.ask(draw(p.Pool))
@@ -258,17 +258,17 @@ func (r *progressRun) fillQueues(m *mixedRun) {
 // before that. It reports whether any job was running.
 func (r *progressRun) finishOldest(again bool) bool {
 	r.claimOffers()
-	if r.s.LeaseTable.Len() == 0 {
+	if r.s.LeaseTable().Len() == 0 {
 		return false
 	}
-	l := r.s.LeaseTable.Rows.Values()[0]
+	l := r.s.LeaseTable().Rows.Values()[0]
 	// A job that takes over a shared or a lingering seat goes on using that seat, and overtakes nobody.
 	keepsSeat := l.HoldingKey() != "" || l.Lingering
 	if ask := r.asks[l.ID]; again && ask != nil && !keepsSeat {
 		r.ask(ask)
 	}
 	// This also ends borrows, and leases that wait for their home node or their job.
-	if l, runs := r.s.LeaseTable.Get(l.ID); runs {
+	if l, runs := r.s.LeaseTable().Get(l.ID); runs {
 		direct := SeatsOf(r.s)
 		direct.EndLease(l, leases.CauseReturned, leases.ByHolder)
 		if r.freed != nil {
@@ -282,7 +282,7 @@ func (r *progressRun) finishOldest(again bool) bool {
 
 func (r *progressRun) claimOffers() {
 	for {
-		tickets := r.s.TicketTable.Rows.Values()
+		tickets := r.s.TicketTable().Rows.Values()
 		i := slices.IndexFunc(tickets, func(x *queue.Ticket) bool { return x.Offered })
 		if i < 0 {
 			return
@@ -302,12 +302,12 @@ func (r *progressRun) leave(x *queue.Ticket) {
 
 // grantsAlone reports whether a ticket is due its seats once all other tickets have left.
 func (r *progressRun) grantsAlone(x *queue.Ticket) bool {
-	for _, other := range r.s.TicketTable.Rows.Values() {
+	for _, other := range r.s.TicketTable().Rows.Values() {
 		if other.ID != x.ID {
 			r.leave(other)
 		}
 	}
-	now, waits := r.s.TicketTable.Get(x.ID)
+	now, waits := r.s.TicketTable().Get(x.ID)
 	if !waits || now.Offered {
 		return waits
 	}

@@ -90,7 +90,7 @@ func (m *mixedRun) checkRules(was *fsm.View, c *fsmpb.Command, o *fsmpb.Outcome)
 	if ask := seats.AskOf(body, o); body.GetCheckout() != nil {
 		x.ask = store.Clone(ask)
 		x.ask.Proof, x.ask.Ip, x.ask.Logins, x.ask.Count = c.Proof, c.Ip, true, max(ask.Count, 1)
-	} else if t, ok := was.TicketTable.Get(body.GetClaimOffer().GetTicket()); ok {
+	} else if t, ok := was.TicketTable().Get(body.GetClaimOffer().GetTicket()); ok {
 		x.ask = t.Ask
 	}
 	if l := o.GetLease().GetLease(); x.ask != nil && l != nil {
@@ -117,13 +117,13 @@ func (x *mixedStep) describe() (text string) {
 	for _, c := range x.now.ContractTable.Rows.Values() {
 		text += fmt.Sprintln(c.Key(), c.Doc.Start, c.Doc.Expiry, c.Doc.Products, c.Doc.Terms, c.Doc.Updates)
 	}
-	for _, p := range x.now.PoolTable.Rows.Values() {
+	for _, p := range x.now.PoolTable().Rows.Values() {
 		text += fmt.Sprintln(p.Proto())
 	}
-	for _, l := range x.now.LeaseTable.Rows.Values() {
+	for _, l := range x.now.LeaseTable().Rows.Values() {
 		text += fmt.Sprintln(x.now.StatusOfLease(l).Lease)
 	}
-	for _, t := range x.now.TicketTable.Rows.Values() {
+	for _, t := range x.now.TicketTable().Rows.Values() {
 		text += fmt.Sprintln(t.Proto())
 	}
 	return text
@@ -188,7 +188,7 @@ func (x *mixedStep) hasRoom(out []seatsOfRow, p *pools.Pool, id string, ask *fsm
 	if overdraft {
 		grant.Quantity += grant.Overdraft
 	}
-	for _, other := range x.now.PoolTable.Rows.Values() {
+	for _, other := range x.now.PoolTable().Rows.Values() {
 		if used := sumOf(out, other.Name, id, line); other.Name == p.Name {
 			taken += used
 		} else {
@@ -207,7 +207,7 @@ func (x *mixedStep) hasRoom(out []seatsOfRow, p *pools.Pool, id string, ask *fsm
 
 func (x *mixedStep) charges() string {
 	for _, now := range x.after {
-		p, _ := x.now.PoolTable.Get(now.pool)
+		p, _ := x.now.PoolTable().Get(now.pool)
 		// A borrow's row changes its name when sessions cease to share it.
 		known := func(was seatsOfRow) bool {
 			return was.row == now.row || was.leases != nil && now.leases != nil && was.leases[0].ID == now.leases[0].ID
@@ -243,7 +243,7 @@ func (x *mixedStep) charges() string {
 
 // chargeOfLease checks a lease that has just come to some seats, or whose seats have just come to a contract.
 func (x *mixedStep) chargeOfLease(p *pools.Pool, now seatsOfRow, l *leases.Lease, fresh bool) string {
-	before, old := x.was.LeaseTable.Get(l.ID)
+	before, old := x.was.LeaseTable().Get(l.ID)
 	if x.asks[l.ID] == nil || old && !fresh || !x.settled && x.contract(now.contract).HasEnded(x.now.Now) {
 		return ""
 	}
@@ -293,7 +293,7 @@ func (x *mixedStep) resumed() bool {
 func limitsOf(v *fsm.View, out []seatsOfRow) (used, most map[string]uint64) {
 	used, most = map[string]uint64{}, map[string]uint64{}
 	for _, x := range withoutStandby(out) {
-		p, _ := v.PoolTable.Get(x.pool)
+		p, _ := v.PoolTable().Get(x.pool)
 		var quotas []pools.LimitCounter
 		if x.offer != nil {
 			quotas = v.RequesterOf(p, x.offer.Ask).LimitCounters(x.product)
@@ -325,7 +325,7 @@ func (x *mixedStep) growth() string {
 		return "" // the other server asks nobody
 	}
 	for _, now := range x.after {
-		p, _ := x.now.PoolTable.Get(now.pool)
+		p, _ := x.now.PoolTable().Get(now.pool)
 		grant := x.grant(now.contract, now.line)
 		for what, of := range map[[3]string]uint64{
 			{"", now.contract, now.line}: grant.Quantity + grant.Overdraft, {now.pool, "", ""}: p.Size,
@@ -355,20 +355,20 @@ func (x *mixedStep) growth() string {
 }
 
 func (x *mixedStep) hasPool(name string) bool {
-	_, ok := x.now.PoolTable.Get(name)
+	_, ok := x.now.PoolTable().Get(name)
 	return ok
 }
 
 // newcomer returns the pool of a checkout that met no seats of its own and no work for Expire, or nil.
 func (x *mixedStep) newcomer() *pools.Pool {
-	p, _ := x.now.PoolTable.Get(x.ask.GetPool())
+	p, _ := x.now.PoolTable().Get(x.ask.GetPool())
 	due, pending := x.was.NextDue()
 	if x.body.GetCheckout() == nil || x.body.GetCheckout().Replaces != nil || pending && due <= x.now.Now.WallMs ||
 		x.was.AnyLeaseLingers() {
 		return nil
 	}
 	isBorrow := func(l *leases.Lease) bool { return l.Borrow }
-	if x.ask.BorrowDays > 0 && slices.ContainsFunc(x.was.LeaseTable.Rows.Values(), isBorrow) &&
+	if x.ask.BorrowDays > 0 && slices.ContainsFunc(x.was.LeaseTable().Rows.Values(), isBorrow) &&
 		(x.ask.Fingerprint != "" || x.resumed()) {
 		return nil
 	}
@@ -377,7 +377,7 @@ func (x *mixedStep) newcomer() *pools.Pool {
 
 func (x *mixedStep) overdraft() string {
 	p := x.newcomer()
-	if p == nil || x.was.TicketTable.Len() > 0 || x.ask.BorrowDays > 0 {
+	if p == nil || x.was.TicketTable().Len() > 0 || x.ask.BorrowDays > 0 {
 		return ""
 	}
 	for _, id := range p.Contracts() {
@@ -404,8 +404,8 @@ func (x *mixedStep) losses() string {
 		x.asks[lost[0].Lease] == nil || x.outcome.GetExpired().Moved > 0 {
 		return ""
 	}
-	l, _ := x.was.LeaseTable.Get(lost[0].Lease)
-	p, _ := x.now.PoolTable.Get(l.Pool)
+	l, _ := x.was.LeaseTable().Get(lost[0].Lease)
+	p, _ := x.now.PoolTable().Get(l.Pool)
 	if p == nil || x.now.PoolHasEnded(p) || l.Borrow || l.Lingering || l.Withdrawn() || l.Held.Count == 0 {
 		return ""
 	}
@@ -433,7 +433,7 @@ func (x *mixedStep) replaced() string {
 	if ended != nil || x.now.LeaseHasEnded(old) {
 		return ""
 	}
-	_, stays := x.now.LeaseTable.Get(id)
+	_, stays := x.now.LeaseTable().Get(id)
 	next := x.outcome.GetLease()
 	x.reached("replaced", next != nil)
 	switch {
@@ -455,13 +455,13 @@ func (x *mixedStep) sharers() string {
 		x.reached("outlasted a borrow", c.Event == fsmpb.SeatEvent_SEAT_EVENT_BORROW_UNSHARED)
 	}
 	ask := x.body.GetCheckout()
-	for _, l := range x.was.LeaseTable.Rows.Values() {
-		_, stays := x.now.LeaseTable.Get(l.ID)
+	for _, l := range x.was.LeaseTable().Rows.Values() {
+		_, stays := x.now.LeaseTable().Get(l.ID)
 		if ask.GetBorrowDays() > 0 && !stays && !l.Borrow && !l.Lingering && l.ID != ask.Replaces.GetLease() {
 			return fmt.Sprintf("lease %d is gone", l.ID)
 		}
 	}
-	for _, l := range x.now.LeaseTable.Rows.Values() {
+	for _, l := range x.now.LeaseTable().Rows.Values() {
 		hasSeats := func(row seatsOfRow) bool { return slices.Contains(row.leases, l) && row.all >= l.Count() }
 		if !slices.ContainsFunc(x.after, hasSeats) {
 			return fmt.Sprintf("lease %d has no seat", l.ID)
@@ -546,7 +546,7 @@ func (x *mixedStep) explainedDenial() *fsmpb.Refusal {
 
 func (x *mixedStep) people() string {
 	l := x.outcome.GetLease().GetLease()
-	if p, _ := x.now.PoolTable.Get(l.GetPool()); p == nil || p.LoginDomain != "x.org" || l.Seat != "person" || l.User != "ann@x.org" {
+	if p, _ := x.now.PoolTable().Get(l.GetPool()); p == nil || p.LoginDomain != "x.org" || l.Seat != "person" || l.User != "ann@x.org" {
 		return ""
 	}
 	login := store.Clone(l)

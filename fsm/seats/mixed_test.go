@@ -151,12 +151,12 @@ func (m *mixedRun) drawPool(t *rapid.T) *pools.Pool {
 	if m.lines != nil {
 		name = pools.MonitoredPoolName(server, "rig")
 	}
-	if _, ok := m.State.PoolTable.Get(name); !ok && m.lines != nil {
+	if _, ok := m.State.PoolTable().Get(name); !ok && m.lines != nil {
 		m.observe(t, server)
 	} else if !ok {
 		m.createPool(t, name)
 	}
-	p, _ := m.State.PoolTable.Get(name)
+	p, _ := m.State.PoolTable().Get(name)
 	return p
 }
 
@@ -196,7 +196,7 @@ func (m *mixedRun) applyPools(t *rapid.T) {
 	}
 	var puts []*fsmpb.PutPool
 	for _, name := range []string{"p0", "p1", "p2"} {
-		old, exists := m.State.PoolTable.Get(name)
+		old, exists := m.State.PoolTable().Get(name)
 		put := &fsmpb.PutPool{Create: !exists}
 		if exists {
 			put.Pool = store.Clone(old.Pool)
@@ -284,11 +284,11 @@ func (m *mixedRun) rushOnUnlikePurchases(t *rapid.T) {
 }
 
 func (m *mixedRun) touchLease(t *rapid.T) {
-	if m.State.LeaseTable.Len() == 0 {
+	if m.State.LeaseTable().Len() == 0 {
 		m.checkout(t)
 		return
 	}
-	l := Pick(t, "lease", m.State.LeaseTable.Rows.Values()...)
+	l := Pick(t, "lease", m.State.LeaseTable().Rows.Values()...)
 	switch what := Pick(t, "what", "renew", "return", "again", "revoke", "again", "replace"); {
 	case what == "replace":
 		ask := &fsmpb.Checkout{
@@ -330,11 +330,11 @@ func (m *mixedRun) touchLease(t *rapid.T) {
 }
 
 func (m *mixedRun) touchTicket(t *rapid.T) {
-	if m.State.TicketTable.Len() == 0 {
+	if m.State.TicketTable().Len() == 0 {
 		m.checkout(t)
 		return
 	}
-	switch x := Pick(t, "ticket", m.State.TicketTable.Rows.Values()...); {
+	switch x := Pick(t, "ticket", m.State.TicketTable().Rows.Values()...); {
 	case OneIn(t, 5, "leave"):
 		m.step(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{
 			Ticket: x.ID, Holder: Holder(1),
@@ -440,7 +440,7 @@ func (m *mixedRun) applyAndCheck(c *fsmpb.Command) *fsmpb.Outcome {
 		m.twin = MustRestore(m.T, SnapshotBytes(m.T, m.State.View()))
 		SameDerived(m.T, m.State, m.twin)
 	}
-	for _, p := range m.State.PoolTable.Rows.Values() {
+	for _, p := range m.State.PoolTable().Rows.Values() {
 		if m.State.UseOf(p).Used > 0 {
 			m.meet(p)
 		}

@@ -22,7 +22,7 @@ import (
 func (s *State) leaveEndedContracts(p *pools.Pool, occ occupant, done *fsmpb.Expired) {
 	if occ.holding != nil {
 		// Ending another of the person's holdings may have changed this one.
-		holding, open := s.HoldingTable.Get(occ.holding.RowKey())
+		holding, open := s.HoldingTable().Get(occ.holding.RowKey())
 		if !open || !s.HoldingLapsed(p, holding) {
 			return
 		}
@@ -46,7 +46,7 @@ func (s *State) leaveEndedContracts(p *pools.Pool, occ occupant, done *fsmpb.Exp
 	case occ.holding != nil:
 		s.closeHolding(p, occ, done)
 	case s.TicketExpired(occ.offer):
-		s.removeTicket(p, occ.offer, leases.CauseRanOut)
+		s.removeTicket(occ.offer, leases.CauseRanOut)
 		done.Offers = append(done.Offers, occ.offer.ID)
 	default:
 		s.returnToQueues(p, occ.offer)
@@ -151,16 +151,15 @@ func (s *State) chooseSeatsOfNewestHolding(p *pools.Pool, key string, wantLapsed
 	all := s.HoldingsOf(key)
 	hasWantedSeats := func(x *leases.Holding) bool { return s.HoldingLapsed(p, x) == wantLapsed }
 	if i := slices.IndexFunc(all, hasWantedSeats); i > 0 {
-		s.swapSeats(p, all[i], all[0])
+		s.swapSeats(all[i], all[0])
 	}
 }
 
-func (s *State) swapSeats(p *pools.Pool, a, b *leases.Holding) {
-	s.setHeld(occupant{holding: a}, b.Held)
-	s.setHeld(occupant{holding: b}, a.Held)
-	if a.Held.Count != b.Held.Count {
-		s.queue().RecountLimits(p) // limits count a key's sessions with the cost of its oldest holding
-	}
+func (s *State) swapSeats(a, b *leases.Holding) {
+	s.quietly(func() {
+		s.setHeld(holdingOccupant(a), b.Held)
+		s.setHeld(holdingOccupant(b), a.Held)
+	})
 }
 
 // isMovable reports whether an occupant may continue under another contract when its own has ended.
@@ -231,6 +230,6 @@ func (s *State) moveOnRenewal(p *pools.Pool, l *leases.Lease) *leases.Lease {
 	if s.tryMoveOccupant(p, occ, mustLeave, boughtTier) {
 		s.wakeAtNextExpire(p)
 	}
-	l, _ = s.LeaseTable.Get(l.ID)
+	l, _ = s.LeaseTable().Get(l.ID)
 	return l
 }

@@ -34,7 +34,7 @@ func (s *State) PutPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	}
 }
 
-func (s *State) putPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
+func (s *State) definePoolAndServe(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	if serveQueues := s.definePool(o, cmd); serveQueues != nil {
 		serveQueues()
 	}
@@ -49,7 +49,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 		return nil
 	}
 	pools.Unreserve(spec, func(user string) bool { return s.accounts.IsBlockedInPool(spec, user) })
-	old, exists := s.PoolTable.Get(spec.Name)
+	old, exists := s.PoolTable().Get(spec.Name)
 	next := s.pools().NextPool(cmd, old, spec)
 	// This check comes first, because the others rely on the contracts' existence.
 	o.Refusal = s.pools().CheckAndCompletePool(cmd, old, next)
@@ -84,7 +84,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	s.applyExpiry(old, next, changed)
 	s.recordRisksOfExpiry(old, next.ValidUntilMs)
 	keepsQueue := s.postponed == nil && s.keepsQueue(old, next)
-	s.replacePool(old, next, keepsQueue)
+	s.ReplacePool(old, next)
 	_ = s.leaveDroppedContracts(old, next) // checkAndAssignStock has tried it on a copy of the state
 	s.pools().NoteContractsHavePool(old, next)
 	if exists {
@@ -145,10 +145,10 @@ func (s *State) ActivatePool(cmd *fsmpb.ActivatePool) (fsmpb.Result, *fsmpb.Refu
 	}
 	changed := new(fsmpb.PoolChanged)
 	if p.Active != cmd.Active {
-		p = store.Edit(p)
+		old := p
+		p = store.Edit(old)
 		p.Active = cmd.Active
-		s.leases().StorePool(p)
-		s.markRedefined(p, p)
+		s.putPool(old, p)
 		if !p.Active {
 			s.withdrawOffers(p, changed)
 		}
@@ -219,49 +219,14 @@ func countAndListID[T any](list *[]T, total *uint64, id T) {
 	}
 }
 
-// ReplacePool stores next in place of old, which may be nil, and updates what is derived from the definition.
-func (s *State) ReplacePool(old, next *pools.Pool) { s.replacePool(old, next, false) }
-
-func (s *State) replacePool(old, next *pools.Pool, keepsLanes bool) {
+// ReplacePool stores a pool with a new definition. old may be nil.
+func (s *State) ReplacePool(old, next *pools.Pool) {
 	next.CompanyDomain = s.LoginDomainOf(s.CustomerOf(next.Contract))
-	if old == nil {
-		s.addPool(next)
-		return
-	}
-
-	s.markRedefined(old, next)
-	firstContractChanged := old.Contract != next.Contract
-	hasStock := old.Stock != nil || next.Stock != nil
-	s.pools().IndexPool(store.Remove, old)
-	if firstContractChanged && hasStock {
-		s.chargeAllToFirstContract(old)
-	}
-	s.leases().StorePool(next)
-	s.pools().IndexPool(store.Add, next)
-	s.UpdateEndingPools(next)
-	if old.Pool != next.Pool && !keepsLanes || old.Domain() != next.Domain() {
-		s.queue().ReassignLanes(next)
-	}
-	if firstContractChanged && !hasStock {
-		s.usage().MoveUseToNewContract(old.Contract, next)
-	}
-	if !pools.CountsAlike(old, next) && !s.skipsRecount(old, next) {
-		s.queue().RecountLimits(next)
-	}
-	if !reservesAlike(old, next) {
-		s.rematchReservations(next)
-	}
+	s.putPool(old, next)
 }
 
-func (s *State) addPool(p *pools.Pool) {
-	s.leases().StorePool(p)
-	s.pools().IndexPool(store.Add, p)
-	s.UpdateEndingPools(p)
-	s.markRedefined(p, p) // it frees nothing for other pools
-}
-
-// SetPool stores a pool without reindexing it. Use ReplacePool if the definition has changed.
-func (s *State) SetPool(p *pools.Pool) {
-	s.MarkContractsChanged(p.Contracts()...)
-	s.leases().StorePool(p)
+// SetPool stores a pool whose change may matter to all pools of its contracts.
+func (s *State) SetPool(next *pools.Pool) {
+	s.MarkContractsChanged(next.Contracts()...)
+	s.quietly(func() { s.putPool(s.PoolDefinition(next.Name), next) })
 }

@@ -15,21 +15,16 @@ import (
 func (s *State) SetEnded(old *pools.Pool, ended bool) *pools.Pool {
 	next := store.Edit(old)
 	next.Ended = ended
-	if s.ReleasesSeats(next) == old.Released {
-		s.SetPool(next)
-		return next
-	}
-
-	s.pools().CountPool(store.Remove, old)
 	s.SetPool(next)
-	s.pools().CountPool(store.Add, next)
-	s.markPoolsForResize(next)
+	if next.Released != old.Released {
+		s.markPoolsForResize(next)
+	}
 	return next
 }
 
 // ReleaseEndedPools applies a change of the rules to the pools that have expired already.
 func (s *State) ReleaseEndedPools() {
-	for _, p := range s.PoolTable.Rows.Values() {
+	for _, p := range s.PoolTable().Rows.Values() {
 		if s.ReleasesSeats(p) != p.Released {
 			s.SetEnded(p, p.Ended)
 		}

@@ -109,7 +109,7 @@ var closedPoolReasons = map[refusals.Code]refusals.NoneFree{
 
 // countFree finds the largest request that Decide would grant. scan is from scanForAllProducts.
 func (t *Tables) countFree(p *pools.Pool, product string, scan *queueScan) Free {
-	if scan == nil && t.TicketTable.Len() > 0 {
+	if scan == nil && t.TicketTable().Len() > 0 {
 		scan = t.scanQueues(p, product)
 	}
 	decide := func(count uint64) *Decision {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/pools"
@@ -42,11 +41,7 @@ func (s *State) setStockDue(old *pools.Pool, ms int64) *pools.Pool {
 	next := store.Edit(old)
 	next.Stock = store.Clone(old.Stock)
 	next.Stock.DueMs = ms
-	s.UpdateIndex(&s.Deadlines, store.Remove, base.Deadline{Ms: old.Stock.DueMs, Kind: base.StockChanges, Name: old.Name})
 	s.SetPool(next)
-	if ms != 0 {
-		s.UpdateIndex(&s.Deadlines, store.Add, base.Deadline{Ms: ms, Kind: base.StockChanges, Name: old.Name})
-	}
 	return next
 }
 
@@ -63,7 +58,7 @@ func (s *State) RestockSite(quota *contracts.SiteQuota) {
 
 // RestockAll restocks all pools after the clock was set back, because contracts may have to start again (rule D5).
 func (s *State) RestockAll() {
-	for _, name := range s.PoolTable.Rows.Keys() {
+	for _, name := range s.PoolTable().Rows.Keys() {
 		if p := s.PoolDefinition(name); p.Stock != nil {
 			p = s.Restock(p)
 			s.withdrawDisallowedOffers(p)
@@ -137,8 +132,7 @@ func (s *State) chargeAllToFirstContract(p *pools.Pool) {
 	for _, occ := range s.occupants(p, func(c *contracts.Contract) bool { return c.Key() == p.Contract }) {
 		if held := occ.held; held.Charge == nil {
 			held.Charge = &fsmpb.Charge{Contracts: p.ChargedTo(nil, held.Count)}
-			s.setHeld(occ, held)
+			s.quietly(func() { s.setHeld(occ, held) })
 		}
 	}
-	s.pools().CountAllAsCharged(p)
 }

@@ -124,7 +124,7 @@ func TestHoldingsMove(t *testing.T) {
 	Equal(t, "the seats", []uint64{usedIn(m, "a"), usedIn(m, "b")}, []uint64{3, 1})
 	m.JumpClock(Epoch.AddDate(0, 0, 10))
 	Equal(t, "the seats afterwards", []uint64{usedIn(m, "a"), usedIn(m, "b")}, []uint64{0, 2})
-	Equal(t, "the leases that go on", m.State.LeaseTable.Rows.Keys(), []uint64{1, 2, 6})
+	Equal(t, "the leases that go on", m.State.LeaseTable().Rows.Keys(), []uint64{1, 2, 6})
 	CheckRestored(t, m.State)
 }
 

@@ -48,7 +48,7 @@ func (c *Claim) tokensInOtherPools() (list []*leases.Holding) {
 		poolList = t.CustomerPools(company) // thousands of other customers may use the same name
 	}
 	for _, p := range poolList {
-		x, open := t.HoldingTable.Get(leases.ProjectKey(p.Name, c.Ask.Project))
+		x, open := t.HoldingTable().Get(leases.ProjectKey(p.Name, c.Ask.Project))
 		sameVendor := contracts.VendorOf(p.Contract) == contracts.VendorOf(c.pool.Contract)
 		if open && p.ID != c.pool.ID && sameVendor && companyOf(p) == company {
 			list = append(list, x)
@@ -142,9 +142,19 @@ func (c *Claim) conversionQueueRefusal() *fsmpb.Refusal {
 }
 
 func (s *State) convertToken(d *Decision, project *leases.Holding) *leases.Holding {
-	s.changeUse(d.pool, project.Product, project.Held.FreedDelta())
+	emptied := store.Edit(project)
+	emptied.Held = pools.SeatCount{}
+	s.PutHolding(project, emptied)
 	s.makeMoves(d.moves)
-	s.changeUse(d.pool, d.product.Name, d.seats.TakenDelta())
+	next := store.Edit(emptied)
+	next.Product, next.Held = d.product.Name, d.seats
+	s.PutHolding(emptied, next)
+	for _, old := range s.SessionsOf(project.Key(), math.MaxInt) {
+		moved := store.Edit(old)
+		moved.Product = d.product.Name
+		s.PutLease(old, moved)
+	}
+
 	record := func(product string, taken int64) {
 		*s.Recorder.add() = fsmpb.SeatChange{
 			Event: leases.ProjectConverted, Seats: taken,
@@ -156,17 +166,6 @@ func (s *State) convertToken(d *Decision, project *leases.Holding) *leases.Holdi
 		record(d.product.Name, s.recordedWeight(d.seats))
 	}
 
-	s.queue().TallyLease(store.Remove, d.converts)
-	next := store.Edit(project)
-	next.Product = d.product.Name
-	next.Held = d.seats
-	s.leases().SetHolding(next)
-	for _, old := range s.SessionsOf(project.Key(), math.MaxInt) {
-		moved := store.Edit(old)
-		moved.Product = d.product.Name
-		s.SetRow(&s.LeaseTable, old.ID, moved)
-		s.queue().TallyLease(store.Add, moved)
-	}
 	s.MarkPoolChanged(d.pool) // the token counts towards other limits now
 	s.markInvitationsStale(d.pool, d.Ask)
 	s.WakePool(d.pool)

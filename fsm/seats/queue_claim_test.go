@@ -107,9 +107,9 @@ func TestUninvitedTicketEndsIfImpossible(t *testing.T) {
 		checkIn(ann)
 		bob := r.Must(ClaimBody(first, Holder(1)))
 		sellCredits(r, "acme", 2, 10, 3)
-		Equal(t, "the tickets while bob has a seat to share", r.State.TicketTable.Len(), 1)
+		Equal(t, "the tickets while bob has a seat to share", r.State.TicketTable().Len(), 1)
 		checkIn(bob)
-		Equal(t, "the tickets afterwards", r.State.TicketTable.Len(), want)
+		Equal(t, "the tickets afterwards", r.State.TicketTable().Len(), want)
 	}
 }
 
@@ -140,7 +140,7 @@ func TestFreeSeatsLeaveOutClaimedOverdraft(t *testing.T) {
 		r.Now = ending.Expiry
 		queueForCad(r, "bob", 1)
 		Equal(t, "cid waits", queueForCad(r, "cid", 3).GetTicket() != nil, true)
-		both, _ := r.State.PoolTable.Get("both")
+		both, _ := r.State.PoolTable().Get("both")
 		Equal(t, "free seats", r.State.PoolStatus(both).Free[0].Seats, allocated-2)
 	}
 }

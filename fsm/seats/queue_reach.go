@@ -21,7 +21,7 @@ func (t *Tables) scanQueues(p *pools.Pool, product string) *queueScan {
 
 // scanForAllProducts returns one scan that suits each product of a pool, or nil if a scan for each is less work.
 func (t *Tables) scanForAllProducts(p *pools.Pool) *queueScan {
-	if !t.CountsSeats(p) && t.TicketTable.Len() > 0 {
+	if !t.CountsSeats(p) && t.TicketTable().Len() > 0 {
 		return t.scanQueues(p, "")
 	}
 	if !t.IsCrowded(p) {
@@ -83,7 +83,7 @@ func (t *Tables) competesForAny(p *pools.Pool) bool {
 
 // addContracts includes the queues of some contracts of the pool rival, and those of their pools' other contracts.
 func (q *queueScan) addContracts(contracts []string, rival *pools.Pool) {
-	if q.tables.TicketTable.Len() == 0 || !slices.ContainsFunc(contracts, q.omits) {
+	if q.tables.TicketTable().Len() == 0 || !slices.ContainsFunc(contracts, q.omits) {
 		return
 	}
 	if q.contracts == nil {

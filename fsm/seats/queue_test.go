@@ -153,6 +153,6 @@ func TestDamagedTickets(t *testing.T) {
 		"an offer":        {OtherPools: []uint64{2}, Offered: true},
 	} {
 		x.Id, x.Ask = 1, ask("ann", &fsmpb.Checkout{Count: 1}).GetCheckout()
-		Expect(t, what+" is refused", forkOf(r).Queue().LoadTicket(x) != nil, true)
+		Expect(t, what+" is refused", forkOf(r).Seats().LoadTicket(x) != nil, true)
 	}
 }

@@ -50,9 +50,7 @@ func (s *State) rematchReservations(p *pools.Pool) {
 			held.Reservation = s.HolderOf(p, occ.lease).ReservationFor(product)
 		}
 		if held != occ.held {
-			s.pools().AddUse(p, occ.product, occ.held.ReservedDelta().Negative())
-			s.pools().AddUse(p, occ.product, held.ReservedDelta())
-			s.setHeld(occ, held)
+			s.quietly(func() { s.setHeld(occ, held) })
 		}
 	}
 }

@@ -184,7 +184,7 @@ func TestLingeringLeasesAtTheLimit(t *testing.T) {
 
 	r.MustFail(refusals.PoolFull, seatsFor("ann", size))
 	r.Must(seatsFor("ann", size-1))
-	Equal(t, "the leases that are left", r.State.LeaseTable.Len(), 2)
+	Equal(t, "the leases that are left", r.State.LeaseTable().Len(), 2)
 }
 
 // K3, P7: a user's lingering seat and their idle one add up, also behind a ticket that can use neither.

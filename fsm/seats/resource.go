@@ -13,7 +13,7 @@ import (
 // the stored pool. A pool file or an older client therefore neither renumbers seats nor puts a broken one back into
 // service (rules V6, V7).
 func (t *Tables) withAllResources(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Refusal) {
-	old, exists := t.PoolTable.Get(cmd.Pool.Name)
+	old, exists := t.PoolTable().Get(cmd.Pool.Name)
 	if !exists || cmd.Create || cmd.Expected != 0 && cmd.Expected != old.Revision {
 		old = &pools.Pool{Pool: new(fsmpb.Pool)} // either the pool is new, or putPool is going to refuse the command
 	}
@@ -52,7 +52,7 @@ func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	case len(cmd.Pool.GetSeats()) > 0:
 		o.Refusal = refusals.BadInputf("seats: only a resource pool can list its seats, and this pool has a vendor's contract")
 	default:
-		s.putPool(o, cmd)
+		s.definePoolAndServe(o, cmd)
 	}
 }
 
@@ -60,7 +60,7 @@ func (s *State) PutAnyPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 // unless the command says otherwise.
 func (s *State) putResourcePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	var monitored *pools.Pool // the stored pool, if the command changes a monitored one
-	if stored, exists := s.PoolTable.Get(cmd.Pool.Name); exists && stored.Monitoring != nil && !cmd.Create {
+	if stored, exists := s.PoolTable().Get(cmd.Pool.Name); exists && stored.Monitoring != nil && !cmd.Create {
 		monitored = stored
 	}
 	spec, err := s.ValidPool(cmd.Pool)
@@ -78,7 +78,7 @@ func (s *State) putResourcePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 	// putPool checks the pool against its contract. So store the contract first, and undo that if putPool refuses.
 	old, next := s.ContractNamed(spec.Contract), pools.BuiltInContractOf(spec)
 	s.pools().SwapContract(old, next)
-	s.putPool(o, cmd)
+	s.definePoolAndServe(o, cmd)
 	switch {
 	case o.Refusal != nil:
 		s.pools().SwapContract(next, old)

@@ -52,7 +52,7 @@ func (s *State) resourcesForLease(d *Decision) []uint32 {
 		// Other free resources may be held back for a ticket. Where nobody selects, the lowest are taken (rule V5).
 		r.Own = slices.Collect(d.Ticket.Resources.Numbers)
 	}
-	return s.queue().ChooseResources(r)
+	return s.queue().ChooseResources(r, s.PutTicket)
 }
 
 // resourceWait is what later requests must leave to a ticket that waits for matching resources.

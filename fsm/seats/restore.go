@@ -39,11 +39,11 @@ func (s *State) KeepSeatsOf(present *State, backup *Tables) {
 	r.copyLeases()
 	lastLostTicket := r.copyTickets()
 	r.recordUsage(before)
-	for _, p := range s.PoolTable.Rows.Values() {
+	for _, p := range s.PoolTable().Rows.Values() {
 		r.settlePool(p)
 	}
 	r.dropOverdrawn(revived)
-	for _, p := range s.PoolTable.Rows.Values() {
+	for _, p := range s.PoolTable().Rows.Values() {
 		s.DropImpossibleTickets(p, new(fsmpb.PoolChanged))
 		s.MarkPoolChanged(p)
 	}
@@ -53,7 +53,7 @@ func (s *State) KeepSeatsOf(present *State, backup *Tables) {
 // restoredPool returns the pool that takes over a present pool's seats, or nil. A recreated pool counts, by its name.
 func (r *restore) restoredPool(presentID uint64) *pools.Pool {
 	old := r.present.PoolByID(presentID)
-	p, exists := r.PoolTable.Get(old.Name)
+	p, exists := r.PoolTable().Get(old.Name)
 	if !exists || p.Deleting && !old.Deleting || slices.Contains(r.ContractsOfPool(old), nil) {
 		return nil
 	}
@@ -69,11 +69,11 @@ func (r *restore) restoredPool(presentID uint64) *pools.Pool {
 
 // repeatNewerEndings ends the present leases whose end only the backup has seen, which is possible after a recovery.
 func (r *restore) repeatNewerEndings() {
-	for _, l := range r.present.LeaseTable.Rows.Values() {
+	for _, l := range r.present.LeaseTable().Rows.Values() {
 		if l.ID > r.backup.Counters.LastLease || r.present.LastHeardMs(l) >= r.backup.Now.WallMs {
 			continue
 		}
-		inBackup, stored := r.backup.LeaseTable.Get(l.ID)
+		inBackup, stored := r.backup.LeaseTable().Get(l.ID)
 		gone := !stored && !r.backup.IsForgotten(l.ID)
 		revoked := stored && inBackup.Withdrawn() && inBackup.HomeNodes.Cause != int32(leases.CausePoolEnded)
 		switch {
@@ -98,7 +98,7 @@ func (r *restore) copyEndings() {
 		}
 	}
 	for _, x := range r.present.EndingTable.Rows.Values() {
-		if l, stored := r.present.LeaseTable.Get(x.Lease); !x.LicenseEnded || stored && !r.regainsPool(l) {
+		if l, stored := r.present.LeaseTable().Get(x.Lease); !x.LicenseEnded || stored && !r.regainsPool(l) {
 			r.leases().AddEnding(x.EndingRecord)
 		}
 	}
@@ -117,20 +117,20 @@ func (r *restore) regainsPool(l *leases.Lease) bool {
 // clearBackup removes the backup's tickets and leases. It leaves, and returns, the leases that nobody has ended: the
 // present state has lost them in an earlier restore or recovery, or together with their pool.
 func (r *restore) clearBackup() (revived []uint64) {
-	for _, ticket := range r.TicketTable.Rows.Values() {
-		r.removeTicket(r.PoolByID(ticket.PoolID), ticket, leases.CauseReturned)
+	for _, ticket := range r.TicketTable().Rows.Values() {
+		r.removeTicket(ticket, leases.CauseReturned)
 	}
-	for _, p := range r.PoolTable.Rows.Values() {
+	for _, p := range r.PoolTable().Rows.Values() {
 		r.queue().ForgetPool(p.ID)
 	}
 	borrowers := map[uint64]bool{}
-	for _, l := range r.present.LeaseTable.Rows.Scan {
+	for _, l := range r.present.LeaseTable().Rows.Scan {
 		if l.Borrow && l.BorrowerHash() != 0 {
 			borrowers[l.BorrowerHash()] = true
 		}
 	}
-	for _, id := range r.LeaseTable.Rows.Keys() {
-		switch l, stored := r.LeaseTable.Get(id); {
+	for _, id := range r.LeaseTable().Rows.Keys() {
+		switch l, stored := r.LeaseTable().Get(id); {
 		case !stored:
 		case r.isOutdated(l):
 			r.EndLease(l, leases.CauseReplaced, leases.ByHolder)
@@ -145,14 +145,14 @@ func (r *restore) clearBackup() (revived []uint64) {
 
 // isOutdated reports whether the present state has a later version of a lease of the backup, or has seen it end.
 func (r *restore) isOutdated(l *leases.Lease) bool {
-	_, inPresent := r.present.LeaseTable.Get(l.ID)
+	_, inPresent := r.present.LeaseTable().Get(l.ID)
 	unseen := l.ID > r.present.Counters.LastLease || r.present.IsForgotten(l.ID) || !r.present.hasLivePool(l.PoolID)
 	_, hasEnding := r.EndingTable.Get(l.ID)
 	return inPresent || !unseen || hasEnding && !l.Withdrawn() || l.Borrow && r.EndIsRecorded(l)
 }
 
 func (r *restore) collides(l *leases.Lease) bool {
-	old, exists := r.present.PoolTable.Get(l.Pool)
+	old, exists := r.present.PoolTable().Get(l.Pool)
 	if !exists {
 		return false
 	}
@@ -180,10 +180,10 @@ func (r *restore) switchLeaseClock(revived []uint64) {
 	shiftMs := r.present.Now.LeaseMs() - r.Now.LeaseMs()
 	r.Now.PauseMs -= shiftMs
 	for _, id := range revived {
-		if l, ok := r.LeaseTable.Get(id); ok && !l.Borrow && !l.IsExternal() {
+		if l, ok := r.LeaseTable().Get(id); ok && !l.Borrow && !l.IsExternal() {
 			next := store.Edit(l)
 			next.EndsMs += shiftMs
-			r.leases().ReplaceLease(l, next)
+			r.PutLease(l, next)
 		}
 	}
 }
@@ -191,10 +191,10 @@ func (r *restore) switchLeaseClock(revived []uint64) {
 // copyLeases loads the present leases and holdings from their records. That can't fail, because their pools exist.
 func (r *restore) copyLeases() {
 	targets := map[uint64]*pools.Pool{}
-	for _, old := range r.present.PoolTable.Rows.Scan {
+	for _, old := range r.present.PoolTable().Rows.Scan {
 		targets[old.ID] = r.restoredPool(old.ID)
 	}
-	for _, l := range r.present.LeaseTable.Rows.Scan {
+	for _, l := range r.present.LeaseTable().Rows.Scan {
 		old, p := r.present.PoolByID(l.PoolID), targets[l.PoolID]
 		renumbered := func(n uint32) bool {
 			same := p.FindResource(old.ResourceNumbered(n).GetName())
@@ -214,11 +214,11 @@ func (r *restore) copyLeases() {
 		}
 		_ = r.LoadLease(record)
 	}
-	for _, holding := range r.present.HoldingTable.Rows.Scan {
-		if old, _ := r.present.PoolTable.Get(holding.Pool); targets[old.ID] != nil {
+	for _, holding := range r.present.HoldingTable().Rows.Scan {
+		if old, _ := r.present.PoolTable().Get(holding.Pool); targets[old.ID] != nil {
 			record := holding.Proto()
 			record.Charge = chargeIn(targets[old.ID], old, holding.Held)
-			_ = r.LoadHolding(record)
+			_ = r.loadHolding(record)
 		}
 	}
 }
@@ -233,7 +233,7 @@ func chargeIn(p, old *pools.Pool, held pools.SeatCount) *fsmpb.Charge {
 
 // copyTickets copies the present tickets, and returns the highest id that it had to leave out.
 func (r *restore) copyTickets() (lastLost uint64) {
-	for _, ticket := range r.present.TicketTable.Rows.Scan {
+	for _, ticket := range r.present.TicketTable().Rows.Scan {
 		old, p := r.present.PoolByID(ticket.PoolID), r.restoredPool(ticket.PoolID)
 		if p == nil {
 			lastLost = ticket.ID
@@ -245,9 +245,9 @@ func (r *restore) copyTickets() (lastLost uint64) {
 			other := r.restoredPool(id)
 			return other == nil || other.ID != id
 		})
-		_ = r.queue().LoadTicket(record)
+		_ = r.LoadTicket(record)
 	}
-	for _, old := range r.present.PoolTable.Rows.Values() {
+	for _, old := range r.present.PoolTable().Rows.Values() {
 		if p := r.restoredPool(old.ID); p != nil {
 			r.queue().CopyPool(r.present.QueueTables(), old.ID, p.ID)
 		}
@@ -257,7 +257,7 @@ func (r *restore) copyTickets() (lastLost uint64) {
 
 // recordUsage records the copied seats in the statistics, which loading a record leaves alone.
 func (r *restore) recordUsage(before *Tables) {
-	for _, p := range r.PoolTable.Rows.Values() {
+	for _, p := range r.PoolTable().Rows.Values() {
 		for _, counts := range r.UseOf(p).Products() {
 			if was := before.UseOf(p).OfProduct(counts.Product).InUse(); counts.InUse() != was {
 				r.usage().UpdateHourlyUsage(p, counts.Product, was)
@@ -271,7 +271,6 @@ func (r *restore) recordUsage(before *Tables) {
 }
 
 func (r *restore) settlePool(p *pools.Pool) {
-	r.queue().RecountLimits(p) // the sessions were loaded before their holdings
 	if old := r.present.PoolDefinition(p.Name); old != nil && p.Lookup.Reserved+old.Lookup.Reserved > 0 {
 		r.rematchReservations(p)
 	}
@@ -279,7 +278,7 @@ func (r *restore) settlePool(p *pools.Pool) {
 		p = r.Restock(p)
 	}
 	r.leaveForeignContracts(p)
-	if old, exists := r.present.PoolTable.Get(p.Name); exists && p.Monitoring != nil && old.Monitoring != nil {
+	if old, exists := r.present.PoolTable().Get(p.Name); exists && p.Monitoring != nil && old.Monitoring != nil {
 		// The leases refer to the status lines of the present observation. The pool stays stale until the next one.
 		if last, observed := r.present.ObservationTable.Get(old.ID); observed {
 			record := store.Clone(last.SightingRecord)
@@ -312,7 +311,7 @@ func (r *restore) leaveForeignContracts(p *pools.Pool) {
 			return
 		}
 		for _, id := range slices.Sorted(maps.Keys(stuck)) {
-			if l, ok := r.LeaseTable.Get(id); ok {
+			if l, ok := r.LeaseTable().Get(id); ok {
 				r.lose(l)
 			}
 		}
@@ -322,7 +321,7 @@ func (r *restore) leaveForeignContracts(p *pools.Pool) {
 // dropOverdrawn removes the revived leases whose seats were granted again, except borrows, whose tokens work anyway.
 func (r *restore) dropOverdrawn(revived []uint64) {
 	for _, id := range revived {
-		l, ok := r.LeaseTable.Get(id)
+		l, ok := r.LeaseTable().Get(id)
 		if !ok || l.Borrow || r.PoolByID(l.PoolID).Monitoring != nil {
 			continue
 		}
@@ -404,7 +403,7 @@ func (c *Claim) supersededLease() *leases.Lease {
 	}
 	for _, number := range replaced.SeatNumbers {
 		id, _ := t.HolderOfResource(c.pool.ID, number)
-		l, taken := t.LeaseTable.Get(id)
+		l, taken := t.LeaseTable().Get(id)
 		if taken && id < replaced.Lease && !l.Borrow && t.LastHeardMs(l) < t.Meta.LostLeases.WallMs {
 			return l
 		}
@@ -415,4 +414,22 @@ func (c *Claim) supersededLease() *leases.Lease {
 func (t *Tables) hasLivePool(id uint64) bool {
 	u, ok := t.FindUse(id)
 	return ok && !t.PoolHasEnded(u.Pool)
+}
+
+// ClearTokens clears the token ids of leases and tickets. In another cluster's backup, they name the wrong API tokens.
+func (s *State) ClearTokens() {
+	for _, l := range s.LeaseTable().Rows.Values() {
+		if l.APIToken != 0 {
+			next := store.Edit(l)
+			next.APIToken = 0
+			s.PutLease(l, next)
+		}
+	}
+	for _, ticket := range s.TicketTable().Rows.Values() {
+		if ticket.APIToken != 0 {
+			next := store.Edit(ticket)
+			next.APIToken = 0
+			s.PutTicket(ticket, next)
+		}
+	}
 }

@@ -26,7 +26,7 @@ func (s *State) CatchUpWith(present *Tables) {
 		record.EndedMs = min(record.EndedMs, s.Now.LeaseMs())
 		s.leases().AddEnding(record)
 	}
-	for _, l := range s.LeaseTable.Rows.Values() {
+	for _, l := range s.LeaseTable().Rows.Values() {
 		if l.Borrow {
 			s.updateRestoredBorrow(l, present)
 		} else {
@@ -39,11 +39,11 @@ func (s *State) CatchUpWith(present *Tables) {
 }
 
 func (s *State) updateRestoredLease(id uint64, present *Tables) {
-	l, ok := s.LeaseTable.Get(id)
+	l, ok := s.LeaseTable().Get(id)
 	if !ok || l.IsExternal() {
 		return
 	}
-	current, stillExists := present.LeaseTable.Get(id)
+	current, stillExists := present.LeaseTable().Get(id)
 	_, hasEnding := s.EndingTable.Get(id)
 	switch {
 	case !hasEnding && (present.IsForgotten(id) || !present.hasLivePool(l.PoolID)):
@@ -57,7 +57,7 @@ func (s *State) updateRestoredLease(id uint64, present *Tables) {
 		// Each state has its own lease clock, so carry over the remaining time instead of the end.
 		next := store.Edit(l)
 		next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+current.EndsMs-present.Now.LeaseMs())
-		s.leases().ReplaceLease(l, next)
+		s.PutLease(l, next)
 	}
 }
 
@@ -65,13 +65,13 @@ func (s *State) updateRestoredLease(id uint64, present *Tables) {
 // forgotten leases, because they would be offered the seats of running programs.
 func (s *State) dropOutdatedTickets(present *Tables) {
 	poolsWithForgotten := map[uint64]bool{}
-	for _, l := range present.LeaseTable.Rows.Values() {
-		if _, known := s.LeaseTable.Get(l.ID); !known && !l.Borrow { // keepLaterBorrows restores the borrows
+	for _, l := range present.LeaseTable().Rows.Values() {
+		if _, known := s.LeaseTable().Get(l.ID); !known && !l.Borrow { // keepLaterBorrows restores the borrows
 			poolsWithForgotten[l.PoolID] = true
 		}
 	}
-	for _, ticket := range s.TicketTable.Rows.Values() {
-		_, waits := present.TicketTable.Get(ticket.ID)
+	for _, ticket := range s.TicketTable().Rows.Values() {
+		_, waits := present.TicketTable().Get(ticket.ID)
 		// A ticket that has disappeared together with its pool didn't leave the queue, so it is restored.
 		if poolsWithForgotten[ticket.PoolID] || !waits && present.hasLivePool(ticket.PoolID) {
 			s.DropTicket(s.PoolByID(ticket.PoolID), ticket, leases.CauseReturned)
@@ -80,7 +80,7 @@ func (s *State) dropOutdatedTickets(present *Tables) {
 }
 
 func (s *State) updateRestoredBorrow(l *leases.Lease, present *Tables) {
-	if _, stillExists := present.LeaseTable.Get(l.ID); stillExists {
+	if _, stillExists := present.LeaseTable().Get(l.ID); stillExists {
 		return
 	}
 	// The borrow may be missing from the present state because it was extended. Normally keepLaterBorrows then
@@ -96,7 +96,7 @@ func (s *State) updateRestoredBorrow(l *leases.Lease, present *Tables) {
 // keepLaterBorrows adds the borrows that were granted after a backup to the backup's state s, as if their machines had
 // presented the tokens. Otherwise each restore would let the same seats be borrowed once more.
 func (s *State) keepLaterBorrows(present *Tables) {
-	for _, l := range present.LeaseTable.Rows.Values() {
+	for _, l := range present.LeaseTable().Rows.Values() {
 		if !l.Borrow || present.LeaseHasEnded(l) {
 			continue
 		}

@@ -295,7 +295,7 @@ func TestRevivedLeaseYieldsItsResource(t *testing.T) {
 	later := r.Must(LabCheckout("a", "third")).GetLease().Lease.Id
 
 	r.RestoreBackup(backup)
-	Expect(t, "the leases", r.State.LeaseTable.Rows.Keys(), []uint64{2, later})
+	Expect(t, "the leases", r.State.LeaseTable().Rows.Keys(), []uint64{2, later})
 	wantCause(r, 1, 1, "forgotten")
 }
 
@@ -326,7 +326,7 @@ func TestRestoreRepeatsTheEndsOfANewerBackup(t *testing.T) {
 	recoverFrom(r, older)
 
 	r.RestoreBackup(backup)
-	Equal(t, "the leases", r.State.LeaseTable.Rows.Keys(), []uint64{running})
+	Equal(t, "the leases", r.State.LeaseTable().Rows.Keys(), []uint64{running})
 	wantCause(r, revoked, 1, "revoked")
 }
 
@@ -344,7 +344,7 @@ func TestRevivedLeaseYieldsToAPresentHolding(t *testing.T) {
 	anns := r.Must(askFor("p", "ann")).GetLease().Lease.Id
 
 	r.RestoreBackup(backup)
-	Equal(t, "the leases", r.State.LeaseTable.Rows.Keys(), []uint64{bobs, anns})
+	Equal(t, "the leases", r.State.LeaseTable().Rows.Keys(), []uint64{bobs, anns})
 	wantUsed(r, 2)
 }
 
@@ -393,7 +393,7 @@ func TestRestoreKeepsATicketsOtherPools(t *testing.T) {
 	ticket := r.Must(ask("zoe", &fsmpb.Checkout{Choice: new(fsmpb.Choice)})).GetTicket().Ticket.Id
 
 	r.RestoreBackup(backup)
-	x, _ := r.State.TicketTable.Get(ticket)
+	x, _ := r.State.TicketTable().Get(ticket)
 	Equal(t, "the ticket's pools", x.PoolIDs(), []uint64{1, 2})
 }
 
@@ -407,7 +407,7 @@ func TestRestoreLosesTheTicketsOfALaterPool(t *testing.T) {
 	}
 
 	r.RestoreBackup(backup)
-	Equal(t, "the tickets", r.State.TicketTable.Rows.Keys(), []uint64{2})
+	Equal(t, "the tickets", r.State.TicketTable().Rows.Keys(), []uint64{2})
 	Equal(t, "the last lost ticket", r.State.Meta.LostLeases.LastTicket, 1)
 }
 

@@ -67,7 +67,7 @@ func (l *lab) wait(where string, count uint64) uint64 {
 
 func (l *lab) wantOffer(id uint64, want ...uint32) {
 	l.T.Helper()
-	ticket, waits := l.State.TicketTable.Get(id)
+	ticket, waits := l.State.TicketTable().Get(id)
 	Equal(l.T, "the ticket exists", waits, true)
 	Equal(l.T, "the offered rigs", fmt.Sprint(slices.Collect(ticket.Resources.Numbers)), fmt.Sprint(want))
 }
@@ -245,8 +245,8 @@ func (m *matchingRun) checkout(t *rapid.T) {
 }
 
 func (m *matchingRun) finish(t *rapid.T) {
-	if m.State.LeaseTable.Len() > 0 {
-		m.step(t, CheckInBody(Pick(t, "lease", m.State.LeaseTable.Rows.Keys()...), Holder(1)))
+	if m.State.LeaseTable().Len() > 0 {
+		m.step(t, CheckInBody(Pick(t, "lease", m.State.LeaseTable().Rows.Keys()...), Holder(1)))
 	}
 }
 
@@ -273,7 +273,7 @@ func (m *matchingRun) disturb(t *rapid.T) {
 	}
 	m.Now = m.Now.Add(Pick(t, "wait", time.Second, 15*time.Second, 400*time.Second))
 	m.step(t, ExpireBody())
-	for _, l := range m.State.LeaseTable.Rows.Values() {
+	for _, l := range m.State.LeaseTable().Rows.Values() {
 		m.met["partition"] = m.met["partition"] || l.EndsMs < m.State.Now.LeaseMs()
 	}
 }
@@ -328,7 +328,7 @@ func (m *matchingRun) step(t *rapid.T, body *fsmpb.Body) *fsmpb.Outcome {
 
 	var leased, taken rigSet
 	held := map[string]uint64{}
-	for _, l := range now.LeaseTable.Rows.Values() {
+	for _, l := range now.LeaseTable().Rows.Values() {
 		Equal(t, "rigs that are out twice", leased&rigsNumbered(l.ResourceNumbers()), 0)
 		leased |= rigsNumbered(l.ResourceNumbers())
 		held[l.User] += l.Count()
@@ -340,13 +340,13 @@ func (m *matchingRun) step(t *rapid.T, body *fsmpb.Body) *fsmpb.Outcome {
 		}
 		taken |= rigsOffered(x)
 		held[x.Ask.User] += x.Ask.Count
-		old, _ := was.TicketTable.Get(x.ID)
+		old, _ := was.TicketTable().Get(x.ID)
 		hasMoved := old != nil && old.Offered && rigsOffered(old) != rigsOffered(x)
 		m.met["moved for another"] = m.met["moved for another"] || hasMoved && body.GetPutPool() == nil
 	}
 	if lease := o.GetLease().GetLease(); lease != nil {
 		ask := body.GetCheckout()
-		if ticket, claimed := was.TicketTable.Get(body.GetClaimOffer().GetTicket()); claimed {
+		if ticket, claimed := was.TicketTable().Get(body.GetClaimOffer().GetTicket()); claimed {
 			ask = ticket.Ask
 		}
 		Equal(t, "rigs that don't match", rigsNumbered(lease.SeatNumbers)&^m.usable(ask), 0)
@@ -365,8 +365,8 @@ func (m *matchingRun) step(t *rapid.T, body *fsmpb.Body) *fsmpb.Outcome {
 func (m *matchingRun) checkQueue(t *rapid.T, was, now *fsm.View, leased rigSet, held map[string]uint64) (must rigSet) {
 	var may rigSet
 	kept := map[string]uint64{}
-	for _, x := range slices.SortedFunc(slices.Values(now.TicketTable.Rows.Values()), queue.InTurn) {
-		if old, _ := was.TicketTable.Get(x.ID); x.Offered && (old == nil || !old.Offered) {
+	for _, x := range slices.SortedFunc(slices.Values(now.TicketTable().Rows.Values()), queue.InTurn) {
+		if old, _ := was.TicketTable().Get(x.ID); x.Offered && (old == nil || !old.Offered) {
 			Equal(t, "offered rigs that earlier tickets wait for", rigsOffered(x)&must, 0)
 		}
 		user := x.Ask.User

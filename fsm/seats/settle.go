@@ -26,8 +26,8 @@ func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
 		// If the result is a ticket, that ticket may just have moved up or received an offer.
 		status := o.GetTicket()
 		if status != nil && !status.Gone {
-			if ticket, ok := s.TicketTable.Get(status.GetTicket().GetId()); ok {
-				o.Result = s.queue().TicketResult(ticket)
+			if ticket, ok := s.TicketTable().Get(status.GetTicket().GetId()); ok {
+				o.Result = s.TicketResult(ticket)
 			}
 		}
 	}
@@ -190,7 +190,7 @@ func (m *marks) scanChangedQueues() (*queueScan, int) {
 
 		related := map[uint64]bool{list[i].pool: true}
 		for _, head := range scan.allHeads()[known:] {
-			ticket, _ := t.TicketTable.Get(head.ID)
+			ticket, _ := t.TicketTable().Get(head.ID)
 			for _, id := range ticket.PoolIDs() {
 				related[id] = true
 			}

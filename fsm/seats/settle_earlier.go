@@ -84,12 +84,12 @@ func (s *State) WakePassing() {
 	if s.HasRule(rules.QueuesAreServedLast) {
 		return
 	}
-	for _, p := range s.PoolTable.Rows.Values() {
+	for _, p := range s.PoolTable().Rows.Values() {
 		if p.PassFor > 0 {
 			s.WakePool(p)
 		}
 	}
-	for _, p := range s.PoolTable.Rows.Values() {
+	for _, p := range s.PoolTable().Rows.Values() {
 		if p.PassFor > 0 && s.UseOf(p).Waiting > 0 {
 			s.wakeAll(p.Contract)
 		}
@@ -99,7 +99,7 @@ func (s *State) WakePassing() {
 // finishUnderEarlierRules serves the changed pools at the end of a command. First it gives a second chance to a
 // checkout that a limit has just sent to the queue, and that may be able to share its user's lingering seat.
 func (s *State) finishUnderEarlierRules(o *fsmpb.Outcome, body *fsmpb.Body) {
-	ticket, _ := s.TicketTable.Get(o.GetTicket().GetTicket().GetId())
+	ticket, _ := s.TicketTable().Get(o.GetTicket().GetTicket().GetId())
 	// Even limits in another pool cause the result to be refreshed.
 	if ticket.IsWaiting() && body.GetCheckout() != nil && s.AnyPoolHasLimits() {
 		if p := s.PoolByID(ticket.PoolID); len(p.Limits) > 0 {
@@ -107,7 +107,7 @@ func (s *State) finishUnderEarlierRules(o *fsmpb.Outcome, body *fsmpb.Body) {
 		}
 		// Serve the queues now, so that the result shows any offer or invitation. TicketResult reads the ticket again.
 		s.WakeChangedPools()
-		o.Result = s.queue().TicketResult(ticket)
+		o.Result = s.TicketResult(ticket)
 	}
 	if len(s.changedQueues) > 0 {
 		s.WakeChangedPools()

@@ -14,6 +14,7 @@ import (
 // marks records what the current command has changed. It is empty between commands.
 type marks struct {
 	tables *Tables
+	quiet  bool // see quietly
 
 	changedQueues  []queueMark // the queues that may be able to move
 	FreedContracts []string    // the contracts with freed units that several pools compete for
@@ -41,7 +42,7 @@ type holdingMark struct {
 }
 
 func (m *marks) needsMarks() bool {
-	return m.tables.TicketTable.Len() > 0 && m.tables.HasRule(rules.QueuesAreServedLast)
+	return m.tables.TicketTable().Len() > 0 && !m.quiet && m.tables.HasRule(rules.QueuesAreServedLast)
 }
 
 // markQueue marks the tickets for a product. Call it before the change, which may end the pool's crowding.
@@ -79,7 +80,7 @@ func (m *marks) markLease(p *pools.Pool, l *leases.Lease) {
 // markTicket is markLease for a ticket that is about to enter or leave its queues, or to lose its offer.
 func (m *marks) markTicket(ticket *queue.Ticket) {
 	t := m.tables
-	if t.HasRule(rules.CommandsReachFewTickets) {
+	if t.HasRule(rules.CommandsReachFewTickets) && !m.quiet {
 		for _, id := range ticket.PoolIDs() {
 			m.markRequest(t.RequesterOf(t.PoolByID(id), ticket.Ask), ticket.Ask.Product, ticket.Ask.Count)
 		}
@@ -116,7 +117,7 @@ func (m *marks) markUse(p *pools.Pool, product string, delta pools.UseDelta) {
 			m.markRoomToJoin(p)
 		}
 	}
-	if delta.Used >= 0 || t.TicketTable.Len() == 0 && t.HasRule(rules.QueuesAreServedLast) {
+	if delta.Used >= 0 || t.TicketTable().Len() == 0 && t.HasRule(rules.QueuesAreServedLast) {
 		return
 	}
 
@@ -147,6 +148,17 @@ func (s *State) markHolding(p *pools.Pool, mark holdingMark) {
 func (m *marks) MarkContractsChanged(contracts ...string) {
 	if m.needsMarks() {
 		m.changedContracts = append(m.changedContracts, contracts...)
+	}
+}
+
+// markPool marks what a pool's change or deletion affects. It must run before the change.
+func (m *marks) markPool(old, next *pools.Pool) {
+	switch {
+	case old == nil:
+	case next != nil:
+		m.markRedefined(old, next)
+	case !old.Shared || !m.tables.CountsSeats(old): // a shared pool has no promise to give back
+		m.MarkContractsChanged(old.Contracts()...)
 	}
 }
 

@@ -94,7 +94,7 @@ func (s *State) KeepStandby(cmd *fsmpb.KeepStandby) (fsmpb.Result, *fsmpb.Refusa
 				next.EndsMs = max(l.EndsMs, s.Now.LeaseMs()+StandbyTTLMs)
 				s.leases().AddHomeNode(s.PoolByID(l.PoolID), next)
 			}
-			s.leases().ReplaceLease(l, next)
+			s.PutLease(l, next)
 		}
 		delete(pending, handleHash)
 	}
@@ -225,7 +225,7 @@ func (s *State) ReportOutage(cmd *fsmpb.ReportOutage) (fsmpb.Result, *fsmpb.Refu
 	for _, resumption := range cmd.Resumptions {
 		if l := s.StoredLease(resumption.GetLease(), resumption.GetHolder()); l != nil {
 			if next := store.Edit(l); s.leases().NoteResumption(next, resumption.Number) {
-				s.leases().ReplaceLease(l, next)
+				s.PutLease(l, next)
 			}
 		}
 	}
@@ -236,7 +236,7 @@ func (s *State) ReportOutage(cmd *fsmpb.ReportOutage) (fsmpb.Result, *fsmpb.Refu
 // records its grant, use and end.
 func (s *State) AssignStandby(request *fsmpb.OutageRequest) {
 	ask := request.Ask
-	old, exists := s.LeaseTable.Get(request.Lease)
+	old, exists := s.LeaseTable().Get(request.Lease)
 	if !exists && !request.Reloaded { // after a reload, an earlier report may have counted this use
 		l := &leases.Lease{ID: request.Lease, Pool: ask.Pool, Product: ask.Product}
 		l.Details = &leases.LeaseDetails{CostCentre: ask.CostCentre}
@@ -272,7 +272,6 @@ func (s *State) AssignStandby(request *fsmpb.OutageRequest) {
 func (s *State) beginStandbyUse(p *pools.Pool, old, next *leases.Lease) {
 	s.EndLease(old, leases.CauseReplaced, leases.ByHolder)
 	s.storeLease(p, next)
-	s.UpdateEndingPools(p)
 	s.recordLease(leases.StandbyGranted, leases.NoCause, next, next.UseDelta().Used)
 }
 

@@ -1,12 +1,9 @@
 package seats
 
 import (
-	"fmt"
-
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
-	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/pools"
@@ -40,8 +37,8 @@ func (t *Tables) NamedUserTables() *accounts.Tables { return t.accounts }
 // Declare lists the tables and indexes of this package, and of those whose rows it writes.
 func (s *State) Declare(v store.Visitor) {
 	s.pools().Declare(v, s.LoadPool)
-	s.leases().Declare(v, s.LoadLease, s.LoadHolding)
-	s.queue().Declare(v, s.queue().LoadTicket)
+	s.leases().Declare(v, s.LoadLease, s.loadHolding)
+	s.queue().Declare(v, s.LoadTicket)
 	v.Map("endingPools", &s.endingPools)
 }
 
@@ -85,60 +82,3 @@ func (s *State) usage() *usage.State { return usage.NewState(s.Tables.usage, s.C
 func (s *State) leases() *leases.State { return leases.NewState(s.LeaseTables(), s.Current) }
 
 func (s *State) queue() *queue.State { return queue.NewState(s.QueueTables(), s.Current) }
-
-// LoadPool adds a pool from a snapshot. Its contracts must be loaded already.
-func (s *State) LoadPool(r *fsmpb.PoolRecord) error {
-	p, err := s.PoolFromProto(r)
-	if err == nil {
-		s.addPool(p)
-	}
-	return err
-}
-
-// LoadLease adds a lease from a snapshot. Its pool must be loaded already.
-func (s *State) LoadLease(r *fsmpb.LeaseRecord) error {
-	p, err := s.PoolOfRecord("lease", r.Id, r.Pool)
-	if err != nil {
-		return err
-	}
-	if len(r.Holder) != leases.HandleHashSize {
-		return store.Damaged(fmt.Errorf("the holder of lease %d has %d bytes", r.Id, len(r.Holder)))
-	}
-	if r.Count == 0 && r.Project == "" {
-		return store.Damaged(fmt.Errorf("lease %d has neither seats nor a project", r.Id))
-	}
-	l := leases.LeaseFromProto(r, p)
-	s.SetRow(&s.LeaseTable, l.ID, l)
-	s.CountLease(p, l)
-	return nil
-}
-
-// CountLease adds a loaded lease to the indexes and seat counts.
-func (s *State) CountLease(p *pools.Pool, l *leases.Lease) {
-	s.leases().IndexLease(store.Add, l)
-	s.queue().FollowLease(store.Add, l)
-	if l.Held.Count > 0 { // LoadHolding counts a shared seat
-		s.pools().AddUse(p, l.Product, l.UseDelta())
-	}
-}
-
-// LoadHolding adds a holding of any kind from a snapshot. Its pool must be loaded already.
-func (s *State) LoadHolding(r *fsmpb.ProjectRecord) error {
-	p, err := s.PoolOfRecord("project", r.Project, r.Pool)
-	if err != nil {
-		return err
-	}
-	holding := &leases.Holding{
-		Pool: r.Pool, Project: r.Project, Product: r.Product, Connections: r.Connections, SinceMs: r.SinceMs,
-		User: r.User, Machine: r.Machine, SeatsPerSession: r.Count, Number: r.Number, Borrow: r.Borrow,
-	}
-	if holding.Borrow == 0 {
-		holding.Held = pools.NewSeatCount(max(r.Count, 1), r.Reserved, r.Reservation, r.Charge)
-	} else if s.BorrowUnder(holding) == nil {
-		return store.Damaged(fmt.Errorf("a seat of pool %s shares an unknown lease %d", p.Name, holding.Borrow))
-	}
-	s.leases().SetHolding(holding)
-	s.queue().FollowHolding(store.Add, holding)
-	s.pools().AddUse(p, holding.Product, holding.Held.TakenDelta())
-	return nil
-}

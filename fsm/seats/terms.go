@@ -25,7 +25,7 @@ func (t *Tables) Grant(l *fsmpb.LeaseRecord) *signed.Grant {
 // SHA256 stays empty.
 func (t *Tables) Validity(l *fsmpb.LeaseRecord) *signed.Validity {
 	pool, product, charge := l.GetPool(), l.GetProduct(), l.GetCharge()
-	stored, isStored := t.LeaseTable.Get(l.GetId())
+	stored, isStored := t.LeaseTable().Get(l.GetId())
 	if isStored && pool == "" { // the outcome of a renewal omits these
 		pool, product, charge = stored.Pool, stored.Product, t.ChargeOf(t.PoolByID(stored.PoolID), stored)
 	}

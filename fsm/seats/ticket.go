@@ -65,19 +65,19 @@ func (s *State) enqueue(c *Claim, expired *queue.Ticket) fsmpb.Result {
 	s.Counters.LastTicket++
 	ticket := &queue.Ticket{
 		ID: s.Counters.LastTicket, PoolID: c.pool.ID, Ask: c.Ask, APIToken: c.token.IDOrZero(),
-		SinceMs: s.Now.WallMs, TurnMs: s.TurnMsOf(c.Ask), EndsMs: s.queue().NewTicketEndMs(c.pool),
+		SinceMs: s.Now.WallMs, TurnMs: s.TurnMsOf(c.Ask), EndsMs: s.NewTicketEndMs(c.pool),
 	}
 	if expired != nil {
-		s.removeTicket(c.pool, expired, leases.CauseRanOut)
+		s.removeTicket(expired, leases.CauseRanOut)
 	}
-	s.setTicket(c.pool, nil, ticket)
+	s.setTicket(nil, ticket)
 	if c.Ask.HeadStart > 0 {
 		s.markInvitationsStale(c.pool, c.Ask) // the ticket may be ahead of one that is invited to the same holding
 	} else if expired == nil {
 		return &fsmpb.Outcome_Ticket{Ticket: s.TicketStatusAt(c.pool, ticket, ahead)} // it is last in the queue
 	}
 	s.WakePool(c.pool)
-	return s.queue().TicketResult(ticket)
+	return s.TicketResult(ticket)
 }
 
 // makeOffer keeps seats of a pool for a waiting ticket, or invites it. The ticket leaves all other queues. It gets
@@ -92,9 +92,9 @@ func (s *State) makeOffer(
 	next := store.Edit(ticket)
 	next.Offered = true
 	next.Held = placed.seats
-	next.Resources = s.queue().ResourcesToOffer(resourceRequest(p, ticket.Ask, placed.heldBack, reused))
+	next.Resources = s.queue().ResourcesToOffer(resourceRequest(p, ticket.Ask, placed.heldBack, reused), s.PutTicket)
 	next.EndsMs = s.Now.LeaseMs() + int64(p.OfferTtl)*1000
-	s.setTicket(p, ticket, next)
+	s.setTicket(ticket, next)
 	if !next.IsInvited() {
 		s.queue().TimeOffer(p)
 	}
@@ -123,7 +123,7 @@ func (s *State) ClaimOffer(cmd *fsmpb.ClaimOffer) (fsmpb.Result, *fsmpb.Refusal)
 	if ticket.IsInvited() && d.joins == nil {
 		return nil, refusals.New(refusals.NotOffered, "ticket", ticket.ID, "ahead", uint64(0))
 	}
-	s.removeTicket(p, ticket, leases.CauseClaimed)
+	s.removeTicket(ticket, leases.CauseClaimed)
 	d.seats = ticket.Held
 	l := s.createLease(d)
 	if d.joins != nil {
@@ -134,6 +134,20 @@ func (s *State) ClaimOffer(cmd *fsmpb.ClaimOffer) (fsmpb.Result, *fsmpb.Refusal)
 
 func (s *State) decideOffer(p *pools.Pool, ticket *queue.Ticket) *Decision {
 	return s.Decide(Request{Ask: ticket.AskIn(p), Ticket: ticket, purpose: forOffer, token: s.tokens.TokenWithLimits(s.Actor)})
+}
+
+// KeepTicket extends a waiting ticket (rule Q3). It does not extend an offer.
+func (s *State) KeepTicket(cmd *fsmpb.KeepTicket) (fsmpb.Result, *fsmpb.Refusal) {
+	ticket, p, refusal := s.TicketOfHolder(cmd.Ticket, cmd.Holder)
+	if refusal != nil {
+		return nil, refusal
+	}
+	if !ticket.Offered {
+		next := store.Edit(ticket)
+		next.EndsMs = s.NewTicketEndMs(p)
+		s.PutTicket(ticket, next)
+	}
+	return s.TicketResult(ticket), nil
 }
 
 // LeaveQueue gives up a ticket or declines its offer (rule Q2). It also succeeds if the ticket is already gone.
@@ -152,56 +166,39 @@ func (s *State) LeaveQueue(cmd *fsmpb.LeaveQueue) (fsmpb.Result, *fsmpb.Refusal)
 
 // DropTicket is removeTicket for a ticket that leaves without a lease. Its invitation can go to another ticket.
 func (s *State) DropTicket(p *pools.Pool, ticket *queue.Ticket, cause fsmpb.SeatCause) {
-	s.removeTicket(p, ticket, cause)
+	s.removeTicket(ticket, cause)
 	if ticket.IsInvited() {
 		s.markInvitationsStale(p, ticket.Ask)
 	}
 	s.WakePool(p)
 }
 
-// setTicket stores next in place of old, which may be nil. It updates the indexes and seat counts.
-func (s *State) setTicket(p *pools.Pool, old, next *queue.Ticket) {
-	delta := next.UseDelta()
-	if old != nil {
-		delta = delta.Plus(old.UseDelta().Negative())
-	}
-	s.markTicket(next)
-	s.queue().StoreTicket(p, old, next)
-	if delta.Waiting > 0 && s.UseOf(p).Waiting == 0 {
-		s.queue().StartTimingQueue(p)
-	}
-	s.changeUse(p, next.Ask.Product, delta)
+// setTicket is PutTicket for a ticket that begins, or gains or loses its offer. It records that in the outcome.
+func (s *State) setTicket(old, next *queue.Ticket) {
+	s.PutTicket(old, next)
+	taken := next.UseDelta().Used - old.UseDelta().Used
 	switch {
 	case s.Recorder.Outcome == nil:
 	case old == nil:
 		*s.Recorder.add() = fsmpb.SeatChange{Event: leases.TicketBegan, Lacks: s.Recorder.queueReason}
 		s.recordHostGroups(0, next.ID, s.RecordedRequester(next), false)
 	case next.Offered && !old.Offered:
-		s.recordTicket(leases.OfferMade, leases.NoCause, next, delta.Used)
+		s.recordTicket(leases.OfferMade, leases.NoCause, next, taken)
 	case old.Offered && !next.Offered:
-		s.recordTicket(leases.OfferWithdrawn, leases.NoCause, next, delta.Used)
+		s.recordTicket(leases.OfferWithdrawn, leases.NoCause, next, taken)
 	}
 }
 
-func (s *State) removeTicket(p *pools.Pool, ticket *queue.Ticket, cause fsmpb.SeatCause) {
-	if ticket.Choice != nil {
-		p = s.PoolByID(ticket.PoolID) // the caller may have passed any of the pools in which the ticket waits
-	}
-	s.markTicket(ticket)
-	s.queue().StoreTicket(p, ticket, nil)
-	s.changeUse(p, ticket.Ask.Product, ticket.UseDelta().Negative())
+func (s *State) removeTicket(ticket *queue.Ticket, cause fsmpb.SeatCause) {
+	s.PutTicket(ticket, nil)
 	s.recordTicket(leases.TicketEnded, cause, ticket, -ticket.UseDelta().Used)
-	s.recheckEndingPool(p)
-	if ticket.Choice != nil {
-		s.markLeftQueues(ticket, ticket.Choice.OtherPoolIDs)
-	}
 }
 
 // withdrawOffers returns a pool's offers to their places in the queue, and deletes the expired ones (rule P6).
 func (s *State) withdrawOffers(p *pools.Pool, changed *fsmpb.PoolChanged) {
 	for _, ticket := range s.Offers(p) {
 		if s.TicketExpired(ticket) {
-			s.removeTicket(p, ticket, leases.CauseRanOut)
+			s.removeTicket(ticket, leases.CauseRanOut)
 			countAndListID(&changed.Tickets, &changed.TicketsTotal, ticket.ID)
 		} else {
 			s.returnToQueues(p, ticket)
@@ -246,8 +243,8 @@ func (s *State) withdrawOffer(p *pools.Pool, ticket *queue.Ticket) *queue.Ticket
 	next.Offered = false
 	next.Held = pools.SeatCount{}
 	next.Resources = nil
-	next.EndsMs = s.queue().NewTicketEndMs(p)
-	s.setTicket(p, ticket, next)
+	next.EndsMs = s.NewTicketEndMs(p)
+	s.setTicket(ticket, next)
 	return next
 }
 
@@ -258,7 +255,7 @@ func (s *State) MoveToFront(cmd *fsmpb.MoveToFront) (fsmpb.Result, *fsmpb.Refusa
 		return nil, refusal
 	}
 	if ticket.Offered {
-		return s.queue().TicketResult(ticket), nil
+		return s.TicketResult(ticket), nil
 	}
 
 	// A shared seat's room goes to the earliest tickets, so those that are invited to it must stay ahead of this one.
@@ -277,9 +274,9 @@ func (s *State) MoveToFront(cmd *fsmpb.MoveToFront) (fsmpb.Result, *fsmpb.Refusa
 		turnMs--
 		next := store.Edit(old)
 		next.TurnMs = turnMs
-		s.queue().ReplaceTicket(old, next)
+		s.PutTicket(old, next)
 	}
-	return s.queue().TicketResult(ticket), nil
+	return s.TicketResult(ticket), nil
 }
 
 // RevokeTicket takes a ticket out of the queue, or withdraws its offer, without its handle (rule Q13).

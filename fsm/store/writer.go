@@ -18,6 +18,8 @@ type Writer struct {
 	// LoadedRecord is nil except while a snapshot is loaded. It then holds the encoding of the row that is about to be
 	// added, as read from the snapshot, so that the row needn't be encoded again.
 	LoadedRecord []byte
+	// RowsAreHashed is set while rows are taken over from another state, whose hashes are still right.
+	RowsAreHashed bool
 }
 
 // NewWriter returns a Writer for the tables of one state, whose checksum it keeps up to date.
@@ -33,12 +35,13 @@ func (w *Writer) Encoder() *Encoder {
 
 // AddToChecksum hashes a row, stores the hash in the row, and adds it to the checksum.
 func (w *Writer) AddToChecksum(kind RecordKind, r Row) {
-	record := w.LoadedRecord
-	if record == nil {
-		record = w.Encoder().Record(kind, r)
+	if !w.RowsAreHashed {
+		record := w.LoadedRecord
+		if record == nil {
+			record = w.Encoder().Record(kind, r)
+		}
+		r.SetRowHash(LanesOf(new(sha256.Sum256(record))))
 	}
-	hash := sha256.Sum256(record)
-	r.SetRowHash(LanesOf(&hash))
 	w.addHash(r)
 }
 

@@ -315,7 +315,7 @@ func (s *State) endShortageEpisode(p *pools.Pool, product string) {
 
 // ReportShortages creates the notifications that are due for a pool's shortages, and deletes those that are over.
 func (s *State) ReportShortages(pool string) {
-	p, exists := s.PoolTable.Get(pool)
+	p, exists := s.PoolTable().Get(pool)
 	for _, shortage := range slices.Collect(store.RowsWithPrefix(s.ShortageTable, store.NameKey(pool, ""))) {
 		if exists && shortage.IsDue(s.Now.WallMs) {
 			n := &notices.Notice{

@@ -186,7 +186,7 @@ func (t *Tables) usageIsFull() bool {
 
 func (s *State) evictUsageRow(row *Usage) {
 	s.DeleteUsage(row)
-	if p, ok := s.PoolTable.Get(row.Pool); ok && row.Hour == s.CurrentHour() {
+	if p, ok := s.PoolTable().Get(row.Pool); ok && row.Hour == s.CurrentHour() {
 		s.pools().CacheHighWater(p, row.Product, 0, 0) // hour 0 is never the current one, so this clears the cache
 	}
 }

@@ -165,7 +165,7 @@ var mutations = []mutation{
 	{name: "a fence is given twice", edits: []edit{
 		{
 			"fsm/seats/lease.go", "s.Counters.LastLease++\n",
-			"if s.Counters.LastLease%50 != 49 || s.LeaseTable.Len() == 0 {\n\t\ts.Counters.LastLease++\n\t}\n",
+			"if s.Counters.LastLease%50 != 49 || s.LeaseTable().Len() == 0 {\n\t\ts.Counters.LastLease++\n\t}\n",
 		},
 	}},
 	{name: "a snapshot says that its clock is another", edits: []edit{
@@ -177,7 +177,7 @@ var mutations = []mutation{
 	{name: "a snapshot lacks the tickets", edits: []edit{
 		{
 			"fsm/snapshot.go", "\tdigest := v.Digest()\n",
-			"\tdigest := v.Digest()\n\tv = &View{tables: v.tables}\n\tstore.Rows(&v.TicketTable).Clear()\n",
+			"\tdigest := v.Digest()\n\tv = &View{tables: v.tables}\n\tstore.Rows(&v.TicketTable()).Clear()\n",
 		},
 	}},
 	{name: "a snapshot lacks what was answered", edits: []edit{

@@ -18,7 +18,7 @@ type Followers struct {
 // Check compares what the followers find at wall time nowMs with what new ones find, which read the whole state.
 func (f *Followers) Check(t TB, v *fsm.View, nowMs int64) {
 	t.Helper()
-	if v.ContractTable.Len()+v.PoolTable.Len()+v.InstanceTable.Len()+v.TokenTable.Len() > MaxFollowed {
+	if v.ContractTable.Len()+v.PoolTable().Len()+v.InstanceTable.Len()+v.TokenTable.Len() > MaxFollowed {
 		return
 	}
 	SameMessage(t, "the subjects of a running scan", f.scan.Next(v, nowMs), new(fsm.NoticeScan).Next(v, nowMs))
