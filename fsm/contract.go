@@ -259,8 +259,6 @@ func (s *State) applyContractToPools(c *contracts.Contract) {
 	for _, p := range s.ContractPools(c.Key()) {
 		s.restock(p, true)
 	}
-	// Today, the mark has the queues served at the end of the command. WakeContracts serves them at once, but only when
-	// old log entries are replayed.
 	s.seats().MarkContractsChanged(c.Key())
 	s.seats().WakeContracts(c.Key())
 }

@@ -114,7 +114,7 @@ func (s *State) dropErasedCustomers(present *View) {
 			next.Deleting = true
 			s.seats().ReplacePool(s.PoolDefinition(p.Name), next)
 			for _, l := range s.PoolLeases(next, math.MaxInt) {
-				s.seats().EndAndWake(l, leases.CauseReturned) // the present state has seen them end
+				s.seats().EndLease(l, leases.CauseReturned, leases.ByHolder) // the present state has seen them end
 			}
 			s.seats().DrainFully(s.PoolDefinition(p.Name), new(fsmpb.PoolChanged))
 		}

@@ -165,7 +165,7 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 		s.seats().WakeChangedPools()
 	case base.BorrowEnds:
 		l, _ := s.LeaseTable().Get(deadline.ID)
-		s.seats().EndAndWake(l, leases.CauseRanOut)
+		s.seats().EndLease(l, leases.CauseRanOut, leases.ByHolder)
 		result.Leases = append(result.Leases, deadline.ID)
 	}
 }

@@ -360,7 +360,7 @@ func (f *erasurePass) endSeats() {
 		f.matchedRecords = append(f.matchedRecords, record)
 		// End the lease as checked in. Otherwise, in a pool that monitors another license server, licet would assume
 		// that the program still runs there, and keep its seats in a new lease with the same name.
-		f.seats().EndAndWake(l, leases.CauseReturned)
+		f.seats().EndLease(l, leases.CauseReturned, leases.ByHolder)
 	}
 }
 

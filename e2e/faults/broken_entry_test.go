@@ -21,7 +21,7 @@ func buggy(t *testing.T) *Edition {
 	t.Helper()
 	dir, replaced := t.TempDir(), map[string]string{}
 	for name, bug := range map[string]struct{ after, when string }{
-		"seats/pool.go":   {"s.replacePool(old, next, keepsQueue)\n", "next.Size == 5"},
+		"seats/pool.go":   {"s.ReplacePool(old, next)\n", "next.Size == 5"},
 		"seats/expiry.go": {"l, _ := s.LeaseTable().Get(id)\n", `l.User == "unlucky"`},
 	} {
 		source := Source("fsm/" + name)

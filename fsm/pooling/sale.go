@@ -180,6 +180,5 @@ func (u *poolUpdate) applySale(sold *pools.Pool) {
 	}
 	u.replacePool(extended, next)
 	u.DropImpossibleTicketsAround(next)
-	u.WakeContracts(next.Contracts()...)
 	u.SchedulePoolUpdate(seats.FollowMark{Contract: next.Contract})
 }

@@ -56,7 +56,7 @@ func (s *State) returnLease(l *leases.Lease) (fsmpb.Result, *fsmpb.Refusal) {
 	}
 	ended := &fsmpb.LeaseEnded{Lease: l.ID, Kept: s.HoldingOn(l) != nil}
 	undoable := s.canUndoReturn(l)
-	s.EndAndWake(l, leases.CauseReturned)
+	s.EndLease(l, leases.CauseReturned, leases.ByHolder)
 	s.leases().SpareMoves(l, free)
 	if undoable {
 		s.leases().RememberReturn(l)

@@ -121,7 +121,6 @@ func (s *State) grant(d *Decision) (l *leases.Lease) {
 	case d.givesBack != nil && d.joins == nil:
 		s.endReusedLeases(d.Claim)
 		l = s.createLease(d)
-		s.WakePool(d.pool)
 	default:
 		l = s.createLease(d)
 	}
@@ -129,18 +128,15 @@ func (s *State) grant(d *Decision) (l *leases.Lease) {
 }
 
 func (s *State) createLease(d *Decision) *leases.Lease {
+	defer s.wakeAfterGrant(d, d.joins != nil)
 	s.makeMoves(d.moves)
-	if d.holdingRef.Key != "" && d.joins == nil {
+	if d.holdingRef.Key == "" {
+		return s.addLease(d, d.seats)
+	}
+	if d.joins == nil {
 		d.Claim = s.placeSession(d.Claim, d.seats)
 	}
-	if d.holdingRef.Key != "" {
-		return s.addSession(d)
-	}
-	l := s.addLease(d, d.seats)
-	if len(d.pool.Limits) > 0 && d.Ticket == nil {
-		s.WakePool(d.pool) // the tickets of a user who is now at their limit no longer hold up others (rule W3)
-	}
-	return l
+	return s.addSession(d)
 }
 
 // receive validates a checkout, and returns a normalised copy with the origin of the current command.

@@ -42,6 +42,10 @@ func (s *State) answerWithOwnTicket(o *fsmpb.Outcome, d *Decision, ask *fsmpb.Ch
 		o.Result = s.TicketResult(own)
 	case d.mayWait():
 		s.answerWithTicket(o, d, ask, own)
+		if ticket, queued := s.TicketTable().Get(o.GetTicket().GetTicket().GetId()); queued {
+			s.WakePool(p)
+			o.Result = s.TicketResult(ticket)
+		}
 	default:
 		return false
 	}

@@ -1,5 +1,5 @@
 // Package seats is the part of the state machine that decides who gets a seat. The data is in the packages groups,
-// pools, usage, leases and queue, which keep their own indexes and define their terms. Rule numbers such as K1 refer to
+// pools, usage, leases and queue, which answer queries and define their terms. Rule numbers such as K1 refer to
 // docs/internals/rules.md. It is not a stable API.
 //
 // # Deciding a request
@@ -13,13 +13,14 @@
 // A checkout reports the first obstacle, and an explanation all of them. The choice of a pool compares decisions, and
 // the count of free seats is the largest request that fits. A command only marks the queues that it affects, and
 // [State.FinishCommand] serves them, with the search for seats that a checkout uses (fit_seats.go).
-// [State.EndLease] is the only way to end a lease. TestLifeOfASeat takes the whole path.
+// TestLifeOfASeat takes the whole path.
 //
 // A source is what one contract can give a request. Sources with the same cost form a group.
 //
 // # Rows and rules
 //
-// Rows are immutable, so a change stores an edited copy. Indexes and counts are derived from the rows.
+// Rows are immutable, so a change stores an edited copy: with [State.PutLease], [State.PutHolding], [State.PutTicket]
+// or [State.ReplacePool]. They keep all that is derived from the row (put.go). [State.EndLease] ends a lease.
 //
 // Old logs must replay unchanged, so HasRule guards each decision that has changed. Read it as true. Behaviour that
 // only old logs need is in the files named _earlier.go. Calls that begin with Wake do nothing under today's rules.

@@ -29,12 +29,12 @@ func (s *State) ExpireLeaseOrTicket(deadline base.LeaseDeadline, done *fsmpb.Exp
 	case l.Withdrawn():
 		s.endWithdrawn(l)
 	case l.Lingering:
-		s.EndAndWake(l, leases.CauseLingerEnded)
+		s.EndLease(l, leases.CauseLingerEnded, leases.ByHolder)
 	case l.Idleness().Warned:
-		s.EndAndWake(l, leases.CauseIdle)
+		s.EndLease(l, leases.CauseIdle, leases.ByHolder)
 		s.leases().RememberEnding(l, leases.CauseIdle, "")
 	default:
-		s.EndAndWake(l, leases.CauseRanOut)
+		s.EndLease(l, leases.CauseRanOut, leases.ByHolder)
 	}
 	if l.Standby() == nil {
 		done.Leases = append(done.Leases, id)

@@ -37,17 +37,20 @@ func (s *State) addSession(d *Decision) *leases.Lease {
 	lingering := s.LingeringInHolding(ref.Key)
 	l := s.addLease(d, pools.SeatCount{})
 	if lingering != nil {
-		s.EndLease(lingering, leases.CauseLingerEnded, leases.ByHolder)
+		s.removeLease(lingering, leases.CauseLingerEnded)
 	}
-	// Tickets are affected if there is a new holding to join, or less room in an old one. And even a session that takes
-	// no seat can move its holding into or out of one of the pool's limits (rule W3).
-	affectsTickets := d.joins == nil || ref.SessionsPerSeat != 0 || len(d.pool.Limits) > 0
-	if affectsTickets && s.HasRule(rules.TicketsJoinSharedSeats) {
+	if s.affectsInvitations(d) {
 		onlyAdds := d.joins != nil && s.HasRule(rules.CommandsReachFewTickets)
 		s.markHolding(d.pool, holdingMark{pool: d.pool.ID, ask: d.Ask, onlyAdds: onlyAdds && ref.SessionsPerSeat == 0})
-		s.WakePool(d.pool)
 	}
 	return l
+}
+
+// affectsInvitations reports whether a new session matters to tickets: there is a new holding to join, or less room in
+// an old one. Even a session that takes no seat can move its holding into or out of one of the pool's limits (rule W3).
+func (t *Tables) affectsInvitations(d *Decision) bool {
+	affects := d.joins == nil || d.holdingRef.SessionsPerSeat != 0 || len(d.pool.Limits) > 0
+	return affects && t.HasRule(rules.TicketsJoinSharedSeats)
 }
 
 // leaveHolding subtracts a session from a key's newest holding, which may close, and returns the seats that this frees.

@@ -146,7 +146,7 @@ func (sim *idleSimulation) endSessions(l *leases.Lease) {
 	for _, lease := range list {
 		if _, ok := sim.LeaseTable().Get(lease.ID); ok && sim.leaseBudget > 0 {
 			sim.leaseBudget--
-			sim.EndAndWake(lease, leases.CauseIdle)
+			sim.EndLease(lease, leases.CauseIdle, leases.ByHolder)
 			sim.ServeQueues()
 		}
 	}

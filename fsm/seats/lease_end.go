@@ -12,7 +12,7 @@ import (
 	"github.com/licet/licet/fsm/usage"
 )
 
-// EndLease is the only way to end a lease. It reports whether the lease is gone, or is only withdrawn.
+// EndLease ends a lease. It reports whether the lease is gone, or is only withdrawn.
 //
 // A withdrawn lease can't be renewed, but keeps its seats while a program may be using them: until its home nodes
 // confirm that they have stopped extending it (rule S4), the job on its shared resources checks in (rule V8), or its
@@ -27,6 +27,7 @@ func (s *State) EndLease(l *leases.Lease, cause fsmpb.SeatCause, by leases.Ender
 	switch {
 	case !awaitsHomeNodes && !awaitsHolder:
 		s.removeLease(l, cause)
+		s.wakeAfterEnd(l, cause)
 		return true
 	case !l.Withdrawn():
 		next := store.Edit(l)
@@ -44,7 +45,7 @@ func (s *State) EndLease(l *leases.Lease, cause fsmpb.SeatCause, by leases.Ender
 	return false
 }
 
-// removeLease deletes a lease and frees its seats. Only EndLease knows whether that is safe.
+// removeLease deletes a lease and frees its seats. That is safe only if no program can be using them.
 func (s *State) removeLease(l *leases.Lease, cause fsmpb.SeatCause) {
 	p := s.PoolByID(l.PoolID)
 	s.chooseSeatsOfNewestHolding(p, l.HoldingKey(), true) // a seat of an ended contract is freed first
@@ -80,7 +81,7 @@ func (s *State) removeLease(l *leases.Lease, cause fsmpb.SeatCause) {
 // endWithdrawn ends a withdrawn lease whose program can't be running any more.
 func (s *State) endWithdrawn(l *leases.Lease) {
 	p := s.PoolByID(l.PoolID)
-	s.EndLease(l, fsmpb.SeatCause(l.HomeNodes.Cause), leases.ByHolder)
+	s.removeLease(l, fsmpb.SeatCause(l.HomeNodes.Cause))
 	if p.Deleting {
 		s.DrainPool(p, new(fsmpb.Expired), 0) // ends nothing, but removes the pool if this was its last lease
 	} else {
@@ -154,9 +155,7 @@ func (s *State) Revoke(cmd *fsmpb.Revoke) (fsmpb.Result, *fsmpb.Refusal) {
 func (s *State) endForCaller(l *leases.Lease, cause fsmpb.SeatCause, by leases.Ender) fsmpb.Result {
 	p := s.PoolByID(l.PoolID)
 	ended := &fsmpb.LeaseEnded{Lease: l.ID, Kept: s.OthersKeepSeats(l)}
-	if s.EndLease(l, cause, by) {
-		s.WakePool(p)
-	} else {
+	if !s.EndLease(l, cause, by) {
 		withdrawn, _ := s.LeaseTable().Get(l.ID)
 		ended.Anchor = s.HomeNodeStatus(p, withdrawn)
 		ended.HeldUntilMs = s.AwaitedUntilMs(withdrawn)

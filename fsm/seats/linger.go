@@ -89,7 +89,7 @@ func (c *Claim) findMoreLingering() {
 
 func (s *State) endReusedLeases(c *Claim) {
 	for _, l := range c.reusedLeases() {
-		s.EndLease(l, leases.CauseLingerEnded, leases.ByHolder)
+		s.removeLease(l, leases.CauseLingerEnded)
 	}
 }
 

@@ -104,10 +104,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 		for _, p := range s.competingPoolsWithQueue(next) {
 			s.DropImpossibleTickets(p, changed)
 		}
-		s.WakeContracts(next.Contracts()...)
-		if old != nil {
-			s.WakeContracts(old.Contracts()...)
-		}
+		s.wakeAfterChange(old, next)
 		o.Result = s.pools().PoolResult(next, changed)
 	}
 }

@@ -210,11 +210,11 @@ func (s *State) endReplacedLeases(c *Claim) {
 			s.leases().RememberEnding(l, leases.CauseReturned, "")
 		}
 		if !moves {
-			s.EndAndWake(l, leases.CauseReplaced)
+			s.EndLease(l, leases.CauseReplaced, leases.ByHolder)
 			continue
 		}
 		free := c.freeSeatsOfMove(l)
-		s.EndAndWake(l, leases.CauseReturned)
+		s.EndLease(l, leases.CauseReturned, leases.ByHolder)
 		s.leases().SpareMoves(l, free)
 	}
 }

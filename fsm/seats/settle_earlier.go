@@ -18,11 +18,33 @@ import (
 // in changedQueues, WakePool takes one pool and its competitors, wakeAll all pools of a contract, and WakeChangedPools
 // no others. The passes overlap. Don't merge or reorder them, because that could change the order of the offers.
 
-// EndAndWake is EndLease for a holder, followed by WakePool.
-func (s *State) EndAndWake(l *leases.Lease, cause fsmpb.SeatCause) {
-	p := s.PoolByID(l.PoolID)
-	s.EndLease(l, cause, leases.ByHolder)
-	s.WakePool(p)
+// wakeAfterEnd follows the end of a lease. A pool that ends its leases serves its queues after the last of them.
+func (s *State) wakeAfterEnd(l *leases.Lease, cause fsmpb.SeatCause) {
+	if !s.HasRule(rules.QueuesAreServedLast) && cause != leases.CausePoolEnded {
+		s.WakePool(s.PoolByID(l.PoolID))
+	}
+}
+
+// wakeAfterGrant follows a new lease. joined says whether the decision joined a holding before placeSession.
+func (s *State) wakeAfterGrant(d *Decision, joined bool) {
+	if s.HasRule(rules.QueuesAreServedLast) {
+		return
+	}
+	isSession, isClaim := d.holdingRef.Key != "", d.Ticket != nil
+	if isSession && s.affectsInvitations(d) || !isSession && !isClaim && len(d.pool.Limits) > 0 {
+		s.WakePool(d.pool) // the tickets of a user who is now at their limit no longer hold up others (rule W3)
+	}
+	if isClaim && d.joins != nil || !isClaim && d.replaced == nil && d.givesBack != nil && !joined {
+		s.WakePool(d.pool) // the offered or lingering seats may be free again
+	}
+}
+
+// wakeAfterChange follows a pool's new definition. old may be nil.
+func (s *State) wakeAfterChange(old, next *pools.Pool) {
+	s.WakeContracts(next.Contracts()...)
+	if old != nil {
+		s.WakeContracts(old.Contracts()...)
+	}
 }
 
 // WakePool offers a pool's free seats to waiting tickets, under earlier rules only.

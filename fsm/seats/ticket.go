@@ -76,7 +76,6 @@ func (s *State) enqueue(c *Claim, expired *queue.Ticket) fsmpb.Result {
 	} else if expired == nil {
 		return &fsmpb.Outcome_Ticket{Ticket: s.TicketStatusAt(c.pool, ticket, ahead)} // it is last in the queue
 	}
-	s.WakePool(c.pool)
 	return s.TicketResult(ticket)
 }
 
@@ -125,11 +124,7 @@ func (s *State) ClaimOffer(cmd *fsmpb.ClaimOffer) (fsmpb.Result, *fsmpb.Refusal)
 	}
 	s.removeTicket(ticket, leases.CauseClaimed)
 	d.seats = ticket.Held
-	l := s.createLease(d)
-	if d.joins != nil {
-		s.WakePool(p) // the offered seats are free again
-	}
-	return d.grantResult(l), nil
+	return d.grantResult(s.createLease(d)), nil
 }
 
 func (s *State) decideOffer(p *pools.Pool, ticket *queue.Ticket) *Decision {
