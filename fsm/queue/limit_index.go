@@ -2,7 +2,7 @@ package queue
 
 import (
 	"cmp"
-	"fmt"
+	"encoding/binary"
 	"iter"
 	"math"
 	"slices"
@@ -67,8 +67,28 @@ type weighing struct {
 	limits        string // the level and size of each counter
 }
 
-// hashOf hashes all fields of a struct, so that none can be forgotten.
-func hashOf(key any) uint64 { return store.Hash64(fmt.Sprintf("%#v", key)) }
+// key returns a text that differs for different lanes.
+func (x lane) key() string {
+	return joinKey([]string{x.product, x.reservation, x.kind.trustedKeys, x.kind.selection},
+		x.kind.Seats, x.kind.releasedMs)
+}
+
+// key returns a text that differs for different classes.
+func (x class) key() string {
+	return joinKey([]string{x.inLane.key(), x.trustedKeys, x.limits, strconv.FormatBool(x.mayBePassed), x.wideCounters},
+		x.seats, x.releasedMs, x.clockOffsetMs)
+}
+
+func joinKey(texts []string, seats uint64, times ...int64) string {
+	key := binary.AppendUvarint(make([]byte, 0, 128), seats)
+	for _, ms := range times {
+		key = binary.AppendVarint(key, ms)
+	}
+	for _, text := range texts {
+		key = append(binary.AppendUvarint(key, uint64(len(text))), text...)
+	}
+	return string(key)
+}
 
 type waitCounter struct {
 	key   string // in tallies
@@ -192,7 +212,7 @@ func (t *Tables) newWaiter(p *pools.Pool, ticket *Ticket, key LaneKey) *waiter {
 		keys[c.level] += c.key + "\n"
 	}
 	w.wideCounters = keys[classLevel]
-	w.laneHash, w.classHash = hashOf(w.inLane), hashOf(w.class)
+	w.laneHash, w.classHash = store.Hash64(w.inLane.key()), store.Hash64(w.class.key())
 	w.userHash, w.hostHash = store.Hash64(keys[userLevel]), store.Hash64(keys[hostLevel])
 	return w
 }
