@@ -11,7 +11,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 )
@@ -101,7 +100,7 @@ func (s *service) explainOtherLogin(checkout *fsmpb.Checkout, p *problems.Proble
 	if checkout.Choice != nil {
 		list = view.CandidatePoolNames(checkout)
 	}
-	host := func(name string) string { return pools.ShortHostName(plain.Lower(name)) }
+	host := func(name string) string { return plain.ShortHostName(plain.Lower(name)) }
 	from, user := host(checkout.MoveFrom), plain.Lower(checkout.User)
 	isOthers := func(l *leases.Lease) bool {
 		return l.Borrow && l.Product == checkout.Product && l.User != user && host(l.Client) == from

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/rand"
 	"maps"
 	"slices"
 	"strings"
@@ -199,8 +200,8 @@ func (s *service) buildErasure(
 		Words:     trail.WordMarks(search.TextsToErase()),
 		RuleNames: convert.List(search.RuleNames(), trail.RuleMark),
 	}
-	if hosts := search.UsedHosts(); len(hosts) > 1 && v.HasRule(rules.ErasedHostsStayApart) {
-		cmd.Hosts = trail.WordMarks(hosts)
+	if v.HasRule(rules.ErasedHostsStayApart) {
+		cmd.HostSalt = []byte(rand.Text())
 	}
 	if !v.HasRule(rules.ErasuresRevokeTokens) {
 		if named := v.TokensNamedAfter(cmd); len(named) > 0 {

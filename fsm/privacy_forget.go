@@ -30,7 +30,7 @@ import (
 //   - Logins: which of the marks belong to the same login, if the person has had several.
 //   - Words: hashes of the names of the person's machines and tokens, which are erased from free text.
 //   - RuleNames: hashes of the names of the reservations and limits that are named after the person.
-//   - Hosts: hashes of the hosts that the person has used, which reports count as several people.
+//   - HostSalt: gives each of the person's hosts its own placeholder, because reports count them as several people.
 //   - Within: if set, it limits the erasure to one hosted customer.
 //   - Buyer: if set, the person is a removed customer, who is erased as a whole.
 //
@@ -97,7 +97,7 @@ func (t *tables) forgottenBy(cmd *fsmpb.ForgetPerson) *trail.Forgotten {
 		Within:    cmd.Within,
 		RuleNames: cmd.RuleNames,
 		Logins:    cmd.Logins,
-		Hosts:     cmd.Hosts,
+		HostSalt:  cmd.HostSalt,
 	}}
 }
 
@@ -142,8 +142,8 @@ func (f *erasurePass) keepExclusions() {
 func checkMarks(cmd *fsmpb.ForgetPerson, limit int) error {
 	const size = len(trail.Mark{})
 	wrongSize := func(mark []byte) bool { return len(mark) != size }
-	wrongCount := len(cmd.Marks) == 0 || max(len(cmd.Marks), len(cmd.Words), len(cmd.RuleNames), len(cmd.Hosts)) > limit
-	if wrongCount || slices.ContainsFunc(slices.Concat(cmd.Marks, cmd.Words, cmd.RuleNames, cmd.Hosts), wrongSize) {
+	wrongCount := len(cmd.Marks) == 0 || max(len(cmd.Marks), len(cmd.Words), len(cmd.RuleNames), len(cmd.HostSalt)) > limit
+	if wrongCount || slices.ContainsFunc(slices.Concat(cmd.Marks, cmd.Words, cmd.RuleNames), wrongSize) {
 		return fmt.Errorf("marks: the list must have 1 to %d entries of %d bytes each", limit, size)
 	}
 	return plain.ErrorIf(len(cmd.Logins) != 0 && len(cmd.Logins) != len(cmd.Marks), "logins: each mark needs one")
@@ -207,7 +207,7 @@ func (v *View) EarlierForgetCommand(actor, requestID string) *fsmpb.ForgetPerson
 	if x, ok := v.ForgottenTable.Get(row); ok {
 		return &fsmpb.ForgetPerson{
 			Marks: x.Marks, Logins: x.Logins, Words: x.Words, Within: x.Within, RuleNames: x.RuleNames, Buyer: x.Buyer,
-			Hosts: x.Hosts,
+			HostSalt: x.HostSalt,
 		}
 	}
 	return nil
@@ -408,7 +408,7 @@ func (v *View) VisitListedMachines(machines []string, visit func(entry, kind, na
 	search := func(kind, name string, entries []string) {
 		for _, entry := range entries {
 			host := strings.TrimSuffix(entry, "*") // an entry may end with a wildcard
-			if slices.Contains(machines, host) || slices.Contains(machines, pools.ShortHostName(host)) {
+			if slices.Contains(machines, host) || slices.Contains(machines, plain.ShortHostName(host)) {
 				visit(entry, kind, name)
 			}
 		}

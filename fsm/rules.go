@@ -159,7 +159,7 @@ func rulesForForgetting(cmd *fsmpb.ForgetPerson) uint32 {
 	if cmd.GetBuyer() != nil || len(cmd.GetWithin().GetPlaceholders()) > 0 {
 		return uint32(rules.BuyersAreOneCustomer)
 	}
-	if len(cmd.GetHosts()) > 0 {
+	if len(cmd.GetHostSalt()) > 0 {
 		return uint32(rules.ErasedHostsStayApart)
 	}
 	if len(cmd.GetLogins()) > 0 {

@@ -733,9 +733,9 @@ type ForgetPerson struct {
 	// If present, the person is a removed customer, who is erased as a whole (rule M17). It names the customer only by
 	// placeholders, and needs revision 11 of the rules.
 	Buyer *Belongings `protobuf:"bytes,6,opt,name=buyer,proto3" json:"buyer,omitempty"`
-	// Marks of the short names of the hosts that the person has used, if there are several. Each gets its own
-	// placeholder. It needs revision 11 of the rules.
-	Hosts         [][]byte `protobuf:"bytes,7,rep,name=hosts,proto3" json:"hosts,omitempty"`
+	// Random bytes, from which each host that the person has used gets its own placeholder. It needs revision 11 of the
+	// rules.
+	HostSalt      []byte `protobuf:"bytes,7,opt,name=host_salt,json=hostSalt,proto3" json:"host_salt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -812,9 +812,9 @@ func (x *ForgetPerson) GetBuyer() *Belongings {
 	return nil
 }
 
-func (x *ForgetPerson) GetHosts() [][]byte {
+func (x *ForgetPerson) GetHostSalt() []byte {
 	if x != nil {
-		return x.Hosts
+		return x.HostSalt
 	}
 	return nil
 }
@@ -1073,7 +1073,7 @@ type ForgottenRecord struct {
 	// Only in row 1: the erasures that a lost cluster has limited to one customer, the latest first (rule B5).
 	ForCustomers  []*CustomerErasure `protobuf:"bytes,8,rep,name=for_customers,json=forCustomers,proto3" json:"for_customers,omitempty"`
 	Buyer         *Belongings        `protobuf:"bytes,9,opt,name=buyer,proto3" json:"buyer,omitempty"`
-	Hosts         [][]byte           `protobuf:"bytes,10,rep,name=hosts,proto3" json:"hosts,omitempty"`
+	HostSalt      []byte             `protobuf:"bytes,10,opt,name=host_salt,json=hostSalt,proto3" json:"host_salt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1171,9 +1171,9 @@ func (x *ForgottenRecord) GetBuyer() *Belongings {
 	return nil
 }
 
-func (x *ForgottenRecord) GetHosts() [][]byte {
+func (x *ForgottenRecord) GetHostSalt() []byte {
 	if x != nil {
-		return x.Hosts
+		return x.HostSalt
 	}
 	return nil
 }
@@ -1443,7 +1443,7 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\bcustomer\x18\x02 \x01(\tR\bcustomer\x12\x12\n" +
 	"\x04hash\x18\x03 \x01(\tR\x04hash\x12\x19\n" +
 	"\bnew_name\x18\x04 \x01(\tR\anewName\x12!\n" +
-	"\flogin_domain\x18\x05 \x01(\tR\vloginDomain\"\xe9\x01\n" +
+	"\flogin_domain\x18\x05 \x01(\tR\vloginDomain\"\xf0\x01\n" +
 	"\fForgetPerson\x12\x14\n" +
 	"\x05marks\x18\x01 \x03(\fR\x05marks\x12\x14\n" +
 	"\x05words\x18\x02 \x03(\fR\x05words\x120\n" +
@@ -1451,8 +1451,8 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\n" +
 	"rule_names\x18\x04 \x03(\fR\truleNames\x12\x16\n" +
 	"\x06logins\x18\x05 \x03(\rR\x06logins\x12.\n" +
-	"\x05buyer\x18\x06 \x01(\v2\x18.licet.fsm.v1.BelongingsR\x05buyer\x12\x14\n" +
-	"\x05hosts\x18\a \x03(\fR\x05hosts\"\x84\x02\n" +
+	"\x05buyer\x18\x06 \x01(\v2\x18.licet.fsm.v1.BelongingsR\x05buyer\x12\x1b\n" +
+	"\thost_salt\x18\a \x01(\fR\bhostSalt\"\x84\x02\n" +
 	"\n" +
 	"Belongings\x12\x1a\n" +
 	"\bcustomer\x18\x01 \x01(\tR\bcustomer\x12\x1c\n" +
@@ -1473,7 +1473,7 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"\arecords\x18\x01 \x01(\x04R\arecords\x12\x10\n" +
 	"\x03row\x18\x02 \x01(\x04R\x03row\x12\x1a\n" +
 	"\bcustomer\x18\x03 \x01(\tR\bcustomer\x12\x16\n" +
-	"\x06tokens\x18\x04 \x03(\x04R\x06tokens\"\xdd\x02\n" +
+	"\x06tokens\x18\x04 \x03(\x04R\x06tokens\"\xe4\x02\n" +
 	"\x0fForgottenRecord\x12\x10\n" +
 	"\x03row\x18\x01 \x01(\x04R\x03row\x12\x14\n" +
 	"\x05marks\x18\x02 \x03(\fR\x05marks\x12\x14\n" +
@@ -1484,9 +1484,9 @@ const file_fsm_fsmpb_person_proto_rawDesc = "" +
 	"rule_names\x18\x06 \x03(\fR\truleNames\x12\x16\n" +
 	"\x06logins\x18\a \x03(\rR\x06logins\x12B\n" +
 	"\rfor_customers\x18\b \x03(\v2\x1d.licet.fsm.v1.CustomerErasureR\fforCustomers\x12.\n" +
-	"\x05buyer\x18\t \x01(\v2\x18.licet.fsm.v1.BelongingsR\x05buyer\x12\x14\n" +
-	"\x05hosts\x18\n" +
-	" \x03(\fR\x05hosts\"Y\n" +
+	"\x05buyer\x18\t \x01(\v2\x18.licet.fsm.v1.BelongingsR\x05buyer\x12\x1b\n" +
+	"\thost_salt\x18\n" +
+	" \x01(\fR\bhostSalt\"Y\n" +
 	"\x0fCustomerErasure\x12\x14\n" +
 	"\x05marks\x18\x01 \x03(\fR\x05marks\x120\n" +
 	"\x06within\x18\x02 \x01(\v2\x18.licet.fsm.v1.BelongingsR\x06within\"c\n" +

@@ -716,14 +716,12 @@ func (m *ForgetPerson) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if len(m.Hosts) > 0 {
-		for iNdEx := len(m.Hosts) - 1; iNdEx >= 0; iNdEx-- {
-			i -= len(m.Hosts[iNdEx])
-			copy(dAtA[i:], m.Hosts[iNdEx])
-			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Hosts[iNdEx])))
-			i--
-			dAtA[i] = 0x3a
-		}
+	if len(m.HostSalt) > 0 {
+		i -= len(m.HostSalt)
+		copy(dAtA[i:], m.HostSalt)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.HostSalt)))
+		i--
+		dAtA[i] = 0x3a
 	}
 	if m.Buyer != nil {
 		size, err := m.Buyer.MarshalToSizedBufferVTStrict(dAtA[:i])
@@ -1084,14 +1082,12 @@ func (m *ForgottenRecord) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error)
 		i -= len(m.unknownFields)
 		copy(dAtA[i:], m.unknownFields)
 	}
-	if len(m.Hosts) > 0 {
-		for iNdEx := len(m.Hosts) - 1; iNdEx >= 0; iNdEx-- {
-			i -= len(m.Hosts[iNdEx])
-			copy(dAtA[i:], m.Hosts[iNdEx])
-			i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.Hosts[iNdEx])))
-			i--
-			dAtA[i] = 0x52
-		}
+	if len(m.HostSalt) > 0 {
+		i -= len(m.HostSalt)
+		copy(dAtA[i:], m.HostSalt)
+		i = protohelpers.EncodeVarint(dAtA, i, uint64(len(m.HostSalt)))
+		i--
+		dAtA[i] = 0x52
 	}
 	if m.Buyer != nil {
 		size, err := m.Buyer.MarshalToSizedBufferVTStrict(dAtA[:i])
@@ -1675,11 +1671,9 @@ func (m *ForgetPerson) SizeVT() (n int) {
 		l = m.Buyer.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
-	if len(m.Hosts) > 0 {
-		for _, b := range m.Hosts {
-			l = len(b)
-			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
-		}
+	l = len(m.HostSalt)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -1842,11 +1836,9 @@ func (m *ForgottenRecord) SizeVT() (n int) {
 		l = m.Buyer.SizeVT()
 		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
-	if len(m.Hosts) > 0 {
-		for _, b := range m.Hosts {
-			l = len(b)
-			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
-		}
+	l = len(m.HostSalt)
+	if l > 0 {
+		n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 	}
 	n += len(m.unknownFields)
 	return n
@@ -4221,7 +4213,7 @@ func (m *ForgetPerson) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 			iNdEx = postIndex
 		case 7:
 			if wireType != 2 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Hosts", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field HostSalt", wireType)
 			}
 			var byteLen int
 			for shift := uint(0); ; shift += 7 {
@@ -4248,8 +4240,10 @@ func (m *ForgetPerson) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 			if postIndex > l {
 				return io.ErrUnexpectedEOF
 			}
-			m.Hosts = append(m.Hosts, make([]byte, postIndex-iNdEx))
-			copy(m.Hosts[len(m.Hosts)-1], dAtA[iNdEx:postIndex])
+			m.HostSalt = append(m.HostSalt[:0], dAtA[iNdEx:postIndex]...)
+			if m.HostSalt == nil {
+				m.HostSalt = []byte{}
+			}
 			iNdEx = postIndex
 		default:
 			iNdEx = preIndex
@@ -5411,7 +5405,7 @@ func (m *ForgottenRecord) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 			iNdEx = postIndex
 		case 10:
 			if wireType != 2 {
-				return fmt.Errorf("proto: wrong wireType = %d for field Hosts", wireType)
+				return fmt.Errorf("proto: wrong wireType = %d for field HostSalt", wireType)
 			}
 			var byteLen int
 			for shift := uint(0); ; shift += 7 {
@@ -5438,8 +5432,10 @@ func (m *ForgottenRecord) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 			if postIndex > l {
 				return io.ErrUnexpectedEOF
 			}
-			m.Hosts = append(m.Hosts, make([]byte, postIndex-iNdEx))
-			copy(m.Hosts[len(m.Hosts)-1], dAtA[iNdEx:postIndex])
+			m.HostSalt = append(m.HostSalt[:0], dAtA[iNdEx:postIndex]...)
+			if m.HostSalt == nil {
+				m.HostSalt = []byte{}
+			}
 			iNdEx = postIndex
 		default:
 			iNdEx = preIndex

@@ -37,7 +37,7 @@ const AnyMachine, AnyLogin = "", ""
 
 // LockedKey includes the host name, because the containers of one image may share a fingerprint.
 func LockedKey(machine, fingerprint string) string {
-	return "locked " + pools.ShortHostName(machine) + " " + fingerprint
+	return "locked " + plain.ShortHostName(machine) + " " + fingerprint
 }
 
 // PortableKey has the client's whole name, because one machine may borrow for many others.
@@ -46,7 +46,7 @@ func PortableKey(client, fingerprint string) string {
 }
 
 // HostKey is the machine key that has only a host's name.
-func HostKey(machine string) string { return "host " + pools.ShortHostName(machine) }
+func HostKey(machine string) string { return "host " + plain.ShortHostName(machine) }
 
 func borrowerKey(pool uint64, user, product, machine string, id uint64) PoolKey {
 	return PoolKey{pool, pools.LoginHash(user) ^ store.Hash64(product+" "+machine), id}

@@ -315,7 +315,7 @@ func (t *Tables) HolderFinder() func(*usage.Denial) bool {
 		if !isRead[login] {
 			isRead[login] = true
 			for l := range t.LeasesByLogin(login, 0) {
-				key := place{login, l.Product, pools.ShortHostName(l.HostName())}
+				key := place{login, l.Product, plain.ShortHostName(l.HostName())}
 				leases[key] = append(leases[key], l)
 			}
 		}

@@ -265,7 +265,7 @@ const maxNameWords = 6
 // matchByUser matches status lines with the jobs of their user: first those on the same host, and then any.
 func matchByUser(jobs []*job, lines []*statusLine) {
 	if len(jobs) > 0 {
-		matchByUserAndPlace(jobs, lines, pools.ShortHostName)
+		matchByUserAndPlace(jobs, lines, plain.ShortHostName)
 		matchByUserAndPlace(jobs, lines, func(string) string { return "" })
 	}
 }

@@ -298,7 +298,7 @@ func (s *State) applyLogSteps(p *pools.Pool, status *fsmpb.ObservedFeature, log 
 type userOnHost struct{ user, host string }
 
 func newUserOnHost(user, client string) userOnHost {
-	return userOnHost{plain.Lower(user), pools.ShortHostName(plain.Lower(client))}
+	return userOnHost{plain.Lower(user), plain.ShortHostName(plain.Lower(client))}
 }
 
 // usesSeatPerSession reports whether the server gives each session its own seat. f is the server's status report for

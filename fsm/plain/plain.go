@@ -170,3 +170,12 @@ func CheckOptional(check func(field, text string) error, field, text string) err
 	}
 	return check(field, text)
 }
+
+// ShortHostName returns a host's name without its domain.
+func ShortHostName(machine string) string {
+	short, _, _ := strings.Cut(machine, ".")
+	if strings.Trim(short, "0123456789") == "" {
+		return machine // an IPv4 address has no domain
+	}
+	return short
+}

@@ -101,7 +101,7 @@ func (r *Requester) appendCounters(list []LimitCounter, product string) []LimitC
 		case limit.Each == EachPerson:
 			add(limit, r.emailAddress())
 		case limit.Each == EachMachine:
-			add(limit, ShortHostName(r.Machine))
+			add(limit, plain.ShortHostName(r.Machine))
 		default:
 			add(limit, "")
 		}

@@ -200,15 +200,6 @@ func (r *Requester) inGroup(name string, wideNames func(*groups.Group) person.Wi
 	return g != nil && r.isMemberOf(g, wideNames(g))
 }
 
-// ShortHostName returns a host's name without its domain.
-func ShortHostName(machine string) string {
-	short, _, _ := strings.Cut(machine, ".")
-	if strings.Trim(short, "0123456789") == "" {
-		return machine // an IPv4 address has no domain
-	}
-	return short
-}
-
 // onMachine reports whether a list has the requester's host. A name without a domain matches in any domain.
 func (r *Requester) onMachine(machines []string) bool {
 	if len(machines) == 0 {
@@ -216,7 +207,7 @@ func (r *Requester) onMachine(machines []string) bool {
 	}
 	name := strings.TrimSuffix(r.Machine, ".")
 	// The host ws-17.lab.example matches its full name, *.lab.example and ws-17.
-	if matchDomain(machines, name) || sortedContains(machines, ShortHostName(name)) {
+	if matchDomain(machines, name) || sortedContains(machines, plain.ShortHostName(name)) {
 		return true
 	}
 	if !strings.Contains(name, ".") && anyHasPrefix(machines, name+".") { // ws-17 matches ws-17.lab.example

@@ -223,7 +223,7 @@ func (c *Claim) oldestBorrowOnSourceHost(user string) *leases.Lease {
 		if host == from {
 			return l
 		}
-		if similar == nil && (pools.ShortHostName(host) == from || host == pools.ShortHostName(from)) {
+		if similar == nil && (plain.ShortHostName(host) == from || host == plain.ShortHostName(from)) {
 			similar = l
 		}
 	}

@@ -76,7 +76,7 @@ func (d *Decision) copyRequestTo(l *leases.Lease) {
 		l.IP = strings.Clone(ask.Ip)
 	}
 	// A lease without a machine falls back on Client in lower case (rule N1).
-	if ask.Machine != "" && pools.ShortHostName(ask.Machine) != pools.ShortHostName(plain.Lower(ask.Client)) {
+	if ask.Machine != "" && plain.ShortHostName(ask.Machine) != plain.ShortHostName(plain.Lower(ask.Client)) {
 		details.Machine = ask.Machine
 	}
 	if ask.Project != "" || d.tables.HasRule(rules.SeatsMoveAsRequests) {

@@ -6,6 +6,7 @@ import (
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -140,7 +141,7 @@ func (t *Tables) isForOtherHolder(l *leases.Lease, ask *fsmpb.Checkout) bool {
 		return false // no node has reported who got this standby seat, so the lease's handle is enough
 	}
 	return t.PersonIn(p, l.User) != t.PersonIn(p, ask.User) ||
-		pools.ShortHostName(l.HostName()) != pools.ShortHostName(pools.MachineOf(ask))
+		plain.ShortHostName(l.HostName()) != plain.ShortHostName(pools.MachineOf(ask))
 }
 
 // onlyChangesPool reports whether a replacement in another pool may bypass the queues. It may if nobody waits in the

@@ -33,9 +33,9 @@ type Eraser struct {
 	// ruleNames holds the marks of reservations and limits, and ruleMarksByRow has them in each command's order.
 	ruleNames      markSet
 	ruleMarksByRow map[uint64][][]byte
-	// logins holds the ForgottenRecord.Logins, and hosts the positions in ForgottenRecord.Hosts.
-	logins map[rowMark]uint32
-	hosts  map[rowMark]int
+	// logins holds the ForgottenRecord.Logins, and hostSalts the HostSalt of each row.
+	logins    map[rowMark]uint32
+	hostSalts map[uint64][]byte
 	// buyers holds the records that erased a whole customer, oldest first. customers maps the placeholder of each of
 	// their names to the latest such row.
 	buyers    []*Forgotten
@@ -73,7 +73,7 @@ func NewEraser(people ...*Forgotten) *Eraser {
 	e := &Eraser{
 		names: newMarkSet(), words: newMarkSet(), ruleNames: newMarkSet(),
 		ruleMarksByRow: map[uint64][][]byte{}, poolTransfers: map[string]uint64{}, logins: map[rowMark]uint32{},
-		customers: map[string]uint64{}, hosts: map[rowMark]int{},
+		customers: map[string]uint64{}, hostSalts: map[uint64][]byte{},
 	}
 	for _, person := range people {
 		e.add(e.names, person, person.Marks)
@@ -85,9 +85,7 @@ func NewEraser(people ...*Forgotten) *Eraser {
 				e.logins[rowMark{person.Row, Mark(mark)}] = person.Logins[i]
 			}
 		}
-		for i, mark := range person.Hosts {
-			e.hosts[rowMark{person.Row, Mark(mark)}] = i // the command has checked the size
-		}
+		e.hostSalts[person.Row] = person.HostSalt
 		if person.Buyer != nil {
 			e.buyers = append(e.buyers, person)
 		}
@@ -252,15 +250,23 @@ func (e *Eraser) erasePerson(name string, at *Location) string {
 	return name
 }
 
-// eraseHost numbers an erased person's hosts, except for the first. It returns any other host unchanged.
+// eraseHost returns the placeholder for an erased person's host, which is the same for all of its spellings. Without
+// the salt, nobody can test a guess of the host.
 func (e *Eraser) eraseHost(host string, at *Location) string {
 	digits := strings.TrimPrefix(at.erasedUser, base.ErasedName+"-")
 	row, _ := strconv.ParseUint(digits[:max(strings.IndexAny(digits, ".@"), 0)], 10, 64) // no record has row 0
-	shortName, _, _ := strings.Cut(host, ".")
-	if i := max(e.hosts[rowMark{row, markOf(host)}], e.hosts[rowMark{row, markOf(shortName)}]); i > 0 {
-		return fmt.Sprint(base.ErasedName, "-", i+1)
+	salt := e.hostSalts[row]
+	if len(salt) == 0 || isErasedHost(host) {
+		return host
 	}
-	return host
+	hash := store.Hash64(string(salt) + plain.ShortHostName(plain.Lower(host)))
+	return fmt.Sprintf("%s-%08x%s", base.ErasedName, hash>>32, erasedHostSuffix)
+}
+
+const erasedHostSuffix = ".invalid"
+
+func isErasedHost(host string) bool {
+	return strings.HasPrefix(host, base.ErasedName+"-") && strings.HasSuffix(host, erasedHostSuffix)
 }
 
 // eraseCustomer replaces the id or name of an erased customer.

@@ -184,7 +184,7 @@ func eraseCompanions(m protoreflect.Message, placeholderOf func(host, user strin
 		if user != nil && (name == "client" || name == "machine") {
 			next = placeholderOf(old, m.Get(user).String())
 		}
-		if next == old {
+		if next == old && !isErasedHost(old) {
 			next = base.ErasedName
 		}
 		m.Set(f, protoreflect.ValueOfString(next))

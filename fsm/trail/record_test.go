@@ -3,6 +3,7 @@ package trail
 import (
 	"bytes"
 	"crypto/sha256"
+	"fmt"
 	"testing"
 
 	"github.com/licet/licet/fsm/base"
@@ -91,5 +92,32 @@ func TestErasedProse(t *testing.T) {
 		if got := EraserOf([]string{"ann", "ann lee"}, nil).EraseProse(text, new(Location)); got != want {
 			t.Errorf("EraseProse(%q) = %q, want %q", text, got, want)
 		}
+	}
+}
+
+// R4: reports count a user on each host as a person, however many hosts there are, and however they are spelled.
+func TestErasedHostsStayApart(t *testing.T) {
+	erased := func(salt, host string) string {
+		record := &fsmpb.ForgottenRecord{Row: 9, Marks: NameMarks([]string{"ann"}), HostSalt: []byte(salt)}
+		ask := &fsmpb.Checkout{User: "ann", Client: host}
+		NewEraser(&Forgotten{ForgottenRecord: record}).EraseMessage(ask, &Location{Row: 1})
+		return ask.Client
+	}
+
+	seen := map[string]bool{}
+	for i := range 1000 {
+		seen[erased("salt", fmt.Sprint("node-", i))] = true
+	}
+	if len(seen) != 1000 {
+		t.Errorf("1,000 hosts have %d placeholders", len(seen))
+	}
+	// printf saltnode-1 | sha256sum has the bytes 4d c2 51 02 from its fifth on.
+	for host, want := range map[string]string{"node-1": "forgotten-0251c24d.invalid", "NODE-1.lab": "forgotten-0251c24d.invalid"} {
+		if got := erased("salt", host); got != want {
+			t.Errorf("%s becomes %s, want %s", host, got, want)
+		}
+	}
+	if got := erased("", "node-1"); got != "forgotten" {
+		t.Errorf("an earlier release's erasure gives the host %s", got)
 	}
 }

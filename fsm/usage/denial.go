@@ -9,6 +9,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/person"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -118,7 +119,7 @@ func (s *State) NoteDenial(p *pools.Pool, ask *fsmpb.Checkout, refusal *fsmpb.Re
 		Refusal: &fsmpb.Refusal{Code: refusal.Code, Facts: slices.Clone(refusal.Facts)},
 	}}
 	if s.HasRule(rules.DenialsTellHostsApart) {
-		d.Machine = pools.ShortHostName(pools.MachineOf(ask))
+		d.Machine = plain.ShortHostName(pools.MachineOf(ask))
 	}
 	if p != nil {
 		d.Pool = p.Name
@@ -218,7 +219,7 @@ func (s *State) MarkDenialsQueued(p *pools.Pool, ask *fsmpb.Checkout) {
 func (t *Tables) unservedDenials(p *pools.Pool, product, user, machine string) (list []*fsmpb.DenialRecord) {
 	// Depending on its pool, an entry has the user's name with or without the login domain.
 	for _, name := range slices.Compact([]string{user, t.PersonIn(p, user)}) {
-		for _, host := range slices.Compact([]string{"", pools.ShortHostName(machine)}) { // "" covers all hosts
+		for _, host := range slices.Compact([]string{"", plain.ShortHostName(machine)}) { // "" covers all hosts
 			for d := range store.RowsWithPrefix(t.DenialTable, denialPrefix(product, name, host)) {
 				if d.ServedMs == 0 && !t.IsOfOtherCompany(d, p) {
 					list = append(list, store.Clone(d.DenialRecord))

@@ -20,7 +20,6 @@ import (
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/subject"
 	"github.com/licet/licet/fsm/trail"
@@ -232,14 +231,6 @@ func (s *Search) countHostRequest(host string, byPerson bool) {
 	case known:
 		s.hostBalances[host]--
 	}
-}
-
-// UsedHosts returns the short names of all hosts that the person has used, including shared ones.
-func (s *Search) UsedHosts() (list []string) {
-	for _, fullName := range slices.Sorted(maps.Keys(s.hostBalances)) {
-		list = addTrace(list, pools.ShortHostName(strings.ToLower(fullName)), s.View.MarkLimit())
-	}
-	return list
 }
 
 // Hosts returns the person's hosts. It leaves out a host that others have used more, such as a terminal server.

@@ -13,7 +13,6 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/seats"
@@ -116,7 +115,7 @@ type Person struct{ User, Host string }
 // PersonOf returns who made a request. It ignores the host's domain, which a monitored server's status may have while
 // its log doesn't.
 func PersonOf(checkout *fsmpb.Checkout) Person {
-	return Person{plain.Lower(checkout.User), pools.ShortHostName(hostOf(checkout))}
+	return Person{plain.Lower(checkout.User), plain.ShortHostName(hostOf(checkout))}
 }
 
 func hostOf(checkout *fsmpb.Checkout) string {
