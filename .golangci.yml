@@ -166,8 +166,10 @@ linters:
         - pattern: ^rand\.(N|(Int|Uint|Float|Perm|Shuffle|Norm|Exp)\w*)$
           pkg: ^math/rand/v2$
           msg: "a failure could not be repeated: draw from seed.Rand of e2e/seed"
-        - pattern: ^(fsm\.(View|State)\.(\w+(Table|State)|Init|Detach|Each|SetMetaAndRules|Meta|Counters|Checksum)|store\.(Table|Index|Ordered)\b.*)$
+        - pattern: ^(fsm\.(View|State)\.(\w+Tables?|Declare|SetMetaAndRules|Meta|Counters|Checksum)|store\.(Table|Index|Ordered)\b.*)$
           msg: "only the packages of fsm may use its tables: call a query of the view"
+        - pattern: ^(pools|leases|queue)\.State\.Store(Pool|Lease|Holding|Ticket)$
+          msg: "this would forget the counts and the queues: use a Put function of package seats"
         - pattern: ^raft\.Raft\.ReloadConfig$
           msg: "two callers would undo each other's changes: use package raftconfig"
         # Everywhere.
@@ -209,6 +211,9 @@ linters:
       - linters: [forbidigo]
         text: may use its tables
         path: ^(fsm|internal/testsupport/fsmtest)/
+      - linters: [forbidigo]
+        text: use a Put function
+        path: ^fsm/(seats/put|leases/class|queue/(index|invitation)|.*_test)\.go$
       - linters: [forbidigo]
         text: use package raftconfig
         path: ^cluster/internal/raftconfig/

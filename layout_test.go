@@ -4,6 +4,7 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
+	"go/types"
 	"io/fs"
 	"maps"
 	"os"
@@ -138,17 +139,54 @@ func TestEachEndToEndTestHasATarget(t *testing.T) {
 	}
 }
 
-// Only the package that declares an index may touch it.
-func TestIndexesOfSeatsArePrivate(t *testing.T) {
-	for _, name := range []string{"groups", "pools", "usage", "leases", "queue", "seats"} {
-		text, err := os.ReadFile("fsm/" + name + "/tables.go")
-		if err != nil || !strings.Contains(string(text), "store.Derived") {
-			t.Fatalf("%s declares no index: %v", name, err)
-		}
-		for _, line := range regexp.MustCompile(`store\.Derived.*&t\.[A-Z].*`).FindAll(text, -1) {
-			t.Errorf("%s exports an index: %s", name, line)
+// A view has the methods of all Tables. Without a store.Writer, they can't change a collection. This test covers the
+// two remaining ways: assigning to a field, and making a Writer.
+func TestQueriesChangeNothing(t *testing.T) {
+	isQuery := regexp.MustCompile(`^\*([Tt]ables|View)$`)
+	queries := 0
+	for _, files := range sourceFiles(t, "fsm") {
+		for _, file := range files {
+			for _, declaration := range file.Decls {
+				f, ok := declaration.(*ast.FuncDecl)
+				if !ok || f.Recv == nil || !f.Name.IsExported() ||
+					!isQuery.MatchString(types.ExprString(f.Recv.List[0].Type)) {
+					continue
+				}
+				queries++
+				if change := changeIn(f); change != "" {
+					t.Errorf("%s: %s has %s, so it belongs to a State", positions.Position(f.Pos()), f.Name, change)
+				}
+			}
 		}
 	}
+	if queries < 400 {
+		t.Errorf("found only %d queries", queries)
+	}
+}
+
+// changeIn returns an expression with which a method changes its receiver, or "".
+func changeIn(method *ast.FuncDecl) (change string) {
+	for node := range ast.Preorder(method) {
+		var targets []ast.Expr
+		switch x := node.(type) {
+		case *ast.AssignStmt:
+			targets = x.Lhs
+		case *ast.IncDecStmt:
+			targets = []ast.Expr{x.X}
+		case *ast.SelectorExpr:
+			if text := types.ExprString(x); text == "base.Current" || strings.HasSuffix(text, "Writer") && text != "io.Writer" {
+				return text
+			}
+		}
+		for _, target := range targets {
+			for _, receiver := range method.Recv.List[0].Names {
+				if text := types.ExprString(target); strings.HasPrefix(text, receiver.Name+".") {
+					return text
+				}
+			}
+		}
+	}
+	return ""
 }
 
 func TestUnpromisedPackagesSaySo(t *testing.T) {

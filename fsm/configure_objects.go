@@ -14,7 +14,6 @@ import (
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -255,6 +254,6 @@ func (c *configurer) inUseRefusal(deletion store.Message) *fsmpb.Refusal {
 // ExcludedHolders adds to the result of a pool's change who keeps their seats, but could not get them again.
 func (v *View) ExcludedHolders(changed *fsmpb.PoolChanged) {
 	if p := v.PoolDefinition(changed.Pool.Pool.Name); p != nil {
-		seats.NewState(&v.Tables, new(base.Current)).FindExcludedHolders(p, changed)
+		v.FindExcludedHolders(p, changed)
 	}
 }

@@ -5,7 +5,7 @@
 // Comments cite the rules of docs/internals/rules.md by number. It is not a stable API.
 //
 // A [State] belongs to one goroutine. [State.View] returns an immutable [View] in constant time, which is safe for
-// concurrent use. Both embed the tables of all subjects (state.go), and so have all their queries.
+// concurrent use. Both embed the tables of all subjects (tables.go), and so have all their queries.
 //
 // Start reading at [State.Apply] in apply.go. It takes one log entry, and calls [State.Step] for each of its commands.
 // Step first looks up the request id, so that a retry gets its earlier outcome. Otherwise it calls the handler that

@@ -153,7 +153,7 @@ func (v *View) DryRun(c *fsmpb.Command, nowMs int64) (*fsmpb.Outcome, error) {
 	// For each changed pool, add to the outcome the holders whom the new definition excludes.
 	for _, item := range outcomeAndBulkItems(outcome) {
 		if changed := item.GetPool(); changed != nil && !changed.Deleted {
-			s.seats().FindExcludedHolders(s.PoolDefinition(changed.Pool.Pool.Name), changed)
+			s.FindExcludedHolders(s.PoolDefinition(changed.Pool.Pool.Name), changed)
 		}
 	}
 	return outcome, nil

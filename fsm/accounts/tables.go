@@ -7,7 +7,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Tables holds instances and their named users, on top of the tables of package notices. Its methods answer queries.
+// Tables holds instances and their named users. Its methods answer queries.
 type Tables struct {
 	*contracts.Tables
 	notices *notices.Tables

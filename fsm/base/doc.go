@@ -3,8 +3,8 @@
 //
 // Start with tables.go, whose three types set the pattern for the packages above:
 //
-//   - [Tables] holds the data, and its methods answer queries. The Tables of every other subject embed it.
-//   - [Current] describes the command that is being applied.
+//   - [Tables] holds the data, and its methods answer queries. The Tables of every other subject lead to it.
+//   - [Current] describes the command that is being applied, and has the store.Writer that it needs.
 //   - [State] combines the two, and its methods change the data. It is not safe for concurrent use.
 //
 // The data consists of:

@@ -9,8 +9,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Tables holds vendors, contracts and hosted customers, on top of the tables of package trail. Its methods
-// answer queries.
+// Tables holds vendors, contracts and hosted customers. Its methods answer queries.
 type Tables struct {
 	base.Tables
 

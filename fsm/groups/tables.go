@@ -8,7 +8,7 @@ import (
 
 const recordKind store.RecordKind = 160
 
-// Tables holds the groups, on top of the tables of package accounts. Its methods answer queries.
+// Tables holds the groups. Its methods answer queries.
 type Tables struct {
 	contracts.Tables
 

@@ -1,6 +1,12 @@
-// Package leases stores leases, the seats that they share, and the reasons why they have ended. [State.InsertLease],
-// [State.ReplaceLease] and [State.DeleteLease] keep its indexes up to date. Package seats decides when to call them.
-// It is not a stable API.
+// Package leases stores leases, the seats that they share, and the reasons why they have ended. It is not a stable API.
+//
+// # Operations
+//
+//	StoreLease, StoreHolding, StorePool      keep the indexes, for the Put functions of package seats
+//	RememberEnding, AddEnding, DropEnding    why a lease has ended
+//	SetForgotten                             the leases that a restore has lost
+//	MeterSeats, SpareMoves, RememberReturn   the early end of a borrow
+//	AddHomeNode, SetLastHeard                complete a lease before it is stored
 //
 // # Terms
 //

@@ -9,7 +9,7 @@ import (
 	"github.com/licet/licet/fsm/usage"
 )
 
-// Tables holds the leases and holdings, on top of the tables of package usage. Its methods answer queries.
+// Tables holds the leases and holdings. Its methods answer queries.
 type Tables struct {
 	pools.Tables
 	accounts *accounts.Tables

@@ -7,7 +7,7 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
-// Tables holds notifications, their receivers and their deliveries, on top of the tables of package tokens.
+// Tables holds notifications, their receivers and their deliveries.
 type Tables struct {
 	*contracts.Tables
 	tokens *tokens.Tables

@@ -1,7 +1,13 @@
 // Package pools has the definitions of pools, and counts their seats. It validates a definition (check.go), divides a
-// pool's size among its contracts (stock.go), and says whom its access rules name (who.go). It knows of leases and
-// tickets only through [Tables.AddUse]. Package seats changes pools, because that affects their holders.
-// It is not a stable API.
+// pool's size among its contracts (stock.go), and says whom its access rules name (who.go). Package seats changes
+// pools, because that affects their holders. It is not a stable API.
+//
+// # Operations
+//
+//	NextPool, CheckAndCompletePool   turn a command into a pool
+//	StorePool, AddUse                keep the indexes and seat counts, for the Put functions of package seats
+//	RetirePool, FreePoolName         the names of deleted pools
+//	SetObservation                   what a monitored server has last reported
 //
 // # Terms
 //

@@ -10,7 +10,7 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 )
 
-// Tables holds the pools and their seat counts, on top of the tables of package groups. Its methods answer queries.
+// Tables holds the pools and their seat counts. Its methods answer queries.
 type Tables struct {
 	groups.Tables
 	tokens   *tokens.Tables

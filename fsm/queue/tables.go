@@ -8,7 +8,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Tables holds the tickets, on top of the tables of package leases. Its methods answer queries.
+// Tables holds the tickets. Its methods answer queries.
 type Tables struct {
 	leases.Tables
 

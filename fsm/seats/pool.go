@@ -190,12 +190,12 @@ func (s *State) DropImpossibleTickets(p *pools.Pool, changed *fsmpb.PoolChanged)
 }
 
 // FindExcludedHolders lists who keeps seats but could not get them again. It scans the pool, so it is for dry runs.
-func (s *State) FindExcludedHolders(p *pools.Pool, changed *fsmpb.PoolChanged) {
+func (t *Tables) FindExcludedHolders(p *pools.Pool, changed *fsmpb.PoolChanged) {
 	listed := map[string]bool{}
 	previousUser := ""
-	for _, l := range s.LeasesByUser(p) {
+	for _, l := range t.LeasesByUser(p) {
 		product := p.Product(l.Product)
-		stillAllowed := product != nil && s.HolderOf(p, l).MayUse(product)
+		stillAllowed := product != nil && t.HolderOf(p, l).MayUse(product)
 		if stillAllowed || l.IsExternal() || l.Standby() != nil {
 			continue
 		}
@@ -205,7 +205,7 @@ func (s *State) FindExcludedHolders(p *pools.Pool, changed *fsmpb.PoolChanged) {
 			countAndListID(&changed.Users, &changed.UsersTotal, l.User)
 		}
 		previousUser = l.User
-		listed[key] = s.HasRule(rules.ExcludedHoldersCountOnce)
+		listed[key] = t.HasRule(rules.ExcludedHoldersCountOnce)
 	}
 }
 

@@ -6,7 +6,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Tables holds API tokens, on top of the tables of package contracts. Its methods answer queries.
+// Tables holds API tokens. Its methods answer queries.
 type Tables struct {
 	*contracts.Tables
 

@@ -213,7 +213,7 @@ func (w *Write) CanAnswerRetry() bool { return w.RequestID() != "" && !w.Ignored
 // RequestCount returns the number of remembered request ids (rule E1).
 func (t *Tables) RequestCount() int { return t.RequestIndex.Len() }
 
-// Tables holds the audit trail, on top of the tables of package base. Its methods answer queries.
+// Tables holds the audit trail. Its methods answer queries.
 type Tables struct {
 	*base.Tables
 

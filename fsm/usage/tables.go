@@ -9,8 +9,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 )
 
-// Tables holds the statistics of use and the denials, on top of the tables of package pools. Its methods answer
-// queries.
+// Tables holds the statistics of use and the denials. Its methods answer queries.
 type Tables struct {
 	*pools.Tables
 	notices  *notices.Tables

@@ -141,12 +141,13 @@ var mutations = []mutation{
 	}},
 	{name: "a lease that ends frees its seats twice", edits: []edit{
 		{
-			"fsm/seats/lease_end.go", "s.changeUse(p, l.Product, l.UseDelta().Negative())",
-			"s.changeUse(p, l.Product, l.UseDelta().Negative())\n\t\tif s.UseOf(p).Used >= l.Held.Count {\n\t\t\ts.changeUse(p, l.Product, l.UseDelta().Negative())\n\t\t}",
+			"fsm/seats/put.go", "s.changeUse(p, old.product, old.useDelta().Negative())",
+			"s.changeUse(p, old.product, old.useDelta().Negative())\n\t\tif s.UseOf(p).Used >= old.held.Count {\n" +
+				"\t\t\ts.changeUse(p, old.product, old.useDelta().Negative())\n\t\t}",
 		},
 	}},
 	{name: "a lease that ends frees no seats", edits: []edit{
-		{"fsm/seats/lease_end.go", "s.changeUse(p, l.Product, l.UseDelta().Negative())", "_ = p"},
+		{"fsm/seats/put.go", "s.changeUse(p, old.product, old.useDelta().Negative())", "_ = p"},
 	}},
 	{name: "an offer holds no seat", edits: []edit{
 		{"fsm/pools/count.go", "delta.Offered = delta.Used\n", "delta.Offered, delta.Used = delta.Used, 0\n"},
@@ -160,7 +161,7 @@ var mutations = []mutation{
 		{"fsm/seats/queue.go", "if !passable {\n\t\t\tq.skip(", "if !passable && ticket.ID%5 != 0 {\n\t\t\tq.skip("},
 	}},
 	{name: "a seat that was claimed stays on offer", edits: []edit{
-		{"fsm/seats/ticket.go", "\ts.removeTicket(p, ticket, leases.CauseClaimed)\n\td.seats", "\td.seats"},
+		{"fsm/seats/ticket.go", "\ts.removeTicket(ticket, leases.CauseClaimed)\n\td.seats", "\td.seats"},
 	}},
 	{name: "a fence is given twice", edits: []edit{
 		{
@@ -176,14 +177,14 @@ var mutations = []mutation{
 	}},
 	{name: "a snapshot lacks the tickets", edits: []edit{
 		{
-			"fsm/snapshot.go", "\tdigest := v.Digest()\n",
-			"\tdigest := v.Digest()\n\tv = &View{tables: v.tables}\n\tstore.Rows(&v.TicketTable()).Clear()\n",
+			"fsm/snapshot.go", "\tdigest, stored := v.Digest(), v.Fork().storedTables()\n",
+			"\tdigest, stored := v.Digest(), v.Fork().storedTables()\n\tstored[8].Clear() // the tickets\n",
 		},
 	}},
 	{name: "a snapshot lacks what was answered", edits: []edit{
 		{
-			"fsm/snapshot.go", "\tdigest := v.Digest()\n",
-			"\tdigest := v.Digest()\n\tv = &View{tables: v.tables}\n\tstore.Rows(&v.WriteTable).Clear()\n",
+			"fsm/snapshot.go", "\tdigest, stored := v.Digest(), v.Fork().storedTables()\n",
+			"\tdigest, stored := v.Digest(), v.Fork().storedTables()\n\tstored[39].Clear() // the audit rows\n",
 		},
 	}},
 	// Seats that ride out a cut: first the anchor's half, then the cluster's.
@@ -427,12 +428,12 @@ var mutations = []mutation{
 	}, test: "./cluster TestNodeThatDiffersDoesNotServe"},
 	// Counts.
 	{name: "a new limit overlooks the seats of a pool with two contracts", edits: []edit{
-		{"fsm/seats/pool.go", "if !pools.CountsAlike(old, next) &&", "if old == nil &&"},
+		{"fsm/seats/put.go", "if !pools.CountsAlike(old, next) &&", "if old == nil &&"},
 	}, test: "./fsm/seats TestMixedSettings"},
 	{name: "a returned lease stays in the counts of limits", edits: []edit{
 		{
-			"fsm/queue/index.go", "if t.AnyPoolHasLimits() {\n\t\tt.TallyLease(d, l)",
-			"if t.AnyPoolHasLimits() && d == store.Add {\n\t\tt.TallyLease(d, l)",
+			"fsm/queue/index.go", "if s.AnyPoolHasLimits() {\n\t\ts.TallyLease(d, l)",
+			"if s.AnyPoolHasLimits() && d == store.Add {\n\t\ts.TallyLease(d, l)",
 		},
 	}, test: "./fsm/seats TestMixedSettings"},
 	{name: "wrong counts get into a snapshot", edits: []edit{
@@ -594,7 +595,7 @@ var mutations = []mutation{
 		},
 		{
 			"fsm/seats/standby.go", "s.storeLease(d.pool, l)\n\treturn true",
-			"s.leases().ReplaceLease(session, l)\n\treturn true",
+			"s.PutLease(session, l)\n\treturn true",
 		},
 	}, test: "./e2e/sim TestBranchKeepsWorking"},
 	// Borrows, restores and blocks during a partition.
