@@ -174,7 +174,7 @@ func changeIn(method *ast.FuncDecl) (change string) {
 		case *ast.IncDecStmt:
 			targets = []ast.Expr{x.X}
 		case *ast.SelectorExpr:
-			if text := types.ExprString(x); text == "base.Current" || strings.HasSuffix(text, "Writer") && text != "io.Writer" {
+			if text := types.ExprString(x); slices.Contains([]string{"base.Current", "store.Writer"}, text) {
 				return text
 			}
 		}

@@ -146,8 +146,8 @@ func (a *agenda[K]) add(key K, ms int64) {
 		a.order = store.NewIndex(agendaEntry[K].less)
 	}
 
-	a.writer.UpdateIndex(&a.order, store.Remove, agendaEntry[K]{oldMs, key})
-	a.writer.UpdateIndex(&a.order, store.Add, agendaEntry[K]{ms, key})
+	a.writer.RemoveKey(&a.order, agendaEntry[K]{oldMs, key})
+	a.writer.AddKey(&a.order, agendaEntry[K]{ms, key})
 	a.dueMs[key] = ms
 }
 
@@ -158,7 +158,7 @@ func (a *agenda[K]) takeDue(nowMs int64, limit int) (keys []K) {
 		if first.ms > nowMs {
 			break
 		}
-		a.writer.UpdateIndex(&a.order, store.Remove, first)
+		a.writer.RemoveKey(&a.order, first)
 		delete(a.dueMs, first.key)
 		keys = append(keys, first.key)
 	}

@@ -72,7 +72,7 @@ func benchAccounts(b *testing.B, n int) *fsm.State {
 	r.Must(InitialiseBody())
 	r.Must(ContractBody(MustSign(b, NewContract("bench", 1, map[string]uint64{"primary": 1_000_000_000}), VendorKey)))
 	r.Must(InstanceBody("bench", "intranet", Primary(uint64(2*n))))
-	i, _ := r.State.InstanceTable.Get(1)
+	i := r.State.InstanceTable.Row(1)
 	for k := range n {
 		why := accounts.NotBlocked
 		if k < 1000 {

@@ -24,14 +24,14 @@ import (
 func (s *State) redateRows() {
 	now := s.Now.WallMs
 	s.redateTables()
-	for _, i := range s.InstanceTable.Rows.Values() {
+	for _, i := range s.InstanceTable.Values() {
 		if i.SweepCutoffMs != 0 { // stop blocking dormant accounts, because the wrong time selected them
 			i = store.Edit(i)
 			i.SweepCutoffMs = 0
 			s.accounts().SetInstanceAndDormancy(i)
 		}
 	}
-	for _, b := range s.BlockTable.Rows.Values() {
+	for _, b := range s.BlockTable.Values() {
 		next := store.Clone(b.BlockRecord)
 		next.SinceMs = min(next.SinceMs, now)
 		if next.StartsMs > now { // a block that only the wrong time has started is scheduled again
@@ -59,9 +59,9 @@ func (s *State) redateTables() {
 		return []*int64{&x.CreatedMs, &x.ActivatedMs, &x.PromisedMs, &x.FirstLoginMs}
 	})
 	redate(s, s.PoolTable(), s.seats().SetPool, func(x *pools.Pool) []*int64 { return []*int64{&x.CreatedMs} })
-	putHolding := func(x *leases.Holding) { s.seats().PutHolding(stored(s.HoldingTable(), x.RowKey()), x) }
-	putTicket := func(x *queue.Ticket) { s.seats().PutTicket(stored(s.TicketTable(), x.ID), x) }
-	putLease := func(x *leases.Lease) { s.seats().PutLease(stored(s.LeaseTable(), x.ID), x) }
+	putHolding := func(x *leases.Holding) { s.seats().PutHolding(s.HoldingTable().Row(x.RowKey()), x) }
+	putTicket := func(x *queue.Ticket) { s.seats().PutTicket(s.TicketTable().Row(x.ID), x) }
+	putLease := func(x *leases.Lease) { s.seats().PutLease(s.LeaseTable().Row(x.ID), x) }
 	redate(s, s.HoldingTable(), putHolding, func(x *leases.Holding) []*int64 { return []*int64{&x.SinceMs} })
 	redate(s, s.TicketTable(), putTicket, func(x *queue.Ticket) []*int64 { return []*int64{&x.SinceMs} })
 	redate(s, s.LeaseTable(), putLease, func(x *leases.Lease) []*int64 {
@@ -93,11 +93,6 @@ func (s *State) redateTables() {
 	redate(s, s.RevokedTokenTable, nil, tokenDates)
 }
 
-func stored[K cmp.Ordered, R store.Row](t store.Table[K, R], key K) R {
-	row, _ := t.Get(key)
-	return row
-}
-
 func (s *State) redateMeta() {
 	now := s.Now.WallMs
 	m := store.Edit(s.Meta)
@@ -122,7 +117,7 @@ func redate[K cmp.Ordered, T any, R interface {
 }](s *State, t store.Table[K, R], put func(R), dates func(R) []*int64) {
 	now := s.Now.WallMs
 	keys := t.Rows.Keys()
-	for i, old := range t.Rows.Values() {
+	for i, old := range t.Values() {
 		if !slices.ContainsFunc(dates(old), func(ms *int64) bool { return *ms > now }) {
 			continue
 		}
@@ -140,8 +135,8 @@ func redate[K cmp.Ordered, T any, R interface {
 
 // mergeFutureUsage merges the usage of future hours into the current hour.
 func (s *State) mergeFutureUsage() {
-	hour := s.usage().CurrentHour()
-	for _, row := range s.UsageTable.Rows.Values() {
+	hour := s.CurrentHour()
+	for _, row := range s.UsageTable.Values() {
 		if row.Hour <= hour {
 			continue
 		}
@@ -163,7 +158,7 @@ func (s *State) mergeFutureUsage() {
 // meter records one month's usage of a contract's product or area, for billing.
 func (s *State) mergeFutureMeters() (months []int64) {
 	month := base.MonthOf(s.Now.Wall())
-	for _, meter := range s.MeterTable.Rows.Values() {
+	for _, meter := range s.MeterTable.Values() {
 		switch {
 		case meter.Month > month:
 			months = append(months, meter.Month)
@@ -253,7 +248,7 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 	s.redateRows()
 	s.reopenPools()
 	result := &fsmpb.ClockSet{FromMs: wrongClock.WallMs, ToMs: toMs}
-	for _, c := range s.ContractTable.Rows.Values() {
+	for _, c := range s.ContractTable.Values() {
 		reopened := s.reopenContract(c, wrongClock)
 		if reopened && len(result.Contracts) < base.MaxClockContracts {
 			result.Contracts = append(result.Contracts, c.Key())
@@ -266,7 +261,7 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 	s.seats().MarkContractsChanged(s.ContractTable.Rows.Keys()...)
 	// A pool may let later requests overtake a queued one during its first seconds, which may now apply again.
 	s.seats().WakePassing()
-	for _, l := range s.LeaseTable().Rows.Scan {
+	for _, l := range s.LeaseTable().Scan {
 		// Borrows that now begin in the future are only counted. They keep their dates and their seats, because their
 		// signed tokens will be valid on those dates.
 		if l.Borrow && l.SinceMs > toMs {
@@ -375,7 +370,7 @@ func (s *State) rememberFormerRevision(old, next *contracts.Contract) {
 
 // reopenPools reopens the pools that have ended only because the clock was wrong.
 func (s *State) reopenPools() {
-	for _, old := range s.PoolTable().Rows.Values() {
+	for _, old := range s.PoolTable().Values() {
 		if !old.Ended || old.ValidUntilMs <= s.Now.WallMs {
 			continue
 		}

@@ -203,7 +203,7 @@ func (t *tables) outcomeAndSteps(o *fsmpb.Outcome) []*fsmpb.Outcome {
 		rows = append(rows, object.Rows...)
 	}
 	for _, row := range lists.SortedSet(rows) {
-		entry, _ := t.WriteTable.Get(row)
+		entry := t.WriteTable.Row(row)
 		step, _ := entry.DecodeOutcome() // this build has just encoded it
 		list = append(list, outcomeAndBulkItems(step)...)
 	}

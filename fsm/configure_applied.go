@@ -141,7 +141,7 @@ func (t *tables) ConfigurationRevision() uint64 {
 	for _, x := range t.PoolDefinitions() {
 		add(objectKey{kind: ObjectPool, name: x.Name})
 	}
-	for _, x := range t.InstanceTable.Rows.Scan {
+	for _, x := range t.InstanceTable.Scan {
 		add(objectKey{kind: ObjectInstance, contract: x.Contract, name: x.Name})
 	}
 	for _, x := range t.TokensOpenTo("") {
@@ -296,7 +296,7 @@ func (s *State) noteHandChanges(watched []watchedObject, o *fsmpb.Outcome) {
 
 func (f *erasurePass) eraseInHandChanges() {
 	f.location = new(trail.Location)
-	for _, x := range f.applied.Rows.Values() {
+	for _, x := range f.applied.Values() {
 		erase(f, x.AppliedRecord, f.setApplied)
 	}
 }

@@ -260,7 +260,7 @@ func (c *configurer) indexTokens() {
 			c.instanceTokens[token.Scope.Instance] = token.Name
 		}
 		// Letting a token expire earlier than the files say is a way to revoke it.
-		applied, _ := c.applied.Get(objectKey{kind: ObjectToken, id: token.ID}.String())
+		applied := c.applied.Row(objectKey{kind: ObjectToken, id: token.ID}.String())
 		if applied != nil && len(applied.HandChanges) > 0 && token.Expired(c.Now.WallMs) {
 			c.revoked[token.Name] = true
 		}

@@ -39,7 +39,7 @@ func (s *State) putContract(o *fsmpb.Outcome, cmd *fsmpb.PutContract, next *cont
 		return
 	}
 	backlog := s.BacklogWith(present, next) // a copy, which is stored only on success
-	if exists && s.contracts().RepeatsRevision(prior, next) {
+	if exists && s.RepeatsRevision(prior, next) {
 		// Importing the same revision again changes nothing.
 		o.Result = s.accounts().ContractResult(prior)
 		return
@@ -111,11 +111,11 @@ func (s *State) checkRevisionOrder(
 ) (prior *contracts.Contract, refusal *fsmpb.Refusal) {
 	if s.IsOvertaken(present, next) {
 		// The revision has only arrived late, so its low number is acceptable.
-		return present, s.contracts().CheckOvertaken(present, next)
+		return present, s.CheckOvertaken(present, next)
 	}
-	prior, refusal = s.contracts().PriorRevision(present, next)
+	prior, refusal = s.PriorRevision(present, next)
 	if refusal == nil {
-		refusal = s.contracts().CheckRevision(prior, next, replacesRevoked)
+		refusal = s.CheckRevision(prior, next, replacesRevoked)
 	}
 	if refusal.GetCode() == string(refusals.RevisionStale) && s.HasRule(rules.RevisionsMayArriveLate) {
 		// A vendor's online shop treats revision_stale as success. That would lose a purchase if the cluster has never
@@ -366,7 +366,7 @@ func (s *State) putSiteQuota(cmd *fsmpb.PutShare) (fsmpb.Result, *fsmpb.Refusal)
 		s.seats().RestockSite(quota)
 		return nil, nil
 	}
-	if err := s.contracts().CheckSiteQuota(c, quota); err != nil {
+	if err := s.CheckSiteQuota(c, quota); err != nil {
 		return nil, refusals.BadInput(err)
 	}
 	s.SetRow(&s.SiteQuotaTable, store.NameKey(quota.Contract, quota.Site), quota)
@@ -474,7 +474,7 @@ func (s *State) removeVendor(cmd *fsmpb.RemoveVendor) (fsmpb.Result, *fsmpb.Refu
 		return nil, refusal
 	}
 	ofAnotherVendor := func(c *contracts.Contract) bool { return c.Vendor != old.ID }
-	vendorContracts := slices.DeleteFunc(s.ContractTable.Rows.Values(), ofAnotherVendor)
+	vendorContracts := slices.DeleteFunc(s.ContractTable.Values(), ofAnotherVendor)
 	if refusal := s.vendorInUseRefusal(old, vendorContracts); refusal != nil {
 		return nil, refusal
 	}
@@ -486,7 +486,7 @@ func (s *State) removeVendor(cmd *fsmpb.RemoveVendor) (fsmpb.Result, *fsmpb.Refu
 		s.contracts().ShelveContract(c)
 		status.Contracts++
 	}
-	for _, token := range s.TokenTable.Rows.Values() {
+	for _, token := range s.TokenTable.Values() {
 		if vendorID, ok := s.VendorOfPrincipal(token.Principal()); ok && vendorID == vendor.ID {
 			s.tokens().RevokeUnchecked(token)
 			status.Tokens++

@@ -35,7 +35,7 @@ func (s *State) createCustomerRecords() {
 		s.contracts().EnsureCustomerRecord(id)
 	}
 	// Add the customers whose tokens have all been revoked. A token that was limited to a site doesn't count.
-	for _, token := range s.RevokedTokenTable.Rows.Values() {
+	for _, token := range s.RevokedTokenTable.Values() {
 		id := token.Scope.Customer
 		contractKeys := store.NamesOwnedBy(s.ContractsByCustomer, id)
 		if token.Scope.Site != "" || len(contractKeys) == 0 || s.IsHosted(id) {
@@ -169,7 +169,7 @@ func (s *State) dropCorrespondence(id string) {
 	for _, c := range s.CustomerContracts(id) {
 		s.dropRequestsAndContact(c.Key())
 	}
-	for _, n := range s.NoticeTable.Rows.Values() {
+	for _, n := range s.NoticeTable.Values() {
 		if s.CustomerOfNotice(n) == id {
 			s.notices().DropNotice(n.ID)
 		}

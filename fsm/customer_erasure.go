@@ -104,7 +104,7 @@ func (s *State) dropCustomer(x *contracts.Customer) {
 // dropErasedCustomers deletes from a backup the customers whom the present state has erased since. It is the first step
 // of a restore, because a buyer who has returned may have a new contract with the id of an erased one.
 func (s *State) dropErasedCustomers(present *View) {
-	for _, x := range s.CustomerTable.Rows.Values() {
+	for _, x := range s.CustomerTable.Values() {
 		if present.ErasedCustomer(x.Customer).GetChangedMs() <= s.ErasedCustomer(x.Customer).GetChangedMs() {
 			continue
 		}

@@ -64,10 +64,10 @@ func (x *CustomerIndex) update(v *View) {
 		}
 		old, terms := x.termsOf[id], x.readTerms(v.ForCustomer(id))
 		for _, term := range lists.Difference(old, terms) {
-			x.writer.UpdateIndex(&x.byTerm, store.Remove, store.OwnedName{Owner: term, Name: id})
+			x.writer.RemoveKey(&x.byTerm, store.OwnedName{Owner: term, Name: id})
 		}
 		for _, term := range lists.Difference(terms, old) {
-			x.writer.UpdateIndex(&x.byTerm, store.Add, store.OwnedName{Owner: term, Name: id})
+			x.writer.AddKey(&x.byTerm, store.OwnedName{Owner: term, Name: id})
 		}
 		x.termsOf[id] = terms
 	}

@@ -75,7 +75,7 @@ func (s *State) replaceCustomer(from, to string) {
 		former.Customer = to
 		s.pools().SetFormerPool(former)
 	}
-	for _, x := range s.EndingTable.Rows.Values() {
+	for _, x := range s.EndingTable.Values() {
 		if x.Customer == from {
 			ending := store.Clone(x.EndingRecord)
 			ending.Customer = to
@@ -89,7 +89,7 @@ func (s *State) replaceCustomer(from, to string) {
 	for _, g := range s.CustomerGroups(from, "", math.MaxInt) {
 		s.groups().DeleteGroup(g)
 	}
-	for _, n := range s.NoticeTable.Rows.Values() {
+	for _, n := range s.NoticeTable.Values() {
 		if n.Customer == from {
 			s.notices().DropNotice(n.ID)
 		}
@@ -103,7 +103,7 @@ func (s *State) replaceCustomer(from, to string) {
 // moveErasures gives the erasures for one customer to another. They still match the audit rows with the former id.
 func (s *State) moveErasures(from, to string) {
 	isMoved := func(x *fsmpb.CustomerErasure) bool { return x.Within.GetCustomer() == from }
-	for _, x := range s.ForgottenTable.Rows.Values() {
+	for _, x := range s.ForgottenTable.Values() {
 		if x.Within.GetCustomer() != from && !slices.ContainsFunc(x.ForCustomers, isMoved) {
 			continue
 		}
@@ -122,7 +122,7 @@ func (s *State) moveErasures(from, to string) {
 
 // repeatMerges merges the customers that only one of the two states has merged.
 func (r *restoration) repeatMerges() {
-	for _, x := range r.CustomerTable.Rows.Values() {
+	for _, x := range r.CustomerTable.Values() {
 		for _, name := range x.Merged {
 			kept, other := r.HostedCustomer(x.Customer), r.HostedCustomer(name)
 			if kept != nil && other != nil {

@@ -30,10 +30,10 @@ func TestShareOfNotices(t *testing.T) {
 	want := func(list, deliveries map[string]int) {
 		t.Helper()
 		got := [2]map[string]int{{}, {}}
-		for _, x := range r.State.NoticeTable.Rows.Values() {
+		for _, x := range r.State.NoticeTable.Values() {
 			got[0][x.Contract]++
 		}
-		for _, x := range r.State.DeliveryTable.Rows.Values() {
+		for _, x := range r.State.DeliveryTable.Values() {
 			got[1][strings.TrimSuffix(x.Address, "@example.com")]++
 		}
 		Equal(t, "notices and deliveries", got, [2]map[string]int{list, deliveries})

@@ -61,7 +61,7 @@ func (s *State) applyDueDeadlines(result *fsmpb.Expired) {
 		if !ok || next.Ms > s.Now.WallMs {
 			break
 		}
-		s.UpdateIndex(&s.Deadlines, store.Remove, next)
+		s.RemoveKey(&s.Deadlines, next)
 		after, more := s.Deadlines.Keys.Min()
 		s.postponesRestocks = s.HasRule(rules.PoolsChangeOnce)
 		s.applyDeadline(next, result)
@@ -133,7 +133,7 @@ func (s *State) expireLeasesAndTickets(result *fsmpb.Expired) {
 func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 	switch deadline.Kind {
 	case base.ContractRenews:
-		old, _ := s.ContractTable.Get(deadline.Name)
+		old := s.ContractNamed(deadline.Name)
 		s.replaceContract(old, store.Edit(old.Next))
 		if s.HasRule(rules.RenewalsOutlastDisorder) {
 			s.contracts().SetBacklog(deadline.Name, s.CopyOrStartBacklog(old)) // the clock may be wrong
@@ -149,7 +149,7 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 		s.applyContractToPools(c)
 		result.Lines = append(result.Lines, deadline.Name) // Lines lists the contracts whose extra seats changed
 	case base.StockChanges: // one of a pool's contracts starts or ends
-		p, _ := s.PoolTable().Get(deadline.Name)
+		p := s.PoolDefinition(deadline.Name)
 		// Divide the pool's size among its contracts again, and move or end the leases of an ended contract.
 		s.seats().SettleStock(p, result)
 		s.seats().SchedulePoolUpdate(seats.FollowMark{Contract: p.Contract})
@@ -160,11 +160,11 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 		// This only marks the contract as changed. UpdateChangedGroups does the work after all deadlines.
 		s.accounts().ClearGrantDeadline(deadline.Name)
 	case base.TicketWakes: // a queued request that names no pool searches for one again
-		t, _ := s.TicketTable().Get(deadline.ID)
+		t := s.TicketTable().Row(deadline.ID)
 		s.seats().UpdateTicketQueues(t)
 		s.seats().WakeChangedPools()
 	case base.BorrowEnds:
-		l, _ := s.LeaseTable().Get(deadline.ID)
+		l := s.LeaseTable().Row(deadline.ID)
 		s.seats().EndLease(l, leases.CauseRanOut, leases.ByHolder)
 		result.Leases = append(result.Leases, deadline.ID)
 	}
@@ -316,7 +316,7 @@ func (s *State) fastForward(ms int64) {
 		if !ok || next.Ms > ms {
 			break
 		}
-		s.UpdateIndex(&s.Deadlines, store.Remove, next)
+		s.RemoveKey(&s.Deadlines, next)
 		if next.Kind != base.BorrowEnds && next.Kind != base.TicketWakes {
 			s.applyDeadline(next, new(fsmpb.Expired))
 		}

@@ -36,7 +36,7 @@ func (s *State) leaveLoginDomain(company string, before *View) {
 		return
 	}
 
-	for _, b := range s.BlockTable.Rows.Values() {
+	for _, b := range s.BlockTable.Values() {
 		if s.CompanyOf(b.Customer) == company && !slices.Contains(b.FormerDomains, string(former)) {
 			s.addFormerDomain(b, former)
 		}
@@ -63,7 +63,7 @@ func (s *State) addFormerDomain(b *accounts.Block, former person.Domain) {
 func (s *State) applyLoginDomain(customer string) {
 	list := s.CustomerPools(customer)
 	if customer == "" {
-		list = s.PoolTable().Rows.Values()
+		list = s.PoolTable().Values()
 	}
 
 	var changed []*pools.Pool

@@ -156,23 +156,23 @@ func (m *boundsRun) catchUp() {
 
 func (m *boundsRun) mirror(v *fsm.View) {
 	n := &naive{wall: v.Now.WallMs, pause: v.Now.PauseMs, leasesEver: v.Counters.LastLease, ticketsEver: v.Counters.LastTicket}
-	for _, c := range v.ContractTable.Rows.Values() {
+	for _, c := range v.ContractTable.Values() {
 		if len(c.Doc.Products) > 0 {
 			n.contracts = append(n.contracts, &naiveContract{doc: c.Doc, ended: c.Ended, lines: n.wall})
 		}
 	}
-	for _, p := range v.PoolTable().Rows.Values() {
+	for _, p := range v.PoolTable().Values() {
 		if !p.Deleting {
 			n.pools = append(n.pools, &naivePool{Pool: p.Pool, active: p.Active, ended: p.Ended, revision: p.Revision})
 		}
 	}
-	for _, l := range v.LeaseTable().Rows.Values() {
+	for _, l := range v.LeaseTable().Values() {
 		n.leases = append(n.leases, l.Record(new(fsmpb.LeaseRecord)))
 	}
-	for _, t := range v.TicketTable().Rows.Values() {
+	for _, t := range v.TicketTable().Values() {
 		n.tickets = append(n.tickets, t.Proto())
 	}
-	for _, p := range v.HoldingTable().Rows.Values() {
+	for _, p := range v.HoldingTable().Values() {
 		n.projects = append(n.projects, p.Proto())
 	}
 	m.n = n
@@ -422,10 +422,11 @@ var bounds = []bound{
 	}), func(x crossing) bool {
 		ask := x.body.GetCheckout()
 		lacks := func(p *pools.Pool) bool { return p.Product(ask.Product) == nil }
-		return ask.GetChoice() != nil && len(slices.DeleteFunc(x.was.PoolTable().Rows.Values(), lacks)) > pools.MaxChoices
+		return ask.GetChoice() != nil &&
+			len(slices.DeleteFunc(x.was.PoolTable().Values(), lacks)) > pools.MaxChoices
 	}},
 	{"MaxPassing", (*boundsRun).crowd, func(x crossing) bool {
-		return slices.ContainsFunc(x.now.PoolTable().Rows.Values(), func(p *pools.Pool) bool {
+		return slices.ContainsFunc(x.now.PoolTable().Values(), func(p *pools.Pool) bool {
 			return p.PassFor > 0 && x.now.UseOf(p).Waiting >= queue.MaxPassing
 		})
 	}},

@@ -184,7 +184,7 @@ func (m *modelRun) compareSeats(v *fsm.View) {
 	}
 	sameList(m.tb, "leases", listed, list)
 	for _, l := range m.n.leases {
-		if got, _ := v.LeaseTable().Get(l.Id); !bytes.Equal(got.HandleHash[:], l.Holder) {
+		if got := v.LeaseTable().Row(l.Id); !bytes.Equal(got.HandleHash[:], l.Holder) {
 			m.tb.Fatalf("K6: lease %d has handle %x instead of %x", l.Id, got.HandleHash, l.Holder)
 		}
 	}
@@ -256,7 +256,7 @@ func (m *modelRun) comparePool(v *fsm.View, p *naivePool) {
 func (m *modelRun) compareUsage() {
 	rows := m.n.usage()
 	oldest := m.n.wall/base.HourMs - int64(base.DefaultSettings.UsageHours)
-	for _, got := range m.s.UsageTable.Rows.Values() {
+	for _, got := range m.s.UsageTable.Values() {
 		want := rows[got.Key()]
 		delete(rows, got.Key())
 		if want == nil && got.HighWater == got.Open && len(got.Denials) == 0 || got.Hour <= oldest {

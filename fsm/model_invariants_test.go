@@ -132,18 +132,18 @@ func (x *transition) redefines() bool {
 func seatsOut(v *fsm.View) map[string]uint64 {
 	out := map[string]uint64{}
 	add := func(pool, product string, seats uint64) {
-		p, _ := v.PoolTable().Get(pool)
+		p := v.PoolDefinition(pool)
 		for _, key := range []string{pool, pool + "/" + product, p.Contract + "/" + product} {
 			out[key] += seats
 		}
 	}
-	for _, l := range v.LeaseTable().Rows.Values() {
+	for _, l := range v.LeaseTable().Values() {
 		add(l.Pool, l.Product, l.Held.Count)
 	}
-	for _, x := range v.HoldingTable().Rows.Values() {
+	for _, x := range v.HoldingTable().Values() {
 		add(x.Pool, x.Product, x.Held.Count)
 	}
-	for _, t := range v.TicketTable().Rows.Values() {
+	for _, t := range v.TicketTable().Values() {
 		if t.Offered && !t.IsInvited() {
 			add(t.Ask.Pool, t.Ask.Product, t.Ask.Count)
 		}
@@ -156,8 +156,8 @@ func (x *transition) seats() string {
 		return ""
 	}
 	was, now := seatsOut(x.was), seatsOut(x.now)
-	for _, p := range x.now.PoolTable().Rows.Values() {
-		c, _ := x.now.ContractTable.Get(p.Contract)
+	for _, p := range x.now.PoolTable().Values() {
+		c := x.now.ContractNamed(p.Contract)
 		limits := map[string]uint64{p.Name: p.Size}
 		for _, product := range p.Products {
 			line, _ := c.ProductLine(product.Name)
@@ -178,7 +178,7 @@ func (x *transition) seats() string {
 // told checks that a lease lasts at least as long as promised, unless somebody ended it or its
 // pool.
 func (x *transition) told() string {
-	for _, l := range x.was.LeaseTable().Rows.Values() {
+	for _, l := range x.was.LeaseTable().Values() {
 		was, refusal := x.was.Lease(l.ID)
 		p, gone := x.now.Pool(l.Pool)
 		if refusal != nil || gone != nil || p.HasEnded || x.named[l.ID] || x.redefines() {
@@ -211,7 +211,7 @@ func (x *transition) expiry() string {
 	if len(x.kinds) > 1 || !x.kinds["expire"] || x.outcomes[len(x.outcomes)-1].GetExpired().GetMore() {
 		return ""
 	}
-	for _, l := range x.now.LeaseTable().Rows.Values() {
+	for _, l := range x.now.LeaseTable().Values() {
 		if l.Withdrawn() && x.now.Now.WallMs < l.EndsMs {
 			continue // K10
 		}
@@ -219,7 +219,7 @@ func (x *transition) expiry() string {
 			return "lease of " + l.User
 		}
 	}
-	for _, t := range x.now.TicketTable().Rows.Values() {
+	for _, t := range x.now.TicketTable().Values() {
 		if p, _ := x.now.Pool(t.Ask.Pool); p.HasEnded || t.EndsMs <= x.now.Now.LeaseMs() {
 			return "ticket of " + t.Ask.User
 		}
@@ -228,7 +228,7 @@ func (x *transition) expiry() string {
 }
 
 func (x *transition) products() string {
-	for _, t := range x.now.TicketTable().Rows.Values() {
+	for _, t := range x.now.TicketTable().Values() {
 		if x.now.PoolByID(t.PoolID).Product(t.Ask.Product) == nil {
 			return "ticket of " + t.Ask.User
 		}

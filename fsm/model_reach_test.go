@@ -120,7 +120,7 @@ func (m *modelRun) countAccepted(was *fsm.View, body *fsmpb.Body, out *fsmpb.Out
 	m.reached("line began or ended", len(done.GetLines()) > 0)
 	m.reached("pool ended", done.GetPools() > 0)
 	m.reached("contract ended", done.GetContracts() > 0)
-	for _, l := range was.LeaseTable().Rows.Values() {
+	for _, l := range was.LeaseTable().Values() {
 		m.reached("lingering seat offered", l.Lingering && ask == nil && done == nil && body.GetRevoke() == nil && body.GetBulk() == nil &&
 			body.GetClaimOffer() == nil && out.GetPool() == nil && m.n.leaseWith(l.ID) == nil)
 		m.reached("borrow timed out", l.Borrow && slices.Contains(done.GetLeases(), l.ID))

@@ -202,7 +202,7 @@ func (s *State) startDueBlock(result *fsmpb.Expired) {
 	if !ok || next.Ms > s.Now.WallMs {
 		return
 	}
-	block, _ := s.BlockTable.Get(next.Name)
+	block := s.BlockTable.Row(next.Name)
 	record := store.Clone(block.BlockRecord)
 	record.SinceMs = s.Now.WallMs
 	s.accounts().SetBlock(record)
@@ -298,7 +298,7 @@ func (r *restoration) carryOverBlocks() {
 	if r.isAncestor() {
 		r.accounts().DeleteBlocks("")
 	}
-	for _, b := range r.present.BlockTable.Rows.Values() {
+	for _, b := range r.present.BlockTable.Values() {
 		restored, ok := r.BlockTable.Get(b.Key())
 		if startsLater := ok && b.Scheduled() && restored.InForce(b.StartsMs); !startsLater {
 			r.accounts().SetBlock(b.BlockRecord)
@@ -397,7 +397,7 @@ func (b *blockPass) candidatePools() []*pools.Pool {
 	}
 
 	list := b.PoolsAboutPeople()
-	for _, ticket := range b.TicketTable().Rows.Scan {
+	for _, ticket := range b.TicketTable().Scan {
 		if b.mayCover(ticket.Ask.User, ticket.Ask.SignIn) {
 			list = append(list, lists.Map(ticket.PoolIDs(), b.PoolByID)...)
 		}
@@ -425,8 +425,7 @@ func (b *blockPass) coveredLeases() []*leases.Lease {
 	}
 	filter := leases.LeaseFilter{Selects: isCovered, Limit: math.MaxInt}
 	return lists.Map(b.View().ForCustomer(b.customer).Leases(filter), func(status *fsmpb.LeaseStatus) *leases.Lease {
-		l, _ := b.LeaseTable().Get(status.Lease.Id)
-		return l
+		return b.LeaseTable().Row(status.Lease.Id)
 	})
 }
 

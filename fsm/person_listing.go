@@ -89,7 +89,7 @@ func (v *View) Mentions(name string) []Listing {
 	for _, l := range v.Listings() {
 		add(l, l.People...)
 	}
-	for _, g := range v.GroupTable.Rows.Scan {
+	for _, g := range v.GroupTable.Scan {
 		if v.OnlyCustomer == "" && g.Customer != "" { // Listings has only the cluster's own groups
 			add(v.listing(InGroup, g.Name, g.Customer), g.Who().Users...)
 		}

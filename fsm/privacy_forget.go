@@ -104,7 +104,7 @@ func (t *tables) forgottenBy(cmd *fsmpb.ForgetPerson) *trail.Forgotten {
 // TokensNamedAfter returns the tokens that an erasure revokes only under rules.ErasuresRevokeTokens.
 func (v *View) TokensNamedAfter(cmd *fsmpb.ForgetPerson) (ids []uint64) {
 	eraser := trail.NewEraser(v.forgottenBy(cmd))
-	for _, token := range v.TokenTable.Rows.Values() {
+	for _, token := range v.TokenTable.Values() {
 		record := store.Clone(token.Proto())
 		if eraser.EraseMessage(record, v.locationOfToken(token)) &&
 			isNamedAfterPerson(token, tokens.TokenFromProto(record)) {
@@ -142,7 +142,8 @@ func (f *erasurePass) keepExclusions() {
 func checkMarks(cmd *fsmpb.ForgetPerson, limit int) error {
 	const size = len(trail.Mark{})
 	wrongSize := func(mark []byte) bool { return len(mark) != size }
-	wrongCount := len(cmd.Marks) == 0 || max(len(cmd.Marks), len(cmd.Words), len(cmd.RuleNames), len(cmd.HostSalt)) > limit
+	longest := max(len(cmd.Marks), len(cmd.Words), len(cmd.RuleNames), len(cmd.HostSalt))
+	wrongCount := len(cmd.Marks) == 0 || longest > limit
 	if wrongCount || slices.ContainsFunc(slices.Concat(cmd.Marks, cmd.Words, cmd.RuleNames), wrongSize) {
 		return fmt.Errorf("marks: the list must have 1 to %d entries of %d bytes each", limit, size)
 	}
@@ -159,7 +160,7 @@ func (s *State) forgetRefusal(person *trail.Forgotten) *fsmpb.Refusal {
 		return refusals.BadInput(fmt.Errorf("customer: no contract has the customer %.80q", customer))
 	}
 	used := 0
-	for row, record := range s.ForgottenTable.Rows.Scan {
+	for row, record := range s.ForgottenTable.Scan {
 		askedMs := s.Meta.ClockSetbacks.CorrectedMs(row, record.AskedMs) // the clock may have been set back since
 		if record.RequestedBy() == customer && s.Now.WallMs-askedMs < trail.ErasureWindowMs {
 			used += record.QuotaWeight()
@@ -180,7 +181,7 @@ func (s *State) storeForgottenPerson(person *trail.Forgotten) {
 		return // even the whole table is within the operators' limit
 	}
 	// Keep the requester's records from the newest backwards, until there is no room left.
-	for _, record := range slices.Backward(s.ForgottenTable.Rows.Values()) {
+	for _, record := range slices.Backward(s.ForgottenTable.Values()) {
 		if record.RequestedBy() != person.RequestedBy() {
 			continue
 		}
@@ -311,22 +312,22 @@ func (s *State) replaceAuditRow(old, next *trail.Write) {
 func (s *State) dropOldRecords() {
 	cutoffMs := s.RetainedFromMs()
 	s.usage().DropDenials(func(d *usage.Denial) bool { return d.LastMs < cutoffMs })
-	for _, x := range s.NoticeTable.Rows.Values() {
+	for _, x := range s.NoticeTable.Values() {
 		if x.WallMs < cutoffMs {
 			s.notices().DropNotice(x.ID)
 		}
 	}
-	for _, x := range s.RevokedTokenTable.Rows.Values() {
+	for _, x := range s.RevokedTokenTable.Values() {
 		if x.RevokedMs < cutoffMs {
 			s.tokens().ForgetRevokedToken(x.ID)
 		}
 	}
-	for _, x := range s.RequestTable.Rows.Values() {
+	for _, x := range s.RequestTable.Values() {
 		if x.State != accounts.RequestOpen && x.ClosedMs < cutoffMs {
 			s.accounts().DropLicenseRequest(x)
 		}
 	}
-	for _, x := range s.BackupTable.Rows.Values() {
+	for _, x := range s.BackupTable.Values() {
 		// The backup may still exist, so keep the record and erase only the actor.
 		if x.WallMs < cutoffMs && x.Actor != base.ErasedName {
 			r := &fsmpb.BackupRecord{Row: x.Row, WallMs: x.WallMs, Actor: base.ErasedName, Node: x.Node}
@@ -349,7 +350,7 @@ func (v *View) RecordsAbout(person *trail.Eraser) []proto.Message {
 func (v *View) OtherNames(spellings []string) (others []string) {
 	for _, i := range v.ListedInstances() {
 		for _, name := range spellings {
-			byName, _ := v.AccountTable.Get(accounts.AccountKey(i.Serial, name))
+			byName := v.AccountTable.Row(accounts.AccountKey(i.Serial, name))
 			account := cmp.Or(byName, v.OnlyAccountWithEmail(i.Serial, name))
 			if account == nil {
 				continue
@@ -395,7 +396,7 @@ func (v *View) HasAccount(name string) bool {
 
 // TokensIncludingRevoked returns the view's tokens in force and the revoked ones that the state still knows.
 func (v *View) TokensIncludingRevoked() []*tokens.Token {
-	all := slices.Concat(v.TokenTable.Rows.Values(), v.RevokedTokenTable.Rows.Values())
+	all := slices.Concat(v.TokenTable.Values(), v.RevokedTokenTable.Values())
 	return slices.DeleteFunc(all, func(x *tokens.Token) bool {
 		return v.OnlyCustomer != "" && v.locationOfToken(x).Customer != v.OnlyCustomer
 	})
@@ -413,7 +414,7 @@ func (v *View) VisitListedMachines(machines []string, visit func(entry, kind, na
 			}
 		}
 	}
-	for _, g := range v.GroupTable.Rows.Values() {
+	for _, g := range v.GroupTable.Values() {
 		if v.OnlyCustomer == "" || g.Customer == v.OnlyCustomer {
 			search("group", g.Name, g.Who().Machines)
 		}

@@ -221,14 +221,14 @@ func TestErasingLateGivesTheSameRows(t *testing.T) {
 	r := ThemisReplica(t)
 	r.Must(BlockedPrimaryAccountBody(1, "quist"))
 	row := r.State.Counters.LastAuditRow
-	original, _ := r.State.WriteTable.Get(row)
+	original := r.State.WriteTable.Row(row)
 	hers := ForgetBody("quist")
 	hers.GetForgetPerson().Within = &fsmpb.Belongings{Customer: "ProMyze customer", Instances: []uint64{1}}
 	for _, body := range []*fsmpb.Body{hers, hers, ForgetBody("quist")} {
 		r.Must(body)
 		r.FinishErasure()
 	}
-	early, _ := r.State.WriteTable.Get(row)
+	early := r.State.WriteTable.Row(row)
 	if late := r.State.Eraser(0).
 		EraseRow(original); !early.Erased() ||
 		!bytes.Equal(late.BodyAndOutcome, early.BodyAndOutcome) {

@@ -120,7 +120,7 @@ func (x *Owners) Finish() {
 		// If no row explains how the present owner got the pool, they own it from after the last row about it.
 		x.noteOwner(name, customer, x.lastRowOfPool[name]+1)
 	}
-	for _, i := range x.tables.InstanceTable.Rows.Values() {
+	for _, i := range x.tables.InstanceTable.Values() {
 		x.instances[i.Serial] = x.contractOwner(i.Contract)
 	}
 }

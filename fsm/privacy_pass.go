@@ -84,7 +84,7 @@ func (f *erasurePass) affectedPools() []*pools.Pool {
 	if f.onlyCustomer != "" {
 		return f.CustomerPools(f.onlyCustomer)
 	}
-	return f.PoolTable().Rows.Values()
+	return f.PoolTable().Values()
 }
 
 // erase searches a record for the names. If it finds one, it adds the record to f.matchedRecords, and calls onFound
@@ -102,7 +102,7 @@ func erase[M proto.Message](f *erasurePass, record M, onFound func(M)) {
 
 func (f *erasurePass) eraseInBackups() {
 	f.location = new(trail.Location)
-	for _, x := range f.BackupTable.Rows.Values() {
+	for _, x := range f.BackupTable.Values() {
 		erase(f, x.BackupRecord, func(r *fsmpb.BackupRecord) {
 			f.SetRow(&f.BackupTable, r.Row, &trail.TakenBackup{BackupRecord: r})
 		})
@@ -111,13 +111,13 @@ func (f *erasurePass) eraseInBackups() {
 
 // eraseInTokens revokes the people's tokens, and erases the names from all tokens.
 func (f *erasurePass) eraseInTokens() {
-	for _, token := range f.RevokedTokenTable.Rows.Values() {
+	for _, token := range f.RevokedTokenTable.Values() {
 		f.location = f.locationOfToken(token)
 		erase(f, token.Proto(), func(r *fsmpb.TokenRecord) {
 			f.SetRow(&f.RevokedTokenTable, token.ID, tokens.TokenFromProto(r))
 		})
 	}
-	for _, token := range f.TokenTable.Rows.Values() {
+	for _, token := range f.TokenTable.Values() {
 		f.location = f.locationOfToken(token)
 		erase(f, token.Proto(), func(r *fsmpb.TokenRecord) {
 			erased := tokens.TokenFromProto(r)
@@ -148,7 +148,7 @@ func isNamedAfterPerson(token, erased *tokens.Token) bool {
 }
 
 func (f *erasurePass) eraseInNotices() {
-	for _, x := range f.NoticeTable.Rows.Values() {
+	for _, x := range f.NoticeTable.Values() {
 		f.location = f.locationOfAddress(x)
 		erase(f, x.Proto(), func(r *fsmpb.NoticeRecord) {
 			if f.isForgotten(x.Address) {
@@ -162,7 +162,7 @@ func (f *erasurePass) eraseInNotices() {
 // eraseInTokenReminders erases the names from the token names that notifications quote. This is a separate step
 // because a token's name belongs to the token's customer, even if the reminder went to the vendor.
 func (f *erasurePass) eraseInTokenReminders() {
-	for _, x := range f.NoticeTable.Rows.Values() {
+	for _, x := range f.NoticeTable.Values() {
 		if token := f.TokenEvenIfRevoked(x.Token); token != nil {
 			f.location = f.locationOfToken(token)
 			erase(f, &fsmpb.NoticeRecord{Id: x.ID, TokenName: x.TokenName}, func(r *fsmpb.NoticeRecord) {
@@ -176,7 +176,7 @@ func (f *erasurePass) eraseInTokenReminders() {
 
 // eraseInDeliveries drops the deliveries of notifications that contain a name.
 func (f *erasurePass) eraseInDeliveries() {
-	for _, x := range f.DeliveryTable.Rows.Values() {
+	for _, x := range f.DeliveryTable.Values() {
 		f.location = new(trail.Location)
 		if n, ok := f.NoticeTable.Get(x.Notice); ok {
 			f.location = f.locationOfAddress(n)
@@ -187,7 +187,7 @@ func (f *erasurePass) eraseInDeliveries() {
 
 // eraseInAddresses deletes the contact addresses of contracts and the operators' address, if they contain a name.
 func (f *erasurePass) eraseInAddresses() {
-	for _, x := range f.ContactTable.Rows.Values() {
+	for _, x := range f.ContactTable.Values() {
 		f.location = f.resolveLocation(trail.Location{Contract: x.Contract})
 		record := x.Message(nil)
 		erase(f, record, func(store.Message) { f.DeleteRow(&f.ContactTable, x.Contract) })
@@ -215,7 +215,7 @@ func (f *erasurePass) eraseInVendorKeys() {
 }
 
 func (f *erasurePass) eraseInCustomers() {
-	for _, customer := range f.CustomerTable.Rows.Values() {
+	for _, customer := range f.CustomerTable.Values() {
 		f.location = &trail.Location{Customer: customer.Customer}
 		erase(f, &fsmpb.CustomerRecord{Address: customer.Address}, func(*fsmpb.CustomerRecord) {
 			next := store.Clone(customer.CustomerRecord)
@@ -225,7 +225,7 @@ func (f *erasurePass) eraseInCustomers() {
 	}
 	// Contact is the vendor's address for a suspended customer, so it belongs to no customer.
 	f.location = new(trail.Location)
-	for _, customer := range f.CustomerTable.Rows.Values() {
+	for _, customer := range f.CustomerTable.Values() {
 		erase(f, &fsmpb.CustomerRecord{Contact: customer.Contact}, func(*fsmpb.CustomerRecord) {
 			next := store.Clone(customer.CustomerRecord)
 			next.Contact = ""
@@ -236,7 +236,7 @@ func (f *erasurePass) eraseInCustomers() {
 
 // eraseInAccounts deletes the people's accounts, and erases the names from other accounts.
 func (f *erasurePass) eraseInAccounts() {
-	for _, account := range f.AccountTable.Rows.Values() {
+	for _, account := range f.AccountTable.Values() {
 		f.location = f.resolveLocation(trail.Location{Serial: account.Serial})
 		switch {
 		case f.belongsToOtherCustomer():
@@ -269,7 +269,7 @@ func (f *erasurePass) eraseInAccountProfile(account *accounts.Account) {
 
 // eraseInStagedLists deletes the user lists that have one of the people, and that were uploaded but not yet applied.
 func (f *erasurePass) eraseInStagedLists() {
-	for _, part := range f.StageTable.Rows.Values() {
+	for _, part := range f.StageTable.Values() {
 		f.location = f.resolveLocation(trail.Location{Serial: part.Serial})
 		i := slices.IndexFunc(part.Accounts, func(a *fsmpb.ListedAccount) bool { return f.isForgotten(a.Name) })
 		if i >= 0 {
@@ -281,7 +281,7 @@ func (f *erasurePass) eraseInStagedLists() {
 
 // eraseInBlocks keeps the hashes of the names, so that the people stay blocked (rule R7).
 func (f *erasurePass) eraseInBlocks() {
-	for _, x := range f.BlockTable.Rows.Values() {
+	for _, x := range f.BlockTable.Values() {
 		f.location = &trail.Location{Customer: x.Customer}
 		erase(f, x.BlockRecord, f.accounts().SetBlock)
 	}
@@ -289,14 +289,14 @@ func (f *erasurePass) eraseInBlocks() {
 
 // eraseInRenames leaves placeholders, which say that the former names were an erased person's (rule R10).
 func (f *erasurePass) eraseInRenames() {
-	for _, x := range f.RenameTable.Rows.Values() {
+	for _, x := range f.RenameTable.Values() {
 		f.location = &trail.Location{Customer: x.Customer}
 		erase(f, x.RenameRecord, f.accounts().SetRename)
 	}
 }
 
 func (f *erasurePass) eraseInInstances() {
-	for _, x := range f.InstanceTable.Rows.Values() {
+	for _, x := range f.InstanceTable.Values() {
 		f.location = f.resolveLocation(trail.Location{Contract: x.Contract})
 		erase(f, &fsmpb.InstanceRecord{Serial: x.Serial, Name: x.Name, Note: x.Note}, func(r *fsmpb.InstanceRecord) {
 			next := store.Edit(x)
@@ -307,7 +307,7 @@ func (f *erasurePass) eraseInInstances() {
 }
 
 func (f *erasurePass) eraseInRequests() {
-	for _, x := range f.RequestTable.Rows.Values() {
+	for _, x := range f.RequestTable.Values() {
 		f.location = f.resolveLocation(trail.Location{Contract: x.Contract})
 		erase(f, x.Proto(), func(r *fsmpb.LicenseRequestRecord) {
 			f.accounts().SetLicenseRequest(accounts.LicenseRequestFromProto(r))
@@ -318,14 +318,14 @@ func (f *erasurePass) eraseInRequests() {
 // countSeats counts the leases and tickets that prevent an erasure. Besides the people's own, these are the running
 // ones that only their sign-in ties to them, because a later block could no longer find those.
 func (f *erasurePass) countSeats() (leases, tickets uint64) {
-	for _, l := range f.LeaseTable().Rows.Values() {
+	for _, l := range f.LeaseTable().Values() {
 		f.setLocationToPool(l.PoolID)
 		mayRenew := !l.Borrow && !l.Lingering && !f.LeaseHasEnded(l)
 		if f.isForgotten(l.User) || (mayRenew && l.SignIn() != "" && f.isForgotten(l.SignIn())) {
 			leases++
 		}
 	}
-	for _, t := range f.TicketTable().Rows.Values() {
+	for _, t := range f.TicketTable().Values() {
 		f.setLocationToPool(t.PoolID)
 		if f.isForgotten(t.Ask.User) || (t.Ask.SignIn != "" && f.isForgotten(t.Ask.SignIn)) {
 			tickets++
@@ -336,11 +336,11 @@ func (f *erasurePass) countSeats() (leases, tickets uint64) {
 
 // endSeats ends the leases and tickets of the people to forget.
 func (f *erasurePass) endSeats() {
-	list := slices.DeleteFunc(f.LeaseTable().Rows.Values(), func(l *leases.Lease) bool {
+	list := slices.DeleteFunc(f.LeaseTable().Values(), func(l *leases.Lease) bool {
 		f.setLocationToPool(l.PoolID)
 		return !f.isForgotten(l.User)
 	})
-	tickets := slices.DeleteFunc(f.TicketTable().Rows.Values(), func(t *queue.Ticket) bool {
+	tickets := slices.DeleteFunc(f.TicketTable().Values(), func(t *queue.Ticket) bool {
 		f.setLocationToPool(t.PoolID)
 		return !f.isForgotten(t.Ask.User)
 	})
@@ -367,7 +367,7 @@ func (f *erasurePass) endSeats() {
 // eraseInPools replaces names in pool definitions with placeholders. Deleting them could empty an
 // include list, which would admit everybody. Reservations for the people end.
 func (f *erasurePass) eraseInPools() {
-	for _, p := range f.PoolTable().Rows.Values() {
+	for _, p := range f.PoolTable().Values() {
 		f.location = f.resolveLocation(trail.Location{Contract: p.Contract})
 		erase(f, p.Pool, func(spec *fsmpb.Pool) {
 			normaliseErasedUserLists(spec)
@@ -432,7 +432,7 @@ func (f *erasurePass) eraseInSeatDetails() {
 // eraseInLeaseDetails erases the names from the cost centres, jobs and groups of leases.
 func (f *erasurePass) eraseInLeaseDetails(hasName func(string) bool) {
 	isForgottenGroup := func(g string) bool { return f.eraser.IsForgottenWord(g, f.location) }
-	for _, l := range f.LeaseTable().Rows.Values() {
+	for _, l := range f.LeaseTable().Values() {
 		old := l.Details
 		if old == nil {
 			continue
@@ -460,7 +460,7 @@ func (f *erasurePass) eraseInLeaseDetails(hasName func(string) bool) {
 // eraseInTicketDetails erases the names from the cost centres and jobs of tickets. A ticket keeps its groups, because
 // they decide which seats it waits for.
 func (f *erasurePass) eraseInTicketDetails(eraseText func(string) string) {
-	for _, t := range f.TicketTable().Rows.Values() {
+	for _, t := range f.TicketTable().Values() {
 		f.setLocationToPool(t.PoolID)
 		centre, job := t.Ask.CostCentre, t.Ask.Job
 		if eraseText(centre) != centre || eraseText(job) != job {
@@ -477,7 +477,7 @@ func (f *erasurePass) eraseInTicketDetails(eraseText func(string) string) {
 
 // eraseInGroups takes forgotten people out of all groups (rule R4).
 func (f *erasurePass) eraseInGroups() {
-	for _, g := range f.GroupTable.Rows.Values() {
+	for _, g := range f.GroupTable.Values() {
 		f.location = &trail.Location{Customer: g.Customer}
 		if f.belongsToOtherCustomer() {
 			continue
@@ -515,7 +515,7 @@ func (f *erasurePass) eraseInDenials() {
 
 // eraseInEndings erases the names from the reasons that were given for revoking leases.
 func (f *erasurePass) eraseInEndings() {
-	for _, x := range f.EndingTable.Rows.Values() {
+	for _, x := range f.EndingTable.Values() {
 		if x.Reason != "" {
 			f.location = &trail.Location{Lease: x.Lease}
 			erase(f, &fsmpb.EndingRecord{Lease: x.Lease, Reason: x.Reason}, func(r *fsmpb.EndingRecord) {
@@ -531,7 +531,7 @@ func (f *erasurePass) eraseInEndings() {
 
 // eraseInOtherLogins erases the names from other people's borrows, which list the further logins on their machine.
 func (f *erasurePass) eraseInOtherLogins() {
-	for _, l := range f.LeaseTable().Rows.Values() {
+	for _, l := range f.LeaseTable().Values() {
 		// Search each login in a record of its own. The record is shown as the person's data, so it must not contain
 		// the other logins.
 		for _, name := range l.OtherLogins() {
@@ -545,7 +545,7 @@ func (f *erasurePass) eraseInOtherLogins() {
 
 // eraseInSignIns erases the names from the leases and tickets that the people obtained under another user name.
 func (f *erasurePass) eraseInSignIns() {
-	for _, l := range f.LeaseTable().Rows.Values() {
+	for _, l := range f.LeaseTable().Values() {
 		if l.SignIn() == "" {
 			continue
 		}
@@ -557,7 +557,7 @@ func (f *erasurePass) eraseInSignIns() {
 			f.seats().PutLease(l, next)
 		})
 	}
-	for _, t := range f.TicketTable().Rows.Values() {
+	for _, t := range f.TicketTable().Values() {
 		if t.Ask.SignIn == "" {
 			continue
 		}

@@ -140,7 +140,7 @@ func (q *benchQueue) must(body *fsmpb.Body) *fsmpb.Outcome {
 		q.b.Fatal(o.Refusal)
 	}
 	for _, change := range seats.SeatChanges(o) {
-		if ticket, _ := q.state.TicketTable().Get(change.Ticket); ticket != nil && ticket.Offered {
+		if ticket := q.state.TicketTable().Row(change.Ticket); ticket != nil && ticket.Offered {
 			q.running = append(q.running, q.must(ClaimBody(ticket.ID, Holder(1))).GetLease().GetLease().GetId())
 		}
 	}

@@ -29,7 +29,8 @@ func (v *View) Miscounted(yield func() error) ([]string, error) {
 	}
 	var names []string
 	for i, x := range s.collections() {
-		if data, ok := x.Collection.(store.Derived); ok && !data.Equal(rebuilt.collections()[i].Collection.(store.Derived)) {
+		data, ok := x.Collection.(store.Derived)
+		if ok && !data.Equal(rebuilt.collections()[i].Collection.(store.Derived)) {
 			names = append(names, x.Name)
 		}
 	}
@@ -105,5 +106,5 @@ func (s *State) recountAll(o *fsmpb.Outcome) {
 	s.copyFrom(&rebuilt.tables)
 	s.RecountIndex = s.LastIndex
 	// Treat every pool as changed, so that its tickets are considered again.
-	s.seats().RematchGroups(s.PoolTable().Rows.Values(), new(fsmpb.PoolChanged))
+	s.seats().RematchGroups(s.PoolTable().Values(), new(fsmpb.PoolChanged))
 }

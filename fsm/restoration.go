@@ -272,7 +272,7 @@ func (s *State) loadRestorationParts(cmd *fsmpb.CompleteRestoration) (*State, *f
 	}
 	sum := sha256.New()
 	var parts []io.Reader
-	for _, x := range s.restoration.Rows.Values() {
+	for _, x := range s.restoration.Values() {
 		sum.Write(x.Data)
 		parts = append(parts, bytes.NewReader(x.Data))
 	}
@@ -296,7 +296,7 @@ func (s *State) loadRestorationParts(cmd *fsmpb.CompleteRestoration) (*State, *f
 // The caller must be the only user of s, and must discard s afterwards.
 func (s *State) SplitForRestore(stage func(*fsmpb.StageRestoration) error) (*fsmpb.CompleteRestoration, error) {
 	complete := &fsmpb.CompleteRestoration{Cluster: s.Meta.ClusterID, Index: s.LastIndex, Digest: s.Digest().String()}
-	for _, w := range s.WriteTable.Rows.Values() {
+	for _, w := range s.WriteTable.Values() {
 		s.trail().DropWrite(w)
 	}
 	s.dropRestorationParts() // the backup may itself contain staged parts

@@ -60,7 +60,7 @@ func (r *restoration) followNewTokenIDs(newIDs map[uint64]uint64) {
 			r.DeleteRow(&r.applied, objectKey{kind: ObjectToken, id: id}.String())
 		}
 	}
-	for _, old := range r.backup.ContractTable.Rows.Scan {
+	for _, old := range r.backup.ContractTable.Scan {
 		c := r.ContractNamed(old.Key())
 		if seller, changed := sellers[c.Order.GetSeller()]; changed && c.Order == old.Order {
 			next := store.Edit(c)
@@ -96,7 +96,7 @@ func (r *restoration) removeInstancesAgain() {
 	if !r.withdrawalsLast() {
 		return
 	}
-	for _, i := range r.InstanceTable.Rows.Values() {
+	for _, i := range r.InstanceTable.Values() {
 		switch removed := r.wasRemoved(i); {
 		case removed && !r.params.UsersAsInBackup, r.hasRemovedOwner(i.Contract) && r.present.SameInstance(i) == nil:
 			r.accounts().DropInstance(i)
@@ -111,7 +111,7 @@ func (r *restoration) revokeTokensOfRemovedInstances() {
 	if !r.withdrawalsLast() || !r.params.UsersAsInBackup {
 		return
 	}
-	for _, token := range r.TokenTable.Rows.Values() {
+	for _, token := range r.TokenTable.Values() {
 		if i, ok := r.backup.InstanceTable.Get(token.Scope.Instance); ok && r.wasRemoved(i) {
 			r.tokens().RevokeUnchecked(token)
 		}
@@ -141,7 +141,7 @@ func (r *restoration) keepSyncedGroups() {
 		return
 	}
 	var affected []*pools.Pool
-	for _, g := range r.GroupTable.Rows.Values() {
+	for _, g := range r.GroupTable.Values() {
 		current := r.present.GroupNamedExactly(g.Customer, g.Name)
 		if g.Synced && current != nil && current.Synced && current.RowHash() != g.RowHash() {
 			affected = append(affected, r.PoolsUsingGroup(g)...)
@@ -158,7 +158,7 @@ func (r *restoration) keepExclusions() {
 		return
 	}
 	var changed []*pools.Pool
-	for _, p := range r.PoolTable().Rows.Values() {
+	for _, p := range r.PoolTable().Values() {
 		later := r.present.PoolDefinition(p.Name)
 		if later == nil || r.present.CustomerOf(later.Contract) != r.CustomerOf(p.Contract) {
 			continue
@@ -195,7 +195,7 @@ func (r *restoration) repeatRemovals() {
 	}
 
 	r.deletePoolsOfRemovedOwners()
-	for _, g := range r.GroupTable.Rows.Values() {
+	for _, g := range r.GroupTable.Values() {
 		if r.isRemovedCustomer(g.Customer) && len(r.PoolsUsingGroup(g)) == 0 {
 			r.groups().DeleteGroup(g)
 		}
@@ -214,7 +214,7 @@ func (r *restoration) repeatRemovals() {
 }
 
 func (r *restoration) deletePoolsOfRemovedOwners() {
-	for _, p := range r.PoolTable().Rows.Values() {
+	for _, p := range r.PoolTable().Values() {
 		current, exists := r.present.PoolTable().Get(p.Name)
 		remains := exists && !current.Deleting && current.Contract == p.Contract // for its borrowed seats
 		if r.hasRemovedOwner(p.Contract) && !remains {
@@ -229,7 +229,7 @@ func (r *restoration) deletePoolsOfRemovedOwners() {
 // revokeOutdatedTokens revokes the tokens of one state that the other state's news has overtaken: those of blocked
 // people and removed customers, and those for an instance whose serial number is now another instance's.
 func (r *restoration) revokeOutdatedTokens() {
-	for _, token := range r.TokenTable.Rows.Values() {
+	for _, token := range r.TokenTable.Values() {
 		old, existed := r.present.InstanceTable.Get(token.Scope.Instance)
 		isReplaced := existed && r.present.Token(token.ID) != nil && r.SameInstance(old) == nil
 		if isReplaced || r.isRemovedCustomer(token.Scope.Customer) {

@@ -77,13 +77,13 @@ func compareTable[K cmp.Ordered, R store.Row](
 		return old, next
 	}
 
-	for key := range before.Rows.Scan {
+	for key := range before.Scan {
 		if old, next := objects(key); old != nil && !isSameObject(old, next) {
 			old.Removed, old.After = true, nil
 			add(old)
 		}
 	}
-	for key := range after.Rows.Scan {
+	for key := range after.Scan {
 		if old, next := objects(key); isSameObject(old, next) {
 			add(changedObject(old, next))
 		} else if next != nil {

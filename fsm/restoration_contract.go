@@ -33,7 +33,7 @@ import (
 // have a replacement for the contract. Otherwise a backup could bypass a revocation (rule C2).
 func (r *restoration) mergeContracts() error {
 	signedByKeyInForce := func(c *contracts.Contract) bool { return r.verifyAgain(c) == nil && !r.SignerRevoked(c) }
-	for _, fromBackup := range r.ContractTable.Rows.Values() {
+	for _, fromBackup := range r.ContractTable.Values() {
 		fromBackup = r.contracts().FilterPending(fromBackup, signedByKeyInForce)
 		if err := r.mergeContract(fromBackup); err != nil {
 			return err
@@ -133,7 +133,7 @@ func (r *restoration) mergeVendorKeys(present, backup base.VendorKeys) (base.Ven
 // mergeVendors merges the present vendors with those of a backup. If both know a vendor, the backup
 // decides for now whether it is removed, because the backup's pools may need the vendor; see repeatRemovals.
 func (r *restoration) mergeVendors() error {
-	for _, current := range r.present.VendorTable.Rows.Values() {
+	for _, current := range r.present.VendorTable.Values() {
 		merged := store.Edit(current)
 		isFirstVendor := merged.ID == ""
 		if inBackup, known := r.VendorTable.Get(merged.ID); known {
@@ -187,7 +187,7 @@ func (r *restoration) mergeShelf() {
 	r.DeleteRows(&r.ShelfTable, func(shelved *contracts.ShelvedContract) bool {
 		// Rebuilding a contract from its snapshot record verifies the signature, and looks up the signer's vendor.
 		record := shelved.Contract.Message(nil)
-		rebuilt, err := r.contracts().ContractFromRecord(record.(*fsmpb.ContractRecord), ed25519.Verify)
+		rebuilt, err := r.ContractFromRecord(record.(*fsmpb.ContractRecord), ed25519.Verify)
 		return err != nil || rebuilt.Key() != shelved.Contract.Key()
 	})
 	for _, c := range r.present.contractsIncludingShelved() {
@@ -199,8 +199,8 @@ func (r *restoration) mergeShelf() {
 
 // contractsIncludingShelved returns all contracts, including those of removed vendors.
 func (t *tables) contractsIncludingShelved() []*contracts.Contract {
-	all := t.ContractTable.Rows.Values()
-	for _, x := range t.ShelfTable.Rows.Values() {
+	all := t.ContractTable.Values()
+	for _, x := range t.ShelfTable.Values() {
 		all = append(all, x.Contract)
 	}
 	return all

@@ -31,17 +31,17 @@ type RestoreEffects struct {
 func (v *View) EffectsOfRestoring(backup, restored *View) *RestoreEffects {
 	r := &restoration{present: v, backup: backup}
 	e := &RestoreEffects{IsNews: !r.isAncestor()}
-	for _, i := range backup.InstanceTable.Rows.Scan {
+	for _, i := range backup.InstanceTable.Scan {
 		e.compareInstance(r, restored, i)
 	}
 	e.compareOwners(r, restored)
 
-	for id, token := range restored.TokenTable.Rows.Scan {
+	for id, token := range restored.TokenTable.Scan {
 		if old := v.Token(id); old == nil || old.Hash != token.Hash {
 			e.AddedTokens++
 		}
 	}
-	for id, ticket := range v.TicketTable().Rows.Scan {
+	for id, ticket := range v.TicketTable().Scan {
 		if kept, ok := restored.TicketTable().Get(id); !ok || kept.SinceMs != ticket.SinceMs {
 			e.DroppedTickets = append(e.DroppedTickets, ticket)
 		}
@@ -82,7 +82,7 @@ func (e *RestoreEffects) compareOwners(r *restoration, restored *View) {
 			e.RemovedOwners = append(e.RemovedOwners, name)
 		}
 	}
-	for id, customer := range r.backup.CustomerTable.Rows.Scan {
+	for id, customer := range r.backup.CustomerTable.Scan {
 		if customer.State != contracts.Removed && r.present.isRemovedCustomer(id) {
 			add("customer "+customer.Name, len(restored.CustomerPools(id)) > len(r.present.CustomerPools(id)))
 		}

@@ -45,11 +45,11 @@ func (r *restoration) presentRenames() *View {
 	if !r.mayLackImports() {
 		return r.present
 	}
-	known := lists.Set(lists.Map(r.backup.RenameTable.Rows.Values(), func(x *accounts.Rename) string {
+	known := lists.Set(lists.Map(r.backup.RenameTable.Values(), func(x *accounts.Rename) string {
 		return store.NameKey(x.Customer, x.Hash)
 	}))
 	present := r.present.Fork()
-	for _, x := range r.present.RenameTable.Rows.Scan {
+	for _, x := range r.present.RenameTable.Scan {
 		if x.Row == importedRow && !known[store.NameKey(x.Customer, x.Hash)] {
 			record := store.Clone(x.RenameRecord)
 			record.Row++
@@ -61,7 +61,7 @@ func (r *restoration) presentRenames() *View {
 
 // erasedNames lists the names that a state knows to be erased, everywhere or for a customer, the latest first.
 func (t *tables) erasedNames() (list []*fsmpb.CustomerErasure) {
-	for _, x := range slices.Backward(t.ForgottenTable.Rows.Values()) {
+	for _, x := range slices.Backward(t.ForgottenTable.Values()) {
 		list = append(list, &fsmpb.CustomerErasure{Marks: x.Marks, Within: x.Within})
 		list = append(list, x.ForCustomers...)
 	}
@@ -113,7 +113,7 @@ type Past struct {
 func (v *View) Past() *Past {
 	return &Past{
 		Clock: v.Now, cluster: v.ClusterID(), lastRow: v.Counters.LastAuditRow,
-		inheritedRow: v.InheritedTrail().GetLastRow(), forgotten: v.ForgottenTable.Rows.Values(),
+		inheritedRow: v.InheritedTrail().GetLastRow(), forgotten: v.ForgottenTable.Values(),
 	}
 }
 
@@ -153,7 +153,7 @@ func (r *restoration) repeatRenames() {
 	u := r.presentRenames().NameUpdaterSince(r.backupRow())
 	u.backup, u.owners = r.backup.nameOwners(), r.present.nameOwners()
 
-	for _, g := range r.GroupTable.Rows.Values() {
+	for _, g := range r.GroupTable.Values() {
 		if users := u.UpdateMembers(g.Customer, g.Name, g.Who().Users); !slices.Equal(users, g.Who().Users) {
 			next := store.Clone(g.GroupRecord)
 			next.Members.Users = users
@@ -161,7 +161,7 @@ func (r *restoration) repeatRenames() {
 		}
 	}
 
-	for _, p := range r.PoolTable().Rows.Values() {
+	for _, p := range r.PoolTable().Values() {
 		if definition := u.UpdatePool(r.CustomerOf(p.Contract), p.Pool); definition != p.Pool {
 			next := store.Edit(p)
 			next.Pool = definition
@@ -170,9 +170,9 @@ func (r *restoration) repeatRenames() {
 			r.seats().SchedulePoolUpdate(seats.FollowMark{Pool: p.Name}) // it may have lost a reservation
 		}
 	}
-	r.seats().RematchGroups(r.PoolTable().Rows.Values(), new(fsmpb.PoolChanged))
+	r.seats().RematchGroups(r.PoolTable().Values(), new(fsmpb.PoolChanged))
 
-	for _, i := range r.InstanceTable.Rows.Values() {
+	for _, i := range r.InstanceTable.Values() {
 		r.renameAccountsOf(u, i)
 	}
 }
@@ -236,7 +236,7 @@ func (r *restoration) keepNewcomersTokens() {
 // keepFormerNames keeps Friday's renames. If Friday doesn't descend from Monday, as in a cluster that replaces a lost
 // one, it adds Monday's renames and erasures.
 func (r *restoration) keepFormerNames() {
-	mondays := r.RenameTable.Rows.Values()
+	mondays := r.RenameTable.Values()
 	r.DeleteRows(&r.RenameTable, func(*accounts.Rename) bool { return true })
 	if !r.isAncestor() && r.HasRule(rules.RenamesLast) {
 		r.importErasures()
@@ -249,7 +249,7 @@ func (r *restoration) keepFormerNames() {
 		}
 	}
 
-	for _, x := range r.present.RenameTable.Rows.Values() {
+	for _, x := range r.present.RenameTable.Values() {
 		r.accounts().SetRename(x.RenameRecord)
 	}
 }

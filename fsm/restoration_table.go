@@ -192,7 +192,7 @@ func (r *restoration) skipForeignIDs() error {
 }
 
 func (r *restoration) keepCustomers() error {
-	r.contracts().CarryOverCustomers(r.present.CustomerTable.Rows.Values(), r.withdrawalsLast() && !r.isAncestor())
+	r.contracts().CarryOverCustomers(r.present.CustomerTable.Values(), r.withdrawalsLast() && !r.isAncestor())
 	r.repeatMerges()
 	return nil
 }
@@ -228,12 +228,12 @@ func (r *restoration) expireObservations() {
 }
 
 func (r *restoration) regroupInstances() {
-	r.accounts().UpdateRestoredGroups(r.present.ContractTable.Rows.Values())
+	r.accounts().UpdateRestoredGroups(r.present.ContractTable.Values())
 }
 
 // keepWithheldURLs keeps the present webhooks whose URLs the backup lacks, because an auditor has downloaded it.
 func (r *restoration) keepWithheldURLs() {
-	for _, w := range r.WebhookTable.Rows.Values() {
+	for _, w := range r.WebhookTable.Values() {
 		if current, exists := r.present.WebhookTable.Get(w.Name); exists && w.HasWithheldURL() && r.withdrawalsLast() {
 			r.SetRow(&r.WebhookTable, w.Name, store.Edit(current))
 		}
@@ -251,7 +251,7 @@ func (r *restoration) finishInstances() {
 // effects are either undone or part of the backup. Each id counter gets the higher of its two values, so that no id is
 // issued twice.
 func (r *restoration) continueTrail() {
-	for _, w := range r.WriteTable.Rows.Values() {
+	for _, w := range r.WriteTable.Values() {
 		r.trail().DropWrite(w)
 	}
 

@@ -133,12 +133,12 @@ func replacedGroup(t *tables, cmd *fsmpb.ChangeGroup) (what string, revision uin
 
 func replacedSiteQuota(t *tables, cmd *fsmpb.PutShare) (what string, revision uint64) {
 	share := cmd.GetShare()
-	x, _ := t.SiteQuotaTable.Get(store.NameKey(share.GetContract(), share.GetSite()))
+	x := t.SiteQuotaTable.Row(store.NameKey(share.GetContract(), share.GetSite()))
 	return fmt.Sprintf("the share of site %.64s", share.GetSite()), x.Revision()
 }
 
 func replacedWebhook[C interface{ GetName() string }](t *tables, cmd C) (what string, revision uint64) {
-	w, _ := t.WebhookTable.Get(cmd.GetName())
+	w := t.WebhookTable.Row(cmd.GetName())
 	return fmt.Sprintf("webhook %.64s", cmd.GetName()), w.Revision()
 }
 

@@ -201,10 +201,10 @@ func BenchmarkSeatsExpire(b *testing.B) {
 // nthDue returns the n-th next deadline on the lease clock.
 func nthDue(s *fsm.State, n int) int64 {
 	var ends []int64
-	for _, l := range s.LeaseTable().Rows.Scan {
+	for _, l := range s.LeaseTable().Scan {
 		ends = append(ends, l.EndsMs)
 	}
-	for _, ticket := range s.TicketTable().Rows.Scan {
+	for _, ticket := range s.TicketTable().Scan {
 		ends = append(ends, ticket.EndsMs)
 	}
 	slices.Sort(ends)

@@ -90,7 +90,7 @@ func TestGoldenSeatsAreTaken(t *testing.T) {
 			t.Fatalf("%s: got %v, %v, want success", g.name(n), err, outcomes)
 		}
 	}
-	idle, _ := s.LeaseTable().Get(goldenLeases + 3)
+	idle := s.LeaseTable().Row(goldenLeases + 3)
 	Equal(t, "the idle lease is warned", idle.Idleness().Warned, true)
 	Equal(t, "holdings, tickets and endorsements", []int{
 		s.HoldingTable().Len(), s.TicketTable().Len(), len(s.VendorKeysOf("south")[1].Endorsements),

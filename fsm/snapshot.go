@@ -151,7 +151,7 @@ func (s loader) loadNextRecord(in *frameReader) error {
 
 // finishLoading computes the derived data that needs all rows, and checks that the rows have the given digest.
 func (s loader) finishLoading(want []byte) error {
-	for _, p := range s.PoolTable().Rows.Values() {
+	for _, p := range s.PoolTable().Values() {
 		if err := s.UseOf(p).CheckCharges(); err != nil {
 			return err
 		}

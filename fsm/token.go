@@ -98,7 +98,7 @@ func (s *State) tokenRefusal(cmd *fsmpb.CreateToken) *fsmpb.Refusal {
 		_, refusal := s.FindInstance(serial)
 		return refusal
 	}
-	return s.tokens().CheckPersonHasNoRole(cmd.Person)
+	return s.CheckPersonHasNoRole(cmd.Person)
 }
 
 // limitToken changes a token's limits, pools and expiry. The token keeps any leases and tickets above the new limits.

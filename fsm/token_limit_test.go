@@ -61,7 +61,8 @@ func TestLimitsOfARestoredBackup(t *testing.T) {
 			other.ClusterID = "another"
 			s := present.Fork()
 			s.SetMetaAndRules(other)
-			tokens.NewState(s.TokenTables(), &s.Current).SetToken(&tokens.Token{ID: 2, Name: "other", Role: roles.Auditor, CreatedMs: 1})
+			tokens.NewState(s.TokenTables(), &s.Current).
+				SetToken(&tokens.Token{ID: 2, Name: "other", Role: roles.Auditor, CreatedMs: 1})
 			present = s.View()
 		}
 		s := present.Fork()

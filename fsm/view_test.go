@@ -57,13 +57,13 @@ func TestDigestDiffers(t *testing.T) {
 			trail.NewState(s.TrailTables(), &s.Current).DropWrite(w)
 		},
 		"contract": func(s *fsm.State) {
-			c, _ := s.ContractTable.Get("themis")
+			c := s.ContractNamed("themis")
 			c = store.Edit(c)
 			c.DateChanges++
 			s.SetRow(&s.ContractTable, "themis", c)
 		},
 		"instance": func(s *fsm.State) {
-			i, _ := s.InstanceTable.Get(1)
+			i := s.InstanceTable.Row(1)
 			i = store.Edit(i)
 			i.Active = base.Quantities{{Name: "primary", N: 1}}
 			s.SetRow(&s.InstanceTable, 1, i)

@@ -126,11 +126,11 @@ func TestCheckoutThatChangesALimitServesTheQueue(t *testing.T) {
 			for _, body := range c.before {
 				send(body)
 			}
-			if x, _ := m.s.TicketTable().Get(c.ticket); !x.IsWaiting() {
+			if x := m.s.TicketTable().Row(c.ticket); !x.IsWaiting() {
 				t.Fatalf("the ticket doesn't wait: %v", x)
 			}
 			send(c.last)
-			if x, _ := m.s.TicketTable().Get(c.ticket); !x.Offered {
+			if x := m.s.TicketTable().Row(c.ticket); !x.Offered {
 				t.Error("the ticket has no offer")
 			}
 		})
@@ -152,7 +152,7 @@ func TestChangedGroupOffersInOrderOfPools(t *testing.T) {
 	} {
 		m.entryOf([]op{{actor: "ann", id: fmt.Sprint("q", i), body: body}}, 0)
 	}
-	if x, _ := m.s.TicketTable().Get(1); x == nil || !x.Offered || x.Ask.Pool != "p3" {
+	if x := m.s.TicketTable().Row(1); x == nil || !x.Offered || x.Ask.Pool != "p3" {
 		t.Errorf("the ticket has no offer from p3: %v", x)
 	}
 }
@@ -172,11 +172,11 @@ func TestTicketJoinsALingeringSeatWithinItsLimit(t *testing.T) {
 	} {
 		m.entryOf([]op{{actor: "ann", id: fmt.Sprint("q", i), body: body}}, 0)
 	}
-	if x, _ := m.s.TicketTable().Get(1); !x.IsWaiting() {
+	if x := m.s.TicketTable().Row(1); !x.IsWaiting() {
 		t.Errorf("the ticket does not wait: %v", x)
 	}
 	m.entryOf([]op{{actor: "ann", id: "last", body: &fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: 2}}}}}, 0)
-	if x, _ := m.s.TicketTable().Get(1); x == nil || !x.IsInvited() {
+	if x := m.s.TicketTable().Row(1); x == nil || !x.IsInvited() {
 		t.Errorf("the ticket has no invitation: %v", x)
 	}
 }

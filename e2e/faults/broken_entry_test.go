@@ -22,7 +22,7 @@ func buggy(t *testing.T) *Edition {
 	dir, replaced := t.TempDir(), map[string]string{}
 	for name, bug := range map[string]struct{ after, when string }{
 		"seats/pool.go":   {"s.ReplacePool(old, next)\n", "next.Size == 5"},
-		"seats/expiry.go": {"l, _ := s.LeaseTable().Get(id)\n", `l.User == "unlucky"`},
+		"seats/expiry.go": {"l := s.LeaseTable().Row(id)\n", `l.User == "unlucky"`},
 	} {
 		source := Source("fsm/" + name)
 		text, err := os.ReadFile(source)

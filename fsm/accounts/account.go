@@ -217,8 +217,7 @@ func (t *Tables) findAccount(serial uint64, name string) (*Account, *fsmpb.Refus
 
 // accountNamed returns an account of an instance, or nil.
 func (t *Tables) accountNamed(serial uint64, name string) *Account {
-	a, _ := t.AccountTable.Get(AccountKey(serial, name))
-	return a
+	return t.AccountTable.Row(AccountKey(serial, name))
 }
 
 // Accounts returns up to limit accounts of an instance in name order, starting after the given name.

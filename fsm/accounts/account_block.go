@@ -102,13 +102,13 @@ func (t *Tables) CarriesBlock(a *Account) bool {
 
 // HoldsBlock is CarriesBlock under any revision of the rules.
 func (t *Tables) HoldsBlock(a *Account) bool {
-	i, _ := t.InstanceTable.Get(a.Serial)
+	i := t.InstanceTable.Row(a.Serial)
 	return a.HasOwnBlock() || a.blockedNameHash != "" && !t.isNameOfBlockedPerson(i, a.Name)
 }
 
 // isTargetOfBlock reports whether a block or a last day is meant for the account's person, and not for a namesake.
 func (t *Tables) isTargetOfBlock(a *Account) bool {
-	i, _ := t.InstanceTable.Get(a.Serial)
+	i := t.InstanceTable.Row(a.Serial)
 	blocks, _ := t.BlocksOnAccount(i, a)
 	return t.HoldsBlock(a) || slices.ContainsFunc(blocks, func(b *Block) bool { return !a.isNamesakeOf(b) })
 }
@@ -155,7 +155,7 @@ func (t *Tables) AccountAccessEndsMs(a *Account) int64 {
 	if a.blockedNameHash == "" {
 		return NoEnd
 	}
-	i, _ := t.InstanceTable.Get(a.Serial)
+	i := t.InstanceTable.Row(a.Serial)
 	list, _ := t.BlocksOnAccount(i, a)
 	return list.AccessEndsMs()
 }
@@ -194,7 +194,7 @@ func (t *Tables) blockedPersonRefusal(i *Instance, a *Account) *fsmpb.Refusal {
 // storeAndCountAccount looks for matching blocks. One that is in force marks the account as BlockedByAdmin. A scheduled
 // one only leaves its hash, so that it finds the account after a renaming.
 func (s *State) ApplyBlock(a *Account) {
-	i, _ := s.InstanceTable.Get(a.Serial)
+	i := s.InstanceTable.Row(a.Serial)
 	next := store.Edit(a)
 	if _, hash := s.BlocksOnAccount(i, a); hash == "" {
 		next.blockedNameHash = "" // after a lift, the account stays blocked until the directory lists it again

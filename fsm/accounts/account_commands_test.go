@@ -168,7 +168,7 @@ func TestRejectedRowsAreBounded(t *testing.T) {
 func TestNoticesAreBounded(t *testing.T) {
 	t.Parallel()
 	r := ClaroReplica(t)
-	i, _ := r.State.InstanceTable.Get(1)
+	i := r.State.InstanceTable.Row(1)
 	for range notices.MaxNotices + 10 {
 		r.Notices().AddNotice(r.Accounts().AreaNotice(notices.NoticeKind(refusals.SeatLimitReached), i, "primary"))
 	}

@@ -208,7 +208,7 @@ func (s *State) BlockDueDormantAccounts(done *fsmpb.Expired) {
 		if !ok || due.Ms > s.Now.WallMs {
 			return
 		}
-		i, _ := s.InstanceTable.Get(due.ID)
+		i := s.InstanceTable.Row(due.ID)
 		var batch *fsmpb.DormantAccounts
 		if i.SweepCutoffMs == 0 {
 			batch = s.beginDormancySweep(store.Edit(i), i.DormantDays, budget)
@@ -231,7 +231,7 @@ func (s *State) SetInstanceAndDormancy(next *Instance) {
 func (s *State) ScheduleDormancy(serial uint64) {
 	// The schedule is kept twice: by instance in Dormancies, and in order of time in dormancyDue.
 	if ms, ok := s.DeleteEntry(&s.Dormancies, serial); ok {
-		s.UpdateIndex(&s.dormancyDue, store.Remove, base.Deadline{Ms: ms, ID: serial})
+		s.RemoveKey(&s.dormancyDue, base.Deadline{Ms: ms, ID: serial})
 	}
 	i, ok := s.InstanceTable.Get(serial)
 	if !ok {
@@ -239,7 +239,7 @@ func (s *State) ScheduleDormancy(serial uint64) {
 	}
 	if dueMs, ok := s.nextDormantBatchMs(i); ok {
 		s.SetEntry(&s.Dormancies, serial, dueMs)
-		s.UpdateIndex(&s.dormancyDue, store.Add, base.Deadline{Ms: dueMs, ID: serial})
+		s.AddKey(&s.dormancyDue, base.Deadline{Ms: dueMs, ID: serial})
 	}
 }
 

@@ -203,8 +203,7 @@ func (t *Tables) FollowedAreas(i *Instance) []string {
 // InstanceNamed returns a contract's instance with this name, or nil.
 func (t *Tables) InstanceNamed(contract, name string) *Instance {
 	serial, _ := t.InstancesByName.Get(store.NameKey(contract, name)) // no instance has the serial number 0
-	i, _ := t.InstanceTable.Get(serial)
-	return i
+	return t.InstanceTable.Row(serial)
 }
 
 // PlanAllocations returns the allocation that each definition asks for, once all have been applied (rule G1). The

@@ -240,7 +240,7 @@ func TestUsersBeyondThePurchaseWaitAfterATrial(t *testing.T) {
 			Equal(t, "the oldest", w.login("zoe"), "")
 			Equal(t, "a newer one", w.login("u0001"), signed.DeniedWaiting)
 			w.wantKey(2, 365)
-			for _, row := range w.State.MeterTable.Rows.Values() {
+			for _, row := range w.State.MeterTable.Values() {
 				Equal(t, "overdraft of "+row.Contract, row.Overdraft, 0)
 			}
 			w.buy("more", 1, 1)

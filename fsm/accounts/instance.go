@@ -155,7 +155,7 @@ func (s *State) setInstance(i *Instance) { s.SetRow(&s.InstanceTable, i.Serial, 
 // IndexInstance adds a new instance to the indexes and to its contract's totals.
 func (s *State) IndexInstance(i *Instance) {
 	s.updateAllocatedTotals(i.Contract, nil, i.Allocation)
-	s.UpdateIndex(&s.InstancesByContract, store.Add, i.ownedID())
+	s.AddKey(&s.InstancesByContract, i.ownedID())
 	s.SetEntry(&s.InstancesByName, store.NameKey(i.Contract, i.Name), i.Serial)
 	s.indexPromises(i)
 	s.indexReview(i)
@@ -320,11 +320,11 @@ func (s *State) RemoveInstance(cmd *fsmpb.RemoveInstance) (fsmpb.Result, *fsmpb.
 	result := s.instanceResult(i)
 	s.DeleteRow(&s.InstanceTable, i.Serial)
 	s.updateAllocatedTotals(i.Contract, i.Allocation, nil)
-	s.UpdateIndex(&s.InstancesByContract, store.Remove, i.ownedID())
+	s.RemoveKey(&s.InstancesByContract, i.ownedID())
 	s.DeleteEntry(&s.InstancesByName, store.NameKey(i.Contract, i.Name))
-	s.UpdateIndex(&s.withPromises, store.Remove, i.ownedID())
-	s.UpdateIndex(&s.reviewCandidates, store.Remove, i.ownedID())
-	s.UpdateIndex(&s.reviewsDue, store.Remove, i.reviewDeadline())
+	s.RemoveKey(&s.withPromises, i.ownedID())
+	s.RemoveKey(&s.reviewCandidates, i.ownedID())
+	s.RemoveKey(&s.reviewsDue, i.reviewDeadline())
 	s.ScheduleDormancy(i.Serial) // for a removed instance, this only cancels the deadline
 	s.orphanAccounts(i)
 	for _, area := range i.Allocation {
@@ -404,7 +404,7 @@ func (x InstanceStatus) LicenseKey(cluster string) *signed.LicenseKey {
 }
 
 func (t *Tables) instanceStatus(i *Instance) InstanceStatus {
-	c, _ := t.ContractTable.Get(i.Contract)
+	c := t.ContractNamed(i.Contract)
 	status := InstanceStatus{
 		Instance:       i,
 		Active:         i.Active,

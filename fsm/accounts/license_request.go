@@ -195,7 +195,7 @@ func (t *Tables) LicenseRequestsOf(contract string) (open, closed []*LicenseRequ
 // SetLicenseRequest stores a request and updates the indexes.
 func (s *State) SetLicenseRequest(r *LicenseRequest) {
 	s.SetRow(&s.RequestTable, r.ID, r)
-	s.UpdateIndex(&s.RequestsByContract, store.Add, store.OwnedID{Owner: r.Contract, ID: r.ID})
+	s.AddKey(&s.RequestsByContract, store.OwnedID{Owner: r.Contract, ID: r.ID})
 	s.SetOrDelete(r.NeedsNotice(), &s.Unnotified, r.ID, struct{}{})
 }
 
@@ -240,7 +240,7 @@ func (s *State) closeRequest(r *LicenseRequest) {
 // DropLicenseRequest deletes a request and updates the indexes.
 func (s *State) DropLicenseRequest(r *LicenseRequest) {
 	s.DeleteRow(&s.RequestTable, r.ID)
-	s.UpdateIndex(&s.RequestsByContract, store.Remove, store.OwnedID{Owner: r.Contract, ID: r.ID})
+	s.RemoveKey(&s.RequestsByContract, store.OwnedID{Owner: r.Contract, ID: r.ID})
 	s.DeleteEntry(&s.Unnotified, r.ID)
 }
 

@@ -70,7 +70,7 @@ func (t *Tables) clockAdvancedTo(nowMs int64) base.Clock { return t.Now.Tick(now
 
 // endedAreas returns the areas whose contracts have all ended, while other contracts keep the instance working.
 func (t *Tables) endedAreas(serial uint64, nowMs int64) (areas []string) {
-	i, _ := t.InstanceTable.Get(serial)
+	i := t.InstanceTable.Row(serial)
 	group := t.GroupOf(i.Contract)
 	now := t.clockAdvancedTo(nowMs)
 	for _, area := range i.Allocation {
@@ -82,7 +82,7 @@ func (t *Tables) endedAreas(serial uint64, nowMs int64) (areas []string) {
 }
 
 func (t *Tables) hasFreeLicenseFor(a *Account) bool {
-	i, _ := t.InstanceTable.Get(a.Serial)
+	i := t.InstanceTable.Row(a.Serial)
 	return t.freeLicenses(i, a.Area) > 0
 }
 

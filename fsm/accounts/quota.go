@@ -92,8 +92,7 @@ func (t *Tables) siteQuotas(contract, site string) []*contracts.SiteQuota {
 		return nil
 	}
 	return lists.Map(withQuota.Current(t.Now), func(c *contracts.Contract) *contracts.SiteQuota {
-		quota, _ := t.SiteQuotaTable.Get(store.NameKey(c.Key(), site))
-		return quota
+		return t.SiteQuotaTable.Row(store.NameKey(c.Key(), site))
 	})
 }
 

@@ -94,7 +94,7 @@ func TestRestoreMakesRoomForALaterInstance(t *testing.T) {
 
 	w.RestoreWithUsers(backup)
 	var names []string
-	for _, i := range w.State.InstanceTable.Rows.Values() {
+	for _, i := range w.State.InstanceTable.Values() {
 		names = append(names, i.Name+" "+describeInstance(w.Replica, i.Serial))
 	}
 	Expect(t, "the instances", names, []string{"kept 3", "main.2 3", "main 4 ann"})

@@ -127,7 +127,7 @@ func (s *State) DeleteRemovedAccounts() {
 		if !ok || next.Ms > s.Now.WallMs {
 			return
 		}
-		a, _ := s.AccountTable.Get(next.Name)
+		a := s.AccountTable.Row(next.Name)
 		s.EraseAccount(a)
 	}
 }

@@ -29,7 +29,7 @@ func (t *Tables) SameInstance(other *Instance) *Instance {
 // present state must descend from the backup.
 func (s *State) KeepUsersOf(present *Tables) {
 	successors := s.successorsIn(present)
-	for _, i := range s.InstanceTable.Rows.Values() {
+	for _, i := range s.InstanceTable.Values() {
 		current := present.SameInstance(i)
 		if current == nil || i.KeepsOwnAccounts {
 			continue
@@ -52,7 +52,7 @@ func (s *State) KeepUsersOf(present *Tables) {
 // user who was renamed, merged or moved to another instance lives on in such an account, and was not deleted.
 func (s *State) successorsIn(present *Tables) map[string][]*Account {
 	byName := map[string][]*Account{}
-	for key, a := range present.AccountTable.Rows.Scan {
+	for key, a := range present.AccountTable.Scan {
 		var earlier []string
 		if old, existed := s.AccountTable.Get(key); existed {
 			earlier = old.FormerNames
@@ -124,7 +124,7 @@ func (s *State) asLeaver(a *Account) *Account {
 // RepeatBlocks is for a backup whose history has parted from the present one at a wall time, as after a recovery. Its
 // users stay, but those whom the present state has blocked or deleted are blocked, unless the backup has later news.
 func (s *State) RepeatBlocks(present *Tables, partedMs int64) {
-	for _, i := range s.InstanceTable.Rows.Values() {
+	for _, i := range s.InstanceTable.Values() {
 		if present.SameInstance(i) == nil {
 			continue
 		}

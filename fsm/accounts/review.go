@@ -88,7 +88,7 @@ func (s *State) scheduleReview(i *Instance) {
 	next := store.Edit(i)
 	next.nextReviewMs = ms
 	s.setInstance(next)
-	s.UpdateIndex(&s.reviewsDue, store.Remove, i.reviewDeadline())
+	s.RemoveKey(&s.reviewsDue, i.reviewDeadline())
 	s.indexReview(next)
 }
 
@@ -143,7 +143,7 @@ func (s *State) ReviewInstances(done *fsmpb.Expired) {
 		if !ok || due.Ms > s.Now.WallMs {
 			return
 		}
-		i, _ := s.InstanceTable.Get(due.ID)
+		i := s.InstanceTable.Row(due.ID)
 		i = s.dropSilentSenders(i)
 		activated := &fsmpb.DormantAccounts{Serial: i.Serial} // this type serves here as a plain list of names
 		for _, a := range s.activatableAccounts(i, budget) {

@@ -110,7 +110,7 @@ func TestOnlyLastingDisagreementIsReported(t *testing.T) {
 			w.report(1, "first", 10+2*n)
 			w.report(1, "second", second(n))
 		}
-		for _, n := range w.State.NoticeTable.Rows.Values() {
+		for _, n := range w.State.NoticeTable.Values() {
 			if n.Kind == notices.SendersDisagree {
 				sent++
 			}

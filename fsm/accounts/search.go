@@ -91,7 +91,7 @@ func (t *Tables) FindAccounts(serial uint64, term Term, text string, skip int) i
 			if entry.serial != serial || entry.term != term || entry.text != text {
 				return false
 			}
-			a, _ := t.AccountTable.Get(entry.accountKey)
+			a := t.AccountTable.Row(entry.accountKey)
 			return yield(a)
 		})
 	}
@@ -139,12 +139,12 @@ func (s *State) indexAccount(key string, old, next *Account) {
 	after := next.appendSearchEntries(make([]searchEntry, 0, usualEntries), key)
 	for _, entry := range before {
 		if !slices.Contains(after, entry) {
-			s.UpdateIndex(&s.accountTerms, store.Remove, entry)
+			s.RemoveKey(&s.accountTerms, entry)
 		}
 	}
 	for _, entry := range after {
 		if !slices.Contains(before, entry) {
-			s.UpdateIndex(&s.accountTerms, store.Add, entry)
+			s.AddKey(&s.accountTerms, entry)
 		}
 	}
 	s.indexRemoval(store.Remove, key, old)

@@ -53,8 +53,8 @@ func (s *State) TransferAccounts(cmd *fsmpb.TransferAccounts) (fsmpb.Result, *fs
 		if refusal := s.transferLicenses(from, to, freed); refusal != nil {
 			return nil, refusal
 		}
-		from, _ = s.InstanceTable.Get(from.Serial)
-		to, _ = s.InstanceTable.Get(to.Serial)
+		from = s.InstanceTable.Row(from.Serial)
+		to = s.InstanceTable.Row(to.Serial)
 	}
 
 	result, refusal := s.receiveAccounts(to, moving, cmd.Area)

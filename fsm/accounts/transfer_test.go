@@ -32,7 +32,7 @@ func twoSites(t *testing.T) *Replica {
 }
 
 func describeInstance(r *Replica, serial uint64) string {
-	i, _ := r.State.InstanceTable.Get(serial)
+	i := r.State.InstanceTable.Row(serial)
 	text := fmt.Sprint(i.Allocation.Get("primary"))
 	for a := range r.Accounts().InstanceAccounts(serial) {
 		text += " " + a.Name + map[bool]string{false: "!"}[a.Active()] + map[string]string{"extranet": "*"}[a.Area]
@@ -132,7 +132,7 @@ func TestWhatATransferSetsOff(t *testing.T) {
 	r.MustFail(refusals.Invalid, fsm.BodyOf(&fsmpb.PutDormancyRule{Serial: 2, Days: accounts.MaxDormantDays + 1}))
 	r.MustFail(refusals.SeatLimitReached, AccountBody(1, "zoe", "primary"))
 	firstLoginMs := func() int64 {
-		i, _ := r.State.InstanceTable.Get(2)
+		i := r.State.InstanceTable.Row(2)
 		return i.FirstLoginMs
 	}
 

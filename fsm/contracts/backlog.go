@@ -242,9 +242,9 @@ func (t *Tables) conflictRefusal(stored, lower *Contract) *fsmpb.Refusal {
 
 // CheckOvertaken checks the binding of an overtaken revision. The revision may date from before the contract was bound,
 // so the error is that of a lower revision, and not that of a wrong binding.
-func (s *State) CheckOvertaken(stored, lower *Contract) *fsmpb.Refusal {
-	if s.checkBinding(stored, lower) != nil {
-		return s.LowerRevisionRefusal(stored, lower)
+func (t *Tables) CheckOvertaken(stored, lower *Contract) *fsmpb.Refusal {
+	if t.checkBinding(stored, lower) != nil {
+		return t.LowerRevisionRefusal(stored, lower)
 	}
 	return nil
 }

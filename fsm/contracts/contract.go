@@ -179,27 +179,26 @@ func (c *Contract) HasRevisionFrom(number uint64) bool {
 
 // ContractNamed returns the contract with a key, or nil.
 func (t *Tables) ContractNamed(key string) *Contract {
-	c, _ := t.ContractTable.Get(key)
-	return c
+	return t.ContractTable.Row(key)
 }
 
 // UnendedContract returns the contract with a key, or a refusal if there is none or it has ended.
-func (s *State) UnendedContract(key string) (*Contract, *fsmpb.Refusal) {
-	c, ok := s.ContractTable.Get(key)
+func (t *Tables) UnendedContract(key string) (*Contract, *fsmpb.Refusal) {
+	c, ok := t.ContractTable.Get(key)
 	switch {
 	case !ok:
 		return nil, refusals.New(refusals.ContractNotFound, "contract", key)
-	case c.HasEnded(s.Now):
-		return nil, s.DateRefusal(c, s.GroupOf(key).Timeline(allAreas))
+	case c.HasEnded(t.Now):
+		return nil, t.DateRefusal(c, t.GroupOf(key).Timeline(allAreas))
 	}
 	return c, nil
 }
 
 // StartedContract is like UnendedContract, but also refuses a contract that has not started.
-func (s *State) StartedContract(key string) (*Contract, *fsmpb.Refusal) {
-	c, refusal := s.UnendedContract(key)
-	if refusal == nil && s.Now.WallMs < c.StartMs() {
-		return nil, s.DateRefusal(c, s.GroupOf(key).Timeline(allAreas))
+func (t *Tables) StartedContract(key string) (*Contract, *fsmpb.Refusal) {
+	c, refusal := t.UnendedContract(key)
+	if refusal == nil && t.Now.WallMs < c.StartMs() {
+		return nil, t.DateRefusal(c, t.GroupOf(key).Timeline(allAreas))
 	}
 	return c, refusal
 }

@@ -312,7 +312,7 @@ func (t *Tables) LoginDomainOf(customer string) person.Domain {
 
 // SuspendedCustomers returns the ids of the customers who are suspended.
 func (t *Tables) SuspendedCustomers() (ids []string) {
-	for id, customer := range t.CustomerTable.Rows.Scan {
+	for id, customer := range t.CustomerTable.Scan {
 		if customer.State == Suspended {
 			ids = append(ids, id)
 		}
@@ -336,8 +336,7 @@ func (t *Tables) HostedCustomer(id string) *Customer {
 	if !t.HasRule(rules.CustomersHaveRecords) && t.hasTokenOrGroup(id) {
 		return &Customer{CustomerRecord: NewCustomer(id)}
 	}
-	x, _ := t.CustomerTable.Get(id)
-	return x
+	return t.CustomerTable.Row(id)
 }
 
 // CustomerID returns the id of the hosted customer with this id or name. It returns any other name unchanged.
@@ -458,7 +457,7 @@ func (s *State) SetCustomer(r *fsmpb.CustomerRecord) {
 
 // DeleteCustomer deletes a customer's record, if there is one.
 func (s *State) DeleteCustomer(id string) {
-	x, _ := s.CustomerTable.Get(id)
+	x := s.CustomerTable.Row(id)
 	s.indexCustomer(store.Remove, x)
 	s.DeleteRow(&s.CustomerTable, id)
 }

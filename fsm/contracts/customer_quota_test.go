@@ -48,7 +48,7 @@ func TestShareIsOfHostedCustomers(t *testing.T) {
 func TestOldestOfAQuota(t *testing.T) {
 	index := store.NewIndex(cmp.Less[int])
 	for _, key := range []int{5, 10, 11, 12, 20} {
-		new(store.Writer).UpdateIndex(&index, store.Add, key)
+		new(store.Writer).AddKey(&index, key)
 	}
 	for quota, want := range map[int]string{2: "10 true", 3: "10 true", 4: "10 false"} {
 		Expect(t, fmt.Sprint("a quota of ", quota), fmt.Sprint(contracts.OldestBetween(index, 10, 20, quota)), want)

@@ -21,7 +21,7 @@ type sale struct {
 }
 
 func (x sale) apply(r *Replica, pool string) {
-	stored, _ := r.State.PoolTable().Get(pool)
+	stored := r.State.PoolDefinition(pool)
 	p := store.Clone(stored.Pool)
 	p.Size = x.seats
 	p.Follow = new(x.seats == 0)
@@ -46,7 +46,7 @@ func (x sale) verify(t *testing.T, r *Replica, pool, product string) {
 	for user := range 6 {
 		r.Must(checkout(user))
 	}
-	p, _ := r.State.PoolTable().Get(pool)
+	p := r.State.PoolDefinition(pool)
 	Equal(t, "seats granted", r.State.UseOf(p).InUse(), x.seats)
 	Equal(t, "fixed", p.GetFixed(), !x.open)
 	goToDay(r, x.days)

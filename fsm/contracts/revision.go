@@ -39,11 +39,11 @@ import (
 
 // PriorRevision returns the revision with which CheckRevision should compare incoming, or refuses incoming because of
 // HighestReplaced. For a new contract, present and the result are nil.
-func (s *State) PriorRevision(present, incoming *Contract) (*Contract, *fsmpb.Refusal) {
+func (t *Tables) PriorRevision(present, incoming *Contract) (*Contract, *fsmpb.Refusal) {
 	if present == nil {
 		return nil, nil
 	}
-	if !s.HasRule(rules.RenewalsSurviveRevisions) {
+	if !t.HasRule(rules.RenewalsSurviveRevisions) {
 		return present.lastRevision(), nil
 	}
 	// A revision that the cluster already has is compared with itself, so it can always be loaded again.
@@ -54,20 +54,20 @@ func (s *State) PriorRevision(present, incoming *Contract) (*Contract, *fsmpb.Re
 	}
 	revision := incoming.Doc.Revision
 	switch highest := present.HighestReplaced; {
-	case revision > highest.Number || s.VendorKeysOf(incoming.Vendor).Revoked(highest.signer):
-		return s.revisionToExceed(present), nil
+	case revision > highest.Number || t.VendorKeysOf(incoming.Vendor).Revoked(highest.signer):
+		return t.revisionToExceed(present), nil
 	case revision == highest.Number && highest.contentHash != incoming.contentHash():
 		return nil, refusals.New(refusals.RevisionConflict,
-			"contract", incoming.Key(), "revision", revision, "next", s.HighestRevisionNumber(present)+1)
+			"contract", incoming.Key(), "revision", revision, "next", t.HighestRevisionNumber(present)+1)
 	}
-	return nil, s.staleRefusal(present, incoming)
+	return nil, t.staleRefusal(present, incoming)
 }
 
 // CheckRevision checks that incoming may follow prior, which is nil for a new contract (rule C3), and checks its
 // binding. With replacesRevoked, any revision may replace one whose key was revoked.
-func (s *State) CheckRevision(prior, incoming *Contract, replacesRevoked bool) *fsmpb.Refusal {
-	if prior == nil || replacesRevoked && s.SignerRevoked(prior) {
-		return s.checkBinding(prior, incoming)
+func (t *Tables) CheckRevision(prior, incoming *Contract, replacesRevoked bool) *fsmpb.Refusal {
+	if prior == nil || replacesRevoked && t.SignerRevoked(prior) {
+		return t.checkBinding(prior, incoming)
 	}
 	id := incoming.Key()
 	revision := incoming.Doc.Revision
@@ -76,17 +76,17 @@ func (s *State) CheckRevision(prior, incoming *Contract, replacesRevoked bool) *
 		return refusals.New(refusals.RevisionStale, "contract", id, "revision", revision, "current", prior.Doc.Revision)
 	case revision == prior.Doc.Revision && signed.Payload(incoming.Document) != signed.Payload(prior.Document):
 		return refusals.New(refusals.RevisionConflict, "contract", id, "revision", revision, "next", revision+1)
-	case s.RepeatsRevision(prior, incoming):
+	case t.RepeatsRevision(prior, incoming):
 		return nil
 	}
-	return s.checkBinding(prior, incoming)
+	return t.checkBinding(prior, incoming)
 }
 
 // RepeatsRevision reports whether importing incoming would change nothing. The same revision is still a change if it
 // brings a new binding or replaces a revoked signature.
-func (s *State) RepeatsRevision(prior, incoming *Contract) bool {
+func (t *Tables) RepeatsRevision(prior, incoming *Contract) bool {
 	sameBinding := incoming.Binding == "" || incoming.Binding == prior.Binding
-	return incoming.Doc.Revision == prior.Doc.Revision && sameBinding && !s.SignerRevoked(prior)
+	return incoming.Doc.Revision == prior.Doc.Revision && sameBinding && !t.SignerRevoked(prior)
 }
 
 // lastRevision returns the revision that starts last, which may still be pending. It returns nil for a nil contract.

@@ -55,7 +55,7 @@ func (x *SiteQuota) Revision() uint64 {
 }
 
 // SiteQuotas returns the quotas of all contracts, sorted by contract and site.
-func (t *Tables) SiteQuotas() []*SiteQuota { return t.SiteQuotaTable.Rows.Values() }
+func (t *Tables) SiteQuotas() []*SiteQuota { return t.SiteQuotaTable.Values() }
 
 // SiteQuotasOfContract returns the sites' quotas of a contract, sorted by site.
 func (t *Tables) SiteQuotasOfContract(contract string) []*SiteQuota {
@@ -73,7 +73,7 @@ func (t *Tables) HasSiteQuota(contract, site string) bool {
 
 // CheckSiteQuota checks that a site's quota names only areas and products of contract c, and that c would not have more
 // than maxShares quotas.
-func (s *State) CheckSiteQuota(c *Contract, quota *SiteQuota) error {
+func (t *Tables) CheckSiteQuota(c *Contract, quota *SiteQuota) error {
 	for _, area := range quota.Areas {
 		if !c.Users.Has(area.Name) {
 			return fmt.Errorf("areas: contract %s has no area %s", quota.Contract, area.Name)
@@ -84,7 +84,7 @@ func (s *State) CheckSiteQuota(c *Contract, quota *SiteQuota) error {
 			return fmt.Errorf("products: contract %s has no product %s", quota.Contract, product.Name)
 		}
 	}
-	if !s.HasSiteQuota(quota.Contract, quota.Site) && len(s.SiteQuotasOfContract(quota.Contract)) >= maxShares {
+	if !t.HasSiteQuota(quota.Contract, quota.Site) && len(t.SiteQuotasOfContract(quota.Contract)) >= maxShares {
 		return fmt.Errorf("site: this contract has reached its limit of %d sites with a quota", maxShares)
 	}
 	return nil

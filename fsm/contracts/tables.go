@@ -133,7 +133,7 @@ func (s *State) contractLoader(put func(*Contract)) func(*fsmpb.ContractRecord) 
 }
 
 // ContractFromRecord rebuilds a contract with its pending revisions, and verifies their documents again.
-func (s *State) ContractFromRecord(r *fsmpb.ContractRecord, check signed.SignatureCheck) (*Contract, error) {
+func (t *Tables) ContractFromRecord(r *fsmpb.ContractRecord, check signed.SignatureCheck) (*Contract, error) {
 	if r.Own != nil {
 		return NewResourceContract(r.Own), nil // the company's shared resources have no signed document
 	}
@@ -145,7 +145,7 @@ func (s *State) ContractFromRecord(r *fsmpb.ContractRecord, check signed.Signatu
 		stored = append(stored,
 			&fsmpb.LoadedRevision{Document: w.GetDocument(), Binding: w.GetBinding(), Period: w.GetPeriod()})
 	}
-	revisions, err := s.verifyRevisions(check, stored)
+	revisions, err := t.verifyRevisions(check, stored)
 	if err != nil {
 		return nil, err
 	}

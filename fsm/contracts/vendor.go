@@ -86,7 +86,7 @@ func (t *Tables) vendorByID(id string) (*VendorRow, bool) {
 
 // AllVendors returns the first vendor, and then the others by name. It includes removed vendors.
 func (t *Tables) AllVendors() []*VendorRow {
-	list := t.VendorTable.Rows.Values()
+	list := t.VendorTable.Values()
 	// If the first vendor has a row, its empty id sorts before all others.
 	if first, ok := t.vendorByID(idOfFirstVendor); ok && (len(list) == 0 || list[0] != first) {
 		return append([]*VendorRow{first}, list...)
@@ -267,7 +267,7 @@ func (s *State) addVendorAgain(old *VendorRow, keys base.VendorKeys) (fsmpb.Resu
 	vendor.RemovedMs = 0
 	s.SetVendor(vendor)
 	status := s.VendorStatus(vendor)
-	for _, x := range s.ShelfTable.Rows.Values() {
+	for _, x := range s.ShelfTable.Values() {
 		if x.Contract.Vendor == vendor.ID {
 			s.DeleteRow(&s.ShelfTable, x.Contract.Key())
 			s.SetContract(store.Edit(x.Contract)) // the next Expire command applies the dates that have passed

@@ -29,7 +29,7 @@ func (t *Tables) VendorKeys() []base.VendorKey { return slices.Clone(t.Meta.Vend
 
 // TrustedKeys returns whatever decides if a contract is revoked or unproven. It is only for comparing two views.
 func (t *Tables) TrustedKeys() []any {
-	return []any{t.Meta.VendorKeys, t.Meta.SigningKeys, t.Meta.Successors, t.VendorTable.Rows.Values()}
+	return []any{t.Meta.VendorKeys, t.Meta.SigningKeys, t.Meta.Successors, t.VendorTable.Values()}
 }
 
 // SetVendorKeys replaces the keys of the vendor with this id, which must exist.
@@ -40,7 +40,7 @@ func (s *State) SetVendorKeys(vendor string, keys base.VendorKeys) {
 		base.NewState(s.BaseTables(), s.Current).SetMeta(m)
 		return
 	}
-	old, _ := s.VendorTable.Get(vendor)
+	old := s.VendorTable.Row(vendor)
 	x := store.Edit(old)
 	x.Keys = keys
 	s.SetVendor(x)
@@ -109,7 +109,7 @@ func (s *State) ChangeVendorKeys(cmd *fsmpb.ChangeVendorKeys) (fsmpb.Result, *fs
 	}
 	s.SetVendorKeys(vendor, keys)
 	// Pending revisions that a revoked key has signed must never come into force.
-	for _, c := range s.ContractTable.Rows.Values() {
+	for _, c := range s.ContractTable.Values() {
 		s.FilterPending(c, func(w *Contract) bool { return !s.SignerRevoked(w) })
 	}
 	return &fsmpb.Outcome_VendorKeys{VendorKeys: changed}, nil
@@ -239,14 +239,14 @@ func (c *Contract) BoundKeyID() string {
 
 // checkBinding refuses a contract that is bound to another cluster. It also refuses an unbound
 // revision of a bound contract, because programs that require proofs would lose their seats (rule C6).
-func (s *State) checkBinding(old, next *Contract) *fsmpb.Refusal {
+func (t *Tables) checkBinding(old, next *Contract) *fsmpb.Refusal {
 	if next.Binding == "" {
-		if old != nil && s.ProofChain(old) != nil {
+		if old != nil && t.ProofChain(old) != nil {
 			return refusals.New(refusals.ContractUnbound, "contract", next.Key(), "revision", next.Doc.Revision)
 		}
 		return nil
 	}
-	if _, boundHere := s.Meta.SuccessorChain(next.BoundKey); !boundHere {
+	if _, boundHere := t.Meta.SuccessorChain(next.BoundKey); !boundHere {
 		return refusals.New(refusals.ContractElsewhere, "contract", next.Key(), "key", signed.KeyID(next.BoundKey))
 	}
 	return nil
@@ -321,7 +321,7 @@ func (t *Tables) KeyLeftBehind(next *Contract) string {
 // has signed a document in their chain.
 func (t *Tables) ContractsProvenBy(keyID string) (list []string) {
 	signedByKey := func(document string) bool { return signed.SignerOf(document) == keyID }
-	for _, c := range t.ContractTable.Rows.Values() {
+	for _, c := range t.ContractTable.Values() {
 		if !c.Ended && slices.ContainsFunc(t.ProofChain(c), signedByKey) {
 			list = append(list, c.Key())
 		}

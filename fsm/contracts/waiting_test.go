@@ -101,7 +101,7 @@ func TestWaitingRevisionsModel(t *testing.T) {
 			},
 			"restore": func(t *rapid.T) { r.State = CheckRestored(t, r.State) },
 			"": func(t *rapid.T) {
-				c, _ := r.State.ContractTable.Get("acme")
+				c := r.State.ContractNamed("acme")
 				var got naiveTerms
 				for ; c != nil; c = c.Next {
 					got = append(got, all[c.Doc.Revision-1])

@@ -246,7 +246,7 @@ func (s *State) SetGroup(r *fsmpb.GroupRecord) {
 		s.contracts().CountCustomerRef(store.Add, roles.Scope{Customer: r.Customer})
 	}
 	count.add(store.Add, g)
-	s.UpdateIndex(&s.groupSpellings, store.Add, g.spellingKey())
+	s.AddKey(&s.groupSpellings, g.spellingKey())
 	s.indexHosts(store.Remove, old)
 	s.indexHosts(store.Add, g)
 }
@@ -254,7 +254,7 @@ func (s *State) SetGroup(r *fsmpb.GroupRecord) {
 // DeleteGroup undoes SetGroup.
 func (s *State) DeleteGroup(g *Group) {
 	s.DeleteRow(&s.GroupTable, groupKey(g.Customer, g.Name))
-	s.UpdateIndex(&s.groupSpellings, store.Remove, g.spellingKey())
+	s.RemoveKey(&s.groupSpellings, g.spellingKey())
 	s.indexHosts(store.Remove, g)
 	count, _ := s.groupTotals(g.Customer != "")
 	count.add(store.Remove, g)
@@ -292,15 +292,14 @@ func (t *Tables) FindGroup(customer, name string) *Group {
 	// Take the first group whose name differs only in case.
 	lowerKey := groupKey(customer, plain.Lower(name))
 	if first, _ := store.FirstFrom(t.groupSpellings, store.OwnedName{Owner: lowerKey}); first.Owner == lowerKey {
-		g, _ = t.GroupTable.Get(groupKey(customer, first.Name))
+		g = t.GroupTable.Row(groupKey(customer, first.Name))
 	}
 	return g
 }
 
 // GroupNamedExactly is FindGroup for a name whose case must match too.
 func (t *Tables) GroupNamedExactly(customer, name string) *Group {
-	g, _ := t.GroupTable.Get(groupKey(customer, name))
-	return g
+	return t.GroupTable.Row(groupKey(customer, name))
 }
 
 // MemberCount is w.Len as an unsigned number.
@@ -315,6 +314,6 @@ func (t *Tables) EachGroupLimitUse(add func(what, fullest string, used, limit in
 		add("members of all groups"+whose, "", count.members, limit.members, next)
 	}
 
-	name, n := lists.Fullest(t.GroupTable.Rows.Values(), func(g *Group) int { return g.Who().Len() })
+	name, n := lists.Fullest(t.GroupTable.Values(), func(g *Group) int { return g.Who().Len() })
 	add("members in a group", name, n, t.RaisedLimit(earlierMaxMembers, MaxMembers), refusals.FewerMembers)
 }

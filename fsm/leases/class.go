@@ -30,8 +30,8 @@ func (t *Tables) ClassesOfLines(contract string, lines ...string) []LeaseClass {
 		keys = slices.AppendSeq(keys, FirstOfEachGroup(t.lineClasses, store.Hash64(pools.LineKey(contract, line))))
 	}
 	slices.SortStableFunc(keys, func(a, b PoolKey) int {
-		x, _ := t.leaseTable.Get(a.ID)
-		y, _ := t.leaseTable.Get(b.ID)
+		x := t.leaseTable.Row(a.ID)
+		y := t.leaseTable.Row(b.ID)
 		return cmp.Compare(x.Pool, y.Pool)
 	})
 	return lists.Map(keys, func(k PoolKey) LeaseClass { return LeaseClass{k} })

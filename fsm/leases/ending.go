@@ -168,22 +168,22 @@ func (a customerEnding) less(b customerEnding) bool {
 func (s *State) SetEnding(r *fsmpb.EndingRecord) {
 	x := &ending{EndingRecord: r}
 	s.SetRow(&s.EndingTable, r.Lease, x)
-	s.UpdateIndex(&s.endingAge, store.Add, x.ageKey())
+	s.AddKey(&s.endingAge, x.ageKey())
 	if r.Borrower != 0 {
-		s.UpdateIndex(&s.endedBorrows, store.Add, x.borrowerKey())
+		s.AddKey(&s.endedBorrows, x.borrowerKey())
 	}
 	if r.Customer != "" {
-		s.UpdateIndex(&s.endingsOf, store.Add, customerEnding{r.Customer, x.ageKey()})
+		s.AddKey(&s.endingsOf, customerEnding{r.Customer, x.ageKey()})
 	}
 }
 
 // DropEnding undoes SetEnding.
 func (s *State) DropEnding(lease uint64) {
-	x, _ := s.EndingTable.Get(lease)
+	x := s.EndingTable.Row(lease)
 	s.DeleteRow(&s.EndingTable, lease)
-	s.UpdateIndex(&s.endingAge, store.Remove, x.ageKey())
-	s.UpdateIndex(&s.endedBorrows, store.Remove, x.borrowerKey())
-	s.UpdateIndex(&s.endingsOf, store.Remove, customerEnding{x.Customer, x.ageKey()})
+	s.RemoveKey(&s.endingAge, x.ageKey())
+	s.RemoveKey(&s.endedBorrows, x.borrowerKey())
+	s.RemoveKey(&s.endingsOf, customerEnding{x.Customer, x.ageKey()})
 }
 
 // AddEnding stores a lease's first ending. At the customer's quota or the cluster's limit, it forgets their oldest.

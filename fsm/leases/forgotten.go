@@ -52,7 +52,7 @@ func (s *State) SetForgotten(next *fsmpb.Forgotten, leases []uint64) {
 // ForgetLeasesOf follows NoteForgotten, and adds the leases of the state that another cluster's backup replaces.
 func (s *State) ForgetLeasesOf(present *Tables) {
 	var lost []uint64
-	for id, l := range present.leaseTable.Rows.Scan {
+	for id, l := range present.leaseTable.Scan {
 		if same, kept := s.leaseTable.Get(id); !l.Withdrawn() && (!kept || same.HandleHash != l.HandleHash) {
 			lost = append(lost, id)
 		}
@@ -65,7 +65,7 @@ func (s *State) ForgetLeasesOf(present *Tables) {
 func (s *State) ForgetExtendedLeases() {
 	var lost []uint64
 	for _, k := range s.leasesByHomeNode.Keys.Items() {
-		if l, _ := s.leaseTable.Get(k.id); k.running && l.EndsMs <= s.Now.LeaseMs() {
+		if l := s.leaseTable.Row(k.id); k.running && l.EndsMs <= s.Now.LeaseMs() {
 			lost = append(lost, k.id)
 		}
 	}

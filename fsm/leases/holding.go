@@ -127,8 +127,7 @@ func (t *Tables) FirstHoldingOf(l *Lease) *Holding {
 	if l.Project() == "" {
 		rowKey = holdingRowKey(rowKey, 0)
 	}
-	first, _ := t.holdingTable.Get(rowKey)
-	return first
+	return t.holdingTable.Row(rowKey)
 }
 
 // StoreHolding is this package's part of seats.State.PutHolding.
@@ -279,8 +278,7 @@ func (t *Tables) BorrowUnder(holding *Holding) *Lease {
 	if holding == nil || holding.Borrow == 0 {
 		return nil
 	}
-	borrow, _ := t.leaseTable.Get(holding.Borrow)
-	return borrow
+	return t.leaseTable.Row(holding.Borrow)
 }
 
 // SharesBorrow reports whether a session has the seats of a borrow.

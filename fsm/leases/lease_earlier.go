@@ -29,7 +29,7 @@ func (t *Tables) earlierClassesOn(contract string) (classes []LeaseClass) {
 func (s *State) ReindexEarlierClasses() {
 	s.leaseClasses = store.NewIndex(PoolKey.Less)
 	if !s.HasRule(rules.CommandsReachFewTickets) {
-		for _, l := range s.leaseTable.Rows.Scan {
+		for _, l := range s.leaseTable.Scan {
 			s.indexClass(store.Add, l)
 		}
 	}

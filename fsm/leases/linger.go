@@ -40,7 +40,7 @@ func (t *Tables) LingeringByProduct(pool, login uint64) iter.Seq[*Lease] {
 	return func(yield func(*Lease) bool) {
 		key, _ := store.FirstFrom(t.lingeringLeases, lingerKey{pool: pool, loginHash: login})
 		for key.pool == pool && key.loginHash == login {
-			if l, _ := t.leaseTable.Get(key.id); !yield(l) {
+			if l := t.leaseTable.Row(key.id); !yield(l) {
 				return
 			}
 			key.id = math.MaxUint64

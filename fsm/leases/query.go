@@ -99,7 +99,7 @@ func (t *Tables) LeasesByLogin(name string, after uint64) iter.Seq[*Lease] {
 			runStart := k.id - k.id%idsPerRun
 			switch {
 			case k.hash == want.hash:
-				if l, _ := t.leaseTable.Get(k.id); !yield(l) {
+				if l := t.leaseTable.Row(k.id); !yield(l) {
 					return
 				}
 				want.id = k.id + 1

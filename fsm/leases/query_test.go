@@ -28,7 +28,7 @@ func TestLeasesWithCrossesRuns(t *testing.T) {
 		who := user.Draw(t, "who")
 		after := rapid.SampledFrom(append(s.leaseTable.Rows.Keys(), 0, idsPerRun-1, idsPerRun)).Draw(t, "after")
 		unwanted := func(l *Lease) bool { return person.Login(l.User) != person.Login(who) || l.ID <= after }
-		want := slices.DeleteFunc(s.leaseTable.Rows.Values(), unwanted)
+		want := slices.DeleteFunc(s.leaseTable.Values(), unwanted)
 		if got := slices.Collect(s.LeasesByLogin(who, after)); !slices.Equal(got, want) {
 			t.Fatalf("it found %d leases of the login instead of %d, or others", len(got), len(want))
 		}

@@ -123,5 +123,5 @@ func (t *Tables) RisksOfRestoring(restored *Tables, isolated Isolated) []Risk {
 		ends := restored.LeaseHasEnded(same) && !t.LeaseHasEnded(l)
 		return !ends || l.Borrow || len(Risks(t.RisksOfEnding([]*Lease{l}, CauseRevoked, ByOthers), isolated)) == 0
 	}
-	return Risks(t.risksOfLosing(slices.DeleteFunc(t.leaseTable.Rows.Values(), isKept), isolated), isolated)
+	return Risks(t.risksOfLosing(slices.DeleteFunc(t.leaseTable.Values(), isKept), isolated), isolated)
 }

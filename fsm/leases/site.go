@@ -92,7 +92,7 @@ func (t *Tables) Exposure() (exposure Exposure) {
 		exposure.Sites = append(exposure.Sites, site)
 	}
 	counter := SeatCounter{}
-	for _, l := range t.leaseTable.Rows.Scan {
+	for _, l := range t.leaseTable.Scan {
 		if l.Borrow || l.Lingering || l.Withdrawn() || l.IsExternal() || l.Standby() != nil {
 			continue
 		}

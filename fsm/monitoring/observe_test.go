@@ -82,11 +82,11 @@ func TestJobCountsOnce(t *testing.T) {
 func TestMissingFeatureMakesPoolStale(t *testing.T) {
 	s := newState()
 	observe(t, s, status(1, "ann"), "#1 ann 1")
-	if p, _ := s.PoolTable().Get("flex.cad"); s.PoolIsStale(p) {
+	if p := s.PoolDefinition("flex.cad"); s.PoolIsStale(p) {
 		t.Fatal("the pool is stale right after its observation")
 	}
 	observe(t, s, &fsmpb.Observe{Server: "flex", ValidFor: 300}, "#1 ann 1")
-	if p, _ := s.PoolTable().Get("flex.cad"); !s.PoolIsStale(p) {
+	if p := s.PoolDefinition("flex.cad"); !s.PoolIsStale(p) {
 		t.Error("the pool is not stale without its feature")
 	}
 }
@@ -105,7 +105,7 @@ func TestLogGivesTimesAndIsReadOnce(t *testing.T) {
 	cmd = status(1, "ann")
 	cmd.Log = &fsmpb.ObservedLog{From: "first", To: "second", Events: []*fsmpb.LogEvent{checkout}}
 	observe(t, s, cmd, "#1 ann 1")
-	if l, _ := s.LeaseTable().Get(1); l.SinceMs != checkout.AtMs {
+	if l := s.LeaseTable().Row(1); l.SinceMs != checkout.AtMs {
 		t.Errorf("the lease began at %d, want %d", l.SinceMs, checkout.AtMs)
 	}
 	if _, refusal := s.Observe(cmd); refusal.GetCode() != string(refusals.LogCursorMoved) {

@@ -145,9 +145,9 @@ func (t *Tables) DueLetters(nowMs int64, limit int, inFlight ...*Letter) []*Lett
 		if attempt.Ms > nowMs || len(letters) >= limit {
 			break
 		}
-		first, _ := t.DeliveryTable.Get(attempt.ID)
-		notice, _ := t.NoticeTable.Get(first.Notice)
-		webhook, _ := t.WebhookTable.Get(first.Webhook)
+		first := t.DeliveryTable.Row(attempt.ID)
+		notice := t.NoticeTable.Row(first.Notice)
+		webhook := t.WebhookTable.Row(first.Webhook)
 		letter := &Letter{Delivery: first, Cluster: t.Meta.ClusterID, Notice: notice, To: webhook}
 		if letter.canSendWith(letters, limit) {
 			letter.Bought = t.boughtPrivately(notice.Contract, first.Address)
@@ -160,7 +160,8 @@ func (t *Tables) DueLetters(nowMs int64, limit int, inFlight ...*Letter) []*Lett
 // boughtPrivately returns the products of a contract if address is that of its private buyer.
 func (t *Tables) boughtPrivately(contract, address string) []string {
 	c := t.ContractNamed(contract)
-	if c == nil || len(c.Users) > 0 || address != t.ContractContact(contract) || !t.tokens.IsPrivateBuyer(c.Customer()) {
+	if c == nil || len(c.Users) > 0 || address != t.ContractContact(contract) ||
+		!t.tokens.IsPrivateBuyer(c.Customer()) {
 		return nil
 	}
 	return c.ProductNames()

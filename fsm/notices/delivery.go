@@ -155,7 +155,7 @@ func (s *State) PostNotice(n *Notice) {
 	if n.Kind == SeatsDenied && n.Customer != "" && operator != "" && operator != n.Address {
 		s.addDelivery(n, operator, "")
 	}
-	for _, w := range s.WebhookTable.Rows.Values() {
+	for _, w := range s.WebhookTable.Values() {
 		if w.receives(n) {
 			s.addDelivery(n, "", w.Name)
 		}
@@ -237,7 +237,7 @@ func (s *State) ResendDelivery(o *fsmpb.Outcome, cmd *fsmpb.ResendDelivery) {
 // GiveUpOldDeliveries gives up the waiting deliveries of a restored backup that are older than RetryPeriodMs.
 func (s *State) GiveUpOldDeliveries() {
 	for _, row := range s.Outbox.Keys.Items() {
-		old, _ := s.DeliveryTable.Get(row.ID)
+		old := s.DeliveryTable.Row(row.ID)
 		if s.Now.WallMs-old.SinceMs < RetryPeriodMs {
 			continue
 		}
@@ -264,7 +264,7 @@ func (s *State) SetDelivery(d *Delivery) {
 
 func (s *State) indexNextAttempt(direction store.Direction, receiver string) {
 	if row, ok := store.FirstFrom(s.Outbox, store.OwnedID{Owner: receiver}); ok && row.Owner == receiver {
-		d, _ := s.DeliveryTable.Get(row.ID)
+		d := s.DeliveryTable.Row(row.ID)
 		s.UpdateIndex(&s.nextAttempts, direction, base.Deadline{Ms: d.NextAttemptMs, Name: receiver, ID: d.ID})
 	}
 }
@@ -277,7 +277,7 @@ func (d *Delivery) countsAsDead() bool { return d.State == DeliveryDead && !d.Is
 func (s *State) DropDelivery(d *Delivery) {
 	s.indexNextAttempt(store.Remove, d.Receiver())
 	s.DeleteRow(&s.DeliveryTable, d.ID)
-	s.UpdateIndex(&s.Outbox, store.Remove, store.OwnedID{Owner: d.Receiver(), ID: d.ID})
+	s.RemoveKey(&s.Outbox, store.OwnedID{Owner: d.Receiver(), ID: d.ID})
 	s.indexNextAttempt(store.Add, d.Receiver())
 	if d.countsAsDead() {
 		s.DeadDeliveries--

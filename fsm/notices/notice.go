@@ -175,15 +175,15 @@ func (s *State) AddNotice(n *Notice) *Notice {
 func (s *State) SetNotice(n *Notice) {
 	s.SetRow(&s.NoticeTable, n.ID, n)
 	if n.Customer != "" {
-		s.UpdateIndex(&s.noticesOf, store.Add, store.OwnedID{Owner: n.Customer, ID: n.ID})
+		s.AddKey(&s.noticesOf, store.OwnedID{Owner: n.Customer, ID: n.ID})
 	}
 }
 
 // DropNotice deletes a notification and its deliveries. The notification must exist.
 func (s *State) DropNotice(id uint64) {
-	n, _ := s.NoticeTable.Get(id)
+	n := s.NoticeTable.Row(id)
 	s.DeleteRow(&s.NoticeTable, id)
-	s.UpdateIndex(&s.noticesOf, store.Remove, store.OwnedID{Owner: n.Customer, ID: id})
+	s.RemoveKey(&s.noticesOf, store.OwnedID{Owner: n.Customer, ID: id})
 	s.dropDeliveries(id)
 }
 

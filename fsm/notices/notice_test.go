@@ -231,7 +231,7 @@ func TestWebhooks(t *testing.T) {
 	}
 	r.MustFail(refusals.WebhookLimitReached, WebhookBody("more", "https://a"))
 	r.Must(WebhookBody("w3", "https://b", "a_kind_of_a_newer_build"))
-	if w, _ := r.State.WebhookTable.Get("w3"); w.URL != "https://b" ||
+	if w := r.State.WebhookTable.Row("w3"); w.URL != "https://b" ||
 		len(r.State.View().Webhooks()) != notices.MaxWebhooks {
 		t.Errorf("the replaced webhook is %+v, want the URL https://b and no additional webhook", w)
 	}

@@ -181,7 +181,7 @@ func (s *State) loadWebhook(r *fsmpb.WebhookRecord) error {
 }
 
 // Webhooks returns all webhooks, sorted by name. There are at most MaxWebhooks.
-func (t *Tables) Webhooks() []*Webhook { return t.WebhookTable.Rows.Values() }
+func (t *Tables) Webhooks() []*Webhook { return t.WebhookTable.Values() }
 
 // WithheldPath replaces the secret part of a webhook's URL in a backup.
 const WithheldPath = "/withheld-from-backup"

@@ -76,7 +76,7 @@ func newUpdate(s *seats.State) *poolUpdate {
 
 func (u *poolUpdate) finish() {
 	for _, name := range u.changedPools {
-		p, _ := u.PoolTable().Get(name)
+		p := u.PoolDefinition(name)
 		u.DropImpossibleTicketsAround(p)
 		u.recordChange(p)
 	}

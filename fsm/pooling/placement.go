@@ -281,7 +281,7 @@ func (pl *placement) poolWithContract(p *pools.Pool, products ...string) (*pools
 		pl.applyOrderToJoinedPool(p, next)
 	}
 	// One size counts all of the pool's products and contracts, so they must agree on what a seat is.
-	if refusal := pools.NewState(pl.PoolTables(), pl.Current).CountingRefusal(p, next); refusal != nil {
+	if refusal := pl.CountingRefusal(p, next); refusal != nil {
 		return nil, refusal
 	}
 	pl.pruneContracts(next)

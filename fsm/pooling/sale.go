@@ -94,7 +94,7 @@ func (u *poolUpdate) hasLostSale(c *contracts.Contract) bool {
 func KeepSales(s *seats.State, present *seats.Tables) {
 	update := newUpdate(s)
 	isDeleted := func(x *fsmpb.Sale) bool { return present.PoolDefinition(x.Pool) == nil }
-	for _, c := range s.ContractTable.Rows.Values() {
+	for _, c := range s.ContractTable.Values() {
 		if !s.HasRule(rules.SalesOutlastPools) || !s.IsHosted(c.Customer()) || present.ContractNamed(c.Key()) == nil {
 			continue
 		}
@@ -111,7 +111,8 @@ func KeepSales(s *seats.State, present *seats.Tables) {
 				}})
 			}
 		}
-		contracts.NewState(s.ContractTables(), s.Current).ReplaceSales(c.Key(), func(*fsmpb.Sale) bool { return true }, missing...)
+		all := func(*fsmpb.Sale) bool { return true }
+		contracts.NewState(s.ContractTables(), s.Current).ReplaceSales(c.Key(), all, missing...)
 		needsNoPool := func(x *fsmpb.Sale) bool {
 			inOtherPool := len(poolsWithProduct(s.ContractPools(c.Key()), x.Lines[0])) > 0
 			return inOtherPool || isDeleted(x)
@@ -125,7 +126,7 @@ func KeepSales(s *seats.State, present *seats.Tables) {
 func CarryOverSales(s *seats.State, present *seats.Tables) {
 	update := newUpdate(s)
 	var shrinking, others []*pools.Pool
-	for _, sold := range present.PoolTable().Rows.Values() {
+	for _, sold := range present.PoolTable().Values() {
 		restored, exists := s.PoolTable().Get(sold.Name)
 		if !exists || !update.missesSale(restored, sold) {
 			continue
@@ -161,7 +162,7 @@ func (u *poolUpdate) missesSale(restored, sold *pools.Pool) bool {
 
 // applySale copies the vendor's terms to the restored pool. The customer's own settings stay as in the backup.
 func (u *poolUpdate) applySale(sold *pools.Pool) {
-	restored, _ := u.PoolTable().Get(sold.Name)
+	restored := u.PoolDefinition(sold.Name)
 	// Set the expiry first. If the backup's has passed, replacePool would end the leases of running programs.
 	extended := editableCopy(restored)
 	extended.ValidUntilMs = sold.ValidUntilMs

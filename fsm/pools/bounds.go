@@ -69,7 +69,7 @@ func (t *Tables) countLines(p *fsmpb.Pool, arriving *contracts.Contract) (total 
 
 // EachPoolLimitUse reports this package's entries of fsm.View.LimitUses.
 func (t *Tables) EachPoolLimitUse(add func(what, fullest string, used, limit int, next string)) {
-	pools := t.poolTable.Rows.Values()
+	pools := t.poolTable.Values()
 	name, n := lists.Fullest(pools, func(p *Pool) int { return 1 + len(p.MoreContracts) })
 	add("contracts in a pool", name, n, t.RaisedLimit(EarlierMaxContracts, MaxMoreContracts+1), refusals.FewerContracts)
 	name, n = lists.Fullest(pools, func(p *Pool) int { return len(p.Products) })

@@ -54,7 +54,7 @@ func (s *State) existsRefusal(p *Pool) *fsmpb.Refusal {
 
 // PromiseRefusal checks that the contract covers the seats that a simple pool promises (rule P1). If other pools
 // promise 6 of 10 seats, this one can grow to 4. A reduction always passes.
-func (s *State) PromiseRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
+func (t *Tables) PromiseRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Refusal {
 	for _, product := range next.Products {
 		line, granted := c.ProductLine(product.Name)
 		if !granted && (old == nil || old.Product(product.Name) == nil) {
@@ -62,7 +62,7 @@ func (s *State) PromiseRefusal(c *contracts.Contract, old, next *Pool) *fsmpb.Re
 		}
 		had := old.PromiseIn(c.Key(), product.Name)
 		wants := next.PromiseIn(c.Key(), product.Name)
-		promised := s.UseOfLine(c.Key(), product.Name).Promised
+		promised := t.UseOfLine(c.Key(), product.Name).Promised
 		byOthers := promised - had
 		if wants > had && byOthers+wants > line.Quantity {
 			free := contracts.Excess(line.Quantity, byOthers)

@@ -152,7 +152,7 @@ func (s *State) RetirePool(p *Pool) (freedName string) {
 	s.FreePoolName(p.Name)
 	if names := s.FormerPoolNames(customer); len(names) >= MaxFormerPools {
 		deletedAtRow := func(name string) uint64 {
-			former, _ := s.FormerPoolTable.Get(name)
+			former := s.FormerPoolTable.Row(name)
 			return former.Row
 		}
 		byAge := func(a, b string) int { return cmp.Compare(deletedAtRow(a), deletedAtRow(b)) }
@@ -169,7 +169,7 @@ func (s *State) RetirePool(p *Pool) (freedName string) {
 // SetFormerPool stores and indexes the name of a deleted pool.
 func (s *State) SetFormerPool(r *fsmpb.FormerPoolRecord) {
 	s.SetRow(&s.FormerPoolTable, r.Name, &formerPool{FormerPoolRecord: r})
-	s.UpdateIndex(&s.formerPoolsOf, store.Add, store.OwnedName{Owner: r.Customer, Name: r.Name})
+	s.AddKey(&s.formerPoolsOf, store.OwnedName{Owner: r.Customer, Name: r.Name})
 }
 
 // FormerPoolNames returns the names that a customer keeps of deleted pools, sorted.
@@ -184,7 +184,7 @@ func (s *State) FreePoolName(name string) *fsmpb.FormerPoolRecord {
 		return nil
 	}
 	s.DeleteRow(&s.FormerPoolTable, name)
-	s.UpdateIndex(&s.formerPoolsOf, store.Remove, store.OwnedName{Owner: former.Customer, Name: name})
+	s.RemoveKey(&s.formerPoolsOf, store.OwnedName{Owner: former.Customer, Name: name})
 	return former.FormerPoolRecord
 }
 

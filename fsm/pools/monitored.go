@@ -51,7 +51,7 @@ func (s *State) SetLogCursor(p *Pool, cursor *fsmpb.LogCursor) {
 // ClearLogCursors deletes the log cursors of a restored backup, so that recording starts afresh. If Monday's backup is
 // restored on Friday, its cursors would ask for four days of events that the audit trail may already have.
 func (s *State) ClearLogCursors() {
-	for _, last := range s.ObservationTable.Rows.Values() {
+	for _, last := range s.ObservationTable.Values() {
 		if last.Cursor != nil {
 			s.SetLogCursor(s.PoolByID(last.Pool), nil)
 		}
@@ -67,7 +67,7 @@ func (s *State) SetStoredStatus(p *Pool, status []byte) {
 
 // ClearStoredStatuses deletes the last status of every server. A status can name people who have no lease (rule R4).
 func (s *State) ClearStoredStatuses() {
-	for _, last := range s.ObservationTable.Rows.Values() {
+	for _, last := range s.ObservationTable.Values() {
 		if len(last.Status) > 0 {
 			s.SetStoredStatus(s.PoolByID(last.Pool), nil)
 		}
@@ -122,14 +122,14 @@ func (t *Tables) LastObservation(p *Pool) *fsmpb.SightingRecord {
 
 // SetObservation replaces a pool's observation, or removes it if next is nil.
 func (s *State) SetObservation(p *Pool, next *fsmpb.SightingRecord) {
-	s.UpdateIndex(&s.staleDue, store.Remove, base.LeaseDeadline{Ms: s.LastObservation(p).GetUntilMs(), TaggedID: p.ID})
+	s.RemoveKey(&s.staleDue, base.LeaseDeadline{Ms: s.LastObservation(p).GetUntilMs(), TaggedID: p.ID})
 	if next == nil {
 		s.DeleteRow(&s.ObservationTable, p.ID)
 		return
 	}
 	s.SetRow(&s.ObservationTable, p.ID, &observation{SightingRecord: next})
 	if next.UntilMs != 0 {
-		s.UpdateIndex(&s.staleDue, store.Add, base.LeaseDeadline{Ms: next.UntilMs, TaggedID: p.ID})
+		s.AddKey(&s.staleDue, base.LeaseDeadline{Ms: next.UntilMs, TaggedID: p.ID})
 	}
 }
 
@@ -145,7 +145,7 @@ func (s *State) loadObservation(r *fsmpb.SightingRecord) error {
 
 // MonitoredPools yields the monitored pools, and when each was last observed.
 func (t *Tables) MonitoredPools(yield func(*Pool, time.Time) bool) {
-	t.ObservationTable.Rows.Scan(func(id uint64, x *observation) bool {
+	t.ObservationTable.Scan(func(id uint64, x *observation) bool {
 		return yield(t.PoolByID(id), time.UnixMilli(x.SeenMs).UTC())
 	})
 }

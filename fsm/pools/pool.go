@@ -34,10 +34,10 @@ const (
 
 // NextPool returns a pool with a new definition, and with what it keeps of old, which may be nil. The pool embeds spec,
 // so later changes to spec apply to both.
-func (s *State) NextPool(cmd *fsmpb.PutPool, old *Pool, spec *fsmpb.Pool) *Pool {
-	next := &Pool{Pool: spec, CreatedMs: s.Now.WallMs, Revision: s.Counters.LastAuditRow + 1}
+func (t *Tables) NextPool(cmd *fsmpb.PutPool, old *Pool, spec *fsmpb.Pool) *Pool {
+	next := &Pool{Pool: spec, CreatedMs: t.Now.WallMs, Revision: t.Counters.LastAuditRow + 1}
 	if old == nil {
-		next.Wide = s.WideAfter(person.Wide{}, nil, AdmittedPeople(spec))
+		next.Wide = t.WideAfter(person.Wide{}, nil, AdmittedPeople(spec))
 		return next
 	}
 
@@ -48,7 +48,7 @@ func (s *State) NextPool(cmd *fsmpb.PutPool, old *Pool, spec *fsmpb.Pool) *Pool 
 	if len(cmd.Pool.Guests) == 0 { // a client that knows nothing of guests must not remove them
 		spec.Guests = old.Guests
 	}
-	next.Wide = s.WideAfter(old.Wide, AdmittedPeople(old.Pool), AdmittedPeople(spec))
+	next.Wide = t.WideAfter(old.Wide, AdmittedPeople(old.Pool), AdmittedPeople(spec))
 	return next
 }
 
@@ -224,7 +224,7 @@ func (s *State) StorePool(old, next *Pool) {
 }
 
 func (s *State) storeRow(p *Pool) {
-	previous, _ := s.poolTable.Get(p.Name)
+	previous := s.PoolDefinition(p.Name)
 	resources := newResourceLookup(p, previous)
 	p.Lookup = newPoolLookup(p.Pool)
 	p.Lookup.resourceLookup = resources

@@ -84,8 +84,7 @@ func (t *Tables) PoolDefinitionsAfter(contract, after string, limit int) []*Pool
 
 // PoolDefinition returns a pool without working out its use, or nil.
 func (t *Tables) PoolDefinition(name string) *Pool {
-	p, _ := t.poolTable.Get(name)
-	return p
+	return t.poolTable.Row(name)
 }
 
 // PoolDefinitions returns all pools in name order, without working out their use.
@@ -93,7 +92,7 @@ func (t *Tables) PoolDefinitions() []*Pool {
 	if t.OnlyCustomer != "" {
 		return t.CustomerPools(t.OnlyCustomer)
 	}
-	return t.poolTable.Rows.Values()
+	return t.poolTable.Values()
 }
 
 // VisiblePoolNames returns the sorted names of a customer's pools, if the tables are filtered for one (OnlyCustomer).

@@ -45,9 +45,9 @@ func (t *Tables) ContractsOfPool(p *Pool) []*contracts.Contract {
 
 // LastContract returns the pool's contract that ends last.
 func (t *Tables) LastContract(p *Pool) *contracts.Contract {
-	last, _ := t.ContractTable.Get(p.Contract)
+	last := t.ContractNamed(p.Contract)
 	for _, key := range p.MoreContracts {
-		if c, _ := t.ContractTable.Get(key); c.EndsMs() > last.EndsMs() {
+		if c := t.ContractNamed(key); c.EndsMs() > last.EndsMs() {
 			last = c
 		}
 	}
@@ -338,12 +338,12 @@ func keepsAnyContract(old, next *Pool) bool {
 }
 
 // ContractsRefusal refuses a pool that gains an unknown or ended contract.
-func (s *State) ContractsRefusal(old, next *Pool) *fsmpb.Refusal {
+func (t *Tables) ContractsRefusal(old, next *Pool) *fsmpb.Refusal {
 	for _, key := range next.Contracts() {
-		switch c := s.ContractNamed(key); {
+		switch c := t.ContractNamed(key); {
 		case c == nil:
 			return refusals.New(refusals.ContractNotFound, "contract", key)
-		case c.HasEnded(s.Now) && !old.DrawsOn(key):
+		case c.HasEnded(t.Now) && !old.DrawsOn(key):
 			return c.EndedRefusal()
 		}
 	}
@@ -368,14 +368,14 @@ func checkMoreContracts(p *fsmpb.Pool) error {
 // CountingRefusal checks that one size can count all the products and contracts of a pool. A pool can't combine a
 // contract that counts users with one that counts hosts, or a product that costs units with one that doesn't. Only what
 // the pool gains is checked, so it may keep the combinations that it already had.
-func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
+func (t *Tables) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 	var units []string // for each product, the units in which its seats are paid, or ""
 	gainsProduct := old == nil
 	keepsContract := keepsAnyContract(old, next)
-	supplies := s.productSupplies(next)
+	supplies := t.productSupplies(next)
 	for i, product := range next.Products {
 		hadProduct := keepsContract && old.Product(product.Name) != nil
-		if refusal := s.productCountingRefusal(old, next, supplies[i], product.Name, hadProduct); refusal != nil {
+		if refusal := t.productCountingRefusal(old, next, supplies[i], product.Name, hadProduct); refusal != nil {
 			return refusal
 		}
 		units = append(units, supplies[i].defining.Doc.Terms[product.Name].Uses)
@@ -389,7 +389,7 @@ func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 			}
 		}
 	}
-	for _, c := range s.ContractsOfPool(next) {
+	for _, c := range t.ContractsOfPool(next) {
 		grants := func(x *fsmpb.PoolProduct) bool { _, ok := c.Doc.Products[x.Name]; return ok }
 		if !old.DrawsOn(c.Key()) && !slices.ContainsFunc(next.Products, grants) {
 			return refusals.New(refusals.ProductNotGranted, "contract", c.Key(), "product", next.Products[0].Name)
@@ -398,7 +398,7 @@ func (s *State) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 	return nil
 }
 
-func (s *State) productCountingRefusal(
+func (t *Tables) productCountingRefusal(
 	old, next *Pool, supply productSupply, product string, hadProduct bool,
 ) *fsmpb.Refusal {
 	lead := supply.defining
@@ -407,7 +407,7 @@ func (s *State) productCountingRefusal(
 			"product", product)
 	}
 	for _, c := range supply.listing {
-		if c.HasEnded(s.Now) || contracts.SameSeatDefinition(c, lead, product) {
+		if c.HasEnded(t.Now) || contracts.SameSeatDefinition(c, lead, product) {
 			continue
 		}
 		if alreadyCombined := hadProduct && old.DrawsOn(c.Key()) && old.DrawsOn(lead.Key()); !alreadyCombined {
@@ -420,7 +420,7 @@ func (s *State) productCountingRefusal(
 
 // DemandRefusal refuses a pool that wants more of a line than its contracts or its site's quota have, or that gives up
 // a contract without which it can't keep its promise. A reduction always passes.
-func (s *State) DemandRefusal(old, next *Pool, d, oldDemand *Demand) *fsmpb.Refusal {
+func (t *Tables) DemandRefusal(old, next *Pool, d, oldDemand *Demand) *fsmpb.Refusal {
 	if next.GetFollow() || next.Released {
 		return nil // it takes what its contracts have left, or nothing
 	}
@@ -431,13 +431,13 @@ func (s *State) DemandRefusal(old, next *Pool, d, oldDemand *Demand) *fsmpb.Refu
 		oldPromise = lists.Sum(oldDemand.Contracts, promiseIn)
 	}
 	// Nobody has chosen the promise of a following pool, so that goes with its contract.
-	wasFollowing := oldDemand != nil && old.GetFollow() && s.HasRule(rules.FollowersDropContracts)
+	wasFollowing := oldDemand != nil && old.GetFollow() && t.HasRule(rules.FollowersDropContracts)
 	keepsPromise := wasFollowing || d.allotted >= min(d.Wanted, oldPromise)
 	if d.covered >= d.Wanted || (keepsPromise && d.Wanted <= oldWanted) {
 		return nil
 	}
 	if quota := d.exceededQuota; quota != nil {
-		_, taken := s.UsedOfQuota(quota)
+		_, taken := t.UsedOfQuota(quota)
 		limit := quota.Products.Get(d.Line)
 		asked := max(taken.Get(d.Line), limit) + d.Wanted - d.covered // the quota that the site would need
 		return refusals.New(refusals.ShareExceeded, "contract", quota.Contract, "site", quota.Site,
@@ -449,7 +449,7 @@ func (s *State) DemandRefusal(old, next *Pool, d, oldDemand *Demand) *fsmpb.Refu
 	var promised, quantity uint64
 	for _, c := range d.Contracts {
 		line, _ := c.ProductLine(d.Line)
-		promised += s.UseOfLine(c.Key(), d.Line).Promised
+		promised += t.UseOfLine(c.Key(), d.Line).Promised
 		quantity += line.Quantity
 	}
 	return ExhaustedRefusal(strings.Join(next.Contracts(), " + "), d.Line, d.Wanted, d.covered, promised, quantity)

@@ -333,7 +333,7 @@ func (t *Tables) GroupsOf(spellings []string) (list []string) {
 // as they were typed. It prefers an excluded spelling, then an allowed one with a reservation, then any allowed one,
 // and then the first. The node computes the spellings, because that needs Unicode tables (rules D1, N1).
 func (t *Tables) ListedSpelling(pool, product string, spellings []string) string {
-	p, _ := t.poolTable.Get(pool)
+	p := t.PoolDefinition(pool)
 	if p == nil || len(spellings) < 2 {
 		return spellings[0]
 	}

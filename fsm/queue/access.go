@@ -15,7 +15,7 @@ import (
 // ReindexAccessRules works out again which reservations, limits and lanes apply to whom, when the cluster adopts a rule
 // that changes this. It changes only derived data, so a second call undoes it after a rollback.
 func (s *State) ReindexAccessRules() {
-	for _, p := range s.PoolTable().Rows.Values() {
+	for _, p := range s.PoolTable().Values() {
 		if len(p.Lookup.Groups)+len(p.Limits) > 0 || p.Lookup.Reserved > 0 || p.HasResources() {
 			s.ReassignLanes(p)
 			s.RecountLimits(p)

@@ -24,12 +24,12 @@ func (x *cancellation) Message(*store.Encoder) store.Message { return x.Cancella
 // SetCancellation stores and indexes a cancellation.
 func (s *State) SetCancellation(r *fsmpb.CancellationRecord) {
 	s.SetRow(&s.CancellationTable, r.Ticket, &cancellation{CancellationRecord: r})
-	s.UpdateIndex(&s.cancellationAge, store.Add, leases.PoolKey{Group: r.Sequence, ID: r.Ticket})
+	s.AddKey(&s.cancellationAge, leases.PoolKey{Group: r.Sequence, ID: r.Ticket})
 }
 
 func (s *State) dropCancellation(key leases.PoolKey) {
 	s.DeleteRow(&s.CancellationTable, key.ID)
-	s.UpdateIndex(&s.cancellationAge, store.Remove, key)
+	s.RemoveKey(&s.cancellationAge, key)
 }
 
 // RememberCancellation records that a ticket has left the queue on request.
@@ -51,7 +51,7 @@ func (s *State) KeepCancellationsOf(present *Tables) {
 	for _, key := range s.cancellationAge.Keys.Items() {
 		s.dropCancellation(key)
 	}
-	for _, x := range present.CancellationTable.Rows.Scan {
+	for _, x := range present.CancellationTable.Scan {
 		s.SetCancellation(x.CancellationRecord)
 	}
 }

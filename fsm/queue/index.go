@@ -64,13 +64,13 @@ func (s *State) reindexTicket(old, next *Ticket) {
 	switch {
 	case old == nil:
 		s.indexTicket(store.Add, next)
-		s.UpdateIndex(&s.ticketDue, store.Add, next.deadline())
+		s.AddKey(&s.ticketDue, next.deadline())
 	case next == nil:
 		s.indexTicket(store.Remove, old)
-		s.UpdateIndex(&s.ticketDue, store.Remove, old.deadline())
+		s.RemoveKey(&s.ticketDue, old.deadline())
 	case old.EndsMs != next.EndsMs:
-		s.UpdateIndex(&s.ticketDue, store.Remove, old.deadline())
-		s.UpdateIndex(&s.ticketDue, store.Add, next.deadline())
+		s.RemoveKey(&s.ticketDue, old.deadline())
+		s.AddKey(&s.ticketDue, next.deadline())
 	}
 	if old.IsWaiting() != next.IsWaiting() { // both have the same request and turn, and so the same keys
 		ticket := cmp.Or(next, old)
@@ -246,10 +246,10 @@ func (s *State) ReassignLanes(p *pools.Pool) {
 	inPool := func(w LaneKey) bool { return w.Pool == p.ID }
 	for _, w := range slices.Collect(store.KeysWhile(s.lanes, LaneKey{Pool: p.ID}, inPool)) {
 		// indexLane can't remove the old entries, because it would compute their keys from the new reservations.
-		s.UpdateIndex(&s.lanes, store.Remove, w)
-		ticket, _ := s.ticketTable.Get(w.ID)
+		s.RemoveKey(&s.lanes, w)
+		ticket := s.ticketTable.Row(w.ID)
 		w.count = ticket.Ask.Count
-		s.UpdateIndex(&s.lanesBySize, store.Remove, w)
+		s.RemoveKey(&s.lanesBySize, w)
 		s.indexLane(store.Add, p, ticket)
 	}
 }

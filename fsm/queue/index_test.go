@@ -121,7 +121,7 @@ func (h *history) changeTicket(t *rapid.T) {
 	if h.ticketTable.Len() == 0 {
 		return
 	}
-	old := pick(t, h.ticketTable.Rows.Values()...)
+	old := pick(t, h.ticketTable.Values()...)
 	p, next := h.PoolByID(old.PoolID), store.Edit(old)
 
 	switch action := pick(t, "remove", "keep", "offer", "choose", "front"); {
@@ -167,7 +167,7 @@ func (h *history) addLease(t *rapid.T) {
 
 func (h *history) endLease(t *rapid.T) {
 	if h.LeaseTable().Len() > 0 {
-		l := pick(t, h.LeaseTable().Rows.Values()...)
+		l := pick(t, h.LeaseTable().Values()...)
 		h.StoreLease(l, nil)
 	}
 }
@@ -201,7 +201,7 @@ func where(list []*Ticket, passes func(*Ticket) bool) []*Ticket {
 
 // scan returns a pool's tickets in queue order, and those of them that wait.
 func (h *history) scan(p *pools.Pool) (all, waiting []*Ticket) {
-	all = where(h.ticketTable.Rows.Values(), func(x *Ticket) bool {
+	all = where(h.ticketTable.Values(), func(x *Ticket) bool {
 		return x.PoolID == p.ID || x.Choice != nil && slices.Contains(x.Choice.OtherPoolIDs, p.ID)
 	})
 	slices.SortStableFunc(all, func(a, b *Ticket) int { return cmp.Compare(a.TurnMs, b.TurnMs) })
@@ -209,7 +209,7 @@ func (h *history) scan(p *pools.Pool) (all, waiting []*Ticket) {
 }
 
 func (h *history) checkTotals(t *rapid.T) {
-	all := h.ticketTable.Rows.Values()
+	all := h.ticketTable.Values()
 	same(t, "waiting tickets", h.WaitingTicketCount(), len(where(all, func(x *Ticket) bool { return !x.Offered })))
 	same(t, "the token's", int(h.TicketsOfToken(1)), len(where(all, func(x *Ticket) bool { return x.APIToken == 1 })))
 	same(t, "choices", ids(h.TicketsWithChoice("", "cad")),
@@ -219,7 +219,7 @@ func (h *history) checkTotals(t *rapid.T) {
 	for _, x := range all {
 		firstEndMs = min(cmp.Or(firstEndMs, x.EndsMs), x.EndsMs)
 	}
-	for _, l := range h.LeaseTable().Rows.Scan {
+	for _, l := range h.LeaseTable().Scan {
 		firstEndMs = min(cmp.Or(firstEndMs, l.EndsMs), l.EndsMs)
 	}
 	next, _ := h.NextEnd()
@@ -267,7 +267,7 @@ func (h *history) checkPeople(t *rapid.T, p *pools.Pool) {
 			ids(where(waiting, func(x *Ticket) bool { return x.Ask.User == user && x.Ask.Product == "cad" })))
 
 		lingers := func(l *leases.Lease) bool { return l.Lingering && l.PoolID == p.ID && l.User == user }
-		if len(own) > 0 && slices.ContainsFunc(h.LeaseTable().Rows.Values(), lingers) {
+		if len(own) > 0 && slices.ContainsFunc(h.LeaseTable().Values(), lingers) {
 			wantBeside = append(wantBeside, pools.LoginHash(user))
 		}
 	}
@@ -314,7 +314,7 @@ func countersOf(p *pools.Pool, user, host, product string) (list []counter) {
 func (h *history) withinLimits(p *pools.Pool) (list []*Ticket) {
 	all, waiting := h.scan(p)
 	used, kept := map[counter]uint64{}, map[counter]uint64{}
-	for _, l := range h.LeaseTable().Rows.Scan {
+	for _, l := range h.LeaseTable().Scan {
 		for _, c := range countersOf(h.PoolByID(l.PoolID), l.User, l.Client, l.Product) {
 			used[c] += l.Held.Count
 		}

@@ -162,7 +162,7 @@ func (l *LimitQueue) waitsForOtherCause(w *waiter, c waitCounter) bool {
 	if p.PassFor == 0 && len(p.Seats) == 0 {
 		return false
 	}
-	ticket, _ := t.ticketTable.Get(w.ID)
+	ticket := t.ticketTable.Row(w.ID)
 	if t.MayBePassed(p, ticket) || t.AwaitedRepair(p, ticket) != nil {
 		return true
 	}
@@ -210,7 +210,7 @@ func (l *LimitQueue) weightOf(w *waiter, room uint64) uint64 {
 	}
 	weigh := l.weights[w.weighing]
 	if weigh == nil {
-		ticket, _ := t.ticketTable.Get(w.ID)
+		ticket := t.ticketTable.Row(w.ID)
 		weigh = l.scale.Weigher(l.pool, ticket.Ask, w.Reservation)
 		l.weights[w.weighing] = weigh
 	}
@@ -282,7 +282,7 @@ func (l *LimitQueue) FrontOfLane(first LaneKey) []LaneKey {
 // ticket for 1 seat and the earliest for 2.
 func (l *LimitQueue) ticketsPassing(head LaneKey) (list []LaneKey) {
 	t := l.tables
-	first, _ := t.ticketTable.Get(head.ID)
+	first := t.ticketTable.Row(head.ID)
 	if !t.MayBePassed(l.pool, first) {
 		return nil
 	}

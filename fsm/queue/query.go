@@ -112,7 +112,7 @@ func (t *Tables) TicketsAfter(after uint64, limit int) []*Ticket {
 
 func (t *Tables) viewTickets() (list []*Ticket) {
 	if t.OnlyCustomer == "" {
-		return t.ticketTable.Rows.Values()
+		return t.ticketTable.Values()
 	}
 	for _, p := range t.PoolDefinitions() {
 		ofOtherPool := func(ticket *Ticket) bool { return ticket.PoolID != p.ID } // a ticket can wait in several

@@ -19,7 +19,7 @@ func (l *LimitQueue) firstOfEarlierTickets(from LaneKey) (_ Turn, found bool) {
 	}
 	var lastSkipped *fsmpb.Checkout
 	for key := range store.KeysWhile(index, from, func(k LaneKey) bool { return k.at(from.Turn) == from }) {
-		ticket, _ := t.ticketTable.Get(key.ID)
+		ticket := t.ticketTable.Row(key.ID)
 		if !requestsCountAlike(ticket.Ask, lastSkipped) &&
 			!l.scale.TicketExceedsLimit(l.pool, ticket) && !l.Blocks(ticket.Ask, key.Turn) {
 			return key.Turn, true

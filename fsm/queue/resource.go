@@ -58,7 +58,7 @@ func (t *Tables) WantedResources(r ResourceRequest) []uint32 { return t.searchRe
 func (s *State) ChooseResources(r ResourceRequest, put func(old, next *Ticket)) []uint32 {
 	search := s.searchResources(r)
 	for _, move := range search.moves {
-		old, _ := s.ticketTable.Get(move.ticket.ID)
+		old := s.ticketTable.Row(move.ticket.ID)
 		next := store.Edit(old)
 		next.Resources = old.Resources.Without(pools.SetOf(move.from)).Or(pools.SetOf(move.to))
 		put(old, next)
@@ -154,6 +154,5 @@ func (x *resourceSearch) offerOn(n uint32) *Ticket {
 
 // OfferOn returns the ticket whose offer has a resource, or nil.
 func (t *Tables) OfferOn(p *pools.Pool, n uint32) *Ticket {
-	ticket, _ := t.ticketTable.Get(t.TicketOnResource(p.ID, n))
-	return ticket
+	return t.ticketTable.Row(t.TicketOnResource(p.ID, n))
 }

@@ -62,7 +62,7 @@ func (t *Tables) TicketAlive(x *Ticket) bool { return x != nil && !t.TicketExpir
 
 // TicketResult returns a ticket's present status as a command's result.
 func (t *Tables) TicketResult(x *Ticket) fsmpb.Result {
-	stored, _ := t.ticketTable.Get(x.ID) // it may have received an offer in the meantime
+	stored := t.ticketTable.Row(x.ID) // it may have received an offer in the meantime
 	return &fsmpb.Outcome_Ticket{Ticket: t.TicketStatus(cmp.Or(stored, x))}
 }
 

@@ -104,6 +104,5 @@ func waitingUserKey(p *pools.Pool, product, user string) string {
 // FirstWaiting returns the ticket at the front of a pool's queue, which must not be empty.
 func (t *Tables) FirstWaiting(p *pools.Pool) *Ticket {
 	first, _ := store.FirstFrom(t.waitingTickets, ticketKey{pool: p.ID})
-	ticket, _ := t.ticketTable.Get(first.ID)
-	return ticket
+	return t.ticketTable.Row(first.ID)
 }

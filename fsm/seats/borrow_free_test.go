@@ -117,7 +117,7 @@ func (b *buyer) play(steps string) {
 
 // spent returns the moves that count against all contracts together.
 func (b *buyer) spent() (n uint64) {
-	for _, row := range b.State.MeterTable.Rows.Values() {
+	for _, row := range b.State.MeterTable.Values() {
 		n += row.EarlyReturns - row.FreeReturns
 	}
 	return n
@@ -208,7 +208,7 @@ func TestDenialSaysThatMovesAreSpent(t *testing.T) {
 func (b *buyer) strays(worksUntil map[string]int64) (n uint64) {
 	for host, ms := range worksUntil {
 		covers := func(l *leases.Lease) bool { return l.Client == host && l.EndsMs >= ms }
-		if ms > b.Now.UnixMilli() && !slices.ContainsFunc(b.State.LeaseTable().Rows.Values(), covers) {
+		if ms > b.Now.UnixMilli() && !slices.ContainsFunc(b.State.LeaseTable().Values(), covers) {
 			n++
 		}
 	}

@@ -77,12 +77,12 @@ func (s *State) recordChangedHosts(changed groups.Who) {
 	if changed.Len() == len(changed.Users) {
 		return
 	}
-	for id, l := range s.LeaseTable().Rows.Scan {
+	for id, l := range s.LeaseTable().Scan {
 		if holder := s.HolderOf(s.PoolByID(l.PoolID), l); holder.IsAt(changed) {
 			s.recordHostGroups(id, 0, holder, true)
 		}
 	}
-	for id, ticket := range s.TicketTable().Rows.Scan {
+	for id, ticket := range s.TicketTable().Scan {
 		if requester := s.RecordedRequester(ticket); requester.IsAt(changed) {
 			s.recordHostGroups(0, id, requester, true)
 		}

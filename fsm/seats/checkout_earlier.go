@@ -97,7 +97,7 @@ func (s *State) tryMoveAtOldCost(
 	var moving uint64
 	var staying base.Quantities
 	for _, part := range p.ChargedTo(old, occ.held.Count) {
-		if c, _ := s.ContractTable.Get(part.Name); mustLeave(c) {
+		if c := s.ContractNamed(part.Name); mustLeave(c) {
 			from = c
 			moving += part.N
 		} else {

@@ -69,7 +69,7 @@ func TestLifeOfASeat(t *testing.T) {
 	succeeds := expectOutcome(t, s, "")
 	expectCounts := func(used, offered, waiting uint64) {
 		t.Helper()
-		p, _ := s.PoolTable().Get("lab")
+		p := s.PoolDefinition("lab")
 		u := s.UseOf(p)
 		if got, want := [3]uint64{u.Used, u.Offered, u.Waiting}, [3]uint64{used, offered, waiting}; got != want {
 			t.Fatalf("used, offered and waiting are %v, want %v", got, want)

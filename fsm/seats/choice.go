@@ -49,7 +49,7 @@ func (s *State) checkoutInAnyPool(o *fsmpb.Outcome, original *fsmpb.Checkout) {
 		refusals.AddFacts(o.Refusal, "pools", uint64(len(tried)))
 	}
 	if status := o.GetTicket(); status != nil {
-		ticket, _ := s.TicketTable().Get(status.Ticket.Id)
+		ticket := s.TicketTable().Row(status.Ticket.Id)
 		o.Result = s.TicketResult(s.waitInAllPools(ticket, original.Choice))
 	}
 }
@@ -236,7 +236,7 @@ func (s *State) inviteArrivedTickets() {
 	for len(s.arrivedTickets) > 0 {
 		k := s.arrivedTickets[0]
 		s.arrivedTickets = s.arrivedTickets[1:]
-		if ticket, _ := s.TicketTable().Get(k.ID); ticket.IsWaiting() && ticket.IsQueuedIn(k.Pool) {
+		if ticket := s.TicketTable().Row(k.ID); ticket.IsWaiting() && ticket.IsQueuedIn(k.Pool) {
 			p := s.PoolByID(k.Pool)
 			s.updateInvitations(p, holdingMark{ask: ticket.AskIn(p)})
 		}

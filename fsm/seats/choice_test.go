@@ -31,7 +31,7 @@ func TestMaxChoices(t *testing.T) {
 	}
 	Equal(t, "pool", r.Must(ChoiceCheckout("", 1)).GetLease().GetLease().GetPool(),
 		fmt.Sprintf("p%03d", pools.MaxChoices-1))
-	x, _ := r.State.TicketTable().Get(r.Must(ChoiceCheckout("", 1)).GetTicket().GetTicket().GetId())
+	x := r.State.TicketTable().Row(r.Must(ChoiceCheckout("", 1)).GetTicket().GetTicket().GetId())
 	Equal(t, "queues", len(x.PoolIDs()), pools.MaxChoices)
 }
 
@@ -63,7 +63,7 @@ func TestChoiceAmongCustomers(t *testing.T) {
 	ticket := r.Must(request()).GetTicket().GetTicket().GetId()
 	other.Restriction = nil
 	r.Must(PoolBody(other, false))
-	waiting, _ := r.State.TicketTable().Get(ticket)
+	waiting := r.State.TicketTable().Row(ticket)
 	Equal(t, "a ticket stays with its customer", waiting.IsWaiting() && len(waiting.PoolIDs()) == 1, true)
 }
 
@@ -234,7 +234,7 @@ func TestTicketKeepsItsVendorsKey(t *testing.T) {
 	r.Take("p", 0, 1)
 	own, unknown := signed.KeyID(PublicKey(VendorKey)), signed.KeyID(PublicKey(NewKey(77)))
 	o := r.Must(ask("bob", &fsmpb.Checkout{Choice: &fsmpb.Choice{VendorKeys: []string{own, unknown}}}))
-	x, _ := r.State.TicketTable().Get(o.GetTicket().Ticket.Id)
+	x := r.State.TicketTable().Row(o.GetTicket().Ticket.Id)
 	Equal(t, "the keys", x.Proto().GetChoice().GetVendorKeys(), []string{own})
 }
 

@@ -37,7 +37,7 @@ func wantDenial(m *Purchases, code refusals.Code, user string, x *fsmpb.Checkout
 func wantOffers(m *Purchases, want ...uint64) {
 	m.T.Helper()
 	var got []uint64
-	for _, x := range m.State.TicketTable().Rows.Values() {
+	for _, x := range m.State.TicketTable().Values() {
 		if x.Offered {
 			got = append(got, x.ID)
 		}

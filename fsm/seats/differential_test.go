@@ -100,7 +100,7 @@ func TestSameAsLatestReleaseInLongQueues(t *testing.T) {
 
 func allocateAlike(a, b *fsm.State) bool {
 	sameStock := func(x, y *pools.Pool) bool { return proto.Equal(x.Stock, y.Stock) }
-	return slices.EqualFunc(a.PoolTable().Rows.Values(), b.PoolTable().Rows.Values(), sameStock)
+	return slices.EqualFunc(a.PoolTable().Values(), b.PoolTable().Values(), sameStock)
 }
 
 // movedOtherwise reports whether a command has moved a lease to other contracts than the release leaves it in. That may

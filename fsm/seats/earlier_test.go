@@ -84,7 +84,7 @@ func TestPeaksOfEarlierRules(t *testing.T) {
 		}
 
 		peaks := make([]uint64, 2)
-		for _, row := range r.State.MeterTable.Rows.Values() {
+		for _, row := range r.State.MeterTable.Values() {
 			peaks[row.Month-base.MonthOf(Epoch)] = row.Peak
 		}
 		Expect(t, "the peaks", peaks, want)
@@ -109,6 +109,6 @@ func TestEarlierRestoreCatchesUp(t *testing.T) {
 	r.RestoreBackup(backup)
 
 	Expect(t, "the leases", r.State.LeaseTable().Rows.Keys(), []uint64{1, 2, 5})
-	l, _ := r.State.LeaseTable().Get(1)
+	l := r.State.LeaseTable().Row(1)
 	Expect(t, "the time left", l.EndsMs-r.State.Now.LeaseMs(), 600_000)
 }

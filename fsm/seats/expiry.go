@@ -19,12 +19,12 @@ import (
 func (s *State) ExpireLeaseOrTicket(deadline base.LeaseDeadline, done *fsmpb.Expired) {
 	id := deadline.ID()
 	if deadline.IsTicket() {
-		ticket, _ := s.TicketTable().Get(id)
+		ticket := s.TicketTable().Row(id)
 		s.DropTicket(s.PoolByID(ticket.PoolID), ticket, leases.CauseRanOut)
 		listEndedTicket(done, ticket)
 		return
 	}
-	l, _ := s.LeaseTable().Get(id)
+	l := s.LeaseTable().Row(id)
 	switch {
 	case l.Withdrawn():
 		s.endWithdrawn(l)

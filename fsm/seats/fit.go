@@ -444,6 +444,6 @@ func (c *Claim) inUnits(refusal *fsmpb.Refusal, cost uint64) *fsmpb.Refusal {
 }
 
 func (t *Tables) ticketRefusal(p *pools.Pool, ticket *queue.Ticket) *fsmpb.Refusal {
-	token, _ := t.tokens.TokenTable.Get(ticket.APIToken)
+	token := t.tokens.TokenTable.Row(ticket.APIToken)
 	return t.Decide(Request{Ask: ticket.AskIn(p), Ticket: ticket, purpose: forWaiting, token: token}).Refusal()
 }

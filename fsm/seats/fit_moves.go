@@ -29,7 +29,7 @@ type move struct {
 // makeMoves commits the moves of a placement. Each leaves every contract within its quantity.
 func (s *State) makeMoves(moves []move) {
 	for _, x := range moves {
-		l, _ := s.LeaseTable().Get(x.lease.ID)
+		l := s.LeaseTable().Row(x.lease.ID)
 		s.tryRecharge(s.PoolByID(l.PoolID), s.movableSeatsOf(l), x.seats)
 	}
 }

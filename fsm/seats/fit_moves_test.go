@@ -195,7 +195,7 @@ func askAndCompare(t *rapid.T, m *Purchases, offerings []offering, needs []need,
 // chargesOf returns the number of the contract of each seat, by lease.
 func chargesOf(m *Purchases) map[uint64][]int {
 	charges := map[uint64][]int{}
-	for _, l := range m.State.LeaseTable().Rows.Values() {
+	for _, l := range m.State.LeaseTable().Values() {
 		lease := m.State.StatusOfLease(l).Lease
 		charge := lease.Charge
 		for _, part := range m.State.PoolByID(l.PoolID).ChargedTo(charge, lease.Count) {

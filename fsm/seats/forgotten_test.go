@@ -188,7 +188,7 @@ func TestRestoreKeepsLaterBorrows(t *testing.T) {
 		if got.GetEndsMs() != was.EndsMs || !got.Locked || r.State.LeaseTable().Len() != 1 {
 			t.Fatalf("%d leases with %v; want only %v", r.State.LeaseTable().Len(), got, was)
 		}
-		if l, _ := r.State.LeaseTable().Get(was.Id); !slices.Equal(l.OtherLogins(), []string{"ann"}) {
+		if l := r.State.LeaseTable().Row(was.Id); !slices.Equal(l.OtherLogins(), []string{"ann"}) {
 			t.Errorf("the other logins are %q; want ann", l.OtherLogins())
 		}
 	}

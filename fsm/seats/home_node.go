@@ -112,7 +112,7 @@ func (s *State) MarkSiteDown(cmd *fsmpb.DeclareDark) (fsmpb.Result, *fsmpb.Refus
 // ApplyConfirmation removes a home node from the leases that it has stopped extending.
 func (s *State) ApplyConfirmation(c *fsmpb.Confirmation) {
 	for _, id := range s.ConfirmedLeases(c) {
-		l, _ := s.LeaseTable().Get(id)
+		l := s.LeaseTable().Row(id)
 		s.PutLease(l, l.WithoutHomeNode(c.Node))
 	}
 }
@@ -120,7 +120,7 @@ func (s *State) ApplyConfirmation(c *fsmpb.Confirmation) {
 // DropAllHomeNodes removes all home nodes from the leases of a backup or a recovered state. The nodes may be lost or
 // belong to another cluster, and what they have confirmed since is unknown.
 func (s *State) DropAllHomeNodes() {
-	for _, l := range s.LeaseTable().Rows.Values() {
+	for _, l := range s.LeaseTable().Values() {
 		if len(l.HomeNodes.GetAnchors()) > 0 {
 			s.PutLease(l, l.WithoutHomeNode(""))
 		}

@@ -106,7 +106,7 @@ func TestAnchorsAreBounded(t *testing.T) {
 			t.Errorf("node %d is an anchor: %t", i+2, got)
 		}
 	}
-	l, _ := r.State.LeaseTable().Get(id)
+	l := r.State.LeaseTable().Row(id)
 	isLyon := func(a *fsmpb.Anchor) bool { return a.Node == AtLyon }
 	if anchors := l.HomeNodes.Anchors; len(anchors) != leases.MaxHomeNodes || !slices.ContainsFunc(anchors, isLyon) {
 		t.Errorf("the anchors are %v", l.HomeNodes)
@@ -240,7 +240,7 @@ func TestDarkSite(t *testing.T) {
 	wantUsed(r, 1)
 	advance(r, 10*time.Minute)
 	wantUsed(r, 1)
-	contract, _ := r.State.ContractTable.Get("acme")
+	contract := r.State.ContractNamed("acme")
 	if rows := r.State.View().Metered(contract, base.MonthOf(r.Now), r.Now); len(rows) != 1 ||
 		rows[0].FreedSiteDown != 3 {
 		t.Errorf("the vendor sees %+v", rows)

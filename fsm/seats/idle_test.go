@@ -15,7 +15,7 @@ import (
 func isWarned(r *Replica, lease uint64) bool {
 	r.T.Helper()
 	r.Must(IdleBody(lease, 600))
-	l, _ := r.State.LeaseTable().Get(lease)
+	l := r.State.LeaseTable().Row(lease)
 	return l.Idleness().Warned
 }
 

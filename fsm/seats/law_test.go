@@ -154,23 +154,23 @@ func (c *lawCompany) play(step lawStep) {
 		c.Do(CheckoutBody(step.request))
 		return
 	}
-	for _, ticket := range c.State.TicketTable().Rows.Values() {
+	for _, ticket := range c.State.TicketTable().Values() {
 		if ticket.Offered {
 			c.Do(ClaimBody(ticket.ID, Holder(1)))
 			return
 		}
 	}
-	if leases := c.State.LeaseTable().Rows.Values(); len(leases) > 0 {
+	if leases := c.State.LeaseTable().Values(); len(leases) > 0 {
 		c.Do(CheckInBody(leases[step.lease%len(leases)].ID, Holder(1)))
 	}
 }
 
 // holders lists who has seats, who has an offer and who waits.
 func (c *lawCompany) holders() (list []string) {
-	for _, l := range c.State.LeaseTable().Rows.Values() {
+	for _, l := range c.State.LeaseTable().Values() {
 		list = append(list, fmt.Sprintf("%s has %d of %s in %s", l.User, l.Count(), l.Product, l.Pool))
 	}
-	for _, x := range c.State.TicketTable().Rows.Values() {
+	for _, x := range c.State.TicketTable().Values() {
 		list = append(list, fmt.Sprintf("%s waits for %s, offered: %t", x.Ask.User, x.Ask.Product, x.Offered))
 	}
 	return list
@@ -238,7 +238,7 @@ func (c *lawCompany) fail(law, fault string) {
 	for _, step := range c.plan.history {
 		fmt.Fprintf(&b, "step %v\n", step.request)
 	}
-	for _, p := range c.State.PoolTable().Rows.Values() {
+	for _, p := range c.State.PoolTable().Values() {
 		fmt.Fprintf(&b, "stock of %s: %v\n", p.Name, p.Stock)
 	}
 	c.t.Fatalf("broken law %q: %s\n%sholders: %q", law, fault, &b, c.holders())
@@ -416,7 +416,7 @@ func TestLawChoiceFindsASeat(t *testing.T) {
 		}
 
 		users := map[string]int{}
-		for _, l := range c.State.LeaseTable().Rows.Values() {
+		for _, l := range c.State.LeaseTable().Values() {
 			if l.Product == "m" && !l.Lingering {
 				users[l.Project()]++
 			}

@@ -102,7 +102,7 @@ func (s *State) CheckIn(cmd *fsmpb.CheckIn) (fsmpb.Result, *fsmpb.Refusal) {
 		return alreadyEndedResult(cmd.Lease), nil
 	case refusal != nil:
 		// If only a monitored server can end the lease, report that instead of a wrong handle.
-		stored, _ := s.LeaseTable().Get(cmd.Lease)
+		stored := s.LeaseTable().Row(cmd.Lease)
 		return nil, cmp.Or(s.externalLeaseRefusal(stored), refusal)
 	case l.Borrow:
 		return nil, refusals.New(refusals.BorrowTokenNeeded, "lease", l.ID)
@@ -156,7 +156,7 @@ func (s *State) endForCaller(l *leases.Lease, cause fsmpb.SeatCause, by leases.E
 	p := s.PoolByID(l.PoolID)
 	ended := &fsmpb.LeaseEnded{Lease: l.ID, Kept: s.OthersKeepSeats(l)}
 	if !s.EndLease(l, cause, by) {
-		withdrawn, _ := s.LeaseTable().Get(l.ID)
+		withdrawn := s.LeaseTable().Row(l.ID)
 		ended.Anchor = s.HomeNodeStatus(p, withdrawn)
 		ended.HeldUntilMs = s.AwaitedUntilMs(withdrawn)
 	}

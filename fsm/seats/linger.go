@@ -160,7 +160,7 @@ func (s *State) offerLingering(scan *queueScan, scanned *scannedQueue) bool {
 	if len(users) == limit {
 		users = append(users, s.changedUsers...)
 		for _, head := range scan.allHeads() {
-			ticket, _ := s.TicketTable().Get(head.ID)
+			ticket := s.TicketTable().Row(head.ID)
 			users = append(users, leases.PoolKey{Pool: head.Pool, Group: pools.LoginHash(ticket.Ask.User)})
 		}
 		users = slices.DeleteFunc(users, func(k leases.PoolKey) bool { return k.Pool != p.ID })

@@ -91,7 +91,7 @@ func (m *mixedRun) tryRestore(t *rapid.T) {
 		t.Fatalf("want the cluster's own backup to be restored: %v", err)
 	}
 	CheckRestored(t, s)
-	for _, l := range s.LeaseTable().Rows.Values() {
+	for _, l := range s.LeaseTable().Values() {
 		_, stored := present.LeaseTable().Get(l.ID)
 		use, exists := present.FindUse(l.PoolID)
 		if !stored && !l.Borrow && !l.IsExternal() && exists && !present.PoolHasEnded(use.Pool) {
@@ -106,7 +106,7 @@ func (m *mixedRun) tryRestore(t *rapid.T) {
 // checkKeptSeats checks that a restore keeps each lease that has home nodes, unless the lease's pool or its contracts
 // differ in the backup (K14, S3).
 func checkKeptSeats(t *rapid.T, present, restored *fsm.View) {
-	for _, l := range present.LeaseTable().Rows.Values() {
+	for _, l := range present.LeaseTable().Values() {
 		old := present.PoolByID(l.PoolID)
 		p := restored.PoolDefinition(l.Pool)
 		samePool := p != nil && p.ID == old.ID && slices.Equal(p.Contracts(), old.Contracts()) &&

@@ -30,7 +30,7 @@ func (x *mixedStep) accessEnds() string {
 	}
 	lastsAsLong := func(old *leases.Lease) bool { return old.Borrow && old.User == l.User && old.EndsMs == l.EndsMs }
 	for _, b := range blocksOn(x.now, x.now.PoolByID(l.PoolID), l.User, l.SignIn()) {
-		if status.EndsMs > b.StartsMs && !slices.ContainsFunc(x.was.LeaseTable().Rows.Values(), lastsAsLong) {
+		if status.EndsMs > b.StartsMs && !slices.ContainsFunc(x.was.LeaseTable().Values(), lastsAsLong) {
 			return fmt.Sprintf("lease %d of %s lasts until %d, beyond %v", l.ID, l.User, status.EndsMs, b)
 		}
 		x.reached("ended with the access", status.EndsMs == b.StartsMs)
@@ -48,12 +48,12 @@ func (x *mixedStep) blocked() string {
 	}
 	x.reached("a scheduled block ended a lease", slices.ContainsFunc(x.outcome.GetExpired().GetBlocked(),
 		func(b *fsmpb.BlockChanged) bool { return b.Leases > 0 }))
-	for _, l := range x.now.LeaseTable().Rows.Values() {
+	for _, l := range x.now.LeaseTable().Values() {
 		if !l.Borrow && !l.IsExternal() && !l.Withdrawn() && isBlocked(l.PoolID, l.User, l.SignIn()) {
 			return fmt.Sprintf("lease %d of %s still runs", l.ID, l.User)
 		}
 	}
-	for _, t := range x.now.TicketTable().Rows.Values() {
+	for _, t := range x.now.TicketTable().Values() {
 		if isBlocked(t.PoolID, t.Ask.User, t.Ask.SignIn) {
 			return fmt.Sprintf("ticket %d of %s is still queued", t.ID, t.Ask.User)
 		}
@@ -70,7 +70,7 @@ func (x *mixedStep) suspension() string {
 		if x.now.HasTickets(p) {
 			return "pool " + p.Name + " has tickets"
 		}
-		granted, _ := x.now.LeaseTable().Get(x.outcome.GetLease().GetLease().GetId())
+		granted := x.now.LeaseTable().Row(x.outcome.GetLease().GetLease().GetId())
 		if granted != nil && granted.Pool == p.Name {
 			return "pool " + p.Name + " has granted or renewed a lease"
 		}

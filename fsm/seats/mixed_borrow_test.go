@@ -180,7 +180,7 @@ func (x *mixedStep) offlineAt(contract, line string, at time.Time) (n uint64) {
 
 // noteReductions tells the laptops which lines the command has reduced by a revision.
 func (x *mixedStep) noteReductions() {
-	for _, old := range x.was.ContractTable.Rows.Values() {
+	for _, old := range x.was.ContractTable.Values() {
 		next := x.contract(old.Key())
 		if next == nil || next.Document == old.Document {
 			continue
@@ -223,7 +223,7 @@ func withoutBorrows(rows []seatsOfRow) []seatsOfRow {
 
 // breaksLowWater reports whether a request to borrow would leave too little for online use at a weight (K4).
 func (x *mixedStep) breaksLowWater(p *pools.Pool, weight uint64) bool {
-	for _, l := range x.was.LeaseTable().Rows.Values() {
+	for _, l := range x.was.LeaseTable().Values() {
 		if l.Borrow && l.Pool == p.Name && l.Product == x.ask.Product {
 			weight += l.Held.Count
 		}

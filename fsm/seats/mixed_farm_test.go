@@ -151,7 +151,7 @@ func (f *farmRun) finish() {
 }
 
 func (f *farmRun) answerOffer() {
-	for _, ticket := range f.State.TicketTable().Rows.Values() {
+	for _, ticket := range f.State.TicketTable().Values() {
 		switch {
 		case f.chance(100):
 			leave := &fsmpb.LeaveQueue{Ticket: ticket.ID, Holder: Holder(1)}
@@ -169,10 +169,10 @@ func (f *farmRun) answerOffer() {
 
 // whoHasSeats lists the leases, the offers and the queues of each ticket.
 func whoHasSeats(s *fsm.State) (list []string) {
-	for _, l := range s.LeaseTable().Rows.Values() {
+	for _, l := range s.LeaseTable().Values() {
 		list = append(list, fmt.Sprintln("lease", l.ID, l.Pool, l.User, l.Held.Count, l.Lingering))
 	}
-	for _, x := range s.TicketTable().Rows.Values() {
+	for _, x := range s.TicketTable().Values() {
 		list = append(list, fmt.Sprintln("ticket", x.ID, x.PoolIDs(), x.Offered, x.Held.Count))
 	}
 	return list

@@ -9,7 +9,7 @@ import (
 
 // following checks the size of each shared pool that follows its contracts against their documents.
 func (x *mixedStep) following() string {
-	for _, p := range x.now.PoolTable().Rows.Values() {
+	for _, p := range x.now.PoolTable().Values() {
 		if !x.settled || !p.GetFollow() || !p.Shared || x.now.PoolHasEnded(p) {
 			continue
 		}

@@ -21,7 +21,7 @@ func (x *mixedStep) anchors() string {
 		return ""
 	}
 	c, now := x.body.GetExpire().GetConfirmed(), x.now.Now.LeaseMs()
-	for _, l := range x.was.LeaseTable().Rows.Values() {
+	for _, l := range x.was.LeaseTable().Values() {
 		presented := x.body.GetCheckIn().GetLease() == l.ID || x.body.GetCheckout().GetReplaces().GetLease() == l.ID
 		if _, kept := x.now.LeaseTable().Get(l.ID); kept || presented {
 			continue
@@ -44,7 +44,7 @@ func (x *mixedStep) anchors() string {
 }
 
 func (x *mixedStep) lapses() string {
-	for _, l := range x.now.LeaseTable().Rows.Values() {
+	for _, l := range x.now.LeaseTable().Values() {
 		p, key := x.now.PoolByID(l.PoolID), l.HoldingKey()
 		if key == "" || !x.settled || l.Withdrawn() || x.now.PoolHasEnded(p) {
 			continue

@@ -32,7 +32,7 @@ func (m *mixedRun) observe(t *rapid.T, server string) {
 			Key: key, User: user, Client: client, Seats: Pick[uint64](t, "seats", 1, 1, 2),
 		})
 	}
-	for _, l := range m.State.LeaseTable().Rows.Values() {
+	for _, l := range m.State.LeaseTable().Values() {
 		if l.Pool == pools.MonitoredPoolName(server, "rig") && len(l.StatusLines()) == 0 {
 			add(person.Login(l.User), Pick(t, "machine", l.Client, "h7"))
 		}
@@ -71,7 +71,7 @@ func (m *mixedRun) drawLog(t *rapid.T, server string) *fsmpb.ObservedLog {
 
 // regain has a job whose lease has run out ask for its seats again. It never has to wait (rule O4).
 func (m *mixedRun) regain(t *rapid.T) {
-	for _, l := range m.State.LeaseTable().Rows.Values() {
+	for _, l := range m.State.LeaseTable().Values() {
 		if _, ended := m.State.FindLease(l.ID - 1); l.IsExternal() && l.HandleHash != [leases.HandleHashSize]byte{} &&
 			ended != nil {
 			o := m.step(CheckoutBody(&fsmpb.Checkout{

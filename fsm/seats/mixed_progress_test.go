@@ -37,12 +37,12 @@ const maxOvertaken = 150
 func (m *mixedRun) checkProgress(t *rapid.T) {
 	start := &progressRun{t: t, s: m.State.View().Fork(), now: m.Now, asks: m.asks, served: map[uint64]bool{}}
 	start.fillQueues(m)
-	waiting := start.s.TicketTable().Rows.Values()
+	waiting := start.s.TicketTable().Values()
 
 	idle := start.fork()
 	for idle.finishOldest(false) {
 	}
-	for _, x := range idle.s.TicketTable().Rows.Values() {
+	for _, x := range idle.s.TicketTable().Values() {
 		if idle.fork().grantsAlone(x) {
 			t.Fatalf("Q9: all jobs have finished, and ticket %d still waits for %v", x.ID, x.Ask)
 		}
@@ -151,7 +151,7 @@ func (c seatCount) leftOf(p *pools.Pool, id string, ask *fsmpb.Checkout) (left, 
 	grant := c.grant(id, line)
 	left = int64(grant.Quantity+grant.Overdraft) - c.used(p.Name, id, line)
 	ifAlone = left
-	for _, other := range c.now.PoolTable().Rows.Values() {
+	for _, other := range c.now.PoolTable().Values() {
 		if allocated := int64(other.PromiseIn(id, line)); other.ID != p.ID {
 			left -= max(c.used(other.Name, id, line), allocated)
 			ifAlone -= allocated
@@ -195,16 +195,16 @@ func (c seatCount) surelyFits(x *queue.Ticket) bool {
 }
 
 func (r *progressRun) String() (text string) {
-	for _, c := range r.s.ContractTable.Rows.Values() {
+	for _, c := range r.s.ContractTable.Values() {
 		text += fmt.Sprintln("contract", c.Key(), c.HasEnded(r.s.Now), c.Doc.Products, c.Doc.Terms, c.Doc.Updates)
 	}
-	for _, p := range r.s.PoolTable().Rows.Values() {
+	for _, p := range r.s.PoolTable().Values() {
 		text += fmt.Sprintln("pool", p.Pool)
 	}
-	for _, l := range r.s.LeaseTable().Rows.Values() {
+	for _, l := range r.s.LeaseTable().Values() {
 		text += fmt.Sprintln("lease", l.ID, l.ResourceNumbers(), l.Held.Charge, briefAsk(r.asks[l.ID]))
 	}
-	for _, x := range r.s.TicketTable().Rows.Values() {
+	for _, x := range r.s.TicketTable().Values() {
 		text += fmt.Sprintln("ticket", x.ID, x.Offered, briefAsk(x.Ask))
 	}
 	return text
@@ -242,7 +242,7 @@ func (r *progressRun) ask(like *fsmpb.Checkout) *fsmpb.Outcome {
 
 // fillQueues adds jobs to each pool, and lets the time pass in which small requests may pass big ones.
 func (r *progressRun) fillQueues(m *mixedRun) {
-	for _, p := range r.s.PoolTable().Rows.Values() {
+	for _, p := range r.s.PoolTable().Values() {
 		draw := m.requestsOf(WorldOf(r.t, r.now))
 		for range 6 {
 			r.ask(draw(p.Pool))
@@ -261,7 +261,7 @@ func (r *progressRun) finishOldest(again bool) bool {
 	if r.s.LeaseTable().Len() == 0 {
 		return false
 	}
-	l := r.s.LeaseTable().Rows.Values()[0]
+	l := r.s.LeaseTable().Values()[0]
 	// A job that takes over a shared or a lingering seat goes on using that seat, and overtakes nobody.
 	keepsSeat := l.HoldingKey() != "" || l.Lingering
 	if ask := r.asks[l.ID]; again && ask != nil && !keepsSeat {
@@ -282,7 +282,7 @@ func (r *progressRun) finishOldest(again bool) bool {
 
 func (r *progressRun) claimOffers() {
 	for {
-		tickets := r.s.TicketTable().Rows.Values()
+		tickets := r.s.TicketTable().Values()
 		i := slices.IndexFunc(tickets, func(x *queue.Ticket) bool { return x.Offered })
 		if i < 0 {
 			return
@@ -302,7 +302,7 @@ func (r *progressRun) leave(x *queue.Ticket) {
 
 // grantsAlone reports whether a ticket is due its seats once all other tickets have left.
 func (r *progressRun) grantsAlone(x *queue.Ticket) bool {
-	for _, other := range r.s.TicketTable().Rows.Values() {
+	for _, other := range r.s.TicketTable().Values() {
 		if other.ID != x.ID {
 			r.leave(other)
 		}

@@ -35,7 +35,7 @@ func (x *mixedStep) couldUse(t *queue.Ticket, p *pools.Pool, id string) bool {
 
 // hasLargerBorrow reports whether a request for a borrow may stand for a larger one that its user already has.
 func (x *mixedStep) hasLargerBorrow() bool {
-	return x.ask.BorrowDays > 0 && slices.ContainsFunc(x.was.LeaseTable().Rows.Values(), func(l *leases.Lease) bool {
+	return x.ask.BorrowDays > 0 && slices.ContainsFunc(x.was.LeaseTable().Values(), func(l *leases.Lease) bool {
 		return l.Borrow && l.Product == x.ask.Product && l.Count() > x.ask.Count &&
 			person.Login(l.User) == person.Login(x.ask.User)
 	})
@@ -59,7 +59,7 @@ func (x *mixedStep) refusal() string {
 			sumOf(x.before, "", id, line)+need <= grant.Quantity+grant.Overdraft
 		if (x.hasRoom(x.before, p, id, x.ask, x.was.TicketTable().Len() == 0) ||
 			promised && x.hasRoom(nil, p, id, x.ask, true) && sumOf(x.before, p.Name, "", "")+need <= p.Size) &&
-			!slices.ContainsFunc(x.was.TicketTable().Rows.Values(), couldUse) {
+			!slices.ContainsFunc(x.was.TicketTable().Values(), couldUse) {
 			return id + " has room, and no ticket could use it"
 		}
 	}
@@ -75,12 +75,12 @@ func (x *mixedStep) front() string {
 	if status.Ahead > 0 {
 		return fmt.Sprintf("%d tickets are still ahead", status.Ahead)
 	}
-	for _, old := range x.was.TicketTable().Rows.Values() {
-		if t, _ := x.now.TicketTable().Get(old.ID); old.Offered && (t == nil || !t.Offered) {
+	for _, old := range x.was.TicketTable().Values() {
+		if t := x.now.TicketTable().Row(old.ID); old.Offered && (t == nil || !t.Offered) {
 			return fmt.Sprintf("ticket %d has lost its offer", old.ID)
 		}
 	}
-	for _, l := range x.was.LeaseTable().Rows.Values() {
+	for _, l := range x.was.LeaseTable().Values() {
 		if _, exists := x.now.LeaseTable().Get(l.ID); !exists && !l.Lingering {
 			return fmt.Sprintf("lease %d has ended", l.ID)
 		}
@@ -122,7 +122,7 @@ func (x *mixedStep) granted(ask *fsmpb.Checkout) bool {
 }
 
 func (x *mixedStep) waiting() string {
-	for _, t := range x.now.TicketTable().Rows.Values() {
+	for _, t := range x.now.TicketTable().Values() {
 		for _, in := range t.PoolIDs() {
 			if t.IsWaiting() && x.settled && x.granted(t.AskIn(x.now.PoolByID(in))) {
 				return fmt.Sprint("ticket ", t.ID)
@@ -137,7 +137,7 @@ func (x *mixedStep) ticketUnits() string {
 	if t == nil || t.Gone || t.Ticket.Offered {
 		return ""
 	}
-	p, _ := x.now.PoolTable().Get(t.Ticket.Ask.Pool)
+	p := x.now.PoolDefinition(t.Ticket.Ask.Pool)
 	var costs []uint64
 	for _, id := range p.Contracts() {
 		costs = append(costs, t.Ticket.Ask.Count*x.contract(id).Doc.Terms[t.Ticket.Ask.Product].Cost)

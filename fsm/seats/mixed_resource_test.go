@@ -55,12 +55,12 @@ func naiveSeats(v *fsm.View, p *pools.Pool) (list []naiveSeat) {
 		if len(p.Seats) > 0 {
 			x.OwnSeat = p.Seats[i]
 		}
-		for _, l := range v.LeaseTable().Rows.Values() {
+		for _, l := range v.LeaseTable().Values() {
 			if l.Pool == p.Name && slices.Contains(l.ResourceNumbers(), x.Number) {
 				x.holders++
 			}
 		}
-		for _, t := range v.TicketTable().Rows.Values() {
+		for _, t := range v.TicketTable().Values() {
 			switch {
 			case t.Ask.Pool != p.Name || !t.Resources.Has(x.Number):
 			case t.Ask.Seat != "":
@@ -79,7 +79,7 @@ func countSeats(list []naiveSeat, has func(naiveSeat) bool) uint64 {
 }
 
 func ownPools(v *fsm.View) []*pools.Pool {
-	return slices.DeleteFunc(v.PoolTable().Rows.Values(), func(p *pools.Pool) bool {
+	return slices.DeleteFunc(v.PoolTable().Values(), func(p *pools.Pool) bool {
 		return !contracts.IsResourceContract(p.Contract) || p.Monitoring != nil
 	})
 }
@@ -102,7 +102,7 @@ func (x *mixedStep) numbers() string {
 			return fmt.Sprint("the request can't use the seats ", l.SeatNumbers)
 		}
 	}
-	for _, was := range x.was.LeaseTable().Rows.Values() {
+	for _, was := range x.was.LeaseTable().Values() {
 		now, stays := x.now.LeaseTable().Get(was.ID)
 		if !stays || len(was.ResourceNumbers()) == 0 {
 			continue
@@ -117,7 +117,7 @@ func (x *mixedStep) numbers() string {
 }
 
 func (x *mixedStep) stopping() string {
-	for _, l := range x.was.LeaseTable().Rows.Values() {
+	for _, l := range x.was.LeaseTable().Values() {
 		_, stays := x.now.LeaseTable().Get(l.ID)
 		if stays || len(l.ResourceNumbers()) == 0 || l.Borrow || l.Lingering || x.now.Now.LeaseMs() >= l.EndsMs {
 			continue
@@ -165,7 +165,7 @@ func (x *mixedStep) ownQueue() string {
 		return false, false
 	}
 	selects := func(t *queue.Ticket) bool { return t.Ask.Where != "" }
-	if x.ask.GetWhere() != "" || slices.ContainsFunc(x.was.TicketTable().Rows.Values(), selects) {
+	if x.ask.GetWhere() != "" || slices.ContainsFunc(x.was.TicketTable().Values(), selects) {
 		return ""
 	}
 	for _, p := range ownPools(x.now) {
@@ -204,7 +204,7 @@ func (m *mixedRun) endOwnLease(t *rapid.T) {
 		m.checkout(t)
 		return
 	}
-	switch l := Pick(t, "lease", m.State.LeaseTable().Rows.Values()...); Pick(t, "how", "force", "person", "force",
+	switch l := Pick(t, "lease", m.State.LeaseTable().Values()...); Pick(t, "how", "force", "person", "force",
 		"delete") {
 	case "force":
 		m.step(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: l.ID, Force: true}}})

@@ -23,7 +23,7 @@ type seatsOfRow struct {
 
 func rowsOut(v *fsm.View) (list []seatsOfRow) {
 	add := func(row, pool, product string, held pools.SeatCount, leaseList []*leases.Lease, offer *queue.Ticket) {
-		p, _ := v.PoolTable().Get(pool)
+		p := v.PoolDefinition(pool)
 		for _, x := range p.ChargedTo(held.Charge, held.Count) {
 			list = append(list, seatsOfRow{
 				row, pool, product, x.Name, cmp.Or(held.Charge.GetUnits(), product), x.N, held.Count,
@@ -33,10 +33,10 @@ func rowsOut(v *fsm.View) (list []seatsOfRow) {
 	}
 	sessionsOf := func(h *leases.Holding) []*leases.Lease {
 		elsewhere := func(l *leases.Lease) bool { return l.HoldingKey() != h.Key() }
-		return slices.DeleteFunc(v.LeaseTable().Rows.Values(), elsewhere)
+		return slices.DeleteFunc(v.LeaseTable().Values(), elsewhere)
 	}
-	holdings := v.HoldingTable().Rows.Values()
-	for _, l := range v.LeaseTable().Rows.Values() {
+	holdings := v.HoldingTable().Values()
+	for _, l := range v.LeaseTable().Values() {
 		if l.Held.Count == 0 {
 			continue
 		}
@@ -52,7 +52,7 @@ func rowsOut(v *fsm.View) (list []seatsOfRow) {
 			add(h.Key(), h.Pool, h.Product, h.Held, sessionsOf(h), nil)
 		}
 	}
-	for _, t := range v.TicketTable().Rows.Values() {
+	for _, t := range v.TicketTable().Values() {
 		if t.Held.Count > 0 {
 			add(fmt.Sprint("ticket ", t.ID), t.Ask.Pool, t.Ask.Product, t.Held, nil, t)
 		}

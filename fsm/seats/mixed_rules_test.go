@@ -114,16 +114,16 @@ func (m *mixedRun) checkRules(was *fsm.View, c *fsmpb.Command, o *fsmpb.Outcome)
 }
 
 func (x *mixedStep) describe() (text string) {
-	for _, c := range x.now.ContractTable.Rows.Values() {
+	for _, c := range x.now.ContractTable.Values() {
 		text += fmt.Sprintln(c.Key(), c.Doc.Start, c.Doc.Expiry, c.Doc.Products, c.Doc.Terms, c.Doc.Updates)
 	}
-	for _, p := range x.now.PoolTable().Rows.Values() {
+	for _, p := range x.now.PoolTable().Values() {
 		text += fmt.Sprintln(p.Proto())
 	}
-	for _, l := range x.now.LeaseTable().Rows.Values() {
+	for _, l := range x.now.LeaseTable().Values() {
 		text += fmt.Sprintln(x.now.StatusOfLease(l).Lease)
 	}
-	for _, t := range x.now.TicketTable().Rows.Values() {
+	for _, t := range x.now.TicketTable().Values() {
 		text += fmt.Sprintln(t.Proto())
 	}
 	return text
@@ -136,7 +136,7 @@ func (x *mixedStep) reached(milestone string, is bool) {
 }
 
 func (x *mixedStep) contract(id string) *contracts.Contract {
-	c, _ := x.now.ContractTable.Get(id)
+	c := x.now.ContractNamed(id)
 	return c
 }
 
@@ -188,7 +188,7 @@ func (x *mixedStep) hasRoom(out []seatsOfRow, p *pools.Pool, id string, ask *fsm
 	if overdraft {
 		grant.Quantity += grant.Overdraft
 	}
-	for _, other := range x.now.PoolTable().Rows.Values() {
+	for _, other := range x.now.PoolTable().Values() {
 		if used := sumOf(out, other.Name, id, line); other.Name == p.Name {
 			taken += used
 		} else {
@@ -207,7 +207,7 @@ func (x *mixedStep) hasRoom(out []seatsOfRow, p *pools.Pool, id string, ask *fsm
 
 func (x *mixedStep) charges() string {
 	for _, now := range x.after {
-		p, _ := x.now.PoolTable().Get(now.pool)
+		p := x.now.PoolDefinition(now.pool)
 		// A borrow's row changes its name when sessions cease to share it.
 		known := func(was seatsOfRow) bool {
 			return was.row == now.row || was.leases != nil && now.leases != nil && was.leases[0].ID == now.leases[0].ID
@@ -293,7 +293,7 @@ func (x *mixedStep) resumed() bool {
 func limitsOf(v *fsm.View, out []seatsOfRow) (used, most map[string]uint64) {
 	used, most = map[string]uint64{}, map[string]uint64{}
 	for _, x := range withoutStandby(out) {
-		p, _ := v.PoolTable().Get(x.pool)
+		p := v.PoolDefinition(x.pool)
 		var quotas []pools.LimitCounter
 		if x.offer != nil {
 			quotas = v.RequesterOf(p, x.offer.Ask).LimitCounters(x.product)
@@ -325,7 +325,7 @@ func (x *mixedStep) growth() string {
 		return "" // the other server asks nobody
 	}
 	for _, now := range x.after {
-		p, _ := x.now.PoolTable().Get(now.pool)
+		p := x.now.PoolDefinition(now.pool)
 		grant := x.grant(now.contract, now.line)
 		for what, of := range map[[3]string]uint64{
 			{"", now.contract, now.line}: grant.Quantity + grant.Overdraft, {now.pool, "", ""}: p.Size,
@@ -361,14 +361,14 @@ func (x *mixedStep) hasPool(name string) bool {
 
 // newcomer returns the pool of a checkout that met no seats of its own and no work for Expire, or nil.
 func (x *mixedStep) newcomer() *pools.Pool {
-	p, _ := x.now.PoolTable().Get(x.ask.GetPool())
+	p := x.now.PoolDefinition(x.ask.GetPool())
 	due, pending := x.was.NextDue()
 	if x.body.GetCheckout() == nil || x.body.GetCheckout().Replaces != nil || pending && due <= x.now.Now.WallMs ||
 		x.was.AnyLeaseLingers() {
 		return nil
 	}
 	isBorrow := func(l *leases.Lease) bool { return l.Borrow }
-	if x.ask.BorrowDays > 0 && slices.ContainsFunc(x.was.LeaseTable().Rows.Values(), isBorrow) &&
+	if x.ask.BorrowDays > 0 && slices.ContainsFunc(x.was.LeaseTable().Values(), isBorrow) &&
 		(x.ask.Fingerprint != "" || x.resumed()) {
 		return nil
 	}
@@ -404,8 +404,8 @@ func (x *mixedStep) losses() string {
 		x.asks[lost[0].Lease] == nil || x.outcome.GetExpired().Moved > 0 {
 		return ""
 	}
-	l, _ := x.was.LeaseTable().Get(lost[0].Lease)
-	p, _ := x.now.PoolTable().Get(l.Pool)
+	l := x.was.LeaseTable().Row(lost[0].Lease)
+	p := x.now.PoolDefinition(l.Pool)
 	if p == nil || x.now.PoolHasEnded(p) || l.Borrow || l.Lingering || l.Withdrawn() || l.Held.Count == 0 {
 		return ""
 	}
@@ -455,13 +455,13 @@ func (x *mixedStep) sharers() string {
 		x.reached("outlasted a borrow", c.Event == fsmpb.SeatEvent_SEAT_EVENT_BORROW_UNSHARED)
 	}
 	ask := x.body.GetCheckout()
-	for _, l := range x.was.LeaseTable().Rows.Values() {
+	for _, l := range x.was.LeaseTable().Values() {
 		_, stays := x.now.LeaseTable().Get(l.ID)
 		if ask.GetBorrowDays() > 0 && !stays && !l.Borrow && !l.Lingering && l.ID != ask.Replaces.GetLease() {
 			return fmt.Sprintf("lease %d is gone", l.ID)
 		}
 	}
-	for _, l := range x.now.LeaseTable().Rows.Values() {
+	for _, l := range x.now.LeaseTable().Values() {
 		hasSeats := func(row seatsOfRow) bool { return slices.Contains(row.leases, l) && row.all >= l.Count() }
 		if !slices.ContainsFunc(x.after, hasSeats) {
 			return fmt.Sprintf("lease %d has no seat", l.ID)
@@ -546,7 +546,8 @@ func (x *mixedStep) explainedDenial() *fsmpb.Refusal {
 
 func (x *mixedStep) people() string {
 	l := x.outcome.GetLease().GetLease()
-	if p, _ := x.now.PoolTable().Get(l.GetPool()); p == nil || p.LoginDomain != "x.org" || l.Seat != "person" || l.User != "ann@x.org" {
+	if p := x.now.PoolDefinition(l.GetPool()); p == nil || p.LoginDomain != "x.org" ||
+		l.Seat != "person" || l.User != "ann@x.org" {
 		return ""
 	}
 	login := store.Clone(l)
@@ -575,7 +576,7 @@ func (x *mixedStep) rests() string {
 
 func (x *mixedStep) usage() string {
 	now := x.now.Now.Wall()
-	for _, c := range x.now.ContractTable.Rows.Values() {
+	for _, c := range x.now.ContractTable.Values() {
 		for _, row := range x.now.Metered(c, base.MonthOf(now), now) {
 			if used := sumOf(withoutStandby(x.after), "", c.Key(), row.Product); row.Peak < used {
 				return fmt.Sprintf("%s has a peak of %d %s, and %d are in use", c.Key(), row.Peak, row.Product, used)

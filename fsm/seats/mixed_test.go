@@ -156,7 +156,7 @@ func (m *mixedRun) drawPool(t *rapid.T) *pools.Pool {
 	} else if !ok {
 		m.createPool(t, name)
 	}
-	p, _ := m.State.PoolTable().Get(name)
+	p := m.State.PoolDefinition(name)
 	return p
 }
 
@@ -288,7 +288,7 @@ func (m *mixedRun) touchLease(t *rapid.T) {
 		m.checkout(t)
 		return
 	}
-	l := Pick(t, "lease", m.State.LeaseTable().Rows.Values()...)
+	l := Pick(t, "lease", m.State.LeaseTable().Values()...)
 	switch what := Pick(t, "what", "renew", "return", "again", "revoke", "again", "replace"); {
 	case what == "replace":
 		ask := &fsmpb.Checkout{
@@ -334,7 +334,7 @@ func (m *mixedRun) touchTicket(t *rapid.T) {
 		m.checkout(t)
 		return
 	}
-	switch x := Pick(t, "ticket", m.State.TicketTable().Rows.Values()...); {
+	switch x := Pick(t, "ticket", m.State.TicketTable().Values()...); {
 	case OneIn(t, 5, "leave"):
 		m.step(&fsmpb.Body{Kind: &fsmpb.Body_LeaveQueue{LeaveQueue: &fsmpb.LeaveQueue{
 			Ticket: x.ID, Holder: Holder(1),
@@ -440,7 +440,7 @@ func (m *mixedRun) applyAndCheck(c *fsmpb.Command) *fsmpb.Outcome {
 		m.twin = MustRestore(m.T, SnapshotBytes(m.T, m.State.View()))
 		SameDerived(m.T, m.State, m.twin)
 	}
-	for _, p := range m.State.PoolTable().Rows.Values() {
+	for _, p := range m.State.PoolTable().Values() {
 		if m.State.UseOf(p).Used > 0 {
 			m.meet(p)
 		}

@@ -230,6 +230,6 @@ func (s *State) moveOnRenewal(p *pools.Pool, l *leases.Lease) *leases.Lease {
 	if s.tryMoveOccupant(p, occ, mustLeave, boughtTier) {
 		s.wakeAtNextExpire(p)
 	}
-	l, _ = s.LeaseTable().Get(l.ID)
+	l = s.LeaseTable().Row(l.ID)
 	return l
 }

@@ -138,7 +138,7 @@ func TestRenewalBringsTheSignIn(t *testing.T) {
 	r.SetRules(rules.Revision7)
 	asAnn(r, "", smithAsks(1))
 	asAnn(r, "", RenewalBody(1, Holder(1)))
-	l, _ := r.State.LeaseTable().Get(1)
+	l := r.State.LeaseTable().Row(1)
 	Equal(t, "the sign-in under earlier rules", l.SignIn(), "")
 	r.SetRules(rules.Revision8)
 	asAnn(r, "", RenewalBody(1, Holder(1)))

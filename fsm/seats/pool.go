@@ -50,7 +50,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	}
 	pools.Unreserve(spec, func(user string) bool { return s.accounts.IsBlockedInPool(spec, user) })
 	old, exists := s.PoolTable().Get(spec.Name)
-	next := s.pools().NextPool(cmd, old, spec)
+	next := s.NextPool(cmd, old, spec)
 	// This check comes first, because the others rely on the contracts' existence.
 	o.Refusal = s.pools().CheckAndCompletePool(cmd, old, next)
 	if o.Refusal != nil {

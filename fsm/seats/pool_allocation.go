@@ -24,7 +24,7 @@ func (s *State) SetEnded(old *pools.Pool, ended bool) *pools.Pool {
 
 // ReleaseEndedPools applies a change of the rules to the pools that have expired already.
 func (s *State) ReleaseEndedPools() {
-	for _, p := range s.PoolTable().Rows.Values() {
+	for _, p := range s.PoolTable().Values() {
 		if s.ReleasesSeats(p) != p.Released {
 			s.SetEnded(p, p.Ended)
 		}

@@ -95,7 +95,7 @@ func (s *State) storeUsingStandIns(batch *poolBatch, puts []*fsmpb.PutPool) *fsm
 		if refusal := batch.add(s, put, s.storeBatchPool); refusal != nil {
 			return refusals.AddFacts(refusal, "definition", put.Pool.Name)
 		}
-		next, _ := s.PoolTable().Get(put.Pool.Name)
+		next := s.PoolDefinition(put.Pool.Name)
 		batchBytes += next.Proto().SizeVT()
 		if refusal := s.batchSizeRefusal(batchBytes); refusal != nil {
 			return refusal
@@ -136,7 +136,7 @@ func (s *State) swapPool(p *pools.Pool) *pools.Pool {
 	if p == nil {
 		return nil
 	}
-	stored, _ := s.PoolTable().Get(p.Name)
+	stored := s.PoolDefinition(p.Name)
 	s.SetPool(store.Edit(p)) // SetPool modifies its argument, and a view may still be reading p
 	return stored
 }

@@ -75,7 +75,7 @@ func TestPutPoolsAcceptsExactlyWhatFits(t *testing.T) {
 				want = drawn
 			}
 			got := map[string][2]uint64{}
-			for _, p := range r.State.PoolTable().Rows.Values() {
+			for _, p := range r.State.PoolTable().Values() {
 				promised := func(line string) uint64 { return p.PromiseIn("one", line) + p.PromiseIn("two", line) }
 				got[p.Name] = [2]uint64{promised("f"), promised("g")}
 				Equal(t, "active", p.Active, true)
@@ -114,7 +114,7 @@ func TestPutPoolsServesQueuesLast(t *testing.T) {
 	}
 	o := r.Must(PoolsBody(&fsmpb.PutPool{Pool: cappedPool("a", 1, 1, "one")},
 		&fsmpb.PutPool{Pool: cappedPool("b", 3, 1, "one")}))
-	tickets := r.State.TicketTable().Rows.Values()
+	tickets := r.State.TicketTable().Values()
 	Equal(t, "the offers", []bool{tickets[0].Offered, tickets[1].Offered}, []bool{false, true})
 	Equal(t, "the offers in the result", o.GetBulk().Outcomes[1].GetPool().Use.Offered, 1)
 }
@@ -161,7 +161,7 @@ func TestMoveSeatsOutOfAFollowingPool(t *testing.T) {
 		&fsmpb.PutPool{Pool: cappedPool("team", 1, 1, "one"), Create: true}))
 	move := &fsmpb.MoveSeats{Product: "f", Moves: []*fsmpb.SeatMove{{From: "rest", To: "team", Seats: 1}}}
 	r.Must(&fsmpb.Body{Kind: &fsmpb.Body_MoveSeats{MoveSeats: move}})
-	p, _ := r.State.PoolTable().Get("rest")
+	p := r.State.PoolDefinition("rest")
 	Equal(t, "what is left", []uint64{p.PromiseIn("one", "f"), p.PromiseIn("one", "g")}, []uint64{3, 4})
 }
 

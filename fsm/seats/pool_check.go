@@ -27,7 +27,7 @@ func (s *State) checkAndAssignSupply(old, next *pools.Pool) *fsmpb.Refusal {
 	case old == nil && c.HasEnded(s.Now):
 		return c.EndedRefusal()
 	}
-	return cmp.Or(s.pools().PromiseRefusal(c, old, next), s.PoolQuotaRefusal(old, next))
+	return cmp.Or(s.PromiseRefusal(c, old, next), s.PoolQuotaRefusal(old, next))
 }
 
 // contractSwitchRefusal checks that another contract can take over a simple pool, so that nobody loses a seat (rule
@@ -36,7 +36,7 @@ func (s *State) contractSwitchRefusal(to *contracts.Contract, old, next *pools.P
 	if s.Meta.Rules == 0 {
 		return refusals.New(refusals.PoolExists, "pool", old.Name, "contract", old.Contract)
 	}
-	if _, refusal := s.contracts().StartedContract(to.Key()); refusal != nil {
+	if _, refusal := s.StartedContract(to.Key()); refusal != nil {
 		return refusal
 	}
 	from := s.ContractNamed(old.Contract)
@@ -56,7 +56,7 @@ func (s *State) contractSwitchRefusal(to *contracts.Contract, old, next *pools.P
 		}
 	}
 	// None of the new contract's seats are set aside for the pool yet, so PromiseRefusal checks it like a new pool.
-	return cmp.Or(s.pools().PromiseRefusal(to, nil, next), s.takeoverRefusal(to, from, old))
+	return cmp.Or(s.PromiseRefusal(to, nil, next), s.takeoverRefusal(to, from, old))
 }
 
 func (t *Tables) takeoverRefusal(to, from *contracts.Contract, p *pools.Pool) *fsmpb.Refusal {

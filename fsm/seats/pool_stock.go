@@ -71,16 +71,16 @@ func (s *State) RestockAll() {
 // P8, U1, U2). The contracts must agree on what a seat is, have enough seats within the site's quota, and have room for
 // the seats in use of any contract that the pool gives up.
 func (s *State) checkAndAssignStock(old, next *pools.Pool) *fsmpb.Refusal {
-	if refusal := s.pools().ContractsRefusal(old, next); refusal != nil {
+	if refusal := s.ContractsRefusal(old, next); refusal != nil {
 		return refusal
 	}
-	if refusal := s.pools().CountingRefusal(old, next); refusal != nil {
+	if refusal := s.CountingRefusal(old, next); refusal != nil {
 		return refusal
 	}
 	stock, demands := s.Allot(old, next)
 	oldDemands := s.DemandsToKeep(old, next)
 	for _, newDemand := range demands {
-		if refusal := s.pools().DemandRefusal(old, next, newDemand, oldDemands[newDemand.Line]); refusal != nil {
+		if refusal := s.DemandRefusal(old, next, newDemand, oldDemands[newDemand.Line]); refusal != nil {
 			return refusal
 		}
 	}

@@ -30,7 +30,7 @@ func TestIdleSeatsOfPurchases(t *testing.T) {
 	for i, want := range []bool{true, false} {
 		id := uint64(i + 1)
 		m.Must(IdleBody(id, pools.MinIdle))
-		l, _ := m.State.LeaseTable().Get(id)
+		l := m.State.LeaseTable().Row(id)
 		Equal(t, "the warning of "+l.User, l.Idleness().Warned, want)
 	}
 }

@@ -28,7 +28,7 @@ func TestPagesOfPurchases(t *testing.T) {
 	m.Must(BriefCheckout("bob", 1))
 	m.JumpClock(Epoch.AddDate(0, 0, 10))
 	for id, want := range map[string][2]uint64{"a": {3, 3 * 10}, "b": {4, 1*10 + 4*5}} {
-		c, _ := m.State.ContractTable.Get(id)
+		c := m.State.ContractNamed(id)
 		row := m.State.View().Metered(c, base.MonthOf(Epoch), Epoch.AddDate(0, 0, 15))[0]
 		Equal(t, "the peak and the seat days of "+id, [2]uint64{row.Peak, row.SeatMs / base.DayMs}, want)
 	}
@@ -43,7 +43,7 @@ func TestPageOfUnits(t *testing.T) {
 			Pool: "cae", Product: product, User: "ann", Client: "ws", Holder: Holder(1),
 		}))
 	}
-	c, _ := m.State.ContractTable.Get("b")
+	c := m.State.ContractNamed("b")
 	peaks := map[string]uint64{}
 	for _, row := range m.State.View().Metered(c, base.MonthOf(m.Now), m.Now) {
 		peaks[row.Product] = row.Peak

@@ -37,7 +37,7 @@ func TestShrinkingWithSeveralPendingRenewals(t *testing.T) {
 			Products: []*fsmpb.PoolProduct{{Name: "cad"}},
 		}, true))
 
-		pool, _ := r.State.PoolTable().Get("design")
+		pool := r.State.PoolDefinition("design")
 		got := pooling.NewOutlook(&r.State.Tables).ShrinkingToAnnounce(pool)
 		if got == nil || got.Contract != "extra" || got.From != want[0] || got.To != want[1] {
 			t.Errorf("rules %d: shrinking = %+v, want from %d to %d when extra ends", revision, got, want[0], want[1])

@@ -11,8 +11,8 @@ import (
 	"github.com/licet/licet/fsm/rules"
 )
 
-// This file is the only place that writes leases, holdings, tickets and pools. Each Put function stores next in place of
-// old, of which one may be nil. It keeps the indexes, the seat counts and the statistics up to date, and marks the
+// This file is the only place that writes leases, holdings, tickets and pools. Each Put function stores next in place
+// of old, of which one may be nil. It keeps the indexes, the seat counts and the statistics up to date, and marks the
 // queues that the change affects.
 
 // quietly makes changes that take and free no seats in effect, such as loading rows. They leave neither marks nor

@@ -89,7 +89,7 @@ func (q *queueScan) walk() possibleOffer {
 	t := q.tables
 	for head := range q.headsWithEffect {
 		scanned := head.queue
-		ticket, _ := t.TicketTable().Get(head.ID)
+		ticket := t.TicketTable().Row(head.ID)
 		c := t.claimInQueue(scanned.pool, ticket.Ask, head.Reservation)
 		passable := t.MayBePassed(scanned.pool, ticket)
 		short := t.resourceShortage(c)
@@ -152,7 +152,7 @@ func (t *Tables) isPassedOver(head laneHead) bool {
 	fits := func(c *contracts.Contract) bool {
 		return max(head.Kind.Seats, 1)*max(c.Doc.Terms[head.Product].Cost, 1) <= room
 	}
-	first, _ := t.TicketTable().Get(head.ID)
+	first := t.TicketTable().Row(head.ID)
 	return t.MayBePassed(p, first) && !slices.ContainsFunc(t.ContractsOfPool(p), fits)
 }
 

@@ -140,7 +140,7 @@ func TestFreeSeatsLeaveOutClaimedOverdraft(t *testing.T) {
 		r.Now = ending.Expiry
 		queueForCad(r, "bob", 1)
 		Equal(t, "cid waits", queueForCad(r, "cid", 3).GetTicket() != nil, true)
-		both, _ := r.State.PoolTable().Get("both")
+		both := r.State.PoolDefinition("both")
 		Equal(t, "free seats", r.State.PoolStatus(both).Free[0].Seats, allocated-2)
 	}
 }

@@ -60,7 +60,7 @@ func (b *busyPools) request(p *fsmpb.Pool) {
 func (b *busyPools) step() {
 	dice := b.world.Dice
 	p := store.Clone(b.State.PoolDefinition(seatmix.Pick(dice, "", "p0", "p0", "p1")).Pool)
-	leases, tickets := b.State.LeaseTable().Rows.Keys(), b.State.TicketTable().Rows.Values()
+	leases, tickets := b.State.LeaseTable().Rows.Keys(), b.State.TicketTable().Values()
 	switch n := dice("", 24); {
 	case n < 6 && len(leases) > 0:
 		b.Do(CheckInBody(seatmix.Pick(dice, "", leases...), Holder(1)))

@@ -39,11 +39,11 @@ func (s *State) KeepSeatsOf(present *State, backup *Tables) {
 	r.copyLeases()
 	lastLostTicket := r.copyTickets()
 	r.recordUsage(before)
-	for _, p := range s.PoolTable().Rows.Values() {
+	for _, p := range s.PoolTable().Values() {
 		r.settlePool(p)
 	}
 	r.dropOverdrawn(revived)
-	for _, p := range s.PoolTable().Rows.Values() {
+	for _, p := range s.PoolTable().Values() {
 		s.DropImpossibleTickets(p, new(fsmpb.PoolChanged))
 		s.MarkPoolChanged(p)
 	}
@@ -69,7 +69,7 @@ func (r *restore) restoredPool(presentID uint64) *pools.Pool {
 
 // repeatNewerEndings ends the present leases whose end only the backup has seen, which is possible after a recovery.
 func (r *restore) repeatNewerEndings() {
-	for _, l := range r.present.LeaseTable().Rows.Values() {
+	for _, l := range r.present.LeaseTable().Values() {
 		if l.ID > r.backup.Counters.LastLease || r.present.LastHeardMs(l) >= r.backup.Now.WallMs {
 			continue
 		}
@@ -90,14 +90,14 @@ func (r *restore) repeatNewerEndings() {
 func (r *restore) copyEndings() {
 	// If the backup is newer, its endings must not lie in the future.
 	if shiftMs := r.present.Now.LeaseMs() - r.Now.LeaseMs(); shiftMs < 0 {
-		for _, x := range r.EndingTable.Rows.Values() {
+		for _, x := range r.EndingTable.Values() {
 			record := store.Clone(x.EndingRecord)
 			record.EndedMs += shiftMs
 			r.leases().DropEnding(record.Lease)
 			r.leases().SetEnding(record)
 		}
 	}
-	for _, x := range r.present.EndingTable.Rows.Values() {
+	for _, x := range r.present.EndingTable.Values() {
 		if l, stored := r.present.LeaseTable().Get(x.Lease); !x.LicenseEnded || stored && !r.regainsPool(l) {
 			r.leases().AddEnding(x.EndingRecord)
 		}
@@ -117,14 +117,14 @@ func (r *restore) regainsPool(l *leases.Lease) bool {
 // clearBackup removes the backup's tickets and leases. It leaves, and returns, the leases that nobody has ended: the
 // present state has lost them in an earlier restore or recovery, or together with their pool.
 func (r *restore) clearBackup() (revived []uint64) {
-	for _, ticket := range r.TicketTable().Rows.Values() {
+	for _, ticket := range r.TicketTable().Values() {
 		r.removeTicket(ticket, leases.CauseReturned)
 	}
-	for _, p := range r.PoolTable().Rows.Values() {
+	for _, p := range r.PoolTable().Values() {
 		r.queue().ForgetPool(p.ID)
 	}
 	borrowers := map[uint64]bool{}
-	for _, l := range r.present.LeaseTable().Rows.Scan {
+	for _, l := range r.present.LeaseTable().Scan {
 		if l.Borrow && l.BorrowerHash() != 0 {
 			borrowers[l.BorrowerHash()] = true
 		}
@@ -191,10 +191,10 @@ func (r *restore) switchLeaseClock(revived []uint64) {
 // copyLeases loads the present leases and holdings from their records. That can't fail, because their pools exist.
 func (r *restore) copyLeases() {
 	targets := map[uint64]*pools.Pool{}
-	for _, old := range r.present.PoolTable().Rows.Scan {
+	for _, old := range r.present.PoolTable().Scan {
 		targets[old.ID] = r.restoredPool(old.ID)
 	}
-	for _, l := range r.present.LeaseTable().Rows.Scan {
+	for _, l := range r.present.LeaseTable().Scan {
 		old, p := r.present.PoolByID(l.PoolID), targets[l.PoolID]
 		renumbered := func(n uint32) bool {
 			same := p.FindResource(old.ResourceNumbered(n).GetName())
@@ -214,8 +214,8 @@ func (r *restore) copyLeases() {
 		}
 		_ = r.LoadLease(record)
 	}
-	for _, holding := range r.present.HoldingTable().Rows.Scan {
-		if old, _ := r.present.PoolTable().Get(holding.Pool); targets[old.ID] != nil {
+	for _, holding := range r.present.HoldingTable().Scan {
+		if old := r.present.PoolDefinition(holding.Pool); targets[old.ID] != nil {
 			record := holding.Proto()
 			record.Charge = chargeIn(targets[old.ID], old, holding.Held)
 			_ = r.loadHolding(record)
@@ -233,7 +233,7 @@ func chargeIn(p, old *pools.Pool, held pools.SeatCount) *fsmpb.Charge {
 
 // copyTickets copies the present tickets, and returns the highest id that it had to leave out.
 func (r *restore) copyTickets() (lastLost uint64) {
-	for _, ticket := range r.present.TicketTable().Rows.Scan {
+	for _, ticket := range r.present.TicketTable().Scan {
 		old, p := r.present.PoolByID(ticket.PoolID), r.restoredPool(ticket.PoolID)
 		if p == nil {
 			lastLost = ticket.ID
@@ -247,7 +247,7 @@ func (r *restore) copyTickets() (lastLost uint64) {
 		})
 		_ = r.LoadTicket(record)
 	}
-	for _, old := range r.present.PoolTable().Rows.Values() {
+	for _, old := range r.present.PoolTable().Values() {
 		if p := r.restoredPool(old.ID); p != nil {
 			r.queue().CopyPool(r.present.QueueTables(), old.ID, p.ID)
 		}
@@ -257,7 +257,7 @@ func (r *restore) copyTickets() (lastLost uint64) {
 
 // recordUsage records the copied seats in the statistics, which loading a record leaves alone.
 func (r *restore) recordUsage(before *Tables) {
-	for _, p := range r.PoolTable().Rows.Values() {
+	for _, p := range r.PoolTable().Values() {
 		for _, counts := range r.UseOf(p).Products() {
 			if was := before.UseOf(p).OfProduct(counts.Product).InUse(); counts.InUse() != was {
 				r.usage().UpdateHourlyUsage(p, counts.Product, was)
@@ -418,14 +418,14 @@ func (t *Tables) hasLivePool(id uint64) bool {
 
 // ClearTokens clears the token ids of leases and tickets. In another cluster's backup, they name the wrong API tokens.
 func (s *State) ClearTokens() {
-	for _, l := range s.LeaseTable().Rows.Values() {
+	for _, l := range s.LeaseTable().Values() {
 		if l.APIToken != 0 {
 			next := store.Edit(l)
 			next.APIToken = 0
 			s.PutLease(l, next)
 		}
 	}
-	for _, ticket := range s.TicketTable().Rows.Values() {
+	for _, ticket := range s.TicketTable().Values() {
 		if ticket.APIToken != 0 {
 			next := store.Edit(ticket)
 			next.APIToken = 0

@@ -12,21 +12,21 @@ func RecordRestore(o *fsmpb.Outcome, was, now *Tables) {
 	s := NewState(was, nil)
 	s.Recorder = ChangeRecorder{Outcome: o}
 	isKept := func(id uint64) bool {
-		old, _ := was.LeaseTable().Get(id)
-		next, _ := now.LeaseTable().Get(id)
+		old := was.LeaseTable().Row(id)
+		next := now.LeaseTable().Row(id)
 		return old != nil && next != nil && continues(old, next)
 	}
 	before, after := was.weightsOfLeases(isKept), now.weightsOfLeases(isKept)
 
-	for id, l := range was.LeaseTable().Rows.Scan {
+	for id, l := range was.LeaseTable().Scan {
 		if !isKept(id) {
 			s.recordLease(leases.LeaseEnded, leases.CauseRestored, l, -before[id])
 		}
 	}
 
 	s.Tables = now
-	for id, l := range now.LeaseTable().Rows.Scan {
-		old, _ := was.LeaseTable().Get(id)
+	for id, l := range now.LeaseTable().Scan {
+		old := was.LeaseTable().Row(id)
 		if !isKept(id) {
 			old = new(leases.Lease)
 			s.recordLease(leases.LeaseBegan, leases.CauseRestored, l, after[id])
@@ -41,11 +41,11 @@ func RecordRestore(o *fsmpb.Outcome, was, now *Tables) {
 		}
 	}
 
-	for id, old := range was.TicketTable().Rows.Scan {
-		next, _ := now.TicketTable().Get(id)
+	for id, old := range was.TicketTable().Scan {
+		next := now.TicketTable().Row(id)
 		s.recordRestoredTicket(old, next)
 	}
-	for id, next := range now.TicketTable().Rows.Scan {
+	for id, next := range now.TicketTable().Scan {
 		if _, existed := was.TicketTable().Get(id); !existed {
 			s.recordRestoredTicket(nil, next)
 		}
@@ -63,7 +63,7 @@ func continues(old, next *leases.Lease) bool {
 func (t *Tables) weightsOfLeases(isKept func(id uint64) bool) map[uint64]int64 {
 	weights, counted := map[uint64]int64{}, map[string]bool{}
 	for _, kept := range []bool{true, false} {
-		for id, l := range t.LeaseTable().Rows.Scan {
+		for id, l := range t.LeaseTable().Scan {
 			switch key := l.HoldingKey(); {
 			case isKept(id) != kept || counted[key]:
 			case key == "":

@@ -17,7 +17,7 @@ func (s *State) CatchUpWith(present *Tables) {
 	if !s.HasRule(rules.HoldersLearnOfRestores) {
 		return
 	}
-	for _, ending := range present.EndingTable.Rows.Values() {
+	for _, ending := range present.EndingTable.Values() {
 		if ending.LicenseEnded {
 			continue // the restore may bring the license back, so this ending may no longer apply
 		}
@@ -26,7 +26,7 @@ func (s *State) CatchUpWith(present *Tables) {
 		record.EndedMs = min(record.EndedMs, s.Now.LeaseMs())
 		s.leases().AddEnding(record)
 	}
-	for _, l := range s.LeaseTable().Rows.Values() {
+	for _, l := range s.LeaseTable().Values() {
 		if l.Borrow {
 			s.updateRestoredBorrow(l, present)
 		} else {
@@ -65,12 +65,12 @@ func (s *State) updateRestoredLease(id uint64, present *Tables) {
 // forgotten leases, because they would be offered the seats of running programs.
 func (s *State) dropOutdatedTickets(present *Tables) {
 	poolsWithForgotten := map[uint64]bool{}
-	for _, l := range present.LeaseTable().Rows.Values() {
+	for _, l := range present.LeaseTable().Values() {
 		if _, known := s.LeaseTable().Get(l.ID); !known && !l.Borrow { // keepLaterBorrows restores the borrows
 			poolsWithForgotten[l.PoolID] = true
 		}
 	}
-	for _, ticket := range s.TicketTable().Rows.Values() {
+	for _, ticket := range s.TicketTable().Values() {
 		_, waits := present.TicketTable().Get(ticket.ID)
 		// A ticket that has disappeared together with its pool didn't leave the queue, so it is restored.
 		if poolsWithForgotten[ticket.PoolID] || !waits && present.hasLivePool(ticket.PoolID) {
@@ -96,7 +96,7 @@ func (s *State) updateRestoredBorrow(l *leases.Lease, present *Tables) {
 // keepLaterBorrows adds the borrows that were granted after a backup to the backup's state s, as if their machines had
 // presented the tokens. Otherwise each restore would let the same seats be borrowed once more.
 func (s *State) keepLaterBorrows(present *Tables) {
-	for _, l := range present.LeaseTable().Rows.Values() {
+	for _, l := range present.LeaseTable().Values() {
 		if !l.Borrow || present.LeaseHasEnded(l) {
 			continue
 		}

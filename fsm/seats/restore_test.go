@@ -393,7 +393,7 @@ func TestRestoreKeepsATicketsOtherPools(t *testing.T) {
 	ticket := r.Must(ask("zoe", &fsmpb.Checkout{Choice: new(fsmpb.Choice)})).GetTicket().Ticket.Id
 
 	r.RestoreBackup(backup)
-	x, _ := r.State.TicketTable().Get(ticket)
+	x := r.State.TicketTable().Row(ticket)
 	Equal(t, "the ticket's pools", x.PoolIDs(), []uint64{1, 2})
 }
 

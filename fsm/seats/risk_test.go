@@ -117,7 +117,7 @@ func TestErasureReachesRisks(t *testing.T) {
 	advance(r, time.Hour)
 	r.Must(ForgetBody("b"))
 	r.FinishErasure()
-	row, _ := r.State.WriteTable.Get(rowNumber)
+	row := r.State.WriteTable.Row(rowNumber)
 	o, err := row.DecodeOutcome()
 	if err != nil || len(o.Risks) != 1 || namesUser(o.Risks[0]) {
 		t.Errorf("after the erasure, the row has the risks %v (error %v); want one without names", o.GetRisks(), err)

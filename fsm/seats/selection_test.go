@@ -273,7 +273,7 @@ func (m *matchingRun) disturb(t *rapid.T) {
 	}
 	m.Now = m.Now.Add(Pick(t, "wait", time.Second, 15*time.Second, 400*time.Second))
 	m.step(t, ExpireBody())
-	for _, l := range m.State.LeaseTable().Rows.Values() {
+	for _, l := range m.State.LeaseTable().Values() {
 		m.met["partition"] = m.met["partition"] || l.EndsMs < m.State.Now.LeaseMs()
 	}
 }
@@ -328,7 +328,7 @@ func (m *matchingRun) step(t *rapid.T, body *fsmpb.Body) *fsmpb.Outcome {
 
 	var leased, taken rigSet
 	held := map[string]uint64{}
-	for _, l := range now.LeaseTable().Rows.Values() {
+	for _, l := range now.LeaseTable().Values() {
 		Equal(t, "rigs that are out twice", leased&rigsNumbered(l.ResourceNumbers()), 0)
 		leased |= rigsNumbered(l.ResourceNumbers())
 		held[l.User] += l.Count()
@@ -340,7 +340,7 @@ func (m *matchingRun) step(t *rapid.T, body *fsmpb.Body) *fsmpb.Outcome {
 		}
 		taken |= rigsOffered(x)
 		held[x.Ask.User] += x.Ask.Count
-		old, _ := was.TicketTable().Get(x.ID)
+		old := was.TicketTable().Row(x.ID)
 		hasMoved := old != nil && old.Offered && rigsOffered(old) != rigsOffered(x)
 		m.met["moved for another"] = m.met["moved for another"] || hasMoved && body.GetPutPool() == nil
 	}
@@ -365,8 +365,8 @@ func (m *matchingRun) step(t *rapid.T, body *fsmpb.Body) *fsmpb.Outcome {
 func (m *matchingRun) checkQueue(t *rapid.T, was, now *fsm.View, leased rigSet, held map[string]uint64) (must rigSet) {
 	var may rigSet
 	kept := map[string]uint64{}
-	for _, x := range slices.SortedFunc(slices.Values(now.TicketTable().Rows.Values()), queue.InTurn) {
-		if old, _ := was.TicketTable().Get(x.ID); x.Offered && (old == nil || !old.Offered) {
+	for _, x := range slices.SortedFunc(slices.Values(now.TicketTable().Values()), queue.InTurn) {
+		if old := was.TicketTable().Row(x.ID); x.Offered && (old == nil || !old.Offered) {
 			Equal(t, "offered rigs that earlier tickets wait for", rigsOffered(x)&must, 0)
 		}
 		user := x.Ask.User

@@ -190,7 +190,7 @@ func (m *marks) scanChangedQueues() (*queueScan, int) {
 
 		related := map[uint64]bool{list[i].pool: true}
 		for _, head := range scan.allHeads()[known:] {
-			ticket, _ := t.TicketTable().Get(head.ID)
+			ticket := t.TicketTable().Row(head.ID)
 			for _, id := range ticket.PoolIDs() {
 				related[id] = true
 			}

@@ -106,12 +106,12 @@ func (s *State) WakePassing() {
 	if s.HasRule(rules.QueuesAreServedLast) {
 		return
 	}
-	for _, p := range s.PoolTable().Rows.Values() {
+	for _, p := range s.PoolTable().Values() {
 		if p.PassFor > 0 {
 			s.WakePool(p)
 		}
 	}
-	for _, p := range s.PoolTable().Rows.Values() {
+	for _, p := range s.PoolTable().Values() {
 		if p.PassFor > 0 && s.UseOf(p).Waiting > 0 {
 			s.wakeAll(p.Contract)
 		}
@@ -121,7 +121,7 @@ func (s *State) WakePassing() {
 // finishUnderEarlierRules serves the changed pools at the end of a command. First it gives a second chance to a
 // checkout that a limit has just sent to the queue, and that may be able to share its user's lingering seat.
 func (s *State) finishUnderEarlierRules(o *fsmpb.Outcome, body *fsmpb.Body) {
-	ticket, _ := s.TicketTable().Get(o.GetTicket().GetTicket().GetId())
+	ticket := s.TicketTable().Row(o.GetTicket().GetTicket().GetId())
 	// Even limits in another pool cause the result to be refreshed.
 	if ticket.IsWaiting() && body.GetCheckout() != nil && s.AnyPoolHasLimits() {
 		if p := s.PoolByID(ticket.PoolID); len(p.Limits) > 0 {

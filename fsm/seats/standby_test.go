@@ -313,7 +313,7 @@ func TestLateReportOfAStandbySeat(t *testing.T) {
 
 	r.Must(OutageBody(grant))
 	Equal(t, "the time with the report", seatMs(), 7000)
-	l, _ = r.State.LeaseTable().Get(l.ID)
+	l = r.State.LeaseTable().Row(l.ID)
 	Equal(t, "the user and the sign-in of the renewals", l.User+" "+l.SignIn(), "zoe ann@example.com")
 }
 

@@ -128,7 +128,8 @@ func (s *State) ClaimOffer(cmd *fsmpb.ClaimOffer) (fsmpb.Result, *fsmpb.Refusal)
 }
 
 func (s *State) decideOffer(p *pools.Pool, ticket *queue.Ticket) *Decision {
-	return s.Decide(Request{Ask: ticket.AskIn(p), Ticket: ticket, purpose: forOffer, token: s.tokens.TokenWithLimits(s.Actor)})
+	token := s.tokens.TokenWithLimits(s.Actor)
+	return s.Decide(Request{Ask: ticket.AskIn(p), Ticket: ticket, purpose: forOffer, token: token})
 }
 
 // KeepTicket extends a waiting ticket (rule Q3). It does not extend an offer.

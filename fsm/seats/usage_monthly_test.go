@@ -189,6 +189,6 @@ func TestMergeOfEveryFigure(t *testing.T) {
 	for _, x := range [][2]uint64{{1, 2}, {2, 1}} {
 		backup, want := stateWith(figures(x[0])), stateWith(figures(2))
 		backup.MergeMeters(stateWith(figures(x[1])).UsageTables(), Epoch.UnixMilli())
-		Expect(t, fmt.Sprint("the row of ", x), backup.MeterTable.Rows.Values(), want.MeterTable.Rows.Values())
+		Expect(t, fmt.Sprint("the row of ", x), backup.MeterTable.Values(), want.MeterTable.Values())
 	}
 }

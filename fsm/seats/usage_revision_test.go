@@ -108,7 +108,7 @@ func TestPageKeepsDroppedLines(t *testing.T) {
 		} {
 			Equal(t, line, pages(CheckRestored(t, b.State), line), [][2]uint64{want, want, want, {}})
 		}
-		c, _ := b.State.ContractTable.Get("acme")
+		c := b.State.ContractNamed("acme")
 		Equal(t, "the lines of the last month", len(b.State.View().Metered(c, base.MonthOf(b.Now), b.Now)), 1)
 		Equal(t, "seat days in February", MeterOf(b.State.View(), c, "cad", midMonth(1)).SeatMs/base.DayMs, 7*28)
 	}
@@ -219,7 +219,7 @@ func TestPageOfAContractThatLeaves(t *testing.T) {
 	delete(next.Products, "cad")
 	m.Load(&next)
 	for _, id := range []string{"a", "b"} {
-		c, _ := m.State.ContractTable.Get(id)
+		c := m.State.ContractNamed(id)
 		row := MeterOf(m.State.View(), c, "cad", m.Now)
 		Equal(t, "the page of "+id, [2]uint64{row.Peak, row.Overdraft}, [2]uint64{3, 0})
 	}

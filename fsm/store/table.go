@@ -26,6 +26,18 @@ func (t Table[K, R]) Len() int { return t.Rows.Len() }
 // Get returns the row with the given key, and whether it exists.
 func (t Table[K, R]) Get(k K) (R, bool) { return t.Rows.Get(k) }
 
+// Row is Get for a row that exists, or may be nil.
+func (t Table[K, R]) Row(k K) R {
+	row, _ := t.Rows.Get(k)
+	return row
+}
+
+// Values returns all rows in order.
+func (t Table[K, R]) Values() []R { return t.Rows.Values() }
+
+// Scan yields all keys and rows in order.
+func (t Table[K, R]) Scan(yield func(K, R) bool) { t.Rows.Scan(yield) }
+
 // Row is an entry of a primary table. A stored row is immutable, so a change replaces it.
 type Row interface {
 	// Message returns the row's protobuf message.

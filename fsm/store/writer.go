@@ -107,12 +107,20 @@ func (w *Writer) ReplaceRows[K cmp.Ordered, R Row](t *Table[K, R], from Table[K,
 	}
 }
 
+// AddKey adds a key to an index.
+func (*Writer) AddKey[T any](x *Index[T], key T) { x.Keys.(*btree.BTreeG[T]).SetHint(key, &x.hint) }
+
+// RemoveKey removes a key from an index.
+func (*Writer) RemoveKey[T any](x *Index[T], key T) {
+	x.Keys.(*btree.BTreeG[T]).DeleteHint(key, &x.hint)
+}
+
 // UpdateIndex adds a key to an index or removes it.
-func (*Writer) UpdateIndex[T any](x *Index[T], d Direction, key T) {
-	if tree := x.Keys.(*btree.BTreeG[T]); d == Add {
-		tree.SetHint(key, &x.hint)
+func (w *Writer) UpdateIndex[T any](x *Index[T], d Direction, key T) {
+	if d == Add {
+		w.AddKey(x, key)
 	} else {
-		tree.DeleteHint(key, &x.hint)
+		w.RemoveKey(x, key)
 	}
 }
 

@@ -27,23 +27,23 @@ func (t *Token) isRenumbered() bool { return t.issuedAs != 0 && t.issuedAs != t.
 
 // allTokens returns the valid and the revoked tokens in id order, in which a token comes after its maker.
 func (t *Tables) allTokens() []*Token {
-	list := slices.Concat(t.TokenTable.Rows.Values(), t.RevokedTokenTable.Rows.Values())
+	list := slices.Concat(t.TokenTable.Values(), t.RevokedTokenTable.Values())
 	slices.SortFunc(list, func(a, b *Token) int { return cmp.Compare(a.ID, b.ID) })
 	return list
 }
 
 // CopyTokensOf replaces the tokens of a restored backup with the present ones, so that revoked tokens stay revoked.
 func (s *State) CopyTokensOf(present *Tables) {
-	for _, token := range s.TokenTable.Rows.Values() {
+	for _, token := range s.TokenTable.Values() {
 		s.removeToken(token.ID)
 	}
-	for _, token := range present.TokenTable.Rows.Values() {
+	for _, token := range present.TokenTable.Values() {
 		s.SetToken(store.Edit(token))
 	}
-	for _, token := range s.RevokedTokenTable.Rows.Values() {
+	for _, token := range s.RevokedTokenTable.Values() {
 		s.ForgetRevokedToken(token.ID)
 	}
-	for _, token := range present.RevokedTokenTable.Rows.Values() {
+	for _, token := range present.RevokedTokenTable.Values() {
 		s.SetRevokedToken(store.Edit(token))
 	}
 }
@@ -94,11 +94,11 @@ func (t *Tables) counterpartOf(x *Token) *Token {
 // repeatRevocations revokes the present tokens whose revocation only the backup has seen.
 func (s *State) repeatRevocations(present, backup *Tables) {
 	valid := map[issue]bool{}
-	for _, x := range backup.TokenTable.Rows.Scan {
+	for _, x := range backup.TokenTable.Scan {
 		valid[backup.issueOf(x)] = true
 	}
 
-	for _, x := range present.TokenTable.Rows.Scan {
+	for _, x := range present.TokenTable.Scan {
 		issued := present.issueOf(x)
 		isRevoked := backup.HasKnownToken(issued.cluster, issued.id) && !valid[issued]
 		if same := backup.counterpartOf(x); same != nil {

@@ -65,17 +65,17 @@ func (s *State) rememberRevoked(token *Token) {
 func (s *State) SetRevokedToken(x *Token) {
 	s.SetRow(&s.RevokedTokenTable, x.ID, x)
 	if x.Scope.Customer != "" {
-		s.UpdateIndex(&s.revokedOf, store.Add, store.OwnedID{Owner: x.Scope.Customer, ID: x.ID})
-		s.UpdateIndex(&s.revokedByHash, store.Add, store.OwnedID{Owner: string(x.Hash[:]), ID: x.ID})
+		s.AddKey(&s.revokedOf, store.OwnedID{Owner: x.Scope.Customer, ID: x.ID})
+		s.AddKey(&s.revokedByHash, store.OwnedID{Owner: string(x.Hash[:]), ID: x.ID})
 	}
 }
 
 // ForgetRevokedToken deletes a revoked token, which must exist.
 func (s *State) ForgetRevokedToken(id uint64) {
-	x, _ := s.RevokedTokenTable.Get(id)
+	x := s.RevokedTokenTable.Row(id)
 	s.DeleteRow(&s.RevokedTokenTable, id)
-	s.UpdateIndex(&s.revokedOf, store.Remove, store.OwnedID{Owner: x.Scope.Customer, ID: id})
-	s.UpdateIndex(&s.revokedByHash, store.Remove, store.OwnedID{Owner: string(x.Hash[:]), ID: id})
+	s.RemoveKey(&s.revokedOf, store.OwnedID{Owner: x.Scope.Customer, ID: id})
+	s.RemoveKey(&s.revokedByHash, store.OwnedID{Owner: string(x.Hash[:]), ID: id})
 }
 
 // RevokedTokens returns up to limit revoked tokens in id order, starting after the given id. If the tables are a view
@@ -99,7 +99,7 @@ func (t *Tables) TokenOfActor(actor string) *Token {
 
 // TokenEvenIfRevoked returns the token with the given id, or nil if it never existed or has been forgotten.
 func (t *Tables) TokenEvenIfRevoked(id uint64) *Token {
-	revoked, _ := t.RevokedTokenTable.Get(id)
+	revoked := t.RevokedTokenTable.Row(id)
 	return cmp.Or(t.Token(id), revoked)
 }
 

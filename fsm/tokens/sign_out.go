@@ -82,19 +82,19 @@ func (s *State) SignOut(o *fsmpb.Outcome, cmd *fsmpb.SignOut) {
 func (s *State) SetSignOut(r *fsmpb.SignOutRecord) {
 	s.deleteSignOut(r.Key)
 	s.SetRow(&s.SignOutTable, r.Key, &SignOut{SignOutRecord: r})
-	s.UpdateIndex(&s.signOutsDue, store.Add, base.Deadline{Ms: r.EndsMs, Name: r.Key})
+	s.AddKey(&s.signOutsDue, base.Deadline{Ms: r.EndsMs, Name: r.Key})
 }
 
 func (s *State) deleteSignOut(key string) {
 	if old, ok := s.SignOutTable.Get(key); ok {
 		s.DeleteRow(&s.SignOutTable, key)
-		s.UpdateIndex(&s.signOutsDue, store.Remove, base.Deadline{Ms: old.EndsMs, Name: key})
+		s.RemoveKey(&s.signOutsDue, base.Deadline{Ms: old.EndsMs, Name: key})
 	}
 }
 
 // CopySignOutsTo adds the sign-outs to a restored state, so that a restore revives no session.
 func (t *Tables) CopySignOutsTo(restored *State) {
-	for _, x := range t.SignOutTable.Rows.Values() {
+	for _, x := range t.SignOutTable.Values() {
 		restored.SetSignOut(x.SignOutRecord)
 	}
 }

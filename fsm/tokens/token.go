@@ -168,8 +168,7 @@ func (t *Tables) PermanentOperatorTokenCount() uint64 {
 
 // Token returns the token with the given id, or nil if it does not exist or was revoked. It does not scan the tokens.
 func (t *Tables) Token(id uint64) *Token {
-	x, _ := t.TokenTable.Get(id)
-	return x
+	return t.TokenTable.Row(id)
 }
 
 // FindToken returns the token with the given id, or a refusal if there is none. Ids are never reused.
@@ -359,8 +358,8 @@ func CheckCredential(cmd *fsmpb.CreateToken) error {
 
 // CheckPersonHasNoRole refuses a role for a person who already has one, so that no administrator overrides a
 // colleague's choice by accident.
-func (s *State) CheckPersonHasNoRole(person string) *fsmpb.Refusal {
-	if token := s.TokenOfPerson(person); token != nil && !token.Expired(s.Now.WallMs) {
+func (t *Tables) CheckPersonHasNoRole(person string) *fsmpb.Refusal {
+	if token := t.TokenOfPerson(person); token != nil && !token.Expired(t.Now.WallMs) {
 		return refusals.New(refusals.PersonHasRole, "user", token.Person, "token", token.ID)
 	}
 	return nil

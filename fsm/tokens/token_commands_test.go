@@ -188,7 +188,8 @@ func TestTokensAreBounded(t *testing.T) {
 	r := NewBareReplica(t)
 	for i := range tokens.MaxTokens {
 		r.State.Counters.LastToken++
-		tokens.NewState(r.State.TokenTables(), &r.State.Current).SetToken(&tokens.Token{ID: uint64(i + 1), Name: "n", Role: roles.Auditor})
+		tokens.NewState(r.State.TokenTables(), &r.State.Current).
+			SetToken(&tokens.Token{ID: uint64(i + 1), Name: "n", Role: roles.Auditor})
 	}
 	if o := r.Do(TokenBody("n", roles.Auditor, nil)); o.Refusal.GetCode() != "token_limit_reached" {
 		t.Errorf("one token too many: got %v, want token_limit_reached", o)

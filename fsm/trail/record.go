@@ -185,7 +185,7 @@ func (s *State) RecordedOutcome(c *fsmpb.Command, key string) (o *fsmpb.Outcome,
 	if !ok {
 		return nil, false
 	}
-	earlier, _ := s.WriteTable.Get(seq)
+	earlier := s.WriteTable.Row(seq)
 	if earlier.WallMs < s.retentionCutoffMs() {
 		return nil, false // the id has expired, and may be used again
 	}
@@ -203,8 +203,7 @@ func (s *State) RecordedOutcome(c *fsmpb.Command, key string) (o *fsmpb.Outcome,
 // WriteForRequest returns the audit row that answers an actor's request id, or nil if there is none (rule E1).
 func (t *Tables) WriteForRequest(actor, requestID string) *Write {
 	seq, _ := t.RequestIndex.Get(RequestKey(actor, requestID)) // an unknown id gives 0, which is no row's number
-	w, _ := t.WriteTable.Get(seq)
-	return w
+	return t.WriteTable.Row(seq)
 }
 
 // CanAnswerRetry reports whether the row can answer a repeated request.
@@ -302,7 +301,7 @@ func (s *State) NoteAccess(o *fsmpb.Outcome, cmd *fsmpb.NoteAccess) {
 
 // BackupsBefore returns the backups that were taken before an audit row, oldest first. The caller must not change them.
 func (t *Tables) BackupsBefore(row uint64) (list []*fsmpb.BackupRecord) {
-	for _, x := range t.BackupTable.Rows.Values() {
+	for _, x := range t.BackupTable.Values() {
 		if x.Row < row {
 			list = append(list, x.BackupRecord)
 		}

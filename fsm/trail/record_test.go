@@ -112,7 +112,8 @@ func TestErasedHostsStayApart(t *testing.T) {
 		t.Errorf("1,000 hosts have %d placeholders", len(seen))
 	}
 	// printf saltnode-1 | sha256sum has the bytes 4d c2 51 02 from its fifth on.
-	for host, want := range map[string]string{"node-1": "forgotten-0251c24d.invalid", "NODE-1.lab": "forgotten-0251c24d.invalid"} {
+	const want = "forgotten-0251c24d.invalid"
+	for _, host := range []string{"node-1", "NODE-1.lab"} {
 		if got := erased("salt", host); got != want {
 			t.Errorf("%s becomes %s, want %s", host, got, want)
 		}

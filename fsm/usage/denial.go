@@ -89,14 +89,14 @@ func (s *State) SetDenial(r *fsmpb.DenialRecord) {
 }
 
 func (s *State) dropDenial(key string) {
-	d, _ := s.DenialTable.Get(key)
+	d := s.DenialTable.Row(key)
 	s.DeleteRow(&s.DenialTable, key)
 	s.indexDenial(store.Remove, d)
 }
 
 // DropDenials deletes the entries that match.
 func (s *State) DropDenials(matches func(*Denial) bool) {
-	for _, d := range s.DenialTable.Rows.Values() {
+	for _, d := range s.DenialTable.Values() {
 		if matches(d) {
 			s.dropDenial(d.key())
 		}
@@ -168,7 +168,7 @@ func (s *State) makeRoomForDenial(customer string) {
 func (t *Tables) RecentDenials(nowMs int64) (list []*Denial) {
 	from := denialAge{customer: t.OnlyCustomer, ms: nowMs - denialRetentionMs + 1}
 	for k := range store.KeysWhile(t.denialAge, from, func(k denialAge) bool { return k.customer == from.customer }) {
-		d, _ := t.DenialTable.Get(k.key)
+		d := t.DenialTable.Row(k.key)
 		list = append(list, d)
 	}
 	slices.Reverse(list)
@@ -178,11 +178,11 @@ func (t *Tables) RecentDenials(nowMs int64) (list []*Denial) {
 // KeepDenialsOf gives a restored backup the present denials and shortages, so that none is reported twice.
 func (s *State) KeepDenialsOf(present *Tables) {
 	s.DropDenials(func(*Denial) bool { return true })
-	for _, d := range present.DenialTable.Rows.Values() {
+	for _, d := range present.DenialTable.Values() {
 		s.SetDenial(d.DenialRecord)
 	}
 	s.DeleteRows(&s.ShortageTable, func(*ProductShortage) bool { return true })
-	for _, shortage := range present.ShortageTable.Rows.Values() {
+	for _, shortage := range present.ShortageTable.Values() {
 		s.SetShortage(shortage.ShortageRecord)
 	}
 }

@@ -72,7 +72,7 @@ type usageAge struct {
 func (a usageAge) less(b usageAge) bool { return a.hour < b.hour || a.hour == b.hour && a.key < b.key }
 
 // CurrentHour returns the number of hours since 1970-01-01 UTC.
-func (s *State) CurrentHour() int64 { return s.Now.WallMs / base.HourMs }
+func (t *Tables) CurrentHour() int64 { return t.Now.WallMs / base.HourMs }
 
 // UpdateHourlyUsage updates this hour's high-water mark. before is the number of seats in use before the change.
 func (s *State) UpdateHourlyUsage(p *pools.Pool, product string, before uint64) {
@@ -106,7 +106,7 @@ func (s *State) newUsage(p *pools.Pool, product string, used uint64) *Usage {
 		if !ok || oldest.hour > lastExpired && !s.usageIsFull() {
 			break
 		}
-		row, _ := s.UsageTable.Get(oldest.key)
+		row := s.UsageTable.Row(oldest.key)
 		s.evictUsageRow(row)
 		if s.Meta.Rules >= rules.Revision3 {
 			s.Counters.UsageFromHour = max(s.Counters.UsageFromHour, oldest.hour+1)

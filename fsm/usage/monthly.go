@@ -172,7 +172,7 @@ func (s *State) MergeMeters(replaced *Tables, backupMs int64) {
 		backupMonth := base.MonthOf(time.UnixMilli(backupMs))
 		s.DeleteRows(&s.MeterTable, func(row *Meter) bool { return row.Month > backupMonth })
 	}
-	for _, replacedRow := range replaced.MeterTable.Rows.Values() {
+	for _, replacedRow := range replaced.MeterTable.Values() {
 		next := store.Edit(replacedRow)
 		if backupRow, ok := s.MeterTable.Get(next.Key()); ok {
 			// Both rows include 1 to 10 March, so a sum would count those days twice.
@@ -198,7 +198,7 @@ func (s *State) MergeMeters(replaced *Tables, backupMs int64) {
 // MeterSwitchToBackup records the restore itself as a change of use. Visiting a contract twice is harmless, because
 // updateMeter only raises peaks and counts the time up to now.
 func (s *State) MeterSwitchToBackup(replaced *Tables) {
-	for _, c := range slices.Concat(replaced.ContractTable.Rows.Values(), s.ContractTable.Rows.Values()) {
+	for _, c := range slices.Concat(replaced.ContractTable.Values(), s.ContractTable.Values()) {
 		for _, line := range s.linesAtRestore(c) {
 			if oldUse, newUse := replaced.MeteredUse(line), s.MeteredUse(line); oldUse != newUse {
 				s.updateMeter(line, oldUse, newUse)

@@ -106,20 +106,20 @@ func recomputedDigest(s *fsm.State, include func(store.Row) bool) (sum store.Lan
 // recomputedIndexes rebuilds each index without using the code under test.
 func recomputedIndexes(s *fsm.State) *fsm.State {
 	want := fsm.New()
-	for _, instance := range s.InstanceTable.Rows.Values() {
-		want.UpdateIndex(&want.InstancesByContract, store.Add, store.OwnedID{Owner: instance.Contract, ID: instance.Serial})
+	for _, instance := range s.InstanceTable.Values() {
+		want.AddKey(&want.InstancesByContract, store.OwnedID{Owner: instance.Contract, ID: instance.Serial})
 		want.SetEntry(&want.InstancesByName, instance.Contract+"\x00"+instance.Name, instance.Serial)
 	}
-	for _, c := range s.ContractTable.Rows.Values() {
+	for _, c := range s.ContractTable.Values() {
 		if !c.Ended {
-			want.UpdateIndex(&want.Deadlines, store.Add, base.Deadline{Ms: c.Doc.Ends().UnixMilli(), Name: c.Key()})
+			want.AddKey(&want.Deadlines, base.Deadline{Ms: c.Doc.Ends().UnixMilli(), Name: c.Key()})
 		}
 		totals := recomputedAllocations(s, c.Key())
 		if len(totals) > 0 {
 			want.SetEntry(&want.Allocated, c.Key(), totals)
 		}
 	}
-	for _, w := range s.WriteTable.Rows.Values() {
+	for _, w := range s.WriteTable.Values() {
 		want.WriteBytes += trail.WriteOverhead + uint64(len(w.Body())+len(w.Outcome()))
 		// The index finds the answer to a retry. A stray write, such as one that reused a request id, answers none.
 		if w.RequestID() != "" && !w.IgnoredByRetries {
@@ -132,7 +132,7 @@ func recomputedIndexes(s *fsm.State) *fsm.State {
 // recomputedAllocations adds up the allocations of a contract's instances, and omits the totals that are 0.
 func recomputedAllocations(s *fsm.State, contract string) base.Quantities {
 	sums := map[string]uint64{}
-	for _, instance := range s.InstanceTable.Rows.Values() {
+	for _, instance := range s.InstanceTable.Values() {
 		if instance.Contract == contract {
 			for _, x := range instance.Allocation {
 				sums[x.Name] += x.N

@@ -53,7 +53,7 @@ func recountAccounts(t TB, s *fsm.State) (byInstance, byContract accountTally, o
 	byInstance = accountTally{}
 	byContract = accountTally{}
 	orphans = map[uint64]bool{}
-	for key, a := range s.AccountTable.Rows.Scan {
+	for key, a := range s.AccountTable.Scan {
 		if key != accounts.AccountKey(a.Serial, a.Name) {
 			t.Fatalf("account %s of instance %d stands under %q", a.Name, a.Serial, key)
 		}
@@ -79,7 +79,7 @@ func recountAccounts(t TB, s *fsm.State) (byInstance, byContract accountTally, o
 		byContract.add(instance.Contract, state, a.Area, 1)
 	}
 	// An instance that keeps its own accounts has no rows for them. It only reports how many are active in each area.
-	for _, instance := range s.InstanceTable.Rows.Values() {
+	for _, instance := range s.InstanceTable.Values() {
 		for _, area := range instance.Active {
 			byInstance.add(fmt.Sprint(instance.Serial), "active", area.Name, area.N)
 			byContract.add(instance.Contract, "active", area.Name, area.N)
@@ -113,7 +113,7 @@ func checkAccountCounts(t TB, s *fsm.State) {
 func checkRequestIndex(t TB, s *fsm.State) {
 	t.Helper()
 	var requests []store.OwnedID
-	for _, r := range s.RequestTable.Rows.Values() {
+	for _, r := range s.RequestTable.Values() {
 		requests = append(requests, store.OwnedID{Owner: r.Contract, ID: r.ID})
 	}
 	slices.SortFunc(requests, func(a, b store.OwnedID) int {
@@ -133,7 +133,7 @@ func checkStagings(t TB, s *fsm.State) {
 	t.Helper()
 	sums := map[string]accounts.StagingTotals{}
 	total := 0
-	for _, part := range s.StageTable.Rows.Values() {
+	for _, part := range s.StageTable.Values() {
 		sum := sums[part.StagingKey()]
 		sum.Parts++
 		sum.Accounts += len(part.Accounts)
@@ -156,7 +156,7 @@ func checkDeliveryRows(t TB, s *fsm.State) (waiting []uint64) {
 	t.Helper()
 	lastNotice := uint64(0)
 	dead := 0
-	for id, d := range s.DeliveryTable.Rows.Scan {
+	for id, d := range s.DeliveryTable.Scan {
 		notice, hasNotice := s.NoticeTable.Get(d.Notice)
 		validID := id == d.ID && d.ID <= s.Counters.LastDelivery
 		// LastPosted is the newest notification for which deliveries have been created.
@@ -183,7 +183,7 @@ func checkOutbox(t TB, s *fsm.State, waiting []uint64) {
 	t.Helper()
 	var got []uint64
 	for _, row := range s.Outbox.Keys.Items() {
-		if d, _ := s.DeliveryTable.Get(row.ID); d == nil || d.Receiver() != row.Owner {
+		if d := s.DeliveryTable.Row(row.ID); d == nil || d.Receiver() != row.Owner {
 			t.Fatalf("the outbox has %+v for %+v", row, d)
 		}
 		got = append(got, row.ID)
@@ -196,7 +196,7 @@ func checkOutbox(t TB, s *fsm.State, waiting []uint64) {
 func checkUnnotified(t TB, s *fsm.State) {
 	t.Helper()
 	var unnotified []uint64
-	for id, r := range s.RequestTable.Rows.Scan {
+	for id, r := range s.RequestTable.Scan {
 		if !r.Notified && (r.State == accounts.RequestAnswered || r.State == accounts.RequestRejected) {
 			unnotified = append(unnotified, id)
 		}
@@ -209,7 +209,7 @@ func checkUnnotified(t TB, s *fsm.State) {
 // also checks that the number of notifications is bounded.
 func checkEpisodes(t TB, s *fsm.State) {
 	t.Helper()
-	for key, e := range s.EpisodeTable.Rows.Scan {
+	for key, e := range s.EpisodeTable.Scan {
 		_, hasInstance := s.InstanceTable.Get(e.Serial)
 		validKey := key == accounts.InstanceKey(e.Serial, e.Area)
 		validNotice := e.Notice <= s.Counters.LastNotice

@@ -33,12 +33,12 @@ func (b seatBook) describe(pool string, flag bool, identity ...any) string {
 
 func bookOf(v *fsm.View, anonymous bool) seatBook {
 	b := seatBook{map[[2]string]int64{}, map[string]string{}, anonymous}
-	for _, p := range v.PoolTable().Rows.Scan {
+	for _, p := range v.PoolTable().Scan {
 		for _, x := range v.UseOf(p).Products() {
 			b.take(p.Name, x.Product, int64(x.InUse()))
 		}
 	}
-	for _, l := range v.LeaseTable().Rows.Values() {
+	for _, l := range v.LeaseTable().Values() {
 		if l.Standby() != nil {
 			continue
 		}
@@ -46,7 +46,7 @@ func bookOf(v *fsm.View, anonymous bool) seatBook {
 		b.holders[fmt.Sprint("lease ", l.ID)] = b.describe(
 			l.Pool, l.Lingering, l.User, l.Client, l.Project(), r.CostCentre, l.SinceMs)
 	}
-	for _, t := range v.TicketTable().Rows.Values() {
+	for _, t := range v.TicketTable().Values() {
 		b.holders[fmt.Sprint("ticket ", t.ID)] = b.describe(
 			t.Ask.Pool, t.Offered, t.Ask.User, t.Ask.Client, t.Ask.Project, t.Ask.CostCentre, t.SinceMs)
 	}
@@ -138,7 +138,7 @@ func SeatsFault(was, now *fsm.View, outcomes []*fsmpb.Outcome) string {
 	if dueMs, isPending := now.NextDue(); isPending && dueMs <= now.Now.WallMs {
 		return "" // the queues are in order only after the leader's Expire
 	}
-	for _, x := range now.TicketTable().Rows.Values() {
+	for _, x := range now.TicketTable().Values() {
 		if fault := queueFault(now, x); fault != "" {
 			return fmt.Sprintf("ticket %d for %v %s", x.ID, x.Ask, fault)
 		}

@@ -89,7 +89,7 @@ func (m *Purchases) createAndActivatePool(p *fsmpb.Pool) {
 
 // Redefine returns a command that changes the pool "both".
 func (m *Purchases) Redefine(change func(*fsmpb.Pool)) *fsmpb.Body {
-	p, _ := m.State.PoolTable().Get("both")
+	p := m.State.PoolDefinition("both")
 	spec := store.Clone(p.Pool)
 	change(spec)
 	const create = false
