@@ -130,13 +130,13 @@ func (s *State) grant(d *Decision) (l *leases.Lease) {
 func (s *State) createLease(d *Decision) *leases.Lease {
 	defer s.wakeAfterGrant(d, d.joins != nil)
 	s.makeMoves(d.moves)
-	if d.holdingRef.Key == "" {
-		return s.addLease(d, d.seats)
+	if d.holdingRef.Key != "" && d.joins == nil {
+		d.Claim = s.placeSession(d.Claim, d.seats) // it may get seats of its own
 	}
-	if d.joins == nil {
-		d.Claim = s.placeSession(d.Claim, d.seats)
+	if d.holdingRef.Key != "" {
+		return s.addSession(d)
 	}
-	return s.addSession(d)
+	return s.addLease(d, d.seats)
 }
 
 // receive validates a checkout, and returns a normalised copy with the origin of the current command.

@@ -36,7 +36,7 @@ func (s *State) PutLease(old, next *leases.Lease) *leases.Lease {
 	if beginsOrEnds || old.Lingering != next.Lingering {
 		s.markLease(p, l)
 	}
-	if beginsOrEnds || old.Held != next.Held {
+	if beginsOrEnds || old.Held != next.Held || old.Product != next.Product {
 		s.exchangeSeats(p, leaseOccupant(old), leaseOccupant(next))
 	}
 	if beginsOrEnds || old.Withdrawn() != next.Withdrawn() && s.HasRule(rules.EndingFollowsWithdrawals) {
