@@ -46,8 +46,8 @@ SUBJECT   ?= ...
 
 PACKAGES = $(or $(shell go list ./...),$(error go list found no package))
 # These packages take longest, so they begin first.
-SLOWEST  = $(addprefix github.com/licet/licet/,internal/desktop/keeper api fsm/seats cluster fsm e2e/rules \
-           cmd/licet/install cmd/licet)
+SLOWEST  = $(addprefix github.com/licet/licet/,cmd/licet-seat/internal/keeper api fsm/seats cluster fsm \
+           e2e/rules cmd/licet/install cmd/licet)
 # The subjects of `e2e`, and their harness.
 PROCESSES = $(addprefix github.com/licet/licet/e2e/,harness program/%)
 UNIT     = $(filter-out $(PROCESSES) %/e2e/rules %/e2e/sim,$(PACKAGES))
@@ -170,7 +170,7 @@ mutations:
 
 # Nothing in these packages or their tests runs side by side.
 SERIAL := github.com/licet/licet $(addprefix github.com/licet/licet/,api/apiv1 api/scim api/spec config \
-          cmd/licet/offline/% e2e/cost e2e/history e2e/long e2e/mutation e2e/rules e2e/sim/overlay \
+          cmd/licet/offline/% e2e/cost e2e/history e2e/long e2e/mutation e2e/rules e2e/sim/overlay admin/pooldef \
           $(addprefix internal/,backup display/% humanize input/% report report/%))
 # The long tests of these packages run nodes side by side. Elsewhere, long tests only add cases and sizes.
 CONCURRENT := $(addprefix github.com/licet/licet/,cmd/licet/install cmd/licet/server cluster cluster/%)

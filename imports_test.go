@@ -21,7 +21,7 @@ const pure = `bufio bytes cmp compress/flate crypto crypto/ed25519 crypto/sha256
 const server = "api api/scim cluster/... transport cmd/licet/server"
 
 // rules are lists of import paths, ours without the module. A path that ends in /... includes all
-// packages below it.
+// packages below it. The rules add to the diagrams that TestPackagesAreAsPictured enforces.
 var rules = []struct {
 	packages, except string
 	// only limits their direct imports; never forbids an import, however indirect.
@@ -37,17 +37,15 @@ var rules = []struct {
 	{packages: "fsm/signed", only: pure, why: "applications verify documents with it and the standard library alone"},
 	{
 		packages: "client/... api/apiv1 examples/...",
-		never:    server + " fsm fsm/base fsm/fsmpb config google.golang.org/... github.com/hashicorp/...",
+		never:    "fsm fsm/base fsm/fsmpb google.golang.org/... github.com/hashicorp/...",
 		why:      "third parties build on the client, so it brings no server with it",
 	},
 	{
 		packages: "cmd/licet-seat", never: server + " fsm fsm/base fsm/fsmpb config google.golang.org/... github.com/hashicorp/...",
 		why: "vendors ship the program for desktops, so it is small and has neither a server nor the state machine",
 	},
-	{packages: "internal/...", never: server + " cmd/...", why: "these work without a node; the console is a client, not a back door"},
-	{packages: "api/...", never: "cluster/... config cmd/...", why: "the API declares what it needs of a node, and is tested without one"},
-	{packages: "cluster/...", never: "api/... config cmd/...", why: "a node knows neither its API nor its configuration file"},
-	{packages: "transport config", never: "api/... cluster/... fsm/...", why: "they know nothing of what they carry"},
+	{packages: "cluster/...", never: "api/apiv1", why: "a node doesn't know its API"},
+	{packages: "transport config", never: "api/apiv1 fsm/...", why: "they know nothing of what they carry"},
 	{
 		packages: "cmd/licet/command/... cmd/licet/online/contracts cmd/licet/online/seats cmd/licet/online/seatrequest " +
 			"cmd/licet/run cmd/licet/offline/...",
@@ -61,12 +59,12 @@ var rules = []struct {
 	},
 	{
 		packages: "cmd/...", except: "cmd/licet/command/commandtest",
-		never: "e2e/... internal/testsupport/... internal/audit/audittest",
+		never: "internal/testsupport/... internal/audit/audittest",
 		why:   "tests and their generators are not shipped",
 	},
 	{
-		packages: "cmd/licet/online/health", never: "internal/console/...", direct: true,
-		why: "the checks that doctor shares with the console belong in internal/health",
+		packages: "...", except: "cmd/licet/server console/...", never: "console/...", direct: true,
+		why: "only a node serves the console; what the command line shares with it belongs in admin",
 	},
 	{packages: "...", never: "github.com/armon/go-metrics", why: "Raft's metrics would go there, where nobody reads them"},
 }

@@ -23,8 +23,8 @@ var positions = token.NewFileSet()
 func sourceFiles(t *testing.T, root string) map[string][]*ast.File {
 	t.Helper()
 	files := map[string][]*ast.File{}
-	err := filepath.WalkDir(root, func(path string, _ fs.DirEntry, err error) error {
-		if filepath.Base(path) == "testdata" {
+	err := filepath.WalkDir(root, func(path string, entry fs.DirEntry, err error) error {
+		if filepath.Base(path) == "testdata" || err == nil && entry.IsDir() && notSource.MatchString(path) {
 			return fs.SkipDir
 		}
 		if err != nil || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {
@@ -43,7 +43,8 @@ func sourceFiles(t *testing.T, root string) map[string][]*ast.File {
 	return files
 }
 
-// diagram is a diagram of docs/internals/architecture.md, whose title is the directory that it shows.
+// diagram is a diagram of docs/internals/architecture.md, whose title is the directory that it shows, or licet for
+// the whole repository.
 type diagram struct {
 	root string
 	// rows has the row of each name, counted from 1 at the top.
@@ -57,8 +58,12 @@ func readDiagram(t *testing.T, root string) diagram {
 		t.Fatal(err)
 	}
 	d := diagram{root: root, rows: map[string]int{}}
-	box := regexp.MustCompile(`┌─ ` + root + ` [^└]*`).FindString(string(page))
-	for i, row := range regexp.MustCompile(`(?m)^│ ([a-z0-9 ]+)│$`).FindAllStringSubmatch(box, -1) {
+	title := root
+	if root == "." {
+		title = "licet"
+	}
+	box := regexp.MustCompile(`┌─ ` + title + ` [^└]*`).FindString(string(page))
+	for i, row := range regexp.MustCompile(`(?m)^│ ([a-z0-9/ ]+)│$`).FindAllStringSubmatch(box, -1) {
 		for name := range strings.FieldsSeq(row[1]) {
 			if d.rows[name] != 0 {
 				t.Errorf("the diagram of %s has %s twice", root, name)
@@ -71,6 +76,13 @@ func readDiagram(t *testing.T, root string) diagram {
 
 // nameOf returns the name that stands for a package in the diagram, or "" if the package is outside its directory.
 func (d diagram) nameOf(pkg string) string {
+	if d.root == "." {
+		if d.rows[pkg] != 0 { // api/apiv1 has a row apart from its directory
+			return pkg
+		}
+		name, _, _ := strings.Cut(pkg, "/")
+		return name
+	}
 	if pkg == d.root {
 		return filepath.Base(pkg)
 	}
@@ -84,14 +96,14 @@ func (d diagram) nameOf(pkg string) string {
 
 // The diagrams have each package once, and imports only go down in them.
 func TestPackagesAreAsPictured(t *testing.T) {
-	roots := []string{"api", "cluster", "fsm", "internal", "internal/audit", "internal/console", "internal/report"}
+	roots := []string{".", "admin", "api", "cluster", "console", "fsm", "internal", "internal/audit", "internal/report"}
 	for _, root := range roots {
 		d := readDiagram(t, root)
 		unseen := maps.Clone(d.rows)
 		for pkg, files := range sourceFiles(t, root) {
 			name := d.nameOf(pkg)
 			delete(unseen, name)
-			if d.rows[name] == 0 {
+			if d.rows[name] == 0 && pkg != "." { // the root only embeds the manual
 				t.Errorf("the diagram of %s lacks %s", root, name)
 			}
 			for _, file := range files {
@@ -192,7 +204,10 @@ func changeIn(method *ast.FuncDecl) (change string) {
 func TestUnpromisedPackagesSaySo(t *testing.T) {
 	const sentence = "It is not a stable API."
 	promised := []string{"api/apiv1", "client", "client/activation", "client/sale", "fsm/signed"}
-	for _, root := range []string{"api", "client", "cluster", "cmd", "config", "e2e", "examples", "fsm", "transport"} {
+	roots := []string{
+		"admin", "api", "client", "cluster", "cmd", "config", "console", "e2e", "examples", "fsm", "transport",
+	}
+	for _, root := range roots {
 		for pkg, files := range sourceFiles(t, root) {
 			if files[0].Name.Name == "main" || strings.Contains(pkg, "/internal/") {
 				continue

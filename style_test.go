@@ -101,7 +101,7 @@ var searchedMessages = map[string][]string{
 	// The reason why a request is invalid is only text, because the log must not depend on it.
 	"fsm/refusals/limit.go": {`" limit of "`, `"the limit is "`},
 	// The name licet keeps its small letter at the start of a sentence.
-	"internal/console/pages/reportpages/report.go": {`"licet "`},
+	"admin/reportview/reportview.go": {`"licet "`},
 }
 
 // searchedWords returns the literals with words that a file searches for in messages.
@@ -122,7 +122,9 @@ func searchedWords(file *ast.File) (literals []string) {
 // Messages are reworded between releases, so code must go by error codes and facts.
 func TestNoCodeReadsMessages(t *testing.T) {
 	found := map[string][]string{}
-	for _, root := range []string{"api", "client", "cluster", "cmd", "config", "fsm", "internal", "transport"} {
+	for _, root := range []string{
+		"admin", "api", "client", "cluster", "cmd", "config", "console", "fsm", "internal", "transport",
+	} {
 		for dir, files := range sourceFiles(t, root) {
 			if strings.HasSuffix(dir, "test") || strings.Contains(dir, "testsupport") {
 				continue

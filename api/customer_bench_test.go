@@ -18,9 +18,9 @@ import (
 
 	"github.com/hashicorp/go-hclog"
 
+	"github.com/licet/licet/console"
 	"github.com/licet/licet/internal/audit"
 	"github.com/licet/licet/internal/audit/auditdir"
-	"github.com/licet/licet/internal/console"
 )
 
 var buyers = flag.Int("buyers", 100_000, "how many buyers BenchmarkSupportDesk has")

@@ -19,9 +19,9 @@ import (
 	"github.com/hashicorp/go-hclog"
 
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/console"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/console"
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/testsupport/race"
 )
@@ -202,7 +202,7 @@ func TestNoRouteCrossesCustomers(t *testing.T) {
 
 // pagesOf returns the address of every page in the console's table, for the things of both customers.
 func pagesOf(t *testing.T) (list []string) {
-	source, err := os.ReadFile("../internal/console/console.go")
+	source, err := os.ReadFile("../console/console.go")
 	if err != nil {
 		t.Fatal(err)
 	}

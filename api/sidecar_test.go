@@ -19,9 +19,9 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/client/desktop/sidecar"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/desktop/sidecar"
 )
 
 // webApp is an installation that has only a token, and asks the license service.

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/licet/licet/admin/health"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
@@ -23,7 +24,6 @@ import (
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/internal/connection"
-	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/input/names"
 )
 

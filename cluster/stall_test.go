@@ -16,8 +16,8 @@ import (
 	"github.com/licet/licet/cluster/internal/fitness"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
-	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/system/pace"
+	"github.com/licet/licet/internal/threshold"
 )
 
 // blockRaft stops Raft's main loop, while its heartbeats go on.

@@ -16,8 +16,8 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/client/desktop"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/desktop"
 )
 
 // Request identifies the cluster and the product to activate.

@@ -10,12 +10,12 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/cmd/licet-seat/internal/keeper"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/signing"
 	"github.com/licet/licet/cmd/licet/online/seats"
 	"github.com/licet/licet/cmd/licet/process"
 	"github.com/licet/licet/cmd/licet/run"
-	"github.com/licet/licet/internal/desktop/keeper"
 )
 
 // release is the version of a released program. The linker sets it.

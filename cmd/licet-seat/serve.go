@@ -14,8 +14,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/client/desktop/sidecar"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/desktop/sidecar"
 	"github.com/licet/licet/internal/input/text"
 )
 

@@ -31,7 +31,7 @@ const phone, laptop = 390, 1280
 
 // consoleRoutes reads the console's paths from its source, so that no new page escapes the tests.
 var consoleRoutes = sync.OnceValues(func() ([]string, *http.ServeMux) {
-	source, err := os.ReadFile(Source("internal/console/console.go"))
+	source, err := os.ReadFile(Source("console/console.go"))
 	if err != nil {
 		panic(err)
 	}

@@ -120,7 +120,7 @@ func TestEveryCostIsDeclared(t *testing.T) {
 }
 
 func TestEveryPageAndReportIsMeasured(t *testing.T) {
-	source, err := os.ReadFile("../../internal/console/console.go")
+	source, err := os.ReadFile("../../console/console.go")
 	check(t, err)
 	var patterns []string
 	for _, route := range regexp.MustCompile(`\{path: "([^"]+)".* page: `).FindAllStringSubmatch(string(source), -1) {

@@ -21,7 +21,7 @@ func TestWindowsJob(t *testing.T) {
 	}
 	w := &workshop{}
 	w.shell(t, Root, `GOOS=windows GOARCH=amd64 go build -o "$DIR/" ./cmd/licet-seat ./cmd/licet
-		GOOS=windows GOARCH=amd64 go test -c -o "$DIR/" ./internal/desktop
+		GOOS=windows GOARCH=amd64 go test -c -o "$DIR/" ./client/desktop
 		x86_64-w64-mingw32-gcc -Wall -Wextra -Werror e2e/testdata/languages/job.c -o "$DIR/job.exe"`, "DIR="+dir)
 	w.env = []string{
 		"WINEPREFIX=" + dir + "/wine", "WINEDEBUG=-all", "WINEDLLOVERRIDES=mscoree,mshtml,winemenubuilder.exe=", "WINESERVER=" + wineServer,

@@ -13,8 +13,8 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	licet "github.com/licet/licet/client"
+	"github.com/licet/licet/client/desktop"
 	"github.com/licet/licet/internal/connection"
-	"github.com/licet/licet/internal/desktop"
 )
 
 // desk is a user's login on a machine. Its programs run the real client, with real files and locks.

@@ -7,11 +7,11 @@ import (
 	"reflect"
 	"sync"
 
+	"github.com/licet/licet/admin/health"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/health"
 )
 
 // List is ready to use as the zero value. It is safe for concurrent use.

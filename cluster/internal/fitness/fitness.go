@@ -8,8 +8,8 @@ import (
 
 	"github.com/licet/licet/cluster/clusterpb"
 	"github.com/licet/licet/cluster/internal/links"
-	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/threshold"
 )
 
 // Cause is why a member is unhealthy. The API has the same values.

@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/clusterpb"
-	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/system/pace"
+	"github.com/licet/licet/internal/threshold"
 )
 
 const (

@@ -14,9 +14,9 @@ import (
 	"github.com/licet/licet/cluster/internal/peers"
 	"github.com/licet/licet/cluster/internal/rights"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/system/pace"
 	"github.com/licet/licet/internal/system/roundtrip"
+	"github.com/licet/licet/internal/threshold"
 )
 
 // TransferLeadership hands leadership to a healthy voter. If id is empty, it picks the most up-to-date voter at the

@@ -18,8 +18,8 @@ import (
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/fitness"
 	"github.com/licet/licet/cluster/internal/peers"
-	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/system/pace"
+	"github.com/licet/licet/internal/threshold"
 )
 
 const (

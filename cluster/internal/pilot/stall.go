@@ -9,8 +9,8 @@ import (
 
 	"github.com/licet/licet/cluster/internal/core"
 	"github.com/licet/licet/cluster/internal/fitness"
-	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/system/pace"
+	"github.com/licet/licet/internal/threshold"
 )
 
 // WatchProgress replaces this node as the leader if it commits nothing although the others could, until ctx ends. It

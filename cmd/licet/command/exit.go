@@ -11,7 +11,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
-	"github.com/licet/licet/internal/desktop"
+	"github.com/licet/licet/client/desktop"
 	"github.com/licet/licet/internal/humanize"
 )
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/admin/health"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cluster"
@@ -19,7 +20,6 @@ import (
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
 	"github.com/licet/licet/fsm/roles"
-	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/system/pace"
 )

@@ -6,10 +6,10 @@ import (
 	"strings"
 	"time"
 
+	"github.com/licet/licet/admin/health"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/server"
-	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/humanize"
 )
 

@@ -20,8 +20,8 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/threshold"
 )
 
 // The bounds and the default of --every.

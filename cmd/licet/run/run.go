@@ -24,11 +24,11 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/client/desktop"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/connection"
-	"github.com/licet/licet/internal/desktop"
 	"github.com/licet/licet/internal/desktop/enclosing"
 	"github.com/licet/licet/internal/humanize"
 )

@@ -14,9 +14,9 @@ import (
 	"github.com/licet/licet/api"
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/config"
-	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/input/text"
 	"github.com/licet/licet/internal/system/pace"
+	"github.com/licet/licet/internal/threshold"
 )
 
 // reloadable is something that a running node can read again: a certificate, the tokens or the configuration. If a

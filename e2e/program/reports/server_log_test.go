@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/licet/licet/admin/remote"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/e2e/company"
 	. "github.com/licet/licet/e2e/harness"
@@ -18,7 +19,6 @@ import (
 	"github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/logreport"
-	"github.com/licet/licet/internal/report/remote"
 	"github.com/licet/licet/internal/report/replay"
 )
 

@@ -606,13 +606,13 @@ var mutations = []mutation{
 		{"cluster/internal/standby/standby.go", "\tk.loadGrants()\n", ""},
 	}, test: "load desks"},
 	{name: "desks: a borrow is returned before its program has switched", edits: []edit{
-		{"internal/desktop/seat.go", "return e.reservedForPredecessor(Entry{}) > 0", "return false"},
+		{"client/desktop/seat.go", "return e.reservedForPredecessor(Entry{}) > 0", "return false"},
 	}, test: "./e2e/sim TestBorrowIsReturnedAtOnce"},
 	{name: "desks: isolated sessions don't count on a borrowed seat", edits: []edit{
-		{"internal/desktop/slot.go", "return !e.store().marks()", "return true || !e.store().marks()"},
+		{"client/desktop/slot.go", "return !e.store().marks()", "return true || !e.store().marks()"},
 	}, test: "./e2e/sim TestJobOutlivesBorrowAndReturn"},
 	{name: "desks: a borrow replaces a lease that a job has resumed", edits: []edit{
-		{"internal/desktop/borrow.go", "if old.isResumedWithoutStore() {", "if false {"},
+		{"client/desktop/borrow.go", "if old.isResumedWithoutStore() {", "if false {"},
 	}, test: "./e2e/sim TestBorrowSparesResumedJob"},
 	// Raft and its store.
 	{name: "heartbeats overtake votes", edits: []edit{

@@ -50,7 +50,7 @@ func TestVariablesAddToTheStore(t *testing.T) {
 func TestNoClientChoosesItsOwnCAs(t *testing.T) {
 	ownChoice := regexp.MustCompile(`x509\.SystemCertPool|tls\.Config\{|http\.Default(Client|Transport)`)
 	source := os.DirFS("../../..")
-	for _, root := range []string{"api", "client", "cmd", "internal"} {
+	for _, root := range []string{"admin", "api", "client", "cmd", "console", "internal"} {
 		err := fs.WalkDir(source, root, func(path string, _ fs.DirEntry, err error) error {
 			isExempt := path == "internal/system/trust/trust.go" || path == "cmd/licet/server/listen.go" // a server
 			if err != nil || isExempt || !strings.HasSuffix(path, ".go") || strings.HasSuffix(path, "_test.go") {

@@ -16,9 +16,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/admin/reportview"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/console/pages/reportpages"
 	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/monitor/serverlog"
@@ -72,7 +72,7 @@ func run(s *command.Session) error {
 	}
 	noteUnusedPatterns(s, result)
 	if s.IsSet("html") {
-		page, err := reportpages.LogReport(result)
+		page, err := reportview.LogReport(result)
 		if err != nil {
 			return err
 		}

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/licet/licet/admin/pooldef"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/display/pooldef"
 	"github.com/licet/licet/internal/input/names"
 )
 

@@ -3,8 +3,8 @@ package poolfile
 import (
 	"testing"
 
+	"github.com/licet/licet/admin/pooldef"
 	"github.com/licet/licet/api/apiv1"
-	"github.com/licet/licet/internal/display/pooldef"
 )
 
 func TestClearGuestUndoesGuest(t *testing.T) {

@@ -4,11 +4,11 @@ import (
 	"context"
 	"slices"
 
+	"github.com/licet/licet/admin/health"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/humanize"
 )
 

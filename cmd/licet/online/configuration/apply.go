@@ -7,13 +7,13 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/admin/pooldef"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/display/pooldef"
 	"github.com/licet/licet/internal/humanize"
 )
 

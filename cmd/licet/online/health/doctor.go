@@ -6,10 +6,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/admin/health"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -77,7 +77,7 @@ func Doctor() *cli.Command {
 }
 
 // doctor is one run of `licet doctor`. It checks this machine's node itself, and leaves the checks of the cluster to
-// internal/health.
+// admin/health.
 type doctor struct {
 	*command.Session
 	health.Report

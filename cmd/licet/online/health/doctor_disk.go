@@ -11,9 +11,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/licet/licet/admin/health"
 	"github.com/licet/licet/cluster"
-	"github.com/licet/licet/internal/health"
-	"github.com/licet/licet/internal/health/threshold"
+	"github.com/licet/licet/internal/threshold"
 )
 
 const (

@@ -7,13 +7,13 @@ import (
 	"strings"
 	"time"
 
+	"github.com/licet/licet/admin/health"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
-	"github.com/licet/licet/internal/health"
-	"github.com/licet/licet/internal/health/threshold"
+	"github.com/licet/licet/internal/threshold"
 	"github.com/licet/licet/transport"
 )
 

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/licet/licet/admin/health"
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/health"
 )
 
 func TestDoctorOfABadConfiguration(t *testing.T) {
@@ -56,7 +56,7 @@ func TestDoctorMeasuresTheDisk(t *testing.T) {
 	}
 }
 
-// internal/health can't import the node's packages, so it has its own copy of this text.
+// admin/health can't import the node's packages, so it has its own copy of this text.
 func TestRecoverAdviceIsThatOfTheNodes(t *testing.T) {
 	if got, want := health.RecoverAdvice, cluster.RecoverAdvice; got != want {
 		t.Errorf("the doctor advises %q, want %q", got, want)

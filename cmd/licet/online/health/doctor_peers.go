@@ -14,13 +14,13 @@ import (
 
 	"google.golang.org/grpc/status"
 
+	"github.com/licet/licet/admin/health"
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/cmd/licet/server"
 	"github.com/licet/licet/config"
-	"github.com/licet/licet/internal/health"
-	"github.com/licet/licet/internal/health/threshold"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/system/roundtrip"
+	"github.com/licet/licet/internal/threshold"
 	"github.com/licet/licet/transport"
 )
 

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/licet/licet/admin/health"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/command/commandtest"
-	"github.com/licet/licet/internal/health"
 )
 
 // Each thing that can be wrong with a cluster has a line of its own with what to do, and decides the exit code.

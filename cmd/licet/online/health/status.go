@@ -1,5 +1,5 @@
 // Package health has the commands that report whether a cluster and a node are healthy, and what to do if not. The
-// checks of a cluster are in internal/health. This package prints them, and adds the checks of this machine's node.
+// checks of a cluster are in admin/health. This package prints them, and adds the checks of this machine's node.
 // It is not a stable API.
 package health
 
@@ -12,12 +12,12 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/admin/health"
+	"github.com/licet/licet/admin/health/topology"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/health"
-	"github.com/licet/licet/internal/health/topology"
 	"github.com/licet/licet/internal/humanize"
 )
 

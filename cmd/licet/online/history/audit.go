@@ -14,10 +14,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/admin/remote"
+	"github.com/licet/licet/admin/wording"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/console/web"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -142,7 +143,7 @@ func readForSpreadsheet(
 	s *command.Session, c *client.Client, page client.AuditPage, end uint64, options []client.ReadOption,
 ) (*client.Answer[apiv1.AuditList], error) {
 	end = min(cmp.Or(end, math.MaxUint64), cmp.Or(page.Before, math.MaxUint64))
-	page.After, page.Before, page.Limit = cmp.Or(page.After, new(uint64)), 0, web.MaxListLimit
+	page.After, page.Before, page.Limit = cmp.Or(page.After, new(uint64)), 0, remote.MaxListLimit
 	var all apiv1.AuditList
 	for {
 		answer, err := c.Audit(s.Ctx(), page, options...)
@@ -320,7 +321,7 @@ func showAuditEntry(p *command.Page, entry apiv1.AuditRow) {
 // showEntryEffects lists the fields and the seats that an entry has changed.
 func showEntryEffects(p *command.Page, entry apiv1.AuditRow) {
 	var changes, seats [][]any
-	described := newNarrator().NewEntry(entry)
+	described := wording.NewNarrator(wording.Terminal{}).NewEntry(entry)
 	for _, c := range entry.Changes {
 		changes = append(changes, []any{c.Field, c.Before, c.After, noun.Prose(described.Describe(c))})
 	}

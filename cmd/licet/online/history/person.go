@@ -8,12 +8,12 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/admin/health"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/health"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/input/names"
 	"github.com/licet/licet/internal/system/pace"

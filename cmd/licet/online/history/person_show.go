@@ -4,12 +4,11 @@ import (
 	"cmp"
 	"strings"
 
+	"github.com/licet/licet/admin/ui"
+	"github.com/licet/licet/admin/wording"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/console/pages/peoplepages"
-	"github.com/licet/licet/internal/console/ui"
-	"github.com/licet/licet/internal/console/wording"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -20,10 +19,11 @@ func personShow(s *command.Session) error {
 		return command.ExportPersonalData(s, "the data about "+s.Args[0], (*client.Client).Person)
 	}
 
-	narrator := newNarrator()
+	narrator := wording.NewNarrator(wording.Terminal{})
 	query := command.Query1(s, (*client.Client).PersonSummary, client.PersonQuery{Name: s.Args[0]})
 	return query.Print(func(p *command.Page, person apiv1.PersonSummary) {
-		if problem := peoplepages.Diagnose(narrator, person); problem != nil {
+		view := wording.Person{Narrator: narrator, PersonSummary: person}
+		if problem := view.Diagnose(false); problem != nil {
 			p.SafeLine("%s", humanize.JoinNonEmpty(" ", problem.Title, problem.Text))
 		}
 		p.Gap()
@@ -59,7 +59,7 @@ func showPersonFacts(p *command.Page, person apiv1.PersonSummary) {
 		"state", state,
 		"groups", cmp.Or(strings.Join(humanize.SortedNames(person.Groups), ", "), "none"),
 		"named user on", licenses,
-		"holds", peoplepages.CountSeats(person.Leases),
+		"holds", wording.CountSeats(person.Leases),
 	)
 }
 

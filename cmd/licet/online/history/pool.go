@@ -3,11 +3,12 @@ package history
 import (
 	"encoding/json"
 
+	"github.com/licet/licet/admin/pooldef"
+	"github.com/licet/licet/admin/wording"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/display/pooldef"
 )
 
 // OfPool is `licet pool show --history`.
@@ -24,7 +25,7 @@ func OfPool(s *command.Session, pool string) error {
 		return answer, err
 	}
 	return command.QueryFunc(s, read).Print(func(p *command.Page, history apiv1.PoolHistory) {
-		narrator := newNarrator()
+		narrator := wording.NewNarrator(wording.Terminal{})
 		var rows [][]any
 		for _, x := range history.Entries {
 			rows = append(rows, []any{x.Seq, x.Time, x.Actor, noun.Prose(narrator.DescribePoolChange(x))})

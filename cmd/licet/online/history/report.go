@@ -12,6 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/admin/remote"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
@@ -24,7 +25,6 @@ import (
 	"github.com/licet/licet/internal/input/names"
 	reports "github.com/licet/licet/internal/report"
 	"github.com/licet/licet/internal/report/core"
-	"github.com/licet/licet/internal/report/remote"
 	"github.com/licet/licet/internal/report/replay"
 	"github.com/licet/licet/internal/report/stats"
 )

@@ -9,11 +9,11 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/admin/reportview"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/console/pages/reportpages"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/display/reportnoun"
 	"github.com/licet/licet/internal/humanize"
@@ -67,13 +67,13 @@ func saveRenewalPage(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	scope := reportpages.RenewalSelection{
+	scope := reportview.RenewalSelection{
 		Vendor:   s.String("vendor"),
 		Contract: s.String("contract"),
 		Server:   s.String("server"),
 	}
-	page, err := reportpages.Renewal(s.Ctx(), c, scope)
-	if errors.Is(err, reportpages.ErrNoProducts) {
+	page, err := reportview.Renewal(s.Ctx(), c, scope)
+	if errors.Is(err, reportview.ErrNoProducts) {
 		next := "`licet contract list` shows the contracts and their vendors."
 		if scope.Server != "" {
 			next = "`licet pool list` shows the monitored pools, whose names begin with their server's."

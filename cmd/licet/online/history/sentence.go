@@ -5,20 +5,14 @@ import (
 	"slices"
 	"time"
 
+	"github.com/licet/licet/admin/wording"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
-	"github.com/licet/licet/internal/console/web"
-	"github.com/licet/licet/internal/console/wording"
 	"github.com/licet/licet/internal/display/noun"
 )
 
 // A terminal shows audit entries in the console's sentences.
-
-// newNarrator returns a narrator that sends no requests, so it names an instance by its number.
-func newNarrator() *wording.Narrator {
-	return wording.NewNarrator(&web.Request{Zone: time.UTC, Now: time.Now(), ForTerminal: true})
-}
 
 // showSentences lists audit entries on a terminal.
 func showSentences(p *command.Page, entries []apiv1.AuditRow) {
@@ -38,14 +32,14 @@ func showSentences(p *command.Page, entries []apiv1.AuditRow) {
 }
 
 func sentenceOf(entry apiv1.AuditRow) noun.Prose {
-	return noun.Prose(newNarrator().NewEntry(entry).Summary().String())
+	return noun.Prose(wording.NewNarrator(wording.Terminal{}).NewEntry(entry).Summary().String())
 }
 
 // readForTerminal reads a screenful of entries. It leaves out licet's bookkeeping, unless a flag asks for that.
 func readForTerminal(
 	s *command.Session, c *client.Client, page client.AuditPage, options []client.ReadOption,
 ) (*client.Answer[apiv1.AuditList], error) {
-	const screenful, maxRequests = 25, 20
+	const screenful, minLaterPage, maxRequests = 25, 50, 20
 	wanted := cmp.Or(page.Limit, screenful)
 	page.Limit, page.Results = wanted, true
 	if s.Bool("all") || s.IsSet("kind") || s.IsSet("request-id") {
@@ -74,7 +68,7 @@ func readForTerminal(
 		}
 
 		shown = *list
-		page.Limit = max(wanted, web.RowsPerPage)
+		page.Limit = max(wanted, minLaterPage)
 		if forward {
 			page.After, page.From = &list.Next, time.Time{}
 		} else {

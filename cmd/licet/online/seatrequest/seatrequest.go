@@ -17,11 +17,11 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/client/desktop"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/selection"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/desktop"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )

@@ -10,12 +10,12 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/admin/pooldef"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/internal/display/noun"
-	"github.com/licet/licet/internal/display/pooldef"
 )
 
 func applyVerb() *cli.Command {

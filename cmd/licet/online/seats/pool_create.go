@@ -12,13 +12,13 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/licet/licet/admin/pooldef"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/offline/poolfile"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
-	"github.com/licet/licet/internal/display/pooldef"
 	"github.com/licet/licet/internal/humanize"
 )
 

@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	counted = []string{"api", "cluster", "cmd/licet/server", "fsm", "internal"}
+	counted = []string{"admin", "api", "cluster", "cmd/licet/server", "console", "fsm", "internal"}
 
 	// An overlay can't change other modules, and changing the standard library would rebuild everything. So the caller
 	// counts for these functions, which walk a list without calling back.
