@@ -781,7 +781,7 @@ schemas:
         hint: Leave empty for no limit per user.
         setting:
           since: 0
-          show: {name: waiting each|queue limit, text: at most %d requests per user}
+          show: {name: queue limit, plain: waiting each, text: at most %d requests per user}
           example:
             value: 5
             comment: "how many requests each user can have queued (default: no limit)"
@@ -802,7 +802,7 @@ schemas:
         unit: seconds
         setting:
           since: 4
-          show: {name: passing|queue overtaking, text: smaller requests may overtake a waiting request for %d s}
+          show: {name: queue overtaking, plain: passing, text: smaller requests may overtake a waiting request for %d s}
           example:
             value: 30m
             comment: smaller requests may overtake a queued request until it has waited this long
@@ -957,7 +957,7 @@ schemas:
         unit: seconds
         setting:
           since: 4
-          show: {name: ride out|partition grace period, text: "%d s"}
+          show: {name: partition grace period, plain: ride out, text: "%d s"}
           example:
             value: 4h
             comment: |-

@@ -54,6 +54,8 @@ const (
 
 type showLine struct {
 	Name string `yaml:"name"`
+	// Plain is the released name of a line that was renamed. The output for scripts keeps it.
+	Plain string `yaml:"plain"`
 	// Text follows the name. For a number, it has %d in place of the value.
 	Text string `yaml:"text"`
 	// Always shows the line even if the value is 0. A new setting can't use it, because scripts parse the output.
@@ -266,8 +268,8 @@ func poolShowTable(settings []setting) string {
 		"var settingLines = []settingLine{\n"
 	for _, x := range settings {
 		if line := x.Show; line != nil {
-			text += fmt.Sprintf("{field: %q, name: %q, text: %q, always: %t},\n",
-				x.name, line.Name, line.Text, line.Always)
+			text += fmt.Sprintf("{field: %q, name: %q, plain: %q, text: %q, always: %t},\n",
+				x.name, line.Name, line.Plain, line.Text, line.Always)
 		}
 	}
 	return text + "}\n"

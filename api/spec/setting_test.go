@@ -48,7 +48,7 @@ func TestOneRowDeclaresASetting(t *testing.T) {
 		`{Name: "idle_after", Kind: KindNumber, Min: 0, Max: 900}`,
 		`"idle_after": "rest time"`,
 		`"idle_after": {units: timeUnits, each: 60}`,
-		`{field: "idle_after", name: "rest", text: "for %d minutes", always: false}`,
+		`{field: "idle_after", name: "rest", plain: "", text: "for %d minutes", always: false}`,
 		"name: design\n#idle_after: 5m                 # how long a seat rests\n",
 		`return p.IdleAfter != 0` + "\n",
 		`p.IdleAfter = Pick[uint32](w.Dice, "idle after", 0, 7)`,

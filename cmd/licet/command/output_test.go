@@ -13,11 +13,14 @@ import (
 
 // Scripts parse the released headings, keys and states, so only the short and the wide form show the current ones.
 func TestPipesKeepReleasedNames(t *testing.T) {
-	column := func(name, value string) noun.Column[int] {
-		return noun.Column[int]{Name: name, In: noun.InList, Value: func(int) any { return value }}
+	column := func(heading noun.Heading, value string) noun.Column[int] {
+		return noun.Column[int]{Heading: heading, Value: func(int) any { return value }}
 	}
 	columns := noun.Table[int]{
-		column("pool", "cad"), column("client|host", "ws-1"), column("state|", "outside"), column("|state", "external"),
+		column(noun.Heading{Name: "pool"}, "cad"),
+		column(noun.Heading{Name: "host", Plain: "client"}, "ws-1"),
+		column(noun.Heading{Plain: "state"}, "outside"),
+		column(noun.Heading{Name: "state", Plain: noun.Hidden}, "external"),
 	}
 	list := func(s *command.Session) error {
 		return s.PrintValue(nil, func(p *command.Page) {

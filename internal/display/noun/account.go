@@ -16,12 +16,12 @@ type account = apiv1.Account
 
 // AccountColumns are the columns of a named user.
 var AccountColumns = Table[account]{
-	{"name", inList, "Name", func(x account) any { return Person(x.Name) }},
-	{"area", inList, "Area", func(x account) any { return x.Area }},
-	{"state", inList, "State", func(x account) any { return AccountState(x) }},
-	{"changed", inList | wideOnly, "", func(x account) any { return x.Changed }},
-	{"last login", inList, "Last login", LastLogin},
-	{"exempt|never dormant", inList | ifUsed, "Never dormant", func(x account) any {
+	{Name: "name", Title: "Name", Value: func(x account) any { return Person(x.Name) }},
+	{Name: "area", Title: "Area", Value: func(x account) any { return x.Area }},
+	{Name: "state", Title: "State", Value: func(x account) any { return AccountState(x) }},
+	{Name: "changed", In: wideOnly, Value: func(x account) any { return x.Changed }},
+	{Name: "last login", Title: "Last login", Value: LastLogin},
+	{Name: "never dormant", Plain: "exempt", In: ifUsed, Title: "Never dormant", Value: func(x account) any {
 		return Prose(DormancyExemption(x))
 	}},
 }
@@ -90,28 +90,32 @@ type instance = apiv1.Instance
 
 // InstanceColumns are the columns of an instance.
 var InstanceColumns = Table[instance]{
-	{"", inConsole, "Instance", func(x instance) any { return x.Name }},
-	{"serial", inBoth, "", func(x instance) any { return x.Serial }},
-	{"contract", inBoth, "Contract", func(x instance) any { return x.Contract }},
-	{"name!", inBoth, "", func(x instance) any { return x.Name }},
-	{"site", inDetails, "Site", func(x instance) any { return x.Site }},
-	{"state", inBoth, "State", func(x instance) any { return InstanceState(x) }},
-	{"allocated (active)", inList, "", instanceAllocations},
-	{"", inConsole, "Allocated users", func(x instance) any {
+	{Title: "Instance", Value: func(x instance) any { return x.Name }},
+	{Name: "serial", In: inBoth, Value: func(x instance) any { return x.Serial }},
+	{Name: "contract", In: inBoth, Title: "Contract", Value: func(x instance) any { return x.Contract }},
+	{Name: "name", IfNarrow: Keep, In: inBoth, Value: func(x instance) any { return x.Name }},
+	{Name: "site", In: inDetails, Title: "Site", Value: func(x instance) any { return x.Site }},
+	{Name: "state", In: inBoth, Title: "State", Value: func(x instance) any { return InstanceState(x) }},
+	{Name: "allocated (active)", Value: instanceAllocations},
+	{Title: "Allocated users", Value: func(x instance) any {
 		return sumAreas(x, func(a InstanceArea) uint64 { return a.Allocation })
 	}},
-	{"", inConsole, "Active users", func(x instance) any { return sumAreas(x, InstanceArea.ActiveUsers) }},
-	{"key|key revision", inList | wideOnly, "", func(x instance) any { return x.KeyRevision }},
-	{"key revision", inDetails, "", func(x instance) any { return x.KeyRevision }},
-	{"created", inDetails, "", func(x instance) any { return x.Created }},
-	{"activated", inDetails, "", func(x instance) any { return ValueOr(x.Activated, nil) }},
-	{"expiry|expiry|valid until", inDetails, "", func(x instance) any {
+	{Title: "Active users", Value: func(x instance) any { return sumAreas(x, InstanceArea.ActiveUsers) }},
+	{Name: "key revision", Plain: "key", In: wideOnly, Value: func(x instance) any { return x.KeyRevision }},
+	{Name: "key revision", In: inDetails, Value: func(x instance) any { return x.KeyRevision }},
+	{Name: "created", In: inDetails, Value: func(x instance) any { return x.Created }},
+	{Name: "activated", In: inDetails, Value: func(x instance) any { return ValueOr(x.Activated, nil) }},
+	{Name: "expiry", Terminal: "valid until", In: inDetails, Value: func(x instance) any {
 		return Code{humanize.FormatTime(x.Expiry), humanize.LastDayWithGrace(x.Expiry, x.Ends)}
 	}},
-	{"grace|grace period|", inDetails, "", func(x instance) any { return fmt.Sprintf("%d days", x.GraceDays) }},
-	{"ends|ends|", inDetails, "", func(x instance) any { return x.Ends }},
-	{"ends|ends|valid until", inList | wideOnly, "", func(x instance) any { return LastDay(x.Ends) }},
-	{"note", inBoth | wideOnly, "", func(x instance) any { return x.Note }},
+	{Name: "grace period", Plain: "grace", Terminal: Hidden, In: inDetails, Value: func(x instance) any {
+		return fmt.Sprintf("%d days", x.GraceDays)
+	}},
+	{Name: "ends", Terminal: Hidden, In: inDetails, Value: func(x instance) any { return x.Ends }},
+	{Name: "ends", Terminal: "valid until", In: wideOnly, Value: func(x instance) any {
+		return LastDay(x.Ends)
+	}},
+	{Name: "note", In: inBoth | wideOnly, Value: func(x instance) any { return x.Note }},
 }
 
 // InstanceState returns the state of an instance, as a code and in words.
@@ -139,13 +143,13 @@ func AreasOf(x instance) (list []InstanceArea) {
 
 // InstanceAreaColumns are the columns of an instance's area.
 var InstanceAreaColumns = Table[InstanceArea]{
-	{"area", inList, "Area", func(x InstanceArea) any { return x.Name }},
-	{"allocation", inList, "", func(x InstanceArea) any { return x.Allocation }},
-	{"active", inList, "", func(x InstanceArea) any { return ValueOr(x.Active, nil) }},
-	{"", inConsole, "Active", func(x InstanceArea) any { return Usage{x.ActiveUsers(), x.AllowedUsers()} }},
-	{"", inConsole, "Blocked", func(x InstanceArea) any { return x.Blocked }},
-	{"", inConsole, "Blocked and waiting", func(x InstanceArea) any { return x.Waiting }},
-	{"must remove|over limit", inList, "", func(x InstanceArea) any { return x.MustRemove }},
+	{Name: "area", Title: "Area", Value: func(x InstanceArea) any { return x.Name }},
+	{Name: "allocation", Value: func(x InstanceArea) any { return x.Allocation }},
+	{Name: "active", Value: func(x InstanceArea) any { return ValueOr(x.Active, nil) }},
+	{Title: "Active", Value: func(x InstanceArea) any { return Usage{x.ActiveUsers(), x.AllowedUsers()} }},
+	{Title: "Blocked", Value: func(x InstanceArea) any { return x.Blocked }},
+	{Title: "Blocked and waiting", Value: func(x InstanceArea) any { return x.Waiting }},
+	{Name: "over limit", Plain: "must remove", Value: func(x InstanceArea) any { return x.MustRemove }},
 }
 
 // SeparateCopiesHint says what to do if several copies of an application (senders) report different numbers
@@ -155,9 +159,9 @@ const SeparateCopiesHint = "Give a test or staging copy an instance of its own. 
 
 // SenderColumns are the columns of a report by one copy of an application.
 var SenderColumns = Table[apiv1.SenderReport]{
-	{"sender", inList, "Sender", func(x apiv1.SenderReport) any { return cmp.Or(x.Sender, "(unnamed)") }},
-	{"active", inList, "Active users", func(x apiv1.SenderReport) any { return formatCounts(x.Active) }},
-	{"reported", inList, "Last report", func(x apiv1.SenderReport) any { return x.Reported }},
+	{Name: "sender", Title: "Sender", Value: func(x apiv1.SenderReport) any { return cmp.Or(x.Sender, "(unnamed)") }},
+	{Name: "active", Title: "Active users", Value: func(x apiv1.SenderReport) any { return formatCounts(x.Active) }},
+	{Name: "reported", Title: "Last report", Value: func(x apiv1.SenderReport) any { return x.Reported }},
 }
 
 // InstanceWarnings says where an instance uses an overdraft, and whether its senders disagree.
@@ -247,20 +251,20 @@ type request = apiv1.LicenseRequest
 
 // RequestColumns are the columns of a customer's request to the vendor for more licenses.
 var RequestColumns = Table[request]{
-	{"request", inBoth, "Number", func(x request) any { return humanize.FormatUint(x.ID) }},
-	{"", inConsole, "Requested", func(x request) any { return DescribeRequest(x) }},
-	{"contract", inBoth, "Contract", func(x request) any { return x.Contract }},
-	{"area", inBoth, "", func(x request) any { return showIf(x.Product == "", x.Area) }},
-	{"product", inDetails, "", func(x request) any { return x.Product }},
-	{"seats", inBoth, "", func(x request) any { return x.Seats }},
-	{"from", inBoth, "", func(x request) any { return x.From }},
-	{"state", inBoth, "State", func(x request) any { return x.State }},
-	{"note", inDetails, "Note", func(x request) any { return x.Note }},
-	{"opened", inBoth, "Sent", func(x request) any { return x.Opened }},
-	{"product", inList, "", func(x request) any { return x.Product }},
-	{"closed", inDetails, "", func(x request) any { return ValueOr(x.Closed, nil) }},
-	{"answered by revision", inDetails, "", func(x request) any { return unlessZero(x.Revision) }},
-	{"answer", inDetails, "Answer", func(x request) any {
+	{Name: "request", In: inBoth, Title: "Number", Value: func(x request) any { return humanize.FormatUint(x.ID) }},
+	{Title: "Requested", Value: func(x request) any { return DescribeRequest(x) }},
+	{Name: "contract", In: inBoth, Title: "Contract", Value: func(x request) any { return x.Contract }},
+	{Name: "area", In: inBoth, Value: func(x request) any { return showIf(x.Product == "", x.Area) }},
+	{Name: "product", In: inDetails, Value: func(x request) any { return x.Product }},
+	{Name: "seats", In: inBoth, Value: func(x request) any { return x.Seats }},
+	{Name: "from", In: inBoth, Value: func(x request) any { return x.From }},
+	{Name: "state", In: inBoth, Title: "State", Value: func(x request) any { return x.State }},
+	{Name: "note", In: inDetails, Title: "Note", Value: func(x request) any { return x.Note }},
+	{Name: "opened", In: inBoth, Title: "Sent", Value: func(x request) any { return x.Opened }},
+	{Name: "product", Value: func(x request) any { return x.Product }},
+	{Name: "closed", In: inDetails, Value: func(x request) any { return ValueOr(x.Closed, nil) }},
+	{Name: "answered by revision", In: inDetails, Value: func(x request) any { return unlessZero(x.Revision) }},
+	{Name: "answer", In: inDetails, Title: "Answer", Value: func(x request) any {
 		if x.Revision == 0 {
 			return Code{x.Answer, x.Answer}
 		}

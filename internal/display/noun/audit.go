@@ -279,16 +279,16 @@ func KeptHostNote(x apiv1.KeptMachine) string {
 
 // BlockColumns are the columns of a blocked user.
 var BlockColumns = Table[apiv1.Block]{
-	{"user", inBoth, "User", func(x apiv1.Block) any { return x.Name }},
-	{"since", inBoth, "Since", func(x apiv1.Block) any { return x.Since }},
-	{"customer", inBoth, "Customer", func(x apiv1.Block) any { return x.Customer }},
-	{"by", inBoth, "Blocked by", func(x apiv1.Block) any {
+	{Name: "user", Title: "User", Value: func(x apiv1.Block) any { return x.Name }},
+	{Name: "since", Title: "Since", Value: func(x apiv1.Block) any { return x.Since }},
+	{Name: "customer", Title: "Customer", Value: func(x apiv1.Block) any { return x.Customer }},
+	{Name: "by", Title: "Blocked by", Value: func(x apiv1.Block) any {
 		if x.ByOperator {
 			return "operator"
 		}
 		return "customer"
 	}},
-	{"state", inBoth | ifUsed, "State", func(x apiv1.Block) any {
+	{Name: "state", In: ifUsed, Title: "State", Value: func(x apiv1.Block) any {
 		if x.Scheduled {
 			return "scheduled"
 		}

@@ -17,44 +17,56 @@ type contract = apiv1.Contract
 
 // ContractColumns are the columns of a contract.
 var ContractColumns = Table[contract]{
-	{"id", inList, "Contract", func(x contract) any { return x.ID }},
-	{"contract", inDetails, "", func(x contract) any { return x.ID }},
-	{"vendor", inDetails, "", func(x contract) any { return x.Vendor }},
-	{"revision", inBoth | wideOnly, "", func(x contract) any { return x.Revision }},
-	{"customer", inBoth, "Customer", func(x contract) any { return Code{x.Customer, CustomerOf(x)} }},
-	{"", inConsole, "Areas and products", func(x contract) any {
+	{Name: "id", Title: "Contract", Value: func(x contract) any { return x.ID }},
+	{Name: "contract", In: inDetails, Value: func(x contract) any { return x.ID }},
+	{Name: "vendor", In: inDetails, Value: func(x contract) any { return x.Vendor }},
+	{Name: "revision", In: inBoth | wideOnly, Value: func(x contract) any { return x.Revision }},
+	{Name: "customer", In: inBoth, Title: "Customer", Value: func(x contract) any {
+		return Code{x.Customer, CustomerOf(x)}
+	}},
+	{Title: "Areas and products", Value: func(x contract) any {
 		return slices.Concat(slices.Sorted(maps.Keys(x.Areas)), slices.Sorted(maps.Keys(x.Products)))
 	}},
-	{"e-mail", inDetails, "", func(x contract) any { return x.Email }},
-	{"start", inDetails, "", func(x contract) any { return FirstDay(x.Start) }},
-	{"expiry|expiry|valid until", inList, "Valid until", func(x contract) any { return LastDay(x.Expiry) }},
-	{"expiry|expiry|", inDetails, "", func(x contract) any { return x.Expiry }},
-	{"grace|grace period|", inDetails, "", func(x contract) any { return fmt.Sprintf("%d days", x.GraceDays) }},
-	{"", inConsole, "Grace period", func(x contract) any {
+	{Name: "e-mail", In: inDetails, Value: func(x contract) any { return x.Email }},
+	{Name: "start", In: inDetails, Value: func(x contract) any { return FirstDay(x.Start) }},
+	{Name: "expiry", Terminal: "valid until", Title: "Valid until", Value: func(x contract) any {
+		return LastDay(x.Expiry)
+	}},
+	{Name: "expiry", Terminal: Hidden, In: inDetails, Value: func(x contract) any { return x.Expiry }},
+	{Name: "grace period", Plain: "grace", Terminal: Hidden, In: inDetails, Value: func(x contract) any {
+		return fmt.Sprintf("%d days", x.GraceDays)
+	}},
+	{Title: "Grace period", Value: func(x contract) any {
 		if x.Ends.After(x.Expiry) {
 			return "until " + humanize.LastDay(x.Ends)
 		}
 		return "none"
 	}},
-	{"ends|ends|grace period until", inList | wideOnly, "", func(x contract) any { return LastDay(x.Ends) }},
-	{"ends|ends|", inDetails, "", func(x contract) any { return x.Ends }},
-	{"runs until|valid until", inDetails, "", func(x contract) any {
+	{Name: "ends", Terminal: "grace period until", In: wideOnly, Value: func(x contract) any {
+		return LastDay(x.Ends)
+	}},
+	{Name: "ends", Terminal: Hidden, In: inDetails, Value: func(x contract) any { return x.Ends }},
+	{Name: "valid until", Plain: "runs until", In: inDetails, Value: func(x contract) any {
 		return humanize.LastDayWithGrace(x.Expiry, x.Ends)
 	}},
-	{"application", inDetails, "", func(x contract) any { return x.Application }},
-	{"values", inDetails, "", func(x contract) any { return FormatCustomValues(x.Values) }},
-	{"trial", inDetails, "", func(x contract) any { return DescribeTrial(x.TrialDays) }},
-	{"state|", inBoth, "", func(x contract) any { return contractState(x, "in force", "waits for") }},
-	{"|state", inBoth, "", func(x contract) any { return contractState(x, "active", "starts") }},
-	{"allocated", inList | wideOnly, "", func(x contract) any { return contractAllocations(x) }},
-	{"grants", notInPlainList, "", func(x contract) any { return humanize.AbbreviateList(DescribeGrants(x)) }},
-	{"vendor key", inDetails, "", func(x contract) any {
+	{Name: "application", In: inDetails, Value: func(x contract) any { return x.Application }},
+	{Name: "values", In: inDetails, Value: func(x contract) any { return FormatCustomValues(x.Values) }},
+	{Name: "trial", In: inDetails, Value: func(x contract) any { return DescribeTrial(x.TrialDays) }},
+	{Plain: "state", In: inBoth, Value: func(x contract) any { return contractState(x, "in force", "waits for") }},
+	{Name: "state", Plain: Hidden, In: inBoth, Value: func(x contract) any {
+		return contractState(x, "active", "starts")
+	}},
+	{Name: "allocated", In: wideOnly, Value: func(x contract) any { return contractAllocations(x) }},
+	{Name: "grants", In: notInPlainList, Value: func(x contract) any {
+		return humanize.AbbreviateList(DescribeGrants(x))
+	}},
+	{Name: "vendor key", In: inDetails, Value: func(x contract) any {
 		if x.VendorKeyRevoked {
 			return x.VendorKey + " (revoked)"
 		}
 		return x.VendorKey
 	}},
-	{"cluster|valid on cluster", inDetails, "", describeBoundCluster},
+	{Name: "valid on cluster", Plain: "cluster", In: inDetails, Value: describeBoundCluster},
 }
 
 // CustomerOf returns the name of a contract's customer. Their vendor gets the current one.
@@ -78,13 +90,13 @@ func ContractAreasOf(x apiv1.Contract, totals map[string]apiv1.AreaTotals) (list
 
 // ContractAreaColumns are the columns of a contract's area.
 var ContractAreaColumns = Table[ContractArea]{
-	{"area", inList, "Area", func(x ContractArea) any { return x.Name }},
-	{"max|max|purchased", inList, "", func(x ContractArea) any { return x.Max }},
-	{"allocated", inList, "Allocated", func(x ContractArea) any { return Usage{x.Allocated, x.Max} }},
-	{"free", inList, "Free", func(x ContractArea) any { return x.Free }},
-	{"over|over-allocated?", inList, "", func(x ContractArea) any { return x.Over }},
-	{"", inConsole, "Active users", func(x ContractArea) any { return x.Accounts.Active }},
-	{"", inConsole, "Blocked users", func(x ContractArea) any { return x.Accounts.Blocked }},
+	{Name: "area", Title: "Area", Value: func(x ContractArea) any { return x.Name }},
+	{Name: "max", Terminal: "purchased", Value: func(x ContractArea) any { return x.Max }},
+	{Name: "allocated", Title: "Allocated", Value: func(x ContractArea) any { return Usage{x.Allocated, x.Max} }},
+	{Name: "free", Title: "Free", Value: func(x ContractArea) any { return x.Free }},
+	{Name: "over-allocated", Plain: "over", IfNarrow: Drop, Value: func(x ContractArea) any { return x.Over }},
+	{Title: "Active users", Value: func(x ContractArea) any { return x.Accounts.Active }},
+	{Title: "Blocked users", Value: func(x ContractArea) any { return x.Accounts.Blocked }},
 }
 
 // ContractProduct is a product of a contract with its name.
@@ -104,25 +116,25 @@ func ContractProductsOf(x apiv1.Contract) (list []ContractProduct) {
 
 // ContractProductColumns are the columns of a contract's product.
 var ContractProductColumns = Table[ContractProduct]{
-	{"product", inList, "Product", func(x ContractProduct) any { return x.Name }},
-	{"model", inList, "License model", func(x ContractProduct) any { return Words(x.Model) }},
-	{"quantity", inList, "", func(x ContractProduct) any { return x.Quantity }},
-	{"overdraft", inList, "", func(x ContractProduct) any { return x.Overdraft }},
-	{"promised|allocated", inList, "Allocated to pools", func(x ContractProduct) any {
+	{Name: "product", Title: "Product", Value: func(x ContractProduct) any { return x.Name }},
+	{Name: "model", Title: "License model", Value: func(x ContractProduct) any { return Words(x.Model) }},
+	{Name: "quantity", Value: func(x ContractProduct) any { return x.Quantity }},
+	{Name: "overdraft", Value: func(x ContractProduct) any { return x.Overdraft }},
+	{Name: "allocated", Plain: "promised", Title: "Allocated to pools", Value: func(x ContractProduct) any {
 		if x.Promised == 0 && x.contract.CustomerID != "" {
 			return Code{Code: "0"} // a sale puts the seats into a shared pool, which needs no allocation
 		}
 		return x.Promised
 	}},
-	{"used|in use", inList, "In use", func(x ContractProduct) any {
+	{Name: "in use", Plain: "used", Title: "In use", Value: func(x ContractProduct) any {
 		// A product that is paid for in units of another product may have no quantity to compare its use with.
 		if x.Quantity == 0 && x.Terms != nil && x.Terms.Uses != "" {
 			return x.Used
 		}
 		return UsageOf(x.Used, x.Quantity, x.contract.SoldTo)
 	}},
-	{"over|over-allocated?", inList, "", func(x ContractProduct) any { return x.Over }},
-	{"overdrawn?", inList, "", func(x ContractProduct) any { return x.Overdrawn }},
+	{Name: "over-allocated", Plain: "over", IfNarrow: Drop, Value: func(x ContractProduct) any { return x.Over }},
+	{Name: "overdrawn", IfNarrow: Drop, Value: func(x ContractProduct) any { return x.Overdrawn }},
 }
 
 // DescribeTrial says how long a trial lasts; it is empty for other contracts.
@@ -392,10 +404,12 @@ type vendor = apiv1.Vendor
 
 // VendorColumns are the columns of a vendor whose contracts the cluster accepts.
 var VendorColumns = Table[vendor]{
-	{"name", inList, "Vendor", func(x vendor) any { return x.Name }},
-	{"admitted|added", inList, "Added", func(x vendor) any { return ValueOr(x.Admitted, "with the cluster") }},
-	{"removed", inList, "Removed", func(x vendor) any { return ValueOr(x.Removed, "") }},
-	{"keys in force|active keys", inList, "Active keys", func(x vendor) any { return x.Keys }},
+	{Name: "name", Title: "Vendor", Value: func(x vendor) any { return x.Name }},
+	{Name: "added", Plain: "admitted", Title: "Added", Value: func(x vendor) any {
+		return ValueOr(x.Admitted, "with the cluster")
+	}},
+	{Name: "removed", Title: "Removed", Value: func(x vendor) any { return ValueOr(x.Removed, "") }},
+	{Name: "active keys", Plain: "keys in force", Title: "Active keys", Value: func(x vendor) any { return x.Keys }},
 }
 
 // SignedUsageFile returns a signed usage report as a file with one document on each line. The vendor checks

@@ -18,31 +18,45 @@ type customer = apiv1.Customer
 // the desktop program.
 func CustomerColumns() Table[customer] {
 	return Table[customer]{
-		{"customer", inBoth, "Customer", func(x customer) any { return x.Name }},
-		{"id", inDetails, "", func(x customer) any { return x.ID }},
-		{"state", inDetails | notInPlainList, "State", func(x customer) any { return CustomerState(x) }},
-		{"since", inDetails, "", func(x customer) any { return ValueOr(x.StateSince, nil) }},
-		{"users are told to contact", inDetails, "", func(x customer) any { return x.VendorContact }},
-		{"contact address", inDetails, "", func(x customer) any { return x.ContactAddress }},
-		{"due|renewal due|valid until", inBoth, "Valid until", func(x customer) any {
-			return showIf(!x.Due.IsZero(), LastDay(x.Due))
+		{Name: "customer", In: inBoth, Title: "Customer", Value: func(x customer) any { return x.Name }},
+		{Name: "id", In: inDetails, Value: func(x customer) any { return x.ID }},
+		{Name: "state", In: inDetails | notInPlainList, Title: "State", Value: func(x customer) any {
+			return CustomerState(x)
 		}},
-		{"to renew?", inBoth, "To renew", func(x customer) any { return showIf(x.Contract != "", renewalSubject(x)) }},
-		{"seats|seats|", inBoth, "", func(x customer) any { return x.Seats }},
-		{"used|in use|seats in use", inBoth, "Seats in use", func(x customer) any {
-			return showIf(x.Seats+x.Used > 0, Usage{x.Used, x.Seats}.WithoutBar())
+		{Name: "since", In: inDetails, Value: func(x customer) any { return ValueOr(x.StateSince, nil) }},
+		{Name: "users are told to contact", In: inDetails, Value: func(x customer) any { return x.VendorContact }},
+		{Name: "contact address", In: inDetails, Value: func(x customer) any { return x.ContactAddress }},
+		{
+			Name: "renewal due", Plain: "due", Terminal: "valid until", In: inBoth, Title: "Valid until",
+			Value: func(x customer) any {
+				return showIf(!x.Due.IsZero(), LastDay(x.Due))
+			},
+		},
+		{Name: "to renew", IfNarrow: Drop, In: inBoth, Title: "To renew", Value: func(x customer) any {
+			return showIf(x.Contract != "", renewalSubject(x))
 		}},
-		{"accounts|named users", inBoth | ifUsed, "", func(x customer) any { return unlessZero(x.Accounts) }},
-		{"active", inBoth | ifUsed, "Active users", func(x customer) any {
+		{Name: "seats", Terminal: Hidden, In: inBoth, Value: func(x customer) any { return x.Seats }},
+		{
+			Name: "in use", Plain: "used", Terminal: "seats in use", In: inBoth, Title: "Seats in use",
+			Value: func(x customer) any {
+				return showIf(x.Seats+x.Used > 0, Usage{x.Used, x.Seats}.WithoutBar())
+			},
+		},
+		{Name: "named users", Plain: "accounts", In: inBoth | ifUsed, Value: func(x customer) any {
+			return unlessZero(x.Accounts)
+		}},
+		{Name: "active", In: inBoth | ifUsed, Title: "Active users", Value: func(x customer) any {
 			return showIf(x.Accounts > 0, Usage{x.Active, x.Accounts}.WithoutBar())
 		}},
-		{"refusals|denials", inBoth, "Denials in 30 days", func(x customer) any { return x.Refusals }},
-		{"requests", inDetails | notInPlainList, "Open requests", func(x customer) any {
+		{Name: "denials", Plain: "refusals", In: inBoth, Title: "Denials in 30 days", Value: func(x customer) any {
+			return x.Refusals
+		}},
+		{Name: "requests", In: inDetails | notInPlainList, Title: "Open requests", Value: func(x customer) any {
 			return unlessZero(x.OpenRequests)
 		}},
-		{"recommend fewer seats", inDetails, "", func(x customer) any { return x.RecommendFewerSeats }},
-		{"login domain", inDetails, "", func(x customer) any { return x.LoginDomain }},
-		{"shop", inDetails, "", func(x customer) any { return x.Shop }},
+		{Name: "recommend fewer seats", In: inDetails, Value: func(x customer) any { return x.RecommendFewerSeats }},
+		{Name: "login domain", In: inDetails, Value: func(x customer) any { return x.LoginDomain }},
+		{Name: "shop", In: inDetails, Value: func(x customer) any { return x.Shop }},
 	}
 }
 

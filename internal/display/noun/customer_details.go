@@ -39,11 +39,17 @@ func (x License) CountsMoves() bool {
 // LicenseColumns returns the columns of a License.
 func LicenseColumns() Table[License] {
 	return Table[License]{
-		{"product", inList, "Product", func(x License) any { return withRemark(x.Name, trialRemark(x.Contract)) }},
-		{"", inConsole, "Values", func(x License) any { return formatValues(x.values()) }},
-		{"seats in use", inList, "Seats in use", func(x License) any { return Usage{x.Used, x.Quantity}.WithoutBar() }},
-		{"valid from?", inList, "Valid from", func(x License) any { return FirstDay(x.Contract.Start) }},
-		{"valid until!", inList, "Valid until", func(x License) any {
+		{Name: "product", Title: "Product", Value: func(x License) any {
+			return withRemark(x.Name, trialRemark(x.Contract))
+		}},
+		{Title: "Values", Value: func(x License) any { return formatValues(x.values()) }},
+		{Name: "seats in use", Title: "Seats in use", Value: func(x License) any {
+			return Usage{x.Used, x.Quantity}.WithoutBar()
+		}},
+		{Name: "valid from", IfNarrow: Drop, Title: "Valid from", Value: func(x License) any {
+			return FirstDay(x.Contract.Start)
+		}},
+		{Name: "valid until", IfNarrow: Keep, Title: "Valid until", Value: func(x License) any {
 			c := x.Contract
 			until := Code{humanize.FormatTime(c.Expiry), humanize.LastDayWithGrace(c.Expiry, c.Ends)}
 			if orZero(c.RenewalDue).After(c.Expiry) {
@@ -54,21 +60,21 @@ func LicenseColumns() Table[License] {
 			}
 			return until
 		}},
-		{"updates until", inList | ifUsed, "Updates until", func(x License) any {
+		{Name: "updates until", In: ifUsed, Title: "Updates until", Value: func(x License) any {
 			if x.UpdatesUntil == nil {
 				return nil
 			}
 			return LastDay(*x.UpdatesUntil)
 		}},
-		{"moves left", inList, "Moves left", func(x License) any {
+		{Name: "moves left", Title: "Moves left", Value: func(x License) any {
 			if !x.CountsMoves() {
 				return nil
 			}
 			allowed := uint64(*x.Terms.Moves)
 			return fmt.Sprintf("%d of %d", allowed-min(x.MovesUsed, allowed), allowed)
 		}},
-		{"contract?", inList, "Contract", func(x License) any { return x.Contract.ID }},
-		{"values!", inList, "", func(x License) any { return formatValues(x.values()) }},
+		{Name: "contract", IfNarrow: Drop, Title: "Contract", Value: func(x License) any { return x.Contract.ID }},
+		{Name: "values", IfNarrow: Keep, Value: func(x License) any { return formatValues(x.values()) }},
 	}
 }
 
@@ -142,30 +148,30 @@ func ordersOf(c *apiv1.Contract) (list []Order) {
 // OrderColumns returns the columns of an Order.
 func OrderColumns() Table[Order] {
 	return Table[Order]{
-		{"order!", inList, "Order", func(x Order) any { return x.Reference }},
-		{"added|added|for", inList, "For", func(x Order) any {
+		{Name: "order", IfNarrow: Keep, Title: "Order", Value: func(x Order) any { return x.Reference }},
+		{Name: "added", Terminal: "for", Title: "For", Value: func(x Order) any {
 			seats := countIfAny(x.AddedSeats, "seat")
 			if x.Seats > 0 {
 				seats = humanize.Plural(x.Seats, "seat") + " in all"
 			}
 			return humanize.JoinNonEmpty(", ", seats, countIfAny(x.Days, "day"), formatValues(x.Values))
 		}},
-		{"contract?", inList, "", func(x Order) any { return x.Contract }},
-		{"date", inList, "Date", func(x Order) any { return showIf(!x.Placed.IsZero(), Day(x.Placed)) }},
-		{"from", inList, "From", func(x Order) any { return showIf(!x.Start.IsZero(), FirstDay(x.Start)) }},
-		{"until", inList, "Until", func(x Order) any {
+		{Name: "contract", IfNarrow: Drop, Value: func(x Order) any { return x.Contract }},
+		{Name: "date", Title: "Date", Value: func(x Order) any { return showIf(!x.Placed.IsZero(), Day(x.Placed)) }},
+		{Name: "from", Title: "From", Value: func(x Order) any { return showIf(!x.Start.IsZero(), FirstDay(x.Start)) }},
+		{Name: "until", Title: "Until", Value: func(x Order) any {
 			if x.End == nil {
 				return showIf(!x.Start.IsZero(), Code{Words: "the license ends"})
 			}
 			return LastDay(*x.End)
 		}},
-		{"state", inList, "State", func(x Order) any {
+		{Name: "state", Title: "State", Value: func(x Order) any {
 			if x.Trial && x.State == "paid" {
 				return "trial"
 			}
 			return string(x.State)
 		}},
-		{"", inConsole, "Contract", func(x Order) any { return x.Contract }},
+		{Title: "Contract", Value: func(x Order) any { return x.Contract }},
 	}
 }
 
@@ -173,16 +179,18 @@ func OrderColumns() Table[Order] {
 func KeyColumns() Table[apiv1.Token] {
 	type key = apiv1.Token
 	return Table[key]{
-		{"key", inList, "Key", func(x key) any { return fmt.Sprintf("%d (%s)", x.ID, x.Name) }},
-		{"state!", inList, "State", func(x key) any {
+		{Name: "key", Title: "Key", Value: func(x key) any { return fmt.Sprintf("%d (%s)", x.ID, x.Name) }},
+		{Name: "state", IfNarrow: Keep, Title: "State", Value: func(x key) any {
 			if x.Revoked != nil {
 				return Textf("revoked on %s", Day(*x.Revoked))
 			}
 			return x.State
 		}},
-		{"created?", inList, "Created", func(x key) any { return Day(x.Created) }},
-		{"expires", inList | ifUsed, "Expires", func(x key) any { return ValueOr(x.Expires, nil) }},
-		{"last used", inList, "Last used", func(x key) any { return ValueOr(x.Used, nil) }},
+		{Name: "created", IfNarrow: Drop, Title: "Created", Value: func(x key) any { return Day(x.Created) }},
+		{Name: "expires", In: ifUsed, Title: "Expires", Value: func(x key) any {
+			return ValueOr(x.Expires, nil)
+		}},
+		{Name: "last used", Title: "Last used", Value: func(x key) any { return ValueOr(x.Used, nil) }},
 	}
 }
 
@@ -190,12 +198,14 @@ func KeyColumns() Table[apiv1.Token] {
 func ComputerColumns() Table[apiv1.Lease] {
 	type lease = apiv1.Lease
 	return Table[lease]{
-		{"computer", inList, "Computer", func(x lease) any { return x.Client }},
-		{"user", inList, "User", func(x lease) any { return Person(x.User) }},
-		{"product", inList, "Product", func(x lease) any { return x.Product }},
-		{"since?", inList, "Since", func(x lease) any { return x.Since }},
-		{"works offline until", inList, "Works offline until", func(x lease) any { return showIf(x.Borrow, x.Ends) }},
-		{"lease!", inList, "", func(x lease) any { return x.ID }},
+		{Name: "computer", Title: "Computer", Value: func(x lease) any { return x.Client }},
+		{Name: "user", Title: "User", Value: func(x lease) any { return Person(x.User) }},
+		{Name: "product", Title: "Product", Value: func(x lease) any { return x.Product }},
+		{Name: "since", IfNarrow: Drop, Title: "Since", Value: func(x lease) any { return x.Since }},
+		{Name: "works offline until", Title: "Works offline until", Value: func(x lease) any {
+			return showIf(x.Borrow, x.Ends)
+		}},
+		{Name: "lease", IfNarrow: Keep, Value: func(x lease) any { return x.ID }},
 	}
 }
 
@@ -220,13 +230,15 @@ func AttemptsOf(x *apiv1.CustomerDetails) []apiv1.Denial {
 func AttemptColumns() Table[apiv1.Denial] {
 	type attempt = apiv1.Denial
 	return Table[attempt]{
-		{"failed!", inList, "When", func(x attempt) any { return x.Last }},
-		{"computer", inList, "Computer", func(x attempt) any { return x.Client }},
-		{"user?", inList, "User", func(x attempt) any { return Person(x.User) }},
-		{"product?", inList, "Product", func(x attempt) any { return x.Product }},
-		{"times?", inList, "Times", func(x attempt) any { return unlessZero(x.Times) }},
-		{"got a seat?", inList | ifUsed, "Got a seat", func(x attempt) any { return ValueOr(x.Served, nil) }},
-		{"why!", inList, "Why", func(x attempt) any { return Prose(x.Detail) }},
+		{Name: "failed", IfNarrow: Keep, Title: "When", Value: func(x attempt) any { return x.Last }},
+		{Name: "computer", Title: "Computer", Value: func(x attempt) any { return x.Client }},
+		{Name: "user", IfNarrow: Drop, Title: "User", Value: func(x attempt) any { return Person(x.User) }},
+		{Name: "product", IfNarrow: Drop, Title: "Product", Value: func(x attempt) any { return x.Product }},
+		{Name: "times", IfNarrow: Drop, Title: "Times", Value: func(x attempt) any { return unlessZero(x.Times) }},
+		{Name: "got a seat", IfNarrow: Drop, In: ifUsed, Title: "Got a seat", Value: func(x attempt) any {
+			return ValueOr(x.Served, nil)
+		}},
+		{Name: "why", IfNarrow: Keep, Title: "Why", Value: func(x attempt) any { return Prose(x.Detail) }},
 	}
 }
 

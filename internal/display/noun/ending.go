@@ -15,9 +15,9 @@ const EndingsTitle = "Ending in the next 90 days"
 
 // EndingColumns are the columns of something that expires soon.
 var EndingColumns = Table[ending]{
-	{"last day", inList, "Last day", lastDayOfEnding},
-	{"what ends!", inList, "What ends", describeEnding},
-	{"affects?", inList, "Affects", describeAffected},
+	{Name: "last day", Title: "Last day", Value: lastDayOfEnding},
+	{Name: "what ends", IfNarrow: Keep, Title: "What ends", Value: describeEnding},
+	{Name: "affects", IfNarrow: Drop, Title: "Affects", Value: describeAffected},
 }
 
 func lastDayOfEnding(x ending) any {

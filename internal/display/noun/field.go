@@ -181,8 +181,6 @@ func (f *Field) Set(object, value any) {
 type visibility uint8
 
 const (
-	// inConsole marks columns that only the console shows.
-	inConsole visibility = 0
 	// inList marks columns for lists of objects, and inDetails those for the view of a single object.
 	inList    visibility = 1
 	inDetails visibility = 2
@@ -196,27 +194,61 @@ const (
 	notInPlainList visibility = 16
 )
 
-// The visibilities for columns that other packages define.
+// IfUsed is ifUsed for the columns that other packages define.
+const IfUsed = ifUsed
+
+// Heading names a column on the command line. Lists print it in capitals.
+type Heading struct {
+	// Name is the heading in each [Form], unless Plain or Terminal is set. A form without a name omits the column.
+	Name string
+	// Plain replaces Name in the plain form, which keeps the names that were released. Terminal replaces Name on a
+	// terminal. Either can be [Hidden].
+	Plain, Terminal string
+	// IfNarrow says whether a narrow terminal must [Keep] the column, or should [Drop] it first.
+	IfNarrow rank
+}
+
+// Hidden takes the place of a name, to leave a column out of one form.
+const Hidden = "-"
+
+type rank string
+
+// The values of [Heading.IfNarrow].
 const (
-	InConsole = inConsole
-	IfUsed    = ifUsed
-	InList    = inList
+	Keep rank = "!"
+	Drop rank = "?"
 )
+
+// String encodes the heading for the header of a table. [NameFor] decodes it.
+func (h Heading) String() string {
+	nameOr := func(name string) string {
+		if name == Hidden {
+			return ""
+		}
+		return cmp.Or(name, h.Name)
+	}
+	return nameOr(h.Plain) + "|" + h.Name + "|" + nameOr(h.Terminal) + string(h.IfNarrow)
+}
 
 // Column is one displayed property of an object of type T. A table has it several times if its position or its value
 // differs between lists, details and the console.
 type Column[T any] struct {
-	// Name is the label on the command line, which lists print in capitals. A column that was renamed
-	// after a release has several names, as in "client|host"; see NameFor.
-	Name string
-	In   visibility
+	// Heading is empty if only the console shows the column.
+	Heading
+	// In says where the command line shows the column. Without inDetails or notInPlainList, it means inList.
+	In visibility
 	// Title is the heading in the console. If it is empty, the console omits the column.
 	Title string
 	// Value returns the cell's content, as one of the types in value.go.
 	Value func(T) any
 }
 
-func (c Column[T]) has(flag visibility) bool { return c.In&flag != 0 }
+func (c Column[T]) has(flag visibility) bool {
+	if c.In&(inDetails|notInPlainList) == 0 {
+		c.In |= inList
+	}
+	return c.Heading != Heading{} && c.In&flag != 0
+}
 
 func (c Column[T]) hasValues(objects []T) bool {
 	return slices.ContainsFunc(objects, func(x T) bool { return FormatValue(c.Value(x)) != "" })
@@ -254,7 +286,7 @@ func (t Table[T]) List(objects []T) (header []string, rows [][]any) {
 		if !c.has(inList) || c.has(ifUsed) && !showOptional {
 			continue
 		}
-		header = append(header, strings.ToUpper(c.Name))
+		header = append(header, strings.ToUpper(c.String()))
 		for i, x := range objects {
 			rows[i] = append(rows[i], c.Value(x))
 		}
@@ -280,9 +312,9 @@ func (t Table[T]) Short(objects []T) Table[T] {
 	})
 }
 
-// Without returns a table that lacks the columns with a name.
+// Without returns a table that lacks the columns with a plain name.
 func (t Table[T]) Without(name string) Table[T] {
-	return slices.DeleteFunc(slices.Clone(t), func(c Column[T]) bool { return NameFor(c.Name, PlainForm) == name })
+	return slices.DeleteFunc(slices.Clone(t), func(c Column[T]) bool { return cmp.Or(c.Plain, c.Name) == name })
 }
 
 // Abbreviated returns a table that shortens long lists.
@@ -305,7 +337,7 @@ func (t Table[T]) Abbreviated() Table[T] {
 func (t Table[T]) Details(x T) (pairs []any) {
 	for _, c := range t {
 		if c.has(inDetails) {
-			pairs = append(pairs, c.Name, c.Value(x))
+			pairs = append(pairs, c.String(), c.Value(x))
 		}
 	}
 	return pairs

@@ -12,9 +12,9 @@ import (
 
 // GroupColumns are the columns of a group of users, hosts and networks.
 var GroupColumns = Table[apiv1.Group]{
-	{"group", inBoth, "Group", func(x apiv1.Group) any { return x.Name }},
-	{"members", inBoth, "Members", func(x apiv1.Group) any { return x.Size }},
-	{"pools", inBoth, "Used by pools", func(x apiv1.Group) any { return x.Pools }},
+	{Name: "group", In: inBoth, Title: "Group", Value: func(x apiv1.Group) any { return x.Name }},
+	{Name: "members", In: inBoth, Title: "Members", Value: func(x apiv1.Group) any { return x.Size }},
+	{Name: "pools", In: inBoth, Title: "Used by pools", Value: func(x apiv1.Group) any { return x.Pools }},
 }
 
 // MembersOf lists the people, machines and networks of a group, which may be nil.
@@ -109,12 +109,16 @@ func describeLimitUse(x SeatLimit) any {
 
 // SeatLimitColumns are the columns of a pool's limit.
 var SeatLimitColumns = Table[SeatLimit]{
-	{"limit", inList, "Limit", func(x SeatLimit) any { return x.Name }},
-	{"product", inList, "Product", func(x SeatLimit) any { return cmp.Or(x.Product, "all together") }},
-	{"seats|max seats", inList, "Maximum seats", func(x SeatLimit) any { return seatsOrUnits(x.Seats, x.countsUnits) }},
-	{"in use", notInPlainList, "In use", describeLimitUse},
-	{"counted", inList, "Counted", func(x SeatLimit) any { return cmp.Or(labelled("for each", x.Each), "together") }},
-	{"for|applies to", inList, "Applies to", func(x SeatLimit) any {
+	{Name: "limit", Title: "Limit", Value: func(x SeatLimit) any { return x.Name }},
+	{Name: "product", Title: "Product", Value: func(x SeatLimit) any { return cmp.Or(x.Product, "all together") }},
+	{Name: "max seats", Plain: "seats", Title: "Maximum seats", Value: func(x SeatLimit) any {
+		return seatsOrUnits(x.Seats, x.countsUnits)
+	}},
+	{Name: "in use", In: notInPlainList, Title: "In use", Value: describeLimitUse},
+	{Name: "counted", Title: "Counted", Value: func(x SeatLimit) any {
+		return cmp.Or(labelled("for each", x.Each), "together")
+	}},
+	{Name: "applies to", Plain: "for", Title: "Applies to", Value: func(x SeatLimit) any {
 		if list := labelMembers(slices.Concat(x.Users, x.Domains), x.Groups, x.Machines, x.Networks); len(list) > 0 {
 			return list
 		}

@@ -18,59 +18,65 @@ type lease = apiv1.Lease
 
 // LeaseColumns are the columns of a lease.
 var LeaseColumns = Table[lease]{
-	{"", inConsole, "User", func(x lease) any { return Person(x.User) }},
-	{"lease", inBoth, "", func(x lease) any { return x.ID }},
-	{"state|", inDetails, "", func(x lease) any { return LeaseState(x) }},
-	{"|state", inDetails, "", leaseStateForPeople},
-	{"pool", inBoth, "", func(x lease) any { return x.Pool }},
-	{"product", inBoth, "", func(x lease) any { return x.Product }},
-	{"user!", inBoth, "", func(x lease) any { return x.User }},
-	{"client|host", inBoth, "Host", func(x lease) any { return x.Client }},
-	{"count", inDetails, "", func(x lease) any { return SeatCount(x.Count) }},
-	{"count|", inList, "", func(x lease) any { return leaseCount(x) }},
-	{"|count!", inList, "", func(x lease) any { return humanize.JoinNonEmpty(" per ", leaseCount(x), countedPer(x)) }},
-	{"units", inDetails, "", func(x lease) any { return unlessZero(x.Units) }},
-	{"contracts", inDetails, "", func(x lease) any { return x.Contracts }},
-	{"seat number", inDetails, "", func(x lease) any { return SeatNumbers(x) }},
-	{"seat name", inDetails, "", func(x lease) any { return showIf(SeatNames(x) != SeatNumbers(x), SeatNames(x)) }},
-	{"reserved", inDetails, "", func(x lease) any {
+	{Title: "User", Value: func(x lease) any { return Person(x.User) }},
+	{Name: "lease", In: inBoth, Value: func(x lease) any { return x.ID }},
+	{Plain: "state", In: inDetails, Value: func(x lease) any { return LeaseState(x) }},
+	{Name: "state", Plain: Hidden, In: inDetails, Value: leaseStateForPeople},
+	{Name: "pool", In: inBoth, Value: func(x lease) any { return x.Pool }},
+	{Name: "product", In: inBoth, Value: func(x lease) any { return x.Product }},
+	{Name: "user", IfNarrow: Keep, In: inBoth, Value: func(x lease) any { return x.User }},
+	{Name: "host", Plain: "client", In: inBoth, Title: "Host", Value: func(x lease) any { return x.Client }},
+	{Name: "count", In: inDetails, Value: func(x lease) any { return SeatCount(x.Count) }},
+	{Plain: "count", Value: func(x lease) any { return leaseCount(x) }},
+	{Name: "count", Plain: Hidden, IfNarrow: Keep, Value: func(x lease) any {
+		return humanize.JoinNonEmpty(" per ", leaseCount(x), countedPer(x))
+	}},
+	{Name: "units", In: inDetails, Value: func(x lease) any { return unlessZero(x.Units) }},
+	{Name: "contracts", In: inDetails, Value: func(x lease) any { return x.Contracts }},
+	{Name: "seat number", In: inDetails, Value: func(x lease) any { return SeatNumbers(x) }},
+	{Name: "seat name", In: inDetails, Value: func(x lease) any {
+		return showIf(SeatNames(x) != SeatNumbers(x), SeatNames(x))
+	}},
+	{Name: "reserved", In: inDetails, Value: func(x lease) any {
 		return showIf(x.Reserved != 0, humanize.FormatUint(x.Reserved)+" of "+x.Reservation)
 	}},
-	{"project", inBoth, "", func(x lease) any { return x.Project }},
-	{"", inConsole, "Product", describeLease},
-	{"shares seat", inDetails, "", func(x lease) any { return sharedWith[x.Seat] }},
-	{"idle", inDetails, "", func(x lease) any {
+	{Name: "project", In: inBoth, Value: func(x lease) any { return x.Project }},
+	{Title: "Product", Value: describeLease},
+	{Name: "shares seat", In: inDetails, Value: func(x lease) any { return sharedWith[x.Seat] }},
+	{Name: "idle", In: inDetails, Value: func(x lease) any {
 		return showIf(x.Idle != 0, Textf("%s of %s allowed", Elapsed(x.Idle), Seconds(x.IdleAfter)))
 	}},
-	{"cost centre", inDetails, "", func(x lease) any { return x.CostCentre }},
-	{"state|", inList, "", func(x lease) any { return LeaseState(x) }},
-	{"|state", inList, "", leaseStateForPeople},
-	{"since!", inBoth, "Since", func(x lease) any { return Since(x.Since) }},
-	{"ttl|lease time", inDetails, "", func(x lease) any { return showIf(x.TTL != 0, Seconds(x.TTL)) }},
-	{"renewals", inDetails, "", func(x lease) any { return x.Renewals }},
-	{"ends|expires", inBoth | wideOnly, "", leaseExpiry},
-	{"anchored at|home node", inDetails, "", func(x lease) any { return x.Anchor }},
-	{"", inConsole, "State", leaseLabel},
-	{"", inConsole, "Ends", leaseEndIfUnusual},
-	{"seat", inList | ifUsed, "", func(x lease) any { return SeatNames(x) }},
-	{"job", inBoth | ifUsed, "", func(x lease) any { return x.Job }},
+	{Name: "cost centre", In: inDetails, Value: func(x lease) any { return x.CostCentre }},
+	{Plain: "state", Value: func(x lease) any { return LeaseState(x) }},
+	{Name: "state", Plain: Hidden, Value: leaseStateForPeople},
+	{Name: "since", IfNarrow: Keep, In: inBoth, Title: "Since", Value: func(x lease) any { return Since(x.Since) }},
+	{Name: "lease time", Plain: "ttl", In: inDetails, Value: func(x lease) any {
+		return showIf(x.TTL != 0, Seconds(x.TTL))
+	}},
+	{Name: "renewals", In: inDetails, Value: func(x lease) any { return x.Renewals }},
+	{Name: "expires", Plain: "ends", In: inBoth | wideOnly, Value: leaseExpiry},
+	{Name: "home node", Plain: "anchored at", In: inDetails, Value: func(x lease) any { return x.Anchor }},
+	{Title: "State", Value: leaseLabel},
+	{Title: "Ends", Value: leaseEndIfUnusual},
+	{Name: "seat", In: ifUsed, Value: func(x lease) any { return SeatNames(x) }},
+	{Name: "job", In: inBoth | ifUsed, Value: func(x lease) any { return x.Job }},
 }
 
 // MyLeaseColumns are the columns of a lease for its holder.
 var MyLeaseColumns = Table[lease]{
-	{"", inConsole, "Program", describeLease},
-	{"", inConsole, "Host", func(x lease) any { return x.Client }},
-	{"", inConsole, "Since", func(x lease) any { return Since(x.Since) }},
-	{"", inConsole, "Ends", leaseEnd},
+	{Title: "Program", Value: describeLease},
+	{Title: "Host", Value: func(x lease) any { return x.Client }},
+	{Title: "Since", Value: func(x lease) any { return Since(x.Since) }},
+	{Title: "Ends", Value: leaseEnd},
 }
 
 // ProjectColumns are the columns of an open project.
 var ProjectColumns = Table[apiv1.Project]{
-	{"project", inBoth, "Project", func(x apiv1.Project) any { return x.Project }},
-	{"pool", inDetails, "", func(x apiv1.Project) any { return x.Pool }},
-	{"product", inBoth, "Token", func(x apiv1.Project) any { return x.Product }},
-	{"connections", inBoth, "Connections", func(x apiv1.Project) any { return x.Connections }},
-	{"since", inBoth, "Since", func(x apiv1.Project) any { return Since(x.Since) }},
+	{Name: "project", In: inBoth, Title: "Project", Value: func(x apiv1.Project) any { return x.Project }},
+	{Name: "pool", In: inDetails, Value: func(x apiv1.Project) any { return x.Pool }},
+	{Name: "product", In: inBoth, Title: "Token", Value: func(x apiv1.Project) any { return x.Product }},
+	{Name: "connections", In: inBoth, Title: "Connections", Value: func(x apiv1.Project) any { return x.Connections }},
+	{Name: "since", In: inBoth, Title: "Since", Value: func(x apiv1.Project) any { return Since(x.Since) }},
 }
 
 func leaseExpiry(x lease) any {
@@ -245,44 +251,54 @@ type ticket = apiv1.Ticket
 
 // TicketColumns are the columns of a request that waits in a pool's queue.
 var TicketColumns = Table[ticket]{
-	{"ticket", inBoth, "", func(x ticket) any { return x.ID }},
-	{"state", inDetails, "", func(x ticket) any { return x.State }},
-	{"position|position|", inBoth, "Position", func(x ticket) any { return QueuePosition(x) }},
-	{"||position", inBoth, "", func(x ticket) any { return cmp.Or(QueuePosition(x).Code, QueuePosition(x).Words) }},
-	{"|for product?", inDetails | notInPlainList, "", func(x ticket) any { return ProductPosition(x) }},
-	{"", inConsole, "User", func(x ticket) any { return Person(x.User) }},
-	{"head start|priority", inDetails, "", ticketPriority},
-	{"ahead|requests ahead", inDetails, "", func(x ticket) any { return x.Ahead }},
-	{"estimated wait", inBoth, "", EstimatedWait},
-	{"state?", inList, "", func(x ticket) any { return x.State }},
-	{"waited", notInPlainList, "", func(x ticket) any { return humanize.FormatElapsed(time.Since(x.Since)) }},
-	{"pool!", notInPlainList, "", func(x ticket) any { return x.Pool }},
-	{"pool", inDetails, "", func(x ticket) any {
+	{Name: "ticket", In: inBoth, Value: func(x ticket) any { return x.ID }},
+	{Name: "state", In: inDetails, Value: func(x ticket) any { return x.State }},
+	{Name: "position", Terminal: Hidden, In: inBoth, Title: "Position", Value: func(x ticket) any {
+		return QueuePosition(x)
+	}},
+	{Terminal: "position", In: inBoth, Value: func(x ticket) any {
+		return cmp.Or(QueuePosition(x).Code, QueuePosition(x).Words)
+	}},
+	{Name: "for product", Plain: Hidden, IfNarrow: Drop, In: inDetails | notInPlainList, Value: func(x ticket) any {
+		return ProductPosition(x)
+	}},
+	{Title: "User", Value: func(x ticket) any { return Person(x.User) }},
+	{Name: "priority", Plain: "head start", In: inDetails, Value: ticketPriority},
+	{Name: "requests ahead", Plain: "ahead", In: inDetails, Value: func(x ticket) any { return x.Ahead }},
+	{Name: "estimated wait", In: inBoth, Value: EstimatedWait},
+	{Name: "state", IfNarrow: Drop, Value: func(x ticket) any { return x.State }},
+	{Name: "waited", In: notInPlainList, Value: func(x ticket) any {
+		return humanize.FormatElapsed(time.Since(x.Since))
+	}},
+	{Name: "pool", IfNarrow: Keep, In: notInPlainList, Value: func(x ticket) any { return x.Pool }},
+	{Name: "pool", In: inDetails, Value: func(x ticket) any {
 		if x.AnyPool && x.State == apiv1.TicketStateWaiting {
 			return x.Pool + ", or whichever pool has free seats first"
 		}
 		return x.Pool
 	}},
-	{"product", inBoth, "", func(x ticket) any { return x.Product }},
-	{"user!", inBoth, "", func(x ticket) any { return x.User }},
-	{"client|host", inBoth, "Host", func(x ticket) any { return x.Client }},
-	{"count", inDetails, "", func(x ticket) any { return SeatCount(x.Count) }},
-	{"count!", inList, "", func(x ticket) any { return withCost(humanize.FormatUint(SeatCount(x.Count)), x.Units) }},
-	{"units", inDetails, "", func(x ticket) any { return unlessZero(x.Units) }},
-	{"project", inBoth, "", func(x ticket) any { return x.Project }},
-	{"", inConsole, "Job", func(x ticket) any { return x.Job }},
-	{"", inConsole, "Product", func(x ticket) any {
+	{Name: "product", In: inBoth, Value: func(x ticket) any { return x.Product }},
+	{Name: "user", IfNarrow: Keep, In: inBoth, Value: func(x ticket) any { return x.User }},
+	{Name: "host", Plain: "client", In: inBoth, Title: "Host", Value: func(x ticket) any { return x.Client }},
+	{Name: "count", In: inDetails, Value: func(x ticket) any { return SeatCount(x.Count) }},
+	{Name: "count", IfNarrow: Keep, Value: func(x ticket) any {
+		return withCost(humanize.FormatUint(SeatCount(x.Count)), x.Units)
+	}},
+	{Name: "units", In: inDetails, Value: func(x ticket) any { return unlessZero(x.Units) }},
+	{Name: "project", In: inBoth, Value: func(x ticket) any { return x.Project }},
+	{Title: "Job", Value: func(x ticket) any { return x.Job }},
+	{Title: "Product", Value: func(x ticket) any {
 		x.Job = "" // it has a column of its own
 		return describeTicket(x)
 	}},
-	{"since", inDetails, "Since", func(x ticket) any { return Since(x.Since) }},
-	{"ends|expires", inBoth | wideOnly, "", func(x ticket) any { return x.Ends }},
-	{"", inConsole, "Expected", expectedOffer},
-	{"seat", inBoth | ifUsed, "", func(x ticket) any { return x.Seat }},
-	{"where", inBoth | ifUsed, "", func(x ticket) any { return x.Where }},
-	{"out of service", inDetails, "", func(x ticket) any { return x.OutOfService }},
-	{"job", inBoth | ifUsed, "", func(x ticket) any { return x.Job }},
-	{"head start|priority", inList | ifUsed, "", ticketPriority},
+	{Name: "since", In: inDetails, Title: "Since", Value: func(x ticket) any { return Since(x.Since) }},
+	{Name: "expires", Plain: "ends", In: inBoth | wideOnly, Value: func(x ticket) any { return x.Ends }},
+	{Title: "Expected", Value: expectedOffer},
+	{Name: "seat", In: inBoth | ifUsed, Value: func(x ticket) any { return x.Seat }},
+	{Name: "where", In: inBoth | ifUsed, Value: func(x ticket) any { return x.Where }},
+	{Name: "out of service", In: inDetails, Value: func(x ticket) any { return x.OutOfService }},
+	{Name: "job", In: inBoth | ifUsed, Value: func(x ticket) any { return x.Job }},
+	{Name: "priority", Plain: "head start", In: ifUsed, Value: ticketPriority},
 }
 
 // ticketPriority formats a ticket's priority (HeadStart in the API): it is queued as if it had arrived that many
@@ -347,9 +363,9 @@ func UnlessDenyingTokens(x apiv1.Explanation) string {
 
 // MyTicketColumns are the columns of a ticket for the person who waits.
 var MyTicketColumns = Table[ticket]{
-	{"", inConsole, "Program", describeTicket},
-	{"", inConsole, "Your position", func(x ticket) any { return QueuePosition(x) }},
-	{"", inConsole, "Expected", expectedOffer},
+	{Title: "Program", Value: describeTicket},
+	{Title: "Your position", Value: func(x ticket) any { return QueuePosition(x) }},
+	{Title: "Expected", Value: expectedOffer},
 }
 
 // QueuePosition returns a ticket's position in its queue. A ticket that has been offered seats has no number.
@@ -417,14 +433,14 @@ func expectedOffer(x ticket) any {
 
 // DenialColumns are the columns of a recent denial.
 var DenialColumns = Table[apiv1.Denial]{
-	{"user", inList, "User", func(x apiv1.Denial) any { return cmp.Or(x.User, "(hidden)") }},
-	{"product?", inList, "Product", func(x apiv1.Denial) any { return x.Product }},
-	{"pool", inList, "Pool", func(x apiv1.Denial) any { return x.Pool }},
-	{"reason!", inList, "Why", func(x apiv1.Denial) any { return Words(x.Code) }},
-	{"host?", inList, "", func(x apiv1.Denial) any { return x.Client }},
-	{"last denied!", inList, "Last denied", func(x apiv1.Denial) any { return x.Last }},
-	{"times?", inList, "Times", func(x apiv1.Denial) any { return x.Times }},
-	{"state!", inList, "State", func(x apiv1.Denial) any {
+	{Name: "user", Title: "User", Value: func(x apiv1.Denial) any { return cmp.Or(x.User, "(hidden)") }},
+	{Name: "product", IfNarrow: Drop, Title: "Product", Value: func(x apiv1.Denial) any { return x.Product }},
+	{Name: "pool", Title: "Pool", Value: func(x apiv1.Denial) any { return x.Pool }},
+	{Name: "reason", IfNarrow: Keep, Title: "Why", Value: func(x apiv1.Denial) any { return Words(x.Code) }},
+	{Name: "host", IfNarrow: Drop, Value: func(x apiv1.Denial) any { return x.Client }},
+	{Name: "last denied", IfNarrow: Keep, Title: "Last denied", Value: func(x apiv1.Denial) any { return x.Last }},
+	{Name: "times", IfNarrow: Drop, Title: "Times", Value: func(x apiv1.Denial) any { return x.Times }},
+	{Name: "state", IfNarrow: Keep, Title: "State", Value: func(x apiv1.Denial) any {
 		switch {
 		case x.Served != nil:
 			return "got a seat"

@@ -15,26 +15,26 @@ type member = apiv1.Member
 
 // MemberColumns are the columns of a node.
 var MemberColumns = Table[member]{
-	{"id", inList, "Node", func(x member) any { return x.ID }},
-	{"site", inList, "Site", func(x member) any { return x.Site }},
-	{"role", inList, "Role", func(x member) any { return MemberRole(x) }},
-	{"healthy|healthy|state", inList, "State", func(x member) any {
+	{Name: "id", Title: "Node", Value: func(x member) any { return x.ID }},
+	{Name: "site", Title: "Site", Value: func(x member) any { return x.Site }},
+	{Name: "role", Title: "Role", Value: func(x member) any { return MemberRole(x) }},
+	{Name: "healthy", Terminal: "state", Title: "State", Value: func(x member) any {
 		if x.Healthy {
 			return Code{"yes", "healthy"}
 		}
 		return Code{"no", "unhealthy"}
 	}},
-	{"index?", inList, "", func(x member) any { return ValueOr(x.Index, nil) }},
-	{"last contact", inList, "", func(x member) any { return FormatLastContact(x.LastContactMs) }},
-	{"clock|clock offset", inList, "", func(x member) any {
+	{Name: "index", IfNarrow: Drop, Value: func(x member) any { return ValueOr(x.Index, nil) }},
+	{Name: "last contact", Value: func(x member) any { return FormatLastContact(x.LastContactMs) }},
+	{Name: "clock offset", Plain: "clock", Value: func(x member) any {
 		if x.ClockOffsetMs == nil {
 			return nil
 		}
 		return humanize.FormatOffset(*x.ClockOffsetMs)
 	}},
-	{"address", inList, "", func(x member) any { return x.Address }},
-	{"http?", inList, "", func(x member) any { return x.HTTP }},
-	{"version?", inList, "Version", func(x member) any { return x.Version }},
+	{Name: "address", Value: func(x member) any { return x.Address }},
+	{Name: "http", IfNarrow: Drop, Value: func(x member) any { return x.HTTP }},
+	{Name: "version", IfNarrow: Drop, Title: "Version", Value: func(x member) any { return x.Version }},
 }
 
 // MemberRole returns a node's Raft role, worded for the command line and for the console.
@@ -94,28 +94,32 @@ type token = apiv1.Token
 
 // TokenColumns are the columns of an API token.
 var TokenColumns = Table[token]{
-	{"token", inBoth, "", func(x token) any { return x.ID }},
-	{"name!", inBoth, "Name", func(x token) any { return x.Name }},
-	{"", inConsole, "Name in the audit trail", func(x token) any { return "token-" + humanize.FormatUint(x.ID) }},
-	{"role", inBoth, "Role", func(x token) any { return string(x.Role) }},
-	{"scope", inBoth, "Scope", func(x token) any { return TokenScope(x) }},
-	{"state!", inBoth, "State", func(x token) any {
+	{Name: "token", In: inBoth, Value: func(x token) any { return x.ID }},
+	{Name: "name", IfNarrow: Keep, In: inBoth, Title: "Name", Value: func(x token) any { return x.Name }},
+	{Title: "Name in the audit trail", Value: func(x token) any { return "token-" + humanize.FormatUint(x.ID) }},
+	{Name: "role", In: inBoth, Title: "Role", Value: func(x token) any { return string(x.Role) }},
+	{Name: "scope", In: inBoth, Title: "Scope", Value: func(x token) any { return TokenScope(x) }},
+	{Name: "state", IfNarrow: Keep, In: inBoth, Title: "State", Value: func(x token) any {
 		if x.Revoked != nil {
 			return "revoked"
 		}
 		return string(x.State)
 	}},
-	{"created", inBoth | wideOnly, "", func(x token) any { return x.Created }},
-	{"expires!", inBoth, "Expires", func(x token) any { return ValueOr(x.Expires, humanize.Never) }},
-	{"used|last used", inBoth | wideOnly, "Last used", func(x token) any { return ValueOr(x.Used, "not yet") }},
-	{"maker|created by", inBoth | wideOnly, "", func(x token) any { return x.Maker }},
-	{"leases", inDetails, "", func(x token) any {
+	{Name: "created", In: inBoth | wideOnly, Value: func(x token) any { return x.Created }},
+	{Name: "expires", IfNarrow: Keep, In: inBoth, Title: "Expires", Value: func(x token) any {
+		return ValueOr(x.Expires, humanize.Never)
+	}},
+	{Name: "last used", Plain: "used", In: inBoth | wideOnly, Title: "Last used", Value: func(x token) any {
+		return ValueOr(x.Used, "not yet")
+	}},
+	{Name: "created by", Plain: "maker", In: inBoth | wideOnly, Value: func(x token) any { return x.Maker }},
+	{Name: "leases", In: inDetails, Value: func(x token) any {
 		return showIf(x.MaxLeases != 0, humanize.FormatUint(x.Leases)+" of "+humanize.FormatUint(x.MaxLeases))
 	}},
-	{"tickets", inDetails, "", func(x token) any {
+	{Name: "tickets", In: inDetails, Value: func(x token) any {
 		return showIf(x.MaxTickets != 0, humanize.FormatUint(x.Tickets)+" of "+humanize.FormatUint(x.MaxTickets))
 	}},
-	{"priority", inDetails, "", func(x token) any {
+	{Name: "priority", In: inDetails, Value: func(x token) any {
 		return showIf(x.MaxHeadStart != 0, Textf("up to %s", Seconds(x.MaxHeadStart)))
 	}},
 }
@@ -152,16 +156,16 @@ type delivery = apiv1.Delivery
 
 // DeliveryColumns are the columns of a notification's delivery to one e-mail address or webhook.
 var DeliveryColumns = Table[delivery]{
-	{"delivery", inList, "", func(x delivery) any { return x.ID }},
-	{"notice|notification?", inList, "", func(x delivery) any { return x.Notice }},
-	{"kind|kind|about", inList, "About", func(x delivery) any {
+	{Name: "delivery", Value: func(x delivery) any { return x.ID }},
+	{Name: "notification", Plain: "notice", IfNarrow: Drop, Value: func(x delivery) any { return x.Notice }},
+	{Name: "kind", Terminal: "about", Title: "About", Value: func(x delivery) any {
 		return Code{x.Kind, cmp.Or(x.Subject, humanize.CodeToWords(x.Kind))}
 	}},
-	{"to!", inList, "To", func(x delivery) any {
+	{Name: "to", IfNarrow: Keep, Title: "To", Value: func(x delivery) any {
 		return Code{cmp.Or(labelled("webhook", x.Webhook), x.Address), cmp.Or(x.Address, x.Webhook)}
 	}},
-	{"state!", inList, "", func(x delivery) any { return x.State }},
-	{"", inConsole, "Since", func(x delivery) any { return x.Since }},
-	{"failed|failed attempts", inList, "", func(x delivery) any { return x.Attempts }},
-	{"reason", inList, "What went wrong", func(x delivery) any { return x.Reason }},
+	{Name: "state", IfNarrow: Keep, Value: func(x delivery) any { return x.State }},
+	{Title: "Since", Value: func(x delivery) any { return x.Since }},
+	{Name: "failed attempts", Plain: "failed", Value: func(x delivery) any { return x.Attempts }},
+	{Name: "reason", Title: "What went wrong", Value: func(x delivery) any { return x.Reason }},
 }

@@ -20,14 +20,16 @@ var PoolColumns = withSettingColumns(basePoolColumns)
 
 // basePoolColumns has the hand-written columns, and the generated columns that need a particular position.
 var basePoolColumns = Table[pool]{
-	{"name", inList, "Pool", func(x pool) any { return x.Definition.Name }},
-	{"pool", inDetails, "", func(x pool) any { return x.Definition.Name }},
-	{"||customer", inDetails | notInPlainList, "Customer", func(x pool) any { return x.SoldTo }},
-	{"contract", inBoth | wideOnly, "", func(x pool) any { return ContractsOf(x.Definition) }},
-	{"site", inDetails, "", func(x pool) any { return x.Definition.Site }},
-	{"revision", inDetails, "", func(x pool) any { return x.Revision }},
-	{"state|", inBoth, "State", func(x pool) any { return PoolState(x) }},
-	{"|state", inBoth, "", func(x pool) any {
+	{Name: "name", Title: "Pool", Value: func(x pool) any { return x.Definition.Name }},
+	{Name: "pool", In: inDetails, Value: func(x pool) any { return x.Definition.Name }},
+	{Terminal: "customer", In: inDetails | notInPlainList, Title: "Customer", Value: func(x pool) any {
+		return x.SoldTo
+	}},
+	{Name: "contract", In: inBoth | wideOnly, Value: func(x pool) any { return ContractsOf(x.Definition) }},
+	{Name: "site", In: inDetails, Value: func(x pool) any { return x.Definition.Site }},
+	{Name: "revision", In: inDetails, Value: func(x pool) any { return x.Revision }},
+	{Plain: "state", In: inBoth, Title: "State", Value: func(x pool) any { return PoolState(x) }},
+	{Name: "state", Plain: Hidden, In: inBoth, Value: func(x pool) any {
 		if x.Watch != nil && x.Watch.Ignored {
 			return "ignored"
 		}
@@ -36,73 +38,92 @@ var basePoolColumns = Table[pool]{
 		}
 		return string(x.State)
 	}},
-	{"size?", inBoth, "", func(x pool) any { return x.Definition.Size }},
-	{"counts", inDetails, "", func(x pool) any { return showIf(x.Units != "", "units of product "+x.Units) }},
-	{"has now|current capacity", inDetails, "", func(x pool) any {
+	{Name: "size", IfNarrow: Drop, In: inBoth, Value: func(x pool) any { return x.Definition.Size }},
+	{Name: "counts", In: inDetails, Value: func(x pool) any {
+		return showIf(x.Units != "", "units of product "+x.Units)
+	}},
+	{Name: "current capacity", Plain: "has now", In: inDetails, Value: func(x pool) any {
 		capacity := humanize.JoinNonEmpty(": ", FormatAmount(x, PoolCapacity(x)), CapacityReason(x.Use.LimitedBy))
 		return showIf(PoolCapacity(x) < x.Definition.Size, capacity)
 	}},
-	{"used|in use", inList, "In use", func(x pool) any { return UsageOf(x.Use.Used, PoolCapacity(x), x.SoldTo) }},
-	{"", inConsole, "Free", func(x pool) any { return DescribeFreeSeats(x) }},
-	{"offered", inList | wideOnly, "", func(x pool) any { return x.Use.Offered }},
-	{"waiting", inList, "Waiting", func(x pool) any { return x.Use.Waiting }},
-	{"products", inList, "Products", productsAndCosts},
+	{Name: "in use", Plain: "used", Title: "In use", Value: func(x pool) any {
+		return UsageOf(x.Use.Used, PoolCapacity(x), x.SoldTo)
+	}},
+	{Title: "Free", Value: func(x pool) any { return DescribeFreeSeats(x) }},
+	{Name: "offered", In: wideOnly, Value: func(x pool) any { return x.Use.Offered }},
+	{Name: "waiting", Title: "Waiting", Value: func(x pool) any { return x.Use.Waiting }},
+	{Name: "products", Title: "Products", Value: productsAndCosts},
 	settingColumn("shared"),
-	{"created", inDetails, "", func(x pool) any { return x.Created }},
-	{"valid until|valid until|own last day", inDetails, "", func(x pool) any {
+	{Name: "created", In: inDetails, Value: func(x pool) any { return x.Created }},
+	{Name: "valid until", Terminal: "own last day", In: inDetails, Value: func(x pool) any {
 		return lastDayOf(ValueOr(x.Definition.ValidUntil, nil))
 	}},
-	{"ends|ends|valid until", inBoth | wideOnly, "", func(x pool) any { return lastDayOf(poolEnds(x)) }},
-	{"note", inBoth | wideOnly, "", func(x pool) any { return x.Definition.Note }},
-	{"free|", inList, "", func(x pool) any { return FormatFreeSeats(x) }},
-	{"|free", inList, "", func(x pool) any { return DescribeFreeSeats(x) }},
-	{"why none|why none free", inList | wideOnly, "", func(x pool) any { return PoolNoneFreeReason(x) }},
-	{"order", inBoth | wideOnly, "Order", func(x pool) any { return unlessZero(x.Definition.Order) }},
-	{"watches|monitors", inDetails, "", ifMonitored(func(x *apiv1.Watch) any {
+	{Name: "ends", Terminal: "valid until", In: inBoth | wideOnly, Value: func(x pool) any {
+		return lastDayOf(poolEnds(x))
+	}},
+	{Name: "note", In: inBoth | wideOnly, Value: func(x pool) any { return x.Definition.Note }},
+	{Plain: "free", Value: func(x pool) any { return FormatFreeSeats(x) }},
+	{Name: "free", Plain: Hidden, Value: func(x pool) any { return DescribeFreeSeats(x) }},
+	{Name: "why none free", Plain: "why none", In: wideOnly, Value: func(x pool) any {
+		return PoolNoneFreeReason(x)
+	}},
+	{Name: "order", In: inBoth | wideOnly, Title: "Order", Value: func(x pool) any {
+		return unlessZero(x.Definition.Order)
+	}},
+	{Name: "monitors", Plain: "watches", In: inDetails, Value: ifMonitored(func(x *apiv1.Watch) any {
 		if x.Stale {
 			return "server " + x.Server + " (stale)"
 		}
 		return "server " + x.Server
 	})},
-	{"last seen?", inBoth | ifUsed, "", ifMonitored(func(x *apiv1.Watch) any { return ValueOr(x.Seen, nil) })},
-	{"licenses valid", inDetails, "", ifMonitored(func(x *apiv1.Watch) any {
+	{
+		Name: "last seen", IfNarrow: Drop, In: inBoth | ifUsed,
+		Value: ifMonitored(func(x *apiv1.Watch) any { return ValueOr(x.Seen, nil) }),
+	},
+	{Name: "licenses valid", In: inDetails, Value: ifMonitored(func(x *apiv1.Watch) any {
 		return strings.Join(LicenseExpiries(x), "; ")
 	})},
-	{"server log", inDetails, "", ifMonitored(func(x *apiv1.Watch) any {
+	{Name: "server log", In: inDetails, Value: ifMonitored(func(x *apiv1.Watch) any {
 		if x.Logged {
 			return "read"
 		}
 		return "not read"
 	})},
-	{"server queue", inDetails, "", ifMonitored(func(x *apiv1.Watch) any {
+	{Name: "server queue", In: inDetails, Value: ifMonitored(func(x *apiv1.Watch) any {
 		return showIf(x.Queued > 0, humanize.Plural(x.Queued, "request")+" waiting")
 	})},
-	{"follow", inDetails, "", func(x pool) any {
+	{Name: "follow", In: inDetails, Value: func(x pool) any {
 		return showIf(FollowsContracts(x.Definition), "the size and the products follow the contracts")
 	}},
-	{"fixed", inDetails, "", func(x pool) any {
+	{Name: "fixed", In: inDetails, Value: func(x pool) any {
 		return showIf(IsFixed(x.Definition), "only operators can change the size and the end date")
 	}},
-	{"ttl|lease time", inDetails, "", func(x pool) any {
+	{Name: "lease time", Plain: "ttl", In: inDetails, Value: func(x pool) any {
 		d := x.Definition
 		minimum := Code{fmt.Sprint(d.TTLMin), Reader{}.Format(Seconds(d.TTLMin))}
 		return Textf("%s (%s to %s)", Seconds(d.TTLDefault), minimum, Seconds(d.TTLMax))
 	}},
 	settingColumn("linger"),
 	settingColumn("ride_out"),
-	{"standby seats", inDetails, "", func(x pool) any { return StandbyState(x) }},
-	{"idle seats", inDetails, "", func(x pool) any { return describeIdleRelease(x.Definition) }},
-	{"one seat|one seat per", inDetails, "", func(x pool) any { return stricterSeats(x.Definition) }},
-	{"queue", inDetails, "", func(x pool) any {
+	{Name: "standby seats", In: inDetails, Value: func(x pool) any { return StandbyState(x) }},
+	{Name: "idle seats", In: inDetails, Value: func(x pool) any { return describeIdleRelease(x.Definition) }},
+	{Name: "one seat per", Plain: "one seat", In: inDetails, Value: func(x pool) any {
+		return stricterSeats(x.Definition)
+	}},
+	{Name: "queue", In: inDetails, Value: func(x pool) any {
 		return Textf("%s waiting (limit %s); offers expire after %s, tickets after %s",
 			x.Use.Waiting, x.Definition.QueueLimit, Seconds(x.Definition.OfferTTL), Seconds(x.Definition.TicketTTL))
 	}},
-	{"restriction", inDetails, "", func(x pool) any { return formatRestriction(x.Definition.Restriction) }},
-	{"guests", inDetails, "", func(x pool) any { return formatGuests(x.Definition.Guests) }},
-	{"login domain", inDetails, "", func(x pool) any { return cmp.Or(x.Definition.LoginDomain, x.CompanyDomain) }},
-	{"groups|", inDetails, "", callerGroups("it believes the caller", "it doesn't believe the caller")},
-	{"|groups sent by clients", inDetails, "", callerGroups("trusted", "ignored")},
-	{"in use", inDetails, "", func(x pool) any {
+	{Name: "restriction", In: inDetails, Value: func(x pool) any {
+		return formatRestriction(x.Definition.Restriction)
+	}},
+	{Name: "guests", In: inDetails, Value: func(x pool) any { return formatGuests(x.Definition.Guests) }},
+	{Name: "login domain", In: inDetails, Value: func(x pool) any {
+		return cmp.Or(x.Definition.LoginDomain, x.CompanyDomain)
+	}},
+	{Plain: "groups", In: inDetails, Value: callerGroups("it believes the caller", "it doesn't believe the caller")},
+	{Name: "groups sent by clients", Plain: Hidden, In: inDetails, Value: callerGroups("trusted", "ignored")},
+	{Name: "in use", In: inDetails, Value: func(x pool) any {
 		return fmt.Sprintf("%d of %s, %d offered", x.Use.Used, FormatAmount(x, PoolCapacity(x)), x.Use.Offered)
 	}},
 }
@@ -192,38 +213,43 @@ func ProductsOf(x pool) (list []PoolProduct) {
 
 // PoolProductColumns are the columns of a pool's product.
 var PoolProductColumns = Table[PoolProduct]{
-	{"product", inList, "Product", func(x PoolProduct) any { return x.Title() }},
-	{"cap", inList, "", func(x PoolProduct) any { return unlessZero(x.Cap) }},
-	{"used|in use", inList, "In use", func(x PoolProduct) any {
+	{Name: "product", Title: "Product", Value: func(x PoolProduct) any { return x.Title() }},
+	{Name: "cap", Value: func(x PoolProduct) any { return unlessZero(x.Cap) }},
+	{Name: "in use", Plain: "used", Title: "In use", Value: func(x PoolProduct) any {
 		return UsageOf(x.Used, x.CurrentCapacity(), x.soldTo)
 	}},
-	{"", inConsole, "Free", func(x PoolProduct) any {
+	{Title: "Free", Value: func(x PoolProduct) any {
 		if reason := NoneFreeReason(x.ProductUse); reason != "" {
 			return "none: " + reason
 		}
 		return formatFreeCount(x.Free, x.Cost != 0)
 	}},
-	{"offered?", inList, "", func(x PoolProduct) any { return x.Offered }},
-	{"waiting", inList, "Requests waiting", func(x PoolProduct) any { return x.Waiting }},
-	{"borrowed?", inList, "Borrowed", func(x PoolProduct) any { return x.Borrowed }},
-	{"borrow days|borrow days|may be borrowed?", inList, "May be borrowed", func(x PoolProduct) any {
-		days := fmt.Sprint(x.MaxCheckoutDays)
-		switch x.MaxCheckoutDays {
-		case 0:
-			return Code{days, "no"}
-		case signed.MaxBorrowDays:
-			return Code{days, "as long as the contract allows"}
-		}
-		return Code{days, "for " + humanize.Plural(x.MaxCheckoutDays, "day")}
-	}},
-	{"low water|not borrowable?", inList, "", func(x PoolProduct) any { return x.LowWater }},
-	{"restriction", inList, "", func(x PoolProduct) any {
+	{Name: "offered", IfNarrow: Drop, Value: func(x PoolProduct) any { return x.Offered }},
+	{Name: "waiting", Title: "Requests waiting", Value: func(x PoolProduct) any { return x.Waiting }},
+	{Name: "borrowed", IfNarrow: Drop, Title: "Borrowed", Value: func(x PoolProduct) any { return x.Borrowed }},
+	{
+		Name: "borrow days", Terminal: "may be borrowed", IfNarrow: Drop, Title: "May be borrowed",
+		Value: func(x PoolProduct) any {
+			days := fmt.Sprint(x.MaxCheckoutDays)
+			switch x.MaxCheckoutDays {
+			case 0:
+				return Code{days, "no"}
+			case signed.MaxBorrowDays:
+				return Code{days, "as long as the contract allows"}
+			}
+			return Code{days, "for " + humanize.Plural(x.MaxCheckoutDays, "day")}
+		},
+	},
+	{Name: "not borrowable", Plain: "low water", IfNarrow: Drop, Value: func(x PoolProduct) any { return x.LowWater }},
+	{Name: "restriction", Value: func(x PoolProduct) any {
 		borrowers := formatRestriction(x.BorrowRestriction)
 		return humanize.JoinNonEmpty("; ", formatRestriction(x.Restriction), labelled("to borrow:", borrowers))
 	}},
-	{"free", inList, "", func(x PoolProduct) any { return formatFreeCount(x.Free, x.Cost != 0) }},
-	{"reserved?", inList, "Reserved, unused", func(x PoolProduct) any { return showIf(x.Free != nil, x.Reserved) }},
-	{"why none|why none free", inList, "", func(x PoolProduct) any { return NoneFreeReason(x.ProductUse) }},
+	{Name: "free", Value: func(x PoolProduct) any { return formatFreeCount(x.Free, x.Cost != 0) }},
+	{Name: "reserved", IfNarrow: Drop, Title: "Reserved, unused", Value: func(x PoolProduct) any {
+		return showIf(x.Free != nil, x.Reserved)
+	}},
+	{Name: "why none free", Plain: "why none", Value: func(x PoolProduct) any { return NoneFreeReason(x.ProductUse) }},
 }
 
 // Reservation is a reservation with its product.
@@ -245,10 +271,10 @@ func ReservationsOf(x pool) (list []Reservation) {
 
 // ReservationColumns are the columns of a reservation.
 var ReservationColumns = Table[Reservation]{
-	{"product", inList, "Product", func(x Reservation) any { return x.Product }},
-	{"reservation", inList, "Reservation", func(x Reservation) any { return x.Name }},
-	{"seats", inList, "Seats", func(x Reservation) any { return seatsOrUnits(x.Seats, x.countsUnits) }},
-	{"for", inList, "For", func(x Reservation) any {
+	{Name: "product", Title: "Product", Value: func(x Reservation) any { return x.Product }},
+	{Name: "reservation", Title: "Reservation", Value: func(x Reservation) any { return x.Name }},
+	{Name: "seats", Title: "Seats", Value: func(x Reservation) any { return seatsOrUnits(x.Seats, x.countsUnits) }},
+	{Name: "for", Title: "For", Value: func(x Reservation) any {
 		return labelMembers(slices.Concat(x.Users, x.Domains, x.Groups), nil, x.Machines, x.Networks)
 	}},
 }
@@ -293,6 +319,8 @@ func ProductUsage(x pool, product string) (used, size uint64) {
 type settingLine struct {
 	// field is the setting's name in the API, and name is its label in the output.
 	field, name string
+	// plain is the label in the plain form, if it differs.
+	plain string
 	// text has %d in place of a number.
 	text string
 	// always shows the line even if the setting is 0.
@@ -300,7 +328,7 @@ type settingLine struct {
 }
 
 func (line settingLine) column() Column[pool] {
-	return Column[pool]{Name: line.name, In: inDetails, Value: func(x pool) any {
+	return Column[pool]{Name: line.name, Plain: line.plain, In: inDetails, Value: func(x pool) any {
 		value := PoolDefinitionFields.Named(line.field).ValueIn(&x.Definition)
 		var text any = strings.ReplaceAll(line.text, "%d", fmt.Sprint(value.Interface()))
 		if strings.Contains(line.text, "%d s") {

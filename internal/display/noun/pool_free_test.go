@@ -37,7 +37,7 @@ func TestFreeSeatsOfSeveralProducts(t *testing.T) {
 			"cad": {Free: &c.cad, Reserved: c.reserved}, "cam": {Free: &c.cam},
 		}}
 		header, rows := PoolColumns.List([]apiv1.Pool{pool})
-		people, scripts := rows[0][slices.Index(header, "|FREE")], rows[0][slices.Index(header, "FREE|")]
+		people, scripts := rows[0][slices.Index(header, "|FREE|FREE")], rows[0][slices.Index(header, "FREE||")]
 		if people != c.people || scripts != c.scripts {
 			t.Errorf("%+v: people see %q, and scripts %q", c, people, scripts)
 		}

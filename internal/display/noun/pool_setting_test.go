@@ -19,7 +19,7 @@ func TestEverySettingIsShown(t *testing.T) {
 		}
 		field.Set(&x.Definition, value)
 		set := PoolColumns.Details(x)
-		name := slices.Index(set, any(line.name))
+		name := slices.Index(set, any(line.column().String()))
 		want := strings.ReplaceAll(line.text, "%d", fmt.Sprint(field.Max))
 		if name < 0 || FormatValue(set[name+1]) != want {
 			t.Errorf("%s has no line %q with %q; does another column have that name?", line.field, line.name, want)

@@ -33,11 +33,15 @@ func FormatAmount(x pool, n uint64) string { return FormatValue(seatsOrUnits(n, 
 
 // PoolContractColumns are the columns of a contract that supplies a pool with seats.
 var PoolContractColumns = Table[apiv1.PoolContract]{
-	{"contract", inList, "Contract", func(x apiv1.PoolContract) any { return x.Contract }},
-	{"gives|allocated", inList, "Allocated", func(x apiv1.PoolContract) any { return formatCounts(x.Allotted) }},
-	{"used|in use", inList, "In use", func(x apiv1.PoolContract) any { return formatCounts(x.Used) }},
-	{"start", inList, "Start", func(x apiv1.PoolContract) any { return FirstDay(x.Start) }},
-	{"ends|ends|valid until", inList, "Valid until", func(x apiv1.PoolContract) any {
+	{Name: "contract", Title: "Contract", Value: func(x apiv1.PoolContract) any { return x.Contract }},
+	{Name: "allocated", Plain: "gives", Title: "Allocated", Value: func(x apiv1.PoolContract) any {
+		return formatCounts(x.Allotted)
+	}},
+	{Name: "in use", Plain: "used", Title: "In use", Value: func(x apiv1.PoolContract) any {
+		return formatCounts(x.Used)
+	}},
+	{Name: "start", Title: "Start", Value: func(x apiv1.PoolContract) any { return FirstDay(x.Start) }},
+	{Name: "ends", Terminal: "valid until", Title: "Valid until", Value: func(x apiv1.PoolContract) any {
 		return Code{humanize.FormatTime(x.Ends), contractTerm(x)}
 	}},
 }

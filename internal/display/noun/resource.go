@@ -102,23 +102,25 @@ func ResourcesOf(pool apiv1.Pool, leases []apiv1.Lease) (list []Resource) {
 
 // ResourceColumns are the columns of a shared resource with its holder.
 var ResourceColumns = Table[Resource]{
-	{"number", inList, "Number", func(x Resource) any { return x.Number }},
-	{"name", inList, "Name", func(x Resource) any { return x.Name }},
-	{"state", inList, "State", func(x Resource) any { return seatState(x) }},
-	{"lease", inList, "", func(x Resource) any { return unlessZero(x.Lease.ID) }},
-	{"user", inList, "User", func(x Resource) any { return showIf(x.Lease.ID != 0, Person(x.Lease.User)) }},
-	{"client|host", inList, "Host", func(x Resource) any { return x.Lease.Client }},
-	{"job", inList, "Job", func(x Resource) any { return x.Lease.Job }},
-	{"since", inList, "Since", func(x Resource) any { return showIf(x.Lease.ID != 0, Since(x.Lease.Since)) }},
-	{"values?", inList, "Values", seatValues},
+	{Name: "number", Title: "Number", Value: func(x Resource) any { return x.Number }},
+	{Name: "name", Title: "Name", Value: func(x Resource) any { return x.Name }},
+	{Name: "state", Title: "State", Value: func(x Resource) any { return seatState(x) }},
+	{Name: "lease", Value: func(x Resource) any { return unlessZero(x.Lease.ID) }},
+	{Name: "user", Title: "User", Value: func(x Resource) any { return showIf(x.Lease.ID != 0, Person(x.Lease.User)) }},
+	{Name: "host", Plain: "client", Title: "Host", Value: func(x Resource) any { return x.Lease.Client }},
+	{Name: "job", Title: "Job", Value: func(x Resource) any { return x.Lease.Job }},
+	{Name: "since", Title: "Since", Value: func(x Resource) any {
+		return showIf(x.Lease.ID != 0, Since(x.Lease.Since))
+	}},
+	{Name: "values", IfNarrow: Drop, Title: "Values", Value: seatValues},
 }
 
 // ResourceDefinitionColumns are the columns of a shared resource in the definition of its pool.
 var ResourceDefinitionColumns = Table[Resource]{
-	{"number", inList, "", func(x Resource) any { return x.Number }},
-	{"name", inList, "", func(x Resource) any { return x.Name }},
-	{"out of service", inList, "", func(x Resource) any { return x.Reason() }},
-	{"values", inList, "", seatValues},
+	{Name: "number", Value: func(x Resource) any { return x.Number }},
+	{Name: "name", Value: func(x Resource) any { return x.Name }},
+	{Name: "out of service", Value: func(x Resource) any { return x.Reason() }},
+	{Name: "values", Value: seatValues},
 }
 
 func seatValues(x Resource) any {

@@ -17,20 +17,22 @@ type session = *report.Session
 
 // Sessions returns the columns of a report's sessions.
 func Sessions(answer *report.Answer) noun.Table[session] {
-	return newTable([]column[session]{
-		{"product", inList, "", func(x session) any { return x.Product }},
-		{"user!", inList, "", func(x session) any { return x.User }},
-		{"host!", inList, "", func(x session) any { return x.Client }},
-		{"start!", inList, "", func(x session) any { return noun.Hour(x.Start) }},
-		{"end!", inList, "", func(x session) any { return showIf(!x.End.IsZero(), noun.Hour(x.End)) }},
-		{"hours", inList, "", func(x session) any {
+	return noun.Table[session]{
+		{Name: "product", Value: func(x session) any { return x.Product }},
+		{Name: "user", IfNarrow: keep, Value: func(x session) any { return x.User }},
+		{Name: "host", IfNarrow: keep, Value: func(x session) any { return x.Client }},
+		{Name: "start", IfNarrow: keep, Value: func(x session) any { return noun.Hour(x.Start) }},
+		{Name: "end", IfNarrow: keep, Value: func(x session) any {
+			return showIf(!x.End.IsZero(), noun.Hour(x.End))
+		}},
+		{Name: "hours", Value: func(x session) any {
 			return noun.Decimal(cmp.Or(x.End, answer.Until).Sub(core.Later(x.Start, answer.From)).Hours())
 		}},
-		{"seats", inList, "", func(x session) any { return x.Seats }},
-		{"borrowed?", inList, "", func(x session) any { return x.Borrowed }},
-		{"pool?", inList, "", func(x session) any { return x.Pool }},
-		{"lease?", inList, "", func(x session) any { return x.Lease }},
-	})
+		{Name: "seats", Value: func(x session) any { return x.Seats }},
+		{Name: "borrowed", IfNarrow: drop, Value: func(x session) any { return x.Borrowed }},
+		{Name: "pool", IfNarrow: drop, Value: func(x session) any { return x.Pool }},
+		{Name: "lease", IfNarrow: drop, Value: func(x session) any { return x.Lease }},
+	}
 }
 
 // MonthlyPeaks are the columns of the peaks that come with the sessions. A vendor needn't learn who was short of seats.

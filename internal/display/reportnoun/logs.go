@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/report/logreport"
 	"github.com/licet/licet/internal/report/recommend"
@@ -14,50 +15,50 @@ import (
 type feature = *logreport.FeatureUsage
 
 // LoggedFeatures are the main columns of the report on a license server's log. People see only the order.
-var LoggedFeatures = newTable([]column[feature]{
-	{"feature", inList, "Feature", func(x feature) any { return x.Feature }},
-	{"checkouts|", inList, "", func(x feature) any { return x.Checkouts }},
-	{"denials|", inList, "", func(x feature) any { return x.Denials }},
-	{"true|", inList, "", func(x feature) any { return x.TrueDenials }},
-	{"peak", inList, "Peak", func(x feature) any { return x.Peak }},
-	{"seats", inList, "You have", func(x feature) any { return showIf(x.Seats > 0, x.Seats) }},
-	{"|needed", inList, "You need", func(x feature) any { return LogNeed(x) }},
-	{"needed|", inList, "", func(x feature) any {
+var LoggedFeatures = noun.Table[feature]{
+	{Name: "feature", Title: "Feature", Value: func(x feature) any { return x.Feature }},
+	{Plain: "checkouts", Value: func(x feature) any { return x.Checkouts }},
+	{Plain: "denials", Value: func(x feature) any { return x.Denials }},
+	{Plain: "true", Value: func(x feature) any { return x.TrueDenials }},
+	{Name: "peak", Title: "Peak", Value: func(x feature) any { return x.Peak }},
+	{Name: "seats", Title: "You have", Value: func(x feature) any { return showIf(x.Seats > 0, x.Seats) }},
+	{Name: "needed", Plain: noun.Hidden, Title: "You need", Value: func(x feature) any { return LogNeed(x) }},
+	{Plain: "needed", Value: func(x feature) any {
 		if x.SeatsNeeded == nil {
 			return nil
 		}
 		return *x.SeatsNeeded
 	}},
-	{"recommendation", inList, "What to do", func(x feature) any { return LogAdvice(x) }},
-	{"certainty", inList, "Certainty", func(x feature) any { return x.Certainty }},
-})
+	{Name: "recommendation", Title: "What to do", Value: func(x feature) any { return LogAdvice(x) }},
+	{Name: "certainty", Title: "Certainty", Value: func(x feature) any { return x.Certainty }},
+}
 
 // LoggedReasons come last, after LoggedFeatures or LoggedDetails.
-var LoggedReasons = newTable([]column[feature]{
-	{"range|", inList, "", func(x feature) any { return showIf(x.Range != nil, LogNeed(x)) }},
-	{"reason", inList, "Reason", func(x feature) any { return x.Reason }},
-})
+var LoggedReasons = noun.Table[feature]{
+	{Plain: "range", Value: func(x feature) any { return showIf(x.Range != nil, LogNeed(x)) }},
+	{Name: "reason", Title: "Reason", Value: func(x feature) any { return x.Reason }},
+}
 
 // LoggedCounts are the columns of the usage behind the order.
-var LoggedCounts = newTable([]column[feature]{
-	{"feature", inList, "Feature", func(x feature) any { return x.Feature }},
-	{"users", inList, "Users", func(x feature) any { return x.Users }},
-	{"checkouts", inList, "Checkouts", func(x feature) any { return x.Checkouts }},
-	{"denials", inList, "Denials", func(x feature) any { return x.Denials }},
-	{"true denials", inList, "True denials", func(x feature) any { return x.TrueDenials }},
-})
+var LoggedCounts = noun.Table[feature]{
+	{Name: "feature", Title: "Feature", Value: func(x feature) any { return x.Feature }},
+	{Name: "users", Title: "Users", Value: func(x feature) any { return x.Users }},
+	{Name: "checkouts", Title: "Checkouts", Value: func(x feature) any { return x.Checkouts }},
+	{Name: "denials", Title: "Denials", Value: func(x feature) any { return x.Denials }},
+	{Name: "true denials", Title: "True denials", Value: func(x feature) any { return x.TrueDenials }},
+}
 
 // LoggedDetails are the further columns that a spreadsheet has.
-var LoggedDetails = newTable([]column[feature]{
-	{"daemon", inList, "", func(x feature) any { return x.Daemon }},
-	{"users", inList, "", func(x feature) any { return x.Users }},
-	{"no seat", inList, "", func(x feature) any { return x.ShortageDenials }},
-	{"substituted", inList, "", func(x feature) any { return x.Substituted }},
-	{"queued", inList, "", func(x feature) any { return x.Queued }},
-	{"first", inList, "", func(x feature) any { return dateOrNothing(x.FirstLineAt) }},
-	{"last", inList, "", func(x feature) any { return dateOrNothing(x.LastLineAt) }},
-	{"why", inList, "", func(x feature) any { return humanize.JoinNonEmpty(" ", x.Sentence, x.Why) }},
-})
+var LoggedDetails = noun.Table[feature]{
+	{Name: "daemon", Value: func(x feature) any { return x.Daemon }},
+	{Name: "users", Value: func(x feature) any { return x.Users }},
+	{Name: "no seat", Value: func(x feature) any { return x.ShortageDenials }},
+	{Name: "substituted", Value: func(x feature) any { return x.Substituted }},
+	{Name: "queued", Value: func(x feature) any { return x.Queued }},
+	{Name: "first", Value: func(x feature) any { return dateOrNothing(x.FirstLineAt) }},
+	{Name: "last", Value: func(x feature) any { return dateOrNothing(x.LastLineAt) }},
+	{Name: "why", Value: func(x feature) any { return humanize.JoinNonEmpty(" ", x.Sentence, x.Why) }},
+}
 
 func dateOrNothing(at time.Time) any { return showIf(!at.IsZero(), at.Format(time.DateOnly)) }
 

@@ -25,41 +25,43 @@ type (
 )
 
 // Recommendations are the columns of the recommendations, with a row for each product.
-var Recommendations = newTable([]column[recommendation]{
-	{"product", inList, "", func(x recommendation) any { return ProductName(x) }},
-	{"advice|action", inList, "", func(x recommendation) any { return x.Advice }},
-	{"seats", inList, "", func(x recommendation) any { return x.Seats }},
-	{"peak", inList, "", func(x recommendation) any { return x.Peak }},
-	{"buy", inList, "", func(x recommendation) any { return x.SeatsToBuy }},
-	{"move", inList, "", func(x recommendation) any { return Moves(x.Moves) }},
-	{"verdict|recommendation", inList, "", func(x recommendation) any { return x.Sentence }},
-	{"sure|certainty", inList, "", func(x recommendation) any { return x.Certainty }},
-	{"why", inList, "", func(x recommendation) any { return strings.Join(append(PoolSentences(x), x.Why), " ") }},
-	{"drop", inList, "", func(x recommendation) any { return x.SeatsToDrop }},
-	{"unused", inList, "", func(x recommendation) any { return x.UnusedSeats }},
-	{"price", inList | ifUsed, "", func(x recommendation) any { return ifPriced(x, x.Price) }},
-	{"cost", inList | ifUsed, "", func(x recommendation) any { return ifPriced(x, x.Cost) }},
-	{"saving", inList | ifUsed, "", func(x recommendation) any { return ifPriced(x, x.Saving) }},
-	{"unused cost", inList | ifUsed, "", func(x recommendation) any { return ifPriced(x, x.UnusedCost) }},
-})
+var Recommendations = noun.Table[recommendation]{
+	{Name: "product", Value: func(x recommendation) any { return ProductName(x) }},
+	{Name: "action", Plain: "advice", Value: func(x recommendation) any { return x.Advice }},
+	{Name: "seats", Value: func(x recommendation) any { return x.Seats }},
+	{Name: "peak", Value: func(x recommendation) any { return x.Peak }},
+	{Name: "buy", Value: func(x recommendation) any { return x.SeatsToBuy }},
+	{Name: "move", Value: func(x recommendation) any { return Moves(x.Moves) }},
+	{Name: "recommendation", Plain: "verdict", Value: func(x recommendation) any { return x.Sentence }},
+	{Name: "certainty", Plain: "sure", Value: func(x recommendation) any { return x.Certainty }},
+	{Name: "why", Value: func(x recommendation) any { return strings.Join(append(PoolSentences(x), x.Why), " ") }},
+	{Name: "drop", Value: func(x recommendation) any { return x.SeatsToDrop }},
+	{Name: "unused", Value: func(x recommendation) any { return x.UnusedSeats }},
+	{Name: "price", In: ifUsed, Value: func(x recommendation) any { return ifPriced(x, x.Price) }},
+	{Name: "cost", In: ifUsed, Value: func(x recommendation) any { return ifPriced(x, x.Cost) }},
+	{Name: "saving", In: ifUsed, Value: func(x recommendation) any { return ifPriced(x, x.Saving) }},
+	{Name: "unused cost", In: ifUsed, Value: func(x recommendation) any { return ifPriced(x, x.UnusedCost) }},
+}
 
 func ifPriced(x recommendation, amount float64) any {
 	return showIf(x.Price > 0, noun.Money{Amount: amount, Currency: x.Currency})
 }
 
 // Order is the short form of Recommendations, for people.
-var Order = newTable([]column[recommendation]{
-	{"product", inList, "", func(x recommendation) any { return ProductName(x) }},
-	{"seats", inList, "", func(x recommendation) any { return cmp.Or(x.OwnedSeats, x.Seats) }},
-	{"peak", inList, "", func(x recommendation) any { return x.Peak }},
-	{"needed", inList, "", func(x recommendation) any { return Need(x) }},
-	{"move", inList | ifUsed, "", func(x recommendation) any { return showIf(len(x.Moves) > 0, Moves(x.Moves)) }},
-	{"per year", inList | ifUsed, "", func(x recommendation) any {
+var Order = noun.Table[recommendation]{
+	{Name: "product", Value: func(x recommendation) any { return ProductName(x) }},
+	{Name: "seats", Value: func(x recommendation) any { return cmp.Or(x.OwnedSeats, x.Seats) }},
+	{Name: "peak", Value: func(x recommendation) any { return x.Peak }},
+	{Name: "needed", Value: func(x recommendation) any { return Need(x) }},
+	{Name: "move", In: ifUsed, Value: func(x recommendation) any {
+		return showIf(len(x.Moves) > 0, Moves(x.Moves))
+	}},
+	{Name: "per year", In: ifUsed, Value: func(x recommendation) any {
 		return showIf(x.Cost != x.Saving, TotalOf(x).Effect())
 	}},
-	{"certainty", inList, "", func(x recommendation) any { return x.Certainty }},
-	{"reason", inList, "", func(x recommendation) any { return x.Reason }},
-})
+	{Name: "certainty", Value: func(x recommendation) any { return x.Certainty }},
+	{Name: "reason", Value: func(x recommendation) any { return x.Reason }},
+}
 
 // Need returns the number of seats to order, or a range. It is "undecided" if the reader has to decide.
 func Need(x recommendation) string {
@@ -117,15 +119,15 @@ func ParseCents(text string) (uint64, error) {
 }
 
 // Prices are the columns of a list of prices.
-var Prices = newTable([]column[apiv1.Price]{
-	{"product", inList, "", func(x apiv1.Price) any { return x.Product }},
-	{"vendor", inList, "", func(x apiv1.Price) any { return x.Vendor }},
-	{"a year|price per year", inList, "", func(x apiv1.Price) any {
+var Prices = noun.Table[apiv1.Price]{
+	{Name: "product", Value: func(x apiv1.Price) any { return x.Product }},
+	{Name: "vendor", Value: func(x apiv1.Price) any { return x.Vendor }},
+	{Name: "price per year", Plain: "a year", Value: func(x apiv1.Price) any {
 		return noun.Money{Amount: float64(x.Cents) / 100, Currency: x.Currency}
 	}},
-	{"currency|currency|", inList, "", func(x apiv1.Price) any { return x.Currency }},
-	{"from", inList, "", func(x apiv1.Price) any { return timeOrNil(x.From) }},
-})
+	{Name: "currency", Terminal: noun.Hidden, Value: func(x apiv1.Price) any { return x.Currency }},
+	{Name: "from", Value: func(x apiv1.Price) any { return timeOrNil(x.From) }},
+}
 
 func timeOrNil(t *time.Time) any {
 	if t == nil {
@@ -135,19 +137,19 @@ func timeOrNil(t *time.Time) any {
 }
 
 // BillingTerms are the columns of the history of the prices, the currency and the departments.
-var BillingTerms = newTable([]column[apiv1.BillingTerm]{
-	{"setting", inList, "", func(x apiv1.BillingTerm) any { return x.Setting }},
-	{"product", inList, "", func(x apiv1.BillingTerm) any { return x.Product }},
-	{"vendor", inList, "", func(x apiv1.BillingTerm) any { return x.Vendor }},
-	{"from", inList, "", func(x apiv1.BillingTerm) any { return timeOrNil(x.From) }},
-	{"until", inList, "", func(x apiv1.BillingTerm) any { return timeOrNil(x.Until) }},
-	{"value", inList, "", func(x apiv1.BillingTerm) any {
+var BillingTerms = noun.Table[apiv1.BillingTerm]{
+	{Name: "setting", Value: func(x apiv1.BillingTerm) any { return x.Setting }},
+	{Name: "product", Value: func(x apiv1.BillingTerm) any { return x.Product }},
+	{Name: "vendor", Value: func(x apiv1.BillingTerm) any { return x.Vendor }},
+	{Name: "from", Value: func(x apiv1.BillingTerm) any { return timeOrNil(x.From) }},
+	{Name: "until", Value: func(x apiv1.BillingTerm) any { return timeOrNil(x.Until) }},
+	{Name: "value", Value: func(x apiv1.BillingTerm) any {
 		if x.Cents > 0 {
 			return noun.Money{Amount: float64(x.Cents) / 100}
 		}
 		return x.Value
 	}},
-})
+}
 
 // ProductName names a recommendation's product, with its vendor if other vendors use the same name.
 func ProductName(x recommendation) string {
@@ -165,14 +167,14 @@ func Moves(list []recommend.Transfer) string {
 }
 
 // WeekHours are the columns of the report week, with a row for each hour of the week.
-var WeekHours = newTable([]column[weekHour]{
-	{"weekday", inList, "", func(x weekHour) any { return x.Weekday }},
-	{"hour", inList, "", func(x weekHour) any { return x.Hour }},
-	{"hours", inList, "", func(x weekHour) any { return x.Hours }},
-	{"average", inList, "", func(x weekHour) any { return x.Average }},
-	{"peak", inList, "", func(x weekHour) any { return x.Peak }},
-	{"denials", inList, "", func(x weekHour) any { return x.Denials }},
-})
+var WeekHours = noun.Table[weekHour]{
+	{Name: "weekday", Value: func(x weekHour) any { return x.Weekday }},
+	{Name: "hour", Value: func(x weekHour) any { return x.Hour }},
+	{Name: "hours", Value: func(x weekHour) any { return x.Hours }},
+	{Name: "average", Value: func(x weekHour) any { return x.Average }},
+	{Name: "peak", Value: func(x weekHour) any { return x.Peak }},
+	{Name: "denials", Value: func(x weekHour) any { return x.Denials }},
+}
 
 // WeekGrid has the averages of a week, with a row for each hour and a column for each day. A star
 // marks an hour with denials. week lists the hours in order, one day after another.
@@ -200,23 +202,25 @@ func WeekGrid(week []stats.WeekHour) (header []string, rows [][]any) {
 // Charges has the columns of the report seat-hours. by says what the payers are, and names the first column.
 func Charges(by, currency string) noun.Table[charge] {
 	if by == "reservation" {
-		return newTable([]column[charge]{
-			{by, inList, "", func(x charge) any { return x.Payer }},
-			{"pool", inList, "", func(x charge) any { return x.Pool }},
-			{"product", inList, "", func(x charge) any { return x.Product }},
-			{"reserved hours", inList, "", func(x charge) any { return noun.Decimal(x.ReservedHours) }},
-			{"seat hours", inList, "", func(x charge) any { return noun.Decimal(x.SeatHours) }},
-			{"percent used", inList, "", func(x charge) any { return noun.Decimal(x.Percent) }},
-		})
+		return noun.Table[charge]{
+			{Name: by, Value: func(x charge) any { return x.Payer }},
+			{Name: "pool", Value: func(x charge) any { return x.Pool }},
+			{Name: "product", Value: func(x charge) any { return x.Product }},
+			{Name: "reserved hours", Value: func(x charge) any { return noun.Decimal(x.ReservedHours) }},
+			{Name: "seat hours", Value: func(x charge) any { return noun.Decimal(x.SeatHours) }},
+			{Name: "percent used", Value: func(x charge) any { return noun.Decimal(x.Percent) }},
+		}
 	}
-	return newTable([]column[charge]{
-		{strings.ReplaceAll(by, "-", " "), inList, "", func(x charge) any { return Payer(x.Payer) }},
-		{"product", inList, "", func(x charge) any { return x.Product }},
-		{"seat hours", inList, "", func(x charge) any { return noun.Decimal(x.SeatHours) }},
-		{"percent", inList, "", func(x charge) any { return noun.Decimal(x.Percent) }},
-		{"||rate?", inList | ifUsed, "", func(x charge) any { return RateOf(x, currency) }},
-		{"amount", inList | ifUsed, "", func(x charge) any { return AmountOf(x, currency) }},
-	})
+	return noun.Table[charge]{
+		{Name: strings.ReplaceAll(by, "-", " "), Value: func(x charge) any { return Payer(x.Payer) }},
+		{Name: "product", Value: func(x charge) any { return x.Product }},
+		{Name: "seat hours", Value: func(x charge) any { return noun.Decimal(x.SeatHours) }},
+		{Name: "percent", Value: func(x charge) any { return noun.Decimal(x.Percent) }},
+		{Terminal: "rate", IfNarrow: drop, In: ifUsed, Value: func(x charge) any {
+			return RateOf(x, currency)
+		}},
+		{Name: "amount", In: ifUsed, Value: func(x charge) any { return AmountOf(x, currency) }},
+	}
 }
 
 // Payer is the cell for who pays. The name is empty for seats that belong to no site, group or cost centre.
@@ -272,7 +276,8 @@ func Curves(list []recommend.Recommendation) (header []string, rows [][]any) {
 	for i := range rows {
 		rows[i] = append(leadingCells[i], rows[i]...)
 	}
-	return append([]string{"PRODUCT", "POOL", "POINT|", "|SCENARIO"}, header...), rows
+	forScripts, forPeople := noun.Heading{Plain: "POINT"}, noun.Heading{Name: "SCENARIO", Plain: noun.Hidden}
+	return append([]string{"PRODUCT", "POOL", forScripts.String(), forPeople.String()}, header...), rows
 }
 
 // Mark labels the scenarios with today's and with the recommended seats. It is empty for the others.
@@ -295,20 +300,20 @@ func scenarioLabel(pool recommend.PoolResult, candidate replay.Scenario, recomme
 type namedUsers = report.NamedUsers
 
 // NamedUsers are the columns of the named users to renew.
-var NamedUsers = newTable([]column[namedUsers]{
-	{"contract", inList, "Contract", func(x namedUsers) any { return x.Contract }},
-	{"area", inList, "Area", func(x namedUsers) any { return x.Area }},
-	{"expiry", inList, "Expiry", func(x namedUsers) any {
+var NamedUsers = noun.Table[namedUsers]{
+	{Name: "contract", Title: "Contract", Value: func(x namedUsers) any { return x.Contract }},
+	{Name: "area", Title: "Area", Value: func(x namedUsers) any { return x.Area }},
+	{Name: "expiry", Title: "Expiry", Value: func(x namedUsers) any {
 		due := noun.DescribeRenewalDue(apiv1.Contract{Expiry: x.RenewalDue, Replaced: x.Replaced})
 		return codeWithText(humanize.FormatTime(x.RenewalDue), due)
 	}},
-	{"renewed||", inList, "", func(x namedUsers) any { return x.Replaced }},
-	{"owned", inList, "You have", func(x namedUsers) any { return x.Owned }},
-	{"peak", inList, "Peak", func(x namedUsers) any { return x.Peak }},
-	{"active", inList, "Active", func(x namedUsers) any { return x.Active }},
-	{"waiting", inList, "Waiting", func(x namedUsers) any { return x.Waiting }},
-	{"needed!", inList, "You need", func(x namedUsers) any { return x.Needed }},
-})
+	{Plain: "renewed", Value: func(x namedUsers) any { return x.Replaced }},
+	{Name: "owned", Title: "You have", Value: func(x namedUsers) any { return x.Owned }},
+	{Name: "peak", Title: "Peak", Value: func(x namedUsers) any { return x.Peak }},
+	{Name: "active", Title: "Active", Value: func(x namedUsers) any { return x.Active }},
+	{Name: "waiting", Title: "Waiting", Value: func(x namedUsers) any { return x.Waiting }},
+	{Name: "needed", IfNarrow: keep, Title: "You need", Value: func(x namedUsers) any { return x.Needed }},
+}
 
 // ExplainNamedUsers says how to read the named users to renew.
 const ExplainNamedUsers = "You need a license for each user who is active or waiting today. Add any growth that " +

@@ -29,8 +29,8 @@ type (
 // Usage returns the columns of the usage report, whose rows are by "hour", "day" or "month". The console adds its own
 // column for the pool or the time.
 func Usage(split string, by string) noun.Table[point] {
-	return slices.Concat(subjectColumns(split, samePoint), newTable([]column[point]{
-		{by, inList, "", func(x point) any {
+	return slices.Concat(subjectColumns(split, samePoint), noun.Table[point]{
+		{Name: by, Value: func(x point) any {
 			switch by {
 			case "day":
 				return noun.Date(x.From)
@@ -39,13 +39,13 @@ func Usage(split string, by string) noun.Table[point] {
 			}
 			return noun.Hour(x.From)
 		}},
-		{"peak", inList, "Peak", func(x point) any { return x.Peak }},
-		{"average", inList, "Average", func(x point) any { return x.Average }},
-		{"size", inList, "", func(x point) any { return showIf(x.Size != 0, x.Size) }},
-		{"", inConsole, "Seats", func(x point) any { return x.Size }},
-		{"denials", inList, "Denials", func(x point) any { return x.Denials }},
-		{"counted in", inList | ifUsed, "", func(x point) any { return showIf(x.Units != "", "units") }},
-	}))
+		{Name: "peak", Title: "Peak", Value: func(x point) any { return x.Peak }},
+		{Name: "average", Title: "Average", Value: func(x point) any { return x.Average }},
+		{Name: "size", Value: func(x point) any { return showIf(x.Size != 0, x.Size) }},
+		{Title: "Seats", Value: func(x point) any { return x.Size }},
+		{Name: "denials", Title: "Denials", Value: func(x point) any { return x.Denials }},
+		{Name: "counted in", In: ifUsed, Value: func(x point) any { return showIf(x.Units != "", "units") }},
+	})
 }
 
 // UsageTotals returns the columns of the usage report for points that cover its whole period.
@@ -68,40 +68,50 @@ func samePoint(x point) point { return x }
 // subjectColumns returns the columns that say which pool, product or site a row is about. split says which of them the
 // report distinguishes, and pointOf returns the point that has a row's pool, product and site.
 func subjectColumns[T any](split string, pointOf func(T) point) noun.Table[T] {
-	pool := column[T]{"pool", inList, "", func(x T) any { return cmp.Or(pointOf(x).Pool, "all") }}
+	pool := noun.Column[T]{Name: "pool", Value: func(x T) any { return cmp.Or(pointOf(x).Pool, "all") }}
 	switch split {
 	case stats.BySite:
-		return newTable([]column[T]{{"site", inList, "", func(x T) any { return pointOf(x).Site }}})
+		return noun.Table[T]{{Name: "site", Value: func(x T) any { return pointOf(x).Site }}}
 	case stats.Total:
-		return newTable([]column[T]{{"product", inList, "", func(x T) any {
+		return noun.Table[T]{{Name: "product", Value: func(x T) any {
 			return cmp.Or(pointOf(x).Product, "all")
-		}}})
+		}}}
 	case stats.ByProduct, stats.ByPoolProduct:
-		return newTable([]column[T]{pool, {"product", inList, "", func(x T) any { return pointOf(x).Product }}})
+		return noun.Table[T]{pool, {Name: "product", Value: func(x T) any { return pointOf(x).Product }}}
 	}
-	return newTable([]column[T]{pool})
+	return noun.Table[T]{pool}
 }
 
 // Denials returns the columns of the denials report. by says how its rows are grouped, such as by "reason".
 func Denials(by string) noun.Table[denial] {
-	groupShown := inList
+	groupName := by
 	if by == "reason" {
-		groupShown = inConsole // hides a column without a title; the next one already has the reason
+		groupName = "" // hides the column, because the next one already has the reason
 	}
-	return newTable([]column[denial]{
-		{by, groupShown, "", func(x denial) any { return denialGroup(by, x.Group) }},
-		{"reason", inList, "Reason", func(x denial) any { return noun.Words(x.Reason) }},
-		{"requests|denials", inList, "Denials", func(x denial) any { return x.Attempts }},
-		{"true|true denials", inList, "True denials", func(x denial) any { return x.TrueDenials }},
-		{"later|served later", inList, "Served within 10 minutes", func(x denial) any { return x.ServedLater }},
-		{"open|undecided?", inList, "Undecided", func(x denial) any { return x.Undecided }},
-		{"users", inList, "Users", func(x denial) any { return x.Users }},
-		{"scarce|seat shortage", inList, "Seat shortage", func(x denial) any { return x.IsShortage }},
-		{"jobs", inList | ifUsed, "Jobs", func(x denial) any { return showIf(x.Jobs > 0, x.Jobs) }},
-		{"setting", inList | ifUsed, "Setting to change", func(x denial) any {
+	return noun.Table[denial]{
+		{Name: groupName, Value: func(x denial) any { return denialGroup(by, x.Group) }},
+		{Name: "reason", Title: "Reason", Value: func(x denial) any { return noun.Words(x.Reason) }},
+		{Name: "denials", Plain: "requests", Title: "Denials", Value: func(x denial) any { return x.Attempts }},
+		{Name: "true denials", Plain: "true", Title: "True denials", Value: func(x denial) any {
+			return x.TrueDenials
+		}},
+		{Name: "served later", Plain: "later", Title: "Served within 10 minutes", Value: func(x denial) any {
+			return x.ServedLater
+		}},
+		{Name: "undecided", Plain: "open", IfNarrow: drop, Title: "Undecided", Value: func(x denial) any {
+			return x.Undecided
+		}},
+		{Name: "users", Title: "Users", Value: func(x denial) any { return x.Users }},
+		{Name: "seat shortage", Plain: "scarce", Title: "Seat shortage", Value: func(x denial) any {
+			return x.IsShortage
+		}},
+		{Name: "jobs", In: ifUsed, Title: "Jobs", Value: func(x denial) any {
+			return showIf(x.Jobs > 0, x.Jobs)
+		}},
+		{Name: "setting", In: ifUsed, Title: "Setting to change", Value: func(x denial) any {
 			return showIf(x.Setting != "", codeWithText(x.Setting, humanize.CodeToWords(x.Setting)))
 		}},
-	})
+	}
 }
 
 // denialGroup returns the cell that says which hour, day, user or the like a row of denials is about.
@@ -120,45 +130,47 @@ func roundedWait(seconds float64) any {
 }
 
 // Selections are the columns of the denials report by selection.
-var Selections = newTable([]column[selection]{
-	{"pool", inList, "Pool", func(x selection) any { return x.Pool }},
-	{"selection!", inList, "Selection", func(x selection) any {
+var Selections = noun.Table[selection]{
+	{Name: "pool", Title: "Pool", Value: func(x selection) any { return x.Pool }},
+	{Name: "selection", IfNarrow: keep, Title: "Selection", Value: func(x selection) any {
 		if x.Seat != "" {
 			return humanize.JoinNonEmpty(" with ", "seat "+x.Seat, x.Where)
 		}
 		return cmp.Or(x.Where, "any")
 	}},
-	{"requests", inList, "Requests", func(x selection) any { return x.Requests }},
-	{"waited?", inList, "Waited", func(x selection) any { return x.Waited }},
-	{"mean wait", inList, "Mean wait", func(x selection) any { return roundedWait(x.MeanWaitSeconds) }},
-	{"longest", inList, "Longest wait", func(x selection) any { return roundedWait(x.LongestWaitSeconds) }},
-	{"gave up?", inList, "Gave up", func(x selection) any { return x.GaveUp }},
-	{"denied", inList, "Denied", func(x selection) any { return x.Denied }},
-	{"resources", inList, "Resources", func(x selection) any { return x.Resources }},
-	{"busy", inList, "Busy", func(x selection) any {
+	{Name: "requests", Title: "Requests", Value: func(x selection) any { return x.Requests }},
+	{Name: "waited", IfNarrow: drop, Title: "Waited", Value: func(x selection) any { return x.Waited }},
+	{Name: "mean wait", Title: "Mean wait", Value: func(x selection) any { return roundedWait(x.MeanWaitSeconds) }},
+	{Name: "longest", Title: "Longest wait", Value: func(x selection) any { return roundedWait(x.LongestWaitSeconds) }},
+	{Name: "gave up", IfNarrow: drop, Title: "Gave up", Value: func(x selection) any { return x.GaveUp }},
+	{Name: "denied", Title: "Denied", Value: func(x selection) any { return x.Denied }},
+	{Name: "resources", Title: "Resources", Value: func(x selection) any { return x.Resources }},
+	{Name: "busy", Title: "Busy", Value: func(x selection) any {
 		return codeWithText(fmt.Sprintf("%.3f", x.Busy), fmt.Sprintf("%.0f %%", 100*x.Busy))
 	}},
-})
+}
 
 // Holders returns the columns of the holders report, given the time at which it was made.
 func Holders(at time.Time) noun.Table[holder] {
-	return newTable([]column[holder]{
-		{"", inConsole, "User", func(x holder) any { return x.User }},
-		{"", inConsole, "Host", func(x holder) any { return x.Client }},
-		{"lease", inList, "", func(x holder) any { return x.Lease }},
-		{"pool", inList, "Pool", func(x holder) any { return x.Pool }},
-		{"product?", inList, "Product", func(x holder) any { return x.Product }},
-		{"user!", inList, "", func(x holder) any { return x.User }},
-		{"client|host?", inList, "", func(x holder) any { return x.Client }},
-		{"seats?", inList, "", func(x holder) any { return x.Seats }},
-		{"since?", inList, "", func(x holder) any { return x.Since }},
-		{"held|held for", inList, "", func(x holder) any {
+	return noun.Table[holder]{
+		{Title: "User", Value: func(x holder) any { return x.User }},
+		{Title: "Host", Value: func(x holder) any { return x.Client }},
+		{Name: "lease", Value: func(x holder) any { return x.Lease }},
+		{Name: "pool", Title: "Pool", Value: func(x holder) any { return x.Pool }},
+		{Name: "product", IfNarrow: drop, Title: "Product", Value: func(x holder) any { return x.Product }},
+		{Name: "user", IfNarrow: keep, Value: func(x holder) any { return x.User }},
+		{Name: "host", Plain: "client", IfNarrow: drop, Value: func(x holder) any { return x.Client }},
+		{Name: "seats", IfNarrow: drop, Value: func(x holder) any { return x.Seats }},
+		{Name: "since", IfNarrow: drop, Value: func(x holder) any { return x.Since }},
+		{Name: "held for", Plain: "held", Value: func(x holder) any {
 			return codeWithText(shortDuration(at.Sub(x.Since)), noun.Reader{}.Format(at.Sub(x.Since)))
 		}},
-		{"", inConsole, "Hours held", func(x holder) any { return max(0, at.Sub(x.Since).Hours()) }},
-		{"last sign|last renewed?", inList, "", func(x holder) any { return x.LastRenewal }},
-		{"idle|why idle", inList, "Why it seems idle", idleReasonCell},
-	})
+		{Title: "Hours held", Value: func(x holder) any { return max(0, at.Sub(x.Since).Hours()) }},
+		{Name: "last renewed", Plain: "last sign", IfNarrow: drop, Value: func(x holder) any {
+			return x.LastRenewal
+		}},
+		{Name: "why idle", Plain: "idle", Title: "Why it seems idle", Value: idleReasonCell},
+	}
 }
 
 func idleReasonCell(x holder) any {
@@ -192,21 +204,29 @@ func Forecasts(split string) noun.Table[forecast] {
 		return noun.Date(*t)
 	}
 	subject := func(x forecast) point { return point{Pool: x.Pool, Product: x.Product} }
-	return slices.Concat(subjectColumns(split, subject), newTable([]column[forecast]{
-		{"", inConsole, "Pool", func(x forecast) any { return x.Pool }},
-		{"outlook|forecast", inList, "Forecast", outlookCell},
-		{"size", inList, "Seats", func(x forecast) any { return showIf(x.Size != 0, x.Size) }},
-		{"peak|recent peak", inList, "Recent peak", func(x forecast) any { return x.Peak }},
-		{"full days|days at capacity", inList, "Recent days at capacity", func(x forecast) any { return x.FullDays }},
-		{"days|days of data?", inList, "", func(x forecast) any { return x.Days }},
-		{"a week|weekly growth?", inList, "Weekly growth", weeklyGrowthCell},
-		{"exhausted|runs out on", inList, "Runs out on", func(x forecast) any { return date(x.RunsOutAt) }},
-		{"earliest?", inList, "At the earliest", func(x forecast) any { return date(x.EarliestRunOut) }},
-		{"latest?", inList, "At the latest", func(x forecast) any { return date(x.LatestRunOut) }},
-		{"|growth so far", inList, "Growth so far", func(x forecast) any {
+	return slices.Concat(subjectColumns(split, subject), noun.Table[forecast]{
+		{Title: "Pool", Value: func(x forecast) any { return x.Pool }},
+		{Name: "forecast", Plain: "outlook", Title: "Forecast", Value: outlookCell},
+		{Name: "size", Title: "Seats", Value: func(x forecast) any { return showIf(x.Size != 0, x.Size) }},
+		{Name: "recent peak", Plain: "peak", Title: "Recent peak", Value: func(x forecast) any { return x.Peak }},
+		{Name: "days at capacity", Plain: "full days", Title: "Recent days at capacity", Value: func(x forecast) any {
+			return x.FullDays
+		}},
+		{Name: "days of data", Plain: "days", IfNarrow: drop, Value: func(x forecast) any { return x.Days }},
+		{Name: "weekly growth", Plain: "a week", IfNarrow: drop, Title: "Weekly growth", Value: weeklyGrowthCell},
+		{Name: "runs out on", Plain: "exhausted", Title: "Runs out on", Value: func(x forecast) any {
+			return date(x.RunsOutAt)
+		}},
+		{Name: "earliest", IfNarrow: drop, Title: "At the earliest", Value: func(x forecast) any {
+			return date(x.EarliestRunOut)
+		}},
+		{Name: "latest", IfNarrow: drop, Title: "At the latest", Value: func(x forecast) any {
+			return date(x.LatestRunOut)
+		}},
+		{Name: "growth so far", Plain: noun.Hidden, Title: "Growth so far", Value: func(x forecast) any {
 			return showIf(x.GrowthPercent != 0, fmt.Sprintf("%+.0f %%", x.GrowthPercent))
 		}},
-	}))
+	})
 }
 
 func outlookCell(x forecast) any {
@@ -229,50 +249,56 @@ func weeklyGrowthCell(x forecast) any {
 }
 
 // Scenarios are the columns of the what-if report. A scenario has its waiting times in seconds.
-var Scenarios = newTable([]column[scenario]{
-	{"more|change", inList, "", func(x scenario) any { return fmt.Sprintf("%+d", x.SeatChange) }},
-	{"size", inList, "Seats", func(x scenario) any { return x.Size }},
-	{"", inConsole, "Change", func(x scenario) any { return x.SeatChange }},
-	{"needs|requests?", inList, "Requests", func(x scenario) any { return x.RequestCount }},
-	{"unmet|unserved", inList, "Unserved", func(x scenario) any { return x.Unserved }},
-	{"denials", inList, "Denials", func(x scenario) any { return x.Denials }},
-	{"vanished|denials avoided?", inList, "", func(x scenario) any { return x.DenialsAvoided }},
-	{"waited|served from queue", inList, "Served from the queue", func(x scenario) any { return x.ServedFromQueue }},
-	{"average wait", inList, "", func(x scenario) any {
+var Scenarios = noun.Table[scenario]{
+	{Name: "change", Plain: "more", Value: func(x scenario) any { return fmt.Sprintf("%+d", x.SeatChange) }},
+	{Name: "size", Title: "Seats", Value: func(x scenario) any { return x.Size }},
+	{Title: "Change", Value: func(x scenario) any { return x.SeatChange }},
+	{Name: "requests", Plain: "needs", IfNarrow: drop, Title: "Requests", Value: func(x scenario) any {
+		return x.RequestCount
+	}},
+	{Name: "unserved", Plain: "unmet", Title: "Unserved", Value: func(x scenario) any { return x.Unserved }},
+	{Name: "denials", Title: "Denials", Value: func(x scenario) any { return x.Denials }},
+	{Name: "denials avoided", Plain: "vanished", IfNarrow: drop, Value: func(x scenario) any {
+		return x.DenialsAvoided
+	}},
+	{Name: "served from queue", Plain: "waited", Title: "Served from the queue", Value: func(x scenario) any {
+		return x.ServedFromQueue
+	}},
+	{Name: "average wait", Value: func(x scenario) any {
 		return time.Duration(x.AverageWaitSeconds * float64(time.Second)).Round(time.Second)
 	}},
-	{"", inConsole, "Average wait in minutes", func(x scenario) any { return x.AverageWaitSeconds / 60 }},
-	{"hours lost|hours waited", inList, "Hours that users wait", func(x scenario) any {
+	{Title: "Average wait in minutes", Value: func(x scenario) any { return x.AverageWaitSeconds / 60 }},
+	{Name: "hours waited", Plain: "hours lost", Title: "Hours that users wait", Value: func(x scenario) any {
 		return x.PeopleWaitSeconds / 3600
 	}},
-	{"held|blocked by rules", inList | ifUsed, "Blocked by rules", func(x scenario) any {
-		return showIf(x.BlockedByRules > 0, x.BlockedByRules)
+	{
+		Name: "blocked by rules", Plain: "held", In: ifUsed, Title: "Blocked by rules",
+		Value: func(x scenario) any {
+			return showIf(x.BlockedByRules > 0, x.BlockedByRules)
+		},
+	},
+	{Name: "jobs", In: ifUsed, Title: "Jobs", Value: func(x scenario) any {
+		return showIf(x.Jobs > 0, x.Jobs)
 	}},
-	{"jobs", inList | ifUsed, "Jobs", func(x scenario) any { return showIf(x.Jobs > 0, x.Jobs) }},
-	{"job minutes|job wait (min)", inList | ifUsed, "Average job wait in minutes", func(x scenario) any {
-		return showIf(x.Jobs > 0, x.JobWaitSeconds/60)
-	}},
-	{"jobs lost|jobs not run", inList | ifUsed, "Jobs that never run", func(x scenario) any {
-		return showIf(x.JobsLost > 0, x.JobsLost)
-	}},
-})
-
-// column is a [noun.Column] that this package can write without field names.
-type column[T any] noun.Column[T]
+	{
+		Name: "job wait (min)", Plain: "job minutes", In: ifUsed, Title: "Average job wait in minutes",
+		Value: func(x scenario) any {
+			return showIf(x.Jobs > 0, x.JobWaitSeconds/60)
+		},
+	},
+	{
+		Name: "jobs not run", Plain: "jobs lost", In: ifUsed, Title: "Jobs that never run",
+		Value: func(x scenario) any {
+			return showIf(x.JobsLost > 0, x.JobsLost)
+		},
+	},
+}
 
 const (
-	inConsole = noun.InConsole
-	ifUsed    = noun.IfUsed
-	inList    = noun.InList
+	ifUsed = noun.IfUsed
+	keep   = noun.Keep
+	drop   = noun.Drop
 )
-
-func newTable[T any](columns []column[T]) noun.Table[T] {
-	all := make(noun.Table[T], len(columns))
-	for i, c := range columns {
-		all[i] = noun.Column[T](c)
-	}
-	return all
-}
 
 // codeWithText returns a value that scripts see as a code, and people as a text.
 func codeWithText(code, text string) noun.Code { return noun.Code{Code: code, Words: text} }
