@@ -189,12 +189,12 @@ func (f *Form) AddCheckbox(name, label string, into *bool) *Field {
 }
 
 // AddNumber adds an input for a whole number. An empty input means 0.
-func AddNumber[N uint32 | uint64](form *Form, name, label string, into *N) *Field {
+func (f *Form) AddNumber[N uint32 | uint64](name, label string, into *N) *Field {
 	value := ""
 	if *into != 0 {
 		value = fmt.Sprint(*into)
 	}
-	return form.AddField("number", name, label, value, func(input string) string {
+	return f.AddField("number", name, label, value, func(input string) string {
 		n, err := strconv.ParseUint(cmp.Or(input, "0"), 10, 64)
 		switch {
 		case errors.Is(err, strconv.ErrRange) || uint64(N(n)) != n:
@@ -261,16 +261,16 @@ func (f *Field) ValidateAs(spec *noun.Field) *Field {
 }
 
 // AddAmount adds an input for a numeric field. A duration or a size is entered with its unit, such as "2 h".
-func AddAmount[N uint32 | uint64](form *Form, spec *noun.Field, into *N) (field *Field) {
+func (f *Form) AddAmount[N uint32 | uint64](spec *noun.Field, into *N) (field *Field) {
 	scale, ok := noun.Scales[spec.Name]
 	if !ok {
-		return AddNumber(form, spec.Name, spec.Label, into).LimitRange(spec.Min, spec.Max)
+		return f.AddNumber(spec.Name, spec.Label, into).LimitRange(spec.Min, spec.Max)
 	}
 	shown := ""
 	if *into != 0 || scale.Never {
 		shown = scale.Format(uint64(*into), spec.Max)
 	}
-	field = form.AddField("text", spec.Name, spec.Label, shown, func(input string) string {
+	field = f.AddField("text", spec.Name, spec.Label, shown, func(input string) string {
 		n, ok := scale.ParseWithUnit(input, spec.Max)
 		// Zero needs no unit. An empty input means zero too, except in a field that accepts "never".
 		wellFormed := ok || input == "0" || input == "" && !scale.Never

@@ -11,7 +11,7 @@ func TestAllMistakesShowAtOnce(t *testing.T) {
 		return errors.Join(FieldError("name", "It is taken."), FieldError("site", "There is none."))
 	}}
 	f.AddText("name", "Name", new(string))
-	AddNumber(f, "size", "Seats", new(uint32))
+	f.AddNumber("size", "Seats", new(uint32))
 	f.BeginCollapsedGroup("More")
 	f.AddText("site", "Site", new(string))
 	f.BeginCollapsedGroup("Even more")

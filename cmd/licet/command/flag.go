@@ -75,7 +75,7 @@ func (s *Session) ReadFields(fields noun.Fields, into any) error {
 }
 
 // IfSet returns the value of a flag, or nil if the flag is not set. get is a method such as s.String.
-func IfSet[T any](s *Session, flag string, get func(string) T) *T {
+func (s *Session) IfSet[T any](flag string, get func(string) T) *T {
 	if !s.IsSet(flag) {
 		return nil
 	}
@@ -83,7 +83,7 @@ func IfSet[T any](s *Session, flag string, get func(string) T) *T {
 }
 
 // ParseIfSet is IfSet for a method that can fail, such as s.Expiry.
-func ParseIfSet[T any](s *Session, flag string, parse func(string) (T, error)) (*T, error) {
+func (s *Session) ParseIfSet[T any](flag string, parse func(string) (T, error)) (*T, error) {
 	if !s.IsSet(flag) {
 		return nil, nil
 	}

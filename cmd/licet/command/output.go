@@ -92,7 +92,7 @@ func (s *Session) Write(text []byte) error {
 func (s *Session) JSON() bool { return s.OutputFormat() == OutputJSON }
 
 // PrintAnswer prints a response of the API: unchanged with -o json, and otherwise by calling render.
-func PrintAnswer[T any](s *Session, answer *client.Answer[T], render func(*Page, T)) error {
+func (s *Session) PrintAnswer[T any](answer *client.Answer[T], render func(*Page, T)) error {
 	if s.JSON() {
 		if answer.Raw == nil {
 			return nil

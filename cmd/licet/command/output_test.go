@@ -24,7 +24,7 @@ func TestPipesKeepReleasedNames(t *testing.T) {
 	}
 	list := func(s *command.Session) error {
 		return s.PrintValue(nil, func(p *command.Page) {
-			command.PrintList(p, columns, []int{1})
+			p.PrintList(columns, []int{1})
 			p.Fields("client|host", "ws-1", "groups|", "believed", "|groups sent by clients", "trusted")
 		})
 	}

@@ -12,9 +12,9 @@ import (
 )
 
 // Request is a request to the cluster that has not been sent yet. Most are made from a method of the client and its
-// arguments, by a function whose name ends in the number of these arguments:
+// arguments, by a method of [Session] whose name ends in the number of these arguments:
 //
-//	return command.Query1(s, (*client.Client).Token, id).Print(showToken)
+//	return s.Query1((*client.Client).Token, id).Print(showToken)
 //
 // A query follows the flags of ReadFlags, and a change those of WriteFlags.
 type Request[T any] struct {
@@ -28,7 +28,7 @@ func (r Request[T]) Print(render func(*Page, T)) error {
 	if err != nil {
 		return err
 	}
-	return PrintAnswer(r.session, answer, render)
+	return r.session.PrintAnswer(answer, render)
 }
 
 // BeforeUpdate reads an object before an update, so that brief output can show what changed. For other forms of
@@ -49,8 +49,8 @@ func (r Request[T]) BeforeUpdate() (before T, err error) {
 }
 
 // QueryFunc returns the query that read makes, with the client and the options that the flags describe.
-func QueryFunc[T any](
-	s *Session, read func(*client.Client, []client.ReadOption) (*client.Answer[T], error),
+func (s *Session) QueryFunc[T any](
+	read func(*client.Client, []client.ReadOption) (*client.Answer[T], error),
 ) Request[T] {
 	return Request[T]{s, func() (*client.Answer[T], error) {
 		options, err := s.ReadOptions()
@@ -78,45 +78,45 @@ func QueryFunc[T any](
 }
 
 // Query returns the query of a method with no arguments.
-func Query[T any](
-	s *Session, method func(*client.Client, context.Context, ...client.ReadOption) (*client.Answer[T], error),
+func (s *Session) Query[T any](
+	method func(*client.Client, context.Context, ...client.ReadOption) (*client.Answer[T], error),
 ) Request[T] {
-	return QueryFunc(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[T], error) {
+	return s.QueryFunc(func(c *client.Client, o []client.ReadOption) (*client.Answer[T], error) {
 		return method(c, s.Ctx(), o...)
 	})
 }
 
 // Query1 returns the query of a method with one argument.
-func Query1[X, T any](
-	s *Session, method func(*client.Client, context.Context, X, ...client.ReadOption) (*client.Answer[T], error), x X,
+func (s *Session) Query1[X, T any](
+	method func(*client.Client, context.Context, X, ...client.ReadOption) (*client.Answer[T], error), x X,
 ) Request[T] {
-	return QueryFunc(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[T], error) {
+	return s.QueryFunc(func(c *client.Client, o []client.ReadOption) (*client.Answer[T], error) {
 		return method(c, s.Ctx(), x, o...)
 	})
 }
 
 // Query2 returns the query of a method with two arguments.
-func Query2[X, Y, T any](
-	s *Session, method func(*client.Client, context.Context, X, Y, ...client.ReadOption) (*client.Answer[T], error),
+func (s *Session) Query2[X, Y, T any](
+	method func(*client.Client, context.Context, X, Y, ...client.ReadOption) (*client.Answer[T], error),
 	x X, y Y,
 ) Request[T] {
-	return QueryFunc(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[T], error) {
+	return s.QueryFunc(func(c *client.Client, o []client.ReadOption) (*client.Answer[T], error) {
 		return method(c, s.Ctx(), x, y, o...)
 	})
 }
 
 // QueryPages returns a query for all pages of a list. T must have the cursor of the following page in its field Next.
-func QueryPages[T any, K comparable](
-	s *Session, fetch func(c *client.Client, after K, o []client.ReadOption) (*client.Answer[T], error),
+func (s *Session) QueryPages[T any, K comparable](
+	fetch func(c *client.Client, after K, o []client.ReadOption) (*client.Answer[T], error),
 ) Request[T] {
 	nextCursor := func(page *T) K { return reflect.ValueOf(*page).FieldByName("Next").Interface().(K) }
-	return QueryFunc(s, func(c *client.Client, o []client.ReadOption) (*client.Answer[T], error) {
+	return s.QueryFunc(func(c *client.Client, o []client.ReadOption) (*client.Answer[T], error) {
 		return FetchAllPages(func(after K) (*client.Answer[T], error) { return fetch(c, after, o) }, nextCursor)
 	})
 }
 
 // ChangeFunc returns the change that send makes, with the client and the context that the flags describe.
-func ChangeFunc[T any](s *Session, send func(context.Context, *client.Client) (*client.Answer[T], error)) Request[T] {
+func (s *Session) ChangeFunc[T any](send func(context.Context, *client.Client) (*client.Answer[T], error)) Request[T] {
 	return Request[T]{s, func() (*client.Answer[T], error) {
 		ctx, err := s.WriteContext()
 		if err != nil {
@@ -132,26 +132,26 @@ func ChangeFunc[T any](s *Session, send func(context.Context, *client.Client) (*
 }
 
 // Change returns the change of a method with no arguments.
-func Change[T any](s *Session, method func(*client.Client, context.Context) (*client.Answer[T], error)) Request[T] {
-	return ChangeFunc(s, func(ctx context.Context, c *client.Client) (*client.Answer[T], error) {
+func (s *Session) Change[T any](method func(*client.Client, context.Context) (*client.Answer[T], error)) Request[T] {
+	return s.ChangeFunc(func(ctx context.Context, c *client.Client) (*client.Answer[T], error) {
 		return method(c, ctx)
 	})
 }
 
 // Change1 returns the change of a method with one argument.
-func Change1[X, T any](
-	s *Session, method func(*client.Client, context.Context, X) (*client.Answer[T], error), x X,
+func (s *Session) Change1[X, T any](
+	method func(*client.Client, context.Context, X) (*client.Answer[T], error), x X,
 ) Request[T] {
-	return ChangeFunc(s, func(ctx context.Context, c *client.Client) (*client.Answer[T], error) {
+	return s.ChangeFunc(func(ctx context.Context, c *client.Client) (*client.Answer[T], error) {
 		return method(c, ctx, x)
 	})
 }
 
 // Change2 returns the change of a method with two arguments.
-func Change2[X, Y, T any](
-	s *Session, method func(*client.Client, context.Context, X, Y) (*client.Answer[T], error), x X, y Y,
+func (s *Session) Change2[X, Y, T any](
+	method func(*client.Client, context.Context, X, Y) (*client.Answer[T], error), x X, y Y,
 ) Request[T] {
-	return ChangeFunc(s, func(ctx context.Context, c *client.Client) (*client.Answer[T], error) {
+	return s.ChangeFunc(func(ctx context.Context, c *client.Client) (*client.Answer[T], error) {
 		return method(c, ctx, x, y)
 	})
 }

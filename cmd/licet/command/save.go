@@ -325,8 +325,8 @@ func MakePrivateDirectory(name string) error {
 
 // ExportPersonalData downloads the data of the person or customer in the first argument to the file named by --out, or
 // to standard output. description names the data in the confirmation.
-func ExportPersonalData[T any](
-	s *Session, description string,
+func (s *Session) ExportPersonalData[T any](
+	description string,
 	download func(*client.Client, context.Context, string, io.Writer, ...client.ReadOption) (*client.Answer[T], error),
 ) error {
 	name := cmp.Or(s.String("out"), "-")
@@ -337,7 +337,7 @@ func ExportPersonalData[T any](
 	defer out.Discard()
 	// The recorder tells a failure to write the file from a failure of the node.
 	sink := &ErrorRecorder{Writer: Escaped(out)}
-	if _, err := Query2(s, download, s.Args[0], io.Writer(sink)).Send(); err != nil {
+	if _, err := s.Query2(download, s.Args[0], io.Writer(sink)).Send(); err != nil {
 		if sink.Err != nil {
 			return SaveError(name, sink.Err)
 		}

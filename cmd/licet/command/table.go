@@ -16,7 +16,7 @@ import (
 )
 
 // PrintList adds a table with one row per item. A short page leaves out the wide columns, and those that are empty.
-func PrintList[T any](p *Page, columns noun.Table[T], items []T) {
+func (p *Page) PrintList[T any](columns noun.Table[T], items []T) {
 	switch {
 	case p.Short && p.AtTerminal():
 		columns = columns.Short(items)

@@ -17,7 +17,7 @@ func clusterGroup() *cli.Command { return command.Group("cluster", "", Config(),
 // keys asks a node, as any command of package online does.
 func keys() *cli.Command {
 	return command.Verb{Name: "keys", Run: func(s *command.Session) error {
-		a, err := command.Query(s, (*client.Client).Keys).Send()
+		a, err := s.Query((*client.Client).Keys).Send()
 		if err != nil {
 			return err
 		}

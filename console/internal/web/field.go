@@ -47,9 +47,9 @@ func (req *Request) AddInput(form *ui.Form, spec *noun.Field, into any) (field *
 	case *bool:
 		field = form.AddCheckbox(spec.Name, spec.Label, value)
 	case *uint32:
-		field = ui.AddAmount(form, spec, value)
+		field = form.AddAmount(spec, value)
 	case *uint64:
-		field = ui.AddAmount(form, spec, value)
+		field = form.AddAmount(spec, value)
 	case **time.Time:
 		field = form.AddLastDay(spec.Name, spec.Label, time.UTC, value)
 	default:

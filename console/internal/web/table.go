@@ -37,8 +37,8 @@ func (req *Request) sortColumn(table *ui.Section) int {
 // FillTable fills a table with one page of a list from the API. read adds the rows after a cursor to the table, and
 // returns the next cursor. cursorParam is the query parameter that holds the page's cursor. The API can't sort, so a
 // sorted table reads the whole list. If read fails, the table shows the error.
-func FillTable[K string | uint64](
-	req *Request, table *ui.Section, cursorParam string, read func(after K, limit int) (next K, err error),
+func (req *Request) FillTable[K string | uint64](
+	table *ui.Section, cursorParam string, read func(after K, limit int) (next K, err error),
 ) {
 	if req.sortColumn(table) >= 0 {
 		complete, err := readAllTableRows(table, read)

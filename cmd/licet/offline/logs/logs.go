@@ -300,7 +300,7 @@ func printReport(s *command.Session, result *logreport.Report) error {
 }
 
 func printFeatures(p *command.Page, result *logreport.Report, details bool) {
-	command.PrintList(p, slices.Concat(reportnoun.LoggedFeatures, reportnoun.LoggedReasons), result.Features)
+	p.PrintList(slices.Concat(reportnoun.LoggedFeatures, reportnoun.LoggedReasons), result.Features)
 	p.Line("")
 	for _, caveat := range reportnoun.LogCaveats(result) {
 		p.Line("%s", caveat)

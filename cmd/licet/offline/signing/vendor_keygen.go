@@ -164,7 +164,7 @@ func (f *keyFiles) addVendor(s *command.Session, name string, spare *keyFiles) (
 			return err
 		}
 	}
-	vendor, err := command.Change2(s, (*client.Client).AdmitVendor, name, append(spareText, text...)).Send()
+	vendor, err := s.Change2((*client.Client).AdmitVendor, name, append(spareText, text...)).Send()
 	if err == nil && !slices.Contains(vendor.Value.Keys, f.ID) {
 		return command.Failf(command.ExitRefused,
 			"Use the key that replaced it: pass its directory here with --dir, and its file to a sale with --key.",
@@ -203,7 +203,7 @@ func (f *keyFiles) signSpare(s *command.Session, spare ed25519.PublicKey) (err e
 	if err := s.Save(f.SpareRecord, []byte(document+"\n"), command.PublicMode); err != nil {
 		return err
 	}
-	_, err = command.Change1(s, (*client.Client).ChangeVendorKeys, document).Send()
+	_, err = s.Change1((*client.Client).ChangeVendorKeys, document).Send()
 	return err
 }
 

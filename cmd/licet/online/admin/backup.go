@@ -117,7 +117,7 @@ func downloadAndVerifyBackup(
 		}
 		return c.Backup(s.Ctx(), io.MultiWriter(verifier, progress), o...)
 	}
-	_, err := command.QueryFunc(s, download).Send()
+	_, err := s.QueryFunc(download).Send()
 	progress.Done()
 	verifier.CloseWithError(err)
 	verifying.Wait()

@@ -112,29 +112,29 @@ func customerList(s *command.Session) error {
 		}
 		return c.Customers(s.Ctx(), after, 0, o...)
 	}
-	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.CustomerList) {
-		command.PrintList(p, noun.CustomerColumns(), list.Customers)
+	return s.QueryPages(read).Print(func(p *command.Page, list apiv1.CustomerList) {
+		p.PrintList(noun.CustomerColumns(), list.Customers)
 	})
 }
 
 func customerUpdate(s *command.Session) error {
 	change := apiv1.CustomerUpdate{
-		Name:                command.IfSet(s, "name", s.String),
-		ContactAddress:      command.IfSet(s, "contact-address", s.String),
-		LoginDomain:         command.IfSet(s, "login-domain", s.String),
-		Shop:                command.IfSet(s, "shop", s.String),
-		Merge:               command.IfSet(s, "merge", s.String),
-		RecommendFewerSeats: command.IfSet(s, "recommend-fewer-seats", s.Bool),
+		Name:                s.IfSet("name", s.String),
+		ContactAddress:      s.IfSet("contact-address", s.String),
+		LoginDomain:         s.IfSet("login-domain", s.String),
+		Shop:                s.IfSet("shop", s.String),
+		Merge:               s.IfSet("merge", s.String),
+		RecommendFewerSeats: s.IfSet("recommend-fewer-seats", s.Bool),
 	}
 	if change == (apiv1.CustomerUpdate{}) {
 		return s.Usagef("give at least one of --name, --contact-address, --login-domain, --shop, --merge " +
 			"and --recommend-fewer-seats")
 	}
-	before, err := command.Query1(s, (*client.Client).Customer, s.Args[0]).BeforeUpdate()
+	before, err := s.Query1((*client.Client).Customer, s.Args[0]).BeforeUpdate()
 	if err != nil {
 		return err
 	}
-	request := command.Change2(s, (*client.Client).UpdateCustomer, s.Args[0], change)
+	request := s.Change2((*client.Client).UpdateCustomer, s.Args[0], change)
 	return request.Print(func(p *command.Page, customer apiv1.Customer) {
 		p.ConfirmUpdate("customer "+before.Name, noun.CustomerChanges(before, customer))
 		if customer.Warnings != nil {
@@ -181,7 +181,7 @@ func customerSuspend(s *command.Session) error {
 		return err
 	}
 	suspension := apiv1.CustomerSuspension{Contact: s.String("contact"), EventTime: at}
-	request := command.Change2(s, (*client.Client).SuspendCustomer, s.Args[0], suspension)
+	request := s.Change2((*client.Client).SuspendCustomer, s.Args[0], suspension)
 	return request.Print(confirmUnlessIgnored(func(p *command.Page, customer apiv1.Customer) {
 		p.Confirm("suspend", "customer %s", customer.Name)
 		p.Line("%s\n%s", noun.SuspensionNote, command.Sanitise(noun.ContactNote(customer)))
@@ -196,9 +196,9 @@ func customerResume(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	change := command.Change1(s, (*client.Client).ResumeCustomer, s.Args[0])
+	change := s.Change1((*client.Client).ResumeCustomer, s.Args[0])
 	if at != nil {
-		change = command.Change2(s, (*client.Client).ResumeCustomerAt, s.Args[0], *at)
+		change = s.Change2((*client.Client).ResumeCustomerAt, s.Args[0], *at)
 	}
 	return change.Print(confirmUnlessIgnored(func(p *command.Page, customer apiv1.Customer) {
 		p.Confirm("resume", "customer %s", customer.Name)
@@ -206,11 +206,11 @@ func customerResume(s *command.Session) error {
 }
 
 func customerExport(s *command.Session) error {
-	return command.ExportPersonalData(s, "the data of customer "+s.Args[0], (*client.Client).ExportCustomer)
+	return s.ExportPersonalData("the data of customer "+s.Args[0], (*client.Client).ExportCustomer)
 }
 
 func customerRemove(s *command.Session) error {
-	request := command.Change1(s, (*client.Client).RemoveCustomer, s.Args[0])
+	request := s.Change1((*client.Client).RemoveCustomer, s.Args[0])
 	return request.Print(func(p *command.Page, removal apiv1.CustomerRemoval) {
 		p.Confirm("remove", "%s", noun.DescribeRemoval(removal))
 		p.Line("\nWhat remains:")
@@ -267,7 +267,7 @@ func readOrder(s *command.Session) (order apiv1.CustomerOrder, err error) {
 	if order.Size, err = s.Number("size", 1, signed.MaxQuantity); err != nil {
 		return order, err
 	}
-	order.ValidUntil, err = command.ParseIfSet(s, "valid-until", s.Expiry)
+	order.ValidUntil, err = s.ParseIfSet("valid-until", s.Expiry)
 	return order, err
 }
 
@@ -329,7 +329,7 @@ func customerAdd(s *command.Session) error {
 		setup.Administrator = nil // most buyers of a desktop program need no console
 	}
 	if answer.DryRun {
-		return command.PrintAnswer(s, answer, func(p *command.Page, _ apiv1.CustomerSetup) { showSetup(p, summary) })
+		return s.PrintAnswer(answer, func(p *command.Page, _ apiv1.CustomerSetup) { showSetup(p, summary) })
 	}
 	return sender.files.saveAndPrint(s, setup, summary)
 }
@@ -354,7 +354,7 @@ func (s *orderSender) send(
 		s.hasOpened, s.wantsKey = true, order.LicenseKey
 	}
 	order.LicenseKey = s.wantsKey
-	s.answer, err = command.Change1(s.Session, (*client.Client).AddCustomer, order).Send()
+	s.answer, err = s.Change1((*client.Client).AddCustomer, order).Send()
 	return s.answer, err
 }
 

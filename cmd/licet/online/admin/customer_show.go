@@ -19,7 +19,7 @@ func customerShow(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, answer, showCustomer)
+	return s.PrintAnswer(answer, showCustomer)
 }
 
 // lookUpCustomer reads the customer who has a name, or else the only one whom the search finds by exactly that text.
@@ -31,14 +31,14 @@ func lookUpCustomer(s *command.Session, text string) (*client.Answer[apiv1.Custo
 		connection.MayBeSecret(text) && strings.Count(text, "-") == hyphensInKey
 	var notFound error
 	if !isKey {
-		answer, err := command.Query1(s, (*client.Client).Customer, text).Send()
+		answer, err := s.Query1((*client.Client).Customer, text).Send()
 		if client.CodeOf(err) != apiv1.CodeCustomerNotFound {
 			return answer, err
 		}
 		notFound = err
 	}
 
-	found, err := command.Query1(s, (*client.Client).Find, text).Send()
+	found, err := s.Query1((*client.Client).Find, text).Send()
 	if err != nil {
 		return nil, cmp.Or(notFound, err)
 	}
@@ -53,7 +53,7 @@ func lookUpCustomer(s *command.Session, text string) (*client.Answer[apiv1.Custo
 	case 0:
 		return nil, noCustomerError(notFound, isIntact)
 	case 1:
-		return command.Query1(s, (*client.Client).Customer, ids[0]).Send()
+		return s.Query1((*client.Client).Customer, ids[0]).Send()
 	}
 	return nil, s.Usagef("%q could mean the customers %s", text, humanize.AbbreviateList(ids))
 }
@@ -107,6 +107,6 @@ func showCustomer(p *command.Page, customer apiv1.Customer) {
 func showList[T any](p *command.Page, columns noun.Table[T], items []T) {
 	if len(items) > 0 {
 		p.Gap()
-		command.PrintList(p, columns, items)
+		p.PrintList(columns, items)
 	}
 }

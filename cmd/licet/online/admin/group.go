@@ -90,13 +90,13 @@ func groupList(s *command.Session) error {
 	read := func(c *client.Client, after string, o []client.ReadOption) (*client.Answer[apiv1.GroupList], error) {
 		return c.Groups(s.Ctx(), client.GroupPage{After: after}, o...)
 	}
-	return command.QueryPages(s, read).Print(func(p *command.Page, x apiv1.GroupList) {
-		command.PrintList(p, noun.GroupColumns, x.Groups)
+	return s.QueryPages(read).Print(func(p *command.Page, x apiv1.GroupList) {
+		p.PrintList(noun.GroupColumns, x.Groups)
 	})
 }
 
 func groupShow(s *command.Session) error {
-	return command.Query1(s, (*client.Client).Group, s.Args[0]).Print(func(p *command.Page, group apiv1.Group) {
+	return s.Query1((*client.Client).Group, s.Args[0]).Print(func(p *command.Page, group apiv1.Group) {
 		p.Fields(noun.GroupColumns.Details(group)...)
 		var rows [][]any
 		for _, member := range noun.MembersOf(group.Members) {
@@ -115,7 +115,7 @@ func changeGroup(s *command.Session, change command.Request[apiv1.GroupChange]) 
 		return err
 	}
 	defer s.PrintWarnings(a.Value.Warnings)
-	return command.PrintAnswer(s, a, showGroupChange)
+	return s.PrintAnswer(a, showGroupChange)
 }
 
 func showGroupChange(p *command.Page, change apiv1.GroupChange) {
@@ -141,7 +141,7 @@ func groupCreate(s *command.Session) (err error) {
 	if err := addMembersOfModel(s, members); err != nil {
 		return err
 	}
-	return changeGroup(s, command.ChangeFunc(s, func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
+	return changeGroup(s, s.ChangeFunc(func(ctx context.Context, c *client.Client) (*groupAnswer, error) {
 		// A script that keeps a group equal to a directory replaces its members. Importing a file once doesn't.
 		if s.IsSet("ldap") || s.Bool("replace") && s.IsSet("users-from") {
 			ctx = client.WithSync(ctx)
@@ -160,7 +160,7 @@ func addMembersOfModel(s *command.Session, members *apiv1.GroupMembers) error {
 	if !s.IsSet("like") {
 		return nil
 	}
-	model, err := command.Query1(s, (*client.Client).Group, s.String("like")).Send()
+	model, err := s.Query1((*client.Client).Group, s.String("like")).Send()
 	if err != nil {
 		return err
 	}
@@ -185,15 +185,15 @@ func createIfAbsent[T any](
 }
 
 func groupAddMembers(s *command.Session, members *apiv1.GroupMembers) error {
-	return changeGroup(s, command.Change2(s, (*client.Client).EditGroup, s.Args[0], apiv1.GroupEdit{Add: members}))
+	return changeGroup(s, s.Change2((*client.Client).EditGroup, s.Args[0], apiv1.GroupEdit{Add: members}))
 }
 
 func groupRemoveMembers(s *command.Session, members *apiv1.GroupMembers) error {
-	return changeGroup(s, command.Change2(s, (*client.Client).EditGroup, s.Args[0], apiv1.GroupEdit{Remove: members}))
+	return changeGroup(s, s.Change2((*client.Client).EditGroup, s.Args[0], apiv1.GroupEdit{Remove: members}))
 }
 
 func groupDelete(s *command.Session) error {
-	request := command.Change1(s, (*client.Client).DeleteGroup, s.Args[0])
+	request := s.Change1((*client.Client).DeleteGroup, s.Args[0])
 	return request.Print(func(p *command.Page, change apiv1.GroupChange) {
 		p.SafeLine("Group %s %s deleted; it had %s.",
 			change.Name, p.OrWouldBe("was"), humanize.Plural(change.RemovedTotal, "member"))
@@ -220,7 +220,7 @@ func groupImport(s *command.Session) error {
 	}
 	all := &client.Answer[[]apiv1.GroupChange]{Value: []apiv1.GroupChange{}}
 	for _, name := range sorted {
-		answer, err := command.Change2(s, (*client.Client).PutGroup, name, file.Groups[name]).Send()
+		answer, err := s.Change2((*client.Client).PutGroup, name, file.Groups[name]).Send()
 		if err != nil {
 			s.Note("group %s and the groups after it in alphabetical order were not imported", name)
 			return err
@@ -232,7 +232,7 @@ func groupImport(s *command.Session) error {
 	if all.Raw, err = json.Marshal(all.Value); err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, all, func(p *command.Page, list []apiv1.GroupChange) {
+	return s.PrintAnswer(all, func(p *command.Page, list []apiv1.GroupChange) {
 		for _, x := range list {
 			showGroupChange(p, x)
 		}
@@ -286,7 +286,7 @@ func checkFormerNames(s *command.Session, file *poolfile.Groups, sorted []string
 
 // currentMembers returns the members of a group, which need not exist.
 func currentMembers(s *command.Session, name string) (*apiv1.GroupMembers, error) {
-	group, err := command.Query1(s, (*client.Client).Group, name).Send()
+	group, err := s.Query1((*client.Client).Group, name).Send()
 	switch {
 	case client.CodeOf(err) == apiv1.CodeGroupNotFound:
 		return new(apiv1.GroupMembers), nil
@@ -308,7 +308,7 @@ func checkCaseCollisions(s *command.Session, groups []string) error {
 		if len(variants) == 1 {
 			continue
 		}
-		answer, err := command.Query1(s, (*client.Client).Group, name).Send()
+		answer, err := s.Query1((*client.Client).Group, name).Send()
 		if err != nil && client.CodeOf(err) != apiv1.CodeGroupNotFound {
 			return err
 		}

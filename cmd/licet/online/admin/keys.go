@@ -25,7 +25,7 @@ func Keys() *cli.Command {
 }
 
 func showKeys(s *command.Session) error {
-	answer, err := command.Query(s, (*client.Client).Keys).Send()
+	answer, err := s.Query((*client.Client).Keys).Send()
 	if err != nil {
 		return err
 	}
@@ -39,7 +39,7 @@ func showKeys(s *command.Session) error {
 			return err
 		}
 	}
-	return command.PrintAnswer(s, answer, func(p *command.Page, keys apiv1.Keys) {
+	return s.PrintAnswer(answer, func(p *command.Page, keys apiv1.Keys) {
 		p.SafeLine("cluster %s\n", keys.Cluster)
 		var rows [][]any
 		// The first signing key is the current one, and the others are its predecessors.
@@ -103,7 +103,7 @@ func gossipKeyShow(s *command.Session) error {
 	read := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.GossipKeyList], error) {
 		return c.GossipKeys(s.Ctx())
 	}
-	return command.QueryFunc(s, read).Print(func(p *command.Page, list apiv1.GossipKeyList) {
+	return s.QueryFunc(read).Print(func(p *command.Page, list apiv1.GossipKeyList) {
 		var rows [][]any
 		for _, m := range list.Members {
 			key := cmp.Or(m.Key, "none")
@@ -144,7 +144,7 @@ func gossipKeysSummary(members []apiv1.MemberGossipKey) string {
 }
 
 func gossipKeyRotate(s *command.Session) error {
-	rotate := command.Change(s, (*client.Client).RotateGossipKey)
+	rotate := s.Change((*client.Client).RotateGossipKey)
 	return rotate.Print(func(p *command.Page, rotation apiv1.GossipKeyRotation) {
 		p.Line("Gossip is now encrypted with key %s on these members: %s.", rotation.Key,
 			strings.Join(rotation.Reached, ", "))
@@ -186,7 +186,7 @@ func signingKeyShow(s *command.Session) error {
 	read := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.SigningKeyList], error) {
 		return c.SigningKeys(s.Ctx())
 	}
-	return command.QueryFunc(s, read).Print(func(p *command.Page, list apiv1.SigningKeyList) {
+	return s.QueryFunc(read).Print(func(p *command.Page, list apiv1.SigningKeyList) {
 		var keys, members [][]any
 		for _, k := range list.Keys {
 			keys = append(keys, []any{k.ID, k.State})
@@ -211,7 +211,7 @@ func signingKeyShow(s *command.Session) error {
 }
 
 func signingKeyRotate(s *command.Session) error {
-	rotate := command.Change(s, (*client.Client).RotateSigningKey)
+	rotate := s.Change((*client.Client).RotateSigningKey)
 	return rotate.Print(func(p *command.Page, rotation apiv1.SigningKeyRotation) {
 		p.Line("The cluster now signs with key %s on these members: %s.", rotation.Key,
 			strings.Join(rotation.Reached, ", "))
@@ -227,7 +227,7 @@ func signingKeyRetire(s *command.Session) error {
 	if s.Bool("force") {
 		retire = (*client.Client).RetireSigningKeyByForce
 	}
-	request := command.Change1(s, retire, s.Args[0])
+	request := s.Change1(retire, s.Args[0])
 	return request.Print(func(p *command.Page, key apiv1.SigningKey) {
 		stateVerb, rejectVerb := "is", "reject"
 		if p.DryRun {

@@ -42,7 +42,7 @@ func markSiteDown(s *command.Session) error {
 		}
 		return c.DeclareDark(ctx, s.Args[0])
 	}
-	return command.ChangeFunc(s, send).Print(func(p *command.Page, site apiv1.DarkSite) {
+	return s.ChangeFunc(send).Print(func(p *command.Page, site apiv1.DarkSite) {
 		if site.AtRisk != nil {
 			s.Note("if the site is only isolated, its programs keep running:")
 			s.NoteRisks(site.AtRisk)

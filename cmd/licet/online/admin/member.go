@@ -100,11 +100,11 @@ func clusterTransfer(s *command.Session) error {
 	if to != "" {
 		confirmation = "Leadership was moved to " + to + "."
 	}
-	return command.Change1(s, (*client.Client).TransferLeadership, to).Print(confirmWith(confirmation))
+	return s.Change1((*client.Client).TransferLeadership, to).Print(confirmWith(confirmation))
 }
 
 func clusterFinalise(s *command.Session) error {
-	return command.Change(s, (*client.Client).FinaliseUpgrade).Print(func(p *command.Page, _ struct{}) {
+	return s.Change((*client.Client).FinaliseUpgrade).Print(func(p *command.Page, _ struct{}) {
 		if p.DryRun {
 			p.Line("The new release's features and rules would take effect, and you could no longer roll back.")
 		} else {
@@ -118,7 +118,7 @@ func clusterRemove(s *command.Session, id string) error {
 		"if the cluster was created with `licet init`, the key of the certificate authority.\n" +
 		"next: Wipe that disk. If you can't, run `licet cluster revoke-node " + id + "` as root on a node."
 	warnOfLostHistory(s, id)
-	return command.Change1(s, (*client.Client).RemoveMember, id).Print(confirmWith(confirmation))
+	return s.Change1((*client.Client).RemoveMember, id).Print(confirmWith(confirmation))
 }
 
 // warnOfLostHistory warns if a member that is about to go has history that no other member has. An empty id means the
@@ -147,13 +147,13 @@ func clusterJoinToken(s *command.Session, id string) error {
 		return err
 	}
 	ttl := cmp.Or(time.Duration(seconds)*time.Second, time.Hour)
-	answer, err := command.Change2(s, (*client.Client).CreateJoinToken, id, ttl).Send()
+	answer, err := s.Change2((*client.Client).CreateJoinToken, id, ttl).Send()
 	if err != nil {
 		return err
 	}
 	file := s.String("out")
 	if file == "" {
-		return command.PrintAnswer(s, answer, func(p *command.Page, x apiv1.JoinToken) { p.Line("%s", x.Token) })
+		return s.PrintAnswer(answer, func(p *command.Page, x apiv1.JoinToken) { p.Line("%s", x.Token) })
 	}
 	if err := s.Save(file, []byte(answer.Value.Token+"\n"), command.SecretMode); err != nil {
 		return err
@@ -175,5 +175,5 @@ func clusterLeave(s *command.Session) error {
 	}
 	confirmation := "The node at " + options.Endpoints[0] + " left the cluster and is stopping."
 	warnOfLostHistory(s, "")
-	return command.Change(s, (*client.Client).Leave).Print(confirmWith(confirmation))
+	return s.Change((*client.Client).Leave).Print(confirmWith(confirmation))
 }

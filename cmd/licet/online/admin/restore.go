@@ -112,7 +112,7 @@ func restoreBackup(s *command.Session) error {
 		return err
 	}
 	noteRestoreEffects(s, answer.Value)
-	return command.PrintAnswer(s, answer, func(p *command.Page, r apiv1.Restored) {
+	return s.PrintAnswer(answer, func(p *command.Page, r apiv1.Restored) {
 		switch {
 		case request.HistoryOnly:
 			p.Confirm("restore", "the missing history from the backup that node %s wrote at %s", r.Node,

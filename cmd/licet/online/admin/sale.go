@@ -101,7 +101,7 @@ func readSale(s *command.Session) (sale.Order, error) {
 	number := func(flag string, minimum, maximum uint32) *uint32 {
 		n, err := s.Number(flag, uint64(minimum), uint64(maximum))
 		errs = append(errs, err)
-		return command.IfSet(s, flag, func(string) uint32 { return uint32(n) }) //nolint:gosec // G115: within bounds
+		return s.IfSet(flag, func(string) uint32 { return uint32(n) }) //nolint:gosec // G115: within bounds
 	}
 	count := func(flag string, maximum uint32) uint32 { return *cmp.Or(number(flag, 1, maximum), new(uint32)) }
 	day := func(flag string, isEnd bool) time.Time {

@@ -39,11 +39,11 @@ func Settings() *cli.Command {
 }
 
 func settingsShow(s *command.Session) error {
-	answer, err := command.Query(s, (*client.Client).Settings).Send()
+	answer, err := s.Query((*client.Client).Settings).Send()
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, answer, func(p *command.Page, settings apiv1.Settings) {
+	return s.PrintAnswer(answer, func(p *command.Page, settings apiv1.Settings) {
 		showSettings(p, settings)
 		if answer.Revision != 0 {
 			p.Line("\nThe settings are at revision %d.", answer.Revision)
@@ -83,15 +83,15 @@ func settingsSet(s *command.Session) error {
 }
 
 func updateSettings(s *command.Session, change apiv1.SettingsChange, from *time.Time) error {
-	before, err := command.Query(s, (*client.Client).Settings).BeforeUpdate()
+	before, err := s.Query((*client.Client).Settings).BeforeUpdate()
 	if err != nil {
 		return err
 	}
-	request := command.Change1(s, (*client.Client).UpdateSettings, change)
+	request := s.Change1((*client.Client).UpdateSettings, change)
 	if from != nil {
-		request = command.Change2(s, (*client.Client).UpdateSettingsFrom, change, *from)
+		request = s.Change2((*client.Client).UpdateSettingsFrom, change, *from)
 	} else if s.Bool("delete-history") {
-		request = command.Change1(s, (*client.Client).UpdateSettingsAndDeleteHistory, change)
+		request = s.Change1((*client.Client).UpdateSettingsAndDeleteHistory, change)
 	}
 	show := command.BriefOrDetailed(func(p *command.Page, settings apiv1.Settings) {
 		settings.Warnings = nil
@@ -132,7 +132,7 @@ func setClockVerb() command.Verb {
 }
 
 func setClock(s *command.Session) error {
-	request := command.Change1(s, (*client.Client).SetClusterTime, apiv1.ClockChange{Forward: s.Bool("forward")})
+	request := s.Change1((*client.Client).SetClusterTime, apiv1.ClockChange{Forward: s.Bool("forward")})
 	return request.Print(func(p *command.Page, result apiv1.ClockSet) {
 		direction := "back"
 		unchanged := "is not ahead of its nodes' clocks"

@@ -74,7 +74,7 @@ func tokenList(s *command.Session) error {
 		if s.IsSet("customer") && len(list.Tokens) == 0 {
 			s.Note("no token belongs to a customer %q; `licet contract list` shows the customers", s.String("customer"))
 		}
-		command.PrintList(p, noun.TokenColumns, list.Tokens)
+		p.PrintList(noun.TokenColumns, list.Tokens)
 	})
 }
 
@@ -85,15 +85,15 @@ func queryTokens(s *command.Session) command.Request[apiv1.TokenList] {
 		}
 		return c.Tokens(s.Ctx(), client.NumberPage{After: after}, o...)
 	}
-	return command.QueryPages(s, read)
+	return s.QueryPages(read)
 }
 
 func tokenShow(s *command.Session, id uint64) error {
-	return command.Query1(s, (*client.Client).Token, id).Print(showToken)
+	return s.Query1((*client.Client).Token, id).Print(showToken)
 }
 
 func tokenSelf(s *command.Session) error {
-	return command.Query(s, (*client.Client).Principal).Print(func(p *command.Page, principal apiv1.Principal) {
+	return s.Query((*client.Client).Principal).Print(func(p *command.Page, principal apiv1.Principal) {
 		scope := noun.TokenScope(apiv1.Token{
 			Site:     principal.Site,
 			Instance: principal.Instance,
@@ -156,7 +156,7 @@ func findTokenByName(s *command.Session, name string) (uint64, error) {
 func showToken(p *command.Page, x apiv1.Token) { p.Fields(noun.TokenColumns.Details(x)...) }
 
 func tokenRevoke(s *command.Session, id uint64) error {
-	return command.Change1(s, (*client.Client).RevokeToken, id).Print(func(p *command.Page, token apiv1.Token) {
+	return s.Change1((*client.Client).RevokeToken, id).Print(func(p *command.Page, token apiv1.Token) {
 		p.SafeLine("Token %d (%s, %s) %s revoked.", token.ID, token.Name, string(token.Role), p.OrWouldBe("is"))
 		showCreatedWithToken(s, p, token)
 		s.PrintWarnings(token.Warnings)
@@ -199,7 +199,7 @@ func searchCreationsAndAccesses(s *command.Session, actor string) (entries apiv1
 		"create_token", "put_webhook", "create_instance", "put_pool", "put_pools", "put_share", "note_access",
 	} {
 		page := client.AuditPage{Actor: actor, Kind: kind, Outcome: "ok"}
-		answer, err := command.Query1(s, (*client.Client).SearchAudit, page).Send()
+		answer, err := s.Query1((*client.Client).SearchAudit, page).Send()
 		if err != nil {
 			return entries, err
 		}
@@ -232,10 +232,10 @@ func tokenUpdateVerb() command.Verb {
 func tokenUpdate(s *command.Session, id uint64) error {
 	readLimit := func(flag string) (uint64, error) { return s.Number(flag, 0, tokens.MaxTokenLimit) }
 	readPriority := func(string) (uint32, error) { return readMaxHeadStart(s) }
-	maxLeases, leasesErr := command.ParseIfSet(s, "max-leases", readLimit)
-	maxTickets, ticketsErr := command.ParseIfSet(s, "max-tickets", readLimit)
-	priority, priorityErr := command.ParseIfSet(s, "max-head-start", readPriority)
-	pools, poolsErr := command.ParseIfSet(s, "pools", s.ListFlag)
+	maxLeases, leasesErr := s.ParseIfSet("max-leases", readLimit)
+	maxTickets, ticketsErr := s.ParseIfSet("max-tickets", readLimit)
+	priority, priorityErr := s.ParseIfSet("max-head-start", readPriority)
+	pools, poolsErr := s.ParseIfSet("pools", s.ListFlag)
 	if err := cmp.Or(leasesErr, ticketsErr, priorityErr, poolsErr); err != nil {
 		return err
 	}
@@ -243,14 +243,14 @@ func tokenUpdate(s *command.Session, id uint64) error {
 	limits.NeverExpires = s.String("expires") == humanize.Never
 	if !limits.NeverExpires {
 		var err error
-		if limits.Expires, err = command.ParseIfSet(s, "expires", s.Expiry); err != nil {
+		if limits.Expires, err = s.ParseIfSet("expires", s.Expiry); err != nil {
 			return err
 		}
 	}
 	if limits == (apiv1.TokenLimits{}) {
 		return s.Usagef("--pools, --expires, --max-leases, --max-tickets or --max-head-start is missing")
 	}
-	before, err := command.Query1(s, (*client.Client).Token, id).BeforeUpdate()
+	before, err := s.Query1((*client.Client).Token, id).BeforeUpdate()
 	if err != nil {
 		return err
 	}
@@ -263,7 +263,7 @@ func tokenUpdate(s *command.Session, id uint64) error {
 			Expires:      token.Expires,
 		}
 	}
-	change := command.Change2(s, (*client.Client).LimitToken, id, limits)
+	change := s.Change2((*client.Client).LimitToken, id, limits)
 	return change.Print(command.BriefOrDetailed(func(p *command.Page, token apiv1.Token) {
 		p.ConfirmUpdate("token "+token.Name, noun.Changes(limitsOf(before), limitsOf(token)))
 	}, showToken))
@@ -284,7 +284,7 @@ func tokenLiftExpiry(s *command.Session) error {
 		if x.Expires == nil || !tokens.IsKey(x.Name, roles.Role(x.Role), x.Customer) || isCustomers[x.Maker] {
 			continue
 		}
-		answer, err := command.Change2(s, (*client.Client).LimitToken, x.ID, change).Send()
+		answer, err := s.Change2((*client.Client).LimitToken, x.ID, change).Send()
 		if err != nil {
 			return err
 		}

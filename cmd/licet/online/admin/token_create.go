@@ -79,7 +79,7 @@ func tokenCreate(s *command.Session) error {
 		}
 		file.Proxy = s.String("proxy")
 	}
-	answer, err := command.Change1(s, (*client.Client).CreateToken, request).Send()
+	answer, err := s.Change1((*client.Client).CreateToken, request).Send()
 	if err != nil {
 		return err
 	}
@@ -94,7 +94,7 @@ func tokenBootstrap(s *command.Session) error {
 	if err := cmp.Or(s.CheckFlag("name", signed.CheckName), s.CheckWritable("out")); err != nil {
 		return err
 	}
-	a, err := command.Change1(s, (*client.Client).BootstrapTokens, s.String("name")).Send()
+	a, err := s.Change1((*client.Client).BootstrapTokens, s.String("name")).Send()
 	if err != nil {
 		return err
 	}
@@ -148,12 +148,12 @@ func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err err
 		Person:     s.String("person"),
 		LicenseKey: s.Bool("license-key"),
 		Replaces:   s.Uint64("replaces"),
-		MaxLeases:  command.IfSet(s, "max-leases", s.Uint64),
-		MaxTickets: command.IfSet(s, "max-tickets", s.Uint64),
+		MaxLeases:  s.IfSet("max-leases", s.Uint64),
+		MaxTickets: s.IfSet("max-tickets", s.Uint64),
 	}
 	var priorityErr, expiresErr error
 	request.MaxHeadStart, priorityErr = readMaxHeadStart(s)
-	request.Expires, expiresErr = command.ParseIfSet(s, "expires", s.Expiry)
+	request.Expires, expiresErr = s.ParseIfSet("expires", s.Expiry)
 	return request, cmp.Or(checkPerson(s), priorityErr, expiresErr)
 }
 
@@ -189,7 +189,7 @@ func printToken(s *command.Session, answer *client.Answer[apiv1.Token]) error {
 			p.Paragraph("The token is in %s.", command.Sanitise(file))
 		})
 	}
-	return command.PrintAnswer(s, answer, func(p *command.Page, token apiv1.Token) {
+	return s.PrintAnswer(answer, func(p *command.Page, token apiv1.Token) {
 		if token.LicenseKey != "" {
 			p.SafeLine("Created a further key for %s. Their other keys keep working.", token.Customer)
 			showLicenseKey(p, token)
@@ -289,7 +289,7 @@ func prepareLicenseKey(s *command.Session) error {
 	if s.String("customer") == "" || s.IsSet("connection") || s.IsSet("out") {
 		return s.Usagef("--license-key needs --customer, and can't be combined with --connection or --out")
 	}
-	_, err := command.Query1(s, (*client.Client).Customer, s.String("customer")).Send()
+	_, err := s.Query1((*client.Client).Customer, s.String("customer")).Send()
 	return cmp.Or(err,
 		s.Set("role", cmp.Or(s.String("role"), string(roles.Client))),
 		s.Set("pools", cmp.Or(s.String("pools"), roles.AllPools)))

@@ -89,7 +89,7 @@ func webhookPut(s *command.Session, name string) error {
 		}
 		return sendWebhookDefinition(ctx, s, c, name, before)
 	}
-	return command.ChangeFunc(s, send).Print(func(p *command.Page, w apiv1.Webhook) {
+	return s.ChangeFunc(send).Print(func(p *command.Page, w apiv1.Webhook) {
 		fields := func(w apiv1.Webhook) any { return map[string]string{"url": w.URL, "kinds": formatKinds(w.Kinds)} }
 		changes := noun.Changes(fields(before), fields(w))
 		if before.Name != "" {
@@ -139,7 +139,7 @@ func sendWebhookDefinition(
 }
 
 func webhookDelete(s *command.Session, name string) error {
-	request := command.Change1(s, (*client.Client).DeleteWebhook, name)
+	request := s.Change1((*client.Client).DeleteWebhook, name)
 	return request.Print(command.BriefOrDetailed(func(p *command.Page, w apiv1.Webhook) {
 		p.Confirm("delete", "webhook %s", w.Name)
 	}, showWebhook))
@@ -152,7 +152,7 @@ func showWebhook(p *command.Page, w apiv1.Webhook) {
 func formatKinds(kinds []string) string { return cmp.Or(strings.Join(kinds, ", "), "all") }
 
 func webhookList(s *command.Session) error {
-	return command.Query(s, (*client.Client).Webhooks).Print(func(p *command.Page, list apiv1.WebhookList) {
+	return s.Query((*client.Client).Webhooks).Print(func(p *command.Page, list apiv1.WebhookList) {
 		var rows [][]any
 		for _, w := range list.Webhooks {
 			// A webhook ends when its receiver responds with HTTP 410 (Gone).
@@ -179,11 +179,11 @@ func listDeliveries(s *command.Session) (err error) {
 		page.After = after
 		return c.Deliveries(s.Ctx(), page, o...)
 	}
-	return command.QueryPages(s, read).Print(showDeliveries)
+	return s.QueryPages(read).Print(showDeliveries)
 }
 
 func showDeliveries(p *command.Page, list apiv1.DeliveryList) {
-	command.PrintList(p, noun.DeliveryColumns, list.Deliveries)
+	p.PrintList(noun.DeliveryColumns, list.Deliveries)
 }
 
 // notificationResend retries the given deliveries, or all that the cluster has given up on ("dead").
@@ -213,7 +213,7 @@ func notificationResend(s *command.Session) error {
 		}
 		return resendDeliveries(ctx, c, ids)
 	}
-	return command.ChangeFunc(s, send).Print(showDeliveries)
+	return s.ChangeFunc(send).Print(showDeliveries)
 }
 
 // resendDeliveries sends deliveries again, one after the other, and joins the answers.
@@ -251,11 +251,11 @@ func sendTestNotification(s *command.Session, test apiv1.NoticeTest) error {
 		}
 		return awaitDelivery(ctx, c, sent.Value.ID)
 	}
-	answer, err := command.ChangeFunc(s, send).Send()
+	answer, err := s.ChangeFunc(send).Send()
 	if err != nil {
 		return err
 	}
-	if err := command.PrintAnswer(s, answer, showDeliveries); err != nil {
+	if err := s.PrintAnswer(answer, showDeliveries); err != nil {
 		return err
 	}
 	if list := answer.Value.Deliveries; len(list) == 1 && list[0].State != "delivered" {
@@ -316,7 +316,7 @@ func notificationList(s *command.Session) error {
 	read := func(c *client.Client, after uint64, o []client.ReadOption) (*client.Answer[apiv1.NoticeList], error) {
 		return c.Notices(s.Ctx(), client.NumberPage{After: after}, o...)
 	}
-	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.NoticeList) {
+	return s.QueryPages(read).Print(func(p *command.Page, list apiv1.NoticeList) {
 		var rows [][]any
 		for _, n := range list.Notices {
 			rows = append(rows, []any{n.ID, n.Time, noun.Words(n.Kind), n.Contract, n.Address, noun.Prose(n.Subject)})

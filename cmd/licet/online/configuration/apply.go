@@ -104,7 +104,7 @@ func resetSequence(s *command.Session) error {
 	if change.ResetSource == "" {
 		return s.Usagef("--reset-sequence: SOURCE is missing")
 	}
-	request := command.Change1(s, (*client.Client).Configure, change)
+	request := s.Change1((*client.Client).Configure, change)
 	return request.Print(func(p *command.Page, _ apiv1.ConfigurationResult) {
 		p.Confirm("clear", "the sequence number of source %s", change.ResetSource)
 	})

@@ -43,7 +43,7 @@ func export(s *command.Session) error {
 	if dir == "" || dir == "-" {
 		return s.Usagef("DIRECTORY is missing")
 	}
-	answer, err := command.Query(s, (*client.Client).Configuration).Send()
+	answer, err := s.Query((*client.Client).Configuration).Send()
 	if err != nil {
 		return err
 	}

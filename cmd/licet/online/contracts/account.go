@@ -108,7 +108,7 @@ func accountCreate(s *command.Session, serial uint64) error {
 	if s.Bool("blocked") {
 		creation.State = new(apiv1.AccountStateBlocked)
 	}
-	return command.Change2(s, (*client.Client).CreateAccount, serial, creation).Print(confirmAccount("create"))
+	return s.Change2((*client.Client).CreateAccount, serial, creation).Print(confirmAccount("create"))
 }
 
 func createSeveralAccounts(s *command.Session, serial uint64, area string) error {
@@ -123,7 +123,7 @@ func createSeveralAccounts(s *command.Session, serial uint64, area string) error
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, answer, showImported)
+	return s.PrintAnswer(answer, showImported)
 }
 
 // createAccounts imports users who were named on the command line, so that it creates all or none. instance is
@@ -221,7 +221,7 @@ func moveAccounts(s *command.Session) error {
 	}
 
 	move := apiv1.AccountMove{To: to, Users: s.Args[1:], Area: s.String("area"), WithLicenses: s.Bool("with-licenses")}
-	err := command.Change2(s, (*client.Client).MoveAccounts, from, move).Print(func(p *command.Page, x apiv1.Imported) {
+	err := s.Change2((*client.Client).MoveAccounts, from, move).Print(func(p *command.Page, x apiv1.Imported) {
 		users := humanize.Plural(x.Active+x.Blocked, "user")
 		p.Confirm("move", "%s from instance %s to %s", users, s.Args[0], s.String("to"))
 		if move.WithLicenses && !p.DryRun {
@@ -240,7 +240,7 @@ func accountRename(s *command.Session, serial uint64) error {
 }
 
 func accountDelete(s *command.Session, serial uint64) error {
-	return command.Change2(s, (*client.Client).DeleteAccount, serial, s.Args[1]).Print(confirmAccount("delete"))
+	return s.Change2((*client.Client).DeleteAccount, serial, s.Args[1]).Print(confirmAccount("delete"))
 }
 
 // confirmAccount returns the print function of a verb, which is "create" or "delete".
@@ -253,7 +253,7 @@ func confirmAccount(verb string) func(*command.Page, apiv1.AccountChanged) {
 
 // updateAccount changes an existing user, and prints the old and the new values.
 func updateAccount(s *command.Session, serial uint64, name string, change apiv1.AccountChange) error {
-	before, err := command.Query2(s, (*client.Client).Account, serial, name).BeforeUpdate()
+	before, err := s.Query2((*client.Client).Account, serial, name).BeforeUpdate()
 	if err != nil {
 		return err
 	}
@@ -272,7 +272,7 @@ func updateAccount(s *command.Session, serial uint64, name string, change apiv1.
 			"exempt": noun.DormancyExemption(x),
 		}
 	}
-	return command.ChangeFunc(s, send).Print(command.BriefOrDetailed(func(p *command.Page, x apiv1.AccountChanged) {
+	return s.ChangeFunc(send).Print(command.BriefOrDetailed(func(p *command.Page, x apiv1.AccountChanged) {
 		if before.Name == "" { // the first attempt of this request has renamed the user
 			before = x.Account
 			before.Name = name
@@ -282,7 +282,7 @@ func updateAccount(s *command.Session, serial uint64, name string, change apiv1.
 }
 
 func accountShow(s *command.Session, serial uint64) error {
-	return command.Query2(s, (*client.Client).Account, serial, s.Args[1]).Print(func(p *command.Page, x apiv1.Account) {
+	return s.Query2((*client.Client).Account, serial, s.Args[1]).Print(func(p *command.Page, x apiv1.Account) {
 		showAccount(p, apiv1.AccountChanged{Account: x})
 	})
 }
@@ -293,11 +293,11 @@ func printAccounts(s *command.Session, serial uint64, filters ...client.ReadOpti
 	read := func(c *client.Client, after string, o []client.ReadOption) (*client.Answer[apiv1.AccountList], error) {
 		return c.Accounts(s.Ctx(), serial, client.AccountPage{After: after}, slices.Concat(o, filters)...)
 	}
-	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.AccountList) {
+	return s.QueryPages(read).Print(func(p *command.Page, list apiv1.AccountList) {
 		for n := range list.Accounts {
 			markProviderBlock(p, &list.Accounts[n])
 		}
-		command.PrintList(p, noun.AccountColumns, list.Accounts)
+		p.PrintList(noun.AccountColumns, list.Accounts)
 	})
 }
 
@@ -310,13 +310,13 @@ func accountTotals(s *command.Session) error {
 		if err := s.CheckFlag("contract", signed.CheckContractName); err != nil {
 			return err
 		}
-		return command.Query1(s, (*client.Client).ContractTotals, s.String("contract")).Print(show)
+		return s.Query1((*client.Client).ContractTotals, s.String("contract")).Print(show)
 	}
 	serial, err := readSerial(s)
 	if err != nil {
 		return err
 	}
-	return command.Query1(s, (*client.Client).InstanceTotals, serial).Print(show)
+	return s.Query1((*client.Client).InstanceTotals, serial).Print(show)
 }
 
 func showAccountChange(p *command.Page, result apiv1.AccountChanged) {
@@ -398,7 +398,7 @@ func accountExportVerb() command.Verb {
 }
 
 func accountExport(s *command.Session, serial uint64) error {
-	answer, err := command.Query1(s, (*client.Client).ExportAccounts, serial).Send()
+	answer, err := s.Query1((*client.Client).ExportAccounts, serial).Send()
 	if err != nil {
 		return err
 	}
@@ -433,7 +433,7 @@ func accountImport(s *command.Session, serial uint64) error {
 		return withRejectedRows(err, file.Accounts)
 	}
 	answer.Raw = withColumns(answer.Raw, file) // the JSON output also says which of the file's columns were read
-	return command.PrintAnswer(s, answer, showImported)
+	return s.PrintAnswer(answer, showImported)
 }
 
 // importAccounts creates all users of a list, or none. A long list is staged; see maxUnstagedBytes.
@@ -452,7 +452,7 @@ func importAccounts(
 		}
 		return stageAndApply(ctx, s, c, serial, accountlist.Staged(list), apply)
 	}
-	return command.ChangeFunc(s, send).Send()
+	return s.ChangeFunc(send).Send()
 }
 
 func showImported(p *command.Page, x apiv1.Imported) {

@@ -70,7 +70,7 @@ func dormantBlock(s *command.Session, serial uint64) error {
 	if err != nil {
 		return err
 	}
-	return command.Change2(s, (*client.Client).BlockDormant, serial, days).Print(showDormant)
+	return s.Change2((*client.Client).BlockDormant, serial, days).Print(showDormant)
 }
 
 func dormantRule(s *command.Session) error {
@@ -82,7 +82,7 @@ func dormantRule(s *command.Session) error {
 		return err
 	}
 	if s.Bool("off") {
-		return command.Change1(s, (*client.Client).RemoveDormancyRule, serial).Print(func(p *command.Page, _ struct{}) {
+		return s.Change1((*client.Client).RemoveDormancyRule, serial).Print(func(p *command.Page, _ struct{}) {
 			p.Line("Instance %d has no rule for dormant users. "+
 				"Users who are already blocked stay blocked until their next login.", serial)
 		})
@@ -91,7 +91,7 @@ func dormantRule(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	request := command.Change2(s, (*client.Client).SetDormancyRule, serial, days)
+	request := s.Change2((*client.Client).SetDormancyRule, serial, days)
 	return request.Print(func(p *command.Page, x apiv1.DormantAccounts) {
 		p.Line("Instance %d blocks users after %s without a login.", serial, humanize.Plural(days, "day"))
 		showDormant(p, x)
@@ -102,7 +102,7 @@ func dormantExempt(s *command.Session, serial uint64) error {
 	if s.IsSet("until") && s.Bool("off") {
 		return s.Usagef("--off ends the exemption now, so omit --until")
 	}
-	until, err := command.ParseIfSet(s, "until", s.Expiry)
+	until, err := s.ParseIfSet("until", s.Expiry)
 	if err != nil {
 		return err
 	}

@@ -83,13 +83,13 @@ func accountSync(s *command.Session) error {
 		options := append([]client.SyncOption{client.EmptiedAreas(emptiedAreas...)}, limits...)
 		return sendSync(ctx, s, c, serial, list, options)
 	}
-	answer, err := command.ChangeFunc(s, send).Send()
+	answer, err := s.ChangeFunc(send).Send()
 	if err != nil {
 		return err
 	}
 	defer s.PrintWarnings(answer.Value.Warnings)
 	answer.Raw = withColumns(answer.Raw, file) // the JSON output also says which of the file's columns were read
-	return command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.Synced) {
+	return s.PrintAnswer(answer, func(p *command.Page, result apiv1.Synced) {
 		showSync(p, file, list, result, s.IsSet("block-missing"))
 	})
 }
@@ -354,7 +354,7 @@ func readAccounts(s *command.Session, serial uint64, area string) (*accountlist.
 		return nil, err
 	}
 	listAreas := func() ([]string, error) {
-		totals, err := command.Query1(s, (*client.Client).InstanceTotals, serial).Send()
+		totals, err := s.Query1((*client.Client).InstanceTotals, serial).Send()
 		if err != nil {
 			return nil, err
 		}

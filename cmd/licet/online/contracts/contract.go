@@ -102,12 +102,12 @@ func contractApply(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	answer, err := command.Change1(s, (*client.Client).PutContract, document).Send()
+	answer, err := s.Change1((*client.Client).PutContract, document).Send()
 	if err != nil {
 		return err
 	}
 	defer s.PrintWarnings(answer.Value.Warnings)
-	return command.PrintAnswer(s, answer, command.BriefOrDetailed(confirmContract, showContract))
+	return s.PrintAnswer(answer, command.BriefOrDetailed(confirmContract, showContract))
 }
 
 func confirmContract(p *command.Page, c apiv1.Contract) {
@@ -133,7 +133,7 @@ func contractName(s *command.Session) (string, error) {
 }
 
 func contractShow(s *command.Session, name string) error {
-	return command.Query1(s, (*client.Client).Contract, name).Print(showContract)
+	return s.Query1((*client.Client).Contract, name).Print(showContract)
 }
 
 func contractList(s *command.Session) error {
@@ -142,19 +142,19 @@ func contractList(s *command.Session) error {
 		if err != nil {
 			return err
 		}
-		return command.Query1(s, (*client.Client).Endings, int(days)).Print(showEndings)
+		return s.Query1((*client.Client).Endings, int(days)).Print(showEndings)
 	}
 
 	read := func(c *client.Client, after string, o []client.ReadOption) (*client.Answer[apiv1.ContractList], error) {
 		return c.Contracts(s.Ctx(), client.ContractPage{After: after}, o...)
 	}
-	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.ContractList) {
-		command.PrintList(p, noun.ContractColumns, list.Contracts)
+	return s.QueryPages(read).Print(func(p *command.Page, list apiv1.ContractList) {
+		p.PrintList(noun.ContractColumns, list.Contracts)
 		if p.Spreadsheet || !p.Short && !p.Wide {
 			return // scripts expect one table
 		}
 
-		switch answer, err := command.Query1(s, (*client.Client).Endings, 0).Send(); {
+		switch answer, err := s.Query1((*client.Client).Endings, 0).Send(); {
 		case err != nil:
 			s.Note("can't list what ends soon: %v", err)
 		case len(answer.Value.Endings) > 0:
@@ -165,18 +165,18 @@ func contractList(s *command.Session) error {
 }
 
 func showEndings(p *command.Page, list apiv1.EndingList) {
-	command.PrintList(p, noun.EndingColumns, list.Endings)
+	p.PrintList(noun.EndingColumns, list.Endings)
 }
 
 func showContract(p *command.Page, c apiv1.Contract) {
 	p.Fields(noun.ContractColumns.Details(c)...)
 	if len(c.Areas) > 0 {
 		p.Line("")
-		command.PrintList(p, noun.ContractAreaColumns, noun.ContractAreasOf(c, nil))
+		p.PrintList(noun.ContractAreaColumns, noun.ContractAreasOf(c, nil))
 	}
 	if products := noun.ContractProductsOf(c); len(products) > 0 {
 		p.Line("")
-		command.PrintList(p, noun.ContractProductColumns, products)
+		p.PrintList(noun.ContractProductColumns, products)
 	}
 	showContractNotes(p, c)
 }
@@ -190,7 +190,7 @@ func contractUsage(s *command.Session) error {
 	if err := signed.CheckContractName("CONTRACT", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
 	}
-	answer, err := command.Query2(s, (*client.Client).ContractUsage, s.Args[0], month).Send()
+	answer, err := s.Query2((*client.Client).ContractUsage, s.Args[0], month).Send()
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeBadRequest {
 		e.Next = "Choose a month with --month, such as " + time.Now().UTC().Format("2006-01") + "."
 	}
@@ -202,7 +202,7 @@ func contractUsage(s *command.Session) error {
 			return err
 		}
 	}
-	return command.PrintAnswer(s, answer, func(p *command.Page, u apiv1.ContractUsage) { signing.ShowUsage(s, p, u) })
+	return s.PrintAnswer(answer, func(p *command.Page, u apiv1.ContractUsage) { signing.ShowUsage(s, p, u) })
 }
 
 // contractContact shows, sets or resets a contract's contact address, which the API calls Responsible.
@@ -213,7 +213,7 @@ func contractContact(s *command.Session, name string) error {
 	if s.IsSet("set") && s.Bool("own") {
 		return s.Usagef("--set and --own can't be used together")
 	}
-	before, err := command.Query1(s, (*client.Client).Responsible, name).BeforeUpdate()
+	before, err := s.Query1((*client.Client).Responsible, name).BeforeUpdate()
 	if err != nil {
 		return err
 	}
@@ -227,7 +227,7 @@ func contractContact(s *command.Session, name string) error {
 		}
 		return c.Responsible(ctx, name)
 	}
-	return command.ChangeFunc(s, send).Print(func(p *command.Page, r apiv1.Responsible) {
+	return s.ChangeFunc(send).Print(func(p *command.Page, r apiv1.Responsible) {
 		if p.Brief && (address != "" || s.Bool("own")) {
 			oldFields := map[string]string{"contact": before.Address}
 			newFields := map[string]string{"contact": r.Address}
@@ -274,7 +274,7 @@ func quotaGroup() *cli.Command {
 }
 
 func quotaList(s *command.Session) error {
-	query := command.Query1(s, (*client.Client).Shares, s.Args[0])
+	query := s.Query1((*client.Client).Shares, s.Args[0])
 	return query.Print(func(p *command.Page, x apiv1.ShareList) { showQuotas(p, x.Shares...) })
 }
 
@@ -309,7 +309,7 @@ func quotaSet(s *command.Session) error {
 		}
 		return command.SendIfUnchanged(ctx, s, before.Revision, put)
 	}
-	answer, err := command.ChangeFunc(s, send).Send()
+	answer, err := s.ChangeFunc(send).Send()
 	if err != nil {
 		return err
 	}
@@ -318,7 +318,7 @@ func quotaSet(s *command.Session) error {
 		s.NoteChanges(changes)
 	}
 	defer s.PrintWarnings(answer.Value.Warnings)
-	return command.PrintAnswer(s, answer, command.BriefOrDetailed(
+	return s.PrintAnswer(answer, command.BriefOrDetailed(
 		func(p *command.Page, quota apiv1.Share) { p.ConfirmUpdate("the quota of site "+quota.Site, changes) },
 		func(p *command.Page, quota apiv1.Share) { showQuotas(p, quota) }))
 }
@@ -336,7 +336,7 @@ func quotaLimits(quota apiv1.Share) apiv1.ShareChange {
 }
 
 func quotaDelete(s *command.Session) error {
-	request := command.Change2(s, (*client.Client).RemoveShare, s.Args[0], s.Args[1])
+	request := s.Change2((*client.Client).RemoveShare, s.Args[0], s.Args[1])
 	return request.Print(func(p *command.Page, quota apiv1.Share) {
 		p.SafeLine("Site %s has no quota in contract %s.", quota.Site, quota.Contract)
 	})

@@ -100,7 +100,7 @@ func Instance() *cli.Command {
 
 // onlyAreaOfContract returns the area that `--allocate NUMBER` means: the only one of the argument CONTRACT.
 func onlyAreaOfContract(s *command.Session) (string, error) {
-	a, err := command.Query1(s, (*client.Client).Contract, s.Args[0]).Send()
+	a, err := s.Query1((*client.Client).Contract, s.Args[0]).Send()
 	if err != nil {
 		return "", err
 	}
@@ -133,7 +133,7 @@ func instanceCreate(s *command.Session) error {
 }
 
 func createInstance(s *command.Session, creation apiv1.InstanceCreation) error {
-	request := command.Change1(s, (*client.Client).CreateInstanceFor, creation)
+	request := s.Change1((*client.Client).CreateInstanceFor, creation)
 	return changeAndPrintInstance(s, request, func(p *command.Page, instance apiv1.Instance) {
 		p.Confirm("create", "instance %s with the serial number %d", instance.Name, instance.Serial)
 	})
@@ -151,11 +151,11 @@ func instanceUpdate(s *command.Session, serial uint64) (err error) {
 			return err
 		}
 	}
-	before, err := command.Query1(s, (*client.Client).Instance, serial).BeforeUpdate()
+	before, err := s.Query1((*client.Client).Instance, serial).BeforeUpdate()
 	if err != nil {
 		return err
 	}
-	request := command.Change2(s, (*client.Client).ChangeInstance, serial, change)
+	request := s.Change2((*client.Client).ChangeInstance, serial, change)
 	return changeAndPrintInstance(s, request, func(p *command.Page, instance apiv1.Instance) {
 		p.ConfirmUpdate("instance "+instance.Name, noun.Changes(updatableFields(before), updatableFields(instance)))
 	})
@@ -191,7 +191,7 @@ func changeAndPrintInstance(
 		}
 	}
 	defer s.PrintWarnings(answer.Value.Warnings)
-	return command.PrintAnswer(s, answer, func(p *command.Page, instance apiv1.Instance) {
+	return s.PrintAnswer(answer, func(p *command.Page, instance apiv1.Instance) {
 		command.BriefOrDetailed(confirm, showInstance)(p, instance)
 		switch {
 		case instance.Key == "": // the change has issued no new key
@@ -212,19 +212,19 @@ func instanceChangeAction(
 ) func(*command.Session) error {
 	confirm := func(p *command.Page, instance apiv1.Instance) { p.Confirm(verb, "%s %s", object, instance.Name) }
 	return command.WithArg(readSerial, func(s *command.Session, serial uint64) error {
-		return command.Change1(s, send, serial).Print(command.BriefOrDetailed(confirm, showInstance))
+		return s.Change1(send, serial).Print(command.BriefOrDetailed(confirm, showInstance))
 	})
 }
 
 func instanceReplaceKey(s *command.Session, serial uint64) error {
-	request := command.Change1(s, (*client.Client).ReplaceInstanceKey, serial)
+	request := s.Change1((*client.Client).ReplaceInstanceKey, serial)
 	return changeAndPrintInstance(s, request, func(p *command.Page, instance apiv1.Instance) {
 		p.Confirm("replace", "the license key of instance %s", instance.Name)
 	})
 }
 
 func instanceShow(s *command.Session, serial uint64) error {
-	return command.Query1(s, (*client.Client).Instance, serial).Print(showInstance)
+	return s.Query1((*client.Client).Instance, serial).Print(showInstance)
 }
 
 func instanceList(s *command.Session) error {
@@ -232,12 +232,12 @@ func instanceList(s *command.Session) error {
 		return err
 	}
 	return queryInstances(s, s.String("contract")).Print(func(p *command.Page, list apiv1.InstanceList) {
-		command.PrintList(p, noun.InstanceColumns, list.Instances)
+		p.PrintList(noun.InstanceColumns, list.Instances)
 	})
 }
 
 func instanceKey(s *command.Session, serial uint64) error {
-	answer, err := command.Query1(s, (*client.Client).InstanceKey, serial).Send()
+	answer, err := s.Query1((*client.Client).InstanceKey, serial).Send()
 	if err != nil {
 		return err
 	}
@@ -251,7 +251,7 @@ func instanceKey(s *command.Session, serial uint64) error {
 			return err
 		}
 	}
-	return command.PrintAnswer(s, answer, func(p *command.Page, k apiv1.LicenseKey) {
+	return s.PrintAnswer(answer, func(p *command.Page, k apiv1.LicenseKey) {
 		if file != "" {
 			p.SafeLine("The license key of instance %d, revision %d, is in %s.", k.Serial, k.Revision, file)
 			return
@@ -267,7 +267,7 @@ func showInstance(p *command.Page, instance apiv1.Instance) {
 	}
 	p.Fields(fields...)
 	p.Line("")
-	command.PrintList(p, noun.InstanceAreaColumns, noun.AreasOf(instance))
+	p.PrintList(noun.InstanceAreaColumns, noun.AreasOf(instance))
 	for _, area := range noun.AreasOf(instance) {
 		if p.Short && area.Limit != nil {
 			p.Line("In area %s, the contracts leave this instance only %d of the %d licenses that are allocated to it.",
@@ -277,7 +277,7 @@ func showInstance(p *command.Page, instance apiv1.Instance) {
 	// Senders are the copies of the application that have reported user counts. Scripts see them only if they disagree.
 	if len(instance.Senders) > 0 && (p.Short || instance.SendersDisagree) {
 		p.Line("")
-		command.PrintList(p, noun.SenderColumns, instance.Senders)
+		p.PrintList(noun.SenderColumns, instance.Senders)
 	}
 	for _, line := range append(noun.InstanceWarnings(instance), noun.ShrinkingAreas(instance, time.Now(), false)...) {
 		p.Line("%s", line)
@@ -321,7 +321,7 @@ func instanceActivate(s *command.Session) error {
 		return s.Usagef("--key: %s is empty", s.String("key"))
 	}
 	s.LicenseKey = key // authenticates the request in place of a token
-	answer, err := command.Change2(s, (*client.Client).Activate, key, active).Send()
+	answer, err := s.Change2((*client.Client).Activate, key, active).Send()
 	if client.CodeOf(err) == apiv1.CodeUnauthorized && !strings.HasPrefix(key, signed.LicenseKeyKind) {
 		s.Note("%s contains no license key; a license key starts with %s", s.String("key"), signed.LicenseKeyKind)
 	}
@@ -329,7 +329,7 @@ func instanceActivate(s *command.Session) error {
 		return err
 	}
 	defer s.PrintWarnings(answer.Value.Warnings)
-	return command.PrintAnswer(s, answer, command.BriefOrDetailed(func(p *command.Page, instance apiv1.Instance) {
+	return s.PrintAnswer(answer, command.BriefOrDetailed(func(p *command.Page, instance apiv1.Instance) {
 		p.Confirm("activate", "instance %s", instance.Name)
 	}, showInstance))
 }
@@ -361,12 +361,12 @@ func ResolveSerial(s *command.Session, text string) (uint64, error) {
 
 // ownSerial looks up a name for a caller who may not list instances, but whose token may belong to one.
 func ownSerial(s *command.Session, name string) (uint64, error) {
-	caller, err := command.Query(s, (*client.Client).Principal).Send()
+	caller, err := s.Query((*client.Client).Principal).Send()
 	if err != nil && client.CodeOf(err) != apiv1.CodeForbidden {
 		return 0, err
 	}
 	if err == nil && caller.Value.Instance != 0 {
-		own, err := command.Query1(s, (*client.Client).Instance, caller.Value.Instance).Send()
+		own, err := s.Query1((*client.Client).Instance, caller.Value.Instance).Send()
 		if err != nil {
 			return 0, err
 		}
@@ -400,7 +400,7 @@ func queryInstances(s *command.Session, contract string) command.Request[apiv1.I
 	read := func(c *client.Client, after uint64, o []client.ReadOption) (*client.Answer[apiv1.InstanceList], error) {
 		return c.Instances(s.Ctx(), client.InstancePage{Contract: contract, After: after}, o...)
 	}
-	return command.QueryPages(s, read)
+	return s.QueryPages(read)
 }
 
 // onlyArea returns the default for a flag that names no area. It fails unless there is exactly one area.
@@ -414,7 +414,7 @@ func onlyArea[V any](s *command.Session, flag string, areas map[string]V) (strin
 }
 
 func onlyAreaOfInstance(s *command.Session, flag string, serial uint64) (string, error) {
-	a, err := command.Query1(s, (*client.Client).Instance, serial).Send()
+	a, err := s.Query1((*client.Client).Instance, serial).Send()
 	if err != nil {
 		return "", err
 	}

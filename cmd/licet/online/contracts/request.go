@@ -82,7 +82,7 @@ func requestOpen(s *command.Session, contract string) error {
 		From:     s.String("from"),
 		Note:     s.String("note"),
 	}
-	return command.Change1(s, (*client.Client).OpenRequest, opening).Print(confirmRequest(s))
+	return s.Change1((*client.Client).OpenRequest, opening).Print(confirmRequest(s))
 }
 
 func requestID(s *command.Session) (uint64, error) { return s.ParseID("REQUEST", s.Args[0]) }
@@ -91,12 +91,12 @@ func requestID(s *command.Session) (uint64, error) { return s.ParseID("REQUEST",
 func requestClose(state string) func(*command.Session) error {
 	return command.WithArg(requestID, func(s *command.Session, id uint64) error {
 		closing := apiv1.LicenseRequestClosing{As: state, Note: s.String("note")}
-		return command.Change2(s, (*client.Client).CloseRequest, id, closing).Print(confirmRequest(s))
+		return s.Change2((*client.Client).CloseRequest, id, closing).Print(confirmRequest(s))
 	})
 }
 
 func requestShow(s *command.Session, id uint64) error {
-	return command.Query1(s, (*client.Client).LicenseRequest, id).Print(showRequest)
+	return s.Query1((*client.Client).LicenseRequest, id).Print(showRequest)
 }
 
 func showRequest(p *command.Page, r apiv1.LicenseRequest) {
@@ -118,7 +118,7 @@ func requestList(s *command.Session) error {
 	read := func(c *client.Client, after uint64, o []client.ReadOption) (*answer, error) {
 		return c.LicenseRequests(s.Ctx(), s.String("contract"), client.NumberPage{After: after}, o...)
 	}
-	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.LicenseRequestList) {
-		command.PrintList(p, noun.RequestColumns, list.Requests)
+	return s.QueryPages(read).Print(func(p *command.Page, list apiv1.LicenseRequestList) {
+		p.PrintList(noun.RequestColumns, list.Requests)
 	})
 }

@@ -67,21 +67,21 @@ func vendorsAdd(s *command.Session) error {
 		}
 		keys = fmt.Appendf(keys, "%s\n", text.PEM(content))
 	}
-	return command.Change2(s, (*client.Client).AdmitVendor, s.Args[0], keys).Print(showVendorChange)
+	return s.Change2((*client.Client).AdmitVendor, s.Args[0], keys).Print(showVendorChange)
 }
 
 func vendorsRename(s *command.Session) error {
 	if err := s.CheckArgs(signed.CheckName("NAME", s.Args[0]), signed.CheckName("NEW", s.Args[1])); err != nil {
 		return err
 	}
-	return command.Change2(s, (*client.Client).RenameVendor, s.Args[0], s.Args[1]).Print(showVendorChange)
+	return s.Change2((*client.Client).RenameVendor, s.Args[0], s.Args[1]).Print(showVendorChange)
 }
 
 func vendorsRemove(s *command.Session) error {
 	if err := signed.CheckName("NAME", s.Args[0]); err != nil {
 		return s.Usagef("%v", err)
 	}
-	return command.Change1(s, (*client.Client).RemoveVendor, s.Args[0]).Print(showVendorChange)
+	return s.Change1((*client.Client).RemoveVendor, s.Args[0]).Print(showVendorChange)
 }
 
 func showVendorChange(p *command.Page, x apiv1.Vendor) {
@@ -89,8 +89,8 @@ func showVendorChange(p *command.Page, x apiv1.Vendor) {
 }
 
 func vendorsList(s *command.Session) error {
-	return command.Query(s, (*client.Client).Vendors).Print(func(p *command.Page, list apiv1.VendorList) {
-		command.PrintList(p, noun.VendorColumns, list.Vendors)
+	return s.Query((*client.Client).Vendors).Print(func(p *command.Page, list apiv1.VendorList) {
+		p.PrintList(noun.VendorColumns, list.Vendors)
 	})
 }
 
@@ -135,7 +135,7 @@ func vendorKeyApply(s *command.Session) error {
 			"%s: %s contains no key rotation record; a record starts with %q", s.Name(), s.Args[0],
 			signed.StatementKind+".")
 	}
-	request := command.Change1(s, (*client.Client).ChangeVendorKeys, document)
+	request := s.Change1((*client.Client).ChangeVendorKeys, document)
 	return request.Print(func(p *command.Page, changed apiv1.VendorKeyChange) {
 		if key := changed.Added; key != nil {
 			name, limits := "", ""
@@ -157,7 +157,7 @@ func vendorKeyApply(s *command.Session) error {
 }
 
 func vendorKeyList(s *command.Session) error {
-	return command.Query(s, (*client.Client).VendorKeys).Print(func(p *command.Page, list apiv1.VendorKeyList) {
+	return s.Query((*client.Client).VendorKeys).Print(func(p *command.Page, list apiv1.VendorKeyList) {
 		var rows [][]any
 		ranks := map[string]int{}
 		// A pipe gets codes, and people get words.

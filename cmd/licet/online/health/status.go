@@ -267,7 +267,7 @@ func listMembers(s *command.Session) error {
 	read := func(c *client.Client, _ []client.ReadOption) (*client.Answer[apiv1.MemberList], error) {
 		return c.Members(s.Ctx())
 	}
-	return command.QueryFunc(s, read).Print(func(p *command.Page, list apiv1.MemberList) {
+	return s.QueryFunc(read).Print(func(p *command.Page, list apiv1.MemberList) {
 		p.Table(noun.MemberColumns.List(list.Members))
 		problems := health.MemberProblems(list.Members)
 		if len(problems) > 0 {

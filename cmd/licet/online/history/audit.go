@@ -71,7 +71,7 @@ func auditList(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	err = command.PrintAnswer(s, answer, func(p *command.Page, list apiv1.AuditList) {
+	err = s.PrintAnswer(answer, func(p *command.Page, list apiv1.AuditList) {
 		ShowAuditList(p, list)
 		s.PrintCaveats(p, describeMissingEntries(answer)...)
 	})
@@ -94,7 +94,7 @@ func readAuditPage(s *command.Session) (page client.AuditPage, err error) {
 		page.Without = noun.RoutineKinds
 	}
 	var afterErr, beforeErr, leaseErr, periodErr error
-	page.After, afterErr = command.ParseIfSet(s, "after", s.IndexFlag)
+	page.After, afterErr = s.ParseIfSet("after", s.IndexFlag)
 	page.Before, beforeErr = s.IDFlag("before")
 	page.Lease, leaseErr = s.IDFlag("lease")
 	limit, limitErr := s.Number("limit", 1, humanize.MaxSafeInteger)
@@ -125,7 +125,7 @@ func searchAudit(s *command.Session, page client.AuditPage) (*client.Answer[apiv
 		}
 		return c.SearchAudit(s.Ctx(), page, o...)
 	}
-	answer, err := command.QueryFunc(s, read).Send()
+	answer, err := s.QueryFunc(read).Send()
 	if err != nil || end == 0 || wantsAll {
 		return answer, err
 	}
@@ -184,7 +184,7 @@ func firstEntryAfterPeriod(s *command.Session) (uint64, error) {
 	if err != nil || to.IsZero() {
 		return 0, err
 	}
-	later, err := command.Query1(s, (*client.Client).SearchAudit, client.AuditPage{From: to, Limit: 1}).Send()
+	later, err := s.Query1((*client.Client).SearchAudit, client.AuditPage{From: to, Limit: 1}).Send()
 	if err != nil || len(later.Value.Rows) == 0 {
 		return 0, err
 	}
@@ -286,7 +286,7 @@ func auditShow(s *command.Session) error {
 		}
 		return c.AuditRow(s.Ctx(), newest.Value.Rows[0].Seq, o...)
 	}
-	return command.QueryFunc(s, read).Print(showAuditEntry)
+	return s.QueryFunc(read).Print(showAuditEntry)
 }
 
 func showAuditEntry(p *command.Page, entry apiv1.AuditRow) {
@@ -383,7 +383,7 @@ func showEvents(s *command.Session) error {
 	}
 	var ticketErr, sinceErr error
 	filter.Ticket, ticketErr = s.IDFlag("ticket")
-	filter.After, sinceErr = command.ParseIfSet(s, "since", s.IndexFlag)
+	filter.After, sinceErr = s.ParseIfSet("since", s.IndexFlag)
 	if err := cmp.Or(s.CheckNotEmpty("pool", "user", "actor", "kind", "outcome"), ticketErr, sinceErr); err != nil {
 		return err
 	}

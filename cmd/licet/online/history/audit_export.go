@@ -216,7 +216,7 @@ func exportCluster(s *command.Session, after uint64, e *exporter) error {
 			}
 		}
 	}
-	_, err := command.QueryFunc(s, read).Send()
+	_, err := s.QueryFunc(read).Send()
 	return err
 }
 

@@ -75,10 +75,10 @@ func denials(s *command.Session) error {
 func listDenials(s *command.Session) error {
 	user := names.Key(s.String("user"))
 	query := client.DenialQuery{Pool: s.String("pool"), User: user, Unserved: s.Bool("unserved"), Limit: screenDenials}
-	answer, err := command.Query1(s, (*client.Client).Denials, query).Send()
+	answer, err := s.Query1((*client.Client).Denials, query).Send()
 	if err == nil && s.Spreadsheet() && answer.Value.Total > screenDenials {
 		query.Limit = allDenials
-		answer, err = command.Query1(s, (*client.Client).Denials, query).Send()
+		answer, err = s.Query1((*client.Client).Denials, query).Send()
 	}
 	if err != nil {
 		return err
@@ -98,8 +98,8 @@ func listDenials(s *command.Session) error {
 			return err
 		}
 	}
-	return command.PrintAnswer(s, answer, func(p *command.Page, list apiv1.DenialList) {
-		command.PrintList(p, noun.DenialColumns, list.Denials)
+	return s.PrintAnswer(answer, func(p *command.Page, list apiv1.DenialList) {
+		p.PrintList(noun.DenialColumns, list.Denials)
 		if missing != "" {
 			s.PrintCaveats(p, missing)
 		}

@@ -104,7 +104,7 @@ func personForget(s *command.Session) error {
 		}
 		return answer, err
 	}
-	return command.ChangeFunc(s, send).Print(func(p *command.Page, result apiv1.PersonForgotten) {
+	return s.ChangeFunc(send).Print(func(p *command.Page, result apiv1.PersonForgotten) {
 		printErasedData(p, s.Args[0], result, clearedNodes)
 		printRemainingNames(p, s.Args[0], result)
 		printCopies(p, result)
@@ -214,7 +214,7 @@ func awaitErasure(ctx context.Context, c *client.Client, index uint64) (cleared 
 }
 
 func personBlock(s *command.Session) error {
-	starts, err := command.ParseIfSet(s, "after", s.Expiry)
+	starts, err := s.ParseIfSet("after", s.Expiry)
 	if err != nil {
 		return err
 	}
@@ -226,7 +226,7 @@ func personBlock(s *command.Session) error {
 		}
 		return answer, err
 	}
-	return command.ChangeFunc(s, send).Print(func(p *command.Page, change apiv1.BlockChange) {
+	return s.ChangeFunc(send).Print(func(p *command.Page, change apiv1.BlockChange) {
 		noun.BlockEffects(change, humanize.FormatTime, func(verb, what string) { p.Confirm(verb, "%s", what) })
 		s.NoteRisks(change.AtRisk)
 		printWarnings(p, change.Warnings)
@@ -234,7 +234,7 @@ func personBlock(s *command.Session) error {
 }
 
 func personUnblock(s *command.Session) error {
-	request := command.Change1(s, (*client.Client).UnblockPerson, s.Args[0])
+	request := s.Change1((*client.Client).UnblockPerson, s.Args[0])
 	return request.Print(func(p *command.Page, change apiv1.BlockChange) {
 		if change.FormerStart != nil {
 			p.Confirm("remove", "the block of %s, which was to start at %s",
@@ -260,7 +260,7 @@ func personRenameVerb() command.Verb {
 
 func personRename(s *command.Session) error {
 	rename := apiv1.PersonRename{Name: s.Args[0], NewName: s.Args[1], SamePerson: s.Bool("same-person")}
-	request := command.Change1(s, (*client.Client).RenamePerson, rename)
+	request := s.Change1((*client.Client).RenamePerson, rename)
 	return request.Print(func(p *command.Page, result apiv1.PersonRenamed) {
 		noun.RenameEffects(result, func(verb, what string) { p.Confirm(verb, "%s", what) })
 		printWarnings(p, result.Warnings)
@@ -271,9 +271,9 @@ func personBlocked(s *command.Session) error {
 	read := func(c *client.Client, after string, o []client.ReadOption) (*client.Answer[apiv1.BlockList], error) {
 		return c.Blocks(s.Ctx(), after, o...)
 	}
-	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.BlockList) {
+	return s.QueryPages(read).Print(func(p *command.Page, list apiv1.BlockList) {
 		slices.SortStableFunc(list.Blocks, func(a, b apiv1.Block) int { return strings.Compare(a.Name, b.Name) })
-		command.PrintList(p, noun.BlockColumns, list.Blocks)
+		p.PrintList(noun.BlockColumns, list.Blocks)
 	})
 }
 

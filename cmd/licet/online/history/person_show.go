@@ -16,11 +16,11 @@ import (
 // personShow shows on a terminal what the console's page about a person shows. Anywhere else, it exports their data.
 func personShow(s *command.Session) error {
 	if !s.AtTerminal() || s.IsSet("out") {
-		return command.ExportPersonalData(s, "the data about "+s.Args[0], (*client.Client).Person)
+		return s.ExportPersonalData("the data about "+s.Args[0], (*client.Client).Person)
 	}
 
 	narrator := wording.NewNarrator(wording.Terminal{})
-	query := command.Query1(s, (*client.Client).PersonSummary, client.PersonQuery{Name: s.Args[0]})
+	query := s.Query1((*client.Client).PersonSummary, client.PersonQuery{Name: s.Args[0]})
 	return query.Print(func(p *command.Page, person apiv1.PersonSummary) {
 		view := wording.Person{Narrator: narrator, PersonSummary: person}
 		if problem := view.Diagnose(false); problem != nil {
@@ -66,11 +66,11 @@ func showPersonFacts(p *command.Page, person apiv1.PersonSummary) {
 func showPersonSeats(p *command.Page, person apiv1.PersonSummary) {
 	if len(person.Leases) > 0 {
 		p.Gap()
-		command.PrintList(p, noun.LeaseColumns.Without("user"), person.Leases)
+		p.PrintList(noun.LeaseColumns.Without("user"), person.Leases)
 	}
 	if len(person.Tickets) > 0 {
 		p.Gap()
-		command.PrintList(p, noun.TicketColumns.Without("user"), person.Tickets)
+		p.PrintList(noun.TicketColumns.Without("user"), person.Tickets)
 	}
 }
 

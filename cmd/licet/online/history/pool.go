@@ -24,7 +24,7 @@ func OfPool(s *command.Session, pool string) error {
 		}
 		return answer, err
 	}
-	return command.QueryFunc(s, read).Print(func(p *command.Page, history apiv1.PoolHistory) {
+	return s.QueryFunc(read).Print(func(p *command.Page, history apiv1.PoolHistory) {
 		narrator := wording.NewNarrator(wording.Terminal{})
 		var rows [][]any
 		for _, x := range history.Entries {

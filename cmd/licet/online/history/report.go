@@ -497,7 +497,7 @@ func runQueryOnCluster(s *command.Session, query reports.Question) (report *repo
 		report, err = remote.Ask(s.Ctx(), c, query, showProgress, o...)
 		return nil, err
 	}
-	_, err = command.QueryFunc(s, ask).Send()
+	_, err = s.QueryFunc(ask).Send()
 	if percentShown > 0 {
 		progress.Erase()
 	}

@@ -303,7 +303,7 @@ func Price() *cli.Command {
 }
 
 func priceList(s *command.Session) error {
-	return command.Query(s, (*client.Client).Prices).Print(func(p *command.Page, x apiv1.PriceList) {
+	return s.Query((*client.Client).Prices).Print(func(p *command.Page, x apiv1.PriceList) {
 		if s.Bool("history") {
 			p.Table(reportnoun.BillingTerms.List(x.History))
 			return
@@ -324,12 +324,12 @@ func priceSet(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	before, err := command.Query(s, (*client.Client).Prices).BeforeUpdate()
+	before, err := s.Query((*client.Client).Prices).BeforeUpdate()
 	if err != nil {
 		return err
 	}
 	change := apiv1.PriceChange{Vendor: s.String("vendor"), Cents: cents, From: from}
-	request := command.Change2(s, (*client.Client).PutPrice, s.Args[0], change)
+	request := s.Change2((*client.Client).PutPrice, s.Args[0], change)
 	return request.Print(func(p *command.Page, price apiv1.Price) {
 		if price.Warnings != nil {
 			defer s.PrintWarnings(*price.Warnings)

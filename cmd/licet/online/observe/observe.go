@@ -89,7 +89,7 @@ func runObserve(s *command.Session) error {
 	if len(status.Features) > 0 { // the log is sent only together with a usable status
 		upload.logs = s.StringSlice("log")
 	}
-	answer, err := command.ChangeFunc(s, upload.send).Send()
+	answer, err := s.ChangeFunc(upload.send).Send()
 	switch {
 	case err != nil:
 		return err

@@ -137,7 +137,7 @@ func readLeaseFlags(s *command.Session, request *apiv1.Checkout) (err error) {
 	var countErr, ttlErr, releasedErr error
 	request.Count, countErr = s.Number("count", 1, signed.MaxQuantity)
 	request.TTL, ttlErr = s.ScaledFlag("ttl", noun.InSeconds, 1, MaxTTL)
-	request.Released, releasedErr = command.ParseIfSet(s, "released", func(flag string) (time.Time, error) {
+	request.Released, releasedErr = s.ParseIfSet("released", func(flag string) (time.Time, error) {
 		return s.TimeFlag(flag, humanize.Reading{Dates: true})
 	})
 	const maxCostCentre = 64
@@ -203,7 +203,7 @@ func ForEndUser(err error) error {
 
 // PoolExists reports whether the cluster confirms that a pool exists. It is false after any error.
 func PoolExists(s *command.Session, pool string) bool {
-	_, err := command.Query1(s, (*client.Client).Pool, pool).Send()
+	_, err := s.Query1((*client.Client).Pool, pool).Send()
 	return err == nil
 }
 

@@ -96,7 +96,7 @@ func checkout(s *command.Session) error {
 		}
 		return waitAndClaim(ctx, s, c, request, waitLimit)
 	}
-	answer, err := command.ChangeFunc(s, send).Send()
+	answer, err := s.ChangeFunc(send).Send()
 	if e, ok := errors.AsType[*client.Error](err); ok && e.Code == apiv1.CodeNoPool {
 		if seatrequest.PoolExists(s, request.Product) {
 			e.Next = fmt.Sprintf("If you mean the pool %s, name the product after it: `licet checkout %[1]s PRODUCT`.",
@@ -205,7 +205,7 @@ func abandonWait(s *command.Session, got apiv1.CheckoutDone) error {
 // printCheckout prints the lease or the ticket that a checkout got.
 func printCheckout(s *command.Session, answer *client.Answer[apiv1.CheckoutDone]) error {
 	secret, _ := checkoutSecret(s, answer.Value)
-	err := command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.CheckoutDone) {
+	err := s.PrintAnswer(answer, func(p *command.Page, result apiv1.CheckoutDone) {
 		switch {
 		case result.Lease != nil && p.Brief:
 			confirmLease(p, *result.Lease)
@@ -401,7 +401,7 @@ func checkinHandle(s *command.Session, handle savedHandle) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.LeaseEnded], error) {
 		return handle.checkIn(ctx, s, c)
 	}
-	return command.ChangeFunc(s, send).Print(showLeaseEnded)
+	return s.ChangeFunc(send).Print(showLeaseEnded)
 }
 
 // Project is `licet lease project`.
@@ -437,8 +437,8 @@ func projectList(s *command.Session, pool string) error {
 	read := func(c *client.Client, after string, o []client.ReadOption) (*client.Answer[apiv1.ProjectList], error) {
 		return c.Projects(s.Ctx(), pool, after, 0, o...)
 	}
-	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.ProjectList) {
-		command.PrintList(p, noun.ProjectColumns, list.Projects)
+	return s.QueryPages(read).Print(func(p *command.Page, list apiv1.ProjectList) {
+		p.PrintList(noun.ProjectColumns, list.Projects)
 	})
 }
 
@@ -455,7 +455,7 @@ func projectConvert(s *command.Session, pool string) (err error) {
 			return err
 		}
 	}
-	request := command.Change2(s, (*client.Client).ConvertProject, pool, conversion)
+	request := s.Change2((*client.Client).ConvertProject, pool, conversion)
 	return request.Print(func(p *command.Page, project apiv1.Project) {
 		if p.Brief {
 			p.Confirm("convert", "project %s to product %s", project.Project, project.Product)

@@ -50,11 +50,11 @@ func explain(s *command.Session) error {
 		}
 		return c.Explain(s.Ctx(), request, o...)
 	}
-	answer, err := command.QueryFunc(s, fetch).Send()
+	answer, err := s.QueryFunc(fetch).Send()
 	if err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, answer, func(p *command.Page, explanation apiv1.Explanation) {
+	return s.PrintAnswer(answer, func(p *command.Page, explanation apiv1.Explanation) {
 		// A pipe gets the table, unless licet has guessed the host, which only the sentence names.
 		p.Brief = p.Short || p.Brief && guessesHost
 		switch {

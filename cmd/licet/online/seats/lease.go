@@ -85,8 +85,8 @@ func leaseList(s *command.Session) error {
 			s.Note("%s has a seat; did you mean --user %[1]s?", other)
 		}
 	}
-	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.LeaseList) {
-		command.PrintList(p, noun.LeaseColumns, list.Leases)
+	return s.PrintAnswer(all, func(p *command.Page, list apiv1.LeaseList) {
+		p.PrintList(noun.LeaseColumns, list.Leases)
 		if noun.MayShareSeats(list.Leases) {
 			s.Note("sessions of the same user, host or project can share a seat, so COUNT doesn't add up to the " +
 				"seats in use; `licet pool list` shows those")
@@ -132,7 +132,7 @@ func fetchLeases(s *command.Session, page client.LeasePage) (*client.Answer[apiv
 		page.After = after
 		return c.Leases(s.Ctx(), page, o...)
 	}
-	return command.QueryPages(s, read).Send()
+	return s.QueryPages(read).Send()
 }
 
 // leasesOfProduct reads the leases of all pools, and keeps those of one product.
@@ -158,7 +158,7 @@ func leaseShow(s *command.Session, lease savedHandle) error {
 		}
 		return c.Lease(s.Ctx(), lease.id, o...)
 	}
-	return command.QueryFunc(s, read).Print(showLease)
+	return s.QueryFunc(read).Print(showLease)
 }
 
 func leaseRenew(s *command.Session, lease savedHandle) error {
@@ -172,7 +172,7 @@ func leaseRenew(s *command.Session, lease savedHandle) error {
 		return s.Usagef("--handle-file is missing")
 	}
 	change := apiv1.Renewal{Handle: lease.secret, TTL: ttl, Idle: idle}
-	request := command.Change2(s, (*client.Client).RenewWith, lease.id, change)
+	request := s.Change2((*client.Client).RenewWith, lease.id, change)
 	return request.Print(func(p *command.Page, renewal apiv1.Renewed) {
 		if p.Brief {
 			p.Confirm("renew", "lease %d until %s", renewal.Lease, humanize.FormatTime(renewal.Ends))
@@ -259,7 +259,7 @@ func leaseRevoke(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	err = command.PrintAnswer(s, answer, func(p *command.Page, result apiv1.LeaseEnded) {
+	err = s.PrintAnswer(answer, func(p *command.Page, result apiv1.LeaseEnded) {
 		if description != "" && !result.Already {
 			p.Confirm("revoke", "%s", description)
 		}
@@ -318,7 +318,7 @@ func revokeLease(s *command.Session, id uint64) (*client.Answer[apiv1.LeaseEnded
 	if s.Bool("force") {
 		revoke = (*client.Client).RevokeByForce
 	}
-	return command.Change2(s, revoke, id, s.String("reason")).Send()
+	return s.Change2(revoke, id, s.String("reason")).Send()
 }
 
 // revokeUserLeases revokes the leases of --user one by one. After a failure, it still prints the leases that it

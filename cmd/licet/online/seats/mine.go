@@ -64,11 +64,11 @@ func changeOwn[T any](
 	if err != nil || id == 0 {
 		return s.Usagef("--%s: %.40q is not one of the numbers that `licet lease mine` lists", flag, s.String(flag))
 	}
-	return command.Change1(s, send, id).Print(render)
+	return s.Change1(send, id).Print(render)
 }
 
 func mineList(s *command.Session) error {
-	return command.Query(s, (*client.Client).MySeats).Print(func(p *command.Page, own apiv1.MySeats) {
+	return s.Query((*client.Client).MySeats).Print(func(p *command.Page, own apiv1.MySeats) {
 		if own.More {
 			s.PrintCaveats(p, "the list is truncated; you have more leases or tickets than are shown")
 		}
@@ -105,7 +105,7 @@ func mineFree(s *command.Session) error {
 	read := func(c *client.Client, after string, o []client.ReadOption) (*client.Answer[apiv1.MyPoolList], error) {
 		return c.MyPools(s.Ctx(), after, 0, o...)
 	}
-	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.MyPoolList) {
+	return s.QueryPages(read).Print(func(p *command.Page, list apiv1.MyPoolList) {
 		var rows [][]any
 		for _, pool := range list.Pools {
 			for _, product := range pool.Products {
@@ -285,7 +285,7 @@ func returnLocalSeat(s *command.Session, c *client.Client, cluster *desktop.Clus
 	if err != nil {
 		return seatrequest.ForEndUser(err)
 	}
-	return command.PrintAnswer(s, answer, showLeaseEnded)
+	return s.PrintAnswer(answer, showLeaseEnded)
 }
 
 // checkInStoredLease checks a lease in, and then removes it from this host.

@@ -70,17 +70,17 @@ func poolVerb(
 	name, usage string, send func(*client.Client, context.Context, string) (*client.Answer[apiv1.PoolChange], error),
 ) command.Verb {
 	run := command.WithArg(poolName, func(s *command.Session, pool string) error {
-		return changePool(s, name, command.Change1(s, send, pool))
+		return changePool(s, name, s.Change1(send, pool))
 	})
 	return command.Verb{Name: name, Usage: usage, Args: []string{"POOL"}, Flags: command.WriteFlags(), Run: run}
 }
 
 func poolDelete(s *command.Session, pool string) error {
-	return changePool(s, "delete", command.Change2(s, (*client.Client).DeletePool, pool, s.Bool("force")))
+	return changePool(s, "delete", s.Change2((*client.Client).DeletePool, pool, s.Bool("force")))
 }
 
 func poolShow(s *command.Session, pool string) error {
-	answer, err := command.Query1(s, (*client.Client).Pool, pool).Send()
+	answer, err := s.Query1((*client.Client).Pool, pool).Send()
 	if err != nil {
 		return err
 	}
@@ -89,10 +89,10 @@ func poolShow(s *command.Session, pool string) error {
 	}
 
 	var uses apiv1.PoolLimitUse
-	return command.PrintAnswer(s, answer, func(p *command.Page, x apiv1.Pool) {
+	return s.PrintAnswer(answer, func(p *command.Page, x apiv1.Pool) {
 		if len(x.Definition.Limits) > 0 && (p.Short || p.Wide) {
 			// After an error, the column stays empty.
-			if answer, err := command.Query1(s, (*client.Client).PoolLimitUse, pool).Send(); err == nil {
+			if answer, err := s.Query1((*client.Client).PoolLimitUse, pool).Send(); err == nil {
 				uses = answer.Value
 			}
 		}
@@ -107,8 +107,8 @@ func poolList(s *command.Session) error {
 	read := func(c *client.Client, after string, o []client.ReadOption) (*client.Answer[apiv1.PoolList], error) {
 		return c.Pools(s.Ctx(), client.PoolPage{Contract: s.String("contract"), After: after}, o...)
 	}
-	return command.QueryPages(s, read).Print(func(p *command.Page, list apiv1.PoolList) {
-		command.PrintList(p, noun.PoolColumns, list.Pools)
+	return s.QueryPages(read).Print(func(p *command.Page, list apiv1.PoolList) {
+		p.PrintList(noun.PoolColumns, list.Pools)
 		for _, note := range noun.StandbyNotes(list.Pools) {
 			s.Note("%s", note)
 		}
@@ -126,7 +126,7 @@ func changePool(s *command.Session, verb string, request command.Request[apiv1.P
 		defer s.Note("desktops and jobs need a token for this pool; see `licet help token create`")
 	}
 	defer s.PrintWarnings(answer.Value.Warnings)
-	return command.PrintAnswer(s, answer, func(p *command.Page, change apiv1.PoolChange) {
+	return s.PrintAnswer(answer, func(p *command.Page, change apiv1.PoolChange) {
 		s.NoteRisks(change.AtRisk)
 		switch {
 		case !p.Brief:
@@ -240,22 +240,22 @@ func joinNumbers(list []uint64) string {
 func showPool(p *command.Page, pool apiv1.Pool, uses apiv1.PoolLimitUse) {
 	p.Fields(noun.PoolColumns.Details(pool)...)
 	p.Line("")
-	command.PrintList(p, noun.PoolProductColumns, noun.ProductsOf(pool))
+	p.PrintList(noun.PoolProductColumns, noun.ProductsOf(pool))
 	if len(pool.Definition.Seats) > 0 {
 		p.Line("")
-		command.PrintList(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(pool, nil))
+		p.PrintList(noun.ResourceDefinitionColumns, noun.ResourcesOf(pool, nil))
 	}
 	if reserved := noun.ReservationsOf(pool); len(reserved) > 0 {
 		p.Line("")
-		command.PrintList(p, noun.ReservationColumns, reserved)
+		p.PrintList(noun.ReservationColumns, reserved)
 	}
 	if limits := noun.LimitsOf(pool, uses); len(limits) > 0 {
 		p.Line("")
-		command.PrintList(p, noun.SeatLimitColumns, limits)
+		p.PrintList(noun.SeatLimitColumns, limits)
 	}
 	if pool.Supply != nil {
 		p.Line("")
-		command.PrintList(p, noun.PoolContractColumns, pool.Supply.Contracts)
+		p.PrintList(noun.PoolContractColumns, pool.Supply.Contracts)
 	}
 	for _, w := range noun.PoolWarnings(pool, time.Now()) {
 		p.Line("\nWarning: %s. %s", w.What, w.Next)

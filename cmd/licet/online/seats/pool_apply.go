@@ -264,7 +264,7 @@ func printSteps(s *command.Session, steps []*applyStep, moreWarnings []string) (
 	if a.Raw, err = json.Marshal(map[string]any{"pools": list}); err != nil {
 		return err
 	}
-	return command.PrintAnswer(s, a, func(p *command.Page, steps []*applyStep) {
+	return s.PrintAnswer(a, func(p *command.Page, steps []*applyStep) {
 		for _, step := range steps {
 			step.show(p)
 		}

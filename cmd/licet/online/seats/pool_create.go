@@ -70,7 +70,7 @@ func poolCreate(s *command.Session) error {
 		}
 		return pooldef.Create(ctx, c, d)
 	}
-	err := changePool(s, "create", command.ChangeFunc(s, send))
+	err := changePool(s, "create", s.ChangeFunc(send))
 	if s.IsSet("size") {
 		omitSize := func(_, _ string) string { return "Omit --size to get all unallocated seats." }
 		return adviseOnRemainingSeats(err, omitSize)

@@ -98,11 +98,11 @@ func listSeats(s *command.Session, pool string) error {
 	read := func(c *client.Client, o []client.ReadOption) (*client.Answer[seatList], error) {
 		return readSeats(s, c, pool, where, o...)
 	}
-	return command.QueryFunc(s, read).Print(func(p *command.Page, x seatList) {
+	return s.QueryFunc(read).Print(func(p *command.Page, x seatList) {
 		if len(x.Seats) == 0 && !p.Brief {
 			s.Note("no resource matches %s; without --where, the list shows all values", where)
 		}
-		command.PrintList(p, noun.ResourceColumns, x.Seats)
+		p.PrintList(noun.ResourceColumns, x.Seats)
 	})
 }
 
@@ -156,7 +156,7 @@ func editSeats(s *command.Session, edit func([]apiv1.OwnSeat) ([]apiv1.OwnSeat, 
 		return d, err
 	}
 	return updatePool(s, s.Args[0], change, func(p *command.Page, change apiv1.PoolChange) {
-		command.PrintList(p, noun.ResourceDefinitionColumns, noun.ResourcesOf(change.Pool, nil))
+		p.PrintList(noun.ResourceDefinitionColumns, noun.ResourcesOf(change.Pool, nil))
 		showDroppedTickets(p, change)
 	})
 }

@@ -39,7 +39,7 @@ func poolUndo(s *command.Session, pool string) (err error) {
 		}
 		return c.ApplyPools(ctx, undo.Value.Pools...)
 	}
-	return command.ChangeFunc(s, send).Print(func(p *command.Page, result apiv1.PoolBatchResult) {
+	return s.ChangeFunc(send).Print(func(p *command.Page, result apiv1.PoolBatchResult) {
 		for _, change := range result.Pools {
 			name := change.Pool.Definition.Name
 			p.ConfirmUpdate("pool "+name, poolChanges(before[name], change.Pool.Definition))

@@ -174,13 +174,13 @@ func (u *updateResult) sendAndPrint(
 	s *command.Session, send func(context.Context, *client.Client) (*client.Answer[apiv1.PoolChange], error),
 	details func(*command.Page, apiv1.PoolChange),
 ) (err error) {
-	if u.Answer, err = command.ChangeFunc(s, send).Send(); err != nil {
+	if u.Answer, err = s.ChangeFunc(send).Send(); err != nil {
 		return err
 	}
 	s.NoteChanges(u.changes())
 	s.NoteRisks(u.Value.AtRisk)
 	defer s.PrintWarnings(u.Value.Warnings)
-	return command.PrintAnswer(s, u.Answer, command.BriefOrDetailed(u.confirm, details))
+	return s.PrintAnswer(u.Answer, command.BriefOrDetailed(u.confirm, details))
 }
 
 func (u *updateResult) confirm(p *command.Page, change apiv1.PoolChange) {
@@ -329,7 +329,7 @@ func moveSeats(s *command.Session) error {
 	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.PoolList], error) {
 		return c.MoveSeats(ctx, product, move)
 	}
-	return command.ChangeFunc(s, send).Print(func(p *command.Page, changed apiv1.PoolList) {
+	return s.ChangeFunc(send).Print(func(p *command.Page, changed apiv1.PoolList) {
 		var rows [][]any
 		for _, pool := range changed.Pools {
 			used, size := noun.ProductUsage(pool, product)

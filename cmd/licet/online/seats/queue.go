@@ -76,7 +76,7 @@ func queueList(s *command.Session) error {
 	read := func(c *client.Client, after uint64, o []client.ReadOption) (*client.Answer[apiv1.TicketList], error) {
 		return c.Tickets(s.Ctx(), name, after, 0, o...)
 	}
-	all, err := command.QueryPages(s, read).Send()
+	all, err := s.QueryPages(read).Send()
 	switch code := client.CodeOf(err); {
 	case err == nil:
 		return printTickets(s, all, noun.TicketColumns, "")
@@ -91,7 +91,7 @@ func productExists(s *command.Session, product string) bool {
 	explain := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Explanation], error) {
 		return c.Explain(s.Ctx(), apiv1.Checkout{Product: product, User: "anybody", Client: "any-machine"}, o...)
 	}
-	_, err := command.QueryFunc(s, explain).Send()
+	_, err := s.QueryFunc(explain).Send()
 	return err == nil || client.CodeOf(err) == apiv1.CodeProductAmbiguous
 }
 
@@ -100,7 +100,7 @@ func listTicketsOfProduct(s *command.Session, product string) error {
 	read := func(c *client.Client, after uint64, o []client.ReadOption) (*client.Answer[apiv1.TicketList], error) {
 		return c.ClusterTickets(s.Ctx(), after, 0, o...)
 	}
-	all, err := command.QueryPages(s, read).Send()
+	all, err := s.QueryPages(read).Send()
 	if err != nil {
 		return err
 	}
@@ -120,13 +120,13 @@ func printTickets(
 		}
 	}
 
-	return command.PrintAnswer(s, all, func(p *command.Page, list apiv1.TicketList) {
-		command.PrintList(p, columns, list.Tickets)
+	return s.PrintAnswer(all, func(p *command.Page, list apiv1.TicketList) {
+		p.PrintList(columns, list.Tickets)
 	})
 }
 
 func queueTop(s *command.Session, id uint64) error {
-	return command.Change1(s, (*client.Client).MoveToFront, id).Print(func(p *command.Page, ticket apiv1.Ticket) {
+	return s.Change1((*client.Client).MoveToFront, id).Print(func(p *command.Page, ticket apiv1.Ticket) {
 		switch {
 		case !p.Brief:
 			showTicket(p, ticket)
@@ -151,7 +151,7 @@ func queueShow(s *command.Session, id uint64) error {
 		}
 		return c.Ticket(s.Ctx(), id, o...)
 	}
-	return command.QueryFunc(s, read).Print(showTicket)
+	return s.QueryFunc(read).Print(showTicket)
 }
 
 func queueWait(s *command.Session) error {
@@ -166,7 +166,7 @@ func queueWait(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	return command.Query2(s, (*client.Client).WaitTicket, id, wait).Print(showTicket)
+	return s.Query2((*client.Client).WaitTicket, id, wait).Print(showTicket)
 }
 
 func ticketID(s *command.Session) (uint64, error) { return s.ParseID("TICKET", s.Args[0]) }
@@ -181,7 +181,7 @@ func readTicket(s *command.Session) (ticket savedHandle, err error) {
 }
 
 func queueKeep(s *command.Session, handle savedHandle) error {
-	keep := command.Change2(s, (*client.Client).KeepTicket, handle.id, handle.secret)
+	keep := s.Change2((*client.Client).KeepTicket, handle.id, handle.secret)
 	return keep.Print(func(p *command.Page, ticket apiv1.Ticket) {
 		if p.Brief {
 			p.Confirm("renew", "ticket %d until %s; it is %s, with %s", ticket.ID,
@@ -205,7 +205,7 @@ func queueClaim(s *command.Session) error {
 	if err != nil {
 		return err
 	}
-	answer, err := command.Change2(s, (*client.Client).ClaimOffer, ticket.id, ticket.secret).Send()
+	answer, err := s.Change2((*client.Client).ClaimOffer, ticket.id, ticket.secret).Send()
 	if err != nil {
 		return err
 	}
@@ -222,14 +222,14 @@ func queueLeaveOrRevoke(s *command.Session, id uint64) error {
 		return s.Usagef("--reason is for removing a job without its handle, so leave out --handle-file")
 	}
 	if s.IsSet("reason") || !hasHandle(s) {
-		return command.Change2(s, (*client.Client).RevokeTicket, id, s.String("reason")).Print(showTicketLeft)
+		return s.Change2((*client.Client).RevokeTicket, id, s.String("reason")).Print(showTicketLeft)
 	}
 
 	return command.WithArg(readTicket, queueLeave)(s)
 }
 
 func queueLeave(s *command.Session, ticket savedHandle) error {
-	return command.Change2(s, (*client.Client).LeaveQueue, ticket.id, ticket.secret).Print(showTicketLeft)
+	return s.Change2((*client.Client).LeaveQueue, ticket.id, ticket.secret).Print(showTicketLeft)
 }
 
 func showTicketLeft(p *command.Page, result apiv1.TicketLeft) {

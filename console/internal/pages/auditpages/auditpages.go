@@ -184,7 +184,7 @@ func parseSearch(req *web.Request) (selection *search, form *ui.Form, valid bool
 	show.AddOption(ShowDenials, "denials and rejections only")
 	show.AddOption(showAll, "all, including internal events")
 	if req.Query.Has("lease") {
-		ui.AddNumber(form, "lease", "Lease number", &selection.query.Lease)
+		form.AddNumber("lease", "Lease number", &selection.query.Lease)
 	}
 	valid = form.ParseQuery(req.Query)
 	if valid && selection.firstDayEnd != nil && selection.lastDayEnd != nil &&

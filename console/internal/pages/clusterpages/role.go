@@ -203,7 +203,7 @@ func TokensPage(req *web.Request) (*ui.Page, error) {
 		Actions: req.LinkIf(roles.MayManageTokens, "Create a token", "/new/token"),
 	}
 	table := page.AddTable("All tokens", "There are no tokens yet.", noun.TokenColumns.Titles("")...)
-	web.FillTable(req, table, "after", func(after uint64, limit int) (uint64, error) {
+	req.FillTable(table, "after", func(after uint64, limit int) (uint64, error) {
 		list, err := req.Read(req.Client.Tokens, client.NumberPage{After: after, Limit: limit})
 		for _, token := range list.Tokens {
 			base := ui.Path("cluster", "tokens", token.ID)
@@ -276,7 +276,7 @@ func addTokenScopeFields(req *web.Request, form *ui.Form, creation *apiv1.TokenC
 	form.AddText("user", "Only for this user", &creation.User)
 	form.AddList("groups", "Groups that its requests belong to", &creation.Groups).Options = req.GroupNames()
 	form.BeginCollapsedGroup("For an instance")
-	ui.AddNumber(form, "instance", "Instance number", &creation.Instance).ShowErrors(apiv1.CodeInstanceNotFound)
+	form.AddNumber("instance", "Instance number", &creation.Instance).ShowErrors(apiv1.CodeInstanceNotFound)
 	form.AddCheckbox("read_only", "Read-only", &creation.ReadOnly)
 	audience := "For a site operator"
 	if req.IsHostedCustomer() {

@@ -189,7 +189,7 @@ func DeliveriesPage(req *web.Request) (*ui.Page, error) {
 	sections := []struct{ state, title string }{{"dead", "Failed"}, {"waiting", "Pending"}, {"delivered", "Delivered"}}
 	for _, section := range sections {
 		table := page.AddTable(section.title, "None.", noun.DeliveryColumns.Titles("")...)
-		web.FillTable(req, table, section.state, func(after uint64, limit int) (uint64, error) {
+		req.FillTable(table, section.state, func(after uint64, limit int) (uint64, error) {
 			query := client.DeliveryPage{State: section.state}
 			query.NumberPage = client.NumberPage{After: after, Limit: limit}
 			list, err := req.Read(req.Client.Deliveries, query)

@@ -35,7 +35,7 @@ func ContractsPage(req *web.Request) (*ui.Page, error) {
 	const stateColumn = 1
 	table := page.AddTable("All contracts", "No contract is loaded yet.",
 		slices.Insert(noun.ContractColumns.Titles(), stateColumn, ui.StateHeading)...)
-	web.FillTable(req, table, "after", func(after string, limit int) (string, error) {
+	req.FillTable(table, "after", func(after string, limit int) (string, error) {
 		list, err := req.ContractsAfter(after, limit)
 		for _, contract := range list.Contracts {
 			row := slices.Insert(noun.ContractColumns.Values(contract), stateColumn, any(contractState(req, contract)))

@@ -46,7 +46,7 @@ func CustomersPage(req *web.Request) (*ui.Page, error) {
 	}
 
 	table := page.AddTable("All customers", empty, noun.CustomerColumns().Titles()...)
-	web.FillTable(req, table, "after", func(after string, limit int) (string, error) {
+	req.FillTable(table, "after", func(after string, limit int) (string, error) {
 		list, err := remote.Value(req.Client.Customers(req.Ctx, after, limit, options...))
 		for _, customer := range list.Customers {
 			req.AddRow(table, noun.CustomerColumns().Values(customer)).URL = ui.Path("customers", customer.ID)
@@ -199,7 +199,7 @@ func AddCustomerForm(req *web.Request) (*ui.Form, error) {
 	form.BeginCollapsedGroup("Pool settings")
 	form.AddText("pool", "Name", &order.Pool).ShowErrors(apiv1.CodePoolExists, apiv1.CodePoolNameTaken).
 		SetHint("Leave empty to use the customer's pool, or to name a new one after the contract.")
-	ui.AddNumber(form, "size", "Seats", &order.Size).LimitRange(1, signed.MaxQuantity).
+	form.AddNumber("size", "Seats", &order.Size).LimitRange(1, signed.MaxQuantity).
 		SetHint("Leave empty to use all of the contract's seats.")
 	form.AddLastDay("valid_until", "Valid until", time.UTC, &order.ValidUntil).
 		SetHint("The day ends at midnight UTC. If you leave this empty, a new pool expires with the contract.")

@@ -57,7 +57,7 @@ func instanceContract(req *web.Request) (*apiv1.Contract, error) {
 func addRequestTable(req *web.Request, page *ui.Page, contract string) {
 	table := page.AddTable("Requests", "There are no requests.", noun.RequestColumns.Titles("")...)
 	closeText := closeLabel(req)
-	web.FillTable(req, table, "requests", func(after uint64, limit int) (uint64, error) {
+	req.FillTable(table, "requests", func(after uint64, limit int) (uint64, error) {
 		query := client.NumberPage{After: after, Limit: limit}
 		list, err := remote.Value(req.Client.LicenseRequests(req.Ctx, contract, query, remote.LocalRead))
 		for _, request := range list.Requests {
@@ -128,7 +128,7 @@ func OpenRequestForm(req *web.Request) (*ui.Form, error) {
 	form := ui.NewForm("Request more from the vendor", button, "/requests")
 	form.Lead = "The request is for contract " + contract.ID + ". " + deliveryNote
 	form.AddSelect("area", "What do you need?", &selected, options...).Require()
-	ui.AddNumber(form, "seats", "How many?", &newRequest.Seats).Require().
+	form.AddNumber("seats", "How many?", &newRequest.Seats).Require().
 		ShowErrors(apiv1.CodeRequestTooSmall, apiv1.CodeRequestTooLarge).
 		SetHint("At least 5 users, unless you move them from another area.")
 	const buyMoreOption = "no, buy more"

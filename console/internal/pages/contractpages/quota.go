@@ -175,7 +175,7 @@ func addQuotaField(form *ui.Form, quota apiv1.Share, kind, name string, purchase
 	if kind == areaLine {
 		fieldPrefix, labelPrefix = "areas.", "Users in "
 	}
-	ui.AddNumber(form, fieldPrefix+name, labelPrefix+name, &line.Share).LimitRange(0, signed.MaxQuantity).
+	form.AddNumber(fieldPrefix+name, labelPrefix+name, &line.Share).LimitRange(0, signed.MaxQuantity).
 		SetHint(fmt.Sprintf("The contract has %d.", purchased))
 	return &line.Share
 }

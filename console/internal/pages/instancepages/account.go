@@ -34,7 +34,7 @@ func addAccountTable(req *web.Request, page *ui.Page, serial uint64) {
 	instancePath := ui.Path("instances", serial)
 	// Some applications tell licet only how many users they have. Listing their users fails with a specific code.
 	reportsOnlyCounts := false
-	web.FillTable(req, table, "after", func(after string, limit int) (string, error) {
+	req.FillTable(table, "after", func(after string, limit int) (string, error) {
 		list, err := remote.Value(req.Client.Accounts(req.Ctx, serial, client.AccountPage{After: after, Limit: limit},
 			req.SearchOption(), remote.LocalRead))
 		reportsOnlyCounts = client.CodeOf(err) == apiv1.CodeInstanceReports
@@ -189,7 +189,7 @@ const dormantEffect = "A dormant user is unblocked at their next login, if a lic
 
 // addDaysField adds the field for the days without a login. It gives the same message for every invalid input.
 func addDaysField(form *ui.Form, into *uint32) {
-	field := ui.AddNumber(form, "days", "Days without a login", into).Require()
+	field := form.AddNumber("days", "Days without a login", into).Require()
 	parseNumber := field.Parse
 	field.Parse = func(input string) (problem string) {
 		if parseNumber(input) != "" || *into == 0 || *into > accounts.MaxDormantDays {
@@ -225,7 +225,7 @@ func DormantPage(req *web.Request, instance apiv1.Instance) (*ui.Page, error) {
 	page.Actions = append(userActions, page.Actions...)
 	table := page.AddTable("Active users who haven't logged in for "+humanize.Plural(days, "day"),
 		"No users found.", noun.AccountColumns.Titles()...)
-	web.FillTable(req, table, "after", func(after string, limit int) (string, error) {
+	req.FillTable(table, "after", func(after string, limit int) (string, error) {
 		query := client.AccountPage{After: after, Limit: limit}
 		list, err := remote.Value(req.Client.Accounts(req.Ctx, instance.Serial, query,
 			client.DormantFor(days), remote.LocalRead))
@@ -374,11 +374,11 @@ func ImportAccountsForm(req *web.Request, instance apiv1.Instance) (*ui.Form, er
 		SetHint("The file may then include existing users, and those whom it marks as inactive are blocked. " +
 			"New users are added as blocked if their area is full. " +
 			"Without this option, either all users are imported or none.")
-	ui.AddNumber(form, "block_missing", "Maximum number of leavers to block", &limits.missing).
+	form.AddNumber("block_missing", "Maximum number of leavers to block", &limits.missing).
 		ShowErrors(apiv1.CodeTooManyMissing).
 		SetHint("If you enter a number, licet synchronises with the file and blocks the users " +
 			"who are missing from it or marked as inactive. If there are more leavers than this, nothing is changed.")
-	ui.AddNumber(form, "block_disabled", "Maximum number of inactive users to block", &limits.disabled).
+	form.AddNumber("block_disabled", "Maximum number of inactive users to block", &limits.disabled).
 		ShowErrors(apiv1.CodeTooManyDisabled).
 		SetHint("Needed only if the file marks most of the active users as inactive, and you entered no number above.")
 	form.AddColumnFields(&options)

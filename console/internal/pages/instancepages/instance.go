@@ -31,7 +31,7 @@ func InstancesPage(req *web.Request) (*ui.Page, error) {
 	table := page.AddTable(humanize.JoinNonEmpty(" of ", "All instances", contract),
 		"There are no instances yet.", noun.InstanceColumns.Titles()...)
 	contractCache := map[string]*apiv1.Contract{}
-	web.FillTable(req, table, "after", func(after uint64, limit int) (uint64, error) {
+	req.FillTable(table, "after", func(after uint64, limit int) (uint64, error) {
 		query := client.InstancePage{Contract: contract, After: after, Limit: limit}
 		list, err := req.Read(req.Client.Instances, query)
 		for _, instance := range list.Instances {
@@ -155,7 +155,7 @@ func addAllocationFields(
 			continue // the area is in both lists
 		}
 		users[name] = new(current[name].Allocation)
-		field := ui.AddNumber(form, "allocation."+name, "Users in "+name, users[name]).
+		field := form.AddNumber("allocation."+name, "Users in "+name, users[name]).
 			ShowErrors(apiv1.CodeContractExhausted)
 		field.ErrorArea = name
 		if area, known := contract.Areas[name]; known {
@@ -172,7 +172,7 @@ func addAllocationFields(
 		}
 		form.AddText("area", label, &otherArea).ShowErrors(apiv1.CodeAreaNotFound).
 			SetHint("The area's name in the contract, such as primary.")
-		ui.AddNumber(form, "users", "Users in that area", &otherUsers).ShowErrors(apiv1.CodeContractExhausted)
+		form.AddNumber("users", "Users in that area", &otherUsers).ShowErrors(apiv1.CodeContractExhausted)
 	}
 	return func() apiv1.Quantities {
 		if otherArea != "" || otherUsers > 0 {

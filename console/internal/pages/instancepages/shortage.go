@@ -139,7 +139,7 @@ func AllocateMoreForm(req *web.Request, instance apiv1.Instance) (*ui.Form, erro
 	form.Apply = increase.apply
 	// Preview at once only if the suggestion is known to fit: the contract is readable, and no site quota applies.
 	form.DryRunOnOpen = hasContractDetails(contract) && instance.Site == ""
-	ui.AddNumber(form, "users", "Users in "+name, &increase.newAllocation).Require().
+	form.AddNumber("users", "Users in "+name, &increase.newAllocation).Require().
 		ShowErrors(apiv1.CodeContractExhausted, apiv1.CodeShareExceeded).SetHint(hint)
 	return form, nil
 }

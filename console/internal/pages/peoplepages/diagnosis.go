@@ -108,7 +108,7 @@ func AvailableSeatsPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{Title: "Available seats", Lead: "To check out a seat, start the program.", Live: true}
 	table := page.AddTable("Programs that you may use",
 		"You don't have access to any pool.", "Program", "Pool", "For you", "In use", "Requests waiting")
-	web.FillTable(req, table, "after", func(after string, limit int) (string, error) {
+	req.FillTable(table, "after", func(after string, limit int) (string, error) {
 		list, err := remote.Value(req.Client.MyPools(req.Ctx, after, limit, remote.LocalRead))
 		for _, pool := range list.Pools {
 			for _, product := range pool.Products {

@@ -19,7 +19,7 @@ func GroupsPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{Title: "Groups", Lead: "Pools can allow, limit and reserve seats by group."}
 	page.Actions = req.LinksIf(roles.MayManageGroups, ui.Link{Text: "Create a group", URL: "/new/group", Primary: true})
 	table := page.AddTable("All groups", "There are no groups yet.", noun.GroupColumns.Titles()...)
-	web.FillTable(req, table, "after", func(after string, limit int) (string, error) {
+	req.FillTable(table, "after", func(after string, limit int) (string, error) {
 		list, err := req.Read(req.Client.Groups, client.GroupPage{After: after, Limit: limit})
 		for _, group := range list.Groups {
 			req.AddRow(table, noun.GroupColumns.Values(group)).URL = ui.Path("groups", group.Name)

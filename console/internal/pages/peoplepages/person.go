@@ -385,7 +385,7 @@ func addBlockedTable(req *web.Request, page *ui.Page) {
 	}
 	table := page.AddTable("Blocked people", "Nobody has been blocked. To block somebody who leaves, open their page.",
 		noun.BlockColumns.Titles()...)
-	web.FillTable(req, table, "blocked", func(after string, _ int) (string, error) {
+	req.FillTable(table, "blocked", func(after string, _ int) (string, error) {
 		list, err := req.Read(req.Client.Blocks, after)
 		for _, block := range list.Blocks {
 			*req.AddRow(table, noun.BlockColumns.Values(block)) = req.PersonCellAt(block.Name, block.Customer)

@@ -88,7 +88,7 @@ func addCheckoutTest(req *web.Request, page *ui.Page, definition apiv1.PoolDefin
 	form.AddText("project", "Project, if any", &checkout.Project)
 	form.AddText("client", "Host, if it matters", &checkout.Client)
 	form.AddText("address", "IP address, if not yours", &ip)
-	ui.AddNumber(form, "borrow_days", "Days to borrow, if any", &checkout.BorrowDays)
+	form.AddNumber("borrow_days", "Days to borrow, if any", &checkout.BorrowDays)
 	if noun.TrustsClientGroups(definition) {
 		form.AddText("groups", "Group, if any", &group).Options = req.GroupNames()
 	}
@@ -177,7 +177,7 @@ func ReservationForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	if pool.Units != "" { // the pool's size is counted in units, of which a seat can take several
 		label = "Units"
 	}
-	seats := ui.AddNumber(form, "seats", label, &reservation.Seats).Require()
+	seats := form.AddNumber("seats", label, &reservation.Seats).Require()
 	if !isNew {
 		seats.Hint = "Enter 0 to remove the reservation."
 	}
@@ -223,7 +223,7 @@ func LimitForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	form := ui.NewForm("Limit seats in pool "+definition.Name, "Save", ui.Path("pools", definition.Name, "access"))
 	form.Lead = "If you don't list anybody, the limit applies to everybody."
 	form.AddName("name", "Limit name", &limit.Name)
-	maximum := ui.AddNumber(form, "seats", "Maximum "+noun.UnitName(*pool)+"s", &limit.Seats).Require()
+	maximum := form.AddNumber("seats", "Maximum "+noun.UnitName(*pool)+"s", &limit.Seats).Require()
 	if !isNew {
 		maximum.Hint = "Enter 0 to remove the limit."
 	}

@@ -90,7 +90,7 @@ func addSizeField(form *ui.Form, pool *apiv1.Pool, size *uint64) *ui.Field {
 	if pool.Units == "" {
 		unit = "seats"
 	}
-	return ui.AddNumber(form, "size", "New pool size in "+unit, size).
+	return form.AddNumber("size", "New pool size in "+unit, size).
 		ShowErrors(apiv1.CodeContractExhausted, apiv1.CodeShareExceeded)
 }
 

@@ -46,7 +46,7 @@ func ListPage(req *web.Request) (*ui.Page, error) {
 		options = append(options, client.OnlyFull())
 	}
 	table.Title = humanize.JoinNonEmpty(" of ", title, contract) // URLs still identify the table by its original title
-	web.FillTable(req, table, "after", func(after string, limit int) (string, error) {
+	req.FillTable(table, "after", func(after string, limit int) (string, error) {
 		query := client.PoolPage{Contract: contract, After: after, Limit: limit}
 		list, err := remote.Value(req.Client.Pools(req.Ctx, query, options...))
 		for _, pool := range list.Pools {

@@ -44,7 +44,7 @@ func addLeaseTable(req *web.Request, page *ui.Page, pool string) {
 	}
 	table := page.AddTable("Seats in use", empty, noun.LeaseColumns.Titles("")...)
 	var leases []apiv1.Lease
-	web.FillTable(req, table, "seats", func(after uint64, limit int) (uint64, error) {
+	req.FillTable(table, "seats", func(after uint64, limit int) (uint64, error) {
 		query := client.LeasePage{Pool: pool, After: after, Limit: limit}
 		list, err := remote.Value(req.Client.Leases(req.Ctx, query, req.SearchOption(), remote.LocalRead))
 		leases = append(leases, list.Leases...)
@@ -81,7 +81,7 @@ func addQueueTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 
 	table := page.AddTable("Queue", empty, noun.TicketColumns.Titles("")...)
 	people := map[string]bool{}
-	web.FillTable(req, table, "queue", func(skip uint64, limit int) (uint64, error) {
+	req.FillTable(table, "queue", func(skip uint64, limit int) (uint64, error) {
 		list, err := readQueue(req, pool, skip, limit)
 		addWaitingPeople(people, pool, list, "")
 		for _, ticket := range list.Tickets {
@@ -223,7 +223,7 @@ func addWaitingPeople(people map[string]bool, pool apiv1.Pool, queue apiv1.Ticke
 
 func addProjectTable(req *web.Request, page *ui.Page, pool string) {
 	table := page.AddTable("Open projects", "", noun.ProjectColumns.Titles("")...)
-	web.FillTable(req, table, "projects", func(after string, limit int) (string, error) {
+	req.FillTable(table, "projects", func(after string, limit int) (string, error) {
 		list, err := remote.Value(req.Client.Projects(req.Ctx, pool, after, limit, remote.LocalRead))
 		for _, project := range list.Projects {
 			query := ui.QueryString("project", project.Project, "from", project.Product)
@@ -354,7 +354,7 @@ func addResourceTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 	}
 
 	table := page.AddTable("Resources", "", noun.ResourceColumns.Titles("")...)
-	web.FillTable(req, table, "own", func(after uint64, limit int) (next uint64, err error) {
+	req.FillTable(table, "own", func(after uint64, limit int) (next uint64, err error) {
 		resources, err := listResources(req, pool)
 		resources = slices.DeleteFunc(resources, func(x noun.Resource) bool { return uint64(x.Number) <= after })
 		if len(resources) > limit {
@@ -450,7 +450,7 @@ func CreateResourcePoolForm(req *web.Request) (*ui.Form, error) {
 		form.Back = "/"
 	}
 	form.AddName("name", "Name", &name).ShowErrors(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
-	ui.AddNumber(form, "size", "Seats", &seats).Require()
+	form.AddNumber("size", "Seats", &seats).Require()
 
 	form.Apply = func(ctx context.Context) (string, error) {
 		defaults, err := pooldef.Defaults(req.Ctx, req.Client)

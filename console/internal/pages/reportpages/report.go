@@ -126,11 +126,11 @@ func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {
 			label = "Days"
 			days = kind.defaultDays
 		}
-		ui.AddNumber(form, "days", label, &days).Required = kind.defaultDays != lastYear
+		form.AddNumber("days", label, &days).Required = kind.defaultDays != lastYear
 		form.AddLastDay("to", "Up to", zone, &end).Require()
 	}
 	if kind.path == "what-if" {
-		ui.AddNumber(form, "seats", "Also try this many seats", &r.whatIfSize)
+		form.AddNumber("seats", "Also try this many seats", &r.whatIfSize)
 	}
 	if kind.path == "idle" && r.HasRight(roles.MaySeeNames) {
 		form.AddCheckbox("names", "Show names instead of pseudonyms (recorded in the audit trail)", &r.ShowNames)
