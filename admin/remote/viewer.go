@@ -93,7 +93,7 @@ func (v *Viewer) ReadContract(id string) (*apiv1.Contract, error) {
 }
 
 // AllContracts returns the contracts that the user may read.
-func (v *Viewer) AllContracts(filters ...client.ReadOption) (all []apiv1.Contract, err error) {
+func (v *Viewer) AllContracts(filters ...client.ReadOption) ([]apiv1.Contract, error) {
 	if !v.HasRight(roles.MayReadContracts) {
 		return nil, nil
 	}
@@ -105,7 +105,7 @@ func (v *Viewer) AllContracts(filters ...client.ReadOption) (all []apiv1.Contrac
 }
 
 // AllPools returns the pools that the user may list.
-func (v *Viewer) AllPools(filters ...client.ReadOption) (all []apiv1.Pool, err error) {
+func (v *Viewer) AllPools(filters ...client.ReadOption) ([]apiv1.Pool, error) {
 	if !v.HasRight(roles.MayList) {
 		return nil, nil
 	}

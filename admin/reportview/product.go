@@ -3,6 +3,7 @@ package reportview
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/licet/licet/admin/remote"
 	"github.com/licet/licet/api/apiv1"
@@ -69,9 +70,9 @@ func (p *ProductInfo) Title() string {
 }
 
 // PurchasedSeats returns the seats of the contracts that have started, and how many of them are in no pool.
-func (p *ProductInfo) PurchasedSeats(v *remote.Viewer) (total, unpooled uint64) {
+func (p *ProductInfo) PurchasedSeats(now time.Time) (total, unpooled uint64) {
 	for _, contract := range p.Contracts {
-		if contract.Start.After(v.Now) {
+		if contract.Start.After(now) {
 			continue
 		}
 		line := contract.Products[p.PurchasedProduct()]
@@ -113,7 +114,7 @@ const shortListLength = 15
 // points.
 func (p *ProductInfo) Timeline(v *remote.Viewer, points []stats.Point, pool string) *chart.Figure {
 	// Shared pools can grant the same seats, so the sum of their sizes is capped at the purchased seats.
-	purchased, _ := p.PurchasedSeats(v)
+	purchased, _ := p.PurchasedSeats(v.Now)
 	isShared := func(x apiv1.Pool) bool { return x.Definition.Shared }
 	if purchased > 0 && pool == "" && slices.ContainsFunc(p.Pools, isShared) {
 		for i, point := range points {

@@ -196,7 +196,7 @@ func addOrderTable(v *remote.Viewer, page *ui.Page, products []*ProductInfo, cur
 		name := product.Title()
 		recommendation := product.Recommendation
 		if recommendation == nil {
-			purchased, _ := product.PurchasedSeats(v)
+			purchased, _ := product.PurchasedSeats(v.Now)
 			price := PriceOf(v, product.Name, product.Vendor)
 			table.AddRow(name, expiries, purchased, "", "not in any pool", priceCell(price, currency), "", "", "")
 			currentCost += price * float64(purchased)

@@ -121,9 +121,17 @@ func (p *Page) AppendUnderHeading(title string, other *Page) {
 	p.Sections = append(p.Sections, other.Sections...)
 }
 
-// Arrange orders a page's buttons, and gives each section its anchor. It returns the sections, with those in folds.
+// Arrange picks the main button, puts the destructive ones last, and gives each section its anchor. It returns the
+// sections, with those in folds.
 func (p *Page) Arrange() []*Section {
-	p.orderActions()
+	switch {
+	case p.Callout != nil && len(p.Callout.Actions) > 0:
+		p.Callout.Actions[0].Primary = true
+	case p.Form == nil && len(p.Actions) > 0 && strings.HasPrefix(p.Actions[0].URL, "/new/"):
+		p.Actions[0].Primary = true
+	}
+	p.Actions = moveToEnd(p.Actions, func(link Link) bool { return destructiveLabel().MatchString(link.Text) })
+
 	sections := slices.Clone(p.Sections)
 	for _, section := range p.Sections {
 		for _, fold := range section.Folds {
@@ -147,17 +155,6 @@ func (p *Page) RenderFile() ([]byte, error) {
 	var out bytes.Buffer
 	err := Templates().ExecuteTemplate(&out, "page.html", Frame{Page: p, Style: css})
 	return out.Bytes(), err
-}
-
-// orderActions picks the main button, and puts the destructive ones last.
-func (p *Page) orderActions() {
-	switch {
-	case p.Callout != nil && len(p.Callout.Actions) > 0:
-		p.Callout.Actions[0].Primary = true
-	case p.Form == nil && len(p.Actions) > 0 && strings.HasPrefix(p.Actions[0].URL, "/new/"):
-		p.Actions[0].Primary = true
-	}
-	p.Actions = moveToEnd(p.Actions, func(link Link) bool { return destructiveLabel().MatchString(link.Text) })
 }
 
 // moveToEnd returns the items with those that match at the end, and otherwise in the same order.

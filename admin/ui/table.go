@@ -204,20 +204,13 @@ func (s *Section) BuildColumns(sortedColumn int) {
 			s.Columns = append(s.Columns, Column{Blank: true})
 			continue
 		}
-		if head == StateHeading {
-			s.convertToBadges(i)
+		for _, row := range s.Rows {
+			if head == StateHeading && i < len(row) {
+				row[i] = row[i].AsBadge()
+			}
 		}
 		hasNumber := func(row []Cell) bool { return i < len(row) && row[i].Number }
 		s.Columns = append(s.Columns, Column{Text: head, Number: slices.ContainsFunc(s.Rows, hasNumber)})
-	}
-}
-
-// convertToBadges turns the states in column i into badges.
-func (s *Section) convertToBadges(i int) {
-	for _, row := range s.Rows {
-		if i < len(row) {
-			row[i] = row[i].AsBadge()
-		}
 	}
 }
 

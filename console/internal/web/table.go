@@ -104,9 +104,6 @@ func (req *Request) PaginateBy(table *ui.Section, rows int) {
 
 // prepareTable sorts a table and builds its column headings.
 func (req *Request) prepareTable(table *ui.Section) {
-	if len(table.Rows) == 0 {
-		return
-	}
 	sortable := table.IsSortable() && req.HTTP.Method == http.MethodGet
 	if sortable {
 		req.sortRows(table)

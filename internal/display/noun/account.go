@@ -21,7 +21,7 @@ var AccountColumns = Table[account]{
 	{Name: "state", Title: "State", Value: func(x account) any { return AccountState(x) }},
 	{Name: "changed", In: wideOnly, Value: func(x account) any { return x.Changed }},
 	{Name: "last login", Title: "Last login", Value: LastLogin},
-	{Name: "never dormant", Plain: "exempt", In: ifUsed, Title: "Never dormant", Value: func(x account) any {
+	{Name: "never dormant", Plain: "exempt", In: IfUsed, Title: "Never dormant", Value: func(x account) any {
 		return Prose(DormancyExemption(x))
 	}},
 }
@@ -254,7 +254,7 @@ var RequestColumns = Table[request]{
 	{Name: "request", In: inBoth, Title: "Number", Value: func(x request) any { return humanize.FormatUint(x.ID) }},
 	{Title: "Requested", Value: func(x request) any { return DescribeRequest(x) }},
 	{Name: "contract", In: inBoth, Title: "Contract", Value: func(x request) any { return x.Contract }},
-	{Name: "area", In: inBoth, Value: func(x request) any { return showIf(x.Product == "", x.Area) }},
+	{Name: "area", In: inBoth, Value: func(x request) any { return ShowIf(x.Product == "", x.Area) }},
 	{Name: "product", In: inDetails, Value: func(x request) any { return x.Product }},
 	{Name: "seats", In: inBoth, Value: func(x request) any { return x.Seats }},
 	{Name: "from", In: inBoth, Value: func(x request) any { return x.From }},
@@ -263,7 +263,7 @@ var RequestColumns = Table[request]{
 	{Name: "opened", In: inBoth, Title: "Sent", Value: func(x request) any { return x.Opened }},
 	{Name: "product", Value: func(x request) any { return x.Product }},
 	{Name: "closed", In: inDetails, Value: func(x request) any { return ValueOr(x.Closed, nil) }},
-	{Name: "answered by revision", In: inDetails, Value: func(x request) any { return unlessZero(x.Revision) }},
+	{Name: "answered by revision", In: inDetails, Value: func(x request) any { return UnlessZero(x.Revision) }},
 	{Name: "answer", In: inDetails, Title: "Answer", Value: func(x request) any {
 		if x.Revision == 0 {
 			return Code{x.Answer, x.Answer}

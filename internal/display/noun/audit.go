@@ -277,18 +277,20 @@ func KeptHostNote(x apiv1.KeptMachine) string {
 		x.Machine, x.Kind, x.Name)
 }
 
+type block = apiv1.Block
+
 // BlockColumns are the columns of a blocked user.
-var BlockColumns = Table[apiv1.Block]{
-	{Name: "user", Title: "User", Value: func(x apiv1.Block) any { return x.Name }},
-	{Name: "since", Title: "Since", Value: func(x apiv1.Block) any { return x.Since }},
-	{Name: "customer", Title: "Customer", Value: func(x apiv1.Block) any { return x.Customer }},
-	{Name: "by", Title: "Blocked by", Value: func(x apiv1.Block) any {
+var BlockColumns = Table[block]{
+	{Name: "user", Title: "User", Value: func(x block) any { return x.Name }},
+	{Name: "since", Title: "Since", Value: func(x block) any { return x.Since }},
+	{Name: "customer", Title: "Customer", Value: func(x block) any { return x.Customer }},
+	{Name: "by", Title: "Blocked by", Value: func(x block) any {
 		if x.ByOperator {
 			return "operator"
 		}
 		return "customer"
 	}},
-	{Name: "state", In: ifUsed, Title: "State", Value: func(x apiv1.Block) any {
+	{Name: "state", In: IfUsed, Title: "State", Value: func(x block) any {
 		if x.Scheduled {
 			return "scheduled"
 		}

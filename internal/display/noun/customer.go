@@ -29,30 +29,30 @@ func CustomerColumns() Table[customer] {
 		{
 			Name: "renewal due", Plain: "due", Terminal: "valid until", In: inBoth, Title: "Valid until",
 			Value: func(x customer) any {
-				return showIf(!x.Due.IsZero(), LastDay(x.Due))
+				return ShowIf(!x.Due.IsZero(), LastDay(x.Due))
 			},
 		},
 		{Name: "to renew", IfNarrow: Drop, In: inBoth, Title: "To renew", Value: func(x customer) any {
-			return showIf(x.Contract != "", renewalSubject(x))
+			return ShowIf(x.Contract != "", renewalSubject(x))
 		}},
 		{Name: "seats", Terminal: Hidden, In: inBoth, Value: func(x customer) any { return x.Seats }},
 		{
 			Name: "in use", Plain: "used", Terminal: "seats in use", In: inBoth, Title: "Seats in use",
 			Value: func(x customer) any {
-				return showIf(x.Seats+x.Used > 0, Usage{x.Used, x.Seats}.WithoutBar())
+				return ShowIf(x.Seats+x.Used > 0, Usage{x.Used, x.Seats}.WithoutBar())
 			},
 		},
-		{Name: "named users", Plain: "accounts", In: inBoth | ifUsed, Value: func(x customer) any {
-			return unlessZero(x.Accounts)
+		{Name: "named users", Plain: "accounts", In: inBoth | IfUsed, Value: func(x customer) any {
+			return UnlessZero(x.Accounts)
 		}},
-		{Name: "active", In: inBoth | ifUsed, Title: "Active users", Value: func(x customer) any {
-			return showIf(x.Accounts > 0, Usage{x.Active, x.Accounts}.WithoutBar())
+		{Name: "active", In: inBoth | IfUsed, Title: "Active users", Value: func(x customer) any {
+			return ShowIf(x.Accounts > 0, Usage{x.Active, x.Accounts}.WithoutBar())
 		}},
 		{Name: "denials", Plain: "refusals", In: inBoth, Title: "Denials in 30 days", Value: func(x customer) any {
 			return x.Refusals
 		}},
 		{Name: "requests", In: inDetails | notInPlainList, Title: "Open requests", Value: func(x customer) any {
-			return unlessZero(x.OpenRequests)
+			return UnlessZero(x.OpenRequests)
 		}},
 		{Name: "recommend fewer seats", In: inDetails, Value: func(x customer) any { return x.RecommendFewerSeats }},
 		{Name: "login domain", In: inDetails, Value: func(x customer) any { return x.LoginDomain }},

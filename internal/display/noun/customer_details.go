@@ -60,7 +60,7 @@ func LicenseColumns() Table[License] {
 			}
 			return until
 		}},
-		{Name: "updates until", In: ifUsed, Title: "Updates until", Value: func(x License) any {
+		{Name: "updates until", In: IfUsed, Title: "Updates until", Value: func(x License) any {
 			if x.UpdatesUntil == nil {
 				return nil
 			}
@@ -157,11 +157,11 @@ func OrderColumns() Table[Order] {
 			return humanize.JoinNonEmpty(", ", seats, countIfAny(x.Days, "day"), formatValues(x.Values))
 		}},
 		{Name: "contract", IfNarrow: Drop, Value: func(x Order) any { return x.Contract }},
-		{Name: "date", Title: "Date", Value: func(x Order) any { return showIf(!x.Placed.IsZero(), Day(x.Placed)) }},
-		{Name: "from", Title: "From", Value: func(x Order) any { return showIf(!x.Start.IsZero(), FirstDay(x.Start)) }},
+		{Name: "date", Title: "Date", Value: func(x Order) any { return ShowIf(!x.Placed.IsZero(), Day(x.Placed)) }},
+		{Name: "from", Title: "From", Value: func(x Order) any { return ShowIf(!x.Start.IsZero(), FirstDay(x.Start)) }},
 		{Name: "until", Title: "Until", Value: func(x Order) any {
 			if x.End == nil {
-				return showIf(!x.Start.IsZero(), Code{Words: "the license ends"})
+				return ShowIf(!x.Start.IsZero(), Code{Words: "the license ends"})
 			}
 			return LastDay(*x.End)
 		}},
@@ -187,7 +187,7 @@ func KeyColumns() Table[apiv1.Token] {
 			return x.State
 		}},
 		{Name: "created", IfNarrow: Drop, Title: "Created", Value: func(x key) any { return Day(x.Created) }},
-		{Name: "expires", In: ifUsed, Title: "Expires", Value: func(x key) any {
+		{Name: "expires", In: IfUsed, Title: "Expires", Value: func(x key) any {
 			return ValueOr(x.Expires, nil)
 		}},
 		{Name: "last used", Title: "Last used", Value: func(x key) any { return ValueOr(x.Used, nil) }},
@@ -196,14 +196,13 @@ func KeyColumns() Table[apiv1.Token] {
 
 // ComputerColumns returns the columns of a customer's lease.
 func ComputerColumns() Table[apiv1.Lease] {
-	type lease = apiv1.Lease
 	return Table[lease]{
 		{Name: "computer", Title: "Computer", Value: func(x lease) any { return x.Client }},
 		{Name: "user", Title: "User", Value: func(x lease) any { return Person(x.User) }},
 		{Name: "product", Title: "Product", Value: func(x lease) any { return x.Product }},
 		{Name: "since", IfNarrow: Drop, Title: "Since", Value: func(x lease) any { return x.Since }},
 		{Name: "works offline until", Title: "Works offline until", Value: func(x lease) any {
-			return showIf(x.Borrow, x.Ends)
+			return ShowIf(x.Borrow, x.Ends)
 		}},
 		{Name: "lease", IfNarrow: Keep, Value: func(x lease) any { return x.ID }},
 	}
@@ -228,17 +227,16 @@ func AttemptsOf(x *apiv1.CustomerDetails) []apiv1.Denial {
 
 // AttemptColumns returns the columns of a failed attempt.
 func AttemptColumns() Table[apiv1.Denial] {
-	type attempt = apiv1.Denial
-	return Table[attempt]{
-		{Name: "failed", IfNarrow: Keep, Title: "When", Value: func(x attempt) any { return x.Last }},
-		{Name: "computer", Title: "Computer", Value: func(x attempt) any { return x.Client }},
-		{Name: "user", IfNarrow: Drop, Title: "User", Value: func(x attempt) any { return Person(x.User) }},
-		{Name: "product", IfNarrow: Drop, Title: "Product", Value: func(x attempt) any { return x.Product }},
-		{Name: "times", IfNarrow: Drop, Title: "Times", Value: func(x attempt) any { return unlessZero(x.Times) }},
-		{Name: "got a seat", IfNarrow: Drop, In: ifUsed, Title: "Got a seat", Value: func(x attempt) any {
+	return Table[denial]{
+		{Name: "failed", IfNarrow: Keep, Title: "When", Value: func(x denial) any { return x.Last }},
+		{Name: "computer", Title: "Computer", Value: func(x denial) any { return x.Client }},
+		{Name: "user", IfNarrow: Drop, Title: "User", Value: func(x denial) any { return Person(x.User) }},
+		{Name: "product", IfNarrow: Drop, Title: "Product", Value: func(x denial) any { return x.Product }},
+		{Name: "times", IfNarrow: Drop, Title: "Times", Value: func(x denial) any { return UnlessZero(x.Times) }},
+		{Name: "got a seat", IfNarrow: Drop, In: IfUsed, Title: "Got a seat", Value: func(x denial) any {
 			return ValueOr(x.Served, nil)
 		}},
-		{Name: "why", IfNarrow: Keep, Title: "Why", Value: func(x attempt) any { return Prose(x.Detail) }},
+		{Name: "why", IfNarrow: Keep, Title: "Why", Value: func(x denial) any { return Prose(x.Detail) }},
 	}
 }
 

@@ -185,17 +185,14 @@ const (
 	inList    visibility = 1
 	inDetails visibility = 2
 	inBoth               = inList | inDetails
-	// ifUsed marks columns that few lists need. A list has all of them, or none if all would be empty.
-	ifUsed visibility = 4
+	// IfUsed marks columns that few lists need. A list has all of them, or none if all would be empty.
+	IfUsed visibility = 4
 	// wideOnly marks columns that a short list leaves out.
 	wideOnly visibility = 8
 	// notInPlainList marks newer columns that only short and wide lists have. Scripts parse the plain list, so its
 	// columns must not change.
 	notInPlainList visibility = 16
 )
-
-// IfUsed is ifUsed for the columns that other packages define.
-const IfUsed = ifUsed
 
 // Heading names a column on the command line. Lists print it in capitals.
 type Heading struct {
@@ -221,13 +218,8 @@ const (
 
 // String encodes the heading for the header of a table. [NameFor] decodes it.
 func (h Heading) String() string {
-	nameOr := func(name string) string {
-		if name == Hidden {
-			return ""
-		}
-		return cmp.Or(name, h.Name)
-	}
-	return nameOr(h.Plain) + "|" + h.Name + "|" + nameOr(h.Terminal) + string(h.IfNarrow)
+	plainName := strings.TrimPrefix(cmp.Or(h.Plain, h.Name), Hidden)
+	return plainName + "|" + h.Name + "|" + strings.TrimPrefix(cmp.Or(h.Terminal, h.Name), Hidden) + string(h.IfNarrow)
 }
 
 // Column is one displayed property of an object of type T. A table has it several times if its position or its value
@@ -281,9 +273,9 @@ type Table[T any] []Column[T]
 // List returns a header and one row for each object, for a terminal, a CSV file or a workbook.
 func (t Table[T]) List(objects []T) (header []string, rows [][]any) {
 	rows = make([][]any, len(objects))
-	showOptional := slices.ContainsFunc(t, func(c Column[T]) bool { return c.has(ifUsed) && c.hasValues(objects) })
+	showOptional := slices.ContainsFunc(t, func(c Column[T]) bool { return c.has(IfUsed) && c.hasValues(objects) })
 	for _, c := range t {
-		if !c.has(inList) || c.has(ifUsed) && !showOptional {
+		if !c.has(inList) || c.has(IfUsed) && !showOptional {
 			continue
 		}
 		header = append(header, strings.ToUpper(c.String()))
@@ -379,16 +371,16 @@ func orZero[T any](value *T) (zero T) {
 	return *value
 }
 
-// showIf returns value if the condition holds, and otherwise nil, which is an empty cell.
-func showIf(condition bool, value any) any {
+// ShowIf returns value if the condition holds, and otherwise nil, which is an empty cell.
+func ShowIf(condition bool, value any) any {
 	if !condition {
 		return nil
 	}
 	return value
 }
 
-// unlessZero returns n, or an empty cell for 0.
-func unlessZero[N int | uint32 | uint64](n N) any { return showIf(n != 0, n) }
+// UnlessZero returns n, or an empty cell for 0.
+func UnlessZero[N int | uint32 | uint64](n N) any { return ShowIf(n != 0, n) }
 
 // countIfAny returns a text such as "2 seats", or "" if n is 0.
 func countIfAny[N int | uint32 | uint64](n N, singular string) string {

@@ -31,35 +31,35 @@ var LeaseColumns = Table[lease]{
 	{Name: "count", Plain: Hidden, IfNarrow: Keep, Value: func(x lease) any {
 		return humanize.JoinNonEmpty(" per ", leaseCount(x), countedPer(x))
 	}},
-	{Name: "units", In: inDetails, Value: func(x lease) any { return unlessZero(x.Units) }},
+	{Name: "units", In: inDetails, Value: func(x lease) any { return UnlessZero(x.Units) }},
 	{Name: "contracts", In: inDetails, Value: func(x lease) any { return x.Contracts }},
 	{Name: "seat number", In: inDetails, Value: func(x lease) any { return SeatNumbers(x) }},
 	{Name: "seat name", In: inDetails, Value: func(x lease) any {
-		return showIf(SeatNames(x) != SeatNumbers(x), SeatNames(x))
+		return ShowIf(SeatNames(x) != SeatNumbers(x), SeatNames(x))
 	}},
 	{Name: "reserved", In: inDetails, Value: func(x lease) any {
-		return showIf(x.Reserved != 0, humanize.FormatUint(x.Reserved)+" of "+x.Reservation)
+		return ShowIf(x.Reserved != 0, humanize.FormatUint(x.Reserved)+" of "+x.Reservation)
 	}},
 	{Name: "project", In: inBoth, Value: func(x lease) any { return x.Project }},
 	{Title: "Product", Value: describeLease},
 	{Name: "shares seat", In: inDetails, Value: func(x lease) any { return sharedWith[x.Seat] }},
 	{Name: "idle", In: inDetails, Value: func(x lease) any {
-		return showIf(x.Idle != 0, Textf("%s of %s allowed", Elapsed(x.Idle), Seconds(x.IdleAfter)))
+		return ShowIf(x.Idle != 0, Textf("%s of %s allowed", Elapsed(x.Idle), Seconds(x.IdleAfter)))
 	}},
 	{Name: "cost centre", In: inDetails, Value: func(x lease) any { return x.CostCentre }},
 	{Plain: "state", Value: func(x lease) any { return LeaseState(x) }},
 	{Name: "state", Plain: Hidden, Value: leaseStateForPeople},
 	{Name: "since", IfNarrow: Keep, In: inBoth, Title: "Since", Value: func(x lease) any { return Since(x.Since) }},
 	{Name: "lease time", Plain: "ttl", In: inDetails, Value: func(x lease) any {
-		return showIf(x.TTL != 0, Seconds(x.TTL))
+		return ShowIf(x.TTL != 0, Seconds(x.TTL))
 	}},
 	{Name: "renewals", In: inDetails, Value: func(x lease) any { return x.Renewals }},
 	{Name: "expires", Plain: "ends", In: inBoth | wideOnly, Value: leaseExpiry},
 	{Name: "home node", Plain: "anchored at", In: inDetails, Value: func(x lease) any { return x.Anchor }},
 	{Title: "State", Value: leaseLabel},
 	{Title: "Ends", Value: leaseEndIfUnusual},
-	{Name: "seat", In: ifUsed, Value: func(x lease) any { return SeatNames(x) }},
-	{Name: "job", In: inBoth | ifUsed, Value: func(x lease) any { return x.Job }},
+	{Name: "seat", In: IfUsed, Value: func(x lease) any { return SeatNames(x) }},
+	{Name: "job", In: inBoth | IfUsed, Value: func(x lease) any { return x.Job }},
 }
 
 // MyLeaseColumns are the columns of a lease for its holder.
@@ -70,13 +70,15 @@ var MyLeaseColumns = Table[lease]{
 	{Title: "Ends", Value: leaseEnd},
 }
 
+type project = apiv1.Project
+
 // ProjectColumns are the columns of an open project.
-var ProjectColumns = Table[apiv1.Project]{
-	{Name: "project", In: inBoth, Title: "Project", Value: func(x apiv1.Project) any { return x.Project }},
-	{Name: "pool", In: inDetails, Value: func(x apiv1.Project) any { return x.Pool }},
-	{Name: "product", In: inBoth, Title: "Token", Value: func(x apiv1.Project) any { return x.Product }},
-	{Name: "connections", In: inBoth, Title: "Connections", Value: func(x apiv1.Project) any { return x.Connections }},
-	{Name: "since", In: inBoth, Title: "Since", Value: func(x apiv1.Project) any { return Since(x.Since) }},
+var ProjectColumns = Table[project]{
+	{Name: "project", In: inBoth, Title: "Project", Value: func(x project) any { return x.Project }},
+	{Name: "pool", In: inDetails, Value: func(x project) any { return x.Pool }},
+	{Name: "product", In: inBoth, Title: "Token", Value: func(x project) any { return x.Product }},
+	{Name: "connections", In: inBoth, Title: "Connections", Value: func(x project) any { return x.Connections }},
+	{Name: "since", In: inBoth, Title: "Since", Value: func(x project) any { return Since(x.Since) }},
 }
 
 func leaseExpiry(x lease) any {
@@ -240,7 +242,7 @@ func leaseEnd(x lease) any {
 
 // leaseEndIfUnusual is like leaseEnd, but shows nothing for a lease that is simply in use.
 func leaseEndIfUnusual(x lease) any {
-	return showIf(leaseLabel(x) != inUse || x.Riding, leaseEnd(x))
+	return ShowIf(leaseLabel(x) != inUse || x.Riding, leaseEnd(x))
 }
 
 // SeatCount is the count that a lease or a ticket shows. The API has 0 for a connection to a project, which shares
@@ -284,7 +286,7 @@ var TicketColumns = Table[ticket]{
 	{Name: "count", IfNarrow: Keep, Value: func(x ticket) any {
 		return withCost(humanize.FormatUint(SeatCount(x.Count)), x.Units)
 	}},
-	{Name: "units", In: inDetails, Value: func(x ticket) any { return unlessZero(x.Units) }},
+	{Name: "units", In: inDetails, Value: func(x ticket) any { return UnlessZero(x.Units) }},
 	{Name: "project", In: inBoth, Value: func(x ticket) any { return x.Project }},
 	{Title: "Job", Value: func(x ticket) any { return x.Job }},
 	{Title: "Product", Value: func(x ticket) any {
@@ -294,11 +296,11 @@ var TicketColumns = Table[ticket]{
 	{Name: "since", In: inDetails, Title: "Since", Value: func(x ticket) any { return Since(x.Since) }},
 	{Name: "expires", Plain: "ends", In: inBoth | wideOnly, Value: func(x ticket) any { return x.Ends }},
 	{Title: "Expected", Value: expectedOffer},
-	{Name: "seat", In: inBoth | ifUsed, Value: func(x ticket) any { return x.Seat }},
-	{Name: "where", In: inBoth | ifUsed, Value: func(x ticket) any { return x.Where }},
+	{Name: "seat", In: inBoth | IfUsed, Value: func(x ticket) any { return x.Seat }},
+	{Name: "where", In: inBoth | IfUsed, Value: func(x ticket) any { return x.Where }},
 	{Name: "out of service", In: inDetails, Value: func(x ticket) any { return x.OutOfService }},
-	{Name: "job", In: inBoth | ifUsed, Value: func(x ticket) any { return x.Job }},
-	{Name: "priority", Plain: "head start", In: ifUsed, Value: ticketPriority},
+	{Name: "job", In: inBoth | IfUsed, Value: func(x ticket) any { return x.Job }},
+	{Name: "priority", Plain: "head start", In: IfUsed, Value: ticketPriority},
 }
 
 // ticketPriority formats a ticket's priority (HeadStart in the API): it is queued as if it had arrived that many
@@ -307,7 +309,7 @@ func ticketPriority(x ticket) any {
 	if x.MovedToFront {
 		return "moved to the front"
 	}
-	return showIf(x.HeadStart != 0, Seconds(x.HeadStart))
+	return ShowIf(x.HeadStart != 0, Seconds(x.HeadStart))
 }
 
 func describeTicket(x ticket) any {
@@ -408,7 +410,7 @@ func DescribeAhead(x ticket) string {
 
 // EstimatedWait is a ticket's estimated remaining wait. It is empty if there is no estimate.
 func EstimatedWait(x ticket) any {
-	return showIf(x.EstimatedWait != 0, Textf("about %s", estimatedWait(x)))
+	return ShowIf(x.EstimatedWait != 0, Textf("about %s", estimatedWait(x)))
 }
 
 // FormatEstimatedWait is EstimatedWait for a sentence.
@@ -431,16 +433,18 @@ func expectedOffer(x ticket) any {
 	return "in about " + humanize.FormatElapsed(estimatedWait(x))
 }
 
+type denial = apiv1.Denial
+
 // DenialColumns are the columns of a recent denial.
-var DenialColumns = Table[apiv1.Denial]{
-	{Name: "user", Title: "User", Value: func(x apiv1.Denial) any { return cmp.Or(x.User, "(hidden)") }},
-	{Name: "product", IfNarrow: Drop, Title: "Product", Value: func(x apiv1.Denial) any { return x.Product }},
-	{Name: "pool", Title: "Pool", Value: func(x apiv1.Denial) any { return x.Pool }},
-	{Name: "reason", IfNarrow: Keep, Title: "Why", Value: func(x apiv1.Denial) any { return Words(x.Code) }},
-	{Name: "host", IfNarrow: Drop, Value: func(x apiv1.Denial) any { return x.Client }},
-	{Name: "last denied", IfNarrow: Keep, Title: "Last denied", Value: func(x apiv1.Denial) any { return x.Last }},
-	{Name: "times", IfNarrow: Drop, Title: "Times", Value: func(x apiv1.Denial) any { return x.Times }},
-	{Name: "state", IfNarrow: Keep, Title: "State", Value: func(x apiv1.Denial) any {
+var DenialColumns = Table[denial]{
+	{Name: "user", Title: "User", Value: func(x denial) any { return cmp.Or(x.User, "(hidden)") }},
+	{Name: "product", IfNarrow: Drop, Title: "Product", Value: func(x denial) any { return x.Product }},
+	{Name: "pool", Title: "Pool", Value: func(x denial) any { return x.Pool }},
+	{Name: "reason", IfNarrow: Keep, Title: "Why", Value: func(x denial) any { return Words(x.Code) }},
+	{Name: "host", IfNarrow: Drop, Value: func(x denial) any { return x.Client }},
+	{Name: "last denied", IfNarrow: Keep, Title: "Last denied", Value: func(x denial) any { return x.Last }},
+	{Name: "times", IfNarrow: Drop, Title: "Times", Value: func(x denial) any { return x.Times }},
+	{Name: "state", IfNarrow: Keep, Title: "State", Value: func(x denial) any {
 		switch {
 		case x.Served != nil:
 			return "got a seat"

@@ -114,13 +114,13 @@ var TokenColumns = Table[token]{
 	}},
 	{Name: "created by", Plain: "maker", In: inBoth | wideOnly, Value: func(x token) any { return x.Maker }},
 	{Name: "leases", In: inDetails, Value: func(x token) any {
-		return showIf(x.MaxLeases != 0, humanize.FormatUint(x.Leases)+" of "+humanize.FormatUint(x.MaxLeases))
+		return ShowIf(x.MaxLeases != 0, humanize.FormatUint(x.Leases)+" of "+humanize.FormatUint(x.MaxLeases))
 	}},
 	{Name: "tickets", In: inDetails, Value: func(x token) any {
-		return showIf(x.MaxTickets != 0, humanize.FormatUint(x.Tickets)+" of "+humanize.FormatUint(x.MaxTickets))
+		return ShowIf(x.MaxTickets != 0, humanize.FormatUint(x.Tickets)+" of "+humanize.FormatUint(x.MaxTickets))
 	}},
 	{Name: "priority", In: inDetails, Value: func(x token) any {
-		return showIf(x.MaxHeadStart != 0, Textf("up to %s", Seconds(x.MaxHeadStart)))
+		return ShowIf(x.MaxHeadStart != 0, Textf("up to %s", Seconds(x.MaxHeadStart)))
 	}},
 }
 

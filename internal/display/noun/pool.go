@@ -40,11 +40,11 @@ var basePoolColumns = Table[pool]{
 	}},
 	{Name: "size", IfNarrow: Drop, In: inBoth, Value: func(x pool) any { return x.Definition.Size }},
 	{Name: "counts", In: inDetails, Value: func(x pool) any {
-		return showIf(x.Units != "", "units of product "+x.Units)
+		return ShowIf(x.Units != "", "units of product "+x.Units)
 	}},
 	{Name: "current capacity", Plain: "has now", In: inDetails, Value: func(x pool) any {
 		capacity := humanize.JoinNonEmpty(": ", FormatAmount(x, PoolCapacity(x)), CapacityReason(x.Use.LimitedBy))
-		return showIf(PoolCapacity(x) < x.Definition.Size, capacity)
+		return ShowIf(PoolCapacity(x) < x.Definition.Size, capacity)
 	}},
 	{Name: "in use", Plain: "used", Title: "In use", Value: func(x pool) any {
 		return UsageOf(x.Use.Used, PoolCapacity(x), x.SoldTo)
@@ -68,7 +68,7 @@ var basePoolColumns = Table[pool]{
 		return PoolNoneFreeReason(x)
 	}},
 	{Name: "order", In: inBoth | wideOnly, Title: "Order", Value: func(x pool) any {
-		return unlessZero(x.Definition.Order)
+		return UnlessZero(x.Definition.Order)
 	}},
 	{Name: "monitors", Plain: "watches", In: inDetails, Value: ifMonitored(func(x *apiv1.Watch) any {
 		if x.Stale {
@@ -77,7 +77,7 @@ var basePoolColumns = Table[pool]{
 		return "server " + x.Server
 	})},
 	{
-		Name: "last seen", IfNarrow: Drop, In: inBoth | ifUsed,
+		Name: "last seen", IfNarrow: Drop, In: inBoth | IfUsed,
 		Value: ifMonitored(func(x *apiv1.Watch) any { return ValueOr(x.Seen, nil) }),
 	},
 	{Name: "licenses valid", In: inDetails, Value: ifMonitored(func(x *apiv1.Watch) any {
@@ -90,13 +90,13 @@ var basePoolColumns = Table[pool]{
 		return "not read"
 	})},
 	{Name: "server queue", In: inDetails, Value: ifMonitored(func(x *apiv1.Watch) any {
-		return showIf(x.Queued > 0, humanize.Plural(x.Queued, "request")+" waiting")
+		return ShowIf(x.Queued > 0, humanize.Plural(x.Queued, "request")+" waiting")
 	})},
 	{Name: "follow", In: inDetails, Value: func(x pool) any {
-		return showIf(FollowsContracts(x.Definition), "the size and the products follow the contracts")
+		return ShowIf(FollowsContracts(x.Definition), "the size and the products follow the contracts")
 	}},
 	{Name: "fixed", In: inDetails, Value: func(x pool) any {
-		return showIf(IsFixed(x.Definition), "only operators can change the size and the end date")
+		return ShowIf(IsFixed(x.Definition), "only operators can change the size and the end date")
 	}},
 	{Name: "lease time", Plain: "ttl", In: inDetails, Value: func(x pool) any {
 		d := x.Definition
@@ -166,7 +166,7 @@ func describeIdleRelease(definition apiv1.PoolDefinition) any {
 	if definition.IdleAlways {
 		condition = "even if nobody is waiting"
 	}
-	return showIf(len(times) > 0, Textf("released "+strings.Repeat("%s, ", len(times))+condition, times...))
+	return ShowIf(len(times) > 0, Textf("released "+strings.Repeat("%s, ", len(times))+condition, times...))
 }
 
 // stricterSeats lists the products for which the pool lets fewer sessions share a seat than the contract would.
@@ -214,7 +214,7 @@ func ProductsOf(x pool) (list []PoolProduct) {
 // PoolProductColumns are the columns of a pool's product.
 var PoolProductColumns = Table[PoolProduct]{
 	{Name: "product", Title: "Product", Value: func(x PoolProduct) any { return x.Title() }},
-	{Name: "cap", Value: func(x PoolProduct) any { return unlessZero(x.Cap) }},
+	{Name: "cap", Value: func(x PoolProduct) any { return UnlessZero(x.Cap) }},
 	{Name: "in use", Plain: "used", Title: "In use", Value: func(x PoolProduct) any {
 		return UsageOf(x.Used, x.CurrentCapacity(), x.soldTo)
 	}},
@@ -247,7 +247,7 @@ var PoolProductColumns = Table[PoolProduct]{
 	}},
 	{Name: "free", Value: func(x PoolProduct) any { return formatFreeCount(x.Free, x.Cost != 0) }},
 	{Name: "reserved", IfNarrow: Drop, Title: "Reserved, unused", Value: func(x PoolProduct) any {
-		return showIf(x.Free != nil, x.Reserved)
+		return ShowIf(x.Free != nil, x.Reserved)
 	}},
 	{Name: "why none free", Plain: "why none", Value: func(x PoolProduct) any { return NoneFreeReason(x.ProductUse) }},
 }
@@ -334,7 +334,7 @@ func (line settingLine) column() Column[pool] {
 		if strings.Contains(line.text, "%d s") {
 			text = Textf(strings.ReplaceAll(line.text, "%d s", "%s"), Seconds(value.Uint()))
 		}
-		return showIf(line.always || !value.IsZero(), text)
+		return ShowIf(line.always || !value.IsZero(), text)
 	}}
 }
 

@@ -31,17 +31,19 @@ func seatOrUnit(countsUnits bool) string {
 // FormatAmount formats a quantity, with the word "units" if the pool counts units.
 func FormatAmount(x pool, n uint64) string { return FormatValue(seatsOrUnits(n, x.Units != "")) }
 
+type poolContract = apiv1.PoolContract
+
 // PoolContractColumns are the columns of a contract that supplies a pool with seats.
-var PoolContractColumns = Table[apiv1.PoolContract]{
-	{Name: "contract", Title: "Contract", Value: func(x apiv1.PoolContract) any { return x.Contract }},
-	{Name: "allocated", Plain: "gives", Title: "Allocated", Value: func(x apiv1.PoolContract) any {
+var PoolContractColumns = Table[poolContract]{
+	{Name: "contract", Title: "Contract", Value: func(x poolContract) any { return x.Contract }},
+	{Name: "allocated", Plain: "gives", Title: "Allocated", Value: func(x poolContract) any {
 		return formatCounts(x.Allotted)
 	}},
-	{Name: "in use", Plain: "used", Title: "In use", Value: func(x apiv1.PoolContract) any {
+	{Name: "in use", Plain: "used", Title: "In use", Value: func(x poolContract) any {
 		return formatCounts(x.Used)
 	}},
-	{Name: "start", Title: "Start", Value: func(x apiv1.PoolContract) any { return FirstDay(x.Start) }},
-	{Name: "ends", Terminal: "valid until", Title: "Valid until", Value: func(x apiv1.PoolContract) any {
+	{Name: "start", Title: "Start", Value: func(x poolContract) any { return FirstDay(x.Start) }},
+	{Name: "ends", Terminal: "valid until", Title: "Valid until", Value: func(x poolContract) any {
 		return Code{humanize.FormatTime(x.Ends), contractTerm(x)}
 	}},
 }

@@ -105,12 +105,12 @@ var ResourceColumns = Table[Resource]{
 	{Name: "number", Title: "Number", Value: func(x Resource) any { return x.Number }},
 	{Name: "name", Title: "Name", Value: func(x Resource) any { return x.Name }},
 	{Name: "state", Title: "State", Value: func(x Resource) any { return seatState(x) }},
-	{Name: "lease", Value: func(x Resource) any { return unlessZero(x.Lease.ID) }},
-	{Name: "user", Title: "User", Value: func(x Resource) any { return showIf(x.Lease.ID != 0, Person(x.Lease.User)) }},
+	{Name: "lease", Value: func(x Resource) any { return UnlessZero(x.Lease.ID) }},
+	{Name: "user", Title: "User", Value: func(x Resource) any { return ShowIf(x.Lease.ID != 0, Person(x.Lease.User)) }},
 	{Name: "host", Plain: "client", Title: "Host", Value: func(x Resource) any { return x.Lease.Client }},
 	{Name: "job", Title: "Job", Value: func(x Resource) any { return x.Lease.Job }},
 	{Name: "since", Title: "Since", Value: func(x Resource) any {
-		return showIf(x.Lease.ID != 0, Since(x.Lease.Since))
+		return ShowIf(x.Lease.ID != 0, Since(x.Lease.Since))
 	}},
 	{Name: "values", IfNarrow: Drop, Title: "Values", Value: seatValues},
 }

@@ -21,7 +21,7 @@ var LoggedFeatures = noun.Table[feature]{
 	{Plain: "denials", Value: func(x feature) any { return x.Denials }},
 	{Plain: "true", Value: func(x feature) any { return x.TrueDenials }},
 	{Name: "peak", Title: "Peak", Value: func(x feature) any { return x.Peak }},
-	{Name: "seats", Title: "You have", Value: func(x feature) any { return showIf(x.Seats > 0, x.Seats) }},
+	{Name: "seats", Title: "You have", Value: func(x feature) any { return noun.UnlessZero(x.Seats) }},
 	{Name: "needed", Plain: noun.Hidden, Title: "You need", Value: func(x feature) any { return LogNeed(x) }},
 	{Plain: "needed", Value: func(x feature) any {
 		if x.SeatsNeeded == nil {

@@ -118,15 +118,17 @@ func ParseCents(text string) (uint64, error) {
 	return strconv.ParseUint(match[1]+cents, 10, 64)
 }
 
+type price = apiv1.Price
+
 // Prices are the columns of a list of prices.
-var Prices = noun.Table[apiv1.Price]{
-	{Name: "product", Value: func(x apiv1.Price) any { return x.Product }},
-	{Name: "vendor", Value: func(x apiv1.Price) any { return x.Vendor }},
-	{Name: "price per year", Plain: "a year", Value: func(x apiv1.Price) any {
+var Prices = noun.Table[price]{
+	{Name: "product", Value: func(x price) any { return x.Product }},
+	{Name: "vendor", Value: func(x price) any { return x.Vendor }},
+	{Name: "price per year", Plain: "a year", Value: func(x price) any {
 		return noun.Money{Amount: float64(x.Cents) / 100, Currency: x.Currency}
 	}},
-	{Name: "currency", Terminal: noun.Hidden, Value: func(x apiv1.Price) any { return x.Currency }},
-	{Name: "from", Value: func(x apiv1.Price) any { return timeOrNil(x.From) }},
+	{Name: "currency", Terminal: noun.Hidden, Value: func(x price) any { return x.Currency }},
+	{Name: "from", Value: func(x price) any { return timeOrNil(x.From) }},
 }
 
 func timeOrNil(t *time.Time) any {
@@ -136,14 +138,16 @@ func timeOrNil(t *time.Time) any {
 	return *t
 }
 
+type billingTerm = apiv1.BillingTerm
+
 // BillingTerms are the columns of the history of the prices, the currency and the departments.
-var BillingTerms = noun.Table[apiv1.BillingTerm]{
-	{Name: "setting", Value: func(x apiv1.BillingTerm) any { return x.Setting }},
-	{Name: "product", Value: func(x apiv1.BillingTerm) any { return x.Product }},
-	{Name: "vendor", Value: func(x apiv1.BillingTerm) any { return x.Vendor }},
-	{Name: "from", Value: func(x apiv1.BillingTerm) any { return timeOrNil(x.From) }},
-	{Name: "until", Value: func(x apiv1.BillingTerm) any { return timeOrNil(x.Until) }},
-	{Name: "value", Value: func(x apiv1.BillingTerm) any {
+var BillingTerms = noun.Table[billingTerm]{
+	{Name: "setting", Value: func(x billingTerm) any { return x.Setting }},
+	{Name: "product", Value: func(x billingTerm) any { return x.Product }},
+	{Name: "vendor", Value: func(x billingTerm) any { return x.Vendor }},
+	{Name: "from", Value: func(x billingTerm) any { return timeOrNil(x.From) }},
+	{Name: "until", Value: func(x billingTerm) any { return timeOrNil(x.Until) }},
+	{Name: "value", Value: func(x billingTerm) any {
 		if x.Cents > 0 {
 			return noun.Money{Amount: float64(x.Cents) / 100}
 		}

@@ -41,7 +41,7 @@ func Usage(split string, by string) noun.Table[point] {
 		}},
 		{Name: "peak", Title: "Peak", Value: func(x point) any { return x.Peak }},
 		{Name: "average", Title: "Average", Value: func(x point) any { return x.Average }},
-		{Name: "size", Value: func(x point) any { return showIf(x.Size != 0, x.Size) }},
+		{Name: "size", Value: func(x point) any { return noun.UnlessZero(x.Size) }},
 		{Title: "Seats", Value: func(x point) any { return x.Size }},
 		{Name: "denials", Title: "Denials", Value: func(x point) any { return x.Denials }},
 		{Name: "counted in", In: ifUsed, Value: func(x point) any { return showIf(x.Units != "", "units") }},
@@ -106,7 +106,7 @@ func Denials(by string) noun.Table[denial] {
 			return x.IsShortage
 		}},
 		{Name: "jobs", In: ifUsed, Title: "Jobs", Value: func(x denial) any {
-			return showIf(x.Jobs > 0, x.Jobs)
+			return noun.UnlessZero(x.Jobs)
 		}},
 		{Name: "setting", In: ifUsed, Title: "Setting to change", Value: func(x denial) any {
 			return showIf(x.Setting != "", codeWithText(x.Setting, humanize.CodeToWords(x.Setting)))
@@ -207,7 +207,7 @@ func Forecasts(split string) noun.Table[forecast] {
 	return slices.Concat(subjectColumns(split, subject), noun.Table[forecast]{
 		{Title: "Pool", Value: func(x forecast) any { return x.Pool }},
 		{Name: "forecast", Plain: "outlook", Title: "Forecast", Value: outlookCell},
-		{Name: "size", Title: "Seats", Value: func(x forecast) any { return showIf(x.Size != 0, x.Size) }},
+		{Name: "size", Title: "Seats", Value: func(x forecast) any { return noun.UnlessZero(x.Size) }},
 		{Name: "recent peak", Plain: "peak", Title: "Recent peak", Value: func(x forecast) any { return x.Peak }},
 		{Name: "days at capacity", Plain: "full days", Title: "Recent days at capacity", Value: func(x forecast) any {
 			return x.FullDays
@@ -274,11 +274,11 @@ var Scenarios = noun.Table[scenario]{
 	{
 		Name: "blocked by rules", Plain: "held", In: ifUsed, Title: "Blocked by rules",
 		Value: func(x scenario) any {
-			return showIf(x.BlockedByRules > 0, x.BlockedByRules)
+			return noun.UnlessZero(x.BlockedByRules)
 		},
 	},
 	{Name: "jobs", In: ifUsed, Title: "Jobs", Value: func(x scenario) any {
-		return showIf(x.Jobs > 0, x.Jobs)
+		return noun.UnlessZero(x.Jobs)
 	}},
 	{
 		Name: "job wait (min)", Plain: "job minutes", In: ifUsed, Title: "Average job wait in minutes",
@@ -289,7 +289,7 @@ var Scenarios = noun.Table[scenario]{
 	{
 		Name: "jobs not run", Plain: "jobs lost", In: ifUsed, Title: "Jobs that never run",
 		Value: func(x scenario) any {
-			return showIf(x.JobsLost > 0, x.JobsLost)
+			return noun.UnlessZero(x.JobsLost)
 		},
 	},
 }
@@ -303,13 +303,7 @@ const (
 // codeWithText returns a value that scripts see as a code, and people as a text.
 func codeWithText(code, text string) noun.Code { return noun.Code{Code: code, Words: text} }
 
-// showIf returns value if the condition is true, and otherwise nil, which leaves the cell empty.
-func showIf(condition bool, value any) any {
-	if !condition {
-		return nil
-	}
-	return value
-}
+var showIf = noun.ShowIf
 
 // Total is what it costs and saves in a year to follow some recommendations. The overview, the renewal page and the
 // command line all take their amounts from it.

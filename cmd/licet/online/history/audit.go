@@ -15,7 +15,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/licet/licet/admin/remote"
-	"github.com/licet/licet/admin/wording"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
@@ -321,7 +320,7 @@ func showAuditEntry(p *command.Page, entry apiv1.AuditRow) {
 // showEntryEffects lists the fields and the seats that an entry has changed.
 func showEntryEffects(p *command.Page, entry apiv1.AuditRow) {
 	var changes, seats [][]any
-	described := wording.NewNarrator(wording.Terminal{}).NewEntry(entry)
+	described := newNarrator().NewEntry(entry)
 	for _, c := range entry.Changes {
 		changes = append(changes, []any{c.Field, c.Before, c.After, noun.Prose(described.Describe(c))})
 	}

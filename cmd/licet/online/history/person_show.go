@@ -19,7 +19,7 @@ func personShow(s *command.Session) error {
 		return s.ExportPersonalData("the data about "+s.Args[0], (*client.Client).Person)
 	}
 
-	narrator := wording.NewNarrator(wording.Terminal{})
+	narrator := newNarrator()
 	query := s.Query1((*client.Client).PersonSummary, client.PersonQuery{Name: s.Args[0]})
 	return query.Print(func(p *command.Page, person apiv1.PersonSummary) {
 		view := wording.Person{Narrator: narrator, PersonSummary: person}

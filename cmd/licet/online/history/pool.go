@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 
 	"github.com/licet/licet/admin/pooldef"
-	"github.com/licet/licet/admin/wording"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/cmd/licet/command"
@@ -25,7 +24,7 @@ func OfPool(s *command.Session, pool string) error {
 		return answer, err
 	}
 	return s.QueryFunc(read).Print(func(p *command.Page, history apiv1.PoolHistory) {
-		narrator := wording.NewNarrator(wording.Terminal{})
+		narrator := newNarrator()
 		var rows [][]any
 		for _, x := range history.Entries {
 			rows = append(rows, []any{x.Seq, x.Time, x.Actor, noun.Prose(narrator.DescribePoolChange(x))})

@@ -14,6 +14,8 @@ import (
 
 // A terminal shows audit entries in the console's sentences.
 
+func newNarrator() *wording.Narrator { return wording.NewNarrator(wording.Terminal{}) }
+
 // showSentences lists audit entries on a terminal.
 func showSentences(p *command.Page, entries []apiv1.AuditRow) {
 	header := []string{"ENTRY", "WHEN!", "WHAT HAPPENED!"}
@@ -32,7 +34,7 @@ func showSentences(p *command.Page, entries []apiv1.AuditRow) {
 }
 
 func sentenceOf(entry apiv1.AuditRow) noun.Prose {
-	return noun.Prose(wording.NewNarrator(wording.Terminal{}).NewEntry(entry).Summary().String())
+	return noun.Prose(newNarrator().NewEntry(entry).Summary().String())
 }
 
 // readForTerminal reads a screenful of entries. It leaves out licet's bookkeeping, unless a flag asks for that.

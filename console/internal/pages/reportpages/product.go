@@ -23,7 +23,9 @@ import (
 	"github.com/licet/licet/internal/report/recommend"
 )
 
-func pageURL(p *reportview.ProductInfo) string {
+type productInfo = reportview.ProductInfo
+
+func pageURL(p *productInfo) string {
 	if p.NameIsAmbiguous {
 		return siblingLink(p, p.Name).URL
 	}
@@ -31,7 +33,7 @@ func pageURL(p *reportview.ProductInfo) string {
 }
 
 // soldSeats returns the seats that hosted customers have now, and the number of those customers.
-func soldSeats(p *reportview.ProductInfo, req *web.Request) (total uint64, customers int) {
+func soldSeats(p *productInfo, req *web.Request) (total uint64, customers int) {
 	names := map[string]bool{}
 	for _, contract := range p.Sales {
 		if seats := contract.Products[p.PurchasedProduct()].Quantity; seats > 0 && !contract.Start.After(req.Now) {
@@ -44,14 +46,14 @@ func soldSeats(p *reportview.ProductInfo, req *web.Request) (total uint64, custo
 
 // totalUsage adds up the product's pools. The size is capped at the purchased seats, because several pools can
 // share the same seats of a contract.
-func totalUsage(p *reportview.ProductInfo, req *web.Request) (use noun.Usage, waiting uint64) {
+func totalUsage(p *productInfo, req *web.Request) (use noun.Usage, waiting uint64) {
 	for _, pool := range p.Pools {
 		inPool := usageInPool(pool, p.Name)
 		use.Used += inPool.Used
 		use.Size += inPool.Size
 		waiting += inPool.waiting
 	}
-	purchased, _ := p.PurchasedSeats(&req.Viewer)
+	purchased, _ := p.PurchasedSeats(req.Now)
 	if sold, _ := soldSeats(p, req); purchased > 0 {
 		use.Size = min(use.Size, purchased+sold)
 	}
@@ -89,7 +91,7 @@ func usageInPool(pool apiv1.Pool, product string) poolUse {
 
 // isPolled reports whether licet knows some of the product's usage only from polling another license server's status,
 // rather than from that server's log.
-func isPolled(p *reportview.ProductInfo) bool {
+func isPolled(p *productInfo) bool {
 	return slices.ContainsFunc(p.Pools, func(p apiv1.Pool) bool { return p.Watch != nil && !p.Watch.Logged })
 }
 
@@ -105,7 +107,7 @@ func ProductsPage(req *web.Request) (*ui.Page, error) {
 	}
 	reportview.SortByUrgency(products)
 	table := addProductTable(req, page, products)
-	switch sold := ui.Filter(products, (*reportview.ProductInfo).IsOnlySold); len(sold) {
+	switch sold := ui.Filter(products, (*productInfo).IsOnlySold); len(sold) {
 	case len(products):
 		if len(sold) > 0 {
 			page.Lead = "The seats that your customers have, and how many are in use."
@@ -124,17 +126,17 @@ func ProductsPage(req *web.Request) (*ui.Page, error) {
 
 // listProductsWithRecommendations lists each vendor's product with the given name, or all products if name is empty.
 // It waits until their recommendations are up to date.
-func listProductsWithRecommendations(req *web.Request, page *ui.Page, name string) ([]*reportview.ProductInfo, error) {
+func listProductsWithRecommendations(req *web.Request, page *ui.Page, name string) ([]*productInfo, error) {
 	return reportview.ListProducts(&req.Viewer, name, func() []recommend.Recommendation {
 		return req.CachedRecommendations(page, name, true)
 	})
 }
 
-func addProductTable(req *web.Request, page *ui.Page, products []*reportview.ProductInfo) *ui.Section {
+func addProductTable(req *web.Request, page *ui.Page, products []*productInfo) *ui.Section {
 	table := page.AddTable("All products", "No contract or pool has a product yet.",
 		"Product", "Recommendation", "Per year", "Peak")
 	// FirstVendor is the vendor with whose keys the cluster was created. The column is needed only if there are others.
-	showVendors := slices.ContainsFunc(products, func(x *reportview.ProductInfo) bool {
+	showVendors := slices.ContainsFunc(products, func(x *productInfo) bool {
 		return x.Vendor != contracts.FirstVendor
 	})
 	showPools := req.HasRight(roles.MayList)
@@ -199,7 +201,7 @@ func ProductPage(req *web.Request) (*ui.Page, error) {
 		return nil, err
 	}
 	if len(products) > 1 && vendor != "" {
-		products = slices.DeleteFunc(products, func(x *reportview.ProductInfo) bool { return x.Vendor != vendor })
+		products = slices.DeleteFunc(products, func(x *productInfo) bool { return x.Vendor != vendor })
 	}
 	switch len(products) {
 	case 0:
@@ -213,7 +215,7 @@ func ProductPage(req *web.Request) (*ui.Page, error) {
 	return page, nil
 }
 
-func showProduct(req *web.Request, page *ui.Page, product *reportview.ProductInfo) (*ui.Page, error) {
+func showProduct(req *web.Request, page *ui.Page, product *productInfo) (*ui.Page, error) {
 	page.Title = product.Title()
 	page.Lead = describePurchase(req, product)
 	poolActions := addRecommendation(req, page, product)
@@ -238,13 +240,13 @@ func showProduct(req *web.Request, page *ui.Page, product *reportview.ProductInf
 }
 
 // siblingLink links to another product of the same vendor.
-func siblingLink(p *reportview.ProductInfo, name string) ui.Link {
+func siblingLink(p *productInfo, name string) ui.Link {
 	return ui.Link{Text: name, URL: ui.Path("products", name) + ui.QueryString("vendor", p.Vendor)}
 }
 
 // noteUnits says how many units a seat of the product costs. For the product that grants the units, it lists what a
 // seat of each product in its pools costs.
-func noteUnits(page *ui.Page, product *reportview.ProductInfo) {
+func noteUnits(page *ui.Page, product *productInfo) {
 	if product.UnitsPerSeat > 0 {
 		text := fmt.Sprintf("A seat costs %s. The recommendation covers all products that share the units of ",
 			humanize.Plural(product.UnitsPerSeat, "unit"))
@@ -276,9 +278,9 @@ func noteUnits(page *ui.Page, product *reportview.ProductInfo) {
 }
 
 // describePurchase says what was bought, from whom and until when.
-func describePurchase(req *web.Request, product *reportview.ProductInfo) string {
+func describePurchase(req *web.Request, product *productInfo) string {
 	var lines []string
-	if purchased, _ := product.PurchasedSeats(&req.Viewer); purchased > 0 {
+	if purchased, _ := product.PurchasedSeats(req.Now); purchased > 0 {
 		vendor := ""
 		if product.Vendor != contracts.FirstVendor {
 			vendor = product.VendorName()
@@ -305,7 +307,7 @@ func describePurchase(req *web.Request, product *reportview.ProductInfo) string 
 
 // addProductPoolTable lists the pools as they are now, with the days on which each was full.
 func addProductPoolTable(
-	req *web.Request, page *ui.Page, product *reportview.ProductInfo, fullDays map[string]int, actions []ui.Link,
+	req *web.Request, page *ui.Page, product *productInfo, fullDays map[string]int, actions []ui.Link,
 ) {
 	table := page.AddTable("Pools", "", "Pool")
 	if len(product.Pools) > 0 {
@@ -340,7 +342,7 @@ func addProductPoolTable(
 			table.AddRow(name, fullDays[name])
 		}
 	}
-	if _, unpooled := product.PurchasedSeats(&req.Viewer); unpooled > 0 {
+	if _, unpooled := product.PurchasedSeats(req.Now); unpooled > 0 {
 		table.Lead = fmt.Sprintf("%s %s not allocated to any pool.",
 			humanize.Plural(unpooled, product.UnitName()), humanize.PluralWord(unpooled, "is", "are"))
 	}

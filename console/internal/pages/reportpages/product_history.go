@@ -65,8 +65,8 @@ func periodOfDays(firstDayEnd, lastDayEnd time.Time) period {
 type productHistory struct {
 	// reportQuery runs reports for the selected Product, Pool and period. Pool is empty for all pools.
 	reportQuery
-	// ProductInfo has the product's pools, and the recommendation of how many seats to buy.
-	*reportview.ProductInfo
+	// productInfo has the product's pools, and the recommendation of how many seats to buy.
+	*productInfo
 	page   *ui.Page
 	period period
 	// chargeBy groups the seat hours: by cost centre, site, group or user.
@@ -78,9 +78,9 @@ type productHistory struct {
 // addProductHistory adds the charts and tables to a product's page. If the URL asks to download one of the tables, it
 // sends that table as a spreadsheet instead.
 func addProductHistory(
-	req *web.Request, page *ui.Page, product *reportview.ProductInfo, poolActions []ui.Link,
+	req *web.Request, page *ui.Page, product *productInfo, poolActions []ui.Link,
 ) (*ui.Page, error) {
-	history := &productHistory{Request: req, ProductInfo: product, page: page}
+	history := &productHistory{Request: req, productInfo: product, page: page}
 	if !history.parseFilter() {
 		return page, nil
 	}
@@ -162,7 +162,7 @@ func (h *productHistory) parseFilter() bool {
 	if chargeLabels[h.chargeBy] == "" {
 		h.chargeBy = "cost-centre"
 	}
-	h.Product = h.ProductInfo.Name
+	h.Product = h.productInfo.Name
 	h.From = h.period.from.UTC()
 	h.To = h.period.to.UTC()
 	if h.NameIsAmbiguous {
@@ -368,7 +368,7 @@ func (h *productHistory) addDenialTable() (*ui.Section, error) {
 	table := h.page.AddTable("Denials "+when, "Nobody was denied, and nobody had to wait.",
 		"User", "True denials", "Requests", "Main reason")
 	table.HalfWidth = true
-	if isPolled(h.ProductInfo) { // the seats are on another license server, of which licet sees only the status
+	if isPolled(h.productInfo) { // the seats are on another license server, of which licet sees only the status
 		table.Empty = "licet doesn't read the monitored server's log, " +
 			"so it can't see who was denied or had to wait there."
 	}
@@ -391,7 +391,7 @@ func (h *productHistory) addDenialTable() (*ui.Section, error) {
 		table.Footnote = reportview.FormatNotes(result.Notes)
 	}
 	// Without the monitored server's log, licet misses denials, so a tile with 0 would mislead.
-	if unserved == 0 && isPolled(h.ProductInfo) {
+	if unserved == 0 && isPolled(h.productInfo) {
 		return table, nil
 	}
 	h.page.AddTile(fmt.Sprint(unserved), humanize.PluralWord(unserved, "request", "requests")+" unserved for lack of "+

@@ -10,7 +10,6 @@ import (
 	"strings"
 
 	"github.com/licet/licet/admin/remote"
-	"github.com/licet/licet/admin/reportview"
 	"github.com/licet/licet/admin/ui"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -23,7 +22,7 @@ import (
 )
 
 // noteBusyNow explains why more seats can be in use than the recommendation keeps.
-func noteBusyNow(p *reportview.ProductInfo, page *ui.Page, used uint64) {
+func noteBusyNow(p *productInfo, page *ui.Page, used uint64) {
 	if p.HasOwnRecommendation() && p.Recommendation.SeatsToDrop > 0 && used > p.Recommendation.SeatsNeeded() {
 		page.AddNote("warn", nil, "Current usage (%d) is above the recommended %s. Some requests would have to wait "+
 			"at times like this, which your target allows.",
@@ -32,14 +31,14 @@ func noteBusyNow(p *reportview.ProductInfo, page *ui.Page, used uint64) {
 }
 
 // findPool returns one of the product's pools, or an empty pool if there is none with this name.
-func findPool(p *reportview.ProductInfo, name string) apiv1.Pool {
+func findPool(p *productInfo, name string) apiv1.Pool {
 	pool, _ := ui.Find(p.Pools, func(p apiv1.Pool) bool { return p.Definition.Name == name })
 	return pool
 }
 
 // addRecommendation begins a product's page with its recommendation, and with what the user may do about it. It
 // returns the buttons that belong below the table of pools.
-func addRecommendation(req *web.Request, page *ui.Page, product *reportview.ProductInfo) []ui.Link {
+func addRecommendation(req *web.Request, page *ui.Page, product *productInfo) []ui.Link {
 	level, text := product.RecommendationSummary()
 	if product.Recommendation == nil {
 		if len(product.Pools) == 0 && len(product.Contracts) > 0 && req.HasRight(roles.MayList) {
@@ -73,7 +72,7 @@ func addRecommendation(req *web.Request, page *ui.Page, product *reportview.Prod
 }
 
 // addSeatPrice shows what a seat costs, if that is known, and adds a button to set the price.
-func addSeatPrice(req *web.Request, page *ui.Page, product *reportview.ProductInfo) {
+func addSeatPrice(req *web.Request, page *ui.Page, product *productInfo) {
 	text := "Set the price"
 	if product.Recommendation.Price > 0 {
 		text = "Edit the price"
@@ -85,7 +84,7 @@ func addSeatPrice(req *web.Request, page *ui.Page, product *reportview.ProductIn
 }
 
 // requestMoreLink links to a license request for the recommended purchase. It adds a note about open requests.
-func requestMoreLink(req *web.Request, page *ui.Page, product *reportview.ProductInfo) []ui.Link {
+func requestMoreLink(req *web.Request, page *ui.Page, product *productInfo) []ui.Link {
 	if len(product.Contracts) == 0 || !req.HasRight(roles.MayReadRequests) {
 		return nil
 	}
@@ -122,16 +121,16 @@ func SummariseRecommendations(req *web.Request, page *ui.Page) {
 	check := ui.Filter(all, func(x recommend.Recommendation) bool { return x.Advice == recommend.Check })
 	drop := ui.Filter(all, func(x recommend.Recommendation) bool { return x.SeatsToDrop > 0 })
 
-	noteProducts(page, "fail", "Buy more: ", buy, describeYearlyEffect(buy), func(p *reportview.ProductInfo) string {
+	noteProducts(page, "fail", "Buy more: ", buy, describeYearlyEffect(buy), func(p *productInfo) string {
 		return humanize.Plural(p.Recommendation.SeatsToBuy, p.UnitName())
 	})
-	noteProducts(page, "warn", "Move between pools: ", move, "", (*reportview.ProductInfo).SeatsToMove)
-	noteProducts(page, "warn", "Look into: ", check, "", func(product *reportview.ProductInfo) string {
+	noteProducts(page, "warn", "Move between pools: ", move, "", (*productInfo).SeatsToMove)
+	noteProducts(page, "warn", "Look into: ", check, "", func(product *productInfo) string {
 		_, text := product.DescribeAction()
 		return strings.ToLower(text[:1]) + text[1:]
 	})
 	tradeOff := humanize.JoinNonEmpty(" ", describeYearlyEffect(drop), recommend.TradeOff(drop...))
-	noteProducts(page, "ok", "You could drop: ", drop, tradeOff, func(product *reportview.ProductInfo) string {
+	noteProducts(page, "ok", "You could drop: ", drop, tradeOff, func(product *productInfo) string {
 		return humanize.Plural(product.Recommendation.SeatsToDrop, product.UnitName())
 	})
 	if len(buy)+len(drop) > 0 {
@@ -149,14 +148,14 @@ func describeYearlyEffect(list []recommend.Recommendation) string {
 // noteProducts adds one note that links to the first few products, each with its detail in parentheses.
 func noteProducts(
 	page *ui.Page, level, lead string, list []recommend.Recommendation, closing string,
-	detail func(*reportview.ProductInfo) string,
+	detail func(*productInfo) string,
 ) {
 	if len(list) == 0 {
 		return
 	}
 	var parts []ui.Link // a part without a URL is plain text
 	for i, recommendation := range list[:min(len(list), web.MaxNotes)] {
-		product := &reportview.ProductInfo{
+		product := &productInfo{
 			Name:            recommendation.Product,
 			Vendor:          recommendation.Vendor,
 			NameIsAmbiguous: recommendation.Vendor != "",
@@ -214,7 +213,7 @@ const moveFormat = "%d %s %d %s %d"
 
 // moveURL encodes the recommended moves with the revisions of their pools, so that the form applies exactly what the
 // user has read, or nothing (rule E4).
-func moveURL(p *reportview.ProductInfo) string {
+func moveURL(p *productInfo) string {
 	query := url.Values{}
 	for _, transfer := range p.Recommendation.Moves {
 		query.Add("move", fmt.Sprintf(moveFormat, transfer.Seats, cmp.Or(transfer.From, "-"),
@@ -228,7 +227,7 @@ func moveURL(p *reportview.ProductInfo) string {
 
 // MoveSeatsForm moves seats between pools, as a recommendation proposed.
 func MoveSeatsForm(req *web.Request) (*ui.Form, error) {
-	product := &reportview.ProductInfo{
+	product := &productInfo{
 		Name:            req.HTTP.PathValue("product"),
 		Vendor:          req.Query.Get("vendor"),
 		NameIsAmbiguous: req.Query.Has("vendor"),

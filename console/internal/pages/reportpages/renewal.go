@@ -48,7 +48,7 @@ func addRenewalFilters(req *web.Request, page *ui.Page) (reportview.RenewalSelec
 	vendors := map[string]bool{"": true}
 	seenContracts := map[string]bool{"": true}
 	servers := map[string]bool{"": true}
-	for _, product := range slices.DeleteFunc(products, (*reportview.ProductInfo).IsOnlySold) {
+	for _, product := range slices.DeleteFunc(products, (*productInfo).IsOnlySold) {
 		vendors[product.Vendor] = true
 		for _, contract := range product.Contracts {
 			seenContracts[contract.ID] = true
