@@ -1,7 +1,6 @@
 package fsm
 
 import (
-	"cmp"
 	"slices"
 	"sync"
 
@@ -84,19 +83,24 @@ func (s *State) collections() []store.Named {
 	return s.declared
 }
 
-// storedTables returns the primary tables in the order of a snapshot.
-func (s *State) storedTables() (list []store.Stored) {
-	for _, x := range s.collections() {
-		if table, ok := x.Collection.(store.Stored); ok {
-			list = append(list, table)
-		}
-	}
-	// A row comes after those that it refers to. Tables that are newer than this list follow it, as they are declared.
+// storedTables returns the primary tables in the order of a snapshot, in which a row follows those that it refers to.
+func (s *State) storedTables() []store.Stored {
+	// Tables that are newer than this list come last, as they are declared.
 	order := []store.RecordKind{
 		180, 181, 2, 3, 160, 40, 41, 42, 43, 44, 46, 45, 56, 20, 21, 22, 23, 24, 25, 60,
 		71, 70, 72, 74, 75, 100, 101, 102, 103, 47, 55, 48, 49, 190, 50, 110, 51, 67, 80, 4,
 	}
-	place := func(x store.Stored) int { return slices.Index(append(order, x.Kind()), x.Kind()) }
-	slices.SortStableFunc(list, func(a, b store.Stored) int { return cmp.Compare(place(a), place(b)) })
+	list := make([]store.Stored, len(order))
+	for _, x := range s.collections() {
+		table, ok := x.Collection.(store.Stored)
+		if !ok {
+			continue
+		}
+		if i := slices.Index(order, table.Kind()); i >= 0 {
+			list[i] = table
+		} else {
+			list = append(list, table)
+		}
+	}
 	return list
 }

@@ -250,7 +250,7 @@ func (s *State) setUse(poolUse *PoolUse, counts *ProductUse) {
 // TakenDelta returns the change of counts when the seats are taken.
 func (x SeatCount) TakenDelta() UseDelta {
 	//nolint:gosec // G115: seats are far below 2^63
-	return UseDelta{Used: int64(x.Count), Charge: x.Charge}.Plus(x.ReservedDelta())
+	return UseDelta{Used: int64(x.Count), Charge: x.Charge, reserved: int64(x.reservable()), reservation: x.Reservation}
 }
 
 // OfferedDelta is TakenDelta for an offer.
@@ -258,11 +258,6 @@ func (x SeatCount) OfferedDelta() UseDelta {
 	delta := x.TakenDelta()
 	delta.Offered = delta.Used
 	return delta
-}
-
-// ReservedDelta is the part of TakenDelta that concerns reservations.
-func (x SeatCount) ReservedDelta() UseDelta {
-	return UseDelta{reserved: int64(x.reservable()), reservation: x.Reservation} //nolint:gosec // G115: as above
 }
 
 // FreedDelta undoes TakenDelta.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
@@ -129,7 +130,7 @@ func (p *Pool) AddProduct(product *fsmpb.PoolProduct) {
 }
 
 func (p *Pool) findProduct(name string) (int, bool) {
-	byName := func(x *fsmpb.PoolProduct, name string) int { return cmp.Compare(x.Name, name) }
+	byName := func(x *fsmpb.PoolProduct, name string) int { return strings.Compare(x.Name, name) }
 	return slices.BinarySearchFunc(p.Products, name, byName)
 }
 

@@ -85,13 +85,6 @@ func (t *Tables) occupantOf(l *leases.Lease) occupant {
 			return holdingOccupant(holding)
 		}
 	}
-	return leaseOccupant(l)
-}
-
-func leaseOccupant(l *leases.Lease) occupant {
-	if l == nil {
-		return occupant{}
-	}
 	return occupant{product: l.Product, held: l.Held, lease: l}
 }
 

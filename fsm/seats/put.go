@@ -37,12 +37,21 @@ func (s *State) PutLease(old, next *leases.Lease) *leases.Lease {
 		s.markLease(p, l)
 	}
 	if beginsOrEnds || old.Held != next.Held || old.Product != next.Product {
-		s.exchangeSeats(p, leaseOccupant(old), leaseOccupant(next))
+		s.exchangeSeatsOfLease(p, old, next)
 	}
 	if beginsOrEnds || old.Withdrawn() != next.Withdrawn() && s.HasRule(rules.EndingFollowsWithdrawals) {
 		s.recheckEndingPool(p, old == nil)
 	}
 	return next
+}
+
+func (s *State) exchangeSeatsOfLease(p *pools.Pool, old, next *leases.Lease) {
+	if old != nil && old.Held.Count > 0 {
+		s.changeUse(p, old.Product, old.UseDelta().Negative())
+	}
+	if next != nil && next.Held.Count > 0 {
+		s.changeUse(p, next.Product, next.UseDelta())
+	}
 }
 
 // PutHolding stores a holding. The marks for the tickets that might join it are left to the caller, who knows the

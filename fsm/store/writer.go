@@ -60,7 +60,7 @@ func (w *Writer) SubtractFromChecksum(r Row) {
 
 // SetRow stores a row, which must not change afterwards. It returns the row that it replaced, or the zero value.
 func (w *Writer) SetRow[K cmp.Ordered, R Row](t *Table[K, R], k K, r R) (old R) {
-	old, ok := t.Rows.(Map[K, R]).Set(k, r)
+	old, ok := w.SetEntry(&t.Rows, k, r)
 	if ok {
 		w.SubtractFromChecksum(old)
 	}
@@ -70,7 +70,7 @@ func (w *Writer) SetRow[K cmp.Ordered, R Row](t *Table[K, R], k K, r R) (old R) 
 
 // SetHashedRow is SetRow for a row that has its hash already.
 func (w *Writer) SetHashedRow[K cmp.Ordered, R Row](t *Table[K, R], k K, r R) {
-	if old, ok := t.Rows.(Map[K, R]).Set(k, r); ok {
+	if old, ok := w.SetEntry(&t.Rows, k, r); ok {
 		w.SubtractFromChecksum(old)
 	}
 	w.addHash(r)
@@ -78,7 +78,7 @@ func (w *Writer) SetHashedRow[K cmp.Ordered, R Row](t *Table[K, R], k K, r R) {
 
 // DeleteRow removes the row with the given key, if there is one.
 func (w *Writer) DeleteRow[K cmp.Ordered, R Row](t *Table[K, R], k K) {
-	if old, ok := t.Rows.(Map[K, R]).Delete(k); ok {
+	if old, ok := w.DeleteEntry(&t.Rows, k); ok {
 		w.SubtractFromChecksum(old)
 	}
 }
@@ -124,9 +124,12 @@ func (w *Writer) UpdateIndex[T any](x *Index[T], d Direction, key T) {
 	}
 }
 
-// SetEntry stores an entry of a map.
-func (*Writer) SetEntry[K cmp.Ordered, V any](x *Ordered[K, V], key K, value V) {
-	(*x).(Map[K, V]).Set(key, value)
+// SetEntry stores an entry of a map, and returns the one that it has replaced, if any.
+func (*Writer) SetEntry[K cmp.Ordered, V any](x *Ordered[K, V], key K, value V) (_ V, existed bool) {
+	if tree, ok := (*x).(*btree.Map[K, V]); ok { // much cheaper than the conversion below
+		return tree.Set(key, value)
+	}
+	return (*x).(Map[K, V]).Set(key, value)
 }
 
 // DeleteEntry deletes an entry of a map, and returns it if it existed.
