@@ -263,11 +263,16 @@ func AddNamedUserTable(page *ui.Page, areas []report.NamedUsers) {
 
 // PriceOf returns a product's yearly price, or 0 if the user can see none. An empty vendor matches any vendor.
 func PriceOf(v *remote.Viewer, product, vendor string) float64 {
+	return float64(LatestPrice(v, product, vendor).Cents) / 100
+}
+
+// LatestPrice is PriceOf with the time from which the price applies, which may be in the future.
+func LatestPrice(v *remote.Viewer, product, vendor string) apiv1.Price {
 	list, _ := remote.Value(v.Client.Prices(v.Ctx, remote.LocalRead))
 	for _, price := range list.Prices {
 		if price.Product == product && (vendor == "" || price.Vendor == vendor) {
-			return float64(price.Cents) / 100
+			return price
 		}
 	}
-	return 0
+	return apiv1.Price{}
 }

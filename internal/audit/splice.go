@@ -65,7 +65,7 @@ func (s Splicer) Prepare(other auditdir.File, gaps auditfile.Ranges, upTo uint64
 	if err := cmp.Or(err, s.Verify(other)); err != nil {
 		return nil, err
 	}
-	// Files that begin together are replaced whole, because a cut could count some repeats of a denial twice.
+	// Files that begin together are replaced whole, because joining them could count some repeats of a denial twice.
 	if !slices.ContainsFunc(own, func(f auditdir.File) bool { return f.FirstSeq == part.From }) {
 		part.From = max(part.From, splice.gap.From)
 	}

@@ -168,6 +168,10 @@ func TestFiguresAgree(t *testing.T) {
 		a.Pool = p.Pool
 		a.poolAgrees(p, page, says)
 	}
+
+	page.Reads("/products/render", " CHF a year.")
+	c.On(n, "settings", "price", "set", "render", "1200", "--from", "2099-01-01")
+	page.Reads("/products/render", "costs 1,200 CHF a year from ")
 }
 
 // totalsAgree checks that the saving is the net one everywhere, and that its trade-off stands beside it.

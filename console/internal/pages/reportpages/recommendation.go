@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/admin/remote"
+	"github.com/licet/licet/admin/reportview"
 	"github.com/licet/licet/admin/ui"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
@@ -77,7 +78,12 @@ func addSeatPrice(req *web.Request, page *ui.Page, product *productInfo) {
 	if product.Recommendation.Price > 0 {
 		text = "Edit the price"
 		amount := recommend.Money(product.Recommendation.Price, product.Recommendation.Currency)
-		page.Lead = humanize.JoinNonEmpty(" ", page.Lead, "A "+product.UnitName()+" costs "+amount+" a year.")
+		sentence := "A " + product.UnitName() + " costs " + amount + " a year"
+		from := reportview.LatestPrice(&req.Viewer, product.PurchasedProduct(), product.Vendor).From
+		if from != nil && from.After(req.Now) {
+			sentence += " from " + req.FormatTime(*from)
+		}
+		page.Lead = humanize.JoinNonEmpty(" ", page.Lead, sentence+".")
 	}
 	target := ui.Path("products", product.PurchasedProduct(), "price") + ui.QueryString("vendor", product.Vendor)
 	page.Actions = req.LinkIf(roles.MayAdminister, text, target)
