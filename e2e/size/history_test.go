@@ -129,16 +129,19 @@ func TestSizeFetch(t *testing.T) {
 
 	c.Nodes = all
 	began, newcomer := time.Now(), all[1]
+	// A node that expects only itself would create its own cluster.
+	c.Write(newcomer.ID+".yaml", newcomer.Config(map[string]string{"cluster.expect": "3"}))
 	newcomer.Start()
 	c.WaitReady()
 	// A checkout counts from when it was due, so that a stall delays all later ones.
 	var took []time.Duration
 	var memory []int
+	ask := apiv1.Checkout{Pool: "rigs", Product: "rigs", User: "ann", Client: "ws"}
 	for due := time.Now(); !strings.Contains(newcomer.Log(), "fetched history"); {
 		for range 200 {
 			due = due.Add(50 * time.Millisecond)
 			<-time.After(time.Until(due))
-			lease, err := c.Client.Checkout(t.Context(), apiv1.Checkout{Pool: "rigs", User: "ann", Client: "ws"})
+			lease, err := c.Client.Checkout(t.Context(), ask)
 			took = append(took, time.Since(due))
 			if err == nil {
 				_, err = c.Client.Return(t.Context(), lease.Value.Lease.ID, lease.Value.Lease.Handle)
