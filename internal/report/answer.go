@@ -95,8 +95,14 @@ func (s Source) Answer(question Question) (*Answer, error) {
 		"seat-hours": run.answerSeatHours,
 		"sessions":   run.answerSessions,
 	}
-	run.noteFetching(question.From)
+	fetching := s.fetchingNote(question.From)
+	if fetching != "" {
+		run.notef("%s", fetching)
+	}
 	err := methods[question.Kind]()
+	if fetching != "" && core.IsNoEntries(err) {
+		err = core.Faultf(core.NoEntries, "%s", fetching)
+	}
 	run.noteRemarks()
 	run.noteUnits()
 	if err == nil {

@@ -226,6 +226,9 @@ func (b *bill) amounts(shares []costShare) map[chargeKey]float64 {
 	amounts := map[chargeKey]float64{}
 	for account, total := range cents {
 		keys := payers[account]
+		if b.question.GroupBy == "user" { // the order decides the rounding, and an erasure changes a name
+			slices.SortStableFunc(keys, func(x, y chargeKey) int { return cmp.Compare(b.seatMs[x], b.seatMs[y]) })
+		}
 		for i, part := range apportion(total, keys, func(key chargeKey) float64 { return b.seatMs[key] }) {
 			if b.question.GroupBy == "reservation" {
 				part = math.Round(total * b.seatMs[keys[i]] / usedMs[account])

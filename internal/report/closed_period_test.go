@@ -5,6 +5,7 @@ import (
 	"maps"
 	"math"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -78,6 +79,50 @@ func TestChangesApplyFromTheirTime(t *testing.T) {
 	f.work("lyon", 1)
 	want(40, 50, "[{Styling 20}]EUR")
 	want(40, 51, "[{Styling 600}]JPY")
+}
+
+// C14, R4: the user whose amount was rounded up doesn't depend on the names, which an erasure changes.
+func TestErasureMovesNoCent(t *testing.T) {
+	t.Parallel()
+	f := newFirm(t)
+	f.buySolvers("a", 1)
+	f.PutPool(solverPool(&fsmpb.Pool{Name: "lyon", Size: 1}))
+	f.setPrice(1, time.Time{})
+	for i, user := range []string{"max", "nia", "zoe"} {
+		lease := f.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lyon", Product: "solver", User: user, Client: "ws"}))
+		f.Wait([]time.Duration{408, 606, 986}[i] * time.Second) // 20.4, 30.3 and 49.3 of 100 cents
+		f.Do(reporttest.CheckIn(lease.GetLease().GetLease().GetId()))
+	}
+	span := core.Span{From: hourAt(0), To: hourAt(1)}
+	f.Wait(span.To.Sub(f.Now))
+	amounts := func() (list []float64) {
+		for _, x := range f.book("user", span).Charges {
+			list = append(list, x.Amount)
+		}
+		return slices.Sorted(slices.Values(list))
+	}
+
+	before := amounts()
+	f.erase("zoe")
+	if after := amounts(); len(before) != 3 || !slices.Equal(before, after) {
+		t.Errorf("the amounts were %v, and are %v after the erasure", before, after)
+	}
+}
+
+// R11: a node that has yet to get a period's history doesn't claim that there is none.
+func TestReportOnHistoryThatIsOnItsWay(t *testing.T) {
+	t.Parallel()
+	f := newFirm(t)
+	f.buySolvers("a", 1)
+	f.upkeep()
+	source := f.withState()
+	question := report.Question{Kind: "denials", Span: core.Span{To: hourAt(-24)}}
+	for before, want := range map[time.Time]string{{}: "has no entries", hourAt(0): "is fetching it"} {
+		source.Stats.SetFetching(before)
+		if _, err := source.Answer(question); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("the error is %v, want one that says %q", err, want)
+		}
+	}
 }
 
 // reorganisation changes a firm at random.

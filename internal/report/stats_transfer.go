@@ -128,12 +128,15 @@ func (h *HourlyStats) DeleteFrom(from time.Time) error {
 // SetFetching makes reports say that history from before a time is still on its way. The zero time ends that.
 func (h *HourlyStats) SetFetching(before time.Time) { h.fetchingBefore.Store(&before) }
 
-func (r *reportRun) noteFetching(from time.Time) {
-	if r.source.Stats == nil {
-		return
+// fetchingNote returns a note if history after a time is still on its way, and otherwise "".
+func (s Source) fetchingNote(from time.Time) string {
+	if s.Stats == nil {
+		return ""
 	}
-	if before := r.source.Stats.fetchingBefore.Load(); before != nil && from.Before(*before) {
-		r.notef("this node lacks some history from before %s, and is fetching it; ask again later, or ask another node",
-			humanize.FormatTime(*before))
+	before := s.Stats.fetchingBefore.Load()
+	if before == nil || !from.Before(*before) {
+		return ""
 	}
+	return "this node lacks some history from before " + humanize.FormatTime(*before) +
+		", and is fetching it; ask again later, or ask another node"
 }

@@ -324,7 +324,7 @@ var reportFaults = map[string]struct {
 	exit int
 	next string
 }{
-	core.NoEntries:  {command.ExitNotFound, "Choose a later period, or other files."},
+	core.NoEntries:  {command.ExitNotFound, "Choose a later period, another node, or other files."},
 	core.NoPool:     {command.ExitNotFound, "`licet pool list` shows the pools."},
 	core.TooLong:    {exit: command.ExitUsage}, // see adviseSmallerReport,
 	core.NoReplay:   {command.ExitRefused, "Choose a different number of seats, pool or period."},
