@@ -216,7 +216,7 @@ func addOrderTable(v *remote.Viewer, page *ui.Page, products []*ProductInfo, cur
 	if currentCost > 0 {
 		total := reportnoun.TotalOf(recommendations...)
 		total.Currency = currency
-		page.AddTile(recommend.Money(currentCost, currency), "per year now")
+		page.AddTile(recommend.Money(currentCost, currency), "per year with today's seats")
 		page.AddTile(recommend.Money(max(0, currentCost+total.Cost-total.Saving), currency), "per year as recommended")
 		direction := "saved"
 		if total.Cost > total.Saving {

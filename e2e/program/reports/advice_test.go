@@ -172,6 +172,11 @@ func TestFiguresAgree(t *testing.T) {
 	page.Reads("/products/render", " CHF a year.")
 	c.On(n, "settings", "price", "set", "render", "1200", "--from", "2099-01-01")
 	page.Reads("/products/render", "costs 1,200 CHF a year from ")
+	c.On(n, "settings", "set", "departments=ops", "--from", "2099-01-01")
+	env := []string{"LICET_ENDPOINTS=" + n.URL(), "LICET_TOKEN_FILE=" + c.Path("token")}
+	if _, _, notes := RunLicet(t, env, "settings", "show"); !strings.Contains(notes, "departments applies only from") {
+		t.Errorf("the settings don't say that the departments are only scheduled: %q", notes)
+	}
 }
 
 // totalsAgree checks that the saving is the net one everywhere, and that its trade-off stands beside it.

@@ -55,20 +55,29 @@ func CheckHistory(members []member) (findings []Finding) {
 		if history.OnlyHere != nil {
 			findings = append(findings, Finding{
 				"history",
-				fmt.Sprintf("only %s has %s", m.ID, DescribeHistory(history.OnlyHere)),
+				fmt.Sprintf("only %s has %s", m.ID, DescribeOwnHistory(m)),
 				"Keep " + m.ID + " running until the others have fetched it. If they don't, see their logs.",
 			})
 		}
 		if history.Fetching != nil {
-			what := fmt.Sprintf("%s is still fetching %s", m.ID, DescribeHistory(history.Fetching))
+			what := fmt.Sprintf("%s is still fetching %s", m.ID, describeHistory(history.Fetching))
 			findings = append(findings, Finding{Check: "history", What: what})
 		}
 	}
 	return findings
 }
 
-// DescribeHistory returns, for example, "12 audit entries and 3 hours of statistics".
-func DescribeHistory(amount *apiv1.HistoryAmount) string {
+// DescribeOwnHistory describes the history that only one member has. A member that doesn't respond may have got more
+// since its last report.
+func DescribeOwnHistory(m member) string {
+	if !m.Healthy {
+		return "at least " + describeHistory(m.History.OnlyHere)
+	}
+	return describeHistory(m.History.OnlyHere)
+}
+
+// describeHistory returns, for example, "12 audit entries and 3 hours of statistics".
+func describeHistory(amount *apiv1.HistoryAmount) string {
 	var parts []string
 	if amount.Entries > 0 {
 		noun := humanize.PluralWord(amount.Entries, "entry", "entries")

@@ -136,7 +136,7 @@ func warnOfLostHistory(s *command.Session, id string) {
 		if m.ID == cmp.Or(id, answer.Node) && m.History != nil && m.History.OnlyHere != nil {
 			s.PrintWarnings([]string{fmt.Sprintf("Only %s has %s. To keep that history, take a backup that %[1]s has "+
 				"written, and run `licet cluster restore --history-only` with it.",
-				m.ID, noun.DescribeHistory(m.History.OnlyHere))})
+				m.ID, noun.DescribeOwnHistory(m))})
 		}
 	}
 }

@@ -150,6 +150,9 @@ func awaitLeader(ctx context.Context, c *client.Client, endpoints []string, minT
 			latest[seen.endpoint] = seen
 			watch(seen.status.LeaderHTTP)
 		case <-ctx.Done():
+			if errors.Is(ctx.Err(), context.Canceled) {
+				return sighting{}, command.Failf(command.ExitUnreachable, "Run it again.", "the restore was interrupted")
+			}
 			return sighting{}, explainNoLeader(latest)
 		}
 	}

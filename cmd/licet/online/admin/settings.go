@@ -48,7 +48,22 @@ func settingsShow(s *command.Session) error {
 		if answer.Revision != 0 {
 			p.Line("\nThe settings are at revision %d.", answer.Revision)
 		}
+		noteScheduledSettings(s)
 	})
+}
+
+// noteScheduledSettings says which of the latest values, which the settings show, don't apply yet.
+func noteScheduledSettings(s *command.Session) {
+	prices, err := s.Query((*client.Client).Prices).Send()
+	if err != nil {
+		return // a token may read the settings, but no prices
+	}
+	for _, x := range prices.Value.History {
+		if x.Setting != "price" && x.Until == nil && x.From != nil && x.From.After(s.Now()) {
+			s.Note("this value of %s applies only from %s; `licet settings price list --history` shows today's",
+				x.Setting, humanize.FormatTime(*x.From))
+		}
+	}
 }
 
 func settingsSet(s *command.Session) error {
