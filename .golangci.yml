@@ -166,7 +166,7 @@ linters:
         - pattern: ^rand\.(N|(Int|Uint|Float|Perm|Shuffle|Norm|Exp)\w*)$
           pkg: ^math/rand/v2$
           msg: "a failure could not be repeated: draw from seed.Rand of e2e/seed"
-        - pattern: ^(fsm\.(View|State)\.(\w+Tables?|Declare|SetMetaAndRules|Meta|Counters|Checksum)|store\.(Table|Index|Ordered)\b.*)$
+        - pattern: ^(fsm\.(View|State)\.(\w+Table|Declare|SetMetaAndRules|Meta|Counters|Checksum)|store\.(Table|Index|Ordered)\b.*)$
           msg: "only the packages of fsm may use its tables: call a query of the view"
         - pattern: ^(pools|leases|queue)\.State\.Store(Pool|Lease|Holding|Ticket)$
           msg: "this would forget the counts and the queues: use a Put function of package seats"

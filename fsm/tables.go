@@ -90,6 +90,7 @@ func (s *State) storedTables() []store.Stored {
 		180, 181, 2, 3, 160, 40, 41, 42, 43, 44, 46, 45, 56, 20, 21, 22, 23, 24, 25, 60,
 		71, 70, 72, 74, 75, 100, 101, 102, 103, 47, 55, 48, 49, 190, 50, 110, 51, 67, 80, 4,
 	}
+	var newer []store.Stored
 	list := make([]store.Stored, len(order))
 	for _, x := range s.collections() {
 		table, ok := x.Collection.(store.Stored)
@@ -99,8 +100,8 @@ func (s *State) storedTables() []store.Stored {
 		if i := slices.Index(order, table.Kind()); i >= 0 {
 			list[i] = table
 		} else {
-			list = append(list, table)
+			newer = append(newer, table)
 		}
 	}
-	return list
+	return slices.Concat(list, newer)
 }

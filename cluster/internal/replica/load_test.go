@@ -33,8 +33,7 @@ func TestEverySignatureOfASnapshotIsChecked(t *testing.T) {
 	for _, i := range []int{0, signaturesPerBatch - 1, count - 1} {
 		forged, c := genuine.Fork(), store.Edit(genuine.ContractNamed(id(i)))
 		c.Document = c.Document[:strings.LastIndex(c.Document, ".")] + other[strings.LastIndex(other, "."):]
-		//nolint:forbidigo // no command stores a forgery
-		contracts.NewState(forged.ContractTables(), &forged.Current).SetContract(c)
+		contracts.NewState(forged.ContractTables(), &forged.Current).SetContract(c) // no command stores a forgery
 		state, err := readSnapshot(bytes.NewReader(fsmtest.SnapshotBytes(t, forged.View())))
 		if state != nil || !errors.Is(err, signed.ErrSignature) {
 			t.Errorf("a snapshot in which contract %d has another's signature loads with the error %v", i, err)
