@@ -134,7 +134,9 @@ func TestPauseGrowsWithTheState(t *testing.T) {
 // A state that can't be rebuilt ends no node, and gets no snapshot, since nobody could load that.
 func TestStateThatCannotBeRebuilt(t *testing.T) {
 	c := &Checker{Log: hclog.NewNullLogger()}
-	if err := c.CheckBeforeSnapshot(new(fsm.View)); err == nil || !strings.Contains(err.Error(), "nil pointer") {
-		t.Errorf("a view without tables came to %v", err)
+	broken := fsm.New().View()
+	broken.Meta = nil //nolint:forbidigo // no command breaks a state
+	if err := c.CheckBeforeSnapshot(broken); err == nil || !strings.Contains(err.Error(), "nil pointer") {
+		t.Errorf("a view without its meta row came to %v", err)
 	}
 }
