@@ -4,7 +4,6 @@
 version: "2"
 
 run:
-  timeout: 20m
   build-tags: [hashicorpmetrics, openssl, smallbounds, differential, suites]
 
 linters:

@@ -90,7 +90,7 @@ func TestErasureMovesNoCent(t *testing.T) {
 	f.setPrice(1, time.Time{})
 	for i, user := range []string{"max", "nia", "zoe"} {
 		lease := f.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lyon", Product: "solver", User: user, Client: "ws"}))
-		f.Wait([]time.Duration{408, 606, 986}[i] * time.Second) // 20.4, 30.3 and 49.3 of 100 cents
+		f.Wait(time.Duration([]int{408, 606, 986}[i]) * time.Second) // 20.4, 30.3 and 49.3 of 100 cents
 		f.Do(reporttest.CheckIn(lease.GetLease().GetLease().GetId()))
 	}
 	span := core.Span{From: hourAt(0), To: hourAt(1)}
