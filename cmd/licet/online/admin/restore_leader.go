@@ -151,7 +151,8 @@ func awaitLeader(ctx context.Context, c *client.Client, endpoints []string, minT
 			watch(seen.status.LeaderHTTP)
 		case <-ctx.Done():
 			if errors.Is(ctx.Err(), context.Canceled) {
-				return sighting{}, command.Failf(command.ExitUnreachable, "Run it again.", "the restore was interrupted")
+				return sighting{}, command.Failf(command.ExitUnreachable, "Run it again.",
+					"the restore was interrupted")
 			}
 			return sighting{}, explainNoLeader(latest)
 		}
