@@ -28,6 +28,9 @@ func KindOf(pool *fsmpb.Pool) PoolKind {
 // AllottedSeats returns a product's part of a following pool (rule P11), which lacks the seats that other pools have.
 // It applies only if the definition has the given size.
 func AllottedSeats(record *fsmpb.PoolRecord, product string, size uint64) uint64 {
+	if !record.Pool.GetFollow() || record.Pool.Size != size {
+		return size
+	}
 	var sum uint64
 	listed := false
 	for _, allotment := range record.Stock.GetAllotments() {
@@ -36,7 +39,7 @@ func AllottedSeats(record *fsmpb.PoolRecord, product string, size uint64) uint64
 			listed = true
 		}
 	}
-	if !listed || !record.Pool.GetFollow() || record.Pool.Size != size {
+	if !listed {
 		return size
 	}
 	return min(sum, size)
