@@ -7,6 +7,7 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
@@ -95,7 +96,7 @@ func (r *restoration) tableRules() []tableRule {
 
 		// As in the backup, plus later purchases and exclusions. These need the ids and row numbers that continueTrail
 		// has set.
-		{tables: "poolTable", adjust: r.updatePools, carryOver: r.keepExclusions},
+		{tables: "poolTable", adjust: r.updatePools, carryOver: r.keepExclusions, finish: r.keepPoolChanges},
 	}
 }
 
@@ -296,4 +297,21 @@ func (r *restoration) updatePools() {
 		pooling.CarryOverSales(r.seats(), &r.present.Tables)
 	}
 	r.resizeFollowingPools()
+}
+
+// keepPoolChanges makes the restore the latest change of the pools' contracts, so that past bills stay (rule C12).
+func (r *restoration) keepPoolChanges() {
+	if !r.keeps(rules.BillsKeepTheirTerms) {
+		return
+	}
+	r.contracts().KeepPoolChangesOf(r.present.ContractTables())
+	contractsOf := func(t *tables, name string) []string {
+		if p := t.PoolDefinition(name); p != nil {
+			return p.Contracts()
+		}
+		return nil
+	}
+	for _, name := range lists.SortedSet(slices.Concat(r.present.PoolTable().Rows.Keys(), r.PoolTable().Rows.Keys())) {
+		r.contracts().NotePoolChange(name, contractsOf(&r.present.tables, name), contractsOf(&r.tables, name))
+	}
 }

@@ -77,9 +77,10 @@ type Contract struct {
 	// replay the backlog (rule D5).
 	Former *fsmpb.ContractRecord
 	// Past is what the replaced revisions granted, or nil. FormerPools has the wall times at which pools stopped
-	// drawing on the contract. Only reports use them (rule C12).
+	// drawing on the contract, and Absences the times before they began. Only reports use them (rule C12).
 	Past        *fsmpb.PastSeats
 	FormerPools base.Quantities
+	Absences    []*fsmpb.PoolAbsence
 	// customerID is the id of the hosted customer. It is empty if the id equals Doc.Customer.
 	customerID string
 	// UsedByPool is set once a pool has used the contract. If a shop then repeats its order, the seats are not put into

@@ -3,6 +3,7 @@ package contracts
 import (
 	"cmp"
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/licet/licet/fsm/base"
@@ -16,7 +17,8 @@ import (
 // A timeline begins with the revision in force. Reports look further back than that, and further than the audit trail,
 // so a contract remembers what it has granted, and to which pools (rule C12).
 
-// MaxPastSteps and MaxFormerPools bound what one contract remembers. It forgets the oldest first.
+// MaxPastSteps and MaxFormerPools bound what one contract remembers. The latter also bounds its pools' absences. It
+// forgets the oldest first.
 const (
 	MaxPastSteps   = 20_000
 	MaxFormerPools = 256
@@ -109,6 +111,9 @@ func (s *State) RememberPast(old, next *Contract) {
 	if next.FormerPools == nil {
 		next.FormerPools = old.FormerPools
 	}
+	if next.Absences == nil {
+		next.Absences = old.Absences
+	}
 	if next.Past == nil {
 		untilMs := s.Now.WallMs
 		if next.StartMs() > old.StartMs() {
@@ -118,19 +123,47 @@ func (s *State) RememberPast(old, next *Contract) {
 	}
 }
 
-// NoteFormerPool records that a pool stops drawing on some contracts.
-func (s *State) NoteFormerPool(pool string, keys []string) {
-	for _, key := range keys {
-		c := s.ContractNamed(key)
-		if c == nil || c.SharedResources != nil || !s.HasRule(rules.ContractsRememberTheirPast) {
-			continue
-		}
-		c = store.Edit(c)
-		c.FormerPools = c.FormerPools.With(base.Quantities{{Name: pool, N: uint64(max(s.Now.WallMs, 0))}})
+// NotePoolChange records that a pool, which drew on the contracts before, now draws on those after.
+func (s *State) NotePoolChange(pool string, before, after []string) {
+	if slices.Equal(before, after) || !s.HasRule(rules.ContractsRememberTheirPast) {
+		return
+	}
+	nowMs := max(s.Now.WallMs, 0)
+	s.editPast(before, after, func(c *Contract) {
+		c.FormerPools = c.FormerPools.With(base.Quantities{{Name: pool, N: uint64(nowMs)}})
 		if len(c.FormerPools) > MaxFormerPools {
 			oldest := slices.MinFunc(c.FormerPools, func(a, b base.Quantity) int { return cmp.Compare(a.N, b.N) })
 			c.FormerPools = slices.DeleteFunc(c.FormerPools, func(q base.Quantity) bool { return q == oldest })
 		}
-		s.SetContract(c)
+	})
+	if s.HasRule(rules.BillsKeepTheirTerms) {
+		s.editPast(after, before, func(c *Contract) {
+			leftMs := int64(c.FormerPools.Get(pool) & math.MaxInt64)
+			kept := slices.Clip(c.Absences[max(len(c.Absences)+1-MaxFormerPools, 0):])
+			c.Absences = append(kept, &fsmpb.PoolAbsence{Pool: pool, FromMs: leftMs, UntilMs: nowMs})
+		})
+	}
+}
+
+// editPast changes the vendors' contracts that are among keys, but not among except.
+func (s *State) editPast(keys, except []string, change func(*Contract)) {
+	for _, key := range keys {
+		if c := s.ContractNamed(key); c != nil && c.SharedResources == nil && !slices.Contains(except, key) {
+			c = store.Edit(c)
+			change(c)
+			s.SetContract(c)
+		}
+	}
+}
+
+// KeepPoolChangesOf replaces what the contracts remember of their pools with what they do in a later state.
+func (s *State) KeepPoolChangesOf(later *Tables) {
+	for _, known := range later.ContractTable.Scan {
+		if c := s.ContractNamed(known.Key()); c != nil &&
+			len(known.FormerPools)+len(known.Absences)+len(c.FormerPools)+len(c.Absences) > 0 {
+			c = store.Edit(c)
+			c.FormerPools, c.Absences = known.FormerPools, known.Absences
+			s.SetContract(c)
+		}
 	}
 }

@@ -87,4 +87,13 @@ func TestAContractForgetsItsOldestPast(t *testing.T) {
 		pools[0].Name != "pool-001" {
 		t.Errorf("the former pools are %v", pools)
 	}
+
+	for range contracts.MaxFormerPools + 1 {
+		pool := &fsmpb.Pool{Name: "pool-256", Contract: "a", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "cad"}}}
+		r.Must(&fsmpb.Body{Kind: &fsmpb.Body_PutPool{PutPool: &fsmpb.PutPool{Pool: pool, Create: true}}})
+		r.Must(&fsmpb.Body{Kind: &fsmpb.Body_DeletePool{DeletePool: &fsmpb.DeletePool{Pool: pool.Name}}})
+	}
+	if n := len(r.State.View().ContractNamed("a").Absences); n != contracts.MaxFormerPools {
+		t.Errorf("the contract remembers %d absences", n)
+	}
 }

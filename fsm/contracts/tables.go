@@ -88,6 +88,7 @@ func (c *Contract) Message(*store.Encoder) store.Message {
 		Former:         c.Former,
 		Past:           c.Past,
 		FormerPools:    c.FormerPools.Proto(),
+		Absences:       c.Absences,
 		Backlog:        c.Backlog,
 		Own:            c.SharedResources,
 		Customer:       c.customerID,
@@ -157,6 +158,7 @@ func (t *Tables) ContractFromRecord(r *fsmpb.ContractRecord, check signed.Signat
 	c.Former = r.Former
 	c.Past = r.Past
 	c.FormerPools = base.QuantitiesFromProto(r.FormerPools)
+	c.Absences = r.Absences
 	c.Backlog = r.Backlog
 	c.ReducedAfterLease = base.QuantitiesFromProto(r.ReducedAfter)
 	c.customerID = r.Customer

@@ -6116,7 +6116,9 @@ type ContractRecord struct {
 	// The name of the shop that has sold the contract, or empty if none has (rule M10). Absent before revision 11.
 	Shop *string `protobuf:"bytes,212,opt,name=shop,proto3,oneof" json:"shop,omitempty"`
 	// Which period of the document's sale this is, from 0 (rule M14).
-	Period        uint32 `protobuf:"varint,213,opt,name=period,proto3" json:"period,omitempty"`
+	Period uint32 `protobuf:"varint,213,opt,name=period,proto3" json:"period,omitempty"`
+	// The times before pools began to draw on the contract, or began again, oldest first (rule C12).
+	Absences      []*PoolAbsence `protobuf:"bytes,214,rep,name=absences,proto3" json:"absences,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -6340,6 +6342,74 @@ func (x *ContractRecord) GetPeriod() uint32 {
 	return 0
 }
 
+func (x *ContractRecord) GetAbsences() []*PoolAbsence {
+	if x != nil {
+		return x.Absences
+	}
+	return nil
+}
+
+// PoolAbsence is a period in which a pool of some name didn't draw on a contract, in Unix milliseconds.
+type PoolAbsence struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Pool          string                 `protobuf:"bytes,1,opt,name=pool,proto3" json:"pool,omitempty"`
+	FromMs        int64                  `protobuf:"varint,2,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	UntilMs       int64                  `protobuf:"varint,3,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PoolAbsence) Reset() {
+	*x = PoolAbsence{}
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PoolAbsence) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PoolAbsence) ProtoMessage() {}
+
+func (x *PoolAbsence) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PoolAbsence.ProtoReflect.Descriptor instead.
+func (*PoolAbsence) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+}
+
+func (x *PoolAbsence) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *PoolAbsence) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *PoolAbsence) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
 // PastSeats is what a contract granted before its present revision took over at until_ms.
 type PastSeats struct {
 	state   protoimpl.MessageState `protogen:"open.v1"`
@@ -6352,7 +6422,7 @@ type PastSeats struct {
 
 func (x *PastSeats) Reset() {
 	*x = PastSeats{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6364,7 +6434,7 @@ func (x *PastSeats) String() string {
 func (*PastSeats) ProtoMessage() {}
 
 func (x *PastSeats) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[39]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6377,7 +6447,7 @@ func (x *PastSeats) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PastSeats.ProtoReflect.Descriptor instead.
 func (*PastSeats) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{39}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *PastSeats) GetUntilMs() int64 {
@@ -6409,7 +6479,7 @@ type SeatStep struct {
 
 func (x *SeatStep) Reset() {
 	*x = SeatStep{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6421,7 +6491,7 @@ func (x *SeatStep) String() string {
 func (*SeatStep) ProtoMessage() {}
 
 func (x *SeatStep) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[40]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6434,7 +6504,7 @@ func (x *SeatStep) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeatStep.ProtoReflect.Descriptor instead.
 func (*SeatStep) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{40}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *SeatStep) GetProduct() string {
@@ -6484,7 +6554,7 @@ type Backlog struct {
 
 func (x *Backlog) Reset() {
 	*x = Backlog{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6496,7 +6566,7 @@ func (x *Backlog) String() string {
 func (*Backlog) ProtoMessage() {}
 
 func (x *Backlog) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[41]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6509,7 +6579,7 @@ func (x *Backlog) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Backlog.ProtoReflect.Descriptor instead.
 func (*Backlog) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{41}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *Backlog) GetFloor() uint64 {
@@ -6562,7 +6632,7 @@ type LoadedRevision struct {
 
 func (x *LoadedRevision) Reset() {
 	*x = LoadedRevision{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6574,7 +6644,7 @@ func (x *LoadedRevision) String() string {
 func (*LoadedRevision) ProtoMessage() {}
 
 func (x *LoadedRevision) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[42]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6587,7 +6657,7 @@ func (x *LoadedRevision) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LoadedRevision.ProtoReflect.Descriptor instead.
 func (*LoadedRevision) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{42}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *LoadedRevision) GetRevision() uint64 {
@@ -6650,7 +6720,7 @@ type UserGrant struct {
 
 func (x *UserGrant) Reset() {
 	*x = UserGrant{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6662,7 +6732,7 @@ func (x *UserGrant) String() string {
 func (*UserGrant) ProtoMessage() {}
 
 func (x *UserGrant) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[43]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6675,7 +6745,7 @@ func (x *UserGrant) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UserGrant.ProtoReflect.Descriptor instead.
 func (*UserGrant) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{43}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *UserGrant) GetGroup() string {
@@ -6782,7 +6852,7 @@ type InstanceRecord struct {
 
 func (x *InstanceRecord) Reset() {
 	*x = InstanceRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6794,7 +6864,7 @@ func (x *InstanceRecord) String() string {
 func (*InstanceRecord) ProtoMessage() {}
 
 func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[44]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6807,7 +6877,7 @@ func (x *InstanceRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use InstanceRecord.ProtoReflect.Descriptor instead.
 func (*InstanceRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{44}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *InstanceRecord) GetSerial() uint64 {
@@ -6973,7 +7043,7 @@ type SenderReport struct {
 
 func (x *SenderReport) Reset() {
 	*x = SenderReport{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[46]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -6985,7 +7055,7 @@ func (x *SenderReport) String() string {
 func (*SenderReport) ProtoMessage() {}
 
 func (x *SenderReport) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[45]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[46]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -6998,7 +7068,7 @@ func (x *SenderReport) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SenderReport.ProtoReflect.Descriptor instead.
 func (*SenderReport) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{45}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
 }
 
 func (x *SenderReport) GetSender() string {
@@ -7073,7 +7143,7 @@ type WriteRecord struct {
 
 func (x *WriteRecord) Reset() {
 	*x = WriteRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[46]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[47]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7085,7 +7155,7 @@ func (x *WriteRecord) String() string {
 func (*WriteRecord) ProtoMessage() {}
 
 func (x *WriteRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[46]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[47]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7098,7 +7168,7 @@ func (x *WriteRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use WriteRecord.ProtoReflect.Descriptor instead.
 func (*WriteRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{46}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{47}
 }
 
 func (x *WriteRecord) GetSeq() uint64 {
@@ -7214,7 +7284,7 @@ type SnapshotHeader struct {
 
 func (x *SnapshotHeader) Reset() {
 	*x = SnapshotHeader{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[47]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[48]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7226,7 +7296,7 @@ func (x *SnapshotHeader) String() string {
 func (*SnapshotHeader) ProtoMessage() {}
 
 func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[47]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[48]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7239,7 +7309,7 @@ func (x *SnapshotHeader) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotHeader.ProtoReflect.Descriptor instead.
 func (*SnapshotHeader) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{47}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{48}
 }
 
 func (x *SnapshotHeader) GetIndex() uint64 {
@@ -7316,7 +7386,7 @@ type DenialRecord struct {
 
 func (x *DenialRecord) Reset() {
 	*x = DenialRecord{}
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[48]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[49]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -7328,7 +7398,7 @@ func (x *DenialRecord) String() string {
 func (*DenialRecord) ProtoMessage() {}
 
 func (x *DenialRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[48]
+	mi := &file_fsm_fsmpb_fsm_proto_msgTypes[49]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -7341,7 +7411,7 @@ func (x *DenialRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DenialRecord.ProtoReflect.Descriptor instead.
 func (*DenialRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{48}
+	return file_fsm_fsmpb_fsm_proto_rawDescGZIP(), []int{49}
 }
 
 func (x *DenialRecord) GetPool() string {
@@ -7945,7 +8015,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"lastPosted\x12\x1d\n" +
 	"\n" +
 	"usage_from\x18\x0e \x01(\x03R\tusageFrom\x12*\n" +
-	"\x11remember_until_ms\x18d \x01(\x03R\x0frememberUntilMs\"\x9e\b\n" +
+	"\x11remember_until_ms\x18d \x01(\x03R\x0frememberUntilMs\"\xd6\b\n" +
 	"\x0eContractRecord\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x12\x14\n" +
 	"\x05terms\x18\x02 \x01(\x04R\x05terms\x12\x14\n" +
@@ -7974,8 +8044,13 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04past\x18\xd2\x01 \x01(\v2\x17.licet.fsm.v1.PastSeatsR\x04past\x12:\n" +
 	"\fformer_pools\x18\xd3\x01 \x03(\v2\x16.licet.fsm.v1.QuantityR\vformerPools\x12\x18\n" +
 	"\x04shop\x18\xd4\x01 \x01(\tH\x00R\x04shop\x88\x01\x01\x12\x17\n" +
-	"\x06period\x18\xd5\x01 \x01(\rR\x06periodB\a\n" +
-	"\x05_shop\"T\n" +
+	"\x06period\x18\xd5\x01 \x01(\rR\x06period\x126\n" +
+	"\babsences\x18\xd6\x01 \x03(\v2\x19.licet.fsm.v1.PoolAbsenceR\babsencesB\a\n" +
+	"\x05_shop\"U\n" +
+	"\vPoolAbsence\x12\x12\n" +
+	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x17\n" +
+	"\afrom_ms\x18\x02 \x01(\x03R\x06fromMs\x12\x19\n" +
+	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs\"T\n" +
 	"\tPastSeats\x12\x19\n" +
 	"\buntil_ms\x18\x01 \x01(\x03R\auntilMs\x12,\n" +
 	"\x05steps\x18\x02 \x03(\v2\x16.licet.fsm.v1.SeatStepR\x05steps\"k\n" +
@@ -8100,7 +8175,7 @@ func file_fsm_fsmpb_fsm_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_fsm_proto_rawDescData
 }
 
-var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 49)
+var file_fsm_fsmpb_fsm_proto_msgTypes = make([]protoimpl.MessageInfo, 50)
 var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Entry)(nil),                 // 0: licet.fsm.v1.Entry
 	(*Command)(nil),               // 1: licet.fsm.v1.Command
@@ -8141,160 +8216,161 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*Setback)(nil),               // 36: licet.fsm.v1.Setback
 	(*CountersRecord)(nil),        // 37: licet.fsm.v1.CountersRecord
 	(*ContractRecord)(nil),        // 38: licet.fsm.v1.ContractRecord
-	(*PastSeats)(nil),             // 39: licet.fsm.v1.PastSeats
-	(*SeatStep)(nil),              // 40: licet.fsm.v1.SeatStep
-	(*Backlog)(nil),               // 41: licet.fsm.v1.Backlog
-	(*LoadedRevision)(nil),        // 42: licet.fsm.v1.LoadedRevision
-	(*UserGrant)(nil),             // 43: licet.fsm.v1.UserGrant
-	(*InstanceRecord)(nil),        // 44: licet.fsm.v1.InstanceRecord
-	(*SenderReport)(nil),          // 45: licet.fsm.v1.SenderReport
-	(*WriteRecord)(nil),           // 46: licet.fsm.v1.WriteRecord
-	(*SnapshotHeader)(nil),        // 47: licet.fsm.v1.SnapshotHeader
-	(*DenialRecord)(nil),          // 48: licet.fsm.v1.DenialRecord
-	(*CreateAccount)(nil),         // 49: licet.fsm.v1.CreateAccount
-	(*BlockAccount)(nil),          // 50: licet.fsm.v1.BlockAccount
-	(*UnblockAccount)(nil),        // 51: licet.fsm.v1.UnblockAccount
-	(*MoveAccount)(nil),           // 52: licet.fsm.v1.MoveAccount
-	(*DeleteAccount)(nil),         // 53: licet.fsm.v1.DeleteAccount
-	(*ImportAccounts)(nil),        // 54: licet.fsm.v1.ImportAccounts
-	(*StageAccounts)(nil),         // 55: licet.fsm.v1.StageAccounts
-	(*SyncAccounts)(nil),          // 56: licet.fsm.v1.SyncAccounts
-	(*OpenLicenseRequest)(nil),    // 57: licet.fsm.v1.OpenLicenseRequest
-	(*CloseLicenseRequest)(nil),   // 58: licet.fsm.v1.CloseLicenseRequest
-	(*SetResponsible)(nil),        // 59: licet.fsm.v1.SetResponsible
-	(*PutProfile)(nil),            // 60: licet.fsm.v1.PutProfile
-	(*RenameAccount)(nil),         // 61: licet.fsm.v1.RenameAccount
-	(*NoteLogin)(nil),             // 62: licet.fsm.v1.NoteLogin
-	(*DropStaged)(nil),            // 63: licet.fsm.v1.DropStaged
-	(*PutPool)(nil),               // 64: licet.fsm.v1.PutPool
-	(*ActivatePool)(nil),          // 65: licet.fsm.v1.ActivatePool
-	(*DeletePool)(nil),            // 66: licet.fsm.v1.DeletePool
-	(*Checkout)(nil),              // 67: licet.fsm.v1.Checkout
-	(*Renew)(nil),                 // 68: licet.fsm.v1.Renew
-	(*CheckIn)(nil),               // 69: licet.fsm.v1.CheckIn
-	(*ReturnBorrow)(nil),          // 70: licet.fsm.v1.ReturnBorrow
-	(*Revoke)(nil),                // 71: licet.fsm.v1.Revoke
-	(*ConvertProject)(nil),        // 72: licet.fsm.v1.ConvertProject
-	(*KeepTicket)(nil),            // 73: licet.fsm.v1.KeepTicket
-	(*ClaimOffer)(nil),            // 74: licet.fsm.v1.ClaimOffer
-	(*LeaveQueue)(nil),            // 75: licet.fsm.v1.LeaveQueue
-	(*MoveToFront)(nil),           // 76: licet.fsm.v1.MoveToFront
-	(*RevokeTicket)(nil),          // 77: licet.fsm.v1.RevokeTicket
-	(*MoveSeats)(nil),             // 78: licet.fsm.v1.MoveSeats
-	(*Observe)(nil),               // 79: licet.fsm.v1.Observe
-	(*PutPools)(nil),              // 80: licet.fsm.v1.PutPools
-	(*ConfirmBorrow)(nil),         // 81: licet.fsm.v1.ConfirmBorrow
-	(*BlockPerson)(nil),           // 82: licet.fsm.v1.BlockPerson
-	(*KeepStandby)(nil),           // 83: licet.fsm.v1.KeepStandby
-	(*ReportOutage)(nil),          // 84: licet.fsm.v1.ReportOutage
-	(*ChangeGroup)(nil),           // 85: licet.fsm.v1.ChangeGroup
-	(*DeclareDark)(nil),           // 86: licet.fsm.v1.DeclareDark
-	(*CreateToken)(nil),           // 87: licet.fsm.v1.CreateToken
-	(*RevokeToken)(nil),           // 88: licet.fsm.v1.RevokeToken
-	(*NoteTokenUses)(nil),         // 89: licet.fsm.v1.NoteTokenUses
-	(*SignOut)(nil),               // 90: licet.fsm.v1.SignOut
-	(*ChangeVendorKeys)(nil),      // 91: licet.fsm.v1.ChangeVendorKeys
-	(*AddSigningKey)(nil),         // 92: licet.fsm.v1.AddSigningKey
-	(*RetireSigningKey)(nil),      // 93: licet.fsm.v1.RetireSigningKey
-	(*ExportSigningKey)(nil),      // 94: licet.fsm.v1.ExportSigningKey
-	(*PostNotices)(nil),           // 95: licet.fsm.v1.PostNotices
-	(*NoteDelivery)(nil),          // 96: licet.fsm.v1.NoteDelivery
-	(*ResendDelivery)(nil),        // 97: licet.fsm.v1.ResendDelivery
-	(*PutWebhook)(nil),            // 98: licet.fsm.v1.PutWebhook
-	(*DeleteWebhook)(nil),         // 99: licet.fsm.v1.DeleteWebhook
-	(*TestNotice)(nil),            // 100: licet.fsm.v1.TestNotice
-	(*StageRestoration)(nil),      // 101: licet.fsm.v1.StageRestoration
-	(*CompleteRestoration)(nil),   // 102: licet.fsm.v1.CompleteRestoration
-	(*PutShare)(nil),              // 103: licet.fsm.v1.PutShare
-	(*LimitToken)(nil),            // 104: licet.fsm.v1.LimitToken
-	(*NoteAccess)(nil),            // 105: licet.fsm.v1.NoteAccess
-	(*ForgetPerson)(nil),          // 106: licet.fsm.v1.ForgetPerson
-	(*SetClock)(nil),              // 107: licet.fsm.v1.SetClock
-	(*RenamePerson)(nil),          // 108: licet.fsm.v1.RenamePerson
-	(*BlockDormant)(nil),          // 109: licet.fsm.v1.BlockDormant
-	(*PutDormancyRule)(nil),       // 110: licet.fsm.v1.PutDormancyRule
-	(*ExemptAccount)(nil),         // 111: licet.fsm.v1.ExemptAccount
-	(*TransferAccounts)(nil),      // 112: licet.fsm.v1.TransferAccounts
-	(*AdmitVendor)(nil),           // 113: licet.fsm.v1.AdmitVendor
-	(*RenameVendor)(nil),          // 114: licet.fsm.v1.RenameVendor
-	(*RemoveVendor)(nil),          // 115: licet.fsm.v1.RemoveVendor
-	(*ChangeCustomer)(nil),        // 116: licet.fsm.v1.ChangeCustomer
-	(*Quantity)(nil),              // 117: licet.fsm.v1.Quantity
-	(*ShareRecord)(nil),           // 118: licet.fsm.v1.ShareRecord
-	(*PoolConfiguration)(nil),     // 119: licet.fsm.v1.PoolConfiguration
-	(*InstanceConfiguration)(nil), // 120: licet.fsm.v1.InstanceConfiguration
-	(*TokenConfiguration)(nil),    // 121: licet.fsm.v1.TokenConfiguration
-	(*ObjectName)(nil),            // 122: licet.fsm.v1.ObjectName
-	(*Confirmation)(nil),          // 123: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 124: licet.fsm.v1.Order
-	(*SeatChange)(nil),            // 125: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 126: licet.fsm.v1.PoolRecord
-	(*RiskRecord)(nil),            // 127: licet.fsm.v1.RiskRecord
-	(*HostGroups)(nil),            // 128: licet.fsm.v1.HostGroups
-	(*AccountStatus)(nil),         // 129: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 130: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 131: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 132: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 133: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 134: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 135: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 136: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 137: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 138: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 139: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 140: licet.fsm.v1.Observed
-	(*BorrowStatus)(nil),          // 141: licet.fsm.v1.BorrowStatus
-	(*BlockChanged)(nil),          // 142: licet.fsm.v1.BlockChanged
-	(*PersonRenamed)(nil),         // 143: licet.fsm.v1.PersonRenamed
-	(*GroupChanged)(nil),          // 144: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 145: licet.fsm.v1.DarkSite
-	(*AnchorStatus)(nil),          // 146: licet.fsm.v1.AnchorStatus
-	(*StandbyRecalled)(nil),       // 147: licet.fsm.v1.StandbyRecalled
-	(*TokenRecord)(nil),           // 148: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 149: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 150: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 151: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 152: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 153: licet.fsm.v1.NoticeRecord
-	(*PersonForgotten)(nil),       // 154: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 155: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 156: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 157: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 158: licet.fsm.v1.CustomerRecord
-	(*Configured)(nil),            // 159: licet.fsm.v1.Configured
-	(*AccountRecord)(nil),         // 160: licet.fsm.v1.AccountRecord
-	(*Members)(nil),               // 161: licet.fsm.v1.Members
-	(*StageRecord)(nil),           // 162: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 163: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 164: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 165: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 166: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 167: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 168: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 169: licet.fsm.v1.PaceRecord
-	(*CancellationRecord)(nil),    // 170: licet.fsm.v1.CancellationRecord
-	(*DemandRecord)(nil),          // 171: licet.fsm.v1.DemandRecord
-	(*MeterRecord)(nil),           // 172: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 173: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 174: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 175: licet.fsm.v1.FormerPoolRecord
-	(*BlockRecord)(nil),           // 176: licet.fsm.v1.BlockRecord
-	(*RenameRecord)(nil),          // 177: licet.fsm.v1.RenameRecord
-	(*SignOutRecord)(nil),         // 178: licet.fsm.v1.SignOutRecord
-	(*ToldRecord)(nil),            // 179: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 180: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 181: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 182: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 183: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 184: licet.fsm.v1.ForgottenRecord
-	(*AppliedRecord)(nil),         // 185: licet.fsm.v1.AppliedRecord
-	(*VendorRecord)(nil),          // 186: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 187: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 188: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 189: licet.fsm.v1.ClockSetback
-	(*Lineage)(nil),               // 190: licet.fsm.v1.Lineage
-	(*OwnSeats)(nil),              // 191: licet.fsm.v1.OwnSeats
-	(*Sale)(nil),                  // 192: licet.fsm.v1.Sale
+	(*PoolAbsence)(nil),           // 39: licet.fsm.v1.PoolAbsence
+	(*PastSeats)(nil),             // 40: licet.fsm.v1.PastSeats
+	(*SeatStep)(nil),              // 41: licet.fsm.v1.SeatStep
+	(*Backlog)(nil),               // 42: licet.fsm.v1.Backlog
+	(*LoadedRevision)(nil),        // 43: licet.fsm.v1.LoadedRevision
+	(*UserGrant)(nil),             // 44: licet.fsm.v1.UserGrant
+	(*InstanceRecord)(nil),        // 45: licet.fsm.v1.InstanceRecord
+	(*SenderReport)(nil),          // 46: licet.fsm.v1.SenderReport
+	(*WriteRecord)(nil),           // 47: licet.fsm.v1.WriteRecord
+	(*SnapshotHeader)(nil),        // 48: licet.fsm.v1.SnapshotHeader
+	(*DenialRecord)(nil),          // 49: licet.fsm.v1.DenialRecord
+	(*CreateAccount)(nil),         // 50: licet.fsm.v1.CreateAccount
+	(*BlockAccount)(nil),          // 51: licet.fsm.v1.BlockAccount
+	(*UnblockAccount)(nil),        // 52: licet.fsm.v1.UnblockAccount
+	(*MoveAccount)(nil),           // 53: licet.fsm.v1.MoveAccount
+	(*DeleteAccount)(nil),         // 54: licet.fsm.v1.DeleteAccount
+	(*ImportAccounts)(nil),        // 55: licet.fsm.v1.ImportAccounts
+	(*StageAccounts)(nil),         // 56: licet.fsm.v1.StageAccounts
+	(*SyncAccounts)(nil),          // 57: licet.fsm.v1.SyncAccounts
+	(*OpenLicenseRequest)(nil),    // 58: licet.fsm.v1.OpenLicenseRequest
+	(*CloseLicenseRequest)(nil),   // 59: licet.fsm.v1.CloseLicenseRequest
+	(*SetResponsible)(nil),        // 60: licet.fsm.v1.SetResponsible
+	(*PutProfile)(nil),            // 61: licet.fsm.v1.PutProfile
+	(*RenameAccount)(nil),         // 62: licet.fsm.v1.RenameAccount
+	(*NoteLogin)(nil),             // 63: licet.fsm.v1.NoteLogin
+	(*DropStaged)(nil),            // 64: licet.fsm.v1.DropStaged
+	(*PutPool)(nil),               // 65: licet.fsm.v1.PutPool
+	(*ActivatePool)(nil),          // 66: licet.fsm.v1.ActivatePool
+	(*DeletePool)(nil),            // 67: licet.fsm.v1.DeletePool
+	(*Checkout)(nil),              // 68: licet.fsm.v1.Checkout
+	(*Renew)(nil),                 // 69: licet.fsm.v1.Renew
+	(*CheckIn)(nil),               // 70: licet.fsm.v1.CheckIn
+	(*ReturnBorrow)(nil),          // 71: licet.fsm.v1.ReturnBorrow
+	(*Revoke)(nil),                // 72: licet.fsm.v1.Revoke
+	(*ConvertProject)(nil),        // 73: licet.fsm.v1.ConvertProject
+	(*KeepTicket)(nil),            // 74: licet.fsm.v1.KeepTicket
+	(*ClaimOffer)(nil),            // 75: licet.fsm.v1.ClaimOffer
+	(*LeaveQueue)(nil),            // 76: licet.fsm.v1.LeaveQueue
+	(*MoveToFront)(nil),           // 77: licet.fsm.v1.MoveToFront
+	(*RevokeTicket)(nil),          // 78: licet.fsm.v1.RevokeTicket
+	(*MoveSeats)(nil),             // 79: licet.fsm.v1.MoveSeats
+	(*Observe)(nil),               // 80: licet.fsm.v1.Observe
+	(*PutPools)(nil),              // 81: licet.fsm.v1.PutPools
+	(*ConfirmBorrow)(nil),         // 82: licet.fsm.v1.ConfirmBorrow
+	(*BlockPerson)(nil),           // 83: licet.fsm.v1.BlockPerson
+	(*KeepStandby)(nil),           // 84: licet.fsm.v1.KeepStandby
+	(*ReportOutage)(nil),          // 85: licet.fsm.v1.ReportOutage
+	(*ChangeGroup)(nil),           // 86: licet.fsm.v1.ChangeGroup
+	(*DeclareDark)(nil),           // 87: licet.fsm.v1.DeclareDark
+	(*CreateToken)(nil),           // 88: licet.fsm.v1.CreateToken
+	(*RevokeToken)(nil),           // 89: licet.fsm.v1.RevokeToken
+	(*NoteTokenUses)(nil),         // 90: licet.fsm.v1.NoteTokenUses
+	(*SignOut)(nil),               // 91: licet.fsm.v1.SignOut
+	(*ChangeVendorKeys)(nil),      // 92: licet.fsm.v1.ChangeVendorKeys
+	(*AddSigningKey)(nil),         // 93: licet.fsm.v1.AddSigningKey
+	(*RetireSigningKey)(nil),      // 94: licet.fsm.v1.RetireSigningKey
+	(*ExportSigningKey)(nil),      // 95: licet.fsm.v1.ExportSigningKey
+	(*PostNotices)(nil),           // 96: licet.fsm.v1.PostNotices
+	(*NoteDelivery)(nil),          // 97: licet.fsm.v1.NoteDelivery
+	(*ResendDelivery)(nil),        // 98: licet.fsm.v1.ResendDelivery
+	(*PutWebhook)(nil),            // 99: licet.fsm.v1.PutWebhook
+	(*DeleteWebhook)(nil),         // 100: licet.fsm.v1.DeleteWebhook
+	(*TestNotice)(nil),            // 101: licet.fsm.v1.TestNotice
+	(*StageRestoration)(nil),      // 102: licet.fsm.v1.StageRestoration
+	(*CompleteRestoration)(nil),   // 103: licet.fsm.v1.CompleteRestoration
+	(*PutShare)(nil),              // 104: licet.fsm.v1.PutShare
+	(*LimitToken)(nil),            // 105: licet.fsm.v1.LimitToken
+	(*NoteAccess)(nil),            // 106: licet.fsm.v1.NoteAccess
+	(*ForgetPerson)(nil),          // 107: licet.fsm.v1.ForgetPerson
+	(*SetClock)(nil),              // 108: licet.fsm.v1.SetClock
+	(*RenamePerson)(nil),          // 109: licet.fsm.v1.RenamePerson
+	(*BlockDormant)(nil),          // 110: licet.fsm.v1.BlockDormant
+	(*PutDormancyRule)(nil),       // 111: licet.fsm.v1.PutDormancyRule
+	(*ExemptAccount)(nil),         // 112: licet.fsm.v1.ExemptAccount
+	(*TransferAccounts)(nil),      // 113: licet.fsm.v1.TransferAccounts
+	(*AdmitVendor)(nil),           // 114: licet.fsm.v1.AdmitVendor
+	(*RenameVendor)(nil),          // 115: licet.fsm.v1.RenameVendor
+	(*RemoveVendor)(nil),          // 116: licet.fsm.v1.RemoveVendor
+	(*ChangeCustomer)(nil),        // 117: licet.fsm.v1.ChangeCustomer
+	(*Quantity)(nil),              // 118: licet.fsm.v1.Quantity
+	(*ShareRecord)(nil),           // 119: licet.fsm.v1.ShareRecord
+	(*PoolConfiguration)(nil),     // 120: licet.fsm.v1.PoolConfiguration
+	(*InstanceConfiguration)(nil), // 121: licet.fsm.v1.InstanceConfiguration
+	(*TokenConfiguration)(nil),    // 122: licet.fsm.v1.TokenConfiguration
+	(*ObjectName)(nil),            // 123: licet.fsm.v1.ObjectName
+	(*Confirmation)(nil),          // 124: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 125: licet.fsm.v1.Order
+	(*SeatChange)(nil),            // 126: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 127: licet.fsm.v1.PoolRecord
+	(*RiskRecord)(nil),            // 128: licet.fsm.v1.RiskRecord
+	(*HostGroups)(nil),            // 129: licet.fsm.v1.HostGroups
+	(*AccountStatus)(nil),         // 130: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 131: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 132: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 133: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 134: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 135: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 136: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 137: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 138: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 139: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 140: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 141: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 142: licet.fsm.v1.BorrowStatus
+	(*BlockChanged)(nil),          // 143: licet.fsm.v1.BlockChanged
+	(*PersonRenamed)(nil),         // 144: licet.fsm.v1.PersonRenamed
+	(*GroupChanged)(nil),          // 145: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 146: licet.fsm.v1.DarkSite
+	(*AnchorStatus)(nil),          // 147: licet.fsm.v1.AnchorStatus
+	(*StandbyRecalled)(nil),       // 148: licet.fsm.v1.StandbyRecalled
+	(*TokenRecord)(nil),           // 149: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 150: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 151: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 152: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 153: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 154: licet.fsm.v1.NoticeRecord
+	(*PersonForgotten)(nil),       // 155: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 156: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 157: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 158: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 159: licet.fsm.v1.CustomerRecord
+	(*Configured)(nil),            // 160: licet.fsm.v1.Configured
+	(*AccountRecord)(nil),         // 161: licet.fsm.v1.AccountRecord
+	(*Members)(nil),               // 162: licet.fsm.v1.Members
+	(*StageRecord)(nil),           // 163: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 164: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 165: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 166: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 167: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 168: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 169: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 170: licet.fsm.v1.PaceRecord
+	(*CancellationRecord)(nil),    // 171: licet.fsm.v1.CancellationRecord
+	(*DemandRecord)(nil),          // 172: licet.fsm.v1.DemandRecord
+	(*MeterRecord)(nil),           // 173: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 174: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 175: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 176: licet.fsm.v1.FormerPoolRecord
+	(*BlockRecord)(nil),           // 177: licet.fsm.v1.BlockRecord
+	(*RenameRecord)(nil),          // 178: licet.fsm.v1.RenameRecord
+	(*SignOutRecord)(nil),         // 179: licet.fsm.v1.SignOutRecord
+	(*ToldRecord)(nil),            // 180: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 181: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 182: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 183: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 184: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 185: licet.fsm.v1.ForgottenRecord
+	(*AppliedRecord)(nil),         // 186: licet.fsm.v1.AppliedRecord
+	(*VendorRecord)(nil),          // 187: licet.fsm.v1.VendorRecord
+	(*VendorKeyRecord)(nil),       // 188: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 189: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 190: licet.fsm.v1.ClockSetback
+	(*Lineage)(nil),               // 191: licet.fsm.v1.Lineage
+	(*OwnSeats)(nil),              // 192: licet.fsm.v1.OwnSeats
+	(*Sale)(nil),                  // 193: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -8309,247 +8385,248 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	17,  // 9: licet.fsm.v1.Body.add_reported:type_name -> licet.fsm.v1.AddReported
 	18,  // 10: licet.fsm.v1.Body.forget_report:type_name -> licet.fsm.v1.ForgetReport
 	16,  // 11: licet.fsm.v1.Body.replace_license_key:type_name -> licet.fsm.v1.ReplaceLicenseKey
-	49,  // 12: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
-	50,  // 13: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
-	51,  // 14: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
-	52,  // 15: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
-	53,  // 16: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
-	54,  // 17: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
-	55,  // 18: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
-	56,  // 19: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
-	57,  // 20: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
-	58,  // 21: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
-	59,  // 22: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
-	60,  // 23: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
-	61,  // 24: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
-	62,  // 25: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
-	63,  // 26: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
-	64,  // 27: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
-	65,  // 28: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
-	66,  // 29: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
-	67,  // 30: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
-	68,  // 31: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
-	69,  // 32: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
-	70,  // 33: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
-	71,  // 34: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
-	72,  // 35: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
-	73,  // 36: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
-	74,  // 37: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
-	75,  // 38: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
-	76,  // 39: licet.fsm.v1.Body.move_to_front:type_name -> licet.fsm.v1.MoveToFront
-	77,  // 40: licet.fsm.v1.Body.revoke_ticket:type_name -> licet.fsm.v1.RevokeTicket
+	50,  // 12: licet.fsm.v1.Body.create_account:type_name -> licet.fsm.v1.CreateAccount
+	51,  // 13: licet.fsm.v1.Body.block_account:type_name -> licet.fsm.v1.BlockAccount
+	52,  // 14: licet.fsm.v1.Body.unblock_account:type_name -> licet.fsm.v1.UnblockAccount
+	53,  // 15: licet.fsm.v1.Body.move_account:type_name -> licet.fsm.v1.MoveAccount
+	54,  // 16: licet.fsm.v1.Body.delete_account:type_name -> licet.fsm.v1.DeleteAccount
+	55,  // 17: licet.fsm.v1.Body.import_accounts:type_name -> licet.fsm.v1.ImportAccounts
+	56,  // 18: licet.fsm.v1.Body.stage_accounts:type_name -> licet.fsm.v1.StageAccounts
+	57,  // 19: licet.fsm.v1.Body.sync_accounts:type_name -> licet.fsm.v1.SyncAccounts
+	58,  // 20: licet.fsm.v1.Body.open_license_request:type_name -> licet.fsm.v1.OpenLicenseRequest
+	59,  // 21: licet.fsm.v1.Body.close_license_request:type_name -> licet.fsm.v1.CloseLicenseRequest
+	60,  // 22: licet.fsm.v1.Body.set_responsible:type_name -> licet.fsm.v1.SetResponsible
+	61,  // 23: licet.fsm.v1.Body.put_profile:type_name -> licet.fsm.v1.PutProfile
+	62,  // 24: licet.fsm.v1.Body.rename_account:type_name -> licet.fsm.v1.RenameAccount
+	63,  // 25: licet.fsm.v1.Body.note_login:type_name -> licet.fsm.v1.NoteLogin
+	64,  // 26: licet.fsm.v1.Body.drop_staged:type_name -> licet.fsm.v1.DropStaged
+	65,  // 27: licet.fsm.v1.Body.put_pool:type_name -> licet.fsm.v1.PutPool
+	66,  // 28: licet.fsm.v1.Body.activate_pool:type_name -> licet.fsm.v1.ActivatePool
+	67,  // 29: licet.fsm.v1.Body.delete_pool:type_name -> licet.fsm.v1.DeletePool
+	68,  // 30: licet.fsm.v1.Body.checkout:type_name -> licet.fsm.v1.Checkout
+	69,  // 31: licet.fsm.v1.Body.renew:type_name -> licet.fsm.v1.Renew
+	70,  // 32: licet.fsm.v1.Body.check_in:type_name -> licet.fsm.v1.CheckIn
+	71,  // 33: licet.fsm.v1.Body.return_borrow:type_name -> licet.fsm.v1.ReturnBorrow
+	72,  // 34: licet.fsm.v1.Body.revoke:type_name -> licet.fsm.v1.Revoke
+	73,  // 35: licet.fsm.v1.Body.convert_project:type_name -> licet.fsm.v1.ConvertProject
+	74,  // 36: licet.fsm.v1.Body.keep_ticket:type_name -> licet.fsm.v1.KeepTicket
+	75,  // 37: licet.fsm.v1.Body.claim_offer:type_name -> licet.fsm.v1.ClaimOffer
+	76,  // 38: licet.fsm.v1.Body.leave_queue:type_name -> licet.fsm.v1.LeaveQueue
+	77,  // 39: licet.fsm.v1.Body.move_to_front:type_name -> licet.fsm.v1.MoveToFront
+	78,  // 40: licet.fsm.v1.Body.revoke_ticket:type_name -> licet.fsm.v1.RevokeTicket
 	4,   // 41: licet.fsm.v1.Body.bulk:type_name -> licet.fsm.v1.Bulk
-	78,  // 42: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
-	79,  // 43: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
-	80,  // 44: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
-	81,  // 45: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
-	82,  // 46: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
-	83,  // 47: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
-	84,  // 48: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
-	85,  // 49: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
-	86,  // 50: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
-	87,  // 51: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
-	88,  // 52: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
-	89,  // 53: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
-	90,  // 54: licet.fsm.v1.Body.sign_out:type_name -> licet.fsm.v1.SignOut
-	91,  // 55: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
-	92,  // 56: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
-	93,  // 57: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
-	94,  // 58: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
-	95,  // 59: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
-	96,  // 60: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
-	97,  // 61: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
-	98,  // 62: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
-	99,  // 63: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
-	100, // 64: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
-	101, // 65: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
-	102, // 66: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
+	79,  // 42: licet.fsm.v1.Body.move_seats:type_name -> licet.fsm.v1.MoveSeats
+	80,  // 43: licet.fsm.v1.Body.observe:type_name -> licet.fsm.v1.Observe
+	81,  // 44: licet.fsm.v1.Body.put_pools:type_name -> licet.fsm.v1.PutPools
+	82,  // 45: licet.fsm.v1.Body.confirm_borrow:type_name -> licet.fsm.v1.ConfirmBorrow
+	83,  // 46: licet.fsm.v1.Body.block_person:type_name -> licet.fsm.v1.BlockPerson
+	84,  // 47: licet.fsm.v1.Body.keep_standby:type_name -> licet.fsm.v1.KeepStandby
+	85,  // 48: licet.fsm.v1.Body.report_outage:type_name -> licet.fsm.v1.ReportOutage
+	86,  // 49: licet.fsm.v1.Body.change_group:type_name -> licet.fsm.v1.ChangeGroup
+	87,  // 50: licet.fsm.v1.Body.declare_dark:type_name -> licet.fsm.v1.DeclareDark
+	88,  // 51: licet.fsm.v1.Body.create_token:type_name -> licet.fsm.v1.CreateToken
+	89,  // 52: licet.fsm.v1.Body.revoke_token:type_name -> licet.fsm.v1.RevokeToken
+	90,  // 53: licet.fsm.v1.Body.note_token_uses:type_name -> licet.fsm.v1.NoteTokenUses
+	91,  // 54: licet.fsm.v1.Body.sign_out:type_name -> licet.fsm.v1.SignOut
+	92,  // 55: licet.fsm.v1.Body.change_vendor_keys:type_name -> licet.fsm.v1.ChangeVendorKeys
+	93,  // 56: licet.fsm.v1.Body.add_signing_key:type_name -> licet.fsm.v1.AddSigningKey
+	94,  // 57: licet.fsm.v1.Body.retire_signing_key:type_name -> licet.fsm.v1.RetireSigningKey
+	95,  // 58: licet.fsm.v1.Body.export_signing_key:type_name -> licet.fsm.v1.ExportSigningKey
+	96,  // 59: licet.fsm.v1.Body.post_notices:type_name -> licet.fsm.v1.PostNotices
+	97,  // 60: licet.fsm.v1.Body.note_delivery:type_name -> licet.fsm.v1.NoteDelivery
+	98,  // 61: licet.fsm.v1.Body.resend_delivery:type_name -> licet.fsm.v1.ResendDelivery
+	99,  // 62: licet.fsm.v1.Body.put_webhook:type_name -> licet.fsm.v1.PutWebhook
+	100, // 63: licet.fsm.v1.Body.delete_webhook:type_name -> licet.fsm.v1.DeleteWebhook
+	101, // 64: licet.fsm.v1.Body.test_notice:type_name -> licet.fsm.v1.TestNotice
+	102, // 65: licet.fsm.v1.Body.stage_restoration:type_name -> licet.fsm.v1.StageRestoration
+	103, // 66: licet.fsm.v1.Body.complete_restoration:type_name -> licet.fsm.v1.CompleteRestoration
 	6,   // 67: licet.fsm.v1.Body.adopt_rules:type_name -> licet.fsm.v1.AdoptRules
 	8,   // 68: licet.fsm.v1.Body.note_setback:type_name -> licet.fsm.v1.NoteSetback
 	7,   // 69: licet.fsm.v1.Body.recount:type_name -> licet.fsm.v1.Recount
-	103, // 70: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
-	104, // 71: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
-	105, // 72: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
-	106, // 73: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
-	107, // 74: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
-	108, // 75: licet.fsm.v1.Body.rename_person:type_name -> licet.fsm.v1.RenamePerson
-	109, // 76: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
-	110, // 77: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
-	111, // 78: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
-	112, // 79: licet.fsm.v1.Body.transfer_accounts:type_name -> licet.fsm.v1.TransferAccounts
-	113, // 80: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
-	114, // 81: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
-	115, // 82: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
-	116, // 83: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
+	104, // 70: licet.fsm.v1.Body.put_share:type_name -> licet.fsm.v1.PutShare
+	105, // 71: licet.fsm.v1.Body.limit_token:type_name -> licet.fsm.v1.LimitToken
+	106, // 72: licet.fsm.v1.Body.note_access:type_name -> licet.fsm.v1.NoteAccess
+	107, // 73: licet.fsm.v1.Body.forget_person:type_name -> licet.fsm.v1.ForgetPerson
+	108, // 74: licet.fsm.v1.Body.set_clock:type_name -> licet.fsm.v1.SetClock
+	109, // 75: licet.fsm.v1.Body.rename_person:type_name -> licet.fsm.v1.RenamePerson
+	110, // 76: licet.fsm.v1.Body.block_dormant:type_name -> licet.fsm.v1.BlockDormant
+	111, // 77: licet.fsm.v1.Body.put_dormancy_rule:type_name -> licet.fsm.v1.PutDormancyRule
+	112, // 78: licet.fsm.v1.Body.exempt_account:type_name -> licet.fsm.v1.ExemptAccount
+	113, // 79: licet.fsm.v1.Body.transfer_accounts:type_name -> licet.fsm.v1.TransferAccounts
+	114, // 80: licet.fsm.v1.Body.admit_vendor:type_name -> licet.fsm.v1.AdmitVendor
+	115, // 81: licet.fsm.v1.Body.rename_vendor:type_name -> licet.fsm.v1.RenameVendor
+	116, // 82: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
+	117, // 83: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
 	3,   // 84: licet.fsm.v1.Body.configure:type_name -> licet.fsm.v1.Configure
 	19,  // 85: licet.fsm.v1.Configure.settings:type_name -> licet.fsm.v1.Settings
-	117, // 86: licet.fsm.v1.Configure.prices:type_name -> licet.fsm.v1.Quantity
-	85,  // 87: licet.fsm.v1.Configure.groups:type_name -> licet.fsm.v1.ChangeGroup
-	118, // 88: licet.fsm.v1.Configure.quotas:type_name -> licet.fsm.v1.ShareRecord
-	119, // 89: licet.fsm.v1.Configure.pools:type_name -> licet.fsm.v1.PoolConfiguration
-	120, // 90: licet.fsm.v1.Configure.instances:type_name -> licet.fsm.v1.InstanceConfiguration
-	121, // 91: licet.fsm.v1.Configure.tokens:type_name -> licet.fsm.v1.TokenConfiguration
-	98,  // 92: licet.fsm.v1.Configure.webhooks:type_name -> licet.fsm.v1.PutWebhook
-	122, // 93: licet.fsm.v1.Configure.unlisted:type_name -> licet.fsm.v1.ObjectName
+	118, // 86: licet.fsm.v1.Configure.prices:type_name -> licet.fsm.v1.Quantity
+	86,  // 87: licet.fsm.v1.Configure.groups:type_name -> licet.fsm.v1.ChangeGroup
+	119, // 88: licet.fsm.v1.Configure.quotas:type_name -> licet.fsm.v1.ShareRecord
+	120, // 89: licet.fsm.v1.Configure.pools:type_name -> licet.fsm.v1.PoolConfiguration
+	121, // 90: licet.fsm.v1.Configure.instances:type_name -> licet.fsm.v1.InstanceConfiguration
+	122, // 91: licet.fsm.v1.Configure.tokens:type_name -> licet.fsm.v1.TokenConfiguration
+	99,  // 92: licet.fsm.v1.Configure.webhooks:type_name -> licet.fsm.v1.PutWebhook
+	123, // 93: licet.fsm.v1.Configure.unlisted:type_name -> licet.fsm.v1.ObjectName
 	2,   // 94: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	123, // 95: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	124, // 95: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
 	19,  // 96: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	124, // 97: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	117, // 98: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	117, // 99: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	117, // 100: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	117, // 101: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	125, // 97: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	118, // 98: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	118, // 99: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	118, // 100: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	118, // 101: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
 	27,  // 102: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	125, // 103: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	67,  // 104: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	126, // 103: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	68,  // 104: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
 	22,  // 105: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
 	22,  // 106: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	126, // 107: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	126, // 108: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	127, // 109: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
-	128, // 110: licet.fsm.v1.Outcome.host_groups:type_name -> licet.fsm.v1.HostGroups
+	127, // 107: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	127, // 108: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	128, // 109: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
+	129, // 110: licet.fsm.v1.Outcome.host_groups:type_name -> licet.fsm.v1.HostGroups
 	29,  // 111: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
 	30,  // 112: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
 	19,  // 113: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
 	31,  // 114: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
 	26,  // 115: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
 	23,  // 116: licet.fsm.v1.Outcome.restored:type_name -> licet.fsm.v1.RestoreChanges
-	129, // 117: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	130, // 118: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	131, // 119: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	132, // 120: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	133, // 121: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	134, // 122: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	135, // 123: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	136, // 124: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	137, // 125: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	138, // 126: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	139, // 127: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	140, // 128: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	141, // 129: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
-	142, // 130: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
-	143, // 131: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
-	144, // 132: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	145, // 133: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	146, // 134: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
-	147, // 135: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
-	148, // 136: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	149, // 137: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	150, // 138: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	151, // 139: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	152, // 140: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	153, // 141: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	118, // 142: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	154, // 143: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	155, // 144: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	156, // 145: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	157, // 146: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	158, // 147: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	159, // 148: licet.fsm.v1.Outcome.configured:type_name -> licet.fsm.v1.Configured
-	126, // 149: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	44,  // 150: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	160, // 151: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	130, // 117: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	131, // 118: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	132, // 119: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	133, // 120: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	134, // 121: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	135, // 122: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	136, // 123: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	137, // 124: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	138, // 125: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	139, // 126: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	140, // 127: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	141, // 128: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	142, // 129: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	143, // 130: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
+	144, // 131: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
+	145, // 132: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	146, // 133: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	147, // 134: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
+	148, // 135: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
+	149, // 136: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	150, // 137: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	151, // 138: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	152, // 139: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	153, // 140: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	154, // 141: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	119, // 142: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	155, // 143: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	156, // 144: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	157, // 145: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	158, // 146: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	159, // 147: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	160, // 148: licet.fsm.v1.Outcome.configured:type_name -> licet.fsm.v1.Configured
+	127, // 149: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	45,  // 150: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	161, // 151: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
 	19,  // 152: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
 	25,  // 153: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	134, // 154: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	118, // 155: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	148, // 156: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	152, // 157: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	161, // 158: licet.fsm.v1.Version.group:type_name -> licet.fsm.v1.Members
+	135, // 154: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	119, // 155: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	149, // 156: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	153, // 157: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	162, // 158: licet.fsm.v1.Version.group:type_name -> licet.fsm.v1.Members
 	24,  // 159: licet.fsm.v1.RestoreChanges.objects:type_name -> licet.fsm.v1.ObjectChange
 	22,  // 160: licet.fsm.v1.ObjectChange.before:type_name -> licet.fsm.v1.Version
 	22,  // 161: licet.fsm.v1.ObjectChange.after:type_name -> licet.fsm.v1.Version
-	117, // 162: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	117, // 163: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	118, // 162: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	118, // 163: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
 	21,  // 164: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
 	28,  // 165: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	117, // 166: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	44,  // 167: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	117, // 168: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	117, // 169: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	117, // 170: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	156, // 171: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	156, // 172: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
-	156, // 173: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
-	142, // 174: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
+	118, // 166: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	45,  // 167: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	118, // 168: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	118, // 169: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	118, // 170: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	157, // 171: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	157, // 172: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	157, // 173: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
+	143, // 174: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
 	33,  // 175: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
 	38,  // 176: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	44,  // 177: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	46,  // 178: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	45,  // 177: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	47,  // 178: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
 	37,  // 179: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	160, // 180: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	162, // 181: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	133, // 182: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	163, // 183: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	164, // 184: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	153, // 185: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	126, // 186: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	165, // 187: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	166, // 188: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	167, // 189: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	168, // 190: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	169, // 191: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	170, // 192: licet.fsm.v1.Record.cancellation:type_name -> licet.fsm.v1.CancellationRecord
-	171, // 193: licet.fsm.v1.Record.demand:type_name -> licet.fsm.v1.DemandRecord
-	172, // 194: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	173, // 195: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	174, // 196: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	175, // 197: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	176, // 198: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
-	177, // 199: licet.fsm.v1.Record.rename:type_name -> licet.fsm.v1.RenameRecord
-	148, // 200: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	178, // 201: licet.fsm.v1.Record.sign_out:type_name -> licet.fsm.v1.SignOutRecord
-	151, // 202: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	152, // 203: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	179, // 204: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	48,  // 205: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	180, // 206: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	181, // 207: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	118, // 208: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	148, // 209: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	182, // 210: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	183, // 211: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	184, // 212: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	185, // 213: licet.fsm.v1.Record.applied:type_name -> licet.fsm.v1.AppliedRecord
-	186, // 214: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	161, // 180: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	163, // 181: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	134, // 182: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	164, // 183: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	165, // 184: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	154, // 185: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	127, // 186: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	166, // 187: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	167, // 188: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	168, // 189: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	169, // 190: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	170, // 191: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	171, // 192: licet.fsm.v1.Record.cancellation:type_name -> licet.fsm.v1.CancellationRecord
+	172, // 193: licet.fsm.v1.Record.demand:type_name -> licet.fsm.v1.DemandRecord
+	173, // 194: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	174, // 195: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	175, // 196: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	176, // 197: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	177, // 198: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
+	178, // 199: licet.fsm.v1.Record.rename:type_name -> licet.fsm.v1.RenameRecord
+	149, // 200: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	179, // 201: licet.fsm.v1.Record.sign_out:type_name -> licet.fsm.v1.SignOutRecord
+	152, // 202: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	153, // 203: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	180, // 204: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	49,  // 205: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	181, // 206: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	182, // 207: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	119, // 208: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	149, // 209: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	183, // 210: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	184, // 211: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	185, // 212: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	186, // 213: licet.fsm.v1.Record.applied:type_name -> licet.fsm.v1.AppliedRecord
+	187, // 214: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
 	38,  // 215: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	158, // 216: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	159, // 216: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
 	19,  // 217: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	187, // 218: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	188, // 218: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
 	36,  // 219: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	188, // 220: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	189, // 221: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	189, // 220: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	190, // 221: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
 	34,  // 222: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	190, // 223: licet.fsm.v1.MetaRecord.lineage:type_name -> licet.fsm.v1.Lineage
+	191, // 223: licet.fsm.v1.MetaRecord.lineage:type_name -> licet.fsm.v1.Lineage
 	20,  // 224: licet.fsm.v1.MetaRecord.former_values:type_name -> licet.fsm.v1.FormerValue
 	35,  // 225: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
 	38,  // 226: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	191, // 227: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	43,  // 228: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	192, // 227: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	44,  // 228: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
 	38,  // 229: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	41,  // 230: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	117, // 231: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	124, // 232: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	192, // 233: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
-	117, // 234: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
-	39,  // 235: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
-	117, // 236: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
-	40,  // 237: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
-	42,  // 238: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	42,  // 239: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	117, // 240: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	117, // 241: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	117, // 242: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	117, // 243: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	117, // 244: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	45,  // 245: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
-	117, // 246: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
-	27,  // 247: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	248, // [248:248] is the sub-list for method output_type
-	248, // [248:248] is the sub-list for method input_type
-	248, // [248:248] is the sub-list for extension type_name
-	248, // [248:248] is the sub-list for extension extendee
-	0,   // [0:248] is the sub-list for field type_name
+	42,  // 230: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	118, // 231: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	125, // 232: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	193, // 233: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
+	118, // 234: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
+	40,  // 235: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
+	118, // 236: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
+	39,  // 237: licet.fsm.v1.ContractRecord.absences:type_name -> licet.fsm.v1.PoolAbsence
+	41,  // 238: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
+	43,  // 239: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	43,  // 240: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	118, // 241: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	118, // 242: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	118, // 243: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	118, // 244: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	118, // 245: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	46,  // 246: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	118, // 247: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	27,  // 248: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	249, // [249:249] is the sub-list for method output_type
+	249, // [249:249] is the sub-list for method input_type
+	249, // [249:249] is the sub-list for extension type_name
+	249, // [249:249] is the sub-list for extension extendee
+	0,   // [0:249] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -8771,7 +8848,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_fsm_proto_rawDesc), len(file_fsm_fsmpb_fsm_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   49,
+			NumMessages:   50,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

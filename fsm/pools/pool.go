@@ -69,8 +69,8 @@ func (s *State) NoteContractsHavePool(old, p *Pool) {
 		}
 	}
 
-	if old != nil && !slices.Equal(old.Contracts(), p.Contracts()) {
-		s.contracts().NoteFormerPool(p.Name, slices.DeleteFunc(old.Contracts(), p.DrawsOn))
+	if old != nil {
+		s.contracts().NotePoolChange(p.Name, old.Contracts(), p.Contracts())
 	}
 }
 

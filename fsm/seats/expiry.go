@@ -154,7 +154,7 @@ func (s *State) DrainPool(p *pools.Pool, done *fsmpb.Expired, limit int) (withdr
 			if freedName := s.pools().RetirePool(p); freedName != "" {
 				s.usage().DeletePoolUsage(freedName)
 			}
-			s.contracts().NoteFormerPool(p.Name, p.Contracts())
+			s.contracts().NotePoolChange(p.Name, p.Contracts(), nil)
 		}
 	}
 	s.WakeContracts(p.Contracts()...) // other pools may be waiting for the freed seats

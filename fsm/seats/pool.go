@@ -76,8 +76,12 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	if !exists {
 		s.Counters.LastPool++
 		next.ID = s.Counters.LastPool
-		if s.isOtherOwner(next, s.pools().FreePoolName(next.Name)) {
+		former := s.pools().FreePoolName(next.Name)
+		if s.isOtherOwner(next, former) {
 			s.usage().DeletePoolUsage(next.Name) // another owner's pool may have left some
+		}
+		if former != nil { // the name has a past without these contracts
+			s.contracts().NotePoolChange(next.Name, nil, next.Contracts())
 		}
 	}
 	changed := new(fsmpb.PoolChanged)

@@ -20,6 +20,7 @@ import (
 	"github.com/licet/licet/internal/report/events"
 	"github.com/licet/licet/internal/report/recommend"
 	"github.com/licet/licet/internal/report/replay"
+	"github.com/licet/licet/internal/report/stats"
 )
 
 // Source says where a report's data comes from, and what the user who asked for it may see. Only Path and OnProgress
@@ -247,8 +248,9 @@ type reportRun struct {
 	// unitsProduct is the product that the user asked about, if it grants units. question.Product is then empty.
 	unitsProduct string
 	// unitPools has the pools that count units, according to the state, the audit entries or the statistics.
-	unitPools map[string]*fsmpb.Stock
-	monitored *monitoredSummary
+	unitPools  map[string]*fsmpb.Stock
+	allotments map[*fsmpb.PoolRecord]*stats.Allotments
+	monitored  *monitoredSummary
 	// tariffs has the prices of the period by base.ProductKey, once the costs are being divided.
 	tariffs map[string]tariff
 	// pendingSnapshot is the snapshot that the ledger loads when it reaches the snapshot's audit entry, or nil.

@@ -81,6 +81,33 @@ func TestChangesApplyFromTheirTime(t *testing.T) {
 	want(40, 51, "[{Styling 600}]JPY")
 }
 
+// C12: a shared pool of 4 pays for a's 2 seats, and for 2 of b's 3 only while it draws on b.
+func TestAPoolPaysForAContractWhileItHasIt(t *testing.T) {
+	t.Parallel()
+	f := newFirm(t)
+	f.buySolvers("a", 2)
+	f.buySolvers("b", 3)
+	drawOn := func(more ...string) *fsmpb.Body {
+		pool := solverPool(&fsmpb.Pool{Name: "open", Size: 4, Shared: true, MoreContracts: more})
+		return fsm.BodyOf(&fsmpb.PutPool{Pool: pool})
+	}
+	f.PutPool(solverPool(&fsmpb.Pool{Name: "open", Size: 4, Shared: true}))
+	restore := fsmtest.RestoreCommands(t, f.State)
+	for _, changes := range [][]*fsmpb.Body{nil, {drawOn("b")}, {drawOn()}, {drawOn("b")}, restore, {drawOn("b")}} {
+		for _, body := range changes {
+			f.must(body)
+		}
+		f.Flush()
+		f.work("open", 10)
+	}
+
+	for i, want := range slices.Repeat([]string{"open=20 unused=30", "open=40 unused=10"}, 3) {
+		if got := f.bill("site", core.Span{From: hourAt(10 * i), To: hourAt(10*i + 10)}); got != want {
+			t.Errorf("period %d has the bill %s, want %s", i, got, want)
+		}
+	}
+}
+
 // C14, R4: the user whose amount was rounded up doesn't depend on the names, which an erasure changes.
 func TestErasureMovesNoCent(t *testing.T) {
 	t.Parallel()
@@ -146,6 +173,8 @@ func (r *reorganisation) changePool() {
 	if kind != "following" {
 		pool.Size = fsmtest.Pick[uint64](r.rt, "size", 2, 5)
 	}
+	keys := strings.Fields(fsmtest.Pick(r.rt, "contracts", "a", "a b", "b a", "b"))
+	pool.Contract, pool.MoreContracts = keys[0], keys[1:]
 	r.putPool(pool)
 }
 
@@ -231,7 +260,8 @@ func TestClosedPeriodsKeepTheirCharges(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		r := &reorganisation{firm: newFirm(t), rt: rt, leases: map[uint64]string{}, price: 1}
 		r.T = rt
-		r.buySolvers("a", 12)
+		r.buySolvers("a", 8)
+		r.buySolvers("b", 4)
 		r.putPool(&fsmpb.Pool{Name: "lyon", Size: 2})
 		r.putPool(&fsmpb.Pool{Name: "nice", Size: 5})
 		r.setPrice(1, time.Time{})

@@ -124,7 +124,7 @@ func (r *reportRun) contractsByPricedProduct() map[pricedProduct]drawings {
 				if found[key] == nil {
 					found[key] = drawings{}
 				}
-				found[key][c.Key()] = core.EndOfTimeMs
+				found[key][c.Key()] = always
 			}
 		}
 		return true
@@ -244,6 +244,16 @@ func (r *reportRun) supplyOf(product string, pool *poolSeries) *supply {
 	return r.source.purchases.supplyOf(supplyKey{pool.Pool, pool.Contract, product})
 }
 
+// contractsOf returns the contracts from which a pool has drawn a product in the report's period.
+func (r *reportRun) contractsOf(product string, pool *poolSeries) (keys []string) {
+	for key, drawn := range r.supplyOf(product, pool).contracts {
+		if drawn.overlap(r.From.UnixMilli(), r.Until.UnixMilli()) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
 // groupByContracts groups the pools that have contracts in common, directly or through other pools.
 func (r *reportRun) groupByContracts(product string, pools []*poolSeries) map[string][]*poolSeries {
 	parents := map[string]string{}
@@ -256,7 +266,7 @@ func (r *reportRun) groupByContracts(product string, pools []*poolSeries) map[st
 	// A pool's first contract may lack the product, so each pool is represented by one that has it.
 	members := map[*poolSeries]string{}
 	for _, pool := range pools {
-		for key := range r.supplyOf(product, pool).contracts {
+		for _, key := range r.contractsOf(product, pool) {
 			members[pool] = cmp.Or(members[pool], key)
 			if a, b := root(key), root(members[pool]); a != b {
 				parents[max(a, b)] = min(a, b)
@@ -296,8 +306,8 @@ func (r *reportRun) divideSeatTime(product string, price tariff, pools []*poolSe
 	pools = slices.DeleteFunc(pools, isIdle)
 	all := drawings{}
 	for _, pool := range pools {
-		for key := range r.supplyOf(product, pool).contracts {
-			all[key] = core.EndOfTimeMs
+		for _, key := range r.contractsOf(product, pool) {
+			all[key] = always
 		}
 		r.eachClaim(product, pool, adder(r.kindOf(pool)))
 		r.noteUnknownPurchase(product, pool)

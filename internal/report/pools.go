@@ -130,9 +130,9 @@ func (x *jointSupply) addGranted(bought *purchases, key supplyKey, size uint64, 
 	}
 	own := bought.supplyOf(key)
 	x.uncertain = x.uncertain || !own.isKnownAt(ms)
-	for contract, untilMs := range own.contracts {
+	for contract, drawn := range own.contracts {
 		for _, step := range slices.Backward(bought.historyOf(contract)[key.product]) {
-			if step.FromMs <= ms && ms < untilMs {
+			if step.FromMs <= ms && drawn.overlap(ms, ms+1) {
 				c := core.Entry(&x.contracts, contract)
 				c.granted = min(step.Limit, c.granted+size)
 				break

@@ -20,17 +20,39 @@ type purchases struct {
 	now  time.Time
 	// histories has the steps of each contract, by its key and then by product.
 	histories map[string]map[string][]*fsmpb.SeatStep
-	// formerContracts has the contracts that each pool has given up. unplaced has each customer's ended contracts that
-	// left their pools before licet recorded which those were. Any pool of the customer may have had them.
-	formerContracts map[string]drawings
+	// formerContracts has the wall times at which each pool has given up contracts. unplaced has each customer's ended
+	// contracts that left their pools before licet recorded which those were. Any pool of the customer may have had them.
+	formerContracts map[string]map[string]int64
 	unplaced        map[string][]string
 	supplies        map[supplyKey]*supply
 	// latest spares most hours of a series a lookup in supplies.
 	latest *supply
 }
 
-// drawings has the keys of some contracts, each with the wall time until which it counts.
-type drawings map[string]int64
+// drawings has the keys of some contracts, each with the periods in which it counts, in order.
+type drawings map[string]periods
+
+type period struct{ fromMs, untilMs int64 }
+
+type periods []period
+
+var always = periods{{0, core.EndOfTimeMs}}
+
+func (p periods) overlap(fromMs, untilMs int64) bool {
+	return slices.ContainsFunc(p, func(x period) bool { return x.fromMs < untilMs && fromMs < x.untilMs })
+}
+
+// periodsOf returns when a pool has drawn on a contract, which it did until a time.
+func periodsOf(c *contracts.Contract, pool string, untilMs int64) periods {
+	list := periods{{0, untilMs}}
+	for _, absence := range c.Absences {
+		if absence.Pool == pool {
+			list[len(list)-1].untilMs = absence.FromMs
+			list = append(list, period{absence.UntilMs, untilMs})
+		}
+	}
+	return slices.DeleteFunc(list, func(x period) bool { return x.fromMs >= x.untilMs })
+}
 
 // supplyKey names a product of a pool. contract is the pool's first one, the only one that the statistics record.
 type supplyKey struct{ pool, contract, product string }
@@ -83,13 +105,15 @@ func (p *purchases) historyOf(key string) map[string][]*fsmpb.SeatStep {
 // sum adds up what some contracts granted of a product.
 func (p *purchases) sum(product string, list drawings) (total steps) {
 	var changes map[int64]*step
-	for key, untilMs := range list {
-		var last *fsmpb.SeatStep
-		for _, x := range append(slices.Clip(p.historyOf(key)[product]), &fsmpb.SeatStep{FromMs: untilMs}) {
-			change := core.Entry(&changes, min(x.FromMs, untilMs))
-			change.bought += core.SignedDiff(x.Bought, last.GetBought())
-			change.limit += core.SignedDiff(x.Limit, last.GetLimit())
-			last = x
+	for key, drawn := range list {
+		for _, period := range drawn {
+			var last *fsmpb.SeatStep
+			for _, x := range append(slices.Clip(p.historyOf(key)[product]), &fsmpb.SeatStep{FromMs: period.untilMs}) {
+				change := core.Entry(&changes, min(max(x.FromMs, period.fromMs), period.untilMs))
+				change.bought += core.SignedDiff(x.Bought, last.GetBought())
+				change.limit += core.SignedDiff(x.Limit, last.GetLimit())
+				last = x
+			}
 		}
 	}
 
@@ -102,11 +126,11 @@ func (p *purchases) sum(product string, list drawings) (total steps) {
 }
 
 func (p *purchases) findFormerContracts() {
-	p.formerContracts, p.unplaced = map[string]drawings{}, map[string][]string{}
+	p.formerContracts, p.unplaced = map[string]map[string]int64{}, map[string][]string{}
 	p.view.AscendContracts("", func(c *contracts.Contract) bool {
 		for _, pool := range c.FormerPools {
 			if p.formerContracts[pool.Name] == nil {
-				p.formerContracts[pool.Name] = drawings{}
+				p.formerContracts[pool.Name] = map[string]int64{}
 			}
 			p.formerContracts[pool.Name][c.Key()] = int64(pool.N & core.Mask48)
 		}
@@ -131,19 +155,26 @@ func (p *purchases) newSupply(key supplyKey) *supply {
 	if p.formerContracts == nil {
 		p.findFormerContracts()
 	}
-	x := &supply{supplyKey: key, contracts: drawings{key.contract: core.EndOfTimeMs}}
-	maps.Copy(x.contracts, p.formerContracts[key.pool])
+	ends := map[string]int64{}
+	maps.Copy(ends, p.formerContracts[key.pool])
 	keys := slices.Concat([]string{key.contract}, p.unplaced[p.view.CustomerOf(key.contract)])
 	if pool := p.view.PoolDefinition(key.pool); pool != nil {
 		keys = append(keys, pool.Contracts()...)
 	}
 	for _, contract := range keys {
-		x.contracts[contract] = core.EndOfTimeMs
+		ends[contract] = core.EndOfTimeMs
 	}
-	maps.DeleteFunc(x.contracts, func(contract string, _ int64) bool {
-		return contracts.VendorOf(contract) != contracts.VendorOf(key.contract) ||
-			p.historyOf(contract)[key.product] == nil
-	})
+
+	x := &supply{supplyKey: key, contracts: drawings{}}
+	for contract, untilMs := range ends {
+		switch {
+		case contracts.VendorOf(contract) != contracts.VendorOf(key.contract), p.historyOf(contract)[key.product] == nil:
+		case contract == key.contract: // the statistics say when the pool had it
+			x.contracts[contract] = always
+		default:
+			x.contracts[contract] = periodsOf(p.view.ContractNamed(contract), key.pool, untilMs)
+		}
+	}
 
 	x.steps = p.sum(key.product, x.contracts)
 	for contract := range x.contracts {
@@ -182,11 +213,11 @@ func (r *reportRun) usableSeats(key supplyKey, size uint64, at time.Time) uint64
 	return size
 }
 
-// allottedSeats is stats.AllottedSeats for the latest definition of a pool.
+// allottedSeats returns a product's part of a size, by the latest definition of a pool.
 func (r *reportRun) allottedSeats(pool, product string, size uint64) uint64 {
 	record := r.source.pools[pool]
-	if record == nil {
-		return size
+	if r.allotments[record] == nil {
+		*core.Entry(&r.allotments, record) = stats.AllotmentsOf(record)
 	}
-	return stats.AllottedSeats(record, product, size)
+	return r.allotments[record].Seats(product, size)
 }

@@ -285,6 +285,7 @@ func (c *hourCounter) adjustLiveCounts(part *contribution, delta int) {
 // trackedPool is what the aggregator knows about a pool. An excluded pool feeds no counter.
 type trackedPool struct {
 	definition        *fsmpb.PoolRecord
+	allotments        Allotments
 	deleted, excluded bool
 	// contributions are by product, with one more under wholePool.
 	contributions map[string]*contribution
@@ -331,7 +332,7 @@ func (a *Aggregator) definePool(name string, definition *fsmpb.PoolRecord, delet
 	for _, part := range pool.contributions {
 		a.detachContribution(part)
 	}
-	pool.definition = definition
+	pool.definition, pool.allotments = definition, AllotmentsOf(definition)
 	pool.deleted = deleted
 	pool.excluded = a.IncludesPool != nil && !a.IncludesPool(definition.Pool, core.TimeFromMs(ms))
 	for _, product := range definition.Pool.Products {
@@ -372,7 +373,7 @@ func (a *Aggregator) attachContribution(pool *trackedPool, product string) {
 			// Unlike a sum, a pool's own counter shows its size even after the pool was deleted.
 			counter.Size, counter.Kind = part.size, KindOf(pool.definition.Pool)
 			line := cmp.Or(product, pool.definition.Stock.GetUnits())
-			counter.Withheld = part.size - AllottedSeats(pool.definition, line, part.size)
+			counter.Withheld = part.size - pool.allotments.Seats(line, part.size)
 			counter.expiryMs = pool.definition.Pool.ValidUntilMs
 		}
 		if part.isLive {

@@ -64,7 +64,7 @@ type Hour struct {
 	Steps []byte
 	// Size is the pool's size or the product's cap at the end. For several pools it is their sum.
 	Size uint64
-	// Kind is the pool's kind at the end, and Withheld the part of Size that is beyond its AllottedSeats. Both are 0
+	// Kind is the pool's kind at the end, and Withheld the part of Size that is beyond its Allotments. Both are 0
 	// for sums.
 	Kind     PoolKind
 	Withheld uint64

@@ -25,22 +25,28 @@ func KindOf(pool *fsmpb.Pool) PoolKind {
 	return FixedPool
 }
 
-// AllottedSeats returns a product's part of a following pool (rule P11), which lacks the seats that other pools have.
-// It applies only if the definition has the given size.
-func AllottedSeats(record *fsmpb.PoolRecord, product string, size uint64) uint64 {
-	if !record.Pool.GetFollow() || record.Pool.Size != size {
-		return size
+// Allotments has each product's part of a following pool (rule P11), which lacks the seats that other pools have.
+type Allotments struct {
+	size   uint64
+	byLine map[string]uint64
+}
+
+// AllotmentsOf adds up the allotments of a pool's definition, which may be nil.
+func AllotmentsOf(record *fsmpb.PoolRecord) Allotments {
+	if !record.GetPool().GetFollow() {
+		return Allotments{}
 	}
-	var sum uint64
-	listed := false
+	a := Allotments{record.Pool.Size, map[string]uint64{}}
 	for _, allotment := range record.Stock.GetAllotments() {
-		if allotment.Line == product {
-			sum += allotment.N
-			listed = true
-		}
+		a.byLine[allotment.Line] += allotment.N
 	}
-	if !listed {
-		return size
+	return a
+}
+
+// Seats returns a product's part of a size. The allotments apply only if their definition has that size.
+func (a Allotments) Seats(product string, size uint64) uint64 {
+	if sum, listed := a.byLine[product]; listed && a.size == size {
+		return min(sum, size)
 	}
-	return min(sum, size)
+	return size
 }
