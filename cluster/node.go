@@ -46,6 +46,7 @@ import (
 	"github.com/licet/licet/cluster/internal/writer"
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/transport"
 )
 
@@ -165,6 +166,7 @@ func (n *Node) openReplica() error {
 	r.Metrics = n.core.Metrics
 	r.CheckSnapshotFormat = n.upgrade.CheckSnapshotFormat
 	r.OnConfiguration = n.guard.RecordMembers
+	r.OnApplied = n.writer.AnswerForwarded
 	r.CountChecker = &recount.Checker{Log: n.core.Log, Pacer: n.core.Pacer(), OnMiscount: n.core.Metrics.Miscounts.Inc}
 	return nil
 }
@@ -236,6 +238,8 @@ func (n *Node) createRaftTransport(log hclog.Logger) {
 		LastWrite:        n.core.Meter.LastWrite,
 		Stopped:          n.core.Stopped,
 		Logs:             n.core.Logs,
+		IsSelf:           n.core.IsSelf,
+		MayCommit:        func() bool { return n.core.View().HasRule(rules.FollowersConfirmWrites) },
 		DialAddress:      transport.NodeAddress[raft.ServerID, raft.ServerAddress],
 	})
 }

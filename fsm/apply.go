@@ -38,7 +38,7 @@ func (s *State) Apply(index, term uint64, data []byte) ([]*fsmpb.Outcome, error)
 	}
 	indexBefore, termBefore := s.LastIndex, s.LastTerm
 	clockBefore := s.Now
-	s.LastIndex, s.LastTerm = index, term
+	s.LastIndex, s.LastTerm, s.lastCommands = index, term, entry.Commands
 	s.seats().OfferWaits = s.seats().OfferWaits[:0] // these waiting times are collected anew for each entry
 	if entry.Term != term {
 		// A leader prepared the entry in an earlier term, so its time and its PauseMs are out of date (rule D2).

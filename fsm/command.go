@@ -233,6 +233,8 @@ func readCommand(c *fsmpb.Command, data []byte, text string) {
 			c.Site = text[from:to]
 		case 13:
 			c.MayRecall = varint != 0
+		case 14:
+			c.Attempt = varint
 		case 15:
 			c.Expected = varint
 		}

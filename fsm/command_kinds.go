@@ -246,6 +246,12 @@ func findKind(body *fsmpb.Body) *commandKind {
 	return unknownKind
 }
 
+// MayChangeRights reports whether a command may take a right away from a caller. One for seats never does.
+func MayChangeRights(body *fsmpb.Body) bool {
+	kind := kindFor(body)
+	return kind.right != roles.MayHaveSeats && !kind.leaderOnly && body.GetBulk() == nil
+}
+
 // kindBuilder sets the options of a commandKind from functions that take the command's own message, of type C.
 type kindBuilder[C any] struct {
 	*commandKind

@@ -138,6 +138,7 @@ func TestEntryDecoderReadsEveryField(t *testing.T) {
 	command := &fsmpb.Command{
 		Actor: "a", RequestId: "r", Body: []byte{1}, ActorName: "n", Ip: "i", Groups: []string{"g"}, Expected: 1,
 		Anchor: "h", Proof: true, TrustedKeys: []string{"k"}, Away: true, Customer: "c", Site: "s", MayRecall: true,
+		Attempt: 1,
 	}
 	entry := &fsmpb.Entry{Format: 1, Term: 2, WallMs: 3, PauseMs: 4, Commands: []*fsmpb.Command{command}}
 	for _, m := range []protoreflect.Message{entry.ProtoReflect(), command.ProtoReflect()} {

@@ -34,6 +34,8 @@ type State struct {
 	seatState seats.State
 	// declared caches the result of collections.
 	declared []store.Named
+	// lastCommands are those of the last log entry.
+	lastCommands []*fsmpb.Command
 	// unreadableBackupErr is set by a command that this build can't apply but a newer build may.
 	unreadableBackupErr error
 	// While postponesRestocks is set, restock collects its pools in postponedRestocks.
@@ -110,6 +112,9 @@ func viewOf(t *tables) *View {
 	v.copyFrom(t)
 	return v
 }
+
+// LastCommands returns the commands of the last log entry. They are not part of snapshots.
+func (s *State) LastCommands() []*fsmpb.Command { return s.lastCommands }
 
 // OfferWaitsMs returns the waiting times of the tickets that got an offer in the last log entry, in wall clock
 // milliseconds. It is meant for metrics. The result is valid until the next entry and is not part of snapshots.

@@ -2517,8 +2517,10 @@ func (x *TransferReply) GetFault() *Fault {
 }
 
 type ForwardRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Commands      []*Forwarded           `protobuf:"bytes,1,rep,name=commands,proto3" json:"commands,omitempty"`
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Commands []*Forwarded           `protobuf:"bytes,1,rep,name=commands,proto3" json:"commands,omitempty"`
+	// A random number for the first command's attempt. The others have the numbers that follow.
+	FirstAttempt  uint64 `protobuf:"varint,2,opt,name=first_attempt,json=firstAttempt,proto3" json:"first_attempt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2558,6 +2560,13 @@ func (x *ForwardRequest) GetCommands() []*Forwarded {
 		return x.Commands
 	}
 	return nil
+}
+
+func (x *ForwardRequest) GetFirstAttempt() uint64 {
+	if x != nil {
+		return x.FirstAttempt
+	}
+	return 0
 }
 
 type Forwarded struct {
@@ -4201,9 +4210,10 @@ const file_cluster_clusterpb_node_proto_rawDesc = "" +
 	"\x04node\x18\x01 \x01(\tR\x04node\x129\n" +
 	"\tprincipal\x18\x03 \x01(\v2\x1b.licet.cluster.v1.PrincipalR\tprincipalJ\x04\b\x02\x10\x03R\x05actor\">\n" +
 	"\rTransferReply\x12-\n" +
-	"\x05fault\x18\x01 \x01(\v2\x17.licet.cluster.v1.FaultR\x05fault\"I\n" +
+	"\x05fault\x18\x01 \x01(\v2\x17.licet.cluster.v1.FaultR\x05fault\"n\n" +
 	"\x0eForwardRequest\x127\n" +
-	"\bcommands\x18\x01 \x03(\v2\x1b.licet.cluster.v1.ForwardedR\bcommands\"\xd3\x01\n" +
+	"\bcommands\x18\x01 \x03(\v2\x1b.licet.cluster.v1.ForwardedR\bcommands\x12#\n" +
+	"\rfirst_attempt\x18\x02 \x01(\x04R\ffirstAttempt\"\xd3\x01\n" +
 	"\tForwarded\x12/\n" +
 	"\acommand\x18\x01 \x01(\v2\x15.licet.fsm.v1.CommandR\acommand\x12\x1d\n" +
 	"\n" +

@@ -13,8 +13,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// farRoundTrips are the round trips between the far sites, in milliseconds. Site 0 has the leader.
-var farRoundTrips = [nodes][nodes]time.Duration{{0, 20, 160}, {20, 0, 300}, {160, 300, 0}}
+// farLayouts has two sets of round trips between the far sites, in milliseconds. Site 0 has the leader.
+var farLayouts = [2][nodes][nodes]time.Duration{
+	{{0, 20, 160}, {20, 0, 300}, {160, 300, 0}},
+	{{0, 160, 160}, {160, 0, 160}, {160, 160, 0}},
+}
 
 // lines connects far sites, each of which is a network namespace. Packets between them pass through this process,
 // which delays them, because not every kernel has netem. The callers reach each site without delay.
@@ -24,6 +27,8 @@ type lines struct {
 	tunnel *os.File
 	// sent counts the bytes between the sites, with their Ethernet headers.
 	sent atomic.Int64
+	// layout is the index in farLayouts.
+	layout atomic.Int64
 }
 
 // host returns the IP address of a node.
@@ -132,7 +137,8 @@ func (l *lines) route() {
 			go l.deliver(queues[from][to])
 		}
 		l.sent.Add(int64(size + ethernetHeader))
-		queues[from][to] <- packet{time.Now().Add(farRoundTrips[from][to] * time.Millisecond / 2), data[:size]}
+		delay := farLayouts[l.layout.Load()][from][to] * time.Millisecond / 2
+		queues[from][to] <- packet{time.Now().Add(delay), data[:size]}
 	}
 }
 

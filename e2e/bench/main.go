@@ -51,7 +51,7 @@ func (s *settings) useQuickMode() {
 
 // defineFlags defines the flags that are stored in the settings.
 func (s *settings) defineFlags() {
-	flag.BoolVar(&s.far, "far", false, "put 20, 160 and 300 ms between the nodes; needs iproute2 and /dev/net/tun")
+	flag.BoolVar(&s.far, "far", false, "put 20 to 300 ms between the nodes; needs iproute2 and /dev/net/tun")
 	flag.IntVar(&s.rounds, "rounds", 1, "how often each load is measured")
 	flag.DurationVar(
 		&s.duration,

@@ -95,7 +95,7 @@ const (
 // choose returns the target's endpoint.
 func (t target) choose(endpoints []string, leaderEndpoint, followerEndpoint string) string {
 	if site := slices.Index(farTargets, t); site >= 0 {
-		return endpoints[site]
+		return endpoints[site%nodes]
 	}
 	if t == follower {
 		return followerEndpoint

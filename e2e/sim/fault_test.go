@@ -191,7 +191,7 @@ func (w *world) slowNet(f fault, s *site) {
 	w.network.SetLatency(s.id, time.Duration(f.by*float64(roundtrip.Default/2)))
 	w.network.SetBandwidth(s.id, f.other%2*slowestLine)
 	w.wait(f.lasts * time.Duration(w.load.apart))
-	w.network.SetLatency(s.id, 0)
+	w.network.SetLatency(s.id, w.load.roundTrip/4)
 	w.network.SetBandwidth(s.id, 0)
 }
 

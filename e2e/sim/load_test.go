@@ -15,20 +15,23 @@ type load struct {
 	look time.Duration
 	// three is how many clusters of three nodes there are to one of five, which takes twice as long.
 	three int
+	// roundTrip is between any two sites, unless a fault changes it.
+	roundTrip time.Duration
 }
 
-// loads are all that there are, by name: twenty requests a second, one a second, one in three seconds. "cuts" and
-// "desks" have their own clients and faults.
+// loads are all that there are, by name: twenty requests a second, one a second, one in three seconds. In "far", a
+// follower knows of each commit long before its leader. "cuts" and "desks" have their own clients and faults.
 var loads = map[string]load{
-	"busy":  {"busy", time.Minute, 1, 1, 300 * time.Millisecond, 20 * time.Millisecond, 1},
-	"day":   {"day", 4 * time.Minute, 25, 8, time.Second, 50 * time.Millisecond, 1},
-	"night": {"night", 450 * time.Second, 100, 20, 2 * time.Second, 250 * time.Millisecond, 5},
-	"cuts":  {"cuts", 50 * time.Second, 0, 0, 2 * time.Second, 100 * time.Millisecond, 19},
-	"desks": {"desks", 2 * time.Minute, 0, 0, time.Second, 100 * time.Millisecond, 19},
+	"busy":  {"busy", time.Minute, 1, 1, 300 * time.Millisecond, 20 * time.Millisecond, 1, 0},
+	"far":   {"far", time.Minute, 1, 3, time.Second, 50 * time.Millisecond, 9, 200 * time.Millisecond},
+	"day":   {"day", 4 * time.Minute, 25, 8, time.Second, 50 * time.Millisecond, 1, 0},
+	"night": {"night", 450 * time.Second, 100, 20, 2 * time.Second, 250 * time.Millisecond, 5, 0},
+	"cuts":  {"cuts", 50 * time.Second, 0, 0, 2 * time.Second, 100 * time.Millisecond, 19, 0},
+	"desks": {"desks", 2 * time.Minute, 0, 0, time.Second, 100 * time.Millisecond, 19, 0},
 }
 
-// soaked is the load of a seed in a soak. Of twenty seeds, one is "busy", one "day", four are "cuts", two "desks" and
-// twelve "night".
+// soaked is the load of a seed in a soak. Of twenty seeds, one is "busy", one "day", four are "cuts", two "desks", two
+// "far" and ten "night".
 func soaked(seed uint64) load {
 	switch seed % 20 {
 	case 0:
@@ -39,6 +42,8 @@ func soaked(seed uint64) load {
 		return loads["cuts"]
 	case 6, 7:
 		return loads["desks"]
+	case 8, 9:
+		return loads["far"]
 	}
 	return loads["night"]
 }

@@ -26,7 +26,7 @@ import (
 
 var (
 	seedFlag = flag.Uint64("seed", 0, "run this seed alone, in this process")
-	loadFlag = flag.String("load", "", "how much goes on in a run: busy, day, night, cuts or desks; as a rule busy, and in a soak by the seed")
+	loadFlag = flag.String("load", "", "busy, far, day, night, cuts or desks; as a rule busy, and in a soak by the seed")
 	spanFlag = flag.Duration("span", 0, "for how long, in virtual time, things go wrong in a run; as a rule by the load")
 	keepFlag = flag.String("keep", "all", "have only these faults happen, by their numbers: 1,3,8")
 	verbose  = flag.Bool("events", false, "print all events and the nodes' logs")
@@ -90,12 +90,17 @@ func simulate(t *testing.T, r run, journal io.Writer) (w *world) {
 // inWorld plays a story in a cluster of which all is well, on sites that were made ready for it.
 func inWorld(t *testing.T, ready func(s *site, i int), story func(*testing.T, *world, *client)) {
 	t.Helper()
+	inWorldWith(t, loads["busy"], ready, story)
+}
+
+func inWorldWith(t *testing.T, l load, ready func(s *site, i int), story func(*testing.T, *world, *client)) {
+	t.Helper()
 	dir, journal := t.TempDir(), io.Discard
 	if *verbose {
 		journal = os.Stdout
 	}
 	synctest.Test(t, func(t *testing.T) {
-		w, err := newWorld(1, loads["busy"], dir, journal)
+		w, err := newWorld(1, l, dir, journal)
 		if err != nil {
 			t.Fatal(err)
 		}

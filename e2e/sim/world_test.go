@@ -119,6 +119,7 @@ func (w *world) add(id string) (*site, error) {
 	if err != nil {
 		return nil, err
 	}
+	w.network.SetLatency(id, w.load.roundTrip/4)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	w.sites = append(w.sites, s)

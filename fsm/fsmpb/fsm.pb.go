@@ -145,7 +145,10 @@ type Command struct {
 	Site     string `protobuf:"bytes,12,opt,name=site,proto3" json:"site,omitempty"`
 	// The node will send the command again if standby seats are in its way (rule S9). It is no part of the
 	// fingerprint, and nodes set it only while a pool has standby seats.
-	MayRecall     bool `protobuf:"varint,13,opt,name=may_recall,json=mayRecall,proto3" json:"may_recall,omitempty"`
+	MayRecall bool `protobuf:"varint,13,opt,name=may_recall,json=mayRecall,proto3" json:"may_recall,omitempty"`
+	// A random number by which the node that forwarded the command recognises this very attempt (rule E3). It is no part
+	// of the fingerprint, and leaders set it only under revision 11 of the rules.
+	Attempt       uint64 `protobuf:"varint,14,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -276,6 +279,13 @@ func (x *Command) GetMayRecall() bool {
 		return x.MayRecall
 	}
 	return false
+}
+
+func (x *Command) GetAttempt() uint64 {
+	if x != nil {
+		return x.Attempt
+	}
+	return 0
 }
 
 type Body struct {
@@ -7522,7 +7532,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x17\n" +
 	"\awall_ms\x18\x03 \x01(\x03R\x06wallMs\x12\x19\n" +
 	"\bpause_ms\x18\x04 \x01(\x03R\apauseMs\x121\n" +
-	"\bcommands\x18\x05 \x03(\v2\x15.licet.fsm.v1.CommandR\bcommands\"\xe9\x02\n" +
+	"\bcommands\x18\x05 \x03(\v2\x15.licet.fsm.v1.CommandR\bcommands\"\x83\x03\n" +
 	"\aCommand\x12\x14\n" +
 	"\x05actor\x18\x01 \x01(\tR\x05actor\x12\x1d\n" +
 	"\n" +
@@ -7541,7 +7551,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\bcustomer\x18\v \x01(\tR\bcustomer\x12\x12\n" +
 	"\x04site\x18\f \x01(\tR\x04site\x12\x1d\n" +
 	"\n" +
-	"may_recall\x18\r \x01(\bR\tmayRecall\"\xc0+\n" +
+	"may_recall\x18\r \x01(\bR\tmayRecall\x12\x18\n" +
+	"\aattempt\x18\x0e \x01(\x04R\aattempt\"\xc0+\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +

@@ -542,4 +542,7 @@ const (
 	// BillsKeepTheirTerms applies prices, the currency and the departments from a time (C14), and records the groups
 	// that list a seat's host or network, so that an erasure moves no seat hours (R4).
 	BillsKeepTheirTerms Change = Revision11
+	// FollowersConfirmWrites lets a command carry the number of its attempt, and a follower apply an entry before the
+	// leader says that it is committed (E3).
+	FollowersConfirmWrites Change = Revision11
 )

@@ -304,10 +304,13 @@ func (c *Core) RunOnLeader(ctx context.Context, runLocally func() *failure.Error
 	}
 }
 
-// CheckIsLeader returns a LeaderOnly error unless this node is the leader.
+// CheckIsLeader returns a LeaderOnly error unless this node is the leader. Its view then has every confirmed write.
 func (c *Core) CheckIsLeader() *failure.Error {
 	if c.IsServingLeader() {
-		return nil
+		fault := c.AwaitOwnLog(c.Raft.LastIndex(), time.Now().Add(c.Options.RequestTimeout))
+		if fault == nil || fault.Kind != failure.NotLeader {
+			return fault
+		}
 	}
 	return failure.Errorf(failure.LeaderOnly, "Node %s is not the leader; the leader is %q.",
 		c.Options.ID, c.Leader.ID())

@@ -107,6 +107,12 @@ func (c *Core) FindVoter(id string) (raft.Server, *failure.Error) {
 	return m, nil
 }
 
+// IsSelf reports whether a member of Raft's configuration is this very node, and not another one with its id.
+func (c *Core) IsSelf(m raft.Server) bool {
+	_, admission := SplitAdmission(m.Address)
+	return string(m.ID) == c.Options.ID && admission == c.Identity.Admission()
+}
+
 // AdmissionOf returns a member's admission number, or 0 for a founder or a non-member.
 func (c *Core) AdmissionOf(node string) uint64 {
 	for _, m := range c.RaftServers() {

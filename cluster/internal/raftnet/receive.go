@@ -29,7 +29,9 @@ func (t Transport) receive() {
 		case message := <-t.NetworkTransport.Consumer():
 			t.adjustAndDeliver(message)
 		case message := <-t.snapshots:
-			if !t.skipAppliedSnapshot(message, message.Command.(*raft.InstallSnapshotRequest)) {
+			args := message.Command.(*raft.InstallSnapshotRequest)
+			t.applyLogInsteadOf(args)
+			if !t.skipAppliedSnapshot(message, args) {
 				t.deliver(message)
 			}
 		case message := <-t.heartbeats:
@@ -60,6 +62,7 @@ func (t Transport) adjustAndDeliver(message raft.RPC) {
 			leader:        args.RPCHeader,
 		})
 		t.skipApplied(args)
+		message = t.commitOnceStored(message, args)
 	case *raft.InstallSnapshotRequest:
 		go t.receiveSnapshot(message)
 		return
@@ -206,6 +209,18 @@ func (t Transport) skipApplied(args *raft.AppendEntriesRequest) {
 	// Without a preceding entry, Raft skips its check of the log.
 	args.PrevLogEntry = 0
 	args.PrevLogTerm = 0
+}
+
+// applyLogInsteadOf applies the log up to a snapshot's last entry, if it has that entry. Raft would take the members
+// from the snapshot, and overlook the later changes in its log, which it doesn't read again.
+func (t Transport) applyLogInsteadOf(args *raft.InstallSnapshotRequest) {
+	var last raft.Log
+	if t.options.Logs.GetLog(args.LastLogIndex, &last) == nil && last.Term == args.LastLogTerm {
+		select {
+		case <-t.deliverCommitUpdate(args.RPCHeader, args.Term, entryID{last.Term, last.Index}):
+		case <-t.ctx.Done():
+		}
+	}
 }
 
 // skipAppliedSnapshot acknowledges a snapshot with nothing new without installing it, and reports whether

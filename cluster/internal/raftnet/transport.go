@@ -1,18 +1,3 @@
-// Package raftnet carries the messages of hashicorp/raft v1.7.3 and works around its faults.
-//
-// Transport wraps Raft's network transport. When it sends, it fits messages and their timeouts to slow lines
-// (transfer.go), pauses while the log is idle (pipeline.go), waits longer for heartbeats on a full line
-// (heartbeat.go), and holds messages back for a follower that is away.
-//
-// When it receives (receive.go), it keeps heartbeats from overtaking votes, accepts entries and snapshots that the node
-// has already applied, and lets the node vote in cases that Raft needlessly refuses. commit.go lets a follower apply
-// its own writes without waiting for the leader's next message.
-//
-// election.go shortens elections on long lines, and patience.go lets them wait for slow disks.
-//
-// NewLogger filters Raft's log, which otherwise reports every retry as an error.
-//
-// The package knows nothing of licet's state. Check each workaround when you upgrade Raft.
 package raftnet
 
 import (
@@ -83,6 +68,10 @@ type Options struct {
 	Stopped <-chan struct{}
 	// Logs is Raft's log.
 	Logs raft.LogStore
+	// IsSelf reports whether a member is this very node, and not an earlier or later one with its id.
+	IsSelf func(raft.Server) bool
+	// MayCommit reports whether every possible leader allows for followers that know of commits first. It may be nil.
+	MayCommit func() bool
 	// DialAddress returns the address to dial for a member. Raft pools connections by address, so the
 	// address must include the member's id. Otherwise a node that gave its address to another would
 	// keep answering for it, and count twice.

@@ -73,8 +73,8 @@ type Consistency struct {
 // Read returns an immutable view. For a stale read it also returns how old the data may be.
 //
 // A linearizable read includes every write that was acknowledged anywhere before the read began. The leader
-// confirms with a quorum that it still leads, and this node waits until it has applied the leader's commit index
-// (ReadIndex, Raft dissertation, section 6.4). Reads that arrive during one such check share the next.
+// confirms with a quorum that it still leads, and this node waits until it has applied the leader's log (compare
+// ReadIndex, Raft dissertation, section 6.4). Reads that arrive during one such check share the next.
 //
 // Errors are *Error: NoLeader, NotReady, IndexTimeout, Timeout, Overloaded or ShuttingDown.
 func (rd *Reader) Read(ctx context.Context, r Consistency) (*fsm.View, time.Duration, error) {
@@ -87,12 +87,9 @@ func (rd *Reader) Read(ctx context.Context, r Consistency) (*fsm.View, time.Dura
 		if err := rd.core.CheckNotTooSlow(); err != nil {
 			return nil, 0, err
 		}
-		index, err := rd.awaitReadIndex(ctx)
-		if err != nil {
+		if err := rd.awaitReadIndex(ctx); err != nil {
 			return nil, 0, err
 		}
-		// gofail: var beforeReadWaits struct{}
-		r.MinIndex = max(r.MinIndex, index)
 	}
 	view, err := rd.core.Replica.WaitForIndex(ctx, r.MinIndex)
 	if err != nil {
@@ -132,30 +129,32 @@ type readAnswer struct {
 	err   *failure.Error
 }
 
-// awaitReadIndex gets a confirmed read index from the leader. If the leader changes, it retries until ctx ends.
-func (rd *Reader) awaitReadIndex(ctx context.Context) (uint64, error) {
+// awaitReadIndex gets a confirmed read index from the leader, and waits until this node has applied it. If the leader
+// changes, it retries until ctx ends.
+func (rd *Reader) awaitReadIndex(ctx context.Context) error {
 	for {
-		changed := rd.core.Leader.NextChange()
+		changed, leaderCtx := rd.core.Leader.NextChange(), rd.core.Leader.ContextUntilChange()
 		r := &waitingRead{ctx: ctx, done: make(chan readAnswer, 1)}
 		if !rd.queue.TryEnqueue(r) {
-			return 0, failure.Errorf(failure.Overloaded, "%d reads are waiting, which is the maximum.",
+			return failure.Errorf(failure.Overloaded, "%d reads are waiting, which is the maximum.",
 				rd.core.Options.QueueLimit)
 		}
 		select {
 		case answer := <-r.done:
 			if answer.err == nil {
-				return answer.index, nil
+				// gofail: var beforeReadWaits struct{}
+				answer.err = rd.core.AwaitIndex(ctx, leaderCtx, answer.index)
 			}
-			if answer.err.Kind != failure.NotLeader {
-				return 0, answer.err
+			if answer.err == nil || answer.err.Kind != failure.NotLeader {
+				return failure.AsError(answer.err)
 			}
 		case <-ctx.Done():
-			return 0, failure.Errorf(failure.Timeout, "The leader did not confirm its leadership in time.")
+			return failure.Errorf(failure.Timeout, "The leader did not confirm its leadership in time.")
 		case <-rd.core.Stopped:
-			return 0, failure.Errorf(failure.ShuttingDown, "Node %s stopped.", rd.core.Options.ID)
+			return failure.Errorf(failure.ShuttingDown, "Node %s stopped.", rd.core.Options.ID)
 		}
 		if err := rd.core.Leader.WaitBeforeRetry(ctx, changed); err != nil {
-			return 0, err
+			return err
 		}
 	}
 }
@@ -200,14 +199,14 @@ func (rd *Reader) requestReadIndex(ctx context.Context) (uint64, *failure.Error)
 	return reply.Index, failure.FromProto(reply.Fault)
 }
 
-// readIndexAsLeader notes this leader's commit index, confirms with a quorum that the node still leads, and returns the
-// index. That index covers every acknowledged write. A write of this term was committed before it was acknowledged, and
-// all earlier writes were committed before this node began to serve as leader (see package term).
+// readIndexAsLeader notes the last command in this leader's log, confirms with a quorum that the node still leads, and
+// returns the command's index. That index covers every acknowledged write. The commit index wouldn't, because a
+// follower can know of a commit before the leader does (rule E3).
 //
 // If a follower wants the read, caller and callerTerm are its id and term, so that it can count towards the quorum.
 func (rd *Reader) readIndexAsLeader(ctx context.Context, caller string, callerTerm uint64) (uint64, *failure.Error) {
 	term := rd.core.LeaderTerm.Load()
-	index := rd.lastCommittedCommand()
+	index := rd.core.LastCommand(rd.core.Raft.LastIndex())
 	// gofail: var beforeProof struct{}
 	if err := rd.ConfirmLeadership(ctx, term, caller, callerTerm); err != nil {
 		return 0, err
@@ -220,20 +219,6 @@ func (rd *Reader) readIndexAsLeader(ctx context.Context, caller string, callerTe
 		return 0, failure.Errorf(failure.NotLeader, "This node is not the leader.")
 	}
 	return index, nil
-}
-
-// lastCommittedCommand returns the index of the last committed entry with commands. The leader's applied index is not
-// enough: another node may already have applied the entry and served reads from it, and a later read must not see less.
-// Raft's own entries are skipped, because the state never reaches their index.
-func (rd *Reader) lastCommittedCommand() uint64 {
-	applied := rd.core.View().Index()
-	for index := rd.core.Raft.CommitIndex(); index > applied; index-- {
-		var entry raft.Log
-		if err := rd.core.Logs.GetLog(index, &entry); err == nil && entry.Type == raft.LogCommand {
-			return index
-		}
-	}
-	return applied
 }
 
 // ServeReadIndex returns the index that a follower must apply before it serves an up-to-date read.
@@ -317,7 +302,7 @@ func (rd *Reader) awaitApplied(ctx context.Context, index uint64) bool {
 			return false
 		}
 	}
-	_, err := rd.core.Replica.WaitForIndex(ctx, rd.lastCommittedCommand())
+	_, err := rd.core.Replica.WaitForIndex(ctx, rd.core.LastCommand(rd.core.Raft.CommitIndex()))
 	return err == nil
 }
 

@@ -53,7 +53,7 @@ type Replica struct {
 	// Work counts the calls of Apply.
 	Work *fitness.Work
 
-	// The next six fields may be unset, as in tests.
+	// The next seven fields may be unset, as in tests.
 	Trail       *history.Keeper // writes the audit trail
 	SnapshotDir string          // Raft's snapshot directory
 	Metrics     *metrics.Metrics
@@ -62,6 +62,8 @@ type Replica struct {
 	CountChecker        *recount.Checker
 	// OnConfiguration is called with each committed configuration.
 	OnConfiguration func(index uint64, servers []raft.Server)
+	// OnApplied gets each entry's commands and their outcomes, once the view shows them. It must not block.
+	OnApplied func([]*fsmpb.Command, []*fsmpb.Outcome)
 
 	Digests Digests
 	// Pacer makes long jobs yield while entries are being applied.
@@ -130,6 +132,9 @@ func (r *Replica) apply(l *raft.Log) any {
 		r.rulesAdoptedAt.Store(l.Index)
 	}
 	// gofail: var afterApply struct{}
+	if r.OnApplied != nil {
+		r.OnApplied(r.state.LastCommands(), outcomes)
+	}
 	ended := time.Now()
 	r.Pacer.MarkBusy(ended)
 	if r.Metrics != nil {

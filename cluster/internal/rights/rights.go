@@ -3,6 +3,8 @@ package rights
 
 import (
 	"strconv"
+	"sync/atomic"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -17,6 +19,8 @@ import (
 type Checker struct {
 	core       *core.Core
 	timekeeper *timekeeper.Timekeeper
+	// changes counts the entries that may change rights, from before they are logged until they are applied.
+	changes atomic.Int32
 }
 
 // New returns a Checker.
@@ -67,16 +71,44 @@ func (c *Checker) VerifiedPrincipal(principal roles.Principal) (roles.Principal,
 	return principal, ForbiddenError(principal, "this node can't verify the caller")
 }
 
+// BeginChange announces an entry that may change rights. The caller calls end once the leader has applied it.
+func (c *Checker) BeginChange() (end func()) {
+	c.changes.Add(1)
+	return func() { c.changes.Add(-1) }
+}
+
+// CheckAsOf runs a check of a principal's rights so that it misses no write that was confirmed before the request
+// arrived, when the log ended at logEnd. A follower may have confirmed an entry that the leader has yet to apply. Waiting
+// for it would cost each write a second round trip, so the leader waits only if the entry can change the answer.
+func (c *Checker) CheckAsOf(
+	principal roles.Principal, logEnd uint64, deadline time.Time, check func() *failure.Error,
+) *failure.Error {
+	if principal.Role == roles.Root { // its rights don't depend on the state
+		return check()
+	}
+	if c.changes.Load() == 0 && check() == nil {
+		return nil
+	}
+	if fault := c.core.AwaitOwnLog(logEnd, deadline); fault != nil {
+		return fault
+	}
+	return check()
+}
+
 // CheckMayAdminister authorises the operations that are not commands: changes of members, leadership and
 // gossip keys. It fails if this node is not the leader.
 func (c *Checker) CheckMayAdminister(principal roles.Principal) *failure.Error {
 	if c.core.Raft.State() != raft.Leader {
 		return c.core.NotLeaderError()
 	}
-	verified, fault := c.VerifiedPrincipal(principal)
-	if fault == nil && verified.DenialReason(roles.MayAdminister) != "" {
-		fault = ForbiddenError(verified, `it lacks the permission "`+string(roles.MayAdminister)+`"`)
-	}
+	deadline := time.Now().Add(c.core.Options.RequestTimeout)
+	fault := c.CheckAsOf(principal, c.core.Raft.LastIndex(), deadline, func() *failure.Error {
+		verified, fault := c.VerifiedPrincipal(principal)
+		if fault == nil && verified.DenialReason(roles.MayAdminister) != "" {
+			return ForbiddenError(verified, `it lacks the permission "`+string(roles.MayAdminister)+`"`)
+		}
+		return fault
+	})
 	if fault != nil && !c.core.IsServingLeader() {
 		// A new leader may not know the caller's token yet, so let the caller retry.
 		return failure.Errorf(failure.NotLeader, "Node %s is not ready to act as the leader yet.", c.core.Options.ID)

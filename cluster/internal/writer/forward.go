@@ -19,6 +19,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/fsm/rules"
 )
 
 // Propose is like ProposeFor, with the node itself as the principal.
@@ -128,6 +129,7 @@ func (w *Writer) sendOnce(
 		return answer{err: err}
 	}
 	if w.core.Raft.State() == raft.Leader {
+		p.logEnd = w.core.Raft.LastIndex()
 		if p.mayWait && w.ownRenewalQueue.TryEnqueue(p) {
 			return w.awaitAnswer(ctx, p)
 		}
@@ -187,7 +189,8 @@ func (w *Writer) decodeCommand(c *fsmpb.Command) (*fsmpb.Body, *failure.Error) {
 	return body, nil
 }
 
-// forwardBatch sends one batch from a follower to the leader, in a single call.
+// forwardBatch sends one batch from a follower to the leader, in a single call. The reply answers the commands that
+// AnswerForwarded hasn't.
 func (w *Writer) forwardBatch(batch []*proposal) {
 	batch = w.startBatch(batch, w.core.Metrics.ForwardedCommands)
 	if len(batch) == 0 {
@@ -208,19 +211,21 @@ func (w *Writer) forwardBatch(batch []*proposal) {
 	// Cancel the call if the leader changes. The commands then go to the new leader with the same ids (rule E1).
 	ctx, cancel := context.WithDeadline(w.core.Leader.ContextUntilChange(), latestDeadline)
 	defer cancel()
+	request.FirstAttempt = w.attempts.begin(batch)
 	reply, err := w.callForwardRPC(ctx, request)
 	if err != nil {
-		failAll(batch, err)
+		w.attempts.answerBatch(request.FirstAttempt, len(batch), func(int) answer { return answer{err: err} })
 		return
 	}
+	w.attempts.answerBatch(request.FirstAttempt, len(batch), func(i int) answer {
+		return answer{outcome: reply.Results[i].Outcome, err: failure.FromProto(reply.Results[i].Fault)}
+	})
 	var latest *fsmpb.Outcome
-	for i, p := range batch {
-		r := reply.Results[i]
+	for _, r := range reply.Results {
 		// A repeated outcome may come from a backup, and name an entry of another log.
 		if r.Outcome.GetIndex() > latest.GetIndex() && !r.Outcome.Repeated {
 			latest = r.Outcome
 		}
-		p.done <- answer{outcome: r.Outcome, err: failure.FromProto(r.Fault)}
 	}
 	w.core.Transport.NoteCommitted(latest.GetTerm(), latest.GetIndex())
 }
@@ -267,11 +272,15 @@ func (w *Writer) ServeForward(ctx context.Context, request *clusterpb.ForwardReq
 			len(request.Commands), w.core.Options.QueueLimit)
 	}
 	// gofail: var forwardReceived struct{}
-	now := time.Now()
+	now, logEnd := time.Now(), w.core.Raft.LastIndex()
+	logsAttempts := w.core.View().HasRule(rules.FollowersConfirmWrites)
 	proposals := make([]*proposal, len(request.Commands))
 	for i, f := range request.Commands {
 		p := proposalFromForwarded(w, f, now)
-		proposals[i] = p
+		proposals[i], p.logEnd = p, logEnd
+		if logsAttempts && p.command != nil {
+			p.command.Attempt = request.FirstAttempt + uint64(i)
+		}
 		if err := w.acceptForwarded(p); err != nil {
 			p.done <- answer{err: err}
 		}

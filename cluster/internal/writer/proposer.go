@@ -6,6 +6,7 @@ package writer
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -47,6 +48,7 @@ type Writer struct {
 	stampMu core.ChanMutex
 	// dryRunTerms maps a kind of command to the last term in which its dry run succeeded.
 	dryRunTerms sync.Map
+	attempts    attempts
 }
 
 // New returns a Writer. It takes commands between Start and Stop.
@@ -117,6 +119,8 @@ type proposal struct {
 	// mayWait is set for a renewal that waits for others. Latency metrics leave it out.
 	mayWait  bool
 	queuedAt time.Time
+	// logEnd is the leader's last entry when the command reached it, or when a renewal's wait ended.
+	logEnd uint64
 	// span is the caller's span or the forwarding span. It is nil if the command is not traced.
 	span trace.Span
 	// done is buffered, so that sending doesn't block if the caller has gone.
@@ -170,6 +174,9 @@ func (w *Writer) proposeBatch(batch []*proposal) {
 	commands := make([]*fsmpb.Command, len(batch))
 	for i, p := range batch {
 		commands[i] = p.command
+	}
+	if slices.ContainsFunc(batch, func(p *proposal) bool { return fsm.MayChangeRights(p.body) }) {
+		defer w.rights.BeginChange()()
 	}
 	traced := w.traceEntry(batch)
 	applied, err := w.Commit(w.core.LeaderTerm.Load(), commands, traced)
@@ -329,7 +336,9 @@ func (w *Writer) checkMayCommit(p *proposal) *failure.Error {
 	if !w.core.IsServingLeader() || w.core.Stopping.Load() {
 		return w.core.NotLeaderError()
 	}
-	return w.Authorise(p.principal, p.command, p.body)
+	return w.rights.CheckAsOf(p.principal, p.logEnd, p.deadline, func() *failure.Error {
+		return w.Authorise(p.principal, p.command, p.body)
+	})
 }
 
 // Authorise checks on the leader that a principal may run a command. A follower passes on a command about an object
@@ -402,5 +411,9 @@ func (w *Writer) isDelayableRenewal(body *fsmpb.Body, deadline time.Time) bool {
 // proposeRenewals commits the renewals that have waited at the leader. Rights are checked after the
 // wait, so that a token that was revoked meanwhile renews nothing.
 func (w *Writer) proposeRenewals(batch []*proposal) {
+	logEnd := w.core.Raft.LastIndex()
+	for _, p := range batch {
+		p.logEnd = logEnd
+	}
 	w.proposeBatch(rejectIf(batch, w.checkMayCommit))
 }

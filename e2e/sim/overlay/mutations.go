@@ -25,8 +25,11 @@ var mutations = []mutation{
 		},
 	}},
 	{name: "a read waits for no index", edits: []edit{
-		{"cluster/internal/reader/reader.go", "index := rd.lastCommittedCommand()", "index := uint64(0)"},
+		{"cluster/internal/reader/reader.go", "rd.core.LastCommand(rd.core.Raft.LastIndex())", "uint64(0)"},
 	}},
+	{name: "a read waits only for the leader's commit index", edits: []edit{
+		{"cluster/internal/reader/reader.go", "(rd.core.Raft.LastIndex())", "(rd.core.Raft.CommitIndex())"},
+	}, test: "load far"},
 	{name: "a follower asks no leader for a read", edits: []edit{
 		{
 			"cluster/internal/reader/reader.go", "address := rd.core.Leader.Address()\n",
@@ -67,6 +70,17 @@ var mutations = []mutation{
 				"\t}\n",
 		},
 	}},
+	{name: "a follower commits whatever it has stored", edits: []edit{
+		{"cluster/internal/raftnet/commit.go", "copies > voters/2", "copies > 0"},
+	}},
+	{name: "a follower takes another attempt's outcome", edits: []edit{{
+		"cluster/internal/writer/attempts.go", "w.attempts.answer(c.Attempt, answer{outcome: outcomes[i]})",
+		"for n, p := range w.attempts.waiting {\nif p.command.RequestId == c.RequestId {\n" +
+			"w.attempts.answer(n, answer{outcome: outcomes[i]})\n}\n}",
+	}}, test: "./e2e/sim TestRetryDoesNotGetTheFirstAttemptsOutcome"},
+	{name: "a leader checks rights by what it has applied", edits: []edit{
+		{"cluster/internal/rights/rights.go", "c.changes.Load() == 0 &&", "c.changes.Load() >= 0 &&"},
+	}, test: "./e2e/sim TestLeaderMissesNoConfirmedWrite"},
 	// The state machine.
 	{name: "a pool change looks at no more tickets than may wait", edits: []edit{
 		{"fsm/seats/pool_earlier.go", "\treturn math.MaxInt\n", "\treturn min(math.MaxInt, pools.MaxQueue)\n"},
