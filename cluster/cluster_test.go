@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -163,8 +164,19 @@ func leaderOf(t testing.TB, list []*site) *site {
 	var leader *site
 	eventually(t, "a leader", func() error {
 		for _, s := range list {
-			if s.node != nil && s.node.Status().Role == cluster.Leader {
-				leader = s
+			if s.node == nil || s.node.Status().Role != cluster.Leader {
+				continue
+			}
+			// A follower may have confirmed a write that the leader has yet to apply.
+			leader = s
+			isAhead := func(x *site) bool {
+				if x.node == nil {
+					return false
+				}
+				theirs, own := x.node.View(), s.node.View()
+				return theirs.ClusterID() == own.ClusterID() && theirs.Term() == own.Term() && theirs.Index() > own.Index()
+			}
+			if !slices.ContainsFunc(list, isAhead) {
 				return nil
 			}
 		}

@@ -96,6 +96,12 @@ func TestTraceOfAForwardedWrite(t *testing.T) {
 			t.Fatal(err)
 		}
 		in := asked.TraceID()
+		eventually(t, "the leader has finished too", func() error {
+			if !slices.ContainsFunc(spans[leader].GetSpans(), func(x tracetest.SpanStub) bool { return x.Name == "entry" }) {
+				return errors.New("it has no span for the entry")
+			}
+			return nil
+		})
 		forward := find(t, spans[follower], in, "forward")
 		batch, entry := find(t, spans[leader], in, "batch"), find(t, spans[leader], in, "entry")
 		replicate, apply := find(t, spans[leader], in, "replicate"), find(t, spans[leader], in, "apply")

@@ -10,6 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 
 	"github.com/licet/licet/cluster/internal/core"
+	"github.com/licet/licet/cluster/internal/leaderwatch"
 	"github.com/licet/licet/cluster/internal/replica"
 )
 
@@ -67,6 +68,7 @@ func New(t *testing.T, others ...raft.Server) *core.Core {
 	}
 	c.Raft = r
 	c.Logs = store
+	c.Leader = leaderwatch.New(c.Ctx, r, c.LogLeaderChange)
 	c.RunningRaft.Store(r)
 	return c
 }
