@@ -102,7 +102,7 @@ func (r *restoration) carryOverLaterContracts() {
 	if !r.keeps(rules.RestoresKeepContracts) {
 		return
 	}
-	for _, c := range r.present.contractsIncludingShelved() {
+	for _, c := range r.present.ContractsIncludingShelved() {
 		if _, known := r.ContractOrShelved(c.Key()); !known && c.SharedResources == nil {
 			r.carryOverContract(nil, c)
 		}
@@ -190,20 +190,11 @@ func (r *restoration) mergeShelf() {
 		rebuilt, err := r.ContractFromRecord(record.(*fsmpb.ContractRecord), ed25519.Verify)
 		return err != nil || rebuilt.Key() != shelved.Contract.Key()
 	})
-	for _, c := range r.present.contractsIncludingShelved() {
+	for _, c := range r.present.ContractsIncludingShelved() {
 		if r.VendorRemovedRefusal(c.Vendor) != nil {
 			r.contracts().ShelveContract(c)
 		}
 	}
-}
-
-// contractsIncludingShelved returns all contracts, including those of removed vendors.
-func (t *tables) contractsIncludingShelved() []*contracts.Contract {
-	all := t.ContractTable.Values()
-	for _, x := range t.ShelfTable.Values() {
-		all = append(all, x.Contract)
-	}
-	return all
 }
 
 // verifyAgain checks a backup's contract against the present keys of its vendor.

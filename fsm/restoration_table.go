@@ -304,7 +304,9 @@ func (r *restoration) keepPoolChanges() {
 	if !r.keeps(rules.BillsKeepTheirTerms) {
 		return
 	}
-	r.contracts().KeepPoolChangesOf(r.present.ContractTables())
+	for _, c := range r.present.ContractsIncludingShelved() {
+		r.contracts().KeepPoolChangesOf(c)
+	}
 	contractsOf := func(t *tables, name string) []string {
 		if p := t.PoolDefinition(name); p != nil {
 			return p.Contracts()

@@ -156,14 +156,17 @@ func (s *State) editPast(keys, except []string, change func(*Contract)) {
 	}
 }
 
-// KeepPoolChangesOf replaces what the contracts remember of their pools with what they do in a later state.
-func (s *State) KeepPoolChangesOf(later *Tables) {
-	for _, known := range later.ContractTable.Scan {
-		if c := s.ContractNamed(known.Key()); c != nil &&
-			len(known.FormerPools)+len(known.Absences)+len(c.FormerPools)+len(c.Absences) > 0 {
-			c = store.Edit(c)
-			c.FormerPools, c.Absences = known.FormerPools, known.Absences
-			s.SetContract(c)
-		}
+// KeepPoolChangesOf replaces what a contract remembers of its pools with what it does in a later state.
+func (s *State) KeepPoolChangesOf(later *Contract) {
+	c, ok := s.ContractOrShelved(later.Key())
+	if !ok || len(later.FormerPools)+len(later.Absences)+len(c.FormerPools)+len(c.Absences) == 0 {
+		return
+	}
+	c = store.Edit(c)
+	c.FormerPools, c.Absences = later.FormerPools, later.Absences
+	if s.ContractNamed(c.Key()) == nil {
+		s.ShelveContract(c)
+	} else {
+		s.SetContract(c)
 	}
 }

@@ -322,6 +322,15 @@ func (t *Tables) ContractOrShelved(key string) (*Contract, bool) {
 	return t.ContractTable.Get(key)
 }
 
+// ContractsIncludingShelved returns all contracts, including those of removed vendors.
+func (t *Tables) ContractsIncludingShelved() []*Contract {
+	all := t.ContractTable.Values()
+	for _, x := range t.ShelfTable.Values() {
+		all = append(all, x.Contract)
+	}
+	return all
+}
+
 // VendorOfPrincipal returns the vendor that a principal of the role Vendor acts for. It returns false
 // for other roles, and if that vendor is unknown or removed.
 func (t *Tables) VendorOfPrincipal(p roles.Principal) (id string, ok bool) {

@@ -81,7 +81,8 @@ func TestChangesApplyFromTheirTime(t *testing.T) {
 	want(40, 51, "[{Styling 600}]JPY")
 }
 
-// C12: a shared pool of 4 pays for a's 2 seats, and for 2 of b's 3 only while it draws on b.
+// C12: a shared pool of 4 pays for a's 2 seats, and for 2 of b's 3 only while it draws on b. The bills outlast
+// restores, the pool and the vendor.
 func TestAPoolPaysForAContractWhileItHasIt(t *testing.T) {
 	t.Parallel()
 	f := newFirm(t)
@@ -101,6 +102,12 @@ func TestAPoolPaysForAContractWhileItHasIt(t *testing.T) {
 		f.work("open", 10)
 	}
 
+	f.must(reporttest.DeletePool("open"))
+	f.must(fsm.BodyOf(&fsmpb.RemoveVendor{Name: f.State.View().AllVendors()[0].Name}))
+	for _, body := range restore {
+		f.must(body)
+	}
+	f.Flush()
 	for i, want := range slices.Repeat([]string{"open=20 unused=30", "open=40 unused=10"}, 3) {
 		if got := f.bill("site", core.Span{From: hourAt(10 * i), To: hourAt(10*i + 10)}); got != want {
 			t.Errorf("period %d has the bill %s, want %s", i, got, want)

@@ -118,7 +118,7 @@ func (r *reportRun) coversSeries(label stats.Label) bool {
 
 func (r *reportRun) contractsByPricedProduct() map[pricedProduct]drawings {
 	found := map[pricedProduct]drawings{}
-	r.source.State.AscendContracts("", func(c *contracts.Contract) bool {
+	for _, c := range allContracts(r.source.State) {
 		for product := range r.source.purchases.historyOf(c.Key()) {
 			if key := (pricedProduct{product, c.Vendor}); r.tariffOf(key).highest > 0 {
 				if found[key] == nil {
@@ -127,8 +127,7 @@ func (r *reportRun) contractsByPricedProduct() map[pricedProduct]drawings {
 				found[key][c.Key()] = always
 			}
 		}
-		return true
-	})
+	}
 	return found
 }
 

@@ -60,7 +60,7 @@ func (r *hourReader) noteDeletedUnitPool(hour *stats.Hour) {
 		return
 	}
 	r.checkedForUnits[key] = true
-	contract := view.ContractNamed(hour.Contract)
+	contract := contractOf(view, hour.Contract)
 	if contract == nil || contract.Doc.Terms[hour.Product].Uses == "" {
 		return
 	}

@@ -87,13 +87,35 @@ func (s steps) eachBought(fromMs, untilMs int64, visit func(fromMs, untilMs, bou
 	}
 }
 
+// contractOf returns a contract, or nil. Those of a removed vendor count too, because they keep their past.
+func contractOf(view *fsm.View, key string) *contracts.Contract {
+	c, _ := view.ContractOrShelved(key)
+	return c
+}
+
+// customerOf returns a contract's customer, or "".
+func customerOf(view *fsm.View, key string) string {
+	if c := contractOf(view, key); c != nil {
+		return c.Customer()
+	}
+	return ""
+}
+
+// allContracts returns the contracts that a report may use. Only a report on the whole cluster has removed vendors.
+func allContracts(view *fsm.View) []*contracts.Contract {
+	if view.Customer() != "" {
+		return view.CustomerContracts(view.Customer())
+	}
+	return view.ContractsIncludingShelved()
+}
+
 func (p *purchases) historyOf(key string) map[string][]*fsmpb.SeatStep {
 	history, known := p.histories[key]
 	if known {
 		return history
 	}
 	history = map[string][]*fsmpb.SeatStep{}
-	if c := p.view.ContractNamed(key); c != nil && c.SharedResources == nil {
+	if c := contractOf(p.view, key); c != nil && c.SharedResources == nil {
 		for _, x := range c.SeatHistory() {
 			history[x.Product] = append(history[x.Product], x)
 		}
@@ -127,7 +149,7 @@ func (p *purchases) sum(product string, list drawings) (total steps) {
 
 func (p *purchases) findFormerContracts() {
 	p.formerContracts, p.unplaced = map[string]map[string]int64{}, map[string][]string{}
-	p.view.AscendContracts("", func(c *contracts.Contract) bool {
+	for _, c := range allContracts(p.view) {
 		for _, pool := range c.FormerPools {
 			if p.formerContracts[pool.Name] == nil {
 				p.formerContracts[pool.Name] = map[string]int64{}
@@ -137,8 +159,7 @@ func (p *purchases) findFormerContracts() {
 		if c.Ended && c.UsedByPool && c.FormerPools == nil && len(p.view.ContractPools(c.Key())) == 0 {
 			p.unplaced[c.Customer()] = append(p.unplaced[c.Customer()], c.Key())
 		}
-		return true
-	})
+	}
 }
 
 func (p *purchases) supplyOf(key supplyKey) *supply {
@@ -157,7 +178,7 @@ func (p *purchases) newSupply(key supplyKey) *supply {
 	}
 	ends := map[string]int64{}
 	maps.Copy(ends, p.formerContracts[key.pool])
-	keys := slices.Concat([]string{key.contract}, p.unplaced[p.view.CustomerOf(key.contract)])
+	keys := slices.Concat([]string{key.contract}, p.unplaced[customerOf(p.view, key.contract)])
 	if pool := p.view.PoolDefinition(key.pool); pool != nil {
 		keys = append(keys, pool.Contracts()...)
 	}
@@ -172,13 +193,13 @@ func (p *purchases) newSupply(key supplyKey) *supply {
 		case contract == key.contract: // the statistics say when the pool had it
 			x.contracts[contract] = always
 		default:
-			x.contracts[contract] = periodsOf(p.view.ContractNamed(contract), key.pool, untilMs)
+			x.contracts[contract] = periodsOf(contractOf(p.view, contract), key.pool, untilMs)
 		}
 	}
 
 	x.steps = p.sum(key.product, x.contracts)
 	for contract := range x.contracts {
-		switch c := p.view.ContractNamed(contract); {
+		switch c := contractOf(p.view, contract); {
 		case c.Past != nil:
 		case c.ReducedAfterLease.Get(key.product) > 0: // earlier rules didn't record when
 			x.certainFromMs = max(x.certainFromMs, p.now.Add(-core.Day).UnixMilli())

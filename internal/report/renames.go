@@ -152,7 +152,7 @@ func (s Source) ownerOf(pool *fsmpb.PoolRecord) string {
 	if s.State == nil {
 		return ""
 	}
-	return s.companyOf(s.State.CustomerOf(pool.Pool.Contract))
+	return s.companyOf(customerOf(s.State, pool.Pool.Contract))
 }
 
 func (s Source) companyOf(customer string) string {
