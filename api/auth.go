@@ -179,6 +179,11 @@ func (s *service) viewForToken(c *call, id uint64, hash [sha256.Size]byte) (*fsm
 	return v, err
 }
 
+func unknownToken() error {
+	return problems.Unauthorized(problems.ChallengeInvalid,
+		"This cluster doesn't recognise the bearer token; it may have been revoked.")
+}
+
 func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Principal, error) {
 	hash := sha256.Sum256(secret)
 	v, err := s.viewForToken(c, id, hash)
@@ -202,8 +207,7 @@ func (s *service) verifyAPIToken(c *call, id uint64, secret []byte) (roles.Princ
 	}
 	switch {
 	case subtle.ConstantTimeCompare(hash[:], expectedHash[:]) != 1:
-		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid,
-			"This cluster doesn't recognise the bearer token; it may have been revoked.")
+		return roles.Principal{}, unknownToken()
 	case token.Expired(s.nowMs()) && token.IsKey():
 		return roles.Principal{}, problems.Unauthorized(problems.ChallengeInvalid,
 			"The key for your license expired at %s.", convert.Time(token.ExpiryMs).Format(time.RFC3339)).

@@ -8165,7 +8165,7 @@ paths:
       operationId: revokeToken
       tags: [tokens]
       summary: Revokes a token.
-      description: Each node rejects the token as soon as it learns of the revocation, which takes at most one heartbeat if it is connected to the leader. You can't revoke the last operator token that never expires.
+      description: The token fails at once for writes and up-to-date reads. It fails for everything else as soon as a node learns of the revocation, which takes at most one heartbeat if the node is connected to the leader. You can't revoke the last operator token that never expires.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]

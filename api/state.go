@@ -268,6 +268,11 @@ func (s *service) readView(c *call) (*fsm.View, error) {
 	if err != nil {
 		return nil, err
 	}
+	if c.principal.Kind == roles.ByToken { // this node may have accepted it just before it learnt of its revocation
+		if id, _ := strconv.ParseUint(c.principal.ID, 10, 64); v.Token(id) == nil {
+			return nil, unknownToken()
+		}
+	}
 	c.setViewHeaders(v)
 	if c.consistency.Stale {
 		c.responseHeader.Set("Licet-Age-Ms", strconv.FormatInt(max(0, age.Milliseconds()), 10))

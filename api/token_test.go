@@ -108,6 +108,14 @@ func TestTokenThatWasJustMade(t *testing.T) {
 	}
 }
 
+func TestTokenThatWasJustRevoked(t *testing.T) {
+	f, _ := newSampleFixture(t)
+	made := f.token(`"name":"new","role":"auditor"`)
+	f.node.behind = f.node.view()
+	f.do(request{method: "DELETE", path: fmt.Sprint("/v1/tokens/", made.ID)}).want(200)
+	f.do(bearer(request{method: "GET", path: "/v1/settings"}, made.Token)).refused(apiv1.CodeUnauthorized)
+}
+
 // A node that can't catch up doesn't call a token wrong that it has yet to hear of. It still rejects one that it knows
 // to be wrong.
 func TestTokenAtANodeThatIsBehind(t *testing.T) {

@@ -84,8 +84,9 @@ routes:
     kinds: [write, MayManageTokens]
     summary: Revokes a token.
     description: >-
-      Each node rejects the token as soon as it learns of the revocation, which takes at most one heartbeat if it is
-      connected to the leader. You can't revoke the last operator token that never expires.
+      The token fails at once for writes and up-to-date reads. It fails for everything else as soon as a node learns of
+      the revocation, which takes at most one heartbeat if the node is connected to the leader. You can't revoke the
+      last operator token that never expires.
     parameters: [TokenID]
     responses:
       200: {description: The token that was revoked., schema: Token}
