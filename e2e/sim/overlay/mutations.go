@@ -16,6 +16,12 @@ func without(change string) []edit {
 	return []edit{{"fsm/rules/rules.go", change + " Change = ", change + " Change = Newest + 1 // "}}
 }
 
+// commits takes a condition out of the rule by which a follower commits an entry.
+func commits(what, old, replacement, test string) mutation {
+	const dir = "cluster/internal/raftnet"
+	return mutation{"a follower commits " + what, []edit{{dir + "/commit.go", old, replacement}}, "./" + dir + " " + test}
+}
+
 var mutations = []mutation{
 	// Reads.
 	{name: "a leader that is cut off answers reads", edits: []edit{
@@ -70,9 +76,12 @@ var mutations = []mutation{
 				"\t}\n",
 		},
 	}},
-	{name: "a follower commits whatever it has stored", edits: []edit{
-		{"cluster/internal/raftnet/commit.go", "copies > voters/2", "copies > 0"},
-	}},
+	commits("a rejected append", "a.accepted && ", "", "TestNoLeaderLacksWhatAFollowerHasConfirmed"),
+	commits("an earlier term's entry", "a.last.Term == a.term && ", "", "TestNoLeaderLacksWhatAFollowerHasConfirmed"),
+	commits("a term's first entry", "a.last.Type == raft.LogCommand && ", "", "TestNoLeaderLacksWhatAFollowerHasConfirmed"),
+	commits("without a quorum", "copies > voters/2", "copies > 1", "TestNoLeaderLacksWhatAFollowerHasConfirmed"),
+	commits("with a non-voter's copy", "continue\n", "voters--\n", "TestNoLeaderLacksWhatAFollowerHasConfirmed"),
+	commits("before the upgrade", " || !t.options.MayCommit()", "", "TestFollowerCommitsWhatItHasStored"),
 	{name: "a follower takes another attempt's outcome", edits: []edit{{
 		"cluster/internal/writer/attempts.go", "w.attempts.answer(c.Attempt, answer{outcome: outcomes[i]})",
 		"for n, p := range w.attempts.waiting {\nif p.command.RequestId == c.RequestId {\n" +
