@@ -174,7 +174,8 @@ func leaderOf(t testing.TB, list []*site) *site {
 					return false
 				}
 				theirs, own := x.node.View(), s.node.View()
-				return theirs.ClusterID() == own.ClusterID() && theirs.Term() == own.Term() && theirs.Index() > own.Index()
+				sameLog := theirs.ClusterID() == own.ClusterID() && theirs.Term() == own.Term()
+				return sameLog && theirs.Index() > own.Index()
 			}
 			if !slices.ContainsFunc(list, isAhead) {
 				return nil

@@ -97,7 +97,8 @@ func TestTraceOfAForwardedWrite(t *testing.T) {
 		}
 		in := asked.TraceID()
 		eventually(t, "the leader has finished too", func() error {
-			if !slices.ContainsFunc(spans[leader].GetSpans(), func(x tracetest.SpanStub) bool { return x.Name == "entry" }) {
+			isEntry := func(x tracetest.SpanStub) bool { return x.Name == "entry" }
+			if !slices.ContainsFunc(spans[leader].GetSpans(), isEntry) {
 				return errors.New("it has no span for the entry")
 			}
 			return nil

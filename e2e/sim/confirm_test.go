@@ -46,7 +46,8 @@ func TestOneRoundTripAtEverySite(t *testing.T) {
 			began := time.Now()
 			_, _, readErr := s.node().Read(t.Context(), cluster.Consistency{})
 			read := time.Since(began)
-			if err := errors.Join(writeErr, readErr); err != nil || min(write, read) < least || max(write, read) > least*5/4 {
+			err := errors.Join(writeErr, readErr)
+			if err != nil || min(write, read) < least || max(write, read) > least*5/4 {
 				t.Errorf("at %s, a write took %s and a read %s, want %s: %v", s.id, write, read, least, err)
 			}
 		}
@@ -90,7 +91,8 @@ func TestLeaderMissesNoConfirmedWrite(t *testing.T) {
 		}
 
 		wantForbidden := func(what string, err error) {
-			if fault, _ := errors.AsType[*cluster.Error](err); fault == nil || fault.Code() != string(cluster.Forbidden) {
+			fault, _ := errors.AsType[*cluster.Error](err)
+			if fault == nil || fault.Code() != string(cluster.Forbidden) {
 				t.Errorf("%s with a revoked token has the error %v", what, err)
 			}
 		}

@@ -186,7 +186,7 @@ func stageAccounts(t *testing.T, n *cluster.Node, entries, bytes int) {
 	}
 }
 
-// On a long line, a write takes one round trip at the leader and at most two elsewhere, also while others are in flight.
+// On a long line, a write takes one round trip at the leader and up to two elsewhere, also beside others.
 func TestFarWritesDoNotWaitForEachOther(t *testing.T) {
 	if testing.Short() {
 		t.Skip("long: it sends many writes")

@@ -21,7 +21,7 @@ type purchases struct {
 	// histories has the steps of each contract, by its key and then by product.
 	histories map[string]map[string][]*fsmpb.SeatStep
 	// formerContracts has the wall times at which each pool has given up contracts. unplaced has each customer's ended
-	// contracts that left their pools before licet recorded which those were. Any pool of the customer may have had them.
+	// contracts that left their pools before licet recorded which those were. Any of their pools may have had them.
 	formerContracts map[string]map[string]int64
 	unplaced        map[string][]string
 	supplies        map[supplyKey]*supply

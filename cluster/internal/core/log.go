@@ -49,7 +49,8 @@ func (c *Core) AwaitOwnLog(upTo uint64, deadline time.Time) *failure.Error {
 	defer cancel()
 	fault := c.AwaitIndex(ctx, c.Leader.ContextUntilChange(), c.LastCommand(upTo))
 	if fault != nil && fault.Kind == failure.IndexTimeout {
-		return failure.Errorf(failure.Timeout, "The request timed out while waiting for earlier writes; nothing was done.")
+		return failure.Errorf(failure.Timeout,
+			"The request timed out while waiting for earlier writes; nothing was done.")
 	}
 	return fault
 }

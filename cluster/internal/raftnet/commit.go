@@ -53,8 +53,8 @@ func (t Transport) commitOnceStored(message raft.RPC, args *raft.AppendEntriesRe
 		case answer := <-answers:
 			response, _ := answer.Response.(*raft.AppendEntriesResponse)
 			stored := storedAppend{
-				accepted: response != nil && response.Success, leader: raft.ServerID(args.ID), term: args.Term, last: last,
-				members: t.servers(), isSelf: t.options.IsSelf,
+				accepted: response != nil && response.Success, leader: raft.ServerID(args.ID), term: args.Term,
+				last: last, members: t.servers(), isSelf: t.options.IsSelf,
 			}
 			if stored.provesCommit() { // before the answer, so that the commit doesn't wait for the next append's write
 				t.NoteCommitted(last.Term, last.Index)
@@ -93,7 +93,8 @@ func (t Transport) deliverCommit(entry entryID) (done bool) {
 
 func (t Transport) deliverCommitUpdate(leader raft.RPCHeader, term uint64, entry entryID) <-chan raft.RPCResponse {
 	update := &raft.AppendEntriesRequest{
-		RPCHeader: leader, Term: term, PrevLogEntry: entry.index, PrevLogTerm: entry.term, LeaderCommitIndex: entry.index,
+		RPCHeader: leader, Term: term,
+		PrevLogEntry: entry.index, PrevLogTerm: entry.term, LeaderCommitIndex: entry.index,
 	}
 	answer := make(chan raft.RPCResponse, 1)
 	t.deliver(raft.RPC{Command: update, RespChan: answer})

@@ -150,7 +150,9 @@ func TestLeaderStoresACommandBeforeItSendsIt(t *testing.T) {
 		}}
 		c := raft.DefaultConfig()
 		c.LocalID, c.LogOutput = "leader", io.Discard
-		servers := []raft.Server{{ID: "leader", Address: address}, {ID: "other", Address: "other", Suffrage: raft.Nonvoter}}
+		servers := []raft.Server{
+			{ID: "leader", Address: address}, {ID: "other", Address: "other", Suffrage: raft.Nonvoter},
+		}
 		err := raft.BootstrapCluster(c, disk, disk, snapshots, network, raft.Configuration{Servers: servers})
 		if err != nil {
 			t.Fatal(err)

@@ -78,8 +78,8 @@ func (c *Checker) BeginChange() (end func()) {
 }
 
 // CheckAsOf runs a check of a principal's rights so that it misses no write that was confirmed before the request
-// arrived, when the log ended at logEnd. A follower may have confirmed an entry that the leader has yet to apply. Waiting
-// for it would cost each write a second round trip, so the leader waits only if the entry can change the answer.
+// arrived, when the log ended at logEnd. A follower may have confirmed an entry that the leader has yet to apply.
+// Waiting for it would cost each write a second round trip, so the leader waits only if that can change the answer.
 func (c *Checker) CheckAsOf(
 	principal roles.Principal, logEnd uint64, deadline time.Time, check func() *failure.Error,
 ) *failure.Error {

@@ -19,8 +19,11 @@ func without(change string) []edit {
 // commits takes a condition out of the rule by which a follower commits an entry.
 func commits(what, old, replacement, test string) mutation {
 	const dir = "cluster/internal/raftnet"
-	return mutation{"a follower commits " + what, []edit{{dir + "/commit.go", old, replacement}}, "./" + dir + " " + test}
+	edits := []edit{{dir + "/commit.go", old, replacement}}
+	return mutation{name: "a follower commits " + what, edits: edits, test: "./" + dir + " " + test}
 }
+
+const commitModel = "TestNoLeaderLacksWhatAFollowerHasConfirmed"
 
 var mutations = []mutation{
 	// Reads.
@@ -76,11 +79,11 @@ var mutations = []mutation{
 				"\t}\n",
 		},
 	}},
-	commits("a rejected append", "a.accepted && ", "", "TestNoLeaderLacksWhatAFollowerHasConfirmed"),
-	commits("an earlier term's entry", "a.last.Term == a.term && ", "", "TestNoLeaderLacksWhatAFollowerHasConfirmed"),
-	commits("a term's first entry", "a.last.Type == raft.LogCommand && ", "", "TestNoLeaderLacksWhatAFollowerHasConfirmed"),
-	commits("without a quorum", "copies > voters/2", "copies > 1", "TestNoLeaderLacksWhatAFollowerHasConfirmed"),
-	commits("with a non-voter's copy", "continue\n", "voters--\n", "TestNoLeaderLacksWhatAFollowerHasConfirmed"),
+	commits("a rejected append", "a.accepted && ", "", commitModel),
+	commits("an earlier term's entry", "a.last.Term == a.term && ", "", commitModel),
+	commits("a term's first entry", "a.last.Type == raft.LogCommand && ", "", commitModel),
+	commits("without a quorum", "copies > voters/2", "copies > 1", commitModel),
+	commits("with a non-voter's copy", "continue\n", "voters--\n", commitModel),
 	commits("before the upgrade", " || !t.options.MayCommit()", "", "TestFollowerCommitsWhatItHasStored"),
 	{name: "a follower takes another attempt's outcome", edits: []edit{{
 		"cluster/internal/writer/attempts.go", "w.attempts.answer(c.Attempt, answer{outcome: outcomes[i]})",
