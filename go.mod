@@ -31,7 +31,7 @@ require (
 	github.com/hashicorp/raft v1.7.3 // consensus: log, elections, snapshots, members; pinned: v1.8.0 needs a go-metrics without a package that raft-boltdb v2.3.1 imports
 	github.com/hashicorp/raft-boltdb/v2 v2.3.1 // the log and raft's vote on disk; pinned with raft
 	github.com/hdevalence/ed25519consensus v0.2.0 // checks a snapshot's signatures in batches, which the standard library can't
-	github.com/klauspost/compress v1.21.1 // packed files of the audit trail, by its zstd alone, which reports read several times faster than gzip
+	github.com/klauspost/compress v1.21.1 // the audit trail: zstd for packed files, which reports read several times faster than gzip, and s2 in memory
 	github.com/mattn/go-ieproxy v0.0.12 // Windows' proxy settings, which it keeps in several places
 	github.com/oklog/ulid/v2 v2.1.2 // ids of requests
 	github.com/planetscale/vtprotobuf v0.6.1 // protobuf without reflection, which was most of the cost of a write

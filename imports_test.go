@@ -31,7 +31,9 @@ var rules = []struct {
 	why    string
 }{
 	{
-		packages: "fsm/...", except: "fsm/fsmpb", only: pure + " fsm/... google.golang.org/protobuf/... github.com/tidwall/btree",
+		packages: "fsm/...", except: "fsm/fsmpb",
+		only: pure + " fsm/... google.golang.org/protobuf/... github.com/tidwall/btree" +
+			" github.com/klauspost/compress/s2",
 		why: "the state machine must compute the same bytes everywhere (rule D1)",
 	},
 	{packages: "fsm/signed", only: pure, why: "applications verify documents with it and the standard library alone"},

@@ -296,9 +296,7 @@ func (s *State) loadRestorationParts(cmd *fsmpb.CompleteRestoration) (*State, *f
 // The caller must be the only user of s, and must discard s afterwards.
 func (s *State) SplitForRestore(stage func(*fsmpb.StageRestoration) error) (*fsmpb.CompleteRestoration, error) {
 	complete := &fsmpb.CompleteRestoration{Cluster: s.Meta.ClusterID, Index: s.LastIndex, Digest: s.Digest().String()}
-	for _, w := range s.WriteTable.Values() {
-		s.trail().DropWrite(w)
-	}
+	s.trail().DropAllWrites()
 	s.dropRestorationParts() // the backup may itself contain staged parts
 	var compressed bytes.Buffer
 	deflate, _ := flate.NewWriter(&compressed, flate.BestSpeed) // It only refuses an unknown level.

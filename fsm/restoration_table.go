@@ -252,9 +252,7 @@ func (r *restoration) finishInstances() {
 // effects are either undone or part of the backup. Each id counter gets the higher of its two values, so that no id is
 // issued twice.
 func (r *restoration) continueTrail() {
-	for _, w := range r.WriteTable.Values() {
-		r.trail().DropWrite(w)
-	}
+	r.trail().DropAllWrites()
 
 	friday := r.present.Counters
 	for i, n := range r.Counters.IDCounters() {

@@ -31,6 +31,8 @@ func Track[K cmp.Ordered, V any](x *Ordered[K, V]) {
 	}
 }
 
+func (x *tracked[K, V]) Copy() Map[K, V] { return &tracked[K, V]{CopyOf(x.Map), x.latest, x.length} }
+
 func (x *tracked[K, V]) Set(k K, v V) (V, bool) {
 	x.record(k)
 	return x.Map.Set(k, v)

@@ -28,12 +28,12 @@ func TestFollower(t *testing.T) {
 	n := 0
 	for changes := range 90 {
 		Track(&rows)
-		earlier := copyOrdered(rows)
+		earlier := CopyOf(rows)
 		for range changes {
 			n++
 			w.SetOrDelete(n%5 != 0, &rows, n*7%151, n)
 		}
-		follow(copyOrdered(rows))
+		follow(CopyOf(rows))
 		if changes%10 == 0 {
 			follow(earlier)
 		}
@@ -50,13 +50,13 @@ func TestFollowerComparesFewEntries(t *testing.T) {
 	Track(&rows)
 
 	compared := 0
-	follower := Follower[int, int]{seen: copyOrdered(rows), Same: func(a, b int) bool {
+	follower := Follower[int, int]{seen: CopyOf(rows), Same: func(a, b int) bool {
 		compared++
 		return a == b
 	}}
 	for k := range size {
 		w.SetEntry(&rows, k, 1)
-		if got := maps.Collect(follower.Changes(copyOrdered(rows))); len(got) != 1 || got[k] != 1 {
+		if got := maps.Collect(follower.Changes(CopyOf(rows))); len(got) != 1 || got[k] != 1 {
 			t.Fatalf("the changes are %v, want only key %d", got, k)
 		}
 	}

@@ -81,7 +81,7 @@ type tableCollection[K cmp.Ordered, R Row] struct {
 
 func (x *tableCollection[K, R]) Clear() { x.target.Rows = NewMap[K, R]() }
 
-func (x *tableCollection[K, R]) Detach() { x.target.Rows = copyOrdered(x.target.Rows) }
+func (x *tableCollection[K, R]) Detach() { x.target.Rows = CopyOf(x.target.Rows) }
 
 func (x *tableCollection[K, R]) Kind() RecordKind { return x.target.kind }
 
@@ -130,7 +130,7 @@ type mapCollection[K cmp.Ordered, V any] struct{ target *Ordered[K, V] }
 
 func (x mapCollection[K, V]) Clear() { *x.target = NewMap[K, V]() }
 
-func (x mapCollection[K, V]) Detach() { *x.target = copyOrdered(*x.target) }
+func (x mapCollection[K, V]) Detach() { *x.target = CopyOf(*x.target) }
 
 func (x mapCollection[K, V]) Equal(other Derived) bool {
 	a, b := *x.target, *other.(mapCollection[K, V]).target

@@ -150,7 +150,7 @@ func QuickHash(text string) uint64 {
 	return hash.Sum64() * goldenRatio
 }
 
-// Ordered is a map that is sorted by key, for reading. A state has a *btree.Map, which Track may have wrapped.
+// Ordered is a map that is sorted by key, for reading. A state has a *btree.Map, or a Wrapper of one.
 //
 // The interface exists to keep builds fast. With the concrete type, each importing package would compile the generic
 // tree again for every key and value type. A wrapper struct would make the compiler generate thousands of methods.
@@ -191,12 +191,18 @@ const degree = 16
 // NewMap returns an empty map.
 func NewMap[K cmp.Ordered, V any]() Map[K, V] { return btree.NewMap[K, V](degree) }
 
-// copyOrdered returns a copy-on-write copy of x, in constant time.
-func copyOrdered[K cmp.Ordered, V any](x Ordered[K, V]) Map[K, V] {
-	if t, ok := x.(*tracked[K, V]); ok {
-		return &tracked[K, V]{copyOrdered[K, V](t.Map), t.latest, t.length}
+// Wrapper is a map that is built on those of NewMap, and can take their place in a state.
+type Wrapper[K cmp.Ordered, V any] interface {
+	// Copy is CopyOf for the wrapper.
+	Copy() Map[K, V]
+}
+
+// CopyOf returns a copy-on-write copy of x, in constant time.
+func CopyOf[K cmp.Ordered, V any](x Ordered[K, V]) Map[K, V] {
+	if tree, ok := x.(*btree.Map[K, V]); ok {
+		return tree.Copy()
 	}
-	return x.(*btree.Map[K, V]).Copy()
+	return x.(Wrapper[K, V]).Copy()
 }
 
 // LookUp is like x.Get, but can save an allocation. An argument of an interface method escapes to the heap. LookUp

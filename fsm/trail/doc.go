@@ -1,7 +1,8 @@
 // Package trail is the part of the state machine that keeps the audit trail. It is not a stable API.
 //
 // A [Write] is one row of the trail: a command with its outcome (write.go). The state holds only the most recent
-// rows, and each node copies them into its audit files. The rows serve two purposes:
+// rows, and each node copies them into its audit files. Older rows are compressed in memory (packed.go). The rows serve
+// two purposes:
 //
 //   - They are the record of who did what. A hash chain links each row to the one before it (write.go).
 //   - They answer retries. If an actor repeats a request id, the state machine returns the recorded outcome, and

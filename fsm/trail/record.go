@@ -78,6 +78,7 @@ func (s *State) AddWrite(w *Write) {
 	if w.CanAnswerRetry() {
 		s.SetEntry(&s.RequestIndex, w.Key, w.Seq)
 	}
+	s.packOlderRows(w.Seq)
 }
 
 // DropOldWrites drops the oldest rows while they exceed the age, count or size limit, and leaves room for one more.
@@ -95,6 +96,14 @@ func (s *State) DropOldWrites() {
 			return
 		}
 		s.DropWrite(w)
+	}
+}
+
+// DropAllWrites removes all rows from the state.
+func (s *State) DropAllWrites() {
+	for s.WriteTable.Len() > 0 {
+		_, oldest, _ := s.WriteTable.Rows.Min()
+		s.DropWrite(oldest)
 	}
 }
 

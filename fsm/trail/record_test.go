@@ -4,6 +4,9 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"fmt"
+	"reflect"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/licet/licet/fsm/base"
@@ -121,4 +124,62 @@ func TestErasedHostsStayApart(t *testing.T) {
 	if got := erased("", "node-1"); got != "forgotten" {
 		t.Errorf("an earlier release's erasure gives the host %s", got)
 	}
+}
+
+// E1, R4: compressed rows are read, replaced and dropped like any others, and a copy of the table doesn't notice.
+func TestPackedRows(t *testing.T) {
+	s := newState()
+	s.Meta.Settings.RequestLimit = recentRows + 5*blockRows
+	var want []*Write
+	record := func(count int) {
+		for range count {
+			s.LastIndex++
+			s.DropOldWrites()
+			name, outcome := fmt.Sprint("user-", s.LastIndex), &fsmpb.Outcome{Index: s.LastIndex}
+			if s.LastIndex == 3*blockRows {
+				outcome.ActorName = strings.Repeat("x", maxBlockBytes)
+			}
+			body := createAccount(name).Body
+			if s.LastIndex%3 == 0 {
+				body = make([]byte, MaxKeptBody+1)
+			}
+			s.RecordWrite(RequestKey("admin", name), "admin", body, outcome, false)
+			want = append(want, s.WriteTable.Row(s.LastIndex))
+		}
+	}
+	check := func(table store.Table[uint64, *Write], want []*Write, blocks int) {
+		t.Helper()
+		if got := table.Rows.(*packedRows).blocks.Len(); got != blocks {
+			t.Errorf("%d blocks are compressed, want %d", got, blocks)
+		}
+		if table.Len() != len(want) || !reflect.DeepEqual(table.Values(), want) {
+			t.Fatalf("the table's %d rows differ from the %d that were stored", table.Len(), len(want))
+		}
+		for i, w := range want[:6*blockRows] {
+			following := store.RowsAfter(table, w.Seq, 2)
+			if !reflect.DeepEqual(table.Row(w.Seq), w) || !reflect.DeepEqual(following, want[i+1:i+3]) {
+				t.Fatalf("row %d or those after it differ", w.Seq)
+			}
+		}
+	}
+
+	record(recentRows + 5*blockRows)
+	check(s.WriteTable, want, 3) // not that of the oldest row, nor the large one
+	view, viewed := store.Table[uint64, *Write]{Rows: store.CopyOf(s.WriteTable.Rows)}, slices.Clone(want)
+	if o, _ := s.RecordedOutcome(createAccount("user-70"), RequestKey("admin", "user-70")); !o.GetRepeated() {
+		t.Errorf("a retry gets %v", o)
+	}
+
+	erased := EraserOf([]string{"user-70"}, nil).EraseRow(want[69])
+	s.SetHashedRow(&s.WriteTable, erased.Seq, erased)
+	want[69] = erased
+	check(s.WriteTable, want, 2)
+
+	record(blockRows + 1)
+	check(s.WriteTable, want[blockRows+1:], 2)
+	s.DropAllWrites()
+	if s.RequestCount() != 0 {
+		t.Errorf("%d request ids are left", s.RequestCount())
+	}
+	check(view, viewed, 3)
 }
