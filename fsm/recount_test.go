@@ -200,3 +200,40 @@ func TestEndedPoolWithOnlyWithdrawnLeases(t *testing.T) {
 	m.Must(&fsmpb.Body{Kind: &fsmpb.Body_Revoke{Revoke: &fsmpb.Revoke{Lease: lease}}})
 	Equal(t, "a pool has work left afterwards", m.State.NextPoolToDrain() != nil, false)
 }
+
+// D6, E1: a state that is large enough to compress its audit rows and shrink its trees still agrees with its rows and
+// its snapshot, and answers a retry.
+func TestLargeStateAgreesWithItsRows(t *testing.T) {
+	r := NewReplica(t)
+	c := NewContract("acme", 1, nil)
+	c.Products = map[string]signed.Product{"a": {Model: signed.Floating, Quantity: signed.MaxQuantity}}
+	r.Must(ContractBody(MustSign(t, c, VendorKey)))
+	products := []*fsmpb.PoolProduct{{Name: "a", MaxCheckoutDays: 1}}
+	r.Must(PoolBody(&fsmpb.Pool{Name: "pool", Contract: "acme", Size: signed.MaxQuantity, Products: products}, true))
+	r.Must(ActivatePoolBody("pool", true))
+	s := r.State
+	apply := func(entry int) []*fsmpb.Outcome {
+		checkout := func(i int) *fsmpb.Body {
+			return CheckoutBody(&fsmpb.Checkout{
+				Pool: "pool", Product: "a", User: newUser(i), Client: "host", Holder: benchHolder(i),
+				BorrowDays: uint32(i % 2),
+			})
+		}
+		outcomes, err := s.Apply(s.LastIndex+1, 1, hotEntry(t, checkout, entry, 100))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.View()
+		return outcomes
+	}
+
+	for entry := range 45 {
+		apply(entry)
+	}
+	retry := apply(1)[0]
+	Equal(t, "a retry is repeated", retry.Repeated, true)
+	Equal(t, "its lease", retry.GetLease().GetLease().GetId(), 101)
+	Equal(t, "leases", s.LeaseCount(), 4500)
+	CheckDerived(t, s)
+	CheckRestored(t, s)
+}

@@ -29,6 +29,20 @@ func (s *State) StoreLease(old, next *Lease) {
 		s.SetRow(&s.leaseTable, next.ID, next)
 		s.indexLease(store.Add, next)
 	}
+
+	if old == nil && next.ID%store.LeafKeys == 0 {
+		const earlier = 100 * store.LeafKeys // more than a log entry usually adds
+		s.shrinkLeaves(s.leaseTable.Row(next.ID - earlier))
+	}
+}
+
+// shrinkLeaves only saves memory, in the trees to which leases are added in order; see store.LeafKeys. l may be nil.
+func (s *State) shrinkLeaves(l *Lease) {
+	if l != nil && !l.Borrow {
+		s.SetEntry(&s.leaseTable.Rows, l.ID, l)
+		s.AddKey(&s.leasesByPool, l.poolKey())
+		s.AddKey(&s.leaseDue, l.Deadline())
+	}
 }
 
 // DiffersOnlyInTime reports whether next differs from l only as a renewal would, which few indexes notice.

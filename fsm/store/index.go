@@ -188,6 +188,10 @@ type sortedSet[T any] interface {
 // shallower tree saves.
 const degree = 16
 
+// LeafKeys is how many keys a tree's leaf is left with if keys are added in order. Such a leaf keeps the memory for
+// twice as many until it is copied. So storing every LeafKeys-th key again, after a view was taken, halves the tree.
+const LeafKeys = degree - 1
+
 // NewMap returns an empty map.
 func NewMap[K cmp.Ordered, V any]() Map[K, V] { return btree.NewMap[K, V](degree) }
 

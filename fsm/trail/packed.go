@@ -42,7 +42,10 @@ func (s *State) packOlderRows(newest uint64) {
 	}
 
 	first := newest - recentRows - blockRows
-	rows := store.RowsAfter(s.WriteTable, first-1, blockRows)
+	rows := make([]*Write, blockRows)
+	for i := range uint64(blockRows) {
+		rows[i], _ = x.Map.Get(first + i)
+	}
 	if lists.Sum(rows, (*Write).MemoryBytes) > maxBlockBytes {
 		return
 	}
@@ -57,10 +60,20 @@ func (s *State) packOlderRows(newest uint64) {
 		}
 		records = store.AppendRecord(records, 1, p)
 		x.Map.Delete(w.Seq)
+		if w.Seq%store.LeafKeys == 0 {
+			s.shrinkLeaf(w.Key)
+		}
 	}
 	e.Bytes = slices.Grow(records, s2.MaxEncodedLen(len(records)))
 	block := s2.Encode(e.Bytes[len(records):cap(e.Bytes)], records)
 	x.blocks.Set(first/blockRows, slices.Clone(block))
+}
+
+// shrinkLeaf only saves memory in RequestIndex; see store.LeafKeys.
+func (s *State) shrinkLeaf(key string) {
+	if seq, ok := s.RequestIndex.Get(key); ok {
+		s.SetEntry(&s.RequestIndex, key, seq)
+	}
 }
 
 // rowsAround decodes the block that has row seq. It returns nil if that row is not compressed.
