@@ -37,6 +37,8 @@ type Contract struct {
 	SharedResources *fsmpb.OwnSeats
 	// productNames has the keys of Doc.Products, sorted.
 	productNames []string
+	// common is for AllowTheSame.
+	common commonCapability
 	// Users is Doc.Users as a sorted list: the number of named users in each area.
 	Users base.Quantities
 	// ChosenGroup links a hosted customer's contracts that name no application. The named users of contracts with the
@@ -385,6 +387,7 @@ func (t *Tables) verifyContract(check signed.SignatureCheck, document, binding s
 		Binding:  strings.TrimSpace(binding),
 	}
 	c.productNames = slices.Sorted(maps.Keys(doc.Products))
+	c.common = t.commonCapabilityOf(c)
 	if vendor != "" { // the cluster's first vendor has no id
 		c.CachedKey = base.ContractKey(vendor, doc.ID)
 	}
@@ -418,6 +421,7 @@ func (c *Contract) AsSigned() *Contract {
 	return &Contract{
 		Doc: c.Doc, Document: c.Document, Vendor: c.Vendor, CachedKey: c.CachedKey, Users: c.Users,
 		productNames: c.productNames, Signer: c.Signer, Binding: c.Binding, BoundKey: c.BoundKey, Period: c.Period,
+		common: c.common,
 	}
 }
 

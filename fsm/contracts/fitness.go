@@ -176,6 +176,33 @@ func (t *Tables) CapabilityOf(c *Contract, product string) Capability {
 	return Capability{releasesUntilMs, rank(c.Binding != ""), days, returns, rank(!c.RequiresMachineLock(product))}
 }
 
+// commonCapability is what all products of a document allow, if that is the same. It is otherwise empty.
+type commonCapability struct {
+	doc *signed.Contract
+	Capability
+}
+
+func (t *Tables) commonCapabilityOf(c *Contract) (common commonCapability) {
+	for i, product := range c.productNames {
+		own := commonCapability{c.Doc, t.CapabilityOf(c, product)}
+		if i > 0 && own != common {
+			return commonCapability{}
+		}
+		common = own
+	}
+	return common
+}
+
+// AllowTheSame reports whether contracts are known to allow the same with every product that they grant. Unlike
+// CapabilityOf, it needn't search each contract's terms.
+func AllowTheSame(list []*Contract) bool {
+	return !slices.ContainsFunc(list, func(c *Contract) bool {
+		// Doc and Binding may have been replaced since the contract was verified.
+		return c.common.doc != c.Doc || c.common.Capability != list[0].common.Capability ||
+			(c.Binding == "") != (list[0].Binding == "")
+	})
+}
+
 // ReleasesUntilMs returns when the contract's updates end, or math.MaxInt64.
 func (a Capability) ReleasesUntilMs() int64 { return a[0] }
 

@@ -107,6 +107,9 @@ func (t *Tables) leastCapableFirst(p *pools.Pool, product string) []*contracts.C
 	if len(list) == 1 || !t.HasRule(rules.LeasesMakeRoom) {
 		return list
 	}
+	if t.HasRule(rules.CommandsReachFewTickets) && contracts.AllowTheSame(list) {
+		return list
+	}
 	first := t.CapabilityOf(list[0], product)
 	if !slices.ContainsFunc(list[1:], func(c *contracts.Contract) bool { return t.CapabilityOf(c, product) != first }) {
 		return list
