@@ -27,14 +27,13 @@ const (
 )
 
 const (
-	// From these sizes of the live heap, bigHeapGCPercent and hugeHeapGCPercent apply.
-	bigHeapBytes  = 256 << 20
+	// From this size of the live heap, hugeHeapGCPercent applies.
 	hugeHeapBytes = 2 << 30
 	// smallHeapTargetBytes is the size that a small heap may reach before it is collected.
 	smallHeapTargetBytes = 128 << 20
-	// A busy node's heap may grow by what it allocates in busySamples intervals, up to maxBusyHeadroom bytes.
+	// Up to heapTargetBytes, a heap may double, or grow by what the node allocates in busySamples intervals.
+	heapTargetBytes    = 240 << 20
 	busySamples        = 4
-	maxBusyHeadroom    = 256 << 20
 	heapSampleInterval = time.Second
 	// A node counts as busy for keptSamples intervals more. Otherwise it would return its memory to the system in each
 	// short lull, only to fetch it again.
@@ -86,16 +85,12 @@ func tuneGarbageCollector(ctx context.Context) {
 
 // gcPercentFor returns the GC percent for a live heap, given the bytes that the node allocates in one interval.
 func gcPercentFor(live, allocated uint64) int {
-	minPercent := uint64(defaultGCPercent)
-	switch {
-	case live >= hugeHeapBytes:
+	minPercent := uint64(bigHeapGCPercent)
+	if live >= hugeHeapBytes {
 		minPercent = hugeHeapGCPercent
-	case live >= bigHeapBytes:
-		minPercent = bigHeapGCPercent
 	}
-	smallHeadroom := smallHeapTargetBytes - min(live, smallHeapTargetBytes)
-	busyHeadroom := min(busySamples*allocated, maxBusyHeadroom)
-	headroom := max(smallHeadroom, busyHeadroom)
+	target := min(max(smallHeapTargetBytes, 2*live, live+busySamples*allocated), heapTargetBytes)
+	headroom := target - min(live, target)
 
 	percent := 100 * headroom / max(live, 1)
 	percent -= percent % gcPercentStep
