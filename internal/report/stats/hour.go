@@ -137,7 +137,7 @@ const (
 )
 
 // RecentChanges remembers each pool's latest changes, so that a report on the last hours needs to read neither audit
-// entries nor the seats of other pools. Its lists are only appended to or replaced, so a copy of one stays valid.
+// entries nor the seats of other pools. The changes that a copy shares are never modified, so it stays valid.
 type RecentChanges struct {
 	changesByPool map[string][]numberedChange
 	// From is the time since which every single change is known.
@@ -147,6 +147,8 @@ type RecentChanges struct {
 	Remarks          []core.Remark
 	// lastNumber is the number of the newest change. uncollapsedCount is how many changes are still stored singly.
 	lastNumber, uncollapsedCount int
+	// copiedUpTo is the newest change that a copy may share.
+	copiedUpTo int
 }
 
 // numberedChange is a change with its position among the changes of all pools.
@@ -165,8 +167,17 @@ func (r *RecentChanges) HasPool(name string) bool { return len(r.changesByPool[n
 
 // Add remembers a change. If there are then more than maxRecentChanges, it collapses all of them to bound the memory.
 func (r *RecentChanges) Add(c *Change) {
-	r.lastNumber++
 	list := r.changesByPool[c.pool]
+	if n := len(list); n > 0 && list[n-1].number == r.lastNumber && r.lastNumber > r.copiedUpTo {
+		// Checkouts that follow each other in the same millisecond count like one for all their seats.
+		last := &list[n-1].Change
+		if last.isCheckoutLike(c) && c.isCheckoutLike(last) {
+			last.seatDelta += c.seatDelta
+			return
+		}
+	}
+
+	r.lastNumber++
 	if len(list) == cap(list) {
 		list = slices.Grow(list, len(list)) // append's small steps would copy a busy pool's list several times as often
 	}
@@ -176,6 +187,12 @@ func (r *RecentChanges) Add(c *Change) {
 		newest := core.Later(r.LastEntryAt, core.TimeFromMs(c.atMs))
 		r.CollapseBefore(newest.Add(time.Millisecond))
 	}
+}
+
+// isCheckoutLike reports whether c only takes seats, of the same product and at the same time as other.
+func (c *Change) isCheckoutLike(other *Change) bool {
+	taken := Change{pool: other.pool, product: other.product, atMs: other.atMs, seatDelta: c.seatDelta}
+	return c.seatDelta > 0 && *c == taken
 }
 
 // CollapseBefore replaces the changes before a time with their sums, to save memory.
@@ -231,6 +248,7 @@ func collapse(list []numberedChange) (collapsed []numberedChange) {
 
 // CopyFor returns a copy with one pool. If pool is empty, the copy has all of a customer's pools.
 func (r *RecentChanges) CopyFor(pool string, customerPools core.CustomerPools) *RecentChanges {
+	r.copiedUpTo = r.lastNumber
 	clone := *r
 	clone.changesByPool = map[string][]numberedChange{pool: r.changesByPool[pool]}
 	if pool == "" {
