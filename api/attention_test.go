@@ -35,7 +35,14 @@ func TestAttentionLeavesOutOnlyCustomersForWhomAllIsWell(t *testing.T) {
 	}
 
 	f.fromDesktop(alder, "cad", `,"queue":true`).want(202)
-	f.wantAttention("while a request waits", "alder")
+	ofBirch := apiv1.RoutineProduct{
+		Name: "cad", Vendor: "first", Customers: 1, Sold: 5, Pools: 1, Capacity: 5, Used: 2, Free: 3,
+	}
+	sum = f.wantAttention("while a request waits", "alder").Routine
+	if sum.Pools != 1 || sum.Full != 0 || sum.NoRideOut != 1 || len(sum.NoRideOutNames) != 1 ||
+		!slices.Equal(sum.Products, []apiv1.RoutineProduct{ofBirch}) {
+		t.Errorf("the summary is %+v, want only Birch's pool, with %+v", sum, ofBirch)
+	}
 	f.daysPass(1)
 	f.wantAttention("once the request is gone")
 

@@ -35,9 +35,9 @@ func (s *service) listContracts(c *call) (any, error) {
 
 	var found []accounts.ContractStatus
 	s.withRoutineCustomers(c, v, attention, func(known customers.Current) {
-		v.AscendContracts(after, func(x *contracts.Contract) bool {
+		known.AscendContracts(v, after, func(x *contracts.Contract) bool {
 			_, hasProduct := x.Doc.Products[product]
-			if !known.IsRoutine(x.Key()) && x.SharedResources == nil && (hasProduct || product == "") &&
+			if x.SharedResources == nil && (hasProduct || product == "") &&
 				v.MayRead(c.principal, fsm.ReadTarget{Right: roles.MayReadContracts, Contract: x.Key()}) {
 				status, _ := v.Contract(x.Key())
 				found = append(found, status)

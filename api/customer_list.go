@@ -3,6 +3,7 @@ package api
 import (
 	"context"
 	"math"
+	"sync"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
@@ -34,16 +35,16 @@ func (s *service) listCustomers(c *call) (any, error) {
 	s.customers.Read(s.Node.View, func(list customers.Current) {
 		v = list.View
 		c.setViewHeaders(v)
-		passes := customerFilter(only, v)
 		wanted := func(x fsm.Renewal) bool {
-			if !passes(x) {
+			isTrial := x.Contract.Doc.TrialDays > 0
+			if only == "renewals" && (x.Ended || isTrial) || only == "trials" && (x.Ended || !isTrial) {
 				return false
 			}
 			customer := customerOf(x)
 			nameMatches := matches(customer.Name) || matches(customer.Customer)
 			return nameMatches && (includeRemoved || customer.State != contracts.Removed)
 		}
-		found = fetchMatching(c.ctx, after, limit, list.After, fsm.Renewal.Cursor, wanted)
+		found = fetchMatching(c.ctx, after, limit, candidatesFor(only, list), fsm.Renewal.Cursor, wanted)
 	})
 
 	toAPI := func(x fsm.Renewal) apiv1.Customer {
@@ -58,26 +59,25 @@ func (s *service) listCustomers(c *call) (any, error) {
 	return page, err
 }
 
-// customerFilter returns the test for the parameter "only". It may have to reject all customers, so it looks none up.
-func customerFilter(only string, v *fsm.View) func(fsm.Renewal) bool {
-	chosen := map[string]bool{}
-	switch only {
-	case "":
-		return func(fsm.Renewal) bool { return true }
-	case "renewals", "trials":
-		return func(x fsm.Renewal) bool { return !x.Ended && x.Contract.Doc.TrialDays > 0 == (only == "trials") }
+// candidatesFor returns the function that pages through the customers whom the parameter "only" may select.
+func candidatesFor(only string, list customers.Current) func(cursor string, limit int) []fsm.Renewal {
+	switch v := list.View; only {
+	case "trials":
+		if ids, ok := v.TrialCustomers(contracts.ManyCustomers); ok { // with more, a scan soon fills a page
+			return list.Among(ids)
+		}
 	case "requests":
+		var ids []string
 		for _, r := range v.LicenseRequests("", 0, math.MaxInt) {
 			if r.State == accounts.RequestOpen {
-				chosen[v.CustomerOf(r.Contract)] = true
+				ids = append(ids, v.CustomerOf(r.Contract))
 			}
 		}
+		return list.Among(ids)
 	case "suspended":
-		for _, id := range v.SuspendedCustomers() {
-			chosen[id] = true
-		}
+		return list.Among(v.SuspendedCustomers())
 	}
-	return func(x fsm.Renewal) bool { return len(chosen) > 0 && chosen[x.Contract.Customer()] }
+	return list.After
 }
 
 // withRoutineCustomers tells a list which customers to leave out for the parameter "attention". That is none, and the
@@ -93,12 +93,34 @@ func (s *service) withRoutineCustomers(c *call, v *fsm.View, attention bool, lis
 // followInterval is how often FollowCustomers reads the customers that have changed.
 const followInterval = 10 * time.Second
 
-// FollowCustomers keeps the list of hosted customers up to date until ctx ends, so that no page has to wait for that.
+// FollowCustomers keeps the list and the index of hosted customers up to date until ctx ends, so that no page has to
+// wait for that.
 func (h *Handler) FollowCustomers(ctx context.Context) {
 	s := h.service
 	for isRunning := true; isRunning; isRunning = pace.SleepUntilBeat(ctx, followInterval) {
-		if s.Node.View().CustomerCount() > 0 {
+		var updates sync.WaitGroup
+		count := s.Node.View().CustomerCount()
+		if count > contracts.ManyCustomers {
+			updates.Go(func() { s.findInIndex(s.Node.View(), "", 0) })
+		}
+		if count > 0 {
 			s.customers.Read(s.Node.View, func(customers.Current) {})
 		}
+		updates.Wait()
 	}
+}
+
+// RoutineCustomers sums up the hosted customers who need no attention, and lists all other customers. The sum is nil
+// unless it has more than contracts.ManyCustomers pools.
+func (h *Handler) RoutineCustomers() (sum *apiv1.RoutinePools, others []string) {
+	s := h.service
+	if s.Node.View().CustomerCount() == 0 {
+		return nil, nil
+	}
+	s.customers.Read(s.Node.View, func(list customers.Current) {
+		if x := list.RoutinePools(); x != nil && x.Pools > contracts.ManyCustomers {
+			sum, others = x, list.Listed()
+		}
+	})
+	return sum, others
 }

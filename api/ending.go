@@ -34,15 +34,14 @@ func (s *service) listEndings(c *call) (any, error) {
 	search := &endingSearch{visibility: s.visibilityOf(c, v), fromMs: s.nowMs(), found: []apiv1.Ending{}}
 	search.untilMs = search.fromMs + days*base.DayMs
 	s.withRoutineCustomers(c, v, attention, func(known customers.Current) {
-		v.AscendContracts("", func(x *contracts.Contract) bool {
-			if !known.IsRoutine(x.Key()) && x.SharedResources == nil &&
+		known.AscendContracts(v, "", func(x *contracts.Contract) bool {
+			if x.SharedResources == nil &&
 				v.MayRead(c.principal, fsm.ReadTarget{Right: roles.MayReadContracts, Contract: x.Key()}) {
 				search.addContract(x)
 			}
 			return true
 		})
-		isRoutine := func(p *pools.Pool) bool { return known.IsRoutine(p.Contract) }
-		for _, p := range search.listable(slices.DeleteFunc(v.PoolDefinitions(), isRoutine)) {
+		for _, p := range search.listable(known.Pools(v)) {
 			search.addPool(p)
 		}
 		search.addTokens(known.View != nil)
@@ -177,7 +176,7 @@ func (s *endingSearch) addTokens(onlyAttention bool) {
 	if !s.hasRight(roles.MayReadTokens) {
 		return
 	}
-	for _, token := range s.view.Tokens(0, math.MaxInt) {
+	for _, token := range s.view.NotableTokens(0, math.MaxInt) {
 		_, warns := token.ExpiryWarningsFromMs()
 		if warns && s.isDue(token.ExpiryMs) && (!onlyAttention || s.tokenNeedsAttention(token)) {
 			x := s.newEnding("token", token.Name, token.Scope.Customer, token.ExpiryMs)

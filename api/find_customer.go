@@ -7,6 +7,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/support"
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/connection"
 	"github.com/licet/licet/internal/humanize"
@@ -14,10 +15,6 @@ import (
 )
 
 // This part finds a hosted customer by what they send to a support desk (rule M15).
-
-// maxScannedCustomers is the most hosted customers for which a search reads all names. With more, it reads only the
-// names of the customers that the index suggests.
-const maxScannedCustomers = 1000
 
 func (s *nameSearch) seesCustomer(id string) bool {
 	return s.hasRight(roles.MayReadContracts) && s.call.principal.Role != roles.Vendor &&
@@ -60,15 +57,11 @@ func (s *nameSearch) searchKey(text string) bool {
 
 // viewsToSearch returns the caller's view, or else one view for each customer who may have a match.
 func (s *nameSearch) viewsToSearch(text string) (views []*fsm.View) {
-	if s.view.Customer() != "" || s.view.CustomerCount() <= maxScannedCustomers {
+	if s.view.Customer() != "" || s.view.CustomerCount() <= contracts.ManyCustomers {
 		return []*fsm.View{s.view}
 	}
 
-	s.customerIndexMu.Lock()
-	s.customerIndex.Fold = names.Fold
-	ids := s.customerIndex.Find(s.view, text, support.MaxMatches+1)
-	s.customerIndexMu.Unlock()
-
+	ids := s.findInIndex(s.view, text, support.MaxMatches+1)
 	for _, denial := range s.view.RecentDenials(s.nowMs()) { // a new computer has no lease yet
 		if len(ids) < 2*support.MaxMatches && denial.Customer != "" && s.pattern.Matches(denial.Client) {
 			ids = appendNew(ids, denial.Customer)
@@ -78,6 +71,15 @@ func (s *nameSearch) viewsToSearch(text string) (views []*fsm.View) {
 		views = append(views, s.view.ForCustomer(id))
 	}
 	return views
+}
+
+// findInIndex brings the index of customers up to date, and returns up to limit of those that may have a match.
+func (s *service) findInIndex(v *fsm.View, text string, limit int) []string {
+	s.customerIndexMu.Lock()
+	defer s.customerIndexMu.Unlock()
+
+	s.customerIndex.Fold = names.Fold
+	return s.customerIndex.Find(v, text, limit)
 }
 
 func appendNew(list []string, item string) []string {

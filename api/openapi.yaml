@@ -1557,6 +1557,10 @@ paths:
           in: query
           description: Limits the report to the pools of this monitored server.
           schema: {$ref: "#/components/schemas/Name"}
+        - name: own
+          in: query
+          description: Leaves out the pools and contracts of hosted customers, as `verdict` and `named-users` always do.
+          schema: {type: boolean, default: false}
         - name: from
           in: query
           description: The start of the period, inclusive.
@@ -7929,7 +7933,7 @@ paths:
           schema: {type: boolean, default: false}
         - name: attention
           in: query
-          description: Leaves out the tokens of hosted customers, unless `licet doctor` would warn of their expiry.
+          description: Leaves out the tokens of hosted customers, unless they hold a person's role or `licet doctor` would warn of their expiry.
           schema: {type: boolean, default: false}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
@@ -13439,6 +13443,28 @@ components:
           items: {$ref: "#/components/schemas/Name"}
           description: The first 100 of those.
           x-go-type-skip-optional-pointer: true
+        products:
+          type: array
+          items: {$ref: "#/components/schemas/RoutineProduct"}
+          description: Sorted by name and vendor.
+          x-go-type-skip-optional-pointer: true
+    RoutineProduct:
+      type: object
+      additionalProperties: false
+      description: A product's totals over the hosted customers that `attention` leaves out.
+      required: [name, vendor, customers, sold, pools, capacity, used, free, reserved, offered, borrowed]
+      properties:
+        name: {$ref: "#/components/schemas/Name"}
+        vendor: {$ref: "#/components/schemas/Name"}
+        customers: {type: integer, format: uint64, description: The customers whose contracts grant seats now.}
+        sold: {type: integer, format: uint64, description: The seats that those contracts grant.}
+        pools: {type: integer, format: uint64, description: The pools that have the product. The other fields add them up.}
+        capacity: {type: integer, format: uint64}
+        used: {type: integer, format: uint64}
+        free: {type: integer, format: uint64}
+        reserved: {type: integer, format: uint64}
+        offered: {type: integer, format: uint64}
+        borrowed: {type: integer, format: uint64}
     PoolChange:
       type: object
       additionalProperties: false

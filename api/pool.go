@@ -52,11 +52,17 @@ func (s *service) listPools(c *call) (any, error) {
 	var page apiv1.PoolList
 	var found []*pools.Pool
 	s.withRoutineCustomers(c, v, attention, func(known customers.Current) {
-		isListed := func(p *pools.Pool) bool { return !known.IsRoutine(p.Contract) && wanted(p) }
-		found = fetchMatching(c.ctx, after, limit, fetch, (*pools.Pool).GetName, isListed)
-		if known.View != nil && after == "" {
-			page.Routine = known.RoutinePools()
+		if known.View != nil {
+			listed := known.Pools(v)
+			fetch = func(after string, _ int) []*pools.Pool {
+				skips := func(p *pools.Pool) bool { return p.Name <= after || contract != "" && !p.DrawsOn(contract) }
+				return slices.DeleteFunc(slices.Clone(listed), skips)
+			}
+			if after == "" {
+				page.Routine = known.RoutinePools()
+			}
 		}
+		found = fetchMatching(c.ctx, after, limit, fetch, (*pools.Pool).GetName, wanted)
 	})
 	cursorOf := func(x apiv1.Pool) string { return x.Definition.Name }
 	page.Pools, page.Next, err = buildPage(c.ctx, found, limit, convert.PoolsFor(v, c.principal), cursorOf)

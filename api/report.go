@@ -123,6 +123,7 @@ func (c *call) readReportQuestion() report.Question {
 		User:          names.Key(query.Text("user", request.CheckPerson)),
 		Vendor:        query.Name("vendor"),
 		Server:        query.Name("server"),
+		Own:           query.Bool("own"),
 		Contract:      query.Text("contract", signed.CheckContractName),
 	}
 	checkNamedUsersQuestion(query, question)
@@ -170,15 +171,9 @@ func checkNamedUsersQuestion(query *request.Query, question report.Question) {
 // poolHistoryFilter returns a function that reports whether a principal may see a pool's history at a given time. The
 // pool must be in the principal's scope now, and must have been then. Earlier pools with the same name don't count.
 func poolHistoryFilter(v *fsm.View, p roles.Principal) func(*fsmpb.Pool, time.Time) bool {
-	created := map[string]int64{}
-	for _, pool := range v.PoolDefinitions() {
-		if v.Covers(p, pool.Site, pool.Contract) {
-			created[pool.Name] = pool.CreatedMs
-		}
-	}
 	return func(past *fsmpb.Pool, at time.Time) bool {
-		createdMs, inScope := created[past.Name]
-		if !inScope || at.UnixMilli() < createdMs {
+		pool := v.PoolDefinition(past.Name)
+		if pool == nil || !v.Covers(p, pool.Site, pool.Contract) || at.UnixMilli() < pool.CreatedMs {
 			return false
 		}
 		onlyNameKnown := past.Contract == "" // every real definition has a contract

@@ -30,18 +30,22 @@ import (
 func (s *service) listTokens(c *call) (any, error) {
 	after := c.query.AfterID()
 	limit := c.query.PageSize()
+	attention := c.query.Bool("attention")
 	fetch := (*fsm.View).Tokens
 	if c.query.Bool("revoked") {
 		fetch = (*fsm.View).RevokedTokens
+	} else if attention {
+		fetch = (*fsm.View).NotableTokens
 	}
-	attention := c.query.Bool("attention")
 	v, err := s.readView(c)
 	if err != nil {
 		return nil, err
 	}
 	var page apiv1.TokenList
 	fetchPage := func(after uint64, n int) []*tokens.Token { return fetch(v, after, n) }
-	wanted := func(x *tokens.Token) bool { return !attention || c.customer != "" || s.tokenNeedsAttention(x) }
+	wanted := func(x *tokens.Token) bool {
+		return !attention || c.customer != "" || x.Person != "" || s.tokenNeedsAttention(x)
+	}
 	found := fetchMatching(c.ctx, after, limit, fetchPage, func(x *tokens.Token) uint64 { return x.ID }, wanted)
 	toAPI := func(x *tokens.Token) apiv1.Token { return s.tokenWithCounts(v, x) }
 	page.Tokens, page.Next, err = buildPage(c.ctx, found, limit, toAPI, func(x apiv1.Token) uint64 { return x.ID })

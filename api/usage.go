@@ -270,7 +270,7 @@ func (noopMeter) Served(string, int, time.Duration)    {}
 func (noopMeter) Refused(string)                       {}
 func (noopMeter) Text(context.Context) ([]byte, error) { return nil, nil }
 
-// getMetrics serves a scrape. Only a few may run at once, because each one reads all pools.
+// getMetrics serves a scrape. Only a few may run at once, because each one reads many pools.
 func (s *service) getMetrics(c *call) (any, error) {
 	select {
 	case s.scrapeSlots <- struct{}{}:

@@ -135,6 +135,8 @@ type ReportQuestion struct {
 	Within, Idle time.Duration
 	// Seats lists the changes in the number of seats that the "what-if" report simulates.
 	Seats []int64
+	// Own leaves out the pools and contracts of hosted customers.
+	Own bool
 	// Names shows real names instead of pseudonyms (rule R5).
 	Names bool
 	// Zone is the time zone of the days in the reports "usage", "denials" and "week", such as Europe/Paris.
@@ -175,5 +177,6 @@ func (c *Client) Report(
 		}
 	}
 	r.set("names", question.Names)
+	r.set("own", question.Own)
 	return c.download(ctx, r, "application/x-ndjson", w)
 }

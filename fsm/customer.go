@@ -292,6 +292,17 @@ func (l *RenewalList) After(cursor string, limit int) []Renewal {
 	})
 }
 
+// Among returns the function After for a list that has only some customers.
+func (l *RenewalList) Among(ids []string) func(cursor string, limit int) []Renewal {
+	part := RenewalList{byCursor: store.NewMap[string, Renewal]()}
+	for _, id := range ids {
+		if r, ok := l.byCursor.Get(l.cursorOf[id]); ok {
+			part.byCursor.Set(l.cursorOf[id], r)
+		}
+	}
+	return part.After
+}
+
 // RenewalOf returns a customer's next renewal. Its Contract is nil if the customer has no contract.
 func (v *View) RenewalOf(customer string) (next Renewal) {
 	var renewals []Renewal

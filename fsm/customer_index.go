@@ -118,3 +118,14 @@ func (v *View) VisitCustomerNames(c *contracts.Contract, visit func(kind, text s
 
 // CustomerCount returns the number of hosted customers, including removed ones.
 func (v *View) CustomerCount() int { return v.CustomerTable.Len() }
+
+// ContractCount returns the number of contracts, including the built-in ones of resource pools.
+func (v *View) ContractCount() int { return v.ContractTable.Len() }
+
+// TrialCustomers returns the customer of each trial contract, unless there are more than limit of them.
+func (v *View) TrialCustomers(limit int) (ids []string, ok bool) {
+	if v.Trials.Len() > limit {
+		return nil, false
+	}
+	return lists.Map(v.Trials.Keys(), v.CustomerOf), true
+}

@@ -4,7 +4,6 @@ import (
 	"fmt"
 
 	"github.com/licet/licet/fsm/accounts"
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/store"
@@ -34,20 +33,20 @@ func (t *tables) AccountsRevision(serial uint64) uint64 {
 }
 
 // RecommendationInputsHash shows whether the recommendations need computing again. It covers all their inputs apart
-// from the usage history: pools, contracts, settings and prices. It is never 0.
+// from the usage history: the company's own pools and contracts, settings and prices. It is never 0.
 func (v *View) RecommendationInputsHash() uint64 {
 	const prime = 1099511628211 // the 64-bit FNV prime
 	hash := store.RevisionOf(&fsmpb.Settings{Prices: v.Meta.Prices.Proto()}) + v.Meta.Settings.Revision()
-	for _, p := range v.PoolDefinitions() {
+	own := v.OwnCustomers()
+	for _, p := range v.PoolsOfCustomers(own) {
 		hash = (hash+p.Revision)*prime + p.Size
 	}
-	v.AscendContracts("", func(c *contracts.Contract) bool {
+	for _, c := range v.ContractsOfCustomers(own) {
 		hash = hash*prime + c.Doc.Revision
 		if v.ForbidsFewerSeats(c.Key()) {
 			hash++ // this setting is an input too, so it must change the hash
 		}
-		return true
-	})
+	}
 	return max(hash, 1)
 }
 

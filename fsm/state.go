@@ -233,6 +233,13 @@ func (v *View) ForCustomer(customer string) *View {
 	return filtered
 }
 
+// WithoutSales returns a view whose lists of contracts leave out those of hosted customers.
+func (v *View) WithoutSales() *View {
+	filtered := viewOf(&v.tables)
+	filtered.HidesSales = true
+	return filtered
+}
+
 // WithoutCredentials returns the view to back up for a read-only caller. Anybody with a webhook's
 // URL can post there, so the result has only the host of each URL, and its webhooks are disabled.
 func (v *View) WithoutCredentials() *View {

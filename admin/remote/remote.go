@@ -41,6 +41,7 @@ func Ask(
 		Vendor:  question.Vendor,
 		Server:  question.Server,
 		User:    question.User,
+		Own:     question.Own,
 
 		Contract: question.Contract,
 	}, stream, options...)

@@ -2,10 +2,12 @@ package remote
 
 import (
 	"context"
+	"net/url"
 	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/report"
 )
@@ -90,6 +92,19 @@ func (v *Viewer) ReadContract(id string) (*apiv1.Contract, error) {
 		return nil, err
 	}
 	return &contract, nil
+}
+
+// ManyCustomers sums up the hosted customers who need no attention, if they have too many pools for a page to read.
+// The filter then leaves them out of a list. Otherwise the sum is nil, and the filter does nothing.
+func (v *Viewer) ManyCustomers() (*apiv1.RoutinePools, client.ReadOption) {
+	if v.HasRight(roles.MayRead) {
+		// After an error, the page reads everything, and reports its own errors.
+		list, _ := Value(v.Client.Pools(v.Ctx, client.PoolPage{Limit: 1}, client.NeedingAttention(), LocalRead))
+		if list.Routine != nil && list.Routine.Pools > contracts.ManyCustomers {
+			return list.Routine, client.NeedingAttention()
+		}
+	}
+	return nil, func(url.Values) {}
 }
 
 // AllContracts returns the contracts that the user may read.

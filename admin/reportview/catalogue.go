@@ -110,8 +110,13 @@ func ListProducts(
 		nameFilter: name, products: map[[2]string]*ProductInfo{}, vendorByContract: map[string]string{},
 		productsByPool: map[string][]*ProductInfo{},
 	}
-	var filters []client.ReadOption
-	if signed.CheckName("product", name) == nil { // with any other name, the catalogue has all products or none
+	routine, withoutRoutine := v.ManyCustomers()
+	for _, sum := range cmp.Or(routine, new(apiv1.RoutinePools)).Products {
+		collected.findOrAdd(sum.Name, sum.Vendor).Routine = sum
+	}
+	filters := []client.ReadOption{withoutRoutine}
+	isName := signed.CheckName("product", name) == nil // with any other name, the catalogue has all products or none
+	if isName {
 		filters = append(filters, client.WithProduct(name))
 	}
 	readableContracts, err := v.AllContracts(filters...)
@@ -129,7 +134,7 @@ func ListProducts(
 	}
 	for _, pool := range pools {
 		// The pool's first contract names its vendor, but may lack the product.
-		if _, known := collected.vendorByContract[pool.Definition.Contract]; !known && filters != nil {
+		if _, known := collected.vendorByContract[pool.Definition.Contract]; !known && isName {
 			if contract, err := v.ReadContract(pool.Definition.Contract); err == nil && contract.Revision != 0 {
 				collected.addContract(*contract)
 			}

@@ -29,6 +29,8 @@ type ProductInfo struct {
 	Contracts, Sales []apiv1.Contract
 	Pools            []apiv1.Pool
 	Recommendation   *recommend.Recommendation
+	// Routine sums up what Sales and Pools leave out, for a vendor with many customers.
+	Routine apiv1.RoutineProduct
 }
 
 // UnitName returns "seat" or "unit".
@@ -89,10 +91,14 @@ func (p *ProductInfo) PurchasedSeats(now time.Time) (total, unpooled uint64) {
 	return total, unpooled
 }
 
+// PoolCount returns the number of pools that have the product.
+func (p *ProductInfo) PoolCount() uint64 { return uint64(len(p.Pools)) + p.Routine.Pools }
+
 // IsOnlySold reports whether the user is the product's vendor, and doesn't use it themselves.
 func (p *ProductInfo) IsOnlySold() bool {
 	isOwn := func(x apiv1.Pool) bool { return x.SoldTo == "" }
-	return len(p.Sales)+len(p.Pools) > 0 && len(p.Contracts) == 0 && !slices.ContainsFunc(p.Pools, isOwn)
+	exists := len(p.Sales)+len(p.Pools) > 0 || p.Routine.Name != ""
+	return exists && len(p.Contracts) == 0 && !slices.ContainsFunc(p.Pools, isOwn)
 }
 
 // SortByUrgency puts the urgent products first if the list is long, as a monitored server's often is.

@@ -40,7 +40,7 @@ func (p *ProductInfo) UncertaintyClause() string {
 // DescribeAction is like RecommendationSummary, but ignores how certain the recommendation is.
 func (p *ProductInfo) DescribeAction() (level, text string) {
 	switch recommendation := p.Recommendation; {
-	case recommendation == nil && len(p.Pools) == 0:
+	case recommendation == nil && p.PoolCount() == 0:
 		return "", "Not in any pool"
 	case recommendation == nil:
 		return "", ""

@@ -115,7 +115,7 @@ func addRenewalDetails(v *remote.Viewer, page *ui.Page, products []*ProductInfo,
 // addProductRenewalDetails explains one recommendation. It charts the product's usage since from, and how its pools
 // would have fared with other sizes.
 func addProductRenewalDetails(v *remote.Viewer, page *ui.Page, product *ProductInfo, from time.Time, server string) {
-	query := Selection{Product: product.Name, From: from, ServerFilter: server}
+	query := Selection{Product: product.Name, From: from, ServerFilter: server, OnlyOwn: true}
 	if product.NameIsAmbiguous {
 		query.VendorFilter = product.Vendor
 	}

@@ -22,6 +22,8 @@ type Selection struct {
 	VendorFilter string
 	// ServerFilter chooses the pools of a monitored server.
 	ServerFilter string
+	// OnlyOwn leaves out the pools of hosted customers.
+	OnlyOwn bool
 	// Notes are the caveats of the last report that was run.
 	Notes []string
 }
@@ -34,6 +36,7 @@ func (s *Selection) Run(v *remote.Viewer, question report.Question) (*report.Ans
 	question.ShowRealNames = s.ShowNames
 	question.Vendor = s.VendorFilter
 	question.Server = s.ServerFilter
+	question.Own = s.OnlyOwn
 	result, err := v.Report(ctx, question)
 	if err == nil {
 		s.Notes = result.Notes

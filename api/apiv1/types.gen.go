@@ -5668,8 +5668,36 @@ type RoutinePools struct {
 	NoRideOutNames []Name `json:"no_ride_out_names,omitempty"`
 	Pools          uint64 `json:"pools"`
 
+	// Products Sorted by name and vendor.
+	Products []RoutineProduct `json:"products,omitempty"`
+
 	// Used The seats in use.
 	Used uint64 `json:"used"`
+}
+
+// RoutineProduct A product's totals over the hosted customers that `attention` leaves out.
+type RoutineProduct struct {
+	Borrowed uint64 `json:"borrowed"`
+	Capacity uint64 `json:"capacity"`
+
+	// Customers The customers whose contracts grant seats now.
+	Customers uint64 `json:"customers"`
+	Free      uint64 `json:"free"`
+
+	// Name The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Name    Name   `json:"name"`
+	Offered uint64 `json:"offered"`
+
+	// Pools The pools that have the product. The other fields add them up.
+	Pools    uint64 `json:"pools"`
+	Reserved uint64 `json:"reserved"`
+
+	// Sold The seats that those contracts grant.
+	Sold uint64 `json:"sold"`
+	Used uint64 `json:"used"`
+
+	// Vendor The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Vendor Name `json:"vendor"`
 }
 
 // Safeguards The state of a member's backups and other disaster recovery measures.
@@ -9470,6 +9498,9 @@ type GetReportParams struct {
 	// Server Limits the report to the pools of this monitored server.
 	Server *Name `form:"server,omitempty" json:"server,omitempty"`
 
+	// Own Leaves out the pools and contracts of hosted customers, as `verdict` and `named-users` always do.
+	Own *bool `form:"own,omitempty" json:"own,omitempty"`
+
 	// From The start of the period, inclusive.
 	From *Time `form:"from,omitempty" json:"from,omitempty"`
 
@@ -9812,7 +9843,7 @@ type ListTokensParams struct {
 	// Revoked Lists the revoked tokens instead.
 	Revoked *bool `form:"revoked,omitempty" json:"revoked,omitempty"`
 
-	// Attention Leaves out the tokens of hosted customers, unless `licet doctor` would warn of their expiry.
+	// Attention Leaves out the tokens of hosted customers, unless they hold a person's role or `licet doctor` would warn of their expiry.
 	Attention *bool `form:"attention,omitempty" json:"attention,omitempty"`
 
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.

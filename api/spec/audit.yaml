@@ -124,6 +124,10 @@ routes:
       - {name: vendor, in: query, description: "Limits the report to this vendor's pools.", schema: Name}
       - {name: contract, in: query, description: "Limits `named-users` to this contract.", schema: ContractName}
       - {name: server, in: query, description: Limits the report to the pools of this monitored server., schema: Name}
+      - name: own
+        in: query
+        description: Leaves out the pools and contracts of hosted customers, as `verdict` and `named-users` always do.
+        schema: {type: boolean, default: false}
       - {name: from, in: query, description: "The start of the period, inclusive.", schema: Time}
       - {name: to, in: query, description: "The end of the period, exclusive.", schema: Time}
       - name: by

@@ -1281,6 +1281,23 @@ schemas:
       used: {type: integer, format: uint64, description: The seats in use.}
       no_ride_out: {type: integer, format: uint64, description: The pools without a partition grace period.}
       no_ride_out_names: {type: array, items: Name, description: The first 100 of those.}
+      products: {type: array, items: RoutineProduct, description: Sorted by name and vendor.}
+
+  RoutineProduct:
+    description: A product's totals over the hosted customers that `attention` leaves out.
+    required: [name, vendor, customers, sold, pools, capacity, used, free, reserved, offered, borrowed]
+    properties:
+      name: Name
+      vendor: Name
+      customers: {type: integer, format: uint64, description: The customers whose contracts grant seats now.}
+      sold: {type: integer, format: uint64, description: The seats that those contracts grant.}
+      pools: {type: integer, format: uint64, description: The pools that have the product. The other fields add them up.}
+      capacity: {type: integer, format: uint64}
+      used: {type: integer, format: uint64}
+      free: {type: integer, format: uint64}
+      reserved: {type: integer, format: uint64}
+      offered: {type: integer, format: uint64}
+      borrowed: {type: integer, format: uint64}
 
   PoolChange:
     description: >-

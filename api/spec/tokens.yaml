@@ -13,7 +13,9 @@ routes:
         schema: {type: boolean, default: false}
       - name: attention
         in: query
-        description: Leaves out the tokens of hosted customers, unless `licet doctor` would warn of their expiry.
+        description: >-
+          Leaves out the tokens of hosted customers, unless they hold a person's role or `licet doctor` would warn of
+          their expiry.
         schema: {type: boolean, default: false}
     responses:
       200: {description: "A page of tokens, without their secrets.", schema: TokenList}

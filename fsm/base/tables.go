@@ -31,6 +31,8 @@ type Tables struct {
 	RecountIndex uint64
 	// OnlyCustomer makes a view's queries list only this customer's objects. It is empty while commands are applied.
 	OnlyCustomer string
+	// HidesSales makes a view of all customers list only the contracts of those that aren't hosted.
+	HidesSales bool
 	// Deadlines orders everything that is due at a time on the wall clock. It is derived from the rows.
 	Deadlines store.Index[Deadline]
 }

@@ -252,6 +252,8 @@ func (s *State) SetContract(c *Contract) {
 // IndexContract adds a contract to the indexes and deadlines, or removes it from them.
 func (s *State) IndexContract(direction store.Direction, c *Contract) {
 	s.UpdateIndex(&s.ContractsByCustomer, direction, store.OwnedName{Owner: c.Customer(), Name: c.Key()})
+	isOwn := s.CustomerTable.Row(c.Customer()) == nil
+	s.SetOrDelete(direction == store.Add && isOwn, &s.ownContracts, c.Key(), struct{}{})
 	s.SetOrDelete(direction == store.Add && c.Doc.TrialDays > 0, &s.Trials, c.Key(), struct{}{})
 	if c.UserGrant != nil {
 		s.indexGroup(direction, c)

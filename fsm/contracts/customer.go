@@ -39,6 +39,31 @@ func (t *Tables) CustomerContracts(customer string) []*Contract {
 	return lists.Map(store.NamesOwnedBy(t.ContractsByCustomer, customer), t.ContractNamed)
 }
 
+// ManyCustomers is the most hosted customers that a search, a page of the console or a scrape reads one by one.
+const ManyCustomers = 1000
+
+// OwnCustomers returns the customers whose contracts the view's company has bought, sorted: all that aren't hosted, or
+// the one to whom the view is limited.
+func (t *Tables) OwnCustomers() []string {
+	if t.OnlyCustomer != "" {
+		return []string{t.OnlyCustomer}
+	}
+	ids := lists.Map(t.ownContracts.Keys(), t.CustomerOf)
+	for _, x := range t.ShelfTable.Values() {
+		ids = append(ids, x.Contract.Customer()) // reports still cover their former pools
+	}
+	return slices.DeleteFunc(lists.SortedSet(ids), t.IsHosted)
+}
+
+// ContractsOfCustomers returns the contracts of several customers, sorted by key.
+func (t *Tables) ContractsOfCustomers(ids []string) []*Contract {
+	var keys []string
+	for _, id := range ids {
+		keys = append(keys, store.NamesOwnedBy(t.ContractsByCustomer, id)...)
+	}
+	return lists.Map(lists.SortedSet(keys), t.ContractNamed)
+}
+
 // AscendForCustomer visits rows until visit returns false. If customer is empty, it visits the table's rows, beginning
 // at startKey. Otherwise it ignores startKey, and visits all rows that rowsOf returns for the customer.
 func AscendForCustomer[R store.Row](
@@ -58,6 +83,10 @@ func AscendForCustomer[R store.Row](
 
 // AscendContracts visits the view's contracts whose keys sort after the given one, until visit returns false.
 func (t *Tables) AscendContracts(after string, visit func(*Contract) bool) {
+	if t.HidesSales && t.OnlyCustomer == "" {
+		t.ownContracts.Ascend(after+"\x00", func(key string, _ struct{}) bool { return visit(t.ContractNamed(key)) })
+		return
+	}
 	AscendForCustomer(t.ContractTable, t.OnlyCustomer, t.CustomerContracts, after, func(c *Contract) bool {
 		return c.Key() <= after || visit(c) // AscendForCustomer starts at this key, or even earlier for a customer
 	})
@@ -311,14 +340,7 @@ func (t *Tables) LoginDomainOf(customer string) person.Domain {
 }
 
 // SuspendedCustomers returns the ids of the customers who are suspended.
-func (t *Tables) SuspendedCustomers() (ids []string) {
-	for id, customer := range t.CustomerTable.Scan {
-		if customer.State == Suspended {
-			ids = append(ids, id)
-		}
-	}
-	return ids
-}
+func (t *Tables) SuspendedCustomers() []string { return t.suspended.Keys() }
 
 // HostsCustomers reports whether any customer has a record.
 func (t *Tables) HostsCustomers() bool { return t.CustomerTable.Len() > 0 }
@@ -470,6 +492,10 @@ func (s *State) indexCustomer(d store.Direction, x *Customer) {
 	for _, name := range append([]string{x.Name}, x.Merged...) {
 		s.UpdateIndex(&s.customerNames, d, store.OwnedName{Owner: name, Name: x.Customer})
 	}
+	for _, key := range store.NamesOwnedBy(s.ContractsByCustomer, x.Customer) {
+		s.SetOrDelete(d == store.Remove, &s.ownContracts, key, struct{}{})
+	}
+	s.SetOrDelete(d == store.Add && x.State == Suspended, &s.suspended, x.Customer, struct{}{})
 	if x.State != Active {
 		s.stoppedCustomers += int(d) // d is 1 or -1
 	}

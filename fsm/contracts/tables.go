@@ -29,6 +29,8 @@ type Tables struct {
 	KeyOwners store.Ordered[string, string]
 	// ContractsByCustomer holds the keys of each customer's contracts.
 	ContractsByCustomer store.Index[store.OwnedName]
+	// ownContracts holds the keys of the contracts whose customer has no record, and so isn't hosted.
+	ownContracts store.Ordered[string, struct{}]
 	// contractsByGroup holds the keys of the contracts of each Group.
 	contractsByGroup store.Ordered[string, groupKeys]
 	// seatDefinitions counts the vendors' contracts by product, and by what they mean by a seat of it.
@@ -40,6 +42,8 @@ type Tables struct {
 	// CustomerRefs counts each customer's API tokens and user groups, by customer id. A customer becomes hosted with
 	// the first of these (rule M1).
 	CustomerRefs store.Ordered[string, uint64]
+	// suspended holds the ids of the suspended customers.
+	suspended store.Ordered[string, struct{}]
 	// stoppedCustomers counts the suspended and removed customers. While it is 0, the renewal of a lease doesn't have
 	// to look up its customer.
 	stoppedCustomers int
@@ -54,11 +58,13 @@ func (s *State) Declare(v store.Visitor) {
 	v.Table("customerTable", 190, &s.CustomerTable, store.Unchecked(s.SetCustomer))
 	v.Map("keyOwners", &s.KeyOwners)
 	v.Index("contractsByCustomer", &s.ContractsByCustomer, store.OwnedName.Less)
+	v.Map("ownContracts", &s.ownContracts)
 	v.Map("contractsByGroup", &s.contractsByGroup)
 	v.Map("seatDefinitions", &s.seatDefinitions)
 	v.Map("trials", &s.Trials)
 	v.Index("customerNames", &s.customerNames, store.OwnedName.Less)
 	v.Map("customerRefs", &s.CustomerRefs)
+	v.Map("suspendedCustomers", &s.suspended)
 	v.Value("stoppedCustomers", &s.stoppedCustomers)
 }
 

@@ -322,11 +322,17 @@ func (t *Tables) ContractOrShelved(key string) (*Contract, bool) {
 	return t.ContractTable.Get(key)
 }
 
-// ContractsIncludingShelved returns all contracts, including those of removed vendors.
-func (t *Tables) ContractsIncludingShelved() []*Contract {
-	all := t.ContractTable.Values()
+// ContractsIncludingShelved returns all contracts, including those of removed vendors. It respects HidesSales.
+func (t *Tables) ContractsIncludingShelved() (all []*Contract) {
+	if t.HidesSales {
+		all = lists.Map(t.ownContracts.Keys(), t.ContractNamed)
+	} else {
+		all = t.ContractTable.Values()
+	}
 	for _, x := range t.ShelfTable.Values() {
-		all = append(all, x.Contract)
+		if !t.HidesSales || !t.IsHosted(x.Contract.Customer()) {
+			all = append(all, x.Contract)
+		}
 	}
 	return all
 }

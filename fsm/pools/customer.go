@@ -229,9 +229,15 @@ func (t *Tables) tokenListsPool(pool string) bool {
 }
 
 // CustomerPools returns the pools whose first contract is a customer's, sorted by name.
-func (t *Tables) CustomerPools(customer string) (list []*Pool) {
-	for _, key := range store.NamesOwnedBy(t.ContractsByCustomer, customer) {
-		list = append(list, slices.DeleteFunc(t.ContractPools(key), func(p *Pool) bool { return p.Contract != key })...)
+func (t *Tables) CustomerPools(id string) []*Pool { return t.PoolsOfCustomers([]string{id}) }
+
+// PoolsOfCustomers is CustomerPools for several customers.
+func (t *Tables) PoolsOfCustomers(ids []string) (list []*Pool) {
+	for _, id := range ids {
+		for _, key := range store.NamesOwnedBy(t.ContractsByCustomer, id) {
+			beginsElsewhere := func(p *Pool) bool { return p.Contract != key }
+			list = append(list, slices.DeleteFunc(t.ContractPools(key), beginsElsewhere)...)
+		}
 	}
 	slices.SortFunc(list, func(a, b *Pool) int { return strings.Compare(a.Name, b.Name) })
 	return list

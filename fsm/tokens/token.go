@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
@@ -187,6 +188,16 @@ func (t *Tables) Tokens(after uint64, limit int) []*Token {
 	return store.RowsAfter(t.TokenTable, after, limit)
 }
 
+// NotableTokens is Tokens without the bulk of a vendor's: those of customers that never expire and are nobody's role.
+func (t *Tables) NotableTokens(after uint64, limit int) []*Token {
+	if t.OnlyCustomer != "" {
+		return t.Tokens(after, limit)
+	}
+	return lists.UpTo(limit, func(yield func(*Token) bool) {
+		t.notable.Ascend(after+1, func(id uint64, _ struct{}) bool { return yield(t.TokenTable.Row(id)) })
+	})
+}
+
 // LastToken returns the highest token id issued so far.
 func (t *Tables) LastToken() uint64 { return t.Counters.LastToken }
 
@@ -230,6 +241,8 @@ func (s *State) indexToken(d store.Direction, token *Token) {
 			s.UpdateIndex(&s.ListedPools, d, store.OwnedID{Owner: pool, ID: token.ID})
 		}
 	}
+	isNotable := token.Scope.Customer == "" || token.ExpiryMs != 0 || token.Person != ""
+	s.SetOrDelete(d == store.Add && isNotable, &s.notable, token.ID, struct{}{})
 	s.SetOrDelete(d == store.Add && token.isPermanentOperator(), &s.operators, token.ID, struct{}{})
 	if token.Origin != nil || token.isRenumbered() {
 		s.SetOrDelete(d == store.Add, &s.keysByHash, string(token.Hash[:]), token.ID)

@@ -36,6 +36,8 @@ type Sample struct {
 	LastBackupAt        time.Time
 	BackupInterval      time.Duration
 	LastBackupCopyAt    time.Time
+	// Routine is zero unless a vendor has too many hosted customers for a scrape to read.
+	Routine Routine
 	// CopiesBackups is set if the node is configured to copy its backups off its machine.
 	CopiesBackups bool
 	// GraceLeft is the time until each isolated site loses its first seat.
@@ -87,6 +89,12 @@ type nodeCollector struct {
 	cancelled func() error
 }
 
+// Routine sums up the pools and seats of all customers apart from the Listed ones.
+type Routine struct {
+	Listed                                         []string
+	Pools, Used, Free, Reserved, Offered, Borrowed uint64
+}
+
 // RegisterNode registers the function that each scrape calls to read the node's state. Call it only once.
 func (m *Metrics) RegisterNode(read func() Sample) {
 	descs := map[string]*prometheus.Desc{}
@@ -115,7 +123,7 @@ func (c *nodeCollector) Collect(out chan<- prometheus.Metric) {
 	e.emitStorage(&sample)
 	if sample.View != nil {
 		e.emitAuditProgress(&sample)
-		e.emitSeats(sample.View, c.cancelled)
+		e.emitSeats(&sample, c.cancelled)
 	}
 }
 

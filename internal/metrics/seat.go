@@ -2,15 +2,16 @@ package metrics
 
 import (
 	"math"
+	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/pooling"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
-	"github.com/licet/licet/fsm/tokens"
 )
 
 // seatFamilies are the metrics about contracts, pools and seats, which each scrape reads from the replicated state.
@@ -98,19 +99,29 @@ func (p *productSeats) add(x productSeats) {
 }
 
 // emitSeats emits all seatFamilies. It reads the counters of each pool, and never individual leases.
-func (e emitter) emitSeats(v *fsm.View, cancelled func() error) {
+func (e emitter) emitSeats(sample *Sample, cancelled func() error) {
+	v, routine := sample.View, sample.Routine
+	var definitions []*pools.Pool
+	var list []*contracts.Contract
+	if routine.Pools > 0 {
+		definitions, list = v.PoolsOfCustomers(routine.Listed), v.ContractsOfCustomers(routine.Listed)
+	} else {
+		definitions = v.PoolDefinitions()
+		list = slices.Collect(func(yield func(*contracts.Contract) bool) { v.AscendContracts("", yield) })
+	}
+
 	var pools []seats.PoolStatus
-	for _, p := range v.SeatTables().PoolDefinitions() {
+	for _, p := range definitions {
 		if cancelled() != nil {
 			return
 		}
 		pools = append(pools, v.SeatTables().PoolStatus(p))
 	}
 
-	e.emitContracts(v)
-	e.emitPoolsWithinLimits(v, pools)
+	e.emitContracts(v, list)
+	e.emitPoolsWithinLimits(v, pools, routine)
 	e.gauge("licet_token_end_timestamp_seconds", float64(nextTokenEnd(v, time.Now().UnixMilli()))/1000)
-	e.gauge("licet_pools", float64(len(pools)))
+	e.gauge("licet_pools", float64(len(pools))+float64(routine.Pools))
 	e.gauge("licet_leases", float64(v.LeaseCount()))
 	e.gauge("licet_tickets_waiting", float64(v.WaitingTicketCount()))
 	waiting, dead := v.DeliveryCounts()
@@ -120,9 +131,12 @@ func (e emitter) emitSeats(v *fsm.View, cancelled func() error) {
 }
 
 // emitPoolsWithinLimits emits the metrics of each pool that fits within the limits on series. It sums up the seats of
-// the other pools.
-func (e emitter) emitPoolsWithinLimits(v *fsm.View, pools []seats.PoolStatus) {
-	overflow := productSeats{pool: otherLabel, product: otherLabel}
+// the other pools, including those in routine.
+func (e emitter) emitPoolsWithinLimits(v *fsm.View, pools []seats.PoolStatus, routine Routine) {
+	overflow := productSeats{
+		pool: otherLabel, product: otherLabel, used: routine.Used, free: routine.Free,
+		reserved: routine.Reserved, offered: routine.Offered, borrowed: routine.Borrowed,
+	}
 	var exported, omitted int
 	exportedByCustomer := map[string]int{}
 	for _, p := range pools {
@@ -144,31 +158,32 @@ func (e emitter) emitPoolsWithinLimits(v *fsm.View, pools []seats.PoolStatus) {
 		exportedByCustomer[customer] += len(p.Products)
 	}
 	e.gauge("licet_pool_series_omitted", float64(omitted))
-	if omitted > 0 {
+	if omitted > 0 || routine.Pools > 0 {
 		e.emitProduct(overflow)
 	}
 }
 
-func (e emitter) emitContracts(v *fsm.View) {
-	list := v.Contracts("", math.MaxInt)
+func (e emitter) emitContracts(v *fsm.View, all []*contracts.Contract) {
+	list := slices.DeleteFunc(all, func(c *contracts.Contract) bool { return c.SharedResources != nil })
+	resources := len(all) - len(list)
 	revoked := 0
 	for i, c := range list {
-		if c.KeyRevoked && !c.Ended {
+		if v.SignerRevoked(c) && !c.HasEnded(v.Now) {
 			revoked++
 		}
 		if i >= maxContracts {
 			continue
 		}
 		// The end of a contract that others replace needs no alert.
-		if !pooling.IsReplaced(&v.Tables, c.Contract) {
+		if !pooling.IsReplaced(&v.Tables, c) {
 			e.gauge("licet_contract_end_timestamp_seconds", float64(c.Term().Ends().Unix()), c.Key())
 		}
-		for _, p := range v.Products(c.Contract) {
+		for _, p := range v.Products(c) {
 			e.gauge("licet_contract_seats", float64(p.Quantity), c.Key(), p.Name)
 			e.gauge("licet_contract_seats_used", float64(p.Used), c.Key(), p.Name)
 		}
 	}
-	e.gauge("licet_contracts", float64(len(list)))
+	e.gauge("licet_contracts", float64(v.ContractCount()-resources))
 	e.gauge("licet_contracts_key_revoked", float64(revoked))
 }
 
@@ -242,8 +257,7 @@ func (e emitter) emitPoolQueue(v *fsm.View, p seats.PoolStatus) {
 
 // nextTokenEnd returns the earliest expiry among the API tokens that are due for a warning, or 0.
 func nextTokenEnd(v *fsm.View, nowMs int64) (endMs int64) {
-	const allTokens = tokens.MaxTokens + tokens.MaxHostedTokens
-	for _, token := range v.Tokens(0, allTokens) {
+	for _, token := range v.NotableTokens(0, math.MaxInt) {
 		warnFromMs, warns := token.ExpiryWarningsFromMs()
 		if !warns || nowMs < warnFromMs || token.Expired(nowMs) {
 			continue

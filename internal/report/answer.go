@@ -55,7 +55,7 @@ type Source struct {
 	// OnProgress is called between small steps, with the progress so far. If it returns an error, the report stops.
 	OnProgress func(percent int) error
 
-	// customerPools lists the pools of the hosted customer who asked. It is nil for any other user.
+	// customerPools lists the pools of the one company that the report is about. It is nil for all pools.
 	customerPools core.CustomerPools
 	// pools has the definitions from State, or else from the audit entries that the report has read so far.
 	pools map[string]*fsmpb.PoolRecord
@@ -210,7 +210,7 @@ func (r *reportRun) answerHolders() error {
 	holders := &HolderList{Span: r.question.Span, IdleAfter: r.question.IdleAfter}
 	holders.pools = r.source.pools
 	read := r.readEvents
-	if r.askedByCustomer() && !r.isPastEnd(r.source.Now) {
+	if r.source.customerPools != nil && !r.isPastEnd(r.source.Now) {
 		read = r.readCustomerSeats
 	}
 	err := read(func(event *events.Event) {

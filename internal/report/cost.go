@@ -118,7 +118,7 @@ func (r *reportRun) coversSeries(label stats.Label) bool {
 
 func (r *reportRun) contractsByPricedProduct() map[pricedProduct]drawings {
 	found := map[pricedProduct]drawings{}
-	for _, c := range allContracts(r.source.State) {
+	for _, c := range allContracts(r.source.purchases.view) {
 		for product := range r.source.purchases.historyOf(c.Key()) {
 			if key := (pricedProduct{product, c.Vendor}); r.tariffOf(key).highest > 0 {
 				if found[key] == nil {

@@ -137,14 +137,16 @@ func (h *HolderList) setIdleness(holder *Holder, lease, newest *events.Lease, at
 	}
 }
 
-// readCustomerSeats fills the ledger for a hosted customer without the audit trail, which covers all customers. It
+// readCustomerSeats fills the ledger for the customerPools without the audit trail, which covers all customers. It
 // takes the active leases from the state, and the recent checkouts from the day records, which are stored by pool.
 func (r *reportRun) readCustomerSeats(visit func(*events.Event)) error {
 	r.Until = core.Later(r.source.Now, r.source.State.Clock().Wall()).UTC()
 	r.ledger = events.NewLedger(visit)
 	r.ledger.Now = r.Until
-	for outcome := range r.source.State.Seats {
-		r.ledger.AddSnapshotItem(outcome)
+	for _, id := range r.source.purchases.view.OwnCustomers() {
+		for outcome := range r.source.State.ForCustomer(id).Seats {
+			r.ledger.AddSnapshotItem(outcome)
+		}
 	}
 	r.poolFound = r.ledger.Pools[r.question.Pool] != nil
 	// The state lacks a checkout on another host whose lease has ended. Older checkouts than these are not needed,

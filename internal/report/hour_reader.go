@@ -50,7 +50,7 @@ func (r *reportRun) visitHours(levels stats.Level, visit func(*stats.Hour)) erro
 func (r *reportRun) visitSums(
 	levels stats.Level, visit func(*stats.Hour), labelOf func(*stats.Hour) stats.Label,
 ) error {
-	if r.askedByCustomer() {
+	if r.source.customerPools != nil {
 		levels &^= stats.SumLevels // they cover all customers
 	}
 	reader := &hourReader{reportRun: r, levels: levels | stats.WithSteps}
@@ -305,7 +305,11 @@ func (r *reportRun) showsSizes() bool {
 
 // readDay reads the series of a stored day that belong in the report. A stored sum is left to the caller to judge.
 func (r *hourReader) readDay(date time.Time) (*stats.StoredDay, error) {
-	return r.source.Stats.readDay(r.source.Path, date, r.levels, r.source.customerPools, func(label *stats.Label) bool {
+	levels := r.levels
+	if own := r.source.customerPools; own != nil && len(own) == 0 && !r.askedByCustomer() {
+		levels = stats.PerSite // a vendor without pools of its own needs only the header, and this level is small
+	}
+	return r.source.Stats.readDay(r.source.Path, date, levels, r.source.customerPools, func(label *stats.Label) bool {
 		if r.question.Pool != "" && label.Pool != r.question.Pool {
 			return false
 		}

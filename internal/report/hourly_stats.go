@@ -34,8 +34,8 @@ const (
 	maxHostedBytes = 250_000_000
 )
 
-// readDay returns the series that pass keep, from some levels of a stored day. customerPools is nil unless a hosted
-// customer asks, who gets only the series of those pools. h may be nil, and nothing is then cached.
+// readDay returns the series that pass keep and belong to customerPools, from some levels of a stored day. h may be
+// nil, and nothing is then cached.
 func (h *HourlyStats) readDay(
 	dir string, date time.Time, levels stats.Level, customerPools core.CustomerPools, keep func(*stats.Label) bool,
 ) (*stats.StoredDay, error) {

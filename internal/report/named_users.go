@@ -39,7 +39,7 @@ func (r *reportRun) answerNamedUsers() error {
 	r.NamedUsers = []NamedUsers{}
 
 	var selected []accounts.ContractStatus
-	view.AscendContracts("", func(c *contracts.Contract) bool {
+	r.source.purchases.view.AscendContracts("", func(c *contracts.Contract) bool {
 		if r.selectsContract(c) {
 			status, _ := view.Contract(c.Key())
 			selected = append(selected, status)
@@ -68,8 +68,7 @@ func byEnd(a, b *contracts.Contract) int {
 
 func (r *reportRun) selectsContract(c *contracts.Contract) bool {
 	q := r.question
-	isSold := r.source.State.Customer() == "" && r.source.State.IsHosted(c.Customer())
-	return c.SharedResources == nil && !isSold && q.Server == "" &&
+	return c.SharedResources == nil && q.Server == "" &&
 		(q.Contract == "" || q.Contract == c.Key()) &&
 		(q.Vendor == "" || r.vendorID(q.Vendor) == c.Vendor) &&
 		(r.source.MaySeeContract == nil || r.source.MaySeeContract(c.Key()))

@@ -5,8 +5,10 @@ import (
 	"slices"
 	"time"
 
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/stats"
 )
@@ -16,17 +18,46 @@ func (r *reportRun) loadPools() {
 	if r.source.State == nil {
 		return
 	}
-	r.source.customerPools = r.source.State.VisiblePoolNames()
+	company, list := r.selectCompany()
 	r.source.purchases = &purchases{
-		view: r.source.State, now: r.source.Now,
+		view: company, now: r.source.Now,
 		histories: map[string]map[string][]*fsmpb.SeatStep{}, supplies: map[supplyKey]*supply{},
 	}
-	for _, pool := range r.source.State.PoolDefinitions() {
+	for _, pool := range list {
 		r.source.pools[pool.Name] = pool.Proto()
 		if pool.Stock.GetUnits() != "" {
 			r.unitPools[pool.Name] = pool.Stock
 		}
 	}
+}
+
+// selectCompany returns the view that lists the contracts which the report is about, and their pools. It keeps a
+// vendor's report from reading all hosted customers if it is about one of them, or none.
+func (r *reportRun) selectCompany() (*fsm.View, []*pools.Pool) {
+	view, q := r.source.State, r.question
+	r.source.customerPools = view.VisiblePoolNames()
+	isOwn := q.Own || q.Kind == "verdict" || q.Kind == "named-users" // the company doesn't buy what it has sold
+	if r.askedByCustomer() || view.CustomerCount() == 0 || !isOwn && view.PoolDefinition(q.Pool) == nil {
+		return view, view.PoolDefinitions()
+	}
+
+	if isOwn {
+		r.restrictTo(func(p *fsmpb.Pool) bool { return !view.IsHosted(view.CustomerOf(p.Contract)) })
+	}
+	company := view.WithoutSales()
+	if id := view.CustomerOfPool(q.Pool); !isOwn && view.IsHosted(id) {
+		company = view.ForCustomer(id)
+	}
+
+	customers := company.OwnCustomers()
+	list := view.PoolsOfCustomers(customers)
+	names := append([]string{}, pools.NamesOfPools(list)...) // nil would mean all
+	for _, id := range customers {
+		names = append(names, view.FormerPoolNames(id)...)
+	}
+	slices.Sort(names)
+	r.source.customerPools = names
+	return company, list
 }
 
 // notePools records which of the ledger's pools count units (rule U2), and their definitions if there is no state.

@@ -38,6 +38,8 @@ type Question struct {
 	Vendor string
 	// Server chooses the pools of one monitored server.
 	Server string
+	// Own leaves out what belongs to hosted customers, unless one of them asks.
+	Own bool
 	// Contract limits the report on named users to one contract.
 	Contract string
 	// User limits the report on denials to one person. It is in lower case.
@@ -257,4 +259,6 @@ func (s Source) stateOfAllCustomers() *fsm.View {
 }
 
 // askedByCustomer reports whether a hosted customer has asked, who must learn nothing about the others (rule M1).
-func (r *reportRun) askedByCustomer() bool { return r.source.customerPools != nil }
+func (r *reportRun) askedByCustomer() bool {
+	return r.source.State != nil && r.source.State.Customer() != ""
+}

@@ -196,9 +196,6 @@ func (r *reportRun) readUsageOf(seatOrUnit, only string, levels stats.Level) ([]
 			return stats.Label{}
 		}
 		key := poolProduct{hour.Pool, cmp.Or(stock.GetUnits(), hour.Product)}
-		if r.isSold(hour.Contract) {
-			return stats.Label{}
-		}
 		if pools[key] == nil {
 			pools[key] = recommend.NewPoolUsage(key.Product)
 		}
@@ -238,13 +235,6 @@ func (r *reportRun) readUsageOf(seatOrUnit, only string, levels stats.Level) ([]
 		}
 	}
 	return slices.Collect(maps.Values(products)), nil
-}
-
-// isSold reports whether a contract is a hosted customer's, and somebody else has asked. The cluster's owner can't move
-// or drop those seats, and doesn't buy them, so the recommendation leaves them out.
-func (r *reportRun) isSold(contract string) bool {
-	view := r.source.State
-	return view != nil && !r.askedByCustomer() && view.IsHosted(view.CustomerOf(contract))
 }
 
 // asksAboutUnitsOf reports whether the question names no product, a pool's units, or a product that costs some.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/licet/licet/api"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/cluster"
 	"github.com/licet/licet/internal/metrics"
@@ -138,6 +139,27 @@ func roleOf(s cluster.Status) apiv1.Role {
 		return apiv1.RoleNonvoter
 	default:
 		return apiv1.RoleFollower
+	}
+}
+
+// Sampler returns the function that adds the API's sums over hosted customers to each Sample.
+func (n Node) Sampler(handler *api.Handler) func() metrics.Sample {
+	return func() metrics.Sample {
+		sample := n.Sample()
+		sum, listed := handler.RoutineCustomers()
+		if sum == nil {
+			return sample
+		}
+
+		sample.Routine = metrics.Routine{Listed: listed, Pools: sum.Pools}
+		for _, x := range sum.Products {
+			sample.Routine.Used += x.Used
+			sample.Routine.Free += x.Free
+			sample.Routine.Reserved += x.Reserved
+			sample.Routine.Offered += x.Offered
+			sample.Routine.Borrowed += x.Borrowed
+		}
+		return sample
 	}
 }
 

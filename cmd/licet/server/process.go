@@ -148,12 +148,12 @@ func (p Process) run(ctx context.Context, c config.Config) error {
 		Node: node, OnLeave: cancel, APICertificateNotAfter: httpTLS.NotAfter,
 		AuditCopiers: auditExports, backups: backups, stranded: stranded, logs: p.Logs,
 	}
-	meter.RegisterNode(apiNode.Sample)
 	handler, err := api.New(apiOptions(c, apiNode, tokens, issuer, meter, tracer, log))
 	if err != nil {
 		return errors.Join(err, listener.Close(), node.Stop(ctx))
 	}
 	secrets.attachHandler(handler)
+	meter.RegisterNode(apiNode.Sampler(handler))
 
 	// Start the background work. Tokens and certificates reload when their files change, the configuration on SIGHUP.
 	go tuneGarbageCollector(ctx)

@@ -33,9 +33,9 @@ const RecentWeeks = 13
 // RecentTime is the length of the RecentWeeks.
 const RecentTime = RecentWeeks * Week
 
-// CustomerPools has the sorted names of a hosted customer's pools, so that their reports can skip all other pools
-// before doing any work (rule M1). nil stands for all pools. It only saves work: report.Source.MaySeePool decides what
-// the customer sees.
+// CustomerPools has the sorted names of a hosted customer's pools, or of a vendor's own, so that a report can skip all
+// other pools before doing any work (rule M1). nil stands for all pools. It only saves work: report.Source.MaySeePool
+// decides what the user sees.
 type CustomerPools []string
 
 // Contains reports whether a pool is in the set. It takes bytes, so that reading a file's index doesn't allocate.

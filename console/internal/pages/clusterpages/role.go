@@ -90,7 +90,8 @@ func RolesPage(req *web.Request) (*ui.Page, error) {
 	table := page.AddTable("Assigned roles", "No roles have been assigned here.",
 		"User", "Role", "Only for", "Until", "Last used", "")
 	tokens, err := remote.ReadAll(func(after uint64, limit int) ([]apiv1.Token, uint64, error) {
-		list, err := req.Read(req.Client.Tokens, client.NumberPage{After: after, Limit: limit})
+		query := client.NumberPage{After: after, Limit: limit}
+		list, err := remote.Value(req.Client.Tokens(req.Ctx, query, client.NeedingAttention(), remote.LocalRead))
 		return ui.Filter(list.Tokens, func(token apiv1.Token) bool { return token.Person != "" }), list.Next, err
 	})
 	if err != nil {

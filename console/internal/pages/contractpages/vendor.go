@@ -95,13 +95,19 @@ func VendorPage(req *web.Request) (*ui.Page, error) {
 		strings.Join(vendor.Keys, " or ") + "."
 	page.Actions = append(req.LoadContractLink(), page.Actions...)
 
-	all, err := req.AllContracts()
+	routine, withoutRoutine := req.ManyCustomers()
+	all, err := req.AllContracts(withoutRoutine)
 	table := page.AddTable("Contracts", "No contract of this vendor is loaded yet.", "Contract", "Customer", "")
 	for _, contract := range all {
 		// A contract without a vendor belongs to the first vendor.
 		if contract.Vendor == vendor.Name || contract.Vendor == "" && isFirstVendor(vendor) {
 			table.AddRow(ui.NameCell("contracts", contract.ID), contract.Customer, contractLinks(req, contract.ID))
 		}
+	}
+	if routine != nil {
+		table.Empty = "No contract needs attention."
+		table.Lead = "This list leaves out the customers who need no attention."
+		table.Actions = ui.LinkTo("View all contracts", "/contracts")
 	}
 	req.Paginate(table)
 	return page, err

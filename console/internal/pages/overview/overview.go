@@ -96,7 +96,7 @@ func (b *builder) assemblePage() *ui.Page {
 	b.addTiles(page)
 	page.AppendUnderHeading("Purchased seats that nobody can use", &b.unusableSeats)
 	if len(b.ownPools) > 0 {
-		addUsageCharts(b.Request, page, b.ownPoolTest())
+		addUsageCharts(b.Request, page, b.isHostingVendor)
 	}
 	page.AppendUnderHeading("Due soon", &b.dueSoon)
 	if !b.isHostingVendor {
@@ -336,21 +336,13 @@ func (b *builder) addTiles(page *ui.Page) {
 	page.Tiles = append(page.Tiles, b.nodeTiles...)
 }
 
-// ownPoolTest returns a test that rejects the pools of hosted customers, who are meant to fill them.
-func (b *builder) ownPoolTest() func(pool string) bool {
-	own := map[string]bool{}
-	for _, pool := range b.ownPools {
-		own[pool.Definition.Name] = true
-	}
-	return func(pool string) bool { return !b.isHostingVendor || own[pool] }
-}
-
-// addUsageCharts adds the charts of the pools that are closest to their limits.
-func addUsageCharts(req *web.Request, page *ui.Page, isOwn func(pool string) bool) {
+// addUsageCharts adds the charts of the pools that are closest to their limits. onlyOwn leaves out the pools of
+// hosted customers, who are meant to fill them.
+func addUsageCharts(req *web.Request, page *ui.Page, onlyOwn bool) {
 	if !req.HasRight(roles.MayReport) {
 		return
 	}
-	cached, ready := cachedCharts(req, isOwn)
+	cached, ready := cachedCharts(req, onlyOwn)
 	if len(cached.Charts) == 0 {
 		placeholder := "licet is drawing the charts."
 		if ready {
@@ -380,7 +372,7 @@ func addUsageCharts(req *web.Request, page *ui.Page, isOwn func(pool string) boo
 // cachedCharts returns the charts for users with this user's rights, and recomputes them when they have expired. A
 // slow computation continues in the background, and the previous charts are returned meanwhile. ready is false if
 // there are none yet.
-func cachedCharts(req *web.Request, isOwn func(pool string) bool) (cached web.PoolCharts, ready bool) {
+func cachedCharts(req *web.Request, onlyOwn bool) (cached web.PoolCharts, ready bool) {
 	key := fmt.Sprintf("%q", []string{req.User.Role, req.User.Site, req.User.Customer, req.User.Only})
 	cached, ready = req.ChartCache.Get(key)
 	if ready && req.Now.Before(cached.Expires) {
@@ -393,7 +385,7 @@ func cachedCharts(req *web.Request, isOwn func(pool string) bool) (cached web.Po
 		}
 		ctx, cancel := req.WithTimeoutOrStop(context.WithoutCancel(req.Ctx), web.ReportTimeout)
 		defer cancel()
-		charts, err := tightestPools(ctx, req, isOwn)
+		charts, err := tightestPools(ctx, req, onlyOwn)
 		cacheTime := minChartCacheTime
 		if err == nil { // the longer the charts took to compute, the longer they are cached
 			cacheTime = max(cacheTime, web.CacheTimeFactor*time.Since(req.Now))
@@ -411,13 +403,11 @@ func cachedCharts(req *web.Request, isOwn func(pool string) bool) (cached web.Po
 }
 
 // tightestPools returns the hourly usage of the maxCharts pools that came closest to their limits.
-func tightestPools(
-	ctx context.Context, req *web.Request, isOwn func(pool string) bool,
-) (charts []web.PoolChart, err error) {
+func tightestPools(ctx context.Context, req *web.Request, onlyOwn bool) (charts []web.PoolChart, err error) {
 	// Include each product of a pool, because one can reach its cap in a pool that is half empty.
 	var totals []stats.Point
 	for _, split := range []string{stats.ByPool, stats.ByPoolProduct} {
-		points, err := recentPoints(ctx, req, report.Question{GroupBy: "all", SplitBy: split})
+		points, err := recentPoints(ctx, req, report.Question{GroupBy: "all", SplitBy: split, Own: onlyOwn})
 		if err != nil {
 			return nil, err
 		}
@@ -429,7 +419,7 @@ func tightestPools(
 		if len(charts) == maxCharts {
 			break
 		}
-		if seen[total.Pool] || !isOwn(total.Pool) {
+		if seen[total.Pool] {
 			continue
 		}
 		seen[total.Pool] = true

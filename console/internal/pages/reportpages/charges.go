@@ -21,12 +21,13 @@ const monthsOffered = 25
 // same amounts as the command line.
 func ChargesPage(req *web.Request) (*ui.Page, error) {
 	page := &ui.Page{Title: "Monthly charges", Filter: &ui.Form{Button: "Show"}}
+	query := &reportQuery{Request: req}
+	query.limitToOwn(page)
 	month, by, ok := parseChargesFilter(req, page.Filter)
 	if !ok {
 		return page, nil
 	}
 
-	query := &reportQuery{Request: req}
 	query.From, query.To = month, month.AddDate(0, 1, 0)
 	answer, err := query.run(report.Question{Kind: "seat-hours", GroupBy: by})
 	if err != nil {

@@ -33,7 +33,7 @@ func pageURL(p *productInfo) string {
 }
 
 // soldSeats returns the seats that hosted customers have now, and the number of those customers.
-func soldSeats(p *productInfo, req *web.Request) (total uint64, customers int) {
+func soldSeats(p *productInfo, req *web.Request) (total uint64, customers uint64) {
 	names := map[string]bool{}
 	for _, contract := range p.Sales {
 		if seats := contract.Products[p.PurchasedProduct()].Quantity; seats > 0 && !contract.Start.After(req.Now) {
@@ -41,12 +41,13 @@ func soldSeats(p *productInfo, req *web.Request) (total uint64, customers int) {
 			names[contract.SoldTo] = true
 		}
 	}
-	return total, len(names)
+	return total + p.Routine.Sold, uint64(len(names)) + p.Routine.Customers
 }
 
 // totalUsage adds up the product's pools. The size is capped at the purchased seats, because several pools can
 // share the same seats of a contract.
 func totalUsage(p *productInfo, req *web.Request) (use noun.Usage, waiting uint64) {
+	use = noun.Usage{Used: p.Routine.Used, Size: p.Routine.Capacity}
 	for _, pool := range p.Pools {
 		inPool := usageInPool(pool, p.Name)
 		use.Used += inPool.Used
@@ -172,7 +173,7 @@ func addProductTable(req *web.Request, page *ui.Page, products []*productInfo) *
 			if product.UnitProduct != "" {
 				inUse.Text += " units"
 			}
-			row = append(row, inUse, waiting, len(product.Pools))
+			row = append(row, inUse, waiting, product.PoolCount())
 		}
 		if showVendors {
 			row = append(row, product.VendorName())
@@ -220,7 +221,7 @@ func showProduct(req *web.Request, page *ui.Page, product *productInfo) (*ui.Pag
 	page.Lead = describePurchase(req, product)
 	poolActions := addRecommendation(req, page, product)
 	noteUnits(page, product)
-	if use, _ := totalUsage(product, req); len(product.Pools) > 0 {
+	if use, _ := totalUsage(product, req); product.PoolCount() > 0 {
 		awaited := product.Name
 		if awaited == product.UnitProduct {
 			awaited = "" // people wait for the products that cost these units
@@ -233,7 +234,7 @@ func showProduct(req *web.Request, page *ui.Page, product *productInfo) (*ui.Pag
 		page.AddTile(fmt.Sprintf("%d of %d", use.Used, use.Size), product.UnitName()+"s in use now")
 		page.AddTile(fmt.Sprint(uint64(max(waiting, 0))+poolpages.QueuedAtServer(product.Pools...)), "waiting now")
 	}
-	if !req.HasRight(roles.MayReport) || len(product.Pools) == 0 && product.Recommendation == nil {
+	if !req.HasRight(roles.MayReport) || product.PoolCount() == 0 && product.Recommendation == nil {
 		return page, nil
 	}
 	return addProductHistory(req, page, product, poolActions)
@@ -345,6 +346,11 @@ func addProductPoolTable(
 	if _, unpooled := product.PurchasedSeats(req.Now); unpooled > 0 {
 		table.Lead = fmt.Sprintf("%s %s not allocated to any pool.",
 			humanize.Plural(unpooled, product.UnitName()), humanize.PluralWord(unpooled, "is", "are"))
+	}
+	if n := product.Routine.Pools; n > 0 {
+		table.Empty = "No pool needs attention."
+		table.Footnote = "Not listed: " + humanize.Plural(n, "pool") + " of customers who need no attention."
+		actions = append(actions, ui.LinkTo("View all pools", "/pools")...)
 	}
 	table.HalfWidth = true
 	table.Actions = actions

@@ -84,6 +84,10 @@ func addProductHistory(
 	if !history.parseFilter() {
 		return page, nil
 	}
+	if history.OnlyOwn && product.IsOnlySold() {
+		addProductPoolTable(req, page, product, nil, poolActions)
+		return page, nil
+	}
 	query := history.reportQuery // a copy, because this report runs concurrently with the others
 	history.denialReportOnce = sync.OnceValues(func() (*report.Answer, error) {
 		return query.run(report.Question{Kind: "denials", GroupBy: "user"})
@@ -121,6 +125,8 @@ func addProductHistory(
 // parseFilter adds the page's filter, reads it from the query, and reports whether it is valid.
 func (h *productHistory) parseFilter() bool {
 	form := &ui.Form{Button: "Show"}
+	h.page.Filter = form
+	h.limitToOwn(h.page)
 	periods := listPeriods(h.Request)
 	key := periods[0].key
 	periodField := form.AddSelect("time", "Period", &key)
@@ -146,7 +152,6 @@ func (h *productHistory) parseFilter() bool {
 	if h.NameIsAmbiguous {
 		form.AddText("vendor", "", &h.Vendor).Kind = "hidden"
 	}
-	h.page.Filter = form
 	if !form.ParseQuery(h.Query) {
 		return false
 	}

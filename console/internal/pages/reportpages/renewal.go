@@ -78,7 +78,8 @@ func addRenewalFilters(req *web.Request, page *ui.Page) (reportview.RenewalSelec
 
 // namedUserContracts returns the purchases of named users.
 func namedUserContracts(req *web.Request) ([]apiv1.Contract, error) {
-	all, err := req.AllContracts()
+	_, withoutRoutine := req.ManyCustomers()
+	all, err := req.AllContracts(withoutRoutine)
 	return slices.DeleteFunc(all, func(c apiv1.Contract) bool { return len(c.Areas) == 0 || c.SoldTo != "" }), err
 }
 

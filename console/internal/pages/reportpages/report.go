@@ -53,6 +53,26 @@ type reportQuery struct {
 	poolCountsUnits map[string]bool
 	// poolLabels has the titles of the pools that were sold to hosted customers.
 	poolLabels map[string]string
+	// hasManyCustomers is true if there are too many pools to offer them all.
+	hasManyCustomers bool
+}
+
+// limitToOwn makes a page leave out the pools of many hosted customers, whose history takes long to read, unless the
+// user asks for them. It returns the filter for lists.
+func (r *reportQuery) limitToOwn(page *ui.Page) client.ReadOption {
+	routine, withoutRoutine := r.ManyCustomers()
+	r.hasManyCustomers = routine != nil
+	if !r.hasManyCustomers {
+		return withoutRoutine
+	}
+
+	page.Filter.AddCheckbox("customers", "Include all customers (slow)", new(bool))
+	r.OnlyOwn = r.Query.Get("customers") == "" && r.Query.Get("pool") == "" && !r.Query.Has("download")
+	if r.OnlyOwn {
+		page.AddNote("ok", nil, "The history on this page covers only your own pools, because you have so many "+
+			"customers. A spreadsheet includes them all.")
+	}
+	return withoutRoutine
 }
 
 func (r *reportQuery) run(question report.Question) (*report.Answer, error) {
@@ -68,7 +88,7 @@ func ReportPage(req *web.Request) (*ui.Page, error) {
 	query := &reportQuery{Request: req}
 	table := &ui.Section{Title: "Result", Empty: "There is no data for this selection."}
 	page := &ui.Page{Title: kind.title, Lead: kind.question, Filter: &ui.Form{Button: "Show"}}
-	pools, err := query.loadPoolNames()
+	pools, err := query.loadPoolNames(query.limitToOwn(page))
 	if err != nil {
 		return nil, err
 	}
@@ -165,7 +185,7 @@ func (r *reportQuery) setPeriod(form *ui.Form, kind reportKind, days uint32, end
 
 // loadPoolNames returns the pools that the user can choose from. A user who may not list pools gets the
 // pools that occur in the last week's reports. For other users, loadPoolNames also fills in r.poolCountsUnits.
-func (r *reportQuery) loadPoolNames() (names []string, err error) {
+func (r *reportQuery) loadPoolNames(filter client.ReadOption) (names []string, err error) {
 	if !r.HasRight(roles.MayList) {
 		lastWeek := &reportQuery{Request: r.Request, From: r.Now.Add(-7 * web.Day).Truncate(web.Day)}
 		result, err := lastWeek.run(report.Question{Kind: "usage", GroupBy: "all"})
@@ -174,7 +194,7 @@ func (r *reportQuery) loadPoolNames() (names []string, err error) {
 		}
 		return ui.Map(result.Points, func(point stats.Point) string { return point.Pool }), nil
 	}
-	pools, err := r.AllPools()
+	pools, err := r.AllPools(filter)
 	r.labelPools(pools)
 	r.poolCountsUnits = map[string]bool{}
 	for _, pool := range pools {
@@ -190,7 +210,11 @@ func (r *reportQuery) addPoolSelect(form *ui.Form, names []string, emptyLabel st
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
 	labels := map[string]string{"": emptyLabel}
 	maps.Copy(labels, r.poolLabels)
-	form.AddSelect("pool", "Pool", &r.Pool, names...).Labels = labels
+	field := form.AddSelect("pool", "Pool", &r.Pool, names...)
+	field.Labels = labels
+	if r.hasManyCustomers {
+		field.Kind = "text" // the options are only suggestions
+	}
 }
 
 // labelPools makes addPoolSelect offer each sold pool under its customer's name.

@@ -21,6 +21,7 @@ func VendorAuditPage(req *web.Request) (*ui.Page, error) {
 		Lead: "One spreadsheet has these peaks, and each session with its user, host, start and end.",
 	}
 	query := &reportQuery{Request: req}
+	query.limitToOwn(page)
 	product := page.Filter.AddText("product", "Product (default: all)", &query.Product)
 	if !query.parseAuditFilter(page.Filter) {
 		return page, nil
