@@ -67,8 +67,8 @@ func (c *company) wait(d time.Duration) {
 	synctest.Wait()
 }
 
-// open requests a page as a browser does.
-func (c *company) open(path string) {
+// open requests a page as a browser does, and returns it.
+func (c *company) open(path string) string {
 	request := httptest.NewRequestWithContext(c.t.Context(), "GET", "http://127.0.0.1"+path, nil)
 	request.RemoteAddr = "127.0.0.1:1" // a link signs in only on the node's own machine
 	response := httptest.NewRecorder()
@@ -84,6 +84,7 @@ func (c *company) open(path string) {
 	if strings.HasPrefix(path, "/sign-in") {
 		c.cookies = response.Result().Cookies()
 	}
+	return response.Body.String()
 }
 
 func (c *company) dof(format string, args ...any) { c.do(fmt.Sprintf(format, args...)) }

@@ -109,21 +109,29 @@ func (c *company) addPeople() {
 	c.do(`ann = POST /v1/tokens {"name":"ann","role":"client","pools":["*"],"user":"ann"}`)
 }
 
-// addCustomers adds hosted customers, each with a contract, a pool, a license key and an activated laptop.
+// fewBuyers is the number of hosted customers at scale 1.
+const fewBuyers = 30
+
 func (c *company) addCustomers() {
-	sell := func(buyer string) {
-		c.sign(signed.Contract{
-			ID: buyer, Customer: buyer, Products: floating(5, "app"),
-			Terms: map[string]signed.Terms{"app": {Seat: "machine", Borrow: &signed.BorrowTerms{Days: 30}}},
-		})
-	}
-	for i := range 30 * c.scale {
-		sell(fmt.Sprint("buyer", i))
+	c.addBuyers(0, fewBuyers*c.scale)
+	c.sell("newcomer")
+}
+
+// addBuyers adds hosted customers, each with a contract, a pool, a license key and an activated laptop.
+func (c *company) addBuyers(from, to int) {
+	for i := from; i < to; i++ {
+		c.sell(fmt.Sprint("buyer", i))
 		c.dof(`sale = POST /v1/customers {"document":"${buyer%d}","license_key":true}`, i)
 		c.dof(`as ${sale.desktops.token} POST /v1/checkouts `+
 			`{"product":"app","user":"user%d","client":"laptop%[1]d","borrow_days":30,"fingerprint":"%064[1]x"}`, i)
 	}
-	sell("newcomer")
+}
+
+func (c *company) sell(buyer string) {
+	c.sign(signed.Contract{
+		ID: buyer, Customer: buyer, Products: floating(5, "app"),
+		Terms: map[string]signed.Terms{"app": {Seat: "machine", Borrow: &signed.BorrowTerms{Days: 30}}},
+	})
 }
 
 // addCatalogue adds three contracts with many products. Each product fN has a pool of its own, and every other one is

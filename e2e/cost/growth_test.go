@@ -18,6 +18,7 @@ import (
 	"github.com/getkin/kin-openapi/openapi3"
 
 	"github.com/licet/licet/api"
+	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/internal/report"
 )
@@ -49,6 +50,8 @@ type declaration struct {
 type action struct {
 	line int
 	text string
+	// readsAllBuyers is true for a page that may grow with the number of buyers.
+	readsAllBuyers bool
 }
 
 // usage is what an action has cost, and the route and the kinds of command that it has used.
@@ -78,7 +81,8 @@ func readDeclarations(t *testing.T) (all []declaration) {
 			all = append(all, declaration{names: strings.Fields(m[1]), growth: m[2] + m[3]})
 		case line[0] == '\t' && all != nil:
 			last := &all[len(all)-1]
-			last.actions = append(last.actions, action{i + 1, text})
+			text, _, readsAllBuyers := strings.Cut(text, " # reads all buyers, because ")
+			last.actions = append(last.actions, action{i + 1, text, readsAllBuyers})
 		default:
 			t.Fatalf("%s:%d: want `NAMES: constant` or `NAMES: linear, because REASON`", declared, i+1)
 		}
@@ -167,21 +171,106 @@ func TestGrowth(t *testing.T) {
 	for _, d := range declarations {
 		var used []string
 		for _, a := range d.actions {
-			from, to := small[a], large[a]
-			used = append(used, to.names...)
-			row := fmt.Sprintf("%-8s %8d %9d  line %d: %.90s", d.growth, from.total(), to.total(), a.line, a.text)
-			switch {
-			case from.total() == 0:
-				t.Fatalf("%s\nnothing was counted; run `make growth`", row)
-			case float64(to.total()) > mayGrow[d.growth]*float64(from.total())+spareSteps:
-				t.Errorf("GROWS %s%s", row, steepestLines(from, to, mayGrow[d.growth]))
-			default:
-				t.Logf("ok    %s", row)
-			}
+			used = append(used, large[a].names...)
+			compare(t, a, d.growth, small[a], large[a])
 		}
 		if unused := without(d.names, used); d.actions != nil && len(unused) > 0 {
 			t.Errorf("%s:%d: these actions don't measure %v, but %v", declared, d.actions[0].line, unused, used)
 		}
+	}
+}
+
+// TestGrowthWithBuyers opens every page again, in a company that stays the same while its buyers become more.
+func TestGrowthWithBuyers(t *testing.T) {
+	if !*growing {
+		t.Skip("`make growth` runs it")
+	}
+	var actions []action
+	for _, d := range readDeclarations(t) {
+		actions = append(actions, d.actions...)
+	}
+	actions = slices.DeleteFunc(actions, func(a action) bool {
+		return !strings.HasPrefix(a.text, "open ") && a.text != "GET /metrics"
+	})
+
+	synctest.Test(t, func(t *testing.T) {
+		c := newCompany(t, 1)
+		defer c.stop()
+		c.routeOf = func(*http.Request) string { return "" }
+		c.do(`PATCH /v1/vendors/first {"name":"west"}`)
+		c.do(`PUT /v1/prices/sim {"cents":420000}`)
+		go c.api.FollowCustomers(t.Context())
+
+		const few, many = contracts.ManyCustomers, 4 * contracts.ManyCustomers
+		var usages [2][]usage
+		for i, buyers := range [][2]int{{fewBuyers, fewBuyers + few}, {fewBuyers + few, fewBuyers + many}} {
+			c.addBuyers(buyers[0], buyers[1])
+			c.wait(time.Hour) // what the console has cached expires
+			c.open("/sign-in?token=" + operator)
+			for _, a := range actions {
+				usages[i] = append(usages[i], c.measure(a.text))
+			}
+		}
+		for i, a := range actions {
+			growth := "constant"
+			if a.readsAllBuyers {
+				growth = "linear"
+			}
+			compare(t, a, growth, usages[0][i], usages[1][i])
+		}
+		c.checkSums(fewBuyers + many)
+	})
+}
+
+// checkSums checks that the pages are still right about the buyers whom they no longer read.
+func (c *company) checkSums(buyers int) {
+	c.open("/sign-in?token=" + operator)
+	inUse := fmt.Sprintf("%d of %d", buyers, 5*buyers)
+	for _, x := range []struct {
+		path, text string
+		has        bool
+	}{
+		{"/products", inUse, true},
+		{"/products/app", inUse, true},
+		{"/products/app", fmt.Sprintf("%d customers have %d seats", buyers, 5*buyers), true},
+		{"/products/app?pool=buyer2", "Total for chargeback", true},
+		{"/reports/usage", ">farm<", true},
+		{"/reports/usage", "buyer0", false},
+		{"/reports/usage?customers=on", "buyer0", true},
+		{"/reports/idle", "covers only your own pools", true},
+	} {
+		if strings.Contains(c.open(x.path), x.text) != x.has {
+			c.t.Errorf("%s: has %q is %t", x.path, x.text, !x.has)
+		}
+	}
+
+	const ownPools, ownContracts = 24, 12
+	metrics := c.do("GET /metrics").answer.Body.String()
+	for _, line := range []string{
+		fmt.Sprintf(`licet_pool_seats_used{pool="_other",product="_other"} %d`, buyers),
+		fmt.Sprintf(`licet_pool_seats_free{pool="_other",product="_other"} %d`, 4*buyers),
+		`licet_pool_seats_used{pool="spill",product="sim"} 4`,
+		`licet_contract_seats{contract="order0",product="sim"} 10000`,
+		"licet_pool_series_omitted 0",
+		fmt.Sprint("licet_pools ", buyers+ownPools),
+		fmt.Sprint("licet_contracts ", buyers+ownContracts),
+	} {
+		if !strings.Contains(metrics, line+"\n") {
+			c.t.Errorf("/metrics lacks %s", line)
+		}
+	}
+}
+
+func compare(t *testing.T, a action, growth string, from, to usage) {
+	t.Helper()
+	row := fmt.Sprintf("%-8s %8d %9d  line %d: %.90s", growth, from.total(), to.total(), a.line, a.text)
+	switch {
+	case from.total() == 0:
+		t.Fatalf("%s\nnothing was counted; run `make growth`", row)
+	case float64(to.total()) > mayGrow[growth]*float64(from.total())+spareSteps:
+		t.Errorf("GROWS %s%s", row, steepestLines(from, to, mayGrow[growth]))
+	default:
+		t.Logf("ok    %s", row)
 	}
 }
 

@@ -58,6 +58,7 @@ type node struct {
 	stop func()
 	// console serves the pages. The API's requests don't pass through it.
 	console http.Handler
+	api     *api.Handler
 	// next hands a request to a caller. underway counts those that have no answer yet.
 	next     chan exchange
 	underway sync.WaitGroup
@@ -103,7 +104,6 @@ func startNode(t *testing.T, onStore func([]*raft.Log), deliver courier) *node {
 	check(t, err)
 	stop := sync.OnceFunc(func() { check(t, running.Stop(context.Background())) })
 	t.Cleanup(stop)
-	measured.RegisterNode(server.Node{Node: running}.Sample)
 	// The budgets are looked at, but never used up.
 	ample := api.Rate{PerSecond: 1_000_000, Burst: 1_000_000}
 	handler, err := api.New(api.Options{
@@ -111,12 +111,13 @@ func startNode(t *testing.T, onStore func([]*raft.Log), deliver courier) *node {
 		Rates: api.Rates{Principal: ample, Address: ample, Unauthenticated: ample},
 	})
 	check(t, err)
+	measured.RegisterNode(server.Node{Node: running}.Sampler(handler))
 	for began := time.Now(); running.Ready() != nil; pace.Sleep(t.Context(), 10*time.Millisecond) {
 		if time.Since(began) > time.Minute {
 			t.Fatalf("the node is not ready after a minute: %v", running.Ready())
 		}
 	}
-	n := &node{t: t, stop: stop, next: make(chan exchange)}
+	n := &node{t: t, stop: stop, api: handler, next: make(chan exchange)}
 	n.console = console.New(console.Options{
 		API: handler, CookieKey: running.SessionKey, Log: hclog.NewNullLogger(),
 		InputsVersion: func(customer string) uint64 {
