@@ -208,7 +208,11 @@ func TestGrowthWithBuyers(t *testing.T) {
 			c.wait(time.Hour) // what the console has cached expires
 			c.open("/sign-in?token=" + operator)
 			for _, a := range actions {
-				usages[i] = append(usages[i], c.measure(a.text))
+				u := c.measure(a.text)
+				if len(u.names) > 1 { // recording an access is a write, which may pay for earlier ones
+					u = c.measure(a.text)
+				}
+				usages[i] = append(usages[i], u)
 			}
 		}
 		for i, a := range actions {
