@@ -45,14 +45,14 @@ func compareWith(other, title string, load loadSpec, metric func(sample) float64
 
 // ratios are licet's performance targets.
 var ratios = []ratio{
-	compareWith(etcdName, "checkouts of 256 callers, against etcd", checkouts, sample.rate, 1.1, noMaximum),
+	compareWith(etcdName, "checkouts of 256 callers, against etcd", checkouts, sample.rate, 1.2, noMaximum),
 	compareWith(etcdName, "their p99, against etcd's", checkouts, micros(p99), noMinimum, 1),
-	compareWith(etcdName, "a node's memory under that load, against etcd's", checkouts, resident, noMinimum, noMaximum),
+	compareWith(etcdName, "a node's memory under that load, against etcd's", checkouts, resident, noMinimum, 2.5),
 	{
 		title:       "the company's checkouts, against etcd's plain ones",
 		numerator:   series{licetName, companyCheckouts, sample.rate},
 		denominator: series{etcdName, checkouts, sample.rate},
-		atLeast:     0.78,
+		atLeast:     0.85,
 	},
 	compareWith(etcdName, "the company's handovers, against etcd's mutex", companyHandovers, sample.rate, 1, noMaximum),
 	compareWith(etcdName, "stale reads, against etcd", staleReads, sample.rate, 1.2, noMaximum),
