@@ -249,7 +249,7 @@ instructions:
 growth:
 	go run ./e2e/cost/steps/overlay '$(BIN)/steps'
 	go test -overlay '$(BIN)/steps/overlay.json' -gcflags='github.com/licet/licet/...=-dwarf=false -N -l' \
-		-count 1 -timeout $(TIMEOUT) -run '^TestGrowth' -v ./e2e/cost -growth $(TESTFLAGS)
+		-count 1 -timeout 1h -run '^TestGrowth' -v ./e2e/cost -growth $(TESTFLAGS)
 
 ## measure a well-behaved client beside hostile ones; for a machine that does nothing else
 hostile:
