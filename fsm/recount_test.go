@@ -106,7 +106,7 @@ func loseDerived(s *fsm.State, name string) (had bool) {
 // D6: a new field of the state is a table that snapshots hold, or is compared with what the rows give.
 func TestEveryFieldIsStoredOrChecked(t *testing.T) {
 	t.Parallel()
-	known := strings.Fields("lastIndex lastTerm now meta counters checksum recountIndex onlyCustomer")
+	known := strings.Fields("lastIndex lastTerm now meta counters checksum recountIndex onlyCustomer hidesSales")
 	fsm.New().Declare(func(x store.Named) { known = append(known, x.Name) })
 	var visit func(reflect.Type)
 	visit = func(of reflect.Type) {

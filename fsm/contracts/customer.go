@@ -340,7 +340,7 @@ func (t *Tables) LoginDomainOf(customer string) person.Domain {
 }
 
 // SuspendedCustomers returns the ids of the customers who are suspended.
-func (t *Tables) SuspendedCustomers() []string { return t.suspended.Keys() }
+func (t *Tables) SuspendedCustomers() []string { return t.suspendedCustomers.Keys() }
 
 // HostsCustomers reports whether any customer has a record.
 func (t *Tables) HostsCustomers() bool { return t.CustomerTable.Len() > 0 }
@@ -495,7 +495,7 @@ func (s *State) indexCustomer(d store.Direction, x *Customer) {
 	for _, key := range store.NamesOwnedBy(s.ContractsByCustomer, x.Customer) {
 		s.SetOrDelete(d == store.Remove, &s.ownContracts, key, struct{}{})
 	}
-	s.SetOrDelete(d == store.Add && x.State == Suspended, &s.suspended, x.Customer, struct{}{})
+	s.SetOrDelete(d == store.Add && x.State == Suspended, &s.suspendedCustomers, x.Customer, struct{}{})
 	if x.State != Active {
 		s.stoppedCustomers += int(d) // d is 1 or -1
 	}

@@ -128,9 +128,8 @@ func (s *State) NotePoolChange(pool string, before, after []string) {
 	if slices.Equal(before, after) || !s.HasRule(rules.ContractsRememberTheirPast) {
 		return
 	}
-	nowMs := max(s.Now.WallMs, 0)
 	s.editPast(before, after, func(c *Contract) {
-		c.FormerPools = c.FormerPools.With(base.Quantities{{Name: pool, N: uint64(nowMs)}})
+		c.FormerPools = c.FormerPools.With(base.Quantities{{Name: pool, N: uint64(max(s.Now.WallMs, 0))}})
 		if len(c.FormerPools) > MaxFormerPools {
 			oldest := slices.MinFunc(c.FormerPools, func(a, b base.Quantity) int { return cmp.Compare(a.N, b.N) })
 			c.FormerPools = slices.DeleteFunc(c.FormerPools, func(q base.Quantity) bool { return q == oldest })
@@ -139,8 +138,8 @@ func (s *State) NotePoolChange(pool string, before, after []string) {
 	if s.HasRule(rules.BillsKeepTheirTerms) {
 		s.editPast(after, before, func(c *Contract) {
 			leftMs := int64(c.FormerPools.Get(pool) & math.MaxInt64)
-			kept := slices.Clip(c.Absences[max(len(c.Absences)+1-MaxFormerPools, 0):])
-			c.Absences = append(kept, &fsmpb.PoolAbsence{Pool: pool, FromMs: leftMs, UntilMs: nowMs})
+			c.Absences = slices.Clip(c.Absences[max(len(c.Absences)+1-MaxFormerPools, 0):])
+			c.Absences = append(c.Absences, &fsmpb.PoolAbsence{Pool: pool, FromMs: leftMs, UntilMs: s.Now.WallMs})
 		})
 	}
 }

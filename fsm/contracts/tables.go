@@ -42,8 +42,8 @@ type Tables struct {
 	// CustomerRefs counts each customer's API tokens and user groups, by customer id. A customer becomes hosted with
 	// the first of these (rule M1).
 	CustomerRefs store.Ordered[string, uint64]
-	// suspended holds the ids of the suspended customers.
-	suspended store.Ordered[string, struct{}]
+	// suspendedCustomers holds the ids of the suspended customers.
+	suspendedCustomers store.Ordered[string, struct{}]
 	// stoppedCustomers counts the suspended and removed customers. While it is 0, the renewal of a lease doesn't have
 	// to look up its customer.
 	stoppedCustomers int
@@ -64,7 +64,7 @@ func (s *State) Declare(v store.Visitor) {
 	v.Map("trials", &s.Trials)
 	v.Index("customerNames", &s.customerNames, store.OwnedName.Less)
 	v.Map("customerRefs", &s.CustomerRefs)
-	v.Map("suspendedCustomers", &s.suspended)
+	v.Map("suspendedCustomers", &s.suspendedCustomers)
 	v.Value("stoppedCustomers", &s.stoppedCustomers)
 }
 

@@ -23,8 +23,8 @@ type Tables struct {
 	tokensOf, revokedOf store.Index[store.OwnedID]
 	// clusterTokens lists the rows in TokenTable that have no customer, under the owner "".
 	clusterTokens store.Index[store.OwnedID]
-	// notable holds the ids of the tokens that NotableTokens returns.
-	notable store.Ordered[uint64, struct{}]
+	// notableTokens holds the ids of the tokens that NotableTokens returns.
+	notableTokens store.Ordered[uint64, struct{}]
 	// ListedPools finds, by a pool's name, the tokens whose scope lists that pool. It omits the tokens of customers.
 	ListedPools store.Index[store.OwnedID]
 	// operators holds the ids of the operator tokens that never expire.
@@ -47,7 +47,7 @@ func (s *State) Declare(v store.Visitor) {
 	v.Index("revokedOf", &s.revokedOf, store.OwnedID.Less)
 	v.Index("clusterTokens", &s.clusterTokens, store.OwnedID.Less)
 	v.Index("listedPools", &s.ListedPools, store.OwnedID.Less)
-	v.Map("notableTokens", &s.notable)
+	v.Map("notableTokens", &s.notableTokens)
 	v.Map("operators", &s.operators)
 	v.Map("personTokens", &s.PersonTokens)
 	v.Map("keysByHash", &s.keysByHash)

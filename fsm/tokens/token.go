@@ -194,7 +194,7 @@ func (t *Tables) NotableTokens(after uint64, limit int) []*Token {
 		return t.Tokens(after, limit)
 	}
 	return lists.UpTo(limit, func(yield func(*Token) bool) {
-		t.notable.Ascend(after+1, func(id uint64, _ struct{}) bool { return yield(t.TokenTable.Row(id)) })
+		t.notableTokens.Ascend(after+1, func(id uint64, _ struct{}) bool { return yield(t.TokenTable.Row(id)) })
 	})
 }
 
@@ -242,7 +242,7 @@ func (s *State) indexToken(d store.Direction, token *Token) {
 		}
 	}
 	isNotable := token.Scope.Customer == "" || token.ExpiryMs != 0 || token.Person != ""
-	s.SetOrDelete(d == store.Add && isNotable, &s.notable, token.ID, struct{}{})
+	s.SetOrDelete(d == store.Add && isNotable, &s.notableTokens, token.ID, struct{}{})
 	s.SetOrDelete(d == store.Add && token.isPermanentOperator(), &s.operators, token.ID, struct{}{})
 	if token.Origin != nil || token.isRenumbered() {
 		s.SetOrDelete(d == store.Add, &s.keysByHash, string(token.Hash[:]), token.ID)

@@ -65,7 +65,7 @@ func (s *State) packOlderRows(newest uint64) {
 		}
 	}
 	e.Bytes = slices.Grow(records, s2.MaxEncodedLen(len(records)))
-	block := s2.Encode(e.Bytes[len(records):cap(e.Bytes)], records)
+	block := s2.EncodeSnappy(e.Bytes[len(records):cap(e.Bytes)], records)
 	x.blocks.Set(first/blockRows, slices.Clone(block))
 }
 

@@ -34,7 +34,8 @@ func (c *Core) AwaitIndex(ctx, leaderCtx context.Context, index uint64) *failure
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	defer context.AfterFunc(leaderCtx, cancel)()
+	stop := context.AfterFunc(leaderCtx, cancel)
+	defer stop()
 	_, err := c.Replica.WaitForIndex(ctx, index)
 	if err != nil && leaderCtx.Err() != nil {
 		return failure.Errorf(failure.NotLeader, "The leader has changed.")

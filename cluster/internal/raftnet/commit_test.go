@@ -112,7 +112,7 @@ type unsynced struct {
 
 func (u *unsynced) StoreLogs(entries []*raft.Log) error {
 	err := u.InmemStore.StoreLogs(entries)
-	time.Sleep(time.Second)
+	<-time.After(time.Second) // in virtual time
 	u.synced.Store(entries[len(entries)-1].Index)
 	return err
 }

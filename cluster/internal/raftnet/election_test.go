@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/internal/system/pace"
 )
 
 // grantsPreVote asks for a pre-vote on behalf of a third node with the longest log.
@@ -22,9 +24,9 @@ func TestVotesOnceTheLeaderIsSilent(t *testing.T) {
 		disk := stalling{InmemStore: raft.NewInmemStore()}
 		_, wire := loneVoterWith(t, Options{HeartbeatTimeout: time.Second}, disk, otherServer)
 		pastLeader{t, wire}.snapshot(10)
-		time.Sleep(time.Second - 1)
+		pace.Sleep(t.Context(), time.Second - 1)
 		early := grantsPreVote(wire)
-		time.Sleep(1)
+		pace.Sleep(t.Context(), 1)
 		if late := grantsPreVote(wire); early || !late {
 			t.Errorf("the pre-vote is granted just before the timeout: %t, and at it: %t", early, late)
 		}
@@ -57,7 +59,7 @@ func TestSkipsDeadConnections(t *testing.T) {
 			calls := 0
 			err := skipDeadConnections(func() error {
 				calls++
-				time.Sleep(failAfter)
+				pace.Sleep(t.Context(), failAfter)
 				return io.EOF
 			})
 			if err == nil || calls != want {

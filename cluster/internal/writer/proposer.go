@@ -176,7 +176,8 @@ func (w *Writer) proposeBatch(batch []*proposal) {
 		commands[i] = p.command
 	}
 	if slices.ContainsFunc(batch, func(p *proposal) bool { return fsm.MayChangeRights(p.body) }) {
-		defer w.rights.BeginChange()()
+		end := w.rights.BeginChange()
+		defer end()
 	}
 	traced := w.traceEntry(batch)
 	applied, err := w.Commit(w.core.LeaderTerm.Load(), commands, traced)
