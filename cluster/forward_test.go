@@ -73,7 +73,7 @@ func TestForwardedWriteWithoutAResponseIsUnknown(t *testing.T) {
 // A follower needs its own write in its state to sign the response.
 func TestFollowerAppliesItsWriteWithoutWaitingForTheLeader(t *testing.T) {
 	virtually(t, func(t *testing.T) {
-		list := startAll(t, 3)
+		list := startAll(t, 5) // with three voters, the follower would commit the write itself
 		follower := followers(t, list)[0]
 		follower.propose(putContract(t, 30))
 		for i := range 10 {

@@ -259,6 +259,7 @@ func TestTraceOfAFault(t *testing.T) {
 	leader := leaderOf(t, list)
 	follower := another(list, leader)
 	t.Cleanup(leader.node.Hold())
+	t.Cleanup(follower.node.Hold()) // or else it would answer from its own state
 	before := leader.node.Status().LastIndex
 	asked, cancel := context.WithCancel(context.Background())
 	defer cancel()

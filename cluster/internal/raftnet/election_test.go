@@ -24,7 +24,7 @@ func TestVotesOnceTheLeaderIsSilent(t *testing.T) {
 		disk := stalling{InmemStore: raft.NewInmemStore()}
 		_, wire := loneVoterWith(t, Options{HeartbeatTimeout: time.Second}, disk, otherServer)
 		pastLeader{t, wire}.snapshot(10)
-		pace.Sleep(t.Context(), time.Second - 1)
+		pace.Sleep(t.Context(), time.Second-1)
 		early := grantsPreVote(wire)
 		pace.Sleep(t.Context(), 1)
 		if late := grantsPreVote(wire); early || !late {
