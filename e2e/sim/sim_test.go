@@ -26,7 +26,7 @@ import (
 
 var (
 	seedFlag = flag.Uint64("seed", 0, "run this seed alone, in this process")
-	loadFlag = flag.String("load", "", "busy, far, day, night, cuts or desks; as a rule busy, and in a soak by the seed")
+	loadFlag = flag.String("load", "", "busy, far, day, night, cuts or desks; by default busy, or in a soak any")
 	spanFlag = flag.Duration("span", 0, "for how long, in virtual time, things go wrong in a run; as a rule by the load")
 	keepFlag = flag.String("keep", "all", "have only these faults happen, by their numbers: 1,3,8")
 	verbose  = flag.Bool("events", false, "print all events and the nodes' logs")

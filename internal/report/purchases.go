@@ -188,8 +188,8 @@ func (p *purchases) newSupply(key supplyKey) *supply {
 
 	x := &supply{supplyKey: key, contracts: drawings{}}
 	for contract, untilMs := range ends {
-		switch {
-		case contracts.VendorOf(contract) != contracts.VendorOf(key.contract), p.historyOf(contract)[key.product] == nil:
+		switch sameVendor := contracts.VendorOf(contract) == contracts.VendorOf(key.contract); {
+		case !sameVendor || p.historyOf(contract)[key.product] == nil:
 		case contract == key.contract: // the statistics say when the pool had it
 			x.contracts[contract] = always
 		default:

@@ -94,8 +94,8 @@ func withCounters(path string) ([]byte, error) {
 		switch n := node.(type) {
 		case *ast.FuncDecl:
 			// The periodic check of rule D6 reads the whole state, and then pauses a thousand times as long. In virtual
-			// time it takes no time, so it would never pause for long. And only the larger company has enough audit rows to
-			// compress them, which multiplies the cost of reading one by a constant.
+			// time it takes no time, so it would never pause for long. And only the larger company has enough audit
+			// rows to compress them, which multiplies the cost of reading one by a constant.
 			if n.Name.Name == "CheckIfDue" || n.Name.Name == "packOlderRows" {
 				insert[n.Body.Lbrace+1] += "return;"
 			}
