@@ -160,7 +160,8 @@ func (s modelState) deliver(term, node byte, sent modelLog, falsify mistake) (n 
 		isSelf: func(m raft.Server) bool { return m.ID == modelID(node) },
 	}
 	falsify(&a, s.log[node])
-	if early = node != s.terms[term].leader && a.provesCommit() && len(sent) > n.terms[term].confirmed; early {
+	early = node != s.terms[term].leader && a.provesCommit() && len(sent) > n.terms[term].confirmed
+	if early {
 		n.terms[term].confirmed = len(sent)
 	}
 	return n, early
@@ -195,7 +196,8 @@ func explore(bounds modelBounds, falsify mistake) (loss *modelState, states, ear
 	}
 	for len(todo) > 0 {
 		s := todo[len(todo)-1]
-		if todo = todo[:len(todo)-1]; s.losesConfirmedEntry() {
+		todo = todo[:len(todo)-1]
+		if s.losesConfirmedEntry() {
 			return &s, len(seen), early
 		}
 		s.elect(next)
@@ -236,7 +238,8 @@ func TestNoLeaderLacksWhatAFollowerHasConfirmed(t *testing.T) {
 	for _, bounds := range all {
 		loss, states, early := explore(bounds, func(*storedAppend, modelLog) {})
 		t.Logf("%+v: %d states, and %d commits by a follower", bounds, states, early)
-		if earlyCommits += early; loss != nil {
+		earlyCommits += early
+		if loss != nil {
 			t.Errorf("an entry is lost in %+v", *loss)
 		}
 	}

@@ -97,7 +97,8 @@ func TestFollowerCommitsWhatItHasStored(t *testing.T) {
 			}, stalling{InmemStore: raft.NewInmemStore()}, otherServer)
 			leader := pastLeader{t, follower.NetworkTransport}
 			leader.snapshot(10)
-			if c.play(leader); r.AppliedIndex() != c.applied {
+			c.play(leader)
+			if r.AppliedIndex() != c.applied {
 				t.Errorf("after %s, the follower has applied entry %d, want %d", name, r.AppliedIndex(), c.applied)
 			}
 		})
@@ -143,7 +144,8 @@ func TestLeaderStoresACommandBeforeItSendsIt(t *testing.T) {
 		address, memory := raft.NewInmemTransport("leader")
 		network := watchedFollower{memory, func(entries []*raft.Log) {
 			if i := slices.IndexFunc(entries, func(e *raft.Log) bool { return e.Type == raft.LogCommand }); i >= 0 {
-				if sent.Add(1); entries[i].Index > disk.synced.Load() {
+				sent.Add(1)
+				if entries[i].Index > disk.synced.Load() {
 					t.Errorf("entry %d was sent before it was stored", entries[i].Index)
 				}
 			}

@@ -76,7 +76,8 @@ func TestFirstAppendWaitsForItsEntry(t *testing.T) {
 		stored := make(chan error, 1)
 		time.AfterFunc(10*time.Millisecond, func() { stored <- logs.StoreLog(&raft.Log{Index: 8, Term: 3}) })
 		args := &raft.AppendEntriesRequest{Term: 3, PrevLogEntry: 7, PrevLogTerm: 2}
-		if leader.addFirstEntry(args); <-stored != nil || len(args.Entries) != 1 {
+		leader.addFirstEntry(args)
+		if <-stored != nil || len(args.Entries) != 1 {
 			t.Errorf("the first append has the entries %v", args.Entries)
 		}
 	})
