@@ -39,7 +39,10 @@ var requestMutations = []mutation{
 	}},
 	// Writes.
 	{name: "a request is carried out again when it is repeated", edits: []edit{
-		{"fsm/apply.go", "if outcome != nil && !idReused {\n\t\treturn outcome\n\t}", "if !idReused {\n\t\toutcome = nil\n\t}"},
+		{
+			"fsm/apply.go", "if outcome != nil && !idReused {\n\t\treturn outcome\n\t}",
+			"if !idReused {\n\t\toutcome = nil\n\t}",
+		},
 	}},
 	{name: "outcomes are forgotten after a moment", edits: []edit{
 		{
