@@ -34,18 +34,31 @@ func TestVotesForMembersThatItMissed(t *testing.T) {
 }
 
 func TestOneOfTwoEqualCandidatesYields(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		trans := Transport{ctx: t.Context(), lastRival: new(atomic.Pointer[rival])}
-		trans.options.HeartbeatTimeout = time.Second
-		for id, yields := range map[string]bool{"bordeaux": false, "paris": true} {
+	const ms = time.Millisecond
+	for _, c := range []struct {
+		id         string
+		lyonsLead  time.Duration
+		lyonsIndex uint64
+		delay      time.Duration
+	}{
+		{"bordeaux", 0, 7, 0},
+		{"paris", 0, 7, 600 * ms},
+		{"paris", 0, 6, 0},
+		{"bordeaux", 5 * ms, 7, 900 * ms}, // Lyon is storing its vote for itself
+		{"paris", 600 * ms, 7, 900 * ms},
+		{"paris", 601 * ms, 7, 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			trans := Transport{ctx: t.Context(), lastRival: new(atomic.Pointer[rival])}
+			trans.options.HeartbeatTimeout = time.Second
 			sentAt := time.Now()
-			own := raft.RequestPreVoteRequest{RPCHeader: raft.RPCHeader{ID: []byte("lyon")}}
-			trans.lastRival.Store(&rival{own, sentAt})
-			own.ID = []byte(id)
-			trans.yieldToRival(&own, sentAt)
-			if time.Now().After(sentAt) != yields {
-				t.Errorf("%s should yield to lyon: %t", id, yields)
+			lyon := raft.RequestPreVoteRequest{ID: []byte("lyon"), LastLogIndex: c.lyonsIndex}
+			trans.lastRival.Store(&rival{lyon, sentAt.Add(-c.lyonsLead)})
+
+			trans.yieldToRival(&raft.RequestPreVoteRequest{ID: []byte(c.id), LastLogIndex: 7}, sentAt)
+			if delay := time.Since(sentAt); delay != c.delay {
+				t.Errorf("%+v: the delay is %s", c, delay)
 			}
-		}
-	})
+		})
+	}
 }

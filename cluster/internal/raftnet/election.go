@@ -63,13 +63,16 @@ type rival struct {
 	receivedAt time.Time
 }
 
-// yieldToRival delays the result of a pre-vote that has crossed the request of an equal candidate with a lower id.
-// Otherwise both would vote for themselves, and wait a whole election timeout. On a long line, that is common.
+// yieldToRival delays the result of a pre-vote if an equal candidate has just asked for one, or if their requests have
+// crossed and its id is lower. Otherwise both would vote for themselves, and wait a whole election timeout.
 func (t Transport) yieldToRival(own *raft.RequestPreVoteRequest, sentAt time.Time) {
-	r := t.lastRival.Load()
-	crossed := r != nil && !r.receivedAt.Before(sentAt)
-	if crossed && r.Term == own.Term && r.LastLogIndex == own.LastLogIndex && bytes.Compare(r.ID, own.ID) < 0 {
-		pace.Sleep(t.ctx, roundtrip.Longest(t.options.HeartbeatTimeout))
+	r, roundTrip := t.lastRival.Load(), roundtrip.Longest(t.options.HeartbeatTimeout)
+	switch {
+	case r == nil, r.Term != own.Term, r.LastLogIndex != own.LastLogIndex, sentAt.Sub(r.receivedAt) > roundTrip:
+	case r.receivedAt.Before(sentAt):
+		pace.Sleep(t.ctx, roundTrip*3/2) // to the rival, the requests may seem to have crossed, so it may yield too
+	case bytes.Compare(r.ID, own.ID) < 0:
+		pace.Sleep(t.ctx, roundTrip)
 	}
 }
 
