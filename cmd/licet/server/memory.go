@@ -6,7 +6,6 @@ import (
 	"os"
 	"runtime/debug"
 	"runtime/metrics"
-	"slices"
 	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
@@ -29,15 +28,9 @@ const (
 const (
 	// From this size of the live heap, hugeHeapGCPercent applies.
 	hugeHeapBytes = 2 << 30
-	// smallHeapTargetBytes is the size that a small heap may reach before it is collected.
-	smallHeapTargetBytes = 128 << 20
-	// Up to heapTargetBytes, a heap may double, or grow by what the node allocates in busySamples intervals.
-	heapTargetBytes    = 240 << 20
-	busySamples        = 4
+	// heapTargetBytes is the size that a small heap may reach before it is collected.
+	heapTargetBytes    = 120 << 20
 	heapSampleInterval = time.Second
-	// A node counts as busy for keptSamples intervals more. Otherwise it would return its memory to the system in each
-	// short lull, only to fetch it again.
-	keptSamples = 60
 	// heapShare is the share of a container's memory for Go. The program's code and Raft's mapped file
 	// need the rest.
 	heapShare = 0.8
@@ -65,34 +58,23 @@ func tuneGarbageCollector(ctx context.Context) {
 	if os.Getenv("GOGC") != "" {
 		return
 	}
-	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/heap/allocs:bytes"}}
+	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	percent := defaultGCPercent
-	metrics.Read(samples)
-	allocatedBefore := samples[1].Value.Uint64() // askForHugePages has allocated a lot
-	var recent [keptSamples]uint64
-	for i := 0; pace.SleepUntilBeat(ctx, heapSampleInterval); i = (i + 1) % keptSamples {
-		metrics.Read(samples)
-		live := samples[0].Value.Uint64()
-		allocated := samples[1].Value.Uint64()
-		recent[i], allocatedBefore = allocated-allocatedBefore, allocated
-
-		if next := gcPercentFor(live, slices.Max(recent[:])); next != percent {
+	for pace.SleepUntilBeat(ctx, heapSampleInterval) {
+		metrics.Read(sample)
+		if next := gcPercentFor(sample[0].Value.Uint64()); next != percent {
 			percent = next
 			debug.SetGCPercent(percent)
 		}
 	}
 }
 
-// gcPercentFor returns the GC percent for a live heap, given the bytes that the node allocates in one interval.
-func gcPercentFor(live, allocated uint64) int {
-	minPercent := uint64(bigHeapGCPercent)
+// gcPercentFor returns the GC percent for the bytes of a live heap.
+func gcPercentFor(live uint64) int {
 	if live >= hugeHeapBytes {
-		minPercent = hugeHeapGCPercent
+		return hugeHeapGCPercent
 	}
-	target := min(max(smallHeapTargetBytes, 2*live, live+busySamples*allocated), heapTargetBytes)
-	headroom := target - min(live, target)
-
-	percent := 100 * headroom / max(live, 1)
+	percent := 100 * (heapTargetBytes - min(live, heapTargetBytes)) / max(live, 1)
 	percent -= percent % gcPercentStep
-	return int(min(max(percent, minPercent), maxGCPercent))
+	return int(min(max(percent, bigHeapGCPercent), maxGCPercent))
 }
