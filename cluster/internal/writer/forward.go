@@ -72,7 +72,7 @@ func (w *Writer) propose(
 	if !mayWait { // a deliberate delay would distort the latency metric
 		w.core.Metrics.Propose.Observe(time.Since(began).Seconds())
 	}
-	w.recordMetrics(body, outcome, fault)
+	w.recordMetrics(c, body, outcome, fault)
 	if fault != nil {
 		return nil, fault
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/cluster/internal/failure"
 	"github.com/licet/licet/cluster/internal/replica"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/trail"
 )
 
 // The span names along a write's path (see docs/internals/decisions.md). A node only adds spans to existing
@@ -164,7 +165,7 @@ func endSpan(span trace.Span, err *failure.Error) {
 }
 
 // recordMetrics updates the metrics with the outcome of a command that was submitted to this node.
-func (w *Writer) recordMetrics(body *fsmpb.Body, o *fsmpb.Outcome, err *failure.Error) {
+func (w *Writer) recordMetrics(c *fsmpb.Command, body *fsmpb.Body, o *fsmpb.Outcome, err *failure.Error) {
 	switch {
 	case err != nil:
 		w.core.Metrics.CountFailure(string(err.Kind))
@@ -175,16 +176,16 @@ func (w *Writer) recordMetrics(body *fsmpb.Body, o *fsmpb.Outcome, err *failure.
 	// A bulk command counts once itself, and once for each of its items.
 	itemOutcomes := o.GetBulk().GetOutcomes()
 	items := body.GetBulk().GetItems()
-	w.countOutcome(body, o)
+	w.countOutcome(trail.CommandName(c), body, o) // CommandKind would need reflection
 	if len(itemOutcomes) != len(items) {
 		return // the items have no outcomes of their own, as when the whole command was refused
 	}
 	for i, item := range items {
-		w.countOutcome(item, itemOutcomes[i])
+		w.countOutcome(core.CommandKind(item), item, itemOutcomes[i])
 	}
 }
 
-func (w *Writer) countOutcome(body *fsmpb.Body, o *fsmpb.Outcome) {
+func (w *Writer) countOutcome(kind string, body *fsmpb.Body, o *fsmpb.Outcome) {
 	outcome := "ok"
 	switch {
 	case o.GetRefusal() != nil:
@@ -192,5 +193,5 @@ func (w *Writer) countOutcome(body *fsmpb.Body, o *fsmpb.Outcome) {
 	case body.GetCheckout() != nil && o.GetTicket() != nil:
 		outcome = "queued"
 	}
-	w.core.Metrics.CountOutcome(core.CommandKind(body), outcome)
+	w.core.Metrics.CountOutcome(kind, outcome)
 }
