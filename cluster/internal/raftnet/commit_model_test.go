@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/hashicorp/raft"
+
+	"github.com/licet/licet/internal/testsupport/race"
 )
 
 // The model is Raft with a few nodes, and provesCommit. A follower may get any part of any leader's log at any time,
@@ -229,6 +231,7 @@ var (
 
 // E3
 func TestNoLeaderLacksWhatAFollowerHasConfirmed(t *testing.T) {
+	race.SkipSequential(t)
 	t.Parallel()
 	all := []modelBounds{manyElections, threeVoters, fourVoters, fiveVoters}
 	if !testing.Short() {
@@ -249,6 +252,7 @@ func TestNoLeaderLacksWhatAFollowerHasConfirmed(t *testing.T) {
 }
 
 func TestEachConditionOfAFollowersCommitIsNeeded(t *testing.T) {
+	race.SkipSequential(t)
 	t.Parallel()
 	// otherVoter returns a voter that is neither the leader nor the follower.
 	otherVoter := func(a *storedAppend) (id raft.ServerID) {
