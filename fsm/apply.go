@@ -73,6 +73,8 @@ func (s *State) Step(c *fsmpb.Command, body *fsmpb.Body) *fsmpb.Outcome {
 		return &fsmpb.Outcome{Index: s.LastIndex, Term: s.LastTerm, Refusal: s.stageRestoration(k.StageRestoration)}
 	case *fsmpb.Body_CompleteRestoration:
 		return s.completeRestoration(c, k.CompleteRestoration)
+	case *fsmpb.Body_Use, *fsmpb.Body_SettleUses:
+		return s.stepUse(c, body)
 	}
 	byOperator := c.Actor != "" && rules.OperatorsFinalise.In(body.GetAdoptRules().GetRules())
 	if kindFor(body).leaderOnly && !byOperator {

@@ -255,6 +255,8 @@ func (s *State) setClockBack(toMs int64) (*fsmpb.ClockSet, *fsmpb.ClockSetback) 
 		}
 	}
 
+	s.uses().Rewind()
+
 	// Bring instances, pools and queues up to date with the restored contracts.
 	s.accounts().UpdateAllGroups()
 	s.seats().RestockAll() // works out again what each pool gets from its contracts

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/fsm/trail"
+	"github.com/licet/licet/fsm/uses"
 )
 
 // init registers every kind of command, with the getter of its message and its handler. The methods of kindBuilder
@@ -47,6 +48,12 @@ func init() {
 	register((*body).GetConfirmBorrow, (*seats.State).ConfirmBorrow).
 		requires(roles.MayHaveSeats, borrowTarget).minRules(rules.Revision7)
 	register((*body).GetRevoke, (*seats.State).Revoke).requires(roles.MayEndSeats, leaseTarget)
+
+	// Uses.
+	register((*body).GetUse, (*uses.State).Use).
+		requires(roles.MayHaveSeats, useTarget).minRules(uint32(rules.UsesAreCounted))
+	register((*body).GetSettleUses, (*uses.State).Settle).
+		requires(roles.MayHaveSeats, settlementTarget).minRules(uint32(rules.UsesAreCounted))
 
 	// Accounts.
 	register((*body).GetCreateAccount, (*accounts.State).CreateAccount).
@@ -285,6 +292,8 @@ func handlerState[S any](s *State) *S {
 	switch any(wanted).(type) {
 	case *seats.State:
 		subject = s.seats()
+	case *uses.State:
+		subject = s.uses()
 	case *monitoring.State:
 		subject = &monitoring.State{State: s.seats()}
 	case *accounts.State:

@@ -85,6 +85,7 @@ func (s *State) dropCustomer(x *contracts.Customer) {
 	for _, token := range s.View().ForCustomer(id).Tokens(0, math.MaxInt) {
 		s.tokens().RevokeUnchecked(token)
 	}
+	s.uses().DropCustomer(id, lists.Map(s.CustomerContracts(id), (*contracts.Contract).Key))
 	s.dropCorrespondence(id)
 	for _, c := range s.CustomerContracts(id) {
 		for _, i := range store.RowsOwned(s.InstanceTable, s.InstancesByContract, []string{c.Key()}, 0, math.MaxInt) {

@@ -83,6 +83,8 @@ func (s *State) replaceCustomer(from, to string) {
 			s.leases().SetEnding(ending)
 		}
 	}
+	s.uses().RewriteSpenders(func(x *fsmpb.UseDaysRecord) bool { return x.Customer == from },
+		func(x *fsmpb.UseDaysRecord) { x.Customer = to })
 	s.moveErasures(from, to)
 
 	// Only a restored backup can still have groups here.

@@ -47,6 +47,7 @@ func (s *State) expire(cmd *fsmpb.Expire) (fsmpb.Result, *fsmpb.Refusal) {
 
 	s.drainEndedPools(result)
 	s.expireLeasesAndTickets(result)
+	s.uses().Expire()
 	due, ok := s.NextDue()
 	result.More = ok && due <= s.Now.WallMs
 	return &fsmpb.Outcome_Expired{Expired: result}, nil
@@ -204,6 +205,7 @@ func (t *tables) NextDue() (earliestMs int64, found bool) {
 	consider(t.NextDeletionMs())
 	consider(t.NextReviewMs())
 	consider(t.NextBlockMs())
+	consider(t.Uses.NextDueMs())
 
 	// These deadlines are on the lease clock, which is PauseMs behind the wall clock.
 	end, pending := t.NextEnd()

@@ -63,6 +63,7 @@ func (f *erasurePass) run() {
 	f.eraseInSignIns()
 	f.eraseInHandChanges()
 	f.eraseInRenames()
+	f.eraseInUses()
 }
 
 // isForgotten reports whether a name in the current record is one of those to erase.

@@ -153,6 +153,7 @@ func (s *State) PrepareRecovery(nowMs int64) {
 		s.base().SetMeta(m)
 	}
 	s.seats().NoteForgotten(lastLease, nowMs) // records which lease ids may have been lost
+	s.uses().NoteLoss(s.Now.WallMs, nowMs)
 	if s.HasRule(rules.RestoresKeepLeases) {
 		s.leases().ForgetExtendedLeases()
 	}
@@ -297,6 +298,7 @@ func (s *State) loadRestorationParts(cmd *fsmpb.CompleteRestoration) (*State, *f
 func (s *State) SplitForRestore(stage func(*fsmpb.StageRestoration) error) (*fsmpb.CompleteRestoration, error) {
 	complete := &fsmpb.CompleteRestoration{Cluster: s.Meta.ClusterID, Index: s.LastIndex, Digest: s.Digest().String()}
 	s.trail().DropAllWrites()
+	s.uses().DropRequests()
 	s.dropRestorationParts() // the backup may itself contain staged parts
 	var compressed bytes.Buffer
 	deflate, _ := flate.NewWriter(&compressed, flate.BestSpeed) // It only refuses an unknown level.

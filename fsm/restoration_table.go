@@ -87,6 +87,7 @@ func (r *restoration) tableRules() []tableRule {
 		},
 		{tables: "webhookTable", adjust: r.keepWithheldURLs},
 		{tables: "meterTable", adjust: func() { r.usage().MergeMeters(r.present.UsageTables(), r.backup.Now.WallMs) }},
+		{tables: "useCountTable useDaysTable useReservationTable useRequestTable", adjust: r.keepUses},
 		{tables: "applied", carryOver: r.keepSequences},
 		{tables: "deliveryTable", adjust: r.notices().GiveUpOldDeliveries},
 

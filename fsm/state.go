@@ -263,6 +263,7 @@ type Count struct {
 
 // Counts returns the number of rows of each kind, for diagnostics.
 func (v *View) Counts() []Count {
+	useRows, useRequests := v.Uses.Len()
 	return []Count{
 		{"contracts", v.ContractTable.Len()},
 		{"instances", v.InstanceTable.Len()},
@@ -279,6 +280,8 @@ func (v *View) Counts() []Count {
 		{"staged lists", v.Stagings.Len()},
 		{"hours of usage", v.UsageTable.Len()},
 		{"months of usage", v.MeterTable.Len()},
+		{"counts of uses", useRows},
+		{"request ids of uses", useRequests},
 		{"audit rows", v.WriteTable.Len()},
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/licet/licet/fsm/tokens"
 	"github.com/licet/licet/fsm/trail"
 	"github.com/licet/licet/fsm/usage"
+	"github.com/licet/licet/fsm/uses"
 )
 
 // tables holds all data of a state, and so has the queries of all packages. Primary tables hold the rows that snapshots
@@ -29,6 +30,8 @@ type tables struct {
 	// Several of the above lead to these two, so their queries would otherwise be ambiguous.
 	*baseTables
 	*contractTables
+	// Uses has the counts of counted products.
+	Uses uses.Tables
 
 	// sentNotices records which notifications have been created, so that none is repeated.
 	sentNotices store.Table[string, *sentNotice]
@@ -58,6 +61,7 @@ func (t *tables) copyFrom(other *tables) {
 	accounts.Link(&t.accountTables, &t.noticeTables)
 	usage.Link(&t.usageTables, t.Tables.PoolTables(), &t.noticeTables, &t.accountTables)
 	seats.Link(&t.Tables, &t.tokenTables, &t.accountTables, &t.usageTables)
+	uses.Link(&t.Uses, &t.Tables, &t.noticeTables)
 }
 
 // Declare lists the tables and indexes of all packages.
@@ -71,6 +75,7 @@ func (s *State) Declare(v store.Visitor) {
 	s.groups().Declare(v)
 	s.seats().Declare(v)
 	s.usage().Declare(v)
+	s.uses().Declare(v)
 	v.Table("sentNotices", 72, &s.sentNotices, store.Unchecked(s.loadSentNotice))
 	v.Table("applied", 110, &s.applied, store.Unchecked(s.setApplied))
 	v.Table("restoration", 80, &s.restoration, store.Unchecked(s.setRestorationPart))

@@ -204,6 +204,10 @@ type Counters struct {
 	// KeepOutcomesUntilMs keeps the outcomes of commands from expiring after an outage or a clock jump, so that retries
 	// still find them. It is in milliseconds on the lease clock, which stops while the cluster has no leader.
 	KeepOutcomesUntilMs int64
+	// UsesForgottenMs is the latest time in the request id of a use that the cluster no longer remembers (rule X3).
+	UsesForgottenMs int64
+	// UsesLostFromMs and UsesLostUntilMs bound the time whose uses a rebuild or a recovery may have lost (rule X5).
+	UsesLostFromMs, UsesLostUntilMs int64
 	// The audit rows form a hash chain. ChainHead is the hash after the last row, and ChainBase is the hash before the
 	// oldest row that the state still has.
 	ChainHead, ChainBase [sha256.Size]byte
@@ -225,6 +229,9 @@ func (c *Counters) Message() store.Message {
 		LastPosted:         c.LastPostedNotice,
 		UsageFrom:          c.UsageFromHour,
 		RememberUntilMs:    c.KeepOutcomesUntilMs,
+		UsesForgottenMs:    c.UsesForgottenMs,
+		UsesLostFromMs:     c.UsesLostFromMs,
+		UsesLostUntilMs:    c.UsesLostUntilMs,
 		Chain:              c.ChainHead[:],
 		ChainBase:          c.ChainBase[:],
 	}
@@ -249,6 +256,9 @@ func (c *Counters) Load(r *fsmpb.CountersRecord) error {
 		LastPostedNotice:    r.LastPosted,
 		UsageFromHour:       r.UsageFrom,
 		KeepOutcomesUntilMs: r.RememberUntilMs,
+		UsesForgottenMs:     r.UsesForgottenMs,
+		UsesLostFromMs:      r.UsesLostFromMs,
+		UsesLostUntilMs:     r.UsesLostUntilMs,
 		ChainHead:           [sha256.Size]byte(r.Chain),
 		ChainBase:           [sha256.Size]byte(r.ChainBase),
 	}

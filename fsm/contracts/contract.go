@@ -255,6 +255,7 @@ func (s *State) IndexContract(direction store.Direction, c *Contract) {
 	isOwn := s.CustomerTable.Row(c.Customer()) == nil
 	s.SetOrDelete(direction == store.Add && isOwn, &s.ownContracts, c.Key(), struct{}{})
 	s.SetOrDelete(direction == store.Add && c.Doc.TrialDays > 0, &s.Trials, c.Key(), struct{}{})
+	s.SetOrDelete(direction == store.Add && len(c.Doc.Uses) > 0, &s.counted, c.Key(), struct{}{})
 	if c.UserGrant != nil {
 		s.indexGroup(direction, c)
 	}
@@ -338,7 +339,7 @@ func CheckVendorContract(key string) error {
 // original, plain format (rule C1).
 func RulesForContract(document string) uint32 {
 	switch signed.Kind(document) {
-	case signed.SaleContractKind:
+	case signed.SaleContractKind, signed.CountedContractKind:
 		return rules.Revision11
 	case signed.ApplicationContractKind:
 		return rules.Revision7

@@ -6,6 +6,7 @@ import (
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
@@ -140,3 +141,6 @@ func (c *Contract) ReturnPolicy(product string) ReturnPolicy {
 	}
 	return ReturnsNever
 }
+
+// CountedContracts returns the contracts that have a counted product, by their keys (rule X1).
+func (t *Tables) CountedContracts() []*Contract { return lists.Map(t.counted.Keys(), t.ContractNamed) }

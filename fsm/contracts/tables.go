@@ -37,6 +37,8 @@ type Tables struct {
 	seatDefinitions store.Ordered[string, uint64]
 	// Trials holds the keys of the trial contracts.
 	Trials store.Ordered[string, struct{}]
+	// counted holds the keys of the contracts that have a counted product.
+	counted store.Ordered[string, struct{}]
 	// customerNames finds a hosted customer by name. In each entry, Owner is the customer's name and Name is their id.
 	customerNames store.Index[store.OwnedName]
 	// CustomerRefs counts each customer's API tokens and user groups, by customer id. A customer becomes hosted with
@@ -62,6 +64,7 @@ func (s *State) Declare(v store.Visitor) {
 	v.Map("contractsByGroup", &s.contractsByGroup)
 	v.Map("seatDefinitions", &s.seatDefinitions)
 	v.Map("trials", &s.Trials)
+	v.Map("counted", &s.counted)
 	v.Index("customerNames", &s.customerNames, store.OwnedName.Less)
 	v.Map("customerRefs", &s.CustomerRefs)
 	v.Map("suspendedCustomers", &s.suspendedCustomers)

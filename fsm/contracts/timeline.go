@@ -110,9 +110,9 @@ func (c *Contract) AtStart() *Contract {
 // IsRefunded reports whether a contract has been revised to nothing, so that it has nothing to renew.
 func (c *Contract) IsRefunded() bool { return c.Term().Revision.IsEmpty() && !c.isUpgrade() }
 
-// IsEmpty reports whether a revision grants neither seats nor named users, like a refund or an upgrade.
+// IsEmpty reports whether a revision grants no seats, uses or named users, like a refund or an upgrade.
 func (c *Contract) IsEmpty() bool {
-	return !c.hasUsers() && !slices.ContainsFunc(c.productNames, c.Grants)
+	return !c.hasUsers() && len(c.Doc.Uses) == 0 && !slices.ContainsFunc(c.productNames, c.Grants)
 }
 
 // Grants reports whether a revision has any seats of a product.

@@ -376,6 +376,8 @@ type Body struct {
 	//	*Body_RemoveVendor
 	//	*Body_ChangeCustomer
 	//	*Body_Configure
+	//	*Body_Use
+	//	*Body_SettleUses
 	Kind          isBody_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1174,6 +1176,24 @@ func (x *Body) GetConfigure() *Configure {
 	return nil
 }
 
+func (x *Body) GetUse() *Use {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_Use); ok {
+			return x.Use
+		}
+	}
+	return nil
+}
+
+func (x *Body) GetSettleUses() *SettleUses {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_SettleUses); ok {
+			return x.SettleUses
+		}
+	}
+	return nil
+}
+
 type isBody_Kind interface {
 	isBody_Kind()
 }
@@ -1514,6 +1534,14 @@ type Body_Configure struct {
 	Configure *Configure `protobuf:"bytes,93,opt,name=configure,proto3,oneof"`
 }
 
+type Body_Use struct {
+	Use *Use `protobuf:"bytes,120,opt,name=use,proto3,oneof"`
+}
+
+type Body_SettleUses struct {
+	SettleUses *SettleUses `protobuf:"bytes,121,opt,name=settle_uses,json=settleUses,proto3,oneof"`
+}
+
 func (*Body_Initialise) isBody_Kind() {}
 
 func (*Body_Expire) isBody_Kind() {}
@@ -1681,6 +1709,10 @@ func (*Body_RemoveVendor) isBody_Kind() {}
 func (*Body_ChangeCustomer) isBody_Kind() {}
 
 func (*Body_Configure) isBody_Kind() {}
+
+func (*Body_Use) isBody_Kind() {}
+
+func (*Body_SettleUses) isBody_Kind() {}
 
 // Configure brings objects into line with their definitions, all or none (rule G1).
 type Configure struct {
@@ -3108,6 +3140,7 @@ type Outcome struct {
 	//	*Outcome_Vendor
 	//	*Outcome_Customer
 	//	*Outcome_Configured
+	//	*Outcome_Uses
 	Result        isOutcome_Result `protobuf_oneof:"result"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -3611,6 +3644,15 @@ func (x *Outcome) GetConfigured() *Configured {
 	return nil
 }
 
+func (x *Outcome) GetUses() *UsesDone {
+	if x != nil {
+		if x, ok := x.Result.(*Outcome_Uses); ok {
+			return x.Uses
+		}
+	}
+	return nil
+}
+
 type isOutcome_Result interface {
 	isOutcome_Result()
 }
@@ -3767,6 +3809,10 @@ type Outcome_Configured struct {
 	Configured *Configured `protobuf:"bytes,93,opt,name=configured,proto3,oneof"`
 }
 
+type Outcome_Uses struct {
+	Uses *UsesDone `protobuf:"bytes,120,opt,name=uses,proto3,oneof"`
+}
+
 func (*Outcome_Contract) isOutcome_Result() {}
 
 func (*Outcome_Instance) isOutcome_Result() {}
@@ -3842,6 +3888,8 @@ func (*Outcome_Vendor) isOutcome_Result() {}
 func (*Outcome_Customer) isOutcome_Result() {}
 
 func (*Outcome_Configured) isOutcome_Result() {}
+
+func (*Outcome_Uses) isOutcome_Result() {}
 
 // Version is something that an operator can change, at one moment.
 type Version struct {
@@ -4874,6 +4922,10 @@ type Record struct {
 	//	*Record_Vendor
 	//	*Record_ShelvedContract
 	//	*Record_Customer
+	//	*Record_UseCount
+	//	*Record_UseDays
+	//	*Record_UseReservation
+	//	*Record_UseRequest
 	Kind          isRecord_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -5294,6 +5346,42 @@ func (x *Record) GetCustomer() *CustomerRecord {
 	return nil
 }
 
+func (x *Record) GetUseCount() *UseCountRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_UseCount); ok {
+			return x.UseCount
+		}
+	}
+	return nil
+}
+
+func (x *Record) GetUseDays() *UseDaysRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_UseDays); ok {
+			return x.UseDays
+		}
+	}
+	return nil
+}
+
+func (x *Record) GetUseReservation() *UseReservationRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_UseReservation); ok {
+			return x.UseReservation
+		}
+	}
+	return nil
+}
+
+func (x *Record) GetUseRequest() *UseRequestRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_UseRequest); ok {
+			return x.UseRequest
+		}
+	}
+	return nil
+}
+
 type isRecord_Kind interface {
 	isRecord_Kind()
 }
@@ -5467,6 +5555,22 @@ type Record_Customer struct {
 	Customer *CustomerRecord `protobuf:"bytes,190,opt,name=customer,proto3,oneof"`
 }
 
+type Record_UseCount struct {
+	UseCount *UseCountRecord `protobuf:"bytes,120,opt,name=use_count,json=useCount,proto3,oneof"`
+}
+
+type Record_UseDays struct {
+	UseDays *UseDaysRecord `protobuf:"bytes,121,opt,name=use_days,json=useDays,proto3,oneof"`
+}
+
+type Record_UseReservation struct {
+	UseReservation *UseReservationRecord `protobuf:"bytes,122,opt,name=use_reservation,json=useReservation,proto3,oneof"`
+}
+
+type Record_UseRequest struct {
+	UseRequest *UseRequestRecord `protobuf:"bytes,123,opt,name=use_request,json=useRequest,proto3,oneof"`
+}
+
 func (*Record_Meta) isRecord_Kind() {}
 
 func (*Record_Contract) isRecord_Kind() {}
@@ -5550,6 +5654,14 @@ func (*Record_Vendor) isRecord_Kind() {}
 func (*Record_ShelvedContract) isRecord_Kind() {}
 
 func (*Record_Customer) isRecord_Kind() {}
+
+func (*Record_UseCount) isRecord_Kind() {}
+
+func (*Record_UseDays) isRecord_Kind() {}
+
+func (*Record_UseReservation) isRecord_Kind() {}
+
+func (*Record_UseRequest) isRecord_Kind() {}
 
 type MetaRecord struct {
 	state     protoimpl.MessageState `protogen:"open.v1"`
@@ -5934,6 +6046,11 @@ type CountersRecord struct {
 	UsageFrom int64 `protobuf:"varint,14,opt,name=usage_from,json=usageFrom,proto3" json:"usage_from,omitempty"`
 	// Outcomes don't expire by age before this time on the lease clock.
 	RememberUntilMs int64 `protobuf:"varint,100,opt,name=remember_until_ms,json=rememberUntilMs,proto3" json:"remember_until_ms,omitempty"`
+	// The latest time in the id of a use that the cluster no longer remembers (rule X3).
+	UsesForgottenMs int64 `protobuf:"varint,101,opt,name=uses_forgotten_ms,json=usesForgottenMs,proto3" json:"uses_forgotten_ms,omitempty"`
+	// The time whose uses a rebuild or a recovery may have lost (rule X5).
+	UsesLostFromMs  int64 `protobuf:"varint,102,opt,name=uses_lost_from_ms,json=usesLostFromMs,proto3" json:"uses_lost_from_ms,omitempty"`
+	UsesLostUntilMs int64 `protobuf:"varint,103,opt,name=uses_lost_until_ms,json=usesLostUntilMs,proto3" json:"uses_lost_until_ms,omitempty"`
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -6069,6 +6186,27 @@ func (x *CountersRecord) GetUsageFrom() int64 {
 func (x *CountersRecord) GetRememberUntilMs() int64 {
 	if x != nil {
 		return x.RememberUntilMs
+	}
+	return 0
+}
+
+func (x *CountersRecord) GetUsesForgottenMs() int64 {
+	if x != nil {
+		return x.UsesForgottenMs
+	}
+	return 0
+}
+
+func (x *CountersRecord) GetUsesLostFromMs() int64 {
+	if x != nil {
+		return x.UsesLostFromMs
+	}
+	return 0
+}
+
+func (x *CountersRecord) GetUsesLostUntilMs() int64 {
+	if x != nil {
+		return x.UsesLostUntilMs
 	}
 	return 0
 }
@@ -7526,7 +7664,7 @@ var File_fsm_fsmpb_fsm_proto protoreflect.FileDescriptor
 
 const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\n" +
-	"\x13fsm/fsmpb/fsm.proto\x12\flicet.fsm.v1\x1a\x17fsm/fsmpb/account.proto\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/clock.proto\x1a\x1dfsm/fsmpb/configuration.proto\x1a\x18fsm/fsmpb/customer.proto\x1a\x15fsm/fsmpb/group.proto\x1a\x13fsm/fsmpb/key.proto\x1a\x15fsm/fsmpb/lease.proto\x1a\x16fsm/fsmpb/notice.proto\x1a\x16fsm/fsmpb/person.proto\x1a\x14fsm/fsmpb/pool.proto\x1a\x18fsm/fsmpb/quantity.proto\x1a\x15fsm/fsmpb/queue.proto\x1a\x1bfsm/fsmpb/restoration.proto\x1a\x1bfsm/fsmpb/seat_change.proto\x1a\x17fsm/fsmpb/standby.proto\x1a\x15fsm/fsmpb/token.proto\x1a\x16fsm/fsmpb/vendor.proto\x1a\x15fsm/fsmpb/watch.proto\"\x9a\x01\n" +
+	"\x13fsm/fsmpb/fsm.proto\x12\flicet.fsm.v1\x1a\x17fsm/fsmpb/account.proto\x1a\x16fsm/fsmpb/anchor.proto\x1a\x15fsm/fsmpb/clock.proto\x1a\x1dfsm/fsmpb/configuration.proto\x1a\x18fsm/fsmpb/customer.proto\x1a\x15fsm/fsmpb/group.proto\x1a\x13fsm/fsmpb/key.proto\x1a\x15fsm/fsmpb/lease.proto\x1a\x16fsm/fsmpb/notice.proto\x1a\x16fsm/fsmpb/person.proto\x1a\x14fsm/fsmpb/pool.proto\x1a\x18fsm/fsmpb/quantity.proto\x1a\x15fsm/fsmpb/queue.proto\x1a\x1bfsm/fsmpb/restoration.proto\x1a\x1bfsm/fsmpb/seat_change.proto\x1a\x17fsm/fsmpb/standby.proto\x1a\x15fsm/fsmpb/token.proto\x1a\x13fsm/fsmpb/use.proto\x1a\x16fsm/fsmpb/vendor.proto\x1a\x15fsm/fsmpb/watch.proto\"\x9a\x01\n" +
 	"\x05Entry\x12\x16\n" +
 	"\x06format\x18\x01 \x01(\rR\x06format\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x17\n" +
@@ -7552,7 +7690,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04site\x18\f \x01(\tR\x04site\x12\x1d\n" +
 	"\n" +
 	"may_recall\x18\r \x01(\bR\tmayRecall\x12\x18\n" +
-	"\aattempt\x18\x0e \x01(\x04R\aattempt\"\xc0+\n" +
+	"\aattempt\x18\x0e \x01(\x04R\aattempt\"\xa4,\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
@@ -7653,7 +7791,10 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\rrename_vendor\x18\xb5\x01 \x01(\v2\x1a.licet.fsm.v1.RenameVendorH\x00R\frenameVendor\x12B\n" +
 	"\rremove_vendor\x18\xb6\x01 \x01(\v2\x1a.licet.fsm.v1.RemoveVendorH\x00R\fremoveVendor\x12H\n" +
 	"\x0fchange_customer\x18\xbe\x01 \x01(\v2\x1c.licet.fsm.v1.ChangeCustomerH\x00R\x0echangeCustomer\x127\n" +
-	"\tconfigure\x18] \x01(\v2\x17.licet.fsm.v1.ConfigureH\x00R\tconfigureB\x06\n" +
+	"\tconfigure\x18] \x01(\v2\x17.licet.fsm.v1.ConfigureH\x00R\tconfigure\x12%\n" +
+	"\x03use\x18x \x01(\v2\x11.licet.fsm.v1.UseH\x00R\x03use\x12;\n" +
+	"\vsettle_uses\x18y \x01(\v2\x18.licet.fsm.v1.SettleUsesH\x00R\n" +
+	"settleUsesB\x06\n" +
 	"\x04kindJ\x06\b\x90N\x10\x91NR\x0erestore_backup\"\xbc\x05\n" +
 	"\tConfigure\x122\n" +
 	"\bsettings\x18\x01 \x01(\v2\x16.licet.fsm.v1.SettingsR\bsettings\x12.\n" +
@@ -7773,7 +7914,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x19\n" +
 	"\buntil_ms\x18\x02 \x01(\x03R\auntilMs\x12\x14\n" +
 	"\x05cents\x18\x03 \x01(\x04R\x05cents\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text\"\xe2\x16\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\"\x90\x17\n" +
 	"\aOutcome\x12/\n" +
 	"\arefusal\x18\x01 \x01(\v2\x15.licet.fsm.v1.RefusalR\arefusal\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x04R\x05index\x12\x1a\n" +
@@ -7839,7 +7980,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\bcustomer\x18\xbe\x01 \x01(\v2\x1c.licet.fsm.v1.CustomerRecordH\x00R\bcustomer\x12:\n" +
 	"\n" +
 	"configured\x18] \x01(\v2\x18.licet.fsm.v1.ConfiguredH\x00R\n" +
-	"configuredB\b\n" +
+	"configured\x12,\n" +
+	"\x04uses\x18x \x01(\v2\x16.licet.fsm.v1.UsesDoneH\x00R\x04usesB\b\n" +
 	"\x06result\"\xba\x04\n" +
 	"\aVersion\x12.\n" +
 	"\x04pool\x18\x01 \x01(\v2\x18.licet.fsm.v1.PoolRecordH\x00R\x04pool\x12:\n" +
@@ -7916,7 +8058,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	" \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\awaiting\x12<\n" +
 	"\tactivated\x18\xf0\x01 \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\tactivated\x12\x14\n" +
 	"\x05moved\x182 \x01(\x04R\x05moved\x124\n" +
-	"\ablocked\x18\v \x03(\v2\x1a.licet.fsm.v1.BlockChangedR\ablocked\"\x87\x13\n" +
+	"\ablocked\x18\v \x03(\v2\x1a.licet.fsm.v1.BlockChangedR\ablocked\"\x90\x15\n" +
 	"\x06Record\x12.\n" +
 	"\x04meta\x18\x01 \x01(\v2\x18.licet.fsm.v1.MetaRecordH\x00R\x04meta\x12:\n" +
 	"\bcontract\x18\x02 \x01(\v2\x1c.licet.fsm.v1.ContractRecordH\x00R\bcontract\x12:\n" +
@@ -7960,7 +8102,12 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\aapplied\x18n \x01(\v2\x1b.licet.fsm.v1.AppliedRecordH\x00R\aapplied\x125\n" +
 	"\x06vendor\x18\xb4\x01 \x01(\v2\x1a.licet.fsm.v1.VendorRecordH\x00R\x06vendor\x12J\n" +
 	"\x10shelved_contract\x18\xb5\x01 \x01(\v2\x1c.licet.fsm.v1.ContractRecordH\x00R\x0fshelvedContract\x12;\n" +
-	"\bcustomer\x18\xbe\x01 \x01(\v2\x1c.licet.fsm.v1.CustomerRecordH\x00R\bcustomerB\x06\n" +
+	"\bcustomer\x18\xbe\x01 \x01(\v2\x1c.licet.fsm.v1.CustomerRecordH\x00R\bcustomer\x12;\n" +
+	"\tuse_count\x18x \x01(\v2\x1c.licet.fsm.v1.UseCountRecordH\x00R\buseCount\x128\n" +
+	"\buse_days\x18y \x01(\v2\x1b.licet.fsm.v1.UseDaysRecordH\x00R\auseDays\x12M\n" +
+	"\x0fuse_reservation\x18z \x01(\v2\".licet.fsm.v1.UseReservationRecordH\x00R\x0euseReservation\x12A\n" +
+	"\vuse_request\x18{ \x01(\v2\x1e.licet.fsm.v1.UseRequestRecordH\x00R\n" +
+	"useRequestB\x06\n" +
 	"\x04kind\"\xe7\x05\n" +
 	"\n" +
 	"MetaRecord\x12\x1d\n" +
@@ -7999,7 +8146,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\aSetback\x12\x12\n" +
 	"\x04seen\x18\x01 \x01(\x04R\x04seen\x12\x10\n" +
 	"\x03met\x18\x02 \x01(\x04R\x03met\x12\x17\n" +
-	"\awall_ms\x18\x03 \x01(\x03R\x06wallMs\"\x84\x04\n" +
+	"\awall_ms\x18\x03 \x01(\x03R\x06wallMs\"\x88\x05\n" +
 	"\x0eCountersRecord\x12\x1f\n" +
 	"\vlast_serial\x18\x01 \x01(\x04R\n" +
 	"lastSerial\x12\x1d\n" +
@@ -8026,7 +8173,10 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"lastPosted\x12\x1d\n" +
 	"\n" +
 	"usage_from\x18\x0e \x01(\x03R\tusageFrom\x12*\n" +
-	"\x11remember_until_ms\x18d \x01(\x03R\x0frememberUntilMs\"\xd6\b\n" +
+	"\x11remember_until_ms\x18d \x01(\x03R\x0frememberUntilMs\x12*\n" +
+	"\x11uses_forgotten_ms\x18e \x01(\x03R\x0fusesForgottenMs\x12)\n" +
+	"\x11uses_lost_from_ms\x18f \x01(\x03R\x0eusesLostFromMs\x12+\n" +
+	"\x12uses_lost_until_ms\x18g \x01(\x03R\x0fusesLostUntilMs\"\xd6\b\n" +
 	"\x0eContractRecord\x12\x1a\n" +
 	"\bdocument\x18\x01 \x01(\tR\bdocument\x12\x14\n" +
 	"\x05terms\x18\x02 \x01(\x04R\x05terms\x12\x14\n" +
@@ -8306,82 +8456,89 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*RenameVendor)(nil),          // 115: licet.fsm.v1.RenameVendor
 	(*RemoveVendor)(nil),          // 116: licet.fsm.v1.RemoveVendor
 	(*ChangeCustomer)(nil),        // 117: licet.fsm.v1.ChangeCustomer
-	(*Quantity)(nil),              // 118: licet.fsm.v1.Quantity
-	(*ShareRecord)(nil),           // 119: licet.fsm.v1.ShareRecord
-	(*PoolConfiguration)(nil),     // 120: licet.fsm.v1.PoolConfiguration
-	(*InstanceConfiguration)(nil), // 121: licet.fsm.v1.InstanceConfiguration
-	(*TokenConfiguration)(nil),    // 122: licet.fsm.v1.TokenConfiguration
-	(*ObjectName)(nil),            // 123: licet.fsm.v1.ObjectName
-	(*Confirmation)(nil),          // 124: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 125: licet.fsm.v1.Order
-	(*SeatChange)(nil),            // 126: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 127: licet.fsm.v1.PoolRecord
-	(*RiskRecord)(nil),            // 128: licet.fsm.v1.RiskRecord
-	(*HostGroups)(nil),            // 129: licet.fsm.v1.HostGroups
-	(*AccountStatus)(nil),         // 130: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 131: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 132: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 133: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 134: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 135: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 136: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 137: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 138: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 139: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 140: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 141: licet.fsm.v1.Observed
-	(*BorrowStatus)(nil),          // 142: licet.fsm.v1.BorrowStatus
-	(*BlockChanged)(nil),          // 143: licet.fsm.v1.BlockChanged
-	(*PersonRenamed)(nil),         // 144: licet.fsm.v1.PersonRenamed
-	(*GroupChanged)(nil),          // 145: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 146: licet.fsm.v1.DarkSite
-	(*AnchorStatus)(nil),          // 147: licet.fsm.v1.AnchorStatus
-	(*StandbyRecalled)(nil),       // 148: licet.fsm.v1.StandbyRecalled
-	(*TokenRecord)(nil),           // 149: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 150: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 151: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 152: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 153: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 154: licet.fsm.v1.NoticeRecord
-	(*PersonForgotten)(nil),       // 155: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 156: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 157: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 158: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 159: licet.fsm.v1.CustomerRecord
-	(*Configured)(nil),            // 160: licet.fsm.v1.Configured
-	(*AccountRecord)(nil),         // 161: licet.fsm.v1.AccountRecord
-	(*Members)(nil),               // 162: licet.fsm.v1.Members
-	(*StageRecord)(nil),           // 163: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 164: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 165: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 166: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 167: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 168: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 169: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 170: licet.fsm.v1.PaceRecord
-	(*CancellationRecord)(nil),    // 171: licet.fsm.v1.CancellationRecord
-	(*DemandRecord)(nil),          // 172: licet.fsm.v1.DemandRecord
-	(*MeterRecord)(nil),           // 173: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 174: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 175: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 176: licet.fsm.v1.FormerPoolRecord
-	(*BlockRecord)(nil),           // 177: licet.fsm.v1.BlockRecord
-	(*RenameRecord)(nil),          // 178: licet.fsm.v1.RenameRecord
-	(*SignOutRecord)(nil),         // 179: licet.fsm.v1.SignOutRecord
-	(*ToldRecord)(nil),            // 180: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 181: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 182: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 183: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 184: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 185: licet.fsm.v1.ForgottenRecord
-	(*AppliedRecord)(nil),         // 186: licet.fsm.v1.AppliedRecord
-	(*VendorRecord)(nil),          // 187: licet.fsm.v1.VendorRecord
-	(*VendorKeyRecord)(nil),       // 188: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 189: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 190: licet.fsm.v1.ClockSetback
-	(*Lineage)(nil),               // 191: licet.fsm.v1.Lineage
-	(*OwnSeats)(nil),              // 192: licet.fsm.v1.OwnSeats
-	(*Sale)(nil),                  // 193: licet.fsm.v1.Sale
+	(*Use)(nil),                   // 118: licet.fsm.v1.Use
+	(*SettleUses)(nil),            // 119: licet.fsm.v1.SettleUses
+	(*Quantity)(nil),              // 120: licet.fsm.v1.Quantity
+	(*ShareRecord)(nil),           // 121: licet.fsm.v1.ShareRecord
+	(*PoolConfiguration)(nil),     // 122: licet.fsm.v1.PoolConfiguration
+	(*InstanceConfiguration)(nil), // 123: licet.fsm.v1.InstanceConfiguration
+	(*TokenConfiguration)(nil),    // 124: licet.fsm.v1.TokenConfiguration
+	(*ObjectName)(nil),            // 125: licet.fsm.v1.ObjectName
+	(*Confirmation)(nil),          // 126: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 127: licet.fsm.v1.Order
+	(*SeatChange)(nil),            // 128: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 129: licet.fsm.v1.PoolRecord
+	(*RiskRecord)(nil),            // 130: licet.fsm.v1.RiskRecord
+	(*HostGroups)(nil),            // 131: licet.fsm.v1.HostGroups
+	(*AccountStatus)(nil),         // 132: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 133: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 134: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 135: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 136: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 137: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 138: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 139: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 140: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 141: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 142: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 143: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 144: licet.fsm.v1.BorrowStatus
+	(*BlockChanged)(nil),          // 145: licet.fsm.v1.BlockChanged
+	(*PersonRenamed)(nil),         // 146: licet.fsm.v1.PersonRenamed
+	(*GroupChanged)(nil),          // 147: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 148: licet.fsm.v1.DarkSite
+	(*AnchorStatus)(nil),          // 149: licet.fsm.v1.AnchorStatus
+	(*StandbyRecalled)(nil),       // 150: licet.fsm.v1.StandbyRecalled
+	(*TokenRecord)(nil),           // 151: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 152: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 153: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 154: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 155: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 156: licet.fsm.v1.NoticeRecord
+	(*PersonForgotten)(nil),       // 157: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 158: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 159: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 160: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 161: licet.fsm.v1.CustomerRecord
+	(*Configured)(nil),            // 162: licet.fsm.v1.Configured
+	(*UsesDone)(nil),              // 163: licet.fsm.v1.UsesDone
+	(*AccountRecord)(nil),         // 164: licet.fsm.v1.AccountRecord
+	(*Members)(nil),               // 165: licet.fsm.v1.Members
+	(*StageRecord)(nil),           // 166: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 167: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 168: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 169: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 170: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 171: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 172: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 173: licet.fsm.v1.PaceRecord
+	(*CancellationRecord)(nil),    // 174: licet.fsm.v1.CancellationRecord
+	(*DemandRecord)(nil),          // 175: licet.fsm.v1.DemandRecord
+	(*MeterRecord)(nil),           // 176: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 177: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 178: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 179: licet.fsm.v1.FormerPoolRecord
+	(*BlockRecord)(nil),           // 180: licet.fsm.v1.BlockRecord
+	(*RenameRecord)(nil),          // 181: licet.fsm.v1.RenameRecord
+	(*SignOutRecord)(nil),         // 182: licet.fsm.v1.SignOutRecord
+	(*ToldRecord)(nil),            // 183: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 184: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 185: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 186: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 187: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 188: licet.fsm.v1.ForgottenRecord
+	(*AppliedRecord)(nil),         // 189: licet.fsm.v1.AppliedRecord
+	(*VendorRecord)(nil),          // 190: licet.fsm.v1.VendorRecord
+	(*UseCountRecord)(nil),        // 191: licet.fsm.v1.UseCountRecord
+	(*UseDaysRecord)(nil),         // 192: licet.fsm.v1.UseDaysRecord
+	(*UseReservationRecord)(nil),  // 193: licet.fsm.v1.UseReservationRecord
+	(*UseRequestRecord)(nil),      // 194: licet.fsm.v1.UseRequestRecord
+	(*VendorKeyRecord)(nil),       // 195: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 196: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 197: licet.fsm.v1.ClockSetback
+	(*Lineage)(nil),               // 198: licet.fsm.v1.Lineage
+	(*OwnSeats)(nil),              // 199: licet.fsm.v1.OwnSeats
+	(*Sale)(nil),                  // 200: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -8469,175 +8626,182 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	116, // 82: licet.fsm.v1.Body.remove_vendor:type_name -> licet.fsm.v1.RemoveVendor
 	117, // 83: licet.fsm.v1.Body.change_customer:type_name -> licet.fsm.v1.ChangeCustomer
 	3,   // 84: licet.fsm.v1.Body.configure:type_name -> licet.fsm.v1.Configure
-	19,  // 85: licet.fsm.v1.Configure.settings:type_name -> licet.fsm.v1.Settings
-	118, // 86: licet.fsm.v1.Configure.prices:type_name -> licet.fsm.v1.Quantity
-	86,  // 87: licet.fsm.v1.Configure.groups:type_name -> licet.fsm.v1.ChangeGroup
-	119, // 88: licet.fsm.v1.Configure.quotas:type_name -> licet.fsm.v1.ShareRecord
-	120, // 89: licet.fsm.v1.Configure.pools:type_name -> licet.fsm.v1.PoolConfiguration
-	121, // 90: licet.fsm.v1.Configure.instances:type_name -> licet.fsm.v1.InstanceConfiguration
-	122, // 91: licet.fsm.v1.Configure.tokens:type_name -> licet.fsm.v1.TokenConfiguration
-	99,  // 92: licet.fsm.v1.Configure.webhooks:type_name -> licet.fsm.v1.PutWebhook
-	123, // 93: licet.fsm.v1.Configure.unlisted:type_name -> licet.fsm.v1.ObjectName
-	2,   // 94: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	124, // 95: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
-	19,  // 96: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	125, // 97: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	118, // 98: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	118, // 99: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	118, // 100: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	118, // 101: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
-	27,  // 102: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	126, // 103: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	68,  // 104: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
-	22,  // 105: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
-	22,  // 106: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	127, // 107: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	127, // 108: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	128, // 109: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
-	129, // 110: licet.fsm.v1.Outcome.host_groups:type_name -> licet.fsm.v1.HostGroups
-	29,  // 111: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	30,  // 112: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	19,  // 113: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	31,  // 114: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	26,  // 115: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	23,  // 116: licet.fsm.v1.Outcome.restored:type_name -> licet.fsm.v1.RestoreChanges
-	130, // 117: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	131, // 118: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	132, // 119: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	133, // 120: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	134, // 121: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	135, // 122: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	136, // 123: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	137, // 124: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	138, // 125: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	139, // 126: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	140, // 127: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	141, // 128: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	142, // 129: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
-	143, // 130: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
-	144, // 131: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
-	145, // 132: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	146, // 133: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	147, // 134: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
-	148, // 135: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
-	149, // 136: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	150, // 137: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	151, // 138: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	152, // 139: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	153, // 140: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	154, // 141: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	119, // 142: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	155, // 143: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	156, // 144: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	157, // 145: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	158, // 146: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	159, // 147: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	160, // 148: licet.fsm.v1.Outcome.configured:type_name -> licet.fsm.v1.Configured
-	127, // 149: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	45,  // 150: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	161, // 151: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	19,  // 152: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	25,  // 153: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	135, // 154: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	119, // 155: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	149, // 156: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	153, // 157: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	162, // 158: licet.fsm.v1.Version.group:type_name -> licet.fsm.v1.Members
-	24,  // 159: licet.fsm.v1.RestoreChanges.objects:type_name -> licet.fsm.v1.ObjectChange
-	22,  // 160: licet.fsm.v1.ObjectChange.before:type_name -> licet.fsm.v1.Version
-	22,  // 161: licet.fsm.v1.ObjectChange.after:type_name -> licet.fsm.v1.Version
-	118, // 162: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	118, // 163: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	21,  // 164: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	28,  // 165: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	118, // 166: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	45,  // 167: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	118, // 168: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	118, // 169: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	118, // 170: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	157, // 171: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	157, // 172: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
-	157, // 173: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
-	143, // 174: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
-	33,  // 175: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	38,  // 176: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	45,  // 177: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	47,  // 178: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	37,  // 179: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	161, // 180: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	163, // 181: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	134, // 182: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	164, // 183: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	165, // 184: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	154, // 185: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	127, // 186: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	166, // 187: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	167, // 188: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	168, // 189: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	169, // 190: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	170, // 191: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	171, // 192: licet.fsm.v1.Record.cancellation:type_name -> licet.fsm.v1.CancellationRecord
-	172, // 193: licet.fsm.v1.Record.demand:type_name -> licet.fsm.v1.DemandRecord
-	173, // 194: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	174, // 195: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	175, // 196: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	176, // 197: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	177, // 198: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
-	178, // 199: licet.fsm.v1.Record.rename:type_name -> licet.fsm.v1.RenameRecord
-	149, // 200: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	179, // 201: licet.fsm.v1.Record.sign_out:type_name -> licet.fsm.v1.SignOutRecord
-	152, // 202: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	153, // 203: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	180, // 204: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	49,  // 205: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	181, // 206: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	182, // 207: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	119, // 208: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	149, // 209: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	183, // 210: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	184, // 211: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	185, // 212: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	186, // 213: licet.fsm.v1.Record.applied:type_name -> licet.fsm.v1.AppliedRecord
-	187, // 214: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	38,  // 215: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	159, // 216: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	19,  // 217: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	188, // 218: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	36,  // 219: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	189, // 220: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	190, // 221: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	34,  // 222: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	191, // 223: licet.fsm.v1.MetaRecord.lineage:type_name -> licet.fsm.v1.Lineage
-	20,  // 224: licet.fsm.v1.MetaRecord.former_values:type_name -> licet.fsm.v1.FormerValue
-	35,  // 225: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	38,  // 226: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	192, // 227: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	44,  // 228: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	38,  // 229: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	42,  // 230: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	118, // 231: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	125, // 232: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	193, // 233: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
-	118, // 234: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
-	40,  // 235: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
-	118, // 236: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
-	39,  // 237: licet.fsm.v1.ContractRecord.absences:type_name -> licet.fsm.v1.PoolAbsence
-	41,  // 238: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
-	43,  // 239: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	43,  // 240: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	118, // 241: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	118, // 242: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	118, // 243: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	118, // 244: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	118, // 245: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	46,  // 246: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
-	118, // 247: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
-	27,  // 248: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	249, // [249:249] is the sub-list for method output_type
-	249, // [249:249] is the sub-list for method input_type
-	249, // [249:249] is the sub-list for extension type_name
-	249, // [249:249] is the sub-list for extension extendee
-	0,   // [0:249] is the sub-list for field type_name
+	118, // 85: licet.fsm.v1.Body.use:type_name -> licet.fsm.v1.Use
+	119, // 86: licet.fsm.v1.Body.settle_uses:type_name -> licet.fsm.v1.SettleUses
+	19,  // 87: licet.fsm.v1.Configure.settings:type_name -> licet.fsm.v1.Settings
+	120, // 88: licet.fsm.v1.Configure.prices:type_name -> licet.fsm.v1.Quantity
+	86,  // 89: licet.fsm.v1.Configure.groups:type_name -> licet.fsm.v1.ChangeGroup
+	121, // 90: licet.fsm.v1.Configure.quotas:type_name -> licet.fsm.v1.ShareRecord
+	122, // 91: licet.fsm.v1.Configure.pools:type_name -> licet.fsm.v1.PoolConfiguration
+	123, // 92: licet.fsm.v1.Configure.instances:type_name -> licet.fsm.v1.InstanceConfiguration
+	124, // 93: licet.fsm.v1.Configure.tokens:type_name -> licet.fsm.v1.TokenConfiguration
+	99,  // 94: licet.fsm.v1.Configure.webhooks:type_name -> licet.fsm.v1.PutWebhook
+	125, // 95: licet.fsm.v1.Configure.unlisted:type_name -> licet.fsm.v1.ObjectName
+	2,   // 96: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
+	126, // 97: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	19,  // 98: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
+	127, // 99: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	120, // 100: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	120, // 101: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	120, // 102: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	120, // 103: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	27,  // 104: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	128, // 105: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	68,  // 106: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	22,  // 107: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
+	22,  // 108: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
+	129, // 109: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	129, // 110: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	130, // 111: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
+	131, // 112: licet.fsm.v1.Outcome.host_groups:type_name -> licet.fsm.v1.HostGroups
+	29,  // 113: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	30,  // 114: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	19,  // 115: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	31,  // 116: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	26,  // 117: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	23,  // 118: licet.fsm.v1.Outcome.restored:type_name -> licet.fsm.v1.RestoreChanges
+	132, // 119: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	133, // 120: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	134, // 121: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	135, // 122: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	136, // 123: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	137, // 124: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	138, // 125: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	139, // 126: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	140, // 127: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	141, // 128: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	142, // 129: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	143, // 130: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	144, // 131: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	145, // 132: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
+	146, // 133: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
+	147, // 134: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	148, // 135: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	149, // 136: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
+	150, // 137: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
+	151, // 138: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	152, // 139: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	153, // 140: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	154, // 141: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	155, // 142: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	156, // 143: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	121, // 144: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	157, // 145: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	158, // 146: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	159, // 147: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	160, // 148: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	161, // 149: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	162, // 150: licet.fsm.v1.Outcome.configured:type_name -> licet.fsm.v1.Configured
+	163, // 151: licet.fsm.v1.Outcome.uses:type_name -> licet.fsm.v1.UsesDone
+	129, // 152: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	45,  // 153: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	164, // 154: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	19,  // 155: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	25,  // 156: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	137, // 157: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	121, // 158: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	151, // 159: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	155, // 160: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	165, // 161: licet.fsm.v1.Version.group:type_name -> licet.fsm.v1.Members
+	24,  // 162: licet.fsm.v1.RestoreChanges.objects:type_name -> licet.fsm.v1.ObjectChange
+	22,  // 163: licet.fsm.v1.ObjectChange.before:type_name -> licet.fsm.v1.Version
+	22,  // 164: licet.fsm.v1.ObjectChange.after:type_name -> licet.fsm.v1.Version
+	120, // 165: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	120, // 166: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	21,  // 167: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	28,  // 168: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	120, // 169: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	45,  // 170: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	120, // 171: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	120, // 172: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	120, // 173: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	159, // 174: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	159, // 175: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	159, // 176: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
+	145, // 177: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
+	33,  // 178: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	38,  // 179: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	45,  // 180: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	47,  // 181: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	37,  // 182: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	164, // 183: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	166, // 184: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	136, // 185: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	167, // 186: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	168, // 187: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	156, // 188: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	129, // 189: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	169, // 190: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	170, // 191: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	171, // 192: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	172, // 193: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	173, // 194: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	174, // 195: licet.fsm.v1.Record.cancellation:type_name -> licet.fsm.v1.CancellationRecord
+	175, // 196: licet.fsm.v1.Record.demand:type_name -> licet.fsm.v1.DemandRecord
+	176, // 197: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	177, // 198: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	178, // 199: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	179, // 200: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	180, // 201: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
+	181, // 202: licet.fsm.v1.Record.rename:type_name -> licet.fsm.v1.RenameRecord
+	151, // 203: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	182, // 204: licet.fsm.v1.Record.sign_out:type_name -> licet.fsm.v1.SignOutRecord
+	154, // 205: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	155, // 206: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	183, // 207: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	49,  // 208: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	184, // 209: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	185, // 210: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	121, // 211: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	151, // 212: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	186, // 213: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	187, // 214: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	188, // 215: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	189, // 216: licet.fsm.v1.Record.applied:type_name -> licet.fsm.v1.AppliedRecord
+	190, // 217: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	38,  // 218: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	161, // 219: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	191, // 220: licet.fsm.v1.Record.use_count:type_name -> licet.fsm.v1.UseCountRecord
+	192, // 221: licet.fsm.v1.Record.use_days:type_name -> licet.fsm.v1.UseDaysRecord
+	193, // 222: licet.fsm.v1.Record.use_reservation:type_name -> licet.fsm.v1.UseReservationRecord
+	194, // 223: licet.fsm.v1.Record.use_request:type_name -> licet.fsm.v1.UseRequestRecord
+	19,  // 224: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	195, // 225: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	36,  // 226: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	196, // 227: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	197, // 228: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	34,  // 229: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	198, // 230: licet.fsm.v1.MetaRecord.lineage:type_name -> licet.fsm.v1.Lineage
+	20,  // 231: licet.fsm.v1.MetaRecord.former_values:type_name -> licet.fsm.v1.FormerValue
+	35,  // 232: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	38,  // 233: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	199, // 234: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	44,  // 235: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	38,  // 236: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	42,  // 237: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	120, // 238: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	127, // 239: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	200, // 240: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
+	120, // 241: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
+	40,  // 242: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
+	120, // 243: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
+	39,  // 244: licet.fsm.v1.ContractRecord.absences:type_name -> licet.fsm.v1.PoolAbsence
+	41,  // 245: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
+	43,  // 246: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	43,  // 247: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	120, // 248: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	120, // 249: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	120, // 250: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	120, // 251: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	120, // 252: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	46,  // 253: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	120, // 254: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	27,  // 255: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	256, // [256:256] is the sub-list for method output_type
+	256, // [256:256] is the sub-list for method input_type
+	256, // [256:256] is the sub-list for extension type_name
+	256, // [256:256] is the sub-list for extension extendee
+	0,   // [0:256] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -8662,6 +8826,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 	file_fsm_fsmpb_seat_change_proto_init()
 	file_fsm_fsmpb_standby_proto_init()
 	file_fsm_fsmpb_token_proto_init()
+	file_fsm_fsmpb_use_proto_init()
 	file_fsm_fsmpb_vendor_proto_init()
 	file_fsm_fsmpb_watch_proto_init()
 	file_fsm_fsmpb_fsm_proto_msgTypes[2].OneofWrappers = []any{
@@ -8749,6 +8914,8 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_RemoveVendor)(nil),
 		(*Body_ChangeCustomer)(nil),
 		(*Body_Configure)(nil),
+		(*Body_Use)(nil),
+		(*Body_SettleUses)(nil),
 	}
 	file_fsm_fsmpb_fsm_proto_msgTypes[13].OneofWrappers = []any{}
 	file_fsm_fsmpb_fsm_proto_msgTypes[19].OneofWrappers = []any{}
@@ -8791,6 +8958,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Outcome_Vendor)(nil),
 		(*Outcome_Customer)(nil),
 		(*Outcome_Configured)(nil),
+		(*Outcome_Uses)(nil),
 	}
 	file_fsm_fsmpb_fsm_proto_msgTypes[22].OneofWrappers = []any{
 		(*Version_Pool)(nil),
@@ -8851,6 +9019,10 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Record_Vendor)(nil),
 		(*Record_ShelvedContract)(nil),
 		(*Record_Customer)(nil),
+		(*Record_UseCount)(nil),
+		(*Record_UseDays)(nil),
+		(*Record_UseReservation)(nil),
+		(*Record_UseRequest)(nil),
 	}
 	file_fsm_fsmpb_fsm_proto_msgTypes[38].OneofWrappers = []any{}
 	type x struct{}

@@ -1256,12 +1256,14 @@ type Limit struct {
 	// Empty for all products together.
 	Product string `protobuf:"bytes,3,opt,name=product,proto3" json:"product,omitempty"`
 	// What has a count of its own: person, machine or group. Empty for one count.
-	Each          string   `protobuf:"bytes,4,opt,name=each,proto3" json:"each,omitempty"`
-	Users         []string `protobuf:"bytes,5,rep,name=users,proto3" json:"users,omitempty"`
-	Domains       []string `protobuf:"bytes,6,rep,name=domains,proto3" json:"domains,omitempty"`
-	Groups        []string `protobuf:"bytes,7,rep,name=groups,proto3" json:"groups,omitempty"`
-	Machines      []string `protobuf:"bytes,8,rep,name=machines,proto3" json:"machines,omitempty"`
-	Networks      []string `protobuf:"bytes,9,rep,name=networks,proto3" json:"networks,omitempty"`
+	Each     string   `protobuf:"bytes,4,opt,name=each,proto3" json:"each,omitempty"`
+	Users    []string `protobuf:"bytes,5,rep,name=users,proto3" json:"users,omitempty"`
+	Domains  []string `protobuf:"bytes,6,rep,name=domains,proto3" json:"domains,omitempty"`
+	Groups   []string `protobuf:"bytes,7,rep,name=groups,proto3" json:"groups,omitempty"`
+	Machines []string `protobuf:"bytes,8,rep,name=machines,proto3" json:"machines,omitempty"`
+	Networks []string `protobuf:"bytes,9,rep,name=networks,proto3" json:"networks,omitempty"`
+	// In place of seats, for a counted product: the uses in a calendar month (rule X6).
+	Uses          uint64 `protobuf:"varint,10,opt,name=uses,proto3" json:"uses,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1357,6 +1359,13 @@ func (x *Limit) GetNetworks() []string {
 		return x.Networks
 	}
 	return nil
+}
+
+func (x *Limit) GetUses() uint64 {
+	if x != nil {
+		return x.Uses
+	}
+	return 0
 }
 
 // PoolChanged is the result of a change to a pool.
@@ -2440,7 +2449,7 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\adomains\x18\x04 \x03(\tR\adomains\x12\x16\n" +
 	"\x06groups\x18\x05 \x03(\tR\x06groups\x12\x1a\n" +
 	"\bmachines\x18\x06 \x03(\tR\bmachines\x12\x1a\n" +
-	"\bnetworks\x18\a \x03(\tR\bnetworks\"\xdf\x01\n" +
+	"\bnetworks\x18\a \x03(\tR\bnetworks\"\xf3\x01\n" +
 	"\x05Limit\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05seats\x18\x02 \x01(\x04R\x05seats\x12\x18\n" +
@@ -2450,7 +2459,9 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\adomains\x18\x06 \x03(\tR\adomains\x12\x16\n" +
 	"\x06groups\x18\a \x03(\tR\x06groups\x12\x1a\n" +
 	"\bmachines\x18\b \x03(\tR\bmachines\x12\x1a\n" +
-	"\bnetworks\x18\t \x03(\tR\bnetworks\"\xaf\x02\n" +
+	"\bnetworks\x18\t \x03(\tR\bnetworks\x12\x12\n" +
+	"\x04uses\x18\n" +
+	" \x01(\x04R\x04uses\"\xaf\x02\n" +
 	"\vPoolChanged\x12,\n" +
 	"\x04pool\x18\x01 \x01(\v2\x18.licet.fsm.v1.PoolRecordR\x04pool\x12'\n" +
 	"\x03use\x18\x02 \x01(\v2\x15.licet.fsm.v1.PoolUseR\x03use\x12\x18\n" +

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"math/bits"
+	"strings"
 
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
@@ -281,6 +282,19 @@ func (t *Tables) AcceptsGroup(name string) bool {
 
 func (g *Group) spellingKey() store.OwnedName {
 	return store.OwnedName{Owner: groupKey(g.Customer, plain.Lower(g.Name)), Name: g.Name}
+}
+
+// GroupsWithPrefix returns the names of the cluster's groups that begin with a lower-case text, whatever their case.
+func (t *Tables) GroupsWithPrefix(prefix string) (names []string) {
+	key := groupKey("", prefix)
+	for g := range store.RowsWithPrefix(t.GroupTable, key) {
+		names = append(names, g.Name)
+	}
+	hasPrefix := func(x store.OwnedName) bool { return strings.HasPrefix(x.Owner, key) }
+	for x := range store.KeysWhile(t.groupSpellings, store.OwnedName{Owner: key}, hasPrefix) {
+		names = append(names, x.Name)
+	}
+	return lists.SortedSet(names)
 }
 
 // FindGroup returns a customer's group, or the cluster's if customer is empty. It is nil if there is none.

@@ -279,6 +279,10 @@ const (
 	// licenses of such a server expire. Pool is one of the pools, and Size is their number (rule O9).
 	ServerDown     NoticeKind = "server_down"
 	LicensesExpire NoticeKind = "licenses_expire"
+	// UsesLow means that Used of the Size uses of a counted product are spent, which has reached Percent. UsesSpent
+	// means that too few are left. In both, the overdraft allows Allocation more, and more arrive at EndMs (rule X6).
+	UsesLow   NoticeKind = "uses_low"
+	UsesSpent NoticeKind = "uses_spent"
 	// NoticeTest has no content. It checks that notifications arrive.
 	NoticeTest NoticeKind = "test"
 )
@@ -289,7 +293,7 @@ func NoticeKinds() []NoticeKind {
 		SeatsDenied,
 		AreaLimit, AreaOver, AreaFilling, PoolFilling, ContractExpires, PoolExpires, PoolShrinks, RequestDone, NodeLost,
 		SeatsOffered, GraceBegun, ContractOver, TokenExpires, AccountsDormant, CertificateExpires, ServerDown,
-		LicensesExpire, RequestOpened, SendersDisagree, AreaShrinks,
+		LicensesExpire, RequestOpened, SendersDisagree, AreaShrinks, UsesLow, UsesSpent,
 	}
 }
 
@@ -316,6 +320,8 @@ var occasions = map[NoticeKind]string{
 	CertificateExpires: "A certificate expires soon",
 	ServerDown:         "A monitored server is down",
 	LicensesExpire:     "Licenses of a monitored server expire soon",
+	UsesLow:            "The uses of a counted product are nearly spent",
+	UsesSpent:          "The uses of a counted product are spent",
 }
 
 // Occasion says when a notification of this kind is sent. It is empty for an unknown kind.

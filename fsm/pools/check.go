@@ -37,7 +37,7 @@ func (s *State) CheckAndCompletePool(cmd *fsmpb.PutPool, old, next *Pool) *fsmpb
 		return refusals.New(refusals.PoolChanged, "pool", spec.Name, "revision", old.Revision, "expected", cmd.Expected)
 	}
 	// resolveFollow needs the definition as it was sent, to see whether that gives a size.
-	return cmp.Or(s.resolveFollow(cmd.Pool, old, next), s.checkAndResolveOwnership(old, next))
+	return cmp.Or(s.resolveFollow(cmd.Pool, old, next), s.checkAndResolveOwnership(old, next), s.useLimitRefusal(next))
 }
 
 // existsRefusal is also for changing a pool that is being deleted. It reveals nothing about another customer's pool.
@@ -244,6 +244,8 @@ func RulesForPool(p *fsmpb.Pool) (revision uint32) {
 	}
 	// Each case lists the other settings that a revision introduced. The newest revision comes first.
 	switch {
+	case hasUseLimits(p):
+		return uint32(rules.UsesAreCounted)
 	case len(p.Guests) > 0:
 		return max(revision, uint32(rules.PoolsHaveGuests))
 	case p.Follow != nil, slices.ContainsFunc(p.Products, hasStandby):

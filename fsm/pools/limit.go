@@ -60,6 +60,10 @@ func normaliseLimit(field string, limit *fsmpb.Limit, p *Pool) error {
 		return fmt.Errorf("%s: a limit with each: group must name groups, and nothing else", field)
 	case limit.Each == "" && who.Len() == 0:
 		return fmt.Errorf("%s: it applies to nobody; name the users who share the limit, or add each: person", field)
+	case limit.Uses > 0 && limit.Seats > 0:
+		return fmt.Errorf("%s: a limit has either seats or uses", field)
+	case limit.Uses > 0:
+		return plain.CheckRange(field+".uses", limit.Uses, 1, signed.MaxQuantity)
 	}
 	return plain.CheckRange(field+".seats", limit.Seats, 1, signed.MaxQuantity)
 }

@@ -124,7 +124,7 @@ func (p *Pool) PromiseIn(contract, line string) uint64 {
 	return p.Allotted(contract, line)
 }
 
-// NeedsStock reports whether a pool needs a stock, as it does with several contracts or with units. old may be nil.
+// NeedsStock reports whether a pool needs a stock, as it does with several contracts, units or uses. old may be nil.
 func (t *Tables) NeedsStock(old, next *Pool) bool {
 	switch {
 	case len(next.MoreContracts) > 0:
@@ -137,8 +137,8 @@ func (t *Tables) NeedsStock(old, next *Pool) bool {
 		return true
 	}
 	c, ok := t.ContractTable.Get(next.Contract)
-	usesUnits := func(x *fsmpb.PoolProduct) bool { return c.Doc.Terms[x.Name].Uses != "" }
-	return ok && len(c.Doc.Terms) > 0 && slices.ContainsFunc(next.Products, usesUnits)
+	lacksOwnSeats := func(x *fsmpb.PoolProduct) bool { return c.Doc.Terms[x.Name].Uses != "" || c.Doc.Counts(x.Name) }
+	return ok && len(c.Doc.Terms)+len(c.Doc.Uses) > 0 && slices.ContainsFunc(next.Products, lacksOwnSeats)
 }
 
 // Allot returns the stock for next, and the demands, which show whether it is enough. old's promises count as free.
@@ -191,6 +191,9 @@ func (t *Tables) demandsOn(supplies []productSupply, p *Pool) (list []*Demand) {
 	quotaRoom := map[string]base.Quantities{}
 	for i, product := range p.Products {
 		defining := supplies[i].defining
+		if defining.Doc.Counts(product.Name) {
+			continue
+		}
 		line := cmp.Or(defining.Doc.Terms[product.Name].Uses, product.Name)
 		d := byLine[line]
 		if d == nil {
@@ -383,7 +386,8 @@ func (t *Tables) CountingRefusal(old, next *Pool) *fsmpb.Refusal {
 	}
 	if first := slices.IndexFunc(units, func(name string) bool { return name != "" }); first >= 0 && gainsProduct {
 		for i, product := range next.Products {
-			if units[i] != units[first] && product.Name != units[first] { // the units are a product too
+			needsNoUnits := product.Name == units[first] || supplies[i].defining.Doc.Counts(product.Name)
+			if units[i] != units[first] && !needsNoUnits { // the units are a product too
 				return refusals.BadInputf("products: %s costs units of %s and %s does not, so they can't share a pool size; "+
 					"give each its own pool", next.Products[first].Name, units[first], product.Name)
 			}

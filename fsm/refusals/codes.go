@@ -249,6 +249,9 @@ var (
 		"Product {product} is licensed by project ({model} tokens). "+
 			"A project takes exactly one token, which can't be borrowed.",
 		"Ask for a count of 1, without borrowing.")
+	ProductCounted = newDenial("product_counted", 409, 0,
+		"Product {product} is sold by the number of uses, so it has no seats to check out.",
+		"Ask for uses instead (`licet use {product}`). A program needs a licet-seat of version 0.10.0 or later for that.")
 	TTLOutOfBounds = newDenial("ttl_out_of_bounds", 409, Bursts,
 		"Pool {pool} allows a lease time (TTL) of {min} to {max} seconds, but you asked for {ttl}.",
 		"Ask for a lease time in that range, or leave it out to use the default.")

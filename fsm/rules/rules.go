@@ -545,4 +545,6 @@ const (
 	// FollowersConfirmWrites lets a command carry the number of its attempt, and a follower apply an entry before the
 	// leader says that it is committed (E3).
 	FollowersConfirmWrites Change = Revision11
+	// UsesAreCounted adds counted products, with the commands Use and SettleUses (X1 to X6).
+	UsesAreCounted Change = Revision11
 )

@@ -34,9 +34,12 @@ func (t *Tables) findContractsOfCharge(pool string, charge *fsmpb.Charge) []*con
 	return t.CountingContracts(p, charge)
 }
 
-// ProvingContract returns the contract whose binding proves to a program that the lease, project or ticket of an
+// ProvingContract returns the contract whose binding proves to a program that the result of an
 // outcome comes from its vendor, or "" (rule C6).
 func (t *Tables) ProvingContract(o *fsmpb.Outcome) string {
+	if uses := o.GetUses(); uses != nil {
+		return uses.Contract
+	}
 	if ask := o.GetTicket().GetTicket().GetAsk(); ask != nil {
 		if p, refusal := t.FindPool(ask.Pool); refusal == nil {
 			for _, c := range t.ContractsOfPool(p) { // a ticket grants nothing, so any bound contract will do

@@ -173,6 +173,8 @@ func releaseRefusal(c *contracts.Contract, ask *fsmpb.Checkout) *fsmpb.Refusal {
 func (c *Claim) checkModel() *fsmpb.Refusal {
 	var code refusals.Code
 	switch isProjectToken := c.model != signed.Floating; {
+	case isProjectToken && c.model == signed.Counted:
+		code = refusals.ProductCounted
 	case isProjectToken && c.Ask.Project == "":
 		code = refusals.ProjectRequired
 	case !isProjectToken && c.Ask.Project != "":

@@ -65,6 +65,9 @@ func (x PoolStatus) Capacities() (total Capacity, products []Capacity) {
 	if total.N >= p.Size {
 		return Capacity{N: p.Size}, products
 	}
+	if len(wanted) == 0 && slices.ContainsFunc(free, func(x Free) bool { return x.Counted }) {
+		return total, products
+	}
 	// If nothing else limits a product, the products' caps add up to less than the pool's size.
 	total.LimitedBy = cmp.Or(total.LimitedBy, refusals.NoneCaps)
 	return total, products

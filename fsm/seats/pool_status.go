@@ -46,7 +46,11 @@ func (t *Tables) PoolStatus(p *pools.Pool) PoolStatus {
 			line, _ := c.ProductLine(cmp.Or(c.Doc.Terms[product.Name].Uses, product.Name))
 			return line.Quantity+line.Overdraft > 0 && !c.HasEnded(t.Now)
 		}
-		free.Dropped = free.Why != "" && p.GetFollow() && !status.HasEnded &&
+		free.Counted = t.CountsUses(p, product.Name)
+		if free.Counted && free.Why == refusals.NoneNotGranted {
+			free.Why = ""
+		}
+		free.Dropped = free.Why != "" && !free.Counted && p.GetFollow() && !status.HasEnded &&
 			!slices.ContainsFunc(t.ContractsOfPool(p), grants)
 		status.Free = append(status.Free, free)
 	}
@@ -92,6 +96,7 @@ type Free struct {
 	// Dropped means that the pool takes its products from its contracts, which no longer include this one. The pool
 	// only keeps the product's rules for a later purchase (rule P11).
 	Dropped   bool
+	Counted   bool // the product is sold by uses, so it lacks no seats (rule X6)
 	deniesAll bool // the pool would serve no request for the product, even if it were active
 }
 

@@ -79,6 +79,8 @@ type Contract struct {
 
 	// Sale is nil unless package sale has written the contract.
 	Sale *Sale `json:"-" yaml:"-"`
+	// Uses has the allowance of each counted product.
+	Uses map[string]Allowance `json:"-" yaml:"-"`
 }
 
 // Extra grants additional seats of a product for a limited period.
@@ -325,6 +327,8 @@ func ReadContract(document string) (*Contract, error) {
 // versions of licet as possible can read it.
 func (c *Contract) Kind() string {
 	switch {
+	case len(c.Uses) > 0:
+		return CountedContractKind
 	case c.Sale != nil:
 		return SaleContractKind
 	case c.Application != "" || len(c.Values)+len(c.UserOverdraft) > 0:
@@ -343,6 +347,7 @@ func (c *Contract) Kind() string {
 func ContractKinds() []string {
 	return []string{
 		ContractKind, FullContractKind, TermsContractKind, MovesContractKind, ApplicationContractKind, SaleContractKind,
+		CountedContractKind,
 	}
 }
 
@@ -376,6 +381,8 @@ func (c *Contract) payload(kind string) payload {
 		return c.applicationForm()
 	case SaleContractKind:
 		return &saleContract{*c.applicationForm(), c.Sale}
+	case CountedContractKind:
+		return &countedContract{*c.applicationForm(), c.Sale, c.Uses}
 	}
 	return c
 }
@@ -497,6 +504,7 @@ func (c *Contract) Validate() error {
 		checkQuantities("users", c.Users),
 		checkEach(c.Products, validateProduct),
 		c.validateAnswers(),
+		c.validateUses(),
 		c.validateFull(),
 		checkEach(c.Terms, c.validateTerms),
 		checkValues("values", c.Values),
@@ -564,11 +572,11 @@ func (c *Contract) validateAnswers() error {
 }
 
 func validateProduct(name string, p Product) error {
-	knownModel := p.Model == Floating || p.Model == Mono || p.Model == Team
+	knownModel := p.Model == Floating || p.Model == Mono || p.Model == Team || p.Model == Counted
 	return errors.Join(
 		CheckName("products", name),
 		checkMax("products."+name+".quantity", p.Quantity, MaxQuantity),
 		checkMax("products."+name+".overdraft", p.Overdraft, MaxQuantity),
-		errorIf(!knownModel, "products.%s.model: %.40q is not one of floating, mono, team", name, p.Model),
+		errorIf(!knownModel, "products.%s.model: %.40q is not one of floating, mono, team, counted", name, p.Model),
 	)
 }

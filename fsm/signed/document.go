@@ -47,7 +47,7 @@ const (
 
 // MaxLength returns the maximum length of a kind of document, in bytes.
 func MaxLength(kind string) int {
-	if kind == UsageKind || kind == FullUsageKind || slices.Contains(ContractKinds(), kind) {
+	if slices.Contains(usageKinds, kind) || slices.Contains(ContractKinds(), kind) {
 		return MaxLargeDocument
 	}
 	return MaxDocument

@@ -183,11 +183,11 @@ func cutDocument(kind, text string) (document, description string, err error) {
 func describeDocument(kind string, content []byte) (string, error) {
 	switch kind {
 	case ContractKind, FullContractKind, TermsContractKind, MovesContractKind, ApplicationContractKind,
-		SaleContractKind:
+		SaleContractKind, CountedContractKind:
 		c := new(Contract)
 		err := decode(content, c.payload(kind))
 		return fmt.Sprintf("revision %d of contract %s", c.Revision, c.ID), err
-	case UsageKind, FullUsageKind:
+	case UsageKind, FullUsageKind, CountedUsageKind:
 		u := new(Usage)
 		err := decode(content, u)
 		return fmt.Sprintf("the usage report for contract %s from %s", u.Contract, u.From.Format(time.RFC3339)), err

@@ -76,6 +76,8 @@ type Order struct {
 	AddedSeats uint64 `json:"added_seats,omitempty"`
 	// Raises is set if AddedSeats is the difference to a total, so that these seats never outlast the others.
 	Raises bool `json:"raises,omitempty"`
+	// AddedUses are the uses of a counted product that the order has bought for its period (rule X1).
+	AddedUses uint64 `json:"added_uses,omitempty"`
 	OrderTerms
 	// State was decided at Decided.
 	State   OrderState `json:"state,omitempty"`
@@ -169,6 +171,7 @@ func (s *saleContract) Validate() error {
 	_, granted := c.Products[sale.Product]
 	err := cmp.Or(
 		c.Validate(),
+		c.validatePacks(),
 		errorIf(!granted, "sale.product: %.80q is not listed under products", sale.Product),
 		checkMax("number of orders", uint64(len(sale.Orders)), MaxOrders),
 		checkMax("number of later periods", uint64(len(sale.Later)), 2*MaxOrders),

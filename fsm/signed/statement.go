@@ -236,6 +236,9 @@ func (l *Limits) periodExceeded(c *Contract) *Excess {
 	if len(l.Customers) > 0 && !slices.Contains(l.Customers, c.Customer) {
 		return &Excess{"customer", c.Customer, strings.Join(l.Customers, ", ")}
 	}
+	if len(c.Uses) > 0 { // the limits count seats and users at one time, which says nothing of uses
+		return &Excess{"counted products", strings.Join(c.CountedProducts(), ", "), "none"}
+	}
 	if len(c.Values) > 0 {
 		return &Excess{"values", strings.Join(slices.Sorted(maps.Keys(c.Values)), ", "), "none"}
 	}

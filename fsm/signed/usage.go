@@ -7,17 +7,19 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 )
 
 // UsageKind is the prefix of a signed usage report with peak seat counts. FullUsageKind is the prefix
 // of a report that also has seat hours and named users. A cluster signs both forms, because older verifiers
-// reject fields that they don't know.
+// reject fields that they don't know. CountedUsageKind replaces FullUsageKind for a contract with counted products.
 const (
-	UsageKind     = "licet-usage-v1"
-	FullUsageKind = "licet-usage-v2"
+	UsageKind        = "licet-usage-v1"
+	FullUsageKind    = "licet-usage-v2"
+	CountedUsageKind = "licet-usage-v3"
 )
+
+var usageKinds = []string{UsageKind, FullUsageKind, CountedUsageKind}
 
 // Usage is a signed usage report for billing: the peak use of a contract's seats in one month. It
 // contains no user names. The cluster signs it.
@@ -40,6 +42,10 @@ type Usage struct {
 	DetailedFrom *time.Time `json:"detailed_from,omitempty"`
 	// Areas holds the number of active named users in each area of the contract, across all instances.
 	Areas map[string]AreaUsage `json:"areas,omitempty"`
+	// Uses holds the uses of each counted product. UsesMayBeLow is set if a rebuild or a recovery of the cluster may
+	// have lost some of them (rule X5).
+	Uses         map[string]CountedUsage `json:"uses,omitempty"`
+	UsesMayBeLow bool                    `json:"uses_may_be_low,omitempty"`
 }
 
 // AreaUsage is the use of one area (a class of named users) in the period.
@@ -78,6 +84,7 @@ func (u *Usage) Plain() *Usage {
 	plain := *u
 	plain.DetailedFrom = nil
 	plain.Areas = nil
+	plain.Uses, plain.UsesMayBeLow = nil, false
 	plain.Products = maps.Clone(u.Products)
 	for _, name := range slices.Sorted(maps.Keys(u.Products)) {
 		x := u.Products[name]
@@ -87,22 +94,25 @@ func (u *Usage) Plain() *Usage {
 }
 
 func (u *Usage) kind() string {
-	if u.DetailedFrom != nil {
+	switch {
+	case len(u.Uses) > 0:
+		return CountedUsageKind
+	case u.DetailedFrom != nil:
 		return FullUsageKind
 	}
 	return UsageKind
 }
 
-// Sign validates the report and returns it as a signed document. The format is FullUsageKind if
-// DetailedFrom is set, and UsageKind otherwise.
+// Sign validates the report and returns it as a signed document. The format is the oldest that has all of
+// its fields.
 func (u *Usage) Sign(cluster crypto.Signer) (string, error) { return sign(u.kind(), cluster, u) }
 
-// VerifyUsage verifies a signed usage report in either format, and returns its content. Errors wrap
+// VerifyUsage verifies a signed usage report in any format, and returns its content. Errors wrap
 // ErrMalformed, ErrUnknownKey or ErrSignature.
 func VerifyUsage(document string, keys []ed25519.PublicKey) (*Usage, error) {
 	kind := UsageKind
-	if strings.HasPrefix(strings.TrimSpace(document), FullUsageKind+".") {
-		kind = FullUsageKind
+	if slices.Contains(usageKinds, Kind(document)) {
+		kind = Kind(document)
 	}
 	u, _, err := verifyAs[Usage](kind, document, keys)
 	if err == nil && u.kind() != kind {
@@ -114,7 +124,7 @@ func VerifyUsage(document string, keys []ed25519.PublicKey) (*Usage, error) {
 // Validate returns an error that lists every invalid field of the report.
 func (u *Usage) Validate() error {
 	// The products have details, such as seat hours, if Plain removes something from them.
-	hasDetails := len(u.Areas) > 0 || !maps.Equal(u.Products, u.Plain().Products)
+	hasDetails := len(u.Areas)+len(u.Uses) > 0 || !maps.Equal(u.Products, u.Plain().Products)
 	return errors.Join(
 		CheckName("cluster", u.Cluster),
 		CheckName("contract", u.Contract),
@@ -128,6 +138,8 @@ func (u *Usage) Validate() error {
 		checkOptionalTime("set_back", u.SetBack),
 		checkNames("products", u.Products),
 		checkNames("areas", u.Areas),
+		checkNames("uses", u.Uses),
+		errorIf(u.UsesMayBeLow && len(u.Uses) == 0, "uses_may_be_low: the report has no uses"),
 		checkOptionalTime("detailed_from", u.DetailedFrom),
 		errorIf(hasDetails && u.DetailedFrom == nil,
 			"detailed_from: the value is missing, but the report has seat hours or areas"),

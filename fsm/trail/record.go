@@ -41,7 +41,7 @@ func (s *State) RecordWrite(key, actor string, body []byte, o *fsmpb.Outcome, re
 	if len(body) > MaxKeptBody || slices.Contains(confidentialKinds(), kind) || s.holdsSecretURL(kind, body) {
 		body = nil
 	}
-	o = withoutHint(o)
+	o = WithoutHint(o)
 	outcomeSize := o.SizeVT()
 	text := append(make([]byte, 0, len(body)+outcomeSize), body...)
 	w.BodyAndOutcome = store.AppendSized(text, o, outcomeSize)
@@ -51,8 +51,8 @@ func (s *State) RecordWrite(key, actor string, body []byte, o *fsmpb.Outcome, re
 	s.AddWrite(w)
 }
 
-// withoutHint returns o without the hints of its refusals. It copies o only if there is a hint.
-func withoutHint(o *fsmpb.Outcome) *fsmpb.Outcome {
+// WithoutHint returns o without the hints of its refusals. It copies o only if there is a hint.
+func WithoutHint(o *fsmpb.Outcome) *fsmpb.Outcome {
 	hasHint := func(x *fsmpb.Outcome) bool { return x.Refusal.GetHint() != "" }
 	if !hasHint(o) && !slices.ContainsFunc(o.GetBulk().GetOutcomes(), hasHint) {
 		return o
