@@ -365,7 +365,7 @@ func (c *call) authoriseCommand(v *fsm.View, body *fsmpb.Body) error {
 // doesn't forbid a checkout, because it may not know yet that the token was given access to the pool.
 func (s *service) authoriseLocally(c *call, body *fsmpb.Body) error {
 	err := c.authoriseCommand(s.Node.View(), body)
-	if err != nil && body.GetCheckout() != nil {
+	if err != nil && (body.GetCheckout() != nil || body.GetUse() != nil) {
 		if notReady := s.Node.CanServe(); notReady != nil {
 			return notReady
 		}

@@ -486,6 +486,8 @@ func checkoutsInBody(body *fsmpb.Body) (checkouts []*fsmpb.Checkout) {
 			checkouts = append(checkouts, checkout)
 		} else if borrow := item.GetConfirmBorrow().GetAsk(); borrow != nil {
 			checkouts = append(checkouts, borrow)
+		} else if use := item.GetUse().GetAsk(); use != nil {
+			checkouts = append(checkouts, use)
 		}
 	}
 	return checkouts

@@ -49,6 +49,10 @@ func (s *service) listContracts(c *call) (any, error) {
 	var page apiv1.ContractList
 	page.Contracts, page.Next, err = buildPage(c.ctx, found, limit, convert.ContractsIn(v, c.principal, found),
 		func(x apiv1.Contract) string { return x.ID })
+	for i, x := range page.Contracts {
+		page.Contracts[i] = s.withBalances(v, x)
+		page.Contracts[i].Orders = nil
+	}
 	return page, err
 }
 
@@ -57,7 +61,7 @@ func (s *service) getContract(c *call, v *fsm.View) (any, error) {
 	if !found {
 		return nil, contractNotFound(c.PathValue("id"))
 	}
-	out := convert.ContractWithDocument(v, contract)
+	out := s.withBalances(v, convert.ContractWithDocument(v, contract))
 	out.SoldTo = convert.SoldTo(v, c.principal, contract.Key())
 	out.CustomerDiffersFrom = similarContractsOfOtherCustomers(v, c.principal, contract.Contract)
 	return out, nil
@@ -106,7 +110,7 @@ func (s *service) putContract(c *call) (any, error) {
 			"contract", result.Id, "revision", accepted.Doc.Revision, "current", current))
 	}
 	status := s.importedContractStatus(v, accepted, result)
-	out := convert.ContractWithDocument(v, status)
+	out := s.withBalances(v, convert.ContractWithDocument(v, status))
 	out.SoldTo = convert.SoldTo(v, c.principal, status.Key())
 	out.Dropped = result.Dropped             // the revisions that this one has cancelled
 	out.Losses = s.previewLosses(c, command) // the seats that pools would lose

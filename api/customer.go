@@ -147,7 +147,7 @@ func (s *service) getCustomerContracts(c *call) (any, error) {
 	}
 	out.Revision, out.KeepsPurchases = v.OrdersRevision(c.customer), true
 	for _, status := range v.ForCustomer(c.customer).Contracts("", math.MaxInt) {
-		contract := convert.ContractWithDocument(v, status)
+		contract := s.withBalances(v, convert.ContractWithDocument(v, status))
 		if !hasRight(c.principal, roles.MayReadContracts) {
 			contract.Document = withoutSignature(contract.Document)
 		}

@@ -53,7 +53,7 @@ func (v *visibility) contractWithOrders(status accounts.ContractStatus) apiv1.Co
 		product.MovesUsed = v.view.MovesUsed(status.Contract, name)
 		contract.Products[name] = product
 	}
-	return contract
+	return v.withBalances(v.view, contract)
 }
 
 // denialsForVendor converts denials, and rewords those that address the denied user.

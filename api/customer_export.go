@@ -35,7 +35,9 @@ func (s *service) exportCustomer(c *call) (any, error) {
 
 func (s *service) buildExport(v *fsm.View, customer *contracts.Customer) apiv1.CustomerExport {
 	const noLimit = math.MaxInt
-	convertContract := func(c accounts.ContractStatus) apiv1.Contract { return convert.ContractWithDocument(v, c) }
+	convertContract := func(c accounts.ContractStatus) apiv1.Contract {
+		return s.withBalances(v, convert.ContractWithDocument(v, c))
+	}
 	convertGroup := func(g *groups.Group) apiv1.Group { return convert.GroupWithMembers(v, g) }
 	convertAccount := func(a *accounts.Account) apiv1.Account { return s.accountWithLogin(v, a) }
 	convertInstance := func(i accounts.InstanceStatus) apiv1.ExportedInstance {

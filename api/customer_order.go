@@ -482,7 +482,7 @@ func (o *order) buildResponse() (_ any, err error) {
 		out.Pools = append(out.Pools, convert.PoolStatus(p))
 	}
 	if status, found := o.plannedState.Contract(o.contract.Key()); found {
-		out.InForce = new(convert.Contract(o.plannedState, status))
+		out.InForce = new(o.withBalances(o.plannedState, convert.Contract(o.plannedState, status)))
 	}
 	out.WithoutPool = o.unpooledProducts()
 	for _, product := range o.contract.ProductNames() {

@@ -102,7 +102,8 @@ func outcomeHasRefusal(outcome *fsmpb.Outcome) bool {
 	return isRefused(outcome) || slices.ContainsFunc(outcome.GetBulk().GetOutcomes(), isRefused)
 }
 
-// classifyWrite reports whether a command only keeps leases and tickets alive, or only checks seats in.
+// classifyWrite reports whether a command only keeps leases and tickets alive, or only checks seats in. Uses leave
+// nothing in the audit trail, so they count as renewals.
 func classifyWrite(body *fsmpb.Body) (isRenewal, isCheckIn bool) {
 	items := body.GetBulk().GetItems()
 	if items == nil {
@@ -111,7 +112,7 @@ func classifyWrite(body *fsmpb.Body) (isRenewal, isCheckIn bool) {
 	var renewals, checkIns int
 	for _, item := range items {
 		switch {
-		case item.GetRenew() != nil, item.GetKeepTicket() != nil:
+		case item.GetRenew() != nil, item.GetKeepTicket() != nil, item.GetUse() != nil, item.GetSettleUses() != nil:
 			renewals++
 		case item.GetCheckIn() != nil:
 			checkIns++

@@ -63,7 +63,12 @@ func (v *visibility) explain(checkout *fsmpb.Checkout, token *tokens.Token) (out
 		actor = token.Principal().Actor()
 		checkout.VouchedGroups = token.Scope.Groups
 	}
-	answers, err := v.poolAnswers(checkout, actor)
+	var answers []seats.PoolAnswer
+	if v.view.Uses.IsCounted(checkout) {
+		answers, out.Balance, err = v.explainUses(checkout)
+	} else {
+		answers, err = v.poolAnswers(checkout, actor)
+	}
 	if err != nil {
 		return out, err
 	}

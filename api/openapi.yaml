@@ -60,6 +60,7 @@ tags:
   - {name: checkouts, description: Checking out seats.}
   - {name: leases, description: Seats in use. Each granted checkout creates one lease.}
   - {name: projects, description: Projects that hold a project token from a pool.}
+  - {name: uses, description: Uses of counted products.}
   - {name: queue, description: "Queued requests for seats, each with a ticket."}
   - {name: groups, description: "Groups of users, machines and networks, for use in access rules."}
   - {name: observations, description: Monitoring of other license servers.}
@@ -1634,7 +1635,7 @@ paths:
         "401": [unauthorized]
         "403": [borrow_barred, forbidden, person_blocked, user_barred]
         "404": [no_pool, pool_not_found, product_not_in_pool, seat_not_found]
-        "409": [borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_too_long, cap_reached, client_limit_reached, contract_ended, contract_not_started, count_above_limit, customer_limit_reached, customer_removed, customer_suspended, head_start_too_long, lease_not_replaced, limit_reached, limit_too_small, pool_ended, pool_full, pool_inactive, pool_stale, product_ambiguous, product_not_granted, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, quantity_reached, queue_ahead, queue_full, release_not_covered, seat_in_use, seat_out_of_service, seats_reserved, token_is_one, ttl_out_of_bounds, user_queue_full]
+        "409": [borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_too_long, cap_reached, client_limit_reached, contract_ended, contract_not_started, count_above_limit, customer_limit_reached, customer_removed, customer_suspended, head_start_too_long, lease_not_replaced, limit_reached, limit_too_small, pool_ended, pool_full, pool_inactive, pool_stale, product_ambiguous, product_counted, product_not_granted, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, quantity_reached, queue_ahead, queue_full, release_not_covered, seat_in_use, seat_out_of_service, seats_reserved, token_is_one, ttl_out_of_bounds, user_queue_full]
         "413": [body_too_large]
         "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid]
@@ -8265,6 +8266,180 @@ paths:
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/uses/settle:
+    post:
+      operationId: settleUses
+      tags: [uses]
+      summary: Spends some of the reserved uses, and releases the others.
+      description: A reservation can be settled once (rule X4). The `Idempotency-Key` must be a ULID or a version 7 UUID (rule X3).
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "410": [reservation_ended]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [idempotency_mismatch, invalid, request_too_new, request_too_old]
+        "500": [internal]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Prove"}
+        - {$ref: "#/components/parameters/ProofVersion"}
+        - {$ref: "#/components/parameters/Seen"}
+        - {$ref: "#/components/parameters/Timeout"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/Settlement"}
+      responses:
+        "200":
+          description: The uses that were spent, and what is left.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+            Licet-Proof: {$ref: "#/components/headers/Licet-Proof"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/UsesDone"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/uses:
+    post:
+      operationId: use
+      tags: [uses]
+      summary: Spends or reserves uses of a counted product.
+      description: The request gets all of its uses or none (rule X2). The `Idempotency-Key` must be a ULID or a version 7 UUID, because the time in it tells the cluster whether it would still recognise a retry (rule X3). With `reserve`, the response has a secret `reservation`, which you need to settle the uses (rule X4).
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden, person_blocked, user_barred]
+        "404": [no_pool, pool_not_found, product_not_in_pool]
+        "409": [contract_ended, contract_not_started, customer_suspended, pool_ended, pool_inactive, product_ambiguous, product_not_counted, product_not_granted, proof_unavailable, release_not_covered, use_capacity_reached, use_limit_reached, uses_exhausted]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [idempotency_mismatch, invalid, request_too_new, request_too_old]
+        "500": [internal]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Prove"}
+        - {$ref: "#/components/parameters/ProofVersion"}
+        - {$ref: "#/components/parameters/Seen"}
+        - {$ref: "#/components/parameters/Timeout"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/Use"}
+      responses:
+        "200":
+          description: The uses, and what is left.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+            Licet-Proof: {$ref: "#/components/headers/Licet-Proof"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/UsesDone"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+    get:
+      operationId: reportUses
+      tags: [uses]
+      summary: Reports the uses of counted products, and when they will run out.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [customer_not_found]
+        "500": [internal]
+        "503": [no_leader, not_initialised, not_ready, overloaded, shutting_down]
+        "504": [index_timeout, timeout]
+      parameters:
+        - name: product
+          in: query
+          description: Limits the report to this product.
+          schema: {$ref: "#/components/schemas/Name"}
+        - name: customer
+          in: query
+          description: Limits the report to this hosted customer.
+          schema: {$ref: "#/components/schemas/Line"}
+        - name: by
+          in: query
+          description: What each entry adds up.
+          schema:
+            type: string
+            enum: [day, user, department]
+            default: day
+        - name: from
+          in: query
+          description: A time in the report's first day, in UTC. Defaults to the start of this month.
+          schema: {type: string, format: date-time}
+        - name: to
+          in: query
+          description: The report has the days that begin before this time. Defaults to now.
+          schema: {type: string, format: date-time}
+        - name: names
+          in: query
+          description: Shows users' names instead of pseudonyms, if you may see them (rule R5).
+          schema: {type: boolean, default: false}
+        - {$ref: "#/components/parameters/Consistency"}
+        - {$ref: "#/components/parameters/MinIndex"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: The report.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Age-Ms: {$ref: "#/components/headers/Licet-Age-Ms"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/UseReport"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
   /v1/vendors:
     get:
       operationId: listVendors
@@ -9973,6 +10148,7 @@ components:
           items: {$ref: "#/components/schemas/PoolAnswer"}
           description: If the request names no pool, the result for each pool, in the order in which licet tries them.
           x-go-type-skip-optional-pointer: true
+        balance: {$ref: "#/components/schemas/UseBalance"}
         ticket: {$ref: "#/components/schemas/Ticket"}
         waits_for:
           type: array
@@ -10781,9 +10957,9 @@ components:
         free: {$ref: "#/components/schemas/Count"}
         over: {type: integer, format: uint64, minimum: 0, description: The amount by which `allocated` exceeds `max` (rule C4).}
     Model:
-      description: "How a product's seats are counted. `floating`: concurrent seats. `mono`: project tokens for one user at a time. `team`: project tokens for any number of users."
+      description: "How a product's seats are counted. `floating`: concurrent seats. `mono`: project tokens for one user at a time. `team`: project tokens for any number of users. `counted`: uses in place of seats."
       type: string
-      enum: [floating, mono, team]
+      enum: [floating, mono, team, counted]
     Product:
       type: object
       additionalProperties: false
@@ -10792,7 +10968,7 @@ components:
       properties:
         model:
           type: string
-          enum: [floating, mono, team]
+          enum: [floating, mono, team, counted]
           description: How the product's seats are counted. Omitted if pools still have the product but the contract no longer does.
           x-go-type-skip-optional-pointer: true
         quantity: {$ref: "#/components/schemas/Count"}
@@ -10808,6 +10984,18 @@ components:
           items: {$ref: "#/components/schemas/ExtraSeats"}
           description: Additional seats for a limited period. `quantity` includes the ones that are valid now.
         terms: {$ref: "#/components/schemas/Terms"}
+        uses: {$ref: "#/components/schemas/Allowance"}
+        balance: {$ref: "#/components/schemas/UseBalance"}
+    Allowance:
+      type: object
+      additionalProperties: false
+      description: The uses that a contract grants of a counted product, apart from those of its orders (rule X1).
+      required: [quantity, overdraft]
+      properties:
+        quantity: {$ref: "#/components/schemas/Count"}
+        overdraft: {$ref: "#/components/schemas/Count"}
+        every: {type: string, description: "`month` if the uses return each month.", x-go-type-skip-optional-pointer: true}
+        unsettled: {type: string, description: "`spent` if a reservation that is never settled costs all its uses.", x-go-type-skip-optional-pointer: true}
     Terms:
       type: object
       additionalProperties: false
@@ -11009,6 +11197,12 @@ components:
           additionalProperties: {$ref: "#/components/schemas/PeakUsage"}
           description: The active named users in each area, across all instances.
           x-go-type-skip-optional-pointer: true
+        uses:
+          type: object
+          additionalProperties: {$ref: "#/components/schemas/MonthOfUses"}
+          description: The uses of each counted product, by product name.
+          x-go-type-skip-optional-pointer: true
+        uses_may_be_low: {type: boolean, description: "True if the cluster was rebuilt or recovered, so that `uses` may be too low (rule X5).", x-go-type-skip-optional-pointer: true}
         document: {type: string, description: "The peak usage of each product, signed by the cluster. Every version of licet can verify this document."}
         full_document: {type: string, description: The same report with seat hours and named users added. Send it to the vendor together with `document` and `proof`., x-go-type-skip-optional-pointer: true}
         proof: {type: string, description: "The signed documents that link the report to the vendor's key (rule C6). Omitted if the contract isn't bound to a cluster.", x-go-type-skip-optional-pointer: true}
@@ -11137,6 +11331,9 @@ components:
         end: {type: string, format: date-time, description: When its period ends. Omitted if it lasts as long as the license.}
         seats: {type: integer, format: uint64, minimum: 0, description: "The total of seats for its period, if it states one.", x-go-type-skip-optional-pointer: true}
         added_seats: {type: integer, format: uint64, minimum: 0, description: The seats that it adds to the total., x-go-type-skip-optional-pointer: true}
+        added_uses: {type: integer, format: uint64, minimum: 0, description: The uses that it adds to a counted product., x-go-type-skip-optional-pointer: true}
+        spent_uses: {type: integer, format: uint64, minimum: 0, description: "How many of them were spent, which no refund takes back.", x-go-type-skip-optional-pointer: true}
+        reserved_uses: {type: integer, format: uint64, minimum: 0, description: "How many of them are reserved, and can still be settled.", x-go-type-skip-optional-pointer: true}
         values:
           type: object
           additionalProperties: {type: string}
@@ -13038,11 +13235,12 @@ components:
     SeatLimit:
       type: object
       additionalProperties: false
-      description: The maximum number of seats that certain users can have at once, counting both leases and offers. A limit that lists no users, domains, groups, machines or networks applies to everybody, and must then have `each` set to `person` or `machine` (rule W3).
-      required: [name, seats]
+      description: The maximum number of seats that certain users can have at once, counting both leases and offers. A limit that lists no users, domains, groups, machines or networks applies to everybody, and must then have `each` set to `person` or `machine` (rule W3). For a counted product, a limit has `uses` in place of `seats` (rule X6).
+      required: [name]
       properties:
         name: {$ref: "#/components/schemas/Name"}
-        seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The maximum number of seats, or units if the pool counts units."}
+        seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The maximum number of seats, or units if the pool counts units.", x-go-type-skip-optional-pointer: true}
+        uses: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: "The maximum number of uses of the counted `product` in a calendar month, in place of `seats`.", x-go-type-skip-optional-pointer: true}
         product: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The product that the limit applies to. By default, the limit counts all of the pool's products together.", x-go-type-skip-optional-pointer: true}
         each: {type: string, minLength: 1, maxLength: 7, pattern: ^(person|machine|group)$, description: "Set to `person`, `machine` or `group` to apply the limit to each user, machine or group separately. By default, everybody who matches shares one total. With `group`, the limit must list groups and nothing else. If several limits have the same `each` and `product`, the first one that matches applies, so put exceptions first.", x-go-type-skip-optional-pointer: true}
         users: {$ref: "#/components/schemas/Entries"}
@@ -13266,6 +13464,7 @@ components:
         reserved: {type: integer, format: uint64, minimum: 0, description: The reserved seats that are not in use. Omitted in responses to writes., x-go-type-skip-optional-pointer: true}
         none_free: {$ref: "#/components/schemas/NoneFree"}
         dropped: {type: boolean, description: "True if the pool follows its contracts, and none of them grants the product any more. The pool keeps the product's rules for a later purchase. Omitted in responses to writes.", x-go-type-skip-optional-pointer: true}
+        counted: {type: boolean, description: True if the product is sold by uses and has no seats. Omitted in responses to writes., x-go-type-skip-optional-pointer: true}
         capacity: {type: integer, format: uint64, minimum: 0, description: The number of seats or units of this product that can be in use while other pools keep what they have (rule P9). Omitted in responses to writes.}
         limited_by: {$ref: "#/components/schemas/LimitedBy"}
     NoneFree: {description: "The reason why `free` is 0. `inactive`: the pool is not active. `not_started`: the contract hasn't started. `ended`: the pool or contract has expired. `not_granted`: the contract doesn't include the product. `promised`: the seats are allocated to other pools. `too_small`: the pool has fewer units than one seat costs. `reserved`, `offered` or `in_use`: the seats are reserved, offered or in use. `standby`: they are standby seats of an unreachable or restarted node. `other_pools`: other pools are using the contract's seats. `overdrawn`: more seats are in use than the contract grants. `share`: the site's quota is used up. `out_of_service`: the resources are out of service. `stale`: the data from the monitored server is out of date. `queue`: the seats are held for a queued request. `suspended`: the pool's customer is suspended. Later versions may add other values.", type: string, pattern: "^[a-z][a-z_]*$", x-go-type: string, x-go-type-skip-optional-pointer: true}
@@ -13671,7 +13870,7 @@ components:
       properties:
         line: {type: integer, format: uint32, minimum: 1, description: The line number in the file.}
         code: {type: string, pattern: "^[a-z][a-z_]*$", description: The error code that says why the row was rejected.}
-    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, block_exists, block_limit_reached, block_not_found, block_of_self, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, customer_name_taken, customer_not_found, customer_removed, customer_suspended, delivery_not_found, document_invalid, erasure_readmits, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, history_at_risk, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, login_ambiguous, member_not_found, member_refused, method_not_allowed, no_leader, no_logins, no_pool, not_holder, not_initialised, not_offered, not_prunable, not_ready, not_ticket_holder, not_undoable, nothing_anchored, order_overtaken, outcome_unknown, overloaded, person_ambiguous, person_blocked, person_exists, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, rename_needs_operator, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_small, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_at_risk, seats_reserved, sequence_outdated, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_disabled, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, user_barred, user_queue_full, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
+    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, block_exists, block_limit_reached, block_not_found, block_of_self, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, customer_name_taken, customer_not_found, customer_removed, customer_suspended, delivery_not_found, document_invalid, erasure_readmits, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, history_at_risk, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, login_ambiguous, member_not_found, member_refused, method_not_allowed, no_leader, no_logins, no_pool, not_holder, not_initialised, not_offered, not_prunable, not_ready, not_ticket_holder, not_undoable, nothing_anchored, order_overtaken, outcome_unknown, overloaded, person_ambiguous, person_blocked, person_exists, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_counted, product_not_counted, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, proof_unavailable, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, rename_needs_operator, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_new, request_too_old, request_too_small, reservation_ended, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_at_risk, seats_reserved, sequence_outdated, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_disabled, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, use_capacity_reached, use_limit_reached, user_barred, user_queue_full, uses_exhausted, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
     Problem:
       type: object
       additionalProperties: false
@@ -14236,6 +14435,135 @@ components:
         actor: token-7
         role: client
         pools: [design]
+    Use:
+      type: object
+      additionalProperties: false
+      description: A request for uses of a counted product (rule X2).
+      required: [product, user, client]
+      properties:
+        pool: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: "The pool to check out from. If you omit it, licet chooses among the pools that the token and the user may use (rule K8).", x-go-type-skip-optional-pointer: true}
+        product: {$ref: "#/components/schemas/Name"}
+        vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: The vendor of the product. You need it only if you omit `pool` and several vendors have a product with this name., x-go-type-skip-optional-pointer: true}
+        vendor_keys:
+          type: array
+          maxItems: 64
+          description: The ids of the vendor keys that the program trusts. licet then considers only the pools of those vendors. If these keys can verify the proofs of some contracts, licet uses only those contracts.
+          items: {$ref: "#/components/schemas/KeyID"}
+          x-go-type: "[]string"
+          x-go-type-skip-optional-pointer: true
+        user: {$ref: "#/components/schemas/User"}
+        client: {$ref: "#/components/schemas/ClientName"}
+        count: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, description: The number of uses. Defaults to 1., x-go-type-skip-optional-pointer: true}
+        groups:
+          type: array
+          maxItems: 64
+          description: The groups that the user belongs to. They are ignored unless the pool has `trust_caller_groups` (rule W2).
+          items: {$ref: "#/components/schemas/NameOfGroup"}
+          x-go-type: "[]string"
+          x-go-type-skip-optional-pointer: true
+        released: {type: string, format: date-time, description: The release date of the program. licet checks it if the contract covers only releases up to a certain date (rule C7)., minLength: 20, maxLength: 35}
+        reserve: {type: boolean, default: false, description: "Sets the uses aside until you settle them, instead of spending them (rule X4).", x-go-type-skip-optional-pointer: true}
+        ttl: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "Only with `reserve`: the reservation's lease time in seconds. Defaults to 3,600.", x-go-type-skip-optional-pointer: true}
+      example: {product: export, user: ann@acme.example, client: ws-17, count: 3}
+    Settlement:
+      type: object
+      additionalProperties: false
+      description: The end of a reservation of uses.
+      required: [reservation, count]
+      properties:
+        reservation: {type: string, minLength: 1, maxLength: 128, description: "The secret from the reservation's response."}
+        count: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "The uses to spend, at most as many as were reserved. Send 0 if the work has failed."}
+      example: {reservation: bm90LXNlY3JldC1qdXN0LWFuLWV4, count: 2}
+    UsesDone:
+      type: object
+      additionalProperties: false
+      description: Uses that were spent or reserved.
+      required: [pool, product, count, balance]
+      properties:
+        pool: {$ref: "#/components/schemas/Name"}
+        product: {$ref: "#/components/schemas/Name"}
+        count: {$ref: "#/components/schemas/Count"}
+        reservation: {type: string, description: The secret with which you settle reserved uses. Omitted in a dry run., x-go-type-skip-optional-pointer: true}
+        reserved_until: {type: string, format: date-time, description: When the reservation ends unless it is settled.}
+        balance: {$ref: "#/components/schemas/UseBalance"}
+        asked: {type: string, description: The hash of the request as the node received it. Only set if you sent `Licet-Prove` (rule C6). docs/internals/formats.md describes how it is computed., x-go-type-skip-optional-pointer: true}
+      example:
+        pool: exports
+        product: export
+        count: 3
+        balance: {quantity: 500, used: 3, reserved: 0, left: 497, overage: 0, overdraft_left: 0}
+    UseBalance:
+      type: object
+      additionalProperties: false
+      description: The uses of a counted product that are valid now (rule X1). A monthly allowance counts with its current month.
+      required: [quantity, used, reserved, left, overage, overdraft_left]
+      properties:
+        quantity: {type: integer, format: uint64, minimum: 0, description: "The uses that were sold, without the overdraft."}
+        used: {type: integer, format: uint64, minimum: 0, description: "The uses that were spent, including `overage`."}
+        reserved: {type: integer, format: uint64, minimum: 0, description: The uses that wait to be settled.}
+        left: {type: integer, format: uint64, minimum: 0, description: The part of `quantity` that is neither spent nor reserved.}
+        overage: {type: integer, format: uint64, minimum: 0, description: The uses that were spent from the overdraft.}
+        overdraft_left: {type: integer, format: uint64, minimum: 0, description: The further uses that the overdraft allows.}
+        returns: {type: string, format: date-time, description: "When the next month's uses, or those of a later order, arrive."}
+        expires: {type: string, format: date-time, description: When the first of the uses that are left expire.}
+        may_be_low: {type: boolean, description: "True if the cluster was rebuilt or recovered, so that `used` may be too low (rule X5).", x-go-type-skip-optional-pointer: true}
+    MonthOfUses:
+      type: object
+      additionalProperties: false
+      description: The uses of a counted product in a calendar month.
+      required: [used, overage]
+      properties:
+        used: {type: integer, format: uint64, minimum: 0, description: "The uses that were spent, including `overage`."}
+        overage: {type: integer, format: uint64, minimum: 0, description: The uses that were spent from the overdraft.}
+        left: {type: integer, format: uint64, minimum: 0, description: "The uses that are left now, or in a past month after its last use. Omitted for a past month without one."}
+    UseReport:
+      type: object
+      additionalProperties: false
+      description: The uses of counted products in a period, and their present balances.
+      required: [from, to, by, products, entries]
+      properties:
+        from: {type: string, format: date-time}
+        to: {type: string, format: date-time}
+        by: {type: string, description: "What each entry adds up: `day`, `user` or `department`."}
+        products:
+          type: array
+          items: {$ref: "#/components/schemas/UseForecast"}
+        entries:
+          type: array
+          items: {$ref: "#/components/schemas/UseEntry"}
+        more: {type: boolean, description: "True if a list was cut at 10,000 items. Ask for one product, one customer or fewer days.", x-go-type-skip-optional-pointer: true}
+      example:
+        from: "2026-09-01T00:00:00Z"
+        to: "2026-09-08T00:00:00Z"
+        by: day
+        products: []
+        entries: []
+    UseForecast:
+      type: object
+      additionalProperties: false
+      description: The balance of a customer's counted product, over all their contracts.
+      required: [product, balance, recent, recent_days]
+      properties:
+        customer: {type: string, description: The hosted customer., x-go-type-skip-optional-pointer: true}
+        vendor: {type: string, description: The name of the vendor., x-go-type-skip-optional-pointer: true}
+        product: {$ref: "#/components/schemas/Name"}
+        balance: {$ref: "#/components/schemas/UseBalance"}
+        recent: {type: integer, format: uint64, minimum: 0, description: The uses that were spent in the last `recent_days`.}
+        recent_days: {type: integer, format: uint64, minimum: 0, description: "The days since the first use of the last 30 days, including today."}
+        runs_out: {type: string, format: date-time, description: "The day on which nothing is left at the recent rate. Omitted if uses return first, or last for over ten years."}
+    UseEntry:
+      type: object
+      additionalProperties: false
+      description: The uses of one product on a day, by a user or by a department.
+      required: [product, of, used, overage, denied]
+      properties:
+        customer: {type: string, description: The hosted customer., x-go-type-skip-optional-pointer: true}
+        vendor: {type: string, description: The name of the vendor., x-go-type-skip-optional-pointer: true}
+        product: {$ref: "#/components/schemas/Name"}
+        of: {type: string, description: "The day, the user or the department. Empty for the uses that have none."}
+        used: {type: integer, format: uint64, minimum: 0, description: "The uses that were spent, including `overage`."}
+        overage: {type: integer, format: uint64, minimum: 0, description: The uses that were spent from the overdraft.}
+        denied: {type: integer, format: uint64, minimum: 0, description: The requests that were denied for lack of uses or by a limit.}
     Name: {description: "The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.", type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", x-go-type: string}
     Line: {description: "One line of text without control characters, up to 254 bytes of UTF-8.", type: string, minLength: 1, maxLength: 254, x-go-type: string}
     Time: {description: A timestamp in RFC 3339 format., type: string, format: date-time, minLength: 20, maxLength: 35, x-go-type: time.Time}

@@ -125,6 +125,9 @@ func (s *service) getLimitUse(c *call) (any, error) {
 
 	out := apiv1.PoolLimitUse{Limits: map[string]apiv1.SeatLimitUse{}}
 	for _, limit := range pool.Limits {
+		if limit.Uses > 0 {
+			continue
+		}
 		use := v.UseOfLimit(pool, limit)
 		if limit.Each != pools.EachGroup && !hasRight(c.principal, roles.MayListSeats) {
 			use.Fullest = ""

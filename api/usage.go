@@ -22,6 +22,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/usage"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
 
@@ -150,6 +151,8 @@ func (s *service) getContractUsage(c *call) (any, error) {
 		DetailedFrom: report.DetailedFrom,
 		Products:     map[string]apiv1.PeakUsage{},
 		Areas:        map[string]apiv1.PeakUsage{},
+		Uses:         noun.MonthsOfUses(report),
+		UsesMayBeLow: report.UsesMayBeLow,
 	}
 	for name, used := range report.Products {
 		out.Products[name] = apiv1.PeakUsage{

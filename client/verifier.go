@@ -185,6 +185,9 @@ func (v *Verifier) VerifyUsage(text string) (*signed.Usage, error) {
 // fullUsage returns the detailed usage report in text, or plain if there is none. The two must agree.
 func fullUsage(text string, plain *signed.Usage, keys []ed25519.PublicKey) (*signed.Usage, error) {
 	report, err := signed.ReceivedBeside(text, signed.FullUsageKind)
+	if err == nil && report == "" {
+		report, err = signed.ReceivedBeside(text, signed.CountedUsageKind)
+	}
 	if err != nil {
 		return nil, err
 	}

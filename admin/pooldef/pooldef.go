@@ -103,6 +103,9 @@ func fillFromContract(pool apiv1.PoolDefinition, contract apiv1.Contract) apiv1.
 	// consume the same item of shared units (rule U2).
 	seatsByLine := map[string]uint64{}
 	for name, product := range pool.Products {
+		if contract.Products[name].Uses != nil {
+			continue // a counted product has no seats
+		}
 		line := cmp.Or(unitsOf(contract.Products[name]), name)
 		free := availableSeats(contract.Products[line], pool.Shared)
 		wanted := cmp.Or(product.Cap, free)
@@ -112,7 +115,7 @@ func fillFromContract(pool apiv1.PoolDefinition, contract apiv1.Contract) apiv1.
 	for _, n := range seatsByLine {
 		total += n
 	}
-	pool.Size = cmp.Or(pool.Size, min(total, signed.MaxQuantity))
+	pool.Size = cmp.Or(pool.Size, min(max(total, 1), signed.MaxQuantity))
 	// A shared pool allocates no seats, so it needs no caps. Nor can caps help a pool that is larger than all the
 	// available seats together.
 	if pool.Shared || pool.Size > total {

@@ -213,6 +213,8 @@ const (
 	CodePoolNotFound           Code = "pool_not_found"
 	CodePoolStale              Code = "pool_stale"
 	CodeProductAmbiguous       Code = "product_ambiguous"
+	CodeProductCounted         Code = "product_counted"
+	CodeProductNotCounted      Code = "product_not_counted"
 	CodeProductNotGranted      Code = "product_not_granted"
 	CodeProductNotInPool       Code = "product_not_in_pool"
 	CodeProfilingOff           Code = "profiling_off"
@@ -222,6 +224,7 @@ const (
 	CodeProjectOpenAsTeam      Code = "project_open_as_team"
 	CodeProjectRequired        Code = "project_required"
 	CodeProjectShared          Code = "project_shared"
+	CodeProofUnavailable       Code = "proof_unavailable"
 	CodeQuantityReached        Code = "quantity_reached"
 	CodeQueueAhead             Code = "queue_ahead"
 	CodeQueueFull              Code = "queue_full"
@@ -233,7 +236,10 @@ const (
 	CodeRequestLimitReached    Code = "request_limit_reached"
 	CodeRequestNotFound        Code = "request_not_found"
 	CodeRequestTooLarge        Code = "request_too_large"
+	CodeRequestTooNew          Code = "request_too_new"
+	CodeRequestTooOld          Code = "request_too_old"
 	CodeRequestTooSmall        Code = "request_too_small"
+	CodeReservationEnded       Code = "reservation_ended"
 	CodeRevisionConflict       Code = "revision_conflict"
 	CodeRevisionStale          Code = "revision_stale"
 	CodeRotationIncomplete     Code = "rotation_incomplete"
@@ -273,8 +279,11 @@ const (
 	CodeUnauthorized           Code = "unauthorized"
 	CodeUnsupported            Code = "unsupported"
 	CodeUnsupportedMediaType   Code = "unsupported_media_type"
+	CodeUseCapacityReached     Code = "use_capacity_reached"
+	CodeUseLimitReached        Code = "use_limit_reached"
 	CodeUserBarred             Code = "user_barred"
 	CodeUserQueueFull          Code = "user_queue_full"
+	CodeUsesExhausted          Code = "uses_exhausted"
 	CodeVendorDiffers          Code = "vendor_differs"
 	CodeVendorExists           Code = "vendor_exists"
 	CodeVendorInUse            Code = "vendor_in_use"
@@ -523,6 +532,10 @@ func (e Code) Valid() bool {
 		return true
 	case CodeProductAmbiguous:
 		return true
+	case CodeProductCounted:
+		return true
+	case CodeProductNotCounted:
+		return true
 	case CodeProductNotGranted:
 		return true
 	case CodeProductNotInPool:
@@ -540,6 +553,8 @@ func (e Code) Valid() bool {
 	case CodeProjectRequired:
 		return true
 	case CodeProjectShared:
+		return true
+	case CodeProofUnavailable:
 		return true
 	case CodeQuantityReached:
 		return true
@@ -563,7 +578,13 @@ func (e Code) Valid() bool {
 		return true
 	case CodeRequestTooLarge:
 		return true
+	case CodeRequestTooNew:
+		return true
+	case CodeRequestTooOld:
+		return true
 	case CodeRequestTooSmall:
+		return true
+	case CodeReservationEnded:
 		return true
 	case CodeRevisionConflict:
 		return true
@@ -643,9 +664,15 @@ func (e Code) Valid() bool {
 		return true
 	case CodeUnsupportedMediaType:
 		return true
+	case CodeUseCapacityReached:
+		return true
+	case CodeUseLimitReached:
+		return true
 	case CodeUserBarred:
 		return true
 	case CodeUserQueueFull:
+		return true
+	case CodeUsesExhausted:
 		return true
 	case CodeVendorDiffers:
 		return true
@@ -769,6 +796,7 @@ func (e InstanceState) Valid() bool {
 
 // Defines values for Model.
 const (
+	ModelCounted  Model = "counted"
 	ModelFloating Model = "floating"
 	ModelMono     Model = "mono"
 	ModelTeam     Model = "team"
@@ -777,6 +805,8 @@ const (
 // Valid indicates whether the value is a known member of the Model enum.
 func (e Model) Valid() bool {
 	switch e {
+	case ModelCounted:
+		return true
 	case ModelFloating:
 		return true
 	case ModelMono:
@@ -1205,6 +1235,27 @@ func (e GetReportParamsReport) Valid() bool {
 	}
 }
 
+// Defines values for ReportUsesParamsBy.
+const (
+	ReportUsesParamsByDay        ReportUsesParamsBy = "day"
+	ReportUsesParamsByDepartment ReportUsesParamsBy = "department"
+	ReportUsesParamsByUser       ReportUsesParamsBy = "user"
+)
+
+// Valid indicates whether the value is a known member of the ReportUsesParamsBy enum.
+func (e ReportUsesParamsBy) Valid() bool {
+	switch e {
+	case ReportUsesParamsByDay:
+		return true
+	case ReportUsesParamsByDepartment:
+		return true
+	case ReportUsesParamsByUser:
+		return true
+	default:
+		return false
+	}
+}
+
 // AccessRole The role of a token, certificate or user.
 type AccessRole string
 
@@ -1362,6 +1413,21 @@ type Activation struct {
 type Addition struct {
 	// Area The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Area Name `json:"area"`
+}
+
+// Allowance The uses that a contract grants of a counted product, apart from those of its orders (rule X1).
+type Allowance struct {
+	// Every `month` if the uses return each month.
+	Every string `json:"every,omitempty"`
+
+	// Overdraft A number of named users or seats.
+	Overdraft Count `json:"overdraft"`
+
+	// Quantity A number of named users or seats.
+	Quantity Count `json:"quantity"`
+
+	// Unsettled `spent` if a reservation that is never settled costs all its uses.
+	Unsettled string `json:"unsettled,omitempty"`
 }
 
 // AreaShrinking The next time that an area's contracts have fewer licenses than it has active users now, while its instances keep working (rule C11). The numbers cover all instances of those contracts. Omitted in responses to writes.
@@ -2213,6 +2279,12 @@ type ContractUsage struct {
 
 	// Until The end of the month, or the current time if the month isn't over.
 	Until time.Time `json:"until"`
+
+	// Uses The uses of each counted product, by product name.
+	Uses map[string]MonthOfUses `json:"uses,omitempty"`
+
+	// UsesMayBeLow True if the cluster was rebuilt or recovered, so that `uses` may be too low (rule X5).
+	UsesMayBeLow bool `json:"uses_may_be_low,omitempty"`
 }
 
 // Conversion Example: {"handle":"bm90LXNlY3JldC1qdXN0LWFuLWV4","lease":42,"product":"review-mono","project":"bridge"}
@@ -2783,6 +2855,8 @@ type Expiry struct {
 //
 // Example: {"conditions":[{"name":"pool","outcome":"holds"},{"code":"pool_inactive","detail":"Pool design is not active.","facts":{"pool":"design"},"name":"active","outcome":"fails"},{"name":"seats","outcome":"not_checked"}],"granted":false}
 type Explanation struct {
+	// Balance The uses of a counted product that are valid now (rule X1). A monthly allowance counts with its current month.
+	Balance    *UseBalance `json:"balance,omitempty"`
 	Conditions []Condition `json:"conditions"`
 
 	// DenyingTokens With `users_token`, if the user's token is unknown: the names of the client tokens with which they would be denied.
@@ -3885,8 +3959,20 @@ type MissedMember struct {
 	Reason string `json:"reason"`
 }
 
-// Model How a product's seats are counted. `floating`: concurrent seats. `mono`: project tokens for one user at a time. `team`: project tokens for any number of users.
+// Model How a product's seats are counted. `floating`: concurrent seats. `mono`: project tokens for one user at a time. `team`: project tokens for any number of users. `counted`: uses in place of seats.
 type Model string
+
+// MonthOfUses The uses of a counted product in a calendar month.
+type MonthOfUses struct {
+	// Left The uses that are left now, or in a past month after its last use. Omitted for a past month without one.
+	Left *uint64 `json:"left,omitempty"`
+
+	// Overage The uses that were spent from the overdraft.
+	Overage uint64 `json:"overage"`
+
+	// Used The uses that were spent, including `overage`.
+	Used uint64 `json:"used"`
+}
 
 // MyPool defines model for MyPool.
 type MyPool struct {
@@ -5221,6 +5307,9 @@ type Problem struct {
 
 // Product A product of a contract, with its allocation and current usage.
 type Product struct {
+	// Balance The uses of a counted product that are valid now (rule X1). A monthly allowance counts with its current month.
+	Balance *UseBalance `json:"balance,omitempty"`
+
 	// Extra Additional seats for a limited period. `quantity` includes the ones that are valid now.
 	Extra *[]ExtraSeats `json:"extra,omitempty"`
 
@@ -5253,6 +5342,9 @@ type Product struct {
 
 	// Used The seats in use across all pools.
 	Used uint64 `json:"used"`
+
+	// Uses The uses that a contract grants of a counted product, apart from those of its orders (rule X1).
+	Uses *Allowance `json:"uses,omitempty"`
 }
 
 // ProductUse The current usage of one product in a pool.
@@ -5265,6 +5357,9 @@ type ProductUse struct {
 
 	// Cost The number of units that a new seat costs, if the product costs units (rule U2).
 	Cost uint64 `json:"cost,omitempty"`
+
+	// Counted True if the product is sold by uses and has no seats. Omitted in responses to writes.
+	Counted bool `json:"counted,omitempty"`
 
 	// Dropped True if the pool follows its contracts, and none of them grants the product any more. The pool keeps the product's rules for a later purchase. Omitted in responses to writes.
 	Dropped bool `json:"dropped,omitempty"`
@@ -5831,7 +5926,7 @@ type SearchText struct {
 	Q string `json:"q"`
 }
 
-// SeatLimit The maximum number of seats that certain users can have at once, counting both leases and offers. A limit that lists no users, domains, groups, machines or networks applies to everybody, and must then have `each` set to `person` or `machine` (rule W3).
+// SeatLimit The maximum number of seats that certain users can have at once, counting both leases and offers. A limit that lists no users, domains, groups, machines or networks applies to everybody, and must then have `each` set to `person` or `machine` (rule W3). For a counted product, a limit has `uses` in place of `seats` (rule X6).
 type SeatLimit struct {
 	// Domains A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	Domains Entries `json:"domains,omitempty"`
@@ -5855,10 +5950,13 @@ type SeatLimit struct {
 	Product string `json:"product,omitempty"`
 
 	// Seats The maximum number of seats, or units if the pool counts units.
-	Seats uint64 `json:"seats"`
+	Seats uint64 `json:"seats,omitempty"`
 
 	// Users A list of up to 1,000 domains, e-mail addresses, users, groups, machines or networks (rule W1).
 	Users Entries `json:"users,omitempty"`
+
+	// Uses The maximum number of uses of the counted `product` in a calendar month, in place of `seats`.
+	Uses uint64 `json:"uses,omitempty"`
 }
 
 // SeatLimitUse The use of a limit. If the limit has `each`, this is the use of its fullest user, host or group.
@@ -6030,6 +6128,17 @@ type SettingsChange struct {
 	WarnPercent *uint64 `json:"warn_percent,omitempty"`
 }
 
+// Settlement The end of a reservation of uses.
+//
+// Example: {"count":2,"reservation":"bm90LXNlY3JldC1qdXN0LWFuLWV4"}
+type Settlement struct {
+	// Count The uses to spend, at most as many as were reserved. Send 0 if the work has failed.
+	Count uint64 `json:"count"`
+
+	// Reservation The secret from the reservation's response.
+	Reservation string `json:"reservation"`
+}
+
 // Share A site's quota of a contract.
 //
 // Example: {"contract":"acme","lines":[],"site":"lyon"}
@@ -6113,6 +6222,9 @@ type SignedOrder struct {
 	// AddedSeats The seats that it adds to the total.
 	AddedSeats uint64 `json:"added_seats,omitempty"`
 
+	// AddedUses The uses that it adds to a counted product.
+	AddedUses uint64 `json:"added_uses,omitempty"`
+
 	// End When its period ends. Omitted if it lasts as long as the license.
 	End *time.Time `json:"end,omitempty"`
 
@@ -6125,8 +6237,14 @@ type SignedOrder struct {
 	// Reference Your reference for this order. The contract lists it under `references`, so that you can recognise a repeat before you sign another revision.
 	Reference string `json:"reference,omitempty"`
 
+	// ReservedUses How many of them are reserved, and can still be settled.
+	ReservedUses uint64 `json:"reserved_uses,omitempty"`
+
 	// Seats The total of seats for its period, if it states one.
 	Seats uint64 `json:"seats,omitempty"`
+
+	// SpentUses How many of them were spent, which no refund takes back.
+	SpentUses uint64 `json:"spent_uses,omitempty"`
 
 	// Start When its period starts.
 	Start time.Time `json:"start"`
@@ -6786,6 +6904,137 @@ type UsageHour struct {
 	Hour time.Time `json:"hour"`
 }
 
+// Use A request for uses of a counted product (rule X2).
+//
+// Example: {"client":"ws-17","count":3,"product":"export","user":"ann@acme.example"}
+type Use struct {
+	// Client The host or device on which the seats are used.
+	Client ClientName `json:"client"`
+
+	// Count The number of uses. Defaults to 1.
+	Count uint64 `json:"count,omitempty"`
+
+	// Groups The groups that the user belongs to. They are ignored unless the pool has `trust_caller_groups` (rule W2).
+	Groups []string `json:"groups,omitempty"`
+
+	// Pool The pool to check out from. If you omit it, licet chooses among the pools that the token and the user may use (rule K8).
+	Pool string `json:"pool,omitempty"`
+
+	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Product Name `json:"product"`
+
+	// Released The release date of the program. licet checks it if the contract covers only releases up to a certain date (rule C7).
+	Released *time.Time `json:"released,omitempty"`
+
+	// Reserve Sets the uses aside until you settle them, instead of spending them (rule X4).
+	Reserve bool `json:"reserve,omitempty"`
+
+	// TTL Only with `reserve`: the reservation's lease time in seconds. Defaults to 3,600.
+	TTL uint32 `json:"ttl,omitempty"`
+
+	// User The user who gets the seats. Differences in case and similar variations of the name don't matter (rule N1). Use an e-mail address if the pool's restrictions or reservations list domains or addresses.
+	User User `json:"user"`
+
+	// Vendor The vendor of the product. You need it only if you omit `pool` and several vendors have a product with this name.
+	Vendor string `json:"vendor,omitempty"`
+
+	// VendorKeys The ids of the vendor keys that the program trusts. licet then considers only the pools of those vendors. If these keys can verify the proofs of some contracts, licet uses only those contracts.
+	VendorKeys []string `json:"vendor_keys,omitempty"`
+}
+
+// UseBalance The uses of a counted product that are valid now (rule X1). A monthly allowance counts with its current month.
+type UseBalance struct {
+	// Expires When the first of the uses that are left expire.
+	Expires *time.Time `json:"expires,omitempty"`
+
+	// Left The part of `quantity` that is neither spent nor reserved.
+	Left uint64 `json:"left"`
+
+	// MayBeLow True if the cluster was rebuilt or recovered, so that `used` may be too low (rule X5).
+	MayBeLow bool `json:"may_be_low,omitempty"`
+
+	// Overage The uses that were spent from the overdraft.
+	Overage uint64 `json:"overage"`
+
+	// OverdraftLeft The further uses that the overdraft allows.
+	OverdraftLeft uint64 `json:"overdraft_left"`
+
+	// Quantity The uses that were sold, without the overdraft.
+	Quantity uint64 `json:"quantity"`
+
+	// Reserved The uses that wait to be settled.
+	Reserved uint64 `json:"reserved"`
+
+	// Returns When the next month's uses, or those of a later order, arrive.
+	Returns *time.Time `json:"returns,omitempty"`
+
+	// Used The uses that were spent, including `overage`.
+	Used uint64 `json:"used"`
+}
+
+// UseEntry The uses of one product on a day, by a user or by a department.
+type UseEntry struct {
+	// Customer The hosted customer.
+	Customer string `json:"customer,omitempty"`
+
+	// Denied The requests that were denied for lack of uses or by a limit.
+	Denied uint64 `json:"denied"`
+
+	// Of The day, the user or the department. Empty for the uses that have none.
+	Of string `json:"of"`
+
+	// Overage The uses that were spent from the overdraft.
+	Overage uint64 `json:"overage"`
+
+	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Product Name `json:"product"`
+
+	// Used The uses that were spent, including `overage`.
+	Used uint64 `json:"used"`
+
+	// Vendor The name of the vendor.
+	Vendor string `json:"vendor,omitempty"`
+}
+
+// UseForecast The balance of a customer's counted product, over all their contracts.
+type UseForecast struct {
+	// Balance The uses of a counted product that are valid now (rule X1). A monthly allowance counts with its current month.
+	Balance UseBalance `json:"balance"`
+
+	// Customer The hosted customer.
+	Customer string `json:"customer,omitempty"`
+
+	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Product Name `json:"product"`
+
+	// Recent The uses that were spent in the last `recent_days`.
+	Recent uint64 `json:"recent"`
+
+	// RecentDays The days since the first use of the last 30 days, including today.
+	RecentDays uint64 `json:"recent_days"`
+
+	// RunsOut The day on which nothing is left at the recent rate. Omitted if uses return first, or last for over ten years.
+	RunsOut *time.Time `json:"runs_out,omitempty"`
+
+	// Vendor The name of the vendor.
+	Vendor string `json:"vendor,omitempty"`
+}
+
+// UseReport The uses of counted products in a period, and their present balances.
+//
+// Example: {"by":"day","entries":[],"from":"2026-09-01T00:00:00Z","products":[],"to":"2026-09-08T00:00:00Z"}
+type UseReport struct {
+	// By What each entry adds up: `day`, `user` or `department`.
+	By      string     `json:"by"`
+	Entries []UseEntry `json:"entries"`
+	From    time.Time  `json:"from"`
+
+	// More True if a list was cut at 10,000 items. Ask for one product, one customer or fewer days.
+	More     bool          `json:"more,omitempty"`
+	Products []UseForecast `json:"products"`
+	To       time.Time     `json:"to"`
+}
+
 // User The user who gets the seats. Differences in case and similar variations of the name don't matter (rule N1). Use an e-mail address if the pool's restrictions or reservations list domains or addresses.
 type User = string
 
@@ -6799,6 +7048,32 @@ type UserWarning struct {
 
 	// Unallocated The purchased licenses that an administrator has yet to allocate to an instance.
 	Unallocated uint64 `json:"unallocated,omitempty"`
+}
+
+// UsesDone Uses that were spent or reserved.
+//
+// Example: {"balance":{"left":497,"overage":0,"overdraft_left":0,"quantity":500,"reserved":0,"used":3},"count":3,"pool":"exports","product":"export"}
+type UsesDone struct {
+	// Asked The hash of the request as the node received it. Only set if you sent `Licet-Prove` (rule C6). docs/internals/formats.md describes how it is computed.
+	Asked string `json:"asked,omitempty"`
+
+	// Balance The uses of a counted product that are valid now (rule X1). A monthly allowance counts with its current month.
+	Balance UseBalance `json:"balance"`
+
+	// Count A number of named users or seats.
+	Count Count `json:"count"`
+
+	// Pool The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Pool Name `json:"pool"`
+
+	// Product The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Product Name `json:"product"`
+
+	// Reservation The secret with which you settle reserved uses. Omitted in a dry run.
+	Reservation string `json:"reservation,omitempty"`
+
+	// ReservedUntil When the reservation ends unless it is settled.
+	ReservedUntil *time.Time `json:"reserved_until,omitempty"`
 }
 
 // Validity How long the contract behind the seats is valid (rule C10). Only returned by a single checkout, claim or renewal. Unless you send `Licet-Prove`, a node that is lagging may omit it.
@@ -9931,6 +10206,81 @@ type LimitTokenParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// ReportUsesParams defines parameters for ReportUses.
+type ReportUsesParams struct {
+	// Product Limits the report to this product.
+	Product *Name `form:"product,omitempty" json:"product,omitempty"`
+
+	// Customer Limits the report to this hosted customer.
+	Customer *Line `form:"customer,omitempty" json:"customer,omitempty"`
+
+	// By What each entry adds up.
+	By *ReportUsesParamsBy `form:"by,omitempty" json:"by,omitempty"`
+
+	// From A time in the report's first day, in UTC. Defaults to the start of this month.
+	From *time.Time `form:"from,omitempty" json:"from,omitempty"`
+
+	// To The report has the days that begin before this time. Defaults to now.
+	To *time.Time `form:"to,omitempty" json:"to,omitempty"`
+
+	// Names Shows users' names instead of pseudonyms, if you may see them (rule R5).
+	Names *bool `form:"names,omitempty" json:"names,omitempty"`
+
+	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
+	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
+
+	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
+	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// ReportUsesParamsBy defines parameters for ReportUses.
+type ReportUsesParamsBy string
+
+// UseParams defines parameters for Use.
+type UseParams struct {
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetProve Set to `true` to get a signed proof in the `Licet-Proof` header. If the pool has a contract that is signed for this cluster, a checkout then gets its seats from such a contract.
+	LicetProve *Prove `json:"Licet-Prove,omitempty"`
+
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, an offline permit has the format `licet-permit-v2`, and its proof may be for a later contract of the instance.
+	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
+
+	// LicetSeen The highest `Licet-Index` that your earlier writes returned. If the cluster hasn't reached that index, it must have been restarted from an older copy of its data, and it records that fact.
+	LicetSeen *Seen `json:"Licet-Seen,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// SettleUsesParams defines parameters for SettleUses.
+type SettleUsesParams struct {
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetProve Set to `true` to get a signed proof in the `Licet-Proof` header. If the pool has a contract that is signed for this cluster, a checkout then gets its seats from such a contract.
+	LicetProve *Prove `json:"Licet-Prove,omitempty"`
+
+	// LicetProofVersion The newest proof format that the client understands. With `2`, a proof also contains the key rotation records that lead to a newer vendor key, and a borrowed seat comes with its signed grant and `signed_validity`. With `3`, an offline permit has the format `licet-permit-v2`, and its proof may be for a later contract of the instance.
+	LicetProofVersion *ProofVersion `json:"Licet-Proof-Version,omitempty"`
+
+	// LicetSeen The highest `Licet-Index` that your earlier writes returned. If the cluster hasn't reached that index, it must have been restarted from an older copy of its data, and it records that fact.
+	LicetSeen *Seen `json:"Licet-Seen,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // ListVendorKeysParams defines parameters for ListVendorKeys.
 type ListVendorKeysParams struct {
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
@@ -10233,6 +10583,12 @@ type BootstrapTokensJSONRequestBody = TokenBootstrap
 
 // LimitTokenJSONRequestBody defines body for LimitToken for application/json ContentType.
 type LimitTokenJSONRequestBody = TokenLimits
+
+// UseJSONRequestBody defines body for Use for application/json ContentType.
+type UseJSONRequestBody = Use
+
+// SettleUsesJSONRequestBody defines body for SettleUses for application/json ContentType.
+type SettleUsesJSONRequestBody = Settlement
 
 // ChangeVendorKeysJSONRequestBody defines body for ChangeVendorKeys for application/json ContentType.
 type ChangeVendorKeysJSONRequestBody = VendorStatement

@@ -16,7 +16,7 @@ routes:
         schema: CheckoutDone
       201: {description: The new lease., schema: CheckoutDone, headers: [Licet-Proof, Location]}
       202: {description: "A ticket, because no seats are free and you set `queue`.", schema: CheckoutDone, headers: [Licet-Proof, Location]}
-    problems: [head_start_too_long, lease_not_replaced, user_barred, person_blocked, borrow_barred, limit_reached, limit_too_small, no_pool, pool_not_found, product_ambiguous, product_not_in_pool, borrow_beyond_terms, borrow_forbidden,
+    problems: [head_start_too_long, lease_not_replaced, user_barred, person_blocked, borrow_barred, limit_reached, limit_too_small, no_pool, pool_not_found, product_ambiguous, product_counted, product_not_in_pool, borrow_beyond_terms, borrow_forbidden,
       borrow_needs_lock, borrow_not_movable, customer_suspended, customer_removed,
       borrow_low_water, borrow_not_allowed, borrow_too_long, cap_reached, customer_limit_reached,
       client_limit_reached, contract_ended, contract_not_started, count_above_limit, pool_ended, pool_full, pool_inactive, pool_stale, product_not_granted,
@@ -305,6 +305,7 @@ schemas:
           to this pool.
       pools: {type: array, items: PoolAnswer,
         description: "If the request names no pool, the result for each pool, in the order in which licet tries them."}
+      balance: UseBalance
       ticket: Ticket
       waits_for:
         type: array

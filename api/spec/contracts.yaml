@@ -192,9 +192,9 @@ schemas:
   Model:
     description: >-
       How a product's seats are counted. `floating`: concurrent seats. `mono`: project tokens for one user at a time.
-      `team`: project tokens for any number of users.
+      `team`: project tokens for any number of users. `counted`: uses in place of seats.
     type: string
-    enum: [floating, mono, team]
+    enum: [floating, mono, team, counted]
 
   Product:
     description: A product of a contract, with its allocation and current usage.
@@ -202,7 +202,7 @@ schemas:
     properties:
       model:
         type: string
-        enum: [floating, mono, team]
+        enum: [floating, mono, team, counted]
         description: >-
           How the product's seats are counted. Omitted if pools still have the product but the contract no longer does.
         x-go-type: Model
@@ -226,6 +226,17 @@ schemas:
       extra: {type: array, items: ExtraSeats, pointer: true,
         description: "Additional seats for a limited period. `quantity` includes the ones that are valid now."}
       terms: Terms
+      uses: Allowance
+      balance: UseBalance
+
+  Allowance:
+    description: The uses that a contract grants of a counted product, apart from those of its orders (rule X1).
+    required: [quantity, overdraft]
+    properties:
+      quantity: Count
+      overdraft: Count
+      every: {type: string, description: "`month` if the uses return each month."}
+      unsettled: {type: string, description: "`spent` if a reservation that is never settled costs all its uses."}
 
   Terms:
     description: The license terms that the vendor has set for a product (rule C8).
@@ -454,6 +465,9 @@ schemas:
           cluster began recording them.
       areas: {type: object, additionalProperties: PeakUsage,
         description: "The active named users in each area, across all instances."}
+      uses: {type: object, additionalProperties: MonthOfUses, description: "The uses of each counted product, by product name."}
+      uses_may_be_low: {type: boolean,
+        description: "True if the cluster was rebuilt or recovered, so that `uses` may be too low (rule X5)."}
       document:
         type: string
         description: >-

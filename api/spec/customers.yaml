@@ -193,6 +193,9 @@ schemas:
       end: {type: string, format: date-time, description: "When its period ends. Omitted if it lasts as long as the license."}
       seats: {type: integer, format: uint64, minimum: 0, description: "The total of seats for its period, if it states one."}
       added_seats: {type: integer, format: uint64, minimum: 0, description: The seats that it adds to the total.}
+      added_uses: {type: integer, format: uint64, minimum: 0, description: The uses that it adds to a counted product.}
+      spent_uses: {type: integer, format: uint64, minimum: 0, description: "How many of them were spent, which no refund takes back."}
+      reserved_uses: {type: integer, format: uint64, minimum: 0, description: "How many of them are reserved, and can still be settled."}
       values: {type: object, additionalProperties: {type: string}, description: "The custom values that it sets. An empty one is removed."}
       trial: {type: boolean, description: "If true, the order began or extended a trial."}
       state: {type: string, enum: [paid, withheld, refunded], description: "Only a `paid` order counts."}

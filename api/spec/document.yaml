@@ -61,6 +61,7 @@ tags:
   - {name: checkouts, description: Checking out seats.}
   - {name: leases, description: Seats in use. Each granted checkout creates one lease.}
   - {name: projects, description: Projects that hold a project token from a pool.}
+  - {name: uses, description: Uses of counted products.}
   - {name: queue, description: "Queued requests for seats, each with a ticket."}
   - {name: groups, description: "Groups of users, machines and networks, for use in access rules."}
   - {name: observations, description: Monitoring of other license servers.}

@@ -389,12 +389,14 @@ schemas:
     description: >-
       The maximum number of seats that certain users can have at once, counting both leases and offers. A limit that
       lists no users, domains, groups, machines or networks applies to everybody, and must then have `each` set to
-      `person` or `machine` (rule W3).
-    required: [name, seats]
+      `person` or `machine` (rule W3). For a counted product, a limit has `uses` in place of `seats` (rule X6).
+    required: [name]
     properties:
       name: {is: Name, description: "The name of the limit, unique within the pool."}
       seats: {type: integer, format: uint64, minimum: 1, maximum: 1000000000,
         description: "The maximum number of seats, or units if the pool counts units."}
+      uses: {type: integer, format: uint64, minimum: 1, maximum: 1000000000, label: Uses a month,
+        description: "The maximum number of uses of the counted `product` in a calendar month, in place of `seats`."}
       product:
         type: string
         minLength: 1
@@ -1064,6 +1066,8 @@ schemas:
         description: >-
           True if the pool follows its contracts, and none of them grants the product any more. The pool keeps the
           product's rules for a later purchase. Omitted in responses to writes.
+      counted: {type: boolean,
+        description: True if the product is sold by uses and has no seats. Omitted in responses to writes.}
       capacity:
         type: integer
         format: uint64

@@ -71,7 +71,7 @@ func Next(order Order, customer apiv1.CustomerContracts, vendor Vendor, now time
 	} else if order.Action != Sell && order.Reference != "" {
 		d.Request.Reference += signed.RefundSuffix
 	}
-	for _, step := range []func() error{d.readCustomer, d.chooseLicense, d.writeContract} {
+	for _, step := range []func() error{d.readCustomer, d.checkModel, d.chooseLicense, d.writeContract} {
 		if err := step(); err != nil {
 			return nil, err
 		}
@@ -117,6 +117,13 @@ func (d *Draft) writeContract() error {
 	if d.IsRepeat {
 		d.Contract = d.Stored.doc
 		return nil
+	}
+	if d.hasPacks() {
+		next, err := d.writePacks()
+		if err != nil {
+			return err
+		}
+		return d.finish(next)
 	}
 	old, orders := d.startingPoint()
 	d.line = old.Terms[o.Product]

@@ -41,7 +41,7 @@ func (l *License) IsOver() bool { return l.Next == nil && (l.Ended || l.isEmpty(
 // isEmpty reports whether the contract has no seats left, which tells a refund from an expiry.
 func (l *License) isEmpty() bool {
 	product := l.Products[l.Product]
-	return product.Quantity == 0 && (product.Terms == nil || product.Terms.Uses == "")
+	return product.Quantity == 0 && !l.CountsUses() && (product.Terms == nil || product.Terms.Uses == "")
 }
 
 // isTrial reports whether the license is a trial that no purchase follows.
@@ -121,6 +121,12 @@ func (d *Draft) chooseLicense() error {
 		i := slices.IndexFunc(d.Held, func(l *License) bool { return !l.ReadOnly })
 		if d.Stored == nil && i >= 0 {
 			d.Stored = d.Held[i] // any of the seller's contracts can keep an early refund
+		}
+		return nil
+	}
+	if o.AddUses > 0 {
+		if i := slices.IndexFunc(d.Held, (*License).takesPacks); i >= 0 {
+			d.Stored = d.Held[i]
 		}
 		return nil
 	}

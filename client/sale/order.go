@@ -39,8 +39,8 @@ const (
 	Resume
 )
 
-// Order is a payment, or a change by hand. A payment has AddSeats, AddDays or From. Any other order states what the
-// customer has from now on. Fields that aren't set stay as they are.
+// Order is a payment, or a change by hand. A payment has AddSeats, AddUses, AddDays or From. Any other order states
+// what the customer has from now on. Fields that aren't set stay as they are.
 type Order struct {
 	// Customer is an e-mail address or a name. A new customer with a name also needs Email.
 	Customer, Email string
@@ -56,6 +56,9 @@ type Order struct {
 
 	// Seats is a total, and AddSeats come on top of it.
 	Seats, AddSeats uint32
+	// AddUses sells a pack of a counted product. Its period starts at From or now, and by default never ends. With
+	// TrialDays, it is the trial's total.
+	AddUses uint32
 	// The period starts at From, or else where the paid orders end, but not in the past. It lasts for AddDays, or
 	// until just before Expires.
 	From, Expires time.Time
@@ -97,7 +100,9 @@ func refusedf(next, format string, args ...any) error {
 	return &Error{Kind: ErrRefused, Detail: fmt.Sprintf(format, args...), Next: next}
 }
 
-func (o Order) isPayment() bool { return o.AddSeats > 0 || o.AddDays > 0 || !o.From.IsZero() }
+func (o Order) isPayment() bool {
+	return o.AddSeats > 0 || o.AddUses > 0 || o.AddDays > 0 || !o.From.IsZero()
+}
 
 func (o Order) hasPeriod() bool { return o.AddDays > 0 || !o.Expires.IsZero() }
 
@@ -138,9 +143,10 @@ func (o Order) checkCombination() error {
 		"value": len(o.Values) > 0, "grace-days": o.GraceDays != nil, "offline-days": o.OfflineDays != nil,
 		"moves": o.Moves != nil, "reduce": o.Action == Reduce, "refund": o.Action == Refund,
 		"withhold": o.Action == Withhold, "resume": o.Action == Resume,
+		"add-uses": o.AddUses > 0, "contract": o.Contract != "",
 	}
 	const purchase = "seats add-seats add-days trial-days from expires updates-until value " +
-		"grace-days offline-days moves"
+		"grace-days offline-days moves add-uses"
 	for _, rule := range []struct {
 		flag, excluded string
 		needsReference bool
@@ -149,6 +155,8 @@ func (o Order) checkCombination() error {
 		{"withhold", purchase, true},
 		{"resume", purchase, true},
 		{"add-seats", "seats trial-days reduce", true},
+		{"add-uses", "seats add-seats reduce contract updates-until value grace-days", o.TrialDays == 0},
+		{"add-uses", "offline-days moves", false},
 		{"add-days", "expires trial-days reduce", true},
 		{"from", "trial-days reduce", false},
 		{"trial-days", "expires", false},

@@ -138,7 +138,7 @@ func (d *Draft) keepsUnsignedValues() bool {
 // dropOrders rewrites the draft for a cluster whose upgrade isn't finalised, and reports whether that is possible.
 func (d *Draft) dropOrders() bool {
 	o, c := d.order, *d.Contract
-	if c.Sale == nil || len(c.Sale.Later) > 0 || o.Action >= Withhold {
+	if c.Sale == nil || len(c.Sale.Later)+len(c.Uses) > 0 || o.Action >= Withhold {
 		return false
 	}
 	c.Sale, d.Contract = nil, &c

@@ -95,7 +95,7 @@ func (d *Draft) IsEarlyRefund() bool {
 }
 
 func (d *Draft) warnings() (list []string) {
-	if d.IsRepeat {
+	if d.IsRepeat || d.hasPacks() && !d.IsEarlyRefund() {
 		return nil
 	}
 	list = append(list, d.orderWarning())

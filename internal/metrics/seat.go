@@ -25,6 +25,10 @@ var seatFamilies = []Family{
 		"Seats of a product that the contract grants.").by("contract", "product").in("seats"),
 	newGauge("licet_contract_seats_used",
 		"Seats of a product in use, across all pools of the contract.").by("contract", "product").in("seats"),
+	newGauge("licet_uses_spent",
+		"Uses of a counted product that were spent of those that are valid now.").by("contract", "product"),
+	newGauge("licet_uses_left", "Uses that are left, without the overdraft.").by("contract", "product"),
+	newGauge("licet_uses_overage", "The spent uses that came from the overdraft.").by("contract", "product"),
 	newGauge("licet_token_end_timestamp_seconds",
 		"Earliest expiry of an API token that is valid for more than a day and is past half of its lifetime; "+
 			"0 if there is none."),
@@ -119,6 +123,7 @@ func (e emitter) emitSeats(sample *Sample, cancelled func() error) {
 	}
 
 	e.emitContracts(v, list)
+	e.emitUses(v, time.Now().UnixMilli())
 	e.emitPoolsWithinLimits(v, pools, routine)
 	e.gauge("licet_token_end_timestamp_seconds", float64(nextTokenEnd(v, time.Now().UnixMilli()))/1000)
 	e.gauge("licet_pools", float64(len(pools))+float64(routine.Pools))

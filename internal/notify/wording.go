@@ -35,6 +35,8 @@ func Compose(n *notices.Notice) Wording {
 		return areaLimitText(n)
 	case notices.PoolFilling, notices.PoolExpires, notices.PoolShrinks, notices.SeatsOffered:
 		return poolText(n)
+	case notices.UsesLow, notices.UsesSpent:
+		return usesText(n)
 	case notices.SeatsDenied:
 		return deniedText(n)
 	case notices.ContractExpires, notices.GraceBegun, notices.ContractOver:

@@ -81,7 +81,7 @@ func SignedOrders(doc *signed.Contract) []apiv1.SignedOrder {
 	return List(doc.Sale.Orders, func(o signed.Order) apiv1.SignedOrder {
 		out := apiv1.SignedOrder{
 			Reference: o.Reference, Product: doc.Sale.Product, Placed: o.Placed, Start: o.Start, Trial: o.Trial,
-			Seats: o.Seats, AddedSeats: o.AddedSeats, Values: o.Values,
+			Seats: o.Seats, AddedSeats: o.AddedSeats, AddedUses: o.AddedUses, Values: o.Values,
 			State: apiv1.SignedOrderState(cmp.Or(o.State, "paid")),
 		}
 		if !o.End.IsZero() {
@@ -143,6 +143,9 @@ func contractProductOf(doc *signed.Contract, product pools.ProductStatus) apiv1.
 	}
 	if until, limited := doc.Updates[product.Name]; limited {
 		out.UpdatesUntil = &until
+	}
+	if a, counted := doc.Uses[product.Name]; counted {
+		out.Uses = new(noun.AllowanceOf(a))
 	}
 	var extra []apiv1.ExtraSeats
 	for _, grant := range doc.Extra {
@@ -305,6 +308,15 @@ func UsageReport(v *fsm.View, contract *contracts.Contract, from, until time.Tim
 		report.DetailedFrom = new(since.Truncate(time.Second))
 	default:
 		report.DetailedFrom = &from
+	}
+	if report.DetailedFrom != nil {
+		report.Uses, report.UsesMayBeLow = v.Uses.Bill(contract, base.MonthOf(from), until.UnixMilli())
+		keepMostUsed(report.Uses, signed.MaxProducts, func(x signed.CountedUsage) []uint64 { return []uint64{x.Used} })
+	}
+	for _, product := range contract.Doc.CountedProducts() {
+		if report.Products[product].Peak == 0 {
+			delete(report.Products, product)
+		}
 	}
 	markUsageSetback(report, v, from, until)
 	return report

@@ -79,7 +79,7 @@ func addCapacityAndFreeSeats(poolUse *apiv1.PoolUse, status seats.PoolStatus) {
 		use.Reserved = free.Reserved
 		use.Lingering = status.Tables.LingeringSeats(status.Pool, name)
 		use.NoneFree = string(free.Why)
-		use.Dropped = free.Dropped
+		use.Dropped, use.Counted = free.Dropped, free.Counted
 		use.Capacity = &productCapacities[i].N
 		use.LimitedBy = string(productCapacities[i].LimitedBy)
 		poolUse.Products[name] = use

@@ -301,6 +301,8 @@ func (s speller) rewriteCommand(body *fsmpb.Body) {
 	switch k := body.GetKind().(type) {
 	case *fsmpb.Body_Checkout:
 		s.rewriteCheckout(k.Checkout)
+	case *fsmpb.Body_Use:
+		s.rewriteCheckout(k.Use.Ask)
 	case *fsmpb.Body_Bulk:
 		for _, item := range k.Bulk.Items {
 			s.rewriteCommand(item)

@@ -190,6 +190,9 @@ func (d *Diagnosis) checkProduct(product string) (works bool, stuckHost string) 
 	case code.Is(refusals.NotYet|refusals.NotAnyMore) || code == refusals.NoPool:
 		d.addProblem("%s", failure.Detail)
 		return false, ""
+	case code == refusals.UsesExhausted:
+		d.addProblem("%s", failure.Detail)
+		return false, ""
 	case code.Is(refusals.NotForYou) && user != "":
 		d.addProblem("%s", failure.Detail)
 		if slices.ContainsFunc(holders, func(l apiv1.Lease) bool { return l.Client == host && l.Borrow }) {
@@ -279,7 +282,13 @@ func (d *Diagnosis) tryCheckout(product, user, host string) apiv1.Condition {
 		Product: product, User: cmp.Or(user, "anybody"), Client: cmp.Or(host, "anywhere"),
 		Choice: &fsmpb.Choice{Customer: d.Customer.Customer}, Holder: make([]byte, leases.HandleHashSize),
 	}
-	answers, refusal := d.View.ForCustomer("").ExplainChoice(checkout, d.Actor, d.NowMs)
+	var answers []seats.PoolAnswer
+	var refusal *fsmpb.Refusal
+	if v := d.View.ForCustomer(""); v.Uses.IsCounted(checkout) {
+		answers, _, refusal = v.ExplainUses(checkout, d.NowMs)
+	} else {
+		answers, refusal = v.ExplainChoice(checkout, d.Actor, d.NowMs)
+	}
 	conditions := []seats.Condition{{Checked: true, Refusal: refusal}}
 	for _, answer := range answers {
 		if answer.Chosen && d.CoversPool(answer.Pool) {

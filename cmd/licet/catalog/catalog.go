@@ -57,7 +57,7 @@ func commands() []func() *cli.Command {
 	return slices.Concat(
 		command.HelpSection("Get started", dev.Command, login.Login, health.Status, live.Top),
 		command.HelpSection("Use seats",
-			run.Command, seats.Checkout, seats.Checkin, seats.Explain, lease, seats.Queue,
+			run.Command, seats.Checkout, seats.Checkin, seats.Use, seats.Explain, lease, seats.Queue,
 			history.Denials, slurm.Command),
 		command.HelpSection("Manage licenses",
 			contracts.Contract, pool, admin.Group, contracts.Instance,

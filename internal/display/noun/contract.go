@@ -106,8 +106,12 @@ type ContractProduct struct {
 	contract *contract
 }
 
-// ContractProductsOf lists the products of a contract.
-func ContractProductsOf(x apiv1.Contract) (list []ContractProduct) {
+// ContractProductsOf lists the products of a contract that have seats. BalancesOf lists the others.
+func ContractProductsOf(x apiv1.Contract) []ContractProduct {
+	return slices.DeleteFunc(allProductsOf(x), func(p ContractProduct) bool { return p.Uses != nil })
+}
+
+func allProductsOf(x apiv1.Contract) (list []ContractProduct) {
 	for _, name := range slices.Sorted(maps.Keys(x.Products)) {
 		list = append(list, ContractProduct{x.Products[name], name, &x})
 	}
@@ -216,9 +220,11 @@ func DescribeRenewalDue(c contract) string {
 
 // DescribeGrants says how many seats and named users a contract has.
 func DescribeGrants(c contract) (list []string) {
-	for _, x := range ContractProductsOf(c) {
+	for _, x := range allProductsOf(c) {
 		grant := x.Name
-		if x.Quantity > 0 {
+		if x.Uses != nil {
+			grant = DescribeAllowance(x.Name, *x.Uses)
+		} else if x.Quantity > 0 {
 			grant = humanize.Plural(x.Quantity, "seat") + " of " + x.Name
 		}
 		for _, extra := range orZero(x.Extra) {
@@ -361,7 +367,8 @@ func FormatCustomValues(values map[string]string) string {
 
 // ContractTerms describes the extra seats, update periods and license terms of a contract's products.
 func ContractTerms(c contract) (lines []string) {
-	for _, x := range ContractProductsOf(c) {
+	for _, x := range allProductsOf(c) {
+		lines = append(lines, DescribeUseTerms(x.Name, orZero(x.Uses))...)
 		for _, extra := range orZero(x.Extra) {
 			lines = append(lines, DescribeExtraSeats(x.Name, extra.Quantity, extra.Start, extra.Expiry))
 		}

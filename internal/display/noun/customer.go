@@ -229,6 +229,8 @@ func describeFutureOrder(doc *signed.Contract) string {
 		// A product needs no quantity of its own if its seats are paid for with units of another product.
 		if x.Quantity > 0 || doc.Terms[name].Uses != "" {
 			c.Products[name] = apiv1.Product{Quantity: x.Quantity}
+		} else if doc.Counts(name) {
+			c.Products[name] = apiv1.Product{Uses: new(AllowanceOf(doc.Uses[name]))}
 		}
 	}
 	for name, users := range doc.Users {
@@ -247,7 +249,9 @@ func describeOrderedPool(p apiv1.Pool, state apiv1.CustomerState, startsLater bo
 	}
 	var current []string
 	for _, product := range CurrentProducts(p) {
-		current = append(current, product.Name)
+		if !product.Counted {
+			current = append(current, product.Name)
+		}
 	}
 	if len(current) == 0 {
 		return []string{fmt.Sprintf("Pool %s (%s%s) has no seats.", definition.Name, p.State, fixed)}

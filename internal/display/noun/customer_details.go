@@ -21,11 +21,13 @@ type License struct {
 	Contract *apiv1.Contract
 }
 
-// LicensesOf lists the products of a customer's contracts.
+// LicensesOf lists the products of a customer's contracts that have seats.
 func LicensesOf(x *apiv1.CustomerDetails) (list []License) {
 	for i, c := range x.Contracts {
 		for _, name := range slices.Sorted(maps.Keys(c.Products)) {
-			list = append(list, License{c.Products[name], name, &x.Contracts[i]})
+			if c.Products[name].Uses == nil {
+				list = append(list, License{c.Products[name], name, &x.Contracts[i]})
+			}
 		}
 	}
 	return list
@@ -153,6 +155,9 @@ func OrderColumns() Table[Order] {
 			seats := countIfAny(x.AddedSeats, "seat")
 			if x.Seats > 0 {
 				seats = humanize.Plural(x.Seats, "seat") + " in all"
+			}
+			if x.AddedUses > 0 {
+				return fmt.Sprintf("%s, %d spent", humanize.Plural(x.AddedUses, "use"), x.SpentUses)
 			}
 			return humanize.JoinNonEmpty(", ", seats, countIfAny(x.Days, "day"), formatValues(x.Values))
 		}},

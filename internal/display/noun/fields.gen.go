@@ -135,7 +135,8 @@ var ReservationFields = Fields{
 // SeatLimitFields are the fields of [apiv1.SeatLimit].
 var SeatLimitFields = Fields{
 	{Name: "name", Kind: KindName, Min: 1, Max: 64, Required: true},
-	{Name: "seats", Kind: KindNumber, Min: 1, Max: 1000000000, Required: true},
+	{Name: "seats", Kind: KindNumber, Min: 1, Max: 1000000000},
+	{Name: "uses", Kind: KindNumber, Min: 1, Max: 1000000000, Label: "Uses a month"},
 	{Name: "product", Kind: KindName, Min: 1, Max: 64},
 	{Name: "each", Kind: KindName, Min: 1, Max: 7},
 	{Name: "users", Kind: KindList, Min: 0, Max: 1000, Of: &Field{Required: true, Kind: KindLine, Min: 1, Max: 254}, Label: "For these users", Hint: "One per line."},

@@ -112,6 +112,9 @@ var SeatLimitColumns = Table[SeatLimit]{
 	{Name: "limit", Title: "Limit", Value: func(x SeatLimit) any { return x.Name }},
 	{Name: "product", Title: "Product", Value: func(x SeatLimit) any { return cmp.Or(x.Product, "all together") }},
 	{Name: "max seats", Plain: "seats", Title: "Maximum seats", Value: func(x SeatLimit) any {
+		if x.Uses > 0 {
+			return humanize.Plural(x.Uses, "use") + " a month"
+		}
 		return seatsOrUnits(x.Seats, x.countsUnits)
 	}},
 	{Name: "in use", In: notInPlainList, Title: "In use", Value: describeLimitUse},

@@ -225,6 +225,8 @@ func NoneFreeReason(use apiv1.ProductUse) string {
 	switch {
 	case use.Dropped:
 		return "no longer in a contract"
+	case use.Counted && use.NoneFree == "":
+		return "sold by uses"
 	case use.NoneFree == "in_use" && use.Lingering > 0:
 		return humanize.Plural(use.Lingering, "seat") + " lingering after check-in"
 	case use.NoneFree == "in_use" && use.LimitedBy != "":

@@ -2,7 +2,7 @@
 // docs/internals/pipe-protocol.md describes. Proofs, clocks and retries are thus implemented once for all languages.
 //
 // keeper.go has the protocol, seat.go holds the seat and reports its state, resource.go deals with shared
-// resources, and parent.go finds out whether the application still has its pipe.
+// resources, use.go with counted products, and parent.go finds out whether the application still has its pipe.
 package keeper
 
 import (
@@ -58,7 +58,7 @@ func Serve(ctx context.Context, terms <-chan os.Signal, protocol string, in io.R
 			select {
 			case <-ctx.Done():
 			case <-terms:
-				if !k.hadSeat.Load() || !k.hasResources() && parentLacksPipe() {
+				if !k.isCounting.Load() && (!k.hadSeat.Load() || !k.hasResources() && parentLacksPipe()) {
 					terminated.Store(true)
 					stop()
 				}
@@ -121,6 +121,14 @@ func (k *keeper) readAndHandleRequest(ctx context.Context, stop func(), protocol
 	var err error
 	if k.request, err = readRequest(lines.Text()); err != nil {
 		return errorLine("error", badRequest(err))
+	}
+	if slices.Contains(useVerbs, k.verb) {
+		k.isCounting.Store(true)
+		answer, err := k.countUses(context.WithoutCancel(ctx))
+		if err != nil {
+			return errorLine("error", err)
+		}
+		return answer
 	}
 	go func() {
 		closeRequested := k.readCommands(lines)
@@ -233,7 +241,11 @@ func errorLine(verb string, err error) line {
 		// The application has built the request, so the user can't correct it.
 		advice = "Tell your license administrator, or the application's vendor."
 	}
-	return line{verb, "code", string(e.Code), "message", message, "advice", advice}
+	l := line{verb, "code", string(e.Code), "message", message, "advice", advice}
+	if e.Code == apiv1.CodeOutcomeUnknown && e.RequestID != "" {
+		l = append(l, "request_id", e.RequestID)
+	}
+	return l
 }
 
 func asSentence(err error) string {
@@ -251,7 +263,7 @@ func (l line) verb() string { return l[0] }
 
 // isFinal reports whether the keeper exits after this line.
 func (l line) isFinal() bool {
-	return slices.Contains([]string{"borrowed", "returned", "written", "error", "closed"}, l.verb())
+	return slices.Contains([]string{"borrowed", "returned", "written", "uses", "error", "closed"}, l.verb())
 }
 
 // String encodes the line as the verb and tab-separated NAME=VALUE fields, with percent escapes.
@@ -354,6 +366,7 @@ const (
 
 var requestVerbs = []string{
 	"take", "borrow", "return", "activate", "move", "write_request", "load_response", "write_return",
+	"use", "reserve", "settle", "balance",
 }
 
 // request is the parsed first line from the application.
@@ -365,6 +378,9 @@ type request struct {
 	licenseKey         string
 	// file is the path of a request, response or return file.
 	file string
+	// hasCount is set by the field count, which can be 0 in a settlement. requestID repeats an earlier use.
+	hasCount               bool
+	reservation, requestID string
 }
 
 func badRequest(err error) error {
@@ -415,12 +431,18 @@ func (r *request) checkFields() error {
 		required bool
 	}
 	fileVerbs := []string{"write_request", "load_response", "write_return"}
+	countingVerbs := []string{"use", "reserve", "settle"}
 	fields := []restrictedField{
 		{name: "days", given: r.Checkout.BorrowDays != 0, verbs: []string{"borrow"}, required: true},
 		{name: "file", given: r.file != "", verbs: fileVerbs, required: true},
 		{name: "move", given: r.Checkout.Move, verbs: []string{"borrow", "write_request"}},
 		{name: "move_from", given: r.Checkout.MoveFrom != "", verbs: []string{"borrow", "move", "write_request"}},
+		{name: "reservation", given: r.reservation != "", verbs: []string{"settle"}, required: true},
+		{name: "request_id", given: r.requestID != "", verbs: countingVerbs},
 		{name: "wait", given: r.Checkout.Queue, verbs: []string{"take"}},
+	}
+	if slices.Contains(countingVerbs, r.verb) && !r.hasCount {
+		return errors.New("count: the value is missing")
 	}
 	if r.verb == "write_request" && len(r.Checkout.Where) > 0 {
 		return errors.New("where: a request file can't select shared resources")
@@ -452,6 +474,8 @@ func (r *request) setField(name, value string) (err error) {
 		"connection":  &r.connection,
 		"vendor":      &r.vendor,
 		"file":        &r.file,
+		"reservation": &r.reservation,
+		"request_id":  &r.requestID,
 	}
 	switch name {
 	case "vendor_key":
@@ -466,7 +490,10 @@ func (r *request) setField(name, value string) (err error) {
 		where, err = selection.Parse("condition", append(rig.SelectionOf(*checkout).Conditions(), value)...)
 		checkout.Where = where.Values()
 	case "count":
-		checkout.Count, err = humanize.ParseUint(value, 1, signed.MaxQuantity)
+		r.hasCount = true
+		if r.verb != "settle" || value != "0" {
+			checkout.Count, err = humanize.ParseUint(value, 1, signed.MaxQuantity)
+		}
 	case "ttl":
 		checkout.TTL, err = parseUint32(value, maxTTLSeconds)
 	case "days":

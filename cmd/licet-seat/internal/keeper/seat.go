@@ -35,6 +35,8 @@ const (
 
 // keeper holds one application's seat. It reports each change of state, and tries to get a lost seat back.
 type keeper struct {
+	// isCounting keeps a signal from ending a request about uses, whose outcome the application must learn.
+	isCounting atomic.Bool
 	request
 	out   *sender
 	store desktop.Store

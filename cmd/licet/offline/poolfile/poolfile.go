@@ -133,6 +133,7 @@ func Flags() []cli.Flag {
 		command.RepeatedFlag("product",
 			"serve `PRODUCT[=CAP]`, with at most CAP seats (0: no cap); you can repeat the flag"),
 		command.StringFlag("limit-each", "limit each user to `N` seats (or units) at a time; 0 removes the limit"),
+		command.StringFlag("limit-uses", "limit each user to `N` uses of a counted product a month; 0 removes it"),
 	}, ruleFlags())
 }
 
@@ -150,6 +151,7 @@ func FromSettingFlags(s *command.Session, d *apiv1.PoolDefinition) error {
 		s.ReadFields(noun.PoolDefinitionFields, d),
 		applyLimitFlag(s, d),
 		applyProductFlags(s, d),
+		applyUseLimitFlag(s, d),
 		applyFollowFlag(s, d))
 }
 
@@ -245,6 +247,28 @@ func applyLimitFlag(s *command.Session, d *apiv1.PoolDefinition) error {
 	d.Limits = slices.DeleteFunc(d.Limits, func(x apiv1.SeatLimit) bool { return x.Name == name })
 	if seats > 0 {
 		d.Limits = append(d.Limits, apiv1.SeatLimit{Name: name, Seats: seats, Product: product, Each: "person"})
+	}
+	return nil
+}
+
+// applyUseLimitFlag is applyLimitFlag for a counted product, which is the pool's only one or that in --for-product.
+func applyUseLimitFlag(s *command.Session, d *apiv1.PoolDefinition) error {
+	if !s.IsSet("limit-uses") {
+		return nil
+	}
+	uses, err := s.Number("limit-uses", 0, signed.MaxQuantity)
+	if err != nil {
+		return err
+	}
+	if !s.IsSet("for-product") && len(d.Products) != 1 {
+		return s.Usagef("--limit-uses: name the counted product with --for-product")
+	}
+
+	product := cmp.Or(s.String("for-product"), productNames(d))
+	name := product + "-each-person"
+	d.Limits = slices.DeleteFunc(d.Limits, func(x apiv1.SeatLimit) bool { return x.Name == name })
+	if uses > 0 {
+		d.Limits = append(d.Limits, apiv1.SeatLimit{Name: name, Uses: uses, Product: product, Each: "person"})
 	}
 	return nil
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/licet/licet/cmd/licet/command"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/signed"
 )
 
@@ -27,7 +28,13 @@ const contractFileHelp = `CONTRACT.yaml describes the contract (- reads standard
   application: wiki       # the named users of a customer's contracts for one application add up
   values: {edition: pro}  # custom values, passed to that application at each login
   products:               # seats per product
-    editor: {model: floating, quantity: 10, overdraft: 2}   # model: floating, mono or team
+    editor: {model: floating, quantity: 10, overdraft: 2}   # model: floating, mono, team or counted
+    export:               # a product that is sold by the number of uses
+      model: counted
+      quantity: 500       # uses in all, or with every, in each month from the contract's start
+      every: month        # the quantity and the overdraft return each month (default: never)
+      overdraft: 100      # further uses, which you bill later
+      unsettled: spent    # the cost of reserved uses that nobody settles: free (default) or spent
     units: {quantity: 100}
     solver:               # a product with license terms, which are all optional
       uses: units         # seats draw on the product "units"; add a quantity to cap the seats too
@@ -72,7 +79,31 @@ type productFile struct {
 	Model     *signed.Model `yaml:"model,omitempty"`
 	Quantity  *uint64       `yaml:"quantity,omitempty"`
 	Overdraft uint64        `yaml:"overdraft,omitempty"`
+	Every     string        `yaml:"every,omitempty"`
+	Unsettled string        `yaml:"unsettled,omitempty"`
 	signed.Terms
+}
+
+// moveUses moves the quantities of a counted product into its allowance, because it has no seats.
+func (f *contractFile) moveUses(name string, product *signed.Product) error {
+	entry := f.Products[name]
+	if product.Model != signed.Counted {
+		return plain.ErrorIf(entry.Every+entry.Unsettled != "",
+			"products.%.64s: only the model counted can have every or unsettled", name)
+	}
+
+	a := signed.Allowance{
+		Quantity: product.Quantity, Overdraft: product.Overdraft,
+		Every: strings.ToLower(entry.Every), Unsettled: strings.ToLower(entry.Unsettled),
+	}
+	if a.Unsettled == "free" {
+		a.Unsettled = "" // a signed contract stores this default as ""
+	}
+	if f.Uses == nil {
+		f.Uses = map[string]signed.Allowance{}
+	}
+	f.Uses[name], *product = a, signed.Product{Model: signed.Counted}
+	return nil
 }
 
 // copyProducts moves the products and their terms into the contract.
@@ -101,6 +132,7 @@ func (f *contractFile) copyProducts() error {
 		if entry.Seat == "session" {
 			entry.Seat = signed.SeatSession // a signed contract stores this default as ""
 		}
+		errs = append(errs, f.moveUses(name, &product))
 		f.Contract.Products[name] = product
 		if !entry.IsZero() {
 			f.Terms[name] = entry.Terms

@@ -203,10 +203,16 @@ func showContract(p *command.Page, c *signed.Contract, keyID, cluster string) {
 		var rows [][]any
 		for _, name := range slices.Sorted(maps.Keys(c.Products)) {
 			product := c.Products[name]
+			if a, counted := c.Uses[name]; counted {
+				product.Quantity, product.Overdraft = a.Quantity, a.Overdraft
+			}
 			rows = append(rows, []any{name, product.Model, product.Quantity, product.Overdraft})
 		}
 		p.Line("")
 		p.Table([]string{"PRODUCT", "MODEL", "QUANTITY", "OVERDRAFT"}, rows)
+	}
+	for _, name := range c.CountedProducts() {
+		addLines(p, noun.DescribeUseTerms(name, noun.AllowanceOf(c.Uses[name])))
 	}
 	for _, extra := range c.Extra {
 		p.Line("%s", noun.DescribeExtraSeats(extra.Product, extra.Quantity, extra.Start, extra.Expiry))

@@ -266,6 +266,8 @@ func verifyUsage(s *command.Session, text string, v *client.Verifier) error {
 			Until:        report.Until,
 			SetBack:      report.SetBack,
 			DetailedFrom: report.DetailedFrom,
+			Uses:         noun.MonthsOfUses(report),
+			UsesMayBeLow: report.UsesMayBeLow,
 		}
 		usage.Products = map[string]apiv1.PeakUsage{}
 		usage.Areas = map[string]apiv1.PeakUsage{}
@@ -307,6 +309,10 @@ func ShowUsage(s *command.Session, p *command.Page, usage apiv1.ContractUsage, e
 	}
 	showPeaks(p, titles, usage.Products)
 	showPeaks(p, []string{"AREA", "MOST ACCOUNTS|PEAK USERS", "OVERDRAFT"}, usage.Areas)
+	if len(usage.Uses) > 0 {
+		p.Line("")
+		p.Table([]string{"PRODUCT", "USED", "OVERAGE", "LEFT"}, noun.MonthOfUsesRows(usage))
+	}
 	addLines(p, usageCaveats(usage))
 }
 
@@ -322,6 +328,9 @@ func usageTable(usage apiv1.ContractUsage) (header []string, rows [][]any) {
 	}
 	add("product", usage.Products, usage.DetailedFrom != nil)
 	add("area", usage.Areas, false)
+	for _, row := range noun.MonthOfUsesRows(usage) { // PEAK has the uses, and OVERDRAFT the overage
+		rows = append(rows, []any{usage.Contract, usage.From.Format("2006-01"), "uses", row[0], row[1], row[2], ""})
+	}
 	return []string{"CONTRACT", "MONTH", "OF", "NAME", "PEAK", "OVERDRAFT", "SEAT HOURS"}, rows
 }
 
@@ -346,6 +355,9 @@ func usageCaveats(usage apiv1.ContractUsage) (lines []string) {
 		add("This report doesn't include seat hours, named users or early returns.")
 	case usage.DetailedFrom.After(usage.From):
 		add("Seat hours and named users are counted from %s.", humanize.FormatTime(*usage.DetailedFrom))
+	}
+	if usage.UsesMayBeLow {
+		add("%s", noun.UsesMayBeLowNote)
 	}
 	if usage.SetBack != nil {
 		add("On %s, the cluster's clock was set back, or a program detected that the cluster was running from an "+

@@ -85,6 +85,11 @@ func showCustomer(p *command.Page, customer apiv1.Customer) {
 	p.Gap()
 	p.SafeLine("%s", strings.Join(append([]string{details.Summary}, details.Problems...), " "))
 	showList(p, noun.LicenseColumns(), noun.LicensesOf(details))
+	balances := noun.BalancesOf(details.Contracts...)
+	showList(p, noun.BalanceColumns(), balances)
+	for _, note := range noun.BalanceNotes(balances) {
+		p.Paragraph("%s", note)
+	}
 	showList(p, noun.ComputerColumns(), details.Leases)
 	showList(p, noun.AttemptColumns(), noun.AttemptsOf(details))
 	showList(p, noun.KeyColumns(), details.Keys)

@@ -89,6 +89,9 @@ func (s *saleSummary) lines() []string {
 		return []string{note}
 	}
 	l, product := s.license(), s.order.Product
+	if l.CountsUses() {
+		return s.usesLines(l)
+	}
 	seats := l.Products[product].Quantity
 	lines := s.changeNote(l)
 

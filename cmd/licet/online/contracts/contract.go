@@ -178,6 +178,13 @@ func showContract(p *command.Page, c apiv1.Contract) {
 		p.Line("")
 		p.PrintList(noun.ContractProductColumns, products)
 	}
+	if balances := noun.BalancesOf(c); len(balances) > 0 {
+		p.Line("")
+		p.PrintList(noun.BalanceColumns(), balances)
+		for _, note := range noun.BalanceNotes(balances) {
+			p.Paragraph("%s", note)
+		}
+	}
 	showContractNotes(p, c)
 }
 

@@ -43,12 +43,15 @@ func Report() *cli.Command {
 			Name:  "usage",
 			Usage: "show the peak and the average of seats in use, for each hour, day or month",
 			Empty: noUsage,
-			Run:   reportAction("usage", reportUsage),
+			Run:   reportSeatsOrUses,
 			Flags: reportFlags(command.WatchFlags(
-				command.StringFlag("by", "one row for each `UNIT`: hour, day or month (default: day)"),
+				command.StringFlag("by",
+					"one row for each `UNIT`: hour, day (default) or month; with --uses: day, user or department"),
 				command.StringFlag("per",
 					"one row for each `UNIT`: pool, product, pool-product, site or total (default: pool)"),
-				pictureFlag())...),
+				command.BoolFlag("uses", "report on counted products instead, and on when their uses run out"),
+				command.StringFlag("customer", "with --uses: only the hosted `CUSTOMER`"),
+				namesFlag(), pictureFlag())...),
 			About: "A terminal gets one row with a sparkline for each pool, unless you add -o wide, or --by for up to 200 rows.\n" +
 				"PEAK is the highest number of seats in use at the same time, including offered and lingering seats. AVERAGE is the\n" +
 				"average around the clock. A product's row covers all its pools; pool-product shows them separately.\n" +

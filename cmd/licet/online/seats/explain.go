@@ -67,6 +67,9 @@ func explain(s *command.Session) error {
 			showConditions(p, explanation)
 		}
 		showOwnTicket(p, explanation)
+		if explanation.Balance != nil {
+			p.SafeLine("%s", noun.DescribeBalance(request.Product, *explanation.Balance))
+		}
 	})
 }
 

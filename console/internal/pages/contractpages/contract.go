@@ -114,7 +114,8 @@ func ContractPage(req *web.Request) (*ui.Page, error) {
 	if len(contract.Areas) > 0 {
 		addContractUserTable(req, page, contract, query)
 	}
-	if len(contract.Products) > 0 {
+	addBalances(req, page, contract)
+	if len(noun.ContractProductsOf(contract)) > 0 {
 		table := page.AddTable("Products", "", noun.ContractProductColumns.Titles()...)
 		for _, product := range noun.ContractProductsOf(contract) {
 			req.AddRow(table, noun.ContractProductColumns.Values(product)).URL = ui.Path("products", product.Name)

@@ -70,6 +70,7 @@ func (v *customerView) addRow(table *ui.Section, values []any) {
 }
 
 func (v *customerView) addLicenses() {
+	addBalances(v.Request, v.page, v.Details.Contracts...)
 	columns := noun.LicenseColumns()
 	table := v.page.AddTable("Licenses", "The customer has no seats.", columns.Titles()...)
 	for _, license := range noun.LicensesOf(v.Details) {

@@ -299,9 +299,10 @@ func addUsageTables(page *ui.Page, usage apiv1.ContractUsage, month time.Time) {
 		page.AddNote("warn", nil, "%s", sentence)
 	}
 	period := " in " + month.Format("January 2006")
-	if len(usage.Products) > 0 || len(usage.Areas) == 0 {
+	if len(usage.Products) > 0 || len(usage.Areas)+len(usage.Uses) == 0 {
 		addSeatUsageTable(page, "Seats"+period, usage)
 	}
+	addMonthOfUses(page, "Uses"+period, usage)
 	if len(usage.Areas) > 0 {
 		table := page.AddTable("Named users"+period, "", "Area", "Peak", "Overdraft")
 		for _, name := range ui.SortedKeys(usage.Areas) {

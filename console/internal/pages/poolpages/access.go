@@ -223,7 +223,8 @@ func LimitForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 	form := ui.NewForm("Limit seats in pool "+definition.Name, "Save", ui.Path("pools", definition.Name, "access"))
 	form.Lead = "If you don't list anybody, the limit applies to everybody."
 	form.AddName("name", "Limit name", &limit.Name)
-	maximum := form.AddNumber("seats", "Maximum "+noun.UnitName(*pool)+"s", &limit.Seats).Require()
+	maximum := form.AddNumber("seats", "Maximum "+noun.UnitName(*pool)+"s", &limit.Seats)
+	form.AddNumber("uses", "Uses a month", &limit.Uses).Hint = "For a counted product, fill in only this number."
 	if !isNew {
 		maximum.Hint = "Enter 0 to remove the limit."
 	}
@@ -243,7 +244,7 @@ func LimitForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
 		switch {
 		case isNew:
 			definition.Limits = insertSeatLimit(definition.Limits, limit)
-		case limit.Seats == 0:
+		case limit.Seats+limit.Uses == 0:
 			definition.Limits = slices.Delete(definition.Limits, i, i+1)
 		default:
 			definition.Limits[i] = limit

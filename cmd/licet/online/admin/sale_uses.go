@@ -1,0 +1,57 @@
+package admin
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/client/sale"
+	"github.com/licet/licet/internal/display/noun"
+	"github.com/licet/licet/internal/humanize"
+)
+
+// usesLines says what a sale of uses has done, and what the customer has left in each of their contracts.
+func (s *saleSummary) usesLines(l *sale.License) (lines []string) {
+	switch {
+	case s.Draft.IsRepeat:
+		lines = append(lines, s.repeatNote())
+	case s.wasOvertaken():
+		lines = append(lines, "Order "+s.order.Reference+" was already refunded, so it adds nothing.")
+	case s.order.Action >= sale.Withhold:
+		lines = append(lines, s.stateOfOrder())
+	case s.Setup.Repeated:
+		lines = append(lines, "They had this already, so nothing changes.")
+	}
+	if s.order.Action == sale.Refund || s.order.Action == sale.Withhold {
+		lines = append(lines, s.takenBackNote(l.Orders)...)
+	}
+
+	if b := l.Products[l.Product].Balance; b != nil {
+		lines = append(lines, s.Setup.Name+" has "+noun.DescribeBalance(l.Product, *b))
+	}
+	for _, other := range s.Draft.Held {
+		if b := other.Products[l.Product].Balance; b != nil && other.ID != l.ID && !other.IsOver() {
+			lines = append(lines, "From contract "+other.ID+", they also have "+noun.DescribeBalance(l.Product, *b))
+		}
+	}
+	if s.Setup.State == apiv1.CustomerSuspended {
+		lines = append(lines, noun.StillSuspendedNote)
+	}
+	return append(lines, s.keyNote()...)
+}
+
+// takenBackNote reports the uses that a refund came too late for.
+func (s *saleSummary) takenBackNote(orders []apiv1.SignedOrder) []string {
+	i := slices.IndexFunc(orders, func(o apiv1.SignedOrder) bool { return o.Reference == s.order.Reference })
+	if i < 0 || orders[i].State == "paid" {
+		return nil
+	}
+
+	o := orders[i]
+	note := fmt.Sprintf("Order %s had %s: %d spent, and %d taken back.", o.Reference,
+		humanize.Plural(o.AddedUses, "use"), o.SpentUses, o.AddedUses-min(o.AddedUses, o.SpentUses+o.ReservedUses))
+	if o.ReservedUses > 0 {
+		note += fmt.Sprintf(" A program has reserved the other %d, and can still spend them.", o.ReservedUses)
+	}
+	return []string{note}
+}
