@@ -8,7 +8,7 @@ const { LONGEST_LINE, LicetError, decode, encode, errorIn, start } = require("./
 const GRACE_MS = 2000;
 const CLOSE_MS = 5000;
 
-const GRANTS = ["held", "borrowed", "returned", "written"];
+const GRANTS = ["held", "borrowed", "returned", "written", "uses"];
 
 /** @typedef {import("./index").SeatRequest} SeatRequest */
 

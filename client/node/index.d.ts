@@ -108,6 +108,8 @@ export class LicetError extends Error {
   readonly advice: string;
   /** True if the loss is temporary, and licet keeps trying to get the seat back. */
   readonly temporary: boolean;
+  /** After outcome_unknown, the id with which you can repeat a call about uses. */
+  readonly requestId: string | undefined;
 }
 
 /** A seat that renews itself until you close it or your process ends. It doesn't keep the process running. */
@@ -171,3 +173,39 @@ export function loadResponse(product: string, file: string, request?: Request): 
 
 /** Gives up this machine's seat, and writes the file for `licet-seat return --for FILE`. */
 export function writeReturn(product: string, file: string, request?: Request): Promise<void>;
+
+/** A request that spends, reserves or settles uses. */
+export interface UseRequest extends Request {
+  /** Repeats the call whose error had this requestId. That never counts twice. */
+  requestId?: string;
+}
+
+/** The balance of a counted product after a call. */
+export interface Uses {
+  /** The uses that are left, without the overdraft. */
+  left: number;
+  /** The further uses that the overdraft allows. */
+  overdraftLeft: number;
+  /** The uses that were spent. */
+  used: number;
+  /** The spent uses that came from the overdraft. */
+  overage: number;
+  /** The uses that wait to be settled. */
+  reserved: number;
+  /** When further uses arrive, if any will. */
+  returns: Date | undefined;
+  /** After reserve, the secret to pass to settle. */
+  reservation: string;
+}
+
+/** Spends uses of a counted product, all or none. After the error outcome_unknown, they may have been counted. */
+export function use(product: string, count: number, request?: UseRequest): Promise<Uses>;
+
+/** Sets uses aside for the request's ttl, by default for an hour. Call settle afterwards. */
+export function reserve(product: string, count: number, request?: UseRequest): Promise<Uses>;
+
+/** Spends some of the reserved uses, and releases the others. Failed work settles 0. */
+export function settle(product: string, reservation: string, count: number, request?: UseRequest): Promise<Uses>;
+
+/** Reads the balance, to show it to the user. It is not verified, so decide nothing by it. */
+export function balance(product: string, request?: Request): Promise<Uses>;

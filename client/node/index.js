@@ -59,6 +59,27 @@ async function perform(...request) {
   return child.grant;
 }
 
+/**
+ * @param {Parameters<typeof Child.ask>} request
+ * @returns {Promise<import("./index").Uses>}
+ */
+async function countUses(...request) {
+  const fields = await perform(...request).catch((error) => {
+    if (request[0] === "balance" || !["program_ended", "cancelled"].includes(error.code)) throw error;
+    throw new LicetError("outcome_unknown", "The call was interrupted, so the uses may have been counted.",
+      "Check the balance before you ask again.");
+  });
+  return {
+    left: Number(fields.left),
+    overdraftLeft: Number(fields.overdraft_left),
+    used: Number(fields.used),
+    overage: Number(fields.overage),
+    reserved: Number(fields.reserved),
+    returns: fields.returns ? new Date(fields.returns) : undefined,
+    reservation: fields.reservation ?? "",
+  };
+}
+
 const expiry = (/** @type {Fields} */ grant) => new Date(grant.expires);
 const nothing = () => {};
 
@@ -93,3 +114,16 @@ exports.loadResponse = (product, file, request = {}) =>
 /** @type {typeof import("./index").writeReturn} */
 exports.writeReturn = (product, file, request = {}) =>
   perform("write_return", request, { product, file }).then(nothing);
+
+/** @type {typeof import("./index").use} */
+exports.use = (product, count, request = {}) => countUses("use", request, { product, count });
+
+/** @type {typeof import("./index").reserve} */
+exports.reserve = (product, count, request = {}) => countUses("reserve", request, { product, count });
+
+/** @type {typeof import("./index").settle} */
+exports.settle = (product, reservation, count, request = {}) =>
+  countUses("settle", request, { product, reservation, count });
+
+/** @type {typeof import("./index").balance} */
+exports.balance = (product, request = {}) => countUses("balance", request, { product });

@@ -22,6 +22,8 @@ class LicetError extends Error {
     this.code = code;
     this.advice = advice;
     this.temporary = temporary;
+    /** @type {string | undefined} */
+    this.requestId = undefined;
   }
 }
 
@@ -66,13 +68,13 @@ function decode(line) {
  * @param {Fields} fields
  * @param {string} verb The word of the request.
  */
-function errorIn({ code = "", message = "", advice = "", retry }, verb) {
+function errorIn({ code = "", message = "", advice = "", retry, request_id: requestId }, verb) {
   // This is how every release rejects a word that it doesn't know.
   if (message.includes(`: "${verb}" is n`)) {
     return new LicetError("unsupported", "The license helper licet-seat is too old for this call.",
       "Install the licet-seat that came with the application.");
   }
-  return new LicetError(code, message, advice, retry === "1");
+  return Object.assign(new LicetError(code, message, advice, retry === "1"), { requestId });
 }
 
 /**

@@ -182,6 +182,40 @@ bool licet_load_response(const licet_request *request, const char *file, char *e
 /* Gives up this machine's seat, and writes the file for `licet-seat return --for FILE`. */
 bool licet_write_return(const licet_request *request, const char *file, licet_error *error);
 
+/* The size of a request id, with its terminator. */
+#define LICET_ID_SIZE 65
+
+/* The balance of a counted product after a call. */
+typedef struct licet_uses {
+    /* The uses that are left, and the further ones that the overdraft allows. */
+    long long left, overdraft_left;
+    /* The uses that were spent, those of them from the overdraft, and those that are reserved. */
+    long long used, overage, reserved;
+    /* When further uses arrive (RFC 3339), or empty. */
+    char returns[LICET_TIME_SIZE];
+    /* After licet_reserve, the secret to pass to licet_settle. */
+    char reservation[129];
+} licet_uses;
+
+/* Spends uses of a counted product, all or none. uses may be NULL.
+ *
+ * request_id is NULL, or a buffer of LICET_ID_SIZE bytes that starts as an empty string. After the
+ * error outcome_unknown, the uses may have been counted. If the buffer then has an id, repeat the
+ * call with it, which never counts twice. Any other result empties the buffer. */
+bool licet_use(const licet_request *request, unsigned count, char *request_id, licet_uses *uses,
+               licet_error *error);
+
+/* Sets uses aside for the request's ttl, by default for an hour. Call licet_settle afterwards. */
+bool licet_reserve(const licet_request *request, unsigned count, char *request_id,
+                   licet_uses *uses, licet_error *error);
+
+/* Spends some of the reserved uses, and releases the others. Failed work settles 0. */
+bool licet_settle(const licet_request *request, const char *reservation, unsigned count,
+                  char *request_id, licet_uses *uses, licet_error *error);
+
+/* Reads the balance, to show it to the user. It is not verified, so decide nothing by it. */
+bool licet_balance(const licet_request *request, licet_uses *uses, licet_error *error);
+
 #ifdef __cplusplus
 }
 #endif

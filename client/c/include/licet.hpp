@@ -214,6 +214,39 @@ inline void write_return(const licet_request &wanted, const std::string &file) {
     if (!licet_write_return(&wanted, file.c_str(), &e)) throw error(e);
 }
 
+// Spends uses of a counted product; see licet_use. Throws licet::error on failure.
+inline licet_uses use(const licet_request &wanted, unsigned count, char *request_id = nullptr) {
+    licet_error e;
+    licet_uses uses;
+    if (!licet_use(&wanted, count, request_id, &uses, &e)) throw error(e);
+    return uses;
+}
+
+// Sets uses aside; see licet_reserve. Throws licet::error on failure.
+inline licet_uses reserve(const licet_request &wanted, unsigned count, char *request_id = nullptr) {
+    licet_error e;
+    licet_uses uses;
+    if (!licet_reserve(&wanted, count, request_id, &uses, &e)) throw error(e);
+    return uses;
+}
+
+// Spends some of the reserved uses, and releases the others. Throws licet::error on failure.
+inline licet_uses settle(const licet_request &wanted, const std::string &reservation,
+                         unsigned count, char *request_id = nullptr) {
+    licet_error e;
+    licet_uses uses;
+    if (!licet_settle(&wanted, reservation.c_str(), count, request_id, &uses, &e)) throw error(e);
+    return uses;
+}
+
+// Reads the balance, which is not verified. Throws licet::error on failure.
+inline licet_uses balance(const licet_request &wanted) {
+    licet_error e;
+    licet_uses uses;
+    if (!licet_balance(&wanted, &uses, &e)) throw error(e);
+    return uses;
+}
+
 } // namespace licet
 
 #endif

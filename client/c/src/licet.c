@@ -40,6 +40,7 @@ struct licet_seat {
     bool granted, ended, closing;
     /* Why there is no seat; the code is empty if the child said nothing against it. */
     licet_error loss;
+    char request_id[LICET_ID_SIZE];
     licet_place place;
     char place_message[1024];
     /* The seat counts until the wall clock reaches until, or the steady clock deadline. */
@@ -121,7 +122,7 @@ static bool confirmed(const licet_seat *s) {
 
 static void hear(licet_seat *s, const char *line) {
     if (begins(line, "held") || begins(line, "borrowed") || begins(line, "returned") ||
-        begins(line, "written")) {
+        begins(line, "written") || begins(line, "uses")) {
         memcpy(s->grant, line, strlen(line) + 1);
         s->granted = true;
         s->loss.code[0] = 0;
@@ -132,6 +133,7 @@ static void hear(licet_seat *s, const char *line) {
         field(line, "", "code", s->loss.code, sizeof s->loss.code);
         field(line, "", "message", s->loss.message, sizeof s->loss.message);
         field(line, "", "advice", s->loss.advice, sizeof s->loss.advice);
+        field(line, "", "request_id", s->request_id, sizeof s->request_id);
         s->loss.temporary = number(line, "retry", 0) == 1;
         s->until = 0;
     } else if (begins(line, "waiting")) {
@@ -190,6 +192,9 @@ static void lock_and_read(licet_seat *s) {
 typedef struct {
     const char *verb, *file, *move_from;
     unsigned days;
+    /* Only in a call that counts uses. request_id gets the id of an unknown outcome. */
+    const char *count, *reservation;
+    char *request_id;
 } call;
 
 typedef struct {
@@ -242,7 +247,10 @@ static void put_request(request_line *line, const call *c, const licet_request *
     put_field(line, "released", r->released);
     for (const char *const *g = r->groups; g && *g; g++) put_field(line, "group", *g);
     for (const char *const *w = r->where; w && *w; w++) put_field(line, "where", *w);
-    put_number(line, "count", r->count);
+    if (c->count) put_field(line, "count", c->count);
+    else put_number(line, "count", r->count);
+    put_field(line, "reservation", c->reservation);
+    if (c->request_id && *c->request_id) put_field(line, "request_id", c->request_id);
     put_number(line, "ttl", r->ttl);
     put_number(line, "days", c->days);
     put_number(line, "wait", r->wait && strcmp(c->verb, "take") == 0);
@@ -348,6 +356,12 @@ static licet_seat *ask(const call *c, const licet_request *r, licet_error *error
         if (!check_pipe(s, &s->loss) || s->loss.code[0]) break;
     }
     explain_too_old(&s->loss, c->verb);
+    if (c->count && strcmp(s->loss.code, "program_ended") == 0) {
+        fail(&s->loss, "outcome_unknown", "licet-seat has exited, so the uses may have been counted.",
+             "Check the balance before you ask again.");
+    } else if (c->request_id) {
+        memcpy(c->request_id, s->request_id, LICET_ID_SIZE);
+    }
     if (error) *error = s->loss;
     licet_close(s);
     return NULL;
@@ -507,4 +521,54 @@ bool licet_load_response(const licet_request *request, const char *file, char *e
 bool licet_write_return(const licet_request *request, const char *file, licet_error *error) {
     const call c = {.verb = "write_return", .file = file};
     return perform(&c, request, NULL, error);
+}
+
+/* Makes a request about a counted product. */
+static bool ask_for_uses(const call *c, const licet_request *r, licet_uses *uses,
+                         licet_error *error) {
+    licet_seat *s = ask(c, r, error);
+    if (!s) return false;
+    if (c->request_id) *c->request_id = 0;
+    if (uses) {
+        uses->left = number(s->grant, "left", 0);
+        uses->overdraft_left = number(s->grant, "overdraft_left", 0);
+        uses->used = number(s->grant, "used", 0);
+        uses->overage = number(s->grant, "overage", 0);
+        uses->reserved = number(s->grant, "reserved", 0);
+        field(s->grant, "", "returns", uses->returns, sizeof uses->returns);
+        field(s->grant, "", "reservation", uses->reservation, sizeof uses->reservation);
+    }
+    licet_close(s);
+    return true;
+}
+
+static bool count_uses(call c, const licet_request *r, unsigned count, licet_uses *uses,
+                       licet_error *error) {
+    char text[24];
+    snprintf(text, sizeof text, "%u", count);
+    c.count = text;
+    return ask_for_uses(&c, r, uses, error);
+}
+
+bool licet_use(const licet_request *request, unsigned count, char *request_id, licet_uses *uses,
+               licet_error *error) {
+    const call c = {.verb = "use", .request_id = request_id};
+    return count_uses(c, request, count, uses, error);
+}
+
+bool licet_reserve(const licet_request *request, unsigned count, char *request_id,
+                   licet_uses *uses, licet_error *error) {
+    const call c = {.verb = "reserve", .request_id = request_id};
+    return count_uses(c, request, count, uses, error);
+}
+
+bool licet_settle(const licet_request *request, const char *reservation, unsigned count,
+                  char *request_id, licet_uses *uses, licet_error *error) {
+    const call c = {.verb = "settle", .reservation = reservation, .request_id = request_id};
+    return count_uses(c, request, count, uses, error);
+}
+
+bool licet_balance(const licet_request *request, licet_uses *uses, licet_error *error) {
+    const call c = {.verb = "balance"};
+    return ask_for_uses(&c, request, uses, error);
 }

@@ -18,6 +18,12 @@ namespace Licet
 
         public string MoveFrom { get; set; }
 
+        public int? Count { get; set; }
+
+        public string Reservation { get; set; }
+
+        public string RequestId { get; set; }
+
         /// <summary>Rewords the error with which every release rejects an unknown word.</summary>
         public LicetException ExplainTooOld(LicetException failure)
         {

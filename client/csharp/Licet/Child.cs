@@ -114,7 +114,10 @@ namespace Licet
                 }
 
                 // Each caller throws one of its own.
-                return new LicetException(loss.Code, loss.Message, loss.Advice, loss.IsTemporary);
+                return new LicetException(loss.Code, loss.Message, loss.Advice, loss.IsTemporary)
+                {
+                    RequestId = loss.RequestId,
+                };
             }
         }
 
@@ -264,6 +267,7 @@ namespace Licet
                     case "borrowed":
                     case "returned":
                     case "written":
+                    case "uses":
                         grant = line;
                         loss = null;
                         deadline = Steady.ElapsedMilliseconds + line.Number("for");
@@ -272,7 +276,10 @@ namespace Licet
                     case "lost":
                     case "error":
                         loss = new LicetException(
-                            line["code"], line["message"], line["advice"], line["retry"] == "1");
+                            line["code"], line["message"], line["advice"], line["retry"] == "1")
+                        {
+                            RequestId = line["request_id"],
+                        };
                         break;
                     case "waiting":
                         place = new Place(line);

@@ -26,5 +26,10 @@ namespace Licet
         /// Whether the loss is temporary, and licet keeps trying to get the seat back.
         /// </summary>
         public bool IsTemporary { get; }
+
+        /// <summary>
+        /// After outcome_unknown, the id with which you can repeat a call about uses, if it is known.
+        /// </summary>
+        public string RequestId { get; internal set; }
     }
 }

@@ -120,7 +120,9 @@ namespace Licet
             Put(line, "project", Project);
             Put(line, "cost_centre", CostCentre);
             Put(line, "released", Released?.ToString("yyyy-MM-dd", plain));
-            Put(line, "count", Count?.ToString(plain));
+            Put(line, "count", (call.Count ?? Count)?.ToString(plain));
+            Put(line, "reservation", call.Reservation);
+            Put(line, "request_id", call.RequestId);
             Put(line, "ttl", Ttl?.TotalSeconds.ToString("F0", plain));
             Put(line, "days", call.Days?.ToString(plain));
             Put(line, "wait", Wait && call.Verb == "take" ? "1" : null);

@@ -14,8 +14,10 @@ from ._seat import (
     LONGEST, Seat, activate, borrow, load_response, move, return_borrow, seat, write_request,
     write_return,
 )
+from ._uses import Uses, balance, reserve, settle, use
 
 __all__ = [
-    "LONGEST", "Error", "Place", "Request", "Resource", "Seat", "activate", "borrow",
-    "load_response", "move", "return_borrow", "seat", "write_request", "write_return",
+    "LONGEST", "Error", "Place", "Request", "Resource", "Seat", "Uses", "activate", "balance",
+    "borrow", "load_response", "move", "reserve", "return_borrow", "seat", "settle", "use",
+    "write_request", "write_return",
 ]

@@ -181,7 +181,7 @@ class Child:
             self._process.wait()
 
     def _hear(self, word: str, fields: dict[str, str]) -> None:
-        if word in ("held", "borrowed", "returned", "written"):
+        if word in ("held", "borrowed", "returned", "written", "uses"):
             self.grant, self.loss = fields, None
             self._deadline = time.monotonic() + int(fields.get("for", 0)) / 1000
             self._confirmed()

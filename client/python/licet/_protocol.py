@@ -22,8 +22,11 @@ class Error(Exception):
     Use `code` in your program's logic, and show `message` and `advice` to the user.
     """
 
-    def __init__(self, code: str, message: str, advice: str, temporary: bool = False) -> None:
-        super().__init__(code, message, advice, temporary)
+    def __init__(self, code: str, message: str, advice: str, temporary: bool = False,
+                 request_id: str | None = None) -> None:
+        super().__init__(code, message, advice, temporary, *filter(None, [request_id]))
+        #: After `outcome_unknown`, the id with which you can repeat a call about uses, or None.
+        self.request_id = request_id
         self.code = code
         self.message = message
         self.advice = advice
@@ -102,7 +105,7 @@ class Request(TypedDict, total=False):
     groups: Iterable[str] | None
     #: The release date of your program, which the contract's update period must cover.
     released: datetime.date | str | None
-    #: The number of seats. The default is 1.
+    #: The number of seats or uses. The default is 1.
     count: int | None
     #: The lease time in seconds. The default is the pool's.
     ttl: int | None
@@ -155,7 +158,7 @@ def error_in(fields: Mapping[str, str], verb: str) -> Error:
         return Error("unsupported", "The license helper licet-seat is too old for this call.",
                      "Install the licet-seat that came with the application.")
     return Error(fields.get("code", ""), message, fields.get("advice", ""),
-                 fields.get("retry") == "1")
+                 fields.get("retry") == "1", fields.get("request_id"))
 
 
 def _find(name: str) -> Path:

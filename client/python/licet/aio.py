@@ -18,7 +18,7 @@ from collections.abc import AsyncIterator, Callable
 from concurrent.futures import Future
 from typing import TYPE_CHECKING
 
-from . import _seat
+from . import _seat, _uses
 from ._protocol import Error, Place, Request
 
 if TYPE_CHECKING:
@@ -150,6 +150,30 @@ async def write_return(product: str, file: str | os.PathLike[str],
                        **request: Unpack[Request]) -> None:
     """Give up this machine's seat and write a return file, like `licet.write_return`."""
     await asyncio.to_thread(lambda: _seat.write_return(product, file, **request))
+
+
+async def use(product: str, *, request_id: str | None = None,
+              **request: Unpack[Request]) -> _uses.Uses:
+    """Spend uses, like `licet.use`. Cancelling the task doesn't stop them from being counted."""
+    return await asyncio.to_thread(lambda: _uses.use(product, request_id=request_id, **request))
+
+
+async def reserve(product: str, *, request_id: str | None = None,
+                  **request: Unpack[Request]) -> _uses.Uses:
+    """Set uses aside, like `licet.reserve`."""
+    return await asyncio.to_thread(lambda: _uses.reserve(product, request_id=request_id, **request))
+
+
+async def settle(product: str, reservation: str, *, request_id: str | None = None,
+                 **request: Unpack[Request]) -> _uses.Uses:
+    """Spend some of the reserved uses, like `licet.settle`."""
+    return await asyncio.to_thread(
+        lambda: _uses.settle(product, reservation, request_id=request_id, **request))
+
+
+async def balance(product: str, **request: Unpack[Request]) -> _uses.Uses:
+    """Read the balance, like `licet.balance`."""
+    return await asyncio.to_thread(lambda: _uses.balance(product, **request))
 
 
 def _post(loop: asyncio.AbstractEventLoop, callback: Callable[..., object], *args: object) -> None:

@@ -112,7 +112,8 @@ final class Child {
     }
     // A new one has the caller's stack trace.
     return new LicetException(
-        loss.getCode(), loss.getMessage(), loss.getAdvice(), loss.isTemporary());
+        loss.getCode(), loss.getMessage(), loss.getAdvice(), loss.isTemporary(),
+        loss.getRequestId());
   }
 
   void send(byte[] line) {
@@ -183,6 +184,7 @@ final class Child {
       case "borrowed":
       case "returned":
       case "written":
+      case "uses":
         grant = fields;
         loss = null;
         until = Long.parseLong(fields.getOrDefault("until", "0"));
@@ -192,7 +194,8 @@ final class Child {
       case "lost":
       case "error":
         loss = new LicetException(fields.get("code"), fields.get("message"),
-            fields.getOrDefault("advice", ""), "1".equals(fields.get("retry")));
+            fields.getOrDefault("advice", ""), "1".equals(fields.get("retry")),
+            fields.get("request_id"));
         break;
       case "waiting":
         place = new Place(fields);

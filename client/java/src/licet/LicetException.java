@@ -10,9 +10,15 @@ public final class LicetException extends Exception {
   private final String code;
   private final String advice;
   private final boolean temporary;
+  private final String requestId;
 
   LicetException(String code, String message, String advice, boolean temporary) {
+    this(code, message, advice, temporary, null);
+  }
+
+  LicetException(String code, String message, String advice, boolean temporary, String requestId) {
     super(message);
+    this.requestId = requestId;
     this.code = code;
     this.advice = advice;
     this.temporary = temporary;
@@ -35,5 +41,10 @@ public final class LicetException extends Exception {
   /** Returns whether the loss is temporary, and licet keeps trying to get the seat back. */
   public boolean isTemporary() {
     return temporary;
+  }
+
+  /** After outcome_unknown, returns the id with which to repeat a call about uses, or null. */
+  public String getRequestId() {
+    return requestId;
   }
 }

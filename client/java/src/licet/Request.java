@@ -248,6 +248,64 @@ public final class Request {
     perform("write_return" + Protocol.field("file", file));
   }
 
+  /**
+   * Spends uses of a counted product, all or none. After the error outcome_unknown or an
+   * interruption, they may have been counted.
+   */
+  public Uses use(int count) throws LicetException, InterruptedException {
+    return use(count, null);
+  }
+
+  /** Repeats the call whose {@link LicetException} had this request id. That never counts twice. */
+  public Uses use(int count, String requestId) throws LicetException, InterruptedException {
+    return countUses("use", count, requestId);
+  }
+
+  /** Sets uses aside for the lease time, by default for an hour. Call {@link #settle} afterwards. */
+  public Uses reserve(int count) throws LicetException, InterruptedException {
+    return reserve(count, null);
+  }
+
+  /** Repeats a reservation, as {@link #use(int, String)} repeats a use. */
+  public Uses reserve(int count, String requestId) throws LicetException, InterruptedException {
+    return countUses("reserve", count, requestId);
+  }
+
+  /** Spends some of the reserved uses, and releases the others. Failed work settles 0. */
+  public Uses settle(String reservation, int count) throws LicetException, InterruptedException {
+    return settle(reservation, count, null);
+  }
+
+  /** Repeats a settlement, as {@link #use(int, String)} repeats a use. */
+  public Uses settle(String reservation, int count, String requestId)
+      throws LicetException, InterruptedException {
+    return countUses("settle" + Protocol.field("reservation", reservation), count, requestId);
+  }
+
+  /** Reads the balance, to show it to the user. It is not verified, so decide nothing by it. */
+  public Uses balance() throws LicetException, InterruptedException {
+    return new Uses(perform("balance"));
+  }
+
+  private Uses countUses(String verb, int count, String requestId)
+      throws LicetException, InterruptedException {
+    if (!fields.getOrDefault("count", List.of()).isEmpty()) {
+      throw new LicetException("bad_request", "The request has a count of seats.",
+          "Pass the number of uses only to the call; nothing was sent.");
+    }
+    try {
+      String more = Protocol.field("count", count) + Protocol.field("request_id", requestId);
+      return new Uses(perform(verb + more));
+    } catch (LicetException failure) {
+      if (!"program_ended".equals(failure.getCode())) {
+        throw failure;
+      }
+      throw new LicetException("outcome_unknown",
+          "licet-seat has exited, so the uses may have been counted.",
+          "Check the balance before you ask again.");
+    }
+  }
+
   private static Instant expiryOf(Map<String, String> grant) {
     return OffsetDateTime.parse(grant.get("expires")).toInstant();
   }
