@@ -42,6 +42,7 @@ nav:
       - docs/libraries.md
       - docs/shipping.md
       - docs/activation.md
+      - docs/uses.md
       - docs/applications.md
       - docs/hosting.md
       - docs/stripe.md
@@ -71,6 +72,7 @@ nav:
       - docs/reference/events.md
       - docs/reference/libraries.md
       - docs/reference/customers.md
+      - docs/reference/uses.md
       - docs/reference/lost-seats.md
       - docs/reference/pool-file.md
       - docs/reference/contract-file.md
