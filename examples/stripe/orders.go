@@ -93,22 +93,38 @@ func (c *clerk) orders(ctx context.Context, p *payment) (orders []sale.Order, er
 		if product(item.Price) == "" || item.Price.Recurring != nil || item.Quantity == 0 {
 			continue
 		}
-		order := sale.Order{
-			Product: product(item.Price), Reference: p.reference(item.ID),
-			AddSeats: count(item.Quantity), Values: values(item.Price),
-		}
-		text := item.Price.Metadata["licet_days"]
-		switch days, err := strconv.ParseUint(text, 10, 32); {
-		case text == "unlimited":
-			order.Expires = sale.Never
-		case err == nil && days > 0:
-			order.AddDays = uint32(days)
-		default:
-			return nil, fmt.Errorf("price %s needs the metadata licet_days: a number, or unlimited", item.Price.ID)
+		order, err := oneTimeOrder(p, item)
+		if err != nil {
+			return nil, err
 		}
 		orders = append(orders, order)
 	}
 	return orders, nil
+}
+
+// oneTimeOrder returns the order for an item with a one-time price, which sells either seats or packs of uses.
+func oneTimeOrder(p *payment, item *stripe.LineItem) (sale.Order, error) {
+	price := item.Price
+	order := sale.Order{Product: product(price), Reference: p.reference(item.ID)}
+	switch uses, err := strconv.ParseInt(price.Metadata["licet_uses"], 10, 32); {
+	case price.Metadata["licet_uses"] == "":
+		order.AddSeats, order.Values = count(item.Quantity), values(price)
+	case err == nil && uses > 0:
+		order.AddUses = count(uses * int64(count(item.Quantity)))
+	default:
+		return order, fmt.Errorf("price %s needs a positive number in the metadata licet_uses", price.ID)
+	}
+
+	text := price.Metadata["licet_days"]
+	switch days, err := strconv.ParseUint(text, 10, 32); {
+	case text == "unlimited":
+		order.Expires = sale.Never
+	case err == nil && days > 0:
+		order.AddDays = uint32(days)
+	default:
+		return order, fmt.Errorf("price %s needs the metadata licet_days: a number, or unlimited", price.ID)
+	}
+	return order, nil
 }
 
 // subscriptionOrders returns an order for each item of a subscription that a payment pays for.
