@@ -106,6 +106,7 @@ func (s *service) addCustomer(c *call) (any, error) {
 		o.checkSeller,
 		o.checkRefundedCustomer,
 		o.checkPoolOptions,
+		o.checkModel,
 		o.claimCustomerName, // rejects another buyer's name, or claims a free one with the extra first load
 		o.reactivateCustomer,
 		o.loadContract,

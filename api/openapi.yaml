@@ -8409,11 +8409,11 @@ paths:
         - name: from
           in: query
           description: A time in the report's first day, in UTC. Defaults to the start of this month.
-          schema: {type: string, format: date-time}
+          schema: {$ref: "#/components/schemas/Time"}
         - name: to
           in: query
           description: The report has the days that begin before this time. Defaults to now.
-          schema: {type: string, format: date-time}
+          schema: {$ref: "#/components/schemas/Time"}
         - name: names
           in: query
           description: Shows users' names instead of pseudonyms, if you may see them (rule R5).

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/oklog/ulid/v2"
+
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/problems"
@@ -40,6 +42,7 @@ func (s *service) use(c *call) (any, error) {
 	if err := f.Finish(); err != nil {
 		return nil, err
 	}
+	s.dateRequestID(c)
 	err := s.preparePoolChoice(c, ask)
 
 	var handle string
@@ -63,7 +66,16 @@ func (s *service) settleUses(c *call) (any, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
+	s.dateRequestID(c)
 	return s.countUses(c, &fsmpb.Body{Kind: &fsmpb.Body_SettleUses{SettleUses: command}}, "")
+}
+
+// dateRequestID gives a request without an Idempotency-Key an id whose time the cluster accepts (rule X3).
+func (s *service) dateRequestID(c *call) {
+	if c.Header.Get("Idempotency-Key") == "" {
+		ms := max(s.Node.View().Uses.UsableMs(s.nowMs()), 0)
+		c.requestID = ulid.MustNew(uint64(ms), ulid.DefaultEntropy()).String()
+	}
 }
 
 // countUses runs a command about uses, and proves its result if the caller asks for that (rule C6).
@@ -144,4 +156,17 @@ func (s *service) withBalances(v *fsm.View, out apiv1.Contract) apiv1.Contract {
 		convert.AddBalances(&out, v, c, s.nowMs())
 	}
 	return out
+}
+
+// checkModel refuses a new license for seats of a product that the vendor sells by uses. The seller has forgotten to
+// say how many, and the seats would keep the buyer from buying uses later.
+func (o *order) checkModel() error {
+	doc := o.contract.Doc
+	if o.previousRevision != nil || doc.Sale == nil || doc.Products[doc.Sale.Product].Quantity == 0 ||
+		!o.initialState.IsSoldByUses(o.contract.Vendor, doc.Sale.Product) {
+		return nil
+	}
+	return invalidFieldProblem("document",
+		"Use `licet customer add` with --add-uses. To sell seats of it all the same, sign a contract file.",
+		"Product %s is sold by the number of uses, and this order has seats.", doc.Sale.Product)
 }

@@ -123,6 +123,25 @@ var buyerDenials = []buyerWords{
 		next:   "Close one of them, and try again." + orAskVendor,
 	},
 
+	// Its uses.
+	{
+		codes: []apiv1.Code{apiv1.CodeUsesExhausted}, fact: "returns",
+		next: "More arrive on {returns}. To buy some now, contact the application's vendor.",
+	},
+	{
+		codes: []apiv1.Code{apiv1.CodeUsesExhausted}, fact: "left",
+		detail: "This takes {asked} uses of {product}, and the license has only {left} left.",
+	},
+	{
+		codes:  []apiv1.Code{apiv1.CodeUsesExhausted},
+		detail: "No uses of {product} are left.", next: "To buy more, contact the application's vendor.",
+	},
+	{
+		codes:  []apiv1.Code{apiv1.CodeUseLimitReached},
+		detail: "The monthly limit for {product} is {max}, with {left} left until {returns}.",
+		next:   "Wait until then, or ask the license's owner to raise the limit.",
+	},
+
 	// Moves and offline use.
 	{
 		codes: earlyEnds, fact: "field",
@@ -164,6 +183,7 @@ var buyerDenials = []buyerWords{
 		codes: []apiv1.Code{
 			apiv1.CodeBorrowNeedsLock, apiv1.CodeProjectRequired, apiv1.CodeProjectNotAllowed, apiv1.CodeTokenIsOne,
 			apiv1.CodeTTLOutOfBounds, apiv1.CodeHeadStartTooLong, apiv1.CodeSeatNotFound, apiv1.CodeProductAmbiguous,
+			apiv1.CodeProductCounted, apiv1.CodeProductNotCounted,
 		},
 		detail: "The license for {product} does not allow what the application has asked for ({code}).",
 		next:   "Update the application." + orAskVendor,

@@ -155,6 +155,7 @@ func (s *State) renamePerson(cmd *fsmpb.RenamePerson) (fsmpb.Result, *fsmpb.Refu
 	}
 
 	result, _ = r.apply(s)
+	r.renameInUses(s)
 	if isOnePerson && s.HasRule(rules.RenamesLast) {
 		r.remember(s, changes)
 	}

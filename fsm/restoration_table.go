@@ -73,6 +73,8 @@ func (r *restoration) tableRules() []tableRule {
 				"demandTable denialTable shortageTable",
 			adjust: r.seats().DropAllHomeNodes, repeat: r.forgetLaterSeats, carryOver: r.keepSeats,
 		},
+		// This comes after keepSeats, which moves the lease clock.
+		{tables: "useCounts useDays reservations useRequests", finish: r.keepUses},
 		{tables: "contactTable", carryOver: r.keepContacts},
 		{tables: "blockTable", repeat: r.carryOverBlocks, finish: r.enforceBlocks},
 		{tables: "renameTable", repeat: r.repeatRenames, carryOver: r.keepFormerNames},
@@ -87,7 +89,6 @@ func (r *restoration) tableRules() []tableRule {
 		},
 		{tables: "webhookTable", adjust: r.keepWithheldURLs},
 		{tables: "meterTable", adjust: func() { r.usage().MergeMeters(r.present.UsageTables(), r.backup.Now.WallMs) }},
-		{tables: "useCountTable useDaysTable useReservationTable useRequestTable", adjust: r.keepUses},
 		{tables: "applied", carryOver: r.keepSequences},
 		{tables: "deliveryTable", adjust: r.notices().GiveUpOldDeliveries},
 

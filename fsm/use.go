@@ -35,8 +35,21 @@ func (v *View) ExplainUses(cmd *fsmpb.Checkout, nowMs int64) ([]seats.PoolAnswer
 
 func useTarget(v *View, cmd *fsmpb.Use) target { return checkoutTarget(v, cmd.GetAsk()) }
 
-// settlementTarget lets the secret handle protect a reservation, whose pool may be gone.
-func settlementTarget(*View, *fsmpb.SettleUses) target { return target{needsHandle: true} }
+// settlementTarget returns the pool and the user of a reservation. If that or its pool is gone, only the secret handle
+// protects it.
+func settlementTarget(v *View, cmd *fsmpb.SettleUses) target {
+	x := v.Uses.Reservation(cmd.GetHolder())
+	if v.Uses.PoolOf(x) == nil {
+		return target{needsHandle: true}
+	}
+	return target{pool: x.Pool, user: x.Spender.GetUser(), needsHandle: true}
+}
+
+// renameInUses lets a person's monthly counts and reservations follow them to their new name (rule X6).
+func (r *renaming) renameInUses(s *State) {
+	isTheirs := func(x *fsmpb.UseDaysRecord) bool { return x.Customer == r.company && r.isOld(r.domain, x.User) }
+	s.uses().RewriteSpenders(isTheirs, func(x *fsmpb.UseDaysRecord) { x.User = r.newName })
+}
 
 // keepUses keeps what was spent and reserved since the backup (rule X5).
 func (r *restoration) keepUses() {

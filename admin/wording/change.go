@@ -300,7 +300,8 @@ func formLabel(fields noun.Fields, name string) string {
 var plainFields = []string{
 	"active", "address", "area", "contract", "cost_centre", "currency", "departments", "domains", "groups",
 	"job", "limits", "login_domain", "name", "networks", "note", "number", "pool", "product", "products", "project",
-	"reason", "reservations", "revision", "role", "seats", "server", "site", "user", "users", "value", "values",
+	"reason", "reservations", "revision", "role", "seats", "server", "site", "user", "users", "uses", "value",
+	"values",
 }
 
 // otherFieldLabels has the labels that are missing from noun.FieldWords, which is generated from the API's spec.

@@ -163,6 +163,8 @@ var entryTemplates = []entryTemplate{
 	{kind: "delete_account", verb: "deleted/delete", object: theAccount},
 	{kind: "put_profile", verb: "updated/update", object: "the names and addresses of " + theAccount},
 	{kind: "note_login", verb: "recorded/record", object: "a login by " + theAccount},
+	{kind: "use", verb: "spent/spend", object: "uses of a counted product"},
+	{kind: "settle_uses", verb: "settled/settle", object: "reserved uses"},
 	{kind: "sign_out", verb: "ended/end", object: "a session of the console"},
 	{
 		kind: "import_accounts", verb: "imported/import",

@@ -10218,10 +10218,10 @@ type ReportUsesParams struct {
 	By *ReportUsesParamsBy `form:"by,omitempty" json:"by,omitempty"`
 
 	// From A time in the report's first day, in UTC. Defaults to the start of this month.
-	From *time.Time `form:"from,omitempty" json:"from,omitempty"`
+	From *Time `form:"from,omitempty" json:"from,omitempty"`
 
 	// To The report has the days that begin before this time. Defaults to now.
-	To *time.Time `form:"to,omitempty" json:"to,omitempty"`
+	To *Time `form:"to,omitempty" json:"to,omitempty"`
 
 	// Names Shows users' names instead of pseudonyms, if you may see them (rule R5).
 	Names *bool `form:"names,omitempty" json:"names,omitempty"`

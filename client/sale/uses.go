@@ -31,7 +31,7 @@ func (d *Draft) checkModel() error {
 		switch {
 		case o.changesState(), HoldsOnlyRefunds(l.Contract):
 		case l.CountsUses() && o.AddUses == 0:
-			return refusedf("Sell them with --add-uses, and take an order back with --refund.",
+			return refusedf("Add --add-uses, also to extend a trial. To take an order back, use --refund.",
 				"%s has uses of %s, and no seats", o.Customer, o.Product)
 		case !l.CountsUses() && o.AddUses > 0:
 			return refusedf("Give the counted product another name.",

@@ -105,13 +105,16 @@ func (c *Contract) seatDefinition(product string) seatDefinition {
 	return seatDefinition{c.Doc.Products[product].Model, terms.Seat, terms.Uses, terms.Sessions}
 }
 
-// CountSeatDefinitions adds a contract to the counts that AllDefineAlike reads, or removes it. c may be nil.
+// CountSeatDefinitions adds a contract to the counts of AllDefineAlike and IsSoldByUses, or removes it. c may be nil.
 func (s *State) CountSeatDefinitions(d store.Direction, c *Contract) {
 	if c == nil || c.SharedResources != nil {
 		return
 	}
 	for _, product := range c.productNames {
 		s.UpdateCount(&s.seatDefinitions, d, store.NameKey(product, fmt.Sprint(c.seatDefinition(product))), 1)
+		if c.Doc.Counts(product) {
+			s.UpdateCount(&s.countedProducts, d, base.ProductKey(c.Vendor, product), 1)
+		}
 	}
 }
 

@@ -144,3 +144,9 @@ func (c *Contract) ReturnPolicy(product string) ReturnPolicy {
 
 // CountedContracts returns the contracts that have a counted product, by their keys (rule X1).
 func (t *Tables) CountedContracts() []*Contract { return lists.Map(t.counted.Keys(), t.ContractNamed) }
+
+// IsSoldByUses reports whether any of a vendor's contracts has a product as a counted one.
+func (t *Tables) IsSoldByUses(vendor, product string) bool {
+	_, found := t.countedProducts.Get(base.ProductKey(vendor, product))
+	return found
+}

@@ -39,6 +39,8 @@ type Tables struct {
 	Trials store.Ordered[string, struct{}]
 	// counted holds the keys of the contracts that have a counted product.
 	counted store.Ordered[string, struct{}]
+	// countedProducts counts those contracts by base.ProductKey.
+	countedProducts store.Ordered[string, uint64]
 	// customerNames finds a hosted customer by name. In each entry, Owner is the customer's name and Name is their id.
 	customerNames store.Index[store.OwnedName]
 	// CustomerRefs counts each customer's API tokens and user groups, by customer id. A customer becomes hosted with
@@ -65,6 +67,7 @@ func (s *State) Declare(v store.Visitor) {
 	v.Map("seatDefinitions", &s.seatDefinitions)
 	v.Map("trials", &s.Trials)
 	v.Map("counted", &s.counted)
+	v.Map("countedProducts", &s.countedProducts)
 	v.Index("customerNames", &s.customerNames, store.OwnedName.Less)
 	v.Map("customerRefs", &s.CustomerRefs)
 	v.Map("suspendedCustomers", &s.suspendedCustomers)

@@ -224,7 +224,7 @@ var (
 		"Check the product's name, or ask an operator for a pool that includes it. "+
 			"`licet pool list` shows the pools.")
 	ProductAmbiguous = newDenial("product_ambiguous", 409, Bursts,
-		"More than one [customers?customer has {product}, and the request doesn't say whose seat is meant|"+
+		"More than one [customers?customer has {product}, and the request doesn't say whose license is meant|"+
 			"vendor has a product named {product}: {vendors}].",
 		"[customers?Name the customer's pool, or use their license key. "+
 			"`licet contract list` shows their contract, and `licet pool list` its pool|"+
@@ -251,7 +251,7 @@ var (
 		"Ask for a count of 1, without borrowing.")
 	ProductCounted = newDenial("product_counted", 409, 0,
 		"Product {product} is sold by the number of uses, so it has no seats to check out.",
-		"Ask for uses instead (`licet use {product}`). A program needs a licet-seat of version 0.10.0 or later for that.")
+		"Ask for uses instead, with `licet use {product}` or with the call `use` of a library from 0.10.0 or later.")
 	TTLOutOfBounds = newDenial("ttl_out_of_bounds", 409, Bursts,
 		"Pool {pool} allows a lease time (TTL) of {min} to {max} seconds, but you asked for {ttl}.",
 		"Ask for a lease time in that range, or leave it out to use the default.")

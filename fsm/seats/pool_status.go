@@ -48,7 +48,7 @@ func (t *Tables) PoolStatus(p *pools.Pool) PoolStatus {
 		}
 		free.Counted = t.CountsUses(p, product.Name)
 		if free.Counted && free.Why == refusals.NoneNotGranted {
-			free.Why = ""
+			free.Why, free.deniesAll = "", true
 		}
 		free.Dropped = free.Why != "" && !free.Counted && p.GetFollow() && !status.HasEnded &&
 			!slices.ContainsFunc(t.ContractsOfPool(p), grants)

@@ -51,19 +51,19 @@ func daysKey(x *fsmpb.UseDaysRecord) string {
 }
 
 func (s *State) setDays(x *fsmpb.UseDaysRecord) {
-	if s.SetRow(&s.days, daysKey(x), &row[*fsmpb.UseDaysRecord]{record: x}) == nil {
-		s.UpdateCount(&s.rowCounts, store.Add, monthKey(x), 1)
+	if s.SetRow(&s.useDays, daysKey(x), &row[*fsmpb.UseDaysRecord]{record: x}) == nil {
+		s.UpdateCount(&s.useRowCounts, store.Add, monthKey(x), 1)
 	}
 }
 
 func (s *State) deleteDays(x *fsmpb.UseDaysRecord) {
-	s.DeleteRow(&s.days, daysKey(x))
-	s.UpdateCount(&s.rowCounts, store.Remove, monthKey(x), 1)
+	s.DeleteRow(&s.useDays, daysKey(x))
+	s.UpdateCount(&s.useRowCounts, store.Remove, monthKey(x), 1)
 }
 
 // addDays adds the days of a new record to those of the row that it identifies.
 func (s *State) addDays(next *fsmpb.UseDaysRecord) {
-	days := slices.Clone(recordOf(s.days, daysKey(next)).GetDays())
+	days := slices.Clone(recordOf(s.useDays, daysKey(next)).GetDays())
 	for _, day := range next.Days {
 		i, found := slices.BinarySearchFunc(days, day.Day, func(x *fsmpb.UseDay, day int64) int {
 			return cmp.Compare(x.Day, day)
@@ -93,13 +93,13 @@ func (t *Tables) rowOf(spender *fsmpb.UseDaysRecord, counter uint64) *fsmpb.UseD
 
 // exceededBound returns the bound that a row of this month would exceed, or 0. Rows of past months give way.
 func (t *Tables) exceededBound(x *fsmpb.UseDaysRecord) uint64 {
-	if recordOf(t.days, daysKey(x)) != nil {
+	if recordOf(t.useDays, daysKey(x)) != nil {
 		return 0
 	}
-	if n, _ := t.rowCounts.Get(monthKey(x)); x.Customer != "" && n >= MaxCustomerDayRows {
+	if n, _ := t.useRowCounts.Get(monthKey(x)); x.Customer != "" && n >= MaxCustomerDayRows {
 		return MaxCustomerDayRows
 	}
-	if _, oldest, _ := t.days.Rows.Min(); t.days.Len() >= MaxDayRows && oldest.record.Month >= x.Month {
+	if _, oldest, _ := t.useDays.Rows.Min(); t.useDays.Len() >= MaxDayRows && oldest.record.Month >= x.Month {
 		return MaxDayRows
 	}
 	return 0
@@ -117,7 +117,7 @@ func (s *State) addToDays(charge *fsmpb.UseReservationRecord, day *fsmpb.UseDay)
 		x.Days = []*fsmpb.UseDay{day}
 		s.addDays(x)
 
-		if _, oldest, _ := s.days.Rows.Min(); s.days.Len() > MaxDayRows && oldest.record.Month < x.Month {
+		if _, oldest, _ := s.useDays.Rows.Min(); s.useDays.Len() > MaxDayRows && oldest.record.Month < x.Month {
 			s.deleteDays(oldest.record)
 		}
 	}
@@ -130,7 +130,7 @@ func (t *Tables) daysExpiryMs(x *fsmpb.UseDaysRecord) int64 {
 
 func (s *State) dropOldDays() {
 	for range base.ExpireLimit {
-		_, oldest, ok := s.days.Rows.Min()
+		_, oldest, ok := s.useDays.Rows.Min()
 		if !ok || s.seats.Now.WallMs < s.daysExpiryMs(oldest.record) {
 			return
 		}
@@ -141,8 +141,8 @@ func (s *State) dropOldDays() {
 // usedInMonth returns what a counter has counted in this month, and what is reserved against it.
 func (t *Tables) usedInMonth(spender *fsmpb.UseDaysRecord, counter uint64) uint64 {
 	key := counterKey(spender, counter)
-	used, _ := t.reserved.Get(key)
-	for _, x := range recordsOf(t.days, sortable(t.thisMonth())+key) {
+	used, _ := t.reservedUses.Get(key)
+	for _, x := range recordsOf(t.useDays, sortable(t.thisMonth())+key) {
 		used += lists.Sum(x.Days, (*fsmpb.UseDay).GetUsed)
 	}
 	return used
@@ -210,7 +210,7 @@ type Day struct {
 // Days yields the days that begin in a period: those of one hosted customer, or with "" those of all customers.
 func (t *Tables) Days(customer string, from, to time.Time) iter.Seq[Day] {
 	return func(yield func(Day) bool) {
-		_, oldest, ok := t.days.Rows.Min()
+		_, oldest, ok := t.useDays.Rows.Min()
 		if !ok {
 			return
 		}
@@ -221,7 +221,7 @@ func (t *Tables) Days(customer string, from, to time.Time) iter.Seq[Day] {
 			if customer != "" {
 				prefix += "\x00" + customer + "\x00"
 			}
-			for x := range store.RowsWithPrefix(t.days, prefix) {
+			for x := range store.RowsWithPrefix(t.useDays, prefix) {
 				if x.record.Counter == personCounter && !yieldDays(x.record, from, to, yield) {
 					return
 				}

@@ -84,7 +84,7 @@ func (t *Tables) shortageRefusal(d *decision) *fsmpb.Refusal {
 
 	b := t.balanceOf(d.supply)
 	refusal := refusals.New(refusals.UsesExhausted, "pool", d.pool.Name, "product", d.ask.Product,
-		"asked", d.ask.Count, "left", b.Left+b.OverdraftLeft, "reserved", b.Reserved)
+		"asked", d.ask.Count, "left", b.Left+b.OverdraftLeft, "overdraft", b.OverdraftLeft, "reserved", b.Reserved)
 	if b.ReturnsMs != 0 {
 		refusals.AddFacts(refusal, "returns", refusals.Time(b.ReturnsMs))
 	}
@@ -106,6 +106,18 @@ func (d *decision) merit() int {
 	return 2
 }
 
+// isBetterThan prefers the pool whose uses expire first, and one with overage last. Of two denials for lack of uses,
+// the one with more left says what the caller can still have.
+func (d *decision) isBetterThan(other *decision) bool {
+	switch {
+	case d.merit() != other.merit():
+		return d.merit() > other.merit()
+	case d.refusal != nil:
+		return d.supply.available() > other.supply.available()
+	}
+	return d.supply.firstExpiryMs(d.ask.Count) < other.supply.firstExpiryMs(d.ask.Count)
+}
+
 // decide answers a request in the pool that it names, or else in the best of its choice (rule K8). As with seats, licet
 // never chooses between two vendors or two customers. tried has the answers of all pools.
 func (t *Tables) decide(ask *fsmpb.Checkout, explains bool) (best *decision, tried []*decision) {
@@ -118,7 +130,7 @@ func (t *Tables) decide(ask *fsmpb.Checkout, explains bool) (best *decision, tri
 	var vendors, customers []string
 	for _, p := range t.seats.CandidatePools(ask.Choice, ask) {
 		d := t.decideIn(p.Name, ask, explains)
-		if tried == nil || d.merit() > best.merit() {
+		if tried == nil || d.isBetterThan(best) {
 			best = d
 		}
 		tried = append(tried, d)

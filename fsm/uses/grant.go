@@ -2,12 +2,14 @@ package uses
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"time"
 
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 	"github.com/licet/licet/fsm/usage"
@@ -37,16 +39,16 @@ func keyOfCount(x *fsmpb.UseCountRecord) string {
 }
 
 func (s *State) setCount(x *fsmpb.UseCountRecord) {
-	s.SetRow(&s.counts, keyOfCount(x), &row[*fsmpb.UseCountRecord]{record: x})
+	s.SetRow(&s.useCounts, keyOfCount(x), &row[*fsmpb.UseCountRecord]{record: x})
 }
 
 // editCount stores a change to the count that a new record identifies. Each source keeps only its latest months.
 func (s *State) editCount(next *fsmpb.UseCountRecord, change func(*fsmpb.UseCountRecord)) {
-	if old := recordOf(s.counts, keyOfCount(next)); old != nil {
+	if old := recordOf(s.useCounts, keyOfCount(next)); old != nil {
 		next.FromMs, next.Used, next.Overage = old.FromMs, old.Used, old.Overage
 		next.Left, next.Notified = old.Left, old.Notified
 	} else if months := s.months(next.Contract, next.Product, next.Source); len(months) > base.MeteredMonths {
-		s.DeleteRow(&s.counts, keyOfCount(months[0]))
+		s.DeleteRow(&s.useCounts, keyOfCount(months[0]))
 	}
 
 	change(next)
@@ -56,7 +58,7 @@ func (s *State) editCount(next *fsmpb.UseCountRecord, change func(*fsmpb.UseCoun
 // months returns the monthly counts of a source, in order.
 func (t *Tables) months(contract, product, source string) []*fsmpb.UseCountRecord {
 	isTotal := func(x *fsmpb.UseCountRecord) bool { return x.UntilMs == 0 }
-	return slices.DeleteFunc(recordsOf(t.counts, sourceKey(contract, product, source)), isTotal)
+	return slices.DeleteFunc(recordsOf(t.useCounts, sourceKey(contract, product, source)), isTotal)
 }
 
 // monthAround returns the month that has a time, if months are counted from start. One that should begin on the 31st
@@ -80,7 +82,7 @@ func (t *Tables) monthOf(c *contracts.Contract, product string, nowMs int64) (fr
 	doc := c.RevisionAt(nowMs).Doc
 	ms := min(nowMs, doc.Expiry.UnixMilli()-1)
 	fromMs, untilMs = monthAround(doc.Start, ms)
-	if x := recordOf(t.counts, countKey(c.Key(), product, ownSource, untilMs)); x != nil && x.FromMs <= ms {
+	if x := recordOf(t.useCounts, countKey(c.Key(), product, ownSource, untilMs)); x != nil && x.FromMs <= ms {
 		return x.FromMs, untilMs
 	}
 
@@ -116,8 +118,8 @@ func keyOfGrant(terms *fsmpb.UseDraw, product string) string {
 
 func (t *Tables) newGrant(terms *fsmpb.UseDraw, product string, startMs, endsMs int64) grant {
 	key := keyOfGrant(terms, product)
-	count := recordOf(t.counts, key)
-	reserved, _ := t.reserved.Get(key)
+	count := recordOf(t.useCounts, key)
+	reserved, _ := t.reservedUses.Get(key)
 	return grant{terms, count.GetUsed(), count.GetOverage(), reserved, startMs, endsMs}
 }
 
@@ -180,7 +182,7 @@ func (t *Tables) addAllowance(x *supply, c *contracts.Contract, product string, 
 			endsMs = terms.UntilMs
 			x.expect(endsMs)
 		}
-	} else if recordOf(t.counts, keyOfGrant(terms, product)) == nil || c.Past == nil {
+	} else if recordOf(t.useCounts, keyOfGrant(terms, product)) == nil || c.Past == nil {
 		startMs = c.StartMs() // otherwise an earlier revision may have begun the count
 	}
 	x.grants = append(x.grants, t.newGrant(terms, product, startMs, endsMs))
@@ -191,7 +193,7 @@ func (t *Tables) addPacks(x *supply, c *contracts.Contract, sale *signed.Sale, n
 	for _, o := range sale.Orders {
 		switch {
 		case o.AddedUses == 0, o.State != signed.Paid, nowMs >= o.End.UnixMilli():
-		case nowMs < o.Start.UnixMilli() && o.Start.After(o.Placed): // the seller's clock may be ahead
+		case nowMs < o.Start.UnixMilli() && o.Placed.Before(o.Start): // the seller's clock may be ahead
 			x.expect(o.Start.UnixMilli())
 		default:
 			terms := &fsmpb.UseDraw{
@@ -222,6 +224,18 @@ func (x supply) draw(count uint64) (draws []*fsmpb.UseDraw) {
 		return nil
 	}
 	return draws
+}
+
+func (x supply) available() uint64 {
+	return lists.Sum(x.grants, grant.left) + lists.Sum(x.grants, grant.overdraftLeft)
+}
+
+// firstExpiryMs returns when the first of the uses that are left expire, or the latest time if count needs overage.
+func (x supply) firstExpiryMs(count uint64) int64 {
+	if lists.Sum(x.grants, grant.left) < count {
+		return math.MaxInt64
+	}
+	return x.grants[slices.IndexFunc(x.grants, func(g grant) bool { return g.left() > 0 })].endsMs
 }
 
 func (t *Tables) balanceOf(x supply) *fsmpb.UseBalance {
@@ -267,7 +281,7 @@ func (t *Tables) Bill(c *contracts.Contract, month, nowMs int64) (bill map[strin
 	for _, product := range c.Doc.CountedProducts() {
 		bill[product] = signed.CountedUsage{}
 	}
-	for _, x := range recordsOf(t.counts, store.NameKey(c.Key(), "")) {
+	for _, x := range recordsOf(t.useCounts, store.NameKey(c.Key(), "")) {
 		if x.Source == billSource && x.UntilMs == period.UntilMs {
 			bill[x.Product] = signed.CountedUsage{Used: x.Used, Overage: x.Overage, Left: new(x.Left)}
 		}

@@ -65,7 +65,7 @@ func issuedMsOf(x *fsmpb.UseRequestRecord) (ms int64) {
 }
 
 func (s *State) setRequest(x *fsmpb.UseRequestRecord) {
-	s.SetRow(&s.requests, string(x.Key), &row[*fsmpb.UseRequestRecord]{record: x})
+	s.SetRow(&s.useRequests, string(x.Key), &row[*fsmpb.UseRequestRecord]{record: x})
 }
 
 // Once returns the outcome of a command. It calls execute only if the command's request id is certainly new.
@@ -82,7 +82,7 @@ func (s *State) Once(c *fsmpb.Command, execute func() *fsmpb.Outcome) *fsmpb.Out
 		ArrivedMs:   s.seats.Now.LeaseMs(),
 	}
 
-	if earlier := recordOf(s.requests, string(next.Key)); earlier != nil {
+	if earlier := recordOf(s.useRequests, string(next.Key)); earlier != nil {
 		o := new(fsmpb.Outcome)
 		if earlier.Fingerprint != next.Fingerprint || o.UnmarshalVT(earlier.Outcome) != nil {
 			return refused(refusals.New(refusals.IdempotencyMismatch, "request_id", c.RequestId))
@@ -113,8 +113,12 @@ func (t *Tables) ageRefusal(id string, issuedMs int64) *fsmpb.Refusal {
 	case issuedMs > forgottenMs:
 		return nil
 	}
-	return refusals.New(code,
-		"request_id", id, "issued", refusals.Time(issuedMs), "usable_ms", max(nowMs, forgottenMs+1))
+	return refusals.New(code, "request_id", id, "issued", refusals.Time(issuedMs), "usable_ms", t.UsableMs(nowMs))
+}
+
+// UsableMs returns a time that a new request id can have at wall time nowMs.
+func (t *Tables) UsableMs(nowMs int64) int64 {
+	return max(nowMs, t.seats.Now.WallMs, t.seats.Counters.UsesForgottenMs+1)
 }
 
 // requestExpiryMs returns the wall time at which an id may be forgotten. It goes by the lease clock, so that neither an
@@ -128,19 +132,19 @@ func (t *Tables) requestExpiryMs(x *fsmpb.UseRequestRecord) int64 {
 func (s *State) dropOldRequests(atMost int) {
 	counters, nowMs := &s.seats.Counters, s.seats.Now.WallMs
 	for range atMost {
-		key, oldest, ok := s.requests.Rows.Min()
-		isFull := uint64(s.requests.Len()) >= s.seats.Meta.Settings.RequestLimit //nolint:gosec // G115: a length
+		key, oldest, ok := s.useRequests.Rows.Min()
+		isFull := uint64(s.useRequests.Len()) >= s.seats.Meta.Settings.RequestLimit //nolint:gosec // G115: a length
 		if !ok || !isFull && nowMs < s.requestExpiryMs(oldest.record) {
 			return
 		}
 
 		// Only a setback of the clock leaves ids in the future. They must neither fill the table nor keep new ones out.
-		lastKey, last, _ := s.requests.Rows.Max()
+		lastKey, last, _ := s.useRequests.Rows.Max()
 		if isFull && issuedMsOf(last.record) > max(nowMs+MaxAheadMs, counters.UsesForgottenMs+1) {
-			s.DeleteRow(&s.requests, lastKey)
+			s.DeleteRow(&s.useRequests, lastKey)
 			continue
 		}
-		s.DeleteRow(&s.requests, key)
+		s.DeleteRow(&s.useRequests, key)
 		counters.UsesForgottenMs = max(counters.UsesForgottenMs, issuedMsOf(oldest.record))
 	}
 }

@@ -20,8 +20,8 @@ func (s *State) TakeOverFrom(present *Tables, descends bool, backupMs int64) {
 		return
 	}
 	if descends {
-		s.ReplaceRows(&s.counts, present.counts)
-		for _, x := range recordsOf(s.days, "") {
+		s.ReplaceRows(&s.useCounts, present.useCounts)
+		for _, x := range recordsOf(s.useDays, "") {
 			s.deleteDays(x)
 		}
 	}
@@ -30,7 +30,7 @@ func (s *State) TakeOverFrom(present *Tables, descends bool, backupMs int64) {
 	// The two states have different lease clocks. If they are of one cluster, it may have settled the backup's.
 	shiftMs := s.seats.Now.LeaseMs() - present.seats.Now.LeaseMs()
 	for _, x := range recordsOf(s.reservations, "") {
-		if descends || present.Reservation(x.Holder) != nil || present.requests.Len()+present.counts.Len() > 0 {
+		if descends || present.Reservation(x.Holder) != nil || present.useRequests.Len()+present.useCounts.Len() > 0 {
 			s.removeReservation(x)
 		}
 	}
@@ -40,7 +40,7 @@ func (s *State) TakeOverFrom(present *Tables, descends bool, backupMs int64) {
 		s.addReservation(x)
 	}
 	s.DropRequests()
-	for _, x := range recordsOf(present.requests, "") {
+	for _, x := range recordsOf(present.useRequests, "") {
 		s.setRequest(&fsmpb.UseRequestRecord{
 			Key: x.Key, Fingerprint: x.Fingerprint, ArrivedMs: x.ArrivedMs + shiftMs, Outcome: x.Outcome,
 		})
@@ -57,22 +57,22 @@ func (s *State) TakeOverFrom(present *Tables, descends bool, backupMs int64) {
 }
 
 func (s *State) keepHigherCounts(present *Tables) {
-	for _, x := range recordsOf(present.counts, "") {
-		if old := recordOf(s.counts, keyOfCount(x)); old == nil || old.Used < x.Used {
+	for _, x := range recordsOf(present.useCounts, "") {
+		if old := recordOf(s.useCounts, keyOfCount(x)); old == nil || old.Used < x.Used {
 			s.setCount(x)
 		}
 	}
 
 	used := func(x *fsmpb.UseDaysRecord) uint64 { return lists.Sum(x.GetDays(), (*fsmpb.UseDay).GetUsed) }
-	for _, x := range recordsOf(present.days, "") {
-		if used(recordOf(s.days, daysKey(x))) <= used(x) {
+	for _, x := range recordsOf(present.useDays, "") {
+		if used(recordOf(s.useDays, daysKey(x))) <= used(x) {
 			s.setDays(x)
 		}
 	}
 }
 
 // DropRequests empties the table of request ids in a backup that is about to be restored.
-func (s *State) DropRequests() { s.DeleteWithPrefix(&s.requests, "") }
+func (s *State) DropRequests() { s.DeleteWithPrefix(&s.useRequests, "") }
 
 // NoteLoss records that the cluster may have lost the uses of a period, and so the ids of their requests.
 func (s *State) NoteLoss(fromMs, untilMs int64) {
@@ -92,11 +92,11 @@ func (s *State) Rewind() {
 	c.UsesForgottenMs = min(c.UsesForgottenMs, nowMs+MaxAheadMs)
 	c.UsesLostFromMs, c.UsesLostUntilMs = min(c.UsesLostFromMs, nowMs), min(c.UsesLostUntilMs, nowMs)
 
-	for _, x := range recordsOf(s.counts, "") {
+	for _, x := range recordsOf(s.useCounts, "") {
 		switch contract := s.seats.ContractNamed(x.Contract); {
 		case x.FromMs <= nowMs:
 		case x.Source == billSource:
-			s.DeleteRow(&s.counts, keyOfCount(x))
+			s.DeleteRow(&s.useCounts, keyOfCount(x))
 			s.editCount(newBill(x.Contract, x.Product, s.thisMonth()), func(bill *fsmpb.UseCountRecord) {
 				bill.Used, bill.Overage, bill.Left = bill.Used+x.Used, bill.Overage+x.Overage, x.Left
 			})
@@ -137,7 +137,7 @@ func (s *State) rewindMonth(c *contracts.Contract, future *fsmpb.UseCountRecord)
 // rewriteDays changes a copy of each row that matches, and adds its days to the row that it then identifies.
 func (s *State) rewriteDays(matches func(*fsmpb.UseDaysRecord) bool, change func(*fsmpb.UseDaysRecord)) {
 	var changed []*fsmpb.UseDaysRecord
-	for _, x := range recordsOf(s.days, "") {
+	for _, x := range recordsOf(s.useDays, "") {
 		if matches(x) {
 			s.deleteDays(x)
 			changed = append(changed, store.Clone(x))
@@ -165,7 +165,7 @@ func (s *State) RewriteSpenders(matches func(*fsmpb.UseDaysRecord) bool, change 
 // RewriteRefusals passes each remembered refusal to change, which returns true if it has erased a name.
 func (s *State) RewriteRefusals(change func(*fsmpb.Refusal) bool) {
 	const refusalTag = 1<<3 | 2 // an outcome with a refusal begins with it
-	for _, x := range recordsOf(s.requests, "") {
+	for _, x := range recordsOf(s.useRequests, "") {
 		if len(x.Outcome) == 0 || x.Outcome[0] != refusalTag {
 			continue
 		}
@@ -180,9 +180,9 @@ func (s *State) RewriteRefusals(change func(*fsmpb.Refusal) bool) {
 // DropCustomer deletes the uses of a customer who is being erased, with the keys of their contracts.
 func (s *State) DropCustomer(id string, keys []string) {
 	for _, key := range keys {
-		s.DeleteWithPrefix(&s.counts, store.NameKey(key, ""))
+		s.DeleteWithPrefix(&s.useCounts, store.NameKey(key, ""))
 	}
-	for _, x := range recordsOf(s.days, "") {
+	for _, x := range recordsOf(s.useDays, "") {
 		if x.Customer == id {
 			s.deleteDays(x)
 		}

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/store"
 )
@@ -55,7 +56,7 @@ func (s *State) Use(cmd *fsmpb.Use) (fsmpb.Result, *fsmpb.Refusal) {
 }
 
 func (s *State) reserve(charge *fsmpb.UseReservationRecord, ask *fsmpb.Checkout) *fsmpb.Refusal {
-	ofCustomer, _ := s.rowCounts.Get(charge.Spender.Customer)
+	ofCustomer, _ := s.useRowCounts.Get(charge.Spender.Customer)
 	switch {
 	case recordOf(s.reservations, string(ask.Holder)) != nil:
 		return refusals.BadInputf("holder: another reservation has the same handle")
@@ -87,14 +88,14 @@ func (s *State) removeReservation(x *fsmpb.UseReservationRecord) {
 
 func (s *State) indexReservation(d store.Direction, x *fsmpb.UseReservationRecord) {
 	s.SetOrDelete(d == store.Add, &s.reservationEnds, sortable(x.EndsMs)+string(x.Holder), string(x.Holder))
-	s.UpdateCount(&s.rowCounts, d, x.Spender.GetCustomer(), 1)
+	s.UpdateCount(&s.useRowCounts, d, x.Spender.GetCustomer(), 1)
 	for _, draw := range x.Draws {
 		for _, count := range countsOf(draw, x.Product) {
-			s.UpdateCount(&s.reserved, d, keyOfCount(count), draw.Count)
+			s.UpdateCount(&s.reservedUses, d, keyOfCount(count), draw.Count)
 		}
 	}
 	for _, counter := range lists.SortedSet(append([]uint64{personCounter}, x.Counters...)) {
-		s.UpdateCount(&s.reserved, d, counterKey(x.Spender, counter), totalOf(x))
+		s.UpdateCount(&s.reservedUses, d, counterKey(x.Spender, counter), totalOf(x))
 	}
 }
 
@@ -105,6 +106,15 @@ func totalOf(x *fsmpb.UseReservationRecord) uint64 {
 // Reservation returns the open reservation with the hash of a handle, or nil. The caller must not change it.
 func (t *Tables) Reservation(holder []byte) *fsmpb.UseReservationRecord {
 	return recordOf(t.reservations, string(holder))
+}
+
+// PoolOf returns a reservation's pool, or nil if it is gone, or if its name is now another customer's. x may be nil.
+func (t *Tables) PoolOf(x *fsmpb.UseReservationRecord) *pools.Pool {
+	p := t.seats.PoolDefinition(x.GetPool())
+	if p == nil || t.customerOf(p) != t.seats.CompanyOf(t.seats.CustomerOf(x.Draws[0].Contract)) {
+		return nil
+	}
+	return p
 }
 
 // Settle ends a reservation, and spends some of its uses (rule X4). They come from the grants that they were reserved
@@ -118,7 +128,8 @@ func (s *State) Settle(cmd *fsmpb.SettleUses) (fsmpb.Result, *fsmpb.Refusal) {
 	case x == nil || x.EndsMs <= s.seats.Now.LeaseMs():
 		return nil, refusals.New(refusals.ReservationEnded)
 	case cmd.Count > totalOf(x):
-		return nil, refusals.BadInputf("count: %d is more than the %d that were reserved", cmd.Count, totalOf(x))
+		return nil, refusals.BadInputf("count: only %d were reserved, and the reservation is still open; "+
+			"settle those, and spend the other %d with a new request", totalOf(x), cmd.Count-totalOf(x))
 	}
 
 	left := cmd.Count
@@ -152,7 +163,7 @@ func (s *State) endDueReservations() {
 func (s *State) endReservation(x *fsmpb.UseReservationRecord, cost func(*fsmpb.UseDraw) uint64) *fsmpb.UseBalance {
 	s.removeReservation(x)
 	keys := lists.Map(x.Draws, (*fsmpb.UseDraw).GetContract)
-	if p := s.seats.PoolDefinition(x.Pool); p != nil && s.customerOf(p) == x.Spender.GetCustomer() {
+	if p := s.PoolOf(x); p != nil {
 		keys = append(keys, p.Contracts()...)
 	}
 	list := slices.DeleteFunc(lists.Map(lists.SortedSet(keys), s.seats.ContractNamed),
@@ -272,7 +283,7 @@ func (s *State) notifyOfEnd(charge *fsmpb.UseReservationRecord, x supply) {
 	last := x.grants[len(x.grants)-1]
 	total := &fsmpb.UseCountRecord{Contract: last.Contract, Product: charge.Product}
 	mark := store.Hash64(fmt.Sprint(notice.Size, notice.EndMs, last.Source, notice.Allocation > 0))
-	if recordOf(s.counts, keyOfCount(total)).GetNotified() != mark {
+	if recordOf(s.useCounts, keyOfCount(total)).GetNotified() != mark {
 		s.editCount(total, func(x *fsmpb.UseCountRecord) { x.Notified = mark })
 		notices.NewState(s.notices, s.Current).AddNotice(notice)
 	}

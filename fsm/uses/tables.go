@@ -51,19 +51,19 @@ type Tables struct {
 	seats   *seats.Tables
 	notices *notices.Tables
 
-	counts       store.Table[string, *row[*fsmpb.UseCountRecord]]       // by countKey
-	days         store.Table[string, *row[*fsmpb.UseDaysRecord]]        // by daysKey
+	useCounts    store.Table[string, *row[*fsmpb.UseCountRecord]]       // by countKey
+	useDays      store.Table[string, *row[*fsmpb.UseDaysRecord]]        // by daysKey
 	reservations store.Table[string, *row[*fsmpb.UseReservationRecord]] // by the hash of the handle
-	requests     store.Table[string, *row[*fsmpb.UseRequestRecord]]     // by requestKey
+	useRequests  store.Table[string, *row[*fsmpb.UseRequestRecord]]     // by requestKey
 
 	// The remaining fields are derived from the rows.
 
-	// reserved has the reserved uses by countKey and by counterKey.
-	reserved store.Ordered[string, uint64]
+	// reservedUses has the reserved uses by countKey and by counterKey.
+	reservedUses store.Ordered[string, uint64]
 	// reservationEnds maps the end of each reservation, followed by its key, to that key.
 	reservationEnds store.Ordered[string, string]
-	// rowCounts has the number of each customer's reservations by their id, and of their days by monthKey.
-	rowCounts store.Ordered[string, uint64]
+	// useRowCounts has the number of each customer's reservations by their id, and of their days by monthKey.
+	useRowCounts store.Ordered[string, uint64]
 }
 
 // Link points t to the other tables that this package uses.
@@ -73,13 +73,13 @@ func Link(t *Tables, seats *seats.Tables, notices *notices.Tables) {
 
 // Declare lists the tables and indexes of this package.
 func (s *State) Declare(v store.Visitor) {
-	v.Table("useCountTable", 120, &s.counts, store.Unchecked(s.setCount))
-	v.Table("useDaysTable", 121, &s.days, store.Unchecked(s.setDays))
-	v.Table("useReservationTable", 122, &s.reservations, store.Unchecked(s.addReservation))
-	v.Table("useRequestTable", 123, &s.requests, store.Unchecked(s.setRequest))
-	v.Map("reservedUses", &s.reserved)
-	v.Map("useReservationEnds", &s.reservationEnds)
-	v.Map("useRowCounts", &s.rowCounts)
+	v.Table("useCounts", 120, &s.useCounts, store.Unchecked(s.setCount))
+	v.Table("useDays", 121, &s.useDays, store.Unchecked(s.setDays))
+	v.Table("reservations", 122, &s.reservations, store.Unchecked(s.addReservation))
+	v.Table("useRequests", 123, &s.useRequests, store.Unchecked(s.setRequest))
+	v.Map("reservedUses", &s.reservedUses)
+	v.Map("reservationEnds", &s.reservationEnds)
+	v.Map("useRowCounts", &s.useRowCounts)
 }
 
 // State applies commands to the tables. It is not safe for concurrent use.
@@ -94,7 +94,7 @@ func NewState(t *Tables, seats *seats.State) *State { return &State{t, seats.Cur
 
 // Len returns the number of rows that count uses, and the number of remembered request ids.
 func (t *Tables) Len() (rows, requests int) {
-	return t.counts.Len() + t.days.Len() + t.reservations.Len(), t.requests.Len()
+	return t.useCounts.Len() + t.useDays.Len() + t.reservations.Len(), t.useRequests.Len()
 }
 
 // NextDueMs returns the wall time at which Expire next has work to do, or false if it has none.
@@ -107,10 +107,10 @@ func (t *Tables) NextDueMs() (earliestMs int64, found bool) {
 	if _, key, ok := t.reservationEnds.Min(); ok {
 		consider(recordOf(t.reservations, key).EndsMs + t.seats.Now.PauseMs)
 	}
-	if _, oldest, ok := t.requests.Rows.Min(); ok {
+	if _, oldest, ok := t.useRequests.Rows.Min(); ok {
 		consider(t.requestExpiryMs(oldest.record) + idleCleanupMs)
 	}
-	if _, oldest, ok := t.days.Rows.Min(); ok {
+	if _, oldest, ok := t.useDays.Rows.Min(); ok {
 		consider(t.daysExpiryMs(oldest.record))
 	}
 	return earliestMs, found

@@ -10,8 +10,14 @@ import (
 // usesText names neither the pool nor the contract in its subject, so that it also suits a private buyer.
 func usesText(n *notices.Notice) Wording {
 	subject := fmt.Sprintf("The uses of %s have run out", n.Product)
-	if n.Kind == notices.UsesLow {
-		subject = fmt.Sprintf("%d %% of the uses of %s are spent", n.Percent, n.Product)
+	switch {
+	case n.Kind == notices.UsesLow:
+		subject = fmt.Sprintf("%d %% of the uses of %s are spent", 100*n.Used/max(n.Size, 1), n.Product)
+	case n.Used < n.Size || n.Allocation > 0:
+		subject = fmt.Sprintf("Only %s of %s left", humanize.Plural(n.Size-n.Used+n.Allocation, "use"), n.Product)
+		if n.Allocation > 0 {
+			subject += ", with the overdraft"
+		}
 	}
 
 	detail := fmt.Sprintf("You have spent %d of %s of %s.", n.Used, humanize.Plural(n.Size, "use"), n.Product)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/licet/licet/api/internal/convert"
 	"github.com/licet/licet/api/internal/spelling"
@@ -18,12 +19,21 @@ import (
 	"github.com/licet/licet/internal/input/names"
 )
 
+func hasSpentUses(v *fsm.View, company, user string) bool {
+	for day := range v.Uses.Days(company, time.UnixMilli(0), v.Clock().Wall().Add(time.Millisecond)) {
+		if day.Customer == company && day.User == user {
+			return true
+		}
+	}
+	return false
+}
+
 // AfterRename says what a rename leaves to do (rule R9). v must include the change.
 func AfterRename(v *fsm.View, caller roles.Principal, x *fsmpb.PersonRenamed) (list Sentences) {
 	oldName, newName := x.GetUser(), x.GetNewName()
 	domain, company := v.LoginDomainOf(v.Customer()), v.CompanyOf(v.Customer())
 	old := domain.Parse(oldName)
-	unchanged := !fsm.HasRenamed(x)
+	unchanged := !fsm.HasRenamed(x) && !hasSpentUses(v, company, newName)
 	list.addIf(unchanged,
 		"There is nothing to rename for %s. Unless they are renamed already, check the spelling.", oldName)
 	isThis := func(r *accounts.Rename) bool { return r.NewName == newName }

@@ -247,11 +247,17 @@ func describeOrderedPool(p apiv1.Pool, state apiv1.CustomerState, startsLater bo
 	if IsFixed(definition) {
 		fixed = ", fixed"
 	}
-	var current []string
+	var current, counted []string
 	for _, product := range CurrentProducts(p) {
-		if !product.Counted {
+		if product.Counted {
+			counted = append(counted, product.Name)
+		} else {
 			current = append(current, product.Name)
 		}
+	}
+	if len(current) == 0 && len(counted) > 0 {
+		list := humanize.AbbreviateList(counted)
+		return []string{fmt.Sprintf("Pool %s (%s%s) has uses of %s.", definition.Name, p.State, fixed, list)}
 	}
 	if len(current) == 0 {
 		return []string{fmt.Sprintf("Pool %s (%s%s) has no seats.", definition.Name, p.State, fixed)}

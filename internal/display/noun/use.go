@@ -18,6 +18,9 @@ const UsesMayBeLowNote = "The cluster was rebuilt or recovered, so its count of 
 // DescribeBalance says in one or more sentences what is left of a counted product, and what comes next.
 func DescribeBalance(product string, b apiv1.UseBalance) string {
 	text := fmt.Sprintf("%d of %s of %s left.", b.Left, humanize.Plural(b.Quantity, "use"), product)
+	if b.Quantity+b.Used+b.OverdraftLeft == 0 {
+		text = "0 uses of " + product + " left: all have expired, were taken back, or have not started."
+	}
 	if b.Reserved > 0 {
 		text += fmt.Sprintf(" %d reserved.", b.Reserved)
 	}
@@ -28,7 +31,7 @@ func DescribeBalance(product string, b apiv1.UseBalance) string {
 		text += " More arrive on " + humanize.FirstDay(*b.Returns) + "."
 	}
 	if b.Expires != nil && !b.Expires.Equal(orZero(b.Returns)) {
-		text += " The first expire after " + humanize.LastDay(*b.Expires) + "."
+		text += " Some or all of them expire after " + humanize.LastDay(*b.Expires) + "."
 	}
 	if b.MayBeLow {
 		text += " " + UsesMayBeLowNote
@@ -104,12 +107,19 @@ func optionalDay[T any](at *time.Time, day func(time.Time) T) any {
 func BalanceColumns() Table[Balance] {
 	return Table[Balance]{
 		{Name: "product", Title: "Product", Value: func(x Balance) any { return x.Product }},
-		{Name: "uses", Title: "Uses", Value: func(x Balance) any { return x.Balance.Quantity }},
-		{Name: "used", Title: "Used", Value: func(x Balance) any { return x.Balance.Used }},
-		{Name: "reserved", IfNarrow: Drop, Title: "Reserved", Value: func(x Balance) any { return x.Balance.Reserved }},
+		{Name: "uses", IfNarrow: Drop, Title: "Uses", Value: func(x Balance) any { return x.Balance.Quantity }},
+		{Name: "of them used", IfNarrow: Drop, Title: "Of them used", Value: func(x Balance) any {
+			return x.Balance.Used - x.Balance.Overage
+		}},
+		{Name: "reserved", In: IfUsed, Title: "Reserved", Value: func(x Balance) any {
+			return ShowIf(x.Balance.Reserved > 0, x.Balance.Reserved)
+		}},
 		{Name: "left", IfNarrow: Keep, Title: "Left", Value: func(x Balance) any { return x.Balance.Left }},
 		{Name: "overage", Title: "Overage", Value: func(x Balance) any { return x.Balance.Overage }},
-		{Name: "more on", Title: "More on", Value: func(x Balance) any {
+		{Name: "overdraft left", In: IfUsed, IfNarrow: Drop, Title: "Overdraft left", Value: func(x Balance) any {
+			return ShowIf(x.Balance.OverdraftLeft+x.Balance.Overage > 0, x.Balance.OverdraftLeft)
+		}},
+		{Name: "more on", IfNarrow: Drop, Title: "More on", Value: func(x Balance) any {
 			return optionalDay(x.Balance.Returns, FirstDay)
 		}},
 		{Name: "contract", IfNarrow: Drop, Title: "Contract", Value: func(x Balance) any { return x.Contract }},
@@ -128,11 +138,12 @@ func ForecastsOf(report apiv1.UseReport) (list []Balance) {
 func ForecastColumns() Table[Balance] {
 	columns := BalanceColumns()
 	return append(columns[:len(columns)-1],
-		Column[Balance]{Name: "runs out", IfNarrow: Keep, Title: "Runs out", Value: func(x Balance) any {
+		Column[Balance]{Name: "runs out", Title: "Runs out", Value: func(x Balance) any {
 			return optionalDay(x.RunsOut, FirstDay)
 		}},
 		Column[Balance]{
-			Name: "customer", In: IfUsed, Title: "Customer", Value: func(x Balance) any { return x.Customer },
+			Name: "customer", In: IfUsed, IfNarrow: Keep, Title: "Customer",
+			Value: func(x Balance) any { return x.Customer },
 		},
 	)
 }

@@ -80,7 +80,11 @@ func (s *saleSummary) noLicenseNote() string {
 	case isRefund:
 		return "Order " + order + " is refunded. " + s.Setup.Name + " stays removed."
 	}
-	return s.Setup.Name + " was removed, so nothing changes. To bring them back, sell them more time."
+	more := "more time"
+	if s.order.AddUses > 0 {
+		more = "uses with a new order"
+	}
+	return s.Setup.Name + " was removed, so nothing changes. To bring them back, sell them " + more + "."
 }
 
 // lines says what the customer has after the sale.

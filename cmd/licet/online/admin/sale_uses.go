@@ -15,6 +15,7 @@ func (s *saleSummary) usesLines(l *sale.License) (lines []string) {
 	switch {
 	case s.Draft.IsRepeat:
 		lines = append(lines, s.repeatNote())
+		lines = append(lines, s.otherAmountNote(l.Orders)...)
 	case s.wasOvertaken():
 		lines = append(lines, "Order "+s.order.Reference+" was already refunded, so it adds nothing.")
 	case s.order.Action >= sale.Withhold:
@@ -26,18 +27,36 @@ func (s *saleSummary) usesLines(l *sale.License) (lines []string) {
 		lines = append(lines, s.takenBackNote(l.Orders)...)
 	}
 
-	if b := l.Products[l.Product].Balance; b != nil {
-		lines = append(lines, s.Setup.Name+" has "+noun.DescribeBalance(l.Product, *b))
-	}
+	var others []string
 	for _, other := range s.Draft.Held {
 		if b := other.Products[l.Product].Balance; b != nil && other.ID != l.ID && !other.IsOver() {
-			lines = append(lines, "From contract "+other.ID+", they also have "+noun.DescribeBalance(l.Product, *b))
+			others = append(others, "From contract "+other.ID+", they also have "+noun.DescribeBalance(l.Product, *b))
 		}
+	}
+	if b := l.Products[l.Product].Balance; b != nil {
+		subject := s.Setup.Name
+		if others != nil {
+			subject = "From contract " + l.ID + ", " + subject
+		}
+		lines = append(lines, subject+" has "+noun.DescribeBalance(l.Product, *b))
+	}
+	lines = append(lines, others...)
+	if l.IsOver() && others == nil {
+		return append(lines, "Their uses expired after "+humanize.LastDay(l.Expiry)+".")
 	}
 	if s.Setup.State == apiv1.CustomerSuspended {
 		lines = append(lines, noun.StillSuspendedNote)
 	}
 	return append(lines, s.keyNote()...)
+}
+
+func (s *saleSummary) otherAmountNote(orders []apiv1.SignedOrder) []string {
+	i := slices.IndexFunc(orders, func(o apiv1.SignedOrder) bool { return o.Reference == s.order.Reference })
+	if i < 0 || s.order.AddUses == 0 || orders[i].AddedUses == uint64(s.order.AddUses) {
+		return nil
+	}
+	return []string{fmt.Sprintf("It was for %s, not %d. A further order needs a reference of its own.",
+		humanize.Plural(orders[i].AddedUses, "use"), s.order.AddUses)}
 }
 
 // takenBackNote reports the uses that a refund came too late for.

@@ -73,6 +73,7 @@ func Billing() *cli.Command {
 		About: "PEAK is the highest number of seats in use at the same time, across all pools. OVERDRAFT is how\n" +
 			"much of the contract's overdraft was used. The report contains no user names. The vendor verifies\n" +
 			"the signed report with `licet verify`.\n" +
+			"A counted product has its uses, its overage and what was left.\n" +
 			"For the peaks of many months in one table, use `licet report usage --by month`.",
 	}.Command()
 }

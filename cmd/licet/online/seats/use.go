@@ -84,7 +84,12 @@ func settle(s *command.Session) error {
 
 	return s.ChangeFunc(func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.UsesDone], error) {
 		return c.SettleUses(ctx, s.String("settle"), count)
-	}).Print(showUses)
+	}).Print(func(p *command.Page, done apiv1.UsesDone) {
+		showUses(p, done)
+		if pool := s.Args[0]; done.Product != s.Args[1] || pool != command.OmittedArg && pool != done.Pool {
+			s.Note("the reservation was for %s in pool %s", done.Product, done.Pool)
+		}
+	})
 }
 
 func showUses(p *command.Page, done apiv1.UsesDone) {
