@@ -245,6 +245,9 @@ func (l *licet) operation(spec loadSpec) (operation, error) {
 	if spec.kind == companyCheckout {
 		return l.companyOperation(context.Background(), c)
 	}
+	if spec.kind == use {
+		return l.useOperation(context.Background(), c)
+	}
 	pool := fmt.Sprintf("pool-%d", len(l.pools)+1)
 	l.pools[spec] = pool
 	d := apiv1.PoolDefinition{Name: pool, Size: 10_000_000, TTLDefault: patience}
@@ -282,6 +285,9 @@ func (l *licet) count(ctx context.Context, spec loadSpec) (int, error) {
 	}
 	if spec.kind == companyCheckout {
 		return l.companyCount(ctx)
+	}
+	if spec.kind == use {
+		return l.spentUses(ctx)
 	}
 	used, _, err := l.poolUse(ctx, l.pools[spec])
 	return used, err

@@ -54,6 +54,12 @@ var ratios = []ratio{
 		denominator: series{etcdName, checkouts, sample.rate},
 		atLeast:     0.85,
 	},
+	{
+		title:       "uses, against licet's plain checkouts",
+		numerator:   series{licetName, uses, sample.rate},
+		denominator: series{licetName, checkouts, sample.rate},
+		atLeast:     1,
+	},
 	compareWith(etcdName, "the company's handovers, against etcd's mutex", companyHandovers, sample.rate, 1, noMaximum),
 	compareWith(etcdName, "stale reads, against etcd", staleReads, sample.rate, 1.2, noMaximum),
 	compareWith(earlierName, "processor time for a checkout and its return, against the earlier release",

@@ -14,6 +14,7 @@ import (
 // The loads that appear in the ratios. Each has a kind of operation, the node that gets it, and a number of callers.
 var (
 	checkouts        = loadSpec{checkout, leader, 256}
+	uses             = loadSpec{use, leader, 256}
 	companyCheckouts = loadSpec{companyCheckout, leader, 256}
 	companyHandovers = loadSpec{companyHandover, leader, simulatorSeats}
 	staleReads       = loadSpec{staleRead, follower, 64}
@@ -29,6 +30,7 @@ var (
 var groups = [][]loadSpec{
 	{companyCheckouts},
 	{checkouts},
+	{uses},
 	{companyHandovers},
 	{{handover, leader, 10}},
 	{staleReads, heapLoad},
@@ -128,7 +130,8 @@ func (s settings) selectLoads(system string, list ...loadSpec) []loadSpec {
 		if s.loadFilter == nil {
 			return !isCompared(system, spec) // by default, run only the loads that a ratio needs
 		}
-		unsupported := system == etcdName && !slices.Contains(etcdKinds, spec.kind)
+		unsupported := system == etcdName && !slices.Contains(etcdKinds, spec.kind) ||
+			system == earlierName && spec.kind == use
 		return unsupported || !s.loadFilter.MatchString(spec.String())
 	})
 }
@@ -136,7 +139,7 @@ func (s settings) selectLoads(system string, list ...loadSpec) []loadSpec {
 // loadFor returns the load generator for a spec.
 func (s settings) loadFor(spec loadSpec) load {
 	switch spec {
-	case checkouts, companyCheckouts:
+	case checkouts, companyCheckouts, uses:
 		// A busy node postpones writing its audit trail. Run for long enough to include that work.
 		return load{Callers: spec.callers, Duration: 4 * s.duration}
 	case heapLoad:

@@ -55,6 +55,8 @@ const (
 	companyCheckout kind = "company's checkout"
 	// provenCheckout also asks for the proof that the seat comes from the vendor (rule C6).
 	provenCheckout kind = "checkout with its proof"
+	// use spends one use of a monthly allowance.
+	use kind = "use"
 	// bulk takes bulkItems seats with one request.
 	bulk kind = "bulk of 100 checkouts"
 	// heapBulk is like bulk, but creates a fixed number of leases and measures their memory.
