@@ -168,9 +168,13 @@ func TestRefusalsOfEveryWrite(t *testing.T) {
 		if sample.usual != "" {
 			first = request{method: "POST", path: "/v1/leases/3/return", body: `{"handle":"ended"}`, usual: sample.usual}
 		}
-		f.do(first.with("Idempotency-Key", "used")).want(200)
-		p := f.do(sample.with("Idempotency-Key", "used")).refused(apiv1.CodeIdempotencyMismatch)
-		if p.Facts["request_id"] != apiv1.Text("used") {
+		id := "used"
+		if op.Tags[0] == "uses" { // they have ids of their own (rule X3)
+			first, id = useRequest("tokens", "ann", ""), datedID(epoch, 1)
+		}
+		f.do(first.with("Idempotency-Key", id)).want(200)
+		p := f.do(sample.with("Idempotency-Key", id)).refused(apiv1.CodeIdempotencyMismatch)
+		if p.Facts["request_id"] != apiv1.Text(id) {
 			t.Errorf("facts %v", p.Facts)
 		}
 		f.node.refuse = &fsmpb.Refusal{Code: "superseded", Facts: []*fsmpb.Fact{

@@ -96,6 +96,7 @@ var access = map[string]string{
 	"deactivatePool": "osu", "applyPools": "osu", "revokeLease": "osuh", "revokeTicket": "osuh",
 	"checkout": "osuc", "explainCheckout": "osuhac", "renewLease": "osuc", "returnLease": "osuc",
 	"returnBorrow": "osuc", "confirmBorrow": "osuc", "bulk": "osuc", "convertProject": "osuc",
+	"use": "osuc", "settleUses": "osuc", "reportUses": "ouar",
 	"find": "osuhwparlicv", "findPrivately": "osuhwparlicv", "getPerson": "osuhal", "listDenials": "osuhal",
 	// No role grants these operations. The caller must be a person.
 	"getMySeats": "", "listMyPools": "", "returnMyLease": "", "leaveMyTicket": "",

@@ -105,6 +105,14 @@ var samples = map[string]request{
 		method: "POST", path: "/v1/observations",
 		body: `{"server":"cae","features":[{"name":"fem","issued":2,"in_use":1,"holders":[{"user":"ann","client":"ws","seats":1}]}]}`,
 	},
+	"use": {
+		method: "POST", path: "/v1/uses",
+		body: `{"pool":"tokens","product":"export","user":"eve@acme.example","client":"ws-5",` +
+			`"count":2,"reserve":true,"ttl":60,"groups":["staff"]}`,
+	},
+	"settleUses": {method: "POST", path: "/v1/uses/settle", body: `{"reservation":"unknown","count":1}`},
+	"reportUses": {method: "GET", path: "/v1/uses?customer=Acme+SA&product=export&by=user"},
+
 	"getLogCursor":     {method: "GET", path: "/v1/observations/cae/cursor"},
 	"getConfiguration": {method: "GET", path: "/v1/configuration"},
 	"configure": {
@@ -436,6 +444,9 @@ func (op operation) fixture(t testing.TB) (*fixture, map[string]request) {
 	f, all := newSampleFixture(t)
 	if op.OperationID == "unblockPerson" {
 		f.send("POST", "/v1/people/block", apiv1.PersonName{Name: "left@acme.example"}).want(200)
+	}
+	if op.Tags[0] == "uses" {
+		f.addSampleUses(all)
 	}
 	if op.Tags[0] == "vendors" {
 		f.admit("north", northKey).want(200)

@@ -220,7 +220,7 @@ func withoutKey(t *testing.T, body []byte) string {
 func withoutSecrets(value any) any {
 	switch x := value.(type) {
 	case map[string]any:
-		for _, secret := range []string{"key", "handle", "token", "connection_string"} {
+		for _, secret := range []string{"key", "handle", "token", "connection_string", "reservation"} {
 			delete(x, secret)
 		}
 		for name := range x {

@@ -11,10 +11,12 @@ import (
 	dto "github.com/prometheus/client_model/go"
 
 	"github.com/licet/licet/cluster"
+	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
 	"github.com/licet/licet/fsm/notices"
 	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/metrics"
 )
 
@@ -29,6 +31,12 @@ var rare = []string{
 	`licet_http_requests_underway`, `licet_members{suffrage="nonvoter"}`, `licet_leader_contact_age_seconds`,
 	// Only the other pools are full.
 	`licet_pool_full{pool="cae.fem"}`,
+	// Counted products have no seats. One of them has only overage, and the other only uses that are left.
+	`licet_pool_full{pool="uses"}`, `licet_pool_tickets_waiting{pool="uses",product="export"}`,
+	`licet_pool_seats_used{pool="uses",product="export"}`, `licet_uses_left{contract="uses",product="export"}`,
+	`licet_contract_seats{contract="uses",product="export"}`, `licet_contract_seats{contract="uses",product="run"}`,
+	`licet_contract_seats_used{contract="uses",product="export"}`, `licet_uses_spent{contract="uses",product="run"}`,
+	`licet_contract_seats_used{contract="uses",product="run"}`, `licet_uses_overage{contract="uses",product="run"}`,
 	// No site is cut off.
 	`licet_extensions_total`, `licet_riding_seats`,
 	// These may be 0 in a new cluster, or right after a write.
@@ -87,6 +95,7 @@ func TestMetricsOfACluster(t *testing.T) {
 	}
 	leader := leaderOf(t, list)
 	leader.putSeats()
+	leader.spendUses()
 	leader.putPool("design", 3600)
 	for _, s := range list {
 		s.propose(seat("design", s.options.ID))
@@ -284,4 +293,33 @@ func seriesName(name string, x *dto.Metric) string {
 		return name
 	}
 	return name + "{" + strings.Join(labels, ",") + "}"
+}
+
+// spendUses leaves one counted product with uses, and another with overage.
+func (s *site) spendUses() {
+	s.t.Helper()
+	c := &signed.Contract{
+		ID: "uses", Revision: 1, Customer: "ACME", Email: "a@example.org",
+		Start: time.Unix(0, 0).UTC(), Expiry: time.Date(2090, 1, 1, 0, 0, 0, 0, time.UTC),
+		Products: map[string]signed.Product{"export": {Model: signed.Counted}, "run": {Model: signed.Counted}},
+		Uses:     map[string]signed.Allowance{"export": {Quantity: 1, Overdraft: 5}, "run": {Quantity: 5}},
+	}
+	document, err := c.Sign(vendor)
+	if err != nil {
+		s.t.Fatal(err)
+	}
+
+	pool := &fsmpb.Pool{Name: "uses", Contract: "uses", Size: 1, Products: []*fsmpb.PoolProduct{{Name: "export"}}}
+	use := seat("uses", "ann").GetCheckout()
+	use.Product, use.Count, use.Ttl, use.Queue = "export", 2, 0, false
+	for _, body := range []*fsmpb.Body{
+		fsm.BodyOf(&fsmpb.PutContract{Document: document}),
+		fsm.BodyOf(&fsmpb.PutPool{Pool: pool, Create: true}),
+		fsm.BodyOf(&fsmpb.ActivatePool{Pool: "uses", Active: true}),
+		fsm.BodyOf(&fsmpb.Use{Ask: use}),
+	} {
+		if o := s.propose(body); o.Refusal != nil {
+			s.t.Fatal(refusals.Detail(o.Refusal))
+		}
+	}
 }

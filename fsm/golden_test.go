@@ -168,7 +168,8 @@ func goldenLog(t TB) []goldenEntry {
 		goldenColleagues(), goldenCounts(t), goldenOwnSeats(), goldenSecondMonth(), goldenWatching(),
 		goldenCustomers(), goldenBatches(), goldenEvents(), goldenConfirmations(token), goldenBlocks(),
 		goldenStandby(), goldenProviders(), goldenScheduledBlocks(), goldenTransfers(), goldenPeople(), goldenFront(),
-		goldenConfiguration(), goldenOrders(t), goldenRevokedTicket(), goldenLastingNames(), goldenSignOuts())
+		goldenConfiguration(), goldenOrders(t), goldenRevokedTicket(), goldenLastingNames(), goldenSignOuts(),
+		goldenUses())
 }
 
 // goldenColleagues covers a role for a person's company account, and commands that name the revision
@@ -584,7 +585,7 @@ func TestGoldenDocuments(t *testing.T) {
 			"Products:map[reven:{Model:mono Quantity:3 Overdraft:0} reven-team:{Model:team Quantity:1 Overdraft:0} "+
 			"viewer:{Model:floating Quantity:10 Overdraft:2}] "+
 			"Answers:[] TrialDays:0 Extra:[] Updates:map[] Terms:map[] Application: Values:map[] UserOverdraft:map[] "+
-			"Sale:<nil>}"; got != want {
+			"Sale:<nil> Uses:map[]}"; got != want {
 		t.Errorf("the contract says\n%s instead of\n%s", got, want)
 	}
 	license := golden(t, "license-key-v1.txt", []byte(log[5].body.GetActivateInstance().Key+"\n"))

@@ -40,6 +40,7 @@ var mayPropose = map[string]string{
 	"put_pool": "os", "move_seats": "os", "observe": "o", "activate_pool": "os", "delete_pool": "os", "revoke": "osc",
 	"checkout": "osc", "renew": "osc", "check_in": "osc", "convert_project": "osc", "keep_ticket": "osc",
 	"claim_offer": "osc", "leave_queue": "osc", "bulk": "osc", "put_pools": "os", "configure": "os",
+	"use": "osc", "settle_uses": "osc",
 	"move_to_front": "o", "revoke_ticket": "o", // this state has no ticket in any site's scope
 	// Any caller may report a setback or leave an audit row for a read.
 	"block_person": "o", "rename_person": "o",
@@ -154,6 +155,10 @@ func TestJudge(t *testing.T) {
 				proto.Reset(configure)
 				configure.Pools = []*fsmpb.PoolConfiguration{{Pool: put.Pool}}
 			}
+			if use := b.GetUse(); use != nil {
+				use.Ask = new(fsmpb.Checkout)
+				about(use.Ask.ProtoReflect(), number, name)
+			}
 			if bulk := b.GetBulk(); bulk != nil {
 				item := CheckoutBody(new(fsmpb.Checkout))
 				about(item.GetCheckout().ProtoReflect(), number, name)
@@ -169,9 +174,9 @@ func TestJudge(t *testing.T) {
 				t.Errorf("%s, %s: %d (%s), want %q", f.Name(), role, verdict, reason, want)
 			}
 			// Skip ticket commands: this state has no tickets, and a command for a missing one is
-			// harmless.
+			// harmless. A reservation of uses has only its secret.
 			if !p.Scoped() || !strings.Contains(want, letter) || want == "osaicv" || strings.Contains(string(f.Name()), "ticket") ||
-				f.Name() == "claim_offer" || f.Name() == "leave_queue" {
+				f.Name() == "claim_offer" || f.Name() == "leave_queue" || f.Name() == "settle_uses" {
 				continue
 			}
 			if verdict, _ := v.Authorise(p, body(2, "other")); verdict != fsm.Denied {

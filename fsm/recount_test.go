@@ -113,7 +113,7 @@ func TestEveryFieldIsStoredOrChecked(t *testing.T) {
 		for field := range of.Fields() {
 			switch {
 			case field.Type.Kind() == reflect.Pointer && field.Type.Elem().Name() == "Tables", field.Name == "_":
-			case field.Anonymous:
+			case field.Anonymous, field.Type.Name() == "Tables":
 				visit(field.Type)
 			case !slices.Contains(known, strings.ToLower(field.Name[:1])+field.Name[1:]):
 				t.Errorf("%s.%s is never created, copied or checked: list it in Declare", of, field.Name)

@@ -251,3 +251,12 @@ func goldenWatching() []goldenEntry {
 		{"observe", 0, part},
 	}
 }
+
+// goldenUses is part of goldenLog; never change it. The log's rules are too old for uses, so both are refused.
+func goldenUses() []goldenEntry {
+	ask := &fsmpb.Checkout{Pool: "hall", Product: "export", User: "ann", Client: "desk", Count: 3, Holder: Holder(1)}
+	return []goldenEntry{
+		{"use", 0, fsm.BodyOf(&fsmpb.Use{Ask: ask, Reserve: true})},
+		{"settle_uses", 0, fsm.BodyOf(&fsmpb.SettleUses{Holder: Holder(1), Count: 2})},
+	}
+}

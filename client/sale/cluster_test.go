@@ -78,6 +78,9 @@ func (c *cluster) held(now time.Time) (out apiv1.CustomerContracts) {
 			Products:   map[string]apiv1.Product{"cad": {Quantity: doc.Products["cad"].Quantity}},
 			References: x.references, Purchases: x.purchases,
 		}
+		if doc.Counts("cad") {
+			contract.Products["cad"] = apiv1.Product{Uses: new(apiv1.Allowance)}
+		}
 		if len(periods) > 1 {
 			contract.Next = &apiv1.NextRevision{Revision: doc.Revision, Start: periods[1].Start}
 		}

@@ -21,6 +21,9 @@ const tokenAnswer = `{"id":7,"name":"farm","role":"client","pools":["design"],"u
 
 const groupAnswer = `{"added":{"users":["ann"]},"added_total":1,"name":"staff","removed":{"users":["bob"]},"removed_total":1,"size":2,"tickets":[4],"tickets_total":1}`
 
+const usesAnswer = `{"balance":{"left":0,"overage":2,"overdraft_left":8,"quantity":100,"reserved":0,` +
+	`"returns":"2026-10-01T00:00:00Z","used":102},"count":3,"pool":"plan","product":"export"}`
+
 // poolAndChange answers both the read and the write of an update.
 var poolAndChange = strings.TrimSuffix(strings.Replace(commandtest.PoolAnswer, `"size":10`, `"size":8`, 1), "}") + "," +
 	commandtest.ChangeAnswer[1:]
@@ -304,6 +307,11 @@ var goldens = []golden{
 		name: "pool-delete", args: "pool delete design --force",
 		answer:  strings.Replace(commandtest.ChangeAnswer, `"deleted":false`, `"deleted":true`, 1),
 		request: "DELETE /v1/pools/design?force=true",
+	},
+	{name: "use", args: "use export --count 3 --user ann --client ws", answer: usesAnswer, request: "POST /v1/uses"},
+	{
+		name: "use-settle", args: "use export --settle secret --count 3",
+		answer: usesAnswer, request: "POST /v1/uses/settle",
 	},
 	{
 		name: "checkout", args: "checkout design cad --user ann@acme.example --client ws-17",

@@ -44,7 +44,7 @@ func newCompany(t *testing.T, scale int) *company {
 		return notices.Attempt{Delivered: true}
 	})
 
-	for _, add := range []func(){c.addPeople, c.addCustomers, c.addCatalogue, c.addFarm, c.addUnits} {
+	for _, add := range []func(){c.addPeople, c.addCustomers, c.addCatalogue, c.addFarm, c.addUnits, c.addUses} {
 		add()
 		if t.Failed() {
 			t.FailNow()
@@ -107,6 +107,20 @@ func (c *company) addPeople() {
 	}
 	c.do(`jobs = POST /v1/tokens {"name":"jobs","role":"client","pools":["*"]}`)
 	c.do(`ann = POST /v1/tokens {"name":"ann","role":"client","pools":["*"],"user":"ann"}`)
+}
+
+// addUses adds a counted product with a limit, its spenders and their reservations.
+func (c *company) addUses() {
+	c.load(signed.Contract{
+		ID: "exports", Products: map[string]signed.Product{"export": {Model: signed.Counted}},
+		Uses: map[string]signed.Allowance{"export": {Quantity: 100_000, Every: signed.EveryMonth}},
+	})
+	c.addPool("exports", `"contract":"exports","size":1,"products":{"export":{}},`+
+		`"limits":[{"name":"each","product":"export","uses":1000000,"each":"person"}]`)
+	for i := range 20 * c.scale {
+		c.dof(`POST /v1/uses {"product":"export","user":"eng%d","client":"pc"}`, i)
+		c.dof(`POST /v1/uses {"product":"export","user":"eng%d","client":"pc","reserve":true,"ttl":86400}`, i)
+	}
 }
 
 // fewBuyers is the number of hosted customers at scale 1.

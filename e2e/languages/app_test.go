@@ -35,6 +35,7 @@ import (
 //	move                move the seat here; the next line names the other host, or is empty
 //	write-request       activate by file; the next lines are the file, and a host as for move
 //	load-response, write-return  the other steps; the next line is the file
+//	spend               use 3 of "export", reserve 5, settle 2 and read the balance (Java and C# read four more lines)
 //	spawn               start another program, which lives on
 //	catch               survive Ctrl-C
 //	fork                fork a process that checks its seat, closes it and ends

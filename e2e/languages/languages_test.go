@@ -38,6 +38,8 @@ type trial struct {
 	rigs bool
 	// ownChild: it is only for applications with the licet-seat of their package.
 	ownChild bool
+	// olderChild: it is only for today's applications with the licet-seat of the latest release.
+	olderChild bool
 	// current: it is only for today's application, library and licet-seat.
 	current bool
 	// only names the languages that it is for, if not all.
@@ -48,6 +50,9 @@ type trial struct {
 // suits says whether an application goes through the trial. Those with a ttl take long, and
 // today's libraries go through them with today's applications.
 func (tr trial) suits(l *language) bool {
+	if tr.olderChild && l.olderChild == "" {
+		return false
+	}
 	if tr.ownChild && l.olderChild != "" || tr.current && l.name != l.kind {
 		return false
 	}
@@ -57,7 +62,7 @@ func (tr trial) suits(l *language) bool {
 
 // allTrials returns the table.
 func allTrials() []trial {
-	all := slices.Concat(trials, seatTrials, guestTrials)
+	all := slices.Concat(trials, seatTrials, guestTrials, useTrials)
 	for _, tr := range rigTrials {
 		tr.rigs = true
 		all = append(all, tr)

@@ -154,6 +154,13 @@ var elsewhere = map[string]string{
 	"B1": "TestRemovalsOutlastARestore", "B2": "TestNamedUsersAfterARestore", "B3": "TestUsersAsInTheBackup",
 	"B4": "TestTokensOfARebuiltCluster", "B5": "TestRestoreAfterARecovery",
 	"B6": "TestYearsOfStaffChangesWithFilesAndBackups", "B7": "TestOnlyARebuildContinuesTheBackupsTrail",
+	// Nor for counted products.
+	"X1": "TestBalanceAgreesWithALedger", "X2": "TestAllOrNothing", "X3": "TestRetries", "X4": "TestReservations",
+	"X5": "TestNothingGivesUsesBack", "X6": "TestMonthlyLimits and TestNotificationsOfUses",
+	"uses_exhausted": "TestAllOrNothing", "product_counted": "TestAllOrNothing", "request_too_old": "TestRetries",
+	"product_not_counted": "TestAllOrNothing", "proof_unavailable": "TestRefusalsOfUses",
+	"request_too_new": "TestRetries", "reservation_ended": "TestReservations",
+	"use_limit_reached": "TestMonthlyLimits", "use_capacity_reached": "TestReservationsAreBounded",
 	// Nor for deliveries.
 	"webhook_not_found": "TestWebhooks", "webhook_limit_reached": "TestWebhooks", "delivery_not_found": "TestDeliveriesAreGivenUp",
 }

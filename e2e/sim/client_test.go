@@ -455,7 +455,7 @@ func (c *client) prepare() error {
 	if err != nil {
 		return err
 	}
-	return c.carryOut(slices.Concat(bodies, more, stock, mix))
+	return c.carryOut(slices.Concat(bodies, more, stock, mix, useBodies()))
 }
 
 // carryOut has commands carried out one after the other, none of which may be refused.

@@ -246,6 +246,13 @@ func (w *world) run(r run) {
 			clients <- struct{}{}
 		}()
 	}
+	spenders := []*spender{newSpender(w, "runs"), newSpender(w, "credits")}
+	for _, s := range spenders {
+		go func() {
+			s.run()
+			clients <- struct{}{}
+		}()
+	}
 	drawn := drawFaults(w.draws("faults"), r.span, r.load.apart)
 	w.faults = len(drawn)
 	w.plague(kept(drawn, r.keep), func(f fault, s *site) { inject[f.kind](w, f, s) })
@@ -253,11 +260,14 @@ func (w *world) run(r run) {
 	w.settle()
 	w.mendTime()
 	w.finish()
-	for range 6 + chroniclers {
+	for range 6 + chroniclers + len(spenders) {
 		<-clients
 	}
 	newChronicler(w.chronicle, chroniclers).last()
 	w.agree()
+	for _, s := range spenders {
+		s.compare()
+	}
 	w.recoverOne()
 }
 

@@ -192,6 +192,9 @@ func (x *witness) decide(c *fsmpb.Command, o *fsmpb.Outcome) {
 	if o.GetStandbyRecalled() != nil {
 		return // the command is undecided, and will be sent again (rule S9)
 	}
+	if isAboutAge(o) {
+		return // nothing was done, and the id isn't remembered (rule X3)
+	}
 	if key := c.Actor + "/" + c.RequestId; c.RequestId != "" && !o.Repeated {
 		if n := len(x.decided[key]); n > 0 && !x.since(x.decided[key][n-1].Index, o.Index) {
 			x.world.violate("request %s was carried out twice", key)

@@ -55,6 +55,13 @@ internal sealed class Trial : IProgress<Place>
     private static void Tell(string word, LicetException e) => Console.WriteLine(
         $"{word} {e.Code} {(e.IsTemporary ? "temporary" : "final")}|{e.Message}|{e.Advice}");
 
+    private static void Spend(Request export)
+    {
+        Uses used = Uses.Use(export, 3), reserved = Uses.Reserve(export, 5);
+        Uses settled = Uses.Settle(export, reserved.Reservation, 2);
+        Console.WriteLine($"spent {used.Left} {reserved.Reserved} {settled.Used} {Uses.Balance(export).Left}");
+    }
+
     private void Obey(string command)
     {
         switch (command)
@@ -101,6 +108,12 @@ internal sealed class Trial : IProgress<Place>
             case "return":
                 Seat.ReturnBorrow(request);
                 Console.WriteLine("returned");
+                break;
+            case "spend":
+                Spend(new Request("export")
+                {
+                    Pool = Setting(), VendorKey = Setting(), Connection = Setting(), Program = Setting(),
+                });
                 break;
             case "start":
                 seat = Seat.ActivateAsync(request).GetAwaiter().GetResult();

@@ -10,6 +10,7 @@ import java.util.stream.Collectors;
 import licet.LicetException;
 import licet.Request;
 import licet.Seat;
+import licet.Uses;
 
 /** The application of TestLanguages, which explains its commands. */
 final class Trial {
@@ -79,6 +80,14 @@ final class Trial {
     } else if (command.equals("write-return")) {
       request.writeReturn(path());
       say("written");
+    } else if (command.equals("spend")) {
+      Request export = new Request("export").pool(setting()).vendorKey(setting()).connection(path())
+          .program(path());
+      Uses used = export.use(3);
+      Uses reserved = export.reserve(5);
+      Uses settled = export.settle(reserved.reservation(), 2);
+      say("spent " + used.left() + " " + reserved.reserved() + " " + settled.used() + " "
+          + export.balance().left());
     } else if (command.equals("spawn")) {
       new ProcessBuilder("sleep", "600").start();
       say("spawned");

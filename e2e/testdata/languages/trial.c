@@ -100,6 +100,22 @@ static void activation(const licet_request *request, const char *command) {
     }
 }
 
+static void spend(licet_request request) {
+    char id[LICET_ID_SIZE] = "", text[64];
+    licet_uses used, reserved, settled, balance;
+    request.product = "export";
+    if (!licet_use(&request, 3, id, &used, &error) ||
+        !licet_reserve(&request, 5, NULL, &reserved, &error) ||
+        !licet_settle(&request, reserved.reservation, 2, id, &settled, &error) ||
+        !licet_balance(&request, &balance, &error)) {
+        tell("error", &error);
+        return;
+    }
+    snprintf(text, sizeof text, "%d %d %d %d", (int)used.left, (int)reserved.reserved,
+             (int)settled.used, (int)balance.left);
+    say("spent", text);
+}
+
 #ifndef _WIN32
 static void interrupted(int number) { (void)number; }
 
@@ -196,6 +212,7 @@ int main(void) {
             seat = NULL;
             say("closed", "");
         }
+        if (!strcmp(command, "spend")) spend(request);
         activation(&request, command);
 #ifndef _WIN32
         posix(command);

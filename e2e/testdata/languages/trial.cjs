@@ -83,6 +83,12 @@ const commands = {
     licet.writeRequest("cad", await read(), { ...request, moveFrom: await setting() }).then(written),
   "load-response": async () => borrowed(await licet.loadResponse("cad", await read(), request)),
   "write-return": async () => licet.writeReturn("cad", await read(), request).then(written),
+  async spend() {
+    const used = await licet.use("export", 3, request);
+    const reserved = await licet.reserve("export", 5, request);
+    const settled = await licet.settle("export", reserved.reservation, 2, request);
+    say(`spent ${used.left} ${reserved.reserved} ${settled.used} ${(await licet.balance("export", request)).left}`);
+  },
   mistype: () => {
     Object.assign(request, { vendorkey: request.vendorKey });
     delete request.vendorKey;

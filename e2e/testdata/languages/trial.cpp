@@ -78,6 +78,14 @@ static std::string argument() {
     return line;
 }
 
+static void spend(licet::request request) {
+    request.product = "export";
+    const licet_uses used = licet::use(request, 3), reserved = licet::reserve(request, 5);
+    const licet_uses settled = licet::settle(request, reserved.reservation, 2);
+    say("spent " + std::to_string(used.left) + " " + std::to_string(reserved.reserved) + " " +
+        std::to_string(settled.used) + " " + std::to_string(licet::balance(request).left));
+}
+
 int main(int argc, char **) {
     licet::request request("cad");
     const char **fields[] = {&request.pool,       &request.user,    &request.vendor_key,
@@ -125,6 +133,8 @@ int main(int argc, char **) {
             } else if (command == "write-return") {
                 licet::write_return(request, argument());
                 say("written");
+            } else if (command == "spend") {
+                spend(request);
             } else if (command == "spawn") {
                 say(std::system("sleep 600 &") == 0 ? "spawned" : "spawned nothing");
             } else if (command == "reopen") {

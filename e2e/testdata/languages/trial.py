@@ -112,6 +112,19 @@ def use(seat: licet.Seat, command: str) -> None:
         os._exit(0)
 
 
+def spend(request: licet.Request) -> None:
+    def times(count: int) -> licet.Request:
+        counted = request.copy()
+        counted["count"] = count
+        return counted
+
+    used = licet.use("export", **times(3))
+    reserved = licet.reserve("export", **times(5))
+    settled = licet.settle("export", reserved.reservation, **times(2))
+    left = licet.balance("export", **request).left
+    say(f"spent {used.left} {reserved.reserved} {settled.used} {left}")
+
+
 def main() -> None:
     signal.signal(signal.SIGPIPE, signal.SIG_DFL)
     pool, user, key, connection, program, sha256 = (input() or None for _ in range(6))
@@ -133,6 +146,8 @@ def main() -> None:
                     warnings.simplefilter("always")
                     del seat
                 say(f"dropped {[warning.category.__name__ for warning in caught]}")
+            elif command == "spend":
+                spend(request)
             elif command == "no-temp":
                 tempfile.tempdir = os.devnull
             elif command == "typo":

@@ -46,6 +46,19 @@ async def use(seat: licet.aio.Seat, command: str) -> None:
         seat.active()
 
 
+async def spend(request: licet.Request) -> None:
+    def times(count: int) -> licet.Request:
+        counted = request.copy()
+        counted["count"] = count
+        return counted
+
+    used = await licet.aio.use("export", **times(3))
+    reserved = await licet.aio.reserve("export", **times(5))
+    settled = await licet.aio.settle("export", reserved.reservation, **times(2))
+    left = (await licet.aio.balance("export", **request)).left
+    await say(f"spent {used.left} {reserved.reserved} {settled.used} {left}")
+
+
 async def main() -> None:
     pool, user, key, connection, program, sha256 = (input() or None for _ in range(6))
     request = licet.Request(pool=pool, user=user, vendor_key=key, connection=connection,
@@ -78,6 +91,8 @@ async def main() -> None:
             elif command == "return":
                 await licet.aio.return_borrow("cad", **request)
                 await say("returned")
+            elif command == "spend":
+                await spend(request)
             elif command == "blocking":
                 licet.seat("cad", on_notice=say, **request)
             else:

@@ -73,7 +73,7 @@ func TestContractFaults(t *testing.T) {
 		{"no users", "{primary: 30}", "30", "c.yaml:8: users: expected names with values, but found a number"},
 		{
 			"an unknown model", "model: floating", "model: sinking",
-			`c.yaml:10: products.editor.model: "sinking" is not one of floating, mono, team`,
+			`c.yaml:10: products.editor.model: "sinking" is not one of floating, mono, team, counted`,
 		},
 		{"no quantity", "quantity: 10, ", "", "c.yaml:10: products.editor.quantity: the value is missing"},
 		{"an unknown field of a product", "overdraft: 2", "overdrive: 2", "c.yaml:10: products.editor.overdrive: there is no such field"},
