@@ -8,9 +8,9 @@ namespace Licet
     {
         private readonly Line line;
 
-        private Uses(Line line)
+        private Uses(Line answer)
         {
-            this.line = line;
+            line = answer;
         }
 
         /// <summary>The uses that are left, without the overdraft.</summary>
@@ -70,8 +70,13 @@ namespace Licet
                     return new Uses(done.Grant);
                 }
             }
-            catch (LicetException e) when (e.Code == "program_ended" && call.Count != null)
+            catch (LicetException e)
             {
+                if (e.Code != "program_ended" || call.Count == null)
+                {
+                    throw;
+                }
+
                 throw new LicetException("outcome_unknown",
                     "licet-seat has exited, so the uses may have been counted.",
                     "Check the balance before you ask again.");

@@ -40,7 +40,7 @@ def use(product: str, *, request_id: str | None = None, **request: Unpack[Reques
 
 
 def reserve(product: str, *, request_id: str | None = None, **request: Unpack[Request]) -> Uses:
-    """Set `count` uses aside for `ttl` seconds, by default for an hour. Call `settle` afterwards."""
+    """Set `count` uses aside for `ttl` seconds, by default an hour. Call `settle` afterwards."""
     return _count("reserve", request, product=product, request_id=request_id,
                   count=request.get("count", 1))
 

@@ -256,17 +256,17 @@ public final class Request {
     return use(count, null);
   }
 
-  /** Repeats the call whose {@link LicetException} had this request id. That never counts twice. */
+  /** Repeats the call whose exception had this request id. That never counts twice. */
   public Uses use(int count, String requestId) throws LicetException, InterruptedException {
     return countUses("use", count, requestId);
   }
 
-  /** Sets uses aside for the lease time, by default for an hour. Call {@link #settle} afterwards. */
+  /** Sets uses aside for the lease time, by default for an hour. Call settle afterwards. */
   public Uses reserve(int count) throws LicetException, InterruptedException {
     return reserve(count, null);
   }
 
-  /** Repeats a reservation, as {@link #use(int, String)} repeats a use. */
+  /** Repeats a reservation, with the request id of its exception. */
   public Uses reserve(int count, String requestId) throws LicetException, InterruptedException {
     return countUses("reserve", count, requestId);
   }
@@ -276,7 +276,7 @@ public final class Request {
     return settle(reservation, count, null);
   }
 
-  /** Repeats a settlement, as {@link #use(int, String)} repeats a use. */
+  /** Repeats a settlement, with the request id of its exception. */
   public Uses settle(String reservation, int count, String requestId)
       throws LicetException, InterruptedException {
     return countUses("settle" + Protocol.field("reservation", reservation), count, requestId);

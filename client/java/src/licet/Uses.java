@@ -42,7 +42,7 @@ public final class Uses {
     return Optional.ofNullable(fields.get("returns")).map(Instant::parse);
   }
 
-  /** Returns the secret to pass to {@link Request#settle}, or "" unless uses were reserved. */
+  /** Returns the secret to pass to Request.settle, or "" unless uses were reserved. */
   public String reservation() {
     return fields.getOrDefault("reservation", "");
   }
