@@ -5,6 +5,7 @@ package languages
 import (
 	"regexp"
 	"strings"
+	"sync"
 
 	"github.com/licet/licet/api/apiv1"
 	. "github.com/licet/licet/e2e/harness"
@@ -24,9 +25,15 @@ var useTrials = []trial{
 	{name: "uses-with-older-child", olderChild: true, run: func(a *application) { a.spend("error unsupported") }},
 }
 
+// signing guards the one file through which the harness signs all contracts.
+var signing sync.Mutex
+
 // buyExports moves the application to a pool with 12 uses of its own.
 func (a *application) buyExports() {
 	a.t.Helper()
+	signing.Lock()
+	defer signing.Unlock()
+
 	o, name := a.o, strings.ToLower(a.pool)+"-export"
 	clusterKey := regexp.MustCompile(`cluster_key: \S+`).FindString(o.Fails(0, "cluster", "keys"))
 	contract := ContractYAML(name, 1, 1) + clusterKey + "\nproducts: {export: {model: counted, quantity: 12}}\n"
