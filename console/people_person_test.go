@@ -49,7 +49,7 @@ func TestAPersonsPageBeginsWithWhatIsWrong(t *testing.T) {
 		"Checked out cad from pool lyon on ws-1.",
 		"not most recently on",
 	)
-	personAs(t, helpDesk, `"events":[]`, "/people/ann", "Nothing that you have access to has this name.")
+	personAs(t, helpDesk, `"events":[]`, "/people/ann", "that you have access to has this name.")
 }
 
 func TestMyPageIsAPersonsPage(t *testing.T) {

@@ -104,6 +104,28 @@ func TestUnitsCountThoseWhoWait(t *testing.T) {
 	consoletest.WantWords(t, consoletest.SignIn(t, api)("GET", "/products/credits", ""), "1 waiting now")
 }
 
+// X6
+func TestCountedProductShowsItsUses(t *testing.T) {
+	api := reportsOfCad(t, `{"role":"operator"}`)
+	api["/v1/contracts"] = consoletest.Respond(200,
+		`{"contracts":[{"id":"acme","ends":"2100-01-01T00:00:00Z","products":{"export":{"model":"counted"}}}]}`)
+	api["/v1/pools"] = consoletest.Respond(200, `{"pools":[]}`)
+	api["/v1/uses"] = func(w http.ResponseWriter, r *http.Request) {
+		entries := fmt.Sprintf(`[{"product":"export","of":"<%s>","used":17},`+
+			`{"product":"export","vendor":"north","of":"oslo"}]`, r.URL.Query().Get("by"))
+		consoletest.Respond(200, `{"entries":`+entries+`,"products":[{"product":"export",`+
+			`"balance":{"quantity":500,"used":17,"left":483},"runs_out":"2031-03-04T00:00:00Z"}]}`)(w, r)
+	}
+	send := consoletest.SignIn(t, api)
+
+	w := send("GET", "/products/export", "")
+	consoletest.WantPage(t, w, 200, ">483<", "4 Mar 2031", "&lt;day&gt;", "&lt;user&gt;", "&lt;department&gt;")
+	if strings.Contains(w.Body.String(), "oslo") || strings.Contains(w.Body.String(), "in use now") {
+		t.Errorf("want neither seats nor another vendor's uses; got %s", w.Body)
+	}
+	consoletest.WantPage(t, send("GET", "/products", ""), 200, "Sold by the number of uses")
+}
+
 func TestProductOffersOnlyWhatTheRoleMay(t *testing.T) {
 	for role, want := range map[string]string{
 		`{"role":"auditor"}`:                          "You don&#39;t need more seats",

@@ -91,6 +91,13 @@ func (p *ProductInfo) PurchasedSeats(now time.Time) (total, unpooled uint64) {
 	return total, unpooled
 }
 
+// IsCounted reports whether the product is sold by the number of uses, and has no seats (rule X1).
+func (p *ProductInfo) IsCounted() bool {
+	list := slices.Concat(p.Contracts, p.Sales)
+	hasSeats := func(c apiv1.Contract) bool { return c.Products[p.Name].Model != apiv1.ModelCounted }
+	return len(list) > 0 && !slices.ContainsFunc(list, hasSeats)
+}
+
 // PoolCount returns the number of pools that have the product.
 func (p *ProductInfo) PoolCount() uint64 { return uint64(len(p.Pools)) + p.Routine.Pools }
 

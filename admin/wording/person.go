@@ -71,9 +71,9 @@ func (p *Person) Diagnose(askedAboutProduct bool) *Diagnosis {
 	}
 	if len(p.Leases)+len(p.Events)+len(p.Accounts)+len(p.Groups) == 0 && p.BlockedFrom == nil && !p.ViewingSelf {
 		return &Diagnosis{
-			Title: "Nothing that you have access to has this name.",
+			Title: "No seat, named user or group that you have access to has this name.",
 			Text: "Programs may use a login instead of an e-mail address, so try that too. " +
-				"Spent uses are only in `licet report usage --uses`.",
+				"A counted product lists its users on its own page, and in `licet report usage --uses --by user`.",
 		}
 	}
 	return nil

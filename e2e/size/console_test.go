@@ -43,7 +43,7 @@ func TestSizeConsole(t *testing.T) {
 		{desk, "/people/user-17@acme.example", "Checked out "},
 		{desk, "/people/farm", "Holds "},
 		{desk, "/people/export-script", "History"},
-		{desk, "/people/nobody", "Nothing that you have access to"},
+		{desk, "/people/nobody", "that you have access to has this name"},
 		{operator, "/search?q=USER-400", "user-4000@"},
 		{operator, "/search?q=e", "best matches"},
 		{operator, "/audit", "further back"},

@@ -152,6 +152,9 @@ func addProductTable(req *web.Request, page *ui.Page, products []*productInfo) *
 		if level == "ok" {
 			level = ""
 		}
+		if product.IsCounted() {
+			level, advice = "", countedSummary
+		}
 		// A product that is priced in units has no peak, cost or trade-off of its own.
 		var peak any = ""
 		if product.HasOwnRecommendation() {
@@ -172,6 +175,9 @@ func addProductTable(req *web.Request, page *ui.Page, products []*productInfo) *
 			}
 			if product.UnitProduct != "" {
 				inUse.Text += " units"
+			}
+			if product.IsCounted() {
+				inUse = ui.Cell{}
 			}
 			row = append(row, inUse, waiting, product.PoolCount())
 		}
@@ -218,6 +224,9 @@ func ProductPage(req *web.Request) (*ui.Page, error) {
 
 func showProduct(req *web.Request, page *ui.Page, product *productInfo) (*ui.Page, error) {
 	page.Title = product.Title()
+	if product.IsCounted() {
+		return showUses(req, page, product), nil
+	}
 	page.Lead = describePurchase(req, product)
 	poolActions := addRecommendation(req, page, product)
 	noteUnits(page, product)
@@ -365,7 +374,7 @@ func PoolUsageTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	name := pool.Definition.Name
 	query := ui.QueryString("pool", pool.Definition.Name)
 	reports := &reportQuery{Request: req, Span: core.Span{Pool: name, From: ChartStart(req)}}
-	table := page.AddTable(fmt.Sprintf("Usage in the last %d days", ChartDays), "No usage was recorded in this period.")
+	table := page.AddTable(fmt.Sprintf("Usage in the last %d days", ChartDays), "No seats were in use in this period.")
 	denialsURL := "/audit" + ui.QueryString("pool", name, "show", auditpages.ShowDenials)
 	table.Actions = append([]ui.Link{
 		{Text: "Choose another period", URL: "/reports/usage" + query},
@@ -388,7 +397,7 @@ func PoolUsageTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 		ui.CountTile(denials, "denial", "", ""),
 	}
 
-	table = page.AddTable("Weekly pattern", "No usage was recorded in this period.")
+	table = page.AddTable("Weekly pattern", "No seats were in use in this period.")
 	if result, err := reports.run(report.Question{Kind: "week", Zone: req.Zone}); !table.ShowError(err) {
 		table.Figure = chart.Week(result.Week, noun.UnitName(*pool))
 	}

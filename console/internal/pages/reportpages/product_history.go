@@ -221,7 +221,7 @@ func (h *productHistory) countFullDays() map[string]int {
 func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
 	hoursHeading := h.hoursLabel()
 	payer := chargeLabels[h.chargeBy]
-	table := h.page.AddTable(hoursHeading+" "+h.period.titleSuffix, "Nobody used this product in this period.",
+	table := h.page.AddTable(hoursHeading+" "+h.period.titleSuffix, "Nobody had a seat in this period.",
 		payer, hoursHeading, "Share")
 	table.HalfWidth = true
 	result, err := h.run(report.Question{Kind: "seat-hours", GroupBy: h.chargeBy})
