@@ -22,7 +22,7 @@ type decision struct {
 	refusal    *fsmpb.Refusal
 	conditions []seats.Condition
 	explains   bool
-	// contracts are those of the pool that suit the request. They are nil unless the user has access.
+	// contracts are those that suit the request. They are nil unless the user has access.
 	contracts []*contracts.Contract
 	supply    supply
 	// charge says what the uses cost, and whom. Uses that are spent at once are a reservation that is never stored.
@@ -38,7 +38,8 @@ func (d *decision) check(x seats.Condition) bool {
 	return d.refusal == nil || d.explains
 }
 
-func (t *Tables) decideIn(pool string, ask *fsmpb.Checkout, explains bool) *decision {
+// admit begins a decision, with the conditions of access to a pool.
+func (t *Tables) admit(pool string, ask *fsmpb.Checkout, explains bool) *decision {
 	ask.Pool = pool
 	d := &decision{ask: ask, pool: t.seats.PoolDefinition(pool), explains: explains}
 	t.seats.CheckAccess(ask, d.check)
@@ -56,14 +57,34 @@ func (t *Tables) decideIn(pool string, ask *fsmpb.Checkout, explains bool) *deci
 		fitness := t.seats.Fitness(c, ask)
 		return fitness != contracts.ServesRequest && fitness != contracts.HasNotBegun
 	})
+	return d
+}
+
+// complete decides an admitted request, which may also have the uses of some other contracts.
+func (t *Tables) complete(d *decision, others []*contracts.Contract) *decision {
+	if d.contracts == nil {
+		return d
+	}
+
+	ask := d.ask
+	ask.Pool = d.pool.Name
+	for _, c := range others {
+		lists.AddOnce(&d.contracts, c)
+	}
 	d.supply = t.supplyOf(d.contracts, ask.Product, t.seats.Now.WallMs)
 	requester := t.seats.RequesterOf(d.pool, ask)
 	d.charge = &fsmpb.UseReservationRecord{
-		Pool: pool, Product: ask.Product, Spender: t.spenderOf(requester, ask), Draws: d.supply.draw(ask.Count),
+		Pool: ask.Pool, Product: ask.Product, Spender: t.spenderOf(requester, ask), Draws: d.supply.draw(ask.Count),
 	}
 	d.check(seats.Condition{Name: "limit", Checked: true, Refusal: t.applyLimits(d, requester)})
 	d.check(seats.Condition{Name: "uses", Checked: true, Refusal: t.shortageRefusal(d)})
 	return d
+}
+
+// addsUp reports whether a pool's uses count for a request that another pool serves (rule X2). They don't if that
+// would get round a limit.
+func addsUp(p *pools.Pool, product string) bool {
+	return !slices.ContainsFunc(p.Limits, func(x *fsmpb.Limit) bool { return x.Uses > 0 && x.Product == product })
 }
 
 // leadRefusal refuses a product with seats, and uses that the program would reject after they were spent (rule C6).
@@ -122,18 +143,18 @@ func (d *decision) isBetterThan(other *decision) bool {
 // never chooses between two vendors or two customers. tried has the answers of all pools.
 func (t *Tables) decide(ask *fsmpb.Checkout, explains bool) (best *decision, tried []*decision) {
 	if ask.Choice == nil {
-		best = t.decideIn(ask.Pool, ask, explains)
+		best = t.complete(t.admit(ask.Pool, ask, explains), nil)
 		return best, []*decision{best}
 	}
 
-	best = &decision{refusal: refusals.New(refusals.NoPool, "product", ask.Product)}
 	var vendors, customers []string
+	var shared []*contracts.Contract
 	for _, p := range t.seats.CandidatePools(ask.Choice, ask) {
-		d := t.decideIn(p.Name, ask, explains)
-		if tried == nil || d.isBetterThan(best) {
-			best = d
-		}
+		d := t.admit(p.Name, ask, explains)
 		tried = append(tried, d)
+		if addsUp(p, ask.Product) {
+			shared = append(shared, d.contracts...)
+		}
 		if d.merit() > 1 {
 			lists.AddOnce(&vendors, t.seats.VendorName(contracts.VendorOf(p.Contract)))
 		}
@@ -150,6 +171,15 @@ func (t *Tables) decide(ask *fsmpb.Checkout, explains bool) (best *decision, tri
 	case len(customers) > 1:
 		n := uint64(len(customers))
 		return &decision{refusal: refusals.New(refusals.ProductAmbiguous, "product", ask.Product, "customers", n)}, nil
+	case tried == nil:
+		return &decision{refusal: refusals.New(refusals.NoPool, "product", ask.Product)}, nil
+	}
+
+	for _, d := range tried {
+		t.complete(d, shared)
+		if best == nil || d.isBetterThan(best) {
+			best = d
+		}
 	}
 	return best, tried
 }

@@ -164,7 +164,7 @@ func (s *State) endReservation(x *fsmpb.UseReservationRecord, cost func(*fsmpb.U
 	s.removeReservation(x)
 	keys := lists.Map(x.Draws, (*fsmpb.UseDraw).GetContract)
 	if p := s.PoolOf(x); p != nil {
-		keys = append(keys, p.Contracts()...)
+		keys = append(keys, s.contractsBeside(p, x.Product)...)
 	}
 	list := slices.DeleteFunc(lists.Map(lists.SortedSet(keys), s.seats.ContractNamed),
 		func(c *contracts.Contract) bool { return c == nil })
@@ -174,6 +174,22 @@ func (s *State) endReservation(x *fsmpb.UseReservationRecord, cost func(*fsmpb.U
 		draw.Count = cost(draw)
 	}
 	return s.spend(charge, list, s.supplyOf(list, x.Product, s.seats.Now.WallMs))
+}
+
+// contractsBeside returns the contracts of a pool, and those that add up with them for its hosted customer.
+func (t *Tables) contractsBeside(p *pools.Pool, product string) []string {
+	keys, customer := p.Contracts(), t.customerOf(p)
+	if customer == "" {
+		return keys
+	}
+
+	for _, other := range t.seats.CustomerPools(customer) {
+		sameVendor := contracts.VendorOf(other.Contract) == contracts.VendorOf(p.Contract)
+		if sameVendor && other.Active && other.Product(product) != nil && addsUp(other, product) {
+			keys = append(keys, other.Contracts()...)
+		}
+	}
+	return keys
 }
 
 // countsOf returns new records for the counts of a draw. A contract's own uses have both a total and a month, so that

@@ -103,9 +103,15 @@ func TestChoiceOfAPool(t *testing.T) {
 		return s.send(fsm.BodyOf(&fsmpb.Use{Ask: ask}))
 	}
 
-	Expect(t, "the pool that expires first", use(5).GetUses().GetPool(), p.Name)
-	Expect(t, "the pool with enough", use(29).GetUses().GetPool(), product)
-	ExpectRefusal(t, "too many", use(99).Refusal, refusals.UsesExhausted, "left", 15)
+	Expect(t, "the contract that expires first", use(5).GetUses().GetContract(), "packs")
+	ExpectRefusal(t, "one too many", use(46).Refusal, refusals.UsesExhausted, "left", 45)
+	Expect(t, "what both pools have left after 31 more", use(31).GetUses().GetBalance().GetLeft(), uint64(14))
+
+	// The pool of the trial is empty, and must not serve what the other limits.
+	s.docs = []*signed.Contract{total(30)}
+	s.limit(&fsmpb.Limit{Name: "each", Product: product, Each: "person", Uses: 5 + 31 + 3})
+	ExpectRefusal(t, "beyond the limit", use(4).Refusal, refusals.UseLimitReached, "left", 3)
+	Expect(t, "what is left at the limit", use(3).GetUses().GetBalance().GetLeft(), uint64(11))
 }
 
 // X3.
