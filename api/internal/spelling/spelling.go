@@ -4,6 +4,7 @@
 package spelling
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"sync"
@@ -299,10 +300,8 @@ func (s speller) rewriteCheckout(checkout *fsmpb.Checkout) {
 
 func (s speller) rewriteCommand(body *fsmpb.Body) {
 	switch k := body.GetKind().(type) {
-	case *fsmpb.Body_Checkout:
-		s.rewriteCheckout(k.Checkout)
-	case *fsmpb.Body_Use:
-		s.rewriteCheckout(k.Use.Ask)
+	case *fsmpb.Body_Checkout, *fsmpb.Body_Use:
+		s.rewriteCheckout(cmp.Or(body.GetCheckout(), body.GetUse().GetAsk()))
 	case *fsmpb.Body_Bulk:
 		for _, item := range k.Bulk.Items {
 			s.rewriteCommand(item)

@@ -187,10 +187,7 @@ func (d *Diagnosis) checkProduct(product string) (works bool, stuckHost string) 
 
 	failure := d.tryCheckout(product, user, host)
 	switch code := refusals.Code(failure.Code); {
-	case code.Is(refusals.NotYet|refusals.NotAnyMore) || code == refusals.NoPool:
-		d.addProblem("%s", failure.Detail)
-		return false, ""
-	case code == refusals.UsesExhausted:
+	case code.Is(refusals.NotYet | refusals.NotAnyMore), code == refusals.NoPool, code == refusals.UsesExhausted:
 		d.addProblem("%s", failure.Detail)
 		return false, ""
 	case code.Is(refusals.NotForYou) && user != "":

@@ -50,6 +50,15 @@ var badSeatCalls = map[string][]badCall{
 	"pool seat disable":    {{2, ""}, {2, "a b"}, {2, "a b --reason @long"}, {4, "nobody a --reason broken"}},
 	"pool seat enable":     {{2, ""}, {2, "a"}, {2, "a b/c"}, {4, "nobody a"}},
 	"pool delete":          {{2, ""}, {2, "a b"}, {2, "a/b"}, {4, "nobody"}, {4, "nobody --force"}},
+	"use": {
+		{2, ""},
+		{2, "a b --count 0"},
+		{2, "a b --count 1000000001"},
+		{2, "a b --ttl 1h"},
+		{2, "a b --settle c"},
+		{2, "a b --settle c --count 1 --reserve"},
+		{4, "a b --user u --client c"},
+	},
 	"checkout": {
 		{2, ""},
 		{4, "a"},

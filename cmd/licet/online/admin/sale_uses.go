@@ -10,8 +10,8 @@ import (
 	"github.com/licet/licet/internal/humanize"
 )
 
-// usesLines says what a sale of uses has done, and what the customer has left in each of their contracts.
-func (s *saleSummary) usesLines(l *sale.License) (lines []string) {
+// usesOrderLines says what has become of an order for uses, unless it has simply added them.
+func (s *saleSummary) usesOrderLines(l *sale.License) (lines []string) {
 	switch {
 	case s.Draft.IsRepeat:
 		lines = append(lines, s.repeatNote())
@@ -26,7 +26,12 @@ func (s *saleSummary) usesLines(l *sale.License) (lines []string) {
 	if s.order.Action == sale.Refund || s.order.Action == sale.Withhold {
 		lines = append(lines, s.takenBackNote(l.Orders)...)
 	}
+	return lines
+}
 
+// usesLines says what a sale of uses has done, and what the customer has left in each of their contracts.
+func (s *saleSummary) usesLines(l *sale.License) []string {
+	lines := s.usesOrderLines(l)
 	var others []string
 	for _, other := range s.Draft.Held {
 		if b := other.Products[l.Product].Balance; b != nil && other.ID != l.ID && !other.IsOver() {

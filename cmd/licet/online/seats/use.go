@@ -78,7 +78,7 @@ func settle(s *command.Session) error {
 		return s.Usagef("--settle needs --count, with the uses that the work took, or 0 if it has failed")
 	}
 	count, err := s.Number("count", 0, signed.MaxQuantity)
-	if err = cmp.Or(err, s.CheckNotEmpty("settle")); err != nil {
+	if err := cmp.Or(err, s.CheckNotEmpty("settle")); err != nil {
 		return err
 	}
 
