@@ -74,7 +74,7 @@ func TestDisaster(t *testing.T) {
 		t.Errorf("files are left: %q", left)
 	}
 	out := MustRun(t, "cluster", "debug", "backup", file, "--public-key", public)
-	for _, want := range []string{id, state.Digest, "by one of the keys in --public-key", "instances         2"} {
+	for _, want := range []string{id, state.Digest, "by one of the keys in --public-key", "instances            2"} {
 		if !strings.Contains(out, want) {
 			t.Errorf("licet cluster debug backup does not say %q:\n%s", want, out)
 		}
@@ -133,7 +133,7 @@ func TestDisaster(t *testing.T) {
 	c.Kill(c.Founders()...)
 	for _, n := range c.Founders() {
 		out := MustRun(t, "cluster", "debug", "data", n.DataDir(), "--last", "3")
-		if !strings.Contains(out, state.Digest) || !strings.Contains(out, "instances         3") ||
+		if !strings.Contains(out, state.Digest) || !strings.Contains(out, "instances            3") ||
 			!strings.Contains(out, "create_instance by operator") {
 			t.Errorf("of %s:\n%s", n.ID, out)
 		}
