@@ -87,7 +87,7 @@ func TestThePastSurvives(t *testing.T) {
 		From: thisMonth.AddDate(0, -*pastMonths, 0), Until: time.Now(), Model: true, Record: true,
 	})
 	p.StartAll()
-	leaver, product := history.Seats[0].User, history.Pools[0].Product
+	leaver, product := absentUser(history.Seats), history.Pools[0].Product
 	p.licet(p.Leader(), "settings price set "+product+" 4200")
 	p.licet(p.Leader(), "settings set departments=design,sales")
 	period := fmt.Sprint(" --from ", thisMonth.AddDate(0, 1-*pastMonths, 0).Format(time.RFC3339),
@@ -120,6 +120,15 @@ func TestThePastSurvives(t *testing.T) {
 	p.rebuild(backups)
 	p.wantThePast("a rebuild", p.Nodes...)
 	p.wantNowhere(leaver)
+}
+
+// absentUser returns a user who has had seats, and has none now. Any other can't be erased until their lease has ended.
+func absentUser(seats []*company.Seat) string {
+	isPresent := map[string]bool{}
+	for _, seat := range seats {
+		isPresent[seat.User] = isPresent[seat.User] || seat.Until.IsZero()
+	}
+	return seats[slices.IndexFunc(seats, func(seat *company.Seat) bool { return !isPresent[seat.User] })].User
 }
 
 func (p *pastYears) erase(name string) {
