@@ -341,7 +341,7 @@ func poolDefinitionVersion(t *tables, cmd *fsmpb.PutPool) *fsmpb.Version {
 	return t.PoolVersion(cmd.GetPool().GetName())
 }
 
-func poolActivationVersion(t *tables, cmd *fsmpb.ActivatePool) *fsmpb.Version {
+func namedPoolVersion[C interface{ GetPool() string }](t *tables, cmd C) *fsmpb.Version {
 	return t.PoolVersion(cmd.GetPool())
 }
 

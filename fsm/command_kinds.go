@@ -108,7 +108,12 @@ func init() {
 		requires(roles.MayManagePools, poolDefinitionTarget).minRulesFunc(rulesForPutPool).
 		recordsDiff(poolDefinitionVersion)
 	register((*body).GetActivatePool, (*seats.State).ActivatePool).
-		requires(roles.MayManagePools, poolTarget).recordsDiff(poolActivationVersion)
+		requires(roles.MayManagePools, poolTarget).recordsDiff(namedPoolVersion)
+	register((*body).GetPlanMaintenance, (*seats.State).PlanMaintenance).
+		requires(roles.MayManagePools, poolTarget).minRules(uint32(rules.OutagesArePlanned)).
+		recordsDiff(namedPoolVersion)
+	registerRaw((*body).GetReportFault, (*seats.State).ReportFault).
+		requires(roles.MayHaveSeats, poolTarget).minRules(uint32(rules.OutagesArePlanned)).recordsDiff(namedPoolVersion)
 	register((*body).GetDeletePool, (*seats.State).DeletePool).requires(roles.MayManagePools, poolTarget)
 	register((*body).GetObserve, (*monitoring.State).Observe).
 		requires(roles.MayObserve, nil).minRulesFunc(monitoring.RulesForObserve)

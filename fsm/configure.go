@@ -117,6 +117,7 @@ func (c *configurer) attempt(newQuotasLast bool) *fsmpb.Refusal {
 	c.tokens = nil
 	defined := map[objectKey]bool{}
 	c.eachDefined(func(_ place, key objectKey) { defined[key] = true })
+	former := c.poolsLeftOut(defined)
 
 	for _, stage := range []func() *fsmpb.Refusal{
 		func() *fsmpb.Refusal { return c.prune(defined, pruneFirst) },
@@ -125,7 +126,7 @@ func (c *configurer) attempt(newQuotasLast bool) *fsmpb.Refusal {
 		func() *fsmpb.Refusal { return forEach(c, ObjectPrice, c.cmd.Prices, c.putPrice) },
 		func() *fsmpb.Refusal { return forEach(c, ObjectGroup, c.cmd.Groups, c.putGroup) },
 		func() *fsmpb.Refusal { return c.putQuotas(!newQuotasLast) },
-		c.putPools,
+		func() *fsmpb.Refusal { return c.putPools(former) },
 		func() *fsmpb.Refusal { return forEach(c, ObjectPool, c.cmd.Pools, c.activatePool) },
 		c.putInstances,
 		func() *fsmpb.Refusal { return c.putQuotas(true) },

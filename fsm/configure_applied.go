@@ -110,7 +110,7 @@ func (t *tables) poolRevision(p *pools.Pool, active bool) uint64 {
 		definition.Size = 0
 	}
 	for _, resource := range definition.Seats {
-		resource.OutOfService = nil
+		resource.Id, resource.OutOfService = 0, nil
 	}
 	return store.RevisionOf(&fsmpb.PoolRecord{Pool: definition, Active: active})
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
@@ -45,17 +46,20 @@ func (c *configurer) putQuotas(includeNew bool) *fsmpb.Refusal {
 
 // putPools defines the pools in one step, so that they can exchange seats (rule P12). For some, only trying shows
 // whether they change. If any don't, the step is undone, and repeated without them.
-func (c *configurer) putPools() *fsmpb.Refusal {
+func (c *configurer) putPools(former []*pools.Pool) *fsmpb.Refusal {
 	places := map[string]place{}
 	var puts []*fsmpb.PutPool
-	forEach(c, ObjectPool, c.cmd.Pools, func(x *fsmpb.PoolConfiguration) *fsmpb.Refusal {
+	refusal := forEach(c, ObjectPool, c.cmd.Pools, func(x *fsmpb.PoolConfiguration) *fsmpb.Refusal {
 		places[x.Pool.GetName()] = c.current
 		put := c.wholePool(cmp.Or(x.Pool, new(fsmpb.Pool)))
 		beginsInactive := x.Inactive || c.cmd.Inactive && !x.Active
 		put.Inactive = put.Create && beginsInactive && c.HasRule(rules.PoolsCanBeginInactive)
 		puts = append(puts, put)
-		return nil
+		return c.followRenamedPools(put, former)
 	})
+	if refusal != nil {
+		return refusal
+	}
 
 	for puts = c.WithoutUnchanged(puts); len(puts) > 0; {
 		before := c.View()
@@ -110,8 +114,7 @@ func (t *tables) wholePool(given *fsmpb.Pool) *fsmpb.PutPool {
 	if len(p.Guests) == 0 {
 		p.Guests = []*fsmpb.Guests{{}}
 	}
-	isDescribed := func(x *fsmpb.OwnSeat) bool { return x.Name != "" || len(x.Values) > 0 }
-	if len(p.Seats) == 0 && slices.ContainsFunc(old.Seats, isDescribed) {
+	if len(p.Seats) == 0 && slices.ContainsFunc(old.Seats, pools.IsDescribed) {
 		p.Seats = []*fsmpb.OwnSeat{{Number: 1}} // the others get the next numbers
 	}
 

@@ -157,6 +157,8 @@ func (s *State) applyDeadline(deadline base.Deadline, result *fsmpb.Expired) {
 	case base.PoolEnds:
 		s.seats().SetEnded(s.PoolDefinition(deadline.Name), true)
 		result.Pools++
+	case base.MaintenanceChanges:
+		s.seats().FollowMaintenance(s.PoolDefinition(deadline.Name))
 	case base.NamedUsersChange: // a contract's named users start, or those of an ended trial are blocked
 		// This only marks the contract as changed. UpdateChangedGroups does the work after all deadlines.
 		s.accounts().ClearGrantDeadline(deadline.Name)

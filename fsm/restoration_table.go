@@ -70,7 +70,7 @@ func (r *restoration) tableRules() []tableRule {
 		// As on Friday, if the backup is the cluster's own.
 		{
 			tables: "leaseTable holdingTable endingTable ticketTable cancellationTable paceTable " +
-				"demandTable denialTable shortageTable",
+				"demandTable restTable denialTable shortageTable",
 			adjust: r.seats().DropAllHomeNodes, repeat: r.forgetLaterSeats, carryOver: r.keepSeats,
 		},
 		// This comes after keepSeats, which moves the lease clock.

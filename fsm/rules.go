@@ -124,6 +124,9 @@ func rulesForLimits(cmd *fsmpb.LimitToken) uint32 {
 }
 
 func rulesForToken(cmd *fsmpb.CreateToken) uint32 {
+	if cmd.GetScope().GetReportsFaults() {
+		return uint32(rules.OutagesArePlanned)
+	}
 	if cmd.GetReplaces() != 0 {
 		return uint32(rules.OldKeysAreRecognised)
 	}
@@ -249,5 +252,8 @@ func (s *State) SetMetaAndRules(m *base.Meta) {
 	}
 	if adopted(rules.InstancesFollowContracts) {
 		s.accounts().GroupOlderContracts()
+	}
+	if adopted(rules.ResourcesHaveIdentities) {
+		s.seats().IdentifyResources()
 	}
 }

@@ -159,6 +159,8 @@ const (
 	TicketWakes
 	// NamedUsersChange adds the named users of a contract that starts, or blocks more users of a trial that has ended.
 	NamedUsersChange
+	// MaintenanceChanges begins or ends a pool's maintenance windows.
+	MaintenanceChanges
 )
 
 // Deadline is a wall clock time at which something ends or changes.

@@ -378,6 +378,8 @@ type Body struct {
 	//	*Body_Configure
 	//	*Body_Use
 	//	*Body_SettleUses
+	//	*Body_PlanMaintenance
+	//	*Body_ReportFault
 	Kind          isBody_Kind `protobuf_oneof:"kind"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -1194,6 +1196,24 @@ func (x *Body) GetSettleUses() *SettleUses {
 	return nil
 }
 
+func (x *Body) GetPlanMaintenance() *PlanMaintenance {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_PlanMaintenance); ok {
+			return x.PlanMaintenance
+		}
+	}
+	return nil
+}
+
+func (x *Body) GetReportFault() *ReportFault {
+	if x != nil {
+		if x, ok := x.Kind.(*Body_ReportFault); ok {
+			return x.ReportFault
+		}
+	}
+	return nil
+}
+
 type isBody_Kind interface {
 	isBody_Kind()
 }
@@ -1542,6 +1562,14 @@ type Body_SettleUses struct {
 	SettleUses *SettleUses `protobuf:"bytes,121,opt,name=settle_uses,json=settleUses,proto3,oneof"`
 }
 
+type Body_PlanMaintenance struct {
+	PlanMaintenance *PlanMaintenance `protobuf:"bytes,122,opt,name=plan_maintenance,json=planMaintenance,proto3,oneof"`
+}
+
+type Body_ReportFault struct {
+	ReportFault *ReportFault `protobuf:"bytes,123,opt,name=report_fault,json=reportFault,proto3,oneof"`
+}
+
 func (*Body_Initialise) isBody_Kind() {}
 
 func (*Body_Expire) isBody_Kind() {}
@@ -1713,6 +1741,10 @@ func (*Body_Configure) isBody_Kind() {}
 func (*Body_Use) isBody_Kind() {}
 
 func (*Body_SettleUses) isBody_Kind() {}
+
+func (*Body_PlanMaintenance) isBody_Kind() {}
+
+func (*Body_ReportFault) isBody_Kind() {}
 
 // Configure brings objects into line with their definitions, all or none (rule G1).
 type Configure struct {
@@ -4899,6 +4931,7 @@ type Record struct {
 	//	*Record_Pace
 	//	*Record_Cancellation
 	//	*Record_Demand
+	//	*Record_Rest
 	//	*Record_Meter
 	//	*Record_Ending
 	//	*Record_Sighting
@@ -5134,6 +5167,15 @@ func (x *Record) GetDemand() *DemandRecord {
 	if x != nil {
 		if x, ok := x.Kind.(*Record_Demand); ok {
 			return x.Demand
+		}
+	}
+	return nil
+}
+
+func (x *Record) GetRest() *RestRecord {
+	if x != nil {
+		if x, ok := x.Kind.(*Record_Rest); ok {
+			return x.Rest
 		}
 	}
 	return nil
@@ -5462,6 +5504,10 @@ type Record_Demand struct {
 	Demand *DemandRecord `protobuf:"bytes,56,opt,name=demand,proto3,oneof"`
 }
 
+type Record_Rest struct {
+	Rest *RestRecord `protobuf:"bytes,124,opt,name=rest,proto3,oneof"`
+}
+
 type Record_Meter struct {
 	Meter *MeterRecord `protobuf:"bytes,46,opt,name=meter,proto3,oneof"`
 }
@@ -5608,6 +5654,8 @@ func (*Record_Pace) isRecord_Kind() {}
 func (*Record_Cancellation) isRecord_Kind() {}
 
 func (*Record_Demand) isRecord_Kind() {}
+
+func (*Record_Rest) isRecord_Kind() {}
 
 func (*Record_Meter) isRecord_Kind() {}
 
@@ -7690,7 +7738,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x04site\x18\f \x01(\tR\x04site\x12\x1d\n" +
 	"\n" +
 	"may_recall\x18\r \x01(\bR\tmayRecall\x12\x18\n" +
-	"\aattempt\x18\x0e \x01(\x04R\aattempt\"\xa4,\n" +
+	"\aattempt\x18\x0e \x01(\x04R\aattempt\"\xb0-\n" +
 	"\x04Body\x12:\n" +
 	"\n" +
 	"initialise\x18\x01 \x01(\v2\x18.licet.fsm.v1.InitialiseH\x00R\n" +
@@ -7794,7 +7842,9 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\tconfigure\x18] \x01(\v2\x17.licet.fsm.v1.ConfigureH\x00R\tconfigure\x12%\n" +
 	"\x03use\x18x \x01(\v2\x11.licet.fsm.v1.UseH\x00R\x03use\x12;\n" +
 	"\vsettle_uses\x18y \x01(\v2\x18.licet.fsm.v1.SettleUsesH\x00R\n" +
-	"settleUsesB\x06\n" +
+	"settleUses\x12J\n" +
+	"\x10plan_maintenance\x18z \x01(\v2\x1d.licet.fsm.v1.PlanMaintenanceH\x00R\x0fplanMaintenance\x12>\n" +
+	"\freport_fault\x18{ \x01(\v2\x19.licet.fsm.v1.ReportFaultH\x00R\vreportFaultB\x06\n" +
 	"\x04kindJ\x06\b\x90N\x10\x91NR\x0erestore_backup\"\xbc\x05\n" +
 	"\tConfigure\x122\n" +
 	"\bsettings\x18\x01 \x01(\v2\x16.licet.fsm.v1.SettingsR\bsettings\x12.\n" +
@@ -8058,7 +8108,7 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	" \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\awaiting\x12<\n" +
 	"\tactivated\x18\xf0\x01 \x03(\v2\x1d.licet.fsm.v1.DormantAccountsR\tactivated\x12\x14\n" +
 	"\x05moved\x182 \x01(\x04R\x05moved\x124\n" +
-	"\ablocked\x18\v \x03(\v2\x1a.licet.fsm.v1.BlockChangedR\ablocked\"\x90\x15\n" +
+	"\ablocked\x18\v \x03(\v2\x1a.licet.fsm.v1.BlockChangedR\ablocked\"\xc0\x15\n" +
 	"\x06Record\x12.\n" +
 	"\x04meta\x18\x01 \x01(\v2\x18.licet.fsm.v1.MetaRecordH\x00R\x04meta\x12:\n" +
 	"\bcontract\x18\x02 \x01(\v2\x1c.licet.fsm.v1.ContractRecordH\x00R\bcontract\x12:\n" +
@@ -8078,7 +8128,8 @@ const file_fsm_fsmpb_fsm_proto_rawDesc = "" +
 	"\x05usage\x18, \x01(\v2\x19.licet.fsm.v1.UsageRecordH\x00R\x05usage\x12.\n" +
 	"\x04pace\x18- \x01(\v2\x18.licet.fsm.v1.PaceRecordH\x00R\x04pace\x12F\n" +
 	"\fcancellation\x187 \x01(\v2 .licet.fsm.v1.CancellationRecordH\x00R\fcancellation\x124\n" +
-	"\x06demand\x188 \x01(\v2\x1a.licet.fsm.v1.DemandRecordH\x00R\x06demand\x121\n" +
+	"\x06demand\x188 \x01(\v2\x1a.licet.fsm.v1.DemandRecordH\x00R\x06demand\x12.\n" +
+	"\x04rest\x18| \x01(\v2\x18.licet.fsm.v1.RestRecordH\x00R\x04rest\x121\n" +
 	"\x05meter\x18. \x01(\v2\x19.licet.fsm.v1.MeterRecordH\x00R\x05meter\x124\n" +
 	"\x06ending\x18/ \x01(\v2\x1a.licet.fsm.v1.EndingRecordH\x00R\x06ending\x12:\n" +
 	"\bsighting\x180 \x01(\v2\x1c.licet.fsm.v1.SightingRecordH\x00R\bsighting\x12A\n" +
@@ -8458,87 +8509,90 @@ var file_fsm_fsmpb_fsm_proto_goTypes = []any{
 	(*ChangeCustomer)(nil),        // 117: licet.fsm.v1.ChangeCustomer
 	(*Use)(nil),                   // 118: licet.fsm.v1.Use
 	(*SettleUses)(nil),            // 119: licet.fsm.v1.SettleUses
-	(*Quantity)(nil),              // 120: licet.fsm.v1.Quantity
-	(*ShareRecord)(nil),           // 121: licet.fsm.v1.ShareRecord
-	(*PoolConfiguration)(nil),     // 122: licet.fsm.v1.PoolConfiguration
-	(*InstanceConfiguration)(nil), // 123: licet.fsm.v1.InstanceConfiguration
-	(*TokenConfiguration)(nil),    // 124: licet.fsm.v1.TokenConfiguration
-	(*ObjectName)(nil),            // 125: licet.fsm.v1.ObjectName
-	(*Confirmation)(nil),          // 126: licet.fsm.v1.Confirmation
-	(*Order)(nil),                 // 127: licet.fsm.v1.Order
-	(*SeatChange)(nil),            // 128: licet.fsm.v1.SeatChange
-	(*PoolRecord)(nil),            // 129: licet.fsm.v1.PoolRecord
-	(*RiskRecord)(nil),            // 130: licet.fsm.v1.RiskRecord
-	(*HostGroups)(nil),            // 131: licet.fsm.v1.HostGroups
-	(*AccountStatus)(nil),         // 132: licet.fsm.v1.AccountStatus
-	(*ImportDone)(nil),            // 133: licet.fsm.v1.ImportDone
-	(*StageDone)(nil),             // 134: licet.fsm.v1.StageDone
-	(*SyncDone)(nil),              // 135: licet.fsm.v1.SyncDone
-	(*LicenseRequestRecord)(nil),  // 136: licet.fsm.v1.LicenseRequestRecord
-	(*ResponsibleStatus)(nil),     // 137: licet.fsm.v1.ResponsibleStatus
-	(*PoolChanged)(nil),           // 138: licet.fsm.v1.PoolChanged
-	(*LeaseStatus)(nil),           // 139: licet.fsm.v1.LeaseStatus
-	(*LeaseEnded)(nil),            // 140: licet.fsm.v1.LeaseEnded
-	(*TicketStatus)(nil),          // 141: licet.fsm.v1.TicketStatus
-	(*ProjectStatus)(nil),         // 142: licet.fsm.v1.ProjectStatus
-	(*Observed)(nil),              // 143: licet.fsm.v1.Observed
-	(*BorrowStatus)(nil),          // 144: licet.fsm.v1.BorrowStatus
-	(*BlockChanged)(nil),          // 145: licet.fsm.v1.BlockChanged
-	(*PersonRenamed)(nil),         // 146: licet.fsm.v1.PersonRenamed
-	(*GroupChanged)(nil),          // 147: licet.fsm.v1.GroupChanged
-	(*DarkSite)(nil),              // 148: licet.fsm.v1.DarkSite
-	(*AnchorStatus)(nil),          // 149: licet.fsm.v1.AnchorStatus
-	(*StandbyRecalled)(nil),       // 150: licet.fsm.v1.StandbyRecalled
-	(*TokenRecord)(nil),           // 151: licet.fsm.v1.TokenRecord
-	(*VendorKeysChanged)(nil),     // 152: licet.fsm.v1.VendorKeysChanged
-	(*SigningKeyStatus)(nil),      // 153: licet.fsm.v1.SigningKeyStatus
-	(*DeliveryRecord)(nil),        // 154: licet.fsm.v1.DeliveryRecord
-	(*WebhookRecord)(nil),         // 155: licet.fsm.v1.WebhookRecord
-	(*NoticeRecord)(nil),          // 156: licet.fsm.v1.NoticeRecord
-	(*PersonForgotten)(nil),       // 157: licet.fsm.v1.PersonForgotten
-	(*ClockSet)(nil),              // 158: licet.fsm.v1.ClockSet
-	(*DormantAccounts)(nil),       // 159: licet.fsm.v1.DormantAccounts
-	(*VendorStatus)(nil),          // 160: licet.fsm.v1.VendorStatus
-	(*CustomerRecord)(nil),        // 161: licet.fsm.v1.CustomerRecord
-	(*Configured)(nil),            // 162: licet.fsm.v1.Configured
-	(*UsesDone)(nil),              // 163: licet.fsm.v1.UsesDone
-	(*AccountRecord)(nil),         // 164: licet.fsm.v1.AccountRecord
-	(*Members)(nil),               // 165: licet.fsm.v1.Members
-	(*StageRecord)(nil),           // 166: licet.fsm.v1.StageRecord
-	(*ResponsibleRecord)(nil),     // 167: licet.fsm.v1.ResponsibleRecord
-	(*EpisodeRecord)(nil),         // 168: licet.fsm.v1.EpisodeRecord
-	(*LeaseRecord)(nil),           // 169: licet.fsm.v1.LeaseRecord
-	(*ProjectRecord)(nil),         // 170: licet.fsm.v1.ProjectRecord
-	(*TicketRecord)(nil),          // 171: licet.fsm.v1.TicketRecord
-	(*UsageRecord)(nil),           // 172: licet.fsm.v1.UsageRecord
-	(*PaceRecord)(nil),            // 173: licet.fsm.v1.PaceRecord
-	(*CancellationRecord)(nil),    // 174: licet.fsm.v1.CancellationRecord
-	(*DemandRecord)(nil),          // 175: licet.fsm.v1.DemandRecord
-	(*MeterRecord)(nil),           // 176: licet.fsm.v1.MeterRecord
-	(*EndingRecord)(nil),          // 177: licet.fsm.v1.EndingRecord
-	(*SightingRecord)(nil),        // 178: licet.fsm.v1.SightingRecord
-	(*FormerPoolRecord)(nil),      // 179: licet.fsm.v1.FormerPoolRecord
-	(*BlockRecord)(nil),           // 180: licet.fsm.v1.BlockRecord
-	(*RenameRecord)(nil),          // 181: licet.fsm.v1.RenameRecord
-	(*SignOutRecord)(nil),         // 182: licet.fsm.v1.SignOutRecord
-	(*ToldRecord)(nil),            // 183: licet.fsm.v1.ToldRecord
-	(*ShortageRecord)(nil),        // 184: licet.fsm.v1.ShortageRecord
-	(*RestorationPartRecord)(nil), // 185: licet.fsm.v1.RestorationPartRecord
-	(*GroupRecord)(nil),           // 186: licet.fsm.v1.GroupRecord
-	(*BackupRecord)(nil),          // 187: licet.fsm.v1.BackupRecord
-	(*ForgottenRecord)(nil),       // 188: licet.fsm.v1.ForgottenRecord
-	(*AppliedRecord)(nil),         // 189: licet.fsm.v1.AppliedRecord
-	(*VendorRecord)(nil),          // 190: licet.fsm.v1.VendorRecord
-	(*UseCountRecord)(nil),        // 191: licet.fsm.v1.UseCountRecord
-	(*UseDaysRecord)(nil),         // 192: licet.fsm.v1.UseDaysRecord
-	(*UseReservationRecord)(nil),  // 193: licet.fsm.v1.UseReservationRecord
-	(*UseRequestRecord)(nil),      // 194: licet.fsm.v1.UseRequestRecord
-	(*VendorKeyRecord)(nil),       // 195: licet.fsm.v1.VendorKeyRecord
-	(*Erasure)(nil),               // 196: licet.fsm.v1.Erasure
-	(*ClockSetback)(nil),          // 197: licet.fsm.v1.ClockSetback
-	(*Lineage)(nil),               // 198: licet.fsm.v1.Lineage
-	(*OwnSeats)(nil),              // 199: licet.fsm.v1.OwnSeats
-	(*Sale)(nil),                  // 200: licet.fsm.v1.Sale
+	(*PlanMaintenance)(nil),       // 120: licet.fsm.v1.PlanMaintenance
+	(*ReportFault)(nil),           // 121: licet.fsm.v1.ReportFault
+	(*Quantity)(nil),              // 122: licet.fsm.v1.Quantity
+	(*ShareRecord)(nil),           // 123: licet.fsm.v1.ShareRecord
+	(*PoolConfiguration)(nil),     // 124: licet.fsm.v1.PoolConfiguration
+	(*InstanceConfiguration)(nil), // 125: licet.fsm.v1.InstanceConfiguration
+	(*TokenConfiguration)(nil),    // 126: licet.fsm.v1.TokenConfiguration
+	(*ObjectName)(nil),            // 127: licet.fsm.v1.ObjectName
+	(*Confirmation)(nil),          // 128: licet.fsm.v1.Confirmation
+	(*Order)(nil),                 // 129: licet.fsm.v1.Order
+	(*SeatChange)(nil),            // 130: licet.fsm.v1.SeatChange
+	(*PoolRecord)(nil),            // 131: licet.fsm.v1.PoolRecord
+	(*RiskRecord)(nil),            // 132: licet.fsm.v1.RiskRecord
+	(*HostGroups)(nil),            // 133: licet.fsm.v1.HostGroups
+	(*AccountStatus)(nil),         // 134: licet.fsm.v1.AccountStatus
+	(*ImportDone)(nil),            // 135: licet.fsm.v1.ImportDone
+	(*StageDone)(nil),             // 136: licet.fsm.v1.StageDone
+	(*SyncDone)(nil),              // 137: licet.fsm.v1.SyncDone
+	(*LicenseRequestRecord)(nil),  // 138: licet.fsm.v1.LicenseRequestRecord
+	(*ResponsibleStatus)(nil),     // 139: licet.fsm.v1.ResponsibleStatus
+	(*PoolChanged)(nil),           // 140: licet.fsm.v1.PoolChanged
+	(*LeaseStatus)(nil),           // 141: licet.fsm.v1.LeaseStatus
+	(*LeaseEnded)(nil),            // 142: licet.fsm.v1.LeaseEnded
+	(*TicketStatus)(nil),          // 143: licet.fsm.v1.TicketStatus
+	(*ProjectStatus)(nil),         // 144: licet.fsm.v1.ProjectStatus
+	(*Observed)(nil),              // 145: licet.fsm.v1.Observed
+	(*BorrowStatus)(nil),          // 146: licet.fsm.v1.BorrowStatus
+	(*BlockChanged)(nil),          // 147: licet.fsm.v1.BlockChanged
+	(*PersonRenamed)(nil),         // 148: licet.fsm.v1.PersonRenamed
+	(*GroupChanged)(nil),          // 149: licet.fsm.v1.GroupChanged
+	(*DarkSite)(nil),              // 150: licet.fsm.v1.DarkSite
+	(*AnchorStatus)(nil),          // 151: licet.fsm.v1.AnchorStatus
+	(*StandbyRecalled)(nil),       // 152: licet.fsm.v1.StandbyRecalled
+	(*TokenRecord)(nil),           // 153: licet.fsm.v1.TokenRecord
+	(*VendorKeysChanged)(nil),     // 154: licet.fsm.v1.VendorKeysChanged
+	(*SigningKeyStatus)(nil),      // 155: licet.fsm.v1.SigningKeyStatus
+	(*DeliveryRecord)(nil),        // 156: licet.fsm.v1.DeliveryRecord
+	(*WebhookRecord)(nil),         // 157: licet.fsm.v1.WebhookRecord
+	(*NoticeRecord)(nil),          // 158: licet.fsm.v1.NoticeRecord
+	(*PersonForgotten)(nil),       // 159: licet.fsm.v1.PersonForgotten
+	(*ClockSet)(nil),              // 160: licet.fsm.v1.ClockSet
+	(*DormantAccounts)(nil),       // 161: licet.fsm.v1.DormantAccounts
+	(*VendorStatus)(nil),          // 162: licet.fsm.v1.VendorStatus
+	(*CustomerRecord)(nil),        // 163: licet.fsm.v1.CustomerRecord
+	(*Configured)(nil),            // 164: licet.fsm.v1.Configured
+	(*UsesDone)(nil),              // 165: licet.fsm.v1.UsesDone
+	(*AccountRecord)(nil),         // 166: licet.fsm.v1.AccountRecord
+	(*Members)(nil),               // 167: licet.fsm.v1.Members
+	(*StageRecord)(nil),           // 168: licet.fsm.v1.StageRecord
+	(*ResponsibleRecord)(nil),     // 169: licet.fsm.v1.ResponsibleRecord
+	(*EpisodeRecord)(nil),         // 170: licet.fsm.v1.EpisodeRecord
+	(*LeaseRecord)(nil),           // 171: licet.fsm.v1.LeaseRecord
+	(*ProjectRecord)(nil),         // 172: licet.fsm.v1.ProjectRecord
+	(*TicketRecord)(nil),          // 173: licet.fsm.v1.TicketRecord
+	(*UsageRecord)(nil),           // 174: licet.fsm.v1.UsageRecord
+	(*PaceRecord)(nil),            // 175: licet.fsm.v1.PaceRecord
+	(*CancellationRecord)(nil),    // 176: licet.fsm.v1.CancellationRecord
+	(*DemandRecord)(nil),          // 177: licet.fsm.v1.DemandRecord
+	(*RestRecord)(nil),            // 178: licet.fsm.v1.RestRecord
+	(*MeterRecord)(nil),           // 179: licet.fsm.v1.MeterRecord
+	(*EndingRecord)(nil),          // 180: licet.fsm.v1.EndingRecord
+	(*SightingRecord)(nil),        // 181: licet.fsm.v1.SightingRecord
+	(*FormerPoolRecord)(nil),      // 182: licet.fsm.v1.FormerPoolRecord
+	(*BlockRecord)(nil),           // 183: licet.fsm.v1.BlockRecord
+	(*RenameRecord)(nil),          // 184: licet.fsm.v1.RenameRecord
+	(*SignOutRecord)(nil),         // 185: licet.fsm.v1.SignOutRecord
+	(*ToldRecord)(nil),            // 186: licet.fsm.v1.ToldRecord
+	(*ShortageRecord)(nil),        // 187: licet.fsm.v1.ShortageRecord
+	(*RestorationPartRecord)(nil), // 188: licet.fsm.v1.RestorationPartRecord
+	(*GroupRecord)(nil),           // 189: licet.fsm.v1.GroupRecord
+	(*BackupRecord)(nil),          // 190: licet.fsm.v1.BackupRecord
+	(*ForgottenRecord)(nil),       // 191: licet.fsm.v1.ForgottenRecord
+	(*AppliedRecord)(nil),         // 192: licet.fsm.v1.AppliedRecord
+	(*VendorRecord)(nil),          // 193: licet.fsm.v1.VendorRecord
+	(*UseCountRecord)(nil),        // 194: licet.fsm.v1.UseCountRecord
+	(*UseDaysRecord)(nil),         // 195: licet.fsm.v1.UseDaysRecord
+	(*UseReservationRecord)(nil),  // 196: licet.fsm.v1.UseReservationRecord
+	(*UseRequestRecord)(nil),      // 197: licet.fsm.v1.UseRequestRecord
+	(*VendorKeyRecord)(nil),       // 198: licet.fsm.v1.VendorKeyRecord
+	(*Erasure)(nil),               // 199: licet.fsm.v1.Erasure
+	(*ClockSetback)(nil),          // 200: licet.fsm.v1.ClockSetback
+	(*Lineage)(nil),               // 201: licet.fsm.v1.Lineage
+	(*OwnSeats)(nil),              // 202: licet.fsm.v1.OwnSeats
+	(*Sale)(nil),                  // 203: licet.fsm.v1.Sale
 }
 var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	1,   // 0: licet.fsm.v1.Entry.commands:type_name -> licet.fsm.v1.Command
@@ -8628,180 +8682,183 @@ var file_fsm_fsmpb_fsm_proto_depIdxs = []int32{
 	3,   // 84: licet.fsm.v1.Body.configure:type_name -> licet.fsm.v1.Configure
 	118, // 85: licet.fsm.v1.Body.use:type_name -> licet.fsm.v1.Use
 	119, // 86: licet.fsm.v1.Body.settle_uses:type_name -> licet.fsm.v1.SettleUses
-	19,  // 87: licet.fsm.v1.Configure.settings:type_name -> licet.fsm.v1.Settings
-	120, // 88: licet.fsm.v1.Configure.prices:type_name -> licet.fsm.v1.Quantity
-	86,  // 89: licet.fsm.v1.Configure.groups:type_name -> licet.fsm.v1.ChangeGroup
-	121, // 90: licet.fsm.v1.Configure.quotas:type_name -> licet.fsm.v1.ShareRecord
-	122, // 91: licet.fsm.v1.Configure.pools:type_name -> licet.fsm.v1.PoolConfiguration
-	123, // 92: licet.fsm.v1.Configure.instances:type_name -> licet.fsm.v1.InstanceConfiguration
-	124, // 93: licet.fsm.v1.Configure.tokens:type_name -> licet.fsm.v1.TokenConfiguration
-	99,  // 94: licet.fsm.v1.Configure.webhooks:type_name -> licet.fsm.v1.PutWebhook
-	125, // 95: licet.fsm.v1.Configure.unlisted:type_name -> licet.fsm.v1.ObjectName
-	2,   // 96: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
-	126, // 97: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
-	19,  // 98: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
-	127, // 99: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
-	120, // 100: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	120, // 101: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
-	120, // 102: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
-	120, // 103: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
-	27,  // 104: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
-	128, // 105: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
-	68,  // 106: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
-	22,  // 107: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
-	22,  // 108: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
-	129, // 109: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
-	129, // 110: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
-	130, // 111: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
-	131, // 112: licet.fsm.v1.Outcome.host_groups:type_name -> licet.fsm.v1.HostGroups
-	29,  // 113: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
-	30,  // 114: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
-	19,  // 115: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
-	31,  // 116: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
-	26,  // 117: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
-	23,  // 118: licet.fsm.v1.Outcome.restored:type_name -> licet.fsm.v1.RestoreChanges
-	132, // 119: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
-	133, // 120: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
-	134, // 121: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
-	135, // 122: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
-	136, // 123: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	137, // 124: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	138, // 125: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
-	139, // 126: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
-	140, // 127: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
-	141, // 128: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
-	142, // 129: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
-	143, // 130: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
-	144, // 131: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
-	145, // 132: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
-	146, // 133: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
-	147, // 134: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
-	148, // 135: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
-	149, // 136: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
-	150, // 137: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
-	151, // 138: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
-	152, // 139: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
-	153, // 140: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
-	154, // 141: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	155, // 142: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	156, // 143: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
-	121, // 144: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
-	157, // 145: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
-	158, // 146: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
-	159, // 147: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	160, // 148: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
-	161, // 149: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
-	162, // 150: licet.fsm.v1.Outcome.configured:type_name -> licet.fsm.v1.Configured
-	163, // 151: licet.fsm.v1.Outcome.uses:type_name -> licet.fsm.v1.UsesDone
-	129, // 152: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
-	45,  // 153: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
-	164, // 154: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
-	19,  // 155: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
-	25,  // 156: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
-	137, // 157: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
-	121, // 158: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
-	151, // 159: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
-	155, // 160: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	165, // 161: licet.fsm.v1.Version.group:type_name -> licet.fsm.v1.Members
-	24,  // 162: licet.fsm.v1.RestoreChanges.objects:type_name -> licet.fsm.v1.ObjectChange
-	22,  // 163: licet.fsm.v1.ObjectChange.before:type_name -> licet.fsm.v1.Version
-	22,  // 164: licet.fsm.v1.ObjectChange.after:type_name -> licet.fsm.v1.Version
-	120, // 165: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
-	120, // 166: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
-	21,  // 167: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
-	28,  // 168: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
-	120, // 169: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
-	45,  // 170: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
-	120, // 171: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
-	120, // 172: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
-	120, // 173: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
-	159, // 174: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
-	159, // 175: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
-	159, // 176: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
-	145, // 177: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
-	33,  // 178: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
-	38,  // 179: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
-	45,  // 180: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
-	47,  // 181: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
-	37,  // 182: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
-	164, // 183: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
-	166, // 184: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
-	136, // 185: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
-	167, // 186: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
-	168, // 187: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
-	156, // 188: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
-	129, // 189: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
-	169, // 190: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
-	170, // 191: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
-	171, // 192: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
-	172, // 193: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
-	173, // 194: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
-	174, // 195: licet.fsm.v1.Record.cancellation:type_name -> licet.fsm.v1.CancellationRecord
-	175, // 196: licet.fsm.v1.Record.demand:type_name -> licet.fsm.v1.DemandRecord
-	176, // 197: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
-	177, // 198: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
-	178, // 199: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
-	179, // 200: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
-	180, // 201: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
-	181, // 202: licet.fsm.v1.Record.rename:type_name -> licet.fsm.v1.RenameRecord
-	151, // 203: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
-	182, // 204: licet.fsm.v1.Record.sign_out:type_name -> licet.fsm.v1.SignOutRecord
-	154, // 205: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
-	155, // 206: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
-	183, // 207: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
-	49,  // 208: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
-	184, // 209: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
-	185, // 210: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
-	121, // 211: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
-	151, // 212: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
-	186, // 213: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
-	187, // 214: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
-	188, // 215: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
-	189, // 216: licet.fsm.v1.Record.applied:type_name -> licet.fsm.v1.AppliedRecord
-	190, // 217: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
-	38,  // 218: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
-	161, // 219: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
-	191, // 220: licet.fsm.v1.Record.use_count:type_name -> licet.fsm.v1.UseCountRecord
-	192, // 221: licet.fsm.v1.Record.use_days:type_name -> licet.fsm.v1.UseDaysRecord
-	193, // 222: licet.fsm.v1.Record.use_reservation:type_name -> licet.fsm.v1.UseReservationRecord
-	194, // 223: licet.fsm.v1.Record.use_request:type_name -> licet.fsm.v1.UseRequestRecord
-	19,  // 224: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
-	195, // 225: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
-	36,  // 226: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
-	196, // 227: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
-	197, // 228: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
-	34,  // 229: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
-	198, // 230: licet.fsm.v1.MetaRecord.lineage:type_name -> licet.fsm.v1.Lineage
-	20,  // 231: licet.fsm.v1.MetaRecord.former_values:type_name -> licet.fsm.v1.FormerValue
-	35,  // 232: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
-	38,  // 233: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
-	199, // 234: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
-	44,  // 235: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
-	38,  // 236: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
-	42,  // 237: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
-	120, // 238: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
-	127, // 239: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
-	200, // 240: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
-	120, // 241: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
-	40,  // 242: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
-	120, // 243: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
-	39,  // 244: licet.fsm.v1.ContractRecord.absences:type_name -> licet.fsm.v1.PoolAbsence
-	41,  // 245: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
-	43,  // 246: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
-	43,  // 247: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
-	120, // 248: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
-	120, // 249: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
-	120, // 250: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
-	120, // 251: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
-	120, // 252: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
-	46,  // 253: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
-	120, // 254: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
-	27,  // 255: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
-	256, // [256:256] is the sub-list for method output_type
-	256, // [256:256] is the sub-list for method input_type
-	256, // [256:256] is the sub-list for extension type_name
-	256, // [256:256] is the sub-list for extension extendee
-	0,   // [0:256] is the sub-list for field type_name
+	120, // 87: licet.fsm.v1.Body.plan_maintenance:type_name -> licet.fsm.v1.PlanMaintenance
+	121, // 88: licet.fsm.v1.Body.report_fault:type_name -> licet.fsm.v1.ReportFault
+	19,  // 89: licet.fsm.v1.Configure.settings:type_name -> licet.fsm.v1.Settings
+	122, // 90: licet.fsm.v1.Configure.prices:type_name -> licet.fsm.v1.Quantity
+	86,  // 91: licet.fsm.v1.Configure.groups:type_name -> licet.fsm.v1.ChangeGroup
+	123, // 92: licet.fsm.v1.Configure.quotas:type_name -> licet.fsm.v1.ShareRecord
+	124, // 93: licet.fsm.v1.Configure.pools:type_name -> licet.fsm.v1.PoolConfiguration
+	125, // 94: licet.fsm.v1.Configure.instances:type_name -> licet.fsm.v1.InstanceConfiguration
+	126, // 95: licet.fsm.v1.Configure.tokens:type_name -> licet.fsm.v1.TokenConfiguration
+	99,  // 96: licet.fsm.v1.Configure.webhooks:type_name -> licet.fsm.v1.PutWebhook
+	127, // 97: licet.fsm.v1.Configure.unlisted:type_name -> licet.fsm.v1.ObjectName
+	2,   // 98: licet.fsm.v1.Bulk.items:type_name -> licet.fsm.v1.Body
+	128, // 99: licet.fsm.v1.Expire.confirmed:type_name -> licet.fsm.v1.Confirmation
+	19,  // 100: licet.fsm.v1.PutSettings.settings:type_name -> licet.fsm.v1.Settings
+	129, // 101: licet.fsm.v1.PutContract.order:type_name -> licet.fsm.v1.Order
+	122, // 102: licet.fsm.v1.CreateInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	122, // 103: licet.fsm.v1.ResizeInstance.allocation:type_name -> licet.fsm.v1.Quantity
+	122, // 104: licet.fsm.v1.ActivateInstance.active:type_name -> licet.fsm.v1.Quantity
+	122, // 105: licet.fsm.v1.Settings.prices:type_name -> licet.fsm.v1.Quantity
+	27,  // 106: licet.fsm.v1.Outcome.refusal:type_name -> licet.fsm.v1.Refusal
+	130, // 107: licet.fsm.v1.Outcome.seat_changes:type_name -> licet.fsm.v1.SeatChange
+	68,  // 108: licet.fsm.v1.Outcome.ask:type_name -> licet.fsm.v1.Checkout
+	22,  // 109: licet.fsm.v1.Outcome.before:type_name -> licet.fsm.v1.Version
+	22,  // 110: licet.fsm.v1.Outcome.after:type_name -> licet.fsm.v1.Version
+	131, // 111: licet.fsm.v1.Outcome.watched:type_name -> licet.fsm.v1.PoolRecord
+	131, // 112: licet.fsm.v1.Outcome.followed:type_name -> licet.fsm.v1.PoolRecord
+	132, // 113: licet.fsm.v1.Outcome.risks:type_name -> licet.fsm.v1.RiskRecord
+	133, // 114: licet.fsm.v1.Outcome.host_groups:type_name -> licet.fsm.v1.HostGroups
+	29,  // 115: licet.fsm.v1.Outcome.contract:type_name -> licet.fsm.v1.ContractStatus
+	30,  // 116: licet.fsm.v1.Outcome.instance:type_name -> licet.fsm.v1.InstanceStatus
+	19,  // 117: licet.fsm.v1.Outcome.settings:type_name -> licet.fsm.v1.Settings
+	31,  // 118: licet.fsm.v1.Outcome.expired:type_name -> licet.fsm.v1.Expired
+	26,  // 119: licet.fsm.v1.Outcome.bulk:type_name -> licet.fsm.v1.BulkDone
+	23,  // 120: licet.fsm.v1.Outcome.restored:type_name -> licet.fsm.v1.RestoreChanges
+	134, // 121: licet.fsm.v1.Outcome.account:type_name -> licet.fsm.v1.AccountStatus
+	135, // 122: licet.fsm.v1.Outcome.imported:type_name -> licet.fsm.v1.ImportDone
+	136, // 123: licet.fsm.v1.Outcome.staged:type_name -> licet.fsm.v1.StageDone
+	137, // 124: licet.fsm.v1.Outcome.synced:type_name -> licet.fsm.v1.SyncDone
+	138, // 125: licet.fsm.v1.Outcome.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	139, // 126: licet.fsm.v1.Outcome.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	140, // 127: licet.fsm.v1.Outcome.pool:type_name -> licet.fsm.v1.PoolChanged
+	141, // 128: licet.fsm.v1.Outcome.lease:type_name -> licet.fsm.v1.LeaseStatus
+	142, // 129: licet.fsm.v1.Outcome.lease_ended:type_name -> licet.fsm.v1.LeaseEnded
+	143, // 130: licet.fsm.v1.Outcome.ticket:type_name -> licet.fsm.v1.TicketStatus
+	144, // 131: licet.fsm.v1.Outcome.project:type_name -> licet.fsm.v1.ProjectStatus
+	145, // 132: licet.fsm.v1.Outcome.observed:type_name -> licet.fsm.v1.Observed
+	146, // 133: licet.fsm.v1.Outcome.borrow:type_name -> licet.fsm.v1.BorrowStatus
+	147, // 134: licet.fsm.v1.Outcome.block:type_name -> licet.fsm.v1.BlockChanged
+	148, // 135: licet.fsm.v1.Outcome.renamed:type_name -> licet.fsm.v1.PersonRenamed
+	149, // 136: licet.fsm.v1.Outcome.group:type_name -> licet.fsm.v1.GroupChanged
+	150, // 137: licet.fsm.v1.Outcome.dark:type_name -> licet.fsm.v1.DarkSite
+	151, // 138: licet.fsm.v1.Outcome.standby_kept:type_name -> licet.fsm.v1.AnchorStatus
+	152, // 139: licet.fsm.v1.Outcome.standby_recalled:type_name -> licet.fsm.v1.StandbyRecalled
+	153, // 140: licet.fsm.v1.Outcome.token:type_name -> licet.fsm.v1.TokenRecord
+	154, // 141: licet.fsm.v1.Outcome.vendor_keys:type_name -> licet.fsm.v1.VendorKeysChanged
+	155, // 142: licet.fsm.v1.Outcome.signing_key:type_name -> licet.fsm.v1.SigningKeyStatus
+	156, // 143: licet.fsm.v1.Outcome.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	157, // 144: licet.fsm.v1.Outcome.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	158, // 145: licet.fsm.v1.Outcome.notice:type_name -> licet.fsm.v1.NoticeRecord
+	123, // 146: licet.fsm.v1.Outcome.share:type_name -> licet.fsm.v1.ShareRecord
+	159, // 147: licet.fsm.v1.Outcome.forgotten:type_name -> licet.fsm.v1.PersonForgotten
+	160, // 148: licet.fsm.v1.Outcome.clock_set:type_name -> licet.fsm.v1.ClockSet
+	161, // 149: licet.fsm.v1.Outcome.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	162, // 150: licet.fsm.v1.Outcome.vendor:type_name -> licet.fsm.v1.VendorStatus
+	163, // 151: licet.fsm.v1.Outcome.customer:type_name -> licet.fsm.v1.CustomerRecord
+	164, // 152: licet.fsm.v1.Outcome.configured:type_name -> licet.fsm.v1.Configured
+	165, // 153: licet.fsm.v1.Outcome.uses:type_name -> licet.fsm.v1.UsesDone
+	131, // 154: licet.fsm.v1.Version.pool:type_name -> licet.fsm.v1.PoolRecord
+	45,  // 155: licet.fsm.v1.Version.instance:type_name -> licet.fsm.v1.InstanceRecord
+	166, // 156: licet.fsm.v1.Version.account:type_name -> licet.fsm.v1.AccountRecord
+	19,  // 157: licet.fsm.v1.Version.settings:type_name -> licet.fsm.v1.Settings
+	25,  // 158: licet.fsm.v1.Version.contract:type_name -> licet.fsm.v1.ContractTerms
+	139, // 159: licet.fsm.v1.Version.responsible:type_name -> licet.fsm.v1.ResponsibleStatus
+	123, // 160: licet.fsm.v1.Version.share:type_name -> licet.fsm.v1.ShareRecord
+	153, // 161: licet.fsm.v1.Version.token:type_name -> licet.fsm.v1.TokenRecord
+	157, // 162: licet.fsm.v1.Version.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	167, // 163: licet.fsm.v1.Version.group:type_name -> licet.fsm.v1.Members
+	24,  // 164: licet.fsm.v1.RestoreChanges.objects:type_name -> licet.fsm.v1.ObjectChange
+	22,  // 165: licet.fsm.v1.ObjectChange.before:type_name -> licet.fsm.v1.Version
+	22,  // 166: licet.fsm.v1.ObjectChange.after:type_name -> licet.fsm.v1.Version
+	122, // 167: licet.fsm.v1.ContractTerms.areas:type_name -> licet.fsm.v1.Quantity
+	122, // 168: licet.fsm.v1.ContractTerms.products:type_name -> licet.fsm.v1.Quantity
+	21,  // 169: licet.fsm.v1.BulkDone.outcomes:type_name -> licet.fsm.v1.Outcome
+	28,  // 170: licet.fsm.v1.Refusal.facts:type_name -> licet.fsm.v1.Fact
+	122, // 171: licet.fsm.v1.ContractStatus.allocated:type_name -> licet.fsm.v1.Quantity
+	45,  // 172: licet.fsm.v1.InstanceStatus.instance:type_name -> licet.fsm.v1.InstanceRecord
+	122, // 173: licet.fsm.v1.InstanceStatus.blocked:type_name -> licet.fsm.v1.Quantity
+	122, // 174: licet.fsm.v1.InstanceStatus.limits:type_name -> licet.fsm.v1.Quantity
+	122, // 175: licet.fsm.v1.InstanceStatus.key_limits:type_name -> licet.fsm.v1.Quantity
+	161, // 176: licet.fsm.v1.Expired.dormant:type_name -> licet.fsm.v1.DormantAccounts
+	161, // 177: licet.fsm.v1.Expired.waiting:type_name -> licet.fsm.v1.DormantAccounts
+	161, // 178: licet.fsm.v1.Expired.activated:type_name -> licet.fsm.v1.DormantAccounts
+	147, // 179: licet.fsm.v1.Expired.blocked:type_name -> licet.fsm.v1.BlockChanged
+	33,  // 180: licet.fsm.v1.Record.meta:type_name -> licet.fsm.v1.MetaRecord
+	38,  // 181: licet.fsm.v1.Record.contract:type_name -> licet.fsm.v1.ContractRecord
+	45,  // 182: licet.fsm.v1.Record.instance:type_name -> licet.fsm.v1.InstanceRecord
+	47,  // 183: licet.fsm.v1.Record.write:type_name -> licet.fsm.v1.WriteRecord
+	37,  // 184: licet.fsm.v1.Record.counters:type_name -> licet.fsm.v1.CountersRecord
+	166, // 185: licet.fsm.v1.Record.account:type_name -> licet.fsm.v1.AccountRecord
+	168, // 186: licet.fsm.v1.Record.stage:type_name -> licet.fsm.v1.StageRecord
+	138, // 187: licet.fsm.v1.Record.license_request:type_name -> licet.fsm.v1.LicenseRequestRecord
+	169, // 188: licet.fsm.v1.Record.responsible:type_name -> licet.fsm.v1.ResponsibleRecord
+	170, // 189: licet.fsm.v1.Record.episode:type_name -> licet.fsm.v1.EpisodeRecord
+	158, // 190: licet.fsm.v1.Record.notice:type_name -> licet.fsm.v1.NoticeRecord
+	131, // 191: licet.fsm.v1.Record.pool:type_name -> licet.fsm.v1.PoolRecord
+	171, // 192: licet.fsm.v1.Record.lease:type_name -> licet.fsm.v1.LeaseRecord
+	172, // 193: licet.fsm.v1.Record.project:type_name -> licet.fsm.v1.ProjectRecord
+	173, // 194: licet.fsm.v1.Record.ticket:type_name -> licet.fsm.v1.TicketRecord
+	174, // 195: licet.fsm.v1.Record.usage:type_name -> licet.fsm.v1.UsageRecord
+	175, // 196: licet.fsm.v1.Record.pace:type_name -> licet.fsm.v1.PaceRecord
+	176, // 197: licet.fsm.v1.Record.cancellation:type_name -> licet.fsm.v1.CancellationRecord
+	177, // 198: licet.fsm.v1.Record.demand:type_name -> licet.fsm.v1.DemandRecord
+	178, // 199: licet.fsm.v1.Record.rest:type_name -> licet.fsm.v1.RestRecord
+	179, // 200: licet.fsm.v1.Record.meter:type_name -> licet.fsm.v1.MeterRecord
+	180, // 201: licet.fsm.v1.Record.ending:type_name -> licet.fsm.v1.EndingRecord
+	181, // 202: licet.fsm.v1.Record.sighting:type_name -> licet.fsm.v1.SightingRecord
+	182, // 203: licet.fsm.v1.Record.former_pool:type_name -> licet.fsm.v1.FormerPoolRecord
+	183, // 204: licet.fsm.v1.Record.block:type_name -> licet.fsm.v1.BlockRecord
+	184, // 205: licet.fsm.v1.Record.rename:type_name -> licet.fsm.v1.RenameRecord
+	153, // 206: licet.fsm.v1.Record.token:type_name -> licet.fsm.v1.TokenRecord
+	185, // 207: licet.fsm.v1.Record.sign_out:type_name -> licet.fsm.v1.SignOutRecord
+	156, // 208: licet.fsm.v1.Record.delivery:type_name -> licet.fsm.v1.DeliveryRecord
+	157, // 209: licet.fsm.v1.Record.webhook:type_name -> licet.fsm.v1.WebhookRecord
+	186, // 210: licet.fsm.v1.Record.told:type_name -> licet.fsm.v1.ToldRecord
+	49,  // 211: licet.fsm.v1.Record.denial:type_name -> licet.fsm.v1.DenialRecord
+	187, // 212: licet.fsm.v1.Record.shortage:type_name -> licet.fsm.v1.ShortageRecord
+	188, // 213: licet.fsm.v1.Record.restoration_part:type_name -> licet.fsm.v1.RestorationPartRecord
+	123, // 214: licet.fsm.v1.Record.share:type_name -> licet.fsm.v1.ShareRecord
+	153, // 215: licet.fsm.v1.Record.revoked_token:type_name -> licet.fsm.v1.TokenRecord
+	189, // 216: licet.fsm.v1.Record.group:type_name -> licet.fsm.v1.GroupRecord
+	190, // 217: licet.fsm.v1.Record.backup:type_name -> licet.fsm.v1.BackupRecord
+	191, // 218: licet.fsm.v1.Record.forgotten:type_name -> licet.fsm.v1.ForgottenRecord
+	192, // 219: licet.fsm.v1.Record.applied:type_name -> licet.fsm.v1.AppliedRecord
+	193, // 220: licet.fsm.v1.Record.vendor:type_name -> licet.fsm.v1.VendorRecord
+	38,  // 221: licet.fsm.v1.Record.shelved_contract:type_name -> licet.fsm.v1.ContractRecord
+	163, // 222: licet.fsm.v1.Record.customer:type_name -> licet.fsm.v1.CustomerRecord
+	194, // 223: licet.fsm.v1.Record.use_count:type_name -> licet.fsm.v1.UseCountRecord
+	195, // 224: licet.fsm.v1.Record.use_days:type_name -> licet.fsm.v1.UseDaysRecord
+	196, // 225: licet.fsm.v1.Record.use_reservation:type_name -> licet.fsm.v1.UseReservationRecord
+	197, // 226: licet.fsm.v1.Record.use_request:type_name -> licet.fsm.v1.UseRequestRecord
+	19,  // 227: licet.fsm.v1.MetaRecord.settings:type_name -> licet.fsm.v1.Settings
+	198, // 228: licet.fsm.v1.MetaRecord.changed_vendor_keys:type_name -> licet.fsm.v1.VendorKeyRecord
+	36,  // 229: licet.fsm.v1.MetaRecord.setback:type_name -> licet.fsm.v1.Setback
+	199, // 230: licet.fsm.v1.MetaRecord.erasure:type_name -> licet.fsm.v1.Erasure
+	200, // 231: licet.fsm.v1.MetaRecord.clock_setbacks:type_name -> licet.fsm.v1.ClockSetback
+	34,  // 232: licet.fsm.v1.MetaRecord.forgotten:type_name -> licet.fsm.v1.Forgotten
+	201, // 233: licet.fsm.v1.MetaRecord.lineage:type_name -> licet.fsm.v1.Lineage
+	20,  // 234: licet.fsm.v1.MetaRecord.former_values:type_name -> licet.fsm.v1.FormerValue
+	35,  // 235: licet.fsm.v1.Forgotten.leases:type_name -> licet.fsm.v1.LeaseRange
+	38,  // 236: licet.fsm.v1.ContractRecord.former:type_name -> licet.fsm.v1.ContractRecord
+	202, // 237: licet.fsm.v1.ContractRecord.own:type_name -> licet.fsm.v1.OwnSeats
+	44,  // 238: licet.fsm.v1.ContractRecord.user_grant:type_name -> licet.fsm.v1.UserGrant
+	38,  // 239: licet.fsm.v1.ContractRecord.later:type_name -> licet.fsm.v1.ContractRecord
+	42,  // 240: licet.fsm.v1.ContractRecord.backlog:type_name -> licet.fsm.v1.Backlog
+	122, // 241: licet.fsm.v1.ContractRecord.reduced_after:type_name -> licet.fsm.v1.Quantity
+	129, // 242: licet.fsm.v1.ContractRecord.order:type_name -> licet.fsm.v1.Order
+	203, // 243: licet.fsm.v1.ContractRecord.sales:type_name -> licet.fsm.v1.Sale
+	122, // 244: licet.fsm.v1.ContractRecord.values_since:type_name -> licet.fsm.v1.Quantity
+	40,  // 245: licet.fsm.v1.ContractRecord.past:type_name -> licet.fsm.v1.PastSeats
+	122, // 246: licet.fsm.v1.ContractRecord.former_pools:type_name -> licet.fsm.v1.Quantity
+	39,  // 247: licet.fsm.v1.ContractRecord.absences:type_name -> licet.fsm.v1.PoolAbsence
+	41,  // 248: licet.fsm.v1.PastSeats.steps:type_name -> licet.fsm.v1.SeatStep
+	43,  // 249: licet.fsm.v1.Backlog.base:type_name -> licet.fsm.v1.LoadedRevision
+	43,  // 250: licet.fsm.v1.Backlog.loaded:type_name -> licet.fsm.v1.LoadedRevision
+	122, // 251: licet.fsm.v1.UserGrant.own:type_name -> licet.fsm.v1.Quantity
+	122, // 252: licet.fsm.v1.UserGrant.total:type_name -> licet.fsm.v1.Quantity
+	122, // 253: licet.fsm.v1.InstanceRecord.allocation:type_name -> licet.fsm.v1.Quantity
+	122, // 254: licet.fsm.v1.InstanceRecord.active:type_name -> licet.fsm.v1.Quantity
+	122, // 255: licet.fsm.v1.InstanceRecord.promised:type_name -> licet.fsm.v1.Quantity
+	46,  // 256: licet.fsm.v1.InstanceRecord.senders:type_name -> licet.fsm.v1.SenderReport
+	122, // 257: licet.fsm.v1.SenderReport.active:type_name -> licet.fsm.v1.Quantity
+	27,  // 258: licet.fsm.v1.DenialRecord.refusal:type_name -> licet.fsm.v1.Refusal
+	259, // [259:259] is the sub-list for method output_type
+	259, // [259:259] is the sub-list for method input_type
+	259, // [259:259] is the sub-list for extension type_name
+	259, // [259:259] is the sub-list for extension extendee
+	0,   // [0:259] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_fsm_proto_init() }
@@ -8916,6 +8973,8 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Body_Configure)(nil),
 		(*Body_Use)(nil),
 		(*Body_SettleUses)(nil),
+		(*Body_PlanMaintenance)(nil),
+		(*Body_ReportFault)(nil),
 	}
 	file_fsm_fsmpb_fsm_proto_msgTypes[13].OneofWrappers = []any{}
 	file_fsm_fsmpb_fsm_proto_msgTypes[19].OneofWrappers = []any{}
@@ -8996,6 +9055,7 @@ func file_fsm_fsmpb_fsm_proto_init() {
 		(*Record_Pace)(nil),
 		(*Record_Cancellation)(nil),
 		(*Record_Demand)(nil),
+		(*Record_Rest)(nil),
 		(*Record_Meter)(nil),
 		(*Record_Ending)(nil),
 		(*Record_Sighting)(nil),

@@ -961,6 +961,8 @@ type LeaseStatus struct {
 	EndsMs int64 `protobuf:"varint,2,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`
 	// The names that go with seat_numbers, if the pool lists its seats. A name can be empty.
 	SeatNames []string `protobuf:"bytes,3,rep,name=seat_names,json=seatNames,proto3" json:"seat_names,omitempty"`
+	// If the lease was just granted to a request with several parts: its resources in the order of those (rule V13).
+	PartNumbers []uint32 `protobuf:"varint,8,rep,packed,name=part_numbers,json=partNumbers,proto3" json:"part_numbers,omitempty"`
 	// Its pool is watched (rule O1).
 	Watched bool `protobuf:"varint,4,opt,name=watched,proto3" json:"watched,omitempty"`
 	// The borrow whose place a new one has taken without its handle, and whether that was on another
@@ -1027,6 +1029,13 @@ func (x *LeaseStatus) GetEndsMs() int64 {
 func (x *LeaseStatus) GetSeatNames() []string {
 	if x != nil {
 		return x.SeatNames
+	}
+	return nil
+}
+
+func (x *LeaseStatus) GetPartNumbers() []uint32 {
+	if x != nil {
+		return x.PartNumbers
 	}
 	return nil
 }
@@ -2047,12 +2056,13 @@ const file_fsm_fsmpb_lease_proto_rawDesc = "" +
 	"\aproject\x18\x02 \x01(\tR\aproject\x12\x18\n" +
 	"\aproduct\x18\x03 \x01(\tR\aproduct\x12\x14\n" +
 	"\x05lease\x18\x04 \x01(\x04R\x05lease\x12\x16\n" +
-	"\x06holder\x18\x05 \x01(\fR\x06holder\"\xd5\x02\n" +
+	"\x06holder\x18\x05 \x01(\fR\x06holder\"\xf8\x02\n" +
 	"\vLeaseStatus\x12/\n" +
 	"\x05lease\x18\x01 \x01(\v2\x19.licet.fsm.v1.LeaseRecordR\x05lease\x12\x17\n" +
 	"\aends_ms\x18\x02 \x01(\x03R\x06endsMs\x12\x1d\n" +
 	"\n" +
-	"seat_names\x18\x03 \x03(\tR\tseatNames\x12\x18\n" +
+	"seat_names\x18\x03 \x03(\tR\tseatNames\x12!\n" +
+	"\fpart_numbers\x18\b \x03(\rR\vpartNumbers\x12\x18\n" +
 	"\awatched\x18\x04 \x01(\bR\awatched\x12\x1a\n" +
 	"\breplaced\x18\x05 \x01(\x04R\breplaced\x12\x14\n" +
 	"\x05moved\x18\x06 \x01(\bR\x05moved\x12\x1f\n" +

@@ -721,7 +721,10 @@ type OwnSeat struct {
 	// Sorted by name.
 	Values []*SeatValue `protobuf:"bytes,3,rep,name=values,proto3" json:"values,omitempty"`
 	// Why the seat is not lent. Absent in a command: it stays as it is. Empty: it is in service.
-	OutOfService  *string `protobuf:"bytes,4,opt,name=out_of_service,json=outOfService,proto3,oneof" json:"out_of_service,omitempty"`
+	OutOfService *string `protobuf:"bytes,4,opt,name=out_of_service,json=outOfService,proto3,oneof" json:"out_of_service,omitempty"`
+	// From revision 11 of the rules, it identifies a resource that has a name or values, whatever its name and number
+	// (rule V12). 0 in a command: the id of the resource with this name, or else a new one.
+	Id            uint64 `protobuf:"varint,5,opt,name=id,proto3" json:"id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -784,6 +787,244 @@ func (x *OwnSeat) GetOutOfService() string {
 	return ""
 }
 
+func (x *OwnSeat) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+// PlanMaintenance adds a maintenance window to a pool, or cancels one (rule V14). Its result is a PoolChanged.
+type PlanMaintenance struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Pool  string                 `protobuf:"bytes,1,opt,name=pool,proto3" json:"pool,omitempty"`
+	// The window to add. Its id, resource and begun are ignored, and a from_ms of 0 means now.
+	Window *Maintenance `protobuf:"bytes,2,opt,name=window,proto3" json:"window,omitempty"`
+	// The name or number of the only resource that the new window covers. Optional.
+	Seat string `protobuf:"bytes,3,opt,name=seat,proto3" json:"seat,omitempty"`
+	// In place of window: the id of the window to cancel, or to end early.
+	Cancel        uint64 `protobuf:"varint,4,opt,name=cancel,proto3" json:"cancel,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PlanMaintenance) Reset() {
+	*x = PlanMaintenance{}
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PlanMaintenance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PlanMaintenance) ProtoMessage() {}
+
+func (x *PlanMaintenance) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PlanMaintenance.ProtoReflect.Descriptor instead.
+func (*PlanMaintenance) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *PlanMaintenance) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *PlanMaintenance) GetWindow() *Maintenance {
+	if x != nil {
+		return x.Window
+	}
+	return nil
+}
+
+func (x *PlanMaintenance) GetSeat() string {
+	if x != nil {
+		return x.Seat
+	}
+	return ""
+}
+
+func (x *PlanMaintenance) GetCancel() uint64 {
+	if x != nil {
+		return x.Cancel
+	}
+	return 0
+}
+
+// Maintenance is a time in which a pool, or some of its resources, are out of service (rule V14).
+type Maintenance struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The number of the audit row that added it.
+	Id      uint64 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
+	FromMs  int64  `protobuf:"varint,2,opt,name=from_ms,json=fromMs,proto3" json:"from_ms,omitempty"`
+	UntilMs int64  `protobuf:"varint,3,opt,name=until_ms,json=untilMs,proto3" json:"until_ms,omitempty"`
+	Reason  string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	// The resources that it covers: those that match a selection.Selection, or the one with this pools.ResourceID.
+	// Without either, it covers the whole pool.
+	Where    string `protobuf:"bytes,5,opt,name=where,proto3" json:"where,omitempty"`
+	Resource uint64 `protobuf:"varint,6,opt,name=resource,proto3" json:"resource,omitempty"`
+	// True once a command has applied from_ms.
+	Begun         bool `protobuf:"varint,7,opt,name=begun,proto3" json:"begun,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Maintenance) Reset() {
+	*x = Maintenance{}
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Maintenance) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Maintenance) ProtoMessage() {}
+
+func (x *Maintenance) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Maintenance.ProtoReflect.Descriptor instead.
+func (*Maintenance) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *Maintenance) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *Maintenance) GetFromMs() int64 {
+	if x != nil {
+		return x.FromMs
+	}
+	return 0
+}
+
+func (x *Maintenance) GetUntilMs() int64 {
+	if x != nil {
+		return x.UntilMs
+	}
+	return 0
+}
+
+func (x *Maintenance) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *Maintenance) GetWhere() string {
+	if x != nil {
+		return x.Where
+	}
+	return ""
+}
+
+func (x *Maintenance) GetResource() uint64 {
+	if x != nil {
+		return x.Resource
+	}
+	return 0
+}
+
+func (x *Maintenance) GetBegun() bool {
+	if x != nil {
+		return x.Begun
+	}
+	return false
+}
+
+// ReportFault takes a resource out of service for a job that is using it (rule V15). Its result is a PoolChanged.
+type ReportFault struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Pool  string                 `protobuf:"bytes,1,opt,name=pool,proto3" json:"pool,omitempty"`
+	// The resource's name or number.
+	Seat          string `protobuf:"bytes,2,opt,name=seat,proto3" json:"seat,omitempty"`
+	Reason        string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReportFault) Reset() {
+	*x = ReportFault{}
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReportFault) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReportFault) ProtoMessage() {}
+
+func (x *ReportFault) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReportFault.ProtoReflect.Descriptor instead.
+func (*ReportFault) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *ReportFault) GetPool() string {
+	if x != nil {
+		return x.Pool
+	}
+	return ""
+}
+
+func (x *ReportFault) GetSeat() string {
+	if x != nil {
+		return x.Seat
+	}
+	return ""
+}
+
+func (x *ReportFault) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 // SeatValue is something that a job needs to know of its seat, such as an address.
 type SeatValue struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -795,7 +1036,7 @@ type SeatValue struct {
 
 func (x *SeatValue) Reset() {
 	*x = SeatValue{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -807,7 +1048,7 @@ func (x *SeatValue) String() string {
 func (*SeatValue) ProtoMessage() {}
 
 func (x *SeatValue) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[8]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -820,7 +1061,7 @@ func (x *SeatValue) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SeatValue.ProtoReflect.Descriptor instead.
 func (*SeatValue) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{8}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SeatValue) GetName() string {
@@ -864,7 +1105,7 @@ type PoolProduct struct {
 
 func (x *PoolProduct) Reset() {
 	*x = PoolProduct{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -876,7 +1117,7 @@ func (x *PoolProduct) String() string {
 func (*PoolProduct) ProtoMessage() {}
 
 func (x *PoolProduct) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -889,7 +1130,7 @@ func (x *PoolProduct) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolProduct.ProtoReflect.Descriptor instead.
 func (*PoolProduct) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{9}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *PoolProduct) GetName() string {
@@ -990,7 +1231,7 @@ type Restriction struct {
 
 func (x *Restriction) Reset() {
 	*x = Restriction{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1002,7 +1243,7 @@ func (x *Restriction) String() string {
 func (*Restriction) ProtoMessage() {}
 
 func (x *Restriction) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[10]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1015,7 +1256,7 @@ func (x *Restriction) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Restriction.ProtoReflect.Descriptor instead.
 func (*Restriction) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{10}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Restriction) GetIncludeDomains() []string {
@@ -1113,7 +1354,7 @@ type Guests struct {
 
 func (x *Guests) Reset() {
 	*x = Guests{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1125,7 +1366,7 @@ func (x *Guests) String() string {
 func (*Guests) ProtoMessage() {}
 
 func (x *Guests) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[11]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1138,7 +1379,7 @@ func (x *Guests) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Guests.ProtoReflect.Descriptor instead.
 func (*Guests) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{11}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Guests) GetProduct() string {
@@ -1171,7 +1412,7 @@ type Reservation struct {
 
 func (x *Reservation) Reset() {
 	*x = Reservation{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1183,7 +1424,7 @@ func (x *Reservation) String() string {
 func (*Reservation) ProtoMessage() {}
 
 func (x *Reservation) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[12]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1196,7 +1437,7 @@ func (x *Reservation) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Reservation.ProtoReflect.Descriptor instead.
 func (*Reservation) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{12}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Reservation) GetName() string {
@@ -1270,7 +1511,7 @@ type Limit struct {
 
 func (x *Limit) Reset() {
 	*x = Limit{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1282,7 +1523,7 @@ func (x *Limit) String() string {
 func (*Limit) ProtoMessage() {}
 
 func (x *Limit) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[13]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1295,7 +1536,7 @@ func (x *Limit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Limit.ProtoReflect.Descriptor instead.
 func (*Limit) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{13}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Limit) GetName() string {
@@ -1389,7 +1630,7 @@ type PoolChanged struct {
 
 func (x *PoolChanged) Reset() {
 	*x = PoolChanged{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1401,7 +1642,7 @@ func (x *PoolChanged) String() string {
 func (*PoolChanged) ProtoMessage() {}
 
 func (x *PoolChanged) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[14]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1414,7 +1655,7 @@ func (x *PoolChanged) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolChanged.ProtoReflect.Descriptor instead.
 func (*PoolChanged) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{14}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *PoolChanged) GetPool() *PoolRecord {
@@ -1493,7 +1734,7 @@ type PoolUse struct {
 
 func (x *PoolUse) Reset() {
 	*x = PoolUse{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1505,7 +1746,7 @@ func (x *PoolUse) String() string {
 func (*PoolUse) ProtoMessage() {}
 
 func (x *PoolUse) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[15]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1518,7 +1759,7 @@ func (x *PoolUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolUse.ProtoReflect.Descriptor instead.
 func (*PoolUse) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{15}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *PoolUse) GetUsed() uint64 {
@@ -1562,7 +1803,7 @@ type ProductUse struct {
 
 func (x *ProductUse) Reset() {
 	*x = ProductUse{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1574,7 +1815,7 @@ func (x *ProductUse) String() string {
 func (*ProductUse) ProtoMessage() {}
 
 func (x *ProductUse) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[16]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1587,7 +1828,7 @@ func (x *ProductUse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProductUse.ProtoReflect.Descriptor instead.
 func (*ProductUse) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{16}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *ProductUse) GetName() string {
@@ -1650,15 +1891,17 @@ type PoolRecord struct {
 	CompanyDomain string `protobuf:"bytes,55,opt,name=company_domain,json=companyDomain,proto3" json:"company_domain,omitempty"`
 	// Without a login domain, a name admits only itself, unless wide_names has its hash. Until a name is added under
 	// revision 11 of the rules, exact_names is false, and each name also admits its other spellings (rule W1).
-	ExactNames    bool     `protobuf:"varint,60,opt,name=exact_names,json=exactNames,proto3" json:"exact_names,omitempty"`
-	WideNames     []uint64 `protobuf:"fixed64,61,rep,packed,name=wide_names,json=wideNames,proto3" json:"wide_names,omitempty"`
+	ExactNames bool     `protobuf:"varint,60,opt,name=exact_names,json=exactNames,proto3" json:"exact_names,omitempty"`
+	WideNames  []uint64 `protobuf:"fixed64,61,rep,packed,name=wide_names,json=wideNames,proto3" json:"wide_names,omitempty"`
+	// The windows that have not ended, by their beginning (rule V14).
+	Maintenance   []*Maintenance `protobuf:"bytes,62,rep,name=maintenance,proto3" json:"maintenance,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *PoolRecord) Reset() {
 	*x = PoolRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1670,7 +1913,7 @@ func (x *PoolRecord) String() string {
 func (*PoolRecord) ProtoMessage() {}
 
 func (x *PoolRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[17]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1683,7 +1926,7 @@ func (x *PoolRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PoolRecord.ProtoReflect.Descriptor instead.
 func (*PoolRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{17}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PoolRecord) GetPool() *Pool {
@@ -1791,6 +2034,13 @@ func (x *PoolRecord) GetWideNames() []uint64 {
 	return nil
 }
 
+func (x *PoolRecord) GetMaintenance() []*Maintenance {
+	if x != nil {
+		return x.Maintenance
+	}
+	return nil
+}
+
 // FormerPoolRecord keeps the name of a deleted pool for its owner (rule M2).
 type FormerPoolRecord struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1806,7 +2056,7 @@ type FormerPoolRecord struct {
 
 func (x *FormerPoolRecord) Reset() {
 	*x = FormerPoolRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1818,7 +2068,7 @@ func (x *FormerPoolRecord) String() string {
 func (*FormerPoolRecord) ProtoMessage() {}
 
 func (x *FormerPoolRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[18]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1831,7 +2081,7 @@ func (x *FormerPoolRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FormerPoolRecord.ProtoReflect.Descriptor instead.
 func (*FormerPoolRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{18}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *FormerPoolRecord) GetName() string {
@@ -1889,7 +2139,7 @@ type UsageRecord struct {
 
 func (x *UsageRecord) Reset() {
 	*x = UsageRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1901,7 +2151,7 @@ func (x *UsageRecord) String() string {
 func (*UsageRecord) ProtoMessage() {}
 
 func (x *UsageRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[19]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1914,7 +2164,7 @@ func (x *UsageRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use UsageRecord.ProtoReflect.Descriptor instead.
 func (*UsageRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{19}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *UsageRecord) GetPool() string {
@@ -1994,7 +2244,7 @@ type MeterRecord struct {
 
 func (x *MeterRecord) Reset() {
 	*x = MeterRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2006,7 +2256,7 @@ func (x *MeterRecord) String() string {
 func (*MeterRecord) ProtoMessage() {}
 
 func (x *MeterRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[20]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2019,7 +2269,7 @@ func (x *MeterRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MeterRecord.ProtoReflect.Descriptor instead.
 func (*MeterRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{20}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *MeterRecord) GetContract() string {
@@ -2145,7 +2395,7 @@ type EarlyReturn struct {
 
 func (x *EarlyReturn) Reset() {
 	*x = EarlyReturn{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2157,7 +2407,7 @@ func (x *EarlyReturn) String() string {
 func (*EarlyReturn) ProtoMessage() {}
 
 func (x *EarlyReturn) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[21]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2170,7 +2420,7 @@ func (x *EarlyReturn) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EarlyReturn.ProtoReflect.Descriptor instead.
 func (*EarlyReturn) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{21}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *EarlyReturn) GetFingerprintHash() uint64 {
@@ -2220,7 +2470,7 @@ type PutShare struct {
 
 func (x *PutShare) Reset() {
 	*x = PutShare{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2232,7 +2482,7 @@ func (x *PutShare) String() string {
 func (*PutShare) ProtoMessage() {}
 
 func (x *PutShare) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[22]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2245,7 +2495,7 @@ func (x *PutShare) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutShare.ProtoReflect.Descriptor instead.
 func (*PutShare) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{22}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *PutShare) GetShare() *ShareRecord {
@@ -2274,7 +2524,7 @@ type ShareRecord struct {
 
 func (x *ShareRecord) Reset() {
 	*x = ShareRecord{}
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2286,7 +2536,7 @@ func (x *ShareRecord) String() string {
 func (*ShareRecord) ProtoMessage() {}
 
 func (x *ShareRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_pool_proto_msgTypes[23]
+	mi := &file_fsm_fsmpb_pool_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2299,7 +2549,7 @@ func (x *ShareRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShareRecord.ProtoReflect.Descriptor instead.
 func (*ShareRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{23}
+	return file_fsm_fsmpb_pool_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *ShareRecord) GetContract() string {
@@ -2402,13 +2652,31 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\x06follow\x18H \x01(\bH\x02R\x06follow\x88\x01\x01B\x16\n" +
 	"\x14_trust_caller_groupsB\b\n" +
 	"\x06_fixedB\t\n" +
-	"\a_follow\"\xa4\x01\n" +
+	"\a_follow\"\xb4\x01\n" +
 	"\aOwnSeat\x12\x16\n" +
 	"\x06number\x18\x01 \x01(\rR\x06number\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12/\n" +
 	"\x06values\x18\x03 \x03(\v2\x17.licet.fsm.v1.SeatValueR\x06values\x12)\n" +
-	"\x0eout_of_service\x18\x04 \x01(\tH\x00R\foutOfService\x88\x01\x01B\x11\n" +
-	"\x0f_out_of_service\"5\n" +
+	"\x0eout_of_service\x18\x04 \x01(\tH\x00R\foutOfService\x88\x01\x01\x12\x0e\n" +
+	"\x02id\x18\x05 \x01(\x04R\x02idB\x11\n" +
+	"\x0f_out_of_service\"\x84\x01\n" +
+	"\x0fPlanMaintenance\x12\x12\n" +
+	"\x04pool\x18\x01 \x01(\tR\x04pool\x121\n" +
+	"\x06window\x18\x02 \x01(\v2\x19.licet.fsm.v1.MaintenanceR\x06window\x12\x12\n" +
+	"\x04seat\x18\x03 \x01(\tR\x04seat\x12\x16\n" +
+	"\x06cancel\x18\x04 \x01(\x04R\x06cancel\"\xb1\x01\n" +
+	"\vMaintenance\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x17\n" +
+	"\afrom_ms\x18\x02 \x01(\x03R\x06fromMs\x12\x19\n" +
+	"\buntil_ms\x18\x03 \x01(\x03R\auntilMs\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x12\x14\n" +
+	"\x05where\x18\x05 \x01(\tR\x05where\x12\x1a\n" +
+	"\bresource\x18\x06 \x01(\x04R\bresource\x12\x14\n" +
+	"\x05begun\x18\a \x01(\bR\x05begun\"M\n" +
+	"\vReportFault\x12\x12\n" +
+	"\x04pool\x18\x01 \x01(\tR\x04pool\x12\x12\n" +
+	"\x04seat\x18\x02 \x01(\tR\x04seat\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\"5\n" +
 	"\tSeatValue\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value\"\xc4\x03\n" +
@@ -2484,7 +2752,7 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\x04used\x18\x02 \x01(\x04R\x04used\x12\x18\n" +
 	"\aoffered\x18\x03 \x01(\x04R\aoffered\x12\x1a\n" +
 	"\bborrowed\x18\x04 \x01(\x04R\bborrowed\x12\x18\n" +
-	"\awaiting\x18\x05 \x01(\x04R\awaiting\"\xec\x03\n" +
+	"\awaiting\x18\x05 \x01(\x04R\awaiting\"\xa9\x04\n" +
 	"\n" +
 	"PoolRecord\x12&\n" +
 	"\x04pool\x18\x01 \x01(\v2\x12.licet.fsm.v1.PoolR\x04pool\x12\x16\n" +
@@ -2505,7 +2773,8 @@ const file_fsm_fsmpb_pool_proto_rawDesc = "" +
 	"\vexact_names\x18< \x01(\bR\n" +
 	"exactNames\x12\x1d\n" +
 	"\n" +
-	"wide_names\x18= \x03(\x06R\twideNames\"\x80\x01\n" +
+	"wide_names\x18= \x03(\x06R\twideNames\x12;\n" +
+	"\vmaintenance\x18> \x03(\v2\x19.licet.fsm.v1.MaintenanceR\vmaintenance\"\x80\x01\n" +
 	"\x10FormerPoolRecord\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x1a\n" +
 	"\bcustomer\x18\x02 \x01(\tR\bcustomer\x12\x12\n" +
@@ -2567,7 +2836,7 @@ func file_fsm_fsmpb_pool_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_pool_proto_rawDescData
 }
 
-var file_fsm_fsmpb_pool_proto_msgTypes = make([]protoimpl.MessageInfo, 24)
+var file_fsm_fsmpb_pool_proto_msgTypes = make([]protoimpl.MessageInfo, 27)
 var file_fsm_fsmpb_pool_proto_goTypes = []any{
 	(*PutPool)(nil),          // 0: licet.fsm.v1.PutPool
 	(*PutPools)(nil),         // 1: licet.fsm.v1.PutPools
@@ -2577,56 +2846,61 @@ var file_fsm_fsmpb_pool_proto_goTypes = []any{
 	(*DeletePool)(nil),       // 5: licet.fsm.v1.DeletePool
 	(*Pool)(nil),             // 6: licet.fsm.v1.Pool
 	(*OwnSeat)(nil),          // 7: licet.fsm.v1.OwnSeat
-	(*SeatValue)(nil),        // 8: licet.fsm.v1.SeatValue
-	(*PoolProduct)(nil),      // 9: licet.fsm.v1.PoolProduct
-	(*Restriction)(nil),      // 10: licet.fsm.v1.Restriction
-	(*Guests)(nil),           // 11: licet.fsm.v1.Guests
-	(*Reservation)(nil),      // 12: licet.fsm.v1.Reservation
-	(*Limit)(nil),            // 13: licet.fsm.v1.Limit
-	(*PoolChanged)(nil),      // 14: licet.fsm.v1.PoolChanged
-	(*PoolUse)(nil),          // 15: licet.fsm.v1.PoolUse
-	(*ProductUse)(nil),       // 16: licet.fsm.v1.ProductUse
-	(*PoolRecord)(nil),       // 17: licet.fsm.v1.PoolRecord
-	(*FormerPoolRecord)(nil), // 18: licet.fsm.v1.FormerPoolRecord
-	(*UsageRecord)(nil),      // 19: licet.fsm.v1.UsageRecord
-	(*MeterRecord)(nil),      // 20: licet.fsm.v1.MeterRecord
-	(*EarlyReturn)(nil),      // 21: licet.fsm.v1.EarlyReturn
-	(*PutShare)(nil),         // 22: licet.fsm.v1.PutShare
-	(*ShareRecord)(nil),      // 23: licet.fsm.v1.ShareRecord
-	(*Quantity)(nil),         // 24: licet.fsm.v1.Quantity
-	(*Stock)(nil),            // 25: licet.fsm.v1.Stock
-	(*Watch)(nil),            // 26: licet.fsm.v1.Watch
+	(*PlanMaintenance)(nil),  // 8: licet.fsm.v1.PlanMaintenance
+	(*Maintenance)(nil),      // 9: licet.fsm.v1.Maintenance
+	(*ReportFault)(nil),      // 10: licet.fsm.v1.ReportFault
+	(*SeatValue)(nil),        // 11: licet.fsm.v1.SeatValue
+	(*PoolProduct)(nil),      // 12: licet.fsm.v1.PoolProduct
+	(*Restriction)(nil),      // 13: licet.fsm.v1.Restriction
+	(*Guests)(nil),           // 14: licet.fsm.v1.Guests
+	(*Reservation)(nil),      // 15: licet.fsm.v1.Reservation
+	(*Limit)(nil),            // 16: licet.fsm.v1.Limit
+	(*PoolChanged)(nil),      // 17: licet.fsm.v1.PoolChanged
+	(*PoolUse)(nil),          // 18: licet.fsm.v1.PoolUse
+	(*ProductUse)(nil),       // 19: licet.fsm.v1.ProductUse
+	(*PoolRecord)(nil),       // 20: licet.fsm.v1.PoolRecord
+	(*FormerPoolRecord)(nil), // 21: licet.fsm.v1.FormerPoolRecord
+	(*UsageRecord)(nil),      // 22: licet.fsm.v1.UsageRecord
+	(*MeterRecord)(nil),      // 23: licet.fsm.v1.MeterRecord
+	(*EarlyReturn)(nil),      // 24: licet.fsm.v1.EarlyReturn
+	(*PutShare)(nil),         // 25: licet.fsm.v1.PutShare
+	(*ShareRecord)(nil),      // 26: licet.fsm.v1.ShareRecord
+	(*Quantity)(nil),         // 27: licet.fsm.v1.Quantity
+	(*Stock)(nil),            // 28: licet.fsm.v1.Stock
+	(*Watch)(nil),            // 29: licet.fsm.v1.Watch
 }
 var file_fsm_fsmpb_pool_proto_depIdxs = []int32{
 	6,  // 0: licet.fsm.v1.PutPool.pool:type_name -> licet.fsm.v1.Pool
 	0,  // 1: licet.fsm.v1.PutPools.pools:type_name -> licet.fsm.v1.PutPool
 	4,  // 2: licet.fsm.v1.MoveSeats.moves:type_name -> licet.fsm.v1.SeatMove
-	9,  // 3: licet.fsm.v1.Pool.products:type_name -> licet.fsm.v1.PoolProduct
-	10, // 4: licet.fsm.v1.Pool.restriction:type_name -> licet.fsm.v1.Restriction
+	12, // 3: licet.fsm.v1.Pool.products:type_name -> licet.fsm.v1.PoolProduct
+	13, // 4: licet.fsm.v1.Pool.restriction:type_name -> licet.fsm.v1.Restriction
 	7,  // 5: licet.fsm.v1.Pool.seats:type_name -> licet.fsm.v1.OwnSeat
-	13, // 6: licet.fsm.v1.Pool.limits:type_name -> licet.fsm.v1.Limit
-	11, // 7: licet.fsm.v1.Pool.guests:type_name -> licet.fsm.v1.Guests
-	8,  // 8: licet.fsm.v1.OwnSeat.values:type_name -> licet.fsm.v1.SeatValue
-	10, // 9: licet.fsm.v1.PoolProduct.restriction:type_name -> licet.fsm.v1.Restriction
-	12, // 10: licet.fsm.v1.PoolProduct.reservations:type_name -> licet.fsm.v1.Reservation
-	10, // 11: licet.fsm.v1.PoolProduct.borrow_restriction:type_name -> licet.fsm.v1.Restriction
-	24, // 12: licet.fsm.v1.PoolProduct.standby:type_name -> licet.fsm.v1.Quantity
-	17, // 13: licet.fsm.v1.PoolChanged.pool:type_name -> licet.fsm.v1.PoolRecord
-	15, // 14: licet.fsm.v1.PoolChanged.use:type_name -> licet.fsm.v1.PoolUse
-	16, // 15: licet.fsm.v1.PoolUse.products:type_name -> licet.fsm.v1.ProductUse
-	6,  // 16: licet.fsm.v1.PoolRecord.pool:type_name -> licet.fsm.v1.Pool
-	25, // 17: licet.fsm.v1.PoolRecord.stock:type_name -> licet.fsm.v1.Stock
-	26, // 18: licet.fsm.v1.PoolRecord.watch:type_name -> licet.fsm.v1.Watch
-	24, // 19: licet.fsm.v1.UsageRecord.denials:type_name -> licet.fsm.v1.Quantity
-	21, // 20: licet.fsm.v1.MeterRecord.last_return:type_name -> licet.fsm.v1.EarlyReturn
-	23, // 21: licet.fsm.v1.PutShare.share:type_name -> licet.fsm.v1.ShareRecord
-	24, // 22: licet.fsm.v1.ShareRecord.areas:type_name -> licet.fsm.v1.Quantity
-	24, // 23: licet.fsm.v1.ShareRecord.products:type_name -> licet.fsm.v1.Quantity
-	24, // [24:24] is the sub-list for method output_type
-	24, // [24:24] is the sub-list for method input_type
-	24, // [24:24] is the sub-list for extension type_name
-	24, // [24:24] is the sub-list for extension extendee
-	0,  // [0:24] is the sub-list for field type_name
+	16, // 6: licet.fsm.v1.Pool.limits:type_name -> licet.fsm.v1.Limit
+	14, // 7: licet.fsm.v1.Pool.guests:type_name -> licet.fsm.v1.Guests
+	11, // 8: licet.fsm.v1.OwnSeat.values:type_name -> licet.fsm.v1.SeatValue
+	9,  // 9: licet.fsm.v1.PlanMaintenance.window:type_name -> licet.fsm.v1.Maintenance
+	13, // 10: licet.fsm.v1.PoolProduct.restriction:type_name -> licet.fsm.v1.Restriction
+	15, // 11: licet.fsm.v1.PoolProduct.reservations:type_name -> licet.fsm.v1.Reservation
+	13, // 12: licet.fsm.v1.PoolProduct.borrow_restriction:type_name -> licet.fsm.v1.Restriction
+	27, // 13: licet.fsm.v1.PoolProduct.standby:type_name -> licet.fsm.v1.Quantity
+	20, // 14: licet.fsm.v1.PoolChanged.pool:type_name -> licet.fsm.v1.PoolRecord
+	18, // 15: licet.fsm.v1.PoolChanged.use:type_name -> licet.fsm.v1.PoolUse
+	19, // 16: licet.fsm.v1.PoolUse.products:type_name -> licet.fsm.v1.ProductUse
+	6,  // 17: licet.fsm.v1.PoolRecord.pool:type_name -> licet.fsm.v1.Pool
+	28, // 18: licet.fsm.v1.PoolRecord.stock:type_name -> licet.fsm.v1.Stock
+	29, // 19: licet.fsm.v1.PoolRecord.watch:type_name -> licet.fsm.v1.Watch
+	9,  // 20: licet.fsm.v1.PoolRecord.maintenance:type_name -> licet.fsm.v1.Maintenance
+	27, // 21: licet.fsm.v1.UsageRecord.denials:type_name -> licet.fsm.v1.Quantity
+	24, // 22: licet.fsm.v1.MeterRecord.last_return:type_name -> licet.fsm.v1.EarlyReturn
+	26, // 23: licet.fsm.v1.PutShare.share:type_name -> licet.fsm.v1.ShareRecord
+	27, // 24: licet.fsm.v1.ShareRecord.areas:type_name -> licet.fsm.v1.Quantity
+	27, // 25: licet.fsm.v1.ShareRecord.products:type_name -> licet.fsm.v1.Quantity
+	26, // [26:26] is the sub-list for method output_type
+	26, // [26:26] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_fsm_fsmpb_pool_proto_init() }
@@ -2639,14 +2913,14 @@ func file_fsm_fsmpb_pool_proto_init() {
 	file_fsm_fsmpb_watch_proto_init()
 	file_fsm_fsmpb_pool_proto_msgTypes[6].OneofWrappers = []any{}
 	file_fsm_fsmpb_pool_proto_msgTypes[7].OneofWrappers = []any{}
-	file_fsm_fsmpb_pool_proto_msgTypes[20].OneofWrappers = []any{}
+	file_fsm_fsmpb_pool_proto_msgTypes[23].OneofWrappers = []any{}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_pool_proto_rawDesc), len(file_fsm_fsmpb_pool_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   24,
+			NumMessages:   27,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -341,10 +341,12 @@ type TicketStatus struct {
 	EndsMs int64 `protobuf:"varint,3,opt,name=ends_ms,json=endsMs,proto3" json:"ends_ms,omitempty"`
 	// True if the ticket was given up or dropped.
 	Gone bool `protobuf:"varint,4,opt,name=gone,proto3" json:"gone,omitempty"`
-	// The estimated wait for an offer, or 0 if the pool has never made one.
+	// The estimated wait for an offer, or 0 if the pool has never made one, or the ticket waits for an outage.
 	WaitMs int64 `protobuf:"varint,5,opt,name=wait_ms,json=waitMs,proto3" json:"wait_ms,omitempty"`
 	// The operator's reason, if the ticket waits for a seat that is out of service (rule V7).
 	OutOfService string `protobuf:"bytes,6,opt,name=out_of_service,json=outOfService,proto3" json:"out_of_service,omitempty"`
+	// The end of that outage if it is planned, in Unix milliseconds (rule V14).
+	OutOfServiceUntilMs int64 `protobuf:"varint,11,opt,name=out_of_service_until_ms,json=outOfServiceUntilMs,proto3" json:"out_of_service_until_ms,omitempty"`
 	// The position among the pool's tickets for the same product, starting at 1, or 0 for an offer.
 	// This field and the next two are 0 before revision 9 of the rules.
 	ProductPosition uint64 `protobuf:"varint,7,opt,name=product_position,json=productPosition,proto3" json:"product_position,omitempty"`
@@ -429,6 +431,13 @@ func (x *TicketStatus) GetOutOfService() string {
 		return x.OutOfService
 	}
 	return ""
+}
+
+func (x *TicketStatus) GetOutOfServiceUntilMs() int64 {
+	if x != nil {
+		return x.OutOfServiceUntilMs
+	}
+	return 0
 }
 
 func (x *TicketStatus) GetProductPosition() uint64 {
@@ -600,6 +609,69 @@ func (x *DemandRecord) GetSelections() []*Quantity {
 	return nil
 }
 
+// RestRecord says since when a shared resource has been without a lease (rule V5).
+type RestRecord struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// The pool's id.
+	Pool   uint64 `protobuf:"varint,1,opt,name=pool,proto3" json:"pool,omitempty"`
+	Number uint32 `protobuf:"varint,2,opt,name=number,proto3" json:"number,omitempty"`
+	// The number of the audit row that ended its last lease.
+	Row           uint64 `protobuf:"varint,3,opt,name=row,proto3" json:"row,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestRecord) Reset() {
+	*x = RestRecord{}
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestRecord) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestRecord) ProtoMessage() {}
+
+func (x *RestRecord) ProtoReflect() protoreflect.Message {
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestRecord.ProtoReflect.Descriptor instead.
+func (*RestRecord) Descriptor() ([]byte, []int) {
+	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{9}
+}
+
+func (x *RestRecord) GetPool() uint64 {
+	if x != nil {
+		return x.Pool
+	}
+	return 0
+}
+
+func (x *RestRecord) GetNumber() uint32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *RestRecord) GetRow() uint64 {
+	if x != nil {
+		return x.Row
+	}
+	return 0
+}
+
 type TicketRecord struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Id    uint64                 `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -637,7 +709,7 @@ type TicketRecord struct {
 
 func (x *TicketRecord) Reset() {
 	*x = TicketRecord{}
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -649,7 +721,7 @@ func (x *TicketRecord) String() string {
 func (*TicketRecord) ProtoMessage() {}
 
 func (x *TicketRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_fsm_fsmpb_queue_proto_msgTypes[9]
+	mi := &file_fsm_fsmpb_queue_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -662,7 +734,7 @@ func (x *TicketRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TicketRecord.ProtoReflect.Descriptor instead.
 func (*TicketRecord) Descriptor() ([]byte, []int) {
-	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{9}
+	return file_fsm_fsmpb_queue_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *TicketRecord) GetId() uint64 {
@@ -801,14 +873,15 @@ const file_fsm_fsmpb_queue_proto_rawDesc = "" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"H\n" +
 	"\x12CancellationRecord\x12\x16\n" +
 	"\x06ticket\x18\x01 \x01(\x04R\x06ticket\x12\x1a\n" +
-	"\bsequence\x18\x02 \x01(\x04R\bsequence\"\xeb\x02\n" +
+	"\bsequence\x18\x02 \x01(\x04R\bsequence\"\xa1\x03\n" +
 	"\fTicketStatus\x122\n" +
 	"\x06ticket\x18\x01 \x01(\v2\x1a.licet.fsm.v1.TicketRecordR\x06ticket\x12\x14\n" +
 	"\x05ahead\x18\x02 \x01(\x04R\x05ahead\x12\x17\n" +
 	"\aends_ms\x18\x03 \x01(\x03R\x06endsMs\x12\x12\n" +
 	"\x04gone\x18\x04 \x01(\bR\x04gone\x12\x17\n" +
 	"\await_ms\x18\x05 \x01(\x03R\x06waitMs\x12$\n" +
-	"\x0eout_of_service\x18\x06 \x01(\tR\foutOfService\x12)\n" +
+	"\x0eout_of_service\x18\x06 \x01(\tR\foutOfService\x124\n" +
+	"\x17out_of_service_until_ms\x18\v \x01(\x03R\x13outOfServiceUntilMs\x12)\n" +
 	"\x10product_position\x18\a \x01(\x04R\x0fproductPosition\x12\x1d\n" +
 	"\n" +
 	"ticket_ttl\x18\b \x01(\rR\tticketTtl\x12\x1f\n" +
@@ -828,7 +901,12 @@ const file_fsm_fsmpb_queue_proto_rawDesc = "" +
 	"\alast_ms\x18\x02 \x01(\x03R\x06lastMs\x126\n" +
 	"\n" +
 	"selections\x18\x03 \x03(\v2\x16.licet.fsm.v1.QuantityR\n" +
-	"selections\"\xfb\x03\n" +
+	"selections\"J\n" +
+	"\n" +
+	"RestRecord\x12\x12\n" +
+	"\x04pool\x18\x01 \x01(\x04R\x04pool\x12\x16\n" +
+	"\x06number\x18\x02 \x01(\rR\x06number\x12\x10\n" +
+	"\x03row\x18\x03 \x01(\x04R\x03row\"\xfb\x03\n" +
 	"\fTicketRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12(\n" +
 	"\x03ask\x18\x02 \x01(\v2\x16.licet.fsm.v1.CheckoutR\x03ask\x12\x19\n" +
@@ -862,7 +940,7 @@ func file_fsm_fsmpb_queue_proto_rawDescGZIP() []byte {
 	return file_fsm_fsmpb_queue_proto_rawDescData
 }
 
-var file_fsm_fsmpb_queue_proto_msgTypes = make([]protoimpl.MessageInfo, 10)
+var file_fsm_fsmpb_queue_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_fsm_fsmpb_queue_proto_goTypes = []any{
 	(*KeepTicket)(nil),         // 0: licet.fsm.v1.KeepTicket
 	(*ClaimOffer)(nil),         // 1: licet.fsm.v1.ClaimOffer
@@ -873,18 +951,19 @@ var file_fsm_fsmpb_queue_proto_goTypes = []any{
 	(*TicketStatus)(nil),       // 6: licet.fsm.v1.TicketStatus
 	(*PaceRecord)(nil),         // 7: licet.fsm.v1.PaceRecord
 	(*DemandRecord)(nil),       // 8: licet.fsm.v1.DemandRecord
-	(*TicketRecord)(nil),       // 9: licet.fsm.v1.TicketRecord
-	(*Quantity)(nil),           // 10: licet.fsm.v1.Quantity
-	(*Checkout)(nil),           // 11: licet.fsm.v1.Checkout
-	(*Choice)(nil),             // 12: licet.fsm.v1.Choice
-	(*Charge)(nil),             // 13: licet.fsm.v1.Charge
+	(*RestRecord)(nil),         // 9: licet.fsm.v1.RestRecord
+	(*TicketRecord)(nil),       // 10: licet.fsm.v1.TicketRecord
+	(*Quantity)(nil),           // 11: licet.fsm.v1.Quantity
+	(*Checkout)(nil),           // 12: licet.fsm.v1.Checkout
+	(*Choice)(nil),             // 13: licet.fsm.v1.Choice
+	(*Charge)(nil),             // 14: licet.fsm.v1.Charge
 }
 var file_fsm_fsmpb_queue_proto_depIdxs = []int32{
-	9,  // 0: licet.fsm.v1.TicketStatus.ticket:type_name -> licet.fsm.v1.TicketRecord
-	10, // 1: licet.fsm.v1.DemandRecord.selections:type_name -> licet.fsm.v1.Quantity
-	11, // 2: licet.fsm.v1.TicketRecord.ask:type_name -> licet.fsm.v1.Checkout
-	12, // 3: licet.fsm.v1.TicketRecord.choice:type_name -> licet.fsm.v1.Choice
-	13, // 4: licet.fsm.v1.TicketRecord.charge:type_name -> licet.fsm.v1.Charge
+	10, // 0: licet.fsm.v1.TicketStatus.ticket:type_name -> licet.fsm.v1.TicketRecord
+	11, // 1: licet.fsm.v1.DemandRecord.selections:type_name -> licet.fsm.v1.Quantity
+	12, // 2: licet.fsm.v1.TicketRecord.ask:type_name -> licet.fsm.v1.Checkout
+	13, // 3: licet.fsm.v1.TicketRecord.choice:type_name -> licet.fsm.v1.Choice
+	14, // 4: licet.fsm.v1.TicketRecord.charge:type_name -> licet.fsm.v1.Charge
 	5,  // [5:5] is the sub-list for method output_type
 	5,  // [5:5] is the sub-list for method input_type
 	5,  // [5:5] is the sub-list for extension type_name
@@ -906,7 +985,7 @@ func file_fsm_fsmpb_queue_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_fsm_fsmpb_queue_proto_rawDesc), len(file_fsm_fsmpb_queue_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   10,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -331,7 +331,9 @@ type TokenScope struct {
 	// The vendor of a vendor token. Empty means the cluster's first vendor.
 	Vendor string `protobuf:"bytes,180,opt,name=vendor,proto3" json:"vendor,omitempty"`
 	// The only customers that a shop's token may sell to. Empty means any customer.
-	SellsTo       []string `protobuf:"bytes,9,rep,name=sells_to,json=sellsTo,proto3" json:"sells_to,omitempty"`
+	SellsTo []string `protobuf:"bytes,9,rep,name=sells_to,json=sellsTo,proto3" json:"sells_to,omitempty"`
+	// Lets the jobs of a client token take their own resources out of service (rule V15).
+	ReportsFaults bool `protobuf:"varint,10,opt,name=reports_faults,json=reportsFaults,proto3" json:"reports_faults,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -441,6 +443,13 @@ func (x *TokenScope) GetSellsTo() []string {
 		return x.SellsTo
 	}
 	return nil
+}
+
+func (x *TokenScope) GetReportsFaults() bool {
+	if x != nil {
+		return x.ReportsFaults
+	}
+	return false
 }
 
 type TokenRecord struct {
@@ -861,7 +870,7 @@ const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"\vRevokeToken\x12\x14\n" +
 	"\x05token\x18\x01 \x01(\x04R\x05token\"'\n" +
 	"\rNoteTokenUses\x12\x16\n" +
-	"\x06tokens\x18\x01 \x03(\x04R\x06tokens\"\x95\x02\n" +
+	"\x06tokens\x18\x01 \x03(\x04R\x06tokens\"\xbc\x02\n" +
 	"\n" +
 	"TokenScope\x12\x12\n" +
 	"\x04site\x18\x01 \x01(\tR\x04site\x12\x1a\n" +
@@ -874,7 +883,9 @@ const file_fsm_fsmpb_token_proto_rawDesc = "" +
 	"\x05names\x18\b \x01(\bR\x05names\x12\x16\n" +
 	"\x06groups\x18< \x03(\tR\x06groups\x12\x17\n" +
 	"\x06vendor\x18\xb4\x01 \x01(\tR\x06vendor\x12\x19\n" +
-	"\bsells_to\x18\t \x03(\tR\asellsTo\"\xc2\x04\n" +
+	"\bsells_to\x18\t \x03(\tR\asellsTo\x12%\n" +
+	"\x0ereports_faults\x18\n" +
+	" \x01(\bR\rreportsFaults\"\xc2\x04\n" +
 	"\vTokenRecord\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x04R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x12\n" +

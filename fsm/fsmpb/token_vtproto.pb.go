@@ -320,6 +320,16 @@ func (m *TokenScope) MarshalToSizedBufferVTStrict(dAtA []byte) (int, error) {
 			dAtA[i] = 0xe2
 		}
 	}
+	if m.ReportsFaults {
+		i--
+		if m.ReportsFaults {
+			dAtA[i] = 1
+		} else {
+			dAtA[i] = 0
+		}
+		i--
+		dAtA[i] = 0x50
+	}
 	if len(m.SellsTo) > 0 {
 		for iNdEx := len(m.SellsTo) - 1; iNdEx >= 0; iNdEx-- {
 			i -= len(m.SellsTo[iNdEx])
@@ -859,6 +869,9 @@ func (m *TokenScope) SizeVT() (n int) {
 			l = len(s)
 			n += 1 + l + protohelpers.SizeOfVarint(uint64(l))
 		}
+	}
+	if m.ReportsFaults {
+		n += 2
 	}
 	if len(m.Groups) > 0 {
 		for _, s := range m.Groups {
@@ -2004,6 +2017,26 @@ func (m *TokenScope) unmarshalVTDepth(dAtA []byte, dEpTh int) error {
 			}
 			m.SellsTo = append(m.SellsTo, string(dAtA[iNdEx:postIndex]))
 			iNdEx = postIndex
+		case 10:
+			if wireType != 0 {
+				return fmt.Errorf("proto: wrong wireType = %d for field ReportsFaults", wireType)
+			}
+			var v int
+			for shift := uint(0); ; shift += 7 {
+				if shift >= 64 {
+					return protohelpers.ErrIntOverflow
+				}
+				if iNdEx >= l {
+					return io.ErrUnexpectedEOF
+				}
+				b := dAtA[iNdEx]
+				iNdEx++
+				v |= int(b&0x7F) << shift
+				if b < 0x80 {
+					break
+				}
+			}
+			m.ReportsFaults = bool(v != 0)
 		case 60:
 			if wireType != 2 {
 				return fmt.Errorf("proto: wrong wireType = %d for field Groups", wireType)

@@ -40,6 +40,9 @@ func (t *Tables) OverridesHomeNodes(l *Lease, by Ender) bool {
 
 // HolderKeepsSeats reports whether a lease's holder could go on using its seats if others ended it.
 func (t *Tables) HolderKeepsSeats(l *Lease, cause fsmpb.SeatCause) bool {
+	if t.borrowKeepsResources(l) {
+		return true
+	}
 	if l.Borrow {
 		// The token works offline until it expires. Only a return, a revocation or deleting the pool overrides that.
 		licenseEnded := cause == CausePoolEnded && !t.PoolByID(l.PoolID).Deleting
@@ -49,6 +52,11 @@ func (t *Tables) HolderKeepsSeats(l *Lease, cause fsmpb.SeatCause) bool {
 		return false
 	}
 	return t.Now.LeaseMs() < l.EndsMs && (!l.Withdrawn() || l.HomeNodes.AwaitsHolder)
+}
+
+// borrowKeepsResources reports whether a lease is a borrow of shared resources whose token still works (rule V8).
+func (t *Tables) borrowKeepsResources(l *Lease) bool {
+	return len(l.ResourceNumbers()) > 0 && t.HasRule(rules.ResourcesHaveIdentities) && t.IsLiveBorrow(l)
 }
 
 // Withdrawn reports whether a lease has ended for its holder, but still keeps its seats (rule S4).
@@ -202,8 +210,12 @@ func (s *State) AddEnding(r *fsmpb.EndingRecord) {
 	s.SetEnding(r)
 }
 
-// IsDrained reports whether draining has no more to do for a lease. Deleting a pool revokes even a withdrawn borrow.
-func (l *Lease) IsDrained(p *pools.Pool) bool { return l.Withdrawn() && (!l.Borrow || !p.Deleting) }
+// IsDrained reports whether draining has no more to do for a lease. Deleting a pool revokes even a withdrawn borrow,
+// unless that has shared resources.
+func (t *Tables) IsDrained(p *pools.Pool, l *Lease) bool {
+	hasResources := len(l.ResourceNumbers()) > 0 && t.HasRule(rules.ResourcesHaveIdentities)
+	return l.Withdrawn() && (!l.Borrow || !p.Deleting || hasResources)
+}
 
 // poolKey returns a lease's key in leasesByPool. The leases that still have to be drained sort first: the active
 // leases, and then the withdrawn borrows, which end only if the pool is deleted.

@@ -43,7 +43,7 @@ func (l *Lease) Suits(p *pools.Pool, ask *fsmpb.Checkout) bool {
 		return true
 	}
 	own := pools.SetOf(l.ResourceNumbers()...)
-	matches := !pools.Selects(ask) || own.And(p.Matching(ask)).Len() >= max(min(own.Len(), ask.Count), 1)
+	matches := !pools.Selects(ask) || p.CountUsable(ask, own) >= max(min(own.Len(), ask.Count), 1)
 	return matches && len(own.And(p.Lookup.OutOfService)) == 0
 }
 

@@ -224,5 +224,6 @@ func (t *Tables) PoolVersion(name string) *fsmpb.Version {
 	if !ok {
 		return nil
 	}
-	return &fsmpb.Version{Kind: &fsmpb.Version_Pool{Pool: &fsmpb.PoolRecord{Pool: p.Pool, Active: p.Active}}}
+	record := &fsmpb.PoolRecord{Pool: p.Pool, Active: p.Active, Maintenance: p.Maintenance}
+	return &fsmpb.Version{Kind: &fsmpb.Version_Pool{Pool: record}}
 }

@@ -246,6 +246,8 @@ func RulesForPool(p *fsmpb.Pool) (revision uint32) {
 	switch {
 	case hasUseLimits(p):
 		return uint32(rules.UsesAreCounted)
+	case slices.ContainsFunc(p.Seats, func(x *fsmpb.OwnSeat) bool { return x.GetId() != 0 }):
+		return uint32(rules.ResourcesHaveIdentities)
 	case len(p.Guests) > 0:
 		return max(revision, uint32(rules.PoolsHaveGuests))
 	case p.Follow != nil, slices.ContainsFunc(p.Products, hasStandby):

@@ -46,6 +46,7 @@ func (t *Tables) NextPool(cmd *fsmpb.PutPool, old *Pool, spec *fsmpb.Pool) *Pool
 	next.CreatedMs = old.CreatedMs
 	next.ID = old.ID
 	next.Monitoring = old.Monitoring
+	next.Maintenance = old.Maintenance
 	if len(cmd.Pool.Guests) == 0 { // a client that knows nothing of guests must not remove them
 		spec.Guests = old.Guests
 	}
@@ -89,6 +90,8 @@ type Pool struct {
 	Stock      *fsmpb.Stock // nil for a simple pool, which has one contract and no units (rules U1, U2)
 	Monitoring *fsmpb.Watch // nil unless the pool mirrors another server (rule O1)
 	Oversized  bool         // it follows its contracts and should shrink, but the seats are still in use
+	// Maintenance has the windows that have not ended, by their beginning (rule V14).
+	Maintenance []*fsmpb.Maintenance
 	// CompanyDomain is the login domain of the pool's company, by which its seats are counted. Use Domain.
 	CompanyDomain person.Domain
 	// Wide has the names that admit their other spellings without a login domain (rule W1).
@@ -111,6 +114,7 @@ func (p *Pool) Proto() *fsmpb.PoolRecord {
 		Active: p.Active, Ended: p.Ended, Deleting: p.Deleting,
 		Stock: p.Stock, Watch: p.Monitoring, PrivateGroups: p.privateGroups, Oversized: p.Oversized,
 		CompanyDomain: string(p.CompanyDomain), ExactNames: p.Wide.Limited, WideNames: p.Wide.Hashes,
+		Maintenance: p.Maintenance,
 	}
 }
 
@@ -229,6 +233,7 @@ func (s *State) storeRow(p *Pool) {
 	resources := newResourceLookup(p, previous)
 	p.Lookup = newPoolLookup(p.Pool)
 	p.Lookup.resourceLookup = resources
+	p.applyMaintenance()
 	p.Released = s.ReleasesSeats(p)
 	p.indexAllotments()
 	s.SetRow(&s.poolTable, p.Name, p)
@@ -260,6 +265,10 @@ func (s *State) indexPool(d store.Direction, p *Pool) {
 	if d == store.Remove || (p.ValidUntilMs != 0 && !p.Ended) {
 		s.UpdateIndex(&s.Deadlines, d, PoolDeadline(p))
 	}
+	if len(p.Maintenance) > 0 {
+		s.UpdateIndex(&s.Deadlines, d, p.maintenanceDeadline())
+	}
+	s.SetOrDelete(d == store.Add && len(p.Seats) > 0, &s.listingPools, p.Name, struct{}{})
 	for _, product := range p.Products {
 		s.UpdateIndex(&s.byProduct, d, store.OwnedName{Owner: product.Name, Name: p.Name})
 		for _, site := range product.Standby {
@@ -427,6 +436,7 @@ func (t *Tables) PoolFromProto(r *fsmpb.PoolRecord) (*Pool, error) {
 		Stock:         r.Stock,
 		Monitoring:    r.Watch,
 		Oversized:     r.Oversized,
+		Maintenance:   r.Maintenance,
 		CompanyDomain: person.Domain(r.CompanyDomain),
 		Wide:          person.Wide{Limited: r.ExactNames, Hashes: r.WideNames},
 		privateGroups: r.PrivateGroups,

@@ -14,7 +14,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/plain"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -69,6 +68,22 @@ func (t *Tables) SeatValues(pool string, number uint32) []*fsmpb.SeatValue {
 // ResourceTitle returns a resource's name, or else its number.
 func ResourceTitle(x *fsmpb.OwnSeat) string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
 
+// IsDescribed reports whether a resource has a name or values. Any other is no more than its number.
+func IsDescribed(x *fsmpb.OwnSeat) bool { return x.GetName() != "" || len(x.GetValues()) > 0 }
+
+// CopyResource returns a copy of a resource that shares its values.
+func CopyResource(x *fsmpb.OwnSeat) *fsmpb.OwnSeat {
+	return &fsmpb.OwnSeat{Id: x.Id, Number: x.Number, Name: x.Name, Values: x.Values, OutOfService: x.OutOfService}
+}
+
+// ListResources returns copies of all of a pool's resources, even if its definition has only their number.
+func (p *Pool) ListResources() (list []*fsmpb.OwnSeat) {
+	for n := range p.Lookup.all.Numbers {
+		list = append(list, CopyResource(p.ResourceNumbered(n)))
+	}
+	return list
+}
+
 // NormaliseResources validates a pool's list of seats, makes it as long as the pool's size, and sorts it by number. It
 // drops a list that consists only of the numbers from 1 to the size, because that is the default. The new list shares
 // all that is unchanged with the old pool, so that it is cheap to compare.
@@ -78,14 +93,12 @@ func (t *Tables) NormaliseResources(p *fsmpb.Pool, old *Pool) error {
 	}
 	size := int(min(p.Size, MaxSharedResources))
 	hasNamesOrValues := false
-	p.Seats = lists.Map(p.Seats, func(x *fsmpb.OwnSeat) *fsmpb.OwnSeat {
-		return &fsmpb.OwnSeat{Number: x.Number, Name: x.Name, Values: x.Values, OutOfService: x.OutOfService}
-	})
+	p.Seats = lists.Map(p.Seats, CopyResource)
 	for _, seat := range p.Seats {
 		if err := normaliseResource(seat, old.predecessorOf(seat).GetValues()); err != nil {
 			return err
 		}
-		hasNamesOrValues = hasNamesOrValues || seat.Name != "" || len(seat.Values) > 0
+		hasNamesOrValues = hasNamesOrValues || IsDescribed(seat)
 	}
 	if hasNamesOrValues && len(p.Seats) != size {
 		// Such a list describes real resources. If it were padded, jobs would get a resource that doesn't exist.
@@ -115,8 +128,13 @@ func (t *Tables) NormaliseResources(p *fsmpb.Pool, old *Pool) error {
 
 // isDefaultList reports whether a sorted list of seats has nothing but the numbers from 1 to its length.
 func isDefaultList(list []*fsmpb.OwnSeat) bool {
-	hasDetails := func(x *fsmpb.OwnSeat) bool { return x.Name != "" || len(x.Values) > 0 || x.OutOfService != nil }
+	hasDetails := func(x *fsmpb.OwnSeat) bool { return IsDescribed(x) || x.OutOfService != nil }
 	return len(list) == 0 || int(list[len(list)-1].Number) == len(list) && !slices.ContainsFunc(list, hasDetails)
+}
+
+// KeepsAllButResources reports whether a pool's next definition differs only in the list of its resources.
+func (p *Pool) KeepsAllButResources(next *fsmpb.Pool) bool {
+	return proto.Equal(withoutResources(p.Pool), withoutResources(next))
 }
 
 // KeepsAllButService reports whether a pool's next definition only takes resources into or out of service.
@@ -126,12 +144,13 @@ func (p *Pool) KeepsAllButService(next *fsmpb.Pool) bool {
 			return false
 		}
 	}
-	return proto.Equal(withoutResources(p.Pool), withoutResources(next))
+	return p.KeepsAllButResources(next)
 }
 
 // isSameButForService compares resources whose values are shared if they are equal. Either may be nil.
 func isSameButForService(a, b *fsmpb.OwnSeat) bool {
-	return a != nil && b != nil && a.Number == b.Number && a.Name == b.Name && slices.Equal(a.Values, b.Values)
+	return a != nil && b != nil && a.Id == b.Id && a.Number == b.Number && a.Name == b.Name &&
+		slices.Equal(a.Values, b.Values)
 }
 
 func withoutResources(p *fsmpb.Pool) *fsmpb.Pool {
@@ -140,44 +159,6 @@ func withoutResources(p *fsmpb.Pool) *fsmpb.Pool {
 		p.Seats = nil
 	}
 	return p
-}
-
-// inheritResources fills in what a list leaves out: each seat's number, and whether it is out of service. A seat gets
-// the number of the stored seat with its name, or else the lowest free number.
-func (t *Tables) inheritResources(list []*fsmpb.OwnSeat, old *Pool) error {
-	names, taken := make(map[string]bool, len(list)), make(map[uint32]bool, len(list))
-	for _, seat := range list {
-		seat.Number = cmp.Or(seat.Number, old.Lookup.byName[seat.Name].GetNumber())
-		switch {
-		case names[seat.Name]:
-			return fmt.Errorf("seats: %s appears twice", seat.Name)
-		case taken[seat.Number]:
-			return fmt.Errorf("seats: %d appears twice", seat.Number)
-		}
-		// Any number of seats may lack a name or a number.
-		names[seat.Name], taken[seat.Number] = seat.Name != "", seat.Number != 0
-	}
-	nextNumber := uint32(1)
-	for _, seat := range list {
-		if seat.Number == 0 {
-			for taken[nextNumber] {
-				nextNumber++
-			}
-			seat.Number = nextNumber
-			nextNumber++
-		}
-		// A nil note keeps the stored one, and an empty note puts the seat back into service. A resource that only
-		// takes over the number of a broken one is not broken itself.
-		oldSeat := old.predecessorOf(seat)
-		nameDiffers := seat.Name != "" && oldSeat.GetName() != "" && seat.Name != oldSeat.Name
-		if seat.OutOfService == nil && oldSeat != nil && (!nameDiffers || !t.HasRule(rules.FaultsStayWithNames)) {
-			seat.OutOfService = oldSeat.OutOfService
-		}
-		if seat.GetOutOfService() == "" {
-			seat.OutOfService = nil
-		}
-	}
-	return nil
 }
 
 // predecessorOf returns the pool's resource with the name of a new one, or else with its number, or nil.
@@ -239,12 +220,8 @@ func normaliseResource(seat *fsmpb.OwnSeat, stored []*fsmpb.SeatValue) error {
 	}
 	// The values become environment variables, in capitals, so the case of their names doesn't matter.
 	const letters, digits = "abcdefghijklmnopqrstuvwxyz", "0123456789"
-	seat.Values = slices.Clone(seat.Values)
-	slices.SortStableFunc(seat.Values, func(a, b *fsmpb.SeatValue) int {
-		return strings.Compare(plain.Lower(a.Name), plain.Lower(b.Name))
-	})
-	same := func(a, b *fsmpb.SeatValue) bool { return a.Name == b.Name && a.Value == b.Value }
-	if slices.EqualFunc(seat.Values, stored, same) {
+	seat.Values = sortedValues(seat.Values)
+	if slices.EqualFunc(seat.Values, stored, isSameValue) {
 		seat.Values = stored
 		return nil
 	}
@@ -268,3 +245,13 @@ func normaliseResource(seat *fsmpb.OwnSeat, stored []*fsmpb.SeatValue) error {
 	}
 	return nil
 }
+
+func sortedValues(values []*fsmpb.SeatValue) []*fsmpb.SeatValue {
+	values = slices.Clone(values)
+	slices.SortStableFunc(values, func(a, b *fsmpb.SeatValue) int {
+		return strings.Compare(plain.Lower(a.Name), plain.Lower(b.Name))
+	})
+	return values
+}
+
+func isSameValue(a, b *fsmpb.SeatValue) bool { return a.Name == b.Name && a.Value == b.Value }

@@ -1,6 +1,7 @@
 package pools
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -9,7 +10,6 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
-	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/selection"
 )
 
@@ -18,9 +18,11 @@ import (
 
 // resourceLookup is the part of Lookup that finds resources. It is empty unless the pool is a resource pool.
 type resourceLookup struct {
-	all, OutOfService ResourceSet
-	byName            map[string]*fsmpb.OwnSeat
-	byCondition       map[string]ResourceSet
+	all ResourceSet
+	// OutOfService has those that are disabled until further notice, and those under maintenance.
+	disabled, OutOfService ResourceSet
+	byName                 map[string]*fsmpb.OwnSeat
+	byTrait                map[string]ResourceSet
 }
 
 // newResourceLookup takes what it can from the pool's previous version, which may be nil.
@@ -39,19 +41,20 @@ func newResourceLookup(p, old *Pool) (x resourceLookup) {
 			x.byName[seat.Name] = seat
 		}
 		if seat.OutOfService != nil {
-			x.OutOfService = x.OutOfService.withLast(seat.Number)
+			x.disabled = x.disabled.withLast(seat.Number)
 		}
 	}
+	x.OutOfService = x.disabled
 	if old != nil && slices.EqualFunc(old.Seats, p.Seats, isSameButForService) {
-		x.byCondition = old.Lookup.byCondition
+		x.byTrait = old.Lookup.byTrait
 		return x
 	}
 
-	x.byCondition = make(map[string]ResourceSet, len(p.Seats))
+	x.byTrait = make(map[string]ResourceSet, len(p.Seats))
 	for _, seat := range p.Seats {
 		for _, v := range seat.Values {
-			for _, condition := range selection.ConditionsMetBy(v.Name, v.Value) {
-				x.byCondition[condition] = x.byCondition[condition].withLast(seat.Number)
+			for _, trait := range selection.Traits(v.Name, v.Value) {
+				x.byTrait[trait] = x.byTrait[trait].withLast(seat.Number)
 			}
 		}
 	}
@@ -79,26 +82,97 @@ func (p *Pool) InService() ResourceSet { return p.Lookup.all.Without(p.Lookup.Ou
 // Selects reports whether a request accepts only certain resources.
 func Selects(ask *fsmpb.Checkout) bool { return ask.Seat != "" || ask.Where != "" }
 
-// Matching returns the resources that a request accepts, including those that are out of service.
-func (p *Pool) Matching(ask *fsmpb.Checkout) ResourceSet {
-	set := p.Selected(ask.Where)
-	if ask.Seat != "" {
-		set = set.And(SetOf(p.FindResource(ask.Seat).GetNumber()))
+// Matching returns the resources that a request or any of its parts accepts, including those that are out of service.
+func (p *Pool) Matching(ask *fsmpb.Checkout) (set ResourceSet) {
+	parts := selection.Selection(ask.Where).Parts()
+	if parts == nil {
+		return p.matchingPart(selection.Part{Seat: ask.Seat, Where: selection.Selection(ask.Where)})
+	}
+	for _, part := range parts {
+		set = set.Or(p.matchingPart(part))
 	}
 	return set
 }
 
-// Selected returns the resources that satisfy a selection.
+func (p *Pool) matchingPart(part selection.Part) ResourceSet {
+	set := p.Selected(string(part.Where))
+	if part.Seat != "" {
+		set = set.And(SetOf(p.FindResource(part.Seat).GetNumber()))
+	}
+	return set
+}
+
+// Selected returns the resources that satisfy a selection with one part.
 func (p *Pool) Selected(where string) ResourceSet {
 	set := p.Lookup.all
 	for _, condition := range selection.Selection(where).Conditions() {
-		if name, isName := strings.CutPrefix(condition, selection.NameKey+"="); isName {
-			set = set.And(SetOf(p.Lookup.byName[name].GetNumber()))
+		if having, isTrait := p.Lookup.byTrait[condition]; isTrait { // the usual kind needs no parsing
+			set = set.And(having)
+			continue
+		}
+		traits, wanted := selection.Meaning(condition)
+		if wanted {
+			set = set.And(p.havingAny(traits))
 		} else {
-			set = set.And(p.Lookup.byCondition[condition])
+			set = set.Without(p.havingAny(traits))
 		}
 	}
 	return set
+}
+
+func (p *Pool) havingAny(traits []string) (set ResourceSet) {
+	for _, trait := range traits {
+		if name, isName := strings.CutPrefix(trait, selection.NameKey+"="); isName {
+			set = set.Or(SetOf(p.Lookup.byName[name].GetNumber()))
+		} else {
+			set = set.Or(p.Lookup.byTrait[trait])
+		}
+	}
+	return set
+}
+
+// Slots returns what a request with several parts accepts for each of its seats, or else nil (rule V13).
+func (p *Pool) Slots(ask *fsmpb.Checkout) (slots []ResourceSet) {
+	for _, part := range selection.Selection(ask.Where).Parts() {
+		accepted := p.matchingPart(part)
+		for range part.Count {
+			slots = append(slots, accepted)
+		}
+	}
+	return slots
+}
+
+// Assign fills as many slots as it can, each with another of some resources. A slot that stays empty has the number 0.
+func Assign(slots []ResourceSet, among ResourceSet) []uint32 {
+	numbers, tried := make([]uint32, len(slots)), make([]bool, len(slots))
+	isUnused := func(n uint32) bool { return !slices.Contains(numbers, n) }
+
+	var fill func(i int) bool // it gives a slot another resource, if need be that of a slot which can move
+	fill = func(i int) bool {
+		tried[i] = true
+		accepted := slots[i].And(among)
+		n := lists.First(lists.Where(accepted.Numbers, isUnused))
+		for j := 0; n == 0 && j < len(slots); j++ {
+			if had := numbers[j]; !tried[j] && accepted.Has(had) && fill(j) {
+				n = had
+			}
+		}
+		numbers[i] = cmp.Or(n, numbers[i])
+		return n != 0
+	}
+	for i := range slots {
+		clear(tried)
+		fill(i)
+	}
+	return numbers
+}
+
+// CountUsable returns how many of some resources a request could use at once, up to the number that it asks for.
+func (p *Pool) CountUsable(ask *fsmpb.Checkout, among ResourceSet) uint64 {
+	if slots := p.Slots(ask); slots != nil {
+		return SetOf(Assign(slots, among)...).And(among).Len()
+	}
+	return min(p.Matching(ask).And(among).Len(), ask.Count)
 }
 
 // MatchRefusal returns why too few resources would match a request even if all were free, or nil.
@@ -109,7 +183,13 @@ func (p *Pool) MatchRefusal(ask *fsmpb.Checkout) *fsmpb.Refusal {
 	if ask.Where == "" {
 		return nil
 	}
-	switch n := p.Matching(ask).Len(); {
+	for _, part := range selection.Selection(ask.Where).Parts() {
+		alone := &fsmpb.Checkout{Product: ask.Product, Count: part.Count, Seat: part.Seat, Where: string(part.Where)}
+		if refusal := p.MatchRefusal(alone); refusal != nil {
+			return refusal
+		}
+	}
+	switch n := p.CountUsable(ask, p.Lookup.all); {
 	case n >= ask.Count:
 		return nil
 	case n > 0:
@@ -128,31 +208,5 @@ func (p *Pool) MatchRefusal(ask *fsmpb.Checkout) *fsmpb.Refusal {
 	return refusals.New(refusals.SeatNotFound, "pool", p.Name, "where", ask.Where, "combined", uint64(1))
 }
 
-// KnownConditions returns in order the conditions that some resource satisfies with its values.
-func (p *Pool) KnownConditions() []string { return slices.Sorted(maps.Keys(p.Lookup.byCondition)) }
-
-// ResourceToRepair returns a broken resource without which a request can't be served, or nil.
-func (t *Tables) ResourceToRepair(p *Pool, ask *fsmpb.Checkout, reservation string) *fsmpb.OwnSeat {
-	broken := p.Lookup.OutOfService
-	if len(broken) == 0 {
-		return nil
-	}
-	// Any repair would help, so name the first.
-	if Selects(ask) {
-		matching := p.Matching(ask)
-		if needed := matching.And(broken); len(needed) > 0 && matching.Len()-needed.Len() < ask.Count {
-			return p.ResourceNumbered(lists.First(needed.Numbers))
-		}
-	}
-
-	reservedForOthers := ReservedSeats(p.Products[0], reservation)
-	if ask.Count <= SeatsReservedFor(p.Products[0], reservation) && t.HasRule(rules.ReservationsGiveWay) {
-		// A request that fits into its own reservation needn't leave seats for the other reservations (rule P7).
-		reservedForOthers = 0
-	}
-	if ask.Count+reservedForOthers+broken.Len() > p.Size {
-		// Too few are in service: Ann's 2 + 1 reserved + 1 broken exceed 3.
-		return p.ResourceNumbered(lists.First(broken.Numbers))
-	}
-	return nil
-}
+// KnownConditions returns in order the traits that the pool's resources have from their values.
+func (p *Pool) KnownConditions() []string { return slices.Sorted(maps.Keys(p.Lookup.byTrait)) }

@@ -30,6 +30,7 @@ type Tables struct {
 	standbyPools   store.Index[store.OwnedName]    // the pools that want standby seats at each site
 	groupPools     store.Index[store.OwnedID]      // the pools that name a group, by that name in lower case
 	guestPools     store.Ordered[string, struct{}] // the pools that have guests
+	listingPools   store.Ordered[string, struct{}] // the pools that list their resources
 	personalPools  store.Ordered[string, struct{}] // the pools that PoolsAboutPeople returns
 	staleDue       store.Index[base.LeaseDeadline] // monitored pools, by the time at which they become stale
 	limitCount     int                             // the limits of all pools
@@ -63,6 +64,7 @@ func (s *State) Declare(v store.Visitor, loadPool func(*fsmpb.PoolRecord) error)
 	v.Index("standbyPools", &s.standbyPools, store.OwnedName.Less)
 	v.Index("groupPools", &s.groupPools, store.OwnedID.Less)
 	v.Map("guestPools", &s.guestPools)
+	v.Map("listingPools", &s.listingPools)
 	v.Map("personalPools", &s.personalPools)
 	v.Index("staleDue", &s.staleDue, base.LeaseDeadline.Less)
 	v.Value("limitCount", &s.limitCount)

@@ -90,6 +90,7 @@ type Lookup struct {
 	// OneSeat has the charge of one plain seat for each of several contracts. Most leases share these.
 	OneSeat map[string]*fsmpb.Charge
 	resourceLookup
+	maintenanceLookup
 }
 
 func newPoolLookup(p *fsmpb.Pool) (lookup Lookup) {

@@ -163,7 +163,7 @@ func (l *LimitQueue) waitsForOtherCause(w *waiter, c waitCounter) bool {
 		return false
 	}
 	ticket := t.ticketTable.Row(w.ID)
-	if t.MayBePassed(p, ticket) || t.AwaitedRepair(p, ticket) != nil {
+	if t.MayBePassed(p, ticket) || t.OutageAwaitedBy(p, ticket) != nil {
 		return true
 	}
 	if !pools.Selects(ticket.Ask) || ticket.Ask.Count > 1 {

@@ -34,6 +34,7 @@ type resourceSearch struct {
 	tried         pools.ResourceSet // the offered resources that the search for the current chain has reached
 	steps         int
 	moves         []offerMove
+	planned       []filledSlot // the slots that the search has filled or moved, the latest last
 
 	chosen    []uint32          // the resources that the request gets in any case
 	available pools.ResourceSet // those from which it gets the rest
@@ -44,6 +45,17 @@ type offerMove struct {
 	from, to uint32
 }
 
+// slot is one seat of an offer, or of the request itself if ticket is nil.
+type slot struct {
+	ticket  *Ticket
+	accepts pools.ResourceSet
+}
+
+type filledSlot struct {
+	slot
+	number uint32
+}
+
 // CountAvailable returns how many matching resources a request could get now, up to the number that it asks for.
 func (t *Tables) CountAvailable(r ResourceRequest) uint64 {
 	search := t.searchResources(r)
@@ -52,6 +64,13 @@ func (t *Tables) CountAvailable(r ResourceRequest) uint64 {
 
 // WantedResources returns the resources that a request would get in any case, above all those that it has had before.
 func (t *Tables) WantedResources(r ResourceRequest) []uint32 { return t.searchResources(r).chosen }
+
+// ResourcesToKeep returns what later requests must leave to a request with several parts, so that it loses none of the
+// parts that it could have now (rule V13).
+func (t *Tables) ResourcesToKeep(r ResourceRequest) pools.ResourceSet {
+	filled := t.searchResources(r).planned
+	return pools.SetOf(lists.Map(filled, func(x filledSlot) uint32 { return x.number })...)
+}
 
 // ChooseResources returns the resources for a lease or an offer in ascending order, and moves other offers off them.
 // The request's own resources must be free by now. put stores a changed offer.
@@ -94,6 +113,10 @@ func (t *Tables) searchResources(r ResourceRequest) *resourceSearch {
 	}
 
 	matching := p.Matching(r.Ask)
+	if slots := p.Slots(r.Ask); slots != nil {
+		x.fillSlots(slots, pools.SetOf(wanted...).And(matching))
+		return x
+	}
 	for _, n := range wanted {
 		if uint64(len(x.chosen)) < r.Ask.Count && matching.Has(n) && (x.free.Has(n) || x.vacate(n)) {
 			x.choose(n)
@@ -118,38 +141,93 @@ func (x *resourceSearch) choose(n uint32) {
 	x.tried = nil
 }
 
-// vacate tries to move the offer that has a resource to another, and reports whether it could.
+// fillSlots chooses resources for as many slots of the request as possible, and prefers the wanted ones. The request's
+// own slots can move too: if Ann needs any rig and one with CAN, the first must leave the only CAN rig to the second.
+func (x *resourceSearch) fillSlots(slots []pools.ResourceSet, wanted pools.ResourceSet) {
+	for n := range wanted.Without(x.free).Numbers {
+		x.tried = nil
+		if x.vacate(n) {
+			x.free = x.free.Or(pools.SetOf(n))
+		}
+	}
+	numbers := pools.Assign(slots, wanted.And(x.free))
+	for i, n := range numbers {
+		x.fill(slot{accepts: slots[i]}, n)
+	}
+	for i, n := range numbers {
+		x.tried = nil
+		if n == 0 {
+			x.fill(slot{accepts: slots[i]}, x.findResource(slots[i]))
+		}
+	}
+
+	for _, filled := range x.planned {
+		if x.slotOn(filled.number).ticket == nil {
+			lists.AddOnce(&x.chosen, filled.number)
+		}
+	}
+}
+
+// fill plans that a slot has a resource, unless its number is 0.
+func (x *resourceSearch) fill(s slot, n uint32) {
+	if n != 0 {
+		x.planned = append(x.planned, filledSlot{s, n})
+		x.free = x.free.Without(pools.SetOf(n))
+		x.movable = x.movable.Or(pools.SetOf(n))
+	}
+}
+
+// findResource returns a free resource among the accepted ones, or else one that it could vacate, or else 0.
+func (x *resourceSearch) findResource(accepted pools.ResourceSet) uint32 {
+	if free := x.tables.leastNeeded(x.pool, accepted.And(x.free), 1); len(free) > 0 {
+		return free[0]
+	}
+	return lists.First(lists.Where(accepted.And(x.movable).Without(x.tried).Numbers, x.vacate))
+}
+
+// vacate tries to move the slot that has a resource to another, and reports whether it could.
 func (x *resourceSearch) vacate(n uint32) bool {
-	if !x.movable.Has(n) || x.tried.Has(n) || x.steps == MaxOffersMoved {
+	if !x.movable.Has(n) || x.tried.Has(n) {
 		return false
 	}
-	x.steps++
+	s := x.slotOn(n)
+	if s.ticket != nil {
+		if x.steps == MaxOffersMoved {
+			return false
+		}
+		x.steps++
+	}
 	x.tried = x.tried.Or(pools.SetOf(n))
 
-	ticket := x.offerOn(n)
-	matching := x.pool.Matching(ticket.Ask)
-	to := lists.First(slices.Values(x.tables.leastNeeded(x.pool, matching.And(x.free), 1)))
-	if to == 0 {
-		to = lists.First(lists.Where(matching.And(x.movable).Without(x.tried).Numbers, x.vacate))
-	}
+	to := x.findResource(s.accepts)
 	if to == 0 {
 		return false
 	}
-
-	x.moves = append(x.moves, offerMove{ticket, n, to})
-	x.free = x.free.Without(pools.SetOf(to))
-	x.movable = x.movable.Without(pools.SetOf(n)).Or(pools.SetOf(to))
+	if s.ticket != nil {
+		x.moves = append(x.moves, offerMove{s.ticket, n, to})
+	}
+	x.movable = x.movable.Without(pools.SetOf(n))
+	x.fill(s, to)
 	return true
 }
 
-// offerOn returns the ticket whose offer has a resource after the planned moves.
-func (x *resourceSearch) offerOn(n uint32) *Ticket {
-	for _, move := range slices.Backward(x.moves) {
-		if move.to == n {
-			return move.ticket
+// slotOn returns the slot that has a resource after the planned moves.
+func (x *resourceSearch) slotOn(n uint32) slot {
+	for _, filled := range slices.Backward(x.planned) {
+		if filled.number == n {
+			return filled.slot
 		}
 	}
-	return x.tables.OfferOn(x.pool, n)
+
+	ticket := x.tables.OfferOn(x.pool, n)
+	slots := x.pool.Slots(ticket.Ask)
+	if slots == nil {
+		return slot{ticket, x.pool.Matching(ticket.Ask)}
+	}
+	if i := slices.Index(pools.Assign(slots, ticket.Resources), n); i >= 0 {
+		return slot{ticket, slots[i]}
+	}
+	return slot{ticket: ticket} // the offer is about to be withdrawn
 }
 
 // OfferOn returns the ticket whose offer has a resource, or nil.

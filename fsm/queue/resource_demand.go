@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/selection"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -37,8 +38,17 @@ func (t *Tables) RecentSelections(p *pools.Pool) []*fsmpb.Quantity {
 	return nil
 }
 
-// NoteSelection counts a use of a selection.
+// NoteSelection counts a use of a selection, or of each of its parts.
 func (s *State) NoteSelection(p *pools.Pool, where string) {
+	if parts := selection.Selection(where).Parts(); parts != nil {
+		for _, part := range parts {
+			if part.Where != "" {
+				s.NoteSelection(p, string(part.Where))
+			}
+		}
+		return
+	}
+
 	old := s.RecentSelections(p)
 	halves := lists.Sum(old, (*fsmpb.Quantity).GetN) >= 2*selectionHalfLife
 	list := []*fsmpb.Quantity{{Name: where, N: 1}}
@@ -56,15 +66,19 @@ func (s *State) NoteSelection(p *pools.Pool, where string) {
 }
 
 // leastNeeded returns up to count of some resources: those that other requests are least likely to need, then those
-// with the fewest values, and then the lowest numbers. If nobody selects, only the numbers decide (rule V5).
+// with the fewest values, and then those that have been free the longest. If nobody selects, only the last decides.
 func (t *Tables) leastNeeded(p *pools.Pool, among pools.ResourceSet, count uint64) []uint32 {
 	selections := t.RecentSelections(p)
-	if len(selections) == 0 || among.Len() <= count || count == 0 {
-		return lists.UpTo(int(min(count, pools.MaxSharedResources)), among.Numbers)
+	limit := int(min(count, pools.MaxSharedResources))
+	switch {
+	case among.Len() <= count || count == 0:
+		return lists.UpTo(limit, among.Numbers)
+	case len(selections) == 0:
+		return lists.UpTo(limit, t.byTimeFree(p, among))
 	}
 
-	numbers, inService := slices.Collect(among.Numbers), p.InService()
-	need := make([]uint64, numbers[len(numbers)-1]+1)
+	numbers, inService := slices.Collect(t.byTimeFree(p, among)), p.InService()
+	need := make([]uint64, slices.Max(numbers)+1)
 	const perUse = 1 << 40 // outweighs any number of values
 	for _, x := range selections {
 		// Each use spreads over the resources that could have served it.
@@ -79,7 +93,7 @@ func (t *Tables) leastNeeded(p *pools.Pool, among pools.ResourceSet, count uint6
 			need[n] += 1 + uint64(strings.Count(v.Value, ",")) //nolint:gosec // G115: a count is not negative
 		}
 	}
-	slices.SortFunc(numbers, func(a, b uint32) int { return cmp.Or(cmp.Compare(need[a], need[b]), cmp.Compare(a, b)) })
+	slices.SortStableFunc(numbers, func(a, b uint32) int { return cmp.Compare(need[a], need[b]) })
 	return numbers[:count]
 }
 

@@ -16,6 +16,7 @@ type Tables struct {
 	CancellationTable store.Table[uint64, *cancellation]   // the last tickets that have left the queue on request
 	PaceTable         store.Table[uint64, *queuePace]      // the speed of each queue, by pool id
 	DemandTable       store.Table[uint64, *resourceDemand] // the recent selections, by pool id
+	restTable         store.Table[uint64, *resourceRest]   // when each free resource was last used, by restKey
 
 	// The remaining fields are derived from the rows.
 
@@ -46,6 +47,8 @@ type Tables struct {
 	lingerWaits   store.Index[leases.PoolKey] // the people who have a lingering lease and a ticket in one pool
 
 	cancellationAge store.Index[leases.PoolKey] // each cancellation, with its sequence number as the group
+	restOrder       store.Index[leases.PoolKey] // the free resources, in the order in which they became free
+	restingSets     store.Ordered[uint64, restingSet]
 }
 
 // Declare lists the tables and indexes of this package.
@@ -54,6 +57,7 @@ func (s *State) Declare(v store.Visitor, loadTicket func(*fsmpb.TicketRecord) er
 	v.Table("cancellationTable", 55, &s.CancellationTable, store.Unchecked(s.SetCancellation))
 	v.Table("paceTable", 45, &s.PaceTable, s.loadPace)
 	v.Table("demandTable", 56, &s.DemandTable, s.loadDemand)
+	v.Table("restTable", 124, &s.restTable, s.loadRest)
 	v.Index("ticketDue", &s.ticketDue, base.LeaseDeadline.Less)
 	v.Index("ticketsByPool", &s.ticketsByPool, leases.PoolKey.Less)
 	v.Index("ticketUsers", &s.ticketUsers, userTicketKey.less)
@@ -75,6 +79,8 @@ func (s *State) Declare(v store.Visitor, loadTicket func(*fsmpb.TicketRecord) er
 	v.Index("awaitedPlaces", &s.awaitedPlaces, leases.PoolKey.Less)
 	v.Index("lingerWaits", &s.lingerWaits, leases.PoolKey.Less)
 	v.Index("cancellationAge", &s.cancellationAge, leases.PoolKey.Less)
+	v.Index("restOrder", &s.restOrder, leases.PoolKey.Less)
+	v.Map("restingSets", &s.restingSets)
 }
 
 // TicketTable returns the tickets, for reading.
@@ -96,10 +102,14 @@ func (s *State) leases() *leases.State { return leases.NewState(s.LeaseTables(),
 // QueueTables returns the part of larger tables that this package has.
 func (t *Tables) QueueTables() *Tables { return t }
 
-// ForgetPool deletes what the queue has learnt about a pool: its pace and its recent selections.
+// ForgetPool deletes what the queue has learnt about a pool: its pace, its recent selections and its resources' turns.
 func (s *State) ForgetPool(id uint64) {
 	s.DeleteRow(&s.PaceTable, id)
 	s.DeleteRow(&s.DemandTable, id)
+	resting, _ := s.restingSets.Get(id)
+	for n := range resting.Numbers {
+		s.deleteRest(id, n)
+	}
 }
 
 // CopyPool gives a pool what other tables have learnt about the pool with the id from.
@@ -113,6 +123,10 @@ func (s *State) CopyPool(other *Tables, from, to uint64) {
 		record := store.Clone(x.DemandRecord)
 		record.Pool = to
 		s.setDemand(record)
+	}
+	for x := range other.restsOf(from) {
+		s.deleteRest(to, x.Number)
+		s.setRest(&fsmpb.RestRecord{Pool: to, Number: x.Number, Row: x.Row})
 	}
 }
 

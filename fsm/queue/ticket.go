@@ -160,7 +160,12 @@ func (t *Tables) TicketStatusAt(queuePool *pools.Pool, ticket *Ticket, ahead uin
 			intervalMs := max(pace.MeanMs, t.Now.LeaseMs()-pace.SinceMs, 1) // the current one may be longer already
 			status.WaitMs = int64(ahead+1) * intervalMs                     //nolint:gosec // G115: it is far below 2^63
 		}
-		status.OutOfService = t.AwaitedRepair(queuePool, ticket).GetOutOfService()
+		if outage := t.OutageAwaitedBy(queuePool, ticket); outage != nil {
+			status.OutOfService, status.OutOfServiceUntilMs = outage.Reason, outage.UntilMs
+			if t.HasRule(rules.OutagesArePlanned) {
+				status.WaitMs = 0 // the pace of the queue says nothing about the end of an outage
+			}
+		}
 		status.MovedToFront = ticket.WasMovedToFront()
 	}
 
@@ -384,12 +389,12 @@ func PublicAsk(ask *fsmpb.Checkout) *fsmpb.Checkout {
 	}
 }
 
-// AwaitedRepair returns the broken resource that a ticket waits for, or nil.
-func (t *Tables) AwaitedRepair(p *pools.Pool, ticket *Ticket) *fsmpb.OwnSeat {
+// OutageAwaitedBy returns the outage whose end a ticket waits for, or nil.
+func (t *Tables) OutageAwaitedBy(p *pools.Pool, ticket *Ticket) *pools.Outage {
 	if len(p.Lookup.OutOfService) == 0 {
-		return nil
+		return p.Closure()
 	}
-	return t.ResourceToRepair(p, ticket.Ask, t.laneKeyOf(p, ticket).Reservation)
+	return t.AwaitedOutage(p, ticket.Ask, t.laneKeyOf(p, ticket).Reservation)
 }
 
 // TicketFromRecord reads a ticket from a snapshot. All its pools must be loaded already.

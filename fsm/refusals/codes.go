@@ -307,13 +307,24 @@ var (
 			"|Seat {seat} of pool {pool} is in use.]",
 		ifNoQueue+"Wait in the queue (`licet checkout` with --queue), or ask for any free seat].")
 	SeatOutOfService = newDenial("seat_out_of_service", 409, NotNow|Queues,
-		"Seat {seat} of pool {pool} is out of service: {note}.",
-		ifNoQueue+"Wait in the queue (`licet checkout` with --queue)]. "+
-			"An operator can put the seat back into service with `licet pool seat enable {pool} {seat}`.")
+		"[seat?Seat {seat} of pool|Pool] {pool} is out of service[until? until {until}]: {note}.",
+		"[until?Try again then. ]"+ifNoQueue+"Wait in the queue (`licet checkout` with --queue)]. "+
+			"[until?`licet pool show {pool}` lists the planned maintenance|"+
+			"An operator can put the seat back into service with `licet pool seat enable {pool} {seat}`].")
 	SeatNameInUse = newCode("seat_name_in_use", 409,
-		"Seat {seat} of pool {pool} can't be renamed, renumbered or removed while lease {lease} is using it.",
-		"Take it out of service with `licet pool seat disable {pool} {seat}`, "+
-			"and repeat the change when its job has finished.")
+		"[other?Pool {pool} can't have seat {seat}, because pool {other} has a seat with the same name and values"+
+			"[lease?, which lease {lease} is using]. Two jobs could get the same resource|"+
+			"Seat {seat} of pool {pool} can't be renamed, renumbered or removed while lease {lease} is using it].",
+		"[other?[files?If you have renamed the pool, apply all files with --prune once pool {other} is not in use|"+
+			"Repeat the change when that job has ended]. "+
+			"If the two are different resources, give one a value that tells them apart, such as its address|"+
+			"Take it out of service with `licet pool seat disable {pool} {seat}`, "+
+			"and repeat the change when its job has finished].")
+	FaultNotAllowed = newCode("fault_not_allowed", 403,
+		"[token?No job of API token {token} is using seat {seat} of pool {pool}|"+
+			"Your token may not report seat {seat} of pool {pool} as broken].",
+		"[token?Report a resource while your job still has it|"+
+			"An operator can create a client token that may, with `licet token create` and --reports-faults].")
 
 	LimitReached = newDenial("limit_reached", 409, NotNow|Queues|CountsUnits|Bursts|SeeAccess,
 		"Pool {pool} allows at most {max} [cost?unit|seat]{max:s} for {whose} (limit \"{name}\"), "+

@@ -418,6 +418,8 @@ type Scope struct {
 	Groups []string
 	// ReadOnly makes an instance token read-only.
 	ReadOnly bool
+	// ReportsFaults lets a client's jobs take their own shared resources out of service (rule V15).
+	ReportsFaults bool
 	// Vendor names the vendor that the role Vendor acts for. Empty means the cluster's first vendor.
 	Vendor string
 	// SellsTo names the only customers that a shop may deal with. Empty means any customer (rule M10).
@@ -444,13 +446,15 @@ func (s Scope) Proto() *fsmpb.TokenScope {
 		ReadOnly: s.ReadOnly,
 		Vendor:   s.Vendor,
 		SellsTo:  s.SellsTo,
+
+		ReportsFaults: s.ReportsFaults,
 	}
 }
 
 func (s Scope) isEmpty() bool {
 	return s.Site == "" && s.Customer == "" && s.Only == "" && s.User == "" && s.Vendor == "" &&
 		s.Instance == 0 && len(s.Pools) == 0 && len(s.Groups) == 0 && len(s.SellsTo) == 0 &&
-		!s.Names && !s.ReadOnly
+		!s.Names && !s.ReadOnly && !s.ReportsFaults
 }
 
 // ScopeFromProto is the reverse of Proto. It sorts the pools and the customers.
@@ -458,17 +462,18 @@ func ScopeFromProto(p *fsmpb.TokenScope) Scope {
 	pools := slices.Clone(p.GetPools())
 	slices.Sort(pools)
 	return Scope{
-		Site:     p.GetSite(),
-		Customer: p.GetCustomer(),
-		Only:     p.GetOnly(),
-		Names:    p.GetNames(),
-		Instance: p.GetInstance(),
-		Pools:    pools,
-		User:     p.GetUser(),
-		Groups:   p.GetGroups(),
-		ReadOnly: p.GetReadOnly(),
-		Vendor:   p.GetVendor(),
-		SellsTo:  slices.Sorted(slices.Values(p.GetSellsTo())),
+		Site:          p.GetSite(),
+		Customer:      p.GetCustomer(),
+		Only:          p.GetOnly(),
+		Names:         p.GetNames(),
+		Instance:      p.GetInstance(),
+		Pools:         pools,
+		User:          p.GetUser(),
+		Groups:        p.GetGroups(),
+		ReadOnly:      p.GetReadOnly(),
+		ReportsFaults: p.GetReportsFaults(),
+		Vendor:        p.GetVendor(),
+		SellsTo:       slices.Sorted(slices.Values(p.GetSellsTo())),
 	}
 }
 
@@ -486,6 +491,7 @@ func CheckRole(r Role, s Scope) error {
 	return errors.Join(
 		s.checkFieldsForRole(r),
 		plain.ErrorIf(s.ReadOnly && r != Instance, "read_only: only the role instance supports it"),
+		plain.ErrorIf(s.ReportsFaults && r != Client, "reports_faults: only the role client supports it"),
 		plain.ErrorIf(len(s.SellsTo) > 0 && s.Only != OnlyShop, "sells_to: only a shop's token supports it"),
 		plain.ErrorIf(!taskSuitsRole,
 			"only: it must be reports or slurm for the role auditor, "+

@@ -547,4 +547,14 @@ const (
 	FollowersConfirmWrites Change = Revision11
 	// UsesAreCounted adds counted products, with the commands Use and SettleUses (X1 to X6).
 	UsesAreCounted Change = Revision11
+	// ResourcesHaveIdentities gives shared resources permanent ids, and keeps one that is in use from a second job
+	// after a restore, a change of its pool's name, or the revocation of its borrow (V8, V12).
+	ResourcesHaveIdentities Change = Revision11
+	// SelectionsSayMore adds the conditions "not" and "one of", and requests with several parts (V9, V13).
+	SelectionsSayMore Change = Revision11
+	// ResourcesTakeTurns gives a request the resource that has been free the longest (V5, V11).
+	ResourcesTakeTurns Change = Revision11
+	// OutagesArePlanned adds the commands PlanMaintenance and ReportFault. A ticket that waits for the end of an
+	// outage gets no estimate (V14, V15).
+	OutagesArePlanned Change = Revision11
 )

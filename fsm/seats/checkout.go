@@ -31,6 +31,7 @@ func (s *State) checkout(o *fsmpb.Outcome, cmd *fsmpb.Checkout, chosen bool) {
 		s.checkoutInAnyPool(o, ask)
 		return
 	}
+	s.FollowMaintenance(s.PoolDefinition(ask.Pool))
 	d := s.decideCheckout(Request{Ask: ask, token: s.tokens.TokenWithLimits(s.Actor), chosen: chosen})
 	// Reports would count a denial of "as long as possible" as ten years of demand. But they find a replaced lease only
 	// in the original command.
@@ -144,8 +145,9 @@ func (s *State) receive(cmd *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 	ask, err := normaliseCheckout(cmd)
 	if err == nil {
 		s.pools().AddObservedOrigin(ask)
-		err = plain.ErrorIf(ask.Where != "" && !s.HasRule(rules.RequestsSelectResources),
-			"where: the cluster can't select by values until its upgrade is finalised")
+		tooNew := ask.Where != "" && !s.HasRule(rules.RequestsSelectResources) ||
+			!s.HasRule(rules.SelectionsSayMore) && selection.Selection(ask.Where).NeedsRevision11()
+		err = plain.ErrorIf(tooNew, "where: the cluster can't select like this until its upgrade is finalised")
 	}
 	return ask, err
 }
@@ -160,7 +162,7 @@ func normaliseCheckout(ask *fsmpb.Checkout) (*fsmpb.Checkout, error) {
 	normal.Replaces = ask.Replaces
 	normal.User = plain.Lower(ask.User)
 	normal.Count = max(ask.Count, 1)
-	where, whereErr := selection.Parse("where", selection.Selection(ask.Where).Conditions()...)
+	where, whereErr := selection.Selection(ask.Where).Normalise("where", normal.Count)
 	normal.Where = string(where)
 	return normal, cmp.Or(
 		checkPoolOrChoice(normal),

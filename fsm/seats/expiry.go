@@ -139,7 +139,7 @@ func (s *State) DrainPool(p *pools.Pool, done *fsmpb.Expired, limit int) (withdr
 		}
 	}
 	for _, l := range s.leasesToDrain(p, limit-len(tickets)) {
-		if l.IsDrained(p) {
+		if s.IsDrained(p, l) {
 			continue
 		}
 		if freed := s.endWithLicense(l, done); !freed && l.Standby() == nil { // no program holds a standby seat
@@ -181,5 +181,5 @@ func (s *State) DrainFully(p *pools.Pool, changed *fsmpb.PoolChanged) {
 
 func (t *Tables) needsDraining(p *pools.Pool) bool {
 	first := t.PoolLeases(p, 1) // the leases that need no more work sort last
-	return len(first) > 0 && !first[0].IsDrained(p) || t.HasTickets(p)
+	return len(first) > 0 && !t.IsDrained(p, first[0]) || t.HasTickets(p)
 }

@@ -143,6 +143,9 @@ func (c *Claim) checkActive() *fsmpb.Refusal {
 	if !c.pool.Active {
 		return refusals.New(refusals.PoolInactive, "pool", c.pool.Name)
 	}
+	if outage := c.pool.Closure(); outage != nil && c.model == signed.Counted {
+		return outage.Refusal(c.pool) // a request for seats learns that last, because it can wait
+	}
 	return nil
 }
 
@@ -350,8 +353,7 @@ func (d *Decision) shortageRefusal() *fsmpb.Refusal {
 	t, p, shortage := d.tables, d.pool, d.shortage
 	switch resource := shortage.awaitedResource; {
 	case shortage.Code == refusals.SeatOutOfService:
-		return refusals.New(shortage.Code, "pool", p.Name, "seat", pools.ResourceTitle(resource),
-			"note", resource.GetOutOfService())
+		return shortage.outage.Refusal(p)
 	case resource != nil:
 		return refusals.New(shortage.Code, "pool", p.Name, "seat", pools.ResourceTitle(resource))
 	case shortage.Code == refusals.SeatInUse:

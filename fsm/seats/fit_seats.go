@@ -27,6 +27,7 @@ type Shortage struct {
 	heldBack          bool
 	aheadInOtherPools uint64
 	awaitedResource   *fsmpb.OwnSeat // the shared resource that the claim has to wait for, or nil
+	outage            *pools.Outage  // set for SeatOutOfService
 }
 
 // findSeats places a claim on seats that no earlier ticket has earmarked, and that weigh at most MaxWeight. It moves

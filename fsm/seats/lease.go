@@ -155,6 +155,9 @@ func (s *State) Renew(cmd *fsmpb.Renew) (fsmpb.Result, *fsmpb.Refusal) {
 func (c *Claim) grantResult(l *leases.Lease) fsmpb.Result {
 	status := c.tables.LeaseStatus(c.pool, l)
 	status.HasValues = len(c.contract.Doc.Terms[c.Ask.Product].Values) > 0 || len(c.pool.MoreContracts) > 0
+	if slots := c.pool.Slots(c.Ask); slots != nil {
+		status.PartNumbers = pools.Assign(slots, pools.SetOf(l.ResourceNumbers()...))
+	}
 	if c.foundOwnBorrow || c.movesBorrow {
 		status.Replaced = c.replaced[0].ID
 		status.Moved = c.movesBorrow

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/selection"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/store"
 )
@@ -120,6 +121,12 @@ func (d *Decision) reusesOwnSeats() bool {
 	if reused == nil || reused.Count()+lists.Sum(d.moreLingering, (*leases.Lease).Count) < d.Ask.Count {
 		return false
 	}
+	if selection.Selection(d.Ask.Where).HasParts() {
+		own := resourceRequest(d.pool, d.Ask, nil, d.reusedLeases()).Own
+		if d.pool.CountUsable(d.Ask, pools.SetOf(own...)) < d.Ask.Count {
+			return false // two lingering STM32 are no STM32 and nRF52
+		}
+	}
 	return d.replaced != nil || !d.tables.HasRule(rules.QueuesAreServedLast) || d.isFirstInLineFor(reused)
 }
 
@@ -138,7 +145,7 @@ func (d *Decision) isFirstInLineFor(reused *leases.Lease) bool {
 		}
 		examined++
 		if !t.MayBePassed(p, ticket) && !d.counts().TicketExceedsLimit(p, ticket) &&
-			t.AwaitedRepair(p, ticket) == nil {
+			t.OutageAwaitedBy(p, ticket) == nil {
 			return false
 		}
 	}

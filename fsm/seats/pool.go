@@ -100,7 +100,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	}
 	return func() {
 		s.endLeasesOfNewlyBlocked(old, next, changed)
-		if keepsQueue {
+		if keepsQueue && !s.hasImpossibleLane(next) {
 			s.WithdrawOffersWithoutSeat(next)
 		} else {
 			s.DropImpossibleTickets(next, changed)
@@ -119,11 +119,26 @@ func (t *Tables) isOtherOwner(p *pools.Pool, former *fsmpb.FormerPoolRecord) boo
 	return !sameOwner && t.HasRule(rules.CustomersAreApart)
 }
 
-// keepsQueue reports whether a change only takes rigs into or out of service, which leaves all waiting tickets as they
-// are, however many there are. old may be nil.
+// keepsQueue reports whether a change concerns only a pool's rigs, so that all waiting tickets stay in their lanes,
+// however many there are. old may be nil.
 func (t *Tables) keepsQueue(old, next *pools.Pool) bool {
-	return old != nil && old.HasResources() && t.HasRule(rules.RequestsSelectResources) &&
-		old.KeepsAllButService(next.Pool)
+	if old == nil || !old.HasResources() || !t.HasRule(rules.RequestsSelectResources) {
+		return false
+	}
+	if !t.HasRule(rules.ResourcesHaveIdentities) {
+		return old.KeepsAllButService(next.Pool)
+	}
+	return old.KeepsAllButResources(next.Pool)
+}
+
+// hasImpossibleLane reports whether too few of a pool's resources match the tickets of some lane.
+func (t *Tables) hasImpossibleLane(p *pools.Pool) bool {
+	for head := range t.FirstOfEachLane(p, p.Products[0].Name) {
+		if t.HasRule(rules.ResourcesHaveIdentities) && p.MatchRefusal(t.TicketTable().Row(head.ID).Ask) != nil {
+			return true
+		}
+	}
+	return false
 }
 
 func (t *Tables) hasExpired(p *pools.Pool) bool {

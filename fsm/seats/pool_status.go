@@ -23,6 +23,7 @@ type PoolStatus struct {
 	Ends          time.Time // the latest time at which the pool's leases end
 	HasEnded      bool
 	Offered       pools.ResourceSet // the shared resources that are kept for offers
+	HeldBack      pools.ResourceSet // the free ones that are kept for waiting tickets
 	Supplies      []Supply          // what each contract gives, if the pool has several (rules U1, U3)
 	SuppliedSeats uint64            // the seats that those supply now
 	ObservedAt    time.Time         // when a monitored pool's server was last observed
@@ -37,6 +38,7 @@ func (t *Tables) PoolStatus(p *pools.Pool) PoolStatus {
 		Ends: time.UnixMilli(min(cmp.Or(p.ValidUntilMs, last.UntilMs), last.UntilMs)).UTC(),
 	}
 	_, status.Offered = t.TakenResources(p)
+	status.HeldBack = t.HeldBackResources(p)
 
 	shared := t.scanForAllProducts(p)
 	for _, product := range p.Products {

@@ -36,6 +36,9 @@ func (s *State) PutLease(old, next *leases.Lease) *leases.Lease {
 	if beginsOrEnds || old.Lingering != next.Lingering {
 		s.markLease(p, l)
 	}
+	if beginsOrEnds && l.Details != nil && !s.quiet {
+		s.queue().NoteTurn(l, next == nil)
+	}
 	if beginsOrEnds || old.Held != next.Held || old.Product != next.Product {
 		s.exchangeSeatsOfLease(p, old, next)
 	}

@@ -1,8 +1,11 @@
 package seats
 
 import (
+	"slices"
+
 	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
@@ -39,7 +42,50 @@ func (t *Tables) withAllResources(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Re
 			return nil, refusals.New(refusals.SeatNameInUse, "pool", old.Name, "seat", oldSeat.Name, "lease", leaseID)
 		}
 	}
-	return cmd, nil
+	return cmd, t.deletedTwinRefusal(next.Pool, old)
+}
+
+// deletedTwinRefusal refuses a new resource that a job is still using in a deleted pool (rule V12).
+func (t *Tables) deletedTwinRefusal(next *fsmpb.Pool, old *pools.Pool) *fsmpb.Refusal {
+	added := AddedResources(next, old)
+	if len(added) == 0 || !t.HasRule(rules.ResourcesHaveIdentities) {
+		return nil
+	}
+	for _, other := range t.ListingPools() {
+		if !other.Deleting || other.Name == next.Name {
+			continue
+		}
+		for _, x := range added {
+			if lease, _ := t.HolderOfResource(other.ID, other.Twin(x).GetNumber()); lease != 0 {
+				return refusals.New(refusals.SeatNameInUse, "pool", next.Name, "seat", x.Name, "other", other.Name,
+					"lease", lease)
+			}
+		}
+	}
+	return nil
+}
+
+// AddedResources returns the resources of a definition whose names the stored pool lacks. That may be nil.
+func AddedResources(next *fsmpb.Pool, old *pools.Pool) []*fsmpb.OwnSeat {
+	isNew := func(x *fsmpb.OwnSeat) bool {
+		return x.GetName() != "" && (old == nil || old.FindResource(x.Name) == nil)
+	}
+	return slices.Collect(lists.Where(slices.Values(next.Seats), isNew))
+}
+
+// IdentifyResources gives ids to the resources that earlier rules have stored (rule V12).
+func (s *State) IdentifyResources() {
+	for _, p := range s.ListingPools() {
+		list := p.ListResources()
+		for _, x := range list {
+			if pools.IsDescribed(x) {
+				x.Id = pools.ResourceID(x) // as in a backup or an audit entry from that time
+			}
+		}
+		next := store.Edit(p)
+		next.Pool = p.WithList(list)
+		s.quietly(func() { s.putPool(p, next) })
+	}
 }
 
 // PutAnyPool creates or changes a pool of a vendor's seats, or a resource pool.

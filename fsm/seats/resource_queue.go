@@ -11,16 +11,17 @@ import (
 	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/selection"
 )
 
 // A pool counts its shared resources like any seats. A request that selects must also find matching ones. While it
 // waits for those, it doesn't block its lane's product, but holds back only what matches it (rule V10).
 
-// resourceShortage returns why a claim must wait for particular resources, which are in use or out of service (rules
-// V7, V9), or nil. The resources of the leases that it reuses count as free.
+// resourceShortage returns why a claim must wait for particular resources or for the end of an outage (rules V7, V9,
+// V14), or nil. The resources of the leases that it reuses count as free.
 func (t *Tables) resourceShortage(c *Claim, reused ...*leases.Lease) *Shortage {
-	if resource := t.ResourceToRepair(c.pool, c.Ask, c.reservation); resource != nil {
-		return &Shortage{Code: refusals.SeatOutOfService, awaitedResource: resource}
+	if outage := t.AwaitedOutage(c.pool, c.Ask, c.reservation); outage != nil && !c.continuesLicense() {
+		return &Shortage{Code: refusals.SeatOutOfService, outage: outage}
 	}
 	named := c.pool.FindResource(c.Ask.Seat)
 	if named == nil && c.Ask.Where == "" || c.explains && c.pool.MatchRefusal(c.Ask) != nil {
@@ -31,8 +32,18 @@ func (t *Tables) resourceShortage(c *Claim, reused ...*leases.Lease) *Shortage {
 		return nil
 	}
 
-	matching := c.pool.Matching(c.Ask).And(c.pool.InService()).Len()
-	return &Shortage{Code: refusals.SeatInUse, awaitedResource: named, used: matching - available, limit: matching}
+	matching := c.pool.Matching(c.Ask).And(c.pool.InService())
+	used := matching.Len() - available
+	if selection.Selection(c.Ask.Where).HasParts() { // some may be free, but of the wrong kind
+		taken, _ := t.TakenResources(c.pool)
+		used = matching.And(taken).Len()
+	}
+	return &Shortage{Code: refusals.SeatInUse, awaitedResource: named, used: used, limit: matching.Len()}
+}
+
+// continuesLicense reports whether a claim is for a program that is running already, and needs no shared resource.
+func (c *Claim) continuesLicense() bool {
+	return !c.pool.HasResources() && (c.replaced != nil || c.purpose.is(forLostBorrow|forConversion))
 }
 
 func resourceRequest(
@@ -48,8 +59,8 @@ func (s *State) resourcesForLease(d *Decision) []uint32 {
 	switch {
 	case !s.HasRule(rules.ResourcesHaveNames):
 		r.Own = nil
-	case d.Ticket != nil && len(s.RecentSelections(d.pool)) > 0:
-		// Other free resources may be held back for a ticket. Where nobody selects, the lowest are taken (rule V5).
+	case d.Ticket != nil && (s.HasRule(rules.ResourcesTakeTurns) || len(s.RecentSelections(d.pool)) > 0):
+		// Other free resources may be held back for a ticket. Earlier rules take the lowest where nobody selects.
 		r.Own = slices.Collect(d.Ticket.Resources.Numbers)
 	}
 	return s.queue().ChooseResources(r, s.PutTicket)
@@ -69,6 +80,10 @@ func (q *scannedQueue) awaitResources(c *Claim) {
 	taken, offered := t.TakenResources(p)
 	matching := p.Matching(c.Ask).And(p.InService())
 	w := resourceWait{c.reservation, matching.Without(taken.Without(offered)), t.roomToKeep(c, matching), false}
+	if selection.Selection(c.Ask.Where).HasParts() {
+		// While Ann waits for an nRF52, she needs only one of the free STM32.
+		w.resources = t.ResourcesToKeep(resourceRequest(p, c.Ask, q.heldBackFrom(c), nil))
+	}
 	if len(w.resources) > 0 || w.room > 0 {
 		w.hasRoom = t.poolShortage(p, c.product, c.reservation, c.weight) == nil
 		q.resourceWaits = append(q.resourceWaits, w)
@@ -162,11 +177,31 @@ func (s *State) WithdrawOffersWithoutSeat(p *pools.Pool) {
 	}
 	offers := slices.Backward(slices.DeleteFunc(s.Offers(p), s.TicketExpired))
 	isLost := func(ticket *queue.Ticket) bool {
-		return len(ticket.Resources.Without(p.Matching(ticket.Ask).And(p.InService()))) > 0
+		return p.CountUsable(ticket.Ask, ticket.Resources.And(p.InService())) < ticket.Resources.Len()
 	}
 	for _, ticket := range offers {
 		if isLost(ticket) || s.UseOf(p).Used+p.Monitoring.GetReserved() > s.SizeInService(p) {
 			s.returnToQueues(p, ticket)
 		}
 	}
+}
+
+// HeldBackResources returns the free resources that a pool keeps for waiting tickets, so that a new request without a
+// reservation can't have them (rule V10).
+func (t *Tables) HeldBackResources(p *pools.Pool) pools.ResourceSet {
+	if !p.HasResources() || !p.Active || t.UseOf(p).Waiting == 0 {
+		return nil
+	}
+	taken, _ := t.TakenResources(p)
+	free := p.InService().Without(taken)
+	c := t.resolve(Request{Ask: &fsmpb.Checkout{Pool: p.Name, Product: p.Products[0].Name, Count: 1}, purpose: forCounting})
+	if len(free) == 0 || c.pool == nil {
+		return nil
+	}
+
+	scan, _ := c.scanTicketsAhead()
+	if scan.holdsBack(c) {
+		return free
+	}
+	return free.And(scan.scannedFor(c).heldBackFrom(c))
 }

@@ -34,6 +34,7 @@ func (s *State) KeepSeatsOf(present *State, backup *Tables) {
 	r.queue().KeepCancellationsOf(present.QueueTables())
 	revived := r.clearBackup()
 	r.switchLeaseClock(revived)
+	r.keepResources()
 
 	before := s.Fork().Tables
 	r.copyLeases()

@@ -32,7 +32,8 @@ func (s *State) FinishCommand(o *fsmpb.Outcome, body *fsmpb.Body) {
 		}
 	}
 	switch body.GetKind().(type) {
-	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools, *fsmpb.Body_ActivatePool, *fsmpb.Body_MoveSeats:
+	case *fsmpb.Body_PutPool, *fsmpb.Body_PutPools, *fsmpb.Body_ActivatePool, *fsmpb.Body_MoveSeats,
+		*fsmpb.Body_PlanMaintenance, *fsmpb.Body_ReportFault:
 		for _, item := range append([]*fsmpb.Outcome{o}, o.GetBulk().GetOutcomes()...) {
 			if result := item.GetPool(); result != nil {
 				p := s.PoolByID(result.Pool.Id)

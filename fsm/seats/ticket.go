@@ -107,6 +107,9 @@ func (s *State) ClaimOffer(cmd *fsmpb.ClaimOffer) (fsmpb.Result, *fsmpb.Refusal)
 	if refusal != nil {
 		return nil, refusal
 	}
+	if s.FollowMaintenance(p) {
+		return s.ClaimOffer(cmd) // a window that has just begun may have withdrawn the offer
+	}
 	if !ticket.Offered {
 		return nil, refusals.New(refusals.NotOffered, "ticket", ticket.ID, "ahead", s.TicketStatus(ticket).Ahead)
 	}

@@ -1,7 +1,11 @@
 // Package selection says which shared resources a request accepts, by their values (rule V9). It is not a stable API.
 //
-// A value is a list of items, separated by commas. Each item satisfies one condition, so a rig with the value
-// bus=can,wifi satisfies bus=can and bus=wifi. The key "name" stands for the resource's name.
+// A value is a list of items, separated by commas. Each item is a trait of its resource, so a rig with the value
+// bus=can,wifi has the traits bus=can and bus=wifi. The key "name" stands for the resource's name.
+//
+//	bus=can         the resource has this trait
+//	bus!=can        it doesn't
+//	bus~=can,wifi   it has at least one of these traits
 package selection
 
 import (
@@ -15,10 +19,10 @@ import (
 )
 
 // Selection is a sorted list of conditions, all of which must hold: "bus=can, os=android". Equal selections have the
-// same text. The empty selection accepts any resource.
+// same text. The empty selection accepts any resource. [Join] makes one that has several parts.
 type Selection string
 
-// MaxConditions is the most conditions that a selection can have.
+// MaxConditions is the most conditions that a selection can have. Each item of a "one of" counts.
 const MaxConditions = 16
 
 // NameKey is the key under which a resource's name can be selected.
@@ -26,11 +30,23 @@ const NameKey = "name"
 
 const separator = ", "
 
-// Of returns the selection of the resources that have all items of some values. field names it in an error.
+// The marks at the end of a condition's key. No key can contain them.
+const not, oneOf = "!", "~"
+
+// cutMark separates a key from its mark, which may be empty.
+func cutMark(key string) (name, mark string) {
+	if strings.HasSuffix(key, not) || strings.HasSuffix(key, oneOf) {
+		return key[:len(key)-1], key[len(key)-1:]
+	}
+	return key, ""
+}
+
+// Of returns the selection for a map from keys, with their marks, to items. field names it in an error.
 func Of(field string, values map[string]string) (Selection, error) {
 	var pairs []string
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		if err := signed.CheckName(field, key); err != nil {
+		name, _ := cutMark(key)
+		if err := signed.CheckName(field, name); err != nil {
 			return "", err
 		}
 		pairs = append(pairs, key+"="+values[key])
@@ -38,51 +54,69 @@ func Of(field string, values map[string]string) (Selection, error) {
 	return Parse(field, pairs...)
 }
 
-// Parse is Of for values of the form KEY=TEXT. A key may appear several times.
+// Parse is Of for texts of the form KEY=TEXT, KEY!=TEXT or KEY~=TEXT. A key may appear several times.
 func Parse(field string, pairs ...string) (Selection, error) {
 	if len(pairs) == 0 {
 		return "", nil
 	}
 
-	var conditions []string
+	var single []string
 	for _, pair := range pairs {
 		key, value, _ := strings.Cut(pair, "=")
-		more := ConditionsMetBy(key, value)
+		more := Traits(key, value)
 		if key == "" || len(more) == 0 {
 			return "", fmt.Errorf("%s: %.80q is not KEY=TEXT, such as bus=can", field, pair)
 		}
-		if err := signed.CheckName(field, key); err != nil {
+		name, _ := cutMark(key)
+		if err := signed.CheckName(field, name); err != nil {
 			return "", err
 		}
-		conditions = append(conditions, more...)
+		single = append(single, more...)
 	}
 
-	slices.Sort(conditions)
-	conditions = slices.Compact(conditions)
-	if len(conditions) > MaxConditions {
-		return "", fmt.Errorf("%s: %d conditions exceed the limit of %d", field, len(conditions), MaxConditions)
+	slices.Sort(single)
+	single = slices.Compact(single)
+	if len(single) > MaxConditions {
+		return "", fmt.Errorf("%s: %d conditions exceed the limit of %d", field, len(single), MaxConditions)
 	}
-	text := strings.Join(conditions, separator)
+	text := strings.Join(joinAlternatives(single), separator)
 	return Selection(text), plain.CheckNote(field, text)
 }
 
-// FromFlags is Parse for the values of --where, each of which can be a whole selection as licet prints it.
-func FromFlags(texts ...string) (Selection, error) {
-	var pairs []string
+// joinAlternatives makes one condition of the sorted items of each "one of".
+func joinAlternatives(single []string) (conditions []string) {
+	lastKey := ""
+	for _, condition := range single {
+		key, item, _ := strings.Cut(condition, "=")
+		if key == lastKey && strings.HasSuffix(key, oneOf) {
+			conditions[len(conditions)-1] += "," + item
+		} else {
+			conditions = append(conditions, condition)
+		}
+		lastKey = key
+	}
+	return conditions
+}
+
+// Pairs splits the texts of --where or --value, such as "mcu=stm32,bus=can,wifi", before each item that has a key.
+func Pairs(texts ...string) (pairs []string) {
 	for _, text := range texts {
-		for i, part := range strings.Split(text, ",") {
-			if i == 0 || strings.Contains(part, "=") {
-				pairs = append(pairs, strings.TrimLeft(part, " "))
+		for i, item := range strings.Split(text, ",") {
+			if i == 0 || strings.Contains(item, "=") {
+				pairs = append(pairs, strings.TrimLeft(item, " "))
 			} else {
-				pairs[len(pairs)-1] += "," + part
+				pairs[len(pairs)-1] += "," + item
 			}
 		}
 	}
-	return Parse("--where", pairs...)
+	return pairs
 }
 
-// ConditionsMetBy returns the conditions that one value satisfies. The case of its key doesn't matter.
-func ConditionsMetBy(key, value string) (list []string) {
+// FromFlags is Parse for the values of --where, each of which can be a whole selection as licet prints it.
+func FromFlags(texts ...string) (Selection, error) { return Parse("--where", Pairs(texts...)...) }
+
+// Traits returns the traits that one value gives its resource, each as KEY=ITEM. The case of its key doesn't matter.
+func Traits(key, value string) (list []string) {
 	for item := range strings.SplitSeq(value, ",") {
 		item = strings.Trim(item, " ")
 		if item != "" {
@@ -92,12 +126,28 @@ func ConditionsMetBy(key, value string) (list []string) {
 	return list
 }
 
-// Conditions returns the selection's conditions, each as KEY=ITEM.
+// Meaning says what a condition demands: that a resource has one of some traits, or else that it has none of them.
+func Meaning(condition string) (traits []string, wanted bool) {
+	key, items, _ := strings.Cut(condition, "=")
+	name, mark := cutMark(key)
+	return Traits(name, items), mark != not
+}
+
+// Conditions returns the conditions of a selection that has only one part.
 func (s Selection) Conditions() []string {
 	if s == "" {
 		return nil
 	}
 	return strings.Split(string(s), separator)
+}
+
+// NeedsRevision11 reports whether a selection has several parts, or a condition with a mark.
+func (s Selection) NeedsRevision11() bool {
+	return s.HasParts() || slices.ContainsFunc(s.Conditions(), func(condition string) bool {
+		key, _, _ := strings.Cut(condition, "=")
+		_, mark := cutMark(key)
+		return mark != ""
+	})
 }
 
 // Values is the reverse of Of. It returns nil for the empty selection.
@@ -115,9 +165,12 @@ func (s Selection) Values() map[string]string {
 
 // Accepts reports whether a resource with this name and these values satisfies all conditions.
 func (s Selection) Accepts(name string, values map[string]string) bool {
-	met := ConditionsMetBy(NameKey, name)
+	own := Traits(NameKey, name)
 	for _, key := range slices.Sorted(maps.Keys(values)) {
-		met = append(met, ConditionsMetBy(key, values[key])...)
+		own = append(own, Traits(key, values[key])...)
 	}
-	return !slices.ContainsFunc(s.Conditions(), func(x string) bool { return !slices.Contains(met, x) })
+	return !slices.ContainsFunc(s.Conditions(), func(condition string) bool {
+		traits, wanted := Meaning(condition)
+		return slices.ContainsFunc(traits, func(x string) bool { return slices.Contains(own, x) }) != wanted
+	})
 }

@@ -251,10 +251,12 @@ func compareNamed(path string, before, after protoreflect.List) (list []Change) 
 	for _, name := range names {
 		pair := pairs[name]
 		_, isQuantity := pair.before.Interface().(*fsmpb.Quantity)
-		itemPath, key := path+"."+name, string(keyFieldOf(pair.before).Name())
+		itemPath, key := path+"."+pair.title(name), string(keyFieldOf(pair.before).Name())
 		for _, change := range compare(itemPath+".", pair.before, pair.after) {
 			addedOrRemoved := change.Field == itemPath+"."+key // otherwise both versions have the same key
 			switch {
+			case change.Field == itemPath+".id", change.Field == itemPath+".begun":
+				continue // only licet reads them
 			case addedOrRemoved && (isQuantity || key != "name"):
 				continue // the item's other fields already show the addition or removal
 			case addedOrRemoved:
@@ -287,6 +289,13 @@ func orderOfKept(items protoreflect.List, pairs map[string]itemPair) string {
 
 // itemPair holds the two versions of one item of a list.
 type itemPair struct{ before, after protoreflect.Message }
+
+// title returns the name of a shared resource, whose number may go to another one later. Any other item has its key.
+func (p itemPair) title(key string) string {
+	before, _ := p.before.Interface().(*fsmpb.OwnSeat)
+	after, _ := p.after.Interface().(*fsmpb.OwnSeat)
+	return cmp.Or(before.GetName(), after.GetName(), key)
+}
 
 // pairByName pairs the items of two lists, and returns their names in the order of first appearance. An item that
 // one list lacks is paired with an empty message.
@@ -509,6 +518,8 @@ func commandReference(body *fsmpb.Body) Reference {
 			body.GetPutPool().GetPool().GetName(),
 			body.GetActivatePool().GetPool(),
 			body.GetDeletePool().GetPool(),
+			body.GetPlanMaintenance().GetPool(),
+			body.GetReportFault().GetPool(),
 		),
 		Lease: cmp.Or(body.GetRenew().GetLease(), body.GetCheckIn().GetLease(), body.GetRevoke().GetLease()),
 		Ticket: cmp.Or(

@@ -1,11 +1,14 @@
 package subject
 
 import (
+	"fmt"
 	"slices"
 
+	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/store"
 )
 
@@ -16,8 +19,25 @@ import (
 // For example, a change has raised the size from 5 to 8 and excluded Ann. If Bob was excluded later, the result has the
 // size 5 and excludes only Bob. If the size is now 9, it is a conflict.
 func Undo(current, before, after *fsmpb.Pool) (undone *fsmpb.Pool, conflicts []string) {
-	undone = store.Clone(current)
-	return undone, undoFields("", undone.ProtoReflect(), store.Clone(before).ProtoReflect(), after.ProtoReflect())
+	undone, before, after = store.Clone(current), store.Clone(before), store.Clone(after)
+	if slices.ContainsFunc(current.Seats, func(x *fsmpb.OwnSeat) bool { return x.Id != 0 }) {
+		for _, x := range slices.Concat(before.Seats, after.Seats) {
+			if pools.IsDescribed(x) {
+				x.Id = pools.ResourceID(x) // the change may be older than the ids
+			}
+		}
+	}
+	conflicts = undoFields("", undone.ProtoReflect(), before.ProtoReflect(), after.ProtoReflect())
+
+	// A resource that comes back gets a new number if another has taken its own.
+	for _, x := range undone.Seats {
+		hasTakenIt := func(other *fsmpb.OwnSeat) bool { return other.Number == x.Number && other.Id != x.Id }
+		if i := slices.IndexFunc(current.Seats, hasTakenIt); i >= 0 && x.Name != "" &&
+			slices.ContainsFunc(undone.Seats, func(y *fsmpb.OwnSeat) bool { return proto.Equal(y, current.Seats[i]) }) {
+			x.Number = 0
+		}
+	}
+	return undone, conflicts
 }
 
 // undoFields modifies current, which may then share memory with before. prefix is as for compare.
@@ -56,18 +76,18 @@ func undoList(path string, current, before, after protoreflect.List) (conflicts 
 		case old[key].Equal(next[key]), !old[key].IsValid() && !now[key].IsValid(): // there is nothing to undo
 		case !old[key].IsValid() && now[key].Equal(next[key]):
 			delete(now, key)
-		case old[key].IsValid() && now[key].IsValid():
+		case old[key].IsValid() && now[key].IsValid() && !isReplaced(next[key], now[key]):
 			conflicts = append(conflicts,
-				undoFields(path+"."+key+".", now[key].Message(), old[key].Message(), next[key].Message())...)
+				undoFields(path+"."+titleOf(key, now[key])+".", now[key].Message(), old[key].Message(), next[key].Message())...)
 		default:
-			conflicts = append(conflicts, path+"."+key)
+			conflicts = append(conflicts, path+"."+titleOf(key, next[key]))
 		}
 	}
 	for i, key := range oldKeys {
 		switch {
 		case next[key].IsValid(), now[key].Equal(old[key]): // it was not removed, or is back
 		case now[key].IsValid():
-			conflicts = append(conflicts, path+"."+key)
+			conflicts = append(conflicts, path+"."+titleOf(key, now[key]))
 		default:
 			keys, now[key] = slices.Insert(keys, min(i, len(keys)), key), old[key]
 		}
@@ -87,10 +107,39 @@ func itemsByKey(list protoreflect.List) (keys []string, items map[string]protore
 	items = map[string]protoreflect.Value{}
 	for i := range list.Len() {
 		key, isText := list.Get(i).Interface().(string)
-		if !isText {
+		if resource, ok := messageOf(list.Get(i)).(*fsmpb.OwnSeat); ok {
+			key = fmt.Sprint(pools.ResourceID(resource)) // its number may have been another's (rule V12)
+		} else if !isText {
 			key = listItemName(list.Get(i).Message())
 		}
 		keys, items[key] = append(keys, key), list.Get(i)
 	}
 	return keys, items
+}
+
+// messageOf returns an item of a list, or nil if it is a text.
+func messageOf(item protoreflect.Value) proto.Message {
+	if m, ok := item.Interface().(protoreflect.Message); ok {
+		return m.Interface()
+	}
+	return nil
+}
+
+// titleOf returns what people call the item with a key.
+func titleOf(key string, item protoreflect.Value) string {
+	if resource, ok := messageOf(item).(*fsmpb.OwnSeat); ok {
+		return pools.ResourceTitle(resource)
+	}
+	return key
+}
+
+// isReplaced reports whether a reservation has gone to altogether different people. The command line makes up names
+// such as reservation-1, and uses them again.
+func isReplaced(earlier, later protoreflect.Value) bool {
+	members := func(item protoreflect.Value) []string {
+		r, _ := messageOf(item).(*fsmpb.Reservation)
+		return slices.Concat(r.GetUsers(), r.GetGroups(), r.GetDomains(), r.GetMachines(), r.GetNetworks())
+	}
+	was, now := members(earlier), members(later)
+	return len(was) > 0 && !slices.ContainsFunc(was, func(name string) bool { return slices.Contains(now, name) })
 }

@@ -401,7 +401,8 @@ func (t *Tables) TokenWithLimits(actor string) *Token {
 		return nil
 	}
 	id, _ := strconv.ParseUint(number, 10, 64) // a malformed number finds no token
-	if x, ok := t.TokenTable.Get(id); ok && (x.MaxLeases != 0 || x.MaxTickets != 0 || x.MaxHeadStart != 0) {
+	x, ok := t.TokenTable.Get(id)
+	if ok && (x.MaxLeases != 0 || x.MaxTickets != 0 || x.MaxHeadStart != 0 || x.Scope.ReportsFaults) {
 		return x
 	}
 	return nil

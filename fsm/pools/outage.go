@@ -1,0 +1,152 @@
+package pools
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/refusals"
+	"github.com/licet/licet/fsm/rules"
+)
+
+// A shared resource is out of service while it is disabled (rule V7), or while a maintenance window covers it. A window
+// can also cover a whole pool of any kind (rule V14). Neither is configuration, so no file or backup changes them.
+
+// MaxMaintenance is how many maintenance windows a pool can have that have not ended.
+const MaxMaintenance = 64
+
+// Outage says why a resource or a whole pool is out of service.
+type Outage struct {
+	Resource *fsmpb.OwnSeat // nil for the whole pool
+	Reason   string
+	UntilMs  int64 // 0 if no end is planned
+}
+
+// Refusal returns the denial of a request that has to wait for the end of the outage.
+func (o *Outage) Refusal(p *Pool) *fsmpb.Refusal {
+	refusal := refusals.New(refusals.SeatOutOfService, "pool", p.Name)
+	if o.Resource != nil {
+		refusals.AddFacts(refusal, "seat", ResourceTitle(o.Resource))
+	}
+	refusals.AddFacts(refusal, "note", o.Reason)
+	if o.UntilMs != 0 {
+		refusals.AddFacts(refusal, "until", refusals.Time(o.UntilMs))
+	}
+	return refusal
+}
+
+// maintenanceLookup is the part of Lookup for the windows that have begun.
+type maintenanceLookup struct {
+	inProgress []coverage // the last to end comes first
+	closure    *Outage    // from the first of them that covers the whole pool
+}
+
+type coverage struct {
+	window    *fsmpb.Maintenance
+	resources ResourceSet
+}
+
+// applyMaintenance completes the Lookup of a new version of a pool.
+func (p *Pool) applyMaintenance() {
+	x := &p.Lookup
+	byLatestEnd := func(a, b *fsmpb.Maintenance) int { return cmp.Compare(b.UntilMs, a.UntilMs) }
+	begun := lists.Where(slices.Values(p.Maintenance), (*fsmpb.Maintenance).GetBegun)
+	for _, window := range slices.SortedStableFunc(begun, byLatestEnd) {
+		covered := p.CoveredBy(window)
+		x.inProgress = append(x.inProgress, coverage{window, covered})
+		x.OutOfService = x.OutOfService.Or(covered)
+		if x.closure == nil && window.Where == "" && window.Resource == 0 {
+			x.closure = &Outage{Reason: window.Reason, UntilMs: window.UntilMs}
+		}
+	}
+}
+
+// CoveredBy returns the resources that a maintenance window takes out of service.
+func (p *Pool) CoveredBy(window *fsmpb.Maintenance) ResourceSet {
+	if window.Resource == 0 {
+		return p.Selected(window.Where)
+	}
+	isMeant := func(n uint32) bool { return ResourceID(p.ResourceNumbered(n)) == window.Resource }
+	return SetOf(lists.UpTo(1, lists.Where(p.Lookup.all.Numbers, isMeant))...)
+}
+
+// Closure returns the maintenance that has taken the whole pool out of service, or nil.
+func (p *Pool) Closure() *Outage { return p.Lookup.closure }
+
+// MaintenanceDueMs returns when the next of a pool's windows begins or ends, or math.MaxInt64.
+func (p *Pool) MaintenanceDueMs() int64 {
+	due := int64(math.MaxInt64)
+	for _, window := range p.Maintenance {
+		if window.Begun {
+			due = min(due, window.UntilMs)
+		} else {
+			due = min(due, window.FromMs)
+		}
+	}
+	return due
+}
+
+func (p *Pool) maintenanceDeadline() base.Deadline {
+	return base.Deadline{Ms: p.MaintenanceDueMs(), Kind: base.MaintenanceChanges, Name: p.Name}
+}
+
+// OutageOf returns why a resource is out of service, or nil. Of several reasons, it is the one that lasts longest.
+func (p *Pool) OutageOf(number uint32) *Outage {
+	return p.firstToEnd(SetOf(number).And(p.Lookup.OutOfService))
+}
+
+// firstToEnd returns the outage of the first resource to be back, among some that are out of service, or nil.
+func (p *Pool) firstToEnd(set ResourceSet) *Outage {
+	if len(set) == 0 {
+		return nil
+	}
+	planned := set.Without(p.Lookup.disabled)
+	for _, x := range p.Lookup.inProgress {
+		earlier := planned.Without(x.resources)
+		if len(planned) > 0 && len(earlier) == 0 {
+			return &Outage{p.ResourceNumbered(lists.First(planned.Numbers)), x.window.Reason, x.window.UntilMs}
+		}
+		planned = earlier
+	}
+	first := p.ResourceNumbered(lists.First(set.Numbers))
+	return &Outage{Resource: first, Reason: first.GetOutOfService()}
+}
+
+// AwaitedOutage returns an outage that must end before a request can be served, or nil.
+func (t *Tables) AwaitedOutage(p *Pool, ask *fsmpb.Checkout, reservation string) *Outage {
+	out := p.Lookup.OutOfService
+	if len(out) == 0 || p.Closure() != nil {
+		return p.Closure()
+	}
+	if Selects(ask) {
+		if missing := p.missedResources(ask); len(missing) > 0 {
+			return p.firstToEnd(missing)
+		}
+	}
+
+	reservedForOthers := ReservedSeats(p.Products[0], reservation)
+	if ask.Count <= SeatsReservedFor(p.Products[0], reservation) && t.HasRule(rules.ReservationsGiveWay) {
+		// A request that fits into its own reservation needn't leave seats for the other reservations (rule P7).
+		reservedForOthers = 0
+	}
+	if ask.Count+reservedForOthers+out.Len() > p.Size {
+		return p.firstToEnd(out) // too few are in service: Ann's 2 + 1 reserved + 1 broken exceed 3
+	}
+	return nil
+}
+
+// missedResources returns the resources out of service of which a request needs at least one.
+func (p *Pool) missedResources(ask *fsmpb.Checkout) ResourceSet {
+	missing := p.Matching(ask).And(p.Lookup.OutOfService)
+	if len(missing) == 0 || p.CountUsable(ask, p.InService()) >= ask.Count {
+		return nil
+	}
+	slots := p.Slots(ask)
+	if i := slices.Index(Assign(slots, p.InService()), 0); i >= 0 && len(missing.And(slots[i])) > 0 {
+		return missing.And(slots[i]) // a broken STM32 is not the reason why an nRF52 is missing
+	}
+	return missing
+}
