@@ -23,6 +23,7 @@ import (
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
+	"github.com/licet/licet/fsm/selection"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/input/names"
 )
@@ -33,7 +34,7 @@ const maxGroups = 64 // in a checkout
 
 // readCheckout reads a checkout from the body. It leaves Holder empty, because the server derives the handle.
 func readCheckout(f *request.Form) *fsmpb.Checkout {
-	return &fsmpb.Checkout{
+	return withParts(f, &fsmpb.Checkout{
 		Pool:        f.OptionalName("pool"),
 		Product:     f.Name("product"),
 		User:        f.Text("user", request.CheckPerson),
@@ -56,7 +57,32 @@ func readCheckout(f *request.Form) *fsmpb.Checkout {
 		Portable:    f.Bool("portable"),
 		Move:        f.Bool("move") || f.Has("move_from"),
 		MoveFrom:    names.Machine(f.OptionalText("move_from", request.CheckHost)),
+	})
+}
+
+// withParts gives a checkout the count and the selection of the field "parts", if there is one (rule V13).
+func withParts(f *request.Form, checkout *fsmpb.Checkout) *fsmpb.Checkout {
+	if !f.Has("parts") {
+		return checkout
 	}
+	var parts []selection.Part
+	f.Objects("parts", selection.MaxInParts, func(part *request.Form) {
+		parts = append(parts, selection.Part{
+			Count: max(part.Number("count", 1, selection.MaxInParts), 1),
+			Seat:  part.OptionalName("seat"), Where: part.Selection("where"),
+		})
+	})
+
+	where, count, err := selection.Join("parts", parts)
+	switch {
+	case len(f.Faults) > 0:
+	case err != nil:
+		f.Rejectf("parts", "%v", err)
+	case f.Has("seat") || f.Has("where") || f.Has("count") && checkout.Count != count:
+		f.Rejectf("parts", "parts: give seat and where for each part instead, and no count other than %d", count)
+	}
+	checkout.Where, checkout.Count = string(where), count
+	return checkout
 }
 
 func readReplacedLease(f *request.Form) (replaced *fsmpb.Replaced) {

@@ -10058,6 +10058,19 @@ components:
         last: 42
         chain: 9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08
         oldest: 1
+    CheckoutPart:
+      type: object
+      additionalProperties: false
+      description: One kind of resource in a checkout.
+      properties:
+        count: {type: integer, format: uint64, minimum: 1, maximum: 32, description: The default is 1., x-go-type-skip-optional-pointer: true}
+        seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: The name or number of one specific resource to check out from a resource pool (rule V6)., x-go-type-skip-optional-pointer: true}
+        where:
+          type: object
+          maxProperties: 16
+          additionalProperties: {type: string, minLength: 1, maxLength: 500}
+          description: "The values that the resources from a resource pool must have, such as `{\"bus\": \"can\"}` (rule V9). Commas separate the items of a value, and a resource must have all that are listed here. If the key ends with `!`, it must have none of them, and with `~` at least one, as in `{\"flaky!\": \"yes\", \"mcu~\": \"stm32,nrf52\"}`."
+          x-go-type-skip-optional-pointer: true
     Checkout:
       type: object
       additionalProperties: false
@@ -10092,7 +10105,14 @@ components:
           type: object
           maxProperties: 16
           additionalProperties: {type: string, minLength: 1, maxLength: 500}
-          description: "The values that the resources from a resource pool must have, such as `{\"bus\": \"can\"}` (rule V9). Commas separate the items of a value, and a resource must have all that are listed here."
+          description: "The values that the resources from a resource pool must have, such as `{\"bus\": \"can\"}` (rule V9). Commas separate the items of a value, and a resource must have all that are listed here. If the key ends with `!`, it must have none of them, and with `~` at least one, as in `{\"flaky!\": \"yes\", \"mcu~\": \"stm32,nrf52\"}`."
+          x-go-type-skip-optional-pointer: true
+        parts:
+          type: array
+          minItems: 2
+          maxItems: 32
+          items: {$ref: "#/components/schemas/CheckoutPart"}
+          description: In place of `seat` and `where`, asks for different resources of the pool, all or none (rule V13). The parts can have up to 32 resources together, which is then the `count`.
           x-go-type-skip-optional-pointer: true
         job: {type: string, minLength: 1, maxLength: 254, description: "A label for the job that appears in lists, such as the URL of its CI page.", x-go-type-skip-optional-pointer: true}
         borrow_days: {type: integer, format: uint32, minimum: 1, maximum: 3650, description: Borrows the seats for offline use for this many days (rule K4). Use 3650 to borrow for as long as the pool and the contract allow., x-go-type-skip-optional-pointer: true}
@@ -12088,6 +12108,11 @@ components:
           type: array
           items: {$ref: "#/components/schemas/LentSeat"}
           description: The same resources with their names, if the pool lists its resources (rule V6).
+        part_numbers:
+          type: array
+          items: {type: integer, format: uint32, minimum: 1}
+          x-go-type: "[]uint32"
+          description: "`seat_numbers` in the order of the checkout's `parts`. Only returned by the checkout or claim."
         pool: {$ref: "#/components/schemas/Name"}
         product: {$ref: "#/components/schemas/Name"}
         user: {type: string}
@@ -13287,6 +13312,7 @@ components:
           description: Up to 32 key-value pairs that are passed to the job that gets the resource, such as its address. A key starts with a letter and contains only letters, digits and underscores. Keys must differ by more than case, and `name` is not allowed as a key. A checkout can select by them with `where`. A client token sees the values only when it checks out the resource. By default, there are none.
           x-go-type-skip-optional-pointer: true
         out_of_service: {type: string, minLength: 0, maxLength: 500, description: "The reason why the resource is out of service. While this is set, licet grants the resource to nobody. An empty string puts the resource back into service. If you omit the field, the resource keeps its current state."}
+        id: {type: integer, format: uint64, minimum: 1, maximum: 281474976710656, description: "The permanent id that licet gives a resource with a name or values (rule V12). You need it only to rename the resource, since one with another name is otherwise a new resource.", x-go-type-skip-optional-pointer: true}
     PoolDefinition:
       type: object
       additionalProperties: false
@@ -13516,6 +13542,12 @@ components:
           x-go-type: "[]uint32"
           description: The numbers of the shared resources that are offered (rule V10). Omitted in responses to writes.
           x-go-type-skip-optional-pointer: true
+        held_back_seats:
+          type: array
+          items: {type: integer, format: uint32, minimum: 1}
+          x-go-type: "[]uint32"
+          description: The numbers of the unused resources that are kept for waiting requests. Omitted in responses to writes.
+          x-go-type-skip-optional-pointer: true
         waiting: {type: integer, format: uint64, minimum: 0, description: The number of queued requests.}
         free: {type: integer, format: uint64, minimum: 0, description: The largest number of seats of any one product that a user without a reservation could check out now (rule P9). Omitted in responses to writes.}
         capacity: {type: integer, format: uint64, minimum: 0, description: The number of seats or units that can be in use while other pools keep what they have (rule P9). Omitted in responses to writes.}
@@ -13547,6 +13579,11 @@ components:
         supply: {$ref: "#/components/schemas/PoolSupply"}
         shrinks: {$ref: "#/components/schemas/PoolShrinking"}
         watch: {$ref: "#/components/schemas/Watch"}
+        maintenance:
+          type: array
+          items: {$ref: "#/components/schemas/Maintenance"}
+          description: The maintenance windows that are planned or in progress, by their beginning (rule V14).
+          x-go-type-skip-optional-pointer: true
         use: {$ref: "#/components/schemas/PoolUse"}
       example:
         definition:
@@ -13565,6 +13602,25 @@ components:
           waiting: 0
           products:
             cad: {used: 2, offered: 1, borrowed: 0, waiting: 0}
+    Maintenance:
+      type: object
+      additionalProperties: false
+      description: A time in which a pool, or some of its shared resources, are out of service (rule V14).
+      required: [id, from, until, reason]
+      properties:
+        id: {type: integer, format: uint64, minimum: 1}
+        from: {type: string, format: date-time}
+        until: {type: string, format: date-time}
+        reason: {type: string}
+        in_progress: {type: boolean, x-go-type-skip-optional-pointer: true}
+        whole_pool: {type: boolean, description: True unless the window covers only certain resources., x-go-type-skip-optional-pointer: true}
+        where: {type: string, description: "The selection that it covers, such as `site=lyon`.", x-go-type-skip-optional-pointer: true}
+        seat_numbers:
+          type: array
+          items: {type: integer, format: uint32, minimum: 1}
+          x-go-type: "[]uint32"
+          description: The numbers of the resources that it covers. Omitted for the whole pool.
+          x-go-type-skip-optional-pointer: true
     PoolSupply:
       type: object
       additionalProperties: false
@@ -13870,7 +13926,7 @@ components:
       properties:
         line: {type: integer, format: uint32, minimum: 1, description: The line number in the file.}
         code: {type: string, pattern: "^[a-z][a-z_]*$", description: The error code that says why the row was rejected.}
-    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, block_exists, block_limit_reached, block_not_found, block_of_self, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, customer_name_taken, customer_not_found, customer_removed, customer_suspended, delivery_not_found, document_invalid, erasure_readmits, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, history_at_risk, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, login_ambiguous, member_not_found, member_refused, method_not_allowed, no_leader, no_logins, no_pool, not_holder, not_initialised, not_offered, not_prunable, not_ready, not_ticket_holder, not_undoable, nothing_anchored, order_overtaken, outcome_unknown, overloaded, person_ambiguous, person_blocked, person_exists, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_counted, product_not_counted, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, proof_unavailable, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, rename_needs_operator, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_new, request_too_old, request_too_small, reservation_ended, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_at_risk, seats_reserved, sequence_outdated, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_disabled, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, use_capacity_reached, use_limit_reached, user_barred, user_queue_full, uses_exhausted, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
+    Code: {description: "The error codes that this version knows. Codes are stable, but newer versions may add more.", type: string, enum: [account_exists, account_not_found, account_twice, already_bootstrapped, already_initialised, area_not_found, area_over_allocation, audit_row_not_found, backup_invalid, bad_request, block_exists, block_limit_reached, block_not_found, block_of_self, body_too_large, borrow_barred, borrow_beyond_terms, borrow_forbidden, borrow_low_water, borrow_needs_lock, borrow_not_allowed, borrow_not_movable, borrow_not_renewable, borrow_not_returnable, borrow_token_invalid, borrow_token_needed, borrow_too_long, cap_reached, changed_meanwhile, client_limit_reached, clock_skew, contract_ambiguous, contract_elsewhere, contract_ended, contract_exhausted, contract_in_use, contract_not_found, contract_not_started, contract_unbound, count_above_limit, customer_differs, customer_exists, customer_limit_reached, customer_name_taken, customer_not_found, customer_removed, customer_suspended, delivery_not_found, document_invalid, erasure_readmits, fault_not_allowed, forbidden, gossip_plain, group_in_use, group_limit_reached, group_not_found, head_start_too_long, history_at_risk, idempotency_mismatch, import_refused, index_timeout, instance_exists, instance_keeps_accounts, instance_not_found, instance_removed, instance_reports, internal, invalid, key_invalid, key_stale, last_operator_token, last_vendor_key, leader_only, lease_ended, lease_not_found, lease_not_replaced, lease_outside, limit_reached, limit_too_small, log_cursor_moved, login_ambiguous, member_not_found, member_refused, method_not_allowed, no_leader, no_logins, no_pool, not_holder, not_initialised, not_offered, not_prunable, not_ready, not_ticket_holder, not_undoable, nothing_anchored, order_overtaken, outcome_unknown, overloaded, person_ambiguous, person_blocked, person_exists, person_has_role, person_has_seats, pool_changed, pool_ended, pool_exists, pool_fixed, pool_full, pool_in_use, pool_inactive, pool_name_taken, pool_not_found, pool_stale, product_ambiguous, product_counted, product_not_counted, product_not_granted, product_not_in_pool, profiling_off, project_busy, project_not_allowed, project_open_as_mono, project_open_as_team, project_required, project_shared, proof_unavailable, quantity_reached, queue_ahead, queue_full, rate_limited, release_not_covered, rename_needs_operator, report_missing, request_closed, request_limit_reached, request_not_found, request_too_large, request_too_new, request_too_old, request_too_small, reservation_ended, revision_conflict, revision_stale, rotation_incomplete, route_not_found, seat_in_use, seat_limit_reached, seat_name_in_use, seat_not_found, seat_out_of_service, seats_at_risk, seats_reserved, sequence_outdated, share_exceeded, shutting_down, signing_key_in_use, signing_key_limit_reached, signing_key_not_found, site_answers, staging_incomplete, staging_limit_reached, staging_mismatch, staging_not_found, storage_failed, superseded, terms_exceeded, ticket_gone, ticket_not_found, timeout, token_expired, token_is_one, token_limit_reached, token_not_found, too_many_disabled, too_many_missing, too_many_watched, ttl_out_of_bounds, unauthorized, unsupported, unsupported_media_type, use_capacity_reached, use_limit_reached, user_barred, user_queue_full, uses_exhausted, vendor_differs, vendor_exists, vendor_in_use, vendor_key_limit_reached, vendor_key_limited, vendor_key_not_found, vendor_key_outranked, vendor_key_revoked, vendor_key_taken, vendor_limit_reached, vendor_name_fixed, vendor_needed, vendor_not_found, vendor_removed, webhook_limit_reached, webhook_not_found, wrong_cluster]}
     Problem:
       type: object
       additionalProperties: false
@@ -13959,7 +14015,8 @@ components:
         seat: {type: string, description: The specific resource that the checkout asked for., x-go-type-skip-optional-pointer: true}
         where: {type: string, description: "The values that the checkout asked for, such as `bus=can, os=android`.", x-go-type-skip-optional-pointer: true}
         job: {type: string, description: The job label from the checkout., x-go-type-skip-optional-pointer: true}
-        out_of_service: {type: string, description: "If the request is waiting for a resource that is out of service, the reason that the operator gave (rule V7).", x-go-type-skip-optional-pointer: true}
+        out_of_service: {type: string, description: "If the request is waiting for a resource or a pool that is out of service, the reason (rules V7, V14).", x-go-type-skip-optional-pointer: true}
+        out_of_service_until: {type: string, format: date-time, description: "The end of that outage, if it is planned."}
         state:
           type: string
           enum: [waiting, offered]

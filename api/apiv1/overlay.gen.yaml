@@ -4,6 +4,8 @@ info: {title: The Go types of package apiv1, version: "1"}
 actions:
   - target: $['components']['schemas']['AuditRow']['properties']['facts']
     update: {x-go-type: "map[string]Fact"}
+  - target: $['components']['schemas']['Checkout']['properties']['parts']
+    update: {x-go-type: "[]CheckoutPart"}
   - target: $['components']['schemas']['Condition']['properties']['code']
     update: {x-go-type: Code}
   - target: $['components']['schemas']['Condition']['properties']['facts']
@@ -26,6 +28,8 @@ actions:
     update: {x-go-type: "map[string]Fact"}
   - target: $['components']['schemas']['PoolRequest']
     update: {x-go-type: PoolDefinition}
+  - target: $['components']['schemas']['Pool']['properties']['maintenance']
+    update: {x-go-type: "[]Maintenance"}
   - target: $['components']['schemas']['RejectedRow']['properties']['code']
     update: {x-go-type: Code}
   - target: $['components']['schemas']['Problem']['properties']['code']

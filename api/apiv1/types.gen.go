@@ -150,6 +150,7 @@ const (
 	CodeDeliveryNotFound       Code = "delivery_not_found"
 	CodeDocumentInvalid        Code = "document_invalid"
 	CodeErasureReadmits        Code = "erasure_readmits"
+	CodeFaultNotAllowed        Code = "fault_not_allowed"
 	CodeForbidden              Code = "forbidden"
 	CodeGossipPlain            Code = "gossip_plain"
 	CodeGroupInUse             Code = "group_in_use"
@@ -405,6 +406,8 @@ func (e Code) Valid() bool {
 	case CodeDocumentInvalid:
 		return true
 	case CodeErasureReadmits:
+		return true
+	case CodeFaultNotAllowed:
 		return true
 	case CodeForbidden:
 		return true
@@ -1834,6 +1837,9 @@ type Checkout struct {
 	// MoveFrom The host name of the machine that gives up its seat. Implies `move`.
 	MoveFrom string `json:"move_from,omitempty"`
 
+	// Parts In place of `seat` and `where`, asks for different resources of the pool, all or none (rule V13). The parts can have up to 32 resources together, which is then the `count`.
+	Parts []CheckoutPart `json:"parts,omitempty"`
+
 	// Pool The pool to check out from. If you omit it, licet chooses among the pools that the token and the user may use (rule K8).
 	Pool string `json:"pool,omitempty"`
 
@@ -1872,7 +1878,7 @@ type Checkout struct {
 	// VendorKeys The ids of the vendor keys that the program trusts. licet then considers only the pools of those vendors. If these keys can verify the proofs of some contracts, licet uses only those contracts.
 	VendorKeys []string `json:"vendor_keys,omitempty"`
 
-	// Where The values that the resources from a resource pool must have, such as `{"bus": "can"}` (rule V9). Commas separate the items of a value, and a resource must have all that are listed here.
+	// Where The values that the resources from a resource pool must have, such as `{"bus": "can"}` (rule V9). Commas separate the items of a value, and a resource must have all that are listed here. If the key ends with `!`, it must have none of them, and with `~` at least one, as in `{"flaky!": "yes", "mcu~": "stm32,nrf52"}`.
 	Where map[string]string `json:"where,omitempty"`
 }
 
@@ -1892,6 +1898,18 @@ type CheckoutDone struct {
 	//
 	// Example: {"ahead":1,"client":"ws-18","count":1,"ends":"2026-09-01T08:02:00Z","estimated_wait":80,"id":7,"pool":"design","position":2,"product":"cad","since":"2026-09-01T08:00:00Z","state":"waiting","user":"bob@acme.example"}
 	Ticket *Ticket `json:"ticket,omitempty"`
+}
+
+// CheckoutPart One kind of resource in a checkout.
+type CheckoutPart struct {
+	// Count The default is 1.
+	Count uint64 `json:"count,omitempty"`
+
+	// Seat The name or number of one specific resource to check out from a resource pool (rule V6).
+	Seat string `json:"seat,omitempty"`
+
+	// Where The values that the resources from a resource pool must have, such as `{"bus": "can"}` (rule V9). Commas separate the items of a value, and a resource must have all that are listed here. If the key ends with `!`, it must have none of them, and with `~` at least one, as in `{"flaky!": "yes", "mcu~": "stm32,nrf52"}`.
+	Where map[string]string `json:"where,omitempty"`
 }
 
 // ClientName The host or device on which the seats are used.
@@ -3475,6 +3493,9 @@ type Lease struct {
 	// OwnSeats The same resources with their names, if the pool lists its resources (rule V6).
 	OwnSeats *[]LentSeat `json:"own_seats,omitempty"`
 
+	// PartNumbers `seat_numbers` in the order of the checkout's `parts`. Only returned by the checkout or claim.
+	PartNumbers *[]uint32 `json:"part_numbers,omitempty"`
+
 	// Pool The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Pool Name `json:"pool"`
 
@@ -3800,6 +3821,24 @@ type MadeToken struct {
 	ID   uint64 `json:"id"`
 	Name string `json:"name"`
 	Role string `json:"role"`
+}
+
+// Maintenance A time in which a pool, or some of its shared resources, are out of service (rule V14).
+type Maintenance struct {
+	From       time.Time `json:"from"`
+	ID         uint64    `json:"id"`
+	InProgress bool      `json:"in_progress,omitempty"`
+	Reason     string    `json:"reason"`
+
+	// SeatNumbers The numbers of the resources that it covers. Omitted for the whole pool.
+	SeatNumbers []uint32  `json:"seat_numbers,omitempty"`
+	Until       time.Time `json:"until"`
+
+	// Where The selection that it covers, such as `site=lyon`.
+	Where string `json:"where,omitempty"`
+
+	// WholePool True unless the window covers only certain resources.
+	WholePool bool `json:"whole_pool,omitempty"`
 }
 
 // Member A member of the cluster, as the responding node sees it.
@@ -4408,6 +4447,9 @@ type ObservedLog struct {
 
 // OwnSeat One shared resource in a resource pool, such as a test rig. It needs a name or a number (rules V6, V7).
 type OwnSeat struct {
+	// ID The permanent id that licet gives a resource with a name or values (rule V12). You need it only to rename the resource, since one with another name is otherwise a new resource.
+	ID uint64 `json:"id,omitempty"`
+
 	// Name The resource's name, which requests can use to ask for it. The name can't consist of digits only. By default, the resource has only a number.
 	Name string `json:"name,omitempty"`
 
@@ -4724,6 +4766,9 @@ type Pool struct {
 
 	// Expiry The expiry date of the contract with which the pool expires. The grace period follows it, until `ends` at the latest. Omitted in responses to writes.
 	Expiry *time.Time `json:"expiry,omitempty"`
+
+	// Maintenance The maintenance windows that are planned or in progress, by their beginning (rule V14).
+	Maintenance []Maintenance `json:"maintenance,omitempty"`
 
 	// Revision The pool's revision, for `If-Match` (rule E4). It is the number of the audit entry that last changed the definition, or 0 if that change was made by a version of licet without revisions.
 	Revision uint64 `json:"revision"`
@@ -5138,6 +5183,9 @@ type PoolUse struct {
 
 	// Free The largest number of seats of any one product that a user without a reservation could check out now (rule P9). Omitted in responses to writes.
 	Free *uint64 `json:"free,omitempty"`
+
+	// HeldBackSeats The numbers of the unused resources that are kept for waiting requests. Omitted in responses to writes.
+	HeldBackSeats []uint32 `json:"held_back_seats,omitempty"`
 
 	// LimitedBy The reason why `capacity` is less than the pool's size or the product's cap. `not_started`, `ended`, `not_granted`, `promised`, `other_pools`, `share` and `out_of_service` mean the same as in `none_free`. `caps` means that the products' caps add up to less than the size. Later versions may add other values.
 	LimitedBy LimitedBy `json:"limited_by,omitempty"`
@@ -6539,8 +6587,11 @@ type Ticket struct {
 	// MovedToFront True if the ticket is waiting, and an administrator has moved it to the front (rule Q11).
 	MovedToFront bool `json:"moved_to_front,omitempty"`
 
-	// OutOfService If the request is waiting for a resource that is out of service, the reason that the operator gave (rule V7).
+	// OutOfService If the request is waiting for a resource or a pool that is out of service, the reason (rules V7, V14).
 	OutOfService string `json:"out_of_service,omitempty"`
+
+	// OutOfServiceUntil The end of that outage, if it is planned.
+	OutOfServiceUntil *time.Time `json:"out_of_service_until,omitempty"`
 
 	// PollAfterMs Set if the node has deferred a poll with `Licet-May-Defer`. Poll again after this many milliseconds, which leaves enough time to claim an offer.
 	PollAfterMs uint32 `json:"poll_after_ms,omitempty"`

@@ -109,6 +109,13 @@ headers:
     schema: {type: string, minLength: 1}
 
 schemas:
+  CheckoutPart:
+    description: One kind of resource in a checkout.
+    properties:
+      count: {type: integer, format: uint64, minimum: 1, maximum: 32, description: The default is 1.}
+      seat: {like: Checkout}
+      where: {like: Checkout}
+
   Checkout:
     description: A request for seats (rule K1).
     required: [product, user, client]
@@ -182,7 +189,17 @@ schemas:
         additionalProperties: {type: string, minLength: 1, maxLength: 500}
         description: >-
           The values that the resources from a resource pool must have, such as `{"bus": "can"}` (rule V9). Commas
-          separate the items of a value, and a resource must have all that are listed here.
+          separate the items of a value, and a resource must have all that are listed here. If the key ends with `!`, it
+          must have none of them, and with `~` at least one, as in `{"flaky!": "yes", "mcu~": "stm32,nrf52"}`.
+      parts:
+        type: array
+        minItems: 2
+        maxItems: 32
+        items: CheckoutPart
+        x-go-type: "[]CheckoutPart"
+        description: >-
+          In place of `seat` and `where`, asks for different resources of the pool, all or none (rule V13). The parts
+          can have up to 32 resources together, which is then the `count`.
       job:
         type: string
         minLength: 1

@@ -200,6 +200,8 @@ schemas:
         description: "In a resource pool, the numbers of the resources that the lease holds (rule V5)."}
       own_seats: {type: array, items: LentSeat, pointer: true,
         description: "The same resources with their names, if the pool lists its resources (rule V6)."}
+      part_numbers: {type: array, items: {type: integer, format: uint32, minimum: 1}, x-go-type: "[]uint32", pointer: true,
+        description: "`seat_numbers` in the order of the checkout's `parts`. Only returned by the checkout or claim."}
       pool: Name
       product: Name
       user: {type: string}

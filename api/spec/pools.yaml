@@ -570,6 +570,14 @@ schemas:
         description: >-
           The reason why the resource is out of service. While this is set, licet grants the resource to nobody. An
           empty string puts the resource back into service. If you omit the field, the resource keeps its current state.
+      id:
+        type: integer
+        format: uint64
+        minimum: 1
+        maximum: 281474976710656
+        description: >-
+          The permanent id that licet gives a resource with a name or values (rule V12). You need it only to rename the
+          resource, since one with another name is otherwise a new resource.
 
   PoolDefinition:
     noun: true
@@ -1154,6 +1162,8 @@ schemas:
         description: The seats that are offered to queued requests and not claimed yet.}
       offered_seats: {type: array, items: {type: integer, format: uint32, minimum: 1}, x-go-type: "[]uint32",
         description: "The numbers of the shared resources that are offered (rule V10). Omitted in responses to writes."}
+      held_back_seats: {type: array, items: {type: integer, format: uint32, minimum: 1}, x-go-type: "[]uint32",
+        description: "The numbers of the unused resources that are kept for waiting requests. Omitted in responses to writes."}
       waiting: {type: integer, format: uint64, minimum: 0, description: The number of queued requests.}
       free:
         type: integer
@@ -1211,6 +1221,8 @@ schemas:
       supply: PoolSupply
       shrinks: PoolShrinking
       watch: Watch
+      maintenance: {type: array, items: Maintenance, x-go-type: "[]Maintenance",
+        description: "The maintenance windows that are planned or in progress, by their beginning (rule V14)."}
       use: PoolUse
     example:
       definition: {name: design, contract: acme-2026, size: 10, products: {cad: {cap: 3}}}
@@ -1219,6 +1231,20 @@ schemas:
       created: "2026-09-01T08:00:00Z"
       ends: "2027-01-14T00:00:00Z"
       use: {used: 2, offered: 1, waiting: 0, products: {cad: {used: 2, offered: 1, borrowed: 0, waiting: 0}}}
+
+  Maintenance:
+    description: A time in which a pool, or some of its shared resources, are out of service (rule V14).
+    required: [id, from, until, reason]
+    properties:
+      id: {type: integer, format: uint64, minimum: 1}
+      from: {type: string, format: date-time}
+      until: {type: string, format: date-time}
+      reason: {type: string}
+      in_progress: {type: boolean}
+      whole_pool: {type: boolean, description: True unless the window covers only certain resources.}
+      where: {type: string, description: "The selection that it covers, such as `site=lyon`."}
+      seat_numbers: {type: array, items: {type: integer, format: uint32, minimum: 1}, x-go-type: "[]uint32",
+        description: The numbers of the resources that it covers. Omitted for the whole pool.}
 
   PoolSupply:
     description: >-

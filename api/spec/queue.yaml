@@ -214,7 +214,8 @@ schemas:
       out_of_service:
         type: string
         description: >-
-          If the request is waiting for a resource that is out of service, the reason that the operator gave (rule V7).
+          If the request is waiting for a resource or a pool that is out of service, the reason (rules V7, V14).
+      out_of_service_until: {type: string, format: date-time, description: "The end of that outage, if it is planned."}
       state: {type: string, enum: [waiting, offered], x-go-type: TicketState,
         description: "`waiting`: the request is in the queue. `offered`: seats are held for it until `ends`."}
       position: {type: integer, format: uint64, minimum: 0,

@@ -44,12 +44,14 @@ func poolWithOutlook(status seats.PoolStatus, outlook pooling.Outlook) apiv1.Poo
 		Watch:     status.Monitoring,
 
 		CompanyDomain: string(status.CompanyDomain),
+		Maintenance:   status.Maintenance,
 	}
 	out := Pool(record, status.Use)
 	if out.Watch != nil {
 		out.Watch.Seen = &status.ObservedAt
 	}
 	out.Use.OfferedSeats = slices.Collect(status.Offered.Numbers)
+	out.Use.HeldBackSeats = slices.Collect(status.HeldBack.Numbers)
 	out.Ends = &status.Ends
 	out.Expiry = &status.Expiry
 	if reduction := outlook.NextShrinking(status.Pool); reduction != nil {
@@ -112,6 +114,7 @@ func Pool(record *fsmpb.PoolRecord, use *fsmpb.PoolUse) apiv1.Pool {
 	out.Definition.TrustCallerGroups = new(pool.TrustsCaller())
 	out.CompanyDomain = record.GetCompanyDomain()
 	out.Watch = monitoringOf(record.GetWatch())
+	out.Maintenance = Maintenance(record.GetPool(), record.GetMaintenance())
 	// In a pool of units, the stock names them, and says how many a seat of each product costs.
 	out.Units = record.GetStock().GetUnits()
 	costs := base.QuantitiesFromProto(record.GetStock().GetCosts())
@@ -220,9 +223,12 @@ func GroupMembers(m *fsmpb.Members) *apiv1.GroupMembers {
 func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
 	lease := status.GetLease()
 	// OptionalList would allocate.
-	var numbers *[]uint32
+	var numbers, partNumbers *[]uint32
 	if len(lease.GetSeatNumbers()) > 0 {
 		numbers = &lease.SeatNumbers
+	}
+	if len(status.GetPartNumbers()) > 0 {
+		partNumbers = &status.PartNumbers
 	}
 	var sharedWith *[]uint64
 	if len(status.GetSharedWith()) > 0 {
@@ -234,6 +240,7 @@ func Lease(status *fsmpb.LeaseStatus) apiv1.Lease {
 	return apiv1.Lease{
 		SeatNumbers: numbers,
 		OwnSeats:    namedSeats(status),
+		PartNumbers: partNumbers,
 		Job:         lease.GetJob(),
 		Watched:     status.GetWatched(),
 		Outside:     lease.GetOutside(),
@@ -349,6 +356,8 @@ func Ticket(status *fsmpb.TicketStatus) apiv1.Ticket {
 		AnyPool:      ticket.GetChoice() != nil,
 		Since:        Time(ticket.GetSinceMs()),
 		Ends:         Time(status.GetEndsMs()),
+
+		OutOfServiceUntil: OptionalTime(status.GetOutOfServiceUntilMs()),
 
 		ProductPosition: status.GetProductPosition(),
 		TicketTTL:       status.GetTicketTtl(),

@@ -12,6 +12,7 @@ import (
 // "". known has the conditions that some resource satisfies, in order.
 func KnownValues(unmatched string, known []string) string {
 	key, _, _ := strings.Cut(unmatched, "=")
+	key = strings.TrimRight(key, "!~")
 	var keys, conditions []string
 	for _, condition := range known {
 		name, _, _ := strings.Cut(condition, "=")

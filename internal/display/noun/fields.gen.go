@@ -166,6 +166,7 @@ var OwnSeatFields = Fields{
 	{Name: "name", Kind: KindName, Min: 1, Max: 64},
 	{Name: "values", Kind: KindMap, Min: 0, Max: 32, Of: &Field{Kind: KindNote, Min: 1, Max: 500}},
 	{Name: "out_of_service", Kind: KindNote, Min: 0, Max: 500},
+	{Name: "id", Kind: KindNumber, Min: 1, Max: 281474976710656},
 }
 
 // PoolDefinitionFields are the fields of [apiv1.PoolDefinition].

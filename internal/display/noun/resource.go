@@ -9,6 +9,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/plain"
+	"github.com/licet/licet/internal/humanize"
 )
 
 // A pool can manage a company's shared resources, such as test rigs, instead of a vendor's licenses. Each resource
@@ -43,6 +44,10 @@ type Resource struct {
 	Removed bool `json:"removed,omitempty"`
 	// Offered says that the seat is kept for a request in the queue.
 	Offered bool `json:"offered,omitempty"`
+	// HeldBack says that the seat is unused, but kept for a request that waits for further seats.
+	HeldBack bool `json:"held_back,omitempty"`
+	// Maintenance is the window in progress that covers the seat and ends last, or nil.
+	Maintenance *apiv1.Maintenance `json:"maintenance,omitempty"`
 }
 
 // HasNameOrNumber reports whether name is the seat's name or its number.
@@ -89,7 +94,11 @@ func ResourcesOf(pool apiv1.Pool, leases []apiv1.Lease) (list []Resource) {
 	}
 	for _, x := range DefinedResources(pool.Definition) {
 		_, offered := slices.BinarySearch(pool.Use.OfferedSeats, x.Number)
-		list = append(list, Resource{OwnSeat: x, Lease: holders[x.Number], Offered: offered})
+		_, heldBack := slices.BinarySearch(pool.Use.HeldBackSeats, x.Number)
+		list = append(list, Resource{
+			OwnSeat: x, Lease: holders[x.Number], Offered: offered, HeldBack: heldBack,
+			Maintenance: maintenanceOf(pool, x.Number),
+		})
 		delete(holders, x.Number)
 	}
 	// The remaining leases hold resources that the pool no longer defines.
@@ -98,6 +107,21 @@ func ResourcesOf(pool apiv1.Pool, leases []apiv1.Lease) (list []Resource) {
 	}
 	slices.SortStableFunc(list, func(a, b Resource) int { return cmp.Compare(a.Number, b.Number) })
 	return list
+}
+
+// Covers reports whether a maintenance window takes a shared resource out of service.
+func Covers(window apiv1.Maintenance, number uint32) bool {
+	_, listed := slices.BinarySearch(window.SeatNumbers, number)
+	return listed || window.WholePool
+}
+
+func maintenanceOf(pool apiv1.Pool, number uint32) (last *apiv1.Maintenance) {
+	for i, window := range pool.Maintenance {
+		if window.InProgress && Covers(window, number) && (last == nil || window.Until.After(last.Until)) {
+			last = &pool.Maintenance[i]
+		}
+	}
+	return last
 }
 
 // ResourceColumns are the columns of a shared resource with its holder.
@@ -132,17 +156,22 @@ func seatValues(x Resource) any {
 }
 
 func seatState(resource Resource) string {
+	outage := ""
+	if reason := resource.Reason(); reason != "" {
+		outage = "out of service: " + reason
+	} else if resource.Maintenance != nil {
+		outage = "maintenance: " + resource.Maintenance.Reason
+	}
+
 	switch {
 	case resource.Removed:
 		return LeaseState(resource.Lease) + ", then removed"
-	case resource.Lease.ID == 0 && resource.Offered:
+	case resource.Lease.ID != 0:
+		return humanize.JoinNonEmpty(", then ", LeaseState(resource.Lease), outage)
+	case resource.Offered:
 		return "offered"
-	case resource.Lease.ID == 0 && resource.Reason() == "":
-		return "free"
-	case resource.Lease.ID == 0:
-		return "out of service: " + resource.Reason()
-	case resource.Reason() == "":
-		return LeaseState(resource.Lease)
+	case resource.HeldBack:
+		return "held for a waiting job"
 	}
-	return LeaseState(resource.Lease) + ", then out of service: " + resource.Reason()
+	return cmp.Or(outage, "free")
 }

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/licet/licet/fsm"
@@ -147,7 +148,7 @@ func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (r
 	checkout.Pool = a.run.Pool
 	checkout.Holder = a.handle
 	checkout.Seat = a.distinct.seatOf(request)
-	checkout.Where, _ = splitOffName(checkout.Where)
+	checkout.Where = a.distinct.selectionOf(checkout.Where)
 	checkout.Replaces = nil
 	checkout.User = cmp.Or(checkout.User, replayName)
 	checkout.Client = cmp.Or(checkout.Client, replayName)
@@ -406,11 +407,32 @@ func (s *distinctSeats) seatOf(request *Request) string {
 	return cmp.Or(s.numberByName[name], name)
 }
 
-// splitOffName separates a condition on the name from the rest of a selection.
+// selectionOf returns the selection of a request in the replay, whose seats have no names.
+func (s *distinctSeats) selectionOf(where string) string {
+	parts := selection.Selection(where).Parts()
+	if parts == nil || s == nil {
+		rest, _ := splitOffName(where)
+		return rest
+	}
+	for i, part := range parts {
+		rest, name := splitOffName(string(part.Where))
+		if name = cmp.Or(part.Seat, name); name != "" {
+			parts[i].Seat = cmp.Or(s.numberByName[name], name)
+		}
+		parts[i].Where = selection.Selection(rest)
+	}
+	joined, _, _ := selection.Join("where", parts) // the cluster has validated them
+	return string(joined)
+}
+
+// splitOffName separates the conditions on the name from the rest of a selection. name is the one that it demands.
 func splitOffName(where string) (rest, name string) {
+	if selection.Selection(where).HasParts() {
+		return "", ""
+	}
 	values := selection.Selection(where).Values()
 	name = values[selection.NameKey]
-	delete(values, selection.NameKey)
+	maps.DeleteFunc(values, func(key, _ string) bool { return strings.TrimRight(key, "!~") == selection.NameKey })
 	others, _ := selection.Of("where", values) // the cluster has validated it
 	return string(others), name
 }

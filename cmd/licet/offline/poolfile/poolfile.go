@@ -97,11 +97,11 @@ func PrintWithState(d apiv1.PoolDefinition, inactive bool) []byte {
 	return Print(d)
 }
 
-// WithoutFaults returns shared resources without saying which are out of service.
+// WithoutFaults returns shared resources as files have them: without their ids, and without which are out of service.
 func WithoutFaults(resources []apiv1.OwnSeat) []apiv1.OwnSeat {
 	resources = slices.Clone(resources)
 	for i := range resources {
-		resources[i].OutOfService = nil
+		resources[i].ID, resources[i].OutOfService = 0, nil
 	}
 	return resources
 }
