@@ -123,6 +123,9 @@ func (r Request) resourcesFor(e Entry) []apiv1.LentSeat {
 }
 
 func (r Request) wantsOtherResource(e Entry) bool {
+	if len(r.Checkout.Parts) > 0 {
+		return true // only the cluster assigns resources to parts
+	}
 	return rig.Selects(r.Checkout) && uint64(len(r.resourcesFor(e))) < max(r.Checkout.Count, 1)
 }
 

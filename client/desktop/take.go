@@ -303,7 +303,7 @@ func (r Request) attachToBorrow(ctx context.Context, c *client.Client, e Entry, 
 	case !r.IsForThisMachine() && !r.matchesOwner(e):
 		// A request can name another host as its client. The borrow must then be for that host and the same user.
 		return fmt.Errorf("%w (%s)", client.ErrOtherClient, e.Lease.Client)
-	case r.wantsOtherResource(e) && len(r.Checkout.Where) > 0:
+	case r.wantsOtherResource(e) && r.Checkout.Seat == "":
 		return errors.New("it doesn't match " + string(rig.SelectionOf(r.Checkout)))
 	case r.wantsOtherResource(e):
 		return errors.New("it is not seat " + r.Checkout.Seat)

@@ -4,7 +4,8 @@
 // A job is the program and all processes that it starts. It has a request for each product, and a ticket is a request's
 // place in a queue. A shared resource is a numbered seat that stands for a thing, such as a test rig.
 //
-//	run.go       arguments, the order of requests, and the program's environment
+//	run.go       arguments, and the order of requests
+//	also.go      what a job needs besides its first product, and the variables that tell the program what it got
 //	seat_set.go  the event loop that gets and holds all of a job's seats
 //	turn.go      what a job with several products asks for and keeps while it waits
 //	wait.go      the goroutine of one request, the notes about its wait, and when a job is paused
@@ -27,10 +28,7 @@ import (
 	"github.com/licet/licet/client/desktop"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
-	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/connection"
-	"github.com/licet/licet/internal/desktop/enclosing"
-	"github.com/licet/licet/internal/humanize"
 )
 
 // Command is `licet run`.
@@ -41,8 +39,8 @@ func Command() *cli.Command {
 		Args:  []string{"[POOL]", "PRODUCT", "PROGRAM..."},
 		Run:   runProgram,
 		Flags: append(seatrequest.Flags(),
-			command.RepeatedFlag("also", "also check out `SEATS` of another product: PRODUCT or POOL/PRODUCT, "+
-				"optionally followed by =COUNT or @SEAT; you can repeat the flag"),
+			command.RepeatedFlag("also", "also check out `SEATS`: PRODUCT or POOL/PRODUCT, optionally after NAME: "+
+				"and before =COUNT or @SEAT; you can repeat the flag"),
 			command.StringFlag("wait",
 				"give up after `DURATION`, such as 10m; 0 does not wait at all (default: wait as long as it takes)"),
 			command.StringFlag("on-loss",
@@ -59,7 +57,8 @@ func Command() *cli.Command {
 			"With --also, the program starts when it has all its products. While the job waits for one, it\n" +
 			"keeps the others only for a limited time, so jobs don't deadlock. --count, --seat, --project\n" +
 			"and --vendor apply only to PRODUCT. So does --where, unless you put another product first, as\n" +
-			"in --where phones:os=android.\n" +
+			"in --where phones:os=android. For another kind of resource from the same pool, give it a name:\n" +
+			"--also radio:lab --where radio:mcu=nrf52.\n" +
 			"A job that may wait also waits for a network partition to end.\n\n" +
 			"The program inherits your input, output and environment, including LICET_TOKEN. To keep the\n" +
 			"token out of its environment, use LICET_TOKEN_FILE. `licet help environment` lists the\n" +
@@ -69,7 +68,7 @@ func Command() *cli.Command {
 }
 
 // parseCheckouts reads which seats the job needs, and how long it may wait for them. A waitLimit of 0 means no limit.
-func parseCheckouts(s *command.Session) (checkouts []apiv1.Checkout, waitLimit time.Duration, err error) {
+func parseCheckouts(s *command.Session) (requests []*productRequest, waitLimit time.Duration, err error) {
 	if err := seatrequest.SetDefaultUserAndHost(s); err != nil {
 		return nil, 0, err
 	}
@@ -85,12 +84,12 @@ func parseCheckouts(s *command.Session) (checkouts []apiv1.Checkout, waitLimit t
 		checkout.Job = seatrequest.CIJob(s.Getenv)
 	}
 	seatrequest.ChooseVendor(s, &checkout)
-	checkouts, err = addAlsoCheckouts(s, checkout)
-	return checkouts, waitLimit, err
+	requests, err = requestsOfJob(s, checkout)
+	return requests, waitLimit, err
 }
 
 func runProgram(s *command.Session) error {
-	checkouts, waitLimit, err := parseCheckouts(s)
+	requests, waitLimit, err := parseCheckouts(s)
 	if err != nil {
 		return err
 	}
@@ -100,7 +99,7 @@ func runProgram(s *command.Session) error {
 		return err
 	}
 	defer j.close()
-	c, err := jobClient(s, checkouts[0])
+	c, err := jobClient(s, requests[0].checkout)
 	if err != nil {
 		return err
 	}
@@ -108,7 +107,7 @@ func runProgram(s *command.Session) error {
 	start := time.Now()
 	onOutage := seatrequest.OutageNote(s)
 	ctx := client.WithOutageHandler(s.Ctx(), seatrequest.GiveUpAfter(waitLimit, onOutage))
-	requests, err := orderRequests(ctx, s, c, checkouts)
+	requests, err = orderRequests(ctx, s, c, requests)
 	// Up to here, a signal cancels ctx. The channel delivers such an earlier signal too, as well as all later ones.
 	signals := j.catchSignals()
 	if err != nil {
@@ -156,89 +155,6 @@ func isOffline(s *command.Session) bool {
 	return errors.Is(err, connection.ErrNone)
 }
 
-func variablePrefix(product string) string {
-	return "LICET_OF_" + strings.NewReplacer("-", "_", ".", "_").Replace(strings.ToUpper(product)) + "_"
-}
-
-// environ returns the program's environment: the inherited one, plus the variables that describe the job's seats.
-// Each product gets LICET_OF_PRODUCT_*, and the main product also gets LICET_*. LICET_HELD is for nested jobs.
-func (set *seatSet) environ(inherited []string) []string {
-	environ := slices.Clone(inherited)
-	held := set.session.Getenv(enclosing.Variable)
-	for _, req := range set.requests {
-		lease := req.initialLease
-		prefix := variablePrefix(req.checkout.Product)
-		environ = seatrequest.WithLease(environ, prefix, lease)
-		environ = seatrequest.WithoutVariables(environ, prefix+"POOL=")
-		environ = append(environ, prefix+"POOL="+lease.Pool)
-		if req.checkout.Product == set.mainProduct {
-			environ = seatrequest.WithLease(environ, "LICET_", lease)
-		}
-		if lease.Borrow {
-			lease.Count, lease.Units = req.checkout.Count, 0 // other programs may use the rest of the borrow
-		}
-		held = humanize.JoinNonEmpty(",", held, enclosing.Format(lease))
-	}
-	return append(seatrequest.WithoutVariables(environ, enclosing.Variable+"="), enclosing.Variable+"="+held)
-}
-
-const maxProducts = 16
-
-// addAlsoCheckouts returns the first request, and those of --also.
-func addAlsoCheckouts(s *command.Session, first apiv1.Checkout) ([]apiv1.Checkout, error) {
-	checkouts := []apiv1.Checkout{first}
-	if n := len(s.StringSlice("also")) + 1; n > maxProducts {
-		return nil, s.Usagef("--also: the job asks for %d products, but the maximum is %d", n, maxProducts)
-	}
-	for _, text := range s.StringSlice("also") {
-		checkout, err := parseAlso(text, first)
-		if err != nil {
-			return nil, s.Usagef("--also %.80q: %v", text, err)
-		}
-		// Two names count as one product if the job would get the same environment variables for them.
-		sameProduct := func(other apiv1.Checkout) bool {
-			return variablePrefix(other.Product) == variablePrefix(checkout.Product)
-		}
-		if slices.ContainsFunc(checkouts, sameProduct) {
-			return nil, s.Usagef("--also: %s is named twice. "+
-				"For several seats of one product, use --count, or --also %s=2",
-				checkout.Product, checkout.Product)
-		}
-		checkouts = append(checkouts, checkout)
-	}
-
-	var requests []*apiv1.Checkout
-	for i := range checkouts {
-		requests = append(requests, &checkouts[i])
-	}
-	return checkouts, seatrequest.ReadWhere(s, requests...)
-}
-
-// parseAlso parses [POOL/]PRODUCT[=COUNT|@SEAT]. The user, the host and the other terms are copied from checkout.
-func parseAlso(text string, checkout apiv1.Checkout) (_ apiv1.Checkout, err error) {
-	checkout.Pool = ""
-	checkout.Vendor = ""
-	checkout.Project = ""
-	checkout.Count = 0
-	checkout.Seat = ""
-	var suffixErr, poolErr error
-	if rest, seat, named := strings.Cut(text, "@"); named {
-		text = rest
-		checkout.Seat = seat
-		suffixErr = signed.CheckName("SEAT", seat)
-	} else if rest, count, counted := strings.Cut(text, "="); counted {
-		text = rest
-		checkout.Count, suffixErr = humanize.ParseUint(count, 1, signed.MaxQuantity)
-	}
-	if pool, rest, named := strings.Cut(text, "/"); named {
-		text = rest
-		checkout.Pool = pool
-		poolErr = signed.CheckName("POOL", pool)
-	}
-	checkout.Product = text
-	return checkout, cmp.Or(suffixErr, poolErr, signed.CheckName("PRODUCT", text))
-}
-
 // sharedPoolsGroup is the group of all shared pools, which compete for the seats of their contracts. The ~ sorts it
 // after the name of any pool.
 const sharedPoolsGroup = "~shared"
@@ -247,17 +163,17 @@ const sharedPoolsGroup = "~shared"
 // that has seats of its own is a group, and the shared pools together are the last group. A dry run finds each
 // request's pool, and also reports a denial before the job has waited for anything.
 func orderRequests(
-	ctx context.Context, s *command.Session, c *client.Client, checkouts []apiv1.Checkout,
-) ([]*productRequest, error) {
-	if len(checkouts) == 1 {
-		return []*productRequest{{checkout: checkouts[0]}}, nil
+	ctx context.Context, s *command.Session, c *client.Client, wanted []*productRequest,
+) (requests []*productRequest, _ error) {
+	if len(wanted) == 1 {
+		return wanted, nil
 	}
-	var requests []*productRequest
-	for _, checkout := range checkouts {
-		req, err := resolveRequest(ctx, s, c, checkout)
+	for _, x := range wanted {
+		req, err := resolveRequest(ctx, s, c, x.checkout)
 		if err != nil {
-			return nil, explainDenial(s, c, checkout, err)
+			return nil, explainDenial(s, c, x.checkout, err)
 		}
+		req.names = x.names
 		requests = append(requests, req)
 	}
 	slices.SortFunc(requests, func(a, b *productRequest) int {

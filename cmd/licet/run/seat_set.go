@@ -71,6 +71,8 @@ type seatSet struct {
 // productRequest is a job's request for seats of one product, with its current state.
 type productRequest struct {
 	checkout apiv1.Checkout
+	// names has the name of each of the checkout's parts, or one name if it has no parts.
+	names []string
 	// group is the same for requests that can compete for the same seats.
 	group string
 	seat  atomic.Pointer[desktop.Seat]

@@ -333,6 +333,8 @@ func (r *requestRunner) describeWanted(seat string) string {
 	switch checkout := r.request.checkout; {
 	case seat != "":
 		return "seat " + seat + " of " + checkout.Product
+	case len(checkout.Parts) > 0:
+		return "seats of " + checkout.Product + " with " + string(rig.SelectionOf(checkout))
 	case len(checkout.Where) > 0:
 		return "a seat of " + checkout.Product + " with " + string(rig.SelectionOf(checkout))
 	case len(r.set.requests) > 1:
@@ -423,7 +425,7 @@ func (r *requestRunner) noteHolders(leases []apiv1.Lease) {
 func blockingLeases(ctx context.Context, c *client.Client, checkout apiv1.Checkout) []apiv1.Lease {
 	leases := readableLeases(ctx, c, checkout.Pool)
 	var defined []apiv1.OwnSeat // a list of leases doesn't have the values of their resources
-	if len(leases) > 0 && len(checkout.Where) > 0 {
+	if len(leases) > 0 && rig.Selects(checkout) {
 		if pool, err := c.Pool(ctx, checkout.Pool); err == nil {
 			defined = pool.Value.Definition.Seats
 		}

@@ -483,7 +483,7 @@ func (m *Mark) isStillClosing() bool {
 func (search *Search) matches(m *Mark) bool {
 	checkout := search.checkout
 	known := func(node string) bool { return slices.Contains(search.nodes, node) }
-	return m.Product == checkout.Product && m.Count == max(checkout.Count, 1) &&
+	return m.Product == checkout.Product && m.Count == max(checkout.Count, 1) && len(checkout.Parts) == 0 &&
 		(checkout.Pool == "" || m.Pool == checkout.Pool) &&
 		names.Key(m.User) == names.Key(checkout.User) &&
 		names.Machine(m.Client) == names.Machine(checkout.Client) &&

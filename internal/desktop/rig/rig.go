@@ -41,19 +41,47 @@ func NumbersAndNames(l apiv1.Lease) []string {
 }
 
 // Selects reports whether a request accepts only certain resources.
-func Selects(checkout apiv1.Checkout) bool { return checkout.Seat != "" || len(checkout.Where) > 0 }
+func Selects(checkout apiv1.Checkout) bool {
+	return checkout.Seat != "" || len(checkout.Where)+len(checkout.Parts) > 0
+}
 
-// SelectionOf returns the conditions of a request, or none if they are invalid.
+// SelectionOf returns the conditions of a request or of its parts, or none if they are invalid.
 func SelectionOf(checkout apiv1.Checkout) selection.Selection {
 	where, _ := selection.Of("where", checkout.Where)
+	if len(checkout.Parts) == 0 {
+		return where
+	}
+	var parts []selection.Part
+	for _, part := range checkout.Parts {
+		where, _ = selection.Of("where", part.Where)
+		parts = append(parts, selection.Part{Count: max(part.Count, 1), Seat: part.Seat, Where: where})
+	}
+	where, _, _ = selection.Join("parts", parts)
 	return where
 }
 
-// Matches reports whether a request accepts a resource. One with invalid conditions accepts none.
+// Matches reports whether a request or one of its parts accepts a resource. Invalid conditions accept none.
 func Matches(checkout apiv1.Checkout, x apiv1.LentSeat) bool {
-	where, err := selection.Of("where", checkout.Where)
-	return err == nil && where.Accepts(x.Name, x.Values) &&
-		slices.Contains([]string{"", x.Name, fmt.Sprint(x.Number)}, checkout.Seat)
+	accepts := func(part apiv1.CheckoutPart) bool {
+		where, err := selection.Of("where", part.Where)
+		return err == nil && where.Accepts(x.Name, x.Values) &&
+			slices.Contains([]string{"", x.Name, fmt.Sprint(x.Number)}, part.Seat)
+	}
+	if len(checkout.Parts) > 0 {
+		return slices.ContainsFunc(checkout.Parts, accepts)
+	}
+	return accepts(apiv1.CheckoutPart{Seat: checkout.Seat, Where: checkout.Where})
+}
+
+// Only returns a lease as if it had only some of its resources.
+func Only(l apiv1.Lease, numbers []uint32) apiv1.Lease {
+	numbers = slices.Sorted(slices.Values(numbers))
+	l.SeatNumbers = &numbers
+	if l.OwnSeats != nil {
+		isOther := func(x apiv1.LentSeat) bool { return !slices.Contains(numbers, x.Number) }
+		l.OwnSeats = new(slices.DeleteFunc(slices.Clone(*l.OwnSeats), isOther))
+	}
+	return l
 }
 
 // RequestSame returns the request for the seats of an earlier lease. A request can name only one resource, so for a

@@ -52,7 +52,8 @@ func Flags() []cli.Flag {
 			"release `DATE` of the program, for a contract that covers only releases up to a date"),
 		command.StringFlag("seat", "check out the shared resource `SEAT`, by name or number"),
 		command.RepeatedFlag("where",
-			"check out shared resources that have the value `KEY=TEXT`, such as bus=can; you can repeat the flag"),
+			"check out shared resources that meet `CONDITION`, such as bus=can, flaky!=yes, or mcu~=stm32,nrf52 for "+
+				"one of several; you can repeat the flag"),
 		command.TopicFlag(checkoutTopic, "priority",
 			"queue as if you had arrived `DURATION` earlier, such as 30m; the pool or your token must allow it"),
 		command.TopicFlag(checkoutTopic, "job", "`TEXT` that identifies the job in lists of leases and tickets"),
@@ -101,22 +102,21 @@ func FromFlags(s *command.Session) (request apiv1.Checkout, err error) {
 		}
 	}
 	if err = readLeaseFlags(s, &request); err == nil && !s.IsSet("also") {
-		err = ReadWhere(s, &request)
+		err = ReadWhere(s, []string{request.Product}, &request)
 	}
 	return request, err
 }
 
-// ReadWhere gives the requests of a job their conditions from --where [PRODUCT:]KEY=TEXT. PRODUCT defaults to the
-// first. FromFlags has done that, unless the job has further requests from --also.
-func ReadWhere(s *command.Session, requests ...*apiv1.Checkout) error {
+// ReadWhere gives the requests of a job their conditions from --where [NAME:]CONDITION. Each request has one of names,
+// and the default is the first. FromFlags has done that, unless the job has further requests from --also.
+func ReadWhere(s *command.Session, names []string, requests ...*apiv1.Checkout) error {
 	pairs := make([][]string, len(requests))
 	for _, pair := range s.StringSlice("where") {
 		i := 0
-		if product, rest, found := strings.Cut(pair, ":"); found && !strings.Contains(product, "=") {
-			pair, i = rest, slices.IndexFunc(requests, func(x *apiv1.Checkout) bool { return x.Product == product })
+		if name, rest, found := strings.Cut(pair, ":"); found && !strings.Contains(name, "=") {
+			pair, i = rest, slices.Index(names, name)
 			if i < 0 {
-				return s.Usagef("--where: %.64q is none of the job's products, such as %s",
-					product, requests[len(requests)-1].Product)
+				return s.Usagef("--where: %.64q is none of the job's products, such as %s", name, names[len(names)-1])
 			}
 		}
 		pairs[i] = append(pairs[i], pair)

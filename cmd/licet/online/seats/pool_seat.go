@@ -38,7 +38,8 @@ func seatGroup() *cli.Command {
 			},
 			Args: []string{"POOL"},
 			Flags: command.ViewFlags(command.RepeatedFlag("where",
-				"only the resources that have the value `KEY=TEXT`; you can repeat the flag")),
+				"only the resources that meet `CONDITION`: KEY=TEXT, KEY!=TEXT, or KEY~=A,B for one of several items; "+
+					"you can repeat the flag")),
 			Run: command.WithArg(poolName, listSeats),
 		}.Command(),
 		command.Verb{
@@ -190,7 +191,7 @@ func setValues(s *command.Session, seat *apiv1.OwnSeat) error {
 	values := map[string]string{}
 	maps.Copy(values, seat.Values)
 	given := map[string]string{}
-	for _, pair := range s.StringSlice("value") {
+	for _, pair := range selection.Pairs(s.StringSlice("value")...) {
 		key, text, found := strings.Cut(pair, "=")
 		if !found {
 			return s.Usagef("--value: %.80q is not KEY=TEXT", pair)
