@@ -169,7 +169,7 @@ func goldenLog(t TB) []goldenEntry {
 		goldenCustomers(), goldenBatches(), goldenEvents(), goldenConfirmations(token), goldenBlocks(),
 		goldenStandby(), goldenProviders(), goldenScheduledBlocks(), goldenTransfers(), goldenPeople(), goldenFront(),
 		goldenConfiguration(), goldenOrders(t), goldenRevokedTicket(), goldenLastingNames(), goldenSignOuts(),
-		goldenUses())
+		goldenUses(), goldenOutages())
 }
 
 // goldenColleagues covers a role for a person's company account, and commands that name the revision

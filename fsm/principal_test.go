@@ -40,7 +40,7 @@ var mayPropose = map[string]string{
 	"put_pool": "os", "move_seats": "os", "observe": "o", "activate_pool": "os", "delete_pool": "os", "revoke": "osc",
 	"checkout": "osc", "renew": "osc", "check_in": "osc", "convert_project": "osc", "keep_ticket": "osc",
 	"claim_offer": "osc", "leave_queue": "osc", "bulk": "osc", "put_pools": "os", "configure": "os",
-	"use": "osc", "settle_uses": "osc",
+	"use": "osc", "settle_uses": "osc", "plan_maintenance": "os", "report_fault": "osc",
 	"move_to_front": "o", "revoke_ticket": "o", // this state has no ticket in any site's scope
 	// Any caller may report a setback or leave an audit row for a read.
 	"block_person": "o", "rename_person": "o",

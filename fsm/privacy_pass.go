@@ -385,6 +385,11 @@ func (f *erasurePass) eraseInPools() {
 				f.freeReservations(next, base.IsErased)
 			}
 		})
+		erase(f, &fsmpb.PoolRecord{Maintenance: p.Maintenance}, func(r *fsmpb.PoolRecord) {
+			next := store.Edit(f.PoolDefinition(p.Name))
+			next.Maintenance = r.Maintenance
+			f.seats().SetPool(next)
+		})
 	}
 }
 

@@ -93,6 +93,16 @@ func BenchmarkSelections(b *testing.B) {
 			}
 			l.report(b)
 		})
+		b.Run(name+"values", func(b *testing.B) {
+			l := newBusyLab(b, size[0], size[1])
+			for i := 0; b.Loop(); i++ {
+				l.pool.Seats[i%size[0]].Values[0].Value = fmt.Sprint("192.0.2.", i)
+				if refusal := l.timed("change", PoolBody(l.pool, false)).Refusal; refusal != nil {
+					b.Fatal(refusal)
+				}
+			}
+			l.report(b)
+		})
 		b.Run(name+"disable", func(b *testing.B) {
 			l := newBusyLab(b, size[0], size[1])
 			for i := 0; b.Loop(); i++ {

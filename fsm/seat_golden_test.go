@@ -252,6 +252,15 @@ func goldenWatching() []goldenEntry {
 	}
 }
 
+// goldenOutages is part of goldenLog; never change it.
+func goldenOutages() []goldenEntry {
+	window := &fsmpb.Maintenance{UntilMs: 4_000_000_000_000, Reason: "move", Where: "port=1"}
+	return []goldenEntry{
+		{"plan_maintenance", 0, fsm.BodyOf(&fsmpb.PlanMaintenance{Pool: "lab", Window: window})},
+		{"report_fault", 0, fsm.BodyOf(&fsmpb.ReportFault{Pool: "lab", Seat: "a", Reason: "no answer"})},
+	}
+}
+
 // goldenUses is part of goldenLog; never change it. The log's rules are too old for uses, so both are refused.
 func goldenUses() []goldenEntry {
 	ask := &fsmpb.Checkout{Pool: "hall", Product: "export", User: "ann", Client: "desk", Count: 3, Holder: Holder(1)}

@@ -105,7 +105,7 @@ var elsewhere = map[string]string{
 	// The scripts' requests all come with a token that may do everything.
 	"forbidden": "TestEveryRouteWithEveryRole and roles.txtar of e2e", "already_bootstrapped": "roles.txtar of e2e",
 	"last_operator_token": "TestTokenModel and roles.txtar of e2e", "token_not_found": "TestTokenModel",
-	"token_expired":     "TestTokenModel",
+	"token_expired": "TestTokenModel", "fault_not_allowed": "TestJobReportsItsRig",
 	"changed_meanwhile": "TestEveryReplacementCanNameItsRevision", "person_has_role": "TestRoleOfAPerson",
 	"token_limit_reached": "TestTokensAreBounded", "group_limit_reached": "TestGroupsAreBounded",
 	"too_many_watched": "TestLimitOfWatchedPools",

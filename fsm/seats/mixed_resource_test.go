@@ -33,18 +33,23 @@ type naiveSeat struct {
 
 func (x naiveSeat) is(name string) bool { return name == x.Name || name == fmt.Sprint(x.Number) }
 
-// suits reports whether a request accepts the seat. Only the value bus is ever selected.
+// suits reports whether a request or one of its parts accepts the seat.
 func (x naiveSeat) suits(ask *fsmpb.Checkout) bool {
-	var buses []string
-	for _, v := range x.Values {
-		buses = strings.Split(v.Value, ",")
+	return slices.ContainsFunc(strings.Split(ask.Where, ", plus "), x.meets) && (ask.Seat == "" || x.is(ask.Seat))
+}
+
+// meets reports whether the seat meets some conditions. Only the value bus is ever selected.
+func (x naiveSeat) meets(where string) bool {
+	has := func(bus string) bool {
+		return len(x.Values) > 0 && slices.Contains(strings.Split(x.Values[0].Value, ","), bus)
 	}
-	for bus := range strings.SplitSeq(strings.ReplaceAll(ask.Where, "bus=", ""), ", ") {
-		if bus != "" && !slices.Contains(buses, bus) {
+	for condition := range strings.SplitSeq(where, ", ") {
+		key, buses, _ := strings.Cut(condition, "=")
+		if buses != "" && slices.ContainsFunc(strings.Split(buses, ","), has) == (key == "bus!") {
 			return false
 		}
 	}
-	return ask.Seat == "" || x.is(ask.Seat)
+	return true
 }
 
 func (x naiveSeat) free() bool { return x.holders == 0 && x.GetOutOfService() == "" }

@@ -100,9 +100,10 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	}
 	return func() {
 		s.endLeasesOfNewlyBlocked(old, next, changed)
-		if keepsQueue && !s.hasImpossibleLane(next) {
-			s.WithdrawOffersWithoutSeat(next)
-		} else {
+		if keepsQueue {
+			s.WithdrawOffersWithoutSeat(next) // their tickets are then in their lanes again
+		}
+		if !keepsQueue || s.hasImpossibleLane(next) {
 			s.DropImpossibleTickets(next, changed)
 		}
 		for _, p := range s.competingPoolsWithQueue(next) {

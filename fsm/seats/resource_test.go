@@ -115,7 +115,7 @@ func TestOwnPool(t *testing.T) {
 	CheckDerived(t, r.State)
 }
 
-// V5: the naive model looks for the lowest free numbers by counting from 1.
+// V5: the naive model has each pool's numbers in a line, and a returned one goes to its end.
 func TestSeatNumbers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		r := NewReplica(t)
@@ -123,15 +123,18 @@ func TestSeatNumbers(t *testing.T) {
 		r.Must(ResourcePoolBody("rigs", 6, true))
 		r.Must(ResourcePoolBody("keys", 3, true))
 		pools, last := rapid.SampledFrom([]string{"rigs", "keys"}), uint64(1)
+		lines := map[string][]uint32{"rigs": {1, 2, 3, 4, 5, 6, 7, 8}, "keys": {1, 2, 3, 4, 5, 6, 7, 8}}
 		t.Repeat(map[string]func(*rapid.T){
 			"take": func(t *rapid.T) {
 				pool, count := pools.Draw(t, "pool"), rapid.IntRange(1, 2).Draw(t, "count")
 				var want []uint32
-				for n := uint32(1); len(want) < count && uint64(len(held[pool])+count) <= sizes[pool]; n++ {
-					if held[pool][n] == 0 {
+				for _, n := range lines[pool] {
+					if len(want) < count && max(uint64(len(held[pool])+count), uint64(n)) <= sizes[pool] {
 						want = append(want, n)
 					}
 				}
+				slices.Sort(want)
+				lines[pool] = slices.DeleteFunc(lines[pool], func(n uint32) bool { return slices.Contains(want, n) })
 				l := r.Do(OwnCheckout(pool, uint64(count))).GetLease().GetLease()
 				Equal(t, "numbers", l.GetSeatNumbers(), want)
 				for _, n := range want {
@@ -141,8 +144,13 @@ func TestSeatNumbers(t *testing.T) {
 			"return": func(t *rapid.T) {
 				id := rapid.Uint64Range(1, last).Draw(t, "lease")
 				r.Do(&fsmpb.Body{Kind: &fsmpb.Body_CheckIn{CheckIn: &fsmpb.CheckIn{Lease: id, Holder: Holder(1)}}})
-				for _, numbers := range held {
-					maps.DeleteFunc(numbers, func(_ uint32, lease uint64) bool { return lease == id })
+				for pool, numbers := range held {
+					for _, n := range slices.Sorted(maps.Keys(numbers)) {
+						if numbers[n] == id {
+							lines[pool] = append(lines[pool], n)
+							delete(numbers, n)
+						}
+					}
 				}
 			},
 			"renew": func(t *rapid.T) { r.Do(RenewalBody(rapid.Uint64Range(1, last).Draw(t, "lease"), Holder(1))) },

@@ -6,6 +6,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/store"
@@ -17,6 +18,7 @@ func (r *restore) keepResources() {
 	if !r.HasRule(rules.ResourcesHaveIdentities) {
 		return
 	}
+	r.disableMovedResources()
 	for _, old := range r.present.PoolTable().Values() {
 		p := r.restoredPool(old.ID)
 		if p == nil {
@@ -33,6 +35,33 @@ func (r *restore) keepResources() {
 			r.SetPool(next)
 		}
 	}
+}
+
+// disableMovedResources takes a resource of the backup out of service if it has since gone to another pool, as when
+// its pool was renamed, and is in use there.
+func (r *restore) disableMovedResources() {
+	for _, p := range r.ListingPools() {
+		list := p.ListResources()
+		for _, x := range AddedResources(&fsmpb.Pool{Seats: list}, r.present.PoolDefinition(p.Name)) {
+			if other := r.newUserOfTwin(x); other != nil {
+				x.OutOfService = new("a job was using it in pool " + other.Name + " when a backup was restored")
+				next := store.Edit(r.PoolDefinition(p.Name))
+				next.Pool = p.WithList(lists.Map(list, pools.CopyResource))
+				r.SetPool(next)
+			}
+		}
+	}
+}
+
+// newUserOfTwin returns a present pool in which a lease has the twin of x, and which lacks that in the backup, or nil.
+func (r *restore) newUserOfTwin(x *fsmpb.OwnSeat) *pools.Pool {
+	for _, p := range r.present.ListingPools() {
+		lease, _ := r.present.HolderOfResource(p.ID, p.Twin(x).GetNumber())
+		if before := r.backup.PoolDefinition(p.Name); lease != 0 && (before == nil || before.Twin(x) == nil) {
+			return p
+		}
+	}
+	return nil
 }
 
 func (r *restore) withPresentResources(p, old *pools.Pool) *fsmpb.Pool {

@@ -157,7 +157,7 @@ func TestRestoreUndoesTheDeletionOfAPool(t *testing.T) {
 	r.MustVia(AtLyon, RenewalBody(atLyon, Holder(1)))
 }
 
-// K14, V5: a job keeps its rig, unless the backup has that rig under another number.
+// K14, V12: a job keeps its rig, even if the backup has that rig under another number.
 func TestRestoreKeepsResources(t *testing.T) {
 	r := NewReplica(t)
 	rigs := func(create bool, names ...string) {
@@ -173,9 +173,9 @@ func TestRestoreKeepsResources(t *testing.T) {
 	rigs(false, "a", "c")
 	r.Must(LabCheckout("a", ""))
 	r.Must(LabCheckout("c", ""))
-	restoreRisking(r, backup, "2:1@")
-	if o := r.Must(LabCheckout("a", "")); o.GetTicket() == nil {
-		t.Errorf("a second job got rig a: %v", o)
+	restoreRisking(r, backup)
+	for name, taken := range map[string]bool{"a": true, "b": false, "c": true} {
+		Equal(t, "a second job waits for "+name, r.Must(LabCheckout(name, "")).GetTicket() != nil, taken)
 	}
 }
 

@@ -7,9 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"pgregory.net/rapid"
-
-	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/refusals"
@@ -132,7 +129,7 @@ func TestJobGetsTheLeastNeededRig(t *testing.T) {
 	l.Now = l.Now.Add(30*24*time.Hour - time.Second)
 	l.giveBack(l.take("", 4))
 	l.Now = l.Now.Add(time.Second)
-	l.take("", 1)
+	l.take("", 3) // it has been free the longest
 }
 
 // V11: the memory is bounded, and old counts fade.
@@ -185,7 +182,7 @@ func TestOfferFollowsTheRigs(t *testing.T) {
 	l.save()
 	l.wantOffer(ticket, 4)
 
-	l.pool.Seats, l.pool.Size = l.pool.Seats[:1], 1
+	l.pool.Seats[1].Values, l.pool.Seats[2].Values = nil, nil
 	Equal(t, "dropped tickets", l.Must(PoolBody(l.pool, false)).GetPool().TicketsTotal, 1)
 }
 
@@ -223,209 +220,4 @@ func TestHeldBackRigAndReservation(t *testing.T) {
 	l.giveBack(lease.Id)
 	l.wantOffer(ticket, 1, 2)
 	l.wantOffer(later)
-}
-
-// matchingRun is a random history of a lab, whose offers are compared with a search through all assignments.
-type matchingRun struct {
-	*lab
-	met map[string]bool
-}
-
-const rigsPerUser = 3
-
-func (m *matchingRun) checkout(t *rapid.T) {
-	where := Pick(t, "where", "", "bus=can", "bus=wifi", "bus=usb", "bus=can, bus=wifi", "")
-	body := selecting(where, Pick[uint64](t, "count", 1, 1, 1, 2, 3))
-	ask := body.GetCheckout()
-	ask.User, ask.HeadStart = Pick(t, "user", "ann", "bob", "cy", "di", "ed"), Pick[uint32](t, "priority", 0, 0, 20)
-	if ask.Count == 1 && OneIn(t, 6, "by name") {
-		ask.Seat = Pick(t, "seat", m.pool.Seats...).Name
-	}
-	m.step(t, body)
-}
-
-func (m *matchingRun) finish(t *rapid.T) {
-	if m.State.LeaseTable().Len() > 0 {
-		m.step(t, CheckInBody(Pick(t, "lease", m.State.LeaseTable().Rows.Keys()...), Holder(1)))
-	}
-}
-
-func (m *matchingRun) claim(t *rapid.T) {
-	if offers := m.State.Offers(m.State.PoolDefinition("lab")); len(offers) > 0 {
-		o := m.step(t, ClaimBody(Pick(t, "offer", offers...).ID, Holder(1)))
-		Equal(t, "the claim's refusal", o.Refusal.GetCode(), "")
-	}
-}
-
-func (m *matchingRun) changeRig(t *rapid.T) {
-	if rig := Pick(t, "rig", m.pool.Seats...); OneIn(t, 2, "values") {
-		rig.Values = busValues(drawBus(t))
-	} else {
-		rig.OutOfService = new(Pick(t, "fault", "", "", "broken"))
-	}
-	m.step(t, PoolBody(m.pool, false))
-}
-
-// disturb lets time pass. Leases outlive their TTL if their home node doesn't confirm, as during a partition.
-func (m *matchingRun) disturb(t *rapid.T) {
-	if OneIn(t, 2, "failover") {
-		m.Restart()
-	}
-	m.Now = m.Now.Add(Pick(t, "wait", time.Second, 15*time.Second, 400*time.Second))
-	m.step(t, ExpireBody())
-	for _, l := range m.State.LeaseTable().Values() {
-		m.met["partition"] = m.met["partition"] || l.EndsMs < m.State.Now.LeaseMs()
-	}
-}
-
-func drawBus(t *rapid.T) string {
-	return Pick(t, "bus", "can", "wifi", "", "can,wifi", "usb", "can,usb")
-}
-
-// rigSet has a bit for each rig's number.
-type rigSet uint
-
-func rigsNumbered(numbers []uint32) (set rigSet) {
-	for _, n := range numbers {
-		set |= 1 << n
-	}
-	return set
-}
-
-func rigsOffered(x *queue.Ticket) rigSet { return rigsNumbered(slices.Collect(x.Resources.Numbers)) }
-
-// usable returns the rigs in service that a request accepts.
-func (m *matchingRun) usable(ask *fsmpb.Checkout) (set rigSet) {
-	for i, rig := range m.pool.Seats {
-		if rig.GetOutOfService() == "" && (naiveSeat{OwnSeat: rig}).suits(ask) {
-			set |= 2 << i
-		}
-	}
-	return set
-}
-
-// canAssign reports whether each need can get another of the rigs in its set.
-func canAssign(needs []rigSet, used rigSet) bool {
-	if len(needs) == 0 {
-		return true
-	}
-	for rig := rigSet(1); rig <= needs[0]; rig <<= 1 {
-		if needs[0]&^used&rig != 0 && canAssign(needs[1:], used|rig) {
-			return true
-		}
-	}
-	return false
-}
-
-func (m *matchingRun) needs(ask *fsmpb.Checkout, among rigSet) []rigSet {
-	return slices.Repeat([]rigSet{m.usable(ask) & among}, int(ask.Count))
-}
-
-func (m *matchingRun) step(t *rapid.T, body *fsmpb.Body) *fsmpb.Outcome {
-	was := m.State.View()
-	o := m.DoFrom(&fsmpb.Command{Anchor: DefaultHomeNode}, body)
-	now := m.State.View()
-
-	var leased, taken rigSet
-	held := map[string]uint64{}
-	for _, l := range now.LeaseTable().Values() {
-		Equal(t, "rigs that are out twice", leased&rigsNumbered(l.ResourceNumbers()), 0)
-		leased |= rigsNumbered(l.ResourceNumbers())
-		held[l.User] += l.Count()
-	}
-	taken = leased
-	for _, x := range now.Offers(now.PoolDefinition("lab")) {
-		if rigs := rigsOffered(x); x.Resources.Len() != x.Ask.Count || rigs&^m.usable(x.Ask)|rigs&taken != 0 {
-			t.Fatalf("the offer for %v has the rigs %b, of which %b are taken", x.Ask, rigs, taken)
-		}
-		taken |= rigsOffered(x)
-		held[x.Ask.User] += x.Ask.Count
-		old := was.TicketTable().Row(x.ID)
-		hasMoved := old != nil && old.Offered && rigsOffered(old) != rigsOffered(x)
-		m.met["moved for another"] = m.met["moved for another"] || hasMoved && body.GetPutPool() == nil
-	}
-	if lease := o.GetLease().GetLease(); lease != nil {
-		ask := body.GetCheckout()
-		if ticket, claimed := was.TicketTable().Get(body.GetClaimOffer().GetTicket()); claimed {
-			ask = ticket.Ask
-		}
-		Equal(t, "rigs that don't match", rigsNumbered(lease.SeatNumbers)&^m.usable(ask), 0)
-	}
-
-	fair := m.checkQueue(t, was, now, leased, held)
-	if lease, ask := o.GetLease().GetLease(), body.GetCheckout(); lease != nil && ask != nil && ask.HeadStart == 0 {
-		Equal(t, "rigs that tickets wait for", rigsNumbered(lease.SeatNumbers)&fair, 0)
-		m.met["passed a ticket"] = m.met["passed a ticket"] || fair != 0
-	}
-	return o
-}
-
-// checkQueue checks that no ticket waits needlessly, and that no new offer has a rig which an earlier ticket waits for.
-// It returns the rigs that any ticket waits for. A ticket near its limit may hold rigs back, but needn't.
-func (m *matchingRun) checkQueue(t *rapid.T, was, now *fsm.View, leased rigSet, held map[string]uint64) (must rigSet) {
-	var may rigSet
-	kept := map[string]uint64{}
-	for _, x := range slices.SortedFunc(slices.Values(now.TicketTable().Values()), queue.InTurn) {
-		if old := was.TicketTable().Row(x.ID); x.Offered && (old == nil || !old.Offered) {
-			Equal(t, "offered rigs that earlier tickets wait for", rigsOffered(x)&must, 0)
-		}
-		user := x.Ask.User
-		atLimit := len(m.pool.Limits) > 0 && held[user]+x.Ask.Count > rigsPerUser
-		nearLimit := len(m.pool.Limits) > 0 && held[user]+x.Ask.Count+kept[user] > rigsPerUser
-		if x.Offered || !canAssign(m.needs(x.Ask, ^rigSet(0)), 0) { // it waits for a repair
-			continue
-		}
-		kept[user] = max(kept[user], x.Ask.Count)
-		m.met["limit"] = m.met["limit"] || atLimit
-
-		needs := m.needs(x.Ask, ^may)
-		for _, offer := range now.Offers(now.PoolDefinition("lab")) {
-			needs = append(needs, m.needs(offer.Ask, ^may|rigsOffered(offer))...)
-		}
-		if !nearLimit && canAssign(needs, leased) {
-			t.Fatalf("ticket %d waits for %v, although %b are leased and only %b held back", x.ID, x.Ask, leased, may)
-		}
-		if !atLimit {
-			may |= m.usable(x.Ask)
-		}
-		if !nearLimit {
-			must |= m.usable(x.Ask)
-		}
-	}
-	return must
-}
-
-// V9, V10, Q1, Q4, Q8, W3: a ticket has an offer exactly if some assignment of the rigs serves it and the other offers.
-func TestOffersAgreeWithBruteForceMatching(t *testing.T) {
-	t.Parallel()
-	met := map[string]bool{}
-	play := func(t *rapid.T) {
-		buses := make([]string, Pick(t, "rigs", 5, 3, 7))
-		for i := range buses {
-			buses[i] = drawBus(t)
-		}
-		m := &matchingRun{newLab(t, buses...), met}
-		m.pool.RideOut = 900
-		if OneIn(t, 2, "limit") {
-			m.pool.Limits = []*fsmpb.Limit{{Name: "each", Each: "person", Seats: rigsPerUser}}
-		}
-		m.save()
-		for range 3 {
-			t.Repeat(map[string]func(*rapid.T){
-				"checkout 1": m.checkout, "checkout 2": m.checkout, "checkout 3": m.checkout, "claim": m.claim,
-				"finish 1": m.finish, "finish 2": m.finish, "change": m.changeRig, "disturb": m.disturb,
-			})
-		}
-	}
-	rapid.Check(t, play)
-	if testing.Short() {
-		return // a few histories don't reach the rare events
-	}
-
-	for _, milestone := range []string{"moved for another", "passed a ticket", "limit", "partition"} {
-		for seed := 0; seed < 300 && !met[milestone]; seed++ {
-			rapid.Custom(func(t *rapid.T) int { play(t); return 0 }).Example(seed)
-		}
-		Equal(t, milestone, met[milestone], true)
-	}
 }

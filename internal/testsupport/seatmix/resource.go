@@ -3,6 +3,7 @@ package seatmix
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/licet/licet/fsm/fsmpb"
 )
@@ -77,6 +78,10 @@ func (w World) SelectingCheckout(p *fsmpb.Pool) *fsmpb.Checkout {
 		return w.ResourceCheckout(p)
 	}
 	request := w.Checkout(p)
-	request.Where = Pick(w.Dice, "where", "bus=can", "bus=wifi", "bus=can", "bus=can, bus=wifi")
+	request.Where = Pick(w.Dice, "where", "bus=can", "bus=wifi", "bus=can", "bus=can, bus=wifi",
+		"bus!=wifi", "bus~=can,wifi", "bus=wifi, plus any", "bus=can, plus bus=wifi")
+	if strings.Contains(request.Where, "plus") {
+		request.Count = 2
+	}
 	return request
 }
