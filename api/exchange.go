@@ -337,6 +337,7 @@ var pathChecks = map[string]request.Check{
 	"/v1/instances/{serial}/stagings/{staging}":        request.WithClippedError(signed.CheckName),
 	"/v1/instances/{serial}/stagings/{staging}/{part}": request.NumberUpTo(accounts.MaxParts),
 	"/v1/pools/{pool}":                                 signed.CheckName,
+	"/v1/pools/{pool}/maintenance/{window}":            request.NumberUpTo(request.MaxID),
 	"/v1/requests/{request}":                           request.NumberUpTo(request.MaxID),
 	"/v1/sites/{site}":                                 signed.CheckName,
 	"/v1/tokens/{token}":                               request.NumberUpTo(request.MaxID),

@@ -1740,6 +1740,10 @@ paths:
           in: query
           description: Checks the request against the client token of the user's last checkout on that host, instead of your own token. If the audit trail has no such checkout, the response has `denying_tokens`. It has no effect unless you may look up other people.
           schema: {type: boolean, default: false}
+        - name: ticket
+          in: query
+          description: The user's ticket to explain in `waits_for`. By default, licet looks for one from the same host.
+          schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
         - {$ref: "#/components/parameters/Consistency"}
         - {$ref: "#/components/parameters/MinIndex"}
         - {$ref: "#/components/parameters/Timeout"}
@@ -6706,6 +6710,158 @@ paths:
         "500": {$ref: "#/components/responses/Internal"}
         "503": {$ref: "#/components/responses/Unavailable"}
         "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/pools/{pool}/maintenance:
+    post:
+      operationId: planMaintenance
+      tags: [pools]
+      summary: Plans a time in which a pool, or some of its shared resources, are out of service (rule V14).
+      description: Existing leases continue, and requests that may queue wait until the window ends.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [pool_not_found, seat_not_found]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/PoolName"}
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Timeout"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/MaintenancePlan"}
+      responses:
+        "200":
+          description: The pool. Its new window has the highest `id`.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/PoolChange"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/pools/{pool}/maintenance/{window}:
+    delete:
+      operationId: cancelMaintenance
+      tags: [pools]
+      summary: Cancels a maintenance window, or ends it early (rule V14).
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [forbidden]
+        "404": [pool_not_found]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/PoolName"}
+        - name: window
+          in: path
+          required: true
+          description: The window's `id`.
+          schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
+          example: 12
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Timeout"}
+      responses:
+        "200":
+          description: The pool.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/PoolChange"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
+  /v1/pools/{pool}/faults:
+    post:
+      operationId: reportFault
+      tags: [pools]
+      summary: Takes a shared resource out of service for the job that is using it (rule V15).
+      description: You need a client token with `reports_faults`, and one of its leases must hold the resource.
+      x-problems:
+        "400": [bad_request]
+        "401": [unauthorized]
+        "403": [fault_not_allowed, forbidden]
+        "404": [pool_not_found]
+        "413": [body_too_large]
+        "415": [unsupported_media_type]
+        "422": [idempotency_mismatch, invalid]
+        "500": [internal]
+        "503": [clock_skew, no_leader, not_initialised, not_ready, overloaded, shutting_down, superseded]
+        "504": [outcome_unknown, timeout]
+      parameters:
+        - {$ref: "#/components/parameters/PoolName"}
+        - {$ref: "#/components/parameters/DryRun"}
+        - {$ref: "#/components/parameters/IdempotencyKey"}
+        - {$ref: "#/components/parameters/Timeout"}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: "#/components/schemas/FaultReport"}
+      responses:
+        "200":
+          description: The report.
+          headers:
+            Licet-Request-Id: {$ref: "#/components/headers/Licet-Request-Id"}
+            Licet-Node: {$ref: "#/components/headers/Licet-Node"}
+            Licet-Index: {$ref: "#/components/headers/Licet-Index"}
+            Licet-Term: {$ref: "#/components/headers/Licet-Term"}
+            Licet-Repeated: {$ref: "#/components/headers/Licet-Repeated"}
+            Licet-Dry-Run: {$ref: "#/components/headers/Licet-Dry-Run"}
+            Licet-Warning: {$ref: "#/components/headers/Licet-Warning"}
+            Idempotency-Key: {$ref: "#/components/headers/Idempotency-Key"}
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/FaultReport"}
+        "400": {$ref: "#/components/responses/BadRequest"}
+        "401": {$ref: "#/components/responses/Unauthorized"}
+        "403": {$ref: "#/components/responses/Forbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/MediaType"}
+        "422": {$ref: "#/components/responses/Unprocessable"}
+        "500": {$ref: "#/components/responses/Internal"}
+        "503": {$ref: "#/components/responses/Unavailable"}
+        "504": {$ref: "#/components/responses/TimedOut"}
   /v1/pool-changes:
     post:
       operationId: applyPools
@@ -8332,7 +8488,7 @@ paths:
         "401": [unauthorized]
         "403": [forbidden, person_blocked, user_barred]
         "404": [no_pool, pool_not_found, product_not_in_pool]
-        "409": [contract_ended, contract_not_started, customer_suspended, pool_ended, pool_inactive, product_ambiguous, product_not_counted, product_not_granted, proof_unavailable, release_not_covered, use_capacity_reached, use_limit_reached, uses_exhausted]
+        "409": [contract_ended, contract_not_started, customer_suspended, pool_ended, pool_inactive, product_ambiguous, product_not_counted, product_not_granted, proof_unavailable, release_not_covered, seat_out_of_service, use_capacity_reached, use_limit_reached, uses_exhausted]
         "413": [body_too_large]
         "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid, request_too_new, request_too_old]
@@ -10778,6 +10934,7 @@ components:
         max_leases: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "For the `client` role, the maximum number of concurrent leases. 0 means no limit. Defaults to 250,000."}
         max_tickets: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "For the `client` role, the maximum number of concurrent tickets. 0 means no limit. Defaults to 25,000."}
         max_head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "For the `client` role, the highest priority (`head_start`) that the token may request, in seconds. It applies even if a pool's own maximum is lower (rule Q8).", x-go-type-skip-optional-pointer: true}
+        reports_faults: {type: boolean, description: "For the `client` role, lets a job take its own shared resource out of service (rule V15).", x-go-type-skip-optional-pointer: true}
         expires: {type: string, format: date-time, minLength: 20, maxLength: 35, description: "When the token expires. By default, it never does."}
         id: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991, description: "The token to change. Without an id, the cluster chooses among the unlisted tokens (rule G3).", x-go-type-skip-optional-pointer: true}
         recreate: {type: boolean, description: Creates the token even if one of its name was revoked (rule G3)., x-go-type-skip-optional-pointer: true}
@@ -12149,6 +12306,7 @@ components:
           description: The contract's custom values for the product (rule C8). Only returned by the checkout or claim.
         proof: {type: string, description: "The signed documents that link `token` to the vendor's key. Omitted if the contract isn't bound to a cluster.", x-go-type-skip-optional-pointer: true}
         validity: {$ref: "#/components/schemas/Validity"}
+        maintenance: {$ref: "#/components/schemas/Maintenance"}
         signed_validity: {type: string, description: "Signed documents to store with a borrowed seat's token, separated by a space. They are the seat's `validity`, if you sent `Licet-Proof-Version: 2`, and its machine lock, if the seat is `locked`.", x-go-type-skip-optional-pointer: true}
         locked: {type: boolean, description: True if the borrowed seat works only on the machine that borrowed it (rule K12)., x-go-type-skip-optional-pointer: true}
         replaced: {type: integer, format: uint64, minimum: 1, description: "The id of an earlier borrowed seat that this lease replaced without its handle (rules K11, K13). Only returned by the checkout.", x-go-type-skip-optional-pointer: true}
@@ -12223,6 +12381,7 @@ components:
           additionalProperties: {type: string}
           description: The custom values of the new contract, if the seats have moved to another contract (rule U1). They replace the values from the checkout.
         validity: {$ref: "#/components/schemas/Validity"}
+        maintenance: {$ref: "#/components/schemas/Maintenance"}
         anchor: {type: string, description: "The site of the lease's home node, which can extend the lease during a network partition (rule S1).", x-go-type-skip-optional-pointer: true}
         cut_off: {type: string, description: "The site of the node, if it extended the lease on its own because the cluster gave no decision (rule S2).", x-go-type-skip-optional-pointer: true}
         slow: {type: boolean, description: "If `cut_off` is set, true if the servers are in trouble, and not the network between them.", x-go-type-skip-optional-pointer: true}
@@ -13605,7 +13764,7 @@ components:
     Maintenance:
       type: object
       additionalProperties: false
-      description: A time in which a pool, or some of its shared resources, are out of service (rule V14).
+      description: A time in which a pool, or some of its shared resources, are out of service (rule V14). A single checkout, claim or renewal returns the first window that concerns its lease from 24 hours beforehand, without `where` and `seat_numbers`.
       required: [id, from, until, reason]
       properties:
         id: {type: integer, format: uint64, minimum: 1}
@@ -13621,6 +13780,32 @@ components:
           x-go-type: "[]uint32"
           description: The numbers of the resources that it covers. Omitted for the whole pool.
           x-go-type-skip-optional-pointer: true
+    MaintenancePlan:
+      type: object
+      additionalProperties: false
+      description: A maintenance window. Without `where` or `seat`, it covers the whole pool.
+      required: [until, reason]
+      properties:
+        from: {type: string, format: date-time, minLength: 20, maxLength: 35, description: The default is now.}
+        until: {type: string, format: date-time, minLength: 20, maxLength: 35}
+        reason: {$ref: "#/components/schemas/Line"}
+        where:
+          type: object
+          maxProperties: 16
+          additionalProperties: {type: string, minLength: 1, maxLength: 500}
+          description: Covers the shared resources that match, as in a checkout.
+          x-go-type-skip-optional-pointer: true
+        seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$", description: Covers only the shared resource with this name or number., x-go-type-skip-optional-pointer: true}
+      example: {from: "2030-03-02T18:00:00Z", until: "2030-03-02T22:00:00Z", reason: new firmware}
+    FaultReport:
+      type: object
+      additionalProperties: false
+      description: A broken shared resource, by name or number.
+      required: [seat, reason]
+      properties:
+        seat: {$ref: "#/components/schemas/Name"}
+        reason: {$ref: "#/components/schemas/Line"}
+      example: {seat: rig-a, reason: does not boot}
     PoolSupply:
       type: object
       additionalProperties: false
@@ -14349,6 +14534,7 @@ components:
         max_leases: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "For the `client` role, the maximum number of concurrent leases. 0 means no limit. Defaults to 250,000."}
         max_tickets: {type: integer, format: uint64, minimum: 0, maximum: 1000000000, description: "For the `client` role, the maximum number of concurrent tickets. 0 means no limit. Defaults to 25,000."}
         max_head_start: {type: integer, format: uint32, minimum: 1, maximum: 2592000, description: "For the `client` role, the highest priority (`head_start`) that the token may request, in seconds. It applies even if a pool's own maximum is lower (rule Q8).", x-go-type-skip-optional-pointer: true}
+        reports_faults: {type: boolean, description: "For the `client` role, lets a job take its own shared resource out of service (rule V15).", x-go-type-skip-optional-pointer: true}
         read_only: {type: boolean, description: "For the `instance` role, prevents the token from changing anything and from reading the license key.", x-go-type-skip-optional-pointer: true}
         customer: {type: string, minLength: 1, maxLength: 254, description: "Limits the token to this customer's contracts, and to their instances, pools and license requests.", x-go-type-skip-optional-pointer: true}
         only: {type: string, minLength: 1, maxLength: 9, pattern: ^(reports|help-desk|observe|shop|slurm)$, description: "Limits the role to one task: `reports` or `slurm` for an auditor, `help-desk` for a site operator, or `observe` or `shop` for an operator.", x-go-type-skip-optional-pointer: true}
@@ -14425,6 +14611,7 @@ components:
           items: {$ref: "#/components/schemas/Line"}
           description: For a shop, the only customers that the token can sell to, read and suspend. They need not exist yet.
           x-go-type-skip-optional-pointer: true
+        reports_faults: {type: boolean, description: "For the `client` role, lets a job take its own shared resource out of service (rule V15).", x-go-type-skip-optional-pointer: true}
         maker: {type: string, description: "Who created the token, by their name in the audit trail.", x-go-type-skip-optional-pointer: true}
         revoked: {type: string, format: date-time, description: When the token was revoked.}
         made:

@@ -173,6 +173,8 @@ func (s *service) convertToken(token *tokens.Token) apiv1.Token {
 		Used:         convert.OptionalTime(token.LastUsedMs),
 		Vendor:       convert.VendorNameOfRole(s.Node.View(), token.Role, token.Scope),
 		Person:       token.Person,
+
+		ReportsFaults: token.Scope.ReportsFaults,
 	}
 	if token.Role == roles.Client {
 		// Only a client token can be changed, so no other token needs a revision for If-Match.
@@ -258,6 +260,8 @@ func readNewToken(form *request.Form) *fsmpb.CreateToken {
 			Names:    form.Bool("names"),        // shows real names in reports
 			Vendor:   form.OptionalName("vendor"),
 			SellsTo:  form.Texts("sells_to", roles.MaxSellsTo, plain.CheckLine),
+
+			ReportsFaults: form.Bool("reports_faults"),
 		},
 	}
 	if len(form.Faults) == 0 && form.Has("groups") && len(command.Scope.Groups) == 0 {

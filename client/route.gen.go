@@ -142,6 +142,9 @@ const (
 	routeDeletePool           route = "DELETE /v1/pools/{pool}"
 	routeActivatePool         route = "POST /v1/pools/{pool}/activate"
 	routeDeactivatePool       route = "POST /v1/pools/{pool}/deactivate"
+	routePlanMaintenance      route = "POST /v1/pools/{pool}/maintenance"
+	routeCancelMaintenance    route = "DELETE /v1/pools/{pool}/maintenance/{window}"
+	routeReportFault          route = "POST /v1/pools/{pool}/faults"
 	routeApplyPools           route = "POST /v1/pool-changes"
 	routeMoveSeats            route = "POST /v1/seat-moves"
 	routeGetUsage             route = "GET /v1/pools/{pool}/usage"
@@ -736,6 +739,21 @@ func (c *Client) ActivatePool(ctx context.Context, pool string) (*Answer[apiv1.P
 // DeactivatePool stops new checkouts and offers in a pool. Existing leases continue (rule P6).
 func (c *Client) DeactivatePool(ctx context.Context, pool string) (*Answer[apiv1.PoolChange], error) {
 	return call[apiv1.PoolChange](ctx, c, routeDeactivatePool.write(ctx, pool))
+}
+
+// PlanMaintenance plans a time in which a pool, or some of its shared resources, are out of service (rule V14).
+func (c *Client) PlanMaintenance(ctx context.Context, pool string, plan apiv1.MaintenancePlan) (*Answer[apiv1.PoolChange], error) {
+	return call[apiv1.PoolChange](ctx, c, routePlanMaintenance.write(ctx, pool).with(plan))
+}
+
+// CancelMaintenance cancels a maintenance window, or ends it early (rule V14).
+func (c *Client) CancelMaintenance(ctx context.Context, pool string, window uint64) (*Answer[apiv1.PoolChange], error) {
+	return call[apiv1.PoolChange](ctx, c, routeCancelMaintenance.write(ctx, pool, window))
+}
+
+// ReportFault takes a shared resource out of service for the job that is using it (rule V15).
+func (c *Client) ReportFault(ctx context.Context, pool string, seat string, reason string) (*Answer[apiv1.FaultReport], error) {
+	return call[apiv1.FaultReport](ctx, c, routeReportFault.write(ctx, pool).with(apiv1.FaultReport{Seat: seat, Reason: reason}))
 }
 
 // ApplyPools creates or replaces all the pools or none, and activates the new ones (rule P12).

@@ -2937,6 +2937,17 @@ type ExtraSeats struct {
 	Start    time.Time `json:"start"`
 }
 
+// FaultReport A broken shared resource, by name or number.
+//
+// Example: {"reason":"does not boot","seat":"rig-a"}
+type FaultReport struct {
+	// Reason One line of text without control characters, up to 254 bytes of UTF-8.
+	Reason Line `json:"reason"`
+
+	// Seat The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
+	Seat Name `json:"seat"`
+}
+
 // FormerName A name in a definition whose owner was renamed or erased. The cluster has replaced it (rule R10).
 type FormerName struct {
 	// Name The name in lower case, or a note that contains an erased name.
@@ -3478,6 +3489,9 @@ type Lease struct {
 	// Locked True if the borrowed seat works only on the machine that borrowed it (rule K12).
 	Locked bool `json:"locked,omitempty"`
 
+	// Maintenance A time in which a pool, or some of its shared resources, are out of service (rule V14). A single checkout, claim or renewal returns the first window that concerns its lease from 24 hours beforehand, without `where` and `seat_numbers`.
+	Maintenance *Maintenance `json:"maintenance,omitempty"`
+
 	// Moved True if the lease in `replaced` was on another machine.
 	Moved bool `json:"moved,omitempty"`
 
@@ -3823,7 +3837,7 @@ type MadeToken struct {
 	Role string `json:"role"`
 }
 
-// Maintenance A time in which a pool, or some of its shared resources, are out of service (rule V14).
+// Maintenance A time in which a pool, or some of its shared resources, are out of service (rule V14). A single checkout, claim or renewal returns the first window that concerns its lease from 24 hours beforehand, without `where` and `seat_numbers`.
 type Maintenance struct {
 	From       time.Time `json:"from"`
 	ID         uint64    `json:"id"`
@@ -3839,6 +3853,24 @@ type Maintenance struct {
 
 	// WholePool True unless the window covers only certain resources.
 	WholePool bool `json:"whole_pool,omitempty"`
+}
+
+// MaintenancePlan A maintenance window. Without `where` or `seat`, it covers the whole pool.
+//
+// Example: {"from":"2030-03-02T18:00:00Z","reason":"new firmware","until":"2030-03-02T22:00:00Z"}
+type MaintenancePlan struct {
+	// From The default is now.
+	From *time.Time `json:"from,omitempty"`
+
+	// Reason One line of text without control characters, up to 254 bytes of UTF-8.
+	Reason Line `json:"reason"`
+
+	// Seat Covers only the shared resource with this name or number.
+	Seat  string    `json:"seat,omitempty"`
+	Until time.Time `json:"until"`
+
+	// Where Covers the shared resources that match, as in a checkout.
+	Where map[string]string `json:"where,omitempty"`
 }
 
 // Member A member of the cluster, as the responding node sees it.
@@ -5595,6 +5627,9 @@ type Renewed struct {
 	IdleAfter uint32 `json:"idle_after,omitempty"`
 	Lease     uint64 `json:"lease"`
 
+	// Maintenance A time in which a pool, or some of its shared resources, are out of service (rule V14). A single checkout, claim or renewal returns the first window that concerns its lease from 24 hours beforehand, without `where` and `seat_numbers`.
+	Maintenance *Maintenance `json:"maintenance,omitempty"`
+
 	// Renewals How many times the lease has been renewed.
 	Renewals uint64 `json:"renewals"`
 
@@ -6715,6 +6750,9 @@ type Token struct {
 	// ReadOnly For the `instance` role, prevents the token from changing anything and from reading the license key.
 	ReadOnly bool `json:"read_only,omitempty"`
 
+	// ReportsFaults For the `client` role, lets a job take its own shared resource out of service (rule V15).
+	ReportsFaults bool `json:"reports_faults,omitempty"`
+
 	// Revision A checksum of the object's editable fields, for use in `If-Match` (rule E4). Compare revisions only for equality.
 	Revision Revision `json:"revision,omitempty"`
 
@@ -6808,6 +6846,9 @@ type TokenConfiguration struct {
 	// Recreate Creates the token even if one of its name was revoked (rule G3).
 	Recreate bool `json:"recreate,omitempty"`
 
+	// ReportsFaults For the `client` role, lets a job take its own shared resource out of service (rule V15).
+	ReportsFaults bool `json:"reports_faults,omitempty"`
+
 	// Role The name of a vendor, instance, area, product or pool. It starts with a letter or digit, and can also contain dots, underscores and hyphens.
 	Role Name `json:"role"`
 
@@ -6870,6 +6911,9 @@ type TokenCreation struct {
 
 	// Replaces For the `client` role, a client token of the same customer to revoke in the same step (rule M15).
 	Replaces uint64 `json:"replaces,omitempty"`
+
+	// ReportsFaults For the `client` role, lets a job take its own shared resource out of service (rule V15).
+	ReportsFaults bool `json:"reports_faults,omitempty"`
 
 	// Role The role of a token, certificate or user.
 	Role AccessRole `json:"role"`
@@ -8083,6 +8127,9 @@ type ExplainCheckoutParams struct {
 
 	// UsersToken Checks the request against the client token of the user's last checkout on that host, instead of your own token. If the audit trail has no such checkout, the response has `denying_tokens`. It has no effect unless you may look up other people.
 	UsersToken *bool `form:"users_token,omitempty" json:"users_token,omitempty"`
+
+	// Ticket The user's ticket to explain in `waits_for`. By default, licet looks for one from the same host.
+	Ticket *uint64 `form:"ticket,omitempty" json:"ticket,omitempty"`
 
 	// Consistency How up to date the data must be. A `linearizable` read sees every write that completed before the read began. A `stale` read returns this node's local data, reports its age in `Licet-Age-Ms`, and works without a leader.
 	Consistency *Consistency `form:"consistency,omitempty" json:"consistency,omitempty"`
@@ -9651,6 +9698,18 @@ type DeactivatePoolParams struct {
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
 }
 
+// ReportFaultParams defines parameters for ReportFault.
+type ReportFaultParams struct {
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
 // GetPoolHistoryParams defines parameters for GetPoolHistory.
 type GetPoolHistoryParams struct {
 	// Before Lists the entries before the one with this number. Use `previous` from the current page. You can't combine this with `after`.
@@ -9676,6 +9735,30 @@ type GetLimitUseParams struct {
 
 	// MinIndex Makes the node wait until it has applied this log index. To read your own write, pass the `Licet-Index` from its response.
 	MinIndex *MinIndex `form:"min_index,omitempty" json:"min_index,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// PlanMaintenanceParams defines parameters for PlanMaintenance.
+type PlanMaintenanceParams struct {
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
+
+	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
+	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
+}
+
+// CancelMaintenanceParams defines parameters for CancelMaintenance.
+type CancelMaintenanceParams struct {
+	// DryRun Shows what would happen without changing anything (rule K7). The response contains no license key, handle or token.
+	DryRun *DryRun `form:"dry_run,omitempty" json:"dry_run,omitempty"`
+
+	// IdempotencyKey The request id, which makes the write safe to retry: a retry with the same id returns the first outcome (rule E1). The id may be in double quotes, as in a structured field (RFC 9651). If you omit the header, the node generates an id.
+	IdempotencyKey *IdempotencyKey `json:"Idempotency-Key,omitempty"`
 
 	// LicetTimeoutMs How long you are willing to wait for the response, in milliseconds. It can only shorten the node's own timeout.
 	LicetTimeoutMs *Timeout `json:"Licet-Timeout-Ms,omitempty"`
@@ -10595,6 +10678,12 @@ type CreatePoolJSONRequestBody = PoolRequest
 
 // ReplacePoolJSONRequestBody defines body for ReplacePool for application/json ContentType.
 type ReplacePoolJSONRequestBody = PoolRequest
+
+// ReportFaultJSONRequestBody defines body for ReportFault for application/json ContentType.
+type ReportFaultJSONRequestBody = FaultReport
+
+// PlanMaintenanceJSONRequestBody defines body for PlanMaintenance for application/json ContentType.
+type PlanMaintenanceJSONRequestBody = MaintenancePlan
 
 // ConvertProjectJSONRequestBody defines body for ConvertProject for application/json ContentType.
 type ConvertProjectJSONRequestBody = Conversion

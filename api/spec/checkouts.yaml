@@ -42,6 +42,10 @@ routes:
           token. If the audit trail has no such checkout, the response has `denying_tokens`. It has no effect unless you
           may look up other people.
         schema: {type: boolean, default: false}
+      - name: ticket
+        in: query
+        description: The user's ticket to explain in `waits_for`. By default, licet looks for one from the same host.
+        schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
     body: {schema: Checkout}
     responses:
       200: {description: "The conditions, in the order in which they are checked.", schema: Explanation}

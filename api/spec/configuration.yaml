@@ -124,6 +124,7 @@ schemas:
       max_leases: {like: TokenCreation, pointer: true}
       max_tickets: {like: TokenCreation, pointer: true}
       max_head_start: {like: TokenCreation}
+      reports_faults: {like: TokenCreation}
       expires: {like: TokenCreation}
       id: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991,
         description: "The token to change. Without an id, the cluster chooses among the unlisted tokens (rule G3)."}

@@ -295,6 +295,7 @@ schemas:
         description: >-
           The signed documents that link `token` to the vendor's key. Omitted if the contract isn't bound to a cluster.
       validity: Validity
+      maintenance: Maintenance
       signed_validity:
         type: string
         description: >-
@@ -409,6 +410,7 @@ schemas:
           The custom values of the new contract, if the seats have moved to another contract (rule U1). They replace the
           values from the checkout.
       validity: Validity
+      maintenance: Maintenance
       anchor: {like: Lease}
       cut_off:
         type: string

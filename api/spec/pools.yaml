@@ -153,6 +153,47 @@ routes:
       // DeactivatePool stops new checkouts and offers in a pool. Existing leases continue (rule P6).
       DeactivatePool(pool string)
 
+  - route: POST /v1/pools/{pool}/maintenance
+    operationId: planMaintenance
+    kinds: [write, MayManagePools, scoped]
+    summary: Plans a time in which a pool, or some of its shared resources, are out of service (rule V14).
+    description: Existing leases continue, and requests that may queue wait until the window ends.
+    parameters: [PoolName]
+    body: {schema: MaintenancePlan}
+    responses:
+      200: {description: The pool. Its new window has the highest `id`., schema: PoolChange}
+    problems: [pool_not_found, seat_not_found]
+    client: PlanMaintenance(pool string, plan apiv1.MaintenancePlan)
+
+  - route: DELETE /v1/pools/{pool}/maintenance/{window}
+    operationId: cancelMaintenance
+    kinds: [write, MayManagePools, scoped]
+    summary: Cancels a maintenance window, or ends it early (rule V14).
+    parameters:
+      - PoolName
+      - name: window
+        in: path
+        required: true
+        description: The window's `id`.
+        schema: {type: integer, format: uint64, minimum: 1, maximum: 9007199254740991}
+        example: 12
+    responses:
+      200: {description: The pool., schema: PoolChange}
+    problems: [pool_not_found]
+    client: CancelMaintenance(pool string, window uint64)
+
+  - route: POST /v1/pools/{pool}/faults
+    operationId: reportFault
+    kinds: [write, MayHaveSeats, scoped]
+    summary: Takes a shared resource out of service for the job that is using it (rule V15).
+    description: You need a client token with `reports_faults`, and one of its leases must hold the resource.
+    parameters: [PoolName]
+    body: {schema: FaultReport}
+    responses:
+      200: {description: The report., schema: FaultReport}
+    problems: [pool_not_found, fault_not_allowed]
+    client: ReportFault(pool string, seat string, reason string)
+
   - route: POST /v1/pool-changes
     operationId: applyPools
     kinds: [write, large, MayManagePools]
@@ -1233,7 +1274,9 @@ schemas:
       use: {used: 2, offered: 1, waiting: 0, products: {cad: {used: 2, offered: 1, borrowed: 0, waiting: 0}}}
 
   Maintenance:
-    description: A time in which a pool, or some of its shared resources, are out of service (rule V14).
+    description: >-
+      A time in which a pool, or some of its shared resources, are out of service (rule V14). A single checkout, claim or
+      renewal returns the first window that concerns its lease from 24 hours beforehand, without `where` and `seat_numbers`.
     required: [id, from, until, reason]
     properties:
       id: {type: integer, format: uint64, minimum: 1}
@@ -1245,6 +1288,27 @@ schemas:
       where: {type: string, description: "The selection that it covers, such as `site=lyon`."}
       seat_numbers: {type: array, items: {type: integer, format: uint32, minimum: 1}, x-go-type: "[]uint32",
         description: The numbers of the resources that it covers. Omitted for the whole pool.}
+
+  MaintenancePlan:
+    description: A maintenance window. Without `where` or `seat`, it covers the whole pool.
+    required: [until, reason]
+    properties:
+      from: {type: string, format: date-time, minLength: 20, maxLength: 35, description: The default is now.}
+      until: {type: string, format: date-time, minLength: 20, maxLength: 35}
+      reason: Line
+      where: {type: object, maxProperties: 16, additionalProperties: {type: string, minLength: 1, maxLength: 500},
+        description: "Covers the shared resources that match, as in a checkout."}
+      seat: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
+        description: Covers only the shared resource with this name or number.}
+    example: {from: "2030-03-02T18:00:00Z", until: "2030-03-02T22:00:00Z", reason: new firmware}
+
+  FaultReport:
+    description: A broken shared resource, by name or number.
+    required: [seat, reason]
+    properties:
+      seat: Name
+      reason: Line
+    example: {seat: rig-a, reason: does not boot}
 
   PoolSupply:
     description: >-

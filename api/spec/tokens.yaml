@@ -225,6 +225,8 @@ schemas:
         description: >-
           For the `client` role, the highest priority (`head_start`) that the token may request, in seconds. It applies
           even if a pool's own maximum is lower (rule Q8).
+      reports_faults: {type: boolean,
+        description: "For the `client` role, lets a job take its own shared resource out of service (rule V15)."}
       read_only: {type: boolean,
         description: "For the `instance` role, prevents the token from changing anything and from reading the license key."}
       customer: {type: string, minLength: 1, maxLength: 254,
@@ -326,6 +328,7 @@ schemas:
       vendor: {type: string, minLength: 1, maxLength: 64, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]*$",
         description: "For the `vendor` role, the name of the vendor. It is needed only if the cluster has several vendors."}
       sells_to: {like: TokenCreation}
+      reports_faults: {like: TokenCreation}
       maker: {type: string, description: "Who created the token, by their name in the audit trail."}
       revoked: {type: string, format: date-time, description: When the token was revoked.}
       made:

@@ -13,7 +13,7 @@ routes:
       200: {description: "The uses, and what is left.", schema: UsesDone, headers: [Licet-Proof]}
     problems: [uses_exhausted, use_limit_reached, use_capacity_reached, product_not_counted, proof_unavailable, request_too_old, request_too_new,
       user_barred, person_blocked, no_pool, pool_not_found, product_ambiguous, product_not_in_pool, product_not_granted, customer_suspended,
-      contract_ended, contract_not_started, pool_ended, pool_inactive, release_not_covered]
+      contract_ended, contract_not_started, pool_ended, pool_inactive, release_not_covered, seat_out_of_service]
 
   - route: POST /v1/uses/settle
     operationId: settleUses

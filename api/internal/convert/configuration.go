@@ -114,7 +114,7 @@ func TokenConfiguration(v *fsm.View, t *tokens.Token) apiv1.TokenConfiguration {
 		ID: t.ID, Name: t.Name, Role: string(t.Role), Only: t.Scope.Only, Person: t.Person, Site: t.Scope.Site,
 		Vendor: VendorNameOfRole(v, t.Role, t.Scope), ReadOnly: t.Scope.ReadOnly, User: t.Scope.User,
 		Groups: t.Scope.Groups, Names: t.Scope.Names, MaxHeadStart: t.MaxHeadStart, Expires: OptionalTime(t.ExpiryMs),
-		SellsTo: t.Scope.SellsTo,
+		SellsTo: t.Scope.SellsTo, ReportsFaults: t.Scope.ReportsFaults,
 	}
 	if t.Role == roles.Client && t.MaxLeases != tokens.DefaultMaxLeases {
 		out.MaxLeases = new(t.MaxLeases)

@@ -135,6 +135,9 @@ var routes = []route{
 	{"DELETE", "/v1/pools/nobody", "", false},
 	{"POST", "/v1/pools/nobody/activate", "", false},
 	{"POST", "/v1/pools/nobody/deactivate", "", false},
+	{"POST", "/v1/pools/nobody/maintenance", `{"until": "2100-01-01T00:00:00Z", "reason": "rewiring"}`, false},
+	{"DELETE", "/v1/pools/nobody/maintenance/99", "", false},
+	{"POST", "/v1/pools/nobody/faults", `{"seat": "rig-a", "reason": "broken"}`, false},
 	{
 		"POST", "/v1/observations",
 		`{"server":"cae","from":"z","before":"b","features":[{"name":"fem","issued":2,"holders":[{"user":"ann","client":"ws","seats":1}]}]}`, false,

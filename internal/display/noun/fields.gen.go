@@ -58,6 +58,7 @@ var TokenConfigurationFields = Fields{
 	{Name: "max_leases", Kind: KindNumber, Min: 0, Max: 1000000000},
 	{Name: "max_tickets", Kind: KindNumber, Min: 0, Max: 1000000000},
 	{Name: "max_head_start", Kind: KindNumber, Min: 1, Max: 2592000},
+	{Name: "reports_faults", Kind: KindBool},
 	{Name: "expires", Kind: KindTime, Min: 20, Max: 35},
 	{Name: "id", Kind: KindNumber, Min: 1, Max: 9007199254740991},
 	{Name: "recreate", Kind: KindBool},
