@@ -14,6 +14,8 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/leases"
+	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/queue"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/seats"
 	"github.com/licet/licet/fsm/tokens"
@@ -24,7 +26,7 @@ import (
 
 func (s *service) explainCheckout(c *call) (any, error) {
 	c.query.Text("address", request.CheckAddress) // only validates; addSimulatedOrigin uses the value
-	withUsersToken := c.query.Bool("users_token")
+	withUsersToken, ticket := c.query.Bool("users_token"), c.query.ID("ticket")
 	checkout := readCheckout(c.form)
 	if err := c.form.Finish(); err != nil {
 		return nil, err
@@ -51,13 +53,16 @@ func (s *service) explainCheckout(c *call) (any, error) {
 	checkout.Holder = make([]byte, leases.HandleHashSize) // a dummy, which doesn't affect the decision
 	viewer := s.visibilityOf(c, v)
 	if withUsersToken && viewer.seesOtherPeople {
-		return viewer.explainWithUsersToken(checkout)
+		return viewer.explainWithUsersToken(checkout, ticket)
 	}
-	return viewer.explain(checkout, nil)
+	return viewer.explain(checkout, ticket, nil)
 }
 
 // explain explains a checkout that comes with a client token, or with the caller's own credentials if that is nil.
-func (v *visibility) explain(checkout *fsmpb.Checkout, token *tokens.Token) (out apiv1.Explanation, err error) {
+// ticket is the id of the checkout's ticket, or 0 for any of the user's.
+func (v *visibility) explain(
+	checkout *fsmpb.Checkout, ticket uint64, token *tokens.Token,
+) (out apiv1.Explanation, err error) {
 	actor := v.call.actor
 	if token != nil {
 		actor = token.Principal().Actor()
@@ -91,9 +96,9 @@ func (v *visibility) explain(checkout *fsmpb.Checkout, token *tokens.Token) (out
 			best, out.Pool, out.Granted, out.Conditions = rank, answer.Pool, x.Granted, x.Conditions
 		}
 		out.Pools = append(out.Pools, apiv1.PoolAnswer{Pool: answer.Pool, Granted: x.Granted, Conditions: x.Conditions})
-		v.addOwnTicket(&out, answer.Pool, checkout)
+		v.addOwnTicket(&out, answer.Pool, checkout, ticket)
 	}
-	if out.Ticket == nil {
+	if out.Ticket == nil && ticket == 0 {
 		v.addOwnOffer(&out, checkout)
 	}
 	if checkout.Choice == nil {
@@ -129,15 +134,33 @@ func (v *visibility) describeConditions(user string, conditions []seats.Conditio
 }
 
 // addOwnTicket adds the ticket with which the user is already waiting, and what it waits for in one pool.
-func (v *visibility) addOwnTicket(out *apiv1.Explanation, pool string, checkout *fsmpb.Checkout) {
-	ticket := v.view.OwnTicket(pool, checkout)
+func (v *visibility) addOwnTicket(out *apiv1.Explanation, pool string, checkout *fsmpb.Checkout, id uint64) {
+	ticket := v.findOwnTicket(pool, checkout, id)
 	if ticket == nil || !v.mayLearnOfSeats(pool, checkout.User) || out.Ticket != nil && out.Ticket.ID != ticket.ID {
 		return
 	}
 
 	out.Ticket = v.describeOwnTicket(v.view.TicketStatus(ticket))
-	conditions := v.view.ExplainTicket(pool, ticket, v.nowMs())
-	out.WaitsFor = append(out.WaitsFor, v.describeConditions(checkout.User, conditions).Conditions...)
+	if !ticket.Offered {
+		conditions := v.view.ExplainTicket(pool, ticket, v.nowMs())
+		out.WaitsFor = append(out.WaitsFor, v.describeConditions(checkout.User, conditions).Conditions...)
+	}
+}
+
+// findOwnTicket returns a ticket of the checkout's user and host in a pool, or nil. Unless id is 0, only that ticket
+// will do, because the jobs on a CI runner all have the same user and host.
+func (v *visibility) findOwnTicket(pool string, checkout *fsmpb.Checkout, id uint64) *queue.Ticket {
+	if id == 0 {
+		return v.view.OwnTicket(pool, checkout)
+	}
+	p := v.view.PoolDefinition(pool)
+	ticket, gone := v.view.FindTicket(id)
+	if p == nil || gone != nil || !slices.Contains(ticket.PoolIDs(), p.ID) || ticket.Ask.Product != checkout.Product ||
+		pools.MachineOf(ticket.Ask) != pools.MachineOf(checkout) ||
+		v.view.PersonIn(p, ticket.Ask.User) != v.view.PersonIn(p, checkout.User) {
+		return nil
+	}
+	return ticket
 }
 
 // addOwnOffer adds the user's ticket that has been offered seats in one of the explanation's pools.
@@ -172,7 +195,7 @@ func (v *visibility) mayLearnOfSeats(pool, user string) bool {
 
 // explainWithUsersToken explains somebody else's checkout. A request that its token doesn't allow never reaches the
 // audit trail, so the user's token is known only if they have used it before.
-func (v *visibility) explainWithUsersToken(checkout *fsmpb.Checkout) (apiv1.Explanation, error) {
+func (v *visibility) explainWithUsersToken(checkout *fsmpb.Checkout, ticket uint64) (apiv1.Explanation, error) {
 	person := &summary{visibility: v, spellings: names.Spellings(checkout.User)}
 	person.Name = checkout.User
 	person.Since = v.historyStart(false)
@@ -183,10 +206,10 @@ func (v *visibility) explainWithUsersToken(checkout *fsmpb.Checkout) (apiv1.Expl
 
 	for _, past := range person.recentCheckouts {
 		if token := v.clientToken(past.actor); token != nil && strings.EqualFold(past.Client, checkout.Client) {
-			return v.explain(checkout, token)
+			return v.explain(checkout, ticket, token)
 		}
 	}
-	out, err := v.explain(checkout, nil)
+	out, err := v.explain(checkout, ticket, nil)
 	if out.Granted {
 		out.DenyingTokens = v.denyingTokens(checkout, out)
 	}

@@ -6302,7 +6302,7 @@ paths:
         "401": [unauthorized]
         "403": [forbidden]
         "404": [contract_not_found, group_not_found]
-        "409": [contract_ambiguous, contract_ended, contract_exhausted, customer_differs, customer_limit_reached, pool_exists, pool_fixed, pool_name_taken, product_not_granted, share_exceeded, terms_exceeded]
+        "409": [contract_ambiguous, contract_ended, contract_exhausted, customer_differs, customer_limit_reached, pool_exists, pool_fixed, pool_name_taken, product_not_granted, seat_name_in_use, share_exceeded, terms_exceeded]
         "413": [body_too_large]
         "415": [unsupported_media_type]
         "422": [idempotency_mismatch, invalid]

@@ -112,6 +112,9 @@ func (s *service) encodePool(c *call, v *fsm.View, name string, spent []uint64) 
 	}
 	if !hasRight(c.principal, roles.MayReadUse) {
 		hidePeople(&pool.Definition)
+		for i := range pool.Maintenance {
+			pool.Maintenance[i].Where = "" // it has values of resources
+		}
 	}
 	text, err := encodeJSON(s.withContractNames(c, pool))
 	return &cachedPool{etag: etag(status.Revision), body: encodedBody{"application/json", text}}, err

@@ -17,10 +17,11 @@ import (
 // withProof completes a response about a lease, a queued request or a project. It adds:
 //
 //   - the validity, which says when the license ends (rule C10);
+//   - a warning of maintenance (rule V14);
 //   - the vendor's values, which are settings for the application in the contract (rule C8);
 //   - a proof, if the caller asked for one (rule C6).
 //
-// A dry run grants nothing, so it gets only the validity.
+// A dry run grants nothing, so it gets only the first two.
 func (s *service) withProof(c *call, body any, outcome *fsmpb.Outcome) (any, error) {
 	// Wait for a view that includes this write only for a proof or the vendor's values. The validity may come
 	// from an older view, because every renewal sends it again.
@@ -32,6 +33,7 @@ func (s *service) withProof(c *call, body any, outcome *fsmpb.Outcome) (any, err
 		}
 	}
 	body = withValidity(v, body, outcome.GetLease().GetLease())
+	body = s.withMaintenance(v, body, outcome.GetLease().GetLease())
 	if c.dryRun {
 		return body, nil
 	}

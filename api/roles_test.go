@@ -96,6 +96,7 @@ var access = map[string]string{
 	"deactivatePool": "osu", "applyPools": "osu", "revokeLease": "osuh", "revokeTicket": "osuh",
 	"checkout": "osuc", "explainCheckout": "osuhac", "renewLease": "osuc", "returnLease": "osuc",
 	"returnBorrow": "osuc", "confirmBorrow": "osuc", "bulk": "osuc", "convertProject": "osuc",
+	"planMaintenance": "osu", "cancelMaintenance": "osu", "reportFault": "osuc",
 	"use": "osuc", "settleUses": "osuc", "reportUses": "ouar",
 	"find": "osuhwparlicv", "findPrivately": "osuhwparlicv", "getPerson": "osuhal", "listDenials": "osuhal",
 	// No role grants these operations. The caller must be a person.
@@ -202,6 +203,8 @@ func (f *fixture) checkRole(op operation, sample request, x holder, proof roles.
 		// Only operators may assign a site.
 		f.do(bearer(sample, own)).want(403)
 		sample.body = `{"allocation":{"primary":10}}`
+	case id == "reportFault":
+		sample.path = "/v1/pools/design/faults" // it is in every role's scope
 	case id == "closeRequest" && x.letter == "u":
 		sample.body = `{"as":"rejected"}`
 		f.do(bearer(sample, own)).want(403)
@@ -244,7 +247,7 @@ func (f *fixture) checkAccess(sample request, token string, role roles.Role, op 
 	before, proposals := f.node.view().Digest(), f.node.proposals
 	a := f.do(bearer(sample, token))
 	if may {
-		if a.status >= 300 {
+		if a.status >= 300 && a.code() != apiv1.CodeFaultNotAllowed { // a fault's report also needs a lease
 			f.t.Errorf("%s, %s: status %d: %s", op.OperationID, role, a.status, clip(string(a.body), 300))
 		}
 		return

@@ -101,6 +101,12 @@ var samples = map[string]request{
 	"deletePool":     {method: "DELETE", path: "/v1/pools/design?force=true"},
 	"activatePool":   {method: "POST", path: "/v1/pools/design/activate"},
 	"deactivatePool": {method: "POST", path: "/v1/pools/design/deactivate"},
+	"planMaintenance": {
+		method: "POST", path: "/v1/pools/design/maintenance",
+		body: `{"from":"2099-01-01T00:00:00Z","until":"2100-01-01T00:00:00Z","reason":"upgrade"}`,
+	},
+	"cancelMaintenance": {method: "DELETE", path: "/v1/pools/design/maintenance/12"},
+	"reportFault":       {method: "POST", path: "/v1/pools/lab/faults", body: `{"seat":"a","reason":"no fan"}`},
 	"observeServer": {
 		method: "POST", path: "/v1/observations",
 		body: `{"server":"cae","features":[{"name":"fem","issued":2,"in_use":1,"holders":[{"user":"ann","client":"ws","seats":1}]}]}`,
@@ -445,6 +451,7 @@ func (op operation) fixture(t testing.TB) (*fixture, map[string]request) {
 	if op.OperationID == "unblockPerson" {
 		f.send("POST", "/v1/people/block", apiv1.PersonName{Name: "left@acme.example"}).want(200)
 	}
+	f.addSampleOutage(op.OperationID, all)
 	if op.Tags[0] == "uses" {
 		f.addSampleUses(all)
 	}

@@ -160,6 +160,10 @@ func TestRefusalsOfUses(t *testing.T) {
 	f.do(request{method: "POST", path: "/v1/pools/plan/deactivate"}).want(200)
 	denied(apiv1.CodePoolInactive, "plan", "ann", "")
 
+	f.exportPool("closed", "")
+	f.plan("closed", apiv1.MaintenancePlan{Until: epoch.Add(time.Hour), Reason: "upgrade"}).want(200)
+	denied(apiv1.CodeSeatOutOfService, "closed", "ann", "")
+
 	f.exportPool("later", "")
 	f.exportPool("brief", `,"valid_until":"2026-06-02T00:00:00Z"`)
 	f.exportPool("short", "", func(c *signed.Contract) { c.Expiry, c.GraceDays = epoch.AddDate(0, 0, 1), 0 })

@@ -35,7 +35,7 @@ routes:
         schema: PoolChange
         headers: [Location]
     problems: [contract_ambiguous, contract_not_found, contract_ended, terms_exceeded, contract_exhausted, pool_exists, product_not_granted, share_exceeded,
-      pool_name_taken, pool_fixed, customer_differs, customer_limit_reached, group_not_found, unsupported]
+      pool_name_taken, pool_fixed, customer_differs, customer_limit_reached, group_not_found, unsupported, seat_name_in_use]
     client: |
       // CreatePool creates a pool, which is inactive until it is activated (rules P1 to P7).
       CreatePool(definition apiv1.PoolRequest)

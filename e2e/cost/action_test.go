@@ -120,6 +120,9 @@ func (c *company) lookUp(path string) string {
 	var value any = c.saved
 	for field := range strings.SplitSeq(path, ".") {
 		object, _ := value.(map[string]any)
+		if list, _ := value.([]any); len(list) > 0 {
+			object = map[string]any{"0": list[0]}
+		}
 		value = object[field]
 		if value == nil {
 			c.t.Fatalf("${%s} has no value", path)

@@ -119,6 +119,10 @@ func addPoolItemChanges(row *apiv1.AuditRow, item *fsmpb.Outcome, commandMs int6
 // AuditChanges converts what a command has changed. prefix goes before the name of each field.
 func AuditChanges(prefix string, outcome *fsmpb.Outcome) (list []apiv1.AuditChange) {
 	for _, x := range subject.Changes(outcome) {
+		if strings.HasPrefix(x.Field, "maintenance.") && strings.HasSuffix(x.Field, ".resource") {
+			pool := outcome.GetPool().GetPool().GetPool()
+			x.Before, x.After = resourceWithID(pool, x.Before), resourceWithID(pool, x.After)
+		}
 		list = append(list, apiv1.AuditChange{
 			Field: prefix + x.Field, Before: x.Before, After: x.After, List: x.IsList,
 		})

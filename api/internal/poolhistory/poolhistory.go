@@ -23,7 +23,10 @@ import (
 )
 
 // Kinds are the kinds of audit entries that a pool's history has.
-var Kinds = []string{"put_pool", "put_pools", "move_seats", "activate_pool", "put_contract", "restore_backup"}
+var Kinds = []string{
+	"put_pool", "put_pools", "move_seats", "activate_pool", "plan_maintenance", "report_fault", "put_contract",
+	"restore_backup",
+}
 
 // Change is an entry of a pool's history.
 type Change struct {
@@ -47,7 +50,7 @@ func ChangeIn(v *fsm.View, pool *pools.Pool, entry *trail.Write) (change Change,
 		o, record := d.Outcome, d.Outcome.GetPool().GetPool()
 		isOwn := record.GetId() == pool.ID
 		if isOwn {
-			change.add(&fsmpb.Outcome{Before: o.Before, After: o.After})
+			change.add(&fsmpb.Outcome{Before: o.Before, After: o.After, Result: o.Result})
 			change.Created = o.Before == nil && record.Revision == row.Seq && record.CreatedMs == entry.WallMs &&
 				(d.Body == nil || d.Body.GetPutPool().GetCreate()) // the items of a batch have no bodies
 		} else {
@@ -88,7 +91,7 @@ func difference(before, after *fsmpb.Pool) *fsmpb.Outcome {
 
 // DefinesPools reports whether an entry is of a command that stores the definitions of pools.
 func DefinesPools(entry *trail.Write) bool {
-	return slices.Contains([]string{"put_pool", "put_pools", "move_seats"}, entry.KindName())
+	return slices.Contains([]string{"put_pool", "put_pools", "move_seats", "report_fault"}, entry.KindName())
 }
 
 // MayBeOvertaken returns the problem for undoing the latest change, if the history may lack a later one.
@@ -101,6 +104,7 @@ func MayBeOvertaken(pool string, latest Change) error {
 // fixedKinds names the changes that can't be undone, other than a pool's creation.
 var fixedKinds = map[string]string{
 	"activate_pool": "an activation or a deactivation", "restore_backup": "the restore of a backup",
+	"plan_maintenance": "a change of its planned maintenance",
 }
 
 // Undo returns the definitions that take back a change, which is empty if the history has no such entry. The errors are
