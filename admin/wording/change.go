@@ -43,6 +43,12 @@ func (e *Entry) describeChange(change apiv1.AuditChange) fieldChange {
 	if isProduct && (e.row.Kind == "put_contract" || e.row.Kind == "put_share") {
 		label, field = "seats of "+product, "seats"
 	}
+	if field == "name" && strings.HasPrefix(change.Field, "seats.") {
+		label = "seat name" // the path has the name too
+		if change.Before == "" || change.After == "" {
+			label, change.List = "named seats", true
+		}
+	}
 	if change.List || listFieldPattern().MatchString(field) {
 		return fieldChange{label: label, before: change.Before, after: change.After, isList: true}
 	}
@@ -68,10 +74,36 @@ func (n *Narrator) DescribePoolChange(entry apiv1.PoolHistoryEntry) string {
 	if entry.Kind == "activate_pool" && len(entry.Changes) > 0 {
 		return map[string]string{"true": "Activated", "false": "Deactivated"}[entry.Changes[0].After] + " the pool."
 	}
+	if entry.Kind == "plan_maintenance" {
+		return n.describeWindow(entry.Changes)
+	}
 
-	causes := map[string]string{"put_contract": "Through a contract", "restore_backup": "Through a restore"}
+	causes := map[string]string{
+		"put_contract": "Through a contract", "restore_backup": "Through a restore", "report_fault": "Reported by a job",
+	}
 	return ui.Sentence(humanize.JoinNonEmpty(": ", causes[entry.Kind],
 		strings.Join(ui.Map(entry.Changes, n.DescribeChange), "; ")))
+}
+
+// describeWindow puts the changes into words that plan or cancel a maintenance window, such as "maintenance.12.until".
+func (n *Narrator) describeWindow(changes []apiv1.AuditChange) string {
+	template := "{verb} maintenance window {id}[ for seat {resource}][ for the seats with {where}] " +
+		"from {from} until {until}: {reason}."
+	values := map[string]string{}
+	for _, change := range changes {
+		id, field, _ := strings.Cut(strings.TrimPrefix(change.Field, "maintenance."), ".")
+		if id != values["id"] && values["verb"] == "Planned" {
+			continue // the command has also removed a window that was over
+		}
+		if id != values["id"] {
+			values = map[string]string{"id": id, "verb": "Cancelled"}
+		}
+		if change.After != "" {
+			values["verb"] = "Planned"
+		}
+		values[field] = (&Entry{Narrator: n}).formatValue(field, cmp.Or(change.After, change.Before))
+	}
+	return ui.ExpandTemplate(template, func(field string) ui.Phrase { return ui.PlainPhrase(values[field]) }).String()
 }
 
 // PoolEdits lists changes to a pool, and to any others, for the user to confirm.
@@ -127,7 +159,7 @@ func (e *Entry) formatValue(field, value string) string {
 			return "none"
 		}
 		return scale.Format(n, base.ForEver)
-	case slices.Contains([]string{"time", "start", "expiry", "valid_until", "ended", "applies_from"}, field):
+	case slices.Contains(timeFields, field):
 		return e.formatDate(field, value)
 	case slices.Contains([]string{"note", "reason", "out_of_service"}, field):
 		return "“" + value + "”"
@@ -143,6 +175,8 @@ func (e *Entry) formatValue(field, value string) string {
 	}
 	return cmp.Or(valueLabels[field+" "+value], blockReason, valueLabels[value], value)
 }
+
+var timeFields = []string{"time", "start", "expiry", "valid_until", "ended", "applies_from", "from", "until"}
 
 // valueLabels has the words for special values. A key is either "FIELD VALUE", or a value of any field.
 var valueLabels = map[string]string{
@@ -260,6 +294,7 @@ var fieldPaths = []struct {
 	{lazy.Regexp(`^limits\.(?P<name>.+)\.(?P<field>\w+)$`), " of the limit $name"},
 	{lazy.Regexp(`^seats\.(?P<name>.+)\.values\.(?P<key>\w+)\.(?P<field>value)$`), " $key of seat $name"},
 	{lazy.Regexp(`^seats\.(?P<name>.+)\.(?P<field>\w+)$`), " of seat $name"},
+	{lazy.Regexp(`^maintenance\.(?P<name>\d+)\.(?P<field>\w+)$`), " (maintenance window $name)"},
 	{lazy.Regexp(`^named_users\.(?P<name>.+)\.(?P<field>\w+)$`), " of $name"},
 	{lazy.Regexp(`^restriction\.(?P<field>\w+)$`), ""},
 	{lazy.Regexp(`^(?P<field>allocation|areas)\.(?P<name>.+)$`), " in $name"},

@@ -6,6 +6,7 @@ import (
 
 	"github.com/licet/licet/admin/ui"
 	"github.com/licet/licet/api/apiv1"
+	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 	"github.com/licet/licet/internal/system/lazy"
 )
@@ -27,7 +28,7 @@ var denialTemplates = map[apiv1.Code]string{
 		"<are|were> {in_use}{offered}{asked}",
 	apiv1.CodeSeatsReserved:    "the free {seats} of {product} in pool {pool} <are|were> reserved for others",
 	apiv1.CodeSeatInUse:        "seat {seat} of pool {pool} <is|was> in use",
-	apiv1.CodeSeatOutOfService: "seat {seat} of pool {pool} <is|was> out of service: {note}",
+	apiv1.CodeSeatOutOfService: "[seat {seat} of ]pool {pool} <is|was> out of service[ until {until}]: {note}",
 	apiv1.CodePoolStale: "pool {pool} <is|was> stale: the number of free seats on server {server} " +
 		"<is|was> unknown",
 	apiv1.CodeQueueAhead: "others <are|were> waiting in pool {pool}, and the queue is first come, first served",
@@ -59,7 +60,7 @@ var shortDenials = map[apiv1.Code]string{
 	apiv1.CodePersonBlocked:    "This person was blocked.",
 	apiv1.CodePoolInactive:     "The pool was inactive.",
 	apiv1.CodeSeatInUse:        "The requested seat was in use.",
-	apiv1.CodeSeatOutOfService: "A seat was out of service.",
+	apiv1.CodeSeatOutOfService: "The pool or a seat was out of service.",
 	apiv1.CodePoolStale:        "The pool was stale.",
 }
 
@@ -101,20 +102,30 @@ func (d Denial) explain(reader Reader, tense tense) string {
 	if _, named := d.Facts["seat"]; d.Code == apiv1.CodeSeatInUse && !named {
 		template = "pool {pool} <has|had> {used} of {limit} {seats} with {where} in use{asked}"
 	}
+	if parts := noun.DescribeParts(d.Facts["where"].String()); d.Code == apiv1.CodeSeatInUse && parts != "" {
+		return tense.apply("The request <is|was> for ") + parts + tense.apply(", which <are|were> not all free.")
+	}
 	if template == "" || len(d.Facts) == 0 {
 		return RewordDetail(reader, d)
 	}
-	fill := func(placeholder string) ui.Phrase { return ui.PlainPhrase(d.placeholderText(placeholder, tense)) }
+	fill := func(placeholder string) ui.Phrase {
+		return ui.PlainPhrase(d.placeholderText(reader, placeholder, tense))
+	}
 	return ui.Sentence(ui.ExpandTemplate(tense.apply(template), fill).String())
 }
 
 // placeholderText returns the text for a placeholder of denialTemplates. Most placeholders stand for the value of the
 // fact with that name. {offered} and {asked} are whole clauses, which are left out if they would add nothing.
-func (d Denial) placeholderText(placeholder string, tense tense) string {
+func (d Denial) placeholderText(reader Reader, placeholder string, tense tense) string {
 	fact := d.Facts[placeholder].String()
 	switch placeholder {
 	case "seats":
 		return d.seatNoun()
+	case "seat", "until":
+		if _, known := d.Facts[placeholder]; !known {
+			return ""
+		}
+		return ui.FormatTimestamps(fact, reader.FormatTime)
 	case "in_use":
 		if _, lingers := d.Facts["lingering"]; lingers {
 			return "in use or lingering"

@@ -220,6 +220,19 @@ var entryTemplates = []entryTemplate{
 	{kind: "put_pools", verb: "changed/change", object: "the settings of pools"},
 	{kind: "activate_pool", condition: "active", verb: "activated/activate", object: "{pool:pool}", omitChanges: true},
 	{kind: "activate_pool", verb: "deactivated/deactivate", object: "{pool:pool}", omitChanges: true},
+	{
+		kind: "plan_maintenance", condition: "cancel", verb: "cancelled/cancel",
+		object: "maintenance window {cancel} of {pool:pool}", omitChanges: true,
+	},
+	{
+		kind: "plan_maintenance", verb: "planned/plan", omitChanges: true,
+		object: "maintenance of [seat {seat} in ][the seats with {window.where} in ]{pool:pool}" +
+			"[ from {time:window.from_ms}] until {time:window.until_ms}[, with the note “{window.reason}”]",
+	},
+	{
+		kind: "report_fault", verb: "reported/report", omitChanges: true,
+		object: "seat {seat} of {pool:pool} as broken[, with the note “{reason}”]",
+	},
 	{kind: "delete_pool", verb: "deleted/delete", object: "{pool:pool}"},
 	{kind: "move_seats", verb: "moved/move", object: "seats[ of {product}][ ({moves})]"},
 	{kind: "observe", verb: "reported/report", object: "the status of a monitored license server[, {result.server}]"},

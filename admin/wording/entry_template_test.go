@@ -82,7 +82,7 @@ func TestEveryChangeHasWords(t *testing.T) {
 			f := m.Fields().Get(i)
 			if name := strings.TrimSuffix(string(f.Name()), "_ms"); f.Message() != nil {
 				check(f.Message())
-			} else if fieldLabel(name) == "" && name != "n" {
+			} else if fieldLabel(name) == "" && name != "n" && name != "id" { // no change names these
 				t.Errorf("fieldWords has no words for %s", f.FullName())
 			}
 		}

@@ -353,8 +353,9 @@ func DescribeOwnTicket(x ticket) string {
 		return fmt.Sprintf("%s on %s has %s of %s on offer, with ticket %d in pool %s.",
 			x.User, x.Client, humanize.Plural(x.Count, "seat"), x.Product, x.ID, x.Pool)
 	}
+	wanted := cmp.Or(DescribeParts(x.Where), humanize.JoinNonEmpty(" with ", x.Product, x.Where))
 	return fmt.Sprintf("%s on %s is already waiting for %s with ticket %d, at position %s.",
-		x.User, x.Client, humanize.JoinNonEmpty(" with ", x.Product, x.Where), x.ID, QueuePosition(x).Words)
+		x.User, x.Client, wanted, x.ID, QueuePosition(x).Words)
 }
 
 // UnlessDenyingTokens returns a clause about the tokens with which a granted checkout would be denied, or "".
@@ -425,6 +426,8 @@ func expectedOffer(x ticket) any {
 	switch {
 	case x.State == apiv1.TicketStateOffered:
 		return Textf("a seat is offered until %s", x.Ends)
+	case x.OutOfServiceUntil != nil:
+		return Textf("after the maintenance, which ends at %s: %s", *x.OutOfServiceUntil, x.OutOfService)
 	case x.OutOfService != "":
 		return "when a seat is back in service: " + x.OutOfService
 	case x.EstimatedWait == 0:

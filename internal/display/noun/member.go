@@ -126,7 +126,7 @@ var TokenColumns = Table[token]{
 
 // TokenScope describes what a token is limited to. It is empty for a token without limits.
 func TokenScope(x apiv1.Token) string {
-	var serial, readOnly, withNames string
+	var serial, readOnly, withNames, reportsFaults string
 	if x.Instance != 0 {
 		serial = humanize.FormatUint(x.Instance)
 	}
@@ -135,6 +135,9 @@ func TokenScope(x apiv1.Token) string {
 	}
 	if x.Names {
 		withNames = "with names"
+	}
+	if x.ReportsFaults {
+		reportsFaults = "may report faults"
 	}
 	return humanize.JoinNonEmpty(", ",
 		labelled("person", x.Person),
@@ -149,6 +152,7 @@ func TokenScope(x apiv1.Token) string {
 		labelled("only", x.Only),
 		labelled("sells to", strings.Join(x.SellsTo, "; ")),
 		withNames,
+		reportsFaults,
 	)
 }
 

@@ -95,6 +95,9 @@ func DenialReasons(pool apiv1.Pool) (list []string) {
 	if pool.State != apiv1.PoolStateActive {
 		return nil
 	}
+	if reason := closureOf(pool); reason != "" {
+		return []string{"is out of service: " + reason}
+	}
 	var causes []denialCause
 	products := map[denialCause][]string{}
 	current := CurrentProducts(pool)
