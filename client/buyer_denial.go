@@ -71,6 +71,10 @@ var buyerDenials = []buyerWords{
 	},
 	{codes: []apiv1.Code{apiv1.CodeCustomerSuspended}, detail: "The vendor has suspended your license."},
 	{
+		codes: []apiv1.Code{apiv1.CodeSeatOutOfService}, fact: "until",
+		detail: "The license for {product} is out of service until {until}: {note}.", next: "Try again then.",
+	},
+	{
 		codes:  []apiv1.Code{apiv1.CodePoolInactive, apiv1.CodePoolStale, apiv1.CodeSeatOutOfService},
 		detail: "The license for {product} is switched off at the license server.", next: askVendor,
 	},

@@ -156,6 +156,7 @@ func TestEveryDenialHasWordsForBuyers(t *testing.T) {
 	at := apiv1.Text("2030-06-15T12:00:00Z")
 	facts := map[string]apiv1.Fact{
 		"start": at, "until": at, "max": apiv1.Number(2), "asked": apiv1.Number(3), "why": apiv1.Text("it is larger"),
+		"note": apiv1.Text("a new server"),
 	}
 	jargon := regexp.MustCompile(`(?i)\b(pool|contract|lease|operator|borrow|token)s?\b|[{}]|T12:|  | \.`)
 	for code := range refusals.Codes() {

@@ -12,6 +12,7 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/internal/desktop/rig"
 	"github.com/licet/licet/internal/system/roundtrip"
+	"github.com/licet/licet/internal/system/skew"
 )
 
 // In a Seat and what it calls, points in time are readings of the client's clock, and have the type time.Duration.
@@ -517,6 +518,16 @@ type licenseWarningState struct {
 	warnedExpiry       time.Time
 	warningsGiven      int
 	suspensionReported bool
+	// warnedWindow is the id of the maintenance window that the user was last warned of.
+	warnedWindow uint64
+}
+
+// warnOfMaintenance tells the user about a window that the cluster has newly named (rule V14).
+func (s *Seat) warnOfMaintenance() {
+	if lease := s.lease.Load(); lease.Maintenance != nil && lease.Maintenance.ID != s.license.warnedWindow {
+		s.license.warnedWindow = lease.Maintenance.ID
+		s.emit(SeatEvent{Kind: SeatMaintenance, Message: rig.MaintenanceWarning(*lease, skew.Local)})
+	}
 }
 
 // warnOfLicenseEndIfDue tells the user when a further warning is due (rule C10).

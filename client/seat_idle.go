@@ -132,6 +132,9 @@ const (
 	// days before the expiry, and again 15 minutes before. It is also sent when the vendor suspends
 	// a hosted customer.
 	SeatLicenseEnding
+	// SeatMaintenance warns once, up to 24 hours beforehand, of the maintenance in the seat's Lease.
+	// The program keeps its seat, but could not get another during the maintenance.
+	SeatMaintenance
 )
 
 // SeatEvent reports a change to a seat that is caused by idleness (rule L2), a network partition,
@@ -140,8 +143,8 @@ type SeatEvent struct {
 	Kind SeatEventKind
 	// Left is the time until the seat ends, for SeatWarned, SeatCutOff, SeatEnding and SeatLicenseEnding.
 	Left time.Duration
-	// Message is a text to show to the user, for SeatCutOff, SeatEnding, SeatAllWell and
-	// SeatLicenseEnding. For SeatWaiting, it says what to do if waiting alone may not help.
+	// Message is a text to show to the user, for SeatCutOff, SeatEnding, SeatAllWell, SeatLicenseEnding
+	// and SeatMaintenance. For SeatWaiting, it says what to do if waiting alone may not help.
 	Message string
 	// Ticket has the position in the queue, for SeatWaiting. It is nil if the request could not be
 	// queued; Err then says why.
@@ -294,6 +297,7 @@ func (s *Seat) applyRenewal(sent time.Duration, renewal apiv1.Renewed) {
 	if renewal.Values != nil && len(*renewal.Values) == 0 {
 		lease.Values = nil
 	}
+	lease.Maintenance = renewal.Maintenance // without it, the window is over or cancelled
 	s.lease.Store(&lease)
 	s.extendDeadline(sent, seconds(renewal.TTL))
 	s.prepareForPartition(renewal.Anchor != "" || renewal.CutOff != "")

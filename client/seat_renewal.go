@@ -72,6 +72,7 @@ func (s *Seat) keepRenewingLease() {
 		}
 		s.warnOfOutageIfDue(now)
 		s.warnOfLicenseEndIfDue(time.Now())
+		s.warnOfMaintenance()
 		if !renewalInFlight && s.consumeRenewalDue(now) {
 			renewalInFlight = true
 			s.startRenewal(now, results)

@@ -257,6 +257,11 @@ func IsTicketLost(err error) bool {
 		e.Code == apiv1.CodeTicketGone && e.Facts["cause"] != apiv1.Text("cancelled"))
 }
 
+// ForTicket makes Explain say what a ticket of the checkout's user and host is waiting for.
+func ForTicket(id uint64) ReadOption {
+	return func(q url.Values) { q.Set("ticket", strconv.FormatUint(id, 10)) }
+}
+
 // FrontOfQueue makes Tickets return only the first waiting tickets, in queue order.
 func FrontOfQueue() ReadOption { return func(q url.Values) { q.Set("front", "true") } }
 

@@ -7,9 +7,13 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
+	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 )
 
@@ -30,6 +34,37 @@ func TestReturnReportsAnUnreachableServer(t *testing.T) {
 	_, err = Store{t.TempDir()}.Return(t.Context(), c, beOn(t, "one", "laptop"))
 	if code := client.CodeOf(err); code != client.CodeUnreachable {
 		t.Errorf("the code is %q, want %q: %v", code, client.CodeUnreachable, err)
+	}
+}
+
+// V8: a revoked borrow keeps its rig until the desktop returns it, which it must not do under a running job.
+func TestRevokedRigIsReturnedOnceItIsUnused(t *testing.T) {
+	var returns atomic.Int32
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		if r.URL.Path == "/v1/borrows/return" {
+			returns.Add(1)
+		}
+		fmt.Fprint(w, `{"lease":7,"state":"ended"}`)
+	}))
+	defer node.Close()
+	c, err := client.New(client.Options{Endpoints: []string{node.URL}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer c.Close()
+
+	e := Entry{path: filepath.Join(t.TempDir(), "7.json")}
+	e.Lease = apiv1.Lease{ID: 7, Pool: "lab", Token: "t", Ends: time.Now().Add(time.Hour), SeatNumbers: &[]uint32{1}}
+	_, job := e.lockResources([]apiv1.LentSeat{{Number: 1}}, 1)
+	e.ConfirmWithCluster(t.Context(), c)
+	if returns.Load() != 0 {
+		t.Error("the rig was returned while a job had it")
+	}
+	unlockAll(job)
+	e.ConfirmWithCluster(t.Context(), c)
+	if returns.Load() != 1 {
+		t.Errorf("the unused rig was returned %d times", returns.Load())
 	}
 }
 

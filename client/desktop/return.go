@@ -145,8 +145,17 @@ func returnAndRemove(ctx context.Context, c *client.Client, e Entry) error {
 const stateUnknown apiv1.BorrowState = ""
 
 // ConfirmWithCluster returns the state of the entry's borrow. As a side effect, a cluster that has lost the lease
-// recreates it if the seats are free.
+// recreates it if the seats are free, and a revoked borrow's shared resources are returned unless a job is using them.
 func (e Entry) ConfirmWithCluster(ctx context.Context, c *client.Client) apiv1.BorrowState {
+	state := e.confirm(ctx, c)
+	if state == apiv1.BorrowStateEnded && e.Lease.SeatNumbers != nil && e.path != "" {
+		_ = returnAndRemove(ctx, c, e) // otherwise they stay taken until the token expires (rule V8)
+	}
+	return state
+}
+
+// confirm is ConfirmWithCluster for a caller that returns the borrow anyway.
+func (e Entry) confirm(ctx context.Context, c *client.Client) apiv1.BorrowState {
 	briefCtx, cancel := roundtrip.WithBriefTimeout(ctx, optionalQueryTimeout)
 	defer cancel()
 	// A read is enough for nearly all borrows, and leaves no audit entry. The lease must also end when the token does,
@@ -279,7 +288,7 @@ func (s Store) recoverBorrow(ctx context.Context, c *client.Client, r Request, k
 // recoverSuccessor restores the borrow that has replaced an entry's borrow, and reports whether there was one.
 // Extending a borrow replaces it, so the store lacks the successor if the response to the extension was lost.
 func (s Store) recoverSuccessor(ctx context.Context, c *client.Client, r Request, e Entry) (bool, error) {
-	if e.ConfirmWithCluster(ctx, c) == apiv1.BorrowStateCounted || !e.isTiedToThisMachine() {
+	if e.confirm(ctx, c) == apiv1.BorrowStateCounted || !e.isTiedToThisMachine() {
 		return false, nil
 	}
 	return s.recoverBorrow(ctx, c, r.forEntry(e), e.Lease.ID)

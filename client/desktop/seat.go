@@ -222,18 +222,31 @@ func (e Entry) filterInService(
 		return nil, errors.New("it is no longer valid on the license server")
 	case apiv1.BorrowStateUncounted:
 		return nil, errors.New("the license server has no record of it, and may have granted it to somebody else")
-	default: // drop the resources that an operator has taken out of service
+	default:
 		pool, err := c.Pool(ctx, e.Lease.Pool)
 		if err != nil {
 			return resources, nil
 		}
-		for _, resource := range pool.Value.Definition.Seats {
-			i := slices.IndexFunc(resources, func(other apiv1.LentSeat) bool { return other.Number == resource.Number })
-			if i >= 0 && resource.OutOfService != nil && *resource.OutOfService != "" {
-				resources = slices.Delete(resources, i, i+1)
-				reason = errors.New("it is out of service: " + *resource.OutOfService)
-			}
-		}
-		return resources, reason
+		return dropOutOfService(resources, pool.Value)
 	}
+}
+
+// dropOutOfService removes the resources that are disabled or under maintenance, and returns one of the reasons.
+func dropOutOfService(resources []apiv1.LentSeat, pool apiv1.Pool) (_ []apiv1.LentSeat, reason error) {
+	drop := func(why string, isOut func(apiv1.LentSeat) bool) {
+		if why != "" && slices.ContainsFunc(resources, isOut) {
+			resources, reason = slices.DeleteFunc(resources, isOut), errors.New("it is out of service: "+why)
+		}
+	}
+	for _, resource := range pool.Definition.Seats {
+		if resource.OutOfService != nil {
+			drop(*resource.OutOfService, func(x apiv1.LentSeat) bool { return x.Number == resource.Number })
+		}
+	}
+	for _, window := range pool.Maintenance {
+		drop(window.Reason, func(x apiv1.LentSeat) bool {
+			return window.InProgress && (window.WholePool || slices.Contains(window.SeatNumbers, x.Number))
+		})
+	}
+	return resources, reason
 }

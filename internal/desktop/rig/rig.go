@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/fsm/selection"
@@ -126,4 +127,22 @@ func describeResources(seats []apiv1.LentSeat) string {
 		}
 	}
 	return cmp.Or(strings.Join(descriptions, " and "), "a seat without a number")
+}
+
+// MaintenanceWarning tells the holder of a lease about its maintenance window, or returns "" if it has none (rule V14).
+func MaintenanceWarning(l apiv1.Lease, format func(time.Time) string) string {
+	window := l.Maintenance
+	if window == nil {
+		return ""
+	}
+
+	subject, period := "Pool "+l.Pool, "is out of service"
+	if !window.WholePool {
+		subject = "A resource that you have from pool " + l.Pool
+	}
+	if !window.InProgress {
+		period = "will be out of service from " + format(window.From)
+	}
+	return fmt.Sprintf("%s %s until %s: %s. Running programs keep their seats, but new ones must wait.",
+		subject, period, format(window.Until), strings.TrimSuffix(window.Reason, "."))
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/client/desktop"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/system/skew"
 )
 
 const (
@@ -339,6 +340,13 @@ func (k *keeper) reportTicket(t apiv1.Ticket) {
 	if t.EstimatedWait != 0 {
 		l = append(l, "estimate", humanize.FormatUint(t.EstimatedWait))
 	}
+	if t.OutOfService != "" {
+		until := ""
+		if t.OutOfServiceUntil != nil {
+			until = " until " + skew.Local(*t.OutOfServiceUntil)
+		}
+		l = append(l, "message", "Out of service"+until+": "+t.OutOfService)
+	}
 	k.reportState(func() line { return l })
 }
 
@@ -401,7 +409,7 @@ const codeIdle = "idle"
 // noticeCodes maps seat events to the codes of the pipe protocol's "notice" line.
 var noticeCodes = map[client.SeatEventKind]string{
 	client.SeatCutOff: "cut_off", client.SeatEnding: "ending", client.SeatAllWell: "all_well",
-	client.SeatLicenseEnding: "license_ending",
+	client.SeatLicenseEnding: "license_ending", client.SeatMaintenance: "maintenance",
 }
 
 // recordActivity records that the user is working. The time also applies to seats that are checked out later.
