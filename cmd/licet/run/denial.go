@@ -40,7 +40,7 @@ func improveDenial(
 ) {
 	switch {
 	case denial.Code == apiv1.CodeQueueFull, denial.Code == apiv1.CodeUserQueueFull:
-		if cause, _ := seatrequest.WhyNoSeat(ctx, c, checkout); cause.Clause != "" {
+		if cause, _ := seatrequest.WhyNoSeat(ctx, c, checkout, nil); cause.Clause != "" {
 			denial.Detail = strings.ToUpper(cause.Clause[:1]) + cause.Clause[1:] + ". " + denial.Detail
 		}
 	case denial.Code == apiv1.CodeProductNotInPool && isExecutable(checkout.Product):
@@ -66,8 +66,8 @@ func (set *seatSet) describeEndedPool() string {
 	defer cancel()
 	for _, req := range set.requests {
 		pool := req.initialLease.Pool
-		if queuedPool := req.queuedPool.Load(); pool == "" && queuedPool != nil {
-			pool = *queuedPool // the request never got a lease, so take the pool in which it waited
+		if ticket := req.ticket.Load(); pool == "" && ticket != nil {
+			pool = ticket.Pool // the request never got a lease, so take the pool in which it waited
 		}
 		if pool == "" {
 			continue
@@ -102,18 +102,26 @@ func explainToken(ctx context.Context, c *client.Client, checkout apiv1.Checkout
 	}
 }
 
-// timeoutError is the error for when the wait limit has passed. The set is closed by then.
+// timeoutError closes the set, and returns the error for when the wait limit has passed.
 func (set *seatSet) timeoutError(waitLimit time.Duration) error {
-	var cause seatrequest.Obstacle
-	if req := set.awaitedRequest; req != nil {
-		ctx, cancel := context.WithTimeout(set.session.Ctx(), queryTimeout)
+	ctx, cancel := context.WithTimeout(set.session.Ctx(), queryTimeout)
+	defer cancel()
+	// Only the cluster knows what a ticket waits for, so ask before the tickets leave the queue.
+	causes := map[*productRequest]seatrequest.Obstacle{}
+	for _, req := range set.requests {
+		if ticket := req.ticket.Load(); ticket != nil && req.seat.Load() == nil {
+			causes[req], _ = seatrequest.WhyNoSeat(ctx, set.client, req.checkout, ticket)
+		}
+	}
+	set.close()
+
+	cause, hadTicket := causes[set.awaitedRequest]
+	if req := set.awaitedRequest; req != nil && !hadTicket {
+		ctx, cancel := context.WithTimeout(set.session.Ctx(), queryTimeout) // closing may have taken long
 		defer cancel()
 		var err error
-		cause, err = seatrequest.WhyNoSeat(ctx, set.client, req.checkout)
-		code := client.CodeOf(err)
-		neverQueued := req.queuedPool.Load() == nil
-		clusterDown := code == client.CodeUnreachable || code == apiv1.CodeNoLeader
-		if neverQueued && clusterDown {
+		cause, err = seatrequest.WhyNoSeat(ctx, set.client, req.checkout, nil)
+		if code := client.CodeOf(err); code == client.CodeUnreachable || code == apiv1.CodeNoLeader {
 			// The job has waited for the cluster and not for a seat, so report the outage.
 			return seatrequest.ForEndUser(err)
 		}

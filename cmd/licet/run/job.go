@@ -20,7 +20,9 @@ import (
 	"github.com/licet/licet/client/desktop"
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/process"
+	"github.com/licet/licet/internal/desktop/rig"
 	"github.com/licet/licet/internal/humanize"
+	"github.com/licet/licet/internal/system/skew"
 )
 
 // What to do with the program when its seat is lost.
@@ -73,6 +75,8 @@ type job struct {
 	lastUsage usageSample
 	// waitReason says why the job has no seat, if that is known. pauseNote is what the user was told about the pause.
 	waitReason, pauseNote string
+	// maintenanceNotes are the warnings of maintenance that the user has had.
+	maintenanceNotes []string
 	// usedWhileReleased is true if the last sample showed use of a program whose seat was released as idle.
 	usedWhileReleased bool
 	// terminatedForLoss is true if the job was told to end because the seat was lost.
@@ -159,6 +163,10 @@ func (j *job) run(seats *seatSet) error {
 		return startError(j.args[0], err)
 	}
 	j.session.Err = j.processes.NoteWriter()
+	// The seats' own events may have come before the job's start, or come after its end.
+	for _, req := range seats.requests {
+		j.noteMaintenance(rig.MaintenanceWarning(req.initialLease, skew.Local))
+	}
 	j.watch()
 	return j.exitAfterJob()
 }
@@ -287,6 +295,14 @@ func (j *job) alert(format string, args ...any) {
 	j.session.Note(format, args...)
 }
 
+// noteMaintenance gives a warning of maintenance once, even if it concerns several of the job's seats.
+func (j *job) noteMaintenance(warning string) {
+	if warning != "" && !slices.Contains(j.maintenanceNotes, warning) {
+		j.maintenanceNotes = append(j.maintenanceNotes, warning)
+		j.alert("%s", warning)
+	}
+}
+
 // forwardSignal passes a signal to the job. A paused program may run for a while to handle it, but only once in each
 // pause, and not if it uses a shared resource, which another job may have by now.
 func (j *job) forwardSignal(sig os.Signal) {
@@ -411,11 +427,16 @@ func (j *job) handleEvent(e client.SeatEvent) {
 	case client.SeatWaiting:
 		j.allowance.waitingForSeat = true
 		j.waitReason = "none is free"
+		if e.Ticket != nil && e.Ticket.OutOfService != "" {
+			j.waitReason = "it is out of service"
+		}
 		if e.Err != nil {
 			j.waitReason = humanize.JoinNonEmpty(". ", trimFullStop(e.Err.Error()), trimFullStop(e.Message))
 		}
 	case client.SeatCutOff, client.SeatEnding, client.SeatAllWell, client.SeatLicenseEnding:
 		j.alert("%s", e.Message)
+	case client.SeatMaintenance:
+		j.noteMaintenance(e.Message)
 	case client.SeatRegained:
 		j.allowance.releasedAsIdle = false
 		j.allowance.waitingForSeat = false

@@ -78,8 +78,8 @@ type productRequest struct {
 	seat  atomic.Pointer[desktop.Seat]
 	// initialLease is the lease with which the job started.
 	initialLease apiv1.Lease
-	// queuedPool is the pool in which the request last had a ticket, or nil.
-	queuedPool atomic.Pointer[string]
+	// ticket is the request's latest ticket, or nil if it never had one.
+	ticket atomic.Pointer[apiv1.Ticket]
 
 	// Only eventLoop uses the fields below. stopGoroutine is nil unless a goroutine checks out or holds the seat.
 	stopGoroutine func()

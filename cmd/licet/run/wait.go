@@ -38,7 +38,6 @@ func (set *seatSet) awaitSeats(signals <-chan os.Signal, start time.Time, waitLi
 		set.close()
 		return set.explainFailedWait()
 	case <-timeout:
-		set.close()
 		return set.timeoutError(waitLimit)
 	case signal := <-signals:
 		return exitBySignal(signal)
@@ -246,7 +245,7 @@ func (r *requestRunner) acquireSeat(ctx context.Context, checkout apiv1.Checkout
 	}
 	defer r.stopQueries()
 	onTicket := func(t apiv1.Ticket) {
-		r.request.queuedPool.Store(&t.Pool)
+		r.request.ticket.Store(&t)
 		if t.State != apiv1.TicketStateWaiting {
 			return
 		}
@@ -334,7 +333,7 @@ func (r *requestRunner) describeWanted(seat string) string {
 	case seat != "":
 		return "seat " + seat + " of " + checkout.Product
 	case len(checkout.Parts) > 0:
-		return "seats of " + checkout.Product + " with " + string(rig.SelectionOf(checkout))
+		return noun.DescribeParts(string(rig.SelectionOf(checkout)))
 	case len(checkout.Where) > 0:
 		return "a seat of " + checkout.Product + " with " + string(rig.SelectionOf(checkout))
 	case len(r.set.requests) > 1:
@@ -382,14 +381,16 @@ func (r *requestRunner) noteCause(ctx context.Context, t apiv1.Ticket) {
 	// Ask about the pool and the seat that the ticket waits for, which the original request may have left open.
 	checkout := r.request.checkout
 	checkout.Pool = t.Pool
-	checkout.Vendor = ""
 	checkout.Seat = t.Seat
-	cause, _ := seatrequest.WhyNoSeat(ctx, r.set.client, checkout)
+	cause, _ := seatrequest.WhyNoSeat(ctx, r.set.client, checkout, &t)
 	if cause.Clause != "" && cause.Clause != r.printedCause {
 		r.printedCause = cause.Clause
 		r.set.session.Note("%s", cause.Clause)
 	}
 
+	if t.OutOfService != "" {
+		return // the job doesn't wait for those who have seats
+	}
 	leases := blockingLeases(ctx, r.set.client, checkout)
 	if cause.IsLimit { // only the cluster knows who else counts towards it
 		leases = slices.DeleteFunc(leases, func(l apiv1.Lease) bool {
@@ -503,7 +504,7 @@ func (r *requestRunner) handleEvent(ctx context.Context, e client.SeatEvent) {
 	case e.Kind != client.SeatWaiting:
 		// The event is not about a wait.
 	case e.Ticket != nil:
-		r.request.queuedPool.Store(&e.Ticket.Pool)
+		r.request.ticket.Store(e.Ticket)
 		r.noteTicket(ctx, *e.Ticket)
 	case client.CodeOf(e.Err) == apiv1.CodeUnauthorized && e.Message == "":
 		r.set.session.Note("waiting until you run `licet login` in another terminal: %v", e.Err)

@@ -87,7 +87,7 @@ func (s *script) setup(e *testscript.Env) error {
 //	on SITE licet ARGS...  the same against one node
 //	exit N COMMAND...      wants another exit code of licet or on
 //	until REGEXP COMMAND...  repeats a command until its output matches
-//	field NAME PATH        takes a field of the last output, which is JSON, into $NAME
+//	field NAME PATH        takes a field of the last output, which is JSON, into $NAME; "last" is a list's last item
 //	contract FILE ID REVISION AREA=N... [expiry=+5s] [grace=0]  writes a contract to sign
 //	soon NAME DURATION     puts a time so far ahead into $NAME
 //	spray N CONTRACT       asks all nodes at once for N instances of one account, prints what became of it
@@ -185,6 +185,9 @@ func field(ts *testscript.TestScript, args []string) {
 	}
 	for _, name := range strings.Split(args[1], ".") {
 		object, ok := value.(map[string]any)
+		if list, _ := value.([]any); len(list) > 0 {
+			object, ok = map[string]any{"last": list[len(list)-1]}, true
+		}
 		if value, ok = object[name], ok && object[name] != nil; !ok {
 			ts.Fatalf("the last output has no field %s", args[1])
 		}

@@ -39,6 +39,8 @@ func tokenCreateVerb() command.Verb {
 					"they had been queued that much earlier"),
 			command.RepeatedFlag("group",
 				"with the role client: treat the token's requests as members of `GROUP`; you can repeat the flag"),
+			command.BoolFlag("reports-faults",
+				"with the role client: let a job take its own shared resource out of service"),
 			command.RepeatedFlag("sells-to", "with --only shop: sell only to `CUSTOMER`; you can repeat the flag"),
 			command.BoolFlag("read-only",
 				"with the role instance: allow reading named users and checking logins, but no changes"),
@@ -150,6 +152,8 @@ func readTokenCreation(s *command.Session) (request apiv1.TokenCreation, err err
 		Replaces:   s.Uint64("replaces"),
 		MaxLeases:  s.IfSet("max-leases", s.Uint64),
 		MaxTickets: s.IfSet("max-tickets", s.Uint64),
+
+		ReportsFaults: s.Bool("reports-faults"),
 	}
 	var priorityErr, expiresErr error
 	request.MaxHeadStart, priorityErr = readMaxHeadStart(s)

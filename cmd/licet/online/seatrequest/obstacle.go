@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
+	"github.com/licet/licet/internal/display/noun"
 )
 
 // Obstacle is the reason why a request gets no seat now. The zero value means that a seat is available.
@@ -16,13 +17,23 @@ type Obstacle struct {
 	IsLimit bool   // the pool may have free seats, but a limit on the user, host or group has no room
 }
 
-// WhyNoSeat asks the cluster what a request, or the ticket that it already has, is waiting for.
-func WhyNoSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout) (Obstacle, error) {
-	explanation, err := c.Explain(ctx, checkout)
+// WhyNoSeat asks the cluster what a request is waiting for. ticket is the request's own ticket, or nil if it has none.
+func WhyNoSeat(ctx context.Context, c *client.Client, checkout apiv1.Checkout, ticket *apiv1.Ticket) (Obstacle, error) {
+	var options []client.ReadOption
+	if ticket != nil {
+		// The request may have left the pool open.
+		checkout.Pool, checkout.Vendor = ticket.Pool, ""
+		options = append(options, client.ForTicket(ticket.ID))
+	}
+	explanation, err := c.Explain(ctx, checkout, options...)
 	if err != nil {
 		return Obstacle{}, err
 	}
-	conditions := slices.Concat(explanation.Value.WaitsFor, explanation.Value.Conditions)
+
+	conditions := explanation.Value.Conditions
+	if ticket != nil { // otherwise WaitsFor is about another job of the same user and host
+		conditions = slices.Concat(explanation.Value.WaitsFor, conditions)
+	}
 	failed := slices.DeleteFunc(conditions, func(c apiv1.Condition) bool {
 		return c.Outcome != apiv1.ConditionOutcomeFails
 	})
@@ -70,6 +81,10 @@ func failedConditionClause(condition apiv1.Condition) string {
 	case apiv1.CodeSeatsReserved:
 		return fmt.Sprintf("the seats of %s in pool %s are in use or reserved for others",
 			facts["product"], facts["pool"])
+	case apiv1.CodeSeatInUse:
+		if parts := noun.DescribeParts(facts["where"].String()); parts != "" {
+			return fmt.Sprintf("the job needs %s, which are not all free in pool %s", parts, facts["pool"])
+		}
 	case apiv1.CodeQueueAhead:
 		return fmt.Sprintf("the free seats of pool %s are held for earlier requests", facts["pool"])
 	}

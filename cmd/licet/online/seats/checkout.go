@@ -18,6 +18,7 @@ import (
 	"github.com/licet/licet/cmd/licet/command"
 	"github.com/licet/licet/cmd/licet/online/seatrequest"
 	"github.com/licet/licet/fsm/signed"
+	"github.com/licet/licet/internal/desktop/rig"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
 )
@@ -179,8 +180,8 @@ func awaitTicket(
 	if err := savePipelineFiles(s, queued); err != nil {
 		return nil, err
 	}
-	if limit := limitClause(s, *queued.Value.Ticket); limit != "" && !s.JSON() {
-		s.Note("waiting for a seat%s", limit)
+	if cause := causeClause(s, *queued.Value.Ticket); cause != "" && !s.JSON() {
+		s.Note("waiting for a seat%s", cause)
 	}
 	return c.Await(ctx, *queued.Value.Ticket)
 }
@@ -222,6 +223,9 @@ func printCheckout(s *command.Session, answer *client.Answer[apiv1.CheckoutDone]
 	})
 	if err != nil {
 		return undoCheckout(s, answer, err)
+	}
+	if lease := answer.Value.Lease; lease != nil && lease.Maintenance != nil {
+		s.Note("%s", rig.MaintenanceWarning(*lease, humanize.FormatTime))
 	}
 	return checkGranted(s, answer, s.String("handle-file"))
 }
@@ -302,13 +306,13 @@ func checkGranted(s *command.Session, answer *client.Answer[apiv1.CheckoutDone],
 			ticket.ID, ticket.ID, cmp.Or(command.Sanitise(file), "FILE"))
 		return command.Failf(command.ExitQueued, next,
 			"no seats yet: ticket %d is waiting in the queue with %s%s%s", ticket.ID, noun.DescribeAhead(*ticket),
-			seatrequest.CommaClause(noun.FormatEstimatedWait(*ticket)), limitClause(s, *ticket))
+			seatrequest.CommaClause(noun.FormatEstimatedWait(*ticket)), causeClause(s, *ticket))
 	}
 	return nil
 }
 
-// limitClause names the limit that keeps a ticket waiting although the pool may have free seats, or returns "".
-func limitClause(s *command.Session, ticket apiv1.Ticket) string {
+// causeClause names the limit or the outage that keeps a ticket waiting although seats may be unused, or returns "".
+func causeClause(s *command.Session, ticket apiv1.Ticket) string {
 	c, err := s.Client()
 	if err != nil || ticket.State != apiv1.TicketStateWaiting {
 		return ""
@@ -318,10 +322,9 @@ func limitClause(s *command.Session, ticket apiv1.Ticket) string {
 	ctx, cancel := context.WithTimeout(s.Ctx(), 2*time.Second) // an offer must not expire meanwhile
 	defer cancel()
 	cause, _ := seatrequest.WhyNoSeat(ctx, c, apiv1.Checkout{
-		Pool: ticket.Pool, Product: ticket.Product, User: ticket.User, Client: ticket.Client, Count: ticket.Count,
-		Project: ticket.Project,
-	})
-	if !cause.IsLimit {
+		Product: ticket.Product, User: ticket.User, Client: ticket.Client, Count: ticket.Count, Project: ticket.Project,
+	}, &ticket)
+	if cause.Clause == "" || !cause.IsLimit && ticket.OutOfService == "" {
 		return ""
 	}
 	return ", because " + command.Sanitise(cause.Clause)

@@ -20,6 +20,7 @@ func Explain() *cli.Command {
 		Name: "explain", Usage: "show why a checkout is granted or denied", Args: []string{"[POOL]", "PRODUCT"},
 		Run: explain,
 		Flags: command.ReadFlags(append(checkoutFlags(),
+			command.StringFlag("ticket", "explain the user's ticket `N`, if they have several on that host"),
 			command.StringFlag("address", "assume that the request comes from the address `IP`"))...),
 		About: "Shows the conditions that would deny the checkout now, without changing anything. -o wide also\n" +
 			"shows the conditions that are met.\n" +
@@ -35,7 +36,8 @@ func explain(s *command.Session) error {
 	namesUser := s.IsSet("user")
 	guessesHost := namesUser && !s.IsSet("client")
 	request, err := readCheckout(s)
-	if err != nil {
+	ticket, ticketErr := s.IDFlag("ticket")
+	if err := cmp.Or(err, ticketErr); err != nil {
 		return err
 	}
 	fetch := func(c *client.Client, o []client.ReadOption) (*client.Answer[apiv1.Explanation], error) {
@@ -44,6 +46,9 @@ func explain(s *command.Session) error {
 		}
 		if s.IsSet("address") {
 			o = append(o, client.FromAddress(s.String("address")))
+		}
+		if ticket != 0 {
+			o = append(o, client.ForTicket(ticket))
 		}
 		if namesUser {
 			o = append(o, client.WithUsersToken())

@@ -206,8 +206,8 @@ func describeLeaseEnd(result apiv1.LeaseEnded, dryRun bool) string {
 		return fmt.Sprintf("Lease %d will end when %s is reachable again, or at %s at the latest.", result.Lease,
 			command.Sanitise(result.WaitsFor), humanize.FormatTime(*result.EndsBy))
 	case result.HeldUntil != nil: // the job may still be using a shared resource, such as a test rig
-		return fmt.Sprintf("Lease %d has ended. Its seats become free when its job stops, or at %s at the latest. "+
-			"If the job has already stopped, `licet lease revoke %[1]d --force` frees them now.",
+		return fmt.Sprintf("Lease %d has ended. Its seats become free when its job stops or its borrower returns "+
+			"them, or at %s at the latest. If nobody is using them, `licet lease revoke %[1]d --force` frees them now.",
 			result.Lease, humanize.FormatTime(*result.HeldUntil))
 	case result.Already:
 		return fmt.Sprintf("Lease %d had already ended.", result.Lease)
@@ -233,8 +233,9 @@ func revokeVerb() *cli.Command {
 			"If a network partition isolates the lease's home node, the seat stays taken until that node is\n" +
 			"reachable again, or the partition grace period is over. --force overrides that for a shared\n" +
 			"resource. A vendor's seats can only be freed earlier with `licet cluster mark-down`.\n" +
-			"A borrowed seat is free immediately, but the laptop that borrowed it can keep working until the\n" +
-			"borrowing period ends. --dry-run lists the seats that could be in use twice.",
+			"A vendor's borrowed seat is free immediately, but the laptop that borrowed it can keep working\n" +
+			"until the borrowing period ends. --dry-run lists the seats that could be in use twice. A borrowed\n" +
+			"resource stays taken until the laptop returns it or that period ends, unless you use --force.",
 	}.Command()
 }
 

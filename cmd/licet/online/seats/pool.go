@@ -3,7 +3,6 @@
 package seats
 
 import (
-	"context"
 	"maps"
 	"slices"
 	"strings"
@@ -50,9 +49,7 @@ func Pool(showHistory func(s *command.Session, pool string) error) *cli.Command 
 			Name: "delete", Usage: "delete a pool", Args: []string{"POOL"}, Run: command.WithArg(poolName, poolDelete),
 			Flags: command.WriteFlags(command.BoolFlag("force", "also end the pool's leases, offers and tickets")),
 		}.Command(),
-		poolVerb("activate", "let an inactive pool grant seats", (*client.Client).ActivatePool).Command(),
-		poolVerb("deactivate", "stop new checkouts and offers in a pool; existing leases continue",
-			(*client.Client).DeactivatePool).Command(),
+		activateVerb(), deactivateVerb(),
 		seatGroup(), addContractVerb(), removeContractVerb(), moveSeatsVerb(),
 		command.Verb{
 			Name: "example", Usage: "print a pool file that explains every field",
@@ -63,16 +60,6 @@ func Pool(showHistory func(s *command.Session, pool string) error) *cli.Command 
 
 func poolName(s *command.Session) (string, error) {
 	return s.Args[0], s.CheckArgs(signed.CheckName("POOL", s.Args[0]))
-}
-
-// poolVerb builds a command whose only argument is a pool. send is the client's method that makes the change.
-func poolVerb(
-	name, usage string, send func(*client.Client, context.Context, string) (*client.Answer[apiv1.PoolChange], error),
-) command.Verb {
-	run := command.WithArg(poolName, func(s *command.Session, pool string) error {
-		return changePool(s, name, s.Change1(send, pool))
-	})
-	return command.Verb{Name: name, Usage: usage, Args: []string{"POOL"}, Flags: command.WriteFlags(), Run: run}
 }
 
 func poolDelete(s *command.Session, pool string) error {
@@ -128,6 +115,9 @@ func changePool(s *command.Session, verb string, request command.Request[apiv1.P
 	defer s.PrintWarnings(answer.Value.Warnings)
 	return s.PrintAnswer(answer, func(p *command.Page, change apiv1.PoolChange) {
 		s.NoteRisks(change.AtRisk)
+		if verb == "activate" {
+			noteMaintenance(s, change.Pool, "")
+		}
 		switch {
 		case !p.Brief:
 			showPoolChange(p, change)
@@ -211,8 +201,8 @@ func showEffects(p *command.Page, change apiv1.PoolChange) {
 		p.Paragraph("The pool is deleted.")
 	}
 	if change.Deleted && change.LeasesTotal > 0 && noun.HasResources(change.Pool) {
-		p.Line("You can reuse the pool's name once its jobs have stopped; "+
-			"`licet lease list --pool %s` shows the jobs that are still running.", change.Pool.Definition.Name)
+		p.Line("You can reuse the pool's name once its jobs have stopped and its borrowed resources are back; "+
+			"`licet lease list --pool %s` shows what is still in use.", change.Pool.Definition.Name)
 	}
 }
 
@@ -245,6 +235,7 @@ func showPool(p *command.Page, pool apiv1.Pool, uses apiv1.PoolLimitUse) {
 		p.Line("")
 		p.PrintList(noun.ResourceDefinitionColumns, noun.ResourcesOf(pool, nil))
 	}
+	showMaintenance(p, pool)
 	if reserved := noun.ReservationsOf(pool); len(reserved) > 0 {
 		p.Line("")
 		p.PrintList(noun.ReservationColumns, reserved)

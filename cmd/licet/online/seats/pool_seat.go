@@ -1,6 +1,8 @@
 package seats
 
 import (
+	"cmp"
+	"context"
 	"crypto/rand"
 	"encoding/json"
 	"maps"
@@ -48,7 +50,7 @@ func seatGroup() *cli.Command {
 			Args:  []string{"POOL", "NAME"},
 			Flags: command.ReplaceFlags(valueFlag("")),
 			Run:   addSeat,
-			About: "The resource gets the lowest unused number.",
+			About: "The resource gets the lowest unused number, which a removed resource may have had.",
 		}.Command(),
 		command.Verb{
 			Name:  "update",
@@ -58,7 +60,8 @@ func seatGroup() *cli.Command {
 			Flags: command.ReplaceFlags(
 				command.StringFlag("name", "the resource's new `NAME`; an empty NAME removes the name"),
 				valueFlag(". An empty TEXT removes the value")),
-			About: "SEAT is the resource's name or number. A running job keeps the values that it started with.",
+			About: "SEAT is the resource's name or number. A running job keeps the values that it started with.\n" +
+				"A renamed resource stays out of service if it was, and keeps its planned maintenance.",
 		}.Command(),
 		command.Verb{
 			Name:  "delete",
@@ -71,15 +74,17 @@ func seatGroup() *cli.Command {
 		}.Command(),
 		command.Verb{
 			Name:  "disable",
-			Usage: "take a resource out of service",
+			Usage: "take a resource out of service, or plan its maintenance",
 			Args:  poolAndSeat,
 			Run:   disableSeat,
-			Flags: command.ReplaceFlags(
+			Flags: command.ReplaceFlags(append(windowFlags(),
 				command.StringFlag("reason",
 					"`TEXT` shown in lists and to anybody who requests the resource (required)"),
-				command.BoolFlag("now", "also revoke the current lease, which stops the running job")),
+				command.BoolFlag("now", "also revoke the current lease, which stops the running job"))...),
 			About: "SEAT is the resource's name or number. No job gets the resource until you run\n" +
-				"`licet pool seat enable`. Without --now, a running job is allowed to finish.",
+				"`licet pool seat enable`, or with --until, until that time. Without --now, a running job is\n" +
+				"allowed to finish.\n" +
+				"A job can disable its own resource, if its client token was created with --reports-faults.",
 		}.Command(),
 		command.Verb{
 			Name:  "enable",
@@ -245,29 +250,62 @@ func removeSeat(s *command.Session) error {
 }
 
 func enableSeat(s *command.Session) error {
-	return editSeat(s, func(seat *apiv1.OwnSeat) error {
-		seat.OutOfService = new("") // an empty reason enables the resource, while nil would leave it as it is
-		return nil
-	})
-}
-
-func disableSeat(s *command.Session) error {
-	reason := strings.TrimSpace(s.String("reason"))
-	if reason == "" {
-		return s.Usagef("--reason is missing")
-	}
-	// With --now, the text is also the reason of a revocation, which has a stricter length limit.
-	if err := plain.CheckLine("--reason", reason); err != nil {
-		return s.Usagef("%v", err)
-	}
 	err := editSeat(s, func(seat *apiv1.OwnSeat) error {
-		seat.OutOfService = &reason
+		seat.OutOfService = new("") // an empty reason enables the resource, while nil would leave it as it is
 		return nil
 	})
 	if err != nil {
 		return err
 	}
+	if pool, err := s.Query1((*client.Client).Pool, s.Args[0]).Send(); err == nil { // it is only for a note
+		noteMaintenance(s, pool.Value, s.Args[1])
+	}
+	return nil
+}
+
+func disableSeat(s *command.Session) error {
+	reason, err := readReason(s)
+	if err := cmp.Or(err, checkDisableFlags(s)); err != nil {
+		return err
+	}
+
+	switch {
+	case s.IsSet("until"):
+		err = planMaintenance(s, s.Args[0], s.Args[1])
+	case !s.Bool("now") && hasClientToken(s):
+		return reportFault(s, reason)
+	default:
+		err = editSeat(s, func(seat *apiv1.OwnSeat) error {
+			seat.OutOfService = &reason
+			return nil
+		})
+	}
+	if err != nil || s.IsSet("from") {
+		return err
+	}
 	return noteOrRevokeLease(s, reason)
+}
+
+func checkDisableFlags(s *command.Session) error {
+	return s.CheckArgs(signed.CheckName("POOL", s.Args[0]), signed.CheckName("SEAT", s.Args[1]),
+		plain.ErrorIf(s.IsSet("from") && !s.IsSet("until"), "--from is for planned maintenance, which needs --until"),
+		plain.ErrorIf(s.IsSet("from") && s.Bool("now"), "--now can't be combined with --from"),
+		plain.ErrorIf(s.IsSet("until") && s.IsSet("if-revision"), "--if-revision can't be combined with --until"))
+}
+
+func hasClientToken(s *command.Session) bool {
+	caller, err := s.Query((*client.Client).Principal).Send()
+	return err == nil && caller.Value.Role == "client" // after an error, the change itself reports it
+}
+
+// reportFault disables a resource for the job that is using it (rule V15).
+func reportFault(s *command.Session, reason string) error {
+	send := func(ctx context.Context, c *client.Client) (*client.Answer[apiv1.FaultReport], error) {
+		return c.ReportFault(ctx, s.Args[0], s.Args[1], reason)
+	}
+	return s.ChangeFunc(send).Print(func(p *command.Page, report apiv1.FaultReport) {
+		p.Confirm("report", "seat %s of pool %s as broken. No further job gets it", report.Seat, s.Args[0])
+	})
 }
 
 // noteOrRevokeLease reports the lease that is still using a disabled resource, or revokes the lease with --now. The

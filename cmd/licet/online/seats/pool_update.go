@@ -112,12 +112,30 @@ func (u *updateResult) changes() []noun.Change { return poolChanges(u.before, u.
 // poolChanges compares two definitions. It first fills in the defaults of optional fields, so that an omitted field
 // doesn't differ from one that is set to its default.
 func poolChanges(before, after apiv1.PoolDefinition) []noun.Change {
+	before.Seats, after.Seats = slices.Clone(before.Seats), slices.Clone(after.Seats)
+	renames := applyRenames(before.Seats, after.Seats)
 	for _, d := range []*apiv1.PoolDefinition{&before, &after} {
+		for i := range d.Seats {
+			d.Seats[i].ID = 0 // only licet reads it
+		}
 		d.Follow = new(noun.FollowsContracts(*d))
 		d.Fixed = new(noun.IsFixed(*d))
 		d.TrustCallerGroups = new(noun.TrustsClientGroups(*d))
 	}
-	return noun.Changes(before, after)
+	return append(renames, noun.Changes(before, after)...)
+}
+
+// applyRenames gives the resources in before the names that they have in after, and returns those changes.
+func applyRenames(before, after []apiv1.OwnSeat) (renames []noun.Change) {
+	for i, old := range before {
+		j := slices.IndexFunc(after, func(x apiv1.OwnSeat) bool { return x.ID == old.ID && x.ID != 0 })
+		if j >= 0 && after[j].Name != old.Name {
+			field := "seats." + noun.Resource{OwnSeat: old}.Title() + ".name"
+			renames = append(renames, noun.Change{Field: field, Old: old.Name, New: after[j].Name})
+			before[i].Name = after[j].Name
+		}
+	}
+	return renames
 }
 
 // poolAttempts is how often licet tries to read and change a pool that somebody else keeps changing.
