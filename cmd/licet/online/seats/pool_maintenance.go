@@ -119,7 +119,8 @@ func noteMaintenance(s *command.Session, pool apiv1.Pool, seat string) {
 	i := noun.FindResource(list, seat)
 	for _, window := range pool.Maintenance {
 		if window.InProgress && (i < 0 || noun.Covers(window, list[i].Number)) {
-			s.Note("maintenance keeps %s out of service until %s. To end it now, run `licet pool activate %s --cancel %d`",
+			s.Note("maintenance keeps %s out of service until %s. "+
+				"To end it now, run `licet pool activate %s --cancel %d`",
 				noun.DescribeCovered(pool, window), humanize.FormatTime(window.Until), pool.Definition.Name, window.ID)
 		}
 	}
