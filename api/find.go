@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/accounts"
 	"github.com/licet/licet/fsm/base"
+	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/groups"
 	"github.com/licet/licet/fsm/person"
 	"github.com/licet/licet/fsm/plain"
@@ -34,6 +35,8 @@ type nameSearch struct {
 	people                     support.Best[apiv1.FoundPerson]
 	hosts                      support.Best[support.Best[struct{}]] // each host has its users
 	pools, products, contracts support.Best[struct{}]
+	groups                     support.Best[struct{}]
+	resources                  support.Best[apiv1.FoundResource]
 }
 
 func (s *service) find(c *call) (any, error) {
@@ -83,6 +86,8 @@ func (s *service) findText(c *call, text string) (any, error) {
 	}
 	search.view = v
 	search.searchHistory(pools)
+	search.searchGroupNames()
+	search.searchResources(strings.Contains(text, "="))
 
 	found := search.results()
 	if name := support.NameIn(text); name != "" && name != text && support.IsEmpty(found) {
@@ -98,8 +103,12 @@ func (s *nameSearch) results() apiv1.Found {
 		Pools:     s.pools.Names(),
 		Products:  s.products.Names(),
 		Contracts: s.contracts.Names(),
+		Groups:    s.groups.Names(),
 		More: s.people.Truncated || s.hosts.Truncated || s.pools.Truncated || s.products.Truncated ||
-			s.customers.Truncated || s.contracts.Truncated,
+			s.customers.Truncated || s.contracts.Truncated || s.groups.Truncated || s.resources.Truncated,
+	}
+	for _, m := range s.resources.List {
+		found.Resources = append(found.Resources, m.Value)
 	}
 	for _, m := range s.customers.List {
 		found.Customers = append(found.Customers, m.Value)
@@ -254,6 +263,52 @@ func (s *nameSearch) searchGroups() {
 			s.matchListedUsers(g.Customer, s.view.LoginDomainOf(g.Customer), g.Members.GetUsers())
 		}
 	}
+}
+
+// searchGroupNames finds the groups that the caller can list, which for an operator excludes those of hosted customers.
+func (s *nameSearch) searchGroupNames() {
+	if s.hasRight(roles.MayReadGroups) {
+		for _, g := range s.view.Groups("", groups.MaxGroups) {
+			s.matchName(&s.groups, g.Name)
+		}
+	}
+}
+
+// searchResources finds shared resources by what getPool would show of them. withKeys compares values as KEY=TEXT.
+func (s *nameSearch) searchResources(withKeys bool) {
+	seesValues := s.hasRight(roles.MayReadUse)
+	for _, pool := range s.view.ListingPools() {
+		if !s.view.MayRead(s.call.principal, fsm.ReadTarget{Right: roles.MayReadPool, Pool: pool.Name}) {
+			continue
+		}
+		for _, x := range pool.Seats {
+			rank, found := s.pattern.Rank(x.Name)
+			match := ""
+			if !found && seesValues {
+				rank, match = s.bestValue(x.Values, withKeys)
+			}
+			if !found && match == "" {
+				continue
+			}
+			if result := s.resources.FindOrInsert(rank, pools.ResourceTitle(x), pool.Name); result != nil {
+				*result = apiv1.FoundResource{Pool: pool.Name, Name: pools.ResourceTitle(x), Match: match}
+			}
+		}
+	}
+}
+
+// bestValue returns the value that matches best as KEY=TEXT, or "" if none does.
+func (s *nameSearch) bestValue(values []*fsmpb.SeatValue, withKeys bool) (best int, match string) {
+	for _, v := range values {
+		text := v.Value
+		if withKeys {
+			text = v.Name + "=" + v.Value
+		}
+		if rank, found := s.pattern.Rank(text); found && (match == "" || rank < best) {
+			best, match = rank, v.Name+"="+v.Value
+		}
+	}
+	return best, match
 }
 
 func (s *nameSearch) matchListedUsers(customer string, domain person.Domain, users []string) {

@@ -1518,7 +1518,7 @@ paths:
       operationId: getReport
       tags: [audit]
       summary: Generates a report from this node's audit trail.
-      description: The response is newline-delimited JSON, and each line has the progress in `percent`. Some lines carry a part of `points`, `holders`, `verdicts`, `charges` or `sessions`. The last line has either `answer`, or a `fault` with `code` and `detail`. `sessions` has the monthly peaks in `points`, and the answer of `named-users` has `named_users`. For `seat-hours`, each priced charge has its `rate` per hour, and the answer has each product's `costs` and, by department, each department's `totals`. docs/reports.md explains the statistics.
+      description: The response is newline-delimited JSON, and each line has the progress in `percent`. Some lines carry a part of `points`, `holders`, `verdicts`, `charges` or `sessions`. The last line has either `answer`, or a `fault` with `code` and `detail`. `sessions` has the monthly peaks in `points`, and the answer of `named-users` has `named_users`. For `seat-hours`, each priced charge has its `rate` per hour, and the answer has each product's `costs` and, by department, each department's `totals`. `resource` has a shared resource's jobs in `sessions`, and its `busy` share and `outages` in the answer's `resource`. docs/reports.md explains the statistics.
       x-problems:
         "400": [bad_request]
         "401": [unauthorized]
@@ -1533,10 +1533,10 @@ paths:
           description: The report to generate. `verdict` is the recommendation of how many seats you need.
           schema:
             type: string
-            enum: [usage, denials, holders, forecast, what-if, verdict, week, seat-hours, sessions, named-users]
+            enum: [usage, denials, holders, forecast, what-if, verdict, week, seat-hours, sessions, named-users, resource]
         - name: pool
           in: query
-          description: Limits the report to this pool. Required for `what-if`, and not allowed for `verdict`.
+          description: Limits the report to this pool. Required for `what-if` and `resource`, and not allowed for `verdict`.
           schema: {$ref: "#/components/schemas/Name"}
         - name: product
           in: query
@@ -1554,6 +1554,10 @@ paths:
           in: query
           description: Limits `named-users` to this contract.
           schema: {$ref: "#/components/schemas/ContractName"}
+        - name: resource
+          in: query
+          description: For `resource`, the `id` of the shared resource.
+          schema: {type: integer, format: uint64, minimum: 1, maximum: 281474976710656}
         - name: server
           in: query
           description: Limits the report to the pools of this monitored server.
@@ -5860,7 +5864,7 @@ paths:
     get:
       operationId: find
       tags: [people]
-      summary: Searches for customers, contracts, people, machines, pools and products by part of their name.
+      summary: Searches for customers, contracts, people, machines, groups, pools, products and shared resources by name.
       description: The results include only what your role may read. The search finds people through their seats, their requests in the last 31 days, their named-user records, and the lists in groups and pools. A person without a role finds only themselves and the pools and products that they may use. It finds a hosted customer also by an e-mail address, an order's reference or a host. With more than 1,000 hosted customers, it finds only the beginnings of names (rule M15).
       x-problems:
         "400": [bad_request]
@@ -13164,6 +13168,15 @@ components:
           type: array
           items: {$ref: "#/components/schemas/ContractName"}
           x-go-type-skip-optional-pointer: true
+        groups:
+          type: array
+          items: {type: string}
+          x-go-type: "[]string"
+          x-go-type-skip-optional-pointer: true
+        resources:
+          type: array
+          items: {$ref: "#/components/schemas/FoundResource"}
+          x-go-type-skip-optional-pointer: true
         more: {type: boolean, description: True if at least one list was truncated.}
       example:
         people:
@@ -13232,6 +13245,14 @@ components:
         match: {type: string, description: "What has matched, such as `order pay-1`, unless it is the name.", x-go-type-skip-optional-pointer: true}
         exact: {type: boolean, description: True if the text is the whole of what has matched., x-go-type-skip-optional-pointer: true}
         key: {type: integer, format: uint64, minimum: 1, description: The id of the token that has matched., x-go-type-skip-optional-pointer: true}
+    FoundResource:
+      type: object
+      additionalProperties: false
+      required: [pool, name]
+      properties:
+        pool: {type: string}
+        name: {type: string, description: "The shared resource's name, or else its number."}
+        match: {type: string, description: "The value that has matched, such as `address=192.0.2.5`, unless the name has.", x-go-type-skip-optional-pointer: true}
     FoundPerson:
       type: object
       additionalProperties: false

@@ -15,6 +15,7 @@ import (
 	"github.com/licet/licet/fsm"
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
+	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/fsm/trail"
@@ -125,8 +126,9 @@ func (c *call) readReportQuestion() report.Question {
 		Server:        query.Name("server"),
 		Own:           query.Bool("own"),
 		Contract:      query.Text("contract", signed.CheckContractName),
+		Resource:      query.Number("resource", 1, pools.MaxResourceID, 0),
 	}
-	checkNamedUsersQuestion(query, question)
+	checkReportSubject(query, question)
 	// These two validators also store the values that they parse.
 	query.Text("seats", func(field, text string) (err error) {
 		if question.SeatChanges, err = report.ParseChanges(text); err != nil {
@@ -153,13 +155,19 @@ func (c *call) readReportQuestion() report.Question {
 	if !question.To.IsZero() && !question.From.Before(question.To) {
 		query.Reject("from", "from: it must be earlier than to")
 	}
-	if kind == "what-if" && question.Pool == "" {
-		query.Reject("pool", "pool: the value is missing")
-	}
 	return question
 }
 
-func checkNamedUsersQuestion(query *request.Query, question report.Question) {
+// checkReportSubject checks that a question has the pool, resource or contract that its report needs, and no other.
+func checkReportSubject(query *request.Query, question report.Question) {
+	isResource := question.Kind == "resource"
+	if (isResource || question.Kind == "what-if") && question.Pool == "" {
+		query.Reject("pool", "pool: the value is missing")
+	}
+	if isResource != (question.Resource != 0) {
+		query.Reject("resource", "resource: the resource report requires it, and no other report accepts it")
+	}
+
 	switch isNamedUsers := question.Kind == "named-users"; {
 	case !isNamedUsers && question.Contract != "":
 		query.Reject("contract", "contract: only the named-users report accepts a contract")
@@ -228,7 +236,7 @@ func (s *service) newReportNamer(
 	salt := pseudonymSalt(c.principal, question, s.Node.Wall())
 	realNamesSince := s.Node.Wall().AddDate(0, 0, -int(min(days, base.ForEver)))
 	// A session's times show whose it is, so such a caller could otherwise follow a person through the whole period.
-	changesDaily := question.Kind == "sessions" && seesOnlyCurrentNames(c.principal)
+	changesDaily := question.ListsSessions() && seesOnlyCurrentNames(c.principal)
 	return func(what, name string, at time.Time) string {
 		if question.ShowRealNames || seesRecentNames && at.After(realNamesSince) {
 			return name

@@ -5,6 +5,8 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
+	"fmt"
+	"net/url"
 	"time"
 
 	"github.com/licet/licet/client"
@@ -24,6 +26,9 @@ func Ask(
 	zone := ""
 	if question.Calendar() != time.UTC {
 		zone = report.FormatZone(question.Zone, time.Now())
+	}
+	if question.Resource != 0 {
+		options = append(options, func(query url.Values) { query.Set("resource", fmt.Sprint(question.Resource)) })
 	}
 	_, err := c.Report(ctx, client.ReportQuestion{
 		Kind:    question.Kind,

@@ -18,6 +18,8 @@ actions:
     update: {x-go-type: Quantities}
   - target: $['components']['schemas']['VendorKeyLimits']['properties']['products']
     update: {x-go-type: Quantities}
+  - target: $['components']['schemas']['Found']['properties']['resources']
+    update: {x-go-type: "[]FoundResource"}
   - target: $['components']['schemas']['Denial']['properties']['facts']
     update: {x-go-type: "map[string]Fact"}
   - target: $['components']['schemas']['PersonEvent']['properties']['facts']

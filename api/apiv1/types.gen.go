@@ -1202,6 +1202,7 @@ const (
 	GetReportParamsReportForecast   GetReportParamsReport = "forecast"
 	GetReportParamsReportHolders    GetReportParamsReport = "holders"
 	GetReportParamsReportNamedUsers GetReportParamsReport = "named-users"
+	GetReportParamsReportResource   GetReportParamsReport = "resource"
 	GetReportParamsReportSeatHours  GetReportParamsReport = "seat-hours"
 	GetReportParamsReportSessions   GetReportParamsReport = "sessions"
 	GetReportParamsReportUsage      GetReportParamsReport = "usage"
@@ -1220,6 +1221,8 @@ func (e GetReportParamsReport) Valid() bool {
 	case GetReportParamsReportHolders:
 		return true
 	case GetReportParamsReportNamedUsers:
+		return true
+	case GetReportParamsReportResource:
 		return true
 	case GetReportParamsReportSeatHours:
 		return true
@@ -2972,13 +2975,15 @@ type FormerName struct {
 type Found struct {
 	Contracts []ContractName  `json:"contracts,omitempty"`
 	Customers []FoundCustomer `json:"customers,omitempty"`
+	Groups    []string        `json:"groups,omitempty"`
 	Machines  []FoundMachine  `json:"machines"`
 
 	// More True if at least one list was truncated.
-	More     bool          `json:"more"`
-	People   []FoundPerson `json:"people"`
-	Pools    []string      `json:"pools"`
-	Products []string      `json:"products"`
+	More      bool            `json:"more"`
+	People    []FoundPerson   `json:"people"`
+	Pools     []string        `json:"pools"`
+	Products  []string        `json:"products"`
+	Resources []FoundResource `json:"resources,omitempty"`
 }
 
 // FoundCustomer defines model for FoundCustomer.
@@ -3024,6 +3029,16 @@ type FoundPerson struct {
 	Listed  bool   `json:"listed,omitempty"`
 	Name    string `json:"name"`
 	Tickets uint64 `json:"tickets,omitempty"`
+}
+
+// FoundResource defines model for FoundResource.
+type FoundResource struct {
+	// Match The value that has matched, such as `address=192.0.2.5`, unless the name has.
+	Match string `json:"match,omitempty"`
+
+	// Name The shared resource's name, or else its number.
+	Name string `json:"name"`
+	Pool string `json:"pool"`
 }
 
 // GossipKeyID The id of a gossip key, which is the first 12 hex digits of its hash.
@@ -9889,7 +9904,7 @@ type PutPriceParams struct {
 
 // GetReportParams defines parameters for GetReport.
 type GetReportParams struct {
-	// Pool Limits the report to this pool. Required for `what-if`, and not allowed for `verdict`.
+	// Pool Limits the report to this pool. Required for `what-if` and `resource`, and not allowed for `verdict`.
 	Pool *Name `form:"pool,omitempty" json:"pool,omitempty"`
 
 	// Product Limits the report to this product.
@@ -9903,6 +9918,9 @@ type GetReportParams struct {
 
 	// Contract Limits `named-users` to this contract.
 	Contract *ContractName `form:"contract,omitempty" json:"contract,omitempty"`
+
+	// Resource For `resource`, the `id` of the shared resource.
+	Resource *uint64 `form:"resource,omitempty" json:"resource,omitempty"`
 
 	// Server Limits the report to the pools of this monitored server.
 	Server *Name `form:"server,omitempty" json:"server,omitempty"`

@@ -106,7 +106,8 @@ routes:
       `points`, `holders`, `verdicts`, `charges` or `sessions`. The last line has either `answer`, or a `fault` with
       `code` and `detail`. `sessions` has the monthly peaks in `points`, and the answer of `named-users` has
       `named_users`. For `seat-hours`, each priced charge has its `rate` per hour, and the answer has each product's `costs`
-      and, by department, each department's `totals`. docs/reports.md explains the statistics.
+      and, by department, each department's `totals`. `resource` has a shared resource's jobs in `sessions`, and its
+      `busy` share and `outages` in the answer's `resource`. docs/reports.md explains the statistics.
     parameters:
       - name: report
         in: path
@@ -114,15 +115,19 @@ routes:
         description: The report to generate. `verdict` is the recommendation of how many seats you need.
         schema:
           type: string
-          enum: [usage, denials, holders, forecast, what-if, verdict, week, seat-hours, sessions, named-users]
+          enum: [usage, denials, holders, forecast, what-if, verdict, week, seat-hours, sessions, named-users, resource]
       - name: pool
         in: query
-        description: Limits the report to this pool. Required for `what-if`, and not allowed for `verdict`.
+        description: Limits the report to this pool. Required for `what-if` and `resource`, and not allowed for `verdict`.
         schema: Name
       - {name: product, in: query, description: Limits the report to this product., schema: Name}
       - {name: user, in: query, description: "Limits `denials` to this person. It requires `names`.", schema: Line}
       - {name: vendor, in: query, description: "Limits the report to this vendor's pools.", schema: Name}
       - {name: contract, in: query, description: "Limits `named-users` to this contract.", schema: ContractName}
+      - name: resource
+        in: query
+        description: For `resource`, the `id` of the shared resource.
+        schema: {type: integer, format: uint64, minimum: 1, maximum: 281474976710656}
       - {name: server, in: query, description: Limits the report to the pools of this monitored server., schema: Name}
       - name: own
         in: query

@@ -2,7 +2,7 @@ routes:
   - route: GET /v1/search
     operationId: find
     kinds: [read, MaySelf, personal]
-    summary: Searches for customers, contracts, people, machines, pools and products by part of their name.
+    summary: Searches for customers, contracts, people, machines, groups, pools, products and shared resources by name.
     description: >-
       The results include only what your role may read. The search finds people through their seats, their requests in
       the last 31 days, their named-user records, and the lists in groups and pools. A person without a role finds only
@@ -233,6 +233,8 @@ schemas:
       products: {type: array, items: {type: string}}
       customers: {type: array, items: FoundCustomer}
       contracts: {type: array, items: ContractName}
+      groups: {type: array, items: {type: string}, x-go-type: "[]string"}
+      resources: {type: array, items: FoundResource, x-go-type: "[]FoundResource"}
       more: {type: boolean, description: True if at least one list was truncated.}
     example: {people: [{name: ann@acme.example, leases: 1}], machines: [], pools: [], products: [], more: false}
 
@@ -290,6 +292,13 @@ schemas:
       match: {type: string, description: "What has matched, such as `order pay-1`, unless it is the name."}
       exact: {type: boolean, description: True if the text is the whole of what has matched.}
       key: {type: integer, format: uint64, minimum: 1, description: The id of the token that has matched.}
+
+  FoundResource:
+    required: [pool, name]
+    properties:
+      pool: {type: string}
+      name: {type: string, description: "The shared resource's name, or else its number."}
+      match: {type: string, description: "The value that has matched, such as `address=192.0.2.5`, unless the name has."}
 
   FoundPerson:
     required: [name]

@@ -95,6 +95,7 @@ func (s Source) Answer(question Question) (*Answer, error) {
 		"week":       run.answerWeek,
 		"seat-hours": run.answerSeatHours,
 		"sessions":   run.answerSessions,
+		"resource":   run.answerResource,
 	}
 	fetching := s.fetchingNote(question.From)
 	if fetching != "" {

@@ -149,7 +149,7 @@ func (b *dayBuilder) findOrAddPool(name string) *poolDay {
 func (p *poolDay) appendToPages(date time.Time, event *events.Event) {
 	p.pages[dayrecord.RequestsPage] = dayrecord.AppendEvent(p.pages[dayrecord.RequestsPage], date, event)
 	p.products[event.Product] = true
-	p.hasDenials = p.hasDenials || event.Reason != "" // only a request that got no seat has a Reason
+	p.hasDenials = p.hasDenials || event.Reason != "" && event.Kind != events.PoolDefined
 	if event.Kind == events.PoolDefined {
 		p.pages[dayrecord.SeatTimePage] = dayrecord.AppendEvent(p.pages[dayrecord.SeatTimePage], date, event)
 		// A pool of units is also found under the product that grants them, such as "credits".

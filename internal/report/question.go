@@ -28,6 +28,7 @@ const (
 // Kinds are the names of the reports.
 var Kinds = []string{
 	"usage", "denials", "holders", "forecast", "what-if", "verdict", "week", "seat-hours", "sessions", "named-users",
+	"resource",
 }
 
 // Question selects a report and its parameters.
@@ -42,6 +43,8 @@ type Question struct {
 	Own bool
 	// Contract limits the report on named users to one contract.
 	Contract string
+	// Resource is the pools.ResourceID of the shared resource whose history is wanted.
+	Resource uint64
 	// User limits the report on denials to one person. It is in lower case.
 	User string
 	// GroupBy and SplitBy say how to group the results. Choices lists their values, of which the first is the default.
@@ -79,7 +82,10 @@ func (q Question) NamesPeople() bool {
 }
 
 // ListsLeases reports whether the answer has single leases, with their users and hosts.
-func (q Question) ListsLeases() bool { return q.Kind == "holders" || q.Kind == "sessions" }
+func (q Question) ListsLeases() bool { return q.Kind == "holders" || q.ListsSessions() }
+
+// ListsSessions reports whether the answer has the leases of a whole period.
+func (q Question) ListsSessions() bool { return q.Kind == "sessions" || q.Kind == "resource" }
 
 // AcceptsUser reports whether the answer can be limited to one person.
 func (q Question) AcceptsUser() bool { return q.readsOnlyDenied() && q.ShowRealNames }
@@ -145,6 +151,7 @@ type Answer struct {
 	Scenarios       []replay.Scenario          `json:"scenarios,omitzero"`
 	Recommendations []recommend.Recommendation `json:"verdicts,omitzero"`
 	Sessions        []*Session                 `json:"sessions,omitzero"`
+	Resource        *ResourceHistory           `json:"resource,omitempty"`
 	NamedUsers      []NamedUsers               `json:"named_users,omitzero"`
 	Week            []stats.WeekHour           `json:"week,omitzero"`
 	Charges         []Charge                   `json:"charges,omitzero"`

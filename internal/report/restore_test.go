@@ -22,14 +22,17 @@ func TestQueuedRequestCountsOnceAfterARestore(t *testing.T) {
 			pool.Seats = []*fsmpb.OwnSeat{{Name: "a"}}
 			pool.Size, pool.QueueLimit, pool.TtlMax, pool.TtlDefault, pool.TicketTtl = 1, 5, 360_000, 360_000, 86_400
 			from, restore := r.Now, fsmtest.RestoreCommands(t, r.State)
-			fillAndQueue := func() {
+			ask := func(user string) *fsmpb.Outcome {
+				return r.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lab", Product: "rig", User: user, Queue: true}))
+			}
+			fillAndQueue := func() (lease uint64) {
 				r.Do(create)
-				for _, user := range []string{"ann", "bob"} {
-					r.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lab", Product: "rig", User: user, Queue: true}))
-				}
+				lease = ask("ann").GetLease().GetLease().GetId()
+				ask("bob")
+				return lease
 			}
 
-			fillAndQueue()
+			lease := fillAndQueue()
 			r.Wait(time.Hour)
 			if name == "kept" {
 				restore = fsmtest.RestoreCommands(t, r.State)
@@ -40,6 +43,8 @@ func TestQueuedRequestCountsOnceAfterARestore(t *testing.T) {
 			r.Flush()
 			r.Wait(time.Minute)
 			if name == "dropped" {
+				r.Do(reporttest.CheckIn(lease)) // V12: a pool that the backup lacks lasts until its jobs have ended
+				r.Wait(time.Second)
 				fillAndQueue()
 			}
 			r.Wait(time.Hour)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/selection"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/dayrecord"
 	"github.com/licet/licet/internal/report/events"
@@ -32,12 +33,14 @@ type SelectionUse struct {
 	// waits, and checks them out again. A request that is still queued counts with its wait so far.
 	MeanWaitSeconds    float64 `json:"mean_wait_seconds"`
 	LongestWaitSeconds float64 `json:"longest_wait_seconds"`
-	// Resources counts the matching resources that are in service at the end.
+	// Resources counts the matching resources that are in service at the end. It is 0 if one of several parts has none.
 	Resources uint64 `json:"resources"`
-	// Busy is the share of their time in service for which the matching resources were checked out, by any job.
+	// Busy is the share of their time in service for which the matching resources were checked out, by any job. Of
+	// several parts, the busiest counts, because that is the one for which jobs wait.
 	Busy float64 `json:"busy"`
 
-	waited, inUse, inService float64 // in seconds, because a large lab would overflow a Duration
+	waited float64 // in seconds, because a large lab would overflow a Duration
+	parts  []*resourceTally
 }
 
 type selectionKey struct{ where, seat string }
@@ -51,12 +54,41 @@ func (r *reportRun) answerSelections() error {
 			if err := reader.visitEvents(pool, waits.add); err != nil || len(waits.uses) == 0 {
 				return err
 			}
-			load := &resourceLoad{uses: waits.finish(), at: r.From, until: r.Until, leases: map[uint64]*heldResources{}}
+			uses, load := waits.finish(), r.newResourceLoad()
+			for _, use := range uses {
+				use.trackParts(load)
+			}
 			err := reader.visitEvents(pool, load.add)
-			r.Selections = append(r.Selections, load.finish()...)
+			load.finish()
+			for _, use := range uses {
+				use.sumUpParts()
+			}
+			r.Selections = append(r.Selections, uses...)
 			return err
 		})
 	})
+}
+
+func (x *SelectionUse) trackParts(load *resourceLoad) {
+	parts := selection.Selection(x.Where).Parts()
+	if parts == nil {
+		parts = []selection.Part{{Seat: x.Seat, Where: selection.Selection(x.Where)}}
+	}
+	for _, part := range parts {
+		ask := &fsmpb.Checkout{Seat: part.Seat, Where: string(part.Where)}
+		x.parts = append(x.parts, load.track(func(p *pools.Pool) pools.ResourceSet { return p.Matching(ask) }))
+	}
+}
+
+func (x *SelectionUse) sumUpParts() {
+	var inService pools.ResourceSet
+	for _, part := range x.parts {
+		x.Busy = max(x.Busy, part.busy())
+		inService = inService.Or(part.inService)
+	}
+	if !slices.ContainsFunc(x.parts, func(part *resourceTally) bool { return len(part.inService) == 0 }) {
+		x.Resources = inService.Len()
+	}
 }
 
 // selectionWaits counts one pool's requests by selection.
@@ -146,78 +178,4 @@ func (w *selectionWaits) finish() []*SelectionUse {
 	return slices.SortedFunc(maps.Values(w.uses), func(a, b *SelectionUse) int {
 		return cmp.Or(cmp.Compare(b.waited, a.waited), cmp.Compare(a.Where, b.Where), cmp.Compare(a.Seat, b.Seat))
 	})
-}
-
-// resourceLoad sums up how long the resources of each selection were in use. Values and faults change, so it does that
-// for one definition of the pool at a time.
-type resourceLoad struct {
-	uses      []*SelectionUse
-	pool      *pools.Pool // nil while there is none
-	at, until time.Time   // at is when the definition took effect, or when the period begins
-	leases    map[uint64]*heldResources
-	lastEnd   time.Time                // of any lease
-	inUse     map[uint32]time.Duration // since at, without the current leases
-}
-
-type heldResources struct {
-	numbers []uint32
-	since   time.Time
-}
-
-func (l *resourceLoad) add(event *events.Event) {
-	switch lease := l.leases[event.LeaseID]; {
-	case event.Kind == events.PoolDefined:
-		l.settle(event.At)
-		l.pool = nil
-		if !event.PoolDeleted {
-			l.pool = pools.WithResources(event.Definition.Pool)
-		}
-	case event.Kind == events.Granted && lease == nil:
-		since := core.Later(event.At, l.lastEnd) // a lease that a restore begins again has its original start
-		l.leases[event.LeaseID] = &heldResources{event.LeaseRecord.GetSeatNumbers(), since}
-	case event.Kind == events.Released && lease != nil:
-		l.count(lease, event.At)
-		l.lastEnd = event.At
-		delete(l.leases, event.LeaseID)
-	}
-}
-
-func (l *resourceLoad) count(lease *heldResources, to time.Time) {
-	if l.inUse == nil {
-		l.inUse = map[uint32]time.Duration{}
-	}
-	for _, n := range lease.numbers {
-		l.inUse[n] += max(0, min(to.Sub(l.at), l.until.Sub(l.at))-max(0, lease.since.Sub(l.at)))
-	}
-}
-
-// settle adds the time under the current definition to each selection.
-func (l *resourceLoad) settle(to time.Time) {
-	elapsed := max(0, min(to.Sub(l.at), l.until.Sub(l.at)))
-	for _, lease := range l.leases {
-		l.count(lease, to)
-	}
-	for _, use := range l.uses {
-		use.Resources = 0
-		if l.pool == nil {
-			continue
-		}
-		matching := l.pool.Matching(&fsmpb.Checkout{Where: use.Where, Seat: use.Seat})
-		for n := range matching.And(l.pool.InService()).Numbers {
-			use.Resources++
-			use.inService += elapsed.Seconds()
-			use.inUse += l.inUse[n].Seconds()
-		}
-	}
-	l.at, l.inUse = l.at.Add(elapsed), nil
-}
-
-func (l *resourceLoad) finish() []*SelectionUse {
-	l.settle(l.until)
-	for _, use := range l.uses {
-		if use.inService > 0 {
-			use.Busy = use.inUse / use.inService
-		}
-	}
-	return l.uses
 }

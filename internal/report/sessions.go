@@ -29,13 +29,17 @@ type Session struct {
 	Start    time.Time `json:"start"`
 	End      time.Time `json:"end,omitzero"`
 	Borrowed bool      `json:"borrowed,omitempty"`
+	// Job is set only for shared resources. It can identify a person, so it doesn't come with a pseudonym.
+	Job string `json:"job,omitempty"`
 }
 
 // answerSessions gives a vendor's auditor the sessions of a period and its monthly peaks. The peaks are kept for longer
 // than the sessions, so they may begin earlier.
 func (r *reportRun) answerSessions() error {
 	asked := r.question.Span
-	err := r.withDayReader(dayrecord.RequestsPage, (*dayReader).readSessions)
+	err := r.withDayReader(dayrecord.RequestsPage, func(reader *dayReader) error {
+		return reader.readSessions(func(event *events.Event) bool { return asked.Matches(event.Pool, event.Product) })
+	})
 	hasNoSessions := core.IsNoEntries(err)
 	if hasNoSessions {
 		r.notef("the sessions are missing, because %v", err)
@@ -63,7 +67,8 @@ func (r *reportRun) noteLateStart(what string, asked, known time.Time) {
 	}
 }
 
-func (r *dayReader) readSessions() error {
+// readSessions passes every event to wants, and collects the sessions of the grants for which that returns true.
+func (r *dayReader) readSessions(wants func(*events.Event) bool) error {
 	onProgress := r.source.OnProgress
 	r.source.OnProgress = func(percent int) error {
 		if len(r.Sessions) > maxSessions {
@@ -71,7 +76,8 @@ func (r *dayReader) readSessions() error {
 		}
 		return onProgress(percent)
 	}
-	if err := cmp.Or(r.eachPool(r.readSessionsOf), r.reportProgress()); err != nil {
+	read := func(pool string) error { return r.readSessionsOf(pool, wants) }
+	if err := cmp.Or(r.eachPool(read), r.reportProgress()); err != nil {
 		return err
 	}
 
@@ -82,7 +88,7 @@ func (r *dayReader) readSessions() error {
 	return r.nameSessions()
 }
 
-func (r *dayReader) readSessionsOf(pool string) error {
+func (r *dayReader) readSessionsOf(pool string, wants func(*events.Event) bool) error {
 	// The record of each day repeats the checkouts of its open sessions.
 	type openSession struct {
 		*Session
@@ -91,14 +97,14 @@ func (r *dayReader) readSessionsOf(pool string) error {
 	open := map[uint64]openSession{}
 	err := r.visitEvents(pool, func(event *events.Event) {
 		known, isOpen := open[event.LeaseID]
-		switch {
+		switch isWanted := wants(event); {
 		case event.Kind == events.Released && isOpen:
 			r.addSession(known.Session, core.Later(event.At, known.Start))
 			delete(open, event.LeaseID)
-		case event.Kind != events.Granted || !r.question.Matches(pool, event.Product):
+		case event.Kind != events.Granted:
 		case isOpen:
 			open[event.LeaseID] = openSession{known.Session, r.day}
-		default:
+		case isWanted:
 			open[event.LeaseID] = openSession{r.newSession(event), r.day}
 		}
 	})
@@ -122,7 +128,7 @@ func (r *dayReader) newSession(grant *events.Event) *Session {
 	borrowed := grant.Checkout.BorrowDays > 0 || grant.LeaseRecord.Borrow && names.Machine(grant.Host) != "localhost"
 	return &Session{
 		Lease: grant.LeaseID, Pool: grant.Pool, Product: grant.Product, User: grant.User, Client: grant.Host,
-		Seats: max(grant.Checkout.Count, 1), Start: grant.At, Borrowed: borrowed,
+		Seats: max(grant.Checkout.Count, 1), Start: grant.At, Borrowed: borrowed, Job: grant.LeaseRecord.Job,
 	}
 }
 
@@ -155,7 +161,9 @@ func (r *dayReader) nameSessions() error {
 			hasErased = hasErased || base.IsErased(x.User)
 			x.User = r.source.personAt(x.User, r.sent.shown(x.User), x.Start)
 			x.Client = r.source.nameAt("machine", x.Client, x.Start)
-			hasPseudonyms = hasPseudonyms || IsPseudonym(x.User)
+			if IsPseudonym(x.User) {
+				hasPseudonyms, x.Job = true, ""
+			}
 		}
 		if err := r.reportProgress(); err != nil {
 			return err

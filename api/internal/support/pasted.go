@@ -37,7 +37,8 @@ func NameIn(text string) string {
 
 // IsEmpty reports whether a search has found nothing.
 func IsEmpty(x apiv1.Found) bool {
-	return len(x.Customers)+len(x.People)+len(x.Machines)+len(x.Pools)+len(x.Products)+len(x.Contracts) == 0
+	return len(x.Customers)+len(x.People)+len(x.Machines)+len(x.Pools)+len(x.Products)+len(x.Contracts)+
+		len(x.Groups)+len(x.Resources) == 0
 }
 
 // MaskKeys removes license keys and tokens from a command's reasons and notes, which stay in the audit trail.

@@ -226,6 +226,9 @@ func AppendEvent(b []byte, date time.Time, event *events.Event) []byte {
 			SeatNumbers: lease.SeatNumbers,
 			Borrow:      unshared,
 		}
+		if len(lease.SeatNumbers) > 0 {
+			sharing.Job = lease.Job // for the history of a shared resource
+		}
 		leaseMessage, _ = sharing.MarshalVTStrict()
 		fallthrough
 	case events.Denied, events.Queued, events.ServerQueued, events.ServerDequeued:

@@ -38,7 +38,7 @@ type Event struct {
 	Seats int64
 	// PartitionSeatMs is seat time from a network partition that is known only now, for UsageChanged (rule S10).
 	PartitionSeatMs uint64
-	// Reason is set for Denied, Queued and TicketMoved.
+	// Reason is set for Denied, Queued and TicketMoved. For PoolDefined, it can be CodeFaultReported.
 	Reason            refusals.Code
 	LeaseID, TicketID uint64
 	// queuedAt is when the ticket was queued, for TicketMoved.
@@ -90,6 +90,9 @@ func (k Kind) IsSeatTime() bool {
 
 // CodeMoved is the Reason of a Dequeued event whose ticket moves to another pool's queue.
 const CodeMoved refusals.Code = "moved"
+
+// CodeFaultReported is the Reason of a PoolDefined event in which a job has taken its resource out of service.
+const CodeFaultReported refusals.Code = "fault_reported"
 
 // AsQueued converts a TicketMoved event to a Queued event at the time queuedAt. It returns other events unchanged.
 func (e *Event) AsQueued() *Event {

@@ -187,7 +187,7 @@ func (l *Ledger) applyListedChanges(body *fsmpb.Body, outcome *fsmpb.Outcome) {
 	l.LastEntryOmitsChanges = l.LastEntryOmitsChanges || outcome.SeatChangesOmitted > 0
 	// The command itself may have created, changed or deleted a pool.
 	if changed := outcome.GetPool(); changed.GetPool().GetPool() != nil {
-		l.definePool(changed.Pool, changed.Deleted)
+		l.definePoolBy(body, changed.Pool, changed.Deleted)
 	}
 	if outcome.Refusal != nil && checkout != nil {
 		l.emitDenial(checkout, body, outcome.Refusal)

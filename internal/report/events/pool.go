@@ -24,6 +24,11 @@ type poolState struct {
 }
 
 func (l *Ledger) definePool(record *fsmpb.PoolRecord, deleted bool) {
+	l.definePoolBy(nil, record, deleted)
+}
+
+// definePoolBy is definePool with the command that has changed the pool, which may be nil.
+func (l *Ledger) definePoolBy(command *fsmpb.Body, record *fsmpb.PoolRecord, deleted bool) {
 	l.FlushPendingChange()
 	pool := l.findOrAddPool(record.Pool.Name)
 	// Usage is counted differently if the pool's site changes, or if its monitored server's data becomes stale or
@@ -38,13 +43,11 @@ func (l *Ledger) definePool(record *fsmpb.PoolRecord, deleted bool) {
 	pool.PoolRecord = record
 	pool.Deleted = deleted || record.Deleting || record.Watch.GetIgnored()
 	l.markOfferDue(pool)
-	l.emit(&Event{
-		Kind:        PoolDefined,
-		At:          l.Now,
-		Pool:        record.Pool.Name,
-		Definition:  record,
-		PoolDeleted: pool.Deleted,
-	})
+	event := &Event{Kind: PoolDefined, At: l.Now, Pool: record.Pool.Name, Definition: record, PoolDeleted: pool.Deleted}
+	if command.GetReportFault() != nil {
+		event.Reason = CodeFaultReported
+	}
+	l.emit(event)
 	for held, seats := range moved {
 		l.setSeats(held, seats)
 	}

@@ -416,7 +416,8 @@ func (s *distinctSeats) selectionOf(where string) string {
 	}
 	for i, part := range parts {
 		rest, name := splitOffName(string(part.Where))
-		if name = cmp.Or(part.Seat, name); name != "" {
+		name = cmp.Or(part.Seat, name)
+		if name != "" {
 			parts[i].Seat = cmp.Or(s.numberByName[name], name)
 		}
 		parts[i].Where = selection.Selection(rest)
