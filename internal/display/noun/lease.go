@@ -279,7 +279,9 @@ var TicketColumns = Table[ticket]{
 		}
 		return x.Pool
 	}},
-	{Name: "product", In: inBoth, Value: func(x ticket) any { return x.Product }},
+	{Name: "product", Terminal: Hidden, Value: func(x ticket) any { return x.Product }},
+	{Terminal: "product", Value: func(x ticket) any { return ShowIf(x.Product != x.Pool, x.Product) }},
+	{Name: "product", In: inDetails, Value: func(x ticket) any { return x.Product }},
 	{Name: "user", IfNarrow: Keep, In: inBoth, Value: func(x ticket) any { return x.User }},
 	{Name: "host", Plain: "client", In: inBoth, Title: "Host", Value: func(x ticket) any { return x.Client }},
 	{Name: "count", In: inDetails, Value: func(x ticket) any { return SeatCount(x.Count) }},
@@ -296,8 +298,8 @@ var TicketColumns = Table[ticket]{
 	{Name: "since", In: inDetails, Title: "Since", Value: func(x ticket) any { return Since(x.Since) }},
 	{Name: "expires", Plain: "ends", In: inBoth | wideOnly, Value: func(x ticket) any { return x.Ends }},
 	{Title: "Expected", Value: expectedOffer},
-	{Name: "seat", In: inBoth | IfUsed, Value: func(x ticket) any { return x.Seat }},
-	{Name: "where", In: inBoth | IfUsed, Value: func(x ticket) any { return x.Where }},
+	{Name: "seat", IfNarrow: Keep, In: inBoth | IfUsed, Value: func(x ticket) any { return x.Seat }},
+	{Name: "where", IfNarrow: Keep, In: inBoth | IfUsed, Value: func(x ticket) any { return x.Where }},
 	{Name: "out of service", In: inDetails, Value: func(x ticket) any { return x.OutOfService }},
 	{Name: "job", In: inBoth | IfUsed, Value: func(x ticket) any { return x.Job }},
 	{Name: "priority", Plain: "head start", In: IfUsed, Value: ticketPriority},

@@ -126,9 +126,10 @@ func maintenanceOf(pool apiv1.Pool, number uint32) (last *apiv1.Maintenance) {
 
 // ResourceColumns are the columns of a shared resource with its holder.
 var ResourceColumns = Table[Resource]{
-	{Name: "number", Title: "Number", Value: func(x Resource) any { return x.Number }},
-	{Name: "name", Title: "Name", Value: func(x Resource) any { return x.Name }},
-	{Name: "state", Title: "State", Value: func(x Resource) any { return seatState(x) }},
+	{Name: "number", Value: func(x Resource) any { return x.Number }},
+	{Name: "name", Value: func(x Resource) any { return x.Name }},
+	{Title: "Resource", Value: func(x Resource) any { return x.Title() }},
+	{Name: "state", Title: "State", Value: func(x Resource) any { return ResourceState(x) }},
 	{Name: "lease", Value: func(x Resource) any { return UnlessZero(x.Lease.ID) }},
 	{Name: "user", Title: "User", Value: func(x Resource) any { return ShowIf(x.Lease.ID != 0, Person(x.Lease.User)) }},
 	{Name: "host", Plain: "client", Title: "Host", Value: func(x Resource) any { return x.Lease.Client }},
@@ -147,15 +148,35 @@ var ResourceDefinitionColumns = Table[Resource]{
 	{Name: "values", Value: seatValues},
 }
 
-func seatValues(x Resource) any {
-	var pairs []string
+// ValuePairs returns the seat's values as KEY=TEXT, in the order of their keys.
+func (x Resource) ValuePairs() (pairs []string) {
 	for _, name := range slices.Sorted(maps.Keys(x.Values)) {
 		pairs = append(pairs, name+"="+x.Values[name])
 	}
-	return strings.Join(pairs, " ")
+	return pairs
 }
 
-func seatState(resource Resource) string {
+func seatValues(x Resource) any { return strings.Join(x.ValuePairs(), " ") }
+
+// DescribeSelection says which resources a request accepts, given the one that it names and its conditions.
+func DescribeSelection(seat, where string) string {
+	return cmp.Or(humanize.JoinNonEmpty(" with ", labelled("seat", seat), where), "any")
+}
+
+// ResourceTicketColumns returns TicketColumns for the console's queue of a resource pool. Such a pool has only one
+// product, so the selection takes its place.
+func ResourceTicketColumns() Table[ticket] {
+	columns := slices.Clone(TicketColumns)
+	i := slices.IndexFunc(columns, func(c Column[ticket]) bool { return c.Title == "Product" })
+	columns[i] = Column[ticket]{Title: "Selection", Value: func(x ticket) any {
+		x.Product, x.Seat, x.Where, x.Job = DescribeSelection(x.Seat, x.Where), "", "", ""
+		return describeTicket(x)
+	}}
+	return columns
+}
+
+// ResourceState says what a shared resource is doing, such as "in use, then maintenance: new firmware".
+func ResourceState(resource Resource) string {
 	outage := ""
 	if reason := resource.Reason(); reason != "" {
 		outage = "out of service: " + reason

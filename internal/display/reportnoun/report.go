@@ -133,10 +133,7 @@ func roundedWait(seconds float64) any {
 var Selections = noun.Table[selection]{
 	{Name: "pool", Title: "Pool", Value: func(x selection) any { return x.Pool }},
 	{Name: "selection", IfNarrow: keep, Title: "Selection", Value: func(x selection) any {
-		if x.Seat != "" {
-			return humanize.JoinNonEmpty(" with ", "seat "+x.Seat, x.Where)
-		}
-		return cmp.Or(x.Where, "any")
+		return noun.DescribeSelection(x.Seat, x.Where)
 	}},
 	{Name: "requests", Title: "Requests", Value: func(x selection) any { return x.Requests }},
 	{Name: "waited", IfNarrow: drop, Title: "Waited", Value: func(x selection) any { return x.Waited }},
