@@ -247,6 +247,19 @@ func (f *Form) AddFirstDay(name, label string, into **time.Time) *Field {
 	})
 }
 
+// AddTime adds an input for a date with the time of day in a time zone. An empty input leaves the variable as it is.
+func (f *Form) AddTime(name, label string, zone *time.Location, into *time.Time) *Field {
+	return f.AddField("datetime-local", name, label, "", func(input string) string {
+		at, err := time.ParseInLocation("2006-01-02T15:04", strings.Replace(input, " ", "T", 1), zone)
+		if err == nil {
+			*into = at.UTC()
+		} else if input != "" {
+			return "Enter a date and a time, such as 2027-03-31 18:00."
+		}
+		return ""
+	})
+}
+
 // ValidateAs makes a text field reject the values that the API would reject.
 func (f *Field) ValidateAs(spec *noun.Field) *Field {
 	parse := f.Parse

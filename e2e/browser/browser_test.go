@@ -192,7 +192,7 @@ func (b *browser) fill(pairs ...string) *browser {
 				inBrowser(b, click)
 			}
 			continue
-		case "select-one", "date":
+		case "select-one", "date", "datetime-local":
 			// What these open is the browser's own, and no part of the page.
 			b.eval(fmt.Sprintf(`%s.value = %q`, field, pair[1]))
 		default:

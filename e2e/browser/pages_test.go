@@ -14,6 +14,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/cdproto/page"
@@ -155,6 +156,8 @@ func everyPage(t *testing.T, w *week) {
 	w.On(w.Nodes[0], "pool", "update", "plotter-paris", "--ride-out", "3600")
 	w.On(w.Nodes[0], "pool", "create", "benches", "--resources", "2")
 	w.On(w.Nodes[0], "pool", "seat", "disable", "benches", "2", "--reason", "Its fan is broken")
+	move := apiv1.MaintenancePlan{Until: time.Now().Add(time.Hour), Reason: "Moving", Seat: "1"}
+	b.must(w.Client.PlanMaintenance(ctx, "benches", move))
 	desktops := w.TokenFor(apiv1.TokenCreation{Name: "lab", Role: "client", Pools: []string{"own:*"}})
 	seat, err := w.Client.Hold(ctx,
 		apiv1.Checkout{Pool: "plotter-paris", Product: "plotter", User: engineer, Client: "ws-2"})
@@ -179,6 +182,7 @@ func everyPage(t *testing.T, w *week) {
 		fmt.Sprintf("/tickets/%d/remove", behind.Value.Ticket.ID),
 		"/pools/cad-lyon", "/pools/cad-lyon/start", "/pools/cad-lyon/convert?project=wing",
 		"/pools/cad-lyon/remove-contract", "/products/cad", "/search?q=lyon", "/people/zoe@acme.example/unblock",
+		"/pools/benches/resources/1", "/pools/benches/add-seat",
 		"/pools/benches/disable-seat?seat=1", "/pools/benches/enable-seat?seat=2", fmt.Sprintf("/cluster/tokens/%d/pools", desktops.ID))
 	w.engineer().walk(w, walked)
 	w.helpDesk().walk(w, walked)

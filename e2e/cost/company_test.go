@@ -51,6 +51,9 @@ func newCompany(t *testing.T, scale int) *company {
 		}
 	}
 
+	c.addPool("benches", `"contract":"own:benches","size":2,"products":{"benches":{}},`+
+		`"seats":[{"name":"bench-a","id":7,"values":{"mcu":"stm32"}},{"name":"bench-b"}]`)
+	c.do(`POST /v1/checkouts {"pool":"benches","product":"benches","user":"ci","client":"pc","where":{"mcu":"stm32"}}`)
 	c.load(signed.Contract{ID: "labs", Products: floating(10, "scope")})
 	otherKey := ed25519.NewKeyFromSeed(vendorKey[ed25519.SeedSize:])
 	key, err := signed.EncodePublicKey(otherKey.Public().(ed25519.PublicKey))

@@ -11,6 +11,7 @@ import (
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/console/internal/guide"
 	"github.com/licet/licet/fsm/roles"
+	"github.com/licet/licet/internal/report"
 )
 
 // menuEntry is an entry of the main menu, as a list of its tabs. It is named after the first tab.
@@ -167,6 +168,11 @@ var Guides = map[string]string{ //nolint:gosec // G101: these are the names of p
 	"/pools/{pool}/trust":           "access-rules#how-licet-knows-who-is-asking",
 	"/pools/{pool}/add-contract":    "pools#renew-a-contract-or-buy-more-seats",
 	"/pools/{pool}/remove-contract": "pools#renew-a-contract-or-buy-more-seats",
+	"/pools/{pool}/resources":       "console#manage-shared-resources",
+	"/pools/{pool}/add-seat":        "console#manage-shared-resources",
+	"/pools/{pool}/change-seat":     "console#manage-shared-resources",
+	"/pools/{pool}/remove-seat":     "console#manage-shared-resources",
+	"/pools/{pool}/maintenance":     "console#plan-maintenance",
 	"/pools/{pool}/disable-seat":    "jobs#take-a-broken-rig-out-of-service",
 	"/pools/{pool}/enable-seat":     "jobs#take-a-broken-rig-out-of-service",
 	"/pools/{pool}/start":           "pools#close-a-pool",
@@ -278,6 +284,14 @@ func (req *Request) PersonLink(name string) ui.Link {
 // PersonCell is PersonLink as a cell.
 func (req *Request) PersonCell(name string) ui.Cell {
 	return ui.Cell{Text: name, URL: req.PersonLink(name).URL}
+}
+
+// ReportedPersonCell is PersonCell for a name in a report, which may be a pseudonym.
+func (req *Request) ReportedPersonCell(name string) ui.Cell {
+	if report.IsPseudonym(name) {
+		return ui.Cell{Text: name}
+	}
+	return req.PersonCell(name)
 }
 
 // ProductLink returns a product's name, linked to its page if the user may see products.

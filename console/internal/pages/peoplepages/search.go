@@ -42,6 +42,8 @@ func SearchPage(reports func(*web.Request) (*ui.Page, error)) func(*web.Request)
 			x := found.Customers[0]
 			return req.Redirect(ui.Path("customers", x.ID) + ui.QueryString("key", humanize.FormatUint(x.Key)))
 		}
+		addResourceResults(page, found.Resources)
+		addNameResults(page, "Group", found.Groups, func(name string) string { return ui.Path("groups", name) })
 		addNameResults(page, "Product", found.Products, func(name string) string { return req.ProductLink(name).URL })
 		addNameResults(page, "Pool", found.Pools, req.PoolPath)
 		addNameResults(page, "Contract", found.Contracts, func(id string) string { return ui.Path("contracts", id) })
@@ -173,6 +175,17 @@ func addHostResults(req *web.Request, page *ui.Page, machines []apiv1.FoundMachi
 		}
 		table.AddRow(req.LinkCellIf(roles.MayListSeats, host.Name, "/seats"+ui.QueryString("find", host.Name)),
 			customerCell(host.Customer), people.Cell())
+	}
+}
+
+func addResourceResults(page *ui.Page, resources []apiv1.FoundResource) {
+	if len(resources) == 0 {
+		return
+	}
+	table := page.AddTable("Shared resources", "", "Resource", "Pool", "Found by")
+	for _, x := range resources {
+		name := ui.Cell{Text: x.Name, URL: ui.Path("pools", x.Pool, "resources", x.Name)}
+		table.AddRow(name, ui.NameCell("pools", x.Pool), x.Match)
 	}
 }
 

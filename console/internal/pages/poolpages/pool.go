@@ -16,7 +16,6 @@ import (
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/console/internal/web"
-	"github.com/licet/licet/fsm/contracts"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
@@ -113,6 +112,9 @@ func noteDenialCauses(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 	if pool.Watch != nil && pool.Watch.Stale {
 		return // noteMonitoring has already said why nobody gets a seat
 	}
+	if isUnderMaintenance(*pool) {
+		return // the badge and the table of windows say so
+	}
 	actions := contractPoolsLinks(req, pool)
 	// Each text below may end with ": REASON". For a pool with one product and some capacity left, the last note gives
 	// the same reason with numbers, so cut it off here.
@@ -135,9 +137,12 @@ func noteDenialCauses(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 			limit = min(limit, product.Cap)
 		}
 		if product.LimitedBy != "" && product.CurrentCapacity() > 0 {
-			page.AddNote("warn", actions, "This pool can grant only %d of its %s for %s: %s.",
-				product.CurrentCapacity(), humanize.Plural(limit, noun.UnitName(*pool)),
-				product.Name, noun.CapacityReason(product.LimitedBy))
+			seats := humanize.Plural(limit, noun.UnitName(*pool))
+			if !noun.HasResources(*pool) {
+				seats += " for " + product.Name
+			}
+			page.AddNote("warn", actions, "This pool can grant only %d of its %s: %s.",
+				product.CurrentCapacity(), seats, noun.CapacityReason(product.LimitedBy))
 			actions = nil
 		}
 	}
@@ -149,7 +154,7 @@ func contractPoolsLinks(req *web.Request, pool *apiv1.Pool) []ui.Link {
 	limitedByContract := pool.Use.LimitedBy != "" && pool.Use.LimitedBy != "caps"
 	// The level "fail" means that the pool denies requests although some of its seats are free.
 	deniesWithoutQueue := AlertLevel(*pool) == "fail" && pool.Use.Waiting == 0
-	if !limitedByContract && !deniesWithoutQueue {
+	if !limitedByContract && !deniesWithoutQueue || noun.HasResources(*pool) {
 		return nil
 	}
 	query := ui.QueryString("contract", pool.Definition.Contract)
@@ -198,11 +203,13 @@ func TabPage(fill func(*web.Request, *ui.Page, *apiv1.Pool) error) func(*web.Req
 // resources, or another license server that licet monitors.
 func describePool(req *web.Request, pool *apiv1.Pool) string {
 	definition := pool.Definition
+	if noun.HasResources(*pool) {
+		return fmt.Sprintf("%d of %s in use. %s",
+			pool.Use.Used, humanize.Plural(definition.Size, "shared resource"), definition.Note)
+	}
+
 	source := "from contract " + strings.Join(noun.ContractsOf(definition), " and ") +
 		", until " + describeExpiry(req, pool)
-	if contracts.IsResourceContract(definition.Contract) {
-		source = "as a shared resource"
-	}
 	if pool.Watch != nil {
 		source = DescribeMonitoring(req, pool.Watch)
 	}
@@ -227,15 +234,14 @@ func SeatsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	}
 	noteDenialCauses(req, page, pool)
 	page.AddWarnings("warn", nil, noun.PoolWarnings(*pool, req.Now))
-	if req.HasRight(roles.MayReadUse) {
-		page.Filter = req.SearchFilter("Find a user or host")
-		addLeaseTable(req, page, name)
-		addQueueTable(req, page, *pool)
-		if pool.Use.Waiting > 0 {
-			slices.Reverse(page.Sections) // the queue comes first, so that a long list of seats doesn't hide it
-		}
-		addProjectTable(req, page, name)
-		addResourceTable(req, page, *pool)
+	addSeatTables(req, page, pool)
+	page.Actions = append(page.Actions,
+		req.LinkIf(roles.MayManagePools, "Plan maintenance", ui.Path("pools", name, "maintenance"))...)
+	if len(pool.Maintenance) > 0 {
+		page.Sections = slices.Insert(page.Sections, 0, maintenanceTable(req, pool))
+	}
+	if noun.HasResources(*pool) {
+		return nil
 	}
 
 	table := page.AddTable("Products", "", noun.PoolProductColumns.Titles()...)
@@ -243,6 +249,25 @@ func SeatsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 		req.AddRow(table, noun.PoolProductColumns.Values(product)).URL = req.ProductLink(product.Name).URL
 	}
 	return nil
+}
+
+// addSeatTables lists a pool's resources or else its leases, and its queue and projects.
+func addSeatTables(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
+	if listsResources(*pool) {
+		addResourceTable(req, page, *pool)
+	} else if req.HasRight(roles.MayReadUse) {
+		page.Filter = req.SearchFilter("Find a user or host")
+		addLeaseTable(req, page, pool.Definition.Name)
+	}
+	if !req.HasRight(roles.MayReadUse) {
+		return
+	}
+
+	addQueueTable(req, page, *pool)
+	if pool.Use.Waiting > 0 {
+		slices.Reverse(page.Sections) // the queue comes first, so that a long list of seats doesn't hide it
+	}
+	addProjectTable(req, page, pool.Definition.Name)
 }
 
 // SettingsTab shows a pool's settings. It takes them from the edit form, so the two can't differ.
@@ -305,10 +330,13 @@ func addClosingTable(req *web.Request, page *ui.Page, pool *apiv1.Pool) {
 }
 
 // AlertLevel is "fail" for an active pool that denies requests although some of its seats are free. It is "warn" for a
-// pool that is merely full, or has a queue. To a vendor, a customer's full pool is normal.
+// pool that is merely full, has a queue or is under maintenance. To a vendor, a customer's full pool is normal.
 func AlertLevel(pool apiv1.Pool) (level string) {
 	if pool.State != apiv1.PoolStateActive || pool.Watch != nil && pool.Watch.Ignored {
 		return ""
+	}
+	if isUnderMaintenance(pool) {
+		return "warn"
 	}
 	for _, product := range noun.CurrentProducts(pool) {
 		// NoneFree is the reason why the product has no free seat, or "" if it has one.
@@ -372,6 +400,8 @@ func stateBadge(pool apiv1.Pool) (state ui.Badge, reason string) {
 		return ui.Badge{Text: "Ignored"}, "left out by --features"
 	case pool.Watch != nil && pool.Watch.Stale:
 		return ui.Badge{Text: "Stale", Level: "fail"}, ""
+	case isUnderMaintenance(pool):
+		return ui.Badge{Text: "Maintenance", Level: "warn"}, ""
 	}
 	return availabilityBadge(pool)
 }

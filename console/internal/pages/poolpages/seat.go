@@ -8,14 +8,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/licet/licet/admin/pooldef"
 	"github.com/licet/licet/admin/remote"
 	"github.com/licet/licet/admin/ui"
 	"github.com/licet/licet/api/apiv1"
 	"github.com/licet/licet/client"
 	"github.com/licet/licet/console/internal/web"
 	"github.com/licet/licet/fsm/person"
-	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/roles"
 	"github.com/licet/licet/internal/display/noun"
 	"github.com/licet/licet/internal/humanize"
@@ -79,13 +77,17 @@ func addQueueTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
 		empty = "This pool has no queue."
 	}
 
-	table := page.AddTable("Queue", empty, noun.TicketColumns.Titles("")...)
+	columns := noun.TicketColumns
+	if noun.HasResources(pool) {
+		columns = noun.ResourceTicketColumns()
+	}
+	table := page.AddTable("Queue", empty, columns.Titles("")...)
 	people := map[string]bool{}
 	req.FillTable(table, "queue", func(skip uint64, limit int) (uint64, error) {
 		list, err := readQueue(req, pool, skip, limit)
 		addWaitingPeople(people, pool, list, "")
 		for _, ticket := range list.Tickets {
-			req.AddRow(table, noun.TicketColumns.Values(ticket, TicketLinks(req, ticket)))
+			req.AddRow(table, columns.Values(ticket, TicketLinks(req, ticket)))
 			req.LinkProduct(table, ticket.Product)
 		}
 		return list.Next, err
@@ -317,7 +319,10 @@ func describeRevocation(req *web.Request, lease apiv1.Lease, ended apiv1.LeaseEn
 	effect := "The program may close, and unsaved work may be lost."
 	if lease.Borrow {
 		effect = "The seat is borrowed: the program on that host may still run until " +
-			req.FormatTime(lease.Ends) + ". Another host can borrow the seat immediately."
+			req.FormatTime(lease.Ends) + "."
+		if ended.HeldUntil == nil { // a shared resource stays taken (rule V8)
+			effect += " Another host can borrow the seat immediately."
+		}
 	}
 	seats := noun.DescribeSeats(lease.Product, lease.Project, lease.Count)
 	lines := []string{fmt.Sprintf("%s will lose %s on %s.", lease.User, seats, lease.Client), effect}
@@ -329,144 +334,4 @@ func describeRevocation(req *web.Request, lease apiv1.Lease, ended apiv1.LeaseEn
 		}
 	}
 	return append(lines, noun.DescribeRisks(ended.AtRisk, req.FormatTime)...)
-}
-
-// Each seat of a resource pool is one shared resource, such as a test rig, so the two words mean the same here.
-
-// listResources returns the seats of a resource pool, with their leases.
-func listResources(req *web.Request, pool apiv1.Pool) ([]noun.Resource, error) {
-	var leases []apiv1.Lease
-	page := client.LeasePage{Pool: pool.Definition.Name, Limit: pools.MaxListedSeats}
-	for lease, err := range req.Client.AllLeases(req.Ctx, page, remote.LocalRead) {
-		if err != nil {
-			return nil, err
-		}
-		leases = append(leases, lease)
-	}
-	return noun.ResourcesOf(pool, leases), nil
-}
-
-// addResourceTable shows which job has each of a pool's resources, and which are out of service (rules V6, V7).
-func addResourceTable(req *web.Request, page *ui.Page, pool apiv1.Pool) {
-	definition := pool.Definition
-	if !noun.HasResources(pool) || definition.Size > pools.MaxListedSeats {
-		return
-	}
-
-	table := page.AddTable("Resources", "", noun.ResourceColumns.Titles("")...)
-	req.FillTable(table, "own", func(after uint64, limit int) (next uint64, err error) {
-		resources, err := listResources(req, pool)
-		resources = slices.DeleteFunc(resources, func(x noun.Resource) bool { return uint64(x.Number) <= after })
-		if len(resources) > limit {
-			resources = resources[:limit]
-			next = uint64(resources[limit-1].Number)
-		}
-		for _, resource := range resources {
-			links := req.LinksIf(roles.MayManagePools, serviceFormLink(definition.Name, resource))
-			if resource.Removed {
-				links = nil
-			}
-			req.AddRow(table, noun.ResourceColumns.Values(resource, links))
-		}
-		return next, err
-	})
-}
-
-// serviceFormLink links to the form that takes a resource out of service, or returns it to service.
-func serviceFormLink(pool string, resource noun.Resource) ui.Link {
-	text, action := "Take out of service", "disable-seat"
-	if resource.Reason() != "" {
-		text, action = "Return to service", "enable-seat"
-	}
-	target := ui.Path("pools", pool, action) + ui.QueryString("seat", fmt.Sprint(resource.Number))
-	return ui.Link{Text: text, URL: target, Subject: "seat " + resource.Title()}
-}
-
-// serviceForm returns a form that sets the out-of-service reason of the seat in the query. The form reads *reason only
-// when it is submitted, so an input field can fill it in. An empty reason returns the seat to service. title has a %s
-// for the seat, and verb labels the button.
-func serviceForm(
-	req *web.Request, pool *apiv1.Pool, title, verb string, reason *string,
-) (form *ui.Form, seat noun.Resource, err error) {
-	definition := &pool.Definition
-	resources, err := listResources(req, apiv1.Pool{Definition: *definition})
-	if err != nil {
-		return nil, seat, err
-	}
-	// A removed seat is listed until its job has ended, but is no longer in the definition.
-	resources = slices.DeleteFunc(resources, func(x noun.Resource) bool { return x.Removed })
-	i := slices.IndexFunc(resources, func(x noun.Resource) bool { return x.HasNameOrNumber(req.Query.Get("seat")) })
-	if i < 0 || !noun.HasResources(*pool) {
-		return nil, seat, &client.Error{
-			Code:   apiv1.CodeSeatNotFound,
-			Status: http.StatusNotFound,
-			Detail: "Pool " + definition.Name + " has no such seat.",
-			Next:   "The pool's page shows its seats.",
-		}
-	}
-	// The form saves the whole definition. A pool may only have a size, so list its seats first.
-	definition.Seats = noun.DefinedResources(*definition)
-	definition.Seats[noun.FindResource(definition.Seats, req.Query.Get("seat"))].OutOfService = reason
-	form = ui.NewConfirmation(fmt.Sprintf(title, resources[i].Title()), verb, ui.Path("pools", definition.Name))
-	saveOnSubmit(req, form, pool, func() error { return nil }) // the definition already points to the reason
-	return form, resources[i], nil
-}
-
-// EnableSeatForm returns a shared resource to service.
-func EnableSeatForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
-	form, seat, err := serviceForm(req, pool, "Return seat %s to service?", "Return to service", new(""))
-	if err != nil {
-		return nil, err
-	}
-	form.Lead = humanize.JoinNonEmpty(": ", "The seat was taken out of service", seat.Reason())
-	return form, nil
-}
-
-// DisableSeatForm takes a shared resource out of service.
-func DisableSeatForm(req *web.Request, pool *apiv1.Pool) (*ui.Form, error) {
-	reason := ""
-	form, seat, err := serviceForm(req, pool, "Take seat %s out of service?", "Take out of service", &reason)
-	if err != nil {
-		return nil, err
-	}
-	form.Lead = "Nobody can check out this seat until you return it to service."
-	if seat.Lease.ID != 0 {
-		form.Lead += " The job of " + seat.Lease.User + " is allowed to finish. " +
-			"To stop the job now, revoke its seat afterwards."
-	}
-	form.AddText("reason", "Reason", &reason).Require().
-		SetHint("The reason is shown in lists, and to anybody who requests this seat.")
-	return form, nil
-}
-
-// CreateResourcePoolForm creates a pool of shared resources, which needs no contract.
-func CreateResourcePoolForm(req *web.Request) (*ui.Form, error) {
-	var name string
-	var seats uint64
-	form := ui.NewForm("Create a resource pool", "Create the pool", "/pools")
-	form.Lead = "For resources that jobs share, such as test rigs or a tool's licenses. You don't need a contract."
-	form.Lead += " " + inactiveAtFirst
-	if req.FromGettingStarted() {
-		form.Back = "/"
-	}
-	form.AddName("name", "Name", &name).ShowErrors(apiv1.CodePoolExists, apiv1.CodePoolNameTaken)
-	form.AddNumber("size", "Seats", &seats).Require()
-
-	form.Apply = func(ctx context.Context) (string, error) {
-		defaults, err := pooldef.Defaults(req.Ctx, req.Client)
-		if err != nil {
-			return "", err
-		}
-		definition := client.OwnPool(name, seats)
-		definition.Site = req.User.Site
-		definition.QueueLimit = defaults.QueueLimit
-		definition.RideOut = defaults.RideOut // the partition grace period
-		resp, err := req.Client.CreateInactivePool(ctx, definition)
-		if req.FromGettingStarted() { // the next step there activates the pool
-			return "Pool " + name + " was created.", err
-		}
-		form.SuccessURL = ui.Path("pools", name)
-		return "Pool " + name + " was created." + missingTokenWarning(resp), err
-	}
-	return form, nil
 }

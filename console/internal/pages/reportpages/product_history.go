@@ -253,7 +253,7 @@ func (h *productHistory) addSeatHoursTable() (*ui.Section, error) {
 	for _, name := range names {
 		payerCell := ui.Cell{Text: cmp.Or(name, reportnoun.NoPayer)}
 		if h.chargeBy == "user" && name != reportnoun.UnusedPayer {
-			payerCell = reportedPersonCell(h.Request, name)
+			payerCell = h.ReportedPersonCell(name)
 		}
 		// The largest payer's bar stays short of full, which would look like a shortage.
 		bar := uint64(math.Round(99 * hours[name] / cmp.Or(largest, 1)))
@@ -387,7 +387,7 @@ func (h *productHistory) addDenialTable() (*ui.Section, error) {
 		if denial.Reason == replay.Queueing {
 			reason = "had to wait"
 		}
-		table.AddRow(reportedPersonCell(h.Request, denial.Group), denial.TrueDenials, denial.Attempts,
+		table.AddRow(h.ReportedPersonCell(denial.Group), denial.TrueDenials, denial.Attempts,
 			humanize.JoinNonEmpty(": see the pool's ", reason, humanize.CodeToWords(denial.Setting)))
 	}
 	if len(people) > 0 {

@@ -122,14 +122,6 @@ func ReportPage(req *web.Request) (*ui.Page, error) {
 	return page, nil
 }
 
-// reportedPersonCell links a name in a report to the person's page, unless it is a pseudonym.
-func reportedPersonCell(req *web.Request, name string) ui.Cell {
-	if report.IsPseudonym(name) {
-		return ui.Cell{Text: name}
-	}
-	return req.PersonCell(name)
-}
-
 // parseFilter adds the report's fields to the form, each bound to a variable, and then fills the variables from the
 // URL's query. It reports whether the report can be run.
 func (r *reportQuery) parseFilter(form *ui.Form, kind reportKind) bool {

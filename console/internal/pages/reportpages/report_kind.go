@@ -50,6 +50,11 @@ var reportKinds = []reportKind{
 		fill:        fillDenialReport,
 	},
 	{
+		path: "selections", title: "Selections",
+		question:    "Which kinds of shared resource do jobs wait for, and how busy are they?",
+		defaultDays: 30, fill: fillSelectionReport,
+	},
+	{
 		path:        "idle",
 		title:       "Idle seats",
 		question:    "Who holds a seat but doesn't seem to be using it?",
@@ -131,6 +136,20 @@ func fillDenialReport(query *reportQuery, table *ui.Section) error {
 	return nil
 }
 
+// fillSelectionReport shows how the requests for each selection of shared resources have fared.
+func fillSelectionReport(query *reportQuery, table *ui.Section) error {
+	result, err := query.run(report.Question{Kind: "denials", GroupBy: report.BySelection})
+	if err != nil {
+		return err
+	}
+	table.Head = reportnoun.Selections.Titles()
+	table.Empty = "No job asked for a shared resource in this period."
+	for _, use := range result.Selections {
+		query.AddRow(table, reportnoun.Selections.Values(use)).URL = query.PoolPath(use.Pool)
+	}
+	return nil
+}
+
 // fillIdleReport lists the leases that seem idle.
 func fillIdleReport(query *reportQuery, table *ui.Section) error {
 	result, err := query.run(report.Question{Kind: "holders"})
@@ -147,7 +166,7 @@ func fillIdleReport(query *reportQuery, table *ui.Section) error {
 		lingers := holder.Idle == report.Lingers
 		lease := apiv1.Lease{ID: holder.Lease, User: holder.User, Client: holder.Client, Lingering: lingers}
 		row := columns.Values(holder, poolpages.RevokeLink(query.Request, lease))
-		row[userColumn] = reportedPersonCell(query.Request, holder.User)
+		row[userColumn] = query.ReportedPersonCell(holder.User)
 		row[poolColumn] = query.LinkCellIf(roles.MayReadPool, holder.Pool, ui.Path("pools", holder.Pool))
 		row[productColumn] = ui.NameCell("products", holder.Product)
 		query.AddRow(table, row)
