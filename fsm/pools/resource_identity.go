@@ -91,10 +91,10 @@ func (t *Tables) inheritResources(list []*fsmpb.OwnSeat, old *Pool) error {
 
 // identify gives a resource the id of its counterpart, which may be nil, or else its own, or else a new one.
 func (t *Tables) identify(x, counterpart *fsmpb.OwnSeat) {
-	x.Id = cmp.Or(counterpart.GetId(), x.Id)
-	if !IsDescribed(x) {
-		x.Id = 0
-	} else if x.Id == 0 {
+	switch {
+	case counterpart.GetId() != 0 || counterpart != nil && IsDescribed(x):
+		x.Id = ResourceID(counterpart)
+	case x.Id == 0 && IsDescribed(x):
 		x.Id = hashToID(fmt.Sprint(t.Counters.LastAuditRow, " ", x.Number)) // no restore makes the rows go back
 	}
 }
@@ -167,14 +167,15 @@ func (p *Pool) Twin(x *fsmpb.OwnSeat) *fsmpb.OwnSeat {
 func (t *Tables) RestoredResources(
 	backup, present *Pool, inUse ResourceSet,
 ) (list []*fsmpb.OwnSeat, displaced ResourceSet) {
-	var pinned ResourceSet
-	for _, x := range present.Seats {
-		if IsDescribed(x) && inUse.Has(x.Number) {
-			pinned = pinned.withLast(x.Number)
+	isPinned := func(n uint32) bool { return IsDescribed(present.ResourceNumbered(n)) }
+	pinned := SetOf(slices.Collect(lists.Where(inUse.Numbers, isPinned))...)
+	missing, entries := pinned, backup.ListResources()
+	if backup.ID != present.ID { // the pool was deleted and created again, so its ids say nothing
+		for _, x := range entries {
+			x.Id = 0
 		}
 	}
 
-	missing, entries := pinned, backup.ListResources()
 	for i, now := range present.counterparts(entries) {
 		x, number := entries[i], entries[i].Number
 		if now != nil {

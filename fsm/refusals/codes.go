@@ -308,14 +308,14 @@ var (
 		ifNoQueue+"Wait in the queue (`licet checkout` with --queue), or ask for any free seat].")
 	SeatOutOfService = newDenial("seat_out_of_service", 409, NotNow|Queues,
 		"[seat?Seat {seat} of pool|Pool] {pool} is out of service[until? until {until}]: {note}.",
-		"[until?Try again then. ]"+ifNoQueue+"Wait in the queue (`licet checkout` with --queue)]. "+
+		ifNoQueue+"Wait in the queue (`licet checkout` with --queue)]. "+
 			"[until?`licet pool show {pool}` lists the planned maintenance|"+
 			"An operator can put the seat back into service with `licet pool seat enable {pool} {seat}`].")
 	SeatNameInUse = newCode("seat_name_in_use", 409,
 		"[other?Pool {pool} can't have seat {seat}, because pool {other} has a seat with the same name and values"+
 			"[lease?, which lease {lease} is using]. Two jobs could get the same resource|"+
 			"Seat {seat} of pool {pool} can't be renamed, renumbered or removed while lease {lease} is using it].",
-		"[other?[files?If you have renamed the pool, apply all files with --prune once pool {other} is not in use|"+
+		"[other?[files?If you have renamed the pool, run `licet apply` with --prune once pool {other} is not in use|"+
 			"Repeat the change when that job has ended]. "+
 			"If the two are different resources, give one a value that tells them apart, such as its address|"+
 			"Take it out of service with `licet pool seat disable {pool} {seat}`, "+

@@ -232,12 +232,14 @@ func TestMaintenanceOfRigs(t *testing.T) {
 // V14: a window for one rig follows it through a rename, and the number of windows is limited.
 func TestMaintenanceOfOneRig(t *testing.T) {
 	l := newLab(t, "", "")
+	l.setRigs(&fsmpb.OwnSeat{Number: 1}, &fsmpb.OwnSeat{Number: 2})
 	plan := maintenance("lab", "", l.Now, l.Now.Add(time.Hour))
-	plan.GetPlanMaintenance().Seat = "a"
+	plan.GetPlanMaintenance().Seat = "1"
 	plan.GetPlanMaintenance().Window.Reason = "ask zoe@acme.example"
 	id := l.Must(plan).GetPool().Pool.Maintenance[0].Id
 	l.Must(ForgetBody("zoe@acme.example"))
 	Equal(t, "an erased name stays", strings.Contains(l.State.PoolDefinition("lab").OutageOf(1).Reason, "zoe"), false)
+	l.setRigs(&fsmpb.OwnSeat{Name: "a"}, &fsmpb.OwnSeat{Name: "b"})
 	l.setRigs(&fsmpb.OwnSeat{Name: "c", Id: l.rig("a").Id}, &fsmpb.OwnSeat{Name: "a"})
 	l.take("", 2)
 	ticket := l.wait("", 1)

@@ -21,7 +21,8 @@ func (s *State) PlanMaintenance(cmd *fsmpb.PlanMaintenance) (fsmpb.Result, *fsmp
 		return nil, refusal
 	}
 
-	windows := slices.DeleteFunc(slices.Clone(p.Maintenance), func(x *fsmpb.Maintenance) bool { return x.Id == cmd.Cancel })
+	isCancelled := func(x *fsmpb.Maintenance) bool { return x.Id == cmd.Cancel }
+	windows := slices.DeleteFunc(slices.Clone(p.Maintenance), isCancelled)
 	if cmd.Cancel != 0 && len(windows) == len(p.Maintenance) {
 		return nil, refusals.BadInputf("maintenance: pool %s has no window %d that is planned or in progress",
 			p.Name, cmd.Cancel)

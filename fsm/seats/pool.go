@@ -134,8 +134,11 @@ func (t *Tables) keepsQueue(old, next *pools.Pool) bool {
 
 // hasImpossibleLane reports whether too few of a pool's resources match the tickets of some lane.
 func (t *Tables) hasImpossibleLane(p *pools.Pool) bool {
+	if !t.HasRule(rules.ResourcesHaveIdentities) {
+		return false // keepsQueue has then ruled out other values
+	}
 	for head := range t.FirstOfEachLane(p, p.Products[0].Name) {
-		if t.HasRule(rules.ResourcesHaveIdentities) && p.MatchRefusal(t.TicketTable().Row(head.ID).Ask) != nil {
+		if p.MatchRefusal(t.TicketTable().Row(head.ID).Ask) != nil {
 			return true
 		}
 	}

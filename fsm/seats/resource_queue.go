@@ -194,7 +194,8 @@ func (t *Tables) HeldBackResources(p *pools.Pool) pools.ResourceSet {
 	}
 	taken, _ := t.TakenResources(p)
 	free := p.InService().Without(taken)
-	c := t.resolve(Request{Ask: &fsmpb.Checkout{Pool: p.Name, Product: p.Products[0].Name, Count: 1}, purpose: forCounting})
+	ask := &fsmpb.Checkout{Pool: p.Name, Product: p.Products[0].Name, Count: 1}
+	c := t.resolve(Request{Ask: ask, purpose: forCounting})
 	if len(free) == 0 || c.pool == nil {
 		return nil
 	}

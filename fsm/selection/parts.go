@@ -34,7 +34,7 @@ func Join(field string, parts []Part) (_ Selection, total uint64, _ error) {
 		if err := cmp.Or(err,
 			plain.CheckOptional(signed.CheckName, field, part.Seat),
 			plain.CheckRange(field+": count", part.Count, 1, MaxInParts),
-			plain.ErrorIf(part.Seat != "" && part.Count > 1, "%s: a part that names a seat must have the count 1", field),
+			plain.ErrorIf(part.Seat != "" && part.Count > 1, "%s: count: it must be 1 for a named seat", field),
 		); err != nil {
 			return "", 0, err
 		}
@@ -46,7 +46,7 @@ func Join(field string, parts []Part) (_ Selection, total uint64, _ error) {
 	text := strings.Join(texts, plus)
 	return Selection(text), total, cmp.Or(
 		plain.ErrorIf(len(parts) < 2, "%s: there must be at least 2 parts", field),
-		plain.ErrorIf(total > MaxInParts, "%s: %d different resources exceed the limit of %d", field, total, MaxInParts),
+		plain.ErrorIf(total > MaxInParts, "%s: their %d seats exceed the limit of %d", field, total, MaxInParts),
 		plain.CheckNote(field, text))
 }
 
@@ -93,5 +93,5 @@ func (s Selection) Normalise(field string, count uint64) (Selection, error) {
 		return Parse(field, s.Conditions()...)
 	}
 	normal, total, err := Join(field, s.Parts())
-	return normal, cmp.Or(err, plain.ErrorIf(total != count, "%s: its parts have %d seats, not %d", field, total, count))
+	return normal, cmp.Or(err, plain.ErrorIf(total != count, "%s: it has %d seats, not %d", field, total, count))
 }

@@ -77,8 +77,9 @@ func undoList(path string, current, before, after protoreflect.List) (conflicts 
 		case !old[key].IsValid() && now[key].Equal(next[key]):
 			delete(now, key)
 		case old[key].IsValid() && now[key].IsValid() && !isReplaced(next[key], now[key]):
+			prefix := path + "." + titleOf(key, now[key]) + "."
 			conflicts = append(conflicts,
-				undoFields(path+"."+titleOf(key, now[key])+".", now[key].Message(), old[key].Message(), next[key].Message())...)
+				undoFields(prefix, now[key].Message(), old[key].Message(), next[key].Message())...)
 		default:
 			conflicts = append(conflicts, path+"."+titleOf(key, next[key]))
 		}
