@@ -34,7 +34,8 @@ func requestsOfJob(s *command.Session, first apiv1.Checkout) (requests []*produc
 			return nil, s.Usagef("--also %.80q: %v", text, err)
 		}
 		// Two names count as one if the job would get the same environment variables for them.
-		if slices.ContainsFunc(names, func(other string) bool { return variablePrefix(other) == variablePrefix(name) }) {
+		isSame := func(other string) bool { return variablePrefix(other) == variablePrefix(name) }
+		if slices.ContainsFunc(names, isSame) {
 			return nil, s.Usagef("--also: %s is named twice. For another kind of resource, give it a name, as in "+
 				"--also second:%s. For several equal seats, use --count, or --also %s=2",
 				name, text[strings.Index(text, ":")+1:], checkout.Product)
