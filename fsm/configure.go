@@ -117,7 +117,7 @@ func (c *configurer) attempt(newQuotasLast bool) *fsmpb.Refusal {
 	c.tokens = nil
 	defined := map[objectKey]bool{}
 	c.eachDefined(func(_ place, key objectKey) { defined[key] = true })
-	former := c.poolsLeftOut(defined)
+	former := c.formerPools()
 
 	for _, stage := range []func() *fsmpb.Refusal{
 		func() *fsmpb.Refusal { return c.prune(defined, pruneFirst) },

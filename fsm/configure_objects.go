@@ -55,7 +55,7 @@ func (c *configurer) putPools(former []*pools.Pool) *fsmpb.Refusal {
 		beginsInactive := x.Inactive || c.cmd.Inactive && !x.Active
 		put.Inactive = put.Create && beginsInactive && c.HasRule(rules.PoolsCanBeginInactive)
 		puts = append(puts, put)
-		return c.followRenamedPools(put, former)
+		return c.followMovedResources(put, former)
 	})
 	if refusal != nil {
 		return refusal
@@ -85,6 +85,7 @@ func (c *configurer) putPools(former []*pools.Pool) *fsmpb.Refusal {
 		}
 
 		c.record(o)
+		c.moveMaintenance(puts, former)
 		for _, put := range puts {
 			c.current = places[put.Pool.Name]
 			c.note(createOrUpdate(!put.Create)).Rows = []uint64{c.Counters.LastAuditRow}

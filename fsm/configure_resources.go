@@ -15,39 +15,62 @@ import (
 // If somebody renames a pool in its file, the files define a new pool, and no longer mention the old one. Both would
 // then grant the same rigs (rule V12).
 
-// poolsLeftOut returns the pools with a list of resources that files have defined before, but don't define now.
-func (c *configurer) poolsLeftOut(defined map[objectKey]bool) []*pools.Pool {
+// formerPools returns the pools with a list of resources that the command could define, as they are before it.
+func (c *configurer) formerPools() []*pools.Pool {
 	if !c.HasRule(rules.ResourcesHaveIdentities) {
 		return nil
 	}
 	return slices.DeleteFunc(c.ListingPools(), func(p *pools.Pool) bool {
-		key := objectKey{kind: ObjectPool, name: p.Name}
-		_, fromFiles := c.applied.Get(key.String())
-		return !fromFiles || defined[key] || p.Deleting || c.request.Site != "" && p.Site != c.request.Site
+		return c.request.Site != "" && p.Site != c.request.Site || c.request.Customer != "" || p.Deleting
 	})
 }
 
-// followRenamedPools handles the resources that a definition takes over from former pools. If the command has pruned
-// their pool, they keep their ids and stay out of service. Otherwise it refuses them. A name without values says too
-// little for that, so it counts only while the resource is in use.
-func (c *configurer) followRenamedPools(put *fsmpb.PutPool, former []*pools.Pool) *fsmpb.Refusal {
-	if len(former) == 0 {
+// followMovedResources handles the resources that a definition takes over from former pools.
+func (c *configurer) followMovedResources(put *fsmpb.PutPool, former []*pools.Pool) *fsmpb.Refusal {
+	if len(former) == 0 || len(put.Pool.Seats) == 0 {
 		return nil
 	}
 	put.Pool = store.Clone(put.Pool)
 	for _, x := range seats.AddedResources(put.Pool, c.PoolDefinition(put.Pool.Name)) {
 		for _, other := range former {
-			twin := other.Twin(x)
-			lease, _ := c.HolderOfResource(other.ID, twin.GetNumber())
-			switch {
-			case twin == nil:
-			case c.PoolDefinition(other.Name) == nil:
-				x.Id, x.OutOfService = twin.Id, cmp.Or(x.OutOfService, twin.OutOfService)
-			case lease != 0 || len(x.Values) > 0:
+			if twin := other.Twin(x); twin != nil && !c.takeOver(x, twin, other) {
 				return refusals.New(refusals.SeatNameInUse, "pool", put.Pool.Name, "seat", x.Name, "other", other.Name,
 					"files", uint64(1))
 			}
 		}
 	}
 	return nil
+}
+
+// takeOver keeps a new resource out of service if its twin was, and the command removes that. It reports false if the
+// twin stays in a pool that the command doesn't define. A name without values says too little for that, so it counts
+// only while the twin is in use in a pool that came from files.
+func (c *configurer) takeOver(x, twin *fsmpb.OwnSeat, other *pools.Pool) bool {
+	hasName := func(y *fsmpb.OwnSeat) bool { return y.Name == x.Name }
+	at := slices.IndexFunc(c.cmd.Pools, func(p *fsmpb.PoolConfiguration) bool { return p.Pool.GetName() == other.Name })
+	switch {
+	case c.PoolDefinition(other.Name) == nil:
+		x.Id = twin.Id
+	case at < 0:
+		lease, _ := c.HolderOfResource(other.ID, twin.Number)
+		_, fromFiles := c.applied.Get(objectKey{kind: ObjectPool, name: other.Name}.String())
+		return len(x.Values) == 0 && (lease == 0 || !fromFiles)
+	case slices.ContainsFunc(c.cmd.Pools[at].Pool.Seats, hasName):
+		return true // the files say that there are two
+	}
+	x.OutOfService = cmp.Or(x.OutOfService, twin.OutOfService)
+	return true
+}
+
+// moveMaintenance gives the windows of each pruned pool to the new pool that has taken over its resources.
+func (c *configurer) moveMaintenance(puts []*fsmpb.PutPool, former []*pools.Pool) {
+	for _, other := range former {
+		isTakenOver := func(x *fsmpb.OwnSeat) bool { return other.Twin(x) != nil }
+		for _, put := range puts {
+			isRenamed := put.Create && c.PoolDefinition(other.Name) == nil
+			if isRenamed && len(other.Maintenance) > 0 && slices.ContainsFunc(put.Pool.Seats, isTakenOver) {
+				c.seats().SetMaintenance(c.PoolDefinition(put.Pool.Name), other.Maintenance, new(fsmpb.PoolChanged))
+			}
+		}
+	}
 }

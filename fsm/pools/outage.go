@@ -23,6 +23,8 @@ type Outage struct {
 	Resource *fsmpb.OwnSeat // nil for the whole pool
 	Reason   string
 	UntilMs  int64 // 0 if no end is planned
+	// RestIsReserved means that the request could do without the resource, if others had not reserved seats.
+	RestIsReserved bool
 }
 
 // Refusal returns the denial of a request that has to wait for the end of the outage.
@@ -35,33 +37,61 @@ func (o *Outage) Refusal(p *Pool) *fsmpb.Refusal {
 	if o.UntilMs != 0 {
 		refusals.AddFacts(refusal, "until", refusals.Time(o.UntilMs))
 	}
+	if o.RestIsReserved {
+		refusals.AddFacts(refusal, "reserved", uint64(1))
+	}
 	return refusal
 }
 
-// maintenanceLookup is the part of Lookup for the windows that have begun.
+// maintenanceLookup is the part of Lookup for the maintenance windows.
 type maintenanceLookup struct {
 	inProgress []coverage // the last to end comes first
-	closure    *Outage    // from the first of them that covers the whole pool
+	upcoming   []coverage // the first to begin comes first
+	closure    *Outage    // from the first window in progress that covers the whole pool
 }
 
 type coverage struct {
-	window    *fsmpb.Maintenance
+	*fsmpb.Maintenance
 	resources ResourceSet
 }
+
+func (x coverage) isWholePool() bool { return x.Where == "" && x.Resource == 0 }
 
 // applyMaintenance completes the Lookup of a new version of a pool.
 func (p *Pool) applyMaintenance() {
 	x := &p.Lookup
-	byLatestEnd := func(a, b *fsmpb.Maintenance) int { return cmp.Compare(b.UntilMs, a.UntilMs) }
-	begun := lists.Where(slices.Values(p.Maintenance), (*fsmpb.Maintenance).GetBegun)
-	for _, window := range slices.SortedStableFunc(begun, byLatestEnd) {
-		covered := p.CoveredBy(window)
-		x.inProgress = append(x.inProgress, coverage{window, covered})
-		x.OutOfService = x.OutOfService.Or(covered)
-		if x.closure == nil && window.Where == "" && window.Resource == 0 {
-			x.closure = &Outage{Reason: window.Reason, UntilMs: window.UntilMs}
+	for _, window := range p.Maintenance {
+		covered := coverage{window, p.CoveredBy(window)}
+		if window.Begun {
+			x.inProgress = append(x.inProgress, covered)
+			x.OutOfService = x.OutOfService.Or(covered.resources)
+		} else {
+			x.upcoming = append(x.upcoming, covered)
 		}
 	}
+	slices.SortStableFunc(x.inProgress, func(a, b coverage) int { return cmp.Compare(b.UntilMs, a.UntilMs) })
+	if i := slices.IndexFunc(x.inProgress, coverage.isWholePool); i >= 0 {
+		x.closure = p.outageBy(x.inProgress[i], nil)
+	}
+}
+
+// outageBy returns the outage that a window in progress causes, for the first of some resources to be back. It lasts
+// through the windows that follow without a gap. For a pool of licenses, the set is empty.
+func (p *Pool) outageBy(window coverage, set ResourceSet) *Outage {
+	outage, isWholePool := &Outage{Reason: window.Reason, UntilMs: window.UntilMs}, window.isWholePool()
+	for _, next := range p.Lookup.upcoming {
+		switch spared := set.Without(next.resources); {
+		case next.FromMs > outage.UntilMs || next.UntilMs <= outage.UntilMs:
+		case len(spared) > 0:
+			set = spared
+		case len(set) > 0 || next.isWholePool():
+			outage.UntilMs, isWholePool = next.UntilMs, isWholePool && next.isWholePool()
+		}
+	}
+	if !isWholePool {
+		outage.Resource = p.ResourceNumbered(lists.First(set.Numbers))
+	}
+	return outage
 }
 
 // CoveredBy returns the resources that a maintenance window takes out of service.
@@ -93,21 +123,14 @@ func (p *Pool) maintenanceDeadline() base.Deadline {
 	return base.Deadline{Ms: p.MaintenanceDueMs(), Kind: base.MaintenanceChanges, Name: p.Name}
 }
 
-// OutageOf returns why a resource is out of service, or nil. Of several reasons, it is the one that lasts longest.
-func (p *Pool) OutageOf(number uint32) *Outage {
-	return p.firstToEnd(SetOf(number).And(p.Lookup.OutOfService))
-}
-
-// firstToEnd returns the outage of the first resource to be back, among some that are out of service, or nil.
+// firstToEnd returns the outage of the first resource to be back, among some that are out of service. Of several
+// reasons, it has the one that lasts longest.
 func (p *Pool) firstToEnd(set ResourceSet) *Outage {
-	if len(set) == 0 {
-		return nil
-	}
 	planned := set.Without(p.Lookup.disabled)
-	for _, x := range p.Lookup.inProgress {
-		earlier := planned.Without(x.resources)
+	for _, window := range p.Lookup.inProgress {
+		earlier := planned.Without(window.resources)
 		if len(planned) > 0 && len(earlier) == 0 {
-			return &Outage{p.ResourceNumbered(lists.First(planned.Numbers)), x.window.Reason, x.window.UntilMs}
+			return p.outageBy(window, planned)
 		}
 		planned = earlier
 	}
@@ -118,8 +141,8 @@ func (p *Pool) firstToEnd(set ResourceSet) *Outage {
 // AwaitedOutage returns an outage that must end before a request can be served, or nil.
 func (t *Tables) AwaitedOutage(p *Pool, ask *fsmpb.Checkout, reservation string) *Outage {
 	out := p.Lookup.OutOfService
-	if len(out) == 0 || p.Closure() != nil {
-		return p.Closure()
+	if len(out) == 0 {
+		return p.Closure() // that of a pool of licenses
 	}
 	if Selects(ask) {
 		if missing := p.missedResources(ask); len(missing) > 0 {
@@ -132,10 +155,12 @@ func (t *Tables) AwaitedOutage(p *Pool, ask *fsmpb.Checkout, reservation string)
 		// A request that fits into its own reservation needn't leave seats for the other reservations (rule P7).
 		reservedForOthers = 0
 	}
-	if ask.Count+reservedForOthers+out.Len() > p.Size {
-		return p.firstToEnd(out) // too few are in service: Ann's 2 + 1 reserved + 1 broken exceed 3
+	if ask.Count+reservedForOthers+out.Len() <= p.Size {
+		return nil
 	}
-	return nil
+	outage := p.firstToEnd(out) // too few are in service: Ann's 2 + 1 reserved + 1 broken exceed 3
+	outage.RestIsReserved = ask.Count+out.Len() <= p.Size && t.HasRule(rules.OutagesArePlanned)
+	return outage
 }
 
 // missedResources returns the resources out of service of which a request needs at least one.

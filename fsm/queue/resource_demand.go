@@ -9,7 +9,9 @@ import (
 	"github.com/licet/licet/fsm/base"
 	"github.com/licet/licet/fsm/fsmpb"
 	"github.com/licet/licet/fsm/internal/lists"
+	"github.com/licet/licet/fsm/plain"
 	"github.com/licet/licet/fsm/pools"
+	"github.com/licet/licet/fsm/rules"
 	"github.com/licet/licet/fsm/selection"
 	"github.com/licet/licet/fsm/store"
 )
@@ -88,13 +90,28 @@ func (t *Tables) leastNeeded(p *pools.Pool, among pools.ResourceSet, count uint6
 			need[n] += share
 		}
 	}
+	isAskedFor := t.keysOfInterest(selections)
 	for _, n := range numbers {
 		for _, v := range p.ResourceNumbered(n).Values {
-			need[n] += 1 + uint64(strings.Count(v.Value, ",")) //nolint:gosec // G115: a count is not negative
+			if isAskedFor(v.Name) {
+				need[n] += 1 + uint64(strings.Count(v.Value, ",")) //nolint:gosec // G115: a count is not negative
+			}
 		}
 	}
 	slices.SortStableFunc(numbers, func(a, b uint32) int { return cmp.Compare(need[a], need[b]) })
 	return numbers[:count]
+}
+
+// keysOfInterest returns a test for the keys that some selection has. A value such as an address makes no rig special.
+func (t *Tables) keysOfInterest(selections []*fsmpb.Quantity) func(key string) bool {
+	keys := map[string]bool{}
+	for _, x := range selections {
+		for condition := range strings.SplitSeq(x.Name, ", ") {
+			key, _, _ := strings.Cut(condition, "=")
+			keys[strings.TrimRight(key, "!~")] = true
+		}
+	}
+	return func(key string) bool { return keys[plain.Lower(key)] || !t.HasRule(rules.ResourcesTakeTurns) }
 }
 
 func (s *State) setDemand(r *fsmpb.DemandRecord) {

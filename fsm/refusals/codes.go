@@ -299,15 +299,17 @@ var (
 	SeatNotFound = newDenial("seat_not_found", 404, 0,
 		"Pool {pool} has no seat [where?[seat?{seat} ]with {where}|{seat}]."+
 			"[combined? Each condition matches some seat, but no seat matches them all.]",
-		"[where?Change the conditions. ]Only the seats of a resource pool have [where?values|names and numbers], "+
+		"[where?Change the conditions. ][combined?To accept one of several items, write KEY~=A,B. ]Only the seats of a resource pool have [where?values|names and numbers], "+
 			"which `licet pool seat list {pool}` shows to operators.")
 	SeatInUse = newDenial("seat_in_use", 409, NotNow|Queues|SeeHolders,
-		"[where?[asked>1?Not enough seats with {where} are|No seat with {where} is] free in pool {pool} "+
+		"[where?[parts?Not all of the job's seats are|[asked>1?Not enough seats with {where} are|"+
+			"No seat with {where} is]] free in pool {pool} "+
 			"({used} of {limit} in use)."+youAsked+
 			"|Seat {seat} of pool {pool} is in use.]",
 		ifNoQueue+"Wait in the queue (`licet checkout` with --queue), or ask for any free seat].")
 	SeatOutOfService = newDenial("seat_out_of_service", 409, NotNow|Queues,
-		"[seat?Seat {seat} of pool|Pool] {pool} is out of service[until? until {until}]: {note}.",
+		"[seat?Seat {seat} of pool|Pool] {pool} is out of service[until? until {until}]: {note}."+
+			"[reserved? The seats that are in service are reserved for others.]",
 		ifNoQueue+"Wait in the queue (`licet checkout` with --queue)]. "+
 			"[until?`licet pool show {pool}` lists the planned maintenance|"+
 			"An operator can put the seat back into service with `licet pool seat enable {pool} {seat}`].")
@@ -316,7 +318,8 @@ var (
 			"[lease?, which lease {lease} is using]. Two jobs could get the same resource|"+
 			"Seat {seat} of pool {pool} can't be renamed, renumbered or removed while lease {lease} is using it].",
 		"[other?[files?If you have renamed the pool, run `licet apply` with --prune once pool {other} is not in use|"+
-			"Repeat the change when that job has ended]. "+
+			"[deleted?Repeat the change when that job has ended|If you are moving the seat, remove it from pool "+
+			"{other} first]]. "+
 			"If the two are different resources, give one a value that tells them apart, such as its address|"+
 			"Take it out of service with `licet pool seat disable {pool} {seat}`, "+
 			"and repeat the change when its job has finished].")

@@ -357,8 +357,7 @@ func (d *Decision) shortageRefusal() *fsmpb.Refusal {
 	case resource != nil:
 		return refusals.New(shortage.Code, "pool", p.Name, "seat", pools.ResourceTitle(resource))
 	case shortage.Code == refusals.SeatInUse:
-		return refusals.New(shortage.Code, "pool", p.Name, "where", d.Ask.Where, "asked", d.Ask.Count,
-			"used", shortage.used, "limit", shortage.limit)
+		return d.selectionInUseRefusal()
 	case shortage.Code == refusals.PoolStale:
 		return refusals.New(refusals.PoolStale,
 			"pool", p.Name, "server", p.Monitoring.Server, "seen", refusals.Time(t.LastObservation(p).GetSeenMs()))

@@ -41,6 +41,8 @@ func (l *lab) denial(code refusals.Code, body *fsmpb.Body) string {
 // V5.
 func TestRigsTakeTurns(t *testing.T) {
 	l := newLab(t, "can", "can", "can", "can")
+	l.pool.Seats[0].Values = append(SeatValues("address"), l.pool.Seats[0].Values...) // nobody selects by that
+	l.save()
 	for _, want := range []uint32{1, 2, 3, 4, 1, 2} {
 		l.giveBack(l.take("bus=can", want))
 		l.Restart()
@@ -151,11 +153,23 @@ func TestPoolIsRenamedInItsFile(t *testing.T) {
 	r.Must(apply("lab", "can"))
 	backup := SnapshotBytes(t, r.State.View())
 	r.Must(LabPoolBody(1, false, &fsmpb.OwnSeat{Name: "a", Values: busValues("can"), OutOfService: new("broken")}))
+	r.Must(maintenance("lab", "", r.Now.Add(time.Hour), r.Now.Add(2*time.Hour)))
 	r.MustFail(refusals.SeatNameInUse, apply("bench", "can"))
 	r.Must(apply("bench", "can", "lab"))
+	Equal(t, "the moved windows", len(r.State.PoolDefinition("bench").Maintenance), 1)
 	Equal(t, "the moved rig", r.State.PoolDefinition("bench").FindResource("a").GetOutOfService(), "broken")
 
 	r.Must(apply("lyon", "wifi"))
+	moved := apply("lyon", "wifi")
+	both := moved.GetConfigure()
+	both.Pools = append(both.Pools, apply("bench", "can").GetConfigure().Pools...)
+	both.Pools[0].Pool.Seats, both.Pools[1].Pool.Seats = both.Pools[1].Pool.Seats, []*fsmpb.OwnSeat{{Name: "b"}}
+	both.Pools[0].Pool.Name, both.Pools[0].Pool.Contract = "lille", "own:lille"
+	before := SnapshotBytes(t, r.State.View())
+	r.Must(moved)
+	Equal(t, "a rig from a pool that stays", r.State.PoolDefinition("lille").Seats[0].GetOutOfService(), "broken")
+	r.State = MustRestore(t, before)
+
 	r.Must(apply("paris", ""))
 	r.Must(apply("nice", ""))
 	r.Must(OwnCheckout("nice", 1))
@@ -167,6 +181,43 @@ func TestPoolIsRenamedInItsFile(t *testing.T) {
 	r.Must(OwnCheckout("bench", 1))
 	r.RestoreBackup(backup)
 	r.MustFail(refusals.SeatOutOfService, OwnCheckout("lab", 1))
+}
+
+// V12: a rig that has gone to another pool can't come back, and no second pool gets one that is in use.
+func TestRigInTwoPools(t *testing.T) {
+	l := newLab(t, "can")
+	create := func(id uint64) *fsmpb.Body {
+		body := ResourcePoolBody("bench", 1, true)
+		body.GetPutPool().Pool.Seats = []*fsmpb.OwnSeat{{Name: "a", Values: busValues("can"), Id: id}}
+		return body
+	}
+	l.MustFail(refusals.SeatNameInUse, create(7))
+	lease := l.take("", 1)
+	l.MustFail(refusals.SeatNameInUse, create(0))
+	l.giveBack(lease)
+	l.Must(create(0)) // two labs may have equal rigs
+}
+
+// V14: a job is told when the outage of its rig really ends.
+func TestEndOfAnOutage(t *testing.T) {
+	l := newLab(t, "can", "wifi", "usb", "lin")
+	at := func(minutes time.Duration) time.Time { return l.Now.Add(minutes * time.Minute) }
+	l.pool.Seats[3].OutOfService = new("broken")
+	l.save()
+	l.Must(maintenance("lab", "", at(0), at(5)))
+	l.Must(maintenance("lab", "", at(5), at(10)))
+	l.Must(maintenance("lab", "bus=can", at(8), at(30)))
+	l.Must(maintenance("lab", "bus=wifi", at(0), at(20)))
+	l.Must(maintenance("lab", "", at(31), at(60)))
+	until := func(minutes time.Duration) string {
+		return " is out of service until " + refusals.Time(at(minutes).UnixMilli()) + ": new firmware."
+	}
+	for where, want := range map[string]string{
+		"": "Pool lab" + until(10), "bus=can": "Seat a of pool lab" + until(30),
+		"bus=wifi": "Seat b of pool lab" + until(20), "bus=lin": "Seat d of pool lab is out of service: broken.",
+	} {
+		Equal(t, where, l.denial(refusals.SeatOutOfService, selecting(where, 1)), want)
+	}
 }
 
 // V8: a borrow's token works offline, whatever the cluster decides.
@@ -238,7 +289,7 @@ func TestMaintenanceOfOneRig(t *testing.T) {
 	plan.GetPlanMaintenance().Window.Reason = "ask zoe@acme.example"
 	id := l.Must(plan).GetPool().Pool.Maintenance[0].Id
 	l.Must(ForgetBody("zoe@acme.example"))
-	Equal(t, "an erased name stays", strings.Contains(l.State.PoolDefinition("lab").OutageOf(1).Reason, "zoe"), false)
+	Equal(t, "the name stays", strings.Contains(fmt.Sprint(l.State.PoolDefinition("lab").Maintenance), "zoe"), false)
 	l.setRigs(&fsmpb.OwnSeat{Name: "a"}, &fsmpb.OwnSeat{Name: "b"})
 	l.setRigs(&fsmpb.OwnSeat{Name: "c", Id: l.rig("a").Id}, &fsmpb.OwnSeat{Name: "a"})
 	l.take("", 2)

@@ -37,7 +37,7 @@ func (s *State) PlanMaintenance(cmd *fsmpb.PlanMaintenance) (fsmpb.Result, *fsmp
 	}
 
 	changed := new(fsmpb.PoolChanged)
-	return s.pools().PoolResult(s.setMaintenance(p, windows, changed), changed), nil
+	return s.pools().PoolResult(s.SetMaintenance(p, windows, changed), changed), nil
 }
 
 func (t *Tables) newWindow(p *pools.Pool, cmd *fsmpb.PlanMaintenance) (*fsmpb.Maintenance, *fsmpb.Refusal) {
@@ -75,14 +75,14 @@ func (t *Tables) newWindow(p *pools.Pool, cmd *fsmpb.PlanMaintenance) (*fsmpb.Ma
 func (s *State) FollowMaintenance(p *pools.Pool) bool {
 	isDue := p != nil && p.MaintenanceDueMs() <= s.Now.WallMs
 	if isDue {
-		s.setMaintenance(p, p.Maintenance, new(fsmpb.PoolChanged))
+		s.SetMaintenance(p, p.Maintenance, new(fsmpb.PoolChanged))
 		s.ServeQueues() // before the request, which would otherwise pass the tickets that have waited
 	}
 	return isDue
 }
 
-// setMaintenance stores a pool with those of some windows that have not ended, and withdraws the offers that they stop.
-func (s *State) setMaintenance(p *pools.Pool, windows []*fsmpb.Maintenance, changed *fsmpb.PoolChanged) *pools.Pool {
+// SetMaintenance stores a pool with those of some windows that have not ended, and withdraws the offers that they stop.
+func (s *State) SetMaintenance(p *pools.Pool, windows []*fsmpb.Maintenance, changed *fsmpb.PoolChanged) *pools.Pool {
 	next := store.Edit(p)
 	next.Maintenance = nil
 	for _, window := range windows {

@@ -20,6 +20,7 @@ func (t *Tables) withAllResources(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Re
 	if !exists || cmd.Create || cmd.Expected != 0 && cmd.Expected != old.Revision {
 		old = &pools.Pool{Pool: new(fsmpb.Pool)} // either the pool is new, or putPool is going to refuse the command
 	}
+	given := cmd.Pool
 	cmd = store.ShallowCopy(cmd)
 	cmd.Pool = store.ShallowCopy(cmd.Pool)
 	next := &pools.Pool{Pool: cmd.Pool}
@@ -42,23 +43,29 @@ func (t *Tables) withAllResources(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Re
 			return nil, refusals.New(refusals.SeatNameInUse, "pool", old.Name, "seat", oldSeat.Name, "lease", leaseID)
 		}
 	}
-	return cmd, t.deletedTwinRefusal(next.Pool, old)
+	return cmd, t.twinRefusal(given, old)
 }
 
-// deletedTwinRefusal refuses a new resource that a job is still using in a deleted pool (rule V12).
-func (t *Tables) deletedTwinRefusal(next *fsmpb.Pool, old *pools.Pool) *fsmpb.Refusal {
-	added := AddedResources(next, old)
+// twinRefusal refuses a new resource that another pool seems to have (rule V12). A name without values says little, so
+// it counts only against a deleted pool. An id shows that the resource comes back, as in an undo.
+func (t *Tables) twinRefusal(given *fsmpb.Pool, old *pools.Pool) *fsmpb.Refusal {
+	added := AddedResources(given, old)
 	if len(added) == 0 || !t.HasRule(rules.ResourcesHaveIdentities) {
 		return nil
 	}
 	for _, other := range t.ListingPools() {
-		if !other.Deleting || other.Name == next.Name {
-			continue
-		}
 		for _, x := range added {
-			if lease, _ := t.HolderOfResource(other.ID, other.Twin(x).GetNumber()); lease != 0 {
-				return refusals.New(refusals.SeatNameInUse, "pool", next.Name, "seat", x.Name, "other", other.Name,
-					"lease", lease)
+			twin := other.Twin(x)
+			if twin == nil || other.Name == given.Name {
+				continue
+			}
+			refusal := refusals.New(refusals.SeatNameInUse, "pool", given.Name, "seat", x.Name, "other", other.Name)
+			lease, _ := t.HolderOfResource(other.ID, twin.Number)
+			if other.Deleting && lease != 0 {
+				return refusals.AddFacts(refusal, "lease", lease, "deleted", uint64(1))
+			}
+			if !other.Deleting && len(x.Values) > 0 && (lease != 0 || x.Id != 0) {
+				return refusal
 			}
 		}
 	}

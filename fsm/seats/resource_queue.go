@@ -41,6 +41,15 @@ func (t *Tables) resourceShortage(c *Claim, reused ...*leases.Lease) *Shortage {
 	return &Shortage{Code: refusals.SeatInUse, awaitedResource: named, used: used, limit: matching.Len()}
 }
 
+func (d *Decision) selectionInUseRefusal() *fsmpb.Refusal {
+	refusal := refusals.New(refusals.SeatInUse, "pool", d.pool.Name, "where", d.Ask.Where, "asked", d.Ask.Count,
+		"used", d.shortage.used, "limit", d.shortage.limit)
+	if parts := selection.Selection(d.Ask.Where).Parts(); parts != nil {
+		refusals.AddFacts(refusal, "parts", uint64(len(parts)))
+	}
+	return refusal
+}
+
 // continuesLicense reports whether a claim is for a program that is running already, and needs no shared resource.
 func (c *Claim) continuesLicense() bool {
 	return !c.pool.HasResources() && (c.replaced != nil || c.purpose.is(forLostBorrow|forConversion))

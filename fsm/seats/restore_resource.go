@@ -44,7 +44,8 @@ func (r *restore) disableMovedResources() {
 		list := p.ListResources()
 		for _, x := range AddedResources(&fsmpb.Pool{Seats: list}, r.present.PoolDefinition(p.Name)) {
 			if other := r.newUserOfTwin(x); other != nil {
-				x.OutOfService = new("a job was using it in pool " + other.Name + " when a backup was restored")
+				x.OutOfService = new("a restore brought it back while a job in pool " + other.Name +
+					" was using it; enable it when that job has ended")
 				next := store.Edit(r.PoolDefinition(p.Name))
 				next.Pool = p.WithList(lists.Map(list, pools.CopyResource))
 				r.SetPool(next)

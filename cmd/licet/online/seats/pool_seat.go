@@ -327,7 +327,9 @@ func noteOrRevokeLease(s *command.Session, reason string) error {
 	}
 	lease := all.Value.Seats[i].Lease
 	if !s.Bool("now") {
-		s.Note("lease %d of %s is still using the resource; its job is allowed to finish", lease.ID, lease.User)
+		if !lease.Lingering {
+			s.Note("lease %d of %s is still using the resource; its job is allowed to finish", lease.ID, lease.User)
+		}
 		return nil
 	}
 	ctx, _ := s.WriteContext() // the pool's update has checked the flags
