@@ -41,7 +41,7 @@ func (s *service) withMaintenance(v *fsm.View, body any, lease *fsmpb.LeaseRecor
 		}
 	case apiv1.Renewed:
 		// The outcome of a renewal has neither the pool nor the resources.
-		if l, ok := v.LeaseTable().Get(body.Lease); ok {
+		if l, _ := v.FindLease(body.Lease); l != nil {
 			body.Maintenance = convert.NextMaintenance(v.PoolByID(l.PoolID), l.ResourceNumbers(), s.nowMs)
 		}
 		if body.Maintenance != nil {

@@ -90,7 +90,8 @@ func TestMaintenanceOfRigs(t *testing.T) {
 	if a, b := f.takeRig(ci, "a").Maintenance, f.takeRig(ci, "b").Maintenance; a == nil || a.Where != "" || b != nil {
 		t.Errorf("the job on a is told %+v, and the one on b %+v", a, b)
 	}
-	if pool := f.do(request{method: "GET", path: "/v1/pools/lab", usual: ci}).want(200); strings.Contains(string(pool.body), "lyon") {
+	pool := f.do(request{method: "GET", path: "/v1/pools/lab", usual: ci}).want(200)
+	if strings.Contains(string(pool.body), "lyon") {
 		t.Errorf("a client token sees %s", pool.body)
 	}
 	f.get("/v1/pools/lab/undo").refused(apiv1.CodeNotUndoable)
@@ -146,10 +147,12 @@ func TestExplainingOneTicket(t *testing.T) {
 	}
 	explain := func(user string, ticket uint64) apiv1.Explanation {
 		ask := apiv1.Checkout{Pool: "lab", Product: "rig", User: user, Client: "runner"}
-		return into[apiv1.Explanation](f.send("POST", fmt.Sprint("/v1/checkouts/explain?ticket=", ticket), ask).want(200))
+		path := fmt.Sprint("/v1/checkouts/explain?ticket=", ticket)
+		return into[apiv1.Explanation](f.send("POST", path, ask).want(200))
 	}
 
-	for id, want := range map[uint64]apiv1.Code{queue("a"): apiv1.CodeSeatInUse, queue("b"): apiv1.CodeSeatOutOfService} {
+	codes := map[uint64]apiv1.Code{queue("a"): apiv1.CodeSeatInUse, queue("b"): apiv1.CodeSeatOutOfService}
+	for id, want := range codes {
 		if x := explain("ci", id); x.Ticket.ID != id || x.WaitsFor[0].Code != want {
 			t.Errorf("ticket %d is explained as %+v, which waits for %+v", id, x.Ticket, x.WaitsFor)
 		}

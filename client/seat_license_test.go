@@ -53,7 +53,9 @@ func TestLicenseEnds(t *testing.T) {
 // V14: a program hears once of each window that its renewals name.
 func TestSeatWarnsOfMaintenance(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		windows := []*apiv1.Maintenance{nil, {ID: 3, Reason: "move"}, {ID: 3, Reason: "move"}, {ID: 5, Reason: "upgrade"}}
+		windows := []*apiv1.Maintenance{
+			nil, {ID: 3, Reason: "move"}, {ID: 3, Reason: "move"}, {ID: 5, Reason: "upgrade"},
+		}
 		serve := func(w http.ResponseWriter, r *http.Request) {
 			switch {
 			case r.URL.Path == "/v1/checkouts":

@@ -245,6 +245,11 @@ func (s *State) SetMetaAndRules(m *base.Meta) {
 			s.contracts().DeleteCustomer(id)
 		}
 	}
+	s.migrateRows(adopted)
+}
+
+// migrateRows brings the rows that earlier rules have stored into line with the adopted changes.
+func (s *State) migrateRows(adopted func(rules.Change) bool) {
 	if adopted(rules.PoolsFollowContracts) { // under the older rules, each order enlarged a pool once
 		for _, id := range s.CustomerTable.Rows.Keys() {
 			pooling.StartFollowing(s.seats(), id)

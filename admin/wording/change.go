@@ -79,7 +79,8 @@ func (n *Narrator) DescribePoolChange(entry apiv1.PoolHistoryEntry) string {
 	}
 
 	causes := map[string]string{
-		"put_contract": "Through a contract", "restore_backup": "Through a restore", "report_fault": "Reported by a job",
+		"put_contract": "Through a contract", "restore_backup": "Through a restore",
+		"report_fault": "Reported by a job",
 	}
 	return ui.Sentence(humanize.JoinNonEmpty(": ", causes[entry.Kind],
 		strings.Join(ui.Map(entry.Changes, n.DescribeChange), "; ")))

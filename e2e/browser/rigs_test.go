@@ -50,7 +50,9 @@ func TestBrowserRigs(t *testing.T) {
 		click("Confirm: Save").sees("Resource stm-main", "ci runner-1 nightly",
 		"reported by a job does not boot", "not wifi")
 
-	at := func(hours time.Duration) string { return time.Now().Add(hours * time.Hour).Format("2006-01-02T15:04") }
+	at := func(hours int) string {
+		return time.Now().Add(time.Duration(hours) * time.Hour).Format("2006-01-02T15:04")
+	}
 	b.click("Plan maintenance: resource stm-main").fill("From", at(50), "Until", at(48), "Reason", "New probe").
 		click("Plan the maintenance").complains("Until", "after the beginning")
 	b.fill("Until", at(54)).click("Plan the maintenance").sees(": stm-main.").keep("maintenance").

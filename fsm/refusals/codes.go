@@ -299,7 +299,8 @@ var (
 	SeatNotFound = newDenial("seat_not_found", 404, 0,
 		"Pool {pool} has no seat [where?[seat?{seat} ]with {where}|{seat}]."+
 			"[combined? Each condition matches some seat, but no seat matches them all.]",
-		"[where?Change the conditions. ][combined?To accept one of several items, write KEY~=A,B. ]Only the seats of a resource pool have [where?values|names and numbers], "+
+		"[where?Change the conditions. ][combined?To accept one of several items, write KEY~=A,B. ]"+
+			"Only the seats of a resource pool have [where?values|names and numbers], "+
 			"which `licet pool seat list {pool}` shows to operators.")
 	SeatInUse = newDenial("seat_in_use", 409, NotNow|Queues|SeeHolders,
 		"[where?[parts?Not all of the job's seats are|[asked>1?Not enough seats with {where} are|"+

@@ -201,7 +201,7 @@ func TestRigInTwoPools(t *testing.T) {
 // V14: a job is told when the outage of its rig really ends.
 func TestEndOfAnOutage(t *testing.T) {
 	l := newLab(t, "can", "wifi", "usb", "lin")
-	at := func(minutes time.Duration) time.Time { return l.Now.Add(minutes * time.Minute) }
+	at := func(minutes int) time.Time { return l.Now.Add(time.Duration(minutes) * time.Minute) }
 	l.pool.Seats[3].OutOfService = new("broken")
 	l.save()
 	l.Must(maintenance("lab", "", at(0), at(5)))
@@ -209,7 +209,7 @@ func TestEndOfAnOutage(t *testing.T) {
 	l.Must(maintenance("lab", "bus=can", at(8), at(30)))
 	l.Must(maintenance("lab", "bus=wifi", at(0), at(20)))
 	l.Must(maintenance("lab", "", at(31), at(60)))
-	until := func(minutes time.Duration) string {
+	until := func(minutes int) string {
 		return " is out of service until " + refusals.Time(at(minutes).UnixMilli()) + ": new firmware."
 	}
 	for where, want := range map[string]string{

@@ -100,12 +100,7 @@ func (s *State) definePool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) (serveQueues fu
 	}
 	return func() {
 		s.endLeasesOfNewlyBlocked(old, next, changed)
-		if keepsQueue {
-			s.WithdrawOffersWithoutSeat(next) // their tickets are then in their lanes again
-		}
-		if !keepsQueue || s.hasImpossibleLane(next) {
-			s.DropImpossibleTickets(next, changed)
-		}
+		s.recheckTickets(next, keepsQueue, changed)
 		for _, p := range s.competingPoolsWithQueue(next) {
 			s.DropImpossibleTickets(p, changed)
 		}
@@ -130,6 +125,16 @@ func (t *Tables) keepsQueue(old, next *pools.Pool) bool {
 		return old.KeepsAllButService(next.Pool)
 	}
 	return old.KeepsAllButResources(next.Pool)
+}
+
+// recheckTickets is DropImpossibleTickets, but reads only one ticket of each lane if the pool keeps its queue.
+func (s *State) recheckTickets(p *pools.Pool, keepsQueue bool, changed *fsmpb.PoolChanged) {
+	if keepsQueue {
+		s.WithdrawOffersWithoutSeat(p) // their tickets are then in their lanes again
+	}
+	if !keepsQueue || s.hasImpossibleLane(p) {
+		s.DropImpossibleTickets(p, changed)
+	}
 }
 
 // hasImpossibleLane reports whether too few of a pool's resources match the tickets of some lane.

@@ -38,7 +38,9 @@ func TestConditions(t *testing.T) {
 // V13.
 func TestParts(t *testing.T) {
 	parts := []selection.Part{
-		{Count: 1, Where: "any=2x y"}, {Count: 28}, {Count: 1, Seat: "a", Where: "b=c, d=e"},
+		{Count: 1, Where: "any=2x y"},
+		{Count: 28},
+		{Count: 1, Seat: "a", Where: "b=c, d=e"},
 		{Count: 2, Where: "seat=plus"},
 	}
 	text, total, err := selection.Join("parts", parts)

@@ -76,7 +76,7 @@ func undoList(path string, current, before, after protoreflect.List) (conflicts 
 		case old[key].Equal(next[key]), !old[key].IsValid() && !now[key].IsValid(): // there is nothing to undo
 		case !old[key].IsValid() && now[key].Equal(next[key]):
 			delete(now, key)
-		case old[key].IsValid() && now[key].IsValid() && !isReplaced(next[key], now[key]):
+		case old[key].IsValid() && isStillThere(next[key], now[key]):
 			prefix := path + "." + titleOf(key, now[key]) + "."
 			conflicts = append(conflicts,
 				undoFields(prefix, now[key].Message(), old[key].Message(), next[key].Message())...)
@@ -134,13 +134,14 @@ func titleOf(key string, item protoreflect.Value) string {
 	return key
 }
 
-// isReplaced reports whether a reservation has gone to altogether different people. The command line makes up names
-// such as reservation-1, and uses them again.
-func isReplaced(earlier, later protoreflect.Value) bool {
+// isStillThere reports whether an item has a later version. A reservation for altogether different people is none,
+// because the command line makes up names such as reservation-1, and uses them again.
+func isStillThere(earlier, later protoreflect.Value) bool {
 	members := func(item protoreflect.Value) []string {
 		r, _ := messageOf(item).(*fsmpb.Reservation)
 		return slices.Concat(r.GetUsers(), r.GetGroups(), r.GetDomains(), r.GetMachines(), r.GetNetworks())
 	}
 	was, now := members(earlier), members(later)
-	return len(was) > 0 && !slices.ContainsFunc(was, func(name string) bool { return slices.Contains(now, name) })
+	stays := func(name string) bool { return slices.Contains(now, name) }
+	return later.IsValid() && (len(was) == 0 || slices.ContainsFunc(was, stays))
 }

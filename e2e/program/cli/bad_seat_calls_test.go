@@ -38,7 +38,9 @@ var badSeatCalls = map[string][]badCall{
 		{4, "nobody --size 2"},
 		{4, "nobody --size 2 --dry-run"},
 	},
-	"pool activate":        {{2, ""}, {2, "a b"}, {2, "a/b"}, {2, "a --cancel 0"}, {4, "nobody"}, {4, "nobody --dry-run"}},
+	"pool activate": {
+		{2, ""}, {2, "a b"}, {2, "a/b"}, {2, "a --cancel 0"}, {4, "nobody"}, {4, "nobody --dry-run"},
+	},
 	"pool move-seats":      {{2, ""}, {2, "0 cad design"}, {2, "1 cad a/b"}, {2, "1 cad design --from a/b"}, {4, "1 cad nobody"}},
 	"pool deactivate":      {{2, ""}, {2, "a b"}, {2, "a/b"}, {2, "a --from 1h"}, {2, "a --until 1h"}, {4, "nobody"}},
 	"pool add-contract":    {{2, ""}, {2, "a"}, {2, "a/b c"}, {2, "a b/c"}, {2, "a b --size 0"}, {4, "nobody load"}},
@@ -47,9 +49,11 @@ var badSeatCalls = map[string][]badCall{
 	"pool seat create":     {{2, ""}, {2, "a"}, {2, "a/b c"}, {2, "a b/c"}, {4, "nobody a"}},
 	"pool seat update":     {{2, ""}, {2, "a"}, {2, "a b"}, {2, "a b/c --name c"}, {4, "nobody a --name b"}},
 	"pool seat delete":     {{2, ""}, {2, "a"}, {2, "a b/c"}, {4, "nobody a"}},
-	"pool seat disable":    {{2, ""}, {2, "a b"}, {2, "a b --reason @long"}, {2, "a b --reason c --from 1h"}, {4, "nobody a --reason broken"}},
-	"pool seat enable":     {{2, ""}, {2, "a"}, {2, "a b/c"}, {4, "nobody a"}},
-	"pool delete":          {{2, ""}, {2, "a b"}, {2, "a/b"}, {4, "nobody"}, {4, "nobody --force"}},
+	"pool seat disable": {
+		{2, ""}, {2, "a b"}, {2, "a b --reason @long"}, {2, "a b --reason c --from 1h"}, {4, "nobody a --reason broken"},
+	},
+	"pool seat enable": {{2, ""}, {2, "a"}, {2, "a b/c"}, {4, "nobody a"}},
+	"pool delete":      {{2, ""}, {2, "a b"}, {2, "a/b"}, {4, "nobody"}, {4, "nobody --force"}},
 	"use": {
 		{2, ""},
 		{2, "a b --count 0"},

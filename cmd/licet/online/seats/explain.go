@@ -62,20 +62,24 @@ func explain(s *command.Session) error {
 	return s.PrintAnswer(answer, func(p *command.Page, explanation apiv1.Explanation) {
 		// A pipe gets the table, unless licet has guessed the host, which only the sentence names.
 		p.Brief = p.Short || p.Brief && guessesHost
-		switch {
-		case p.Brief && explanation.Ticket != nil:
-		case p.Brief:
-			showFailures(p, request, explanation)
-		case explanation.Pool != "": // set only if the request left the choice of the pool to licet
-			showPoolAnswers(p, explanation)
-		default:
-			showConditions(p, explanation)
-		}
-		showOwnTicket(p, explanation)
-		if explanation.Balance != nil {
-			p.SafeLine("%s", noun.DescribeBalance(request.Product, *explanation.Balance))
-		}
+		showExplanation(p, request, explanation)
 	})
+}
+
+func showExplanation(p *command.Page, request apiv1.Checkout, explanation apiv1.Explanation) {
+	switch {
+	case p.Brief && explanation.Ticket != nil:
+	case p.Brief:
+		showFailures(p, request, explanation)
+	case explanation.Pool != "": // set only if the request left the choice of the pool to licet
+		showPoolAnswers(p, explanation)
+	default:
+		showConditions(p, explanation)
+	}
+	showOwnTicket(p, explanation)
+	if explanation.Balance != nil {
+		p.SafeLine("%s", noun.DescribeBalance(request.Product, *explanation.Balance))
+	}
 }
 
 // showOwnTicket says what the user's ticket waits for, if they have one.
