@@ -164,3 +164,20 @@ func TestExplainingOneTicket(t *testing.T) {
 		t.Errorf("an unknown ticket is taken for %+v", x.Ticket)
 	}
 }
+
+// V12.
+func TestEqualRigsInTwoPools(t *testing.T) {
+	f := newSeatsFixture(t)
+	f.pool(fmt.Sprintf(labPool, 2, twoRigs))
+	bench := strings.ReplaceAll(fmt.Sprintf(labPool, 2, twoRigs), "lab", "bench")
+	warnings := func(method, path string, status int) string {
+		change := into[apiv1.PoolChange](f.do(request{method: method, path: path, body: bench}).want(status))
+		return fmt.Sprint(change.Warnings)
+	}
+	if got := warnings("POST", "/v1/pools", 201); !strings.Contains(got, "Pool lab also has a seat a") {
+		t.Errorf("the new pool's warnings are %s", got)
+	}
+	if got := warnings("PUT", "/v1/pools/bench", 200); got != "[]" {
+		t.Errorf("a later change's warnings are %s", got)
+	}
+}

@@ -33,7 +33,7 @@ func (c *configurer) followMovedResources(put *fsmpb.PutPool, former []*pools.Po
 	put.Pool = store.Clone(put.Pool)
 	for _, x := range seats.AddedResources(put.Pool, c.PoolDefinition(put.Pool.Name)) {
 		for _, other := range former {
-			if twin := other.Twin(x); twin != nil && !c.takeOver(x, twin, other) {
+			if !c.takeOver(x, other) {
 				return refusals.New(refusals.SeatNameInUse, "pool", put.Pool.Name, "seat", x.Name, "other", other.Name,
 					"files", uint64(1))
 			}
@@ -42,15 +42,21 @@ func (c *configurer) followMovedResources(put *fsmpb.PutPool, former []*pools.Po
 	return nil
 }
 
-// takeOver keeps a new resource out of service if its twin was, and the command removes that. It reports false if the
-// twin stays in a pool that the command doesn't define. A name without values says too little for that, so it counts
-// only while the twin is in use in a pool that came from files.
-func (c *configurer) takeOver(x, twin *fsmpb.OwnSeat, other *pools.Pool) bool {
+// takeOver keeps a new resource out of service if it was so in another pool, from which the command removes it. It
+// reports false if a twin stays in a pool that the command doesn't define. A name without values says too little for
+// that, so it counts only while the twin is in use in a pool that came from files.
+func (c *configurer) takeOver(x *fsmpb.OwnSeat, other *pools.Pool) bool {
+	twin := other.FindResource(x.Name)
+	if twin == nil {
+		return true
+	}
 	hasName := func(y *fsmpb.OwnSeat) bool { return y.Name == x.Name }
 	at := slices.IndexFunc(c.cmd.Pools, func(p *fsmpb.PoolConfiguration) bool { return p.Pool.GetName() == other.Name })
 	switch {
-	case c.PoolDefinition(other.Name) == nil:
+	case c.PoolDefinition(other.Name) == nil: // it was pruned, so even other values don't matter
 		x.Id = twin.Id
+	case other.Twin(x) == nil:
+		return true
 	case at < 0:
 		lease, _ := c.HolderOfResource(other.ID, twin.Number)
 		_, fromFiles := c.applied.Get(objectKey{kind: ObjectPool, name: other.Name}.String())
@@ -65,7 +71,7 @@ func (c *configurer) takeOver(x, twin *fsmpb.OwnSeat, other *pools.Pool) bool {
 // moveMaintenance gives the windows of each pruned pool to the new pool that has taken over its resources.
 func (c *configurer) moveMaintenance(puts []*fsmpb.PutPool, former []*pools.Pool) {
 	for _, other := range former {
-		isTakenOver := func(x *fsmpb.OwnSeat) bool { return other.Twin(x) != nil }
+		isTakenOver := func(x *fsmpb.OwnSeat) bool { return other.FindResource(x.Name) != nil }
 		for _, put := range puts {
 			isRenamed := put.Create && c.PoolDefinition(other.Name) == nil
 			if isRenamed && len(other.Maintenance) > 0 && slices.ContainsFunc(put.Pool.Seats, isTakenOver) {

@@ -25,6 +25,7 @@ type Outage struct {
 	UntilMs  int64 // 0 if no end is planned
 	// RestIsReserved means that the request could do without the resource, if others had not reserved seats.
 	RestIsReserved bool
+	number         uint32 // the resource that is back first, even if the whole pool is out
 }
 
 // Refusal returns the denial of a request that has to wait for the end of the outage.
@@ -88,8 +89,9 @@ func (p *Pool) outageBy(window coverage, set ResourceSet) *Outage {
 			outage.UntilMs, isWholePool = next.UntilMs, isWholePool && next.isWholePool()
 		}
 	}
+	outage.number = lists.First(set.Numbers)
 	if !isWholePool {
-		outage.Resource = p.ResourceNumbered(lists.First(set.Numbers))
+		outage.Resource = p.ResourceNumbered(outage.number)
 	}
 	return outage
 }
@@ -125,29 +127,48 @@ func (p *Pool) maintenanceDeadline() base.Deadline {
 
 // firstToEnd returns the outage of the first resource to be back, among some that are out of service. Of several
 // reasons, it has the one that lasts longest.
-func (p *Pool) firstToEnd(set ResourceSet) *Outage {
+func (p *Pool) firstToEnd(set ResourceSet) (first *Outage) {
 	planned := set.Without(p.Lookup.disabled)
 	for _, window := range p.Lookup.inProgress {
-		earlier := planned.Without(window.resources)
-		if len(planned) > 0 && len(earlier) == 0 {
-			return p.outageBy(window, planned)
+		if covered := planned.And(window.resources); len(covered) > 0 {
+			planned = planned.Without(covered)
+			if outage := p.outageBy(window, covered); first == nil || outage.UntilMs < first.UntilMs {
+				first = outage
+			}
 		}
-		planned = earlier
 	}
-	first := p.ResourceNumbered(lists.First(set.Numbers))
-	return &Outage{Resource: first, Reason: first.GetOutOfService()}
+	if first == nil {
+		disabled := p.ResourceNumbered(lists.First(set.Numbers))
+		first = &Outage{Resource: disabled, Reason: disabled.GetOutOfService()}
+	}
+	return first
 }
 
-// AwaitedOutage returns an outage that must end before a request can be served, or nil.
-func (t *Tables) AwaitedOutage(p *Pool, ask *fsmpb.Checkout, reservation string) *Outage {
+// AwaitedOutage returns the last outage that must end before a request can be served, or nil.
+func (t *Tables) AwaitedOutage(p *Pool, ask *fsmpb.Checkout, reservation string) (last *Outage) {
 	out := p.Lookup.OutOfService
 	if len(out) == 0 {
 		return p.Closure() // that of a pool of licenses
 	}
-	if Selects(ask) {
-		if missing := p.missedResources(ask); len(missing) > 0 {
-			return p.firstToEnd(missing)
+	for len(out) > 0 {
+		next := t.firstAwaited(p, ask, reservation, out)
+		switch {
+		case next == nil:
+			return last
+		case next.UntilMs == 0:
+			return next
+		case last == nil || next.UntilMs > last.UntilMs:
+			last = next
 		}
+		out = out.Without(SetOf(next.number))
+	}
+	return last
+}
+
+// firstAwaited returns the first outage to end that a request waits for while some resources are out, or nil.
+func (t *Tables) firstAwaited(p *Pool, ask *fsmpb.Checkout, reservation string, out ResourceSet) *Outage {
+	if missing := p.missedResources(ask, out); len(missing) > 0 {
+		return p.firstToEnd(missing)
 	}
 
 	reservedForOthers := ReservedSeats(p.Products[0], reservation)
@@ -163,14 +184,17 @@ func (t *Tables) AwaitedOutage(p *Pool, ask *fsmpb.Checkout, reservation string)
 	return outage
 }
 
-// missedResources returns the resources out of service of which a request needs at least one.
-func (p *Pool) missedResources(ask *fsmpb.Checkout) ResourceSet {
-	missing := p.Matching(ask).And(p.Lookup.OutOfService)
-	if len(missing) == 0 || p.CountUsable(ask, p.InService()) >= ask.Count {
+// missedResources returns those of the resources that are out of which a selection needs at least one.
+func (p *Pool) missedResources(ask *fsmpb.Checkout, out ResourceSet) ResourceSet {
+	if !Selects(ask) {
+		return nil
+	}
+	missing, inService := p.Matching(ask).And(out), p.Lookup.all.Without(out)
+	if len(missing) == 0 || p.CountUsable(ask, inService) >= ask.Count {
 		return nil
 	}
 	slots := p.Slots(ask)
-	if i := slices.Index(Assign(slots, p.InService()), 0); i >= 0 && len(missing.And(slots[i])) > 0 {
+	if i := slices.Index(Assign(slots, inService), 0); i >= 0 && len(missing.And(slots[i])) > 0 {
 		return missing.And(slots[i]) // a broken STM32 is not the reason why an nRF52 is missing
 	}
 	return missing

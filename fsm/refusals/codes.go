@@ -321,7 +321,8 @@ var (
 		"[other?[files?If you have renamed the pool, run `licet apply` with --prune once pool {other} is not in use|"+
 			"[deleted?Repeat the change when that job has ended|If you are moving the seat, remove it from pool "+
 			"{other} first]]. "+
-			"If the two are different resources, give one a value that tells them apart, such as its address|"+
+			"If the two are different resources, [files?apply their files together, or ]"+
+			"give one a value that tells them apart, such as its address|"+
 			"Take it out of service with `licet pool seat disable {pool} {seat}`, "+
 			"and repeat the change when its job has finished].")
 	FaultNotAllowed = newCode("fault_not_allowed", 403,

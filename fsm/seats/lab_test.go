@@ -169,6 +169,10 @@ func TestPoolIsRenamedInItsFile(t *testing.T) {
 	r.Must(moved)
 	Equal(t, "a rig from a pool that stays", r.State.PoolDefinition("lille").Seats[0].GetOutOfService(), "broken")
 	r.State = MustRestore(t, before)
+	r.RestoreBackup(backup)
+	Equal(t, "the fault in the old pool", r.State.PoolDefinition("lab").Seats[0].GetOutOfService(), "broken")
+	Equal(t, "the windows in the old pool", len(r.State.PoolDefinition("lab").Maintenance), 1)
+	r.State = MustRestore(t, before)
 
 	r.Must(apply("paris", ""))
 	r.Must(apply("nice", ""))
@@ -218,6 +222,9 @@ func TestEndOfAnOutage(t *testing.T) {
 	} {
 		Equal(t, where, l.denial(refusals.SeatOutOfService, selecting(where, 1)), want)
 	}
+	Equal(t, "two", l.denial(refusals.SeatOutOfService, selecting("", 2)), "Seat b of pool lab"+until(20))
+	Equal(t, "parts", l.denial(refusals.SeatOutOfService, selecting("bus=usb, plus bus=can", 2)),
+		"Seat a of pool lab"+until(30))
 }
 
 // V8: a borrow's token works offline, whatever the cluster decides.

@@ -18,7 +18,7 @@ func (r *restore) keepResources() {
 	if !r.HasRule(rules.ResourcesHaveIdentities) {
 		return
 	}
-	r.disableMovedResources()
+	r.followMovedResources()
 	for _, old := range r.present.PoolTable().Values() {
 		p := r.restoredPool(old.ID)
 		if p == nil {
@@ -37,28 +37,36 @@ func (r *restore) keepResources() {
 	}
 }
 
-// disableMovedResources takes a resource of the backup out of service if it has since gone to another pool, as when
-// its pool was renamed, and is in use there.
-func (r *restore) disableMovedResources() {
+// followMovedResources handles the backup's resources that have since gone to another pool, as when their pool was
+// renamed. They come back with their outages, and out of service if they are in use there.
+func (r *restore) followMovedResources() {
 	for _, p := range r.ListingPools() {
-		list := p.ListResources()
-		for _, x := range AddedResources(&fsmpb.Pool{Seats: list}, r.present.PoolDefinition(p.Name)) {
-			if other := r.newUserOfTwin(x); other != nil {
-				x.OutOfService = new("a restore brought it back while a job in pool " + other.Name +
-					" was using it; enable it when that job has ended")
-				next := store.Edit(r.PoolDefinition(p.Name))
-				next.Pool = p.WithList(lists.Map(list, pools.CopyResource))
-				r.SetPool(next)
+		list, old := p.ListResources(), r.present.PoolDefinition(p.Name)
+		for _, x := range AddedResources(&fsmpb.Pool{Seats: list}, old) {
+			other := r.newPoolOfTwin(x)
+			if other == nil {
+				continue
 			}
+			x.OutOfService = other.Twin(x).OutOfService
+			if lease, _ := r.present.HolderOfResource(other.ID, other.Twin(x).Number); lease != 0 {
+				x.OutOfService = new("it was in use in pool " + other.Name +
+					" at a restore; enable it only when that pool no longer has it")
+			}
+
+			next := store.Edit(r.PoolDefinition(p.Name))
+			next.Pool = p.WithList(lists.Map(list, pools.CopyResource))
+			if old == nil {
+				next.Maintenance = other.Maintenance
+			}
+			r.SetPool(next)
 		}
 	}
 }
 
-// newUserOfTwin returns a present pool in which a lease has the twin of x, and which lacks that in the backup, or nil.
-func (r *restore) newUserOfTwin(x *fsmpb.OwnSeat) *pools.Pool {
+// newPoolOfTwin returns a present pool that has the twin of x, and lacks it in the backup, or nil.
+func (r *restore) newPoolOfTwin(x *fsmpb.OwnSeat) *pools.Pool {
 	for _, p := range r.present.ListingPools() {
-		lease, _ := r.present.HolderOfResource(p.ID, p.Twin(x).GetNumber())
-		if before := r.backup.PoolDefinition(p.Name); lease != 0 && (before == nil || before.Twin(x) == nil) {
+		if before := r.backup.PoolDefinition(p.Name); p.Twin(x) != nil && (before == nil || before.Twin(x) == nil) {
 			return p
 		}
 	}

@@ -44,6 +44,7 @@ func AfterPutPool(v *fsm.View, caller roles.Principal, put *fsmpb.PutPool, outco
 		newPoolLacksSeats(v, before, after),
 		gapsAround(v, caller, before, after),
 		blockedReservations(v, put.Pool),
+		twinResources(v, caller, before, after),
 	)
 }
 

@@ -85,8 +85,8 @@ func Only(l apiv1.Lease, numbers []uint32) apiv1.Lease {
 	return l
 }
 
-// RequestSame returns the request for the seats of an earlier lease. A request can name only one resource, so for a
-// lease with several it only selects the pool. Use CheckSame on the new lease.
+// RequestSame returns the request for the seats of an earlier lease. A request without parts can name only one
+// resource, so for a lease with several it only selects the pool. Use CheckSame on the new lease.
 func RequestSame(checkout apiv1.Checkout, old apiv1.Lease) apiv1.Checkout {
 	seats := ResourcesOf(old)
 	if len(seats) > 0 {
@@ -94,6 +94,12 @@ func RequestSame(checkout apiv1.Checkout, old apiv1.Lease) apiv1.Checkout {
 	}
 	if len(seats) == 1 {
 		checkout.Seat = Name(seats[0])
+	}
+	if len(checkout.Parts) > 0 && len(seats) > 1 {
+		checkout.Parts = make([]apiv1.CheckoutPart, len(seats))
+		for i, seat := range seats {
+			checkout.Parts[i] = apiv1.CheckoutPart{Count: 1, Seat: fmt.Sprint(seat.Number)}
+		}
 	}
 	if old.Watched && old.Handle != "" {
 		// The pool monitors another license server, where the program still holds its seats. Replace the old
