@@ -31,7 +31,8 @@ func TestUndoFollowsIdentities(t *testing.T) {
 		for _, x := range undone.Seats {
 			got += fmt.Sprintf("%d %s %s ", x.Number, x.Name, x.GetOutOfService())
 		}
-		if got += fmt.Sprint(conflicts); got != want {
+		got += fmt.Sprint(conflicts)
+		if got != want {
 			t.Errorf("got %q instead of %q", got, want)
 		}
 	}
