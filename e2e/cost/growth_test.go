@@ -248,7 +248,7 @@ func (c *company) checkSums(buyers int) {
 		}
 	}
 
-	const ownPools, ownContracts = 25, 13
+	const ownPools, ownContracts = 26, 13
 	metrics := c.do("GET /metrics").answer.Body.String()
 	for _, line := range []string{
 		fmt.Sprintf(`licet_pool_seats_used{pool="_other",product="_other"} %d`, buyers),

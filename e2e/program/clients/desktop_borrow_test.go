@@ -96,7 +96,7 @@ func TestDesktopBorrows(t *testing.T) {
 	wants(0, "has borrowed", "run bo -- "+seat+" borrow bo --days 1")
 
 	o.Kill(o.Nodes...)
-	wants(0, "on 2 b2", "run bo --timeout 1s"+show)
+	wants(0, "on 1 b1", "run bo --timeout 1s"+show) // b2 had been free for longer, so the job had that
 	wants(6, "another job is using it", "run bo --timeout 1s -- "+seat+" run bo --timeout 1s"+show)
 	wants(0, "", "run cad --vendor north --timeout 1s -- true")
 	wants(6, "Your borrowed seat of cad can't be used: you borrowed 2 of cad from pool north, but the program needs 3",

@@ -14,12 +14,23 @@ func (s *shop) backUpAndForget(pool string) (restore func()) {
 	s.T.Helper()
 	right := s.BackUp()
 	s.Fails(0, "pool", "delete", pool)
+	if pool == "rigs" {
+		s.nameLicensesRigs()
+	}
 	wrong := s.BackUp()
 	right()
 	return func() {
 		wrong()
 		right()
 	}
+}
+
+// nameLicensesRigs calls the pool of licenses rigs. Only then does a backup lose the leases of a resource pool with
+// that name, which a restore would otherwise keep as a deleted pool (rule V12).
+func (s *shop) nameLicensesRigs() {
+	s.T.Helper()
+	s.Fails(0, "pool", "delete", "desk")
+	s.Fails(0, "pool", "apply", s.Write("other.yaml", "{name: rigs, contract: acme, size: 1, products: {cad: {}}}"))
 }
 
 func (s *shop) wantsLeases(want ...uint64) {

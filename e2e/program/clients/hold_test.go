@@ -115,11 +115,12 @@ func TestRunSleeps(t *testing.T) {
 }
 
 // TestSeatOutlastsARestore (K14): a job keeps its lease. If that is lost, the job gets its own rigs back, although the
-// backup has them taken and a lower one is free.
+// backup has them taken and another is free.
 func TestSeatOutlastsARestore(t *testing.T) {
-	t.Parallel()
-	c := StartCluster(t, Setup{Nodes: Sites[:1]})
+	c := openShop(t, "{days: 30}")
+	c.nameLicensesRigs()
 	restoreWithoutPool := c.BackUp()
+	c.Fails(0, "pool", "delete", "rigs")
 	c.Fails(0, "pool", "create", "rigs", "--resources", "3")
 	hold := func(user string, count uint64) *client.Seat {
 		seat, err := c.Client.Hold(t.Context(), apiv1.Checkout{Product: "rigs", User: user, Client: "ws", Count: count})
