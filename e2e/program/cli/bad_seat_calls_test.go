@@ -50,7 +50,10 @@ var badSeatCalls = map[string][]badCall{
 	"pool seat update":     {{2, ""}, {2, "a"}, {2, "a b"}, {2, "a b/c --name c"}, {4, "nobody a --name b"}},
 	"pool seat delete":     {{2, ""}, {2, "a"}, {2, "a b/c"}, {4, "nobody a"}},
 	"pool seat disable": {
-		{2, ""}, {2, "a b"}, {2, "a b --reason @long"}, {2, "a b --reason c --from 1h"},
+		{2, ""},
+		{2, "a b"},
+		{2, "a b --reason @long"},
+		{2, "a b --reason c --from 1h"},
 		{4, "nobody a --reason broken"},
 	},
 	"pool seat enable": {{2, ""}, {2, "a"}, {2, "a b/c"}, {4, "nobody a"}},
