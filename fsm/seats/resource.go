@@ -46,8 +46,8 @@ func (t *Tables) withAllResources(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Re
 	return cmd, t.twinRefusal(given, old)
 }
 
-// twinRefusal refuses a new resource that another pool seems to have (rule V12). A name without values says little, so
-// it counts only against a deleted pool. An id shows that the resource comes back, as in an undo.
+// twinRefusal refuses a resource that has come from another pool (rule V12): one that a job is still using in a deleted
+// pool, or one that comes back by its id, as in an undo. Equal names and values alone may be those of two labs.
 func (t *Tables) twinRefusal(given *fsmpb.Pool, old *pools.Pool) *fsmpb.Refusal {
 	added := AddedResources(given, old)
 	if len(added) == 0 || !t.HasRule(rules.ResourcesHaveIdentities) {
@@ -64,7 +64,7 @@ func (t *Tables) twinRefusal(given *fsmpb.Pool, old *pools.Pool) *fsmpb.Refusal 
 			if other.Deleting && lease != 0 {
 				return refusals.AddFacts(refusal, "lease", lease, "deleted", uint64(1))
 			}
-			if !other.Deleting && len(x.Values) > 0 && (lease != 0 || x.Id != 0) {
+			if !other.Deleting && len(x.Values) > 0 && x.Id != 0 {
 				return refusal
 			}
 		}
