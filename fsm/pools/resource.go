@@ -66,7 +66,7 @@ func (t *Tables) SeatValues(pool string, number uint32) []*fsmpb.SeatValue {
 }
 
 // ResourceTitle returns a resource's name, or else its number.
-func ResourceTitle(x *fsmpb.OwnSeat) string { return cmp.Or(x.Name, fmt.Sprint(x.Number)) }
+func ResourceTitle(x *fsmpb.OwnSeat) string { return cmp.Or(x.Name, strconv.Itoa(int(x.Number))) }
 
 // IsDescribed reports whether a resource has a name or values. Any other is no more than its number.
 func IsDescribed(x *fsmpb.OwnSeat) bool { return x.GetName() != "" || len(x.GetValues()) > 0 }
@@ -95,7 +95,9 @@ func (t *Tables) NormaliseResources(p *fsmpb.Pool, old *Pool) error {
 	hasNamesOrValues := false
 	p.Seats = lists.Map(p.Seats, CopyResource)
 	for _, seat := range p.Seats {
-		if err := normaliseResource(seat, old.predecessorOf(seat).GetValues()); err != nil {
+		if stored := old.predecessorOf(seat); repeats(seat, stored) {
+			seat.Values = stored.Values
+		} else if err := normaliseResource(seat, stored.GetValues()); err != nil {
 			return err
 		}
 		hasNamesOrValues = hasNamesOrValues || IsDescribed(seat)
@@ -124,6 +126,12 @@ func (t *Tables) NormaliseResources(p *fsmpb.Pool, old *Pool) error {
 		return nil
 	}
 	return plain.CheckRange("size of a pool that lists its seats", p.Size, 1, MaxListedSeats)
+}
+
+// repeats reports whether an entry of a list says nothing new about a stored resource, which may be nil.
+func repeats(x, stored *fsmpb.OwnSeat) bool {
+	return stored != nil && x.Name == stored.Name && (x.Number == 0 || x.Number == stored.Number) &&
+		x.GetOutOfService() == stored.GetOutOfService() && slices.EqualFunc(x.Values, stored.Values, isSameValue)
 }
 
 // isDefaultList reports whether a sorted list of seats has nothing but the numbers from 1 to its length.

@@ -69,15 +69,19 @@ func (t *Tables) inheritResources(list []*fsmpb.OwnSeat, old *Pool) error {
 	if !t.HasRule(rules.ResourcesHaveIdentities) {
 		return t.inheritWithoutIDs(list, old)
 	}
-	for i, before := range old.counterparts(list) {
+	counterparts := old.counterparts(list)
+	for i, before := range counterparts {
 		list[i].Number = cmp.Or(list[i].Number, before.GetNumber())
 	}
 	if err := numberResources(list); err != nil {
 		return err
 	}
+	if slices.Contains(counterparts, nil) {
+		counterparts = old.counterparts(list) // a new number may be that of a resource without a name
+	}
 
 	ids := make(map[uint64]bool, len(list))
-	for i, before := range old.counterparts(list) { // a new number may be that of a resource without a name
+	for i, before := range counterparts {
 		x := list[i]
 		inheritService(x, before)
 		t.identify(x, before)

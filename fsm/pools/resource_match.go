@@ -45,20 +45,44 @@ func newResourceLookup(p, old *Pool) (x resourceLookup) {
 		}
 	}
 	x.OutOfService = x.disabled
-	if old != nil && slices.EqualFunc(old.Seats, p.Seats, isSameButForService) {
-		x.byTrait = old.Lookup.byTrait
-		return x
+	x.byTrait = updatedTraits(p, cmp.Or(old, &Pool{Pool: new(fsmpb.Pool)}))
+	return x
+}
+
+// updatedTraits returns a pool's resources by their traits. It reads only the values that differ from the old pool's.
+func updatedTraits(p, old *Pool) map[string]ResourceSet {
+	lost, gained := old.traitsBeyond(p), p.traitsBeyond(old)
+	switch {
+	case len(lost)+len(gained) == 0:
+		return old.Lookup.byTrait
+	case len(old.Lookup.byTrait) == 0:
+		return gained
 	}
 
-	x.byTrait = make(map[string]ResourceSet, len(p.Seats))
+	byTrait := maps.Clone(old.Lookup.byTrait)
+	for _, trait := range slices.Concat(slices.Sorted(maps.Keys(lost)), slices.Sorted(maps.Keys(gained))) {
+		byTrait[trait] = byTrait[trait].Without(lost[trait]).Or(gained[trait])
+		if len(byTrait[trait]) == 0 {
+			delete(byTrait, trait)
+		}
+	}
+	return byTrait
+}
+
+// traitsBeyond returns by their traits the resources that don't share their values with the other pool's.
+func (p *Pool) traitsBeyond(other *Pool) map[string]ResourceSet {
+	byTrait := map[string]ResourceSet{}
 	for _, seat := range p.Seats {
+		if slices.Equal(seat.Values, other.ResourceNumbered(seat.Number).GetValues()) {
+			continue
+		}
 		for _, v := range seat.Values {
 			for _, trait := range selection.Traits(v.Name, v.Value) {
-				x.byTrait[trait] = x.byTrait[trait].withLast(seat.Number)
+				byTrait[trait] = byTrait[trait].withLast(seat.Number)
 			}
 		}
 	}
-	return x
+	return byTrait
 }
 
 // IsResourcePool reports whether a pool's seats are shared resources. Those of a monitored pool are not.
@@ -105,16 +129,20 @@ func (p *Pool) matchingPart(part selection.Part) ResourceSet {
 // Selected returns the resources that satisfy a selection with one part.
 func (p *Pool) Selected(where string) ResourceSet {
 	set := p.Lookup.all
-	for _, condition := range selection.Selection(where).Conditions() {
-		if having, isTrait := p.Lookup.byTrait[condition]; isTrait { // the usual kind needs no parsing
-			set = set.And(having)
-			continue
+	for i, condition := range selection.Selection(where).Conditions() {
+		having, wanted := p.Lookup.byTrait[condition] // the usual kind needs no parsing
+		if !wanted {
+			var traits []string
+			traits, wanted = selection.Meaning(condition)
+			having = p.havingAny(traits)
 		}
-		traits, wanted := selection.Meaning(condition)
-		if wanted {
-			set = set.And(p.havingAny(traits))
-		} else {
-			set = set.Without(p.havingAny(traits))
+		switch {
+		case !wanted:
+			set = set.Without(having)
+		case i == 0:
+			set = having
+		default:
+			set = set.And(having)
 		}
 	}
 	return set
@@ -122,10 +150,9 @@ func (p *Pool) Selected(where string) ResourceSet {
 
 func (p *Pool) havingAny(traits []string) (set ResourceSet) {
 	for _, trait := range traits {
-		if name, isName := strings.CutPrefix(trait, selection.NameKey+"="); isName {
-			set = set.Or(SetOf(p.Lookup.byName[name].GetNumber()))
-		} else {
-			set = set.Or(p.Lookup.byTrait[trait])
+		set = set.Or(p.Lookup.byTrait[trait])
+		if name, isName := strings.CutPrefix(trait, selection.NameKey+"="); isName && p.Lookup.byName[name] != nil {
+			set = set.Or(SetOf(p.Lookup.byName[name].Number))
 		}
 	}
 	return set
