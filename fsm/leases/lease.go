@@ -81,6 +81,14 @@ type Lease struct {
 	store.Hashed
 }
 
+// PackNames moves the names of a new lease into one allocation. The garbage collector's work grows with the number of
+// objects, and those names would be most of them.
+func (l *Lease) PackNames() {
+	all := l.User + l.Client + l.IP
+	client, ip := len(l.User), len(l.User)+len(l.Client)
+	l.User, l.Client, l.IP = all[:client], all[client:ip], all[ip:]
+}
+
 // LeaseDetails holds the fields that most leases don't need. It is immutable.
 type LeaseDetails struct {
 	CostCentre, Job string
@@ -248,6 +256,7 @@ func LeaseFromProto(r *fsmpb.LeaseRecord, p *pools.Pool) *Lease {
 			Fingerprint: r.Fingerprint, Locked: r.Locked, OtherLogins: r.OtherLogins,
 		}),
 	}
+	l.PackNames()
 	copy(l.HandleHash[:], r.Holder)
 	idleness := Idleness{Seconds: r.Idle, Overdue: r.Overdue, Warned: r.Warned}
 	if r.Seat != "" {

@@ -43,6 +43,7 @@ func (s *State) newLease(d *Decision, held pools.SeatCount) *leases.Lease {
 	if s.HasRule(rules.LeasesKeepTheirOrigin) {
 		d.copyRequestTo(l)
 	}
+	l.PackNames()
 	if d.Ask.Project != "" {
 		l.EditDetails(func(x *leases.LeaseDetails) { x.Project = d.Ask.Project })
 	}
