@@ -4,22 +4,21 @@ import (
 	"context"
 	"math"
 	"os"
+	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 	"github.com/hashicorp/go-hclog"
-
-	"github.com/licet/licet/internal/system/pace"
 )
 
 // A GC percent is what GOGC sets: how much the heap may grow between two collections, in percent of the live heap.
 const (
 	defaultGCPercent  = 100 // Go's own default
-	bigHeapGCPercent  = 50
+	bigHeapGCPercent  = 40
 	hugeHeapGCPercent = 30
-	// maxGCPercent limits the damage if the live heap jumps, because a setting stays in force until the next sample.
+	// maxGCPercent limits the damage if the live heap jumps, because a setting stays in force for one more cycle.
 	maxGCPercent = 400
 	// gcPercentStep keeps changes rare, because each one briefly stops the process.
 	gcPercentStep = 10
@@ -29,8 +28,7 @@ const (
 	// From this size of the live heap, hugeHeapGCPercent applies.
 	hugeHeapBytes = 2 << 30
 	// heapTargetBytes is the size that a small heap may reach before it is collected.
-	heapTargetBytes    = 120 << 20
-	heapSampleInterval = time.Second
+	heapTargetBytes = 160 << 20
 	// heapShare is the share of a container's memory for Go. The program's code and Raft's mapped file
 	// need the rest.
 	heapShare = 0.8
@@ -60,13 +58,21 @@ func tuneGarbageCollector(ctx context.Context) {
 	}
 	sample := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
 	percent := defaultGCPercent
-	for pace.SleepUntilBeat(ctx, heapSampleInterval) {
+	for awaitCollection(ctx) {
 		metrics.Read(sample)
 		if next := gcPercentFor(sample[0].Value.Uint64()); next != percent {
 			percent = next
 			debug.SetGCPercent(percent)
 		}
 	}
+}
+
+// awaitCollection waits for the next garbage collection, and reports false if ctx ends first.
+func awaitCollection(ctx context.Context) bool {
+	collected, announce := context.WithCancel(ctx)
+	runtime.AddCleanup(new(*int), func(f context.CancelFunc) { f() }, announce)
+	<-collected.Done()
+	return ctx.Err() == nil
 }
 
 // gcPercentFor returns the GC percent for the bytes of a live heap.
