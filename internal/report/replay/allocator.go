@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/licet/licet/fsm"
@@ -18,7 +17,6 @@ import (
 	"github.com/licet/licet/fsm/pools"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
-	"github.com/licet/licet/fsm/selection"
 	"github.com/licet/licet/fsm/signed"
 	"github.com/licet/licet/internal/report/core"
 	"github.com/licet/licet/internal/report/events"
@@ -97,7 +95,7 @@ type stateAllocator struct {
 	logIndex uint64
 	// handle is the same for all requests.
 	handle []byte
-	// distinct is nil if the seats are interchangeable, and its methods accept that.
+	// distinct is nil if the seats are interchangeable.
 	distinct                          *distinctSeats
 	requestsByLease, requestsByTicket map[uint64]*Request
 	lastRenewalMs                     int64
@@ -147,8 +145,9 @@ func (a *stateAllocator) checkOut(request *Request, recorded *fsmpb.Checkout) (r
 	checkout := events.EssentialFields(recorded)
 	checkout.Pool = a.run.Pool
 	checkout.Holder = a.handle
-	checkout.Seat = a.distinct.seatOf(request)
-	checkout.Where = a.distinct.selectionOf(checkout.Where)
+	if a.distinct != nil && request.predatesStart && len(request.seatNumbers) == 1 {
+		checkout.Seat, checkout.Where = fmt.Sprint(request.seatNumbers[0]), "" // an earlier lease keeps its seat
+	}
 	checkout.Replaces = nil
 	checkout.User = cmp.Or(checkout.User, replayName)
 	checkout.Client = cmp.Or(checkout.Client, replayName)
@@ -321,13 +320,9 @@ func (d *Demand) replayContract(begin, end time.Time) *signed.Contract {
 
 // distinctSeats adapts a pool of shared resources, such as test rigs, for a replay. Such seats are not interchangeable:
 // some are requested by name or by value, or are out of service (rules V6, V7).
-//
-// The replay uses the seats' numbers instead of their names. Otherwise repeating a recorded rename could fail, because
-// a seat can't be renamed while it is in use, and the replay uses the seats at other times than the real pool did.
 type distinctSeats struct {
 	// requested holds the names and numbers that requests have named.
-	requested    map[string]bool
-	numberByName map[string]string
+	requested map[string]bool
 }
 
 // distinctSeats returns nil if the pool's seats are interchangeable.
@@ -340,7 +335,7 @@ func (d *Demand) distinctSeats() *distinctSeats {
 		distinct.requested[fmt.Sprint(n)] = true
 	}
 	for _, request := range d.Requests {
-		if request.checkout.Seat != "" {
+		if pools.Selects(request.checkout) {
 			distinct.requested[request.checkout.Seat] = true
 		}
 	}
@@ -368,15 +363,9 @@ func (s *distinctSeats) rewriteSeatList(pool *fsmpb.Pool, realSize uint64) {
 			realSeats = append(realSeats, &fsmpb.OwnSeat{Number: n})
 		}
 	}
-	s.numberByName = map[string]string{}
 	var requested, others []*fsmpb.OwnSeat
-	for _, original := range realSeats {
-		number := fmt.Sprint(original.Number)
-		seat := &fsmpb.OwnSeat{
-			Number: original.Number, Values: original.Values, OutOfService: new(original.GetOutOfService()),
-		}
-		s.numberByName[original.Name] = number
-		if s.requested[original.Name] || s.requested[number] {
+	for _, seat := range realSeats {
+		if s.requested[pools.ResourceTitle(seat)] || s.requested[fmt.Sprint(seat.Number)] {
 			requested = append(requested, seat)
 		} else {
 			others = append(others, seat)
@@ -390,50 +379,4 @@ func (s *distinctSeats) rewriteSeatList(pool *fsmpb.Pool, realSize uint64) {
 		}
 	}
 	pool.Seats = list[:min(pool.Size, uint64(len(list)))]
-}
-
-// seatOf returns the seat that a request asks for in the replay, or "". A lease from before the replay keeps its seat.
-func (s *distinctSeats) seatOf(request *Request) string {
-	_, name := splitOffName(request.checkout.Where)
-	name = cmp.Or(request.checkout.Seat, name)
-	switch {
-	case s == nil:
-		return ""
-	case request.predatesStart && len(request.seatNumbers) == 1:
-		return fmt.Sprint(request.seatNumbers[0])
-	case name == "":
-		return ""
-	}
-	return cmp.Or(s.numberByName[name], name)
-}
-
-// selectionOf returns the selection of a request in the replay, whose seats have no names.
-func (s *distinctSeats) selectionOf(where string) string {
-	parts := selection.Selection(where).Parts()
-	if parts == nil || s == nil {
-		rest, _ := splitOffName(where)
-		return rest
-	}
-	for i, part := range parts {
-		rest, name := splitOffName(string(part.Where))
-		name = cmp.Or(part.Seat, name)
-		if name != "" {
-			parts[i].Seat = cmp.Or(s.numberByName[name], name)
-		}
-		parts[i].Where = selection.Selection(rest)
-	}
-	joined, _, _ := selection.Join("where", parts) // the cluster has validated them
-	return string(joined)
-}
-
-// splitOffName separates the conditions on the name from the rest of a selection. name is the one that it demands.
-func splitOffName(where string) (rest, name string) {
-	if selection.Selection(where).HasParts() {
-		return "", ""
-	}
-	values := selection.Selection(where).Values()
-	name = values[selection.NameKey]
-	maps.DeleteFunc(values, func(key, _ string) bool { return strings.TrimRight(key, "!~") == selection.NameKey })
-	others, _ := selection.Of("where", values) // the cluster has validated it
-	return string(others), name
 }

@@ -58,3 +58,22 @@ func TestWhatIfKnowsSelections(t *testing.T) {
 		}
 	}
 }
+
+// V9: further seats help a request that excludes a name, but not one that lists the names that will do.
+func TestWhatIfKnowsNamesInSelections(t *testing.T) {
+	t.Parallel()
+	for where, unmet := range map[string][2]uint64{"name~=c,d": {1, 1}, "name!=c": {1, 0}} {
+		d := &replay.Demand{Span: core.Span{Pool: "lab"}}
+		c := followed(t, []*replay.Demand{d}, &fsmpb.Pool{Name: "design", Size: 1})
+		c.Do(reporttest.CreateLabPool()) // two seats are in service, and one of them is c
+		for _, job := range []string{"first", "second"} {
+			c.Do(reporttest.Checkout(&fsmpb.Checkout{Pool: "lab", Product: "rig", User: "ci", Where: where, Job: job}))
+			c.Wait(time.Second)
+		}
+		for more, want := range unmet {
+			if got, err := d.WhatIf(int64(more), c.Now); err != nil || got.Unserved+got.BlockedByRules != want {
+				t.Errorf("%s: WhatIf(%+d) = %+v, %v; want %d unserved or blocked", where, more, got, err, want)
+			}
+		}
+	}
+}
