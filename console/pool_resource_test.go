@@ -47,6 +47,7 @@ func TestPagesOfResources(t *testing.T) {
 	consoletest.WantPage(t, pool, 200, "Out of service</span> the &lt;fan&gt;", "disable-seat?seat=1",
 		"enable-seat?seat=3", "/seats/5/end", "/pools/lab/maintenance/9", `"Selection">bus=can (2 seats)<`)
 	consoletest.WantWords(t, pool, "nightly", "not Seats in use", "not contract", "not rig")
+	consoletest.WantWords(t, send("GET", "/pools/lab/settings", ""), "Size", "not Include rig", "not per product")
 	consoletest.WantWords(t, send("GET", "/pools/lab?find=night", ""), "x=1,y=2", "not the <fan>")
 	for _, w := range []*httptest.ResponseRecorder{pool, rig, send("GET", "/pools/lab/change-seat?seat=1", "")} {
 		consoletest.WantPage(t, w, 200, "&lt;script&gt;alert(1)&lt;/script&gt;")

@@ -286,26 +286,38 @@ func SettingsTab(req *web.Request, page *ui.Page, pool *apiv1.Pool) error {
 	addPoolFields(req, form, contract, &pool.Definition)
 	editLink := ui.Link{Text: "Edit the settings", URL: base + "/change", Primary: true}
 	page.Actions = append(req.LinksIf(roles.MayManagePools, editLink), page.Actions...)
-	for _, set := range form.FieldSets() {
-		if len(set.Fields) == 0 {
-			continue
-		}
-		table := page.AddTable(cmp.Or(set.Label, "Size and products"), "Nothing is set.") // the first has no label
-		table.HalfWidth = true
-		for _, field := range set.Fields {
-			// A pool can have hundreds of products, so their empty fields are left out.
-			isProductField := field.Name == "others" || strings.HasPrefix(field.Name, "products.")
-			if field.Parse != nil && (field.Value != "" || !isProductField) {
-				table.AddFact(field.Label, field.DisplayValue(field.Value))
-			}
-		}
-	}
+	addSettingTables(page, form, pool)
 	if noun.IsFixed(pool.Definition) {
 		page.Sections[0].AddFact(wording.Label("fixed"), "yes")
 	}
 	addContractTable(req, page, pool)
 	addClosingTable(req, page, pool)
 	return nil
+}
+
+// addSettingTables shows the values of a pool's form. A pool can have hundreds of products, so their empty fields are
+// left out. A pool of resources doesn't show that it has a product.
+func addSettingTables(page *ui.Page, form *ui.Form, pool *apiv1.Pool) {
+	firstTitle, ownProduct := "Size and products", ""
+	if noun.HasResources(*pool) {
+		firstTitle, ownProduct = "Size", "products."+noun.ProductsOf(*pool)[0].Name
+	}
+	isLeftOut := func(field *ui.Field) bool {
+		isProductField := field.Name == "others" || strings.HasPrefix(field.Name, "products.")
+		return field.Parse == nil || field.Name == ownProduct || isProductField && field.Value == ""
+	}
+
+	for _, set := range form.FieldSets() {
+		fields := slices.DeleteFunc(slices.Clone(set.Fields), isLeftOut)
+		if len(set.Fields) == 0 || len(fields) == 0 && ownProduct != "" {
+			continue
+		}
+		table := page.AddTable(cmp.Or(set.Label, firstTitle), "Nothing is set.")
+		table.HalfWidth = true
+		for _, field := range fields {
+			table.AddFact(field.Label, field.DisplayValue(field.Value))
+		}
+	}
 }
 
 // addClosingTable puts the buttons that deactivate and delete a pool at the end of its settings.
