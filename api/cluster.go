@@ -96,6 +96,15 @@ func (s *service) createJoinToken(c *call) (any, error) {
 	if err := c.form.Finish(); err != nil {
 		return nil, err
 	}
+	// This writes nothing, so the leader doesn't check the caller.
+	v, err := s.leaderView(c)
+	if err != nil {
+		return nil, err
+	}
+	if c.isRevokedIn(v) {
+		return nil, unknownToken()
+	}
+
 	lifetime := time.Duration(ttl) * time.Second
 	if ms := c.principal.ExpiryMs; ms != 0 { // the join token must not outlive the caller's own token
 		lifetime = min(lifetime, time.UnixMilli(ms).Sub(s.Node.Wall()))

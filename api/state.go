@@ -268,10 +268,8 @@ func (s *service) readView(c *call) (*fsm.View, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.principal.Kind == roles.ByToken { // this node may have accepted it just before it learnt of its revocation
-		if id, _ := strconv.ParseUint(c.principal.ID, 10, 64); v.Token(id) == nil {
-			return nil, unknownToken()
-		}
+	if c.isRevokedIn(v) {
+		return nil, unknownToken()
 	}
 	c.setViewHeaders(v)
 	if c.consistency.Stale {
@@ -281,6 +279,16 @@ func (s *service) readView(c *call) (*fsm.View, error) {
 		return nil, problems.NotInitialised()
 	}
 	return v.ForCustomer(c.customer), c.checkScope(v)
+}
+
+// isRevokedIn reports whether a view lacks the caller's token. This node may have accepted the token just before it
+// learnt of the revocation.
+func (c *call) isRevokedIn(v *fsm.View) bool {
+	if c.principal.Kind != roles.ByToken {
+		return false
+	}
+	id, _ := strconv.ParseUint(c.principal.ID, 10, 64)
+	return v.Token(id) == nil
 }
 
 func (c *call) setLogPosition(index, term uint64) {

@@ -372,7 +372,7 @@ func TestClusterCalls(t *testing.T) {
 	f.do(request{method: "POST", path: "/v1/cluster/join-tokens", body: `{"node":"quimper"}`}).want(200)
 	f.do(samples["leaveCluster"]).want(204)
 	got := strings.Join(f.node.calls, ",")
-	if got != "transfer to  for operator,transfer to bordeaux for operator,transfer to  for operator,remove bordeaux for operator,replace bordeaux for operator,rotate for operator,join token of quimper for 1m0s,propose,join token of quimper for 1h0m0s,leave for operator" {
+	if got != "transfer to  for operator,transfer to bordeaux for operator,transfer to  for operator,remove bordeaux for operator,replace bordeaux for operator,rotate for operator,read,join token of quimper for 1m0s,propose,read,join token of quimper for 1h0m0s,leave for operator" {
 		t.Errorf("calls to the node = %v, want the transfers, member changes, rotation, join tokens and leave in order",
 			got)
 	}

@@ -110,10 +110,15 @@ func TestTokenThatWasJustMade(t *testing.T) {
 
 func TestTokenThatWasJustRevoked(t *testing.T) {
 	f, _ := newSampleFixture(t)
-	made := f.token(`"name":"new","role":"auditor"`)
-	f.node.behind = f.node.view()
-	f.do(request{method: "DELETE", path: fmt.Sprint("/v1/tokens/", made.ID)}).want(200)
-	f.do(bearer(request{method: "GET", path: "/v1/settings"}, made.Token)).refused(apiv1.CodeUnauthorized)
+	for _, r := range []request{
+		{method: "GET", path: "/v1/settings"},
+		{method: "POST", path: "/v1/cluster/join-tokens", body: `{"node":"lille"}`},
+	} {
+		made := f.token(`"name":"new","role":"operator","expires":"2099-01-01T00:00:00Z"`)
+		f.node.behind = f.node.view()
+		f.do(request{method: "DELETE", path: fmt.Sprint("/v1/tokens/", made.ID)}).want(200)
+		f.do(bearer(r, made.Token)).refused(apiv1.CodeUnauthorized)
+	}
 }
 
 // A node that can't catch up doesn't call a token wrong that it has yet to hear of. It still rejects one that it knows

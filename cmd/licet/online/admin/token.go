@@ -46,8 +46,9 @@ func Token() *cli.Command {
 		command.Verb{
 			Name: "revoke", Usage: "revoke a token", Args: []string{"TOKEN"}, Flags: command.WriteFlags(),
 			Run: command.WithArg(readTokenID, tokenRevoke),
-			About: "TOKEN is a name or a number from `licet token list`. Nodes reject the token immediately. You\n" +
-				"can't revoke the last operator token that never expires.\n" +
+			About: "TOKEN is a name or a number from `licet token list`. It can change nothing from now on,\n" +
+				"and every connected node rejects it within a second.\n" +
+				"You can't revoke the last operator token that never expires.\n" +
 				"Anything that was created with the token remains, and the command lists it.",
 		}.Command(),
 		command.Verb{
