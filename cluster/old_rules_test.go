@@ -84,7 +84,8 @@ func TestOldDataNeedsOnlyAQuorum(t *testing.T) {
 
 // D7: without a quorum of upgraded nodes, a leader writes nothing, and gives way to a node that can serve the old data.
 func TestUpgradedMinorityStepsAside(t *testing.T) {
-	t.Parallel() // in real time, because virtual time stands still while Hold blocks a node
+	// This runs in real time, because virtual time stands still while Hold blocks a node. So it also runs alone, or the
+	// other tests could starve its leader.
 	list := underRevisionFour(t)
 	leader := leaderOf(t, list)
 	upgraded, other := followersOf(list, leader)[0], followersOf(list, leader)[1]
