@@ -42,7 +42,7 @@ func (c *configurer) followMovedResources(put *fsmpb.PutPool, former []*pools.Po
 	return nil
 }
 
-// takeOver keeps a new resource out of service if it was so in another pool, from which the command removes it. It
+// takeOver gives a new resource the id and the fault that it had in another pool, from which the command removes it. It
 // reports false if a twin stays in a pool that the command doesn't define. A name without values says too little for
 // that, so it counts only while the twin is in use in a pool that came from files.
 func (c *configurer) takeOver(x *fsmpb.OwnSeat, other *pools.Pool) bool {
@@ -54,7 +54,6 @@ func (c *configurer) takeOver(x *fsmpb.OwnSeat, other *pools.Pool) bool {
 	at := slices.IndexFunc(c.cmd.Pools, func(p *fsmpb.PoolConfiguration) bool { return p.Pool.GetName() == other.Name })
 	switch {
 	case c.PoolDefinition(other.Name) == nil: // it was pruned, so even other values don't matter
-		x.Id = twin.Id
 	case other.Twin(x) == nil:
 		return true
 	case at < 0:
@@ -64,19 +63,34 @@ func (c *configurer) takeOver(x *fsmpb.OwnSeat, other *pools.Pool) bool {
 	case slices.ContainsFunc(c.cmd.Pools[at].Pool.Seats, hasName):
 		return true // the files say that there are two
 	}
-	x.OutOfService = cmp.Or(x.OutOfService, twin.OutOfService)
+	x.Id, x.OutOfService = twin.Id, cmp.Or(x.OutOfService, twin.OutOfService)
 	return true
 }
 
-// moveMaintenance gives the windows of each pruned pool to the new pool that has taken over its resources.
+// moveMaintenance gives each pool the windows of the resources that it has taken over. A new pool that has taken over
+// from a pruned one gets all of that pool's windows.
 func (c *configurer) moveMaintenance(puts []*fsmpb.PutPool, former []*pools.Pool) {
 	for _, other := range former {
-		isTakenOver := func(x *fsmpb.OwnSeat) bool { return other.FindResource(x.Name) != nil }
+		if len(other.Maintenance) == 0 {
+			continue
+		}
+		now := c.PoolDefinition(other.Name)
 		for _, put := range puts {
-			isRenamed := put.Create && c.PoolDefinition(other.Name) == nil
-			if isRenamed && len(other.Maintenance) > 0 && slices.ContainsFunc(put.Pool.Seats, isTakenOver) {
-				c.seats().SetMaintenance(c.PoolDefinition(put.Pool.Name), other.Maintenance, new(fsmpb.PoolChanged))
+			for _, x := range put.Pool.Seats {
+				if x.Id == 0 || other.FindResource(x.Name).GetId() != x.Id || now != nil && now.FindResource(x.Name) != nil {
+					continue
+				}
+				p := c.PoolDefinition(put.Pool.Name)
+				windows := p.WithWindowsOf(x, other)
+				if put.Create && now == nil {
+					windows = other.Maintenance
+				}
+				if !slices.EqualFunc(windows, p.Maintenance, isSameWindow) {
+					c.seats().SetMaintenance(p, windows, new(fsmpb.PoolChanged))
+				}
 			}
 		}
 	}
 }
+
+func isSameWindow(a, b *fsmpb.Maintenance) bool { return a.Id == b.Id }

@@ -10,6 +10,7 @@ import (
 	"github.com/licet/licet/fsm/internal/lists"
 	"github.com/licet/licet/fsm/refusals"
 	"github.com/licet/licet/fsm/rules"
+	"github.com/licet/licet/fsm/store"
 )
 
 // A shared resource is out of service while it is disabled (rule V7), or while a maintenance window covers it. A window
@@ -198,4 +199,19 @@ func (p *Pool) missedResources(ask *fsmpb.Checkout, out ResourceSet) ResourceSet
 		return missing.And(slots[i]) // a broken STM32 is not the reason why an nRF52 is missing
 	}
 	return missing
+}
+
+// WithWindowsOf returns the pool's maintenance windows, and those that name a resource in another pool, from which it
+// comes as x.
+func (p *Pool) WithWindowsOf(x *fsmpb.OwnSeat, other *Pool) []*fsmpb.Maintenance {
+	windows, id := slices.Clone(p.Maintenance), ResourceID(other.FindResource(x.Name))
+	for _, window := range other.Maintenance {
+		if window.Resource == id {
+			moved := store.Clone(window)
+			moved.Resource = ResourceID(x)
+			windows = append(slices.DeleteFunc(windows, func(w *fsmpb.Maintenance) bool { return w.Id == moved.Id }), moved)
+		}
+	}
+	slices.SortStableFunc(windows, func(a, b *fsmpb.Maintenance) int { return cmp.Compare(a.FromMs, b.FromMs) })
+	return windows
 }

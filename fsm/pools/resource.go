@@ -110,7 +110,7 @@ func (t *Tables) NormaliseResources(p *fsmpb.Pool, old *Pool) error {
 	for len(p.Seats) < size {
 		p.Seats = append(p.Seats, new(fsmpb.OwnSeat))
 	}
-	if err := t.inheritResources(p.Seats, old); err != nil {
+	if err := t.inheritResources(p.Name, p.Seats, old); err != nil {
 		return err
 	}
 	slices.SortFunc(p.Seats, func(a, b *fsmpb.OwnSeat) int { return cmp.Compare(a.Number, b.Number) })

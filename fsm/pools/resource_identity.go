@@ -26,6 +26,9 @@ func ResourceID(x *fsmpb.OwnSeat) uint64 {
 	return hashToID(ResourceTitle(x))
 }
 
+// HaveOneID reports whether resources of two pools are the same by their ids. Those of earlier rules only hash a name.
+func HaveOneID(a, b *fsmpb.OwnSeat) bool { return a.Id == b.Id && a.Id != hashToID(a.Name) }
+
 func hashToID(text string) uint64 { return store.Hash64(text)%MaxResourceID + 1 }
 
 // ListingPools returns the pools that list their resources, sorted by name.
@@ -65,7 +68,7 @@ func (p *Pool) counterparts(list []*fsmpb.OwnSeat) []*fsmpb.OwnSeat {
 }
 
 // inheritResources fills in what a list leaves out: each resource's number and id, and whether it is out of service.
-func (t *Tables) inheritResources(list []*fsmpb.OwnSeat, old *Pool) error {
+func (t *Tables) inheritResources(pool string, list []*fsmpb.OwnSeat, old *Pool) error {
 	if !t.HasRule(rules.ResourcesHaveIdentities) {
 		return t.inheritWithoutIDs(list, old)
 	}
@@ -84,7 +87,7 @@ func (t *Tables) inheritResources(list []*fsmpb.OwnSeat, old *Pool) error {
 	for i, before := range counterparts {
 		x := list[i]
 		inheritService(x, before)
-		t.identify(x, before)
+		t.identify(pool, x, before)
 		if ids[x.Id] || x.Id > MaxResourceID {
 			return fmt.Errorf("seats.%s.id: %d appears twice, or is too high", ResourceTitle(x), x.Id)
 		}
@@ -94,12 +97,12 @@ func (t *Tables) inheritResources(list []*fsmpb.OwnSeat, old *Pool) error {
 }
 
 // identify gives a resource the id of its counterpart, which may be nil, or else its own, or else a new one.
-func (t *Tables) identify(x, counterpart *fsmpb.OwnSeat) {
+func (t *Tables) identify(pool string, x, counterpart *fsmpb.OwnSeat) {
 	switch {
 	case counterpart.GetId() != 0 || counterpart != nil && IsDescribed(x):
 		x.Id = ResourceID(counterpart)
 	case x.Id == 0 && IsDescribed(x):
-		x.Id = hashToID(fmt.Sprint(t.Counters.LastAuditRow, " ", x.Number)) // no restore makes the rows go back
+		x.Id = hashToID(fmt.Sprintln(pool, t.Counters.LastAuditRow, x.Number)) // no restore makes the rows go back
 	}
 }
 
@@ -206,7 +209,7 @@ func (t *Tables) RestoredResources(
 
 	_ = numberResources(list) // the cases above leave no name or number twice
 	for _, x := range list {
-		t.identify(x, nil)
+		t.identify(backup.Name, x, nil)
 	}
 	slices.SortFunc(list, func(a, b *fsmpb.OwnSeat) int { return cmp.Compare(a.Number, b.Number) })
 	return list, displaced

@@ -201,6 +201,47 @@ func TestRigInTwoPools(t *testing.T) {
 	l.Must(OwnCheckout("bench", 1))
 }
 
+// V12, V14: a rig that files move keeps its id and its window, also in a restore, and an undo can't double it.
+func TestRigMovesBetweenPools(t *testing.T) {
+	r := NewReplica(t)
+	r.SetRules(rules.Newest)
+	apply := func(rigs ...[]string) {
+		cmd := new(fsmpb.Configure)
+		for i, names := range rigs {
+			pool := ResourcePoolBody([]string{"north", "east", "west"}[i], uint64(len(names)), true).GetPutPool().Pool
+			for _, name := range names {
+				pool.Seats = append(pool.Seats, &fsmpb.OwnSeat{Name: name})
+			}
+			cmd.Pools = append(cmd.Pools, &fsmpb.PoolConfiguration{Pool: pool})
+		}
+		r.Must(fsm.BodyOf(cmd))
+	}
+	askForB := func(pool string) *fsmpb.Body {
+		body := OwnCheckout(pool, 1)
+		body.GetCheckout().Seat = "b"
+		return body
+	}
+	undo := func(earlier *fsmpb.Pool) *fsmpb.Body { return PoolBody(store.Clone(earlier), false) }
+
+	apply([]string{"a", "b"}, []string{"c"})
+	backup, north := SnapshotBytes(t, r.State.View()), r.State.PoolDefinition("north").Pool
+	window := maintenance("north", "", r.Now, r.Now.Add(time.Hour))
+	window.GetPlanMaintenance().Seat = "b"
+	id := r.Must(window).GetPool().Pool.Maintenance[0].Id
+	apply([]string{"a"}, []string{"c", "b"})
+	r.MustFail(refusals.SeatOutOfService, askForB("east"))
+	r.MustFail(refusals.SeatNameInUse, undo(north))
+
+	r.Must(fsm.BodyOf(&fsmpb.PlanMaintenance{Pool: "north", Cancel: id}))
+	r.RestoreBackup(backup)
+	r.MustFail(refusals.SeatOutOfService, askForB("north"))
+
+	apply([]string{"a", "b"}, []string{"c", "d"}, []string{"c", "d"}) // equal rigs in unrelated pools
+	east := r.State.PoolDefinition("east").Pool
+	apply([]string{"a", "b"}, []string{"c"}, []string{"c", "d"})
+	r.Must(undo(east))
+}
+
 // V14: a job is told when the outage of its rig really ends.
 func TestEndOfAnOutage(t *testing.T) {
 	l := newLab(t, "can", "wifi", "usb", "lin")

@@ -29,6 +29,9 @@ func (s *State) PutPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 			o.Refusal = trial.ExposedReservationRefusal(s.pools().Tables, cmd.Pool)
 		}
 	}
+	if o.Refusal == nil && cmd.Pool != nil {
+		o.Refusal = s.twinRefusal(cmd.Pool, comesBack) // a batch may move resources with their ids
+	}
 	if o.Refusal == nil {
 		s.PutAnyPool(o, cmd)
 	}

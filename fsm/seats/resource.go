@@ -43,30 +43,41 @@ func (t *Tables) withAllResources(cmd *fsmpb.PutPool) (*fsmpb.PutPool, *fsmpb.Re
 			return nil, refusals.New(refusals.SeatNameInUse, "pool", old.Name, "seat", oldSeat.Name, "lease", leaseID)
 		}
 	}
-	return cmd, t.twinRefusal(given, old)
+	return cmd, t.twinRefusal(given, t.isStillInUse)
 }
 
-// twinRefusal refuses a resource that has come from another pool (rule V12): one that a job is still using in a deleted
-// pool, or one that comes back by its id, as in an undo. Equal names and values alone may be those of two labs.
-func (t *Tables) twinRefusal(given *fsmpb.Pool, old *pools.Pool) *fsmpb.Refusal {
-	added := AddedResources(given, old)
+// twinTest says whether a new resource and its twin in another pool are the same. Equal names and values alone may be
+// those of two labs (rule V12).
+type twinTest func(x, twin *fsmpb.OwnSeat, other *pools.Pool) bool
+
+// isStillInUse finds a resource that a job is still using in a deleted pool.
+func (t *Tables) isStillInUse(_, twin *fsmpb.OwnSeat, other *pools.Pool) bool {
+	lease, _ := t.HolderOfResource(other.ID, twin.Number)
+	return other.Deleting && lease != 0
+}
+
+// comesBack finds a resource that has gone to another pool, and comes back by its id, as in an undo.
+func comesBack(x, twin *fsmpb.OwnSeat, other *pools.Pool) bool {
+	return !other.Deleting && x.Id != 0 && (len(x.Values) > 0 || pools.HaveOneID(x, twin))
+}
+
+// twinRefusal refuses a definition that adds a resource which another pool has.
+func (t *Tables) twinRefusal(given *fsmpb.Pool, isSame twinTest) *fsmpb.Refusal {
+	added := AddedResources(given, t.PoolDefinition(given.Name))
 	if len(added) == 0 || !t.HasRule(rules.ResourcesHaveIdentities) {
 		return nil
 	}
 	for _, other := range t.ListingPools() {
 		for _, x := range added {
 			twin := other.Twin(x)
-			if twin == nil || other.Name == given.Name {
+			if twin == nil || other.Name == given.Name || !isSame(x, twin, other) {
 				continue
 			}
 			refusal := refusals.New(refusals.SeatNameInUse, "pool", given.Name, "seat", x.Name, "other", other.Name)
-			lease, _ := t.HolderOfResource(other.ID, twin.Number)
-			if other.Deleting && lease != 0 {
-				return refusals.AddFacts(refusal, "lease", lease, "deleted", uint64(1))
+			if lease, _ := t.HolderOfResource(other.ID, twin.Number); other.Deleting {
+				refusals.AddFacts(refusal, "lease", lease, "deleted", uint64(1))
 			}
-			if !other.Deleting && len(x.Values) > 0 && x.Id != 0 {
-				return refusal
-			}
+			return refusal
 		}
 	}
 	return nil

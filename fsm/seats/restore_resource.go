@@ -18,7 +18,7 @@ func (r *restore) keepResources() {
 	if !r.HasRule(rules.ResourcesHaveIdentities) {
 		return
 	}
-	r.followMovedResources()
+	moved := r.followMovedResources()
 	for _, old := range r.present.PoolTable().Values() {
 		p := r.restoredPool(old.ID)
 		if p == nil {
@@ -35,11 +35,26 @@ func (r *restore) keepResources() {
 			r.SetPool(next)
 		}
 	}
+
+	for _, x := range moved {
+		p := r.PoolDefinition(x.pool)
+		if resource := p.FindResource(x.name); resource != nil {
+			next := store.Edit(p)
+			next.Maintenance = p.WithWindowsOf(resource, x.other)
+			r.SetPool(next)
+		}
+	}
+}
+
+// movedResource names a resource of a backup that is now in another pool.
+type movedResource struct {
+	pool, name string
+	other      *pools.Pool
 }
 
 // followMovedResources handles the backup's resources that have since gone to another pool, as when their pool was
-// renamed. They come back with their outages, and out of service if they are in use there.
-func (r *restore) followMovedResources() {
+// renamed. They come back with their faults, and out of service if they are in use there.
+func (r *restore) followMovedResources() (moved []movedResource) {
 	for _, p := range r.ListingPools() {
 		list, old := p.ListResources(), r.present.PoolDefinition(p.Name)
 		for _, x := range AddedResources(&fsmpb.Pool{Seats: list}, old) {
@@ -59,8 +74,10 @@ func (r *restore) followMovedResources() {
 				next.Maintenance = other.Maintenance
 			}
 			r.SetPool(next)
+			moved = append(moved, movedResource{p.Name, x.Name, other})
 		}
 	}
+	return moved
 }
 
 // newPoolOfTwin returns a present pool that has the twin of x, and lacks it in the backup, or nil.
