@@ -400,7 +400,8 @@ func (o *languageOffice) openPool(t *testing.T, name string, tr trial) {
 		QueueLimit: 9, TTLMin: 10, TTLDefault: cmp.Or(tr.ttl, 3600), IdleAfter: tr.idle, IdleAlways: tr.idle > 0,
 	}
 	if tr.rigs {
-		pool.Contract, pool.Size, pool.Seats = "own:"+name, uint64(len(trialRigs)), trialRigs
+		rigs := trialRigs(name)
+		pool.Contract, pool.Size, pool.Seats = "own:"+name, uint64(len(rigs)), rigs
 	}
 	_, err := o.Client.CreatePool(t.Context(), pool)
 	if err == nil && !tr.rigs {

@@ -12,11 +12,14 @@ import (
 	. "github.com/licet/licet/e2e/harness"
 )
 
-// trialRigs are the shared resources of a trial's pool. The last has no name.
-var trialRigs = []apiv1.OwnSeat{
-	{Name: "rig-a", Values: map[string]string{"address": "192.0.2.5", "bus": "can"}},
-	{Name: "rig-b", Values: map[string]string{"address": editionValue, "bus": "can,wifi"}},
-	{Number: 3},
+// trialRigs returns the shared resources of a trial's pool. The last has no name. The value "lab" tells them from those
+// of a pool that another trial has deleted during a job (rule V12).
+func trialRigs(pool string) []apiv1.OwnSeat {
+	return []apiv1.OwnSeat{
+		{Name: "rig-a", Values: map[string]string{"address": "192.0.2.5", "bus": "can", "lab": pool}},
+		{Name: "rig-b", Values: map[string]string{"address": editionValue, "bus": "can,wifi", "lab": pool}},
+		{Number: 3},
+	}
 }
 
 // rigTrials are the rows of the table for shared resources.
