@@ -77,7 +77,8 @@ func (c *configurer) moveMaintenance(puts []*fsmpb.PutPool, former []*pools.Pool
 		now := c.PoolDefinition(other.Name)
 		for _, put := range puts {
 			for _, x := range put.Pool.Seats {
-				if x.Id == 0 || other.FindResource(x.Name).GetId() != x.Id || now != nil && now.FindResource(x.Name) != nil {
+				stays := now != nil && now.FindResource(x.Name) != nil
+				if x.Id == 0 || other.FindResource(x.Name).GetId() != x.Id || stays {
 					continue
 				}
 				p := c.PoolDefinition(put.Pool.Name)

@@ -209,7 +209,8 @@ func (p *Pool) WithWindowsOf(x *fsmpb.OwnSeat, other *Pool) []*fsmpb.Maintenance
 		if window.Resource == id {
 			moved := store.Clone(window)
 			moved.Resource = ResourceID(x)
-			windows = append(slices.DeleteFunc(windows, func(w *fsmpb.Maintenance) bool { return w.Id == moved.Id }), moved)
+			isReplaced := func(w *fsmpb.Maintenance) bool { return w.Id == moved.Id }
+			windows = append(slices.DeleteFunc(windows, isReplaced), moved)
 		}
 	}
 	slices.SortStableFunc(windows, func(a, b *fsmpb.Maintenance) int { return cmp.Compare(a.FromMs, b.FromMs) })
