@@ -221,7 +221,9 @@ func TestRigMovesBetweenPools(t *testing.T) {
 		body.GetCheckout().Seat = "b"
 		return body
 	}
-	undo := func(earlier *fsmpb.Pool) *fsmpb.Body { return PoolBody(store.Clone(earlier), false) }
+	undo := func(earlier *fsmpb.Pool) *fsmpb.Body {
+		return fsm.BodyOf(&fsmpb.PutPools{Pools: []*fsmpb.PutPool{{Pool: store.Clone(earlier)}}})
+	}
 
 	apply([]string{"a", "b"}, []string{"c"})
 	backup, north := SnapshotBytes(t, r.State.View()), r.State.PoolDefinition("north").Pool

@@ -30,7 +30,7 @@ func (s *State) PutPool(o *fsmpb.Outcome, cmd *fsmpb.PutPool) {
 		}
 	}
 	if o.Refusal == nil && cmd.Pool != nil {
-		o.Refusal = s.twinRefusal(cmd.Pool, comesBack) // a batch may move resources with their ids
+		o.Refusal = s.returnRefusal(cmd)
 	}
 	if o.Refusal == nil {
 		s.PutAnyPool(o, cmd)

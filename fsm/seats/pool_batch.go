@@ -42,6 +42,10 @@ func (s *State) PutPools(cmd *fsmpb.PutPools) (fsmpb.Result, *fsmpb.Refusal) {
 		}
 		seen[name] = true
 	}
+	if refusal := s.returnRefusal(cmd.Pools...); refusal != nil {
+		return nil, refusal
+	}
+
 	// The most flexible pools come last, because they can make do with the seats that the others leave.
 	flexibility := func(p *fsmpb.Pool) int {
 		if pools.TakesTheRest(p) {

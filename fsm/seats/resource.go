@@ -56,9 +56,24 @@ func (t *Tables) isStillInUse(_, twin *fsmpb.OwnSeat, other *pools.Pool) bool {
 	return other.Deleting && lease != 0
 }
 
-// comesBack finds a resource that has gone to another pool, and comes back by its id, as in an undo.
-func comesBack(x, twin *fsmpb.OwnSeat, other *pools.Pool) bool {
-	return !other.Deleting && x.Id != 0 && (len(x.Values) > 0 || pools.HaveOneID(x, twin))
+// returnRefusal refuses a resource that has gone to another pool, and comes back by its id, as in an undo. It may if
+// the same definitions take it out of that pool.
+func (t *Tables) returnRefusal(puts ...*fsmpb.PutPool) *fsmpb.Refusal {
+	comesBack := func(x, twin *fsmpb.OwnSeat, other *pools.Pool) bool {
+		hasName := func(y *fsmpb.OwnSeat) bool { return y.GetName() == x.Name }
+		removes := func(put *fsmpb.PutPool) bool {
+			list := put.Pool.Seats
+			return put.Pool.Name == other.Name && len(list) > 0 && !slices.ContainsFunc(list, hasName)
+		}
+		isSame := x.Id != 0 && (len(x.Values) > 0 || pools.HaveOneID(x, twin))
+		return isSame && !other.Deleting && !slices.ContainsFunc(puts, removes)
+	}
+	for _, put := range puts {
+		if refusal := t.twinRefusal(put.Pool, comesBack); refusal != nil {
+			return refusal
+		}
+	}
+	return nil
 }
 
 // twinRefusal refuses a definition that adds a resource which another pool has.
